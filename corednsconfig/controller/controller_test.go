@@ -53,7 +53,8 @@ func TestWaves(t *testing.T) {
 			}
 		}
 		s := w.get("landscape").Status
-		if !meta.IsStatusConditionTrue(s.Conditions, v1alpha1.Ready) || !meta.IsStatusConditionTrue(s.Conditions, v1alpha1.Accepted) || s.ObservedGeneration != 1 {
+		if !meta.IsStatusConditionTrue(s.Conditions, v1alpha1.Ready) ||
+			!meta.IsStatusConditionTrue(s.Conditions, v1alpha1.Accepted) || s.ObservedGeneration != 1 {
 			t.Errorf("%+v", s)
 		}
 		if got := len(w.did()); got != 21 {
@@ -164,7 +165,8 @@ func TestBadClusters(t *testing.T) {
 					t.Helper()
 					w.want("landscape", "c000="+string(c.state)+" c001=Ready c002=Ready")
 					s := w.get("landscape").Status
-					if ready := meta.FindStatusCondition(s.Conditions, v1alpha1.Ready); ready.Status != metav1.ConditionFalse || ready.Reason != "Failures" ||
+					ready := meta.FindStatusCondition(s.Conditions, v1alpha1.Ready)
+					if ready.Status != metav1.ConditionFalse || ready.Reason != "Failures" ||
 						!strings.Contains(ready.Message, "2 of 3 clusters resolve the zones; kubeconfig/dns/c000 is "+string(c.state)) {
 						t.Errorf("Ready is %+v", ready)
 					}
@@ -273,7 +275,8 @@ func TestPlan(t *testing.T) {
 		time.Sleep(time.Hour)
 		writes(true) // to repair them
 		w.want("landscape", "c000=Planned c001=Planned")
-		if got := w.get("landscape").Status.Clusters[0].Diff; got != "-openmcp.cluster>10.0.0.53\n+openmcp.cluster>10.9.9.9\n" || len(w.did()) > 0 {
+		got := w.get("landscape").Status.Clusters[0].Diff
+		if got != "-openmcp.cluster>10.0.0.53\n+openmcp.cluster>10.9.9.9\n" || len(w.did()) > 0 {
 			t.Errorf("%q", got)
 		}
 		w.change("landscape", func(f *v1alpha1.DNSForwarding) {
@@ -327,10 +330,12 @@ func TestTwo(t *testing.T) {
 		w.want("third", "c000=Ready c001=Ready c002=Ready")
 		s := w.get("a-young").Status
 		const says = "zone openmcp.cluster is forwarded by DNSForwarding old, which is older"
-		if c := meta.FindStatusCondition(s.Clusters[0].Conditions, rollout.Conflict); c == nil || c.Status != metav1.ConditionTrue || !strings.Contains(c.Message, says) {
+		c := meta.FindStatusCondition(s.Clusters[0].Conditions, rollout.Conflict)
+		if c == nil || c.Status != metav1.ConditionTrue || !strings.Contains(c.Message, says) {
 			t.Errorf("Conflict is %+v", c)
 		}
-		if c := meta.FindStatusCondition(s.Conditions, v1alpha1.Accepted); c.Status != metav1.ConditionFalse || c.Reason != "ZoneTaken" || !strings.Contains(c.Message, says) {
+		if c := meta.FindStatusCondition(s.Conditions, v1alpha1.Accepted); c.Status != metav1.ConditionFalse ||
+			c.Reason != "ZoneTaken" || !strings.Contains(c.Message, says) {
 			t.Errorf("Accepted is %+v", c)
 		}
 		const both = "c000=openmcp.cluster>10.0.0.53,third.example>10.0.0.53 c001=openmcp.cluster>10.0.0.53,third.example>10.0.0.53 " +

@@ -75,7 +75,11 @@ func zones(w rollout.Wish) []string {
 func report(statuses string, reason string) rollout.Report {
 	r := rollout.Report{Dialect: "corefile", Replicas: 2, LoadedReplicas: 2, RTT: 1500 * time.Microsecond}
 	for i, c := range []string{"Detected", "Supported", "Validated", "Applied", "Loaded", "Resolving", "Conflict", "Degraded"} {
-		status := map[byte]metav1.ConditionStatus{'+': metav1.ConditionTrue, '-': metav1.ConditionFalse, '?': metav1.ConditionUnknown}[statuses[i]]
+		status := map[byte]metav1.ConditionStatus{
+			'+': metav1.ConditionTrue,
+			'-': metav1.ConditionFalse,
+			'?': metav1.ConditionUnknown,
+		}[statuses[i]]
 		r.Conditions = append(r.Conditions, metav1.Condition{Type: c, Status: status, Reason: "Test", Message: reason})
 	}
 	return r

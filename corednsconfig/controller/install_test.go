@@ -61,7 +61,9 @@ func TestInstallTravels(t *testing.T) {
 		w.wantInstalls("landscape", "c000=Installing c001=Pending c002=Pending")
 		time.Sleep(10 * time.Minute)
 		w.wantInstalls("landscape", "c000=Installed c001=Installed c002=Installed")
-		if is, want := w.helm.holding(), "c000=external-dns/external-dns c000.x; c001=external-dns/external-dns c001.x; c002=external-dns/external-dns c002.x"; is != want {
+		is, want := w.helm.holding(), "c000=external-dns/external-dns c000.x; "+
+			"c001=external-dns/external-dns c001.x; c002=external-dns/external-dns c002.x"
+		if is != want {
 			t.Errorf("%s, want %s", is, want)
 		}
 		s := w.get("landscape").Status
@@ -124,7 +126,8 @@ func TestInstallHarmsNobody(t *testing.T) {
 				w.start(with(forwarding("landscape", zone), "x"))
 				w.helm.set("c003", does)
 				time.Sleep(50 * time.Minute)
-				if is := w.installs("landscape"); !strings.HasPrefix(is, "c000=Installed c001=Installed c002=Installed c003=") || strings.HasSuffix(is, "c003=Installed") {
+				if is := w.installs("landscape"); !strings.HasPrefix(is, "c000=Installed c001=Installed c002=Installed c003=") ||
+					strings.HasSuffix(is, "c003=Installed") {
 					t.Error(is)
 				}
 				w.want("landscape", "c000=Ready c001=Ready c002=Ready c003=Ready")

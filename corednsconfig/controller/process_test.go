@@ -19,7 +19,9 @@ func TestWrittenFirst(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, numbered(2)...)
 		broken := true
-		w.funcs.SubResourcePatch = func(ctx context.Context, c client.Client, sub string, o client.Object, p client.Patch, opts ...client.SubResourcePatchOption) error {
+		w.funcs.SubResourcePatch = func(
+			ctx context.Context, c client.Client, sub string, o client.Object, p client.Patch, opts ...client.SubResourcePatchOption,
+		) error {
 			w.mu.Lock()
 			defer w.mu.Unlock()
 			if broken {

@@ -24,7 +24,9 @@ func TestRemoval(t *testing.T) {
 		f.Spec.BaseDomain = "<cluster.name>.<cluster.namespace>.openmcp.cluster"
 		w.start(f)
 		time.Sleep(10 * time.Minute)
-		want := []string{"apply openmcp/x/a", "annotate openmcp/x/a a.x.openmcp.cluster", "apply openmcp/x/b", "annotate openmcp/x/b b.x.openmcp.cluster"}
+		want := []string{
+			"apply openmcp/x/a", "annotate openmcp/x/a a.x.openmcp.cluster", "apply openmcp/x/b", "annotate openmcp/x/b b.x.openmcp.cluster",
+		}
 		if diff := cmp.Diff(want, w.did()); diff != "" {
 			t.Errorf("-want +got\n%s", diff)
 		}

@@ -35,13 +35,19 @@ func TestReasonOfAnError(t *testing.T) {
 		err  error
 		want string
 	}{
-		"handshake": {ask(&http.Client{Transport: &http.Transport{TLSClientConfig: trust, TLSHandshakeTimeout: time.Millisecond}}, "https://"+silent.Addr().String()), "Timeout"},
-		"request":   {ask(&http.Client{Timeout: time.Millisecond}, "http://"+silent.Addr().String()), "Timeout"},
-		"deadline":  {context.DeadlineExceeded, "Timeout"},
-		"refused":   {ask(http.DefaultClient, "http://127.0.0.1:1"), "NoConnection"},
-		"name":      {&net.DNSError{Err: "no such host", Name: "c.invalid", IsNotFound: true}, "NoConnection"},
-		"cut":       {io.ErrUnexpectedEOF, "Error"},
-		"any":       {errors.New("it does not work"), "Error"},
+		"handshake": {
+			ask(
+				&http.Client{Transport: &http.Transport{TLSClientConfig: trust, TLSHandshakeTimeout: time.Millisecond}},
+				"https://"+silent.Addr().String(),
+			),
+			"Timeout",
+		},
+		"request":  {ask(&http.Client{Timeout: time.Millisecond}, "http://"+silent.Addr().String()), "Timeout"},
+		"deadline": {context.DeadlineExceeded, "Timeout"},
+		"refused":  {ask(http.DefaultClient, "http://127.0.0.1:1"), "NoConnection"},
+		"name":     {&net.DNSError{Err: "no such host", Name: "c.invalid", IsNotFound: true}, "NoConnection"},
+		"cut":      {io.ErrUnexpectedEOF, "Error"},
+		"any":      {errors.New("it does not work"), "Error"},
 	} {
 		if got := reasonOf(fmt.Errorf("cluster c: %w", c.err)); got != c.want {
 			t.Errorf("%s: %s for %v, want %s", name, got, c.err, c.want)

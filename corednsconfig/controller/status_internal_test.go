@@ -27,8 +27,15 @@ func TestFit(t *testing.T) {
 		diff := strings.Repeat("+x\n", rapid.IntRange(0, maxDiff/3).Draw(t, "diff"))
 		s := v1alpha1.DNSForwardingStatus{}
 		for i := range n {
-			c := v1alpha1.ClusterStatus{Name: fmt.Sprintf("kubeconfig/some-namespace/some-cluster-%d", i), State: v1alpha1.StateRefused, Diff: diff, Hash: strings.Repeat("h", 128)}
-			for k, name := range []string{"Reachable", "Detected", "Supported", "Validated", "Applied", "Loaded", "Resolving", "Conflict", "Degraded"} {
+			c := v1alpha1.ClusterStatus{
+				Name:  fmt.Sprintf("kubeconfig/some-namespace/some-cluster-%d", i),
+				State: v1alpha1.StateRefused,
+				Diff:  diff,
+				Hash:  strings.Repeat("h", 128),
+			}
+			for k, name := range []string{
+				"Reachable", "Detected", "Supported", "Validated", "Applied", "Loaded", "Resolving", "Conflict", "Degraded",
+			} {
 				status := metav1.ConditionTrue
 				if k%2 == 0 {
 					status = metav1.ConditionFalse
@@ -65,8 +72,15 @@ func rule(upstream string, zones ...string) v1alpha1.RevisionRule {
 // TestWish: the parts of a cluster come together, each zone once, the older part first.
 func TestWish(t *testing.T) {
 	got := wish([]contribution{
-		{revision: revision("", rule("10.0.0.1", "a.example", "b.example"), rule("[2001:db8::1]:5353", "c.example")), probes: []v1alpha1.Domain{"www.a.example"}, gate: "Off"},
-		{revision: revision("again", rule("10.0.0.2", "b.example"), rule("10.0.0.3", "a.example", "d.example")), probes: []v1alpha1.Domain{"d.example", "www.a.example", "elsewhere.example"}},
+		{
+			revision: revision("", rule("10.0.0.1", "a.example", "b.example"), rule("[2001:db8::1]:5353", "c.example")),
+			probes:   []v1alpha1.Domain{"www.a.example"},
+			gate:     "Off",
+		},
+		{
+			revision: revision("again", rule("10.0.0.2", "b.example"), rule("10.0.0.3", "a.example", "d.example")),
+			probes:   []v1alpha1.Domain{"d.example", "www.a.example", "elsewhere.example"},
+		},
 	})
 	var forwards []string
 	for _, f := range got.Forwards {
@@ -97,7 +111,10 @@ func TestGate(t *testing.T) {
 		gates []string
 		want  rollout.GateMode
 	}{
-		{nil, rollout.GateAuto}, {[]string{"Off"}, rollout.GateOff}, {[]string{"Off", "Auto"}, rollout.GateAuto}, {[]string{""}, rollout.GateAuto},
+		{nil, rollout.GateAuto},
+		{[]string{"Off"}, rollout.GateOff},
+		{[]string{"Off", "Auto"}, rollout.GateAuto},
+		{[]string{""}, rollout.GateAuto},
 		{[]string{"Off", "Require", "Auto"}, rollout.GateRequire}, {[]string{"Off", "Off"}, rollout.GateOff},
 	} {
 		var parts []contribution
@@ -125,13 +142,16 @@ func TestBaseDomain(t *testing.T) {
 // TestRevision: what decides where names go makes another revision, and nothing else does.
 func TestRevision(t *testing.T) {
 	f := func(change func(*v1alpha1.DNSForwarding)) string {
-		f := &v1alpha1.DNSForwarding{Spec: v1alpha1.DNSForwardingSpec{Rules: []v1alpha1.Rule{{Zones: []v1alpha1.Zone{"a.example"}, Upstreams: []v1alpha1.Upstream{"10.0.0.1"}}}}}
+		f := &v1alpha1.DNSForwarding{Spec: v1alpha1.DNSForwardingSpec{
+			Rules: []v1alpha1.Rule{{Zones: []v1alpha1.Zone{"a.example"}, Upstreams: []v1alpha1.Upstream{"10.0.0.1"}}},
+		}}
 		change(f)
 		return revisionOf(f).Name
 	}
 	base := f(func(*v1alpha1.DNSForwarding) {})
 	for name, change := range map[string]func(*v1alpha1.DNSForwarding){
-		"mode": func(f *v1alpha1.DNSForwarding) { f.Spec.Mode = v1alpha1.Apply }, "label": func(f *v1alpha1.DNSForwarding) { f.Labels = map[string]string{"a": "b"} },
+		"mode":   func(f *v1alpha1.DNSForwarding) { f.Spec.Mode = v1alpha1.Apply },
+		"label":  func(f *v1alpha1.DNSForwarding) { f.Labels = map[string]string{"a": "b"} },
 		"probes": func(f *v1alpha1.DNSForwarding) { f.Spec.Probes = []v1alpha1.Domain{"a.example"} },
 	} {
 		if f(change) != base {

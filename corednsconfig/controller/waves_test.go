@@ -26,7 +26,13 @@ func outcomes(t *testing.T, text string) []controller.Outcome {
 }
 
 func TestNext(t *testing.T) {
-	const canary, part, rest, done, halted = v1alpha1.StageCanary, v1alpha1.StagePart, v1alpha1.StageRest, v1alpha1.StageDone, v1alpha1.StageHalted
+	const (
+		canary = v1alpha1.StageCanary
+		part   = v1alpha1.StagePart
+		rest   = v1alpha1.StageRest
+		done   = v1alpha1.StageDone
+		halted = v1alpha1.StageHalted
+	)
 	for name, c := range map[string]struct {
 		steps    controller.Steps
 		clusters string // w waiting, b blocked, s skipped, u under way, g good, n unproven, r rolled back

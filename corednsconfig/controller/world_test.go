@@ -66,7 +66,9 @@ type call struct {
 }
 
 func newWorld(t *testing.T, ids ...string) *world {
-	w := &world{t: t, changed: make(chan struct{}, 1), clusters: map[string]*spoke{}, failed: map[v1alpha1.Source]error{}, recorder: &recorder{}}
+	w := &world{
+		t: t, changed: make(chan struct{}, 1), clusters: map[string]*spoke{}, failed: map[v1alpha1.Source]error{}, recorder: &recorder{},
+	}
 	for _, id := range ids {
 		w.cluster(id)
 	}
@@ -124,7 +126,8 @@ func (w *world) restart() {
 		installer = w.helm
 	}
 	c := controller.New(w.api, controller.Options{
-		Engine: w, Fleet: w, Installer: installer, Namespace: "dns", Log: slog.New(slog.NewTextHandler(io.Discard, nil)), Events: controller.NewEvents(w.recorder),
+		Engine: w, Fleet: w, Installer: installer, Namespace: "dns", Log: slog.New(slog.NewTextHandler(io.Discard, nil)),
+		Events: controller.NewEvents(w.recorder),
 	})
 	var ended sync.WaitGroup
 	w.stop = func() { cancel(); ended.Wait() }
@@ -309,7 +312,9 @@ type recorder struct {
 func (r *recorder) Eventf(regarding, _ runtime.Object, kind, reason, _, note string, args ...any) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.events = append(r.events, fmt.Sprintf("%s %s %s "+note, append([]any{regarding.(*v1alpha1.DNSForwarding).Name, kind, reason}, args...)...))
+	r.events = append(
+		r.events, fmt.Sprintf("%s %s %s "+note, append([]any{regarding.(*v1alpha1.DNSForwarding).Name, kind, reason}, args...)...),
+	)
 }
 
 func (r *recorder) all() []string {

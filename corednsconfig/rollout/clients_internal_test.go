@@ -35,7 +35,8 @@ func TestAClientHandsEverythingOn(t *testing.T) {
 			t.Fatalf("%s: %v\n%s", addr, err, c.Corefile)
 		}
 		blocks := file.Blocks()
-		if len(blocks) != 1 || len(blocks[0].Keys) != 1 || canonicalZone(blocks[0].Keys[0].Zone) != "." || c.Forwarded == nil || c.Domain != fallbackDomain {
+		if len(blocks) != 1 || len(blocks[0].Keys) != 1 || canonicalZone(blocks[0].Keys[0].Zone) != "." ||
+			c.Forwarded == nil || c.Domain != fallbackDomain {
 			t.Errorf("%s: %+v", addr, blocks)
 		}
 	}

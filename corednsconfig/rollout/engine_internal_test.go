@@ -45,7 +45,8 @@ func TestApplyAndRemove(t *testing.T) {
 			t.Fatal(err)
 		}
 		expectConditions(t, r, map[string]string{
-			Detected: "True", Supported: "True", Validated: "True", Applied: "True", Loaded: "True", Resolving: "True", Conflict: "False", Degraded: "False",
+			Detected: "True", Supported: "True", Validated: "True", Applied: "True", Loaded: "True",
+			Resolving: "True", Conflict: "False", Degraded: "False",
 		})
 		if r.Converged < w.lag || r.Converged > w.lag+3*roundEvery {
 			t.Errorf("converged after %s, loaded after %s", r.Converged, w.lag)
@@ -289,7 +290,9 @@ func TestCutOffAndBroken(t *testing.T) {
 		}
 		time.Sleep(time.Minute)
 		other := w.wish()
-		other.Forwards = []corefile.Forward{{Zones: []string{"openmcp.cluster"}, Upstreams: []netip.AddrPort{netip.MustParseAddrPort("192.0.2.2:53")}}}
+		other.Forwards = []corefile.Forward{
+			{Zones: []string{"openmcp.cluster"}, Upstreams: []netip.AddrPort{netip.MustParseAddrPort("192.0.2.2:53")}},
+		}
 		r, err := w.engine(Options{}).Apply(t.Context(), w.cluster(), other)
 		if err != nil {
 			t.Fatal(err)
@@ -331,7 +334,8 @@ func TestAMissingRightIsNoFault(t *testing.T) {
 		w.noWay = fmt.Errorf("port-forward to pod kube-system/coredns-0: %w",
 			apierrors.NewForbidden(corev1.Resource("pods/portforward"), "coredns-0", errors.New("no right to create it")))
 		before := w.text()
-		if _, err := w.engine(Options{}).Apply(t.Context(), w.cluster(), w.wish()); !apierrors.IsForbidden(err) || !strings.Contains(err.Error(), "pods/portforward") {
+		_, err := w.engine(Options{}).Apply(t.Context(), w.cluster(), w.wish())
+		if !apierrors.IsForbidden(err) || !strings.Contains(err.Error(), "pods/portforward") {
 			t.Errorf("%v, want an error that names the right", err)
 		}
 		if w.text() != before {
@@ -358,7 +362,8 @@ func TestPlanBesideOthers(t *testing.T) {
 		}
 		wish.Forwards[0].Zones = []string{"OpenMCP.cluster."}
 		wish.Forwards[0].Upstreams = []netip.AddrPort{netip.MustParseAddrPort("192.0.2.9:53")}
-		if p, err = w.engine(Options{}).Plan(t.Context(), w.cluster(), wish); err != nil || !strings.Contains(p.Diff, "-    forward . 192.0.2.1") {
+		p, err = w.engine(Options{}).Plan(t.Context(), w.cluster(), wish)
+		if err != nil || !strings.Contains(p.Diff, "-    forward . 192.0.2.1") {
 			t.Errorf("another upstream for the same zone: %v\n%s", err, p.Diff)
 		}
 	})

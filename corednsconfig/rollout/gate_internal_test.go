@@ -28,16 +28,18 @@ func TestJudge(t *testing.T) {
 		proven, other bool // other: a CoreDNS that is not the cluster's
 		want          verdict
 	}{
-		"all is well":                        {fine, fine, false, false, passed},
-		"does not load":                      {fine, dead, true, false, failed},
-		"neither loads":                      {dead, dead, false, false, inconclusive},
-		"a typing error in the cluster":      {typo, typo, true, false, failed},
-		"an unknown plugin on this machine":  {typo, typo, true, true, inconclusive},
-		"loads where the current one fails":  {dead, fine, false, false, passed},
-		"no cluster names":                   {fine, noCluster, true, false, failed},
-		"no cluster names as it is":          {noCluster, noCluster, true, false, inconclusive},
-		"answers what does not exist":        {fine, with(func(f *trialResult) { f.Negative = no }), true, false, failed},
-		"as it did before":                   {with(func(f *trialResult) { f.Negative = no }), with(func(f *trialResult) { f.Negative = no }), true, false, passed},
+		"all is well":                       {fine, fine, false, false, passed},
+		"does not load":                     {fine, dead, true, false, failed},
+		"neither loads":                     {dead, dead, false, false, inconclusive},
+		"a typing error in the cluster":     {typo, typo, true, false, failed},
+		"an unknown plugin on this machine": {typo, typo, true, true, inconclusive},
+		"loads where the current one fails": {dead, fine, false, false, passed},
+		"no cluster names":                  {fine, noCluster, true, false, failed},
+		"no cluster names as it is":         {noCluster, noCluster, true, false, inconclusive},
+		"answers what does not exist":       {fine, with(func(f *trialResult) { f.Negative = no }), true, false, failed},
+		"as it did before": {
+			with(func(f *trialResult) { f.Negative = no }), with(func(f *trialResult) { f.Negative = no }), true, false, passed,
+		},
 		"upstreams that have never answered": {fine, noUpstream, false, false, failed},
 		"upstreams that are out":             {fine, noUpstream, true, false, passed},
 	} {
@@ -65,7 +67,11 @@ func TestTrialPod(t *testing.T) {
 			Volumes: []corev1.Volume{
 				{Name: "config", VolumeSource: corev1.VolumeSource{ConfigMap: &corev1.ConfigMapVolumeSource{
 					LocalObjectReference: corev1.LocalObjectReference{Name: "coredns"},
-					Items:                []corev1.KeyToPath{{Key: "Corefile", Path: "Corefile"}, {Key: "NodeHosts", Path: "NodeHosts"}, {Key: "gone", Path: "gone"}},
+					Items: []corev1.KeyToPath{
+						{Key: "Corefile", Path: "Corefile"},
+						{Key: "NodeHosts", Path: "NodeHosts"},
+						{Key: "gone", Path: "gone"},
+					},
 				}}},
 				{Name: "custom", VolumeSource: corev1.VolumeSource{ConfigMap: &corev1.ConfigMapVolumeSource{
 					LocalObjectReference: corev1.LocalObjectReference{Name: "coredns-custom"}, Optional: &yes,
@@ -101,7 +107,8 @@ func TestTrialPod(t *testing.T) {
 		}
 		ours := files[v.ConfigMap.Name]
 		if ours == nil || v.ConfigMap.Optional != nil {
-			t.Fatalf("volume %s is of ConfigMap %s, optional %v; want ours, for which the kubelet waits", v.Name, v.ConfigMap.Name, v.ConfigMap.Optional)
+			t.Fatalf("volume %s is of ConfigMap %s, optional %v; want ours, for which the kubelet waits",
+				v.Name, v.ConfigMap.Name, v.ConfigMap.Optional)
 		}
 		for _, item := range v.ConfigMap.Items {
 			seen[v.Name+"/"+item.Path] = string(ours.BinaryData[item.Key])
@@ -120,7 +127,8 @@ func TestTrialPod(t *testing.T) {
 	if len(pod.Spec.Containers) != 1 || c.Image != "coredns:v1.12.0" || c.LivenessProbe != nil || c.Ports != nil {
 		t.Errorf("container: %+v", pod.Spec.Containers)
 	}
-	if pod.Spec.HostNetwork || pod.Spec.NodeName != "" || pod.Spec.PriorityClassName != "" || pod.Spec.RestartPolicy != corev1.RestartPolicyNever ||
+	if pod.Spec.HostNetwork || pod.Spec.NodeName != "" || pod.Spec.PriorityClassName != "" ||
+		pod.Spec.RestartPolicy != corev1.RestartPolicyNever ||
 		pod.Spec.ServiceAccountName != "coredns" || pod.Labels["k8s-app"] != "" {
 		t.Errorf("pod: %+v %v", pod.Spec, pod.Labels)
 	}

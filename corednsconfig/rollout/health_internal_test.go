@@ -94,7 +94,8 @@ func TestHealthForgets(t *testing.T) {
 	now := time.Unix(1000, 0)
 	w = w.add(probed(now, map[string]probe{"a": {OK: true}}))
 	for i := range 100 {
-		w = w.add(probed(now.Add(time.Duration(i)*6*time.Second), map[string]probe{"a": {OK: i%3 != 0, Why: map[bool]string{true: "", false: "x"}[i%3 != 0]}}))
+		w = w.add(probed(now.Add(time.Duration(i)*6*time.Second),
+			map[string]probe{"a": {OK: i%3 != 0, Why: map[bool]string{true: "", false: "x"}[i%3 != 0]}}))
 	}
 	if n := len(w.failed["a"]); n > failures {
 		t.Errorf("%d failures are kept, want those of the window", n)

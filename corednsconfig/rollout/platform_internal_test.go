@@ -20,7 +20,10 @@ func TestTwoPlatforms(t *testing.T) {
 			return func(context.Context) (string, error) { return id, nil }
 		}
 		first, second := w.engine(Options{Platform: is("uid-1")}), w.engine(Options{Platform: is("uid-2")})
-		other := Wish{Gate: GateOff, Forwards: []corefile.Forward{{Zones: []string{"openmcp.cluster"}, Upstreams: []netip.AddrPort{netip.MustParseAddrPort("192.0.2.2:53")}}}}
+		other := Wish{
+			Gate:     GateOff,
+			Forwards: []corefile.Forward{{Zones: []string{"openmcp.cluster"}, Upstreams: []netip.AddrPort{netip.MustParseAddrPort("192.0.2.2:53")}}},
+		}
 		if r, err := first.Apply(t.Context(), w.cluster(), w.wish()); err != nil || !r.Is(Resolving) {
 			t.Fatalf("%v, %+v", err, r.Conditions)
 		}

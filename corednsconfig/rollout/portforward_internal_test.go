@@ -156,7 +156,8 @@ func TestForwardedPorts(t *testing.T) {
 	if _, err := f.dial(short, c, &hung, echoes); !errors.Is(err, context.DeadlineExceeded) || unresponsive(err) {
 		t.Errorf("an API server that hangs: %v", err)
 	}
-	if _, err := f.dial(t.Context(), c, &gone, echoes); err == nil || !strings.Contains(err.Error(), "404 Not Found: no such pod") || unresponsive(err) {
+	if _, err := f.dial(t.Context(), c, &gone, echoes); err == nil ||
+		!strings.Contains(err.Error(), "404 Not Found: no such pod") || unresponsive(err) {
 		t.Errorf("a pod that is not there: %v", err)
 	}
 	expectNoneOpen(t, f, lines)

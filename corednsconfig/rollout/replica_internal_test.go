@@ -29,7 +29,9 @@ func TestProgress(t *testing.T) {
 	sameSecond := upstreams
 	sameSecond.Written = written.Add(400 * time.Millisecond)
 	again := func(m *sample) { m.Restarts, m.Started, m.At = 1, fresh, written.Add(3*time.Minute) }
-	removal := expectation{Hash: "new", Zones: []string{"."}, Gone: []string{zone}, ZonesDiffer: true, Written: written, MountsFresh: written.Add(staleMount)}
+	removal := expectation{
+		Hash: "new", Zones: []string{"."}, Gone: []string{zone}, ZonesDiffer: true, Written: written, MountsFresh: written.Add(staleMount),
+	}
 	unknown := first
 	unknown.Hash = ""
 	for name, c := range map[string]struct {
@@ -47,16 +49,28 @@ func TestProgress(t *testing.T) {
 		"rejected between two looks": {
 			upstreams, []sample{running("old", 2, zones(zone)), running("new", 2, zones(zone)), running("new", 3, zones(zone))}, rejected},
 		"a file of somebody else was rejected on the way": {
-			first, []sample{running("old", 0, zones()), running("other", 1, zones()), running("new", 1, zones(zone)), running("new", 1, zones(zone))}, loaded},
-		"absent before the first reload":      {first, []sample{running("", 0, zones()), running("", 0, zones())}, waiting},
-		"between the old servers and the new": {first, []sample{running("old", 0, zones()), running("new", 0, zones()), running("new", 0, zones())}, waiting},
-		"taken out":                           {removal, []sample{running("old", 0, zones(zone)), running("new", 0, zones()), running("new", 0, zones())}, loaded},
-		"not taken out yet":                   {removal, []sample{running("old", 0, zones(zone)), running("old", 0, zones(zone))}, waiting},
-		"hash unknown, zones tell":            {unknown, []sample{running("", 0, zones()), running("x", 0, zones(zone)), running("x", 0, zones(zone))}, loaded},
-		"hash unknown, rejected":              {unknown, []sample{running("", 0, zones()), running("x", 1, zones()), running("x", 1, zones())}, rejected},
-		"no metrics":                          {first, []sample{{Pod: "1", Started: old}, {Pod: "1", Started: old}}, unseen},
+			first,
+			[]sample{running("old", 0, zones()), running("other", 1, zones()), running("new", 1, zones(zone)), running("new", 1, zones(zone))},
+			loaded},
+		"absent before the first reload": {first, []sample{running("", 0, zones()), running("", 0, zones())}, waiting},
+		"between the old servers and the new": {
+			first, []sample{running("old", 0, zones()), running("new", 0, zones()), running("new", 0, zones())}, waiting,
+		},
+		"taken out": {
+			removal, []sample{running("old", 0, zones(zone)), running("new", 0, zones()), running("new", 0, zones())}, loaded,
+		},
+		"not taken out yet": {removal, []sample{running("old", 0, zones(zone)), running("old", 0, zones(zone))}, waiting},
+		"hash unknown, zones tell": {
+			unknown, []sample{running("", 0, zones()), running("x", 0, zones(zone)), running("x", 0, zones(zone))}, loaded,
+		},
+		"hash unknown, rejected": {
+			unknown, []sample{running("", 0, zones()), running("x", 1, zones()), running("x", 1, zones())}, rejected,
+		},
+		"no metrics": {first, []sample{{Pod: "1", Started: old}, {Pod: "1", Started: old}}, unseen},
 		"figures lost on the way stay as they were": {
-			first, []sample{running("old", 0, zones()), running("new", 0, zones(zone)), running("new", 0, zones(zone)), {Pod: "1", Started: old}}, loaded},
+			first,
+			[]sample{running("old", 0, zones()), running("new", 0, zones(zone)), running("new", 0, zones(zone)), {Pod: "1", Started: old}},
+			loaded},
 		"a new pod has read nothing else": {
 			upstreams, []sample{
 				running("old", 0, zones(zone)),
@@ -70,9 +84,13 @@ func TestProgress(t *testing.T) {
 				with(running("", 0, zones(zone)), func(m *sample) { m.Restarts, m.Started = 1, fresh }),
 			}, waiting},
 		"a container started again that would have reloaded an old file by now": {
-			upstreams, []sample{running("old", 0, zones(zone)), with(running("", 0, zones(zone)), again), with(running("", 0, zones(zone)), again)}, loaded},
+			upstreams,
+			[]sample{running("old", 0, zones(zone)), with(running("", 0, zones(zone)), again), with(running("", 0, zones(zone)), again)},
+			loaded},
 		"one that has reloaded another file": {
-			upstreams, []sample{running("old", 0, zones(zone)), with(running("x", 0, zones(zone)), again), with(running("x", 0, zones(zone)), again)}, waiting},
+			upstreams,
+			[]sample{running("old", 0, zones(zone)), with(running("x", 0, zones(zone)), again), with(running("x", 0, zones(zone)), again)},
+			waiting},
 		"a pod that was created in the second of the write": {
 			sameSecond, []sample{
 				running("old", 0, zones(zone)),

@@ -31,7 +31,8 @@ func TestStateRoundTrip(t *testing.T) {
 		bytes := rapid.OneOf(rapid.Just([]byte(nil)), rapid.SliceOf(rapid.Byte()))
 		now := time.Unix(rapid.Int64Range(1, 4e9).Draw(t, "now"), 0).UTC()
 		w := Wish{Forwards: forwardTo("192.0.2.1:53", "z.example"), Attempt: rapid.String().Draw(t, "attempt")}
-		m.begin(now, w, []dialect.Edit{editOf(bytes.Draw(t, "before"), bytes.Draw(t, "after"))}, rapid.Bool().Draw(t, "tested"), map[string]float64{"1/0": 3})
+		m.begin(now, w, []dialect.Edit{editOf(bytes.Draw(t, "before"), bytes.Draw(t, "after"))},
+			rapid.Bool().Draw(t, "tested"), map[string]float64{"1/0": 3})
 		if rapid.Bool().Draw(t, "settled") {
 			m.verified(now)
 		}
@@ -62,7 +63,14 @@ func TestStateOfTexts(t *testing.T) {
 	m.begin(now, a, []dialect.Edit{editOf([]byte("y"), []byte("y+a"))}, true, nil)
 	m.verified(now)
 	m.begin(now, b, []dialect.Edit{editOf([]byte("y+a"), []byte("y+b"))}, true, nil)
-	want := entry{Object: "ConfigMap kube-system/coredns", Key: "Corefile", How: dialect.Update, Original: []byte("x"), Before: []byte("y+a"), After: []byte("y+b")}
+	want := entry{
+		Object:   "ConfigMap kube-system/coredns",
+		Key:      "Corefile",
+		How:      dialect.Update,
+		Original: []byte("x"),
+		Before:   []byte("y+a"),
+		After:    []byte("y+b"),
+	}
 	if d := cmp.Diff([]entry{want}, m.Entries); d != "" {
 		t.Error(d)
 	}

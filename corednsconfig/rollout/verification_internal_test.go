@@ -11,7 +11,11 @@ func TestVerification(t *testing.T) {
 	written := time.Unix(10_000, 0)
 	expect := expectation{Hash: "new", Zones: []string{"z."}, ZonesDiffer: true, Written: written, MountsFresh: written.Add(staleMount)}
 	look := func(after time.Duration, hash string, failed float64, ok bool) round {
-		m := sample{Pod: "1", Started: written.Add(-time.Hour), Metrics: &metrics{Hash: hash, Failed: failed, Zones: map[string]bool{"z.": hash == "new" && failed == 0}}}
+		m := sample{
+			Pod:     "1",
+			Started: written.Add(-time.Hour),
+			Metrics: &metrics{Hash: hash, Failed: failed, Zones: map[string]bool{"z.": hash == "new" && failed == 0}},
+		}
 		p := probe{OK: ok}
 		if !ok {
 			p.Why = "REFUSED"
@@ -29,20 +33,44 @@ func TestVerification(t *testing.T) {
 		rounds []round
 		want   outcome
 	}{
-		"loads":                        {watched, []round{look(0, "old", 0, true), look(2*s, "new", 0, true), look(4*s, "new", 0, true), look(6*s, "new", 0, true), look(8*s, "new", 0, true)}, finished},
-		"is watched a little longer":   {watched, []round{look(0, "old", 0, true), look(2*s, "new", 0, true), look(4*s, "new", 0, true)}, keepWaiting},
-		"is refused":                   {watched, []round{look(0, "old", 0, true), look(2*s, "new", 1, true)}, mustRollBack},
-		"is refused though tested":     {tested, []round{look(0, "old", 0, true), look(2*s, "new", 1, true)}, mustRollBack},
-		"breaks cluster names":         {tested, []round{look(0, "old", 0, true), look(2*s, "new", 0, false), look(4*s, "new", 0, false), look(6*s, "new", 0, false)}, mustRollBack},
-		"stumbles":                     {watched, []round{look(0, "old", 0, true), look(2*s, "new", 0, false), look(4*s, "new", 0, false), look(6*s, "new", 0, true)}, keepWaiting},
+		"loads": {
+			watched,
+			[]round{
+				look(0, "old", 0, true), look(2*s, "new", 0, true), look(4*s, "new", 0, true), look(6*s, "new", 0, true), look(8*s, "new", 0, true),
+			},
+			finished,
+		},
+		"is watched a little longer": {
+			watched, []round{look(0, "old", 0, true), look(2*s, "new", 0, true), look(4*s, "new", 0, true)}, keepWaiting,
+		},
+		"is refused":               {watched, []round{look(0, "old", 0, true), look(2*s, "new", 1, true)}, mustRollBack},
+		"is refused though tested": {tested, []round{look(0, "old", 0, true), look(2*s, "new", 1, true)}, mustRollBack},
+		"breaks cluster names": {
+			tested,
+			[]round{look(0, "old", 0, true), look(2*s, "new", 0, false), look(4*s, "new", 0, false), look(6*s, "new", 0, false)},
+			mustRollBack,
+		},
+		"stumbles": {
+			watched,
+			[]round{look(0, "old", 0, true), look(2*s, "new", 0, false), look(4*s, "new", 0, false), look(6*s, "new", 0, true)},
+			keepWaiting,
+		},
 		"never loads, nobody tried it": {watched, []round{look(0, "old", 0, true), look(150*s, "old", 0, true)}, mustRollBack},
 		"never loads, though it can":   {tested, []round{look(0, "old", 0, true), look(150*s, "old", 0, true)}, stopWaiting},
 		"is taken up late":             {watched, []round{look(200*s, "new", 0, true)}, keepWaiting},
-		"is taken up late, and loaded": {watched, []round{look(200*s, "new", 0, true), look(202*s, "new", 0, true), look(204*s, "new", 0, true), look(206*s, "new", 0, true)}, finished},
-		"is rendered by another":       {pending, []round{look(0, "old", 0, true), look(20*s, "new", 0, true), look(22*s, "new", 0, true)}, keepWaiting},
-		"is not rendered":              {pending, []round{look(0, "old", 0, true), look(150*s, "old", 0, true)}, stopWaiting},
-		"needs a restart":              {limits{Converge: 150 * s, Tested: true}, []round{look(0, "old", 0, true), look(16*s, "old", 0, true)}, stopWaiting},
-		"nobody is there":              {watched, []round{{At: written.Add(150 * s)}}, stopWaiting},
+		"is taken up late, and loaded": {
+			watched,
+			[]round{look(200*s, "new", 0, true), look(202*s, "new", 0, true), look(204*s, "new", 0, true), look(206*s, "new", 0, true)},
+			finished,
+		},
+		"is rendered by another": {
+			pending, []round{look(0, "old", 0, true), look(20*s, "new", 0, true), look(22*s, "new", 0, true)}, keepWaiting,
+		},
+		"is not rendered": {pending, []round{look(0, "old", 0, true), look(150*s, "old", 0, true)}, stopWaiting},
+		"needs a restart": {
+			limits{Converge: 150 * s, Tested: true}, []round{look(0, "old", 0, true), look(16*s, "old", 0, true)}, stopWaiting,
+		},
+		"nobody is there": {watched, []round{{At: written.Add(150 * s)}}, stopWaiting},
 	} {
 		t.Run(name, func(t *testing.T) {
 			v := verification{Written: written, Replicas: map[string]progress{}}
@@ -71,7 +99,10 @@ func TestVerificationTakesNothingBackWithoutHarm(t *testing.T) {
 			for _, name := range []string{"a", "b"} {
 				m := sample{Pod: "1", Started: written.Add(-time.Hour)}
 				if rapid.Bool().Draw(t, "seen") {
-					m.Metrics = &metrics{Hash: rapid.SampledFrom([]string{"", "old", "other", "new"}).Draw(t, "hash"), Zones: map[string]bool{"z.": rapid.Bool().Draw(t, "zone")}}
+					m.Metrics = &metrics{
+						Hash:  rapid.SampledFrom([]string{"", "old", "other", "new"}).Draw(t, "hash"),
+						Zones: map[string]bool{"z.": rapid.Bool().Draw(t, "zone")},
+					}
 				}
 				answered := probe{OK: rapid.Bool().Draw(t, "answered")} // or there was no way to it
 				r.Replicas = append(r.Replicas, replica{pod: podNamed(name), server: &server{expect: expect}, sample: m, names: answered})

@@ -140,7 +140,10 @@ func (w *world) mutating(ctx context.Context) error {
 }
 
 func (w *world) wish() Wish {
-	return Wish{Gate: GateOff, Forwards: []corefile.Forward{{Zones: []string{"openmcp.cluster"}, Upstreams: []netip.AddrPort{netip.MustParseAddrPort("192.0.2.1:53")}}}}
+	return Wish{
+		Gate:     GateOff,
+		Forwards: []corefile.Forward{{Zones: []string{"openmcp.cluster"}, Upstreams: []netip.AddrPort{netip.MustParseAddrPort("192.0.2.1:53")}}},
+	}
 }
 
 func (w *world) cluster() Cluster {
@@ -176,7 +179,8 @@ func (w *world) reload() {
 	if w.read == w.seen || time.Since(w.changed) < w.lag {
 		return
 	}
-	file, err := corefile.Parse([]byte(w.seen), corefile.Process{Path: "/etc/coredns/Corefile", Imports: map[string][]byte{}, Env: map[string]string{}})
+	file, err := corefile.Parse([]byte(w.seen),
+		corefile.Process{Path: "/etc/coredns/Corefile", Imports: map[string][]byte{}, Env: map[string]string{}})
 	if err != nil {
 		return // a warning in the log, and nothing else
 	}
@@ -225,7 +229,8 @@ func (w *world) answer(conn net.Conn) {
 	case strings.HasSuffix(name, "cluster.local.") && w.breaks(w.loaded):
 		reply.Rcode = dns.RcodeRefused
 	case name == "kubernetes.default.svc.cluster.local.":
-		reply.Answer = append(reply.Answer, &dns.A{Hdr: dns.RR_Header{Name: name, Rrtype: dns.TypeA, Class: dns.ClassINET}, A: net.IPv4(10, 96, 0, 1)})
+		reply.Answer = append(reply.Answer,
+			&dns.A{Hdr: dns.RR_Header{Name: name, Rrtype: dns.TypeA, Class: dns.ClassINET}, A: net.IPv4(10, 96, 0, 1)})
 	case strings.HasSuffix(name, "openmcp.cluster.") && strings.Contains(w.loaded, "openmcp.cluster") && !w.upstreamAway:
 	case strings.HasSuffix(name, "openmcp.cluster."):
 		reply.Rcode = dns.RcodeServerFailure
@@ -245,7 +250,9 @@ func (w *world) serveFigures(conn net.Conn) {
 		return
 	}
 	w.mu.Lock()
-	body := fmt.Sprintf("# TYPE coredns_reload_failed_total counter\ncoredns_reload_failed_total %d\n# TYPE coredns_plugin_enabled gauge\n", w.failed)
+	body := fmt.Sprintf(
+		"# TYPE coredns_reload_failed_total counter\ncoredns_reload_failed_total %d\n# TYPE coredns_plugin_enabled gauge\n", w.failed,
+	)
 	zones := []string{"."}
 	if strings.Contains(w.loaded, "openmcp.cluster") {
 		zones = append(zones, "openmcp.cluster.")
