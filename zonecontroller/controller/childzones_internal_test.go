@@ -92,7 +92,8 @@ func TestHidden(t *testing.T) {
 
 		w.create(zoneObject("b", "b.example.org"))
 		time.Sleep(settled)
-		w.is(zone, v1alpha1.Ready, "True Serving", `specify NS records for b.example.org with ["ns1.example.net"] here, as DNSZone dns/b has them`)
+		w.is(zone, v1alpha1.Ready, "True Serving",
+			`specify NS records for b.example.org with ["ns1.example.net"] here, as DNSZone dns/b has them`)
 		// What delegates a zone belongs into the one above, also where one server has both.
 		w.create(recordObject("b", "zone", "NS", "ns1.example.net."), recordObject("b", "zone", "DS", "12345 13 2 "+strings.Repeat("ab", 32)))
 		time.Sleep(settled)

@@ -111,7 +111,8 @@ func TestChosenAndRefused(t *testing.T) {
 		}
 		w.wantIn("www-a", "dns/first www.example.org Answered", "dns/second  NameTaken")
 		w.wantRecord("www-a", "False NameTaken")
-		if err := w.api.Get(t.Context(), keyOf(guest), guest); err != nil || len(guest.Status.Zones) != 1 || guest.Status.Zones[0].Reason != v1alpha1.ReasonNameNotAllowed {
+		err := w.api.Get(t.Context(), keyOf(guest), guest)
+		if err != nil || len(guest.Status.Zones) != 1 || guest.Status.Zones[0].Reason != v1alpha1.ReasonNameNotAllowed {
 			t.Errorf("%v, %+v", err, guest.Status)
 		}
 		w.delete(second)
@@ -120,7 +121,9 @@ func TestChosenAndRefused(t *testing.T) {
 		w.wantIn("www-a", "dns/first www.example.org Answered")
 
 		change(w, first, func(z *v1alpha1.DNSZone) {
-			z.Spec.RecordsFrom[0].Selector = v1alpha1.RecordSelector{MatchExpressions: []metav1.LabelSelectorRequirement{{Key: "app", Operator: "Like"}}}
+			z.Spec.RecordsFrom[0].Selector = v1alpha1.RecordSelector{
+				MatchExpressions: []metav1.LabelSelectorRequirement{{Key: "app", Operator: "Like"}},
+			}
 		})
 		time.Sleep(settled)
 		w.want("www A=192.0.2.1", a) // a selector that is not understood takes nothing away

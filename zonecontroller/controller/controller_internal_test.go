@@ -70,10 +70,12 @@ func TestPublish(t *testing.T) {
 		time.Sleep(settled)
 		w.want("mail MX=10 a.example.net,20 b.example.net; www A=192.0.2.1", a, b, c)
 		z := w.wantZone("zone", "True Serving", "True Accepted", "False AsWished")
-		if z.Status.Ready != "3/3" || z.Status.Records != 3 || len(z.Status.Servers) != 3 || z.Status.ObservedGeneration != 1 || !slices.Contains(z.Finalizers, v1alpha1.Finalizer) {
+		if z.Status.Ready != "3/3" || z.Status.Records != 3 || len(z.Status.Servers) != 3 ||
+			z.Status.ObservedGeneration != 1 || !slices.Contains(z.Finalizers, v1alpha1.Finalizer) {
 			t.Errorf("%+v", z)
 		}
-		if r := w.wantRecord("www-a", "True Answered"); r.Status.FQDN != "www.example.org" || r.Status.Zone != example || r.Status.ObservedGeneration != 1 {
+		r := w.wantRecord("www-a", "True Answered")
+		if r.Status.FQDN != "www.example.org" || r.Status.Zone != example || r.Status.ObservedGeneration != 1 {
 			t.Errorf("%+v", r.Status)
 		}
 		change(w, www, func(r *v1alpha1.DNSRecord) { r.Spec.Name = "web" }) // a rename
@@ -92,7 +94,8 @@ func TestPublish(t *testing.T) {
 		time.Sleep(settled)
 		w.want("-", a, b, c)
 		var gone v1alpha1.DNSZone
-		if err := w.api.Get(t.Context(), types.NamespacedName{Namespace: "dns", Name: "zone"}, &gone); !apierrors.IsNotFound(err) || len(w.ledger) > 0 {
+		err := w.api.Get(t.Context(), types.NamespacedName{Namespace: "dns", Name: "zone"}, &gone)
+		if !apierrors.IsNotFound(err) || len(w.ledger) > 0 {
 			t.Errorf("%v, ledger %v", err, w.ledger)
 		}
 		w.wantRecord("mail-mx", "False ZoneNotFound")
@@ -105,7 +108,8 @@ func TestOthers(t *testing.T) {
 		w := newWorld(t)
 		a, b := w.server("a", v1alpha1.Primary), w.server("b", v1alpha1.Primary)
 		for _, s := range []*fakeServer{a, b} {
-			s.put(example, 7, rrset("hand.example.org", "A", "192.0.2.9"), rrset("same.example.org", "A", "192.0.2.2"), rrset(example, "NS", "old.example.net"))
+			s.put(example, 7, rrset("hand.example.org", "A", "192.0.2.9"),
+				rrset("same.example.org", "A", "192.0.2.2"), rrset(example, "NS", "old.example.net"))
 		}
 		a.write(example, "taken.example.org", "A", "192.0.2.3")
 		w.create(zoneObject("zone", example), recordObject("taken", "zone", "A", "192.0.2.1"), recordObject("same", "zone", "A", "192.0.2.2"))
@@ -363,9 +367,14 @@ func TestFailures(t *testing.T) {
 		record string
 		state  v1alpha1.ZoneState
 	}{
-		"down":         {down, func(s *fakeServer) { s.up = true }, "False ServerUnreachable", v1alpha1.Failed},
-		"wrong key":    {func(s *fakeServer) { s.denied = true }, func(s *fakeServer) { s.denied = false }, "False ServerUnreachable", v1alpha1.Failed},
-		"control down": {func(s *fakeServer) { s.channel = &nameserver.Unreachable{Server: "a", Err: errors.New("refused")} }, func(s *fakeServer) { s.channel = nil }, "True Answered", v1alpha1.Serving},
+		"down": {down, func(s *fakeServer) { s.up = true }, "False ServerUnreachable", v1alpha1.Failed},
+		"wrong key": {
+			func(s *fakeServer) { s.denied = true }, func(s *fakeServer) { s.denied = false }, "False ServerUnreachable", v1alpha1.Failed,
+		},
+		"control down": {
+			func(s *fakeServer) { s.channel = &nameserver.Unreachable{Server: "a", Err: errors.New("refused")} },
+			func(s *fakeServer) { s.channel = nil }, "True Answered", v1alpha1.Serving,
+		},
 		"refuses": {func(s *fakeServer) {
 			s.refuses = func(c backend.Change) error {
 				if strings.HasPrefix(c.Key().Name, "new.") {
@@ -416,7 +425,9 @@ func TestDeselection(t *testing.T) {
 		time.Sleep(settled)
 		only := func(name string) {
 			change(w, z, func(z *v1alpha1.DNSZone) {
-				z.Spec.ServerSelector = metav1.LabelSelector{MatchExpressions: []metav1.LabelSelectorRequirement{{Key: "name", Operator: metav1.LabelSelectorOpIn, Values: strings.Fields(name)}}}
+				z.Spec.ServerSelector = metav1.LabelSelector{
+					MatchExpressions: []metav1.LabelSelectorRequirement{{Key: "name", Operator: metav1.LabelSelectorOpIn, Values: strings.Fields(name)}},
+				}
 			})
 		}
 		only("a")
@@ -432,7 +443,8 @@ func TestDeselection(t *testing.T) {
 		b.set(func() { b.up = false })
 		only("a")
 		time.Sleep(settled)
-		if s := w.zone("zone").Status; len(s.Servers) != 2 || s.Servers[1].State != v1alpha1.Leaving || !strings.Contains(s.Servers[1].Message, "gives up at") {
+		if s := w.zone("zone").Status; len(s.Servers) != 2 || s.Servers[1].State != v1alpha1.Leaving ||
+			!strings.Contains(s.Servers[1].Message, "gives up at") {
 			t.Errorf("%+v", s)
 		}
 		time.Sleep(6 * time.Minute)
@@ -455,7 +467,8 @@ func TestServerDeletion(t *testing.T) {
 		time.Sleep(settled)
 		var o v1alpha1.DNSServer
 		key := types.NamespacedName{Namespace: "dns", Name: "b"}
-		if err := w.api.Get(t.Context(), key, &o); err != nil || reason(o.Status.Conditions, v1alpha1.Ready) != "True Usable" || o.Status.Zones != 1 || o.Status.Version != "fake 1" {
+		err := w.api.Get(t.Context(), key, &o)
+		if err != nil || reason(o.Status.Conditions, v1alpha1.Ready) != "True Usable" || o.Status.Zones != 1 || o.Status.Version != "fake 1" {
 			t.Errorf("%v, %+v", err, o.Status)
 		}
 		w.delete(&o)
@@ -547,7 +560,8 @@ func TestMistakesTakeNothingAway(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		a, b := w.server("a", v1alpha1.Primary), w.server("b", v1alpha1.Primary)
-		w.create(zoneObject("zone", example), recordObject("www", "zone", "A", "192.0.2.1"), recordObject("mail", "zone", "MX", "10 mx.example.net."))
+		w.create(zoneObject("zone", example), recordObject("www", "zone", "A", "192.0.2.1"),
+			recordObject("mail", "zone", "MX", "10 mx.example.net."))
 		w.start(0, false)
 		time.Sleep(settled)
 		www := recordObject("www", "zone", "A", "192.0.2.1")
@@ -584,7 +598,9 @@ func TestBadObjects(t *testing.T) {
 		selector := zoneObject("selector", "selector.example")
 		selector.Spec.ServerSelector = metav1.LabelSelector{MatchExpressions: []metav1.LabelSelectorRequirement{{Key: "a", Operator: "Like"}}}
 		w.create(zoneObject("zone", example), bad, selector,
-			recordObject("www", "zone", "A", "192.0.2.1"), recordObject("mail", "zone", "MX", "10 192.0.2.1"), recordObject("lost", "nowhere", "A", "192.0.2.1"))
+			recordObject("www", "zone", "A", "192.0.2.1"),
+			recordObject("mail", "zone", "MX", "10 192.0.2.1"),
+			recordObject("lost", "nowhere", "A", "192.0.2.1"))
 		w.start(0, false)
 		time.Sleep(settled)
 		w.want("www A=192.0.2.1", a)

@@ -97,7 +97,8 @@ func TestRecordFences(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		a := w.server("a", v1alpha1.Primary)
-		zone, www, api := zoneObject("zone", example), tenant(recordObject("www", "zone", "A", "192.0.2.1")), tenant(recordObject("api", "zone", "A", "192.0.2.2"))
+		zone, www, api := zoneObject("zone", example), tenant(recordObject("www", "zone",
+			"A", "192.0.2.1")), tenant(recordObject("api", "zone", "A", "192.0.2.2"))
 		zone.Spec.RecordNamespaces = []string{"team"}
 		www.Spec.Zone.Namespace, api.Spec.Zone.Namespace = "dns", "dns"
 		w.create(zone, www, api)

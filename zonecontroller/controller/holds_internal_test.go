@@ -19,7 +19,9 @@ import (
 
 // selecting is a selector of servers by their names.
 func selecting(names ...string) metav1.LabelSelector {
-	return metav1.LabelSelector{MatchExpressions: []metav1.LabelSelectorRequirement{{Key: "name", Operator: metav1.LabelSelectorOpIn, Values: names}}}
+	return metav1.LabelSelector{
+		MatchExpressions: []metav1.LabelSelectorRequirement{{Key: "name", Operator: metav1.LabelSelectorOpIn, Values: names}},
+	}
 }
 
 // elsewhere has zones made by somebody else.
@@ -31,7 +33,10 @@ func TestServersAreReplacedWithoutWaiting(t *testing.T) {
 	c := newConnections(nil, func(nameserver.Config) (Server, error) {
 		return Server{Nameserver: busy, DNS: slowToClose{busy, done}}, nil
 	})
-	s := &v1alpha1.DNSServer{ObjectMeta: metav1.ObjectMeta{Namespace: "dns", Name: "a", UID: "1", Generation: 1}, Spec: v1alpha1.DNSServerSpec{Address: "192.0.2.1"}}
+	s := &v1alpha1.DNSServer{
+		ObjectMeta: metav1.ObjectMeta{Namespace: "dns", Name: "a", UID: "1", Generation: 1},
+		Spec:       v1alpha1.DNSServerSpec{Address: "192.0.2.1"},
+	}
 	_ = c.get(t.Context(), s)
 	ended := make(chan struct{})
 	go func() {
@@ -94,7 +99,10 @@ func TestKeysThatCannotBeRead(t *testing.T) {
 		keyed := func(address string) func(s *v1alpha1.DNSServer) {
 			return func(s *v1alpha1.DNSServer) {
 				s.Spec.Address, s.Spec.TSIG = address, &v1alpha1.SecretReference{Name: s.Name}
-				w.create(&corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "dns", Name: s.Name}, Data: map[string][]byte{"name": []byte(s.Name), "secret": []byte("c2VjcmV0")}})
+				w.create(&corev1.Secret{
+					ObjectMeta: metav1.ObjectMeta{Namespace: "dns", Name: s.Name},
+					Data:       map[string][]byte{"name": []byte(s.Name), "secret": []byte("c2VjcmV0")},
+				})
 			}
 		}
 		a := w.server("a", v1alpha1.Primary, keyed("192.0.2.1:53"))

@@ -37,7 +37,10 @@ func journeys() map[string]journey {
 		"change": {one, func(w *world) {
 			change(w, get(w, "www-a"), func(r *v1alpha1.DNSRecord) { r.Spec.Values = []string{"192.0.2.9"} })
 		}, "api A=192.0.2.2; www A=192.0.2.9", ""},
-		"rename": {one, func(w *world) { change(w, get(w, "www-a"), func(r *v1alpha1.DNSRecord) { r.Spec.Name = "web" }) }, "api A=192.0.2.2; web A=192.0.2.1", ""},
+		"rename": {
+			one, func(w *world) { change(w, get(w, "www-a"), func(r *v1alpha1.DNSRecord) { r.Spec.Name = "web" }) },
+			"api A=192.0.2.2; web A=192.0.2.1", "",
+		},
 		"other type": {one, func(w *world) {
 			change(w, get(w, "www-a"), func(r *v1alpha1.DNSRecord) { r.Spec.Type, r.Spec.Values = "CNAME", []string{"x.example.net"} })
 		}, "api A=192.0.2.2; www CNAME=x.example.net", ""},
@@ -49,7 +52,9 @@ func journeys() map[string]journey {
 		"deselect": {one, func(w *world) {
 			z := w.zone("zone")
 			change(w, &z, func(z *v1alpha1.DNSZone) {
-				z.Spec.ServerSelector = metav1.LabelSelector{MatchExpressions: []metav1.LabelSelectorRequirement{{Key: "name", Operator: metav1.LabelSelectorOpNotIn, Values: []string{"b"}}}}
+				z.Spec.ServerSelector = metav1.LabelSelector{
+					MatchExpressions: []metav1.LabelSelectorRequirement{{Key: "name", Operator: metav1.LabelSelectorOpNotIn, Values: []string{"b"}}},
+				}
 			})
 		}, "api A=192.0.2.2; www A=192.0.2.1", "-"},
 		"empty": {func(w *world) {

@@ -18,7 +18,8 @@ func TestZonesMayComeAfterTheirRecords(t *testing.T) {
 		w := newWorld(t)
 		s := w.server("ns1", v1alpha1.Primary)
 		for i := range 50 {
-			w.create(recordObject(fmt.Sprintf("early%d", i), "org", "A", "192.0.2.1"), recordObject(fmt.Sprintf("lost%d", i), "nowhere", "A", "192.0.2.1"))
+			w.create(recordObject(fmt.Sprintf("early%d", i), "org", "A", "192.0.2.1"),
+				recordObject(fmt.Sprintf("lost%d", i), "nowhere", "A", "192.0.2.1"))
 		}
 		w.start(0, false)
 		time.Sleep(missingGrace / 2)

@@ -27,14 +27,18 @@ func (s serving) SOA(context.Context, string) (rfc2136.SOA, error) {
 func TestPollOfRefusedZones(t *testing.T) {
 	at, server := types.NamespacedName{Namespace: "dns", Name: "zone"}, types.NamespacedName{Namespace: "dns", Name: "a"}
 	changed := serverState{name: server, state: v1alpha1.Serving, answer: served, serial: 7}
-	late := serverState{name: server, role: v1alpha1.Secondary, state: v1alpha1.Serving, answer: served, serial: 9, behind: time.Now().Add(-behindAfter)}
+	late := serverState{
+		name: server, role: v1alpha1.Secondary, state: v1alpha1.Serving, answer: served, serial: 9, behind: time.Now().Add(-behindAfter),
+	}
 	for _, is := range []struct {
 		serverState
 		refused bool
 		looks   int
 	}{{changed, false, 1}, {changed, true, 0}, {late, false, 1}, {late, true, 0}} {
 		c := New(nil, Options{Log: slog.New(slog.DiscardHandler)})
-		c.memory.end(&zoneState{key: at, name: example, serial: 10, refused: is.refused, servers: map[types.NamespacedName]*serverState{server: &is.serverState}})
+		c.memory.end(&zoneState{
+			key: at, name: example, serial: 10, refused: is.refused, servers: map[types.NamespacedName]*serverState{server: &is.serverState},
+		})
 		for _, p := range c.memory.on(server) {
 			if err := c.pollZone(t.Context(), server, &connection{Server: Server{DNS: serving{serial: 9}}}, p); err != nil {
 				t.Errorf("it was not reached: %v", err)
@@ -59,8 +63,10 @@ func TestPollOfSecondaries(t *testing.T) {
 		looks     bool
 		wantSince time.Duration // that it is behind; -1: it is not
 	}{
-		"a change a moment ago":        {state: v1alpha1.Serving, answers: 8},
-		"still the same serial":        {state: v1alpha1.Serving, behind: 5 * time.Second, refreshIn: time.Second, answers: 8, wantSince: 5 * time.Second},
+		"a change a moment ago": {state: v1alpha1.Serving, answers: 8},
+		"still the same serial": {
+			state: v1alpha1.Serving, behind: 5 * time.Second, refreshIn: time.Second, answers: 8, wantSince: 5 * time.Second,
+		},
 		"a missed notification":        {state: v1alpha1.Serving, behind: refreshAfter, answers: 8, looks: true, wantSince: refreshAfter},
 		"one of many changes fetched":  {state: v1alpha1.Serving, behind: refreshAfter, answers: 9, wantSince: -1},
 		"all fetched":                  {state: v1alpha1.Serving, behind: refreshAfter, answers: latest, wantSince: -1},
@@ -69,7 +75,9 @@ func TestPollOfSecondaries(t *testing.T) {
 		"behind, and to be told again": {state: v1alpha1.Behind, behind: time.Hour, answers: 8, looks: true, wantSince: time.Hour},
 		"behind no more":               {state: v1alpha1.Behind, behind: time.Hour, answers: latest, looks: true, wantSince: time.Hour},
 		"back, and told a moment ago":  {state: v1alpha1.Failed, behind: time.Second, refreshIn: time.Second, answers: 8, wantSince: time.Second},
-		"back with the latest serial":  {state: v1alpha1.Failed, behind: time.Second, refreshIn: time.Second, answers: latest, looks: true, wantSince: time.Second},
+		"back with the latest serial": {
+			state: v1alpha1.Failed, behind: time.Second, refreshIn: time.Second, answers: latest, looks: true, wantSince: time.Second,
+		},
 	} {
 		z, s := &zoneState{serial: latest}, &serverState{role: v1alpha1.Secondary, state: is.state, answer: served, serial: 8}
 		if is.behind > 0 {

@@ -67,13 +67,19 @@ func (w *world) controlled(arrives time.Duration) (secret *corev1.Secret, server
 	key := keyfile.Key{Name: "rndc", Algorithm: "hmac-sha256", Secret: "c2VjcmV0"}
 	controls := key.Statement() + "controls { inet * port 953 allow { 10.0.0.0/8; } keys { \"rndc\"; }; };\n"
 	secret = &corev1.Secret{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "dns", Name: "control", Annotations: map[string]string{keySince: time.Now().Add(time.Minute - 720*time.Hour).Format(time.RFC3339)}},
-		Data:       map[string][]byte{"key": []byte(key.Statement()), "control.conf": []byte(controls)},
+		ObjectMeta: metav1.ObjectMeta{
+			Namespace:   "dns",
+			Name:        "control",
+			Annotations: map[string]string{keySince: time.Now().Add(time.Minute - 720*time.Hour).Format(time.RFC3339)},
+		},
+		Data: map[string][]byte{"key": []byte(key.Statement()), "control.conf": []byte(controls)},
 	}
 	w.create(secret)
 	for _, name := range []string{"a", "b"} {
 		s := w.server(name, v1alpha1.Primary, func(o *v1alpha1.DNSServer) {
-			o.Spec.Control = &v1alpha1.Control{RNDC: &v1alpha1.RNDC{Address: name + ".example.net:953", Key: v1alpha1.SecretReference{Name: "control"}}}
+			o.Spec.Control = &v1alpha1.Control{
+				RNDC: &v1alpha1.RNDC{Address: name + ".example.net:953", Key: v1alpha1.SecretReference{Name: "control"}},
+			}
 			if name == "a" {
 				o.Spec.Control.RNDC.RotateAfter = &metav1.Duration{Duration: 720 * time.Hour}
 			}
@@ -131,7 +137,8 @@ func TestRotation(t *testing.T) {
 		_, servers := w.controlled(70 * time.Second)
 		w.start(0, false)
 		time.Sleep(50 * time.Second)
-		if w.secret().Data["next"] != nil || w.serverIs("a", v1alpha1.KeyCurrent) != "True KeyInTime" || w.serverIs("b", v1alpha1.KeyCurrent) != "none" {
+		if w.secret().Data["next"] != nil || w.serverIs("a", v1alpha1.KeyCurrent) != "True KeyInTime" ||
+			w.serverIs("b", v1alpha1.KeyCurrent) != "none" {
 			t.Errorf("too early: %q", w.secret().Data)
 		}
 		said := false
@@ -231,7 +238,8 @@ func TestRotationThatCannotBe(t *testing.T) {
 				if got := string(w.secret().Data["key"]); got != before {
 					t.Errorf("the key became %s", got)
 				}
-				if is, control := w.serverIs("a", v1alpha1.KeyCurrent), w.serverIs("a", v1alpha1.Controlled); is != c.is || control != "True InControl" {
+				is, control := w.serverIs("a", v1alpha1.KeyCurrent), w.serverIs("a", v1alpha1.Controlled)
+				if is != c.is || control != "True InControl" {
 					t.Errorf("%s, %s; want %s", is, control, c.is)
 				}
 			})

@@ -48,7 +48,8 @@ func TestSecondariesThatGetNothingNew(t *testing.T) {
 		time.Sleep(behindAfter)
 		w.wantZone("zone", "False NotServing", "True Accepted", "True ServersFailing")
 		behind := w.onServer("zone", "dns/c")
-		if late := behind.Since.Sub(changed); behind.State != v1alpha1.Behind || behind.Serial != old.Serial || late < -time.Second || late > 10*time.Second {
+		if late := behind.Since.Sub(changed); behind.State != v1alpha1.Behind ||
+			behind.Serial != old.Serial || late < -time.Second || late > 10*time.Second {
 			t.Errorf("%+v, want serial %d since %s", behind, old.Serial, changed)
 		}
 		for _, part := range []string{fmt.Sprintf("at serial %d since", old.Serial), fmt.Sprintf("the zone has %d", a.zones[example].serial())} {

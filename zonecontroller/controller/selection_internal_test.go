@@ -11,7 +11,10 @@ import (
 // TestChoose: all ways to select, and the gate of namespaces.
 func TestChoose(t *testing.T) {
 	server := func(name, namespace string, allowed []string, labels ...string) v1alpha1.DNSServer {
-		s := v1alpha1.DNSServer{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name, Labels: map[string]string{}}, Spec: v1alpha1.DNSServerSpec{AllowedNamespaces: allowed}}
+		s := v1alpha1.DNSServer{
+			ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name, Labels: map[string]string{}},
+			Spec:       v1alpha1.DNSServerSpec{AllowedNamespaces: allowed},
+		}
 		for i := 0; i < len(labels); i += 2 {
 			s.Labels[labels[i]] = labels[i+1]
 		}

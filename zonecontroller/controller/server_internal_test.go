@@ -147,7 +147,11 @@ func (h *handle) reach() error {
 	h.s.asked++
 	switch {
 	case !h.s.up:
-		return &backend.Error{Kind: backend.Temporary, Op: "fake: ask", Err: fmt.Errorf("read tcp 192.0.2.99:%d->192.0.2.1:53: connection reset by peer", 30000+h.s.asked)}
+		return &backend.Error{
+			Kind: backend.Temporary,
+			Op:   "fake: ask",
+			Err:  fmt.Errorf("read tcp 192.0.2.99:%d->192.0.2.1:53: connection reset by peer", 30000+h.s.asked),
+		}
 	case h.s.denied:
 		return &backend.Error{Kind: backend.Denied, Op: "fake: ask", Err: errors.New("BADKEY")}
 	}

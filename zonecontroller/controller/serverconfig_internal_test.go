@@ -5,7 +5,10 @@ import "testing"
 // TestAddresses: with a port and without, and what is none.
 func TestAddresses(t *testing.T) {
 	for in, want := range map[string]string{
-		"10.0.0.53": "10.0.0.53:53", "10.0.0.53:5353": "10.0.0.53:5353", "2001:db8::53": "[2001:db8::53]:53", "[2001:db8::53]": "[2001:db8::53]:53",
+		"10.0.0.53":           "10.0.0.53:53",
+		"10.0.0.53:5353":      "10.0.0.53:5353",
+		"2001:db8::53":        "[2001:db8::53]:53",
+		"[2001:db8::53]":      "[2001:db8::53]:53",
 		"[2001:db8::53]:5353": "[2001:db8::53]:5353", "ns1.example.org:53": "ns1.example.org:53", "ns1.example.org": "ns1.example.org:53",
 		"": "", "10.0.0.53:x": "", "10.0.0.53:0": "", "10.0.0.53:70000": "", "http://x": "",
 	} {

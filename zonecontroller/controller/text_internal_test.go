@@ -16,10 +16,12 @@ func TestSteady(t *testing.T) {
 		"":                             "",
 		"connection refused":           "connection refused",
 		"dial tcp 10.0.0.53:53: reset": "dial tcp 10.0.0.53:53: reset",
-		"read tcp 10.0.0.7:43210->10.0.0.53:53: i/o timeout":                                  "read tcp 10.0.0.53:53: i/o timeout",
-		"a: write udp [fd00::7]:1->[fd00::53]:53: x; b: read tcp 10.0.0.7:2->10.0.0.53:53: y": "a: write udp [fd00::53]:53: x; b: read tcp 10.0.0.53:53: y",
-		`lookup ns1 on 10.0.0.10:53 (read udp 10.0.0.7:39842->10.0.0.10:53: i/o timeout)`:     `lookup ns1 on 10.0.0.10:53 (read udp 10.0.0.10:53: i/o timeout)`,
-		"a -> b, www->x, ->, 1.2.3.4->x and the end->":                                        "a -> b, www->x, ->, 1.2.3.4->x and the end->",
+		"read tcp 10.0.0.7:43210->10.0.0.53:53: i/o timeout": "read tcp 10.0.0.53:53: i/o timeout",
+		"a: write udp [fd00::7]:1->[fd00::53]:53: x; b: read tcp 10.0.0.7:2->10.0.0.53:53: y": "a: write udp [fd00::53]:53: x; " +
+			"b: read tcp 10.0.0.53:53: y",
+		`lookup ns1 on 10.0.0.10:53 (read udp 10.0.0.7:39842->10.0.0.10:53: i/o timeout)`: `lookup ns1 on 10.0.0.10:53 ` +
+			`(read udp 10.0.0.10:53: i/o timeout)`,
+		"a -> b, www->x, ->, 1.2.3.4->x and the end->": "a -> b, www->x, ->, 1.2.3.4->x and the end->",
 	} {
 		if got := withoutLocalAddress(text); got != want {
 			t.Errorf("%q is %q, want %q", text, got, want)
@@ -60,7 +62,8 @@ func TestFaultsAreWrittenOnce(t *testing.T) {
 				time.Sleep(2 * time.Minute)
 				steps, events := len(w.steps), len(w.events)
 				time.Sleep(resync + time.Minute)
-				if again := slices.DeleteFunc(slices.Clone(w.steps[steps:]), func(s string) bool { return !strings.HasPrefix(s, "status") }); len(again) > 0 {
+				again := slices.DeleteFunc(slices.Clone(w.steps[steps:]), func(s string) bool { return !strings.HasPrefix(s, "status") })
+				if len(again) > 0 {
 					t.Errorf("%d statuses were written: %q; %+v", len(again), again[0], w.zone("zone").Status)
 				}
 				if again := w.events[events:]; len(again) > 0 {

@@ -162,7 +162,9 @@ func (w *world) start(cutAt int, after bool) {
 		Update: func(ctx context.Context, c client.WithWatch, o client.Object, opts ...client.UpdateOption) error {
 			return p.step(fmt.Sprintf("update %T %s", o, o.GetName()), func() error { return c.Update(ctx, o, opts...) })
 		},
-		SubResourcePatch: func(ctx context.Context, c client.Client, sub string, o client.Object, patch client.Patch, opts ...client.SubResourcePatchOption) error {
+		SubResourcePatch: func(
+			ctx context.Context, c client.Client, sub string, o client.Object, patch client.Patch, opts ...client.SubResourcePatchOption,
+		) error {
 			return p.step(fmt.Sprintf("status %T %s", o, o.GetName()), func() error {
 				before := w.zoneIfAny(o)
 				err := c.SubResource(sub).Patch(ctx, o, patch, opts...)
@@ -174,7 +176,8 @@ func (w *world) start(cutAt int, after bool) {
 		},
 	})
 	c := New(api, Options{
-		Dial: p.dial, Ledger: fakeLedger{p}, Secrets: w.api, Log: slog.New(slog.NewTextHandler(io.Discard, nil)), Events: NewEvents(w), Writers: 1, Channel: p.channel,
+		Dial: p.dial, Ledger: fakeLedger{p}, Secrets: w.api, Log: slog.New(slog.NewTextHandler(io.Discard, nil)),
+		Events: NewEvents(w), Writers: 1, Channel: p.channel,
 	})
 	p.memory = c.memory
 	var ended sync.WaitGroup
@@ -331,10 +334,14 @@ func (p *process) dial(c nameserver.Config) (Server, error) {
 // zoneObject is a DNSZone as the API server would hand it out.
 func zoneObject(name, zoneName string) *v1alpha1.DNSZone {
 	return &v1alpha1.DNSZone{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "dns", Name: name, UID: types.UID("uid-" + name), Generation: 1, CreationTimestamp: metav1.Now()},
+		ObjectMeta: metav1.ObjectMeta{
+			Namespace: "dns", Name: name, UID: types.UID("uid-" + name), Generation: 1, CreationTimestamp: metav1.Now(),
+		},
 		Spec: v1alpha1.DNSZoneSpec{
 			ZoneName: zoneName, TTL: 300,
-			SOA:            v1alpha1.SOA{PrimaryNS: "ns1.example.net", AdminEmail: "hostmaster@example.net", Refresh: 3600, Retry: 600, Expire: 604800, NegativeTTL: 300},
+			SOA: v1alpha1.SOA{
+				PrimaryNS: "ns1.example.net", AdminEmail: "hostmaster@example.net", Refresh: 3600, Retry: 600, Expire: 604800, NegativeTTL: 300,
+			},
 			NameServers:    []v1alpha1.NameServer{{Hostname: "ns1.example.net"}},
 			ServerSelector: metav1.LabelSelector{MatchLabels: map[string]string{"zones": "all"}},
 		},
@@ -343,20 +350,41 @@ func zoneObject(name, zoneName string) *v1alpha1.DNSZone {
 
 func recordObject(name, zone, typ string, values ...string) *v1alpha1.DNSRecord {
 	return &v1alpha1.DNSRecord{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "dns", Name: strings.ToLower(name + "-" + typ), UID: types.UID("uid-" + name + "-" + typ), Generation: 1, CreationTimestamp: metav1.Now()},
-		Spec:       v1alpha1.DNSRecordSpec{Zone: v1alpha1.ZoneReference{Name: zone}, Name: name, Type: typ, Values: values},
+		ObjectMeta: metav1.ObjectMeta{
+			Namespace:         "dns",
+			Name:              strings.ToLower(name + "-" + typ),
+			UID:               types.UID("uid-" + name + "-" + typ),
+			Generation:        1,
+			CreationTimestamp: metav1.Now(),
+		},
+		Spec: v1alpha1.DNSRecordSpec{Zone: v1alpha1.ZoneReference{Name: zone}, Name: name, Type: typ, Values: values},
 	}
 }
 
 // server adds a DNSServer with its server.
 func (w *world) server(name string, role v1alpha1.Role, change ...func(*v1alpha1.DNSServer)) *fakeServer {
 	w.t.Helper()
-	s := &fakeServer{name: "dns/" + name, role: role, up: true, control: true, zones: map[string]*fakeZone{}, given: map[string]nameserver.ZoneConfig{}, ensured: map[string]int{}}
+	s := &fakeServer{
+		name:    "dns/" + name,
+		role:    role,
+		up:      true,
+		control: true,
+		zones:   map[string]*fakeZone{},
+		given:   map[string]nameserver.ZoneConfig{},
+		ensured: map[string]int{},
+	}
 	w.mu.Lock()
 	w.servers[s.name] = s
 	w.mu.Unlock()
 	o := &v1alpha1.DNSServer{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "dns", Name: name, UID: types.UID("uid-" + name), Generation: 1, Labels: map[string]string{"zones": "all", "name": name}, CreationTimestamp: metav1.Now()},
+		ObjectMeta: metav1.ObjectMeta{
+			Namespace:         "dns",
+			Name:              name,
+			UID:               types.UID("uid-" + name),
+			Generation:        1,
+			Labels:            map[string]string{"zones": "all", "name": name},
+			CreationTimestamp: metav1.Now(),
+		},
 		Spec: v1alpha1.DNSServerSpec{
 			Address: "192.0.2.1:53", Role: role,
 			Control: &v1alpha1.Control{Knot: &v1alpha1.Knot{Socket: "/run/" + name}},

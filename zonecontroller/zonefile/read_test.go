@@ -123,8 +123,9 @@ func TestFilesOfOthers(t *testing.T) {
 func TestInvalidFiles(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{
-		"":                                        "db: there is no SOA record: must be a zone file",
-		"www A lb.example.net.\n":                 `db:4: "lb.example.net." is a host name: an A record has an address, and a CNAME record a host name`,
+		"": "db: there is no SOA record: must be a zone file",
+		"www A lb.example.net.\n": `db:4: "lb.example.net." is a host name: an A record has an address, ` +
+			`and a CNAME record a host name`,
 		"www A 192.0.2.1 (\n":                     "db:4: a parenthesis is not closed",
 		"www A 192.0.2.1 )\n":                     "db:4: a parenthesis is closed that was not opened",
 		"\n; x\nwww TXT \"a\nb\"\n":               "db:6: a quote does not end on its line",
