@@ -158,7 +158,9 @@ func features(all []limitsOf) string {
 			types[why] = append(types[why], "**"+l.kind+"** "+strings.Join(which, ", "))
 		}
 	}
-	for _, why := range slices.SortedFunc(maps.Keys(types), func(a, b string) int { return cmp.Or(cmp.Compare(types[a][0], types[b][0]), cmp.Compare(a, b)) }) {
+	for _, why := range slices.SortedFunc(maps.Keys(types), func(a, b string) int {
+		return cmp.Or(cmp.Compare(types[a][0], types[b][0]), cmp.Compare(a, b))
+	}) {
 		fmt.Fprintf(&b, "| %s | %s |\n", strings.Join(types[why], "; "), strings.ReplaceAll(why, "<", `\<`))
 	}
 	return b.String() + "\n"
@@ -228,7 +230,8 @@ func step(l backend.Limits) string {
 
 // Each view has a memory of its own, so two of them may have the same zone.
 func TestViewsInMemoryAreApart(t *testing.T) {
-	const two = "views:\n- {name: a, zones: [example.org], backend: {memory: {}}, rules: [{action: keep}]}\n- {name: b, zones: [example.org], backend: {memory: {}}, rules: [{action: keep}]}\n"
+	const two = "views:\n- {name: a, zones: [example.org], backend: {memory: {}}, rules: [{action: keep}]}\n" +
+		"- {name: b, zones: [example.org], backend: {memory: {}}, rules: [{action: keep}]}\n"
 	if _, err := config.Decode("two.yaml", []byte(two), backendkind.All()); err != nil {
 		t.Error(err)
 	}

@@ -150,7 +150,8 @@ func TestDemoLeavesWhatIsThere(t *testing.T) {
 		t.Errorf("ended with %v after\n%s", err, again)
 	}
 	var once logBuffer
-	if err := run(t.Context(), []string{"demo", "--once", "--folder=" + d.folder, "--answer=127.0.0.1:0"}, nil, &once, &once); err != nil || !strings.Contains(once.String(), "10.20.0.99") {
+	err := run(t.Context(), []string{"demo", "--once", "--folder=" + d.folder, "--answer=127.0.0.1:0"}, nil, &once, &once)
+	if err != nil || !strings.Contains(once.String(), "10.20.0.99") {
 		t.Errorf("--once: %v\n%s", err, &once)
 	}
 }
@@ -164,12 +165,14 @@ func TestDemoOnce(t *testing.T) {
 		"--zone=x..y":        "x..y",
 		"--folder=/dev/null": "--folder=/dev/null",
 	} {
-		if err := run(t.Context(), []string{"demo", args, "--answer=127.0.0.1:0", "--pages=127.0.0.1:0"}, nil, &screen, &screen); err == nil || !strings.Contains(err.Error(), want) {
+		err := run(t.Context(), []string{"demo", args, "--answer=127.0.0.1:0", "--pages=127.0.0.1:0"}, nil, &screen, &screen)
+		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want an error with %s", args, err, want)
 		}
 	}
 	t.Setenv("CUSTOM_IP", "203.0.113.99") // it is for another webhook
-	if err := run(t.Context(), []string{"demo", "--once", "--answer=127.0.0.1:0"}, nil, &screen, &screen); err != nil || !strings.Contains(screen.String(), "All answers are correct") {
+	err := run(t.Context(), []string{"demo", "--once", "--answer=127.0.0.1:0"}, nil, &screen, &screen)
+	if err != nil || !strings.Contains(screen.String(), "All answers are correct") {
 		t.Errorf("%v\n%s", err, &screen)
 	}
 }

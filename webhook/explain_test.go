@@ -15,14 +15,17 @@ func TestExplain(t *testing.T) {
 	pages := "--url=http://" + r.operations
 	for _, typed := range []string{"www.example.org", "WWW.Example.ORG."} {
 		text, err := ask(t, "explain", typed, pages)
-		for _, want := range []string{"www.example.org\n", "view public, zone example.org: pending", "rewrite to hub by rule 1", "    action: rewrite\n", "    target: hub\n"} {
+		for _, want := range []string{
+			"www.example.org\n", "view public, zone example.org: pending", "rewrite to hub by rule 1", "    action: rewrite\n", "    target: hub\n",
+		} {
 			if err != nil || !strings.Contains(text, want) {
 				t.Errorf("%s: no %q in (%v)\n%s", typed, want, err, text)
 			}
 		}
 	}
 	var e page.Explanation
-	if text, err := ask(t, "explain", "www.example.org", pages, "-o", "json"); err != nil || json.Unmarshal([]byte(text), &e) != nil || e.Views[0].RuleText != "action: rewrite\ntarget: hub" {
+	text, err := ask(t, "explain", "www.example.org", pages, "-o", "json")
+	if err != nil || json.Unmarshal([]byte(text), &e) != nil || e.Views[0].RuleText != "action: rewrite\ntarget: hub" {
 		t.Errorf("%v: %s", err, text)
 	}
 	for want, args := range map[string][]string{

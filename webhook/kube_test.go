@@ -104,7 +104,8 @@ func TestListensBeforeItIsReady(t *testing.T) {
 	if status, body := get(t, "http://"+r.operations+"/healthz"); status != http.StatusOK {
 		t.Errorf("not alive: %d %s", status, body)
 	}
-	if status, body := get(t, "http://"+r.operations+"/readyz"); status != http.StatusServiceUnavailable || !strings.Contains(body, "ingresses.networking.k8s.io: not read yet") {
+	status, body := get(t, "http://"+r.operations+"/readyz")
+	if status != http.StatusServiceUnavailable || !strings.Contains(body, "ingresses.networking.k8s.io: not read yet") {
 		t.Errorf("readiness: %d %s", status, body)
 	}
 	if status, body := get(t, "http://"+r.protocol+"/"); status != http.StatusOK || body != `{"include":["example.org"]}` {

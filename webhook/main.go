@@ -88,7 +88,8 @@ func run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.
 			return explain.Run(ctx, program.Version(version), args, stdout, stderr)
 		default:
 			if !strings.HasPrefix(command, "-") {
-				return fmt.Errorf("%q is not a command%s", command, spelling.Suggest(command, []string{"demo", "explain", "plan", "takeover", "help", "version"}))
+				return fmt.Errorf("%q is not a command%s",
+					command, spelling.Suggest(command, []string{"demo", "explain", "plan", "takeover", "help", "version"}))
 			}
 		}
 	}

@@ -29,7 +29,10 @@ import (
 // Whoever comes from another operator brings its environment and its records, which have no owner. The hub has moved since.
 func TestMovingInFromOtherOperators(t *testing.T) {
 	others := []string{"example.org 3600 MX 10 mail.example.net", "example.org 300 TXT \"v=spf1 -all\"", "byhand.example.org 300 A 192.0.2.7"}
-	hub := []string{"example.org 300 A 203.0.113.10", "www.example.org 300 A 203.0.113.10", "*.apps.example.org 300 A 203.0.113.10", "old.example.org 300 CNAME hub.example.net"}
+	hub := []string{
+		"example.org 300 A 203.0.113.10", "www.example.org 300 A 203.0.113.10", "*.apps.example.org 300 A 203.0.113.10",
+		"old.example.org 300 CNAME hub.example.net",
+	}
 	for _, c := range []struct {
 		name    string
 		service func(t *testing.T) map[string]string // the operator's environment, and where the service is
@@ -83,7 +86,8 @@ func TestTakeoverDoesNotAskInVain(t *testing.T) {
 	}
 	cluster := clusterAsking(t, "home.example.org")
 	publishing(t, cluster).put(t, []string{"home.example.org 300 A 203.0.113.10"})
-	if said, err := taken(t, cluster); err == nil || !strings.Contains(said, "set external-dns's --txt-prefix") || strings.Contains(said, "Take them over?") {
+	if said, err := taken(t, cluster); err == nil || !strings.Contains(said, "set external-dns's --txt-prefix") ||
+		strings.Contains(said, "Take them over?") {
 		t.Errorf("got %v, want no question and what is wrong:\n%s", err, said)
 	}
 }
@@ -92,7 +96,8 @@ func TestTakeoverDoesNotAskInVain(t *testing.T) {
 func taken(t *testing.T, kubeconfig string, flags ...string) (said string, err error) {
 	t.Helper()
 	var out bytes.Buffer
-	err = run(t.Context(), append([]string{"takeover", "--kubeconfig=" + kubeconfig, "--"}, flags...), strings.NewReader("y\n"), &out, io.Discard)
+	err = run(t.Context(), append([]string{"takeover", "--kubeconfig=" + kubeconfig, "--"}, flags...),
+		strings.NewReader("y\n"), &out, io.Discard)
 	return out.String(), err
 }
 
@@ -138,8 +143,11 @@ func onAWS(t *testing.T) map[string]string {
 	s := route53test.New(route53test.Options{})
 	t.Cleanup(s.Close)
 	return map[string]string{
-		"CLOUD_PROVIDER": "aws", "AWS_HOSTED_ZONE_ID": s.AddZone(route53test.Zone{Name: "example.org"}), "AWS_DNS_ZONE": "example.org", "AWS_REGION": "eu-central-1",
-		"AWS_ACCESS_KEY_ID": route53test.AccessKeyID, "AWS_SECRET_ACCESS_KEY": route53test.SecretAccessKey,
+		"CLOUD_PROVIDER":     "aws",
+		"AWS_HOSTED_ZONE_ID": s.AddZone(route53test.Zone{Name: "example.org"}),
+		"AWS_DNS_ZONE":       "example.org",
+		"AWS_REGION":         "eu-central-1",
+		"AWS_ACCESS_KEY_ID":  route53test.AccessKeyID, "AWS_SECRET_ACCESS_KEY": route53test.SecretAccessKey,
 		"AWS_ENDPOINT_URL": s.URL, "ROUTE53_REQUESTS_PER_SECOND": "1000",
 	}
 }
@@ -167,9 +175,15 @@ func clusterAsking(t *testing.T, hosts ...string) (kubeconfig string) {
 	t.Helper()
 	var text strings.Builder
 	for i, host := range append(hosts, "www.example.net") {
-		fmt.Fprintf(&text, "---\napiVersion: networking.k8s.io/v1\nkind: Ingress\nmetadata: {name: web-%d}\nspec: {rules: [{host: %q}]}\n", i, host)
+		fmt.Fprintf(
+			&text, "---\napiVersion: networking.k8s.io/v1\nkind: Ingress\nmetadata: {name: web-%d}\nspec: {rules: [{host: %q}]}\n", i, host,
+		)
 	}
-	objects, problems := manifest.Read(manifest.Input{Paths: []string{"-"}, Stdin: strings.NewReader(text.String()), Address: netip.MustParseAddr("10.0.0.1")})
+	objects, problems := manifest.Read(manifest.Input{
+		Paths:   []string{"-"},
+		Stdin:   strings.NewReader(text.String()),
+		Address: netip.MustParseAddr("10.0.0.1"),
+	})
 	if len(problems) > 0 {
 		t.Fatal(problems)
 	}
@@ -219,7 +233,9 @@ func (p publisher) put(t *testing.T, records []string) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		changes = append(changes, backend.Change{New: &backend.RRset{Key: backend.Key{Name: f[0], Type: f[2]}, TTL: ttl, Values: []string{strings.Join(f[3:], " ")}}})
+		changes = append(changes, backend.Change{
+			New: &backend.RRset{Key: backend.Key{Name: f[0], Type: f[2]}, TTL: ttl, Values: []string{strings.Join(f[3:], " ")}},
+		})
 	}
 	if err := p.Backend(0).Apply(t.Context(), p.Configuration().Views[0].CanonicalZones()[0], changes); err != nil {
 		t.Fatal(err)

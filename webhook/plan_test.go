@@ -84,7 +84,10 @@ func TestPlanTakesFlagsOfExternalDNS(t *testing.T) {
 		{[]string{"--source=service"}, ""},
 		{[]string{"--source", "ingress", "--ingress-class=nginx"}, "www.example.org"},
 		{[]string{"--exclude-domains=admin.example.org"}, "www.example.org"},
-		{[]string{"--fqdn-template={{.Name}}.tmpl.example.org", "--combine-fqdn-annotation"}, "admin.example.org admin.tmpl.example.org shop.tmpl.example.org www.example.org"},
+		{
+			[]string{"--fqdn-template={{.Name}}.tmpl.example.org", "--combine-fqdn-annotation"},
+			"admin.example.org admin.tmpl.example.org shop.tmpl.example.org www.example.org",
+		},
 	} {
 		out, err := planned(t, shop, append([]string{"--zone=example.org", "-o=json", "--"}, c.flags...)...)
 		if status := commandline.ExitStatus(0); err != nil && !errors.As(err, &status) {
@@ -152,7 +155,8 @@ func TestPlanOfChangedManifests(t *testing.T) {
 
 // external-dns logs the same warning in each synchronization. The plan has it once.
 func TestPlanHasWarningsOfExternalDNS(t *testing.T) {
-	manifests := strings.Replace(shop, "metadata: {name: shop, ", "metadata: {name: shop, annotations: {external-dns.kubernetes.io/ttl: soon}, ", 1)
+	manifests := strings.Replace(shop, "metadata: {name: shop, ",
+		"metadata: {name: shop, annotations: {external-dns.kubernetes.io/ttl: soon}, ", 1)
 	got, err := planned(t, manifests, "--config="+saved(t, "views.yaml", hubAlone))
 	if !errors.Is(err, plan.Changes) || strings.Count(got, `Note: external-dns: ingress/shop/shop: "soon" is not a valid TTL value`) != 1 {
 		t.Errorf("%v\n%s", err, got)
@@ -162,7 +166,8 @@ func TestPlanHasWarningsOfExternalDNS(t *testing.T) {
 // If a file is invalid, its objects are kept as they were, and the comment on the pull request has the error.
 func TestPlanOfChangedManifestsWithAnInvalidFile(t *testing.T) {
 	config, old, changed := saved(t, "views.yaml", hubAlone), t.TempDir(), t.TempDir()
-	other := strings.NewReplacer("name: admin", "name: other", "admin.example.org", "other.example.org").Replace(shop[strings.Index(shop, "---"):])
+	other := strings.NewReplacer("name: admin", "name: other",
+		"admin.example.org", "other.example.org").Replace(shop[strings.Index(shop, "---"):])
 	for path, text := range map[string]string{
 		old + "/shop.yaml": shop, changed + "/shop.yaml": strings.Replace(shop, "rules:", "\trules:", 1), changed + "/other.yaml": other,
 	} {
@@ -179,7 +184,8 @@ func TestPlanOfChangedManifestsWithAnInvalidFile(t *testing.T) {
 		{changed, old, false, "**DNS:** 1 to create, 1 to delete; 1 unchanged."},
 	} {
 		var out bytes.Buffer
-		err := run(t.Context(), []string{"plan", "--config=" + config, "--file=" + c.to, "--diff=" + c.from, "-o=markdown"}, nil, &out, io.Discard)
+		err := run(t.Context(), []string{"plan", "--config=" + config, "--file=" + c.to, "--diff=" + c.from, "-o=markdown"},
+			nil, &out, io.Discard)
 		if status := commandline.ExitStatus(0); errors.As(err, &status) == c.fails || !strings.HasPrefix(out.String(), c.want) ||
 			!strings.Contains(out.String(), "shop.yaml:") {
 			t.Errorf("%v\n%s\nwant %s", err, &out, c.want)
@@ -188,7 +194,8 @@ func TestPlanOfChangedManifestsWithAnInvalidFile(t *testing.T) {
 }
 
 func TestStrictPlan(t *testing.T) {
-	held := strings.Replace(shop, "metadata: {name: shop, ", "metadata: {name: shop, annotations: {external-dns.kubernetes.io/webhook-view: none}, ", 1)
+	held := strings.Replace(shop, "metadata: {name: shop, ",
+		"metadata: {name: shop, annotations: {external-dns.kubernetes.io/webhook-view: none}, ", 1)
 	held, _, _ = strings.Cut(held, "---")
 	for _, c := range []struct {
 		manifests string
@@ -221,7 +228,9 @@ func TestPlanSaysWhatIsWrong(t *testing.T) {
 	}{
 		{shop, nil, "--zone", ""},
 		{"", []string{"--zone=example.org"}, "no Kubernetes object", ""},
-		{shop + "---\nkind: Ingress\nmetadata: {name: {{ .Release.Name }}}\n", []string{"--zone=example.org"}, "helm template", "www.example.org"},
+		{
+			shop + "---\nkind: Ingress\nmetadata: {name: {{ .Release.Name }}}\n", []string{"--zone=example.org"}, "helm template", "www.example.org",
+		},
 		{shop, []string{"--zone=example.org", "--", "--sauce=ingress"}, "sauce", ""},
 		{shop, []string{"--zone=example.org", "--", "--registry=dynamodb"}, "registry", ""},
 		{shop, []string{"--zone=example.org", "--diff=/nowhere.yaml"}, "--diff", ""},
@@ -255,13 +264,22 @@ func TestPlanLikeADeploymentWithHiddenValues(t *testing.T) {
 	}{
 		{"args: [--source=ingress, --txt-owner-id=one]", nil, ""},
 		{"args: [--source=ingress, --txt-owner-id=$(ID)], env: [{name: ID, value: one}]", nil, ""},
-		{"args: [--source=ingress, --txt-owner-id=$(ID)], env: [{name: ID, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}]", nil, "--txt-owner-id"},
+		{
+			"args: [--source=ingress, --txt-owner-id=$(ID)], env: [{name: ID, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}]",
+			nil,
+			"--txt-owner-id",
+		},
 		{"args: [--source=ingress, --txt-owner-id=$(ID)], envFrom: [{configMapRef: {name: ids}}]", nil, "--txt-owner-id"},
-		{"args: [--source=ingress], env: [{name: EXTERNAL_DNS_TXT_OWNER_ID, valueFrom: {configMapKeyRef: {name: ids, key: id}}}]", nil, "--txt-owner-id"},
+		{
+			"args: [--source=ingress], env: [{name: EXTERNAL_DNS_TXT_OWNER_ID, valueFrom: {configMapKeyRef: {name: ids, key: id}}}]",
+			nil,
+			"--txt-owner-id",
+		},
 		{"args: [--source=ingress, --txt-owner-id=$(ID)], envFrom: [{configMapRef: {name: ids}}]", []string{"--", "--txt-owner-id=one"}, ""},
 		{"args: [--source=ingress, --pdns-api-key=$(KEY)], envFrom: [{secretRef: {name: pdns}}]", nil, ""},
 	} {
-		deployment := "---\napiVersion: apps/v1\nkind: Deployment\nmetadata: {name: external-dns}\nspec: {template: {spec: {containers: [{name: x, " + c.container + "}]}}}\n"
+		deployment := "---\napiVersion: apps/v1\nkind: Deployment\nmetadata: {name: external-dns}\n" +
+			"spec: {template: {spec: {containers: [{name: x, " + c.container + "}]}}}\n"
 		_, err := planned(t, shop+deployment, append([]string{"--zone=example.org", "--like=deployment/external-dns"}, c.flags...)...)
 		if status := commandline.ExitStatus(0); errors.As(err, &status) {
 			err = nil
@@ -289,6 +307,7 @@ func documentedFlag(t *testing.T, page, start string) string {
 
 // Objects annotated for bindy's scout are published as they are, with the flags of docs/moving.md.
 func TestAnnotationsOfBindysScout(t *testing.T) {
+	//nolint:lll // YAML in flow style
 	const services = `
 apiVersion: v1
 kind: Service
@@ -317,7 +336,8 @@ metadata: {name: hidden, namespace: shop}
 spec: {type: LoadBalancer, ports: [{port: 80}]}
 status: {loadBalancer: {ingress: [{ip: 10.1.2.6}]}}
 `
-	got, err := planned(t, services, "--zone=example.org,example.net", "-o=json", "--", "--source=service", "--txt-prefix=_owner-%{record_type}.",
+	got, err := planned(t, services, "--zone=example.org,example.net", "-o=json",
+		"--", "--source=service", "--txt-prefix=_owner-%{record_type}.",
 		"--annotation-filter=bindy.firestoned.io/scout-enabled=true", documentedFlag(t, "moving.md", "--fqdn-template='{{$name := or"))
 	if !errors.Is(err, plan.Changes) {
 		t.Fatal(err)
@@ -341,7 +361,8 @@ status: {loadBalancer: {ingress: [{ip: 10.1.2.6}]}}
 // The flag of docs/central-dns.md by which a Node is published with its internal address.
 func TestNodesWithTheirInternalAddress(t *testing.T) {
 	flag := documentedFlag(t, "central-dns.md", "--fqdn-target-template='{{if eq .Kind \"Node\"}}")
-	const node = "apiVersion: v1\nkind: Node\nmetadata: {name: n1}\nstatus: {addresses: [{type: ExternalIP, address: 198.51.100.1}, {type: InternalIP, address: 10.0.0.1}]}\n"
+	const node = "apiVersion: v1\nkind: Node\nmetadata: {name: n1}\n" +
+		"status: {addresses: [{type: ExternalIP, address: 198.51.100.1}, {type: InternalIP, address: 10.0.0.1}]}\n"
 	for address, flags := range map[string][]string{
 		"198.51.100.1": {"--fqdn-template={{.Name}}.workload01.openmcp.cluster"},
 		"10.0.0.1":     {flag},

@@ -167,12 +167,16 @@ func TestServesAndEnds(t *testing.T) {
 			t.Errorf("%s: %d %q, want %q", url, status, body, want)
 		}
 	}
-	want := `[{"dnsName":"www.example.org","targets":["203.0.113.10"],"recordType":"A","recordTTL":60,"labels":{"resource":"ingress/shop/front"}}]`
+	want := `[{"dnsName":"www.example.org","targets":["203.0.113.10"],"recordType":"A","recordTTL":60,` +
+		`"labels":{"resource":"ingress/shop/front"}}]`
 	if status, body := r.adjust(t); status != http.StatusOK || strings.TrimSpace(body) != want {
 		t.Errorf("adjust: %d\n%s\nwant\n%s", status, body, want)
 	}
 	_, metrics := get(t, "http://"+r.operations+"/metrics")
-	for _, name := range []string{"spokedns_build_info{", "spokedns_config_last_reload_success 1", "spokedns_requests_total{call=\"adjust\",code=\"200\"} 1", "process_resident_memory_bytes", "go_goroutines"} {
+	for _, name := range []string{
+		"spokedns_build_info{", "spokedns_config_last_reload_success 1", "spokedns_requests_total{call=\"adjust\",code=\"200\"} 1",
+		"process_resident_memory_bytes", "go_goroutines",
+	} {
 		if !strings.Contains(metrics, name) {
 			t.Errorf("no metric %s", name)
 		}
@@ -222,10 +226,13 @@ func TestAWebPageGetsNothing(t *testing.T) {
 		return send(t, req)
 	}
 	const record = `{"create":[{"dnsName":"www.example.org","recordType":"A","targets":["203.0.113.66"]}]}`
-	if status, answer := ask(http.MethodPost, "http://"+r.protocol+"/records", "page.example.net:8888", record); status != http.StatusForbidden {
+	status, answer := ask(http.MethodPost, "http://"+r.protocol+"/records", "page.example.net:8888", record)
+	if status != http.StatusForbidden {
 		t.Errorf("a page may write: %d %s", status, answer)
 	}
-	for _, url := range []string{"http://" + r.protocol + "/records", "http://" + r.operations + "/names", "http://" + r.operations + "/metrics"} {
+	for _, url := range []string{
+		"http://" + r.protocol + "/records", "http://" + r.operations + "/names", "http://" + r.operations + "/metrics",
+	} {
 		if status, answer := ask(http.MethodGet, url, "page.example.net:8080", ""); status != http.StatusForbidden {
 			t.Errorf("a page may read %s: %d %s", url, status, answer)
 		}
@@ -283,7 +290,8 @@ func TestNamesWhatNeedsARestart(t *testing.T) {
 	if status, body := send(t, negotiate); status != http.StatusOK || !strings.Contains(body, "example.org") {
 		t.Fatalf("external-dns is told %d %s", status, body)
 	}
-	replace(t, path, strings.Replace(hub("203.0.113.10"), "example.org", "example.net", 1)+"log: {format: json}\nserver: {basicAuth: {username: u, passwordFile: f}}\n")
+	replace(t, path, strings.Replace(hub("203.0.113.10"), "example.org", "example.net",
+		1)+"log: {format: json}\nserver: {basicAuth: {username: u, passwordFile: f}}\n")
 	for _, setting := range []string{"setting=server", "setting=log.format", "restart external-dns"} {
 		eventually(t, setting+" is named", func() bool { return strings.Contains(r.log.String(), setting) })
 	}
@@ -298,7 +306,8 @@ func TestCallsUnderWayEnd(t *testing.T) {
 	}
 	defer conn.Close()
 	const body = "[]"
-	fmt.Fprintf(conn, "POST /adjustendpoints HTTP/1.1\r\nHost: localhost\r\nContent-Type: %s\r\nAccept: %s\r\nContent-Length: %d\r\nExpect: 100-continue\r\n\r\n",
+	fmt.Fprintf(conn, "POST /adjustendpoints HTTP/1.1\r\nHost: localhost\r\nContent-Type: %s\r\n"+
+		"Accept: %s\r\nContent-Length: %d\r\nExpect: 100-continue\r\n\r\n",
 		extdns.MediaType, extdns.MediaType, len(body))
 	answer := make([]byte, 1024)
 	n, err := conn.Read(answer) // the handler has begun to read
@@ -401,13 +410,40 @@ func TestStartFails(t *testing.T) {
 		want string
 	}{
 		{"the address is taken", append(classic, "--no-kubernetes", "--listen="+taken.Addr().String()), "listen for external-dns: "},
-		{"the address for metrics is taken", append(classic, "--no-kubernetes", "--listen=127.0.0.1:0", "--metrics-listen="+taken.Addr().String()), "listen for metrics and probes: "},
-		{"the address for pages is taken", append(classic, "--no-kubernetes", "--listen=127.0.0.1:0", "--metrics-listen=localhost:0", "--pages-listen="+taken.Addr().String()), "listen for pages: "},
-		{"no cluster", append(classic, "--kubeconfig="), "this process does not run in a pod, and has no kubeconfig; set --kubeconfig, or --no-kubernetes"},
+		{
+			"the address for metrics is taken",
+			append(classic, "--no-kubernetes", "--listen=127.0.0.1:0", "--metrics-listen="+taken.Addr().String()),
+			"listen for metrics and probes: ",
+		},
+		{
+			"the address for pages is taken",
+			append(classic, "--no-kubernetes", "--listen=127.0.0.1:0", "--metrics-listen=localhost:0", "--pages-listen="+taken.Addr().String()),
+			"listen for pages: ",
+		},
+		{
+			"no cluster",
+			append(classic, "--kubeconfig="),
+			"this process does not run in a pod, and has no kubeconfig; set --kubeconfig, or --no-kubernetes",
+		},
 		{"no kubeconfig", append(classic, "--kubeconfig=/nowhere"), "kubeconfig: "},
-		{"no certificate", append(classic, "--no-kubernetes", "--listen=127.0.0.1:0", "--tls-cert-file=/nowhere", "--tls-key-file=/nowhere"), "server.tls: open /nowhere"},
-		{"no password", append(classic, "--no-kubernetes", "--basic-auth-username=u", "--basic-auth-password-file=/nowhere"), "server.basicAuth.passwordFile: open /nowhere"},
-		{"no secret", []string{"--zone=example.org", "--no-kubernetes", "--backend=rfc2136", "--listen=127.0.0.1:0", "--metrics-listen=localhost:0", "--rfc2136-servers=a:53", "--rfc2136-tsig-name=k", "--rfc2136-tsig-secret-file=/nowhere"}, "view default, backend rfc2136.tsig.secretFile: \"/nowhere\""},
+		{
+			"no certificate",
+			append(classic, "--no-kubernetes", "--listen=127.0.0.1:0", "--tls-cert-file=/nowhere", "--tls-key-file=/nowhere"),
+			"server.tls: open /nowhere",
+		},
+		{
+			"no password",
+			append(classic, "--no-kubernetes", "--basic-auth-username=u", "--basic-auth-password-file=/nowhere"),
+			"server.basicAuth.passwordFile: open /nowhere",
+		},
+		{
+			"no secret",
+			[]string{
+				"--zone=example.org", "--no-kubernetes", "--backend=rfc2136", "--listen=127.0.0.1:0", "--metrics-listen=localhost:0",
+				"--rfc2136-servers=a:53", "--rfc2136-tsig-name=k", "--rfc2136-tsig-secret-file=/nowhere",
+			},
+			"view default, backend rfc2136.tsig.secretFile: \"/nowhere\"",
+		},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			for _, env := range []string{"KUBECONFIG", "KUBERNETES_SERVICE_HOST", "HOME"} {

@@ -20,8 +20,11 @@ func TestZonesOfTheWebhookBehind(t *testing.T) {
 		behind.Load().ServeHTTP(w, r)
 	}))
 	t.Cleanup(way.Close)
-	front := start(t, "--config="+configFile(t, "views: [{name: public, backend: {chain: {url: \""+way.URL+"\"}}}]\nkubernetes: {enabled: false}\n"))
-	if status, body := get(t, "http://"+front.operations+"/readyz"); status != http.StatusServiceUnavailable || !strings.Contains(body, "which zones") {
+	front := start(
+		t, "--config="+configFile(t, "views: [{name: public, backend: {chain: {url: \""+way.URL+"\"}}}]\nkubernetes: {enabled: false}\n"),
+	)
+	status, body := get(t, "http://"+front.operations+"/readyz")
+	if status != http.StatusServiceUnavailable || !strings.Contains(body, "which zones") {
 		t.Errorf("ready is %d %s before the webhook behind it is up", status, body)
 	}
 	if status, _ := get(t, "http://"+front.protocol+"/"); status != http.StatusServiceUnavailable {
@@ -43,7 +46,9 @@ func TestZonesOfTheWebhookBehind(t *testing.T) {
 
 // What ends before anything was published ends like everything else.
 func TestEndWhileWaitingForZones(t *testing.T) {
-	front := start(t, "--config="+configFile(t, "views: [{name: public, backend: {chain: {url: \"http://127.0.0.1:1\"}}}]\nkubernetes: {enabled: false}\n"))
+	front := start(
+		t, "--config="+configFile(t, "views: [{name: public, backend: {chain: {url: \"http://127.0.0.1:1\"}}}]\nkubernetes: {enabled: false}\n"),
+	)
 	if err := front.stop(t); err != nil {
 		t.Error(err)
 	}

@@ -18,7 +18,12 @@ func TestErrorReadsFromTheOutsideIn(t *testing.T) {
 		err  *backend.Error
 		want string
 	}{
-		{&backend.Error{Op: "rfc2136: update", Zone: "example.org", Key: backend.Key{Name: "www.example.org", Type: "A"}, Err: errors.New("refused")},
+		{&backend.Error{
+			Op:   "rfc2136: update",
+			Zone: "example.org",
+			Key:  backend.Key{Name: "www.example.org", Type: "A"},
+			Err:  errors.New("refused"),
+		},
 			"rfc2136: update example.org: www.example.org A: refused"},
 		{&backend.Error{Op: "etcd: list", Zone: "example.org", Err: io.ErrUnexpectedEOF}, "etcd: list example.org: unexpected EOF"},
 		{&backend.Error{Op: "etcd: open", Err: io.EOF}, "etcd: open: EOF"},
@@ -69,7 +74,8 @@ func TestUnfinishedNamesTheNextChange(t *testing.T) {
 	cancel()
 	next := backend.RRset{Key: backend.Key{Name: "next.example.org", Type: "A"}}
 	err := backend.Unfinished(ctx, "etcd: apply", "example.org", []backend.Change{{New: &next}, {Old: &next}}, 40)
-	want := "etcd: apply example.org: next.example.org A: 40 of 42 changes were made before the timeout; this one is the next: context canceled"
+	want := "etcd: apply example.org: next.example.org A: 40 of 42 changes were made before the timeout; " +
+		"this one is the next: context canceled"
 	if err.Error() != want || backend.KindOf(err) != backend.Temporary || !errors.Is(err, context.Canceled) {
 		t.Errorf("%v", err)
 	}

@@ -111,7 +111,8 @@ func TestCheck(t *testing.T) {
 			t.Errorf("%s: %v, want one with %q", c.name, err, c.want)
 		}
 	}
-	if err := (backend.Limits{Types: []string{"TXT"}}).Check("example.org", set("a.example.org", "TXT", strings.Repeat("x", 65001))); err == nil {
+	err := (backend.Limits{Types: []string{"TXT"}}).Check("example.org", set("a.example.org", "TXT", strings.Repeat("x", 65001)))
+	if err == nil {
 		t.Error("a text that fits no message was accepted")
 	}
 }

@@ -89,7 +89,11 @@ func TestSequence(t *testing.T) {
 		{"A to AAAA has no gap", []backend.Change{remove("www", "A"), create("www", "AAAA")}, "+www AAAA, -www A, "},
 		{"A to CNAME", []backend.Change{create("www", "CNAME"), remove("www", "A"), remove("a-www", "TXT"), create("cname-www", "TXT")},
 			"+cname-www TXT, -www A, +www CNAME, -a-www TXT, "},
-		{"CNAME to A and AAAA", []backend.Change{create("www", "A"), create("www", "AAAA"), remove("www", "CNAME")}, "-www CNAME, +www A, +www AAAA, "},
+		{
+			"CNAME to A and AAAA",
+			[]backend.Change{create("www", "A"), create("www", "AAAA"), remove("www", "CNAME")},
+			"-www CNAME, +www A, +www AAAA, ",
+		},
 		{"CNAME update is no swap", []backend.Change{remove("www", "A"), update("www", "CNAME")}, "~www CNAME, -www A, "},
 		{"update", []backend.Change{update("www", "A"), update("a-www", "TXT")}, "~a-www TXT, ~www A, "},
 	} {

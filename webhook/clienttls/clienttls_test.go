@@ -112,7 +112,12 @@ func TestARenewedCertificateIsUsed(t *testing.T) {
 	server.StartTLS()
 	defer server.Close()
 
-	files := clienttls.Files{CAFile: ca, CertFile: filepath.Join(dir, "client.crt"), KeyFile: filepath.Join(dir, "client.key"), ServerName: "server.test"}
+	files := clienttls.Files{
+		CAFile:     ca,
+		CertFile:   filepath.Join(dir, "client.crt"),
+		KeyFile:    filepath.Join(dir, "client.key"),
+		ServerName: "server.test",
+	}
 	issue(t, "first", files.CertFile, files.KeyFile)
 	config, err := files.Config()
 	if err != nil {

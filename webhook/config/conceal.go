@@ -16,8 +16,8 @@ import (
 )
 
 // conceal hides secrets in the text of a configuration, which can be invalid. It shows a value only if its key is a known setting that is
-// not secret, or is similar to one and to no secret. So a password under a misspelt key is hidden, too. The number of lines, and the columns
-// before a hidden value, do not change.
+// not secret, or is similar to one and to no secret. So a password under a misspelt key is hidden, too. The number of lines, and the
+// columns before a hidden value, do not change.
 func (k Kinds) conceal(src string) string {
 	c := concealer{kinds: k}
 	var b strings.Builder

@@ -211,7 +211,11 @@ func TestMistakes(t *testing.T) {
 		{"an unknown format", good + "log: {format: xml}\n", []string{`log.format: "xml": must be text or json`}},
 		{"a setting twice", good + good, []string{`mapping key "views" already defined`}},
 		{"no YAML", "views: [\n", []string{": not valid YAML: "}},
-		{"a wrong indentation", "views:\n- name: a\n zones: [b]\n", []string{":3:2: not valid YAML: value is not allowed in this context: the settings of one mapping must begin in the same column"}},
+		{
+			"a wrong indentation",
+			"views:\n- name: a\n zones: [b]\n",
+			[]string{":3:2: not valid YAML: value is not allowed in this context: the settings of one mapping must begin in the same column"},
+		},
 		{"a tab", "views:\n\t- name: a\n", []string{"cannot start any token: a line must be indented with spaces, not with tabs"}},
 		{"brackets without end", "views:\n" + strings.Repeat("[", 50_000), []string{"config.yaml: line 2: too complex"}},
 		{

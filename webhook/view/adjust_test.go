@@ -28,7 +28,12 @@ func hub() setup {
 }
 
 func ingress(name, class string, hosts ...string) *claim.Claim {
-	return &claim.Claim{Ref: claim.Ref{Kind: "ingress", Namespace: "shop", Name: name}, Hosts: hosts, IngressClass: class, Targets: []string{"10.0.0.1"}}
+	return &claim.Claim{
+		Ref:          claim.Ref{Kind: "ingress", Namespace: "shop", Name: name},
+		Hosts:        hosts,
+		IngressClass: class,
+		Targets:      []string{"10.0.0.1"},
+	}
 }
 
 func labelled(e *endpoint.Endpoint, resource string) *endpoint.Endpoint {
@@ -106,7 +111,8 @@ func TestAdjustWithImpossibleNames(t *testing.T) {
 // A record that the view cannot store is skipped and logged once, and an existing record with its key is not deleted.
 func TestAdjustHoldsWhatItRefuses(t *testing.T) {
 	r := start(t, one())
-	r.backends[0].Put("example.org", backend.RRset{Key: backend.Key{Name: "m.example.org", Type: "MX"}, TTL: 77e9, Values: []string{"10 mail.example.org"}})
+	r.backends[0].Put("example.org",
+		backend.RRset{Key: backend.Key{Name: "m.example.org", Type: "MX"}, TTL: 77e9, Values: []string{"10 mail.example.org"}})
 	for range 2 {
 		check(t, "adjusted", lines(r.adjust(t,
 			record("MX", "M.example.org", "ten mail"), record("MX", "new.example.org", "nonsense"),
@@ -181,7 +187,8 @@ func TestAdjustWithoutFactsFails(t *testing.T) {
 	down.set(errDown, nil)
 	r2 := start(t, setup{views: s.views, targets: s.targets, change: s.change, wrap: s.wrap})
 	down.set(errDown, nil)
-	if out, err := r2.Adjust(t.Context(), eps{a("www.example.org", "10.0.0.1")}); err == nil || !strings.Contains(err.Error(), "connection refused") {
+	out, err := r2.Adjust(t.Context(), eps{a("www.example.org", "10.0.0.1")})
+	if err == nil || !strings.Contains(err.Error(), "connection refused") {
 		t.Errorf("nothing known of what is published: got %s, %v", lines(out), err)
 	}
 }
@@ -229,7 +236,9 @@ func (panicking) List(context.Context, string) ([]backend.RRset, error) { panic(
 
 // A view whose name begins with another's must not come between the records of that one.
 func TestSetIdentifiersJoinInEachView(t *testing.T) {
-	r := start(t, setup{views: []policy.View{{Name: "hub", Zones: []string{"example.org"}}, {Name: "hub-test", Zones: []string{"example.org"}}}})
+	r := start(t, setup{
+		views: []policy.View{{Name: "hub", Zones: []string{"example.org"}}, {Name: "hub-test", Zones: []string{"example.org"}}},
+	})
 	blue := a("www.example.org", "192.0.2.2")
 	blue.SetIdentifier = "blue"
 	check(t, "adjusted", lines(r.adjust(t, a("www.example.org", "192.0.2.1"), blue)),
@@ -238,5 +247,6 @@ func TestSetIdentifiersJoinInEachView(t *testing.T) {
 
 func TestHostNamesOfTargetsInEveryLanguage(t *testing.T) {
 	r := start(t, one())
-	check(t, "adjusted", lines(r.adjust(t, record("CNAME", "www.example.org", "Öl.example.net"))), "www.example.org CNAME 5m0s xn--l-0ga.example.net")
+	check(t, "adjusted", lines(r.adjust(t, record("CNAME", "www.example.org", "Öl.example.net"))),
+		"www.example.org CNAME 5m0s xn--l-0ga.example.net")
 }

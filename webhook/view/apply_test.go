@@ -88,7 +88,8 @@ func TestApplyIsolatesWhatItRefuses(t *testing.T) {
 
 func TestApplyTellsConflicts(t *testing.T) {
 	r := start(t, one())
-	r.backends[0].Put("example.org", backend.RRset{Key: backend.Key{Name: "www.example.org", Type: "A"}, TTL: 300e9, Values: []string{"203.0.113.1"}})
+	r.backends[0].Put("example.org",
+		backend.RRset{Key: backend.Key{Name: "www.example.org", Type: "A"}, TTL: 300e9, Values: []string{"203.0.113.1"}})
 	err := r.Apply(t.Context(), &plan.Changes{
 		UpdateOld: eps{a("www.example.org", "192.0.2.1")}, UpdateNew: eps{a("www.example.org", "192.0.2.2")},
 		Create: eps{a("new.example.org", "192.0.2.1")},
@@ -109,7 +110,8 @@ func TestApplyTellsConflicts(t *testing.T) {
 func TestOwnershipTextsAreAdopted(t *testing.T) {
 	r := start(t, one())
 	text := func(value string) {
-		r.backends[0].Put("example.org", backend.RRset{Key: backend.Key{Name: "a-www.example.org", Type: "TXT"}, TTL: 300e9, Values: []string{value}})
+		r.backends[0].Put("example.org",
+			backend.RRset{Key: backend.Key{Name: "a-www.example.org", Type: "TXT"}, TTL: 300e9, Values: []string{value}})
 	}
 	text("heritage=external-dns,external-dns/owner=me,external-dns/resource=ingress/a/b")
 	create := plan.Changes{Create: eps{a("www.example.org", "192.0.2.1"), owner("me", "a", "www.example.org")}}
@@ -164,7 +166,8 @@ func TestOneViewDownStopsNoOther(t *testing.T) {
 	backends[0].set(nil, errDown)
 	err := r.Apply(t.Context(), &plan.Changes{Create: eps{
 		in("public", a("www.example.org", "192.0.2.1")), in("internal", a("www.example.org", "10.0.0.1"))}})
-	if err == nil || !strings.Contains(err.Error(), "1 of 2 changes made; view public: flaky: update example.org: connection refused (temporary)") {
+	if err == nil ||
+		!strings.Contains(err.Error(), "1 of 2 changes made; view public: flaky: update example.org: connection refused (temporary)") {
 		t.Errorf("error %v", err)
 	}
 	check(t, "records", lines(r.records(t)), "www.example.org A 5m0s 10.0.0.1 (internal)")
@@ -179,7 +182,8 @@ func TestDryRunChangesNothing(t *testing.T) {
 		t.Errorf("records: %s", lines(got))
 	}
 	r.apply(t, plan.Changes{Create: eps{a("www.example.org", "192.0.2.1")}}) // external-dns asks in every loop
-	if n := strings.Count(r.log.String(), `level=INFO msg="dry run: would change"`); n != 1 || r.counter(t, "spokedns_changes_total", "result", "dry_run") != 2 {
+	n := strings.Count(r.log.String(), `level=INFO msg="dry run: would change"`)
+	if n != 1 || r.counter(t, "spokedns_changes_total", "result", "dry_run") != 2 {
 		t.Errorf("said %d times:\n%s", n, r.log)
 	}
 }
@@ -201,7 +205,9 @@ func TestMassDeletionWithOldOwnershipTexts(t *testing.T) {
 	all := many(30, "h%d.example.org")
 	r.apply(t, plan.Changes{Create: all})
 	for i := range 30 {
-		r.apply(t, plan.Changes{Create: eps{record("TXT", fmt.Sprintf("old-h%d.example.org", i), `"heritage=external-dns,external-dns/owner=me"`)}})
+		r.apply(t, plan.Changes{
+			Create: eps{record("TXT", fmt.Sprintf("old-h%d.example.org", i), `"heritage=external-dns,external-dns/owner=me"`)},
+		})
 	}
 	if err := r.Apply(t.Context(), &plan.Changes{Delete: all}); err == nil || !strings.Contains(err.Error(), "refused to delete 30 records") {
 		t.Errorf("error %v", err)
@@ -214,7 +220,8 @@ func TestRepeatedChangeIsNamed(t *testing.T) {
 		r.apply(t, plan.Changes{Create: eps{a("www.example.org", "192.0.2.1")}})
 		r.backends[0].Remove("example.org", backend.Key{Name: "www.example.org", Type: "A"})
 	}
-	if n := r.counter(t, "spokedns_repeated_changes_total"); n != 1 || !strings.Contains(r.log.String(), "the same change in every synchronization") {
+	n := r.counter(t, "spokedns_repeated_changes_total")
+	if n != 1 || !strings.Contains(r.log.String(), "the same change in every synchronization") {
 		t.Errorf("%v repeats are counted; log:\n%s", n, r.log)
 	}
 }
@@ -236,7 +243,8 @@ func TestTheSameFailureIsLoggedOnce(t *testing.T) {
 	if n := r.counter(t, "spokedns_changes_total", "result", "error"); n != 18 {
 		t.Errorf("%v errors are counted, want 3 times 6", n)
 	}
-	if notes := r.Notes(); len(notes) != 1 || !strings.Contains(notes[0], "6 changes failed in the last synchronization, such as to create h0.example.org A") {
+	if notes := r.Notes(); len(notes) != 1 ||
+		!strings.Contains(notes[0], "6 changes failed in the last synchronization, such as to create h0.example.org A") {
 		t.Errorf("notes: %q", notes)
 	}
 	for range 2 { // nothing is asked for any more
@@ -252,8 +260,11 @@ func TestOneTimeoutIsNotTheEnd(t *testing.T) {
 	s := one()
 	s.wrap = func(b backend.Backend) backend.Backend { return timingOut{b} }
 	r := start(t, s)
-	err := r.Apply(t.Context(), &plan.Changes{Create: eps{a("a.example.org", "192.0.2.1"), a("b.example.org", "192.0.2.1"), a("c.example.org", "192.0.2.1")}})
-	if err == nil || !strings.HasPrefix(err.Error(), "2 of 3 changes made; view public: test: update: a.example.org A: context deadline exceeded") {
+	err := r.Apply(t.Context(), &plan.Changes{
+		Create: eps{a("a.example.org", "192.0.2.1"), a("b.example.org", "192.0.2.1"), a("c.example.org", "192.0.2.1")},
+	})
+	if err == nil ||
+		!strings.HasPrefix(err.Error(), "2 of 3 changes made; view public: test: update: a.example.org A: context deadline exceeded") {
 		t.Errorf("error %v", err)
 	}
 }
@@ -296,7 +307,8 @@ func TestLargeApplyTellsItsProgress(t *testing.T) {
 	if got := len(r.records(t)); got != 24_000 {
 		t.Errorf("%d records", got)
 	}
-	if made, late := r.counter(t, "spokedns_changes_total", "result", "success"), r.counter(t, "spokedns_changes_total", "result", "late"); made != 24_000 || late != 36_000 {
+	made, late := r.counter(t, "spokedns_changes_total", "result", "success"), r.counter(t, "spokedns_changes_total", "result", "late")
+	if made != 24_000 || late != 36_000 {
 		t.Errorf("%v made and %v late are counted", made, late)
 	}
 }

@@ -134,7 +134,10 @@ func TestCRDRegistryForgetsRemovedZones(t *testing.T) {
 	}
 	r := start(t, s)
 	in := func(view, name string) *endpoint.Endpoint { return a(name, "192.0.2.1").WithSetIdentifier(view) }
-	r.apply(t, plan.Changes{Delete: eps{in("public", "www.example.net"), in("gone", "www.example.org")}, Create: eps{in("public", "www.example.org")}})
+	r.apply(t, plan.Changes{
+		Delete: eps{in("public", "www.example.net"), in("gone", "www.example.org")},
+		Create: eps{in("public", "www.example.org")},
+	})
 	if got := lines(r.records(t)); !strings.Contains(got, "www.example.org A") {
 		t.Errorf("published is\n%s", got)
 	}
@@ -143,8 +146,12 @@ func TestCRDRegistryForgetsRemovedZones(t *testing.T) {
 // The log says once how to delete a manual record or to hand it over to external-dns, and both work.
 func TestManualRecordIsHandedOver(t *testing.T) {
 	for name, mend := range map[string]backend.Change{
-		"deleted":     {Old: address("x.example.org", "10.0.0.1")},
-		"handed over": {New: &backend.RRset{Key: backend.Key{Name: "_owner-a.x.example.org", Type: "TXT"}, TTL: 300e9, Values: []string{"heritage=external-dns,external-dns/owner=spoke-1"}}},
+		"deleted": {Old: address("x.example.org", "10.0.0.1")},
+		"handed over": {New: &backend.RRset{
+			Key:    backend.Key{Name: "_owner-a.x.example.org", Type: "TXT"},
+			TTL:    300e9,
+			Values: []string{"heritage=external-dns,external-dns/owner=spoke-1"},
+		}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			in, _ := newCRD(t)

@@ -36,7 +36,11 @@ func patient(t *testing.T, change func(*setup)) (l *externalDNS, warnings *[]str
 	if change != nil {
 		change(&s)
 	}
-	l = newExternalDNS(t, one(), externaldns.Config{TXTOwnerID: "me", ManagedDNSRecordTypes: []string{"A", "TXT"}, TXTPrefix: "_owner-%{record_type}."})
+	l = newExternalDNS(t, one(), externaldns.Config{
+		TXTOwnerID:            "me",
+		ManagedDNSRecordTypes: []string{"A", "TXT"},
+		TXTPrefix:             "_owner-%{record_type}.",
+	})
 	l.own = ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "me", TXTPrefix: "_owner-%{record_type}."})
 	l.configure(t, s)
 	return l, warnings
@@ -104,18 +108,35 @@ func TestHowLongUnrequestedNamesAreKept(t *testing.T) {
 		want   time.Duration
 		why    string
 	}{
-		"its object is deleted": {nil, func(object) []object { return nil }, nil, deleteAfter, "neither external-dns nor a known object requests it. If that does not change, it is deleted at"},
+		"its object is deleted": {
+			nil, func(object) []object { return nil }, nil, deleteAfter,
+			"neither external-dns nor a known object requests it. If that does not change, it is deleted at",
+		},
 		"it names another host": {nil, func(o object) []object {
 			return []object{o.withClaim(func(c *claim.Claim) { c.Hosts = []string{"x.example.org"} })}
 		}, nil, deleteAfter, "nor a known object requests it"},
-		"it names it no more":    {nil, func(o object) []object { return []object{o.withClaim(func(c *claim.Claim) { c.Hosts = nil })} }, nil, deleteAfter, "nor a known object requests it"},
-		"its kind is not served": {nil, func(object) []object { return nil }, func(x *claim.Index) { x.Watch("ingress", false, "") }, deleteAfter, "nor a known object requests it"},
-		"its kind is not wanted": {nil, func(object) []object { return nil }, func(x *claim.Index) { x.Watch("ingress", false, claim.NotWanted) }, 5 * time.Minute, "add the kind there, or its --source"},
-		"its kind cannot be read": {nil, func(object) []object { return nil }, func(x *claim.Index) { x.Watch("ingress", false, "forbidden") }, maxWait,
+		"it names it no more": {
+			nil, func(o object) []object { return []object{o.withClaim(func(c *claim.Claim) { c.Hosts = nil })} },
+			nil, deleteAfter, "nor a known object requests it",
+		},
+		"its kind is not served": {
+			nil, func(object) []object { return nil }, func(x *claim.Index) { x.Watch("ingress", false, "") },
+			deleteAfter, "nor a known object requests it",
+		},
+		"its kind is not wanted": {
+			nil, func(object) []object { return nil }, func(x *claim.Index) { x.Watch("ingress", false, claim.NotWanted) },
+			5 * time.Minute, "add the kind there, or its --source",
+		},
+		"its kind cannot be read": {nil, func(object) []object { return nil }, func(x *claim.Index) {
+			x.Watch("ingress", false, "forbidden")
+		}, maxWait,
 			"cannot check whether ingress/shop/www still requests it: forbidden"},
 		"external-dns does not see it": {nil, func(o object) []object { return []object{o.filteredOut()} }, nil, 5 * time.Minute,
 			"ingress/shop/www requests the name, but external-dns does not report the object. Probable cause: a missing --source"},
-		"its Route is not accepted": {route, unserved("www.example.org"), nil, keepAddresses, "httproute/shop/www requests the name, but no Gateway accepts the route. Check the route's Accepted condition"},
+		"its Route is not accepted": {
+			route, unserved("www.example.org"), nil, keepAddresses,
+			"httproute/shop/www requests the name, but no Gateway accepts the route. Check the route's Accepted condition",
+		},
 		"its listener is gone":      {route, unserved(""), nil, keepAddresses, "no Gateway accepts the route"},
 		"it is swapped for a Route": {nil, unserved("*.example.org"), nil, keepAddresses, "no Gateway accepts the route"},
 		"its target is impossible": {nil, func(o object) []object {
@@ -225,7 +246,8 @@ func TestMassDeletionIsBlocked(t *testing.T) {
 		}
 		time.Sleep(deleteAfter)
 		count("for half a minute", 128)
-		const why = `refused to delete 100 records in view public, zone example.org: that is more than 50% of the records of owner "me", for namespace b. `
+		const why = `refused to delete 100 records in view public, ` +
+			`zone example.org: that is more than 50% of the records of owner "me", for namespace b. `
 		if len(*warnings) != 1 || !strings.HasPrefix((*warnings)[0], "DeletionsRefused: "+why) || len(l.rig.Health().Stopped) != 1 {
 			t.Errorf("the warnings are %q, want once %q", *warnings, why)
 		}
@@ -271,10 +293,12 @@ func TestNamesOfAMissingSource(t *testing.T) {
 					a[i] = a[i].filteredOut()
 				}
 				l.have(slices.Concat(a, b))
-				if lasted := l.publishedFor(t, "h0.a.example.org"); (lasted == maxWait) != c.stay || !c.stay && lasted.Round(time.Minute) != 5*time.Minute {
+				lasted := l.publishedFor(t, "h0.a.example.org")
+				if (lasted == maxWait) != c.stay || !c.stay && lasted.Round(time.Minute) != 5*time.Minute {
 					t.Errorf("the names stand for %v; log:\n%s", lasted, l.rig.log)
 				}
-				if log := l.rig.log.String(); strings.Count(log, "external-dns no longer requests it") > c.missing || !strings.Contains(log, "Probable cause: ") {
+				if log := l.rig.log.String(); strings.Count(log, "external-dns no longer requests it") > c.missing ||
+					!strings.Contains(log, "Probable cause: ") {
 					t.Errorf("it is not said, or too often:\n%s", log)
 				}
 			})
@@ -302,7 +326,9 @@ func TestRequestedNamesAreNeverDeleted(t *testing.T) {
 		steps := rapid.SliceOfN(rapid.Custom(func(t *rapid.T) step {
 			return step{
 				rapid.SampledFrom([]string{"x", "y", "z"}).Draw(t, "host"),
-				rapid.SampledFrom([]string{"served", "served", "gone", "gone", "pending", "unserved", "unseen", "closed", "open", "away", "back", "restart"}).Draw(t, "what"),
+				rapid.SampledFrom([]string{
+					"served", "served", "gone", "gone", "pending", "unserved", "unseen", "closed", "open", "away", "back", "restart",
+				}).Draw(t, "what"),
 				rapid.SampledFrom([]int{1, 2, 10, 29, 31, 70}).Draw(t, "seconds"),
 			}
 		}), 1, 25).Draw(rt, "steps")

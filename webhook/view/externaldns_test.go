@@ -36,7 +36,11 @@ type object struct {
 // drawObject draws an object. There are few hosts and addresses, so objects often share them.
 func drawObject(t *rapid.T, number int) object {
 	draw := func(name string, from ...string) string { return rapid.SampledFrom(from).Draw(t, name) }
-	ref := claim.Ref{Kind: draw("kind", "ingress", "ingress", "service", "crd"), Namespace: draw("namespace", "a", "b"), Name: "o" + strconv.Itoa(number)}
+	ref := claim.Ref{
+		Kind:      draw("kind", "ingress", "ingress", "service", "crd"),
+		Namespace: draw("namespace", "a", "b"),
+		Name:      "o" + strconv.Itoa(number),
+	}
 	host := draw("host", "w.example.org", "www.example.org", "*.apps.example.org", "x.apps.example.org", "www.sub.example.org")
 	o := object{claim: &claim.Claim{Ref: ref, Hosts: []string{host}}}
 	var ttl endpoint.TTL
@@ -106,7 +110,9 @@ func (complete) Resolve(context.Context, []claim.Ref) error { return nil }
 func (complete) Synced() error                              { return nil }
 
 func newExternalDNS(t *testing.T, s setup, config externaldns.Config) *externalDNS {
-	l := &externalDNS{index: claim.NewIndex(), zones: map[string]backend.Backend{}, chance: rand.New(rand.NewPCG(1, 2)), config: config, between: func() {}}
+	l := &externalDNS{
+		index: claim.NewIndex(), zones: map[string]backend.Backend{}, chance: rand.New(rand.NewPCG(1, 2)), config: config, between: func() {},
+	}
 	for _, kind := range claim.Kinds() {
 		l.index.Watch(kind, true, "")
 	}
@@ -294,8 +300,11 @@ func drawSetup(t *rapid.T) setup {
 		return r
 	}), 0, 3)
 	s := setup{
-		targets: map[string]policy.Target{"hub": {Static: []string{"203.0.113.10", "2001:db8::10"}}, "name": {Static: []string{"hub.example.net"}}},
-		views:   []policy.View{{Name: "one", Zones: []string{"example.org"}, Rules: rules.Draw(t, "rules")}},
+		targets: map[string]policy.Target{
+			"hub":  {Static: []string{"203.0.113.10", "2001:db8::10"}},
+			"name": {Static: []string{"hub.example.net"}},
+		},
+		views: []policy.View{{Name: "one", Zones: []string{"example.org"}, Rules: rules.Draw(t, "rules")}},
 	}
 	if rapid.Bool().Draw(t, "two views") {
 		s.views = append(s.views, policy.View{Name: "one-more", Zones: []string{"example.org", "sub.example.org"}, Rules: rules.Draw(t, "rules")})

@@ -165,7 +165,8 @@ func TestOnlyFormerAddressesMove(t *testing.T) {
 		a("two.example.org", "8.8.4.4", "8.8.8.8"), owner("hub", "A", "two.example.org"),
 	}})
 	// All are external-dns's and asked for, but what stands for two of them is not the site's alone.
-	r.adjust(t, a("old.example.org", "10.0.0.1"), a("new.example.org", "10.0.0.1"), a("hand.example.org", "10.0.0.1"), a("two.example.org", "10.0.0.1"))
+	r.adjust(t, a("old.example.org", "10.0.0.1"), a("new.example.org", "10.0.0.1"),
+		a("hand.example.org", "10.0.0.1"), a("two.example.org", "10.0.0.1"))
 	w.v4 = append(w.v4, "9.9.9.9")
 	if moved := r.failOver(t); moved != (view.Moved{Records: 2}) {
 		t.Errorf("moved %+v, want two", moved)
@@ -405,7 +406,8 @@ func TestAServiceThatHangsStopsNoOther(t *testing.T) {
 		r := start(t, s)
 		r.apply(t, plan.Changes{Create: r.adjust(t, a("www.example.org", "10.0.0.1"))})
 		r.records(t)
-		r.apply(t, plan.Changes{Create: []*endpoint.Endpoint{in("public", a("other.internal.example.org", "10.0.0.2"))}}) // so that it has to be listed
+		// so that it has to be listed
+		r.apply(t, plan.Changes{Create: []*endpoint.Endpoint{in("public", a("other.internal.example.org", "10.0.0.2"))}})
 		w.v4 = append(w.v4, "9.9.9.9")
 		down.Store(true)
 		ctx, cancel := context.WithTimeout(t.Context(), 15*time.Second)

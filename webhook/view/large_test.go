@@ -51,7 +51,9 @@ func TestMemoryOfALargeApply(t *testing.T) {
 			fmt.Fprintf(to, `,{"dnsName":"host%d.example.org","targets":[%q],"recordType":"A","recordTTL":300,%s"}}`, i, address, labels)
 		}
 		for i := range names {
-			fmt.Fprintf(to, `,{"dnsName":"a-host%d.example.org","targets":["\"heritage=external-dns,external-dns/owner=me\""],"recordType":"TXT",%shost%d.example.org"}}`,
+			fmt.Fprintf(to,
+				`,{"dnsName":"a-host%d.example.org","targets":["\"heritage=external-dns,external-dns/owner=me\""],`+
+					`"recordType":"TXT",%shost%d.example.org"}}`,
 				i, labels, i)
 		}
 		fmt.Fprint(to, `]`)

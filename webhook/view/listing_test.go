@@ -46,7 +46,11 @@ func TestPagesLoseAndDoubleNoName(t *testing.T) {
 		x := claim.NewIndex()
 		r := start(t, setup{
 			views: []policy.View{
-				{Name: "public", Zones: []string{"example.org"}, Rules: []policy.Rule{{Match: policy.Match{Namespaces: []string{"b"}}, Action: policy.Drop}}},
+				{
+					Name:  "public",
+					Zones: []string{"example.org"},
+					Rules: []policy.Rule{{Match: policy.Match{Namespaces: []string{"b"}}, Action: policy.Drop}},
+				},
 				{Name: "internal", Zones: []string{"example.org", "sub.example.org"}},
 			},
 			change: func(c *view.Config) { c.Claims = complete{x} },
@@ -62,7 +66,8 @@ func TestPagesLoseAndDoubleNoName(t *testing.T) {
 		both := []string{"public", "internal"}
 		var asked eps
 		for i := range rapid.IntRange(0, 40).Draw(rt, "objects") {
-			host := draw("host", "w", "www", "*.apps", "x.apps", "a.sub", "b.sub", "h"+fmt.Sprint(i)) + draw("zone", ".example.org", ".example.org", ".example.net")
+			host := draw("host", "w", "www", "*.apps", "x.apps", "a.sub", "b.sub",
+				"h"+fmt.Sprint(i)) + draw("zone", ".example.org", ".example.org", ".example.net")
 			ref := claim.Ref{Kind: "ingress", Namespace: draw("namespace", "a", "b"), Name: fmt.Sprint(i)}
 			x.Put(&claim.Claim{Ref: ref, Hosts: []string{host}, Targets: []string{"10.0.0.1"}})
 			if rapid.Bool().Draw(rt, "asked") {
@@ -102,8 +107,12 @@ func TestPagesLoseAndDoubleNoName(t *testing.T) {
 			rt.Fatalf("%d names, want %d", len(all), len(want))
 		}
 		q := view.Query{
-			Text: draw("text", "", "s", ".sub"), View: draw("view", "", "public", "internal"), Zone: draw("in zone", "", "example.org", "sub.example.org"),
-			State: view.State(draw("state", "", "published", "dropped", "unasked", "foreign")), Namespace: draw("of namespace", "", "a", "b"), Limit: 3,
+			Text:      draw("text", "", "s", ".sub"),
+			View:      draw("view", "", "public", "internal"),
+			Zone:      draw("in zone", "", "example.org", "sub.example.org"),
+			State:     view.State(draw("state", "", "published", "dropped", "unasked", "foreign")),
+			Namespace: draw("of namespace", "", "a", "b"),
+			Limit:     3,
 		}
 		found := r.pages(rt, q)
 		chosen := slices.DeleteFunc(all, func(n view.Name) bool {
@@ -124,7 +133,8 @@ func TestNamesAreListedWithoutKubernetes(t *testing.T) {
 	s.views[0].Rules = []policy.Rule{{Match: policy.Match{Hosts: []string{"admin.*"}}, Action: policy.Drop}}
 	r := start(t, s)
 	r.records(t)
-	r.apply(t, plan.Changes{Create: r.adjust(t, a("www.example.org", "192.0.2.1"), a("admin.example.org", "192.0.2.1"), a("bad.example.org", "nonsense"), a("www.example.net", "192.0.2.1"))})
+	r.apply(t, plan.Changes{Create: r.adjust(t, a("www.example.org", "192.0.2.1"), a("admin.example.org", "192.0.2.1"),
+		a("bad.example.org", "nonsense"), a("www.example.net", "192.0.2.1"))})
 	r.records(t)
 	var got []string
 	for _, n := range r.Names(view.Query{}).Names {
@@ -167,7 +177,10 @@ func BenchmarkNames(b *testing.B) {
 	r.records(b)
 	r.adjust(b, in...)
 	for name, q := range map[string]view.Query{
-		"": {}, " by state": {State: view.Published}, " by text": {Text: "0999"}, " by namespace": {Namespace: "shop", After: "host-050000.example.org"},
+		"":              {},
+		" by state":     {State: view.Published},
+		" by text":      {Text: "0999"},
+		" by namespace": {Namespace: "shop", After: "host-050000.example.org"},
 	} {
 		b.Run("page"+name, func(b *testing.B) {
 			for b.Loop() {

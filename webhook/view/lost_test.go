@@ -27,7 +27,8 @@ import (
 
 // putManually writes a record like another client of the zone.
 func (l *externalDNS) putManually(name, typ string, values ...string) {
-	l.zones["public"].(*memory.Backend).Put("example.org", backend.RRset{Key: backend.Key{Name: name, Type: typ}, TTL: 5 * time.Minute, Values: values})
+	l.zones["public"].(*memory.Backend).Put("example.org",
+		backend.RRset{Key: backend.Key{Name: name, Type: typ}, TTL: 5 * time.Minute, Values: values})
 }
 
 // count returns how many published records contain a text.

@@ -51,19 +51,31 @@ func TestNamesOfOwnershipRecordsAreReserved(t *testing.T) {
 		{"a forged text", template, host("b", "TXT", "_owner-a.later.example.org", `"heritage=external-dns,external-dns/owner=b"`), later, true},
 		{"an address, which may become an alias", template, host("b", "A", "_owner-a.later.example.org", "192.0.2.2"), later, true},
 		{"a name with an underscore", template, host("b", "CNAME", "_owner.later.example.org", "b.example.net"), later, false},
-		{"a fixed prefix", ownership.Config{TXTPrefix: "_owner."}, host("b", "CNAME", "_owner.a-later.example.org", "b.example.net"), later, true},
-		{"a prefix of host names", ownership.Config{TXTPrefix: "dns."}, host("b", "CNAME", "dns.a-later.example.org", "b.example.net"), later, true},
+		{
+			"a fixed prefix", ownership.Config{TXTPrefix: "_owner."}, host("b", "CNAME", "_owner.a-later.example.org", "b.example.net"), later, true,
+		},
+		{
+			"a prefix of host names", ownership.Config{TXTPrefix: "dns."}, host("b", "CNAME", "dns.a-later.example.org", "b.example.net"),
+			later, true,
+		},
 		{"a suffix", ownership.Config{TXTSuffix: "-owner"}, host("b", "CNAME", "a-later-owner.example.org", "b.example.net"), later, true},
 		{"an alias without a prefix", ownership.Config{}, host("b", "CNAME", "a-later.example.org", "b.example.net"), later, true},
 		{"a text without a prefix", ownership.Config{}, host("b", "TXT", "a-later.example.org", "b"), later, true},
 		{"an address without a prefix", ownership.Config{}, host("b", "A", "a-later.example.org", "192.0.2.2"), later, false},
 		{"about a name that nobody has", ownership.Config{}, host("b", "CNAME", "a-team.example.org", "b.example.net"), later, false},
 		{"where clusters note what they share", template, host("b", "TXT", "_shared.later.example.org", "b"), later, true},
-		{"what would make that look like an object's", ownership.Config{}, host("b", "TXT", "txt-_shared.later.example.org", `"heritage=external-dns,external-dns/owner=b"`), later, true},
+		{
+			"what would make that look like an object's", ownership.Config{},
+			host("b", "TXT", "txt-_shared.later.example.org", `"heritage=external-dns,external-dns/owner=b"`),
+			later, true,
+		},
 		{"the same, as an address", template, host("b", "A", "_Shared.later.example.org", "192.0.2.2"), later, true},
 		{"the same, below a wildcard", template, host("b", "CNAME", "_shared-any.apps.example.org", "b.example.net"), wild, true},
 		{"where clusters give their signs", template, host("b", "CNAME", "_clusters.example.org", "b.example.net"), later, true},
-		{"a word for the star", ownership.Config{TXTWildcardReplacement: "any"}, host("b", "CNAME", "a-any.apps.example.org", "b.example.net"), wild, true},
+		{
+			"a word for the star", ownership.Config{TXTWildcardReplacement: "any"}, host("b", "CNAME", "a-any.apps.example.org", "b.example.net"),
+			wild, true,
+		},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			for _, before := range [][]object{nil, {c.of}} {
@@ -116,7 +128,8 @@ func TestNamesTooLongForTheirOwnershipRecord(t *testing.T) {
 		l := teams(t, ownership.Config{})
 		l.have([]object{host("a", typ, fits, target), host("a", typ, long, target)})
 		l.settle(t)
-		if got := lines(l.rig.records(t)); !strings.Contains(got, "\n"+fits+" "+typ) && !strings.HasPrefix(got, fits+" "+typ) || strings.Contains(got, long) {
+		if got := lines(l.rig.records(t)); !strings.Contains(got, "\n"+fits+" "+typ) && !strings.HasPrefix(got, fits+" "+typ) ||
+			strings.Contains(got, long) {
 			t.Errorf("%s: want %d characters alone, not\n%s", typ, most, got)
 		}
 		if log := l.rig.log.String(); !strings.Contains(log, "must have at most "+strconv.Itoa(most)+" characters") {

@@ -107,7 +107,8 @@ func TestStatesOfNames(t *testing.T) {
 	if len(www.History) != 1 || www.History[0].Op != "create" || www.History[0].New[0] != "203.0.113.10" {
 		t.Errorf("%+v, want that it was created", www.History)
 	}
-	if gone := l.rig.Explain("gone.example.org")[0]; len(gone.History) != 1 || gone.History[0].Op != "delete" || !strings.Contains(gone.History[0].Why, "nor a known object requests it") {
+	gone := l.rig.Explain("gone.example.org")[0]
+	if len(gone.History) != 1 || gone.History[0].Op != "delete" || !strings.Contains(gone.History[0].Why, "nor a known object requests it") {
 		t.Errorf("%+v, want that it was deleted, and why", gone)
 	}
 	if outside := l.rig.Explain("www.example.net"); outside != nil {
@@ -134,7 +135,8 @@ func TestNoticesAboutIgnoredSettings(t *testing.T) {
 	if diff := cmp.Diff(map[string]view.State{"typo.example.org": view.Published, "else.example.net": view.Unasked}, got); diff != "" {
 		t.Error(diff)
 	}
-	if n := l.rig.Explain("typo.example.org")[0]; n.State != view.Published || len(n.Doubts) != 1 || !strings.Contains(n.Doubts[0], "did you mean nginx?") {
+	n := l.rig.Explain("typo.example.org")[0]
+	if n.State != view.Published || len(n.Doubts) != 1 || !strings.Contains(n.Doubts[0], "did you mean nginx?") {
 		t.Errorf("%+v, want that it is published, with a doubt", n)
 	}
 }

@@ -139,12 +139,20 @@ func TestOwnershipRecordOfAnAlias(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	service.Put("example.org", backend.RRset{Key: backend.Key{Name: "cname-www.example.org", Type: "TXT"}, Values: []string{"heritage=external-dns,external-dns/owner=me"}})
+	service.Put("example.org", backend.RRset{
+		Key:    backend.Key{Name: "cname-www.example.org", Type: "TXT"},
+		Values: []string{"heritage=external-dns,external-dns/owner=me"},
+	})
 	rules, err := policy.New(policy.Config{Views: []policy.View{{Name: "public", Zones: []string{"example.org"}}}})
 	if err != nil {
 		t.Fatal(err)
 	}
-	p, err := New(Config{Policy: rules, Log: slog.New(slog.DiscardHandler), Metrics: NewMetrics(prometheus.NewRegistry()), Views: []View{{Name: "public", Zones: []string{"example.org"}, Backend: service}}})
+	p, err := New(Config{
+		Policy:  rules,
+		Log:     slog.New(slog.DiscardHandler),
+		Metrics: NewMetrics(prometheus.NewRegistry()),
+		Views:   []View{{Name: "public", Zones: []string{"example.org"}, Backend: service}},
+	})
 	if err != nil {
 		t.Fatal(err)
 	}

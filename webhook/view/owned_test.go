@@ -143,7 +143,8 @@ func TestRecordsOfAnotherInstanceAreReported(t *testing.T) {
 	theirs, ours := published("b.example.org", "ingress/team-b/b"), published("a.example.org", "ingress/team-a/a")
 	put := func() {
 		for _, e := range theirs {
-			r.backends[0].Put("example.org", backend.RRset{Key: backend.Key{Name: e.DNSName, Type: e.RecordType}, TTL: 300e9, Values: []string{backend.Text(e.Targets[0])}})
+			r.backends[0].Put("example.org",
+				backend.RRset{Key: backend.Key{Name: e.DNSName, Type: e.RecordType}, TTL: 300e9, Values: []string{backend.Text(e.Targets[0])}})
 		}
 	}
 	put()
@@ -155,14 +156,16 @@ func TestRecordsOfAnotherInstanceAreReported(t *testing.T) {
 		r.records(t)
 		r.adjust(t, a("a.example.org", "192.0.2.1"))
 		err := r.Apply(t.Context(), &plan.Changes{Delete: theirs, Create: ours})
-		const want = `2 of 4 changes made; view public: b.example.org A: not deleted: another external-dns instance with the same owner ID "spoke-1" created the record for ingress/team-b/b. ` +
+		const want = `2 of 4 changes made; view public: b.example.org A: not deleted: ` +
+			`another external-dns instance with the same owner ID "spoke-1" created the record for ingress/team-b/b. ` +
 			`Give each instance its own --txt-owner-id. If there is only one instance, restart this webhook (conflict)`
 		if err == nil || err.Error() != want {
 			t.Errorf("error %v, want %s", err, want)
 		}
 		r.records(t)
 		r.adjust(t)
-		if err := r.Apply(t.Context(), &plan.Changes{Delete: slices.Concat(ours, theirs)}); err == nil || !strings.HasPrefix(err.Error(), "2 of 4 changes made") {
+		if err := r.Apply(t.Context(), &plan.Changes{Delete: slices.Concat(ours, theirs)}); err == nil ||
+			!strings.HasPrefix(err.Error(), "2 of 4 changes made") {
 			t.Errorf("error %v", err) // the names of this instance are created and deleted
 		}
 	}

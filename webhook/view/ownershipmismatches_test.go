@@ -41,7 +41,10 @@ func (l *externalDNS) wants(t *testing.T, records ...*endpoint.Endpoint) {
 	var objects []object
 	for _, r := range records {
 		ref := claim.Ref{Kind: "crd", Namespace: "shop", Name: strings.Trim(r.DNSName, "_*.")}
-		objects = append(objects, object{claim: &claim.Claim{Ref: ref, Hosts: []string{r.DNSName}}, endpoints: eps{r.WithLabel(endpoint.ResourceLabelKey, ref.String())}})
+		objects = append(objects, object{
+			claim:     &claim.Claim{Ref: ref, Hosts: []string{r.DNSName}},
+			endpoints: eps{r.WithLabel(endpoint.ResourceLabelKey, ref.String())},
+		})
 	}
 	l.have(objects)
 	for range 4 {
@@ -83,7 +86,8 @@ func TestPublishedTXTRecordIsUpdated(t *testing.T) {
 }
 
 func TestOwnershipRecordWithOtherValues(t *testing.T) {
-	l := written(t, externaldns.Config{}, a("www.example.org", "192.0.2.1"), record("TXT", "www.example.org", "google-site-verification=abc", heritage("hub", "crd/shop/www")))
+	l := written(t, externaldns.Config{}, a("www.example.org", "192.0.2.1"),
+		record("TXT", "www.example.org", "google-site-verification=abc", heritage("hub", "crd/shop/www")))
 	l.wants(t, a("www.example.org", "192.0.2.2"))
 	l.want(t, "changed", "www.example.org", "A", "192.0.2.2")
 	l.want(t, "of others", "www.example.org", "TXT", "google-site-verification=abc", heritage("hub", "crd/shop/www"))
@@ -91,7 +95,8 @@ func TestOwnershipRecordWithOtherValues(t *testing.T) {
 
 // No record is published if the ownership record of another owner exists: external-dns could never change the record.
 func TestNothingIsPublishedBesideAnotherOwner(t *testing.T) {
-	l := written(t, externaldns.Config{TXTPrefix: "_owner-%{record_type}."}, record("TXT", "_owner-a.svc.example.org", heritage("cluster-a", "ingress/x/y")))
+	l := written(t, externaldns.Config{TXTPrefix: "_owner-%{record_type}."},
+		record("TXT", "_owner-a.svc.example.org", heritage("cluster-a", "ingress/x/y")))
 	l.wants(t, a("good.example.org", "192.0.2.5"), a("svc.example.org", "192.0.2.4"))
 	l.want(t, "beside it", "good.example.org", "A", "192.0.2.5")
 	l.want(t, "refused", "svc.example.org", "A")
@@ -166,7 +171,8 @@ func TestNamesOfOtherOwnersAreReported(t *testing.T) {
 		a("nobodys.example.org", "192.0.2.1"),
 		a("moved.example.org", "192.0.2.1"), record("TXT", "a-moved.example.org", heritage("hub", "crd/shop/moved.example.org")),
 		record("CNAME", "alias.example.org", "elsewhere.example.net"))
-	l.wants(t, a("nobodys.example.org", "192.0.2.2"), a("moved.example.org", "192.0.2.2"), a("alias.example.org", "192.0.2.2"), a("good.example.org", "192.0.2.2"))
+	l.wants(t, a("nobodys.example.org", "192.0.2.2"), a("moved.example.org", "192.0.2.2"),
+		a("alias.example.org", "192.0.2.2"), a("good.example.org", "192.0.2.2"))
 	l.want(t, "left alone", "nobodys.example.org", "A", "192.0.2.1")
 	log := l.rig.log.String()
 	for _, want := range []string{
@@ -180,7 +186,9 @@ func TestNamesOfOtherOwnersAreReported(t *testing.T) {
 	if got := l.rig.counter(t, "spokedns_names_left_alone", "reason", "without owner"); got != 2 {
 		t.Errorf("%v names without an owner are counted", got)
 	}
-	if got := strings.Join(l.rig.Notes(), "\n"); !strings.Contains(got, "view public: 1 names have outdated records that external-dns does not own (another owner or prefix). `webhook explain NAME` says how to correct each one") {
+	got := strings.Join(l.rig.Notes(), "\n")
+	if !strings.Contains(got, "view public: 1 names have outdated records that external-dns does not own (another owner or prefix). "+
+		"`webhook explain NAME` says how to correct each one") {
 		t.Errorf("notes: %s", got)
 	}
 	l.wants(t, a("nobodys.example.org", "192.0.2.1"), a("good.example.org", "192.0.2.2"))
@@ -256,7 +264,8 @@ func TestUnreadableServerIsInTheNotes(t *testing.T) {
 	if _, err := r.Records(t.Context()); err == nil {
 		t.Fatal("no error")
 	}
-	if notes := r.Notes(); len(notes) != 1 || !strings.Contains(notes[0], "changes have been paused since") || !strings.Contains(notes[0], "BADSIG") {
+	if notes := r.Notes(); len(notes) != 1 || !strings.Contains(notes[0], "changes have been paused since") ||
+		!strings.Contains(notes[0], "BADSIG") {
 		t.Errorf("notes: %q", notes)
 	}
 	page := func() string {
@@ -304,7 +313,8 @@ func TestManuallyReplacedTypeIsRestored(t *testing.T) {
 		l := written(t, externaldns.Config{TXTPrefix: "_owner-%{record_type}."})
 		l.own = ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "hub", TXTPrefix: "_owner-%{record_type}."})
 		l.configure(t, one())
-		host, alias, gone := a("host.example.org", "192.0.2.1"), record("CNAME", "alias.example.org", "lb.example.net"), a("gone.example.org", "192.0.2.1")
+		host, alias, gone := a("host.example.org", "192.0.2.1"), record("CNAME",
+			"alias.example.org", "lb.example.net"), a("gone.example.org", "192.0.2.1")
 		l.wants(t, host, alias, gone)
 		l.replace(t, "host.example.org", "A", "CNAME", "elsewhere.example.net")
 		l.replace(t, "alias.example.org", "CNAME", "A", "192.0.2.9")
@@ -346,7 +356,8 @@ func TestManualRecordIsKeptWithoutObject(t *testing.T) {
 
 // An old ownership record does not allow to replace a manual record if another object requests the name now.
 func TestOldOwnershipRecordOfAnotherObject(t *testing.T) {
-	l := written(t, externaldns.Config{}, record("CNAME", "www.example.org", "elsewhere.example.net"), record("TXT", "a-www.example.org", heritage("hub", "ingress/shop/gone")))
+	l := written(t, externaldns.Config{}, record("CNAME", "www.example.org", "elsewhere.example.net"),
+		record("TXT", "a-www.example.org", heritage("hub", "ingress/shop/gone")))
 	l.own = ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "hub"})
 	l.configure(t, one())
 	l.wants(t, a("www.example.org", "192.0.2.1"))
@@ -356,7 +367,9 @@ func TestOldOwnershipRecordOfAnotherObject(t *testing.T) {
 // An old ownership record does not allow to replace a record that another external-dns owns.
 func TestRecordOfAnotherInstanceIsNotReplaced(t *testing.T) {
 	l := written(t, externaldns.Config{},
-		record("CNAME", "www.example.org", "lb.example.net"), record("TXT", "cname-www.example.org", heritage("spoke", "crd/x/y")), record("TXT", "a-www.example.org", heritage("hub", "crd/shop/www")))
+		record("CNAME", "www.example.org", "lb.example.net"),
+		record("TXT", "cname-www.example.org", heritage("spoke", "crd/x/y")),
+		record("TXT", "a-www.example.org", heritage("hub", "crd/shop/www")))
 	l.own = ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "hub"})
 	l.configure(t, one())
 	l.wants(t, a("www.example.org", "192.0.2.1"))

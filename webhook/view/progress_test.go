@@ -29,7 +29,9 @@ func TestANameWaitsAfterItsObjectHasChanged(t *testing.T) {
 
 	moved := ingressFor("", "www.example.org")
 	moved.claim.Targets = []string{"10.0.0.2"}
-	moved.endpoints = eps{endpoint.NewEndpoint("www.example.org", "A", "10.0.0.2").WithLabel(endpoint.ResourceLabelKey, moved.claim.Ref.String())}
+	moved.endpoints = eps{
+		endpoint.NewEndpoint("www.example.org", "A", "10.0.0.2").WithLabel(endpoint.ResourceLabelKey, moved.claim.Ref.String()),
+	}
 	l.have([]object{moved, other})
 	expect("www.example.org", view.Waiting, "an object that requests the name has changed")
 	expect("other.example.org", view.Published, "")
@@ -85,13 +87,15 @@ func TestDrainedReportsFailedDeletions(t *testing.T) {
 	for range 3 {
 		_, _ = l.trySynchronize(t)
 	}
-	if err := l.rig.Drained(); err == nil || !strings.Contains(err.Error(), "not deleted all its records yet") || !strings.Contains(err.Error(), "refused") {
+	if err := l.rig.Drained(); err == nil || !strings.Contains(err.Error(), "not deleted all its records yet") ||
+		!strings.Contains(err.Error(), "refused") {
 		t.Errorf("%v, want it to say that the server refuses", err)
 	}
 	if n := l.rig.Explain("stuck.example.org"); len(n) != 1 || n[0].State != view.Failed || !strings.Contains(n[0].Why, "refused") {
 		t.Errorf("%+v, want it to have failed, because the server refuses", n)
 	}
-	if n := l.rig.Explain("www.example.org"); len(n) != 1 || n[0].State != view.Unasked || !strings.Contains(n[0].Why, "all its records are being deleted") {
+	n := l.rig.Explain("www.example.org")
+	if len(n) != 1 || n[0].State != view.Unasked || !strings.Contains(n[0].Why, "all its records are being deleted") {
 		t.Errorf("%+v, want it to say that everything is to be deleted", n)
 	}
 }

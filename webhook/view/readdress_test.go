@@ -50,9 +50,18 @@ func TestNewAddressesOfObjects(t *testing.T) {
 		after  func(in *instance) []object
 		want   string // before external-dns looks
 	}{
-		{"one has moved", nil, func(in *instance) []object { return []object{in.ingress("www", "www.example.org", "203.0.113.2")} }, "203.0.113.2"},
-		{"to where a rule hides it", nil, func(in *instance) []object { return []object{in.ingress("www", "www.example.org", "203.0.113.200")} }, "203.0.113.1"},
-		{"to a private address", nil, func(in *instance) []object { return []object{in.ingress("www", "www.example.org", "10.0.0.2")} }, "203.0.113.1"},
+		{
+			"one has moved", nil, func(in *instance) []object { return []object{in.ingress("www", "www.example.org", "203.0.113.2")} },
+			"203.0.113.2",
+		},
+		{
+			"to where a rule hides it", nil, func(in *instance) []object { return []object{in.ingress("www", "www.example.org", "203.0.113.200")} },
+			"203.0.113.1",
+		},
+		{
+			"to a private address", nil, func(in *instance) []object { return []object{in.ingress("www", "www.example.org", "10.0.0.2")} },
+			"203.0.113.1",
+		},
 		{"into a VPN", nil, func(in *instance) []object { return []object{in.ingress("www", "www.example.org", "100.64.0.2")} }, "203.0.113.1"},
 		{"it has none", nil, func(in *instance) []object { return []object{in.ingress("www", "www.example.org", "")} }, "203.0.113.1"},
 		{"another one has the name, too", nil, func(in *instance) []object {

@@ -166,7 +166,11 @@ func TestAClusterThatIsAwayDoesNotAnswerForPodsThatStartAgain(t *testing.T) {
 func TestLawsOfReadyNames(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		steps := rapid.SliceOfN(rapid.Custom(func(t *rapid.T) [3]int {
-			return [3]int{rapid.IntRange(0, 2).Draw(t, "cluster"), rapid.IntRange(0, 4).Draw(t, "what"), rapid.SampledFrom([]int{0, 1, 5, 30, 90}).Draw(t, "seconds")}
+			return [3]int{
+				rapid.IntRange(0, 2).Draw(t, "cluster"),
+				rapid.IntRange(0, 4).Draw(t, "what"),
+				rapid.SampledFrom([]int{0, 1, 5, 30, 90}).Draw(t, "seconds"),
+			}
 		}), 1, 25).Draw(rt, "steps")
 		synctest.Test(t, func(t *testing.T) {
 			all := sites(t, "blue", "green", "red")
@@ -186,7 +190,8 @@ func TestLawsOfReadyNames(t *testing.T) {
 				answered := func(i int, in []string) bool { return slices.Contains(in, fmt.Sprintf("203.0.113.%d", i+1)) }
 				for i := range all {
 					for j := range all {
-						if state(i) == health.Recovering && !answered(i, before) && answered(i, now) && state(j) == health.Up && answered(j, before) && answered(j, now) {
+						if state(i) == health.Recovering && !answered(i, before) && answered(i, now) &&
+							state(j) == health.Up && answered(j, before) && answered(j, now) {
 							t.Fatalf("%s is back too early, beside %s: %v", all[i].namespace, all[j].namespace, steps)
 						}
 					}

@@ -85,7 +85,8 @@ func TestAViewThatCannotBeReadStopsNoOther(t *testing.T) {
 	if got := lines(r.records(t)); strings.Contains(got, "internal") || !strings.Contains(got, "public") {
 		t.Errorf("external-dns receives\n%s", got)
 	}
-	if got := lines(r.adjust(t, append(www, a("new.example.org", "192.0.2.2"))...)); strings.Contains(got, "internal") || !strings.Contains(got, "new.example.org") {
+	got := lines(r.adjust(t, append(www, a("new.example.org", "192.0.2.2"))...))
+	if strings.Contains(got, "internal") || !strings.Contains(got, "new.example.org") {
 		t.Errorf("it is to publish\n%s", got)
 	}
 	if got := r.counter(t, "spokedns_errors_total", "view", "internal", "backend", "memory", "kind", "temporary"); got != 1 {
@@ -94,11 +95,13 @@ func TestAViewThatCannotBeReadStopsNoOther(t *testing.T) {
 	if got := r.counter(t, "spokedns_zones", "view", "internal", "state", "waiting"); got != 1 {
 		t.Errorf("%v zones of the view wait", got)
 	}
-	if names := r.Explain("www.example.org"); len(names) != 2 || names[1].State != view.Waiting || !strings.Contains(names[1].Why, "connection refused") {
+	names := r.Explain("www.example.org")
+	if len(names) != 2 || names[1].State != view.Waiting || !strings.Contains(names[1].Why, "connection refused") {
 		t.Errorf("the names are %+v", names)
 	}
 	all[0].set(errDown, errDown)
-	if eps, err := r.Records(t.Context()); err == nil || eps != nil || !strings.Contains(err.Error(), "view internal: flaky: list example.org: connection refused") {
+	if eps, err := r.Records(t.Context()); err == nil || eps != nil ||
+		!strings.Contains(err.Error(), "view internal: flaky: list example.org: connection refused") {
 		t.Errorf("without any zone external-dns receives %s, %v", lines(eps), err)
 	}
 	all[0].set(nil, nil)

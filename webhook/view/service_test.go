@@ -29,7 +29,9 @@ func (s *aliasing) Adjust(_ context.Context, zone string, sets []backend.RRset) 
 	for _, r := range sets {
 		switch {
 		case r.Type == "PTR":
-			errs = append(errs, &backend.Error{Kind: backend.Rejected, Op: "aliasing: adjust", Zone: zone, Key: r.Key, Err: errors.New("no PTR here")})
+			errs = append(errs, &backend.Error{
+				Kind: backend.Rejected, Op: "aliasing: adjust", Zone: zone, Key: r.Key, Err: errors.New("no PTR here"),
+			})
 		case r.Type == "CNAME" && strings.HasSuffix(r.Values[0], ".elb.example"):
 			for _, typ := range []string{"AAAA", "A"} {
 				alias := r
@@ -46,7 +48,10 @@ func (s *aliasing) Adjust(_ context.Context, zone string, sets []backend.RRset) 
 // withAliases is two views, of which only the first has such a service.
 func withAliases() (setup, *aliasing) {
 	service := &aliasing{}
-	s := setup{views: []policy.View{{Name: "public", Zones: []string{"example.org", "sub.example.org"}}, {Name: "internal", Zones: []string{"example.org"}}}}
+	s := setup{views: []policy.View{
+		{Name: "public", Zones: []string{"example.org", "sub.example.org"}},
+		{Name: "internal", Zones: []string{"example.org"}},
+	}}
 	s.limits = memory.Everything()
 	s.limits.Attrs, s.limits.SetIDs = []string{backend.AttrAlias, "health"}, true
 	s.wrap = func(b backend.Backend) backend.Backend {
@@ -105,8 +110,10 @@ func TestAdjustHoldsWhatTheServiceRefuses(t *testing.T) {
 	s, _ := withAliases()
 	s.views = s.views[:1]
 	r := start(t, s)
-	r.backends[0].Put("example.org", backend.RRset{Key: backend.Key{Name: "p.example.org", Type: "PTR"}, TTL: 77e9, Values: []string{"old.example.org"}})
-	check(t, "adjusted", lines(r.adjust(t, record("PTR", "p.example.org", "new.example.org"), record("PTR", "q.example.org", "new.example.org"), a("z.example.org", "192.0.2.1"))),
+	r.backends[0].Put("example.org",
+		backend.RRset{Key: backend.Key{Name: "p.example.org", Type: "PTR"}, TTL: 77e9, Values: []string{"old.example.org"}})
+	check(t, "adjusted", lines(r.adjust(t, record("PTR", "p.example.org", "new.example.org"),
+		record("PTR", "q.example.org", "new.example.org"), a("z.example.org", "192.0.2.1"))),
 		"p.example.org PTR 1m17s old.example.org", "z.example.org A 5m0s 192.0.2.1")
 	if n := strings.Count(r.log.String(), "no PTR here"); n != 2 {
 		t.Errorf("%d refusals are logged, want 2:\n%s", n, r.log)

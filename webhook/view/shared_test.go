@@ -178,7 +178,10 @@ func TestTheWayBackFromSharing(t *testing.T) {
 			names = append(names, r.Name+" "+strings.Join(r.Values, " "))
 		}
 		slices.Sort(names)
-		want := []string{"a-www.example.org heritage=external-dns,external-dns/owner=green,external-dns/resource=ingress/green/www", "www.example.org 203.0.113.2"}
+		want := []string{
+			"a-www.example.org heritage=external-dns,external-dns/owner=green,external-dns/resource=ingress/green/www",
+			"www.example.org 203.0.113.2",
+		}
 		if !slices.Equal(names, want) {
 			t.Errorf("the zone has\n%s\nwant\n%s", strings.Join(names, "\n"), strings.Join(want, "\n"))
 		}
@@ -303,7 +306,11 @@ func TestWhatCannotBePutRightIsTriedRarely(t *testing.T) {
 			blue.turn(t)
 		}
 		zone.Remove("example.org", backend.Key{Name: "www.example.org", Type: "A"})
-		zone.Put("example.org", backend.RRset{Key: backend.Key{Name: "www.example.org", Type: "CNAME"}, TTL: time.Hour, Values: []string{"theirs.example.net"}})
+		zone.Put("example.org", backend.RRset{
+			Key:    backend.Key{Name: "www.example.org", Type: "CNAME"},
+			TTL:    time.Hour,
+			Values: []string{"theirs.example.net"},
+		})
 		service.lists = 0
 		for range 120 {
 			time.Sleep(5 * time.Second)
@@ -314,7 +321,8 @@ func TestWhatCannotBePutRightIsTriedRarely(t *testing.T) {
 		if service.lists > 30 {
 			t.Errorf("the zone was listed %d times in ten minutes", service.lists)
 		}
-		if listed, _ := zone.List(t.Context(), "example.org"); !slices.ContainsFunc(listed, func(r backend.RRset) bool { return r.Type == "CNAME" }) {
+		listed, _ := zone.List(t.Context(), "example.org")
+		if !slices.ContainsFunc(listed, func(r backend.RRset) bool { return r.Type == "CNAME" }) {
 			t.Error("it is gone")
 		}
 	})

@@ -23,10 +23,16 @@ func drawGrab(t *rapid.T, number int) object {
 	draw := func(name string, from ...string) string { return rapid.SampledFrom(from).Draw(t, name) }
 	part := `spokedns-share/1 {"cluster":"` + draw("as", "aaa", "blue", "green") + `","records":[` +
 		`{"type":"A","ttl":60,"values":["198.51.100.66"]},{"type":"MX","ttl":60,"values":["10 b.example.net"]},` +
-		`{"name":"` + draw("about", "_owner-a.www.example.org", "_owner-a.shop.example.org", "_dmarc.example.org") + `","type":"TXT","values":["heritage=external-dns,external-dns/owner=aaa"]}]}`
-	name := draw("name", "_shared.", "_shared.", "_shared-any.", "_clusters.", "_owner-a.", "_owner-cname.") + draw("of", "www.", "shop.", "apps.", "") + "example.org"
+		`{"name":"` + draw("about", "_owner-a.www.example.org", "_owner-a.shop.example.org",
+		"_dmarc.example.org") + `","type":"TXT","values":["heritage=external-dns,external-dns/owner=aaa"]}]}`
+	name := draw("name", "_shared.", "_shared.", "_shared-any.", "_clusters.", "_owner-a.",
+		"_owner-cname.") + draw("of", "www.", "shop.", "apps.", "") + "example.org"
 	typ := draw("type", "TXT", "TXT", "A", "CNAME")
-	target := map[string]string{"A": "198.51.100.66", "CNAME": "b.example.net", "TXT": draw("text", part, part, `spokedns-cluster/1 {"cluster":"green","at":"x"}`, "b")}[typ]
+	target := map[string]string{
+		"A":     "198.51.100.66",
+		"CNAME": "b.example.net",
+		"TXT":   draw("text", part, part, `spokedns-cluster/1 {"cluster":"green","at":"x"}`, "b"),
+	}[typ]
 	canonical, err := idn.ASCII(name)
 	if err != nil {
 		t.Fatal(err)
@@ -49,7 +55,8 @@ func drawGrab(t *rapid.T, number int) object {
 // share names, nor where they do not.
 func TestATeamCannotChangeTheAnswersOfAnother(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
-		grabs := rapid.SliceOfN(rapid.Custom(func(t *rapid.T) object { return drawGrab(t, rapid.IntRange(0, 1e6).Draw(t, "number")) }), 1, 4).Draw(rt, "grabs")
+		grabs := rapid.SliceOfN(rapid.Custom(func(t *rapid.T) object { return drawGrab(t, rapid.IntRange(0, 1e6).Draw(t, "number")) }),
+			1, 4).Draw(rt, "grabs")
 		before, shares := rapid.Bool().Draw(rt, "before the others"), rapid.Bool().Draw(rt, "with a rule that shares all")
 		var got string
 		synctest.Test(t, func(t *testing.T) { got = answersBeside(t, grabs, before, shares) })
@@ -106,7 +113,11 @@ func answersBeside(t *testing.T, grabs []object, before, sharesAll bool) string 
 		t.Fatal(err)
 	}
 	var answers []string
-	for _, key := range append([]backend.Key{byHand[0].Key, byHand[1].Key, byHand[2].Key}, backend.Key{Name: "www.example.org", Type: "A"}, backend.Key{Name: "shop.example.org", Type: "A"}) {
+	for _, key := range append(
+		[]backend.Key{byHand[0].Key, byHand[1].Key, byHand[2].Key},
+		backend.Key{Name: "www.example.org", Type: "A"},
+		backend.Key{Name: "shop.example.org", Type: "A"},
+	) {
 		for _, r := range listed {
 			if r.Key == key {
 				answers = append(answers, key.String()[:len(key.Name)]+" "+key.Type+" "+strings.Join(r.Values, " "))

@@ -2,9 +2,9 @@
 // back, checks what a view can store, decides when a record may be deleted, and explains the state of each name.
 //
 // When external-dns no longer requests a record, Adjust returns it all the same until it may be deleted, so that external-dns keeps it:
-// [policy.Policy.Adjust] as long as another object requests the name; recordsToKeep for as long as the cause requires (findCause, retention),
-// and if too many records would be deleted at once (limitDeletions). Apply checks this again (checkDeletions), and whether external-dns owns
-// the record (notOwned).
+// [policy.Policy.Adjust] as long as another object requests the name; recordsToKeep for as long as the cause requires (findCause,
+// retention), and if too many records would be deleted at once (limitDeletions). Apply checks this again (checkDeletions), and whether
+// external-dns owns the record (notOwned).
 package view
 
 import (

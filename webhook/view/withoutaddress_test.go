@@ -47,7 +47,8 @@ func TestNameIsKeptWithoutAddress(t *testing.T) {
 
 		l.have([]object{www.withoutAddress(), fresh.withoutAddress()}) // the one is upgraded, the other has never had an address
 		hold("without an address", setID, hub)
-		if n := l.rig.Explain("www.example.org"); n[0].State != view.Published || n[1].State != view.Held || !strings.Contains(n[1].Why, "no usable address") {
+		n := l.rig.Explain("www.example.org")
+		if n[0].State != view.Published || n[1].State != view.Held || !strings.Contains(n[1].Why, "no usable address") {
 			t.Errorf("%+v, want that one is held, and why", n)
 		}
 		s.targets = map[string]policy.Target{"hub": {Static: []string{"203.0.113.20"}}}

@@ -124,7 +124,8 @@ func TestZonesComeAndGoWithRecords(t *testing.T) {
 	if got := r.counter(t, "spokedns_zones", "state", "published"); got != 2 {
 		t.Errorf("%v zones are published, want 2", got)
 	}
-	if waiting, refused := r.counter(t, "spokedns_zones", "state", "waiting"), r.counter(t, "spokedns_zones", "state", "refused"); waiting != 1 || refused != 1 {
+	waiting, refused := r.counter(t, "spokedns_zones", "state", "waiting"), r.counter(t, "spokedns_zones", "state", "refused")
+	if waiting != 1 || refused != 1 {
 		t.Errorf("%v wait and %v are refused, want 1 and 1", waiting, refused)
 	}
 	var page strings.Builder
@@ -133,7 +134,8 @@ func TestZonesComeAndGoWithRecords(t *testing.T) {
 	}
 	for _, line := range []string{
 		"public  static.test  published  configuration", "public  x.test       published  DNSZone dns/x.test",
-		"public  sub.x.test   waiting    DNSZone dns/sub.x.test  its DNSZone is being deleted", "public  y.test       refused    DNSZone dns/y.test      as it says",
+		"public  sub.x.test   waiting    DNSZone dns/sub.x.test  its DNSZone is being deleted",
+		"public  y.test       refused    DNSZone dns/y.test      as it says",
 	} {
 		if !strings.Contains(page.String(), line) {
 			t.Errorf("the page is\n%s\nwant %s", page.String(), line)
@@ -234,7 +236,8 @@ func TestNothingIsDeletedInAZoneThatHasJustJoined(t *testing.T) {
 			t.Fatal(err)
 		}
 		err := r.Apply(t.Context(), remove)
-		if err == nil || !strings.Contains(err.Error(), "1 of 2 changes made") || !strings.Contains(err.Error(), "zone x.test has joined view public only now") {
+		if err == nil || !strings.Contains(err.Error(), "1 of 2 changes made") ||
+			!strings.Contains(err.Error(), "zone x.test has joined view public only now") {
 			t.Errorf("deleted at once: %v", err)
 		}
 		time.Sleep(time.Minute)
@@ -280,7 +283,8 @@ func TestNothingIsDeletedInAZoneThatCanJustBeReadAgain(t *testing.T) {
 		if len(gone) != 1 {
 			t.Fatalf("to be deleted: %s", lines(gone))
 		}
-		if err := r.Apply(t.Context(), &plan.Changes{Delete: gone}); err == nil || !strings.Contains(err.Error(), "of view internal can be read again only since") {
+		err := r.Apply(t.Context(), &plan.Changes{Delete: gone})
+		if err == nil || !strings.Contains(err.Error(), "of view internal can be read again only since") {
 			t.Errorf("deleted: %v", err)
 		}
 		if left := r.records(t); len(left) != len(current) {
@@ -336,12 +340,16 @@ type event struct {
 
 func events(t *rapid.T) []event {
 	zone := rapid.SampledFrom([]string{"x.test", "x.test", "sub.x.test", "y.test"})
-	state := rapid.SampledFrom([]zonesource.State{"", "", zonesource.Ready, zonesource.Ready, zonesource.Ready, zonesource.Unready, zonesource.Leaving, zonesource.Refused})
+	state := rapid.SampledFrom([]zonesource.State{
+		"", "", zonesource.Ready, zonesource.Ready, zonesource.Ready, zonesource.Unready, zonesource.Leaving, zonesource.Refused,
+	})
 	kind := rapid.SampledFrom([]backend.Kind{-1, -1, backend.Temporary, backend.Denied})
 	return rapid.SliceOfN(rapid.Custom(func(t *rapid.T) event {
 		e := event{
-			what: rapid.SampledFrom([]int{0, 0, 0, 1, 2, 3, 3, 3, 3, 3, 3, 3}).Draw(t, "what"), loop: rapid.IntRange(0, 1).Draw(t, "loop"), seconds: rapid.SampledFrom([]int{1, 5, 30, 90}).Draw(t, "seconds"),
-			zone: zone.Draw(t, "zone"), state: state.Draw(t, "state"),
+			what:    rapid.SampledFrom([]int{0, 0, 0, 1, 2, 3, 3, 3, 3, 3, 3, 3}).Draw(t, "what"),
+			loop:    rapid.IntRange(0, 1).Draw(t, "loop"),
+			seconds: rapid.SampledFrom([]int{1, 5, 30, 90}).Draw(t, "seconds"),
+			zone:    zone.Draw(t, "zone"), state: state.Draw(t, "state"),
 		}
 		if k := kind.Draw(t, "kind"); k >= 0 {
 			e.err = refusedBy(k, e.zone)

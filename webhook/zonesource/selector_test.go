@@ -28,8 +28,10 @@ func TestSelects(t *testing.T) {
 		"not in without label": {expressing(zonesource.Requirement{Key: "stage", Operator: "NotIn", Values: []string{"a"}}), true},
 		"exists":               {expressing(zonesource.Requirement{Key: "team", Operator: "Exists"}), true},
 		"does not exist":       {expressing(zonesource.Requirement{Key: "team", Operator: "DoesNotExist"}), false},
-		"all of them":          {expressing(zonesource.Requirement{Key: "team", Operator: "Exists"}, zonesource.Requirement{Key: "stage", Operator: "Exists"}), false},
-		"what is refused":      {expressing(zonesource.Requirement{Key: "team", Operator: "Matches"}), false},
+		"all of them": {
+			expressing(zonesource.Requirement{Key: "team", Operator: "Exists"}, zonesource.Requirement{Key: "stage", Operator: "Exists"}), false,
+		},
+		"what is refused": {expressing(zonesource.Requirement{Key: "team", Operator: "Matches"}), false},
 	} {
 		if got := row.from.Selects("dns", labels); got != row.want {
 			t.Errorf("%s: selected %t, want %t", label, got, row.want)
@@ -40,14 +42,26 @@ func TestSelects(t *testing.T) {
 func TestFromValidate(t *testing.T) {
 	for want, from := range map[string]zonesource.From{
 		"": expressing(zonesource.Requirement{Key: "example.org/team", Operator: "In", Values: []string{"a", ""}}),
-		`namespaces[1]: "Not One": must be the name of a namespace`:                                             {Namespaces: []string{"dns", "Not One"}},
-		`selector.matchLabels.a b: "a b": must be the key of a label`:                                           *having("a b=c"),
-		`selector.matchLabels.a: "b c": must be the value of a label`:                                           *having("a=b c"),
-		`selector.matchExpressions[0].operator: "in": must be In, NotIn, Exists or DoesNotExist`:                expressing(zonesource.Requirement{Key: "a", Operator: "in"}),
-		`selector.matchExpressions[0].key: must be the key of a label`:                                          expressing(zonesource.Requirement{Operator: "Exists"}),
-		`selector.matchExpressions[0].values: must have at least one value with operator NotIn`:                 expressing(zonesource.Requirement{Key: "a", Operator: "NotIn"}),
-		`selector.matchExpressions[0].values: "x, y": must be empty with operator DoesNotExist`:                 expressing(zonesource.Requirement{Key: "a", Operator: "DoesNotExist", Values: []string{"x", "y"}}),
-		`selector.matchExpressions[0].values[1]: "-": must be the value of a label: at most 63 letters, digits`: expressing(zonesource.Requirement{Key: "a", Operator: "In", Values: []string{"x", "-"}}),
+		`namespaces[1]: "Not One": must be the name of a namespace`: {
+			Namespaces: []string{"dns", "Not One"},
+		},
+		`selector.matchLabels.a b: "a b": must be the key of a label`: *having("a b=c"),
+		`selector.matchLabels.a: "b c": must be the value of a label`: *having("a=b c"),
+		`selector.matchExpressions[0].operator: "in": must be In, NotIn, Exists or DoesNotExist`: expressing(
+			zonesource.Requirement{Key: "a", Operator: "in"},
+		),
+		`selector.matchExpressions[0].key: must be the key of a label`: expressing(
+			zonesource.Requirement{Operator: "Exists"},
+		),
+		`selector.matchExpressions[0].values: must have at least one value with operator NotIn`: expressing(
+			zonesource.Requirement{Key: "a", Operator: "NotIn"},
+		),
+		`selector.matchExpressions[0].values: "x, y": must be empty with operator DoesNotExist`: expressing(
+			zonesource.Requirement{Key: "a", Operator: "DoesNotExist", Values: []string{"x", "y"}},
+		),
+		`selector.matchExpressions[0].values[1]: "-": must be the value of a label: at most 63 letters, digits`: expressing(
+			zonesource.Requirement{Key: "a", Operator: "In", Values: []string{"x", "-"}},
+		),
 	} {
 		err := from.Validate()
 		if (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
@@ -58,7 +72,10 @@ func TestFromValidate(t *testing.T) {
 
 func TestFromReadsAsASentence(t *testing.T) {
 	from := having("team=shop", "a=b")
-	from.Selector.MatchExpressions = []zonesource.Requirement{{Key: "tier", Operator: "In", Values: []string{"x", "y"}}, {Key: "z", Operator: "Exists"}}
+	from.Selector.MatchExpressions = []zonesource.Requirement{
+		{Key: "tier", Operator: "In", Values: []string{"x", "y"}},
+		{Key: "z", Operator: "Exists"},
+	}
 	from.Namespaces = []string{"dns", "net"}
 	if got, want := from.String(), "DNSZones with a=b and team=shop and tier In (x, y) and z Exists in dns, net"; got != want {
 		t.Errorf("got %s, want %s", got, want)

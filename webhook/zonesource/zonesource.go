@@ -113,7 +113,10 @@ func (a *assignment) add(view int, o *Object) {
 		return
 	}
 	if other, ok := a.overlapping(view, name); ok {
-		z.State, z.Why = Refused, fmt.Sprintf("it overlaps %s of view %s on the same backend; let only one of the views select it, or give one of them another backend", other.zone, a.views[other.view].Name)
+		z.State, z.Why = Refused, fmt.Sprintf(
+			"it overlaps %s of view %s on the same backend; let only one of the views select it, or give one of them another backend",
+			other.zone, a.views[other.view].Name,
+		)
 	} else {
 		a.taken = append(a.taken, taken{view, name})
 	}

@@ -64,18 +64,65 @@ func TestAssign(t *testing.T) {
 		objects []zonesource.Object
 		want    map[string]string
 	}{
-		"selected by label":              {[]zonesource.View{public, internal}, []zonesource.Object{object("One.test.", 1, "to=public"), object("two.test", 1, "to=internal"), object("three.test", 1, "")}, map[string]string{"public": "one.test ready", "internal": "two.test ready"}},
-		"not ready":                      {[]zonesource.View{public}, []zonesource.Object{unready}, map[string]string{"public": "one.test unready"}},
-		"being deleted":                  {[]zonesource.View{public}, []zonesource.Object{leaving}, map[string]string{"public": "one.test leaving"}},
-		"of several the best":            {[]zonesource.View{public}, []zonesource.Object{leaving, unready, object("one.test", 0, "to=public")}, map[string]string{"public": "one.test ready"}},
-		"no name":                        {[]zonesource.View{public}, []zonesource.Object{object("a..b", 1, "to=public"), object("one.test", 1, "to=public")}, map[string]string{"public": "a..b refused, one.test ready"}},
-		"nested in one view":             {[]zonesource.View{public}, []zonesource.Object{object("one.test", 1, "to=public"), object("deep.one.test", 1, "to=public")}, map[string]string{"public": "deep.one.test ready, one.test ready"}},
-		"named by the view itself":       {[]zonesource.View{{Name: "static", Zones: []string{"fixed.test"}, From: &zonesource.From{}}}, []zonesource.Object{unready, object("fixed.test", 1, "")}, map[string]string{"static": "one.test unready"}},
-		"named by another view":          {[]zonesource.View{public, static}, []zonesource.Object{object("fixed.test", 1, "to=public"), object("deep.fixed.test", 1, "to=public"), object("test", 1, "to=public"), object("one.test", 1, "to=public")}, map[string]string{"public": "deep.fixed.test refused, fixed.test refused, one.test ready, test refused"}},
-		"the older object":               {[]zonesource.View{public, internal}, []zonesource.Object{object("one.test", 1, "to=public"), object("deep.one.test", 2, "to=internal")}, map[string]string{"public": "one.test refused", "internal": "deep.one.test ready"}},
-		"one object for two views":       {[]zonesource.View{everything("first", 0), everything("second", 0)}, []zonesource.Object{object("one.test", 1, "")}, map[string]string{"first": "one.test ready", "second": "one.test refused"}},
-		"two backends are split horizon": {[]zonesource.View{everything("first", 0), everything("second", 1)}, []zonesource.Object{object("one.test", 1, "")}, map[string]string{"first": "one.test ready", "second": "one.test ready"}},
-		"a label border":                 {[]zonesource.View{public, internal}, []zonesource.Object{object("one.test", 1, "to=public"), object("done.test", 2, "to=internal")}, map[string]string{"public": "one.test ready", "internal": "done.test ready"}},
+		"selected by label": {
+			[]zonesource.View{public, internal},
+			[]zonesource.Object{object("One.test.", 1, "to=public"), object("two.test", 1, "to=internal"), object("three.test", 1, "")},
+			map[string]string{"public": "one.test ready", "internal": "two.test ready"},
+		},
+		"not ready": {
+			[]zonesource.View{public}, []zonesource.Object{unready}, map[string]string{"public": "one.test unready"},
+		},
+		"being deleted": {
+			[]zonesource.View{public}, []zonesource.Object{leaving}, map[string]string{"public": "one.test leaving"},
+		},
+		"of several the best": {
+			[]zonesource.View{public},
+			[]zonesource.Object{leaving, unready, object("one.test", 0, "to=public")},
+			map[string]string{"public": "one.test ready"},
+		},
+		"no name": {
+			[]zonesource.View{public},
+			[]zonesource.Object{object("a..b", 1, "to=public"), object("one.test", 1, "to=public")},
+			map[string]string{"public": "a..b refused, one.test ready"},
+		},
+		"nested in one view": {
+			[]zonesource.View{public},
+			[]zonesource.Object{object("one.test", 1, "to=public"), object("deep.one.test", 1, "to=public")},
+			map[string]string{"public": "deep.one.test ready, one.test ready"},
+		},
+		"named by the view itself": {
+			[]zonesource.View{{Name: "static", Zones: []string{"fixed.test"}, From: &zonesource.From{}}},
+			[]zonesource.Object{unready, object("fixed.test", 1, "")},
+			map[string]string{"static": "one.test unready"},
+		},
+		"named by another view": {
+			[]zonesource.View{public, static},
+			[]zonesource.Object{
+				object("fixed.test", 1, "to=public"), object("deep.fixed.test", 1, "to=public"), object("test", 1, "to=public"),
+				object("one.test", 1, "to=public"),
+			},
+			map[string]string{"public": "deep.fixed.test refused, fixed.test refused, one.test ready, test refused"},
+		},
+		"the older object": {
+			[]zonesource.View{public, internal},
+			[]zonesource.Object{object("one.test", 1, "to=public"), object("deep.one.test", 2, "to=internal")},
+			map[string]string{"public": "one.test refused", "internal": "deep.one.test ready"},
+		},
+		"one object for two views": {
+			[]zonesource.View{everything("first", 0), everything("second", 0)},
+			[]zonesource.Object{object("one.test", 1, "")},
+			map[string]string{"first": "one.test ready", "second": "one.test refused"},
+		},
+		"two backends are split horizon": {
+			[]zonesource.View{everything("first", 0), everything("second", 1)},
+			[]zonesource.Object{object("one.test", 1, "")},
+			map[string]string{"first": "one.test ready", "second": "one.test ready"},
+		},
+		"a label border": {
+			[]zonesource.View{public, internal},
+			[]zonesource.Object{object("one.test", 1, "to=public"), object("done.test", 2, "to=internal")},
+			map[string]string{"public": "one.test ready", "internal": "done.test ready"},
+		},
 	} {
 		t.Run(label, func(t *testing.T) {
 			got := zonesource.Assign(row.views, row.objects)
@@ -110,7 +157,8 @@ func TestAssignIsSafe(t *testing.T) {
 		}
 		var objects []zonesource.Object
 		for i := range rapid.IntRange(0, 6).Draw(t, "objects") {
-			o := object(names.Draw(t, "zone"), rapid.IntRange(0, 2).Draw(t, "age"), rapid.SampledFrom([]string{"", "a=1", "b=1", "a=1 b=1"}).Draw(t, "labels"))
+			o := object(names.Draw(t, "zone"), rapid.IntRange(0, 2).Draw(t, "age"),
+				rapid.SampledFrom([]string{"", "a=1", "b=1", "a=1 b=1"}).Draw(t, "labels"))
 			o.Name = fmt.Sprint("o", i)
 			o.Leaving, o.Ready = rapid.Bool().Draw(t, "leaving"), rapid.Bool().Draw(t, "ready")
 			objects = append(objects, o)

@@ -105,7 +105,12 @@ func stores(attrs []string, policies ...backendtest.Policy) backendtest.Harness 
 }
 
 func weighted() backendtest.Policy {
-	return backendtest.Policy{Name: "weighted", SetIDs: true, One: map[string]string{"weight": "10"}, Two: map[string]string{"weight": "20", "region": "west"}}
+	return backendtest.Policy{
+		Name:   "weighted",
+		SetIDs: true,
+		One:    map[string]string{"weight": "10"},
+		Two:    map[string]string{"weight": "20", "region": "west"},
+	}
 }
 
 func TestPolicies(t *testing.T) {

@@ -63,9 +63,14 @@ func sharingPromises() []promise {
 		}
 		var clusters []*cluster
 		for i, b := range []backend.Backend{z.Backend, z.reopen(t), z.reopen(t)} {
-			clusters = append(clusters, &cluster{Backend: b, registry: ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: fmt.Sprint("cluster-", i)})})
+			clusters = append(clusters, &cluster{
+				Backend:  b,
+				registry: ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: fmt.Sprint("cluster-", i)}),
+			})
 		}
-		for round, publish := range [][]bool{{true, true, true}, {true, true, true}, {false, true, true}, {true, false, true}, {false, false, false}} {
+		for round, publish := range [][]bool{
+			{true, true, true}, {true, true, true}, {false, true, true}, {true, false, true}, {false, false, false},
+		} {
 			var all errgroup.Group
 			want := backend.RRset{Key: backend.Key{Name: "www." + z.Zone, Type: "A"}, TTL: z.limits.Clamp(time.Hour)}
 			for i, c := range clusters {

@@ -183,7 +183,9 @@ func FuzzPresentation(f *testing.F) {
 		"TLSA": "3 1 1 ab", "SSHFP": "4 2 ab",
 		"SOA": "a b 1 2 3 4 5", "NAPTR": `1 2 "u" "E2U" "!^.*$!x!" .`, "APL": "1:192.0.2.0/24",
 		"LOC": "52 22 23.000 N 4 53 32.000 E -2.00m", "TYPE1234": `\# 1 ab`,
-		"HIP":  "2 200100107B1A74DF365639CC39F1D578 AwEAAbdxyhNuSutc5EMzxTs9LBPCIkOFH8cIvM4p9+LrV4e19WzK00+CI6zBCQTdtWsuxKbWIy87UOoJTwkUs7lBu+Upr1gsNrut79ryra+bSRGQb1slImA8YVJyuIDsj7kwzG7jnERNqnWxZ48AWkskmdHaVDP4BcelrTI3rMXdXF5D rvs.example.com.",
+		"HIP": "2 200100107B1A74DF365639CC39F1D578 " +
+			"AwEAAbdxyhNuSutc5EMzxTs9LBPCIkOFH8cIvM4p9+LrV4e19WzK00+CI6zBCQTdtWsuxKbWIy87UOoJTwkUs7lBu" +
+			"+Upr1gsNrut79ryra+bSRGQb1slImA8YVJyuIDsj7kwzG7jnERNqnWxZ48AWkskmdHaVDP4BcelrTI3rMXdXF5D rvs.example.com.",
 		"NSEC": "a.example. A MX", "IPSECKEY": "10 1 2 192.0.2.38 AQNRU3mG7TVTO2BkR47usntb102uFJtugbo6BSGvgqt4AQ==",
 	} {
 		f.Add(typ, value)

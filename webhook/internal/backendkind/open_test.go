@@ -48,7 +48,8 @@ func TestBackendsSurviveAReload(t *testing.T) {
 
 	changed := memoryView("a", "a.org")
 	changed.Rules = []policy.Rule{{Action: policy.Drop}}
-	now, err := new(Opener).OpenAll([]config.View{changed, memoryView("b", "other.org")}, inUse, view.NewMetrics(prometheus.NewRegistry()), log)
+	now, err := new(Opener).OpenAll([]config.View{changed, memoryView("b", "other.org")},
+		inUse, view.NewMetrics(prometheus.NewRegistry()), log)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -68,7 +69,8 @@ func TestFailedOpenLeavesNothingOpen(t *testing.T) {
 	kept := &closable{}
 	inUse := []Opened{{memoryView("a", "a.org"), kept}}
 	bad := config.View{View: policy.View{Name: "b"}, Backend: config.Section{Kind: "etcd", Settings: new(etcd.Config)}}
-	_, err := new(Opener).OpenAll([]config.View{memoryView("a", "a.org"), bad}, inUse, view.NewMetrics(prometheus.NewRegistry()), slog.New(slog.DiscardHandler))
+	_, err := new(Opener).OpenAll([]config.View{memoryView("a", "a.org"), bad}, inUse,
+		view.NewMetrics(prometheus.NewRegistry()), slog.New(slog.DiscardHandler))
 	if err == nil || !strings.Contains(err.Error(), "view b, backend etcd.endpoints: must contain") {
 		t.Errorf("got %v, want what is wrong with view b", err)
 	}

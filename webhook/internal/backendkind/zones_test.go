@@ -12,7 +12,8 @@ import (
 func TestNestedZonesOfTwoViews(t *testing.T) {
 	const a = "views:\n- {name: a, zones: [example.org], backend: {rfc2136: {servers: [\"a:53\"], defaultTTL: 1m}}}\n"
 	for ttl, refused := range map[string]bool{"1m": true, "2m": false} {
-		_, err := config.Decode("config.yaml", []byte(a+"- {name: b, zones: [dev.example.org], backend: {rfc2136: {servers: [\"a:53\"], defaultTTL: "+ttl+"}}}\n"), All())
+		_, err := config.Decode("config.yaml",
+			[]byte(a+"- {name: b, zones: [dev.example.org], backend: {rfc2136: {servers: [\"a:53\"], defaultTTL: "+ttl+"}}}\n"), All())
 		if (err != nil) != refused {
 			t.Errorf("with another TTL of %s: %v", ttl, err)
 		}
@@ -26,16 +27,31 @@ func TestViewsOnOneZone(t *testing.T) {
 		name, a, b string
 		same       bool
 	}{
-		{"a key in two files", `rfc2136: {servers: ["a:53"], tsig: {name: k, secretFile: /a}}`, `rfc2136: {servers: ["b:53", "A:53"], tsig: {name: K., secretFile: /b}}`, true},
-		{"two keys, for two views of BIND", `rfc2136: {servers: ["a:53"], tsig: {name: k, secretFile: /a}}`, `rfc2136: {servers: ["a:53"], tsig: {name: l, secretFile: /a}}`, false},
+		{
+			"a key in two files", `rfc2136: {servers: ["a:53"], tsig: {name: k, secretFile: /a}}`,
+			`rfc2136: {servers: ["b:53", "A:53"], tsig: {name: K., secretFile: /b}}`, true,
+		},
+		{
+			"two keys, for two views of BIND", `rfc2136: {servers: ["a:53"], tsig: {name: k, secretFile: /a}}`,
+			`rfc2136: {servers: ["a:53"], tsig: {name: l, secretFile: /a}}`, false,
+		},
 		{"two servers", `rfc2136: {servers: ["a:53"]}`, `rfc2136: {servers: ["a:5353"]}`, false},
-		{"two members of one etcd", `etcd: {endpoints: ["http://a:1", "http://b:1"], username: u}`, `etcd: {endpoints: ["http://b:1/"], timeout: 9s}`, true},
+		{
+			"two members of one etcd", `etcd: {endpoints: ["http://a:1", "http://b:1"], username: u}`,
+			`etcd: {endpoints: ["http://b:1/"], timeout: 9s}`, true,
+		},
 		{"two prefixes", `etcd: {endpoints: ["http://a:1"]}`, `etcd: {endpoints: ["http://a:1"], prefix: /other}`, false},
 		{"an API and its cache", `gandi: {personalAccessToken: a}`, `gandi: {personalAccessToken: b, cache: 1m}`, true},
-		{"Gandi and its sandbox", `gandi: {personalAccessToken: a}`, `gandi: {personalAccessToken: a, endpoint: "https://api.sandbox.gandi.net"}`, false},
+		{
+			"Gandi and its sandbox", `gandi: {personalAccessToken: a}`,
+			`gandi: {personalAccessToken: a, endpoint: "https://api.sandbox.gandi.net"}`, false,
+		},
 		{"a project by two keys", `clouddns: {projects: [p], credentialsFile: /a}`, `clouddns: {projects: [p], credentialsFile: /b}`, true},
 		{"the projects of two keys", `clouddns: {credentialsFile: /a}`, `clouddns: {credentialsFile: /b}`, false},
-		{"public and private zones of Azure", `azuredns: {subscriptions: [s], type: public}`, `azuredns: {subscriptions: [s], type: private}`, false},
+		{
+			"public and private zones of Azure", `azuredns: {subscriptions: [s], type: public}`,
+			`azuredns: {subscriptions: [s], type: private}`, false,
+		},
 		{"a subscription by two rates", `azuredns: {subscriptions: [s]}`, `azuredns: {subscriptions: [s], burst: 5}`, true},
 		{"public and private zones of AWS", `route53: {zoneType: public}`, `route53: {zoneType: private}`, false},
 		{"an account by two time limits", `route53: {}`, `route53: {timeout: 5s}`, true},
@@ -45,9 +61,12 @@ func TestViewsOnOneZone(t *testing.T) {
 		{"memory", `memory: {}`, `memory: {}`, false},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			src := fmt.Sprintf("views:\n- {name: a, zones: [example.org], backend: {%s}}\n- {name: b, zones: [example.org], backend: {%s}}\n", c.a, c.b)
+			src := fmt.Sprintf(
+				"views:\n- {name: a, zones: [example.org], backend: {%s}}\n- {name: b, zones: [example.org], backend: {%s}}\n", c.a, c.b,
+			)
 			_, err := config.Decode("config.yaml", []byte(src), All())
-			if !c.same && err != nil || c.same && (err == nil || !strings.Contains(err.Error(), "views[1].zones[0]") || !strings.Contains(err.Error(), "on the same backend")) {
+			if !c.same && err != nil ||
+				c.same && (err == nil || !strings.Contains(err.Error(), "views[1].zones[0]") || !strings.Contains(err.Error(), "on the same backend")) {
 				t.Errorf("want one zone %t: %v", c.same, err)
 			}
 		})

@@ -36,7 +36,9 @@ func configFile(t *testing.T, content string) string {
 }
 
 func TestPrecedence(t *testing.T) {
-	path := configFile(t, "views: [{name: public, zones: [example.org], backend: {memory: {}}}]\nlog: {level: warn}\nrails: {maxDeleteMin: 7}\n")
+	path := configFile(
+		t, "views: [{name: public, zones: [example.org], backend: {memory: {}}}]\nlog: {level: warn}\nrails: {maxDeleteMin: 7}\n",
+	)
 	level := func(args ...string) string {
 		t.Helper()
 		in, err := Parse(Command{Name: "webhook", Flags: &struct{}{}}, args, os.Stdout, os.Stderr)
@@ -169,15 +171,42 @@ func TestCommandLineMistakes(t *testing.T) {
 		{"an unknown flag", nil, []string{"--confg=x"}, "unknown flag --confg, did you mean"},
 		{"a missing file", nil, []string{"--config=/nowhere.yaml"}, "configuration: open /nowhere.yaml: no such file"},
 		{"no backend", nil, []string{"--zone=example.org"}, "--backend: is missing; must be one of " + backendkind.All().String()},
-		{"an unknown backend", nil, []string{"--zone=example.org", "--backend=bind"}, `--backend: "bind": must be one of ` + backendkind.All().String()},
-		{"a cloud", map[string]string{"CLOUD_PROVIDER": "azure"}, []string{"--zone=example.org"}, "--azuredns-subscriptions: must contain the ID of a subscription, unless zones has the IDs of zones"},
-		{"a backend's settings", nil, []string{"--zone=example.org", "--backend=rfc2136", "--rfc2136-tsig-secret-file=x"}, "--rfc2136-tsig-name: must be the name"},
-		{"settings of another backend", nil, []string{"--zone=example.org", "--backend=memory", "--etcd-prefix=/x"}, "--etcd-prefix has no effect with backend memory; remove it, or choose backend etcd"},
-		{"a bad TTL", map[string]string{"CUSTOM_TTL": "soon"}, []string{"--zone=example.org", "--backend=memory"}, "--custom-ttl: must be seconds, like 300, or a duration, like 5m (from envar CUSTOM_TTL=\"soon\")"},
+		{
+			"an unknown backend", nil, []string{"--zone=example.org", "--backend=bind"},
+			`--backend: "bind": must be one of ` + backendkind.All().String(),
+		},
+		{
+			"a cloud",
+			map[string]string{"CLOUD_PROVIDER": "azure"},
+			[]string{"--zone=example.org"},
+			"--azuredns-subscriptions: must contain the ID of a subscription, unless zones has the IDs of zones",
+		},
+		{
+			"a backend's settings", nil, []string{"--zone=example.org", "--backend=rfc2136", "--rfc2136-tsig-secret-file=x"},
+			"--rfc2136-tsig-name: must be the name",
+		},
+		{
+			"settings of another backend",
+			nil,
+			[]string{"--zone=example.org", "--backend=memory", "--etcd-prefix=/x"},
+			"--etcd-prefix has no effect with backend memory; remove it, or choose backend etcd",
+		},
+		{
+			"a bad TTL",
+			map[string]string{"CUSTOM_TTL": "soon"},
+			[]string{"--zone=example.org", "--backend=memory"},
+			"--custom-ttl: must be seconds, like 300, or a duration, like 5m (from envar CUSTOM_TTL=\"soon\")",
+		},
 		{"a bad level", nil, []string{"--log-level=loud", "--zone=example.org", "--backend=memory"}, "--log-level must be one of"},
 		{"a bad address", nil, []string{"--listen=8888", "--zone=example.org", "--backend=memory"}, `server.listen: "8888": must be host:port`},
-		{"a file and flags", nil, []string{"--config=" + path, "--zone=example.org", "--rfc2136-servers=a:53"}, "--config and --zone, --rfc2136-servers cannot be combined"},
-		{"a file and environment", map[string]string{"CUSTOM_IP": "203.0.113.10"}, []string{"--config=" + path}, "--config and CUSTOM_IP cannot be combined"},
+		{
+			"a file and flags", nil, []string{"--config=" + path, "--zone=example.org", "--rfc2136-servers=a:53"},
+			"--config and --zone, --rfc2136-servers cannot be combined",
+		},
+		{
+			"a file and environment", map[string]string{"CUSTOM_IP": "203.0.113.10"}, []string{"--config=" + path},
+			"--config and CUSTOM_IP cannot be combined",
+		},
 		{"a file in the environment", map[string]string{"CONFIG": path}, []string{"--zone=example.org"}, "CONFIG and --zone cannot be combined"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -198,7 +227,8 @@ func TestCommandLineMistakes(t *testing.T) {
 // What is read from the API server cannot be had without it: the configuration is wrong, and says where.
 func TestWhatNeedsTheCluster(t *testing.T) {
 	in := &Invocation{Flags: Flags{Config: "test.yaml"}}
-	_, err := in.File([]byte("views:\n- {name: a, zones: [example.org], backend: {memory: {}}}\n- {name: b, zonesFrom: {}, backend: {etcd: {endpoints: ['http://127.0.0.1:1']}}}\nnames: {exclusive: true}\nkubernetes: {enabled: false}\n"))
+	_, err := in.File([]byte("views:\n- {name: a, zones: [example.org], backend: {memory: {}}}\n- {name: b, zonesFrom: {}, " +
+		"backend: {etcd: {endpoints: ['http://127.0.0.1:1']}}}\nnames: {exclusive: true}\nkubernetes: {enabled: false}\n"))
 	for _, want := range []string{"views[1].zonesFrom: requires kubernetes.enabled", "names: requires kubernetes.enabled"} {
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("error %v, want %s", err, want)

@@ -19,7 +19,10 @@ func TestEnvironmentOfTheOperatorsBefore(t *testing.T) {
 				"AZURE_SUBSCRIPTION_ID": "11111111-2222-3333-4444-555555555555", "AZURE_DNS_ZONE": "example.org",
 				"AZURE_DNS_RESOURCE_GROUP": "dns", "MANAGED_IDENTITY_CLIENT_ID": "66666666-7777-8888-9999-000000000000",
 			},
-			[]string{"zones:\n      - example.org", "azuredns:", "- 11111111-2222-3333-4444-555555555555", "resourceGroups:\n          - dns", "managedIdentityClientID: 66666666-7777-8888-9999-000000000000"},
+			[]string{
+				"zones:\n      - example.org", "azuredns:", "- 11111111-2222-3333-4444-555555555555", "resourceGroups:\n          - dns",
+				"managedIdentityClientID: 66666666-7777-8888-9999-000000000000",
+			},
 		},
 		{
 			"hub and spoke on Google", map[string]string{
@@ -37,7 +40,8 @@ func TestEnvironmentOfTheOperatorsBefore(t *testing.T) {
 		},
 		{
 			"ESDDNS", map[string]string{
-				"BACKEND": "gandi", "API_KEY": "super-secret", "TARGET_DOMAIN_FQDN": "example.org", "RECORD_NAME_ROOT": "home", "RECORD_TTL": "300", "RECORD_TYPE_A": "A",
+				"BACKEND": "gandi", "API_KEY": "super-secret", "TARGET_DOMAIN_FQDN": "example.org", "RECORD_NAME_ROOT": "home",
+				"RECORD_TTL": "300", "RECORD_TYPE_A": "A",
 			},
 			[]string{"zones:\n      - home.example.org", "gandi:", "ttl: 5m"},
 		},
@@ -81,7 +85,12 @@ func TestVariablesOfACloudBesideAFile(t *testing.T) {
 
 // The flags and variables of external-dns's own provider for DNS servers, about Kerberos.
 func TestKerberosAsExternalDNSTakesIt(t *testing.T) {
-	given := map[string]string{"gss-tsig": "true", "kerberos-realm": "example.org", "kerberos-username": "svc-dns", "kerberos-password": "hush"}
+	given := map[string]string{
+		"gss-tsig":          "true",
+		"kerberos-realm":    "example.org",
+		"kerberos-username": "svc-dns",
+		"kerberos-password": "hush",
+	}
 	args := []string{"--backend=rfc2136", "--zone=example.org", "--rfc2136-servers=dc1.example.org:53"}
 	want := "gssTSIG:\n          enabled: true\n          realm: example.org\n          username: svc-dns\n          password: (redacted)\n"
 	var flags []string

@@ -29,8 +29,13 @@ func problems(in manifest.Input) (count int, found []string) {
 // TestProblems checks that each problem is reported, and that the Ingress after it is read anyway.
 func TestProblems(t *testing.T) {
 	for name, c := range map[string]struct{ text, want string }{
-		"no YAML":               {"a: b\nc: d: e\n", "stdin:2: mapping values are not allowed in this context: the settings of one mapping must begin in the same column"},
-		"a tab":                 {"# for the shop\n\nspec:\n\ta: b\n", "stdin:4: found character that cannot start any token: a line must be indented with spaces, not with tabs"},
+		"no YAML": {
+			"a: b\nc: d: e\n", "stdin:2: mapping values are not allowed in this context: the settings of one mapping must begin in the same column",
+		},
+		"a tab": {
+			"# for the shop\n\nspec:\n\ta: b\n",
+			"stdin:4: found character that cannot start any token: a line must be indented with spaces, not with tabs",
+		},
 		"text":                  {"\nhello\n", "stdin:2: no Kubernetes manifest: must have apiVersion, kind and metadata.name"},
 		"values of a chart":     {"replicas: 2\n", "stdin:1: no Kubernetes manifest: must have apiVersion, kind and metadata.name"},
 		"an object within none": {"kind: List\nitems: [5]\n", "stdin:1: no Kubernetes manifest: must have apiVersion, kind and metadata.name"},

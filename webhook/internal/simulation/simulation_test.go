@@ -17,7 +17,9 @@ import (
 // ofASite returns a configuration that publishes a site's address, and allows the webhook to detect it.
 func ofASite(t *testing.T) string {
 	t.Helper()
-	others := httptest.NewTLSServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { t.Error("somebody was asked for the address") }))
+	others := httptest.NewTLSServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {
+		t.Error("somebody was asked for the address")
+	}))
 	t.Cleanup(others.Close)
 	return strings.ReplaceAll(`
 views:

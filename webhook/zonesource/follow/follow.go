@@ -111,7 +111,9 @@ func (s *Source) watch(ctx context.Context, version string, opened func()) (stri
 func (s *Source) failed(err error, brief bool) {
 	switch {
 	case listwatch.Refused(err, http.StatusNotFound):
-		err = errors.New("the API server has no CRD of DNSZones; install it with kubectl apply --server-side -f charts/zonecontroller/crds, or remove zonesFrom")
+		err = errors.New(
+			"the API server has no CRD of DNSZones; install it with kubectl apply --server-side -f charts/zonecontroller/crds, or remove zonesFrom",
+		)
 	case listwatch.Refused(err, http.StatusForbidden, http.StatusUnauthorized):
 		err = fmt.Errorf("DNSZones cannot be read: %w (needed: get, list and watch of dnszones.dns.spokedns.io)", err)
 	case brief:

@@ -52,7 +52,11 @@ func (s *server) RoundTrip(r *http.Request) (*http.Response, error) {
 		return answer(http.StatusNotFound, io.NopCloser(strings.NewReader("")))
 	case r.URL.Query().Get("watch") == "":
 		list, err := json.Marshal(v1alpha1.DNSZoneList{ListMeta: metav1.ListMeta{ResourceVersion: "7"}, Items: s.zones})
-		return &http.Response{StatusCode: http.StatusOK, Header: http.Header{"Content-Type": {"application/json"}}, Body: io.NopCloser(strings.NewReader(string(list)))}, err
+		return &http.Response{
+			StatusCode: http.StatusOK,
+			Header:     http.Header{"Content-Type": {"application/json"}},
+			Body:       io.NopCloser(strings.NewReader(string(list))),
+		}, err
 	}
 	body, stream := io.Pipe()
 	cut := s.cut
@@ -100,8 +104,13 @@ func (s *server) tell(t *testing.T, kind string, z v1alpha1.DNSZone) {
 
 func zone(name string) v1alpha1.DNSZone {
 	return v1alpha1.DNSZone{
-		ObjectMeta: metav1.ObjectMeta{Name: name, Namespace: "dns", Labels: map[string]string{"team": "shop"}, CreationTimestamp: metav1.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)},
-		Spec:       v1alpha1.DNSZoneSpec{ZoneName: name + ".test"},
+		ObjectMeta: metav1.ObjectMeta{
+			Name:              name,
+			Namespace:         "dns",
+			Labels:            map[string]string{"team": "shop"},
+			CreationTimestamp: metav1.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC),
+		},
+		Spec: v1alpha1.DNSZoneSpec{ZoneName: name + ".test"},
 	}
 }
 
@@ -145,7 +154,10 @@ func TestObjects(t *testing.T) {
 		}
 		is("listed", want)
 
-		one.Status.Conditions = []metav1.Condition{{Type: "Accepted", Status: "True"}, {Type: "Ready", Status: "False", Message: "1 of 2 servers serve it"}}
+		one.Status.Conditions = []metav1.Condition{
+			{Type: "Accepted", Status: "True"},
+			{Type: "Ready", Status: "False", Message: "1 of 2 servers serve it"},
+		}
 		s.tell(t, "MODIFIED", one)
 		want.Message = "1 of 2 servers serve it"
 		is("not ready", want)

@@ -97,11 +97,13 @@ func TestCheckOfAViewThatLearnsItsZones(t *testing.T) {
 
 // What can hardly be meant is said, and refused by no check: an upgrade goes on.
 func TestCheckWarns(t *testing.T) {
-	said, err := checked(t, `views: [{name: public, zones: [example.org], backend: {memory: {}}, rules: [{match: {kinds: [services]}, action: drop}, {action: rewrite, target: hub}]}]
+	said, err := checked(t, `views: [{name: public, zones: [example.org], backend: {memory: {}}, `+
+		`rules: [{match: {kinds: [services]}, action: drop}, {action: rewrite, target: hub}]}]
 targets: {hub: {static: ["203.0.113.10:443"]}}
 `)
 	for _, want := range []string{
-		`WARNING: views[0].rules[0].match.kinds[0]: "services": no source of external-dns has this kind, except unstructured; did you mean service?`,
+		`WARNING: views[0].rules[0].match.kinds[0]: "services": no source of external-dns has this kind, ` +
+			`except unstructured; did you mean service?`,
 		`WARNING: targets.hub.static[0]: "203.0.113.10:443": must be 203.0.113.10 alone`, "view public publishes example.org",
 	} {
 		if err != nil || !strings.Contains(said, want) {
@@ -112,7 +114,8 @@ targets: {hub: {static: ["203.0.113.10:443"]}}
 
 // The check refuses what the webhook would end for at its start.
 func TestCheckOfSharing(t *testing.T) {
-	_, err := checked(t, `views: [{name: public, zones: [example.org], backend: {chain: {url: "http://127.0.0.1:1"}}, rules: [{action: keep, share: true}]}]
+	_, err := checked(t,
+		`views: [{name: public, zones: [example.org], backend: {chain: {url: "http://127.0.0.1:1"}}, rules: [{action: keep, share: true}]}]
 externalDNS: {txtOwnerID: blue}
 `)
 	if err == nil || !strings.Contains(err.Error(), "views[0].rules[0].share: cannot share names with backend chain") {
@@ -141,7 +144,11 @@ func TestCheckReadsFiles(t *testing.T) {
 			}
 		}
 		path := filepath.Join(dir, "key")
-		_, err := checked(t, "views: [{name: public, zones: [example.org], rules: [{action: keep}], backend: {rfc2136: {servers: ['ns.example.org:53'], tsig: {name: externaldns, secretFile: "+path+"}}}}]\n")
+		_, err := checked(
+			t,
+			"views: [{name: public, zones: [example.org], rules: [{action: keep}], backend: {rfc2136: {servers: ['ns.example.org:53'], "+
+				"tsig: {name: externaldns, secretFile: "+path+"}}}}]\n",
+		)
 		if (err == nil) != (c.want == "") || err != nil && (!strings.Contains(err.Error(), c.want) || !strings.Contains(err.Error(), path)) {
 			t.Errorf("%s: %v, want %q and the file", what, err, c.want)
 		}
@@ -157,7 +164,11 @@ func TestCheckNamesAMissingSecret(t *testing.T) {
 		"/etc/tsig-old/key": "WARNING: Secret tsig-old does not exist:" + rest + "/etc/tsig-old/key",
 		"/etc/other/key":    "/etc/other/key was not checked, because it does not exist here",
 	} {
-		said, err := checked(t, "views: [{name: public, zones: [example.org], rules: [{action: keep}], backend: {rfc2136: {servers: ['ns.example.org:53'], tsig: {name: externaldns, secretFile: "+file+"}}}}]\n")
+		said, err := checked(
+			t,
+			"views: [{name: public, zones: [example.org], rules: [{action: keep}], backend: {rfc2136: {servers: ['ns.example.org:53'], "+
+				"tsig: {name: externaldns, secretFile: "+file+"}}}}]\n",
+		)
 		if err != nil || !strings.Contains(said, want+"\n") {
 			t.Errorf("%v, want %q in\n%s", err, want, said)
 		}

@@ -51,8 +51,8 @@ const (
 	maxReasons = 10
 )
 
-// Text formats the table for a screen with so many columns; 0 if that is unknown. On a narrow one, the requesting objects are omitted. If the
-// table is long, it only contains the first rows.
+// Text formats the table for a screen with so many columns; 0 if that is unknown. On a narrow one, the requesting objects are omitted. If
+// the table is long, it only contains the first rows.
 func (t *Table) Text(columns int) string {
 	if len(t.Rows) == 0 {
 		return "  No object requests a name.\n"

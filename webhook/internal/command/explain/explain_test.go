@@ -55,7 +55,13 @@ func TestExplainThroughTheAPIServer(t *testing.T) {
 	api := httptest.NewServer(mux)
 	t.Cleanup(api.Close)
 	kubeconfig := filepath.Join(t.TempDir(), "config")
-	if err := os.WriteFile(kubeconfig, fmt.Appendf(nil, `{apiVersion: v1, kind: Config, current-context: x, contexts: [{name: x, context: {cluster: x}}], clusters: [{name: x, cluster: {server: %q}}]}`, api.URL), 0o600); err != nil {
+	err := os.WriteFile(
+		kubeconfig,
+		fmt.Appendf(nil, `{apiVersion: v1, kind: Config, current-context: x, contexts: [{name: x, `+
+			`context: {cluster: x}}], clusters: [{name: x, cluster: {server: %q}}]}`, api.URL),
+		0o600,
+	)
+	if err != nil {
 		t.Fatal(err)
 	}
 	ask := func(args ...string) (string, error) {
@@ -112,7 +118,8 @@ func TestExplainWaits(t *testing.T) {
 	for _, what := range []string{hosts[0], "dnsendpoint/shop/front"} {
 		published = false
 		text, err := explained(t, what, "--url="+hook.URL, "--wait=10ms")
-		if err == nil || !strings.Contains(err.Error(), "not published within 10ms: view public: pending: for external-dns") || !strings.Contains(text, hosts[0]) {
+		if err == nil || !strings.Contains(err.Error(), "not published within 10ms: view public: pending: for external-dns") ||
+			!strings.Contains(text, hosts[0]) {
 			t.Errorf("%s: %v, want the reason\n%s", what, err, text)
 		}
 		published = true
@@ -132,11 +139,13 @@ func TestExplainWaits(t *testing.T) {
 	}
 	denied = false
 	for _, name := range []string{"", ".", "ingress/front", "https://www.example.org"} {
-		if _, err := explained(t, name, "--wait=1ms", "--url="+hook.URL); err == nil || !strings.Contains(err.Error(), "must be a host name, or an object as KIND/NAMESPACE/NAME") {
+		_, err := explained(t, name, "--wait=1ms", "--url="+hook.URL)
+		if err == nil || !strings.Contains(err.Error(), "must be a host name, or an object as KIND/NAMESPACE/NAME") {
 			t.Errorf("%q: %v", name, err)
 		}
 	}
-	if _, err := explained(t, "ingress/shop/front", "--url="+hook.URL, "--wait=1h"); err == nil || err.Error() != "ingress/shop/front does not exist" {
+	if _, err := explained(t, "ingress/shop/front", "--url="+hook.URL, "--wait=1h"); err == nil ||
+		err.Error() != "ingress/shop/front does not exist" {
 		t.Errorf("%v, want an error at once: waiting does not change it", err)
 	}
 	excluded = true

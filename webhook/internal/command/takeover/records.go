@@ -15,8 +15,8 @@ import (
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
-// Name is a name with records that external-dns does not own. external-dns takes ownership of it only if an object requests the name, and no
-// ownership record has another owner, whatever its prefix or suffix.
+// Name is a name with records that external-dns does not own. external-dns takes ownership of it only if an object requests the name, and
+// no ownership record has another owner, whatever its prefix or suffix.
 type Name struct {
 	View, Host string
 	Left       string               // why external-dns must not take ownership; "" if it can

@@ -47,7 +47,9 @@ func (t *takeover) findShared(ctx context.Context, now time.Time) (found []share
 			if len(s.removals) == 0 {
 				continue
 			}
-			if err := stopped(t.from, s.zone.Heartbeat(t.from), now, cmp.Or(t.Configuration().Rails.LeaveOutAfter, share.DefaultTimeout)); err != nil {
+			if err := stopped(
+				t.from, s.zone.Heartbeat(t.from), now, cmp.Or(t.Configuration().Rails.LeaveOutAfter, share.DefaultTimeout),
+			); err != nil {
 				return nil, fmt.Errorf("view %s, zone %s: %w", v.Name, zone, err)
 			}
 			found = append(found, s)

@@ -129,7 +129,8 @@ func Run(ctx context.Context, version string, args []string, stdin io.Reader, st
 		if err := t.removeShared(ctx, zone); err != nil {
 			return err
 		}
-		fmt.Fprintf(stdout, "Cluster %s was removed from %s.\n", own.FromOwner, preview.Counted(len(zone.removals), "shared name", "shared names"))
+		fmt.Fprintf(stdout, "Cluster %s was removed from %s.\n",
+			own.FromOwner, preview.Counted(len(zone.removals), "shared name", "shared names"))
 	}
 	if taken > 0 {
 		if err := t.write(ctx, names, changes); err != nil {

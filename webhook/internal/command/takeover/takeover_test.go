@@ -82,7 +82,8 @@ func TestTakeoverLooksAgain(t *testing.T) {
 		t.Fatalf("%v: %+v", err, changes)
 	}
 	write(blue)
-	if err := command.write(t.Context(), names, changes); err == nil || !strings.Contains(err.Error(), "external-dns does not own it: its owner ID is blue") {
+	if err := command.write(t.Context(), names, changes); err == nil ||
+		!strings.Contains(err.Error(), "external-dns does not own it: its owner ID is blue") {
 		t.Errorf("got %v", err)
 	}
 	if zone, err := os.ReadFile(path); err != nil || !strings.Contains(string(zone), blue) {
@@ -120,7 +121,11 @@ func start(t *testing.T, content, manifests, from string, flags ...string) *take
 	if err != nil {
 		t.Fatal(err)
 	}
-	objects, problems := manifest.Read(manifest.Input{Paths: []string{"-"}, Stdin: strings.NewReader(manifests), Address: netip.MustParseAddr("10.0.0.1")})
+	objects, problems := manifest.Read(manifest.Input{
+		Paths:   []string{"-"},
+		Stdin:   strings.NewReader(manifests),
+		Address: netip.MustParseAddr("10.0.0.1"),
+	})
 	if len(problems) > 0 {
 		t.Fatal(problems)
 	}
