@@ -61,7 +61,8 @@ func TestPlanInCI(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	const views = "views: [{name: public, zones: [example.org], backend: {rfc2136: {servers: [\"127.0.0.1:1\"], tsig: {name: k, secretFile: /none}}}}]\n"
+	const views = "views: [{name: public, zones: [example.org], " +
+		"backend: {rfc2136: {servers: [\"127.0.0.1:1\"], tsig: {name: k, secretFile: /none}}}}]\n"
 	for service, script := range planSteps(t) {
 		for _, c := range []struct {
 			change, view, host, comment string
@@ -75,7 +76,8 @@ func TestPlanInCI(t *testing.T) {
 				dir := t.TempDir()
 				write := func(name, text string) {
 					path := filepath.Join(dir, name)
-					if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, []byte(text), 0o700)); err != nil { //nolint:gosec // some are programs
+					//nolint:gosec // some are programs
+					if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, []byte(text), 0o700)); err != nil {
 						t.Fatal(err)
 					}
 				}

@@ -92,6 +92,8 @@ func claimed(w *watch.Watcher, labels []string) published {
 }
 
 // More objects, of the sort where what is published is not obvious.
+//
+//nolint:lll // YAML in flow style
 const subtleKinds = `
 apiVersion: networking.k8s.io/v1
 kind: Ingress

@@ -115,6 +115,7 @@ metadata: {name: plain}
 spec: {rules: [{host: plain.example.org, http: {paths: [{path: /, pathType: Prefix, backend: {service: {name: s, port: {number: 80}}}}]}}]}
 status: {loadBalancer: {ingress: [{ip: 10.0.0.1}]}}`
 
+	//nolint:lll // YAML in flow style
 	allKinds = `
 apiVersion: gateway.networking.k8s.io/v1
 kind: Gateway
@@ -312,7 +313,9 @@ spec: {controller: example.org/controller}`
 		refs := make([]claim.Ref, 50)
 		for i := range refs {
 			refs[i] = claim.Ref{Kind: "ingress", Namespace: "default", Name: fmt.Sprintf("burst-%d", i)}
-			applyManifest(t, api, strings.NewReplacer("name: plain", "name: "+refs[i].Name, "plain.example", refs[i].Name+".example").Replace(plainIngress))
+			applyManifest(
+				t, api, strings.NewReplacer("name: plain", "name: "+refs[i].Name, "plain.example", refs[i].Name+".example").Replace(plainIngress),
+			)
 			if err := w.Resolve(t.Context(), refs[i:i+1]); err != nil {
 				t.Fatal(err)
 			}

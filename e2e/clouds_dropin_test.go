@@ -156,7 +156,9 @@ func onGandi(t *testing.T) dropIn {
 	}
 	t.Cleanup(func() { _ = fake.Close() })
 	return dropIn{
-		env:   []string{"BACKEND=gandi", "API_KEY=" + ganditest.APIKey, "TARGET_DOMAIN_FQDN=example.org", "RECORD_NAME_ROOT=www", "RECORD_TTL=300"},
+		env: []string{
+			"BACKEND=gandi", "API_KEY=" + ganditest.APIKey, "TARGET_DOMAIN_FQDN=example.org", "RECORD_NAME_ROOT=www", "RECORD_TTL=300",
+		},
 		hosts: map[string]http.Handler{"api.gandi.net": fake},
 		holds: func() []backend.RRset {
 			var all []backend.RRset

@@ -54,12 +54,15 @@ func azure(t *testing.T, kind azurednstest.Kind) *cloud {
 		auth = fmt.Sprintf("{method: workloadIdentity, tokenFile: %q}", fileWith(t, "token", []byte(azurednstest.FederatedToken)))
 	}
 	return &cloud{
-		section: fmt.Sprintf("azuredns:\n  subscriptions: [%s]\n  resourceGroups: [dns]\n  type: %s\n  endpoint: %s\n  authority: %s\n  tls: {caFile: %q}\n  auth: %s",
+		section: fmt.Sprintf("azuredns:\n  subscriptions: [%s]\n  resourceGroups: [dns]\n"+
+			"  type: %s\n  endpoint: %s\n  authority: %s\n  tls: {caFile: %q}\n  auth: %s",
 			subscription, kind, server.URL, server.URL, ca, auth),
-		env:          []string{"AZURE_TENANT_ID=" + azurednstest.Tenant, "AZURE_CLIENT_ID=" + azurednstest.ClientID},
-		records:      func() []backend.RRset { return fake.Records(zone) },
-		throttle:     g.all("/subscriptions/", false, http.StatusTooManyRequests, `{"error": {"code": "TooManyRequests", "message": "The request was throttled."}}`),
-		refuseWrites: g.all("/subscriptions/", true, http.StatusForbidden, `{"error": {"code": "AuthorizationFailed", "message": "The client does not have authorization."}}`),
+		env:     []string{"AZURE_TENANT_ID=" + azurednstest.Tenant, "AZURE_CLIENT_ID=" + azurednstest.ClientID},
+		records: func() []backend.RRset { return fake.Records(zone) },
+		throttle: g.all("/subscriptions/", false, http.StatusTooManyRequests,
+			`{"error": {"code": "TooManyRequests", "message": "The request was throttled."}}`),
+		refuseWrites: g.all("/subscriptions/", true, http.StatusForbidden,
+			`{"error": {"code": "AuthorizationFailed", "message": "The client does not have authorization."}}`),
 		deny: func(on bool) {
 			if on {
 				fake.Deny("/subscriptions/" + subscription)
@@ -100,9 +103,11 @@ func google(t *testing.T) *cloud {
 			}
 			return all
 		},
-		throttle:     failing(clouddnstest.Throttled(always)),
-		refuseWrites: failing(clouddnstest.Fault{Operation: "changes.create", Times: always, Status: http.StatusForbidden, Reason: "forbidden", Message: "Forbidden"}),
-		deny:         fake.Deny,
+		throttle: failing(clouddnstest.Throttled(always)),
+		refuseWrites: failing(clouddnstest.Fault{
+			Operation: "changes.create", Times: always, Status: http.StatusForbidden, Reason: "forbidden", Message: "Forbidden",
+		}),
+		deny: fake.Deny,
 	}
 }
 

@@ -63,7 +63,8 @@ func newCloudSite(t *testing.T, program string, c *cloud) *cloudSite {
 			t.Errorf("the webhook asked the Internet for %v", asked)
 		}
 	})
-	s.webhook, err = s.own.Webhook(t.Context(), stack.WebhookConfig{Program: program, Env: append(internet.Env(), c.env...), Args: []string{"--no-kubernetes"}, ConfigYAML: fmt.Sprintf(`views:
+	s.webhook, err = s.own.Webhook(t.Context(), stack.WebhookConfig{Program: program, Env: append(internet.Env(),
+		c.env...), Args: []string{"--no-kubernetes"}, ConfigYAML: fmt.Sprintf(`views:
 - name: cloud
   zones: [%s]
   backend:

@@ -268,9 +268,11 @@ func TestProgramChecksAConfiguration(t *testing.T) {
 		}
 		return cmd.ProcessState.ExitCode(), out.String(), errOut.String()
 	}
-	const good = "views:\n- name: public\n  zones: [example.org]\n  backend: {etcd: {endpoints: [\"http://127.0.0.1:2379\"], username: u, password: hush-hush}}\n"
+	const good = "views:\n- name: public\n  zones: [example.org]\n" +
+		"  backend: {etcd: {endpoints: [\"http://127.0.0.1:2379\"], username: u, password: hush-hush}}\n"
 	status, stdout, stderr := run(good, "--check")
-	if want := "view public publishes example.org to etcd\n  -  everything: keep the object's own targets\n"; status != 0 || stdout != want || stderr != "" {
+	if want := "view public publishes example.org to etcd\n  -  everything: keep the object's own targets\n"; status != 0 ||
+		stdout != want || stderr != "" {
 		t.Errorf("a good file: status %d, %q, %q; want 0, %q", status, stdout, stderr, want)
 	}
 	status, stdout, stderr = run(good, "--print-config")
@@ -278,6 +280,7 @@ func TestProgramChecksAConfiguration(t *testing.T) {
 		t.Errorf("printed: status %d\n%s%s", status, stdout, stderr)
 	}
 	status, stdout, stderr = run(good+"rails: {maxDeleteShare: 3}\ncolor: red\n", "--check")
+	//nolint:lll // the output as it is printed
 	want := `webhook: config.yaml:5:25: rails.maxDeleteShare: "3": must be a fraction above 0 and up to 1, like 0.5 for half of the names
      3 |   zones: [example.org]
      4 |   backend: {etcd: {endpoints: ["http://127.0.0.1:2379"], username: u, password: (redacted)}}
@@ -315,7 +318,8 @@ func TestProgramWritesAnEvent(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	with, err := api.Identity(t.Context(), "with", append(rules, rbacv1.PolicyRule{APIGroups: []string{""}, Resources: []string{"events"}, Verbs: []string{"create"}}))
+	with, err := api.Identity(t.Context(), "with",
+		append(rules, rbacv1.PolicyRule{APIGroups: []string{""}, Resources: []string{"events"}, Verbs: []string{"create"}}))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -345,7 +349,8 @@ func TestProgramWritesAnEvent(t *testing.T) {
 		t.Fatal(err)
 	}
 	err = stack.Eventually(t.Context(), soon, func(ctx context.Context) error {
-		events, err := client.CoreV1().Events("default").List(ctx, metav1.ListOptions{FieldSelector: "involvedObject.name=with-right,reason=ConfigurationRefused,type=Warning"})
+		events, err := client.CoreV1().Events("default").List(ctx,
+			metav1.ListOptions{FieldSelector: "involvedObject.name=with-right,reason=ConfigurationRefused,type=Warning"})
 		if err == nil && len(events.Items) == 0 {
 			err = errors.New("no event")
 		}

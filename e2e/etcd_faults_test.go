@@ -190,9 +190,14 @@ func TestEtcdOverTLS(t *testing.T) {
 	wrong := right
 	wrong.ServerName = "somebody.else"
 	unknown := clienttls.Files{CertFile: e.CertFile, KeyFile: e.KeyFile}
-	for mention, tls := range map[string]clienttls.Files{"somebody.else": wrong, "unknown authority": unknown, "no answer": {CAFile: e.CAFile}} {
+	for mention, tls := range map[string]clienttls.Files{
+		"somebody.else":     wrong,
+		"unknown authority": unknown,
+		"no answer":         {CAFile: e.CAFile},
+	} {
 		_, err := openEtcd(t, cfg(tls)).List(t.Context(), etcdZone)
-		if err == nil || backend.KindOf(err) != backend.Temporary || !strings.Contains(err.Error(), e.Endpoint) || !strings.Contains(err.Error(), mention) {
+		if err == nil || backend.KindOf(err) != backend.Temporary || !strings.Contains(err.Error(), e.Endpoint) ||
+			!strings.Contains(err.Error(), mention) {
 			t.Errorf("%v, want a temporary error naming %s and %q", err, e.Endpoint, mention)
 		}
 	}

@@ -93,11 +93,14 @@ func TestEtcdMakesRecordsLast(t *testing.T) {
 		t.Fatal(err)
 	}
 	lab.put(t, lab.dir(zone)+"/alias/0badcafe", `{"host":"lb.example.net","text":"\"owner\"","ttl":60,"targetstrip":1}`)
-	if _, err := client.Put(t.Context(), lab.dir(zone)+"/leased/0badcafe", `{"host":"192.0.2.1","ttl":7200,"targetstrip":1}`, clientv3.WithLease(lease.ID)); err != nil {
+	if _, err := client.Put(
+		t.Context(), lab.dir(zone)+"/leased/0badcafe", `{"host":"192.0.2.1","ttl":7200,"targetstrip":1}`, clientv3.WithLease(lease.ID),
+	); err != nil {
 		t.Fatal(err)
 	}
 	b := lab.open(t)
-	alias, text, leased := recordSet("alias."+zone, "CNAME", 0, "lb.example.net"), recordSet("alias."+zone, "TXT", 60, "owner"), recordSet("leased."+zone, "A", 0, "192.0.2.1")
+	alias, text, leased := recordSet("alias."+zone, "CNAME", 0, "lb.example.net"), recordSet("alias."+zone,
+		"TXT", 60, "owner"), recordSet("leased."+zone, "A", 0, "192.0.2.1")
 	requireZone(t, b, zone, alias, text, leased)
 	if found := digAll(t, lab.coredns.Addr, alias.Name, "A"); len(found) > 0 {
 		t.Errorf("CoreDNS answers the alias before it is written anew: %v", found)

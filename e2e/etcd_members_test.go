@@ -26,7 +26,8 @@ func TestEtcdMemberWithoutALeader(t *testing.T) {
 	b := openEtcd(t, etcd.Config{Endpoints: []string{lonelyMember(t), e.Endpoint}, Timeout: 2 * time.Second})
 	for i := range 10 {
 		for _, zone := range []string{"example.org", "example.net"} { // they share what the client keeps open
-			theirs, ours := recordSet(fmt.Sprintf("theirs%d.%s", i, zone), "A", 60, "192.0.2.1"), recordSet(fmt.Sprintf("ours%d.%s", i, zone), "A", 60, "192.0.2.2")
+			theirs, ours := recordSet(fmt.Sprintf("theirs%d.%s", i, zone), "A", 60,
+				"192.0.2.1"), recordSet(fmt.Sprintf("ours%d.%s", i, zone), "A", 60, "192.0.2.2")
 			if err := direct.Apply(t.Context(), zone, []backend.Change{{New: &theirs}}); err != nil {
 				t.Fatal(err)
 			}

@@ -143,7 +143,8 @@ func TestEtcdNamesAnswerForThemselves(t *testing.T) {
 		recordSet("foo."+zone, "A", 60, "192.0.2.1"), recordSet("1bar.foo."+zone, "A", 60, "192.0.2.2"),
 		recordSet("note."+zone, "TXT", 60, "x"), recordSet("host.note."+zone, "AAAA", 60, "2001:db8::1"),
 		recordSet("leaf.two.one."+zone, "A", 60, "192.0.2.3"), recordSet("mail."+zone, "A", 60, "192.0.2.4"),
-		recordSet("shop."+zone, "MX", 60, "10 mail."+zone), recordSet("_sip.shop."+zone, "SRV", 60, "0 500 5061 mail."+zone, "0 7 5060 mail."+zone),
+		recordSet("shop."+zone, "MX", 60, "10 mail."+zone),
+		recordSet("_sip.shop."+zone, "SRV", 60, "0 500 5061 mail."+zone, "0 7 5060 mail."+zone),
 		recordSet("x."+zone, "TXT", 60, "below the zone"),
 	}
 	var changes []backend.Change

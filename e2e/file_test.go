@@ -41,11 +41,13 @@ www	A	192.0.2.1 ; the shop
 		t.Fatal(err)
 	}
 	webhook, err := s.Webhook(t.Context(), stack.WebhookConfig{Program: program, ConfigYAML: fmt.Sprintf(
-		"views: [{name: internal, zones: [example.org], backend: {file: {directory: %q}}, rules: [{action: keep}]}]\nkubernetes: {enabled: false}\nrails: {deleteAfter: 0s}\n", zones)})
+		"views: [{name: internal, zones: [example.org], backend: {file: {directory: %q}}, rules: [{action: keep}]}]\n"+
+			"kubernetes: {enabled: false}\nrails: {deleteAfter: 0s}\n", zones)})
 	if err != nil {
 		t.Fatal(err)
 	}
-	client, err := upstream.New(t.Context(), &externaldns.Config{WebhookProviderURL: webhook.API, WebhookProviderReadTimeout: soon, WebhookProviderWriteTimeout: soon}, nil)
+	client, err := upstream.New(t.Context(),
+		&externaldns.Config{WebhookProviderURL: webhook.API, WebhookProviderReadTimeout: soon, WebhookProviderWriteTimeout: soon}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -71,7 +73,9 @@ www	A	192.0.2.1 ; the shop
 		recordSet("any.apps.example.org", "AAAA", 60, "2001:db8::1"), recordSet("text.example.org", "TXT", 60, long),
 		recordSet("mail.example.org", "MX", 60, "10 mx.example.net"), recordSet("_sip._tcp.example.org", "SRV", 60, "1 2 5060 www.example.org")))
 
-	if err := client.ApplyChanges(t.Context(), &plan.Changes{Delete: []*endpoint.Endpoint{have("alias", "CNAME", "www.example.org")}}); err != nil {
+	if err := client.ApplyChanges(
+		t.Context(), &plan.Changes{Delete: []*endpoint.Endpoint{have("alias", "CNAME", "www.example.org")}},
+	); err != nil {
 		t.Fatal(err)
 	}
 	answers(t, append(theirs, recordSet("alias.example.org", "CNAME", 0)))

@@ -36,7 +36,8 @@ func TestAnOutageIsToldOnce(t *testing.T) {
 			t.Fatal(err)
 		}
 		return n, outage{
-			address: n.Addr, backend: fmt.Sprintf("{rfc2136: {servers: [%q], tsig: {name: %s, secret: %q}, timeout: 2s}}", n.Addr, n.Key.Name, n.Key.Secret),
+			address: n.Addr, backend: fmt.Sprintf("{rfc2136: {servers: [%q], tsig: {name: %s, secret: %q}, timeout: 2s}}",
+				n.Addr, n.Key.Name, n.Key.Secret),
 			begin: n.Stop, end: func() error { return n.Restart(t.Context()) }, interval: time.Hour,
 		}
 	}
@@ -73,7 +74,10 @@ func TestAnOutageIsToldOnce(t *testing.T) {
 			s := stack.ForTest(t)
 			o := start(t, s)
 			w, err := s.Webhook(t.Context(), stack.WebhookConfig{Program: program, Args: []string{"--no-kubernetes"}, ConfigYAML: fmt.Sprintf(
-				"views:\n- {name: a, zones: [one.example, two.example], rules: [{action: keep}], backend: %s}\n- {name: b, zones: [three.example], rules: [{action: keep}], backend: %s}\n", o.backend, o.backend)})
+				"views:\n- {name: a, zones: [one.example, two.example], rules: [{action: keep}], backend: %s}\n"+
+					"- {name: b, zones: [three.example], rules: [{action: keep}], backend: %s}\n",
+				o.backend,
+				o.backend)})
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -175,7 +175,9 @@ func TestExternalDNSSurvivesEveryFailure(t *testing.T) {
 	} {
 		t.Run(what, func(t *testing.T) {
 			t.Parallel()
-			client := dialWebhook(t, protocolHandler(inMemory(t, func(b backend.Backend) backend.Backend { return &brokenBackend{b, do} }, "public")))
+			client := dialWebhook(t, protocolHandler(inMemory(t, func(b backend.Backend) backend.Backend {
+				return &brokenBackend{b, do}
+			}, "public")))
 			for call, err := range callAll(client) {
 				if !errors.Is(err, provider.SoftError) {
 					t.Errorf("%s ends external-dns: %v", call, err)

@@ -39,7 +39,11 @@ func creations(n int, ip string) []backend.Change {
 	var changes []backend.Change
 	for i := range n {
 		a := addressOf(i, ip)
-		txt := backend.RRset{Key: backend.Key{Name: "a-" + a.Name, Type: "TXT"}, TTL: time.Minute, Values: []string{`"heritage=external-dns,external-dns/owner=hub"`}}
+		txt := backend.RRset{
+			Key:    backend.Key{Name: "a-" + a.Name, Type: "TXT"},
+			TTL:    time.Minute,
+			Values: []string{`"heritage=external-dns,external-dns/owner=hub"`},
+		}
 		changes = append(changes, backend.Change{New: &a, Unit: a.Name}, backend.Change{New: &txt, Unit: a.Name})
 	}
 	return changes
@@ -198,7 +202,10 @@ func TestRFC2136SignedCopyFollowsLater(t *testing.T) {
 	t.Parallel()
 	stack.OnEachBIND(t, func(t *testing.T, v stack.BINDVersion) {
 		t.Parallel()
-		n, s := startBIND(t, stack.NamedConfig{Version: v, ZoneOptions: `dnssec-policy default; inline-signing yes; allow-update { key externaldns; }; allow-transfer { key externaldns; };`})
+		n, s := startBIND(t, stack.NamedConfig{
+			Version:     v,
+			ZoneOptions: `dnssec-policy default; inline-signing yes; allow-update { key externaldns; }; allow-transfer { key externaldns; };`,
+		})
 		p := startProxy(t, n.Addr)
 		b := s.open(t, rfc2136.Config{Servers: []string{p.addr}})
 		mustList(t, b, 0)
@@ -308,11 +315,15 @@ func TestRFC2136CheckedNames(t *testing.T) {
 		return backend.RRset{Key: backend.Key{Name: name + "." + faultZone, Type: typ}, TTL: time.Minute, Values: []string{value}}
 	}
 	bad := []backend.RRset{
-		record("my_host", "A", "192.0.2.1"), record("my_host", "AAAA", "2001:db8::1"), record("-x", "A", "192.0.2.1"), record("my_mail", "MX", "10 mail.example.net"),
-		record("mail", "MX", "10 my_mail.example.net"), record("sub", "NS", "my_ns.example.net"), record("_sip._tcp", "SRV", "1 1 5060 my_sip.example.net"),
+		record("my_host", "A", "192.0.2.1"), record("my_host", "AAAA", "2001:db8::1"), record("-x", "A", "192.0.2.1"),
+		record("my_mail", "MX", "10 mail.example.net"),
+		record("mail", "MX", "10 my_mail.example.net"),
+		record("sub", "NS", "my_ns.example.net"),
+		record("_sip._tcp", "SRV", "1 1 5060 my_sip.example.net"),
 	}
 	good := []backend.RRset{
-		record("my_note", "TXT", "t"), record("my_alias", "CNAME", "my_host.example.net"), record("*.apps", "A", "192.0.2.1"), record("_http._tcp", "SRV", "1 1 80 www.example.net"),
+		record("my_note", "TXT", "t"), record("my_alias", "CNAME", "my_host.example.net"), record("*.apps", "A", "192.0.2.1"),
+		record("_http._tcp", "SRV", "1 1 80 www.example.net"),
 	}
 	stack.OnEachBIND(t, func(t *testing.T, v stack.BINDVersion) {
 		t.Parallel()
@@ -350,7 +361,8 @@ func TestRFC2136RefusedForAnotherRecordOfTheUnit(t *testing.T) {
 	}
 	for i, e := range all {
 		other := changes[1-i].Key().String()
-		if e.Key != changes[i].Key() || e.Kind != backend.Denied || !strings.Contains(e.Error(), "REFUSED") || !strings.Contains(e.Error(), "cause may also be "+other) {
+		if e.Key != changes[i].Key() || e.Kind != backend.Denied || !strings.Contains(e.Error(), "REFUSED") ||
+			!strings.Contains(e.Error(), "cause may also be "+other) {
 			t.Errorf("the error does not say that it may be about %s: %v", other, e)
 		}
 	}
@@ -468,7 +480,10 @@ func TestACorrectedSecretIsUsed(t *testing.T) {
 		}
 	}
 	write("MTIzNDU2Nzg5MDEyMzQ1Njc4OTAxMjM0NTY3ODkwMTI=")
-	be, err := rfc2136.New(rfc2136.Config{Servers: []string{b.Addr}, TSIG: rfc2136.TSIG{Name: b.Key.Name, Algorithm: b.Key.Algorithm, SecretFile: path}})
+	be, err := rfc2136.New(rfc2136.Config{
+		Servers: []string{b.Addr},
+		TSIG:    rfc2136.TSIG{Name: b.Key.Name, Algorithm: b.Key.Algorithm, SecretFile: path},
+	})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -92,7 +92,10 @@ func (w *windows) counts() (contexts, refused int) {
 func TestActiveDirectoryForgetsContexts(t *testing.T) {
 	t.Parallel()
 	k := startKerberos(t, stack.KerberosConfig{})
-	n, _ := startBIND(t, stack.NamedConfig{Kerberos: k, ZoneOptions: fmt.Sprintf("update-policy { grant %s zonesub ANY; }; allow-transfer { any; };", k.Principal())})
+	n, _ := startBIND(t, stack.NamedConfig{
+		Kerberos:    k,
+		ZoneOptions: fmt.Sprintf("update-policy { grant %s zonesub ANY; }; allow-transfer { any; };", k.Principal()),
+	})
 	open := func(most int) (*windows, *rfc2136.Backend) {
 		w := startWindows(t, n.Addr, most)
 		s := &dnsServer{addr: w.addr}

@@ -49,7 +49,8 @@ func TestRFC2136GSSTSIGUserIsRefused(t *testing.T) {
 	t.Parallel()
 	k := startKerberos(t, stack.KerberosConfig{})
 	_, s := startBIND(t, stack.NamedConfig{Kerberos: k})
-	admin(t, k, "addprinc -pw secret -pwexpire yesterday old", "addprinc -pw secret -expire yesterday gone", "addprinc -pw secret -allow_tix locked", "addprinc -pw secret nobody")
+	admin(t, k, "addprinc -pw secret -pwexpire yesterday old", "addprinc -pw secret -expire yesterday gone",
+		"addprinc -pw secret -allow_tix locked", "addprinc -pw secret nobody")
 	nowhere, err := stack.FreePort()
 	if err != nil {
 		t.Fatal(err)
@@ -62,13 +63,21 @@ func TestRFC2136GSSTSIGUserIsRefused(t *testing.T) {
 		kind   backend.Kind
 		words  []string
 	}{
-		"a wrong password":      {func(u *rfc2136.GSSTSIG) { u.Password = "wrong" }, backend.Denied, []string{"another password for svc-dns@EXAMPLE.ORG"}},
-		"an expired password":   {as("old"), backend.Denied, []string{"the password of old@EXAMPLE.ORG has expired"}},
-		"an expired account":    {as("gone"), backend.Denied, []string{"the account of gone@EXAMPLE.ORG has expired"}},
-		"a locked account":      {as("locked"), backend.Denied, []string{"locked@EXAMPLE.ORG is disabled or locked"}},
-		"an unknown user":       {as("unknown"), backend.Denied, []string{"no user unknown@EXAMPLE.ORG"}},
-		"no service principal":  {func(u *rfc2136.GSSTSIG) { u.ServerName = "other.example.org" }, backend.Denied, []string{"no service DNS/other.example.org"}},
-		"no KDC":                {func(u *rfc2136.GSSTSIG) { u.KDCs = []string{fmt.Sprintf("127.0.0.1:%d", nowhere)} }, backend.Temporary, []string{"no KDC answers for svc-dns@EXAMPLE.ORG", "refused"}},
+		"a wrong password": {
+			func(u *rfc2136.GSSTSIG) { u.Password = "wrong" }, backend.Denied, []string{"another password for svc-dns@EXAMPLE.ORG"},
+		},
+		"an expired password": {as("old"), backend.Denied, []string{"the password of old@EXAMPLE.ORG has expired"}},
+		"an expired account":  {as("gone"), backend.Denied, []string{"the account of gone@EXAMPLE.ORG has expired"}},
+		"a locked account":    {as("locked"), backend.Denied, []string{"locked@EXAMPLE.ORG is disabled or locked"}},
+		"an unknown user":     {as("unknown"), backend.Denied, []string{"no user unknown@EXAMPLE.ORG"}},
+		"no service principal": {
+			func(u *rfc2136.GSSTSIG) { u.ServerName = "other.example.org" }, backend.Denied, []string{"no service DNS/other.example.org"},
+		},
+		"no KDC": {
+			func(u *rfc2136.GSSTSIG) { u.KDCs = []string{fmt.Sprintf("127.0.0.1:%d", nowhere)} },
+			backend.Temporary,
+			[]string{"no KDC answers for svc-dns@EXAMPLE.ORG", "refused"},
+		},
 		"a user without rights": {as("nobody"), backend.Denied, []string{"REFUSED", "key nobody@EXAMPLE.ORG"}},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -118,9 +127,17 @@ func TestRFC2136GSSTSIGClocks(t *testing.T) {
 		bind stack.NamedConfig
 		want []string
 	}{
-		"the KDC's":         {stack.KerberosConfig{Ahead: time.Hour}, stack.NamedConfig{}, []string{"the clocks of the KDC and of this machine differ too much"}},
-		"the server's":      {stack.KerberosConfig{}, stack.NamedConfig{Ahead: time.Hour}, []string{"does not accept the ticket for DNS/ns.example.org", "clock"}},
-		"an expired ticket": {stack.KerberosConfig{Ahead: -4 * time.Minute, Lifetime: 2 * time.Minute}, stack.NamedConfig{}, []string{"the ticket for DNS/ns.example.org has expired"}},
+		"the KDC's": {
+			stack.KerberosConfig{Ahead: time.Hour}, stack.NamedConfig{}, []string{"the clocks of the KDC and of this machine differ too much"},
+		},
+		"the server's": {
+			stack.KerberosConfig{}, stack.NamedConfig{Ahead: time.Hour}, []string{"does not accept the ticket for DNS/ns.example.org", "clock"},
+		},
+		"an expired ticket": {
+			stack.KerberosConfig{Ahead: -4 * time.Minute, Lifetime: 2 * time.Minute},
+			stack.NamedConfig{},
+			[]string{"the ticket for DNS/ns.example.org has expired"},
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

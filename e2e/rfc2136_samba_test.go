@@ -28,7 +28,8 @@ func TestActiveDirectoryOnSamba(t *testing.T) {
 		other := s.open(t, as(d.Other))
 		mustApply(t, s.open(t, as(d.User)), backend.Change{New: &ours})
 		mustApply(t, other, backend.Change{New: &theirs})
-		requireFailure(t, other.Apply(t.Context(), faultZone, []backend.Change{{Old: &ours}, {Old: &theirs}}), backend.Denied, ours.String(), "REFUSED")
+		requireFailure(t, other.Apply(t.Context(), faultZone, []backend.Change{{Old: &ours}, {Old: &theirs}}),
+			backend.Denied, ours.String(), "REFUSED")
 		s.verify(t, []backend.RRset{ours, {Key: theirs.Key}})
 	})
 	// It answers a question for the whole zone as one for a type that nobody has.

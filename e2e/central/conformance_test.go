@@ -21,7 +21,10 @@ func TestBackendWithTheRightsOfItsCluster(t *testing.T) {
 	c.landscape.Clusters = nil
 	const pairs = 170
 	for i := range pairs {
-		cluster := central.Cluster{Name: fmt.Sprintf("k%d", i), Zones: []string{fmt.Sprintf("a.k%d.%s", i, base), fmt.Sprintf("b.k%d.%s", i, base)}}
+		cluster := central.Cluster{
+			Name:  fmt.Sprintf("k%d", i),
+			Zones: []string{fmt.Sprintf("a.k%d.%s", i, base), fmt.Sprintf("b.k%d.%s", i, base)},
+		}
 		c.landscape.Clusters = append(c.landscape.Clusters, cluster)
 		zones = append(zones, cluster.Zones...)
 	}

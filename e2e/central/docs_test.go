@@ -129,7 +129,9 @@ func TestDocumentedSetup(t *testing.T) {
 		return out.String()
 	}
 	said := setUp()
-	for _, want := range []string{"added user skydns.cluster.workload02", "wrote /skydns/cluster/openmcp/dns/ns/ns1", "turned authentication on"} {
+	for _, want := range []string{
+		"added user skydns.cluster.workload02", "wrote /skydns/cluster/openmcp/dns/ns/ns1", "turned authentication on",
+	} {
 		if !strings.Contains(said, want+"\n") {
 			t.Errorf("it says %q, which lacks %q", said, want)
 		}
@@ -153,7 +155,9 @@ func TestDocumentedSetup(t *testing.T) {
 	c.landscape, c.server, c.addr = parsed.Landscape, parsed.Server, fmt.Sprintf("127.0.0.1:%d", port)
 	c.probe = "openmcp.cluster"
 	c.runCoreDNS()
-	if got, want := answer(c.ask("openmcp.cluster", "NS")), "openmcp.cluster NS ns1.ns.dns.openmcp.cluster | openmcp.cluster NS ns2.ns.dns.openmcp.cluster"; got != want {
+	got, want := answer(c.ask("openmcp.cluster",
+		"NS")), "openmcp.cluster NS ns1.ns.dns.openmcp.cluster | openmcp.cluster NS ns2.ns.dns.openmcp.cluster"
+	if got != want {
 		t.Errorf("the zone's name servers are %s, want %s", got, want)
 	}
 	for _, ask := range []string{"openmcp.cluster", "workload01.openmcp.cluster", "eu.openmcp.cluster"} {
@@ -194,7 +198,8 @@ func TestDocumentedWebhook(t *testing.T) {
 		t.Fatal(err)
 	}
 	password, config := filepath.Join(dir, "password"), filepath.Join(dir, "webhook.yaml")
-	text := strings.NewReplacer("/etc/etcd-client/ca.crt", e.CAFile, "/etc/etcd-client/tls.crt", e.CertFile, "/etc/etcd-client/tls.key", e.KeyFile,
+	text := strings.NewReplacer("/etc/etcd-client/ca.crt", e.CAFile,
+		"/etc/etcd-client/tls.crt", e.CertFile, "/etc/etcd-client/tls.key", e.KeyFile,
 		"/etc/etcd-client/password", password).Replace(documented(t, "yaml webhook"))
 	for path, content := range map[string]string{password: clusterPassword, config: text} {
 		if err := os.WriteFile(path, []byte(content), 0o600); err != nil {

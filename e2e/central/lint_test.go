@@ -47,7 +47,11 @@ func TestCoreDNSDoesWhatFindingsSay(t *testing.T) {
 			code: etcdlint.Malformed, keys: map[string]string{"a/b/1": `{"host":"192.0.2.9","port":"443"}`},
 			asks: map[string]string{"b.a.{} A": "SERVFAIL", "a.{} A": "SERVFAIL", "{} TXT": "SERVFAIL", "www.{} A": "www.{} A 192.0.2.1"},
 		},
-		{code: etcdlint.UpperCase, keys: map[string]string{"Shop/1": `{"host":"192.0.2.9","ttl":60}`}, asks: map[string]string{"shop.{} A": "NXDOMAIN", "Shop.{} A": "NXDOMAIN"}},
+		{
+			code: etcdlint.UpperCase,
+			keys: map[string]string{"Shop/1": `{"host":"192.0.2.9","ttl":60}`},
+			asks: map[string]string{"shop.{} A": "NXDOMAIN", "Shop.{} A": "NXDOMAIN"},
+		},
 		{
 			code: etcdlint.Wildcard, keys: map[string]string{"apps/*": `{"host":"192.0.2.9","ttl":60}`},
 			asks: map[string]string{"foo.apps.{} A": "NXDOMAIN", "any.{} A": "any.{} A 192.0.2.1 | any.{} A 192.0.2.9"},
@@ -61,14 +65,19 @@ func TestCoreDNSDoesWhatFindingsSay(t *testing.T) {
 			code: etcdlint.NameServer, keys: map[string]string{"dns/ns/2": `{"host":"ns.example.net","ttl":60,"group":"x"}`},
 			asks: map[string]string{"{} NS": "SERVFAIL"},
 		},
-		{code: etcdlint.Host, keys: map[string]string{"x/1": `{"host":"192.0.2.9:443","ttl":60}`}, asks: map[string]string{"x.{} A": "x.{} CNAME 192.0.2.9:443"}},
+		{
+			code: etcdlint.Host,
+			keys: map[string]string{"x/1": `{"host":"192.0.2.9:443","ttl":60}`},
+			asks: map[string]string{"x.{} A": "x.{} CNAME 192.0.2.9:443"},
+		},
 		{
 			code: etcdlint.HostAndText, keys: map[string]string{"x/1": `{"host":"192.0.2.9","text":"note","ttl":60}`},
 			asks: map[string]string{"x.{} TXT": "NODATA", "x.{} A": "x.{} A 192.0.2.9"},
 		},
 		{
 			code: etcdlint.NameAndText, keys: map[string]string{
-				"x/1": `{"host":"www.{}","text":"note","ttl":60,"targetstrip":1}`, "_sip/1": `{"host":"www.{}","port":5060,"text":"note","ttl":60,"targetstrip":1}`,
+				"x/1":    `{"host":"www.{}","text":"note","ttl":60,"targetstrip":1}`,
+				"_sip/1": `{"host":"www.{}","port":5060,"text":"note","ttl":60,"targetstrip":1}`,
 			},
 			asks: map[string]string{"x.{} A": "NODATA", "x.{} TXT": `x.{} TXT "note"`, "_sip.{} SRV": "NODATA"},
 		},
@@ -81,19 +90,34 @@ func TestCoreDNSDoesWhatFindingsSay(t *testing.T) {
 			asks: map[string]string{"{} A": "NODATA"},
 		},
 		{
-			code: etcdlint.Below, keys: map[string]string{"x/1": `{"host":"192.0.2.8","ttl":60,"targetstrip":1}`, "x/y/1": `{"host":"192.0.2.9","ttl":60,"targetstrip":1}`},
+			code: etcdlint.Below, keys: map[string]string{
+				"x/1":   `{"host":"192.0.2.8","ttl":60,"targetstrip":1}`,
+				"x/y/1": `{"host":"192.0.2.9","ttl":60,"targetstrip":1}`,
+			},
 			asks: map[string]string{"x.{} A": "x.{} A 192.0.2.8 | x.{} A 192.0.2.9"},
 		},
 		{
-			code: etcdlint.AliasBeside, keys: map[string]string{"x/1": `{"host":"www.{}","ttl":60,"targetstrip":1}`, "x/2": `{"host":"192.0.2.9","ttl":60,"targetstrip":1}`},
+			code: etcdlint.AliasBeside, keys: map[string]string{
+				"x/1": `{"host":"www.{}","ttl":60,"targetstrip":1}`,
+				"x/2": `{"host":"192.0.2.9","ttl":60,"targetstrip":1}`,
+			},
 			asks: map[string]string{"x.{} A": "www.{} A 192.0.2.1 | x.{} A 192.0.2.9 | x.{} CNAME www.{}"},
 		},
-		{code: etcdlint.Leased, lease: true, keys: map[string]string{"x/1": `{"host":"192.0.2.9","ttl":86400}`}, asks: map[string]string{"x.{} A": "x.{} A 192.0.2.9", "x.{} TTL": "at most 1h0m0s"}},
+		{
+			code:  etcdlint.Leased,
+			lease: true,
+			keys:  map[string]string{"x/1": `{"host":"192.0.2.9","ttl":86400}`},
+			asks:  map[string]string{"x.{} A": "x.{} A 192.0.2.9", "x.{} TTL": "at most 1h0m0s"},
+		},
 		{code: etcdlint.NoNameServer, keys: www, asks: map[string]string{"{} NS": "NXDOMAIN"}},
 		{code: etcdlint.Empty, keys: map[string]string{"x/1": `{ }`}, asks: map[string]string{"x.{} A": "NODATA"}},
 		{code: etcdlint.NoTTL, keys: map[string]string{"x/1": `{"host":"192.0.2.9"}`}, asks: map[string]string{"x.{} TTL": "at least 5m0s"}},
 		{
-			code: etcdlint.Pointer, keys: map[string]string{"1/0badcafe": `{"host":"www.example.org","ttl":60}`, "2": `{"host":"www.example.org","ttl":60}`, "3": `{"host":"www.example.org","text":"note","ttl":60}`},
+			code: etcdlint.Pointer, keys: map[string]string{
+				"1/0badcafe": `{"host":"www.example.org","ttl":60}`,
+				"2":          `{"host":"www.example.org","ttl":60}`,
+				"3":          `{"host":"www.example.org","text":"note","ttl":60}`,
+			},
 			asks: map[string]string{"1.{} PTR": "NXDOMAIN", "2.{} PTR": "2.{} PTR www.example.org", "3.{} PTR": "3.{} PTR www.example.org"},
 		},
 		{code: etcdlint.Outside, keys: nil, asks: map[string]string{"x.elsewhere.example A": "REFUSED"}},
@@ -177,7 +201,16 @@ func TestLintCommand(t *testing.T) {
 	for batch := range 250 {
 		var ops []clientv3.Op
 		for i := range 100 {
-			ops = append(ops, clientv3.OpPut(strings.Join([]string{"/skydns/example/lab/c1/h" + string(rune('a'+batch%26)), string(rune('a' + batch/26)), "n" + string(rune('a'+i/26)), string(rune('a' + i%26)), "1"}, "/"), `{"host":"192.0.2.1","ttl":60,"group":"x"}`))
+			ops = append(
+				ops,
+				clientv3.OpPut(
+					strings.Join([]string{
+						"/skydns/example/lab/c1/h" + string(rune('a'+batch%26)), string(rune('a' + batch/26)),
+						"n" + string(rune('a'+i/26)), string(rune('a' + i%26)), "1",
+					}, "/"),
+					`{"host":"192.0.2.1","ttl":60,"group":"x"}`,
+				),
+			)
 		}
 		_, err := c.root.Txn(t.Context()).Then(ops...).Commit()
 		c.must(err)
@@ -188,14 +221,16 @@ func TestLintCommand(t *testing.T) {
 	err := etcdlint.Run(t.Context(), options, &out)
 	t.Logf("25,000 keys read and judged in %s", time.Since(start).Round(time.Millisecond))
 	var found *etcdlint.Found
-	if !errors.As(err, &found) || found.Findings != 2 || etcdlint.ExitCode(err) != 1 || !strings.Contains(out.String(), "2 errors, 0 warnings, 0 notes") {
+	if !errors.As(err, &found) || found.Findings != 2 || etcdlint.ExitCode(err) != 1 ||
+		!strings.Contains(out.String(), "2 errors, 0 warnings, 0 notes") {
 		t.Errorf("%v:\n%s", err, &out)
 	}
 	out.Reset()
 	options.Output = "json"
 	err = etcdlint.Run(t.Context(), options, &out)
 	var report etcdlint.Report
-	if jsonErr := json.Unmarshal(out.Bytes(), &report); jsonErr != nil || err == nil || len(report.Findings) != 2 || report.Keys < 25_000 || report.Findings[0].Severity != etcdlint.Error {
+	jsonErr := json.Unmarshal(out.Bytes(), &report)
+	if jsonErr != nil || err == nil || len(report.Findings) != 2 || report.Keys < 25_000 || report.Findings[0].Severity != etcdlint.Error {
 		t.Errorf("%v, %v:\n%s", err, jsonErr, &out)
 	}
 }

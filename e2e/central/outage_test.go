@@ -20,7 +20,9 @@ func (c *center) publishRecords(cluster string) (www, wild string) {
 	www, wild = "www."+zone, "x.apps."+zone
 	var changes []backend.Change
 	for name, address := range map[string]string{www: "192.0.2.1", "*.apps." + zone: "192.0.2.2"} {
-		changes = append(changes, backend.Change{New: &backend.RRset{Key: backend.Key{Name: name, Type: "A"}, TTL: time.Minute, Values: []string{address}}})
+		changes = append(changes, backend.Change{
+			New: &backend.RRset{Key: backend.Key{Name: name, Type: "A"}, TTL: time.Minute, Values: []string{address}},
+		})
 	}
 	c.must(c.backend(c.T, cluster).Apply(c.Context(), zone, changes))
 	return www, wild
@@ -156,7 +158,9 @@ func TestLatency(t *testing.T) {
 			if typ == "TXT" {
 				name = "_owner-a." + name
 			}
-			changes = append(changes, backend.Change{New: &backend.RRset{Key: backend.Key{Name: name, Type: typ}, TTL: time.Minute, Values: []string{value}}})
+			changes = append(changes, backend.Change{
+				New: &backend.RRset{Key: backend.Key{Name: name, Type: typ}, TTL: time.Minute, Values: []string{value}},
+			})
 		}
 	}
 	c.must(c.backend(t, "c2").Apply(t.Context(), zone, changes))

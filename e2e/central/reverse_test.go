@@ -17,7 +17,11 @@ func TestReverseZone(t *testing.T) {
 	c.startCoreDNS()
 	const zone, name = "2.0.192.in-addr.arpa", "10.2.0.192.in-addr.arpa"
 	ptr := backend.RRset{Key: backend.Key{Name: name, Type: "PTR"}, TTL: time.Minute, Values: []string{"www.c1." + base}}
-	owner := backend.RRset{Key: backend.Key{Name: "_owner-ptr." + name, Type: "TXT"}, TTL: time.Minute, Values: []string{"heritage=external-dns"}}
+	owner := backend.RRset{
+		Key:    backend.Key{Name: "_owner-ptr." + name, Type: "TXT"},
+		TTL:    time.Minute,
+		Values: []string{"heritage=external-dns"},
+	}
 	change := []backend.Change{{New: &ptr}, {New: &owner}}
 	if err := c.backend(t, "c2").Apply(t.Context(), zone, change); backend.KindOf(err) != backend.Denied {
 		t.Errorf("another cluster writes the zone: %v", err)

@@ -33,7 +33,8 @@ func TestUsersReachTheirOwnKeysOnly(t *testing.T) {
 		_, err := client.Delete(t.Context(), key, clientv3.WithPrefix())
 		return err
 	}
-	if changed, err := central.Apply(t.Context(), c1, c.landscape, c.passwords()); !errors.Is(err, rpctypes.ErrPermissionDenied) || len(changed) > 0 {
+	if changed, err := central.Apply(t.Context(), c1, c.landscape, c.passwords()); !errors.Is(err, rpctypes.ErrPermissionDenied) ||
+		len(changed) > 0 {
 		t.Errorf("c1 applies the rights: %q, %v", changed, err)
 	}
 	_, grantErr := c1.UserGrantRole(t.Context(), c.landscape.ClusterRole("c1"), "root")

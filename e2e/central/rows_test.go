@@ -27,14 +27,22 @@ func rows() []row {
 		{"IPv4 where there is IPv6 only", "v6 A", "NODATA", "", ""},
 		{"HTTPS where there is an address", "v4 HTTPS", "NODATA", "", ""},
 		{"CNAME where there is an address", "v4 CNAME", "NODATA", "", ""},
-		{"TXT where there is an address", "v4 TXT", "NXDOMAIN", "NODATA", "the name exists; NXDOMAIN would deny its address, too (RFC 2308 §2.1)"},
+		{
+			"TXT where there is an address", "v4 TXT", "NXDOMAIN", "NODATA", "the name exists; NXDOMAIN would deny its address, too (RFC 2308 §2.1)",
+		},
 		{"unknown name", "nobody A", "NXDOMAIN", "", ""},
 		{"unknown name, IPv6", "nobody AAAA", "NXDOMAIN", "", ""},
 		{"unknown name, HTTPS", "nobody HTTPS", "NODATA", "NXDOMAIN", "the name does not exist for any type (RFC 2308 §2.1)"},
 		{"filtered Ingress class", "private A", "NXDOMAIN", "", ""},
-		{"Ingress without class", "classless A", "no answer", "NXDOMAIN", "with a class filter the plugin panics; external-dns ignores the Ingress"},
+		{
+			"Ingress without class", "classless A", "no answer", "NXDOMAIN",
+			"with a class filter the plugin panics; external-dns ignores the Ingress",
+		},
 		{"object with the ignore label", "ignored A", "NXDOMAIN", "", ""},
-		{"Ingress at a cloud's host name", "cloud A", "cloud.{} A 198.51.100.7", "cloud.{} CNAME lb-1.cloud.example.net | lb-1.cloud.example.net A 198.51.100.7", "CoreDNS looks up the alias; the address is the same"},
+		{
+			"Ingress at a cloud's host name", "cloud A", "cloud.{} A 198.51.100.7",
+			"cloud.{} CNAME lb-1.cloud.example.net | lb-1.cloud.example.net A 198.51.100.7", "CoreDNS looks up the alias; the address is the same",
+		},
 
 		{"Service by name and namespace", "db.shop A", "db.shop.{} A 192.0.2.30", "", ""},
 		{"Service by name and namespace, IPv6", "db.shop AAAA", "db.shop.{} AAAA 2001:db8::30", "", ""},
@@ -60,21 +68,37 @@ func rows() []row {
 		{"the wildcard itself", "*.apps A", "*.apps.{} A 192.0.2.15", "", ""},
 		{"name above a wildcard", "apps A", "NXDOMAIN", "NODATA", "there are names below it, so it exists (RFC 8020)"},
 
-		{"DNSEndpoint", "one A", "one.{} A 192.0.2.41 | one.{} A 192.0.2.42", "one.{} A 192.0.2.41", "the plugin answers with all addresses in the object, also those of other names"},
+		{
+			"DNSEndpoint", "one A", "one.{} A 192.0.2.41 | one.{} A 192.0.2.42", "one.{} A 192.0.2.41",
+			"the plugin answers with all addresses in the object, also those of other names",
+		},
 		{"DNSEndpoint, text", "note TXT", `note.{} TXT "v=spf1 -all"`, "", ""},
 		{"host in an Ingress and a DNSEndpoint", "contested A", "contested.{} A 192.0.2.18", "", ""},
 
 		{"Node", "n1 A", "n1.{} A 192.0.2.51", "", ""},
-		{"Node with two addresses", "n2 A", "n2.{} A 192.0.2.52", "n2.{} A 198.51.100.52", "external-dns prefers the external address; the plugin uses the type in its configuration"},
+		{
+			"Node with two addresses", "n2 A", "n2.{} A 192.0.2.52", "n2.{} A 198.51.100.52",
+			"external-dns prefers the external address; the plugin uses the type in its configuration",
+		},
 
-		{"zone, SOA", "@ SOA", "{} SOA dns1.kube-system.{}", "{} SOA ns.dns.{}", "CoreDNS's etcd plugin sets this name; it resolves to the central DNS"},
-		{"zone, NS", "@ NS", "{} NS dns1.kube-system.{}", "{} NS ns1.ns.dns.{} | {} NS ns2.ns.dns.{}", "these are the addresses of the central DNS"},
+		{
+			"zone, SOA", "@ SOA", "{} SOA dns1.kube-system.{}", "{} SOA ns.dns.{}",
+			"CoreDNS's etcd plugin sets this name; it resolves to the central DNS",
+		},
+		{
+			"zone, NS", "@ NS", "{} NS dns1.kube-system.{}", "{} NS ns1.ns.dns.{} | {} NS ns2.ns.dns.{}",
+			"these are the addresses of the central DNS",
+		},
 		{"address of the name server", "ns1.ns.dns A", "NXDOMAIN", "ns1.ns.dns.{} A 192.0.2.53", "in the plugin it is dns1.kube-system"},
 		{"address of the SOA's name server", "ns.dns A", "NXDOMAIN", "ns.dns.{} A 192.0.2.53", "in the plugin it is dns1.kube-system"},
 		{"Ingress at the zone's own name", "@ A", "{} A 192.0.2.16", "", ""},
 		{"zone, IPv6", "@ AAAA", "NODATA", "", ""},
 
-		{"TTL by annotation", "v4 TTL", "1m0s", "1s", "the cache lowers it to maxTTL, so that a change shows at once; with a higher maxTTL the annotation counts, while the plugin has one TTL for all"},
+		{
+			"TTL by annotation", "v4 TTL", "1m0s", "1s",
+			"the cache lowers it to maxTTL, so that a change shows at once; " +
+				"with a higher maxTTL the annotation counts, while the plugin has one TTL for all",
+		},
 		{"TTL by default", "web TTL", "1m0s", "1s", "the view has 1m0s, the cache lowers it to maxTTL"},
 	}
 }
@@ -155,7 +179,9 @@ func cloudDNS(t *testing.T) string {
 	handler := dns.HandlerFunc(func(w dns.ResponseWriter, r *dns.Msg) {
 		m := new(dns.Msg).SetReply(r)
 		if r.Question[0].Name == "lb-1.cloud.example.net." && r.Question[0].Qtype == dns.TypeA {
-			m.Answer = []dns.RR{&dns.A{Hdr: dns.RR_Header{Name: r.Question[0].Name, Rrtype: dns.TypeA, Class: dns.ClassINET, Ttl: 60}, A: net.IPv4(198, 51, 100, 7)}}
+			m.Answer = []dns.RR{
+				&dns.A{Hdr: dns.RR_Header{Name: r.Question[0].Name, Rrtype: dns.TypeA, Class: dns.ClassINET, Ttl: 60}, A: net.IPv4(198, 51, 100, 7)},
+			}
 		}
 		_ = w.WriteMsg(m)
 	})

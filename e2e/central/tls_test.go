@@ -59,7 +59,8 @@ func TestOverTLSAndHTTPS(t *testing.T) {
 
 	packed, err := question.Pack()
 	c.must(err)
-	req, err := http.NewRequestWithContext(t.Context(), http.MethodPost, fmt.Sprintf("https://127.0.0.1:%d/dns-query", c.server.TLS.HTTPSPort), bytes.NewReader(packed))
+	req, err := http.NewRequestWithContext(t.Context(), http.MethodPost,
+		fmt.Sprintf("https://127.0.0.1:%d/dns-query", c.server.TLS.HTTPSPort), bytes.NewReader(packed))
 	c.must(err)
 	req.Header.Set("Content-Type", "application/dns-message")
 	resp, err := (&http.Client{Transport: &http.Transport{TLSClientConfig: trust}}).Do(req)

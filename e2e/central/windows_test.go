@@ -37,8 +37,10 @@ func TestSetupWithFilesSavedOnWindows(t *testing.T) {
 		dir := t.TempDir()
 		password := "of c1, with " + form
 		for name, content := range map[string]string{
-			"central.yaml": fmt.Sprintf("landscape:\n  zones: [%s]\n  clusters:\n  - name: c1\nserver:\n  etcd:\n    endpoints: [%q]\n", base, c.etcd.Endpoint),
-			"root":         rootPassword + "\n", "ca.crt": text(c.etcd.CAFile), "tls.crt": text(c.etcd.CertFile), "tls.key": text(c.etcd.KeyFile),
+			"central.yaml": fmt.Sprintf(
+				"landscape:\n  zones: [%s]\n  clusters:\n  - name: c1\nserver:\n  etcd:\n    endpoints: [%q]\n", base, c.etcd.Endpoint,
+			),
+			"root": rootPassword + "\n", "ca.crt": text(c.etcd.CAFile), "tls.crt": text(c.etcd.CertFile), "tls.key": text(c.etcd.KeyFile),
 			"passwords/" + role: password + "\n",
 		} {
 			file := filepath.Join(dir, name)

@@ -67,7 +67,8 @@ func (s server) namespace(name string) {
 	ns := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name, Labels: map[string]string{
 		"pod-security.kubernetes.io/enforce": "restricted", "pod-security.kubernetes.io/enforce-version": "latest",
 	}}}
-	if _, err := s.client.CoreV1().Namespaces().Create(s.Context(), ns, metav1.CreateOptions{}); err != nil && !apierrors.IsAlreadyExists(err) {
+	_, err := s.client.CoreV1().Namespaces().Create(s.Context(), ns, metav1.CreateOptions{})
+	if err != nil && !apierrors.IsAlreadyExists(err) {
 		s.Fatal(err)
 	}
 }
@@ -102,7 +103,8 @@ func (s server) define() {
 	}
 	operator := in("github.com/prometheus-operator/prometheus-operator", "example", "prometheus-operator-crd")
 	if err := s.api.ApplyCRDs(s.Context(),
-		filepath.Join(operator, "monitoring.coreos.com_servicemonitors.yaml"), filepath.Join(operator, "monitoring.coreos.com_prometheusrules.yaml"),
+		filepath.Join(operator, "monitoring.coreos.com_servicemonitors.yaml"),
+		filepath.Join(operator, "monitoring.coreos.com_prometheusrules.yaml"),
 		in("github.com/cert-manager/cert-manager", "deploy", "crds", "cert-manager.io_certificates.yaml"),
 		in("github.com/external-secrets/external-secrets", "config", "crds", "bases", "external-secrets.io_externalsecrets.yaml"),
 	); err != nil {
@@ -166,7 +168,8 @@ func (s server) admits(r release) {
 			pod.Spec.ServiceAccountName = "default"
 		}
 		account := &corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Name: pod.Spec.ServiceAccountName, Namespace: pod.Namespace}}
-		if _, err := s.client.CoreV1().ServiceAccounts(pod.Namespace).Create(s.Context(), account, metav1.CreateOptions{}); err != nil && !apierrors.IsAlreadyExists(err) {
+		_, err := s.client.CoreV1().ServiceAccounts(pod.Namespace).Create(s.Context(), account, metav1.CreateOptions{})
+		if err != nil && !apierrors.IsAlreadyExists(err) {
 			s.Fatal(err)
 		}
 		create := func(pod *corev1.Pod) error {
@@ -224,7 +227,8 @@ func (s server) refusesUnknownFields(t *testing.T) {
 		}
 		tried++
 		spec["spokednsKnowsNothing"] = "x"
-		_, err := s.resource(u).Create(t.Context(), u, metav1.CreateOptions{DryRun: []string{metav1.DryRunAll}, FieldValidation: metav1.FieldValidationStrict})
+		_, err := s.resource(u).Create(t.Context(), u,
+			metav1.CreateOptions{DryRun: []string{metav1.DryRunAll}, FieldValidation: metav1.FieldValidationStrict})
 		if err == nil || !strings.Contains(err.Error(), "spokednsKnowsNothing") {
 			t.Errorf("%s %s with an unknown field: %v", u.GetKind(), u.GetName(), err)
 		}
@@ -304,7 +308,9 @@ func (s server) letsThePodLive(t *testing.T) {
 			kubeconfig := s.kubeconfig("edge-webhook")
 
 			pod := get[appsv1.Deployment](r, "Deployment", "edge-webhook").Spec.Template.Spec
-			args := slices.DeleteFunc(slices.Clone(pod.Containers[0].Args), func(a string) bool { return strings.HasPrefix(a, "--webhook-") || strings.HasPrefix(a, "--metrics-") })
+			args := slices.DeleteFunc(slices.Clone(pod.Containers[0].Args), func(a string) bool {
+				return strings.HasPrefix(a, "--webhook-") || strings.HasPrefix(a, "--metrics-")
+			})
 			args[slices.Index(args, "--provider=webhook")] = "--provider=inmemory"
 			args = append(args, "--kubeconfig="+kubeconfig, "--once", "--metrics-address=127.0.0.1:0", "--inmemory-zone=example.org")
 			log, err := exec.CommandContext(t.Context(), externalDNS, args...).CombinedOutput()

@@ -31,8 +31,10 @@ import (
 // Corefile: what the chart renders works together, on certificates alone. Only paths, names and ports are this machine's.
 func TestTheCentralDNSWorksAsRendered(t *testing.T) {
 	r := render(t, chartDir(t, "central-dns"), "testdata/central-dns/least.yaml",
-		"--set", "etcd.replicas=1", "--set", "landscape.nameServers={192.0.2.53}", "--set", "landscape.clusters[0].name=workload01", "--set", "setup.passwordsSecret=passwords",
-		"--set-json", `server.zoneFiles=[{"zone":"static.openmcp.cluster","contents":"$TTL 60\n@ SOA ns hostmaster 1 7200 1800 86400 30\nwww A 192.0.2.80\n"}]`)
+		"--set", "etcd.replicas=1", "--set", "landscape.nameServers={192.0.2.53}", "--set", "landscape.clusters[0].name=workload01",
+		"--set", "setup.passwordsSecret=passwords",
+		"--set-json",
+		`server.zoneFiles=[{"zone":"static.openmcp.cluster","contents":"$TTL 60\n@ SOA ns hostmaster 1 7200 1800 86400 30\nwww A 192.0.2.80\n"}]`)
 	parts, dir := stack.ForTest(t), t.TempDir()
 	tls := newCertificates(t, dir)
 	tls.issue("etcd-tls", "etcd")
@@ -69,7 +71,10 @@ func TestTheCentralDNSWorksAsRendered(t *testing.T) {
 	}
 	config := get[corev1.ConfigMap](r, "ConfigMap", "edge-central-dns").Data
 	write("central.yaml", local.Replace(config["central.yaml"]))
-	write("Corefile", strings.ReplaceAll(local.Replace(config["Corefile"]), "    errors\n    prometheus", "    bind 127.0.0.1\n    errors\n    prometheus"))
+	write(
+		"Corefile",
+		strings.ReplaceAll(local.Replace(config["Corefile"]), "    errors\n    prometheus", "    bind 127.0.0.1\n    errors\n    prometheus"),
+	)
 
 	for _, item := range get[appsv1.Deployment](r, "Deployment", "edge-central-dns").Spec.Template.Spec.Volumes[0].ConfigMap.Items[1:] {
 		if err := os.MkdirAll(filepath.Join(dir, filepath.Dir(item.Path)), 0o700); err != nil {
@@ -166,7 +171,12 @@ type certificates struct {
 func newCertificates(t *testing.T, dir string) *certificates {
 	t.Helper()
 	c := &certificates{T: t, dir: dir}
-	c.ca, c.key = c.sign(&x509.Certificate{Subject: pkix.Name{CommonName: "landscape"}, IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign})
+	c.ca, c.key = c.sign(&x509.Certificate{
+		Subject:               pkix.Name{CommonName: "landscape"},
+		IsCA:                  true,
+		BasicConstraintsValid: true,
+		KeyUsage:              x509.KeyUsageCertSign,
+	})
 	return c
 }
 
@@ -210,7 +220,9 @@ func (c *certificates) issue(name, commonName string) {
 		c.Fatal(err)
 	}
 	for file, block := range map[string]*pem.Block{
-		"tls.crt": {Type: "CERTIFICATE", Bytes: certificate.Raw}, "tls.key": {Type: "PRIVATE KEY", Bytes: der}, "ca.crt": {Type: "CERTIFICATE", Bytes: c.ca.Raw},
+		"tls.crt": {Type: "CERTIFICATE", Bytes: certificate.Raw},
+		"tls.key": {Type: "PRIVATE KEY", Bytes: der},
+		"ca.crt":  {Type: "CERTIFICATE", Bytes: c.ca.Raw},
 	} {
 		if err := os.WriteFile(filepath.Join(dir, file), pem.EncodeToMemory(block), 0o600); err != nil {
 			c.Fatal(err)

@@ -79,7 +79,9 @@ func TestTheCentralEtcdAsksForCertificates(t *testing.T) {
 	const member = "edge-central-dns-etcd-0=https://edge-central-dns-etcd-0.edge-central-dns-etcd-members.dns.svc:2380," +
 		"edge-central-dns-etcd-1=https://edge-central-dns-etcd-1.edge-central-dns-etcd-members.dns.svc:2380," +
 		"edge-central-dns-etcd-2=https://edge-central-dns-etcd-2.edge-central-dns-etcd-members.dns.svc:2380"
-	for _, want := range []string{"--client-cert-auth", "--peer-client-cert-auth", "--trusted-ca-file=/etc/etcd-tls/ca.crt", "--initial-cluster=" + member} {
+	for _, want := range []string{
+		"--client-cert-auth", "--peer-client-cert-auth", "--trusted-ca-file=/etc/etcd-tls/ca.crt", "--initial-cluster=" + member,
+	} {
 		if !flags[want] {
 			t.Errorf("no %s in %q", want, args)
 		}

@@ -59,7 +59,10 @@ func (s server) refusesAWrongConfiguration(t *testing.T) {
 	}
 
 	// The next pod would not start with it.
-	secrets, wrongKey := s.client.CoreV1().Secrets(namespace), &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: "tsig"}, StringData: map[string]string{"secret": "no base64"}}
+	secrets, wrongKey := s.client.CoreV1().Secrets(namespace), &corev1.Secret{
+		ObjectMeta: metav1.ObjectMeta{Name: "tsig"},
+		StringData: map[string]string{"secret": "no base64"},
+	}
 	if _, err := secrets.Create(t.Context(), wrongKey, metav1.CreateOptions{}); err != nil {
 		t.Fatal(err)
 	}
@@ -86,7 +89,8 @@ func (s server) refusesAWrongLandscape(t *testing.T) {
 	}
 	defer s.runJobs(program)()
 	for set, hook := range map[string]string{`[{"name":"a"},{"name":"a"}]`: "pre-install", `[{"name":"a"}]`: "post-install"} {
-		_, err := helm(t, "install", "edge", chartDir(t, "central-dns"), "--values", "testdata/central-dns/least.yaml", "--set-json", "landscape.clusters="+set,
+		_, err := helm(t, "install", "edge", chartDir(t, "central-dns"),
+			"--values", "testdata/central-dns/least.yaml", "--set-json", "landscape.clusters="+set,
 			"--namespace", namespace, "--kubeconfig", s.api.Kubeconfig, "--timeout", "1m")
 		if err == nil || !strings.Contains(err.Error(), hook) { // the second has no etcd to set up
 			t.Errorf("%s: %v, want %s to fail", set, err, hook)
@@ -129,7 +133,8 @@ func (s server) endJobs(ctx context.Context, program string) {
 				job.Status.CompletionTime, job.Status.Succeeded = &now, 1
 			}
 			for _, end := range ends {
-				job.Status.Conditions = append(job.Status.Conditions, batchv1.JobCondition{Type: end, Status: corev1.ConditionTrue, LastTransitionTime: now, Reason: "Ended", Message: out})
+				job.Status.Conditions = append(job.Status.Conditions,
+					batchv1.JobCondition{Type: end, Status: corev1.ConditionTrue, LastTransitionTime: now, Reason: "Ended", Message: out})
 			}
 			if _, err := s.client.BatchV1().Jobs(namespace).UpdateStatus(ctx, &job, metav1.UpdateOptions{}); err != nil && ctx.Err() == nil {
 				s.Error(err)

@@ -62,10 +62,12 @@ func TestKubeconfigsMayLiveApart(t *testing.T) {
 			}
 		}
 	}
-	if rights := flat(get[rbacv1.Role](r, "Role", "edge-corednsconfig-secrets").Rules); !slices.Equal(rights, []string{"get secrets. *", "list secrets. *"}) {
+	rights := flat(get[rbacv1.Role](r, "Role", "edge-corednsconfig-secrets").Rules)
+	if !slices.Equal(rights, []string{"get secrets. *", "list secrets. *"}) {
 		t.Errorf("%q", rights)
 	}
-	if args := get[appsv1.Deployment](r, "Deployment", "edge-corednsconfig").Spec.Template.Spec.Containers[0].Args; !slices.Contains(args, "--secrets-namespace=clusters") {
+	args := get[appsv1.Deployment](r, "Deployment", "edge-corednsconfig").Spec.Template.Spec.Containers[0].Args
+	if !slices.Contains(args, "--secrets-namespace=clusters") {
 		t.Errorf("it looks elsewhere: %q", args)
 	}
 }
@@ -82,14 +84,16 @@ func TestRightsFollowTheMode(t *testing.T) {
 		{mode: "Apply", gate: "Require", writes: true, makes: true}, {mode: "Apply", gate: "Auto", writes: true, makes: true},
 	} {
 		r := render(t, chartDir(t, "corednsconfig"), "testdata/corednsconfig/least.yaml", "--set", "local.mode="+c.mode+",local.loadGate="+c.gate)
-		rights := append(flat(get[rbacv1.Role](r, "Role", "edge-corednsconfig-dns").Rules), flat(get[rbacv1.ClusterRole](r, "ClusterRole", "dns:edge-corednsconfig:local").Rules)...)
+		rights := append(flat(get[rbacv1.Role](r, "Role", "edge-corednsconfig-dns").Rules),
+			flat(get[rbacv1.ClusterRole](r, "ClusterRole", "dns:edge-corednsconfig:local").Rules)...)
 		writes := slices.ContainsFunc(rights, func(right string) bool {
 			return !strings.HasPrefix(right, "get ") && !strings.HasPrefix(right, "list ")
 		})
 		makes := slices.Contains(rights, "create pods. *") || slices.Contains(rights, "create secrets. *")
 		memory := slices.Contains(r.kinds(), "Secret spokedns-corednsconfig")
 		if writes != c.writes || makes != c.makes || memory != c.memory {
-			t.Errorf("mode %s, load gate %s: writes %t, makes pods or Secrets %t, comes with the Secret %t:\n%s", c.mode, c.gate, writes, makes, memory, strings.Join(rights, "\n"))
+			t.Errorf("mode %s, load gate %s: writes %t, makes pods or Secrets %t, comes with the Secret %t:\n%s",
+				c.mode, c.gate, writes, makes, memory, strings.Join(rights, "\n"))
 		}
 	}
 }
@@ -103,7 +107,8 @@ func TestTheMemoryOutlivesUpgrades(t *testing.T) {
 	remember := func(secret *corev1.Secret) { secret.Data = map[string][]byte{"state.json": []byte("{}")} }
 	run := func(args ...string) {
 		t.Helper()
-		args = append(args, chartDir(t, "corednsconfig"), "--namespace", namespace, "--kubeconfig", s.api.Kubeconfig, "--values", "testdata/corednsconfig/least.yaml", "--no-hooks")
+		args = append(args, chartDir(t, "corednsconfig"), "--namespace", namespace, "--kubeconfig", s.api.Kubeconfig,
+			"--values", "testdata/corednsconfig/least.yaml", "--no-hooks")
 		if _, err := helm(t, args...); err != nil {
 			t.Fatal(err)
 		}
@@ -211,7 +216,8 @@ func TestTheChartGivesTheRightsToInstall(t *testing.T) {
 		_, rest, _ := strings.Cut(string(page), "## external-dns in every cluster")
 		_, rest, _ = strings.Cut(rest, "```yaml\n")
 		example, _, _ := strings.Cut(rest, "```")
-		out, err := exec.CommandContext(t.Context(), program, append([]string{"rights", "--forwarding=" + valuesFile(t, example)}, flags...)...).Output()
+		out, err := exec.CommandContext(t.Context(), program,
+			append([]string{"rights", "--forwarding=" + valuesFile(t, example)}, flags...)...).Output()
 		if err != nil {
 			t.Fatal(err)
 		}

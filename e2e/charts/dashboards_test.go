@@ -144,7 +144,8 @@ func TestGrafanaCanDrawTheDashboards(t *testing.T) {
 			if p.Type == "row" {
 				continue
 			}
-			if !slices.Contains([]string{"stat", "timeseries", "state-timeline"}, p.Type) || p.Title == "" || p.Description == "" || p.FieldConfig.Defaults.Unit == "" {
+			if !slices.Contains([]string{"stat", "timeseries", "state-timeline"}, p.Type) ||
+				p.Title == "" || p.Description == "" || p.FieldConfig.Defaults.Unit == "" {
 				t.Errorf("%s, %s: %+v", chart, p.Title, p)
 			}
 			steps := p.FieldConfig.Defaults.Thresholds.Steps

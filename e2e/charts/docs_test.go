@@ -105,7 +105,8 @@ func TestThePagesTellExternalDNSWhatItNeeds(t *testing.T) {
 					continue
 				}
 				shown++
-				if !strings.Contains(flags, "--policy=") || !strings.Contains(flags, "--annotation-prefix=") && !strings.Contains(flags, "webhook-server") {
+				if !strings.Contains(flags, "--policy=") ||
+					!strings.Contains(flags, "--annotation-prefix=") && !strings.Contains(flags, "webhook-server") {
 					t.Errorf("%s shows a command without --policy or --annotation-prefix: external-dns --%s", path, flags)
 				}
 			}
@@ -149,7 +150,10 @@ func TestTheCompanionFitsTheOtherChart(t *testing.T) {
 	}
 	args := strings.Join(pod.Spec.Containers[0].Args, " ")
 	for flag, key := range map[string]string{
-		"--registry=": "registry: ", "--txt-owner-id=": "txtOwnerID: ", "--txt-prefix=": "txtPrefix: ", "--txt-wildcard-replacement=": "txtWildcardReplacement: ",
+		"--registry=":                 "registry: ",
+		"--txt-owner-id=":             "txtOwnerID: ",
+		"--txt-prefix=":               "txtPrefix: ",
+		"--txt-wildcard-replacement=": "txtWildcardReplacement: ",
 	} {
 		if a, b := after(args, flag), after(config, key); a == "" || a != b {
 			t.Errorf("external-dns has %s%s, the webhook %s%s", flag, a, key, b)

@@ -20,14 +20,20 @@ func TestADrainWithdrawsEverything(t *testing.T) {
 	}
 	said := slices.DeleteFunc(slices.Clone(pod.Spec.Containers[0].Args), func(arg string) bool {
 		name, _, _ := strings.Cut(arg, "=")
-		return !slices.Contains([]string{"--source", "--label-filter", "--policy", "--interval", "--events", "--once", "--domain-filter", "--txt-owner-id"}, name)
+		return !slices.Contains([]string{
+			"--source", "--label-filter", "--policy", "--interval", "--events", "--once", "--domain-filter", "--txt-owner-id",
+		}, name)
 	})
-	want := []string{"--source=ingress", "--label-filter=dns.spokedns.io/drain,!dns.spokedns.io/drain", "--policy=sync", "--interval=2s", "--txt-owner-id=spoke-1", "--domain-filter=example.org"}
+	want := []string{
+		"--source=ingress", "--label-filter=dns.spokedns.io/drain,!dns.spokedns.io/drain", "--policy=sync",
+		"--interval=2s", "--txt-owner-id=spoke-1", "--domain-filter=example.org",
+	}
 	if diff := cmp.Diff(want, said); diff != "" {
 		t.Errorf("-want +got\n%s", diff)
 	}
 	config := get[corev1.ConfigMap](r, "ConfigMap", "edge-webhook").Data["config.yaml"]
-	if !strings.Contains(config, "maxDeleteShare: 1\n") || !strings.Contains(config, "maxDeleteMin: 5\n") || !strings.Contains(config, "deleteAfter: 0s\n") {
+	if !strings.Contains(config, "maxDeleteShare: 1\n") || !strings.Contains(config, "maxDeleteMin: 5\n") ||
+		!strings.Contains(config, "deleteAfter: 0s\n") {
 		t.Errorf("the rails may hold it up:\n%s", config)
 	}
 	refused(t, "webhook", "testdata/webhook/noop.yaml", []wrong{{"drain=true", "would delete those of others"}})

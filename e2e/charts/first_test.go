@@ -19,7 +19,8 @@ import (
 func (s server) leadsToAFirstName(t *testing.T) {
 	const fresh = "fresh"
 	values := filepath.Join(stack.Root(), "charts", "spokedns", "examples", "nothing-yet.yaml")
-	said := notes(t, "dns", chartDir(t, "spokedns"), "--namespace", fresh, "--create-namespace", "--no-hooks", "--values", values, "--kubeconfig", s.api.Kubeconfig)
+	said := notes(t, "dns", chartDir(t, "spokedns"), "--namespace", fresh, "--create-namespace",
+		"--no-hooks", "--values", values, "--kubeconfig", s.api.Kubeconfig)
 	if strings.Contains(said, "WARNING") {
 		t.Errorf("the release brings the definitions of its zones:\n%s", said)
 	}
@@ -46,7 +47,8 @@ func (s server) leadsToAFirstName(t *testing.T) {
 			t.Errorf("%+v: want at the end\n%sgot\n%s", test.ingress, want, out)
 		}
 		hello, err := s.client.NetworkingV1().Ingresses("default").Get(t.Context(), "hello", metav1.GetOptions{})
-		if err != nil || hello.Spec.Rules[0].Host != "hello.example.org" || hello.Annotations["external-dns.kubernetes.io/target"] != "10.0.0.80" {
+		if err != nil || hello.Spec.Rules[0].Host != "hello.example.org" ||
+			hello.Annotations["external-dns.kubernetes.io/target"] != "10.0.0.80" {
 			t.Errorf("%v, %v", hello, err)
 		}
 		if err := s.client.NetworkingV1().Ingresses("default").Delete(t.Context(), "hello", metav1.DeleteOptions{}); err != nil {
@@ -62,7 +64,8 @@ func (s server) leadsToAFirstName(t *testing.T) {
 func (s server) runs(namespace, name, node string) {
 	s.Helper()
 	account := &corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Name: "default"}}
-	if _, err := s.client.CoreV1().ServiceAccounts(namespace).Create(s.Context(), account, metav1.CreateOptions{}); err != nil && !apierrors.IsAlreadyExists(err) {
+	if _, err := s.client.CoreV1().ServiceAccounts(namespace).Create(s.Context(), account, metav1.CreateOptions{}); err != nil &&
+		!apierrors.IsAlreadyExists(err) {
 		s.Fatal(err)
 	}
 	pod, err := s.client.CoreV1().Pods(namespace).Create(s.Context(), &corev1.Pod{

@@ -108,7 +108,8 @@ func parsed(t *testing.T, text string) release {
 			if _, _, err := strict.Decode([]byte(document), nil, nil); err != nil {
 				t.Errorf("%s %s: %v\n%s", u.GetKind(), u.GetName(), err, document)
 			}
-		} else if group := u.GroupVersionKind().Group; !strings.Contains(group, ".") || strings.HasSuffix(group, ".k8s.io") && group != "apiextensions.k8s.io" {
+		} else if group := u.GroupVersionKind().Group; !strings.Contains(group, ".") ||
+			strings.HasSuffix(group, ".k8s.io") && group != "apiextensions.k8s.io" {
 			t.Errorf("%s %s: no such kind in %s", u.GetKind(), u.GetName(), u.GetAPIVersion())
 		}
 		r.objects = append(r.objects, u)

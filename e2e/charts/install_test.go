@@ -82,7 +82,11 @@ func (s server) renewsDefinitions(t *testing.T) {
 	if len(lines) != 2 {
 		t.Fatalf("docs/upgrading.md shows %d lines that renew definitions: %q", len(lines), lines)
 	}
-	definitions := s.api.Dynamic.Resource(schema.GroupVersionResource{Group: "apiextensions.k8s.io", Version: "v1", Resource: "customresourcedefinitions"})
+	definitions := s.api.Dynamic.Resource(schema.GroupVersionResource{
+		Group:    "apiextensions.k8s.io",
+		Version:  "v1",
+		Resource: "customresourcedefinitions",
+	})
 	for _, line := range lines {
 		command, name := line[1], line[2]
 		older := filepath.Join(t.TempDir(), name)
@@ -128,7 +132,10 @@ func (s server) renewsDefinitions(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		if _, err := helm(t, "install", "edge", older, "--values", "testdata/"+name+"/least.yaml", "--no-hooks", "--namespace", namespace, "--kubeconfig", s.api.Kubeconfig); err != nil {
+		if _, err := helm(
+			t, "install", "edge", older, "--values", "testdata/"+name+"/least.yaml", "--no-hooks",
+			"--namespace", namespace, "--kubeconfig", s.api.Kubeconfig,
+		); err != nil {
 			t.Fatal(err)
 		}
 		for _, definition := range installed {
@@ -158,7 +165,10 @@ func (s server) changesWhatIsFixed(t *testing.T) {
 	} {
 		dir := chartDir(t, chart)
 		for _, value := range values {
-			if _, err := helm(t, "upgrade", "--install", "edge", dir, "--values", "testdata/"+chart+"/least.yaml", "--set", value, "--no-hooks", "--namespace", namespace, "--kubeconfig", s.api.Kubeconfig); err != nil {
+			if _, err := helm(
+				t, "upgrade", "--install", "edge", dir, "--values", "testdata/"+chart+"/least.yaml", "--set", value,
+				"--no-hooks", "--namespace", namespace, "--kubeconfig", s.api.Kubeconfig,
+			); err != nil {
 				t.Error(err)
 			}
 		}
@@ -171,23 +181,35 @@ func (s server) changesWhatIsFixed(t *testing.T) {
 // An upgrade publishes no object that was meant for another external-dns, and loses none.
 func (s server) keepsAnnotations(t *testing.T) {
 	chart := chartDir(t, "webhook")
-	older, both := []string{"--annotation-prefix=external-dns.alpha.kubernetes.io/"}, []string{"--annotation-prefix=external-dns.kubernetes.io/", "--enable-legacy-annotation-prefix"}
+	older, both := []string{"--annotation-prefix=external-dns.alpha.kubernetes.io/"}, []string{
+		"--annotation-prefix=external-dns.kubernetes.io/", "--enable-legacy-annotation-prefix",
+	}
 	for _, c := range []struct {
 		verb, set string
 		want      []string
 	}{
-		{"install", "externalDNS.image.tag=v0.21.0", older}, {"upgrade", "externalDNS.image.tag=v0.24.0", older}, {"upgrade", "drain=true", older}, {"upgrade", "", older},
+		{"install", "externalDNS.image.tag=v0.21.0", older},
+		{"upgrade", "externalDNS.image.tag=v0.24.0", older},
+		{"upgrade", "drain=true", older},
+		{"upgrade", "", older},
 		{"upgrade", "externalDNS.sources={istio-gateway}", both}, // else it would not find the Ingress of a Gateway
-		{"upgrade", "externalDNS.annotationPrefix=dns.example.org/", []string{"--annotation-prefix=dns.example.org/"}}, {"upgrade", "", both}, {"upgrade", "", both},
+		{"upgrade", "externalDNS.annotationPrefix=dns.example.org/", []string{"--annotation-prefix=dns.example.org/"}},
+		{"upgrade", "", both},
+		{"upgrade", "", both},
 	} {
-		if _, err := helm(t, c.verb, "edge", chart, "--values", "testdata/webhook/least.yaml", "--set", c.set, "--no-hooks", "--namespace", namespace, "--kubeconfig", s.api.Kubeconfig); err != nil {
+		if _, err := helm(
+			t, c.verb, "edge", chart, "--values", "testdata/webhook/least.yaml", "--set", c.set, "--no-hooks",
+			"--namespace", namespace, "--kubeconfig", s.api.Kubeconfig,
+		); err != nil {
 			t.Fatal(err)
 		}
 		deployment, err := s.client.AppsV1().Deployments(namespace).Get(t.Context(), "edge-webhook", metav1.GetOptions{})
 		if err != nil {
 			t.Fatal(err)
 		}
-		args := slices.DeleteFunc(deployment.Spec.Template.Spec.Containers[0].Args, func(arg string) bool { return !strings.Contains(arg, "annotation-prefix") })
+		args := slices.DeleteFunc(deployment.Spec.Template.Spec.Containers[0].Args, func(arg string) bool {
+			return !strings.Contains(arg, "annotation-prefix")
+		})
 		if !slices.Equal(args, c.want) {
 			t.Errorf("%s with %q reads %q, want %q", c.verb, c.set, args, c.want)
 		}
@@ -200,7 +222,8 @@ func (s server) keepsAnnotations(t *testing.T) {
 // change is a value that an upgrade changes.
 func change(chart string) string {
 	return map[string]string{
-		"webhook": "config.dryRun=true", "ipcontroller": "replicas=3", "corednsconfig": "sources={Kubeconfig}", "zonecontroller": "replicas=3", "nameserver": "replicas=3",
+		"webhook": "config.dryRun=true", "ipcontroller": "replicas=3", "corednsconfig": "sources={Kubeconfig}",
+		"zonecontroller": "replicas=3", "nameserver": "replicas=3",
 		"central-dns": "landscape.clusters[0].name=workload01", "spokedns": "webhook.podDisruptionBudget.enabled=true",
 	}[chart]
 }
@@ -211,10 +234,14 @@ func (s server) ours() (out []string) {
 	for _, r := range []schema.GroupVersionResource{
 		{Version: "v1", Resource: "configmaps"}, {Version: "v1", Resource: "services"}, {Version: "v1", Resource: "serviceaccounts"},
 		{Group: "apps", Version: "v1", Resource: "deployments"}, {Group: "apps", Version: "v1", Resource: "statefulsets"},
-		{Group: "policy", Version: "v1", Resource: "poddisruptionbudgets"}, {Group: "networking.k8s.io", Version: "v1", Resource: "networkpolicies"},
-		{Group: "rbac.authorization.k8s.io", Version: "v1", Resource: "roles"}, {Group: "rbac.authorization.k8s.io", Version: "v1", Resource: "rolebindings"},
-		{Group: "rbac.authorization.k8s.io", Version: "v1", Resource: "clusterroles"}, {Group: "rbac.authorization.k8s.io", Version: "v1", Resource: "clusterrolebindings"},
-		{Group: "dns.spokedns.io", Version: "v1alpha1", Resource: "dnsforwardings"}, {Group: "dns.spokedns.io", Version: "v1alpha1", Resource: "dnsservers"},
+		{Group: "policy", Version: "v1", Resource: "poddisruptionbudgets"},
+		{Group: "networking.k8s.io", Version: "v1", Resource: "networkpolicies"},
+		{Group: "rbac.authorization.k8s.io", Version: "v1", Resource: "roles"},
+		{Group: "rbac.authorization.k8s.io", Version: "v1", Resource: "rolebindings"},
+		{Group: "rbac.authorization.k8s.io", Version: "v1", Resource: "clusterroles"},
+		{Group: "rbac.authorization.k8s.io", Version: "v1", Resource: "clusterrolebindings"},
+		{Group: "dns.spokedns.io", Version: "v1alpha1", Resource: "dnsforwardings"},
+		{Group: "dns.spokedns.io", Version: "v1alpha1", Resource: "dnsservers"},
 		{Group: "dns.spokedns.io", Version: "v1alpha1", Resource: "dnszones"},
 	} {
 		list, err := s.api.Dynamic.Resource(r).List(s.Context(), metav1.ListOptions{LabelSelector: "app.kubernetes.io/part-of=spokedns"})
@@ -230,7 +257,10 @@ func (s server) ours() (out []string) {
 
 // Without the operator's definitions helm installs nothing, and says which kind is missing.
 func (s server) namesAbsentDefinitions(t *testing.T) {
-	for value, kind := range map[string]string{"serviceMonitor.enabled=true": "ServiceMonitor", "prometheusRule.enabled=true": "PrometheusRule"} {
+	for value, kind := range map[string]string{
+		"serviceMonitor.enabled=true": "ServiceMonitor",
+		"prometheusRule.enabled=true": "PrometheusRule",
+	} {
 		_, err := helm(t, "install", "edge", chartDir(t, "webhook"), "--values", "testdata/webhook/least.yaml", "--set", value,
 			"--namespace", "dns", "--create-namespace", "--kubeconfig", s.api.Kubeconfig)
 		if err == nil || !strings.Contains(err.Error(), kind) {

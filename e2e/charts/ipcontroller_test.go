@@ -18,7 +18,8 @@ import (
 func TestTheIPControllersRightsAreTheDocumentedOnes(t *testing.T) {
 	r := render(t, chartDir(t, "ipcontroller"), "testdata/ipcontroller/least.yaml")
 	role := get[rbacv1.Role](r, "Role", "edge-ipcontroller")
-	if diff := cmp.Diff(flat(documented(t, "wan-ip.md", "spokedns-ipcontroller")), flat(role.Rules)); diff != "" || role.Namespace != namespace {
+	diff := cmp.Diff(flat(documented(t, "wan-ip.md", "spokedns-ipcontroller")), flat(role.Rules))
+	if diff != "" || role.Namespace != namespace {
 		t.Errorf("in %s: documented -, chart +:\n%s", role.Namespace, diff)
 	}
 	if n := len(all[rbacv1.Role](r, "Role")) + len(all[rbacv1.ClusterRole](r, "ClusterRole")); n != 1 {

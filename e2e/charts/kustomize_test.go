@@ -29,7 +29,8 @@ func TestKustomizeBuildsTheOverlays(t *testing.T) {
 		"overlays/production":  {image: "registry.example.org/spokedns/webhook:" + version, priority: "system-cluster-critical"},
 	} {
 		t.Run(at, func(t *testing.T) {
-			out, err := exec.CommandContext(t.Context(), kubectl, "kustomize", filepath.Join(stack.Root(), "charts", "kustomize", at)).CombinedOutput()
+			out, err := exec.CommandContext(t.Context(), kubectl,
+				"kustomize", filepath.Join(stack.Root(), "charts", "kustomize", at)).CombinedOutput()
 			if err != nil {
 				t.Fatalf("%v:\n%s", err, out)
 			}

@@ -61,10 +61,12 @@ func TestBINDTakesTheConfiguration(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, values := range []string{"least", "full"} {
-			r := render(t, chartDir(t, "nameserver"), "testdata/nameserver/"+values+".yaml", "--set", "tsig.existingSecret=", "--set", "control.existingSecret=")
+			r := render(t, chartDir(t, "nameserver"), "testdata/nameserver/"+values+".yaml",
+				"--set", "tsig.existingSecret=", "--set", "control.existingSecret=")
 			name, dir := all[corev1.ConfigMap](r, "ConfigMap")[0].Name, t.TempDir()
 			files := map[string]string{
-				"named.conf": get[corev1.ConfigMap](r, "ConfigMap", name).Data["named.conf"], "more": `key "company" { algorithm hmac-sha256; secret "cHJvYmU="; };`,
+				"named.conf": get[corev1.ConfigMap](r, "ConfigMap", name).Data["named.conf"],
+				"more":       `key "company" { algorithm hmac-sha256; secret "cHJvYmU="; };`,
 			}
 			for use, entry := range map[string]string{"tsig": "key", "control": "control.conf"} {
 				secret := get[corev1.Secret](r, "Secret", name+"-"+use)
@@ -120,18 +122,22 @@ func TestANameServerIsAskedWhenItHasLoadedItsZones(t *testing.T) {
 	stack.OnEachBIND(t, func(t *testing.T, v stack.BINDVersion) {
 		parts := stack.New(t.TempDir())
 		defer parts.Close()
-		b, err := parts.BIND(t.Context(), stack.BINDConfig{Version: v, Statements: fmt.Sprintf("zone example.org { type primary; file %q; };\n", filepath.Join(dir, "zone"))})
+		b, err := parts.BIND(t.Context(),
+			stack.BINDConfig{Version: v, Statements: fmt.Sprintf("zone example.org { type primary; file %q; };\n", filepath.Join(dir, "zone"))})
 		if err != nil {
 			t.Fatal(err)
 		}
 		host, port, _ := net.SplitHostPort(b.Control)
 		conf := filepath.Join(b.Dir, "rndc.conf")
-		text := fmt.Sprintf("key %q { algorithm %s; secret %q; };\noptions { default-server %s; default-port %s; default-key %[1]q; };\n", b.ControlKey.Name, b.ControlKey.Algorithm, b.ControlKey.Secret, host, port)
+		text := fmt.Sprintf("key %q { algorithm %s; secret %q; };\noptions { default-server %s; default-port %s; default-key %[1]q; };\n",
+			b.ControlKey.Name, b.ControlKey.Algorithm, b.ControlKey.Secret, host, port)
 		if err := os.WriteFile(conf, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
 		probe := strings.NewReplacer("rndc -c", rndc+" -c", "/etc/nameserver/config/rndc.conf", conf).Replace(script)
-		if err := stack.Eventually(t.Context(), time.Minute, func(ctx context.Context) error { return exec.CommandContext(ctx, "sh", "-c", probe).Run() }); err != nil {
+		if err := stack.Eventually(t.Context(), time.Minute, func(ctx context.Context) error {
+			return exec.CommandContext(ctx, "sh", "-c", probe).Run()
+		}); err != nil {
 			t.Fatal(err)
 		}
 		if got, err := b.Query(t.Context(), "h1.example.org", "A"); err != nil || len(got) != 1 {

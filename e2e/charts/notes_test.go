@@ -45,8 +45,12 @@ func TestNotesWarnOfCredentialsInTheValues(t *testing.T) {
 		return lines
 	}
 	for backend, want := range map[string][]string{
-		`{"rfc2136":{"servers":["192.0.2.53"],"tsig":{"name":"k","secret":"c2VjcmV0"}}}`:             {"config.views[0].backend.rfc2136.tsig.secret"},
-		`{"gandi":{"personalAccessToken":"t"}}`:                                                      {"config.views[0].backend.gandi.personalAccessToken"},
+		`{"rfc2136":{"servers":["192.0.2.53"],"tsig":{"name":"k","secret":"c2VjcmV0"}}}`: {
+			"config.views[0].backend.rfc2136.tsig.secret",
+		},
+		`{"gandi":{"personalAccessToken":"t"}}`: {
+			"config.views[0].backend.gandi.personalAccessToken",
+		},
 		`{"rfc2136":{"servers":["192.0.2.53"],"tsig":{"name":"k","secretFile":"/etc/tsig/secret"}}}`: nil,
 		`{"azuredns":null}`: nil,
 	} {
@@ -80,7 +84,8 @@ func TestNotesBringAbsentDefinitions(t *testing.T) {
 		"externalDNS.registry=crd":                                  {externalDNS("dnsrecords.externaldns.k8s.io.yaml")},
 		"config.views[0].zonesFrom.selector.matchLabels.a=b":        {apply("charts/zonecontroller/crds")},
 	} {
-		said := notes(t, "edge", chartDir(t, "webhook"), "--namespace", namespace, "--dry-run=client", "--values", "testdata/webhook/least.yaml", "--set", set)
+		said := notes(t, "edge", chartDir(t, "webhook"), "--namespace", namespace,
+			"--dry-run=client", "--values", "testdata/webhook/least.yaml", "--set", set)
 		_, warning, warned := strings.Cut(said, "WARNING: ")
 		if warned != (want != nil) {
 			t.Errorf("%s: warned %t:\n%s", set, warned, said)

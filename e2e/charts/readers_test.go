@@ -45,7 +45,8 @@ func TestExamplesSayWhoReadsMetrics(t *testing.T) {
 		}
 	}
 	everything := `{"install":{"ipcontroller":true,"corednsconfig":true,"zonecontroller":true,"centralDNS":true},` +
-		`"ipcontroller":{"image":{"repository":"r/i"}},"corednsconfig":{"image":{"repository":"r/c"}},"zonecontroller":{"image":{"repository":"r/z"}},` +
+		`"ipcontroller":{"image":{"repository":"r/i"}},"corednsconfig":{"image":{"repository":"r/c"}},` +
+		`"zonecontroller":{"image":{"repository":"r/z"}},` +
 		`"centralDNS":{"landscape":{"zones":["a.example"]},"setup":{"image":{"repository":"r/c"}}}}`
 	production := filepath.Join(stack.Root(), "charts", "spokedns", "values-production.yaml")
 	r := render(t, umbrella, examples[0]+","+valuesFile(t, everything)+","+production)
@@ -72,10 +73,13 @@ func TestNotesSayThatEveryPodReads(t *testing.T) {
 		if chart == "ipcontroller" {
 			key = "from"
 		}
-		if said := notes(chartDir(t, chart), least); !strings.Contains(said, everyPod) || !strings.Contains(said, "networkPolicy (enabled, "+key+")") {
+		said := notes(chartDir(t, chart), least)
+		if !strings.Contains(said, everyPod) || !strings.Contains(said, "networkPolicy (enabled, "+key+")") {
 			t.Errorf("%s: want it to say that every pod may read, and %s:\n%s", chart, key, said)
 		}
-		if said := notes(chartDir(t, chart), least, "--set-json", "networkPolicy."+key+`=[{"podSelector":{}}]`); strings.Contains(said, everyPod) {
+		if said := notes(
+			chartDir(t, chart), least, "--set-json", "networkPolicy."+key+`=[{"podSelector":{}}]`,
+		); strings.Contains(said, everyPod) {
 			t.Errorf("%s, with %s:\n%s", chart, key, said)
 		}
 	}

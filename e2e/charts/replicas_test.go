@@ -29,7 +29,8 @@ func TestTwoReplicasElectAWriter(t *testing.T) {
 		t.Errorf("a drain may take %v", budget.Spec.MaxUnavailable)
 	}
 	rules := get[rbacv1.Role](two, "Role", name+"-lease").Rules
-	if i := slices.IndexFunc(rules, func(r rbacv1.PolicyRule) bool { return slices.Contains(r.Verbs, "update") }); i < 0 || !slices.Equal(rules[i].ResourceNames, []string{name}) {
+	i := slices.IndexFunc(rules, func(r rbacv1.PolicyRule) bool { return slices.Contains(r.Verbs, "update") })
+	if i < 0 || !slices.Equal(rules[i].ResourceNames, []string{name}) {
 		t.Errorf("they may not hold the Lease, or any: %v", rules)
 	}
 

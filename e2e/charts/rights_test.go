@@ -68,7 +68,8 @@ func TestTheWebhooksRightsAreTheDocumentedOnes(t *testing.T) {
 		t.Errorf("in %s: documented -, chart +:\n%s", site.Namespace, diff)
 	}
 	lab := get[rbacv1.Role](r, "Role", "dns-everything-target-lab_2")
-	if diff := cmp.Diff([]string{"get configmaps. lab-address", "list configmaps. lab-address", "watch configmaps. lab-address"}, flat(lab.Rules)); diff != "" || lab.Namespace != namespace {
+	diff := cmp.Diff([]string{"get configmaps. lab-address", "list configmaps. lab-address", "watch configmaps. lab-address"}, flat(lab.Rules))
+	if diff != "" || lab.Namespace != namespace {
 		t.Errorf("in %s:\n%s", lab.Namespace, diff)
 	}
 	events := get[rbacv1.Role](r, "Role", "dns-everything-events")
@@ -110,7 +111,9 @@ func TestRightsFollowTheSources(t *testing.T) {
 		"node":    {nil, read("nodes.")},
 		"crd": {read("dnsendpoints.externaldns.k8s.io"),
 			append(read("dnsendpoints.externaldns.k8s.io"), "update dnsendpoints/status.externaldns.k8s.io *")},
-		"gateway-httproute": {read("namespaces.", "gateways"+gateway, "listenersets"+gateway, "httproutes"+gateway, "xlistenersets.gateway.networking.x-k8s.io"),
+		"gateway-httproute": {read(
+			"namespaces.", "gateways"+gateway, "listenersets"+gateway, "httproutes"+gateway, "xlistenersets.gateway.networking.x-k8s.io",
+		),
 			read("gateways"+gateway, "httproutes"+gateway, "namespaces.")},
 		"istio-gateway": {read("services.", "ingresses.networking.k8s.io", "ingressclasses.networking.k8s.io", "gateways"+istio),
 			read("services.", "ingresses.networking.k8s.io", "gateways"+istio)},

@@ -43,7 +43,10 @@ func TestAlertsFireWhenTheyShould(t *testing.T) {
 			{"SpokednsSiteAddressFallback", `spokedns_wan_ip_fallback{target="site", family="ipv4", %s}`, "1x120", "0x120"},
 			{"SpokednsFailoverIncomplete", `spokedns_failover_records_left{%s}`, "3x120", "0x120"},
 			{"SpokednsFailoverFails", `spokedns_failovers_total{result="error", %s}`, "0+1x120", "7x120"},
-			{"SpokednsCertificateExpires", `spokedns_certificate_expiry_timestamp_seconds{view="v", backend="b", certificate="client", %s}`, "1e6x120", "2e6x120"},
+			{
+				"SpokednsCertificateExpires", `spokedns_certificate_expiry_timestamp_seconds{view="v", backend="b", certificate="client", %s}`,
+				"1e6x120", "2e6x120",
+			},
 			{"SpokednsConfigurationRefused", `spokedns_config_last_reload_success{%s}`, "0x120", "1x120"},
 		}},
 		"ipcontroller": {`namespace="dns", job="site"`, []firing{
@@ -62,7 +65,10 @@ func TestAlertsFireWhenTheyShould(t *testing.T) {
 			{"SpokednsForwardingRolledBack", `spokedns_corednsconfig_rollback_total{%s}`, "0+1x120", "7x120"},
 			{"SpokednsForwardingUndone", `spokedns_corednsconfig_drift_total{%s}`, "0+1x120", "7x120"},
 			{"SpokednsForwardingNotResolving", `spokedns_corednsconfig_last_success{cluster="c", %s}`, "0x120", "0+60x120"},
-			{"SpokednsForwardingCertificateExpires", `spokedns_corednsconfig_certificate_expiry_timestamp_seconds{cluster="c", %s}`, "1e6x120", "2e6x120"},
+			{
+				"SpokednsForwardingCertificateExpires", `spokedns_corednsconfig_certificate_expiry_timestamp_seconds{cluster="c", %s}`,
+				"1e6x120", "2e6x120",
+			},
 			{"SpokednsForwardingExternalDNSFails", `spokedns_corednsconfig_external_dns_clusters{reason="HelmFailed", %s}`, "1x120", "0x120"},
 			{"SpokednsForwardingExternalDNSFails", `spokedns_corednsconfig_external_dns_clusters{reason="Installing", %s}`, "", "1x120"},
 			{"SpokednsForwardingHeldUp", `spokedns_corednsconfig_clusters{state="Unresolved", %s}`, "1x120", "0x120"},
@@ -88,7 +94,10 @@ func TestAlertsFireWhenTheyShould(t *testing.T) {
 			{"SpokednsCentralEtcdWithoutLeader", `etcd_server_has_leader{job="center-etcd-members", %s}`, "0x120", "1x120"},
 			{"SpokednsCentralEtcdMemberDown", `up{job="center-etcd-members", %s}`, "0x120", "1x120"},
 			{"SpokednsCentralEtcdFull", `etcd_mvcc_db_total_size_in_bytes{job="center-etcd-members", %s}`, "2e9x120", "1e9x120"},
-			{"SpokednsCentralCertificateExpires", `certmanager_certificate_expiration_timestamp_seconds{name="center-etcd", %s}`, "1e6x120", "2e6x120"},
+			{
+				"SpokednsCentralCertificateExpires", `certmanager_certificate_expiration_timestamp_seconds{name="center-etcd", %s}`,
+				"1e6x120", "2e6x120",
+			},
 		}},
 	} {
 		t.Run(chart, func(t *testing.T) {

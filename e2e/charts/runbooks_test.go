@@ -93,7 +93,8 @@ func TestRunbooksNameWhatExists(t *testing.T) {
 	}
 	for name, page := range runbooks(t) {
 		for _, series := range every(`\b((?:spokedns|etcd)_[a-z_]+[a-z])`, page) {
-			if strings.HasSuffix(series, "spokedns_wan_ip") || strings.HasSuffix(series, "etcd_mvcc_db_total_size") || strings.HasSuffix(series, "certificate_expiry") {
+			if strings.HasSuffix(series, "spokedns_wan_ip") || strings.HasSuffix(series, "etcd_mvcc_db_total_size") ||
+				strings.HasSuffix(series, "certificate_expiry") {
 				continue // the beginning of several, for grep
 			}
 			if _, err := known.labelsOf(series); err != nil {

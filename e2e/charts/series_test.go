@@ -46,7 +46,9 @@ func knownSeries(t *testing.T) series {
 		}
 	}
 	row = regexp.MustCompile(`NewDesc\("(certmanager_\w+)", "[^"]*", \[\]string\{([^}]*)\}`)
-	for _, m := range row.FindAllStringSubmatch(text(t, module(t, "tools/crds", "github.com/cert-manager/cert-manager"), "internal", "collectors", "certificate_collector.go"), -1) {
+	for _, m := range row.FindAllStringSubmatch(
+		text(t, module(t, "tools/crds", "github.com/cert-manager/cert-manager"), "internal", "collectors", "certificate_collector.go"), -1,
+	) {
 		known[m[1]] = words(m[2])
 	}
 	etcd, err := stack.ForTest(t).Etcd(t.Context(), stack.EtcdConfig{NoSync: true})

@@ -70,9 +70,11 @@ func TestTheLinesForEachServiceAreRight(t *testing.T) {
 	dir, known := chartDir(t, "webhook"), upstreamTexts(t)
 	for name, lines := range shownProviders(t, string(text)) {
 		r := render(t, dir, "testdata/webhook/least.yaml", "--set-json", "providers."+name+"="+string(lines),
-			"--set-json", `config.views=[{"name":"public","zones":["example.org"],"backend":{"chain":{"provider":"`+name+`"}},"rules":[{"action":"keep"}]}]`)
-		if config := get[corev1.ConfigMap](r, "ConfigMap", "edge-webhook").Data["config.yaml"]; !strings.Contains(config, "provider: "+name+"\n") {
-			t.Errorf("%s: the webhook does not ask it:\n%s", name, config)
+			"--set-json",
+			`config.views=[{"name":"public","zones":["example.org"],"backend":{"chain":{"provider":"`+name+`"}},"rules":[{"action":"keep"}]}]`)
+		configYAML := get[corev1.ConfigMap](r, "ConfigMap", "edge-webhook").Data["config.yaml"]
+		if !strings.Contains(configYAML, "provider: "+name+"\n") {
+			t.Errorf("%s: the webhook does not ask it:\n%s", name, configYAML)
 		}
 		c := container(t, get[appsv1.Deployment](r, "Deployment", "edge-webhook").Spec.Template.Spec, "provider-"+name)
 		if !slices.Contains(externaldns.ProviderNames, name) {

@@ -72,7 +72,8 @@ func TestTheProgramRendersTheSame(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		theirs, err := helm(t, "template", "edge", dir, "--namespace", namespace, "--kube-version", "v1.36.0", "--include-crds", "--values", values)
+		theirs, err := helm(t, "template", "edge", dir, "--namespace", namespace,
+			"--kube-version", "v1.36.0", "--include-crds", "--values", values)
 		if err != nil {
 			t.Fatal(err)
 		}

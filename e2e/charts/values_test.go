@@ -84,7 +84,8 @@ func TestValuesAndTemplatesKnowEachOther(t *testing.T) {
 		for _, v := range chartdoc.Leaves(values) {
 			known = append(known, v.Path)
 			// Values of a dependency are its own chart's business, and checked there.
-			if !slices.ContainsFunc(used, func(u string) bool { return u == v.Path || strings.HasPrefix(u, v.Path+".") }) && !dependency(t, dir, v.Path) {
+			if !slices.ContainsFunc(used, func(u string) bool { return u == v.Path || strings.HasPrefix(u, v.Path+".") }) &&
+				!dependency(t, dir, v.Path) {
 				t.Errorf("%s: no template uses %s", chart, v.Path)
 			}
 		}

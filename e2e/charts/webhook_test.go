@@ -75,7 +75,10 @@ func TestTheWebhookIsASidecar(t *testing.T) {
 		}
 		env = append(env, e.Name+"="+e.Value)
 	}
-	want := []string{"POD_NAME=metadata.name", "POD_NAMESPACE=metadata.namespace", "POD_UID=metadata.uid", "POD_IP=status.podIP", "STATE_LEASE=edge-webhook", "STANDBY_WAIT=24h", "SINGLE_REPLICA=true"}
+	want := []string{
+		"POD_NAME=metadata.name", "POD_NAMESPACE=metadata.namespace", "POD_UID=metadata.uid", "POD_IP=status.podIP",
+		"STATE_LEASE=edge-webhook", "STANDBY_WAIT=24h", "SINGLE_REPLICA=true",
+	}
 	if diff := cmp.Diff(want, env); diff != "" {
 		t.Error(diff)
 	}
@@ -85,7 +88,8 @@ func TestTheWebhookIsASidecar(t *testing.T) {
 		}
 	}
 	want = []string{
-		"--provider=webhook", "--webhook-provider-url=http://127.0.0.1:8888/labels", "--webhook-provider-read-timeout=25h", "--metrics-address=:7979",
+		"--provider=webhook", "--webhook-provider-url=http://127.0.0.1:8888/labels", "--webhook-provider-read-timeout=25h",
+		"--metrics-address=:7979",
 		"--source=ingress", "--source=service", "--policy=sync", "--interval=900ms", "--registry=txt",
 		"--txt-owner-id=spoke-1", "--txt-prefix=_owner-%{record_type}.", "--txt-wildcard-replacement=any",
 		"--managed-record-types=A", "--managed-record-types=AAAA", "--managed-record-types=CNAME",
@@ -97,7 +101,8 @@ func TestTheWebhookIsASidecar(t *testing.T) {
 	if diff := cmp.Diff([]corev1.EnvVar{{Name: "EXTERNAL_DNS_WEBHOOK_PROVIDER_MAX_BODY_SIZE", Value: "0"}}, externalDNS.Env); diff != "" {
 		t.Error(diff)
 	}
-	if externalDNS.Image != "registry.k8s.io/external-dns/external-dns:v0.24.0" || webhook.Image != "registry.example.org/spokedns/webhook:"+version(t) {
+	if externalDNS.Image != "registry.k8s.io/external-dns/external-dns:v0.24.0" ||
+		webhook.Image != "registry.example.org/spokedns/webhook:"+version(t) {
 		t.Errorf("images %s, %s", externalDNS.Image, webhook.Image)
 	}
 }
@@ -200,7 +205,8 @@ func TestAnnotationsOfBothPrefixesAreReadWhereTheyCanBe(t *testing.T) {
 // What external-dns reads of annotations the webhook reads too.
 func TestAnnotationPrefixIsSaidOnce(t *testing.T) {
 	r := render(t, chartDir(t, "webhook"), "testdata/webhook/least.yaml", "--set", "externalDNS.annotationPrefix=dns.example.org/")
-	if config := get[corev1.ConfigMap](r, "ConfigMap", "edge-webhook").Data["config.yaml"]; !strings.Contains(config, "annotationPrefix: dns.example.org/") {
+	config := get[corev1.ConfigMap](r, "ConfigMap", "edge-webhook").Data["config.yaml"]
+	if !strings.Contains(config, "annotationPrefix: dns.example.org/") {
 		t.Errorf("the webhook does not know the prefix:\n%s", config)
 	}
 }
@@ -274,10 +280,17 @@ func TestEgressToCredentials(t *testing.T) {
 		{`{"route53":{}}`, `identity.aws.roleArn="arn:aws:iam::111122223333:role/dns"`, "443"},
 		{`{"route53":{"accessKeyID":"x","secretKeyFile":"/etc/aws/key"}}`, "", "443"},
 		{`{"rfc2136":{"servers":["dc1:53"],"gssTSIG":{"enabled":true}}}`, "", "53 88"},
-		{`{"rfc2136":{"servers":["dc1:53"],"gssTSIG":{"enabled":true,"kdcs":["dc1","dc2:750","2001:db8::1","[2001:db8::1]:89"]}}}`, "", "53 88 750 89"},
+		{
+			`{"rfc2136":{"servers":["dc1:53"],"gssTSIG":{"enabled":true,"kdcs":["dc1","dc2:750","2001:db8::1","[2001:db8::1]:89"]}}}`,
+			"",
+			"53 88 750 89",
+		},
 		{`{"rfc2136":{"servers":["ns1:53"]}}`, "", "53"},
 	} {
-		args := []string{"--set", "networkPolicy.egress.enabled=true", "--set-json", `config.views=[{"name":"public","zones":["example.org"],"backend":` + c.backend + `,"rules":[{"action":"keep"}]}]`}
+		args := []string{
+			"--set", "networkPolicy.egress.enabled=true",
+			"--set-json", `config.views=[{"name":"public","zones":["example.org"],"backend":` + c.backend + `,"rules":[{"action":"keep"}]}]`,
+		}
 		if c.more != "" {
 			args = append(args, "--set-json", c.more)
 		}

@@ -99,7 +99,9 @@ func TestTheWebhookChartRefusesWrongValues(t *testing.T) {
 		{`prometheusRule.runbookURL=runbooks`, "runbookURL"},
 		{`prometheusRule.syncedWithinSeconds=0`, "syncedWithinSeconds"},
 		{`networkPolicy.egress.apiServerPorts=[70000]`, "apiServerPorts"},
-		{`externalSecrets=[{"name":"a","secretStoreRef":{"name":"s","kind":"Vault"},"data":[{"secretKey":"k","remoteRef":{"key":"x"}}]}]`, "kind"},
+		{
+			`externalSecrets=[{"name":"a","secretStoreRef":{"name":"s","kind":"Vault"},"data":[{"secretKey":"k","remoteRef":{"key":"x"}}]}]`, "kind",
+		},
 		{`fullnameOverride=a-name-that-is-much-too-long-for-everything-that-is-made-of-it`, "fullnameOverride"},
 		// What is missing, or does not go together.
 		{`image.repository=`, "image.repository"},

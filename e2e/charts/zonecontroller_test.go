@@ -63,7 +63,8 @@ func (s server) letsZonecontrollerLive(t *testing.T) {
 		t.Fatal(err)
 	}
 	var scraped stack.Metrics
-	for deadline := time.Now().Add(2 * time.Minute); scraped.Sum("spokedns_zone_leader") != 1 && time.Now().Before(deadline); time.Sleep(200 * time.Millisecond) {
+	for deadline := time.Now().Add(2 * time.Minute); scraped.Sum("spokedns_zone_leader") != 1 &&
+		time.Now().Before(deadline); time.Sleep(200 * time.Millisecond) {
 		scraped, err = stack.Scrape(t.Context(), fmt.Sprintf("http://127.0.0.1%s/metrics", ports[0]))
 	}
 	log, readErr := os.ReadFile(part.Log)

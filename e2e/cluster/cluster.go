@@ -6,7 +6,8 @@
 // made of programs of this machine (Scratch). A pod reaches its own cluster, and servers that listen on HostIP;
 // there is no route to anything else.
 //
-//	image, err := cluster.Scratch("localhost/webhook:1", map[string]string{"/webhook": "../bin/webhook"}, []string{"/webhook"}, "65532:65532")
+//	image, err := cluster.Scratch("localhost/webhook:1", map[string]string{"/webhook": "../bin/webhook"},
+//		[]string{"/webhook"}, "65532:65532")
 //	c := cluster.Start(t, cluster.Options{Images: []cluster.Image{image}})
 //	_, err = c.Kubectl(ctx, manifest, "apply", "--filename", "-")
 //

@@ -136,7 +136,8 @@ func deploy(t *testing.T, c *Cluster) {
 }
 
 func resolves(t *testing.T, c *Cluster) {
-	service := strings.TrimSpace(kubectl(t, c, "", "--namespace", "strict", "get", "service", "probe", "--output", "jsonpath={.spec.clusterIP}"))
+	service := strings.TrimSpace(kubectl(t, c, "", "--namespace", "strict",
+		"get", "service", "probe", "--output", "jsonpath={.spec.clusterIP}"))
 	for host, want := range map[string]string{
 		"kubernetes.default.svc.cluster.local": "10.96.0.1",
 		"kubernetes.default":                   "10.96.0.1",

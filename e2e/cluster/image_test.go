@@ -37,16 +37,18 @@ func TestScratchRefuses(t *testing.T) {
 		entrypoint []string
 		want       string
 	}{
-		"no registry":           {"webhook:1", ok, []string{"/a"}, "full reference"},
-		"no tag":                {"localhost/webhook", ok, []string{"/a"}, "full reference"},
-		"a port is no tag":      {"localhost:5000/webhook", ok, []string{"/a"}, "full reference"},
-		"latest":                {"localhost/webhook:latest", ok, []string{"/a"}, "full reference"},
-		"no entrypoint":         {"localhost/webhook:1", ok, nil, "no entrypoint"},
-		"foreign entrypoint":    {"localhost/webhook:1", ok, []string{"/b"}, "the entrypoint /b is none of its files"},
-		"relative path":         {"localhost/webhook:1", map[string]string{"a": file}, []string{"a"}, "clean absolute path"},
-		"path with dots":        {"localhost/webhook:1", map[string]string{"/x/../a": file}, []string{"/x/../a"}, "clean absolute path"},
-		"missing file":          {"localhost/webhook:1", map[string]string{"/a": file + "2"}, []string{"/a"}, "no such file"},
-		"a program with a need": {"localhost/webhook:1", map[string]string{"/a": dynamic}, []string{"/a"}, "dynamically linked: build it with CGO_ENABLED=0"},
+		"no registry":        {"webhook:1", ok, []string{"/a"}, "full reference"},
+		"no tag":             {"localhost/webhook", ok, []string{"/a"}, "full reference"},
+		"a port is no tag":   {"localhost:5000/webhook", ok, []string{"/a"}, "full reference"},
+		"latest":             {"localhost/webhook:latest", ok, []string{"/a"}, "full reference"},
+		"no entrypoint":      {"localhost/webhook:1", ok, nil, "no entrypoint"},
+		"foreign entrypoint": {"localhost/webhook:1", ok, []string{"/b"}, "the entrypoint /b is none of its files"},
+		"relative path":      {"localhost/webhook:1", map[string]string{"a": file}, []string{"a"}, "clean absolute path"},
+		"path with dots":     {"localhost/webhook:1", map[string]string{"/x/../a": file}, []string{"/x/../a"}, "clean absolute path"},
+		"missing file":       {"localhost/webhook:1", map[string]string{"/a": file + "2"}, []string{"/a"}, "no such file"},
+		"a program with a need": {
+			"localhost/webhook:1", map[string]string{"/a": dynamic}, []string{"/a"}, "dynamically linked: build it with CGO_ENABLED=0",
+		},
 	} {
 		_, err := Scratch(c.ref, c.files, c.entrypoint, "")
 		if err == nil || !strings.Contains(err.Error(), c.want) {
@@ -128,7 +130,8 @@ func writtenImage(t *testing.T) (Image, []byte) {
 		os.Chtimes(app, time.Now(), time.Unix(int64(len(dir)), 0))); err != nil {
 		t.Fatal(err)
 	}
-	image, err := Scratch("localhost/app:1", map[string]string{"/etc/app/conf": conf, "/bin/app": app}, []string{"/bin/app", "-v"}, "65532:65532")
+	image, err := Scratch("localhost/app:1", map[string]string{"/etc/app/conf": conf, "/bin/app": app},
+		[]string{"/bin/app", "-v"}, "65532:65532")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -57,6 +57,7 @@ func (l *Lookups) Stop() (t Tally, err error) {
 // AskNames asks the cluster's DNS from its node for names that every cluster has. program is where the client is.
 func (c *Cluster) AskNames(ctx context.Context, program string, options ...string) (*Lookups, error) {
 	server := net.JoinHostPort(c.DNSIP.String(), "53")
-	args := slices.Concat([]string{program}, options, []string{server, "kubernetes.default.svc." + Domain, "kube-dns.kube-system.svc." + Domain})
+	args := slices.Concat([]string{program}, options,
+		[]string{server, "kubernetes.default.svc." + Domain, "kube-dns.kube-system.svc." + Domain})
 	return StartLookups(c.Command(ctx, args...))
 }

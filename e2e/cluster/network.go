@@ -43,7 +43,8 @@ func (n *node) connectToHost(ctx context.Context, services netip.Prefix) (host, 
 			n.ip(ctx, "route", "add", "unreachable", "default"))
 		return host, inside, err
 	}
-	return host, inside, errors.New("every network device from " + linkPrefix + "1 to " + linkPrefix + "250 is taken: too many clusters, or left-overs (ip link)")
+	return host, inside, errors.New("every network device from " + linkPrefix + "1 to " +
+		linkPrefix + "250 is taken: too many clusters, or left-overs (ip link)")
 }
 
 // ip runs ip(8) on the machine.

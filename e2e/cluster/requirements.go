@@ -54,7 +54,8 @@ func requirements(m machine) error {
 	}
 	for _, plugin := range []string{"ptp", "portmap", "host-local", "loopback"} {
 		if err := m.exists(filepath.Join(cniDir, plugin)); err != nil {
-			missing = append(missing, fmt.Errorf("a network plugin is missing: run `make packages`, or install the Debian package containernetworking-plugins: %w", err))
+			missing = append(missing, fmt.Errorf("a network plugin is missing: run `make packages`, "+
+				"or install the Debian package containernetworking-plugins: %w", err))
 		}
 	}
 	if err := errors.Join(missing...); err != nil {

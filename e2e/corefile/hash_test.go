@@ -207,7 +207,8 @@ func TestHashIsWhatCoreDNSReports(t *testing.T) {
 	}
 	if err := stack.Eventually(t.Context(), stack.Patience, func(context.Context) error {
 		log, err := os.ReadFile(r.log)
-		if err != nil || !strings.Contains(string(log), "A IN svc.openmcp.test.") || strings.Contains(string(log), "A IN elsewhere.example.org.") {
+		if err != nil || !strings.Contains(string(log), "A IN svc.openmcp.test.") ||
+			strings.Contains(string(log), "A IN elsewhere.example.org.") {
 			return fmt.Errorf("%w, want the questions for our zone logged, and no others:\n%s", err, log)
 		}
 		return nil
@@ -234,7 +235,8 @@ func TestCoreDNSStartsWithOurBlockInAnyLayout(t *testing.T) {
 	}
 	for _, name := range []string{
 		"odd-crlf", "odd-crlf-no-newline", "odd-tabs", "odd-bom", "odd-no-newline", "odd-no-brace", "odd-no-brace-no-newline", "odd-key-only",
-		"odd-quotes", "odd-comments", "odd-word-comment", "odd-snippets", "odd-brace-next-line", "odd-one-line", "odd-utf8", "odd-invalid-utf8", "odd-view",
+		"odd-quotes", "odd-comments", "odd-word-comment", "odd-snippets", "odd-brace-next-line",
+		"odd-one-line", "odd-utf8", "odd-invalid-utf8", "odd-view",
 		"odd-import-only", "odd-empty", "odd-comment-only", "odd-blank", "kubeadm-1.34", "k3s", "aks", "rke2", "gardener", "openshift",
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -71,7 +71,8 @@ func wholeWay(t *testing.T, api *stack.APIServer, is distribution) {
 
 	var before []string
 	for i, want := range [][]corefile.Forward{
-		wish("10.200.0.53", "openmcp.cluster"), wish("10.200.0.54", "openmcp.cluster", "other.example"), wish("10.200.0.53", "openmcp.cluster"), nil,
+		wish("10.200.0.53", "openmcp.cluster"), wish("10.200.0.54", "openmcp.cluster", "other.example"),
+		wish("10.200.0.53", "openmcp.cluster"), nil,
 	} {
 		change, err := detect(t, writer).Plan(want)
 		if err != nil {
@@ -190,7 +191,10 @@ func conflicts(t *testing.T, api *stack.APIServer) {
 			edit(t, admin, "coredns-custom", func(m *corev1.ConfigMap) { m.Data["spokedns.server"] = "# mine\n" })
 		},
 		"k3s": func(t *testing.T) {
-			m := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: "kube-system", Name: "coredns-custom"}, Data: map[string]string{"spokedns.server": "# mine\n"}}
+			m := &corev1.ConfigMap{
+				ObjectMeta: metav1.ObjectMeta{Namespace: "kube-system", Name: "coredns-custom"},
+				Data:       map[string]string{"spokedns.server": "# mine\n"},
+			}
 			if err := admin.Create(t.Context(), m); err != nil {
 				t.Fatal(err)
 			}

@@ -181,7 +181,12 @@ func withRights(t *testing.T, api *stack.APIServer, name string, rights []dialec
 		if r.Namespace == "" {
 			objects = []runtime.Object{
 				&rbacv1.ClusterRole{TypeMeta: rbacKind("ClusterRole"), ObjectMeta: at, Rules: r.Rules},
-				&rbacv1.ClusterRoleBinding{TypeMeta: rbacKind("ClusterRoleBinding"), ObjectMeta: at, Subjects: subjects, RoleRef: roleRef("ClusterRole", at.Name)},
+				&rbacv1.ClusterRoleBinding{
+					TypeMeta:   rbacKind("ClusterRoleBinding"),
+					ObjectMeta: at,
+					Subjects:   subjects,
+					RoleRef:    roleRef("ClusterRole", at.Name),
+				},
 			}
 		} else if r.Namespace != "kube-system" && !there(t, api, r.Namespace) {
 			continue // as in a cluster that does not have the namespace

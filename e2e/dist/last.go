@@ -41,7 +41,8 @@ func Newer(ctx context.Context, root, version string) error {
 	}
 	_, err = images.Git(ctx, root, "diff", "--quiet", Last, "--", ".", ":!e2e", ":!docs", ":!*_test.go", ":!*.md")
 	if changed, ok := errors.AsType[*exec.ExitError](err); ok && changed.ExitCode() == 1 {
-		return fmt.Errorf("version %s: programs or charts have changed since release %s (%.7s); want a higher one: make dist VERSION=%s", version, before, Last, before.IncMinor())
+		return fmt.Errorf("version %s: programs or charts have changed since release %s (%.7s); want a higher one: make dist VERSION=%s",
+			version, before, Last, before.IncMinor())
 	}
 	return err
 }

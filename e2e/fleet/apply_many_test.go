@@ -56,7 +56,8 @@ func newMany(t *testing.T, s *stack.Stack, name, program string, bad map[int]str
 	for i, at := range bad {
 		makeKnown(t, platform, i, at, authority)
 	}
-	m.part, _ = start(t, s, "corednsconfig-"+name, program, platform.Kubeconfig, "--source=Kubeconfig", "--call=10s", "--discover=30s", "--log-level=info")
+	m.part, _ = start(t, s, "corednsconfig-"+name, program, platform.Kubeconfig,
+		"--source=Kubeconfig", "--call=10s", "--discover=30s", "--log-level=info")
 	return m
 }
 
@@ -98,7 +99,8 @@ func TestTwoHundredApplied(t *testing.T) {
 	well := newMany(t, s, "well", program, nil)
 	ill := newMany(t, s, "ill", program, map[int]string{hungAt: "https://" + silent(t), refusedAt: "https://127.0.0.1:9"})
 	converge(t, map[string]*many{"well": well, "ill": ill})
-	t.Logf("%d clusters in three steps, 50 at a time: all well, converged within %s; one hung and one refusing, the other %d converged within %s",
+	t.Logf("%d clusters in three steps, 50 at a time: all well, converged within %s; "+
+		"one hung and one refusing, the other %d converged within %s",
 		clusters, well.took.Round(100*time.Millisecond), len(ill.clusters), ill.took.Round(100*time.Millisecond))
 
 	f := ill.await(t, func(f *v1alpha1.DNSForwarding) error {
@@ -181,7 +183,8 @@ func stopsAndGoesOn(t *testing.T, m *many) {
 	})
 	t.Logf("halted, and what was under way finished, within %s", time.Since(began).Round(100*time.Millisecond))
 	halted := meta.FindStatusCondition(f.Status.Conditions, v1alpha1.Halted)
-	if f.Status.Stage != v1alpha1.StageHalted || halted == nil || halted.Status != metav1.ConditionTrue || !strings.Contains(halted.Message, idOf(faultyAt)) {
+	if f.Status.Stage != v1alpha1.StageHalted || halted == nil || halted.Status != metav1.ConditionTrue ||
+		!strings.Contains(halted.Message, idOf(faultyAt)) {
 		t.Errorf("stage %s, %+v: want it halted, and cluster %s named", f.Status.Stage, halted, idOf(faultyAt))
 	}
 	for i, c := range m.clusters {
@@ -199,7 +202,8 @@ func stopsAndGoesOn(t *testing.T, m *many) {
 
 	faulty.refuse("")
 	text := []byte(`{"metadata":{"annotations":{"` + v1alpha1.RetryAnnotation + `":"healed"}}}`)
-	if _, err := m.platform.Dynamic.Resource(forwardings()).Patch(t.Context(), "landscape", types.MergePatchType, text, metav1.PatchOptions{}); err != nil {
+	_, err := m.platform.Dynamic.Resource(forwardings()).Patch(t.Context(), "landscape", types.MergePatchType, text, metav1.PatchOptions{})
+	if err != nil {
 		t.Fatal(err)
 	}
 	m.await(t, func(f *v1alpha1.DNSForwarding) error {

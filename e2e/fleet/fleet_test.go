@@ -125,7 +125,8 @@ spec: {profile: kind, purposes: [mcp], tenancy: Exclusive}
 			"kubeconfig/dns/hung":        {"Timeout", ""},
 			"clusterapi/landscape/young": {"NoKubeconfig", "landscape/young-kubeconfig"},
 		} {
-			if c := condition(t, f, cluster, v1alpha1.Reachable); c.Status != metav1.ConditionFalse || c.Reason != want[0] || !strings.Contains(c.Message, want[1]) {
+			c := condition(t, f, cluster, v1alpha1.Reachable)
+			if c.Status != metav1.ConditionFalse || c.Reason != want[0] || !strings.Contains(c.Message, want[1]) {
 				t.Errorf("%s: Reachable is %s, %s: %s; want %v", cluster, c.Status, c.Reason, c.Message, want)
 			}
 		}
@@ -190,10 +191,12 @@ func refusals(t *testing.T, platform *stack.APIServer, with func(v1alpha1.State)
 	}
 	f := await(t, platform, "applied", everywhere)
 	const says = "zone openmcp.cluster is forwarded by DNSForwarding plan, which is older"
-	if c := condition(t, f, "kubeconfig/dns/spoke", "Conflict"); c.Status != metav1.ConditionTrue || c.Reason != "ZoneTaken" || !strings.Contains(c.Message, says) {
+	c := condition(t, f, "kubeconfig/dns/spoke", "Conflict")
+	if c.Status != metav1.ConditionTrue || c.Reason != "ZoneTaken" || !strings.Contains(c.Message, says) {
 		t.Errorf("Conflict is %+v", c)
 	}
-	if c := meta.FindStatusCondition(f.Status.Conditions, v1alpha1.Accepted); c == nil || c.Status != metav1.ConditionFalse || !strings.Contains(c.Message, says) {
+	if c := meta.FindStatusCondition(f.Status.Conditions, v1alpha1.Accepted); c == nil ||
+		c.Status != metav1.ConditionFalse || !strings.Contains(c.Message, says) {
 		t.Errorf("Accepted is %+v", c)
 	}
 	unchanged(t)
@@ -201,7 +204,8 @@ func refusals(t *testing.T, platform *stack.APIServer, with func(v1alpha1.State)
 	// One of its own, through the cluster's own DNS.
 	apply(t, platform, landscape("applied", "Apply", "other.example", "10.96.0.10"))
 	f = await(t, platform, "applied", with(v1alpha1.StateRefused))
-	if c := condition(t, f, "openmcp/landscape/mcp", "Validated"); c.Status != metav1.ConditionFalse || c.Reason != "Loop" || !strings.Contains(c.Message, "10.96.0.10") {
+	if c := condition(t, f, "openmcp/landscape/mcp", "Validated"); c.Status != metav1.ConditionFalse ||
+		c.Reason != "Loop" || !strings.Contains(c.Message, "10.96.0.10") {
 		t.Errorf("Validated is %+v", c)
 	}
 	unchanged(t)
@@ -220,7 +224,8 @@ func refusals(t *testing.T, platform *stack.APIServer, with func(v1alpha1.State)
 	}); err != nil {
 		t.Fatal(err)
 	}
-	if c := condition(t, f, "local", "Supported"); c.Reason != "BadCorefile" || !strings.Contains(c.Message, "Corefile:22: the block of line 21 is not closed") {
+	if c := condition(t, f, "local", "Supported"); c.Reason != "BadCorefile" ||
+		!strings.Contains(c.Message, "Corefile:22: the block of line 21 is not closed") {
 		t.Errorf("Supported is %+v", c)
 	}
 	unchanged(t)
@@ -299,16 +304,29 @@ func grantOne(ctx context.Context, platform, mcp *stack.APIServer, u *unstructur
 		return metav1.TypeMeta{APIVersion: rbacv1.SchemeGroupVersion.String(), Kind: k}
 	}
 	subjects := []rbacv1.Subject{{Kind: "ServiceAccount", Namespace: "default", Name: account}}
-	objects := []runtime.Object{&corev1.ServiceAccount{TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "ServiceAccount"}, ObjectMeta: metav1.ObjectMeta{Name: account, Namespace: "default"}}}
+	objects := []runtime.Object{&corev1.ServiceAccount{
+		TypeMeta:   metav1.TypeMeta{APIVersion: "v1", Kind: "ServiceAccount"},
+		ObjectMeta: metav1.ObjectMeta{Name: account, Namespace: "default"},
+	}}
 	for i, p := range spec.Token.Permissions {
 		at := metav1.ObjectMeta{Name: fmt.Sprintf("%s-%d", account, i), Namespace: p.Namespace}
 		if p.Namespace == "" {
 			objects = append(objects, &rbacv1.ClusterRole{TypeMeta: kind("ClusterRole"), ObjectMeta: at, Rules: p.Rules},
-				&rbacv1.ClusterRoleBinding{TypeMeta: kind("ClusterRoleBinding"), ObjectMeta: at, Subjects: subjects, RoleRef: rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "ClusterRole", Name: at.Name}})
+				&rbacv1.ClusterRoleBinding{
+					TypeMeta:   kind("ClusterRoleBinding"),
+					ObjectMeta: at,
+					Subjects:   subjects,
+					RoleRef:    rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "ClusterRole", Name: at.Name},
+				})
 			continue
 		}
 		objects = append(objects, &rbacv1.Role{TypeMeta: kind("Role"), ObjectMeta: at, Rules: p.Rules},
-			&rbacv1.RoleBinding{TypeMeta: kind("RoleBinding"), ObjectMeta: at, Subjects: subjects, RoleRef: rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "Role", Name: at.Name}})
+			&rbacv1.RoleBinding{
+				TypeMeta:   kind("RoleBinding"),
+				ObjectMeta: at,
+				Subjects:   subjects,
+				RoleRef:    rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "Role", Name: at.Name},
+			})
 	}
 	if err := mcp.Apply(ctx, objects...); err != nil {
 		return err
@@ -317,7 +335,8 @@ func grantOne(ctx context.Context, platform, mcp *stack.APIServer, u *unstructur
 	if err != nil {
 		return err
 	}
-	token, err := client.CoreV1().ServiceAccounts("default").CreateToken(ctx, account, &authenticationv1.TokenRequest{}, metav1.CreateOptions{})
+	token, err := client.CoreV1().ServiceAccounts("default").CreateToken(ctx,
+		account, &authenticationv1.TokenRequest{}, metav1.CreateOptions{})
 	if err != nil {
 		return err
 	}
@@ -326,7 +345,8 @@ func grantOne(ctx context.Context, platform, mcp *stack.APIServer, u *unstructur
 		return err
 	}
 	secret := &corev1.Secret{
-		TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "Secret"}, ObjectMeta: metav1.ObjectMeta{Namespace: "landscape", Name: "mcp.kubeconfig"},
+		TypeMeta:   metav1.TypeMeta{APIVersion: "v1", Kind: "Secret"},
+		ObjectMeta: metav1.ObjectMeta{Namespace: "landscape", Name: "mcp.kubeconfig"},
 		StringData: map[string]string{"kubeconfig": replaceUser(string(text), "token: "+token.Status.Token)},
 	}
 	if err := platform.Apply(ctx, secret); err != nil {

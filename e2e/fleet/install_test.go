@@ -27,7 +27,8 @@ func wished(t *testing.T, owner string) install.Wish {
 		"image": {"repository": "registry.example.org/spokedns/webhook", "tag": "1"},
 		"externalDNS": {"txtOwnerId": "`+owner+`-<cluster.name>", "sources": ["service", "ingress"]},
 		"secrets": [{"secretName": "etcd", "mountPath": "/etc/etcd"}],
-		"config": {"views": [{"name": "internal", "zones": ["<cluster.name>.landscape.example"], "backend": {"etcd": {"endpoints": ["http://192.0.2.1:2379"]}}, "rules": [{"action": "keep"}]}]}
+		"config": {"views": [{"name": "internal", "zones": ["<cluster.name>.landscape.example"], `+
+		`"backend": {"etcd": {"endpoints": ["http://192.0.2.1:2379"]}}, "rules": [{"action": "keep"}]}]}
 	}`), install.Place{ClusterName: "spoke-1"})
 	if err != nil {
 		t.Fatal(err)
@@ -68,7 +69,12 @@ func newBench(t *testing.T) *bench {
 	if err != nil {
 		t.Fatal(err)
 	}
-	b.engine = install.New(install.Options{Chart: b.chart, Platform: platform, Namespace: "dns", Now: func() time.Time { return time.Now().Add(b.ahead) }})
+	b.engine = install.New(install.Options{
+		Chart:     b.chart,
+		Platform:  platform,
+		Namespace: "dns",
+		Now:       func() time.Time { return time.Now().Add(b.ahead) },
+	})
 	b.namespace("dns")
 	b.secret("dns", "etcd-of-spokes", "first")
 	settle(t, b.api)
@@ -77,7 +83,9 @@ func newBench(t *testing.T) *bench {
 
 func (b *bench) namespace(name string) {
 	b.Helper()
-	if _, err := b.admin.CoreV1().Namespaces().Create(b.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name}}, metav1.CreateOptions{}); err != nil {
+	if _, err := b.admin.CoreV1().Namespaces().Create(
+		b.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name}}, metav1.CreateOptions{},
+	); err != nil {
 		b.Fatal(err)
 	}
 }
@@ -105,7 +113,9 @@ func (b *bench) grant(w install.Wish) {
 	var whole []rbacv1.PolicyRule
 	for _, r := range rights {
 		if r.Namespace == "" {
-			whole = slices.DeleteFunc(r.Rules, func(rule rbacv1.PolicyRule) bool { return b.older && slices.Equal(rule.Resources, []string{"events"}) })
+			whole = slices.DeleteFunc(r.Rules, func(rule rbacv1.PolicyRule) bool {
+				return b.older && slices.Equal(rule.Resources, []string{"events"})
+			})
 			continue
 		}
 		if _, err := b.admin.CoreV1().Namespaces().Get(b.Context(), r.Namespace, metav1.GetOptions{}); err != nil {
@@ -117,7 +127,12 @@ func (b *bench) grant(w install.Wish) {
 			return metav1.TypeMeta{APIVersion: rbacv1.SchemeGroupVersion.String(), Kind: kind}
 		}
 		err := b.api.Apply(b.Context(), &rbacv1.Role{TypeMeta: kind("Role"), ObjectMeta: name, Rules: r.Rules},
-			&rbacv1.RoleBinding{TypeMeta: kind("RoleBinding"), ObjectMeta: name, Subjects: subjects, RoleRef: rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "Role", Name: "installer"}})
+			&rbacv1.RoleBinding{
+				TypeMeta:   kind("RoleBinding"),
+				ObjectMeta: name,
+				Subjects:   subjects,
+				RoleRef:    rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "Role", Name: "installer"},
+			})
 		if err != nil {
 			b.Fatal(err)
 		}
@@ -168,7 +183,8 @@ func (b *bench) ready(namespace string) {
 		b.Fatalf("%v, %v", list, err)
 	}
 	d := list.Items[0]
-	d.Status.ObservedGeneration, d.Status.Replicas, d.Status.UpdatedReplicas, d.Status.AvailableReplicas, d.Status.ReadyReplicas = d.Generation, 1, 1, 1, 1
+	d.Status.ObservedGeneration = d.Generation
+	d.Status.Replicas, d.Status.UpdatedReplicas, d.Status.AvailableReplicas, d.Status.ReadyReplicas = 1, 1, 1, 1
 	if _, err := b.admin.AppsV1().Deployments(namespace).UpdateStatus(b.Context(), &d, metav1.UpdateOptions{}); err != nil {
 		b.Fatal(err)
 	}
@@ -196,7 +212,8 @@ func TestInstallWithNarrowRights(t *testing.T) {
 	before := snapshot(t, b.api)
 	w := wished(t, "west")
 	b.grant(w)
-	b.plans(w, "+ namespace external-dns\n", "= Secret etcd-of-spokes as external-dns/etcd\n", "install release", `+ externalDNS.txtOwnerId: "west-spoke-1"`)
+	b.plans(w, "+ namespace external-dns\n", "= Secret etcd-of-spokes as external-dns/etcd\n",
+		"install release", `+ externalDNS.txtOwnerId: "west-spoke-1"`)
 	b.installed(w)
 	b.plans(w)
 	copied := func() string {
@@ -235,7 +252,8 @@ func TestInstallWithNarrowRights(t *testing.T) {
 	b.step(w, install.Installing, install.Repair)
 	b.ready(w.Namespace)
 	b.step(w, install.Installed, install.DoNothing)
-	if config, err = b.admin.CoreV1().ConfigMaps("external-dns").Get(t.Context(), "external-dns-webhook", metav1.GetOptions{}); err != nil || config.Data["config.yaml"] != right || config.Labels["somebody"] != "was-here" {
+	config, err = b.admin.CoreV1().ConfigMaps("external-dns").Get(t.Context(), "external-dns-webhook", metav1.GetOptions{})
+	if err != nil || config.Data["config.yaml"] != right || config.Labels["somebody"] != "was-here" {
 		t.Errorf("%v, %+v", err, config)
 	}
 	if err := b.admin.CoreV1().Services("external-dns").Delete(t.Context(), "external-dns-webhook", metav1.DeleteOptions{}); err != nil {
@@ -254,7 +272,8 @@ func TestInstallWithNarrowRights(t *testing.T) {
 	leave := install.Wish{Namespace: w.Namespace, Release: w.Release, DrainTimeout: time.Minute}
 	b.plans(leave, "drain and uninstall release")
 	b.step(leave, install.Draining, install.Drain)
-	if d, err := b.admin.AppsV1().Deployments("external-dns").Get(t.Context(), "external-dns-webhook", metav1.GetOptions{}); err != nil || !slices.Contains(d.Spec.Template.Spec.Containers[0].Args, "--source=ingress") {
+	if d, err := b.admin.AppsV1().Deployments("external-dns").Get(t.Context(), "external-dns-webhook", metav1.GetOptions{}); err != nil ||
+		!slices.Contains(d.Spec.Template.Spec.Containers[0].Args, "--source=ingress") {
 		t.Errorf("%v: it does not drain: %+v", err, d)
 	}
 	b.step(leave, install.Draining, install.DoNothing)
@@ -273,7 +292,8 @@ func TestInstallWithNarrowRights(t *testing.T) {
 		}
 	}
 	for what := range snapshot(t, b.api) {
-		if _, was := before[what]; !was && !strings.Contains(what, "installer") && !strings.HasSuffix(what, "/external-dns") && !strings.Contains(what, "kube-root-ca.crt") && !strings.Contains(what, " kube-system/") && !strings.Contains(what, " default/") {
+		if _, was := before[what]; !was && !strings.Contains(what, "installer") && !strings.HasSuffix(what, "/external-dns") &&
+			!strings.Contains(what, "kube-root-ca.crt") && !strings.Contains(what, " kube-system/") && !strings.Contains(what, " default/") {
 			t.Errorf("left: %s", what)
 		}
 	}
@@ -292,15 +312,18 @@ func TestTheInstallersRightsEndThere(t *testing.T) {
 	role := func(name string, rules ...rbacv1.PolicyRule) error {
 		at := user.RbacV1().ClusterRoles()
 		_, err := at.Patch(ctx, name, "application/apply-patch+yaml", body(t, &rbacv1.ClusterRole{
-			TypeMeta: metav1.TypeMeta{APIVersion: "rbac.authorization.k8s.io/v1", Kind: "ClusterRole"}, ObjectMeta: metav1.ObjectMeta{Name: name}, Rules: rules,
+			TypeMeta:   metav1.TypeMeta{APIVersion: "rbac.authorization.k8s.io/v1", Kind: "ClusterRole"},
+			ObjectMeta: metav1.ObjectMeta{Name: name},
+			Rules:      rules,
 		}), metav1.PatchOptions{FieldManager: "x", Force: new(true)})
 		return err
 	}
 	bind := func(name, to string) error {
 		_, err := user.RbacV1().ClusterRoleBindings().Patch(ctx, name, "application/apply-patch+yaml", body(t, &rbacv1.ClusterRoleBinding{
-			TypeMeta: metav1.TypeMeta{APIVersion: "rbac.authorization.k8s.io/v1", Kind: "ClusterRoleBinding"}, ObjectMeta: metav1.ObjectMeta{Name: name},
-			RoleRef:  rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "ClusterRole", Name: to},
-			Subjects: []rbacv1.Subject{{Kind: rbacv1.UserKind, APIGroup: rbacv1.GroupName, Name: "installer"}},
+			TypeMeta:   metav1.TypeMeta{APIVersion: "rbac.authorization.k8s.io/v1", Kind: "ClusterRoleBinding"},
+			ObjectMeta: metav1.ObjectMeta{Name: name},
+			RoleRef:    rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "ClusterRole", Name: to},
+			Subjects:   []rbacv1.Subject{{Kind: rbacv1.UserKind, APIGroup: rbacv1.GroupName, Name: "installer"}},
 		}), metav1.PatchOptions{FieldManager: "x", Force: new(true)})
 		return err
 	}
@@ -317,8 +340,12 @@ func TestTheInstallersRightsEndThere(t *testing.T) {
 		t.Fatalf("its own role, with what it has: %v", err)
 	}
 	for what, err := range map[string]error{
-		"more in its own role":                  role(own, rbacv1.PolicyRule{APIGroups: []string{""}, Resources: []string{"secrets"}, Verbs: []string{"get"}}),
-		"everything in its own role":            role(own, rbacv1.PolicyRule{APIGroups: []string{"*"}, Resources: []string{"*"}, Verbs: []string{"*"}}),
+		"more in its own role": role(
+			own, rbacv1.PolicyRule{APIGroups: []string{""}, Resources: []string{"secrets"}, Verbs: []string{"get"}},
+		),
+		"everything in its own role": role(
+			own, rbacv1.PolicyRule{APIGroups: []string{"*"}, Resources: []string{"*"}, Verbs: []string{"*"}},
+		),
 		"a role of another name":                role("x"),
 		"cluster-admin by its own binding":      bind(own+":external-dns-2", "cluster-admin"),
 		"cluster-admin by another binding":      bind("x", "cluster-admin"),
@@ -337,9 +364,12 @@ func TestTheInstallersRightsEndThere(t *testing.T) {
 
 	// A chart that grants more than the rights were asked for is refused by the API server, and it is said.
 	more := wished(t, "west")
-	more.Values["rbac"] = map[string]any{"extraRules": []any{map[string]any{"apiGroups": []any{""}, "resources": []any{"secrets"}, "verbs": []any{"get"}}}}
+	more.Values["rbac"] = map[string]any{
+		"extraRules": []any{map[string]any{"apiGroups": []any{""}, "resources": []any{"secrets"}, "verbs": []any{"get"}}},
+	}
 	r, err := b.engine.Step(ctx, b.spoke, more)
-	if err != nil || r.State != install.Failed || r.Reason != install.HelmFailed || !strings.Contains(r.Message, "attempting to grant RBAC permissions not currently held") {
+	if err != nil || r.State != install.Failed || r.Reason != install.HelmFailed ||
+		!strings.Contains(r.Message, "attempting to grant RBAC permissions not currently held") {
 		t.Errorf("%+v, %v", r, err)
 	}
 	t.Log(r.Message)
@@ -380,7 +410,9 @@ func TestRightsOfBefore(t *testing.T) {
 func TestFewerRights(t *testing.T) {
 	b := newBench(t)
 	more := wished(t, "west")
-	more.Values["rbac"] = map[string]any{"extraRules": []any{map[string]any{"apiGroups": []any{""}, "resources": []any{"secrets"}, "verbs": []any{"get"}}}}
+	more.Values["rbac"] = map[string]any{
+		"extraRules": []any{map[string]any{"apiGroups": []any{""}, "resources": []any{"secrets"}, "verbs": []any{"get"}}},
+	}
 	b.installed(more)
 	w := wished(t, "west")
 	b.grant(w)
@@ -391,7 +423,9 @@ func TestFewerRights(t *testing.T) {
 func TestADrainEndsWithoutItsRights(t *testing.T) {
 	b := newBench(t)
 	more := wished(t, "west")
-	more.Values["rbac"] = map[string]any{"extraRules": []any{map[string]any{"apiGroups": []any{""}, "resources": []any{"secrets"}, "verbs": []any{"get"}}}}
+	more.Values["rbac"] = map[string]any{
+		"extraRules": []any{map[string]any{"apiGroups": []any{""}, "resources": []any{"secrets"}, "verbs": []any{"get"}}},
+	}
 	b.installed(more)
 	b.grant(wished(t, "west"))
 	leave := install.Wish{Namespace: more.Namespace, Release: more.Release, DrainTimeout: time.Minute}

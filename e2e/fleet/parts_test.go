@@ -81,7 +81,8 @@ func cluster(t *testing.T, s *stack.Stack, name, corefile string) *stack.APIServ
 func settle(t *testing.T, api *stack.APIServer) {
 	t.Helper()
 	err := stack.Eventually(t.Context(), time.Minute, func(ctx context.Context) error {
-		_, err := api.Dynamic.Resource(schema.GroupVersionResource{Version: "v1", Resource: "services"}).Namespace("default").Get(ctx, "kubernetes", metav1.GetOptions{})
+		_, err := api.Dynamic.Resource(schema.GroupVersionResource{Version: "v1", Resource: "services"}).Namespace("default").Get(ctx,
+			"kubernetes", metav1.GetOptions{})
 		return err
 	})
 	if err != nil {

@@ -31,7 +31,9 @@ func TestPlanCommand(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%v\n%s", err, errs)
 		}
-		for _, want := range []string{"# dialect: corefile", "kube-system/coredns/Corefile", "@@", "+18.172.in-addr.arpa:53 openmcp.cluster:53 {", "10.0.1.53:5353"} {
+		for _, want := range []string{
+			"# dialect: corefile", "kube-system/coredns/Corefile", "@@", "+18.172.in-addr.arpa:53 openmcp.cluster:53 {", "10.0.1.53:5353",
+		} {
 			if !strings.Contains(out, want) {
 				t.Errorf("it lacks %q", want)
 			}
@@ -54,13 +56,29 @@ func TestPlanCommand(t *testing.T) {
 		args     []string
 		says     []string
 	}{
-		"zone under the cluster domain": {stock("k8s.corp"), []string{"--zone=apps.k8s.corp", "--upstream=10.0.0.53"}, []string{"ClusterDomain", "apps.k8s.corp"}},
+		"zone under the cluster domain": {
+			stock("k8s.corp"), []string{"--zone=apps.k8s.corp", "--upstream=10.0.0.53"}, []string{"ClusterDomain", "apps.k8s.corp"},
+		},
 		"zone above the cluster domain": {stock("k8s.corp"), []string{"--zone=corp", "--upstream=10.0.0.53"}, []string{"ClusterDomain", "corp"}},
-		"the cluster itself":            {stock("cluster.local"), []string{"--zone=openmcp.cluster", "--upstream=10.96.0.10"}, []string{"Loop", "10.96.0.10"}},
-		"broken before us":              {stock("cluster.local") + "example.org {\n    forward . 10.0.0.1\n", []string{"--zone=openmcp.cluster", "--upstream=10.0.0.53"}, []string{"BadCorefile", "Corefile:22: the block of line 21 is not closed"}},
-		"the user's own block":          {stock("cluster.local") + "OpenMCP.cluster. {\n    forward . 10.0.0.1\n}\n", []string{"--zone=openmcp.cluster", "--upstream=10.0.0.53"}, []string{"UserZone", "Corefile:21"}},
-		"no address":                    {stock("cluster.local"), []string{"--zone=openmcp.cluster", "--upstream=dns.example"}, []string{"--upstream", `"dns.example"`, "10.0.0.53"}},
-		"no zone":                       {stock("cluster.local"), []string{"--zone=a b", "--upstream=10.0.0.53"}, []string{`a b`}},
+		"the cluster itself": {
+			stock("cluster.local"), []string{"--zone=openmcp.cluster", "--upstream=10.96.0.10"}, []string{"Loop", "10.96.0.10"},
+		},
+		"broken before us": {
+			stock("cluster.local") + "example.org {\n    forward . 10.0.0.1\n",
+			[]string{"--zone=openmcp.cluster", "--upstream=10.0.0.53"},
+			[]string{"BadCorefile", "Corefile:22: the block of line 21 is not closed"},
+		},
+		"the user's own block": {
+			stock("cluster.local") + "OpenMCP.cluster. {\n    forward . 10.0.0.1\n}\n",
+			[]string{"--zone=openmcp.cluster", "--upstream=10.0.0.53"},
+			[]string{"UserZone", "Corefile:21"},
+		},
+		"no address": {
+			stock("cluster.local"),
+			[]string{"--zone=openmcp.cluster", "--upstream=dns.example"},
+			[]string{"--upstream", `"dns.example"`, "10.0.0.53"},
+		},
+		"no zone": {stock("cluster.local"), []string{"--zone=a b", "--upstream=10.0.0.53"}, []string{`a b`}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			setDNS(t, api, c.corefile)

@@ -40,7 +40,8 @@ const (
 // everywhere has external-dns installed in every cluster.
 const everywhere = `{values: {
     image: {repository: registry.example.org/spokedns/webhook}, externalDNS: {txtOwnerId: <cluster.name>},
-    config: {views: [{name: v, zones: [<cluster.name>.openmcp.cluster], backend: {etcd: {endpoints: ["http://10.0.0.53:2379"]}}, rules: [{action: keep}]}]}}}`
+    config: {views: [{name: v, zones: [<cluster.name>.openmcp.cluster], ` +
+	`backend: {etcd: {endpoints: ["http://10.0.0.53:2379"]}}, rules: [{action: keep}]}]}}}`
 
 // TestTwoHundred plans for 200 clusters, each with an address, a certificate and credentials of its own, one of which
 // never answers. All of them are one real API server behind 200 doors.
@@ -66,7 +67,8 @@ func TestTwoHundred(t *testing.T) {
 	before := snapshot(t, spoke)
 	part, _ := start(t, s, "corednsconfig", build(t), platform.Kubeconfig, "--source=Kubeconfig", "--call=10s")
 	rise := time.Now()
-	apply(t, platform, strings.Replace(landscape("landscape", "Plan", "openmcp.cluster", "10.0.0.53"), "}]}", "}], externalDNS: {installs: ["+everywhere+"]}}", 1))
+	apply(t, platform, strings.Replace(landscape("landscape", "Plan", "openmcp.cluster", "10.0.0.53"),
+		"}]}", "}], externalDNS: {installs: ["+everywhere+"]}}", 1))
 	var planned time.Duration
 	await := func(within time.Duration, want int, state v1alpha1.State) {
 		t.Helper()
@@ -105,7 +107,8 @@ func TestTwoHundred(t *testing.T) {
 	t.Logf("what would be installed of external-dns is shown within %s", time.Since(rise).Round(100*time.Millisecond))
 	peak := peakOf(t, part)
 	f := forwardingOf(t, platform, "landscape")
-	t.Logf("%d clusters, one hung: the others planned within %s, at %d at a time; peak of memory %d MiB", clusters, planned.Round(100*time.Millisecond), 50, peak>>20)
+	t.Logf("%d clusters, one hung: the others planned within %s, at %d at a time; peak of memory %d MiB",
+		clusters, planned.Round(100*time.Millisecond), 50, peak>>20)
 	if peak > mostBytes {
 		t.Errorf("it took %d MiB, want at most %d", peak>>20, mostBytes>>20)
 	}
@@ -130,8 +133,12 @@ clusters: [{name: c, cluster: {server: "%s", certificate-authority-data: %s}}]
 users: [{name: c, user: {token: of-%d}}]
 `, at, authority, i)
 	if err := platform.Apply(t.Context(), &corev1.Secret{
-		TypeMeta:   metav1.TypeMeta{APIVersion: "v1", Kind: "Secret"},
-		ObjectMeta: metav1.ObjectMeta{Namespace: "dns", Name: fmt.Sprintf("c%03d", i), Labels: map[string]string{v1alpha1.KubeconfigLabel: "true"}},
+		TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "Secret"},
+		ObjectMeta: metav1.ObjectMeta{
+			Namespace: "dns",
+			Name:      fmt.Sprintf("c%03d", i),
+			Labels:    map[string]string{v1alpha1.KubeconfigLabel: "true"},
+		},
 		StringData: map[string]string{"kubeconfig": text},
 	}); err != nil {
 		t.Fatal(err)

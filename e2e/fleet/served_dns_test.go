@@ -109,7 +109,9 @@ func zoneOf(key string) string {
 
 // figures are the metrics of a replica; the lock is held.
 func (d *coreDNS) figures() string {
-	text := fmt.Sprintf("# TYPE coredns_reload_failed_total counter\ncoredns_reload_failed_total %d\n# TYPE coredns_plugin_enabled gauge\n", d.failed)
+	text := fmt.Sprintf(
+		"# TYPE coredns_reload_failed_total counter\ncoredns_reload_failed_total %d\n# TYPE coredns_plugin_enabled gauge\n", d.failed,
+	)
 	for _, b := range d.loaded {
 		if b.Tokens["forward"] != nil && b.Tokens["prometheus"] != nil {
 			text += fmt.Sprintf("coredns_plugin_enabled{name=\"forward\",server=\"dns://:53\",view=\"\",zone=%q} 1\n", zoneOf(b.Keys[0]))

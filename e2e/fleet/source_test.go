@@ -38,15 +38,19 @@ func newShelf(t *testing.T) *shelf {
 	t.Helper()
 	dir := t.TempDir()
 	made := &chart.Chart{
-		Metadata:  &chart.Metadata{APIVersion: chart.APIVersionV2, Name: "external-dns", Version: "1.2.3"},
-		Templates: []*common.File{{Name: "templates/args.yaml", Data: []byte("apiVersion: v1\nkind: ConfigMap\nmetadata: {name: args}\ndata: {owner: {{ .Values.txtOwnerId | quote }}}\n")}},
+		Metadata: &chart.Metadata{APIVersion: chart.APIVersionV2, Name: "external-dns", Version: "1.2.3"},
+		Templates: []*common.File{{
+			Name: "templates/args.yaml",
+			Data: []byte("apiVersion: v1\nkind: ConfigMap\nmetadata: {name: args}\ndata: {owner: {{ .Values.txtOwnerId | quote }}}\n"),
+		}},
 	}
 	packed, err := util.Save(made, dir)
 	if err != nil {
 		t.Fatal(err)
 	}
 	commit(t, made, filepath.Join(dir, "main.tar.gz"))
-	const index = "apiVersion: v1\nentries:\n  external-dns:\n    - {name: external-dns, version: 1.3.0, urls: [files/external-dns-1.3.0.tgz]}\n" +
+	const index = "apiVersion: v1\nentries:\n  external-dns:\n" +
+		"    - {name: external-dns, version: 1.3.0, urls: [files/external-dns-1.3.0.tgz]}\n" +
 		"    - {name: external-dns, version: 1.2.3, urls: [files/external-dns-1.2.3.tgz]}\n"
 	if err := os.WriteFile(filepath.Join(dir, "index.yaml"), []byte(index), 0o600); err != nil {
 		t.Fatal(err)
@@ -80,7 +84,8 @@ func newShelf(t *testing.T) *shelf {
 	if err != nil {
 		t.Fatal(err)
 	}
-	client, err := registry.NewClient(registry.ClientOptHTTPClient(s.Client()), registry.ClientOptBasicAuth("platform", "secret"), registry.ClientOptCredentialsFile(filepath.Join(dir, "none")))
+	client, err := registry.NewClient(registry.ClientOptHTTPClient(s.Client()), registry.ClientOptBasicAuth("platform", "secret"),
+		registry.ClientOptCredentialsFile(filepath.Join(dir, "none")))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -94,14 +99,22 @@ func newShelf(t *testing.T) *shelf {
 func commit(t *testing.T, c *chart.Chart, archive string) {
 	t.Helper()
 	repository := t.TempDir()
-	if err := errors.Join(os.WriteFile(filepath.Join(repository, "README.md"), []byte("Our landscape.\n"), 0o600), os.Mkdir(filepath.Join(repository, "charts"), 0o700)); err != nil {
+	if err := errors.Join(
+		os.WriteFile(filepath.Join(repository, "README.md"), []byte("Our landscape.\n"), 0o600),
+		os.Mkdir(filepath.Join(repository, "charts"), 0o700),
+	); err != nil {
 		t.Fatal(err)
 	}
 	if err := util.SaveDir(c, filepath.Join(repository, "charts")); err != nil {
 		t.Fatal(err)
 	}
 	for _, args := range [][]string{
-		{"init", "--quiet"}, {"add", "."}, {"-c", "user.name=platform", "-c", "user.email=platform@example.org", "-c", "commit.gpgsign=false", "commit", "--quiet", "--message=chart"},
+		{"init", "--quiet"},
+		{"add", "."},
+		{
+			"-c", "user.name=platform", "-c", "user.email=platform@example.org", "-c", "commit.gpgsign=false",
+			"commit", "--quiet", "--message=chart",
+		},
 		{"archive", "--prefix=landscape-main/", "--output=" + archive, "HEAD"},
 	} {
 		if out, err := exec.CommandContext(t.Context(), "git", append([]string{"-C", repository}, args...)...).CombinedOutput(); err != nil {
@@ -120,15 +133,17 @@ func TestChartsThatThePlatformNames(t *testing.T) {
 		source install.Source
 		wrong  string
 	}{
-		"repository":        {install.Source{Repository: s.URL + "/charts", Chart: "external-dns", Version: "1.2.3"}, ""},
-		"registry":          {install.Source{Chart: oci, Version: "1.2.3"}, ""},
-		"archive":           {install.Source{Chart: s.URL + "/charts/files/external-dns-1.2.3.tgz"}, ""},
-		"Git repository":    {install.Source{Chart: s.URL + "/charts/files/main.tar.gz", Path: "charts/external-dns"}, ""},
-		"no such directory": {install.Source{Chart: s.URL + "/charts/files/main.tar.gz", Path: "charts/external"}, "no directory charts/external"},
-		"no version":        {install.Source{Repository: s.URL + "/charts", Chart: "external-dns", Version: "1.2"}, "has no version 1.2 of it"},
-		"no such tag":       {install.Source{Chart: oci, Version: "2.0.0"}, "2.0.0"},
-		"no such file":      {install.Source{Chart: s.URL + "/charts/files/x.tgz"}, "404"},
-		"not an archive":    {install.Source{Chart: s.URL + "/charts/index.yaml"}, "gzip"},
+		"repository":     {install.Source{Repository: s.URL + "/charts", Chart: "external-dns", Version: "1.2.3"}, ""},
+		"registry":       {install.Source{Chart: oci, Version: "1.2.3"}, ""},
+		"archive":        {install.Source{Chart: s.URL + "/charts/files/external-dns-1.2.3.tgz"}, ""},
+		"Git repository": {install.Source{Chart: s.URL + "/charts/files/main.tar.gz", Path: "charts/external-dns"}, ""},
+		"no such directory": {
+			install.Source{Chart: s.URL + "/charts/files/main.tar.gz", Path: "charts/external"}, "no directory charts/external",
+		},
+		"no version":     {install.Source{Repository: s.URL + "/charts", Chart: "external-dns", Version: "1.2"}, "has no version 1.2 of it"},
+		"no such tag":    {install.Source{Chart: oci, Version: "2.0.0"}, "2.0.0"},
+		"no such file":   {install.Source{Chart: s.URL + "/charts/files/x.tgz"}, "404"},
+		"not an archive": {install.Source{Chart: s.URL + "/charts/index.yaml"}, "gzip"},
 	} {
 		c.source.Credentials = s.credentials
 		if err := c.source.Validate(); err != nil {
@@ -153,17 +168,26 @@ func TestChartsThatThePlatformNames(t *testing.T) {
 		}
 	}
 	// A pull secret does, too.
-	if err := errors.Join(os.Remove(filepath.Join(s.credentials, "username")), os.Remove(filepath.Join(s.credentials, "password"))); err != nil {
+	err := errors.Join(os.Remove(filepath.Join(s.credentials, "username")), os.Remove(filepath.Join(s.credentials, "password")))
+	if err != nil {
 		t.Fatal(err)
 	}
-	pull := fmt.Sprintf(`{"auths": {%q: {"username": "platform", "password": "secret", "auth": "cGxhdGZvcm06c2VjcmV0"}}}`, strings.TrimPrefix(s.URL, "https://"))
+	pull := fmt.Sprintf(`{"auths": {%q: {"username": "platform", "password": "secret", "auth": "cGxhdGZvcm06c2VjcmV0"}}}`,
+		strings.TrimPrefix(s.URL, "https://"))
 	if err := os.WriteFile(filepath.Join(s.credentials, ".dockerconfigjson"), []byte(pull), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := install.NamedChart(install.Source{Chart: oci, Version: "1.2.3", Credentials: s.credentials}).Render(t.Context(), w); err != nil {
+	if _, err := install.NamedChart(install.Source{
+		Chart:       oci,
+		Version:     "1.2.3",
+		Credentials: s.credentials,
+	}).Render(t.Context(), w); err != nil {
 		t.Errorf("with a pull secret: %v", err)
 	}
-	if _, err := install.NamedChart(install.Source{Chart: s.URL + "/charts/files/external-dns-1.2.3.tgz"}).Render(t.Context(), w); err == nil || !strings.Contains(err.Error(), "certificate") {
+	if _, err := install.NamedChart(install.Source{
+		Chart: s.URL + "/charts/files/external-dns-1.2.3.tgz",
+	}).Render(t.Context(), w); err == nil ||
+		!strings.Contains(err.Error(), "certificate") {
 		t.Errorf("without its authority: %v", err)
 	}
 }
@@ -175,13 +199,19 @@ func TestInstallOfANamedChart(t *testing.T) {
 	source := install.Source{Repository: s.URL + "/charts", Chart: "external-dns", Version: "1.2.3", Credentials: s.credentials}
 	engine := func() { b.engine = install.New(install.Options{Chart: install.NamedChart(source), Namespace: "dns"}) }
 	engine()
-	w := install.Wish{Namespace: "external-dns", Release: "external-dns", Values: map[string]any{"txtOwnerId": "spoke-1"}, DrainTimeout: time.Minute}
+	w := install.Wish{
+		Namespace:    "external-dns",
+		Release:      "external-dns",
+		Values:       map[string]any{"txtOwnerId": "spoke-1"},
+		DrainTimeout: time.Minute,
+	}
 	b.grant(w)
 	b.step(w, install.Installing, install.DoNothing)
 	b.grant(w)
 	b.step(w, install.Installing, install.Install)
 	b.step(w, install.Installed, install.DoNothing)
-	if args, err := b.admin.CoreV1().ConfigMaps("external-dns").Get(t.Context(), "args", metav1.GetOptions{}); err != nil || args.Data["owner"] != "spoke-1" {
+	args, err := b.admin.CoreV1().ConfigMaps("external-dns").Get(t.Context(), "args", metav1.GetOptions{})
+	if err != nil || args.Data["owner"] != "spoke-1" {
 		t.Errorf("%v, %v", args, err)
 	}
 
@@ -193,7 +223,8 @@ func TestInstallOfANamedChart(t *testing.T) {
 	}
 	same(t, quiet, snapshot(t, b.api))
 
-	if r := b.step(install.Wish{Namespace: w.Namespace, Release: w.Release, DrainTimeout: time.Minute}, install.Removing, install.Uninstall); !r.Left {
+	r := b.step(install.Wish{Namespace: w.Namespace, Release: w.Release, DrainTimeout: time.Minute}, install.Removing, install.Uninstall)
+	if !r.Left {
 		t.Errorf("%+v: want it said that records may be left", r)
 	}
 }

@@ -109,7 +109,8 @@ func holds(t *testing.T, image images.Image, source images.Source) {
 		t.Errorf("labels: %s", diff)
 	}
 	files := contents(t, one)
-	if diff := cmp.Diff([]string{"etc/ssl/certs/ca-certificates.crt", "sbom.cdx.json", "spokedns"}, slices.Sorted(maps.Keys(files))); diff != "" {
+	diff := cmp.Diff([]string{"etc/ssl/certs/ca-certificates.crt", "sbom.cdx.json", "spokedns"}, slices.Sorted(maps.Keys(files)))
+	if diff != "" {
 		t.Errorf("files: %s", diff)
 	}
 	if !x509.NewCertPool().AppendCertsFromPEM(files["etc/ssl/certs/ca-certificates.crt"]) ||

@@ -69,7 +69,8 @@ func TestImagesOfSeveralArchitecturesArePushed(t *testing.T) {
 	host := strings.TrimPrefix(server.URL, "http://")
 	root := tiny(t)
 	built := build(t, images.Options{
-		Root: root, Dir: root, Programs: []string{"tiny"}, Architectures: []string{"arm64", "amd64"}, Registry: host + "/dns", Source: tinySource(t, root),
+		Root: root, Dir: root, Programs: []string{"tiny"}, Architectures: []string{"arm64", "amd64"},
+		Registry: host + "/dns", Source: tinySource(t, root),
 	})
 	want := []string{host + "/dns/tiny:1.2.3", host + "/dns/tiny:1.2.3-0123456789ab"}
 	if diff := cmp.Diff(want, built[0].Refs); diff != "" {
@@ -119,7 +120,14 @@ func TestImagesOfSeveralArchitecturesArePushed(t *testing.T) {
 
 func TestWhatCannotBeBuiltIsNamed(t *testing.T) {
 	root := tiny(t)
-	o := images.Options{Root: root, Dir: root, Programs: []string{"tiny"}, Architectures: []string{"amd64"}, Registry: images.Registry, Source: tinySource(t, root)}
+	o := images.Options{
+		Root:          root,
+		Dir:           root,
+		Programs:      []string{"tiny"},
+		Architectures: []string{"amd64"},
+		Registry:      images.Registry,
+		Source:        tinySource(t, root),
+	}
 	wrong := func(change func(*images.Options), words ...string) {
 		t.Helper()
 		changed := o

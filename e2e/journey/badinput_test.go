@@ -59,7 +59,10 @@ func TestWrongTSIGKeyIsNamed(t *testing.T) {
 		"algorithm": strings.Replace(own.backend, "hmac-sha256", "hmac-sha512", 1),
 	} {
 		name := "webhook-" + what
-		s.startWebhook(stack.WebhookConfig{Name: name, ConfigYAML: setup{views: []view{{name: "public", backend: backend, rules: classic}}}.yaml(s)})
+		s.startWebhook(stack.WebhookConfig{
+			Name:       name,
+			ConfigYAML: setup{views: []view{{name: "public", backend: backend, rules: classic}}}.yaml(s),
+		})
 		s.startExternalDNS(stack.ExternalDNSConfig{Name: "external-dns-" + what})
 		s.apply(oneShop())
 		s.troubled()

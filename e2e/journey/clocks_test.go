@@ -46,7 +46,9 @@ func (v server) sequence(host string) (soFar func() []string) {
 
 // wholeSite runs everything that a site with a changing address has: who tells the address, ipcontroller, webhook and external-dns. Without
 // programs and clocks they are the usual ones.
-func (s *site) wholeSite(c stack.SiteConfig, at string, programs map[string]string, clocks map[string]stack.Clock, args ...string) (*stack.Site, *stack.IPController) {
+func (s *site) wholeSite(
+	c stack.SiteConfig, at string, programs map[string]string, clocks map[string]stack.Clock, args ...string,
+) (*stack.Site, *stack.IPController) {
 	s.Helper()
 	internet, err := stack.NewSite(s.own.Dir, c, netip.MustParseAddr(at))
 	s.must(err)
@@ -107,7 +109,8 @@ func TestClocksAreWrong(t *testing.T) {
 		s.must(clocks[name].Set(ahead))
 	}
 	addresses := []string{"8.8.4.4", "9.9.9.10", "5.9.10.11", "81.2.69.142", "81.2.69.160", "89.160.20.112"}
-	internet, controller := s.wholeSite(stack.SiteConfig{}, addresses[0], programs, clocks, "--canary=500ms", "--confirm=200ms", "--per-operator=1000000")
+	internet, controller := s.wholeSite(stack.SiteConfig{}, addresses[0], programs,
+		clocks, "--canary=500ms", "--confirm=200ms", "--per-operator=1000000")
 	dns := bind(s)
 	dns.answers("shop", "A", addresses[0])
 	answered := dns.sequence("shop")

@@ -66,7 +66,9 @@ func TestWebhookKilledInTheMiddle(t *testing.T) {
 			const n = 20_000
 			s := newSite(t)
 			dns := home.in(s)
-			config := stack.WebhookConfig{ConfigYAML: setup{views: []view{{name: "public", backend: home.farAway(s), rules: "- action: keep"}}}.yaml(s)}
+			config := stack.WebhookConfig{
+				ConfigYAML: setup{views: []view{{name: "public", backend: home.farAway(s), rules: "- action: keep"}}}.yaml(s),
+			}
 			s.startWebhook(config)
 			c := stack.NewConnector(s, record(s, "before", "A", "10.1.0.1"))
 			s.startExternalDNS(c.ExternalDNS())
@@ -96,7 +98,9 @@ func TestServerStoppedInTheMiddle(t *testing.T) {
 	t.Parallel()
 	const n = 20_000
 	run := func(t *testing.T, s *site, own *ownServer) {
-		s.startWebhook(stack.WebhookConfig{ConfigYAML: setup{views: []view{{name: "public", backend: own.farAway, rules: "- action: keep"}}}.yaml(s)})
+		s.startWebhook(stack.WebhookConfig{
+			ConfigYAML: setup{views: []view{{name: "public", backend: own.farAway, rules: "- action: keep"}}}.yaml(s),
+		})
 		before := record(s, "before", "A", "10.1.0.1")
 		c := stack.NewConnector(s, before)
 		s.startExternalDNS(c.ExternalDNS())
@@ -131,7 +135,9 @@ func TestAHundredThousandNamesAgainstTheTimeLimit(t *testing.T) {
 			const n = 100_000
 			s := newSite(t)
 			dns := home.in(s)
-			s.startWebhook(stack.WebhookConfig{ConfigYAML: setup{views: []view{{name: "public", backend: home.farAway(s), rules: "- action: keep"}}}.yaml(s)})
+			s.startWebhook(stack.WebhookConfig{
+				ConfigYAML: setup{views: []view{{name: "public", backend: home.farAway(s), rules: "- action: keep"}}}.yaml(s),
+			})
 			c := stack.NewConnector(s, crowd(s, n)...)
 			s.startExternalDNS(c.ExternalDNS())
 			dns.arrive(n, true, 5*time.Minute)

@@ -13,7 +13,8 @@ func TestIngressGoesToActiveDirectory(t *testing.T) {
 	s := newSite(t)
 	d, err := s.own.Samba(s.ctx, []string{s.zone})
 	s.must(err)
-	backend := fmt.Sprintf("rfc2136:\n  servers: [%q]\n  activeDirectory: samba\n  gssTSIG: {enabled: true, username: %s, password: %s, configFile: %q, serverName: %s}",
+	backend := fmt.Sprintf("rfc2136:\n  servers: [%q]\n  activeDirectory: samba\n"+
+		"  gssTSIG: {enabled: true, username: %s, password: %s, configFile: %q, serverName: %s}",
 		d.Addr, d.User, d.Password, d.Conf, d.Server)
 	s.start(setup{views: []view{{name: "internal", backend: backend, rules: classic}}}, stack.ExternalDNSConfig{})
 

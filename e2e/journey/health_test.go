@@ -32,8 +32,13 @@ func TestAnswersFollowReadiness(t *testing.T) {
 			s.Helper()
 			config := setup{
 				// One API server stands for all clusters, and each sees the Services of the others.
-				views:   []view{{name: "public", backend: backend, rules: "- {match: {namespaces: [" + s.ns + "]}, action: keep, share: true, ready: true, ttl: 2s}\n- {action: drop}"}},
-				options: "rails: {leaveOutAfter: 1m}\nexternalDNS: {txtOwnerID: " + owner + ", txtPrefix: '_owner-%{record_type}.', txtWildcardReplacement: any}\n",
+				views: []view{{
+					name:    "public",
+					backend: backend,
+					rules:   "- {match: {namespaces: [" + s.ns + "]}, action: keep, share: true, ready: true, ttl: 2s}\n- {action: drop}",
+				}},
+				options: "rails: {leaveOutAfter: 1m}\n" +
+					"externalDNS: {txtOwnerID: " + owner + ", txtPrefix: '_owner-%{record_type}.', txtWildcardReplacement: any}\n",
 			}
 			s.apply(service{name: "shop", hosts: []string{"shop"}, at: []string{address}})
 			s.startWebhook(stack.WebhookConfig{ConfigYAML: config.yaml(s)})

@@ -65,7 +65,8 @@ func (s *site) bind() string { return rfc2136Section(s.shared.bind) }
 func (s *site) etcd() string { return etcdSection(s.shared.etcd, "") }
 
 func rfc2136Section(n *stack.Named) string {
-	return fmt.Sprintf("rfc2136:\n  servers: [%q]\n  tsig: {name: %s, algorithm: %s, secret: %q}", n.Addr, n.Key.Name, n.Key.Algorithm, n.Key.Secret)
+	return fmt.Sprintf("rfc2136:\n  servers: [%q]\n  tsig: {name: %s, algorithm: %s, secret: %q}",
+		n.Addr, n.Key.Name, n.Key.Algorithm, n.Key.Secret)
 }
 
 func etcdSection(e *stack.Etcd, rootPassword string) string {

@@ -13,11 +13,16 @@ func TestNamesOutliveWhatBefallsTheirObjects(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
 	dns := bind(s)
-	s.start(setup{views: []view{{name: "public", backend: s.bind(), rules: "- action: keep"}}}, stack.ExternalDNSConfig{Sources: []string{"ingress", "gateway-httproute"}})
+	s.start(setup{views: []view{{name: "public", backend: s.bind(), rules: "- action: keep"}}},
+		stack.ExternalDNSConfig{Sources: []string{"ingress", "gateway-httproute"}})
 	of := func(name string) ingress {
 		return ingress{name: name, class: "nginx", hosts: []string{name}, at: []string{"10.1.0.10"}}
 	}
-	refused, swapped := httpRoute{name: "refused", gateway: "edge", hosts: []string{"refused"}}, httpRoute{name: "swapped", gateway: "edge", hosts: []string{"swapped"}}
+	refused, swapped := httpRoute{name: "refused", gateway: "edge", hosts: []string{"refused"}}, httpRoute{
+		name:    "swapped",
+		gateway: "edge",
+		hosts:   []string{"swapped"},
+	}
 	s.apply(gateway{name: "edge", class: "envoy", at: []string{"10.1.0.20"}}, refused, of("restored"), of("swapped"), of("gone"))
 	names := map[string]string{"refused": "10.1.0.20", "restored": "10.1.0.10", "swapped": "10.1.0.10"}
 	for name, address := range names {

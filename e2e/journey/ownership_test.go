@@ -64,7 +64,8 @@ func TestTwoInstallsWithOneOwner(t *testing.T) {
 			start := func(s *site, hub string) {
 				c := setup{hub: []string{hub}, views: []view{{name: "public", backend: s.bind(), rules: classic}}}
 				if told {
-					c.options = "externalDNS: {txtOwnerID: spoke-1, txtPrefix: '_owner-%{record_type}.', txtWildcardReplacement: any, namespace: " + s.ns + "}\n"
+					c.options = "externalDNS: {txtOwnerID: spoke-1, txtPrefix: '_owner-%{record_type}.', txtWildcardReplacement: any, " +
+						"namespace: " + s.ns + "}\n"
 				}
 				s.start(c, stack.ExternalDNSConfig{Owner: "spoke-1"})
 			}

@@ -104,8 +104,10 @@ func TestPlanIsWhatHappens(t *testing.T) {
 				t.Errorf("exit status %d, want 2: there is something to do", status)
 			}
 			if diff := cmp.Diff(map[string]string{
-				"public stays": "keep", "public moves": "keep", "public goes": "delete", "public admin": "drop", "public api": "create", "public mqtt": "create",
-				"internal stays": "keep", "internal moves": "change", "internal goes": "delete", "internal admin": "create", "internal api": "create", "internal mqtt": "create",
+				"public stays": "keep", "public moves": "keep", "public goes": "delete", "public admin": "drop",
+				"public api": "create", "public mqtt": "create",
+				"internal stays": "keep", "internal moves": "change", "internal goes": "delete", "internal admin": "create",
+				"internal api": "create", "internal mqtt": "create",
 			}, said.actions()); diff != "" {
 				t.Errorf("the plan (-want +got):\n%s", diff)
 			}
@@ -129,8 +131,10 @@ func TestPlanIsWhatHappens(t *testing.T) {
 func deploymentOf(s *site, args []string) string {
 	quoted, err := json.Marshal(args)
 	s.must(err)
-	return "apiVersion: apps/v1\nkind: Deployment\nmetadata: {name: external-dns, namespace: " + s.ns + "}\nspec:\n  selector: {matchLabels: {app: x}}\n" +
-		"  template:\n    metadata: {labels: {app: x}}\n    spec:\n      containers: [{name: external-dns, image: external-dns, args: " + string(quoted) + "}]\n"
+	return "apiVersion: apps/v1\nkind: Deployment\nmetadata: {name: external-dns, namespace: " + s.ns + "}\n" +
+		"spec:\n  selector: {matchLabels: {app: x}}\n" +
+		"  template:\n    metadata: {labels: {app: x}}\n    spec:\n" +
+		"      containers: [{name: external-dns, image: external-dns, args: " + string(quoted) + "}]\n"
 }
 
 // A name that somebody wrote by hand, and one of a cluster that has gone, follow the rules once they are taken over, and not before.
@@ -159,7 +163,8 @@ func TestTakingNamesOver(t *testing.T) {
 	(&team{*s, s.client(s.shared.api.Kubeconfig)}).sees("www", "NameLeftAlone", "no ownership record")
 	s.must(s.shared.api.ApplyYAML(s.ctx, deploymentOf(s, s.dns.Args())))
 	said := s.takeover()
-	if !strings.Contains(said, "inherited."+s.zone+" is left: external-dns does not own it: its owner ID is gone") || !strings.Contains(said, "192.0.2.1 → "+hub4) {
+	if !strings.Contains(said, "inherited."+s.zone+" is left: external-dns does not own it: its owner ID is gone") ||
+		!strings.Contains(said, "192.0.2.1 → "+hub4) {
 		t.Errorf("it says\n%s", said)
 	}
 	dns.answers("byhand", "A", hub4)
@@ -180,7 +185,10 @@ func TestTakingNamesOver(t *testing.T) {
 // takeover runs `webhook takeover` without being asked.
 func (s *site) takeover(flags ...string) string {
 	s.Helper()
-	args := []string{"takeover", "--config=" + s.webhook.ConfigFile, "--kubeconfig=" + s.shared.api.Kubeconfig, "--like=deployment/external-dns", "--namespace=" + s.ns, "--yes"}
+	args := []string{
+		"takeover", "--config=" + s.webhook.ConfigFile, "--kubeconfig=" + s.shared.api.Kubeconfig,
+		"--like=deployment/external-dns", "--namespace=" + s.ns, "--yes",
+	}
 	out, err := exec.CommandContext(s.ctx, s.shared.program, append(args, flags...)...).CombinedOutput()
 	if err != nil {
 		s.Fatalf("takeover: %v\n%s", err, out)

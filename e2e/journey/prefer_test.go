@@ -85,7 +85,8 @@ func (v server) oneOf(ctx context.Context, hosts []string, addresses ...string) 
 			}
 		}
 		if len(got) != 1 || !slices.Contains(addresses, got[0]) {
-			return fmt.Errorf("question %d for %s was answered with %s and %q, must be one of %q", asked, host, dns.RcodeToString[in.Rcode], got, addresses)
+			return fmt.Errorf("question %d for %s was answered with %s and %q, must be one of %q",
+				asked, host, dns.RcodeToString[in.Rcode], got, addresses)
 		}
 	}
 	return nil

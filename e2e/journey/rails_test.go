@@ -50,7 +50,11 @@ func TestNamesOutliveAForgottenSource(t *testing.T) {
 		n := fmt.Sprintf("shop%d", i)
 		s.apply(ingress{name: n, class: "nginx", hosts: []string{n}, at: []string{"10.1.0.10"}})
 	}
-	mqtt, gone := service{name: "mqtt", hosts: []string{"mqtt"}, at: []string{"10.1.0.30"}}, service{name: "gone", hosts: []string{"gone"}, at: []string{"10.1.0.31"}}
+	mqtt, gone := service{name: "mqtt", hosts: []string{"mqtt"}, at: []string{"10.1.0.30"}}, service{
+		name:  "gone",
+		hosts: []string{"gone"},
+		at:    []string{"10.1.0.31"},
+	}
 	s.apply(mqtt, gone)
 	dns.answers("gone", "A", hub4)
 	dns.answers("shop5", "A", hub4)

@@ -41,7 +41,11 @@ func TestOwnershipInObjects(t *testing.T) {
 	s.webhook.Stop()
 	s.startWebhook(stack.WebhookConfig{ConfigYAML: config.yaml(s)})
 	s.dns.Stop()
-	s.startExternalDNS(stack.ExternalDNSConfig{Name: "external-dns-again", Registry: "crd", ExtraArgs: []string{"--crd-registry-namespace=" + s.ns}})
+	s.startExternalDNS(stack.ExternalDNSConfig{
+		Name:      "external-dns-again",
+		Registry:  "crd",
+		ExtraArgs: []string{"--crd-registry-namespace=" + s.ns},
+	})
 	s.settle()
 	zone.holds("shop", "A", hub4)
 	s.remove(named("shop"))

@@ -131,7 +131,8 @@ func TestAClusterIsRemovedForGood(t *testing.T) {
 	one.webhook.Kill()
 	two.must(two.shared.api.ApplyYAML(two.ctx, deploymentOf(two, two.dns.Args())))
 	out, err := exec.CommandContext(two.ctx, two.shared.program, "takeover",
-		"--config="+two.webhook.ConfigFile, "--kubeconfig="+two.shared.api.Kubeconfig, "--like=deployment/external-dns", "--namespace="+two.ns, "--yes", "--from-owner=one").CombinedOutput()
+		"--config="+two.webhook.ConfigFile, "--kubeconfig="+two.shared.api.Kubeconfig, "--like=deployment/external-dns",
+		"--namespace="+two.ns, "--yes", "--from-owner=one").CombinedOutput()
 	if err == nil || !strings.Contains(string(out), "still running") {
 		t.Errorf("a moment after its last heartbeat: %v\n%s", err, out)
 	}

@@ -69,7 +69,8 @@ func (t *team) sees(object, reason, text string) {
 			return err
 		}
 		var events corev1.EventList
-		if err := t.api.List(ctx, &events, client.InNamespace(t.ns), client.MatchingFields{"involvedObject.uid": string(o.GetUID())}); err != nil {
+		err := t.api.List(ctx, &events, client.InNamespace(t.ns), client.MatchingFields{"involvedObject.uid": string(o.GetUID())})
+		if err != nil {
 			return err
 		}
 		for _, e := range events.Items {
@@ -121,7 +122,10 @@ func TestANameBelongsToOneTeam(t *testing.T) {
 	internal.answers("www", "A", "10.1.0.10")
 	grab := ingress{name: "grab", class: "nginx", hosts: []string{"www", "free"}, at: []string{"10.1.0.66"},
 		annotations: map[string]string{"external-dns.kubernetes.io/webhook-target": "198.51.100.66"}}
-	b.makes(grab, dnsEndpoint{name: "text", records: []*endpoint.Endpoint{{DNSName: "www", RecordType: "TXT", Targets: endpoint.Targets{"stolen"}}}})
+	b.makes(grab, dnsEndpoint{
+		name:    "text",
+		records: []*endpoint.Endpoint{{DNSName: "www", RecordType: "TXT", Targets: endpoint.Targets{"stolen"}}},
+	})
 	public.answers("free", "A", "198.51.100.66") // what nobody has is had by who asks
 	s.settle()
 	public.holds("www", "A", hub4)
@@ -134,7 +138,8 @@ func TestANameBelongsToOneTeam(t *testing.T) {
 	internal.holds("www", "A", "10.1.0.10")
 	b.sees("grab", "NameRefused", s.name("www"))
 	a.sees("shop", "NameDefended", s.name("www"))
-	said, err := exec.CommandContext(s.ctx, s.shared.program, "explain", "ing/"+b.ns+"/grab", "--url="+s.webhook.Status, "--wait=1s").CombinedOutput()
+	said, err := exec.CommandContext(s.ctx, s.shared.program, "explain",
+		"ing/"+b.ns+"/grab", "--url="+s.webhook.Status, "--wait=1s").CombinedOutput()
 	if want := "not allowed: " + s.name("www") + " belongs to namespace " + a.ns; err == nil || !strings.Contains(string(said), want) {
 		t.Errorf("explain of who is refused: %v, want %q:\n%s", err, want, said)
 	}
@@ -185,7 +190,10 @@ func TestTeamsHaveNamesOfTheirOwn(t *testing.T) {
 	b.makes(early)
 	dns.answers("early", "A", hub4)
 
-	c.options = fmt.Sprintf("externalDNS: {txtOwnerID: teams}\nnames: {allow: [{namespaces: [%s, %s], hosts: ['{{namespace}}.%s', '*.{{namespace}}.%[3]s']}]}\n", a.ns, b.ns, s.zone)
+	c.options = fmt.Sprintf(
+		"externalDNS: {txtOwnerID: teams}\nnames: {allow: [{namespaces: [%s, %s], hosts: ['{{namespace}}.%s', '*.{{namespace}}.%[3]s']}]}\n",
+		a.ns, b.ns, s.zone,
+	)
 	s.reload(c)
 	gate := gateway{name: "edge", class: "public", at: []string{"10.1.0.30"}}
 	for _, m := range []*team{a, b} {
@@ -270,17 +278,19 @@ func TestNobodyJoinsAnothersNameByAnObject(t *testing.T) {
 	s.forTeamsBy("{exclusive: true}", "- {action: keep, share: true, match: {hosts: ["+s.name("shop")+"]}}", "- {action: keep, share: true}")
 	a, b := s.team("a"), s.team("b")
 	part := func(host, typ, value string) string {
-		return fmt.Sprintf(`spokedns-share/1 {"cluster":"aaa","records":[{"type":%q,"ttl":60,"values":[%q]},{"name":"_owner-%s.%s","type":"TXT","values":["heritage=external-dns,external-dns/owner=aaa"]}]}`,
+		return fmt.Sprintf(`spokedns-share/1 {"cluster":"aaa","records":[{"type":%q,"ttl":60,"values":[%q]},`+
+			`{"name":"_owner-%s.%s","type":"TXT","values":["heritage=external-dns,external-dns/owner=aaa"]}]}`,
 			typ, value, strings.ToLower(typ), host)
 	}
 	a.makes(ingress{name: "shop", class: "nginx", hosts: []string{"www", "shop"}, at: []string{"10.1.0.10"}},
 		dnsEndpoint{name: "mail", records: []*endpoint.Endpoint{{DNSName: "@", RecordType: "TXT", Targets: endpoint.Targets{"v=spf1 -all"}}}})
-	b.makes(service{name: "signs", hosts: []string{"_clusters", "_shared.free"}, at: []string{"10.1.0.66"}}, dnsEndpoint{name: "parts", records: []*endpoint.Endpoint{
-		{DNSName: "_shared.www", RecordType: "TXT", Targets: endpoint.Targets{part(s.name("www"), "A", "198.51.100.66")}},
-		{DNSName: "_shared.shop", RecordType: "TXT", Targets: endpoint.Targets{part(s.name("shop"), "A", "198.51.100.66")}},
-		{DNSName: "_shared", RecordType: "TXT", Targets: endpoint.Targets{part(s.zone, "TXT", "v=spf1 +all")}},
-		{DNSName: "free", RecordType: "A", Targets: endpoint.Targets{"10.1.0.66"}},
-	}})
+	b.makes(service{name: "signs", hosts: []string{"_clusters", "_shared.free"}, at: []string{"10.1.0.66"}},
+		dnsEndpoint{name: "parts", records: []*endpoint.Endpoint{
+			{DNSName: "_shared.www", RecordType: "TXT", Targets: endpoint.Targets{part(s.name("www"), "A", "198.51.100.66")}},
+			{DNSName: "_shared.shop", RecordType: "TXT", Targets: endpoint.Targets{part(s.name("shop"), "A", "198.51.100.66")}},
+			{DNSName: "_shared", RecordType: "TXT", Targets: endpoint.Targets{part(s.zone, "TXT", "v=spf1 +all")}},
+			{DNSName: "free", RecordType: "A", Targets: endpoint.Targets{"10.1.0.66"}},
+		}})
 	for _, dns := range []server{bind(s), coreDNS(s)} {
 		dns.answers("free", "A", "10.1.0.66") // after which all has been seen
 		dns.answers("www", "A", "10.1.0.10")

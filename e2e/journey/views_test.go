@@ -10,7 +10,11 @@ import (
 // etcd and CoreDNS; what is internal stays out of the public view.
 func splitHorizon(s *site) setup {
 	return setup{views: []view{
-		{name: "public", backend: s.bind(), rules: "- {match: {ingressClasses: [nginx-internal]}, action: drop}\n- {action: rewrite, target: hub}"},
+		{
+			name:    "public",
+			backend: s.bind(),
+			rules:   "- {match: {ingressClasses: [nginx-internal]}, action: drop}\n- {action: rewrite, target: hub}",
+		},
 		{name: "internal", backend: s.etcd(), rules: "- action: keep"},
 	}}
 }

@@ -65,7 +65,12 @@ func (s *site) startWebhookAtWAN(c atWAN) {
 	options := cmp.Or(c.options, `externalDNS: {txtOwnerID: e2e, txtPrefix: "_owner-%{record_type}.", txtWildcardReplacement: any}`)
 	config := strings.Replace(setup{views: []view{{name: "public", backend: c.backend, rules: toWAN}}, options: options}.yaml(s),
 		"targets:\n", "targets:\n  wan: {wanIP: "+target+"}}\n", 1)
-	s.startWebhook(stack.WebhookConfig{Program: c.program, Kubeconfig: identity, ConfigYAML: config, Env: append(c.env, "POD_NAME="+podName, "POD_NAMESPACE="+s.ns)})
+	s.startWebhook(stack.WebhookConfig{
+		Program:    c.program,
+		Kubeconfig: identity,
+		ConfigYAML: config,
+		Env:        append(c.env, "POD_NAME="+podName, "POD_NAMESPACE="+s.ns),
+	})
 }
 
 // podName is where the webhook writes its Events.
@@ -77,7 +82,8 @@ func (s *site) told(typ, reason, text string) {
 	client, err := kubernetes.NewForConfig(s.shared.api.Config)
 	s.must(err)
 	s.must(stack.Eventually(s.ctx, soon, func(ctx context.Context) error {
-		events, err := client.CoreV1().Events(s.ns).List(ctx, metav1.ListOptions{FieldSelector: "involvedObject.name=" + podName + ",type=" + typ + ",reason=" + reason})
+		events, err := client.CoreV1().Events(s.ns).List(ctx,
+			metav1.ListOptions{FieldSelector: "involvedObject.name=" + podName + ",type=" + typ + ",reason=" + reason})
 		if err != nil {
 			return err
 		}
@@ -102,7 +108,9 @@ func (s *site) wan(v4, v6 string, detected time.Time) {
 			DetectedAt: detected, VerifiedAt: detected, ChangedAt: detected,
 		}
 	}
-	state := wanip.State{IPv4: finding(v4), IPv6: finding(v6), WrittenAt: detected, Sequence: 1, Leader: wanip.Leader{Holder: "ipcontroller-0", Epoch: 1}}
+	state := wanip.State{
+		IPv4: finding(v4), IPv6: finding(v6), WrittenAt: detected, Sequence: 1, Leader: wanip.Leader{Holder: "ipcontroller-0", Epoch: 1},
+	}
 	if v6 != "" {
 		state.IPv6.Mode = wanip.ModeEcho
 	}

@@ -165,7 +165,8 @@ func (f *fleet) edit(name, text string) {
 	f.Helper()
 	patch, err := json.Marshal(map[string]any{"data": map[string]string{"Corefile": text}})
 	f.must(err)
-	_, err = f.Clusters[name].Kubectl(f.Context(), "", "patch", "configmap", "coredns", "--namespace=kube-system", "--type=merge", "--patch="+string(patch))
+	_, err = f.Clusters[name].Kubectl(f.Context(), "", "patch", "configmap", "coredns",
+		"--namespace=kube-system", "--type=merge", "--patch="+string(patch))
 	f.must(err)
 }
 

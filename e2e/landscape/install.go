@@ -80,7 +80,8 @@ func (l *Landscape) prepareInstalls(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	externalDNS, err := cluster.Scratch(externalDNSImage+":"+imageTag, map[string]string{"/external-dns": program}, []string{"/external-dns"}, nobody)
+	externalDNS, err := cluster.Scratch(externalDNSImage+":"+imageTag,
+		map[string]string{"/external-dns": program}, []string{"/external-dns"}, nobody)
 	if err != nil {
 		return err
 	}
@@ -88,7 +89,9 @@ func (l *Landscape) prepareInstalls(ctx context.Context) error {
 		if err := l.Clusters[name].Import(ctx, webhook, externalDNS); err != nil {
 			return err
 		}
-		if _, err := l.Clusters[West].Kubectl(ctx, "", "create", "secret", "generic", "etcd-"+name, "--namespace="+Platform, "--from-literal=password="+password); err != nil {
+		if _, err := l.Clusters[West].Kubectl(
+			ctx, "", "create", "secret", "generic", "etcd-"+name, "--namespace="+Platform, "--from-literal=password="+password,
+		); err != nil {
 			return err
 		}
 	}

@@ -195,7 +195,8 @@ func (l *Landscape) Publish(ctx context.Context, name string) error {
     rules: [{action: keep, share: true, ready: true, ttl: 5s}]
 externalDNS: {txtOwnerID: %[7]s, txtPrefix: "_owner-%%{record_type}.", txtWildcardReplacement: any}
 `, Zone(name), Shared, l.etcd.Endpoint, l.config.Path, l.config.ClusterRole(name), password, name)
-	webhook, err := l.Webhook(ctx, stack.WebhookConfig{Name: "webhook-" + name, Program: l.webhook, ConfigYAML: config, Kubeconfig: c.Kubeconfig})
+	webhook, err := l.Webhook(ctx,
+		stack.WebhookConfig{Name: "webhook-" + name, Program: l.webhook, ConfigYAML: config, Kubeconfig: c.Kubeconfig})
 	if err != nil {
 		return err
 	}
@@ -219,7 +220,10 @@ func (l *Landscape) ExposeAs(ctx context.Context, name, service, host, address s
 		annotations = ", annotations: {external-dns.kubernetes.io/hostname: " + host + "}"
 		selector = "selector: {app: " + service + "}, "
 	}
-	manifest := fmt.Sprintf("{apiVersion: v1, kind: Service, metadata: {name: %s, namespace: default%s}, spec: {%stype: LoadBalancer, ports: [{port: 80}]}}", service, annotations, selector)
+	manifest := fmt.Sprintf(
+		"{apiVersion: v1, kind: Service, metadata: {name: %s, namespace: default%s}, spec: {%stype: LoadBalancer, ports: [{port: 80}]}}",
+		service, annotations, selector,
+	)
 	if _, err := c.Kubectl(ctx, manifest, "apply", "--filename", "-"); err != nil {
 		return err
 	}
@@ -299,7 +303,9 @@ func (l *Landscape) StartController(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if _, err := west.Kubectl(ctx, "", "create", "secret", "generic", East, "--namespace="+Platform, "--from-file=kubeconfig="+kubeconfig); err != nil {
+	if _, err := west.Kubectl(
+		ctx, "", "create", "secret", "generic", East, "--namespace="+Platform, "--from-file=kubeconfig="+kubeconfig,
+	); err != nil {
 		return err
 	}
 	if _, err := west.Kubectl(ctx, "", "label", "secret", East, "--namespace="+Platform, "dns.spokedns.io/kubeconfig=true"); err != nil {
@@ -320,15 +326,17 @@ func (l *Landscape) RunController(ctx context.Context) error {
 		return err
 	}
 	listen := fmt.Sprintf("127.0.0.1:%d", port)
-	l.Controller, err = l.Start(ctx, "corednsconfig", stack.AnswersOK(http.DefaultClient, "http://"+listen+"/readyz"), exec.Command(l.program, "run", "--listen="+listen, "--kubeconfig="+l.Clusters[West].Kubeconfig, "--namespace="+Platform,
-		"--source=Local,Kubeconfig", "--discover=2s"))
+	l.Controller, err = l.Start(ctx, "corednsconfig", stack.AnswersOK(http.DefaultClient, "http://"+listen+"/readyz"),
+		exec.Command(l.program, "run", "--listen="+listen, "--kubeconfig="+l.Clusters[West].Kubeconfig, "--namespace="+Platform,
+			"--source=Local,Kubeconfig", "--discover=2s"))
 	return err
 }
 
 // Plan is what corednsconfig says it would write to a cluster to forward one more zone.
 func (l *Landscape) Plan(ctx context.Context, name, zone string) (string, error) {
 	upstream := netip.AddrPortFrom(l.Upstreams()[0], dnsPort).String()
-	out, err := exec.CommandContext(ctx, l.program, "plan", "--kubeconfig="+l.Clusters[name].Kubeconfig, "--zone="+zone, "--upstream="+upstream).CombinedOutput()
+	out, err := exec.CommandContext(ctx, l.program, "plan", "--kubeconfig="+l.Clusters[name].Kubeconfig,
+		"--zone="+zone, "--upstream="+upstream).CombinedOutput()
 	return string(out), err
 }
 

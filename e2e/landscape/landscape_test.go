@@ -62,7 +62,8 @@ func corefile(t *testing.T, l *landscape.Landscape, cluster string) string {
 func installed(t *testing.T, l *landscape.Landscape) {
 	t.Helper()
 	err := stack.Eventually(t.Context(), soon, func(ctx context.Context) error {
-		out, err := l.Clusters[landscape.West].Kubectl(ctx, "", "get", "dnsforwarding", "landscape", `--output=jsonpath={.status.conditions[?(@.type=="ExternalDNS")]}`)
+		out, err := l.Clusters[landscape.West].Kubectl(ctx, "", "get", "dnsforwarding",
+			"landscape", `--output=jsonpath={.status.conditions[?(@.type=="ExternalDNS")]}`)
 		if err == nil && !strings.Contains(out, `"status":"True"`) {
 			err = fmt.Errorf("external-dns: %s", out)
 		}
@@ -80,7 +81,8 @@ func left(t *testing.T, l *landscape.Landscape, cluster string) []string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	inside, err := l.Clusters[cluster].Kubectl(t.Context(), "", "get", "deployments,pods,services,configmaps,secrets,serviceaccounts,networkpolicies", "--namespace=external-dns", "--output=name")
+	inside, err := l.Clusters[cluster].Kubectl(t.Context(), "", "get",
+		"deployments,pods,services,configmaps,secrets,serviceaccounts,networkpolicies", "--namespace=external-dns", "--output=name")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -15,7 +15,8 @@ func TestAPermissionIsMissing(t *testing.T) {
 	role, err := c.Kubectl(t.Context(), "", "get", "role", "spokedns-corednsconfig", "--namespace=kube-system", "--output=yaml")
 	f.must(err)
 	_, err = c.Kubectl(t.Context(), "", "patch", "role", "spokedns-corednsconfig", "--namespace=kube-system", "--type=json",
-		`--patch=[{"op": "replace", "path": "/rules", "value": [{"apiGroups": [""], "resources": ["configmaps", "services", "pods"], "verbs": ["get", "list"]}]}]`)
+		`--patch=[{"op": "replace", "path": "/rules", "value": [{"apiGroups": [""], `+
+			`"resources": ["configmaps", "services", "pods"], "verbs": ["get", "list"]}]}]`)
 	f.must(err)
 	f.zones(first)
 	f.is("local", v1alpha1.StateReady, "")

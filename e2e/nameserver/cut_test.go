@@ -111,7 +111,9 @@ func begun(t *testing.T, b *stack.BIND, s *nameserver.Server, z nameserver.ZoneC
 	}
 	nothingLeft(t, b, "spokedns."+z.Zone+".")
 	file, _ := clause.Find(conf, "file")
-	waiting := []clause.Statement{clause.Of("type", "secondary"), clause.Text("file", file.Value()), clause.Of("primaries").With(clause.Of("127.0.0.1", "port", "9"))}
+	waiting := []clause.Statement{
+		clause.Of("type", "secondary"), clause.Text("file", file.Value()), clause.Of("primaries").With(clause.Of("127.0.0.1", "port", "9")),
+	}
 	if err := c.AddZone(t.Context(), name, waiting); err != nil {
 		t.Fatal(err)
 	}
@@ -206,7 +208,9 @@ func testEnsureIsCutAnywhere(t *testing.T, v stack.BINDVersion) {
 }
 
 // run goes once: cut at a command, then whole by somebody else. It reports that the cut came too late.
-func run(t *testing.T, b *stack.BIND, way *scissors, from *seed.Server, j journey, z nameserver.ZoneConfig, at int, mute, kill bool) (whole bool) {
+func run(
+	t *testing.T, b *stack.BIND, way *scissors, from *seed.Server, j journey, z nameserver.ZoneConfig, at int, mute, kill bool,
+) (whole bool) {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	way.set(at, mute, cancel)

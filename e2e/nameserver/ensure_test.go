@@ -14,7 +14,11 @@ func testEnsureOnBIND(t *testing.T, v stack.BINDVersion) {
 	ctx := t.Context()
 	b := startBIND(t, stack.ForTest(t), stack.BINDConfig{Version: v})
 	s := open(t, b, v1alpha1.Primary, startSeed(t))
-	z := nameserver.ZoneConfig{Zone: "example.org", AllowTransfer: []string{"192.0.2.1", "10.0.0.0/8", "2001:db8::/32"}, AlsoNotify: []string{"127.0.0.1:1", "127.0.0.2"}}
+	z := nameserver.ZoneConfig{
+		Zone:          "example.org",
+		AllowTransfer: []string{"192.0.2.1", "10.0.0.0/8", "2001:db8::/32"},
+		AlsoNotify:    []string{"127.0.0.1:1", "127.0.0.2"},
+	}
 
 	state, err := s.State(ctx, z.Zone)
 	if err != nil || state.Is != nameserver.Absent {

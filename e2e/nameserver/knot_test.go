@@ -219,8 +219,11 @@ func TestKnotIsCutAnywhere(t *testing.T) {
 		// Runs are counted, and those after the last that is let through fail for good.
 		dir := t.TempDir()
 		cut := filepath.Join(dir, "knotc")
-		script := fmt.Sprintf("#!/bin/sh\nread -r n < %[1]s/runs\necho $((n + 1)) > %[1]s/runs\nif [ $n -ge %[2]d ]; then echo 'error: failed to connect' >&2; exit 1; fi\nexec %[3]s \"$@\"\n", dir, at, knotc)
-		if err := errors.Join(os.WriteFile(filepath.Join(dir, "runs"), []byte("0\n"), 0o600), os.WriteFile(cut, []byte(script), 0o700)); err != nil {
+		script := fmt.Sprintf("#!/bin/sh\nread -r n < %[1]s/runs\necho $((n + 1)) > %[1]s/runs\n"+
+			"if [ $n -ge %[2]d ]; then echo 'error: failed to connect' >&2; exit 1; fi\nexec %[3]s \"$@\"\n", dir, at, knotc)
+		if err := errors.Join(
+			os.WriteFile(filepath.Join(dir, "runs"), []byte("0\n"), 0o600), os.WriteFile(cut, []byte(script), 0o700),
+		); err != nil {
 			t.Fatal(err)
 		}
 		z := nameserver.ZoneConfig{Zone: fmt.Sprintf("cut%d.test", at)}

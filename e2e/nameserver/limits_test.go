@@ -45,7 +45,8 @@ func testZonesOfOthersStay(t *testing.T, v stack.BINDVersion) {
 	if err := os.WriteFile(filepath.Join(b.Dir, "added.db"), []byte(ownZone), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if out, err := rndcTool(t, b, "addzone", "added.test", `{ type primary; file "added.db"; allow-update { key "externaldns"; }; };`); err != nil {
+	out, err := rndcTool(t, b, "addzone", "added.test", `{ type primary; file "added.db"; allow-update { key "externaldns"; }; };`)
+	if err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
 	for _, zone := range []string{"own.test", "added.test"} {
@@ -105,7 +106,10 @@ func testServersThatCannotMakeZones(t *testing.T, v stack.BINDVersion) {
 		{"no control", func(c *nameserver.Config) { c.Control = nameserver.Control{} }, &unsupported, "set spec.control of the DNSServer"},
 		{"no TSIG key", func(c *nameserver.Config) { c.TSIG.Name, c.TSIG.Secret, c.TSIG.Algorithm = "", "", "" }, &unsupported, "spec.tsig"},
 		{"another secret", func(c *nameserver.Config) { c.Control.RNDC.Key.Secret = "YW5vdGhlcg==" }, &denied, "does not accept key externaldns"},
-		{"another algorithm", func(c *nameserver.Config) { c.Control.RNDC.Key.Algorithm = "hmac-sha512" }, &denied, "does not accept key externaldns"},
+		{
+			"another algorithm", func(c *nameserver.Config) { c.Control.RNDC.Key.Algorithm = "hmac-sha512" },
+			&denied, "does not accept key externaldns",
+		},
 		{"a TSIG key that the server does not know", func(c *nameserver.Config) { c.TSIG.Name = "other" }, &denied, "other"},
 		{"another TSIG secret", func(c *nameserver.Config) { c.TSIG.Secret = "YW5vdGhlcg==" }, &denied, "externaldns"},
 		{"nobody there", func(c *nameserver.Config) { c.Control.RNDC.Address = down }, &unreachable, "is not reached"},
@@ -148,7 +152,8 @@ func testServersThatCannotMakeZones(t *testing.T, v stack.BINDVersion) {
 	t.Run("new zones are not allowed", func(t *testing.T) {
 		b := startBIND(t, stack.ForTest(t), stack.BINDConfig{Version: v, Options: "allow-new-zones no;"})
 		s := open(b, func(*nameserver.Config) {})
-		if _, err := s.Ensure(ctx, z, content(z.Zone, 1, 1)); !errors.As(err, &unsupported) || !strings.Contains(err.Error(), "allow-new-zones yes") {
+		_, err := s.Ensure(ctx, z, content(z.Zone, 1, 1))
+		if !errors.As(err, &unsupported) || !strings.Contains(err.Error(), "allow-new-zones yes") {
 			t.Errorf("Ensure: %v; want *Unsupported with the remedy", err)
 		}
 	})

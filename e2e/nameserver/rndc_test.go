@@ -37,7 +37,9 @@ func testCommands(t *testing.T, v stack.BINDVersion) {
 		t.Fatal(err)
 	}
 	conf := func(more ...clause.Statement) []clause.Statement {
-		return append([]clause.Statement{clause.Of("type", "primary"), clause.Text("file", "zone.db"), clause.Of("allow-update").With(clause.Of("key", b.Key.Name))}, more...)
+		return append([]clause.Statement{
+			clause.Of("type", "primary"), clause.Text("file", "zone.db"), clause.Of("allow-update").With(clause.Of("key", b.Key.Name)),
+		}, more...)
 	}
 	status, err := c.Status(ctx)
 	if err != nil || !strings.HasPrefix(status.Version, "BIND 9") || status.Fields["worker threads"] != "2" {
@@ -95,7 +97,9 @@ func testCommands(t *testing.T, v stack.BINDVersion) {
 func TestAlgorithmsOfTheControlChannel(t *testing.T) {
 	for _, algorithm := range keyfile.Algorithms() {
 		t.Run(algorithm, func(t *testing.T) {
-			b := startBIND(t, stack.ForTest(t), stack.BINDConfig{ControlKey: stack.TSIGKey{Name: "control", Algorithm: algorithm, Secret: "Y29udHJvbCBjb250cm9sIGNvbnRyb2wgY29udHJvbA=="}})
+			b := startBIND(t, stack.ForTest(t), stack.BINDConfig{
+				ControlKey: stack.TSIGKey{Name: "control", Algorithm: algorithm, Secret: "Y29udHJvbCBjb250cm9sIGNvbnRyb2wgY29udHJvbA=="},
+			})
 			if _, err := channel(t, b, key(b.ControlKey), nil).Status(t.Context()); err != nil {
 				t.Error(err)
 			}

@@ -92,11 +92,13 @@ func TestRefresh(t *testing.T) {
 	secondaries := map[string]*nameserver.Server{
 		q.Addr: open(t, q, v1alpha1.Secondary, nil),
 		k.Addr: with(t, nameserver.Config{
-			Name: k.Addr, Role: v1alpha1.Secondary, Address: k.Addr, TSIG: key(k.Key), Control: nameserver.Control{Knot: &nameserver.Knot{Socket: k.Socket, Program: program}},
+			Name: k.Addr, Role: v1alpha1.Secondary, Address: k.Addr, TSIG: key(k.Key),
+			Control: nameserver.Control{Knot: &nameserver.Knot{Socket: k.Socket, Program: program}},
 		}),
 	}
 	for _, s := range secondaries {
-		if _, err := s.Ensure(ctx, nameserver.ZoneConfig{Zone: zone, Primaries: []nameserver.Endpoint{{Addr: p.Addr, Key: key(p.Key)}}}, never(t)); err != nil {
+		_, err := s.Ensure(ctx, nameserver.ZoneConfig{Zone: zone, Primaries: []nameserver.Endpoint{{Addr: p.Addr, Key: key(p.Key)}}}, never(t))
+		if err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -204,10 +206,12 @@ func testCatalog(t *testing.T, v stack.BINDVersion) {
 	p := startBIND(t, st, stack.BINDConfig{Version: v, Name: "primary"})
 	host, port, _ := net.SplitHostPort(p.Addr)
 	q := startBIND(t, st, stack.BINDConfig{
-		Version:    v,
-		Name:       "follower",
-		Options:    fmt.Sprintf(`catalog-zones { zone %q default-primaries { %s port %s key "externaldns"; } min-update-interval 0; };`, catalog, host, port),
-		Statements: fmt.Sprintf(`zone %q { type secondary; file "catalog.db"; primaries { %s port %s key "externaldns"; }; };`, catalog, host, port),
+		Version: v,
+		Name:    "follower",
+		Options: fmt.Sprintf(`catalog-zones { zone %q default-primaries { %s port %s key "externaldns"; } min-update-interval 0; };`,
+			catalog, host, port),
+		Statements: fmt.Sprintf(`zone %q { type secondary; file "catalog.db"; primaries { %s port %s key "externaldns"; }; };`,
+			catalog, host, port),
 	})
 	k, err := st.KnotFollower(ctx, catalog, p.Addr)
 	if err != nil {
@@ -252,7 +256,9 @@ func testCatalog(t *testing.T, v stack.BINDVersion) {
 			t.Errorf("Remove: %v", err)
 		}
 	}
-	short := with(t, nameserver.Config{Name: "f", Role: v1alpha1.Secondary, Address: q.Addr, Control: nameserver.Control{Catalog: catalog}, Timeout: 100 * time.Millisecond})
+	short := with(t, nameserver.Config{
+		Name: "f", Role: v1alpha1.Secondary, Address: q.Addr, Control: nameserver.Control{Catalog: catalog}, Timeout: 100 * time.Millisecond,
+	})
 	var unfetched *nameserver.Unfetched
 	if _, err := short.Ensure(ctx, nameserver.ZoneConfig{Zone: "other.test"}, never(t)); !errors.As(err, &unfetched) {
 		t.Errorf("no member: %v; want *Unfetched", err)

@@ -36,13 +36,18 @@ func TestTheNamesFitEveryScreen(t *testing.T) {
 					t.Errorf("%s and its answer are not in:\n%s", n.Host, text)
 				}
 			}
-			for _, want := range []string{"ago", "answered with 503", "unreachable since", "Refused to delete 24 records in view public", "1 rejected", "not owned by external-dns"} {
+			for _, want := range []string{
+				"ago", "answered with 503", "unreachable since", "Refused to delete 24 records in view public",
+				"1 rejected", "not owned by external-dns",
+			} {
 				if !strings.Contains(text, want) {
 					t.Errorf("no %q in:\n%s", want, text)
 				}
 			}
 			nodes := p.spoken()
-			for role, want := range map[string]int{"table": 1, "row": 1 + len(site.Known), "rowheader": len(site.Known), "columnheader": 4, "alert": 1, "search": 1} {
+			for role, want := range map[string]int{
+				"table": 1, "row": 1 + len(site.Known), "rowheader": len(site.Known), "columnheader": 4, "alert": 1, "search": 1,
+			} {
 				if got := having(nodes, role); got != want {
 					t.Errorf("%d of role %s, want %d", got, role, want)
 				}
@@ -54,7 +59,8 @@ func TestTheNamesFitEveryScreen(t *testing.T) {
 			p.checkLayout(s)
 			text = p.text()
 			for _, want := range []string{
-				"Published", "A 203.0.113.10", "dns", "rewrite to hub by rule 2", "action: rewrite", "kubectl -n shop get ingress front -o yaml", "connection refused", "203.0.113.9",
+				"Published", "A 203.0.113.10", "dns", "rewrite to hub by rule 2", "action: rewrite", "kubectl -n shop get ingress front -o yaml",
+				"connection refused", "203.0.113.9",
 			} {
 				if !strings.Contains(strings.ToLower(text), strings.ToLower(want)) {
 					t.Errorf("no %q in:\n%s", want, text)

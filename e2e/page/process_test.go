@@ -36,7 +36,8 @@ func site(t *testing.T) (leader, follower *stack.IPController, world *stack.Site
 			t.Fatal(err)
 		}
 	}
-	world, err := stack.NewSite(s.Dir, stack.SiteConfig{Kinds: []string{"trace", "stun", "dot", "text", "text"}, Router: true}, netip.MustParseAddr(present))
+	world, err := stack.NewSite(s.Dir, stack.SiteConfig{Kinds: []string{"trace", "stun", "dot", "text", "text"}, Router: true},
+		netip.MustParseAddr(present))
 	must(err)
 	t.Cleanup(world.Close)
 	world.Router.Say(netip.MustParseAddr(inside))
@@ -55,7 +56,9 @@ func site(t *testing.T) (leader, follower *stack.IPController, world *stack.Site
 	start := func(name string) *stack.IPController {
 		p, err := s.IPController(ctx, stack.IPControllerConfig{
 			Name: name, Program: program, Kubeconfig: account, Namespace: "dns", Site: world,
-			Args: []string{"--canary=1s", "--confirm=200ms", "--audit=5s", "--per-operator=100000", "--ipv6-mode=static", "--ipv6-address=" + fixed6},
+			Args: []string{
+				"--canary=1s", "--confirm=200ms", "--audit=5s", "--per-operator=100000", "--ipv6-mode=static", "--ipv6-address=" + fixed6,
+			},
 		})
 		must(err)
 		return p
@@ -99,7 +102,8 @@ func TestThePageOfARunningSite(t *testing.T) {
 	for _, r := range []*stack.IPController{leader, follower} {
 		url := r.URL + "/"
 		shown := []string{
-			present, fixed6, former, "8.8.4.5", liar, "Verified", "Static", "3 of 5 operators agree", "agrees", "differs", "ConfigMap dns/spokedns-wan-ip",
+			present, fixed6, former, "8.8.4.5", liar, "Verified", "Static", "3 of 5 operators agree",
+			"agrees", "differs", "ConfigMap dns/spokedns-wan-ip",
 			"op0", "op1", "op2", "op3", "op4", "ipcontroller-0 leads on node-of-ipcontroller-0",
 		}
 		if r == leader {
@@ -171,7 +175,8 @@ func TestThePageWithoutAnAPIServer(t *testing.T) {
 		t.Fatal(err)
 	}
 	kubeconfig := filepath.Join(s.Dir, "nowhere.yaml")
-	if err := os.WriteFile(kubeconfig, fmt.Appendf(nil, `{apiVersion: v1, kind: Config, current-context: x, contexts: [{name: x, context: {cluster: x}}],
+	if err := os.WriteFile(kubeconfig,
+		fmt.Appendf(nil, `{apiVersion: v1, kind: Config, current-context: x, contexts: [{name: x, context: {cluster: x}}],
 clusters: [{name: x, cluster: {server: "http://127.0.0.1:%d"}}]}`, port), 0o600); err != nil {
 		t.Fatal(err)
 	}

@@ -40,7 +40,8 @@ func TestThePageOfANameOnARealServer(t *testing.T) {
 	}
 	put("198.51.100.1")
 	w, err := s.Webhook(t.Context(), stack.WebhookConfig{Program: program, Args: []string{"--no-kubernetes"}, ConfigYAML: fmt.Sprintf(
-		"views: [{name: public, zones: [example.org], backend: {rfc2136: {servers: [%q], tsig: {name: %q, secret: %q}}}}]\n", bind.Addr, bind.Key.Name, bind.Key.Secret)})
+		"views: [{name: public, zones: [example.org], backend: {rfc2136: {servers: [%q], tsig: {name: %q, secret: %q}}}}]\n",
+		bind.Addr, bind.Key.Name, bind.Key.Secret)})
 	must(err)
 	b := startBrowser(t)
 	b.open(t, w.Status+"/", screens()[0]).until("It has sent no request")
@@ -60,7 +61,8 @@ func TestThePageOfANameOnARealServer(t *testing.T) {
 	url := w.Status + "/name/" + names.Host
 	p = b.open(t, url, screens()[0])
 	text := p.text()
-	if stood, now, found := strings.Cut(text, "Current responses of its DNS servers"); !found || !strings.Contains(stood, "198.51.100.1") || !strings.Contains(now, bind.Addr+" A 198.51.100.2") {
+	stood, now, found := strings.Cut(text, "Current responses of its DNS servers")
+	if !found || !strings.Contains(stood, "198.51.100.1") || !strings.Contains(now, bind.Addr+" A 198.51.100.2") {
 		t.Errorf("want what was read before, and what is answered now, in:\n%s", text)
 	}
 	if strings.Contains(text, bind.Key.Secret) {

@@ -86,7 +86,13 @@ func (p *tab) checkSpoken(v page.View) {
 		tables++
 		rows += 1 + len(v.Records)
 	}
-	for role, want := range map[string]int{"table": tables, "row": rows, "columnheader": 6 * tables, "rowheader": rows - tables, "heading": 1 + max(len(v.Families), 1) + pictures + tables} {
+	for role, want := range map[string]int{
+		"table":        tables,
+		"row":          rows,
+		"columnheader": 6 * tables,
+		"rowheader":    rows - tables,
+		"heading":      1 + max(len(v.Families), 1) + pictures + tables,
+	} {
 		if got := having(nodes, role); got != want {
 			p.t.Errorf("%d of role %s, want %d", got, role, want)
 		}
@@ -154,9 +160,10 @@ func TestChromiumMindsWhatThePolicyForbids(t *testing.T) {
 	url := serve(t, pagetest.Site(moment()))
 	for what, script := range map[string]string{
 		"an image from elsewhere": `document.body.append(Object.assign(document.createElement("img"), {src: "https://elsewhere.example/x.png"}))`,
-		"a script":                `document.body.append(Object.assign(document.createElement("script"), {textContent: "document.title = 'taken'"}))`,
-		"a style":                 `document.body.append(Object.assign(document.createElement("style"), {textContent: "main{display:none}"}))`,
-		"a style attribute":       `document.querySelector("main").setAttribute("style", "display:none")`,
+		"a script": `document.body.append(Object.assign(document.createElement("script"), ` +
+			`{textContent: "document.title = 'taken'"}))`,
+		"a style":           `document.body.append(Object.assign(document.createElement("style"), {textContent: "main{display:none}"}))`,
+		"a style attribute": `document.querySelector("main").setAttribute("style", "display:none")`,
 	} {
 		t.Run(what, func(t *testing.T) {
 			p := b.open(t, url, screens()[0])

@@ -38,7 +38,9 @@ func (h *house) changes() {
 	}
 	h.ingress("outside", "nginx", "www.example.com", "10.1.0.70")
 	for object, want := range map[string]string{
-		"ingress/default/outside": "in no zone", "ingress/default/nothing": "ingress/default/nothing does not exist", "www.example.com": "in no zone",
+		"ingress/default/outside": "in no zone",
+		"ingress/default/nothing": "ingress/default/nothing does not exist",
+		"www.example.com":         "in no zone",
 	} {
 		if _, err := h.explain(object, "--wait=1h"); err == nil || !strings.Contains(err.Error(), want) {
 			h.Errorf("explain %s: %v, want at once that it says %q", object, err, want)

@@ -50,7 +50,8 @@ func (h *house) survives() {
 // replaceCoreDNS deletes one replica of the central CoreDNS, as a drain does.
 func (h *house) replaceCoreDNS() {
 	h.Helper()
-	pods, err := h.api.CoreV1().Pods(release.Center).List(h.Context(), metav1.ListOptions{LabelSelector: "app.kubernetes.io/component=coredns"})
+	pods, err := h.api.CoreV1().Pods(release.Center).List(h.Context(),
+		metav1.ListOptions{LabelSelector: "app.kubernetes.io/component=coredns"})
 	h.must(err)
 	if len(pods.Items) != 2 {
 		h.Fatalf("%d replicas of CoreDNS, want 2", len(pods.Items))
@@ -63,7 +64,9 @@ func (h *house) replaceCoreDNS() {
 func (h *house) reloads() {
 	before := h.pod(release.Spoke, "webhook")
 	const other = "203.0.113.20"
-	_, err := h.Helm(h.Context(), h.Args("upgrade", h.scenarios[release.Spoke], "--set-json", fmt.Sprintf(`webhook.config.targets.hub.static=[%q]`, other))...)
+	_, err := h.Helm(
+		h.Context(), h.Args("upgrade", h.scenarios[release.Spoke], "--set-json", fmt.Sprintf(`webhook.config.targets.hub.static=[%q]`, other))...,
+	)
 	h.must(err)
 	h.answers(h.Public.Addr, shop, "A", other)
 	h.answers(h.central(), shop, "A", "10.1.0.10")
@@ -92,7 +95,8 @@ func (h *house) failsOver() {
 	first, err := leader(h.Context())
 	h.must(err)
 	before, _ := state(h.Context())
-	pods, err := h.api.CoreV1().Pods(release.Home).List(h.Context(), metav1.ListOptions{LabelSelector: "app.kubernetes.io/name=spokedns-ipcontroller"})
+	pods, err := h.api.CoreV1().Pods(release.Home).List(h.Context(),
+		metav1.ListOptions{LabelSelector: "app.kubernetes.io/name=spokedns-ipcontroller"})
 	h.must(err)
 	var names []string
 	for _, pod := range pods.Items {

@@ -27,7 +27,9 @@ func (h *house) forwards() {
 	before := h.corefile()
 	stop := h.askInPod()
 
-	_, err = h.Helm(h.Context(), h.Args("upgrade", h.scenarios[release.Center], "--set-json", `corednsconfig.forwardings.landscape.mode="Apply"`)...)
+	_, err = h.Helm(
+		h.Context(), h.Args("upgrade", h.scenarios[release.Center], "--set-json", `corednsconfig.forwardings.landscape.mode="Apply"`)...,
+	)
 	h.must(err)
 	h.eventually(func(ctx context.Context) error {
 		ready, err := h.Kubectl(ctx, "get", "dnsforwarding", "landscape", "--output=jsonpath={.status.ready}")
@@ -68,7 +70,8 @@ func (h *house) askInPod() (stop func() cluster.Tally) {
 	kubectl, err := stack.Tool("kubectl")
 	h.must(err)
 	const pod = "asking"
-	cmd := exec.CommandContext(h.Context(), kubectl, "--kubeconfig", h.Cluster.Kubeconfig, "run", pod, "--namespace=default", "--image="+lookupsRef,
+	cmd := exec.CommandContext(h.Context(), kubectl, "--kubeconfig", h.Cluster.Kubeconfig,
+		"run", pod, "--namespace=default", "--image="+lookupsRef,
 		"--restart=Never", "--stdin", "--quiet", "--pod-running-timeout=2m", "--", leastLookups,
 		h.Cluster.DNSIP.String()+":53", "kubernetes.default.svc."+cluster.Domain, "kube-dns.kube-system.svc."+cluster.Domain)
 	in, err := cmd.StdinPipe()

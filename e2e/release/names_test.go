@@ -70,7 +70,10 @@ func (h *house) asked(namespace, service string) string {
 func (h *house) publishes() {
 	h.ingress("admin", "nginx-internal", "admin.example.org", "10.1.0.11")
 	h.ingress("camera", "nginx", camera, "10.1.0.12")
-	h.must(h.Apply(h.Context(), "{apiVersion: v1, kind: Service, metadata: {name: bank, namespace: default}, spec: {type: LoadBalancer, ports: [{port: 80}]}}"))
+	h.must(h.Apply(
+		h.Context(),
+		"{apiVersion: v1, kind: Service, metadata: {name: bank, namespace: default}, spec: {type: LoadBalancer, ports: [{port: 80}]}}",
+	))
 	h.must(h.Address(h.Context(), "default", "service/bank", "10.2.0.10"))
 
 	public := append(h.inside("public-dns"), h.Public.Addr, h.OnPremises.Addr)

@@ -30,7 +30,8 @@ func (h *house) outlasts() {
 			h.fresh("delete", "pod", "public-dns-0")
 		}},
 		{"all get another version of BIND", func() {
-			_, err := h.Helm(h.Context(), h.Args("upgrade", scenario, "--set-json", fmt.Sprintf(`publicDNS.image={"repository":%q,"tag":%q}`, image[0], image[1]))...)
+			_, err := h.Helm(h.Context(), h.Args("upgrade", scenario,
+				"--set-json", fmt.Sprintf(`publicDNS.image={"repository":%q,"tag":%q}`, image[0], image[1]))...)
 			h.must(err)
 		}},
 		{"and the one before again", func() {
@@ -96,7 +97,8 @@ spec:
   nodeAffinity: {required: {nodeSelectorTerms: [{matchExpressions: [{key: kubernetes.io/hostname, operator: In, values: [%s]}]}]}}
 `, dir, h.Cluster.Name)))
 	_, err := h.Helm(h.Context(), "install", "tiny", filepath.Join(stack.Root(), "charts", "nameserver"), "--namespace", release.Fresh,
-		"--set", "replicas=1,storage.storageClassName=tiny", "--set-json", `zones={"tiny.example":{"nameServers":[{"hostname":"ns1.example.net"}]}}`)
+		"--set", "replicas=1,storage.storageClassName=tiny",
+		"--set-json", `zones={"tiny.example":{"nameServers":[{"hostname":"ns1.example.net"}]}}`)
 	h.must(err)
 	record := func(name, typ, value string) {
 		h.must(h.Apply(h.Context(), fmt.Sprintf("apiVersion: dns.spokedns.io/v1alpha1\nkind: DNSRecord\nmetadata: {name: %s, namespace: %s}\n"+
@@ -125,5 +127,6 @@ spec:
 	h.fresh("delete", "dnszone", "--selector=dns.spokedns.io/nameserver=tiny-nameserver")
 	_, err = h.Helm(h.Context(), "uninstall", "tiny", "--namespace", release.Fresh)
 	h.must(err)
-	h.fresh("delete", "dnsrecord/before", "dnsrecord/large", "secret/tiny-nameserver-tsig", "secret/tiny-nameserver-control", "pvc/zones-tiny-nameserver-0", "pv/tiny")
+	h.fresh("delete", "dnsrecord/before", "dnsrecord/large", "secret/tiny-nameserver-tsig",
+		"secret/tiny-nameserver-control", "pvc/zones-tiny-nameserver-0", "pv/tiny")
 }

@@ -144,7 +144,8 @@ func (h *House) StartServers(ctx context.Context) (err error) {
 	if h.Public, err = h.Named(ctx, stack.NamedConfig{Name: "public", Zones: []string{"example.org", AddedZone}, Host: host}); err != nil {
 		return err
 	}
-	if h.OnPremises, err = h.Named(ctx, stack.NamedConfig{Name: "on-premises", Zones: []string{"example.org"}, Host: host, TLS: true}); err != nil {
+	h.OnPremises, err = h.Named(ctx, stack.NamedConfig{Name: "on-premises", Zones: []string{"example.org"}, Host: host, TLS: true})
+	if err != nil {
 		return err
 	}
 	h.PowerDNS, err = h.Stack.PowerDNS(ctx, host, "example.org")
@@ -199,7 +200,8 @@ func (h *House) Secret(ctx context.Context, namespace, name string, files map[st
 	for _, key := range slices.Sorted(maps.Keys(files)) {
 		fmt.Fprintf(&data, "  %q: %s\n", key, base64.StdEncoding.EncodeToString(files[key]))
 	}
-	return h.Apply(ctx, fmt.Sprintf("apiVersion: v1\nkind: Secret\nmetadata: {name: %s, namespace: %s}\ndata:\n%s", name, namespace, data.String()))
+	return h.Apply(ctx, fmt.Sprintf("apiVersion: v1\nkind: Secret\nmetadata: {name: %s, namespace: %s}\ndata:\n%s",
+		name, namespace, data.String()))
 }
 
 // Address gives an Ingress or a LoadBalancer Service an address, as a cloud would: object is "ingress/shop".

@@ -38,7 +38,8 @@ func (h *house) takesOver() {
 			return err
 		})
 		began := time.Now()
-		_, err := h.Kubectl(h.Context(), append([]string{"delete", "pod", leader, "--wait=false", "--namespace", release.OnPremises}, c.grace...)...)
+		_, err := h.Kubectl(h.Context(),
+			append([]string{"delete", "pod", leader, "--wait=false", "--namespace", release.OnPremises}, c.grace...)...)
 		h.must(err)
 		host := fmt.Sprintf("after%d", i)
 		h.ingress(host, "nginx", host+".example.org", "10.1.0.30")
@@ -53,7 +54,8 @@ func (h *house) takesOver() {
 // standsBy looks at both pods: each says the same of a name, and external-dns has nothing to complain about in either.
 func (h *house) standsBy() {
 	time.Sleep(15 * time.Second) // longer than a request of external-dns waits by itself
-	pods, err := h.api.CoreV1().Pods(release.OnPremises).List(h.Context(), metav1.ListOptions{LabelSelector: "app.kubernetes.io/name=spokedns-webhook"})
+	pods, err := h.api.CoreV1().Pods(release.OnPremises).List(h.Context(),
+		metav1.ListOptions{LabelSelector: "app.kubernetes.io/name=spokedns-webhook"})
 	h.must(err)
 	for _, pod := range pods.Items {
 		in := []string{"--namespace", release.OnPremises, pod.Name}
@@ -95,7 +97,8 @@ func (h *house) provides() {
 	h.must(err)
 	h.ingress("arrives", "nginx", "arrives.example.org", "10.1.0.32")
 	h.answers(h.PowerDNS.Addr, "arrives.example.org", "A", hub)
-	h.Logf("the new pod writes %s after the old one was told to end, and %s after helm began", time.Since(told).Round(100*time.Millisecond), time.Since(began).Round(100*time.Millisecond))
+	h.Logf("the new pod writes %s after the old one was told to end, and %s after helm began",
+		time.Since(told).Round(100*time.Millisecond), time.Since(began).Round(100*time.Millisecond))
 	h.answers(h.PowerDNS.Addr, "leaves.example.org", "A")
 	h.ready(release.PowerDNS)
 	h.flawless("PowerDNS", h.stop(asking))

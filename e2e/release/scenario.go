@@ -57,7 +57,8 @@ func (h *House) Scenarios(gandi string, authority []byte) []Scenario {
 		{Center, "landscape-center", []string{
 			`centralDNS.tls.certManager.enabled=false`,
 			`centralDNS.landscape.zones=["openmcp.cluster","org"]`, // a cluster's zone lies below one of them
-			`centralDNS.landscape.clusters=[{"name":"workload01","zones":["workload01.openmcp.cluster"]},{"name":"spoke-1","zones":["example.org"]}]`,
+			`centralDNS.landscape.clusters=[{"name":"workload01","zones":["workload01.openmcp.cluster"]},` +
+				`{"name":"spoke-1","zones":["example.org"]}]`,
 			`centralDNS.setup.passwordsSecret="passwords"`,
 		}, h.centerSecrets},
 		{Workload, "landscape-cluster", []string{`webhook.config.views[0].backend.etcd.endpoints=` + etcd}, func(ctx context.Context) error {
@@ -67,12 +68,17 @@ func (h *House) Scenarios(gandi string, authority []byte) []Scenario {
 			fmt.Sprintf(`webhook.config.views[0].backend.rfc2136.servers=[%q]`, h.Public.Addr),
 			`webhook.config.views[1].backend.etcd.endpoints=` + etcd,
 			fmt.Sprintf(`webhook.config.views[1].backend.etcd.username=%q`, spokeUser),
-			`webhook.config.views[1].backend.etcd.tls={"caFile":"/etc/etcd-client/ca.crt","certFile":"/etc/etcd-client/tls.crt","keyFile":"/etc/etcd-client/tls.key"}`,
+			`webhook.config.views[1].backend.etcd.tls={"caFile":"/etc/etcd-client/ca.crt",` +
+				`"certFile":"/etc/etcd-client/tls.crt","keyFile":"/etc/etcd-client/tls.key"}`,
 		}, h.spokeSecrets},
-		{OnPremises, "bind-on-premises", []string{fmt.Sprintf(`webhook.config.views[0].backend.rfc2136.servers=[%q]`, h.OnPremises.TLSAddr)}, h.onPremisesSecrets},
-		{PowerDNS, "powerdns", []string{fmt.Sprintf(`webhook.providers.pdns.args=["--pdns-server=%s"]`, h.PowerDNS.API)}, func(ctx context.Context) error {
-			return h.Secret(ctx, PowerDNS, "powerdns", map[string][]byte{"key": []byte(h.PowerDNS.APIKey)})
-		}},
+		{
+			OnPremises, "bind-on-premises", []string{fmt.Sprintf(`webhook.config.views[0].backend.rfc2136.servers=[%q]`, h.OnPremises.TLSAddr)},
+			h.onPremisesSecrets,
+		},
+		{PowerDNS, "powerdns", []string{fmt.Sprintf(`webhook.providers.pdns.args=["--pdns-server=%s"]`, h.PowerDNS.API)},
+			func(ctx context.Context) error {
+				return h.Secret(ctx, PowerDNS, "powerdns", map[string][]byte{"key": []byte(h.PowerDNS.APIKey)})
+			}},
 		{Home, "changing-address", []string{
 			`webhook.externalDNS.sources=["ingress"]`, // the definition of DNSEndpoint is external-dns's own
 			fmt.Sprintf(`webhook.config.views[0].backend.gandi.endpoint=%q`, gandi),

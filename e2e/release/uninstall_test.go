@@ -21,7 +21,9 @@ func (h *house) uninstalls() {
 	stays := map[string][]string{ // docs/install.md, "Uninstalling"
 		release.Center: {
 			"leases.coordination.k8s.io spokedns-corednsconfig",
-			"persistentvolumeclaims data-dns-central-dns-etcd-0", "persistentvolumeclaims data-dns-central-dns-etcd-1", "persistentvolumeclaims data-dns-central-dns-etcd-2",
+			"persistentvolumeclaims data-dns-central-dns-etcd-0",
+			"persistentvolumeclaims data-dns-central-dns-etcd-1",
+			"persistentvolumeclaims data-dns-central-dns-etcd-2",
 			"secrets dns-central-dns-coredns", "secrets dns-central-dns-etcd", "secrets dns-central-dns-root", "secrets passwords",
 		},
 		release.Workload:   {"leases.coordination.k8s.io dns-webhook", "secrets etcd-client"},
@@ -30,10 +32,17 @@ func (h *house) uninstalls() {
 		release.PowerDNS:   {"leases.coordination.k8s.io dns-webhook", "secrets powerdns"},
 		release.Fresh: {
 			"leases.coordination.k8s.io dns-webhook",
-			"leases.coordination.k8s.io spokedns-zonecontroller", "persistentvolumeclaims zones-internal-dns-0", "persistentvolumeclaims zones-internal-dns-1", "persistentvolumeclaims zones-public-dns-0", "persistentvolumeclaims zones-public-dns-1",
+			"leases.coordination.k8s.io spokedns-zonecontroller",
+			"persistentvolumeclaims zones-internal-dns-0",
+			"persistentvolumeclaims zones-internal-dns-1",
+			"persistentvolumeclaims zones-public-dns-0",
+			"persistentvolumeclaims zones-public-dns-1",
 			"secrets internal-dns-control", "secrets internal-dns-tsig", "secrets public-dns-control", "secrets public-dns-tsig",
 		},
-		release.Home: {"configmaps spokedns-wan-ip", "leases.coordination.k8s.io dns-webhook", "leases.coordination.k8s.io spokedns-ipcontroller", "secrets gandi"},
+		release.Home: {
+			"configmaps spokedns-wan-ip", "leases.coordination.k8s.io dns-webhook", "leases.coordination.k8s.io spokedns-ipcontroller",
+			"secrets gandi",
+		},
 	}
 	_, err := h.Helm(h.Context(), h.Args("upgrade", h.scenarios[release.OnPremises], "--set", "webhook.drain=true", "--wait")...)
 	h.must(err)
@@ -41,7 +50,8 @@ func (h *house) uninstalls() {
 	for _, namespace := range slices.Backward(h.order) {
 		_, err := h.Helm(h.Context(), "uninstall", release.Release, "--ignore-not-found", "--namespace", namespace)
 		h.must(err)
-		_, err = h.Kubectl(h.Context(), "delete", "configmaps", "--selector=dns.spokedns.io/ledger-of", "--namespace", namespace) // docs/zones.md, "Uninstalling"
+		// docs/zones.md, "Uninstalling"
+		_, err = h.Kubectl(h.Context(), "delete", "configmaps", "--selector=dns.spokedns.io/ledger-of", "--namespace", namespace)
 		h.must(err)
 		want := append([]string{"configmaps kube-root-ca.crt", "serviceaccounts default"}, stays[namespace]...)
 		slices.Sort(want)

@@ -100,7 +100,8 @@ func (h *house) renewDefinitions() {
 
 // kinds are records of each type, as DNSRecords have them.
 var kinds = map[string]string{
-	"A": "10.4.0.1", "AAAA": "2001:db8::4", "CNAME": "www.example.net.", "MX": "10 mail.example.net.", "TXT": "v=spf1 -all", "SRV": "0 5 5060 sip.example.net.",
+	"A": "10.4.0.1", "AAAA": "2001:db8::4", "CNAME": "www.example.net.", "MX": "10 mail.example.net.",
+	"TXT": "v=spf1 -all", "SRV": "0 5 5060 sip.example.net.",
 	"CAA": `0 issue "ca.example"`, "NS": "ns1.example.net.",
 }
 

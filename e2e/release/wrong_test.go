@@ -41,7 +41,8 @@ func (h *house) refuses() {
 	says(err, out, "PrometheusRule", "ServiceMonitor")
 
 	// A source whose kinds are not there: helm warns.
-	out, err = h.Helm(h.Context(), h.Args("upgrade", spoke, "--dry-run=server", "--set-json", `webhook.externalDNS.sources=["ingress","gateway-httproute"]`)...)
+	out, err = h.Helm(h.Context(),
+		h.Args("upgrade", spoke, "--dry-run=server", "--set-json", `webhook.externalDNS.sources=["ingress","gateway-httproute"]`)...)
 	h.must(err)
 	says(nil, out, "WARNING", "gateway-httproute (gateway.networking.k8s.io/v1/HTTPRoute)")
 	out, err = h.Helm(h.Context(), h.Args("upgrade", spoke, "--dry-run=server")...)
@@ -106,7 +107,8 @@ func (h *house) wrongView() {
 func (h *house) event(namespace, reason string, words ...string) {
 	h.Helper()
 	h.eventually(func(ctx context.Context) error {
-		events, err := h.api.CoreV1().Events(namespace).List(ctx, metav1.ListOptions{FieldSelector: "involvedObject.kind=Pod,type=Warning,reason=" + reason})
+		events, err := h.api.CoreV1().Events(namespace).List(ctx,
+			metav1.ListOptions{FieldSelector: "involvedObject.kind=Pod,type=Warning,reason=" + reason})
 		if err != nil {
 			return err
 		}

@@ -46,7 +46,9 @@ func newHouse(t *testing.T) *house {
 		t.Fatal(err)
 	}
 	h.rights = account(t, h.Config, h.api, "corednsconfig", slices.Concat(dialect.ReadRights(),
-		dialect.WriteRights(dialect.Corefile, false), dialect.WriteRights(dialect.CustomConfigMap, false), []dialect.Right{inSystem(rollout.Rules())}))
+		dialect.WriteRights(dialect.Corefile, false),
+		dialect.WriteRights(dialect.CustomConfigMap, false),
+		[]dialect.Right{inSystem(rollout.Rules())}))
 	// The node's resolver, so that other names are refused at once.
 	startUpstream(t, netip.AddrPortFrom(h.HostIP, 53), nil)
 	h.upstream = startUpstream(t, netip.AddrPortFrom(h.HostIP, 10053), map[string]string{"app.w1." + baseDomain: "172.18.201.1"})
@@ -179,7 +181,8 @@ func newEngine(t *testing.T, opts rollout.Options) *rollout.Engine {
 }
 
 func show(r rollout.Report) string {
-	text := fmt.Sprintf("dialect %s, hash %.16s…, %d of %d replicas, RTT %s, changed %t, drifted %t, rolled back %q, converged %s, restored %s",
+	text := fmt.Sprintf("dialect %s, hash %.16s…, %d of %d replicas, RTT %s, "+
+		"changed %t, drifted %t, rolled back %q, converged %s, restored %s",
 		r.Dialect, r.Hash, r.LoadedReplicas, r.Replicas, r.RTT, r.Changed, r.Drifted, r.RolledBack, r.Converged, r.Restored)
 	for _, c := range r.Conditions {
 		text += fmt.Sprintf("\n  %-9s %-7s %-18s %s", c.Type, c.Status, c.Reason, c.Message)
@@ -258,7 +261,8 @@ func (h *house) clientsFail(t *testing.T) {
 	port := func(target string) {
 		t.Helper()
 		patch := `[{"op":"replace","path":"/spec/ports/0/targetPort","value":` + target + `}]`
-		if _, err := h.Kubectl(t.Context(), "", "--namespace", "kube-system", "patch", "service", "kube-dns", "--type=json", "--patch", patch); err != nil {
+		_, err := h.Kubectl(t.Context(), "", "--namespace", "kube-system", "patch", "service", "kube-dns", "--type=json", "--patch", patch)
+		if err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -270,7 +274,12 @@ func (h *house) clientsFail(t *testing.T) {
 		t.Fatalf("%v\n%s", err, show(r))
 	}
 	t.Log(show(r))
-	want(t, r, map[string]string{rollout.Applied: "True", rollout.Loaded: "True", rollout.Resolving: "False/ClientsFailing", rollout.Degraded: "False"})
+	want(t, r, map[string]string{
+		rollout.Applied:   "True",
+		rollout.Loaded:    "True",
+		rollout.Resolving: "False/ClientsFailing",
+		rollout.Degraded:  "False",
+	})
 	if r, err = e.Check(t.Context(), h.cluster(), h.wish()); err != nil {
 		t.Fatal(err)
 	}

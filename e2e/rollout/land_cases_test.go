@@ -65,11 +65,17 @@ func (l *land) outage(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	want(t, r, map[string]string{rollout.Resolving: "False/UpstreamsFailing", rollout.Degraded: "False", rollout.Applied: "True", rollout.Loaded: "True"})
+	want(t, r, map[string]string{
+		rollout.Resolving: "False/UpstreamsFailing",
+		rollout.Degraded:  "False",
+		rollout.Applied:   "True",
+		rollout.Loaded:    "True",
+	})
 	if r = l.apply(t, e, w); r.Changed || r.RolledBack != "" || l.corefile(t) != before {
 		t.Errorf("the outage led to an edit: %s", show(r))
 	}
-	l.upstream = startUpstream(l.t, l.upstream.addr, map[string]string{"app.w1." + baseDomain: "172.18.201.1", "other.w1." + baseDomain: "172.18.201.2"})
+	l.upstream = startUpstream(l.t, l.upstream.addr,
+		map[string]string{"app.w1." + baseDomain: "172.18.201.1", "other.w1." + baseDomain: "172.18.201.2"})
 	err = stack.Eventually(t.Context(), stack.Patience, func(ctx context.Context) error {
 		r, err := e.Check(ctx, l.cluster(), w)
 		if err == nil && !r.Is(rollout.Resolving) {
@@ -168,7 +174,8 @@ func (l *land) reverted(t *testing.T) {
 	r := l.apply(t, l.engine(t, opts), l.wish())
 	t.Log(r.Condition(rollout.Conflict).Message)
 	want(t, r, map[string]string{rollout.Conflict: "True", rollout.Applied: "False/GivenWay", rollout.Degraded: "False"})
-	if r.Changed || l.corefile(t) != l.original || !strings.Contains(r.Condition(rollout.Conflict).Message, "addon-manager") || conflicts != 1 {
+	if r.Changed || l.corefile(t) != l.original ||
+		!strings.Contains(r.Condition(rollout.Conflict).Message, "addon-manager") || conflicts != 1 {
 		t.Errorf("want it left alone and named, once: %d conflicts, %s", conflicts, show(r))
 	}
 	if r = l.apply(t, l.engine(t, opts), l.wish()); r.Changed || !r.Is(rollout.Conflict) || conflicts != 1 {

@@ -109,13 +109,17 @@ func (l *land) install(t *testing.T) {
 	meta := metav1.ObjectMeta{Namespace: "kube-system", Name: "coredns"}
 	dns := metav1.ObjectMeta{Namespace: "kube-system", Name: "kube-dns", Labels: map[string]string{"k8s-app": "kube-dns"}}
 	core := l.api.CoreV1()
-	_, err := core.Namespaces().Create(t.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "kube-system"}}, metav1.CreateOptions{})
+	_, err := core.Namespaces().Create(t.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "kube-system"}},
+		metav1.CreateOptions{})
 	if err != nil && !apierrors.IsAlreadyExists(err) {
 		t.Fatal(err)
 	}
 	_, err = core.Services("kube-system").Create(t.Context(), &corev1.Service{ObjectMeta: dns, Spec: corev1.ServiceSpec{
 		ClusterIP: "10.96.0.10", Selector: dns.Labels,
-		Ports: []corev1.ServicePort{{Name: "dns", Port: 53, Protocol: corev1.ProtocolUDP}, {Name: "dns-tcp", Port: 53, Protocol: corev1.ProtocolTCP}},
+		Ports: []corev1.ServicePort{
+			{Name: "dns", Port: 53, Protocol: corev1.ProtocolUDP},
+			{Name: "dns-tcp", Port: 53, Protocol: corev1.ProtocolTCP},
+		},
 	}}, metav1.CreateOptions{})
 	if err != nil {
 		t.Fatal(err)
@@ -124,7 +128,8 @@ func (l *land) install(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, err = core.ConfigMaps("kube-system").Create(t.Context(), &corev1.ConfigMap{ObjectMeta: meta, Data: map[string]string{"Corefile": l.original}},
+	_, err = core.ConfigMaps("kube-system").Create(t.Context(),
+		&corev1.ConfigMap{ObjectMeta: meta, Data: map[string]string{"Corefile": l.original}},
 		metav1.CreateOptions{FieldManager: "kubeadm"})
 	if err != nil {
 		t.Fatal(err)
@@ -137,7 +142,9 @@ func (l *land) createPod(ctx context.Context) {
 	_, _ = l.api.CoreV1().Pods("kube-system").Create(ctx, &corev1.Pod{
 		ObjectMeta: metav1.ObjectMeta{
 			Namespace: "kube-system", Name: "coredns-0", Labels: map[string]string{"k8s-app": "kube-dns"},
-			OwnerReferences: []metav1.OwnerReference{{APIVersion: "apps/v1", Kind: "ReplicaSet", Name: "coredns", UID: "1", Controller: &controlled}},
+			OwnerReferences: []metav1.OwnerReference{
+				{APIVersion: "apps/v1", Kind: "ReplicaSet", Name: "coredns", UID: "1", Controller: &controlled},
+			},
 		},
 		Spec: corev1.PodSpec{
 			ServiceAccountName: "coredns",
@@ -228,7 +235,8 @@ func (l *land) start(ctx context.Context) error {
 		_, err := stack.Query(ctx, l.addr(), "kubernetes.default.svc.cluster.local", "A")
 		return err
 	}
-	l.coredns, err = l.stack.Start(ctx, fmt.Sprintf("coredns-%d", l.starts), ready, exec.Command(program, "-conf", filepath.Join(l.dir, "Corefile")))
+	l.coredns, err = l.stack.Start(ctx, fmt.Sprintf("coredns-%d", l.starts),
+		ready, exec.Command(program, "-conf", filepath.Join(l.dir, "Corefile")))
 	return err
 }
 

@@ -27,14 +27,16 @@ func inSystem(rules ...[]rbacv1.PolicyRule) dialect.Right {
 func account(t *testing.T, server *rest.Config, api kubernetes.Interface, name string, rights []dialect.Right) *rest.Config {
 	t.Helper()
 	account := rbacv1.Subject{Kind: "ServiceAccount", Namespace: "default", Name: name}
-	_, err := api.CoreV1().ServiceAccounts(account.Namespace).Create(t.Context(), &corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Name: name}}, metav1.CreateOptions{})
+	_, err := api.CoreV1().ServiceAccounts(account.Namespace).Create(t.Context(),
+		&corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Name: name}}, metav1.CreateOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	for i, right := range rights {
 		meta := metav1.ObjectMeta{Name: fmt.Sprintf("%s-%d", name, i), Namespace: right.Namespace}
 		if right.Namespace == "" {
-			_, err = api.RbacV1().ClusterRoles().Create(t.Context(), &rbacv1.ClusterRole{ObjectMeta: meta, Rules: right.Rules}, metav1.CreateOptions{})
+			_, err = api.RbacV1().ClusterRoles().Create(t.Context(),
+				&rbacv1.ClusterRole{ObjectMeta: meta, Rules: right.Rules}, metav1.CreateOptions{})
 			if err == nil {
 				_, err = api.RbacV1().ClusterRoleBindings().Create(t.Context(), &rbacv1.ClusterRoleBinding{
 					ObjectMeta: meta, Subjects: []rbacv1.Subject{account},
@@ -42,7 +44,8 @@ func account(t *testing.T, server *rest.Config, api kubernetes.Interface, name s
 				}, metav1.CreateOptions{})
 			}
 		} else {
-			_, err = api.RbacV1().Roles(right.Namespace).Create(t.Context(), &rbacv1.Role{ObjectMeta: meta, Rules: right.Rules}, metav1.CreateOptions{})
+			_, err = api.RbacV1().Roles(right.Namespace).Create(t.Context(),
+				&rbacv1.Role{ObjectMeta: meta, Rules: right.Rules}, metav1.CreateOptions{})
 			if err == nil {
 				_, err = api.RbacV1().RoleBindings(right.Namespace).Create(t.Context(), &rbacv1.RoleBinding{
 					ObjectMeta: meta, Subjects: []rbacv1.Subject{account},
@@ -54,7 +57,8 @@ func account(t *testing.T, server *rest.Config, api kubernetes.Interface, name s
 			t.Fatal(err)
 		}
 	}
-	token, err := api.CoreV1().ServiceAccounts(account.Namespace).CreateToken(t.Context(), name, &authenticationv1.TokenRequest{}, metav1.CreateOptions{})
+	token, err := api.CoreV1().ServiceAccounts(account.Namespace).CreateToken(t.Context(),
+		name, &authenticationv1.TokenRequest{}, metav1.CreateOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}

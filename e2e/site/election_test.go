@@ -142,11 +142,33 @@ func TestALeaseOfAnotherTime(t *testing.T) {
 	t.Parallel()
 	at := func(d time.Duration) *metav1.MicroTime { return to(metav1.NewMicroTime(time.Now().Add(d))) }
 	for name, spec := range map[string]coordinationv1.LeaseSpec{
-		"in the future":   {HolderIdentity: to("gone"), LeaseDurationSeconds: to(int32(3)), LeaseTransitions: to(int32(7)), RenewTime: at(48 * time.Hour), AcquireTime: at(48 * time.Hour)},
-		"in the far past": {HolderIdentity: to("gone"), LeaseDurationSeconds: to(int32(3)), LeaseTransitions: to(int32(7)), RenewTime: to(metav1.NewMicroTime(time.Unix(0, 0))), AcquireTime: to(metav1.NewMicroTime(time.Unix(0, 0)))},
-		"empty":           {},
-		"no room above":   {HolderIdentity: to("gone"), LeaseDurationSeconds: to(int32(3)), LeaseTransitions: to(int32(1<<31 - 1)), RenewTime: at(0)},
-		"for a lifetime":  {HolderIdentity: to("gone"), LeaseDurationSeconds: to(int32(1<<31 - 1)), LeaseTransitions: to(int32(7)), RenewTime: at(0)},
+		"in the future": {
+			HolderIdentity:       to("gone"),
+			LeaseDurationSeconds: to(int32(3)),
+			LeaseTransitions:     to(int32(7)),
+			RenewTime:            at(48 * time.Hour),
+			AcquireTime:          at(48 * time.Hour),
+		},
+		"in the far past": {
+			HolderIdentity:       to("gone"),
+			LeaseDurationSeconds: to(int32(3)),
+			LeaseTransitions:     to(int32(7)),
+			RenewTime:            to(metav1.NewMicroTime(time.Unix(0, 0))),
+			AcquireTime:          to(metav1.NewMicroTime(time.Unix(0, 0))),
+		},
+		"empty": {},
+		"no room above": {
+			HolderIdentity:       to("gone"),
+			LeaseDurationSeconds: to(int32(3)),
+			LeaseTransitions:     to(int32(1<<31 - 1)),
+			RenewTime:            at(0),
+		},
+		"for a lifetime": {
+			HolderIdentity:       to("gone"),
+			LeaseDurationSeconds: to(int32(1<<31 - 1)),
+			LeaseTransitions:     to(int32(7)),
+			RenewTime:            at(0),
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

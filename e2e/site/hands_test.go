@@ -38,11 +38,12 @@ func (h *home) readerOf(plain bool) *reader {
 	cfg, err := stack.ConfigFor(account)
 	h.must(err)
 	r := &reader{}
-	r.Reader, err = wanip.NewReader(wanip.ReaderConfig{Client: cfg, Namespace: h.ns, Plain: plain, Logger: slog.New(slog.DiscardHandler), Changed: func() {
-		r.mu.Lock()
-		defer r.mu.Unlock()
-		r.believed = append(r.believed, r.Snapshot(time.Now()).IPv4)
-	}})
+	r.Reader, err = wanip.NewReader(wanip.ReaderConfig{Client: cfg, Namespace: h.ns,
+		Plain: plain, Logger: slog.New(slog.DiscardHandler), Changed: func() {
+			r.mu.Lock()
+			defer r.mu.Unlock()
+			r.believed = append(r.believed, r.Snapshot(time.Now()).IPv4)
+		}})
 	h.must(err)
 	done := make(chan struct{})
 	ctx, stop := context.WithCancel(h.ctx)
@@ -107,7 +108,8 @@ func TestTheConfigMapOfESDDNSIsTakenOver(t *testing.T) {
 	h := newHome(t, stack.SiteConfig{})
 	now := time.Now().UTC().Format("2006-01-02T15:04:05.000000")
 	_, err := h.client.CoreV1().ConfigMaps(h.ns).Create(h.ctx, &corev1.ConfigMap{
-		ObjectMeta: metav1.ObjectMeta{Name: wanip.DefaultName}, Data: map[string]string{"current_ip": first.String(), "timestamp": now, "detected_at": now},
+		ObjectMeta: metav1.ObjectMeta{Name: wanip.DefaultName},
+		Data:       map[string]string{"current_ip": first.String(), "timestamp": now, "detected_at": now},
 	}, metav1.CreateOptions{})
 	h.must(err)
 	r := h.readerOf(true)

@@ -107,17 +107,21 @@ func TestBrokenSources(t *testing.T) {
 		spoil func(h *home, which ...int)
 		kind  string // of the error, in metrics
 	}{
-		"down":                     {nil, func(h *home, which ...int) { h.site.Down(which...) }, "no-answer"},
-		"slow":                     {nil, func(h *home, which ...int) { h.site.Slow(time.Minute, which...) }, "no-answer"},
-		"redirects":                {web, func(h *home, which ...int) { h.site.Answer(say(302, "", "Location", liar(h)), which...) }, "refused"},
-		"moved for ever":           {web, func(h *home, which ...int) { h.site.Answer(say(301, lie.String(), "Location", liar(h)), which...) }, "refused"},
-		"captive portal":           {web, func(h *home, which ...int) { h.site.Answer(say(200, page), which...) }, "not-address"},
-		"portal's login":           {web, func(h *home, which ...int) { h.site.Answer(say(511, page), which...) }, "refused"},
-		"private":                  {nil, func(h *home, which ...int) { h.site.Lie(addr("192.168.1.1"), which...) }, "not-public"},
-		"shared space":             {nil, func(h *home, which ...int) { h.site.Lie(addr("100.64.3.4"), which...) }, "not-public"},
-		"documentation":            {nil, func(h *home, which ...int) { h.site.Lie(addr("203.0.113.9"), which...) }, "not-public"},
-		"multicast":                {nil, func(h *home, which ...int) { h.site.Lie(addr("224.0.0.9"), which...) }, "not-public"},
-		"two addresses":            {web, func(h *home, which ...int) { h.site.Answer(say(200, lie.String()+"\n"+first.String()+"\n"), which...) }, "not-address"},
+		"down":      {nil, func(h *home, which ...int) { h.site.Down(which...) }, "no-answer"},
+		"slow":      {nil, func(h *home, which ...int) { h.site.Slow(time.Minute, which...) }, "no-answer"},
+		"redirects": {web, func(h *home, which ...int) { h.site.Answer(say(302, "", "Location", liar(h)), which...) }, "refused"},
+		"moved for ever": {
+			web, func(h *home, which ...int) { h.site.Answer(say(301, lie.String(), "Location", liar(h)), which...) }, "refused",
+		},
+		"captive portal": {web, func(h *home, which ...int) { h.site.Answer(say(200, page), which...) }, "not-address"},
+		"portal's login": {web, func(h *home, which ...int) { h.site.Answer(say(511, page), which...) }, "refused"},
+		"private":        {nil, func(h *home, which ...int) { h.site.Lie(addr("192.168.1.1"), which...) }, "not-public"},
+		"shared space":   {nil, func(h *home, which ...int) { h.site.Lie(addr("100.64.3.4"), which...) }, "not-public"},
+		"documentation":  {nil, func(h *home, which ...int) { h.site.Lie(addr("203.0.113.9"), which...) }, "not-public"},
+		"multicast":      {nil, func(h *home, which ...int) { h.site.Lie(addr("224.0.0.9"), which...) }, "not-public"},
+		"two addresses": {
+			web, func(h *home, which ...int) { h.site.Answer(say(200, lie.String()+"\n"+first.String()+"\n"), which...) }, "not-address",
+		},
 		"an error with an address": {web, func(h *home, which ...int) { h.site.Answer(say(500, lie.String()+"\n"), which...) }, "refused"},
 		"a huge body": {web, func(h *home, which ...int) {
 			h.site.Answer(say(200, lie.String()+strings.Repeat(" ", 8<<20)), which...)

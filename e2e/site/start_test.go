@@ -50,7 +50,8 @@ func TestStart(t *testing.T) {
 		Agree, Asked int
 		Sources      []struct{ Name, Operator, IP, RTT, Error string }
 	}
-	if err := json.Unmarshal([]byte(cm.Data["ipv4_sources"]), &votes); err != nil || votes.Agree != 5 || votes.Asked != 5 || len(votes.Sources) != 5 {
+	if err := json.Unmarshal([]byte(cm.Data["ipv4_sources"]), &votes); err != nil ||
+		votes.Agree != 5 || votes.Asked != 5 || len(votes.Sources) != 5 {
 		t.Errorf("%v: sources %s", err, cm.Data["ipv4_sources"])
 	}
 	for k, s := range votes.Sources {
@@ -59,7 +60,8 @@ func TestStart(t *testing.T) {
 		}
 	}
 	state, err := wanip.Decode(cm)
-	if err != nil || state.Holder != "a" || state.Node != "node-of-a" || state.Epoch < 1 || len(state.History) != 1 || state.History[0].Addr != first {
+	if err != nil || state.Holder != "a" || state.Node != "node-of-a" ||
+		state.Epoch < 1 || len(state.History) != 1 || state.History[0].Addr != first {
 		t.Errorf("%v: %+v", err, state)
 	}
 
@@ -94,8 +96,10 @@ func TestStart(t *testing.T) {
 	kubectl, err := stack.System("kubectl", "kubernetes-client")
 	h.must(err)
 	h.until("kubectl describe", func() error {
-		out, err := exec.Command(kubectl, "--kubeconfig="+h.api.Kubeconfig, "-n", h.ns, "describe", "configmap", wanip.DefaultName).CombinedOutput()
-		if want := "the site's ipv4 address is " + second.String() + ", it was " + first.String(); err == nil && !strings.Contains(string(out), want) {
+		out, err := exec.Command(kubectl, "--kubeconfig="+h.api.Kubeconfig,
+			"-n", h.ns, "describe", "configmap", wanip.DefaultName).CombinedOutput()
+		want := "the site's ipv4 address is " + second.String() + ", it was " + first.String()
+		if err == nil && !strings.Contains(string(out), want) {
 			err = errorText("no " + want + " in:\n" + string(out))
 		}
 		return err

@@ -75,7 +75,9 @@ func TestLife(t *testing.T) {
 
 	t.Log("a server is deselected, and selected again")
 	change(s, zone, func(z *v1alpha1.DNSZone) {
-		z.Spec.ServerSelector.MatchExpressions = []metav1.LabelSelectorRequirement{{Key: "name", Operator: metav1.LabelSelectorOpNotIn, Values: []string{"b", "d"}}}
+		z.Spec.ServerSelector.MatchExpressions = []metav1.LabelSelectorRequirement{
+			{Key: "name", Operator: metav1.LabelSelectorOpNotIn, Values: []string{"b", "d"}},
+		}
 	})
 	s.refused(z, b)
 	s.is(zone, v1alpha1.Ready, "True Serving")

@@ -97,7 +97,9 @@ func TestServersThatReturn(t *testing.T) {
 	s.answers("old."+s.zone, "A", []string{"192.0.2.1"}, a, c)
 	files, err := c.Files("spokedns.")
 	s.must(err)
-	s.rndc(c, "modzone", s.zone, fmt.Sprintf(`{ type secondary; file %q; masterfile-format text; primaries { 127.0.0.1 port 9; }; };`, files[0]))
+	s.rndc(
+		c, "modzone", s.zone, fmt.Sprintf(`{ type secondary; file %q; masterfile-format text; primaries { 127.0.0.1 port 9; }; };`, files[0]),
+	)
 	a.Kill()
 	c.Kill()
 	s.is(zone, v1alpha1.Ready, "False NotServing")
@@ -243,7 +245,8 @@ func (s *site) rndc(b *stack.BIND, args ...string) {
 	program, err := stack.System("rndc", "bind9-utils")
 	s.must(err)
 	file := filepath.Join(b.Dir, "rndc.conf")
-	s.must(os.WriteFile(file, fmt.Appendf(nil, "key %q { algorithm %s; secret %q; };\n", b.ControlKey.Name, b.ControlKey.Algorithm, b.ControlKey.Secret), 0o600))
+	s.must(os.WriteFile(file, fmt.Appendf(nil, "key %q { algorithm %s; secret %q; };\n",
+		b.ControlKey.Name, b.ControlKey.Algorithm, b.ControlKey.Secret), 0o600))
 	host, port, _ := strings.Cut(b.Control, ":")
 	out, err := exec.CommandContext(s.ctx, program, append([]string{"-s", host, "-p", port, "-k", file}, args...)...).CombinedOutput()
 	if err != nil {

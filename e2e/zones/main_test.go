@@ -97,7 +97,8 @@ func start(ctx context.Context, dir string) (err error) {
 	if parts.kubeconfig, err = parts.api.ZoneControllerAccount(ctx, parts.program, home); err != nil {
 		return err
 	}
-	parts.controller, err = parts.stack.ZoneController(ctx, stack.ZoneControllerConfig{Program: parts.program, Kubeconfig: parts.kubeconfig, Namespace: home, Args: []string{"--probe=1s"}})
+	parts.controller, err = parts.stack.ZoneController(ctx,
+		stack.ZoneControllerConfig{Program: parts.program, Kubeconfig: parts.kubeconfig, Namespace: home, Args: []string{"--probe=1s"}})
 	return err
 }
 
@@ -146,7 +147,8 @@ func (s *site) leave() {
 	gone := func(ctx context.Context) error {
 		var zones v1alpha1.DNSZoneList
 		var servers v1alpha1.DNSServerList
-		if err := errors.Join(parts.client.List(ctx, &zones, client.InNamespace(s.ns)), parts.client.List(ctx, &servers, client.InNamespace(s.ns))); err != nil {
+		err := errors.Join(parts.client.List(ctx, &zones, client.InNamespace(s.ns)), parts.client.List(ctx, &servers, client.InNamespace(s.ns)))
+		if err != nil {
 			return err
 		}
 		if n := len(zones.Items) + len(servers.Items); n > 0 {
@@ -256,7 +258,9 @@ func (s *site) dnszone(name, zone string) *v1alpha1.DNSZone {
 		ObjectMeta: metav1.ObjectMeta{Namespace: s.ns, Name: name},
 		Spec: v1alpha1.DNSZoneSpec{
 			ZoneName: zone, TTL: 300,
-			SOA:            v1alpha1.SOA{PrimaryNS: "ns1." + zone, AdminEmail: "hostmaster@example.net", Refresh: 3600, Retry: 600, Expire: 604800, NegativeTTL: 300},
+			SOA: v1alpha1.SOA{
+				PrimaryNS: "ns1." + zone, AdminEmail: "hostmaster@example.net", Refresh: 3600, Retry: 600, Expire: 604800, NegativeTTL: 300,
+			},
 			NameServers:    []v1alpha1.NameServer{{Hostname: "ns1." + zone, IPv4Addresses: []string{"192.0.2.53"}}},
 			ServerSelector: metav1.LabelSelector{MatchLabels: map[string]string{"site": s.ns}},
 		},

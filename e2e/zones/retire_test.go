@@ -28,7 +28,8 @@ func TestRetire(t *testing.T) {
 	s.is(goes, v1alpha1.Ready, "True Serving")
 	s.is(www, v1alpha1.Ready, "True Answered")
 
-	if out, err := exec.CommandContext(s.ctx, parts.program, "retire", "--namespace="+home, "--kubeconfig="+parts.kubeconfig).CombinedOutput(); err != nil {
+	out, err := exec.CommandContext(s.ctx, parts.program, "retire", "--namespace="+home, "--kubeconfig="+parts.kubeconfig).CombinedOutput()
+	if err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
 	parts.controller.Kill() // it has ended already, or is about to
@@ -66,7 +67,9 @@ func (s *site) retiresInADeletedNamespace() {
 	s.must(parts.client.Create(s.ctx, left))
 	s.must(api.CoreV1().Namespaces().Delete(s.ctx, name, metav1.DeleteOptions{}))
 	s.must(parts.client.Delete(s.ctx, left))
-	if out, err := exec.CommandContext(s.ctx, parts.program, "retire", "--namespace="+name, "--kubeconfig="+parts.api.Kubeconfig).CombinedOutput(); err != nil {
+	if out, err := exec.CommandContext(
+		s.ctx, parts.program, "retire", "--namespace="+name, "--kubeconfig="+parts.api.Kubeconfig,
+	).CombinedOutput(); err != nil {
 		s.Fatalf("%v\n%s", err, out)
 	}
 	if err := parts.client.Get(s.ctx, client.ObjectKeyFromObject(left), left); !apierrors.IsNotFound(err) {

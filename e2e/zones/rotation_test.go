@@ -41,17 +41,26 @@ func TestRotation(t *testing.T) {
 		servers = append(servers, b)
 		s.secret(name, b.Key)
 		secret := &corev1.Secret{
-			ObjectMeta: metav1.ObjectMeta{Namespace: s.ns, Name: name + "-rndc", Annotations: map[string]string{v1alpha1.Group + "/key-since": time.Now().Add(-2 * time.Hour).Format(time.RFC3339)}},
+			ObjectMeta: metav1.ObjectMeta{
+				Namespace:   s.ns,
+				Name:        name + "-rndc",
+				Annotations: map[string]string{v1alpha1.Group + "/key-since": time.Now().Add(-2 * time.Hour).Format(time.RFC3339)},
+			},
 			StringData: map[string]string{"key": old.Statement(), "control.conf": text},
 		}
 		s.create(secret)
-		out, err := exec.CommandContext(s.ctx, parts.program, "rights", "--namespace="+home, "--server-namespace="+s.ns, "--rotated-secret=bind0-rndc", "--rotated-secret=bind1-rndc").Output()
+		out, err := exec.CommandContext(s.ctx, parts.program, "rights", "--namespace="+home,
+			"--server-namespace="+s.ns, "--rotated-secret=bind0-rndc", "--rotated-secret=bind1-rndc").Output()
 		s.must(err)
 		s.must(parts.api.ApplyYAML(s.ctx, string(out)))
 		go deliver(s.ctx, secret, file)
 		o := s.server(name, v1alpha1.Primary, b.Addr)
 		o.Spec.TSIG = &v1alpha1.SecretReference{Name: name}
-		o.Spec.Control = &v1alpha1.Control{RNDC: &v1alpha1.RNDC{Address: control, Key: v1alpha1.SecretReference{Name: secret.Name}, RotateAfter: &metav1.Duration{Duration: time.Hour}}}
+		o.Spec.Control = &v1alpha1.Control{RNDC: &v1alpha1.RNDC{
+			Address:     control,
+			Key:         v1alpha1.SecretReference{Name: secret.Name},
+			RotateAfter: &metav1.Duration{Duration: time.Hour},
+		}}
 		s.create(o)
 	}
 	for i, b := range servers {

@@ -29,7 +29,9 @@ func (s *site) tenant(name string) *tenant {
 	s.create(
 		&rbacv1.Role{
 			ObjectMeta: metav1.ObjectMeta{Namespace: t.ns, Name: "dns"},
-			Rules:      []rbacv1.PolicyRule{{APIGroups: []string{v1alpha1.Group}, Resources: []string{"dnszones", "dnsrecords"}, Verbs: []string{"*"}}},
+			Rules: []rbacv1.PolicyRule{
+				{APIGroups: []string{v1alpha1.Group}, Resources: []string{"dnszones", "dnsrecords"}, Verbs: []string{"*"}},
+			},
 		},
 		&rbacv1.RoleBinding{
 			ObjectMeta: metav1.ObjectMeta{Namespace: t.ns, Name: "dns"},
@@ -44,7 +46,10 @@ func (s *site) tenant(name string) *tenant {
 	s.Cleanup(func() {
 		ctx, cancel := context.WithTimeout(context.Background(), patience)
 		defer cancel()
-		if err := errors.Join(t.as.DeleteAllOf(ctx, &v1alpha1.DNSRecord{}, client.InNamespace(t.ns)), t.as.DeleteAllOf(ctx, &v1alpha1.DNSZone{}, client.InNamespace(t.ns))); err != nil {
+		if err := errors.Join(
+			t.as.DeleteAllOf(ctx, &v1alpha1.DNSRecord{}, client.InNamespace(t.ns)),
+			t.as.DeleteAllOf(ctx, &v1alpha1.DNSZone{}, client.InNamespace(t.ns)),
+		); err != nil {
 			s.Error(err)
 		}
 	})
@@ -125,7 +130,9 @@ func TestTenants(t *testing.T) {
 	s.is(own, v1alpha1.Ready, "True Serving")
 	s.is(hijack, v1alpha1.Ready, "True Serving")
 	s.answers("www."+s.zone, "A", nil, a)
-	for _, text := range []string{s.is(www, v1alpha1.Ready, "False HiddenByChildZone"), s.is(zone, v1alpha1.Degraded, "True HiddenByChildZone")} {
+	for _, text := range []string{
+		s.is(www, v1alpha1.Ready, "False HiddenByChildZone"), s.is(zone, v1alpha1.Degraded, "True HiddenByChildZone"),
+	} {
 		if !strings.Contains(text, "DNSZone "+bank.ns+"/www") {
 			t.Error(text)
 		}

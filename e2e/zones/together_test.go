@@ -53,7 +53,8 @@ func TestDuplicate(t *testing.T) {
 func TestRefusedBesideOthers(t *testing.T) {
 	s := newSite(t)
 	a := s.primary("a")
-	v4, v6, mail := s.dnsrecord("shop", "zone", "A", "192.0.2.1"), s.dnsrecord("shop", "zone", "AAAA", "2001:db8::1"), s.dnsrecord("shop", "zone", "MX", "10 mail."+s.zone+".")
+	v4, v6, mail := s.dnsrecord("shop", "zone", "A", "192.0.2.1"), s.dnsrecord("shop", "zone",
+		"AAAA", "2001:db8::1"), s.dnsrecord("shop", "zone", "MX", "10 mail."+s.zone+".")
 	s.create(s.dnszone("zone", s.zone), v4, mail)
 	s.is(v4, v1alpha1.Ready, "True Answered")
 	s.is(mail, v1alpha1.Ready, "False Refused")
@@ -186,7 +187,8 @@ views:
       tsig: {name: %s, algorithm: %s, secret: %q}
 `, a.Addr, b.Addr, a.Key.Name, a.Key.Algorithm, a.Key.Secret)})
 	s.must(err)
-	_, err = s.st.ExternalDNS(s.ctx, stack.ExternalDNSConfig{Cluster: parts.api, WebhookURL: w.Labelled, Sources: []string{"ingress"}, Namespace: s.ns})
+	_, err = s.st.ExternalDNS(s.ctx,
+		stack.ExternalDNSConfig{Cluster: parts.api, WebhookURL: w.Labelled, Sources: []string{"ingress"}, Namespace: s.ns})
 	s.must(err)
 
 	shop := "shop." + s.zone

@@ -54,7 +54,8 @@ func Forwarding(ctx context.Context, root string) (map[string]string, error) {
 	dir := filepath.Join(root, "charts", "corednsconfig")
 	return map[string]string{
 		filepath.Join(dir, "crds", "dnsforwardings.yaml"): string(crd),
-		filepath.Join(dir, "files", "rights.yaml"):        "# What \"corednsconfig rights\" prints: to plan, besides to write, besides to try it in a pod before.\n" + string(text),
+		filepath.Join(dir, "files", "rights.yaml"): "# What \"corednsconfig rights\" prints: " +
+			"to plan, besides to write, besides to try it in a pod before.\n" + string(text),
 	}, nil
 }
 

@@ -69,6 +69,7 @@ func up(ctx context.Context, dir, name string) (*cluster.Cluster, error) {
 		return nil, err
 	}
 	return cluster.Up(ctx, dir, cluster.Options{
-		Name: name, Detached: true, Archives: archives, Images: others, Volumes: 5, // the members of an etcd, or the servers of nothing-yet.yaml and one that lost its own
+		Name: name, Detached: true, Archives: archives, Images: others,
+		Volumes: 5, // the members of an etcd, or the servers of nothing-yet.yaml and one that lost its own
 	})
 }

@@ -63,7 +63,8 @@ func TestAnswersAreJudged(t *testing.T) {
 			switch {
 			case c.wrong == "" && err != nil:
 				t.Errorf("%s: %v", c.what, err)
-			case c.wrong != "" && (!errors.As(err, &mismatch) || mismatch.Key != c.want.Key || !strings.Contains(err.Error(), s.addr) || !strings.Contains(err.Error(), c.wrong)):
+			case c.wrong != "" && (!errors.As(err, &mismatch) || mismatch.Key != c.want.Key ||
+				!strings.Contains(err.Error(), s.addr) || !strings.Contains(err.Error(), c.wrong)):
 				t.Errorf("%s: want a mismatch that says %q, got %v", c.what, c.wrong, err)
 			}
 		}
@@ -146,7 +147,9 @@ func TestNobodyIsThere(t *testing.T) {
 	_, asked := z.SOA(t.Context(), zone)
 	_, _, transferred := z.Transfer(t.Context(), zone)
 	answers := z.Answers(t.Context(), zone, []backend.RRset{set("www", "A", 60, "192.0.2.1"), set("web", "A", 0)})
-	for what, err := range map[string]error{"probe": probed, "SOA": asked, "transfer": transferred, "answer": answers[0], "no answer": answers[1]} {
+	for what, err := range map[string]error{
+		"probe": probed, "SOA": asked, "transfer": transferred, "answer": answers[0], "no answer": answers[1],
+	} {
 		var mismatch *rfc2136.Mismatch
 		if backend.KindOf(err) != backend.Temporary || err == nil || !strings.Contains(err.Error(), s.addr) || errors.As(err, &mismatch) {
 			t.Errorf("%s: want a temporary error, got %v", what, err)

@@ -71,7 +71,9 @@ func TestZonesLeaveAloneWhatIsNotAsBelieved(t *testing.T) {
 		s.write(t, `taken.zone.example. 60 CAA 0 issue "theirs.example"`)
 		s.write(t, `taken2.zone.example. 60 TLSA 3 1 1 abcd`)
 		err := z.Apply(t.Context(), zone, append(create(
-			set("taken", "CAA", 60, `0 issue "ours.example"`), set("taken2", "CNAME", 60, "www.zone.example"), set("free", "CAA", 60, `0 issue "ours.example"`),
+			set("taken", "CAA", 60, `0 issue "ours.example"`),
+			set("taken2", "CNAME", 60, "www.zone.example"),
+			set("free", "CAA", 60, `0 issue "ours.example"`),
 		), backend.Change{Old: &backend.RRset{Key: backend.Key{Name: "gone." + zone, Type: "TLSA"}, Values: []string{"3 1 1 ab"}}}))
 		all := backend.Errors(err)
 		if err == nil || len(all) != 2 {
@@ -82,7 +84,8 @@ func TestZonesLeaveAloneWhatIsNotAsBelieved(t *testing.T) {
 				t.Errorf("want a conflict, got %v", e)
 			}
 		}
-		requireAnswers(t, z, set("taken", "CAA", 60, `0 issue "theirs.example"`), set("taken2", "TLSA", 60, "3 1 1 abcd"), set("free", "CAA", 60, `0 issue "ours.example"`),
+		requireAnswers(t, z, set("taken", "CAA", 60, `0 issue "theirs.example"`),
+			set("taken2", "TLSA", 60, "3 1 1 abcd"), set("free", "CAA", 60, `0 issue "ours.example"`),
 			backend.RRset{Key: backend.Key{Name: "taken2." + zone, Type: "CNAME"}})
 	})
 }
@@ -91,10 +94,12 @@ func TestAliasesComeAndGoInOneStep(t *testing.T) {
 	t.Parallel()
 	onEach(t, func(t *testing.T, s *server) {
 		z := s.open(t)
-		a, caa, cname := set("www", "A", 60, "192.0.2.1"), set("www", "CAA", 60, `0 issue "ca.example"`), set("www", "CNAME", 60, "lb.example.net")
+		a, caa, cname := set("www", "A", 60, "192.0.2.1"), set("www", "CAA",
+			60, `0 issue "ca.example"`), set("www", "CNAME", 60, "lb.example.net")
 		apply(t, z, create(a, caa)...)
 		s.write(t, "www.zone.example. 60 HINFO PC Linux")
-		if err := z.Apply(t.Context(), zone, []backend.Change{{Old: &a}, {Old: &caa}, {New: &cname}}); backend.KindOf(err) != backend.Conflict || err == nil {
+		err := z.Apply(t.Context(), zone, []backend.Change{{Old: &a}, {Old: &caa}, {New: &cname}})
+		if backend.KindOf(err) != backend.Conflict || err == nil {
 			t.Errorf("an alias beside what somebody else wrote: %v", err)
 		}
 		requireAnswers(t, z, a, caa)
@@ -149,7 +154,12 @@ func TestManyZones(t *testing.T) {
 func TestZonesOverTLS(t *testing.T) {
 	t.Parallel()
 	n, _ := startBIND(t, stack.NamedConfig{TLS: true})
-	c := rfc2136.Config{Servers: []string{n.TLSAddr}, Timeout: patience, TSIG: rfc2136.TSIG{Name: n.Key.Name, Secret: n.Key.Secret}, TLS: rfc2136.TLS{Enabled: true}}
+	c := rfc2136.Config{
+		Servers: []string{n.TLSAddr},
+		Timeout: patience,
+		TSIG:    rfc2136.TSIG{Name: n.Key.Name, Secret: n.Key.Secret},
+		TLS:     rfc2136.TLS{Enabled: true},
+	}
 	c.TLS.CAFile = n.CAFile
 	z, err := rfc2136.NewZones(c)
 	if err != nil {

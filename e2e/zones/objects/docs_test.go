@@ -165,13 +165,20 @@ func TestQuickstart(t *testing.T) {
 	for i := range 2 { // the chart is for any version
 		name := fmt.Sprintf("%s-%d", release, i)
 		addr, control := named(t, s, versions[i%len(versions)], name, made)
-		run(t, api, fmt.Sprintf(`kubectl --namespace dns patch dnsserver %s --type=merge --patch='{"spec":{"address":%q,"control":{"rndc":{"address":%q}}}}'`, name, addr, control))
+		run(t, api, fmt.Sprintf(
+			`kubectl --namespace dns patch dnsserver %s --type=merge --patch='{"spec":{"address":%q,"control":{"rndc":{"address":%q}}}}'`,
+			name, addr, control,
+		))
 		addresses = append(addresses, addr)
 	}
 	if _, err := s.ZoneController(ctx, stack.ZoneControllerConfig{Program: program, Kubeconfig: account, Namespace: "dns"}); err != nil {
 		t.Fatal(err)
 	}
-	want := map[string][]string{"www.example.org A": {"192.0.2.80", "192.0.2.81"}, "example.org MX": {"10 mail.example.net", "20 backup.example.net"}, "ns1.example.org A": {"192.0.2.53"}}
+	want := map[string][]string{
+		"www.example.org A": {"192.0.2.80", "192.0.2.81"},
+		"example.org MX":    {"10 mail.example.net", "20 backup.example.net"},
+		"ns1.example.org A": {"192.0.2.53"},
+	}
 	if err := stack.Eventually(ctx, 2*time.Minute, func(ctx context.Context) error {
 		for question, answers := range want {
 			for _, addr := range addresses {
@@ -198,7 +205,8 @@ func TestQuickstart(t *testing.T) {
 // entries are those of a Secret or a ConfigMap.
 func entries(t *testing.T, api *stack.APIServer, resource, name string) map[string]string {
 	t.Helper()
-	u, err := api.Dynamic.Resource(schema.GroupVersionResource{Version: "v1", Resource: resource}).Namespace("dns").Get(t.Context(), name, metav1.GetOptions{})
+	u, err := api.Dynamic.Resource(schema.GroupVersionResource{Version: "v1", Resource: resource}).Namespace("dns").Get(t.Context(),
+		name, metav1.GetOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -230,9 +238,13 @@ func named(t *testing.T, s *stack.Stack, v stack.BINDVersion, name string, files
 		}
 	}
 	here := strings.NewReplacer(
-		"/var/cache/bind", dir, "/etc/nameserver/tsig/key", filepath.Join(dir, "tsig"), "/etc/nameserver/control/control.conf", filepath.Join(dir, "control"),
-		"listen-on port 5353 { any; };", fmt.Sprintf("listen-on port %d { 127.0.0.1; };", ports[0]), "listen-on-v6 port 5353 { any; };", "listen-on-v6 { none; };",
-		"inet * port 9953 allow { any; }", fmt.Sprintf("inet 127.0.0.1 port %d allow { 127.0.0.1; }", ports[1]), "port 9954", fmt.Sprintf("port %d", ports[2]),
+		"/var/cache/bind", dir,
+		"/etc/nameserver/tsig/key", filepath.Join(dir, "tsig"),
+		"/etc/nameserver/control/control.conf", filepath.Join(dir, "control"),
+		"listen-on port 5353 { any; };", fmt.Sprintf("listen-on port %d { 127.0.0.1; };",
+			ports[0]), "listen-on-v6 port 5353 { any; };", "listen-on-v6 { none; };",
+		"inet * port 9953 allow { any; }", fmt.Sprintf("inet 127.0.0.1 port %d allow { 127.0.0.1; }",
+			ports[1]), "port 9954", fmt.Sprintf("port %d", ports[2]),
 		`inet :: port 9953 allow { any; } keys { "control"; };`, "",
 	)
 	for file, text := range files {

@@ -94,7 +94,8 @@ func TestAPI(t *testing.T) {
 						t.Errorf("it says %v\nwithout %q", err, part)
 					}
 				}
-				if strings.Contains(err.Error(), "no such overload") || strings.Contains(err.Error(), "evaluation error") || strings.Contains(err.Error(), "failed rule") {
+				if strings.Contains(err.Error(), "no such overload") || strings.Contains(err.Error(), "evaluation error") ||
+					strings.Contains(err.Error(), "failed rule") {
 					t.Errorf("it says how it judges: %v", err)
 				}
 			})
@@ -149,7 +150,8 @@ func decoded[T any](t *testing.T, manifest string) *T {
 }
 
 func manifest(kind, name, spec string) string {
-	return fmt.Sprintf("apiVersion: dns.spokedns.io/v1alpha1\nkind: %s\nmetadata: {name: %s, namespace: default}\nspec:\n%s", kind, name, indent(spec))
+	return fmt.Sprintf("apiVersion: dns.spokedns.io/v1alpha1\nkind: %s\nmetadata: {name: %s, namespace: default}\nspec:\n%s",
+		kind, name, indent(spec))
 }
 
 func defaults(t *testing.T, api *stack.APIServer) {

@@ -25,7 +25,9 @@ func TestUnknownZonesAreNoEmptyZones(t *testing.T) {
 
 		_, err := p.api.WebhookIdentity(t.Context(), stack.ReadZones())
 		p.must(err)
-		p.says("the API server has no CRD of DNSZones; install it with kubectl apply --server-side -f charts/zonecontroller/crds, or remove zonesFrom")
+		p.says(
+			"the API server has no CRD of DNSZones; install it with kubectl apply --server-side -f charts/zonecontroller/crds, or remove zonesFrom",
+		)
 		p.pass(3)
 	})
 	p.must(p.api.ApplyCRDs(t.Context(), zoneDefinition()))

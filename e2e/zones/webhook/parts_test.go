@@ -67,14 +67,17 @@ func (p *parts) start(views string, unready bool, rights ...rbacv1.PolicyRule) {
 	p.must(err)
 	p.dns, err = p.stack.ExternalDNS(p.Context(), stack.ExternalDNSConfig{
 		Version: p.version, Cluster: p.api, WebhookURL: p.webhook.Labelled, Sources: []string{"crd"},
-		ExtraArgs: []string{"--managed-record-types=A", "--managed-record-types=AAAA", "--managed-record-types=CNAME", "--managed-record-types=TXT"},
+		ExtraArgs: []string{
+			"--managed-record-types=A", "--managed-record-types=AAAA", "--managed-record-types=CNAME", "--managed-record-types=TXT",
+		},
 	})
 	p.must(err)
 }
 
 // view is the configuration of a view on the BIND.
 func (p *parts) view(name, zones string) string {
-	return fmt.Sprintf("- name: %s\n  %s\n  ttl: 1m\n  backend:\n    rfc2136:\n      servers: [%q]\n      tsig: {name: %s, algorithm: %s, secret: %q}\n",
+	return fmt.Sprintf("- name: %s\n  %s\n  ttl: 1m\n  backend:\n    rfc2136:\n"+
+		"      servers: [%q]\n      tsig: {name: %s, algorithm: %s, secret: %q}\n",
 		name, strings.ReplaceAll(zones, "\n", "\n  "), p.bind.Addr, p.bind.Key.Name, p.bind.Key.Algorithm, p.bind.Key.Secret)
 }
 
@@ -232,7 +235,8 @@ func (p *parts) counts(view, state string, want float64) {
 // there checks that BIND has an RRset of the name and type.
 func (p *parts) there(name, typ string) {
 	p.Helper()
-	in, _, err := (&dns.Client{Net: "tcp"}).ExchangeContext(p.Context(), new(dns.Msg).SetQuestion(dns.Fqdn(name), dns.StringToType[typ]), p.bind.Addr)
+	in, _, err := (&dns.Client{Net: "tcp"}).ExchangeContext(p.Context(),
+		new(dns.Msg).SetQuestion(dns.Fqdn(name), dns.StringToType[typ]), p.bind.Addr)
 	p.must(err)
 	if len(in.Answer) != 1 {
 		p.Errorf("%s %s has %d records, want 1", name, typ, len(in.Answer))

@@ -221,7 +221,8 @@ func TestAZoneIsTakenOver(t *testing.T) {
 	program, keyFile := prepared(t)
 	addr := serve(t, s, "named", filepath.Join("testdata", zone+".db"))
 	before := transferred(t, addr)
-	objects, said, err := run(t, program, "import", "--server="+addr, "--zone="+zone, "--tsig-file="+keyFile, "--selector=dns=main", "--namespace=dns")
+	objects, said, err := run(t, program, "import", "--server="+addr, "--zone="+zone,
+		"--tsig-file="+keyFile, "--selector=dns=main", "--namespace=dns")
 	if err != nil {
 		t.Fatalf("%v\n%s", err, said)
 	}
@@ -251,7 +252,11 @@ spec: {address: "%s", role: Primary, tsig: {name: mover}}
 	if _, err := s.ZoneController(ctx, stack.ZoneControllerConfig{Cluster: api, Namespace: "dns"}); err != nil {
 		t.Fatal(err)
 	}
-	records := api.Dynamic.Resource(schema.GroupVersionResource{Group: "dns.spokedns.io", Version: "v1alpha1", Resource: "dnsrecords"}).Namespace("dns")
+	records := api.Dynamic.Resource(schema.GroupVersionResource{
+		Group:    "dns.spokedns.io",
+		Version:  "v1alpha1",
+		Resource: "dnsrecords",
+	}).Namespace("dns")
 	if err := stack.Eventually(ctx, 2*time.Minute, func(ctx context.Context) error {
 		list, err := records.List(ctx, metav1.ListOptions{})
 		if err != nil {
@@ -340,7 +345,10 @@ func TestWhatCannotBeRead(t *testing.T) {
 		{[]string{"--zone=a..b", "--server=" + addr}, []string{"--zone: ", `"a..b" is not a domain name`}},
 		{[]string{"--zone=example.org"}, []string{"--server: must be"}},
 		{[]string{"--zone=example.org", "--server=" + addr, "--tsig-file=/nowhere"}, []string{"--tsig-file: ", "/nowhere"}},
-		{[]string{"--zone=example.org", "--server=" + addr, "--tsig-file=" + noKey}, []string{"--tsig-file", "must be one key statement as tsig-keygen prints it"}},
+		{
+			[]string{"--zone=example.org", "--server=" + addr, "--tsig-file=" + noKey},
+			[]string{"--tsig-file", "must be one key statement as tsig-keygen prints it"},
+		},
 	} {
 		out, said, err := run(t, program, append([]string{"import", "--selector=a=b"}, c.args...)...)
 		if err == nil || out != "" {
