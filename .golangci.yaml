@@ -17,6 +17,7 @@ linters:
     - gochecknoglobals
     - gocritic
     - intrange
+    - lll
     - misspell
     - nilerr
     - noctx
@@ -251,6 +252,7 @@ linters:
         - exitAfterDefer  # main's own business
         - appendAssign    # buffers are reused on purpose
         - mapKey          # tests try odd keys
+    lll: {line-length: 140, tab-width: 1}
     staticcheck:
       checks: [all, -ST1000, -ST1003, -ST1016, -ST1020, -ST1021, -ST1022, -QF1008]
     revive:
@@ -276,6 +278,9 @@ linters:
       - {path: (stack|bench|demo|landscape)/, linters: [noctx]}
       # Closing what is only read from, or is being thrown away, has no error worth handling.
       - {linters: [errcheck], text: '\.(Close|Shutdown)`? is not checked'}
+      # Struct tags, markers and go:generate lines cannot be broken.
+      - {linters: [lll], source: '^\s*\w+ .*`\w+:".*"`$'}
+      - {linters: [lll], source: '^\s*//( ?\+kubebuilder:|go:generate )'}
 formatters:
   enable: [gofmt, goimports]
   settings:

@@ -134,6 +134,7 @@ func (r *Router) serveHTTP(w http.ResponseWriter, req *http.Request) {
 	case other != nil:
 		other(w, req)
 	case req.Method == http.MethodGet && req.URL.Path == "/rootDesc.xml":
+		//nolint:lll // XML as a router sends it
 		fmt.Fprint(w, `<?xml version="1.0"?><root xmlns="urn:schemas-upnp-org:device-1-0"><device>
 <deviceType>urn:schemas-upnp-org:device:InternetGatewayDevice:1</deviceType>
 <serviceList><service><serviceType>urn:schemas-upnp-org:service:Layer3Forwarding:1</serviceType><controlURL>/L3F</controlURL></service></serviceList>
@@ -148,6 +149,7 @@ func (r *Router) serveHTTP(w http.ResponseWriter, req *http.Request) {
 			w.WriteHeader(http.StatusInternalServerError)
 			return
 		}
+		//nolint:lll // XML as a router sends it
 		fmt.Fprintf(w, `<?xml version="1.0"?><s:Envelope xmlns:s="http://schemas.xmlsoap.org/soap/envelope/"><s:Body>
 <u:GetExternalIPAddressResponse xmlns:u="urn:schemas-upnp-org:service:WANIPConnection:1"><NewExternalIPAddress>%s</NewExternalIPAddress></u:GetExternalIPAddressResponse>
 </s:Body></s:Envelope>`, addr)
