@@ -12,7 +12,6 @@ import (
 	rbacv1 "k8s.io/api/rbac/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/client-go/kubernetes"
 
 	"github.com/spokedns/spokedns/e2e/stack"
 )
@@ -23,7 +22,6 @@ const appsZone = "apps.test"
 // cluster is an API server with Ingresses, one host each, numbered from 0. No pods run in it.
 type cluster struct {
 	api                   *stack.APIServer
-	client                kubernetes.Interface
 	webhook               string // path of the program
 	webhookKubeconfig     string
 	externalDNSKubeconfig string
@@ -41,9 +39,6 @@ func (b *bench) startCluster(ctx context.Context, permissions ...rbacv1.PolicyRu
 		return nil, err
 	}
 	if c.api, err = b.stack.APIServer(ctx, stack.APIServerConfig{}); err != nil {
-		return nil, err
-	}
-	if c.client, err = kubernetes.NewForConfig(c.api.Config); err != nil {
 		return nil, err
 	}
 	if c.webhookKubeconfig, err = c.api.WebhookIdentity(ctx, permissions...); err != nil {
@@ -75,7 +70,7 @@ func (b *bench) createIngresses(ctx context.Context, c *cluster, n int) error {
 func (c *cluster) createIngress(ctx context.Context, k int) error {
 	class := "nginx"
 	service := &networkingv1.IngressServiceBackend{Name: "app", Port: networkingv1.ServiceBackendPort{Number: 80}}
-	_, err := c.client.NetworkingV1().Ingresses("default").Create(ctx, &networkingv1.Ingress{
+	_, err := c.api.Clientset.NetworkingV1().Ingresses("default").Create(ctx, &networkingv1.Ingress{
 		ObjectMeta: metav1.ObjectMeta{Name: fmt.Sprintf("app%06d", k)},
 		Spec: networkingv1.IngressSpec{
 			IngressClassName: &class,
@@ -92,7 +87,7 @@ func (c *cluster) setAddress(ctx context.Context, k int, address string) error {
 	c.mu.Lock()
 	c.addresses[k] = address
 	c.mu.Unlock()
-	_, err := c.client.NetworkingV1().Ingresses("default").Patch(ctx, fmt.Sprintf("app%06d", k), types.MergePatchType,
+	_, err := c.api.Clientset.NetworkingV1().Ingresses("default").Patch(ctx, fmt.Sprintf("app%06d", k), types.MergePatchType,
 		[]byte(patch), metav1.PatchOptions{}, "status")
 	return err
 }

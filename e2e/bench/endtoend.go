@@ -264,7 +264,7 @@ func (b *bench) rawLatency(ctx context.Context, c *cluster) (samples, error) {
 	defer raw.close()
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	ingresses := c.client.NetworkingV1().Ingresses("default")
+	ingresses := c.api.Clientset.NetworkingV1().Ingresses("default")
 	list, err := ingresses.List(ctx, metav1.ListOptions{ResourceVersion: "0", Limit: 1})
 	if err != nil {
 		return nil, err

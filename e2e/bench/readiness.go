@@ -139,7 +139,7 @@ func (c *cluster) setReady(ctx context.Context, ready bool) error {
 		AddressType: discoveryv1.AddressTypeIPv4,
 		Endpoints:   []discoveryv1.Endpoint{{Addresses: []string{"10.0.0.1"}, Conditions: discoveryv1.EndpointConditions{Ready: &ready}}},
 	}
-	client := c.client.DiscoveryV1().EndpointSlices("default")
+	client := c.api.Clientset.DiscoveryV1().EndpointSlices("default")
 	_, err := client.Create(ctx, slice, metav1.CreateOptions{})
 	if apierrors.IsAlreadyExists(err) {
 		_, err = client.Update(ctx, slice, metav1.UpdateOptions{})

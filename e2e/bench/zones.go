@@ -48,11 +48,8 @@ func (b *bench) zones(ctx context.Context) ([]row, error) {
 }
 
 func (z *zonesBench) startAll(ctx context.Context) error {
-	api, err := z.stack.APIServer(ctx, stack.APIServerConfig{})
+	api, err := z.stack.APIServer(ctx, stack.APIServerConfig{CRDs: []string{stack.ZoneControllerCRDs()}})
 	if err != nil {
-		return err
-	}
-	if err := api.ApplyCRDs(ctx, stack.ZoneControllerCRDs()); err != nil {
 		return err
 	}
 	s := runtime.NewScheme()

@@ -64,10 +64,7 @@ func (w *world) start(ctx context.Context) error {
 }
 
 func (w *world) startCluster(ctx context.Context) (err error) {
-	if w.api, err = w.APIServer(ctx, stack.APIServerConfig{}); err != nil {
-		return err
-	}
-	if err := w.api.ApplyCRDs(ctx, stack.ZoneControllerCRDs()); err != nil {
+	if w.api, err = w.APIServer(ctx, stack.APIServerConfig{CRDs: []string{stack.ZoneControllerCRDs()}}); err != nil {
 		return err
 	}
 	return w.api.ApplyYAML(ctx, "{apiVersion: v1, kind: Namespace, metadata: {name: "+namespace+"}}")

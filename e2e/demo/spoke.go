@@ -58,15 +58,13 @@ func (l *spoke) build(ctx context.Context) (err error) {
 	return err
 }
 
-func (l *spoke) startCluster(ctx context.Context) (err error) {
-	if l.api, err = l.APIServer(ctx, stack.APIServerConfig{}); err != nil {
-		return err
-	}
+func (l *spoke) startCluster(ctx context.Context) error {
 	gatewayAPI, err := stack.GatewayAPICRDs("standard")
 	if err != nil {
 		return err
 	}
-	return l.api.ApplyCRDs(ctx, gatewayAPI)
+	l.api, err = l.APIServer(ctx, stack.APIServerConfig{CRDs: []string{gatewayAPI}})
+	return err
 }
 
 func (l *spoke) startWebhook(ctx context.Context) (err error) {

@@ -11,7 +11,6 @@ import (
 
 	rbacv1 "k8s.io/api/rbac/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/client-go/kubernetes"
 
 	"github.com/spokedns/spokedns/e2e/stack"
 	"github.com/spokedns/spokedns/ipcontroller/wanip"
@@ -65,7 +64,6 @@ type wanSite struct {
 	*spoke
 	internet   *stack.Site
 	controller *stack.IPController
-	client     kubernetes.Interface
 }
 
 // changingSite is the scene of a site whose address changes.
@@ -99,18 +97,13 @@ func (w *wanSite) start(ctx context.Context, out *screen) error {
 	return err
 }
 
-func (w *wanSite) startCluster(ctx context.Context) (err error) {
-	if w.api, err = w.APIServer(ctx, stack.APIServerConfig{}); err != nil {
-		return err
-	}
-	if w.client, err = kubernetes.NewForConfig(w.api.Config); err != nil {
-		return err
-	}
+func (w *wanSite) startCluster(ctx context.Context) error {
 	crd, err := stack.DNSEndpointCRD()
 	if err != nil {
 		return err
 	}
-	return w.api.ApplyCRDs(ctx, crd)
+	w.api, err = w.APIServer(ctx, stack.APIServerConfig{CRDs: []string{crd}})
+	return err
 }
 
 func (w *wanSite) startInternet(context.Context) (err error) {
@@ -321,7 +314,7 @@ func (w *wanSite) lie(ctx context.Context, places []place) error {
 // quorum waits until the ConfigMap has the address, and says since when it was believed.
 func (w *wanSite) quorum(ctx context.Context, addr string) (at time.Time, err error) {
 	err = stack.Eventually(ctx, 2*time.Minute, func(ctx context.Context) error {
-		cm, err := w.client.CoreV1().ConfigMaps(wanNamespace).Get(ctx, wanip.DefaultName, metav1.GetOptions{})
+		cm, err := w.api.Clientset.CoreV1().ConfigMaps(wanNamespace).Get(ctx, wanip.DefaultName, metav1.GetOptions{})
 		if err == nil && cm.Data["ipv4"] != addr {
 			err = fmt.Errorf("the ConfigMap has %q", cm.Data["ipv4"])
 		}

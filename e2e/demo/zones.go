@@ -51,10 +51,8 @@ func (z *zonesScene) start(ctx context.Context, out *screen) error {
 }
 
 func (z *zonesScene) startCluster(ctx context.Context) (err error) {
-	if z.api, err = z.APIServer(ctx, stack.APIServerConfig{}); err != nil {
-		return err
-	}
-	return z.api.ApplyCRDs(ctx, stack.ZoneControllerCRDs())
+	z.api, err = z.APIServer(ctx, stack.APIServerConfig{CRDs: []string{stack.ZoneControllerCRDs()}})
+	return err
 }
 
 // startServers starts the servers and tells the cluster of them.

@@ -14,6 +14,7 @@ import (
 	"strconv"
 
 	"k8s.io/client-go/dynamic"
+	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/restmapper"
 
@@ -24,6 +25,7 @@ import (
 type APIServerConfig struct {
 	Name  string   // distinguishes several in one stack; default "kube-apiserver"
 	Flags []string // further flags of kube-apiserver
+	CRDs  []string // files and directories with CRDs to install, see ApplyCRDs
 }
 
 // APIServer is a real kube-apiserver with RBAC on and an etcd of its own. No controller runs beside it:
@@ -33,6 +35,7 @@ type APIServer struct {
 	Config     *rest.Config // of an administrator, without client-side throttling
 	Kubeconfig string       // path of a kubeconfig file for the same administrator
 	Dynamic    dynamic.Interface
+	Clientset  kubernetes.Interface
 
 	dir    string
 	ca     *pki.Authority
@@ -82,6 +85,9 @@ func (s *Stack) APIServer(ctx context.Context, cfg APIServerConfig) (*APIServer,
 	cmd := exec.Command(program, flags...)
 	cmd.Dir = a.dir
 	a.Part, err = s.Start(ctx, cfg.Name, a.ready(), cmd)
+	if err == nil && len(cfg.CRDs) > 0 {
+		err = a.ApplyCRDs(ctx, cfg.CRDs...)
+	}
 	return a, err
 }
 

@@ -11,7 +11,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/client-go/kubernetes"
 	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
 	"sigs.k8s.io/yaml"
 )
@@ -74,11 +73,7 @@ func (a *APIServer) Account(ctx context.Context, namespace string, role *rbacv1.
 
 // AccountConfig returns the path of a kubeconfig file with a token of a service account.
 func (a *APIServer) AccountConfig(ctx context.Context, namespace, name string) (string, error) {
-	client, err := kubernetes.NewForConfig(a.Config)
-	if err != nil {
-		return "", err
-	}
-	token, err := client.CoreV1().ServiceAccounts(namespace).CreateToken(ctx, name, &authenticationv1.TokenRequest{}, metav1.CreateOptions{})
+	token, err := a.Clientset.CoreV1().ServiceAccounts(namespace).CreateToken(ctx, name, &authenticationv1.TokenRequest{}, metav1.CreateOptions{})
 	if err != nil {
 		return "", fmt.Errorf("token of %s/%s: %w", namespace, name, err)
 	}

@@ -7,9 +7,9 @@ import (
 
 	rbacv1 "k8s.io/api/rbac/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/client-go/discovery"
 	"k8s.io/client-go/discovery/cached/memory"
 	"k8s.io/client-go/dynamic"
+	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/restmapper"
 	"k8s.io/client-go/tools/clientcmd"
@@ -65,11 +65,10 @@ func (a *APIServer) becomeAdmin(url string) error {
 	if a.Dynamic, err = dynamic.NewForConfig(cfg); err != nil {
 		return err
 	}
-	found, err := discovery.NewDiscoveryClientForConfig(cfg)
-	if err != nil {
+	if a.Clientset, err = kubernetes.NewForConfig(cfg); err != nil {
 		return err
 	}
-	a.mapper = restmapper.NewDeferredDiscoveryRESTMapper(memory.NewMemCacheClient(found))
+	a.mapper = restmapper.NewDeferredDiscoveryRESTMapper(memory.NewMemCacheClient(a.Clientset.Discovery()))
 	return nil
 }
 
