@@ -23,11 +23,6 @@ func benchKey() stack.TSIGKey {
 	return stack.TSIGKey{Name: tsigName, Algorithm: "hmac-sha256", Secret: tsigSecret}
 }
 
-// rfc2136Setting returns the backend of a view in the webhook's configuration.
-func rfc2136Setting(addr string) string {
-	return fmt.Sprintf("rfc2136: {servers: [%q], tsig: {name: %s, algorithm: hmac-sha256, secret: %s}}", addr, tsigName, tsigSecret)
-}
-
 // zoneFile is a zone with existing hosts.
 type zoneFile struct {
 	name  string

@@ -23,7 +23,7 @@ func classConfig(addr string) string {
     rules:
       - {match: {ingressClasses: [nginx-internal]}, action: drop}
       - {action: keep}
-`, appsZone, rfc2136Setting(addr))
+`, appsZone, stack.RFC2136Backend(benchKey(), addr))
 }
 
 // ownershipConfig has the settings of the external-dns that the stack starts.

@@ -6,7 +6,6 @@ import (
 	"net/netip"
 	"time"
 
-	rbacv1 "k8s.io/api/rbac/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/external-dns/endpoint"
 
@@ -37,10 +36,7 @@ type dnsService struct {
 
 // failover measures from the ConfigMap with a site's new public address until DNS answers all names with it.
 func (b *bench) failover(ctx context.Context) ([]row, error) {
-	c, err := b.startCluster(ctx, rbacv1.PolicyRule{
-		APIGroups: []string{""}, Resources: []string{"configmaps"}, ResourceNames: []string{wanip.DefaultName},
-		Verbs: []string{"get", "list", "watch"},
-	})
+	c, err := b.startCluster(ctx, stack.ReadWANAddress())
 	if err != nil {
 		return nil, err
 	}
@@ -85,8 +81,8 @@ func (b *bench) startDNSServices(ctx context.Context) ([]dnsService, error) {
 		return nil, err
 	}
 	return []dnsService{
-		{"BIND", addr, rfc2136Setting(addr)},
-		{"etcd and CoreDNS", d.Addr, fmt.Sprintf("etcd: {endpoints: [%q], prefix: /skydns}", server.Endpoint)},
+		{"BIND", addr, stack.RFC2136Backend(benchKey(), addr)},
+		{"etcd and CoreDNS", d.Addr, stack.EtcdBackend(server)},
 	}, nil
 }
 

@@ -33,7 +33,7 @@ func hubConfig(addr string, generation int) string {
     rules: [{action: rewrite, target: hub}]
 targets:
   hub: {static: ["203.0.113.%d"]}
-`, hubZone, rfc2136Setting(addr), generation)
+`, hubZone, stack.RFC2136Backend(benchKey(), addr), generation)
 }
 
 // hub measures a change of all names at once: the address of their hub changes. The webhook has the memory limit of the chart.

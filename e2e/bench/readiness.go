@@ -29,7 +29,7 @@ func readyConfig(addr string) string {
       %s
     rules: [{action: keep, share: true, ready: true, ttl: %s}]
 externalDNS: {txtOwnerID: e2e}
-`, appsZone, rfc2136Setting(addr), readyTTL)
+`, appsZone, stack.RFC2136Backend(benchKey(), addr), readyTTL)
 }
 
 // readiness measures from the EndpointSlice without a ready pod until the shared names are answered without the cluster's addresses.

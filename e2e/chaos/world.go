@@ -180,7 +180,7 @@ func (w *world) startPublisher(ctx context.Context) (err error) {
 	for _, h := range homes() {
 		var servers []string
 		for _, name := range h.primaries {
-			servers = append(servers, fmt.Sprintf("%q", w.servers[name].dns.address()))
+			servers = append(servers, w.servers[name].dns.address())
 		}
 		key := w.servers[h.primaries[0]].Key
 		config += fmt.Sprintf(`- name: %s
@@ -188,8 +188,8 @@ func (w *world) startPublisher(ctx context.Context) (err error) {
   ttl: 1m
   rules: [{action: keep}]
   backend:
-    rfc2136: {servers: [%[2]s], tsig: {name: %[3]s, algorithm: %[4]s, secret: %[5]q}}
-`, h.name, strings.Join(servers, ", "), key.Name, key.Algorithm, key.Secret)
+    %[2]s
+`, h.name, stack.RFC2136Backend(key, servers...))
 	}
 	w.publisher = stack.WebhookConfig{Cluster: w.api, ConfigYAML: config}
 	if w.webhook, err = w.Webhook(ctx, w.publisher); err != nil {

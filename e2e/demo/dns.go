@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"fmt"
 	"strings"
 
 	"github.com/spokedns/spokedns/e2e/stack"
@@ -33,8 +32,7 @@ func (l *spoke) startPublic(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	l.public = dnsService{n.Addr, fmt.Sprintf("rfc2136: {servers: [%q], tsig: {name: %s, algorithm: %s, secret: %q}}",
-		n.Addr, n.Key.Name, n.Key.Algorithm, n.Key.Secret)}
+	l.public = dnsService{n.Addr, stack.RFC2136Backend(n.Key, n.Addr)}
 	l.parts = append(l.parts, n.Part)
 	return nil
 }
@@ -48,7 +46,7 @@ func (l *spoke) startInternal(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	l.internal = dnsService{c.Addr, fmt.Sprintf("etcd: {endpoints: [%q], prefix: /skydns}", e.Endpoint)}
+	l.internal = dnsService{c.Addr, stack.EtcdBackend(e)}
 	l.parts = append(l.parts, e.Part, c.Part)
 	return nil
 }

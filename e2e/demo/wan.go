@@ -134,10 +134,7 @@ func (w *wanSite) startController(ctx context.Context) error {
 func (w *wanSite) startWebhook(ctx context.Context) (err error) {
 	w.webhook, err = w.Webhook(ctx, stack.WebhookConfig{
 		Cluster: w.api, ConfigYAML: fmt.Sprintf(wanConfig, w.public.backend, w.internal.backend),
-		Permissions: []rbacv1.PolicyRule{{
-			APIGroups: []string{""}, Resources: []string{"configmaps"}, ResourceNames: []string{wanip.DefaultName},
-			Verbs: []string{"get", "list", "watch"},
-		}},
+		Permissions: []rbacv1.PolicyRule{stack.ReadWANAddress()},
 	})
 	return err
 }

@@ -91,21 +91,24 @@ func (z *zonesScene) startController(ctx context.Context) (err error) {
 }
 
 func (z *zonesScene) startWebhook(ctx context.Context) (err error) {
-	key := z.binds[0].Key
-	z.webhook, err = z.Webhook(ctx, stack.WebhookConfig{Cluster: z.api, Permissions: []rbacv1.PolicyRule{stack.ReadZones()}, ConfigYAML: fmt.Sprintf(`
+	backend := stack.RFC2136Backend(z.binds[0].Key, z.binds[0].Addr, z.binds[1].Addr)
+	config := fmt.Sprintf(`
 views:
   - name: public
     zonesFrom: {selector: {matchLabels: {publish: "yes"}}}
     ttl: 1m
     backend:
-      rfc2136: {servers: [%q, %q], tsig: {name: %s, algorithm: %s, secret: %q}}
+      %s
     rules:
       - action: rewrite
         target: hub
 targets:
   hub: {static: [203.0.113.10]}
 externalDNS: {txtOwnerID: demo, txtPrefix: "_owner-%%{record_type}.", txtWildcardReplacement: any}
-`, z.binds[0].Addr, z.binds[1].Addr, key.Name, key.Algorithm, key.Secret)})
+`, backend)
+	z.webhook, err = z.Webhook(ctx, stack.WebhookConfig{
+		Cluster: z.api, ConfigYAML: config, Permissions: []rbacv1.PolicyRule{stack.ReadZones()},
+	})
 	return err
 }
 

@@ -4,6 +4,8 @@ import (
 	"context"
 
 	rbacv1 "k8s.io/api/rbac/v1"
+
+	"github.com/spokedns/spokedns/ipcontroller/wanip"
 )
 
 // ExternalDNSIdentity makes the user external-dns runs as, with the rights its own documentation asks
@@ -23,6 +25,14 @@ func (a *APIServer) ExternalDNSIdentity(ctx context.Context) (string, error) {
 // ReadZones returns the permission that a webhook with zonesFrom needs.
 func ReadZones() rbacv1.PolicyRule {
 	return rbacv1.PolicyRule{APIGroups: []string{"dns.spokedns.io"}, Resources: []string{"dnszones"}, Verbs: []string{"get", "list", "watch"}}
+}
+
+// ReadWANAddress returns the permission that a webhook with a wanIP target needs.
+func ReadWANAddress() rbacv1.PolicyRule {
+	return rbacv1.PolicyRule{
+		APIGroups: []string{""}, Resources: []string{"configmaps"}, ResourceNames: []string{wanip.DefaultName},
+		Verbs: []string{"get", "list", "watch"},
+	}
 }
 
 // WebhookIdentity makes the user our webhook runs as: it reads what can claim a name, and may do nothing else
