@@ -2,13 +2,11 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"time"
 
 	"github.com/miekg/dns"
 	"golang.org/x/sync/errgroup"
-	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	kube "sigs.k8s.io/controller-runtime/pkg/client"
@@ -53,7 +51,7 @@ func (z *zonesBench) startAll(ctx context.Context) error {
 		return err
 	}
 	s := runtime.NewScheme()
-	if err := errors.Join(corev1.AddToScheme(s), v1alpha1.AddToScheme(s)); err != nil {
+	if err := v1alpha1.AddToScheme(s); err != nil {
 		return err
 	}
 	if z.client, err = kube.New(api.Config, kube.Options{Scheme: s}); err != nil {
@@ -78,15 +76,10 @@ func (z *zonesBench) startAll(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	key := z.bind.Key
-	meta := metav1.ObjectMeta{Namespace: zonesNamespace, Name: "bind", Labels: map[string]string{"dns": "main"}}
-	ref := v1alpha1.SecretReference{Name: meta.Name}
-	return z.create(ctx,
-		&corev1.Secret{ObjectMeta: meta, StringData: map[string]string{"name": key.Name, "algorithm": key.Algorithm, "secret": key.Secret}},
-		&v1alpha1.DNSServer{ObjectMeta: meta, Spec: v1alpha1.DNSServerSpec{
-			Address: z.bind.Addr, Role: v1alpha1.Primary, TSIG: &ref,
-			Control: &v1alpha1.Control{RNDC: &v1alpha1.RNDC{Address: z.bind.Control, Key: ref}},
-		}})
+	return api.ApplyPrimary(ctx, stack.Primary{
+		Name: "bind", Namespace: zonesNamespace, Label: "dns: main",
+		Key: z.bind.Key, Address: z.bind.Addr, Control: z.bind.Control,
+	})
 }
 
 // create creates objects, eight at a time.

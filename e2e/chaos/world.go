@@ -83,33 +83,16 @@ func (w *world) startServers(ctx context.Context) error {
 				return err
 			}
 			w.servers[name] = s
-			err = w.api.ApplyYAML(ctx, secret(name, s.Key)+fmt.Sprintf(`
----
-apiVersion: dns.spokedns.io/v1alpha1
-kind: DNSServer
-metadata: {name: %[1]s, namespace: %[2]s, labels: {home: %[3]s}}
-spec:
-  role: Primary
-  address: %[4]q
-  transferAddress: %[5]q
-  tsig: {name: %[1]s}
-  control: {rndc: {address: %[6]q, key: {name: %[1]s}}}
-`, name, namespace, h.name, s.dns.address(), s.Addr, s.control.address()))
+			err = w.api.ApplyPrimary(ctx, stack.Primary{
+				Name: name, Namespace: namespace, Label: "home: " + h.name,
+				Key: s.Key, Address: s.dns.address(), TransferAddress: s.Addr, Control: s.control.address(),
+			})
 			if err != nil {
 				return err
 			}
 		}
 	}
 	return nil
-}
-
-func secret(name string, key stack.TSIGKey) string {
-	return fmt.Sprintf(`
-apiVersion: v1
-kind: Secret
-metadata: {name: %s, namespace: %s}
-stringData: {name: %s, algorithm: %s, secret: %q}
-`, name, namespace, key.Name, key.Algorithm, key.Secret)
 }
 
 func (w *world) startFollower(ctx context.Context) (err error) {
@@ -127,7 +110,7 @@ func (w *world) startFollower(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	return w.api.ApplyYAML(ctx, secret("follower", w.follower.Key)+fmt.Sprintf(`
+	return w.api.ApplyYAML(ctx, w.follower.Key.SecretYAML("follower", namespace)+fmt.Sprintf(`
 ---
 apiVersion: dns.spokedns.io/v1alpha1
 kind: DNSServer

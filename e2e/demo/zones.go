@@ -57,27 +57,16 @@ func (z *zonesScene) startCluster(ctx context.Context) (err error) {
 
 // startServers starts the servers and tells the cluster of them.
 func (z *zonesScene) startServers(ctx context.Context) error {
-	for _, name := range []string{"one", "two"} {
-		b, err := z.BIND(ctx, stack.BINDConfig{Name: "bind-" + name})
+	for _, name := range []string{"bind-one", "bind-two"} {
+		b, err := z.BIND(ctx, stack.BINDConfig{Name: name})
 		if err != nil {
 			return err
 		}
 		z.binds = append(z.binds, b)
-		err = z.api.ApplyYAML(ctx, fmt.Sprintf(`
-apiVersion: v1
-kind: Secret
-metadata: {name: bind-%[1]s, namespace: default}
-stringData: {name: %[2]s, algorithm: %[3]s, secret: %[4]q}
----
-apiVersion: dns.spokedns.io/v1alpha1
-kind: DNSServer
-metadata: {name: bind-%[1]s, namespace: default, labels: {dns: main}}
-spec:
-  role: Primary
-  address: %[5]q
-  tsig: {name: bind-%[1]s}
-  control: {rndc: {address: %[6]q, key: {name: bind-%[1]s}}}
-`, name, b.Key.Name, b.Key.Algorithm, b.Key.Secret, b.Addr, b.Control))
+		err = z.api.ApplyPrimary(ctx, stack.Primary{
+			Name: name, Namespace: zoneHome, Label: "dns: main",
+			Key: b.Key, Address: b.Addr, Control: b.Control,
+		})
 		if err != nil {
 			return err
 		}
