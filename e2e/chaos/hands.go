@@ -105,7 +105,10 @@ func (h *hands) crowd(ctx context.Context, server, zone string) error {
 		write := func(m *dns.Msg) {
 			for k := range names {
 				name := fmt.Sprintf("n%d.%s.", i*names+k, zone)
-				rr := &dns.A{Hdr: dns.RR_Header{Name: name, Rrtype: dns.TypeA, Class: dns.ClassINET, Ttl: 300}, A: []byte{10, byte(i), byte(k), 1}} //nolint:gosec // small
+				rr := &dns.A{
+					Hdr: dns.RR_Header{Name: name, Rrtype: dns.TypeA, Class: dns.ClassINET, Ttl: 300},
+					A:   []byte{10, byte(i), byte(k), 1}, //nolint:gosec // small
+				}
 				m.Insert([]dns.RR{rr})
 				h.model.wrote(server, zone, name+" A", "300 "+rr.A.String(), true)
 			}

@@ -28,7 +28,8 @@ func main() {
 	going := flag.Bool("keep-going", false, "go on after a loss")
 	patience := flag.Duration("patience", 90*time.Second, "how long everything may take to be right after a round")
 	play := flag.String("play", "", "do the operations in this file instead; an empty line ends a round")
-	without := flag.String("without", "", "leave out these operations, by their names with commas between them; secondary: do not look at that one")
+	without := flag.String("without", "",
+		"leave out these operations, by their names with commas between them; secondary: do not look at that one")
 	flag.Parse()
 	if err := ownMounts(); err != nil {
 		fmt.Fprintf(os.Stderr, "chaos: %v\n", err)
@@ -41,7 +42,14 @@ func main() {
 	next, err := rounds(*seed, *play)
 	losses := 0
 	if err == nil {
-		c := &campaign{out: os.Stdout, seed: *seed, patience: *patience, going: *going, without: strings.Split(*without, ","), did: map[string]int{}}
+		c := &campaign{
+			out:      os.Stdout,
+			seed:     *seed,
+			patience: *patience,
+			going:    *going,
+			without:  strings.Split(*without, ","),
+			did:      map[string]int{},
+		}
 		losses, err = c.run(ctx, next, time.Duration(*minutes*float64(time.Minute)))
 	}
 	interrupted := ctx.Err() != nil

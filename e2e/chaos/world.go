@@ -55,7 +55,10 @@ func newWorld(dir string) *world {
 
 // start brings up all parts, and the zones that are there all the time.
 func (w *world) start(ctx context.Context) error {
-	for _, step := range []func(context.Context) error{w.startCluster, w.startServers, w.startFollower, w.startController, w.startZones, w.startPublisher} {
+	steps := []func(context.Context) error{
+		w.startCluster, w.startServers, w.startFollower, w.startController, w.startZones, w.startPublisher,
+	}
+	for _, step := range steps {
 		if err := step(ctx); err != nil {
 			return err
 		}

@@ -80,7 +80,8 @@ func ingressStatus(o *unstructured.Unstructured) map[string]any {
 }
 
 func serviceStatus(o *unstructured.Unstructured) map[string]any {
-	if kind, _, _ := unstructured.NestedString(o.Object, "spec", "type"); kind != "LoadBalancer" || has(o, "status", "loadBalancer", "ingress") {
+	kind, _, _ := unstructured.NestedString(o.Object, "spec", "type")
+	if kind != "LoadBalancer" || has(o, "status", "loadBalancer", "ingress") {
 		return nil
 	}
 	return map[string]any{"loadBalancer": map[string]any{"ingress": []any{

@@ -199,7 +199,8 @@ func (f *fleet) show(out *screen, before, after map[asked]string, same bool) boo
 	case !same:
 		out.printf("\n  %s\n\n", out.red("After the removal, a Corefile differs from the original."))
 	default:
-		out.printf("\n  %s\n\n", out.green("All answers are correct, and after the removal both Corefiles are the same as before, byte for byte."))
+		summary := "All answers are correct, and after the removal both Corefiles are the same as before, byte for byte."
+		out.printf("\n  %s\n\n", out.green(summary))
 		return true
 	}
 	return false
@@ -209,7 +210,8 @@ func (f *fleet) show(out *screen, before, after map[asked]string, same bool) boo
 func (f *fleet) invite(out *screen) {
 	out.printf("  The DNSForwarding is applied again; everything runs until Ctrl-C:\n\n")
 	for _, name := range landscape.Names() {
-		out.printf("    %s\n", out.bold(fmt.Sprintf("kubectl --kubeconfig=%s get configmap coredns -n kube-system -o yaml", f.Clusters[name].Kubeconfig)))
+		command := fmt.Sprintf("kubectl --kubeconfig=%s get configmap coredns -n kube-system -o yaml", f.Clusters[name].Kubeconfig)
+		out.printf("    %s\n", out.bold(command))
 	}
 	out.printf("    %s\n\n", out.bold(fmt.Sprintf("kubectl --kubeconfig=%s get dnsforwarding -o wide", f.Clusters[landscape.West].Kubeconfig)))
 	out.printf("  %s\n", out.dim("Logs and settings: "+f.Dir))

@@ -102,7 +102,8 @@ func (l *spoke) watch(ctx context.Context) {
 
 // play tells the story and shows the answers, and what the rules say.
 func (l *spoke) play(ctx context.Context, out *screen) (bool, error) {
-	rows, err := tell(ctx, out, l.public.addr, l.internal.addr, 30*time.Second, func(manifests string) error { return l.api.ApplyYAML(ctx, manifests) })
+	apply := func(manifests string) error { return l.api.ApplyYAML(ctx, manifests) }
+	rows, err := tell(ctx, out, l.public.addr, l.internal.addr, 30*time.Second, apply)
 	if err != nil {
 		return false, fmt.Errorf("%w\n%s\n%s", err, l.webhook.LogTail(10), l.dns.LogTail(10))
 	}
@@ -125,7 +126,9 @@ type row struct {
 }
 
 // tell deploys the samples and waits for the answers of both servers.
-func tell(ctx context.Context, out *screen, publicDNS, internalDNS string, within time.Duration, apply func(manifests string) error) (rows []row, err error) {
+func tell(
+	ctx context.Context, out *screen, publicDNS, internalDNS string, within time.Duration, apply func(manifests string) error,
+) (rows []row, err error) {
 	err = out.step("apply the samples: 2 Ingresses, Gateway, HTTPRoute, Service", func() error {
 		manifests, err := samples()
 		if err != nil {
@@ -173,11 +176,14 @@ func askBoth(ctx context.Context, publicDNS, internalDNS string, lines []line) (
 func (l *spoke) invite(out *screen) {
 	kubeconfig, _ := filepath.Abs(l.api.Kubeconfig)
 	out.printf("  Everything runs until Ctrl-C. Publish a name of your own, and query the public DNS server for it:\n\n")
-	out.printf("    %s\n", out.bold(fmt.Sprintf("kubectl --kubeconfig=%s create ingress hello --class=nginx --rule='hello.example.org/*=hello:80'", kubeconfig)))
+	create := fmt.Sprintf("kubectl --kubeconfig=%s create ingress hello --class=nginx --rule='hello.example.org/*=hello:80'", kubeconfig)
+	out.printf("    %s\n", out.bold(create))
 	out.printf("    %s\n\n", out.bold(fmt.Sprintf("dig @127.0.0.1 -p %s +short hello.example.org", l.public.port())))
 	out.printf("  See the reasons for an answer, or all names on %s\n\n", out.bold(l.webhook.Status+"/"))
 	out.printf("    %s\n\n", out.bold(fmt.Sprintf("%s explain hello.example.org --url=%s", l.program, l.webhook.Status)))
 	out.printf("  Change a rule in %s, and first preview the result:\n\n", l.webhook.ConfigFile)
 	out.printf("    %s\n\n", out.bold(fmt.Sprintf("%s plan --config=%s --kubeconfig=%s", l.program, l.webhook.ConfigFile, kubeconfig)))
-	out.printf("  %s\n", out.dim(fmt.Sprintf("Internal DNS: port %s. What the webhook counts: %s/metrics. Logs and settings: %s", l.internal.port(), l.webhook.Status, l.Dir)))
+	details := fmt.Sprintf("Internal DNS: port %s. What the webhook counts: %s/metrics. Logs and settings: %s",
+		l.internal.port(), l.webhook.Status, l.Dir)
+	out.printf("  %s\n", out.dim(details))
 }

@@ -352,8 +352,11 @@ func (c *change) show(out *screen, places []place) bool {
 		out.printf("\n  %s\n\n", out.red("Not every answer is right."))
 		return false
 	}
-	out.printf("\n  %s\n", out.green(fmt.Sprintf("All answers are correct: a quorum after %.0f s, in DNS %.2f s later.", c.found.Seconds(), slowest.Seconds())))
-	out.printf("  %s\n\n", out.dim(fmt.Sprintf("One operator is asked every 5 s here, every 30 s by default. external-dns looks every %s; meanwhile it looked %g times.", wanInterval, c.loops)))
+	summary := fmt.Sprintf("All answers are correct: a quorum after %.0f s, in DNS %.2f s later.", c.found.Seconds(), slowest.Seconds())
+	out.printf("\n  %s\n", out.green(summary))
+	intervals := fmt.Sprintf("One operator is asked every 5 s here, every 30 s by default. "+
+		"external-dns looks every %s; meanwhile it looked %g times.", wanInterval, c.loops)
+	out.printf("  %s\n\n", out.dim(intervals))
 	return true
 }
 

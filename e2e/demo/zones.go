@@ -164,7 +164,8 @@ func (z *zonesScene) play(ctx context.Context, out *screen) (bool, error) {
 		out.printf("\n  %s\n\n", out.red("Not every answer is right."))
 		return false, nil
 	}
-	out.printf("\n  %s\n\n", out.green(fmt.Sprintf("All answers are correct. The emptied server had everything again %.1f s after it was back.", healed.Seconds())))
+	summary := fmt.Sprintf("All answers are correct. The emptied server had everything again %.1f s after it was back.", healed.Seconds())
+	out.printf("\n  %s\n\n", out.green(summary))
 	return true, nil
 }
 

@@ -57,7 +57,8 @@ func (s *Stack) CoreDNS(ctx context.Context, cfg CoreDNSConfig) (*CoreDNS, error
 	return c, err
 }
 
-// RunCoreDNS starts a CoreDNS on a configuration, which is kept as <name>.Corefile, and waits until it is ready. An empty tool is "coredns".
+// RunCoreDNS starts a CoreDNS on a configuration, which is kept as <name>.Corefile, and waits until it is ready.
+// An empty tool is "coredns".
 func (s *Stack) RunCoreDNS(ctx context.Context, tool, name, text string, ready func(context.Context) error, env ...string) (*Part, error) {
 	program, err := Tool(cmp.Or(tool, "coredns"))
 	if err != nil {

@@ -12,7 +12,7 @@ import (
 // ExternalDNSConfig says how one external-dns runs.
 type ExternalDNSConfig struct {
 	Name       string        // of the part and its log; default "external-dns-<Owner>"
-	Version    string        // which of the built ones: "v0.24" (the default), "v0.20", or "small", which is v0.24 with the webhook provider alone
+	Version    string        // "v0.24" (the default), "v0.20", or "small": v0.24 with only the webhook provider
 	Cluster    *APIServer    // the cluster whose objects it reads, with the permissions from its documentation
 	Kubeconfig string        // instead of Cluster; empty for sources that need no cluster
 	WebhookURL string        // where our webhook serves the protocol
@@ -71,7 +71,10 @@ func (s *Stack) ExternalDNS(ctx context.Context, c ExternalDNSConfig) (*External
 		args = append(args, "--annotation-prefix=external-dns.kubernetes.io/", "--enable-legacy-annotation-prefix")
 	}
 	if !c.NoPrefix {
-		args = append(args, "--txt-prefix="+cmp.Or(c.TXTPrefix, "_owner-%{record_type}."), "--txt-wildcard-replacement="+cmp.Or(c.Wildcard, "any"))
+		args = append(args,
+			"--txt-prefix="+cmp.Or(c.TXTPrefix, "_owner-%{record_type}."),
+			"--txt-wildcard-replacement="+cmp.Or(c.Wildcard, "any"),
+		)
 	}
 	if c.Kubeconfig != "" {
 		args = append(args, "--kubeconfig="+c.Kubeconfig)

@@ -66,7 +66,8 @@ func (s *Stack) Named(ctx context.Context, cfg NamedConfig) (*Named, error) {
 		c.Options += fmt.Sprintf(" tkey-gssapi-keytab %q;", k.Keytab)
 		c.Env = append(c.Env, k.env...)
 		cfg.ZoneOptions = cmp.Or(cfg.ZoneOptions, fmt.Sprintf(
-			"update-policy { grant %[1]s zonesub ANY; grant %[2]s zonesub ANY; }; allow-transfer { key %[1]q; key %[2]q; };", c.Keys[0].Name, k.Principal()))
+			"update-policy { grant %[1]s zonesub ANY; grant %[2]s zonesub ANY; }; allow-transfer { key %[1]q; key %[2]q; };",
+			c.Keys[0].Name, k.Principal()))
 	}
 	if cfg.ZoneOptions == "" {
 		var all string

@@ -50,7 +50,8 @@ func (s *Stack) namespace(ctx context.Context, name string) (*namespace, error) 
 	}
 	err = n.holder.await(ctx, func(context.Context) error { // until unshare has become sleep
 		theirs, err := os.Readlink(fmt.Sprintf("/proc/%d/ns/net", n.holder.PID()))
-		if program, _ := os.ReadFile(fmt.Sprintf("/proc/%d/comm", n.holder.PID())); err == nil && (theirs == own || string(program) != "sleep\n") {
+		program, _ := os.ReadFile(fmt.Sprintf("/proc/%d/comm", n.holder.PID()))
+		if err == nil && (theirs == own || string(program) != "sleep\n") {
 			err = errors.New("there is no network namespace yet")
 		}
 		return err

@@ -97,7 +97,8 @@ func createDatabase(ctx context.Context, p *Server, zones []string) error {
 		for typ, content := range map[string]string{
 			"SOA": "ns." + zone + " hostmaster." + zone + " 1 3600 600 604800 60", "NS": "ns.invalid",
 		} {
-			fmt.Fprintf(&b, "INSERT INTO records (domain_id, name, type, content, ttl, auth) VALUES (%d, '%s', '%s', '%s', 3600, 1);\n", i+1, zone, typ, content)
+			fmt.Fprintf(&b, "INSERT INTO records (domain_id, name, type, content, ttl, auth) VALUES (%d, '%s', '%s', '%s', 3600, 1);\n",
+				i+1, zone, typ, content)
 		}
 		for _, kind := range []string{"TSIG-ALLOW-AXFR", "TSIG-ALLOW-DNSUPDATE"} {
 			fmt.Fprintf(&b, "INSERT INTO domainmetadata (domain_id, kind, content) VALUES (%d, '%s', '%s');\n", i+1, kind, p.Key.Name)

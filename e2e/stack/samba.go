@@ -53,7 +53,12 @@ func (s *Stack) Samba(ctx context.Context, zones []string) (*Samba, error) {
 	if err != nil {
 		return nil, err
 	}
-	for name, text := range map[string]string{"smb.conf": d.smbConf(dir), "named.conf": d.namedConf(dir, module), "krb5.conf": krb5Conf(d.Realm, d.KDC)} {
+	configs := map[string]string{
+		"smb.conf":   d.smbConf(dir),
+		"named.conf": d.namedConf(dir, module),
+		"krb5.conf":  krb5Conf(d.Realm, d.KDC),
+	}
+	for name, text := range configs {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
 			return nil, err
 		}
@@ -93,7 +98,8 @@ func sambaModule(ctx context.Context) (string, error) {
 	}
 	found, err := filepath.Glob("/usr/lib/*/samba/bind9/dlz_bind9_" + strings.TrimPrefix(versions[0].Name, "9.") + ".so")
 	if err == nil && len(found) == 0 {
-		err = errors.New("Samba has no module for BIND " + versions[0].Name + ": run `make packages`, or install the Debian package samba-dsdb-modules")
+		err = errors.New("Samba has no module for BIND " + versions[0].Name +
+			": run `make packages`, or install the Debian package samba-dsdb-modules")
 	}
 	if err != nil {
 		return "", err
