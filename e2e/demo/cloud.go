@@ -20,15 +20,15 @@ const (
 	serviceAddress6 = "fd00:20::30"
 )
 
-// cloud plays the controllers of a spoke: whatever asks for a load balancer gets its address in the
-// status, also what is created while the demo runs.
+// cloud simulates the controllers of a spoke: every object that needs a load balancer gets an address in its
+// status, including objects that are created while the demo runs.
 type cloud struct{ objects dynamic.Interface }
 
-// run fills in statuses until ctx ends. It looks every 200 ms, which is quick enough for a demo and
+// run fills in statuses until ctx ends. It polls every 200 ms, which is quick enough for a demo and
 // needs no informers.
 func (c cloud) run(ctx context.Context) {
 	for ctx.Err() == nil {
-		c.look(ctx)
+		c.fillAll(ctx)
 		select {
 		case <-ctx.Done():
 		case <-time.After(200 * time.Millisecond):
@@ -36,8 +36,8 @@ func (c cloud) run(ctx context.Context) {
 	}
 }
 
-// look fills in the statuses that are missing now.
-func (c cloud) look(ctx context.Context) {
+// fillAll fills in the statuses that are missing now.
+func (c cloud) fillAll(ctx context.Context) {
 	for _, kind := range []struct {
 		resource schema.GroupVersionResource
 		status   func(*unstructured.Unstructured) map[string]any
@@ -51,7 +51,7 @@ func (c cloud) look(ctx context.Context) {
 	}
 }
 
-// fill writes the status of the objects that lack it; what fails is tried again at the next look.
+// fill writes the status of the objects that lack it. The next poll retries failed writes.
 func (c cloud) fill(ctx context.Context, resource schema.GroupVersionResource, status func(*unstructured.Unstructured) map[string]any) {
 	list, err := c.objects.Resource(resource).List(ctx, metav1.ListOptions{})
 	if err != nil {

@@ -11,12 +11,12 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// installed is the main job in a cluster with running pods, installed by helm from the examples.
+// installed is the default scene in a cluster with running pods, installed by helm from the examples.
 type installed struct {
 	*release.House
 	scenarios map[string]release.Scenario
-	internal  string // where this machine asks the central DNS
-	broken    chan error
+	internal  string // address of the central DNS, as reached from this machine
+	exits     chan error
 }
 
 // inCluster is the scene of the charts.
@@ -24,11 +24,11 @@ func inCluster(dir string) (string, scene) {
 	return "one zone, two audiences, in a cluster", &installed{
 		House:     release.New(dir),
 		scenarios: map[string]release.Scenario{},
-		broken:    make(chan error, 1),
+		exits:     make(chan error, 1),
 	}
 }
 
-func (i *installed) ended() <-chan error { return i.broken }
+func (i *installed) exited() <-chan error { return i.exits }
 
 func (i *installed) start(ctx context.Context, out *screen) error {
 	err := out.steps(ctx, []step{
@@ -84,7 +84,7 @@ func (i *installed) install(namespace string) func(context.Context) error {
 }
 
 func (i *installed) play(ctx context.Context, out *screen) (bool, error) {
-	rows, err := tell(ctx, out, i.Public.Addr, i.internal, time.Minute, func(manifests string) error {
+	rows, err := deploySamples(ctx, out, i.Public.Addr, i.internal, time.Minute, func(manifests string) error {
 		_, err := i.Cluster.Kubectl(ctx, manifests, "apply", "--filename", "-")
 		return err
 	})
@@ -99,8 +99,8 @@ func (i *installed) play(ctx context.Context, out *screen) (bool, error) {
 	return show(out, rows), nil
 }
 
-// invite says how to go on.
-func (i *installed) invite(out *screen) {
+// printNextSteps prints commands to try.
+func (i *installed) printNextSteps(out *screen) {
 	out.printf("  Everything runs until Ctrl-C. Publish a name of your own, and query the public DNS server for it:\n\n")
 	out.printf("    %s\n", out.bold(fmt.Sprintf("export KUBECONFIG=%s", i.Cluster.Kubeconfig)))
 	out.printf("    %s\n", out.bold("kubectl create ingress hello --class=nginx --rule='hello.example.org/*=hello:80'"))

@@ -7,7 +7,7 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// dnsService is one of the two sides of the DNS: who answers, and how the webhook writes there.
+// dnsService is the public or the internal DNS: its server, and the backend through which the webhook writes to it.
 type dnsService struct {
 	addr    string // host:port
 	backend string // the backend section of the view, in YAML

@@ -11,13 +11,13 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// forwardingTime is how long the roll-out to both clusters may take: the stock reload interval of CoreDNS, twice.
-const forwardingTime = 5 * time.Minute
+// rolloutTimeout is how long the roll-out to both clusters may take: the stock reload interval of CoreDNS, twice.
+const rolloutTimeout = 5 * time.Minute
 
 // fleet is a landscape of two clusters that come to resolve each other's names.
 type fleet struct {
 	*landscape.Landscape
-	broken chan error
+	exits chan error
 }
 
 // twoClusters is the scene of a landscape.
@@ -25,7 +25,7 @@ func twoClusters(dir string) (string, scene) {
 	return "two clusters that resolve each other's names", &fleet{landscape.New(dir), make(chan error, 1)}
 }
 
-func (f *fleet) ended() <-chan error { return f.broken }
+func (f *fleet) exited() <-chan error { return f.exits }
 
 func (f *fleet) start(ctx context.Context, out *screen) error {
 	publish := func(name string) func(context.Context) error {
@@ -42,7 +42,7 @@ func (f *fleet) start(ctx context.Context, out *screen) error {
 	return err
 }
 
-// the names, and where their Services are
+// names returns the hosts with the addresses of their Services.
 func (f *fleet) names() map[string]string {
 	return map[string]string{
 		"shop." + landscape.Zone(landscape.West): "10.20.0.10",
@@ -72,11 +72,11 @@ func (f *fleet) expose(ctx context.Context) error {
 // sharedName is published by both clusters.
 const sharedName = "www." + landscape.Shared
 
-// asked is a question to a cluster's own DNS.
-type asked struct{ cluster, host string }
+// clusterQuery is a query to a cluster's own DNS.
+type clusterQuery struct{ cluster, host string }
 
-func (f *fleet) questions() []asked {
-	return []asked{
+func (f *fleet) queries() []clusterQuery {
+	return []clusterQuery{
 		{landscape.West, "shop." + landscape.Zone(landscape.West)},
 		{landscape.East, "shop." + landscape.Zone(landscape.West)},
 		{landscape.West, "bank." + landscape.Zone(landscape.East)},
@@ -88,9 +88,9 @@ func (f *fleet) questions() []asked {
 	}
 }
 
-func (f *fleet) ask(ctx context.Context) (map[asked]string, error) {
-	got := map[asked]string{}
-	for _, q := range f.questions() {
+func (f *fleet) query(ctx context.Context) (map[clusterQuery]string, error) {
+	got := map[clusterQuery]string{}
+	for _, q := range f.queries() {
 		answer, err := f.Resolve(ctx, q.cluster, q.host)
 		if err != nil {
 			return nil, err
@@ -100,9 +100,9 @@ func (f *fleet) ask(ctx context.Context) (map[asked]string, error) {
 	return got, nil
 }
 
-// play rolls the forwarding out and takes it back.
+// play rolls the forwarding rules out and removes them again.
 func (f *fleet) play(ctx context.Context, out *screen) (bool, error) {
-	before, err := f.ask(ctx)
+	before, err := f.query(ctx)
 	if err != nil {
 		return false, err
 	}
@@ -112,19 +112,19 @@ func (f *fleet) play(ctx context.Context, out *screen) (bool, error) {
 	}
 	err = out.steps(ctx, []step{
 		{"corednsconfig: east by a kubeconfig Secret, west itself", f.StartController},
-		{"a DNSForwarding: tried in a pod, written, seen on every replica", f.roll},
+		{"a DNSForwarding: tried in a pod, written, seen on every replica", f.rollOut},
 	})
 	if err != nil {
 		return false, err
 	}
-	after, err := f.ask(ctx)
+	after, err := f.query(ctx)
 	if err != nil {
 		return false, err
 	}
 	err = out.steps(ctx, []step{
 		{sharedName + " without a pod in west: answered with east alone", f.scaled(0, "10.30.0.11")},
 		{"with one again, for as long as resolvers kept the answer: both", f.scaled(1, "10.20.0.11", "10.30.0.11")},
-		{"the DNSForwarding is deleted again", func(ctx context.Context) error { return f.Delete(ctx, forwardingTime) }},
+		{"the DNSForwarding is deleted again", func(ctx context.Context) error { return f.Delete(ctx, rolloutTimeout) }},
 	})
 	if err != nil {
 		return false, err
@@ -143,10 +143,10 @@ func (f *fleet) scaled(pods int, want ...string) func(context.Context) error {
 			return err
 		}
 		return stack.Eventually(ctx, time.Minute, func(ctx context.Context) error {
-			for range 10 { // each replica keeps answers of its own
-				now, err := f.Resolve(ctx, landscape.East, sharedName)
-				if slices.Sort(now); err == nil && !slices.Equal(now, want) {
-					err = fmt.Errorf("%s is %v, want %v", sharedName, now, want)
+			for range 10 { // each replica has its own cache
+				got, err := f.Resolve(ctx, landscape.East, sharedName)
+				if slices.Sort(got); err == nil && !slices.Equal(got, want) {
+					err = fmt.Errorf("%s is %v, want %v", sharedName, got, want)
 				}
 				if err != nil {
 					return err
@@ -157,11 +157,11 @@ func (f *fleet) scaled(pods int, want ...string) func(context.Context) error {
 	}
 }
 
-func (f *fleet) roll(ctx context.Context) error {
+func (f *fleet) rollOut(ctx context.Context) error {
 	if err := f.Apply(ctx); err != nil {
 		return err
 	}
-	return f.Ready(ctx, forwardingTime)
+	return f.Ready(ctx, rolloutTimeout)
 }
 
 func (f *fleet) corefiles(ctx context.Context) ([]string, error) {
@@ -176,19 +176,19 @@ func (f *fleet) corefiles(ctx context.Context) ([]string, error) {
 	return all, nil
 }
 
-// show prints the answers and says whether all are right.
-func (f *fleet) show(out *screen, before, after map[asked]string, same bool) bool {
+// show prints the answers and reports whether all are correct.
+func (f *fleet) show(out *screen, before, after map[clusterQuery]string, same bool) bool {
 	var cells [][]cell
 	right := 0
-	for _, q := range f.questions() {
-		was, want := "", f.names()[q.host]
+	for _, q := range f.queries() {
+		wantBefore, want := "", f.names()[q.host]
 		if q.host == landscape.ClusterName {
-			was, want = "10.96.0.1", "10.96.0.1"
+			wantBefore, want = "10.96.0.1", "10.96.0.1"
 		}
 		cells = append(cells, []cell{
 			{text: q.host}, {text: q.cluster},
-			seen(out, strings.Fields(before[q]), was, &right),
-			seen(out, strings.Fields(after[q]), want, &right),
+			answerCell(out, strings.Fields(before[q]), wantBefore, &right),
+			answerCell(out, strings.Fields(after[q]), want, &right),
 		})
 	}
 	out.printf("\n")
@@ -206,8 +206,8 @@ func (f *fleet) show(out *screen, before, after map[asked]string, same bool) boo
 	return false
 }
 
-// invite says how to go on.
-func (f *fleet) invite(out *screen) {
+// printNextSteps prints commands to try.
+func (f *fleet) printNextSteps(out *screen) {
 	out.printf("  The DNSForwarding is applied again; everything runs until Ctrl-C:\n\n")
 	for _, name := range landscape.Names() {
 		command := fmt.Sprintf("kubectl --kubeconfig=%s get configmap coredns -n kube-system -o yaml", f.Clusters[name].Kubeconfig)

@@ -1,8 +1,7 @@
-// Command demo owns a newcomer's first five minutes: it starts a small hub-and-spoke landscape on
-// loopback, deploys a few samples, shows who is answered what, and leaves everything running to be
-// tried. With -once it ends after the table, successfully only if every answer is right. With -wan it shows
-// a site whose address changes instead, with -fleet two clusters that resolve each other's names, with -cluster the main
-// job again with running pods, installed by helm, with -zones zones and records as objects on two servers.
+// Command demo starts a small hub-and-spoke landscape on loopback, deploys a few samples, shows the answers of each DNS server,
+// and keeps everything running for experiments. With -once it exits after the table, successfully only if every answer is correct.
+// Other flags select other scenes: -wan a site whose address changes, -fleet two clusters that resolve each other's names,
+// -cluster the default scene with running pods, installed by helm, and -zones zones and records as objects on two servers.
 package main
 
 import (
@@ -41,7 +40,7 @@ func main() {
 	case err == nil:
 	case interrupted:
 		os.Exit(130) // as a shell expects after Ctrl-C
-	case errors.Is(err, errWrong):
+	case errors.Is(err, errWrongAnswer):
 		os.Exit(1)
 	default:
 		fmt.Fprintf(os.Stderr, "\ndemo: %v\n", err)
@@ -49,19 +48,19 @@ func main() {
 	}
 }
 
-// errWrong says that the table, which everybody saw, holds a wrong answer.
-var errWrong = errors.New("not every answer is right")
+// errWrongAnswer means that the printed table contains a wrong answer.
+var errWrongAnswer = errors.New("not every answer is right")
 
-// scene is something to be shown.
+// scene is one of the demos.
 type scene interface {
 	// start brings everything up, one visible step after the other.
 	start(ctx context.Context, out *screen) error
-	// play shows what happens, and says whether all of it is right.
+	// play runs the scene, and reports whether all answers are correct.
 	play(ctx context.Context, out *screen) (right bool, err error)
-	// invite says how to go on.
-	invite(out *screen)
-	// ended tells of a part that ended without being asked to.
-	ended() <-chan error
+	// printNextSteps prints commands to try.
+	printNextSteps(out *screen)
+	// exited reports a process that exited unexpectedly.
+	exited() <-chan error
 	Close()
 }
 
@@ -74,7 +73,7 @@ func run(ctx context.Context, out *screen, once bool, begin func(dir string) (ti
 	title, l := begin(dir)
 	out.printf("\n  %s  %s\n\n", out.bold("spokedns"), title)
 
-	// The cloud stops before the parts end, whatever the reason.
+	// The cloud always stops before the processes do.
 	ctx, cancel := context.WithCancel(ctx)
 	defer l.Close()
 	defer cancel()
@@ -88,14 +87,14 @@ func run(ctx context.Context, out *screen, once bool, begin func(dir string) (ti
 	}
 	if once {
 		if !right {
-			return errWrong
+			return errWrongAnswer
 		}
 		return nil
 	}
-	l.invite(out)
+	l.printNextSteps(out)
 	select {
 	case <-ctx.Done():
-	case err = <-l.ended():
+	case err = <-l.exited():
 	}
 	out.printf("\n  Ending everything …")
 	cancel()

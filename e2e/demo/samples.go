@@ -9,13 +9,13 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// Those that `webhook demo` has, too.
+// The samples are shared with `webhook demo`.
 const (
 	sampleFolder = "webhook/internal/command/demo/samples"
 	rulesFile    = "rules.yaml"
 )
 
-// samples are the manifests. Their statuses are nothing to an API server, which gets them from cloud.
+// samples returns the manifests. The API server ignores their statuses; cloud writes them.
 func samples() (string, error) {
 	files, err := filepath.Glob(filepath.Join(stack.Root(), sampleFolder, "*.yaml"))
 	if err != nil {
@@ -32,7 +32,7 @@ func samples() (string, error) {
 	return strings.Join(texts, "---\n"), nil
 }
 
-// rules are the configuration, with backends of the views in the place of memory.
+// rules returns the webhook's configuration, with these backends instead of the views' memory backends.
 func rules(backends ...string) (string, error) {
 	text, err := os.ReadFile(filepath.Join(stack.Root(), sampleFolder, rulesFile))
 	config := string(text)

@@ -5,21 +5,21 @@ import (
 	"strings"
 )
 
-// show prints the table, with what the rules say where they were asked, and says whether every answer is right.
+// show prints the table, with the rules' decisions if there are any, and reports whether every answer is correct.
 func show(out *screen, rows []row) bool {
 	var cells [][]cell
 	right := 0
 	headings := []string{"HOST", "KUBERNETES SAYS", "", "PUBLIC DNS", "INTERNAL DNS"}
-	if rows[0].ruling != nil {
+	if rows[0].decision != nil {
 		headings = slices.Insert(headings, 3, "RULES: PUBLIC | INTERNAL")
 	}
 	for _, r := range rows {
 		line := []cell{
-			{text: r.host}, {text: r.claim}, {text: r.cluster, paint: out.dim},
-			seen(out, r.public, r.line.public, &right), seen(out, r.internal, r.line.internal, &right),
+			{text: r.host}, {text: r.object}, {text: r.cluster, paint: out.dim},
+			answerCell(out, r.public, r.expectation.public, &right), answerCell(out, r.internal, r.expectation.internal, &right),
 		}
-		if r.ruling != nil {
-			line = slices.Insert(line, 3, cell{text: r.ruling.inWords("public", r.cluster) + " | " + r.ruling.inWords("internal", r.cluster)})
+		if r.decision != nil {
+			line = slices.Insert(line, 3, cell{text: r.decision.summary("public", r.cluster) + " | " + r.decision.summary("internal", r.cluster)})
 		}
 		cells = append(cells, line)
 	}
@@ -38,8 +38,8 @@ func show(out *screen, rows []row) bool {
 	return true
 }
 
-// seen is an answer and whether it is the right one.
-func seen(out *screen, got []string, want string, right *int) cell {
+// answerCell formats an answer, and increments right if it is correct.
+func answerCell(out *screen, got []string, want string, right *int) cell {
 	text := strings.Join(got, " ")
 	if text == "" {
 		text = "no answer"

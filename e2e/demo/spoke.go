@@ -20,20 +20,20 @@ type spoke struct {
 	public, internal dnsService
 	webhook          *stack.Webhook
 	dns              *stack.ExternalDNS
-	parts            []*stack.Part // those that have to live as long as the demo
-	broken           chan error    // says which of them ended without being asked to
+	parts            []*stack.Part // must run as long as the demo
+	exits            chan error    // reports the first one that exits unexpectedly
 }
 
-// hubAndSpoke is the main job.
+// hubAndSpoke is the default scene.
 func hubAndSpoke(dir string) (string, scene) {
 	return "one external-dns, one webhook, two audiences", newSpoke(dir)
 }
 
 func newSpoke(dir string) *spoke {
-	return &spoke{Stack: stack.New(dir), broken: make(chan error, 1)}
+	return &spoke{Stack: stack.New(dir), exits: make(chan error, 1)}
 }
 
-func (l *spoke) ended() <-chan error { return l.broken }
+func (l *spoke) exited() <-chan error { return l.exits }
 
 // start brings everything up, one visible step after the other.
 func (l *spoke) start(ctx context.Context, out *screen) error {
@@ -84,7 +84,7 @@ func (l *spoke) startExternalDNS(ctx context.Context) (err error) {
 	return err
 }
 
-// watch reports the first part that ends while the demo runs.
+// watch reports the first process that exits while the demo runs.
 func (l *spoke) watch(ctx context.Context) {
 	for _, p := range append(l.parts, l.api.Part, l.webhook.Part, l.dns.Part) {
 		go func() {
@@ -92,7 +92,7 @@ func (l *spoke) watch(ctx context.Context) {
 			case <-ctx.Done():
 			case <-p.Done():
 				select {
-				case l.broken <- fmt.Errorf("%s ended:\n%s", p.Name, p.LogTail(10)):
+				case l.exits <- fmt.Errorf("%s ended:\n%s", p.Name, p.LogTail(10)):
 				default:
 				}
 			}
@@ -100,33 +100,33 @@ func (l *spoke) watch(ctx context.Context) {
 	}
 }
 
-// play tells the story and shows the answers, and what the rules say.
+// play deploys the samples, and shows the answers and the rules' decisions.
 func (l *spoke) play(ctx context.Context, out *screen) (bool, error) {
 	apply := func(manifests string) error { return l.api.ApplyYAML(ctx, manifests) }
-	rows, err := tell(ctx, out, l.public.addr, l.internal.addr, 30*time.Second, apply)
+	rows, err := deploySamples(ctx, out, l.public.addr, l.internal.addr, 30*time.Second, apply)
 	if err != nil {
 		return false, fmt.Errorf("%w\n%s\n%s", err, l.webhook.LogTail(10), l.dns.LogTail(10))
 	}
-	rulings, err := askRules(ctx, l.webhook.API, story())
+	decisions, err := fetchDecisions(ctx, l.webhook.API, expectations())
 	if err != nil {
 		return false, fmt.Errorf("ask the rules: %w", err)
 	}
 	for i := range rows {
-		rows[i].ruling = rulings[i]
+		rows[i].decision = decisions[i]
 	}
 	return show(out, rows), nil
 }
 
-// row is a line of the story with what was seen.
+// row is an expectation with the actual answers.
 type row struct {
-	line
-	ruling           ruling
+	expectation
+	decision         decision
 	public, internal []string
 	right            bool
 }
 
-// tell deploys the samples and waits for the answers of both servers.
-func tell(
+// deploySamples deploys the samples and waits for the answers of both servers.
+func deploySamples(
 	ctx context.Context, out *screen, publicDNS, internalDNS string, within time.Duration, apply func(manifests string) error,
 ) (rows []row, err error) {
 	err = out.step("apply the samples: 2 Ingresses, Gateway, HTTPRoute, Service", func() error {
@@ -141,39 +141,39 @@ func tell(
 	}
 	err = out.step("from there to the last right answer", func() error {
 		return stack.Eventually(ctx, within, func(ctx context.Context) (err error) {
-			rows, err = askBoth(ctx, publicDNS, internalDNS, story())
+			rows, err = queryBoth(ctx, publicDNS, internalDNS, expectations())
 			if err == nil && slices.ContainsFunc(rows, func(r row) bool { return !r.right }) {
-				err = errWrong
+				err = errWrongAnswer
 			}
 			return err
 		})
 	})
-	if errors.Is(err, errWrong) { // wrong answers are shown, not hidden
+	if errors.Is(err, errWrongAnswer) { // wrong answers are shown, not hidden
 		err = nil
 	}
 	return rows, err
 }
 
-// askBoth asks both servers about every line.
-func askBoth(ctx context.Context, publicDNS, internalDNS string, lines []line) ([]row, error) {
+// queryBoth queries both servers for every host.
+func queryBoth(ctx context.Context, publicDNS, internalDNS string, expected []expectation) ([]row, error) {
 	var rows []row
-	for _, line := range lines {
-		public, err := stack.Query(ctx, publicDNS, line.host, line.typ)
+	for _, e := range expected {
+		public, err := stack.Query(ctx, publicDNS, e.host, e.typ)
 		if err != nil {
 			return nil, err
 		}
-		internal, err := stack.Query(ctx, internalDNS, line.host, line.typ)
+		internal, err := stack.Query(ctx, internalDNS, e.host, e.typ)
 		if err != nil {
 			return nil, err
 		}
-		right := slices.Equal(public, answers(line.public)) && slices.Equal(internal, answers(line.internal))
-		rows = append(rows, row{line: line, public: public, internal: internal, right: right})
+		right := slices.Equal(public, answers(e.public)) && slices.Equal(internal, answers(e.internal))
+		rows = append(rows, row{expectation: e, public: public, internal: internal, right: right})
 	}
 	return rows, nil
 }
 
-// invite says how to go on.
-func (l *spoke) invite(out *screen) {
+// printNextSteps prints commands to try.
+func (l *spoke) printNextSteps(out *screen) {
 	kubeconfig, _ := filepath.Abs(l.api.Kubeconfig)
 	out.printf("  Everything runs until Ctrl-C. Publish a name of your own, and query the public DNS server for it:\n\n")
 	create := fmt.Sprintf("kubectl --kubeconfig=%s create ingress hello --class=nginx --rule='hello.example.org/*=hello:80'", kubeconfig)

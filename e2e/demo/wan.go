@@ -19,16 +19,16 @@ import (
 //go:embed wan-samples.yaml
 var wanSamples string
 
-// The addresses the provider gives the site, and the one that liars say.
+// The site's public addresses, and the one that lying address providers return.
 const (
 	firstWAN  = "81.2.69.142"
 	secondWAN = "81.2.69.160"
-	liesWAN   = "89.160.20.112"
+	falseWAN  = "89.160.20.112"
 )
 
 const (
 	wanNamespace = "default"
-	// external-dns looks once a minute, as by its default: what changes faster is not its doing.
+	// The default interval of external-dns. Faster changes are made by the webhook.
 	wanInterval = time.Minute
 )
 
@@ -59,7 +59,7 @@ targets:
 externalDNS: {txtOwnerID: demo, txtPrefix: "_owner-%%{record_type}.", txtWildcardReplacement: any}
 `
 
-// wanSite is a site whose address changes: its cluster and DNS, and who finds the address out.
+// wanSite is a site whose address changes: its cluster, its DNS, and the ipcontroller that detects the address.
 type wanSite struct {
 	*spoke
 	internet   *stack.Site
@@ -122,7 +122,7 @@ func (w *wanSite) startController(ctx context.Context) error {
 	}
 	w.controller, err = w.IPController(ctx, stack.IPControllerConfig{
 		Program: program, Kubeconfig: account, Namespace: wanNamespace, Site: w.internet,
-		Args: []string{"--canary=5s", "--per-operator=1000"}, // nobody watches a demo that asks every 30 s
+		Args: []string{"--canary=5s", "--per-operator=1000"}, // the default of 30 s is too slow for a demo
 	})
 	if err != nil {
 		return err
@@ -143,7 +143,7 @@ func (w *wanSite) deploy(ctx context.Context) error {
 	if err := w.api.ApplyYAML(ctx, wanSamples); err != nil {
 		return err
 	}
-	cloud{w.api.Dynamic}.look(ctx)
+	cloud{w.api.Dynamic}.fillAll(ctx)
 	return nil
 }
 
@@ -156,17 +156,17 @@ func (w *wanSite) startExternalDNS(ctx context.Context) (err error) {
 	return err
 }
 
-// place is an answer to look at.
-type place struct {
+// wanQuery is a host to query at one server, with its expected answer.
+type wanQuery struct {
 	host   string
 	where  string
 	server *dnsService
-	site   bool   // it follows the site's address
-	fixed  string // else it is this, or nothing
+	site   bool   // the answer is the site's address
+	fixed  string // otherwise the answer is this; empty for none
 }
 
-func (w *wanSite) places() []place {
-	return []place{
+func (w *wanSite) queries() []wanQuery {
+	return []wanQuery{
 		{"shop.example.org", "BIND", &w.public, true, ""},
 		{"shop.example.org", "CoreDNS", &w.internal, true, ""},
 		{"example.org", "BIND", &w.public, true, ""},
@@ -177,71 +177,71 @@ func (w *wanSite) places() []place {
 }
 
 // right is the right answer while the site has an address.
-func (p place) right(addr string) string {
-	if p.site {
+func (q wanQuery) right(addr string) string {
+	if q.site {
 		return addr
 	}
-	return p.fixed
+	return q.fixed
 }
 
-// ask asks for one place.
-func (p place) ask(ctx context.Context) (string, error) {
-	got, err := stack.Query(ctx, p.server.addr, p.host, "A")
+// query returns the current answer.
+func (q wanQuery) query(ctx context.Context) (string, error) {
+	got, err := stack.Query(ctx, q.server.addr, q.host, "A")
 	return strings.Join(got, " "), err
 }
 
-// play tells what becomes of the answers while operators lie, and when the address changes.
+// play shows the answers while address providers lie, and after the address changes.
 func (w *wanSite) play(ctx context.Context, out *screen) (bool, error) {
-	places := w.places()
-	err := out.step("from there to the last right answer", func() error { return w.await(ctx, places, firstWAN) })
+	queries := w.queries()
+	err := out.step("from there to the last right answer", func() error { return w.await(ctx, queries, firstWAN) })
 	if err != nil {
-		return false, w.explain(err)
+		return false, w.withLogs(err)
 	}
-	before, err := answersOf(ctx, places)
+	before, err := answersOf(ctx, queries)
 	if err != nil {
 		return false, err
 	}
-	if err := out.step("two of the five operators lie: nothing moves", func() error { return w.lie(ctx, places) }); err != nil {
-		return false, w.explain(err)
+	if err := out.step("two of the five operators lie: nothing moves", func() error { return w.lie(ctx, queries) }); err != nil {
+		return false, w.withLogs(err)
 	}
 	change := change{before: before}
-	err = out.step("the provider gives the site another address", func() error { return w.move(ctx, places, &change) })
-	if err != nil && !errors.Is(err, errWrong) { // wrong answers are shown, not hidden
-		return false, w.explain(err)
+	err = out.step("the provider gives the site another address", func() error { return w.changeAddress(ctx, queries, &change) })
+	if err != nil && !errors.Is(err, errWrongAnswer) { // wrong answers are shown, not hidden
+		return false, w.withLogs(err)
 	}
-	if change.now, err = answersOf(ctx, places); err != nil {
+	if change.now, err = answersOf(ctx, queries); err != nil {
 		return false, err
 	}
-	return change.show(out, places), nil
+	return change.show(out, queries), nil
 }
 
-// change is what was seen of the site's address changing.
+// change is what was observed while the site's address changed.
 type change struct {
-	before, now map[place]string
-	found       time.Duration           // from the change to the quorum
-	after       map[place]time.Duration // from the quorum to the right answer
-	loops       float64                 // of external-dns meanwhile
+	before, now map[wanQuery]string
+	found       time.Duration              // from the change to the quorum
+	after       map[wanQuery]time.Duration // from the quorum to the right answer
+	syncs       float64                    // synchronizations of external-dns meanwhile
 }
 
-// move changes the address and looks when each answer has followed.
-func (w *wanSite) move(ctx context.Context, places []place, c *change) error {
-	loops, err := w.dns.Loops(ctx)
+// changeAddress changes the site's address, and measures when each answer has it.
+func (w *wanSite) changeAddress(ctx context.Context, queries []wanQuery, c *change) error {
+	syncsBefore, err := w.dns.Loops(ctx)
 	if err != nil {
 		return err
 	}
-	began, right := time.Now(), map[place]time.Time{}
+	began, right := time.Now(), map[wanQuery]time.Time{}
 	w.internet.Set(netip.MustParseAddr(secondWAN))
 	wrong := stack.Eventually(ctx, 2*wanInterval, func(ctx context.Context) error {
-		for _, p := range places {
-			if _, done := right[p]; done {
+		for _, q := range queries {
+			if _, done := right[q]; done {
 				continue
 			}
-			if got, err := p.ask(ctx); err == nil && got == p.right(secondWAN) {
-				right[p] = time.Now()
+			if got, err := q.query(ctx); err == nil && got == q.right(secondWAN) {
+				right[q] = time.Now()
 			}
 		}
-		if len(right) < len(places) {
-			return errWrong
+		if len(right) < len(queries) {
+			return errWrongAnswer
 		}
 		return nil
 	})
@@ -249,54 +249,54 @@ func (w *wanSite) move(ctx context.Context, places []place, c *change) error {
 	if err != nil {
 		return err
 	}
-	now, err := w.dns.Loops(ctx)
+	syncsAfter, err := w.dns.Loops(ctx)
 	if err != nil {
 		return err
 	}
-	c.found, c.after, c.loops = at.Sub(began), map[place]time.Duration{}, now.Begun-loops.Begun
-	for p, t := range right {
-		c.after[p] = t.Sub(at)
+	c.found, c.after, c.syncs = at.Sub(began), map[wanQuery]time.Duration{}, syncsAfter.Begun-syncsBefore.Begun
+	for q, t := range right {
+		c.after[q] = t.Sub(at)
 	}
 	return wrong
 }
 
 // await waits until every answer is right.
-func (w *wanSite) await(ctx context.Context, places []place, addr string) error {
+func (w *wanSite) await(ctx context.Context, queries []wanQuery, addr string) error {
 	return stack.Eventually(ctx, 90*time.Second, func(ctx context.Context) error {
-		got, err := answersOf(ctx, places)
+		got, err := answersOf(ctx, queries)
 		if err != nil {
 			return err
 		}
-		for _, p := range places {
-			if got[p] != p.right(addr) {
-				return fmt.Errorf("%s at %s is %q, want %q", p.host, p.where, got[p], p.right(addr))
+		for _, q := range queries {
+			if got[q] != q.right(addr) {
+				return fmt.Errorf("%s at %s is %q, want %q", q.host, q.where, got[q], q.right(addr))
 			}
 		}
 		return nil
 	})
 }
 
-func answersOf(ctx context.Context, places []place) (map[place]string, error) {
-	got := map[place]string{}
-	for _, p := range places {
-		answer, err := p.ask(ctx)
+func answersOf(ctx context.Context, queries []wanQuery) (map[wanQuery]string, error) {
+	got := map[wanQuery]string{}
+	for _, q := range queries {
+		answer, err := q.query(ctx)
 		if err != nil {
 			return nil, err
 		}
-		got[p] = answer
+		got[q] = answer
 	}
 	return got, nil
 }
 
-// lie lets two operators say another address until one of them was asked and the others were asked about it.
-func (w *wanSite) lie(ctx context.Context, places []place) error {
-	asked := w.internet.Asked()
-	w.internet.Lie(netip.MustParseAddr(liesWAN), 1, 3)
+// lie makes two address providers return a false address until every provider has been queried again.
+func (w *wanSite) lie(ctx context.Context, queries []wanQuery) error {
+	before := w.internet.Asked()
+	w.internet.Lie(netip.MustParseAddr(falseWAN), 1, 3)
 	defer w.internet.Heal(1, 3)
 	err := stack.Eventually(ctx, 3*time.Minute, func(context.Context) error {
-		now := w.internet.Asked()
-		for k := range now {
-			if now[k] == asked[k] {
+		current := w.internet.Asked()
+		for k := range current {
+			if current[k] == before[k] {
 				return fmt.Errorf("operator %s was not asked since", w.internet.Operator(k))
 			}
 		}
@@ -305,10 +305,10 @@ func (w *wanSite) lie(ctx context.Context, places []place) error {
 	if err != nil {
 		return err
 	}
-	return w.await(ctx, places, firstWAN)
+	return w.await(ctx, queries, firstWAN)
 }
 
-// quorum waits until the ConfigMap has the address, and says since when it was believed.
+// quorum waits until the ConfigMap has the address, and returns the time of the change.
 func (w *wanSite) quorum(ctx context.Context, addr string) (at time.Time, err error) {
 	err = stack.Eventually(ctx, 2*time.Minute, func(ctx context.Context) error {
 		cm, err := w.api.Clientset.CoreV1().ConfigMaps(wanNamespace).Get(ctx, wanip.DefaultName, metav1.GetOptions{})
@@ -323,45 +323,45 @@ func (w *wanSite) quorum(ctx context.Context, addr string) (at time.Time, err er
 	return at, err
 }
 
-// explain adds what the parts say to an error.
-func (w *wanSite) explain(err error) error {
+// withLogs adds the last log lines of the programs to an error.
+func (w *wanSite) withLogs(err error) error {
 	return fmt.Errorf("%w\n%s\n%s\n%s", err, w.controller.LogTail(10), w.webhook.LogTail(10), w.dns.LogTail(10))
 }
 
-// show prints the answers and says whether all are right.
-func (c *change) show(out *screen, places []place) bool {
+// show prints the answers and reports whether all are correct.
+func (c *change) show(out *screen, queries []wanQuery) bool {
 	var cells [][]cell
 	var slowest time.Duration
 	right := 0
-	for _, p := range places {
+	for _, q := range queries {
 		when := "as before"
-		if p.site {
-			when = fmt.Sprintf("%.2f s", c.after[p].Seconds())
-			slowest = max(slowest, c.after[p])
+		if q.site {
+			when = fmt.Sprintf("%.2f s", c.after[q].Seconds())
+			slowest = max(slowest, c.after[q])
 		}
 		cells = append(cells, []cell{
-			{text: p.host}, {text: p.where},
-			seen(out, strings.Fields(c.before[p]), p.right(firstWAN), &right),
-			seen(out, strings.Fields(c.now[p]), p.right(secondWAN), &right),
+			{text: q.host}, {text: q.where},
+			answerCell(out, strings.Fields(c.before[q]), q.right(firstWAN), &right),
+			answerCell(out, strings.Fields(c.now[q]), q.right(secondWAN), &right),
 			{text: when, paint: out.dim},
 		})
 	}
 	out.printf("\n")
 	out.table([]string{"HOST", "ASKED AT", "BEFORE", "NOW", "AFTER THE QUORUM"}, cells)
-	if right < 2*len(places) {
+	if right < 2*len(queries) {
 		out.printf("\n  %s\n\n", out.red("Not every answer is right."))
 		return false
 	}
 	summary := fmt.Sprintf("All answers are correct: a quorum after %.0f s, in DNS %.2f s later.", c.found.Seconds(), slowest.Seconds())
 	out.printf("\n  %s\n", out.green(summary))
 	intervals := fmt.Sprintf("One operator is asked every 5 s here, every 30 s by default. "+
-		"external-dns looks every %s; meanwhile it looked %g times.", wanInterval, c.loops)
+		"external-dns looks every %s; meanwhile it looked %g times.", wanInterval, c.syncs)
 	out.printf("  %s\n\n", out.dim(intervals))
 	return true
 }
 
-// invite says how to go on.
-func (w *wanSite) invite(out *screen) {
+// printNextSteps prints commands to try.
+func (w *wanSite) printNextSteps(out *screen) {
 	out.printf("  Everything runs until Ctrl-C. The sources and the last day's changes:\n\n    %s\n\n", out.bold(w.controller.URL))
 	out.printf("    %s\n", out.bold(fmt.Sprintf("kubectl --kubeconfig=%s get configmap %s -o yaml", w.api.Kubeconfig, wanip.DefaultName)))
 	out.printf("    %s\n\n", out.bold(fmt.Sprintf("dig @127.0.0.1 -p %s +short shop.example.org", w.public.port())))

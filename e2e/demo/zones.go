@@ -16,13 +16,13 @@ import (
 //go:embed zones-samples.yaml
 var zonesSamples string
 
-// healingTime is how long anything here may take on a busy machine.
-const healingTime = 2 * time.Minute
+// recoveryTimeout is how long anything here may take on a busy machine.
+const recoveryTimeout = 2 * time.Minute
 
-// zoneHome is the namespace of the zonecontroller.
-const zoneHome = "default"
+// zonesNamespace is the namespace of the zonecontroller.
+const zonesNamespace = "default"
 
-// zonesScene is two BIND servers that begin without a zone, and a cluster that says what they hold.
+// zonesScene is two BIND servers that start without a zone, and a cluster whose objects specify their zones.
 type zonesScene struct {
 	*spoke
 	controller *stack.ZoneController
@@ -55,7 +55,7 @@ func (z *zonesScene) startCluster(ctx context.Context) (err error) {
 	return err
 }
 
-// startServers starts the servers and tells the cluster of them.
+// startServers starts the servers and creates their DNSServers.
 func (z *zonesScene) startServers(ctx context.Context) error {
 	for _, name := range []string{"bind-one", "bind-two"} {
 		b, err := z.BIND(ctx, stack.BINDConfig{Name: name})
@@ -64,7 +64,7 @@ func (z *zonesScene) startServers(ctx context.Context) error {
 		}
 		z.binds = append(z.binds, b)
 		err = z.api.ApplyPrimary(ctx, stack.Primary{
-			Name: name, Namespace: zoneHome, Label: "dns: main",
+			Name: name, Namespace: zonesNamespace, Label: "dns: main",
 			Key: b.Key, Address: b.Addr, Control: b.Control,
 		})
 		if err != nil {
@@ -75,7 +75,7 @@ func (z *zonesScene) startServers(ctx context.Context) error {
 }
 
 func (z *zonesScene) startController(ctx context.Context) (err error) {
-	z.controller, err = z.ZoneController(ctx, stack.ZoneControllerConfig{Cluster: z.api, Namespace: zoneHome})
+	z.controller, err = z.ZoneController(ctx, stack.ZoneControllerConfig{Cluster: z.api, Namespace: zonesNamespace})
 	return err
 }
 
@@ -108,11 +108,11 @@ func (z *zonesScene) startExternalDNS(ctx context.Context) (err error) {
 	return err
 }
 
-// wished is a name, what it is to be, and which object says so.
-type wished struct{ name, typ, want, by string }
+// desiredRecord is a record and the object that specifies it.
+type desiredRecord struct{ name, typ, want, by string }
 
-func (z *zonesScene) wishes() []wished {
-	return []wished{
+func (z *zonesScene) desiredRecords() []desiredRecord {
+	return []desiredRecord{
 		{"example.org", "NS", "ns1.example.org", "DNSZone example-org"},
 		{"ns1.example.org", "A", "203.0.113.53", "DNSZone example-org"},
 		{"www.example.org", "A", "203.0.113.80", "DNSRecord www"},
@@ -127,7 +127,7 @@ func (z *zonesScene) play(ctx context.Context, out *screen) (bool, error) {
 	err := out.steps(ctx, []step{
 		{"a DNSZone, two DNSRecords and an Ingress", func(ctx context.Context) error { return z.api.ApplyYAML(ctx, zonesSamples) }},
 		{"both servers answer for all of them", z.await},
-		{"the second server is killed, and everything it has is deleted", func(context.Context) error { return z.lose(z.binds[1]) }},
+		{"the second server is killed, and everything it has is deleted", func(context.Context) error { return z.killAndErase(z.binds[1]) }},
 		{"it is started again, and heals", func(ctx context.Context) error {
 			if err := z.binds[1].Restart(ctx); err != nil {
 				return err
@@ -143,18 +143,18 @@ func (z *zonesScene) play(ctx context.Context, out *screen) (bool, error) {
 	}
 	var cells [][]cell
 	right := 0
-	for _, w := range z.wishes() {
+	for _, w := range z.desiredRecords() {
 		row := []cell{{text: w.name}, {text: w.typ}, {text: w.by, paint: out.dim}}
 		for _, b := range z.binds {
 			var got []string
-			// A zone that comes back is served from a copy for a moment, and then for good: in between there is no answer.
-			if err := stack.Eventually(ctx, healingTime, func(ctx context.Context) (err error) {
+			// A restored zone is first served from a copy, and then as a primary zone. In between there is no answer.
+			if err := stack.Eventually(ctx, recoveryTimeout, func(ctx context.Context) (err error) {
 				got, err = b.Query(ctx, w.name, w.typ)
 				return err
 			}); err != nil {
 				return false, err
 			}
-			row = append(row, seen(out, []string{strings.Join(got, ", ")}, w.want, &right))
+			row = append(row, answerCell(out, []string{strings.Join(got, ", ")}, w.want, &right))
 		}
 		cells = append(cells, row)
 	}
@@ -169,10 +169,10 @@ func (z *zonesScene) play(ctx context.Context, out *screen) (bool, error) {
 	return true, nil
 }
 
-// await waits until both servers answer all that is wished.
+// await waits until both servers answer with all desired records.
 func (z *zonesScene) await(ctx context.Context) error {
 	for _, b := range z.binds {
-		for _, w := range z.wishes() {
+		for _, w := range z.desiredRecords() {
 			if err := stack.EventuallyAnswers(ctx, b.Addr, w.name, w.typ, w.want); err != nil {
 				return err
 			}
@@ -181,16 +181,16 @@ func (z *zonesScene) await(ctx context.Context) error {
 	return nil
 }
 
-// lose is what a new disk does to a server.
-func (z *zonesScene) lose(b *stack.BIND) error {
+// killAndErase simulates the loss of a server's disk.
+func (z *zonesScene) killAndErase(b *stack.BIND) error {
 	z.parts = slices.DeleteFunc(z.parts, func(p *stack.Part) bool { return p == b.Part })
 	b.Kill()
 	_, err := b.Erase()
 	return err
 }
 
-// invite says how to go on.
-func (z *zonesScene) invite(out *screen) {
+// printNextSteps prints commands to try.
+func (z *zonesScene) printNextSteps(out *screen) {
 	_, port, _ := strings.Cut(z.binds[0].Addr, ":")
 	out.printf("  Everything runs until Ctrl-C:\n\n")
 	out.printf("    %s\n", out.bold(fmt.Sprintf("kubectl --kubeconfig=%s get dnsservers,dnszones,dnsrecords", z.api.Kubeconfig)))

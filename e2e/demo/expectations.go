@@ -12,20 +12,20 @@ import (
 	"sigs.k8s.io/external-dns/endpoint"
 )
 
-// hubAddress is where the world reaches the hub firewall, which hands on to the spokes.
+// hubAddress is the public address of the hub's firewall, which forwards to the spokes.
 const hubAddress = "203.0.113.10"
 
-// line is one host of the story: what a developer asked for, and what has to come out.
-type line struct {
+// expectation is a host that a sample requests, with its correct answers.
+type expectation struct {
 	host, typ        string
-	claim            string // for people
+	object           string // for people
 	resource         string // for the webhook: the label external-dns puts on the endpoint
 	cluster          string // the address in the object's status
 	public, internal string // the right answers; empty when there must be none
 }
 
-func story() []line {
-	return []line{
+func expectations() []expectation {
+	return []expectation{
 		{"shop.example.org", "A", "Ingress nginx", "ingress/default/shop", ingressAddress, hubAddress, ingressAddress},
 		{"admin.example.org", "A", "Ingress nginx-internal", "ingress/default/admin", internalAddress, "", internalAddress},
 		{"api.example.org", "A", "HTTPRoute, Gateway", "httproute/default/api", gatewayAddress, hubAddress, gatewayAddress},
@@ -42,14 +42,14 @@ func answers(value string) []string {
 	return []string{value}
 }
 
-// ruling is what the rules make of one line: the targets per view.
-type ruling map[string][]string
+// decision is the result of the rules for one host: the targets per view.
+type decision map[string][]string
 
-// askRules sends the story's endpoints to the running webhook, as external-dns does in every loop, and
-// returns its decision on each line.
-func askRules(ctx context.Context, api string, lines []line) ([]ruling, error) {
+// fetchDecisions sends the endpoints to the running webhook, as external-dns does in every synchronization, and
+// returns its decision for each host.
+func fetchDecisions(ctx context.Context, api string, expected []expectation) ([]decision, error) {
 	var in []*endpoint.Endpoint
-	for _, l := range lines {
+	for _, l := range expected {
 		in = append(in, &endpoint.Endpoint{DNSName: l.host, RecordType: l.typ, Targets: endpoint.Targets{l.cluster},
 			Labels: endpoint.Labels{endpoint.ResourceLabelKey: l.resource}})
 	}
@@ -76,20 +76,20 @@ func askRules(ctx context.Context, api string, lines []line) ([]ruling, error) {
 	if err := json.NewDecoder(resp.Body).Decode(&out); err != nil {
 		return nil, err
 	}
-	rulings := make([]ruling, len(lines))
-	for i, l := range lines {
-		rulings[i] = ruling{}
+	decisions := make([]decision, len(expected))
+	for i, l := range expected {
+		decisions[i] = decision{}
 		for _, e := range out {
 			if e.DNSName == l.host && e.RecordType == l.typ {
-				rulings[i][e.SetIdentifier] = e.Targets
+				decisions[i][e.SetIdentifier] = e.Targets
 			}
 		}
 	}
-	return rulings, nil
+	return decisions, nil
 }
 
-// inWords tells a decision: "hub", "as is" or "nothing".
-func (r ruling) inWords(view, cluster string) string {
+// summary describes a decision: "hub", "as is" or "nothing".
+func (r decision) summary(view, cluster string) string {
 	switch targets := r[view]; {
 	case len(targets) == 0:
 		return "nothing"
