@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// link carries TCP connections to a server: at once, late, or not at all.
+// link is a TCP proxy to a server that can delay or cut connections.
 type link struct {
 	net.Listener
 	to string
@@ -30,7 +30,7 @@ func newLink(ctx context.Context, to string) (*link, error) {
 			if err != nil {
 				return
 			}
-			go k.carry(ctx, conn)
+			go k.proxy(ctx, conn)
 		}
 	}()
 	return k, nil
@@ -38,7 +38,7 @@ func newLink(ctx context.Context, to string) (*link, error) {
 
 func (k *link) address() string { return k.Addr().String() }
 
-// set changes what happens to everything on its way from now on. A cut ends what is under way.
+// set changes the delay of all traffic from now on. A cut closes the open connections and rejects new ones.
 func (k *link) set(delay time.Duration, cut bool) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -50,7 +50,7 @@ func (k *link) set(delay time.Duration, cut bool) {
 	}
 }
 
-func (k *link) carry(ctx context.Context, client net.Conn) {
+func (k *link) proxy(ctx context.Context, client net.Conn) {
 	defer client.Close()
 	server, err := (&net.Dialer{}).DialContext(ctx, "tcp", k.to)
 	if err != nil {
@@ -64,16 +64,16 @@ func (k *link) carry(ctx context.Context, client net.Conn) {
 	}
 	k.open[client], k.open[server] = struct{}{}, struct{}{}
 	k.mu.Unlock()
-	go k.pass(client, server)
-	k.pass(server, client)
+	go k.relay(client, server)
+	k.relay(server, client)
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	delete(k.open, client)
 	delete(k.open, server)
 }
 
-// pass hands on what one side says, and its end.
-func (k *link) pass(to, from net.Conn) {
+// relay copies data in one direction, and closes the destination at the end.
+func (k *link) relay(to, from net.Conn) {
 	defer to.Close()
 	buffer := make([]byte, 64<<10)
 	for {

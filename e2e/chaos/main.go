@@ -1,8 +1,8 @@
-// Command chaos owns the proof that nothing is lost: operations at random from a printed seed, on real servers and our
-// compiled programs, and after each round every zone of every primary held against a model.
+// Command chaos tests that no record is lost. It runs random operations from a printed seed on real servers and our compiled
+// programs, and after each round compares every zone of every primary with a model.
 //
-// What it proves: nothing is deleted on an answer that is not understood; what others wrote is kept or not touched; what
-// objects ask for is there in the end; killed at any point, the next loop converges.
+// It proves that nothing is deleted because of a response that is not understood, that records of other writers are kept,
+// that the records which objects request exist in the end, and that programs converge after being killed at any point.
 package main
 
 import (
@@ -31,7 +31,7 @@ func main() {
 	without := flag.String("without", "",
 		"leave out these operations, by their names with commas between them; secondary: do not look at that one")
 	flag.Parse()
-	if err := ownMounts(); err != nil {
+	if err := enterMountNamespace(); err != nil {
 		fmt.Fprintf(os.Stderr, "chaos: %v\n", err)
 		os.Exit(1)
 	}
@@ -65,8 +65,8 @@ func main() {
 	}
 }
 
-// ownMounts begins the program again where what it mounts is seen by nobody else, and ends with it.
-func ownMounts() error {
+// enterMountNamespace executes the program again in its own mount namespace, so that its mounts are private and vanish on exit.
+func enterMountNamespace() error {
 	const mark = "SPOKEDNS_CHAOS_MOUNTS"
 	if os.Getenv(mark) != "" {
 		return nil
@@ -75,7 +75,7 @@ func ownMounts() error {
 	if err != nil {
 		return err
 	}
-	runtime.LockOSThread() // the thread that leaves is the one that goes on
+	runtime.LockOSThread() // the thread that unshares must be the one that calls exec
 	if err := syscall.Unshare(syscall.CLONE_NEWNS); err != nil {
 		return fmt.Errorf("small disks of its own need root: %w", err)
 	}
@@ -85,7 +85,7 @@ func ownMounts() error {
 	return syscall.Exec(program, os.Args, append(os.Environ(), mark+"=1"))
 }
 
-// rounds returns what gives the steps of each round; nil: there are no more.
+// rounds returns a function that returns the steps of the next round, or nil after the last.
 func rounds(seed uint64, file string) (func() []step, error) {
 	if file == "" {
 		return newPlanner(seed).round, nil
@@ -127,7 +127,7 @@ func (c *campaign) run(ctx context.Context, next func() []step, long time.Durati
 	}
 	c.world = newWorld(dir)
 	defer func() {
-		c.end()
+		c.stop()
 		_ = os.RemoveAll(dir)
 	}()
 	c.printf("seed %d\n", c.seed)
@@ -157,14 +157,14 @@ func (c *campaign) run(ctx context.Context, next func() []step, long time.Durati
 		}
 		c.forgive()
 	}
-	c.sum()
+	c.printSummary()
 	return c.losses, nil
 }
 
 func (c *campaign) printf(format string, args ...any) { _, _ = fmt.Fprintf(c.out, format, args...) }
 
-// sum prints what was done.
-func (c *campaign) sum() {
+// printSummary prints what was done.
+func (c *campaign) printSummary() {
 	var kinds []string
 	for _, do := range slices.Sorted(maps.Keys(c.did)) {
 		kinds = append(kinds, fmt.Sprintf("%s %d", do, c.did[do]))

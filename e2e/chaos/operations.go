@@ -94,7 +94,7 @@ func (w *world) befall(ctx context.Context, s *server, do, value string) error {
 			return err
 		}
 		if do == "restore" {
-			if err := s.putBack(w.model); err != nil {
+			if err := s.restore(w.model); err != nil {
 				return err
 			}
 			return s.start(ctx, false)
@@ -129,7 +129,7 @@ func (w *world) befall(ctx context.Context, s *server, do, value string) error {
 
 // start starts a server that does not run. On a full disk it may not; it is started again when there is room.
 func (s *server) start(ctx context.Context, slowly bool) error {
-	if runs(s.Part) {
+	if running(s.Part) {
 		return nil
 	}
 	start := s.Restart
@@ -158,13 +158,13 @@ func (w *world) program(ctx context.Context, do, name string) (err error) {
 	switch {
 	case do == "kill":
 		w.kill(part)
-	case runs(part):
+	case running(part):
 	case name == "controller":
 		return w.controller.Restart(ctx)
 	case name == "follower":
 		return w.follower.Restart(ctx)
 	default:
-		again, err := w.Webhook(ctx, w.publisher)
+		again, err := w.Webhook(ctx, w.webhookConfig)
 		if err != nil {
 			return err
 		}
@@ -176,10 +176,10 @@ func (w *world) program(ctx context.Context, do, name string) (err error) {
 
 // publish starts external-dns again if it has ended, as it does when it does not reach its webhook.
 func (w *world) publish(ctx context.Context) error {
-	if runs(w.dns.Part) {
+	if running(w.dns.Part) {
 		return nil
 	}
-	again, err := w.ExternalDNS(ctx, w.reader)
+	again, err := w.ExternalDNS(ctx, w.dnsConfig)
 	if err == nil {
 		w.dns = again
 	}
@@ -208,7 +208,7 @@ func (w *world) fallen() []string {
 	}
 	var fell []string
 	for name, part := range parts {
-		if !runs(part) && !w.killed[part] {
+		if !running(part) && !w.killed[part] {
 			fell = append(fell, fmt.Sprintf("%s ended by itself:\n%s", name, part.LogTail(5)))
 		}
 	}
@@ -216,7 +216,7 @@ func (w *world) fallen() []string {
 }
 
 func (w *world) kill(p *stack.Part) {
-	if runs(p) {
+	if running(p) {
 		w.killed[p] = true
 		p.Kill()
 	}

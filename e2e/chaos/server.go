@@ -15,17 +15,17 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// server is a primary on a small disk of its own. Ours reach it by links that can be slow or cut; those who write by hand
-// reach it directly.
+// server is a primary on a small disk of its own. Our programs reach it through links that can be slow or cut; the other
+// writers reach it directly.
 type server struct {
 	*stack.BIND
-	name    string
-	dns     *link
-	control *link
-	copies  string // where the backup is
-	backup  backup
-	serials map[string]uint32 // before it was put back
-	moves   sync.Mutex        // held by who makes it stand still
+	name      string
+	dns       *link
+	control   *link
+	backupDir string // has the files of the backup
+	backup    backup
+	serials   map[string]uint32 // before the last restore
+	freezing  sync.Mutex        // locked while the process is stopped with SIGSTOP
 }
 
 const (
@@ -59,7 +59,7 @@ func newServer(ctx context.Context, st *stack.Stack, name string, version stack.
 	if err != nil {
 		return nil, err
 	}
-	s := &server{BIND: b, name: name, copies: filepath.Join(st.Dir, name+"-backup")}
+	s := &server{BIND: b, name: name, backupDir: filepath.Join(st.Dir, name+"-backup")}
 	if s.dns, err = newLink(ctx, b.Addr); err != nil {
 		return nil, err
 	}
@@ -67,10 +67,10 @@ func newServer(ctx context.Context, st *stack.Stack, name string, version stack.
 	return s, err
 }
 
-func leaveDisk(dir string) { _ = syscall.Unmount(dir, syscall.MNT_DETACH) }
+func unmount(dir string) { _ = syscall.Unmount(dir, syscall.MNT_DETACH) }
 
-// runs says whether the process is there.
-func runs(p *stack.Part) bool {
+// running reports whether the process has not exited.
+func running(p *stack.Part) bool {
 	select {
 	case <-p.Done():
 		return false
@@ -79,8 +79,8 @@ func runs(p *stack.Part) bool {
 	}
 }
 
-// data are the files that a server writes: zones, journals, and the list of zones.
-func data(dir string) ([]string, error) {
+// dataFiles returns the files that a server writes: zones, journals, and the list of zones.
+func dataFiles(dir string) ([]string, error) {
 	entries, err := os.ReadDir(dir)
 	var names []string
 	for _, e := range entries {
@@ -92,7 +92,7 @@ func data(dir string) ([]string, error) {
 }
 
 func copyData(from, to string) error {
-	names, err := data(from)
+	names, err := dataFiles(from)
 	for _, name := range names {
 		text, failed := os.ReadFile(filepath.Join(from, name))
 		if failed == nil {
@@ -104,7 +104,7 @@ func copyData(from, to string) error {
 }
 
 func dropData(dir string) error {
-	names, err := data(dir)
+	names, err := dataFiles(dir)
 	for _, name := range names {
 		err = errors.Join(err, os.Remove(filepath.Join(dir, name)))
 	}
@@ -113,27 +113,27 @@ func dropData(dir string) error {
 
 // backUp copies what the server has at one moment, as a snapshot of its disk would.
 func (s *server) backUp(m *model) error {
-	s.moves.Lock()
-	defer s.moves.Unlock()
-	if runs(s.Part) {
+	s.freezing.Lock()
+	defer s.freezing.Unlock()
+	if running(s.Part) {
 		if err := s.Freeze(); err != nil {
 			return err
 		}
 		defer func() { _ = s.Signal(syscall.SIGCONT) }()
 	}
-	if err := os.RemoveAll(s.copies); err != nil {
+	if err := os.RemoveAll(s.backupDir); err != nil {
 		return err
 	}
-	if err := os.Mkdir(s.copies, 0o700); err != nil {
+	if err := os.Mkdir(s.backupDir, 0o700); err != nil {
 		return err
 	}
 	s.backup = m.copied(s.name)
-	return copyData(s.Dir, s.copies)
+	return copyData(s.Dir, s.backupDir)
 }
 
-// putBack gives a server that does not run the files of its backup.
-func (s *server) putBack(m *model) error {
-	if err := errors.Join(dropData(s.Dir), copyData(s.copies, s.Dir)); err != nil {
+// restore replaces the files of a stopped server with those of its backup.
+func (s *server) restore(m *model) error {
+	if err := errors.Join(dropData(s.Dir), copyData(s.backupDir, s.Dir)); err != nil {
 		return err
 	}
 	m.restored(s.name, s.backup)
@@ -167,8 +167,8 @@ func (s *server) free() error {
 	return err
 }
 
-// crawl starts the server as on a machine that has no time for it: while it loads its zones it stands still most of the
-// while, and is asked all the same.
+// crawl starts the server as on an overloaded machine: while it loads its zones and receives queries, the process is stopped
+// most of the time.
 func (s *server) crawl(ctx context.Context) error {
 	if err := s.Restart(ctx); err != nil {
 		return err
@@ -176,18 +176,18 @@ func (s *server) crawl(ctx context.Context) error {
 	part := s.Part
 	go func() {
 		for range 60 {
-			s.moves.Lock()
+			s.freezing.Lock()
 			_ = part.Signal(syscall.SIGSTOP)
 			time.Sleep(30 * time.Millisecond)
 			_ = part.Signal(syscall.SIGCONT)
-			s.moves.Unlock()
+			s.freezing.Unlock()
 			time.Sleep(10 * time.Millisecond)
 		}
 	}()
 	return nil
 }
 
-// full says whether the disk was filled and not freed.
+// full reports whether the disk was filled and not freed.
 func (s *server) full() bool {
 	_, err := os.Stat(filepath.Join(s.Dir, ballast))
 	return err == nil

@@ -17,7 +17,7 @@ const namespace = "chaos"
 type home struct {
 	name      string
 	primaries []string
-	zones     []string // that are there all the time; external-dns publishes into those called web
+	zones     []string // exist during the whole run; external-dns publishes into those called web
 }
 
 func homes() []home {
@@ -30,17 +30,17 @@ func homes() []home {
 // world is everything that runs.
 type world struct {
 	*stack.Stack
-	api        *stack.APIServer
-	servers    map[string]*server
-	follower   *stack.BIND // a secondary of the pair, by a catalog zone
-	controller *stack.ZoneController
-	webhook    *stack.Webhook
-	publisher  stack.WebhookConfig
-	dns        *stack.ExternalDNS
-	reader     stack.ExternalDNSConfig
-	model      *model
-	hands      *hands
-	killed     map[*stack.Part]bool
+	api           *stack.APIServer
+	servers       map[string]*server
+	follower      *stack.BIND // a secondary of the pair, by a catalog zone
+	controller    *stack.ZoneController
+	webhook       *stack.Webhook
+	webhookConfig stack.WebhookConfig
+	dns           *stack.ExternalDNS
+	dnsConfig     stack.ExternalDNSConfig
+	model         *model
+	hands         *hands
+	killed        map[*stack.Part]bool
 }
 
 func newWorld(dir string) *world {
@@ -53,10 +53,10 @@ func newWorld(dir string) *world {
 	return w
 }
 
-// start brings up all parts, and the zones that are there all the time.
+// start starts all processes, and creates the permanent zones.
 func (w *world) start(ctx context.Context) error {
 	steps := []func(context.Context) error{
-		w.startCluster, w.startServers, w.startFollower, w.startController, w.startZones, w.startPublisher,
+		w.startCluster, w.startServers, w.startFollower, w.startController, w.startZones, w.startWebhookAndExternalDNS,
 	}
 	for _, step := range steps {
 		if err := step(ctx); err != nil {
@@ -133,7 +133,7 @@ func (w *world) startController(ctx context.Context) (err error) {
 	return err
 }
 
-// startZones makes the zones that stay, with what others have in them, and takes a first backup of each server.
+// startZones creates the permanent zones with records of other writers, and takes a first backup of each server.
 func (w *world) startZones(ctx context.Context) error {
 	for _, h := range homes() {
 		for _, zone := range h.zones {
@@ -145,9 +145,9 @@ func (w *world) startZones(ctx context.Context) error {
 	for _, h := range homes() {
 		for _, name := range h.primaries {
 			for _, zone := range h.zones {
-				soa := stack.EventuallyAnswers(ctx, w.servers[name].Addr, "ns1."+zone, "A", "192.0.2.53")
-				if soa != nil {
-					return fmt.Errorf("%w\n%s", soa, w.controller.LogTail(20))
+				err := stack.EventuallyAnswers(ctx, w.servers[name].Addr, "ns1."+zone, "A", "192.0.2.53")
+				if err != nil {
+					return fmt.Errorf("%w\n%s", err, w.controller.LogTail(20))
 				}
 			}
 			if err := w.hands.crowd(ctx, name, "big."+h.name+".example"); err != nil {
@@ -161,7 +161,7 @@ func (w *world) startZones(ctx context.Context) error {
 	return nil
 }
 
-func (w *world) startPublisher(ctx context.Context) (err error) {
+func (w *world) startWebhookAndExternalDNS(ctx context.Context) (err error) {
 	config := "views:\n"
 	for _, h := range homes() {
 		var servers []string
@@ -177,20 +177,20 @@ func (w *world) startPublisher(ctx context.Context) (err error) {
     %[2]s
 `, h.name, stack.RFC2136Backend(key, servers...))
 	}
-	w.publisher = stack.WebhookConfig{Cluster: w.api, ConfigYAML: config}
-	if w.webhook, err = w.Webhook(ctx, w.publisher); err != nil {
+	w.webhookConfig = stack.WebhookConfig{Cluster: w.api, ConfigYAML: config}
+	if w.webhook, err = w.Webhook(ctx, w.webhookConfig); err != nil {
 		return err
 	}
-	w.publisher.APIPort = w.webhook.APIPort // where external-dns looks for the next one
-	w.reader = stack.ExternalDNSConfig{Cluster: w.api, WebhookURL: w.webhook.Labelled, Sources: []string{"ingress"}}
-	w.dns, err = w.ExternalDNS(ctx, w.reader)
+	w.webhookConfig.APIPort = w.webhook.APIPort // a restarted webhook must listen on the same port
+	w.dnsConfig = stack.ExternalDNSConfig{Cluster: w.api, WebhookURL: w.webhook.Labelled, Sources: []string{"ingress"}}
+	w.dns, err = w.ExternalDNS(ctx, w.dnsConfig)
 	return err
 }
 
-// end ends everything. What is mounted cannot be removed before.
-func (w *world) end() {
+// stop stops all processes and unmounts the servers' disks, so that the directory can be removed.
+func (w *world) stop() {
 	w.Close()
 	for name := range w.servers {
-		leaveDisk(filepath.Join(w.Dir, name))
+		unmount(filepath.Join(w.Dir, name))
 	}
 }
