@@ -21,7 +21,7 @@ import (
 	"github.com/spokedns/spokedns/internal/pki"
 )
 
-// APIServerConfig says what is particular about an API server. The zero value is a good one.
+// APIServerConfig describes an API server. The zero value is valid.
 type APIServerConfig struct {
 	Name  string   // distinguishes several in one stack; default "kube-apiserver"
 	Flags []string // further flags of kube-apiserver
@@ -120,7 +120,7 @@ func (a *APIServer) writeServerCredentials() ([]string, error) {
 	}, nil
 }
 
-// ready asks /readyz, which also waits for the bootstrap roles of RBAC.
+// ready requests /readyz, which also waits for the bootstrap roles of RBAC.
 func (a *APIServer) ready() func(context.Context) error {
 	client, err := rest.HTTPClientFor(a.Config)
 	if err != nil {

@@ -54,8 +54,8 @@ func build(ctx context.Context, name, path string, with func(*exec.Cmd) (done fu
 	return path, os.Chtimes(path, began, began) // what was changed meanwhile is younger
 }
 
-// upToDate says whether nothing in a checkout that programs are made of is younger than this one. The go command takes
-// more than a second to say so, and tests ask often.
+// upToDate reports whether the program is newer than all source files of the checkout. The go command needs
+// more than a second for that, and tests check often.
 func upToDate(program, checkout string) bool {
 	built, err := os.Stat(program)
 	if err != nil {

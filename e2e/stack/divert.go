@@ -87,7 +87,7 @@ func (d *Divert) Env() []string {
 	}
 }
 
-// Refused are the hosts that were asked for and are none of ours, in order.
+// Refused returns the requested hosts that are not diverted, in order.
 func (d *Divert) Refused() []string {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -134,7 +134,7 @@ func (d *Divert) connect(w http.ResponseWriter, r *http.Request) {
 	relay(conn, service)
 }
 
-// relay hands on what either side says until one of them ends.
+// relay copies data in both directions until one side closes.
 func relay(one, other net.Conn) {
 	go func() { _, _ = io.Copy(one, other); _ = one.Close() }()
 	_, _ = io.Copy(other, one)

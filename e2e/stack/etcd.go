@@ -23,7 +23,7 @@ import (
 // to disk as a production server does.
 type EtcdConfig struct {
 	Name         string // of the part, "etcd" when empty
-	TLS          bool   // serve https, and want a client certificate signed by the same authority
+	TLS          bool   // serve https, and require a client certificate signed by the same authority
 	RootPassword string // when set, authentication is on and root has this password
 	NoSync       bool   // do not wait for the disk; for tests that measure nothing
 	QuotaBytes   int    // largest database; 0 for etcd's own default
@@ -94,7 +94,7 @@ func (s *Stack) Etcd(ctx context.Context, cfg EtcdConfig) (*Etcd, error) {
 	return e, nil
 }
 
-// Restart starts the server again on the data it had; it must have ended.
+// Restart starts the server again on the data it had; it must have exited.
 func (e *Etcd) Restart(ctx context.Context) error {
 	program, err := Tool("etcd")
 	if err != nil {
@@ -104,7 +104,7 @@ func (e *Etcd) Restart(ctx context.Context) error {
 	return err
 }
 
-// Client returns a client with the rights of root; the caller closes it.
+// Client returns a client with the permissions of root; the caller closes it.
 func (e *Etcd) Client() (*clientv3.Client, error) {
 	if e.rootPassword == "" {
 		return e.ClientAs("", "")

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// ExternalDNSConfig says how one external-dns runs.
+// ExternalDNSConfig describes how one external-dns runs.
 type ExternalDNSConfig struct {
 	Name       string        // of the part and its log; default "external-dns-<Owner>"
 	Version    string        // "v0.24" (the default), "v0.20", or "small": v0.24 with only the webhook provider
@@ -18,14 +18,14 @@ type ExternalDNSConfig struct {
 	WebhookURL string        // where our webhook serves the protocol
 	Provider   []string      // flags that name another provider than the webhook
 	Sources    []string      // default ingress and service
-	Namespace  string        // the only namespace it looks at; empty for all
+	Namespace  string        // the only namespace it watches; empty for all
 	Owner      string        // --txt-owner-id; default "e2e"
 	Registry   string        // default "txt"
 	TXTPrefix  string        // of ownership records; default "_owner-%{record_type}.", which suits every name, the zone's own included
-	NoPrefix   bool          // ownership records are named as external-dns names them unless told otherwise
+	NoPrefix   bool          // ownership records have external-dns's default names
 	Wildcard   string        // what ownership records have in place of a star; default "any"
 	Policy     string        // default "sync"
-	Interval   time.Duration // between two loops; default 900 ms, which makes it a loop a second
+	Interval   time.Duration // between two synchronizations; default 900 ms, which results in one a second
 	ExtraArgs  []string
 }
 
@@ -36,8 +36,8 @@ type ExternalDNS struct {
 }
 
 // ExternalDNS starts the real external-dns on the webhook provider, without --events: their fixed wait of
-// five seconds is what the short interval avoids. It is ready when it serves its metrics, which says
-// nothing about its first loop.
+// five seconds is what the short interval avoids. It is ready when it serves its metrics, which can be
+// before its first synchronization.
 func (s *Stack) ExternalDNS(ctx context.Context, c ExternalDNSConfig) (*ExternalDNS, error) {
 	program, err := Tool("external-dns-" + cmp.Or(c.Version, "v0.24"))
 	if err != nil {
@@ -100,8 +100,8 @@ func (s *Stack) ExternalDNS(ctx context.Context, c ExternalDNSConfig) (*External
 
 // Loops is what external-dns counted since it started.
 type Loops struct {
-	Begun   float64 // loops that asked the webhook for its records
-	Idle    float64 // loops that planned no change
+	Begun   float64 // synchronizations that requested the webhook's records
+	Idle    float64 // synchronizations that planned no change
 	Applies float64 // requests to apply changes
 	Errors  float64 // requests of any kind the webhook answered with an error
 }

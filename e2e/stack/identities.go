@@ -8,8 +8,8 @@ import (
 	"github.com/spokedns/spokedns/ipcontroller/wanip"
 )
 
-// ExternalDNSIdentity makes the user external-dns runs as, with the rights its own documentation asks
-// for, and returns the path of its kubeconfig file.
+// ExternalDNSIdentity creates the user of external-dns, with the permissions from its documentation,
+// and returns the path of its kubeconfig file.
 func (a *APIServer) ExternalDNSIdentity(ctx context.Context) (string, error) {
 	read := []string{"get", "list", "watch"}
 	return a.Identity(ctx, "external-dns", []rbacv1.PolicyRule{
@@ -35,8 +35,8 @@ func ReadWANAddress() rbacv1.PolicyRule {
 	}
 }
 
-// WebhookIdentity makes the user our webhook runs as: it reads what can claim a name, and may do nothing else
-// but what is given besides. It returns the path of its kubeconfig file.
+// WebhookIdentity creates the user of our webhook, which may read the objects that can request a name, and has the
+// given permissions in addition. It returns the path of its kubeconfig file.
 func (a *APIServer) WebhookIdentity(ctx context.Context, besides ...rbacv1.PolicyRule) (string, error) {
 	read := []string{"get", "list", "watch"}
 	return a.Identity(ctx, "spokedns-webhook", append([]rbacv1.PolicyRule{

@@ -11,13 +11,13 @@ import (
 	"strconv"
 )
 
-// IPControllerConfig says how one replica of the ipcontroller runs.
+// IPControllerConfig describes how one replica of the ipcontroller runs.
 type IPControllerConfig struct {
 	Name       string   // of the part, its log, and the replica in the election; default "ipcontroller"
 	Program    string   // path of the built program, from Program
 	Kubeconfig string   // of its service account, from APIServer.IPControllerAccount
 	Namespace  string   // of the ConfigMap and the Lease
-	Site       *Site    // whom it asks; nil: Args says it
+	Site       *Site    // the address providers to query; nil: those in Args
 	Network    *Network // where it runs; nil: where the test does
 	Args, Env  []string // in addition
 	Unready    bool     // return as soon as it listens, for tests in which it cannot become ready
@@ -69,12 +69,12 @@ func (p *IPController) Metrics(ctx context.Context) (Metrics, error) {
 	return Scrape(ctx, p.URL+"/metrics")
 }
 
-// Ready is nil while the replica says it is ready, else what it says instead.
+// Ready returns nil if the replica is ready, and otherwise an error with its response.
 func (p *IPController) Ready(ctx context.Context) error {
 	return AnswersOK(http.DefaultClient, p.URL+"/readyz")(ctx)
 }
 
-// Leading says whether the replica says that it leads.
+// Leading reports whether the replica considers itself the leader.
 func (p *IPController) Leading(ctx context.Context) (bool, error) {
 	m, err := p.Metrics(ctx)
 	return m.Sum("spokedns_wan_ip_leader") == 1, err

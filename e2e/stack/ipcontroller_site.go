@@ -14,12 +14,12 @@ import (
 	"github.com/spokedns/spokedns/ipcontroller/wanip"
 )
 
-// SiteConfig says who there is to be asked for the site's address.
+// SiteConfig describes the address providers ("operators" in the ipcontroller's flags) of a site.
 type SiteConfig struct {
 	Family wanip.Family // default IPv4
 	Host   string       // address the operators listen at; default 127.0.0.1, or ::1
 	Kinds  []string     // one operator each: text, json, trace, doh, dot, dns or stun; default: as the ipcontroller's own five
-	Router bool         // and a router, asked each second by NAT-PMP
+	Router bool         // and a router, queried each second by NAT-PMP
 }
 
 // Site is a site's way to the Internet: operators that really serve HTTPS, DNS over TLS and STUN and see it
@@ -85,7 +85,7 @@ func (s *Site) Close() {
 // Operator is what an operator is called in settings, metrics and reports.
 func (s *Site) Operator(k int) string { return fmt.Sprintf("op%d", k) }
 
-// Args are the ipcontroller's flags for asking these operators.
+// Args returns the ipcontroller's flags for querying these providers.
 func (s *Site) Args() []string {
 	args := []string{"--ca-file=" + s.CAFile}
 	for k, kind := range s.config.Kinds {
@@ -145,7 +145,7 @@ func (s *Site) each(which []int, do func(k int, o *detecttest.Operator)) {
 	}
 }
 
-// Heal makes operators honest, quick and well; all of them when none are named.
+// Heal undoes all faults of the providers; of all providers if none are named.
 func (s *Site) Heal(which ...int) {
 	s.each(which, func(k int, o *detecttest.Operator) {
 		delete(s.broken, k)
@@ -153,7 +153,7 @@ func (s *Site) Heal(which ...int) {
 	})
 }
 
-// Lie makes operators say this address, whatever is true, until they are healed.
+// Lie makes providers return this address instead of the site's, until they are healed.
 func (s *Site) Lie(addr netip.Addr, which ...int) {
 	s.each(which, func(k int, o *detecttest.Operator) {
 		s.broken[k] = true
@@ -194,7 +194,7 @@ func (s *Site) AnswerPackets(f func(reply []byte) [][]byte, which ...int) {
 	})
 }
 
-// Asked is how many queries each operator has got.
+// Asked returns how many queries each provider has received.
 func (s *Site) Asked() []int {
 	var out []int
 	for _, o := range s.operators {

@@ -16,18 +16,18 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 )
 
-// GatewayAPICRDs are the Gateway API's definitions: Gateway, ListenerSet, HTTPRoute, GRPCRoute and
+// GatewayAPICRDs returns the path of the Gateway API's CRDs: Gateway, ListenerSet, HTTPRoute, GRPCRoute and
 // TLSRoute in the "standard" channel, TCPRoute and UDPRoute too in the "experimental" one.
 func GatewayAPICRDs(channel string) (string, error) {
 	return modulePath("sigs.k8s.io/gateway-api", "config/crd", channel)
 }
 
-// DNSEndpointCRD is external-dns's own definition.
+// DNSEndpointCRD returns the path of external-dns's CRD.
 func DNSEndpointCRD() (string, error) {
 	return modulePath("sigs.k8s.io/external-dns", "config/crd/standard")
 }
 
-// IstioCRDs are Istio's definitions, Gateway and VirtualService among them.
+// IstioCRDs returns the path of Istio's CRDs, including Gateway and VirtualService.
 func IstioCRDs() (string, error) {
 	return modulePath("istio.io/api", "kubernetes/customresourcedefinitions.gen.yaml")
 }
@@ -95,7 +95,7 @@ func (a *APIServer) applyCRDs(ctx context.Context, file string) (definitions []*
 	return definitions, nil
 }
 
-// served asks for the objects themselves: the handler starts a moment after the definition is said to be established.
+// served lists the objects themselves: the handler starts a moment after the CRD is reported as established.
 func (a *APIServer) served(ctx context.Context, crd *unstructured.Unstructured) error {
 	group, _, _ := unstructured.NestedString(crd.Object, "spec", "group")
 	plural, _, _ := unstructured.NestedString(crd.Object, "spec", "names", "plural")

@@ -13,11 +13,11 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 )
 
-// Query asks the server at addr (host:port) for the records of one name and type, over UDP and again
-// over TCP when the answer was cut. It returns the values of that type in the answer, sorted, in the
+// Query queries the server at addr (host:port) for the records of one name and type, over UDP and again
+// over TCP if the response was truncated. It returns the values of that type in the answer, sorted, in the
 // text of backend.Canonical; also those the server found by following a CNAME, and for a name that is
 // delegated those in the referral. A name that does not exist or has no such records gives none; any
-// other answer than NOERROR and NXDOMAIN is an error.
+// other response code than NOERROR and NXDOMAIN is an error.
 func Query(ctx context.Context, addr, name, typ string) ([]string, error) {
 	in, err := exchange(ctx, addr, name, typ)
 	if err != nil {
@@ -34,8 +34,7 @@ func Query(ctx context.Context, addr, name, typ string) ([]string, error) {
 	return set.Values, nil
 }
 
-// QueryTTL asks like Query and returns the TTL of the first record of that type, or an error when
-// there is none.
+// QueryTTL is like Query, but returns the TTL of the first record of that type, or an error if there is none.
 func QueryTTL(ctx context.Context, addr, name, typ string) (time.Duration, error) {
 	in, err := exchange(ctx, addr, name, typ)
 	if err != nil {
@@ -53,7 +52,7 @@ func Eventually(ctx context.Context, within time.Duration, check func(context.Co
 	return Await(ctx, within, nil, check)
 }
 
-// Await is Eventually for what a process does: it is an error when that ends before.
+// Await is like Eventually, but fails as soon as ended is closed: the process that is waited for has exited.
 func Await(ctx context.Context, within time.Duration, ended <-chan struct{}, check func(context.Context) error) error {
 	ctx, cancel := context.WithTimeout(ctx, within)
 	defer cancel()

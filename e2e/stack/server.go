@@ -17,7 +17,7 @@ type TSIGKey struct {
 	Secret    string // base64
 }
 
-// defaultKey is what the servers of a stack accept when nobody asks for another one.
+// defaultKey is the key of servers for which no other one is configured.
 func defaultKey() TSIGKey {
 	return TSIGKey{Name: "externaldns", Algorithm: "hmac-sha256", Secret: "c3Bva2VkbnMgc3Bva2VkbnMgc3Bva2VkbnMgc3Bva2U="}
 }
@@ -42,7 +42,7 @@ func (s *Stack) server(name, host string) (*Server, error) {
 	return d, os.MkdirAll(d.Dir, 0o700)
 }
 
-// Restart starts the server again on the data it had; it must have ended.
+// Restart starts the server again on the data it had; it must have exited.
 func (d *Server) Restart(ctx context.Context) error {
 	part, err := d.start(ctx)
 	if err == nil {
@@ -51,7 +51,7 @@ func (d *Server) Restart(ctx context.Context) error {
 	return err
 }
 
-// Query asks the server for the records of one name and type, see Query.
+// Query queries the server for the records of one name and type, see Query.
 func (d *Server) Query(ctx context.Context, name, typ string) ([]string, error) {
 	return Query(ctx, d.Addr, name, typ)
 }
@@ -85,7 +85,7 @@ func servesAll(addr string, zones []string) func(context.Context) error {
 	}
 }
 
-// connects is ready when the server takes connections at an address.
+// connects is ready when the server accepts connections at an address.
 func connects(network, addr string) func(context.Context) error {
 	return func(ctx context.Context) error {
 		conn, err := (&net.Dialer{Timeout: time.Second}).DialContext(ctx, network, addr)

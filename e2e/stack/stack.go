@@ -1,5 +1,5 @@
-// Package stack owns the real parts that tests, the demo and the benchmark run against: it starts them
-// on loopback from a temporary directory, waits until they answer, and ends them.
+// Package stack runs the real servers and programs that tests, the demo and the benchmark use: it starts them
+// on loopback from a temporary directory, waits until they respond, and stops them.
 //
 // A part that is missing is an error that says how to get it, never a reason to skip.
 package stack
@@ -50,7 +50,7 @@ func ForTest(t testing.TB) *Stack {
 	return s
 }
 
-// Close ends every part, the youngest first, and waits for it.
+// Close stops every part in reverse order of their start, and waits for it.
 func (s *Stack) Close() {
 	s.mu.Lock()
 	parts := slices.Clone(s.parts)
@@ -74,15 +74,15 @@ type Part struct {
 	Name string
 	Log  string // path of the file with its standard output and error
 	cmd  *exec.Cmd
-	done chan struct{} // closed when the process has ended
+	done chan struct{} // closed when the process has exited
 	err  error         // valid once done is closed
 }
 
 // Patience is how long a part may take to become ready on a busy machine.
 const Patience = 3 * time.Minute
 
-// Start runs a program with its output in <Dir>/<name>.log and waits until ready returns
-// nil; a program that ends before is an error showing its last words.
+// Start runs a program with its output in <Dir>/<name>.log and waits until ready returns nil.
+// If the program exits before, the error contains the end of its log.
 func (s *Stack) Start(ctx context.Context, name string, ready func(context.Context) error, cmd *exec.Cmd) (*Part, error) {
 	p := &Part{Name: name, Log: filepath.Join(s.Dir, name+".log"), cmd: cmd, done: make(chan struct{})}
 	log, err := os.OpenFile(p.Log, os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o600)
@@ -128,13 +128,13 @@ func (p *Part) PID() int { return p.cmd.Process.Pid }
 // Args are what it was started with.
 func (p *Part) Args() []string { return p.cmd.Args[1:] }
 
-// Done is closed when the process has ended.
+// Done is closed when the process has exited.
 func (p *Part) Done() <-chan struct{} { return p.done }
 
 // Signal sends a signal to the process.
 func (p *Part) Signal(sig os.Signal) error { return p.cmd.Process.Signal(sig) }
 
-// Freeze stops the process until it gets a SIGCONT, and returns when it stands still: on a busy machine it goes on for a
+// Freeze stops the process until it gets a SIGCONT, and waits until it has stopped: on a busy machine it continues for a
 // while after the signal.
 func (p *Part) Freeze() error {
 	if err := p.Signal(syscall.SIGSTOP); err != nil {
@@ -156,7 +156,7 @@ func (p *Part) Freeze() error {
 // Kill ends the process at once, as a crash would, and waits for it.
 func (p *Part) Kill() { _ = p.cmd.Process.Kill(); <-p.done }
 
-// Stop asks the process to end, kills it after ten seconds, and waits for it.
+// Stop sends SIGTERM, kills the process after ten seconds, and waits for it.
 func (p *Part) Stop() {
 	_ = p.cmd.Process.Signal(syscall.SIGTERM)
 	select {

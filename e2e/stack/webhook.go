@@ -21,7 +21,7 @@ type WebhookConfig struct {
 	Permissions []rbacv1.PolicyRule // more permissions in Cluster
 	Kubeconfig  string              // instead of Cluster
 	Args, Env   []string            // in addition
-	Patient     bool                // let external-dns wait as long as it may; else a second, so that tests see many loops
+	Patient     bool                // keep the default --max-wait; otherwise a second, so that tests see many synchronizations
 	Unready     bool                // return as soon as it listens, for tests in which it cannot become ready
 	APIPort     int                 // 0 chooses a free port; a restarted webhook takes its predecessor's
 }
@@ -96,7 +96,7 @@ func (w *Webhook) Metrics(ctx context.Context) (Metrics, error) {
 	return Scrape(ctx, w.Status+"/metrics")
 }
 
-// Ready is nil while the webhook says it is ready, else what it says instead.
+// Ready returns nil if the webhook is ready, and otherwise an error with its response.
 func (w *Webhook) Ready(ctx context.Context) error {
 	return AnswersOK(http.DefaultClient, w.Status+"/readyz")(ctx)
 }

@@ -49,7 +49,7 @@ func (s *Stack) ZoneController(ctx context.Context, c ZoneControllerConfig) (*Zo
 	return z, z.Restart(ctx)
 }
 
-// Restart starts the program again, on other ports; it must have ended.
+// Restart starts the program again, on other ports; it must have exited.
 func (z *ZoneController) Restart(ctx context.Context) error {
 	c := z.config
 	port, transfers, err := FreePorts()
@@ -61,7 +61,7 @@ func (z *ZoneController) Restart(ctx context.Context) error {
 	args := []string{
 		"run", "--namespace=" + c.Namespace, "--kubeconfig=" + c.Kubeconfig, "--listen=" + listen,
 		fmt.Sprintf("--transfer-listen=127.0.0.1:%d", transfers),
-		// One that was killed is replaced soon, and a busy machine ends none.
+		// A killed leader is replaced soon, but no leader loses its Lease on a busy machine.
 		"--lease-duration=10s", "--renew-deadline=8s", "--retry-period=200ms",
 	}
 	cmd := exec.Command(c.Program, append(args, c.Args...)...)
@@ -75,13 +75,13 @@ func (z *ZoneController) Metrics(ctx context.Context) (Metrics, error) {
 	return Scrape(ctx, z.URL+"/metrics")
 }
 
-// ZoneControllerCRDs are the definitions of DNSServer, DNSZone and DNSRecord.
+// ZoneControllerCRDs returns the directory with the CRDs of DNSServer, DNSZone and DNSRecord.
 func ZoneControllerCRDs() string {
 	return filepath.Join(Root(), "zonecontroller", "api", "v1alpha1")
 }
 
-// ZoneControllerAccount makes the zonecontroller's service account with the rights that its program asks for, and no
-// others, and returns the path of a kubeconfig file for it. Called again it adds the namespaces of further servers.
+// ZoneControllerAccount creates the zonecontroller's service account with exactly the permissions that its command `rights`
+// prints, and returns the path of a kubeconfig file for it. Called again it adds the namespaces of further servers.
 func (a *APIServer) ZoneControllerAccount(ctx context.Context, program, namespace string, servers ...string) (string, error) {
 	args := []string{"rights", "--namespace=" + namespace}
 	for _, s := range servers {
