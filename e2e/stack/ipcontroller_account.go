@@ -73,7 +73,8 @@ func (a *APIServer) Account(ctx context.Context, namespace string, role *rbacv1.
 
 // AccountConfig returns the path of a kubeconfig file with a token of a service account.
 func (a *APIServer) AccountConfig(ctx context.Context, namespace, name string) (string, error) {
-	token, err := a.Clientset.CoreV1().ServiceAccounts(namespace).CreateToken(ctx, name, &authenticationv1.TokenRequest{}, metav1.CreateOptions{})
+	accounts := a.Clientset.CoreV1().ServiceAccounts(namespace)
+	token, err := accounts.CreateToken(ctx, name, &authenticationv1.TokenRequest{}, metav1.CreateOptions{})
 	if err != nil {
 		return "", fmt.Errorf("token of %s/%s: %w", namespace, name, err)
 	}
