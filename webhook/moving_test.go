@@ -92,6 +92,16 @@ func TestTakeoverDoesNotAskInVain(t *testing.T) {
 	}
 }
 
+// A cluster without objects is probably the wrong one, and all shared names of the other owner would be deleted.
+func TestTakeoverRefusesAClusterWithoutHostNames(t *testing.T) {
+	for name, value := range onGandi(t) {
+		t.Setenv(name, value)
+	}
+	if out, err := taken(t, clusterWith(t, nil)); err == nil || !strings.Contains(err.Error(), "no object requests a host name") {
+		t.Errorf("got %v, want an error about the missing objects:\n%s", err, out)
+	}
+}
+
 // taken runs the command and says yes.
 func taken(t *testing.T, kubeconfig string, flags ...string) (said string, err error) {
 	t.Helper()
@@ -173,8 +183,15 @@ func ownFlags() []string {
 // clusterAsking is the way to an API server with an Ingress for each host, and for one in none of the zones.
 func clusterAsking(t *testing.T, hosts ...string) (kubeconfig string) {
 	t.Helper()
+	return clusterWith(t, append(hosts, "www.example.net"))
+}
+
+// clusterWith returns a cluster that has an Ingress for each host, and no others.
+func clusterWith(t *testing.T, hosts []string) (kubeconfig string) {
+	t.Helper()
 	var text strings.Builder
-	for i, host := range append(hosts, "www.example.net") {
+	text.WriteString("apiVersion: v1\nkind: Namespace\nmetadata: {name: default}\n")
+	for i, host := range hosts {
 		fmt.Fprintf(
 			&text, "---\napiVersion: networking.k8s.io/v1\nkind: Ingress\nmetadata: {name: web-%d}\nspec: {rules: [{host: %q}]}\n", i, host,
 		)

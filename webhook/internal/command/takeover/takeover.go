@@ -16,7 +16,9 @@ import (
 	"sigs.k8s.io/external-dns/plan"
 
 	"github.com/spokedns/spokedns/program"
+	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/internal/commandline"
+	"github.com/spokedns/spokedns/webhook/internal/externaldns"
 	"github.com/spokedns/spokedns/webhook/internal/preview"
 	"github.com/spokedns/spokedns/webhook/internal/simulation"
 	"github.com/spokedns/spokedns/webhook/policy"
@@ -79,6 +81,10 @@ func Run(ctx context.Context, version string, args []string, stdin io.Reader, st
 		return err
 	}
 	defer started.Stop()
+	// With a wrong context, or before the objects are restored, all shared names of the other owner would be deleted.
+	if !externaldns.HasFlag(settings.Flags, "source") && !requestsHosts(started.Watcher().Snapshot()) {
+		return errors.New("no object requests a host name. Check the cluster's context, or set --like")
+	}
 	t := &takeover{Simulation: started, from: own.FromOwner, log: settings.Log}
 	names, changes, err := t.findUnowned(limited)
 	if err != nil {
@@ -139,6 +145,14 @@ func Run(ctx context.Context, version string, args []string, stdin io.Reader, st
 		fmt.Fprintf(stdout, "%s to owner %s now.\n", preview.Counted(taken, "name belongs", "names belong"), t.ExternalDNS.OwnerID())
 	}
 	return nil
+}
+
+// requestsHosts reports whether any object requests a host name.
+func requestsHosts(objects claim.Facts) bool {
+	for range claim.Hosts(objects) {
+		return true
+	}
+	return false
 }
 
 // findUnowned returns the names with records that external-dns does not own, and the changes that make it their owner.
