@@ -137,12 +137,17 @@ func (c *concealer) below(t reflect.Type, key string) reflect.Type {
 	return nil
 }
 
-// harmless returns the known name that a key is, or most similar to; "" if it is as similar to a secret.
+// harmless returns the known name that a key is, or is a misspelling of. It returns "" if the key may hold a secret: it is as similar to a
+// secret, or it resembles the setting of a file and may have that file's content.
 func harmless(key string, known []string) string {
 	if slices.Contains(known, key) {
 		return key
 	}
+	const maxEdits = 2
 	nearest := spelling.Nearest(key, known)
+	if strings.HasSuffix(nearest, "File") || spelling.Edits(strings.ToLower(key), strings.ToLower(nearest)) > maxEdits {
+		return ""
+	}
 	for _, name := range append(known, "password", "secret", "token", "key") {
 		if (secret.Named(name) || name == "key") && spelling.Edits(strings.ToLower(key), strings.ToLower(name)) <= len(key)/2+1 {
 			return ""

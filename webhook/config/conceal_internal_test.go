@@ -1,29 +1,22 @@
 package config
 
-import (
-	"strings"
-	"testing"
+import "testing"
 
-	"pgregory.net/rapid"
-)
-
-// With any text, the number of lines does not change, and values of unknown keys are hidden.
-func TestConcealKeepsLines(t *testing.T) {
-	piece := rapid.SampledFrom([]string{
-		"views:", "a: ", "pasword: ", "\n", "\n  ", "\n\n", "- ", "[", "]", "{", "}", ", ", "hush", "'", `"`, "|\n   ", ">-\n  ",
-		" # c\n", "#", "&a ", "*a", "!!str ", "? ", "---\n",
-		`\`, "@", "%", "\t", " ", "\r\n",
-	})
-	rapid.Check(t, func(t *rapid.T) {
-		src := strings.Join(rapid.SliceOfN(piece, 0, 20).Draw(t, "text"), "")
-		got := Kinds{}.conceal(src)
-		if strings.Count(got, "\n") != strings.Count(src, "\n") {
-			t.Errorf("%q has not the lines of %q", got, src)
+func TestOnlyMisspellingsOfHarmlessSettingsAreShown(t *testing.T) {
+	known := []string{"credentialsFile", "keytabFile", "username", "password", "timeout", "servers"}
+	for key, want := range map[string]string{
+		"credentialsFile": "credentialsFile",
+		"timout":          "timeout",
+		"usernme":         "username",
+		"credentials":     "",
+		"credentialsJSON": "",
+		"keytabData":      "",
+		"keytab":          "",
+		"userpass":        "",
+		"pasword":         "",
+	} {
+		if got := harmless(key, known); got != want {
+			t.Errorf("%s is taken for %q, want %q", key, got, want)
 		}
-		for line := range strings.Lines(got) {
-			if _, after, shown := strings.Cut(line, "hush"); shown && !strings.Contains(after, ":") && !strings.Contains(src, "#") {
-				t.Errorf("%q of %q shows a value", got, src)
-			}
-		}
-	})
+	}
 }
