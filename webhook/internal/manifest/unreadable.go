@@ -3,7 +3,6 @@ package manifest
 import (
 	"path/filepath"
 	"slices"
-	"strings"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 )
@@ -13,10 +12,10 @@ func (o *Objects) MovedTo(from, to string) *Objects {
 	moved := *o
 	moved.files = map[identity]string{}
 	for id, file := range o.files {
-		if to == "-" {
+		if below, err := filepath.Rel(from, file); to == "-" {
 			moved.files[id] = stdin
-		} else {
-			moved.files[id] = to + strings.TrimPrefix(file, from)
+		} else if err == nil {
+			moved.files[id] = filepath.Join(to, below)
 		}
 	}
 	return &moved
@@ -27,8 +26,8 @@ func (o *Objects) MovedTo(from, to string) *Objects {
 func (r *reader) keepUnreadable() {
 	hasProblem := func(file string) bool {
 		return file != "" && slices.ContainsFunc(r.problems, func(p Problem) bool {
-			folder := strings.TrimSuffix(p.File, string(filepath.Separator)) + string(filepath.Separator)
-			return p.File == file || strings.HasPrefix(file, folder)
+			below, err := filepath.Rel(p.File, file)
+			return err == nil && p.File != "" && filepath.IsLocal(below)
 		})
 	}
 	var kept []*unstructured.Unstructured
