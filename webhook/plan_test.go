@@ -181,6 +181,7 @@ func TestPlanOfChangedManifestsWithAnInvalidFile(t *testing.T) {
 		want     string
 	}{
 		{old, changed, true, "**DNS:** 1 to create; 2 unchanged."},
+		{old + "/", changed + "/.", true, "**DNS:** 1 to create; 2 unchanged."},
 		{changed, old, false, "**DNS:** 1 to create, 1 to delete; 1 unchanged."},
 	} {
 		var out bytes.Buffer
@@ -207,7 +208,7 @@ func TestStrictPlan(t *testing.T) {
 		{held, []string{"--strict"}, plan.Unpublished, "No record would change; 1 held.\n"},
 		{shop, []string{"--strict"}, plan.Changes, "2 to create.\n"},
 		{
-			strings.ReplaceAll(held, "webhook-view: none", "webhook-veiw: public"), []string{"--strict"}, plan.Unpublished,
+			strings.ReplaceAll(held, "webhook-view: none", "webhook-tll: 1m"), []string{"--strict"}, plan.Unpublished,
 			"1 to create; 1 with a setting that is ignored.\n",
 		},
 	} {

@@ -44,7 +44,8 @@ const (
 type overrideTexts struct {
 	target, view, ttl, share, prefer                     string
 	hubTarget, hubType, scoutTarget, scoutTTL, recordTTL string
-	misspelt                                             string
+	misspelt                                             string // an unknown annotation that resembles one of ours, without "webhook-"
+	misspeltView                                         string // the value of one that resembles webhook-view
 	routeTarget                                          string // of a Route of the Gateway API; external-dns ignores it
 }
 
@@ -115,6 +116,7 @@ func (t *overrideTexts) fromAnnotations(annotations map[string]string) {
 	t.prefer = cmp.Or(t.prefer, newer.prefer, older.prefer)
 	t.recordTTL = cmp.Or(newer.recordTTL, older.recordTTL)
 	t.misspelt = cmp.Or(newer.misspelt, older.misspelt)
+	t.misspeltView = cmp.Or(newer.misspeltView, older.misspeltView)
 	t.routeTarget = cmp.Or(newer.routeTarget, older.routeTarget)
 }
 
@@ -137,8 +139,15 @@ func (t *overrideTexts) set(name, value string) {
 	default:
 		// Only similar names are reported, because other webhooks have annotations with this prefix, too.
 		own, ok := strings.CutPrefix(name, "webhook-")
-		if ok && spelling.Nearest(own, overrideNames()) != "" {
+		if !ok {
+			return
+		}
+		meant := spelling.Nearest(own, overrideNames())
+		if meant != "" {
 			t.misspelt = max(t.misspelt, own)
+		}
+		if meant == "view" {
+			t.misspeltView = max(t.misspeltView, value)
 		}
 	}
 }
@@ -175,6 +184,10 @@ func (r *run) readOverrides(req *request) {
 	}
 	r.applyOverride(req, "webhook-target", req.texts.target, on.target, r.policy.parseTarget)
 	r.applyOverride(req, "webhook-view", req.texts.view, on.view, r.policy.parseView)
+	isView := func(name string) bool { return slices.Contains(r.policy.names, name) }
+	if on.view && req.texts.view == "" && slices.ContainsFunc(words(req.texts.misspeltView), isView) {
+		req.overrides.noView = "a misspelt annotation names the view " + strconv.Quote(req.texts.misspeltView) + "; it must be webhook-view"
+	}
 	r.applyOverride(req, "webhook-ttl", req.texts.ttl, on.ttl, parseTTL)
 	r.applyOverride(req, "webhook-share", req.texts.share, on.share, parseShare)
 	r.applyOverride(req, "webhook-prefer", req.texts.prefer, on.prefer, parsePrefer)
@@ -234,7 +247,7 @@ func (p *Policy) parseTarget(w *overrideValues, text string) (why string) {
 	return ""
 }
 
-// parseView parses a list of views in which the claim is published. Unknown names are reported. If all are unknown, the name is held: a
+// parseView parses a list of views in which the claim is published. Unknown names are reported. If it has no known one, the name is held: a
 // misspelt view neither deletes records nor publishes an internal name on the Internet.
 func (p *Policy) parseView(w *overrideValues, text string) (why string) {
 	var unknown []string
@@ -248,8 +261,8 @@ func (p *Policy) parseView(w *overrideValues, text string) (why string) {
 	if len(unknown) > 0 {
 		why = "no such view: " + strings.Join(unknown, ", ") + " (there are " + strings.Join(p.names, ", ") + ")"
 	}
-	if len(unknown) > 0 && w.views == nil {
-		w.noView = "webhook-view " + strconv.Quote(text) + ": " + why
+	if w.views == nil {
+		w.noView = "webhook-view " + strconv.Quote(text) + ": " + cmp.Or(why, "must be one of "+strings.Join(p.names, ", "))
 		return ""
 	}
 	return why

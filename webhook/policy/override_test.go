@@ -216,6 +216,34 @@ func TestUnknownViewHoldsTheName(t *testing.T) {
 	}
 }
 
+// Other mistakes that could publish an internal name in every view.
+func TestMistakesInTheViewOverridePublishNothing(t *testing.T) {
+	in := ep("www.example.org A 10.0.0.1", from("ingress/a/www"))
+	for annotation, value := range map[string]string{"webhook-veiw": "internal", "webhook-views": "internal", "webhook-view": " , "} {
+		r := adjust(t, splitHorizon(), policy.Facts{Claims: objects(www(newer+annotation, value)), Published: records()}, in)
+		if len(r.Endpoints) != 0 || r.Decisions[0].Action != policy.Hold {
+			t.Errorf("%s: %q: published %v, because %v", annotation, value, r.Endpoints, r.Decisions)
+		}
+	}
+	// An annotation of another webhook only has a similar name.
+	r := adjust(t, splitHorizon(), policy.Facts{Claims: objects(www(newer+"webhook-vip", "true"))}, in)
+	if len(r.Endpoints) != 2 {
+		t.Errorf("published %v, want the name in both views", r.Endpoints)
+	}
+}
+
+// An unknown view holds the name, even if another object decides the address of its host.
+func TestUnknownViewHoldsRecordsBesideAnAddress(t *testing.T) {
+	text := object("crd/a/text", "www.example.org", func(c *claim.Claim) { c.Beside = c.Hosts })
+	r := adjust(t, hubAndSpoke(), policy.Facts{Claims: objects(www(), text), Published: records(wants("A 203.0.113.10")...)},
+		ep("www.example.org A 10.0.0.1", from("ingress/a/www")),
+		ep("www.example.org TXT internal", from("crd/a/text"), prop("webhook/view", "intrenal")))
+	same(t, r.Endpoints, wants("A 203.0.113.10"))
+	if got := r.Decisions[0].String(); !strings.Contains(got, "no such view: intrenal") {
+		t.Errorf("the decision is %q", got)
+	}
+}
+
 // Conflicts between claims are reported, and the result does not depend on their order.
 func TestDisagreement(t *testing.T) {
 	a := annotated(ingress("a/x", "nginx", "www.example.org", "10.0.0.1"), newer+"webhook-target", "other", newer+"webhook-ttl", "60")

@@ -94,8 +94,8 @@ type Facts struct {
 	// clusters have no IngressClasses at all, and then every class is allowed.
 	IngressClasses []string
 	// Pending returns why the endpoints of a host were taken from its existing records: its objects have no address at the moment, so
-	// external-dns omits them. "" for all other hosts. late means that the records are no longer kept for these objects. nil: no host is
-	// pending.
+	// external-dns omits them. "" for all other hosts. With late, only rewritten addresses are returned, and the caller decides how long
+	// the objects' own addresses are kept. nil: no host is pending.
 	Pending func(host string) (why string, late bool)
 	// Check returns the health of an address of a target, if resolvers cache answers for ttl, and the error of a failed check. nil: there
 	// are no checks.

@@ -205,7 +205,7 @@ func strength(req Action) int {
 }
 
 // undecidedReason returns why the host must be held: the outcome of a request is uncertain, and could change the decision. A rewrite can
-// only be changed by a rewrite that outranks it.
+// only be changed by a rewrite that outranks it, but a claim with unknown views may have other records, such as TXT.
 func (r *run) undecidedReason(winner *outcome) (reason string) {
 	for i := range r.requests {
 		possible := r.outcomesOf(i)
@@ -215,7 +215,7 @@ func (r *run) undecidedReason(winner *outcome) (reason string) {
 		matters := winner == nil || winner.action != Rewrite || slices.ContainsFunc(possible, func(o outcome) bool {
 			return o.action == Rewrite && o.outranks(winner) && !o.same(winner)
 		})
-		if matters {
+		if matters || r.requests[i].overrides.noView != "" {
 			return refText(r.requests[i].claim) + ": " + cmp.Or(r.requests[i].uncertain, r.requests[i].missingReason, r.requests[i].overrides.noView)
 		}
 	}
