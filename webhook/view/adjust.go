@@ -46,7 +46,7 @@ func (p *Provider) adjust(ctx context.Context, in []*endpoint.Endpoint) ([]*endp
 	outdated := p.noteInSync(in, claims, time.Now())
 	p.addresses.noteSynchronization(claims)
 	found := foundObjectsOf(in)
-	endpoints, pending := p.withPending(in, claims, snapshot)
+	endpoints, pending := p.withoutAddress(in, claims, snapshot)
 	facts := p.facts(claims, snapshot)
 	facts.Pending = pending
 	result, err := p.config.Policy.Adjust(endpoints, facts)

@@ -222,7 +222,7 @@ func unitOf(e *endpoint.Endpoint, name string) string {
 	return name
 }
 
-var errCompanion = errors.New("not published, because another record of the same name is invalid")
+var errCompanion = errors.New("not changed, because another change of the same name was refused")
 
 // refuseUnits refuses all entries of a unit if one of them is refused: external-dns could never change a record without an ownership
 // record.

@@ -50,7 +50,7 @@ const (
 	filteredOut                   // a complete object requests it, but external-dns does not report that object
 	objectUnreadable              // the webhook cannot read the objects that may request it
 	otherPublisher                // deletionCandidate.notOwned
-	zoneJustAdded                 // its zone joined the view less than zones.Settled ago
+	zoneJustAdded                 // its zone joined the view less than zones.Settled ago; set by reviewDeletions, not findCause
 )
 
 // findCause returns why external-dns does not request the record, the same as a message, and the object that still requests it, if there is

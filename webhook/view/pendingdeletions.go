@@ -125,13 +125,19 @@ func (o *owned) blockMessages() []string {
 	return slices.Sorted(maps.Values(o.limitMessages))
 }
 
-// reviewDeletions decides for each candidate whether external-dns may delete it, and stores that.
-//
-// In an Adjust, all is set, and the candidates are all records that external-dns owns and does not request. In an Apply, they are the
-// records that external-dns requests to delete. The caller must hold owned.mu.
+// review is the call of external-dns in which deletions are reviewed.
+type review int
+
+const (
+	inAdjust review = iota // the candidates are all records that external-dns owns and does not request
+	inApply                // the candidates are the records that external-dns requests to delete
+)
+
+// reviewDeletions decides for each candidate whether external-dns may delete it, and stores that. The caller must hold owned.mu.
 func (p *Provider) reviewDeletions(
-	ctx context.Context, candidates []*deletionCandidate, all bool, snapshot *zones.Snapshot, now time.Time,
+	ctx context.Context, candidates []*deletionCandidate, call review, snapshot *zones.Snapshot, now time.Time,
 ) {
+	all := call == inAdjust
 	var facts claim.Facts
 	if p.config.Claims != nil {
 		facts = p.config.Claims.Snapshot()

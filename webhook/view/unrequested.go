@@ -37,7 +37,7 @@ func (p *Provider) recordsToKeep(
 	if err != nil {
 		return nil, nil, err
 	}
-	p.reviewDeletions(ctx, candidates, true, snapshot, now)
+	p.reviewDeletions(ctx, candidates, inAdjust, snapshot, now)
 	for _, d := range candidates {
 		// external-dns should request these deletions, although they fail: the first one shows that its --policy allows deletions, and
 		// while zones are emptied, the error shows that this is not finished.

@@ -2,9 +2,14 @@
 // back, checks what a view can store, decides when a record may be deleted, and explains the state of each name.
 //
 // When external-dns no longer requests a record, Adjust returns it all the same until it may be deleted, so that external-dns keeps it:
-// [policy.Policy.Adjust] as long as another object requests the name; recordsToKeep for as long as the cause requires (findCause,
-// retention), and if too many records would be deleted at once (limitDeletions). Apply checks this again (checkDeletions), and whether
-// external-dns owns the record (notOwned).
+//
+//   - withoutAddress, while its object has lost its address.
+//   - [policy.Policy.Adjust], while another object requests the name, the name is held, or its namespace is not allowed to change it.
+//   - refuse, while the view cannot store its replacement.
+//   - recordsToKeep, for as long as the cause requires (findCause, retention), and if too many records would be deleted (limitDeletions).
+//
+// Apply checks the last point again (checkDeletions), and whether external-dns owns the record (checkOrigin). Package share keeps the
+// records of other clusters.
 package view
 
 import (
@@ -89,10 +94,10 @@ type Config struct {
 	MaxDeleteShare float64
 	// MinDeletes is how many deletions are always allowed. 0: 20.
 	MinDeletes int
-	// DeleteAfter is how long a name is kept after the last object that requests it was deleted.
+	// DeleteAfter is how long a name is kept after the last object that requests it was deleted (rails.deleteAfter).
 	DeleteAfter time.Duration
-	// KeepAddresses is how long a name keeps the address of an object that has lost it. Names with the address of a target are kept as long as
-	// the object exists.
+	// KeepAddresses is how long a name keeps the address of an object that has lost it (rails.keepAddresses). Names with the address of a
+	// target are kept as long as the object exists.
 	KeepAddresses time.Duration
 	// LeaveOutAfter is the time without a heartbeat after which a cluster's addresses are removed from shared names. 0: 5 minutes.
 	LeaveOutAfter time.Duration

@@ -24,9 +24,9 @@ func claimsWithoutAddress(facts claim.Facts) map[string]*claim.Claim {
 	return names
 }
 
-// withPending adds the existing records of objects that have no address now, which external-dns does not report. So a name with the address
+// withoutAddress adds the existing records of objects that have no address now, which external-dns does not report. So a name with the address
 // of a target is kept while a controller is upgraded or a load balancer is replaced. The function is policy.Facts.Pending.
-func (p *Provider) withPending(
+func (p *Provider) withoutAddress(
 	in []*endpoint.Endpoint, facts claim.Facts, snapshot *zones.Snapshot,
 ) ([]*endpoint.Endpoint, func(string) (string, bool)) {
 	names := claimsWithoutAddress(facts)

@@ -44,7 +44,7 @@ func (p *Provider) checkDeletions(ctx context.Context, j *job, snapshot *zones.S
 		}
 	}
 	p.owned.mu.Lock()
-	p.reviewDeletions(ctx, slices.Collect(maps.Values(candidates)), false, snapshot, now)
+	p.reviewDeletions(ctx, slices.Collect(maps.Values(candidates)), inApply, snapshot, now)
 	p.owned.mu.Unlock()
 	reported := false
 	return func(x *entry) error {
