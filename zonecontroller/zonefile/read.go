@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"github.com/miekg/dns"
-	"sigs.k8s.io/yaml"
 
+	"github.com/spokedns/spokedns/internal/zonetext"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/backend/rfc2136"
 	file "github.com/spokedns/spokedns/webhook/backend/zonefile"
@@ -45,9 +45,8 @@ func Read(s Source) (Content, error) {
 		r.zone = dns.CanonicalName(s.Zone)
 	}
 	if err := r.read(&position{file: s.Name, origin: r.zone}, s.Text, 0); err != nil {
-		if isYAML(s.Text) {
-			err = fmt.Errorf("%s is YAML, not a zone file: must have the format of BIND's zone files. Tools such as octoDNS can write it, "+
-				"or import the zone from its server with --server", s.Name)
+		if isYAML := zonetext.CheckYAML(s.Name, s.Text); isYAML != nil {
+			err = fmt.Errorf("%w, or import the zone from its server with --server", isYAML)
 		}
 		return Content{}, err
 	}
@@ -155,7 +154,7 @@ func (r *reader) entry(p *position, e entry, depth int) error {
 // setOrigin sets the current origin. Before the SOA record, a name in the zone without its trailing dot is absolute: BIND would not load
 // the zone otherwise.
 func (r *reader) setOrigin(p *position, name word) (err error) {
-	if full := dns.CanonicalName(name.text); !dns.IsFqdn(name.text) && len(r.records) == 0 && r.zone != "" && dns.IsSubDomain(r.zone, full) {
+	if full := dns.CanonicalName(name.text); len(r.records) == 0 && r.zone != "" && zonetext.LacksDot(name.text, r.zone) {
 		r.warn(p, "$ORIGIN %s has no trailing dot: it is read as %s", clipped(name.text), full)
 		name.text = full
 	}
@@ -165,12 +164,6 @@ func (r *reader) setOrigin(p *position, name word) (err error) {
 
 func (r *reader) warn(p *position, format string, values ...any) {
 	r.warnings = append(r.warnings, fmt.Sprintf("%s:%d: %s", p.file, p.line, fmt.Sprintf(format, values...)))
-}
-
-// isYAML reports whether a text is a YAML mapping, like the zones of octoDNS.
-func isYAML(text string) bool {
-	var fields map[string]any
-	return yaml.Unmarshal([]byte(text), &fields) == nil && len(fields) > 0
 }
 
 // include reads an included file. Afterwards, the current origin and name are the same as before.

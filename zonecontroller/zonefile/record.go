@@ -7,10 +7,10 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"unicode"
 
 	"github.com/miekg/dns"
 
+	"github.com/spokedns/spokedns/internal/zonetext"
 	"github.com/spokedns/spokedns/program/secret"
 	"github.com/spokedns/spokedns/webhook/backend"
 )
@@ -62,7 +62,7 @@ func (r *reader) absolute(name word, p *position) (string, error) {
 		return "", fmt.Errorf("%s is relative, and the file has no $ORIGIN before it: specify the zone's name with --zone", clipped(text))
 	case text == "@" && !name.quoted:
 		text = origin
-	case strings.HasSuffix(text, ".@") && !name.quoted: // exports of Azure and GoDaddy
+	case zonetext.EndsWithAt(text) && !name.quoted:
 		text = strings.TrimSuffix(text, "@") + strings.TrimPrefix(origin, ".")
 		r.warn(p, "%s is read as %s", clipped(name.text), text)
 	case !dns.IsFqdn(text):
@@ -156,9 +156,8 @@ func (r *reader) add(p *position, owner string, h head, value string, groupNumbe
 	parser := dns.NewZoneParser(strings.NewReader(line), cmp.Or(p.origin, r.zone), "")
 	rr, ok := parser.Next()
 	if err := parser.Err(); err != nil || !ok {
-		if isHost := strings.ContainsFunc(value, unicode.IsLetter) && !strings.ContainsAny(value, ": /"); isHost &&
-			(h.typ == dns.TypeA || h.typ == dns.TypeAAAA) {
-			return fmt.Errorf("%s is a host name: an %s record has an address, and a CNAME record a host name", clipped(value), dns.Type(h.typ))
+		if mistake := zonetext.HostAsAddress(h.typ, value); mistake != "" {
+			return fmt.Errorf("%s %s", clipped(value), mistake)
 		}
 		return fmt.Errorf("%s is not a value of type %s: %s", clipped(value), dns.Type(h.typ), reason(err))
 	}

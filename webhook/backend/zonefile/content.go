@@ -54,13 +54,16 @@ func (z *zone) parse(file []byte) (*content, error) {
 	rest := strings.NewReader(text) // the parser reads single bytes up to the end of each record, so its position is known
 	parser := dns.NewZoneParser(rest, dns.Fqdn(z.name), z.path)
 	parser.SetDefaultTTL(0)
-	offset := 0
+	offset, names := 0, nameChecker{zone: z}
 	var soaNames []string // names with SOA records
 	for rr, ok := parser.Next(); ok; rr, ok = parser.Next() {
 		r := record{RR: rr}
 		end := len(text) - rest.Len()
 		r.before, r.text = splitText(text[offset:end])
 		offset = end
+		if err := names.check(r); err != nil {
+			return nil, err
+		}
 		if name, err := backend.Name(rr.Header().Name); err == nil && backend.InZone(name, z.name) && rr.Header().Class == dns.ClassINET {
 			r.key = backend.Key{Name: name, Type: dns.Type(rr.Header().Rrtype).String()}
 		}
@@ -82,10 +85,8 @@ func (z *zone) parse(file []byte) (*content, error) {
 		c.records = append(c.records, r)
 	}
 	switch err := parser.Err(); {
-	case err != nil && strings.Contains(err.Error(), "$INCLUDE"):
-		return nil, fmt.Errorf("%w; the whole zone must be in one file, because no other is read or written", err)
 	case err != nil:
-		return nil, err
+		return nil, z.explain(err, text)
 	case !slices.Equal(soaNames, []string{z.name}):
 		return nil, fmt.Errorf("%w: %s has %d SOA records, and not just that of %s; %s", errContent, z.path, len(soaNames), z.name, minimalZone)
 	}

@@ -82,6 +82,11 @@ new.example.org. 60 IN TXT "a \"quoted\"; text"
 			[]backend.Change{{Old: set("a.example.org", "A", "192.0.2.1")}},
 			strings.Replace(soa, " 7 ", " 8 ", 1) + "b.example.org. 60 IN A 192.0.2.2 ; b\nc A 192.0.2.3\n",
 		},
+		"relative origins": {
+			"$ORIGIN .\n$ORIGIN example.org\n" + soa + "$ORIGIN sub\na 60 A 192.0.2.1\n",
+			[]backend.Change{{Old: set("a.sub.example.org", "A", "192.0.2.1")}},
+			"$ORIGIN .\n$ORIGIN example.org\n" + strings.Replace(soa, " 7 ", " 8 ", 1) + "$ORIGIN sub\n",
+		},
 		"nothing to do": {
 			soa + "a 60 A 192.0.2.1",
 			[]backend.Change{{New: set("a.example.org", "A", "192.0.2.1")}, {Old: set("b.example.org", "A", "192.0.2.1")}},
@@ -114,7 +119,12 @@ func TestRefused(t *testing.T) {
 	save(t, secret, "@ 60 TXT secret\n")
 	for name, c := range map[string]struct{ text, want string }{
 		"empty":          {"", "has 0 SOA records, and not just that of example.org; must be a zone file that has at least"},
-		"a typing error": {smallest + "www 60 A 192.0.2\n", "db.example.org: dns: bad A A: \"192.0.2\" at line: 3:"},
+		"a typing error": {smallest + "www 60 A 192.0.2\n", `db.example.org:3: "192.0.2" is not a valid address for an A record`},
+		"a host name":    {smallest + "www 60 A lb.example.net.\n", `db.example.org:3: "lb.example.net." is a host name`},
+		"no dot":         {"; ours\n$ORIGIN example.org\n" + smallest, "db.example.org:2: $ORIGIN example.org has no trailing dot"},
+		"no dot, later":  {smallest + "$ORIGIN a.example.org ; a\nb 60 TXT c\n", "db.example.org:3: $ORIGIN a.example.org has no trailing dot"},
+		"@ in a name":    {smallest + "\na.@ 60 A 192.0.2.1\n", "db.example.org:4: a.@: @ only means the origin"},
+		"YAML":           {"---\nwww:\n  type: A\n  value: 192.0.2.1\n", "db.example.org is YAML, not a zone file"},
 		"half a record":  {smallest + "www 60 TXT (\"a\"", "db.example.org: dns: "},
 		"$INCLUDE":       {smallest + "$INCLUDE " + secret + "\n", "the whole zone must be in one file, because no other is read or written"},
 		"$INCLUDE made":  {smallest + "$GENERATE 1-1 \\$INCLUDE " + secret + "\n", "db.example.org: dns: "},

@@ -1,0 +1,37 @@
+// Package zonetext recognizes common mistakes in zone files, for the programs that read them.
+package zonetext
+
+import (
+	"fmt"
+	"strings"
+	"unicode"
+
+	"github.com/miekg/dns"
+	"sigs.k8s.io/yaml"
+)
+
+// CheckYAML returns an error if a file is a YAML mapping, like the zones of octoDNS.
+func CheckYAML(name, text string) error {
+	var fields map[string]any
+	if isYAML := yaml.Unmarshal([]byte(text), &fields) == nil && len(fields) > 0; !isYAML {
+		return nil
+	}
+	return fmt.Errorf("%s is YAML, not a zone file: must have the format of BIND's zone files. Tools such as octoDNS can write it", name)
+}
+
+// HostAsAddress describes the mistake if the invalid value of an A or AAAA record is a host name. It returns "" otherwise.
+func HostAsAddress(recordType uint16, value string) string {
+	isHost := strings.ContainsFunc(value, unicode.IsLetter) && !strings.ContainsAny(value, ": /")
+	if !isHost || recordType != dns.TypeA && recordType != dns.TypeAAAA {
+		return ""
+	}
+	return fmt.Sprintf("is a host name: an %s record has an address, and a CNAME record a host name", dns.Type(recordType))
+}
+
+// LacksDot reports whether a name is relative, but would be in the zone if it had a trailing dot.
+func LacksDot(name, zone string) bool {
+	return !dns.IsFqdn(name) && dns.IsSubDomain(dns.Fqdn(zone), dns.CanonicalName(name))
+}
+
+// EndsWithAt reports whether the last label of a name is @. Exports of Azure and GoDaddy mean the origin, and DNS servers read a character.
+func EndsWithAt(name string) bool { return strings.HasSuffix(name, ".@") }
