@@ -93,14 +93,45 @@ func (c *concealer) holds() reflect.Type {
 
 // open adds a key.
 func (c *concealer) open(t *token.Token) {
+	misplaced := c.nearby(t.Value)
 	if c.depth == 0 {
 		c.close(0, t.Position.Column)
 	}
 	holds := c.holds()
-	if t.Type != token.MergeKeyType {
-		holds = c.below(holds, t.Value)
+	if outer := holds; t.Type != token.MergeKeyType {
+		if holds = c.below(outer, t.Value); holds == nil && outer != nil && c.depth == 0 {
+			holds = misplaced
+		}
 	}
 	c.keys = append(c.keys, openKey{c.depth, t.Position.Column, holds})
+}
+
+// nearby returns the type of a harmless setting with exactly this name in one of the open mappings, or nil. A key with a wrong indentation
+// belongs there.
+func (c *concealer) nearby(key string) reflect.Type {
+	if secret.Named(key) || key == "key" {
+		return nil
+	}
+	for _, open := range slices.Backward(c.keys) {
+		t := element(open.holds)
+		if t == nil || t.Kind() != reflect.Struct || setting.IsText(t) {
+			continue
+		}
+		for _, f := range Fields(t) {
+			if f.Name == key {
+				return f.Type
+			}
+		}
+	}
+	return nil
+}
+
+// element returns the type behind pointers and lists.
+func element(t reflect.Type) reflect.Type {
+	for t != nil && (t.Kind() == reflect.Pointer || t.Kind() == reflect.Slice) {
+		t = t.Elem()
+	}
+	return t
 }
 
 // close removes the keys inside more brackets than depth, and those at the same depth that are not left of column.
@@ -112,10 +143,7 @@ func (c *concealer) close(depth, column int) {
 
 // below returns the type of a key's value in a mapping of type t, or nil if it is secret or unknown.
 func (c *concealer) below(t reflect.Type, key string) reflect.Type {
-	for t != nil && (t.Kind() == reflect.Pointer || t.Kind() == reflect.Slice) {
-		t = t.Elem()
-	}
-	switch {
+	switch t = element(t); {
 	case t == nil || setting.IsText(t) || secret.Named(key):
 	case t == reflect.TypeFor[Section]():
 		if settings, err := c.kinds.New(cmp.Or(harmless(key, slices.Collect(maps.Keys(c.kinds))), key)); err == nil {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -101,7 +102,7 @@ func (d *decoder) mistakes(name string, src []byte, invalid error) error {
 	}
 	for _, e := range settingErrors(invalid) {
 		known := func(w wrong) bool { return within(e.Field, w.field) || within(w.field, e.Field) }
-		if !slices.ContainsFunc(d.wrong, known) && !slices.Contains(d.meant, e.Field) {
+		if !slices.ContainsFunc(d.wrong, known) && !slices.Contains(d.meant, e.Field) && !d.followsFromMatch(e) {
 			add(d.at(e.Field), e)
 		}
 	}
@@ -112,6 +113,20 @@ func (d *decoder) mistakes(name string, src []byte, invalid error) error {
 		return cmp.Or(cmp.Compare(a.Line, b.Line), cmp.Compare(a.Column, b.Column))
 	})
 	return out
+}
+
+// unreached matches the field and the text of the error about a rule after one that matches everything.
+var unreached = regexp.MustCompile(`^(.*\.)rules\[\d+\] is never reached, because (rules\[\d+\])`)
+
+// followsFromMatch reports whether a rule only seems unreachable because the match of an earlier rule could not be decoded.
+func (d *decoder) followsFromMatch(e *setting.Error) bool {
+	found := unreached.FindStringSubmatch(e.Field + " " + e.Want)
+	if found == nil {
+		return false
+	}
+	match := found[1] + found[2] + ".match"
+	return slices.Contains(d.meant, match) ||
+		slices.ContainsFunc(d.wrong, func(w wrong) bool { return within(w.field, match) || within(match, w.field) })
 }
 
 // at returns the position of a field, or of the nearest outer field that has one.

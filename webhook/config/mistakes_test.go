@@ -333,6 +333,32 @@ config.yaml:8:7: views[0].backend.shelf.key: unknown setting; known are servers,
 	}
 }
 
+func TestWronglyIndentedSettings(t *testing.T) {
+	for src, want := range map[string]string{
+		"views:\n  - name: a\n    zones: [example.org]\n     ttl: 1m\n":        "ttl: 1m",
+		"views:\n  - name: a\n    zones: [example.org]\n   ttl: 1m\n":          "ttl: 1m",
+		inBackend("\n    shelf:\n      servers: [s]\n       password: hush\n"): "password: (redacted)",
+		inBackend("\n    shelf:\n      password: 'a'\n       timeout: hush\n"): "timeout: (redacted)",
+	} {
+		if _, err := decode(src); err == nil || !strings.Contains(config.Explain(err), want) {
+			t.Errorf("%v: want %s in the lines of\n%s", err, want, src)
+		}
+	}
+}
+
+func TestAnInvalidMatchDoesNotMatchEverything(t *testing.T) {
+	for rule, unreached := range map[string]bool{
+		"{match: {ingressClass: [a]}, action: drop}":   false,
+		"{macth: {ingressClasses: [a]}, action: drop}": false,
+		"{action: drop, tll: 1m}":                      true,
+	} {
+		_, err := decode("views: [{name: a, zones: [example.org], backend: {memory: {}}, rules: [" + rule + ", {action: keep}]}]\n")
+		if err == nil || strings.Contains(err.Error(), "never reached") != unreached {
+			t.Errorf("%s: %v", rule, err)
+		}
+	}
+}
+
 func TestSecretsAreNeverShown(t *testing.T) {
 	const secret = "dGhpcy1pcy1zZWNyZXQ="
 	for name, src := range map[string]string{
