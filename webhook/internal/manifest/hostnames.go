@@ -2,6 +2,7 @@ package manifest
 
 import (
 	"fmt"
+	"net"
 	"regexp"
 	"strings"
 
@@ -20,7 +21,11 @@ func checkHostNames(u *unstructured.Unstructured) error {
 	switch gk := u.GroupVersionKind().GroupKind(); {
 	case gk.String() == "Ingress.networking.k8s.io":
 		for i, rule := range elementsOf(u, "spec", "rules") {
-			errs = append(errs, checkIngressHost(spec.Child("rules").Index(i).Child("host"), rule["host"])...)
+			path := spec.Child("rules").Index(i).Child("host")
+			if host, _ := rule["host"].(string); net.ParseIP(host) != nil {
+				errs = append(errs, field.Invalid(path, host, "must be a DNS name, not an IP address"))
+			}
+			errs = append(errs, checkIngressHost(path, rule["host"])...)
 		}
 		for i, tls := range elementsOf(u, "spec", "tls") {
 			hosts, _ := tls["hosts"].([]any)

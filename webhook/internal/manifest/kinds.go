@@ -2,10 +2,12 @@ package manifest
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"reflect"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -132,7 +134,7 @@ func validate(scheme *runtime.Scheme, gvk schema.GroupVersionKind, text []byte) 
 	if typeError, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
 		// The parser writes a key with a slash as in a JSON pointer.
 		path := strings.NewReplacer("~1", "/", "~0", "~").Replace(typeError.Field)
-		return &typeMistake{path, fmt.Sprintf("%s: must be %s", typeError.Value, expectedType(typeError.Type.Kind()))}
+		return &typeMistake{path, describeType(typeError)}
 	}
 	return err
 }
@@ -142,15 +144,35 @@ type typeMistake struct{ path, what string }
 
 func (m *typeMistake) Error() string { return m.path + ": " + m.what }
 
+var (
+	mappingKey = regexp.MustCompile(`([^\s{}\[\],"':]+)["']?\s*:`)
+	listIndex  = regexp.MustCompile(`^(\d+\.)+`)
+)
+
 // lineIn returns the line of the key in a text, or 0 if it is not found. The first line is 0.
 func (m *typeMistake) lineIn(text string) int {
-	for i, content := range strings.Split(text, "\n") {
-		key, _, found := strings.Cut(strings.TrimLeft(content, " -"), ":")
-		if key = strings.Trim(key, `"'`); found && key != "" && (m.path == key || strings.HasSuffix(m.path, "."+key)) {
-			return i
+	rest := m.path // below the keys that were found so far
+	for i, line := range strings.Split(text, "\n") {
+		line, _, _ = strings.Cut(" "+line, " #")
+		for _, key := range mappingKey.FindAllStringSubmatch(line, -1) {
+			if below, found := strings.CutPrefix(rest+".", key[1]+"."); found {
+				if rest = strings.TrimSuffix(listIndex.ReplaceAllString(below, ""), "."); rest == "" {
+					return i
+				}
+			}
 		}
 	}
 	return 0
+}
+
+// describeType returns a text such as "is a list, but must be a mapping".
+func describeType(err *json.UnmarshalTypeError) string {
+	found := map[string]string{"object": "a mapping", "array": "a list", "string": "text", "number": "a number", "bool": "a boolean"}
+	text := fmt.Sprintf("is %s, but must be %s", cmp.Or(found[err.Value], err.Value), expectedType(err.Type.Kind()))
+	if err.Type.Kind() == reflect.String && err.Value != "object" && err.Value != "array" {
+		text += ": put the value in quotes"
+	}
+	return text
 }
 
 func expectedType(kind reflect.Kind) string {
@@ -160,7 +182,7 @@ func expectedType(kind reflect.Kind) string {
 	case reflect.Struct, reflect.Map:
 		return "a mapping"
 	case reflect.String:
-		return "text, in quotes if it looks like something else"
+		return "text"
 	case reflect.Bool:
 		return "true or false"
 	}

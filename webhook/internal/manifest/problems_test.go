@@ -56,12 +56,20 @@ func TestProblems(t *testing.T) {
 		},
 		"a wrong form": {
 			"apiVersion: networking.k8s.io/v1\nkind: Ingress\nmetadata: {name: a}\nspec: {rules: {host: a}}\n",
-			"stdin:1: Ingress default/a: spec.rules: object: must be a list",
+			"stdin:4: Ingress default/a: spec.rules: is a mapping, but must be a list",
 		},
 		"a number as an annotation": {
 			strings.Replace(shop, "{name: shop}", "\n  name: a\n  annotations:\n    external-dns.kubernetes.io/ttl: 60", 1),
-			"stdin:6: Ingress default/a: metadata.annotations.external-dns.kubernetes.io/ttl: number: must be text, in quotes if it looks like " +
-				"something else",
+			"stdin:6: Ingress default/a: metadata.annotations.external-dns.kubernetes.io/ttl: is a number, but must be text: " +
+				"put the value in quotes",
+		},
+		"a number as an annotation in braces": {
+			strings.Replace(shop, "{name: shop}", "\n  name: a\n  labels: {b: c}\n  annotations: {a: b, b: 60}", 1),
+			"stdin:6: Ingress default/a: metadata.annotations.b: is a number, but must be text: put the value in quotes",
+		},
+		"an address as a host": {
+			"apiVersion: networking.k8s.io/v1\nkind: Ingress\nmetadata: {name: a}\nspec: {rules: [{host: 10.0.0.1}]}\n",
+			`stdin:1: Ingress default/a: spec.rules[0].host: Invalid value: "10.0.0.1": must be a DNS name, not an IP address`,
 		},
 		"an unrendered value": {
 			"apiVersion: v1\nkind: Service\nmetadata: {name: \"{{ .Release.Name }}\"}\n",
