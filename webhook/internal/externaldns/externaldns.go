@@ -90,6 +90,11 @@ func New(ctx context.Context, args []string, release string, cluster *rest.Confi
 }
 
 func parse(args []string) (*upstream.Config, error) {
+	for old, name := range RenamedFlags() {
+		if HasFlag(args, old) {
+			return nil, fmt.Errorf("--%s is called --%s since external-dns v0.22: use the new name", old, name)
+		}
+	}
 	config := upstream.NewConfig()
 	if err := config.ParseFlags(args); err != nil {
 		return nil, err
@@ -177,6 +182,7 @@ func (e *ExternalDNS) Synchronize(ctx context.Context) (*plan.Changes, error) {
 
 // endpoints returns what the objects request.
 func (e *ExternalDNS) endpoints(ctx context.Context) (found []*endpoint.Endpoint, err error) {
+	e.warnings.forgetInvalid()
 	for _, s := range e.sources {
 		some, err := s.Endpoints(ctx)
 		if err != nil {

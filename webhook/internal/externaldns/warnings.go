@@ -1,24 +1,32 @@
 package externaldns
 
 import (
+	"fmt"
 	"io"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
 
 	"github.com/sirupsen/logrus" //nolint:depguard // the log of external-dns
+	"sigs.k8s.io/external-dns/endpoint"
+	"sigs.k8s.io/external-dns/source/annotations"
+
+	"github.com/spokedns/spokedns/webhook/claim"
 )
 
 // warnings collects the warnings and errors that external-dns logs. It repeats them in each synchronization, and each is kept once.
 type warnings struct {
 	mu  sync.Mutex
 	all []string
+
+	invalid map[string]string // why a record was skipped in the last synchronization, by host name
 }
 
 // collectWarnings returns the warnings from now on. A process has only one such log, so those of an earlier external-dns are not collected
 // any more.
 func collectWarnings() *warnings {
-	w := &warnings{}
+	w := &warnings{invalid: map[string]string{}}
 	logrus.SetOutput(io.Discard)
 	logrus.StandardLogger().ReplaceHooks(logrus.LevelHooks{})
 	logrus.AddHook(w)
@@ -34,13 +42,49 @@ func (*warnings) Levels() []logrus.Level {
 func (w *warnings) Fire(e *logrus.Entry) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if text := strings.TrimSpace(e.Message); !slices.Contains(w.all, text) {
+	text := strings.TrimSpace(e.Message)
+	if found := skippedEndpoint.FindStringSubmatch(text); found != nil {
+		w.invalid[strings.ToLower(strings.TrimSuffix(found[1], "."))] = describeInvalid(found[2], found[3])
+	} else if !slices.Contains(w.all, text) {
 		w.all = append(w.all, text)
 	}
 	return nil
 }
 
-// Warnings returns what external-dns warned about.
+// skippedEndpoint matches the warning about an invalid record: its name, type and values.
+var skippedEndpoint = regexp.MustCompile(`^Skipping endpoint \[.*?:([^:]*)\] due to invalid configuration \[(\w*):(.*)\]$`)
+
+func describeInvalid(recordType, values string) string {
+	text := fmt.Sprintf("external-dns skips the %s record, because %q is not valid for this type", recordType, values)
+	if family := map[string]string{endpoint.RecordTypeA: "IPv4", endpoint.RecordTypeAAAA: "IPv6"}[recordType]; family != "" {
+		text += ": must be " + family + " addresses (for a host name, use a CNAME record)"
+	}
+	return text
+}
+
+func (w *warnings) forgetInvalid() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.invalid = map[string]string{}
+}
+
+// InvalidRecords returns why the last synchronization skipped records, by host name. The caller must not modify the map.
+func (e *ExternalDNS) InvalidRecords() map[string]string {
+	e.warnings.mu.Lock()
+	defer e.warnings.mu.Unlock()
+	return e.warnings.invalid
+}
+
+// InvalidTTL returns why external-dns ignores the TTL annotation of an object, or "".
+func InvalidTTL(c *claim.Claim) string {
+	value, has := c.Annotations[annotations.TtlKey]
+	if !has || annotations.TTLFromAnnotations(c.Annotations, c.Ref.String()).IsConfigured() {
+		return ""
+	}
+	return fmt.Sprintf("%s: ttl %q: must be a positive number of seconds, or a duration such as 5m", c.Ref, value)
+}
+
+// Warnings returns what external-dns warned about, except InvalidRecords.
 func (e *ExternalDNS) Warnings() []string {
 	e.warnings.mu.Lock()
 	defer e.warnings.mu.Unlock()

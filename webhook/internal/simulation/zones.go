@@ -10,6 +10,7 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/internal/externaldns"
 	"github.com/spokedns/spokedns/webhook/internal/manifest"
 	"github.com/spokedns/spokedns/webhook/internal/preview"
 	"github.com/spokedns/spokedns/webhook/ownership"
@@ -107,18 +108,48 @@ func (s *Simulation) OutsideZones() string {
 func (s *Simulation) Names(zones map[string]Zones) map[string][]view.Name {
 	provider, names, added := s.Current().Provider(), map[string][]view.Name{}, map[string]bool{}
 	add := func(host string) {
-		for _, n := range provider.Explain(host) {
+		for _, n := range s.ExplainName(host) {
 			names[n.View], added[n.Host] = append(names[n.View], n), true
 		}
 	}
 	for _, host := range provider.Hosts() {
 		add(host)
 	}
+	for host := range s.ExternalDNS.InvalidRecords() {
+		if !added[host] {
+			add(host)
+		}
+	}
 	for _, z := range zones {
 		for _, r := range z.Before {
 			if !added[r.Name] && !ownership.Noted(r.Type, r.Values) {
 				add(r.Name)
 			}
+		}
+	}
+	return names
+}
+
+// ExplainName returns the state of a name in each view, including what external-dns skips or ignores without telling the webhook.
+func (s *Simulation) ExplainName(host string) []view.Name {
+	var ignored []string
+	for _, c := range s.Watcher().Snapshot().ByHost(host) {
+		if why := externaldns.InvalidTTL(c); why != "" && c.Names(host) {
+			ignored = append(ignored, why)
+		}
+	}
+	names, invalid := s.Current().Provider().Explain(host), s.ExternalDNS.InvalidRecords()[host]
+	for i := range names {
+		n := &names[i]
+		n.Doubts = slices.Concat(n.Doubts, ignored)
+		switch {
+		case invalid == "":
+		case n.State == view.Unasked:
+			n.State, n.Why = view.Refused, invalid
+		case n.State == view.Leaving:
+			n.Why = invalid
+		default:
+			n.Doubts = append(n.Doubts, invalid)
 		}
 	}
 	return names
