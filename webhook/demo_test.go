@@ -87,6 +87,7 @@ func (d *shown) edit(t *testing.T, name, old, now string) {
 func TestDemoFollows(t *testing.T) {
 	d := begin(t)
 	d.sees(t, "All answers are correct")
+	d.sees(t, "Ctrl-C\n  Why?       "+os.Args[0]+" explain shop.example.org ")
 	d.answers(t, "public", "shop.example.org", "203.0.113.10")
 	d.answers(t, "internal", "shop.example.org", "10.20.0.10")
 

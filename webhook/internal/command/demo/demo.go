@@ -66,7 +66,7 @@ func Run(ctx context.Context, version string, args []string, stdin io.Reader, st
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	s, err := start(ctx, in, own, externalDNSFlags, stdin, stdout)
+	s, err := start(ctx, in, own, externalDNSFlags, stdin, wrapping{stdout, columnsOf(stdout)})
 	if err != nil {
 		return err
 	}
@@ -74,17 +74,17 @@ func Run(ctx context.Context, version string, args []string, stdin io.Reader, st
 	if s.table, err = s.update(ctx); err != nil {
 		return err
 	}
-	fmt.Fprintf(stdout, "\n%s%s", s.table.Text(s.columns), s.notes())
+	fmt.Fprintf(s.screen, "\n%s%s", s.table.Text(s.screen.columns), s.notes())
 	switch {
 	case sampleManifests && !unchanged:
-		fmt.Fprintf(stdout, "\n  These are your edited samples. To restore the original ones, stop the demo,\n"+
+		fmt.Fprintf(s.screen, "\n  These are your edited samples. To restore the original ones, stop the demo,\n"+
 			"  delete %s, and start it again.\n", own.Folder)
 	case sampleManifests && sampleRules:
 		if err := s.table.Check(); err != nil {
 			return err
 		}
-		fmt.Fprint(stdout, "\n  All answers are correct: public clients get the hub's address, internal clients\n"+
-			"  get the cluster's own, and no private address is public.\n")
+		fmt.Fprint(s.screen, "\n  All answers are correct: public clients get the hub's address, internal\n"+
+			"  clients get the cluster's own, and no private address is public.\n")
 	}
 	if own.Once {
 		return nil

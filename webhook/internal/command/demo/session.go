@@ -36,8 +36,7 @@ type session struct {
 	*simulation.Simulation
 	invocation  *commandline.Invocation
 	log         *slog.Logger
-	screen      io.Writer
-	columns     int // of the screen; 0 if unknown
+	screen      wrapping
 	input       manifest.Input
 	stdin       []byte // the manifests from standard input
 	cluster     *manifest.Server
@@ -61,10 +60,10 @@ const (
 
 // start starts the simulation with the manifests and the configuration.
 func start(
-	ctx context.Context, in *commandline.Invocation, own *flags, externalDNSFlags []string, stdin io.Reader, screen io.Writer,
+	ctx context.Context, in *commandline.Invocation, own *flags, externalDNSFlags []string, stdin io.Reader, screen wrapping,
 ) (*session, error) {
 	s := &session{
-		invocation: in, log: slog.New(slog.DiscardHandler), screen: screen, columns: columnsOf(screen), errors: map[string][]string{},
+		invocation: in, log: slog.New(slog.DiscardHandler), screen: screen, errors: map[string][]string{},
 		manifests: manifest.Follow(own.File...), input: manifest.Input{Paths: own.File, Exclude: in.Config, Address: own.Address},
 	}
 	if slices.Contains(own.File, "-") {
@@ -186,7 +185,7 @@ func (s *session) query(ctx context.Context) (*Table, error) {
 	slices.Sort(hosts)
 	blocked := provider.Health().Stopped
 	for _, host := range slices.Compact(hosts) {
-		t.Add(host, objects.ByHost(host), provider.Explain(host), blocked)
+		t.Add(host, objects.ByHost(host), s.ExplainName(host), blocked)
 	}
 	queries, ctx := errgroup.WithContext(ctx)
 	queries.SetLimit(maxQueries)
@@ -241,7 +240,7 @@ func (s *session) printChanges(table *Table) {
 	if more := len(changes) - maxChangeLines; more > 0 {
 		fmt.Fprintf(s.screen, "  … and %d more\n", more)
 	}
-	fmt.Fprintf(s.screen, "\n%s%s\n", table.Text(s.columns), s.notes())
+	fmt.Fprintf(s.screen, "\n%s%s\n", table.Text(s.screen.columns), s.notes())
 	if !slices.Equal(table.Views, views) {
 		s.printQueries()
 	}
@@ -267,22 +266,22 @@ func (s *session) printHelp(ctx context.Context, own *flags) error {
 	}
 	fmt.Fprintln(s.screen)
 	s.printQueries()
-	explain := fmt.Sprintf("%s explain %s --url=http://%s", os.Args[0], s.table.Example(), address)
-	fmt.Fprintf(s.screen, "  %-10s %s\n", "Why?", strings.TrimSuffix(explain, " --url="+defaultURL))
 	fmt.Fprintf(s.screen, "  %-10s %s: edit, add or delete a file to see the new answers\n", "Change", strings.Join(own.File, ", "))
 	if s.invocation.Config != "" {
 		fmt.Fprintf(s.screen, "  %-10s %s: which addresses each view publishes\n", "Rules", s.invocation.Config)
 	}
 	fmt.Fprintf(s.screen, "  %-10s http://%s/\n", "All names", address)
-	fmt.Fprintf(s.screen, "  %-10s Ctrl-C\n\n", "End")
+	fmt.Fprintf(s.screen, "  %-10s Ctrl-C\n", "End")
+	explain := fmt.Sprintf("%s explain %s --url=http://%s", os.Args[0], s.table.Example(), address)
+	fmt.Fprintf(s.screen.Writer, "  %-10s %s\n\n", "Why?", strings.TrimSuffix(explain, " --url="+defaultURL)) // not wrapped, for copying
 	return nil
 }
 
-// printQueries prints a dig command for each view.
+// printQueries prints a dig command for each view. Commands are not wrapped, so that they can be copied.
 func (s *session) printQueries() {
 	title, example := "Ask", s.table.Example()
 	for i, v := range s.table.Views {
-		fmt.Fprintf(s.screen, "  %-10s %s +short %s    # %s\n", title, s.nameServers.Dig(i), example, v)
+		fmt.Fprintf(s.screen.Writer, "  %-10s %s +short %s    # %s\n", title, s.nameServers.Dig(i), example, v)
 		title = ""
 	}
 }

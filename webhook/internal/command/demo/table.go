@@ -38,7 +38,7 @@ func (a Answer) text() string { return cmp.Or(strings.Join(a.Values, " "), "no a
 
 // cell returns the answer with its rule, such as "203.0.113.10 (hub)".
 func (a Answer) cell() string {
-	return a.text() + " (" + strings.TrimPrefix(a.Rule, "rewrite to ") + ")"
+	return a.text() + " (" + strings.NewReplacer("rewrite to ", "", "deletion pending", "pending").Replace(a.Rule) + ")"
 }
 
 // unpublished reports whether no rule explains the answer, but a reason.
@@ -51,15 +51,18 @@ const (
 	maxReasons = 10
 )
 
-// Text formats the table for a screen with so many columns; 0 if that is unknown. On a narrow one, the requesting objects are omitted. If
-// the table is long, it only contains the first rows.
+// Text formats the table for a screen with so many columns; 0 if that is unknown. On a narrow one, the requesting objects are omitted, and
+// then their addresses. If the table is long, it only contains the first rows.
 func (t *Table) Text(columns int) string {
 	if len(t.Rows) == 0 {
 		return "  No object requests a name.\n"
 	}
-	text := t.format(true)
+	text := t.format(true, true)
 	if columns > 0 && widest(text) > columns {
-		text = t.format(false)
+		text = t.format(true, false)
+	}
+	if columns > 0 && widest(text) > columns {
+		text = t.format(false, false)
 	}
 	return text + t.reasons()
 }
@@ -71,10 +74,13 @@ func widest(text string) (width int) {
 	return width
 }
 
-func (t *Table) format(withObjects bool) string {
+func (t *Table) format(withTargets, withObjects bool) string {
 	var b strings.Builder
 	table := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
 	line := func(cells []string, objects string) {
+		if !withTargets {
+			cells = slices.Delete(cells, 1, 2)
+		}
 		if withObjects {
 			cells = append(cells, objects)
 		}
@@ -119,7 +125,7 @@ func (t *Table) reasons() string {
 	return "\n" + strings.Join(lines, "")
 }
 
-// Example returns a name to query, preferably one that the views answer differently.
+// Example returns a name to query, preferably one that the views answer differently. Of the samples, it is the one in the README.
 func (t *Table) Example() string {
 	most, name := -1, "NAME"
 	for _, r := range t.Rows {
@@ -129,7 +135,7 @@ func (t *Table) Example() string {
 				different[a.text()] = true
 			}
 		}
-		if r.Type == "A" && len(different) > most {
+		if r.Type == "A" && len(different) >= most {
 			most, name = len(different), r.Host
 		}
 	}

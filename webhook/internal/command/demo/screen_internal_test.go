@@ -1,0 +1,25 @@
+package demo
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+)
+
+func TestEverythingFitsIntoEightyColumns(t *testing.T) {
+	why := "deletion pending: " + strings.Repeat("no object requests this name; ", 6)
+	pending := Answer{Values: []string{"203.0.113.10"}, Rule: "deletion pending", Why: why}
+	for _, host := range []string{"shop.example.org", "a-longer-name.shop.example.org"} {
+		table := &Table{
+			Views: []string{"public", "internal"},
+			Rows:  []Row{{Host: host, Type: "A", Objects: "ingress nginx", Targets: []string{"10.20.0.10"}, Answers: []Answer{pending, pending}}},
+		}
+		var screen strings.Builder
+		fmt.Fprint(wrapping{&screen, 80}, table.Text(80))
+		got := screen.String()
+		if widest(got) > 80 || !strings.Contains(got, "203.0.113.10 (pending)  203.0.113.10 (pending)\n") ||
+			!strings.Contains(strings.Join(strings.Fields(got), " "), strings.TrimSpace(why)) {
+			t.Errorf("%d columns:\n%s", widest(got), got)
+		}
+	}
+}
