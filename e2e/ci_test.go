@@ -65,12 +65,14 @@ func TestPlanInCI(t *testing.T) {
 		"backend: {rfc2136: {servers: [\"127.0.0.1:1\"], tsig: {name: k, secretFile: /none}}}}]\n"
 	for service, script := range planSteps(t) {
 		for _, c := range []struct {
-			change, view, host, comment string
-			fails                       bool
+			change, view, host, setting, comment string
+			fails                                bool
 		}{
-			{"a new name", "public", "new.example.org", "1 to create, 1 to delete", false},
-			{"nothing", "public", "shop.example.org", "Nothing to do", false},
-			{"a name that cannot be published", "pubic", "new.example.org", "1 held", true},
+			{"a new name", "public", "new.example.org", "", "1 to create, 1 to delete", false},
+			{"nothing", "public", "shop.example.org", "", "Nothing to do", false},
+			{"the configuration", "public", "shop.example.org", "ttl: 77s, ", "1 to change", false},
+			{"an invalid configuration", "public", "shop.example.org", "tll: 77s, ", "**Error:** views.yaml:1", true},
+			{"a name that cannot be published", "pubic", "new.example.org", "", "1 held", true},
 		} {
 			t.Run(service+", "+c.change, func(t *testing.T) {
 				dir := t.TempDir()
@@ -97,6 +99,7 @@ func TestPlanInCI(t *testing.T) {
 					t.Fatalf("%v\n%s", err, out)
 				}
 				write("manifests/shop.yaml", strings.NewReplacer("VIEW", c.view, "shop.example.org", c.host).Replace(ciManifest))
+				write("views.yaml", strings.Replace(views, "zones:", c.setting+"zones:", 1))
 				write(".spokedns/bin/webhook", "#!/bin/sh\nexec "+program+" \"$@\"\n")
 				if out, err := run("git add manifests && git commit --quiet --allow-empty --message=new"); err != nil {
 					t.Fatalf("%v\n%s", err, out)

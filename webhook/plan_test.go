@@ -180,15 +180,15 @@ func TestPlanOfChangedManifestsWithAnInvalidFile(t *testing.T) {
 		fails    bool
 		want     string
 	}{
-		{old, changed, true, "**DNS:** 1 to create; 2 unchanged."},
-		{old + "/", changed + "/.", true, "**DNS:** 1 to create; 2 unchanged."},
+		{old, changed, true, "**DNS:** The plan is incomplete because of errors; 1 to create; 2 unchanged."},
+		{old + "/", changed + "/.", true, "**DNS:** The plan is incomplete because of errors; 1 to create; 2 unchanged."},
 		{changed, old, false, "**DNS:** 1 to create, 1 to delete; 1 unchanged."},
 	} {
 		var out bytes.Buffer
 		err := run(t.Context(), []string{"plan", "--config=" + config, "--file=" + c.to, "--diff=" + c.from, "-o=markdown"},
 			nil, &out, io.Discard)
-		if status := commandline.ExitStatus(0); errors.As(err, &status) == c.fails || !strings.HasPrefix(out.String(), c.want) ||
-			!strings.Contains(out.String(), "shop.yaml:") {
+		if status := commandline.ExitStatus(0); errors.As(err, &status) == c.fails || !strings.Contains(out.String(), c.want) ||
+			strings.HasPrefix(out.String(), "**Error:** ") != c.fails || !strings.Contains(out.String(), "shop.yaml:") {
 			t.Errorf("%v\n%s\nwant %s", err, &out, c.want)
 		}
 	}
@@ -228,7 +228,8 @@ func TestPlanSaysWhatIsWrong(t *testing.T) {
 		planned   string // and yet
 	}{
 		{shop, nil, "--zone", ""},
-		{"", []string{"--zone=example.org"}, "no Kubernetes object", ""},
+		{shop, []string{"--zone=example.org", "--", "--rfc2136-create-ptr"}, "is called --create-ptr", ""},
+		{shop, []string{"--zone=example.org", "--diff=/nowhere", "--diff=/nowhere.yaml"}, "must be one configuration file", ""},
 		{
 			shop + "---\nkind: Ingress\nmetadata: {name: {{ .Release.Name }}}\n", []string{"--zone=example.org"}, "helm template", "www.example.org",
 		},

@@ -60,6 +60,9 @@ func Parse(c Command, args []string, stdout, stderr io.Writer) (*Invocation, err
 	}
 	for _, f := range p.Model.Flags {
 		f.Hidden = f.Hidden || !c.shows(f.Group.Key)
+		if f.Name == "config" && c.Name != "webhook" { // the rest of its help is about the server
+			f.Help = "Configuration file in YAML."
+		}
 	}
 	ctx, err := p.Parse(args)
 	if err != nil || ctx == nil {
@@ -153,6 +156,20 @@ func (in *Invocation) File(content []byte) (*config.File, error) {
 	}
 	f.Overlay(&in.Options, func(field any) bool { return in.given[field] != "" })
 	return f, errors.Join(f.Options.Validate(), f.Consistent())
+}
+
+// OtherFile returns the configuration that would be in effect with another file.
+func (in *Invocation) OtherFile(path string) (*config.File, error) {
+	content, err := textfile.Read(path)
+	if err != nil {
+		return nil, err
+	}
+	f, err := config.Decode(path, content, backendkind.All())
+	if err != nil {
+		return nil, err
+	}
+	f.Overlay(&in.Options, func(field any) bool { return in.given[field] != "" })
+	return f, nil
 }
 
 // fileless builds the configuration from the settings that stand for a file.

@@ -19,10 +19,10 @@ const stdin = "stdin"
 // maxSize is the maximum size of a file in bytes. It is sufficient for ten thousand Ingresses in the format of kubectl.
 const maxSize = 64 << 20
 
-// readPath reads a file, a folder or the standard input. It reports a problem if there is no manifest, because the program before the pipe
-// may have failed. A folder may have been emptied since it was read last.
+// readPath reads a file, a folder or the standard input. It warns if the input is empty, because the program that wrote it may have failed.
+// A folder may have been emptied since it was read last.
 func (r *reader) readPath(path string) {
-	before := r.objects.Count + len(r.problems)
+	before, skipped := r.objects.Count+len(r.problems), len(r.objects.Skipped)
 	info, err := os.Stat(path)
 	switch {
 	case path == "-":
@@ -33,8 +33,14 @@ func (r *reader) readPath(path string) {
 	default:
 		r.readFile(path, true)
 	}
-	if emptied := err == nil && info.IsDir() && r.Previous != nil; r.objects.Count+len(r.problems) == before && !emptied {
-		r.addProblem(path, 0, "contains no Kubernetes manifests")
+	switch emptied := err == nil && info.IsDir() && r.Previous != nil; {
+	case r.objects.Count+len(r.problems) > before || emptied:
+	case len(r.objects.Skipped) > skipped:
+		r.addProblem(path, 0, "contains no Kubernetes manifests, only other files such as %s", r.objects.Skipped[skipped])
+	default:
+		r.objects.Warnings = append(r.objects.Warnings, Problem{
+			File: path, What: "contains no Kubernetes manifests. An empty input may also be the result of a failed helm template",
+		})
 	}
 }
 

@@ -170,9 +170,9 @@ func (endless) Read(p []byte) (int, error) {
 }
 
 func TestEmptyAndTooLongInput(t *testing.T) {
-	if _, found := problems(manifest.Input{Paths: []string{"-", t.TempDir()}, Stdin: strings.NewReader("# nothing\n")}); len(found) != 2 ||
-		found[0] != "stdin: contains no Kubernetes manifests" {
-		t.Error(found)
+	objects, invalid := manifest.Read(manifest.Input{Paths: []string{"-", t.TempDir()}, Stdin: strings.NewReader("# nothing\n")})
+	if len(invalid) > 0 || len(objects.Warnings) != 2 {
+		t.Errorf("problems %v and warnings %v, want only two warnings", invalid, objects.Warnings)
 	}
 	const want = "longer than 64 MiB: must be manifests, in several files if they are that many"
 	_, found := problems(manifest.Input{Paths: []string{"/dev/zero", "-"}, Stdin: endless{}})

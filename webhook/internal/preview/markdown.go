@@ -6,9 +6,12 @@ import (
 	"strings"
 )
 
-// markdown writes the plan for a pull request: the summary, and a table of the changes.
+// markdown writes the plan for a pull request: the errors, the summary, and a table of the changes.
 func (p *Plan) markdown(to io.Writer, all bool) error {
 	var b strings.Builder
+	for _, message := range p.Errors {
+		b.WriteString("**Error:** " + cell(message) + "\n\n")
+	}
 	b.WriteString("**DNS:** " + cell(p.Summary()) + "\n")
 	for i := range p.Views {
 		v := &p.Views[i]

@@ -46,6 +46,24 @@ func (a Action) Changes() bool { return a == Create || a == Change || a == Delet
 type Plan struct {
 	Views []View   `json:"views"`
 	Notes []string `json:"notes,omitempty"` // general messages
+
+	Errors      []string `json:"errors,omitempty"` // about input that was not understood, so that the plan is incomplete
+	InvalidBase bool     `json:"-"`                // the files with which the plan is compared have errors
+}
+
+// SetErrors marks the plan as incomplete if there are errors. Names without an object are then held instead of deleted, because their
+// objects may be in the invalid input.
+func (p *Plan) SetErrors(messages []string) {
+	if p.Errors = messages; len(messages) == 0 {
+		return
+	}
+	for _, v := range p.Views {
+		for i := range v.Names {
+			if n := &v.Names[i]; n.Action == Delete && len(n.Claims) == 0 {
+				n.Action, n.After, n.Why = Hold, n.Before, "no valid manifest requests the name, but an invalid one may"
+			}
+		}
+	}
 }
 
 // View contains what would change in one view.
@@ -211,19 +229,25 @@ func (p *Plan) ignored() (n int) {
 
 // Summary returns the numbers of names in one line.
 func (p *Plan) Summary() string {
-	switch {
-	case !p.Changes() && p.Unpublished() > 0:
-		return "No record would change" + p.unchanged() + "."
-	case !p.Changes():
-		return "Nothing to do" + p.unchanged() + "."
-	}
 	var changes []string
 	for _, a := range Actions() {
 		if n := p.Count(a); a.Changes() && n > 0 {
 			changes = append(changes, fmt.Sprintf("%d to %s", n, a))
 		}
 	}
-	return strings.Join(changes, ", ") + p.unchanged() + "."
+	text := strings.Join(changes, ", ")
+	switch {
+	case len(p.Errors) > 0:
+		text = strings.TrimSuffix("The plan is incomplete because of errors; "+text, "; ")
+	case text != "":
+	case p.InvalidBase:
+		text = "No change was found, but the files of --diff have errors"
+	case p.Unpublished() > 0:
+		text = "No record would change"
+	default:
+		text = "Nothing to do"
+	}
+	return text + p.unchanged() + "."
 }
 
 // unchanged returns the numbers of names that are not changed.

@@ -3,6 +3,7 @@ package preview
 import (
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"text/tabwriter"
 
@@ -111,14 +112,20 @@ func (n *Name) reason() string {
 		}
 		b.WriteString(n.Why)
 	} else {
-		b.WriteString(string(n.Action) + ": " + n.Why)
+		b.WriteString(string(n.Action) + ": " + strings.TrimPrefix(n.Why, string(view.Held)+": "))
+	}
+	for _, ignored := range n.Ignored {
+		if !strings.Contains(b.String(), ignored) {
+			b.WriteString("; ignored: " + ignored)
+		}
 	}
 	separator := "; shared by "
 	for _, p := range n.Parts {
 		b.WriteString(separator + p.Cluster + " (" + values(p.Records) + ")")
 		separator = ", "
 	}
-	if len(n.Claims) > 0 {
+	words := strings.FieldsFunc(b.String(), func(r rune) bool { return strings.ContainsRune(" :,;", r) })
+	if slices.ContainsFunc(n.Claims, func(object string) bool { return !slices.Contains(words, object) }) {
 		b.WriteString(", for " + strings.Join(n.Claims, ", "))
 	}
 	return b.String()

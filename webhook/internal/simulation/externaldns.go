@@ -86,11 +86,6 @@ func (s *Settings) withFlags(f *config.File) *config.File {
 	return &copied
 }
 
-// KeepSources makes external-dns look for the kinds of objects of an earlier simulation, too, so that it deletes their names.
-func (s *Settings) KeepSources(earlier *Settings) {
-	s.sources, s.alphaAnnotations = earlier.sources, earlier.alphaAnnotations
-}
-
 // externalDNSFlags returns the given flags of external-dns. Missing ones follow from the webhook's configuration, and missing sources from
 // the kinds of the objects.
 func (s *Settings) externalDNSFlags(f *config.File, objects claim.Facts) []string {

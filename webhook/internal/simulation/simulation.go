@@ -13,10 +13,8 @@ import (
 
 	"k8s.io/client-go/rest"
 
-	"github.com/spokedns/spokedns/program/textfile"
 	"github.com/spokedns/spokedns/webhook/claim/watch"
 	"github.com/spokedns/spokedns/webhook/config"
-	"github.com/spokedns/spokedns/webhook/internal/backendkind"
 	"github.com/spokedns/spokedns/webhook/internal/commandline"
 	"github.com/spokedns/spokedns/webhook/internal/externaldns"
 	"github.com/spokedns/spokedns/webhook/internal/manifest"
@@ -200,11 +198,7 @@ func (s *Simulation) waitForObjects() error {
 
 // ZonesWith returns the zones that another configuration file would lead to.
 func (s *Settings) ZonesWith(ctx context.Context, path string) (map[string]Zones, error) {
-	content, err := textfile.Read(path)
-	if err != nil {
-		return nil, err
-	}
-	f, err := config.Decode(path, content, backendkind.All())
+	f, err := s.Invocation.OtherFile(path)
 	if err != nil {
 		return nil, err
 	}

@@ -67,6 +67,18 @@ func (b *Backend) Apply(ctx context.Context, name string, changes []backend.Chan
 	return z.current.Apply(ctx, name, changes)
 }
 
+// Put adds RRsets to the copy of a zone.
+func (b *Backend) Put(ctx context.Context, name string, rrsets []backend.RRset) error {
+	z, err := b.zone(ctx, name)
+	if err != nil {
+		return err
+	}
+	for _, r := range rrsets {
+		z.current.Put(name, r)
+	}
+	return nil
+}
+
 // zone returns a zone, and reads it on the first call.
 func (b *Backend) zone(ctx context.Context, name string) (*zone, error) {
 	b.mu.Lock()

@@ -11,7 +11,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/spokedns/spokedns/program"
 	"github.com/spokedns/spokedns/webhook/config"
 	"github.com/spokedns/spokedns/webhook/internal/commandline"
 	"github.com/spokedns/spokedns/webhook/internal/manifest"
@@ -22,7 +21,7 @@ import (
 const about = `Show what external-dns and the webhook would change in DNS, without changing it.
 
     CUSTOM_IP=203.0.113.10 webhook plan --zone=example.org --file=manifests/
-    webhook plan --config=views.yaml --file=new/ --diff=old/
+    webhook plan --config=views.yaml --file=new/ --diff=old/ --diff=old.yaml
     webhook plan --config=views.yaml --like=deployment/external-dns -n dns
 
 The first plans manifests for empty zones. The second shows what a pull request
@@ -41,7 +40,7 @@ requested.`
 type flags struct {
 	File    []string       `short:"f" env:"-" group:"Command" placeholder:"PATH" help:"Plan for manifests instead of a cluster: files, folders, or - for standard input."`
 	Address netip.Addr     `env:"-" group:"Command" default:"10.0.0.1" placeholder:"ADDRESS" help:"Address for objects of manifests that have none, as a load balancer would assign it."`
-	Diff    string         `env:"-" group:"Command" placeholder:"PATH" help:"Compare with the result of other manifests or another configuration file, instead of with the zones."`
+	Diff    []string       `env:"-" sep:"none" group:"Command" placeholder:"PATH" help:"Compare with the result of other manifests or another configuration file, instead of with the zones. Give it twice for both."`
 	Strict  bool           `env:"-" group:"Command" help:"Exit with status 3 if a requested name is refused, held, waiting, not owned by external-dns, or has an invalid annotation."`
 	Empty   bool           `name:"empty-zones" env:"-" group:"Command" help:"Assume empty zones instead of reading them."`
 	Answer  netip.AddrPort `env:"-" group:"Command" placeholder:"ADDRESS:PORT" help:"Then run DNS servers with the planned zones until interrupted: the first view has this port, each further view the next one."`
@@ -66,55 +65,19 @@ func Run(ctx context.Context, version string, args []string, stdin io.Reader, st
 	if err != nil || in == nil {
 		return err
 	}
-	if in.Config == "" && in.Classic.Backend == "" {
-		in.Classic.Backend, own.Empty = "memory", true
-	}
-	f, err := in.Configuration()
-	if err != nil {
-		return err
-	}
-	settings := &simulation.Settings{
-		Invocation: in, Flags: externalDNSFlags, EmptyZones: own.Empty, Log: program.Logger(stderr, f.Log.Format, slog.LevelError),
-	}
-	old, oldNotes := own.readOld()
-	notes, invalid, err := own.readObjects(f, stdin, settings, old)
-	if err != nil {
-		return err
-	}
-	notes = append(oldNotes, notes...)
 	limited, cancel := context.WithTimeout(ctx, own.Timeout)
 	defer cancel()
-	if err := settings.UseFlagsOf(limited, own.Like); err != nil {
-		return err
-	}
-	var other map[string]simulation.Zones
-	switch {
-	case old != nil:
-		if err = publishOld(limited, f, settings, old); err == nil {
-			defer settings.Earlier.Stop()
+	// The plan has the reason for each name that fails, so the webhook's log would only repeat it.
+	settings := &simulation.Settings{Invocation: in, Flags: externalDNSFlags, Log: slog.New(slog.DiscardHandler)}
+	planned, p, err := own.simulate(limited, settings, stdin)
+	if err != nil {
+		if own.Output == "markdown" { // the comment on a pull request must not be empty
+			failed := &preview.Plan{Errors: strings.Split(err.Error(), "\n")}
+			return errors.Join(err, failed.Write(stdout, own.Output, own.All))
 		}
-	case own.Diff != "":
-		other, err = settings.ZonesWith(limited, own.Diff)
-	}
-	if err != nil {
-		return fmt.Errorf("--diff=%s: %w", own.Diff, err)
-	}
-	planned, err := settings.Start(limited, f)
-	if err != nil {
 		return err
 	}
 	defer planned.Stop()
-	if err := planned.Synchronize(limited); err != nil {
-		return err
-	}
-	p, err := planned.Preview(limited, other)
-	if err != nil {
-		return err
-	}
-	p.Notes = slices.Concat(notes, settings.Notes, p.Notes)
-	if invalid != nil && own.Output != "text" { // a terminal shows the errors below the plan
-		p.Notes = append(strings.Split(invalid.Error(), "\n"), p.Notes...)
-	}
 	if err := p.Write(stdout, own.Output, own.All); err != nil {
 		return err
 	}
@@ -124,14 +87,59 @@ func Run(ctx context.Context, version string, args []string, stdin io.Reader, st
 		}
 	}
 	switch {
-	case invalid != nil:
-		return invalid
+	case len(p.Errors) > 0:
+		return errors.New(strings.Join(p.Errors, "\n"))
 	case own.Strict && p.Unpublished() > 0:
 		return Unpublished
 	case p.Changes():
 		return Changes
 	}
 	return nil
+}
+
+// simulate returns the plan, and its simulation, which the caller must stop.
+func (own *flags) simulate(
+	ctx context.Context, settings *simulation.Settings, stdin io.Reader,
+) (*simulation.Simulation, *preview.Plan, error) {
+	in := settings.Invocation
+	if in.Config == "" && in.Classic.Backend == "" {
+		in.Classic.Backend, own.Empty = "memory", true
+	}
+	settings.EmptyZones = own.Empty
+	f, err := in.Configuration()
+	if err != nil {
+		return nil, nil, err
+	}
+	old, err := own.readOld()
+	if err != nil {
+		return nil, nil, err
+	}
+	notes, invalid, err := own.readObjects(f, stdin, settings, old)
+	if err != nil {
+		return nil, nil, err
+	}
+	if err := settings.UseFlagsOf(ctx, own.Like); err != nil {
+		return nil, nil, err
+	}
+	other, err := old.publish(ctx, f, settings)
+	if err != nil {
+		return nil, nil, fmt.Errorf("--diff=%s: %w", strings.Join(own.Diff, " --diff="), err)
+	}
+	planned, err := settings.Start(ctx, f)
+	if err != nil {
+		return nil, nil, err
+	}
+	var p *preview.Plan
+	if err = planned.Synchronize(ctx); err == nil {
+		p, err = planned.Preview(ctx, other)
+	}
+	if err != nil {
+		planned.Stop()
+		return nil, nil, err
+	}
+	p.Notes, p.InvalidBase = slices.Concat(old.errors, notes, settings.Notes, p.Notes), len(old.errors) > 0
+	p.SetErrors(invalid)
+	return planned, p, nil
 }
 
 // answer runs DNS servers with the planned zones until ctx ends.
@@ -146,47 +154,17 @@ func answer(ctx context.Context, address netip.AddrPort, planned *simulation.Sim
 	return servers.Wait()
 }
 
-// readOld returns the manifests of --diff, or nil if it is a configuration file. Errors in old manifests are notes, because a change may
-// correct them.
-func (own *flags) readOld() (objects *manifest.Objects, notes []string) {
-	if own.Diff == "" || len(own.File) == 0 || !manifest.In(own.Diff) {
-		return nil, nil
-	}
-	objects, problems := manifest.Read(manifest.Input{
-		Paths: []string{own.Diff}, Namespace: own.Namespace, Address: own.Address,
-		Previous: &manifest.Objects{}, // a folder may have been empty
-	})
-	for _, problem := range problems {
-		notes = append(notes, "--diff: "+problem.Error())
-	}
-	return objects, notes
-}
-
-// publishOld publishes the old manifests in empty zones, with which the simulation then continues.
-func publishOld(ctx context.Context, f *config.File, settings *simulation.Settings, objects *manifest.Objects) error {
-	old := *settings
-	old.Cluster, old.EmptyZones = objects.Config(), true
-	old.Manifests = func() *manifest.Objects { return objects }
-	started, err := old.Start(ctx, f)
-	if err != nil {
-		return err
-	}
-	settings.Earlier = started
-	settings.KeepSources(&old)
-	return started.Synchronize(ctx)
-}
-
 // readObjects sets the cluster or the manifests of a simulation. invalid contains the errors in manifests; their other objects are planned.
-// With old manifests, a folder may contain none any more, and the old objects of an invalid file are kept.
+// With old manifests, the old objects of an invalid file are kept.
 func (own *flags) readObjects(
-	f *config.File, stdin io.Reader, settings *simulation.Settings, old *manifest.Objects,
-) (notes []string, invalid, err error) {
+	f *config.File, stdin io.Reader, settings *simulation.Settings, old *base,
+) (notes, invalid []string, err error) {
 	if len(own.File) == 0 {
 		return nil, nil, settings.UseCluster(f)
 	}
 	input := manifest.Input{Paths: own.File, Stdin: stdin, Namespace: own.Namespace, Address: own.Address}
-	if old != nil {
-		input.Previous = old.MovedTo(own.Diff, own.File[0])
+	if old.objects != nil {
+		input.Previous = old.objects.MovedTo(old.manifests, own.File[0])
 	}
 	objects, problems := manifest.Read(input)
 	settings.Cluster, f.Kubernetes.Enabled = objects.Config(), true
@@ -194,12 +172,11 @@ func (own *flags) readObjects(
 	for _, object := range objects.WithVariables {
 		settings.Unfilled = append(settings.Unfilled, object.Resource())
 	}
-	var errs []error
 	for _, problem := range problems {
-		errs = append(errs, problem)
+		invalid = append(invalid, problem.Error())
 	}
-	if objects.Count == 0 && (old == nil || len(errs) > 0) {
-		return nil, nil, errors.Join(append(errs, errors.New("--file: no Kubernetes object was found"))...)
+	if objects.Count == 0 && len(invalid) > 0 {
+		return nil, nil, errors.New(strings.Join(invalid, "\n"))
 	}
 	if n := len(objects.Skipped); n > 0 {
 		notes = append(notes, fmt.Sprintf("%s no manifest, such as %s", preview.Counted(n, "file is", "files are"), objects.Skipped[0]))
@@ -207,5 +184,5 @@ func (own *flags) readObjects(
 	for _, doubt := range objects.Warnings {
 		notes = append(notes, doubt.Error())
 	}
-	return append(notes, simulation.AssumedAddresses(objects, own.Address)...), errors.Join(errs...), nil
+	return append(notes, simulation.AssumedAddresses(objects, own.Address)...), invalid, nil
 }

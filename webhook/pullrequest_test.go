@@ -1,0 +1,101 @@
+package main
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/spokedns/spokedns/webhook/internal/command/plan"
+	"github.com/spokedns/spokedns/webhook/internal/commandline"
+)
+
+// wantPlan runs plan, and checks its exit status and what it prints, including the error. Texts after ! must be absent.
+func wantPlan(t *testing.T, stdin string, args []string, status commandline.ExitStatus, texts ...string) {
+	t.Helper()
+	var out bytes.Buffer
+	err := run(t.Context(), append([]string{"plan"}, args...), strings.NewReader(stdin), &out, &out)
+	var got commandline.ExitStatus
+	if err != nil && !errors.As(err, &got) {
+		got = 1
+		fmt.Fprintln(&out, "webhook:", err)
+	}
+	if got != status {
+		t.Errorf("%q: exit status %d, want %d:\n%s", args, got, status, &out)
+	}
+	for _, text := range texts {
+		if bare, absent := strings.CutPrefix(text, "!"); strings.Contains(out.String(), bare) == absent {
+			t.Errorf("%q: want %s:\n%s", args, text, &out)
+		}
+	}
+}
+
+func TestPlanOfChangedManifestsAndConfiguration(t *testing.T) {
+	changed := func(pairs ...string) string { return strings.NewReplacer(pairs...).Replace(hubAlone) }
+	onlyPublic := strings.Replace(shop, "{name: shop, ", "{name: shop, annotations: {external-dns.kubernetes.io/webhook-view: public}, ", 1)
+	const inside = "views:\n  - {name: inside, zones: [example.org], backend: {memory: {}}}\n"
+	for name, c := range map[string]struct {
+		oldConfig, config, old, manifests string
+		status                            commandline.ExitStatus
+		want                              []string
+	}{
+		"nothing":         {hubAlone, hubAlone, shop, shop, 0, []string{"Nothing to do; 2 unchanged."}},
+		"the hub":         {hubAlone, changed(".10", ".20"), shop, shop, 2, []string{"203.0.113.10 → 203.0.113.20", "2 to change."}},
+		"a view in front": {hubAlone, changed("views:\n", inside), shop, shop, 2, []string{"2 to create; 2 unchanged."}},
+		"a view less":     {changed("views:\n", inside), hubAlone, shop, shop, 0, []string{"view inside: its records there are not"}},
+		"one more zone":   {hubAlone, changed(".org]", ".org, example.net]"), shop, shop, 2, []string{"1 to create; 2 unchanged."}},
+		"the first one":   {"", hubAlone, shop, shop, 2, []string{"all names are planned as new", "2 to create."}},
+		"an invalid one":  {hubAlone, changed("rewrite", "rewrit"), shop, shop, 1, []string{"**Error:** ", "!Nothing to do"}},
+		"both": {
+			hubAlone, changed(".10", ".20"), shop, strings.ReplaceAll(shop, "www.", "web."), 2,
+			[]string{"1 to create, 1 to change, 1 to delete."},
+		},
+		"a held name": {
+			hubAlone, changed("name: public", "name: outside"), onlyPublic, onlyPublic, 2, []string{"1 held", "!to delete"},
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			wantPlan(t, c.manifests, []string{
+				"-f", "-", "-o=markdown", "--config=" + saved(t, "views.yaml", c.config),
+				"--diff=" + saved(t, "old,views.yaml", c.oldConfig), "--diff=" + saved(t, "old.yaml", c.old),
+			}, c.status, c.want...)
+		})
+	}
+}
+
+func TestPlanOfEmptyAndInvalidInput(t *testing.T) {
+	config, old := "--config="+saved(t, "views.yaml", hubAlone), filepath.Dir(saved(t, "shop.yaml", shop))
+	invalid := saved(t, "renamed.yaml", strings.Replace(shop, "www.example.org", "WWW.example.org", 1))
+	const note = "failed helm template"
+	wantPlan(t, "", []string{config, "-f", t.TempDir()}, 0, note)
+	wantPlan(t, "", []string{config, "-f", saved(t, "a.yaml", "# kind: Ingress\n")}, 0, note)
+	wantPlan(t, "", []string{config, "-f", "-", "--diff", old}, plan.Changes, note, "2 to delete.")
+	wantPlan(t, "", []string{config, "-f", filepath.Dir(saved(t, "values.yaml", "a: b\n"))}, 1, "only other files", "!Nothing to do")
+	wantPlan(t, "", []string{config, "-f", "/nowhere", "--diff", old}, 1, "incomplete", "!Nothing to do", "!to delete")
+	wantPlan(t, "", []string{config, "-f", filepath.Dir(invalid), "--diff", old}, 1, "incomplete", "1 held", "!to delete")
+	wantPlan(t, "", []string{config, "-f", invalid, "-o=json"}, 1, `"errors": [`, `"notes": [`)
+	wantPlan(t, "kind: Ingress\n", []string{config, "-f", "-"}, 1, "no apiVersion", "!no Kubernetes object")
+	wantPlan(t, "", []string{config, "-f", t.TempDir(), "--diff", filepath.Dir(saved(t, "a.yaml", "kind: Ingress\n"))}, 0, "!Nothing to do")
+}
+
+func TestReasonsInAPlan(t *testing.T) {
+	args := []string{"--config=" + saved(t, "views.yaml", hubAlone), "-f", "-", "--strict"}
+	annotated := func(annotation string) string {
+		return strings.Replace(shop, "{name: shop, ", "{name: shop, annotations: {external-dns.kubernetes.io/"+annotation+"}, ", 1)
+	}
+	wantPlan(t, annotated("ttl: abc"), args, plan.Unpublished, `ttl "abc": must be`, "1 with a setting that is ignored")
+	wantPlan(t, annotated("ttl: 5m"), args, plan.Changes, "!ignored")
+	wantPlan(t, annotated("webhook-view: none"), args, plan.Unpublished, "hold: ingress/shop/shop: ", "!for ingress/shop/shop")
+	const alias = "apiVersion: externaldns.k8s.io/v1alpha1\nkind: DNSEndpoint\nmetadata: {name: e}\n" +
+		"spec: {endpoints: [{dnsName: e.example.org, recordType: A, targets: [lb.example.net]}]}\n"
+	wantPlan(t, alias, args, plan.Unpublished, "use a CNAME record", "1 refused", "!Skipping endpoint", "!Check its status")
+
+	var many strings.Builder
+	for i := range 60 {
+		fmt.Fprintf(&many, "---\n{apiVersion: networking.k8s.io/v1, kind: Ingress, metadata: {name: m%d}, "+
+			"spec: {rules: [{host: m%[1]d.example.org}]}}\n", i)
+	}
+	wantPlan(t, shop, append(args, "--diff="+saved(t, "old.yaml", shop+many.String())), plan.Unpublished, "60 would fail", "!level=ERROR")
+}
