@@ -55,14 +55,15 @@ func (z *zone) parse(file []byte) (*content, error) {
 	parser := dns.NewZoneParser(rest, dns.Fqdn(z.name), z.path)
 	parser.SetDefaultTTL(0)
 	offset, names := 0, nameChecker{zone: z}
+	var mistake error
 	var soaNames []string // names with SOA records
 	for rr, ok := parser.Next(); ok; rr, ok = parser.Next() {
 		r := record{RR: rr}
 		end := len(text) - rest.Len()
 		r.before, r.text = splitText(text[offset:end])
 		offset = end
-		if err := names.check(r); err != nil {
-			return nil, err
+		if mistake == nil {
+			mistake = names.check(r)
 		}
 		if name, err := backend.Name(rr.Header().Name); err == nil && backend.InZone(name, z.name) && rr.Header().Class == dns.ClassINET {
 			r.key = backend.Key{Name: name, Type: dns.Type(rr.Header().Rrtype).String()}
@@ -87,6 +88,8 @@ func (z *zone) parse(file []byte) (*content, error) {
 	switch err := parser.Err(); {
 	case err != nil:
 		return nil, z.explain(err, text)
+	case !slices.Equal(soaNames, []string{z.name}) && mistake != nil:
+		return nil, mistake
 	case !slices.Equal(soaNames, []string{z.name}):
 		return nil, fmt.Errorf("%w: %s has %d SOA records, and not just that of %s; %s", errContent, z.path, len(soaNames), z.name, minimalZone)
 	}

@@ -87,6 +87,11 @@ new.example.org. 60 IN TXT "a \"quoted\"; text"
 			[]backend.Change{{Old: set("a.sub.example.org", "A", "192.0.2.1")}},
 			"$ORIGIN .\n$ORIGIN example.org\n" + strings.Replace(soa, " 7 ", " 8 ", 1) + "$ORIGIN sub\n",
 		},
+		"names that are probably mistakes": {
+			soa + "a.@ 60 A 192.0.2.1\nb 60 A 192.0.2.2\n$ORIGIN example.org\nc 60 TXT c\n",
+			[]backend.Change{{Old: set("b.example.org", "A", "192.0.2.2")}},
+			strings.Replace(soa, " 7 ", " 8 ", 1) + "a.@ 60 A 192.0.2.1\n$ORIGIN example.org\nc.example.org.example.org. 60 TXT c\n",
+		},
 		"nothing to do": {
 			soa + "a 60 A 192.0.2.1",
 			[]backend.Change{{New: set("a.example.org", "A", "192.0.2.1")}, {Old: set("b.example.org", "A", "192.0.2.1")}},
@@ -122,8 +127,7 @@ func TestRefused(t *testing.T) {
 		"a typing error": {smallest + "www 60 A 192.0.2\n", `db.example.org:3: "192.0.2" is not a valid address for an A record`},
 		"a host name":    {smallest + "www 60 A lb.example.net.\n", `db.example.org:3: "lb.example.net." is a host name`},
 		"no dot":         {"; ours\n$ORIGIN example.org\n" + smallest, "db.example.org:2: $ORIGIN example.org has no trailing dot"},
-		"no dot, later":  {smallest + "$ORIGIN a.example.org ; a\nb 60 TXT c\n", "db.example.org:3: $ORIGIN a.example.org has no trailing dot"},
-		"@ in a name":    {smallest + "\na.@ 60 A 192.0.2.1\n", "db.example.org:4: a.@: @ only means the origin"},
+		"@ in a name":    {"a.@ 60 A 192.0.2.1\n", "db.example.org:1: a.@: @ only means the origin"},
 		"YAML":           {"---\nwww:\n  type: A\n  value: 192.0.2.1\n", "db.example.org is YAML, not a zone file"},
 		"half a record":  {smallest + "www 60 TXT (\"a\"", "db.example.org: dns: "},
 		"$INCLUDE":       {smallest + "$INCLUDE " + secret + "\n", "the whole zone must be in one file, because no other is read or written"},
