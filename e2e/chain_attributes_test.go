@@ -28,11 +28,15 @@ func TestPropertiesGoThroughTheChain(t *testing.T) {
 		setIDs  bool // ask for several records of a name
 		alias   bool // ask for an address record that names a host
 	}{
-		"a service that stores everything":        {everything, []string{"near"}, true, true},
-		"two views of such a service":             {everything, []string{"near", "other"}, true, true},
-		"a service that stores one property":      {func(l *backend.Limits) { l.SetIDs, l.Attrs = true, []string{"webhook/weight"} }, []string{"near"}, true, false},
-		"a service that stores no property":       {func(l *backend.Limits) { l.SetIDs = true }, []string{"near"}, true, false},
-		"a service with one TTL":                  {func(l *backend.Limits) { l.MinTTL, l.MaxTTL = l.DefaultTTL, l.DefaultTTL }, []string{"near"}, false, false},
+		"a service that stores everything": {everything, []string{"near"}, true, true},
+		"two views of such a service":      {everything, []string{"near", "other"}, true, true},
+		"a service that stores one property": {
+			func(l *backend.Limits) { l.SetIDs, l.Attrs = true, []string{"webhook/weight"} }, []string{"near"}, true, false,
+		},
+		"a service that stores no property": {func(l *backend.Limits) { l.SetIDs = true }, []string{"near"}, true, false},
+		"a service with one TTL": {
+			func(l *backend.Limits) { l.MinTTL, l.MaxTTL = l.DefaultTTL, l.DefaultTTL }, []string{"near"}, false, false,
+		},
 		"a service without MX or set identifiers": {withoutMX, []string{"near"}, false, false},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -87,7 +91,8 @@ func behindAnother(t *testing.T, service func(*backend.Limits)) backend.Backend 
 	if err != nil {
 		t.Fatal(err)
 	}
-	return openChain(t, chain.Config{URL: serve(t, viewHandler(t, webhookview.View{Name: "far", Zones: zones, Backend: m, BackendName: "memory"}))})
+	far := viewHandler(t, webhookview.View{Name: "far", Zones: zones, Backend: m, BackendName: "memory"})
+	return openChain(t, chain.Config{URL: serve(t, far)})
 }
 
 // loopOver is external-dns's loop over endpoints as a source makes them.
@@ -116,8 +121,11 @@ func loopOver(t *testing.T, r registry.Registry, wanted []*endpoint.Endpoint) *p
 func TestAViewsTTLGoesThroughTheChain(t *testing.T) {
 	t.Parallel()
 	far := behindAnother(t, func(l *backend.Limits) { l.MinTTL = l.DefaultTTL })
-	near := viewHandler(t, webhookview.View{Name: "near", Zones: []string{"example.org"}, TTL: time.Minute, Backend: far, BackendName: "chain"})
-	r, err := txtregistry.New(&externaldns.Config{TXTOwnerID: "me", TXTPrefix: "%{record_type}-.", ManagedDNSRecordTypes: managedTypes}, dialWebhook(t, near))
+	near := viewHandler(t, webhookview.View{
+		Name: "near", Zones: []string{"example.org"}, TTL: time.Minute, Backend: far, BackendName: "chain",
+	})
+	r, err := txtregistry.New(&externaldns.Config{TXTOwnerID: "me", TXTPrefix: "%{record_type}-.", ManagedDNSRecordTypes: managedTypes},
+		dialWebhook(t, near))
 	if err != nil {
 		t.Fatal(err)
 	}

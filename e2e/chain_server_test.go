@@ -42,7 +42,8 @@ func TestChainToExternalDNSServerOfPowerDNS(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := s.WebhookServer(t.Context(), stack.WebhookServerConfig{Args: []string{"--provider=pdns", "--pdns-server=" + p.API, "--pdns-api-key=" + p.APIKey}}); err != nil {
+	args := []string{"--provider=pdns", "--pdns-server=" + p.API, "--pdns-api-key=" + p.APIKey}
+	if _, err := s.WebhookServer(t.Context(), stack.WebhookServerConfig{Args: args}); err != nil {
 		t.Fatal(err)
 	}
 	c := &chained{T: t, Backend: openChain(t, chain.Config{Provider: "pdns"}), bind: &dnsServer{p.Addr, p.Key, nil}}
@@ -146,7 +147,8 @@ func (c *chained) lifeOfRecords() {
 		set("www.life.example", "A", time.Minute, "192.0.2.1", "192.0.2.2"), set("www.life.example", "AAAA", time.Minute, "2001:db8::1"),
 		set("a-www.life.example", "TXT", time.Minute, owned), set("*.apps.life.example", "A", 0, "192.0.2.3"),
 		set("alias.life.example", "CNAME", time.Hour, "lb.example.net"), set("life.example", "A", 5*time.Minute, "192.0.2.4"),
-		set("sub.life.example", "NS", time.Hour, "ns1.example.net", "ns2.example.net"), set("1.life.example", "PTR", time.Minute, "www.life.example"),
+		set("sub.life.example", "NS", time.Hour, "ns1.example.net", "ns2.example.net"),
+		set("1.life.example", "PTR", time.Minute, "www.life.example"),
 		set("text.life.example", "TXT", time.Minute, "plain words", "two  spaces"))
 	c.become(zone,
 		set("www.life.example", "A", time.Minute, "192.0.2.2", "192.0.2.9"), set("www.life.example", "AAAA", 2*time.Minute, "2001:db8::1"),
@@ -217,11 +219,19 @@ func (c *chained) weaknesses() {
 	quotes := set("quotes.weak.example", "TXT", time.Minute, `say "hi"`)
 	mail := set("mail.weak.example", "MX", time.Minute, "10 mx.example.net")
 	fine := set("fine.weak.example", "A", time.Minute, "192.0.2.1")
-	if err := all.Apply(c.Context(), zone, []backend.Change{{New: &long}, {New: &quotes}, {New: &mail}, {New: &fine}}); err != nil {
-		c.Error(err)
+	var reported []string
+	changes := []backend.Change{{New: &long}, {New: &quotes}, {New: &mail}, {New: &fine}}
+	for _, e := range backend.Errors(all.Apply(c.Context(), zone, changes)) {
+		reported = append(reported, e.Key.Name)
+	}
+	if want := []string{long.Name, quotes.Name, mail.Name}; !slices.Equal(reported, want) {
+		c.Errorf("errors about %q, want %q, which are not listed as they were written", reported, want)
 	}
 	c.bind.verify(c.T, []backend.RRset{long, quotes, mail, fine})
-	want := []backend.RRset{fine, set(long.Name, "TXT", time.Minute, strings.Repeat("a", 255), strings.Repeat("a", 45)), set(quotes.Name, "TXT", time.Minute, `say \"hi\"`)}
+	want := []backend.RRset{
+		fine, set(long.Name, "TXT", time.Minute, strings.Repeat("a", 255), strings.Repeat("a", 45)),
+		set(quotes.Name, "TXT", time.Minute, `say \"hi\"`),
+	}
 	if diff := cmp.Diff(want, c.list(zone), cmpopts.SortSlices(func(a, b backend.RRset) bool { return a.Name < b.Name })); diff != "" {
 		c.Errorf("it is able to do more, or less, than the documentation says: -want +listed\n%s", diff)
 	}
@@ -280,7 +290,8 @@ func journey(t *testing.T, s *stack.Stack, addr string, near *stack.Webhook) {
 			t.Fatal(err)
 		}
 	}
-	source.Serve(host("shop", "A", "10.1.0.10"), host("kept", "A", "10.1.0.11"), host("kept", "AAAA", "fd00::1"), host("kept.alias", "CNAME", "lb.example.net"),
+	source.Serve(host("shop", "A", "10.1.0.10"), host("kept", "A", "10.1.0.11"), host("kept", "AAAA", "fd00::1"),
+		host("kept.alias", "CNAME", "lb.example.net"),
 		endpoint.NewEndpointWithTTL("kept.ttl.path.example", "A", 420, "10.1.0.12"))
 	config := source.ExternalDNS()
 	config.WebhookURL = near.API
@@ -356,7 +367,9 @@ func TestChainOfOurPrograms(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	farAway := stack.WebhookConfig{Name: "far", Program: program, APIPort: port, Args: []string{"--no-kubernetes"}, ConfigYAML: farConfig(n, "path.example")}
+	farAway := stack.WebhookConfig{
+		Name: "far", Program: program, APIPort: port, Args: []string{"--no-kubernetes"}, ConfigYAML: farConfig(n, "path.example"),
+	}
 	far, err := s.Webhook(t.Context(), farAway)
 	if err != nil {
 		t.Fatal(err)

@@ -122,7 +122,9 @@ func TestChainConformanceOnOurProgramOnBIND(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	far, err := s.Webhook(t.Context(), stack.WebhookConfig{Program: builtWebhook(t), ConfigYAML: farConfig(n, zones...), Args: []string{"--no-kubernetes"}})
+	far, err := s.Webhook(t.Context(), stack.WebhookConfig{
+		Program: builtWebhook(t), ConfigYAML: farConfig(n, zones...), Args: []string{"--no-kubernetes"},
+	})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -41,20 +41,23 @@ func TestProvidersHaveContainersOfTheirOwn(t *testing.T) {
 		t.Errorf("the order of containers: %s", diff)
 	}
 	for name, want := range map[string][]string{
-		"provider-pdns":  {"EXTERNAL_DNS_WEBHOOK_PROVIDER_MAX_BODY_SIZE", "EXTERNAL_DNS_PDNS_API_KEY", "/etc/powerdns"},
+		"provider-pdns":  {writeTimeout, "EXTERNAL_DNS_WEBHOOK_PROVIDER_MAX_BODY_SIZE", "EXTERNAL_DNS_PDNS_API_KEY", "/etc/powerdns"},
 		"provider-unifi": {"UNIFI_HOST", "SERVER_PORT"},
-		"webhook":        {"POD_NAME", "POD_NAMESPACE", "POD_UID", "POD_IP", "STATE_LEASE", "STANDBY_WAIT", "SINGLE_REPLICA", "/etc/spokedns", "/etc/tsig"},
-		"external-dns":   {"EXTERNAL_DNS_WEBHOOK_PROVIDER_MAX_BODY_SIZE"},
+		"webhook": {
+			"POD_NAME", "POD_NAMESPACE", "POD_UID", "POD_IP", "STATE_LEASE", "STANDBY_WAIT", "SINGLE_REPLICA", "/etc/spokedns", "/etc/tsig",
+		},
+		"external-dns": {"EXTERNAL_DNS_WEBHOOK_PROVIDER_MAX_BODY_SIZE"},
 	} {
 		c := container(t, pod, name)
-		has := slices.Concat(names(c.Env, func(e corev1.EnvVar) string { return e.Name }), names(c.VolumeMounts, func(m corev1.VolumeMount) string { return m.MountPath }))
+		has := slices.Concat(names(c.Env, func(e corev1.EnvVar) string { return e.Name }),
+			names(c.VolumeMounts, func(m corev1.VolumeMount) string { return m.MountPath }))
 		if diff := cmp.Diff(want, has); diff != "" {
 			t.Errorf("%s has other variables and files: %s", name, diff)
 		}
 	}
 	want := []string{
-		"--webhook-server", "--provider=pdns", "--source=fake", "--policy=sync", "--metrics-address=:7980", "--log-level=info", "--log-format=text",
-		"--pdns-server=http://pdns.example.net:8081", "--domain-filter=example.org",
+		"--webhook-server", "--provider=pdns", "--source=fake", "--policy=sync", "--metrics-address=:7980", "--log-level=info",
+		"--log-format=text", "--pdns-server=http://pdns.example.net:8081", "--domain-filter=example.org",
 	}
 	if diff := cmp.Diff(want, container(t, pod, "provider-pdns").Args); diff != "" {
 		t.Error(diff)
@@ -64,7 +67,8 @@ func TestProvidersHaveContainersOfTheirOwn(t *testing.T) {
 		t.Error("external-dns does not ask where the webhook listens")
 	}
 	config := get[corev1.ConfigMap](r, "ConfigMap", "edge-webhook").Data["config.yaml"]
-	if !strings.Contains(config, "provider: pdns\n") || !strings.Contains(config, "url: http://127.0.0.1:8889\n") || strings.Contains(config, "provider: unifi") {
+	if !strings.Contains(config, "provider: pdns\n") || !strings.Contains(config, "url: http://127.0.0.1:8889\n") ||
+		strings.Contains(config, "provider: unifi") {
 		t.Errorf("the webhook asks somewhere else:\n%s", config)
 	}
 }
@@ -74,14 +78,16 @@ func TestWrongProvidersAreRefused(t *testing.T) {
 		return `config.views=[{"name":"public","zones":["example.org"],"backend":{"chain":` + chain + `},"rules":[{"action":"keep"}]}]`
 	}
 	refused(t, "webhook", "testdata/webhook/providers.yaml", []wrong{
-		{`providers.pdns.args=["--source=ingress"]`, `providers.pdns.args: "--source=ingress": must not be here, because it is set by externalDNS.sources`},
+		{`providers.pdns.args=["--source=ingress"]`,
+			`providers.pdns.args: "--source=ingress": must not be here, because it is set by externalDNS.sources`},
 		{`providers.pdns.args=["--registry=noop"]`, "set by externalDNS.registry"},
 		{`providers.pdns.args=["--txt-owner-id=me"]`, "set by externalDNS.txtOwnerId"},
 		{`providers.pdns.args=["--policy=upsert-only"]`, "set by externalDNS.policy"},
 		{`providers.pdns.args=["--dry-run"]`, "set by config.dryRun"},
 		{`providers.pdns.args=["--provider=civo"]`, "set by the name in providers"},
 		{`providers.pdns.args=["--webhook-server"]`, "set by the chart"},
-		{`providers.pdns.args=["--domain-filter=example.net","--domain-filter=shop.example.org"]`, "--domain-filter: must include zone example.org of view public; add --domain-filter=example.org, or remove all"},
+		{`providers.pdns.args=["--domain-filter=example.net","--domain-filter=shop.example.org"]`,
+			"--domain-filter: must include zone example.org of view public; add --domain-filter=example.org, or remove all"},
 		{`providers.pdns.args=["pdns"]`, "/providers/pdns/args"},
 		{`providers.pdns.port=8889`, "image"},
 		{`providers.unifi.port=8080`, "/providers/unifi/port"},
@@ -90,11 +96,34 @@ func TestWrongProvidersAreRefused(t *testing.T) {
 		{`providers.pdns.arg=[]`, "arg"},
 		{`providers.pdns.env=[{"name":"A","valeu":"b"}]`, "valeu"},
 		{view(`{"provider":"powerdns"}`), `config.views[0].backend.chain.provider: "powerdns": is not in providers; must be one of pdns, unifi`},
-		{view(`{"provider":"pdns","url":"http://127.0.0.1:8888"}`), `config.views[0].backend.chain.url: "http://127.0.0.1:8888": must not be combined with provider`},
+		{view(`{"provider":"pdns","url":"http://127.0.0.1:8888"}`),
+			`config.views[0].backend.chain.url: "http://127.0.0.1:8888": must not be combined with provider`},
 		{`{"companionOnly":true,"serviceAccount":{"name":"external-dns"}}`, "providers: pdns, unifi: must be empty with companionOnly"},
 	})
 	refused(t, "webhook", "testdata/webhook/least.yaml", []wrong{
 		{view(`{"provider":"civo"}`), "add providers.civo with its credentials"},
 		{`providers.powerdns={}`, "providers.powerdns: no such provider of external-dns for this webhook; must be one of alibabacloud, aws, "},
 	})
+}
+
+const writeTimeout = "EXTERNAL_DNS_WEBHOOK_PROVIDER_WRITE_TIMEOUT"
+
+// external-dns as a server responds for as long as the webhook waits, unless the values have another time for it.
+func TestTheProvidersTimeoutFollowsTheViews(t *testing.T) {
+	view := func(timeout string) string {
+		return `config.views=[{"name":"public","zones":["example.org"],"backend":{"chain":{"provider":"pdns","timeout":"` + timeout + `"}}}]`
+	}
+	for value, want := range map[string]string{
+		"replicas=1":  "300s",
+		view("2s"):    "300s",
+		view("1m30s"): "2700s",
+		`providers.pdns.env=[{"name":"` + writeTimeout + `","value":"1h"}]`: "1h",
+	} {
+		r := render(t, chartDir(t, "webhook"), "testdata/webhook/providers.yaml", "--set-json", value)
+		env := container(t, get[appsv1.Deployment](r, "Deployment", "edge-webhook").Spec.Template.Spec, "provider-pdns").Env
+		env = slices.DeleteFunc(env, func(e corev1.EnvVar) bool { return e.Name != writeTimeout })
+		if len(env) != 1 || env[0].Value != want {
+			t.Errorf("%s: %v, want %s", value, env, want)
+		}
+	}
 }

@@ -138,6 +138,9 @@ func (h *House) StartCluster(ctx context.Context, more ...cluster.Image) error {
 	return h.publish(ctx)
 }
 
+// ManyNamesZone is a zone that only PowerDNS has.
+const ManyNamesZone = "many.example"
+
 // StartServers starts the servers around the cluster.
 func (h *House) StartServers(ctx context.Context) (err error) {
 	host := h.Cluster.HostIP.String()
@@ -148,7 +151,7 @@ func (h *House) StartServers(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	h.PowerDNS, err = h.Stack.PowerDNS(ctx, host, "example.org")
+	h.PowerDNS, err = h.Stack.PowerDNS(ctx, host, "example.org", ManyNamesZone)
 	return err
 }
 

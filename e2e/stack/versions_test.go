@@ -23,7 +23,8 @@ func TestVersionsAreDocumented(t *testing.T) {
 	}
 	version := regexp.MustCompile(`\d+\.\d+`)
 	documented := map[string][]string{}
-	for _, row := range regexp.MustCompile(`(?m)^\| ([A-Z]\w+|Knot DNS|external-dns|etcd) \| (\d[^|]*) \|`).FindAllStringSubmatch(string(page), -1) {
+	rows := regexp.MustCompile(`(?m)^\| ([A-Z]\w+|Knot DNS|external-dns|etcd) \| (\d[^|]*) \|`)
+	for _, row := range rows.FindAllStringSubmatch(string(page), -1) {
 		documented[row[1]] = version.FindAllString(row[2], -1)
 	}
 	says := func(program string, args ...string) string {

@@ -258,7 +258,7 @@ func (p *Provider) fit(e *endpoint.Endpoint, snapshot *zones.Snapshot, requested
 		err = p.sharedByOthers(v, r.Name, snapshot)
 	}
 	if err == nil {
-		r.TTL = v.Clamp(r.TTL)
+		r.TTL = v.ClampAdjusted(r.TTL)
 		stored := endpoint.Endpoint{Labels: e.Labels}
 		if zones.Fill(&stored, &r, p.views.SetID(v, setID)); stored.Key() != e.Key() {
 			return new(stored), nil

@@ -200,7 +200,10 @@ func (x *entry) setNew(r *backend.RRset) {
 	if x.new != nil && r.Type != endpoint.RecordTypeCNAME {
 		r.Values = union(x.new.Values, r.Values)
 	}
-	r.TTL = x.view.Clamp(r.TTL)
+	if x.registry { // external-dns adds ownership records after Adjust
+		r.TTL = x.view.Clamp(r.TTL)
+	}
+	r.TTL = x.view.ClampAdjusted(r.TTL)
 	if err := x.view.Backend.Limits().Check(x.zone, *r); err != nil {
 		x.refused = err
 	}

@@ -261,12 +261,18 @@ func (k *knowledge) claims(host string) []*claim.Claim {
 // state returns the state of a name, and why. exists reports whether it has records.
 func (k *knowledge) state(at zones.ViewZone, host string, exists bool) (s State, why string) {
 	s, why = k.stateByRules(at.View, host, exists)
-	if s == Waiting || s == Unasked {
-		if since, trouble := k.zones.Trouble(at); since != "" {
-			return Waiting, "zone " + at.Zone + " is " + since + ": " + trouble
-		}
+	if s != Waiting && s != Unasked && s != Published {
+		return s, why
 	}
-	return s, why
+	since, trouble := k.zones.Trouble(at)
+	switch problem := "zone " + at.Zone + " is " + since + ": " + trouble; {
+	case since == "":
+		return s, why
+	case s == Published:
+		return s, "these are the last known records, and changes are paused: " + problem
+	default:
+		return Waiting, problem
+	}
 }
 
 // stateByRules is state without regard to unreachable DNS servers.

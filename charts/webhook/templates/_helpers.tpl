@@ -71,6 +71,12 @@ other images. Some of these use the webhook's port for health checks, and contin
 {{- if $.own }}
 {{- $args = concat (include "webhook.providerArgs" (dict "root" $root "name" $name) | fromYamlArray) $args }}
 {{- $env = prepend $env (dict "name" "EXTERNAL_DNS_WEBHOOK_PROVIDER_MAX_BODY_SIZE" "value" "0") }}
+{{- $timeout := "EXTERNAL_DNS_WEBHOOK_PROVIDER_WRITE_TIMEOUT" }}
+{{- $given := false }}
+{{- range $env }}{{ $given = or $given (eq .name $timeout) }}{{ end }}
+{{- if not $given }}
+{{- $env = prepend $env (dict "name" $timeout "value" (include "webhook.providerTimeout" $root)) }}
+{{- end }}
 {{- end }}
 - name: provider-{{ $name }}
   {{- if $.own }}
@@ -106,6 +112,19 @@ other images. Some of these use the webhook's port for health checks, and contin
   {{- end }}
 {{- end }}
 {{- end }}
+{{- end }}
+
+{{- /* The time after which external-dns as a server no longer responds. The webhook waits for a listing for chain's timeout, and for a
+write 30 times as long. Helm can only parse a duration by adding it to a date. */ -}}
+{{- define "webhook.providerTimeout" -}}
+{{- $epoch := toDate "2006-01-02Z07:00" "1970-01-01Z" -}}
+{{- $seconds := 10 -}}
+{{- range .Values.config.views -}}
+{{- with ((.backend).chain).timeout -}}
+{{- $seconds = max $seconds (dateModify (toString .) $epoch | unixEpoch) -}}
+{{- end -}}
+{{- end -}}
+{{- mul 30 $seconds }}s
 {{- end }}
 
 {{- /* Flags of external-dns as a server of a provider. It requires a source and a policy, but uses neither. */ -}}

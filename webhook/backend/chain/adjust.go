@@ -13,6 +13,7 @@ const opAdjust = "chain: adjust"
 
 // Adjust implements backend.Adjuster. It asks the other webhook how it will store the records. Records that are missing from the
 // response are not supported. If a record causes an error response, it is identified and omitted, so that it does not affect the others.
+// An existing record is returned as it is, if writing it has shown that the service stores it in that form.
 func (b *Backend) Adjust(ctx context.Context, zone string, sets []backend.RRset) ([]backend.RRset, error) {
 	if len(sets) == 0 {
 		return nil, nil
@@ -27,7 +28,7 @@ func (b *Backend) Adjust(ctx context.Context, zone string, sets []backend.RRset)
 		q.byName[s.Name] = append(q.byName[s.Name], endpointOf(&s))
 	}
 	d := &delivery{send: func(names []string) error { return q.send(ctx, names) }}
-	d.run(names, nil)
+	d.run(names, search{})
 	if err := q.checkComplete(d); err != nil {
 		return nil, err
 	}
@@ -68,15 +69,14 @@ func (q *adjustRequest) checkComplete(d *delivery) error {
 	zone := func(err error) error {
 		return &backend.Error{Kind: kindOf(err), Op: opAdjust, Zone: q.zone, Err: err}
 	}
-	for _, err := range d.untried {
-		if !errors.Is(err, errTakesNothing) {
-			return zone(err)
-		}
+	untried := slices.ContainsFunc(d.queue, func(g group) bool { return len(g.units) > 0 })
+	if d.end != nil && !errors.Is(d.end, errTakesNothing) {
+		return zone(d.end)
 	}
 	for _, err := range d.rejected {
 		// If the other webhook accepts some records, an error response to a single record is about that record. If it accepts none, the
 		// status decides: a server error is not about the record.
-		if !d.delivered && (len(d.untried) > 0 || kindOf(err) != backend.Rejected) {
+		if !d.delivered && (untried || kindOf(err) != backend.Rejected) {
 			return zone(err)
 		}
 	}
@@ -89,6 +89,10 @@ func (q *adjustRequest) result(d *delivery) ([]backend.RRset, error) {
 	causes := map[nameKey]error{}
 	got := map[backend.Key]bool{}
 	converted := map[nameKey]bool{} // has a result of a type that was not requested
+	var existing existingRecords
+	if last, listed := q.backend.records.Last(allZones); listed {
+		existing = last.in(q.zone)
+	}
 	for i := range q.results {
 		r, err := q.results[i].rrset()
 		requested := q.requested[nameKeyOf(r.Key)]
@@ -105,7 +109,7 @@ func (q *adjustRequest) result(d *delivery) ([]backend.RRset, error) {
 		}
 		got[r.Key] = true
 		converted[nameKeyOf(r.Key)] = converted[nameKeyOf(r.Key)] || same < 0
-		out = append(out, r)
+		out = append(out, q.backend.stored.formOf(existing.find(r.Key), r))
 	}
 	var errs []error
 	for o, requested := range q.requested {

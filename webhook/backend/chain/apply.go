@@ -1,12 +1,11 @@
 package chain
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/spokedns/spokedns/webhook/backend"
@@ -14,82 +13,117 @@ import (
 
 const opApply = "chain: apply"
 
-// Apply implements backend.Backend.
-func (b *Backend) Apply(ctx context.Context, zone string, all []backend.Change) error {
-	fail := func(err error) error {
-		return &backend.Error{Kind: kindOf(err), Op: opApply, Zone: zone, Err: err}
-	}
+// Apply implements backend.Backend. It sends no further changes after ctx has ended. A running request continues in the background,
+// together with the check of its result and the repair of what it has left incomplete.
+func (b *Backend) Apply(ctx context.Context, zone string, changes []backend.Change) error {
 	if ctx.Err() != nil {
-		return backend.Unfinished(ctx, opApply, zone, all, 0)
+		return backend.Unfinished(ctx, opApply, zone, changes, 0)
 	}
 	filter, err := b.filterFor(ctx, opApply, zone)
-	if err != nil || len(all) == 0 {
+	if err != nil || len(changes) == 0 {
 		return err
 	}
-	state := b.zoneState(zone)
-	if state.sem.Acquire(ctx, 1) != nil {
-		return fail(fmt.Errorf("wait for another change of the zone: %w", context.Cause(ctx)))
+	if b.peer.applying.Acquire(ctx, 1) != nil {
+		return &backend.Error{Kind: backend.Temporary, Op: opApply, Zone: zone,
+			Err: fmt.Errorf("wait for another change, which may still be running: %w", context.Cause(ctx))}
 	}
-	defer state.sem.Release(1)
-	existing, err := b.currentContent(ctx, time.Now())
-	if err != nil {
-		return fail(err)
+	ctx, stop := context.WithCancelCause(ctx)
+	defer stop(nil)
+	a := b.newApplyCall(zone, filter, changes, &b.zoneState(zone).attempts, stop)
+	done := make(chan error, 1)
+	started := b.background.start(func(background context.Context) {
+		var r *repair
+		err := backend.Caught(func() {
+			began := time.Now()
+			listing, err := b.content(ctx, began)
+			if err != nil {
+				a.progress.Store(&progress{untried: changes, end: err, nothing: true})
+				return
+			}
+			a.run(ctx, background, listing.in(zone))
+			r = a.repair()
+			r.try(background, began)
+		})
+		b.peer.applying.Release(1)
+		done <- err
+		if err == nil && r != nil {
+			r.repeat(background)
+		}
+	})
+	if !started {
+		b.peer.applying.Release(1)
+		return &backend.Error{Kind: backend.Temporary, Op: opApply, Zone: zone, Err: errClosed}
 	}
-	a := &applyCall{backend: b, zone: zone, filter: filter, all: all, pending: map[string]*unit{}}
+	select {
+	case err = <-done:
+	case <-ctx.Done():
+	}
+	return errors.Join(err, a.result(ctx))
+}
+
+// applyCall is the state of one call of Apply. Its goroutine holds peer.applying.
+type applyCall struct {
+	backend  *Backend
+	zone     string
+	filter   *filter
+	all      []backend.Change
+	attempts *attempts
+	// stop ends the caller's context: the caller returns, and no further changes are sent.
+	stop context.CancelCauseFunc
+
+	order    []string         // names of the units
+	pending  map[string]*unit // units with writes that are not made yet
+	existing existingRecords  // from which the writes were determined
+	errs     []error          // about units that must not be applied
+	delivery delivery
+	progress atomic.Pointer[progress]
+}
+
+// progress is what the caller reports if it returns now.
+type progress struct {
+	errs    []error
+	untried []backend.Change
+	end     error // why they were not sent, unless the caller's context has ended
+	nothing bool  // the other webhook has neither accepted nor rejected a change
+}
+
+func (b *Backend) newApplyCall(zone string, f *filter, all []backend.Change, earlier *attempts, stop context.CancelCauseFunc) *applyCall {
+	a := &applyCall{backend: b, zone: zone, filter: f, all: all, attempts: earlier, stop: stop, pending: map[string]*unit{}}
 	for _, changes := range backend.Units(all) {
 		u := &unit{name: changes[0].Group(), changes: changes}
 		a.pending[u.name] = u
 		a.order = append(a.order, u.name)
 	}
+	a.progress.Store(&progress{untried: all})
+	return a
+}
+
+// run sends the changes until ctx ends. What has begun continues until background ends.
+func (a *applyCall) run(ctx, background context.Context, existing existingRecords) {
 	a.decideUnits(existing)
-	if len(a.pending) > 0 {
-		b.records.Changed(allZones)
-		a.sendAll(ctx, state)
-		b.records.Changed(allZones)
+	last, postponed := a.attempts.search, a.postpone(time.Now())
+	a.delivery = delivery{
+		send:      func(units []string) error { return a.send(ctx, background, units) },
+		remaining: a.remaining,
+		fit:       a.fit,
 	}
-	return errors.Join(a.errs...)
-}
-
-// maxListingAge is the maximum age of a listing that is used for overwriting records. It is the age that a listing can reach if no
-// caller can wait for the next one (see package listing).
-const maxListingAge = 2 * time.Minute
-
-// currentContent returns the existing records. If a new listing takes longer than the context permits, a recent one is used. Otherwise,
-// nothing could ever be written.
-func (b *Backend) currentContent(ctx context.Context, now time.Time) (content, error) {
-	c, err := b.content(ctx)
-	if err != nil || !c.began.Before(now) {
-		return c, err
+	next := a.delivery.run(a.remaining(a.order), last)
+	for _, name := range last.suspects {
+		if postponed[name] {
+			next.suspects = append(next.suspects, name)
+		}
 	}
-	age := now.Sub(c.began.Add(c.took))
-	if deadline, ok := ctx.Deadline(); ok && time.Until(deadline) < 2*c.took && age <= maxListingAge {
-		return c, nil
-	}
-	b.records.Changed(allZones)
-	return b.content(ctx)
-}
-
-// applyCall is the state of one call of Apply.
-type applyCall struct {
-	backend *Backend
-	zone    string
-	filter  *filter
-	all     []backend.Change
-	order   []string         // names of the units
-	pending map[string]*unit // units with writes that are not made yet
-	errs    []error
+	a.attempts.search = next
+	a.publish(nil)
 }
 
 // decideUnits compares the units with the existing records. Units that need no write, or that must not be applied, are no longer
 // pending.
-func (a *applyCall) decideUnits(existing content) {
-	g := a.backend.existingRecords(a.zone, a.filter, existing, a.all)
-	for _, name := range a.order {
+func (a *applyCall) decideUnits(existing existingRecords) {
+	a.existing = existing
+	for _, name := range a.remaining(a.order) {
 		u := a.pending[name]
-		if u == nil {
-			continue
-		}
-		for _, refused := range g.decideUnit(u) {
+		for _, refused := range a.decideUnit(u) {
 			refused.Op, refused.Zone = opApply, a.zone
 			a.errs = append(a.errs, refused)
 		}
@@ -97,17 +131,6 @@ func (a *applyCall) decideUnits(existing content) {
 			delete(a.pending, name)
 		}
 	}
-}
-
-// decideAgain lists the records again after a request and decides the pending units.
-func (a *applyCall) decideAgain(ctx context.Context) error {
-	a.backend.records.Changed(allZones)
-	existing, err := a.backend.content(ctx)
-	if err != nil {
-		return fmt.Errorf("cannot check the result of the changes: %w", err)
-	}
-	a.decideUnits(existing)
-	return nil
 }
 
 // remaining returns the pending units of a list.
@@ -121,199 +144,54 @@ func (a *applyCall) remaining(units []string) []string {
 	return out
 }
 
-// sendAll sends the pending units and reports those that could not be applied.
-func (a *applyCall) sendAll(ctx context.Context, state *zone) {
-	d := &delivery{
-		send: func(units []string) error { return a.send(ctx, units) },
-		remaining: func(units []string) ([]string, error) {
-			err := a.decideAgain(ctx)
-			return a.remaining(units), err
-		},
+// fit returns how many of the pending units fit into the next request.
+func (a *applyCall) fit(units []string) int {
+	changes := 0
+	for i, name := range units {
+		if changes += len(a.pending[name].writes); i > 0 && changes > a.backend.pace.changes {
+			return i
+		}
 	}
-	d.run(a.remaining(a.order), state.suspects)
-	a.deleteFirst(ctx, d, state.rejections)
-	state.suspects = d.suspects
-	a.closeAccepted(ctx, d)
-	if len(a.pending) == 0 {
-		return
-	}
-	// Units that were sent alone after the last listing may be applied, or in conflict, despite the error response.
-	var err error
-	if a.mayHaveDeleted() {
-		err = a.restoreDeleted(ctx)
-	} else if len(d.rejected) > 0 && ctx.Err() == nil {
-		err = a.decideAgain(ctx)
-	}
-	if err != nil {
-		a.backend.log.WarnContext(ctx, "cannot check what a failed change has left behind", "zone", a.zone, "error", err)
-	}
-	a.report(ctx, d)
+	return len(units)
 }
 
-// deleteFirst makes rejected changes between a CNAME and other records in two requests. Some services do not accept a CNAME beside the
-// records that it replaces, and their providers create before they delete. The name has no answer between the requests. So if the second
-// one is rejected, too, this is only tried again after a delay, or if other records are requested.
-func (a *applyCall) deleteFirst(ctx context.Context, d *delivery, rejections *rejectionStore) {
-	for _, name := range slices.Sorted(maps.Keys(d.rejected)) {
-		u := a.pending[name]
-		if u == nil || !u.changesAlias() || rejections.get(name).isPostponed(u.desired(), time.Now()) {
-			continue
-		}
-		if a.decideAgain(ctx) != nil { // a part of the rejected request may have been applied
-			return
-		}
-		if u = a.pending[name]; u == nil || !u.changesAlias() {
-			continue
-		}
-		goes := func(w write) bool { return w.New == nil }
-		way := &unit{name: name, writes: slices.DeleteFunc(slices.Clone(u.writes), func(w write) bool { return !goes(w) })}
-		if len(way.writes) == 0 || a.backend.client.apply(ctx, request([]*unit{way})) != nil {
-			continue
-		}
-		u.writes = slices.DeleteFunc(u.writes, goes)
-		if err := a.send(ctx, []string{name}); err != nil {
-			d.rejected[name] = err
-			rejections.set(name, rejections.get(name).next(u.desired(), time.Now()))
-			continue
-		}
-		delete(d.rejected, name)
-		rejections.set(name, rejection{})
-		d.suspects = slices.DeleteFunc(d.suspects, func(s string) bool { return s == name })
-	}
-}
-
-// closeAccepted removes the accepted units from the pending ones.
-func (a *applyCall) closeAccepted(ctx context.Context, d *delivery) {
-	var swapped []string
+// publish stores the progress for the caller. Units that the other webhook has accepted count as made.
+func (a *applyCall) publish(accepted map[string]bool) {
+	d := &a.delivery
+	p := &progress{errs: slices.Clone(a.errs), end: d.end, nothing: !d.delivered && len(d.rejected) == 0}
 	for _, name := range a.remaining(a.order) {
-		if d.rejected[name] != nil || d.untried[name] != nil {
-			continue
-		}
-		if a.pending[name].changesAlias() {
-			swapped = append(swapped, name)
-			continue
-		}
-		delete(a.pending, name)
-	}
-	if len(swapped) == 0 {
-		return
-	}
-	// If a CNAME replaces an address, providers that create before they delete silently lose the CNAME. Missing records are sent again.
-	err := a.decideAgain(ctx)
-	if again := a.remaining(swapped); err == nil && len(again) > 0 {
-		err = a.send(ctx, again)
-	}
-	for _, name := range a.remaining(swapped) {
-		if err != nil {
-			d.untried[name] = err
-		} else {
-			delete(a.pending, name)
+		switch u := a.pending[name]; {
+		case d.rejected[name] != nil:
+			p.errs = append(p.errs, a.errorsOf(u.open(), d.rejected[name])...)
+		case !accepted[name]:
+			p.untried = append(p.untried, u.open()...)
 		}
 	}
+	a.progress.Store(p)
 }
 
-// send sends units in one request, except those that are no longer pending.
-func (a *applyCall) send(ctx context.Context, names []string) error {
-	units := make([]*unit, 0, len(names))
-	for _, name := range a.remaining(names) {
-		units = append(units, a.pending[name])
-	}
+// result returns the errors of all changes that are not made.
+func (a *applyCall) result(ctx context.Context) error {
+	p := a.progress.Load()
+	var untried []error
 	switch {
-	case len(units) == 0:
-		return nil
+	case len(p.untried) == 0:
 	case ctx.Err() != nil:
-		return context.Cause(ctx)
+		untried = []error{backend.Unfinished(ctx, opApply, a.zone, p.untried, len(a.all)-len(p.untried))}
+	case p.end == nil: // after a panic, which Apply reports
+	case p.nothing:
+		untried = []error{&backend.Error{Kind: kindOf(p.end), Op: opApply, Zone: a.zone, Err: p.end}}
+	default:
+		untried = a.errorsOf(p.untried, p.end)
 	}
-	for _, u := range units {
-		u.saveReplaced()
-	}
-	return a.backend.client.apply(ctx, request(units))
+	return errors.Join(slices.Concat(p.errs, untried)...)
 }
 
-// mayHaveDeleted reports whether one of the sent changes replaces or deletes existing records.
-func (a *applyCall) mayHaveDeleted() bool {
-	for _, u := range a.pending {
-		for _, before := range u.replaced {
-			if before != nil {
-				return true
-			}
-		}
+// errorsOf returns an error for each change.
+func (a *applyCall) errorsOf(changes []backend.Change, cause error) []error {
+	errs := make([]error, len(changes))
+	for i, c := range changes {
+		errs[i] = &backend.Error{Kind: kindOf(cause), Op: opApply, Zone: a.zone, Key: c.Key(), Err: cause}
 	}
-	return false
-}
-
-const (
-	// undoTime limits the restoring of deleted records. It does not depend on the caller's context, because a late response is better
-	// than a name without records.
-	undoTime  = 30 * time.Second
-	undoPause = 500 * time.Millisecond // between the first two attempts; doubled after each
-)
-
-// restoreDeleted restores records that the other webhook deleted without creating their replacement. It repeats this after temporary
-// errors.
-func (a *applyCall) restoreDeleted(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), undoTime)
-	defer cancel()
-	for pause := undoPause; ; pause *= 2 {
-		err := a.decideAgain(ctx)
-		if err == nil {
-			err = a.restoreOnce(ctx)
-		}
-		if err == nil || kindOf(err) != backend.Temporary {
-			return err
-		}
-		select {
-		case <-ctx.Done():
-			return err
-		case <-time.After(pause):
-		}
-	}
-}
-
-func (a *applyCall) restoreOnce(ctx context.Context) error {
-	var back []*unit
-	for _, name := range a.remaining(a.order) {
-		if lost := a.pending[name].deletedRecords(); len(lost) > 0 {
-			back = append(back, &unit{name: name, writes: lost})
-		}
-	}
-	if len(back) == 0 {
-		return nil
-	}
-	if err := a.backend.client.apply(ctx, request(back)); err != nil {
-		return err
-	}
-	for _, u := range back {
-		a.pending[u.name].markRestored(u.writes)
-	}
-	return nil
-}
-
-// report adds errors for the units that are still pending.
-func (a *applyCall) report(ctx context.Context, d *delivery) {
-	left := a.remaining(a.order)
-	if len(left) == 0 {
-		return
-	}
-	if ctx.Err() != nil {
-		var changes []backend.Change
-		for _, name := range left {
-			for _, w := range a.pending[name].writes {
-				changes = append(changes, w.Change)
-			}
-		}
-		a.errs = append(a.errs, backend.Unfinished(ctx, opApply, a.zone, changes, len(a.all)-len(changes)))
-		return
-	}
-	if !d.delivered && len(d.rejected) == 0 {
-		err := d.untried[left[0]]
-		a.errs = append(a.errs, &backend.Error{Kind: kindOf(err), Op: opApply, Zone: a.zone, Err: err})
-		return
-	}
-	for _, name := range left {
-		err := cmp.Or(d.rejected[name], d.untried[name])
-		for _, w := range a.pending[name].writes {
-			a.errs = append(a.errs, &backend.Error{Kind: kindOf(err), Op: opApply, Zone: a.zone, Key: w.Key(), Err: err})
-		}
-	}
+	return errs
 }

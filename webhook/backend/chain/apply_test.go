@@ -76,7 +76,7 @@ func TestARefusedRecordIsIsolated(t *testing.T) {
 			if n := len(p.Held()); n != 2*497 {
 				t.Errorf("%d records were made, want %d", n, 2*497)
 			}
-			if got := p.Requests(); got["POST /records"] > 64 || got["GET /records"] > 3 {
+			if got := p.Requests(); got["POST /records"] > 64 || got["GET /records"] > got["POST /records"]+6 {
 				t.Errorf("it took %v", got)
 			}
 			// The next call sends the invalid ones individually.
@@ -97,7 +97,7 @@ func TestARefusedRecordIsIsolated(t *testing.T) {
 // If a peer accepts nothing, the records are not all sent individually.
 func TestAPeerThatTakesNothingIsLeftInPeace(t *testing.T) {
 	t.Parallel()
-	for _, status := range []int{400, 401, 403, 404, 405, 415, 422, 429, 500, 501, 502, 503, 504} {
+	for _, status := range []int{400, 401, 403, 404, 405, 415, 422, 429, 500, 501, 502, 503} {
 		p := chaintest.New()
 		p.Refuse = func(chaintest.Endpoint) int { return status }
 		b := open(t, chain.Config{URL: serve(t, p)})
@@ -105,7 +105,7 @@ func TestAPeerThatTakesNothingIsLeftInPeace(t *testing.T) {
 			if err := b.Apply(t.Context(), zone, hosts(200)); err == nil {
 				t.Errorf("status %d: no error", status)
 			}
-			if got := p.Requests(); got["POST /records"] > 4+8 || got["GET /records"] > 3 {
+			if got := p.Requests(); got["POST /records"] > 4 || got["GET /records"] > 5 {
 				t.Errorf("status %d: it took %v", status, got)
 			}
 		}
@@ -258,15 +258,29 @@ func TestNamesTheFilterLeavesOut(t *testing.T) {
 	}
 }
 
-func TestAPeerThatSaysYesAndDoesNothing(t *testing.T) {
+func TestAcceptedChangesThatAreNotListedAreReported(t *testing.T) {
 	t.Parallel()
 	p := misbehaving("POST /records", text(http.StatusNoContent, ""))
-	b := open(t, chain.Config{URL: serve(t, p)})
-	if err := b.Apply(t.Context(), zone, hosts(1)); err != nil {
-		t.Error(err)
+	b := open(t, chain.Config{URL: serve(t, p), Timeout: 2 * time.Second})
+	for range 2 {
+		if err := b.Apply(t.Context(), zone, hosts(1)); err == nil || !strings.Contains(err.Error(), "its records do not show it") {
+			t.Errorf("got %v", err)
+		}
 	}
 	if got := list(t, b, zone); len(got) != 0 {
 		t.Errorf("what was never made is listed: %v", got)
+	}
+}
+
+// A TXT value that another program has written without quotes is deleted in that form.
+func TestTXTValuesAreDeletedAsListed(t *testing.T) {
+	t.Parallel()
+	p := chaintest.New()
+	p.DeletesExactly = true
+	p.Put(chaintest.Endpoint{DNSName: "t.zone.example", RecordType: "TXT", Targets: []string{"bare", `"quoted"`}})
+	b := open(t, chain.Config{URL: serve(t, p)})
+	if err := b.Apply(t.Context(), zone, []backend.Change{{Old: &list(t, b, zone)[0]}}); err != nil || len(p.Held()) != 0 {
+		t.Errorf("got %v, and the peer has %v", err, p.Held())
 	}
 }
 

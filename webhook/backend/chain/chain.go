@@ -1,8 +1,8 @@
 // Package chain provides a backend for zones of another external-dns webhook provider, over HTTP or a Unix socket. The other one can be
 // a provider's sidecar, external-dns itself with --webhook-server and any in-tree provider, or another spokedns webhook.
 //
-// The protocol has no conditional writes, and a request is accepted or rejected as a whole. So this package reads the records before it
-// writes, compares each change with them, and identifies the record that caused an error response.
+// The protocol has no conditional writes, and a request is accepted or rejected as a whole. So this package lists the records before
+// and after each write, compares each change with them, and identifies the record that caused an error response.
 package chain
 
 import (
@@ -10,9 +10,8 @@ import (
 	"fmt"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 	"time"
-
-	"golang.org/x/sync/semaphore"
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/backend/apicall"
@@ -32,7 +31,13 @@ type Backend struct {
 	client  *client
 	log     *slog.Logger
 	filters *listing.Cache[*filter]
-	records *listing.Cache[content]
+	records *listing.Cache[content] // runs one listing for all callers; see content
+
+	peer        *peer
+	background  *background
+	lastListing atomic.Pointer[listResult]
+	stored      storedForms
+	pace        pace // protected by peer.applying
 
 	mu    sync.Mutex
 	zones map[string]*zone
@@ -40,9 +45,8 @@ type Backend struct {
 
 // zone is the state of one zone.
 type zone struct {
-	sem        *semaphore.Weighted // permits one Apply at a time, because the protocol has no conditional changes
-	suspects   []string            // units that were rejected individually in the last Apply; protected by sem
-	rejections *rejectionStore     // units that were rejected even after deleteFirst
+	attempts   attempts
+	rejections *rejectionStore // units that were rejected even after deleteFirst
 }
 
 var (
@@ -54,17 +58,22 @@ var (
 
 // New returns a backend. It reads the TLS files and does no network I/O.
 func New(c Config, observe apicall.Observer, log *slog.Logger) (*Backend, error) {
+	return newBackend(c, new(Peers), observe, log)
+}
+
+func newBackend(c Config, peers *Peers, observe apicall.Observer, log *slog.Logger) (*Backend, error) {
 	if err := c.Validate(); err != nil {
 		return nil, fmt.Errorf("chain: %w", err)
 	}
 	c = c.withDefaults()
-	client, err := newClient(c, observe)
+	client, err := newClient(c, peers, observe)
 	if err != nil {
 		return nil, fmt.Errorf("chain: %w", err)
 	}
 	return &Backend{
 		config: c, limits: limits(c), client: client, log: log,
-		filters: listing.New[*filter](filterLifetime), records: listing.New[content](c.Cache), zones: map[string]*zone{},
+		filters: listing.New[*filter](filterLifetime), records: listing.New[content](0), zones: map[string]*zone{},
+		peer: peers.get(c.URL), background: newBackground(), pace: newPace(c.Timeout),
 	}, nil
 }
 
@@ -97,6 +106,7 @@ func (b *Backend) Limits() backend.Limits { return b.limits }
 
 // Close implements backend.Closer.
 func (b *Backend) Close() error {
+	b.background.close()
 	_ = b.filters.Close() // both always return nil
 	_ = b.records.Close()
 	b.client.Close()
@@ -119,30 +129,12 @@ func (b *Backend) Zones(ctx context.Context) ([]string, error) {
 	return zones, nil
 }
 
-// List implements backend.Backend.
-func (b *Backend) List(ctx context.Context, zone string) ([]backend.RRset, error) {
-	const op = "chain: list"
-	if ctx.Err() != nil {
-		return nil, &backend.Error{Kind: backend.Temporary, Op: op, Zone: zone, Err: context.Cause(ctx)}
-	}
-	if _, err := b.filterFor(ctx, op, zone); err != nil {
-		return nil, err
-	}
-	c, err := b.content(ctx)
-	if err != nil {
-		return nil, &backend.Error{Kind: kindOf(err), Op: op, Zone: zone, Err: err}
-	}
-	return c.zone(zone), nil
-}
-
-// content returns all records of the other webhook.
-func (b *Backend) content(ctx context.Context) (content, error) {
-	return b.records.Get(ctx, allZones, b.list)
-}
-
 // filter returns the other webhook's domain filter.
 func (b *Backend) filter(ctx context.Context) (*filter, error) {
-	return b.filters.Get(ctx, allZones, func(ctx context.Context, _ *filter) (*filter, error) { return b.client.negotiate(ctx) })
+	return b.filters.Get(ctx, allZones, func(ctx context.Context, _ *filter) (*filter, error) {
+		f, err := b.client.negotiate(ctx)
+		return f, b.unreachable(err)
+	})
 }
 
 // filterFor returns the domain filter if it includes the zone. If a cached filter does not, it is requested again.
@@ -170,7 +162,7 @@ func (b *Backend) zoneState(name string) *zone {
 	defer b.mu.Unlock()
 	z := b.zones[name]
 	if z == nil {
-		z = &zone{sem: semaphore.NewWeighted(1), rejections: newRejectionStore()}
+		z = &zone{rejections: newRejectionStore()}
 		b.zones[name] = z
 	}
 	return z

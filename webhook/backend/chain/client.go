@@ -53,9 +53,12 @@ type client struct {
 	longest atomic.Int64 // size of the longest listing so far, to allocate the buffer for the next one
 }
 
-func newClient(c Config, observe apicall.Observer) (*client, error) {
+func newClient(c Config, peers *Peers, observe apicall.Observer) (*client, error) {
 	transport := http.DefaultTransport.(*http.Transport).Clone()
 	transport.MaxIdleConnsPerHost = 8
+	if peers.Dial != nil {
+		transport.DialContext = peers.Dial
+	}
 	base := c.URL
 	switch u, _ := url.Parse(c.URL); {
 	case u == nil:
@@ -87,7 +90,7 @@ func (c *client) do(ctx context.Context, what call, body any) (http.Header, []by
 	}
 	c.observe.Saw(what.name, apicall.ResultOf(status, err), time.Since(began))
 	if err != nil {
-		return nil, nil, fmt.Errorf("ask the other webhook: %w", err)
+		return nil, nil, &noResponse{err, adviceAfter(err, what, time.Since(began))}
 	}
 	if status != what.want {
 		return nil, nil, &statusError{
@@ -98,7 +101,11 @@ func (c *client) do(ctx context.Context, what call, body any) (http.Header, []by
 }
 
 func (c *client) send(ctx context.Context, what call, body any) (int, http.Header, []byte, error) {
-	ctx, cancel := context.WithTimeoutCause(ctx, c.config.Timeout, timeoutError(c.config.Timeout))
+	timeout := c.config.Timeout
+	if what == application() {
+		timeout *= writeTimeouts
+	}
+	ctx, cancel := context.WithTimeoutCause(ctx, timeout, timeoutError(timeout))
 	defer cancel()
 	req, err := c.request(ctx, what, body)
 	if err != nil {
@@ -232,13 +239,8 @@ func (c *client) negotiate(ctx context.Context) (*filter, error) {
 		if err == nil {
 			return readFilter(header, body)
 		}
-		if i == tries-1 || !isTransient(err) {
+		if i == tries-1 || !isTransient(err) || !sleep(ctx, firstWait<<i) {
 			return nil, err
-		}
-		select {
-		case <-ctx.Done():
-			return nil, err
-		case <-time.After(firstWait << i):
 		}
 	}
 }

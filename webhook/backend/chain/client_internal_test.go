@@ -3,6 +3,7 @@ package chain
 import (
 	"context"
 	"errors"
+	"io"
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
@@ -154,13 +155,16 @@ func TestASlowListingIsForTheNextCall(t *testing.T) {
 		if err := loop(list); err != nil {
 			t.Errorf("the second list: %v", err)
 		}
-		if err := loop(apply); err == nil || backend.KindOf(err) != backend.Temporary {
-			t.Errorf("the first apply: %v", err)
-		}
 		if err := loop(apply); err != nil || len(p.Held()) != 1 {
-			t.Errorf("the second apply: %v; %v is held", err, p.Held())
+			t.Errorf("the apply: %v; %v is held", err, p.Held())
 		}
-		if want := []string{"negotiate ok", "records ok", "records ok", "apply ok"}; !slices.Equal(*s, want) {
+		for range 20 { // later listings are made in advance
+			if err := loop(list); err != nil {
+				t.Errorf("a later list: %v", err)
+			}
+		}
+		_ = b.Close()
+		if want := []string{"negotiate ok", "records ok", "apply ok", "records ok"}; !slices.Equal((*s)[:4], want) {
 			t.Errorf("observed %q, want %q", *s, want)
 		}
 	})
@@ -276,4 +280,107 @@ func TestARefusedSwapIsTriedAgainAfterAWhile(t *testing.T) {
 		time.Sleep(firstDelay)
 		swap("CNAME")
 	})
+}
+
+func address(name, value string) *backend.RRset {
+	return &backend.RRset{Key: backend.Key{Name: name + ".zone.example", Type: "A"}, TTL: time.Minute, Values: []string{value}}
+}
+
+func immediately(string) time.Duration { return 0 }
+
+// Deleted records are restored even if the caller has returned, and the service rejects everything for some minutes.
+func TestRepairContinuesInTheBackground(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := chaintest.New()
+		p.DeletesFirst, p.RequestTime = true, time.Second
+		p.Put(endpointForPeer(address("www", "192.0.2.1")))
+		recovers := time.Now().Add(4 * time.Minute)
+		p.Refuse = func(chaintest.Endpoint) int {
+			if time.Now().Before(recovers) {
+				return http.StatusInternalServerError
+			}
+			return 0
+		}
+		b, _ := openOn(t, Config{}, toPeer(p, immediately))
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second/2)
+		defer cancel()
+		if b.Apply(ctx, "zone.example", []backend.Change{{Old: address("www", "192.0.2.1"), New: address("www", "192.0.2.2")}}) == nil {
+			t.Error("no error")
+		}
+		time.Sleep(5 * time.Minute)
+		if held := p.Held(); len(held) != 1 || held[0].Targets[0] != "192.0.2.1" {
+			t.Errorf("the peer has %v, want the old address", held)
+		}
+	})
+}
+
+func endpointForPeer(r *backend.RRset) chaintest.Endpoint {
+	return chaintest.Endpoint{DNSName: r.Name, RecordType: r.Type, RecordTTL: 60, Targets: r.Values}
+}
+
+// An ownership record that could not be created is not created later for the record of another program.
+func TestRepairEndsIfTheRecordHasChanged(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := chaintest.New()
+		p.ChangesPerMinute = 1
+		b, _ := openOn(t, Config{}, toPeer(p, immediately))
+		www := address("www", "192.0.2.1")
+		owner := &backend.RRset{Key: backend.Key{Name: "a-www.zone.example", Type: "TXT"}, Values: []string{"owner"}}
+		if b.Apply(t.Context(), "zone.example", []backend.Change{{New: www, Unit: www.Name}, {New: owner, Unit: www.Name}}) == nil {
+			t.Error("no error")
+		}
+		p.Put(endpointForPeer(address("www", "198.51.100.1")))
+		time.Sleep(repairTime)
+		if held := p.Held(); len(held) != 1 || held[0].Targets[0] != "198.51.100.1" {
+			t.Errorf("the peer has %v, want only the other program's record", held)
+		}
+	})
+}
+
+// While a write has no response, listings fail at once, so that the zones of other views continue.
+func TestAnOverdueWriteIsAnOutage(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := chaintest.New()
+		p.RequestTime = time.Minute
+		b, _ := openOn(t, Config{}, toPeer(p, immediately))
+		err := b.Apply(t.Context(), "zone.example", []backend.Change{{New: address("www", "192.0.2.1")}})
+		if err == nil || !strings.Contains(err.Error(), "no answer to the last changes within 10s") {
+			t.Errorf("the apply: %v", err)
+		}
+		if _, err := b.List(t.Context(), "zone.example"); !backend.IsOutage(err) {
+			t.Errorf("the list during the write: %v", err)
+		}
+		time.Sleep(time.Minute)
+		if sets, err := b.List(t.Context(), "zone.example"); err != nil || len(sets) != 1 {
+			t.Errorf("the list after the write: %v, %v", sets, err)
+		}
+	})
+}
+
+// A caller that cannot wait for the end of a listing still learns why the provider does not respond.
+func TestErrorsNameTheProvidersTimeout(t *testing.T) {
+	for timeout, want := range map[time.Duration]string{
+		10 * time.Second: "raise timeout. Without the chart, also raise the provider's --webhook-provider-write-timeout",
+		time.Minute:      "closed the connection after 20s: raise its own timeout, in external-dns --webhook-provider-write-timeout",
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			b, _ := openOn(t, Config{Timeout: timeout}, transport(func(r *http.Request) (*http.Response, error) {
+				if r.URL.Path != "/records" {
+					return handled(chaintest.New(), r), nil
+				}
+				sleep(r.Context(), 20*time.Second)
+				return nil, io.EOF
+			}))
+			var err error
+			for range 2 {
+				ctx, cancel := context.WithTimeout(t.Context(), 13*time.Second)
+				_, err = b.List(ctx, "zone.example")
+				cancel()
+				time.Sleep(time.Minute)
+			}
+			if err == nil || !strings.Contains(err.Error(), want) {
+				t.Errorf("timeout %s: %v, want %q", timeout, err, want)
+			}
+		})
+	}
 }

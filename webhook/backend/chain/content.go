@@ -8,51 +8,29 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"time"
 
 	"github.com/spokedns/spokedns/webhook/backend"
 )
-
-// content is one listing, with its time.
-type content struct {
-	*records
-	began time.Time
-	took  time.Duration
-}
 
 // records contains all records of the other webhook.
 type records struct {
 	sum        [sha256.Size]byte      // hash of the response
 	sets       []backend.RRset        // sorted by key, without duplicates
 	unreadable map[backend.Key]string // records that cannot be read → reason
+	unquoted   map[textValue]bool     // TXT values that were listed without quotes
 	mu         sync.Mutex
 	byZone     map[string][]backend.RRset // sets by zone, for the zones that were listed
 }
 
-// list requests all records. Unchanged zones are the same slices as in the last listing.
-func (b *Backend) list(ctx context.Context, last content) (content, error) {
-	began := time.Now()
-	body, err := b.client.records(ctx)
-	if err != nil {
-		return content{}, err
-	}
-	sum := sha256.Sum256(body)
-	if last.records == nil || last.sum != sum {
-		next, err := b.read(body)
-		if err != nil {
-			return content{}, err
-		}
-		next.sum = sum
-		b.warn(ctx, next.unreadable, last.records)
-		next.reuse(last.records)
-		last.records = next
-	}
-	return content{records: last.records, began: began, took: time.Since(began)}, nil
+// textValue is one value of a TXT record.
+type textValue struct {
+	backend.Key
+	value string
 }
 
 // read converts a response to RRsets. Some providers return one endpoint for each value; these are merged.
 func (b *Backend) read(body []byte) (*records, error) {
-	r := &records{unreadable: map[backend.Key]string{}, byZone: map[string][]backend.RRset{}}
+	r := &records{unreadable: map[backend.Key]string{}, unquoted: map[textValue]bool{}, byZone: map[string][]backend.RRset{}}
 	err := decodeEach(body, func(e *endpoint) {
 		set, err := e.rrset()
 		switch {
@@ -62,6 +40,11 @@ func (b *Backend) read(body []byte) (*records, error) {
 			r.unreadable[set.Key] = err.Error()
 		default:
 			r.sets = append(r.sets, set)
+			for _, target := range e.Targets {
+				if set.Type == "TXT" && slices.Contains(set.Values, target) {
+					r.unquoted[textValue{set.Key, target}] = true
+				}
+			}
 		}
 	})
 	if err != nil {
@@ -124,8 +107,8 @@ func (r *records) reuse(last *records) {
 	last.mu.Lock()
 	defer last.mu.Unlock()
 	for zone, before := range last.byZone {
-		sets := inZone(r.sets, zone)
-		if slices.EqualFunc(sets, before, func(x, y backend.RRset) bool { return x.TTL == y.TTL && x.Same(&y) }) {
+		sets := setsOf(r.sets, zone)
+		if slices.EqualFunc(sets, before, func(x, y backend.RRset) bool { return identical(&x, &y) }) {
 			sets = before
 		}
 		r.byZone[zone] = sets
@@ -138,14 +121,14 @@ func (r *records) zone(name string) []backend.RRset {
 	defer r.mu.Unlock()
 	sets, ok := r.byZone[name]
 	if !ok {
-		sets = inZone(r.sets, name)
+		sets = setsOf(r.sets, name)
 		r.byZone[name] = sets
 	}
 	return sets
 }
 
-// inZone returns the RRsets of a zone, without the zone's own NS records.
-func inZone(sets []backend.RRset, zone string) []backend.RRset {
+// setsOf returns the RRsets of a zone, without the zone's own NS records.
+func setsOf(sets []backend.RRset, zone string) []backend.RRset {
 	out := make([]backend.RRset, 0, len(sets))
 	for i := range sets {
 		if s := &sets[i]; backend.InZone(s.Name, zone) && (s.Type != "NS" || s.Name != zone) {

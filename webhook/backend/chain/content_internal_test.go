@@ -13,9 +13,12 @@ func FuzzAnswer(f *testing.F) {
 		`null`, `[]`, `[null,{}]`, `{}`, `[}`, `[] []`, "[\xff]",
 		`[{"dnsName":"WWW.Zone.Example.","recordType":"a","targets":["192.0.2.1"],"recordTTL":60,"labels":{"owner":"x"}}]`,
 		`[{"dnsName":"t.zone.example","recordType":"TXT","targets":["\"a\\\"b\"","\\\"","\u0000"]}]`,
-		`[{"dnsName":"s.zone.example","recordType":"SRV","targets":["0 5 443 ."]},{"dnsName":"s.zone.example","recordType":"SRV","targets":["1 5 443 Ü.example."]}]`,
-		`[{"dnsName":"n.zone.example","recordType":"NAPTR","targets":["1 1 \"\" \"\" \"!^.*$!x!\" ."],"providerSpecific":[{"name":"a","value":"b"},{"name":"a"}]}]`,
-		`[{"dnsName":"a.zone.example","recordType":"A","targets":["lb.example"],"setIdentifier":"x","providerSpecific":[{"name":"alias","value":"true"}]}]`,
+		`[{"dnsName":"s.zone.example","recordType":"SRV","targets":["0 5 443 ."]},` +
+			`{"dnsName":"s.zone.example","recordType":"SRV","targets":["1 5 443 Ü.example."]}]`,
+		`[{"dnsName":"n.zone.example","recordType":"NAPTR","targets":["1 1 \"\" \"\" \"!^.*$!x!\" ."],` +
+			`"providerSpecific":[{"name":"a","value":"b"},{"name":"a"}]}]`,
+		`[{"dnsName":"a.zone.example","recordType":"A","targets":["lb.example"],"setIdentifier":"x",` +
+			`"providerSpecific":[{"name":"alias","value":"true"}]}]`,
 	} {
 		f.Add([]byte(s))
 	}

@@ -11,24 +11,41 @@ import (
 type delivery struct {
 	// send sends one request.
 	send func(units []string) error
-	// remaining returns the units that must still be sent after a request was rejected, because services may have applied a part of it.
-	// Nil means that all must be sent.
-	remaining func(units []string) ([]string, error)
+	// remaining returns the units that must still be sent, because services may apply a part of a rejected request. Nil: all.
+	remaining func(units []string) []string
+	// fit returns how many of the units fit into one request, at least one. Nil: all.
+	fit func(units []string) int
 
-	requests  int
-	delivered bool // the service has accepted a request
+	queue      []group
+	rejections int  // the number of rejected requests
+	fruitless  int  // the number of rejected requests since the last change that was made
+	alone      int  // how many of those had a single unit
+	delivered  bool // the service has accepted a change
 
-	rejected map[string]error // by unit: the error response to a request with only this unit
-	untried  map[string]error // by unit: why it was not sent individually
-	suspects []string         // units to send individually in the next call: first the suspects that were not tried, then the rejected units
+	rejected map[string]error // by unit: the error that concerns only this unit
+	suspects []string         // the units that were rejected alone
+	end      error            // why the other units were not sent; nil: all were
+}
+
+// group contains units that are sent together, as far as they fit into a request.
+type group struct {
+	units     []string
+	suspected bool // they are a part of a rejected request
+}
+
+// search is the state of the search for invalid units. The next delivery continues with it, because a slow service may only get one
+// request in each synchronization.
+type search struct {
+	groups   [][]string // parts of rejected requests
+	suspects []string   // units that were rejected alone, the least recently tried first
 }
 
 const (
 	// sampleSize is the number of units that are sent individually first. If all are rejected, the service accepts nothing.
 	sampleSize = 3
-	// maxRequests limits the search. It is enough to find three invalid units among 20,000.
-	maxRequests = 64
-	// suspectsAtATime limits the suspects that are tried in one call. The others follow in later calls.
+	// maxRejections limits the search. It is enough to find two invalid units among 20,000.
+	maxRejections = 32
+	// suspectsAtATime limits how many suspects may be rejected again in one call. The others follow in later calls.
 	suspectsAtATime = 8
 )
 
@@ -36,148 +53,133 @@ var (
 	errLater        = errors.New("the other webhook rejected this change when it was sent alone; a later call tries again")
 	errTakesNothing = errors.New("not tried alone, because the other webhook rejects every request")
 	errSearchEnded  = fmt.Errorf("rejected together with other changes; "+
-		"%d requests did not find out which one is invalid, and the next call continues", maxRequests)
+		"%d rejected requests did not show which one is invalid, and the next call continues", maxRejections)
 )
 
-// run sends all units: the suspects individually, the others together.
-func (d *delivery) run(units, suspected []string) {
-	d.rejected, d.untried = map[string]error{}, map[string]error{}
-	var good, alone []string
-	for _, u := range suspected {
-		if slices.Contains(units, u) {
-			alone = append(alone, u)
-		}
-	}
+// run sends all units: first the new ones, then the groups of the last search, and then its suspects individually.
+func (d *delivery) run(units []string, last search) (next search) {
+	d.rejected = map[string]error{}
+	unassigned := make(map[string]bool, len(units))
 	for _, u := range units {
-		if !slices.Contains(alone, u) {
-			good = append(good, u)
+		unassigned[u] = true
+	}
+	assign := func(names []string) (assigned []string) {
+		for _, u := range names {
+			if unassigned[u] {
+				assigned, unassigned[u] = append(assigned, u), false
+			}
+		}
+		return assigned
+	}
+	suspects := assign(last.suspects)
+	for _, g := range last.groups {
+		d.queue = append(d.queue, group{assign(g), true})
+	}
+	d.queue = slices.Insert(d.queue, 0, group{units: assign(units)})
+	d.sendQueue()
+	next.suspects = d.sendSuspects(suspects)
+	next.suspects = append(next.suspects, d.suspects...)
+	for _, g := range d.queue {
+		if g.suspected && !errors.Is(d.end, errTakesNothing) { // the rejections of an outage say nothing about the units
+			next.groups = append(next.groups, g.units)
 		}
 	}
-	if end := d.sendTogether(good); end != nil {
-		d.skip(alone, end)
-		d.suspects = append(alone, d.suspects...)
-		return
-	}
-	now := min(len(alone), suspectsAtATime)
-	d.skip(alone[now:], errLater)
-	rest, _ := d.sendEach(alone[:now])
-	d.suspects = slices.Concat(alone[now:], rest, d.suspects)
+	return next
 }
 
-// sendTogether sends units in one request. If it is rejected, they are sent in smaller ones. An error means that further requests would
-// fail, too.
-func (d *delivery) sendTogether(units []string) (end error) {
-	err := d.request(units)
-	if err == nil {
-		return nil
-	}
-	if d.remaining != nil && concernsRecord(err) {
-		before := len(units)
-		var unknown error
-		if units, unknown = d.remaining(units); unknown != nil {
-			d.skip(units, unknown)
-			return unknown
+// sendSuspects sends units individually, and returns those that it has not tried.
+func (d *delivery) sendSuspects(suspects []string) (rest []string) {
+	for accepted, rejected := 0, 0; d.end == nil && len(suspects) > 0; {
+		if rejected == suspectsAtATime {
+			d.end = errLater
+			break
 		}
-		d.delivered = d.delivered || len(units) < before
+		if d.delivered {
+			d.fruitless = 0 // their rejections are expected
+		}
+		n, first := 1, suspects[0]
+		if accepted == sampleSize {
+			n = len(suspects) // the cause was probably an outage
+		}
+		d.queue, suspects = []group{{suspects[:n], true}}, suspects[n:]
+		if d.sendQueue(); d.rejected[first] == nil {
+			accepted++
+		} else {
+			rejected++
+		}
+	}
+	return slices.Clone(suspects)
+}
+
+// sendQueue sends groups until none is left, or further requests would fail, too.
+func (d *delivery) sendQueue() {
+	for d.end == nil && len(d.queue) > 0 {
+		g := d.queue[0]
+		if g.units = d.stillOpen(g.units); len(g.units) == 0 {
+			d.queue = d.queue[1:]
+			continue
+		}
+		if d.rejections >= maxRejections {
+			d.end = errSearchEnded
+			return
+		}
+		n := len(g.units)
+		if d.fit != nil {
+			n = d.fit(g.units)
+		}
+		d.queue[0].units, g.units = g.units[n:], g.units[:n]
+		d.sendGroup(g)
+	}
+}
+
+// sendGroup sends one request, and adds its parts to the queue if it is rejected.
+func (d *delivery) sendGroup(g group) {
+	err := d.send(g.units)
+	left := d.stillOpen(g.units)
+	if d.fruitless++; err == nil || len(left) < len(g.units) {
+		d.delivered, d.fruitless, d.alone = true, 0, 0
 	}
 	switch {
+	case err == nil:
+		return
+	case errors.Is(err, errNotListed): // the listing shows which units have failed
+		for _, u := range left {
+			d.rejected[u] = err
+		}
+		return
 	case !concernsRecord(err):
-		d.skip(units, err)
-		return err
-	case len(units) == 0:
-		return nil
-	case len(units) == 1:
-		d.reject(units[0], err)
-		return nil
+		d.queue, d.end = slices.Insert(d.queue, 0, group{left, g.suspected}), err
+		return
 	}
-	first, rest := sample(units)
-	left, end := d.sendEach(first)
-	if end != nil {
-		d.skip(append(left, rest...), end)
-		return end
+	d.rejections++
+	switch {
+	case len(left) == 0:
+	case len(left) == 1:
+		d.rejected[left[0]], d.suspects = err, append(d.suspects, left[0])
+		// A service that has accepted changes may have reached its rate limit. Only a search that can be continued ends then.
+		if d.alone++; d.alone >= sampleSize && (!d.delivered || d.remaining != nil && d.fruitless > sampleSize) {
+			d.end = errTakesNothing
+		}
+	case !g.suspected || d.fruitless > sampleSize:
+		d.queue = slices.Insert(d.queue, 0, sample(left)...)
+	default: // at the end of the queue, so that large groups come first, and most units are applied early
+		d.queue = append(d.queue, group{left[:len(left)/2], true}, group{left[len(left)/2:], true})
 	}
-	return d.sendHalves(rest)
 }
 
-// sample returns the first, the middle and the last unit, and the rest.
-func sample(units []string) (few, rest []string) {
-	if len(units) <= sampleSize {
-		return units, nil
+func (d *delivery) stillOpen(units []string) []string {
+	if d.remaining == nil {
+		return units
 	}
+	return d.remaining(units)
+}
+
+// sample returns groups with only the first, the middle and the last of at least two units, and one with the rest.
+func sample(units []string) []group {
 	middle, last := len(units)/2, len(units)-1
-	return []string{units[0], units[middle], units[last]}, slices.Concat(units[1:middle], units[middle+1:last])
-}
-
-// sendEach sends each unit individually. It stops if the first ones are all rejected, because the service then seems to accept nothing.
-// It returns the units that were not sent.
-func (d *delivery) sendEach(units []string) (rest []string, end error) {
-	inARow := 0
-	for i, u := range units {
-		if d.requests >= maxRequests {
-			d.skip(units[i:], errSearchEnded)
-			return units[i:], nil
-		}
-		err := d.request([]string{u})
-		switch {
-		case err == nil:
-			inARow = 0
-			continue
-		case !concernsRecord(err):
-			d.skip(units[i:], err)
-			return units[i:], err
-		}
-		d.reject(u, err)
-		if inARow++; inARow == sampleSize && !d.delivered {
-			d.skip(units[i+1:], errTakesNothing)
-			return units[i+1:], errTakesNothing
-		}
+	groups := []group{{units[:1], true}}
+	if middle < last {
+		groups = append(groups, group{units[middle : middle+1], true})
 	}
-	return nil, nil
-}
-
-// sendHalves sends the units in requests that get smaller, the large ones first, so that most units are applied early.
-func (d *delivery) sendHalves(units []string) (end error) {
-	for queue := [][]string{units}; len(queue) > 0; queue = queue[1:] {
-		part := queue[0]
-		if len(part) == 0 {
-			continue
-		}
-		if d.requests >= maxRequests {
-			d.skip(slices.Concat(queue...), errSearchEnded)
-			return nil
-		}
-		err := d.request(part)
-		switch {
-		case err == nil:
-		case !concernsRecord(err):
-			d.skip(slices.Concat(queue...), err)
-			return err
-		case len(part) == 1:
-			d.reject(part[0], err)
-		default:
-			queue = append(queue, part[:len(part)/2], part[len(part)/2:])
-		}
-	}
-	return nil
-}
-
-func (d *delivery) request(units []string) error {
-	if len(units) == 0 {
-		return nil
-	}
-	d.requests++
-	err := d.send(units)
-	d.delivered = d.delivered || err == nil
-	return err
-}
-
-func (d *delivery) reject(unit string, err error) {
-	d.rejected[unit] = err
-	d.suspects = append(d.suspects, unit)
-}
-
-func (d *delivery) skip(units []string, cause error) {
-	for _, u := range units {
-		d.untried[u] = cause
-	}
+	return append(groups, group{units[last:], true}, group{slices.Concat(units[1:middle], units[min(middle+1, last):last]), true})
 }

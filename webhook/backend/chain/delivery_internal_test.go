@@ -17,11 +17,12 @@ type picky struct {
 	after     int  // number of requests until it fails; 0: never
 	made      map[string]bool
 	requests  int
+	largest   int // number of units in a request
 	refusedAs error
 }
 
 func (p *picky) send(units []string) error {
-	p.requests++
+	p.requests, p.largest = p.requests+1, max(p.largest, len(units))
 	if p.after > 0 && p.requests > p.after {
 		return errors.New("connection refused")
 	}
@@ -43,8 +44,8 @@ func (p *picky) make(units []string) {
 	}
 }
 
-func (p *picky) left(units []string) ([]string, error) {
-	return slices.DeleteFunc(slices.Clone(units), func(u string) bool { return p.made[u] }), nil
+func (p *picky) left(units []string) []string {
+	return slices.DeleteFunc(slices.Clone(units), func(u string) bool { return p.made[u] })
 }
 
 // With any invalid units and failures, each unit is applied, rejected or not tried. Only invalid ones are rejected, and the number of
@@ -68,23 +69,24 @@ func TestEveryUnitHasItsFate(t *testing.T) {
 		if rapid.Bool().Draw(t, "reads again") {
 			d.remaining = p.left
 		}
-		d.run(units, suspected)
+		size := rapid.IntRange(1, 500).Draw(t, "size")
+		d.fit = func(units []string) int { return min(size, len(units)) }
+		d.run(units, search{suspects: suspected})
 		for _, u := range units {
-			refused, untried := d.rejected[u] != nil, d.untried[u] != nil
-			if refused && untried || refused && !p.bad[u] || !refused && !untried && !p.made[u] || p.made[u] && p.bad[u] {
-				t.Fatalf("%s: bad %v, made %v, refused %v, untried %v", u, p.bad[u], p.made[u], refused, untried)
+			if refused := d.rejected[u] != nil; refused && !p.bad[u] || !refused && d.end == nil && !p.made[u] || p.made[u] && p.bad[u] {
+				t.Fatalf("%s: bad %v, made %v, refused %v, end %v", u, p.bad[u], p.made[u], refused, d.end)
 			}
 		}
-		if p.requests > maxRequests+suspectsAtATime+1 {
-			t.Fatalf("%d requests", p.requests)
+		if d.rejections > maxRejections || p.largest > size {
+			t.Fatalf("%d rejected requests, the largest with %d of %d units", d.rejections, p.largest, size)
 		}
-		if p.after == 0 && len(p.bad) == 0 && len(d.rejected)+len(d.untried) > max(0, len(suspected)-suspectsAtATime) {
-			t.Fatalf("nothing is bad, but %v are refused and %v not tried", d.rejected, d.untried)
+		if p.after == 0 && len(p.bad) == 0 && d.end != nil {
+			t.Fatalf("nothing is bad, but not all were sent: %v", d.end)
 		}
 	})
 }
 
-// After repeated calls, all valid units are applied, and all invalid ones are known.
+// After repeated calls, all valid units are applied, and all invalid ones are known, even if there is only time for one request in each.
 func TestRepeatedDeliveriesConverge(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
@@ -101,15 +103,22 @@ func TestRepeatedDeliveriesConverge(t *testing.T) {
 		for _, u := range rapid.SliceOfNDistinct(rapid.SampledFrom(units), 0, 60, rapid.ID).Draw(t, "bad") {
 			p.bad[u] = true
 		}
-		var suspects []string
-		for range 40 {
-			left, _ := p.left(units)
-			d := &delivery{send: p.send, remaining: p.left}
-			d.run(left, suspects)
-			suspects = d.suspects
+		calls := 40
+		if rapid.Bool().Draw(t, "slow") {
+			p.after, calls = 1, 40+20*len(p.bad)
 		}
-		if left, _ := p.left(units); len(left) != len(p.bad) || len(suspects) != len(p.bad) {
-			t.Fatalf("%d of %d units are left, %d are bad, %d suspected", len(left), len(units), len(p.bad), len(suspects))
+		var last search
+		for range calls {
+			p.requests = 0
+			d := &delivery{send: p.send, remaining: p.left}
+			last = d.run(p.left(units), last)
+		}
+		known := len(last.suspects)
+		for _, g := range last.groups {
+			known += min(len(g), 1)
+		}
+		if left := p.left(units); len(left) != len(p.bad) || known != len(p.bad) {
+			t.Fatalf("%d of %d units are left, %d are bad, %d known: %v", len(left), len(units), len(p.bad), known, last)
 		}
 	})
 }

@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"net/http"
 	"strings"
@@ -48,6 +49,56 @@ func (s timeoutError) Error() string { return fmt.Sprintf("no answer within %s",
 
 // Is makes the error equal to context.DeadlineExceeded.
 func (s timeoutError) Is(target error) bool { return target == context.DeadlineExceeded }
+
+// stillWriting reports that a request with changes has no response after this time, and continues.
+type stillWriting time.Duration
+
+func (s stillWriting) Error() string {
+	return fmt.Sprintf("no answer to the last changes within %s; no other request is sent until the other webhook has finished them",
+		time.Duration(s).Round(time.Millisecond))
+}
+
+// noResponse is the error of a request without a complete response.
+type noResponse struct {
+	err    error
+	advice string
+}
+
+func (e *noResponse) Error() string { return "ask the other webhook: " + e.err.Error() + e.advice }
+
+func (e *noResponse) Unwrap() error { return e.err }
+
+// writeTimeoutFlag is the flag after whose time external-dns's server closes the connection instead of responding.
+const writeTimeoutFlag = "--webhook-provider-write-timeout"
+
+// adviceAfter returns what users can do about a request without a response.
+func adviceAfter(err error, what call, took time.Duration) string {
+	switch {
+	case errors.As(err, new(timeoutError)) && what == listRecords():
+		return ". If the listing needs more time, raise timeout. Without the chart, also raise the provider's " + writeTimeoutFlag
+	case (errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF)) && took >= time.Second:
+		return fmt.Sprintf(". It has closed the connection after %s: raise its own timeout, in external-dns %s",
+			took.Round(time.Second), writeTimeoutFlag)
+	}
+	return ""
+}
+
+// mayContinue reports whether the other webhook may still be working on a request that has failed.
+func mayContinue(err error) bool {
+	if answered, ok := errors.AsType[*statusError](err); ok {
+		return answered.status == http.StatusGatewayTimeout
+	}
+	op, ok := errors.AsType[*net.OpError](err)
+	return err != nil && (!ok || op.Op != "dial")
+}
+
+// isOutage reports whether a request that reads has failed because the other webhook or its DNS service does not respond.
+func isOutage(err error) bool {
+	if answered, ok := errors.AsType[*statusError](err); ok {
+		return answered.status >= http.StatusInternalServerError
+	}
+	return errors.As(err, new(stillWriting)) || errors.As(err, new(*noResponse)) && kindOf(err) == backend.Temporary
+}
 
 // protocolError reports that the server does not support our version of the protocol.
 type protocolError struct{ error }

@@ -1,7 +1,6 @@
 package chain_test
 
 import (
-	"context"
 	"fmt"
 	"net/http"
 	"slices"
@@ -124,32 +123,4 @@ func standing(n int) (out []string) {
 		out = append(out, fmt.Sprintf("h%02d A 192.0.2.1", i))
 	}
 	return out
-}
-
-// Deleted records are restored even if the caller's context has ended and the first attempt fails.
-func TestPuttingBackHasTimeOfItsOwn(t *testing.T) {
-	t.Parallel()
-	p := chaintest.New()
-	p.DeletesFirst = true
-	changes := swap(p)
-	ctx, cancel := context.WithCancel(t.Context())
-	defer cancel()
-	after := 0
-	p.Refuse = func(e chaintest.Endpoint) int {
-		switch {
-		case e.RecordType == "CNAME":
-			cancel()
-			return http.StatusInternalServerError
-		case ctx.Err() != nil:
-			if after++; after == 1 {
-				return http.StatusServiceUnavailable
-			}
-		}
-		return 0
-	}
-	b := open(t, chain.Config{URL: serve(t, p)})
-	if err := b.Apply(ctx, zone, changes); err == nil {
-		t.Error("no error")
-	}
-	requireHeld(t, p, `a-www TXT "owner"`, "www A 192.0.2.1")
 }

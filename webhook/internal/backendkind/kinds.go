@@ -131,6 +131,7 @@ func TLSFiles(settings config.Settings) clienttls.Files {
 // Opener opens backends, and contains what those of one process share. The zero value is ready for use.
 type Opener struct {
 	route53     route53.Budgets // rate limits of AWS accounts, which all views share
+	chain       chain.Peers     // the order of requests to other webhooks, which several views can use
 	AssumeEmpty bool            // replace backends that cannot be opened by empty zones in memory
 }
 
@@ -140,7 +141,7 @@ func (s *Opener) Open(v config.View, observe apicall.Observer, log *slog.Logger)
 	case *azuredns.Config:
 		return azuredns.New(*c, observe, log)
 	case *chain.Config:
-		return chain.New(*c, observe, log)
+		return s.chain.New(*c, observe, log)
 	case *clouddns.Config:
 		return clouddns.New(*c, observe, log)
 	case *etcd.Config:

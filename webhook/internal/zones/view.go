@@ -31,6 +31,15 @@ func (v *View) Clamp(ttl time.Duration) time.Duration {
 	return v.Backend.Limits().Clamp(ttl)
 }
 
+// ClampAdjusted is Clamp for a record that has passed the backend's Adjust, if it has one. That has received the view's TTL already, so 0
+// means that the service has no TTL for the record.
+func (v *View) ClampAdjusted(ttl time.Duration) time.Duration {
+	if _, adjusts := v.Backend.(backend.Adjuster); adjusts && v.Backend.Limits().DefaultTTL == 0 {
+		return v.Backend.Limits().Clamp(ttl)
+	}
+	return v.Clamp(ttl)
+}
+
 // Views are the views of a configuration.
 type Views struct {
 	All    []*View // in the order of the configuration

@@ -1,5 +1,5 @@
 // Package chaintest provides an external-dns webhook provider for tests that can misbehave: it sends invalid responses, hangs, rejects
-// single records, stops halfway, or lists each value separately.
+// single records, stops halfway, is slow, or stores something else than it was given. Its settings name the real providers that do so.
 package chaintest
 
 import (
@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"slices"
 	"sync"
+	"time"
 )
 
 // MediaType is the media type of the protocol.
@@ -55,11 +56,59 @@ type Peer struct {
 	ForgetsReply  bool // responds with 500 to the next apply after executing it
 	UnstableOrder bool // changes the order in each listing
 
+	NeedsListing      bool // rejects an apply unless it has listed the records since the last one, like OVH
+	ContinuesOnError  bool // makes the other changes of a request after a failed one, like Cloudflare
+	HidesErrors       bool // the same, and reports success, like Alibaba Cloud, Civo and Linode
+	RespondsOnError   bool // responds at the first failed change, and makes the others afterwards, like STACKIT
+	Unordered         bool // makes the changes in reverse order, as OVH may, which makes them in parallel
+	StopsOnDisconnect bool // stops when the client disconnects, like DigitalOcean; otherwise it continues, like external-dns
+	DeletesExactly    bool // silently keeps a record unless the request has its listed values, like Cloudflare
+
+	// RefuseWrite is like Refuse, but the record passes Adjust, because only the service rejects it.
+	RefuseWrite func(e Endpoint) (status int)
+	// Store returns what the service stores for a written record, without announcing it in Adjust; nil: the record.
+	Store func(e Endpoint) Endpoint
+	// Unlisted is a record type that is written but never listed, like MX in most providers.
+	Unlisted string
+	// ListsAfter is the time until a written record is listed, as in IONOS Cloud.
+	ListsAfter time.Duration
+
+	ListTime    time.Duration // for each listing
+	RequestTime time.Duration // for each apply, in addition to ChangeTime
+	ChangeTime  time.Duration // for each changed record
+	// WriteTimeout is the time after which it closes the connection instead of responding, when the request has ended, like external-dns
+	// with --webhook-provider-write-timeout; 0: never.
+	WriteTimeout time.Duration
+	// GatewayTimeout is the time after which a proxy responds with 504, while the apply continues; 0: never.
+	GatewayTimeout time.Duration
+	// ChangesPerMinute is the service's rate limit. Further changes in the same minute fail; 0: none.
+	ChangesPerMinute int
+
 	mu       sync.Mutex
 	held     map[key]Endpoint
 	requests map[string]int
 	applied  []Changes
 	turn     int
+
+	listed   bool              // since the last apply
+	written  map[key]lastWrite // of the existing records
+	applying int
+	minute   time.Time // when the current minute of the rate limit began
+	changes  int       // in that minute
+	faults   Faults
+}
+
+type lastWrite struct {
+	Endpoint
+	at time.Time
+}
+
+// Faults counts what a client should never cause.
+type Faults struct {
+	Overlapping    int // applies that arrived while another one was running
+	WithoutListing int // applies that were rejected because of NeedsListing
+	Duplicates     int // creations of a record that exists
+	Repeated       int // updates with the same content as the last write of the record
 }
 
 type key struct{ name, typ, setID string }
@@ -67,7 +116,18 @@ type key struct{ name, typ, setID string }
 func keyOf(e Endpoint) key { return key{e.DNSName, e.RecordType, e.SetIdentifier} }
 
 // New returns a peer without records that serves every zone.
-func New() *Peer { return &Peer{held: map[key]Endpoint{}, requests: map[string]int{}} }
+func New() *Peer {
+	return &Peer{held: map[key]Endpoint{}, requests: map[string]int{}, written: map[key]lastWrite{}}
+}
+
+// Faults returns the faults since the last call.
+func (p *Peer) Faults() Faults {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	counted := p.faults
+	p.faults = Faults{}
+	return counted
+}
 
 // Do runs f while no request is being served.
 func (p *Peer) Do(f func()) {
@@ -120,7 +180,7 @@ func (p *Peer) sorted() []Endpoint {
 
 // ServeHTTP implements http.Handler.
 func (p *Peer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	asked := r.Method + " " + r.URL.Path
+	asked, began := r.Method+" "+r.URL.Path, time.Now()
 	var replace func(http.ResponseWriter, *http.Request) bool
 	p.Do(func() { p.requests[asked]++; replace = p.Replace })
 	if replace != nil && replace(w, r) {
@@ -137,6 +197,9 @@ func (p *Peer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", MediaType)
 		_, _ = io.WriteString(w, cmp.Or(p.Filter, "{}"))
 	case "GET /records":
+		p.sleep(p.ListTime)
+		p.listed = true
+		p.abortIfLate(began)
 		p.reply(w, p.list())
 	case "POST /adjustendpoints":
 		p.adjust(w, body)
@@ -147,7 +210,8 @@ func (p *Peer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			return
 		}
 		p.applied = append(p.applied, c)
-		status := p.apply(c)
+		status := p.respondToApply(r.Context(), c)
+		p.abortIfLate(began)
 		if p.ForgetsReply {
 			p.ForgetsReply, status = false, http.StatusInternalServerError
 		}
@@ -157,13 +221,30 @@ func (p *Peer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
+// sleep waits while other requests are served. The caller must hold mu.
+func (p *Peer) sleep(d time.Duration) {
+	if d > 0 {
+		p.mu.Unlock()
+		defer p.mu.Lock()
+		time.Sleep(d)
+	}
+}
+
+func (p *Peer) abortIfLate(began time.Time) {
+	if p.WriteTimeout > 0 && time.Since(began) > p.WriteTimeout {
+		panic(http.ErrAbortHandler)
+	}
+}
+
 func (p *Peer) reply(w http.ResponseWriter, eps []Endpoint) {
 	w.Header().Set("Content-Type", MediaType)
 	_ = json.NewEncoder(w).Encode(eps) // fails if the client has disconnected
 }
 
 func (p *Peer) list() []Endpoint {
-	all := p.sorted()
+	all := slices.DeleteFunc(p.sorted(), func(e Endpoint) bool {
+		return e.RecordType == p.Unlisted && p.Unlisted != "" || p.ListsAfter > 0 && time.Since(p.written[keyOf(e)].at) < p.ListsAfter
+	})
 	if p.EachValue {
 		var each []Endpoint
 		for _, e := range all {
@@ -208,59 +289,4 @@ func (p *Peer) refuses(e Endpoint) int {
 		return 0
 	}
 	return p.Refuse(e)
-}
-
-// apply executes changes and returns the response's status.
-func (p *Peer) apply(c Changes) int {
-	if len(c.UpdateOld) != len(c.UpdateNew) {
-		return http.StatusBadRequest
-	}
-	made := maps.Clone(p.held)
-	remove := func(e Endpoint) { delete(made, keyOf(e)) }
-	lists := []struct {
-		eps []Endpoint
-		do  func(Endpoint)
-	}{{c.Delete, remove}, {c.UpdateNew, func(e Endpoint) { made[keyOf(e)] = e }}, {c.Create, func(e Endpoint) { p.create(made, e) }}}
-	if p.CreatesFirst {
-		slices.Reverse(lists)
-	}
-	if p.DeletesFirst {
-		for _, e := range c.UpdateOld {
-			remove(e)
-		}
-	}
-	for _, list := range lists {
-		for _, e := range list.eps {
-			status := p.refuses(e)
-			if _, stands := made[keyOf(e)]; status == 0 && !stands && p.Jealous && crowded(made, e) {
-				status = http.StatusInternalServerError
-			}
-			if status != 0 {
-				if !p.AllOrNothing {
-					p.held = made
-				}
-				return status
-			}
-			list.do(e)
-		}
-	}
-	p.held = made
-	return http.StatusNoContent
-}
-
-func (p *Peer) create(made map[key]Endpoint, e Endpoint) {
-	e.Labels = nil
-	if !p.CreatesFirst || !crowded(made, e) {
-		made[keyOf(e)] = e
-	}
-}
-
-// crowded reports whether a CNAME would exist beside other records.
-func crowded(made map[key]Endpoint, e Endpoint) bool {
-	for k := range made {
-		if k.name == e.DNSName && (k.typ == "CNAME") != (e.RecordType == "CNAME") {
-			return true
-		}
-	}
-	return false
 }

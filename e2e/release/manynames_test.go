@@ -1,0 +1,61 @@
+package release_test
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	networkingv1 "k8s.io/api/networking/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/spokedns/spokedns/e2e/release"
+	"github.com/spokedns/spokedns/e2e/stack"
+)
+
+// publishesManyNames publishes 10,000 names through the HTTP API of PowerDNS, and changes their address.
+func (h *house) publishesManyNames() {
+	const ingresses, hostsEach, selector = 100, 100, "many=true"
+	api := h.api.NetworkingV1().Ingresses("default")
+	var hosts []string
+	for i := range ingresses {
+		ingress := &networkingv1.Ingress{ObjectMeta: metav1.ObjectMeta{Name: fmt.Sprint("many-", i), Labels: map[string]string{"many": "true"}}}
+		for j := range hostsEach {
+			hosts = append(hosts, fmt.Sprintf("h%d-%d.%s", i, j, release.ManyNamesZone))
+			ingress.Spec.Rules = append(ingress.Spec.Rules, networkingv1.IngressRule{Host: hosts[len(hosts)-1]})
+		}
+		ingress, err := api.Create(h.Context(), ingress, metav1.CreateOptions{})
+		h.must(err)
+		ingress.Status.LoadBalancer.Ingress = []networkingv1.IngressLoadBalancerIngress{{IP: "10.1.0.40"}}
+		_, err = api.UpdateStatus(h.Context(), ingress, metav1.UpdateOptions{})
+		h.must(err)
+	}
+	for _, address := range []string{hub, "203.0.113.77"} {
+		began := time.Now()
+		_, err := h.Helm(h.Context(), h.Args("upgrade", h.scenarios[release.PowerDNS],
+			"--set-json", fmt.Sprintf(`webhook.config.views[0].zones=["example.org",%q]`, release.ManyNamesZone),
+			"--set-json", fmt.Sprintf(`webhook.config.targets.edge.static=[%q]`, address))...)
+		h.must(err)
+		missing := hosts
+		h.eventually(func(ctx context.Context) error {
+			for ; len(missing) > 0; missing = missing[1:] {
+				if got, err := stack.Query(ctx, h.PowerDNS.Addr, missing[0], "A"); err != nil || strings.Join(got, " ") != address {
+					return fmt.Errorf("%s is %q (%w), want %s", missing[0], got, err, address)
+				}
+			}
+			return nil
+		})
+		h.Logf("PowerDNS answers %d names with %s, %s after helm began", len(hosts), address, time.Since(began).Round(time.Second))
+	}
+	pod := h.pod(release.PowerDNS, "webhook")
+	for _, c := range append(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses...) {
+		if c.RestartCount > 0 {
+			h.Errorf("container %s was restarted: %+v", c.Name, c.LastTerminationState)
+		}
+	}
+	_, err := h.Helm(h.Context(), h.Args("upgrade", h.scenarios[release.PowerDNS])...)
+	h.must(err)
+	h.must(api.DeleteCollection(h.Context(), metav1.DeleteOptions{}, metav1.ListOptions{LabelSelector: selector}))
+	h.answers(h.PowerDNS.Addr, shop, "A", hub)
+	h.ready(release.PowerDNS)
+}

@@ -1,0 +1,84 @@
+package chain
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/spokedns/spokedns/webhook/backend"
+)
+
+const (
+	// delayFactor is the delay after a slow failure as a multiple of its duration, so that other changes get most of the time.
+	delayFactor = 3
+	// maxDelay limits the delay of a change that is accepted again and again without effect.
+	maxDelay = time.Hour
+	// unlistedDelay is the delay if the record probably exists, and the provider does not list its type.
+	unlistedDelay = 24 * time.Hour
+)
+
+// attempts contains what the next call of Apply must know about failed units. It is protected by peer.applying.
+type attempts struct {
+	search   search
+	failures map[string]failure // by unit
+}
+
+// failure is why a unit is not sent again before a time, unless other records are requested for it.
+type failure struct {
+	missing string // see unit.missing
+	err     error
+	times   int
+	until   time.Time
+}
+
+// noteFailures postpones the units of a request that are still pending, if the listing does not show them, or if the only one was rejected
+// slowly.
+func (a *applyCall) noteFailures(sent []string, err error, took time.Duration) {
+	left, notListed := a.remaining(sent), errors.Is(err, errNotListed)
+	slowlyRejected := concernsRecord(err) && len(left) == 1 && took > a.backend.config.Timeout/2
+	for _, name := range sent {
+		if a.pending[name] == nil {
+			delete(a.attempts.failures, name)
+		}
+	}
+	if !notListed && !slowlyRejected {
+		return
+	}
+	for _, name := range left {
+		u, f := a.pending[name], a.attempts.failures[name]
+		// If many units fail, the cause is probably a rate limit. So their delay only grows if each attempt interrupts the name.
+		if f.missing != u.missing() || !notListed || len(left) > minChanges && !u.hasLostRecords(a.existing) {
+			f.times = 0
+		}
+		delay := min(delayFactor*took<<min(f.times, 10), maxDelay)
+		if notListed && !slices.ContainsFunc(u.writes, func(w write) bool { return a.existing.listsType(w.Key().Type) }) {
+			delay = unlistedDelay
+		}
+		if a.attempts.failures == nil {
+			a.attempts.failures = map[string]failure{}
+		}
+		a.attempts.failures[name] = failure{u.missing(), err, f.times + 1, time.Now().Add(delay)}
+	}
+}
+
+// postpone reports the pending units that must not be sent again yet, and returns their names. They are no longer pending.
+func (a *applyCall) postpone(now time.Time) map[string]bool {
+	names := map[string]bool{}
+	maps.DeleteFunc(a.attempts.failures, func(_ string, f failure) bool { return now.Sub(f.until) > maxDelay })
+	for _, name := range a.remaining(a.order) {
+		if u, f := a.pending[name], a.attempts.failures[name]; now.Before(f.until) && f.missing == u.missing() {
+			err := fmt.Errorf("%w; the next attempt is at %s", f.err, f.until.UTC().Format(time.DateTime+" MST"))
+			a.errs = append(a.errs, a.errorsOf(u.open(), err)...)
+			names[name] = true
+			delete(a.pending, name)
+		}
+	}
+	return names
+}
+
+// listsType reports whether the provider is known to list records of a type. All list A, CNAME and TXT, unless they cannot store them.
+func (e existingRecords) listsType(typ string) bool {
+	return typ == "A" || typ == "CNAME" || typ == "TXT" || slices.ContainsFunc(e.sets, func(r backend.RRset) bool { return r.Type == typ })
+}

@@ -1,0 +1,125 @@
+package chain
+
+import (
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"time"
+
+	"github.com/spokedns/spokedns/webhook/backend"
+)
+
+// maxListingAge is how long a listing is used again if its callers cannot wait for the next one.
+const maxListingAge = 2 * time.Minute
+
+// content is one listing, with its time.
+type content struct {
+	*records
+	began  time.Time
+	took   time.Duration
+	writes uint64 // peer.writes at that time
+}
+
+func (c *content) ended() time.Time { return c.began.Add(c.took) }
+
+// listResult is the result of the last listing: its content, or its error.
+type listResult struct {
+	content
+	err error
+}
+
+// List implements backend.Backend.
+func (b *Backend) List(ctx context.Context, zone string) ([]backend.RRset, error) {
+	const op = "chain: list"
+	if ctx.Err() != nil {
+		return nil, &backend.Error{Kind: backend.Temporary, Op: op, Zone: zone, Err: context.Cause(ctx)}
+	}
+	if _, err := b.filterFor(ctx, op, zone); err != nil {
+		return nil, err
+	}
+	c, err := b.content(ctx, time.Now().Add(-b.config.Cache))
+	if err != nil {
+		return nil, &backend.Error{Kind: kindOf(err), Op: op, Zone: zone, Err: err}
+	}
+	return c.zone(zone), nil
+}
+
+// content returns all records of the other webhook, from a listing after the last write. It is no older than since, unless a new one takes
+// longer than ctx permits: otherwise nothing could ever be read or written.
+func (b *Backend) content(ctx context.Context, since time.Time) (content, error) {
+	now, last := time.Now(), b.lastListing.Load()
+	if last != nil && last.err == nil && last.writes == b.peer.writes.Load() {
+		if last.began.After(since) {
+			return last.content, nil
+		}
+		deadline, limited := ctx.Deadline()
+		if age := now.Sub(last.ended()); limited && deadline.Sub(now) < 2*last.took && age <= maxListingAge {
+			if age > maxListingAge/2 {
+				b.startListing(ctx)
+			}
+			return last.content, nil
+		}
+	}
+	for {
+		c, err := b.records.Get(ctx, allZones, b.list)
+		switch {
+		case err != nil && ctx.Err() != nil && last != nil && last.err != nil: // no caller may wait long enough to get that error
+			return content{}, fmt.Errorf("%w; the previous listing failed: %w", err, last.err)
+		case err != nil || !c.ended().Before(now) && c.writes == b.peer.writes.Load():
+			return c, err
+		}
+	}
+}
+
+// startListing starts a listing for later callers.
+func (b *Backend) startListing(ctx context.Context) {
+	ctx, cancel := context.WithCancel(ctx)
+	cancel()
+	_, _ = b.records.Get(ctx, allZones, b.list) // list stores the result
+}
+
+// list requests all records, and stores the result.
+func (b *Backend) list(ctx context.Context, last content) (content, error) {
+	end, err := b.peer.beginListing(ctx)
+	if err != nil {
+		return content{}, b.unreachable(err)
+	}
+	defer end()
+	c := content{began: time.Now(), writes: b.peer.writes.Load()}
+	c.records, err = b.requestRecords(ctx, last.records)
+	c.took = time.Since(c.began)
+	b.lastListing.Store(&listResult{c, err})
+	return c, err
+}
+
+// requestRecords requests all records. Unchanged zones are the same slices as in the last listing.
+func (b *Backend) requestRecords(ctx context.Context, last *records) (*records, error) {
+	body, err := b.client.records(ctx)
+	if err != nil {
+		return nil, b.unreachable(err)
+	}
+	sum := sha256.Sum256(body)
+	if last != nil && last.sum == sum {
+		return last, nil
+	}
+	next, err := b.read(body)
+	if err != nil {
+		return nil, err
+	}
+	next.sum = sum
+	b.warn(ctx, next.unreadable, last)
+	next.reuse(last)
+	return next, nil
+}
+
+// unreachable marks the error of a negotiation or listing as an outage, if the other webhook or its DNS service does not respond.
+func (b *Backend) unreachable(err error) error {
+	if !isOutage(err) {
+		return err
+	}
+	server := b.config.URL
+	if b.config.Provider != "" {
+		server = "provider " + b.config.Provider
+	}
+	return &backend.Unreachable{Server: server, Err: err}
+}

@@ -1,0 +1,39 @@
+package chain
+
+import "time"
+
+const (
+	// minChanges is the size of the first request, and the lowest limit for later ones.
+	minChanges = 10
+	// maxGrowth limits the size of a request to a multiple of one that was fast enough, because rate limits often permit a burst.
+	maxGrowth = 16
+)
+
+// pace determines the size of requests from the speed of the service. Most providers call their service once for each value, and cannot
+// respond any more after their own timeout.
+type pace struct {
+	timeout  time.Duration
+	changes  int           // the maximum size of the next request
+	smallest time.Duration // how long the last request with at most minChanges took
+}
+
+func newPace(timeout time.Duration) pace { return pace{timeout: timeout, changes: minChanges} }
+
+// goal returns how long a request should take. If even small requests are slow, the provider has a fixed cost, such as a listing of its
+// own, and requests must still be able to grow.
+func (p pace) goal() time.Duration { return max(p.timeout/2, p.smallest*3/2) }
+
+// after returns the pace after a request with a number of changes. If not all were made, the time only shows whether it was too large.
+func (p pace) after(changes int, took time.Duration, made bool) pace {
+	if made && changes <= minChanges {
+		p.smallest = took
+	}
+	fit := int(min(float64(p.goal())/float64(max(took, 1)), maxGrowth) * float64(changes))
+	switch {
+	case took > p.goal():
+		p.changes = max(minChanges, min(p.changes, fit))
+	case made:
+		p.changes = max(p.changes, fit)
+	}
+	return p
+}

@@ -1,0 +1,152 @@
+package chain
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/spokedns/spokedns/webhook/backend"
+)
+
+// repairTime is how long a repair is repeated. It is longer than the periods of the services' rate limits.
+const repairTime = 10 * time.Minute
+
+// repair contains the changes that failed requests have made necessary, and that external-dns would never request.
+type repair struct {
+	call     *applyCall
+	units    []unitRepair
+	attempts attempts
+	err      error // of the last attempt
+}
+
+// unitRepair is the repair of one unit. It is only correct while the other records of the unit are unchanged.
+type unitRepair struct {
+	changes []backend.Change
+	others  map[backend.Key]*backend.RRset
+}
+
+// repair returns the repair of the pending units.
+func (a *applyCall) repair() *repair {
+	r := &repair{call: a}
+	for _, name := range a.remaining(a.order) {
+		u := a.pending[name]
+		changes := u.repairs(a.existing)
+		if len(changes) == 0 {
+			continue
+		}
+		others := map[backend.Key]*backend.RRset{}
+		for _, c := range u.changes {
+			others[c.Key()] = a.existing.find(c.Key())
+		}
+		for _, c := range changes {
+			delete(others, c.Key())
+		}
+		r.units = append(r.units, unitRepair{changes, others})
+	}
+	return r
+}
+
+// repairs returns the changes after which the name of a partly applied unit has records again, and all of them have an owner.
+func (u *unit) repairs(existing existingRecords) (changes []backend.Change) {
+	isRecord := func(c backend.Change) bool { return !isOwnership(c) }
+	if u.replaced == nil || !slices.ContainsFunc(u.changes, isRecord) {
+		return nil
+	}
+	if !slices.ContainsFunc(u.writes, func(w write) bool { return isRecord(w.Change) }) {
+		for _, w := range u.writes {
+			changes = append(changes, backend.Change{Old: w.current, New: w.New, Unit: w.Unit})
+		}
+		return changes
+	}
+	hasWanted := map[string]bool{} // names with one of the wanted records
+	wanted := map[string]bool{}
+	created, undeleted := false, false
+	for _, c := range u.changes {
+		if exists := existing.find(c.Key()) != nil; c.New != nil {
+			wanted[c.New.Name], hasWanted[c.New.Name] = true, hasWanted[c.New.Name] || exists
+			created = created || isRecord(c) && exists && u.replaced[c.Key()] == nil
+		} else {
+			undeleted = undeleted || isRecord(c) && exists
+		}
+	}
+	var owners []backend.Change
+	for _, c := range u.changes {
+		before := u.replaced[c.Key()]
+		restore := backend.Change{New: before, Unit: c.Unit}
+		switch {
+		case existing.find(c.Key()) != nil:
+		case before == nil && c.New != nil && isOwnership(c) && created:
+			changes = append(changes, backend.Change{New: c.New, Unit: c.Unit})
+		case before == nil:
+		case c.New != nil:
+			changes = append(changes, restore)
+		case isOwnership(c):
+			owners = append(owners, restore)
+		case wanted[before.Name] && !hasWanted[before.Name]: // it was deleted for a record of another type
+			changes, undeleted = append(changes, restore), true
+		}
+	}
+	if undeleted {
+		changes = append(changes, owners...)
+	}
+	return changes
+}
+
+// try makes one attempt with a listing that is no older than since. The caller must hold peer.applying.
+func (r *repair) try(background context.Context, since time.Time) {
+	if len(r.units) == 0 {
+		return
+	}
+	b, zone := r.call.backend, r.call.zone
+	listing, err := b.content(background, since)
+	if r.err = err; err != nil {
+		return
+	}
+	existing := listing.in(zone)
+	var changes []backend.Change
+	r.units = slices.DeleteFunc(r.units, func(u unitRepair) bool { return u.isOutdated(existing) })
+	for _, u := range r.units {
+		changes = append(changes, u.changes...)
+	}
+	ctx, stop := context.WithCancelCause(background)
+	defer stop(nil)
+	a := b.newApplyCall(zone, r.call.filter, changes, &r.attempts, stop)
+	a.run(ctx, background, existing)
+	r.err = a.result(ctx)
+	again := map[backend.Key]bool{} // the zero key stands for all
+	for _, e := range backend.Errors(r.err) {
+		for _, key := range append(e.Rest, e.Key) {
+			again[key] = e.Kind == backend.Temporary
+		}
+	}
+	r.units = slices.DeleteFunc(r.units, func(u unitRepair) bool {
+		return !again[backend.Key{}] && !slices.ContainsFunc(u.changes, func(c backend.Change) bool { return again[c.Key()] })
+	})
+}
+
+func (u unitRepair) isOutdated(existing existingRecords) bool {
+	for key, before := range u.others {
+		if !identical(existing.find(key), before) {
+			return true
+		}
+	}
+	return false
+}
+
+// repeat tries again after temporary errors. Other changes can be made between the attempts.
+func (r *repair) repeat(ctx context.Context) {
+	b, began, timeout := r.call.backend, time.Now(), r.call.backend.config.Timeout
+	for pause := timeout / checksPerTimeout; len(r.units) > 0 && time.Since(began) < repairTime; pause = min(2*pause, timeout) {
+		if !sleep(ctx, pause) || b.peer.applying.Acquire(ctx, 1) != nil {
+			break
+		}
+		if err := backend.Caught(func() { r.try(ctx, time.Now()) }); err != nil {
+			r.units, r.err = nil, err
+		}
+		b.peer.applying.Release(1)
+	}
+	if r.err != nil {
+		b.log.WarnContext(ctx, "a failed change has deleted records or left them without an ownership record, and this could not be repaired",
+			"zone", r.call.zone, "error", r.err)
+	}
+}

@@ -1,0 +1,80 @@
+package chain
+
+import (
+	"maps"
+	"slices"
+	"sync"
+
+	"github.com/spokedns/spokedns/webhook/backend"
+)
+
+// storedForms contains the records that the service has stored in another form than the other webhook announced: with another TTL, with
+// other properties, or only with their first value. Writing them again would have the same result, so that form is accepted.
+type storedForms struct {
+	mu    sync.Mutex
+	byKey map[backend.Key]storedForm
+	// allValues reports that the service has stored a record with several values. So missing values are failures, and not its form.
+	allValues bool
+}
+
+// storedForm is a record as it was written, and as it was listed afterwards.
+type storedForm struct{ written, listed backend.RRset }
+
+// hasSettings reports whether a record has the TTL and the properties of a wanted one. A wanted TTL of 0 matches every TTL.
+func hasSettings(r, wanted *backend.RRset) bool {
+	return (wanted.TTL == 0 || r.TTL == wanted.TTL) && maps.Equal(r.Attrs, wanted.Attrs)
+}
+
+// hasValues reports whether a record has the wanted values, as far as the service stores them. The caller must hold mu.
+func (s *storedForms) hasValues(r, wanted *backend.RRset) bool {
+	return slices.Equal(r.Values, wanted.Values) || !s.allValues && slices.Equal(r.Values, wanted.Values[:1])
+}
+
+// note stores the result of a write, and reports whether it is another form of the written record. accepted reports whether the other
+// webhook has confirmed the write. Otherwise, missing values may not have been written yet.
+func (s *storedForms) note(written, listed *backend.RRset, accepted bool) (differs bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	complete := slices.Equal(listed.Values, written.Values)
+	s.allValues = s.allValues || complete && len(written.Values) > 1
+	if complete && hasSettings(listed, written) || !complete && (!accepted || !s.hasValues(listed, written)) {
+		return false
+	}
+	if s.byKey == nil {
+		s.byKey = map[backend.Key]storedForm{}
+	}
+	s.byKey[written.Key] = storedForm{*written, *listed}
+	return true
+}
+
+// accepts reports whether an existing record is the service's form of a wanted one.
+func (s *storedForms) accepts(existing, wanted *backend.RRset) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	form, known := s.byKey[wanted.Key]
+	if !known || existing == nil || !hasSettings(&form.written, wanted) || !hasSettings(existing, &form.listed) {
+		return false
+	}
+	// The TTL and the properties also apply to other values, which a failover writes. Missing values are only accepted for the same ones.
+	return slices.Equal(existing.Values, wanted.Values) || slices.Equal(form.written.Values, wanted.Values) && s.hasValues(existing, wanted) &&
+		slices.Equal(existing.Values, form.listed.Values)
+}
+
+// forget removes the form of a record that no longer exists.
+func (s *storedForms) forget(key backend.Key) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	delete(s.byKey, key)
+}
+
+// formOf returns the existing record if it is the service's form of the wanted one, and otherwise the wanted one.
+func (s *storedForms) formOf(existing *backend.RRset, wanted backend.RRset) backend.RRset {
+	if !s.accepts(existing, &wanted) {
+		return wanted
+	}
+	stored := *existing
+	if wanted.TTL == 0 {
+		stored.TTL = 0
+	}
+	return stored
+}

@@ -1,0 +1,100 @@
+package chain
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spokedns/spokedns/webhook/backend"
+)
+
+// write is a necessary change and the existing RRset.
+type write struct {
+	backend.Change
+	current *backend.RRset
+}
+
+// unit contains changes that are made together or not at all.
+type unit struct {
+	name    string
+	changes []backend.Change
+	writes  []write // changes that are still necessary
+	// replaced contains the RRsets that existed before the first request. Some providers delete before they create, and may stop in
+	// between.
+	replaced map[backend.Key]*backend.RRset
+}
+
+// isOwnership reports whether a change is about an ownership record.
+func isOwnership(c backend.Change) bool {
+	return c.Key().Type == "TXT" && c.Key().Name != c.Group()
+}
+
+// changesAlias reports whether a CNAME is created or deleted together with other changes at its name.
+func (u *unit) changesAlias() bool {
+	return slices.ContainsFunc(u.writes, func(alias write) bool {
+		return alias.Key().Type == "CNAME" && (alias.current == nil) != (alias.New == nil) &&
+			slices.ContainsFunc(u.writes, func(w write) bool { return w.Key().Name == alias.Key().Name && w.Key() != alias.Key() })
+	})
+}
+
+// desired describes the desired records.
+func (u *unit) desired() string {
+	var out []string
+	for _, c := range u.changes {
+		if c.New != nil {
+			out = append(out, fmt.Sprint(c.New.Key, c.New.Values))
+		}
+	}
+	return strings.Join(out, " ")
+}
+
+// missing describes the desired records that do not exist yet, without ownership records. A repair does not change it.
+func (u *unit) missing() string {
+	var out []string
+	for _, w := range u.writes {
+		if w.New != nil && !isOwnership(w.Change) {
+			out = append(out, fmt.Sprint(w.New.Key, w.New.Values))
+		}
+	}
+	slices.Sort(out)
+	return strings.Join(out, " ")
+}
+
+// open returns the changes that are not made yet, and the deletions that a repair may undo.
+func (u *unit) open() []backend.Change {
+	return slices.DeleteFunc(slices.Clone(u.changes), func(c backend.Change) bool {
+		return !u.needs(c.Key()) && (c.New != nil || u.replaced[c.Key()] == nil)
+	})
+}
+
+// needs reports whether an RRset must still be written.
+func (u *unit) needs(key backend.Key) bool {
+	return slices.ContainsFunc(u.writes, func(w write) bool { return w.Key() == key })
+}
+
+// saveReplaced stores the existing RRset of a write that is sent for the first time.
+func (u *unit) saveReplaced(w write) {
+	if u.replaced == nil {
+		u.replaced = make(map[backend.Key]*backend.RRset, len(u.writes))
+	}
+	if _, saved := u.replaced[w.Key()]; !saved {
+		u.replaced[w.Key()] = w.current
+	}
+}
+
+// isHalfMade reports whether an earlier request can have caused an RRset that is neither the old nor the new one: it has no other values.
+func (u *unit) isHalfMade(c *backend.Change, current *backend.RRset) bool {
+	before, sent := u.replaced[c.Key()]
+	has := func(r *backend.RRset, value string) bool { return r != nil && slices.Contains(r.Values, value) }
+	return sent && (current == nil || !slices.ContainsFunc(current.Values, func(v string) bool { return !has(before, v) && !has(c.New, v) }))
+}
+
+// hasLostRecords reports whether a request has deleted an RRset of the unit, and desired ones are missing.
+func (u *unit) hasLostRecords(existing existingRecords) bool {
+	for key, before := range u.replaced {
+		if before != nil && existing.find(key) == nil && u.missing() != "" {
+			return true
+		}
+	}
+	return false
+}

@@ -1,0 +1,310 @@
+package view_test
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"net"
+	"net/http"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"sigs.k8s.io/external-dns/endpoint"
+	"sigs.k8s.io/external-dns/pkg/apis/externaldns"
+	"sigs.k8s.io/external-dns/plan"
+	"sigs.k8s.io/external-dns/registry/txt"
+
+	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/backend/chain"
+	"github.com/spokedns/spokedns/webhook/backend/chain/chaintest"
+	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/view"
+)
+
+// pipes is a listener without a network, so that simulated time can be used.
+type pipes chan net.Conn
+
+func (p pipes) Accept() (net.Conn, error) {
+	if c, open := <-p; open {
+		return c, nil
+	}
+	return nil, net.ErrClosed
+}
+func (p pipes) Close() error   { close(p); return nil }
+func (p pipes) Addr() net.Addr { return &net.UnixAddr{} }
+
+func (p pipes) dial(context.Context, string, string) (net.Conn, error) {
+	client, server := net.Pipe()
+	p <- server
+	return client, nil
+}
+
+// chained is an external-dns with its own registry and plan, a webhook with the backend chain, and a provider behind that.
+type chained struct {
+	*rig
+	t    *testing.T
+	peer *chaintest.Peer
+}
+
+func startChained(t *testing.T, peer *chaintest.Peer, timeout time.Duration, views ...policy.View) *chained {
+	listener, server := make(pipes), &http.Server{Handler: peer, ReadHeaderTimeout: time.Minute}
+	go func() { _ = server.Serve(listener) }() // it ends with Close
+	t.Cleanup(func() {
+		_ = server.Close()
+		time.Sleep(time.Hour) // the provider finishes its requests
+	})
+	peers := &chain.Peers{Dial: listener.dial}
+	s := setup{views: views, change: func(c *view.Config) { c.MaxDeleteShare = 1 }}
+	s.wrap = func(backend.Backend) backend.Backend {
+		b, err := peers.New(chain.Config{Provider: "fake", Timeout: timeout}, nil, slog.New(slog.DiscardHandler))
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { _ = b.Close() })
+		return b
+	}
+	return &chained{rig: start(t, s), t: t, peer: peer}
+}
+
+// requestTime is how long the webhook works on a request of external-dns.
+const requestTime = 13 * time.Second
+
+// Records and the following make it a provider for external-dns's registry.
+func (c *chained) Records(ctx context.Context) ([]*endpoint.Endpoint, error) {
+	ctx, cancel := context.WithTimeout(ctx, requestTime)
+	defer cancel()
+	return c.Provider.Records(ctx)
+}
+
+func (c *chained) AdjustEndpoints(in []*endpoint.Endpoint) ([]*endpoint.Endpoint, error) {
+	ctx, cancel := context.WithTimeout(c.t.Context(), requestTime)
+	defer cancel()
+	return c.Adjust(ctx, in)
+}
+
+func (c *chained) ApplyChanges(ctx context.Context, changes *plan.Changes) error {
+	ctx, cancel := context.WithTimeout(ctx, requestTime)
+	defer cancel()
+	return c.Apply(ctx, changes)
+}
+
+func (c *chained) GetDomainFilter() endpoint.DomainFilterInterface { return &endpoint.DomainFilter{} }
+
+// synchronize runs one synchronization, and returns the names that it planned to change.
+func (c *chained) synchronize(wanted eps) (planned []string, _ error) {
+	types := []string{"A", "AAAA", "CNAME", "MX"}
+	registry, err := txt.New(&externaldns.Config{TXTOwnerID: "me", TXTPrefix: "%{record_type}-.", ManagedDNSRecordTypes: types}, c)
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	current, err := registry.Records(c.t.Context())
+	if err != nil {
+		return nil, err
+	}
+	desired, err := registry.AdjustEndpoints(clone(wanted))
+	if err != nil {
+		return nil, err
+	}
+	changes := (&plan.Plan{
+		Current: current, Desired: desired, Policies: []plan.Policy{&plan.SyncPolicy{}}, ManagedRecords: types, OwnerID: "me",
+	}).Calculate().Changes
+	for _, e := range slices.Concat(changes.Create, changes.UpdateNew, changes.Delete) {
+		planned = append(planned, e.DNSName)
+	}
+	if len(planned) == 0 {
+		return nil, nil
+	}
+	return planned, registry.ApplyChanges(c.t.Context(), changes)
+}
+
+// settle synchronizes until nothing is planned but the names that are invalid, at most 50 times, and requires that this stays so.
+func (c *chained) settle(step string, wanted eps, invalid ...string) {
+	c.t.Helper()
+	const most, quiet, interval = 50, 2, 10 * time.Second
+	for n, inARow := 0, 0; inARow < quiet; n++ {
+		planned, err := c.synchronize(wanted)
+		done := (err == nil || len(planned) > 0) && !slices.ContainsFunc(planned, func(s string) bool { return !slices.Contains(invalid, s) })
+		if inARow++; !done {
+			inARow = 0
+		}
+		if !done && n >= most {
+			c.t.Fatalf("%s: synchronization %d still plans %d changes: %v", step, n+1, len(planned), err)
+		}
+		time.Sleep(interval)
+	}
+	if faults := c.peer.Faults(); faults != (chaintest.Faults{}) {
+		c.t.Errorf("%s: %+v", step, faults)
+	}
+}
+
+// held counts the provider's records by type and first value, and its ownership records.
+func (c *chained) held() string {
+	counts := map[string]int{}
+	for _, e := range c.peer.Held() {
+		if e.RecordType == "TXT" {
+			e.Targets = []string{"owner"}
+		}
+		counts[e.Targets[0]]++
+	}
+	return fmt.Sprint(counts)
+}
+
+// manyNames returns 1,000 names in two zones, with a property from a misspelt annotation.
+func manyNames(typ string, targets ...string) (all eps) {
+	for i := range 1000 {
+		e := endpoint.NewEndpoint(fmt.Sprintf("h%03d.example.%s", i, []string{"org", "net"}[i%2]), typ, targets...)
+		all = append(all, e.WithProviderSpecific("webhook/tll", "60"))
+	}
+	return all
+}
+
+func twoZones() policy.View {
+	return policy.View{Name: "public", Zones: []string{"example.net", "example.org"}, TTL: time.Minute}
+}
+
+// storing returns a setting with which the service changes records without announcing it.
+func storing(change func(*chaintest.Endpoint)) func(*chaintest.Peer) {
+	return func(p *chaintest.Peer) {
+		p.Store = func(e chaintest.Endpoint) chaintest.Endpoint {
+			change(&e)
+			return e
+		}
+	}
+}
+
+// proxied makes the provider behave like Cloudflare with its proxy.
+func proxied(p *chaintest.Peer) {
+	properties := []chaintest.Property{{Name: "proxied", Value: "true"}}
+	p.Adjust = func(e chaintest.Endpoint) []chaintest.Endpoint {
+		e.RecordTTL, e.ProviderSpecific = 0, append(e.ProviderSpecific, properties...)
+		return []chaintest.Endpoint{e}
+	}
+	storing(func(e *chaintest.Endpoint) { e.RecordTTL, e.ProviderSpecific = 1, properties })(p)
+}
+
+// With each behavior of real providers, 1,000 names are published, changed and deleted, and no record is written twice.
+func TestBehaviorsOfProviders(t *testing.T) {
+	t.Parallel()
+	const slow, limit = 100 * time.Millisecond, 301 // an odd limit separates a record from its ownership record
+	for name, behavior := range map[string]func(*chaintest.Peer){
+		"slow":                         func(p *chaintest.Peer) { p.ChangeTime, p.WriteTimeout = slow, 10*time.Second },
+		"slow, stops on disconnect":    func(p *chaintest.Peer) { p.ChangeTime, p.StopsOnDisconnect = slow, true },
+		"slow, with a short timeout":   func(p *chaintest.Peer) { p.ChangeTime, p.WriteTimeout = slow, 2*time.Second },
+		"slow, behind a proxy":         func(p *chaintest.Peer) { p.ChangeTime, p.GatewayTimeout = slow, 3*time.Second },
+		"every request is too slow":    func(p *chaintest.Peer) { p.RequestTime, p.WriteTimeout = 11*time.Second, 10*time.Second },
+		"needs a listing":              func(p *chaintest.Peer) { p.NeedsListing, p.ChangeTime = true, slow/2 },
+		"lists slowly":                 func(p *chaintest.Peer) { p.NeedsListing, p.ListTime = true, 20*time.Second },
+		"rate limit":                   func(p *chaintest.Peer) { p.ChangesPerMinute = limit },
+		"rate limit, continues":        func(p *chaintest.Peer) { p.ChangesPerMinute, p.ContinuesOnError = limit, true },
+		"rate limit, hides errors":     func(p *chaintest.Peer) { p.ChangesPerMinute, p.HidesErrors = limit, true },
+		"rate limit, in another order": func(p *chaintest.Peer) { p.ChangesPerMinute, p.Unordered, p.NeedsListing = limit, true, true },
+		"lists changes later":          func(p *chaintest.Peer) { p.ListsAfter = 3 * time.Second },
+		"proxied":                      proxied,
+		"drops properties":             storing(func(e *chaintest.Endpoint) { e.ProviderSpecific = nil }),
+		"raises the TTL":               storing(func(e *chaintest.Endpoint) { e.RecordTTL = 600 }),
+		"has no TTL":                   storing(func(e *chaintest.Endpoint) { e.RecordTTL = 0 }),
+		"stores one value":             storing(func(e *chaintest.Endpoint) { e.Targets = e.Targets[:1] }),
+		"changes case and order": func(p *chaintest.Peer) {
+			p.EachValue, p.UnstableOrder = true, true
+			storing(func(e *chaintest.Endpoint) { e.DNSName = strings.ToUpper(e.DNSName) + "." })(p)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			synctest.Test(t, func(t *testing.T) {
+				peer := chaintest.New()
+				behavior(peer)
+				c := startChained(t, peer, max(10*time.Second, 2*peer.ListTime), twoZones())
+				for _, step := range []struct {
+					name   string
+					wanted eps
+					held   string
+				}{
+					{"publish", manyNames("A", "203.0.113.1", "203.0.113.9"), "map[203.0.113.1:1000 owner:1000]"},
+					{"change", manyNames("A", "203.0.113.2", "203.0.113.9"), "map[203.0.113.2:1000 owner:1000]"},
+					{"delete", nil, "map[]"},
+				} {
+					c.settle(step.name, step.wanted)
+					time.Sleep(2 * time.Minute) // for the repair after a rate limit
+					if got := c.held(); got != step.held {
+						t.Fatalf("%s: the provider has %s, want %s", step.name, got, step.held)
+					}
+				}
+			})
+		})
+	}
+}
+
+// Invalid records do not affect the others, whatever a provider does after an error, and their names keep the old address.
+func TestInvalidRecordsBehindProviders(t *testing.T) {
+	t.Parallel()
+	invalid := []string{"h007.example.net", "h500.example.org"}
+	for name, behavior := range map[string]func(*chaintest.Peer){
+		"stops":                func(p *chaintest.Peer) { p.NeedsListing = true },
+		"all or nothing":       func(p *chaintest.Peer) { p.NeedsListing, p.AllOrNothing = true, true },
+		"all or nothing, slow": func(p *chaintest.Peer) { p.AllOrNothing, p.RequestTime = true, 4*time.Second },
+		"continues":            func(p *chaintest.Peer) { p.ContinuesOnError = true },
+		"responds early":       func(p *chaintest.Peer) { p.RespondsOnError, p.ChangeTime = true, 20*time.Millisecond },
+		"hides errors":         func(p *chaintest.Peer) { p.HidesErrors = true },
+		"deletes first, hides": func(p *chaintest.Peer) { p.HidesErrors, p.DeletesFirst = true, true },
+		"deletes first, stops": func(p *chaintest.Peer) { p.DeletesFirst = true },
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			synctest.Test(t, func(t *testing.T) {
+				peer := chaintest.New()
+				behavior(peer)
+				peer.RefuseWrite = func(e chaintest.Endpoint) int {
+					if slices.Contains(invalid, e.DNSName) && e.Targets[0] == "203.0.113.2" {
+						return http.StatusInternalServerError
+					}
+					return 0
+				}
+				c := startChained(t, peer, 0, twoZones())
+				c.settle("publish", manyNames("A", "203.0.113.1"))
+				c.settle("change", manyNames("A", "203.0.113.2"), invalid...)
+				time.Sleep(time.Minute)
+				if got, want := c.held(), "map[203.0.113.1:2 203.0.113.2:998 owner:1000]"; got != want {
+					t.Errorf("the provider has %s, want %s", got, want)
+				}
+				if n := c.Explain(invalid[0])[0]; n.State != view.Failed {
+					t.Errorf("%s is %s: %s", n.Host, n.State, n.Why)
+				}
+			})
+		})
+	}
+}
+
+// Two views with the same provider do not write at the same time either.
+func TestViewsShareAProvider(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		peer := chaintest.New()
+		peer.NeedsListing, peer.ChangeTime = true, 10*time.Millisecond
+		c := startChained(t, peer, 0,
+			policy.View{Name: "org", Zones: []string{"example.org"}}, policy.View{Name: "net", Zones: []string{"example.net"}})
+		c.settle("publish", manyNames("A", "203.0.113.1"))
+		if got, want := c.held(), "map[203.0.113.1:1000 owner:1000]"; got != want {
+			t.Errorf("the provider has %s, want %s", got, want)
+		}
+	})
+}
+
+// A record of a type that the provider does not list is not created again in every synchronization.
+func TestUnlistedTypeIsWrittenOnce(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		peer := chaintest.New()
+		peer.Unlisted = "MX"
+		c := startChained(t, peer, 0, twoZones())
+		for range 50 {
+			c.settle("publish", eps{endpoint.NewEndpoint("mail.example.org", "MX", "10 mx.example.org")}, "mail.example.org")
+		}
+		if n := c.Explain("mail.example.org")[0]; n.State != view.Failed || !strings.Contains(n.Why, "set types") {
+			t.Errorf("the name is %s: %s", n.State, n.Why)
+		}
+	})
+}
