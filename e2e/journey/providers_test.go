@@ -20,7 +20,6 @@ func (s *site) explains(host string, texts ...string) {
 				return fmt.Errorf("explain (%w) does not report %q:\n%s", err, text, out)
 			}
 		}
-		s.Logf("%s", out)
 		return nil
 	}))
 }

@@ -272,18 +272,6 @@ func TestAcceptedChangesThatAreNotListedAreReported(t *testing.T) {
 	}
 }
 
-// A TXT value that another program has written without quotes is deleted in that form.
-func TestTXTValuesAreDeletedAsListed(t *testing.T) {
-	t.Parallel()
-	p := chaintest.New()
-	p.DeletesExactly = true
-	p.Put(chaintest.Endpoint{DNSName: "t.zone.example", RecordType: "TXT", Targets: []string{"bare", `"quoted"`}})
-	b := open(t, chain.Config{URL: serve(t, p)})
-	if err := b.Apply(t.Context(), zone, []backend.Change{{Old: &list(t, b, zone)[0]}}); err != nil || len(p.Held()) != 0 {
-		t.Errorf("got %v, and the peer has %v", err, p.Held())
-	}
-}
-
 // Between our requests, another client creates a record that was rejected before. It must not be sent again.
 func TestASuspectedRecordThatSomebodyElseMakes(t *testing.T) {
 	t.Parallel()

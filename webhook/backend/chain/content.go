@@ -17,20 +17,13 @@ type records struct {
 	sum        [sha256.Size]byte      // hash of the response
 	sets       []backend.RRset        // sorted by key, without duplicates
 	unreadable map[backend.Key]string // records that cannot be read → reason
-	unquoted   map[textValue]bool     // TXT values that were listed without quotes
 	mu         sync.Mutex
 	byZone     map[string][]backend.RRset // sets by zone, for the zones that were listed
 }
 
-// textValue is one value of a TXT record.
-type textValue struct {
-	backend.Key
-	value string
-}
-
 // read converts a response to RRsets. Some providers return one endpoint for each value; these are merged.
 func (b *Backend) read(body []byte) (*records, error) {
-	r := &records{unreadable: map[backend.Key]string{}, unquoted: map[textValue]bool{}, byZone: map[string][]backend.RRset{}}
+	r := &records{unreadable: map[backend.Key]string{}, byZone: map[string][]backend.RRset{}}
 	err := decodeEach(body, func(e *endpoint) {
 		set, err := e.rrset()
 		switch {
@@ -40,11 +33,6 @@ func (b *Backend) read(body []byte) (*records, error) {
 			r.unreadable[set.Key] = err.Error()
 		default:
 			r.sets = append(r.sets, set)
-			for _, target := range e.Targets {
-				if set.Type == "TXT" && slices.Contains(set.Values, target) {
-					r.unquoted[textValue{set.Key, target}] = true
-				}
-			}
 		}
 	})
 	if err != nil {

@@ -13,13 +13,10 @@ import (
 type existingRecords struct {
 	sets       []backend.RRset // sorted by key
 	unreadable map[backend.Key]string
-	unquoted   map[textValue]bool
 }
 
 // in returns the records of a zone.
-func (r *records) in(zone string) existingRecords {
-	return existingRecords{r.zone(zone), r.unreadable, r.unquoted}
-}
+func (r *records) in(zone string) existingRecords { return existingRecords{r.zone(zone), r.unreadable} }
 
 // at returns the RRsets of a name.
 func (e existingRecords) at(name string) []backend.RRset {

@@ -138,7 +138,7 @@ func (r *sentRequest) post(ctx, background context.Context) error {
 		r.call.pending[w.Group()].saveReplaced(w)
 	}
 	r.began = time.Now()
-	r.err = b.client.apply(background, changesOf(r.writes, r.call.existing))
+	r.err = b.client.apply(background, changesOf(r.writes))
 	r.took = time.Since(r.began)
 	return nil
 }

@@ -42,16 +42,16 @@ type changes struct {
 }
 
 // changesOf converts writes to a request. Deleted and replaced records are sent in their existing form, which the other webhook knows.
-func changesOf(writes []write, existing existingRecords) changes {
+func changesOf(writes []write) changes {
 	var out changes
 	for _, w := range writes {
 		switch {
 		case w.current == nil:
 			out.Create = append(out.Create, w.endpoint(w.New))
 		case w.New == nil:
-			out.Delete = append(out.Delete, w.currentEndpoint(existing))
+			out.Delete = append(out.Delete, w.endpoint(w.current))
 		default:
-			out.UpdateOld = append(out.UpdateOld, w.currentEndpoint(existing))
+			out.UpdateOld = append(out.UpdateOld, w.endpoint(w.current))
 			out.UpdateNew = append(out.UpdateNew, w.endpoint(w.New))
 		}
 	}
@@ -63,18 +63,6 @@ func (w *write) endpoint(r *backend.RRset) endpoint {
 	e := endpointOf(r)
 	if isOwnership(w.Change) {
 		e.Labels.OwnedRecord = w.Unit
-	}
-	return e
-}
-
-// currentEndpoint converts the existing RRset. Some providers only delete a TXT value that is spelled as they have listed it. Ownership
-// records always have quotes, as in the requests of external-dns.
-func (w *write) currentEndpoint(existing existingRecords) endpoint {
-	e := w.endpoint(w.current)
-	for i, value := range w.current.Values {
-		if !isOwnership(w.Change) && existing.unquoted[textValue{w.current.Key, value}] {
-			e.Targets[i] = value
-		}
 	}
 	return e
 }

@@ -142,11 +142,9 @@ func (p *Peer) rejects(s step) int {
 // execute makes a change.
 func (p *Peer) execute(s step) {
 	k := keyOf(s.Endpoint)
-	existing, exists := p.held[k]
+	_, exists := p.held[k]
 	s.Labels = nil
 	switch {
-	case s.op == opDelete && p.DeletesExactly && !slices.Equal(existing.Targets, s.Targets):
-		return
 	case s.op == opDelete || s.op == opRemoveOld:
 		delete(p.held, k)
 		delete(p.written, k)

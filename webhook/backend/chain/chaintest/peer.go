@@ -62,7 +62,6 @@ type Peer struct {
 	RespondsOnError   bool // responds at the first failed change, and makes the others afterwards, like STACKIT
 	Unordered         bool // makes the changes in reverse order, as OVH may, which makes them in parallel
 	StopsOnDisconnect bool // stops when the client disconnects, like DigitalOcean; otherwise it continues, like external-dns
-	DeletesExactly    bool // silently keeps a record unless the request has its listed values, like Cloudflare
 
 	// RefuseWrite is like Refuse, but the record passes Adjust, because only the service rejects it.
 	RefuseWrite func(e Endpoint) (status int)
