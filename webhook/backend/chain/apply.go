@@ -31,9 +31,10 @@ func (b *Backend) Apply(ctx context.Context, zone string, changes []backend.Chan
 	defer stop(nil)
 	a := b.newApplyCall(zone, filter, changes, &b.zoneState(zone).attempts, stop)
 	done := make(chan error, 1)
-	started := b.background.start(func(background context.Context) {
+	started := b.background.start(ctx, func(background context.Context) {
 		var r *repair
 		err := backend.Caught(func() {
+			a.cancelRepairs()
 			began := time.Now()
 			listing, err := b.content(ctx, began)
 			if err != nil {

@@ -6,8 +6,6 @@ import (
 	"maps"
 	"slices"
 	"time"
-
-	"github.com/spokedns/spokedns/webhook/backend"
 )
 
 const (
@@ -53,7 +51,7 @@ func (a *applyCall) noteFailures(sent []string, err error, took time.Duration) {
 			f.times = 0
 		}
 		delay := min(delayFactor*took<<min(f.times, 10), maxDelay)
-		if notListed && !slices.ContainsFunc(u.writes, func(w write) bool { return a.existing.listsType(w.Key().Type) }) {
+		if notListed && !slices.ContainsFunc(u.writes, func(w write) bool { return a.backend.listsType(w.Key().Type) }) {
 			delay = unlistedDelay
 		}
 		if a.attempts.failures == nil {
@@ -79,6 +77,7 @@ func (a *applyCall) postpone(now time.Time) map[string]bool {
 }
 
 // listsType reports whether the provider is known to list records of a type. All list A, CNAME and TXT, unless they cannot store them.
-func (e existingRecords) listsType(typ string) bool {
-	return typ == "A" || typ == "CNAME" || typ == "TXT" || slices.ContainsFunc(e.sets, func(r backend.RRset) bool { return r.Type == typ })
+func (b *Backend) listsType(typ string) bool {
+	_, listed := b.listedTypes.Load(typ)
+	return listed || typ == "A" || typ == "CNAME" || typ == "TXT"
 }

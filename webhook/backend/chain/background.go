@@ -5,10 +5,13 @@ import (
 	"errors"
 	"sync"
 	"time"
+
+	"github.com/spokedns/spokedns/webhook/internal/term"
 )
 
-// closeWait is how long Close lets running changes continue. Most requests take no longer.
-const closeWait = 5 * time.Second
+// finishTime is how long running changes and repairs may continue after the backend was closed, or this replica has stopped being the
+// leader. A late write is better than a name without records.
+const finishTime = 30 * time.Second
 
 var errClosed = errors.New("the backend is closed")
 
@@ -27,22 +30,30 @@ func newBackground() *background {
 	return &background{ctx: ctx, cancel: cancel}
 }
 
-// start calls do in a new goroutine, unless close was called.
-func (b *background) start(do func(context.Context)) (started bool) {
+// start calls do in a new goroutine, unless close was called. Its context ends finishTime after close, or after the term of the caller.
+func (b *background) start(caller context.Context, do func(context.Context)) (started bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if !b.closed {
-		b.running.Go(func() { do(b.ctx) })
+		b.running.Go(func() {
+			ctx, cancel := context.WithCancelCause(b.ctx)
+			defer cancel(nil)
+			defer context.AfterFunc(term.Of(caller), func() {
+				sleep(ctx, finishTime)
+				cancel(errors.New("another replica is the leader"))
+			})()
+			do(ctx)
+		})
 	}
 	return !b.closed
 }
 
-// close waits for all work, and cancels it after closeWait.
+// close waits for all work, and cancels it after finishTime.
 func (b *background) close() {
 	b.mu.Lock()
 	b.closed = true
 	b.mu.Unlock()
-	defer time.AfterFunc(closeWait, func() { b.cancel(errClosed) }).Stop()
+	defer time.AfterFunc(finishTime, func() { b.cancel(errClosed) }).Stop()
 	b.running.Wait()
 	b.cancel(errClosed)
 }

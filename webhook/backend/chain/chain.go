@@ -37,7 +37,11 @@ type Backend struct {
 	background  *background
 	lastListing atomic.Pointer[listResult]
 	stored      storedForms
-	pace        pace // protected by peer.applying
+	listedTypes sync.Map // has the record types that any listing has contained
+
+	// The following are protected by peer.applying.
+	pace pace
+	lag  time.Duration // the longest time that an accepted change has needed to appear in a listing
 
 	mu    sync.Mutex
 	zones map[string]*zone
@@ -46,7 +50,8 @@ type Backend struct {
 // zone is the state of one zone.
 type zone struct {
 	attempts   attempts
-	rejections *rejectionStore // units that were rejected even after deleteFirst
+	repairing  map[string]*repair // by unit; protected by peer.applying
+	rejections *rejectionStore    // units that were rejected even after deleteFirst
 }
 
 var (
@@ -162,7 +167,7 @@ func (b *Backend) zoneState(name string) *zone {
 	defer b.mu.Unlock()
 	z := b.zones[name]
 	if z == nil {
-		z = &zone{rejections: newRejectionStore()}
+		z = &zone{repairing: map[string]*repair{}, rejections: newRejectionStore()}
 		b.zones[name] = z
 	}
 	return z

@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/spokedns/spokedns/webhook/backend"
@@ -107,6 +108,11 @@ func (b *Backend) requestRecords(ctx context.Context, last *records) (*records, 
 		return nil, err
 	}
 	next.sum = sum
+	for _, typ := range b.limits.Types {
+		if slices.ContainsFunc(next.sets, func(r backend.RRset) bool { return r.Type == typ }) {
+			b.listedTypes.Store(typ, true)
+		}
+	}
 	b.warn(ctx, next.unreadable, last)
 	next.reuse(last)
 	return next, nil

@@ -2,7 +2,9 @@ package chain
 
 import (
 	"context"
+	"maps"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/spokedns/spokedns/webhook/backend"
@@ -17,10 +19,12 @@ type repair struct {
 	units    []unitRepair
 	attempts attempts
 	err      error // of the last attempt
+	ended    atomic.Bool
 }
 
 // unitRepair is the repair of one unit. It is only correct while the other records of the unit are unchanged.
 type unitRepair struct {
+	name    string
 	changes []backend.Change
 	others  map[backend.Key]*backend.RRset
 }
@@ -41,9 +45,19 @@ func (a *applyCall) repair() *repair {
 		for _, c := range changes {
 			delete(others, c.Key())
 		}
-		r.units = append(r.units, unitRepair{changes, others})
+		r.units = append(r.units, unitRepair{name, changes, others})
+		a.backend.zoneState(a.zone).repairing[name] = r
 	}
 	return r
+}
+
+// cancelRepairs ends the earlier repairs of names that are now deleted.
+func (a *applyCall) cancelRepairs() {
+	repairing := a.backend.zoneState(a.zone).repairing
+	maps.DeleteFunc(repairing, func(name string, r *repair) bool {
+		u := a.pending[name]
+		return r.ended.Load() || u != nil && u.desired() == ""
+	})
 }
 
 // repairs returns the changes after which the name of a partly applied unit has records again, and all of them have an owner.
@@ -104,7 +118,9 @@ func (r *repair) try(background context.Context, since time.Time) {
 	}
 	existing := listing.in(zone)
 	var changes []backend.Change
-	r.units = slices.DeleteFunc(r.units, func(u unitRepair) bool { return u.isOutdated(existing) })
+	r.units = slices.DeleteFunc(r.units, func(u unitRepair) bool {
+		return b.zoneState(zone).repairing[u.name] == nil || u.isOutdated(existing)
+	})
 	for _, u := range r.units {
 		changes = append(changes, u.changes...)
 	}
@@ -135,6 +151,7 @@ func (u unitRepair) isOutdated(existing existingRecords) bool {
 
 // repeat tries again after temporary errors. Other changes can be made between the attempts.
 func (r *repair) repeat(ctx context.Context) {
+	defer r.ended.Store(true)
 	b, began, timeout := r.call.backend, time.Now(), r.call.backend.config.Timeout
 	for pause := timeout / checksPerTimeout; len(r.units) > 0 && time.Since(began) < repairTime; pause = min(2*pause, timeout) {
 		if !sleep(ctx, pause) || b.peer.applying.Acquire(ctx, 1) != nil {

@@ -18,6 +18,9 @@ const (
 	// quietTimeouts is how long the records of a request without a response must stay unchanged until it counts as finished. Providers wait
 	// for up to a minute because of rate limits.
 	quietTimeouts = 6
+	// lostTimeouts is how long a record must be missing after an accepted update until it is restored. If the listing were only late, the
+	// name would get both values.
+	lostTimeouts = 3
 	// checksPerTimeout is how often the result of a request is listed at first.
 	checksPerTimeout = 20
 )
@@ -145,19 +148,23 @@ func (r *sentRequest) post(ctx, background context.Context) error {
 
 // quietTime returns how long incomplete records must stay unchanged until the request counts as finished.
 func (r *sentRequest) quietTime() time.Duration {
-	switch timeout := r.call.backend.config.Timeout; {
-	case r.err == nil: // some services list a change only after a few seconds
-		return timeout
+	a, open := r.call, r.open()
+	switch timeout := a.backend.config.Timeout; {
 	case mayContinue(r.err):
 		return quietTimeouts * timeout
+	case r.err != nil, !slices.ContainsFunc(open, func(w write) bool { return w.New == nil || r.awaited[w.Group()] }):
+		return a.backend.lag // names may have no answer until the next request
+	case slices.ContainsFunc(open, func(w write) bool { return w.current != nil && a.existing.find(w.Key()) == nil }):
+		return lostTimeouts * timeout
+	default: // some services list a change only after a few seconds
+		return timeout
 	}
-	return 0
 }
 
 // awaitResult lists the records until all writes are made, or the other webhook has stopped making them. It only fails if ctx ends.
 func (r *sentRequest) awaitResult(ctx context.Context) error {
 	a, timeout := r.call, r.call.backend.config.Timeout
-	last, since := a.existing, time.Now()
+	last, since, incomplete := a.existing, time.Now(), false
 	for pause := timeout / checksPerTimeout; ; pause = min(2*pause, timeout/2) {
 		listing, err := a.backend.content(ctx, time.Now())
 		if err != nil {
@@ -167,12 +174,18 @@ func (r *sentRequest) awaitResult(ctx context.Context) error {
 			r.noteStored(ctx, existing)
 			a.decideUnits(existing)
 			a.publish(nil)
-			if r.differ(last, existing) {
-				last, since = existing, time.Now()
-			} else if time.Since(since) >= r.quietTime() {
+			if len(r.open()) == 0 {
+				if r.err == nil && incomplete {
+					a.backend.lag = max(a.backend.lag, time.Since(r.began)-r.took)
+				}
 				return nil
 			}
-			if !slices.ContainsFunc(r.open(), func(w write) bool { return r.err != nil || w.New == nil || r.awaited[w.Group()] }) {
+			changed := r.differ(last, existing)
+			if changed {
+				last, since = existing, time.Now()
+			}
+			// Some providers continue after an error response, so a second listing must confirm their progress.
+			if incomplete = true; time.Since(since) >= r.quietTime() && (!changed || r.err == nil && r.quietTime() == 0) {
 				return nil
 			}
 			if mayContinue(r.err) {
@@ -207,7 +220,7 @@ func (r *sentRequest) noteStored(ctx context.Context, existing existingRecords) 
 		case listed == nil:
 			b.stored.forget(w.Key())
 		case w.New == nil || r.err != nil && identical(listed, w.current) || b.stored.accepts(listed, w.New):
-		case b.stored.note(w.New, listed, r.err == nil) && !isOwnership(w.Change):
+		case b.stored.note(w.New, listed, r.err == nil, identical(listed, w.current)) && !isOwnership(w.Change):
 			others = append(others, write{w.Change, listed})
 		}
 	}

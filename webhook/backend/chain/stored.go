@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/spokedns/spokedns/webhook/backend"
 )
@@ -18,7 +19,17 @@ type storedForms struct {
 }
 
 // storedForm is a record as it was written, and as it was listed afterwards.
-type storedForm struct{ written, listed backend.RRset }
+type storedForm struct {
+	written, listed backend.RRset
+	// A write without any effect may also have failed silently. So its form is only accepted until a time, unless that is zero.
+	until    time.Time
+	attempts int
+}
+
+// confirmationDelay returns how long a form is accepted after a number of writes without effect; 0: for ever.
+func confirmationDelay(attempts int) time.Duration {
+	return map[int]time.Duration{1: time.Minute, 2: time.Hour}[attempts]
+}
 
 // hasSettings reports whether a record has the TTL and the properties of a wanted one. A wanted TTL of 0 matches every TTL.
 func hasSettings(r, wanted *backend.RRset) bool {
@@ -31,8 +42,9 @@ func (s *storedForms) hasValues(r, wanted *backend.RRset) bool {
 }
 
 // note stores the result of a write, and reports whether it is another form of the written record. accepted reports whether the other
-// webhook has confirmed the write. Otherwise, missing values may not have been written yet.
-func (s *storedForms) note(written, listed *backend.RRset, accepted bool) (differs bool) {
+// webhook has confirmed the write. Otherwise, missing values may not have been written yet. unchanged reports that the record
+// was the same before.
+func (s *storedForms) note(written, listed *backend.RRset, accepted, unchanged bool) (differs bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	complete := slices.Equal(listed.Values, written.Values)
@@ -43,7 +55,16 @@ func (s *storedForms) note(written, listed *backend.RRset, accepted bool) (diffe
 	if s.byKey == nil {
 		s.byKey = map[backend.Key]storedForm{}
 	}
-	s.byKey[written.Key] = storedForm{*written, *listed}
+	form := storedForm{written: *written, listed: *listed}
+	if unchanged {
+		if form.attempts = 1; identical(new(s.byKey[written.Key].written), written) {
+			form.attempts += s.byKey[written.Key].attempts
+		}
+	}
+	if delay := confirmationDelay(form.attempts); delay > 0 {
+		form.until = time.Now().Add(delay)
+	}
+	s.byKey[written.Key] = form
 	return true
 }
 
@@ -52,6 +73,7 @@ func (s *storedForms) accepts(existing, wanted *backend.RRset) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	form, known := s.byKey[wanted.Key]
+	known = known && (form.until.IsZero() || time.Now().Before(form.until))
 	if !known || existing == nil || !hasSettings(&form.written, wanted) || !hasSettings(existing, &form.listed) {
 		return false
 	}

@@ -1,0 +1,175 @@
+package chain
+
+import (
+	"context"
+	"log/slog"
+	"net/http"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/backend/chain/chaintest"
+	"github.com/spokedns/spokedns/webhook/internal/term"
+)
+
+const testZone = "zone.example"
+
+func record(name, typ string, values ...string) *backend.RRset {
+	return &backend.RRset{Key: backend.Key{Name: name + "." + testZone, Type: typ}, TTL: time.Minute, Values: values}
+}
+
+// failFor rejects the records of a type, or all for "", during the next time.
+func failFor(d time.Duration, typ string) func(chaintest.Endpoint) int {
+	end := time.Now().Add(d)
+	return func(e chaintest.Endpoint) int {
+		if time.Now().Before(end) && (typ == "" || e.RecordType == typ) {
+			return http.StatusInternalServerError
+		}
+		return 0
+	}
+}
+
+// update adds a record to the peer, and returns its change to other values.
+func update(p *chaintest.Peer, old *backend.RRset, values ...string) []backend.Change {
+	p.Put(endpointForPeer(old))
+	wanted := *old
+	wanted.Values = values
+	return []backend.Change{{Old: old, New: &wanted}}
+}
+
+// replaceByAlias adds an address with its ownership record to the peer, and returns the changes that replace it by a CNAME.
+func replaceByAlias(p *chaintest.Peer) []backend.Change {
+	www, owner := address("www", "192.0.2.1"), record("a-www", "TXT", "owner")
+	p.Put(endpointForPeer(www))
+	p.Put(endpointForPeer(owner))
+	return []backend.Change{
+		{Old: www}, {Old: owner, Unit: www.Name},
+		{New: record("www", "CNAME", "lb.example.net")}, {New: record("cname-www", "TXT", "owner"), Unit: www.Name},
+	}
+}
+
+// A change of only the TTL that had no effect may have failed silently, or the provider ignores such changes.
+func TestAWriteWithoutEffectIsRepeatedTwice(t *testing.T) {
+	for failing, want := range map[time.Duration]int{time.Second: 2, 100 * time.Hour: 3} {
+		synctest.Test(t, func(t *testing.T) {
+			p := chaintest.New()
+			p.HidesErrors, p.RefuseWrite = true, failFor(failing, "")
+			changes := update(p, address("www", "192.0.2.1"), "192.0.2.1")
+			changes[0].New.TTL = time.Hour
+			b, _ := openOn(t, Config{}, toPeer(p, immediately))
+			for range 10 {
+				if err := b.Apply(t.Context(), testZone, changes); err != nil {
+					t.Error(err)
+				}
+				time.Sleep(2 * time.Hour)
+			}
+			if got := len(p.Applied()); got != want || (p.Held()[0].RecordTTL == 3600) != (want == 2) {
+				t.Errorf("failing for %s: %d writes, want %d; the peer has %v", failing, got, want, p.Held())
+			}
+		})
+	}
+}
+
+func TestALateListingDoesNotRestoreTheOldValue(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := chaintest.New()
+		p.ListsAfter = 20 * time.Second
+		b, _ := openOn(t, Config{}, toPeer(p, immediately))
+		err := b.Apply(t.Context(), testZone, update(p, address("www", "192.0.2.1"), "192.0.2.2"))
+		if held := p.Held(); err != nil || held[0].Targets[0] != "192.0.2.2" || p.Faults().Duplicates > 0 {
+			t.Errorf("got %v, and the peer has %v", err, held)
+		}
+	})
+}
+
+// Once a service has listed a change late, rejected requests and replacements by a CNAME wait for as long.
+func TestTheLagOfListingsIsRemembered(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := chaintest.New()
+		p.ListsAfter, p.RefuseWrite = 2*time.Second, failFor(time.Hour, "AAAA")
+		b, _ := openOn(t, Config{}, toPeer(p, immediately))
+		for i, changes := range [][]backend.Change{
+			{{New: address("first", "192.0.2.1")}},
+			replaceByAlias(p),
+			{{New: address("a", "192.0.2.1")}, {New: address("b", "192.0.2.1")}, {New: record("c", "AAAA", "2001:db8::1")}},
+		} {
+			if err := b.Apply(t.Context(), testZone, changes); (err != nil) != (i == 2) || p.Faults().Duplicates > 0 {
+				t.Errorf("call %d: %v, or a record was created twice", i, err)
+			}
+		}
+	})
+}
+
+// The listing has no AAAA record after the only one was lost, but the provider does list that type.
+func TestTheOnlyRecordOfATypeIsRestored(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := chaintest.New()
+		p.HidesErrors, p.DeletesFirst, p.RefuseWrite = true, true, failFor(time.Minute, "")
+		b, _ := openOn(t, Config{}, toPeer(p, immediately))
+		err := b.Apply(t.Context(), testZone, update(p, record("www", "AAAA", "2001:db8::1"), "2001:db8::2"))
+		time.Sleep(repairTime)
+		if held := p.Held(); err == nil || len(held) != 1 {
+			t.Errorf("got %v, and the peer has %v", err, held)
+		}
+	})
+}
+
+func TestADeletedNameIsNotRestored(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := chaintest.New()
+		p.DeletesFirst, p.RefuseWrite = true, failFor(time.Minute, "A")
+		b, _ := openOn(t, Config{}, toPeer(p, immediately))
+		changes := update(p, address("www", "192.0.2.1"), "192.0.2.2")
+		if b.Apply(t.Context(), testZone, changes) == nil {
+			t.Error("no error")
+		}
+		err := b.Apply(t.Context(), testZone, []backend.Change{{Old: changes[0].Old}})
+		time.Sleep(repairTime)
+		if held := p.Held(); err != nil || len(held) > 0 {
+			t.Errorf("got %v, and the peer has %v", err, held)
+		}
+	})
+}
+
+func TestAFormerLeaderStopsRepairing(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := chaintest.New()
+		p.DeletesFirst, p.RefuseWrite = true, failFor(time.Hour, "")
+		b, _ := openOn(t, Config{}, toPeer(p, immediately))
+		leading, stop := context.WithCancel(t.Context())
+		if b.Apply(term.With(t.Context(), leading), testZone, update(p, address("www", "192.0.2.1"), "192.0.2.2")) == nil {
+			t.Error("no error")
+		}
+		stop()
+		time.Sleep(finishTime + time.Second)
+		p.Applied()
+		time.Sleep(repairTime)
+		if late := p.Applied(); len(late) > 0 {
+			t.Errorf("it still wrote %v", late)
+		}
+	})
+}
+
+// After a change of the configuration, the old backend is closed, and the new one gets the same changes.
+func TestCloseFinishesTheRunningChange(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p, peers := chaintest.New(), new(Peers)
+		p.RequestTime, p.RefuseWrite = 12*time.Second, failFor(time.Hour, "CNAME")
+		changes := replaceByAlias(p)
+		for range 2 {
+			b, err := peers.New(Config{URL: "http://peer.invalid"}, nil, slog.New(slog.DiscardHandler))
+			if err != nil {
+				t.Fatal(err)
+			}
+			b.client.http.Transport = toPeer(p, immediately)
+			if b.Apply(t.Context(), testZone, changes) == nil {
+				t.Error("no error")
+			}
+			_ = b.Close()
+			if held, faults := p.Held(), p.Faults(); len(held) != 2 || faults != (chaintest.Faults{}) {
+				t.Errorf("the peer has %v, want the address and its ownership record; %+v", held, faults)
+			}
+		}
+	})
+}
