@@ -31,9 +31,10 @@ type changes struct {
 
 // record adds the change of a claim from old to current; either may be nil. It ignores a claim that is equal to the old one. It also
 // ignores a new object without an address: external-dns creates no record for it, and a synchronization now would delay the one for its
-// address, which usually follows within a moment.
+// address, which usually follows within a moment. That does not apply if its hosts are WithoutAddress, which rules may publish.
 func (c *changes) record(old, current *Claim) {
-	if old == nil && !slices.ContainsFunc(current.Hosts, func(host string) bool { return !current.Awaits(host) }) {
+	mayBePublished := func(host string) bool { return !current.Awaits(host) || current.LacksAddress(host) }
+	if old == nil && !slices.ContainsFunc(current.Hosts, mayBePublished) {
 		return
 	}
 	var before []string

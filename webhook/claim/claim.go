@@ -38,6 +38,29 @@ func Kinds() []string {
 	}
 }
 
+// OptionalKinds returns further kinds that package watch can read: the Route of OpenShift and the HTTPProxy of Contour. Unless they are
+// watched, their names are decided like those of any unknown kind.
+func OptionalKinds() []string { return []string{"route", "httpproxy"} }
+
+// Source returns the --source of external-dns that reads objects of one of Kinds or OptionalKinds, and "" for other kinds.
+func Source(kind string) string {
+	switch kind {
+	case "ingress", "service", "crd":
+		return kind
+	case "httproute", "grpcroute", "tlsroute", "tcproute", "udproute":
+		return "gateway-" + kind
+	case "gateway", "virtualservice":
+		return "istio-" + kind
+	case "ingressroute", "ingressroutetcp", "ingressrouteudp":
+		return "traefik-proxy"
+	case "route":
+		return "openshift-route"
+	case "httpproxy":
+		return "contour-httpproxy"
+	}
+	return ""
+}
+
 // KindOf returns the kind, as in Ref, for a word that a user has written.
 func KindOf(word string) string {
 	if word = strings.ToLower(word); word == "dnsendpoint" {
@@ -90,6 +113,10 @@ type Claim struct {
 	// Pending is true if the object publishes the address of a load balancer or Gateway, and at least one of its hosts has none yet. See
 	// Awaits.
 	Pending bool
+	// WithoutAddress are those of Hosts that a controller serves, but for which the object has no address, sorted. Unlike with Pending, it
+	// may never get one. HostGateways are the Gateways that serve such a host of a Route. Both are only set with watch.Keep.WithoutAddress.
+	WithoutAddress []string
+	HostGateways   map[string][]Gateway
 	// HostClasses are the GatewayClasses that serve each host, if they differ between the hosts of a Route. Otherwise it is nil.
 	HostClasses map[string][]string
 	// Beside are those of Hosts for which the object has no address or CNAME, sorted. For example, a DNSEndpoint can request only a TXT or
@@ -117,6 +144,19 @@ type Claim struct {
 	Created time.Time
 	// Unknown is why the class could not be determined, such as "gateway infra/public: forbidden". It is empty if the class is known.
 	Unknown string
+}
+
+// Gateway is a Gateway of the Gateway API that serves a Route.
+type Gateway struct {
+	Namespace, Name string
+	Labels          map[string]string // those that the configuration uses
+	ListenerSet     bool              // the Route is attached to one of its ListenerSets
+}
+
+// LacksAddress reports whether the host is in WithoutAddress.
+func (c *Claim) LacksAddress(host string) bool {
+	_, found := slices.BinarySearch(c.WithoutAddress, host)
+	return found
 }
 
 // Names reports whether the object requests exactly this host, not a wildcard that covers it. It uses a binary search, because an object

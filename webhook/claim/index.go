@@ -49,7 +49,7 @@ func (x *Index) Put(c *Claim) {
 	}
 	x.changes.record(old, c)
 	x.byRef.set(c.Ref, c)
-	if c.Pending {
+	if c.Pending || len(c.WithoutAddress) > 0 {
 		x.pending.set(c.Ref, c)
 	}
 	for names, key := range x.entries(c, 1) {
@@ -147,7 +147,7 @@ func (x *Index) Snapshot() Facts {
 
 // unlink removes a claim from the tables by host.
 func (x *Index) unlink(c *Claim) {
-	if c.Pending {
+	if c.Pending || len(c.WithoutAddress) > 0 {
 		x.pending.remove(c.Ref)
 	}
 	for names, key := range x.entries(c, -1) {
@@ -181,7 +181,7 @@ func without(claims []*Claim, r Ref) []*Claim {
 
 func byRef(c *Claim, r Ref) int { return c.Compare(r) }
 
-// Pending yields the claims of a Snapshot whose Pending is true, in no particular order.
+// Pending yields the claims of a Snapshot that are Pending or have hosts WithoutAddress, in no particular order.
 func Pending(f Facts) iter.Seq[*Claim] {
 	return claims(f, func(s *snapshot) *table[Ref, *Claim] { return s.pending })
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/goccy/go-yaml/token"
 
 	"github.com/spokedns/spokedns/program/yamltext"
+	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/policy"
 	"github.com/spokedns/spokedns/webhook/setting"
 	"github.com/spokedns/spokedns/webhook/zonesource"
@@ -29,6 +30,7 @@ type File struct {
 	Targets   map[string]policy.Target `yaml:"targets" help:"What rules rewrite to, by name."`
 	Overrides policy.Overrides         `yaml:"overrides" help:"What annotations on an object may decide."`
 	Names     policy.Names             `yaml:"names" help:"Who may publish which names, where several teams share zones."`
+	Filters   policy.Filters           `yaml:"externalDNSFilters" help:"The filters of external-dns, repeated for rules with evenWithoutAddress. The chart sets them."`
 	Options   `yaml:",inline"`
 }
 
@@ -45,7 +47,30 @@ func (f *File) Policy() policy.Config {
 	for i, v := range f.Views {
 		views[i] = v.View
 	}
-	return policy.Config{Views: views, Targets: f.Targets, Overrides: f.Overrides, Names: f.Names}
+	filters := f.Filters
+	if len(filters.Namespaces) == 0 && f.ExternalDNS.Namespace != "" {
+		filters.Namespaces = []string{f.ExternalDNS.Namespace}
+	}
+	if len(filters.Sources) == 0 { // objects of other kinds are watched too, if those of these kinds depend on them
+		for _, kind := range f.watchedKinds(true) {
+			filters.Sources = append(filters.Sources, claim.Source(kind))
+		}
+	}
+	return policy.Config{Views: views, Targets: f.Targets, Overrides: f.Overrides, Names: f.Names, Filters: filters}
+}
+
+// WatchedKinds returns the kinds of objects to watch. "all" only includes claim.OptionalKinds if rules need them, because they require
+// more permissions.
+func (f *File) WatchedKinds() []string { return f.watchedKinds(f.Policy().IncludesWithoutAddress()) }
+
+func (f *File) watchedKinds(optional bool) []string {
+	kinds := f.Kubernetes.Watched()
+	for _, kind := range claim.OptionalKinds() {
+		if slices.Contains(f.Kubernetes.Kinds, allKinds) && (optional || slices.Contains(f.Kubernetes.Kinds, kind)) {
+			kinds = append(kinds, kind)
+		}
+	}
+	return kinds
 }
 
 // FindsZones reports whether DNSZone objects can add zones to a view.
@@ -75,6 +100,9 @@ func (f *File) Reads() []string {
 				keys = append(keys, "annotation "+k)
 			}
 		}
+	}
+	if f.Policy().IncludesWithoutAddress() {
+		keys = append(keys, "filters "+f.Filters.LabelFilter+"\n"+f.Filters.AnnotationFilter+"\n"+f.Filters.GatewayLabelFilter)
 	}
 	slices.Sort(keys)
 	return slices.Compact(keys)

@@ -88,6 +88,12 @@ func (f *File) outcome(r policy.Rule) string {
 	default:
 		what = "keep the object's own targets"
 	}
+	if r.KeepIPv6 {
+		what += ", except public IPv6 addresses"
+	}
+	if r.EvenWithoutAddress {
+		what += ", even without an address"
+	}
 	if r.TTL != 0 {
 		what += ", TTL " + short(r.TTL)
 	}
@@ -105,11 +111,15 @@ func (f *File) outcome(r policy.Rule) string {
 
 // meaning describes the addresses of a target.
 func meaning(t policy.Target) string {
+	addresses := strings.Join(t.Static, ", ")
+	if kind, object := t.Follows(); object != nil {
+		addresses = "the addresses of " + kind + " " + object.Namespace + "/" + object.Name
+	}
 	if t.Check != nil {
-		return "those that pass their health check of " + strings.Join(t.Static, ", ")
+		return "those that pass their health check of " + addresses
 	}
 	if t.WANIP == nil {
-		return strings.Join(t.Static, ", ")
+		return addresses
 	}
 	what := "the site's address"
 	if len(t.WANIP.Families) == 1 {
@@ -133,6 +143,9 @@ func named(r policy.Rule) string {
 // matches describes which objects a rule matches. It returns "" if it matches all.
 func matches(m policy.Match) string {
 	var parts []string
+	if m.Wildcard != nil {
+		parts = append(parts, map[bool]string{true: "wildcard names", false: "names without a wildcard"}[*m.Wildcard])
+	}
 	add := func(what string, list []string) {
 		if len(list) > 0 {
 			parts = append(parts, what+" "+strings.Join(list, " or "))

@@ -92,8 +92,8 @@ func (k Kubernetes) Watched() []string {
 func (k Kubernetes) validate() error {
 	var errs setting.Errors
 	for i, kind := range k.Kinds {
-		if kind != allKinds && !slices.Contains(claim.Kinds(), kind) {
-			errs.Add(fmt.Sprintf("kinds[%d]", i), kind, "must be all, or one of "+strings.Join(claim.Kinds(), ", "))
+		if kind != allKinds && claim.Source(kind) == "" {
+			errs.Add(fmt.Sprintf("kinds[%d]", i), kind, "must be all, or one of "+strings.Join(slices.Concat(claim.Kinds(), claim.OptionalKinds()), ", "))
 		}
 	}
 	domain, ok := strings.CutSuffix(k.AnnotationPrefix, "/")

@@ -3,6 +3,8 @@ package config
 import (
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/setting"
@@ -29,9 +31,18 @@ func (f *File) Consistent() error {
 			errs.Add(fmt.Sprintf("views[%d].zonesFrom", i), "", "requires kubernetes.enabled, because DNSZones are read from the API server")
 		}
 		for j, r := range v.Rules {
+			if r.EvenWithoutAddress && !f.Kubernetes.Enabled {
+				errs.Add(fmt.Sprintf("views[%d].rules[%d].evenWithoutAddress", i, j), "true",
+					"requires kubernetes.enabled, because external-dns does not report such objects")
+			}
 			if r.Shares() {
 				f.sharing(fmt.Sprintf("views[%d].rules[%d].share", i, j), &errs)
 			}
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(f.Targets)) {
+		if kind, object := f.Targets[name].Follows(); object != nil && !f.Kubernetes.Enabled {
+			errs.Add("targets."+name+"."+kind, "", "requires kubernetes.enabled, because the address is read from the API server")
 		}
 	}
 	if on := f.Overrides.Share; on != nil && *on {

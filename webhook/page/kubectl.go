@@ -12,6 +12,8 @@ func Kubectl(r claim.Ref) string {
 		kind += "s.networking.istio.io" // the Gateway API has a gateway, too
 	case "ingressroute", "ingressroutetcp", "ingressrouteudp":
 		kind += "s.traefik.io"
+	case "route":
+		kind += "s.route.openshift.io"
 	}
 	command := "kubectl"
 	if r.Namespace != "" {

@@ -22,13 +22,14 @@ type answer struct {
 	invalid string   // why the values of a target are invalid. The lists are then empty
 	wan     wan      // set if the addresses are those of a site, which can change
 	private bool     // at least one address is private
+	follows bool     // the values are those of an object, and the lists are empty
 	// checked means that the target has a health check.
 	checked bool
 }
 
 // dynamicTarget returns the name of the target if its addresses can change without a change of the configuration; otherwise "".
 func (a *answer) dynamicTarget() string {
-	if a.checked {
+	if a.checked || a.follows {
 		return a.name
 	}
 	return a.wan.target
@@ -84,10 +85,15 @@ func parseValue(s string) (typ, text string, err error) {
 		}
 	}
 	name, err := backend.Name(s)
-	if err != nil || !strings.Contains(name, ".") || !isHost(name) || strings.Trim(name, hostBytes+".*") != "" {
+	if err != nil || !IsHostName(name) {
 		return "", "", targetError(s)
 	}
 	return endpoint.RecordTypeCNAME, name, nil
+}
+
+// IsHostName reports whether a canonical name can be the value of a target.
+func IsHostName(name string) bool {
+	return strings.Contains(name, ".") && isHost(name) && strings.Trim(name, hostBytes+".*") == ""
 }
 
 // hostBytes are the characters that labels of host names can have.
@@ -155,7 +161,7 @@ func sorted(values []string) []string {
 
 // equal reports whether both have the same values.
 func (a *answer) equal(b *answer) bool {
-	return a == b || a != nil && b != nil && a.wan == b.wan &&
+	return a == b || a != nil && b != nil && a.wan == b.wan && !a.follows && !b.follows &&
 		slices.Equal(a.v4, b.v4) && slices.Equal(a.v6, b.v6) && slices.Equal(a.host, b.host)
 }
 

@@ -12,6 +12,7 @@ type Config struct {
 	Targets   map[string]Target `yaml:"targets" help:"what rules rewrite to, by name"`
 	Overrides Overrides         `yaml:"overrides" help:"what annotations on an object may decide"`
 	Names     Names             `yaml:"names" help:"who may publish which names"`
+	Filters   Filters           `yaml:"externalDNSFilters" help:"which objects without an address external-dns would select"`
 }
 
 // View is one audience with its own zones and rules, such as "public" or "internal".
@@ -33,6 +34,9 @@ type Rule struct {
 	TTL    time.Duration `yaml:"ttl" help:"TTL of the records, instead of the object's own"`
 	Share  *Share        `yaml:"share" help:"true: several clusters publish these names, and the answer has the records of all"`
 	Ready  bool          `yaml:"ready" help:"an object is published only while it has ready endpoints, if another object or cluster has some"`
+
+	EvenWithoutAddress bool `yaml:"evenWithoutAddress" help:"also publish objects that have no address of their own, such as IngressRoutes; only with rewrite"`
+	KeepIPv6           bool `yaml:"keepIPv6" help:"publish the public IPv6 addresses of an object that has some, instead of the target's; only with rewrite"`
 }
 
 // Share defines how a name is shared with other clusters.
@@ -101,13 +105,16 @@ type Match struct {
 	Labels         map[string]string `yaml:"labels" help:"labels the object must have, all of them; * for any value"`
 	Annotations    map[string]string `yaml:"annotations" help:"annotations the object must have, all of them; * for any value"`
 	TargetCIDRs    []string          `yaml:"targetCIDRs" help:"address ranges; one of the object's own addresses must lie in one of them"`
+	Wildcard       *bool             `yaml:"wildcard" help:"true: only wildcard names, such as *.apps.example.org; false: only other names"`
 }
 
-// Target contains the addresses to which names are rewritten: either Static or WANIP.
+// Target contains the addresses to which names are rewritten: one of Static, WANIP, Service and Gateway.
 type Target struct {
-	Static []string `yaml:"static" help:"IPv4 and IPv6 addresses, or one host name"`
-	WANIP  *WANIP   `yaml:"wanIP" help:"the site's public addresses, from the ConfigMap of ipcontroller; while they are unknown, records are kept unchanged"`
-	Check  *Check   `yaml:"check" help:"health check of several static addresses; names have only those that pass"`
+	Static  []string `yaml:"static" help:"IPv4 and IPv6 addresses, or one host name"`
+	WANIP   *WANIP   `yaml:"wanIP" help:"the site's public addresses, from the ConfigMap of ipcontroller; while they are unknown, records are kept unchanged"`
+	Service *Object  `yaml:"service" help:"the addresses of this Service's load balancer; while it has none, the last ones are kept"`
+	Gateway *Object  `yaml:"gateway" help:"the addresses of this Gateway of the Gateway API; while it has none, the last ones are kept"`
+	Check   *Check   `yaml:"check" help:"health check of several addresses, except with wanIP; names have only those that pass"`
 }
 
 // Check is the health check for the addresses of a target.

@@ -19,7 +19,7 @@ type Decision struct {
 	Target string         // the name of the target to which the host is rewritten, or the values of the override
 	Claims []*claim.Claim // all claims that request the host, sorted; must not be modified
 	Detail *Detail        // nil for most hosts
-	// Site is the host's target if its addresses can change: one with wanIP or with a health check. Otherwise it is "".
+	// Site is the host's target if its addresses can change: one with wanIP, a health check, or an object that it follows.
 	Site string
 	// Behind are the claims of which at least one must have ready endpoints; nil: this is not required.
 	Behind []claim.Ref
@@ -42,6 +42,7 @@ type Detail struct {
 	Conflict string   // how its claims contradict each other, and the result
 	Chosen   string   // which object is preferred by its kind, and which are not published
 	Failing  string   // which addresses fail their health check, or which objects have no ready endpoints, and the result
+	Note     string   // which object is published although it has no address
 	Ignored  []string // ignored annotations, and why
 	Refused  []Refusal
 }
@@ -102,7 +103,7 @@ func (d *Detail) String() string {
 	if d.Conflict != "" {
 		parts = append(parts, "conflict: "+d.Conflict)
 	}
-	parts = append(parts, slices.DeleteFunc([]string{d.Chosen, d.Failing}, func(s string) bool { return s == "" })...)
+	parts = append(parts, slices.DeleteFunc([]string{d.Chosen, d.Failing, d.Note}, func(s string) bool { return s == "" })...)
 	for _, s := range d.Ignored {
 		parts = append(parts, "ignored: "+s)
 	}

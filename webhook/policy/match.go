@@ -25,6 +25,7 @@ func (r *rule) match(req *request, host string, recs []rec) tri {
 	case len(r.kinds) > 0 && !pattern.Any(r.kinds, c.Kind),
 		len(r.namespaces) > 0 && !pattern.Any(r.namespaces, c.Namespace),
 		len(r.hosts) > 0 && !pattern.Any(r.hosts, host),
+		r.wildcard != nil && *r.wildcard != strings.HasPrefix(host, "*."),
 		len(r.cidrs) > 0 && !r.matchTargets(req, recs):
 		return no
 	}

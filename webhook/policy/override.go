@@ -10,6 +10,7 @@ import (
 	"sigs.k8s.io/external-dns/endpoint"
 
 	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/internal/spelling"
 )
 
@@ -166,7 +167,7 @@ func (r *run) readOverrides(req *request) {
 		r.ignore(req, "webhook-"+req.texts.misspelt, "",
 			"no such annotation is known; did you mean webhook-"+spelling.Nearest(req.texts.misspelt, overrideNames())+"?")
 	}
-	if kind := req.claim.Kind; req.texts.routeTarget != "" && strings.HasSuffix(kind, "route") && kind != "ingressroute" {
+	if kind := req.claim.Kind; req.texts.routeTarget != "" && strings.HasPrefix(claim.Source(kind), "gateway-") {
 		r.ignore(req, "target", req.texts.routeTarget, "external-dns reads this annotation from the Gateway only; use webhook-target")
 	}
 	on := r.policy.overrides

@@ -30,6 +30,7 @@ type Policy struct {
 
 	classesInRules []string // the classes of Ingresses that rules mention
 	grants         []grant  // nil: every namespace may publish every name
+	filters        *filters // nil: no rule includes objects without an address
 }
 
 // New validates and compiles the configuration. It returns joined setting.Error values, with paths such as
@@ -46,13 +47,14 @@ func (p *Policy) Views() []string { return p.names }
 
 // ReadsLabel reports whether a rule depends on this label of objects. Other labels need not be kept in memory.
 func (p *Policy) ReadsLabel(key string) bool {
-	return p.reads(key, func(r *rule) []pair { return r.labels })
+	return p.reads(key, func(r *rule) []pair { return r.labels }) ||
+		p.filters != nil && usesKey(key, p.filters.labels, p.filters.gatewayLabels)
 }
 
 // ReadsAnnotation reports whether a rule depends on this annotation of objects. The annotations of external-dns and of the hub-and-spoke
 // operator are also used, but not reported.
 func (p *Policy) ReadsAnnotation(key string) bool {
-	return p.reads(key, func(r *rule) []pair { return r.annotations })
+	return p.reads(key, func(r *rule) []pair { return r.annotations }) || p.filters != nil && usesKey(key, p.filters.annotations)
 }
 
 // Shares reports whether names may be shared with other clusters.
@@ -83,6 +85,10 @@ type Facts struct {
 	Claims claim.Facts
 	// Site returns the site's public addresses for a target with wanIP, by the target's name. nil: all are unknown.
 	Site func(target string) Site
+	// Addresses returns those of the object that a target follows, by the target's name. nil: all are unknown.
+	Addresses func(target string) ObjectAddresses
+	// WithoutAddress are the hosts that objects without an address request, sorted. They are decided even if they have no endpoint.
+	WithoutAddress []string
 	// Published returns the endpoints that exist in the view's zones for the canonical name, as in the response to GET /records. It is only
 	// called if a name must be held. nil: they are unknown, and holding a name is an UnpublishedError.
 	Published func(view, name string) []*endpoint.Endpoint
@@ -139,14 +145,20 @@ func (e *UnpublishedError) Error() string {
 // Adjust decides which endpoints are published. It does not modify the input. The result does not depend on the order of endpoints, nor on
 // which of several claims their labels and properties come from. The only possible error is *UnpublishedError.
 func (p *Policy) Adjust(in []*endpoint.Endpoint, f Facts) (Result, error) {
-	r := newRun(p, f, len(in))
+	r := newRun(p, f, len(in)+len(f.WithoutAddress))
 	entries := r.sort(in)
-	for len(entries) > 0 {
-		n := 1
-		for n < len(entries) && entries[n].name == entries[0].name {
+	for unreported := f.WithoutAddress; len(entries)+len(unreported) > 0; {
+		var name string
+		if len(entries) > 0 && (len(unreported) == 0 || entries[0].name < unreported[0]) {
+			name = entries[0].name
+		} else {
+			name, unreported = unreported[0], unreported[1:]
+		}
+		n := 0
+		for n < len(entries) && entries[n].name == name {
 			n++
 		}
-		if err := r.host(entries[0].name, entries[:n]); err != nil {
+		if err := r.host(name, entries[:n]); err != nil {
 			return Result{}, err
 		}
 		entries = entries[n:]

@@ -17,7 +17,7 @@ func parseKindOrder(kinds []string) (o kindOrder, wrong, why string) {
 	for _, k := range kinds {
 		kind := claim.KindOf(strings.TrimSpace(k))
 		switch {
-		case !slices.Contains(claim.Kinds(), kind):
+		case claim.Source(kind) == "":
 			return nil, k, "must be kinds of objects, for example httproute or ingress"
 		case slices.Contains(o, kind):
 			return nil, k, "must have each kind once"
@@ -25,7 +25,7 @@ func parseKindOrder(kinds []string) (o kindOrder, wrong, why string) {
 		o = append(o, kind)
 	}
 	if len(o) == 1 {
-		o = append(o, slices.DeleteFunc(claim.Kinds(), func(kind string) bool { return kind == o[0] })...)
+		o = append(o, slices.DeleteFunc(slices.Concat(claim.Kinds(), claim.OptionalKinds()), func(kind string) bool { return kind == o[0] })...)
 	}
 	return o, "", ""
 }
@@ -47,12 +47,12 @@ func (r *run) kindOrderFor(v *view) kindOrder {
 }
 
 // preferred returns the request whose kind comes first, of those that can serve the name: they have an address that external-dns has also
-// found, the view does not drop them, and no other is healthier.
+// found or need none, the view does not drop them, and no other is healthier.
 func (r *run) preferred(o kindOrder, recs []rec, ready readiness) (first *request) {
 	best := ready.best()
 	for i := range r.requests {
 		req := &r.requests[i]
-		can := len(req.targets) > 0 && r.affectsAddress(i) && !r.dropped(i) && slices.ContainsFunc(recs, req.appearsIn)
+		can := r.affectsAddress(i) && !r.dropped(i) && (len(req.targets) > 0 && slices.ContainsFunc(recs, req.appearsIn) || r.included(i))
 		if state, known := ready[req]; known {
 			can = can && passes(state, best)
 		}

@@ -111,7 +111,7 @@ func (p *publisher) addresses(recs []rec) (err error) {
 		if values, err = p.healthyAddresses(&recs[0], values); err != nil {
 			return err
 		}
-		p.emitAnswer(recs, values)
+		p.emitAnswer(recs, values.withIPv6(p.ownIPv6(recs)))
 		return nil
 	}
 	if p.run.late {
@@ -145,6 +145,9 @@ func (p *publisher) addresses(recs []rec) (err error) {
 
 // resolve returns the values of a target for this name. If they cannot be used, why is the reason, and the name is held.
 func (p *publisher) resolve(a *answer) (values *answer, why string) {
+	if a.follows {
+		a = p.followed(a)
+	}
 	if a.invalid != "" {
 		return nil, a.invalid
 	}

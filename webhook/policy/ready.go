@@ -29,7 +29,7 @@ func (r *run) readiness(v *view, host string, recs []rec) readiness {
 	states, required := readiness{}, false
 	for i := range r.requests {
 		req := &r.requests[i]
-		if !r.affectsAddress(i) || r.dropped(i) || !req.foundByExternalDNS(host, recs) {
+		if !r.affectsAddress(i) || r.dropped(i) || !req.foundByExternalDNS(host, recs) && !r.included(i) {
 			continue
 		}
 		if states[req] = health.Up; r.outcomesOf(i)[0].ready {

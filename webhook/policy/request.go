@@ -23,10 +23,12 @@ type request struct {
 	addressless bool
 	// withoutAddress means that this claim has no address for the host, but another one has. It does not affect the address.
 	withoutAddress bool
-	missing        missingInfo
-	missingReason  string // why information is missing
-	texts          overrideTexts
-	overrides      overrideValues
+	// unreported means that external-dns would report the claim if it had an address for the host, and that rules may include such claims.
+	unreported    bool
+	missing       missingInfo
+	missingReason string // why information is missing
+	texts         overrideTexts
+	overrides     overrideValues
 
 	refused    bool   // the claim is not allowed to use the name
 	superseded bool   // another claim is preferred in the current view
@@ -78,6 +80,8 @@ func (r *run) gatherRequests(host string, group []entry) (claims []*claim.Claim,
 	r.markWithoutAddress(group)
 	unclaimed := r.unclaimedTargets()
 	for i := range r.requests {
+		c := r.requests[i].claim
+		r.requests[i].unreported = r.policy.filters != nil && c.LacksAddress(host) && canHaveAddress(host) && r.policy.FilteredBy(c, host) == ""
 		r.checkClass(&r.requests[i])
 		r.requests[i].unclaimed = unclaimed
 		r.readOverrides(&r.requests[i])

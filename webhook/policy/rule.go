@@ -33,6 +33,9 @@ type rule struct {
 	share  *Share // nil: names are not shared
 	ready  bool
 
+	evenWithoutAddress, keepIPv6 bool
+
+	wildcard                                   *bool
 	kinds, namespaces, ingress, gateway, hosts []pattern.Pattern
 	labels, annotations                        []pair
 	cidrs                                      []netip.Prefix
@@ -50,6 +53,9 @@ func compile(c Config) *Policy {
 		targets: make(map[string]*answer, len(c.Targets)), overrides: c.Overrides.switches(),
 		exclusive: c.Names.Exclusive, knownClasses: c.Names.KnownClasses, grants: compileGrants(c.Names.Allow),
 	}
+	if c.IncludesWithoutAddress() {
+		p.filters = c.Filters.compile()
+	}
 	for name, t := range c.Targets {
 		a, bad, err := parseAnswer(t.Static)
 		if err != nil {
@@ -62,6 +68,9 @@ func compile(c Config) *Policy {
 				v4:     all || slices.Contains(t.WANIP.Families, familyIPv4),
 				v6:     all || slices.Contains(t.WANIP.Families, familyIPv6),
 			}
+		}
+		if _, object := t.Follows(); object != nil {
+			a.follows, a.private = true, true // its addresses may be private
 		}
 		a.checked = t.Check != nil
 		p.targets[name] = a
@@ -86,6 +95,7 @@ func compile(c Config) *Policy {
 func compileRule(index int, r Rule, targets map[string]*answer) rule {
 	out := rule{
 		index: index, name: r.Name, action: r.Action, answer: targets[r.Target], ttl: seconds(r.TTL), share: r.Share.orNil(), ready: r.Ready,
+		evenWithoutAddress: r.EvenWithoutAddress, keepIPv6: r.KeepIPv6, wildcard: r.Match.Wildcard,
 		namespaces: pattern.ParseAll(r.Match.Namespaces),
 		ingress:    pattern.ParseAll(r.Match.IngressClasses), gateway: pattern.ParseAll(r.Match.GatewayClasses),
 		labels: parsePairs(r.Match.Labels), annotations: parsePairs(r.Match.Annotations),

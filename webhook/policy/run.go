@@ -22,11 +22,12 @@ type run struct {
 	viewRecs    []rec // the records of one view, if they differ from recs
 	requests    []request
 	ignored     []string
-	refused     []Refusal               // of the current host; a new slice for each one
-	permissions map[string][]permission // by namespace
-	suggestions map[string]string       // similar classes, by the unknown class
-	sites       map[string]Site         // by target, so that all names get the same addresses
-	pending     string                  // see Facts.Pending
+	refused     []Refusal                  // of the current host; a new slice for each one
+	permissions map[string][]permission    // by namespace
+	suggestions map[string]string          // similar classes, by the unknown class
+	sites       map[string]Site            // by target, so that all names get the same addresses
+	objects     map[string]ObjectAddresses // likewise
+	pending     string                     // see Facts.Pending
 	late        bool
 
 	outcomes []outcome
@@ -35,10 +36,10 @@ type run struct {
 
 func newRun(p *Policy, f Facts, size int) *run {
 	size *= len(p.views)
-	return &run{policy: p, facts: f, suggestions: map[string]string{}, sites: map[string]Site{}, out: Result{
-		Endpoints: make([]*endpoint.Endpoint, 0, size),
-		Decisions: make([]Decision, 0, size),
-	}}
+	return &run{
+		policy: p, facts: f, suggestions: map[string]string{}, sites: map[string]Site{}, objects: map[string]ObjectAddresses{},
+		out: Result{Endpoints: make([]*endpoint.Endpoint, 0, size), Decisions: make([]Decision, 0, size)},
+	}
 }
 
 // host decides about one name in all views.
@@ -65,7 +66,7 @@ func (r *run) host(name string, group []entry) error {
 			return err
 		}
 	}
-	if !gathered {
+	if !gathered && len(group) > 0 {
 		r.out.Outside = append(r.out.Outside, Outside{name, group[0].ep.Labels[endpoint.ResourceLabelKey]})
 		for _, e := range group {
 			ep := r.newEndpoint(e.ep)
@@ -88,7 +89,7 @@ func (r *run) covers(v *view, name string) bool {
 // hostIn decides about one name in one view.
 func (r *run) hostIn(v *view, name string, claims []*claim.Claim, missing string) error {
 	recs := r.recsOf(v.name)
-	if len(recs) == 0 {
+	if len(recs) == 0 && !slices.ContainsFunc(r.requests, func(req request) bool { return req.unreported }) {
 		return nil
 	}
 	var d verdict
@@ -99,6 +100,10 @@ func (r *run) hostIn(v *view, name string, claims []*claim.Claim, missing string
 		d = verdict{action: Hold, reason: strconv.Quote(name) + ": must be a host name, without scheme, port or path"}
 	default:
 		d = r.decide(v, name, recs)
+		recs = r.withUnreported(recs, &d)
+	}
+	if len(recs) == 0 {
+		return nil
 	}
 	pub := publisher{run: r, view: v, name: name, verdict: d}
 	if err := pub.all(recs); err != nil {
@@ -131,8 +136,10 @@ func (r *run) report(v *view, name string, claims []*claim.Claim, pub *publisher
 	if r.pending != "" && out.Action == Keep {
 		out.Action, d.reason = Hold, r.pending
 	}
-	if d.reason != "" || d.conflict != "" || d.chosen != "" || d.failing != "" || len(r.ignored)+len(r.refused) > 0 {
-		out.Detail = &Detail{Reason: d.reason, Conflict: d.conflict, Chosen: d.chosen, Failing: d.failing, Ignored: r.ignored, Refused: r.refused}
+	if d.reason != "" || d.conflict != "" || d.chosen != "" || d.failing != "" || d.note != "" || len(r.ignored)+len(r.refused) > 0 {
+		out.Detail = &Detail{
+			Reason: d.reason, Conflict: d.conflict, Chosen: d.chosen, Failing: d.failing, Note: d.note, Ignored: r.ignored, Refused: r.refused,
+		}
 	}
 	r.out.Decisions = append(r.out.Decisions, out)
 }

@@ -31,6 +31,7 @@ func (c Config) Validate() error {
 		v.validate(path, c.Targets, &errs)
 	}
 	c.Names.validate("names", &errs)
+	c.Filters.validate(&errs)
 	for _, name := range slices.Sorted(maps.Keys(c.Targets)) {
 		c.Targets[name].validate("targets", name, &errs)
 	}
@@ -42,7 +43,16 @@ func (t Target) validate(path, name string, errs *setting.Errors) {
 		errs.Add(path, name, `must be a name of lower-case letters, digits, "-" and "_" that is not "keep"`)
 	}
 	path += "." + name
-	switch {
+	switch kind, object := t.Follows(); {
+	case object != nil && (t.WANIP != nil || len(t.Static) > 0 || t.Service != nil && t.Gateway != nil):
+		errs.Add(path+"."+kind, "", "set only one of static, wanIP, service and gateway")
+		return
+	case object != nil:
+		object.validate(path+"."+kind, errs)
+		if t.Check != nil {
+			t.Check.validate(path+".check", nil, errs)
+		}
+		return
 	case t.WANIP != nil && len(t.Static) > 0:
 		errs.Add(path+".wanIP", "", "set either static or wanIP, not both")
 		return
@@ -53,7 +63,7 @@ func (t Target) validate(path, name string, errs *setting.Errors) {
 		}
 		return
 	case len(t.Static) == 0:
-		errs.Add(path+".static", "", "must be IPv4 and IPv6 addresses, or one host name; or use wanIP in place of static")
+		errs.Add(path+".static", "", "must be IPv4 and IPv6 addresses, or one host name; or use wanIP, service or gateway in place of static")
 		return
 	}
 	if _, bad, err := parseAnswer(t.Static); err != nil && (len(t.Static) > 1 || !looksLikeHost(t.Static[bad])) {
@@ -65,7 +75,7 @@ func (t Target) validate(path, name string, errs *setting.Errors) {
 }
 
 func (c Check) validate(path string, static []string, errs *setting.Errors) {
-	if a, _, err := parseAnswer(static); err == nil && len(a.v4) < 2 && len(a.v6) < 2 {
+	if a, _, err := parseAnswer(static); err == nil && static != nil && len(a.v4) < 2 && len(a.v6) < 2 {
 		errs.Add(path, strings.Join(static, ", "),
 			"requires several static addresses of one family, because the last address of a name is never removed")
 	}
@@ -165,6 +175,12 @@ func (r Rule) validate(path string, targets map[string]Target, errs *setting.Err
 	if r.Ready && r.Action == Drop {
 		errs.Add(path+".ready", "true", "has no effect with action drop; remove it")
 	}
+	if r.EvenWithoutAddress && r.Action != Rewrite {
+		errs.Add(path+".evenWithoutAddress", "true", "requires action rewrite, because there is no other address to publish")
+	}
+	if a, _, err := parseAnswer(targets[r.Target].Static); r.KeepIPv6 && (r.Action != Rewrite || err == nil && len(a.host) > 0) {
+		errs.Add(path+".keepIPv6", "true", "requires action rewrite, and a target with addresses: a CNAME cannot have others beside it")
+	}
 	validateTTL(path+".ttl", r.TTL, errs)
 	r.Match.validate(path+".match", errs)
 }
@@ -227,7 +243,7 @@ func isNameGlob(s string) bool { return s != "" && !strings.ContainsAny(s, " \t/
 // empty reports whether it matches everything.
 func (t Match) empty() bool {
 	all := func(list []string) bool { return len(list) == 0 || slices.Contains(list, "*") }
-	return all(t.Hosts) && len(t.Kinds)+len(t.Namespaces)+len(t.IngressClasses)+len(t.GatewayClasses)+
+	return all(t.Hosts) && t.Wildcard == nil && len(t.Kinds)+len(t.Namespaces)+len(t.IngressClasses)+len(t.GatewayClasses)+
 		len(t.Labels)+len(t.Annotations)+len(t.TargetCIDRs) == 0
 }
 

@@ -19,11 +19,14 @@ type outcome struct {
 	ttl    endpoint.TTL
 	share  *Share
 	ready  bool // the rule requires ready endpoints
+
+	evenWithoutAddress, keepIPv6 bool // of the rule
 }
 
 // same reports whether both have the same effect.
 func (o *outcome) same(b *outcome) bool {
-	return o.action == b.action && o.ttl == b.ttl && (o.action != Rewrite || o.answer.equal(b.answer))
+	return o.action == b.action && o.ttl == b.ttl && o.evenWithoutAddress == b.evenWithoutAddress && o.keepIPv6 == b.keepIPv6 &&
+		(o.action != Rewrite || o.answer.equal(b.answer))
 }
 
 // outranks orders rewrites: an override comes before rules, an earlier rule before a later one, then the name of the target decides. A
@@ -50,6 +53,7 @@ type verdict struct {
 	conflict  string       // see Detail.Conflict
 	chosen    string       // see Detail.Chosen
 	failing   string       // see Detail.Failing
+	note      string       // see Detail.Note
 	needReady []claim.Ref  // see Decision.Behind
 }
 
@@ -85,7 +89,10 @@ func (v *view) byRules(req *request, host string, recs []rec, out []outcome) []o
 		if m == no {
 			continue
 		}
-		add(outcome{action: r.action, rank: i, rule: r, answer: r.answer, ttl: r.ttl, share: r.share, ready: r.ready})
+		add(outcome{
+			action: r.action, rank: i, rule: r, answer: r.answer, ttl: r.ttl, share: r.share, ready: r.ready,
+			evenWithoutAddress: r.evenWithoutAddress, keepIPv6: r.keepIPv6,
+		})
 		if m == yes {
 			return out
 		}
@@ -103,7 +110,10 @@ func (v *view) withOverrides(req *request, o outcome) outcome {
 	case req.overrides.keep:
 		return outcome{action: Keep, rank: Override, ttl: o.ttl, share: o.share, ready: o.ready}
 	case req.overrides.answer != nil:
-		return outcome{action: Rewrite, rank: Override, answer: req.overrides.answer, ttl: o.ttl, share: o.share, ready: o.ready}
+		return outcome{
+			action: Rewrite, rank: Override, answer: req.overrides.answer, ttl: o.ttl, share: o.share, ready: o.ready,
+			evenWithoutAddress: o.evenWithoutAddress,
+		}
 	}
 	return o
 }

@@ -2,6 +2,7 @@ package policy
 
 import (
 	"net/netip"
+	"slices"
 	"strings"
 
 	"sigs.k8s.io/external-dns/endpoint"
@@ -62,6 +63,9 @@ func reasonOrDefault(why string) string {
 // kept, and the other one is updated. If the name is a CNAME now, it is kept until all addresses are known.
 func (p *publisher) rewriteToSite(recs []rec, a *answer) error {
 	values, waiting, why := p.site(a)
+	if own := p.ownIPv6(recs); len(own) > 0 {
+		values, waiting = values.withIPv6(own), slices.DeleteFunc(waiting, onlyType(endpoint.RecordTypeAAAA))
+	}
 	if len(waiting) == 0 {
 		p.emitAnswer(recs, values)
 		return nil

@@ -48,7 +48,7 @@ func (p *Provider) adjust(ctx context.Context, in []*endpoint.Endpoint) ([]*endp
 	found := foundObjectsOf(in)
 	endpoints, pending := p.withoutAddress(in, claims, snapshot)
 	facts := p.facts(claims, snapshot)
-	facts.Pending = pending
+	facts.Pending, facts.WithoutAddress = pending, p.hostsWithoutAddress(claims)
 	result, err := p.config.Policy.Adjust(endpoints, facts)
 	if err != nil {
 		return nil, err
@@ -98,7 +98,7 @@ func (p *Provider) adjust(ctx context.Context, in []*endpoint.Endpoint) ([]*endp
 		p.config.Tell(ctx, append(notices, keptNotices...))
 	}
 	if ctx.Err() == nil { // otherwise external-dns does not get the response
-		p.progress.noteAdjust(claims, len(in), outdated, time.Now())
+		p.progress.noteAdjust(claims, len(in)+len(facts.WithoutAddress), outdated, time.Now())
 	}
 	return append(out, kept...), nil
 }
@@ -106,7 +106,7 @@ func (p *Provider) adjust(ctx context.Context, in []*endpoint.Endpoint) ([]*endp
 // facts returns the information that the rules need.
 func (p *Provider) facts(claims claim.Facts, snapshot *zones.Snapshot) policy.Facts {
 	facts := policy.Facts{
-		Claims: claims, Site: p.config.Site, Check: p.config.Check, Ready: p.config.Ready,
+		Claims: claims, Site: p.config.Site, Addresses: p.config.Addresses, Check: p.config.Check, Ready: p.config.Ready,
 		Published: snapshot.Published, NamespaceLabels: p.config.NamespaceLabels,
 		Covers: func(view, name string) bool {
 			_, inside := snapshot.Zoning.ZoneOf(p.views.ByName[view], name)

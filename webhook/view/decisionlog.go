@@ -100,7 +100,7 @@ func (h *hash) addRuling(d *policy.Decision) *hash {
 	h.add(string(d.Action), d.Target)
 	maphash.WriteComparable(&h.Hash, d.Rule)
 	if d.Detail != nil {
-		h.add(d.Detail.Reason, d.Detail.Conflict, d.Detail.Chosen, d.Detail.Failing).add(d.Detail.Ignored...)
+		h.add(d.Detail.Reason, d.Detail.Conflict, d.Detail.Chosen, d.Detail.Failing, d.Detail.Note).add(d.Detail.Ignored...)
 		for _, r := range d.Detail.Refused {
 			h.add(r.Claim.Ref.String(), r.String())
 		}

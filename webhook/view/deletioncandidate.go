@@ -10,6 +10,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/internal/zones"
+	"github.com/spokedns/spokedns/webhook/policy"
 )
 
 // deletionCandidate is an existing record that external-dns owns but does not request. It is all RRsets of a recordKey, whose typ is a
@@ -55,7 +56,7 @@ const (
 
 // findCause returns why external-dns does not request the record, the same as a message, and the object that still requests it, if there is
 // one. facts are nil if the webhook does not watch objects.
-func (d *deletionCandidate) findCause(facts claim.Facts) (why cause, message string, requestedBy claim.Ref) {
+func (d *deletionCandidate) findCause(facts claim.Facts, rules *policy.Policy) (why cause, message string, requestedBy claim.Ref) {
 	switch {
 	case d.excluded:
 		return excludedByRule, "it is not to be published in this view any more", requestedBy
@@ -93,9 +94,14 @@ func (d *deletionCandidate) findCause(facts claim.Facts) (why cause, message str
 			return filteredOut, fmt.Sprintf("%s requests the name, but external-dns does not report the object. Probable cause: %s",
 				c.Ref, cmp.Or(d.filterFlag, "one of its filters")), c.Ref
 		case d.typ != "" || c.OnlyBeside(d.name):
+		case c.LacksAddress(d.name) && rules.FilteredBy(c, d.name) != "":
+			if why != objectIncomplete {
+				why, requestedBy = filteredOut, c.Ref
+				message = fmt.Sprintf("%s requests the name and has no address, but %s excludes it", c.Ref, rules.FilteredBy(c, d.name))
+			}
 		case c.Names(d.name):
 			why, requestedBy = objectIncomplete, c.Ref
-			message = fmt.Sprintf("%s requests the name but has no usable address. Check its status", c.Ref)
+			message = fmt.Sprintf("%s requests the name but has no usable address. %s", c.Ref, adviceWithoutAddress(c))
 		case c.Ref == publishedFor && c.Pending:
 			why, requestedBy = objectIncomplete, c.Ref
 			message = fmt.Sprintf("%s may request the name, and has no address now", c.Ref)
@@ -105,6 +111,19 @@ func (d *deletionCandidate) findCause(facts claim.Facts) (why cause, message str
 		}
 	}
 	return why, cmp.Or(message, "neither external-dns nor a known object requests it"), requestedBy
+}
+
+// adviceWithoutAddress returns what users can do about an object without an address.
+func adviceWithoutAddress(c *claim.Claim) string {
+	switch {
+	case c.Kind == "crd":
+		return "Check its targets"
+	case claim.Source(c.Kind) == "traefik-proxy":
+		return "Traefik's routers never get one: add the annotation target, or rewrite it by a rule with evenWithoutAddress"
+	case c.Pending:
+		return "Check its status, or rewrite it by a rule with evenWithoutAddress"
+	}
+	return "Check its status"
 }
 
 // isCompleteIn reports whether an object requests the record and has its values.

@@ -26,8 +26,8 @@ type Move struct {
 	Choose func(standing []string, ttl time.Duration) []string
 }
 
-// Moves are the changes of a site's IPv4 and IPv6 address.
-type Moves struct{ V4, V6 Move }
+// Moves are the changes of a site's IPv4 and IPv6 address, and of the host name of a target that follows an object.
+type Moves struct{ V4, V6, Host Move }
 
 // of returns the Move for a record type.
 func (m Moves) of(typ string) Move {
@@ -36,6 +36,8 @@ func (m Moves) of(typ string) Move {
 		return m.V4
 	case endpoint.RecordTypeAAAA:
 		return m.V6
+	case endpoint.RecordTypeCNAME:
+		return m.Host
 	}
 	return Move{}
 }

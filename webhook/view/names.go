@@ -335,7 +335,7 @@ func (k *knowledge) stateOfUnrequested(v *zones.View, host string) (s State, why
 	if len(k.decisions) == 0 && k.config.emptiesZones() {
 		candidate.filterFlag = emptyLabelFilter
 	}
-	_, why, _ = candidate.findCause(k.facts)
+	_, why, _ = candidate.findCause(k.facts, k.config.Policy)
 	switch {
 	case len(existing) == 0:
 		return Unasked, why

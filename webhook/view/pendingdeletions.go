@@ -152,7 +152,7 @@ func (p *Provider) reviewDeletions(
 			d.excluded = d.excluded || !known && stored.requests(d.recordKey)
 		}
 		r := pendingDeletion{since: now, requestHints: d.requestHints, object: d.object, owner: d.owner}
-		r.cause, r.reason, r.requestedBy = d.findCause(facts)
+		r.cause, r.reason, r.requestedBy = d.findCause(facts, p.config.Policy)
 		if known && before.cause == r.cause {
 			r.since, r.blockedShare, r.logged = before.since, before.blockedShare, before.logged
 		}

@@ -77,6 +77,8 @@ type Config struct {
 	Tell func(ctx context.Context, notices []Notice)
 	// Site returns the site's public addresses for a target of kind wanIP; nil: they are unknown.
 	Site func(target string) policy.Site
+	// Addresses is a field of policy.Facts.
+	Addresses func(target string) policy.ObjectAddresses
 	// Moves returns the changes of a site's addresses, for FailOver.
 	Moves func(target string) Moves
 	// Check and Ready are fields of policy.Facts.

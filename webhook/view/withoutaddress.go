@@ -12,11 +12,11 @@ import (
 )
 
 // claimsWithoutAddress returns the claims that wait for an address from their load balancer or Gateway, by the names that they request.
-func claimsWithoutAddress(facts claim.Facts) map[string]*claim.Claim {
+func (p *Provider) claimsWithoutAddress(facts claim.Facts) map[string]*claim.Claim {
 	names := map[string]*claim.Claim{}
 	for c := range claim.Pending(facts) {
 		for _, host := range c.Hosts {
-			if other := names[host]; c.Awaits(host) && (other == nil || c.Compare(other.Ref) < 0) {
+			if other := names[host]; c.Awaits(host) && p.config.Policy.FilteredBy(c, host) == "" && (other == nil || c.Compare(other.Ref) < 0) {
 				names[host] = c
 			}
 		}
@@ -24,12 +24,25 @@ func claimsWithoutAddress(facts claim.Facts) map[string]*claim.Claim {
 	return names
 }
 
+// hostsWithoutAddress returns policy.Facts.WithoutAddress.
+func (p *Provider) hostsWithoutAddress(facts claim.Facts) (hosts []string) {
+	for c := range claim.Pending(facts) {
+		for _, host := range c.WithoutAddress {
+			if p.config.Policy.FilteredBy(c, host) == "" {
+				hosts = append(hosts, host)
+			}
+		}
+	}
+	slices.Sort(hosts)
+	return slices.Compact(hosts)
+}
+
 // withoutAddress adds the existing records of objects that have no address now, which external-dns does not report. So a name with the address
 // of a target is kept while a controller is upgraded or a load balancer is replaced. The function is policy.Facts.Pending.
 func (p *Provider) withoutAddress(
 	in []*endpoint.Endpoint, facts claim.Facts, snapshot *zones.Snapshot,
 ) ([]*endpoint.Endpoint, func(string) (string, bool)) {
-	names := claimsWithoutAddress(facts)
+	names := p.claimsWithoutAddress(facts)
 	if len(names) == 0 || p.config.emptiesZones() {
 		return in, nil
 	}

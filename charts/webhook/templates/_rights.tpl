@@ -103,6 +103,8 @@ annotations if it is not one of external-dns's defaults. */ -}}
 {{- $kinds = append $kinds (trimPrefix "istio-" .) -}}
 {{- else if eq . "traefik-proxy" -}}
 {{- $kinds = concat $kinds (list "ingressroute" "ingressroutetcp" "ingressrouteudp") -}}
+{{- else if and (has . (list "openshift-route" "contour-httpproxy")) (include "webhook.includesWithoutAddress" $) -}}
+{{- $kinds = append $kinds (splitList "-" . | last) -}}
 {{- end -}}
 {{- end -}}
 {{- $told := dict "kinds" $kinds -}}
@@ -110,6 +112,32 @@ annotations if it is not one of external-dns's defaults. */ -}}
 {{- $_ := set $told "annotationPrefix" .Values.externalDNS.annotationPrefix -}}
 {{- end -}}
 {{- toJson $told -}}
+{{- end }}
+
+{{- /* "true" if a rule publishes objects that have no address. */ -}}
+{{- define "webhook.includesWithoutAddress" -}}
+{{- range (.Values.config).views -}}
+{{- range .rules -}}
+{{- if .evenWithoutAddress -}}true{{- end -}}
+{{- end -}}
+{{- end -}}
+{{- end }}
+
+{{- /* The webhook's section externalDNSFilters, as JSON. */ -}}
+{{- define "webhook.filters" -}}
+{{- $flags := .Values.externalDNS -}}
+{{- range $flags.extraArgs -}}
+{{- if regexMatch "^--(source|namespace|ingress-class|(label|annotation|service-type)-filter|gateway-(name|namespace|label-filter|listener-sets))(=|$)" . -}}
+{{- fail (printf "externalDNS.extraArgs: %q: must be set by its own value below externalDNS, so that it also applies to rules with evenWithoutAddress" .) -}}
+{{- end -}}
+{{- end -}}
+{{- $filters := dict -}}
+{{- range $name, $value := dict "sources" $flags.sources "labelFilter" $flags.labelFilter "annotationFilter" $flags.annotationFilter
+  "ingressClasses" $flags.ingressClasses "serviceTypes" $flags.serviceTypes "gatewayName" $flags.gateway.name
+  "gatewayNamespace" $flags.gateway.namespace "gatewayLabelFilter" $flags.gateway.labelFilter "listenerSets" $flags.gateway.listenerSets -}}
+{{- if $value -}}{{- $_ := set $filters $name $value -}}{{- end -}}
+{{- end -}}
+{{- toJson $filters -}}
 {{- end }}
 
 {{- /* "true" if a view gets zones from DNSZones. */ -}}

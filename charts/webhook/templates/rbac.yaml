@@ -118,12 +118,19 @@ roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ $name }}-eve
 subjects:
   - {{ $subject }}
 {{- range $target, $settings := .Values.config.targets }}
+{{- $read := dict }}
 {{- /* wanIP: {} is a target, too. */}}
 {{- if hasKey ($settings | default dict) "wanIP" }}
-{{- $wanIP := $settings.wanIP | default dict }}
-{{- $namespace := $wanIP.namespace | default $.Release.Namespace }}
+{{- $read = dict "group" "" "resource" "configmaps" "name" (($settings.wanIP).name | default "spokedns-wan-ip") "namespace" ($settings.wanIP).namespace }}
+{{- else if ($settings).service }}
+{{- $read = merge (dict "group" "" "resource" "services") $settings.service }}
+{{- else if ($settings).gateway }}
+{{- $read = merge (dict "group" "gateway.networking.k8s.io" "resource" "gateways") $settings.gateway }}
+{{- end }}
+{{- if $read }}
+{{- $namespace := $read.namespace | default $.Release.Namespace }}
 ---
-# The site's addresses: target {{ $target }}.
+# The addresses of target {{ $target }}.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -132,9 +139,9 @@ metadata:
   labels:
     {{- include "webhook.labels" $ | nindent 4 }}
 rules:
-  - apiGroups: [""]
-    resources: [configmaps]
-    resourceNames: [{{ $wanIP.name | default "spokedns-wan-ip" }}]
+  - apiGroups: [{{ $read.group | quote }}]
+    resources: [{{ $read.resource }}]
+    resourceNames: [{{ $read.name | toYaml }}]
     verbs: [get, list, watch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1

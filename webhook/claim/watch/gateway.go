@@ -16,6 +16,7 @@ const gatewayGroup = "gateway.networking.k8s.io"
 // gateway is a Gateway of the Gateway API.
 type gateway struct {
 	class     string
+	labels    map[string]string
 	addresses []string // in its status
 	override  []string // in its target annotation
 	listeners []listener
@@ -86,9 +87,11 @@ type conditions []struct {
 	Status string `json:"status"`
 }
 
-func (c conditions) accepted() bool {
+func (c conditions) accepted() bool { return c.isTrue("Accepted") }
+
+func (c conditions) isTrue(typ string) bool {
 	for _, condition := range c {
-		if condition.Type == "Accepted" {
+		if condition.Type == typ {
 			return condition.Status == "True"
 		}
 	}
@@ -114,6 +117,7 @@ type gatewayStatus struct {
 func readGateway(r *reader, m *meta, spec *gatewaySpec, status *gatewayStatus) object {
 	g := &gateway{
 		class:    intern(spec.GatewayClassName),
+		labels:   r.base("", m).Labels,
 		override: r.targetAnnotation(m),
 		from:     intern(cmp.Or(spec.AllowedListeners.Namespaces.From, "None")),
 	}
@@ -179,6 +183,7 @@ type attachment struct {
 	namespace string // of the Gateway or ListenerSet, for listeners that allow Routes from the "Same" namespace
 	listeners []listener
 	targets   []string
+	gateway   claim.Gateway
 }
 
 // attach finds a Route's parent. If the parent is unknown, because an object cannot be read or has not been read yet, it returns the
@@ -189,7 +194,10 @@ func (s *store) attach(p parent) (a *attachment, why string) {
 		if g == nil {
 			return nil, why
 		}
-		return &attachment{g.class, p.namespace, g.listeners, firstNonNil(g.override, g.addresses)}, ""
+		return &attachment{
+			class: g.class, namespace: p.namespace, listeners: g.listeners, targets: firstNonNil(g.override, g.addresses),
+			gateway: claim.Gateway{Namespace: p.namespace, Name: p.name, Labels: g.labels},
+		}, ""
 	}
 	set, ok := s.objects[p.resource][p.key].(*listenerSet)
 	if !ok {
@@ -199,7 +207,10 @@ func (s *store) attach(p parent) (a *attachment, why string) {
 	if g == nil {
 		return nil, why
 	}
-	a = &attachment{class: g.class, namespace: p.namespace, targets: firstNonNil(set.override, g.override, g.addresses)}
+	a = &attachment{
+		class: g.class, namespace: p.namespace, targets: firstNonNil(set.override, g.override, g.addresses),
+		gateway: claim.Gateway{Namespace: set.gateway.namespace, Name: set.gateway.name, Labels: g.labels, ListenerSet: true},
+	}
 	if set.accepted && g.allows(set.gateway.namespace, p.namespace) {
 		a.listeners = set.listeners
 	}

@@ -75,6 +75,7 @@ func readIngress(r *reader, m *meta, spec *ingressSpec, status *loadBalancer) ob
 		}
 		c.Hosts = hosts(append(defined, annotated...)...)
 		c.Pending = c.Targets == nil
+		r.setWithoutAddress(c)
 		r.setIngressServices(c, spec)
 	}
 	c.IngressClass = intern(cmp.Or(spec.IngressClassName, m.Annotations[ingressClassAnnotation]))

@@ -13,6 +13,7 @@ type istioGateway struct {
 	servers  []string     // hosts as in the object, "namespace/host"
 	ingress  key          // the Ingress whose addresses are published; zero: the addresses of the selected pods' Services
 	selector map[string]string
+	reader   *reader
 }
 
 type istioGatewaySpec struct {
@@ -23,7 +24,7 @@ type istioGatewaySpec struct {
 }
 
 func readIstioGateway(r *reader, m *meta, spec *istioGatewaySpec, _ *ignoredPart) object {
-	g := &istioGateway{base: r.base("gateway", m), selector: spec.Selector}
+	g := &istioGateway{base: r.base("gateway", m), selector: spec.Selector, reader: r}
 	g.base.Targets = r.targetAnnotation(m)
 	if v, _ := r.annotation(m, "ingress"); v != "" {
 		g.ingress = reference(v, m.Namespace)
@@ -41,6 +42,7 @@ func (g *istioGateway) claim(s *store) *claim.Claim {
 	c := *g.base
 	c.Targets = g.targets(s)
 	c.Pending = c.Targets == nil
+	g.reader.setWithoutAddress(&c)
 	return &c
 }
 
@@ -60,6 +62,7 @@ type virtualService struct {
 	hosts    []string     // as in the object, because Istio compares them unchanged
 	gateways []key
 	exportTo []string
+	reader   *reader
 }
 
 type virtualServiceSpec struct {
@@ -69,7 +72,7 @@ type virtualServiceSpec struct {
 }
 
 func readVirtualService(r *reader, m *meta, spec *virtualServiceSpec, _ *ignoredPart) object {
-	v := &virtualService{base: r.base("virtualservice", m), exportTo: spec.ExportTo}
+	v := &virtualService{base: r.base("virtualservice", m), exportTo: spec.ExportTo, reader: r}
 	v.base.Targets = r.targetAnnotation(m)
 	if !r.ignored(m) {
 		v.hosts = append(withoutNamespaces(spec.Hosts), r.hostnames(m, "hostname")...)
@@ -89,6 +92,7 @@ func (v *virtualService) claim(s *store) *claim.Claim {
 		return &c
 	}
 	perHost, pending := make(map[string][]string, len(v.hosts)), false
+	served := map[string]bool{}
 	for _, written := range v.hosts {
 		h, ok := host(written)
 		if !ok {
@@ -99,12 +103,15 @@ func (v *virtualService) claim(s *store) *claim.Claim {
 			if g, ok := s.objects[istioGateways][k].(*istioGateway); ok && v.bound(g, written) {
 				addresses := g.targets(s)
 				published, pending = merge(published, addresses), pending || len(addresses) == 0
+				served[h] = true
 			}
 		}
 		perHost[h] = published
 	}
 	setTargets(&c, perHost)
 	c.Pending = pending
+	v.reader.setWithoutAddress(&c)
+	c.WithoutAddress = slices.DeleteFunc(slices.Clone(c.WithoutAddress), func(host string) bool { return !served[host] })
 	if why := s.unknown(istioGateways); why != "" && len(v.gateways) > 0 {
 		c.Unknown = "gateway " + v.gateways[0].String() + ": " + why
 	}

@@ -21,6 +21,8 @@ type Keep struct {
 	Annotation func(key string) bool
 	// Services enables Claim.Services.
 	Services bool
+	// WithoutAddress enables Claim.WithoutAddress and Claim.HostGateways.
+	WithoutAddress bool
 }
 
 // reader converts API objects to what the store keeps of them.
@@ -191,6 +193,17 @@ func setTargets(c *claim.Claim, perHost map[string][]string) {
 	slices.Sort(c.Hosts)
 	if differ {
 		c.HostTargets = perHost
+	}
+}
+
+// setWithoutAddress sets WithoutAddress to the hosts for which a claim waits for an address.
+func (r *reader) setWithoutAddress(c *claim.Claim) {
+	switch {
+	case !r.keep.WithoutAddress || !c.Pending:
+	case c.HostTargets == nil:
+		c.WithoutAddress = c.Hosts
+	default:
+		c.WithoutAddress = slices.DeleteFunc(slices.Clone(c.Hosts), func(host string) bool { return !c.Awaits(host) })
 	}
 }
 

@@ -91,6 +91,8 @@ func resources() []*resource {
 			kind: "ingressrouteudp", group: traefik, versions: []string{"v1alpha1"}, plural: "ingressrouteudps",
 			read: decoder(readIngressRoute("ingressrouteudp")),
 		},
+		{kind: "route", group: "route.openshift.io", versions: []string{"v1"}, plural: "routes", read: decoder(readOpenShiftRoute)},
+		{kind: "httpproxy", group: "projectcontour.io", versions: []string{"v1"}, plural: "httpproxies", read: decoder(readHTTPProxy)},
 	}
 	var routes []string
 	for _, p := range routeProtocols() {

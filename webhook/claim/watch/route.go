@@ -30,6 +30,7 @@ type route struct {
 	protocols []string
 	hosts     []string // the requested hosts; "" stands for the host of the listener
 	parents   []parent
+	reader    *reader
 }
 
 // parent is a reference to a Gateway or ListenerSet.
@@ -103,7 +104,7 @@ type routeStatus struct {
 }
 
 func (p routeProtocol) read(r *reader, m *meta, spec *routeSpec, status *routeStatus) object {
-	out := &route{base: r.base(p.kind, m), protocols: p.protocols}
+	out := &route{base: r.base(p.kind, m), protocols: p.protocols, reader: r}
 	if !r.ignored(m) {
 		out.hosts = r.routeHosts(m, spec.Hostnames)
 	}
@@ -157,13 +158,23 @@ func (r *route) claim(s *store) *claim.Claim {
 		if !slices.Contains(c.GatewayClasses, a.class) {
 			c.GatewayClasses = append(c.GatewayClasses, a.class)
 		}
-		if p.accepted {
-			r.addHosts(s, p, a, perHost, classes)
+		if !p.accepted {
+			continue
+		}
+		for _, host := range r.servedHosts(s, p, a) {
+			perHost[host], classes[host] = merge(perHost[host], a.targets), merge(classes[host], []string{a.class})
+			if r.reader.keep.WithoutAddress && len(a.targets) == 0 {
+				if c.HostGateways == nil {
+					c.HostGateways = map[string][]claim.Gateway{}
+				}
+				c.HostGateways[host] = append(c.HostGateways[host], a.gateway)
+			}
 		}
 	}
 	slices.Sort(c.GatewayClasses)
 	setTargets(&c, perHost)
 	c.Pending, c.Unserved = anyWithoutTargets(perHost), r.unserved(&c)
+	r.reader.setWithoutAddress(&c)
 	for _, hostClasses := range classes {
 		if !slices.Equal(hostClasses, c.GatewayClasses) {
 			c.HostClasses = classes
@@ -191,19 +202,19 @@ func (r *route) unserved(c *claim.Claim) (names []string) {
 	return slices.Clip(slices.Compact(names))
 }
 
-// addHosts adds the hosts that the Route serves through one parent, with the addresses and the class of the parent.
-func (r *route) addHosts(s *store, p parent, a *attachment, perHost, classes map[string][]string) {
+// servedHosts returns the hosts that the Route serves through one parent.
+func (r *route) servedHosts(s *store, p parent, a *attachment) (hosts []string) {
 	for _, l := range a.listeners {
 		if p.section != "" && p.section != l.name || p.port != 0 && p.port != l.port || !r.allowed(s, &l, a.namespace) {
 			continue
 		}
 		for _, wanted := range r.hosts {
 			if shared, ok := overlap(l.hostname, wanted); ok {
-				perHost[shared] = merge(perHost[shared], a.targets)
-				classes[shared] = merge(classes[shared], []string{a.class})
+				hosts = append(hosts, shared)
 			}
 		}
 	}
+	return hosts
 }
 
 // allowed reports whether the listener allows the Route.

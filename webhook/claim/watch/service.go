@@ -65,6 +65,7 @@ func readService(r *reader, m *meta, spec *serviceSpec, status *loadBalancer) ob
 		}
 		if len(perHost) > 0 {
 			setTargets(c, perHost)
+			r.setWithoutAddress(c)
 		}
 	}
 	if len(external) == 0 {

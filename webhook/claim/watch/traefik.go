@@ -24,7 +24,9 @@ func readIngressRoute(kind string) func(*reader, *meta, *ingressRouteSpec, *igno
 				names, backends = append(names, matchedHosts(route.Match)...), append(backends, route.Services...)
 			}
 			r.setServices(c, backends)
-			c.Hosts = hosts(names...)
+			if c.Hosts = hosts(names...); c.Targets == nil && r.keep.WithoutAddress {
+				c.WithoutAddress = c.Hosts
+			}
 		}
 		return standalone{c}
 	}

@@ -23,7 +23,7 @@ type Config struct {
 	Client *rest.Config
 	Logger *slog.Logger
 	Keep   Keep
-	// Kinds are the kinds of claims to watch. The resources on which they depend are watched, too. nil means all.
+	// Kinds are the kinds of claims to watch. The resources on which they depend are watched, too. nil means all of claim.Kinds.
 	Kinds []string
 	// Namespaces enables watching the labels of namespaces even if no claim depends on them.
 	Namespaces bool
@@ -65,7 +65,10 @@ func New(cfg Config) (*Watcher, error) {
 	if err != nil {
 		return nil, err
 	}
-	known := resources()
+	// An optional kind that is not watched has no state, so that its names are not held.
+	known := slices.DeleteFunc(resources(), func(r *resource) bool {
+		return slices.Contains(claim.OptionalKinds(), r.kind) && !slices.Contains(cfg.Kinds, r.kind)
+	})
 	w := &Watcher{
 		api: api, log: cfg.Logger, prefix: cfg.AnnotationPrefix, poll: cfg.Poll,
 		all: resourcesFor(known, cfg.Kinds, cfg.Namespaces), missing: newNotFoundCache(), feeds: map[string]*runningFeed{},

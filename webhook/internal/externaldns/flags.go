@@ -7,6 +7,8 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	upstream "sigs.k8s.io/external-dns/pkg/apis/externaldns"
 	"sigs.k8s.io/external-dns/source/types"
+
+	"github.com/spokedns/spokedns/webhook/claim"
 )
 
 // AlphaPrefix is the prefix of external-dns's annotations before v0.22.
@@ -14,24 +16,9 @@ const AlphaPrefix = "external-dns.alpha.kubernetes.io/"
 
 // Sources returns the sources that publish names for objects of the kinds. The kinds are those in the "resource" label of external-dns.
 func Sources(kinds []string) []string {
-	sourceOf := map[string]string{
-		"ingress":         types.Ingress,
-		"service":         types.Service,
-		"crd":             types.CRD,
-		"httproute":       types.GatewayHttpRoute,
-		"grpcroute":       types.GatewayGrpcRoute,
-		"tlsroute":        types.GatewayTlsRoute,
-		"tcproute":        types.GatewayTcpRoute,
-		"udproute":        types.GatewayUdpRoute,
-		"gateway":         types.IstioGateway,
-		"virtualservice":  types.IstioVirtualService,
-		"ingressroute":    types.TraefikProxy,
-		"ingressroutetcp": types.TraefikProxy,
-		"ingressrouteudp": types.TraefikProxy,
-	}
 	var sources []string
 	for _, kind := range kinds {
-		if source, ok := sourceOf[kind]; ok && !slices.Contains(sources, source) {
+		if source := claim.Source(kind); source != "" && !slices.Contains(sources, source) {
 			sources = append(sources, source)
 		}
 	}
@@ -78,14 +65,15 @@ func HasFlag(args []string, name string) bool {
 
 // FlagValue returns the value of a flag in the arguments. If the flag is repeated, it returns the last value.
 func FlagValue(args []string, name string) (value string, given bool) {
-	all := flagValues(args, name)
+	all := FlagValues(args, name)
 	if len(all) == 0 {
 		return "", false
 	}
 	return all[len(all)-1], true
 }
 
-func flagValues(args []string, name string) (all []string) {
+// FlagValues returns all values of a flag in the arguments.
+func FlagValues(args []string, name string) (all []string) {
 	for _, f := range splitFlags(args) {
 		if f.name == name {
 			_, value, _ := strings.Cut(strings.Join(f.args, "="), "=")

@@ -22,7 +22,7 @@ func parseNewerFlags(args []string, release string) (rest []string, newer newerF
 	if v, err := version.ParseGeneric(release); err == nil && v.LessThan(version.MajorMinor(0, 24)) {
 		return args, newerFlags{}
 	}
-	newer.targets = endpoint.NewTargetNetFilterWithExclusions(flagValues(args, nets), flagValues(args, excluded))
+	newer.targets = endpoint.NewTargetNetFilterWithExclusions(FlagValues(args, nets), FlagValues(args, excluded))
 	rest = withoutFlags(args, nets, excluded)
 	if namespaces := Namespaces(args); len(namespaces) > 1 {
 		newer.namespaces = namespaces
@@ -33,7 +33,7 @@ func parseNewerFlags(args []string, release string) (rest []string, newer newerF
 
 // Namespaces returns the namespaces that external-dns reads, or nil if it reads all.
 func Namespaces(args []string) (all []string) {
-	for _, list := range flagValues(args, "namespace") {
+	for _, list := range FlagValues(args, "namespace") {
 		all = append(all, strings.Split(list, ",")...)
 	}
 	if slices.Contains(all, "") {

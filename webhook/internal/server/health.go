@@ -17,7 +17,7 @@ func (s *Server) updateHealthChecks(f *config.File) error {
 	if s.copies != nil {
 		return nil
 	}
-	if err := s.targets.Use(s.background, f.Targets); err != nil {
+	if err := s.targets.Use(s.background, s.withCurrentAddresses(f.Targets)); err != nil {
 		return err
 	}
 	needed, running := f.Policy().Readies(), s.stopReadyServices != nil
@@ -66,6 +66,9 @@ func (s *Server) endpointsUnknown() string {
 
 // addressMoves implements Moves of view.Config.
 func (s *Server) addressMoves(target string) view.Moves {
+	if s.objectTargets.Has(target) {
+		return s.objectMoves(target)
+	}
 	if !s.targets.Has(target) {
 		return s.sites.moves(target)
 	}

@@ -65,14 +65,17 @@ func (s *Server) useLocked(ctx context.Context, f *config.File, reopen bool) err
 		s.restore(p, backends, s.restored)
 	}
 	if err == nil {
-		err = errors.Join(s.sites.update(s.background, targets), s.updateHealthChecks(f))
+		err = errors.Join(s.sites.update(s.background, targets), s.objectTargets.Use(s.background, f.Targets), s.updateHealthChecks(f))
 	}
 	if err != nil {
 		backendkind.Close(backends, s.backends, s.log)
 		return err
 	}
 	if s.watcher != nil && (previous == nil || readsOtherFields(previous, f)) {
-		s.watcher.SetKeep(watch.Keep{Label: rules.ReadsLabel, Annotation: rules.ReadsAnnotation, Services: f.Policy().Readies()})
+		s.watcher.SetKeep(watch.Keep{
+			Label: rules.ReadsLabel, Annotation: rules.ReadsAnnotation, Services: f.Policy().Readies(),
+			WithoutAddress: rules.IncludesWithoutAddress(),
+		})
 	}
 	s.logLevel.Set(f.Log.SlogLevel())
 	s.retire(s.Current().Replace(p), s.backends, backends)

@@ -8,6 +8,7 @@ import (
 	"io"
 	"log/slog"
 	"net/http"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -22,6 +23,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/extdns"
 	"github.com/spokedns/spokedns/webhook/internal/backendkind"
 	"github.com/spokedns/spokedns/webhook/internal/commandline"
+	"github.com/spokedns/spokedns/webhook/internal/objecttarget"
 	"github.com/spokedns/spokedns/webhook/internal/probe"
 	"github.com/spokedns/spokedns/webhook/internal/ready"
 	"github.com/spokedns/spokedns/webhook/ownership"
@@ -33,26 +35,28 @@ import (
 
 // Server is the running webhook. It keeps everything that survives a change of the configuration.
 type Server struct {
-	invocation       *commandline.Invocation
-	log              *slog.Logger
-	logLevel         *slog.LevelVar
-	registry         *prometheus.Registry
-	metrics          *view.Metrics
-	cluster          *rest.Config   // nil: objects are not watched
-	watcher          *watch.Watcher // nil if cluster is
-	objectEvents     *objectEvents  // nil in a simulation, and if cluster is
-	sites            *sites
-	targets          *probe.Targets
-	readyServices    atomic.Pointer[ready.Services] // nil: no rule has ready: true
-	readinessChanged chan struct{}                  // has an element after a Service has become ready, or is no longer
-	background       context.Context                // for work that continues after a call; it ends with the program
-	opener           backendkind.Opener
-	copies           *zoneCopies // of a simulation; nil: the zones themselves are changed
-	views            atomic.Pointer[view.Switch]
-	file             atomic.Pointer[config.File] // the configuration in use; nil before the first
-	leadership       leadership
-	state            stateStore
-	readyz           readyzHandler
+	invocation          *commandline.Invocation
+	log                 *slog.Logger
+	logLevel            *slog.LevelVar
+	registry            *prometheus.Registry
+	metrics             *view.Metrics
+	cluster             *rest.Config   // nil: objects are not watched
+	watcher             *watch.Watcher // nil if cluster is
+	objectEvents        *objectEvents  // nil in a simulation, and if cluster is
+	sites               *sites
+	targets             *probe.Targets
+	objectTargets       *objecttarget.Targets
+	readyServices       atomic.Pointer[ready.Services] // nil: no rule has ready: true
+	readinessChanged    chan struct{}                  // has an element after a Service has become ready, or is no longer
+	objectTargetChanged chan struct{}                  // has an element after the object of a target has got new addresses
+	background          context.Context                // for work that continues after a call; it ends with the program
+	opener              backendkind.Opener
+	copies              *zoneCopies // of a simulation; nil: the zones themselves are changed
+	views               atomic.Pointer[view.Switch]
+	file                atomic.Pointer[config.File] // the configuration in use; nil before the first
+	leadership          leadership
+	state               stateStore
+	readyz              readyzHandler
 
 	mu                sync.Mutex         // held while a configuration is applied
 	stopReadyServices context.CancelFunc // nil if readyServices is
@@ -87,15 +91,17 @@ const defaultMemoryLimit = 256 << 20
 func New(in *commandline.Invocation, f *config.File, api *rest.Config, log *slog.Logger, level *slog.LevelVar) (*Server, error) {
 	registry := prometheus.NewRegistry()
 	s := &Server{
-		invocation:       in,
-		log:              log,
-		logLevel:         level,
-		registry:         registry,
-		metrics:          view.NewMetrics(registry),
-		cluster:          api,
-		sites:            newSites(api, log),
-		readinessChanged: make(chan struct{}, 1),
+		invocation:          in,
+		log:                 log,
+		logLevel:            level,
+		registry:            registry,
+		metrics:             view.NewMetrics(registry),
+		cluster:             api,
+		sites:               newSites(api, log),
+		readinessChanged:    make(chan struct{}, 1),
+		objectTargetChanged: make(chan struct{}, 1),
 	}
+	s.objectTargets = objecttarget.New(api, log, s.signalObjectTarget)
 	s.views.Store(new(view.Switch))
 	s.targets = probe.New(log, s.sites.signal)
 	registry.MustRegister(
@@ -115,7 +121,7 @@ func New(in *commandline.Invocation, f *config.File, api *rest.Config, log *slog
 	s.watcher, err = watch.New(watch.Config{
 		Client:           api,
 		Logger:           log,
-		Kinds:            f.Kubernetes.Watched(),
+		Kinds:            f.WatchedKinds(),
 		Namespaces:       f.Names.ReadsLabels(),
 		AnnotationPrefix: f.Kubernetes.AnnotationPrefix,
 	})
@@ -178,6 +184,7 @@ func (s *Server) startBackgroundWork(ctx context.Context, content []byte) {
 	if s.watcher != nil {
 		go func() { _ = s.watcher.Run(ctx) }() // it returns no error when ctx ends
 		go s.publishNewAddresses(ctx)
+		go s.followObjectTargets(ctx)
 	}
 	go s.failOver(ctx)
 	go s.checkServers(ctx)
@@ -224,6 +231,7 @@ func (s *Server) newProvider(f *config.File, rules *policy.Policy, backends []ba
 		Policy:         rules,
 		Found:          found,
 		Site:           s.sites.site,
+		Addresses:      s.objectTargets.Addresses,
 		Check:          s.targets.Health,
 		Registry:       ownership.New(f.ExternalDNS),
 		MaxDeleteShare: f.Rails.MaxDeleteShare,
@@ -314,7 +322,8 @@ func (s *Server) Ready(ctx context.Context) (notes []string, err error) {
 	if s.watcher != nil {
 		errs = append(errs, s.watcher.Synced())
 	}
-	notes = append(p.Notes(), s.targets.Notes()...)
+	outdated, unread := s.objectTargets.Status()
+	notes, errs = slices.Concat(p.Notes(), s.targets.Notes(), outdated), append(errs, unread)
 	if unknown := s.endpointsUnknown(); unknown != "" {
 		notes = append(notes, unknown)
 	}

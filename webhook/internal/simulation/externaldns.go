@@ -75,13 +75,24 @@ func (s *Settings) withFlags(f *config.File) *config.File {
 		"registry": &copied.ExternalDNS.Registry, "txt-owner-id": &copied.ExternalDNS.TXTOwnerID, "namespace": &copied.ExternalDNS.Namespace,
 		"txt-prefix": &copied.ExternalDNS.TXTPrefix, "txt-suffix": &copied.ExternalDNS.TXTSuffix,
 		"txt-wildcard-replacement": &copied.ExternalDNS.TXTWildcardReplacement,
+		"label-filter":             &copied.Filters.LabelFilter, "annotation-filter": &copied.Filters.AnnotationFilter,
+		"gateway-name": &copied.Filters.GatewayName, "gateway-namespace": &copied.Filters.GatewayNamespace,
+		"gateway-label-filter": &copied.Filters.GatewayLabelFilter,
 	} {
 		if value, given := externaldns.FlagValue(s.Flags, name); given {
 			*setting = value
 		}
 	}
-	if len(externaldns.Namespaces(s.Flags)) > 1 {
-		copied.ExternalDNS.Namespace = ""
+	for name, setting := range map[string]*[]string{
+		"source": &copied.Filters.Sources, "ingress-class": &copied.Filters.IngressClasses, "service-type-filter": &copied.Filters.ServiceTypes,
+	} {
+		if values := externaldns.FlagValues(s.Flags, name); len(values) > 0 {
+			*setting = values
+		}
+	}
+	copied.Filters.ListenerSets = copied.Filters.ListenerSets || slices.Contains(s.Flags, "--gateway-listener-sets")
+	if namespaces := externaldns.Namespaces(s.Flags); len(namespaces) > 1 {
+		copied.ExternalDNS.Namespace, copied.Filters.Namespaces = "", namespaces
 	}
 	return &copied
 }

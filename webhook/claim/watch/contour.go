@@ -1,0 +1,42 @@
+package watch
+
+type httpProxySpec struct {
+	VirtualHost struct {
+		FQDN string `json:"fqdn"`
+	} `json:"virtualhost"`
+	Includes []ignoredPart `json:"includes"`
+	Routes   []struct {
+		Services []httpProxyService `json:"services"`
+	} `json:"routes"`
+	TCPProxy struct {
+		Services []httpProxyService `json:"services"`
+	} `json:"tcpproxy"`
+}
+
+type httpProxyService struct {
+	Name string `json:"name"`
+}
+
+// readHTTPProxy reads an HTTPProxy of Contour. Its hosts are its virtual host and those in the hostname annotation.
+func readHTTPProxy(r *reader, m *meta, spec *httpProxySpec, status *loadBalancer) object {
+	c := r.base("httpproxy", m)
+	c.Targets = firstNonNil(r.targetAnnotation(m), status.targets())
+	if r.ignored(m) {
+		return standalone{c}
+	}
+	c.Hosts, c.Pending = hosts(append(r.hostnames(m, "hostname"), spec.VirtualHost.FQDN)...), c.Targets == nil
+	r.setWithoutAddress(c)
+	if len(spec.Includes) > 0 {
+		return standalone{c} // the Services of included HTTPProxies are unknown
+	}
+	services := spec.TCPProxy.Services
+	for _, route := range spec.Routes {
+		services = append(services, route.Services...)
+	}
+	var backends []serviceRef
+	for _, s := range services {
+		backends = append(backends, serviceRef{Name: s.Name})
+	}
+	r.setServices(c, backends)
+	return standalone{c}
+}

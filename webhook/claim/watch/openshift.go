@@ -1,0 +1,42 @@
+package watch
+
+import "slices"
+
+type openShiftRouteSpec struct {
+	Host              string       `json:"host"`
+	To                serviceRef   `json:"to"`
+	AlternateBackends []serviceRef `json:"alternateBackends"`
+}
+
+type openShiftRouteStatus struct {
+	Ingress []struct {
+		Host                    string     `json:"host"`
+		RouterCanonicalHostname string     `json:"routerCanonicalHostname"`
+		Conditions              conditions `json:"conditions"`
+	} `json:"ingress"`
+}
+
+// readOpenShiftRoute reads a Route of OpenShift. Its hosts are those that a router has admitted, and those in the hostname annotation. Its
+// target is the host name of the first such router that has one.
+func readOpenShiftRoute(r *reader, m *meta, spec *openShiftRouteSpec, status *openShiftRouteStatus) object {
+	c := r.base("route", m)
+	c.Targets = r.targetAnnotation(m)
+	if r.ignored(m) {
+		return standalone{c}
+	}
+	var admitted []string
+	for _, router := range status.Ingress {
+		if router.Conditions.isTrue("Admitted") {
+			admitted = append(admitted, router.Host)
+			c.Targets = firstNonNil(c.Targets, targets(router.RouterCanonicalHostname))
+		}
+	}
+	r.setServices(c, slices.Concat([]serviceRef{spec.To}, spec.AlternateBackends))
+	c.Hosts = hosts(append(r.hostnames(m, "hostname"), admitted...)...)
+	if len(admitted) == 0 {
+		c.Unserved = slices.DeleteFunc(hosts(spec.Host), c.Names)
+	}
+	c.Pending = c.Targets == nil && len(admitted) > 0
+	r.setWithoutAddress(c)
+	return standalone{c}
+}

@@ -1,0 +1,92 @@
+package server
+
+import (
+	"context"
+	"maps"
+	"net/netip"
+	"slices"
+	"time"
+
+	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/view"
+)
+
+// signalObjectTarget reports that the object of a target has new addresses.
+func (s *Server) signalObjectTarget() {
+	select {
+	case s.objectTargetChanged <- struct{}{}:
+	default: // the last signal has not been received yet
+	}
+}
+
+// followObjectTargets publishes the new addresses of the objects that targets follow, until ctx ends.
+func (s *Server) followObjectTargets(ctx context.Context) {
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-s.objectTargetChanged:
+		}
+		s.mu.Lock()
+		err := s.targets.Use(s.background, s.withCurrentAddresses(s.Configuration().Targets))
+		s.mu.Unlock()
+		if err != nil {
+			s.log.ErrorContext(ctx, "the new addresses of a target cannot be checked", "error", err)
+		}
+		s.sites.signal()
+		s.watcher.Stir() // only external-dns creates records, and changes their type
+	}
+}
+
+// withCurrentAddresses returns the targets for health checks: those that follow an object have its addresses as static ones.
+func (s *Server) withCurrentAddresses(targets map[string]policy.Target) map[string]policy.Target {
+	targets = maps.Clone(targets)
+	for name, target := range targets {
+		if _, object := target.Follows(); object == nil {
+			continue
+		}
+		if target.Static = s.objectTargets.Addresses(name).Values; len(target.Static) == 0 || familyOf(target.Static[0]) == hostName {
+			target.Check = nil
+		}
+		targets[name] = target
+	}
+	return targets
+}
+
+// family is the kind of a target's value.
+type family int
+
+const (
+	ipv4 family = iota
+	ipv6
+	hostName
+)
+
+func familyOf(value string) family {
+	switch addr, err := netip.ParseAddr(value); {
+	case err != nil:
+		return hostName
+	case addr.Is4():
+		return ipv4
+	}
+	return ipv6
+}
+
+// objectMoves returns the Moves of a target that follows an object. They only change records whose values the object has had.
+func (s *Server) objectMoves(target string) view.Moves {
+	move := func(f family) view.Move {
+		otherFamily := func(value string) bool { return familyOf(value) != f }
+		current := slices.DeleteFunc(slices.Clone(s.objectTargets.Addresses(target).Values), otherFamily)
+		return view.Move{Choose: func(existing []string, ttl time.Duration) []string {
+			if len(current) == 0 || slices.ContainsFunc(existing, otherFamily) || !s.objectTargets.Had(target, existing) {
+				return nil
+			}
+			if !s.targets.Has(target) {
+				return current
+			}
+			remaining := slices.DeleteFunc(slices.Clone(existing), func(v string) bool { return !slices.Contains(current, v) })
+			return s.targets.Choose(target, f == ipv4, remaining, ttl)
+		}}
+	}
+	return view.Moves{V4: move(ipv4), V6: move(ipv6), Host: move(hostName)}
+}

@@ -1,0 +1,125 @@
+package policy
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/labels"
+
+	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/internal/spelling"
+	"github.com/spokedns/spokedns/webhook/setting"
+)
+
+// Filters repeats the flags with which external-dns selects objects. They apply to objects without an address, which it does not report.
+type Filters struct {
+	Sources            []string `yaml:"sources" help:"external-dns's --source; default: all kinds in kubernetes.kinds"`
+	Namespaces         []string `yaml:"namespaces" help:"its --namespace; default: externalDNS.namespace"`
+	LabelFilter        string   `yaml:"labelFilter" help:"its --label-filter"`
+	AnnotationFilter   string   `yaml:"annotationFilter" help:"its --annotation-filter"`
+	IngressClasses     []string `yaml:"ingressClasses" help:"its --ingress-class"`
+	ServiceTypes       []string `yaml:"serviceTypes" help:"its --service-type-filter"`
+	GatewayName        string   `yaml:"gatewayName" help:"its --gateway-name"`
+	GatewayNamespace   string   `yaml:"gatewayNamespace" help:"its --gateway-namespace"`
+	GatewayLabelFilter string   `yaml:"gatewayLabelFilter" help:"its --gateway-label-filter"`
+	ListenerSets       bool     `yaml:"listenerSets" help:"its --gateway-listener-sets"`
+}
+
+// filtersField is the name of Filters in the configuration.
+const filtersField = "externalDNSFilters"
+
+func (f Filters) validate(errs *setting.Errors) {
+	for _, s := range []struct{ field, selector string }{
+		{"labelFilter", f.LabelFilter}, {"annotationFilter", f.AnnotationFilter}, {"gatewayLabelFilter", f.GatewayLabelFilter},
+	} {
+		if _, err := labels.Parse(s.selector); err != nil {
+			errs.Add(filtersField+"."+s.field, s.selector, "must be a label selector, such as dns=public or dns in (a, b)")
+		}
+	}
+	var known []string
+	for _, kind := range slices.Concat(claim.Kinds(), claim.OptionalKinds()) {
+		known = append(known, claim.Source(kind))
+	}
+	for i, source := range f.Sources {
+		// external-dns has more sources, whose objects are not watched.
+		if meant := spelling.Nearest(source, known); meant != "" && meant != source && spelling.Edits(source, meant) <= 2 {
+			errs.Add(fmt.Sprintf("%s.sources[%d]", filtersField, i), source, "must be a source of external-dns; did you mean "+meant+"?")
+		}
+	}
+}
+
+// filters are compiled Filters.
+type filters struct {
+	Filters
+	labels, annotations, gatewayLabels labels.Selector
+}
+
+// compile compiles valid filters.
+func (f Filters) compile() *filters {
+	parse := func(text string) labels.Selector {
+		selector, _ := labels.Parse(text)
+		return selector
+	}
+	return &filters{f, parse(f.LabelFilter), parse(f.AnnotationFilter), parse(f.GatewayLabelFilter)}
+}
+
+// usesKey reports whether one of the selectors depends on a key.
+func usesKey(key string, selectors ...labels.Selector) bool {
+	return slices.ContainsFunc(selectors, func(s labels.Selector) bool {
+		requirements, _ := s.Requirements()
+		return slices.ContainsFunc(requirements, func(r labels.Requirement) bool { return r.Key() == key })
+	})
+}
+
+// IncludesWithoutAddress reports whether a rule publishes objects that have no address.
+func (p *Policy) IncludesWithoutAddress() bool { return p.filters != nil }
+
+// FilteredBy returns the setting because of which external-dns would not report a host of a claim even if it had an address, or "".
+func (p *Policy) FilteredBy(c *claim.Claim, host string) string {
+	f := p.filters
+	lacks := func(list []string, value string) bool { return len(list) > 0 && !slices.Contains(list, value) }
+	var field string
+	switch {
+	case f == nil:
+		return ""
+	case lacks(f.Sources, claim.Source(c.Kind)):
+		field = "sources"
+	case lacks(f.Namespaces, c.Namespace):
+		field = "namespaces"
+	case !f.labels.Matches(labels.Set(c.Labels)):
+		field = "labelFilter"
+	case !f.annotations.Matches(labels.Set(c.Annotations)):
+		field = "annotationFilter"
+	case c.Kind == "ingress" && lacks(f.IngressClasses, c.IngressClass):
+		field = "ingressClasses"
+	case c.Kind == "service" && lacks(f.ServiceTypes, "LoadBalancer"):
+		field = "serviceTypes"
+	default:
+		field = f.gatewayFilter(c.HostGateways[host])
+	}
+	if field == "" {
+		return ""
+	}
+	return filtersField + "." + field
+}
+
+// gatewayFilter returns the settings that exclude the Gateways, or "" if one of them is selected, or there is none.
+func (f *filters) gatewayFilter(gateways []claim.Gateway) string {
+	var fields []string
+	for _, g := range gateways {
+		switch {
+		case f.GatewayName != "" && g.Name != f.GatewayName:
+			fields = append(fields, "gatewayName")
+		case f.GatewayNamespace != "" && g.Namespace != f.GatewayNamespace:
+			fields = append(fields, "gatewayNamespace")
+		case !f.gatewayLabels.Matches(labels.Set(g.Labels)):
+			fields = append(fields, "gatewayLabelFilter")
+		case g.ListenerSet && !f.ListenerSets:
+			fields = append(fields, "listenerSets")
+		default:
+			return ""
+		}
+	}
+	return strings.Join(sorted(fields), " and ")
+}

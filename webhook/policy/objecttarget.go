@@ -1,0 +1,60 @@
+package policy
+
+import (
+	"cmp"
+	"slices"
+
+	"k8s.io/apimachinery/pkg/util/validation"
+
+	"github.com/spokedns/spokedns/webhook/setting"
+)
+
+// Object selects the Kubernetes object whose addresses a target has.
+type Object struct {
+	Namespace string `yaml:"namespace" help:"namespace of the object"`
+	Name      string `yaml:"name" help:"name of the object"`
+}
+
+// Follows returns the object whose addresses the target has, and its kind: "service" or "gateway". It returns nil for other targets.
+func (t Target) Follows() (kind string, object *Object) {
+	switch {
+	case t.Service != nil:
+		return "service", t.Service
+	case t.Gateway != nil:
+		return "gateway", t.Gateway
+	}
+	return "", nil
+}
+
+func (o *Object) validate(path string, errs *setting.Errors) {
+	if len(validation.IsDNS1123Label(o.Namespace)) > 0 {
+		errs.Add(path+".namespace", o.Namespace, "must be the name of a namespace: lower-case letters, digits and hyphens")
+	}
+	if len(validation.IsDNS1123Subdomain(o.Name)) > 0 {
+		errs.Add(path+".name", o.Name, `must be the name of the object: lower-case letters, digits, "-" and "."`)
+	}
+}
+
+// ObjectAddresses are the last known addresses of the object that a target follows.
+type ObjectAddresses struct {
+	Values  []string // canonical addresses, or one host name; empty: none was ever known
+	Problem string   // why they are unknown, or may be outdated
+}
+
+// followed returns the current values of a target that follows an object.
+func (p *publisher) followed(a *answer) *answer {
+	current, read := p.run.objects[a.name]
+	if !read && p.run.facts.Addresses != nil {
+		current = p.run.facts.Addresses(a.name)
+		p.run.objects[a.name] = current
+	}
+	if len(current.Values) == 0 {
+		return &answer{invalid: "the address of target " + a.name + " is unknown: " + cmp.Or(current.Problem, "nothing has been read yet")}
+	}
+	if current.Problem != "" {
+		p.addHealthNote("target " + a.name + " keeps its last address: " + current.Problem)
+	}
+	values := answerOf(slices.Clone(current.Values))
+	values.name, values.checked = a.name, a.checked
+	return values
+}
