@@ -200,6 +200,14 @@ annotations if it is not one of external-dns's defaults. */ -}}
 {{- if include "webhook.any" (list . "traefik-proxy") }}
 - {apiGroups: [traefik.io], resources: [ingressroutes, ingressroutetcps, ingressrouteudps], verbs: {{ $read }}}
 {{- end }}
+{{- if include "webhook.includesWithoutAddress" . }}
+{{- if include "webhook.any" (list . "openshift-route") }}
+- {apiGroups: [route.openshift.io], resources: [routes], verbs: {{ $read }}}
+{{- end }}
+{{- if include "webhook.any" (list . "contour-httpproxy") }}
+- {apiGroups: [projectcontour.io], resources: [httpproxies], verbs: {{ $read }}}
+{{- end }}
+{{- end }}
 {{- if include "webhook.readies" . }}
 - {apiGroups: [discovery.k8s.io], resources: [endpointslices], verbs: {{ $read }}}
 {{- end }}
