@@ -1,0 +1,121 @@
+package charts_test
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+	corev1 "k8s.io/api/core/v1"
+	rbacv1 "k8s.io/api/rbac/v1"
+	"sigs.k8s.io/yaml"
+
+	"github.com/spokedns/spokedns/e2e/stack"
+)
+
+const (
+	filterValues = "testdata/webhook/without-address.yaml"
+
+	onlyWithAddress = "config.views[0].rules[0].evenWithoutAddress=false"
+)
+
+// watched are the parts of a configuration that select objects.
+type watched struct {
+	Kubernetes         struct{ Kinds []string }
+	ExternalDNS        struct{ Namespace string }
+	ExternalDNSFilters map[string]any
+}
+
+// checkedConfig returns the configuration of a release, which must pass --check.
+func checkedConfig(r release) (w watched) {
+	r.t.Helper()
+	program, err := stack.Program(r.t.Context(), "webhook")
+	if err != nil {
+		r.t.Fatal(err)
+	}
+	config := get[corev1.ConfigMap](r, "ConfigMap", "edge-webhook").Data["config.yaml"]
+	accepts(r.t, program, config)
+	if err := yaml.Unmarshal([]byte(config), &w); err != nil {
+		r.t.Fatal(err)
+	}
+	return w
+}
+
+// The webhook gets the filters of external-dns only if a rule needs them. A drain excludes all objects.
+func TestFiltersFollowEvenWithoutAddress(t *testing.T) {
+	dir := chartDir(t, "webhook")
+	want := map[string]any{
+		"sources":     []any{"ingress", "service", "gateway-httproute", "traefik-proxy", "openshift-route", "contour-httpproxy"},
+		"labelFilter": "dns=public", "annotationFilter": "team in (a, b)", "ingressClasses": []any{"nginx"},
+		"serviceTypes": []any{"LoadBalancer"}, "gatewayName": "public", "gatewayNamespace": "infra", "gatewayLabelFilter": "tier=edge",
+		"listenerSets": true,
+	}
+	got := checkedConfig(render(t, dir, filterValues))
+	if diff := cmp.Diff(want, got.ExternalDNSFilters); diff != "" || got.ExternalDNS.Namespace != "apps" {
+		t.Errorf("in namespace %q: want -, got +:\n%s", got.ExternalDNS.Namespace, diff)
+	}
+	want["labelFilter"] = "dns.spokedns.io/drain,!dns.spokedns.io/drain"
+	if diff := cmp.Diff(want, checkedConfig(render(t, dir, filterValues, "--set", "drain=true")).ExternalDNSFilters); diff != "" {
+		t.Errorf("drain: want -, got +:\n%s", diff)
+	}
+	for _, drain := range []string{"drain=false", "drain=true"} {
+		if filters := checkedConfig(render(t, dir, filterValues, "--set", onlyWithAddress, "--set", drain)).ExternalDNSFilters; filters != nil {
+			t.Errorf("%s: filters that no rule needs: %v", drain, filters)
+		}
+	}
+}
+
+// The webhook would not know a filter in extraArgs, and would publish what it excludes.
+func TestFiltersInExtraArgsAreRefused(t *testing.T) {
+	var table []wrong
+	for _, flag := range []string{
+		"--source=crd", "--namespace=a", "--ingress-class=a", "--label-filter=a", "--label-filter", "--annotation-filter=a",
+		"--service-type-filter=NodePort", "--gateway-name=a", "--gateway-namespace=a", "--gateway-label-filter=a", "--gateway-listener-sets",
+	} {
+		table = append(table, wrong{`externalDNS.extraArgs=["` + flag + `"]`, flag + `": must be set by its own value`})
+	}
+	refused(t, "webhook", filterValues, table)
+	dir := chartDir(t, "webhook")
+	render(t, dir, filterValues, "--set-json", `externalDNS.extraArgs=["--domain-filter=example.org"]`)
+	render(t, dir, filterValues, "--set", onlyWithAddress, "--set-json", `externalDNS.extraArgs=["--label-filter=a"]`)
+}
+
+// The webhook watches the objects of OpenShift and Contour, and may read them, only if a rule needs them.
+func TestOpenShiftAndContourFollowEvenWithoutAddress(t *testing.T) {
+	dir := chartDir(t, "webhook")
+	for _, mode := range []string{"companionOnly=false", "companionOnly=true,serviceAccount.name=external-dns"} {
+		for rule, want := range map[string]bool{onlyWithAddress: false, "config.views[0].rules[0].evenWithoutAddress=true": true} {
+			r := render(t, dir, filterValues, "--set", mode, "--set", rule)
+			kinds, permissions := checkedConfig(r).Kubernetes.Kinds, flat(get[rbacv1.ClusterRole](r, "ClusterRole", "dns:edge-webhook").Rules)
+			for kind, resource := range map[string]string{"route": "routes.route.openshift.io", "httpproxy": "httpproxies.projectcontour.io"} {
+				if slices.Contains(kinds, kind) != want {
+					t.Errorf("%s %s: kinds %q", mode, rule, kinds)
+				}
+				for _, verb := range []string{"get", "list", "watch"} {
+					if slices.Contains(permissions, verb+" "+resource+" *") != want {
+						t.Errorf("%s %s: may %s %s: %t", mode, rule, verb, resource, !want)
+					}
+				}
+			}
+		}
+	}
+}
+
+// For a target that follows an object, the webhook may read only that object.
+func TestRolesOfTargetsThatFollowAnObject(t *testing.T) {
+	r := render(t, chartDir(t, "webhook"), filterValues)
+	checkedConfig(r)
+	for target, want := range map[string]struct{ namespace, object string }{
+		"edge": {"traefik", "services. traefik"}, "public": {"infra", "gateways.gateway.networking.k8s.io public"},
+	} {
+		name := "edge-webhook-target-" + target
+		role, binding := get[rbacv1.Role](r, "Role", name), get[rbacv1.RoleBinding](r, "RoleBinding", name)
+		diff := cmp.Diff([]string{"get " + want.object, "list " + want.object, "watch " + want.object}, flat(role.Rules))
+		if diff != "" || role.Namespace != want.namespace {
+			t.Errorf("%s in %s: want -, got +:\n%s", name, role.Namespace, diff)
+		}
+		subjects := []rbacv1.Subject{{Kind: "ServiceAccount", Name: "edge-webhook", Namespace: namespace}}
+		if binding.Namespace != want.namespace || binding.RoleRef.Name != name || !slices.Equal(binding.Subjects, subjects) {
+			t.Errorf("binding %+v", binding)
+		}
+	}
+}
