@@ -21,6 +21,6 @@ webhook:
             tls: {enabled: true, caFile: /etc/dns/ca.crt}
         rules:
           - {match: {ingressClasses: [nginx-internal]}, action: drop}
-          - {action: rewrite, target: edge}
+          - {action: rewrite, target: edge, evenWithoutAddress: true}
     targets:
       edge: {static: ["203.0.113.10", "2001:db8::10"]}

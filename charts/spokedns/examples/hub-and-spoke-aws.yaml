@@ -19,6 +19,6 @@ webhook:
             roles: ["arn:aws:iam::444455556666:role/dns"]
         rules:
           - {match: {ingressClasses: [nginx-internal]}, action: drop}
-          - {action: rewrite, target: firewall}
+          - {action: rewrite, target: firewall, evenWithoutAddress: true}
     targets:
       firewall: {static: ["203.0.113.10"]}

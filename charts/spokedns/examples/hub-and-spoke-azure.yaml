@@ -21,6 +21,6 @@ webhook:
             type: public
         rules:
           - {match: {ingressClasses: [nginx-internal]}, action: drop}
-          - {action: rewrite, target: firewall}
+          - {action: rewrite, target: firewall, evenWithoutAddress: true}
     targets:
       firewall: {static: ["203.0.113.10"]}

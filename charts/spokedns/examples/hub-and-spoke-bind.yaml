@@ -19,6 +19,6 @@ webhook:
             tsig: {name: externaldns, secretFile: /etc/tsig/secret}
         rules:
           - {match: {ingressClasses: [nginx-internal]}, action: drop}
-          - {action: rewrite, target: hub}
+          - {action: rewrite, target: hub, evenWithoutAddress: true}
     targets:
       hub: {static: ["203.0.113.10"]}

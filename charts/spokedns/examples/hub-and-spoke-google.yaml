@@ -17,6 +17,6 @@ webhook:
           clouddns: {projects: [dns-public-1234], visibility: public}
         rules:
           - {match: {ingressClasses: [nginx-internal]}, action: drop}
-          - {action: rewrite, target: firewall}
+          - {action: rewrite, target: firewall, evenWithoutAddress: true}
     targets:
       firewall: {static: ["203.0.113.10"]}

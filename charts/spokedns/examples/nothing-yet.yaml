@@ -35,7 +35,7 @@ webhook:
             tsig: {name: tsig, secretFile: /etc/public-dns/key}
         rules:
           - {match: {ingressClasses: [nginx-internal]}, action: drop}
-          - {action: rewrite, target: world}
+          - {action: rewrite, target: world, evenWithoutAddress: true}
       - name: internal
         zonesFrom: {selector: {matchLabels: {dns.spokedns.io/nameserver: internal-dns}}}
         backend:

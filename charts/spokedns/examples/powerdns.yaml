@@ -18,6 +18,6 @@ webhook:
         backend: {chain: {provider: pdns}}
         rules:
           - {match: {ingressClasses: [nginx-internal]}, action: drop}
-          - {action: rewrite, target: edge}
+          - {action: rewrite, target: edge, evenWithoutAddress: true}
     targets:
       edge: {static: ["203.0.113.10"]}

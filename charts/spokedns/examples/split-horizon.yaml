@@ -19,7 +19,7 @@ webhook:
             tsig: {name: externaldns, secretFile: /etc/tsig/secret}
         rules:
           - {match: {ingressClasses: [nginx-internal]}, action: drop}
-          - {action: rewrite, target: hub}
+          - {action: rewrite, target: hub, evenWithoutAddress: true}
       - name: internal
         zones: [example.org]
         backend:
