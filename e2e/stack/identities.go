@@ -19,7 +19,16 @@ func (a *APIServer) ExternalDNSIdentity(ctx context.Context) (string, error) {
 		{APIGroups: []string{"gateway.networking.k8s.io"}, Resources: []string{"*"}, Verbs: read},
 		{APIGroups: []string{"externaldns.k8s.io"}, Resources: []string{"dnsendpoints"}, Verbs: read},
 		{APIGroups: []string{"externaldns.k8s.io"}, Resources: []string{"dnsendpoints/status"}, Verbs: []string{"*"}},
+		ReadTraefik(),
 	})
+}
+
+// ReadTraefik returns the permission to read Traefik's routers.
+func ReadTraefik() rbacv1.PolicyRule {
+	return rbacv1.PolicyRule{
+		APIGroups: []string{"traefik.io"}, Resources: []string{"ingressroutes", "ingressroutetcps", "ingressrouteudps"},
+		Verbs: []string{"get", "list", "watch"},
+	}
 }
 
 // ReadZones returns the permission that a webhook with zonesFrom needs.

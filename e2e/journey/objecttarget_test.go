@@ -1,0 +1,117 @@
+package journey_test
+
+import (
+	"net"
+	"strings"
+	"testing"
+	"time"
+
+	rbacv1 "k8s.io/api/rbac/v1"
+
+	"github.com/spokedns/spokedns/e2e/stack"
+)
+
+// following returns a webhook whose target follows the Service or Gateway "edge". Of that kind, it may read only this object, as with
+// the chart's Role.
+func (s *site) following(kind, check string) stack.WebhookConfig {
+	s.Helper()
+	identity, err := s.shared.api.Identity(s.ctx, s.ns, []rbacv1.PolicyRule{
+		{APIGroups: []string{"networking.k8s.io"}, Resources: []string{"ingresses", "ingressclasses"}, Verbs: []string{"get", "list", "watch"}},
+		{APIGroups: []string{""}, Resources: []string{"events"}, Verbs: []string{"create"}},
+		useLeases(),
+	})
+	s.must(err)
+	group := map[string]string{"gateway": "gateway.networking.k8s.io"}[kind]
+	s.allow(s.ns, "[{apiGroups: ['"+group+"'], resources: ["+kind+"s], resourceNames: [edge], verbs: [get, list, watch]}]")
+	config := setup{
+		views:   []view{{name: "public", backend: s.bind(), rules: "- {action: rewrite, target: hub, evenWithoutAddress: true, ttl: 2s}"}},
+		check:   check,
+		options: s.ownership("e2e") + "kubernetes: {kinds: [ingress]}\nrails: {deleteAfter: 0s}\n",
+	}.yaml(s)
+	return stack.WebhookConfig{
+		Kubeconfig: identity, ConfigYAML: strings.Replace(config, "static: ['"+hub4+"']", kind+": {namespace: "+s.ns+", name: edge}", 1),
+	}
+}
+
+// Names follow the address and the host name of a Service or Gateway, and keep the last one while the object is missing.
+func TestATargetFollowsAnObject(t *testing.T) {
+	t.Parallel()
+	for kind, edge := range map[string]func(at string) claimant{
+		"service": func(at string) claimant { return service{name: "edge", at: []string{at}} },
+		"gateway": func(at string) claimant { return gateway{name: "edge", class: "envoy", at: []string{at}} },
+	} {
+		t.Run(kind, func(t *testing.T) {
+			t.Parallel()
+			s := newSite(t)
+			dns := bind(s)
+			hosts := []string{"shop", "bare"}
+			s.apply(edge("10.2.0.1"), oneShop(), ingress{name: "bare", class: "nginx", hosts: []string{"bare"}})
+			config := s.following(kind, "")
+			s.startWebhook(config)
+			s.startExternalDNS(stack.ExternalDNSConfig{Sources: []string{"ingress"}})
+			for _, at := range []string{"10.2.0.1", "10.2.0.2", "lb-1.cloud.example.net", "lb-2.cloud.example.net", "10.2.0.3"} {
+				s.apply(edge(at))
+				typ := "A"
+				if isHostName(at) {
+					typ = "CNAME"
+				}
+				for _, host := range hosts {
+					dns.answers(host, typ, at)
+				}
+			}
+			kept := func() {
+				t.Helper()
+				s.logged(s.webhook.Part, "edge does not exist")
+				s.settle()
+				for _, host := range hosts {
+					dns.holds(host, "A", "10.2.0.3")
+				}
+			}
+			s.remove(edge("10.2.0.3"))
+			kept()
+
+			s.dns.Stop()
+			s.webhook.Stop()
+			config.Name = "webhook-again"
+			s.startWebhook(config)
+			s.startExternalDNS(stack.ExternalDNSConfig{Name: "external-dns-again", Sources: []string{"ingress"}})
+			kept()
+
+			s.apply(edge("10.2.0.4"))
+			for _, host := range hosts {
+				dns.answers(host, "A", "10.2.0.4")
+			}
+			s.alive()
+		})
+	}
+}
+
+// The addresses of a Service are checked, including one that it gets later.
+func TestAnAddressOfAServiceFails(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	dns := bind(s)
+	_, port, _ := net.SplitHostPort(s.listen("127.0.0.2:0").Addr().String())
+	second, third := s.listen("127.0.0.3:"+port), s.listen("127.0.0.4:"+port)
+	probed := func(l net.Listener) {
+		t.Helper()
+		s.must(l.(*net.TCPListener).SetDeadline(time.Now().Add(soon)))
+		conn, err := l.Accept()
+		s.must(err)
+		s.must(conn.Close())
+	}
+	s.apply(service{name: "edge", at: []string{"127.0.0.2", "127.0.0.3"}}, oneShop())
+	s.startWebhook(s.following("service", "{tcp: "+port+", every: 1s}"))
+	s.startExternalDNS(stack.ExternalDNSConfig{Sources: []string{"ingress"}})
+	dns.answers("shop", "A", "127.0.0.2", "127.0.0.3")
+	probed(second) // an address that has never passed its check is kept
+	s.must(second.Close())
+	dns.answers("shop", "A", "127.0.0.2")
+
+	s.apply(service{name: "edge", at: []string{"127.0.0.2", "127.0.0.3", "127.0.0.4"}})
+	dns.answers("shop", "A", "127.0.0.2", "127.0.0.4")
+	probed(third)
+	s.must(third.Close())
+	dns.answers("shop", "A", "127.0.0.2")
+	s.alive()
+}
