@@ -1,0 +1,111 @@
+package journey_test
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/spokedns/spokedns/e2e/stack"
+)
+
+// The steps of docs/moving.md, "From one cluster to the next". Every query is answered with the address of exactly one cluster.
+func TestFromOneClusterToTheNext(t *testing.T) {
+	t.Parallel()
+	const oldAddress, newAddress = "203.0.113.1", "203.0.113.2"
+	blue, green := newSite(t), newSite(t)
+	green.zone = blue.zone
+	dns, hosts := bind(blue), []string{"shop", "api", "www"}
+	config := func(s *site, owner, share, options string) setup {
+		// One API server stands for both clusters.
+		rules := "- {match: {namespaces: [" + s.ns + "]}, action: keep, share: " + share + "}\n- {action: drop}"
+		return setup{views: []view{{name: "public", backend: s.bind(), rules: rules}}, options: s.ownership(owner) + options}
+	}
+	first := func(priority int) string { return fmt.Sprintf("{mode: first, priority: %d}", priority) }
+	answered := func(address string) {
+		t.Helper()
+		for _, host := range hosts {
+			dns.answers(host, "A", address)
+		}
+	}
+	sharedBy := func(owners ...string) {
+		t.Helper()
+		for _, host := range hosts {
+			dns.sharedBy(host, owners...)
+		}
+	}
+	blue.apply(ingress{name: "apps", class: "nginx", hosts: slices.Concat(hosts, []string{"retired"}), at: []string{oldAddress}})
+	blue.start(config(blue, "blue", "null", ""), stack.ExternalDNSConfig{Owner: "blue"})
+	answered(oldAddress)
+	ctx, stop := context.WithCancel(t.Context())
+	defer stop()
+	queried := make(chan error, 1)
+	go func() { queried <- dns.oneOf(ctx, hosts, oldAddress, newAddress) }()
+
+	t.Log("1. blue shares its names")
+	blue.reload(config(blue, "blue", first(20), ""))
+	sharedBy("blue")
+
+	t.Log("2. green joins")
+	green.apply(ingress{name: "apps", class: "nginx", hosts: hosts, at: []string{newAddress}})
+	green.start(config(green, "green", first(30), ""), stack.ExternalDNSConfig{Owner: "green"})
+	sharedBy("blue", "green")
+	for _, host := range hosts {
+		dns.holds(host, "A", oldAddress)
+	}
+
+	t.Log("3. the names switch, back, and again")
+	for _, step := range []struct {
+		priority int
+		address  string
+	}{{10, newAddress}, {30, oldAddress}, {10, newAddress}} {
+		green.reload(config(green, "green", first(step.priority), ""))
+		answered(step.address)
+	}
+
+	t.Log("4. blue is drained, with the settings of the chart, and uninstalled")
+	const nothing = "dns.spokedns.io/drain,!dns.spokedns.io/drain"
+	blue.dns.Stop()
+	blue.webhook.Stop()
+	blue.startWebhook(stack.WebhookConfig{
+		Name:       "webhook-drain",
+		ConfigYAML: config(blue, "blue", first(20), "rails: {maxDeleteShare: 1, deleteAfter: 0s, keepAddresses: 0s}\n").yaml(blue),
+	})
+	blue.startExternalDNS(stack.ExternalDNSConfig{
+		Name: "external-dns-drain", Owner: "blue", Sources: []string{"ingress"}, ExtraArgs: []string{"--label-filter=" + nothing},
+	})
+	blue.must(stack.Eventually(ctx, soon, stack.AnswersOK(http.DefaultClient, blue.webhook.Status+"/readyz?require=drained")))
+	blue.dns.Stop()
+	blue.webhook.Stop()
+	sharedBy("green")
+	dns.holds("retired", "A")
+
+	t.Log("5. green stops sharing")
+	green.reload(config(green, "green", "null", ""))
+	sharedBy()
+	for _, host := range hosts {
+		dns.ownedBy(host, "green", "ingress/"+green.ns+"/apps")
+	}
+	green.settle()
+	answered(newAddress)
+	stop()
+	if err := <-queried; err != nil {
+		t.Error(err)
+	}
+	green.alive()
+}
+
+// sharedBy waits until exactly these clusters have records in a shared name.
+func (v server) sharedBy(host string, owners ...string) {
+	v.Helper()
+	v.must(stack.Eventually(v.ctx, soon, func(ctx context.Context) error {
+		values, err := stack.Query(ctx, v.addr, v.name("_shared."+host), "TXT")
+		missing := func(owner string) bool { return !strings.Contains(strings.Join(values, " "), owner) }
+		if err == nil && (len(values) != len(owners) || slices.ContainsFunc(owners, missing)) {
+			err = fmt.Errorf("%s is shared as %q, must be by %q", host, values, owners)
+		}
+		return err
+	}))
+}
