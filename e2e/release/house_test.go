@@ -65,6 +65,7 @@ func TestCharts(t *testing.T) {
 		{"ordinary changes reach DNS, and interrupt nothing", (*house).changes},
 		{"an upgrade goes on without waiting for a provider of external-dns", (*house).provides},
 		{"10,000 names reach PowerDNS through its provider", (*house).publishesManyNames},
+		{"an IngressRoute is published, and 1,000 names follow a Service", (*house).followsAService},
 		{"what is wrong is named", (*house).refuses},
 		{"cluster names resolve while the cluster's DNS is edited, and edited back by the uninstallation", (*house).forwards},
 		{"nothing is left", (*house).uninstalls},
