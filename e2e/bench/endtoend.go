@@ -8,6 +8,7 @@ import (
 
 	networkingv1 "k8s.io/api/networking/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/watch"
 	"sigs.k8s.io/external-dns/endpoint"
 
 	"github.com/spokedns/spokedns/e2e/stack"
@@ -257,6 +258,33 @@ func (b *bench) rawLatency(ctx context.Context, c *cluster) (samples, error) {
 	if err != nil {
 		return nil, err
 	}
+	ingresses := c.api.Clientset.NetworkingV1().Ingresses("default")
+	list, err := ingresses.List(ctx, metav1.ListOptions{ResourceVersion: "0", Limit: 1})
+	if err != nil {
+		return nil, err
+	}
+	events, err := ingresses.Watch(ctx, metav1.ListOptions{ResourceVersion: list.ResourceVersion})
+	if err != nil {
+		return nil, err
+	}
+	defer events.Stop()
+	record := func(object any) *endpoint.Endpoint {
+		i, ok := object.(*networkingv1.Ingress)
+		if !ok || len(i.Status.LoadBalancer.Ingress) == 0 {
+			return nil
+		}
+		return endpoint.NewEndpointWithTTL(i.Spec.Rules[0].Host, endpoint.RecordTypeA, 300, i.Status.LoadBalancer.Ingress[0].IP)
+	}
+	return whileUpdating(ctx, addr, events, record, func(ctx context.Context) (samples, error) {
+		return c.latency(ctx, addr, max(5, 3*b.repeats), 100*time.Millisecond, c.existingIngress)
+	})
+}
+
+// whileUpdating runs measure, and meanwhile writes the record of each event's object to the zone, unless it is nil.
+func whileUpdating(
+	ctx context.Context, addr string, events watch.Interface,
+	record func(object any) *endpoint.Endpoint, measure func(context.Context) (samples, error),
+) (samples, error) {
 	raw, err := dialRaw(ctx, addr)
 	if err != nil {
 		return nil, err
@@ -264,30 +292,19 @@ func (b *bench) rawLatency(ctx context.Context, c *cluster) (samples, error) {
 	defer raw.close()
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	ingresses := c.api.Clientset.NetworkingV1().Ingresses("default")
-	list, err := ingresses.List(ctx, metav1.ListOptions{ResourceVersion: "0", Limit: 1})
-	if err != nil {
-		return nil, err
-	}
-	watch, err := ingresses.Watch(ctx, metav1.ListOptions{ResourceVersion: list.ResourceVersion})
-	if err != nil {
-		return nil, err
-	}
-	defer watch.Stop()
 	go func() {
-		for event := range watch.ResultChan() {
-			i, ok := event.Object.(*networkingv1.Ingress)
-			if !ok || len(i.Status.LoadBalancer.Ingress) == 0 {
+		for event := range events.ResultChan() {
+			e := record(event.Object)
+			if e == nil {
 				continue
 			}
-			e := endpoint.NewEndpointWithTTL(i.Spec.Rules[0].Host, endpoint.RecordTypeA, 300, i.Status.LoadBalancer.Ingress[0].IP)
 			if err := raw.update(appsZone, []*endpoint.Endpoint{e}); err != nil {
 				cancel(err)
 				return
 			}
 		}
 	}()
-	all, err := c.latency(ctx, addr, max(5, 3*b.repeats), 100*time.Millisecond, c.existingIngress)
+	all, err := measure(ctx)
 	if err != nil && ctx.Err() != nil {
 		err = context.Cause(ctx)
 	}

@@ -106,8 +106,20 @@ func (b *bench) changeWANAddress(ctx context.Context, c *cluster, s dnsService) 
 		return nil, err
 	}
 	defer dns.Stop()
-	if err := c.awaitSame(ctx, s.addr, address(0)); err != nil {
+	all, err := c.changeAddress(ctx, s.addr, address, c.writeWANAddress)
+	if err != nil {
 		return nil, fmt.Errorf("%w\n%s\n%s", err, dns.LogTail(5), webhook.LogTail(5))
+	}
+	b.logf("  %s", timeCell(s.name, all))
+	return all, nil
+}
+
+// changeAddress waits until all names have address(0). It then writes the next addresses, and measures the time until DNS answers each.
+func (c *cluster) changeAddress(
+	ctx context.Context, addr string, address func(k int) string, write func(ctx context.Context, address string) error,
+) (samples, error) {
+	if err := c.awaitSame(ctx, addr, address(0)); err != nil {
+		return nil, err
 	}
 	var all samples
 	for k := range wanChanges {
@@ -115,15 +127,14 @@ func (b *bench) changeWANAddress(ctx context.Context, c *cluster, s dnsService) 
 			return nil, err
 		}
 		took, err := elapsed(func() error {
-			if err := c.writeWANAddress(ctx, address(k+1)); err != nil {
+			if err := write(ctx, address(k+1)); err != nil {
 				return err
 			}
-			return c.awaitSame(ctx, s.addr, address(k+1))
+			return c.awaitSame(ctx, addr, address(k+1))
 		})
 		if err != nil {
-			return nil, fmt.Errorf("%w\n%s", err, webhook.LogTail(5))
+			return nil, err
 		}
-		b.logf("  %s: %s", s.name, formatDuration(took))
 		all = append(all, took)
 	}
 	return all, nil

@@ -54,6 +54,7 @@ func subjects() []subject {
 		{"sharing", (*bench).sharing},
 		{"central", (*bench).central},
 		{"failover", (*bench).failover},
+		{"traefik", (*bench).traefik},
 		{"readiness", (*bench).readiness},
 		{"process", (*bench).process},
 		{"hub", (*bench).hub},

@@ -1,0 +1,190 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/client-go/dynamic"
+	"sigs.k8s.io/external-dns/endpoint"
+
+	"github.com/spokedns/spokedns/e2e/stack"
+)
+
+// traefikConfig returns a configuration that publishes the address of Traefik's Service for every name.
+func traefikConfig(addr string) string {
+	return fmt.Sprintf(`views:
+  - name: public
+    zones: [%s]
+    backend:
+      %s
+    rules: [{action: rewrite, target: edge, evenWithoutAddress: true}]
+targets:
+  edge: {service: {namespace: default, name: traefik}}
+`, appsZone, stack.RFC2136Backend(benchKey(), addr)) + ownershipConfig
+}
+
+// loadBalancerAddress returns the address of Traefik's Service after k changes.
+func loadBalancerAddress(k int) string { return fmt.Sprintf("10.200.0.%d", 1+k) }
+
+// traefik measures IngressRoutes, which have no address, with a target that follows a Service.
+func (b *bench) traefik(ctx context.Context) ([]row, error) {
+	c, err := b.startCluster(ctx, stack.ReadTraefik())
+	if err != nil {
+		return nil, err
+	}
+	if err := b.createIngressRoutes(ctx, c, b.n/10); err != nil {
+		return nil, err
+	}
+	addr, err := b.startBIND(ctx, "named-traefik", zoneFile{name: appsZone})
+	if err != nil {
+		return nil, err
+	}
+	created := row{
+		work:  fmt.Sprintf("an IngressRoute is created → DNS answers it, %d names", c.n),
+		peers: []cell{textCell("", "only with a target annotation")},
+	}
+	followed := row{
+		work:  fmt.Sprintf("a load balancer's address changes → %d names follow", c.n),
+		peers: []cell{textCell("", "only if each annotation is changed")},
+	}
+	oneName, allNames, err := b.measureTraefik(ctx, c, addr)
+	if err != nil {
+		return nil, err
+	}
+	watched, err := b.rawIngressRoutes(ctx, c, addr)
+	if err != nil {
+		return nil, err
+	}
+	c.n = b.n / 10 // only the names that followed
+	update, err := updateAll(ctx, c, addr)
+	if err != nil {
+		return nil, err
+	}
+	created.limits, created.ours = []cell{timeCell("a watch and one update", watched)}, []cell{timeCell("", oneName)}
+	followed.limits, followed.ours = []cell{timeCell("a plain update", update)}, []cell{timeCell("", allNames)}
+	created.targetWithin(time.Second, created.ours[0])
+	followed.targetWithin(time.Second, followed.ours[0])
+	return []row{created, followed}, nil
+}
+
+// measureTraefik runs the webhook and external-dns with the settings of the chart. It changes the address, and then adds IngressRoutes.
+func (b *bench) measureTraefik(ctx context.Context, c *cluster, addr string) (created, followed samples, err error) {
+	if err := c.setLoadBalancer(ctx, loadBalancerAddress(0)); err != nil {
+		return nil, nil, err
+	}
+	webhook, err := b.stack.Webhook(ctx, stack.WebhookConfig{
+		Program: c.webhook, ConfigYAML: traefikConfig(addr), Kubeconfig: c.webhookKubeconfig, Patient: true,
+	})
+	if err != nil {
+		return nil, nil, err
+	}
+	defer webhook.Stop()
+	dns, err := b.stack.ExternalDNS(ctx, stack.ExternalDNSConfig{
+		Kubeconfig: c.externalDNSKubeconfig, WebhookURL: webhook.Labelled, Sources: []string{"traefik-proxy"},
+	})
+	if err != nil {
+		return nil, nil, err
+	}
+	defer dns.Stop()
+	if followed, err = c.changeAddress(ctx, addr, loadBalancerAddress, c.setLoadBalancer); err == nil {
+		created, err = c.ingressRouteLatency(ctx, addr, max(5, 7*b.repeats), 3*time.Second)
+	}
+	if err != nil {
+		return nil, nil, fmt.Errorf("%w\n%s\n%s", err, dns.LogTail(5), webhook.LogTail(5))
+	}
+	return created, followed, nil
+}
+
+// rawIngressRoutes measures a program that only watches the IngressRoutes and updates the zone.
+func (b *bench) rawIngressRoutes(ctx context.Context, c *cluster, addr string) (samples, error) {
+	list, err := c.ingressRoutes().List(ctx, metav1.ListOptions{Limit: 1})
+	if err != nil {
+		return nil, err
+	}
+	events, err := c.ingressRoutes().Watch(ctx, metav1.ListOptions{ResourceVersion: list.GetResourceVersion()})
+	if err != nil {
+		return nil, err
+	}
+	defer events.Stop()
+	record := func(object any) *endpoint.Endpoint {
+		route, ok := object.(*unstructured.Unstructured)
+		if !ok {
+			return nil
+		}
+		return endpoint.NewEndpointWithTTL(route.GetName(), endpoint.RecordTypeA, 300, loadBalancerAddress(wanChanges))
+	}
+	return whileUpdating(ctx, addr, events, record, func(ctx context.Context) (samples, error) {
+		return c.ingressRouteLatency(ctx, addr, max(5, 3*b.repeats), 100*time.Millisecond)
+	})
+}
+
+// ingressRouteLatency creates one IngressRoute after the other, and measures the time until DNS answers it. It pauses as latency does.
+func (c *cluster) ingressRouteLatency(ctx context.Context, addr string, times int, maxPause time.Duration) (samples, error) {
+	var all samples
+	for range times {
+		if err := sleep(ctx, time.Duration(rand.Int64N(int64(maxPause)))); err != nil {
+			return nil, err
+		}
+		host := c.host(c.n)
+		c.n++
+		took, err := elapsed(func() error {
+			if err := c.createIngressRoute(ctx, host); err != nil {
+				return err
+			}
+			return awaitAddress(ctx, addr, host, loadBalancerAddress(wanChanges))
+		})
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, took)
+	}
+	return all, nil
+}
+
+func (c *cluster) ingressRoutes() dynamic.ResourceInterface {
+	resource := schema.GroupVersionResource{Group: "traefik.io", Version: "v1alpha1", Resource: "ingressroutes"}
+	return c.api.Dynamic.Resource(resource).Namespace("default")
+}
+
+// createIngressRoutes installs Traefik's CRDs, and creates n IngressRoutes in place of the cluster's Ingresses.
+func (b *bench) createIngressRoutes(ctx context.Context, c *cluster, n int) error {
+	crds, err := stack.TraefikCRDs()
+	if err != nil {
+		return err
+	}
+	if err := c.api.ApplyCRDs(ctx, crds); err != nil {
+		return err
+	}
+	b.logf("  creating %d IngressRoutes", n)
+	g, ctx := errgroup.WithContext(ctx)
+	g.SetLimit(16)
+	for ; c.n < n; c.n++ {
+		host := c.host(c.n)
+		g.Go(func() error { return c.createIngressRoute(ctx, host) })
+	}
+	return g.Wait()
+}
+
+// createIngressRoute creates an IngressRoute without annotations. Its name is its host.
+func (c *cluster) createIngressRoute(ctx context.Context, host string) error {
+	_, err := c.ingressRoutes().Create(ctx, &unstructured.Unstructured{Object: map[string]any{
+		"apiVersion": "traefik.io/v1alpha1", "kind": "IngressRoute", "metadata": map[string]any{"name": host},
+		"spec": map[string]any{"routes": []any{map[string]any{"kind": "Rule", "match": "Host(`" + host + "`)"}}},
+	}}, metav1.CreateOptions{})
+	return err
+}
+
+// setLoadBalancer writes Traefik's Service with this address.
+func (c *cluster) setLoadBalancer(ctx context.Context, address string) error {
+	return c.api.ApplyYAML(ctx, `apiVersion: v1
+kind: Service
+metadata: {name: traefik}
+spec: {type: LoadBalancer, ports: [{port: 443}]}
+status: {loadBalancer: {ingress: [{ip: `+address+`}]}}`)
+}
