@@ -125,16 +125,17 @@ annotations if it is not one of external-dns's defaults. */ -}}
 
 {{- /* The webhook's section externalDNSFilters, as JSON. */ -}}
 {{- define "webhook.filters" -}}
-{{- $flags := .Values.externalDNS -}}
-{{- range $flags.extraArgs -}}
+{{- range .Values.externalDNS.extraArgs -}}
 {{- if regexMatch "^--(source|namespace|ingress-class|(label|annotation|service-type)-filter|gateway-(name|namespace|label-filter|listener-sets))(=|$)" . -}}
 {{- fail (printf "externalDNS.extraArgs: %q: must be set by its own value below externalDNS, so that it also applies to rules with evenWithoutAddress" .) -}}
 {{- end -}}
 {{- end -}}
 {{- $filters := dict -}}
-{{- range $name, $value := dict "sources" $flags.sources "labelFilter" $flags.labelFilter "annotationFilter" $flags.annotationFilter
-  "ingressClasses" $flags.ingressClasses "serviceTypes" $flags.serviceTypes "gatewayName" $flags.gateway.name
-  "gatewayNamespace" $flags.gateway.namespace "gatewayLabelFilter" $flags.gateway.labelFilter "listenerSets" $flags.gateway.listenerSets -}}
+{{- range $name, $value := dict "sources" .Values.externalDNS.sources
+  "labelFilter" .Values.externalDNS.labelFilter "annotationFilter" .Values.externalDNS.annotationFilter
+  "ingressClasses" .Values.externalDNS.ingressClasses "serviceTypes" .Values.externalDNS.serviceTypes
+  "gatewayName" .Values.externalDNS.gateway.name "gatewayNamespace" .Values.externalDNS.gateway.namespace
+  "gatewayLabelFilter" .Values.externalDNS.gateway.labelFilter "listenerSets" .Values.externalDNS.gateway.listenerSets -}}
 {{- if $value -}}{{- $_ := set $filters $name $value -}}{{- end -}}
 {{- end -}}
 {{- toJson $filters -}}
