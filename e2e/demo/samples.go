@@ -13,6 +13,7 @@ import (
 const (
 	sampleFolder = "webhook/internal/command/demo/samples"
 	rulesFile    = "rules.yaml"
+	traefikFile  = "blog.yaml" // these clusters do not have the CRDs of Traefik
 )
 
 // samples returns the manifests. The API server ignores their statuses; cloud writes them.
@@ -22,7 +23,8 @@ func samples() (string, error) {
 		return "", err
 	}
 	var texts []string
-	for _, file := range slices.DeleteFunc(files, func(file string) bool { return filepath.Base(file) == rulesFile }) {
+	skipped := func(file string) bool { return filepath.Base(file) == rulesFile || filepath.Base(file) == traefikFile }
+	for _, file := range slices.DeleteFunc(files, skipped) {
 		text, err := os.ReadFile(file)
 		if err != nil {
 			return "", err

@@ -35,7 +35,7 @@ func TestMistakes(t *testing.T) {
 		{
 			"unknown setting, nothing like it", good + "colour: red\n",
 			[]string{
-				"config.yaml:2:1: colour: unknown setting; known are views, targets, overrides, names, dryRun, rails, failover, externalDNS, " +
+				"config.yaml:2:1: colour: unknown setting; known are views, targets, overrides, names, externalDNSFilters, dryRun, rails, failover, externalDNS, " +
 					"server, kubernetes, log",
 			},
 		},

@@ -17,7 +17,7 @@ func parseKindOrder(kinds []string) (o kindOrder, wrong, why string) {
 	for _, k := range kinds {
 		kind := claim.KindOf(strings.TrimSpace(k))
 		switch {
-		case claim.Source(kind) == "":
+		case !slices.Contains(claim.Kinds(), kind):
 			return nil, k, "must be kinds of objects, for example httproute or ingress"
 		case slices.Contains(o, kind):
 			return nil, k, "must have each kind once"
@@ -25,7 +25,7 @@ func parseKindOrder(kinds []string) (o kindOrder, wrong, why string) {
 		o = append(o, kind)
 	}
 	if len(o) == 1 {
-		o = append(o, slices.DeleteFunc(slices.Concat(claim.Kinds(), claim.OptionalKinds()), func(kind string) bool { return kind == o[0] })...)
+		o = append(o, slices.DeleteFunc(claim.Kinds(), func(kind string) bool { return kind == o[0] })...)
 	}
 	return o, "", ""
 }

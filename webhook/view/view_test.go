@@ -50,6 +50,7 @@ func (b *safeBuffer) String() string {
 
 // setup is the configuration of a rig.
 type setup struct {
+	filters policy.Filters
 	views   []policy.View
 	targets map[string]policy.Target
 	names   policy.Names
@@ -66,7 +67,7 @@ func one() setup {
 func start(t testing.TB, s setup) *rig {
 	t.Helper()
 	r := &rig{log: &safeBuffer{}, registry: prometheus.NewRegistry()}
-	rules, err := policy.New(policy.Config{Views: s.views, Targets: s.targets, Names: s.names})
+	rules, err := policy.New(policy.Config{Views: s.views, Targets: s.targets, Names: s.names, Filters: s.filters})
 	if err != nil {
 		t.Fatal(err)
 	}

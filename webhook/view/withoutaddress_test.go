@@ -8,6 +8,7 @@ import (
 
 	"sigs.k8s.io/external-dns/pkg/apis/externaldns"
 
+	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/ownership"
 	"github.com/spokedns/spokedns/webhook/policy"
 	"github.com/spokedns/spokedns/webhook/view"
@@ -66,5 +67,59 @@ func TestNameIsKeptWithoutAddress(t *testing.T) {
 		hold("dropped by a rule", setID)
 		l.have(nil)
 		hold("without the object")
+	})
+}
+
+// An IngressRoute has no address, and external-dns finds nothing for it. Its name is owned, kept and deleted like any other.
+func TestNameIsPublishedWithoutAddress(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := setup{
+			views: []policy.View{
+				{Name: "public", Zones: []string{"example.org"}, Rules: []policy.Rule{
+					{Action: policy.Rewrite, Target: "hub", EvenWithoutAddress: true},
+				}},
+				{Name: "inside", Zones: []string{"example.org"}},
+			},
+			targets: map[string]policy.Target{"hub": {Static: []string{"203.0.113.10"}}},
+			filters: policy.Filters{LabelFilter: "!private"},
+			change:  func(c *view.Config) { c.DeleteAfter, c.KeepAddresses = 30*time.Second, time.Hour },
+		}
+		l := newExternalDNS(t, s, externaldns.Config{TXTOwnerID: "me", ManagedDNSRecordTypes: []string{"A"}})
+		l.own = ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "me"})
+		l.configure(t, s)
+		route := func(name string, labels map[string]string) object {
+			hosts := []string{name + ".example.org"}
+			return object{claim: &claim.Claim{
+				Ref: claim.Ref{Kind: "ingressroute", Namespace: "shop", Name: name}, Hosts: hosts, WithoutAddress: hosts, Labels: labels,
+			}}
+		}
+		after := func(d time.Duration, when string, want ...string) {
+			t.Helper()
+			l.settle(t)
+			time.Sleep(d)
+			l.settle(t)
+			check(t, when, l.published(t), want...)
+		}
+		const a, b, c = "a.example.org A 5m0s 203.0.113.10 (public)", "b.example.org A 5m0s 203.0.113.10 (public)",
+			"c.example.org A 5m0s 203.0.113.10 (public)"
+		l.have([]object{route("a", nil), route("b", nil), route("c", nil)})
+		after(24*time.Hour, "created", a, b, c)
+		n := l.rig.Explain("a.example.org")
+		if n[0].State != view.Published || n[0].Object != "ingressroute/shop/a" || !strings.Contains(n[1].Why, "evenWithoutAddress") {
+			t.Errorf("%+v, want that it is published in one view, and why not in the other", n)
+		}
+		if l.rig.Drained() == nil {
+			t.Error("the zone counts as emptied")
+		}
+
+		l.have([]object{route("a", nil), route("b", nil), route("c", map[string]string{"private": "yes"})})
+		after(time.Minute, "just filtered", a, b, c)
+		if why := l.rig.Explain("c.example.org")[0].Why; !strings.Contains(why, "externalDNSFilters.labelFilter excludes it") {
+			t.Errorf("the reason is %q", why)
+		}
+		after(5*time.Minute, "filtered", a, b)
+		l.have([]object{route("a", nil)})
+		after(20*time.Second, "just deleted", a, b)
+		after(11*time.Second, "deleted", a)
 	})
 }

@@ -126,6 +126,9 @@ func place(o map[string]any) (collection, name string) {
 	}
 	plural := strings.ToLower(o["kind"].(string))
 	plural += "s"
+	if base, ok := strings.CutSuffix(plural, "xys"); ok {
+		plural = base + "xies"
+	}
 	if strings.HasSuffix(plural, "ss") {
 		plural = plural[:len(plural)-1] + "es"
 	}

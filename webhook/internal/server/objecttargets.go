@@ -28,11 +28,12 @@ func (s *Server) followObjectTargets(ctx context.Context) {
 		case <-s.objectTargetChanged:
 		}
 		s.mu.Lock()
-		err := s.targets.Use(s.background, s.withCurrentAddresses(s.Configuration().Targets))
-		s.mu.Unlock()
-		if err != nil {
-			s.log.ErrorContext(ctx, "the new addresses of a target cannot be checked", "error", err)
+		if f := s.Configuration(); f != nil {
+			if err := s.updateHealthChecks(f); err != nil {
+				s.log.ErrorContext(ctx, "the new addresses of a target cannot be checked", "error", err)
+			}
 		}
+		s.mu.Unlock()
 		s.sites.signal()
 		s.watcher.Stir() // only external-dns creates records, and changes their type
 	}

@@ -52,6 +52,7 @@ func NewSimulated(
 	}
 	s.background, s.objectEvents, s.opener.AssumeEmpty = ctx, nil, zones.Empty || zones.Earlier != nil
 	s.copies = &zoneCopies{Originals: zones, byBackend: map[backend.Backend]*zonecopy.Backend{}}
+	go s.followObjectTargets(ctx)
 	return s, nil
 }
 

@@ -59,6 +59,7 @@ func (t *Table) Check() error {
 	for _, want := range []struct{ host, recordType, public, internal string }{
 		{"admin.example.org", "A", "", "10.20.0.11"},
 		{"api.example.org", "A", "203.0.113.10", "10.20.0.20"},
+		{"blog.example.org", "A", "203.0.113.10", "10.20.0.40"},
 		{"mqtt.example.org", "A", "203.0.113.10", "10.20.0.30"},
 		{"mqtt.example.org", "AAAA", "", "fd00:20::30"},
 		{"shop.example.org", "A", "203.0.113.10", "10.20.0.10"},

@@ -148,7 +148,7 @@ func TestRows(t *testing.T) {
 
 // Existing files are the user's: they are not overwritten, and deleted ones are not written again.
 func TestWriteKeepsExistingFiles(t *testing.T) {
-	const all = "admin.yaml api.yaml mqtt.yaml rules.yaml shop.yaml"
+	const all = "admin.yaml api.yaml blog.yaml mqtt.yaml rules.yaml shop.yaml"
 	for _, c := range []struct {
 		existing  string
 		manifests bool

@@ -10,15 +10,21 @@ views:
         action: drop
       - action: rewrite
         target: hub
+        evenWithoutAddress: true
   - name: internal
     zones: [example.org]
     ttl: 1m
     backend:
       memory: {}
     rules:
+      - match: {kinds: [ingressroute]}
+        action: rewrite
+        target: traefik
+        evenWithoutAddress: true
       - action: keep
 targets:
   hub: {static: [203.0.113.10]}
+  traefik: {service: {namespace: default, name: traefik}}
 # How long a name is kept after its object was deleted. The default is 30s, so that a restored object keeps its name.
 rails: {deleteAfter: 1s}
 externalDNS: {txtOwnerID: demo, txtPrefix: "_owner-%{record_type}.", txtWildcardReplacement: any}

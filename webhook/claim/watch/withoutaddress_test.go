@@ -1,0 +1,115 @@
+package watch_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/claim/watch"
+)
+
+const withoutAddresses = `
+{apiVersion: networking.k8s.io/v1, kind: Ingress, metadata: {name: new, namespace: a}, spec: {rules: [{host: i.example.org}]}}
+---
+apiVersion: networking.k8s.io/v1
+kind: Ingress
+metadata: {name: ready, namespace: a}
+spec: {rules: [{host: i.example.org}]}
+status: {loadBalancer: {ingress: [{ip: 10.0.0.1}]}}
+---
+apiVersion: networking.k8s.io/v1
+kind: Ingress
+metadata: {name: other, namespace: a, annotations: {external-dns.kubernetes.io/controller: other}}
+spec: {rules: [{host: i.example.org}]}
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: lb
+  namespace: a
+  annotations: {external-dns.kubernetes.io/hostname: s.example.org, external-dns.kubernetes.io/internal-hostname: in.example.org}
+spec: {type: LoadBalancer, clusterIP: 10.96.0.1}
+---
+apiVersion: v1
+kind: Service
+metadata: {name: plain, namespace: a, annotations: {external-dns.kubernetes.io/hostname: s.example.org}}
+spec: {type: ClusterIP, clusterIP: 10.96.0.2}
+---
+{apiVersion: traefik.io/v1alpha1, kind: IngressRoute, metadata: {name: r, namespace: a}, spec: {routes: [{match: "Host('t.example.org')"}]}}
+---
+apiVersion: gateway.networking.k8s.io/v1
+kind: Gateway
+metadata: {name: g, namespace: a, labels: {edge: "yes"}}
+spec: {gatewayClassName: c, listeners: [{name: web, hostname: "*.example.org", port: 80, protocol: HTTP}]}
+---
+apiVersion: gateway.networking.k8s.io/v1
+kind: HTTPRoute
+metadata: {name: accepted, namespace: a}
+spec: {hostnames: [h.example.org, h.example.net], parentRefs: [{name: g}]}
+status: {parents: [{parentRef: {name: g}, conditions: [{type: Accepted, status: "True"}]}]}
+---
+apiVersion: gateway.networking.k8s.io/v1
+kind: HTTPRoute
+metadata: {name: rejected, namespace: a}
+spec: {hostnames: [h.example.org], parentRefs: [{name: g}]}
+---
+apiVersion: networking.istio.io/v1
+kind: Gateway
+metadata: {name: g, namespace: a}
+spec: {selector: {istio: edge}, servers: [{hosts: [v.example.org]}]}
+---
+apiVersion: networking.istio.io/v1
+kind: VirtualService
+metadata: {name: v, namespace: a}
+spec: {hosts: [v.example.org, mesh.example.org], gateways: [g, mesh]}
+---
+apiVersion: route.openshift.io/v1
+kind: Route
+metadata: {name: admitted, namespace: a}
+spec: {host: o.example.org}
+status: {ingress: [{host: o.example.org, conditions: [{type: Admitted, status: "True"}]}]}
+---
+apiVersion: route.openshift.io/v1
+kind: Route
+metadata: {name: rejected, namespace: a}
+spec: {host: o.example.org}
+status: {ingress: [{host: o.example.org, conditions: [{type: Admitted, status: "False"}]}]}
+---
+{apiVersion: projectcontour.io/v1, kind: HTTPProxy, metadata: {name: p, namespace: a}, spec: {virtualhost: {fqdn: p.example.org}}}
+`
+
+func TestHostsWithoutAddress(t *testing.T) {
+	c := everything(t)
+	c.serveKinds("/apis/route.openshift.io/v1", "routes")
+	c.serveKinds("/apis/projectcontour.io/v1", "httpproxies")
+	c.apply(t, strings.ReplaceAll(withoutAddresses, "'", "`"))
+	keep := watch.Keep{WithoutAddress: true, Label: func(key string) bool { return key == "edge" }}
+	w := start(t, c, keep, slices.Concat(claim.Kinds(), claim.OptionalKinds())...)
+	for object, want := range map[string]string{
+		"ingress/a/new": "i.example.org", "ingress/a/ready": "", "ingress/a/other": "",
+		"service/a/lb": "s.example.org", "service/a/plain": "", "ingressroute/a/r": "t.example.org",
+		"httproute/a/accepted": "h.example.org", "httproute/a/rejected": "",
+		"gateway/a/g": "v.example.org", "virtualservice/a/v": "v.example.org",
+		"route/a/admitted": "o.example.org", "route/a/rejected": "", "httpproxy/a/p": "p.example.org",
+	} {
+		if got := strings.Join(claimed(w, object).WithoutAddress, " "); got != want {
+			t.Errorf("%s has no address for %q, want %q", object, got, want)
+		}
+	}
+	if g := claimed(w, "httproute/a/accepted").HostGateways["h.example.org"]; len(g) != 1 || g[0].Name != "g" || g[0].Labels["edge"] != "yes" {
+		t.Errorf("the Gateways of the route are %v", g)
+	}
+}
+
+// Installations without permissions for these kinds must not hold their names.
+func TestOptionalKindsAreUnknownUnlessListed(t *testing.T) {
+	for _, kinds := range [][]string{nil, {"ingress"}} {
+		w := start(t, everything(t), watch.Keep{}, kinds...)
+		for _, kind := range claim.OptionalKinds() {
+			if watched, why := w.Snapshot().Watched(kind); watched || why != "" {
+				t.Errorf("with kinds %v, %s is watched: %v, %q", kinds, kind, watched, why)
+			}
+		}
+	}
+}

@@ -1,0 +1,32 @@
+package policy_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/spokedns/spokedns/webhook/policy"
+)
+
+func TestTargetThatFollowsAnObject(t *testing.T) {
+	config := oneView(policy.Rule{Action: policy.Rewrite, Target: "edge"})
+	config.Targets = map[string]policy.Target{"edge": {Service: &policy.Object{Namespace: "infra", Name: "edge"}}}
+	for _, c := range []struct {
+		current policy.ObjectAddresses
+		want    []string
+		why     string
+	}{
+		{policy.ObjectAddresses{Values: []string{"10.9.0.1", "fd00::1"}}, []string{"A 10.9.0.1", "AAAA fd00::1"}, "rewrite to edge"},
+		{policy.ObjectAddresses{Values: []string{"lb.example.net"}}, []string{"CNAME lb.example.net"}, "rewrite to edge"},
+		{policy.ObjectAddresses{Values: []string{"10.9.0.1"}, Problem: "deleted"}, []string{"A 10.9.0.1"}, "keeps its last address: deleted"},
+		{policy.ObjectAddresses{Problem: "deleted"}, []string{"A 10.9.0.7"}, "held: the address of target edge is unknown: deleted"},
+	} {
+		r := adjust(t, config, policy.Facts{
+			Claims: objects(www()), Published: records(ep("www.example.org A 10.9.0.7")),
+			Addresses: func(string) policy.ObjectAddresses { return c.current },
+		}, ep("www.example.org A 10.0.0.1", from("ingress/a/www")))
+		same(t, r.Endpoints, wants(c.want...))
+		if d := r.Decisions[0]; !strings.Contains(d.String(), c.why) || d.Site != "edge" {
+			t.Errorf("%+v: the decision is %q for target %q", c.current, d, d.Site)
+		}
+	}
+}
