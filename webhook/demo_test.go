@@ -93,7 +93,7 @@ func TestDemoFollows(t *testing.T) {
 
 	d.edit(t, "shop.yaml", "10.20.0.10", "10.20.0.99")
 	d.answers(t, "internal", "shop.example.org", "10.20.0.99")
-	d.sees(t, "shop.example.org A: internal 10.20.0.10 → 10.20.0.99, keep by rule 1\n")
+	d.sees(t, "shop.example.org A: internal 10.20.0.10 → 10.20.0.99, keep by rule 2\n")
 
 	d.edit(t, "rules.yaml", "[nginx-internal]", "[nginx]")
 	d.answers(t, "public", "shop.example.org", "")
@@ -107,7 +107,7 @@ func TestDemoFollows(t *testing.T) {
 	d.edit(t, "shop.yaml", "metadata:", "metadata")
 	d.sees(t, "! "+filepath.Join(d.folder, "shop.yaml")+":4: ")
 	d.edit(t, "rules.yaml", "action: keep", "action: keeep")
-	d.sees(t, `rules.yaml:19:17: views[1].rules[0].action: "keeep": must be rewrite, keep or drop`)
+	d.sees(t, `rules.yaml:24:17: views[1].rules[1].action: "keeep": must be rewrite, keep or drop`)
 	d.answers(t, "internal", "shop.example.org", "10.20.0.99")
 
 	if err := os.Remove(filepath.Join(d.folder, "mqtt.yaml")); err != nil {
