@@ -166,8 +166,8 @@ func TestPlanHasWarningsOfExternalDNS(t *testing.T) {
 // If a file is invalid, its objects are kept as they were, and the comment on the pull request has the error.
 func TestPlanOfChangedManifestsWithAnInvalidFile(t *testing.T) {
 	config, old, changed := saved(t, "views.yaml", hubAlone), t.TempDir(), t.TempDir()
-	other := strings.NewReplacer("name: admin", "name: other",
-		"admin.example.org", "other.example.org").Replace(shop[strings.Index(shop, "---"):])
+	_, admin, _ := strings.Cut(shop, "---")
+	other := strings.NewReplacer("name: admin", "name: other", "admin.example.org", "other.example.org").Replace(admin)
 	for path, text := range map[string]string{
 		old + "/shop.yaml": shop, changed + "/shop.yaml": strings.Replace(shop, "rules:", "\trules:", 1), changed + "/other.yaml": other,
 	} {

@@ -25,7 +25,8 @@ func snippets(t *testing.T) (out []snippet) {
 		t.Fatal(err)
 	}
 	docs := filepath.Join(stack.Root(), "docs")
-	for _, page := range append(pages, filepath.Join(docs, "install.md"), filepath.Join(docs, "moving.md"), servicesPage()) {
+	pages = append(pages, filepath.Join(docs, "install.md"), filepath.Join(docs, "moving.md"), filepath.Join(docs, "policy.md"))
+	for _, page := range append(pages, servicesPage()) {
 		text, err := os.ReadFile(page)
 		if err != nil {
 			t.Fatal(err)

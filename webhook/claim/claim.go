@@ -117,6 +117,8 @@ type Claim struct {
 	// may never get one. HostGateways are the Gateways that serve such a host of a Route. Both are only set with watch.Keep.WithoutAddress.
 	WithoutAddress []string
 	HostGateways   map[string][]Gateway
+	// HasDefaultClass is true for an Ingress with WithoutAddress that has no class of its own.
+	HasDefaultClass bool
 	// HostClasses are the GatewayClasses that serve each host, if they differ between the hosts of a Route. Otherwise it is nil.
 	HostClasses map[string][]string
 	// Beside are those of Hosts for which the object has no address or CNAME, sorted. For example, a DNSEndpoint can request only a TXT or

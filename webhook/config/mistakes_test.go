@@ -35,8 +35,8 @@ func TestMistakes(t *testing.T) {
 		{
 			"unknown setting, nothing like it", good + "colour: red\n",
 			[]string{
-				"config.yaml:2:1: colour: unknown setting; known are views, targets, overrides, names, externalDNSFilters, dryRun, rails, failover, externalDNS, " +
-					"server, kubernetes, log",
+				"config.yaml:2:1: colour: unknown setting; known are views, targets, overrides, names, externalDNSFilters, dryRun, rails, " +
+					"failover, externalDNS, server, kubernetes, log",
 			},
 		},
 		{"unknown setting below", good + "server: {tls: {cert: a}}\n", []string{"config.yaml:2:16: server.tls.cert: unknown setting"}},

@@ -93,7 +93,8 @@ func (k Kubernetes) validate() error {
 	var errs setting.Errors
 	for i, kind := range k.Kinds {
 		if kind != allKinds && claim.Source(kind) == "" {
-			errs.Add(fmt.Sprintf("kinds[%d]", i), kind, "must be all, or one of "+strings.Join(slices.Concat(claim.Kinds(), claim.OptionalKinds()), ", "))
+			known := slices.Concat(claim.Kinds(), claim.OptionalKinds())
+			errs.Add(fmt.Sprintf("kinds[%d]", i), kind, "must be all, or one of "+strings.Join(known, ", "))
 		}
 	}
 	domain, ok := strings.CutSuffix(k.AnnotationPrefix, "/")

@@ -171,7 +171,7 @@ func (h *handler) answer(r *http.Request, w http.ResponseWriter, start time.Time
 	}
 	in := newBody(w, r, h.options.MaxBody, start.Add(h.options.Budget))
 	ctx, cancel := context.WithDeadlineCause(r.Context(), start.Add(h.options.Budget),
-		fmt.Errorf("the timeout of %v is over: %w", h.options.Budget, context.DeadlineExceeded))
+		fmt.Errorf("external-dns needs a response within %v: %w", h.options.Budget, context.DeadlineExceeded))
 	defer cancel()
 	return h.bounded(ctx, start, in, do)
 }

@@ -91,8 +91,8 @@ func (p *Policy) FilteredBy(c *claim.Claim, host string) string {
 		field = "labelFilter"
 	case !f.annotations.Matches(labels.Set(c.Annotations)):
 		field = "annotationFilter"
-	case c.Kind == "ingress" && lacks(f.IngressClasses, c.IngressClass):
-		field = "ingressClasses"
+	case c.Kind == "ingress" && lacks(f.IngressClasses, c.IngressClass), c.HasDefaultClass && len(f.IngressClasses) > 0:
+		field = "ingressClasses" // external-dns does not know the default class
 	case c.Kind == "service" && lacks(f.ServiceTypes, "LoadBalancer"):
 		field = "serviceTypes"
 	default:

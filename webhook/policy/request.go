@@ -51,8 +51,8 @@ func (req *request) byProperty() bool {
 	return req.labelOnly || req.claim.Kind == "crd"
 }
 
-// gatherRequests sets r.requests to the requests of all claims for the host, sorted, and returns the claims. missing is an object that
-// should be known but is not, if there is no other.
+// gatherRequests sets r.requests to the requests of all claims for the host, sorted, and returns the claims. missing is why the host must
+// be held instead: an object should be known, but is not.
 func (r *run) gatherRequests(host string, group []entry) (claims []*claim.Claim, missing string) {
 	r.requests, r.ignored, r.refused = r.requests[:0], nil, nil
 	if r.facts.Claims != nil {
@@ -63,9 +63,13 @@ func (r *run) gatherRequests(host string, group []entry) (claims []*claim.Claim,
 	}
 	found := len(r.requests)
 	missing = r.followLabels(host, group)
+	if why := r.unreadablePublisher(host); why != "" {
+		r.requests = r.requests[:0]
+		return nil, why
+	}
 	if len(r.requests) == 0 {
 		if missing != "" {
-			return nil, missing
+			return nil, missing + " does not exist, or has not been read yet"
 		}
 		r.requests = append(r.requests, anonymous(group))
 	}

@@ -27,6 +27,7 @@ type run struct {
 	suggestions map[string]string          // similar classes, by the unknown class
 	sites       map[string]Site            // by target, so that all names get the same addresses
 	objects     map[string]ObjectAddresses // likewise
+	unreadable  map[string]string          // why objects cannot be read, by kind; only if rules include objects without an address
 	pending     string                     // see Facts.Pending
 	late        bool
 
@@ -38,7 +39,8 @@ func newRun(p *Policy, f Facts, size int) *run {
 	size *= len(p.views)
 	return &run{
 		policy: p, facts: f, suggestions: map[string]string{}, sites: map[string]Site{}, objects: map[string]ObjectAddresses{},
-		out: Result{Endpoints: make([]*endpoint.Endpoint, 0, size), Decisions: make([]Decision, 0, size)},
+		unreadable: p.unreadableKinds(f.Claims),
+		out:        Result{Endpoints: make([]*endpoint.Endpoint, 0, size), Decisions: make([]Decision, 0, size)},
 	}
 }
 
@@ -95,12 +97,12 @@ func (r *run) hostIn(v *view, name string, claims []*claim.Claim, missing string
 	var d verdict
 	switch {
 	case missing != "":
-		d = verdict{action: Hold, reason: missing + " does not exist, or has not been read yet"}
+		d = verdict{action: Hold, reason: missing}
 	case !canHaveAddress(name) && slices.ContainsFunc(recs, func(rc rec) bool { return isAddressType(rc.typ) }):
 		d = verdict{action: Hold, reason: strconv.Quote(name) + ": must be a host name, without scheme, port or path"}
 	default:
 		d = r.decide(v, name, recs)
-		recs = r.withUnreported(recs, &d)
+		recs = r.withUnreported(v, name, recs, &d)
 	}
 	if len(recs) == 0 {
 		return nil

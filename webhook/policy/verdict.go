@@ -83,15 +83,17 @@ func (v *view) byRules(req *request, host string, recs []rec, out []outcome) []o
 			out = append(out, o)
 		}
 	}
+	needsAddress := false
 	for i := range v.rules {
 		r := &v.rules[i]
 		m := r.match(req, host, recs)
 		if m == no {
+			needsAddress = needsAddress || r.mayDropLater(req, host)
 			continue
 		}
 		add(outcome{
 			action: r.action, rank: i, rule: r, answer: r.answer, ttl: r.ttl, share: r.share, ready: r.ready,
-			evenWithoutAddress: r.evenWithoutAddress, keepIPv6: r.keepIPv6,
+			evenWithoutAddress: r.evenWithoutAddress && !needsAddress, keepIPv6: r.keepIPv6,
 		})
 		if m == yes {
 			return out

@@ -24,7 +24,7 @@ func (r *run) included(i int) bool {
 
 // withUnreported returns the records with one more for each object that external-dns does not report, because it has no address. Such a
 // record has no targets. So it is only added if it is rewritten, or if the decision says what happens to the existing records.
-func (r *run) withUnreported(recs []rec, d *verdict) []rec {
+func (r *run) withUnreported(v *view, host string, recs []rec, d *verdict) []rec {
 	added := false
 	for i := range r.requests {
 		req := &r.requests[i]
@@ -41,13 +41,12 @@ func (r *run) withUnreported(recs []rec, d *verdict) []rec {
 		if !needed {
 			continue
 		}
-		own := unreportedRec(req.claim)
-		if slices.ContainsFunc(recs, func(rc rec) bool { return rc.address() && rc.id == own.id }) {
+		own := r.unreportedRec(req.claim, host)
+		if own.view != "" && own.view != v.name || slices.ContainsFunc(recs, func(rc rec) bool { return rc.address() && rc.id == own.id }) {
 			continue
 		}
 		if recs, added = append(slices.Clip(recs), own), true; d.action == Rewrite {
-			d.note = refText(req.claim) + " has no address, so the webhook requests the name in place of external-dns. " +
-				"Of external-dns's filters for objects, only those in externalDNSFilters apply"
+			d.note = refText(req.claim) + " has no address, so externalDNSFilters applies instead of external-dns's own filters"
 		}
 	}
 	if added {
@@ -57,11 +56,55 @@ func (r *run) withUnreported(recs []rec, d *verdict) []rec {
 }
 
 // unreportedRec returns the record that external-dns would report for a claim, without targets.
-func unreportedRec(c *claim.Claim) rec {
+func (r *run) unreportedRec(c *claim.Claim, host string) rec {
 	const annotation = "set-identifier"
-	return rec{
-		typ: endpoint.RecordTypeA, id: cmp.Or(c.Annotations[newerPrefix+annotation], c.Annotations[olderPrefix+annotation]),
-		labels: endpoint.Labels{endpoint.ResourceLabelKey: c.Ref.String()}, props: fromAnnotations(c.Annotations),
-		bad: errNoTargets, ep: &endpoint.Endpoint{},
+	out := r.newRec(host, &endpoint.Endpoint{
+		RecordType:    endpoint.RecordTypeA,
+		SetIdentifier: cmp.Or(c.Annotations[newerPrefix+annotation], c.Annotations[olderPrefix+annotation]),
+		Labels:        endpoint.Labels{endpoint.ResourceLabelKey: c.Ref.String()}, ProviderSpecific: fromAnnotations(c.Annotations),
+	})
+	out.bad = errNoTargets
+	return out
+}
+
+// mayDropLater reports whether the rule drops by address, and may do so when the object of the request gets its address.
+func (r *rule) mayDropLater(req *request, host string) bool {
+	if r.action != Drop || len(r.cidrs) == 0 || !req.unreported || !req.claim.Pending {
+		return false
 	}
+	anyAddress := *r
+	anyAddress.cidrs = nil
+	return anyAddress.match(req, host, nil) != no
+}
+
+// unreadableKinds returns run.unreadable.
+func (p *Policy) unreadableKinds(facts claim.Facts) map[string]string {
+	if p.filters == nil || facts == nil {
+		return nil
+	}
+	reasons := map[string]string{}
+	for _, kind := range slices.Concat(claim.Kinds(), claim.OptionalKinds()) {
+		if watched, why := facts.Watched(kind); !watched && why != "" && why != claim.NotWanted {
+			reasons[kind] = why
+		}
+	}
+	return reasons
+}
+
+// unreadablePublisher returns why the host must be held, if its address is published for an object that neither the webhook can read nor
+// external-dns reports. The object may still exist without an address, and other objects must not get its name.
+func (r *run) unreadablePublisher(host string) (why string) {
+	if len(r.unreadable) == 0 || r.facts.Object == nil {
+		return ""
+	}
+	for i := range r.policy.views {
+		for _, typ := range [...]string{endpoint.RecordTypeA, endpoint.RecordTypeAAAA, endpoint.RecordTypeCNAME} {
+			object, _ := r.facts.Object(r.policy.views[i].name, host, typ)
+			kind := kindOf(object)
+			if r.unreadable[kind] != "" && !slices.ContainsFunc(r.requests, func(req request) bool { return req.claim.Kind == kind }) {
+				return "cannot check whether " + object + " still requests it: " + r.unreadable[kind]
+			}
+		}
+	}
+	return ""
 }

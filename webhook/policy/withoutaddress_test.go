@@ -147,12 +147,19 @@ func TestFilters(t *testing.T) {
 			t.Errorf("%+v: published %v", tt.filters, r.Endpoints)
 		}
 	}
+	config := oneView(including())
+	config.Filters.IngressClasses, c.HasDefaultClass = []string{"nginx"}, true
+	if got := compiled(t, config).FilteredBy(c, wwwHost); got != "externalDNSFilters.ingressClasses" {
+		t.Errorf("an Ingress with the default class is filtered by %q, but external-dns skips it", got)
+	}
 }
 
 func TestMistakesInRewritesAndFilters(t *testing.T) {
 	edge := &policy.Object{Namespace: "infra", Name: "edge"}
 	for field, change := range map[string]func(*policy.Config){
-		"views[0].rules[0].evenWithoutAddress": func(c *policy.Config) { c.Views[0].Rules[0].Action, c.Views[0].Rules[0].Target = policy.Keep, "" },
+		"views[0].rules[0].evenWithoutAddress": func(c *policy.Config) {
+			c.Views[0].Rules[0].Action, c.Views[0].Rules[0].Target = policy.Keep, ""
+		},
 		"views[0].rules[0].keepIPv6": func(c *policy.Config) {
 			c.Views[0].Rules[0].KeepIPv6, c.Targets["hub"] = true, policy.Target{Static: []string{"hub.example.net"}}
 		},

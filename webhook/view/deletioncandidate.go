@@ -73,7 +73,8 @@ func (d *deletionCandidate) findCause(facts claim.Facts, rules *policy.Policy) (
 			"and external-dns reports no object of that kind: add the kind there, or its --source to external-dns", publishedFor), publishedFor
 	case unwatched && whyNot != "" && whyNot != claim.NotWanted:
 		return objectUnreadable, fmt.Sprintf("cannot check whether %s still requests it: %s", publishedFor, whyNot), requestedBy
-	case unwatched && slices.Contains(claim.Kinds(), publishedFor.Kind):
+	case unwatched && slices.Contains(claim.Kinds(), publishedFor.Kind),
+		unwatched && slices.Contains(claim.OptionalKinds(), publishedFor.Kind) && rules.IncludesWithoutAddress():
 		why = kindMissing
 	default:
 		why = noObjectLeft
@@ -137,6 +138,9 @@ func (d *deletionCandidate) isCompleteIn(c *claim.Claim) bool {
 // filteredRetention is how long a record is kept whose object external-dns does not report.
 const filteredRetention = 5 * time.Minute
 
+// firstAddressRetention is the time in which external-dns notices the first address of an object whose name is already published.
+const firstAddressRetention = 30 * time.Second
+
 // retention returns how long a record is kept after external-dns has stopped requesting it. If expires is false, it is kept until the cause
 // changes.
 func (c *Config) retention(why cause) (wait time.Duration, expires bool) {
@@ -148,10 +152,13 @@ func (c *Config) retention(why cause) (wait time.Duration, expires bool) {
 	case objectIncomplete:
 		return max(c.DeleteAfter, c.KeepAddresses), true
 	case filteredOut:
-		if c.MaxDeleteShare >= 1 || c.DeleteAfter == 0 {
-			return 0, true
+		switch {
+		case c.MaxDeleteShare < 1 && c.DeleteAfter > 0:
+			return filteredRetention, true
+		case c.Policy.IncludesWithoutAddress() && !c.emptiesZones():
+			return firstAddressRetention, true
 		}
-		return filteredRetention, true
+		return 0, true
 	case objectUnreadable:
 		return 0, c.emptiesZones()
 	case zoneJustAdded:

@@ -315,6 +315,8 @@ func (k *knowledge) stateByRules(v *zones.View, host string, exists bool) (s Sta
 		return Published, d.detail
 	case within(host, k.filteredZones):
 		return Waiting, outdated(k.filteredZones)
+	case d.action == policy.Keep && d.detail == "" && !k.isPublishable(v, host):
+		return k.stateOfUnrequested(v, host) // the decision is from an earlier synchronization
 	case !k.isPublishable(v, host):
 		return Dropped, cmp.Or(d.detail, "the rule's target has no address of this family (IPv4 or IPv6), so there is nothing to publish")
 	}
@@ -335,8 +337,10 @@ func (k *knowledge) stateOfUnrequested(v *zones.View, host string) (s State, why
 	if len(k.decisions) == 0 && k.config.emptiesZones() {
 		candidate.filterFlag = emptyLabelFilter
 	}
-	_, why, _ = candidate.findCause(k.facts, k.config.Policy)
+	cause, why, object := candidate.findCause(k.facts, k.config.Policy)
 	switch {
+	case len(existing) == 0 && cause == filteredOut && k.lacksAddress(object, host):
+		return Dropped, why
 	case len(existing) == 0:
 		return Unasked, why
 	case owner == "":
@@ -345,6 +349,12 @@ func (k *knowledge) stateOfUnrequested(v *zones.View, host string) (s State, why
 		return Foreign, "external-dns does not own it: its owner ID is " + owner
 	}
 	return Leaving, why
+}
+
+// lacksAddress reports whether an object requests the host without having an address for it.
+func (k *knowledge) lacksAddress(object claim.Ref, host string) bool {
+	c := k.facts.ByRef(object)
+	return c != nil && c.LacksAddress(host)
 }
 
 // isPublishable reports whether the last response to external-dns had a record for the name.

@@ -37,8 +37,8 @@ func (p *Provider) hostsWithoutAddress(facts claim.Facts) (hosts []string) {
 	return slices.Compact(hosts)
 }
 
-// withoutAddress adds the existing records of objects that have no address now, which external-dns does not report. So a name with the address
-// of a target is kept while a controller is upgraded or a load balancer is replaced. The function is policy.Facts.Pending.
+// withoutAddress adds the existing records of objects that have no address now, which external-dns does not report. So a name with the
+// address of a target is kept while a controller is upgraded or a load balancer is replaced. The function is policy.Facts.Pending.
 func (p *Provider) withoutAddress(
 	in []*endpoint.Endpoint, facts claim.Facts, snapshot *zones.Snapshot,
 ) ([]*endpoint.Endpoint, func(string) (string, bool)) {

@@ -118,8 +118,115 @@ func TestNameIsPublishedWithoutAddress(t *testing.T) {
 			t.Errorf("the reason is %q", why)
 		}
 		after(5*time.Minute, "filtered", a, b)
+		if n := l.rig.Explain("c.example.org")[0]; n.State != view.Dropped {
+			t.Errorf("%+v, want that it is excluded: it waits for nothing", n)
+		}
 		l.have([]object{route("a", nil)})
 		after(20*time.Second, "just deleted", a, b)
 		after(11*time.Second, "deleted", a)
+	})
+}
+
+// hubForAll returns an external-dns whose view public has these rules, followed by a rewrite of all objects to the hub.
+func hubForAll(t *testing.T, names policy.Names, change func(*view.Config), first ...policy.Rule) *externalDNS {
+	t.Helper()
+	s := setup{
+		views: []policy.View{
+			{Name: "public", Zones: []string{"example.org"}, Rules: append(first, policy.Rule{
+				Action: policy.Rewrite, Target: "hub", EvenWithoutAddress: true,
+			})},
+			{Name: "inside", Zones: []string{"example.org"}},
+		},
+		targets: map[string]policy.Target{"hub": {Static: []string{"203.0.113.10"}}},
+	}
+	rules, err := policy.New(policy.Config{Views: s.views, Targets: s.targets, Names: names})
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.change = func(c *view.Config) {
+		c.Policy, c.DeleteAfter, c.KeepAddresses, c.MaxDeleteShare = rules, 30*time.Second, time.Hour, 0.5
+		if change != nil {
+			change(c)
+		}
+	}
+	l := newExternalDNS(t, s, externaldns.Config{TXTOwnerID: "me", ManagedDNSRecordTypes: []string{"A"}})
+	l.own = ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "me"})
+	l.configure(t, s)
+	return l
+}
+
+// awaitingAddress is withoutAddress, if a rule has evenWithoutAddress.
+func (o object) awaitingAddress() object {
+	o = o.withoutAddress()
+	o.claim.WithoutAddress = o.claim.Hosts
+	return o
+}
+
+// publishes synchronizes the objects, and compares the published records.
+func (l *externalDNS) publishes(t *testing.T, when string, objects []object, want ...string) {
+	t.Helper()
+	l.have(objects)
+	l.settle(t)
+	check(t, when, l.published(t), want...)
+}
+
+const wwwAtHub, wwwInside = "www.example.org A 5m0s 203.0.113.10 (public)", "www.example.org A 5m0s 10.0.0.1 (inside)"
+
+func TestInternalNameStaysInternalWithoutAddress(t *testing.T) {
+	t.Run("dropped by its address", func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
+			l := hubForAll(t, policy.Names{}, nil, policy.Rule{Match: policy.Match{TargetCIDRs: []string{"10.0.0.0/24"}}, Action: policy.Drop})
+			www := ingressFor("", "www.example.org")
+			l.publishes(t, "new", []object{www.awaitingAddress()})
+			l.publishes(t, "with an address", []object{www}, wwwInside)
+			l.publishes(t, "status cleared", []object{www.awaitingAddress()}, wwwInside)
+		})
+	})
+	t.Run("limited by its set identifier", func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
+			l, www := hubForAll(t, policy.Names{}, nil), ingressFor("", "www.example.org")
+			www.claim.Annotations = map[string]string{"external-dns.kubernetes.io/set-identifier": "inside"}
+			www.endpoints[0].SetIdentifier = "inside"
+			l.publishes(t, "new", []object{www.awaitingAddress()})
+			l.publishes(t, "with an address", []object{www}, wwwInside)
+			l.publishes(t, "status cleared", []object{www.awaitingAddress()}, wwwInside)
+		})
+	})
+}
+
+func TestNameIsKeptWhileExternalDNSNoticesTheFirstAddress(t *testing.T) {
+	for name, change := range map[string]func(*view.Config){
+		"defaults": nil, "deleteAfter: 0s": func(c *view.Config) { c.DeleteAfter = 0 },
+		"maxDeleteShare: 1": func(c *view.Config) { c.MaxDeleteShare = 1 },
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				l, www := hubForAll(t, policy.Names{}, change), ingressFor("", "www.example.org")
+				l.publishes(t, "new", []object{www.awaitingAddress()}, wwwAtHub)
+				l.publishes(t, "only the webhook has seen the address", []object{{claim: www.claim}}, wwwAtHub)
+				l.publishes(t, "both have seen it", []object{www}, wwwInside, wwwAtHub)
+			})
+		})
+	}
+}
+
+func TestNoOtherTeamGetsTheNameOfAnUnreadableObject(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		other := ingressFor("", "www.example.org")
+		keep := policy.Rule{Match: policy.Match{Kinds: []string{"ingress"}}, Action: policy.Keep}
+		l := hubForAll(t, policy.Names{Exclusive: true}, nil, keep)
+		route := object{claim: &claim.Claim{
+			Ref: claim.Ref{Kind: "ingressroute", Namespace: "a", Name: "www"}, Hosts: other.claim.Hosts, WithoutAddress: other.claim.Hosts,
+		}}
+		route.claim.Created, other.claim.Created = time.Now(), time.Now().Add(time.Hour)
+		l.publishes(t, "one team", []object{route}, wwwAtHub)
+		l.publishes(t, "the other team is refused", []object{route, other}, wwwAtHub)
+		l.index.Watch("ingressroute", false, "forbidden")
+		l.publishes(t, "unreadable", []object{other}, wwwAtHub)
+		if n := l.rig.Explain("www.example.org")[0]; n.State != view.Held || !strings.Contains(n.Why, "ingressroute/a/www") {
+			t.Errorf("%+v, want that it is held for the IngressRoute", n)
+		}
+		l.index.Watch("ingressroute", true, "")
+		l.publishes(t, "readable again", []object{route, other}, wwwAtHub)
 	})
 }

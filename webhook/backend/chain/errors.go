@@ -38,6 +38,8 @@ func (e *statusError) Error() string {
 		text += ": " + e.text
 	case e.status >= 500 && e.provider != "":
 		text += ": the reason is in the log of its container, provider-" + e.provider
+	case e.status >= 500:
+		text += ": the reason is in its log"
 	}
 	return text
 }

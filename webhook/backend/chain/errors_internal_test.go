@@ -65,7 +65,7 @@ func TestAProviderWithoutAReasonIsNamed(t *testing.T) {
 		"the other webhook answers 500 Internal Server Error: quota": {
 			status: 500, provider: "pdns", text: "quota",
 		},
-		"the other webhook answers 500 Internal Server Error": {status: 500},
+		"the other webhook answers 500 Internal Server Error: the reason is in its log": {status: 500},
 	} {
 		if got := e.Error(); got != want {
 			t.Errorf("%q, want %q", got, want)

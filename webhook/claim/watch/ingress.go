@@ -97,6 +97,7 @@ func (i *ingress) claim(s *store) *claim.Claim {
 		return i.base
 	}
 	c := *i.base
+	c.HasDefaultClass = len(c.WithoutAddress) > 0
 	if why := s.unknown(ingressClasses); why != "" {
 		c.Unknown = "default ingress class: " + why
 		return &c

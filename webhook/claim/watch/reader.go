@@ -200,7 +200,7 @@ func setTargets(c *claim.Claim, perHost map[string][]string) {
 func (r *reader) setWithoutAddress(c *claim.Claim) {
 	switch {
 	case !r.keep.WithoutAddress || !c.Pending:
-	case c.HostTargets == nil:
+	case c.HostTargets == nil && len(c.Targets) == 0:
 		c.WithoutAddress = c.Hosts
 	default:
 		c.WithoutAddress = slices.DeleteFunc(slices.Clone(c.Hosts), func(host string) bool { return !c.Awaits(host) })

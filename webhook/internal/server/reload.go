@@ -65,7 +65,10 @@ func (s *Server) useLocked(ctx context.Context, f *config.File, reopen bool) err
 		s.restore(p, backends, s.restored)
 	}
 	if err == nil {
-		err = errors.Join(s.sites.update(s.background, targets), s.objectTargets.Use(s.background, f.Targets), s.updateHealthChecks(f))
+		err = errors.Join(s.sites.update(s.background, targets), s.updateHealthChecks(f))
+	}
+	if err == nil {
+		err = s.objectTargets.Use(s.background, f.Targets) // last, so that the old rules never follow the objects of a rejected file
 	}
 	if err != nil {
 		backendkind.Close(backends, s.backends, s.log)
