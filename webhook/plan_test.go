@@ -163,6 +163,25 @@ func TestPlanHasWarningsOfExternalDNS(t *testing.T) {
 	}
 }
 
+// The chart does not watch Traefik's routers unless they are among its sources.
+func TestPlanNamesAKindThatIsNotWatched(t *testing.T) {
+	const config = `
+views: [{name: public, zones: [example.org], backend: {memory: {}}, rules: [{action: rewrite, target: hub, evenWithoutAddress: true}]}]
+targets: {hub: {static: [203.0.113.10]}}
+kubernetes: {kinds: [ingress, service]}
+`
+	const route = `
+apiVersion: traefik.io/v1alpha1
+kind: IngressRoute
+metadata: {name: blog}
+spec: {routes: [{match: "Host(` + "`blog.example.org`" + `)"}]}
+`
+	got, err := planned(t, route, "--config="+saved(t, "views.yaml", config))
+	if err != nil || !strings.Contains(got, "objects of kind IngressRoute are ignored") || !strings.Contains(got, "traefik-proxy") {
+		t.Errorf("%v\n%s", err, got)
+	}
+}
+
 // If a file is invalid, its objects are kept as they were, and the comment on the pull request has the error.
 func TestPlanOfChangedManifestsWithAnInvalidFile(t *testing.T) {
 	config, old, changed := saved(t, "views.yaml", hubAlone), t.TempDir(), t.TempDir()

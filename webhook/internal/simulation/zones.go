@@ -7,6 +7,7 @@ import (
 	"maps"
 	"net/netip"
 	"slices"
+	"strings"
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
@@ -40,7 +41,7 @@ func (s *Simulation) Preview(ctx context.Context, other map[string]Zones) (*prev
 		return nil, err
 	}
 	p := &preview.Plan{}
-	for _, note := range []string{s.note, s.OtherOwner(zones), s.OutsideZones()} {
+	for _, note := range []string{s.note, s.OtherOwner(zones), s.OutsideZones(), s.ignoredKind()} {
 		if note != "" {
 			p.Notes = append(p.Notes, note)
 		}
@@ -102,6 +103,22 @@ func (s *Simulation) OutsideZones() string {
 		return ""
 	}
 	return preview.Counted(count, "name is", "names are") + " in none of the zones, such as " + example
+}
+
+// ignoredKind describes a kind in the manifests that a rule with evenWithoutAddress would publish if it were watched. It is "" if there is
+// none. Services and Gateways do not count, because most of them request no name.
+func (s *Simulation) ignoredKind() string {
+	if s.settings.Manifests == nil || !s.Configuration().Policy().IncludesWithoutAddress() {
+		return ""
+	}
+	for _, found := range s.settings.Manifests().Kinds() {
+		kind := strings.ToLower(found.Kind)
+		if _, why := s.Watcher().Snapshot().Watched(kind); why == claim.NotWanted && kind != "service" && kind != "gateway" {
+			return fmt.Sprintf("objects of kind %s are ignored: add %s to kubernetes.kinds, or %s to the chart's externalDNS.sources",
+				found.Kind, kind, claim.Source(kind))
+		}
+	}
+	return ""
 }
 
 // Names returns all names by view: the requested ones, and those that exist in the zones.
