@@ -9,6 +9,7 @@ import (
 	"net/http/httptest"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -50,10 +51,21 @@ func handled(h http.Handler, r *http.Request) *http.Response {
 }
 
 // seen contains the calls of an Observer.
-type seen []string
+type seen struct {
+	mu    sync.Mutex
+	calls []string
+}
 
 func (s *seen) observe(operation string, result apicall.Result, _ time.Duration) {
-	*s = append(*s, operation+" "+string(result))
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.calls = append(s.calls, operation+" "+string(result))
+}
+
+func (s *seen) all() []string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.Clone(s.calls)
 }
 
 func openOn(t *testing.T, c Config, over http.RoundTripper) (*Backend, *seen) {
@@ -105,8 +117,8 @@ func TestNegotiationIsRepeated(t *testing.T) {
 				if c.fine != (err == nil) || c.fine != slices.Equal(zones, []string{"zone.example"}) || err != nil && backend.KindOf(err) != c.kind {
 					t.Errorf("got %v, %v", zones, err)
 				}
-				if !slices.Equal(*s, c.want) {
-					t.Errorf("observed %q, want %q", *s, c.want)
+				if !slices.Equal(s.all(), c.want) {
+					t.Errorf("observed %q, want %q", s.all(), c.want)
 				}
 			})
 		})
@@ -122,8 +134,8 @@ func TestAHangingAnswerIsGivenUp(t *testing.T) {
 			time.Since(began) != 10*time.Second {
 			t.Errorf("after %s: %v", time.Since(began), err)
 		}
-		if !slices.Equal(*s, []string{"negotiate no_answer"}) {
-			t.Errorf("observed %q", *s)
+		if !slices.Equal(s.all(), []string{"negotiate no_answer"}) {
+			t.Errorf("observed %q", s.all())
 		}
 	})
 }
@@ -164,8 +176,8 @@ func TestASlowListingIsForTheNextCall(t *testing.T) {
 			}
 		}
 		_ = b.Close()
-		if want := []string{"negotiate ok", "records ok", "apply ok", "records ok"}; !slices.Equal((*s)[:4], want) {
-			t.Errorf("observed %q, want %q", *s, want)
+		if want := []string{"negotiate ok", "records ok", "apply ok", "records ok"}; !slices.Equal(s.all()[:4], want) {
+			t.Errorf("observed %q, want %q", s.all(), want)
 		}
 	})
 }
