@@ -240,7 +240,7 @@ func TestApplyStopsBetweenMessages(t *testing.T) {
 	err := f.open().Apply(ctx, zone, hosts(10_000))
 	if backend.KindOf(err) != backend.Temporary || err == nil ||
 		!strings.Contains(err.Error(), "the budget is spent") ||
-		!strings.Contains(err.Error(), "of 10000 changes made") {
+		!strings.Contains(err.Error(), "of 10000 changes") { // the third response may arrive before or after the end of ctx
 		t.Errorf("want a temporary error with the progress and the cause, got: %v", err)
 	}
 	if n := len(f.seen()); n != 3 {
