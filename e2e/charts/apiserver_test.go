@@ -73,14 +73,11 @@ func (s server) namespace(name string) {
 	}
 }
 
-// resource is where objects like u live; nil if the server knows no such kind.
+// resource returns the client for objects of u's kind.
 func (s server) resource(u *unstructured.Unstructured) dynamic.ResourceInterface {
 	s.Helper()
 	gvk := u.GroupVersionKind()
 	mapping, err := s.mapper.RESTMapping(gvk.GroupKind(), gvk.Version)
-	if meta.IsNoMatchError(err) {
-		return nil
-	}
 	if err != nil {
 		s.Fatal(err)
 	}
@@ -121,10 +118,6 @@ func (s server) takes(r release) {
 			s.namespace(u.GetNamespace())
 		}
 		resource := s.resource(u)
-		if resource == nil {
-			s.Errorf("the API server does not know %s %s", u.GetAPIVersion(), u.GetKind())
-			continue
-		}
 		dry := []string{metav1.DryRunAll}
 		if _, err := resource.Apply(s.Context(), u.GetName(), u, metav1.ApplyOptions{FieldManager: "helm", DryRun: dry}); err != nil {
 			s.Errorf("apply %s %s: %v", u.GetKind(), u.GetName(), err)

@@ -95,10 +95,12 @@ func (a *APIServer) applyCRDs(ctx context.Context, file string) (definitions []*
 	return definitions, nil
 }
 
-// served lists the objects themselves: the handler starts a moment after the CRD is reported as established.
+// served returns an error until the server lists the CRD's objects, and names their kind in discovery. Both begin a moment after the
+// CRD is reported as established, in any order, and clients keep the first discovery that they read.
 func (a *APIServer) served(ctx context.Context, crd *unstructured.Unstructured) error {
 	group, _, _ := unstructured.NestedString(crd.Object, "spec", "group")
 	plural, _, _ := unstructured.NestedString(crd.Object, "spec", "names", "plural")
+	kind, _, _ := unstructured.NestedString(crd.Object, "spec", "names", "kind")
 	versions, _, _ := unstructured.NestedSlice(crd.Object, "spec", "versions")
 	for _, v := range versions {
 		v, ok := v.(map[string]any)
@@ -108,6 +110,10 @@ func (a *APIServer) served(ctx context.Context, crd *unstructured.Unstructured) 
 		name, _ := v["name"].(string)
 		resource := a.Dynamic.Resource(schema.GroupVersionResource{Group: group, Version: name, Resource: plural})
 		if _, err := resource.List(ctx, metav1.ListOptions{Limit: 1}); err != nil {
+			return err
+		}
+		if _, err := a.mapper.RESTMapping(schema.GroupKind{Group: group, Kind: kind}, name); err != nil {
+			a.mapper.Reset()
 			return err
 		}
 	}
