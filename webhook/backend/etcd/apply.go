@@ -7,7 +7,7 @@ import (
 	"slices"
 	"sync"
 
-	clientv3 "go.etcd.io/etcd/client/v3"
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"golang.org/x/sync/errgroup"
 
 	"github.com/spokedns/spokedns/webhook/backend"
@@ -187,7 +187,7 @@ func (a *apply) commit(ctx context.Context, b *batch) {
 // commitLarge writes a unit that needs several transactions. Additions are first and deletions last, so that names always have an
 // answer. Each transaction checks that nothing has changed since the one before.
 func (a *apply) commitLarge(ctx context.Context, p *plan) {
-	var guards []clientv3.Op
+	var guards []*pb.RequestOp
 	for _, parent := range p.parents {
 		if !parent.guarded {
 			guards = append(guards, guardOp(p.layout, parent.name))
@@ -199,7 +199,7 @@ func (a *apply) commitLarge(ctx context.Context, p *plan) {
 	}
 	rev := p.rev
 	for ops := range slices.Chunk(p.operations(guards), size) {
-		var compares []clientv3.Cmp
+		var compares []*pb.Compare
 		for _, s := range p.spans {
 			compares = append(compares, s.unchangedSince(rev))
 		}

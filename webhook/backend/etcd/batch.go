@@ -1,6 +1,6 @@
 package etcd
 
-import clientv3 "go.etcd.io/etcd/client/v3"
+import pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
 // batch is one transaction with complete units, within etcd's limits.
 type batch struct {
@@ -71,8 +71,8 @@ func (b *batch) add(p *plan) {
 
 // transaction returns the conditions and operations of the plans. It is called by the sending goroutine, so that several batches are
 // built concurrently.
-func (b *batch) transaction() ([]clientv3.Cmp, []clientv3.Op) {
-	compares, ops := make([]clientv3.Cmp, 0, b.compares), make([]clientv3.Op, 0, b.ops)
+func (b *batch) transaction() ([]*pb.Compare, []*pb.RequestOp) {
+	compares, ops := make([]*pb.Compare, 0, b.compares), make([]*pb.RequestOp, 0, b.ops)
 	for _, p := range b.plans {
 		compares, ops = p.compares(compares), p.operations(ops)
 	}
@@ -80,7 +80,7 @@ func (b *batch) transaction() ([]clientv3.Cmp, []clientv3.Op) {
 	for name, exists := range b.guards {
 		if exists {
 			// If another writer deletes the guard, the transaction fails, and the next attempt creates it.
-			compares = append(compares, clientv3.Compare(clientv3.CreateRevision(l.guardKey(name)), ">", 0))
+			compares = append(compares, isPresent(l.guardKey(name)))
 		} else {
 			ops = append(ops, guardOp(l, name))
 		}
@@ -88,7 +88,7 @@ func (b *batch) transaction() ([]clientv3.Cmp, []clientv3.Op) {
 	return compares, ops
 }
 
-func guardOp(l layout, name string) clientv3.Op {
+func guardOp(l layout, name string) *pb.RequestOp {
 	g := guard(name)
-	return clientv3.OpPut(l.guardKey(name), g.encode())
+	return putOp(l.guardKey(name), g.encode())
 }

@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"
@@ -133,13 +134,17 @@ func (c *conn) RequestProgress(ctx context.Context) error {
 	return err
 }
 
+// maxRequest is the maximum size of a request in bytes, as in package clientv3.
+const maxRequest = 2 << 20
+
 // commit sends a transaction with the request timeout.
-func (c *conn) commit(ctx context.Context, cmps []clientv3.Cmp, ops []clientv3.Op) (*clientv3.TxnResponse, error) {
+func (c *conn) commit(ctx context.Context, cmps []*pb.Compare, ops []*pb.RequestOp) (*pb.TxnResponse, error) {
 	ctx, cancel := context.WithTimeout(clientv3.WithRequireLeader(ctx), c.timeout)
 	defer cancel()
 	for {
-		resp, err := c.Txn(ctx).If(cmps...).Then(ops...).Commit()
-		if !lacksLeader(err) || !sleep(ctx, leaderRetryDelay) {
+		resp, err := clientv3.RetryKVClient(c.Client).Txn(ctx, &pb.TxnRequest{Compare: cmps, Success: ops},
+			grpc.WaitForReady(true), grpc.MaxCallSendMsgSize(maxRequest))
+		if err = clientv3.ContextError(ctx, err); !lacksLeader(err) || !sleep(ctx, leaderRetryDelay) {
 			return resp, err
 		}
 	}

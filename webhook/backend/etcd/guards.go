@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	clientv3 "go.etcd.io/etcd/client/v3"
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 )
 
 // removeGuards deletes the guards of names that have no more records below them, beginning with the longest names. The guards do no
@@ -16,14 +16,14 @@ func (a *apply) removeGuards(ctx context.Context) {
 	}
 	for _, level := range a.zone.idleGuards(a.deletedNames) {
 		for names := range slices.Chunk(level, maxOps/2) {
-			var compares []clientv3.Cmp
-			var ops []clientv3.Op
+			var compares []*pb.Compare
+			var ops []*pb.RequestOp
 			for _, name := range names {
 				key, dir := a.zone.guardKey(name), a.zone.path(name)
 				for _, empty := range []span{{dir + "/", key}, {key + "\x00", dir + "0"}} {
-					compares = append(compares, clientv3.Compare(clientv3.CreateRevision(empty.first).WithRange(empty.end), "=", 0))
+					compares = append(compares, empty.isEmpty())
 				}
-				ops = append(ops, clientv3.OpDelete(key))
+				ops = append(ops, deleteOp(key))
 			}
 			if _, err := a.conn.commit(ctx, compares, ops); err != nil {
 				return

@@ -35,7 +35,7 @@ type layout struct {
 }
 
 // path returns the path of a name: "/skydns/org/example/www".
-func (l layout) path(name string) string { return string(l.appendPath(nil, name)) }
+func (l layout) path(name string) string { return string(l.appendPath(make([]byte, 0, 128), name)) }
 
 func (l layout) appendPath(dst []byte, name string) []byte {
 	dst = append(dst, l.prefix...)

@@ -3,7 +3,7 @@ package etcd
 import (
 	"slices"
 
-	clientv3 "go.etcd.io/etcd/client/v3"
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
 	"github.com/spokedns/spokedns/webhook/backend"
 )
@@ -117,33 +117,28 @@ func allExact(items []item) bool {
 func (p *plan) isEmpty() bool { return len(p.puts) == 0 && len(p.dels) == 0 }
 
 // compares appends the conditions for the plan.
-func (p *plan) compares(out []clientv3.Cmp) []clientv3.Cmp {
+func (p *plan) compares(out []*pb.Compare) []*pb.Compare {
 	for _, s := range p.spans {
 		out = append(out, s.unchangedSince(p.rev))
 	}
 	for _, key := range p.absent {
-		out = append(out, clientv3.Compare(clientv3.CreateRevision(key), "=", 0))
+		out = append(out, isAbsent(key))
 	}
 	for _, keys := range [][]keyRevision{p.dels, p.keeps} {
 		for _, h := range keys {
-			out = append(out, clientv3.Compare(clientv3.ModRevision(h.key), "=", h.mod))
+			out = append(out, h.isUnchanged())
 		}
 	}
 	return out
 }
 
-// unchangedSince returns the condition that no key of the span was written after the revision. It also holds for an empty span.
-func (s span) unchangedSince(rev int64) clientv3.Cmp {
-	return clientv3.Compare(clientv3.ModRevision(s.first).WithRange(s.end), "<", rev+1)
-}
-
 // operations appends the writes, then the deletions.
-func (p *plan) operations(out []clientv3.Op) []clientv3.Op {
+func (p *plan) operations(out []*pb.RequestOp) []*pb.RequestOp {
 	for _, w := range p.puts {
-		out = append(out, clientv3.OpPut(w.key, w.value))
+		out = append(out, putOp(w.key, w.value))
 	}
 	for _, h := range p.dels {
-		out = append(out, clientv3.OpDelete(h.key))
+		out = append(out, deleteOp(h.key))
 	}
 	return out
 }
