@@ -62,7 +62,7 @@ webhook:
   # Environment variables of the webhook, such as credentials or HTTPS_PROXY.
   # @schema {kubernetes: "[]EnvVar"}
   env: []
-  # CPU and memory of the webhook. 100,000 names take about 400 MB, and 420 MB while all of them change.
+  # CPU and memory of the webhook. The limit is sufficient for 100,000 names (docs/performance.md).
   # @schema {kubernetes: ResourceRequirements}
   resources:
     requests: {cpu: 50m, memory: 64Mi}
@@ -109,7 +109,8 @@ externalDNS:
   # @schema {enum: [sync, upsert-only, create-only]}
   policy: sync
   # Minimum interval between two synchronizations. The webhook starts one when an object or a zone changes, and otherwise after
-  # ten seconds (--max-wait). If the DNS service limits requests, use 1m or more, or set the backend's cache.
+  # ten seconds (--max-wait), or up to five minutes in a large cluster without changes (--idle-wait). If the DNS service limits
+  # requests, use 1m or more, or set the backend's cache.
   # @schema {pattern: "^([0-9]+(\\.[0-9]+)?(ms|s|m|h))+$"}
   interval: 900ms
   # Also synchronize five seconds after an object has changed. Useful only with a long interval.

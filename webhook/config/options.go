@@ -34,6 +34,7 @@ type Server struct {
 	Listen        string        `yaml:"listen" default:"127.0.0.1:8888" placeholder:"HOST:PORT" help:"Address of the webhook protocol. external-dns in the same pod finds it at the default."`
 	MetricsListen string        `yaml:"metricsListen" default:":8080" placeholder:"HOST:PORT" help:"Address of /metrics, /healthz and /readyz."`
 	MaxWait       time.Duration `yaml:"maxWait" default:"10s" placeholder:"TIME" help:"How long a request of external-dns waits while nothing changes. So it synchronizes as soon as there is something to do, not at the next --interval; 0s: no waiting. It is halved if external-dns times out first."`
+	IdleWait      time.Duration `yaml:"idleWait" placeholder:"TIME" help:"If no object and no zone has changed for three synchronizations, a request waits 3 seconds for every 1,000 names, but at most this long; default: maxWait. The chart sets 5m. external-dns's --webhook-provider-read-timeout must be 15s longer."`
 	StandbyWait   time.Duration `yaml:"standbyWait" placeholder:"TIME" help:"How long a request of external-dns waits while another replica leads; default: maxWait. external-dns's --webhook-provider-read-timeout must be longer."`
 	PagesListen   string        `yaml:"pagesListen" placeholder:"HOST:PORT" help:"Address of the pages that show all names and zones; default: that of /metrics. With 127.0.0.1:8081 only those see them who may forward a port to the pod."`
 	Lease         string        `yaml:"lease" placeholder:"NAME" help:"Lease in the pod's namespace that elects the one replica that writes; the others stand by. Without it, run one replica only."`
@@ -155,6 +156,9 @@ func (s Server) validate() error {
 	var errs setting.Errors
 	if s.MaxWait < 0 || s.MaxWait > longestMaxWait {
 		errs.Add("maxWait", s.MaxWait, "must be a time up to 12s, because external-dns times out after 15s")
+	}
+	if s.IdleWait < 0 {
+		errs.Add("idleWait", s.IdleWait, "must be 0s or more")
 	}
 	if s.StandbyWait < 0 {
 		errs.Add("standbyWait", s.StandbyWait, "must be 0s or more")

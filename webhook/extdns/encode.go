@@ -61,7 +61,7 @@ func appendEndpoint(b []byte, e *endpoint.Endpoint) []byte {
 	return append(b, '}')
 }
 
-// comma appends a comma, unless the object that begins at start is still empty.
+// comma appends a comma, unless the object or array that begins at start is still empty.
 func comma(b []byte, start int) []byte {
 	if len(b) == start+1 {
 		return b

@@ -57,6 +57,14 @@ type Options struct {
 	// the synchronization continues when Wait returns. Wait must leave enough of the Budget to list the records. Its time is not part of the
 	// duration for Observe.
 	Wait func(ctx context.Context)
+	// BudgetAfterWait makes the Budget begin when Wait returns, for an external-dns whose timeout is longer than both together.
+	BudgetAfterWait bool
+	// AdjustParts, if set, is called instead of Provider.Adjust while the request is still being read, and passes its result to respond. So
+	// 100,000 endpoints are never in memory at the same time. Parts in both directions are valid until the next one, and their strings share
+	// the memory of the request. An error instead of a part is the last element. The response is only sent if AdjustParts succeeds.
+	AdjustParts func(ctx context.Context, parts iter.Seq2[[]*endpoint.Endpoint, error], respond func([]*endpoint.Endpoint)) error
+	// Records, if set, returns the encoded records for GET /records, instead of Provider.Records.
+	Records func(ctx context.Context) ([]byte, error)
 	// Labelled, if set, returns the encoded records with their owners as labels, and without ownership records. The Handler then also serves
 	// all calls below /labels, where GET /records returns these. So external-dns has to read only half as many records.
 	Labelled func(ctx context.Context) ([]byte, error)

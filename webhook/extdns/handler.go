@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/go-chi/chi/v5"
+	"sigs.k8s.io/external-dns/endpoint"
 )
 
 // Handler returns an HTTP handler that serves the webhook protocol for a provider.
@@ -28,6 +29,9 @@ func Handler(p Provider, o Options, log *slog.Logger) http.Handler {
 	}
 	h := &handler{provider: p, options: o, log: log}
 	records := map[string]func(context.Context) ([]byte, error){"/": h.records}
+	if o.Records != nil {
+		records["/"] = o.Records
+	}
 	if o.Labelled != nil {
 		records["/labels"] = o.Labelled
 	}
@@ -74,6 +78,9 @@ func (h *handler) records(ctx context.Context) ([]byte, error) {
 }
 
 func (h *handler) adjust(ctx context.Context, in *body) ([]byte, error) {
+	if h.options.AdjustParts != nil {
+		return h.adjustParts(ctx, in)
+	}
 	text, err := in.all()
 	if err != nil {
 		return nil, err
@@ -88,6 +95,22 @@ func (h *handler) adjust(ctx context.Context, in *body) ([]byte, error) {
 	}
 	const growth = 32 // bytes that an endpoint can become longer, for example by a TTL
 	return AppendEndpoints(make([]byte, 0, len(text)+growth*len(out)), out), nil
+}
+
+func (h *handler) adjustParts(ctx context.Context, in *body) ([]byte, error) {
+	out := []byte("[")
+	err := h.options.AdjustParts(ctx, endpointParts(in), func(part []*endpoint.Endpoint) {
+		if len(out) == 1 {
+			out = slices.Grow(out, int(in.count+in.count/6)) // an endpoint can become longer, for example by a TTL
+		}
+		for _, e := range part {
+			out = appendEndpoint(comma(out, 0), e)
+		}
+	})
+	if err != nil {
+		return nil, err
+	}
+	return append(out, "]\n"...), nil
 }
 
 func (h *handler) apply(ctx context.Context, in *body) ([]byte, error) {
@@ -111,6 +134,9 @@ func (h *handler) serve(name string, do call) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		start := time.Now()
 		waited := h.wait(name, r)
+		if h.options.BudgetAfterWait {
+			start, waited = start.Add(waited), 0
+		}
 		answer, err := h.answer(r, w, start, do)
 		status := http.StatusOK
 		switch {

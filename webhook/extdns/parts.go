@@ -27,9 +27,20 @@ func parts(body io.Reader) iter.Seq2[*plan.Changes, error] {
 	}
 }
 
+// endpointParts decodes the array of endpoints in body while it is received.
+func endpointParts(body io.Reader) iter.Seq2[[]*endpoint.Endpoint, error] {
+	return func(yield func([]*endpoint.Endpoint, error) bool) {
+		r := partReader{body: body}
+		var part []*endpoint.Endpoint
+		if err := r.whole(r.endpoints(&part, func() bool { return yield(part, nil) })); err != nil && !errors.Is(err, errEnough) {
+			yield(nil, err)
+		}
+	}
+}
+
 var (
 	errEnough = errors.New("the rest of the request is not needed")
-	errSyntax = errors.New("the request does not contain changes of external-dns")
+	errSyntax = errors.New("the request does not contain endpoints or changes of external-dns")
 )
 
 // partReader decodes a body, of which it has only one window in memory. Strings share the memory of their window, so each window is newly
@@ -152,7 +163,7 @@ func (r *partReader) changes(yield func(*plan.Changes, error) bool) error {
 	lists := map[string]*[]*endpoint.Endpoint{
 		"create": &part.Create, "updateold": &part.UpdateOld, "updatenew": &part.UpdateNew, "delete": &part.Delete,
 	}
-	err := r.list('{', '}', func() error {
+	return r.whole(r.list('{', '}', func() error {
 		var name string
 		if err := r.value(&name); err != nil {
 			return err
@@ -164,11 +175,12 @@ func (r *partReader) changes(yield func(*plan.Changes, error) bool) error {
 		if to == nil {
 			return r.value(new(json.RawMessage)) // unknown members are ignored
 		}
-		if r.next() != '[' {
-			return r.value(to) // null
-		}
 		return r.endpoints(to, func() bool { return yield(&part, nil) })
-	})
+	}))
+}
+
+// whole returns the error from reading the only value of the body, or an error if anything follows that value.
+func (r *partReader) whole(err error) error {
 	if err == nil && (r.next() != 0 || !errors.Is(r.err, io.EOF)) {
 		return r.broken(errSyntax)
 	}
@@ -177,6 +189,9 @@ func (r *partReader) changes(yield func(*plan.Changes, error) bool) error {
 
 // endpoints reads an array of endpoints into to. It calls full after each part, and returns errEnough if that returns false.
 func (r *partReader) endpoints(to *[]*endpoint.Endpoint, full func() bool) error {
+	if r.next() != '[' {
+		return r.value(to) // null
+	}
 	defer func() { *to = nil }()
 	err := r.list('[', ']', func() error {
 		if len(*to) == perPart {

@@ -18,7 +18,8 @@ type entry struct {
 
 // sort returns the endpoints, sorted by canonical name. Those with names that are invalid in DNS get a Decision, and are not published.
 func (r *run) sort(in []*endpoint.Endpoint) []entry {
-	entries := make([]entry, 0, len(in))
+	r.entries = emptied(r.entries, len(in))
+	entries := r.entries
 	var bad []Decision
 	for _, ep := range in {
 		if ep == nil {

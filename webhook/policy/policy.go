@@ -145,9 +145,22 @@ func (e *UnpublishedError) Error() string {
 // Adjust decides which endpoints are published. It does not modify the input. The result does not depend on the order of endpoints, nor on
 // which of several claims their labels and properties come from. The only possible error is *UnpublishedError.
 func (p *Policy) Adjust(in []*endpoint.Endpoint, f Facts) (Result, error) {
-	r := newRun(p, f, len(in)+len(f.WithoutAddress))
+	return p.InParts(f).Adjust(in, f.WithoutAddress)
+}
+
+// Parts decides about the endpoints of one synchronization in parts, which all use the same memory. It is not safe for concurrent use.
+type Parts struct{ run *run }
+
+// InParts returns Parts that decide with these facts. Facts.WithoutAddress is ignored.
+func (p *Policy) InParts(f Facts) Parts { return Parts{newRun(p, f)} }
+
+// Adjust is Policy.Adjust for all endpoints of some hosts. withoutAddress are those of the hosts that belong in Facts.WithoutAddress. The
+// slices and endpoints of the result are only valid until the next call; a copy of a Decision stays valid.
+func (p Parts) Adjust(in []*endpoint.Endpoint, withoutAddress []string) (Result, error) {
+	r := p.run
+	r.reset(len(in) + len(withoutAddress))
 	entries := r.sort(in)
-	for unreported := f.WithoutAddress; len(entries)+len(unreported) > 0; {
+	for unreported := withoutAddress; len(entries)+len(unreported) > 0; {
 		var name string
 		if len(entries) > 0 && (len(unreported) == 0 || entries[0].name < unreported[0]) {
 			name = entries[0].name

@@ -11,12 +11,15 @@ import (
 	"github.com/spokedns/spokedns/webhook/claim"
 )
 
-// run is the state of one call of Adjust. Its slices are reused for each host.
+// run is the state of one call of Adjust, or of Parts. Its slices are reused for each host or part.
 type run struct {
 	policy *Policy
 	facts  Facts
 	out    Result
-	free   []endpoint.Endpoint // preallocated endpoints
+
+	entries []entry
+	blocks  [][]endpoint.Endpoint // memory for the endpoints of the result
+	used    int                   // number of endpoints in blocks that are in use
 
 	recs        []rec
 	viewRecs    []rec // the records of one view, if they differ from recs
@@ -35,13 +38,26 @@ type run struct {
 	spans    []int // outcomes[spans[i]:spans[i+1]] belong to requests[i]
 }
 
-func newRun(p *Policy, f Facts, size int) *run {
-	size *= len(p.views)
+func newRun(p *Policy, f Facts) *run {
 	return &run{
 		policy: p, facts: f, suggestions: map[string]string{}, sites: map[string]Site{}, objects: map[string]ObjectAddresses{},
 		unreadable: p.unreadableKinds(f.Claims),
-		out:        Result{Endpoints: make([]*endpoint.Endpoint, 0, size), Decisions: make([]Decision, 0, size)},
 	}
+}
+
+// reset empties the result for a part with this number of endpoints.
+func (r *run) reset(size int) {
+	size *= len(r.policy.views)
+	r.used = 0
+	r.out = Result{Endpoints: emptied(r.out.Endpoints, size), Decisions: emptied(r.out.Decisions, size)}
+}
+
+// emptied returns an empty slice with room for n elements, which is never nil. It uses the memory of s if that is sufficient.
+func emptied[T any](s []T, n int) []T {
+	if s == nil || cap(s) < n {
+		return make([]T, 0, n+n/16) // the next part may be a little larger
+	}
+	return s[:0]
 }
 
 // host decides about one name in all views.
@@ -149,11 +165,11 @@ func (r *run) report(v *view, name string, claims []*claim.Claim, pub *publisher
 // newEndpoint returns a copy, which shares the slices and maps of the original.
 func (r *run) newEndpoint(ep *endpoint.Endpoint) *endpoint.Endpoint {
 	const bulk = 256
-	if len(r.free) == 0 {
-		r.free = make([]endpoint.Endpoint, bulk)
+	if r.used == bulk*len(r.blocks) {
+		r.blocks = append(r.blocks, make([]endpoint.Endpoint, bulk))
 	}
-	out := &r.free[0]
-	r.free = r.free[1:]
+	out := &r.blocks[r.used/bulk][r.used%bulk]
+	r.used++
 	*out = *ep
 	return out
 }

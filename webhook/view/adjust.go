@@ -1,10 +1,10 @@
 package view
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"iter"
 	"slices"
 	"strings"
 	"time"
@@ -12,9 +12,8 @@ import (
 	"golang.org/x/sync/errgroup"
 	"sigs.k8s.io/external-dns/endpoint"
 
-	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
-	"github.com/spokedns/spokedns/webhook/idn"
+	"github.com/spokedns/spokedns/webhook/internal/insync"
 	"github.com/spokedns/spokedns/webhook/internal/work"
 	"github.com/spokedns/spokedns/webhook/internal/zones"
 	"github.com/spokedns/spokedns/webhook/policy"
@@ -23,84 +22,184 @@ import (
 // Adjust applies the rules to the endpoints that external-dns found, and returns what each view publishes, in the form in which the views'
 // backends will list it: otherwise external-dns would plan the same changes again and again.
 func (p *Provider) Adjust(ctx context.Context, in []*endpoint.Endpoint) ([]*endpoint.Endpoint, error) {
-	out, err := p.adjust(ctx, in)
-	p.config.Metrics.ended("adjust", err)
-	return out, err
-}
-
-func (p *Provider) adjust(ctx context.Context, in []*endpoint.Endpoint) ([]*endpoint.Endpoint, error) {
-	in = slices.DeleteFunc(in, func(e *endpoint.Endpoint) bool { return e == nil })
-	for _, e := range in {
-		if name, err := idn.ASCII(e.DNSName); err == nil { // fit reports the error
-			e.DNSName = name
+	out := make([]*endpoint.Endpoint, 0, len(in))
+	err := p.AdjustParts(ctx, func(yield func([]*endpoint.Endpoint, error) bool) { yield(in, nil) }, func(part []*endpoint.Endpoint) {
+		for _, e := range part {
+			out = append(out, e.DeepCopy())
 		}
-	}
-	snapshot, err := p.currentRecords(ctx)
+	})
 	if err != nil {
 		return nil, err
+	}
+	return out, nil
+}
+
+// AdjustParts is Adjust for endpoints that arrive in parts. It passes the result to respond, also in parts. Each part is only valid until
+// the next one. After an error, the result is incomplete and must not be used.
+func (p *Provider) AdjustParts(
+	ctx context.Context, parts iter.Seq2[[]*endpoint.Endpoint, error], respond func([]*endpoint.Endpoint),
+) error {
+	in := &request{registry: p.config.Registry}
+	for part, err := range parts {
+		if err != nil {
+			return err
+		}
+		in.add(part)
+	}
+	err := p.adjust(ctx, in, respond)
+	p.config.Metrics.ended("adjust", err)
+	return err
+}
+
+// adjusting is the state of one Adjust. It contains what is needed of each part after its endpoints were added to the response.
+type adjusting struct {
+	*Provider
+	snapshot *zones.Snapshot
+	round    *decisionRound
+	compare  bool // whether the existing records are compared with the requested ones
+
+	special     []policy.Decision // see isSpecial
+	outside     []policy.Outside
+	requested   []recordKey // of the endpoints in the response
+	refused     []refusal
+	differences []difference
+}
+
+func (p *Provider) adjust(ctx context.Context, in *request, respond func([]*endpoint.Endpoint)) error {
+	snapshot, err := p.currentRecords(ctx)
+	if err != nil {
+		return err
 	}
 	claims, err := p.claims(ctx, in)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	outdated := p.noteInSync(in, claims, time.Now())
+	outdated := p.noteInSync(in.all(), claims, time.Now())
 	p.addresses.noteSynchronization(claims)
-	found := foundObjectsOf(in)
-	endpoints, pending := p.withoutAddress(in, claims, snapshot)
+	found, withoutAddress := foundObjectsOf(in.all()), p.hostsWithoutAddress(claims)
+	names := in.len + len(withoutAddress)
 	facts := p.facts(claims, snapshot)
-	facts.Pending, facts.WithoutAddress = pending, p.hostsWithoutAddress(claims)
-	result, err := p.config.Policy.Adjust(endpoints, facts)
+	facts.Pending = p.addLostAddresses(in, claims, snapshot)
+	a := &adjusting{
+		Provider: p, snapshot: snapshot, round: p.decisionLog.newRound(names), requested: make([]recordKey, 0, names),
+		compare: p.config.Thorough || p.ownershipMismatches.comparisonDue(names, time.Now()),
+	}
+	if err := a.decide(ctx, in.parts(p.partSize, withoutAddress), facts, respond); err != nil {
+		return err
+	}
+	notices := a.conclude(ctx)
+	kept, keptNotices, err := p.recordsToKeep(ctx, found, a.requested, a.special, snapshot, time.Now())
 	if err != nil {
-		return nil, err
+		return err
 	}
-	p.noteSharePolicies(result.Decisions, snapshot)
-	result.Outside = slices.DeleteFunc(result.Outside, func(o policy.Outside) bool {
-		return slices.ContainsFunc(p.views.All, func(v *zones.View) bool { // in a zone that is unavailable now
-			zone, _ := snapshot.Zoning.ZoneOf(v, o.Host)
-			return zone != ""
-		})
-	})
-	var logging errgroup.Group
-	var notices []Notice
-	logging.Go(work.Caught(func() error {
-		notices = noticesOf(result, p.decisionLog.logDecisions(ctx, p.log, p.config.Metrics, result.Decisions))
-		if p.config.Refused != nil {
-			p.config.Refused(ctx, refusalsOf(result.Decisions))
-		}
-		return nil
-	}))
-	converted, refused, err := p.inServiceForm(ctx, result.Endpoints, snapshot)
-	if err := errors.Join(err, logging.Wait()); err != nil {
-		return nil, err
-	}
-	out, notStorable, err := p.fitAll(converted, refused, snapshot)
-	if err != nil {
-		return nil, err
-	}
-	out, notOwned := p.withoutRefused(out, snapshot)
-	refused = slices.Concat(refused, notStorable, notOwned)
-	p.decisionLog.logRefusals(ctx, p.log, p.config.Metrics, refused)
-	p.noteUnpublished(result.Decisions, refused)
-	p.noteSiteTargets(result.Decisions, snapshot)
-	notices = append(notices, noticesOfRefusals(refused)...)
-	if p.config.Thorough || p.ownershipMismatches.comparisonDue(len(out), time.Now()) {
-		differences, err := p.differences(out, snapshot)
-		if err != nil {
-			return nil, err
-		}
-		notices = append(notices, p.ownershipMismatches.report(ctx, p.log, p.config.Metrics, p.config.Registry, differences, snapshot)...)
-	}
-	kept, keptNotices, err := p.recordsToKeep(ctx, found, out, result.Decisions, snapshot, time.Now())
-	if err != nil {
-		return nil, err
-	}
+	respond(kept)
+	p.settled.Store(len(kept) == 0 && !slices.ContainsFunc(a.special, dependsOnMoreThanObjects) &&
+		claims != nil && !insync.Resolves(in.all(), claims))
 	if p.config.Tell != nil {
 		p.config.Tell(ctx, append(notices, keptNotices...))
 	}
 	if ctx.Err() == nil { // otherwise external-dns does not get the response
-		p.progress.noteAdjust(claims, len(in)+len(facts.WithoutAddress), outdated, time.Now())
+		p.progress.noteAdjust(claims, names, outdated, time.Now())
 	}
-	return append(out, kept...), nil
+	return nil
+}
+
+// decide applies the rules to all parts, and responds with what the views can publish. If a DNS service fails, the decisions are still made
+// and stored, so that users can query them.
+func (a *adjusting) decide(ctx context.Context, parts iter.Seq[requestPart], facts policy.Facts, respond func([]*endpoint.Endpoint)) error {
+	rules := a.config.Policy.InParts(facts)
+	var failed error
+	for part := range parts {
+		result, err := rules.Adjust(part.endpoints, part.withoutAddress)
+		if err != nil {
+			return err
+		}
+		var noting errgroup.Group
+		noting.Go(work.Caught(func() error {
+			a.noteDecisions(ctx, result)
+			return nil
+		}))
+		if failed == nil {
+			failed = a.publish(ctx, result.Endpoints, part.last, respond)
+		}
+		if err := noting.Wait(); err != nil {
+			return errors.Join(failed, err)
+		}
+	}
+	a.noteSharePolicies(a.special, a.snapshot)
+	a.round.end(ctx, a.log, a.config.Metrics)
+	if a.config.Refused != nil {
+		a.config.Refused(ctx, refusalsOf(a.special))
+	}
+	return failed
+}
+
+// noteDecisions logs the decisions of a part, and keeps those that are needed after the last part.
+func (a *adjusting) noteDecisions(ctx context.Context, result policy.Result) {
+	a.round.add(ctx, a.log, result.Decisions)
+	for i := range result.Decisions {
+		if d := &result.Decisions[i]; a.isSpecial(d) {
+			a.special = append(a.special, *d)
+		}
+	}
+	for _, o := range result.Outside {
+		inUnavailableZone := slices.ContainsFunc(a.views.All, func(v *zones.View) bool {
+			zone, _ := a.snapshot.Zoning.ZoneOf(v, o.Host)
+			return zone != ""
+		})
+		if !inUnavailableZone {
+			a.outside = append(a.outside, o)
+		}
+	}
+}
+
+// isSpecial returns false for a name that this cluster alone publishes, with its own or with static addresses, and without any remark.
+func (a *adjusting) isSpecial(d *policy.Decision) bool {
+	return d.Action == policy.Drop || d.Detail != nil || dependsOnMoreThanObjects(*d) ||
+		a.snapshot.SharedAt(a.views.ByName[d.View], d.Host) != nil
+}
+
+// publish converts the endpoints that the rules returned for a part to the form in which the views store them, and responds with them.
+func (a *adjusting) publish(ctx context.Context, decided []*endpoint.Endpoint, last bool, respond func([]*endpoint.Endpoint)) error {
+	converted, rejected, err := a.inServiceForm(ctx, decided, a.snapshot)
+	if err != nil {
+		return err
+	}
+	requested := a.requestedIn(converted, nil, nil)
+	if last { // see lastBucket
+		requested = a.requestedIn(converted, a.requested, a.refused)
+	}
+	out, notStorable, err := a.fitAll(converted, rejected, a.snapshot, requested)
+	if err != nil {
+		return err
+	}
+	out, notOwned := a.withoutRefused(out, a.snapshot)
+	a.refused = append(append(append(a.refused, rejected...), notStorable...), notOwned...)
+	if a.compare {
+		differences, err := a.findDifferences(out, a.snapshot)
+		if err != nil {
+			return err
+		}
+		a.differences = append(a.differences, differences...)
+	}
+	for _, e := range out {
+		v, setID, _ := a.views.ViewOf(e.SetIdentifier)
+		a.requested = append(a.requested, recordKey{v.Name, e.DNSName, e.RecordType, setID})
+	}
+	respond(out)
+	return nil
+}
+
+// conclude stores and logs the result of all parts, and returns the notices for the users of objects.
+func (a *adjusting) conclude(ctx context.Context) []Notice {
+	a.decisionLog.logRefusals(ctx, a.log, a.config.Metrics, a.refused)
+	a.noteUnpublished(a.special, a.refused)
+	a.noteSiteTargets(a.special, a.snapshot)
+	notices := append(noticesOf(a.special, a.outside, a.round.dropped), noticesOfRefusals(a.refused)...)
+	if a.compare {
+		notices = append(notices, a.ownershipMismatches.report(ctx, a.log, a.config.Metrics, a.config.Registry, a.differences, a.snapshot)...)
+	}
+	return notices
 }
 
 // facts returns the information that the rules need.
@@ -139,7 +238,7 @@ func refusalsOf(decisions []policy.Decision) []policy.Refusal {
 }
 
 // claims returns the objects that request names. Objects that external-dns has read before the webhook are read first.
-func (p *Provider) claims(ctx context.Context, in []*endpoint.Endpoint) (claim.Facts, error) {
+func (p *Provider) claims(ctx context.Context, in *request) (claim.Facts, error) {
 	index := p.config.Claims
 	if index == nil {
 		return nil, nil
@@ -148,14 +247,7 @@ func (p *Provider) claims(ctx context.Context, in []*endpoint.Endpoint) (claim.F
 		return nil, fmt.Errorf("the webhook has not read all Kubernetes objects yet: %w", err)
 	}
 	facts := index.Snapshot()
-	missing := make([][]claim.Ref, work.Chunks(len(in)))
-	err := work.InChunks(len(in), func(chunk, from, to int) {
-		missing[chunk] = missingClaims(in[from:to], facts)
-	})
-	if err != nil {
-		return nil, err
-	}
-	refs := slices.Concat(missing...)
+	refs := missingClaims(in, facts)
 	if len(refs) == 0 {
 		return facts, nil
 	}
@@ -166,10 +258,10 @@ func (p *Provider) claims(ctx context.Context, in []*endpoint.Endpoint) (claim.F
 }
 
 // missingClaims returns the objects of the endpoints that facts does not have, or only incompletely.
-func missingClaims(in []*endpoint.Endpoint, facts claim.Facts) []claim.Ref {
+func missingClaims(in *request, facts claim.Facts) []claim.Ref {
 	var missing []claim.Ref
-	for _, e := range in {
-		ref, ok := claim.ParseRef(e.Labels[endpoint.ResourceLabelKey])
+	for e := range in.all() {
+		ref, ok := claim.ParseRef(e.Object)
 		if !ok {
 			continue
 		}
@@ -184,148 +276,4 @@ func missingClaims(in []*endpoint.Endpoint, facts claim.Facts) []claim.Ref {
 		}
 	}
 	return missing
-}
-
-// refusal is an endpoint that its view cannot publish.
-type refusal struct {
-	view   *zones.View
-	key    backend.Key
-	label  string // "invalid", "unsupported" or "taken", for metrics
-	err    error
-	object string               // which requests it, in external-dns's resource label
-	kept   []*endpoint.Endpoint // the existing records that it would have replaced
-}
-
-// fitAll calls fit for all endpoints. It returns what the views can publish, with the existing records that are kept because of refusals,
-// those in before included.
-func (p *Provider) fitAll(in []*endpoint.Endpoint, before []refusal, snapshot *zones.Snapshot) ([]*endpoint.Endpoint, []refusal, error) {
-	requested := p.requestedIn(in)
-	fitted := make([]*endpoint.Endpoint, len(in))
-	refusals := make([][]refusal, work.Chunks(len(in)))
-	err := work.InChunks(len(in), func(chunk, from, to int) {
-		for i := from; i < to; i++ {
-			e, r := p.fit(in[i], snapshot, requested)
-			if fitted[i] = e; r != nil {
-				refusals[chunk] = append(refusals[chunk], *r)
-			}
-		}
-	})
-	if err != nil {
-		return nil, nil, err
-	}
-	fitted = slices.DeleteFunc(fitted, func(e *endpoint.Endpoint) bool { return e == nil })
-	refused := slices.Concat(refusals...)
-	for _, r := range slices.Concat(before, refused) {
-		fitted = append(fitted, r.kept...)
-	}
-	// Kept records, and those whose set identifier the view cannot store, may be out of order.
-	if !slices.IsSortedFunc(fitted, byKey) {
-		slices.SortStableFunc(fitted, byKey)
-	}
-	return mergeDuplicates(fitted), refused, nil
-}
-
-// fit returns e in the form in which its view stores it, which usually is e itself, or why the view cannot publish it. Both are nil if no
-// view is responsible for it.
-func (p *Provider) fit(e *endpoint.Endpoint, snapshot *zones.Snapshot, requested func() map[recordKey]bool) (*endpoint.Endpoint, *refusal) {
-	v, setID, ok := p.views.ViewOf(e.SetIdentifier)
-	if !ok {
-		return nil, nil // the configuration does not have this view
-	}
-	limits := v.Backend.Limits()
-	if !limits.SetIDs {
-		setID = ""
-	}
-	r, err := v.RRsetOf(e, setID)
-	label := "invalid"
-	if err == nil {
-		zone, inside := snapshot.Zoning.ZoneOf(v, r.Name)
-		if !inside {
-			return nil, nil // external-dns sends every name it finds, whatever the zones are
-		}
-		err, label = limits.Check(zone, r), "unsupported"
-	}
-	if err == nil {
-		if err = p.config.Registry.Room(r.Name, r.Type); err != nil && snapshot.Has(v, r.Name, r.Type) {
-			err = nil // the ownership record of an existing record may have another prefix
-		}
-		label = "invalid"
-	}
-	if err == nil {
-		err, label = p.nameConflict(v, &r, snapshot, requested), "taken"
-	}
-	if err == nil {
-		err = p.sharedByOthers(v, r.Name, snapshot)
-	}
-	if err == nil {
-		r.TTL = v.ClampAdjusted(r.TTL)
-		stored := endpoint.Endpoint{Labels: e.Labels}
-		if zones.Fill(&stored, &r, p.views.SetID(v, setID)); stored.Key() != e.Key() {
-			return new(stored), nil
-		}
-		e.RecordTTL, e.Targets, e.ProviderSpecific = stored.RecordTTL, stored.Targets, stored.ProviderSpecific // requested may read its key
-		return e, nil
-	}
-	if name, bad := backend.Name(r.Name); bad == nil {
-		r.Name = name
-		if _, inside := snapshot.Zoning.ZoneOf(v, name); !inside {
-			return nil, nil
-		}
-	}
-	refused := p.refuse(v, e, r.Key, label, err, snapshot, requested)
-	return nil, &refused
-}
-
-// refuse returns the refusal of e by v, with the existing records that are kept instead.
-func (p *Provider) refuse(
-	v *zones.View, e *endpoint.Endpoint, key backend.Key, label string, err error,
-	snapshot *zones.Snapshot, requested func() map[recordKey]bool,
-) refusal {
-	r := refusal{view: v, key: key, label: label, err: err, object: e.Labels[endpoint.ResourceLabelKey]}
-	if errors.Is(err, errReserved) {
-		return r
-	}
-	for _, existing := range snapshot.Published(v.Name, key.Name) {
-		inPlace := replaces(existing.RecordType, key.Type) || typeGroup(existing.RecordType) == "" && typeGroup(key.Type) == "" &&
-			!requested()[recordKey{view: v.Name, name: key.Name, typ: existing.RecordType}]
-		if inPlace && !zones.IsOwnershipText(existing) && existing.SetIdentifier == p.views.SetID(v, key.SetID) {
-			existing.Labels = e.Labels
-			r.kept = append(r.kept, existing)
-		}
-	}
-	return r
-}
-
-// byKey orders endpoints by name, type and set identifier.
-func byKey(a, b *endpoint.Endpoint) int {
-	return cmp.Or(strings.Compare(a.DNSName, b.DNSName), strings.Compare(a.RecordType, b.RecordType),
-		strings.Compare(a.SetIdentifier, b.SetIdentifier))
-}
-
-// replaces reports whether a record of type requested replaces an existing one: both have the same type, or a CNAME replaces addresses. An
-// existing address can also be the reason why the CNAME is refused, at the zone's own name.
-func replaces(existing, requested string) bool {
-	return existing == requested || requested == endpoint.RecordTypeCNAME &&
-		(existing == endpoint.RecordTypeA || existing == endpoint.RecordTypeAAAA)
-}
-
-// mergeDuplicates merges endpoints with the same key, which are adjacent. They have lost set identifiers that the view cannot store. A name
-// can only have one CNAME, so the first one is kept.
-func mergeDuplicates(eps []*endpoint.Endpoint) []*endpoint.Endpoint {
-	out := eps[:0]
-	for _, e := range eps {
-		if n := len(out); n == 0 || byKey(out[n-1], e) != 0 {
-			out = append(out, e)
-		} else if e.RecordType != endpoint.RecordTypeCNAME {
-			out[n-1].Targets = union(out[n-1].Targets, e.Targets)
-		}
-	}
-	return out
-}
-
-// union returns a new sorted list of the strings in a and b.
-func union(a, b []string) []string {
-	all := slices.Concat(a, b)
-	slices.Sort(all)
-	return slices.Compact(all)
 }

@@ -160,13 +160,7 @@ func (p *Provider) runJob(ctx context.Context, j *job, zone *share.Zone, out *ou
 // batches splits entries into batches. All entries of a unit are in the same batch.
 func batches(entries []*entry) iter.Seq[[]*entry] {
 	if len(entries) > maxBatch {
-		position := make(map[string]int, len(entries))
-		for _, x := range entries {
-			if _, ok := position[x.unit]; !ok {
-				position[x.unit] = len(position)
-			}
-		}
-		entries = slices.SortedStableFunc(slices.Values(entries), func(a, b *entry) int { return position[a.unit] - position[b.unit] })
+		entries = byUnit(entries)
 	}
 	return func(yield func([]*entry) bool) {
 		for rest := entries; len(rest) > 0; {
@@ -180,6 +174,30 @@ func batches(entries []*entry) iter.Seq[[]*entry] {
 			rest = rest[n:]
 		}
 	}
+}
+
+// byUnit returns the entries so that those of a unit are adjacent. Units are in the order of their first entries.
+func byUnit(entries []*entry) []*entry {
+	numbers, unitOf := make(map[string]int, len(entries)/2), make([]int, len(entries))
+	var next []int // the size of each unit, and then the position of its next entry
+	for i, x := range entries {
+		n, ok := numbers[x.unit]
+		if !ok {
+			n, numbers[x.unit], next = len(next), len(next), append(next, 0)
+		}
+		unitOf[i] = n
+		next[n]++
+	}
+	position := 0
+	for n, size := range next {
+		next[n], position = position, position+size
+	}
+	sorted := make([]*entry, len(entries))
+	for i, x := range entries {
+		sorted[next[unitOf[i]]] = x
+		next[unitOf[i]]++
+	}
+	return sorted
 }
 
 // dryRun logs and counts the changes without making them.

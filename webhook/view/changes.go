@@ -62,12 +62,12 @@ type intake struct {
 	provider *Provider
 	zoning   *zones.Zoning
 	entries  []*entry
-	byKey    map[rrsetKey]*entry
-	values   []string // of the previous RRset; see detach
+	byKey    map[rrsetKey]map[string]*entry // by the key without its name, and then by name, which needs half the time and memory
+	values   []string                       // of the previous RRset; see detach
 }
 
 func (p *Provider) entriesOf(parts iter.Seq2[*plan.Changes, error]) ([]*entry, error) {
-	in := intake{provider: p, zoning: p.zones.Zoning(), byKey: map[rrsetKey]*entry{}}
+	in := intake{provider: p, zoning: p.zones.Zoning(), byKey: map[rrsetKey]map[string]*entry{}}
 	for part, err := range parts {
 		if err != nil {
 			return nil, err
@@ -186,11 +186,17 @@ func setClone(to *string, text string) {
 
 // entry returns the entry of a key, and creates it if necessary.
 func (in *intake) entry(v *zones.View, key backend.Key) *entry {
-	x := in.byKey[rrsetKey{v, key}]
+	others := rrsetKey{v, backend.Key{Type: key.Type, SetID: key.SetID}}
+	byName := in.byKey[others]
+	x := byName[key.Name]
 	if x == nil {
 		key.Name, key.Type, key.SetID = strings.Clone(key.Name), strings.Clone(key.Type), strings.Clone(key.SetID)
 		x = &entry{view: v, key: key}
-		in.byKey[rrsetKey{v, key}] = x
+		if byName == nil {
+			byName, others.Type, others.SetID = map[string]*entry{}, key.Type, key.SetID
+			in.byKey[others] = byName
+		}
+		byName[key.Name] = x
 		in.entries = append(in.entries, x)
 	}
 	return x

@@ -16,9 +16,8 @@ import (
 // rarely requests such deletions, because the response to its Adjust has these records.
 func (p *Provider) checkDeletions(ctx context.Context, j *job, snapshot *zones.Snapshot, now time.Time) func(*entry) error {
 	key := func(x *entry) recordKey { return keyInGroup(j.view, x.key) }
-	candidates, hasOwnership := map[recordKey]*deletionCandidate{}, map[string]bool{}
+	candidates, hasOwnership := map[recordKey]*deletionCandidate{}, j.unitsWith(func(x *entry) bool { return x.registry })
 	for _, x := range j.entries {
-		hasOwnership[x.unit] = hasOwnership[x.unit] || x.registry
 		if x.new != nil || x.old == nil || x.registry {
 			continue
 		}
@@ -52,7 +51,7 @@ func (p *Provider) checkDeletions(ctx context.Context, j *job, snapshot *zones.S
 		switch {
 		case candidate == nil || x.registry || !candidate.isKept(now):
 			return nil
-		case candidate.blockedShare == 0 && now.Before(candidate.deleteAt) && hasOwnership[x.unit]:
+		case candidate.blockedShare == 0 && now.Before(candidate.deleteAt) && hasOwnership()[x.unit]:
 			return errPostponed // the ownership record is also kept, so external-dns requests the deletion again
 		case candidate.blockedShare == 0 || now.Before(candidate.deleteAt):
 			return errors.New(candidate.explanation(now))

@@ -115,14 +115,39 @@ func (h *hash) addClaims(d *policy.Decision) *hash {
 	return h
 }
 
-// sharedRuling returns the ruling of a decision, and adds it to current. Its strings are copies, because decisions share the memory of a
-// request.
-func (l *decisionLog) sharedRuling(hash uint64, d *policy.Decision, current map[uint64]*ruling) *ruling {
-	r := current[hash]
-	if r == nil {
-		r = l.rulings[hash]
+// decisionRound collects the decisions of one Adjust. They replace those of the decisionLog when it ends.
+type decisionRound struct {
+	*decisionLog
+	before        reasons
+	rulingsBefore map[uint64]*ruling
+	start         int64 // in Unix time
+
+	current        map[uint64]decision
+	currentRulings map[uint64]*ruling
+	counts         map[[2]string]int // by view and action
+	failing        map[string]int    // by view
+	changed        int
+	dropped        []policy.Decision // up to maxDroppedNotices that are new and exclude a name
+}
+
+// newRound returns an empty round for about this number of names.
+func (l *decisionLog) newRound(names int) *decisionRound {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return &decisionRound{
+		decisionLog: l, before: l.reasons, rulingsBefore: l.rulings, start: time.Now().Unix(),
+		current: make(map[uint64]decision, max(names, len(l.decisions))), currentRulings: map[uint64]*ruling{},
+		counts: map[[2]string]int{}, failing: map[string]int{},
 	}
-	if r == nil {
+}
+
+// sharedRuling returns the ruling of a decision. Its strings are copies, because decisions share the memory of a request.
+func (round *decisionRound) sharedRuling(hash uint64, d *policy.Decision) *ruling {
+	r := round.currentRulings[hash]
+	if r != nil {
+		return r
+	}
+	if r = round.rulingsBefore[hash]; r == nil {
 		r = &ruling{action: d.Action, rule: d.Rule, outcome: strings.Clone(d.Outcome())}
 		if d.Detail != nil {
 			r.detail, r.doubts = strings.Clone(d.Detail.String()), d.Detail.Ignored
@@ -131,69 +156,66 @@ func (l *decisionLog) sharedRuling(hash uint64, d *policy.Decision, current map[
 			}
 		}
 	}
-	current[hash] = r
+	round.currentRulings[hash] = r
 	return r
 }
 
-// logDecisions logs new and changed decisions, and counts all decisions. It returns up to maxDroppedNotices decisions that are new and
-// exclude a name.
-func (l *decisionLog) logDecisions(
-	ctx context.Context, log *slog.Logger, m *Metrics, decisions []policy.Decision,
-) (dropped []*policy.Decision) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	first := l.decisions == nil
-	current, rulings := make(map[uint64]decision, len(decisions)), map[uint64]*ruling{}
-	counts, failing, now := map[[2]string]int{}, map[string]int{}, time.Now().Unix()
-	changed := 0
+// add adds decisions, and logs those that are new or have changed.
+func (round *decisionRound) add(ctx context.Context, log *slog.Logger, decisions []policy.Decision) {
 	debug := log.Enabled(ctx, slog.LevelDebug)
 	for i := range decisions {
 		d := &decisions[i]
-		counts[[2]string{d.View, string(d.Action)}]++
+		round.counts[[2]string{d.View, string(d.Action)}]++
 		if d.Detail != nil && d.Detail.Failing != "" {
-			failing[d.View]++
+			round.failing[d.View]++
 		}
-		h := newHash(l.seed).addRuling(d)
-		key, latest := l.hostHash(d.View, d.Host), decision{ruling: l.sharedRuling(h.Sum64(), d, rulings), since: now}
+		h := newHash(round.seed).addRuling(d)
+		key, latest := round.hostHash(d.View, d.Host), decision{ruling: round.sharedRuling(h.Sum64(), d), since: round.start}
 		latest.contentHash = h.addClaims(d).Sum64()
-		before, known := l.decisions[key]
+		before, known := round.before.decisions[key]
 		if !known {
-			before, known = l.previousDecisions[key]
+			before, known = round.before.previousDecisions[key]
 		}
 		isNew := !known || before.contentHash != latest.contentHash
-		if isNew && d.Action == policy.Drop && d.Rule != policy.Refused && len(dropped) < maxDroppedNotices {
-			dropped = append(dropped, d)
+		if isNew && d.Action == policy.Drop && d.Rule != policy.Refused && len(round.dropped) < maxDroppedNotices {
+			round.dropped = append(round.dropped, *d)
 		}
 		if !isNew {
 			latest.since = before.since
 		}
-		current[key] = latest
+		round.current[key] = latest
 		switch {
-		case isNew && (changed < maxLogLines || debug):
+		case isNew && (round.changed < maxLogLines || debug):
 			log.Log(ctx, levelOf(d), "decision", "decision", d.String())
-			changed++
+			round.changed++
 		case isNew:
-			changed++
+			round.changed++
 		case debug:
 			log.DebugContext(ctx, "decision, as before", "decision", d.String())
 		}
 	}
-	if changed > maxLogLines {
-		log.InfoContext(ctx, "more decisions changed than are shown", "changed", changed, "shown", maxLogLines, "first", first)
+}
+
+// end stores the decisions in the decisionLog, and their numbers in the metrics.
+func (round *decisionRound) end(ctx context.Context, log *slog.Logger, m *Metrics) {
+	l := round.decisionLog
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if round.changed > maxLogLines {
+		log.InfoContext(ctx, "more decisions changed than are shown", "changed", round.changed, "shown", maxLogLines, "first", l.decisions == nil)
 	}
 	l.previousDecisions = map[uint64]decision{}
 	for key, value := range l.decisions {
-		if _, again := current[key]; !again {
+		if _, again := round.current[key]; !again {
 			l.previousDecisions[key] = value
 		}
 	}
-	l.decisions, l.rulings = current, rulings
-	zones.Replace(m.decisions, counts)
+	l.decisions, l.rulings = round.current, round.currentRulings
+	zones.Replace(m.decisions, round.counts)
 	m.failing.Reset()
-	for view, n := range failing {
+	for view, n := range round.failing {
 		m.failing.WithLabelValues(view).Set(float64(n))
 	}
-	return dropped
 }
 
 // levelOf returns slog.LevelWarn for decisions that users should check.

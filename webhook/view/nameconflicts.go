@@ -13,10 +13,17 @@ import (
 	"github.com/spokedns/spokedns/webhook/ownership"
 )
 
-// requestedIn returns a function that returns the records requested by endpoints. They are only computed if it is called.
-func (p *Provider) requestedIn(in []*endpoint.Endpoint) func() map[recordKey]bool {
+// requestedIn returns a function that returns the records that are requested by endpoints, and those that were accepted or refused in
+// earlier parts. They are only computed if it is called.
+func (p *Provider) requestedIn(in []*endpoint.Endpoint, accepted []recordKey, refused []refusal) func() map[recordKey]bool {
 	return sync.OnceValue(func() map[recordKey]bool {
-		records := make(map[recordKey]bool, len(in))
+		records := make(map[recordKey]bool, len(in)+len(accepted))
+		for _, key := range accepted {
+			records[recordKey{view: key.view, name: key.name, typ: key.typ}] = true
+		}
+		for _, r := range refused {
+			records[recordKey{view: r.view.Name, name: r.key.Name, typ: r.key.Type}] = true
+		}
 		for _, e := range in {
 			v, _, ok := p.views.ViewOf(e.SetIdentifier)
 			ascii, _ := idn.ASCII(e.DNSName)

@@ -16,14 +16,14 @@ type Notice struct {
 }
 
 // noticesOf returns notices about names that are held, have ignored settings, are in no zone, or are newly excluded by a rule.
-func noticesOf(result policy.Result, dropped []*policy.Decision) (notices []Notice) {
+func noticesOf(decisions []policy.Decision, outside []policy.Outside, dropped []policy.Decision) (notices []Notice) {
 	about := func(d *policy.Decision, s State, why string) {
 		for _, c := range d.Claims {
 			notices = append(notices, Notice{c.Ref, d.View, d.Host, s, why})
 		}
 	}
-	for i := range result.Decisions {
-		d := &result.Decisions[i]
+	for i := range decisions {
+		d := &decisions[i]
 		switch {
 		case d.Detail == nil:
 		case d.Action == policy.Hold:
@@ -32,11 +32,11 @@ func noticesOf(result policy.Result, dropped []*policy.Decision) (notices []Noti
 			about(d, Published, strings.Join(d.Detail.Ignored, "; "))
 		}
 	}
-	for _, o := range result.Outside {
+	for _, o := range outside {
 		notices = notice(notices, o.Object, "", strings.Clone(o.Host), Unasked, "add its zone to zones to publish it from here")
 	}
-	for _, d := range dropped {
-		about(d, Dropped, d.Outcome())
+	for i := range dropped {
+		about(&dropped[i], Dropped, dropped[i].Outcome())
 	}
 	return notices
 }

@@ -8,8 +8,6 @@ import (
 	"slices"
 	"sync"
 
-	"sigs.k8s.io/external-dns/endpoint"
-
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/internal/zones"
 	"github.com/spokedns/spokedns/webhook/ownership"
@@ -107,12 +105,11 @@ func (o *owned) noteChanges(entries []*entry, out *outcome) {
 }
 
 // noteRequested stores which records external-dns requests in an Adjust. The caller must hold mu.
-func (o *owned) noteRequested(views *zones.Views, requested []*endpoint.Endpoint) {
+func (o *owned) noteRequested(requested []recordKey) {
 	o.adjusts++
-	for _, e := range requested {
-		v, setID, _ := views.ViewOf(e.SetIdentifier)
-		state := o.states.add(recordKey{v.Name, e.DNSName, typeGroup(e.RecordType), setID})
-		*state.origin(e.RecordType), state.adjust = originRequested, o.adjusts
+	for _, key := range requested {
+		state := o.states.add(recordKey{key.view, key.name, typeGroup(key.typ), key.setID})
+		*state.origin(key.typ), state.adjust = originRequested, o.adjusts
 	}
 }
 
@@ -142,10 +139,7 @@ func (o *owned) isOwned(registry ownership.Registry, v *zones.View, r *backend.R
 // checkOrigin returns a function that returns an error for the deletion of a record that another external-dns created. Records without an
 // ownership record are not checked.
 func (p *Provider) checkOrigin(j *job) func(*entry) error {
-	replaced := map[string]bool{} // units that also get a new record, for example an A record instead of a CNAME
-	for _, x := range j.entries {
-		replaced[x.unit] = replaced[x.unit] || x.new != nil
-	}
+	replaced := j.unitsWith(func(x *entry) bool { return x.new != nil }) // for example with an A record instead of a CNAME
 	return func(x *entry) error {
 		if x.new != nil || x.registry || x.owner == "" || x.takenOver {
 			return nil
@@ -153,11 +147,25 @@ func (p *Provider) checkOrigin(j *job) func(*entry) error {
 		p.owned.mu.RLock()
 		created := p.owned.originOf(x.view, x.key, x.object)
 		p.owned.mu.RUnlock()
-		if created == originManual && replaced[x.unit] {
+		if created == originManual && replaced()[x.unit] {
 			return nil
 		}
 		return created.deletionError(x.owner, x.object, p.config.Registry.Elsewhere(x.object))
 	}
+}
+
+// unitsWith returns a function that returns the units with a matching entry. They are only computed if it is called, which must happen
+// before entries are removed.
+func (j *job) unitsWith(matches func(*entry) bool) func() map[string]bool {
+	return sync.OnceValue(func() map[string]bool {
+		units := map[string]bool{}
+		for _, x := range j.entries {
+			if matches(x) {
+				units[x.unit] = true
+			}
+		}
+		return units
+	})
 }
 
 // deletionError returns why a record with that origin must not be deleted, or nil. elsewhere reports whether its object is outside the

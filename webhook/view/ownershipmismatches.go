@@ -65,12 +65,15 @@ func (d *difference) state(seed maphash.Seed) uint64 {
 	return newHash(seed).add(d.existing.RecordType).add(d.existing.Targets...).Sum64()
 }
 
-// differences compares what external-dns requests with the existing records.
-func (p *Provider) differences(out []*endpoint.Endpoint, snapshot *zones.Snapshot) ([]difference, error) {
+// findDifferences compares what external-dns requests with the existing records.
+func (p *Provider) findDifferences(out []*endpoint.Endpoint, snapshot *zones.Snapshot) ([]difference, error) {
 	found := make([][]difference, work.Chunks(len(out)))
 	err := work.InChunks(len(out), func(chunk, from, to int) {
 		for _, e := range out[from:to] {
 			v, setID, _ := p.views.ViewOf(e.SetIdentifier)
+			if snapshot.HasValues(v, backend.Key{Name: e.DNSName, Type: e.RecordType, SetID: setID}, e.Targets) {
+				continue // true for nearly all, and Published allocates memory
+			}
 			existing, same := (*endpoint.Endpoint)(nil), false
 			for _, s := range snapshot.Published(v.Name, e.DNSName) {
 				if s.SetIdentifier == e.SetIdentifier && (replaces(s.RecordType, e.RecordType) || replaces(e.RecordType, s.RecordType)) {

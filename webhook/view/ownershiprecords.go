@@ -40,9 +40,9 @@ func (j *job) useExistingOwnership(snapshot *zones.Snapshot) {
 // checkOwnershipRecords returns a function that returns an error for new records with an existing ownership record of another owner:
 // external-dns would not replace that, and could never change the new records again.
 func checkOwnershipRecords(entries []*entry, snapshot *zones.Snapshot) func(*entry) error {
-	written := map[rrsetKey]bool{}
+	written, creates := map[rrsetKey]bool{}, slices.ContainsFunc(entries, func(x *entry) bool { return x.old == nil })
 	for _, x := range entries {
-		if x.registry && x.new != nil && x.old != nil {
+		if creates && x.registry && x.new != nil && x.old != nil {
 			written[rrsetKey{x.view, x.key}] = true
 		}
 	}

@@ -2,14 +2,13 @@ package view
 
 import (
 	"context"
+	"iter"
 	"slices"
 	"time"
 
-	"github.com/spokedns/spokedns/webhook/internal/insync"
-
-	"sigs.k8s.io/external-dns/endpoint"
-
 	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/internal/insync"
+	"github.com/spokedns/spokedns/webhook/policy"
 )
 
 // Quiet reports whether the next synchronization has nothing to do: external-dns has requested everything that the objects request in that
@@ -20,9 +19,18 @@ func (p *Provider) Quiet(version uint64) bool {
 	return v != nil && *v == version && !p.owned.anyDue(time.Now())
 }
 
+// Settled reports whether the result of the last Adjust can only change if an object, a zone or the configuration does. It is false if a
+// name is held, shared, waits for its deletion, or has addresses from a site, a health check or a DNS query of external-dns.
+func (p *Provider) Settled() bool { return p.settled.Load() }
+
+// dependsOnMoreThanObjects reports whether a decision can change while all objects and zones stay the same.
+func dependsOnMoreThanObjects(d policy.Decision) bool {
+	return d.Action == policy.Hold || d.Site != "" || d.Share != nil || d.Behind != nil
+}
+
 // noteInSync stores whether external-dns has requested everything that the objects request. outdated are the host names whose last change
 // external-dns has not read yet.
-func (p *Provider) noteInSync(in []*endpoint.Endpoint, facts claim.Facts, now time.Time) (outdated []string) {
+func (p *Provider) noteInSync(in iter.Seq[*insync.Endpoint], facts claim.Facts, now time.Time) (outdated []string) {
 	if p.config.Changes == nil || facts == nil {
 		return nil
 	}
@@ -38,6 +46,7 @@ func (p *Provider) noteInSync(in []*endpoint.Endpoint, facts claim.Facts, now ti
 func (p *Provider) Moved(ctx context.Context) (moved bool, took time.Duration) {
 	start, last := time.Now(), p.zones.Last()
 	snapshot, err := p.zones.List(ctx, true)
+	p.config.Metrics.ended("list", err)
 	moved = err != nil || last == nil || snapshot.Records != last.Records || !slices.Equal(snapshot.Zoning.Places, last.Zoning.Places)
 	return moved, time.Since(start)
 }

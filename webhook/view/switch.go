@@ -111,6 +111,11 @@ func (s *Switch) Adjust(ctx context.Context, in []*endpoint.Endpoint) ([]*endpoi
 	return call(s, func(p *Provider) ([]*endpoint.Endpoint, error) { return p.Adjust(ctx, in) })
 }
 
+// AdjustParts calls AdjustParts of the Provider that serves now.
+func (s *Switch) AdjustParts(ctx context.Context, parts iter.Seq2[[]*endpoint.Endpoint, error], respond func([]*endpoint.Endpoint)) error {
+	return s.do(func(p *Provider) error { return p.AdjustParts(ctx, parts, respond) })
+}
+
 // Apply implements extdns.Provider.
 func (s *Switch) Apply(ctx context.Context, changes *plan.Changes) error {
 	return s.do(func(p *Provider) error { return p.Apply(ctx, changes) })

@@ -2,6 +2,7 @@ package view
 
 import (
 	"context"
+	"iter"
 	"slices"
 	"strings"
 	"time"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/internal/insync"
 	"github.com/spokedns/spokedns/webhook/internal/work"
 	"github.com/spokedns/spokedns/webhook/internal/zones"
 	"github.com/spokedns/spokedns/webhook/ownership"
@@ -21,15 +23,15 @@ import (
 const otherInstanceGrace = time.Minute
 
 // recordsToKeep returns the existing records that external-dns owns, does not request, and must not delete yet. The webhook adds them to
-// what external-dns requests, so that it plans no deletion. found are the objects that external-dns reported, decisions those of the rules,
-// and requested is the rest of the response to external-dns.
+// what external-dns requests, so that it plans no deletion. found are the objects that external-dns reported, decisions include all that
+// drop a name, and requested is the rest of the response to external-dns.
 func (p *Provider) recordsToKeep(
-	ctx context.Context, found foundObjects, requested []*endpoint.Endpoint, decisions []policy.Decision,
+	ctx context.Context, found foundObjects, requested []recordKey, decisions []policy.Decision,
 	snapshot *zones.Snapshot, now time.Time,
 ) (kept []*endpoint.Endpoint, notices []Notice, err error) {
 	p.owned.mu.Lock()
 	defer p.owned.mu.Unlock()
-	p.owned.noteRequested(&p.views, requested)
+	p.owned.noteRequested(requested)
 	if p.config.Registry.Written() && p.owned.mayMigrate(snapshot, now) {
 		p.inSyncVersion.Store(nil) // external-dns may have to write ownership records
 	}
@@ -60,7 +62,7 @@ func (p *Provider) recordsToKeep(
 
 // unrequested finds the existing records that external-dns owns and does not request. The caller must hold owned.mu.
 func (p *Provider) unrequested(
-	found foundObjects, requested []*endpoint.Endpoint, decisions []policy.Decision, snapshot *zones.Snapshot,
+	found foundObjects, requested []recordKey, decisions []policy.Decision, snapshot *zones.Snapshot,
 ) (candidates []*deletionCandidate, err error) {
 	for i := range snapshot.Contents {
 		content := &snapshot.Contents[i]
@@ -86,12 +88,11 @@ func (p *Provider) unrequested(
 		key := hostKey{d.view, d.name}
 		byName[key] = append(byName[key], d)
 	}
-	for _, e := range requested {
-		v, setID, _ := p.views.ViewOf(e.SetIdentifier)
-		for _, d := range byName[hostKey{v.Name, e.DNSName}] {
+	for _, key := range requested {
+		for _, d := range byName[hostKey{key.view, key.name}] {
 			// Nothing can exist beside a CNAME, and no record without a set identifier beside one that has it.
-			hasCNAME := e.RecordType == endpoint.RecordTypeCNAME || d.rrsets[0].Type == endpoint.RecordTypeCNAME
-			d.excluded = d.excluded || hasCNAME && setID == d.setID || (setID == "") != (d.setID == "")
+			hasCNAME := key.typ == endpoint.RecordTypeCNAME || d.rrsets[0].Type == endpoint.RecordTypeCNAME
+			d.excluded = d.excluded || hasCNAME && key.setID == d.setID || (key.setID == "") != (d.setID == "")
 		}
 	}
 	for i := range decisions {
@@ -116,15 +117,14 @@ func (p *Provider) unrequested(
 // foundObjects are the kinds of the objects that external-dns reported, and the namespaces of each kind.
 type foundObjects map[string]map[string]bool
 
-func foundObjectsOf(in []*endpoint.Endpoint) foundObjects {
+func foundObjectsOf(in iter.Seq[*insync.Endpoint]) foundObjects {
 	found := foundObjects{}
-	for _, e := range in {
-		object := e.Labels[endpoint.ResourceLabelKey]
-		kind, _, _ := strings.Cut(object, "/")
+	for e := range in {
+		kind, _, _ := strings.Cut(e.Object, "/")
 		if found[kind] == nil {
 			found[kind] = map[string]bool{}
 		}
-		found[kind][ownership.Namespace(object)] = true
+		found[kind][ownership.Namespace(e.Object)] = true
 	}
 	return found
 }

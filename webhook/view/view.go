@@ -3,7 +3,7 @@
 //
 // When external-dns no longer requests a record, Adjust returns it all the same until it may be deleted, so that external-dns keeps it:
 //
-//   - withoutAddress, while its object has lost its address.
+//   - addLostAddresses, while its object has lost its address.
 //   - [policy.Policy.Adjust], while another object requests the name, the name is held, or its namespace is not allowed to change it.
 //   - refuse, while the view cannot store its replacement.
 //   - recordsToKeep, for as long as the cause requires (findCause, retention), and if too many records would be deleted (limitDeletions).
@@ -19,6 +19,7 @@ import (
 	"fmt"
 	"hash/maphash"
 	"log/slog"
+	"math"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -116,6 +117,8 @@ type Provider struct {
 	filter []string // all zones, sorted; empty if Config.Found is set
 	log    *slog.Logger
 
+	partSize int // see defaultPartSize
+
 	zones               *zones.Lister
 	owned               *owned
 	siteTargets         atomic.Pointer[siteTargets] // as the last Adjust decided
@@ -128,6 +131,7 @@ type Provider struct {
 	ownershipMismatches ownershipMismatches
 	history             *history.History
 	inSyncVersion       atomic.Pointer[uint64] // the version of the claims that is completely published; nil: none
+	settled             atomic.Bool            // see Settled
 	survey              work.Fresh[[][]listed] // the states of all names
 	// unpublished are the host names that external-dns requests and that are not published, if the webhook does not watch objects.
 	unpublished atomic.Pointer[[]string]
@@ -144,7 +148,7 @@ func New(c Config) (*Provider, error) {
 	c.MaxDeleteShare, c.MinDeletes = cmp.Or(c.MaxDeleteShare, 0.5), cmp.Or(c.MinDeletes, 20)
 	p := &Provider{
 		config: c, views: zones.Views{ByName: map[string]*zones.View{}}, log: c.Log, history: history.New(),
-		owned: newOwned(), watches: share.NewHeartbeatMonitors(),
+		owned: newOwned(), watches: share.NewHeartbeatMonitors(), partSize: defaultPartSize,
 	}
 	seed := maphash.MakeSeed() // the same for all, because knowledge uses their hashes of names together
 	p.decisionLog.seed, p.repeats.seed, p.ownershipMismatches.seed = seed, seed, seed
@@ -155,6 +159,9 @@ func New(c Config) (*Provider, error) {
 		}
 		if p.views.ByName[v.Name] != nil {
 			return nil, fmt.Errorf("view %q exists twice", v.Name)
+		}
+		if _, adjusts := v.Backend.(backend.Adjuster); adjusts {
+			p.partSize = math.MaxInt // only the responses for all records of a zone show whether an error is about one of them
 		}
 		p.views.ByName[v.Name] = v
 		p.views.Names = append(p.views.Names, v.Name)

@@ -37,26 +37,26 @@ func (p *Provider) hostsWithoutAddress(facts claim.Facts) (hosts []string) {
 	return slices.Compact(hosts)
 }
 
-// withoutAddress adds the existing records of objects that have no address now, which external-dns does not report. So a name with the
-// address of a target is kept while a controller is upgraded or a load balancer is replaced. The function is policy.Facts.Pending.
-func (p *Provider) withoutAddress(
-	in []*endpoint.Endpoint, facts claim.Facts, snapshot *zones.Snapshot,
-) ([]*endpoint.Endpoint, func(string) (string, bool)) {
+// addLostAddresses adds the existing records of objects that have no address now, which external-dns does not report. So a name with the
+// address of a target is kept while a controller is upgraded or a load balancer is replaced. It returns policy.Facts.Pending.
+func (p *Provider) addLostAddresses(in *request, facts claim.Facts, snapshot *zones.Snapshot) func(string) (string, bool) {
 	names := p.claimsWithoutAddress(facts)
 	if len(names) == 0 || p.config.emptiesZones() {
-		return in, nil
+		return nil
 	}
-	for _, e := range in {
-		delete(names, e.DNSName) // another object has an address for it
+	for e := range in.all() {
+		delete(names, e.Host) // another object has an address for it
 	}
+	var lost []*endpoint.Endpoint
 	for _, host := range slices.Sorted(maps.Keys(names)) {
 		existing := p.existingTargets(host, names[host], snapshot)
 		if len(existing) == 0 {
 			delete(names, host)
 		}
-		in = append(in, existing...)
+		lost = append(lost, existing...)
 	}
-	return in, func(host string) (why string, late bool) {
+	in.add(lost)
+	return func(host string) (why string, late bool) {
 		if c := names[host]; c != nil {
 			return c.String() + " has no address now", true
 		}

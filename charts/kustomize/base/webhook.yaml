@@ -272,6 +272,7 @@ spec:
             # Variables, because older images do not know the flags.
             - {name: STATE_LEASE, value: "spokedns-webhook"}
             - {name: STANDBY_WAIT, value: 24h}
+            - {name: IDLE_WAIT, value: 5m}
             - {name: SINGLE_REPLICA, value: "true"}
           ports:
             - {name: webhook, containerPort: 8080, protocol: TCP}

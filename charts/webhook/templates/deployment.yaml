@@ -95,6 +95,9 @@ spec:
             - {name: STATE_LEASE, value: {{ include "webhook.fullname" . | quote }}}
             {{- if $standsBy }}
             - {name: STANDBY_WAIT, value: 24h}
+            {{- if not (regexMatch "max-wait|MAX_WAIT|IDLE_WAIT" (toJson .Values.webhook)) }}
+            - {name: IDLE_WAIT, value: 5m}
+            {{- end }}
             {{- end }}
             {{- if and (include "webhook.elects" .) (eq (int .Values.replicas) 1) }}
             - {name: SINGLE_REPLICA, value: "true"}

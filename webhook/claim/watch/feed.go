@@ -38,6 +38,7 @@ func (f *feed) list(ctx context.Context) (string, error) {
 		return "", err
 	}
 	f.store.replace(f.resource, objects)
+	f.store.events.Add(1)
 	return version, nil
 }
 
@@ -48,6 +49,7 @@ func (f *feed) watch(ctx context.Context, version string, opened func()) (string
 		f.report(Synced, "")
 	}
 	return f.api.Watch(ctx, f.path(f.version), nil, version, connected, func(kind string, read decode) {
+		defer f.store.events.Add(1)
 		k, o, err := f.readObject(f.reader, read)
 		switch {
 		case err != nil:
@@ -61,6 +63,7 @@ func (f *feed) watch(ctx context.Context, version string, opened func()) (string
 }
 
 func (f *feed) failed(err error, brief bool) {
+	f.store.events.Add(1) // external-dns may still see changes
 	state := stateOf(err)
 	if state == Unreachable {
 		f.apiHealth.failure(f.id(), err)

@@ -4,6 +4,7 @@ import (
 	"reflect"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"github.com/spokedns/spokedns/webhook/claim"
 )
@@ -23,6 +24,8 @@ func (f standalone) claim(*store) *claim.Claim { return f.base }
 type store struct {
 	index *claim.Index
 	byID  map[string]*resource
+
+	events atomic.Uint64 // see Watcher.Events
 
 	mu               sync.Mutex
 	objects          map[string]map[key]object // by resource id; without standalone objects

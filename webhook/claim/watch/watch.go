@@ -118,6 +118,10 @@ func (w *Watcher) Snapshot() claim.Facts { return w.store.index.Snapshot() }
 // Changes returns the latest changes of claims.
 func (w *Watcher) Changes() claim.Changes { return w.store.index.Changes() }
 
+// Events returns a number that grows with each change of a watched object, even if no claim changes. external-dns may use more of an object
+// than its claim has, for example with --label-filter.
+func (w *Watcher) Events() uint64 { return w.store.events.Load() }
+
 // Stir wakes all callers that wait for changes, because something other than a claim has changed.
 func (w *Watcher) Stir() { w.store.index.Stir() }
 

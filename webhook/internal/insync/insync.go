@@ -2,10 +2,10 @@
 package insync
 
 import (
+	"iter"
+	"net/netip"
 	"slices"
 	"time"
-
-	"sigs.k8s.io/external-dns/endpoint"
 
 	"github.com/spokedns/spokedns/webhook/claim"
 )
@@ -13,27 +13,54 @@ import (
 // maxInformerLag is how much later than this webhook external-dns can see a change. After that time, it omits an object intentionally.
 const maxInformerLag = 3 * time.Second
 
+// Endpoint is a record that external-dns has found.
+type Endpoint struct {
+	Host    string
+	Object  string // which requests it: "ingress/shop/front"
+	Targets []string
+}
+
 // Complete reports whether the endpoints of external-dns contain everything that the claims request. changes are the last changes of
 // claims. behind are the host names whose last change external-dns has not seen yet.
-func Complete(endpoints []*endpoint.Endpoint, claims claim.Facts, changes []claim.Change, now time.Time) (complete bool, behind []string) {
+func Complete(endpoints iter.Seq[*Endpoint], claims claim.Facts, changes []claim.Change, now time.Time) (complete bool, behind []string) {
 	behind = outdated(endpoints, claims, changes, now)
 	return len(behind) == 0 && allKnown(endpoints, claims), behind
 }
 
 // allKnown reports whether the claims would show every change of the endpoints' objects. They do not for a NodePort Service, for example.
-func allKnown(endpoints []*endpoint.Endpoint, claims claim.Facts) bool {
-	return !slices.ContainsFunc(endpoints, func(e *endpoint.Endpoint) bool {
-		ref, ok := claim.ParseRef(e.Labels[endpoint.ResourceLabelKey])
+func allKnown(endpoints iter.Seq[*Endpoint], claims claim.Facts) bool {
+	for e := range endpoints {
+		ref, ok := claim.ParseRef(e.Object)
 		if !ok {
+			return false
+		}
+		if c := claims.ByRef(ref); c == nil || c.Unknown != "" || len(c.TargetsOf(e.Host)) == 0 && !c.Pending && !c.OnlyBeside(e.Host) {
+			return false
+		}
+	}
+	return true
+}
+
+// Resolves reports whether external-dns has resolved the host name of a load balancer to addresses, which can change at any time.
+func Resolves(endpoints iter.Seq[*Endpoint], claims claim.Facts) bool {
+	isName := func(target string) bool {
+		_, err := netip.ParseAddr(target)
+		return err != nil
+	}
+	for e := range endpoints {
+		ref, _ := claim.ParseRef(e.Object)
+		if ref.Kind != "service" || len(e.Targets) == 0 || isName(e.Targets[0]) {
+			continue // external-dns only does this for Services, with --resolve-service-load-balancer-hostname
+		}
+		if c := claims.ByRef(ref); c != nil && slices.ContainsFunc(c.TargetsOf(e.Host), isName) {
 			return true
 		}
-		c := claims.ByRef(ref)
-		return c == nil || c.Unknown != "" || len(c.TargetsOf(e.DNSName)) == 0 && !c.Pending && !c.OnlyBeside(e.DNSName)
-	})
+	}
+	return false
 }
 
 // outdated returns the host names that have just changed, and for which external-dns has other targets than the claims.
-func outdated(endpoints []*endpoint.Endpoint, claims claim.Facts, changes []claim.Change, now time.Time) (hosts []string) {
+func outdated(endpoints iter.Seq[*Endpoint], claims claim.Facts, changes []claim.Change, now time.Time) (hosts []string) {
 	found := map[string][]string{} // the targets from external-dns, by the host names that have just changed
 	for _, c := range changes {
 		if now.Sub(c.At) >= maxInformerLag {
@@ -51,9 +78,9 @@ func outdated(endpoints []*endpoint.Endpoint, claims claim.Facts, changes []clai
 	if len(found) == 0 {
 		return nil
 	}
-	for _, e := range endpoints {
-		if targets, ok := found[e.DNSName]; ok {
-			found[e.DNSName] = append(targets, e.Targets...)
+	for e := range endpoints {
+		if targets, ok := found[e.Host]; ok {
+			found[e.Host] = append(targets, e.Targets...)
 		}
 	}
 	for host, targets := range found {

@@ -311,6 +311,18 @@ func (l leaderOnly) Adjust(ctx context.Context, in []*endpoint.Endpoint) ([]*end
 	return l.Current().Adjust(ctx, in)
 }
 
+// AdjustParts is a field of extdns.Options.
+func (l leaderOnly) AdjustParts(
+	ctx context.Context, parts iter.Seq2[[]*endpoint.Endpoint, error], respond func([]*endpoint.Endpoint),
+) error {
+	ctx, done, err := l.leadership.begin(ctx)
+	if err != nil {
+		return err
+	}
+	defer done()
+	return l.Current().AdjustParts(ctx, parts, respond)
+}
+
 // Apply implements extdns.Provider.
 func (l leaderOnly) Apply(ctx context.Context, changes *plan.Changes) error {
 	ctx, done, err := l.leadership.begin(ctx)

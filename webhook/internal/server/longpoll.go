@@ -23,6 +23,11 @@ const (
 	requestBudget = 13 * time.Second
 	// minTimeout is the shortest timeout that external-dns is expected to have. If it disconnects earlier, it has exited.
 	minTimeout = time.Second
+	// After idleRounds synchronizations without any change, the next one begins after idleWaitPerRecord for each record in the zones. It is
+	// only a precaution, and takes external-dns and the webhook about 15 µs for each record. The earlier ones complete what needs several
+	// synchronizations, such as restoring a record that was replaced manually.
+	idleRounds        = 3
+	idleWaitPerRecord = 1500 * time.Microsecond
 )
 
 // longPoll delays the response to external-dns's request for the records, with which a synchronization begins, until there is something to
@@ -30,14 +35,18 @@ const (
 type longPoll struct {
 	provider        func() *view.Provider // returns nil before the first configuration
 	changes         func() claim.Changes
+	events          func() uint64         // see watch.Watcher.Events
 	awaitLeadership func(context.Context) // returns when this replica may write
 	prepareResponse func(view.Labelled)
 	background      context.Context // ends with the program
 	log             *slog.Logger
 	standbyWait     time.Duration // how long a standby replica delays the response; it has no effect below maxWait
 
-	mu      sync.Mutex
-	maxWait time.Duration // how long the leader delays the response
+	mu         sync.Mutex
+	maxWait    time.Duration // how long the leader delays the response
+	idleWait   time.Duration // the same after idleRounds, at most; it has no effect below maxWait
+	unchanged  int           // how many waits in a row have ended without a change
+	lastEvents uint64        // at the start of the last wait
 }
 
 // wait returns when the next synchronization should begin.
@@ -50,40 +59,72 @@ func (l *longPoll) wait(request context.Context) {
 		l.waitOnStandby(request)
 		start = time.Now() // external-dns's timeout is longer than standbyWait
 	}
-	ctx, cancel := context.WithTimeout(request, maxWait)
-	defer cancel()
 	defer func() {
 		if request.Err() != nil && l.background.Err() == nil {
 			l.shortenWait(time.Since(start))
 		}
 	}()
+	running, cancel := context.WithCancel(request)
+	defer cancel()
 	defer context.AfterFunc(l.background, cancel)()
+	ctx, cancelWait := context.WithTimeout(running, maxWait)
+	defer cancelWait()
 	l.awaitLeadership(ctx)
-	p, changes := l.provider(), l.changes()
-	if p != nil && p.Quiet(changes.Version) {
-		l.awaitChange(ctx, p, changes)
+	p, changes, events := l.provider(), l.changes(), l.events()
+	if p == nil || !p.Quiet(changes.Version) {
+		l.countUnchanged(true, events)
+		return
+	}
+	isLate := func(listing time.Duration) bool { return time.Since(start) > requestBudget-3*listing }
+	if idleWait := l.idleWaitOf(p, events); idleWait > maxWait && ctx.Err() == nil {
+		ctx, cancelWait = context.WithDeadline(running, start.Add(idleWait))
+		defer cancelWait()
+		isLate = func(time.Duration) bool { return l.events() != events }
+	}
+	l.countUnchanged(l.awaitChange(ctx, p, changes, isLate), events)
+}
+
+// idleWaitOf returns how long the response may be delayed if nothing has changed for a long time, and 0 otherwise.
+func (l *longPoll) idleWaitOf(p *view.Provider, events uint64) time.Duration {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.unchanged < idleRounds || events != l.lastEvents || !p.Settled() {
+		return 0
+	}
+	return min(l.idleWait, time.Duration(p.Standing().Len())*idleWaitPerRecord)
+}
+
+// countUnchanged stores how a wait has ended. events is their number at its start.
+func (l *longPoll) countUnchanged(changed bool, events uint64) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if changed || events != l.lastEvents {
+		l.unchanged = 0
+	}
+	if l.lastEvents = events; !changed {
+		l.unchanged++
 	}
 }
 
-// awaitChange returns when an object, a zone or the configuration has changed, or ctx ends.
-func (l *longPoll) awaitChange(ctx context.Context, p *view.Provider, changes claim.Changes) {
-	start := time.Now()
+// awaitChange returns true when a claim, a zone or the configuration has changed. It returns false when ctx ends, or isLate returns true
+// for the time that listing the zones takes.
+func (l *longPoll) awaitChange(ctx context.Context, p *view.Provider, changes claim.Changes, isLate func(time.Duration) bool) bool {
 	_, took := p.Moved(ctx) // the first result is ignored, because external-dns itself has just changed the zones
 	records := p.Standing()
 	l.prepareResponse(records)
 	for {
 		select {
 		case <-ctx.Done():
-			return
+			return false
 		case <-changes.Next:
 			time.Sleep(informerLag - time.Duration(records.Len())*readTimePerRecord)
-			return
+			return true
 		case <-time.After(max(zoneCheckInterval, pollCostFactor*took)):
 		}
 		var moved bool
 		moved, took = p.Moved(ctx)
-		if moved || l.provider() != p || !p.Quiet(changes.Version) || time.Since(start) > requestBudget-3*took {
-			return
+		if changed := moved && ctx.Err() == nil || l.provider() != p || !p.Quiet(changes.Version); changed || isLate(took) {
+			return changed
 		}
 	}
 }
@@ -101,8 +142,8 @@ func (l *longPoll) waitOnStandby(request context.Context) {
 func (l *longPoll) shortenWait(waited time.Duration) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if maxWait := waited / 2; waited >= minTimeout && maxWait < l.maxWait {
-		l.maxWait = maxWait
+	if maxWait := waited / 2; waited >= minTimeout && maxWait < max(l.maxWait, l.idleWait) {
+		l.maxWait, l.idleWait = min(l.maxWait, maxWait), min(l.idleWait, maxWait)
 		l.log.Warn("external-dns timed out while the webhook held its request open; requests are answered earlier from now on. "+
 			"To avoid this, raise --webhook-provider-read-timeout", "waited", waited, "maxWait", maxWait)
 	}

@@ -37,6 +37,7 @@ func TestSynchronizationsBeginAfterChanges(t *testing.T) {
 		poll := &longPoll{
 			provider:        func() *view.Provider { return p },
 			changes:         claims.Changes,
+			events:          func() uint64 { return 0 },
 			awaitLeadership: func(context.Context) {},
 			prepareResponse: func(view.Labelled) {},
 			background:      ctx,
@@ -147,6 +148,7 @@ func standbyPoll(t *testing.T, awaitLeadership func(context.Context)) *longPoll 
 	return &longPoll{
 		provider:        func() *view.Provider { return nil },
 		changes:         claim.NewIndex().Changes,
+		events:          func() uint64 { return 0 },
 		awaitLeadership: awaitLeadership,
 		background:      t.Context(),
 		log:             slog.New(slog.DiscardHandler),

@@ -195,23 +195,28 @@ func (s *Server) startBackgroundWork(ctx context.Context, content []byte) {
 // protocolHandler returns the handler for the requests of external-dns.
 func (s *Server) protocolHandler(ctx context.Context, settings config.Server, password string) http.Handler {
 	provider := leaderOnly{s}
-	records := &labelledResponse{records: provider.Labelled}
+	records := &recordsResponse{records: provider.Labelled}
 	options := extdns.Options{
-		User:     settings.BasicAuth.Username,
-		Password: password,
-		Observe:  s.metrics.Request,
-		Told:     alreadyLogged,
-		Labelled: records.get,
+		User:            settings.BasicAuth.Username,
+		Password:        password,
+		Observe:         s.metrics.Request,
+		Told:            alreadyLogged,
+		Records:         records.withOwnershipRecords,
+		Labelled:        records.withLabels,
+		AdjustParts:     provider.AdjustParts,
+		BudgetAfterWait: max(settings.StandbyWait, settings.IdleWait) > settings.MaxWait,
 	}
 	if settings.MaxWait > 0 && s.watcher != nil {
 		options.Wait = (&longPoll{
 			provider:        func() *view.Provider { return s.Current().Provider() },
 			changes:         s.watcher.Changes,
+			events:          s.watcher.Events,
 			awaitLeadership: s.leadership.await,
 			prepareResponse: records.prepare,
 			background:      ctx,
 			log:             s.log,
 			maxWait:         settings.MaxWait,
+			idleWait:        settings.IdleWait,
 			standbyWait:     settings.StandbyWait,
 		}).wait
 	}

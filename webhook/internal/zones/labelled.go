@@ -45,9 +45,9 @@ func firstOwnershipValue(owner *backend.RRset) string {
 	return owner.Values[slices.IndexFunc(owner.Values, func(v string) bool { return ownership.Of(v) != "" })]
 }
 
-// owners returns the ownership record of each record, in the order of each; an ownership record has itself. ok is false if the record that
+// findOwners returns the ownership record of each record, in the order of each; an ownership record has itself. ok is false if the record that
 // an ownership record describes cannot be determined from its name.
-func (r *Records) owners() (owners []*backend.RRset, ok bool) {
+func (r *Records) findOwners() (owners []*backend.RRset, ok bool) {
 	if !r.registry.Written() {
 		return nil, false
 	}

@@ -24,11 +24,12 @@ type Records struct {
 	build    sync.Once                            // of byName
 	// unresolved are ownership records by the records that they describe, if that does not follow from their names; built at the first call.
 	unresolved func() map[viewKey]*backend.RRset
+	owners     func() ([]*backend.RRset, bool) // the result of findOwners
 }
 
 func recordsOf(contents []Content, views *Views, registry ownership.Registry) *Records {
 	r := &Records{contents: contents, views: views, registry: registry}
-	r.unresolved = sync.OnceValue(r.unresolvedOwnership)
+	r.unresolved, r.owners = sync.OnceValue(r.unresolvedOwnership), sync.OnceValues(r.findOwners)
 	return r
 }
 
@@ -73,6 +74,19 @@ func (r *Records) Endpoints() []*endpoint.Endpoint {
 		all = append(all, e)
 	}
 	return all
+}
+
+// All yields all records. An endpoint is valid only until the next one is yielded.
+func (r *Records) All() iter.Seq[*endpoint.Endpoint] {
+	return func(yield func(*endpoint.Endpoint) bool) {
+		e := &endpoint.Endpoint{}
+		for l, set := range r.each() {
+			*e = endpoint.Endpoint{}
+			if r.fill(e, l, set); !yield(e) {
+				return
+			}
+		}
+	}
 }
 
 // each yields all records, each with its zone.
@@ -124,6 +138,16 @@ func (r *Records) Published(view, host string) (found []*endpoint.Endpoint) {
 func (r *Records) Has(v *View, name, typ string) bool {
 	for _, set := range r.RRsets(v, name) {
 		if set.Type == typ && OwnerOf(set) == "" {
+			return true
+		}
+	}
+	return false
+}
+
+// HasValues reports whether an RRset exists with exactly these values.
+func (r *Records) HasValues(v *View, key backend.Key, values []string) bool {
+	for _, set := range r.RRsets(v, key.Name) {
+		if set.Key == key && slices.Equal(targetsOf(set), values) {
 			return true
 		}
 	}

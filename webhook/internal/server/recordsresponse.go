@@ -1,0 +1,80 @@
+package server
+
+import (
+	"context"
+	"runtime/debug"
+	"sync/atomic"
+
+	"github.com/spokedns/spokedns/webhook/extdns"
+	"github.com/spokedns/spokedns/webhook/view"
+)
+
+// largeResponse is the size in bytes from which memory is more important than the time to encode a response again: about 50,000 names.
+const largeResponse = 8 << 20
+
+// bytesPerRecord is the usual size of a response with labels for each record of the zones.
+const bytesPerRecord = 80
+
+// recordsResponse is the response to external-dns's request for the records.
+type recordsResponse struct {
+	records  func(context.Context) (view.Labelled, error)
+	encoded  atomic.Pointer[encodedResponse] // nil: there is none
+	labelled atomic.Bool                     // the last request was for the records with their owners as labels
+	lastSize atomic.Int64                    // in bytes; 0 before the first request
+}
+
+// encodedResponse is a response for as long as the records do not change.
+type encodedResponse struct {
+	records view.Labelled
+	body    []byte
+}
+
+// withLabels returns the records with their owners as labels.
+func (r *recordsResponse) withLabels(ctx context.Context) ([]byte, error) { return r.get(ctx, true) }
+
+// withOwnershipRecords returns the records as other webhooks do.
+func (r *recordsResponse) withOwnershipRecords(ctx context.Context) ([]byte, error) {
+	return r.get(ctx, false)
+}
+
+func (r *recordsResponse) get(ctx context.Context, labelled bool) ([]byte, error) {
+	records, err := r.records(ctx)
+	if err != nil {
+		return nil, err
+	}
+	r.labelled.Store(labelled)
+	return r.encode(records, labelled), nil
+}
+
+// prepare uses the time in which external-dns waits. It encodes the response in advance. For a large one, it only finds the owners, and
+// collects the garbage of the last synchronization, so that the next one does not have to. It does nothing before the first request.
+func (r *recordsResponse) prepare(records view.Labelled) {
+	switch size := r.lastSize.Load(); {
+	case size == 0:
+	case max(int(size), bytesPerRecord*records.Len()) < largeResponse:
+		r.encode(records, r.labelled.Load())
+	default:
+		records.FindOwners()
+		go debug.FreeOSMemory()
+	}
+}
+
+// encode returns the response with these records, which is the last one if they have not changed.
+func (r *recordsResponse) encode(records view.Labelled, labelled bool) []byte {
+	if !labelled {
+		records = records.WithOwnershipRecords()
+	}
+	if last := r.encoded.Load(); last != nil && last.records.Same(records) {
+		return last.body
+	}
+	lastSize := int(r.lastSize.Load())
+	capacity := max(bytesPerRecord*records.Len(), lastSize+lastSize/64)
+	body := extdns.AppendAll(make([]byte, 0, capacity), records.All())
+	r.lastSize.Store(int64(len(body)))
+	kept := &encodedResponse{records, body}
+	if len(body) >= largeResponse {
+		kept = nil
+	}
+	r.encoded.Store(kept)
+	return body
+}

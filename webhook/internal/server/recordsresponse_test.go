@@ -1,0 +1,67 @@
+package server
+
+import (
+	"bytes"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/extdns"
+	"github.com/spokedns/spokedns/webhook/ownership"
+	"github.com/spokedns/spokedns/webhook/view"
+)
+
+// A response is encoded once, and sent for as long as the records do not change.
+func TestResponseIsReused(t *testing.T) {
+	zone := memoryZone(t)
+	add := func(name, typ, value string) {
+		t.Helper()
+		r := &backend.RRset{Key: backend.Key{Name: name, Type: typ}, TTL: time.Minute, Values: []string{value}}
+		if err := zone.Apply(t.Context(), "example.org", []backend.Change{{New: r}}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	add("a.example.org", "A", "192.0.2.1")
+	add("a-a.example.org", "TXT", "heritage=external-dns,external-dns/owner=us")
+	p, err := providerFor(zone, func(c *view.Config) {
+		c.Registry = ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "us"})
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	response := &recordsResponse{records: p.Labelled}
+	get := func(labelled bool) []byte {
+		t.Helper()
+		body, err := response.get(t.Context(), labelled)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return body
+	}
+	if text := string(get(true)); !strings.Contains(text, `"owner":"us"`) || strings.Contains(text, "heritage") {
+		t.Errorf("got %s, want the owner as a label", text)
+	}
+	records, err := p.Records(t.Context())
+	if got, want := get(false), extdns.AppendEndpoints(nil, records); err != nil || !bytes.Equal(got, want) {
+		t.Errorf("got %s without labels, want %s (%v)", got, want, err)
+	}
+	for i, labelled := range []bool{true, false} {
+		first := get(labelled)
+		if second := get(labelled); &second[0] != &first[0] {
+			t.Errorf("labelled %t: the same records were encoded again", labelled)
+		}
+		response.prepare(p.Standing())
+		name := fmt.Sprintf("new%d.example.org", i)
+		add(name, "A", "192.0.2.2")
+		if changed := get(labelled); !strings.Contains(string(changed), name) {
+			t.Errorf("labelled %t: the new record is missing in %s", labelled, changed)
+		}
+		response.encoded.Store(nil)
+		response.prepare(p.Standing())
+		if prepared := response.encoded.Load().body; &get(labelled)[0] != &prepared[0] {
+			t.Errorf("labelled %t: the prepared response was not sent", labelled)
+		}
+	}
+}

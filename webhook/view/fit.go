@@ -1,0 +1,159 @@
+package view
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+	"strings"
+
+	"sigs.k8s.io/external-dns/endpoint"
+
+	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/internal/work"
+	"github.com/spokedns/spokedns/webhook/internal/zones"
+)
+
+// refusal is an endpoint that its view cannot publish.
+type refusal struct {
+	view   *zones.View
+	key    backend.Key
+	label  string // "invalid", "unsupported" or "taken", for metrics
+	err    error
+	object string               // which requests it, in external-dns's resource label
+	kept   []*endpoint.Endpoint // the existing records that it would have replaced
+}
+
+// fitAll calls fit for all endpoints. It returns what the views can publish, with the existing records that are kept because of refusals,
+// those in before included.
+func (p *Provider) fitAll(
+	in []*endpoint.Endpoint, before []refusal, snapshot *zones.Snapshot, requested func() map[recordKey]bool,
+) ([]*endpoint.Endpoint, []refusal, error) {
+	fitted := make([]*endpoint.Endpoint, len(in))
+	refusals := make([][]refusal, work.Chunks(len(in)))
+	err := work.InChunks(len(in), func(chunk, from, to int) {
+		for i := from; i < to; i++ {
+			e, r := p.fit(in[i], snapshot, requested)
+			if fitted[i] = e; r != nil {
+				refusals[chunk] = append(refusals[chunk], *r)
+			}
+		}
+	})
+	if err != nil {
+		return nil, nil, err
+	}
+	fitted = slices.DeleteFunc(fitted, func(e *endpoint.Endpoint) bool { return e == nil })
+	refused := slices.Concat(refusals...)
+	for _, r := range slices.Concat(before, refused) {
+		fitted = append(fitted, r.kept...)
+	}
+	// Kept records, and those whose set identifier the view cannot store, may be out of order.
+	if !slices.IsSortedFunc(fitted, byKey) {
+		slices.SortStableFunc(fitted, byKey)
+	}
+	return mergeDuplicates(fitted), refused, nil
+}
+
+// fit returns e in the form in which its view stores it, which usually is e itself, or why the view cannot publish it. Both are nil if no
+// view is responsible for it.
+func (p *Provider) fit(e *endpoint.Endpoint, snapshot *zones.Snapshot, requested func() map[recordKey]bool) (*endpoint.Endpoint, *refusal) {
+	v, setID, ok := p.views.ViewOf(e.SetIdentifier)
+	if !ok {
+		return nil, nil // the configuration does not have this view
+	}
+	limits := v.Backend.Limits()
+	if !limits.SetIDs {
+		setID = ""
+	}
+	r, err := v.RRsetOf(e, setID)
+	label := "invalid"
+	if err == nil {
+		zone, inside := snapshot.Zoning.ZoneOf(v, r.Name)
+		if !inside {
+			return nil, nil // external-dns sends every name it finds, whatever the zones are
+		}
+		err, label = limits.Check(zone, r), "unsupported"
+	}
+	if err == nil {
+		if err = p.config.Registry.Room(r.Name, r.Type); err != nil && snapshot.Has(v, r.Name, r.Type) {
+			err = nil // the ownership record of an existing record may have another prefix
+		}
+		label = "invalid"
+	}
+	if err == nil {
+		err, label = p.nameConflict(v, &r, snapshot, requested), "taken"
+	}
+	if err == nil {
+		err = p.sharedByOthers(v, r.Name, snapshot)
+	}
+	if err == nil {
+		r.TTL = v.ClampAdjusted(r.TTL)
+		stored := endpoint.Endpoint{Labels: e.Labels}
+		if zones.Fill(&stored, &r, p.views.SetID(v, setID)); stored.Key() != e.Key() {
+			return new(stored), nil
+		}
+		e.RecordTTL, e.Targets, e.ProviderSpecific = stored.RecordTTL, stored.Targets, stored.ProviderSpecific // requested may read its key
+		return e, nil
+	}
+	if name, bad := backend.Name(r.Name); bad == nil {
+		r.Name = name
+		if _, inside := snapshot.Zoning.ZoneOf(v, name); !inside {
+			return nil, nil
+		}
+	}
+	refused := p.refuse(v, e, r.Key, label, err, snapshot, requested)
+	return nil, &refused
+}
+
+// refuse returns the refusal of e by v, with the existing records that are kept instead.
+func (p *Provider) refuse(
+	v *zones.View, e *endpoint.Endpoint, key backend.Key, label string, err error,
+	snapshot *zones.Snapshot, requested func() map[recordKey]bool,
+) refusal {
+	r := refusal{view: v, key: key, label: label, err: err, object: e.Labels[endpoint.ResourceLabelKey]}
+	if errors.Is(err, errReserved) {
+		return r
+	}
+	for _, existing := range snapshot.Published(v.Name, key.Name) {
+		inPlace := replaces(existing.RecordType, key.Type) || typeGroup(existing.RecordType) == "" && typeGroup(key.Type) == "" &&
+			!requested()[recordKey{view: v.Name, name: key.Name, typ: existing.RecordType}]
+		if inPlace && !zones.IsOwnershipText(existing) && existing.SetIdentifier == p.views.SetID(v, key.SetID) {
+			existing.Labels = e.Labels
+			r.kept = append(r.kept, existing)
+		}
+	}
+	return r
+}
+
+// byKey orders endpoints by name, type and set identifier.
+func byKey(a, b *endpoint.Endpoint) int {
+	return cmp.Or(strings.Compare(a.DNSName, b.DNSName), strings.Compare(a.RecordType, b.RecordType),
+		strings.Compare(a.SetIdentifier, b.SetIdentifier))
+}
+
+// replaces reports whether a record of type requested replaces an existing one: both have the same type, or a CNAME replaces addresses. An
+// existing address can also be the reason why the CNAME is refused, at the zone's own name.
+func replaces(existing, requested string) bool {
+	return existing == requested || requested == endpoint.RecordTypeCNAME &&
+		(existing == endpoint.RecordTypeA || existing == endpoint.RecordTypeAAAA)
+}
+
+// mergeDuplicates merges endpoints with the same key, which are adjacent. They have lost set identifiers that the view cannot store. A name
+// can only have one CNAME, so the first one is kept.
+func mergeDuplicates(eps []*endpoint.Endpoint) []*endpoint.Endpoint {
+	out := eps[:0]
+	for _, e := range eps {
+		if n := len(out); n == 0 || byKey(out[n-1], e) != 0 {
+			out = append(out, e)
+		} else if e.RecordType != endpoint.RecordTypeCNAME {
+			out[n-1].Targets = union(out[n-1].Targets, e.Targets)
+		}
+	}
+	return out
+}
+
+// union returns a new sorted list of the strings in a and b.
+func union(a, b []string) []string {
+	all := slices.Concat(a, b)
+	slices.Sort(all)
+	return slices.Compact(all)
+}

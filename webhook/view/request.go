@@ -1,0 +1,161 @@
+package view
+
+import (
+	"cmp"
+	"hash/crc32"
+	"iter"
+	"maps"
+	"slices"
+	"unsafe"
+
+	"sigs.k8s.io/external-dns/endpoint"
+
+	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/idn"
+	"github.com/spokedns/spokedns/webhook/internal/insync"
+	"github.com/spokedns/spokedns/webhook/ownership"
+)
+
+// defaultPartSize is the approximate number of endpoints that an Adjust decides at a time.
+const defaultPartSize = 8192
+
+// request contains the endpoints that external-dns sends in an Adjust. They need a fifth of the memory of endpoint.Endpoint with its map
+// of labels. No name can be decided before the request has ended, because its endpoints can be anywhere in it.
+type request struct {
+	registry ownership.Registry
+	blocks   [][]reported
+	len      int
+}
+
+// reported is an endpoint of a request. Its strings share the memory of the request.
+type reported struct {
+	insync.Endpoint
+	typ    string
+	ttl    endpoint.TTL
+	rare   *rareFields // nil: all are empty
+	bucket uint32
+}
+
+// rareFields are the fields that most endpoints do not have.
+type rareFields struct {
+	setID      string
+	properties endpoint.ProviderSpecific
+	labels     endpoint.Labels // all labels, if there are others than the object
+}
+
+// add copies endpoints into the request, with their names in ASCII.
+func (r *request) add(endpoints []*endpoint.Endpoint) {
+	block, targets := make([]reported, 0, len(endpoints)), make([]string, 0, len(endpoints))
+	for _, e := range endpoints {
+		if e == nil {
+			continue
+		}
+		host, _ := idn.ASCII(e.DNSName) // fit reports the error
+		targets = append(targets, e.Targets...)
+		x := reported{typ: e.RecordType, ttl: e.RecordTTL, bucket: r.bucketOf(host)}
+		x.Host, x.Object, x.Targets = host, e.Labels[endpoint.ResourceLabelKey], slices.Clip(targets[len(targets)-len(e.Targets):])
+		hasOtherLabels := len(e.Labels) > 1 || len(e.Labels) == 1 && x.Object == ""
+		if hasOtherLabels || e.SetIdentifier != "" || len(e.ProviderSpecific) > 0 {
+			x.rare = &rareFields{setID: e.SetIdentifier, properties: slices.Clone(e.ProviderSpecific)}
+		}
+		if hasOtherLabels {
+			x.rare.labels = maps.Clone(e.Labels)
+		}
+		block = append(block, x)
+	}
+	r.blocks, r.len = append(r.blocks, block), r.len+len(block)
+}
+
+// lastBucket contains the names that can also be those of ownership records. nameConflict decides about them with the records that are
+// requested for other names, so they are in the last part.
+const lastBucket = 0
+
+// bucketOf returns a number that determines the part of a host name. It is the same for all spellings of the name.
+func (r *request) bucketOf(host string) uint32 {
+	if name, err := backend.Name(host); err == nil {
+		host = name
+	}
+	if !r.registry.Apart() {
+		for range r.registry.NotedAt(host) {
+			return lastBucket
+		}
+	}
+	return max(crc32.ChecksumIEEE(unsafe.Slice(unsafe.StringData(host), len(host))), lastBucket+1)
+}
+
+// all yields the endpoints in the order of the request.
+func (r *request) all() iter.Seq[*insync.Endpoint] {
+	return func(yield func(*insync.Endpoint) bool) {
+		for _, block := range r.blocks {
+			for i := range block {
+				if !yield(&block[i].Endpoint) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// requestPart contains all endpoints of some host names.
+type requestPart struct {
+	endpoints      []*endpoint.Endpoint
+	withoutAddress []string // its share of policy.Facts.WithoutAddress
+	last           bool
+}
+
+// parts divides the endpoints, and the hosts of objects without an address, into parts of about this size. There is at least one. All parts
+// use the same memory, so each is only valid until the next one.
+func (r *request) parts(size int, withoutAddress []string) iter.Seq[requestPart] {
+	count := (r.len+len(withoutAddress))/size + 1
+	partOf := func(bucket uint32) int {
+		if bucket == lastBucket {
+			return count - 1
+		}
+		return int(int64(bucket) % int64(count))
+	}
+	hosts := make([][]string, count)
+	for _, host := range withoutAddress {
+		n := partOf(r.bucketOf(host))
+		hosts[n] = append(hosts[n], host)
+	}
+	return func(yield func(requestPart) bool) {
+		var reused []*reusedEndpoint
+		var endpoints []*endpoint.Endpoint
+		for n := range count {
+			endpoints = endpoints[:0]
+			for _, block := range r.blocks {
+				for i := range block {
+					if partOf(block[i].bucket) != n {
+						continue
+					}
+					if len(reused) == len(endpoints) {
+						reused = append(reused, &reusedEndpoint{objectLabel: endpoint.Labels{}})
+					}
+					endpoints = append(endpoints, reused[len(endpoints)].set(&block[i]))
+				}
+			}
+			if !yield(requestPart{endpoints, hosts[n], n == count-1}) {
+				return
+			}
+		}
+	}
+}
+
+// reusedEndpoint is the memory for an endpoint in each part.
+type reusedEndpoint struct {
+	endpoint.Endpoint
+	objectLabel endpoint.Labels
+}
+
+// set returns x as an endpoint.
+func (e *reusedEndpoint) set(x *reported) *endpoint.Endpoint {
+	rare := cmp.Or(x.rare, &rareFields{})
+	e.Endpoint = endpoint.Endpoint{
+		DNSName: x.Host, Targets: x.Targets, RecordType: x.typ, RecordTTL: x.ttl,
+		SetIdentifier: rare.setID, ProviderSpecific: rare.properties, Labels: rare.labels,
+	}
+	if e.Labels == nil && x.Object != "" {
+		e.objectLabel[endpoint.ResourceLabelKey], e.Labels = x.Object, e.objectLabel
+	}
+	return &e.Endpoint
+}
