@@ -30,26 +30,32 @@ type zoneFile struct {
 	hub   string // address of all hosts; if empty, each has its own
 }
 
-// startBIND starts a BIND with the zones, and returns its address.
-func (b *bench) startBIND(ctx context.Context, name string, zones ...zoneFile) (string, error) {
+// startZones starts a BIND with the zones, and returns its address.
+func (b *bench) startZones(ctx context.Context, zones ...zoneFile) (string, error) {
+	server, err := b.startBIND(ctx, zones...)
+	if err != nil {
+		return "", err
+	}
+	return server.Addr, nil
+}
+
+// startBIND starts a BIND with the zones.
+func (b *bench) startBIND(ctx context.Context, zones ...zoneFile) (*stack.BIND, error) {
+	name := b.partName("named")
 	dir := filepath.Join(b.stack.Dir, name)
 	if err := os.Mkdir(dir, 0o700); err != nil {
-		return "", err
+		return nil, err
 	}
 	cfg := stack.BINDConfig{Name: name, Keys: []stack.TSIGKey{benchKey()}}
 	for _, z := range zones {
 		if err := z.write(filepath.Join(dir, z.name+".db")); err != nil {
-			return "", err
+			return nil, err
 		}
 		cfg.Zones = append(cfg.Zones, z.name)
 		cfg.Statements += fmt.Sprintf("zone %q { type primary; file %q; allow-update { key %q; }; allow-transfer { key %q; }; };\n",
 			z.name, z.name+".db", tsigName, tsigName)
 	}
-	server, err := b.stack.BIND(ctx, cfg)
-	if err != nil {
-		return "", err
-	}
-	return server.Addr, nil
+	return b.stack.BIND(ctx, cfg)
 }
 
 func (z zoneFile) write(path string) error {

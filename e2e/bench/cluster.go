@@ -92,14 +92,9 @@ func (c *cluster) setAddress(ctx context.Context, k int, address string) error {
 	return err
 }
 
-// awaitAll waits until the zone has all hosts, and returns the time since start. Queries for all of them would take longer than
-// what is measured, so it queries a sample and counts the records.
-func (c *cluster) awaitAll(ctx context.Context, addr string, start time.Time) (time.Duration, error) {
-	if err := c.sample(func(k int) error { return awaitAddress(ctx, addr, c.host(k), c.addresses[k]) }); err != nil {
-		return 0, err
-	}
-	err := stack.Eventually(ctx, 3*time.Minute, func(context.Context) error { return requireCount(addr, appsZone, 2*c.n) })
-	return time.Since(start), err
+// awaitSample waits until DNS answers a sample of the hosts with their addresses.
+func (c *cluster) awaitSample(ctx context.Context, addr string) error {
+	return c.sample(func(k int) error { return awaitAddress(ctx, addr, c.host(k), c.addresses[k]) })
 }
 
 // sample checks about a hundred Ingresses, including the first and the last.
@@ -153,17 +148,11 @@ func (c *cluster) latency(
 
 // awaitAddress waits until the server answers the name with only this address.
 func awaitAddress(ctx context.Context, addr, name, address string) error {
-	ctx, cancel := context.WithTimeout(ctx, 3*time.Minute)
-	defer cancel()
-	for {
+	return poll(ctx, func(ctx context.Context) error {
 		got, err := stack.Query(ctx, addr, name, "A")
-		if err == nil && len(got) == 1 && got[0] == address {
-			return nil
+		if err == nil && (len(got) != 1 || got[0] != address) {
+			err = fmt.Errorf("%s answers %s with %v, must be %s", addr, name, got, address)
 		}
-		select {
-		case <-ctx.Done():
-			return fmt.Errorf("%s answers %s with %v (%w), must be %s", addr, name, got, err, address)
-		case <-time.After(2 * time.Millisecond):
-		}
-	}
+		return err
+	})
 }

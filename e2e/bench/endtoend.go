@@ -55,11 +55,15 @@ func (b *bench) endToEnd(ctx context.Context) ([]row, error) {
 	if err := b.createIngresses(ctx, c, many); err != nil {
 		return nil, err
 	}
+	first, err := b.firstSync(ctx, c)
+	if err != nil {
+		return nil, err
+	}
 	large, err := b.measureWebhook(ctx, c)
 	if err != nil {
 		return nil, err
 	}
-	first, one, err := b.externalDNSPart(ctx, c)
+	_, one, err := b.externalDNSPart(ctx, c, max(5, 3*b.repeats))
 	if err != nil {
 		return nil, err
 	}
@@ -77,110 +81,39 @@ func (b *bench) endToEnd(ctx context.Context) ([]row, error) {
 		notes:  []string{timeCell(fmt.Sprintf("%d names", few), small.added).String()},
 	}
 	added.targetNear(1.3, added.limits[0], added.ours[0])
-	all := row{
-		work:   fmt.Sprintf("first sync, %d names", many),
-		limits: []cell{timeCell("external-dns's own part, after its start", first)},
-		ours:   []cell{timeCell("", large.first), textCell("CPU at rest", "%s", large.idle)},
-	}
-	all.targetWithin(1300*time.Millisecond, all.ours[0])
 	plan, err := b.plan(ctx, c)
-	return []row{changed, added, all, plan}, err
+	return []row{changed, added, first, plan}, err
 }
 
-// webhookResult is what was measured of a webhook with its external-dns.
-type webhookResult struct {
-	first          samples // until all names are published
-	changed, added samples // until DNS answers another address, and the address of a new Ingress
-	idle           string  // CPU while nothing changes
+// latencies are the times until DNS answers another address of an Ingress, and the address of a new one.
+type latencies struct{ changed, added samples }
 
-	ingresses, busy, idleMemory memory // before external-dns starts, right after its last change, and some seconds later
+// measureWebhook measures the latencies of a new installation.
+func (b *bench) measureWebhook(ctx context.Context, c *cluster) (latencies, error) {
+	in, err := b.install(ctx, c)
+	if err != nil {
+		return latencies{}, err
+	}
+	defer in.stop()
+	return b.latenciesOf(ctx, c, in)
 }
 
-// measureWebhook runs the webhook and external-dns with the settings of the chart.
-func (b *bench) measureWebhook(ctx context.Context, c *cluster) (r webhookResult, err error) {
-	addr, err := b.startBIND(ctx, fmt.Sprintf("named-%d", c.n), zoneFile{name: appsZone})
-	if err != nil {
-		return r, err
-	}
-	webhook, err := b.stack.Webhook(ctx, stack.WebhookConfig{
-		Name: fmt.Sprintf("webhook-%d", c.n), Program: c.webhook, ConfigYAML: classConfig(addr) + ownershipConfig,
-		Kubeconfig: c.webhookKubeconfig, Patient: true,
-	})
-	if err != nil {
-		return r, err
-	}
-	defer webhook.Stop()
-	if r.ingresses, err = memoryOf(webhook.PID()); err != nil {
-		return r, err
-	}
-	if err := b.measureExternalDNS(ctx, c, webhook, addr, &r); err != nil {
-		return r, fmt.Errorf("%w\n%s", err, webhook.LogTail(5))
-	}
-	if err := sleep(ctx, 15*time.Second); err != nil { // until the webhook has released memory
-		return r, err
-	}
-	if r.idleMemory, err = memoryOf(webhook.PID()); err != nil {
-		return r, err
-	}
-	b.logf("  %d names: another address %s, a new name %s, first sync %s, idle %s",
-		c.n, formatDuration(r.changed.median()), formatDuration(r.added.median()), formatDuration(r.first.median()), r.idle)
-	return r, nil
-}
-
-func (b *bench) measureExternalDNS(ctx context.Context, c *cluster, webhook *stack.Webhook, addr string, r *webhookResult) (err error) {
-	start := time.Now()
-	dns, err := b.stack.ExternalDNS(ctx, stack.ExternalDNSConfig{
-		Name: fmt.Sprintf("external-dns-%d", c.n), Kubeconfig: c.externalDNSKubeconfig, WebhookURL: webhook.Labelled,
-		Sources: []string{"ingress"},
-	})
-	if err != nil {
-		return err
-	}
-	defer dns.Stop()
-	defer func() {
-		if err != nil {
-			err = fmt.Errorf("%w\n%s", err, dns.LogTail(5))
-		}
-	}()
-	first, err := c.awaitAll(ctx, addr, start)
-	if err != nil {
-		return err
-	}
-	r.first = samples{first}
-	if r.idle, err = idleCPU(ctx, dns.PID(), webhook.PID()); err != nil {
-		return err
-	}
+func (b *bench) latenciesOf(ctx context.Context, c *cluster, in *installation) (l latencies, err error) {
 	times := max(5, 7*b.repeats)
-	if r.changed, err = c.latency(ctx, addr, times, 3*time.Second, c.existingIngress); err != nil {
-		return err
+	if l.changed, err = c.latency(ctx, in.server.Addr, times, 3*time.Second, c.existingIngress); err != nil {
+		return l, in.withLogs(err)
 	}
-	if r.added, err = c.latency(ctx, addr, times, 3*time.Second, c.newIngress); err != nil {
-		return err
+	if l.added, err = c.latency(ctx, in.server.Addr, times, 3*time.Second, c.newIngress); err != nil {
+		return l, in.withLogs(err)
 	}
-	r.busy, err = memoryOf(webhook.PID())
-	return err
-}
-
-// idleCPU measures both processes for ten seconds in which nothing changes.
-func idleCPU(ctx context.Context, externalDNS, webhook int) (string, error) {
-	externalDNSUsage, err := usageOf(externalDNS)
-	if err != nil {
-		return "", err
-	}
-	webhookUsage, err := usageOf(webhook)
-	if err != nil {
-		return "", err
-	}
-	if err := sleep(ctx, 10*time.Second); err != nil {
-		return "", err
-	}
-	return fmt.Sprintf("external-dns %s, webhook %s", externalDNSUsage.share(), webhookUsage.share()), nil
+	b.logf("  %d names: another address %s, a new name %s", c.n, formatDuration(l.changed.median()), formatDuration(l.added.median()))
+	return l, nil
 }
 
 // plan compares `webhook plan` for an empty zone with one synchronization of external-dns, through a webhook that writes nothing.
 func (b *bench) plan(ctx context.Context, c *cluster) (row, error) {
 	r := row{work: fmt.Sprintf("webhook plan, %d names", c.n)}
-	addr, err := b.startBIND(ctx, "named-plan", zoneFile{name: appsZone})
+	addr, err := b.startZones(ctx, zoneFile{name: appsZone})
 	if err != nil {
 		return r, err
 	}
@@ -233,11 +166,10 @@ func runProgram(cmd *exec.Cmd, status int) (time.Duration, error) {
 
 // upstreamLatency measures external-dns with its own provider, at the same interval.
 func (b *bench) upstreamLatency(ctx context.Context, c *cluster) (samples, error) {
-	addr, err := b.startBIND(ctx, "named-peer", zoneFile{name: appsZone})
+	addr, err := b.startZones(ctx, zoneFile{name: appsZone})
 	if err != nil {
 		return nil, err
 	}
-	start := time.Now()
 	dns, err := b.stack.ExternalDNS(ctx, stack.ExternalDNSConfig{
 		Name: "external-dns-peer", Kubeconfig: c.externalDNSKubeconfig, Sources: []string{"ingress"}, Owner: "bench", NoPrefix: true,
 		Provider: stack.RFC2136Provider(&stack.Server{Addr: addr, Key: benchKey()}, appsZone),
@@ -246,7 +178,7 @@ func (b *bench) upstreamLatency(ctx context.Context, c *cluster) (samples, error
 		return nil, err
 	}
 	defer dns.Stop()
-	if _, err := c.awaitAll(ctx, addr, start); err != nil {
+	if err := c.awaitSample(ctx, addr); err != nil {
 		return nil, fmt.Errorf("%w\n%s", err, dns.LogTail(5))
 	}
 	return c.latency(ctx, addr, max(2, b.repeats), time.Second, c.existingIngress)
@@ -254,7 +186,7 @@ func (b *bench) upstreamLatency(ctx context.Context, c *cluster) (samples, error
 
 // rawLatency measures a program that only watches the Ingresses and updates the zone.
 func (b *bench) rawLatency(ctx context.Context, c *cluster) (samples, error) {
-	addr, err := b.startBIND(ctx, "named-raw", zoneFile{name: appsZone})
+	addr, err := b.startZones(ctx, zoneFile{name: appsZone})
 	if err != nil {
 		return nil, err
 	}

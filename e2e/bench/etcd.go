@@ -85,8 +85,7 @@ func (b *bench) etcdCreate(ctx context.Context, server *stack.Etcd, raw rawEtcd)
 	peer, result := timeCell("", s["upstream"]), timeCell("", s["spokedns"])
 	limit := timeCell("8 transactions at a time, 128 operations each", s["raw"])
 	r.peers, r.limits, r.ours = []cell{peer}, []cell{limit}, []cell{result}
-	r.targetFaster(45, timeCell("the peer", peer.samples), result)
-	r.noteLimit(limit, result)
+	r.targetNear(1.15, limit, result)
 	return r, nil
 }
 

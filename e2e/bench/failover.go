@@ -64,11 +64,12 @@ func (b *bench) failover(ctx context.Context) ([]row, error) {
 	}
 	r.limits = []cell{timeCell("a plain update", limit)}
 	r.targetNear(1.3, r.limits[0], r.ours[0])
+	r.targetWithin(300*time.Millisecond, r.ours[1])
 	return []row{r}, nil
 }
 
 func (b *bench) startDNSServices(ctx context.Context) ([]dnsService, error) {
-	addr, err := b.startBIND(ctx, "named-wan", zoneFile{name: appsZone})
+	addr, err := b.startZones(ctx, zoneFile{name: appsZone})
 	if err != nil {
 		return nil, err
 	}

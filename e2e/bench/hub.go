@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"time"
@@ -56,7 +57,7 @@ func (b *bench) hub(ctx context.Context) ([]row, error) {
 		return nil, err
 	}
 	defer group.remove()
-	addr, err := b.startBIND(ctx, "named-hub", zoneFile{name: hubZone, hosts: b.large, hub: "203.0.113.0"})
+	addr, err := b.startZones(ctx, zoneFile{name: hubZone, hosts: b.large, hub: "203.0.113.0"})
 	if err != nil {
 		return nil, err
 	}
@@ -75,14 +76,55 @@ func (b *bench) hub(ctx context.Context) ([]row, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := requireCount(addr, hubZone, 2*b.large); err != nil {
+		return nil, err
+	}
+	w.Stop()
+	if r.limits, err = b.hubLimits(ctx, addr); err != nil {
+		return nil, err
+	}
 	r.ours = []cell{timeCell("", times), textCell("resident at most", "%.0f MB", m.peak), timeCell("CPU", cpu)}
 	r.notes = []string{
 		fmt.Sprintf("the webhook has the %d MiB of the chart", limit>>20),
 		"the CPU time includes listing, adjusting, and the last synchronization, which finds nothing to do",
 	}
-	r.targetWithin(15*time.Second, r.ours[0])
+	r.targetNear(1.3, r.limits[1], r.ours[0])
+	r.noteLimit(sumOf(r.limits), r.ours[0])
 	r.addTarget(m.peak <= 450, r.ours[1].text, "≤ 450 MB resident")
-	return []row{r}, requireCount(addr, hubZone, 2*b.large)
+	return []row{r}, nil
+}
+
+// hubLimits measures how long external-dns needs to send the changes of all names, and a plain update of their addresses.
+func (b *bench) hubLimits(ctx context.Context, addr string) ([]cell, error) {
+	server := httptest.NewServer(&noopWebhook{discards: true})
+	defer server.Close()
+	dns, err := newExternalDNS(ctx, server.URL, hubZone, b.large)
+	if err != nil {
+		return nil, err
+	}
+	for _, e := range dns.desired {
+		e.Labels[endpoint.OwnerLabelKey] = dns.registry.OwnerID()
+	}
+	raw, err := dialRaw(ctx, addr)
+	if err != nil {
+		return nil, err
+	}
+	defer raw.close()
+	generation := 100
+	s, err := b.interleave(ctx, "the hub address changes",
+		contender{name: "external-dns", run: func(ctx context.Context) (time.Duration, error) {
+			return elapsed(func() error {
+				return dns.registry.ApplyChanges(ctx, &plan.Changes{UpdateOld: dns.desired, UpdateNew: dns.desired})
+			})
+		}},
+		contender{name: "raw", run: func(context.Context) (time.Duration, error) {
+			generation++
+			for _, e := range dns.desired {
+				e.Targets[0] = fmt.Sprintf("203.0.113.%d", generation)
+			}
+			return elapsed(func() error { return raw.update(hubZone, dns.desired) })
+		}})
+	return []cell{timeCell("external-dns", s["external-dns"]), timeCell("then a plain update", s["raw"])}, err
 }
 
 // chartMemoryLimit returns the memory limit of the webhook's container in the chart, in bytes.
@@ -155,10 +197,15 @@ type externalDNS struct {
 	desired  []*endpoint.Endpoint
 }
 
-func newExternalDNS(ctx context.Context, url, zone string, n int) (*externalDNS, error) {
-	client, err := upstreamwebhook.New(ctx, &externaldns.Config{
+// webhookClient returns external-dns's client of a webhook.
+func webhookClient(ctx context.Context, url string) (provider.Provider, error) {
+	return upstreamwebhook.New(ctx, &externaldns.Config{
 		WebhookProviderURL: url, WebhookProviderReadTimeout: 5 * time.Second, WebhookProviderWriteTimeout: 10 * time.Second, // its defaults
 	}, nil)
+}
+
+func newExternalDNS(ctx context.Context, url, zone string, n int) (*externalDNS, error) {
+	client, err := webhookClient(ctx, url)
 	if err != nil {
 		return nil, err
 	}

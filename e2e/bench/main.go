@@ -39,6 +39,7 @@ type bench struct {
 	repeats  int          // of work that takes less than about ten seconds
 	full     bool         // external-dns's providers list the large zones, too, which takes minutes
 	stack    *stack.Stack // servers of the current subject
+	parts    int          // number of names that partName has returned
 	progress io.Writer
 }
 
@@ -58,6 +59,7 @@ func subjects() []subject {
 		{"readiness", (*bench).readiness},
 		{"process", (*bench).process},
 		{"hub", (*bench).hub},
+		{"list", (*bench).list},
 		{"rfc2136", (*bench).rfc2136},
 		{"etcd", (*bench).etcd},
 		{"zones", (*bench).zones},
@@ -124,6 +126,12 @@ func (b *bench) measure(ctx context.Context, dir string, chosen []subject) ([]ro
 		rows = append(rows, measured...)
 	}
 	return rows, nil
+}
+
+// partName returns a new name for a server and its log.
+func (b *bench) partName(kind string) string {
+	b.parts++
+	return fmt.Sprintf("%s-%d", kind, b.parts)
 }
 
 // logf reports progress.

@@ -81,6 +81,18 @@ func formatDuration(d time.Duration) string {
 	return fmt.Sprintf("%.3f ms", d.Seconds()*1e3)
 }
 
+// poll waits until check succeeds. It checks more often than stack.Eventually, because the time is measured.
+func poll(ctx context.Context, check func(context.Context) error) error {
+	ctx, cancel := context.WithTimeout(ctx, 3*time.Minute)
+	defer cancel()
+	for {
+		err := check(ctx)
+		if err == nil || sleep(ctx, 2*time.Millisecond) != nil {
+			return err
+		}
+	}
+}
+
 // sleep waits, unless ctx ends before.
 func sleep(ctx context.Context, d time.Duration) error {
 	select {

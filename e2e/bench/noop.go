@@ -19,7 +19,8 @@ import (
 
 // noopWebhook accepts all changes and publishes nothing, so that only external-dns's own time remains.
 type noopWebhook struct {
-	changed chan time.Duration // from a response with the records to the next request for changes
+	discards bool               // it does not even decode the changes
+	changed  chan time.Duration // from a response with the records to the next request for changes
 
 	mu      sync.Mutex
 	records []*endpoint.Endpoint
@@ -41,6 +42,11 @@ func (n *noopWebhook) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case "POST/adjustendpoints":
 		_, _ = io.Copy(w, r.Body)
 	case "POST/records":
+		if n.discards {
+			_, _ = io.Copy(io.Discard, r.Body)
+			w.WriteHeader(http.StatusNoContent)
+			return
+		}
 		n.mu.Lock()
 		took := time.Since(n.listed)
 		n.mu.Unlock()
@@ -73,36 +79,36 @@ func (n *noopWebhook) next(ctx context.Context) (time.Duration, error) {
 }
 
 // externalDNSPart measures how long external-dns itself takes from the existing records to its request for changes: first for all
-// names, then for one new name.
-func (b *bench) externalDNSPart(ctx context.Context, c *cluster) (first, added samples, err error) {
+// names, then several times for one new name.
+func (b *bench) externalDNSPart(ctx context.Context, c *cluster, times int) (first time.Duration, added samples, err error) {
 	webhook := &noopWebhook{changed: make(chan time.Duration, 100), body: []byte("[]")}
 	server := httptest.NewServer(webhook)
 	defer server.Close()
 	dns, err := b.stack.ExternalDNS(ctx, stack.ExternalDNSConfig{
-		Name: fmt.Sprintf("external-dns-noop-%d", c.n), Kubeconfig: c.externalDNSKubeconfig, WebhookURL: server.URL, Sources: []string{"ingress"},
+		Name: b.partName("external-dns"), Kubeconfig: c.externalDNSKubeconfig, WebhookURL: server.URL, Sources: []string{"ingress"},
 		ExtraArgs: []string{"--webhook-provider-max-body-size=0"}, // as in the chart
 	})
 	if err != nil {
-		return nil, nil, err
+		return 0, nil, err
 	}
 	defer dns.Stop()
-	all, err := webhook.next(ctx)
+	first, err = webhook.next(ctx)
 	if err != nil {
-		return nil, nil, fmt.Errorf("%w\n%s", err, dns.LogTail(5))
+		return 0, nil, fmt.Errorf("%w\n%s", err, dns.LogTail(5))
 	}
-	for range max(5, 3*b.repeats) {
+	for range times {
 		k, err := c.newIngress(ctx)
 		if err != nil {
-			return nil, nil, err
+			return 0, nil, err
 		}
 		if err := c.setAddress(ctx, k, "10.254.0.1"); err != nil {
-			return nil, nil, err
+			return 0, nil, err
 		}
 		one, err := webhook.next(ctx)
 		if err != nil {
-			return nil, nil, fmt.Errorf("%w\n%s", err, dns.LogTail(5))
+			return 0, nil, fmt.Errorf("%w\n%s", err, dns.LogTail(5))
 		}
 		added = append(added, one)
 	}
-	return samples{all}, added, nil
+	return first, added, nil
 }

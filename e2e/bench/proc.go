@@ -25,11 +25,16 @@ func usageOf(pid int) (usage, error) {
 
 // share returns how much of one core the process has used since the measurement: "12 %".
 func (u usage) share() string {
-	current, err := usageOf(u.pid)
+	percent, err := u.percent()
 	if err != nil {
 		return "unknown"
 	}
-	return fmt.Sprintf("%.0f %%", 100*(current.cpu-u.cpu).Seconds()/current.time.Sub(u.time).Seconds())
+	return fmt.Sprintf("%.0f %%", percent)
+}
+
+func (u usage) percent() (float64, error) {
+	current, err := usageOf(u.pid)
+	return 100 * (current.cpu - u.cpu).Seconds() / current.time.Sub(u.time).Seconds(), err
 }
 
 // memory is the resident memory of a process, in MB.

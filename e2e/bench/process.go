@@ -2,13 +2,14 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// process measures the webhook's memory, without names and with many.
+// process measures the webhook's memory and time, without names and with many.
 func (b *bench) process(ctx context.Context) ([]row, error) {
 	c, err := b.startCluster(ctx)
 	if err != nil {
@@ -21,37 +22,113 @@ func (b *bench) process(ctx context.Context) ([]row, error) {
 	if err := b.createIngresses(ctx, c, b.large); err != nil {
 		return nil, err
 	}
-	m, err := b.measureWebhook(ctx, c)
+	first, err := b.firstSync(ctx, c)
 	if err != nil {
 		return nil, err
 	}
-	_, own, err := b.externalDNSPart(ctx, c)
+	in, err := b.install(ctx, c)
 	if err != nil {
 		return nil, err
 	}
-	loaded := row{
-		work: fmt.Sprintf("webhook, %d names and as many Ingresses", b.large),
-		ours: []cell{
-			textCell("at rest", "%.0f MB", m.idleMemory.resident),
-			textCell("after a loop", "%.0f MB", m.busy.resident),
-			textCell("Ingresses alone", "%.0f MB", m.ingresses.resident),
-		},
-		notes: []string{fmt.Sprintf("at most %.0f MB", m.busy.peak)},
+	defer in.stop()
+	l, err := b.latenciesOf(ctx, c, in)
+	if err != nil {
+		return nil, err
 	}
-	loaded.addTarget(m.busy.resident <= 330, m.busy.String(), "≤ 330 MB after a loop")
+	memory, cpu, err := b.atRest(ctx, in)
+	if err != nil {
+		return nil, in.withLogs(err)
+	}
+	in.stop()
+	_, own, err := b.externalDNSPart(ctx, c, max(5, 3*b.repeats))
+	if err != nil {
+		return nil, err
+	}
 	added := row{
 		work:   fmt.Sprintf("a new Ingress has an address → DNS answers it, %d names", b.large),
 		limits: []cell{timeCell("external-dns's own part", own)},
-		ours:   []cell{timeCell("", m.added), timeCell("first sync", m.first), timeCell("another address", m.changed)},
+		ours:   []cell{timeCell("", l.added), timeCell("another address", l.changed)},
 	}
-	added.targetWithin(time.Second, added.ours[0])
-	return []row{idle, loaded, added}, nil
+	added.targetNear(1.3, added.limits[0], added.ours[0])
+	return []row{idle, memory, cpu, first, added}, nil
+}
+
+// atRest measures the memory after the synchronization of the last change and after each later one, and the CPU from one synchronization to
+// the next when they have become as rare as they get.
+func (b *bench) atRest(ctx context.Context, in *installation) (memoryRow, cpuRow row, err error) {
+	const longWait, maxSynchronizations = 30 * time.Second, 7
+	if err := sleep(ctx, untilWaiting); err != nil {
+		return row{}, row{}, err
+	}
+	var largest, m memory
+	var period time.Duration
+	var dnsShare, webhookShare float64
+	for n := 0; ; n++ {
+		if m, err = memoryOf(in.webhook.PID()); err != nil {
+			return row{}, row{}, err
+		}
+		b.logf("  after a synchronization: %s", m)
+		if m.resident > largest.resident {
+			largest = m
+		}
+		if period > longWait || n == maxSynchronizations {
+			break
+		}
+		if period, dnsShare, webhookShare, err = in.untilSynchronized(ctx); err != nil {
+			return row{}, row{}, err
+		}
+	}
+	metrics, err := in.webhook.Metrics(ctx)
+	if err != nil {
+		return row{}, row{}, err
+	}
+	memoryRow = row{
+		limits: []cell{
+			textCell("objects, zone and history", "%.0f MB", metrics.Sum("go_memstats_heap_alloc_bytes")/1e6),
+			textCell("program file", "%.0f MB", largest.file),
+		},
+		work: fmt.Sprintf("webhook's memory, %d names and as many Ingresses", b.large),
+		ours: []cell{textCell("after a sync", "%s", largest), textCell("at most", "%.0f MB", m.peak)},
+	}
+	memoryRow.addTarget(largest.resident <= 220, largest.String(), "≤ 220 MB after a sync")
+	cpuRow = row{work: fmt.Sprintf("CPU while nothing changes, %d names", b.large), ours: []cell{
+		textCell("webhook", "%.2f %% of a core", webhookShare), textCell("external-dns", "%.2f %%", dnsShare),
+		textCell("", "a sync every %.0f s", period.Seconds()),
+	}}
+	cpuRow.addTarget(webhookShare <= 0.5, cpuRow.ours[0].text, "≤ 0.5 %%")
+	return memoryRow, cpuRow, nil
+}
+
+// untilWaiting is the time after a synchronization in which external-dns requests the records again, and the webhook begins to wait.
+const untilWaiting = 2 * time.Second
+
+// untilSynchronized waits for the next synchronization, and returns how long that took, and the percentages of a core that both have used.
+func (in *installation) untilSynchronized(ctx context.Context) (took time.Duration, dnsShare, webhookShare float64, err error) {
+	dns, dnsErr := usageOf(in.dns.PID())
+	webhook, webhookErr := usageOf(in.webhook.PID())
+	if err := errors.Join(dnsErr, webhookErr, in.awaitSynchronization(ctx)); err != nil {
+		return 0, 0, 0, err
+	}
+	dnsShare, dnsErr = dns.percent()
+	webhookShare, webhookErr = webhook.percent()
+	return time.Since(webhook.time), dnsShare, webhookShare, errors.Join(dnsErr, webhookErr)
+}
+
+// awaitSynchronization waits until external-dns has completed a synchronization without changes, and waits for the records again.
+func (in *installation) awaitSynchronization(ctx context.Context) error {
+	before, err := in.dns.Loops(ctx)
+	for current := before; err == nil && current.Idle == before.Idle; current, err = in.dns.Loops(ctx) {
+		if err := sleep(ctx, time.Second); err != nil {
+			return err
+		}
+	}
+	return errors.Join(err, sleep(ctx, untilWaiting))
 }
 
 // idleWebhook starts the webhook in a cluster without Ingresses.
 func (b *bench) idleWebhook(ctx context.Context, c *cluster) (row, error) {
 	r := row{work: "webhook at rest, no names"}
-	addr, err := b.startBIND(ctx, "named-idle", zoneFile{name: appsZone})
+	addr, err := b.startZones(ctx, zoneFile{name: appsZone})
 	if err != nil {
 		return r, err
 	}

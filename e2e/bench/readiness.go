@@ -43,7 +43,7 @@ func (b *bench) readiness(ctx context.Context) ([]row, error) {
 	if err := b.createIngresses(ctx, c, b.n/10); err != nil {
 		return nil, err
 	}
-	addr, err := b.startBIND(ctx, "named-ready", zoneFile{name: appsZone})
+	addr, err := b.startZones(ctx, zoneFile{name: appsZone})
 	if err != nil {
 		return nil, err
 	}

@@ -28,7 +28,7 @@ func (b *bench) rfc2136(ctx context.Context) ([]row, error) {
 	}
 	peerNames, _ := b.peerNames()
 	const large, medium = "large.test", "medium.test"
-	addr, err := b.startBIND(ctx, "large", zoneFile{name: large, hosts: b.large}, zoneFile{name: medium, hosts: peerNames})
+	addr, err := b.startZones(ctx, zoneFile{name: large, hosts: b.large}, zoneFile{name: medium, hosts: peerNames})
 	if err != nil {
 		return nil, err
 	}
@@ -47,7 +47,7 @@ func (b *bench) rfc2136Create(ctx context.Context) (row, error) {
 	for i := range 4 * b.repeats {
 		zones = append(zones, zoneFile{name: fmt.Sprintf("z%d.test", i)})
 	}
-	addr, err := b.startBIND(ctx, "create", zones...)
+	addr, err := b.startZones(ctx, zones...)
 	if err != nil {
 		return r, err
 	}

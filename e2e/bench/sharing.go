@@ -84,7 +84,7 @@ func (b *bench) sharing(ctx context.Context) ([]row, error) {
 	for i := range 2 * b.repeats {
 		zones = append(zones, zoneFile{name: fmt.Sprintf("s%d.test", i)})
 	}
-	addr, err := b.startBIND(ctx, "sharing", zones...)
+	addr, err := b.startZones(ctx, zones...)
 	if err != nil {
 		return nil, err
 	}

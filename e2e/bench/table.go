@@ -38,6 +38,15 @@ func textCell(label, format string, args ...any) cell {
 	return cell{label: label, text: fmt.Sprintf(format, args...)}
 }
 
+// sumOf returns a cell with the sum of the medians.
+func sumOf(cells []cell) cell {
+	var sum time.Duration
+	for _, c := range cells {
+		sum += c.samples.median()
+	}
+	return timeCell("the sum of the limits", samples{sum})
+}
+
 // targetFaster requires that ours is at least factor times as fast as the peer.
 func (r *row) targetFaster(factor float64, peer, ours cell) {
 	got := peer.samples.median().Seconds() / ours.samples.median().Seconds()
@@ -159,8 +168,11 @@ The same work done by external-dns's own providers (peer), by the shortest progr
   settings and ` + "`--events`" + `, external-dns alone waits up to 5 seconds longer.
 - A name has an address and an ownership record, which are two records.
 - The peer lists fewer names if 100,000 would take it minutes.
-- The limit does the same work without any safety checks. For a new Ingress and the first synchronization, it is external-dns's own part:
-  the time between the existing records and its requests, with a webhook that does nothing.
+- The limit does the same work without any safety checks. For a new Ingress, it is external-dns's own part: the time between
+  the existing records and its requests, with a webhook that does nothing.
+- For the first synchronization and the hub's address, the two limits add up: external-dns encodes all changes before it sends the first.
+  For the hub's address, BIND also checks each old address and ownership record, which the plain update omits.
+- Memory is resident memory, two seconds after a synchronization. The kernel can drop the pages of the program file.
 - The page of each [backend](backends.md) has the number of requests to its service.
 
 `
@@ -172,7 +184,8 @@ func (r report) markdown() string {
 	b.WriteString(pageHead)
 	for _, row := range r.rows {
 		b.WriteString(groupDigits(fmt.Sprintf("| %s | %s | %s | %s | %s |\n",
-			row.work, figures(row.peers, true), figures(row.limits, false), figures(row.ours, true), strings.Join(row.ratios(), "<br>"))))
+			row.work, figures(row.peers, true), figures(row.limits, len(row.limits) > 1), figures(row.ours, true),
+			strings.Join(row.ratios(), "<br>"))))
 	}
 	b.WriteString(pageMethod)
 	fmt.Fprintf(&b, "Measured on %s by `%s`: %s.\n",

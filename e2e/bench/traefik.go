@@ -41,7 +41,7 @@ func (b *bench) traefik(ctx context.Context) ([]row, error) {
 	if err := b.createIngressRoutes(ctx, c, b.n/10); err != nil {
 		return nil, err
 	}
-	addr, err := b.startBIND(ctx, "named-traefik", zoneFile{name: appsZone})
+	addr, err := b.startZones(ctx, zoneFile{name: appsZone})
 	if err != nil {
 		return nil, err
 	}

@@ -1,0 +1,130 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"time"
+
+	"sigs.k8s.io/external-dns/endpoint"
+
+	"github.com/spokedns/spokedns/e2e/stack"
+)
+
+// firstSync measures how long it takes to publish all Ingresses in an empty zone, from external-dns's first request for the records.
+func (b *bench) firstSync(ctx context.Context, c *cluster) (row, error) {
+	r := row{work: fmt.Sprintf("first sync, %d names", c.n)}
+	var starts samples
+	s, err := b.interleave(ctx, r.work,
+		contender{name: "external-dns", run: func(ctx context.Context) (time.Duration, error) {
+			first, _, err := b.externalDNSPart(ctx, c, 0)
+			return first, err
+		}},
+		contender{name: "raw", run: func(ctx context.Context) (time.Duration, error) { return b.rawFirstSync(ctx, c) }},
+		contender{name: "spokedns", run: func(ctx context.Context) (time.Duration, error) {
+			in, err := b.install(ctx, c)
+			if err != nil {
+				return 0, err
+			}
+			defer in.stop()
+			starts = append(starts, in.start)
+			return in.firstSync, nil
+		}})
+	if err != nil {
+		return r, err
+	}
+	r.limits = []cell{timeCell("external-dns", s["external-dns"]), timeCell("then a plain update", s["raw"])}
+	r.ours = []cell{timeCell("", s["spokedns"]), timeCell("before it, external-dns's start", starts)}
+	r.targetNear(1.5, sumOf(r.limits), r.ours[0])
+	return r, nil
+}
+
+// rawFirstSync creates the records of all Ingresses, and their ownership records, in an empty zone.
+func (b *bench) rawFirstSync(ctx context.Context, c *cluster) (time.Duration, error) {
+	server, err := b.startBIND(ctx, zoneFile{name: appsZone})
+	if err != nil {
+		return 0, err
+	}
+	defer server.Stop()
+	raw, err := dialRaw(ctx, server.Addr)
+	if err != nil {
+		return 0, err
+	}
+	defer raw.close()
+	var eps []*endpoint.Endpoint
+	for k := range c.n {
+		owner := fmt.Sprintf(`"heritage=external-dns,external-dns/owner=e2e,external-dns/resource=ingress/default/app%06d"`, k)
+		eps = append(eps, endpoint.NewEndpointWithTTL(c.host(k), endpoint.RecordTypeA, 300, c.addresses[k]),
+			endpoint.NewEndpointWithTTL("_owner-a."+c.host(k), endpoint.RecordTypeTXT, 300, owner))
+	}
+	took, err := elapsed(func() error { return raw.create(appsZone, eps) })
+	return took, errors.Join(err, requireCount(server.Addr, appsZone, len(eps)))
+}
+
+// installation is a webhook and its external-dns with the settings of the chart, and the BIND in which they have published all Ingresses.
+type installation struct {
+	server  *stack.BIND
+	webhook *stack.Webhook
+	dns     *stack.ExternalDNS
+
+	start     time.Duration // until external-dns has read the cluster, and requests the records
+	firstSync time.Duration // from then until all names are published
+}
+
+// install starts an installation with an empty zone, and waits until all names are published.
+func (b *bench) install(ctx context.Context, c *cluster) (*installation, error) {
+	server, err := b.startBIND(ctx, zoneFile{name: appsZone})
+	if err != nil {
+		return nil, err
+	}
+	in := &installation{server: server}
+	in.webhook, err = b.stack.Webhook(ctx, stack.WebhookConfig{
+		Name: b.partName("webhook"), Program: c.webhook, ConfigYAML: classConfig(server.Addr) + ownershipConfig,
+		Kubeconfig: c.webhookKubeconfig, Patient: true, Args: []string{"--idle-wait=5m"},
+	})
+	if err != nil {
+		return nil, err
+	}
+	started := time.Now()
+	in.dns, err = b.stack.ExternalDNS(ctx, stack.ExternalDNSConfig{
+		Name: b.partName("external-dns"), Kubeconfig: c.externalDNSKubeconfig, WebhookURL: in.webhook.Labelled, Sources: []string{"ingress"},
+		ExtraArgs: []string{"--webhook-provider-read-timeout=25h"},
+	})
+	if err != nil {
+		return nil, err
+	}
+	if err := poll(ctx, stack.AnswersOK(http.DefaultClient, in.webhook.Status+"/readyz?require=external-dns")); err != nil {
+		return nil, in.withLogs(err)
+	}
+	in.start = time.Since(started)
+	if in.firstSync, err = elapsed(func() error { return in.awaitAll(ctx, c) }); err != nil {
+		return nil, in.withLogs(err)
+	}
+	return in, requireCount(server.Addr, appsZone, 2*c.n)
+}
+
+// awaitAll waits until DNS answers a sample of the hosts, and the webhook has made all changes. A zone transfer would take longer than a
+// large part of what is measured.
+func (in *installation) awaitAll(ctx context.Context, c *cluster) error {
+	if err := c.awaitSample(ctx, in.server.Addr); err != nil {
+		return err
+	}
+	return poll(ctx, func(ctx context.Context) error {
+		metrics, err := in.webhook.Metrics(ctx)
+		if made := metrics.Sum("spokedns_changes_total"); err == nil && made < float64(2*c.n) {
+			err = fmt.Errorf("%.0f changes, must be %d", made, 2*c.n)
+		}
+		return err
+	})
+}
+
+func (in *installation) withLogs(err error) error {
+	return fmt.Errorf("%w\n%s\n%s", err, in.dns.LogTail(5), in.webhook.LogTail(5))
+}
+
+func (in *installation) stop() {
+	in.dns.Stop()
+	in.webhook.Stop()
+	in.server.Stop()
+}

@@ -1,0 +1,75 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"time"
+
+	"sigs.k8s.io/external-dns/provider"
+
+	"github.com/spokedns/spokedns/e2e/stack"
+)
+
+// list measures how long external-dns's own client needs for the records of an unchanged zone, with their ownership records.
+func (b *bench) list(ctx context.Context) ([]row, error) {
+	r := row{work: fmt.Sprintf("the same %d names are listed again, without `/labels`", b.n)}
+	server, err := b.startBIND(ctx, zoneFile{name: hubZone, hosts: b.n})
+	if err != nil {
+		return nil, err
+	}
+	w, err := b.stack.Webhook(ctx, stack.WebhookConfig{ConfigYAML: hubConfig(server.Addr, 0), Args: []string{"--no-kubernetes"}})
+	if err != nil {
+		return nil, err
+	}
+	body, err := responseBody(ctx, w.API+"/records")
+	if err != nil {
+		return nil, err
+	}
+	prepared := httptest.NewServer(&noopWebhook{body: body})
+	defer prepared.Close()
+	var contenders []contender
+	for name, url := range map[string]string{"prepared": prepared.URL, "spokedns": w.API} {
+		client, err := webhookClient(ctx, url)
+		if err != nil {
+			return nil, err
+		}
+		contenders = append(contenders, contender{name: name, run: func(ctx context.Context) (time.Duration, error) {
+			return listRepeatedly(ctx, client, 2*b.n)
+		}})
+	}
+	s, err := b.interleave(ctx, r.work, contenders...)
+	if err != nil {
+		return nil, err
+	}
+	r.limits, r.ours = []cell{timeCell("prepared bytes", s["prepared"])}, []cell{timeCell("", s["spokedns"])}
+	r.targetNear(1.15, r.limits[0], r.ours[0])
+	return []row{r}, nil
+}
+
+// listRepeatedly returns the average time of many lists, because the client collects garbage in only some of them.
+func listRepeatedly(ctx context.Context, client provider.Provider, atLeast int) (time.Duration, error) {
+	const times = 30
+	start := time.Now()
+	for range times {
+		if err := listUpstream(ctx, client, atLeast); err != nil {
+			return 0, err
+		}
+	}
+	return time.Since(start) / times, nil
+}
+
+func responseBody(ctx context.Context, url string) ([]byte, error) {
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
+	if err != nil {
+		return nil, err
+	}
+	response, err := http.DefaultClient.Do(request)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = response.Body.Close() }()
+	return io.ReadAll(response.Body)
+}
