@@ -107,6 +107,20 @@ func TestTheWebhookIsASidecar(t *testing.T) {
 	}
 }
 
+// The long wait needs external-dns's long timeout, and must not override what a user has chosen.
+func TestIdleWaitYieldsToOwnSettings(t *testing.T) {
+	for _, setting := range []string{
+		"webhook.extraArgs={--max-wait=2s}", "webhook.env[0].name=MAX_WAIT,webhook.env[0].value=2s",
+		"externalDNS.extraArgs={--webhook-provider-read-timeout=20s}",
+	} {
+		r := render(t, chartDir(t, "webhook"), "testdata/webhook/least.yaml", "--set", setting)
+		env := container(t, get[appsv1.Deployment](r, "Deployment", "edge-webhook").Spec.Template.Spec, "webhook").Env
+		if slices.ContainsFunc(env, func(e corev1.EnvVar) bool { return e.Name == "IDLE_WAIT" }) {
+			t.Errorf("with %s, the webhook has IDLE_WAIT", setting)
+		}
+	}
+}
+
 // What the webhook itself only warns of is no reason for helm to refuse an upgrade.
 func TestWhatIsDoubtfulIsTheWebhooksToSay(t *testing.T) {
 	for _, value := range []string{"203.0.113.10:443", "203.0.113.10/32", "https://hub.example.org"} {

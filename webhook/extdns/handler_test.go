@@ -336,3 +336,16 @@ func TestLongErrorsAreShortened(t *testing.T) {
 		t.Errorf("status %d, %d bytes", w.Code, w.Body.Len())
 	}
 }
+
+// After a wait that is longer than the budget, the records can only be listed if the budget begins again.
+func TestBudgetAfterWait(t *testing.T) {
+	for afterWait, want := range map[bool]int{false: 503, true: 200} {
+		synctest.Test(t, func(t *testing.T) {
+			p := &fake{records: func(ctx context.Context) ([]*endpoint.Endpoint, error) { return nil, ctx.Err() }}
+			options := extdns.Options{BudgetAfterWait: afterWait, Wait: func(context.Context) { time.Sleep(time.Hour) }}
+			if w := do(handler(p, options), request("GET", "/records", "", "Accept", extdns.MediaType)); w.Code != want {
+				t.Errorf("BudgetAfterWait %t: status %d, want %d", afterWait, w.Code, want)
+			}
+		})
+	}
+}

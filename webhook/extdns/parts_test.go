@@ -152,3 +152,39 @@ func (r *refusing) ApplyParts(_ context.Context, parts iter.Seq2[*plan.Changes, 
 	}
 	return errors.New("not now")
 }
+
+// echoParts is an Options.AdjustParts that responds with each part as it arrives.
+func echoParts(_ context.Context, parts iter.Seq2[[]*endpoint.Endpoint, error], respond func([]*endpoint.Endpoint)) error {
+	for part, err := range parts {
+		if err != nil {
+			return err
+		}
+		respond(part)
+	}
+	return nil
+}
+
+// checkAdjustParts compares the response with the one for a body that is decoded at once.
+func checkAdjustParts(t *testing.T, body []byte) {
+	t.Helper()
+	want := do(handler(&fake{}, extdns.Options{}), request("POST", "/adjustendpoints", string(body)))
+	got := do(handler(&fake{}, extdns.Options{AdjustParts: echoParts}), request("POST", "/adjustendpoints", string(body)))
+	sameBody := got.Body.String() == want.Body.String() || got.Body.String() == "[]\n" && want.Body.String() == "null\n"
+	if got.Code != want.Code || got.Code == http.StatusOK && !sameBody {
+		t.Errorf("%.200q: got %d %.200q, want %d %.200q", body, got.Code, got.Body, want.Code, want.Body)
+	}
+}
+
+func TestManyAdjustParts(t *testing.T) {
+	body := sample(10_000)
+	checkAdjustParts(t, body)
+	checkAdjustParts(t, body[:len(body)-2]) // many parts were already added to the response
+}
+
+func FuzzAdjustParts(f *testing.F) {
+	for _, body := range odd {
+		f.Add([]byte(body))
+	}
+	f.Add(sample(2))
+	f.Fuzz(checkAdjustParts)
+}

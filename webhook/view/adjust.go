@@ -39,6 +39,7 @@ func (p *Provider) Adjust(ctx context.Context, in []*endpoint.Endpoint) ([]*endp
 func (p *Provider) AdjustParts(
 	ctx context.Context, parts iter.Seq2[[]*endpoint.Endpoint, error], respond func([]*endpoint.Endpoint),
 ) error {
+	p.settled.Store(false)
 	in := &request{registry: p.config.Registry}
 	for part, err := range parts {
 		if err != nil {
@@ -60,6 +61,7 @@ type adjusting struct {
 
 	special     []policy.Decision // see isSpecial
 	outside     []policy.Outside
+	policies    policiesByView
 	requested   []recordKey // of the endpoints in the response
 	refused     []refusal
 	differences []difference
@@ -82,7 +84,8 @@ func (p *Provider) adjust(ctx context.Context, in *request, respond func([]*endp
 	facts.Pending = p.addLostAddresses(in, claims, snapshot)
 	a := &adjusting{
 		Provider: p, snapshot: snapshot, round: p.decisionLog.newRound(names), requested: make([]recordKey, 0, names),
-		compare: p.config.Thorough || p.ownershipMismatches.comparisonDue(names, time.Now()),
+		policies: p.lastSharePolicies(snapshot),
+		compare:  p.config.Thorough || p.ownershipMismatches.comparisonDue(names, time.Now()),
 	}
 	if err := a.decide(ctx, in.parts(p.partSize, withoutAddress), facts, respond); err != nil {
 		return err
@@ -93,13 +96,12 @@ func (p *Provider) adjust(ctx context.Context, in *request, respond func([]*endp
 		return err
 	}
 	respond(kept)
-	p.settled.Store(len(kept) == 0 && !slices.ContainsFunc(a.special, dependsOnMoreThanObjects) &&
-		claims != nil && !insync.Resolves(in.all(), claims))
 	if p.config.Tell != nil {
 		p.config.Tell(ctx, append(notices, keptNotices...))
 	}
 	if ctx.Err() == nil { // otherwise external-dns does not get the response
 		p.progress.noteAdjust(claims, names, outdated, time.Now())
+		p.settled.Store(len(kept) == 0 && !slices.ContainsFunc(a.special, dependsOnMoreThanObjects) && insync.Predictable(claims))
 	}
 	return nil
 }
@@ -114,19 +116,20 @@ func (a *adjusting) decide(ctx context.Context, parts iter.Seq[requestPart], fac
 		if err != nil {
 			return err
 		}
-		var noting errgroup.Group
-		noting.Go(work.Caught(func() error {
-			a.noteDecisions(ctx, result)
+		a.noteDecisions(result)
+		var logging errgroup.Group
+		logging.Go(work.Caught(func() error {
+			a.round.add(ctx, a.log, result.Decisions)
 			return nil
 		}))
 		if failed == nil {
 			failed = a.publish(ctx, result.Endpoints, part.last, respond)
 		}
-		if err := noting.Wait(); err != nil {
+		if err := logging.Wait(); err != nil {
 			return errors.Join(failed, err)
 		}
 	}
-	a.noteSharePolicies(a.special, a.snapshot)
+	a.shares.Store(new(a.policies)) // a pointer into a would keep the request in memory
 	a.round.end(ctx, a.log, a.config.Metrics)
 	if a.config.Refused != nil {
 		a.config.Refused(ctx, refusalsOf(a.special))
@@ -134,14 +137,15 @@ func (a *adjusting) decide(ctx context.Context, parts iter.Seq[requestPart], fac
 	return failed
 }
 
-// noteDecisions logs the decisions of a part, and keeps those that are needed after the last part.
-func (a *adjusting) noteDecisions(ctx context.Context, result policy.Result) {
-	a.round.add(ctx, a.log, result.Decisions)
+// noteDecisions keeps what publish and conclude need of the decisions of a part.
+func (a *adjusting) noteDecisions(result policy.Result) {
+	first := len(a.special)
 	for i := range result.Decisions {
 		if d := &result.Decisions[i]; a.isSpecial(d) {
 			a.special = append(a.special, *d)
 		}
 	}
+	a.addSharePolicies(a.policies, a.special[first:], a.snapshot)
 	for _, o := range result.Outside {
 		inUnavailableZone := slices.ContainsFunc(a.views.All, func(v *zones.View) bool {
 			zone, _ := a.snapshot.Zoning.ZoneOf(v, o.Host)
@@ -169,7 +173,7 @@ func (a *adjusting) publish(ctx context.Context, decided []*endpoint.Endpoint, l
 	if last { // see lastBucket
 		requested = a.requestedIn(converted, a.requested, a.refused)
 	}
-	out, notStorable, err := a.fitAll(converted, rejected, a.snapshot, requested)
+	out, notStorable, err := a.fitAll(converted, rejected, requested)
 	if err != nil {
 		return err
 	}

@@ -25,14 +25,14 @@ type refusal struct {
 
 // fitAll calls fit for all endpoints. It returns what the views can publish, with the existing records that are kept because of refusals,
 // those in before included.
-func (p *Provider) fitAll(
-	in []*endpoint.Endpoint, before []refusal, snapshot *zones.Snapshot, requested func() map[recordKey]bool,
+func (a *adjusting) fitAll(
+	in []*endpoint.Endpoint, before []refusal, requested func() map[recordKey]bool,
 ) ([]*endpoint.Endpoint, []refusal, error) {
 	fitted := make([]*endpoint.Endpoint, len(in))
 	refusals := make([][]refusal, work.Chunks(len(in)))
 	err := work.InChunks(len(in), func(chunk, from, to int) {
 		for i := from; i < to; i++ {
-			e, r := p.fit(in[i], snapshot, requested)
+			e, r := a.fit(in[i], requested)
 			if fitted[i] = e; r != nil {
 				refusals[chunk] = append(refusals[chunk], *r)
 			}
@@ -55,7 +55,8 @@ func (p *Provider) fitAll(
 
 // fit returns e in the form in which its view stores it, which usually is e itself, or why the view cannot publish it. Both are nil if no
 // view is responsible for it.
-func (p *Provider) fit(e *endpoint.Endpoint, snapshot *zones.Snapshot, requested func() map[recordKey]bool) (*endpoint.Endpoint, *refusal) {
+func (a *adjusting) fit(e *endpoint.Endpoint, requested func() map[recordKey]bool) (*endpoint.Endpoint, *refusal) {
+	p, snapshot := a.Provider, a.snapshot
 	v, setID, ok := p.views.ViewOf(e.SetIdentifier)
 	if !ok {
 		return nil, nil // the configuration does not have this view
@@ -83,7 +84,7 @@ func (p *Provider) fit(e *endpoint.Endpoint, snapshot *zones.Snapshot, requested
 		err, label = p.nameConflict(v, &r, snapshot, requested), "taken"
 	}
 	if err == nil {
-		err = p.sharedByOthers(v, r.Name, snapshot)
+		err = a.policies.sharedByOthers(v, r.Name, snapshot)
 	}
 	if err == nil {
 		r.TTL = v.ClampAdjusted(r.TTL)

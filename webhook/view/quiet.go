@@ -19,9 +19,13 @@ func (p *Provider) Quiet(version uint64) bool {
 	return v != nil && *v == version && !p.owned.anyDue(time.Now())
 }
 
-// Settled reports whether the result of the last Adjust can only change if an object, a zone or the configuration does. It is false if a
-// name is held, shared, waits for its deletion, or has addresses from a site, a health check or a DNS query of external-dns.
-func (p *Provider) Settled() bool { return p.settled.Load() }
+// Settled reports whether the last synchronization had the zones as they were last listed, and its result can only change if an object, a
+// zone or the configuration does. It is false if a name is held, shared or waits for its deletion, or if its addresses come from a site, a
+// health check, pods, nodes or a DNS query of external-dns.
+func (p *Provider) Settled() bool {
+	last := p.zones.Last()
+	return p.settled.Load() && last != nil && last.Told.Load()
+}
 
 // dependsOnMoreThanObjects reports whether a decision can change while all objects and zones stay the same.
 func dependsOnMoreThanObjects(d policy.Decision) bool {

@@ -25,12 +25,27 @@ func (p *Provider) sharePolicies(v *zones.View) map[string]share.Policy {
 	return nil
 }
 
-// noteSharePolicies stores how names are shared. Names that this cluster does not share are only stored if other clusters share them.
-func (p *Provider) noteSharePolicies(decisions []policy.Decision, snapshot *zones.Snapshot) {
-	policies := map[*zones.View]map[string]share.Policy{}
+// policiesByView are the share.Policy of names, by their views. Names that this cluster does not share are only included if other clusters
+// share them.
+type policiesByView map[*zones.View]map[string]share.Policy
+
+// lastSharePolicies returns the policies with which an Adjust begins: those of existing records that are checked for readiness. This
+// continues while they are kept after their object was deleted.
+func (p *Provider) lastSharePolicies(snapshot *zones.Snapshot) policiesByView {
+	policies := policiesByView{}
 	for _, v := range p.views.All {
 		policies[v] = map[string]share.Policy{}
+		for host, last := range p.sharePolicies(v) {
+			if last.Ready != nil && len(snapshot.Published(v.Name, host)) > 0 {
+				policies[v][host] = last
+			}
+		}
 	}
+	return policies
+}
+
+// addSharePolicies adds the policies that follow from decisions.
+func (p *Provider) addSharePolicies(policies policiesByView, decisions []policy.Decision, snapshot *zones.Snapshot) {
 	for i := range decisions {
 		d := &decisions[i]
 		v := p.views.ByName[d.View]
@@ -49,14 +64,6 @@ func (p *Provider) noteSharePolicies(decisions []policy.Decision, snapshot *zone
 		}
 		policies[v][host] = sharePolicy
 	}
-	for _, v := range p.views.All {
-		for host, last := range p.sharePolicies(v) { // records that are kept after their object was deleted are still checked for readiness
-			if _, decided := policies[v][host]; !decided && last.Ready != nil && len(snapshot.Published(v.Name, host)) > 0 {
-				policies[v][host] = last
-			}
-		}
-	}
-	p.shares.Store(&policies)
 }
 
 // readinessOf returns a function that reports whether one of the objects has ready endpoints for a host; nil: this is not checked.
@@ -98,9 +105,9 @@ func (n *Name) share(z *share.Zone) {
 }
 
 // sharedByOthers returns an error if a view cannot publish a name because other clusters share it.
-func (p *Provider) sharedByOthers(v *zones.View, host string, snapshot *zones.Snapshot) error {
+func (policies policiesByView) sharedByOthers(v *zones.View, host string, snapshot *zones.Snapshot) error {
 	if z := snapshot.SharedAt(v, host); z != nil {
-		return z.CanPublish(host, p.sharePolicies(v)[host])
+		return z.CanPublish(host, policies[v][host])
 	}
 	return nil
 }

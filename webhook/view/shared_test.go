@@ -383,3 +383,21 @@ func TestTwoClustersWithOneOwnerIDAreReported(t *testing.T) {
 		}
 	})
 }
+
+// A cluster joins a shared name in its first synchronization, even if the last Adjust of its webhook came from another external-dns.
+func TestJoiningNeedsOneSynchronization(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		all := sharers(t, "blue", "green")
+		blue, green := &all[0], &all[1]
+		blue.have([]object{blue.ingress("www", "www.example.org", "203.0.113.1")})
+		blue.turn(t)
+		blue.turn(t)
+		green.turn(t)
+		green.have([]object{green.ingress("www", "www.example.org", "203.0.113.2")})
+		green.rig.adjust(t)
+		green.turn(t)
+		if got := green.answers(t, "www.example.org"); got != "203.0.113.1 203.0.113.2" {
+			t.Errorf("the answer is %q\n%s", got, green.rig.log)
+		}
+	})
+}

@@ -124,7 +124,7 @@ type Provider struct {
 	siteTargets         atomic.Pointer[siteTargets] // as the last Adjust decided
 	addresses           addresses
 	progress            progress
-	shares              atomic.Pointer[map[*zones.View]map[string]share.Policy]
+	shares              atomic.Pointer[policiesByView]
 	watches             *share.HeartbeatMonitors
 	decisionLog         decisionLog
 	repeats             repeats

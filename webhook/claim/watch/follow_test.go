@@ -2,6 +2,7 @@ package watch_test
 
 import (
 	"fmt"
+	"reflect"
 	"strings"
 	"testing"
 
@@ -150,4 +151,28 @@ func TestGatewayThatDoesNotExistIsNoReasonToDoubt(t *testing.T) {
 		}
 		return ""
 	})
+}
+
+// external-dns may filter by a label that no claim has.
+func TestEventsCountChangesOfOtherFields(t *testing.T) {
+	c := newCluster(t)
+	ingress := func(label string) string {
+		return "{apiVersion: networking.k8s.io/v1, kind: Ingress, metadata: {name: a, namespace: b, labels: {dns: " + label + "}}}"
+	}
+	c.apply(t, ingress("a"))
+	w := start(t, c, watch.Keep{}, "ingress")
+	eventually(t, "the list is counted", func() string { return failsIf(w.Events() == 0, "no event") })
+	events, before := w.Events(), claimed(w, "ingress/b/a")
+	c.apply(t, ingress("b"))
+	eventually(t, "the change is counted", func() string { return failsIf(w.Events() == events, "no event") })
+	if after := claimed(w, "ingress/b/a"); after == nil || !reflect.DeepEqual(after, before) {
+		t.Errorf("the claim is %+v, want %+v", after, before)
+	}
+}
+
+func failsIf(failed bool, why string) string {
+	if failed {
+		return why
+	}
+	return ""
 }

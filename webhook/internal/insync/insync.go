@@ -41,22 +41,22 @@ func allKnown(endpoints iter.Seq[*Endpoint], claims claim.Facts) bool {
 	return true
 }
 
-// Resolves reports whether external-dns has resolved the host name of a load balancer to addresses, which can change at any time.
-func Resolves(endpoints iter.Seq[*Endpoint], claims claim.Facts) bool {
+// Predictable reports whether the endpoints of external-dns can only change together with the claims. Those of a headless or NodePort
+// Service depend on pods and nodes. And external-dns can resolve the host name of a Service's load balancer.
+func Predictable(claims claim.Facts) bool {
 	isName := func(target string) bool {
 		_, err := netip.ParseAddr(target)
 		return err != nil
 	}
-	for e := range endpoints {
-		ref, _ := claim.ParseRef(e.Object)
-		if ref.Kind != "service" || len(e.Targets) == 0 || isName(e.Targets[0]) {
-			continue // external-dns only does this for Services, with --resolve-service-load-balancer-hostname
-		}
-		if c := claims.ByRef(ref); c != nil && slices.ContainsFunc(c.TargetsOf(e.Host), isName) {
-			return true
+	for c := range claim.All(claims) {
+		for _, host := range c.Hosts {
+			targets := c.TargetsOf(host)
+			if len(targets) == 0 && !c.Pending && !c.OnlyBeside(host) || c.Kind == "service" && slices.ContainsFunc(targets, isName) {
+				return false
+			}
 		}
 	}
-	return false
+	return claims != nil
 }
 
 // outdated returns the host names that have just changed, and for which external-dns has other targets than the claims.

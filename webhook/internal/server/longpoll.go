@@ -79,9 +79,10 @@ func (l *longPoll) wait(request context.Context) {
 	if idleWait := l.idleWaitOf(p, events); idleWait > maxWait && ctx.Err() == nil {
 		ctx, cancelWait = context.WithDeadline(running, start.Add(idleWait))
 		defer cancelWait()
-		isLate = func(time.Duration) bool { return l.events() != events }
+		isLate = func(time.Duration) bool { return l.events() != events || !p.Settled() }
 	}
-	l.countUnchanged(l.awaitChange(ctx, p, changes, isLate), events)
+	changed := l.awaitChange(ctx, p, changes, isLate)
+	l.countUnchanged(changed || !p.Settled(), events)
 }
 
 // idleWaitOf returns how long the response may be delayed if nothing has changed for a long time, and 0 otherwise.

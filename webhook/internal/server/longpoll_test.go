@@ -94,6 +94,54 @@ func TestSynchronizationsBeginAfterChanges(t *testing.T) {
 	})
 }
 
+// With 20,000 records, the wait takes 30 s after three synchronizations without a change. Each change ends it, and the next are short.
+func TestIdleWait(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		claims, zone, external := claim.NewIndex(), memoryZone(t), &externalDNS{addresses: map[string]string{}}
+		claims.Watch("ingress", true, "")
+		add := func(host string) {
+			external.set(host, "10.0.0.1")
+			ref := claim.Ref{Kind: "ingress", Namespace: "a", Name: host}
+			claims.Put(&claim.Claim{Ref: ref, Hosts: []string{host}, Targets: []string{"10.0.0.1"}})
+		}
+		for i := range 20_000 {
+			add(fmt.Sprintf("h%d.example.org", i))
+		}
+		p, err := providerFor(zone, func(c *view.Config) { c.Claims, c.Changes = syncedClaims{claims}, claims.Changes })
+		if err != nil {
+			t.Fatal(err)
+		}
+		var events atomic.Uint64
+		poll := standbyPoll(t, func(context.Context) {})
+		poll.provider, poll.changes, poll.events = func() *view.Provider { return p }, claims.Changes, events.Load
+		poll.prepareResponse, poll.idleWait = func(view.Labelled) {}, time.Minute
+		expect := func(what string, seconds ...int) {
+			t.Helper()
+			for i, want := range seconds {
+				start := time.Now()
+				poll.wait(t.Context())
+				if got := int(time.Since(start).Seconds()); got != want {
+					t.Fatalf("%s: wait %d takes %d s, want %d s", what, i+1, got, want)
+				}
+				if err := external.synchronize(t.Context(), p); err != nil {
+					t.Fatal(err)
+				}
+			}
+		}
+		expect("after the start", 0, 10, 10, 10, 10, 30)
+		time.AfterFunc(14500*time.Millisecond, func() { events.Add(1) })
+		expect("an event that changes no claim", 15, 10, 10, 10)
+		time.AfterFunc(20*time.Second, func() { add("new.example.org") })
+		expect("a new object", 20, 10, 10, 10, 10)
+		poll.idleWait = 25 * time.Second
+		expect("a lower limit", 25)
+		request, cancel := context.WithTimeout(t.Context(), 24*time.Second)
+		defer cancel()
+		poll.wait(request)
+		expect("external-dns has timed out", 12)
+	})
+}
+
 // After external-dns has timed out, the webhook responds earlier. A request that ends within a second is not a timeout.
 func TestWaitIsShortenedAfterTimeout(t *testing.T) {
 	for _, c := range []struct{ timeout, wait time.Duration }{

@@ -1,0 +1,80 @@
+package view_test
+
+import (
+	"errors"
+	"testing"
+	"time"
+
+	"sigs.k8s.io/external-dns/endpoint"
+	"sigs.k8s.io/external-dns/pkg/apis/externaldns"
+
+	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/ownership"
+	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/view"
+)
+
+func TestSettled(t *testing.T) {
+	service := func(inStatus, reported string) []object {
+		ref := claim.Ref{Kind: "service", Namespace: "a", Name: "b"}
+		return []object{{
+			claim:     &claim.Claim{Ref: ref, Hosts: []string{"www.example.org"}, Targets: []string{inStatus}},
+			endpoints: eps{endpoint.NewEndpoint("www.example.org", "A", reported).WithLabel(endpoint.ResourceLabelKey, ref.String())},
+		}}
+	}
+	ordinary := service("10.0.0.1", "10.0.0.1")
+	headless := []object{{claim: &claim.Claim{Ref: claim.Ref{Kind: "service", Namespace: "a", Name: "db"}, Hosts: []string{"db.example.org"}}}}
+	for name, c := range map[string]struct {
+		rule    policy.Rule
+		later   []object
+		settled bool
+	}{
+		"its own address":                     {policy.Rule{Action: policy.Keep}, ordinary, true},
+		"a static address":                    {policy.Rule{Action: policy.Rewrite, Target: "hub"}, ordinary, true},
+		"a headless Service without pods":     {policy.Rule{Action: policy.Keep}, append(headless, ordinary...), false},
+		"dropped":                             {policy.Rule{Action: policy.Drop}, ordinary, true},
+		"the address of a site":               {policy.Rule{Action: policy.Rewrite, Target: "site"}, ordinary, false},
+		"waits for its deletion":              {policy.Rule{Action: policy.Keep}, nil, false},
+		"a load balancer's name was resolved": {policy.Rule{Action: policy.Keep}, service("lb.example.net", "10.0.0.1"), false},
+	} {
+		s := one()
+		s.views[0].Rules = []policy.Rule{c.rule}
+		s.targets = map[string]policy.Target{"hub": {Static: []string{"203.0.113.10"}}, "site": {WANIP: &policy.WANIP{Namespace: "a"}}}
+		s.change = func(c *view.Config) {
+			c.DeleteAfter, c.Registry = time.Hour, ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "me"})
+		}
+		l := newExternalDNS(t, s, externaldns.Config{TXTOwnerID: "me", ManagedDNSRecordTypes: everyType})
+		for _, objects := range [][]object{ordinary, c.later} {
+			l.have(objects)
+			l.settle(t)
+		}
+		if got := l.rig.Settled(); got != c.settled {
+			t.Errorf("%s: Settled is %t, want %t", name, got, c.settled)
+		}
+	}
+}
+
+// external-dns has not seen a change that another program makes during its synchronization, and none if its Adjust fails.
+func TestUnsettledByWhatExternalDNSHasNotSeen(t *testing.T) {
+	l := teams(t, ownership.Config{})
+	www := host("a", "A", "www.example.org", "192.0.2.1")
+	www.claim.Targets = []string{"192.0.2.1"}
+	l.have([]object{www})
+	l.settle(t)
+	if !l.rig.Settled() {
+		t.Fatal("not settled after several synchronizations")
+	}
+	other := &backend.RRset{Key: backend.Key{Name: "other.example.org", Type: "A"}, TTL: time.Minute, Values: []string{"192.0.2.2"}}
+	if err := l.zones["public"].Apply(t.Context(), "example.org", []backend.Change{{New: other}}); err != nil {
+		t.Fatal(err)
+	}
+	if l.rig.Moved(t.Context()); l.rig.Settled() {
+		t.Error("settled although the zone has changed")
+	}
+	l.settle(t)
+	fails := func(yield func([]*endpoint.Endpoint, error) bool) { yield(nil, errors.New("interrupted")) }
+	if err := l.rig.AdjustParts(t.Context(), fails, nil); err == nil || l.rig.Settled() {
+		t.Errorf("settled after an Adjust with the error %v", err)
+	}
+}

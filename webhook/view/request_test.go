@@ -1,0 +1,147 @@
+package view_test
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+	"pgregory.net/rapid"
+	"sigs.k8s.io/external-dns/endpoint"
+	"sigs.k8s.io/external-dns/pkg/apis/externaldns"
+
+	"github.com/spokedns/spokedns/webhook/ownership"
+	"github.com/spokedns/spokedns/webhook/view"
+)
+
+// encoded returns endpoints with all their fields, sorted.
+func encoded[T any](t rapid.TB, all []T) string {
+	var texts []string
+	for _, e := range all {
+		text, err := json.Marshal(e)
+		if err != nil {
+			t.Fatal(err)
+		}
+		texts = append(texts, string(text))
+	}
+	slices.Sort(texts)
+	return strings.Join(texts, "\n")
+}
+
+// Whatever the size of the parts is, a webhook responds, publishes, explains and notifies the same.
+func TestPartsChangeNothing(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		rapid.Check(struct{ rapid.TB }{t}, func(rt *rapid.T) {
+			s := drawSetup(rt)
+			var notices [2][]view.Notice
+			var both [2]*externalDNS
+			for i, size := range []int{math.MaxInt, rapid.IntRange(1, 4).Draw(rt, "size")} {
+				s.change = func(c *view.Config) {
+					c.Registry = ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "me"})
+					c.Tell = func(_ context.Context, told []view.Notice) { notices[i] = told }
+				}
+				both[i] = newExternalDNS(t, s, externaldns.Config{TXTOwnerID: "me", ManagedDNSRecordTypes: everyType})
+				both[i].rig.SetPartSize(size)
+			}
+			for range rapid.IntRange(1, 3).Draw(rt, "rounds") {
+				objects := drawObjectsForParts(rt)
+				var results [2]string
+				for i, l := range both {
+					l.have(objects)
+					l.synchronize(rt)
+					response := l.rig.adjust(t, l.found()...)
+					results[i] = strings.Join([]string{encoded(rt, response), encoded(rt, notices[i]), lines(l.rig.records(t))}, "\n")
+					for _, name := range l.rig.Names(view.Query{}).Names {
+						results[i] += fmt.Sprintf("\n%s %s: %s, %s", name.View, name.Host, name.State, name.Decision)
+					}
+				}
+				time.Sleep(time.Minute) // until Names has forgotten the states
+				if diff := cmp.Diff(strings.Split(results[0], "\n"), strings.Split(results[1], "\n")); diff != "" {
+					rt.Fatalf("at once (-) and in parts (+): %s", diff)
+				}
+			}
+		})
+	})
+}
+
+// drawObjectsForParts draws objects that share names, have lost their addresses, or request the names of other objects' ownership records.
+func drawObjectsForParts(t *rapid.T) (objects []object) {
+	for number := range rapid.IntRange(0, 8).Draw(t, "objects") {
+		o := drawObject(t, number)
+		if rapid.IntRange(0, 5).Draw(t, "without address") == 0 {
+			o.claim.Pending, o.claim.Targets, o.endpoints = true, nil, nil
+		}
+		objects = append(objects, o)
+	}
+	for _, name := range []string{"a-w.example.org", "a-www.example.org", "cname-a-www.example.org", "outside.example.net"} {
+		if rapid.Bool().Draw(t, name) {
+			objects = append(objects, host("c", "CNAME", name, "c.example.net"))
+		}
+	}
+	return objects
+}
+
+// All spellings of a name are in the same part, and all fields of its endpoints are kept.
+func TestSpellingsOfANameAreDecidedTogether(t *testing.T) {
+	rapid.Check(t, func(rt *rapid.T) {
+		in := desired().Draw(rt, "desired")
+		for _, e := range in {
+			e.Labels = rapid.SampledFrom([]endpoint.Labels{nil, {"resource": "crd/a/b"}, {"x": "y"}, {"resource": "crd/a/b", "x": "y"}}).
+				Draw(rt, "labels")
+		}
+		whole, inParts := start(t, two()), start(t, two())
+		inParts.SetPartSize(1)
+		if got, want := encoded(rt, inParts.adjust(t, clone(in)...)), encoded(rt, whole.adjust(t, clone(in)...)); got != want {
+			rt.Fatalf("in parts:\n%s\n\nat once:\n%s", got, want)
+		}
+	})
+}
+
+// An incomplete request gets no response, and does not count as a synchronization in which the missing names are no longer requested.
+func TestIncompleteAdjustChangesNothing(t *testing.T) {
+	r := start(t, one())
+	r.adjust(t, a("a.example.org", "192.0.2.1"), a("b.example.org", "192.0.2.1"))
+	interrupted := errors.New("interrupted")
+	err := r.AdjustParts(t.Context(), func(yield func([]*endpoint.Endpoint, error) bool) {
+		if yield(eps{a("a.example.org", "192.0.2.1")}, nil) {
+			yield(nil, interrupted)
+		}
+	}, func(part []*endpoint.Endpoint) { t.Errorf("the response has %v", part) })
+	if decided := r.counter(t, "spokedns_decisions"); !errors.Is(err, interrupted) || decided != 2 {
+		t.Errorf("got the error %v and %v decisions, want %v and 2", err, decided, interrupted)
+	}
+}
+
+// While it decides, the webhook has a small part of the memory that the decoded endpoints and their decisions would need: 1,100 bytes each.
+func TestMemoryOfALargeAdjust(t *testing.T) {
+	const names, most = 50_000, 600 // bytes for a name, with what is stored about it for later synchronizations
+	r := start(t, one())
+	r.SetPartSize(1000)
+	before, largest, responses := inUse(), uint64(0), 0
+	err := r.AdjustParts(t.Context(), func(yield func([]*endpoint.Endpoint, error) bool) {
+		for first := 0; first < names; first += 1000 {
+			var part eps
+			for i := range 1000 {
+				part = append(part, endpoint.NewEndpoint(fmt.Sprintf("host%d.example.org", first+i), "A", "192.0.2.1").
+					WithLabel(endpoint.ResourceLabelKey, "ingress/a/b"))
+			}
+			if !yield(part, nil) {
+				return
+			}
+		}
+	}, func(part []*endpoint.Endpoint) {
+		if responses += len(part); responses > names-2000 {
+			largest = max(largest, inUse())
+		}
+	})
+	if got := (largest - before) / names; err != nil || responses != names || got > most {
+		t.Errorf("%d endpoints, %v; %d bytes are in use for each, want at most %d", responses, err, got, most)
+	}
+}
