@@ -56,7 +56,7 @@ webhook:
   # can forward a port to the pod.
   # @schema {pattern: "^(.*:[0-9]{1,5})?$"}
   pagesListen: ""
-  # Additional flags of the webhook.
+  # Additional flags of the webhook, such as --idle-wait=0s and others for the section server, which config cannot have.
   # @schema {items: {type: string, pattern: "^--"}}
   extraArgs: []
   # Environment variables of the webhook, such as credentials or HTTPS_PROXY.

@@ -172,6 +172,7 @@ The same work done by external-dns's own providers (peer), by the shortest progr
   the existing records and its requests, with a webhook that does nothing.
 - For the first synchronization and the hub's address, the two limits add up: external-dns encodes all changes before it sends the first.
   For the hub's address, BIND also checks each old address and ownership record, which the plain update omits.
+- The CPU while nothing changes is measured from one synchronization to the next, with the chart's ` + "`--idle-wait`" + `.
 - Memory is resident memory, two seconds after a synchronization. The kernel can drop the pages of the program file.
 - The page of each [backend](backends.md) has the number of requests to its service.
 

@@ -92,7 +92,11 @@ func (l *longPoll) idleWaitOf(p *view.Provider, events uint64) time.Duration {
 	if l.unchanged < idleRounds || events != l.lastEvents || !p.Settled() {
 		return 0
 	}
-	return min(l.idleWait, time.Duration(p.Standing().Len())*idleWaitPerRecord)
+	idleWait := min(l.idleWait, time.Duration(p.Standing().Len())*idleWaitPerRecord)
+	if l.unchanged == idleRounds && idleWait > l.maxWait {
+		l.log.Info("nothing changes, so external-dns synchronizes less often until an object or a zone changes", "every", idleWait)
+	}
+	return idleWait
 }
 
 // countUnchanged stores how a wait has ended. events is their number at its start.
@@ -146,6 +150,7 @@ func (l *longPoll) shortenWait(waited time.Duration) {
 	if maxWait := waited / 2; waited >= minTimeout && maxWait < max(l.maxWait, l.idleWait) {
 		l.maxWait, l.idleWait = min(l.maxWait, maxWait), min(l.idleWait, maxWait)
 		l.log.Warn("external-dns timed out while the webhook held its request open; requests are answered earlier from now on. "+
-			"To avoid this, raise --webhook-provider-read-timeout", "waited", waited, "maxWait", maxWait)
+			"To avoid this, raise its --webhook-provider-read-timeout, or lower the webhook's --max-wait and --idle-wait",
+			"waited", waited, "maxWait", l.maxWait, "idleWait", l.idleWait)
 	}
 }

@@ -45,8 +45,8 @@ func firstOwnershipValue(owner *backend.RRset) string {
 	return owner.Values[slices.IndexFunc(owner.Values, func(v string) bool { return ownership.Of(v) != "" })]
 }
 
-// findOwners returns the ownership record of each record, in the order of each; an ownership record has itself. ok is false if the record that
-// an ownership record describes cannot be determined from its name.
+// findOwners returns the ownership record of each record, in the order of each; an ownership record has itself. ok is false if the record
+// that an ownership record describes cannot be determined from its name.
 func (r *Records) findOwners() (owners []*backend.RRset, ok bool) {
 	if !r.registry.Written() {
 		return nil, false
