@@ -85,7 +85,8 @@ func (b *bench) etcdCreate(ctx context.Context, server *stack.Etcd, raw rawEtcd)
 	peer, result := timeCell("", s["upstream"]), timeCell("", s["spokedns"])
 	limit := timeCell("8 transactions at a time, 128 operations each", s["raw"])
 	r.peers, r.limits, r.ours = []cell{peer}, []cell{limit}, []cell{result}
-	r.targetNear(1.15, limit, result)
+	r.reason = "The webhook also checks each change, and watches the keys that it writes."
+	r.targetNear(1.15, timeCell("the limit", limit.samples), result)
 	return r, nil
 }
 

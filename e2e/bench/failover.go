@@ -32,6 +32,7 @@ targets:
 // dnsService is a DNS server for the names, and the webhook's backend for it.
 type dnsService struct {
 	name, addr, backend string
+	etcd                *stack.Etcd // nil for BIND
 }
 
 // failover measures from the ConfigMap with a site's new public address until DNS answers all names with it.
@@ -62,7 +63,12 @@ func (b *bench) failover(ctx context.Context) ([]row, error) {
 	if err != nil {
 		return nil, err
 	}
-	r.limits = []cell{timeCell("a plain update", limit)}
+	etcdLimit, err := overwriteAll(ctx, c, services[1])
+	if err != nil {
+		return nil, err
+	}
+	r.limits = []cell{timeCell(services[0].name, limit), timeCell(services[1].name, etcdLimit)}
+	r.reason = "In etcd, an address is part of its key: each change checks, creates and deletes a key."
 	r.targetNear(1.3, r.limits[0], r.ours[0])
 	r.targetWithin(300*time.Millisecond, r.ours[1])
 	return []row{r}, nil
@@ -82,8 +88,8 @@ func (b *bench) startDNSServices(ctx context.Context) ([]dnsService, error) {
 		return nil, err
 	}
 	return []dnsService{
-		{"BIND", addr, stack.RFC2136Backend(benchKey(), addr)},
-		{"etcd and CoreDNS", d.Addr, stack.EtcdBackend(server)},
+		{"BIND", addr, stack.RFC2136Backend(benchKey(), addr), nil},
+		{"etcd and CoreDNS", d.Addr, stack.EtcdBackend(server), server},
 	}, nil
 }
 
@@ -167,6 +173,25 @@ func updateAll(ctx context.Context, c *cluster, addr string) (samples, error) {
 		all = append(all, took)
 	}
 	return all, nil
+}
+
+// overwriteAll gives all names in etcd a new address, in their existing keys.
+func overwriteAll(ctx context.Context, c *cluster, s dnsService) (samples, error) {
+	client, err := s.etcd.Client()
+	if err != nil {
+		return nil, err
+	}
+	defer client.Close()
+	raw := rawEtcd{client}
+	keys, err := raw.addressKeys(ctx, pathOf("/skydns", appsZone))
+	if err != nil {
+		return nil, err
+	}
+	address := func(k int) string { return fmt.Sprintf("81.2.69.%d", 200+k) }
+	if err := raw.overwrite(ctx, keys, address(0)); err != nil {
+		return nil, err
+	}
+	return c.changeAddress(ctx, s.addr, address, func(ctx context.Context, to string) error { return raw.overwrite(ctx, keys, to) })
 }
 
 // awaitSame waits until a sample of the hosts has the address.

@@ -88,7 +88,8 @@ func (b *bench) hub(ctx context.Context) ([]row, error) {
 		fmt.Sprintf("the webhook has the %d MiB of the chart", limit>>20),
 		"the CPU time includes listing, adjusting, and the last synchronization, which finds nothing to do",
 	}
-	r.targetNear(1.3, r.limits[1], r.ours[0])
+	r.reason = "The webhook reads all changes before it writes, and BIND checks each old address and ownership record."
+	r.targetNear(1.3, timeCell("a plain update", r.limits[1].samples), r.ours[0])
 	r.noteLimit(sumOf(r.limits), r.ours[0])
 	r.addTarget(m.peak <= 450, r.ours[1].text, "≤ 450 MB resident")
 	return []row{r}, nil

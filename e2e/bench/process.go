@@ -61,8 +61,7 @@ func (b *bench) atRest(ctx context.Context, in *installation) (memoryRow, cpuRow
 		return row{}, row{}, err
 	}
 	var largest, m memory
-	var period time.Duration
-	var dnsShare, webhookShare float64
+	var last period
 	for n := 0; ; n++ {
 		if m, err = memoryOf(in.webhook.PID()); err != nil {
 			return row{}, row{}, err
@@ -71,10 +70,10 @@ func (b *bench) atRest(ctx context.Context, in *installation) (memoryRow, cpuRow
 		if m.resident > largest.resident {
 			largest = m
 		}
-		if period > longWait || n == maxSynchronizations {
+		if last.took > longWait || n == maxSynchronizations {
 			break
 		}
-		if period, dnsShare, webhookShare, err = in.untilSynchronized(ctx); err != nil {
+		if last, err = in.untilSynchronized(ctx); err != nil {
 			return row{}, row{}, err
 		}
 	}
@@ -90,39 +89,50 @@ func (b *bench) atRest(ctx context.Context, in *installation) (memoryRow, cpuRow
 		work: fmt.Sprintf("webhook's memory, %d names and as many Ingresses", b.large),
 		ours: []cell{textCell("after a sync", "%s", largest), textCell("at most", "%.0f MB", m.peak)},
 	}
+	memoryRow.reason = "The rest is Go's bookkeeping, and unused parts of its pages."
 	memoryRow.addTarget(largest.resident <= 220, largest.String(), "≤ 220 MB after a sync")
 	cpuRow = row{work: fmt.Sprintf("CPU while nothing changes, %d names", b.large), ours: []cell{
-		textCell("webhook", "%.2f %% of a core", webhookShare), textCell("external-dns", "%.2f %%", dnsShare),
-		textCell("", "a sync every %.0f s", period.Seconds()),
+		textCell("webhook", "%.2f %% of a core", last.webhook), textCell("external-dns", "%.2f %%", last.dns),
+		textCell("", "a sync every %.0f s", last.took.Seconds()),
 	}}
-	cpuRow.addTarget(webhookShare <= 0.5, cpuRow.ours[0].text, "≤ 0.5 %%")
+	cpuRow.limits = []cell{textCell("", "between the syncs: %.2f %%", last.waiting)}
+	cpuRow.reason = "Each sync decides all names again. In between, the webhook polls the zone, and Go collects garbage every two minutes."
+	cpuRow.addTarget(last.webhook <= 0.5, cpuRow.ours[0].text, "≤ 0.5 %%")
 	return memoryRow, cpuRow, nil
 }
 
 // untilWaiting is the time after a synchronization in which external-dns requests the records again, and the webhook begins to wait.
 const untilWaiting = 2 * time.Second
 
-// untilSynchronized waits for the next synchronization, and returns how long that took, and the percentages of a core that both have used.
-func (in *installation) untilSynchronized(ctx context.Context) (took time.Duration, dnsShare, webhookShare float64, err error) {
-	dns, dnsErr := usageOf(in.dns.PID())
-	webhook, webhookErr := usageOf(in.webhook.PID())
-	if err := errors.Join(dnsErr, webhookErr, in.awaitSynchronization(ctx)); err != nil {
-		return 0, 0, 0, err
-	}
-	dnsShare, dnsErr = dns.percent()
-	webhookShare, webhookErr = webhook.percent()
-	return time.Since(webhook.time), dnsShare, webhookShare, errors.Join(dnsErr, webhookErr)
+// period is the time from one synchronization to the next, with the percentages of a core that were used in it.
+type period struct {
+	took         time.Duration
+	dns, webhook float64
+	waiting      float64 // by the webhook in the first nine tenths of the time, before the synchronization
 }
 
-// awaitSynchronization waits until external-dns has completed a synchronization without changes, and waits for the records again.
-func (in *installation) awaitSynchronization(ctx context.Context) error {
+// untilSynchronized waits until external-dns has completed a synchronization without changes, and waits for the records again.
+func (in *installation) untilSynchronized(ctx context.Context) (p period, err error) {
+	dns, dnsErr := usageOf(in.dns.PID())
+	webhook, webhookErr := usageOf(in.webhook.PID())
 	before, err := in.dns.Loops(ctx)
+	err = errors.Join(err, dnsErr, webhookErr)
+	var shares []float64 // of the webhook, until each second
 	for current := before; err == nil && current.Idle == before.Idle; current, err = in.dns.Loops(ctx) {
+		share, _ := webhook.percent() // the last call reports errors
+		shares = append(shares, share)
 		if err := sleep(ctx, time.Second); err != nil {
-			return err
+			return p, err
 		}
 	}
-	return errors.Join(err, sleep(ctx, untilWaiting))
+	if err := errors.Join(err, sleep(ctx, untilWaiting)); err != nil {
+		return p, err
+	}
+	p.waiting = shares[len(shares)*9/10]
+	p.took = time.Since(webhook.time)
+	p.dns, dnsErr = dns.percent()
+	p.webhook, webhookErr = webhook.percent()
+	return p, errors.Join(dnsErr, webhookErr)
 }
 
 // idleWebhook starts the webhook in a cluster without Ingresses.

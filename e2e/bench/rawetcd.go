@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"net"
 	"slices"
 	"strings"
 
@@ -14,6 +15,8 @@ import (
 
 // rawEtcd is the shortest client that creates CoreDNS's keys without overwriting existing ones.
 type rawEtcd struct{ client *clientv3.Client }
+
+const operations, transactions = 128, 8 // in a transaction, and at a time
 
 // service is the value of a key, in SkyDNS's format.
 type service struct {
@@ -31,7 +34,6 @@ func pathOf(prefix, name string) string {
 
 // create creates a key for each endpoint.
 func (r rawEtcd) create(ctx context.Context, prefix string, eps []*endpoint.Endpoint) error {
-	const operations, transactions = 128, 8 // in a transaction, and at a time
 	g, ctx := errgroup.WithContext(ctx)
 	g.SetLimit(transactions)
 	for part := range slices.Chunk(eps, operations) {
@@ -57,6 +59,39 @@ func (r rawEtcd) create(ctx context.Context, prefix string, eps []*endpoint.Endp
 			if err == nil && !response.Succeeded {
 				err = fmt.Errorf("one of the keys of %s and the next %d names exists", part[0].DNSName, len(part)-1)
 			}
+			return err
+		})
+	}
+	return g.Wait()
+}
+
+// addressKeys returns the keys below the prefix that contain an address.
+func (r rawEtcd) addressKeys(ctx context.Context, prefix string) (keys []string, err error) {
+	response, err := r.client.Get(ctx, prefix+"/", clientv3.WithPrefix())
+	if err != nil {
+		return nil, err
+	}
+	for _, kv := range response.Kvs {
+		var s service
+		if json.Unmarshal(kv.Value, &s) == nil && net.ParseIP(s.Host) != nil {
+			keys = append(keys, string(kv.Key))
+		}
+	}
+	return keys, nil
+}
+
+// overwrite writes an address to the keys, without conditions.
+func (r rawEtcd) overwrite(ctx context.Context, keys []string, address string) error {
+	g, ctx := errgroup.WithContext(ctx)
+	g.SetLimit(transactions)
+	value := fmt.Sprintf(`{"host":%q,"ttl":300}`, address)
+	for part := range slices.Chunk(keys, operations) {
+		g.Go(func() error {
+			var puts []clientv3.Op
+			for _, key := range part {
+				puts = append(puts, clientv3.OpPut(key, value))
+			}
+			_, err := r.client.Txn(ctx).Then(puts...).Commit()
 			return err
 		})
 	}

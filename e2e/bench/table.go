@@ -16,6 +16,7 @@ type row struct {
 	ours    []cell // spokedns; the first cell is compared with the peers
 	targets []target
 	notes   []string
+	reason  string // why ours takes more than the limit; the page shows it if a target is missed
 }
 
 // cell is one measured value: a time or a text.
@@ -171,7 +172,6 @@ The same work done by external-dns's own providers (peer), by the shortest progr
 - The limit does the same work without any safety checks. For a new Ingress, it is external-dns's own part: the time between
   the existing records and its requests, with a webhook that does nothing.
 - For the first synchronization and the hub's address, the two limits add up: external-dns encodes all changes before it sends the first.
-  For the hub's address, BIND also checks each old address and ownership record, which the plain update omits.
 - The CPU while nothing changes is measured from one synchronization to the next, with the chart's ` + "`--idle-wait`" + `.
 - Memory is resident memory, two seconds after a synchronization. The kernel can drop the pages of the program file.
 - The page of each [backend](backends.md) has the number of requests to its service.
@@ -184,9 +184,12 @@ func (r report) markdown() string {
 	var b strings.Builder
 	b.WriteString(pageHead)
 	for _, row := range r.rows {
+		ours := figures(row.ours, true)
+		if row.reason != "" && slices.ContainsFunc(row.targets, func(t target) bool { return !t.met }) {
+			ours += "<br>*" + row.reason + "*"
+		}
 		b.WriteString(groupDigits(fmt.Sprintf("| %s | %s | %s | %s | %s |\n",
-			row.work, figures(row.peers, true), figures(row.limits, len(row.limits) > 1), figures(row.ours, true),
-			strings.Join(row.ratios(), "<br>"))))
+			row.work, figures(row.peers, true), figures(row.limits, len(row.limits) > 1), ours, strings.Join(row.ratios(), "<br>"))))
 	}
 	b.WriteString(pageMethod)
 	fmt.Fprintf(&b, "Measured on %s by `%s`: %s.\n",

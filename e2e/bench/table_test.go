@@ -81,6 +81,17 @@ func TestPageHasNoDetails(t *testing.T) {
 	}
 }
 
+func TestPageHasTheReasonForAMissedTarget(t *testing.T) {
+	t.Parallel()
+	for _, met := range []bool{true, false} {
+		r := row{work: "work", ours: []cell{textCell("", "much")}, reason: "Why."}
+		r.addTarget(met, "much", "little")
+		if page := (report{rows: []row{r}}).markdown(); strings.Contains(page, "| much<br>*Why.* |") == met {
+			t.Errorf("met is %t, and the page is:\n%s", met, page)
+		}
+	}
+}
+
 func TestHostsHaveAnAddressAndAnOwnershipRecord(t *testing.T) {
 	t.Parallel()
 	before, after := hosts("bench.test", 3, 0), hosts("bench.test", 3, 1)
