@@ -95,7 +95,7 @@ spec:
             - {name: STATE_LEASE, value: {{ include "webhook.fullname" . | quote }}}
             {{- if $standsBy }}
             - {name: STANDBY_WAIT, value: 24h}
-            {{- if not (regexMatch "max-wait|MAX_WAIT|IDLE_WAIT" (toJson .Values.webhook)) }}
+            {{- if not (regexMatch "max-wait|MAX_WAIT|IDLE_WAIT" (toJson (list .Values.webhook.extraArgs .Values.webhook.env))) }}
             - {name: IDLE_WAIT, value: 5m}
             {{- end }}
             {{- end }}
