@@ -34,11 +34,16 @@ func allKnown(endpoints iter.Seq[*Endpoint], claims claim.Facts) bool {
 		if !ok {
 			return false
 		}
-		if c := claims.ByRef(ref); c == nil || c.Unknown != "" || len(c.TargetsOf(e.Host)) == 0 && !c.Pending && !c.OnlyBeside(e.Host) {
+		if c := claims.ByRef(ref); c == nil || c.Unknown != "" || hasUnknownTargets(c, e.Host) {
 			return false
 		}
 	}
 	return true
+}
+
+// hasUnknownTargets reports whether external-dns takes the targets of a host from somewhere else than the object.
+func hasUnknownTargets(c *claim.Claim, host string) bool {
+	return len(c.TargetsOf(host)) == 0 && !c.Pending && !c.OnlyBeside(host)
 }
 
 // Predictable reports whether the endpoints of external-dns can only change together with the claims. Those of a headless or NodePort
@@ -50,8 +55,7 @@ func Predictable(claims claim.Facts) bool {
 	}
 	for c := range claim.All(claims) {
 		for _, host := range c.Hosts {
-			targets := c.TargetsOf(host)
-			if len(targets) == 0 && !c.Pending && !c.OnlyBeside(host) || c.Kind == "service" && slices.ContainsFunc(targets, isName) {
+			if hasUnknownTargets(c, host) || c.Kind == "service" && slices.ContainsFunc(c.TargetsOf(host), isName) {
 				return false
 			}
 		}
