@@ -226,6 +226,27 @@ func TestRepeatedChangeIsNamed(t *testing.T) {
 	}
 }
 
+// Each change has its own count, which continues beyond the largest number that is stored, and ends when the change is not requested.
+func TestRepeatsAreCountedForEachChange(t *testing.T) {
+	r := start(t, one())
+	create := func(names ...string) {
+		var all eps
+		for _, name := range names {
+			all = append(all, a(name, "192.0.2.1"))
+		}
+		r.apply(t, plan.Changes{Create: all})
+		for _, name := range names {
+			r.backends[0].Remove("example.org", backend.Key{Name: name, Type: "A"})
+		}
+	}
+	for i := range 300 {
+		create("always.example.org", fmt.Sprintf("twice%d.example.org", i/2), fmt.Sprintf("sometimes%d.example.org", i%2))
+	}
+	if n := r.counter(t, "spokedns_repeated_changes_total"); n != 298 {
+		t.Errorf("%v repeats are counted, want 298", n)
+	}
+}
+
 func TestTheSameFailureIsLoggedOnce(t *testing.T) {
 	s := one()
 	var f *flaky

@@ -4,6 +4,7 @@ import (
 	"context"
 	"hash/maphash"
 	"log/slog"
+	"slices"
 	"sync"
 )
 
@@ -12,8 +13,23 @@ import (
 type repeats struct {
 	seed maphash.Seed
 
-	mu     sync.Mutex
-	counts map[uint64]uint8 // how many times in a row each change was made, by its hash
+	mu   sync.Mutex
+	made []repeat // in the last Apply, sorted
+}
+
+// repeat is the hash of a change, whose lowest byte is replaced by how many times in a row the change was made. A map would need three
+// times the memory, for as long as nothing changes.
+type repeat uint64
+
+const maxRepeats = 0xff
+
+// next returns the repeat of a change that is made now.
+func (r *repeats) next(hash uint64) repeat {
+	never := repeat(hash) &^ maxRepeats
+	if i, _ := slices.BinarySearch(r.made, never); i < len(r.made) && r.made[i]&^maxRepeats == never {
+		return never | min(r.made[i]&maxRepeats+1, maxRepeats)
+	}
+	return never | 1
 }
 
 // suspiciousRepeats is how many times in a row a change is made before a warning.
@@ -23,15 +39,15 @@ const suspiciousRepeats = 3
 func (r *repeats) note(ctx context.Context, log *slog.Logger, m *Metrics, entries []*entry, out *outcome) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	made := make(map[uint64]uint8, len(entries))
+	made := make([]repeat, 0, len(entries))
 	named := 0
 	for _, x := range entries {
 		if out.failed(x) {
 			continue
 		}
-		key := x.hash(r.seed)
-		n := min(r.counts[key]+1, 250)
-		made[key] = n
+		change := r.next(x.hash(r.seed))
+		made = append(made, change)
+		n := int(change & maxRepeats)
 		if n < suspiciousRepeats {
 			continue
 		}
@@ -42,7 +58,8 @@ func (r *repeats) note(ctx context.Context, log *slog.Logger, m *Metrics, entrie
 				"view", x.view.Name, "zone", x.zone, "op", x.op(), "record", x.key.String(), "values", x.values(), "times", n)
 		}
 	}
-	r.counts = made
+	slices.Sort(made)
+	r.made = made
 }
 
 // hash identifies a change with its new values.

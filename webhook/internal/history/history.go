@@ -35,25 +35,29 @@ type History struct {
 	seed maphash.Seed
 
 	mu            sync.Mutex
-	recent, older map[uint64][]storedChange // by view and host. If recent is full, it replaces older
-	changes       int                       // number of changes in recent
+	recent, older map[uint64]*storedChange // the last change, by view and host. If recent is full, it replaces older
+	changes       int                      // number of changes in recent
 	common        map[commonFields]*commonFields
-	last          storedChange // of any name: names that change together share the memory for their values
+	lastValues    []string // of any name: names that change together share the memory for their values
 }
 
-// storedChange is a change of one name. A name's changes are sorted by time.
+// storedChange is a change of one name.
 type storedChange struct {
-	unixTime int64
 	*commonFields
-	old, new []string // values
+	earlier  *storedChange // nil: none is known
+	unixTime int64
+	values   []string // the old values, and then the new ones
 }
 
 // commonFields are those that changes of many names have in common.
-type commonFields struct{ op, typ, setID, by, why string }
+type commonFields struct {
+	op, typ, setID, by, why string
+	oldValues               int // their number
+}
 
 // New returns an empty History.
 func New() *History {
-	return &History{seed: maphash.MakeSeed(), recent: map[uint64][]storedChange{}, common: map[commonFields]*commonFields{}}
+	return &History{seed: maphash.MakeSeed(), recent: map[uint64]*storedChange{}, common: map[commonFields]*commonFields{}}
 }
 
 func (h *History) key(view, host string) uint64 {
@@ -62,70 +66,71 @@ func (h *History) key(view, host string) uint64 {
 
 // Note adds a change of a name in a view. It copies all strings except those in Old and New.
 func (h *History) Note(view, host string, c Change) {
-	name, fields := h.key(view, host), commonFields{c.Op, c.Type, c.SetID, c.By, c.Why}
+	name := h.key(view, host)
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	common := h.common[fields]
+	if values := slices.Concat(c.Old, c.New); !slices.Equal(values, h.lastValues) {
+		h.lastValues = values
+	}
+	last := &storedChange{commonFields: h.commonFieldsOf(c), earlier: h.lastChange(name), unixTime: c.Time.Unix(), values: h.lastValues}
+	if h.recent[name] == nil && len(h.recent) == maxRecentNames {
+		h.recent, h.older, h.changes = map[uint64]*storedChange{}, h.recent, 0
+	}
+	h.changes -= h.recent[name].keep(maxChangesPerName)
+	h.changes += last.keep(maxChangesPerName)
+	h.recent[name] = last
+	if h.changes > maxRecentChanges {
+		for _, c := range h.recent {
+			c.keep(1)
+		}
+		h.changes = len(h.recent)
+		clear(h.common)
+	}
+}
+
+// commonFieldsOf returns the fields of a change in memory that other changes share.
+func (h *History) commonFieldsOf(c Change) *commonFields {
+	common := h.common[commonFields{c.Op, c.Type, c.SetID, c.By, c.Why, len(c.Old)}]
 	if common == nil {
-		common = &commonFields{c.Op, strings.Clone(c.Type), strings.Clone(c.SetID), strings.Clone(c.By), strings.Clone(c.Why)}
+		common = &commonFields{c.Op, strings.Clone(c.Type), strings.Clone(c.SetID), strings.Clone(c.By), strings.Clone(c.Why), len(c.Old)}
 		if len(h.common) >= maxRecentNames {
 			clear(h.common)
 		}
 		h.common[*common] = common
 	}
-	past, ok := h.recent[name]
-	if !ok {
-		past = h.older[name]
-		if len(h.recent) == maxRecentNames {
-			h.recent, h.older, h.changes = map[uint64][]storedChange{}, h.recent, 0
+	return common
+}
+
+// lastChange returns the last change of a name, or nil.
+func (h *History) lastChange(name uint64) *storedChange {
+	if c := h.recent[name]; c != nil {
+		return c
+	}
+	return h.older[name]
+}
+
+// keep removes all but the last n changes of a name, and returns how many it has then.
+func (c *storedChange) keep(n int) (kept int) {
+	for ; c != nil; c = c.earlier {
+		if kept++; kept == n {
+			c.earlier = nil
 		}
 	}
-	if len(past) >= maxChangesPerName {
-		past = past[len(past)-maxChangesPerName+1:]
-	}
-	h.last = storedChange{c.Time.Unix(), common, reuse(h.last.old, c.Old), reuse(h.last.new, c.New)}
-	all := append(slices.Clip(past), h.last)
-	h.changes += len(all) - len(h.recent[name])
-	h.recent[name] = all
-	if h.changes > maxRecentChanges {
-		h.keepLast()
-	}
-}
-
-// reuse returns known if it has the same values, so that the memory of values can be freed.
-func reuse(known, values []string) []string {
-	if slices.Equal(known, values) {
-		return known
-	}
-	return values
-}
-
-// keepLast removes all changes but the last one of each name.
-func (h *History) keepLast() {
-	for name, past := range h.recent {
-		h.recent[name] = slices.Clone(past[len(past)-1:])
-	}
-	h.changes = len(h.recent)
-	clear(h.common)
+	return kept
 }
 
 // Of returns the changes of a name in a view, the last one first.
 func (h *History) Of(view, host string) (changes []Change) {
-	name := h.key(view, host)
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	past, ok := h.recent[name]
-	if !ok {
-		past = h.older[name]
-	}
-	for _, c := range slices.Backward(past) {
+	for c := h.lastChange(h.key(view, host)); c != nil; c = c.earlier {
 		changes = append(changes, Change{
 			Time:  time.Unix(c.unixTime, 0).UTC(),
 			Op:    c.op,
 			Type:  c.typ,
 			SetID: c.setID,
-			Old:   c.old,
-			New:   c.new,
+			Old:   append([]string(nil), c.values[:c.oldValues]...),
+			New:   append([]string(nil), c.values[c.oldValues:]...),
 			By:    c.by,
 			Why:   c.why,
 		})

@@ -2,7 +2,6 @@ package zones
 
 import (
 	"hash/maphash"
-	"math/bits"
 	"slices"
 
 	"github.com/spokedns/spokedns/webhook/backend"
@@ -46,7 +45,7 @@ func indexByName(contents []Content) map[*View]*nameIndex {
 		}
 	}
 	for _, x := range views {
-		x.slots = make([]slot, 2<<bits.Len(uint(len(x.records)))) // at most half of them are used
+		x.slots = make([]slot, len(x.records)*3/2+1) // find ends at an empty one
 		for i := range slices.Backward(x.records) {
 			_, set := x.record(int32(i) + 1) //nolint:gosec // a zone has fewer
 			s, hash := x.find(set.Name)
@@ -82,9 +81,12 @@ func (x *nameIndex) record(number int32) (*Content, *backend.RRset) {
 // find returns the slot of a name, or an empty one if there is none, and the slot.hash of the name.
 func (x *nameIndex) find(name string) (*slot, uint32) {
 	h := maphash.String(x.seed, name)
-	hash := uint32(h >> 32) //nolint:gosec // the other half of the hash selects the slot
-	for i := h; ; i++ {
-		s := &x.slots[i&uint64(len(x.slots)-1)]
+	hash := uint32(h >> 32) //nolint:gosec // half of the hash
+	for i := uint64(uint32(h)) * uint64(len(x.slots)) >> 32; ; i++ { //nolint:gosec // this half selects the slot, without a division
+		if i == uint64(len(x.slots)) {
+			i = 0
+		}
+		s := &x.slots[i]
 		if s.first == 0 {
 			return s, hash
 		}
