@@ -18,11 +18,18 @@ func (r *Records) Labelled() iter.Seq[*endpoint.Endpoint] {
 	if !ok {
 		return nil
 	}
+	return r.withLabelsOf(owners)
+}
+
+// withLabelsOf yields the records with the labels in these ownership records, which it omits. owners is nil, or the result of findOwners.
+func (r *Records) withLabelsOf(owners []*backend.RRset) iter.Seq[*endpoint.Endpoint] {
 	return func(yield func(*endpoint.Endpoint) bool) {
-		e, labels, i := &endpoint.Endpoint{}, endpoint.Labels{}, 0
+		e, labels, rest := &endpoint.Endpoint{}, endpoint.Labels{}, owners
 		for l, set := range r.each() {
-			owner := owners[i]
-			i++
+			var owner *backend.RRset
+			if owners != nil {
+				owner, rest = rest[0], rest[1:]
+			}
 			if owner == set {
 				continue
 			}

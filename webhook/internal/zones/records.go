@@ -77,17 +77,7 @@ func (r *Records) Endpoints() []*endpoint.Endpoint {
 }
 
 // All yields all records. An endpoint is valid only until the next one is yielded.
-func (r *Records) All() iter.Seq[*endpoint.Endpoint] {
-	return func(yield func(*endpoint.Endpoint) bool) {
-		e := &endpoint.Endpoint{}
-		for l, set := range r.each() {
-			*e = endpoint.Endpoint{}
-			if r.fill(e, l, set); !yield(e) {
-				return
-			}
-		}
-	}
-}
+func (r *Records) All() iter.Seq[*endpoint.Endpoint] { return r.withLabelsOf(nil) }
 
 // each yields all records, each with its zone.
 func (r *Records) each() iter.Seq2[*Content, *backend.RRset] {
