@@ -7,6 +7,7 @@ import (
 	"iter"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -39,7 +40,7 @@ func (p *Provider) Adjust(ctx context.Context, in []*endpoint.Endpoint) ([]*endp
 func (p *Provider) AdjustParts(
 	ctx context.Context, parts iter.Seq2[[]*endpoint.Endpoint, error], respond func([]*endpoint.Endpoint),
 ) error {
-	p.settled.Store(false)
+	p.settled.Store(nil)
 	in := &request{registry: p.config.Registry}
 	for part, err := range parts {
 		if err != nil {
@@ -101,7 +102,9 @@ func (p *Provider) adjust(ctx context.Context, in *request, respond func([]*endp
 	}
 	if ctx.Err() == nil { // otherwise external-dns does not get the response
 		p.progress.noteAdjust(claims, names, outdated, time.Now())
-		p.settled.Store(len(kept) == 0 && !slices.ContainsFunc(a.special, dependsOnMoreThanObjects) && insync.Predictable(claims))
+		if len(kept) == 0 && !slices.ContainsFunc(a.special, dependsOnMoreThanObjects) {
+			p.settled.Store(new(sync.OnceValue(func() bool { return insync.Predictable(claims) }))) // external-dns does not wait for it
+		}
 	}
 	return nil
 }

@@ -23,8 +23,8 @@ func (p *Provider) Quiet(version uint64) bool {
 // zone or the configuration does. It is false if a name is held, shared or waits for its deletion, or if its addresses come from a site, a
 // health check, pods, nodes or a DNS query of external-dns.
 func (p *Provider) Settled() bool {
-	last := p.zones.Last()
-	return p.settled.Load() && last != nil && last.Told.Load()
+	settled, last := p.settled.Load(), p.zones.Last()
+	return settled != nil && last != nil && last.Told.Load() && (*settled)()
 }
 
 // dependsOnMoreThanObjects reports whether a decision can change while all objects and zones stay the same.

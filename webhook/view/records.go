@@ -45,7 +45,7 @@ func (p *Provider) Standing() Labelled {
 // listForExternalDNS lists the zones for a response to external-dns.
 func (p *Provider) listForExternalDNS(ctx context.Context) (*zones.Snapshot, error) {
 	p.inSyncVersion.Store(nil)
-	p.settled.Store(false)
+	p.settled.Store(nil)
 	p.progress.synchronizationStarted()
 	s, err := p.startSynchronization(ctx)
 	if err == nil {

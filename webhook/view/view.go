@@ -130,9 +130,9 @@ type Provider struct {
 	repeats             repeats
 	ownershipMismatches ownershipMismatches
 	history             *history.History
-	inSyncVersion       atomic.Pointer[uint64] // the version of the claims that is completely published; nil: none
-	settled             atomic.Bool            // see Settled
-	survey              work.Fresh[[][]listed] // the states of all names
+	inSyncVersion       atomic.Pointer[uint64]      // the version of the claims that is completely published; nil: none
+	settled             atomic.Pointer[func() bool] // see Settled; nil: it is false
+	survey              work.Fresh[[][]listed]      // the states of all names
 	// unpublished are the host names that external-dns requests and that are not published, if the webhook does not watch objects.
 	unpublished atomic.Pointer[[]string]
 }
