@@ -65,7 +65,7 @@ func (b *bench) central(ctx context.Context) ([]row, error) {
 		ours: []cell{
 			timeCell("slowest of 10", slowest),
 			textCell(fmt.Sprintf("%d clusters use %d names each", spokes, namesInUse),
-				"%d queries a second, %.4g %% answered, CPU %s", sent/seconds, percent, before.share()),
+				"%d queries a second, %.4g %% answered, CoreDNS uses %s of a core", sent/seconds, percent, before.share()),
 		},
 	}
 	r.targetWithin(2*time.Second, r.ours[0])

@@ -34,8 +34,8 @@ func (b *bench) firstSync(ctx context.Context, c *cluster) (row, error) {
 	if err != nil {
 		return r, err
 	}
-	r.limits = []cell{timeCell("external-dns", s["external-dns"]), timeCell("then a plain update", s["raw"])}
-	r.ours = []cell{timeCell("", s["spokedns"]), timeCell("before it, external-dns's start", starts)}
+	r.limits = []cell{timeCell("external-dns", s["external-dns"]), timeCell("plus a plain DNS update", s["raw"])}
+	r.ours = []cell{timeCell("", s["spokedns"]), timeCell("plus external-dns's start", starts)}
 	r.targetNear(1.5, sumOf(r.limits), r.ours[0])
 	return r, nil
 }

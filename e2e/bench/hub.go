@@ -125,7 +125,7 @@ func (b *bench) hubLimits(ctx context.Context, addr string) ([]cell, error) {
 			}
 			return elapsed(func() error { return raw.update(hubZone, dns.desired) })
 		}})
-	return []cell{timeCell("external-dns", s["external-dns"]), timeCell("then a plain update", s["raw"])}, err
+	return []cell{timeCell("external-dns", s["external-dns"]), timeCell("plus a plain DNS update", s["raw"])}, err
 }
 
 // chartMemoryLimit returns the memory limit of the webhook's container in the chart, in bytes.

@@ -15,7 +15,7 @@ import (
 
 // list measures how long external-dns's own client needs for the records of an unchanged zone, with their ownership records.
 func (b *bench) list(ctx context.Context) ([]row, error) {
-	r := row{work: fmt.Sprintf("the same %d names are listed again, without `/labels`", b.n)}
+	r := row{work: fmt.Sprintf("the same %d names are listed again, without `/labels` in the webhook's URL", b.n)}
 	server, err := b.startBIND(ctx, zoneFile{name: hubZone, hosts: b.n})
 	if err != nil {
 		return nil, err

@@ -47,7 +47,7 @@ func (b *bench) process(ctx context.Context) ([]row, error) {
 	added := row{
 		work:   fmt.Sprintf("a new Ingress has an address → DNS answers it, %d names", b.large),
 		limits: []cell{timeCell("external-dns's own part", own)},
-		ours:   []cell{timeCell("", l.added), timeCell("another address", l.changed)},
+		ours:   []cell{timeCell("", l.added), timeCell("an Ingress's address changes", l.changed)},
 	}
 	added.targetNear(1.3, added.limits[0], added.ours[0])
 	return []row{idle, memory, cpu, first, added}, nil
@@ -81,13 +81,20 @@ func (b *bench) atRest(ctx context.Context, in *installation) (memoryRow, cpuRow
 	if err != nil {
 		return row{}, row{}, err
 	}
+	dns, err := memoryOf(in.dns.PID())
+	if err != nil {
+		return row{}, row{}, err
+	}
 	memoryRow = row{
 		limits: []cell{
 			textCell("objects, zone and history", "%.0f MB", metrics.Sum("go_memstats_heap_alloc_bytes")/1e6),
-			textCell("program file", "%.0f MB", largest.file),
+			textCell("plus the program file", "%.0f MB", largest.file),
 		},
 		work: fmt.Sprintf("webhook's memory, %d names and as many Ingresses", b.large),
-		ours: []cell{textCell("after a sync", "%s", largest), textCell("at most", "%.0f MB", m.peak)},
+		ours: []cell{
+			textCell("after a sync", "%s", largest), textCell("peak, with the first sync", "%.0f MB", m.peak),
+			textCell("external-dns's peak", "%.0f MB", dns.peak),
+		},
 	}
 	memoryRow.reason = "The rest is Go's bookkeeping, and unused parts of its pages."
 	memoryRow.addTarget(largest.resident <= 220, largest.String(), "≤ 220 MB after a sync")

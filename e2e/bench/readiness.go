@@ -95,8 +95,8 @@ func (b *bench) readiness(ctx context.Context) ([]row, error) {
 	}
 	r := row{
 		work:  fmt.Sprintf("last ready pod gone → %d shared names answered without its cluster", c.n),
-		peers: []cell{textCell("k8gb", "its interval, 30 s by default")},
-		ours:  []cell{timeCell("", removed), timeCell("back, after its waiting time", added)},
+		peers: []cell{textCell("the project k8gb", "its interval, 30 s by default")},
+		ours:  []cell{timeCell("", removed), timeCell("added again, after its delay", added)},
 	}
 	r.targetWithin(2*time.Second, r.ours[0])
 	r.targetWithin(2*time.Second, r.ours[1])

@@ -93,7 +93,7 @@ func (b *bench) rfc2136Create(ctx context.Context) (row, error) {
 	if err != nil {
 		return r, err
 	}
-	byDefault, atBest := timeCell("default batch", s["batch 50"]), timeCell("best batch", s["batch 780"])
+	byDefault, atBest := timeCell("default batch size", s["batch 50"]), timeCell("best batch size", s["batch 780"])
 	limit, result := timeCell("64 KiB messages without prerequisites", s["raw"]), timeCell("", s["spokedns"])
 	r.peers, r.limits, r.ours = []cell{byDefault, atBest}, []cell{limit}, []cell{result}
 	r.targetFaster(3, byDefault, result)

@@ -115,14 +115,14 @@ func (b *bench) sharing(ctx context.Context) ([]row, error) {
 			})
 		}
 	}
-	r := row{work: fmt.Sprintf("rfc2136: %d clusters publish %d names each", sharingClusters, sharedNames)}
+	r := row{work: fmt.Sprintf("rfc2136: %d clusters publish the same %d names", sharingClusters, sharedNames)}
 	s, err := b.interleave(ctx, r.work,
 		contender{name: "own names", run: publishAll(nil)},
 		contender{name: "the same names", run: publishAll(&policy.Share{Mode: policy.ShareAll})})
 	if err != nil {
 		return nil, err
 	}
-	r.limits, r.ours = []cell{timeCell("each its own", s["own names"])}, []cell{timeCell("all the same, shared", s["the same names"])}
+	r.limits, r.ours = []cell{timeCell("different names", s["own names"])}, []cell{timeCell("", s["the same names"])}
 	r.targetWithin(10*time.Second, r.ours[0])
 	return []row{r}, nil
 }

@@ -154,7 +154,7 @@ const (
 	pageHead = `# Performance
 
 The same work done by external-dns's own providers (peer), by the shortest program that can do it (limit), and by spokedns
-(ours). The ratio says how many times as fast ours is as the peer.
+(ours). The ratio says how many times as fast ours is as the peer. A sentence in italics explains a distance from the limit.
 
 | work | peer | limit | ours | ratio |
 |---|---|---|---|---|
@@ -168,9 +168,9 @@ The same work done by external-dns's own providers (peer), by the shortest progr
 - For an Ingress's address, external-dns runs with ` + "`--interval=900ms` and without `--events`" + ` in both cases. With its default
   settings and ` + "`--events`" + `, external-dns alone waits up to 5 seconds longer.
 - A name has an address and an ownership record, which are two records.
-- The peer lists fewer names if 100,000 would take it minutes.
-- The limit does the same work without any safety checks. For a new Ingress, it is external-dns's own part: the time between
-  the existing records and its requests, with a webhook that does nothing.
+- The peer lists fewer names if 100,000 would take it minutes. The ratio then understates the difference.
+- The limit does the same work without any safety checks. It is not tuned, so ours can be slightly faster. For a new Ingress, it is
+  external-dns's own part: the time between the existing records and its requests, with a webhook that does nothing.
 - For the first synchronization and the hub's address, the two limits add up: external-dns encodes all changes before it sends the first.
 - The CPU while nothing changes is measured from one synchronization to the next, with the chart's ` + "`--idle-wait`" + `.
 - Memory is resident memory, two seconds after a synchronization. The kernel can drop the pages of the program file.

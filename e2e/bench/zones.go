@@ -194,7 +194,7 @@ func (z *zonesBench) manyRecords(ctx context.Context) (row, error) {
 		return r, err
 	}
 	rate := n / max(after.cpu-before.cpu, 10*time.Millisecond).Seconds()
-	r.ours = []cell{timeCell("after the last", samples{answering}), textCell("a second of CPU", "%.0f records", rate)}
+	r.ours = []cell{timeCell("after the last is created", samples{answering}), textCell("", "%.0f records per second of CPU time", rate)}
 	r.notes = []string{"the API server needed " + formatDuration(creating) + " to create them"}
 	r.targetWithin(500*time.Millisecond, r.ours[0])
 	r.addTarget(rate >= 2000, fmt.Sprintf("%.0f", rate), "≥ 2000 records per second of CPU")
@@ -203,7 +203,7 @@ func (z *zonesBench) manyRecords(ctx context.Context) (row, error) {
 
 // process measures the controller's memory.
 func (z *zonesBench) process(ctx context.Context) (row, error) {
-	r := row{work: fmt.Sprintf("zonecontroller after all of the above and %d more DNSRecords", z.n)}
+	r := row{work: fmt.Sprintf("zonecontroller with these DNSRecords and %d more", z.n)}
 	if err := z.createZone(ctx, "large"); err != nil {
 		return r, err
 	}
