@@ -219,6 +219,15 @@ func (x *entry) values() []string {
 	return r.Values
 }
 
+// logAttributes describes the change in a log line.
+func (x *entry) logAttributes() []any {
+	attributes := []any{"view", x.view.Name, "zone", x.zone, "op", x.op(), "record", x.key.String(), "values", x.values()}
+	if x.old != nil && x.new != nil {
+		return append(attributes, "old", x.old.Values)
+	}
+	return attributes
+}
+
 // change returns the entry in the form that the history stores.
 func (x *entry) change(now time.Time, why string) history.Change {
 	c := history.Change{Time: now, Op: x.op(), Type: x.key.Type, SetID: x.key.SetID, By: x.owner, Why: cmp.Or(x.why, why)}
@@ -265,7 +274,7 @@ func (p *Provider) logMade(ctx context.Context, entries []*entry, out *outcome) 
 			p.history.Note(x.view.Name, x.unit, x.change(now, reasons.why(x)))
 		}
 		if logged {
-			p.log.Log(ctx, level, "changed", "view", x.view.Name, "zone", x.zone, "op", x.op(), "record", x.key.String(), "values", x.values())
+			p.log.Log(ctx, level, "changed", x.logAttributes()...)
 		}
 		made[series{x.view, x.zone, x.op()}]++
 	}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"sigs.k8s.io/external-dns/endpoint"
 	"sigs.k8s.io/external-dns/plan"
@@ -221,29 +222,30 @@ func TestRepeatedChangeIsNamed(t *testing.T) {
 		r.backends[0].Remove("example.org", backend.Key{Name: "www.example.org", Type: "A"})
 	}
 	n := r.counter(t, "spokedns_repeated_changes_total")
-	if n != 1 || !strings.Contains(r.log.String(), "the same change in every synchronization") {
+	if n != 1 || !strings.Contains(r.log.String(), "the same change again and again") {
 		t.Errorf("%v repeats are counted; log:\n%s", n, r.log)
 	}
 }
 
-// Each change has its own count, which continues beyond the largest number that is stored, and ends when the change is not requested.
-func TestRepeatsAreCountedForEachChange(t *testing.T) {
+// Changes of other names do not hide a repeated change, and a record whose values alternate has none.
+func TestRepeatsAreCountedForEachRecord(t *testing.T) {
 	r := start(t, one())
-	create := func(names ...string) {
-		var all eps
-		for _, name := range names {
-			all = append(all, a(name, "192.0.2.1"))
-		}
-		r.apply(t, plan.Changes{Create: all})
-		for _, name := range names {
-			r.backends[0].Remove("example.org", backend.Key{Name: name, Type: "A"})
-		}
+	update := func(name, from, to string) {
+		r.apply(t, plan.Changes{UpdateOld: eps{a(name, from)}, UpdateNew: eps{a(name, to)}})
 	}
-	for i := range 300 {
-		create("always.example.org", fmt.Sprintf("twice%d.example.org", i/2), fmt.Sprintf("sometimes%d.example.org", i%2))
+	r.apply(t, plan.Changes{Create: eps{a("reverted.example.org", "192.0.2.66"), a("alternating.example.org", "192.0.2.0")}})
+	for i := range 8 {
+		update("reverted.example.org", "192.0.2.66", "192.0.2.1")
+		r.backends[0].Put("example.org", backend.RRset{
+			Key: backend.Key{Name: "reverted.example.org", Type: "A"}, TTL: time.Minute, Values: []string{"192.0.2.66"},
+		})
+		update("alternating.example.org", fmt.Sprintf("192.0.2.%d", i%2), fmt.Sprintf("192.0.2.%d", 1-i%2))
 	}
-	if n := r.counter(t, "spokedns_repeated_changes_total"); n != 298 {
-		t.Errorf("%v repeats are counted, want 298", n)
+	if n := r.counter(t, "spokedns_repeated_changes_total"); n != 6 {
+		t.Errorf("%v repeats are counted, want 6", n)
+	}
+	if want := `record="reverted.example.org A" values=[192.0.2.1] old=[192.0.2.66] times=8`; !strings.Contains(r.log.String(), want) {
+		t.Errorf("the log lacks %s:\n%s", want, r.log)
 	}
 }
 

@@ -337,8 +337,7 @@ func (l *decisionLog) logDryRun(ctx context.Context, log *slog.Logger, jobs []*j
 			if _, known := l.dryRunChanges[key]; known {
 				level = slog.LevelDebug
 			}
-			log.Log(ctx, level, "dry run: would change",
-				"view", job.view.Name, "zone", job.zone, "op", x.op(), "record", x.key.String(), "values", x.values())
+			log.Log(ctx, level, "dry run: would change", x.logAttributes()...)
 		}
 	}
 	l.dryRunChanges = current

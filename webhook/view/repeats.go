@@ -4,6 +4,8 @@ import (
 	"context"
 	"hash/maphash"
 	"log/slog"
+	"maps"
+	"math"
 	"slices"
 	"sync"
 )
@@ -14,60 +16,69 @@ type repeats struct {
 	seed maphash.Seed
 
 	mu   sync.Mutex
-	made []repeat // in the last Apply, sorted
+	last map[uint32]repeat // by a hash of the record. The hashes are short to save memory: equal ones only affect a warning
 }
 
-// repeat is the hash of a change, whose lowest byte is replaced by how many times in a row the change was made. A map would need three
-// times the memory, for as long as nothing changes.
-type repeat uint64
-
-const maxRepeats = 0xff
-
-// next returns the repeat of a change that is made now.
-func (r *repeats) next(hash uint64) repeat {
-	never := repeat(hash) &^ maxRepeats
-	if i, _ := slices.BinarySearch(r.made, never); i < len(r.made) && r.made[i]&^maxRepeats == never {
-		return never | min(r.made[i]&maxRepeats+1, maxRepeats)
-	}
-	return never | 1
+// repeat is the last change of a record.
+type repeat struct {
+	hash  uint16
+	times uint16 // how many times in a row it was made
 }
 
-// suspiciousRepeats is how many times in a row a change is made before a warning.
-const suspiciousRepeats = 3
+const (
+	// suspiciousRepeats is how many times in a row a change of a record is made before a warning.
+	suspiciousRepeats = 3
+	// maxOtherRecords is for how many records the last change is stored, besides those of the current Apply.
+	maxOtherRecords = 200_000
+)
 
-// note counts the changes that were made, and forgets those that were not requested again.
+// note counts the changes that were made, and warns of repeated ones.
 func (r *repeats) note(ctx context.Context, log *slog.Logger, m *Metrics, entries []*entry, out *outcome) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	made := make([]repeat, 0, len(entries))
+	if r.last == nil || len(r.last) > maxOtherRecords+len(entries) {
+		r.last = make(map[uint32]repeat, len(entries))
+	}
 	named := 0
 	for _, x := range entries {
 		if out.failed(x) {
 			continue
 		}
-		change := r.next(x.hash(r.seed))
-		made = append(made, change)
-		n := int(change & maxRepeats)
-		if n < suspiciousRepeats {
+		times := r.count(x)
+		if times < suspiciousRepeats {
 			continue
 		}
 		m.repeated.WithLabelValues(x.view.Name, x.zone).Inc()
 		if named++; named <= maxLogLines {
-			log.WarnContext(ctx, "external-dns requests the same change in every synchronization: "+
-				"another program reverts it, or two sources request different values",
-				"view", x.view.Name, "zone", x.zone, "op", x.op(), "record", x.key.String(), "values", x.values(), "times", n)
+			log.WarnContext(ctx, "external-dns requests the same change again and again: "+
+				"another program reverts it, or two sources request different values", append(x.logAttributes(), "times", times)...)
 		}
 	}
-	slices.Sort(made)
-	r.made = made
 }
 
-// hash identifies a change with its new values.
+// count stores a change, and returns how many times in a row it was made to its record.
+func (r *repeats) count(x *entry) uint16 {
+	record := uint32(maphash.Comparable(r.seed, keyOf(x.view, x.key))) //nolint:gosec // a part of the hash
+	current := repeat{hash: uint16(x.hash(r.seed)), times: 1}          //nolint:gosec // a part of the hash
+	if last := r.last[record]; last.hash == current.hash {
+		current.times += min(last.times, math.MaxUint16-1)
+	}
+	r.last[record] = current
+	return current.times
+}
+
+// hash identifies a change with the new state of its record.
 func (x *entry) hash(seed maphash.Seed) uint64 {
 	h := newHash(seed).add(x.view.Name, x.op(), x.key.Name, x.key.Type, x.key.SetID)
-	if x.new != nil {
-		maphash.WriteComparable(&h.Hash, x.new.TTL)
-		h.add(x.new.Values...)
+	if x.new == nil {
+		return h.Sum64()
+	}
+	maphash.WriteComparable(&h.Hash, x.new.TTL)
+	h.add(x.new.Values...)
+	if len(x.new.Attrs) > 0 {
+		for _, name := range slices.Sorted(maps.Keys(x.new.Attrs)) {
+			h.add(name, x.new.Attrs[name])
+		}
 	}
 	return h.Sum64()
 }
