@@ -36,6 +36,7 @@ func (b *bench) firstSync(ctx context.Context, c *cluster) (row, error) {
 	}
 	r.limits = []cell{timeCell("external-dns", s["external-dns"]), timeCell("plus a plain DNS update", s["raw"])}
 	r.ours = []cell{timeCell("", s["spokedns"]), timeCell("plus external-dns's start", starts)}
+	r.reason = "The webhook decides all names and reads all changes before it writes, and BIND checks that each record is new."
 	r.targetNear(1.5, sumOf(r.limits), r.ours[0])
 	return r, nil
 }

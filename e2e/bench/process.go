@@ -49,6 +49,7 @@ func (b *bench) process(ctx context.Context) ([]row, error) {
 		limits: []cell{timeCell("external-dns's own part", own)},
 		ours:   []cell{timeCell("", l.added), timeCell("an Ingress's address changes", l.changed)},
 	}
+	added.reason = "The webhook decides all names again in each sync."
 	added.targetNear(1.3, added.limits[0], added.ours[0])
 	return []row{idle, memory, cpu, first, added}, nil
 }
