@@ -102,9 +102,9 @@ func (p *Provider) adjust(ctx context.Context, in *request, respond func([]*endp
 	}
 	if ctx.Err() == nil { // otherwise external-dns does not get the response
 		p.progress.noteAdjust(claims, names, outdated, time.Now())
-		if len(kept) == 0 && !slices.ContainsFunc(a.special, dependsOnMoreThanObjects) {
-			p.settled.Store(new(sync.OnceValue(func() bool { return insync.Predictable(claims) }))) // external-dns does not wait for it
-		}
+		stable := len(kept) == 0 && !slices.ContainsFunc(a.special, dependsOnMoreThanObjects)
+		// Predictable reads all objects, and external-dns does not have to wait for that.
+		p.settled.Store(new(sync.OnceValue(func() bool { return stable && insync.Predictable(claims) })))
 	}
 	return nil
 }
