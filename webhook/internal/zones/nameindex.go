@@ -80,12 +80,9 @@ func (x *nameIndex) record(number int32) (*Content, *backend.RRset) {
 
 // find returns the slot of a name, or an empty one if there is none, and the slot.hash of the name.
 func (x *nameIndex) find(name string) (*slot, uint32) {
-	h := maphash.String(x.seed, name)
-	hash := uint32(h >> 32)                                          //nolint:gosec // half of the hash
-	for i := uint64(uint32(h)) * uint64(len(x.slots)) >> 32; ; i++ { //nolint:gosec // this half selects the slot, without a division
-		if i == uint64(len(x.slots)) {
-			i = 0
-		}
+	h, size := maphash.String(x.seed, name), uint64(len(x.slots))
+	hash := uint32(h >> 32) //nolint:gosec // a part of the hash
+	for i := h % size; ; i = (i + 1) % size {
 		s := &x.slots[i]
 		if s.first == 0 {
 			return s, hash
