@@ -37,7 +37,7 @@ func (f Filters) validate(errs *setting.Errors) {
 			errs.Add(filtersField+"."+s.field, s.selector, "must be a label selector, such as dns=public or dns in (a, b)")
 		}
 	}
-	var known []string
+	known := []string{"pod", "node"} // these resemble other names
 	for _, kind := range slices.Concat(claim.Kinds(), claim.OptionalKinds()) {
 		known = append(known, claim.Source(kind))
 	}
