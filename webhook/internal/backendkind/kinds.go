@@ -133,10 +133,15 @@ type Opener struct {
 	route53     route53.Budgets // rate limits of AWS accounts, which all views share
 	chain       chain.Peers     // the order of requests to other webhooks, which several views can use
 	AssumeEmpty bool            // replace backends that cannot be opened by empty zones in memory
+	// Replace, if set, returns the backend of each view instead of the one in its settings.
+	Replace func(config.View) backend.Backend
 }
 
 // Open creates the backend of a view. It does no network I/O.
 func (s *Opener) Open(v config.View, observe apicall.Observer, log *slog.Logger) (backend.Backend, error) {
+	if s.Replace != nil {
+		return s.Replace(v), nil
+	}
 	switch c := v.Backend.Settings.(type) {
 	case *azuredns.Config:
 		return azuredns.New(*c, observe, log)

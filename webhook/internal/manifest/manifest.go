@@ -99,6 +99,14 @@ func In(path string) bool {
 	return objects.Count > 0
 }
 
+// None returns no objects, but all kinds that clients read.
+func None() *Objects { return newObjects() }
+
+// With returns other objects of the same kinds. They are served unchanged: nothing is added that a cluster would add.
+func (o *Objects) With(objects []*unstructured.Unstructured) *Objects {
+	return &Objects{all: objects, versions: o.versions, kinds: o.kinds}
+}
+
 // Read reads all manifests that are valid. It returns a Problem for each one that is not.
 func Read(in Input) (*Objects, []Problem) {
 	in.Namespace = cmp.Or(in.Namespace, "default")

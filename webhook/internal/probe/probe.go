@@ -23,11 +23,14 @@ const maxTimeout = 5 * time.Second
 // probe checks one address.
 type probe func(ctx context.Context, addr netip.Addr) error
 
+// Dial opens a connection, like net.Dialer.DialContext.
+type Dial func(ctx context.Context, network, address string) (net.Conn, error)
+
 // newProbe returns the probe for a check in the configuration, which must be valid.
-func newProbe(c policy.Check) (probe, error) {
+func newProbe(c policy.Check, dial Dial) (probe, error) {
 	if c.TCP != 0 {
 		return func(ctx context.Context, addr netip.Addr) error {
-			conn, err := new(net.Dialer).DialContext(ctx, "tcp", netip.AddrPortFrom(addr, uint16(c.TCP)).String())
+			conn, err := dial(ctx, "tcp", netip.AddrPortFrom(addr, uint16(c.TCP)).String())
 			if err != nil {
 				return err
 			}
@@ -38,16 +41,16 @@ func newProbe(c policy.Check) (probe, error) {
 	if err != nil {
 		return nil, err
 	}
-	return func(ctx context.Context, addr netip.Addr) error { return get(ctx, u, addr) }, nil
+	return func(ctx context.Context, addr netip.Addr) error { return get(ctx, dial, u, addr) }, nil
 }
 
 // get requests a page from an address, like a client that has resolved the host name to it.
-func get(ctx context.Context, u *url.URL, addr netip.Addr) error {
+func get(ctx context.Context, dial Dial, u *url.URL, addr netip.Addr) error {
 	port := cmp.Or(u.Port(), "443")
 	transport := &http.Transport{
 		DisableKeepAlives: true,
 		DialContext: func(ctx context.Context, network, _ string) (net.Conn, error) {
-			return new(net.Dialer).DialContext(ctx, network, net.JoinHostPort(addr.String(), port))
+			return dial(ctx, network, net.JoinHostPort(addr.String(), port))
 		},
 		// As in the kubelet's probes, the certificate is not verified: the check is only about whether the address responds.
 		TLSClientConfig: &tls.Config{InsecureSkipVerify: true, ServerName: u.Hostname()}, //nolint:gosec // see above

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"maps"
+	"net"
 	"net/netip"
 	"reflect"
 	"slices"
@@ -22,6 +23,8 @@ import (
 // Targets checks the addresses of all targets with a health check. It keeps the state of an address across reloads and restarts. It is safe
 // for concurrent use.
 type Targets struct {
+	Dial Dial // opens the connections of checks; it may be replaced before the first Use
+
 	log      *slog.Logger
 	onChange func() // called when the health of an address has changed
 	up       *prometheus.Desc
@@ -47,6 +50,7 @@ type checkedTarget struct {
 // New returns Targets that checks nothing yet.
 func New(log *slog.Logger, onChange func()) *Targets {
 	return &Targets{
+		Dial:     new(net.Dialer).DialContext,
 		log:      log,
 		onChange: onChange,
 		byName:   map[string]*checkedTarget{},
@@ -66,7 +70,7 @@ func (t *Targets) Use(ctx context.Context, targets map[string]policy.Target) err
 		}
 		target := &checkedTarget{Target: settings, warned: map[netip.Addr]bool{}}
 		var err error
-		if target.probe, err = newProbe(*settings.Check); err != nil {
+		if target.probe, err = newProbe(*settings.Check, t.Dial); err != nil {
 			return fmt.Errorf("targets.%s.check: %w", name, err)
 		}
 		for _, text := range settings.Static {

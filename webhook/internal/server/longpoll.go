@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 	"sync"
@@ -41,6 +42,7 @@ type longPoll struct {
 	background      context.Context // ends with the program
 	log             *slog.Logger
 	standbyWait     time.Duration // how long a standby replica delays the response; it has no effect below maxWait
+	perRecord       time.Duration // replaces idleWaitPerRecord, unless it is 0
 
 	mu         sync.Mutex
 	maxWait    time.Duration // how long the leader delays the response
@@ -92,7 +94,7 @@ func (l *longPoll) idleWaitOf(p *view.Provider, events uint64) time.Duration {
 	if l.unchanged < idleRounds || events != l.lastEvents || !p.Settled() {
 		return 0
 	}
-	idleWait := min(l.idleWait, time.Duration(p.Standing().Len())*idleWaitPerRecord)
+	idleWait := min(l.idleWait, time.Duration(p.Standing().Len())*cmp.Or(l.perRecord, idleWaitPerRecord))
 	if l.unchanged == idleRounds && idleWait > l.maxWait {
 		l.log.Info("nothing changes, so external-dns synchronizes less often until an object or a zone changes", "every", idleWait)
 	}

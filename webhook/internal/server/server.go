@@ -57,6 +57,7 @@ type Server struct {
 	leadership          leadership
 	state               stateStore
 	readyz              readyzHandler
+	idleWaitPerRecord   time.Duration // see longPoll.perRecord
 
 	mu                sync.Mutex         // held while a configuration is applied
 	stopReadyServices context.CancelFunc // nil if readyServices is
@@ -144,12 +145,23 @@ func (s *Server) run(ctx context.Context, f *config.File, content []byte) error 
 	if err != nil {
 		return err
 	}
-	s.background = ctx
-	if err = s.setUpLeases(f.Server, l.pagesAddress()); err == nil {
-		err = s.useFirst(ctx, f)
-	}
+	stop, err := s.start(ctx, f, content, l.pagesAddress())
 	if err != nil {
 		return errors.Join(err, l.close())
+	}
+	defer stop()
+	pages := s.leadership.leaderPages(page.Handler(s.PageSource, s.invocation.ProgramVersion))
+	return l.serve(ctx, s.protocolHandler(ctx, f.Server, password), operationsHandler(s.registry, &s.readyz), pages)
+}
+
+// start applies the first configuration, and works in the background until ctx ends. The caller calls stop after the last request.
+func (s *Server) start(ctx context.Context, f *config.File, content []byte, pagesAddress string) (stop func(), err error) {
+	s.background = ctx
+	if err := s.setUpLeases(f.Server, pagesAddress); err != nil {
+		return nil, err
+	}
+	if err := s.useFirst(ctx, f); err != nil {
+		return nil, err
 	}
 	s.startBackgroundWork(ctx, content)
 	leaveElection := s.joinElection(ctx)
@@ -158,12 +170,11 @@ func (s *Server) run(ctx context.Context, f *config.File, content []byte) error 
 		return notes, errors.Join(err, s.leadership.electionError())
 	}
 	s.readyz.drained = func() error { return s.Current().Provider().Drained() }
-	pages := s.leadership.leaderPages(page.Handler(s.PageSource, s.invocation.ProgramVersion))
-	err = l.serve(ctx, s.protocolHandler(ctx, f.Server, password), operationsHandler(s.registry, &s.readyz), pages)
-	s.saveState(context.WithoutCancel(ctx))
-	leaveElection()
-	s.Close()
-	return err
+	return func() {
+		s.saveState(context.WithoutCancel(ctx))
+		leaveElection()
+		s.Close()
+	}, nil
 }
 
 // startBackgroundWork starts everything that runs beside the requests of external-dns. content is the current configuration file.
@@ -217,6 +228,7 @@ func (s *Server) protocolHandler(ctx context.Context, settings config.Server, pa
 			log:             s.log,
 			maxWait:         settings.MaxWait,
 			idleWait:        settings.IdleWait,
+			perRecord:       s.idleWaitPerRecord,
 			standbyWait:     settings.StandbyWait,
 		}).wait
 	}

@@ -1,0 +1,29 @@
+package server
+
+import (
+	"context"
+	"net/http"
+	"time"
+
+	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/config"
+	"github.com/spokedns/spokedns/webhook/internal/probe"
+)
+
+// Network replaces the connections of a Server to DNS services and to the addresses that it checks.
+type Network struct {
+	Backend func(config.View) backend.Backend
+	Dial    probe.Dial
+	// IdleWaitPerRecord lets a few records cause the long wait of a large cluster.
+	IdleWaitPerRecord time.Duration
+}
+
+// StartOn starts a new Server like Run, but without sockets, so that it can run in simulated time. It returns the handler for the requests
+// of external-dns. After ctx has ended, the caller calls stop.
+func (s *Server) StartOn(ctx context.Context, network Network, f *config.File) (protocol http.Handler, stop func(), err error) {
+	s.opener.Replace, s.targets.Dial, s.idleWaitPerRecord = network.Backend, network.Dial, network.IdleWaitPerRecord
+	if stop, err = s.start(ctx, f, nil, ""); err != nil {
+		return nil, nil, err
+	}
+	return s.protocolHandler(ctx, f.Server, ""), stop, nil
+}
