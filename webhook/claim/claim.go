@@ -100,6 +100,7 @@ type Claim struct {
 	Ref
 	Hosts          []string          // canonical host names that it requests, sorted; "*.apps.example.org" is a wildcard
 	IngressClass   string            // spec.ingressClassName, the legacy annotation or the default class; "" for other kinds
+	ServiceType    string            // the type of a Service that requests hosts; only set with watch.Keep.Filtered
 	GatewayClasses []string          // classes of the Gateways a Route is attached to, sorted
 	Labels         map[string]string // the object's labels that rules use
 	Annotations    map[string]string // the object's annotations that rules and overrides use
@@ -115,9 +116,10 @@ type Claim struct {
 	Pending bool
 	// WithoutAddress are those of Hosts that a controller serves, but for which the object has no address, sorted. Unlike with Pending, it
 	// may never get one. HostGateways are the Gateways that serve such a host of a Route. Both are only set with watch.Keep.WithoutAddress.
+	// With watch.Keep.Gateway, HostGateways has all hosts.
 	WithoutAddress []string
 	HostGateways   map[string][]Gateway
-	// HasDefaultClass is true for an Ingress with WithoutAddress that has no class of its own.
+	// HasDefaultClass is true for an Ingress that has no class of its own.
 	HasDefaultClass bool
 	// HostClasses are the GatewayClasses that serve each host, if they differ between the hosts of a Route. Otherwise it is nil.
 	HostClasses map[string][]string
@@ -135,6 +137,8 @@ type Claim struct {
 	Others map[string][]string
 	// SetIDs are the set identifiers of a DNSEndpoint's records. For other objects, the set identifier is in an annotation.
 	SetIDs []string
+	// HostSetIDs are those of each host, with "" for records that have none. It is nil if SetIDs is.
+	HostSetIDs map[string][]string
 	// Services are the Services behind the hosts, sorted; HostServices are those of each host, if they differ. Both are empty if something
 	// other than a Service may respond.
 	Services     []Ref
@@ -189,6 +193,18 @@ func (c *Claim) TargetsOf(host string) []string {
 		return c.Targets
 	}
 	return c.HostTargets[host]
+}
+
+// SetIDsOf returns the set identifiers of the records for a host, with "" for those that have none. The caller must not modify the slice.
+func (c *Claim) SetIDsOf(host string) []string {
+	switch {
+	case c.HostSetIDs != nil:
+		return c.HostSetIDs[host]
+	case c.Kind == "crd":
+		return append(slices.Clip(c.SetIDs), "")
+	}
+	const name = "set-identifier"
+	return []string{cmp.Or(c.Annotations["external-dns.kubernetes.io/"+name], c.Annotations["external-dns.alpha.kubernetes.io/"+name])}
 }
 
 // ServicesOf returns the Services behind one of the Hosts. The caller must not modify the slice.

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 )
 
 // Index finds claims by host and by object. It is safe for concurrent use. Readers use snapshots, which are cheap and never change.
@@ -20,6 +21,7 @@ type Index struct {
 	last          *snapshot             // nil after a write
 
 	changes changes
+	former  former
 }
 
 // watchState is the result of Facts.Watched for a kind.
@@ -35,6 +37,7 @@ func NewIndex() *Index {
 		byHost:    newTable[string, []*Claim](),
 		wildcards: newTable[string, []*Claim](),
 		pending:   newTable[Ref, *Claim](),
+		former:    former{table: newTable[uint64, int64]()},
 	}
 }
 
@@ -46,6 +49,7 @@ func (x *Index) Put(c *Claim) {
 	old := x.byRef.get(c.Ref)
 	if old != nil {
 		x.unlink(old)
+		x.former.record(old, c, time.Now())
 	}
 	x.changes.record(old, c)
 	x.byRef.set(c.Ref, c)
@@ -86,6 +90,7 @@ func (x *Index) Delete(r Ref) {
 	x.last = nil
 	x.unlink(old)
 	x.byRef.remove(r)
+	x.former.record(old, nil, time.Now())
 	x.changes.record(old, nil)
 }
 
@@ -139,8 +144,11 @@ func (x *Index) Watch(kind string, complete bool, reason string) {
 func (x *Index) Snapshot() Facts {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	if x.last == nil {
-		x.last = &snapshot{x.byRef.copy(), x.byHost.copy(), x.wildcards.copy(), x.wildcardCount > 0, x.watched, x.pending.copy()}
+	if x.former.expire(time.Now()) || x.last == nil {
+		x.last = &snapshot{x.byRef.copy(), x.byHost.copy(), x.wildcards.copy(), x.wildcardCount > 0, x.watched, x.pending.copy(), nil}
+		if !x.former.nextExpiry.IsZero() {
+			x.last.former = x.former.copy()
+		}
 	}
 	return x.last
 }
@@ -233,6 +241,7 @@ type snapshot struct {
 	hasWildcards bool
 	watched      map[string]watchState
 	pending      *table[Ref, *Claim]
+	former       *table[uint64, int64] // nil: no claim has changed recently
 }
 
 func (s *snapshot) ByRef(r Ref) *Claim { return s.refs.get(r) }

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"reflect"
 	"slices"
+	"strings"
 
 	"github.com/goccy/go-yaml"
 	"github.com/goccy/go-yaml/ast"
@@ -30,7 +31,7 @@ type File struct {
 	Targets   map[string]policy.Target `yaml:"targets" help:"What rules rewrite to, by name."`
 	Overrides policy.Overrides         `yaml:"overrides" help:"What annotations on an object may decide."`
 	Names     policy.Names             `yaml:"names" help:"Who may publish which names, where several teams share zones."`
-	Filters   policy.Filters           `yaml:"externalDNSFilters" help:"The filters of external-dns, repeated for rules with evenWithoutAddress. The chart sets them."`
+	Filters   policy.Filters           `yaml:"externalDNSFilters" help:"The filters of external-dns, repeated so that the objects that they exclude have no effect. The chart sets them."`
 	Options   `yaml:",inline"`
 }
 
@@ -73,6 +74,18 @@ func (f *File) watchedKinds(optional bool) []string {
 	return kinds
 }
 
+// WatchesAllSources reports whether external-dns is known to read only objects that the webhook watches, too.
+func (f *File) WatchesAllSources() bool {
+	watched := f.WatchedKinds()
+	for _, source := range f.Filters.Sources {
+		kinds := slices.DeleteFunc(slices.Concat(claim.Kinds(), claim.OptionalKinds()), func(kind string) bool { return claim.Source(kind) != source })
+		if len(kinds) == 0 || slices.ContainsFunc(kinds, func(kind string) bool { return !slices.Contains(watched, kind) }) {
+			return false
+		}
+	}
+	return len(f.Filters.Sources) > 0
+}
+
 // FindsZones reports whether DNSZone objects can add zones to a view.
 func (f *File) FindsZones() bool {
 	return slices.ContainsFunc(f.Views, func(v View) bool { return v.ZonesFrom != nil })
@@ -101,8 +114,9 @@ func (f *File) Reads() []string {
 			}
 		}
 	}
-	if f.Policy().IncludesWithoutAddress() {
-		keys = append(keys, "filters "+f.Filters.LabelFilter+"\n"+f.Filters.AnnotationFilter+"\n"+f.Filters.GatewayLabelFilter)
+	selectors := []string{f.Filters.LabelFilter, f.Filters.AnnotationFilter, f.Filters.GatewayLabelFilter}
+	if f.Policy().IncludesWithoutAddress() || slices.Max(selectors) != "" {
+		keys = append(keys, "filters "+strings.Join(selectors, "\n"))
 	}
 	slices.Sort(keys)
 	return slices.Compact(keys)

@@ -67,3 +67,11 @@ func (s Section) SharesZones(o Section) bool {
 
 // placed are settings that describe where their zones are stored.
 type placed interface{ Places() []string }
+
+// Place returns a text that is the same for backends with the same zones, whatever their keys and timeouts are.
+func (s Section) Place() string {
+	if settings, ok := s.Settings.(placed); ok {
+		return s.Kind + " " + strings.Join(slices.Sorted(slices.Values(settings.Places())), " ")
+	}
+	return s.Kind
+}

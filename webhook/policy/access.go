@@ -203,7 +203,9 @@ func (r *run) ownerOf(host string) *request {
 	defer func() { r.requests, r.refused = requests, refused }()
 	r.requests, r.refused = nil, nil
 	for _, c := range withoutWildcards(r.facts.Claims.ByHost(host), host) {
-		r.requests = append(r.requests, knownRequest(c, host))
+		if r.policy.FilteredBy(c, host) == "" {
+			r.requests = append(r.requests, knownRequest(c, host))
+		}
 	}
 	r.checkAccess(host)
 	return r.oldest(func(*request) bool { return true })
@@ -227,6 +229,10 @@ func (r *run) checkExclusive(host string) {
 		return
 	}
 	current := r.currentOwner(host)
+	if i := slices.IndexFunc(r.policy.views, func(v view) bool { return r.covers(&v, host) && r.isUnreadable(&v, host) }); i >= 0 && current == nil {
+		r.markUncertain("its owner may be in the zone of view " + r.policy.names[i] + ", which cannot be read")
+		return
+	}
 	owner = cmp.Or(current, owner)
 	for i := range r.requests {
 		req := &r.requests[i]

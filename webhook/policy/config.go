@@ -12,7 +12,7 @@ type Config struct {
 	Targets   map[string]Target `yaml:"targets" help:"what rules rewrite to, by name"`
 	Overrides Overrides         `yaml:"overrides" help:"what annotations on an object may decide"`
 	Names     Names             `yaml:"names" help:"who may publish which names"`
-	Filters   Filters           `yaml:"externalDNSFilters" help:"which objects without an address external-dns would select"`
+	Filters   Filters           `yaml:"externalDNSFilters" help:"which objects external-dns selects"`
 }
 
 // View is one audience with its own zones and rules, such as "public" or "internal".

@@ -25,6 +25,8 @@ type Decision struct {
 	Behind []claim.Ref
 	// Share defines how the host is shared with other clusters; nil: it is not shared.
 	Share *Share
+	// Unreported means that an object has an address that external-dns does not report: it is behind, or has a filter that is unknown here.
+	Unreported bool
 }
 
 // Values of Decision.Rule if no rule decided.

@@ -1,6 +1,7 @@
 package policy
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -12,7 +13,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/setting"
 )
 
-// Filters repeats the flags with which external-dns selects objects. They apply to objects without an address, which it does not report.
+// Filters repeats the flags with which external-dns selects objects. The objects that they exclude have no effect on any name.
 type Filters struct {
 	Sources            []string `yaml:"sources" help:"external-dns's --source; default: all kinds in kubernetes.kinds"`
 	Namespaces         []string `yaml:"namespaces" help:"its --namespace; default: externalDNS.namespace"`
@@ -24,6 +25,15 @@ type Filters struct {
 	GatewayNamespace   string   `yaml:"gatewayNamespace" help:"its --gateway-namespace"`
 	GatewayLabelFilter string   `yaml:"gatewayLabelFilter" help:"its --gateway-label-filter"`
 	ListenerSets       bool     `yaml:"listenerSets" help:"its --gateway-listener-sets"`
+	AnnotationPrefixes []string `yaml:"annotationPrefixes" help:"which of external-dns.kubernetes.io/ and external-dns.alpha.kubernetes.io/ it reads; default: both"`
+}
+
+// SelectedGateways returns a function that reports whether external-dns reads a Gateway, or nil if it reads all.
+func (p *Policy) SelectedGateways() func(claim.Gateway) bool {
+	if f := p.filters; f.GatewayName+f.GatewayNamespace+f.GatewayLabelFilter == "" {
+		return nil
+	}
+	return func(g claim.Gateway) bool { return p.filters.gatewayFilter([]claim.Gateway{g}, false) == "" }
 }
 
 // filtersField is the name of Filters in the configuration.
@@ -35,6 +45,12 @@ func (f Filters) validate(errs *setting.Errors) {
 	} {
 		if _, err := labels.Parse(s.selector); err != nil {
 			errs.Add(filtersField+"."+s.field, s.selector, "must be a label selector, such as dns=public or dns in (a, b)")
+		}
+	}
+	for i, prefix := range f.AnnotationPrefixes {
+		if prefix != newerPrefix && prefix != olderPrefix {
+			errs.Add(fmt.Sprintf("%s.annotationPrefixes[%d]", filtersField, i), prefix,
+				"must be "+newerPrefix+" or "+olderPrefix+"; another prefix belongs into kubernetes.annotationPrefix")
 		}
 	}
 	known := []string{"pod", "node"} // these resemble other names
@@ -73,7 +89,7 @@ func usesKey(key string, selectors ...labels.Selector) bool {
 }
 
 // IncludesWithoutAddress reports whether a rule publishes objects that have no address.
-func (p *Policy) IncludesWithoutAddress() bool { return p.filters != nil }
+func (p *Policy) IncludesWithoutAddress() bool { return p.includesWithoutAddress }
 
 // FilteredBy returns the setting because of which external-dns would not report a host of a claim even if it had an address, or "".
 func (p *Policy) FilteredBy(c *claim.Claim, host string) string {
@@ -81,8 +97,6 @@ func (p *Policy) FilteredBy(c *claim.Claim, host string) string {
 	lacks := func(list []string, value string) bool { return len(list) > 0 && !slices.Contains(list, value) }
 	var field string
 	switch {
-	case f == nil:
-		return ""
 	case lacks(f.Sources, claim.Source(c.Kind)):
 		field = "sources"
 	case lacks(f.Namespaces, c.Namespace):
@@ -93,10 +107,10 @@ func (p *Policy) FilteredBy(c *claim.Claim, host string) string {
 		field = "annotationFilter"
 	case c.Kind == "ingress" && lacks(f.IngressClasses, c.IngressClass), c.HasDefaultClass && len(f.IngressClasses) > 0:
 		field = "ingressClasses" // external-dns does not know the default class
-	case c.Kind == "service" && lacks(f.ServiceTypes, "LoadBalancer"):
+	case c.Kind == "service" && lacks(f.ServiceTypes, cmp.Or(c.ServiceType, "LoadBalancer")):
 		field = "serviceTypes"
 	default:
-		field = f.gatewayFilter(c.HostGateways[host])
+		field = f.gatewayFilter(c.HostGateways[host], c.LacksAddress(host))
 	}
 	if field == "" {
 		return ""
@@ -104,8 +118,9 @@ func (p *Policy) FilteredBy(c *claim.Claim, host string) string {
 	return filtersField + "." + field
 }
 
-// gatewayFilter returns the settings that exclude the Gateways, or "" if one of them is selected, or there is none.
-func (f *filters) gatewayFilter(gateways []claim.Gateway) string {
+// gatewayFilter returns the settings that exclude the Gateways, or "" if one of them is selected, or there is none. listenerSets only
+// applies to hosts without an address: if it is not set, the filters may not be repeated at all.
+func (f *filters) gatewayFilter(gateways []claim.Gateway, withoutAddress bool) string {
 	var fields []string
 	for _, g := range gateways {
 		switch {
@@ -115,7 +130,7 @@ func (f *filters) gatewayFilter(gateways []claim.Gateway) string {
 			fields = append(fields, "gatewayNamespace")
 		case !f.gatewayLabels.Matches(labels.Set(g.Labels)):
 			fields = append(fields, "gatewayLabelFilter")
-		case g.ListenerSet && !f.ListenerSets:
+		case g.ListenerSet && !f.ListenerSets && withoutAddress:
 			fields = append(fields, "listenerSets")
 		default:
 			return ""

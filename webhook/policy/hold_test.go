@@ -125,26 +125,22 @@ func TestInvalidEndpoints(t *testing.T) {
 	same(t, r.Endpoints, eps(ep("bad.example.org A 203.0.113.10")))
 }
 
-// Objects of two namespaces have the same host and load balancer. The view drops one of them, and the status of the other one is empty or
-// cannot be read. Its record is kept, although the dropped object has the same address.
+// Objects of two namespaces have the same host and load balancer. The view drops one of them, and the status of the other one cannot be
+// read. Its record is kept, although the dropped object has the same address.
 func TestAnAddressOfADroppedAndAKeptObjectIsKept(t *testing.T) {
 	c := oneView(policy.Rule{Match: policy.Match{Namespaces: []string{"canary"}}, Action: policy.Drop}, policy.Rule{Action: policy.Keep})
-	for name, change := range map[string]func(*claim.Claim){
-		"no address now": func(c *claim.Claim) { c.Pending = true }, "unreadable": func(c *claim.Claim) { c.Unknown = "forbidden" },
-	} {
-		canary, prod := ingress("canary/front", "nginx", shop, "203.0.113.5"), ingress("prod/front", "nginx", shop)
-		change(prod)
-		facts := policy.Facts{Claims: objects(canary, prod), Published: records(ep(shop + " A 203.0.113.5"))}
-		for published, want := range map[*claim.Claim]int{prod: 1, canary: 0} {
-			facts.Object = func(string, string, string) (string, bool) { return published.Ref.String(), true }
-			r := adjust(t, c, facts, ep(shop+" A 203.0.113.5", from(canary.Ref.String())))
-			if len(r.Endpoints) != want {
-				t.Errorf("%s, published for %s: %v stays, want %d", name, published.Ref, r.Endpoints, want)
-			}
-			for _, e := range r.Endpoints {
-				if got := e.Labels[endpoint.ResourceLabelKey]; got != prod.Ref.String() {
-					t.Errorf("%s: it is published for %s from now on", name, got)
-				}
+	canary, prod := ingress("canary/front", "nginx", shop, "203.0.113.5"), ingress("prod/front", "nginx", shop)
+	prod.Unknown = "forbidden"
+	facts := policy.Facts{Claims: objects(canary, prod), Published: records(ep(shop + " A 203.0.113.5"))}
+	for published, want := range map[*claim.Claim]int{prod: 1, canary: 0} {
+		facts.Object = func(string, string, string) (string, bool) { return published.Ref.String(), true }
+		r := adjust(t, c, facts, ep(shop+" A 203.0.113.5", from(canary.Ref.String())))
+		if len(r.Endpoints) != want {
+			t.Errorf("published for %s: %v stays, want %d", published.Ref, r.Endpoints, want)
+		}
+		for _, e := range r.Endpoints {
+			if got := e.Labels[endpoint.ResourceLabelKey]; got != prod.Ref.String() {
+				t.Errorf("it is published for %s from now on", got)
 			}
 		}
 	}

@@ -2,6 +2,7 @@ package policy
 
 import (
 	"net/netip"
+	"slices"
 	"strings"
 
 	"github.com/spokedns/spokedns/program/pattern"
@@ -20,13 +21,20 @@ const (
 // match reports whether the rule applies to a request for the host. If the claim's own targets are unknown, those of the host's records are
 // used.
 func (r *rule) match(req *request, host string, recs []rec) tri {
+	if len(r.cidrs) > 0 && !r.matchTargets(req, recs) {
+		return no
+	}
+	return r.matchObject(req, host)
+}
+
+// matchObject is match without regard to addresses.
+func (r *rule) matchObject(req *request, host string) tri {
 	c := req.claim
 	switch {
 	case len(r.kinds) > 0 && !pattern.Any(r.kinds, c.Kind),
 		len(r.namespaces) > 0 && !pattern.Any(r.namespaces, c.Namespace),
 		len(r.hosts) > 0 && !pattern.Any(r.hosts, host),
-		r.wildcard != nil && *r.wildcard != strings.HasPrefix(host, "*."),
-		len(r.cidrs) > 0 && !r.matchTargets(req, recs):
+		r.wildcard != nil && *r.wildcard != strings.HasPrefix(host, "*."):
 		return no
 	}
 	return min(r.matchClass(req, host), matchPairs(r.labels, c.Labels, req), matchPairs(r.annotations, c.Annotations, req))
@@ -94,15 +102,10 @@ func matchPairs(pairs []pair, have map[string]string, req *request) tri {
 
 // matchTargets reports whether an address that the claim publishes, or may have caused, is in one of the ranges.
 func (r *rule) matchTargets(req *request, recs []rec) bool {
-	if req.targets != nil {
+	if req.targets != nil || req.absent || len(req.unclaimed) > 0 {
 		return r.inRange(req.targets) || r.inRange(req.unclaimed)
 	}
-	for i := range recs {
-		if recs[i].address() && r.inRange(recs[i].targets) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(recs, func(rc rec) bool { return rc.address() && r.inRange(rc.targets) })
 }
 
 func (r *rule) inRange(targets []string) bool {

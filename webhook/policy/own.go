@@ -5,6 +5,8 @@ import (
 	"strings"
 
 	"sigs.k8s.io/external-dns/endpoint"
+
+	"github.com/spokedns/spokedns/webhook/claim"
 )
 
 // fromAny reports whether recs, which have one set identifier, can come from any of the selected requests. external-dns merges no others.
@@ -23,7 +25,9 @@ func (r *run) contributes(req *request, recs []rec) bool {
 	several, requests := req.claim.Kind == "crd", req.hasSetID(&recs[0])
 	unseen := func(t string) bool { return !hasTarget(r.recs, t) }
 	switch {
-	case req.withoutAddress || req.addressless:
+	case req.standsIn && req.absent:
+		return requests || recs[0].id == "" && req.claim.SetIDsOf("")[0] == ""
+	case req.withoutAddress || req.addressless || req.absent:
 		return false
 	case req.labelOnly:
 		return true
@@ -75,6 +79,21 @@ func (r *run) oldestPublished(recs []rec) (first *request, others []string) {
 	return first, others
 }
 
+// unreadableRival returns why it is unknown which kind's addresses are published, if claims of several kinds contribute to recs, and one of
+// them cannot be read.
+func (r *run) unreadableRival(recs []rec) (why string) {
+	for i := range r.requests {
+		req := &r.requests[i]
+		if req.missing == nothingMissing || req.targets != nil || req.missingReason == claim.NotWanted || r.dropped(i) || !r.contributes(req, recs) {
+			continue
+		}
+		if r.fromAny(recs, func(other int) bool { return !r.dropped(other) && r.requests[other].claim.Kind != req.claim.Kind }) {
+			return refText(req.claim) + " may be the oldest object that requests the name: " + req.missingReason
+		}
+	}
+	return ""
+}
+
 // ownTargets returns the targets of the kept claims of a kind, or of all kinds if it is "". The result is empty if they are unknown. The
 // records contain the merged targets of all claims. So if a claim is dropped or has an override, the targets are taken from the claims that
 // remain.
@@ -92,8 +111,10 @@ func (r *run) ownTargets(recs []rec, kind string) (targets []string) {
 			complete = false
 		default:
 			excluded = append(excluded, req.statusTargets...)
-			for _, t := range req.targets { // a DNSEndpoint may have some of them in records with another set identifier
-				if req.claim.Kind != "crd" || hasTarget(recs, t) || !hasTarget(r.recs, t) {
+			// external-dns may filter some of them, and a DNSEndpoint may have some in records with another set identifier.
+			reported := slices.ContainsFunc(req.targets, func(t string) bool { return hasTarget(r.recs, t) })
+			for _, t := range req.targets {
+				if req.annotated || !reported || hasTarget(recs, t) {
 					targets = append(targets, t)
 				}
 			}

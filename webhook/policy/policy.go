@@ -30,7 +30,9 @@ type Policy struct {
 
 	classesInRules []string // the classes of Ingresses that rules mention
 	grants         []grant  // nil: every namespace may publish every name
-	filters        *filters // nil: no rule includes objects without an address
+	filters        *filters
+
+	includesWithoutAddress bool // a rule has evenWithoutAddress
 }
 
 // New validates and compiles the configuration. It returns joined setting.Error values, with paths such as
@@ -48,13 +50,13 @@ func (p *Policy) Views() []string { return p.names }
 // ReadsLabel reports whether a rule depends on this label of objects. Other labels need not be kept in memory.
 func (p *Policy) ReadsLabel(key string) bool {
 	return p.reads(key, func(r *rule) []pair { return r.labels }) ||
-		p.filters != nil && usesKey(key, p.filters.labels, p.filters.gatewayLabels)
+		usesKey(key, p.filters.labels, p.filters.gatewayLabels)
 }
 
 // ReadsAnnotation reports whether a rule depends on this annotation of objects. The annotations of external-dns and of the hub-and-spoke
 // operator are also used, but not reported.
 func (p *Policy) ReadsAnnotation(key string) bool {
-	return p.reads(key, func(r *rule) []pair { return r.annotations }) || p.filters != nil && usesKey(key, p.filters.annotations)
+	return p.reads(key, func(r *rule) []pair { return r.annotations }) || usesKey(key, p.filters.annotations)
 }
 
 // Shares reports whether names may be shared with other clusters.
@@ -88,6 +90,7 @@ type Facts struct {
 	// Addresses returns those of the object that a target follows, by the target's name. nil: all are unknown.
 	Addresses func(target string) ObjectAddresses
 	// WithoutAddress are the hosts that objects without an address request, sorted. They are decided even if they have no endpoint.
+	// A name that is published and rewritten stays so while its object waits for an address.
 	WithoutAddress []string
 	// Published returns the endpoints that exist in the view's zones for the canonical name, as in the response to GET /records. It is only
 	// called if a name must be held. nil: they are unknown, and holding a name is an UnpublishedError.
@@ -99,9 +102,13 @@ type Facts struct {
 	// IngressClasses are those of the cluster; nil: they cannot be read. If the class of an Ingress is missing, it may be misspelt. Many
 	// clusters have no IngressClasses at all, and then every class is allowed.
 	IngressClasses []string
+	// LastDefaultClass is the default IngressClass, even if it was deleted since; "": there has been none.
+	LastDefaultClass string
 	// Pending returns why the endpoints of a host were taken from its existing records: its objects have no address at the moment, so
 	// external-dns omits them. "" for all other hosts. With late, only rewritten addresses are returned, and the caller decides how long
 	// the objects' own addresses are kept. nil: no host is pending.
+	//
+	// Deprecated: Pass such hosts in WithoutAddress instead.
 	Pending func(host string) (why string, late bool)
 	// Check returns the health of an address of a target, if resolvers cache answers for ttl, and the error of a failed check. nil: there
 	// are no checks.
@@ -113,6 +120,11 @@ type Facts struct {
 	// Covers reports whether the canonical name is in a zone of the view, if views have more zones than those of the configuration. nil:
 	// they have not.
 	Covers func(view, name string) bool
+	// Unreadable reports whether the zone of a view for the name cannot be read now. The view then has no decision and no endpoints for
+	// it, and all others have the same as otherwise. nil: all can be read.
+	Unreadable func(view, name string) bool
+	// Interrupted is why Claims may lack the latest changes; "": it has them.
+	Interrupted string
 }
 
 // Result is the result of Adjust.

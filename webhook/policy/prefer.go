@@ -39,7 +39,7 @@ func (o kindOrder) before(first, other *request) bool {
 // kindOrderFor returns the order of kinds for the current host: that of an object, or the view's.
 func (r *run) kindOrderFor(v *view) kindOrder {
 	for i := range r.requests {
-		if req := &r.requests[i]; req.overrides.order != nil && !req.refused {
+		if req := &r.requests[i]; req.overrides.order != nil && !r.dropped(i) {
 			return req.overrides.order
 		}
 	}

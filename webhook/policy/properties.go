@@ -6,6 +6,8 @@ import (
 	"strings"
 
 	"sigs.k8s.io/external-dns/endpoint"
+
+	"github.com/spokedns/spokedns/webhook/claim"
 )
 
 // Properties of endpoints that are not specific to a provider.
@@ -14,60 +16,91 @@ const (
 	propRecordType = endpoint.ProviderSpecificRecordType
 )
 
-// properties returns the properties of a published record. If several claims request the host, external-dns merges their endpoints, and
-// keeps the properties of any one of them. Then they are computed from the annotations of all published claims.
+// properties returns the properties of a published record. They are computed from all published claims with its set identifier, because
+// external-dns reports none for an object without an address, only those of any one of several objects, and since v0.22 only a part.
 func (p *publisher) properties(rc *rec) endpoint.ProviderSpecific {
-	rewritten := p.verdict.action == Rewrite && rc.address()
-	if len(p.run.requests) < 2 {
+	rewritten, requests := p.verdict.action == Rewrite && rc.address(), p.run.requests
+	if len(requests) == 0 || len(requests) == 1 && len(requests[0].claim.Annotations) == 0 {
 		return withoutOverrides(rc.props, rewritten)
 	}
 	var all endpoint.ProviderSpecific
-	if req := p.labeledRequest(rc); req == nil || req.byProperty() && !req.refused {
-		all = slices.Clone(rc.props)
-	}
-	for i := range p.run.requests {
-		if req := &p.run.requests[i]; !req.byProperty() && !p.run.dropped(i) {
-			all = append(all, fromAnnotations(req.claim.Annotations)...)
+	for i := range requests {
+		if req := &requests[i]; !req.labelOnly && !p.run.dropped(i) && (!req.absent || req.standsIn || !rc.address()) {
+			all = append(all, p.propertiesOf(req.claim, rc)...)
 		}
 	}
+	var reported endpoint.ProviderSpecific
+	for _, found := range p.run.found {
+		at := p.labeledRequest(&found)
+		own := len(requests) == 1 || at < 0 || requests[at].byProperty() && !p.run.dropped(at)
+		if own && found.typ == rc.typ && found.id == rc.id && found.isIn(p.view.name) {
+			reported = append(reported, found.props...)
+		}
+	}
+	slices.SortFunc(reported, func(a, b endpoint.ProviderSpecificProperty) int { return cmp.Compare(a.Value, b.Value) })
 	// The sort is stable, so of several properties with one name, that of the first claim is kept.
+	all = append(all, reported...)
 	slices.SortStableFunc(all, func(a, b endpoint.ProviderSpecificProperty) int { return cmp.Compare(a.Name, b.Name) })
 	all = slices.CompactFunc(all, func(a, b endpoint.ProviderSpecificProperty) bool { return a.Name == b.Name })
 	return withoutOverrides(all, rewritten)
 }
 
-// labeledRequest returns the request whose claim is in the record's label, or nil.
-func (p *publisher) labeledRequest(rc *rec) *request {
-	label := rc.labels[endpoint.ResourceLabelKey]
-	for i := range p.run.requests {
-		if refIs(&p.run.requests[i].claim.Ref, label) {
-			return &p.run.requests[i]
+// propertiesOf returns the properties that a claim has for a record. Those of a DNSEndpoint are only known by host, so they are only used
+// if it may be merged with another one, and has no other set identifier.
+func (p *publisher) propertiesOf(c *claim.Claim, rc *rec) (all endpoint.ProviderSpecific) {
+	ids := c.SetIDsOf(p.name)
+	if len(ids) != 1 {
+		return nil
+	}
+	if _, id := p.run.splitSetID(p.name, ids[0]); id != rc.id && len(p.run.requests) > 1 {
+		return nil
+	}
+	if c.Kind != "crd" {
+		return fromAnnotations(c.Annotations)
+	}
+	merged := slices.ContainsFunc(p.run.requests, func(other request) bool { return other.claim.Kind == c.Kind && other.claim != c })
+	for name, value := range c.HostProperties[p.name] {
+		if merged && rc.address() != c.OnlyBeside(p.name) {
+			all = append(all, endpoint.ProviderSpecificProperty{Name: name, Value: value})
 		}
 	}
-	return nil
+	return all
 }
 
-// fromAnnotations returns the properties that external-dns creates from an object's annotations for webhooks, sorted by name.
+// labeledRequest returns the index of the request whose claim is in the record's label, or -1.
+func (p *publisher) labeledRequest(rc *rec) int {
+	return slices.IndexFunc(p.run.requests, func(req request) bool { return refIs(&req.claim.Ref, rc.labels[endpoint.ResourceLabelKey]) })
+}
+
+// fromAnnotations returns the properties that external-dns creates from an object's annotations, sorted by name. Of two with one name, that
+// of the newer prefix comes first.
 func fromAnnotations(annotations map[string]string) endpoint.ProviderSpecific {
 	var out endpoint.ProviderSpecific
 	for _, prefix := range [...]string{newerPrefix, olderPrefix} {
-		var found endpoint.ProviderSpecific
 		for key, value := range annotations {
-			name, ok := strings.CutPrefix(key, prefix)
-			if !ok {
-				continue
-			}
-			switch attr, hook := strings.CutPrefix(name, "webhook-"); {
-			case hook:
-				found = append(found, endpoint.ProviderSpecificProperty{Name: "webhook/" + attr, Value: value})
-			case name == propAlias && value == "true", name == propRecordType:
-				found = append(found, endpoint.ProviderSpecificProperty{Name: name, Value: value})
+			if name, ok := strings.CutPrefix(key, prefix); ok {
+				for _, property := range propertyNames(key, name, value) {
+					out = append(out, endpoint.ProviderSpecificProperty{Name: property, Value: value})
+				}
 			}
 		}
-		out = append(out, found...) // those with the newer prefix come first
 	}
 	slices.SortStableFunc(out, func(a, b endpoint.ProviderSpecificProperty) int { return cmp.Compare(a.Name, b.Name) })
 	return out
+}
+
+// propertyNames returns the properties for an annotation. name is its key without the prefix.
+func propertyNames(key, name, value string) []string {
+	switch provider, attribute, found := strings.Cut(name, "-"); {
+	case name == propAlias && value == "true", name == propRecordType:
+		return []string{name}
+	case !found:
+	case provider == "cloudflare":
+		return []string{key, provider + "/" + attribute} // its provider reads the second one since v0.24
+	case provider == "webhook", provider == "aws", provider == "scw", provider == "coredns", name == "azure-tags":
+		return []string{provider + "/" + attribute}
+	}
+	return nil
 }
 
 // withoutOverrides removes the properties with overrides. For a rewritten record, it also removes alias, because that belongs to the
@@ -96,6 +129,8 @@ func withoutOverrides(props endpoint.ProviderSpecific, rewritten bool) endpoint.
 
 func isOverride(name string, rewritten bool) bool {
 	switch name {
+	case "": // external-dns sends one for each that it has removed from an object with several records
+		return true
 	case propTarget, propView, propTTL, propShare, propPrefer:
 		return true
 	case propAlias:

@@ -122,6 +122,9 @@ func (p *publisher) addresses(recs []rec) (err error) {
 			return p.holdAddresses(recs, recs[i].bad.Error())
 		}
 	}
+	if why := p.run.unreadableRival(recs); why != "" {
+		return p.holdAddresses(recs, why)
+	}
 	kind := ""
 	if eldest, others := p.run.oldestPublished(recs); len(others) > 0 {
 		kind, mixed, recs = eldest.claim.Kind, true, slices.Clone(recs)
@@ -169,7 +172,7 @@ func (p *publisher) keep(recs []rec) {
 			}
 			targets = p.oneTarget(targets)
 		}
-		p.emit(rc, rc.typ, targets, p.ttl(p.run.recordTTL(rc.ttl)))
+		p.emit(rc, rc.typ, targets, p.ttl(p.run.recordTTL(p.view.name, rc.ttl)))
 	}
 }
 
@@ -206,11 +209,9 @@ func (p *publisher) addConflict(text string) {
 func (p *publisher) emitAnswer(recs []rec, a *answer) {
 	var ttl endpoint.TTL
 	for i := range recs {
-		if t := recs[i].ttl; t > 0 && (ttl == 0 || t < ttl) {
-			ttl = t
-		}
+		ttl = lowerTTL(ttl, recs[i].ttl)
 	}
-	ttl = p.ttl(p.run.recordTTL(ttl))
+	ttl = p.ttl(p.run.recordTTL(p.view.name, ttl))
 	for _, typ := range [...]string{endpoint.RecordTypeA, endpoint.RecordTypeAAAA, endpoint.RecordTypeCNAME} {
 		targets := a.values(typ)
 		if len(targets) == 0 {
@@ -278,7 +279,7 @@ func (p *publisher) representative(kind string) *claim.Ref {
 	var lowest *claim.Ref
 	for i := range p.run.requests {
 		ref := &p.run.requests[i].claim.Ref
-		if ref.Name == "" || p.run.requests[i].refused || p.verdict.action != Hold && p.run.dropped(i) {
+		if req := &p.run.requests[i]; ref.Name == "" || req.refused || p.verdict.action != Hold && (p.run.dropped(i) || req.absent && !req.standsIn) {
 			continue
 		}
 		if ref.Kind == kind {

@@ -33,6 +33,9 @@ type rec struct {
 // address reports whether the record has an address or a CNAME. These records of a host are decided together.
 func (r *rec) address() bool { return rank(r.typ) < rankOther }
 
+// isIn reports whether a view can publish the record.
+func (r *rec) isIn(view string) bool { return r.view == allViews || r.view == view }
+
 const rankOther = 3
 
 func rank(typ string) int {
@@ -55,13 +58,19 @@ func (r *rec) compare(o *rec) int {
 // newRec converts an endpoint of the host. It shares the slice of targets if they are canonical.
 func (r *run) newRec(name string, ep *endpoint.Endpoint) rec {
 	out := rec{typ: ep.RecordType, id: ep.SetIdentifier, ttl: ep.RecordTTL, labels: ep.Labels, props: ep.ProviderSpecific, ep: ep}
-	if len(r.policy.views) > 1 && ep.SetIdentifier != "" {
-		if view, orig, ok := SplitSetID(r.policy.names, ep.SetIdentifier); ok && r.covers(r.policy.view(view), name) {
-			out.view, out.id = view, orig
-		}
-	}
+	out.view, out.id = r.splitSetID(name, ep.SetIdentifier)
 	out.targets, out.bad = canonicalTargets(ep.RecordType, ep.Targets)
 	return out
+}
+
+// splitSetID returns the only view in which a host is published with a set identifier, or allViews, and the rest of the identifier.
+func (r *run) splitSetID(host, id string) (view, own string) {
+	if len(r.policy.views) > 1 && id != "" {
+		if view, own, ok := SplitSetID(r.policy.names, id); ok && r.covers(r.policy.view(view), host) {
+			return view, own
+		}
+	}
+	return allViews, id
 }
 
 // merged returns one record for several endpoints. Their order does not matter.
@@ -72,9 +81,7 @@ func merged(recs []rec) rec {
 		rc := &recs[i]
 		out.targets = append(out.targets, rc.targets...)
 		out.props = append(out.props, rc.props...)
-		if out.ttl <= 0 || rc.ttl > 0 && rc.ttl < out.ttl {
-			out.ttl = rc.ttl
-		}
+		out.ttl = lowerTTL(out.ttl, rc.ttl)
 		for k, v := range rc.labels {
 			if have, ok := out.labels[k]; !ok || v < have {
 				out.labels[k] = v
@@ -94,11 +101,11 @@ func merged(recs []rec) rec {
 
 // gatherRecs sets r.recs to the records of one host.
 func (r *run) gatherRecs(group []entry) {
-	r.recs = r.recs[:0]
+	r.found = r.found[:0]
 	for _, e := range group {
-		r.recs = append(r.recs, r.newRec(e.name, e.ep))
+		r.found = append(r.found, r.newRec(e.name, e.ep))
 	}
-	r.recs = mergeRecs(r.recs)
+	r.recs = mergeRecs(append(r.recs[:0], r.found...))
 }
 
 // mergeRecs sorts records and merges those of one type, set identifier and view, in place.
@@ -128,7 +135,7 @@ func (r *run) recsOf(view string) []rec {
 	}
 	r.viewRecs = r.viewRecs[:0]
 	for _, rc := range r.recs {
-		if rc.view == allViews || rc.view == view {
+		if rc.isIn(view) {
 			rc.view = view
 			r.viewRecs = append(r.viewRecs, rc)
 		}

@@ -1,6 +1,7 @@
 package policy
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 
@@ -16,7 +17,7 @@ type request struct {
 	targets       []string // the claim's own targets; nil if they are unknown
 	annotated     bool     // targets were set by an annotation, and statusTargets are those of the object's status
 	statusTargets []string
-	unclaimed     []string     // targets of the host's records that no claim has
+	unclaimed     []string     // addresses in the host's records of its kind that no claim has
 	ttl           endpoint.TTL // of the claim's annotation; 0: none
 	labelOnly     bool         // the claim is only known from the label of an endpoint
 	// addressless means that the claim only requests records without addresses, such as MX.
@@ -24,7 +25,12 @@ type request struct {
 	// withoutAddress means that this claim has no address for the host, but another one has. It does not affect the address.
 	withoutAddress bool
 	// unreported means that external-dns would report the claim if it had an address for the host, and that rules may include such claims.
-	unreported    bool
+	unreported bool
+	// absent means that none of the addresses that external-dns reports is the claim's: it has none, or external-dns omits it.
+	absent        bool
+	labelled      bool // an endpoint has the claim in its label
+	lost          bool // it waits for an address, and the current view has published the name
+	standsIn      bool // it is absent, but has a record in the current view all the same; see run.withoutAddress
 	missing       missingInfo
 	missingReason string // why information is missing
 	texts         overrideTexts
@@ -51,8 +57,8 @@ func (req *request) byProperty() bool {
 	return req.labelOnly || req.claim.Kind == "crd"
 }
 
-// gatherRequests sets r.requests to the requests of all claims for the host, sorted, and returns the claims. missing is why the host must
-// be held instead: an object should be known, but is not.
+// gatherRequests sets r.requests to the requests of all claims that count for the host, sorted, and returns the claims. missing is why the
+// host must be held instead: an object should be known but is not, or external-dns has read another state of it.
 func (r *run) gatherRequests(host string, group []entry) (claims []*claim.Claim, missing string) {
 	r.requests, r.ignored, r.refused = r.requests[:0], nil, nil
 	if r.facts.Claims != nil {
@@ -61,41 +67,71 @@ func (r *run) gatherRequests(host string, group []entry) (claims []*claim.Claim,
 			r.requests = append(r.requests, knownRequest(c, host))
 		}
 	}
-	found := len(r.requests)
-	missing = r.followLabels(host, group)
-	if why := r.unreadablePublisher(host); why != "" {
-		r.requests = r.requests[:0]
-		return nil, why
+	unknown := r.followLabels(host, group)
+	if len(r.requests) == 0 && unknown != "" {
+		return nil, unknown + " does not exist, or has not been read yet"
 	}
-	if len(r.requests) == 0 {
-		if missing != "" {
-			return nil, missing + " does not exist, or has not been read yet"
-		}
+	if missing = cmp.Or(r.outdated(host), r.removeFiltered(host), r.unreadablePublisher(host)); missing != "" {
+		r.requests = r.requests[:0]
+		return claims, missing
+	}
+	switch {
+	case len(r.requests) == 0 && unknown != "":
+		return nil, unknown + " does not exist, or has not been read yet"
+	case len(r.requests) == 0 && len(group) > 0, r.hasAnonymousAddress():
 		r.requests = append(r.requests, anonymous(group))
 	}
-	if len(r.requests) > found {
+	if !slices.EqualFunc(r.requests, claims, func(req request, c *claim.Claim) bool { return req.claim == c }) {
 		slices.SortFunc(r.requests, func(a, b request) int { return a.claim.Compare(b.claim.Ref) })
 		claims = make([]*claim.Claim, len(r.requests))
 		for i := range r.requests {
 			claims[i] = r.requests[i].claim
 		}
 	}
+	r.attribute(host)
 	r.checkAccess(host)
 	r.markWithoutAddress(group)
-	unclaimed := r.unclaimedTargets()
 	for i := range r.requests {
-		c := r.requests[i].claim
-		r.requests[i].unreported = r.policy.filters != nil && c.LacksAddress(host) && canHaveAddress(host) && r.policy.FilteredBy(c, host) == ""
-		r.checkClass(&r.requests[i])
-		r.requests[i].unclaimed = unclaimed
-		r.readOverrides(&r.requests[i])
+		req := &r.requests[i]
+		req.unreported = r.policy.includesWithoutAddress && req.claim.LacksAddress(host) && canHaveAddress(host)
+		r.checkClass(req)
+		r.readOverrides(req)
+		r.limitToViewsOfSetIDs(req, host)
 	}
 	return claims, ""
+}
+
+// limitToViewsOfSetIDs keeps a request out of all other views if each of its set identifiers names a view.
+func (r *run) limitToViewsOfSetIDs(req *request, host string) {
+	if len(r.policy.views) == 1 || req.labelOnly || len(req.claim.Annotations)+len(req.claim.SetIDs) == 0 {
+		return
+	}
+	var views []string
+	for _, id := range req.claim.SetIDsOf(host) {
+		view, _ := r.splitSetID(host, id)
+		if view == allViews {
+			return
+		}
+		views = append(views, view)
+	}
+	if !req.absent && !slices.ContainsFunc(r.found, func(rc rec) bool { return req.hasSetID(&rc) }) && len(r.found) > 0 {
+		return // external-dns reads another prefix than that of the annotation
+	}
+	if views != nil && req.overrides.views != nil {
+		views = slices.DeleteFunc(views, func(view string) bool { return !slices.Contains(req.overrides.views, view) })
+	}
+	if views != nil {
+		req.overrides.views = views
+	}
 }
 
 // checkClass checks whether the class of an Ingress exists in the cluster.
 func (r *run) checkClass(req *request) {
 	class, known, inRules := req.claim.IngressClass, r.facts.IngressClasses, r.policy.classesInRules
+	if last := r.facts.LastDefaultClass; last != "" && class == "" && req.claim.HasDefaultClass && r.policy.knownClasses && req.missing == nothingMissing {
+		req.missing = classMissing
+		req.missingReason = "the default IngressClass " + strconv.Quote(last) + " was deleted: create it again, or give the Ingress a class"
+	}
 	if class == "" || slices.Contains(known, class) || slices.Contains(inRules, class) {
 		return
 	}
@@ -143,22 +179,6 @@ func (r *run) markWithoutAddress(group []entry) {
 	}
 }
 
-// unclaimedTargets returns the addresses in the host's records that no claim has in its status. external-dns can resolve the host names of
-// load balancers, or may have read a newer status. These addresses are published if the host is kept, so rules must consider them, too.
-func (r *run) unclaimedTargets() (targets []string) {
-	for i := range r.recs {
-		if !r.recs[i].address() {
-			continue
-		}
-		for _, t := range r.recs[i].targets {
-			if !slices.ContainsFunc(r.requests, func(req request) bool { return slices.Contains(req.targets, t) }) {
-				targets = append(targets, t)
-			}
-		}
-	}
-	return targets
-}
-
 // followLabels adds the requests of claims that are only known from the labels of endpoints, and the overrides in the properties of
 // endpoints. missing is an object that should be known but is not.
 func (r *run) followLabels(host string, group []entry) (missing string) {
@@ -192,7 +212,9 @@ func (r *run) followLabels(host string, group []entry) (missing string) {
 func anonymous(group []entry) request {
 	req := request{claim: &claim.Claim{}, labelOnly: true}
 	for _, e := range group {
-		req.texts.fromProperties(e.ep.ProviderSpecific)
+		if _, labelled := claim.ParseRef(e.ep.Labels[endpoint.ResourceLabelKey]); !labelled {
+			req.texts.fromProperties(e.ep.ProviderSpecific)
+		}
 	}
 	return req
 }

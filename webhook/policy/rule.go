@@ -52,9 +52,7 @@ func compile(c Config) *Policy {
 	p := &Policy{
 		targets: make(map[string]*answer, len(c.Targets)), overrides: c.Overrides.switches(),
 		exclusive: c.Names.Exclusive, knownClasses: c.Names.KnownClasses, grants: compileGrants(c.Names.Allow),
-	}
-	if c.IncludesWithoutAddress() {
-		p.filters = c.Filters.compile()
+		filters: c.Filters.compile(), includesWithoutAddress: c.IncludesWithoutAddress(),
 	}
 	for name, t := range c.Targets {
 		a, bad, err := parseAnswer(t.Static)

@@ -21,6 +21,7 @@ type run struct {
 	blocks  [][]endpoint.Endpoint // memory for the endpoints of the result
 	used    int                   // number of endpoints in blocks that are in use
 
+	found       []rec // one for each endpoint of the host
 	recs        []rec
 	viewRecs    []rec // the records of one view, if they differ from recs
 	requests    []request
@@ -69,10 +70,13 @@ func (r *run) host(name string, group []entry) error {
 	}
 	var claims []*claim.Claim
 	var missing string
-	gathered := false
+	gathered, covered := false, false
 	for i := range r.policy.views {
 		v := &r.policy.views[i]
 		if !r.covers(v, name) {
+			continue
+		}
+		if covered = true; r.isUnreadable(v, name) {
 			continue
 		}
 		if !gathered {
@@ -84,7 +88,7 @@ func (r *run) host(name string, group []entry) error {
 			return err
 		}
 	}
-	if !gathered && len(group) > 0 {
+	if !covered && len(group) > 0 {
 		r.out.Outside = append(r.out.Outside, Outside{name, group[0].ep.Labels[endpoint.ResourceLabelKey]})
 		for _, e := range group {
 			ep := r.newEndpoint(e.ep)
@@ -104,23 +108,29 @@ func (r *run) covers(v *view, name string) bool {
 	return v.covers(name)
 }
 
+// isUnreadable reports whether the view's zone for the canonical name cannot be read now.
+func (r *run) isUnreadable(v *view, name string) bool {
+	return r.facts.Unreadable != nil && r.facts.Unreadable(v.name, name)
+}
+
 // hostIn decides about one name in one view.
 func (r *run) hostIn(v *view, name string, claims []*claim.Claim, missing string) error {
 	recs := r.recsOf(v.name)
-	if len(recs) == 0 && !slices.ContainsFunc(r.requests, func(req request) bool { return req.unreported }) {
-		return nil
-	}
+	r.markLost(v, name)
+	requested := len(r.recs) > 0 || slices.ContainsFunc(r.requests, func(req request) bool { return req.unreported || req.lost })
 	var d verdict
 	switch {
+	case !requested:
+		return nil
 	case missing != "":
 		d = verdict{action: Hold, reason: missing}
 	case !canHaveAddress(name) && slices.ContainsFunc(recs, func(rc rec) bool { return isAddressType(rc.typ) }):
 		d = verdict{action: Hold, reason: strconv.Quote(name) + ": must be a host name, without scheme, port or path"}
 	default:
 		d = r.decide(v, name, recs)
-		recs = r.withUnreported(v, name, recs, &d)
+		recs = r.withoutAddress(v, name, recs, &d)
 	}
-	if len(recs) == 0 {
+	if len(recs) == 0 && d.action != Drop {
 		return nil
 	}
 	pub := publisher{run: r, view: v, name: name, verdict: d}
@@ -145,6 +155,9 @@ func (r *run) report(v *view, name string, claims []*claim.Claim, pub *publisher
 	case d.by.rule != nil:
 		out.Rule, out.Name = d.by.rule.index, d.by.rule.name
 	}
+	out.Unreported = slices.ContainsFunc(r.requests, func(req request) bool {
+		return !req.annotated && slices.ContainsFunc(req.targets, func(t string) bool { return !hasTarget(r.recs, t) })
+	})
 	if out.Action == Rewrite {
 		out.Target = d.by.answer.name
 	}

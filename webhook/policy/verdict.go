@@ -60,7 +60,9 @@ type verdict struct {
 // possible appends all possible outcomes of the request to out. There are several only if unavailable information makes a difference.
 func (v *view) possible(req *request, host string, recs []rec, out []outcome) []outcome {
 	start := len(out)
-	out = v.byRules(req, host, recs, out)
+	if out = v.byRules(req, host, recs, out); req.lost && !req.refused {
+		out = v.byFormerAddress(req, host, out, start)
+	}
 	published := slices.ContainsFunc(out[start:], func(o outcome) bool { return o.action != Drop })
 	if req.overrides.noView != "" && published {
 		out = append(out, outcome{action: Drop, rank: Override})
@@ -91,16 +93,22 @@ func (v *view) byRules(req *request, host string, recs []rec, out []outcome) []o
 			needsAddress = needsAddress || r.mayDropLater(req, host)
 			continue
 		}
-		add(outcome{
-			action: r.action, rank: i, rule: r, answer: r.answer, ttl: r.ttl, share: r.share, ready: r.ready,
-			evenWithoutAddress: r.evenWithoutAddress && !needsAddress, keepIPv6: r.keepIPv6,
-		})
-		if m == yes {
+		o := r.outcome()
+		o.evenWithoutAddress = o.evenWithoutAddress && !needsAddress
+		if add(o); m == yes {
 			return out
 		}
 	}
 	add(outcome{action: Keep, rank: len(v.rules)})
 	return out
+}
+
+// outcome returns the outcome for a request that the rule matches.
+func (r *rule) outcome() outcome {
+	return outcome{
+		action: r.action, rank: r.index, rule: r, answer: r.answer, ttl: r.ttl, share: r.share, ready: r.ready,
+		evenWithoutAddress: r.evenWithoutAddress, keepIPv6: r.keepIPv6,
+	}
 }
 
 // withOverrides applies the claim's overrides. They never publish what a rule drops.
@@ -124,7 +132,7 @@ func (v *view) withOverrides(req *request, o outcome) outcome {
 // Afterwards, r.outcomesOf(i) is the decision about request i.
 func (r *run) decide(v *view, host string, recs []rec) verdict {
 	for i := range r.requests {
-		r.requests[i].superseded = false
+		r.requests[i].superseded, r.requests[i].standsIn = false, false
 	}
 	r.evaluate(v, host, recs)
 	ready := r.readiness(v, host, recs)
@@ -228,7 +236,8 @@ func (r *run) undecidedReason(winner *outcome) (reason string) {
 			return o.action == Rewrite && o.outranks(winner) && !o.same(winner)
 		})
 		if matters || r.requests[i].overrides.noView != "" {
-			return refText(r.requests[i].claim) + ": " + cmp.Or(r.requests[i].uncertain, r.requests[i].missingReason, r.requests[i].overrides.noView)
+			req := &r.requests[i]
+			return refText(req.claim) + ": " + cmp.Or(req.uncertain, req.missingReason, req.overrides.noView, "it has no address now")
 		}
 	}
 	return ""
@@ -237,8 +246,8 @@ func (r *run) undecidedReason(winner *outcome) (reason string) {
 // requestedTTL returns the lowest TTL in the overrides of published claims; 0 if there is none.
 func (r *run) requestedTTL() (ttl endpoint.TTL) {
 	for i := range r.requests {
-		if w := r.requests[i].overrides.ttl; w > 0 && !r.dropped(i) && (ttl == 0 || w < ttl) {
-			ttl = w
+		if !r.dropped(i) {
+			ttl = lowerTTL(ttl, r.requests[i].overrides.ttl)
 		}
 	}
 	return ttl
@@ -254,24 +263,49 @@ func (r *run) requestedShare() *Share {
 	return nil
 }
 
-// recordTTL returns the lowest TTL in the annotations of published claims. Without annotations, it returns read, the TTL from external-dns.
-// For objects with the same addresses and different TTLs, external-dns uses any of them.
-func (r *run) recordTTL(read endpoint.TTL) (ttl endpoint.TTL) {
-	annotated := false
+// recordTTL returns the lowest TTL in the annotations of published claims. Without annotations, it returns read, the TTL from external-dns,
+// unless that can be the TTL of a dropped claim. For objects with the same addresses and different TTLs, external-dns uses any of them.
+func (r *run) recordTTL(view string, read endpoint.TTL) (ttl endpoint.TTL) {
+	annotated, anyDropped := false, false
 	for i := range r.requests {
-		if r.requests[i].refused {
+		own := r.requests[i].ttl
+		annotated, anyDropped = annotated || own > 0, anyDropped || r.dropped(i)
+		if !r.dropped(i) {
+			ttl = lowerTTL(ttl, own)
+		}
+	}
+	if ttl > 0 || !annotated && !anyDropped {
+		return cmp.Or(ttl, read)
+	}
+	for _, rc := range r.found {
+		if !rc.address() || !rc.isIn(view) || r.hasDroppedTTL(&rc) {
 			continue
 		}
-		own := r.requests[i].ttl
-		annotated = annotated || own > 0
-		if own > 0 && !r.dropped(i) && (ttl == 0 || own < ttl) {
-			ttl = own
+		for i := range r.requests {
+			if req := &r.requests[i]; !r.dropped(i) && (req.byProperty() || !annotated) && req.appearsIn(rc) {
+				ttl = lowerTTL(ttl, rc.ttl)
+			}
 		}
 	}
-	if !annotated {
-		return read
-	}
 	return ttl
+}
+
+// hasDroppedTTL reports whether a record has the label and the TTL of a dropped claim.
+func (r *run) hasDroppedTTL(rc *rec) bool {
+	for i := range r.requests {
+		if r.dropped(i) && r.requests[i].ttl == rc.ttl && refIs(&r.requests[i].claim.Ref, rc.labels[endpoint.ResourceLabelKey]) {
+			return true
+		}
+	}
+	return false
+}
+
+// lowerTTL returns the lower of two TTLs, ignoring those that are not set.
+func lowerTTL(a, b endpoint.TTL) endpoint.TTL {
+	if a <= 0 || b > 0 && b < a {
+		return max(b, 0)
+	}
+	return a
 }
 
 // disagreement describes the decision about each request.

@@ -1,7 +1,6 @@
 package policy
 
 import (
-	"cmp"
 	"slices"
 
 	"sigs.k8s.io/external-dns/endpoint"
@@ -22,30 +21,71 @@ func (r *run) included(i int) bool {
 	return r.requests[i].unreported && len(outcomes) == 1 && outcomes[0].evenWithoutAddress
 }
 
-// withUnreported returns the records with one more for each object that external-dns does not report, because it has no address. Such a
+// markLost sets request.lost for a view.
+func (r *run) markLost(v *view, host string) {
+	for i := range r.requests {
+		req := &r.requests[i]
+		req.lost = req.absent && r.facts.Published != nil && req.claim.Awaits(host) &&
+			slices.ContainsFunc(r.facts.Published(v.name, host), func(e *endpoint.Endpoint) bool { return e != nil && isAddressType(e.RecordType) })
+	}
+}
+
+// byFormerAddress replaces out[start:], the outcomes for a request without an address, by those that it can have had with its lost address.
+// The name is published, so no rule has dropped it by that address. If several outcomes remain, evenWithoutAddress decides.
+func (v *view) byFormerAddress(req *request, host string, out []outcome, start int) []outcome {
+	var former []outcome
+	for i := range v.rules {
+		r := &v.rules[i]
+		m := r.matchObject(req, host)
+		if m == yes && len(r.cidrs) == 0 {
+			break
+		}
+		if m != no && len(r.cidrs) > 0 {
+			former = append(former, v.withOverrides(req, r.outcome()))
+		}
+	}
+	certain := len(out) == start+1
+	if former = slices.DeleteFunc(former, func(o outcome) bool { return o.action == Drop }); len(former) == 0 {
+		return out
+	}
+	switch {
+	case certain && out[start].evenWithoutAddress:
+		return out
+	case certain && out[start].action == Drop:
+		out = out[:start]
+	}
+	for _, o := range former {
+		if !slices.ContainsFunc(out[start:], func(b outcome) bool { return b.same(&o) }) {
+			out = append(out, o)
+		}
+	}
+	return out
+}
+
+// withoutAddress returns the records with one more for each object that external-dns does not report, because it has no address. Such a
 // record has no targets. So it is only added if it is rewritten, or if the decision says what happens to the existing records.
-func (r *run) withUnreported(v *view, host string, recs []rec, d *verdict) []rec {
+func (r *run) withoutAddress(v *view, host string, recs []rec, d *verdict) []rec {
 	added := false
 	for i := range r.requests {
 		req := &r.requests[i]
-		var needed bool
-		switch {
-		case !req.unreported:
-		case d.action == Rewrite:
-			needed = r.included(i)
-		case d.action == Hold:
-			needed = len(r.outcomesOf(i)) != 1 || r.included(i)
+		certain := len(r.outcomesOf(i)) == 1
+		rewritten := r.included(i) || req.lost && certain && r.outcomesOf(i)[0].action == Rewrite
+		switch d.action {
+		case Rewrite:
+			req.standsIn = rewritten
+		case Hold:
+			req.standsIn = rewritten || !certain && (req.unreported || req.lost) && req.missingReason+req.uncertain+req.overrides.noView != ""
 		default:
-			needed = d.action == Drop
+			req.standsIn = (req.unreported || req.lost) && d.action == Drop
 		}
-		if !needed {
+		if !req.standsIn {
 			continue
 		}
 		own := r.unreportedRec(req.claim, host)
 		if own.view != "" && own.view != v.name || slices.ContainsFunc(recs, func(rc rec) bool { return rc.address() && rc.id == own.id }) {
 			continue
 		}
-		if recs, added = append(slices.Clip(recs), own), true; d.action == Rewrite {
+		if recs, added = append(slices.Clip(recs), own), true; d.action == Rewrite && r.included(i) {
 			d.note = refText(req.claim) + " has no address, so externalDNSFilters applies instead of external-dns's own filters"
 		}
 	}
@@ -57,10 +97,9 @@ func (r *run) withUnreported(v *view, host string, recs []rec, d *verdict) []rec
 
 // unreportedRec returns the record that external-dns would report for a claim, without targets.
 func (r *run) unreportedRec(c *claim.Claim, host string) rec {
-	const annotation = "set-identifier"
 	out := r.newRec(host, &endpoint.Endpoint{
 		RecordType:    endpoint.RecordTypeA,
-		SetIdentifier: cmp.Or(c.Annotations[newerPrefix+annotation], c.Annotations[olderPrefix+annotation]),
+		SetIdentifier: c.SetIDsOf(host)[0],
 		Labels:        endpoint.Labels{endpoint.ResourceLabelKey: c.Ref.String()}, ProviderSpecific: fromAnnotations(c.Annotations),
 	})
 	out.bad = errNoTargets
@@ -69,17 +108,12 @@ func (r *run) unreportedRec(c *claim.Claim, host string) rec {
 
 // mayDropLater reports whether the rule drops by address, and may do so when the object of the request gets its address.
 func (r *rule) mayDropLater(req *request, host string) bool {
-	if r.action != Drop || len(r.cidrs) == 0 || !req.unreported || !req.claim.Pending {
-		return false
-	}
-	anyAddress := *r
-	anyAddress.cidrs = nil
-	return anyAddress.match(req, host, nil) != no
+	return r.action == Drop && len(r.cidrs) > 0 && req.unreported && req.claim.Pending && r.matchObject(req, host) != no
 }
 
 // unreadableKinds returns run.unreadable.
 func (p *Policy) unreadableKinds(facts claim.Facts) map[string]string {
-	if p.filters == nil || facts == nil {
+	if !p.includesWithoutAddress || facts == nil {
 		return nil
 	}
 	reasons := map[string]string{}

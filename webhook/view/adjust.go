@@ -1,6 +1,7 @@
 package view
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,6 +14,7 @@ import (
 	"golang.org/x/sync/errgroup"
 	"sigs.k8s.io/external-dns/endpoint"
 
+	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/internal/insync"
 	"github.com/spokedns/spokedns/webhook/internal/work"
@@ -79,10 +81,9 @@ func (p *Provider) adjust(ctx context.Context, in *request, respond func([]*endp
 	}
 	outdated := p.noteInSync(in.all(), claims, time.Now())
 	p.addresses.noteSynchronization(claims)
-	found, withoutAddress := foundObjectsOf(in.all()), p.hostsWithoutAddress(claims)
+	found, withoutAddress := foundObjectsOf(in.all()), p.hostsWithoutAddress(claims, snapshot)
 	names := in.len + len(withoutAddress)
 	facts := p.facts(claims, snapshot)
-	facts.Pending = p.addLostAddresses(in, claims, snapshot)
 	a := &adjusting{
 		Provider: p, snapshot: snapshot, round: p.decisionLog.newRound(names), requested: make([]recordKey, 0, names),
 		policies: p.lastSharePolicies(snapshot),
@@ -102,9 +103,10 @@ func (p *Provider) adjust(ctx context.Context, in *request, respond func([]*endp
 	}
 	if ctx.Err() == nil { // otherwise external-dns does not get the response
 		p.progress.noteAdjust(claims, names, outdated, time.Now())
-		stable := len(kept) == 0 && !slices.ContainsFunc(a.special, dependsOnMoreThanObjects)
-		// Predictable reads all objects, and external-dns does not have to wait for that.
-		p.settled.Store(new(sync.OnceValue(func() bool { return stable && insync.Predictable(claims) })))
+		p.viewsChanged.Store(false)
+		stable := !p.config.OtherSources && len(kept) == 0 && !slices.ContainsFunc(a.special, dependsOnMoreThanObjects)
+		// Both functions read all objects, and external-dns does not have to wait for that.
+		p.settled.Store(new(sync.OnceValue(func() bool { return stable && insync.Predictable(claims) && p.allDecided(claims) })))
 	}
 	return nil
 }
@@ -149,15 +151,7 @@ func (a *adjusting) noteDecisions(result policy.Result) {
 		}
 	}
 	a.addSharePolicies(a.policies, a.special[first:], a.snapshot)
-	for _, o := range result.Outside {
-		inUnavailableZone := slices.ContainsFunc(a.views.All, func(v *zones.View) bool {
-			zone, _ := a.snapshot.Zoning.ZoneOf(v, o.Host)
-			return zone != ""
-		})
-		if !inUnavailableZone {
-			a.outside = append(a.outside, o)
-		}
-	}
+	a.outside = append(a.outside, result.Outside...)
 }
 
 // isSpecial returns false for a name that this cluster alone publishes, with its own or with static addresses, and without any remark.
@@ -213,15 +207,27 @@ func (a *adjusting) conclude(ctx context.Context) []Notice {
 func (p *Provider) facts(claims claim.Facts, snapshot *zones.Snapshot) policy.Facts {
 	facts := policy.Facts{
 		Claims: claims, Site: p.config.Site, Addresses: p.config.Addresses, Check: p.config.Check, Ready: p.config.Ready,
-		Published: snapshot.Published, NamespaceLabels: p.config.NamespaceLabels,
+		Published: p.keepable(snapshot), NamespaceLabels: p.config.NamespaceLabels,
 		Covers: func(view, name string) bool {
-			_, inside := snapshot.Zoning.ZoneOf(p.views.ByName[view], name)
-			return inside
+			zone, _ := snapshot.Zoning.ZoneOf(p.views.ByName[view], name)
+			return zone != ""
 		},
 		Object: func(view, name, typ string) (string, bool) {
 			labels := snapshot.LabelsOf(view, name, typ)
 			return labels[endpoint.ResourceLabelKey], labels != nil
 		},
+	}
+	if len(snapshot.Zoning.Places) < len(snapshot.Zoning.Of) {
+		facts.Unreadable = func(view, name string) bool {
+			_, inUse := snapshot.Zoning.ZoneOf(p.views.ByName[view], name)
+			return !inUse
+		}
+	}
+	if p.config.LastDefaultClass != nil {
+		facts.LastDefaultClass = p.config.LastDefaultClass()
+	}
+	if p.config.Interrupted != nil {
+		facts.Interrupted = p.config.Interrupted()
 	}
 	if p.config.ReadyUnknown != nil {
 		facts.ReadyUnknown = p.config.ReadyUnknown()
@@ -230,6 +236,21 @@ func (p *Provider) facts(claims claim.Facts, snapshot *zones.Snapshot) policy.Fa
 		facts.IngressClasses = p.config.IngressClasses()
 	}
 	return facts
+}
+
+// keepable returns a function that returns the existing records of a name that may be added to the response to an Adjust. If external-dns
+// has received an older listing, these are only records with an ownership record: it would create any other one, and become its owner.
+func (p *Provider) keepable(snapshot *zones.Snapshot) func(view, name string) []*endpoint.Endpoint {
+	if snapshot.Told.Load() || !p.config.Registry.Written() {
+		return snapshot.Published
+	}
+	return func(view, name string) []*endpoint.Endpoint {
+		return slices.DeleteFunc(snapshot.Published(view, name), func(e *endpoint.Endpoint) bool {
+			v, setID, _ := p.views.ViewOf(e.SetIdentifier)
+			mayBeEncrypted := snapshot.Has(v, p.config.Registry.TextName(name, e.RecordType), endpoint.RecordTypeTXT)
+			return e.Labels == nil && !mayBeEncrypted && snapshot.OwnershipRecord(v, backend.Key{Name: name, Type: e.RecordType, SetID: setID}) == nil
+		})
+	}
 }
 
 // refusalsOf returns the claims that are not allowed to use their names, once for each name, even if several views have it.
@@ -258,7 +279,7 @@ func (p *Provider) claims(ctx context.Context, in *request) (claim.Facts, error)
 	if len(refs) == 0 {
 		return facts, nil
 	}
-	if err := index.Resolve(ctx, refs); err != nil {
+	if err := cmp.Or(index.Resolve(ctx, refs), index.Synced()); err != nil {
 		return nil, fmt.Errorf("look up claims: %w", err)
 	}
 	return index.Snapshot(), nil

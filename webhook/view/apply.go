@@ -54,6 +54,9 @@ func (p *Provider) apply(ctx context.Context, parts iter.Seq2[*plan.Changes, err
 	if len(entries) == 0 || err != nil {
 		return err == nil, err
 	}
+	if p.viewsChanged.Load() {
+		return false, errViewsChanged
+	}
 	p.ownershipMismatches.forgetRequested(entries)
 	p.owned.noteOwners(ctx, p.log, entries)
 	if names := p.siteTargets.Load(); p.config.Moves != nil && names != nil {
@@ -69,25 +72,27 @@ func (p *Provider) apply(ctx context.Context, parts iter.Seq2[*plan.Changes, err
 		}
 		entries = p.withoutMade(entries, snapshot)
 	}
-	return true, p.carryOut(ctx, entries, snapshot) // err is ignored: the last snapshot is sufficient to compare with
+	return true, p.carryOut(ctx, entries, snapshot, true) // err is ignored: the last snapshot is sufficient to compare with
 }
 
-// carryOut makes the changes that are allowed, and returns an error that names the others.
-func (p *Provider) carryOut(ctx context.Context, entries []*entry, snapshot *zones.Snapshot) error {
-	var out outcome
+// carryOut makes the changes that are allowed, and returns an error that names the others. all reports whether they are all that
+// external-dns requests, so that earlier failures of other names are over.
+func (p *Provider) carryOut(ctx context.Context, entries []*entry, snapshot *zones.Snapshot, all bool) error {
+	out := outcome{all: all}
 	jobs, checkOwnership := p.jobsOf(entries, &out), checkOwnershipRecords(entries, snapshot)
+	hasOwnership := unitsWith(entries, func(x *entry) bool { return x.registry })
+	keepForbidden(jobs, backend.Conflict, &out, p.checkOrigin)
+	keepForbidden(jobs, backend.Conflict, &out, func(*job) check { return checkOwnership })
+	keepForbidden(jobs, backend.Conflict, &out, func(*job) check { return func(x *entry) error { return x.notOwned } })
+	keepForbidden(jobs, backend.Rejected, &out, func(j *job) check { return p.checkDeletions(ctx, j, hasOwnership, snapshot, time.Now()) })
 	for _, j := range jobs {
-		j.keepForbidden(backend.Conflict, p.checkOrigin(j), &out)
-		j.keepForbidden(backend.Conflict, checkOwnership, &out)
-		j.keepForbidden(backend.Conflict, func(x *entry) error { return x.notOwned }, &out)
-		j.keepForbidden(backend.Rejected, p.checkDeletions(ctx, j, snapshot, time.Now()), &out)
 		j.useExistingOwnership(snapshot)
 	}
 	if p.config.DryRun {
 		p.dryRun(ctx, jobs)
 	} else {
 		done := p.zones.Writing()
-		p.run(ctx, jobs, snapshot, &out)
+		p.runInOrder(ctx, jobs, snapshot, &out)
 		done()
 		if p.config.Registry.Blind() {
 			p.noteAttempts(entries, &out, snapshot)
@@ -247,7 +252,7 @@ func (p *Provider) report(ctx context.Context, entries []*entry, out *outcome) e
 		p.owned.noteChanges(entries, out)
 		p.repeats.note(ctx, p.log, p.config.Metrics, entries, out)
 	}
-	p.decisionLog.logFailures(ctx, p.log, out)
+	p.decisionLog.logFailures(ctx, p.log, entries, out)
 	for x, miss := range out.entries {
 		p.config.Metrics.changed(x.view, x.zone, x.op(), miss.result, 1)
 	}

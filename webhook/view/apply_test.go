@@ -372,3 +372,20 @@ func TestOddChanges(t *testing.T) {
 	r.apply(t, plan.Changes{Delete: eps{a("www.example.org", "192.0.2.1", "192.0.2.2"), nil}, Create: eps{a("www.example.org", "192.0.2.3")}})
 	check(t, "a delete and a create of one key", lines(r.records(t)), "www.example.org A 5m0s 192.0.2.3")
 }
+
+// The handler turns a panic into an error. Later requests must not wait for a mutex that is still locked.
+func TestAPanicWhileDeletionsAreReviewedLeavesNothingLocked(t *testing.T) {
+	s := one()
+	s.change = func(c *view.Config) {
+		c.MinDeletes, c.Warn = 1, func(context.Context, string, string) { panic("in the review") }
+	}
+	r := start(t, s)
+	all := eps{a("a.example.org", "10.0.0.1"), a("b.example.org", "10.0.0.1")}
+	r.apply(t, plan.Changes{Create: all})
+	if backend.Caught(func() { _ = r.Apply(t.Context(), &plan.Changes{Delete: all}) }) == nil {
+		t.Fatal("the deletion was not blocked, so there was no panic")
+	}
+	if got := len(r.adjust(t, all...)); got != len(all) {
+		t.Errorf("the next Adjust returns %d records, want %d", got, len(all))
+	}
+}

@@ -236,24 +236,20 @@ var errCompanion = errors.New("not changed, because another change of the same n
 // refuseUnits refuses all entries of a unit if one of them is refused: external-dns could never change a record without an ownership
 // record.
 func (in *intake) refuseUnits() {
-	type unit struct {
-		view *zones.View
-		name string
-	}
-	var bad map[unit]error
+	var bad map[unitKey]error
 	for _, x := range in.entries {
 		if x.refused != nil {
 			if bad == nil {
-				bad = map[unit]error{}
+				bad = map[unitKey]error{}
 			}
-			bad[unit{x.view, x.unit}] = fmt.Errorf("%w, %s: %w", errCompanion, x.key, x.refused)
+			bad[x.unitKey()] = fmt.Errorf("%w, %s: %w", errCompanion, x.key, x.refused)
 		}
 	}
 	if bad == nil {
 		return
 	}
 	for _, x := range in.entries {
-		if err := bad[unit{x.view, x.unit}]; err != nil && x.refused == nil {
+		if err := bad[x.unitKey()]; err != nil && x.refused == nil {
 			x.refused = err
 		}
 	}

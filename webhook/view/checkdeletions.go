@@ -14,9 +14,11 @@ import (
 
 // checkDeletions returns a function that returns an error for the deletions of a job that reviewDeletions does not allow now. external-dns
 // rarely requests such deletions, because the response to its Adjust has these records.
-func (p *Provider) checkDeletions(ctx context.Context, j *job, snapshot *zones.Snapshot, now time.Time) func(*entry) error {
+func (p *Provider) checkDeletions(
+	ctx context.Context, j *job, hasOwnership func() map[unitKey]bool, snapshot *zones.Snapshot, now time.Time,
+) check {
 	key := func(x *entry) recordKey { return keyInGroup(j.view, x.key) }
-	candidates, hasOwnership := map[recordKey]*deletionCandidate{}, j.unitsWith(func(x *entry) bool { return x.registry })
+	candidates := map[recordKey]*deletionCandidate{}
 	for _, x := range j.entries {
 		if x.new != nil || x.old == nil || x.registry {
 			continue
@@ -43,15 +45,15 @@ func (p *Provider) checkDeletions(ctx context.Context, j *job, snapshot *zones.S
 		}
 	}
 	p.owned.mu.Lock()
+	defer p.owned.mu.Unlock() // before the returned function is called
 	p.reviewDeletions(ctx, slices.Collect(maps.Values(candidates)), inApply, snapshot, now)
-	p.owned.mu.Unlock()
 	reported := false
 	return func(x *entry) error {
 		candidate := candidates[key(x)]
 		switch {
 		case candidate == nil || x.registry || !candidate.isKept(now):
 			return nil
-		case candidate.blockedShare == 0 && now.Before(candidate.deleteAt) && hasOwnership()[x.unit]:
+		case candidate.blockedShare == 0 && now.Before(candidate.deleteAt) && hasOwnership()[x.unitKey()]:
 			return errPostponed // the ownership record is also kept, so external-dns requests the deletion again
 		case candidate.blockedShare == 0 || now.Before(candidate.deleteAt):
 			return errors.New(candidate.explanation(now))

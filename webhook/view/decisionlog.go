@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"hash/maphash"
 	"log/slog"
+	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -268,10 +269,16 @@ func joinReasons(reasons, another string) string {
 }
 
 // logFailures logs failed changes, at level debug those that failed in the same way in the last call.
-func (l *decisionLog) logFailures(ctx context.Context, log *slog.Logger, out *outcome) {
+func (l *decisionLog) logFailures(ctx context.Context, log *slog.Logger, entries []*entry, out *outcome) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.failedChanges = make(map[uint64]string, len(out.entries))
+	earlier := l.failedChanges
+	if l.failedChanges = make(map[uint64]string, len(out.entries)); !out.all && len(earlier) > 0 {
+		maps.Copy(l.failedChanges, earlier)
+		for _, x := range entries {
+			delete(l.failedChanges, l.hostHash(x.view.Name, x.unit))
+		}
+	}
 	for x, miss := range out.entries {
 		if x.view != nil {
 			key := l.hostHash(x.view.Name, x.unit)
@@ -297,7 +304,10 @@ func (l *decisionLog) logFailures(ctx context.Context, log *slog.Logger, out *ou
 	if changed > maxLogLines {
 		log.WarnContext(ctx, "more changes failed than are shown", "failed", changed, "shown", maxLogLines)
 	}
-	l.loggedFailures, l.applied, l.failureNote = current, true, ""
+	if out.all || len(l.failedChanges) == 0 {
+		l.loggedFailures, l.failureNote = current, ""
+	}
+	l.applied = l.applied || out.all || len(failures) > 0
 	if len(failures) > 0 && !backend.IsOutage(failures[0].err) { // package zones reports outages
 		f := failures[0]
 		l.failureNote = fmt.Sprintf("%d changes failed in the last synchronization, such as to %s %s in view %s: %v",

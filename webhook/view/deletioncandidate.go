@@ -56,7 +56,9 @@ const (
 
 // findCause returns why external-dns does not request the record, the same as a message, and the object that still requests it, if there is
 // one. facts are nil if the webhook does not watch objects.
-func (d *deletionCandidate) findCause(facts claim.Facts, rules *policy.Policy) (why cause, message string, requestedBy claim.Ref) {
+func (d *deletionCandidate) findCause(
+	facts claim.Facts, rules *policy.Policy, objects policy.Parts,
+) (why cause, message string, requestedBy claim.Ref) {
 	switch {
 	case d.excluded:
 		return excludedByRule, "it is not to be published in this view any more", requestedBy
@@ -87,15 +89,24 @@ func (d *deletionCandidate) findCause(facts claim.Facts, rules *policy.Policy) (
 		claims = append(slices.Clip(claims), object)
 	}
 	for _, c := range claims {
+		own := !known || c.Ref == publishedFor
+		exclusion := objects.Excludes(d.view, c, d.name)
 		switch {
+		case exclusion == policy.ExcludedByRule && known && own && d.hasTargetOf(c):
+			return excludedByRule, "it is not to be published in this view any more", claim.Ref{}
+		case exclusion == policy.ExcludedByRule, exclusion == policy.ExcludedByFilter && !own:
+		case exclusion == policy.ExcludedByNames && known && c.Namespace != publishedFor.Namespace:
+		case d.isCompleteIn(c) && exclusion == policy.NotExcluded && claim.WasIncomplete(facts, c.Ref):
+			why, requestedBy = objectIncomplete, c.Ref
+			message = fmt.Sprintf("%s requests the name and has just got its address, but external-dns does not report it yet", c.Ref)
 		case d.isCompleteIn(c):
-			if known && c.Ref != publishedFor {
+			if !own {
 				continue // only the external-dns that reads this other object can request the name for it
 			}
 			return filteredOut, fmt.Sprintf("%s requests the name, but external-dns does not report the object. Probable cause: %s",
 				c.Ref, cmp.Or(d.filterFlag, "one of its filters")), c.Ref
 		case d.typ != "" || c.OnlyBeside(d.name):
-		case c.LacksAddress(d.name) && rules.FilteredBy(c, d.name) != "":
+		case exclusion == policy.ExcludedByFilter && c.Names(d.name):
 			if why != objectIncomplete {
 				why, requestedBy = filteredOut, c.Ref
 				message = fmt.Sprintf("%s requests the name and has no address, but %s excludes it", c.Ref, rules.FilteredBy(c, d.name))
@@ -127,6 +138,13 @@ func adviceWithoutAddress(c *claim.Claim) string {
 	return "Check its status"
 }
 
+// hasTargetOf reports whether the record has an address of an object.
+func (d *deletionCandidate) hasTargetOf(c *claim.Claim) bool {
+	return slices.ContainsFunc(d.rrsets, func(r *backend.RRset) bool {
+		return slices.ContainsFunc(r.Values, func(value string) bool { return slices.Contains(c.TargetsOf(d.name), value) })
+	})
+}
+
 // isCompleteIn reports whether an object requests the record and has its values.
 func (d *deletionCandidate) isCompleteIn(c *claim.Claim) bool {
 	if d.typ == "" {
@@ -137,9 +155,6 @@ func (d *deletionCandidate) isCompleteIn(c *claim.Claim) bool {
 
 // filteredRetention is how long a record is kept whose object external-dns does not report.
 const filteredRetention = 5 * time.Minute
-
-// firstAddressRetention is the time in which external-dns notices the first address of an object whose name is already published.
-const firstAddressRetention = 30 * time.Second
 
 // retention returns how long a record is kept after external-dns has stopped requesting it. If expires is false, it is kept until the cause
 // changes.
@@ -152,11 +167,8 @@ func (c *Config) retention(why cause) (wait time.Duration, expires bool) {
 	case objectIncomplete:
 		return max(c.DeleteAfter, c.KeepAddresses), true
 	case filteredOut:
-		switch {
-		case c.MaxDeleteShare < 1 && c.DeleteAfter > 0:
+		if c.MaxDeleteShare < 1 && c.DeleteAfter > 0 {
 			return filteredRetention, true
-		case c.Policy.IncludesWithoutAddress() && !c.emptiesZones():
-			return firstAddressRetention, true
 		}
 		return 0, true
 	case objectUnreadable:

@@ -69,17 +69,26 @@ type Moved struct {
 // siteTargets are the names to which a rule gave a site's address in the last Adjust, each with its target.
 type siteTargets map[hostKey]string
 
+// siteOf returns the target of a decision. A name that is held keeps its last one, so that it does not keep a dead address.
+func (t siteTargets) siteOf(d *policy.Decision) string {
+	if d.Site == "" && d.Action == policy.Hold && d.Detail != nil && d.Detail.Reason != "" {
+		return t[hostKey{d.View, d.Host}]
+	}
+	return d.Site
+}
+
 // siteNames returns the names with a site's address, or last if they are the same. Its strings are copies, because decisions share the
 // memory of a request.
 func siteNames(decisions []policy.Decision, last siteTargets) siteTargets {
 	n, same := 0, 0
 	for i := range decisions {
 		d := &decisions[i]
-		if d.Site == "" {
+		site := last.siteOf(d)
+		if site == "" {
 			continue
 		}
 		n++
-		if last[hostKey{d.View, d.Host}] == d.Site {
+		if last[hostKey{d.View, d.Host}] == site {
 			same++
 		}
 	}
@@ -88,8 +97,8 @@ func siteNames(decisions []policy.Decision, last siteTargets) siteTargets {
 	}
 	names := make(siteTargets, n)
 	for i := range decisions {
-		if d := &decisions[i]; d.Site != "" {
-			names[hostKey{d.View, strings.Clone(d.Host)}] = d.Site
+		if d := &decisions[i]; last.siteOf(d) != "" {
+			names[hostKey{d.View, strings.Clone(d.Host)}] = last.siteOf(d)
 		}
 	}
 	return names
@@ -155,7 +164,7 @@ func (p *Provider) failOver(ctx context.Context, allow func() bool) (Moved, erro
 		moved.Put = true
 		return moved, nil
 	}
-	err := p.carryOut(ctx, entries, snapshot)
+	err := p.carryOut(ctx, entries, snapshot, false)
 	if p.config.DryRun {
 		moved.Records = 0
 	}

@@ -114,7 +114,7 @@ func (p *Provider) refuse(
 	if errors.Is(err, errReserved) {
 		return r
 	}
-	for _, existing := range snapshot.Published(v.Name, key.Name) {
+	for _, existing := range p.keepable(snapshot)(v.Name, key.Name) {
 		inPlace := replaces(existing.RecordType, key.Type) || typeGroup(existing.RecordType) == "" && typeGroup(key.Type) == "" &&
 			!requested()[recordKey{view: v.Name, name: key.Name, typ: existing.RecordType}]
 		if inPlace && !zones.IsOwnershipText(existing) && existing.SetIdentifier == p.views.SetID(v, key.SetID) {

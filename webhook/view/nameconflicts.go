@@ -58,6 +58,9 @@ func (p *Provider) nameConflict(v *zones.View, r *backend.RRset, snapshot *zones
 		requested()[recordKey{view: v.Name, name: r.Name, typ: endpoint.RecordTypeCNAME}] {
 		return errBesideAlias
 	}
+	if err := p.blockedReplacement(v, r, snapshot, requested); err != nil {
+		return err
+	}
 	separate := p.config.Registry.Apart()
 	if !separate && r.Type != endpoint.RecordTypeCNAME && r.Type != endpoint.RecordTypeTXT {
 		return nil
@@ -68,6 +71,38 @@ func (p *Provider) nameConflict(v *zones.View, r *backend.RRset, snapshot *zones
 		}
 		if separate || !snapshot.Has(v, r.Name, r.Type) && hasRecord() {
 			return fmt.Errorf("the name is reserved for the ownership record of %s %s; choose another name", name, typ)
+		}
+	}
+	return nil
+}
+
+// blockedReplacement returns an error if r would replace an address or CNAME of another type, but external-dns would only delete that: it
+// creates no CNAME beside other records, and nothing beside an address that it does not own.
+func (p *Provider) blockedReplacement(v *zones.View, r *backend.RRset, snapshot *zones.Snapshot, requested func() map[recordKey]bool) error {
+	if typeGroup(r.Type) != "" || snapshot.Has(v, r.Name, r.Type) {
+		return nil
+	}
+	var replaced, foreign *backend.RRset
+	for _, existing := range snapshot.RRsets(v, r.Name) {
+		switch isAddress := typeGroup(existing.Type) == ""; {
+		case existing.SetID != r.SetID || zones.OwnerOf(existing) != "":
+		case p.config.Registry.Written() && snapshot.OwnershipRecord(v, existing.Key) == nil:
+			if isAddress || r.Type == endpoint.RecordTypeCNAME {
+				foreign = existing
+			}
+		case isAddress:
+			replaced = existing
+		}
+	}
+	if replaced == nil {
+		return nil
+	}
+	if foreign != nil {
+		return fmt.Errorf("the name has a record of type %s that external-dns does not own, so it cannot create this one beside it", foreign.Type)
+	}
+	for _, typ := range v.Backend.Limits().Types {
+		if r.Type == endpoint.RecordTypeCNAME && typeGroup(typ) != "" && requested()[recordKey{view: v.Name, name: r.Name, typ: typ}] {
+			return fmt.Errorf("a CNAME cannot have other records at its name (RFC 1034 §3.6.2), and an object requests one of type %s", typ)
 		}
 	}
 	return nil

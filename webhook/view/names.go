@@ -337,7 +337,7 @@ func (k *knowledge) stateOfUnrequested(v *zones.View, host string) (s State, why
 	if len(k.decisions) == 0 && k.config.emptiesZones() {
 		candidate.filterFlag = emptyLabelFilter
 	}
-	cause, why, object := candidate.findCause(k.facts, k.config.Policy)
+	cause, why, object := candidate.findCause(k.facts, k.config.Policy, k.config.Policy.InParts(policy.Facts{}))
 	switch {
 	case len(existing) == 0 && cause == filteredOut && k.lacksAddress(object, host):
 		return Dropped, why

@@ -26,6 +26,8 @@ func (f *failure) viewName() string {
 
 // outcome collects the failures of an Apply.
 type outcome struct {
+	all bool // the changes are all that external-dns requests, not those of a failover
+
 	mu       sync.Mutex
 	failures []*failure
 	entries  map[*entry]failedChange // the changes that were not made

@@ -2,10 +2,8 @@ package view
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"hash/maphash"
-	"slices"
 	"sync"
 
 	"github.com/spokedns/spokedns/webhook/backend"
@@ -125,6 +123,13 @@ func (o *owned) originOf(v *zones.View, k backend.Key, object string) origin {
 	return *o.states.get(keyInGroup(v, k)).origin(k.Type)
 }
 
+// isForeign reports whether a record that exists now was created by another program, for example after external-dns had deleted its own.
+func (o *owned) isForeign(v *zones.View, k backend.Key) bool {
+	o.mu.RLock()
+	defer o.mu.RUnlock()
+	return *o.states.get(keyInGroup(v, k)).origin(k.Type) == originOther
+}
+
 // isOwned reports whether external-dns's registry treats a record as its own. owner is the owner ID in the ownership record.
 func (o *owned) isOwned(registry ownership.Registry, v *zones.View, r *backend.RRset, owner string) bool {
 	switch {
@@ -138,8 +143,8 @@ func (o *owned) isOwned(registry ownership.Registry, v *zones.View, r *backend.R
 
 // checkOrigin returns a function that returns an error for the deletion of a record that another external-dns created. Records without an
 // ownership record are not checked.
-func (p *Provider) checkOrigin(j *job) func(*entry) error {
-	replaced := j.unitsWith(func(x *entry) bool { return x.new != nil }) // for example with an A record instead of a CNAME
+func (p *Provider) checkOrigin(j *job) check {
+	replaced := unitsWith(j.entries, func(x *entry) bool { return x.new != nil }) // for example with an A record instead of a CNAME
 	return func(x *entry) error {
 		if x.new != nil || x.registry || x.owner == "" || x.takenOver {
 			return nil
@@ -147,25 +152,11 @@ func (p *Provider) checkOrigin(j *job) func(*entry) error {
 		p.owned.mu.RLock()
 		created := p.owned.originOf(x.view, x.key, x.object)
 		p.owned.mu.RUnlock()
-		if created == originManual && replaced()[x.unit] {
+		if created == originManual && replaced()[x.unitKey()] {
 			return nil
 		}
 		return created.deletionError(x.owner, x.object, p.config.Registry.Elsewhere(x.object))
 	}
-}
-
-// unitsWith returns a function that returns the units with a matching entry. They are only computed if it is called, which must happen
-// before entries are removed.
-func (j *job) unitsWith(matches func(*entry) bool) func() map[string]bool {
-	return sync.OnceValue(func() map[string]bool {
-		units := map[string]bool{}
-		for _, x := range j.entries {
-			if matches(x) {
-				units[x.unit] = true
-			}
-		}
-		return units
-	})
 }
 
 // deletionError returns why a record with that origin must not be deleted, or nil. elsewhere reports whether its object is outside the
@@ -183,36 +174,4 @@ func (o origin) deletionError(owner, object string, elsewhere bool) error {
 	return fmt.Errorf("not deleted: another external-dns instance with the same owner ID %q created the record for %s. "+
 		"Give each instance its own --txt-owner-id. If there is only one instance, %s",
 		owner, cmp.Or(object, "an object that its ownership record does not name"), remedy)
-}
-
-// errPostponed is returned for a deletion that is not made yet. The response to external-dns reports success, and external-dns requests the
-// deletion again in its next synchronization.
-var errPostponed = errors.New("postponed")
-
-// keepForbidden removes the changes from a job for which check returns an error, and all that belong to them: those of the ownership
-// record, and of a record of another type that would replace the kept one.
-func (j *job) keepForbidden(kind backend.Kind, check func(*entry) error, out *outcome) {
-	type set struct{ unit, setID string }
-	reasons := map[set]error{}
-	fail := func(x *entry, err error) {
-		if x.kept = errors.Is(err, errPostponed); !x.kept {
-			out.fail(x, kind, err)
-		}
-	}
-	for _, x := range j.entries {
-		if err := check(x); err != nil {
-			fail(x, err)
-			reasons[set{x.unit, x.key.SetID}] = fmt.Errorf("%w: %w", errCompanion, err)
-		}
-	}
-	j.entries = slices.DeleteFunc(j.entries, func(x *entry) bool {
-		err := reasons[set{x.unit, x.key.SetID}]
-		if err == nil || x.op() == "update" {
-			return false
-		}
-		if !out.failed(x) {
-			fail(x, err)
-		}
-		return true
-	})
 }

@@ -87,7 +87,7 @@ func TestRelatedChangesAreKeptBack(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			j := jobOf(c.changes...)
-			j.keepForbidden(backend.Conflict, deletes(c.others), &outcome{})
+			keepForbidden([]*job{j}, backend.Conflict, &outcome{}, func(*job) check { return deletes(c.others) })
 			var made []string
 			for _, x := range j.entries {
 				made = append(made, map[string]string{"create": "+", "delete": "-", "update": "~"}[x.op()]+x.key.String())
@@ -116,7 +116,7 @@ func TestOnlyForbiddenDeletionsAreKeptBack(t *testing.T) {
 		}
 		j, out := jobOf(lines...), &outcome{}
 		all := slices.Clone(j.entries)
-		j.keepForbidden(backend.Conflict, deletes(others...), out)
+		keepForbidden([]*job{j}, backend.Conflict, out, func(*job) check { return deletes(others...) })
 		for i, x := range all {
 			made := slices.Contains(j.entries, x)
 			switch {

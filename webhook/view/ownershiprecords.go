@@ -39,7 +39,7 @@ func (j *job) useExistingOwnership(snapshot *zones.Snapshot) {
 
 // checkOwnershipRecords returns a function that returns an error for new records with an existing ownership record of another owner:
 // external-dns would not replace that, and could never change the new records again.
-func checkOwnershipRecords(entries []*entry, snapshot *zones.Snapshot) func(*entry) error {
+func checkOwnershipRecords(entries []*entry, snapshot *zones.Snapshot) check {
 	written, creates := map[rrsetKey]bool{}, slices.ContainsFunc(entries, func(x *entry) bool { return x.old == nil })
 	for _, x := range entries {
 		if creates && x.registry && x.new != nil && x.old != nil {

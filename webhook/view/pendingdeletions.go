@@ -35,6 +35,7 @@ type pendingDeletion struct {
 	requestHints
 	owner         string    // the owner ID in the ownership record
 	object        string    // for which the record was published, from the ownership record; "": unknown
+	types         []string  // of the RRsets; others of the same typeGroup can belong to another program
 	since         time.Time // when the cause was first found
 	deleteAt      time.Time // when the delay ends; zero: the record is kept until the cause changes
 	reason        string    // the cause, for users
@@ -142,6 +143,7 @@ func (p *Provider) reviewDeletions(
 	if p.config.Claims != nil {
 		facts = p.config.Claims.Snapshot()
 	}
+	rules := p.config.Policy.InParts(p.facts(facts, snapshot))
 	byZone, zoning, stored := map[zones.ViewZone][]*deletionCandidate{}, p.zones.Zoning(), p.owned
 	stored.sawDeletion = stored.sawDeletion || !all && len(candidates) > 0
 	for _, d := range candidates {
@@ -152,7 +154,10 @@ func (p *Provider) reviewDeletions(
 			d.excluded = d.excluded || !known && stored.requests(d.recordKey)
 		}
 		r := pendingDeletion{since: now, requestHints: d.requestHints, object: d.object, owner: d.owner}
-		r.cause, r.reason, r.requestedBy = d.findCause(facts, p.config.Policy)
+		for _, set := range d.rrsets {
+			r.types = append(r.types, set.Type)
+		}
+		r.cause, r.reason, r.requestedBy = d.findCause(facts, p.config.Policy, rules)
 		if known && before.cause == r.cause {
 			r.since, r.blockedShare, r.logged = before.since, before.blockedShare, before.logged
 		}

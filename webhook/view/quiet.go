@@ -8,6 +8,7 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/internal/insync"
+	"github.com/spokedns/spokedns/webhook/internal/zones"
 	"github.com/spokedns/spokedns/webhook/policy"
 )
 
@@ -29,7 +30,26 @@ func (p *Provider) Settled() bool {
 
 // dependsOnMoreThanObjects reports whether a decision can change while all objects and zones stay the same.
 func dependsOnMoreThanObjects(d policy.Decision) bool {
-	return d.Action == policy.Hold || d.Site != "" || d.Share != nil || d.Behind != nil
+	return d.Action == policy.Hold || d.Site != "" || d.Share != nil || d.Behind != nil || d.Unreported
+}
+
+// allDecided reports whether the last Adjust has decided about every host name in the zones for which external-dns should report records.
+// Otherwise external-dns may be behind, and nothing shows when it has caught up.
+func (p *Provider) allDecided(facts claim.Facts) bool {
+	decisions, zoning := p.decisionLog.currentReasons().decisions, p.zones.Zoning()
+	for c := range claim.All(facts) {
+		for _, host := range c.Hosts {
+			undecided := func(v *zones.View) bool {
+				_, inUse := zoning.ZoneOf(v, host)
+				_, decided := decisions[p.decisionLog.hostHash(v.Name, host)]
+				return inUse && !decided
+			}
+			if len(c.TargetsOf(host))+len(c.Others[host]) > 0 && slices.ContainsFunc(p.views.All, undecided) && p.config.Policy.FilteredBy(c, host) == "" {
+				return false
+			}
+		}
+	}
+	return true
 }
 
 // noteInSync stores whether external-dns has requested everything that the objects request. outdated are the host names whose last change

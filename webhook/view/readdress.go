@@ -127,7 +127,7 @@ func (p *Provider) Readdress(ctx context.Context) (int, error) {
 	if len(entries) == 0 || err != nil {
 		return 0, err
 	}
-	return len(entries), p.carryOut(ctx, entries, snapshot)
+	return len(entries), p.carryOut(ctx, entries, snapshot, false)
 }
 
 // canReaddress reports whether the configuration allows Readdress, and all objects have been read.

@@ -35,7 +35,7 @@ func (s *Switch) Replace(p *Provider) (idle <-chan struct{}) {
 	old := s.current
 	s.current = &activeProvider{provider: p, idle: make(chan struct{})}
 	if old != nil {
-		p.owned, p.history, p.watches = old.provider.owned, old.provider.history, old.provider.watches
+		p.succeed(old.provider)
 	} else {
 		old = &activeProvider{idle: make(chan struct{})}
 	}

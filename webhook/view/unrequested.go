@@ -146,7 +146,8 @@ func (p *Provider) ownCandidates(content *zones.Content, rrsets []*backend.RRset
 	byKey := map[recordKey]*deletionCandidate{}
 	for _, r := range rrsets {
 		key := keyInGroup(content.View, r.Key)
-		before, known := p.owned.pending[key]
+		before := p.owned.pending[key]
+		known := slices.Contains(before.types, r.Type)
 		if !known && p.config.Registry.Takes() && p.owned.states.get(key).adjust != p.owned.adjusts-1 {
 			continue // without ownership records, external-dns owns what it has requested; it may not manage the type of others
 		}

@@ -3,8 +3,8 @@
 //
 // When external-dns no longer requests a record, Adjust returns it all the same until it may be deleted, so that external-dns keeps it:
 //
-//   - addLostAddresses, while its object has lost its address.
-//   - [policy.Policy.Adjust], while another object requests the name, the name is held, or its namespace is not allowed to change it.
+//   - [policy.Policy.Adjust], while another object requests the name, the name is held, its namespace is not allowed to change it, or it
+//     is rewritten and its object has lost its address.
 //   - refuse, while the view cannot store its replacement.
 //   - recordsToKeep, for as long as the cause requires (findCause, retention), and if too many records would be deleted (limitDeletions).
 //
@@ -61,6 +61,9 @@ type Claims interface {
 // Config configures a Provider.
 type Config struct {
 	Views []View // at least one; names are unique
+	// Places identify the DNS services of the views, by the views' names. If one changes in a reload, what is known about the records of
+	// that view is discarded.
+	Places map[string]string
 	// Found returns the zones of each view that are not in the configuration, or why they are unknown. nil: there are none. All calls but
 	// Filter use it.
 	Found  func() (map[string][]zonesource.Zone, error)
@@ -68,8 +71,14 @@ type Config struct {
 	Claims Claims // nil: no rule needs objects
 	// IngressClasses returns the IngressClasses of the cluster; nil: they are unknown.
 	IngressClasses func() []string
+	// LastDefaultClass returns policy.Facts.LastDefaultClass; nil: there is none.
+	LastDefaultClass func() string
 	// Changes returns the latest changes of the claims; nil: they are unknown.
 	Changes func() claim.Changes
+	// Interrupted returns policy.Facts.Interrupted; nil: the claims are always current.
+	Interrupted func() string
+	// OtherSources means that external-dns may read objects that Claims does not have, so that the Provider is never Settled.
+	OtherSources bool
 	// NamespaceLabels is a field of policy.Facts.
 	NamespaceLabels func(namespace string) (labels map[string]string, known bool)
 	// Refused, if set, is called in every Adjust with the claims that are not allowed to use their names.
@@ -131,6 +140,8 @@ type Provider struct {
 	ownershipMismatches ownershipMismatches
 	history             *history.History
 	inSyncVersion       atomic.Pointer[uint64]      // the version of the claims that is completely published; nil: none
+	replaced            atomic.Bool                 // another Provider has succeeded this one
+	viewsChanged        atomic.Bool                 // the set identifiers in the last response to an Adjust have another meaning now
 	settled             atomic.Pointer[func() bool] // see Settled; nil: it is false
 	survey              work.Fresh[[][]listed]      // the states of all names
 	// unpublished are the host names that external-dns requests and that are not published, if the webhook does not watch objects.
@@ -175,7 +186,12 @@ func New(c Config) (*Provider, error) {
 	}
 	p.zones = zones.New(zones.Config{
 		Views: p.views, Found: c.Found, Registry: c.Registry, Log: c.Log, Metrics: c.Metrics.zones,
-		Seen: func(s *zones.Snapshot) { p.owned.noteExisting(s) },
+		Seen: func(s *zones.Snapshot) {
+			if !p.replaced.Load() { // in the next configuration, a view's name can stand for other zones
+				p.owned.noteExisting(s)
+			}
+		},
+		Foreign: func(v *zones.View, k backend.Key) bool { return p.owned.isForeign(v, k) },
 	})
 	return p, nil
 }

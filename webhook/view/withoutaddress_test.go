@@ -172,44 +172,6 @@ func (l *externalDNS) publishes(t *testing.T, when string, objects []object, wan
 
 const wwwAtHub, wwwInside = "www.example.org A 5m0s 203.0.113.10 (public)", "www.example.org A 5m0s 10.0.0.1 (inside)"
 
-func TestInternalNameStaysInternalWithoutAddress(t *testing.T) {
-	t.Run("dropped by its address", func(t *testing.T) {
-		synctest.Test(t, func(t *testing.T) {
-			l := hubForAll(t, policy.Names{}, nil, policy.Rule{Match: policy.Match{TargetCIDRs: []string{"10.0.0.0/24"}}, Action: policy.Drop})
-			www := ingressFor("", "www.example.org")
-			l.publishes(t, "new", []object{www.awaitingAddress()})
-			l.publishes(t, "with an address", []object{www}, wwwInside)
-			l.publishes(t, "status cleared", []object{www.awaitingAddress()}, wwwInside)
-		})
-	})
-	t.Run("limited by its set identifier", func(t *testing.T) {
-		synctest.Test(t, func(t *testing.T) {
-			l, www := hubForAll(t, policy.Names{}, nil), ingressFor("", "www.example.org")
-			www.claim.Annotations = map[string]string{"external-dns.kubernetes.io/set-identifier": "inside"}
-			www.endpoints[0].SetIdentifier = "inside"
-			l.publishes(t, "new", []object{www.awaitingAddress()})
-			l.publishes(t, "with an address", []object{www}, wwwInside)
-			l.publishes(t, "status cleared", []object{www.awaitingAddress()}, wwwInside)
-		})
-	})
-}
-
-func TestNameIsKeptWhileExternalDNSNoticesTheFirstAddress(t *testing.T) {
-	for name, change := range map[string]func(*view.Config){
-		"defaults": nil, "deleteAfter: 0s": func(c *view.Config) { c.DeleteAfter = 0 },
-		"maxDeleteShare: 1": func(c *view.Config) { c.MaxDeleteShare = 1 },
-	} {
-		t.Run(name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
-				l, www := hubForAll(t, policy.Names{}, change), ingressFor("", "www.example.org")
-				l.publishes(t, "new", []object{www.awaitingAddress()}, wwwAtHub)
-				l.publishes(t, "only the webhook has seen the address", []object{{claim: www.claim}}, wwwAtHub)
-				l.publishes(t, "both have seen it", []object{www}, wwwInside, wwwAtHub)
-			})
-		})
-	}
-}
-
 func TestNoOtherTeamGetsTheNameOfAnUnreadableObject(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		other := ingressFor("", "www.example.org")
@@ -229,4 +191,27 @@ func TestNoOtherTeamGetsTheNameOfAnUnreadableObject(t *testing.T) {
 		l.index.Watch("ingressroute", true, "")
 		l.publishes(t, "readable again", []object{route, other}, wwwAtHub)
 	})
+}
+
+// Objects of two namespaces have the same host and load balancer. The view drops one of them, and the other one loses its address. Its
+// record is kept for as long as without the dropped object, unless it was published for that one.
+func TestLostAddressIsKeptBesideADroppedObjectWithTheSame(t *testing.T) {
+	ingress := func(namespace string) object {
+		return (&instance{namespace: namespace}).ingress("front", "www.example.org", "10.0.0.1")
+	}
+	for first, want := range map[string]time.Duration{"prod": keepAddresses, "canary": 0} {
+		synctest.Test(t, func(t *testing.T) {
+			l, _ := patient(t, nil)
+			l.have([]object{ingress(first)})
+			l.settle(t)
+			s := one()
+			s.views[0].Rules = []policy.Rule{{Match: policy.Match{Namespaces: []string{"canary"}}, Action: policy.Drop}}
+			s.change = func(c *view.Config) { c.DeleteAfter, c.KeepAddresses = deleteAfter, keepAddresses }
+			l.configure(t, s)
+			l.have([]object{ingress("canary"), ingress("prod").withoutAddress()})
+			if got := l.publishedFor(t, "www.example.org"); got < want || got > want+time.Minute {
+				t.Errorf("published for %s: the record is kept for %v, want %v", first, got, want)
+			}
+		})
+	}
 }

@@ -25,7 +25,7 @@ type dnsEndpointSpec struct {
 // host that only has other types is also in Beside.
 func readDNSEndpoint(r *reader, m *meta, spec *dnsEndpointSpec, _ *ignoredPart) object {
 	c := r.base("crd", m)
-	perHost, hasTarget := map[string][]string{}, map[string]bool{}
+	perHost, hasTarget, setIDs := map[string][]string{}, map[string]bool{}, map[string][]string{}
 	for _, e := range spec.Endpoints {
 		if e == nil {
 			continue
@@ -48,8 +48,9 @@ func readDNSEndpoint(r *reader, m *meta, spec *dnsEndpointSpec, _ *ignoredPart) 
 			c.Others[h] = others
 		}
 		perHost[h] = merge(perHost[h], published)
+		setIDs[h] = merge(setIDs[h], []string{e.SetID})
 		if e.SetID != "" && !slices.Contains(c.SetIDs, e.SetID) {
-			c.SetIDs = append(c.SetIDs, e.SetID)
+			c.SetIDs, c.HostSetIDs = append(c.SetIDs, e.SetID), setIDs
 		}
 		for _, p := range e.Properties {
 			if strings.HasPrefix(p.Name, "webhook/") {

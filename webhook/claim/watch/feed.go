@@ -71,6 +71,7 @@ func (f *feed) failed(err error, brief bool) {
 		f.apiHealth.success(f.id())
 	}
 	if brief && state != Absent { // an API server that has just started has not loaded the RBAC rules yet, and rejects all requests
+		f.store.interrupt(f.resource, err)
 		f.log.Debug("watch interrupted", "resource", f.id(), "error", err)
 		return
 	}
@@ -89,6 +90,7 @@ func reasonOf(state State, err error) string {
 }
 
 func (f *feed) report(state State, reason string) {
+	defer f.store.interrupt(f.resource, nil)
 	if !f.store.report(f.resource, state, reason) {
 		return
 	}

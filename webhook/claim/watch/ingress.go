@@ -97,13 +97,20 @@ func (i *ingress) claim(s *store) *claim.Claim {
 		return i.base
 	}
 	c := *i.base
-	c.HasDefaultClass = len(c.WithoutAddress) > 0
+	c.HasDefaultClass = true
 	if why := s.unknown(ingressClasses); why != "" {
 		c.Unknown = "default ingress class: " + why
 		return &c
 	}
 	c.IngressClass = defaultClass(s.objects[ingressClasses])
 	return &c
+}
+
+// noteDefaultClass updates lastDefaultClass after an IngressClass was added or changed.
+func (s *store) noteDefaultClass(changed string) {
+	if current := defaultClass(s.objects[ingressClasses]); current != "" || changed == s.lastDefaultClass {
+		s.lastDefaultClass = current
+	}
 }
 
 // ingressStatus returns the addresses in the status of an Ingress.
@@ -129,6 +136,13 @@ func (w *Watcher) IngressClasses() (names []string) {
 	}
 	slices.Sort(names)
 	return names
+}
+
+// LastDefaultClass returns the default IngressClass, even if it was deleted since, or "" if there has been none.
+func (w *Watcher) LastDefaultClass() string {
+	w.store.mu.Lock()
+	defer w.store.mu.Unlock()
+	return w.store.lastDefaultClass
 }
 
 // ingressClass is an IngressClass. Only its role as the default class matters.

@@ -23,22 +23,36 @@ type Keep struct {
 	Services bool
 	// WithoutAddress enables Claim.WithoutAddress and Claim.HostGateways.
 	WithoutAddress bool
+	// Gateway selects the Gateways that external-dns reads; nil: all. A host that one of them serves has no addresses of others. It also
+	// enables Claim.HostGateways for hosts with an address.
+	Gateway func(claim.Gateway) bool
+	// Filtered returns why external-dns does not report a host of a claim, or ""; nil: it has no filters. It enables
+	// Claim.ServiceType and claim.Deselected.
+	Filtered func(c *claim.Claim, host string) string
+	// Prefixes are those of external-dns's own two annotation prefixes that it reads; nil: this is unknown. With Config.AnnotationPrefix,
+	// it has no effect.
+	Prefixes []string
 }
 
 // reader converts API objects to what the store keeps of them.
 type reader struct {
 	keep     Keep
 	prefixes []string // the possible prefixes of external-dns's annotations, each ending in "/"
+	custom   bool     // the only prefix replaces both of external-dns's own, also for overrides
 }
 
 // ownPrefix is the prefix of external-dns's annotations in claims, whatever prefix they have in the objects.
 const ownPrefix = "external-dns.kubernetes.io/"
 
+// olderPrefix is the prefix of external-dns's annotations before v0.22.
+const olderPrefix = "external-dns.alpha.kubernetes.io/"
+
 func newReader(keep Keep, prefix string) *reader {
 	if prefix != "" {
-		return &reader{keep, []string{prefix}}
+		return &reader{keep, []string{prefix}, true}
 	}
-	return &reader{keep, []string{ownPrefix, "external-dns.alpha.kubernetes.io/"}}
+	unread := func(prefix string) bool { return len(keep.Prefixes) > 0 && !slices.Contains(keep.Prefixes, prefix) }
+	return &reader{keep, slices.DeleteFunc([]string{ownPrefix, olderPrefix}, unread), false}
 }
 
 // meta contains the metadata that this package needs.
@@ -65,7 +79,7 @@ func (r *reader) base(kind string, m *meta) *claim.Claim {
 // annotations returns the annotations to keep.
 func (r *reader) annotations(m *meta) map[string]string {
 	kept := filter(m.Annotations, r.keepsAnnotation)
-	if len(r.prefixes) > 1 {
+	if !r.custom {
 		return kept
 	}
 	for k, v := range m.Annotations {
@@ -81,6 +95,9 @@ func (r *reader) keepsAnnotation(k string) bool {
 		if strings.HasPrefix(k, prefix) {
 			return true
 		}
+	}
+	if !r.custom && (strings.HasPrefix(k, ownPrefix+"webhook-") || strings.HasPrefix(k, olderPrefix+"webhook-")) {
+		return true // an object that an override keeps out of a view must not appear there
 	}
 	return strings.HasPrefix(k, "hub-dns-operator.io/") || strings.HasPrefix(k, "bindy.firestoned.io/") || k == ingressClassAnnotation ||
 		r.keep.Annotation != nil && r.keep.Annotation(k)
@@ -109,13 +126,17 @@ func (r *reader) annotation(m *meta, name string) (string, bool) {
 	return "", false
 }
 
-// hostnames returns the hosts in a comma-separated annotation. It combines all prefixes, because it is unknown which one external-dns
-// reads.
+// hostnames returns the hosts in a comma-separated annotation. If it is unknown which prefix external-dns reads, it combines all, so that
+// no name lacks its claim, unless the webhook itself publishes names for objects without an address.
 func (r *reader) hostnames(m *meta, name string) []string {
 	var all []string
 	for _, prefix := range r.prefixes {
-		if list, ok := m.Annotations[prefix+name]; ok {
-			all = append(all, splitList(list)...)
+		list, found := m.Annotations[prefix+name]
+		if !found {
+			continue
+		}
+		if all = append(all, splitList(list)...); len(r.keep.Prefixes) > 0 || r.keep.WithoutAddress {
+			break
 		}
 	}
 	return all

@@ -200,12 +200,22 @@ func (w *Watcher) feed(id string) *feed {
 	return nil
 }
 
+// rediscover looks for new CRDs, and waits a moment until their objects are listed: a decision needs all objects with a host name.
 func (w *Watcher) rediscover(ctx context.Context) {
 	w.mu.Lock()
 	fresh := time.Since(w.discovered) < notFoundTTL
-	w.mu.Unlock()
 	if !fresh {
-		w.discover(ctx)
+		w.discovered = time.Now()
+	}
+	w.mu.Unlock()
+	if fresh {
+		return
+	}
+	w.discover(ctx)
+	ctx, cancel := context.WithTimeout(ctx, notFoundTTL)
+	defer cancel()
+	for w.Synced() != nil && ctx.Err() == nil {
+		listwatch.Wait(ctx, notFoundTTL/100)
 	}
 }
 

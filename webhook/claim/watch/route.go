@@ -2,8 +2,10 @@ package watch
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"strings"
+	"unicode"
 
 	"github.com/spokedns/spokedns/webhook/claim"
 )
@@ -147,6 +149,7 @@ func (r *reader) routeHosts(m *meta, defined []string) []string {
 func (r *route) claim(s *store) *claim.Claim {
 	c := *r.base
 	perHost, classes := map[string][]string{}, map[string][]string{}
+	selects, selected := r.reader.keep.Gateway, map[string][]string{}
 	for _, p := range r.parents {
 		a, why := s.attach(p)
 		if why != "" {
@@ -163,7 +166,10 @@ func (r *route) claim(s *store) *claim.Claim {
 		}
 		for _, host := range r.servedHosts(s, p, a) {
 			perHost[host], classes[host] = merge(perHost[host], a.targets), merge(classes[host], []string{a.class})
-			if r.reader.keep.WithoutAddress && len(a.targets) == 0 {
+			if selects != nil && selects(a.gateway) {
+				selected[host] = merge(selected[host], a.targets)
+			}
+			if selects != nil || r.reader.keep.WithoutAddress && len(a.targets) == 0 {
 				if c.HostGateways == nil {
 					c.HostGateways = map[string][]claim.Gateway{}
 				}
@@ -171,6 +177,7 @@ func (r *route) claim(s *store) *claim.Claim {
 			}
 		}
 	}
+	maps.Copy(perHost, selected)
 	slices.Sort(c.GatewayClasses)
 	setTargets(&c, perHost)
 	c.Pending, c.Unserved = anyWithoutTargets(perHost), r.unserved(&c)
@@ -209,7 +216,7 @@ func (r *route) servedHosts(s *store, p parent, a *attachment) (hosts []string) 
 			continue
 		}
 		for _, wanted := range r.hosts {
-			if shared, ok := overlap(l.hostname, wanted); ok {
+			if shared, ok := overlap(l.hostname, wanted); ok && isComparable(wanted, l.hostname) {
 				hosts = append(hosts, shared)
 			}
 		}
@@ -223,6 +230,16 @@ func (r *route) allowed(s *store, l *listener, namespace string) bool {
 		(len(l.kinds) == 0 || slices.Contains(l.kinds, r.base.Kind)) &&
 		(l.from == "All" || l.from == "Same" && namespace == r.base.Namespace ||
 			l.from == "Selector" && s.selected(l.selector, r.base.Namespace))
+}
+
+// isComparable reports whether external-dns compares a Route's host, which an annotation can contain in any form, with that of a listener.
+// It ignores names that the Gateway API does not allow, and one with a trailing dot only matches listeners without a host.
+func isComparable(wanted, listener string) bool {
+	name, absolute := strings.CutSuffix(strings.TrimPrefix(wanted, "*."), ".")
+	isOther := func(c rune) bool {
+		return c > unicode.MaxASCII || !unicode.IsLetter(c) && !unicode.IsDigit(c) && c != '-' && c != '.'
+	}
+	return (!absolute || listener == "") && !strings.ContainsFunc(name, isOther)
 }
 
 // overlap returns the more specific of two host names if one covers the other. "" covers all names.

@@ -1,6 +1,8 @@
 package watch
 
 import (
+	"cmp"
+
 	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/spokedns/spokedns/webhook/claim"
@@ -64,6 +66,9 @@ func readService(r *reader, m *meta, spec *serviceSpec, status *loadBalancer) ob
 			perHost[h] = merge(perHost[h], internal)
 		}
 		if len(perHost) > 0 {
+			if r.keep.Filtered != nil {
+				c.ServiceType = intern(cmp.Or(spec.Type, "ClusterIP"))
+			}
 			setTargets(c, perHost)
 			r.setWithoutAddress(c)
 		}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"net/http"
 	"slices"
 	"strings"
@@ -93,4 +94,24 @@ func (s *store) synced() error {
 		}
 	}
 	return errors.Join(errs...)
+}
+
+// interrupt stores why the watch of a resource has ended while its objects still count as known. err is nil when that is over.
+func (s *store) interrupt(r *resource, err error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.interrupted[r.id()] = err; err == nil {
+		delete(s.interrupted, r.id())
+	}
+}
+
+// Interrupted returns why the latest changes of objects may be missing although Synced returns nil, or "".
+func (w *Watcher) Interrupted() string {
+	w.store.mu.Lock()
+	defer w.store.mu.Unlock()
+	if len(w.store.interrupted) == 0 {
+		return ""
+	}
+	id := slices.Min(slices.Collect(maps.Keys(w.store.interrupted)))
+	return fmt.Sprintf("the watch of %s is interrupted: %v", id, w.store.interrupted[id])
 }

@@ -28,10 +28,13 @@ type store struct {
 	events atomic.Uint64 // see Watcher.Events
 
 	mu               sync.Mutex
-	objects          map[string]map[key]object // by resource id; without standalone objects
-	state            map[string]Status         // by resource id
-	activeLookups    map[lookup]int            // the number of unfinished lookups of each object
-	confirmedMissing map[lookup]bool           // objects that do not exist, such as Gateways to which Routes refer
+	objects          map[string]map[key]object         // by resource id; without standalone objects
+	state            map[string]Status                 // by resource id
+	activeLookups    map[lookup]int                    // the number of unfinished lookups of each object
+	confirmedMissing map[lookup]bool                   // objects that do not exist, such as Gateways to which Routes refer
+	interrupted      map[string]error                  // why the watch of a resource has ended, by its id, until it is open again
+	filtered         func(*claim.Claim, string) string // Keep.Filtered
+	lastDefaultClass string                            // the default IngressClass, also after it was deleted
 }
 
 // lookup identifies an object to request from the API server.
@@ -44,7 +47,7 @@ func newStore(all []*resource) *store {
 	s := &store{
 		index: claim.NewIndex(), byID: map[string]*resource{}, objects: map[string]map[key]object{},
 		state: map[string]Status{}, activeLookups: map[lookup]int{},
-		confirmedMissing: map[lookup]bool{},
+		confirmedMissing: map[lookup]bool{}, interrupted: map[string]error{},
 	}
 	for _, r := range all {
 		s.byID[r.id()] = r
@@ -145,6 +148,9 @@ func (s *store) set(r *resource, k key, o object) bool {
 	} else if stored {
 		delete(s.objects[r.id()], k)
 	}
+	if r.id() == ingressClasses {
+		s.noteDefaultClass(k.name)
+	}
 	var oldClaim *claim.Claim
 	if r.kind != "" {
 		oldClaim = s.index.Get(r.ref(k))
@@ -174,6 +180,10 @@ func (s *store) derive(r *resource, o object) *claim.Claim {
 		return nil
 	}
 	if old := s.index.Get(c.Ref); old == nil || !equal(old, c) {
+		deselected := func(host string) bool { return s.filtered(old, host) == "" && s.filtered(c, host) != "" }
+		if old != nil && s.filtered != nil && slices.ContainsFunc(old.Hosts, deselected) {
+			s.index.Deselect(c.Ref)
+		}
 		s.index.Put(c)
 	}
 	return c

@@ -49,7 +49,7 @@ type Watcher struct {
 	reader     *reader
 	feeds      map[string]*runningFeed
 	run        context.Context // the context of Run; nil before Run is called
-	discovered time.Time
+	discovered time.Time       // when rediscover has last requested the resources
 }
 
 // runningFeed is a feed with its goroutine.
@@ -78,6 +78,7 @@ func New(cfg Config) (*Watcher, error) {
 	}
 	w.reader, w.apiHealth = newReader(cfg.Keep, w.prefix), newAPIHealth(cfg.Logger)
 	w.store = newStore(known)
+	w.store.filtered = cfg.Keep.Filtered
 	for _, r := range known {
 		if slices.Contains(w.all, r) {
 			w.store.report(r, Listing, "not read yet")
@@ -154,6 +155,9 @@ func (w *Watcher) SetKeep(keep Keep) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.reader = newReader(keep, w.prefix)
+	w.store.mu.Lock()
+	w.store.filtered = keep.Filtered
+	w.store.mu.Unlock()
 	for id, f := range w.feeds {
 		f.stop()
 		<-f.done
@@ -171,7 +175,6 @@ func (w *Watcher) discover(ctx context.Context) {
 	if ctx.Err() != nil || w.run == nil {
 		return
 	}
-	w.discovered = time.Now()
 	for _, r := range w.all {
 		answer := served[r.group]
 		version, err := answer.version(r)

@@ -65,10 +65,7 @@ func (s *Server) useLocked(ctx context.Context, f *config.File, reopen bool) err
 		s.restore(p, backends, s.restored)
 	}
 	if err == nil {
-		err = errors.Join(s.sites.update(s.background, targets), s.updateHealthChecks(f))
-	}
-	if err == nil {
-		err = s.objectTargets.Use(s.background, f.Targets) // last, so that the old rules never follow the objects of a rejected file
+		err = s.useTargets(f, targets)
 	}
 	if err != nil {
 		backendkind.Close(backends, s.backends, s.log)
@@ -77,7 +74,8 @@ func (s *Server) useLocked(ctx context.Context, f *config.File, reopen bool) err
 	if s.watcher != nil && (previous == nil || readsOtherFields(previous, f)) {
 		s.watcher.SetKeep(watch.Keep{
 			Label: rules.ReadsLabel, Annotation: rules.ReadsAnnotation, Services: f.Policy().Readies(),
-			WithoutAddress: rules.IncludesWithoutAddress(),
+			WithoutAddress: rules.IncludesWithoutAddress(), Gateway: rules.SelectedGateways(),
+			Filtered: rules.FilteredBy, Prefixes: f.Filters.AnnotationPrefixes,
 		})
 	}
 	s.logLevel.Set(f.Log.SlogLevel())
@@ -88,9 +86,34 @@ func (s *Server) useLocked(ctx context.Context, f *config.File, reopen bool) err
 	return nil
 }
 
+// useTargets follows and checks the targets of a configuration. From then on, the addresses of targets are unknown to the rules of other
+// configurations, in which the same name may mean another target.
+func (s *Server) useTargets(f *config.File, sites map[string]siteTarget) error {
+	before := s.targetsOf.Swap(f)
+	err := errors.Join(s.sites.update(s.background, sites), s.objectTargets.Use(s.background, f.Targets), s.updateHealthChecks(f))
+	if err != nil && before != nil {
+		sites, _ = s.sites.targetsOf(before) // it was valid when it was applied
+		return errors.Join(err, s.useTargets(before, sites))
+	}
+	return err
+}
+
+// ifTargetsOf returns a function that returns the result of read while the targets of f are in use, and otherwise the zero value.
+func ifTargetsOf[T any](s *Server, f *config.File, read func(target string) T) func(string) T {
+	return func(target string) (unknown T) {
+		before := s.targetsOf.Load()
+		value := read(target)
+		if before != nil && before == s.targetsOf.Load() && (before == f || reflect.DeepEqual(before.Targets[target], f.Targets[target])) {
+			return value
+		}
+		return unknown
+	}
+}
+
 // readsOtherFields reports whether two configurations need different fields of the watched objects.
 func readsOtherFields(a, b *config.File) bool {
-	return !slices.Equal(a.Reads(), b.Reads()) || a.Policy().Readies() != b.Policy().Readies()
+	return !slices.Equal(a.Reads(), b.Reads()) || a.Policy().Readies() != b.Policy().Readies() ||
+		!reflect.DeepEqual(a.Policy().Filters, b.Policy().Filters)
 }
 
 // assemble returns the rules and the provider for a configuration and its open backends, and the configuration with all its zones.
@@ -140,6 +163,9 @@ func (s *Server) warnAfterUse(ctx context.Context, previous, f *config.File, p *
 	if outdated := p.DomainFilterOutdated(); outdated != "" {
 		s.log.Warn(outdated)
 		s.createPodEvent(ctx, eventWarning, "DomainFilterOutdated", outdated)
+	}
+	if f.Server.IdleWait > f.Server.MaxWait && !f.WatchesAllSources() {
+		s.log.Info("server.idleWait has no effect, because externalDNSFilters.sources is not set, or has a source that the webhook does not watch")
 	}
 	for _, doubt := range f.Policy().Doubts() {
 		s.log.Warn("a setting is probably a mistake", "error", doubt)

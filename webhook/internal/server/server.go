@@ -54,6 +54,7 @@ type Server struct {
 	copies              *zoneCopies // of a simulation; nil: the zones themselves are changed
 	views               atomic.Pointer[view.Switch]
 	file                atomic.Pointer[config.File] // the configuration in use; nil before the first
+	targetsOf           atomic.Pointer[config.File] // the configuration whose targets are followed and checked
 	leadership          leadership
 	state               stateStore
 	readyz              readyzHandler
@@ -247,8 +248,8 @@ func (s *Server) newProvider(f *config.File, rules *policy.Policy, backends []ba
 	c := view.Config{
 		Policy:         rules,
 		Found:          found,
-		Site:           s.sites.site,
-		Addresses:      s.objectTargets.Addresses,
+		Site:           ifTargetsOf(s, f, s.sites.site),
+		Addresses:      ifTargetsOf(s, f, s.objectTargets.Addresses),
 		Check:          s.targets.Health,
 		Registry:       ownership.New(f.ExternalDNS),
 		MaxDeleteShare: f.Rails.MaxDeleteShare,
@@ -258,8 +259,11 @@ func (s *Server) newProvider(f *config.File, rules *policy.Policy, backends []ba
 		LeaveOutAfter:  f.Rails.LeaveOutAfter,
 		Log:            s.log,
 		Metrics:        s.metrics,
+		Places:         map[string]string{},
+		OtherSources:   !f.WatchesAllSources(),
 	}
 	for i, v := range f.Views {
+		c.Places[v.Name] = v.Backend.Place()
 		c.Views = append(c.Views, view.View{
 			Name:        v.Name,
 			Zones:       v.CanonicalZones(),
@@ -280,14 +284,14 @@ func (s *Server) newProvider(f *config.File, rules *policy.Policy, backends []ba
 		}
 	}
 	if f.Failover {
-		c.Moves = s.addressMoves
+		c.Moves = ifTargetsOf(s, f, s.addressMoves)
 	}
 	if f.Policy().Readies() {
 		c.Ready, c.ReadyUnknown = s.endpointHealth, s.endpointsUnknown
 	}
 	if s.watcher != nil {
-		c.Claims, c.Changes = s.watcher, s.watcher.Changes
-		c.NamespaceLabels, c.IngressClasses = s.watcher.NamespaceLabels, s.watcher.IngressClasses
+		c.Claims, c.Changes, c.Interrupted = s.watcher, s.watcher.Changes, s.watcher.Interrupted
+		c.NamespaceLabels, c.IngressClasses, c.LastDefaultClass = s.watcher.NamespaceLabels, s.watcher.IngressClasses, s.watcher.LastDefaultClass
 	}
 	if s.objectEvents != nil {
 		c.Refused, c.Tell = s.objectEvents.reportRefusals, s.objectEvents.reportNotices

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"time"
 
+	"sigs.k8s.io/external-dns/source/annotations"
+
 	"github.com/spokedns/spokedns/program"
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/config"
@@ -89,6 +91,10 @@ func (s *Settings) withFlags(f *config.File) *config.File {
 		if values := externaldns.FlagValues(s.Flags, name); len(values) > 0 {
 			*setting = values
 		}
+	}
+	prefix, _ := externaldns.FlagValue(externaldns.AcceptAnyPrefix(s.Flags), "annotation-prefix")
+	if prefix == externaldns.AlphaPrefix || prefix == annotations.DefaultAnnotationPrefix {
+		copied.Filters.AnnotationPrefixes = []string{prefix}
 	}
 	copied.Filters.ListenerSets = copied.Filters.ListenerSets || slices.Contains(s.Flags, "--gateway-listener-sets")
 	if namespaces := externaldns.Namespaces(s.Flags); len(namespaces) > 1 {

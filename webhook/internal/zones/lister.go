@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -45,8 +46,10 @@ type Config struct {
 	Found    func() (map[string][]zonesource.Zone, error)
 	Registry ownership.Registry
 	Seen     func(*Snapshot) // is called with each new snapshot
-	Log      *slog.Logger
-	Metrics  *Metrics
+	// Foreign reports whether another program has created a record, which then never gets LostLabels; nil: this is unknown.
+	Foreign func(*View, backend.Key) bool
+	Log     *slog.Logger
+	Metrics *Metrics
 }
 
 // Lister lists the zones of the views, and keeps the last result.
@@ -316,6 +319,7 @@ func (z *Lister) assemble(next, last *Snapshot) {
 		} else {
 			if before != nil {
 				next.findLostLabels(l, before)
+				maps.DeleteFunc(l.LostLabels, func(k backend.Key, _ endpoint.Labels) bool { return z.Foreign != nil && z.Foreign(l.View, k) })
 			}
 			changed = true
 			z.Metrics.Records.WithLabelValues(l.View.Name, l.Zone).Set(float64(len(l.RRsets)))

@@ -1,0 +1,132 @@
+package claim
+
+import (
+	"hash/maphash"
+	"iter"
+	"slices"
+	"strings"
+	"time"
+)
+
+// formerRetention is how long the index remembers a change. A watch of external-dns that receives nothing is replaced within this time.
+const formerRetention = 10 * time.Minute
+
+// Report is one thing that external-dns reports about a host name.
+type Report struct {
+	Kind, Host, SetID string
+	Value             string // a value of a record, or the object in its label, such as "ingress/shop/front"
+}
+
+// Causes reports whether external-dns reports r if it has read the object as it is in the claim.
+func (c *Claim) Causes(r Report) bool {
+	if c == nil || c.Kind != r.Kind || !c.Names(r.Host) || !slices.Contains(c.SetIDsOf(r.Host), r.SetID) {
+		return false
+	}
+	if ref, isRef := ParseRef(r.Value); isRef && ref == c.Ref {
+		return !c.Awaits(r.Host) && !c.LacksAddress(r.Host)
+	}
+	return slices.Contains(c.TargetsOf(r.Host), r.Value) ||
+		slices.ContainsFunc(c.Others[r.Host], func(record string) bool { return valueOf(record) == r.Value })
+}
+
+// valueOf returns the value of an element of Claim.Others.
+func valueOf(record string) string {
+	_, value, _ := strings.Cut(record, " ")
+	return value
+}
+
+// reports yields all that the claim causes.
+func (c *Claim) reports() iter.Seq[Report] {
+	return func(yield func(Report) bool) {
+		for _, host := range c.Hosts {
+			values := append(slices.Clone(c.TargetsOf(host)), c.Ref.String())
+			for _, record := range c.Others[host] {
+				values = append(values, valueOf(record))
+			}
+			for _, id := range c.SetIDsOf(host) {
+				for _, value := range values {
+					if r := (Report{c.Kind, host, id, value}); c.Causes(r) && !yield(r) {
+						return
+					}
+				}
+			}
+		}
+	}
+}
+
+// former contains the reports that claims have stopped causing, and events of objects, each with the time. It has only their
+// hashes, because all objects of a cluster can change at once. Two equal hashes can only keep a name unchanged for a while.
+type former struct {
+	*table[uint64, int64]
+	nextExpiry time.Time // when expire has to look at the entries again; zero: there are none
+}
+
+// event is an entry of former about an object as a whole.
+type event struct {
+	Ref
+	deselected bool // the filters of external-dns have begun to exclude it; otherwise it had no address, or no Gateway had accepted it
+}
+
+func add[T comparable](f *former, key T, now time.Time) {
+	if f.set(maphash.Comparable(f.seed, key), now.Unix()); f.nextExpiry.IsZero() {
+		f.nextExpiry = now.Add(formerRetention)
+	}
+}
+
+// record adds the change of a claim. current is nil if it was deleted.
+func (f *former) record(old, current *Claim, now time.Time) {
+	withoutAddress := func(host string) bool { return len(old.TargetsOf(host)) == 0 && !old.OnlyBeside(host) }
+	if len(old.Unserved) > 0 || slices.ContainsFunc(old.Hosts, withoutAddress) {
+		add(f, event{Ref: old.Ref}, now)
+	}
+	for r := range old.reports() {
+		if !current.Causes(r) {
+			add(f, r, now)
+		}
+	}
+}
+
+// Deselect stores that the filters of external-dns begin to exclude an object with its next change.
+func (x *Index) Deselect(object Ref) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	x.last = nil
+	add(&x.former, event{object, true}, time.Now())
+}
+
+// expire removes the entries that are older than formerRetention, at most once a minute. It reports whether it has replaced the table.
+func (f *former) expire(now time.Time) bool {
+	if f.nextExpiry.IsZero() || now.Before(f.nextExpiry) {
+		return false
+	}
+	before := f.table
+	f.table, f.nextExpiry = &table[uint64, int64]{seed: before.seed}, time.Time{}
+	for hash, at := range before.all() {
+		if now.Sub(time.Unix(at, 0)) < formerRetention {
+			f.set(hash, at)
+			f.nextExpiry = now.Add(time.Minute)
+		}
+	}
+	return true
+}
+
+// Formerly reports whether a claim has stopped causing r in the last minutes before a Snapshot. If external-dns still reports it, and no
+// other claim causes it, external-dns has not read that change yet.
+func Formerly(f Facts, r Report) bool { return isFormer(f, r) }
+
+// Deselected reports whether Deselect was called for an object in the last minutes before a Snapshot.
+func Deselected(f Facts, object Ref) bool { return isFormer(f, event{object, true}) }
+
+// WasIncomplete reports whether an object had no address for a host, or no Gateway had accepted it, in the last minutes before a Snapshot.
+func WasIncomplete(f Facts, object Ref) bool { return isFormer(f, event{Ref: object}) }
+
+func isFormer[T comparable](f Facts, key T) bool {
+	s, ok := f.(*snapshot)
+	return ok && s.former != nil && s.former.get(maphash.Comparable(s.former.seed, key)) != 0
+}
+
+// AnyChangedRecently reports whether Formerly can be true.
+func AnyChangedRecently(f Facts) bool {
+	s, ok := f.(*snapshot)
+	return ok && s.former != nil
+}

@@ -1,0 +1,44 @@
+package policy
+
+import (
+	"slices"
+
+	"github.com/spokedns/spokedns/webhook/claim"
+)
+
+// Exclusion is why an object does not count for a host in a view.
+type Exclusion int8
+
+// The exclusions.
+const (
+	NotExcluded      Exclusion = iota
+	ExcludedByFilter           // see Policy.FilteredBy
+	ExcludedByNames            // its namespace is not allowed to publish the host
+	ExcludedByRule             // a rule, an override or its set identifier keeps it out of the view
+)
+
+// Excludes returns whether an object certainly does not count for a host in a view, whatever address or Gateway it may still get.
+func (p Parts) Excludes(view string, c *claim.Claim, host string) Exclusion {
+	r := p.run
+	switch {
+	case r.policy.FilteredBy(c, host) != "":
+		return ExcludedByFilter
+	case r.mayPublish(c.Namespace, host) == no:
+		return ExcludedByNames
+	case !slices.Contains(r.policy.names, view):
+		return NotExcluded
+	}
+	req := knownRequest(c, host)
+	req.absent, req.lost = true, req.targets == nil
+	if _, hasGateway := classes(c.Kind); hasGateway && !c.Names(host) {
+		req.missing = classMissing
+	}
+	r.ignored = nil
+	r.checkClass(&req)
+	r.readOverrides(&req)
+	r.limitToViewsOfSetIDs(&req, host)
+	if slices.ContainsFunc(r.policy.view(view).possible(&req, host, nil, nil), func(o outcome) bool { return o.action != Drop }) {
+		return NotExcluded
+	}
+	return ExcludedByRule
+}

@@ -1,0 +1,60 @@
+package policy_test
+
+import (
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+	"sigs.k8s.io/external-dns/endpoint"
+
+	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/policy"
+)
+
+// Since v0.22, external-dns passes none of these properties to a webhook.
+func TestProviderAnnotationsArePropertiesWithAndWithoutAddress(t *testing.T) {
+	for name, want := range map[string][]string{
+		"cloudflare-proxied": {"cloudflare/proxied", newer + "cloudflare-proxied"},
+		"aws-weight":         {"aws/weight"}, "scw-priority": {"scw/priority"}, "coredns-group": {"coredns/group"},
+		"azure-tags": {"azure/tags"}, "webhook-aws-weight": {"webhook/aws-weight"}, "ingress-hostname-source": nil,
+	} {
+		with := annotated(ingress("a/www", "nginx", shop, "10.0.0.1"), newer+name, "5")
+		without := withoutAddress("ingress/a/www", func(c *claim.Claim) { c.Annotations = with.Annotations })
+		for state, r := range map[string]policy.Result{
+			"with":    adjust(t, oneView(including()), policy.Facts{Claims: objects(with)}, ep(shop+" A 10.0.0.1", from("ingress/a/www"))),
+			"without": adjust(t, oneView(including()), policy.Facts{Claims: objects(without), WithoutAddress: without.Hosts}),
+		} {
+			var got []string
+			for _, p := range r.Endpoints[0].ProviderSpecific {
+				got = append(got, p.Name)
+			}
+			if !cmp.Equal(got, want) {
+				t.Errorf("%s, %s an address: the properties are %v, want %v", name, state, got, want)
+			}
+		}
+	}
+}
+
+func TestEachSetIdentifierHasThePropertiesOfItsOwnObjects(t *testing.T) {
+	weighted := func(name, address, weight string) *claim.Claim {
+		return annotated(ingress("a/"+name, "nginx", shop, address), newer+"set-identifier", name, newer+"webhook-aws-weight", weight)
+	}
+	r := adjust(t, oneView(), policy.Facts{Claims: objects(weighted("blue", "10.0.0.1", "90"), weighted("green", "10.0.0.2", "10"))},
+		ep(shop+" A 10.0.0.1", id("blue"), from("ingress/a/blue")), ep(shop+" A 10.0.0.2", id("green"), from("ingress/a/green")))
+	for i, want := range []string{"90", "10"} {
+		if got, _ := r.Endpoints[i].GetProviderSpecificProperty("webhook/aws-weight"); got != want {
+			t.Errorf("%s has the weight %s, want %s", r.Endpoints[i].SetIdentifier, got, want)
+		}
+	}
+}
+
+// external-dns merges the endpoints of both, and keeps the properties of any one.
+func TestMergedDNSEndpointsHaveThePropertiesOfBoth(t *testing.T) {
+	plain := object("crd/a/plain", shop, func(c *claim.Claim) { c.Targets = []string{"10.0.0.1"} })
+	green := object("crd/a/green", shop, func(c *claim.Claim) {
+		c.Targets, c.HostProperties = []string{"10.0.0.2"}, map[string]map[string]string{shop: {"webhook/color": "green"}}
+	})
+	r := adjust(t, oneView(), policy.Facts{Claims: objects(plain, green)}, ep(shop+" A 10.0.0.1 10.0.0.2", from("crd/a/plain")))
+	if want := (endpoint.ProviderSpecific{{Name: "webhook/color", Value: "green"}}); !cmp.Equal(r.Endpoints[0].ProviderSpecific, want) {
+		t.Errorf("the properties are %v, want %v", r.Endpoints[0].ProviderSpecific, want)
+	}
+}

@@ -1,0 +1,65 @@
+package policy_test
+
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/policy"
+)
+
+func indexOf(claims ...*claim.Claim) *claim.Index {
+	index := claim.NewIndex()
+	index.Watch("ingress", true, "")
+	for _, c := range claims {
+		index.Put(c)
+	}
+	return index
+}
+
+// An address that no object has is published, because flags such as --default-targets cause it. That does not apply while it is known to
+// be the former address of an object, or while the webhook may lack changes.
+func TestAnAddressThatNoObjectHas(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		index := indexOf(ingress("a/www", "nginx", shop, "10.0.0.1"))
+		published := records(ep(shop + " A 198.51.100.9"))
+		expect := func(when, interrupted, reported, want string) {
+			t.Helper()
+			facts := policy.Facts{Claims: index.Snapshot(), Published: published, Interrupted: interrupted}
+			r := adjust(t, oneView(), facts, ep(shop+" A "+reported, from("ingress/a/www")))
+			if got := r.Endpoints[0].Targets.String(); got != want {
+				t.Errorf("%s: %s is published, want %s", when, got, want)
+			}
+		}
+		expect("no object ever had it", "", "10.0.0.7", "10.0.0.7")
+		expect("a watch is interrupted", "connection refused", "10.0.0.7", "198.51.100.9")
+		expect("a watch is interrupted, and both agree", "connection refused", "10.0.0.1", "10.0.0.1")
+		index.Put(ingress("a/www", "nginx", shop, "10.0.0.2"))
+		expect("the object has just had it", "", "10.0.0.1", "198.51.100.9")
+		expect("external-dns has caught up", "", "10.0.0.2", "10.0.0.2")
+		time.Sleep(11 * time.Minute)
+		expect("the object had it long ago", "", "10.0.0.1", "10.0.0.1")
+	})
+}
+
+// Whether or not the configuration repeats the filters, an object that external-dns does not report gives no address.
+func TestAnUnreportedOlderObjectGivesNoAddress(t *testing.T) {
+	route := made(1, object("httproute/a/git", shop, func(c *claim.Claim) { c.Targets = []string{"10.0.0.1"} }))
+	public := made(2, ingress("a/git", "nginx", shop, "198.51.100.1"))
+	reported := ep(shop+" A 198.51.100.1", from("ingress/a/git"))
+	for _, sources := range [][]string{nil, {"ingress"}} {
+		c := oneView()
+		c.Filters.Sources = sources
+		same(t, adjust(t, c, policy.Facts{Claims: objects(route, public)}, reported).Endpoints, eps(reported))
+	}
+}
+
+// If the configuration has a filter that external-dns lacks, a dropped object must still be recognized by its address.
+func TestAnObjectCountsIfExternalDNSReportsItDespiteTheFilters(t *testing.T) {
+	c := withoutInternal()
+	c.Filters.IngressClasses = []string{"nginx"}
+	facts := policy.Facts{Claims: objects(ingress("a/int", "nginx-internal", shop, "10.0.0.1"), ingress("a/pub", "nginx", shop, "198.51.100.1"))}
+	r := adjust(t, c, facts, ep(shop+" A 10.0.0.1 198.51.100.1", from("ingress/a/pub")))
+	same(t, r.Endpoints, eps(ep(shop+" A 198.51.100.1", from("ingress/a/pub"))))
+}

@@ -1,0 +1,76 @@
+package view
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+
+	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/internal/zones"
+)
+
+// check returns why a change must not be made, or nil.
+type check func(*entry) error
+
+// errPostponed is returned for a deletion that is not made yet. The response to external-dns reports success, and external-dns requests the
+// deletion again in its next synchronization.
+var errPostponed = errors.New("postponed")
+
+// unitKey identifies a unit among those of all views.
+type unitKey struct {
+	view *zones.View
+	name string
+}
+
+func (x *entry) unitKey() unitKey { return unitKey{x.view, x.unit} }
+
+// unitsWith returns a function that returns the units with a matching entry. They are only computed if it is called, which must happen
+// before entries are removed.
+func unitsWith(entries []*entry, matches func(*entry) bool) func() map[unitKey]bool {
+	return sync.OnceValue(func() map[unitKey]bool {
+		units := map[unitKey]bool{}
+		for _, x := range entries {
+			if matches(x) {
+				units[x.unitKey()] = true
+			}
+		}
+		return units
+	})
+}
+
+// keepForbidden removes the changes for which the check of their job returns an error, and all that belong to them: those of a record of
+// another type that would replace the kept one, and of the ownership record. That of a zone's own name can be in the job of the zone above.
+func keepForbidden(jobs []*job, kind backend.Kind, out *outcome, checkOf func(*job) check) {
+	type set struct {
+		unitKey
+		setID string
+	}
+	reasons := map[set]error{}
+	fail := func(x *entry, err error) {
+		if x.kept = errors.Is(err, errPostponed); !x.kept {
+			out.fail(x, kind, err)
+		}
+	}
+	for _, j := range jobs {
+		forbids := checkOf(j)
+		for _, x := range j.entries {
+			if err := forbids(x); err != nil {
+				fail(x, err)
+				reasons[set{x.unitKey(), x.key.SetID}] = fmt.Errorf("%w: %w", errCompanion, err)
+			}
+		}
+	}
+	for _, j := range jobs {
+		j.entries = slices.DeleteFunc(j.entries, func(x *entry) bool {
+			err := reasons[set{x.unitKey(), x.key.SetID}]
+			if err == nil || x.op() == "update" {
+				return false
+			}
+			if !out.failed(x) {
+				fail(x, err)
+			}
+			return true
+		})
+	}
+}

@@ -1,0 +1,92 @@
+package view
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/internal/zones"
+)
+
+// runInOrder makes the changes of jobs. The ownership record of a zone's own name can be in the zone above, so that no backend can change
+// both together. Like a backend, runInOrder then creates the ownership record first and deletes it last, and undoes that creation if the
+// record is rejected.
+func (p *Provider) runInOrder(ctx context.Context, jobs []*job, snapshot *zones.Snapshot, out *outcome) {
+	first, last := takeSeparateOwnership(jobs, snapshot.Zoning)
+	if len(first)+len(last) == 0 {
+		p.run(ctx, jobs, snapshot, out)
+		return
+	}
+	p.run(ctx, p.jobsOf(first, out), snapshot, out)
+	failed := failedUnits(first, out)
+	var records []*entry
+	for _, j := range jobs {
+		j.entries = withoutUnits(j.entries, failed, out)
+		records = append(records, j.entries...)
+	}
+	p.run(ctx, jobs, snapshot, out)
+	maps.Copy(failed, failedUnits(records, out))
+	last = withoutUnits(last, failed, out)
+	for _, x := range first {
+		mayBeMade := func(record *entry) bool {
+			return record.unitKey() == x.unitKey() && (!out.failed(record) || out.unsure[record])
+		}
+		if err := failed[x.unitKey()]; err != nil && x.op() != "update" && !out.failed(x) && !slices.ContainsFunc(records, mayBeMade) {
+			out.fail(x, backend.Conflict, err)
+			last = append(last, &entry{view: x.view, zone: x.zone, key: x.key, old: x.new, new: x.old, unit: x.unit, registry: true})
+		}
+	}
+	p.run(ctx, p.jobsOf(last, out), snapshot, out)
+}
+
+// takeSeparateOwnership removes the changes of ownership records from the jobs that do not have the zone of their records. last are the
+// deletions, except those that make room for an ownership record with another set identifier.
+func takeSeparateOwnership(jobs []*job, zoning *zones.Zoning) (first, last []*entry) {
+	var all []*entry
+	for _, j := range jobs {
+		j.entries = slices.DeleteFunc(j.entries, func(x *entry) bool {
+			if !x.registry || len(jobs) == 1 {
+				return false
+			}
+			zone, _ := zoning.ZoneOf(x.view, x.unit)
+			if zone != x.zone {
+				all = append(all, x)
+			}
+			return zone != x.zone
+		})
+	}
+	for _, x := range all {
+		if slices.ContainsFunc(all, func(other *entry) bool {
+			return other.new != nil && other.view == x.view && other.key.Name == x.key.Name
+		}) {
+			first = append(first, x)
+		} else {
+			last = append(last, x)
+		}
+	}
+	return first, last
+}
+
+// failedUnits returns the units in which one of the entries has failed, each with an error for its other entries.
+func failedUnits(entries []*entry, out *outcome) map[unitKey]error {
+	failed := map[unitKey]error{}
+	for _, x := range entries {
+		if out.failed(x) {
+			failed[x.unitKey()] = fmt.Errorf("%w, %s: %s", errCompanion, x.key, out.entries[x].why)
+		}
+	}
+	return failed
+}
+
+// withoutUnits removes the entries of failed units, and adds them to out as failures.
+func withoutUnits(entries []*entry, failed map[unitKey]error, out *outcome) []*entry {
+	return slices.DeleteFunc(entries, func(x *entry) bool {
+		err := failed[x.unitKey()]
+		if err != nil {
+			out.fail(x, backend.Conflict, err)
+		}
+		return err != nil
+	})
+}
