@@ -81,7 +81,8 @@ func (b *bench) install(ctx context.Context, c *cluster) (*installation, error) 
 	}
 	in := &installation{server: server}
 	in.webhook, err = b.stack.Webhook(ctx, stack.WebhookConfig{
-		Name: b.partName("webhook"), Program: c.webhook, ConfigYAML: classConfig(server.Addr) + ownershipConfig,
+		Name: b.partName("webhook"), Program: c.webhook,
+		ConfigYAML: classConfig(server.Addr) + ownershipConfig + "externalDNSFilters: {sources: [ingress]}\n",
 		Kubeconfig: c.webhookKubeconfig, Patient: true, Args: []string{"--idle-wait=5m"},
 	})
 	if err != nil {

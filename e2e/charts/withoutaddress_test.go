@@ -40,8 +40,8 @@ func checkedConfig(r release) (w watched) {
 	return w
 }
 
-// The webhook gets the filters of external-dns only if a rule needs them. A drain excludes all objects.
-func TestFiltersFollowEvenWithoutAddress(t *testing.T) {
+// The webhook gets the filters of external-dns, unless the values may not have them all. A drain excludes all objects.
+func TestWebhookGetsTheFiltersOfExternalDNS(t *testing.T) {
 	dir := chartDir(t, "webhook")
 	want := map[string]any{
 		"sources":     []any{"ingress", "service", "gateway-httproute", "traefik-proxy", "openshift-route", "contour-httpproxy"},
@@ -53,13 +53,31 @@ func TestFiltersFollowEvenWithoutAddress(t *testing.T) {
 	if diff := cmp.Diff(want, got.ExternalDNSFilters); diff != "" || got.ExternalDNS.Namespace != "apps" {
 		t.Errorf("in namespace %q: want -, got +:\n%s", got.ExternalDNS.Namespace, diff)
 	}
+	if diff := cmp.Diff(want, checkedConfig(render(t, dir, filterValues, "--set", onlyWithAddress)).ExternalDNSFilters); diff != "" {
+		t.Errorf("without evenWithoutAddress: want -, got +:\n%s", diff)
+	}
 	want["labelFilter"] = "dns.spokedns.io/drain,!dns.spokedns.io/drain"
 	if diff := cmp.Diff(want, checkedConfig(render(t, dir, filterValues, "--set", "drain=true")).ExternalDNSFilters); diff != "" {
 		t.Errorf("drain: want -, got +:\n%s", diff)
 	}
-	for _, drain := range []string{"drain=false", "drain=true"} {
-		if filters := checkedConfig(render(t, dir, filterValues, "--set", onlyWithAddress, "--set", drain)).ExternalDNSFilters; filters != nil {
-			t.Errorf("%s: filters that no rule needs: %v", drain, filters)
+	for _, other := range []string{"externalDNS.extraArgs[0]=--source=pod", "companionOnly=true,serviceAccount.name=external-dns"} {
+		if filters := checkedConfig(render(t, dir, filterValues, "--set", onlyWithAddress, "--set", other)).ExternalDNSFilters; filters != nil {
+			t.Errorf("%s: filters that external-dns may not have: %v", other, filters)
+		}
+	}
+}
+
+// Objects without an address must not get names from annotations that external-dns does not read.
+func TestWebhookGetsTheOnlyAnnotationPrefixOfExternalDNS(t *testing.T) {
+	dir := chartDir(t, "webhook")
+	for value, want := range map[string]any{
+		"externalDNS.annotationPrefix=":                            nil,
+		"externalDNS.annotationPrefix=dns.example.org/":            nil,
+		"externalDNS.annotationPrefix=external-dns.kubernetes.io/": []any{"external-dns.kubernetes.io/"},
+		"externalDNS.image.tag=v0.21.0":                            []any{"external-dns.alpha.kubernetes.io/"},
+	} {
+		if got := checkedConfig(render(t, dir, filterValues, "--set", value)).ExternalDNSFilters["annotationPrefixes"]; !cmp.Equal(got, want) {
+			t.Errorf("%s: the prefixes are %v, want %v", value, got, want)
 		}
 	}
 }

@@ -224,7 +224,7 @@ namespace: {{ . | quote }}
 {{- /* create-only never updates records, even if an object has a new address. */ -}}
 {{- $_ := set $defaults "failover" false -}}
 {{- end -}}
-{{- if include "webhook.includesWithoutAddress" . -}}
+{{- if include "webhook.knowsFilters" . -}}
 {{- $_ := set $defaults "externalDNSFilters" (include "webhook.filters" . | fromJson) -}}
 {{- end -}}
 {{- $config := mergeOverwrite $defaults (deepCopy .Values.config) -}}
@@ -237,7 +237,7 @@ namespace: {{ . | quote }}
 {{- if .Values.drain -}}
 {{- /* All records are to be deleted, without delay. */ -}}
 {{- $_ := set $own "rails" (dict "maxDeleteShare" 1 "deleteAfter" "0s" "keepAddresses" "0s") -}}
-{{- if include "webhook.includesWithoutAddress" . -}}
+{{- if include "webhook.knowsFilters" . -}}
 {{- $_ := set $own "externalDNSFilters" (dict "labelFilter" "dns.spokedns.io/drain,!dns.spokedns.io/drain") -}}
 {{- end -}}
 {{- end -}}

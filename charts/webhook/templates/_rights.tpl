@@ -123,13 +123,23 @@ annotations if it is not one of external-dns's defaults. */ -}}
 {{- end -}}
 {{- end }}
 
-{{- /* The webhook's section externalDNSFilters, as JSON. */ -}}
-{{- define "webhook.filters" -}}
+{{- /* "true" if the values have all filters of external-dns. Rules with evenWithoutAddress require that. */ -}}
+{{- define "webhook.knowsFilters" -}}
+{{- $required := include "webhook.includesWithoutAddress" . -}}
+{{- $known := or $required (not .Values.companionOnly) -}}
 {{- range .Values.externalDNS.extraArgs -}}
 {{- if regexMatch "^--(source|namespace|ingress-class|(label|annotation|service-type)-filter|gateway-(name|namespace|label-filter|listener-sets))(=|$)" . -}}
+{{- if $required -}}
 {{- fail (printf "externalDNS.extraArgs: %q: must be set by its own value below externalDNS, so that it also applies to rules with evenWithoutAddress" .) -}}
 {{- end -}}
+{{- $known = false -}}
 {{- end -}}
+{{- end -}}
+{{- if $known -}}true{{- end -}}
+{{- end }}
+
+{{- /* The webhook's section externalDNSFilters, as JSON. */ -}}
+{{- define "webhook.filters" -}}
 {{- $filters := dict -}}
 {{- range $name, $value := dict "sources" .Values.externalDNS.sources
   "labelFilter" .Values.externalDNS.labelFilter "annotationFilter" .Values.externalDNS.annotationFilter
@@ -138,6 +148,13 @@ annotations if it is not one of external-dns's defaults. */ -}}
   "gatewayLabelFilter" .Values.externalDNS.gateway.labelFilter "listenerSets" .Values.externalDNS.gateway.listenerSets -}}
 {{- if $value -}}{{- $_ := set $filters $name $value -}}{{- end -}}
 {{- end -}}
+{{- $flags := include "webhook.annotations" . -}}
+{{- if and (not (contains "legacy" $flags)) (or .Values.externalDNS.annotationPrefix (not .Values.companionOnly)) -}}
+{{- range list "external-dns.kubernetes.io/" "external-dns.alpha.kubernetes.io/" -}}
+{{- if contains (print "=" .) $flags -}}{{- $_ := set $filters "annotationPrefixes" (list .) -}}{{- end -}}
+{{- end -}}
+{{- end -}}
+{{- if has "--enable-legacy-annotation-prefix" .Values.externalDNS.extraArgs -}}{{- $_ := unset $filters "annotationPrefixes" -}}{{- end -}}
 {{- toJson $filters -}}
 {{- end }}
 
