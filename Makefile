@@ -199,6 +199,16 @@ chaos: .tools/etcd .tools/kube-apiserver .tools/external-dns-v0.24 packages ## K
 	@cd e2e && go build -o ../bin/chaos ./chaos
 	@exec bin/chaos -minutes=$(MINUTES) $(if $(SEED),-seed=$(SEED)) $(if $(KEEP_GOING),-keep-going)
 
+HISTORIES ?= 100000
+.PHONY: simulate
+simulate: ## Run HISTORIES random histories of the webhook in simulated time, on all cores (SEED=n: the first seed)
+	$(call say,simulation)
+	@go test -vet=off -c -o bin/robustness ./webhook/internal/robustness
+	@first=$(or $(SEED),1); end=$$((first + $(HISTORIES))); \
+	  for seed in $$(seq $$first 1000 $$((end - 1))); do echo -first=$$seed -histories=$$((end - seed < 1000 ? end - seed : 1000)); done | \
+	  xargs -t -L 1 -P $$(nproc) bin/robustness -test.run '^TestRandomHistories'
+	$(call took,$(HISTORIES) histories have passed)
+
 FUZZTIME ?= 30s
 .PHONY: fuzz
 fuzz: ## Run every fuzz target for FUZZTIME (30s each)

@@ -1,0 +1,166 @@
+package robustness
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/spokedns/spokedns/webhook/view"
+)
+
+// exception is a situation in which properties are not meant to hold for a name.
+type exception struct {
+	name       string // as in docs/design/simulation.md
+	properties []property
+	applies    func(*run, name) bool
+}
+
+// exceptions returns all intended exceptions.
+func exceptions() []exception {
+	return []exception{
+		{"held or refused name", []property{noMemory, truthful}, (*run).isHeld},
+		{"blocked deletion", []property{noMemory, noEffect, independence}, (*run).isBlocked},
+		{"object without an address", []property{noMemory, truthful}, (*run).waitsForAddress},
+		{"kept name follows its target", []property{noLeak}, (*run).followsTarget},
+		{"unreadable kind", []property{noGap, noLeak, truthful, noEffect, independence}, (*run).hasUnreadableObjects},
+		{"restart while external-dns is behind", []property{noGap, noLeak, truthful, noEffect}, (*run).restartedWhileBehind},
+		{"address lost for too long", []property{noGap}, (*run).lostForLong},
+		{"contested name", []property{noGap, noLeak, noMemory, truthful, noEffect, independence}, (*run).isContested},
+		{"record of another program", []property{noMemory, truthful}, (*run).isTaken},
+		{"alias beside other records", []property{noMemory, truthful}, (*run).hasAliasConflict},
+		{"mixed set identifiers", []property{noGap, noLeak, noMemory, truthful, noEffect, independence}, (*run).hasMixedSetIDs},
+		{"recovering address", []property{truthful, noEffect, independence}, (*run).isRecovering},
+		{"filters that are not repeated", []property{noEffect}, func(r *run, _ name) bool {
+			return r.Installation.FiltersUnknown && r.Exclusion == byLabelFilter
+		}},
+	}
+}
+
+// exception returns the name of an exception that applies now, or "". The caller must hold mu.
+func (r *run) exception(p property, at name) string {
+	for _, e := range exceptions() {
+		if slices.Contains(e.properties, p) && e.applies(r, at) {
+			return e.name
+		}
+	}
+	return ""
+}
+
+// requesting returns the objects of a moment that may request a host.
+func (m moment) requesting(host string) []object {
+	return slices.DeleteFunc(slices.Clone(m.objects), func(o object) bool { return !slices.Contains(o.hosts(), host) })
+}
+
+// isHeld reports whether a new webhook holds or refuses the name, too. It has no records to keep.
+func (r *run) isHeld(at name) bool {
+	state := r.moments[r.now].actual.states[at]
+	return state.State == view.Held || state.State == view.Refused
+}
+
+func (r *run) isBlocked(at name) bool {
+	return slices.ContainsFunc(r.replicas, func(webhook *replica) bool {
+		return slices.ContainsFunc(webhook.Current().Provider().BlockedDeletions(), func(b view.BlockedDeletions) bool {
+			return b.Zone == zoneOf(at.server, at.host)
+		})
+	})
+}
+
+// waitsForAddress reports whether an object without an address requests a name that was published: it keeps the name.
+func (r *run) waitsForAddress(at name) bool {
+	m := r.moments[r.now]
+	return len(r.timelines[at]) > 0 && slices.ContainsFunc(m.requesting(at.host), func(o object) bool {
+		excluded := o.Excluded && r.excludesOn(at.server)
+		return !excluded && (len(o.Addresses)+len(o.Gateways) == 0 || m.lost(o.Name) || slices.ContainsFunc(o.Gateways, m.lost))
+	})
+}
+
+// followsTarget reports whether a name that is only kept has the address of a target: it has only values that no object has.
+func (r *run) followsTarget(at name) bool {
+	timeline := r.timelines[at]
+	existed := len(timeline) > 1 && timeline[len(timeline)-2].records.hasAddress()
+	reloaded := slices.ContainsFunc(r.recent()[1:], func(m moment) bool { return m.Reload != nil })
+	unsettled := func(m moment) bool {
+		return !m.actual.records[at].hasAddress() || !reloaded && m.actual.states[at].Decision != r.moments[r.now].actual.states[at].Decision
+	}
+	if !existed || !slices.ContainsFunc(r.recent(), unsettled) && !r.waitsForAddress(at) {
+		return false
+	}
+	values := r.recordsAt(at, r.elapsed()).values()
+	return !slices.ContainsFunc(r.moments, func(m moment) bool {
+		return slices.ContainsFunc(m.objects, func(o object) bool {
+			return slices.ContainsFunc(o.Addresses, func(address string) bool { return slices.Contains(values, address) })
+		})
+	})
+}
+
+// lostForLong reports whether an address has been lost for longer than rails.keepAddresses, or something else has changed since.
+func (r *run) lostForLong(at name) bool {
+	first := slices.IndexFunc(r.moments[:r.now+1], func(m moment) bool { return m.actual != m.wanted && !m.actual.records[at].hasAddress() })
+	if first < 0 {
+		return false
+	}
+	changes := func(m moment) bool { return m.Reload != nil || m.Put != nil || m.Delete != "" || m.Move != nil }
+	return slices.ContainsFunc(r.moments[first:r.now+1], changes) ||
+		r.elapsed()-r.moments[first].start >= r.file(r.Config).Rails.KeepAddresses-r.reaction()
+}
+
+// isContested reports whether several namespaces have requested an exclusive name: it belongs to the one that has published it first.
+func (r *run) isContested(at name) bool {
+	return slices.ContainsFunc(r.moments[:r.now+1], func(m moment) bool {
+		all := m.requesting(at.host)
+		all = slices.DeleteFunc(all, func(o object) bool { return o.Excluded && (r.Exclusion == byRefusal || r.Exclusion == byLabelFilter) })
+		return m.config.Names.Exclusive && slices.ContainsFunc(all, func(o object) bool {
+			return o.Namespace != all[0].Namespace || (o.Kind == "pod") != (all[0].Kind == "pod") // external-dns reports pods without a namespace
+		})
+	})
+}
+
+// isTaken reports whether another program has a record at a name that is still wanted: external-dns creates no records there.
+func (r *run) isTaken(at name) bool {
+	return len(r.moments[r.now].actual.records[at]) > 0 &&
+		slices.ContainsFunc(r.foreign, func(f foreignRecord) bool { return f.Server == at.server && f.Host == at.host })
+}
+
+// isRecovering reports whether health decides about the addresses of the name. An address returns after a delay.
+func (r *run) isRecovering(at name) bool {
+	return slices.ContainsFunc(r.moments[:r.now+1], func(m moment) bool {
+		checked := slices.ContainsFunc(m.wanted.records[at].values(), func(v string) bool { return slices.Contains(checkedAddresses(), v) })
+		return checked && (m.has(addressDown) || m.Move != nil || m.Reload != nil) || r.file(m.config).Policy().Readies() && len(m.requesting(at.host)) > 1
+	})
+}
+
+// hasAliasConflict reports whether a CNAME and a TXT record are requested for a name: the one that exists stays.
+func (r *run) hasAliasConflict(at name) bool {
+	m := r.moments[r.now]
+	refused := func(webhook *replica) bool {
+		return webhook.explain(m.config, at.server, at.host).State == view.Refused
+	}
+	return slices.ContainsFunc(m.requesting(at.host), func(o object) bool { return o.Text != "" }) && slices.ContainsFunc(r.replicas, refused)
+}
+
+func (r *run) hasMixedSetIDs(at name) bool {
+	return slices.ContainsFunc(r.moments[:r.now+1], func(m moment) bool { return r.mixesSetIDs(m.world, at.host) })
+}
+
+// mixesSetIDs reports whether objects may request a host with and without a set identifier, which the DNS service rejects.
+func (h *history) mixesSetIDs(w world, host string) bool {
+	all := moment{world: w}.requesting(host)
+	return h.Installation.SetIDs && len(all) > 1 && slices.ContainsFunc(all, func(o object) bool {
+		return slices.ContainsFunc(slices.Collect(maps.Keys(o.Annotations)), func(key string) bool { return strings.HasSuffix(key, "/set-identifier") })
+	})
+}
+
+// hasUnreadableObjects reports whether several objects of a kind request a name, of which the webhook only knows the one in the label.
+func (r *run) hasUnreadableObjects(at name) bool {
+	return slices.ContainsFunc(r.moments[:r.now+1], func(m moment) bool {
+		unreadable := func(o object) bool {
+			return m.faults[fault{forbidden, o.Kind}] || isRoute(o.Kind) && m.faults[fault{forbidden, "parent"}]
+		}
+		return len(slices.DeleteFunc(m.requesting(at.host), func(o object) bool { return !unreadable(o) })) > 1
+	})
+}
+
+// restartedWhileBehind reports whether the webhook has started while external-dns was behind, or the default class was missing.
+func (r *run) restartedWhileBehind(name) bool {
+	return slices.ContainsFunc(r.moments[:r.now+1], func(m moment) bool { return m.Restart && m.has(late, classMissing) })
+}

@@ -1,0 +1,211 @@
+package robustness
+
+import (
+	"log/slog"
+	"testing"
+	"time"
+
+	"github.com/spokedns/spokedns/webhook/config"
+	"github.com/spokedns/spokedns/webhook/policy"
+)
+
+const (
+	www    = "www.example.org"
+	shop   = "shop.example.org"
+	prefix = string(newerPrefix)
+)
+
+// withRules returns a history of Ingresses, with one view and the target hub.
+func withRules(rules ...policy.Rule) *history {
+	return &history{
+		Installation: installation{Sources: []string{"ingress"}, Owner: "spoke"},
+		Config: configuration{
+			Views:   []viewSettings{{Name: "public", TTL: 10 * time.Second, Rules: rules}},
+			Targets: map[string]policy.Target{"hub": {Static: []string{"203.0.113.10"}}},
+		},
+	}
+}
+
+func toHub() policy.Rule { return policy.Rule{Action: policy.Rewrite, Target: "hub"} }
+
+func evenToHub() policy.Rule {
+	return policy.Rule{Action: policy.Rewrite, Target: "hub", EvenWithoutAddress: true}
+}
+
+func dropInternal() policy.Rule {
+	return policy.Rule{Match: policy.Match{IngressClasses: []string{"nginx-internal"}}, Action: policy.Drop}
+}
+
+func ingress(name, host string, addresses ...string) object {
+	return object{Name: name, Kind: "ingress", Namespace: "a", Class: "nginx", Hosts: []string{host}, Addresses: addresses}
+}
+
+func (o object) as(kind string) object { o.Kind, o.Class = kind, ""; return o }
+
+func (o object) ofClass(class string) object { o.Class = class; return o }
+
+func (o object) annotated(name, value string) object {
+	o.Annotations = map[string]string{prefix + name: value}
+	return o
+}
+
+func (o object) excluded() object {
+	o.Excluded, o.Labels = true, map[string]string{excludedLabel: "true"}
+	return o
+}
+
+// and adds a second view, and returns the history.
+func (h *history) and(name string, rules ...policy.Rule) *history {
+	h.Config.Views = append(h.Config.Views, viewSettings{Name: name, Server: 1, TTL: 10 * time.Second, Rules: rules})
+	return h
+}
+
+func (h *history) where(change func(*history)) *history { change(h); return h }
+
+func (h *history) reading(sources ...string) *history { h.Installation.Sources = sources; return h }
+
+func (h *history) has(objects ...object) *history { h.Objects = objects; return h }
+
+// then adds steps. Those without a Wait get ten seconds.
+func (h *history) then(steps ...step) *history {
+	for _, s := range steps {
+		if s.Wait == 0 {
+			s.Wait = 10 * time.Second
+		}
+		h.Steps = append(h.Steps, s)
+	}
+	return h
+}
+
+// reloads adds a step that reloads a changed configuration.
+func (h *history) reloads(wait time.Duration, change func(*configuration)) *history {
+	c := clone(&h.Config)
+	change(c)
+	return h.then(step{Reload: c, Wait: wait})
+}
+
+func begin(kind faultKind, subject string) step { return step{Begin: &fault{kind, subject}} }
+
+func swapViews(c *configuration) { c.Views[0].Name, c.Views[1].Name = c.Views[1].Name, c.Views[0].Name }
+
+// viewHistories have each broken a property in the way that their names deny, where views, zones or reloads meet other features.
+func viewHistories() map[string]*history {
+	follows := func(name string, check *policy.Check) func(*history) {
+		return func(h *history) {
+			h.Config.Targets["hub"] = policy.Target{Service: &policy.Object{Namespace: "infra", Name: name}, Check: check}
+		}
+	}
+	slow := func(h *history) { h.Installation.Latency = 900 * time.Millisecond }
+	foreign := func(host, typ, value string) step { return step{Foreign: &foreignRecord{0, host, typ, value}} }
+	return map[string]*history{
+		"a name for one view stays out of the other during an outage": withRules().and("internal").
+			has(ingress("o1", www, "10.1.0.1").annotated("set-identifier", "internal")).then(begin(serverDown, "1")),
+		"a name leaves a view when its set identifier names another": withRules().and("internal").has(ingress("o1", www, "10.1.0.1")).
+			then(step{Put: new(ingress("o1", www, "10.1.0.1").annotated("set-identifier", "internal")), Wait: time.Minute}),
+		"changes that were planned before views were swapped are not made": withRules(toHub()).and("internal").where(slow).
+			then(step{Put: new(ingress("o1", www, "10.1.0.1")), Wait: 2 * time.Second}).reloads(0, swapViews),
+		"a name is deleted after views were swapped": withRules(dropInternal()).and("internal").
+			has(ingress("o1", www, "10.1.0.1").ofClass("nginx-internal")).then(step{Delete: "o1"}).reloads(0, swapViews),
+		"a renamed target is still checked": withRules(toHub()).where(follows("pair", &policy.Check{TCP: 80, Every: time.Second, Failures: 1})).
+			has(ingress("o1", www, "10.1.0.1")).reloads(0, func(c *configuration) { swapTargets(c, "hub", "edge") }).
+			then(step{Begin: &fault{addressDown, "203.0.113.41"}, Wait: time.Minute}),
+		"an address stays if no CNAME can replace it": withRules(toHub()).where(follows("edge", nil)).has(ingress("o1", www, "10.1.0.1")).
+			then(foreign(www, "TXT", "site-verification=1"), step{Move: &move{"edge", []string{"edge.example.net"}}}),
+		"an address stays if external-dns cannot create its replacement": withRules().has(ingress("o1", www, "10.1.0.1")).
+			then(foreign(www, "AAAA", "2001:db8:f::1"), step{Put: new(ingress("o1", www, "lb1.example.net"))}),
+		"a record is deleted beside that of another program": withRules().has(ingress("o1", www, "10.1.0.1")).
+			then(foreign(www, "AAAA", "2001:db8:f::1"), step{Delete: "o1"}),
+		"a record that replaces a deleted one is not deleted": withRules().where(func(h *history) {
+			h.Installation.SlowInterval, h.Config.Rails = true, &config.Rails{MaxDeleteShare: 1, MaxDeleteMin: 1, LeaveOutAfter: time.Minute}
+		}).has(ingress("o1", www, "10.1.0.1")).then(step{Delete: "o1", Wait: 20 * time.Second}, foreign(www, "A", "198.18.0.1")),
+		"a hold does not take a record that external-dns has not seen": withRules().where(slow).
+			has(ingress("o1", www, "10.1.0.1").annotated("webhook-view", "lab")).
+			then(step{Restart: true, Wait: 1100 * time.Millisecond}, step{Restart: true, Foreign: &foreignRecord{0, www, "A", "198.18.0.1"}}),
+		"an ownership record in the parent zone stays with its record": withRules().has(ingress("o1", childZone, "10.1.0.1")).
+			then(begin(updatesRejected, "zone "+childZone), step{Delete: "o1", Wait: time.Minute}),
+		"no record is created without its ownership record in the parent zone": withRules().
+			then(begin(updatesRejected, "zone "+parentZone), step{Put: new(ingress("o1", childZone, "10.1.0.1"))}),
+		"no ownership record is left in the parent zone": withRules().
+			then(begin(updatesRejected, "zone "+childZone), step{Put: new(ingress("o1", childZone, "10.1.0.1"))}),
+		"the name of a child zone can get a set identifier": withRules().where(func(h *history) { h.Installation.SetIDs = true }).
+			has(ingress("o1", childZone, "10.1.0.1")).then(step{Put: new(ingress("o1", childZone, "10.1.0.1").annotated("set-identifier", "blue"))}),
+		"a failed update is not forgotten when another name changes": withRules().where(func(h *history) { h.Installation.SlowInterval = true }).
+			has(ingress("o1", www, "10.1.0.1"), ingress("o2", shop, "10.1.0.2")).
+			then(begin(updatesRejected, www), step{Put: new(ingress("o1", www, "198.51.100.1")), Wait: 50 * time.Second},
+				step{Put: new(ingress("o2", shop, "10.1.1.2")), Wait: time.Second}),
+	}
+}
+
+// objectHistories are like viewHistories, for several objects with one host, and objects that the webhook and external-dns see differently.
+func objectHistories() map[string]*history {
+	public, internal := ingress("o1", www, "198.51.100.1"), ingress("o2", www, "10.1.0.2").ofClass("nginx-internal")
+	route := object{Name: "o3", Kind: "httproute", Namespace: "a", Hosts: []string{www}, Gateways: []string{"inner", "outer"}}
+	exclude := func(by exclusion) func(*history) { return func(h *history) { h.Exclusion = by } }
+	idle := func(h *history) { h.Installation.MaxWait, h.Installation.IdleWait = 2*time.Second, 5*time.Minute }
+	byAddress := policy.Rule{Match: policy.Match{TargetCIDRs: []string{"10.1.0.0/16"}}, Action: policy.Rewrite, Target: "hub"}
+	return map[string]*history{
+		"the address of a deleted object is not taken for that of another": withRules(dropInternal()).has(public, internal).
+			then(begin(late, ""), step{Delete: "o2"}),
+		"the former address of an object does not get its new class": withRules(dropInternal()).has(internal).
+			then(begin(late, ""), step{Put: new(ingress("o2", www, "198.51.100.2"))}),
+		"an object that the filters exclude now does not get its new class": withRules(dropInternal()).
+			where(func(h *history) { h.Installation.LabelFilter = "!" + excludedLabel }).has(internal).
+			then(begin(late, ""), step{Put: &object{
+				Name: "o2", Kind: "ingress", Namespace: "a", Class: "nginx", Hosts: internal.Hosts, Addresses: internal.Addresses,
+				Labels: map[string]string{excludedLabel: "true"},
+			}}),
+		"objects whose CRD is missing are not published together": withRules(policy.Rule{Match: policy.Match{TargetCIDRs: []string{"10.0.0.0/8"}},
+			Action: policy.Drop}).reading("crd").has(public.as("crd"), internal.as("crd")).then(begin(late, ""), begin(crdMissing, "crd")),
+		"all objects of a new CRD are read before one is published": withRules(toHub()).reading("traefik-proxy").
+			has(ingress("o2", www).as("ingressroute")).then(step{Wait: 6 * time.Second}, step{Begin: &fault{crdMissing, "ingressroute"}, Wait: 6 * time.Second},
+			step{Put: new(public.as("ingressroute").annotated("webhook-target", "keep")), Wait: time.Millisecond}),
+		"a name stays until external-dns notices the address again": withRules().has(public).where(func(h *history) {
+			h.Config.Rails = &config.Rails{MaxDeleteShare: 1, MaxDeleteMin: 1, KeepAddresses: time.Hour, LeaveOutAfter: time.Minute}
+		}).then(begin(addressLost, "o1"), begin(late, ""), step{End: &fault{addressLost, "o1"}}),
+		"a name stays under a rule by address while the address is lost": withRules(byAddress, policy.Rule{Action: policy.Drop}).
+			has(ingress("o1", www, "10.1.0.1")).then(begin(addressLost, "o1")),
+		"an object that cannot be read does not change the kind that is published": withRules().reading("ingress", "service").
+			has(public, internal.as("service")).then(step{Begin: &fault{forbidden, "ingress"}, Wait: time.Minute}),
+		"an older object that a filter excludes does not give its address": withRules().reading("ingress", "crd").where(exclude(byLabelFilter)).
+			has(internal.excluded(), public.as("crd")),
+		"a dropped object without an address does not keep a name": withRules(evenToHub()).where(exclude(byLabelRule)).
+			has(public, ingress("o2", www).excluded()).then(step{Delete: "o1"}),
+		"a dropped object does not hide the address of a pod": withRules().reading("ingress", "pod").where(exclude(byLabelRule)).
+			has(public.as("pod"), internal.excluded()),
+		"a dropped address does not drop a router": withRules(evenToHub()).reading("ingress", "traefik-proxy").where(exclude(byAddressRule)).
+			has(ingress("o1", www).as("ingressroute"), ingress("o2", www, "10.66.0.2").excluded()),
+		"a Route has no address of a Gateway that a filter excludes": withRules().reading("gateway-httproute").has(route).
+			where(func(h *history) { h.Installation.GatewayName = "outer" }).then(begin(addressLost, "outer")),
+		"a Service of a type that a filter excludes has no names": withRules().reading("service").has(public.as("service")).
+			where(func(h *history) { h.Installation.ServiceTypes = []string{"ClusterIP"} }),
+		"a Route's annotation with a trailing dot matches no listener's host": withRules(evenToHub()).reading("gateway-httproute").
+			has(object{Name: "o1", Kind: "httproute", Namespace: "a", Hosts: []string{www}, Gateways: []string{"outer"}}.annotated("hostname", shop+".")),
+		"an annotation with a prefix that external-dns does not read has no names": withRules(evenToHub()).
+			has(public.annotated("hostname", shop)).where(func(h *history) { h.Installation.Prefix = olderPrefix }),
+		"an Ingress without a class stays internal while the default class is missing": withRules(dropInternal(), evenToHub()).
+			where(func(h *history) { h.Config.Names.KnownClasses = true }).has(internal.ofClass("")).then(begin(classMissing, "")),
+		"properties that external-dns has removed cause no updates": withRules().
+			has(object{Name: "o1", Kind: "ingress", Namespace: "a", Hosts: []string{www, shop}, Addresses: public.Addresses}.annotated("aws-weight", "5")),
+		"the first pod does not wait for the long wait to end": withRules().reading("ingress", "pod").where(idle).has(public).
+			then(step{Wait: 30 * time.Second}, step{Put: new(ingress("o2", shop).as("pod"))}),
+		"a new object does not wait for the long wait after external-dns was behind": withRules().where(idle).has(public).
+			then(begin(late, ""), step{Put: new(ingress("o2", shop, "10.1.0.2")), Wait: 40 * time.Second}),
+	}
+}
+
+// Random histories rarely meet some of these cases, so make test runs the smallest history for each.
+func TestHistoriesThatHaveFailed(t *testing.T) {
+	t.Setenv("POD_NAMESPACE", "dns")
+	for _, all := range []map[string]*history{viewHistories(), objectHistories()} {
+		for name, h := range all {
+			t.Run(name, func(t *testing.T) {
+				if !h.valid() {
+					t.Fatalf("the history is invalid: %v", h.check(h.Config))
+				}
+				for _, f := range simulate(t, h, slog.New(slog.DiscardHandler)) {
+					t.Errorf("%s: %s\n%s", f.property, f.message, h)
+				}
+			})
+		}
+	}
+}

@@ -1,0 +1,206 @@
+package robustness
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"strconv"
+	"time"
+)
+
+// generate returns the history of a seed.
+func generate(seed uint64) *history {
+	g := &generator{Rand: rand.New(rand.NewPCG(seed, 0)), history: &history{}}
+	g.installation()
+	g.Exclusion = maybe(g, 20, byLabelFilter, byRefusal, byLabelRule, byAddressRule)
+	g.Config = g.configuration()
+	for range pick(g, 1, 2, 2, 3, 3, 4) {
+		g.Objects = append(g.Objects, *g.object())
+	}
+	for range pick(g, 1, 2, 2, 3, 3, 4, 5, 8) {
+		worlds := g.worlds()
+		g.Steps = append(g.Steps, g.step(worlds[len(worlds)-2]))
+	}
+	return g.history
+}
+
+// addresses returns a few addresses, or a host name. Most belong only to the object with this number.
+func (g *generator) addresses(n int) []string {
+	v4 := fmt.Sprintf(pick(g, "10.1.0.%d", "10.1.1.%d", "10.2.0.%d", "198.51.100.%d"), n)
+	return pick(g, []string{v4}, []string{v4}, []string{v4}, []string{v4}, []string{"10.1.0.200"},
+		[]string{v4, fmt.Sprintf("2001:db8:1::%d", n)}, []string{fmt.Sprintf("lb%d.example.net", n)})
+}
+
+func (g *generator) object() *object {
+	g.count++
+	o := &object{Name: "o" + strconv.Itoa(g.count), Kind: pick(g, g.kinds...), Namespace: pick(g, "a", "a", "b")}
+	o.Labels, o.Annotations = map[string]string{}, map[string]string{}
+	o.Hosts = some(g, pick(g, 1, 1, 2), g.hosts...)
+	switch {
+	case isRoute(o.Kind):
+		o.Gateways = some(g, pick(g, 1, 1, 1, 1, 2), "outer", "inner")
+	case isRouter(o.Kind):
+		o.Addresses = maybe(g, 30, g.addresses(g.count))
+	default:
+		o.Addresses = maybe(g, 85, g.addresses(g.count))
+	}
+	if o.Kind == "ingress" {
+		o.Class = pick(g, "nginx", "nginx", "nginx-internal", "")
+	}
+	for range pick(g, 0, 0, 1, 1, 2) {
+		g.change(o)
+	}
+	ownAddress := !isRoute(o.Kind) && !isIstio(o.Kind) && o.Kind != "route"
+	o.Excluded = g.Exclusion != "" && o.Kind != "pod" && g.chance(40) && (g.Exclusion != byAddressRule || ownAddress)
+	g.exclude(o)
+	return o
+}
+
+// exclude gives an object with Excluded what excludes it.
+func (g *generator) exclude(o *object) {
+	switch {
+	case !o.Excluded:
+	case g.Exclusion == byRefusal:
+		o.Namespace = excludedSpace
+	case g.Exclusion == byAddressRule:
+		o.Addresses, o.Text = []string{"10.66.0." + o.Name[1:]}, ""
+	default:
+		o.Labels[excludedLabel] = "true"
+	}
+}
+
+// change changes one thing about an object.
+func (g *generator) change(o *object) {
+	n, _ := strconv.Atoi(o.Name[1:])
+	prefix := string(cmp.Or(g.Installation.Prefix, pick(g, newerPrefix, olderPrefix)))
+	if g.chance(15) {
+		prefix = string(pick(g, newerPrefix, olderPrefix))
+	}
+	annotate := func(name string, values ...string) func() {
+		return func() { o.Annotations[prefix+name] = pick(g, values...) }
+	}
+	newAddress := func() {
+		if isRoute(o.Kind) {
+			o.Gateways = some(g, pick(g, 1, 1, 2), "outer", "inner")
+		} else {
+			o.Addresses = maybe(g, 90, g.addresses(n))
+		}
+	}
+	pick(g,
+		newAddress, newAddress, newAddress,
+		func() { o.Hosts = some(g, pick(g, 1, 1, 2), g.hosts...) },
+		func() { o.Hosts = some(g, pick(g, 1, 1, 2), g.hosts...) },
+		func() {
+			switch o.Kind {
+			case "ingress":
+				o.Class = pick(g, "nginx", "nginx-internal", "nginx-internal", "", "ngnix")
+			case "crd":
+				o.Text = pick(g, "", "v=spf1 -all", "owner="+o.Name)
+			}
+		},
+		func() { o.Labels["tier"] = pick(g, "front", "back") },
+		func() { o.Annotations["team"] = pick(g, "red", "blue") },
+		func() { o.Unready = !o.Unready },
+		func() { clear(o.Annotations) },
+		annotate("set-identifier", "internal", "internal", "public", "blue"),
+		func() {
+			for _, prefix := range some(g, pick(g, 1, 2), string(newerPrefix), string(olderPrefix), prefix) {
+				o.Annotations[prefix+"hostname"] = pick(g, g.hosts...) + maybe(g, 25, ".")
+			}
+		},
+		pick(g, annotate("webhook-view", viewNames()...), annotate("webhook-target", "keep", "hub", "198.51.100.99")),
+		pick(g, annotate("ttl", "20"), annotate("webhook-ttl", "15"), annotate("webhook-prefer", g.kinds...), annotate("webhook-share", "true"),
+			annotate("controller", "another"), func() { o.Annotations["bindy.firestoned.io/ip"] = "198.51.100.98" }),
+		pick(g, annotate("cloudflare-proxied", "true"), annotate("aws-weight", "5"), annotate("webhook-colour", "green")),
+	)()
+}
+
+// step returns an event that can happen in a world.
+func (g *generator) step(w world) step {
+	s := step{Wait: pick[time.Duration](g, 0, 1, 2, 6, 6, 12, 12, 25, 50) * time.Second}
+	switch n := g.IntN(100); {
+	case len(w.faults) > 0 && g.chance(25):
+		s.End = new(pick(g, slices.SortedFunc(maps.Keys(w.faults), func(a, b fault) int { return cmp.Compare(a.String(), b.String()) })...))
+	case n < 11 || len(w.objects) == 0:
+		s.Put = g.object()
+	case n < 30:
+		s.Put = clone(new(pick(g, w.objects...)))
+		for range pick(g, 1, 1, 2) {
+			g.change(s.Put)
+		}
+		g.exclude(s.Put)
+	case n < 42:
+		s.Delete = pick(g, w.objects...).Name
+	case n < 54:
+		s.Reload = g.reloaded(w.config)
+	case n < 60:
+		s.Move = g.move(w)
+	case n < 64:
+		r := pick(g, foreignRecord{Type: "AAAA", Value: "2001:db8:f::1"}, foreignRecord{Type: "A", Value: "198.18.0.1"},
+			foreignRecord{Type: "TXT", Value: "site-verification=1"})
+		r.Server, r.Host = pick(g, w.config.Views...).Server, pick(g, g.hosts...)
+		s.Foreign = &r
+	case n < 69:
+		s.Restart = true
+	default:
+		s.Begin = g.fault(w)
+	}
+	return s
+}
+
+// infrastructure returns the Gateways, load balancers and sites that a world uses.
+func infrastructure(w world) (names []string) {
+	for _, name := range slices.Sorted(maps.Keys(w.config.Targets)) {
+		if _, object := w.config.Targets[name].Follows(); object != nil {
+			names = append(names, object.Name)
+		} else if w.config.Targets[name].WANIP != nil {
+			names = append(names, "site")
+		}
+	}
+	for _, o := range w.objects {
+		names = append(names, o.Gateways...)
+	}
+	return names
+}
+
+func initialAddresses() map[string][]string {
+	return map[string][]string{
+		"outer": {"198.51.100.101"}, "inner": {"10.2.0.101"}, "edge": {"10.3.0.1"}, "pair": checkedAddresses()[2:], "site": {"93.184.216.1"},
+	}
+}
+
+func (g *generator) move(w world) *move {
+	name := pick(g, append(infrastructure(w), "outer")...)
+	return &move{name, pick(g, map[string][][]string{
+		"outer": {{"198.51.100.102"}, {"198.51.100.102", "2001:db8:2::1"}, {"outer.example.net"}},
+		"inner": {{"10.2.0.102"}, {"10.1.0.102"}},
+		"edge":  {{"10.3.0.2"}, {"10.3.0.2", "10.3.0.3"}, {"edge.example.net"}, {"edge.example.net"}},
+		"pair":  {{"203.0.113.41", "203.0.113.43"}},
+		"site":  {{"93.184.216.2"}, {"93.184.216.3"}},
+	}[name]...)}
+}
+
+func (g *generator) fault(w world) *fault {
+	server := fault{serverDown, strconv.Itoa(pick(g, w.config.Views...).Server)}
+	o := pick(g, w.objects...)
+	faults := []fault{
+		server, server, server, {Kind: late}, {Kind: late}, {Kind: late}, {Kind: apiDown},
+		{updatesRejected, pick(g, append(slices.Clip(g.hosts), "zone "+pick(g, parentZone, childZone))...)},
+		{forbidden, pick(g, o.Kind, o.Kind, "ingressclass", "namespace", "parent", "endpointslice")},
+		{addressLost, o.Name}, {addressLost, o.Name}, {addressLost, pick(g, append(infrastructure(w), o.Name)...)},
+	}
+	if o.Kind == "ingress" {
+		faults = append(faults, fault{Kind: classMissing})
+	} else if o.Kind != "service" && o.Kind != "pod" {
+		faults = append(faults, fault{crdMissing, o.Kind})
+	}
+	for _, name := range slices.Sorted(maps.Keys(w.config.Targets)) {
+		if t := w.config.Targets[name]; t.Check != nil {
+			down := fault{addressDown, append(slices.Clip(t.Static), checkedAddresses()[2])[0]}
+			faults = append(faults, down, down, down)
+		}
+	}
+	return new(pick(g, faults...))
+}

@@ -1,0 +1,262 @@
+package robustness
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spokedns/spokedns/webhook/config"
+	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/zonesource"
+)
+
+// history is the input of one simulation. It is plain data, so that shrink can remove any part of it.
+type history struct {
+	Installation installation
+	Config       configuration
+	Objects      []object // that exist at the start
+	Exclusion    exclusion
+	Steps        []step
+}
+
+// installation is what does not change during a history.
+type installation struct {
+	Sources                           []string
+	Prefix                            prefixMode
+	Namespace                         string
+	LabelFilter, AnnotationFilter     string
+	IngressClasses, ServiceTypes      []string
+	GatewayName, GatewayNamespace     string
+	GatewayLabelFilter                string
+	ListenerSets                      bool
+	FiltersUnknown                    bool // the webhook's configuration does not repeat the filters
+	Owner, TXTPrefix, TXTSuffix       string
+	WildcardReplacement               string
+	Labelled                          bool          // external-dns requests the records below /labels
+	SlowInterval                      bool          // its --interval is 20 s instead of 4 s
+	Latency                           time.Duration // between its requests
+	MaxWait, IdleWait                 time.Duration
+	AllKinds, StateLease, TwoReplicas bool
+	SetIDs                            bool // the DNS services store set identifiers
+}
+
+// interval returns external-dns's --interval.
+func (in installation) interval() time.Duration {
+	if in.SlowInterval {
+		return 20 * time.Second
+	}
+	return 4 * time.Second
+}
+
+// prefixMode is which annotations external-dns reads.
+type prefixMode string
+
+const (
+	bothPrefixes prefixMode = ""
+	newerPrefix  prefixMode = "external-dns.kubernetes.io/"
+	olderPrefix  prefixMode = "external-dns.alpha.kubernetes.io/"
+	customPrefix prefixMode = "dns.example.org/"
+)
+
+// configuration is what a reload can change.
+type configuration struct {
+	Views      []viewSettings
+	Targets    map[string]policy.Target
+	Overrides  policy.Overrides
+	Names      policy.Names
+	Rails      *config.Rails `shrink:"whole"` // nil: the defaults
+	NoFailover bool
+}
+
+// viewSettings is a view on one of the DNS servers. The server determines its zones.
+type viewSettings struct {
+	Name      string
+	Server    int `shrink:"never"`
+	TTL       time.Duration
+	Rules     []policy.Rule
+	Prefer    []string
+	ZonesFrom *zonesource.From `shrink:"whole"`
+}
+
+// exclusion is why the objects with Excluded do not count.
+type exclusion string
+
+const (
+	byLabelFilter exclusion = "--label-filter"
+	byRefusal     exclusion = "names.allow"
+	byLabelRule   exclusion = "a rule for their label, in the view of server 0"
+	byAddressRule exclusion = "a rule for their address, in the view of server 0"
+	excludedSpace           = "excluded"
+	excludedLabel           = "excluded"
+	excludedRange           = "10.66.0.0/16"
+)
+
+// object is a Kubernetes object that requests host names.
+type object struct {
+	Name        string `shrink:"never"`
+	Kind        string `shrink:"never"`
+	Namespace   string `shrink:"never"`
+	Hosts       []string
+	Addresses   []string // in its status or spec; routes have those of their Gateways
+	Class       string
+	Gateways    []string
+	Text        string // a TXT record of a DNSEndpoint
+	Labels      map[string]string
+	Annotations map[string]string
+	Unready     bool // its Service has no ready endpoints
+	Excluded    bool `shrink:"never"`
+}
+
+// step is one event, and the time until the next one.
+type step struct {
+	Put     *object
+	Delete  string
+	Reload  *configuration
+	Move    *move          `shrink:"whole"`
+	Foreign *foreignRecord `shrink:"whole"`
+	Restart bool           // of the leader
+	Begin   *fault         `shrink:"whole"`
+	End     *fault         `shrink:"whole"`
+	Wait    time.Duration
+}
+
+// move gives new addresses to a Gateway, a load balancer or the site.
+type move struct {
+	Name      string
+	Addresses []string
+}
+
+// foreignRecord is a record that another program adds.
+type foreignRecord struct {
+	Server            int
+	Host, Type, Value string
+}
+
+// fault is a temporary problem. All faults end after the last step.
+type fault struct {
+	Kind    faultKind
+	Subject string
+}
+
+type faultKind string
+
+const (
+	serverDown      faultKind = "DNS server is down"
+	updatesRejected faultKind = "DNS servers reject the updates of"
+	apiDown         faultKind = "API server is unreachable"
+	forbidden       faultKind = "the webhook may not read"
+	crdMissing      faultKind = "the CRD is missing of"
+	late            faultKind = "external-dns receives no changes"
+	addressLost     faultKind = "the address is lost of"
+	addressDown     faultKind = "health checks fail for"
+	classMissing    faultKind = "the default IngressClass is missing"
+)
+
+func (f fault) String() string { return strings.TrimSpace(string(f.Kind) + " " + f.Subject) }
+
+// world is the state of everything but the webhook and the zones, between two steps. It is immutable.
+type world struct {
+	config    configuration
+	objects   []object // the oldest first
+	created   map[string]int
+	addresses map[string][]string // of Gateways, load balancers and the site
+	faults    map[fault]bool
+}
+
+// worlds returns the world at the start, after each step, and after all faults have ended.
+func (h *history) worlds() []world {
+	w := world{config: h.Config, created: map[string]int{}, addresses: initialAddresses(), faults: map[fault]bool{}}
+	for _, o := range h.Objects {
+		w = w.after(step{Put: &o}, len(w.objects))
+	}
+	all := []world{w}
+	for i, s := range h.Steps {
+		w = w.after(s, len(h.Objects)+i)
+		all = append(all, w)
+	}
+	w.faults = nil
+	return append(all, w)
+}
+
+// after returns the world after a step, which has this number.
+func (w world) after(s step, number int) world {
+	w.objects, w.created, w.addresses, w.faults = slices.Clone(w.objects), maps.Clone(w.created), maps.Clone(w.addresses), maps.Clone(w.faults)
+	if s.Put != nil {
+		if i := slices.IndexFunc(w.objects, func(o object) bool { return o.Name == s.Put.Name }); i >= 0 {
+			w.objects[i] = *s.Put
+		} else {
+			w.objects, w.created[s.Put.Name] = append(w.objects, *s.Put), number
+		}
+	}
+	w.objects = slices.DeleteFunc(w.objects, func(o object) bool { return o.Name == s.Delete })
+	if s.Reload != nil {
+		w.config = *s.Reload
+	}
+	if s.Move != nil {
+		w.addresses[s.Move.Name] = s.Move.Addresses
+	}
+	if s.Begin != nil {
+		w.faults[*s.Begin] = true
+	}
+	if s.End != nil {
+		delete(w.faults, *s.End)
+	}
+	return w
+}
+
+// has reports whether there is a fault of one of the kinds.
+func (w world) has(kinds ...faultKind) bool {
+	for f := range w.faults {
+		if slices.Contains(kinds, f.Kind) {
+			return true
+		}
+	}
+	return false
+}
+
+// only returns the world with the faults of these kinds.
+func (w world) only(kinds ...faultKind) world {
+	w.faults = maps.Clone(w.faults)
+	maps.DeleteFunc(w.faults, func(f fault, _ bool) bool { return !slices.Contains(kinds, f.Kind) })
+	return w
+}
+
+// lost reports whether an object, a Gateway, a load balancer or the site has lost its address.
+func (w world) lost(name string) bool { return w.faults[fault{addressLost, name}] }
+
+// String returns the history as steps that a person can follow.
+func (h *history) String() string {
+	var b strings.Builder
+	fmt.Fprintf(&b, "installation: %s\nconfiguration: %s\n", brief(h.Installation), brief(h.Config))
+	if h.Exclusion != "" {
+		fmt.Fprintf(&b, "objects are excluded by %s\n", h.Exclusion)
+	}
+	for _, o := range h.Objects {
+		fmt.Fprintf(&b, "at the start: %s\n", brief(o))
+	}
+	for i, s := range h.Steps {
+		fmt.Fprintf(&b, "step %d: %s\n", i+1, s)
+	}
+	return b.String()
+}
+
+func (s step) String() string {
+	var parts []string
+	add := func(happens bool, verb string, what any) {
+		if happens {
+			parts = append(parts, strings.TrimSpace(verb+" "+brief(what)))
+		}
+	}
+	add(s.Put != nil, "apply", s.Put)
+	add(s.Delete != "", "delete", s.Delete)
+	add(s.Reload != nil, "reload", s.Reload)
+	add(s.Move != nil, "new addresses:", s.Move)
+	add(s.Foreign != nil, "another program adds", s.Foreign)
+	add(s.Restart, "the leader restarts", "")
+	add(s.Begin != nil, "fault begins:", s.Begin)
+	add(s.End != nil, "fault ends:", s.End)
+	add(s.Wait > 0, "wait", s.Wait)
+	return strings.Join(parts, "; ")
+}

@@ -1,0 +1,184 @@
+package robustness
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"net"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/backend/memory"
+	"github.com/spokedns/spokedns/webhook/backend/rfc2136"
+	"github.com/spokedns/spokedns/webhook/config"
+	"github.com/spokedns/spokedns/webhook/internal/server"
+	"github.com/spokedns/spokedns/webhook/ownership"
+)
+
+// network is what the webhook reaches besides the API server: the DNS servers, and the addresses that it checks.
+type network struct {
+	servers [servers]*dnsServer
+	faults  atomic.Pointer[map[fault]bool]
+	changed func(server int, before, after records) // is called after each change by the webhook; it may be nil
+}
+
+func newNetwork(setIDs bool) *network {
+	n := &network{}
+	n.faults.Store(new(map[fault]bool{}))
+	limits := memory.Everything()
+	limits.SetIDs, limits.Attrs = setIDs, []string{backend.AnyAttr}
+	for i := range n.servers {
+		n.servers[i] = &dnsServer{Backend: must(memory.New(memory.Config{Zones: zonesOn(i), Limits: limits})), number: i, network: n}
+	}
+	return n
+}
+
+func (n *network) has(kind faultKind, subject string) bool {
+	return (*n.faults.Load())[fault{kind, subject}]
+}
+
+func (n *network) forWebhook() server.Network {
+	return server.Network{
+		Backend: func(v config.View) backend.Backend {
+			address := v.Backend.Settings.(*rfc2136.Config).Servers[0]
+			return n.servers[slices.IndexFunc(n.servers[:], func(s *dnsServer) bool { return serverAddress(s.number) == address })]
+		},
+		Dial: func(_ context.Context, _, address string) (net.Conn, error) {
+			if host, _, _ := net.SplitHostPort(address); n.has(addressDown, host) {
+				return nil, errors.New("connection refused")
+			}
+			return connection{}, nil
+		},
+		IdleWaitPerRecord: time.Minute,
+	}
+}
+
+// connection is what a TCP health check opens and closes.
+type connection struct{ net.Conn }
+
+func (connection) Close() error { return nil }
+
+// dnsServer is a DNS server that can be down, or reject the updates of a name.
+type dnsServer struct {
+	*memory.Backend
+	number  int
+	network *network
+	mu      sync.Mutex // makes a change and its check one step
+}
+
+// Probe implements backend.Prober.
+func (s *dnsServer) Probe(_ context.Context, zone string) error {
+	if !s.network.has(serverDown, strconv.Itoa(s.number)) {
+		return nil
+	}
+	down := &backend.Unreachable{Server: serverAddress(s.number), Err: errors.New("connection refused")}
+	return &backend.Error{Kind: backend.Temporary, Op: "simulation", Zone: zone, Err: down}
+}
+
+// List implements backend.Backend.
+func (s *dnsServer) List(ctx context.Context, zone string) ([]backend.RRset, error) {
+	if err := s.Probe(ctx, zone); err != nil {
+		return nil, err
+	}
+	return s.Backend.List(ctx, zone)
+}
+
+// Apply implements backend.Backend.
+func (s *dnsServer) Apply(ctx context.Context, zone string, changes []backend.Change) error {
+	if err := s.Probe(ctx, zone); err != nil {
+		return err
+	}
+	var errs []error
+	changes = slices.DeleteFunc(slices.Clone(changes), func(c backend.Change) bool {
+		rejected := s.network.has(updatesRejected, c.Unit) || s.network.has(updatesRejected, "zone "+zone)
+		if rejected {
+			errs = append(errs, &backend.Error{Kind: backend.Rejected, Op: "simulation", Zone: zone, Key: c.Key(), Err: errors.New("refused")})
+		}
+		return rejected
+	})
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	before := s.records()
+	errs = append(errs, s.Backend.Apply(ctx, zone, changes))
+	if s.network.changed != nil {
+		s.network.changed(s.number, before, s.records())
+	}
+	return errors.Join(errs...)
+}
+
+// add adds the record of another program, if the server has a zone for it, and the name has no record that conflicts with it.
+func (s *dnsServer) add(r foreignRecord) (added bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	zone := zoneOf(s.number, r.Host)
+	if zone == "" || slices.ContainsFunc(s.records(), func(other backend.RRset) bool {
+		return other.Name == r.Host && (other.Type == r.Type || other.Type == "CNAME")
+	}) {
+		return false
+	}
+	s.Put(zone, backend.RRset{Key: backend.Key{Name: r.Host, Type: r.Type}, TTL: time.Minute, Values: []string{r.Value}})
+	return true
+}
+
+// zoneOf returns the zone of a server for a host, or "".
+func zoneOf(server int, host string) (longest string) {
+	for _, zone := range zonesOn(server) {
+		if backend.InZone(host, zone) {
+			longest = zone
+		}
+	}
+	return longest
+}
+
+func (s *dnsServer) records() (all records) {
+	for _, zone := range zonesOn(s.number) {
+		all = append(all, must(s.Backend.List(context.Background(), zone))...)
+	}
+	return all
+}
+
+// records are the RRsets of all zones of a server.
+type records []backend.RRset
+
+// at returns the records that clients get for a host, without those of other programs.
+func (all records) at(host string) records {
+	return slices.DeleteFunc(slices.Clone(all), func(r backend.RRset) bool {
+		return r.Name != host || ownership.Noted(r.Type, r.Values) || isForeign(r.Values[0])
+	})
+}
+
+func isForeign(value string) bool {
+	return value == "2001:db8:f::1" || value == "198.18.0.1" || value == "site-verification=1"
+}
+
+func (all records) hasAddress() bool {
+	return slices.ContainsFunc(all, func(r backend.RRset) bool { return r.Type != "TXT" })
+}
+
+// values returns the values of all records, sorted.
+func (all records) values() (values []string) {
+	for _, r := range all {
+		values = append(values, r.Values...)
+	}
+	slices.Sort(values)
+	return slices.Compact(values)
+}
+
+// String returns the same text for the same records in any order.
+func (all records) String() string {
+	var lines []string
+	for _, r := range all {
+		words := slices.Concat([]string{r.Type}, strings.Fields(r.SetID), []string{r.TTL.String()}, r.Values)
+		for _, name := range slices.Sorted(maps.Keys(r.Attrs)) {
+			words = append(words, name+"="+r.Attrs[name])
+		}
+		lines = append(lines, strings.Join(words, " "))
+	}
+	slices.Sort(lines)
+	return "[" + strings.Join(lines, ", ") + "]"
+}

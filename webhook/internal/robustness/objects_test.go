@@ -1,0 +1,311 @@
+package robustness
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"net/netip"
+	"slices"
+	"strings"
+	"time"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
+
+	"github.com/spokedns/spokedns/ipcontroller/wanip"
+	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/policy"
+)
+
+type (
+	fields = map[string]any
+	list   = []any
+)
+
+const gatewayAPI = "gateway.networking.k8s.io/v1"
+
+func isRoute(kind string) bool  { return strings.HasPrefix(claim.Source(kind), "gateway-") }
+func isRouter(kind string) bool { return claim.Source(kind) == "traefik-proxy" }
+func isIstio(kind string) bool  { return strings.HasPrefix(claim.Source(kind), "istio-") }
+
+// apiKind returns the API version and the kind for the kind of an object, or for the subject of a fault.
+func apiKind(kind string) (apiVersion, name string) {
+	switch {
+	case isRoute(kind):
+		return gatewayAPI, strings.ToUpper(strings.TrimSuffix(kind, "route")) + "Route"
+	case isRouter(kind):
+		return "traefik.io/v1alpha1", "IngressRoute" + strings.ToUpper(strings.TrimPrefix(kind, "ingressroute"))
+	}
+	apiVersion, name, _ = strings.Cut(map[string]string{
+		"ingress": "networking.k8s.io/v1 Ingress", "ingressclass": "networking.k8s.io/v1 IngressClass",
+		"service": "v1 Service", "pod": "v1 Pod", "namespace": "v1 Namespace", "endpointslice": "discovery.k8s.io/v1 EndpointSlice",
+		"crd": "externaldns.k8s.io/v1alpha1 DNSEndpoint", "parent": gatewayAPI + " Gateway", "zone": "dns.spokedns.io/v1alpha1 DNSZone",
+		"gateway": "networking.istio.io/v1 Gateway", "virtualservice": "networking.istio.io/v1 VirtualService",
+		"route": "route.openshift.io/v1 Route", "httpproxy": "projectcontour.io/v1 HTTPProxy",
+	}[kind], " ")
+	return apiVersion, name
+}
+
+func requiresReady(r policy.Rule) bool { return r.Ready }
+
+func each[T any](values []T, convert func(T) any) list {
+	all := list{}
+	for _, v := range values {
+		all = append(all, convert(v))
+	}
+	return all
+}
+
+func texts(values []string) list { return each(values, func(s string) any { return s }) }
+
+func recordType(address string) string {
+	switch addr, err := netip.ParseAddr(address); {
+	case err != nil:
+		return "CNAME"
+	case addr.Is4():
+		return "A"
+	}
+	return "AAAA"
+}
+
+func loadBalancer(addresses []string) fields {
+	return fields{"loadBalancer": fields{"ingress": each(addresses, func(a string) any {
+		if recordType(a) == "CNAME" {
+			return fields{"hostname": a}
+		}
+		return fields{"ip": a}
+	})}}
+}
+
+func condition(typ string, holds bool) list {
+	return list{fields{"type": typ, "status": map[bool]string{true: "True", false: "False"}[holds]}}
+}
+
+// manifests collects the Kubernetes objects of a world.
+type manifests struct {
+	world
+	prefix string // of the annotations that objects need for their hosts and addresses
+	all    []*unstructured.Unstructured
+}
+
+// forExternalDNS returns objects as external-dns reads them. The linked release lacks --enable-legacy-annotation-prefix, with which later
+// ones copy each annotation with the older prefix to the newer one, unless the object has that.
+func (h *history) forExternalDNS(objects []*unstructured.Unstructured) (read []*unstructured.Unstructured) {
+	for _, u := range objects {
+		if kind := u.GetKind(); slices.Contains([]string{"EndpointSlice", "IngressClass", "DNSZone", "ConfigMap"}, kind) {
+			continue
+		}
+		annotations := u.GetAnnotations()
+		for key, value := range u.GetAnnotations() {
+			name, older := strings.CutPrefix(key, string(olderPrefix))
+			if key = string(newerPrefix) + name; older && h.Installation.Prefix == bothPrefixes && annotations[key] == "" {
+				annotations[key] = value
+				u = u.DeepCopy()
+				u.SetAnnotations(annotations)
+			}
+		}
+		read = append(read, u)
+	}
+	return read
+}
+
+// manifests returns the Kubernetes objects of a world.
+func (h *history) manifests(w world) []*unstructured.Unstructured {
+	m := &manifests{world: w, prefix: string(cmp.Or(h.Installation.Prefix, newerPrefix))}
+	m.addInfrastructure()
+	for _, o := range w.objects {
+		if !w.faults[fault{crdMissing, o.Kind}] {
+			m.addObject(o)
+		}
+		if !slices.ContainsFunc(w.config.Views, func(v viewSettings) bool { return slices.ContainsFunc(v.Rules, requiresReady) }) {
+			continue
+		}
+		slice := m.add("endpointslice", o.Namespace, o.Name, nil, nil)
+		slice.SetLabels(map[string]string{"kubernetes.io/service-name": o.Name})
+		slice.Object["addressType"], slice.Object["endpoints"] = "IPv4", list{fields{"conditions": fields{"ready": !o.Unready}}}
+	}
+	return m.all
+}
+
+func (m *manifests) add(kind, namespace, name string, spec, status fields) *unstructured.Unstructured {
+	apiVersion, kind := apiKind(kind)
+	metadata := fields{"name": name, "creationTimestamp": fmt.Sprintf("1999-01-01T00:%02d:00Z", m.created[name])}
+	if namespace != "" {
+		metadata["namespace"] = namespace
+	}
+	u := &unstructured.Unstructured{Object: fields{"apiVersion": apiVersion, "kind": kind, "metadata": metadata}}
+	if spec != nil {
+		u.Object["spec"] = spec
+	}
+	if status != nil {
+		u.Object["status"] = status
+	}
+	m.all = append(m.all, u)
+	return u
+}
+
+// current returns the addresses, or none if they are lost.
+func (m *manifests) current(name string, addresses []string) []string {
+	if m.lost(name) {
+		return nil
+	}
+	return addresses
+}
+
+func (m *manifests) addInfrastructure() {
+	for _, name := range namespaces() {
+		m.add("namespace", "", name, nil, nil).SetLabels(map[string]string{"tenant": name})
+	}
+	m.add("namespace", "", excludedSpace, nil, nil)
+	m.add("ingressclass", "", "nginx", nil, nil)
+	if !m.has(classMissing) {
+		m.add("ingressclass", "", "nginx-internal", nil, nil).SetAnnotations(
+			map[string]string{"ingressclass.kubernetes.io/is-default-class": "true"})
+	}
+	if slices.ContainsFunc(m.config.Views, func(v viewSettings) bool { return v.ZonesFrom != nil }) {
+		m.add("zone", "infra", "sub", fields{"zoneName": childZone}, fields{"conditions": condition("Ready", true)}).SetLabels(
+			map[string]string{"audience": "all"})
+	}
+	for _, name := range slices.Compact(slices.Sorted(slices.Values(infrastructure(m.world)))) {
+		addresses := m.current(name, m.addresses[name])
+		switch name {
+		case "site":
+			m.addSite(addresses)
+		case "edge", "pair":
+			m.add("service", "infra", name, fields{"type": "LoadBalancer", "selector": fields{"app": name}}, loadBalancer(addresses))
+		default:
+			listeners := each([]string{"HTTP", "TLS", "TCP", "UDP"}, func(protocol string) any {
+				l := fields{"name": protocol, "protocol": protocol, "port": 443, "allowedRoutes": fields{"namespaces": fields{"from": "All"}}}
+				if protocol == "HTTP" && name == "outer" {
+					l["hostname"] = "*." + parentZone
+				}
+				return l
+			})
+			status := fields{"addresses": each(addresses, func(a string) any { return fields{"value": a} })}
+			m.add("parent", "infra", name, fields{"gatewayClassName": name, "listeners": listeners}, status).SetLabels(
+				map[string]string{"gateway": name})
+		}
+	}
+}
+
+// addSite adds the ConfigMap of ipcontroller, with a static address, which is never outdated.
+func (m *manifests) addSite(addresses []string) {
+	at := time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC)
+	state := wanip.State{IPv4: wanip.Finding{Status: wanip.Holding}, WrittenAt: time.Now().UTC().Truncate(wanip.Heartbeat), Sequence: 1}
+	for _, a := range addresses {
+		state.IPv4 = wanip.Finding{Status: wanip.Verified, Addr: netip.MustParseAddr(a), DetectedAt: state.WrittenAt, VerifiedAt: at, ChangedAt: at}
+	}
+	configMap := must(wanip.Encode(state))
+	configMap.APIVersion, configMap.Kind, configMap.Namespace, configMap.Name = "v1", "ConfigMap", "infra", "site"
+	m.all = append(m.all, &unstructured.Unstructured{Object: must(runtime.DefaultUnstructuredConverter.ToUnstructured(configMap))})
+}
+
+func must[T any](value T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return value
+}
+
+func (m *manifests) addObject(o object) {
+	annotations := map[string]string{}
+	maps.Copy(annotations, o.Annotations)
+	spec, status := m.specOf(o, m.current(o.Name, o.Addresses), func(name string, values []string) {
+		if len(values) > 0 {
+			annotations[m.prefix+name] = strings.Join(values, ",")
+		}
+	})
+	u := m.add(o.Kind, o.Namespace, o.Name, spec, status)
+	u.SetLabels(o.Labels)
+	u.SetAnnotations(annotations)
+}
+
+// specOf returns the spec and the status of an object, and calls annotate for what its kind has in annotations of external-dns.
+func (m *manifests) specOf(o object, addresses []string, annotate func(name string, values []string)) (spec, status fields) {
+	switch {
+	case isRoute(o.Kind):
+		parent := func(name string) any { return fields{"namespace": "infra", "name": name} }
+		rules := list{fields{"backendRefs": list{fields{"name": o.Name}}}}
+		spec = fields{"parentRefs": each(o.Gateways, parent), "hostnames": texts(o.Hosts), "rules": rules}
+		if o.Kind == "tcproute" || o.Kind == "udproute" {
+			delete(spec, "hostnames")
+			annotate("hostname", o.Hosts)
+		}
+		return spec, fields{"parents": each(o.Gateways, func(name string) any {
+			return fields{"parentRef": parent(name), "conditions": condition("Accepted", !m.lost(o.Name))}
+		})}
+	case isRouter(o.Kind):
+		annotate("target", addresses)
+		matcher := map[string]string{"ingressroute": "Host", "ingressroutetcp": "HostSNI"}[o.Kind]
+		if matcher == "" {
+			annotate("hostname", o.Hosts)
+			return fields{}, nil
+		}
+		return fields{"routes": each(o.Hosts, func(host string) any {
+			return fields{"match": matcher + "(`" + host + "`)", "services": list{fields{"name": o.Name}}}
+		})}, nil
+	case isIstio(o.Kind):
+		selector := fields{"app": o.Name}
+		m.add("service", o.Namespace, o.Name+"-proxy", fields{"type": "LoadBalancer", "selector": selector}, loadBalancer(addresses))
+		if o.Kind == "gateway" {
+			return fields{"selector": selector, "servers": list{fields{"hosts": texts(o.Hosts)}}}, nil
+		}
+		m.add("gateway", o.Namespace, o.Name+"-gateway", fields{"selector": selector, "servers": list{fields{"hosts": list{"*"}}}}, nil)
+		return fields{"hosts": texts(o.Hosts), "gateways": list{o.Name + "-gateway"}}, nil
+	}
+	switch o.Kind {
+	case "ingress":
+		paths := fields{"paths": list{fields{"path": "/", "backend": fields{"service": fields{"name": o.Name}}}}}
+		spec = fields{"rules": each(o.Hosts, func(host string) any { return fields{"host": host, "http": paths} })}
+		if o.Class != "" {
+			spec["ingressClassName"] = o.Class
+		}
+		return spec, loadBalancer(addresses)
+	case "crd":
+		return m.dnsEndpoint(o), nil
+	case "pod":
+		annotate("internal-hostname", o.Hosts)
+		return fields{"hostNetwork": true}, fields{"podIP": "10.9.0." + o.Name[1:]}
+	case "route":
+		return fields{"to": fields{"name": o.Name}}, fields{"ingress": each(o.Hosts[:min(1, len(o.Hosts))], func(host string) any {
+			router := fields{"host": host, "conditions": condition("Admitted", true)}
+			if len(addresses) > 0 {
+				router["routerCanonicalHostname"] = "router-" + o.Name + ".example.net"
+			}
+			return router
+		})}
+	case "httpproxy":
+		annotate("hostname", o.Hosts)
+		status = loadBalancer(addresses)
+		status["currentStatus"] = "valid"
+		return fields{"routes": list{fields{"services": list{fields{"name": o.Name}}}}}, status
+	}
+	annotate("hostname", o.Hosts)
+	return fields{"type": "LoadBalancer"}, loadBalancer(addresses)
+}
+
+// dnsEndpoint returns the spec of a DNSEndpoint. Its addresses cannot be lost, because they are not in a status.
+func (m *manifests) dnsEndpoint(o object) fields {
+	properties := list{}
+	for _, key := range slices.Sorted(maps.Keys(o.Annotations)) {
+		if name, found := strings.CutPrefix(key, m.prefix+"webhook-"); found {
+			properties = append(properties, fields{"name": "webhook/" + name, "value": o.Annotations[key]})
+		}
+	}
+	endpoints := list{}
+	for _, host := range o.Hosts {
+		add := func(typ, target string) {
+			endpoints = append(endpoints, fields{
+				"dnsName": host, "recordType": typ, "targets": list{target}, "providerSpecific": properties,
+				"setIdentifier": o.Annotations[m.prefix+"set-identifier"],
+			})
+		}
+		for _, address := range o.Addresses {
+			add(recordType(address), address)
+		}
+		if o.Text != "" {
+			add("TXT", o.Text)
+		}
+	}
+	return fields{"endpoints": endpoints}
+}

@@ -1,0 +1,198 @@
+package robustness
+
+import (
+	"context"
+	"net/http"
+	"slices"
+	"sync"
+	"testing/synctest"
+	"time"
+
+	"github.com/spokedns/spokedns/ipcontroller/wanip"
+	"github.com/spokedns/spokedns/listwatch"
+	"github.com/spokedns/spokedns/webhook/config"
+)
+
+// moment is the time after a step.
+type moment struct {
+	world
+	step
+	start  time.Duration // since the start of the run
+	actual *settled      // for the objects as the API server has them
+	wanted *settled      // for the objects with the addresses that they have lost
+}
+
+// change is the state of a name from a time on.
+type change struct {
+	at      time.Duration
+	records records
+}
+
+// run is one execution of a history.
+type run struct {
+	*cluster
+	hosts    []string
+	moments  []moment // at the start, after each step, and after all faults have ended
+	twin     bool     // the run is only compared with another one
+	network  *network
+	started  time.Time
+	duration time.Duration // is set at the end
+
+	mu        sync.Mutex
+	replicas  []*replica
+	now       int // index of the current moment
+	seen      int // index of the last moment that the webhook and external-dns have certainly processed
+	foreign   []foreignRecord
+	timelines map[name][]change
+	changedAt time.Duration // when a zone was last changed
+}
+
+func (r *run) elapsed() time.Duration { return time.Since(r.started) }
+
+// reaction is the time in which a change has certainly been synchronized twice, unless a fault prevents that.
+func (r *run) reaction() time.Duration {
+	return 2*(r.Installation.interval()+2*r.Installation.Latency) + 2*time.Second
+}
+
+// recovery is the time that the webhook needs at most to notice the end of a fault.
+const recovery = listwatch.LastRetry*3/2 + 5*time.Second
+
+// leader returns the replica that writes, or any if none does.
+func (r *run) leader() *replica {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if len(r.replicas) > 1 && r.replicas[0].PageSource().Health().Standby != "" {
+		return r.replicas[1]
+	}
+	return r.replicas[0]
+}
+
+// execute takes all steps, and then calls conclude while the webhook and external-dns still run.
+func (r *run) execute(ctx context.Context, conclude func()) {
+	r.network, r.started, r.timelines = newNetwork(r.Installation.SetIDs), time.Now(), map[name][]change{}
+	r.network.changed = r.noteChange
+	r.api.deleteLeases()
+	r.show(r.moments[0].world)
+	r.replicas = []*replica{r.startWebhook(ctx, r.network, r.file(r.Config), r.log)}
+	if r.Installation.TwoReplicas {
+		r.replicas = append(r.replicas, r.startWebhook(ctx, r.network, r.file(r.Config), r.log))
+		time.Sleep(2 * time.Second) // for the election
+	}
+	synctest.Wait()
+	r.connect(func() http.Handler { return r.leader().handler }, r.Installation.Latency)
+	synchronizing, cancel := context.WithCancel(ctx)
+	var externalDNS sync.WaitGroup
+	externalDNS.Go(func() { r.synchronize(synchronizing) })
+	for i := range r.moments {
+		if !r.hasFailed() {
+			r.take(ctx, i)
+		}
+	}
+	if !r.hasFailed() {
+		conclude()
+	}
+	r.duration = r.elapsed()
+	cancel()
+	externalDNS.Wait()
+	for _, webhook := range r.replicas {
+		webhook.stop()
+	}
+}
+
+// synchronize is the main loop of external-dns.
+func (r *run) synchronize(ctx context.Context) {
+	for ctx.Err() == nil {
+		next := time.Now().Add(r.Installation.interval())
+		if _, err := r.externalDNS.Synchronize(ctx); err != nil {
+			r.log.Debug("external-dns", "error", err)
+		}
+		listwatch.Wait(ctx, time.Until(next))
+	}
+}
+
+// take takes the step of a moment, waits, and checks what is checked after each step.
+func (r *run) take(ctx context.Context, i int) {
+	m := &r.moments[i]
+	r.log.Info("STEP", "number", i, "step", m.step)
+	r.mu.Lock()
+	r.now, m.start = i, r.elapsed()
+	r.mu.Unlock()
+	r.network.faults.Store(&m.faults)
+	r.show(m.world)
+	if m.Reload != nil {
+		for _, webhook := range r.replicas {
+			must(0, webhook.Use(ctx, r.file(m.config), false))
+		}
+	}
+	if m.Restart {
+		r.restart(ctx, r.file(m.config))
+	}
+	if m.Foreign != nil && r.network.servers[m.Foreign.Server].add(*m.Foreign) {
+		r.mu.Lock()
+		r.foreign, r.changedAt = append(r.foreign, *m.Foreign), r.elapsed()
+		r.mu.Unlock()
+	}
+	r.wait(m.Wait)
+	if !r.twin {
+		r.checkAfterStep()
+	}
+}
+
+// restart replaces the leader by a new process.
+func (r *run) restart(ctx context.Context, f *config.File) {
+	leader := r.leader()
+	leader.stop()
+	next := r.startWebhook(ctx, r.network, f, r.log)
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.replicas[slices.Index(r.replicas, leader)] = next
+}
+
+// wait lets time pass. The extra moment keeps steps from coinciding with the timers of the webhook.
+func (r *run) wait(d time.Duration) {
+	beat := time.Now().Truncate(wanip.Heartbeat)
+	time.Sleep(d + 37*time.Millisecond)
+	synctest.Wait()
+	if !beat.Equal(time.Now().Truncate(wanip.Heartbeat)) {
+		r.show(r.moments[r.now].world) // ipcontroller confirms the site's address
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for i := r.now; i > r.seen; i-- {
+		if r.undisturbedSince(i) && r.elapsed()-r.moments[i].start >= r.reaction()+r.recoveryAt(i) {
+			r.seen = i
+		}
+	}
+}
+
+// undisturbedSince reports whether the webhook and external-dns have been able to read all objects since a moment.
+func (r *run) undisturbedSince(i int) bool {
+	return !slices.ContainsFunc(r.moments[i:r.now+1], func(m moment) bool { return m.has(late, apiDown, forbidden) })
+}
+
+// recoveryAt returns how long the webhook may still be affected by earlier faults at a moment.
+func (r *run) recoveryAt(i int) time.Duration {
+	affects := func(m moment) bool { return m.has(apiDown, forbidden, crdMissing, serverDown) || m.Restart }
+	if slices.ContainsFunc(r.moments[:i+1], affects) {
+		return recovery
+	}
+	return 0
+}
+
+// noteChange is called after the webhook has changed a zone.
+func (r *run) noteChange(server int, before, after records) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.changedAt = r.elapsed()
+	for _, host := range r.hosts {
+		at, old, current := name{server, host}, before.at(host), after.at(host)
+		if old.String() == current.String() {
+			continue
+		}
+		r.log.Info("ZONE", "server", server, "host", host, "records", current)
+		r.timelines[at] = append(r.timelines[at], change{r.elapsed(), current})
+		if !r.twin {
+			r.checkChange(at, old, current)
+		}
+	}
+}

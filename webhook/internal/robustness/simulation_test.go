@@ -1,0 +1,88 @@
+package robustness
+
+import (
+	"context"
+	"flag"
+	"log/slog"
+	"os"
+	"runtime"
+	"runtime/debug"
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+//nolint:gochecknoglobals // go test parses its flags before the tests run
+var (
+	firstSeed = flag.Uint64("first", 1, "seed of the first history")
+	histories = flag.Uint64("histories", 400, "number of histories")
+	failures  = flag.Int("failures", 1, "number of failing histories after which the simulation stops")
+	noShrink  = flag.Bool("quick", false, "do not shrink failing histories")
+	only      = flag.String("property", "", "report only the violations of this property")
+	trace     = flag.Bool("trace", false, "repeat a shrunk history with the webhook's log and all changes of zones")
+)
+
+func TestRandomHistoriesKeepAllProperties(t *testing.T) {
+	t.Setenv("POD_NAMESPACE", "dns")
+	defer debug.SetGCPercent(debug.SetGCPercent(400)) // the heap is small, and would be collected several times for each history
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))   // the goroutines mostly wait for each other
+	silent, reported := slog.New(slog.DiscardHandler), 0
+	for seed := *firstSeed; seed < *firstSeed+*histories && reported < *failures; seed++ {
+		h := generate(seed)
+		found := simulate(t, h, silent)
+		if len(found) == 0 || *only != "" && string(found[0].property) != *only {
+			continue
+		}
+		reported++
+		first := found[0]
+		if *noShrink {
+			t.Errorf("seed %d violates %q: %s", seed, first.property, first.message)
+			continue
+		}
+		h = shrink(h, func(smaller *history) bool {
+			found := simulate(t, smaller, silent)
+			if len(found) > 0 && found[0].property == first.property {
+				first = found[0]
+				return true
+			}
+			return false
+		})
+		t.Errorf("seed %d violates %q: %s\n%s", seed, first.property, first.message, h)
+		if *trace {
+			simulate(t, h, slog.New(slog.NewTextHandler(os.Stdout, nil)))
+		}
+	}
+}
+
+// simulate runs a history, and returns the violations of properties.
+func simulate(t *testing.T, h *history, log *slog.Logger) (found []failed) {
+	t.Helper()
+	synctest.Test(t, func(t *testing.T) {
+		ctx, cancel := context.WithCancel(t.Context())
+		defer time.Sleep(time.Minute) // for goroutines that only notice the end after a timer
+		defer cancel()
+		s := &settler{cluster: newCluster(ctx, h, log), hosts: h.hosts()}
+		r := &run{cluster: s.cluster, hosts: s.hosts}
+		steps := slices.Concat([]step{{Wait: 3 * time.Second}}, h.Steps, []step{{}})
+		for i, w := range h.worlds() {
+			changesObjects := []faultKind{crdMissing}
+			if !w.config.Names.KnownClasses {
+				changesObjects = append(changesObjects, classMissing)
+			}
+			r.moments = append(r.moments, moment{
+				world: w, step: steps[i],
+				wanted: s.settle(ctx, w.only(changesObjects...)), actual: s.settle(ctx, w.only(append(changesObjects, addressLost)...)),
+			})
+		}
+		if len(h.Steps) <= 2 {
+			s.checkAddressOnly(ctx, r.moments[len(h.Steps)].world)
+		}
+		r.execute(ctx, r.checkFinalState)
+		if !r.hasFailed() {
+			r.checkTwins(ctx)
+		}
+		found = s.failures
+	})
+	return found
+}

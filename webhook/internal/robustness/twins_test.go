@@ -1,0 +1,117 @@
+package robustness
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/view"
+)
+
+// checkTwins repeats a run without what must not matter, and compares both.
+func (r *run) checkTwins(ctx context.Context) {
+	hasExcluded := func(m moment) bool { return slices.ContainsFunc(m.objects, func(o object) bool { return o.Excluded }) }
+	if slices.ContainsFunc(r.moments, hasExcluded) {
+		r.compare(ctx, noEffect, "the excluded objects", r.excludesOn, func(w *world) {
+			w.objects = slices.DeleteFunc(slices.Clone(w.objects), func(o object) bool { return o.Excluded })
+		})
+	}
+	i := slices.IndexFunc(r.moments, func(m moment) bool { return m.has(serverDown) && len(m.config.Views) > 1 && m.Begin != nil })
+	if i < 0 || r.moments[i].Begin.Kind != serverDown {
+		return
+	}
+	outage := *r.moments[i].Begin
+	alwaysUp := func(server int) bool {
+		return !slices.ContainsFunc(r.moments, func(m moment) bool { return m.faults[fault{serverDown, strconv.Itoa(server)}] })
+	}
+	r.compare(ctx, independence, "the outage", alwaysUp, func(w *world) {
+		w.faults = maps.Clone(w.faults)
+		delete(w.faults, outage)
+	})
+}
+
+// compare repeats a run with changed worlds. The names on the concerned servers may only differ for as long as a synchronization takes.
+func (r *run) compare(ctx context.Context, p property, without string, concerned func(server int) bool, change func(*world)) {
+	twin := &run{cluster: r.cluster, hosts: r.hosts, moments: slices.Clone(r.moments), twin: true}
+	for i := range twin.moments {
+		change(&twin.moments[i].world)
+	}
+	twin.execute(ctx, func() {
+		for twin.elapsed() < r.duration {
+			twin.wait(min(time.Minute, r.duration-twin.elapsed()))
+		}
+	})
+	for _, at := range slices.Concat(slices.Collect(maps.Keys(r.timelines)), slices.Collect(maps.Keys(twin.timelines))) {
+		var since time.Duration
+		for now := time.Second; now < r.duration && concerned(at.server) && !r.hasFailed(); now += time.Second {
+			with, other := r.recordsAt(at, now).String(), twin.recordsAt(at, now).String()
+			if with == other || r.isDisturbed(now) {
+				since = now
+			}
+			if now-since > r.reaction()+r.Installation.MaxWait && r.exception(p, at) == "" {
+				r.fail(p, "from %v to %v, %s on server %d has %s, but without %s %s", since, now, at.host, at.server, with, without, other)
+			}
+		}
+	}
+}
+
+// recordsAt returns the records that a name had at a time.
+func (r *run) recordsAt(at name, when time.Duration) (then records) {
+	for _, c := range r.timelines[at] {
+		if c.at <= when {
+			then = c.records
+		}
+	}
+	return then
+}
+
+// isDisturbed reports whether a fault stops changes at a time. Two runs then differ if one has made a change just before.
+func (r *run) isDisturbed(when time.Duration) bool {
+	for i, m := range r.moments[:len(r.moments)-1] {
+		if m.has(apiDown, forbidden, late, updatesRejected) && m.start <= when && when < r.moments[i+1].start+recovery {
+			return true
+		}
+	}
+	return false
+}
+
+// checkAddressOnly compares what an object publishes with its address and without it, in views that include objects without an address.
+func (s *settler) checkAddressOnly(ctx context.Context, w world) {
+	// Pods and DNSEndpoints always have an address, and Routes lose theirs with their Gateways.
+	i := slices.IndexFunc(w.objects, func(o object) bool { return o.Kind != "pod" && o.Kind != "crd" })
+	if i < 0 || !s.file(w.config).Policy().IncludesWithoutAddress() {
+		return
+	}
+	o := w.objects[i]
+	if len(o.Addresses) == 0 && !isRoute(o.Kind) {
+		o.Addresses = []string{"10.1.0.1"}
+	}
+	w.objects, w.faults = []object{o}, nil
+	with := s.settle(ctx, w)
+	w.faults = map[fault]bool{}
+	for _, subject := range o.Gateways {
+		w.faults[fault{addressLost, subject}] = true
+	}
+	w.faults[fault{addressLost, o.Name}] = !isRoute(o.Kind)
+	without := s.settle(ctx, w)
+	for _, v := range s.file(w.config).Views {
+		dependsOnAddress := func(r policy.Rule) bool {
+			_, followed := w.config.Targets[r.Target].Follows()
+			return len(r.Match.TargetCIDRs) > 0 || r.KeepIPv6 || followed != nil && w.lost(followed.Name)
+		}
+		if slices.ContainsFunc(v.Rules, dependsOnAddress) {
+			continue
+		}
+		for at, explained := range with.states {
+			included := explained.State == view.Published && explained.Rule > 0 && explained.View == v.Name &&
+				v.Rules[explained.Rule-1].EvenWithoutAddress
+			a, b := with.records[at], without.records[at]
+			if explained.View == v.Name && (included || len(b) > 0) && a.String() != b.String() {
+				s.fail(addressOnly, "%s on server %d has %v, but %v while %s has no address", at.host, at.server, a, b, o.Name)
+			}
+		}
+	}
+}
