@@ -78,7 +78,8 @@ func (f *File) watchedKinds(optional bool) []string {
 func (f *File) WatchesAllSources() bool {
 	watched := f.WatchedKinds()
 	for _, source := range f.Filters.Sources {
-		kinds := slices.DeleteFunc(slices.Concat(claim.Kinds(), claim.OptionalKinds()), func(kind string) bool { return claim.Source(kind) != source })
+		kinds := slices.Concat(claim.Kinds(), claim.OptionalKinds())
+		kinds = slices.DeleteFunc(kinds, func(kind string) bool { return claim.Source(kind) != source })
 		if len(kinds) == 0 || slices.ContainsFunc(kinds, func(kind string) bool { return !slices.Contains(watched, kind) }) {
 			return false
 		}

@@ -229,7 +229,8 @@ func (r *run) checkExclusive(host string) {
 		return
 	}
 	current := r.currentOwner(host)
-	if i := slices.IndexFunc(r.policy.views, func(v view) bool { return r.covers(&v, host) && r.isUnreadable(&v, host) }); i >= 0 && current == nil {
+	unreadable := func(v view) bool { return r.covers(&v, host) && r.isUnreadable(&v, host) }
+	if i := slices.IndexFunc(r.policy.views, unreadable); i >= 0 && current == nil {
 		r.markUncertain("its owner may be in the zone of view " + r.policy.names[i] + ", which cannot be read")
 		return
 	}

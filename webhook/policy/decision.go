@@ -44,7 +44,7 @@ type Detail struct {
 	Conflict string   // how its claims contradict each other, and the result
 	Chosen   string   // which object is preferred by its kind, and which are not published
 	Failing  string   // which addresses fail their health check, or which objects have no ready endpoints, and the result
-	Note     string   // which object is published although it has no address
+	Note     string   // which object is published although it has no address, or is kept out by its set identifier
 	Ignored  []string // ignored annotations, and why
 	Refused  []Refusal
 }

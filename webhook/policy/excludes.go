@@ -29,7 +29,7 @@ func (p Parts) Excludes(view string, c *claim.Claim, host string) Exclusion {
 		return NotExcluded
 	}
 	req := knownRequest(c, host)
-	req.absent, req.lost = true, req.targets == nil
+	req.absent = true
 	if _, hasGateway := classes(c.Kind); hasGateway && !c.Names(host) {
 		req.missing = classMissing
 	}
@@ -37,7 +37,9 @@ func (p Parts) Excludes(view string, c *claim.Claim, host string) Exclusion {
 	r.checkClass(&req)
 	r.readOverrides(&req)
 	r.limitToViewsOfSetIDs(&req, host)
-	if slices.ContainsFunc(r.policy.view(view).possible(&req, host, nil, nil), func(o outcome) bool { return o.action != Drop }) {
+	v := r.policy.view(view)
+	publishes := slices.ContainsFunc(v.possible(&req, host, nil, nil), func(o outcome) bool { return o.action != Drop })
+	if publishes || req.targets == nil && len(v.byAnyAddress(&req, host)) > 0 {
 		return NotExcluded
 	}
 	return ExcludedByRule

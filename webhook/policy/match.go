@@ -102,6 +102,9 @@ func matchPairs(pairs []pair, have map[string]string, req *request) tri {
 
 // matchTargets reports whether an address that the claim publishes, or may have caused, is in one of the ranges.
 func (r *rule) matchTargets(req *request, recs []rec) bool {
+	if req.addressless {
+		return false
+	}
 	if req.targets != nil || req.absent || len(req.unclaimed) > 0 {
 		return r.inRange(req.targets) || r.inRange(req.unclaimed)
 	}

@@ -84,7 +84,8 @@ func (r *run) oldestPublished(recs []rec) (first *request, others []string) {
 func (r *run) unreadableRival(recs []rec) (why string) {
 	for i := range r.requests {
 		req := &r.requests[i]
-		if req.missing == nothingMissing || req.targets != nil || req.missingReason == claim.NotWanted || r.dropped(i) || !r.contributes(req, recs) {
+		unreadable := req.missing != nothingMissing && req.targets == nil && req.missingReason != claim.NotWanted
+		if !unreadable || r.dropped(i) || !r.contributes(req, recs) {
 			continue
 		}
 		if r.fromAny(recs, func(other int) bool { return !r.dropped(other) && r.requests[other].claim.Kind != req.claim.Kind }) {

@@ -18,14 +18,15 @@ const (
 
 // properties returns the properties of a published record. They are computed from all published claims with its set identifier, because
 // external-dns reports none for an object without an address, only those of any one of several objects, and since v0.22 only a part.
-func (p *publisher) properties(rc *rec) endpoint.ProviderSpecific {
+func (p *publisher) properties(rc *rec, targets []string) endpoint.ProviderSpecific {
 	rewritten, requests := p.verdict.action == Rewrite && rc.address(), p.run.requests
 	if len(requests) == 0 || len(requests) == 1 && len(requests[0].claim.Annotations) == 0 {
 		return withoutOverrides(rc.props, rewritten)
 	}
 	var all endpoint.ProviderSpecific
 	for i := range requests {
-		if req := &requests[i]; !req.labelOnly && !p.run.dropped(i) && (!req.absent || req.standsIn || !rc.address()) {
+		req := &requests[i]
+		if !req.labelOnly && !p.run.dropped(i) && (!rc.address() || req.standsIn || p.run.sharesRecord(req, targets, rewritten)) {
 			all = append(all, p.propertiesOf(req.claim, rc)...)
 		}
 	}
@@ -43,6 +44,18 @@ func (p *publisher) properties(rc *rec) endpoint.ProviderSpecific {
 	slices.SortStableFunc(all, func(a, b endpoint.ProviderSpecificProperty) int { return cmp.Compare(a.Name, b.Name) })
 	all = slices.CompactFunc(all, func(a, b endpoint.ProviderSpecificProperty) bool { return a.Name == b.Name })
 	return withoutOverrides(all, rewritten)
+}
+
+// sharesRecord reports whether a published address record is also the request's. It is not if the record has the targets of other claims
+// only, such as addresses beside the request's CNAME target.
+func (r *run) sharesRecord(req *request, published []string, rewritten bool) bool {
+	isPublished := func(some request) bool {
+		return slices.ContainsFunc(some.targets, func(target string) bool { return slices.Contains(published, target) })
+	}
+	if !rewritten && req.targets != nil && slices.ContainsFunc(r.requests, isPublished) {
+		return isPublished(*req)
+	}
+	return !req.absent
 }
 
 // propertiesOf returns the properties that a claim has for a record. Those of a DNSEndpoint are only known by host, so they are only used

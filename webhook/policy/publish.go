@@ -244,7 +244,7 @@ func (p *publisher) emit(rc *rec, typ string, targets []string, ttl endpoint.TTL
 	ep.DNSName, ep.RecordType, ep.Targets, ep.RecordTTL = p.name, typ, targets, ttl
 	ep.SetIdentifier = p.setID(rc.id)
 	ep.Labels = p.labels(rc)
-	ep.ProviderSpecific = p.properties(rc)
+	ep.ProviderSpecific = p.properties(rc, targets)
 	p.run.out.Endpoints = append(p.run.out.Endpoints, ep)
 }
 
@@ -279,7 +279,8 @@ func (p *publisher) representative(kind string) *claim.Ref {
 	var lowest *claim.Ref
 	for i := range p.run.requests {
 		ref := &p.run.requests[i].claim.Ref
-		if req := &p.run.requests[i]; ref.Name == "" || req.refused || p.verdict.action != Hold && (p.run.dropped(i) || req.absent && !req.standsIn) {
+		req := &p.run.requests[i]
+		if ref.Name == "" || req.refused || p.verdict.action != Hold && (p.run.dropped(i) || req.absent && !req.standsIn) {
 			continue
 		}
 		if ref.Kind == kind {

@@ -17,29 +17,45 @@ func (r *run) outdated(host string) (why string) {
 	}
 	for i := range r.found {
 		rc := &r.found[i]
-		label := rc.labels[endpoint.ResourceLabelKey]
-		ref, known := claim.ParseRef(label)
+		ref, known := claim.ParseRef(rc.labels[endpoint.ResourceLabelKey])
 		watched, unreadable := r.facts.Claims.Watched(ref.Kind)
 		if !known || unreadable != "" {
 			continue
 		}
-		for n := range len(rc.targets) + 1 {
-			report := claim.Report{Kind: ref.Kind, Host: host, SetID: rc.ep.SetIdentifier}
-			if n < len(rc.targets) {
-				report.Value = rc.targets[n]
-			} else {
-				report.Value = ref.String()
-			}
-			switch {
-			case slices.ContainsFunc(r.requests, func(req request) bool { return req.claim.Causes(report) }):
-			case claim.Formerly(r.facts.Claims, report):
-				return "external-dns has not read the last change of its objects yet: it still reports " + report.Value
-			case r.facts.Interrupted != "" && watched:
-				return "external-dns reports " + report.Value + ", and the objects may have changed: " + r.facts.Interrupted
-			}
+		former, unknown := r.unexplained(claim.Report{Kind: ref.Kind, Host: host, SetID: rc.ep.SetIdentifier}, rc.targets)
+		if former == "" && unknown == "" { // otherwise the object can have the name by a template
+			former, unknown = r.unexplained(claim.Report{Kind: ref.Kind, Host: host, SetID: rc.ep.SetIdentifier}, []string{ref.String()})
+		}
+		switch {
+		case former != "":
+			return "external-dns has not read the last change of its objects yet: it still reports " + former
+		case unknown != "" && watched && r.facts.Interrupted != "":
+			return "external-dns reports " + unknown + ", and the objects may have changed: " + r.facts.Interrupted
 		}
 	}
 	return ""
+}
+
+// unexplained returns one of the values that no claim causes any more, and one that no claim has caused recently; "" if there is none.
+func (r *run) unexplained(report claim.Report, values []string) (former, unknown string) {
+	explains := func(req request) bool {
+		return req.claim.Causes(report) || req.claim.Kind == report.Kind && req.claim.Names(report.Host) && req.mayHaveAnyAddress(report.Host)
+	}
+	for _, report.Value = range values {
+		switch {
+		case slices.ContainsFunc(r.requests, explains):
+		case claim.Formerly(r.facts.Claims, report):
+			former = report.Value
+		default:
+			unknown = report.Value
+		}
+	}
+	return former, unknown
+}
+
+// mayHaveAnyAddress reports whether the request is a Service whose addresses are those of pods or nodes.
+func (req *request) mayHaveAnyAddress(host string) bool {
+	return req.claim.Kind == "service" && req.targets == nil && !req.claim.Awaits(host)
 }
 
 // attribute sets which of the addresses that external-dns reports can belong to each request, besides its known targets. external-dns only
@@ -48,17 +64,15 @@ func (r *run) attribute(host string) {
 	anonymous := slices.ContainsFunc(r.requests, func(req request) bool { return req.claim.Kind == "" })
 	for i := range r.requests {
 		req := &r.requests[i]
-		req.unclaimed, req.labelled = nil, false
 		seen := false
 		for j := range r.found {
 			rc := &r.found[j]
-			label := rc.labels[endpoint.ResourceLabelKey]
-			labelled := refIs(&req.claim.Ref, label)
-			if req.labelled = req.labelled || labelled; !rc.address() {
+			if !rc.address() {
 				continue
 			}
-			seen = seen || labelled || slices.ContainsFunc(req.targets, func(t string) bool { return slices.Contains(rc.targets, t) })
-			if kindOf(label) == req.claim.Kind || label == "" && !anonymous {
+			label := rc.labels[endpoint.ResourceLabelKey]
+			seen = seen || req.appearsIn(*rc)
+			if kindOf(label) == req.claim.Kind || label == "" && !anonymous || req.targets != nil && r.hasReplacedTargets(rc) {
 				req.unclaimed = append(req.unclaimed, r.unclaimedIn(rc, kindOf(label))...)
 			}
 		}
@@ -66,6 +80,15 @@ func (r *run) attribute(host string) {
 		known := req.targets != nil || req.claim.Awaits(host) || req.claim.LacksAddress(host) || claim.Source(req.claim.Kind) == "traefik-proxy"
 		req.absent = known && !req.labelOnly && !seen && len(req.unclaimed) == 0
 	}
+}
+
+// hasReplacedTargets reports whether a record has none of the addresses of the claim in its label, as with --force-default-targets. It can
+// then also stand for claims of other kinds.
+func (r *run) hasReplacedTargets(rc *rec) bool {
+	return slices.ContainsFunc(r.requests, func(req request) bool {
+		return refIs(&req.claim.Ref, rc.labels[endpoint.ResourceLabelKey]) && slices.ContainsFunc(req.targets, isAddress) &&
+			len(r.unclaimedIn(rc, req.claim.Kind)) == len(rc.targets)
+	})
 }
 
 // hasAnonymousAddress reports whether an address has no label, and no claim has it. The source pod of external-dns sets no labels.
@@ -90,31 +113,27 @@ func (r *run) unclaimedIn(rc *rec, kind string) (targets []string) {
 }
 
 // removeFiltered removes the requests of objects that the filters of external-dns exclude. An object stays if external-dns evidently
-// reports it, because the configuration may differ from the flags. If they have only just begun to exclude it,
-// the host must be held instead.
-func (r *run) removeFiltered(host string) (why string) {
+// reports it, because the configuration may differ from the flags.
+func (r *run) removeFiltered(host string) {
 	filtered := func(req request) bool { return !req.labelOnly && r.policy.FilteredBy(req.claim, host) != "" }
 	if !slices.ContainsFunc(r.requests, filtered) {
-		return ""
+		return
 	}
-	r.attribute(host)
 	all := slices.Clone(r.requests)
 	r.requests = slices.DeleteFunc(r.requests, filtered)
 	var evident []request
 	for _, req := range all {
-		if filtered(req) && (req.labelled || slices.ContainsFunc(r.found, func(rc rec) bool { return r.onlyExplains(&req, host, &rc) })) {
-			if evident = append(evident, req); claim.Deselected(r.facts.Claims, req.claim.Ref) {
-				why = "external-dns has not read the last change of " + refText(req.claim) + " yet: its filters exclude the object now"
-			}
+		if filtered(req) && slices.ContainsFunc(r.found, func(rc rec) bool { return r.isEvidentIn(&req, host, &rc) }) {
+			req.deselected = claim.Deselected(r.facts.Claims, req.claim.Ref)
+			evident = append(evident, req)
 		}
 	}
 	r.requests = append(r.requests, evident...)
-	return why
 }
 
-// onlyExplains reports whether a record has a value of the request that none of r.requests has.
-func (r *run) onlyExplains(req *request, host string, rc *rec) bool {
-	return slices.ContainsFunc(rc.targets, func(value string) bool {
+// isEvidentIn reports whether a record has the label of the request, or one of its values that none of r.requests has.
+func (r *run) isEvidentIn(req *request, host string, rc *rec) bool {
+	return refIs(&req.claim.Ref, rc.labels[endpoint.ResourceLabelKey]) || slices.ContainsFunc(rc.targets, func(value string) bool {
 		report := claim.Report{Kind: kindOf(rc.labels[endpoint.ResourceLabelKey]), Host: host, SetID: rc.ep.SetIdentifier, Value: value}
 		return req.claim.Causes(report) && !slices.ContainsFunc(r.requests, func(other request) bool { return other.claim.Causes(report) })
 	})

@@ -59,7 +59,48 @@ func TestAnUnreportedOlderObjectGivesNoAddress(t *testing.T) {
 func TestAnObjectCountsIfExternalDNSReportsItDespiteTheFilters(t *testing.T) {
 	c := withoutInternal()
 	c.Filters.IngressClasses = []string{"nginx"}
-	facts := policy.Facts{Claims: objects(ingress("a/int", "nginx-internal", shop, "10.0.0.1"), ingress("a/pub", "nginx", shop, "198.51.100.1"))}
+	internal, public := ingress("a/int", "nginx-internal", shop, "10.0.0.1"), ingress("a/pub", "nginx", shop, "198.51.100.1")
+	facts := policy.Facts{Claims: objects(internal, public)}
 	r := adjust(t, c, facts, ep(shop+" A 10.0.0.1 198.51.100.1", from("ingress/a/pub")))
 	same(t, r.Endpoints, eps(ep(shop+" A 198.51.100.1", from("ingress/a/pub"))))
+}
+
+// With --force-default-targets, external-dns reports the equal endpoints of both objects once.
+func TestReplacedTargetsStandForObjectsOfAllKinds(t *testing.T) {
+	c := oneView(policy.Rule{Match: policy.Match{Kinds: []string{"service"}}, Action: policy.Drop}, including())
+	service := object("service/a/www", shop, func(c *claim.Claim) { c.Targets = []string{"10.0.0.2"} })
+	facts := policy.Facts{Claims: objects(service, ingress("a/www", "nginx", shop, "10.0.0.1"))}
+	r := adjust(t, c, facts, ep(shop+" A 198.51.100.7", from("service/a/www")))
+	same(t, r.Endpoints, eps(ep(shop+" A 203.0.113.10", from("ingress/a/www"))))
+}
+
+// external-dns can rightly report what an object has had before.
+func TestNoHoldIfTheCurrentObjectExplainsWhatIsReported(t *testing.T) {
+	service := func(host string, targets ...string) *claim.Claim {
+		return object("service/a/www", host, func(c *claim.Claim) { c.Targets = targets })
+	}
+	for name, c := range map[string]struct {
+		now      *claim.Claim
+		reported string
+	}{
+		"a template gives it the name, and it has a new address":   {service("other.example.org", "10.0.0.2"), "10.0.0.2"},
+		"it is a NodePort Service now, and a node has the address": {service(shop), "10.0.0.1"},
+	} {
+		index := indexOf(service(shop, "10.0.0.1"))
+		index.Put(c.now)
+		facts := policy.Facts{Claims: index.Snapshot(), Published: records()}
+		if d := adjust(t, oneView(), facts, ep(shop+" A "+c.reported, from("service/a/www"))).Decisions[0]; d.Action != policy.Keep {
+			t.Errorf("%s: the decision is %v, want keep", name, d)
+		}
+	}
+}
+
+// Whether external-dns is behind or lacks the filter, the view must not have the name.
+func TestAnObjectThatIsDroppedAndFilteredAtOnceIsNotHeld(t *testing.T) {
+	c, internal := withoutInternal(), ingress("a/www", "nginx-internal", shop, "10.0.0.1")
+	c.Filters.IngressClasses = []string{"nginx"}
+	index := indexOf(internal)
+	index.Deselect(internal.Ref)
+	facts := policy.Facts{Claims: index.Snapshot(), Published: records(ep(shop + " A 10.0.0.1"))}
+	same(t, adjust(t, c, facts, ep(shop+" A 10.0.0.1", from("ingress/a/www"))).Endpoints, nil)
 }

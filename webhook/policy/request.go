@@ -28,9 +28,11 @@ type request struct {
 	unreported bool
 	// absent means that none of the addresses that external-dns reports is the claim's: it has none, or external-dns omits it.
 	absent        bool
-	labelled      bool // an endpoint has the claim in its label
-	lost          bool // it waits for an address, and the current view has published the name
-	standsIn      bool // it is absent, but has a record in the current view all the same; see run.withoutAddress
+	lost          bool     // it waits for an address, and the current view has published the name
+	published     []string // the values that are published for it in the current view while it is lost
+	deselected    bool     // the filters have only just begun to exclude it, and external-dns still reports it
+	bySetID       bool     // its set identifiers limit it to some views
+	standsIn      bool     // it is absent, but has a record in the current view all the same; see run.withoutAddress
 	missing       missingInfo
 	missingReason string // why information is missing
 	texts         overrideTexts
@@ -71,7 +73,9 @@ func (r *run) gatherRequests(host string, group []entry) (claims []*claim.Claim,
 	if len(r.requests) == 0 && unknown != "" {
 		return nil, unknown + " does not exist, or has not been read yet"
 	}
-	if missing = cmp.Or(r.outdated(host), r.removeFiltered(host), r.unreadablePublisher(host)); missing != "" {
+	missing = r.outdated(host)
+	r.removeFiltered(host)
+	if missing = cmp.Or(missing, r.unreadablePublisher(host)); missing != "" {
 		r.requests = r.requests[:0]
 		return claims, missing
 	}
@@ -97,6 +101,9 @@ func (r *run) gatherRequests(host string, group []entry) (claims []*claim.Claim,
 		r.checkClass(req)
 		r.readOverrides(req)
 		r.limitToViewsOfSetIDs(req, host)
+		if req.deselected {
+			req.overrides.noView = "externalDNSFilters excludes it now, but external-dns has not read that change yet"
+		}
 	}
 	return claims, ""
 }
@@ -121,14 +128,15 @@ func (r *run) limitToViewsOfSetIDs(req *request, host string) {
 		views = slices.DeleteFunc(views, func(view string) bool { return !slices.Contains(req.overrides.views, view) })
 	}
 	if views != nil {
-		req.overrides.views = views
+		req.overrides.views, req.bySetID = views, true
 	}
 }
 
 // checkClass checks whether the class of an Ingress exists in the cluster.
 func (r *run) checkClass(req *request) {
 	class, known, inRules := req.claim.IngressClass, r.facts.IngressClasses, r.policy.classesInRules
-	if last := r.facts.LastDefaultClass; last != "" && class == "" && req.claim.HasDefaultClass && r.policy.knownClasses && req.missing == nothingMissing {
+	hadDefault := class == "" && req.claim.HasDefaultClass && req.missing == nothingMissing
+	if last := r.facts.LastDefaultClass; last != "" && hadDefault && r.policy.knownClasses {
 		req.missing = classMissing
 		req.missingReason = "the default IngressClass " + strconv.Quote(last) + " was deleted: create it again, or give the Ingress a class"
 	}

@@ -164,6 +164,9 @@ func (r *run) report(v *view, name string, claims []*claim.Claim, pub *publisher
 	if d.action == Rewrite {
 		out.Site = d.by.answer.dynamicTarget()
 	}
+	if i := slices.IndexFunc(r.requests, func(req request) bool { return req.bySetID }); i >= 0 && out.Action == Drop && out.Rule == Override {
+		d.note = "the set identifier of " + refText(r.requests[i].claim) + " names the only view that may publish it"
+	}
 	if r.pending != "" && out.Action == Keep {
 		out.Action, d.reason = Hold, r.pending
 	}

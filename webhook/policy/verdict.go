@@ -60,9 +60,7 @@ type verdict struct {
 // possible appends all possible outcomes of the request to out. There are several only if unavailable information makes a difference.
 func (v *view) possible(req *request, host string, recs []rec, out []outcome) []outcome {
 	start := len(out)
-	if out = v.byRules(req, host, recs, out); req.lost && !req.refused {
-		out = v.byFormerAddress(req, host, out, start)
-	}
+	out = v.byRules(req, host, recs, out)
 	published := slices.ContainsFunc(out[start:], func(o outcome) bool { return o.action != Drop })
 	if req.overrides.noView != "" && published {
 		out = append(out, outcome{action: Drop, rank: Override})
@@ -167,6 +165,9 @@ func (r *run) evaluate(v *view, host string, recs []rec) {
 			r.outcomes = append(r.outcomes, outcome{action: Drop, rank: superseded})
 		} else {
 			r.outcomes = v.possible(req, host, recs, r.outcomes)
+			if own := r.outcomes[r.spans[i]:]; len(own) == 1 && req.published != nil && !req.refused && req.overrides.noView == "" {
+				own[0] = r.byLostAddress(v, req, host, own[0])
+			}
 		}
 		r.spans = append(r.spans, len(r.outcomes))
 	}
@@ -237,7 +238,7 @@ func (r *run) undecidedReason(winner *outcome) (reason string) {
 		})
 		if matters || r.requests[i].overrides.noView != "" {
 			req := &r.requests[i]
-			return refText(req.claim) + ": " + cmp.Or(req.uncertain, req.missingReason, req.overrides.noView, "it has no address now")
+			return refText(req.claim) + ": " + cmp.Or(req.uncertain, req.missingReason, req.overrides.noView)
 		}
 	}
 	return ""

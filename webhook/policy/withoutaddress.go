@@ -21,47 +21,6 @@ func (r *run) included(i int) bool {
 	return r.requests[i].unreported && len(outcomes) == 1 && outcomes[0].evenWithoutAddress
 }
 
-// markLost sets request.lost for a view.
-func (r *run) markLost(v *view, host string) {
-	for i := range r.requests {
-		req := &r.requests[i]
-		req.lost = req.absent && r.facts.Published != nil && req.claim.Awaits(host) &&
-			slices.ContainsFunc(r.facts.Published(v.name, host), func(e *endpoint.Endpoint) bool { return e != nil && isAddressType(e.RecordType) })
-	}
-}
-
-// byFormerAddress replaces out[start:], the outcomes for a request without an address, by those that it can have had with its lost address.
-// The name is published, so no rule has dropped it by that address. If several outcomes remain, evenWithoutAddress decides.
-func (v *view) byFormerAddress(req *request, host string, out []outcome, start int) []outcome {
-	var former []outcome
-	for i := range v.rules {
-		r := &v.rules[i]
-		m := r.matchObject(req, host)
-		if m == yes && len(r.cidrs) == 0 {
-			break
-		}
-		if m != no && len(r.cidrs) > 0 {
-			former = append(former, v.withOverrides(req, r.outcome()))
-		}
-	}
-	certain := len(out) == start+1
-	if former = slices.DeleteFunc(former, func(o outcome) bool { return o.action == Drop }); len(former) == 0 {
-		return out
-	}
-	switch {
-	case certain && out[start].evenWithoutAddress:
-		return out
-	case certain && out[start].action == Drop:
-		out = out[:start]
-	}
-	for _, o := range former {
-		if !slices.ContainsFunc(out[start:], func(b outcome) bool { return b.same(&o) }) {
-			out = append(out, o)
-		}
-	}
-	return out
-}
-
 // withoutAddress returns the records with one more for each object that external-dns does not report, because it has no address. Such a
 // record has no targets. So it is only added if it is rewritten, or if the decision says what happens to the existing records.
 func (r *run) withoutAddress(v *view, host string, recs []rec, d *verdict) []rec {
@@ -74,7 +33,7 @@ func (r *run) withoutAddress(v *view, host string, recs []rec, d *verdict) []rec
 		case Rewrite:
 			req.standsIn = rewritten
 		case Hold:
-			req.standsIn = rewritten || !certain && (req.unreported || req.lost) && req.missingReason+req.uncertain+req.overrides.noView != ""
+			req.standsIn = rewritten || !certain && (req.unreported || req.lost)
 		default:
 			req.standsIn = (req.unreported || req.lost) && d.action == Drop
 		}

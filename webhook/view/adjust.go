@@ -248,7 +248,8 @@ func (p *Provider) keepable(snapshot *zones.Snapshot) func(view, name string) []
 		return slices.DeleteFunc(snapshot.Published(view, name), func(e *endpoint.Endpoint) bool {
 			v, setID, _ := p.views.ViewOf(e.SetIdentifier)
 			mayBeEncrypted := snapshot.Has(v, p.config.Registry.TextName(name, e.RecordType), endpoint.RecordTypeTXT)
-			return e.Labels == nil && !mayBeEncrypted && snapshot.OwnershipRecord(v, backend.Key{Name: name, Type: e.RecordType, SetID: setID}) == nil
+			key := backend.Key{Name: name, Type: e.RecordType, SetID: setID}
+			return e.Labels == nil && !mayBeEncrypted && snapshot.OwnershipRecord(v, key) == nil
 		})
 	}
 }

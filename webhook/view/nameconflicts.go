@@ -78,7 +78,9 @@ func (p *Provider) nameConflict(v *zones.View, r *backend.RRset, snapshot *zones
 
 // blockedReplacement returns an error if r would replace an address or CNAME of another type, but external-dns would only delete that: it
 // creates no CNAME beside other records, and nothing beside an address that it does not own.
-func (p *Provider) blockedReplacement(v *zones.View, r *backend.RRset, snapshot *zones.Snapshot, requested func() map[recordKey]bool) error {
+func (p *Provider) blockedReplacement(
+	v *zones.View, r *backend.RRset, snapshot *zones.Snapshot, requested func() map[recordKey]bool,
+) error {
 	if typeGroup(r.Type) != "" || snapshot.Has(v, r.Name, r.Type) {
 		return nil
 	}

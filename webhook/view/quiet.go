@@ -44,7 +44,8 @@ func (p *Provider) allDecided(facts claim.Facts) bool {
 				_, decided := decisions[p.decisionLog.hostHash(v.Name, host)]
 				return inUse && !decided
 			}
-			if len(c.TargetsOf(host))+len(c.Others[host]) > 0 && slices.ContainsFunc(p.views.All, undecided) && p.config.Policy.FilteredBy(c, host) == "" {
+			hasRecords := len(c.TargetsOf(host))+len(c.Others[host]) > 0
+			if hasRecords && slices.ContainsFunc(p.views.All, undecided) && p.config.Policy.FilteredBy(c, host) == "" {
 				return false
 			}
 		}

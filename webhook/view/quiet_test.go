@@ -24,6 +24,7 @@ func TestSettled(t *testing.T) {
 		}}
 	}
 	ordinary := service("10.0.0.1", "10.0.0.1")
+	unreported := []object{fleet("b", 1)[0].filteredOut()}
 	headless := []object{{claim: &claim.Claim{Ref: claim.Ref{Kind: "service", Namespace: "a", Name: "db"}, Hosts: []string{"db.example.org"}}}}
 	for name, c := range map[string]struct {
 		rule    policy.Rule
@@ -33,7 +34,7 @@ func TestSettled(t *testing.T) {
 		"its own address":                     {policy.Rule{Action: policy.Keep}, ordinary, true},
 		"a static address":                    {policy.Rule{Action: policy.Rewrite, Target: "hub"}, ordinary, true},
 		"a headless Service without pods":     {policy.Rule{Action: policy.Keep}, append(headless, ordinary...), false},
-		"external-dns lacks an object":        {policy.Rule{Action: policy.Keep}, append([]object{fleet("b", 1)[0].filteredOut()}, ordinary...), false},
+		"external-dns lacks an object":        {policy.Rule{Action: policy.Keep}, append(unreported, ordinary...), false},
 		"external-dns has another address":    {policy.Rule{Action: policy.Keep}, service("10.0.0.2", "10.0.0.1"), false},
 		"dropped":                             {policy.Rule{Action: policy.Drop}, ordinary, true},
 		"the address of a site":               {policy.Rule{Action: policy.Rewrite, Target: "site"}, ordinary, false},

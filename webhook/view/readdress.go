@@ -6,6 +6,7 @@ import (
 	"maps"
 	"net/netip"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -141,6 +142,9 @@ func (a *addresses) changedEndpoints(pairs [][2]*claim.Claim, facts claim.Facts)
 	a.forget()
 	for _, pair := range pairs {
 		old, now := pair[0], pair[1]
+		if hasNewTargetAnnotation(old, now) {
+			continue
+		}
 		for _, host := range now.Hosts {
 			from, to := old.TargetsOf(host), now.TargetsOf(host)
 			if !old.Names(host) || slices.Equal(from, to) || !sameAddressKind(from, to) || !a.sameClass(now, host) {
@@ -154,6 +158,16 @@ func (a *addresses) changedEndpoints(pairs [][2]*claim.Claim, facts claim.Facts)
 		}
 	}
 	return formerEndpoints, newEndpoints
+}
+
+// hasNewTargetAnnotation reports whether an object has got the annotation target. Nothing shows yet that external-dns reads its prefix.
+func hasNewTargetAnnotation(old, now *claim.Claim) bool {
+	for key := range now.Annotations {
+		if _, had := old.Annotations[key]; !had && strings.HasSuffix(key, "/target") {
+			return true
+		}
+	}
+	return false
 }
 
 // sameAddressKind reports whether both lists have the same kinds of addresses: IPv4 or IPv6, public or private. external-dns may filter out

@@ -64,6 +64,11 @@ func TestNewAddressesOfObjects(t *testing.T) {
 		},
 		{"into a VPN", nil, func(in *instance) []object { return []object{in.ingress("www", "www.example.org", "100.64.0.2")} }, "203.0.113.1"},
 		{"it has none", nil, func(in *instance) []object { return []object{in.ingress("www", "www.example.org", "")} }, "203.0.113.1"},
+		{"by a new annotation, whose prefix external-dns may not read", nil, func(in *instance) []object {
+			o := in.ingress("www", "www.example.org", "203.0.113.2")
+			o.claim.Annotations = map[string]string{"external-dns.kubernetes.io/target": "203.0.113.2"}
+			return []object{o}
+		}, "203.0.113.1"},
 		{"another one has the name, too", nil, func(in *instance) []object {
 			return []object{in.ingress("www", "www.example.org", "203.0.113.2"), in.ingress("www-b", "www.example.org", "203.0.113.3")}
 		}, "203.0.113.1"},

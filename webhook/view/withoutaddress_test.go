@@ -155,13 +155,6 @@ func hubForAll(t *testing.T, names policy.Names, change func(*view.Config), firs
 	return l
 }
 
-// awaitingAddress is withoutAddress, if a rule has evenWithoutAddress.
-func (o object) awaitingAddress() object {
-	o = o.withoutAddress()
-	o.claim.WithoutAddress = o.claim.Hosts
-	return o
-}
-
 // publishes synchronizes the objects, and compares the published records.
 func (l *externalDNS) publishes(t *testing.T, when string, objects []object, want ...string) {
 	t.Helper()

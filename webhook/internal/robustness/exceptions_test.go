@@ -21,7 +21,9 @@ func exceptions() []exception {
 		{"held or refused name", []property{noMemory, truthful}, (*run).isHeld},
 		{"blocked deletion", []property{noMemory, noEffect, independence}, (*run).isBlocked},
 		{"object without an address", []property{noMemory, truthful}, (*run).waitsForAddress},
-		{"kept name follows its target", []property{noLeak}, (*run).followsTarget},
+		{"kept name follows its target", []property{noLeak, truthful}, (*run).followsTarget},
+		{"deletions without limits", []property{noGap}, (*run).emptiesZones},
+		{"parent zone rejects a deletion", []property{ownershipIntact}, (*run).isLeftInParentZone},
 		{"unreadable kind", []property{noGap, noLeak, truthful, noEffect, independence}, (*run).hasUnreadableObjects},
 		{"restart while external-dns is behind", []property{noGap, noLeak, truthful, noEffect}, (*run).restartedWhileBehind},
 		{"address lost for too long", []property{noGap}, (*run).lostForLong},
@@ -29,6 +31,7 @@ func exceptions() []exception {
 		{"record of another program", []property{noMemory, truthful}, (*run).isTaken},
 		{"alias beside other records", []property{noMemory, truthful}, (*run).hasAliasConflict},
 		{"mixed set identifiers", []property{noGap, noLeak, noMemory, truthful, noEffect, independence}, (*run).hasMixedSetIDs},
+		{"recovering address", []property{noLeak}, (*run).hasUnreadyObjects},
 		{"recovering address", []property{truthful, noEffect, independence}, (*run).isRecovering},
 		{"filters that are not repeated", []property{noEffect}, func(r *run, _ name) bool {
 			return r.Installation.FiltersUnknown && r.Exclusion == byLabelFilter
@@ -125,7 +128,8 @@ func (r *run) isTaken(at name) bool {
 func (r *run) isRecovering(at name) bool {
 	return slices.ContainsFunc(r.moments[:r.now+1], func(m moment) bool {
 		checked := slices.ContainsFunc(m.wanted.records[at].values(), func(v string) bool { return slices.Contains(checkedAddresses(), v) })
-		return checked && (m.has(addressDown) || m.Move != nil || m.Reload != nil) || r.file(m.config).Policy().Readies() && len(m.requesting(at.host)) > 1
+		return checked && (m.has(addressDown) || m.Move != nil || m.Reload != nil) ||
+			r.file(m.config).Policy().Readies() && len(m.requesting(at.host)) > 1
 	})
 }
 
@@ -146,7 +150,8 @@ func (r *run) hasMixedSetIDs(at name) bool {
 func (h *history) mixesSetIDs(w world, host string) bool {
 	all := moment{world: w}.requesting(host)
 	return h.Installation.SetIDs && len(all) > 1 && slices.ContainsFunc(all, func(o object) bool {
-		return slices.ContainsFunc(slices.Collect(maps.Keys(o.Annotations)), func(key string) bool { return strings.HasSuffix(key, "/set-identifier") })
+		keys := slices.Collect(maps.Keys(o.Annotations))
+		return slices.ContainsFunc(keys, func(key string) bool { return strings.HasSuffix(key, "/set-identifier") })
 	})
 }
 
@@ -163,4 +168,25 @@ func (r *run) hasUnreadableObjects(at name) bool {
 // restartedWhileBehind reports whether the webhook has started while external-dns was behind, or the default class was missing.
 func (r *run) restartedWhileBehind(name) bool {
 	return slices.ContainsFunc(r.moments[:r.now+1], func(m moment) bool { return m.Restart && m.has(late, classMissing) })
+}
+
+// hasUnreadyObjects reports whether one of several objects of a name was not ready. Any other can have the name until the delays end.
+func (r *run) hasUnreadyObjects(at name) bool {
+	return slices.ContainsFunc(r.moments[:r.now+1], func(m moment) bool {
+		all := m.requesting(at.host)
+		return r.file(m.config).Policy().Readies() && len(all) > 1 && slices.ContainsFunc(all, func(o object) bool { return o.Unready })
+	})
+}
+
+// emptiesZones reports whether rails are set as before the removal of a cluster, while objects lack addresses or cannot be read.
+func (r *run) emptiesZones(name) bool {
+	rails := r.file(r.moments[r.now].config).Rails
+	return rails.MaxDeleteShare == 1 && rails.DeleteAfter == 0 &&
+		slices.ContainsFunc(r.recent(), func(m moment) bool { return m.has(addressLost, forbidden) })
+}
+
+// isLeftInParentZone reports whether a name is an ownership record of the child zone's name, and the parent zone has rejected updates.
+func (r *run) isLeftInParentZone(at name) bool {
+	return zoneOf(at.server, at.host) == parentZone && r.registry.Notes(at.host, childZone, "") &&
+		slices.ContainsFunc(r.moments[:r.now+1], func(m moment) bool { return m.faults[fault{updatesRejected, "zone " + parentZone}] })
 }

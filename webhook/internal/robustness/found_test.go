@@ -106,6 +106,8 @@ func viewHistories() map[string]*history {
 			then(step{Put: new(ingress("o1", www, "10.1.0.1")), Wait: 2 * time.Second}).reloads(0, swapViews),
 		"a name is deleted after views were swapped": withRules(dropInternal()).and("internal").
 			has(ingress("o1", www, "10.1.0.1").ofClass("nginx-internal")).then(step{Delete: "o1"}).reloads(0, swapViews),
+		"a reload can add evenWithoutAddress to filters": withRules().where(func(h *history) { h.Installation.LabelFilter = "tier!=back" }).
+			has(ingress("o1", www)).reloads(0, func(c *configuration) { c.Views[0].Rules = []policy.Rule{evenToHub()} }),
 		"a renamed target is still checked": withRules(toHub()).where(follows("pair", &policy.Check{TCP: 80, Every: time.Second, Failures: 1})).
 			has(ingress("o1", www, "10.1.0.1")).reloads(0, func(c *configuration) { swapTargets(c, "hub", "edge") }).
 			then(step{Begin: &fault{addressDown, "203.0.113.41"}, Wait: time.Minute}),
@@ -157,8 +159,9 @@ func objectHistories() map[string]*history {
 		"objects whose CRD is missing are not published together": withRules(policy.Rule{Match: policy.Match{TargetCIDRs: []string{"10.0.0.0/8"}},
 			Action: policy.Drop}).reading("crd").has(public.as("crd"), internal.as("crd")).then(begin(late, ""), begin(crdMissing, "crd")),
 		"all objects of a new CRD are read before one is published": withRules(toHub()).reading("traefik-proxy").
-			has(ingress("o2", www).as("ingressroute")).then(step{Wait: 6 * time.Second}, step{Begin: &fault{crdMissing, "ingressroute"}, Wait: 6 * time.Second},
-			step{Put: new(public.as("ingressroute").annotated("webhook-target", "keep")), Wait: time.Millisecond}),
+			has(ingress("o2", www).as("ingressroute")).
+			then(step{Wait: 6 * time.Second}, step{Begin: &fault{crdMissing, "ingressroute"}, Wait: 6 * time.Second},
+				step{Put: new(public.as("ingressroute").annotated("webhook-target", "keep")), Wait: time.Millisecond}),
 		"a name stays until external-dns notices the address again": withRules().has(public).where(func(h *history) {
 			h.Config.Rails = &config.Rails{MaxDeleteShare: 1, MaxDeleteMin: 1, KeepAddresses: time.Hour, LeaveOutAfter: time.Minute}
 		}).then(begin(addressLost, "o1"), begin(late, ""), step{End: &fault{addressLost, "o1"}}),
@@ -172,6 +175,10 @@ func objectHistories() map[string]*history {
 			has(public, ingress("o2", www).excluded()).then(step{Delete: "o1"}),
 		"a dropped object does not hide the address of a pod": withRules().reading("ingress", "pod").where(exclude(byLabelRule)).
 			has(public.as("pod"), internal.excluded()),
+		"a dropped address does not drop the TXT record of another object": withRules().reading("ingress", "crd").where(exclude(byAddressRule)).
+			has(object{Name: "o1", Kind: "crd", Namespace: "a", Hosts: []string{www}, Text: "v=spf1 -all"},
+				ingress("o2", www, "10.66.0.2").excluded()),
+		"a new object does not match by the address that another one has published": withRules(byAddress).has(public, ingress("o2", www)),
 		"a dropped address does not drop a router": withRules(evenToHub()).reading("ingress", "traefik-proxy").where(exclude(byAddressRule)).
 			has(ingress("o1", www).as("ingressroute"), ingress("o2", www, "10.66.0.2").excluded()),
 		"a Route has no address of a Gateway that a filter excludes": withRules().reading("gateway-httproute").has(route).
@@ -179,13 +186,15 @@ func objectHistories() map[string]*history {
 		"a Service of a type that a filter excludes has no names": withRules().reading("service").has(public.as("service")).
 			where(func(h *history) { h.Installation.ServiceTypes = []string{"ClusterIP"} }),
 		"a Route's annotation with a trailing dot matches no listener's host": withRules(evenToHub()).reading("gateway-httproute").
-			has(object{Name: "o1", Kind: "httproute", Namespace: "a", Hosts: []string{www}, Gateways: []string{"outer"}}.annotated("hostname", shop+".")),
+			has(object{Name: "o1", Kind: "httproute", Namespace: "a", Hosts: []string{www}, Gateways: []string{"outer"}}.
+				annotated("hostname", shop+".")),
 		"an annotation with a prefix that external-dns does not read has no names": withRules(evenToHub()).
 			has(public.annotated("hostname", shop)).where(func(h *history) { h.Installation.Prefix = olderPrefix }),
 		"an Ingress without a class stays internal while the default class is missing": withRules(dropInternal(), evenToHub()).
 			where(func(h *history) { h.Config.Names.KnownClasses = true }).has(internal.ofClass("")).then(begin(classMissing, "")),
 		"properties that external-dns has removed cause no updates": withRules().
-			has(object{Name: "o1", Kind: "ingress", Namespace: "a", Hosts: []string{www, shop}, Addresses: public.Addresses}.annotated("aws-weight", "5")),
+			has(object{Name: "o1", Kind: "ingress", Namespace: "a", Hosts: []string{www, shop}, Addresses: public.Addresses}.
+				annotated("aws-weight", "5")),
 		"the first pod does not wait for the long wait to end": withRules().reading("ingress", "pod").where(idle).has(public).
 			then(step{Wait: 30 * time.Second}, step{Put: new(ingress("o2", shop).as("pod"))}),
 		"a new object does not wait for the long wait after external-dns was behind": withRules().where(idle).has(public).

@@ -119,7 +119,7 @@ func (g *generator) change(o *object) {
 
 // step returns an event that can happen in a world.
 func (g *generator) step(w world) step {
-	s := step{Wait: pick[time.Duration](g, 0, 1, 2, 6, 6, 12, 12, 25, 50) * time.Second}
+	s := step{Wait: time.Duration(pick(g, 0, 1, 2, 6, 6, 12, 12, 25, 50)) * time.Second}
 	switch n := g.IntN(100); {
 	case len(w.faults) > 0 && g.chance(25):
 		s.End = new(pick(g, slices.SortedFunc(maps.Keys(w.faults), func(a, b fault) int { return cmp.Compare(a.String(), b.String()) })...))

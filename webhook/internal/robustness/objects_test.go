@@ -188,12 +188,14 @@ func (m *manifests) addInfrastructure() {
 	}
 }
 
-// addSite adds the ConfigMap of ipcontroller, with a static address, which is never outdated.
+// addSite adds the ConfigMap of ipcontroller, which confirms the address at each heartbeat.
 func (m *manifests) addSite(addresses []string) {
 	at := time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC)
 	state := wanip.State{IPv4: wanip.Finding{Status: wanip.Holding}, WrittenAt: time.Now().UTC().Truncate(wanip.Heartbeat), Sequence: 1}
 	for _, a := range addresses {
-		state.IPv4 = wanip.Finding{Status: wanip.Verified, Addr: netip.MustParseAddr(a), DetectedAt: state.WrittenAt, VerifiedAt: at, ChangedAt: at}
+		state.IPv4 = wanip.Finding{
+			Status: wanip.Verified, Addr: netip.MustParseAddr(a), DetectedAt: state.WrittenAt, VerifiedAt: at, ChangedAt: at,
+		}
 	}
 	configMap := must(wanip.Encode(state))
 	configMap.APIVersion, configMap.Kind, configMap.Namespace, configMap.Name = "v1", "ConfigMap", "infra", "site"

@@ -2,6 +2,7 @@ package robustness
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strconv"
 	"time"
@@ -31,7 +32,8 @@ const (
 // violated reports the violation of a property for a name, unless an exception applies. The caller must hold mu.
 func (r *run) violated(p property, at name, format string, args ...any) {
 	if r.exception(p, at) == "" {
-		r.fail(p, "after step %d, at %v, %s on server %d "+format, append([]any{r.now, r.elapsed().Round(time.Second), at.host, at.server}, args...)...)
+		r.fail(p, "after step %d, at %v, %s on server %d %s", r.now, r.elapsed().Round(time.Second), at.host, at.server,
+			fmt.Sprintf(format, args...))
 	}
 }
 

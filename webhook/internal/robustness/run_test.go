@@ -4,6 +4,7 @@ import (
 	"context"
 	"net/http"
 	"slices"
+	"strconv"
 	"sync"
 	"testing/synctest"
 	"time"
@@ -165,9 +166,12 @@ func (r *run) wait(d time.Duration) {
 	}
 }
 
-// undisturbedSince reports whether the webhook and external-dns have been able to read all objects since a moment.
+// undisturbedSince reports whether the webhook and external-dns have been able to read all objects, and to synchronize, since a moment.
 func (r *run) undisturbedSince(i int) bool {
-	return !slices.ContainsFunc(r.moments[i:r.now+1], func(m moment) bool { return m.has(late, apiDown, forbidden) })
+	return !slices.ContainsFunc(r.moments[i:r.now+1], func(m moment) bool {
+		responds := func(v viewSettings) bool { return !m.faults[fault{serverDown, strconv.Itoa(v.Server)}] }
+		return m.has(late, apiDown, forbidden) || !slices.ContainsFunc(m.config.Views, responds)
+	})
 }
 
 // recoveryAt returns how long the webhook may still be affected by earlier faults at a moment.

@@ -21,7 +21,7 @@ const (
 	servers    = 4
 )
 
-//nolint:gochecknoglobals // reading the defaults from struct tags for each configuration would take a tenth of the time
+// Reading the defaults from struct tags for each configuration would be slow.
 var (
 	defaultOptions = sync.OnceValue(config.Defaults)
 	defaultBackend = sync.OnceValue(func() (c rfc2136.Config) { setting.Defaults(&c); return c })

@@ -13,7 +13,6 @@ import (
 	"time"
 )
 
-//nolint:gochecknoglobals // go test parses its flags before the tests run
 var (
 	firstSeed = flag.Uint64("first", 1, "seed of the first history")
 	histories = flag.Uint64("histories", 400, "number of histories")

@@ -113,7 +113,7 @@ func ifTargetsOf[T any](s *Server, f *config.File, read func(target string) T) f
 // readsOtherFields reports whether two configurations need different fields of the watched objects.
 func readsOtherFields(a, b *config.File) bool {
 	return !slices.Equal(a.Reads(), b.Reads()) || a.Policy().Readies() != b.Policy().Readies() ||
-		!reflect.DeepEqual(a.Policy().Filters, b.Policy().Filters)
+		a.Policy().IncludesWithoutAddress() != b.Policy().IncludesWithoutAddress() || !reflect.DeepEqual(a.Policy().Filters, b.Policy().Filters)
 }
 
 // assemble returns the rules and the provider for a configuration and its open backends, and the configuration with all its zones.
@@ -165,7 +165,7 @@ func (s *Server) warnAfterUse(ctx context.Context, previous, f *config.File, p *
 		s.createPodEvent(ctx, eventWarning, "DomainFilterOutdated", outdated)
 	}
 	if f.Server.IdleWait > f.Server.MaxWait && !f.WatchesAllSources() {
-		s.log.Info("server.idleWait has no effect, because externalDNSFilters.sources is not set, or has a source that the webhook does not watch")
+		s.log.Info("server.idleWait has no effect, because externalDNSFilters.sources is not set, or has a source that is not watched")
 	}
 	for _, doubt := range f.Policy().Doubts() {
 		s.log.Warn("a setting is probably a mistake", "error", doubt)
