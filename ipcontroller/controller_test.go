@@ -161,9 +161,11 @@ func TestLeaderAndFollower(t *testing.T) {
 		t.Errorf("a leads: %t, b leads: %t", a.leading(), b.leading())
 	}
 	for _, r := range []*replica{a, b} {
-		if code, body := r.get("/readyz"); code != http.StatusOK {
-			t.Errorf("readyz: %d %s", code, body)
-		}
+		// A follower can read the ConfigMap before it has read the Lease.
+		s.until("/readyz responds with 200", func() bool {
+			code, _ := r.get("/readyz")
+			return code == http.StatusOK
+		})
 	}
 	s.say(there)
 	s.until("the change", s.published(there))
