@@ -147,7 +147,8 @@ func (a *addresses) changedEndpoints(pairs [][2]*claim.Claim, facts claim.Facts)
 		}
 		for _, host := range now.Hosts {
 			from, to := old.TargetsOf(host), now.TargetsOf(host)
-			if !old.Names(host) || slices.Equal(from, to) || !sameAddressKind(from, to) || !a.sameClass(now, host) {
+			if !old.Names(host) || slices.Equal(from, to) || !sameAddressKind(from, to) || !a.sameClass(now, host) ||
+				!sameRecord(old, now, host) {
 				continue
 			}
 			if slices.ContainsFunc(facts.ByHost(host), func(c *claim.Claim) bool { return c != now && c.Names(host) }) || !a.allow(host) {
@@ -158,6 +159,12 @@ func (a *addresses) changedEndpoints(pairs [][2]*claim.Claim, facts claim.Facts)
 		}
 	}
 	return formerEndpoints, newEndpoints
+}
+
+// sameRecord reports whether an object has the same set identifiers and properties for a host as before. They can select other views, and
+// the endpoints of Readdress do not have them.
+func sameRecord(old, now *claim.Claim, host string) bool {
+	return slices.Equal(old.SetIDsOf(host), now.SetIDsOf(host)) && maps.Equal(old.HostProperties[host], now.HostProperties[host])
 }
 
 // hasNewTargetAnnotation reports whether an object has got the annotation target. Nothing shows yet that external-dns reads its prefix.

@@ -102,6 +102,9 @@ func viewHistories() map[string]*history {
 			has(ingress("o1", www, "10.1.0.1").annotated("set-identifier", "internal")).then(begin(serverDown, "1")),
 		"a name leaves a view when its set identifier names another": withRules().and("internal").has(ingress("o1", www, "10.1.0.1")).
 			then(step{Put: new(ingress("o1", www, "10.1.0.1").annotated("set-identifier", "internal")), Wait: time.Minute}),
+		"a new address stays out of the view that its record leaves": withRules().and("internal").
+			where(func(h *history) { h.Installation.Sources = []string{"crd"} }).has(ingress("o1", www, "10.1.0.1").as("crd")).
+			then(step{Put: new(ingress("o1", www, "10.1.0.2").as("crd").annotated("set-identifier", "public")), Wait: time.Minute}),
 		"changes that were planned before views were swapped are not made": withRules(toHub()).and("internal").where(slow).
 			then(step{Put: new(ingress("o1", www, "10.1.0.1")), Wait: 2 * time.Second}).reloads(0, swapViews),
 		"a name is deleted after views were swapped": withRules(dropInternal()).and("internal").
