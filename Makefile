@@ -114,7 +114,7 @@ unit: ## Unit, property and fuzz-corpus tests
 
 race: ## The same with the race detector
 	$(call say,unit tests with the race detector)
-	@CGO_ENABLED=1 go test -vet=off -race $(PARALLEL) ./...
+	@CGO_ENABLED=1 go test -vet=off -race -timeout 20m $(PARALLEL) ./...
 
 .PHONY: conformance
 conformance: server-packages ## What every backend promises, tested on the name servers that Debian ships
