@@ -155,6 +155,13 @@ func hubForAll(t *testing.T, names policy.Names, change func(*view.Config), firs
 	return l
 }
 
+// awaitingAddress is withoutAddress, if a rule has evenWithoutAddress.
+func (o object) awaitingAddress() object {
+	o = o.withoutAddress()
+	o.claim.WithoutAddress = o.claim.Hosts
+	return o
+}
+
 // publishes synchronizes the objects, and compares the published records.
 func (l *externalDNS) publishes(t *testing.T, when string, objects []object, want ...string) {
 	t.Helper()
@@ -164,6 +171,44 @@ func (l *externalDNS) publishes(t *testing.T, when string, objects []object, wan
 }
 
 const wwwAtHub, wwwInside = "www.example.org A 5m0s 203.0.113.10 (public)", "www.example.org A 5m0s 10.0.0.1 (inside)"
+
+func TestInternalNameStaysInternalWithoutAddress(t *testing.T) {
+	t.Run("dropped by its address", func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
+			l := hubForAll(t, policy.Names{}, nil, policy.Rule{Match: policy.Match{TargetCIDRs: []string{"10.0.0.0/24"}}, Action: policy.Drop})
+			www := ingressFor("", "www.example.org")
+			l.publishes(t, "new", []object{www.awaitingAddress()})
+			l.publishes(t, "with an address", []object{www}, wwwInside)
+			l.publishes(t, "status cleared", []object{www.awaitingAddress()}, wwwInside)
+		})
+	})
+	t.Run("limited by its set identifier", func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
+			l, www := hubForAll(t, policy.Names{}, nil), ingressFor("", "www.example.org")
+			www.claim.Annotations = map[string]string{"external-dns.kubernetes.io/set-identifier": "inside"}
+			www.endpoints[0].SetIdentifier = "inside"
+			l.publishes(t, "new", []object{www.awaitingAddress()})
+			l.publishes(t, "with an address", []object{www}, wwwInside)
+			l.publishes(t, "status cleared", []object{www.awaitingAddress()}, wwwInside)
+		})
+	})
+}
+
+func TestNameIsKeptWhileExternalDNSNoticesTheFirstAddress(t *testing.T) {
+	for name, change := range map[string]func(*view.Config){
+		"defaults": nil, "deleteAfter: 0s": func(c *view.Config) { c.DeleteAfter = 0 },
+		"maxDeleteShare: 1": func(c *view.Config) { c.MaxDeleteShare = 1 },
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				l, www := hubForAll(t, policy.Names{}, change), ingressFor("", "www.example.org")
+				l.publishes(t, "new", []object{www.awaitingAddress()}, wwwAtHub)
+				l.publishes(t, "only the webhook has seen the address", []object{{claim: www.claim}}, wwwAtHub)
+				l.publishes(t, "both have seen it", []object{www}, wwwInside, wwwAtHub)
+			})
+		})
+	}
+}
 
 func TestNoOtherTeamGetsTheNameOfAnUnreadableObject(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
