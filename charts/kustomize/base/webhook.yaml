@@ -52,6 +52,12 @@ data:
       txtOwnerID: spoke-1
       txtPrefix: _owner-%{record_type}.
       txtWildcardReplacement: any
+    externalDNSFilters:
+      annotationPrefixes:
+      - external-dns.alpha.kubernetes.io/
+      sources:
+      - ingress
+      - service
     kubernetes:
       kinds:
       - ingress
