@@ -68,7 +68,7 @@ type event struct {
 }
 
 func add[T comparable](f *former, key T, now time.Time) {
-	if f.set(maphash.Comparable(f.seed, key), now.Unix()); f.nextExpiry.IsZero() {
+	if f.set(maphash.Comparable(f.seed, key), now.UnixNano()); f.nextExpiry.IsZero() {
 		f.nextExpiry = now.Add(formerRetention)
 	}
 }
@@ -102,7 +102,7 @@ func (f *former) expire(now time.Time) bool {
 	before := f.table
 	f.table, f.nextExpiry = &table[uint64, int64]{seed: before.seed}, time.Time{}
 	for hash, at := range before.all() {
-		if now.Sub(time.Unix(at, 0)) < formerRetention {
+		if now.Sub(time.Unix(0, at)) < formerRetention {
 			f.set(hash, at)
 			f.nextExpiry = now.Add(time.Minute)
 		}
@@ -112,17 +112,25 @@ func (f *former) expire(now time.Time) bool {
 
 // Formerly reports whether a claim has stopped causing r in the last minutes before a Snapshot. If external-dns still reports it, and no
 // other claim causes it, external-dns has not read that change yet.
-func Formerly(f Facts, r Report) bool { return isFormer(f, r) }
+func Formerly(f Facts, r Report) bool { return !CausedUntil(f, r).IsZero() }
 
 // Deselected reports whether Deselect was called for an object in the last minutes before a Snapshot.
-func Deselected(f Facts, object Ref) bool { return isFormer(f, event{object, true}) }
+func Deselected(f Facts, object Ref) bool { return !formerUntil(f, event{object, true}).IsZero() }
 
-// WasIncomplete reports whether an object had no address for a host, or no Gateway had accepted it, in the last minutes before a Snapshot.
-func WasIncomplete(f Facts, object Ref) bool { return isFormer(f, event{Ref: object}) }
+// CausedUntil returns when a claim has stopped causing r; zero: not in the last minutes before a Snapshot.
+func CausedUntil(f Facts, r Report) time.Time { return formerUntil(f, r) }
 
-func isFormer[T comparable](f Facts, key T) bool {
-	s, ok := f.(*snapshot)
-	return ok && s.former != nil && s.former.get(maphash.Comparable(s.former.seed, key)) != 0
+// IncompleteUntil returns until when an object had no address for a host, or no Gateway had accepted it; zero: not in the last minutes
+// before a Snapshot.
+func IncompleteUntil(f Facts, object Ref) time.Time { return formerUntil(f, event{Ref: object}) }
+
+func formerUntil[T comparable](f Facts, key T) (until time.Time) {
+	if s, ok := f.(*snapshot); ok && s.former != nil {
+		if at := s.former.get(maphash.Comparable(s.former.seed, key)); at != 0 {
+			return time.Unix(0, at)
+		}
+	}
+	return until
 }
 
 // AnyChangedRecently reports whether Formerly can be true.

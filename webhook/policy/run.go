@@ -131,7 +131,11 @@ func (r *run) hostIn(v *view, name string, claims []*claim.Claim, missing string
 		recs = r.withoutAddress(v, name, recs, &d)
 	}
 	if len(recs) == 0 && d.action != Drop {
-		return nil
+		lost := r.keptWithoutAddress()
+		if d.action != Keep || lost == nil {
+			return nil
+		}
+		d.action, d.reason = Hold, refText(lost)+" has no address now" // the caller decides how long the records stay
 	}
 	pub := publisher{run: r, view: v, name: name, verdict: d}
 	if err := pub.all(recs); err != nil {

@@ -71,6 +71,7 @@ type adjusting struct {
 }
 
 func (p *Provider) adjust(ctx context.Context, in *request, respond func([]*endpoint.Endpoint)) error {
+	began := time.Now()
 	snapshot, err := p.currentRecords(ctx)
 	if err != nil {
 		return err
@@ -93,7 +94,7 @@ func (p *Provider) adjust(ctx context.Context, in *request, respond func([]*endp
 		return err
 	}
 	notices := a.conclude(ctx)
-	kept, keptNotices, err := p.recordsToKeep(ctx, found, a.requested, a.special, snapshot, time.Now())
+	kept, keptNotices, err := p.recordsToKeep(ctx, found, a.requested, a.special, snapshot, began, time.Now())
 	if err != nil {
 		return err
 	}
@@ -238,19 +239,27 @@ func (p *Provider) facts(claims claim.Facts, snapshot *zones.Snapshot) policy.Fa
 	return facts
 }
 
-// keepable returns a function that returns the existing records of a name that may be added to the response to an Adjust. If external-dns
-// has received an older listing, these are only records with an ownership record: it would create any other one, and become its owner.
+// keepable returns a function that returns the existing records of a name that may be added to the response to an Adjust. Records without
+// an ownership record are included, because external-dns may own them by settings that the webhook does not know. They are omitted if the
+// name also has records with one, which they would displace, or if external-dns has received an older listing: it would create them, and
+// become their owner.
 func (p *Provider) keepable(snapshot *zones.Snapshot) func(view, name string) []*endpoint.Endpoint {
-	if snapshot.Told.Load() || !p.config.Registry.Written() {
+	if !p.config.Registry.Written() {
 		return snapshot.Published
 	}
+	told := snapshot.Told.Load()
 	return func(view, name string) []*endpoint.Endpoint {
-		return slices.DeleteFunc(snapshot.Published(view, name), func(e *endpoint.Endpoint) bool {
+		hasOwner := func(e *endpoint.Endpoint) bool {
 			v, setID, _ := p.views.ViewOf(e.SetIdentifier)
 			mayBeEncrypted := snapshot.Has(v, p.config.Registry.TextName(name, e.RecordType), endpoint.RecordTypeTXT)
 			key := backend.Key{Name: name, Type: e.RecordType, SetID: setID}
-			return e.Labels == nil && !mayBeEncrypted && snapshot.OwnershipRecord(v, key) == nil
-		})
+			return e.Labels != nil || mayBeEncrypted || snapshot.OwnershipRecord(v, key) != nil
+		}
+		all := snapshot.Published(view, name)
+		if told && (len(all) < 2 || !slices.ContainsFunc(all, hasOwner)) {
+			return all
+		}
+		return slices.DeleteFunc(all, func(e *endpoint.Endpoint) bool { return !hasOwner(e) })
 	}
 }
 

@@ -30,8 +30,9 @@ type deletionCandidate struct {
 
 // requestHints is what external-dns's requests show about a record that is missing from them.
 type requestHints struct {
-	excluded   bool   // the rules exclude the record from the view, or it cannot exist beside a requested record
-	filterFlag string // the flags of external-dns that may filter out the record's object, for messages
+	excluded    bool      // the rules exclude the record from the view, or it cannot exist beside a requested record
+	filterFlag  string    // the flags of external-dns that may filter out the record's object, for messages
+	requestedAt time.Time // when the last Adjust began that requested the record; zero: unknown
 }
 
 // missingSource is the filterFlag if external-dns requests nothing for any object of the kind.
@@ -96,7 +97,7 @@ func (d *deletionCandidate) findCause(
 			return excludedByRule, "it is not to be published in this view any more", claim.Ref{}
 		case exclusion == policy.ExcludedByRule, exclusion == policy.ExcludedByFilter && !own:
 		case exclusion == policy.ExcludedByNames && known && c.Namespace != publishedFor.Namespace:
-		case d.isCompleteIn(c) && exclusion == policy.NotExcluded && claim.WasIncomplete(facts, c.Ref):
+		case d.isCompleteIn(c) && exclusion == policy.NotExcluded && d.mayBeUnread(facts, c, publishedFor):
 			why, requestedBy = objectIncomplete, c.Ref
 			message = fmt.Sprintf("%s requests the name and has just got its address, but external-dns does not report it yet", c.Ref)
 		case d.isCompleteIn(c):
@@ -123,6 +124,14 @@ func (d *deletionCandidate) findCause(
 		}
 	}
 	return why, cmp.Or(message, "neither external-dns nor a known object requests it"), requestedBy
+}
+
+// mayBeUnread reports whether an object has got its address so recently that external-dns may not have read that yet. It has read it if it
+// has requested the record since, or if it has noticed a later change of the same kind: that the record's own object has given up the name.
+func (d *deletionCandidate) mayBeUnread(facts claim.Facts, c *claim.Claim, publishedFor claim.Ref) bool {
+	completed := claim.IncompleteUntil(facts, c.Ref)
+	givenUp := claim.CausedUntil(facts, claim.Report{Kind: c.Kind, Host: d.name, SetID: d.setID, Value: publishedFor.String()})
+	return !completed.IsZero() && !completed.Before(d.requestedAt) && !completed.Before(givenUp)
 }
 
 // adviceWithoutAddress returns what users can do about an object without an address.
@@ -170,7 +179,7 @@ func (c *Config) retention(why cause) (wait time.Duration, expires bool) {
 		if c.MaxDeleteShare < 1 && c.DeleteAfter > 0 {
 			return filteredRetention, true
 		}
-		return 0, true
+		return min(c.DeleteAfter, filteredRetention), true
 	case objectUnreadable:
 		return 0, c.emptiesZones()
 	case zoneJustAdded:

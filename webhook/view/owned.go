@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"hash/maphash"
 	"sync"
+	"time"
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/internal/zones"
@@ -22,6 +23,7 @@ type owned struct {
 	mu           sync.RWMutex
 	states       recordStates
 	adjusts      uint32           // how many times external-dns has called Adjust, from 1
+	lastAdjust   time.Time        // when the last one began
 	readZones    map[zoneKey]bool // that the webhook has read since its start
 	domainFilter []string         // the zones in the response to external-dns's start; empty: all zones, or it has not started yet
 	pendingDeletions

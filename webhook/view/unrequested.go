@@ -24,10 +24,10 @@ const otherInstanceGrace = time.Minute
 
 // recordsToKeep returns the existing records that external-dns owns, does not request, and must not delete yet. The webhook adds them to
 // what external-dns requests, so that it plans no deletion. found are the objects that external-dns reported, decisions include all that
-// drop a name, and requested is the rest of the response to external-dns.
+// drop a name, requested is the rest of the response to external-dns, and began is the start of the Adjust.
 func (p *Provider) recordsToKeep(
 	ctx context.Context, found foundObjects, requested []recordKey, decisions []policy.Decision,
-	snapshot *zones.Snapshot, now time.Time,
+	snapshot *zones.Snapshot, began, now time.Time,
 ) (kept []*endpoint.Endpoint, notices []Notice, err error) {
 	p.owned.mu.Lock()
 	defer p.owned.mu.Unlock()
@@ -36,6 +36,7 @@ func (p *Provider) recordsToKeep(
 		p.inSyncVersion.Store(nil) // external-dns may have to write ownership records
 	}
 	candidates, err := p.unrequested(found, requested, decisions, snapshot)
+	p.owned.lastAdjust = began
 	if err != nil {
 		return nil, nil, err
 	}
@@ -107,6 +108,9 @@ func (p *Provider) unrequested(
 		}
 	}
 	for _, d := range candidates {
+		if d.requestedAt = p.owned.pending[d.recordKey].requestedAt; p.owned.states.get(d.recordKey).adjust == p.owned.adjusts-1 {
+			d.requestedAt = p.owned.lastAdjust
+		}
 		if d.filterFlag = found.filterFlagFor(d.object); len(found) == 0 && p.config.emptiesZones() {
 			d.filterFlag = emptyLabelFilter
 		}

@@ -28,7 +28,7 @@ func exceptions() []exception {
 		{"restart while external-dns is behind", []property{noGap, noLeak, truthful, noEffect}, (*run).restartedWhileBehind},
 		{"address lost for too long", []property{noGap}, (*run).lostForLong},
 		{"contested name", []property{noGap, noLeak, noMemory, truthful, noEffect, independence}, (*run).isContested},
-		{"record of another program", []property{noMemory, truthful}, (*run).isTaken},
+		{"record of another program", []property{noMemory, truthful, noEffect, independence}, (*run).isTaken},
 		{"alias beside other records", []property{noMemory, truthful}, (*run).hasAliasConflict},
 		{"mixed set identifiers", []property{noGap, noLeak, noMemory, truthful, noEffect, independence}, (*run).hasMixedSetIDs},
 		{"recovering address", []property{noLeak}, (*run).hasUnreadyObjects},

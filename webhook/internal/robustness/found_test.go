@@ -198,6 +198,9 @@ func objectHistories() map[string]*history {
 		"properties that external-dns has removed cause no updates": withRules().
 			has(object{Name: "o1", Kind: "ingress", Namespace: "a", Hosts: []string{www, shop}, Addresses: public.Addresses}.
 				annotated("aws-weight", "5")),
+		"a refused object does not hasten a deletion beside the record of another program": withRules(evenToHub()).where(exclude(byRefusal)).
+			has(ingress("o1", www), object{Name: "o2", Kind: "ingress", Namespace: excludedSpace, Class: "nginx", Hosts: []string{www}}.excluded()).
+			then(step{Delete: "o1", Foreign: &foreignRecord{0, www, "AAAA", "2001:db8:f::1"}}),
 		"the first pod does not wait for the long wait to end": withRules().reading("ingress", "pod").where(idle).has(public).
 			then(step{Wait: 30 * time.Second}, step{Put: new(ingress("o2", shop).as("pod"))}),
 		"a new object does not wait for the long wait after external-dns was behind": withRules().where(idle).has(public).
