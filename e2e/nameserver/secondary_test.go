@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"os/exec"
 	"testing"
 	"time"
 
@@ -101,6 +102,10 @@ func TestRefresh(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+	}
+	// Knot can serve the zone before it has made the transfer that Ensure has requested, which would then fetch the change.
+	if out, err := exec.CommandContext(ctx, program, "-s", k.Socket, "-b", "zone-refresh", zone).CombinedOutput(); err != nil {
+		t.Fatalf("%s: %v", out, err)
 	}
 	if err := update(ctx, primary, zone); err != nil {
 		t.Fatal(err)

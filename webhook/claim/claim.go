@@ -61,6 +61,17 @@ func Source(kind string) string {
 	return ""
 }
 
+// mergedAs returns the same for kinds whose endpoints external-dns merges. It merges those of one source, and only Traefik's has several.
+func mergedAs(kind string) string {
+	if Source(kind) == "traefik-proxy" {
+		return "ingressroute"
+	}
+	return kind
+}
+
+// MergedWith reports whether external-dns merges the endpoints of the object with those of a kind, which is then in their label.
+func (r Ref) MergedWith(kind string) bool { return mergedAs(r.Kind) == mergedAs(kind) }
+
 // KindOf returns the kind, as in Ref, for a word that a user has written.
 func KindOf(word string) string {
 	if word = strings.ToLower(word); word == "dnsendpoint" {

@@ -19,7 +19,7 @@ type Report struct {
 
 // Causes reports whether external-dns reports r if it has read the object as it is in the claim.
 func (c *Claim) Causes(r Report) bool {
-	if c == nil || c.Kind != r.Kind || !c.Names(r.Host) || !slices.Contains(c.SetIDsOf(r.Host), r.SetID) {
+	if c == nil || !c.MergedWith(r.Kind) || !c.Names(r.Host) || !slices.Contains(c.SetIDsOf(r.Host), r.SetID) {
 		return false
 	}
 	if ref, isRef := ParseRef(r.Value); isRef && ref == c.Ref {
@@ -45,7 +45,7 @@ func (c *Claim) reports() iter.Seq[Report] {
 			}
 			for _, id := range c.SetIDsOf(host) {
 				for _, value := range values {
-					if r := (Report{c.Kind, host, id, value}); c.Causes(r) && !yield(r) {
+					if r := (Report{mergedAs(c.Kind), host, id, value}); c.Causes(r) && !yield(r) {
 						return
 					}
 				}
@@ -118,7 +118,10 @@ func Formerly(f Facts, r Report) bool { return !CausedUntil(f, r).IsZero() }
 func Deselected(f Facts, object Ref) bool { return !formerUntil(f, event{object, true}).IsZero() }
 
 // CausedUntil returns when a claim has stopped causing r; zero: not in the last minutes before a Snapshot.
-func CausedUntil(f Facts, r Report) time.Time { return formerUntil(f, r) }
+func CausedUntil(f Facts, r Report) time.Time {
+	r.Kind = mergedAs(r.Kind)
+	return formerUntil(f, r)
+}
 
 // IncompleteUntil returns until when an object had no address for a host, or no Gateway had accepted it; zero: not in the last minutes
 // before a Snapshot.

@@ -30,7 +30,11 @@ func TestALostAddressUnderRulesByAddress(t *testing.T) {
 		for _, e := range r.Endpoints {
 			got += e.Targets.String()
 		}
-		if got != c.want || len(r.Decisions) > 0 && r.Decisions[0].Action != policy.Rewrite {
+		action := policy.Rewrite
+		if c.want == "" {
+			action = policy.Hold
+		}
+		if got != c.want || len(r.Decisions) != 1 || r.Decisions[0].Action != action {
 			t.Errorf("%s: %q is published by %v, want %q", name, got, r.Decisions, c.want)
 		}
 	}

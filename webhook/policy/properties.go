@@ -71,7 +71,7 @@ func (p *publisher) propertiesOf(c *claim.Claim, rc *rec) (all endpoint.Provider
 	if c.Kind != "crd" {
 		return fromAnnotations(c.Annotations)
 	}
-	merged := slices.ContainsFunc(p.run.requests, func(other request) bool { return other.claim.Kind == c.Kind && other.claim != c })
+	merged := slices.ContainsFunc(p.run.requests, func(other request) bool { return other.claim.MergedWith(c.Kind) && other.claim != c })
 	for name, value := range c.HostProperties[p.name] {
 		if merged && rc.address() != c.OnlyBeside(p.name) {
 			all = append(all, endpoint.ProviderSpecificProperty{Name: name, Value: value})

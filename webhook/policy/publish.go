@@ -75,7 +75,7 @@ func (p *publisher) dropped(rc *rec) bool {
 	ofKind, all := false, true
 	kind := kindOf(rc.labels[endpoint.ResourceLabelKey])
 	for i := range p.run.requests {
-		its := p.run.requests[i].claim.Kind == kind
+		its := p.run.requests[i].claim.MergedWith(kind)
 		switch {
 		case p.run.dropped(i):
 			ofKind = ofKind || its

@@ -72,7 +72,7 @@ func (r *run) attribute(host string) {
 			}
 			label := rc.labels[endpoint.ResourceLabelKey]
 			seen = seen || req.appearsIn(*rc)
-			if kindOf(label) == req.claim.Kind || label == "" && !anonymous || req.targets != nil && r.hasReplacedTargets(rc) {
+			if req.claim.MergedWith(kindOf(label)) || label == "" && !anonymous || req.targets != nil && r.hasReplacedTargets(rc) {
 				req.unclaimed = append(req.unclaimed, r.unclaimedIn(rc, kindOf(label))...)
 			}
 		}
@@ -103,7 +103,7 @@ func (r *run) hasAnonymousAddress() bool {
 func (r *run) unclaimedIn(rc *rec, kind string) (targets []string) {
 	for _, t := range rc.targets {
 		has := func(req request) bool {
-			return (kind == "" || req.claim.Kind == kind) && slices.Contains(req.targets, t)
+			return (kind == "" || req.claim.MergedWith(kind)) && slices.Contains(req.targets, t)
 		}
 		if !slices.ContainsFunc(r.requests, has) {
 			targets = append(targets, t)

@@ -178,7 +178,7 @@ func (r *run) markWithoutAddress(group []entry) {
 			continue
 		}
 		req.withoutAddress = req.addressless || req.labelOnly && !slices.ContainsFunc(group, func(e entry) bool {
-			return rank(e.ep.RecordType) < rankOther && kindOf(e.ep.Labels[endpoint.ResourceLabelKey]) == req.claim.Kind
+			return rank(e.ep.RecordType) < rankOther && req.claim.MergedWith(kindOf(e.ep.Labels[endpoint.ResourceLabelKey]))
 		})
 		anyAddress = anyAddress || !req.withoutAddress
 	}

@@ -413,3 +413,35 @@ func TestRequestedNamesAreNeverDeleted(t *testing.T) {
 		}
 	})
 }
+
+// Every object is without an address at first. That only explains why external-dns omits it until external-dns shows that it is current.
+func TestANewAddressIsOnlyAwaitedUntilExternalDNSIsCurrent(t *testing.T) {
+	shop := ingressFor("nginx", "www.example.org")
+	other := shop.withClaim(func(c *claim.Claim) { c.Name = "other" }).filteredOut()
+	for name, c := range map[string]struct {
+		before, after [][]object // with a synchronization after each state of before
+		awaited       bool
+	}{
+		"it was reported since":                    {[][]object{{shop.withoutAddress()}, {shop}}, [][]object{{shop.filteredOut()}}, false},
+		"it has lost and regained its address":     {[][]object{{shop}}, [][]object{{shop.withoutAddress()}, {shop.filteredOut()}}, true},
+		"the former object was deleted afterwards": {[][]object{{shop}}, [][]object{{shop, other.withoutAddress()}, {shop, other}, {other}}, false},
+		"the former object was deleted before":     {[][]object{{shop}}, [][]object{{other.withoutAddress()}, {other}}, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				l, _ := patient(t, nil)
+				for i, objects := range slices.Concat(c.before, c.after) {
+					l.have(objects)
+					if time.Sleep(time.Second); i < len(c.before) {
+						l.settle(t)
+						time.Sleep(time.Second)
+					}
+				}
+				l.synchronizeFor(t, 2*time.Minute, 10*time.Second)
+				if got := strings.Contains(l.rig.log.String(), "has just got its address"); got != c.awaited {
+					t.Errorf("the address is awaited: %t, want %t; log:\n%s", got, c.awaited, l.rig.log)
+				}
+			})
+		})
+	}
+}

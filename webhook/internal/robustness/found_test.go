@@ -201,6 +201,8 @@ func objectHistories() map[string]*history {
 		"a refused object does not hasten a deletion beside the record of another program": withRules(evenToHub()).where(exclude(byRefusal)).
 			has(ingress("o1", www), object{Name: "o2", Kind: "ingress", Namespace: excludedSpace, Class: "nginx", Hosts: []string{www}}.excluded()).
 			then(step{Delete: "o1", Foreign: &foreignRecord{0, www, "AAAA", "2001:db8:f::1"}}),
+		"a dropped router does not drop one of another kind": withRules().reading("traefik-proxy").where(exclude(byAddressRule)).
+			has(ingress("o1", www, "10.66.0.1").as("ingressrouteudp").excluded(), ingress("o2", www, "10.2.0.2").as("ingressroute")),
 		"the first pod does not wait for the long wait to end": withRules().reading("ingress", "pod").where(idle).has(public).
 			then(step{Wait: 30 * time.Second}, step{Put: new(ingress("o2", shop).as("pod"))}),
 		"a new object does not wait for the long wait after external-dns was behind": withRules().where(idle).has(public).
