@@ -70,19 +70,15 @@ func (r *run) gatherRequests(host string, group []entry) (claims []*claim.Claim,
 		}
 	}
 	unknown := r.followLabels(host, group)
-	if len(r.requests) == 0 && unknown != "" {
+	missing = r.outdated(host)
+	if r.removeFiltered(host); len(r.requests) == 0 && unknown != "" {
 		return nil, unknown + " does not exist, or has not been read yet"
 	}
-	missing = r.outdated(host)
-	r.removeFiltered(host)
 	if missing = cmp.Or(missing, r.unreadablePublisher(host)); missing != "" {
 		r.requests = r.requests[:0]
 		return claims, missing
 	}
-	switch {
-	case len(r.requests) == 0 && unknown != "":
-		return nil, unknown + " does not exist, or has not been read yet"
-	case len(r.requests) == 0 && len(group) > 0, r.hasAnonymousAddress():
+	if len(r.requests) == 0 && len(group) > 0 || r.hasAnonymousAddress() {
 		r.requests = append(r.requests, anonymous(group))
 	}
 	if !slices.EqualFunc(r.requests, claims, func(req request, c *claim.Claim) bool { return req.claim == c }) {

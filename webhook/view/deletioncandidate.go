@@ -21,18 +21,18 @@ import (
 // record is a candidate, and blocks the deletion if too many records would be deleted at once.
 type deletionCandidate struct {
 	recordKey
-	viewZone zones.ViewZone
-	rrsets   []*backend.RRset
-	notOwned error // why external-dns must not delete the record, although the owner ID is its own; nil: it may
+	viewZone    zones.ViewZone
+	rrsets      []*backend.RRset
+	notOwned    error     // why external-dns must not delete the record, although the owner ID is its own; nil: it may
+	requestedAt time.Time // when the last Adjust began that requested the record
 
 	pendingDeletion
 }
 
 // requestHints is what external-dns's requests show about a record that is missing from them.
 type requestHints struct {
-	excluded    bool      // the rules exclude the record from the view, or it cannot exist beside a requested record
-	filterFlag  string    // the flags of external-dns that may filter out the record's object, for messages
-	requestedAt time.Time // when the last Adjust began that requested the record; zero: unknown
+	excluded   bool   // the rules exclude the record from the view, or it cannot exist beside a requested record
+	filterFlag string // the flags of external-dns that may filter out the record's object, for messages
 }
 
 // missingSource is the filterFlag if external-dns requests nothing for any object of the kind.

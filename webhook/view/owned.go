@@ -23,7 +23,6 @@ type owned struct {
 	mu           sync.RWMutex
 	states       recordStates
 	adjusts      uint32           // how many times external-dns has called Adjust, from 1
-	lastAdjust   time.Time        // when the last one began
 	readZones    map[zoneKey]bool // that the webhook has read since its start
 	domainFilter []string         // the zones in the response to external-dns's start; empty: all zones, or it has not started yet
 	pendingDeletions
@@ -105,11 +104,11 @@ func (o *owned) noteChanges(entries []*entry, out *outcome) {
 }
 
 // noteRequested stores which records external-dns requests in an Adjust. The caller must hold mu.
-func (o *owned) noteRequested(requested []recordKey) {
+func (o *owned) noteRequested(requested []recordKey, began time.Time) {
 	o.adjusts++
 	for _, key := range requested {
 		state := o.states.add(recordKey{key.view, key.name, typeGroup(key.typ), key.setID})
-		*state.origin(key.typ), state.adjust = originRequested, o.adjusts
+		*state.origin(key.typ), state.adjust, state.began = originRequested, o.adjusts, began.UnixNano()
 	}
 }
 

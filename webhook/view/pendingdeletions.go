@@ -157,6 +157,7 @@ func (p *Provider) reviewDeletions(
 		for _, set := range d.rrsets {
 			r.types = append(r.types, set.Type)
 		}
+		d.requestedAt = time.Unix(0, stored.states.get(d.recordKey).began)
 		r.cause, r.reason, r.requestedBy = d.findCause(facts, p.config.Policy, rules)
 		if known && before.cause == r.cause {
 			r.since, r.blockedShare, r.logged = before.since, before.blockedShare, before.logged

@@ -36,6 +36,7 @@ func typeGroup(typ string) string {
 type recordState struct {
 	origins [3]origin // of the RRsets; see origin
 	adjust  uint32    // the number of the last Adjust in which external-dns requested the record; 0: none
+	began   int64     // when that Adjust began, in Unix nanoseconds
 }
 
 // origin returns the origin of the RRset with a type.

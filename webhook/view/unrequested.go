@@ -31,12 +31,11 @@ func (p *Provider) recordsToKeep(
 ) (kept []*endpoint.Endpoint, notices []Notice, err error) {
 	p.owned.mu.Lock()
 	defer p.owned.mu.Unlock()
-	p.owned.noteRequested(requested)
+	p.owned.noteRequested(requested, began)
 	if p.config.Registry.Written() && p.owned.mayMigrate(snapshot, now) {
 		p.inSyncVersion.Store(nil) // external-dns may have to write ownership records
 	}
 	candidates, err := p.unrequested(found, requested, decisions, snapshot)
-	p.owned.lastAdjust = began
 	if err != nil {
 		return nil, nil, err
 	}
@@ -108,9 +107,6 @@ func (p *Provider) unrequested(
 		}
 	}
 	for _, d := range candidates {
-		if d.requestedAt = p.owned.pending[d.recordKey].requestedAt; p.owned.states.get(d.recordKey).adjust == p.owned.adjusts-1 {
-			d.requestedAt = p.owned.lastAdjust
-		}
 		if d.filterFlag = found.filterFlagFor(d.object); len(found) == 0 && p.config.emptiesZones() {
 			d.filterFlag = emptyLabelFilter
 		}
