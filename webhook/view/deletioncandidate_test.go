@@ -422,10 +422,12 @@ func TestANewAddressIsOnlyAwaitedUntilExternalDNSIsCurrent(t *testing.T) {
 		before, after [][]object // with a synchronization after each state of before
 		awaited       bool
 	}{
-		"it was reported since":                    {[][]object{{shop.withoutAddress()}, {shop}}, [][]object{{shop.filteredOut()}}, false},
-		"it has lost and regained its address":     {[][]object{{shop}}, [][]object{{shop.withoutAddress()}, {shop.filteredOut()}}, true},
-		"the former object was deleted afterwards": {[][]object{{shop}}, [][]object{{shop, other.withoutAddress()}, {shop, other}, {other}}, false},
-		"the former object was deleted before":     {[][]object{{shop}}, [][]object{{other.withoutAddress()}, {other}}, true},
+		"it was reported since":                {[][]object{{shop.withoutAddress()}, {shop}}, [][]object{{shop.filteredOut()}}, false},
+		"it has lost and regained its address": {[][]object{{shop}}, [][]object{{shop.withoutAddress()}, {shop.filteredOut()}}, true},
+		"the former object was deleted afterwards": {
+			[][]object{{shop}}, [][]object{{shop, other.withoutAddress()}, {shop, other}, {other}}, false,
+		},
+		"the former object was deleted before": {[][]object{{shop}}, [][]object{{other.withoutAddress()}, {other}}, true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

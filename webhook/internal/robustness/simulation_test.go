@@ -15,7 +15,7 @@ import (
 
 var (
 	firstSeed = flag.Uint64("first", 1, "seed of the first history")
-	histories = flag.Uint64("histories", 400, "number of histories")
+	histories = flag.Uint64("histories", defaultHistories, "number of histories")
 	failures  = flag.Int("failures", 1, "number of failing histories after which the simulation stops")
 	noShrink  = flag.Bool("quick", false, "do not shrink failing histories")
 	only      = flag.String("property", "", "report only the violations of this property")
