@@ -77,8 +77,11 @@ func (p *publisher) keepRefused(rc *rec, ofType func(string) bool) error {
 
 // keepPublished adds an endpoint as it is published now.
 func (p *publisher) keepPublished(rc *rec, ep *endpoint.Endpoint, labels map[string]string) {
-	out := p.run.newEndpoint(ep)
-	out.DNSName, out.SetIdentifier, out.Labels = p.name, p.setID(rc.id), labels
+	out, id := p.run.newEndpoint(ep), rc.id
+	if !p.sameSetID(ep.SetIdentifier, id) {
+		id = ""
+	}
+	out.DNSName, out.SetIdentifier, out.Labels = p.name, p.setID(id), labels
 	p.run.out.Endpoints = append(p.run.out.Endpoints, out)
 }
 
@@ -94,15 +97,23 @@ func (p *publisher) fetch() error {
 	return nil
 }
 
-// existing returns the published endpoints of these types, with the set identifier of rc.
+// existing returns the published endpoints of these types, with the set identifier of rc. If there are none, it returns those without a set
+// identifier, because many DNS services store none, unless such records are requested, too.
 func (p *publisher) existing(rc *rec, ofType func(string) bool) (eps []*endpoint.Endpoint, err error) {
 	if err := p.fetch(); err != nil {
 		return nil, err
 	}
-	for _, ep := range p.published {
-		if ep != nil && ofType(ep.RecordType) && p.sameSetID(ep.SetIdentifier, rc.id) {
-			eps = append(eps, ep)
+	with := func(id string) (eps []*endpoint.Endpoint) {
+		for _, ep := range p.published {
+			if ep != nil && ofType(ep.RecordType) && p.sameSetID(ep.SetIdentifier, id) {
+				eps = append(eps, ep)
+			}
 		}
+		return eps
+	}
+	plain := func(other rec) bool { return other.id == "" && other.isIn(p.view.name) && ofType(other.typ) }
+	if eps = with(rc.id); eps == nil && rc.id != "" && !slices.ContainsFunc(p.run.recs, plain) {
+		return with(""), nil
 	}
 	return eps, nil
 }

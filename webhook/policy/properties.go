@@ -59,7 +59,7 @@ func (r *run) sharesRecord(req *request, published []string, rewritten bool) boo
 }
 
 // propertiesOf returns the properties that a claim has for a record. Those of a DNSEndpoint are only known by host, so they are only used
-// if it may be merged with another one, and has no other set identifier.
+// if other objects request the host, too, and it has no other set identifier.
 func (p *publisher) propertiesOf(c *claim.Claim, rc *rec) (all endpoint.ProviderSpecific) {
 	ids := c.SetIDsOf(p.name)
 	if len(ids) != 1 {
@@ -71,9 +71,8 @@ func (p *publisher) propertiesOf(c *claim.Claim, rc *rec) (all endpoint.Provider
 	if c.Kind != "crd" {
 		return fromAnnotations(c.Annotations)
 	}
-	merged := slices.ContainsFunc(p.run.requests, func(other request) bool { return other.claim.MergedWith(c.Kind) && other.claim != c })
 	for name, value := range c.HostProperties[p.name] {
-		if merged && rc.address() != c.OnlyBeside(p.name) {
+		if len(p.run.requests) > 1 && rc.address() != c.OnlyBeside(p.name) {
 			all = append(all, endpoint.ProviderSpecificProperty{Name: name, Value: value})
 		}
 	}

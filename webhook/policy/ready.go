@@ -113,8 +113,14 @@ func (r *run) delayUnseen(v *view, host string, recs []rec, states readiness) {
 	if !slices.ContainsFunc(slices.Collect(maps.Keys(states)), isPublished) {
 		return
 	}
+	// A CNAME is never published beside the address of another object of its kind.
+	besidePublished := func(req *request) bool {
+		return !slices.ContainsFunc(req.targets, isAddress) && slices.ContainsFunc(slices.Collect(maps.Keys(states)), func(other *request) bool {
+			return other.claim.Kind == req.claim.Kind && slices.ContainsFunc(other.targets, isAddress) && isPublished(other)
+		})
+	}
 	for req, state := range states {
-		if state == health.Unknown && len(req.targets) > 0 && !req.resolved(recs) && !isPublished(req) {
+		if state == health.Unknown && len(req.targets) > 0 && !req.resolved(recs) && !isPublished(req) && !besidePublished(req) {
 			states[req] = health.Recovering
 		}
 	}

@@ -97,6 +97,7 @@ func (d *deletionCandidate) findCause(
 			return excludedByRule, "it is not to be published in this view any more", claim.Ref{}
 		case exclusion == policy.ExcludedByRule, exclusion == policy.ExcludedByFilter && !own:
 		case exclusion == policy.ExcludedByNames && known && c.Namespace != publishedFor.Namespace:
+		case d.isCompleteIn(c) && d.hasOtherSetIDsIn(c):
 		case d.isCompleteIn(c) && exclusion == policy.NotExcluded && d.mayBeUnread(facts, c, publishedFor):
 			why, requestedBy = objectIncomplete, c.Ref
 			message = fmt.Sprintf("%s requests the name and has just got its address, but external-dns does not report it yet", c.Ref)
@@ -160,6 +161,13 @@ func (d *deletionCandidate) isCompleteIn(c *claim.Claim) bool {
 		return c.Names(d.name) && len(c.TargetsOf(d.name)) > 0
 	}
 	return slices.ContainsFunc(c.Others[d.name], func(record string) bool { return strings.HasPrefix(record, d.typ+" ") })
+}
+
+// hasOtherSetIDsIn reports whether an object only requests the name with other set identifiers than that of the record.
+func (d *deletionCandidate) hasOtherSetIDsIn(c *claim.Claim) bool {
+	return d.setID != "" && !slices.ContainsFunc(c.SetIDsOf(d.name), func(id string) bool {
+		return id == "" || id == d.setID || id == policy.SetID(d.view, d.setID) // "": its annotation may have an unknown prefix
+	})
 }
 
 // filteredRetention is how long a record is kept whose object external-dns does not report.

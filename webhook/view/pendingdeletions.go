@@ -143,7 +143,8 @@ func (p *Provider) reviewDeletions(
 	if p.config.Claims != nil {
 		facts = p.config.Claims.Snapshot()
 	}
-	rules := p.config.Policy.InParts(p.facts(facts, snapshot))
+	given := p.facts(facts, snapshot)
+	rules := p.config.Policy.InParts(given)
 	byZone, zoning, stored := map[zones.ViewZone][]*deletionCandidate{}, p.zones.Zoning(), p.owned
 	stored.sawDeletion = stored.sawDeletion || !all && len(candidates) > 0
 	for _, d := range candidates {
@@ -159,6 +160,9 @@ func (p *Provider) reviewDeletions(
 		}
 		d.requestedAt = time.Unix(0, stored.states.get(d.recordKey).began)
 		r.cause, r.reason, r.requestedBy = d.findCause(facts, p.config.Policy, rules)
+		if r.cause == filteredOut && given.Interrupted != "" { // the object may have lost its address since
+			r.cause, r.reason = objectUnreadable, fmt.Sprintf("cannot check whether %s still requests it: %s", r.requestedBy, given.Interrupted)
+		}
 		if known && before.cause == r.cause {
 			r.since, r.blockedShare, r.logged = before.since, before.blockedShare, before.logged
 		}

@@ -4,7 +4,9 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
+	"github.com/spokedns/spokedns/webhook/policy"
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
@@ -27,6 +29,8 @@ func exceptions() []exception {
 		{"unreadable kind", []property{noGap, noLeak, truthful, noEffect, independence}, (*run).hasUnreadableObjects},
 		{"restart while external-dns is behind", []property{noGap, noLeak, truthful, noEffect}, (*run).restartedWhileBehind},
 		{"address lost for too long", []property{noGap}, (*run).lostForLong},
+		{"one of several Gateways loses its address", []property{noGap}, (*run).hasRemainingGateway},
+		{"record that was just filtered out", []property{truthful}, (*run).mayBeJustFiltered},
 		{"contested name", []property{noGap, noLeak, noMemory, truthful, noEffect, independence}, (*run).isContested},
 		{"record of another program", []property{noMemory, truthful, noEffect, independence}, (*run).isTaken},
 		{"alias beside other records", []property{noMemory, truthful}, (*run).hasAliasConflict},
@@ -105,6 +109,36 @@ func (r *run) lostForLong(at name) bool {
 	changes := func(m moment) bool { return m.Reload != nil || m.Put != nil || m.Delete != "" || m.Move != nil }
 	return slices.ContainsFunc(r.moments[first:r.now+1], changes) ||
 		r.elapsed()-r.moments[first].start >= r.file(r.Config).Rails.KeepAddresses-r.reaction()
+}
+
+// hasRemainingGateway reports whether a rule matches by address, and a Route has lost the address of only some of its Gateways.
+func (r *run) hasRemainingGateway(at name) bool {
+	return slices.ContainsFunc(r.recent(), func(m moment) bool {
+		byAddress := func(v viewSettings) bool {
+			return v.Server == at.server && slices.ContainsFunc(v.Rules, func(rule policy.Rule) bool { return len(rule.Match.TargetCIDRs) > 0 })
+		}
+		return slices.ContainsFunc(m.config.Views, byAddress) && slices.ContainsFunc(m.requesting(at.host), func(o object) bool {
+			return slices.ContainsFunc(o.Gateways, m.lost) && len(slices.DeleteFunc(slices.Clone(o.Gateways), m.lost)) > 0
+		})
+	})
+}
+
+// mayBeJustFiltered reports whether external-dns filters objects, and one of several objects of a name has changed its labels, annotations
+// or class in about the last minute.
+func (r *run) mayBeJustFiltered(at name) bool {
+	in := r.Installation
+	for i := 1; i <= r.now && in.LabelFilter+in.AnnotationFilter+strings.Join(in.IngressClasses, "") != ""; i++ {
+		m := r.moments[i]
+		changed := func(o object) bool {
+			same := maps.Equal(o.Labels, m.Put.Labels) && maps.Equal(o.Annotations, m.Put.Annotations) && o.Class == m.Put.Class
+			return o.Name == m.Put.Name && !same
+		}
+		recently := m.Put != nil && r.elapsed()-m.start < time.Minute+r.reaction()+recovery
+		if recently && len(m.requesting(at.host)) > 1 && slices.ContainsFunc(r.moments[i-1].requesting(at.host), changed) {
+			return true
+		}
+	}
+	return false
 }
 
 // isContested reports whether several namespaces have requested an exclusive name: it belongs to the one that has published it first.

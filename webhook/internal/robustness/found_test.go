@@ -147,6 +147,9 @@ func objectHistories() map[string]*history {
 	route := object{Name: "o3", Kind: "httproute", Namespace: "a", Hosts: []string{www}, Gateways: []string{"inner", "outer"}}
 	exclude := func(by exclusion) func(*history) { return func(h *history) { h.Exclusion = by } }
 	idle := func(h *history) { h.Installation.MaxWait, h.Installation.IdleWait = 2*time.Second, 5*time.Minute }
+	deletesAtOnce := func(h *history) {
+		h.Config.Rails = &config.Rails{MaxDeleteShare: 0.5, MaxDeleteMin: 20, KeepAddresses: 3 * time.Minute, LeaveOutAfter: time.Minute}
+	}
 	byAddress := policy.Rule{Match: policy.Match{TargetCIDRs: []string{"10.1.0.0/16"}}, Action: policy.Rewrite, Target: "hub"}
 	return map[string]*history{
 		"the address of a deleted object is not taken for that of another": withRules(dropInternal()).has(public, internal).
@@ -203,6 +206,23 @@ func objectHistories() map[string]*history {
 			then(step{Delete: "o1", Foreign: &foreignRecord{0, www, "AAAA", "2001:db8:f::1"}}),
 		"a dropped router does not drop one of another kind": withRules().reading("traefik-proxy").where(exclude(byAddressRule)).
 			has(ingress("o1", www, "10.66.0.1").as("ingressrouteudp").excluded(), ingress("o2", www, "10.2.0.2").as("ingressroute")),
+		"a dropped DNSEndpoint adds no properties to a rewritten record": withRules().reading("crd", "traefik-proxy").
+			where(exclude(byAddressRule)).where(func(h *history) {
+			h.Config.Targets["hub"] = policy.Target{Static: []string{"203.0.113.20", "2001:db8::20"}}
+		}).has(object{
+			Name: "o1", Kind: "crd", Namespace: "a", Hosts: []string{www}, Addresses: []string{"10.2.0.1"},
+			Annotations: map[string]string{prefix + "webhook-colour": "green", prefix + "webhook-target": "hub"},
+		}, ingress("o2", www, "10.66.0.2").as("crd").excluded(), ingress("o3", www, "2001:db8:1::3").as("ingressroute")),
+		"a hold keeps a record whose set identifier the server does not store": withRules().where(deletesAtOnce).
+			has(public.annotated("set-identifier", "blue")).then(begin(late, ""), step{Put: new(ingress("o1", www, "lb1.example.net"))}),
+		"the record of a former set identifier is not kept like a filtered one": withRules().
+			where(func(h *history) { h.Installation.SetIDs = true }).has(public.annotated("set-identifier", "blue")).
+			then(step{Put: new(ingress("o1", www, "10.1.0.2").annotated("set-identifier", "green")), Wait: 25 * time.Second}),
+		"an unpublished CNAME does not give the name to another kind at the start": withRules(policy.Rule{Action: policy.Keep, Ready: true}).
+			reading("ingress", "istio-virtualservice").
+			has(ingress("o1", www, "lb1.example.net"), ingress("o2", www, "10.1.1.2").as("virtualservice"), ingress("o3", www, "10.1.0.3")),
+		"an address that is lost while the watch is interrupted is kept": withRules().where(deletesAtOnce).has(public).
+			then(step{Begin: &fault{forbidden, "ingress"}, Wait: time.Millisecond}, step{Begin: &fault{addressLost, "o1"}, Wait: time.Minute}),
 		"the first pod does not wait for the long wait to end": withRules().reading("ingress", "pod").where(idle).has(public).
 			then(step{Wait: 30 * time.Second}, step{Put: new(ingress("o2", shop).as("pod"))}),
 		"a new object does not wait for the long wait after external-dns was behind": withRules().where(idle).has(public).

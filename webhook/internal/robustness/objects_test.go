@@ -252,7 +252,9 @@ func (m *manifests) specOf(o object, addresses []string, annotate func(name stri
 		if o.Kind == "gateway" {
 			return fields{"selector": selector, "servers": list{fields{"hosts": texts(o.Hosts)}}}, nil
 		}
-		m.add("gateway", o.Namespace, o.Name+"-gateway", fields{"selector": selector, "servers": list{fields{"hosts": list{"*"}}}}, nil)
+		if !m.faults[fault{crdMissing, "gateway"}] {
+			m.add("gateway", o.Namespace, o.Name+"-gateway", fields{"selector": selector, "servers": list{fields{"hosts": list{"*"}}}}, nil)
+		}
 		return fields{"hosts": texts(o.Hosts), "gateways": list{o.Name + "-gateway"}}, nil
 	}
 	switch o.Kind {

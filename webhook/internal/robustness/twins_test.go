@@ -48,7 +48,7 @@ func (r *run) compare(ctx context.Context, p property, without string, concerned
 		var since time.Duration
 		for now := time.Second; now < r.duration && concerned(at.server) && !r.hasFailed(); now += time.Second {
 			with, other := r.recordsAt(at, now).String(), twin.recordsAt(at, now).String()
-			if with == other || r.isDisturbed(now) {
+			if with == other || r.isDisturbed(now) || !r.hasView(at.server, now) {
 				since = now
 			}
 			if now-since > r.reaction()+r.Installation.MaxWait && r.exception(p, at) == "" {
@@ -56,6 +56,16 @@ func (r *run) compare(ctx context.Context, p property, without string, concerned
 			}
 		}
 	}
+}
+
+// hasView reports whether a view is on a server at a time. Without one, its records stay as the last synchronization has left them.
+func (r *run) hasView(server int, when time.Duration) (has bool) {
+	for _, m := range r.moments {
+		if m.start <= when {
+			has = slices.ContainsFunc(m.config.Views, func(v viewSettings) bool { return v.Server == server })
+		}
+	}
+	return has
 }
 
 // recordsAt returns the records that a name had at a time.
