@@ -189,13 +189,18 @@ func (h *history) mixesSetIDs(w world, host string) bool {
 	})
 }
 
-// hasUnreadableObjects reports whether several objects of a kind request a name, of which the webhook only knows the one in the label.
+// hasUnreadableObjects reports whether an object of an unreadable kind requests a name, and the label of its records names another one.
 func (r *run) hasUnreadableObjects(at name) bool {
 	return slices.ContainsFunc(r.moments[:r.now+1], func(m moment) bool {
 		unreadable := func(o object) bool {
 			return m.faults[fault{forbidden, o.Kind}] || isRoute(o.Kind) && m.faults[fault{forbidden, "parent"}]
 		}
-		return len(slices.DeleteFunc(m.requesting(at.host), func(o object) bool { return !unreadable(o) })) > 1
+		all := m.requesting(at.host)
+		unreported := func(o object) bool {
+			return unreadable(o) && len(o.Addresses)+len(o.Gateways) == 0 && !strings.HasSuffix(m.actual.states[at].Object, "/"+o.Name)
+		}
+		return len(all) > 1 && slices.ContainsFunc(all, unreported) ||
+			len(slices.DeleteFunc(all, func(o object) bool { return !unreadable(o) })) > 1
 	})
 }
 

@@ -134,6 +134,10 @@ func viewHistories() map[string]*history {
 			then(begin(updatesRejected, "zone "+childZone), step{Put: new(ingress("o1", childZone, "10.1.0.1"))}),
 		"the name of a child zone can get a set identifier": withRules().where(func(h *history) { h.Installation.SetIDs = true }).
 			has(ingress("o1", childZone, "10.1.0.1")).then(step{Put: new(ingress("o1", childZone, "10.1.0.1").annotated("set-identifier", "blue"))}),
+		"a new TTL of a child zone's shared name is not reverted": withRules(policy.Rule{
+			Action: policy.Rewrite, Target: "hub", Share: &policy.Share{Mode: policy.ShareAll},
+		}).where(func(h *history) { h.Installation.SlowInterval = true }).has(ingress("o1", childZone, "10.1.0.1")).
+			then(step{Wait: 25 * time.Second}, step{Put: new(ingress("o1", childZone, "10.1.0.1").annotated("ttl", "20")), Wait: 30 * time.Second}),
 		"a failed update is not forgotten when another name changes": withRules().where(func(h *history) { h.Installation.SlowInterval = true }).
 			has(ingress("o1", www, "10.1.0.1"), ingress("o2", shop, "10.1.0.2")).
 			then(begin(updatesRejected, www), step{Put: new(ingress("o1", www, "198.51.100.1")), Wait: 50 * time.Second},

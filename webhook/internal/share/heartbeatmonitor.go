@@ -193,7 +193,9 @@ func (z *Zone) stopSharing(n *Name, lost []string) []backend.Change {
 // lacksOwnership reports whether the existing records of a name are the answer of this and other clusters, and only its ownership records
 // are missing.
 func (z *Zone) lacksOwnership(n *Name) bool {
-	return len(n.recordsOf(z.registry.Owner()).Records) > 0 && !slices.ContainsFunc(n.Answer, func(r backend.RRset) bool {
+	// The ownership record of a zone's own name can be in the parent zone. Then it is not part of the answer, and cannot be repaired.
+	inZone := slices.ContainsFunc(n.Answer, func(r backend.RRset) bool { return r.Name != n.Host })
+	return inZone && len(n.recordsOf(z.registry.Owner()).Records) > 0 && !slices.ContainsFunc(n.Answer, func(r backend.RRset) bool {
 		existing := z.existing(r.Key)
 		return (existing != nil) != (r.Name == n.Host) || existing != nil && !existing.Same(&r)
 	})
