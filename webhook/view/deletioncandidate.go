@@ -96,6 +96,7 @@ func (d *deletionCandidate) findCause(
 		case exclusion == policy.ExcludedByRule && known && own && d.hasTargetOf(c):
 			return excludedByRule, "it is not to be published in this view any more", claim.Ref{}
 		case exclusion == policy.ExcludedByRule, exclusion == policy.ExcludedByFilter && !own:
+		case exclusion == policy.ExcludedByFilter && !known && d.owner != "" && !d.hasTargetOf(c): // such as the record of a pod
 		case exclusion == policy.ExcludedByNames && known && c.Namespace != publishedFor.Namespace:
 		case d.isCompleteIn(c) && d.hasOtherSetIDsIn(c):
 		case d.isCompleteIn(c) && exclusion == policy.NotExcluded && d.mayBeUnread(facts, c, publishedFor):

@@ -160,11 +160,15 @@ func (r *run) isTaken(at name) bool {
 
 // isRecovering reports whether health decides about the addresses of the name. An address returns after a delay.
 func (r *run) isRecovering(at name) bool {
-	return slices.ContainsFunc(r.moments[:r.now+1], func(m moment) bool {
+	disturbed := false
+	for _, m := range r.moments[:r.now+1] {
+		disturbed = disturbed || m.has(addressDown) || m.Move != nil || m.Reload != nil
 		checked := slices.ContainsFunc(m.wanted.records[at].values(), func(v string) bool { return slices.Contains(checkedAddresses(), v) })
-		return checked && (m.has(addressDown) || m.Move != nil || m.Reload != nil) ||
-			r.file(m.config).Policy().Readies() && len(m.requesting(at.host)) > 1
-	})
+		if checked && disturbed || r.file(m.config).Policy().Readies() && len(m.requesting(at.host)) > 1 {
+			return true
+		}
+	}
+	return false
 }
 
 // hasAliasConflict reports whether a CNAME and a TXT record are requested for a name: the one that exists stays.

@@ -136,8 +136,8 @@ func viewHistories() map[string]*history {
 			has(ingress("o1", childZone, "10.1.0.1")).then(step{Put: new(ingress("o1", childZone, "10.1.0.1").annotated("set-identifier", "blue"))}),
 		"a new TTL of a child zone's shared name is not reverted": withRules(policy.Rule{
 			Action: policy.Rewrite, Target: "hub", Share: &policy.Share{Mode: policy.ShareAll},
-		}).where(func(h *history) { h.Installation.SlowInterval = true }).has(ingress("o1", childZone, "10.1.0.1")).
-			then(step{Wait: 25 * time.Second}, step{Put: new(ingress("o1", childZone, "10.1.0.1").annotated("ttl", "20")), Wait: 30 * time.Second}),
+		}).where(func(h *history) { h.Installation.SlowInterval = true }).where(slow).has(ingress("o1", childZone, "10.1.0.1")).
+			then(step{Wait: 25 * time.Second}, step{Put: new(ingress("o1", childZone, "10.1.0.1").annotated("ttl", "20")), Wait: time.Millisecond}),
 		"a failed update is not forgotten when another name changes": withRules().where(func(h *history) { h.Installation.SlowInterval = true }).
 			has(ingress("o1", www, "10.1.0.1"), ingress("o2", shop, "10.1.0.2")).
 			then(begin(updatesRejected, www), step{Put: new(ingress("o1", www, "198.51.100.1")), Wait: 50 * time.Second},
@@ -151,8 +151,10 @@ func objectHistories() map[string]*history {
 	route := object{Name: "o3", Kind: "httproute", Namespace: "a", Hosts: []string{www}, Gateways: []string{"inner", "outer"}}
 	exclude := func(by exclusion) func(*history) { return func(h *history) { h.Exclusion = by } }
 	idle := func(h *history) { h.Installation.MaxWait, h.Installation.IdleWait = 2*time.Second, 5*time.Minute }
-	deletesAtOnce := func(h *history) {
-		h.Config.Rails = &config.Rails{MaxDeleteShare: 0.5, MaxDeleteMin: 20, KeepAddresses: 3 * time.Minute, LeaveOutAfter: time.Minute}
+	deletesSoon := func(h *history) {
+		h.Config.Rails = &config.Rails{
+			MaxDeleteShare: 1, MaxDeleteMin: 20, DeleteAfter: 10 * time.Second, KeepAddresses: 3 * time.Minute, LeaveOutAfter: time.Minute,
+		}
 	}
 	byAddress := policy.Rule{Match: policy.Match{TargetCIDRs: []string{"10.1.0.0/16"}}, Action: policy.Rewrite, Target: "hub"}
 	return map[string]*history{
@@ -217,16 +219,18 @@ func objectHistories() map[string]*history {
 			Name: "o1", Kind: "crd", Namespace: "a", Hosts: []string{www}, Addresses: []string{"10.2.0.1"},
 			Annotations: map[string]string{prefix + "webhook-colour": "green", prefix + "webhook-target": "hub"},
 		}, ingress("o2", www, "10.66.0.2").as("crd").excluded(), ingress("o3", www, "2001:db8:1::3").as("ingressroute")),
-		"a hold keeps a record whose set identifier the server does not store": withRules().where(deletesAtOnce).
-			has(public.annotated("set-identifier", "blue")).then(begin(late, ""), step{Put: new(ingress("o1", www, "lb1.example.net"))}),
+		"a hold keeps a record whose set identifier the server does not store": withRules().where(deletesSoon).
+			has(public.annotated("set-identifier", "blue")).then(begin(late, ""), step{Put: new(ingress("o1", www, "10.1.0.2")), Wait: time.Minute}),
 		"the record of a former set identifier is not kept like a filtered one": withRules().
 			where(func(h *history) { h.Installation.SetIDs = true }).has(public.annotated("set-identifier", "blue")).
 			then(step{Put: new(ingress("o1", www, "10.1.0.2").annotated("set-identifier", "green")), Wait: 25 * time.Second}),
 		"an unpublished CNAME does not give the name to another kind at the start": withRules(policy.Rule{Action: policy.Keep, Ready: true}).
 			reading("ingress", "istio-virtualservice").
 			has(ingress("o1", www, "lb1.example.net"), ingress("o2", www, "10.1.1.2").as("virtualservice"), ingress("o3", www, "10.1.0.3")),
-		"an address that is lost while the watch is interrupted is kept": withRules().where(deletesAtOnce).has(public).
+		"an address that is lost while the watch is interrupted is kept": withRules().where(deletesSoon).has(public).
 			then(step{Begin: &fault{forbidden, "ingress"}, Wait: time.Millisecond}, step{Begin: &fault{addressLost, "o1"}, Wait: time.Minute}),
+		"a filtered object does not keep the record of a pod": withRules().reading("ingress", "pod").where(exclude(byLabelFilter)).
+			has(public.excluded(), ingress("o2", www).as("pod")).then(step{Delete: "o2", Wait: time.Minute}),
 		"the first pod does not wait for the long wait to end": withRules().reading("ingress", "pod").where(idle).has(public).
 			then(step{Wait: 30 * time.Second}, step{Put: new(ingress("o2", shop).as("pod"))}),
 		"a new object does not wait for the long wait after external-dns was behind": withRules().where(idle).has(public).
