@@ -2,6 +2,7 @@ package robustness
 
 import (
 	"maps"
+	"reflect"
 	"slices"
 	"strings"
 	"time"
@@ -28,6 +29,7 @@ func exceptions() []exception {
 		{"parent zone rejects a deletion", []property{ownershipIntact}, (*run).isLeftInParentZone},
 		{"unreadable kind", []property{noGap, noLeak, truthful, noEffect, independence}, (*run).hasUnreadableObjects},
 		{"restart while external-dns is behind", []property{noGap, noLeak, truthful, noEffect}, (*run).restartedWhileBehind},
+		{"reload while the API server is away", []property{noGap, noLeak, truthful}, (*run).reloadedWithFormerObjects},
 		{"address lost for too long", []property{noGap}, (*run).lostForLong},
 		{"one of several Gateways loses its address", []property{noGap}, (*run).hasRemainingGateway},
 		{"record that was just filtered out", []property{truthful}, (*run).mayBeJustFiltered},
@@ -211,6 +213,21 @@ func (r *run) hasUnreadableObjects(at name) bool {
 // restartedWhileBehind reports whether the webhook has started while external-dns was behind, or the default class was missing.
 func (r *run) restartedWhileBehind(name) bool {
 	return slices.ContainsFunc(r.moments[:r.now+1], func(m moment) bool { return m.Restart && m.has(late, classMissing) })
+}
+
+// reloadedWithFormerObjects reports whether the configuration was reloaded while the API server was away and had other objects for a name.
+func (r *run) reloadedWithFormerObjects(at name) bool {
+	known := r.moments[0]
+	for _, m := range r.moments[:r.now+1] {
+		if !m.has(apiDown) {
+			known = m
+		}
+		same := reflect.DeepEqual(m.requesting(at.host), known.requesting(at.host)) && reflect.DeepEqual(m.addresses, known.addresses)
+		if m.Reload != nil && !same {
+			return true
+		}
+	}
+	return false
 }
 
 // hasUnreadyObjects reports whether one of several objects of a name was not ready. Any other can have the name until the delays end.
