@@ -1,7 +1,5 @@
 # The house rules a linter can see. Every exception says why.
 version: "2"
-run:
-  timeout: 15m
 linters:
   default: standard
   enable:

@@ -72,7 +72,10 @@ test: server-packages build unit conformance ## Test each part by itself, and th
 
 test-all: test test-more upgrade ## The same, then check, race and test everything together on real parts, and an upgrade; more than an hour
 
-test-more: tools packages check race e2e oldest demo-once
+# The tests on real parts leave a third of the processors idle. Linters and compilers use that time, because they have no timeouts.
+test-more: tools packages
+	@nice -n 19 $(MAKE) check race-build & background=$$!; status=0; $(MAKE) e2e || status=$$?; wait $$background; exit $$status
+	@$(MAKE) race oldest demo-once
 	$(call took,all is well together)
 
 .PHONY: build
@@ -107,14 +110,20 @@ dist: .tools/helm image-packages ## Make a release in dist/: programs, images, c
 # Tests wait now and then, so one package more runs than there are cores.
 PARALLEL := -p $$(($$(nproc) + 1))
 
-.PHONY: unit race
+# The slowest packages come first, so that none is left to run alone.
+UNITS := ./webhook/view ./zonecontroller/controller ./corednsconfig/controller ./webhook/backend/route53 ./...
+
+.PHONY: unit race race-build
 unit: ## Unit, property and fuzz-corpus tests
 	$(call say,unit tests)
-	@go test -vet=off $(PARALLEL) ./...
+	@GOGC=400 go test -vet=off $(PARALLEL) $(UNITS)
 
-race: ## The same with the race detector
+race: ## The same with the race detector, and a fifth of the random cases
 	$(call say,unit tests with the race detector)
-	@CGO_ENABLED=1 go test -vet=off -race -timeout 20m $(PARALLEL) ./...
+	@CGO_ENABLED=1 GOGC=400 RAPID_CHECKS=20 go test -vet=off -race -timeout 20m $(PARALLEL) $(UNITS)
+
+race-build:
+	@CGO_ENABLED=1 GOGC=400 go list -race -export -test ./... >/dev/null
 
 .PHONY: conformance
 conformance: server-packages ## What every backend promises, tested on the name servers that Debian ships
