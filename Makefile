@@ -72,7 +72,7 @@ test: server-packages build unit conformance ## Test each part by itself, and th
 
 test-all: test test-more upgrade ## The same, then check, race and test everything together on real parts, and an upgrade; more than an hour
 
-# The tests on real parts leave a third of the processors idle. Linters and compilers use that time, because they have no timeouts.
+# The tests on real parts often leave processors idle. Linters and compilers use that time, because they have no timeouts.
 test-more: tools packages
 	@nice -n 19 $(MAKE) check race-build & background=$$!; status=0; $(MAKE) e2e || status=$$?; wait $$background; exit $$status
 	@$(MAKE) race oldest demo-once
