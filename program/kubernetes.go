@@ -73,7 +73,7 @@ func Namespace(given, purpose string) (string, error) {
 type Election struct {
 	LeaseDuration time.Duration `default:"15s" group:"Election" help:"Time after which another replica takes over from a leader that does not renew the Lease."`
 	RenewDeadline time.Duration `default:"10s" group:"Election" help:"How long the leader tries to renew the Lease before it stops."`
-	RetryPeriod   time.Duration `default:"2s" group:"Election" help:"Interval between two attempts."`
+	RetryPeriod   time.Duration `default:"2s" group:"Election" help:"Interval between two attempts. A standby reads the Lease twice as often."`
 }
 
 // Check rejects values with which two replicas could lead at the same time.

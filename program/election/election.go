@@ -75,7 +75,11 @@ func (e *Election) Run(ctx context.Context) {
 		if epoch > 0 {
 			e.leadTerm(ctx, epoch, began)
 		}
-		listwatch.Wait(ctx, e.wait(time.Now(), e.c.Times.RetryPeriod-rand.N(e.c.Times.RetryPeriod/5+1)))
+		period := e.c.Times.RetryPeriod
+		if err == nil && epoch == 0 {
+			period /= 2 // no replica works from the leader's release of the Lease until the next attempt
+		}
+		listwatch.Wait(ctx, e.wait(time.Now(), period-rand.N(period/5+1)))
 	}
 }
 
