@@ -110,7 +110,7 @@ func (r Ref) String() string {
 type Claim struct {
 	Ref
 	Hosts          []string          // canonical host names that it requests, sorted; "*.apps.example.org" is a wildcard
-	IngressClass   string            // spec.ingressClassName, the legacy annotation or the default class; "" for other kinds
+	IngressClass   string            // of an Ingress, a router of Traefik or an HTTPProxy; an Ingress can have the default class
 	ServiceType    string            // the type of a Service that requests hosts; only set with watch.Keep.Filtered
 	GatewayClasses []string          // classes of the Gateways a Route is attached to, sorted
 	Labels         map[string]string // the object's labels that rules use
@@ -127,9 +127,12 @@ type Claim struct {
 	Pending bool
 	// WithoutAddress are those of Hosts that a controller serves, but for which the object has no address, sorted. Unlike with Pending, it
 	// may never get one. HostGateways are the Gateways that serve such a host of a Route. Both are only set with watch.Keep.WithoutAddress.
-	// With watch.Keep.Gateway, HostGateways has all hosts.
+	// With watch.Keep.Gateway or watch.Keep.Gateways, HostGateways has all hosts.
 	WithoutAddress []string
 	HostGateways   map[string][]Gateway
+	// Gateways are those that have accepted a Route, those that a VirtualService names, or an Istio Gateway itself. They are only set with
+	// watch.Keep.Gateways. GatewaysOf returns those of one host.
+	Gateways []Gateway
 	// HasDefaultClass is true for an Ingress that has no class of its own.
 	HasDefaultClass bool
 	// HostClasses are the GatewayClasses that serve each host, if they differ between the hosts of a Route. Otherwise it is nil.
@@ -163,11 +166,16 @@ type Claim struct {
 	Unknown string
 }
 
-// Gateway is a Gateway of the Gateway API that serves a Route.
+// Gateway is a Gateway of the Gateway API that serves a Route, or a Gateway of Istio.
 type Gateway struct {
 	Namespace, Name string
 	Labels          map[string]string // those that the configuration uses
 	ListenerSet     bool              // the Route is attached to one of its ListenerSets
+
+	// These fields are only set with watch.Keep.Gateways.
+	Class     string   // "" for Istio
+	Listeners []string // the names of the listeners, or of Istio's servers and their ports, that serve the object
+	Targets   []string // what external-dns publishes for this Gateway
 }
 
 // LacksAddress reports whether the host is in WithoutAddress.
@@ -237,6 +245,15 @@ func (c *Claim) ClassesOf(host string) []string {
 		return classes
 	}
 	return c.GatewayClasses
+}
+
+// GatewaysOf returns the Gateways that serve a host. For a host that the object does not name, such as one from a template of external-dns,
+// it returns all its Gateways. The caller must not modify the slice.
+func (c *Claim) GatewaysOf(host string) []Gateway {
+	if gateways, ok := c.HostGateways[host]; ok {
+		return gateways
+	}
+	return c.Gateways
 }
 
 // Facts provides the claims at one moment. Its methods have no side effects.

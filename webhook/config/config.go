@@ -53,7 +53,7 @@ func (f *File) Policy() policy.Config {
 		filters.Namespaces = []string{f.ExternalDNS.Namespace}
 	}
 	if len(filters.Sources) == 0 { // objects of other kinds are watched too, if those of these kinds depend on them
-		for _, kind := range f.watchedKinds(true) {
+		for _, kind := range f.watchedKinds(claim.OptionalKinds()...) {
 			filters.Sources = append(filters.Sources, claim.Source(kind))
 		}
 	}
@@ -62,12 +62,22 @@ func (f *File) Policy() policy.Config {
 
 // WatchedKinds returns the kinds of objects to watch. "all" only includes claim.OptionalKinds if rules need them, because they require
 // more permissions.
-func (f *File) WatchedKinds() []string { return f.watchedKinds(f.Policy().IncludesWithoutAddress()) }
+func (f *File) WatchedKinds() []string {
+	if f.Policy().IncludesWithoutAddress() {
+		return f.watchedKinds(claim.OptionalKinds()...)
+	}
+	byClass := func(r policy.Rule) bool { return len(r.Match.IngressClasses) > 0 }
+	if slices.ContainsFunc(f.Views, func(v View) bool { return slices.ContainsFunc(v.Rules, byClass) }) {
+		return f.watchedKinds("httpproxy")
+	}
+	return f.watchedKinds()
+}
 
-func (f *File) watchedKinds(optional bool) []string {
+// watchedKinds returns the kinds to watch, if "all" includes these optional ones.
+func (f *File) watchedKinds(optional ...string) []string {
 	kinds := f.Kubernetes.Watched()
 	for _, kind := range claim.OptionalKinds() {
-		if slices.Contains(f.Kubernetes.Kinds, allKinds) && (optional || slices.Contains(f.Kubernetes.Kinds, kind)) {
+		if slices.Contains(f.Kubernetes.Kinds, allKinds) && (slices.Contains(optional, kind) || slices.Contains(f.Kubernetes.Kinds, kind)) {
 			kinds = append(kinds, kind)
 		}
 	}

@@ -36,6 +36,12 @@ func (d *decoder) value(path string, node ast.Node, dst reflect.Value) {
 	if node = d.target(path, node); node == nil || node.Type() == ast.NullType {
 		return // a key without a value, such as "rules:", is the same as no key
 	}
+	if short, has := dst.Addr().Interface().(interface{ SetWord(text string) error }); has && isScalar(node) {
+		if err := short.SetWord(text(node)); err != nil {
+			d.fail(start(node), path, text(node), err.Error())
+		}
+		return
+	}
 	switch t := dst.Type(); {
 	case t == reflect.TypeFor[Section]():
 		d.section(path, node, dst.Addr().Interface().(*Section))
@@ -47,12 +53,6 @@ func (d *decoder) value(path string, node ast.Node, dst reflect.Value) {
 		d.value(path, node, fresh.Elem())
 		dst.Set(fresh)
 	case t.Kind() == reflect.Struct:
-		if short, has := dst.Addr().Interface().(interface{ SetWord(text string) error }); has && isScalar(node) {
-			if err := short.SetWord(text(node)); err != nil {
-				d.fail(start(node), path, text(node), err.Error())
-			}
-			return
-		}
 		d.mapping(path, node, dst)
 	case t.Kind() == reflect.Slice:
 		d.sequence(path, node, dst)

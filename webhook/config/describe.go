@@ -41,6 +41,9 @@ func (f *File) Describe() string {
 			}
 			fmt.Fprintf(&b, "  -  %s: keep the object's own targets\n", who)
 		}
+		if len(v.Addresses) > 0 {
+			fmt.Fprintf(&b, "  only these addresses are published: %s\n", strings.Join(v.Addresses, ", "))
+		}
 		if len(v.Prefer) > 0 {
 			fmt.Fprintf(&b, "  if several objects have one name, the first ready kind of this list is published: %s\n", strings.Join(v.Prefer, ", "))
 		}
@@ -155,6 +158,7 @@ func matches(m policy.Match) string {
 	add("namespace", m.Namespaces)
 	add("ingress class", m.IngressClasses)
 	add("gateway class", m.GatewayClasses)
+	add("gateway", m.Gateways)
 	if !slices.Contains(m.Hosts, "*") {
 		add("host", m.Hosts)
 	}

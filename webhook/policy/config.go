@@ -21,6 +21,8 @@ type View struct {
 	Zones []string      `yaml:"zones" help:"zones to publish into; backend chain can find them itself"`
 	TTL   time.Duration `yaml:"ttl" help:"TTL of records that specify none; default: the backend's"`
 	Rules []Rule        `yaml:"rules" help:"the first matching rule applies; names that match no rule keep their own targets"`
+	// Addresses limits the addresses of all records, whatever the rules decide.
+	Addresses Addresses `yaml:"addresses" help:"public, private, or a list of ranges: the view gets no other address; default: all addresses"`
 	// Prefer moves names from one kind of object to another.
 	Prefer []string `yaml:"prefer" help:"kinds of objects, as in rules: if several objects have one name, that of the first kind with an address is published; other kinds are treated as without a list"`
 }
@@ -99,8 +101,9 @@ const (
 type Match struct {
 	Kinds          []string          `yaml:"kinds" help:"kind of the object in lower case: ingress, service, httproute, crd (a DNSEndpoint), …"`
 	Namespaces     []string          `yaml:"namespaces" help:"namespace of the object; * for any characters"`
-	IngressClasses []string          `yaml:"ingressClasses" help:"class of the Ingress, default class included; * for any characters"`
+	IngressClasses []string          `yaml:"ingressClasses" help:"class of the Ingress (default class included), Traefik router or HTTPProxy; * for any characters"`
 	GatewayClasses []string          `yaml:"gatewayClasses" help:"class of a Gateway the route is attached to; * for any characters"`
+	Gateways       []string          `yaml:"gateways" help:"a Gateway the route or VirtualService is attached to: NAMESPACE/NAME, or NAMESPACE/NAME/LISTENER; * for any characters"`
 	Hosts          []string          `yaml:"hosts" help:"host names; *.example.org covers every name below example.org"`
 	Labels         map[string]string `yaml:"labels" help:"labels the object must have, all of them; * for any value"`
 	Annotations    map[string]string `yaml:"annotations" help:"annotations the object must have, all of them; * for any value"`

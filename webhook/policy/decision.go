@@ -14,7 +14,7 @@ type Decision struct {
 	View   string
 	Host   string
 	Action Action         // Rewrite, Keep, Drop or Hold
-	Rule   int            // index of the view's rule that decided; otherwise NoRule, Override or Refused
+	Rule   int            // index of the view's rule that decided; otherwise NoRule, Override, Refused or NoAddress
 	Name   string         // name of that rule, if it has one
 	Target string         // the name of the target to which the host is rewritten, or the values of the override
 	Claims []*claim.Claim // all claims that request the host, sorted; must not be modified
@@ -31,11 +31,12 @@ type Decision struct {
 
 // Values of Decision.Rule if no rule decided.
 const (
-	NoRule   = -1 // no rule matched: the host keeps its own targets
-	Override = -2 // an annotation on one of the claims decided
-	Refused  = -3 // no claim is allowed to use the name
+	NoRule    = -1 // no rule matched: the host keeps its own targets
+	Override  = -2 // an annotation on one of the claims decided
+	Refused   = -3 // no claim is allowed to use the name
+	NoAddress = -4 // the view may publish none of the addresses; records of other types are not affected
 
-	superseded = -4 // the claim is not published, because another one is preferred
+	superseded = -5 // the claim is not published, because another one is preferred
 )
 
 // Detail is the part of a Decision that only few hosts have.
@@ -44,9 +45,10 @@ type Detail struct {
 	Conflict string   // how its claims contradict each other, and the result
 	Chosen   string   // which object is preferred by its kind, and which are not published
 	Failing  string   // which addresses fail their health check, or which objects have no ready endpoints, and the result
-	Note     string   // which object is published although it has no address, or is kept out by its set identifier
+	Note     string   // which object is published without an address or kept out by its set identifier, and which addresses are not allowed
 	Ignored  []string // ignored annotations, and why
 	Refused  []Refusal
+	Dropped  []claim.Ref // the objects that the view drops, although it publishes the host for another one
 }
 
 // String returns, for example, "public www.example.org: rewrite to hub by rule 2 (everything) for ingress/shop/front".
@@ -56,7 +58,7 @@ func (d Decision) String() string {
 		b.WriteString(d.View + " ")
 	}
 	b.WriteString(d.Host + ": " + d.Outcome())
-	if d.Rule == NoRule && d.Action != Hold || d.Rule == Refused {
+	if d.Rule == NoRule && d.Action != Hold || d.Rule == Refused || d.Rule == NoAddress {
 		b.WriteString(",")
 	}
 	for i, c := range d.Claims {
@@ -76,6 +78,9 @@ func (d Decision) String() string {
 // Outcome returns, for example, "rewrite to hub by rule 2 (everything)".
 func (d *Decision) Outcome() string {
 	what := string(d.Action)
+	if d.Rule == NoAddress {
+		return what + ", no address is left"
+	}
 	if d.Action == Rewrite {
 		what += " to " + d.Target
 	}

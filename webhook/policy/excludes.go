@@ -15,9 +15,11 @@ const (
 	ExcludedByFilter           // see Policy.FilteredBy
 	ExcludedByNames            // its namespace is not allowed to publish the host
 	ExcludedByRule             // a rule, an override or its set identifier keeps it out of the view
+	AwaitsGateway              // only a Gateway that has no address now can give it one that the view publishes
 )
 
-// Excludes returns whether an object certainly does not count for a host in a view, whatever address or Gateway it may still get.
+// Excludes returns why an object does not count for a host in a view. Except for AwaitsGateway, that is certain, whatever address or
+// Gateway the object may still get.
 func (p Parts) Excludes(view string, c *claim.Claim, host string) Exclusion {
 	r := p.run
 	switch {
@@ -38,7 +40,11 @@ func (p Parts) Excludes(view string, c *claim.Claim, host string) Exclusion {
 	r.readOverrides(&req)
 	r.limitToViewsOfSetIDs(&req, host)
 	v := r.policy.view(view)
-	publishes := slices.ContainsFunc(v.possible(&req, host, nil, nil), func(o outcome) bool { return o.action != Drop })
+	possible := v.possible(&req, host, nil, nil)
+	if v.awaitedGateway(&req, host, &possible[0]) != "" {
+		return AwaitsGateway
+	}
+	publishes := slices.ContainsFunc(possible, func(o outcome) bool { return o.action != Drop })
 	if publishes || req.targets == nil && len(v.byAnyAddress(&req, host)) > 0 {
 		return NotExcluded
 	}

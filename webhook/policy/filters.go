@@ -109,6 +109,7 @@ func (p *Policy) FilteredBy(c *claim.Claim, host string) string {
 		field = "ingressClasses" // external-dns does not know the default class
 	case c.Kind == "service" && lacks(f.ServiceTypes, cmp.Or(c.ServiceType, "LoadBalancer")):
 		field = "serviceTypes"
+	case strings.HasPrefix(claim.Source(c.Kind), "istio-"): // the filters only apply to Gateways of the Gateway API
 	default:
 		field = f.gatewayFilter(c.HostGateways[host], c.LacksAddress(host))
 	}

@@ -18,8 +18,8 @@ func (p *publisher) ownIPv6(recs []rec) (addresses []string) {
 		// external-dns merges the addresses of all objects. One whose object is unknown may belong to any of them.
 		kept, all := false, true
 		for i := range r.requests {
-			kept = kept || keeps(i) && slices.Contains(r.requests[i].targets, address)
-			all = all && (keeps(i) || r.requests[i].withoutAddress)
+			kept = kept || keeps(i) && slices.Contains(r.targetsOf(i), address)
+			all = all && (keeps(i) && !r.narrowed(i) || r.requests[i].withoutAddress)
 		}
 		if (kept || all) && !isPrivate(address) {
 			addresses = append(addresses, address)

@@ -4,8 +4,6 @@ import (
 	"slices"
 
 	"sigs.k8s.io/external-dns/endpoint"
-
-	"github.com/spokedns/spokedns/webhook/claim"
 )
 
 // markLost sets request.lost and request.published for a view.
@@ -25,16 +23,6 @@ func (r *run) markLost(v *view, host string) {
 			}
 		}
 	}
-}
-
-// keptWithoutAddress returns an object that has lost its address, and that the current view does not drop; nil if there is none.
-func (r *run) keptWithoutAddress() *claim.Claim {
-	for i := range r.requests {
-		if r.requests[i].lost && !r.dropped(i) {
-			return r.requests[i].claim
-		}
-	}
-	return nil
 }
 
 // isPublishedFor reports whether the ownership record of an existing record names the request's object.

@@ -40,8 +40,8 @@ func (r *rule) matchObject(req *request, host string) tri {
 	return min(r.matchClass(req, host), matchPairs(r.labels, c.Labels, req), matchPairs(r.annotations, c.Annotations, req))
 }
 
-// matchClass compares classes. One matching class is enough, even if others are unknown: a route can be attached to two Gateways of which
-// one cannot be read.
+// matchClass compares classes and Gateways. One matching Gateway is enough, even if others are unknown: a route can be attached to two
+// Gateways of which one cannot be read.
 func (r *rule) matchClass(req *request, host string) tri {
 	result := yes
 	ingress, gateway := classes(req.claim.Kind)
@@ -54,9 +54,10 @@ func (r *rule) matchClass(req *request, host string) tri {
 			return no
 		}
 	}
-	if len(r.gateway) > 0 {
+	if r.selectsGateways() {
 		switch {
-		case matchAnyOf(r.gateway, req.claim.ClassesOf(host)):
+		case len(r.gateways) == 0 && matchAnyOf(r.gateway, req.claim.ClassesOf(host)):
+		case slices.ContainsFunc(req.claim.GatewaysOf(host), r.matchGateway):
 		case req.missing != nothingMissing && gateway:
 			result = min(result, maybe)
 		default:

@@ -59,12 +59,12 @@ func (req *request) hasSetID(rc *rec) bool {
 
 // oldestPublished returns the oldest claim that is kept and contributes to recs. others are claims of another kind with other targets:
 // external-dns publishes only the addresses of one kind, so a name moves from Ingresses to HTTPRoutes when the Ingresses are deleted.
-func (r *run) oldestPublished(recs []rec) (first *request, others []string) {
+func (r *run) oldestPublished(v *view, recs []rec) (first *request, others []string) {
 	if len(r.requests) < 2 {
 		return nil, nil
 	}
 	publishes := func(i int) bool {
-		return len(r.requests[i].targets) > 0 && !r.dropped(i) && r.contributes(&r.requests[i], recs)
+		return len(r.requests[i].targets) > 0 && !r.dropped(i) && !r.lacksUsableTarget(v, i) && r.contributes(&r.requests[i], recs)
 	}
 	for i := range r.requests {
 		if req := &r.requests[i]; publishes(i) && (first == nil || older(req.claim, first.claim)) {
@@ -114,8 +114,11 @@ func (r *run) ownTargets(recs []rec, kind string) (targets []string) {
 			excluded = append(excluded, req.statusTargets...)
 			// external-dns may filter some of them, and a DNSEndpoint may have some in records with another set identifier.
 			reported := slices.ContainsFunc(req.targets, func(t string) bool { return hasTarget(r.recs, t) })
+			selected := r.targetsOf(i)
 			for _, t := range req.targets {
-				if req.annotated || !reported || hasTarget(recs, t) {
+				if !slices.Contains(selected, t) {
+					excluded = append(excluded, t)
+				} else if req.annotated || !reported || hasTarget(recs, t) {
 					targets = append(targets, t)
 				}
 			}

@@ -47,12 +47,13 @@ func (r *run) kindOrderFor(v *view) kindOrder {
 }
 
 // preferred returns the request whose kind comes first, of those that can serve the name: they have an address that external-dns has also
-// found or need none, the view does not drop them, and no other is healthier.
-func (r *run) preferred(o kindOrder, recs []rec, ready readiness) (first *request) {
+// found and the view allows, or need none; the view does not drop them; and no other is healthier.
+func (r *run) preferred(v *view, o kindOrder, recs []rec, ready readiness) (first *request) {
 	best := ready.best()
 	for i := range r.requests {
 		req := &r.requests[i]
 		can := r.affectsAddress(i) && !r.dropped(i) && (len(req.targets) > 0 && slices.ContainsFunc(recs, req.appearsIn) || r.included(i))
+		can = can && !r.lacksUsableTarget(v, i)
 		if state, known := ready[req]; known {
 			can = can && passes(state, best)
 		}
@@ -70,7 +71,7 @@ func (r *run) applyPreference(v *view, host string, recs []rec, ready readiness)
 		return ""
 	}
 	o := r.kindOrderFor(v)
-	first := r.preferred(o, recs, ready)
+	first := r.preferred(v, o, recs, ready)
 	if first == nil {
 		return ""
 	}
@@ -111,7 +112,7 @@ func (r *run) allPublic(recs []rec) bool {
 			}
 			continue
 		}
-		if len(req.targets) == 0 || req.resolved(recs) || slices.ContainsFunc(req.targets, notPublic) {
+		if len(req.targets) == 0 || req.resolved(recs) || slices.ContainsFunc(r.targetsOf(i), notPublic) {
 			return false
 		}
 	}

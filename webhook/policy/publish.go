@@ -17,9 +17,10 @@ type publisher struct {
 	name    string
 	verdict verdict
 
-	held      bool // at least one record is held
-	fetched   bool
-	published []*endpoint.Endpoint
+	held           bool // at least one record is held
+	withoutGateway bool // a record has no address of a Gateway that its rule matches
+	fetched        bool
+	published      []*endpoint.Endpoint
 }
 
 // all publishes the records. They are sorted by set identifier, and addresses come first.
@@ -91,7 +92,8 @@ func (p *publisher) dropped(rc *rec) bool {
 // addresses publishes the A, AAAA and CNAME records of one set identifier.
 func (p *publisher) addresses(recs []rec) (err error) {
 	action := p.verdict.action
-	mixed := action != Hold && p.run.fromAny(recs, func(i int) bool { return p.run.dropped(i) || p.run.requests[i].annotated })
+	narrowed := action == Keep && p.run.fromAny(recs, p.run.narrowed)
+	mixed := narrowed || action != Hold && p.run.fromAny(recs, func(i int) bool { return p.run.dropped(i) || p.run.requests[i].annotated })
 	if mixed && !p.run.fromAny(recs, func(i int) bool { return !p.run.dropped(i) }) {
 		action = Drop // even if claims with other set identifiers are published
 	}
@@ -126,7 +128,7 @@ func (p *publisher) addresses(recs []rec) (err error) {
 		return p.holdAddresses(recs, why)
 	}
 	kind := ""
-	if eldest, others := p.run.oldestPublished(recs); len(others) > 0 {
+	if eldest, others := p.run.oldestPublished(p.view, recs); len(others) > 0 {
 		kind, mixed, recs = eldest.claim.Kind, true, slices.Clone(recs)
 		for i := range recs {
 			recs[i].labels = recs[i].withResource(&eldest.claim.Ref)
@@ -139,6 +141,10 @@ func (p *publisher) addresses(recs []rec) (err error) {
 		return nil
 	}
 	own := p.run.ownTargets(recs, kind)
+	if len(own) == 0 && narrowed {
+		p.withoutGateway = true
+		return nil
+	}
 	if len(own) == 0 {
 		return p.holdAddresses(recs, "the targets of the objects are unknown")
 	}
@@ -260,7 +266,7 @@ func (p *publisher) setID(own string) string {
 
 // labels returns the record's labels with one claim for all of its kind: the first one, because external-dns writes any of them.
 func (p *publisher) labels(rc *rec) map[string]string {
-	return rc.withResource(p.representative(kindOf(rc.labels[endpoint.ResourceLabelKey])))
+	return rc.withResource(p.representative(rc))
 }
 
 // withResource returns the record's labels with this object as the resource.
@@ -274,13 +280,17 @@ func (r *rec) withResource(ref *claim.Ref) map[string]string {
 	return labels
 }
 
-// representative returns the first published claim of the kind, or of any kind if there is none.
-func (p *publisher) representative(kind string) *claim.Ref {
+// representative returns the first published claim of the kind in the record's label, or of any kind if there is none.
+func (p *publisher) representative(rc *rec) *claim.Ref {
 	var lowest *claim.Ref
+	kind := kindOf(rc.labels[endpoint.ResourceLabelKey])
 	for i := range p.run.requests {
 		ref := &p.run.requests[i].claim.Ref
 		req := &p.run.requests[i]
 		if ref.Name == "" || req.refused || p.verdict.action != Hold && (p.run.dropped(i) || req.absent && !req.standsIn) {
+			continue
+		}
+		if p.verdict.action == Keep && rc.address() && p.run.lacksUsableTarget(p.view, i) {
 			continue
 		}
 		if ref.Kind == kind {

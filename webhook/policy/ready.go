@@ -29,7 +29,7 @@ func (r *run) readiness(v *view, host string, recs []rec) readiness {
 	states, required := readiness{}, false
 	for i := range r.requests {
 		req := &r.requests[i]
-		if !r.affectsAddress(i) || r.dropped(i) || !req.foundByExternalDNS(host, recs) && !r.included(i) {
+		if !r.affectsAddress(i) || r.dropped(i) || r.lacksUsableTarget(v, i) || !req.foundByExternalDNS(host, recs) && !r.included(i) {
 			continue
 		}
 		if states[req] = health.Up; r.outcomesOf(i)[0].ready {
@@ -152,7 +152,8 @@ func (p *publisher) healthyAddresses(rc *rec, a *answer) (*answer, error) {
 		typ       string
 		addresses *[]string
 	}{{endpoint.RecordTypeA, &healthy.v4}, {endpoint.RecordTypeAAAA, &healthy.v6}} {
-		addresses, all := family.addresses, *family.addresses
+		// An address that the view does not allow must not replace the last one that it does.
+		addresses, all := family.addresses, p.view.addresses.filter(family.typ, *family.addresses)
 		if len(all) < 2 {
 			continue
 		}
@@ -166,7 +167,7 @@ func (p *publisher) healthyAddresses(rc *rec, a *answer) (*answer, error) {
 			published, ttl = append(published, ep.Targets...), max(ttl, time.Duration(ep.RecordTTL)*time.Second)
 		}
 		failing := map[string]string{}
-		*addresses = health.Choose(*addresses, published, func(address string) health.State {
+		*addresses = health.Choose(all, published, func(address string) health.State {
 			state, err := p.run.facts.Check(a.name, address, ttl)
 			switch {
 			case err == nil && state != health.Down:

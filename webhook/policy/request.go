@@ -128,7 +128,7 @@ func (r *run) limitToViewsOfSetIDs(req *request, host string) {
 	}
 }
 
-// checkClass checks whether the class of an Ingress exists in the cluster.
+// checkClass checks whether the class of an Ingress exists in the cluster. Traefik and Contour need no IngressClass for their own kinds.
 func (r *run) checkClass(req *request) {
 	class, known, inRules := req.claim.IngressClass, r.facts.IngressClasses, r.policy.classesInRules
 	hadDefault := class == "" && req.claim.HasDefaultClass && req.missing == nothingMissing
@@ -136,7 +136,7 @@ func (r *run) checkClass(req *request) {
 		req.missing = classMissing
 		req.missingReason = "the default IngressClass " + strconv.Quote(last) + " was deleted: create it again, or give the Ingress a class"
 	}
-	if class == "" || slices.Contains(known, class) || slices.Contains(inRules, class) {
+	if class == "" || req.claim.Kind != "ingress" || slices.Contains(known, class) || slices.Contains(inRules, class) {
 		return
 	}
 	meant, cached := r.suggestions[class]

@@ -20,7 +20,8 @@ type view struct {
 	ttl   endpoint.TTL
 	rules []rule
 
-	prefer kindOrder
+	prefer    kindOrder
+	addresses addressSet
 }
 
 // rule is a compiled Rule.
@@ -37,6 +38,7 @@ type rule struct {
 
 	wildcard                                   *bool
 	kinds, namespaces, ingress, gateway, hosts []pattern.Pattern
+	gateways                                   []gatewayPattern
 	labels, annotations                        []pair
 	cidrs                                      []netip.Prefix
 }
@@ -74,7 +76,7 @@ func compile(c Config) *Policy {
 		p.targets[name] = a
 	}
 	for _, v := range c.Views {
-		out := view{name: v.Name, ttl: seconds(v.TTL)}
+		out := view{name: v.Name, ttl: seconds(v.TTL), addresses: v.Addresses.compile()}
 		out.prefer, _, _ = parseKindOrder(v.Prefer)
 		for _, z := range v.Zones {
 			name, _ := backend.Name(z)
@@ -100,6 +102,10 @@ func compileRule(index int, r Rule, targets map[string]*answer) rule {
 	}
 	for _, k := range r.Match.Kinds {
 		out.kinds = append(out.kinds, pattern.Parse(claim.KindOf(k)))
+	}
+	for _, text := range r.Match.Gateways {
+		g, _ := parseGatewayPattern(text)
+		out.gateways = append(out.gateways, g)
 	}
 	for _, h := range r.Match.Hosts {
 		g, _ := parseHostGlob(h)

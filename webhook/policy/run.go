@@ -21,7 +21,8 @@ type run struct {
 	blocks  [][]endpoint.Endpoint // memory for the endpoints of the result
 	used    int                   // number of endpoints in blocks that are in use
 
-	found       []rec // one for each endpoint of the host
+	name        string // of the current host
+	found       []rec  // one for each endpoint of the host
 	recs        []rec
 	viewRecs    []rec // the records of one view, if they differ from recs
 	requests    []request
@@ -64,7 +65,7 @@ func emptied[T any](s []T, n int) []T {
 // host decides about one name in all views.
 func (r *run) host(name string, group []entry) error {
 	start := len(r.out.Endpoints)
-	r.pending, r.late = "", false
+	r.name, r.pending, r.late = name, "", false
 	if r.facts.Pending != nil {
 		r.pending, r.late = r.facts.Pending(name)
 	}
@@ -131,16 +132,16 @@ func (r *run) hostIn(v *view, name string, claims []*claim.Claim, missing string
 		recs = r.withoutAddress(v, name, recs, &d)
 	}
 	if len(recs) == 0 && d.action != Drop {
-		lost := r.keptWithoutAddress()
-		if d.action != Keep || lost == nil {
+		if d.action != Keep || r.awaitedAddress(v) == "" {
 			return nil
 		}
-		d.action, d.reason = Hold, refText(lost)+" has no address now" // the caller decides how long the records stay
+		d.action, d.reason = Hold, r.awaitedAddress(v) // the caller decides how long the records stay
 	}
-	pub := publisher{run: r, view: v, name: name, verdict: d}
+	pub, first := publisher{run: r, view: v, name: name, verdict: d}, len(r.out.Endpoints)
 	if err := pub.all(recs); err != nil {
 		return err
 	}
+	pub.restrict(first)
 	r.report(v, name, claims, &pub)
 	return nil
 }
@@ -154,8 +155,8 @@ func (r *run) report(v *view, name string, claims []*claim.Claim, pub *publisher
 		out.Rule = Refused
 	case pub.held:
 		out.Action = Hold
-	case d.by.rank == Override:
-		out.Rule = Override
+	case d.by.rank == Override, d.by.rank == NoAddress:
+		out.Rule = d.by.rank
 	case d.by.rule != nil:
 		out.Rule, out.Name = d.by.rule.index, d.by.rule.name
 	}
@@ -174,9 +175,10 @@ func (r *run) report(v *view, name string, claims []*claim.Claim, pub *publisher
 	if r.pending != "" && out.Action == Keep {
 		out.Action, d.reason = Hold, r.pending
 	}
-	if d.reason != "" || d.conflict != "" || d.chosen != "" || d.failing != "" || d.note != "" || len(r.ignored)+len(r.refused) > 0 {
+	if cmp.Or(d.reason, d.conflict, d.chosen, d.failing, d.note) != "" || len(r.ignored)+len(r.refused)+len(d.dropped) > 0 {
 		out.Detail = &Detail{
 			Reason: d.reason, Conflict: d.conflict, Chosen: d.chosen, Failing: d.failing, Note: d.note, Ignored: r.ignored, Refused: r.refused,
+			Dropped: d.dropped,
 		}
 	}
 	r.out.Decisions = append(r.out.Decisions, out)

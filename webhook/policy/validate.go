@@ -137,6 +137,7 @@ func (v View) validate(path string, targets map[string]Target, errs *setting.Err
 		}
 	}
 	validateTTL(path+".ttl", v.TTL, errs)
+	v.Addresses.validate(path+".addresses", errs)
 	if _, wrong, why := parseKindOrder(v.Prefer); why != "" {
 		errs.Add(path+".prefer", wrong, why)
 	}
@@ -213,9 +214,20 @@ func (t Match) validate(path string, errs *setting.Errors) {
 			}
 		}
 	}
+	const twoRules = "matches nothing together with ingressClasses, because no object has both; make two rules"
 	if len(t.IngressClasses) > 0 && len(t.GatewayClasses) > 0 {
-		errs.Add(path+".gatewayClasses", strings.Join(t.GatewayClasses, ","),
-			"matches nothing together with ingressClasses, because no object has both; make two rules")
+		errs.Add(path+".gatewayClasses", strings.Join(t.GatewayClasses, ","), twoRules)
+	}
+	if len(t.IngressClasses) > 0 && len(t.Gateways) > 0 {
+		errs.Add(path+".gateways", strings.Join(t.Gateways, ","), twoRules)
+	}
+	if t.Gateways != nil && len(t.Gateways) == 0 { // a template that finds no Gateway must not make the rule match everything
+		errs.Add(path+".gateways", "[]", "must have at least one Gateway; remove it to match all objects")
+	}
+	for i, g := range t.Gateways {
+		if _, err := parseGatewayPattern(g); err != nil {
+			errs.Add(fmt.Sprintf("%s.gateways[%d]", path, i), g, err.Error())
+		}
 	}
 	for i, h := range t.Hosts {
 		if _, err := parseHostGlob(h); err != nil {
@@ -244,7 +256,7 @@ func isNameGlob(s string) bool { return s != "" && !strings.ContainsAny(s, " \t/
 func (t Match) empty() bool {
 	all := func(list []string) bool { return len(list) == 0 || slices.Contains(list, "*") }
 	return all(t.Hosts) && t.Wildcard == nil && len(t.Kinds)+len(t.Namespaces)+len(t.IngressClasses)+len(t.GatewayClasses)+
-		len(t.Labels)+len(t.Annotations)+len(t.TargetCIDRs) == 0
+		len(t.Gateways)+len(t.Labels)+len(t.Annotations)+len(t.TargetCIDRs) == 0
 }
 
 // parsePrefix parses an address range, or a single address as a range of one.

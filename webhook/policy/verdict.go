@@ -20,13 +20,14 @@ type outcome struct {
 	share  *Share
 	ready  bool // the rule requires ready endpoints
 
-	evenWithoutAddress, keepIPv6 bool // of the rule
+	evenWithoutAddress, keepIPv6 bool  // of the rule
+	byGateway                    *rule // the rule, if it matches by Gateway; an annotation does not replace it
 }
 
 // same reports whether both have the same effect.
 func (o *outcome) same(b *outcome) bool {
 	return o.action == b.action && o.ttl == b.ttl && o.evenWithoutAddress == b.evenWithoutAddress && o.keepIPv6 == b.keepIPv6 &&
-		(o.action != Rewrite || o.answer.equal(b.answer))
+		(o.action != Rewrite || o.answer.equal(b.answer)) && (o.action != Keep && !o.keepIPv6 || o.byGateway == b.byGateway)
 }
 
 // outranks orders rewrites: an override comes before rules, an earlier rule before a later one, then the name of the target decides. A
@@ -55,6 +56,7 @@ type verdict struct {
 	failing   string       // see Detail.Failing
 	note      string       // see Detail.Note
 	needReady []claim.Ref  // see Decision.Behind
+	dropped   []claim.Ref  // see Detail.Dropped
 }
 
 // possible appends all possible outcomes of the request to out. There are several only if unavailable information makes a difference.
@@ -103,10 +105,14 @@ func (v *view) byRules(req *request, host string, recs []rec, out []outcome) []o
 
 // outcome returns the outcome for a request that the rule matches.
 func (r *rule) outcome() outcome {
-	return outcome{
+	o := outcome{
 		action: r.action, rank: r.index, rule: r, answer: r.answer, ttl: r.ttl, share: r.share, ready: r.ready,
 		evenWithoutAddress: r.evenWithoutAddress, keepIPv6: r.keepIPv6,
 	}
+	if r.selectsGateways() {
+		o.byGateway = r
+	}
+	return o
 }
 
 // withOverrides applies the claim's overrides. They never publish what a rule drops.
@@ -116,7 +122,7 @@ func (v *view) withOverrides(req *request, o outcome) outcome {
 	case req.overrides.views != nil && !slices.Contains(req.overrides.views, v.name):
 		return outcome{action: Drop, rank: Override}
 	case req.overrides.keep:
-		return outcome{action: Keep, rank: Override, ttl: o.ttl, share: o.share, ready: o.ready}
+		return outcome{action: Keep, rank: Override, ttl: o.ttl, share: o.share, ready: o.ready, byGateway: o.byGateway}
 	case req.overrides.answer != nil:
 		return outcome{
 			action: Rewrite, rank: Override, answer: req.overrides.answer, ttl: o.ttl, share: o.share, ready: o.ready,
@@ -133,7 +139,7 @@ func (r *run) decide(v *view, host string, recs []rec) verdict {
 		r.requests[i].superseded, r.requests[i].standsIn = false, false
 	}
 	r.evaluate(v, host, recs)
-	ready := r.readiness(v, host, recs)
+	dropped, ready := r.droppedBesideOthers(), r.readiness(v, host, recs)
 	chosen := r.applyPreference(v, host, recs, ready)
 	needReady, failing := r.excludeUnready(v, host, recs, ready)
 	winner, differ := r.winner()
@@ -143,7 +149,7 @@ func (r *run) decide(v *view, host string, recs []rec) verdict {
 	if winner == nil {
 		return verdict{action: Drop, by: outcome{action: Drop, rank: Refused}}
 	}
-	out := verdict{action: winner.action, by: *winner, chosen: chosen, needReady: needReady, failing: failing}
+	out := verdict{action: winner.action, by: *winner, chosen: chosen, needReady: needReady, failing: failing, dropped: dropped}
 	if differ {
 		out.conflict = r.disagreement()
 	}
@@ -184,6 +190,19 @@ func (r *run) dropped(i int) bool {
 // affectsAddress reports whether request i certainly affects the address of the host.
 func (r *run) affectsAddress(i int) bool {
 	return len(r.outcomesOf(i)) == 1 && !r.requests[i].withoutAddress && !r.requests[i].refused && r.outcomesOf(i)[0].rank != superseded
+}
+
+// droppedBesideOthers returns the claims that the view drops, if it publishes the host for another one.
+func (r *run) droppedBesideOthers() (dropped []claim.Ref) {
+	if winner, differ := r.winner(); !differ || winner.action == Drop {
+		return nil
+	}
+	for i := range r.requests {
+		if r.affectsAddress(i) && r.dropped(i) {
+			dropped = append(dropped, r.requests[i].claim.Ref)
+		}
+	}
+	return dropped
 }
 
 // winner returns the outcome that decides for the host, of the requests with a certain outcome; nil if there is none. differ reports

@@ -79,6 +79,8 @@ func (p *Provider) apply(ctx context.Context, parts iter.Seq2[*plan.Changes, err
 // external-dns requests, so that earlier failures of other names are over.
 func (p *Provider) carryOut(ctx context.Context, entries []*entry, snapshot *zones.Snapshot, all bool) error {
 	out := outcome{all: all}
+	p.restrictAddresses(entries)
+	refuseUnits(entries)
 	jobs, checkOwnership := p.jobsOf(entries, &out), checkOwnershipRecords(entries, snapshot)
 	hasOwnership := unitsWith(entries, func(x *entry) bool { return x.registry })
 	keepForbidden(jobs, backend.Conflict, &out, p.checkOrigin)

@@ -83,7 +83,6 @@ func (p *Provider) entriesOf(parts iter.Seq2[*plan.Changes, error]) ([]*entry, e
 	}
 	// An UpdateOld without its UpdateNew is no request to delete.
 	in.entries = slices.DeleteFunc(in.entries, func(x *entry) bool { return x.refused == nil && x.new == nil && !x.removed })
-	in.refuseUnits()
 	return in.entries, nil
 }
 
@@ -235,9 +234,9 @@ var errCompanion = errors.New("not changed, because another change of the same n
 
 // refuseUnits refuses all entries of a unit if one of them is refused: external-dns could never change a record without an ownership
 // record.
-func (in *intake) refuseUnits() {
+func refuseUnits(entries []*entry) {
 	var bad map[unitKey]error
-	for _, x := range in.entries {
+	for _, x := range entries {
 		if x.refused != nil {
 			if bad == nil {
 				bad = map[unitKey]error{}
@@ -248,7 +247,7 @@ func (in *intake) refuseUnits() {
 	if bad == nil {
 		return
 	}
-	for _, x := range in.entries {
+	for _, x := range entries {
 		if err := bad[x.unitKey()]; err != nil && x.refused == nil {
 			x.refused = err
 		}

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/internal/zones"
 	"github.com/spokedns/spokedns/webhook/ownership"
 	"github.com/spokedns/spokedns/webhook/policy"
@@ -75,6 +76,7 @@ type ruling struct {
 	detail  string
 	doubts  []string
 	denied  []Denial
+	dropped []claim.Ref
 }
 
 // hash hashes lists of strings: "a", "bc" and "ab", "c" differ.
@@ -104,6 +106,9 @@ func (h *hash) addRuling(d *policy.Decision) *hash {
 		h.add(d.Detail.Reason, d.Detail.Conflict, d.Detail.Chosen, d.Detail.Failing, d.Detail.Note).add(d.Detail.Ignored...)
 		for _, r := range d.Detail.Refused {
 			h.add(r.Claim.Ref.String(), r.String())
+		}
+		for _, ref := range d.Detail.Dropped {
+			h.add(ref.String())
 		}
 	}
 	return h
@@ -152,6 +157,10 @@ func (round *decisionRound) sharedRuling(hash uint64, d *policy.Decision) *rulin
 		r = &ruling{action: d.Action, rule: d.Rule, outcome: strings.Clone(d.Outcome())}
 		if d.Detail != nil {
 			r.detail, r.doubts = strings.Clone(d.Detail.String()), d.Detail.Ignored
+			for _, ref := range d.Detail.Dropped {
+				ref, _ = claim.ParseRef(strings.Clone(ref.String()))
+				r.dropped = append(r.dropped, ref)
+			}
 			for _, no := range d.Detail.Refused {
 				r.denied = append(r.denied, Denial{no.Claim.Ref, strings.Clone(no.String())})
 			}
@@ -178,7 +187,7 @@ func (round *decisionRound) add(ctx context.Context, log *slog.Logger, decisions
 			before, known = round.before.previousDecisions[key]
 		}
 		isNew := !known || before.contentHash != latest.contentHash
-		if isNew && d.Action == policy.Drop && d.Rule != policy.Refused && len(round.dropped) < maxDroppedNotices {
+		if isNew && excludes(d) && d.Rule != policy.Refused && len(round.dropped) < maxDroppedNotices {
 			round.dropped = append(round.dropped, *d)
 		}
 		if !isNew {

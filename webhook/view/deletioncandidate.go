@@ -99,6 +99,9 @@ func (d *deletionCandidate) findCause(
 		case exclusion == policy.ExcludedByFilter && !known && d.owner != "" && !d.hasTargetOf(c): // such as the record of a pod
 		case exclusion == policy.ExcludedByNames && known && c.Namespace != publishedFor.Namespace:
 		case d.isCompleteIn(c) && d.hasOtherSetIDsIn(c):
+		case d.isCompleteIn(c) && exclusion == policy.AwaitsGateway:
+			why, requestedBy = objectIncomplete, c.Ref
+			message = fmt.Sprintf("%s requests the name, but its Gateway for this view has no address. Check the Gateway's status", c.Ref)
 		case d.isCompleteIn(c) && exclusion == policy.NotExcluded && d.mayBeUnread(facts, c, publishedFor):
 			why, requestedBy = objectIncomplete, c.Ref
 			message = fmt.Sprintf("%s requests the name and has just got its address, but external-dns does not report it yet", c.Ref)

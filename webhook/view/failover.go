@@ -213,7 +213,7 @@ func (p *Provider) recordsToMove(snapshot *zones.Snapshot, names siteTargets, mo
 		for j := range content.RRsets {
 			r := &content.RRsets[j]
 			values := moves[names[hostKey{content.View.Name, r.Name}]].of(r.Type).of(r)
-			if values == nil {
+			if values = p.config.Policy.Allowed(content.View.Name, r.Type, values); len(values) == 0 || slices.Equal(values, r.Values) {
 				continue
 			}
 			if zone, _ := snapshot.Zoning.ZoneOf(content.View, r.Name); zone != content.Zone {

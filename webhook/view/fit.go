@@ -117,7 +117,8 @@ func (p *Provider) refuse(
 	for _, existing := range p.keepable(snapshot)(v.Name, key.Name) {
 		inPlace := replaces(existing.RecordType, key.Type) || typeGroup(existing.RecordType) == "" && typeGroup(key.Type) == "" &&
 			!requested()[recordKey{view: v.Name, name: key.Name, typ: existing.RecordType}]
-		if inPlace && !zones.IsOwnershipText(existing) && existing.SetIdentifier == p.views.SetID(v, key.SetID) {
+		existing.Targets = p.config.Policy.Allowed(v.Name, existing.RecordType, existing.Targets)
+		if inPlace && len(existing.Targets) > 0 && !zones.IsOwnershipText(existing) && existing.SetIdentifier == p.views.SetID(v, key.SetID) {
 			existing.Labels = e.Labels
 			r.kept = append(r.kept, existing)
 		}

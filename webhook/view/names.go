@@ -52,6 +52,7 @@ type Name struct {
 	Rule     int         `json:"rule,omitempty"`     // its number in the view's list, from 1
 	Doubts   []string    `json:"doubts,omitempty"`   // settings of its objects that were ignored
 	Denied   []Denial    `json:"denied,omitempty"`   // objects that are not allowed to use the name
+	Dropped  []claim.Ref `json:"dropped,omitempty"`  // objects that the view drops, although it publishes the name for another one
 	RuleText string      `json:"ruleText,omitempty"` // the rule in the configuration; this package leaves it empty
 	Claims   []claim.Ref `json:"claims,omitempty"`   // the objects that request it
 	Records  []Record    `json:"records,omitempty"`  // the existing records, without ownership records
@@ -199,6 +200,7 @@ func (k *knowledge) name(v *zones.View, zone, host string) Name {
 	n.State, n.Why = k.state(v.In(zone), host, len(existing) > 0)
 	if d, decided := k.decision(v, host); decided {
 		n.Since, n.Decision, n.Rule, n.Doubts, n.Denied = time.Unix(d.since, 0).UTC(), d.outcome, max(d.rule, -1)+1, d.doubts, d.denied
+		n.Dropped = d.dropped
 	}
 	for _, c := range claims {
 		n.Claims = append(n.Claims, c.Ref)

@@ -36,7 +36,12 @@ func noticesOf(decisions []policy.Decision, outside []policy.Outside, dropped []
 		notices = notice(notices, o.Object, "", strings.Clone(o.Host), Unasked, "add its zone to zones to publish it from here")
 	}
 	for i := range dropped {
-		about(&dropped[i], Dropped, dropped[i].Outcome())
+		d := &dropped[i]
+		why := d.Outcome()
+		if d.Rule == policy.NoAddress {
+			why += "; " + d.Detail.Note
+		}
+		about(d, Dropped, why)
 	}
 	return notices
 }

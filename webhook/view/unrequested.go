@@ -97,22 +97,30 @@ func (p *Provider) unrequested(
 	}
 	for i := range decisions {
 		decision := &decisions[i]
-		if decision.Action != policy.Drop {
+		if !excludes(decision) {
 			continue
 		}
 		for _, d := range byName[hostKey{decision.View, decision.Host}] {
+			if decision.Action != policy.Drop && d.typ != "" {
+				continue
+			}
 			// The rule may exclude another object that requests the same name.
 			object, known := claim.ParseRef(d.object)
 			d.excluded = d.excluded || !known || slices.ContainsFunc(decision.Claims, func(c *claim.Claim) bool { return c.Ref == object })
 		}
 	}
 	for _, d := range candidates {
+		outside := func(r *backend.RRset) bool { return !p.allowsAll(d.viewZone.View, r) }
+		d.excluded = d.excluded || d.notOwned == nil && slices.ContainsFunc(d.rrsets, outside)
 		if d.filterFlag = found.filterFlagFor(d.object); len(found) == 0 && p.config.emptiesZones() {
 			d.filterFlag = emptyLabelFilter
 		}
 	}
 	return candidates, nil
 }
+
+// excludes reports whether a decision leaves a name without an address in its view.
+func excludes(d *policy.Decision) bool { return d.Action == policy.Drop || d.Rule == policy.NoAddress }
 
 // foundObjects are the kinds of the objects that external-dns reported, and the namespaces of each kind.
 type foundObjects map[string]map[string]bool

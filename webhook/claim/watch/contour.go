@@ -1,7 +1,10 @@
 package watch
 
+import "cmp"
+
 type httpProxySpec struct {
-	VirtualHost struct {
+	IngressClassName string `json:"ingressClassName"`
+	VirtualHost      struct {
 		FQDN string `json:"fqdn"`
 	} `json:"virtualhost"`
 	Includes []ignoredPart `json:"includes"`
@@ -21,6 +24,9 @@ type httpProxyService struct {
 func readHTTPProxy(r *reader, m *meta, spec *httpProxySpec, status *loadBalancer) object {
 	c := r.base("httpproxy", m)
 	c.Targets = firstNonNil(r.targetAnnotation(m), status.targets())
+	// Unlike other controllers, Contour prefers the annotations to the field.
+	annotated := cmp.Or(m.Annotations["projectcontour.io/ingress.class"], m.Annotations[ingressClassAnnotation])
+	c.IngressClass = intern(cmp.Or(annotated, spec.IngressClassName))
 	if r.ignored(m) {
 		return standalone{c}
 	}

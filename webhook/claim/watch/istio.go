@@ -10,30 +10,38 @@ import (
 // istioGateway is a Gateway of Istio. It has host names, and selects the pods that serve them.
 type istioGateway struct {
 	base     *claim.Claim // without targets, unless an annotation has them
-	servers  []string     // hosts as in the object, "namespace/host"
-	ingress  key          // the Ingress whose addresses are published; zero: the addresses of the selected pods' Services
+	servers  []istioServer
+	ingress  key // the Ingress whose addresses are published; zero: the addresses of the selected pods' Services
 	selector map[string]string
 	reader   *reader
 }
 
 type istioGatewaySpec struct {
 	Selector map[string]string `json:"selector"`
-	Servers  []struct {
-		Hosts []string `json:"hosts"`
-	} `json:"servers"`
+	Servers  []istioServer     `json:"servers"`
+}
+
+// istioServer is a listener of an Istio Gateway.
+type istioServer struct {
+	Name string `json:"name"`
+	Port struct {
+		Name string `json:"name"`
+	} `json:"port"`
+	Hosts []string `json:"hosts"` // each is "host" or "namespace/host"
 }
 
 func readIstioGateway(r *reader, m *meta, spec *istioGatewaySpec, _ *ignoredPart) object {
-	g := &istioGateway{base: r.base("gateway", m), selector: spec.Selector, reader: r}
+	g := &istioGateway{base: r.base("gateway", m), servers: spec.Servers, selector: spec.Selector, reader: r}
 	g.base.Targets = r.targetAnnotation(m)
 	if v, _ := r.annotation(m, "ingress"); v != "" {
 		g.ingress = reference(v, m.Namespace)
 	}
-	for _, server := range spec.Servers {
-		g.servers = append(g.servers, server.Hosts...)
-	}
 	if !r.ignored(m) {
-		g.base.Hosts = hosts(append(withoutNamespaces(g.servers), r.hostnames(m, "hostname")...)...)
+		names := r.hostnames(m, "hostname")
+		for _, server := range spec.Servers {
+			names = append(names, withoutNamespaces(server.Hosts)...)
+		}
+		g.base.Hosts = hosts(names...)
 	}
 	return g
 }
@@ -43,7 +51,25 @@ func (g *istioGateway) claim(s *store) *claim.Claim {
 	c.Targets = g.targets(s)
 	c.Pending = c.Targets == nil
 	g.reader.setWithoutAddress(&c)
+	if !g.reader.keep.Gateways {
+		return &c
+	}
+	c.Gateways = []claim.Gateway{g.with(g.servers, c.Targets)}
+	for _, server := range g.servers {
+		for _, host := range hosts(withoutNamespaces(server.Hosts)...) {
+			addGateway(&c, host, g.with([]istioServer{server}, c.Targets))
+		}
+	}
 	return &c
+}
+
+// with returns what a claim has of the Gateway, if it is served by these servers and has these targets.
+func (g *istioGateway) with(servers []istioServer, targets []string) claim.Gateway {
+	out := claim.Gateway{Namespace: g.base.Namespace, Name: g.base.Name, Targets: targets}
+	for _, server := range servers {
+		out.Listeners = append(out.Listeners, server.Name, server.Port.Name)
+	}
+	return out
 }
 
 func (g *istioGateway) targets(s *store) []string {
@@ -87,6 +113,12 @@ func readVirtualService(r *reader, m *meta, spec *virtualServiceSpec, _ *ignored
 
 func (v *virtualService) claim(s *store) *claim.Claim {
 	c := *v.base
+	if v.reader.keep.Gateways {
+		v.setGateways(s, &c)
+	}
+	if why := s.unknown(istioGateways); why != "" && len(v.gateways) > 0 && (v.base.Targets == nil || v.reader.keep.Gateways) {
+		c.Unknown = "gateway " + v.gateways[0].String() + ": " + why
+	}
 	if v.base.Targets != nil {
 		c.Hosts = hosts(v.hosts...)
 		return &c
@@ -100,7 +132,7 @@ func (v *virtualService) claim(s *store) *claim.Claim {
 		}
 		published := perHost[h]
 		for _, k := range v.gateways {
-			if g, ok := s.objects[istioGateways][k].(*istioGateway); ok && v.bound(g, written) {
+			if g, ok := s.objects[istioGateways][k].(*istioGateway); ok && len(v.servers(g, written)) > 0 {
 				addresses := g.targets(s)
 				published, pending = merge(published, addresses), pending || len(addresses) == 0
 				served[h] = true
@@ -112,28 +144,46 @@ func (v *virtualService) claim(s *store) *claim.Claim {
 	c.Pending = pending
 	v.reader.setWithoutAddress(&c)
 	c.WithoutAddress = slices.DeleteFunc(slices.Clone(c.WithoutAddress), func(host string) bool { return !served[host] })
-	if why := s.unknown(istioGateways); why != "" && len(v.gateways) > 0 {
-		c.Unknown = "gateway " + v.gateways[0].String() + ": " + why
-	}
 	return &c
 }
 
-// bound reports whether the Gateway accepts the host for this VirtualService. The VirtualService must be exported to the namespace of the
-// Gateway, and a server of the Gateway must have the host for the namespace of the VirtualService.
-func (v *virtualService) bound(g *istioGateway, host string) bool {
+// setGateways sets the Gateways of the claim. A Gateway that does not exist is included, because a target annotation publishes the hosts
+// without it.
+func (v *virtualService) setGateways(s *store, c *claim.Claim) {
+	for _, k := range v.gateways {
+		g, exists := s.objects[istioGateways][k].(*istioGateway)
+		if !exists {
+			c.Gateways = append(c.Gateways, claim.Gateway{Namespace: k.namespace, Name: k.name, Targets: v.base.Targets})
+			continue
+		}
+		targets := firstNonNil(v.base.Targets, g.targets(s))
+		c.Gateways = append(c.Gateways, g.with(g.servers, targets))
+		for _, written := range v.hosts {
+			name, valid := host(written)
+			if servers := v.servers(g, written); valid && len(servers) > 0 {
+				addGateway(c, name, g.with(servers, targets))
+			}
+		}
+	}
+}
+
+// servers returns the servers of the Gateway that accept the host for this VirtualService. The VirtualService must be exported to the
+// namespace of the Gateway, and a server must have the host for the namespace of the VirtualService.
+func (v *virtualService) servers(g *istioGateway, host string) []istioServer {
 	own, theirs := v.base.Namespace, g.base.Namespace
 	exported := func(to string) bool { return to == "*" || to == theirs || to == "." && theirs == own }
 	if len(v.exportTo) > 0 && !slices.ContainsFunc(v.exportTo, exported) {
-		return false
+		return nil
 	}
-	return slices.ContainsFunc(g.servers, func(server string) bool {
-		namespace, name, ok := strings.Cut(server, "/")
+	accepts := func(written string) bool {
+		namespace, name, ok := strings.Cut(written, "/")
 		if !ok {
-			namespace, name = "*", server
+			namespace, name = "*", written
 		}
 		return (namespace == "*" || namespace == own || namespace == "." && own == theirs) &&
 			(name == "*" || name == host || covers(name, host))
-	})
+	}
+	return slices.DeleteFunc(slices.Clone(g.servers), func(server istioServer) bool { return !slices.ContainsFunc(server.Hosts, accepts) })
 }
 
 // withoutNamespaces removes the "namespace/" prefix of hosts, and the host "*", which cannot be published.

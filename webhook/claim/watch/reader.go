@@ -26,6 +26,8 @@ type Keep struct {
 	// Gateway selects the Gateways that external-dns reads; nil: all. A host that one of them serves has no addresses of others. It also
 	// enables Claim.HostGateways for hosts with an address.
 	Gateway func(claim.Gateway) bool
+	// Gateways enables Claim.Gateways, and Claim.HostGateways for all hosts.
+	Gateways bool
 	// Filtered returns why external-dns does not report a host of a claim, or ""; nil: it has no filters. It enables
 	// Claim.ServiceType and claim.Deselected.
 	Filtered func(c *claim.Claim, host string) string

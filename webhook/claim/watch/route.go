@@ -164,16 +164,17 @@ func (r *route) claim(s *store) *claim.Claim {
 		if !p.accepted {
 			continue
 		}
-		for _, host := range r.servedHosts(s, p, a) {
+		listeners := slices.DeleteFunc(slices.Clone(a.listeners), func(l listener) bool { return !r.attachesTo(s, p, &l, a.namespace) })
+		if r.reader.keep.Gateways && len(listeners) > 0 {
+			c.Gateways = append(c.Gateways, r.gatewayOf(a, listeners))
+		}
+		for host, serving := range r.servedHosts(listeners) {
 			perHost[host], classes[host] = merge(perHost[host], a.targets), merge(classes[host], []string{a.class})
 			if selects != nil && selects(a.gateway) {
 				selected[host] = merge(selected[host], a.targets)
 			}
-			if selects != nil || r.reader.keep.WithoutAddress && len(a.targets) == 0 {
-				if c.HostGateways == nil {
-					c.HostGateways = map[string][]claim.Gateway{}
-				}
-				c.HostGateways[host] = append(c.HostGateways[host], a.gateway)
+			if selects != nil || r.reader.keep.Gateways || r.reader.keep.WithoutAddress && len(a.targets) == 0 {
+				addGateway(&c, host, r.gatewayOf(a, serving))
 			}
 		}
 	}
@@ -209,24 +210,42 @@ func (r *route) unserved(c *claim.Claim) (names []string) {
 	return slices.Clip(slices.Compact(names))
 }
 
-// servedHosts returns the hosts that the Route serves through one parent.
-func (r *route) servedHosts(s *store, p parent, a *attachment) (hosts []string) {
-	for _, l := range a.listeners {
-		if p.section != "" && p.section != l.name || p.port != 0 && p.port != l.port || !r.allowed(s, &l, a.namespace) {
-			continue
-		}
+// servedHosts returns the hosts that the Route serves through the listeners, each with its listeners.
+func (r *route) servedHosts(listeners []listener) map[string][]listener {
+	hosts := map[string][]listener{}
+	for _, l := range listeners {
 		for _, wanted := range r.hosts {
 			if shared, ok := overlap(l.hostname, wanted); ok && isComparable(wanted, l.hostname) {
-				hosts = append(hosts, shared)
+				hosts[shared] = append(hosts[shared], l)
 			}
 		}
 	}
 	return hosts
 }
 
-// allowed reports whether the listener allows the Route.
-func (r *route) allowed(s *store, l *listener, namespace string) bool {
-	return slices.Contains(r.protocols, l.protocol) &&
+// gatewayOf returns what a claim has of a parent that serves the Route with these listeners.
+func (r *route) gatewayOf(a *attachment, listeners []listener) claim.Gateway {
+	g := a.gateway
+	if r.reader.keep.Gateways {
+		g.Class, g.Targets = a.class, a.targets
+		for _, l := range listeners {
+			g.Listeners = append(g.Listeners, l.name)
+		}
+	}
+	return g
+}
+
+// addGateway adds a Gateway to those that serve a host of a claim.
+func addGateway(c *claim.Claim, host string, g claim.Gateway) {
+	if c.HostGateways == nil {
+		c.HostGateways = map[string][]claim.Gateway{}
+	}
+	c.HostGateways[host] = append(c.HostGateways[host], g)
+}
+
+// attachesTo reports whether the reference to a parent selects the listener, and the listener allows the Route.
+func (r *route) attachesTo(s *store, p parent, l *listener, namespace string) bool {
+	return (p.section == "" || p.section == l.name) && (p.port == 0 || p.port == l.port) && slices.Contains(r.protocols, l.protocol) &&
 		(len(l.kinds) == 0 || slices.Contains(l.kinds, r.base.Kind)) &&
 		(l.from == "All" || l.from == "Same" && namespace == r.base.Namespace ||
 			l.from == "Selector" && s.selected(l.selector, r.base.Namespace))

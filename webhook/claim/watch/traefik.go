@@ -1,12 +1,14 @@
 package watch
 
 import (
+	"cmp"
 	"regexp"
 	"strings"
 )
 
 type ingressRouteSpec struct {
-	Routes []struct {
+	IngressClassName string `json:"ingressClassName"`
+	Routes           []struct {
 		Match    string       `json:"match"`
 		Services []serviceRef `json:"services"`
 	} `json:"routes"`
@@ -18,6 +20,7 @@ func readIngressRoute(kind string) func(*reader, *meta, *ingressRouteSpec, *igno
 	return func(r *reader, m *meta, spec *ingressRouteSpec, _ *ignoredPart) object {
 		c := r.base(kind, m)
 		c.Targets = r.targetAnnotation(m)
+		c.IngressClass = intern(cmp.Or(spec.IngressClassName, m.Annotations[ingressClassAnnotation]))
 		if !r.ignored(m) {
 			names, backends := r.hostnames(m, "hostname"), []serviceRef(nil)
 			for _, route := range spec.Routes {

@@ -46,6 +46,8 @@ func (a Action) Changes() bool { return a == Create || a == Change || a == Delet
 type Plan struct {
 	Views []View   `json:"views"`
 	Notes []string `json:"notes,omitempty"` // general messages
+	// Warnings are about the configuration. Write adds those about names.
+	Warnings []string `json:"warnings,omitempty"`
 
 	Errors      []string `json:"errors,omitempty"` // about input that was not understood, so that the plan is incomplete
 	InvalidBase bool     `json:"-"`                // the files with which the plan is compared have errors
@@ -71,7 +73,8 @@ type View struct {
 	Name    string   `json:"name"`
 	Zones   []string `json:"zones"`
 	Backend string   `json:"backend"`
-	Empty   bool     `json:"empty,omitempty"` // the zones were not read, but assumed to be empty
+	Empty   bool     `json:"empty,omitempty"`  // the zones were not read, but assumed to be empty
+	Public  bool     `json:"public,omitempty"` // it has addresses: public
 	Names   []Name   `json:"names"`
 	Others  int      `json:"others"` // number of existing names that no object requests
 }
@@ -88,6 +91,7 @@ type Name struct {
 	Owner    string        `json:"owner,omitempty"`
 	Parts    []view.Part   `json:"parts,omitempty"`   // the records of the clusters that share the name
 	Ignored  []string      `json:"ignored,omitempty"` // settings of its objects that have no effect
+	Dropped  []string      `json:"dropped,omitempty"` // objects that the view drops, although it publishes the name for another one
 }
 
 // Of returns what would happen to the names of one view. before and after are its zones, and names the state of each name after the
@@ -110,6 +114,9 @@ func Of(names []view.Name, before, after []backend.RRset, unfilled []string) (al
 		}
 		for _, c := range n.Claims {
 			name.Claims = append(name.Claims, c.String())
+		}
+		for _, c := range n.Dropped {
+			name.Dropped = append(name.Dropped, c.String())
 		}
 		switch {
 		case !slices.EqualFunc(old.records, current.records, same):

@@ -42,6 +42,9 @@ func (p *Plan) text(to io.Writer, all bool) error {
 	for _, note := range p.Notes {
 		b.WriteString("Note: " + note + "\n")
 	}
+	for _, warning := range p.warnings() {
+		b.WriteString("WARNING: " + warning + "\n")
+	}
 	b.WriteString(p.Summary() + "\n")
 	_, err := io.WriteString(to, b.String())
 	return err

@@ -15,6 +15,7 @@ func (p *Plan) Write(to io.Writer, format string, all bool) error {
 		e.SetIndent("", "  ")
 		withErrors := *p
 		withErrors.Notes = slices.Concat(p.Errors, p.Notes) // for programs that only read the notes
+		withErrors.Warnings = p.warnings()
 		return e.Encode(withErrors)
 	case "markdown":
 		return p.markdown(to, all)

@@ -74,7 +74,7 @@ func (s *Server) useLocked(ctx context.Context, f *config.File, reopen bool) err
 	if s.watcher != nil && (previous == nil || readsOtherFields(previous, f)) {
 		s.watcher.SetKeep(watch.Keep{
 			Label: rules.ReadsLabel, Annotation: rules.ReadsAnnotation, Services: f.Policy().Readies(),
-			WithoutAddress: rules.IncludesWithoutAddress(), Gateway: rules.SelectedGateways(),
+			WithoutAddress: rules.IncludesWithoutAddress(), Gateway: rules.SelectedGateways(), Gateways: f.Policy().ReadsGateways(),
 			Filtered: rules.FilteredBy, Prefixes: f.Filters.AnnotationPrefixes,
 		})
 	}
@@ -113,6 +113,7 @@ func ifTargetsOf[T any](s *Server, f *config.File, read func(target string) T) f
 // readsOtherFields reports whether two configurations need different fields of the watched objects.
 func readsOtherFields(a, b *config.File) bool {
 	return !slices.Equal(a.Reads(), b.Reads()) || a.Policy().Readies() != b.Policy().Readies() ||
+		a.Policy().ReadsGateways() != b.Policy().ReadsGateways() ||
 		a.Policy().IncludesWithoutAddress() != b.Policy().IncludesWithoutAddress() || !reflect.DeepEqual(a.Policy().Filters, b.Policy().Filters)
 }
 
@@ -157,6 +158,8 @@ func (s *Server) warnAfterUse(ctx context.Context, previous, f *config.File, p *
 	if previous != nil {
 		needsRestart("server", previous.Server != f.Server)
 		needsRestart("kubernetes", !reflect.DeepEqual(previous.Kubernetes, f.Kubernetes))
+		unwatched := func(kind string) bool { return !slices.Contains(previous.WatchedKinds(), kind) }
+		needsRestart("kubernetes.kinds", s.watcher != nil && slices.ContainsFunc(f.WatchedKinds(), unwatched))
 		needsRestart("log.format", previous.Log.Format != f.Log.Format)
 	}
 	needsRestart("names.allow", s.watcher != nil && f.Names.ReadsLabels() && !s.watcher.FollowsNamespaces())

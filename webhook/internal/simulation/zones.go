@@ -49,6 +49,9 @@ func (s *Simulation) Preview(ctx context.Context, other map[string]Zones) (*prev
 	for _, warning := range s.ExternalDNS.Warnings() {
 		p.Notes = append(p.Notes, "external-dns: "+warning)
 	}
+	for _, doubt := range s.Configuration().Policy().Doubts() {
+		p.Warnings = append(p.Warnings, doubt.Error())
+	}
 	names := s.Names(zones)
 	for i, v := range s.Configuration().Views {
 		before := zones[v.Name].Before
@@ -64,6 +67,7 @@ func (s *Simulation) Preview(ctx context.Context, other map[string]Zones) (*prev
 			Zones:   s.ZoneCopy(i).Names(),
 			Backend: v.Backend.Kind,
 			Empty:   s.settings.EmptyZones && s.settings.Earlier == nil,
+			Public:  v.Addresses.Public(),
 			Names:   changed,
 			Others:  others,
 		})

@@ -1,0 +1,160 @@
+package policy
+
+import (
+	"errors"
+	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"sigs.k8s.io/external-dns/endpoint"
+
+	"github.com/spokedns/spokedns/webhook/internal/private"
+	"github.com/spokedns/spokedns/webhook/setting"
+)
+
+// Addresses are those that a view may contain. Each element is "public", "private" or a range. nil: all addresses.
+type Addresses []string
+
+// SetWord parses the short form: a single element.
+func (a *Addresses) SetWord(text string) error {
+	*a = Addresses{text}
+	return nil
+}
+
+// Public reports whether all public addresses are included.
+func (a Addresses) Public() bool { return a.compile().public }
+
+func (a Addresses) validate(path string, errs *setting.Errors) {
+	if a != nil && len(a) == 0 {
+		errs.Add(path, "[]", "must be public, private or a list of ranges; remove it to allow all addresses")
+	}
+	for i, text := range a {
+		if err := new(addressSet).add(text); err != nil {
+			errs.Add(fmt.Sprintf("%s[%d]", path, i), text, err.Error())
+		}
+	}
+}
+
+// addressSet is compiled Addresses. The zero value contains all addresses.
+type addressSet struct {
+	text            string // as in the configuration
+	public, private bool
+	ranges          []netip.Prefix
+}
+
+func (a Addresses) compile() addressSet {
+	s := addressSet{text: strings.Join(a, ", ")}
+	for _, text := range a {
+		_ = s.add(text) // validate reports the errors
+	}
+	return s
+}
+
+func (s *addressSet) add(text string) error {
+	switch text = strings.ToLower(strings.TrimSpace(text)); text {
+	case "public":
+		s.public = true
+	case "private":
+		s.private = true
+	default:
+		p, err := parsePrefix(text)
+		if err != nil && !p.IsValid() {
+			return errors.New("must be public, private, or one address range like 10.0.0.0/8 or fd00::/8")
+		}
+		s.ranges = append(s.ranges, p)
+		return err
+	}
+	return nil
+}
+
+// allows reports whether a target is in the set. Host names are, because their addresses are unknown.
+func (s *addressSet) allows(target string) bool {
+	if s.text == "" {
+		return true
+	}
+	addr, err := netip.ParseAddr(target)
+	if err != nil {
+		return true
+	}
+	if isPrivate := private.Address(addr); isPrivate && s.private || !isPrivate && s.public {
+		return true
+	}
+	return slices.ContainsFunc(s.ranges, func(p netip.Prefix) bool { return p.Contains(addr.Unmap()) })
+}
+
+func (s *addressSet) allowsAny(targets []string) bool { return slices.ContainsFunc(targets, s.allows) }
+
+// filter returns the values of a record without the addresses outside the set. If there are none, it returns the same slice.
+func (s *addressSet) filter(typ string, values []string) []string {
+	outside := func(value string) bool { return !s.allows(value) }
+	if typ != endpoint.RecordTypeA && typ != endpoint.RecordTypeAAAA || !slices.ContainsFunc(values, outside) {
+		return values
+	}
+	return slices.DeleteFunc(slices.Clone(values), outside)
+}
+
+// Allowed returns the values of a record without the addresses that View.Addresses excludes. It does not modify the slice.
+func (p *Policy) Allowed(view, typ string, values []string) []string {
+	if i := slices.Index(p.names, view); i >= 0 {
+		return p.views[i].addresses.filter(typ, values)
+	}
+	return values
+}
+
+// lacksUsableTarget reports whether the view keeps the addresses of request i, and may publish none of them.
+func (r *run) lacksUsableTarget(v *view, i int) bool {
+	return len(r.requests[i].targets) > 0 && r.outcomesOf(i)[0].action == Keep && !v.addresses.allowsAny(r.targetsOf(i))
+}
+
+// restrict removes the addresses that the view must not contain from the endpoints of the name, which begin at first. If no address is
+// left, it changes the verdict.
+func (p *publisher) restrict(first int) {
+	r := p.run
+	var removed []string
+	hasAddress, remaining := false, r.out.Endpoints[:first]
+	for _, ep := range r.out.Endpoints[first:] {
+		if allowed := p.view.addresses.filter(ep.RecordType, ep.Targets); len(allowed) < len(ep.Targets) {
+			removed = append(removed, slices.DeleteFunc(slices.Clone(ep.Targets), p.view.addresses.allows)...)
+			if ep.Targets = allowed; len(allowed) == 0 {
+				continue
+			}
+		}
+		hasAddress, remaining = hasAddress || isAddressType(ep.RecordType), append(remaining, ep)
+	}
+	if r.out.Endpoints = remaining; len(removed) > 0 {
+		p.addNote("addresses: " + p.view.addresses.text + " does not allow " + strings.Join(sorted(removed), ", "))
+	}
+	if hasAddress || p.held || len(removed) == 0 && !p.withoutGateway {
+		return
+	}
+	if why := r.awaitedAddress(p.view); why != "" {
+		p.held, p.verdict.reason = true, why // the caller decides how long the records stay
+		return
+	}
+	if len(removed) == 0 {
+		p.addNote("external-dns reports no address of the Gateways that the rule matches")
+	}
+	if p.verdict.by.rank = NoAddress; len(remaining) == first {
+		p.verdict.action = Drop
+	}
+}
+
+// awaitedAddress returns which object or Gateway may get an address that the view can publish; "" if there is none.
+func (r *run) awaitedAddress(v *view) (why string) {
+	for i := range r.requests {
+		req := &r.requests[i]
+		if req.lost && !r.dropped(i) {
+			return refText(req.claim) + " has no address now"
+		}
+		if gateway := v.awaitedGateway(req, r.name, &r.outcomesOf(i)[0]); gateway != "" {
+			return "gateway " + gateway + " of " + refText(req.claim) + " has no address now"
+		}
+	}
+	return ""
+}
+
+// addNote adds a message to Detail.Note.
+func (p *publisher) addNote(text string) {
+	p.verdict.note = strings.TrimPrefix(p.verdict.note+"; "+text, "; ")
+}
