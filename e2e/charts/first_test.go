@@ -48,6 +48,7 @@ func (s server) leadsToAFirstName(t *testing.T) {
 		}
 		hello, err := s.client.NetworkingV1().Ingresses("default").Get(t.Context(), "hello", metav1.GetOptions{})
 		if err != nil || hello.Spec.Rules[0].Host != "hello.example.org" ||
+			hello.Spec.IngressClassName == nil || *hello.Spec.IngressClassName != "public" ||
 			hello.Annotations["external-dns.kubernetes.io/target"] != "10.0.0.80" {
 			t.Errorf("%v, %v", hello, err)
 		}

@@ -24,19 +24,19 @@ func (h *house) changes() {
 
 	// A zone: when helm returns, external-dns publishes names in it.
 	upgrade("--wait", "--set-json", fmt.Sprintf("webhook.config.views[0].zones=[%q,%q]", "example.org", release.AddedZone))
-	h.ingress("added", "nginx", "www."+release.AddedZone, "10.1.0.60")
+	h.ingress("added", "public", "www."+release.AddedZone, "10.1.0.60")
 	h.published("ingress/default/added")
 	h.answersNow(h.Public.Addr, "www."+release.AddedZone, hub)
 
 	// An object: explain returns when DNS has what the object specifies now.
 	for i := range 5 {
 		host, address := fmt.Sprintf("moving%d.example.org", i), fmt.Sprintf("10.1.0.%d", 62+i)
-		h.ingress("moving", "nginx", host, address)
+		h.ingress("moving", "public", host, address)
 		h.published("ingress/default/moving")
 		h.answersNow(h.Public.Addr, host, hub)
 		h.answers(h.central(), host, "A", address) // CoreDNS has a cache
 	}
-	h.ingress("outside", "nginx", "www.example.com", "10.1.0.70")
+	h.ingress("outside", "public", "www.example.com", "10.1.0.70")
 	for object, want := range map[string]string{
 		"ingress/default/outside": "in no zone",
 		"ingress/default/nothing": "ingress/default/nothing does not exist",
@@ -51,7 +51,7 @@ func (h *house) changes() {
 	before := h.pod(release.Spoke, "webhook")
 	upgrade("--set-json", `webhook.externalDNS.sources=["ingress","gateway-httproute"]`)
 	h.eventually(func(ctx context.Context) error { return h.failing(ctx, before.Name) })
-	h.ingress("meanwhile", "nginx", "meanwhile.example.org", "10.1.0.71")
+	h.ingress("meanwhile", "public", "meanwhile.example.org", "10.1.0.71")
 	h.answers(h.Public.Addr, "meanwhile.example.org", "A", hub)
 	upgrade("--wait")
 	h.ready(release.Spoke)

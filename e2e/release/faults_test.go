@@ -39,7 +39,7 @@ func (h *house) survives() {
 		h.Logf("%s: gone and back within %s", one.what, time.Since(began).Round(100*time.Millisecond))
 	}
 	// All of it works on: what is new is published.
-	h.ingress("late", "nginx", "late.example.org", "10.1.0.20")
+	h.ingress("late", "public", "late.example.org", "10.1.0.20")
 	h.answers(h.Public.Addr, "late.example.org", "A", hub)
 	h.answers(h.central(), "late.example.org", "A", "10.1.0.20")
 	h.answers(h.Public.Addr, "admin.example.org", "A") // what is internal stayed it

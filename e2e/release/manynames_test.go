@@ -20,6 +20,7 @@ func (h *house) publishesManyNames() {
 	var hosts []string
 	for i := range ingresses {
 		ingress := &networkingv1.Ingress{ObjectMeta: metav1.ObjectMeta{Name: fmt.Sprint("many-", i), Labels: map[string]string{"many": "true"}}}
+		ingress.Spec.IngressClassName = new("public")
 		for j := range hostsEach {
 			hosts = append(hosts, fmt.Sprintf("h%d-%d.%s", i, j, release.ManyNamesZone))
 			ingress.Spec.Rules = append(ingress.Spec.Rules, networkingv1.IngressRule{Host: hosts[len(hosts)-1]})

@@ -13,7 +13,7 @@ import (
 )
 
 func (h *house) installs() {
-	h.ingress("shop", "nginx", shop, "10.1.0.10")
+	h.ingress("shop", "public", shop, "10.1.0.10")
 	for _, namespace := range h.order {
 		began := time.Now()
 		h.must(h.Install(h.Context(), h.scenarios[namespace]))
@@ -69,7 +69,7 @@ func (h *house) asked(namespace, service string) string {
 
 func (h *house) publishes() {
 	h.ingress("admin", "nginx-internal", "admin.example.org", "10.1.0.11")
-	h.ingress("camera", "nginx", camera, "10.1.0.12")
+	h.ingress("camera", "public", camera, "10.1.0.12")
 	h.must(h.Apply(
 		h.Context(),
 		"{apiVersion: v1, kind: Service, metadata: {name: bank, namespace: default}, spec: {type: LoadBalancer, ports: [{port: 80}]}}",

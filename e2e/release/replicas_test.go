@@ -42,7 +42,7 @@ func (h *house) takesOver() {
 			append([]string{"delete", "pod", leader, "--wait=false", "--namespace", release.OnPremises}, c.grace...)...)
 		h.must(err)
 		host := fmt.Sprintf("after%d", i)
-		h.ingress(host, "nginx", host+".example.org", "10.1.0.30")
+		h.ingress(host, "public", host+".example.org", "10.1.0.30")
 		h.answers(h.OnPremises.Addr, host+".example.org", "A", hub)
 		h.Logf("the pod that writes is %s: a new name is published after %s", c.end, time.Since(began).Round(100*time.Millisecond))
 		h.ready(release.OnPremises)
@@ -75,7 +75,7 @@ func (h *house) standsBy() {
 
 // provides replaces a pod whose provider does not end when it is told to, while a name comes and one goes.
 func (h *house) provides() {
-	h.ingress("leaves", "nginx", "leaves.example.org", "10.1.0.31")
+	h.ingress("leaves", "public", "leaves.example.org", "10.1.0.31")
 	h.answers(h.PowerDNS.Addr, "leaves.example.org", "A", hub)
 	before := h.pod(release.PowerDNS, "webhook")
 	asking := h.ask(h.PowerDNS.Addr, shop)
@@ -95,7 +95,7 @@ func (h *house) provides() {
 	told := time.Now()
 	_, err = h.Kubectl(h.Context(), "delete", "ingress", "leaves")
 	h.must(err)
-	h.ingress("arrives", "nginx", "arrives.example.org", "10.1.0.32")
+	h.ingress("arrives", "public", "arrives.example.org", "10.1.0.32")
 	h.answers(h.PowerDNS.Addr, "arrives.example.org", "A", hub)
 	h.Logf("the new pod writes %s after the old one was told to end, and %s after helm began",
 		time.Since(told).Round(100*time.Millisecond), time.Since(began).Round(100*time.Millisecond))

@@ -61,7 +61,10 @@ func (h *House) Scenarios(gandi string, authority []byte) []Scenario {
 				`{"name":"spoke-1","zones":["example.org"]}]`,
 			`centralDNS.setup.passwordsSecret="passwords"`,
 		}, h.centerSecrets},
-		{Workload, "landscape-cluster", []string{`webhook.config.views[0].backend.etcd.endpoints=` + etcd}, func(ctx context.Context) error {
+		{Workload, "landscape-cluster", []string{
+			`webhook.externalDNS.sources=["ingress","service"]`, // the cluster does not have the Gateway API
+			`webhook.config.views[0].backend.etcd.endpoints=` + etcd,
+		}, func(ctx context.Context) error {
 			return h.issue(ctx, Workload, "etcd-client", pki.Subject{Name: "skydns.cluster.workload01"})
 		}},
 		{Spoke, "split-horizon", []string{

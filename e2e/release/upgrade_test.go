@@ -39,7 +39,7 @@ func TestUpgrade(t *testing.T) {
 	if slices.Contains(h.order, release.Fresh) {
 		h.records()
 	}
-	h.ingress("first", "nginx", "first.example.org", "10.1.0.50")
+	h.ingress("first", "public", "first.example.org", "10.1.0.50")
 	h.answers(h.Public.Addr, "first.example.org", "A", hub)
 	before := h.answered()
 	t.Logf("%d names and types are answered", len(before))
@@ -61,7 +61,7 @@ func (h *house) moves(what string, before map[string]string, goes, comes string,
 	}
 	_, err := h.Kubectl(h.Context(), "delete", "ingress", goes)
 	h.must(err)
-	h.ingress(comes, "nginx", comes+".example.org", "10.1.0.50")
+	h.ingress(comes, "public", comes+".example.org", "10.1.0.50")
 	var moving errgroup.Group
 	for _, namespace := range h.order {
 		moving.Go(func() error {

@@ -67,7 +67,8 @@ data:
         static:
         - 203.0.113.10
     views:
-    - backend:
+    - addresses: public
+      backend:
         rfc2136:
           servers:
           - 192.0.2.53:53
@@ -76,12 +77,25 @@ data:
             secretFile: /etc/tsig/secret
       name: public
       rules:
-      - action: drop
+      - action: rewrite
         match:
           ingressClasses:
-          - nginx-internal
-      - action: rewrite
+          - public
         target: hub
+      - action: rewrite
+        match:
+          gateways:
+          - network/external
+        target: hub
+      - action: rewrite
+        match:
+          kinds:
+          - service
+          - crd
+          labels:
+            dns: public
+        target: hub
+      - action: drop
       zones:
       - example.org
 ---

@@ -4,7 +4,7 @@ webhook:
   image: {repository: registry.example.org/spokedns/webhook}
   networkPolicy: {metricsFrom: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: monitoring}}}]}
   externalDNS:
-    sources: [ingress, service]
+    sources: [ingress, service]   # and gateway-httproute, where the Gateway API is installed
     txtOwnerId: datacenter-1
   secrets:
     - {secretName: tsig, mountPath: /etc/tsig}
@@ -19,8 +19,11 @@ webhook:
             servers: ["ns1.example.org:853", "ns2.example.org:853"]
             tsig: {name: externaldns, secretFile: /etc/tsig/secret}
             tls: {enabled: true, caFile: /etc/dns/ca.crt}
-        rules:
-          - {match: {ingressClasses: [nginx-internal]}, action: drop}
-          - {action: rewrite, target: edge, evenWithoutAddress: true}
+        addresses: public # never a private address
+        rules: # set the class of your public Ingresses, and your public Gateway
+          - {match: {ingressClasses: [public]}, action: rewrite, target: edge, evenWithoutAddress: true}
+          - {match: {gateways: [network/external]}, action: rewrite, target: edge, evenWithoutAddress: true}
+          - {match: {kinds: [service, crd], labels: {dns: public}}, action: rewrite, target: edge} # crd: DNSEndpoints, also for TXT
+          - {action: drop}
     targets:
       edge: {static: ["203.0.113.10", "2001:db8::10"]}

@@ -1,4 +1,5 @@
-# A spoke in AWS behind the hub's firewall. The pod has a role of its own, and assumes the one of the hub's account.
+# A spoke in AWS behind the hub's firewall: the public hosted zone gets the firewall's address for what is public, and the private hosted
+# zone every name with its own address. The pod has a role of its own, and assumes the one of the hub's account.
 webhook:
   image: {repository: registry.example.org/spokedns/webhook}
   networkPolicy: {metricsFrom: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: monitoring}}}]}
@@ -17,8 +18,18 @@ webhook:
           route53:
             zoneType: public
             roles: ["arn:aws:iam::444455556666:role/dns"]
-        rules:
-          - {match: {ingressClasses: [nginx-internal]}, action: drop}
-          - {action: rewrite, target: firewall, evenWithoutAddress: true}
+        addresses: public # never a private address
+        rules: # set the class of your public Ingresses, and your public Gateway
+          - {match: {ingressClasses: [public]}, action: rewrite, target: firewall, evenWithoutAddress: true}
+          - {match: {gateways: [network/external]}, action: rewrite, target: firewall, evenWithoutAddress: true}
+          - {match: {kinds: [service, crd], labels: {dns: public}}, action: rewrite, target: firewall} # crd: DNSEndpoints, also for TXT
+          - {action: drop}
+      - name: internal
+        zones: [example.org]
+        backend:
+          route53:
+            zoneType: private
+            roles: ["arn:aws:iam::444455556666:role/dns"]
+        rules: [{action: keep}]
     targets:
       firewall: {static: ["203.0.113.10"]}

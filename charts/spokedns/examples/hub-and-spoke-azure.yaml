@@ -1,5 +1,5 @@
-# A spoke in Azure behind the hub's firewall: the public zone gets the firewall's address, but for what is internal.
-# The pod writes by workload identity.
+# A spoke in Azure behind the hub's firewall: Azure DNS gets the firewall's address for what is public, and Azure Private DNS every name
+# with its own address. The pod writes by workload identity.
 webhook:
   image: {repository: registry.example.org/spokedns/webhook}
   networkPolicy: {metricsFrom: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: monitoring}}}]}
@@ -19,8 +19,19 @@ webhook:
             subscriptions: [00000000-0000-0000-0000-000000000000]
             resourceGroups: [dns]
             type: public
-        rules:
-          - {match: {ingressClasses: [nginx-internal]}, action: drop}
-          - {action: rewrite, target: firewall, evenWithoutAddress: true}
+        addresses: public # never a private address
+        rules: # set the class of your public Ingresses, and your public Gateway
+          - {match: {ingressClasses: [public]}, action: rewrite, target: firewall, evenWithoutAddress: true}
+          - {match: {gateways: [network/external]}, action: rewrite, target: firewall, evenWithoutAddress: true}
+          - {match: {kinds: [service, crd], labels: {dns: public}}, action: rewrite, target: firewall} # crd: DNSEndpoints, also for TXT
+          - {action: drop}
+      - name: internal
+        zones: [example.org]
+        backend:
+          azuredns:
+            subscriptions: [00000000-0000-0000-0000-000000000000]
+            resourceGroups: [dns]
+            type: private
+        rules: [{action: keep}]
     targets:
       firewall: {static: ["203.0.113.10"]}

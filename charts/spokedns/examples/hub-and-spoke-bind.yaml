@@ -1,10 +1,10 @@
-# A spoke behind the hub's firewall: BIND, by dynamic update, gets the firewall's address for every name, but for what is
-# internal. Secret tsig holds the key of the update, as "secret".
+# A spoke behind the hub's firewall: BIND, by dynamic update, gets the firewall's address for what is public.
+# Secret tsig holds the key of the update, as "secret".
 webhook:
   image: {repository: registry.example.org/spokedns/webhook}
   networkPolicy: {metricsFrom: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: monitoring}}}]}
   externalDNS:
-    sources: [ingress, service]
+    sources: [ingress, service]   # and gateway-httproute, where the Gateway API is installed
     txtOwnerId: spoke-1
   secrets:
     - {secretName: tsig, mountPath: /etc/tsig}
@@ -17,8 +17,11 @@ webhook:
           rfc2136:
             servers: ["192.0.2.53:53"]
             tsig: {name: externaldns, secretFile: /etc/tsig/secret}
-        rules:
-          - {match: {ingressClasses: [nginx-internal]}, action: drop}
-          - {action: rewrite, target: hub, evenWithoutAddress: true}
+        addresses: public # never a private address
+        rules: # set the class of your public Ingresses, and your public Gateway
+          - {match: {ingressClasses: [public]}, action: rewrite, target: hub, evenWithoutAddress: true}
+          - {match: {gateways: [network/external]}, action: rewrite, target: hub, evenWithoutAddress: true}
+          - {match: {kinds: [service, crd], labels: {dns: public}}, action: rewrite, target: hub} # crd: DNSEndpoints, also for TXT
+          - {action: drop}
     targets:
       hub: {static: ["203.0.113.10"]}

@@ -1,4 +1,5 @@
-# A spoke in Google Cloud behind the hub's firewall. The pod writes by workload identity, into the hub's project.
+# A spoke in Google Cloud behind the hub's firewall: the public zone gets the firewall's address for what is public, and the private zone
+# every name with its own address. The pod writes by workload identity, into the hub's projects.
 webhook:
   image: {repository: registry.example.org/spokedns/webhook}
   networkPolicy: {metricsFrom: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: monitoring}}}]}
@@ -15,8 +16,16 @@ webhook:
         zones: [example.org]
         backend:
           clouddns: {projects: [dns-public-1234], visibility: public}
-        rules:
-          - {match: {ingressClasses: [nginx-internal]}, action: drop}
-          - {action: rewrite, target: firewall, evenWithoutAddress: true}
+        addresses: public # never a private address
+        rules: # set the class of your public Ingresses, and your public Gateway
+          - {match: {ingressClasses: [public]}, action: rewrite, target: firewall, evenWithoutAddress: true}
+          - {match: {gateways: [network/external]}, action: rewrite, target: firewall, evenWithoutAddress: true}
+          - {match: {kinds: [service, crd], labels: {dns: public}}, action: rewrite, target: firewall} # crd: DNSEndpoints, also for TXT
+          - {action: drop}
+      - name: internal
+        zones: [example.org]
+        backend:
+          clouddns: {projects: [hub-network-1234], visibility: private}
+        rules: [{action: keep}]
     targets:
       firewall: {static: ["203.0.113.10"]}

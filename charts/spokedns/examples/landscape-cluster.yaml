@@ -1,10 +1,10 @@
-# A cluster of a landscape: it writes its own zone into the central etcd. Secret etcd-client holds ca.crt, tls.crt and
-# tls.key, a certificate whose common name is the cluster's user, skydns.cluster.workload01.
+# A cluster of a landscape: it writes the names of its routes, Ingresses and load balancers into its own zone in the central etcd. Secret
+# etcd-client holds ca.crt, tls.crt and tls.key, a certificate whose common name is the cluster's user, skydns.cluster.workload01.
 webhook:
   image: {repository: registry.example.org/spokedns/webhook}
   networkPolicy: {metricsFrom: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: monitoring}}}]}
   externalDNS:
-    sources: [ingress, service]   # and gateway-httproute, where the Gateway API is installed
+    sources: [ingress, service, gateway-httproute] # remove the last in a cluster without the Gateway API, or external-dns does not start
     serviceTypes: [LoadBalancer]
     fqdnTemplate: '{{if eq .Kind "Service"}}{{.Name}}.{{.Namespace}}.workload01.openmcp.cluster{{end}}'
     txtOwnerId: workload01

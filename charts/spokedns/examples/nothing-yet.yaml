@@ -19,7 +19,7 @@ webhook:
   image: {repository: registry.example.org/spokedns/webhook}
   networkPolicy: {metricsFrom: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: monitoring}}}]}
   externalDNS:
-    sources: [ingress, service]
+    sources: [ingress, service]   # and gateway-httproute, where the Gateway API is installed
     txtOwnerId: cluster-1
   secrets:
     - {secretName: public-dns-tsig, mountPath: /etc/public-dns}
@@ -33,9 +33,12 @@ webhook:
           rfc2136:
             servers: ["public-dns-primary:53"]
             tsig: {name: tsig, secretFile: /etc/public-dns/key}
-        rules:
-          - {match: {ingressClasses: [nginx-internal]}, action: drop}
-          - {action: rewrite, target: world, evenWithoutAddress: true}
+        addresses: public # never a private address
+        rules: # set the class of your public Ingresses, and your public Gateway
+          - {match: {ingressClasses: [public]}, action: rewrite, target: world, evenWithoutAddress: true}
+          - {match: {gateways: [network/external]}, action: rewrite, target: world, evenWithoutAddress: true}
+          - {match: {kinds: [service, crd], labels: {dns: public}}, action: rewrite, target: world} # crd: DNSEndpoints, also for TXT
+          - {action: drop}
       - name: internal
         zonesFrom: {selector: {matchLabels: {dns.spokedns.io/nameserver: internal-dns}}}
         backend:

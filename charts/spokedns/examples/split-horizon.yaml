@@ -17,9 +17,12 @@ webhook:
           rfc2136:
             servers: ["192.0.2.53:53"]
             tsig: {name: externaldns, secretFile: /etc/tsig/secret}
-        rules:
-          - {match: {ingressClasses: [nginx-internal]}, action: drop}
-          - {action: rewrite, target: hub, evenWithoutAddress: true}
+        addresses: public # never a private address
+        rules: # set the class of your public Ingresses, and your public Gateway
+          - {match: {ingressClasses: [public]}, action: rewrite, target: hub, evenWithoutAddress: true}
+          - {match: {gateways: [network/external]}, action: rewrite, target: hub, evenWithoutAddress: true}
+          - {match: {kinds: [service, crd], labels: {dns: public}}, action: rewrite, target: hub} # crd: DNSEndpoints, also for TXT
+          - {action: drop}
       - name: internal
         zones: [example.org]
         backend:

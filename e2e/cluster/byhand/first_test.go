@@ -11,7 +11,7 @@ func TestFirstName(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, line := range []string{
-		"kubectl create ingress hello --rule='hello.example.org/*=hello:80'",
+		"kubectl create ingress hello --class=public --rule='hello.example.org/*=hello:80'",
 		"kubectl annotate ingress hello external-dns.kubernetes.io/target=10.0.0.80",
 		"dig $(address internal-dns) +short hello.example.org",
 		"kubectl -n dns exec deploy/dns-webhook -c webhook -- /spokedns explain hello.example.org",

@@ -11,8 +11,11 @@ views:
       rfc2136:
         servers: ["192.0.2.53:53"]
         tsig: {name: externaldns, secretFile: /etc/tsig/secret}
-    rules:
-      - {match: {ingressClasses: [nginx-internal]}, action: drop}
-      - {action: rewrite, target: hub}
+    addresses: public # never a private address
+    rules: # set the class of your public Ingresses, and your public Gateway
+      - {match: {ingressClasses: [public]}, action: rewrite, target: hub}
+      - {match: {gateways: [network/external]}, action: rewrite, target: hub}
+      - {match: {kinds: [service, crd], labels: {dns: public}}, action: rewrite, target: hub} # crd: DNSEndpoints, also for TXT
+      - {action: drop}
 targets:
   hub: {static: ["203.0.113.99"]}
