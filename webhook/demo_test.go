@@ -91,14 +91,21 @@ func TestDemoFollows(t *testing.T) {
 	d.answers(t, "public", "shop.example.org", "203.0.113.10")
 	d.answers(t, "internal", "shop.example.org", "10.20.0.10")
 
+	d.sees(t, "httproute network/external\n")
+	d.sees(t, "httproute network/internal\n")
+	d.answers(t, "public", "wiki.example.org", "")
+	d.edit(t, "wiki.yaml", "name: internal", "name: external")
+	d.answers(t, "public", "wiki.example.org", "203.0.113.10")
+	d.answers(t, "internal", "wiki.example.org", "10.20.0.20")
+
 	d.edit(t, "shop.yaml", "10.20.0.10", "10.20.0.99")
 	d.answers(t, "internal", "shop.example.org", "10.20.0.99")
 	d.sees(t, "shop.example.org A: internal 10.20.0.10 → 10.20.0.99, keep by rule 2\n")
 
-	d.edit(t, "rules.yaml", "[nginx-internal]", "[nginx]")
+	d.edit(t, "rules.yaml", "[public]", "[internal]")
 	d.answers(t, "public", "shop.example.org", "")
 	d.answers(t, "public", "admin.example.org", "203.0.113.10")
-	d.sees(t, "shop.example.org A: public 203.0.113.10 → no answer, drop by rule 1\n")
+	d.sees(t, "shop.example.org A: public 203.0.113.10 → no answer, drop by rule 4\n")
 
 	d.edit(t, "rules.yaml", "name: internal", "name: inside")
 	d.sees(t, "# inside")
@@ -107,7 +114,7 @@ func TestDemoFollows(t *testing.T) {
 	d.edit(t, "shop.yaml", "metadata:", "metadata")
 	d.sees(t, "! "+filepath.Join(d.folder, "shop.yaml")+":4: ")
 	d.edit(t, "rules.yaml", "action: keep", "action: keeep")
-	d.sees(t, `rules.yaml:24:17: views[1].rules[1].action: "keeep": must be rewrite, keep or drop`)
+	d.sees(t, `rules.yaml:31:17: views[1].rules[1].action: "keeep": must be rewrite, keep or drop`)
 	d.answers(t, "internal", "shop.example.org", "10.20.0.99")
 
 	if err := os.Remove(filepath.Join(d.folder, "mqtt.yaml")); err != nil {

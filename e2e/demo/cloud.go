@@ -13,11 +13,12 @@ import (
 
 // The cloud's addresses are private ones: those of the spoke's load balancers behind the hub.
 const (
-	ingressAddress  = "10.20.0.10"
-	internalAddress = "10.20.0.11"
-	gatewayAddress  = "10.20.0.20"
-	serviceAddress  = "10.20.0.30"
-	serviceAddress6 = "fd00:20::30"
+	ingressAddress         = "10.20.0.10"
+	internalAddress        = "10.20.0.11"
+	gatewayAddress         = "10.20.0.20"
+	internalGatewayAddress = "10.20.0.21"
+	serviceAddress         = "10.20.0.30"
+	serviceAddress6        = "fd00:20::30"
 )
 
 // cloud simulates the controllers of a spoke: every object that needs a load balancer gets an address in its
@@ -73,7 +74,7 @@ func ingressStatus(o *unstructured.Unstructured) map[string]any {
 		return nil
 	}
 	address := ingressAddress
-	if class, _, _ := unstructured.NestedString(o.Object, "spec", "ingressClassName"); class == "nginx-internal" {
+	if class, _, _ := unstructured.NestedString(o.Object, "spec", "ingressClassName"); class == "internal" {
 		address = internalAddress
 	}
 	return map[string]any{"loadBalancer": map[string]any{"ingress": []any{map[string]any{"ip": address}}}}
@@ -93,7 +94,11 @@ func gatewayStatus(o *unstructured.Unstructured) map[string]any {
 	if has(o, "status", "addresses") {
 		return nil
 	}
-	return map[string]any{"addresses": []any{map[string]any{"type": "IPAddress", "value": gatewayAddress}}}
+	address := gatewayAddress
+	if o.GetName() == "internal" {
+		address = internalGatewayAddress
+	}
+	return map[string]any{"addresses": []any{map[string]any{"type": "IPAddress", "value": address}}}
 }
 
 func routeStatus(o *unstructured.Unstructured) map[string]any {

@@ -103,7 +103,7 @@ func (i *installed) play(ctx context.Context, out *screen) (bool, error) {
 func (i *installed) printNextSteps(out *screen) {
 	out.printf("  Everything runs until Ctrl-C. Publish a name of your own, and query the public DNS server for it:\n\n")
 	out.printf("    %s\n", out.bold(fmt.Sprintf("export KUBECONFIG=%s", i.Cluster.Kubeconfig)))
-	out.printf("    %s\n", out.bold("kubectl create ingress hello --class=nginx --rule='hello.example.org/*=hello:80'"))
+	out.printf("    %s\n", out.bold("kubectl create ingress hello --class=public --rule='hello.example.org/*=hello:80'"))
 	host, port := split(i.Public.Addr)
 	out.printf("    %s\n\n", out.bold(fmt.Sprintf("dig @%s -p %s +short hello.example.org", host, port)))
 	out.printf("  %s\n", out.dim(fmt.Sprintf("What was installed: helm list -A. Internal DNS: %s. Charts: %s", i.internal, i.Package.Dir)))

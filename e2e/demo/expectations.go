@@ -26,9 +26,10 @@ type expectation struct {
 
 func expectations() []expectation {
 	return []expectation{
-		{"shop.example.org", "A", "Ingress nginx", "ingress/default/shop", ingressAddress, hubAddress, ingressAddress},
-		{"admin.example.org", "A", "Ingress nginx-internal", "ingress/default/admin", internalAddress, "", internalAddress},
-		{"api.example.org", "A", "HTTPRoute, Gateway", "httproute/default/api", gatewayAddress, hubAddress, gatewayAddress},
+		{"shop.example.org", "A", "Ingress public", "ingress/default/shop", ingressAddress, hubAddress, ingressAddress},
+		{"admin.example.org", "A", "Ingress internal", "ingress/default/admin", internalAddress, "", internalAddress},
+		{"api.example.org", "A", "HTTPRoute network/external", "httproute/default/api", gatewayAddress, hubAddress, gatewayAddress},
+		{"wiki.example.org", "A", "HTTPRoute network/internal", "httproute/default/wiki", internalGatewayAddress, "", internalGatewayAddress},
 		{"mqtt.example.org", "A", "LoadBalancer Service", "service/default/mqtt", serviceAddress, hubAddress, serviceAddress},
 		{"mqtt.example.org", "AAAA", "  its IPv6", "service/default/mqtt", serviceAddress6, "", serviceAddress6},
 	}

@@ -129,7 +129,7 @@ type row struct {
 func deploySamples(
 	ctx context.Context, out *screen, publicDNS, internalDNS string, within time.Duration, apply func(manifests string) error,
 ) (rows []row, err error) {
-	err = out.step("apply the samples: 2 Ingresses, Gateway, HTTPRoute, Service", func() error {
+	err = out.step("apply the samples: 2 Ingresses, 2 Gateways, 2 routes, Service", func() error {
 		manifests, err := samples()
 		if err != nil {
 			return err
@@ -176,7 +176,7 @@ func queryBoth(ctx context.Context, publicDNS, internalDNS string, expected []ex
 func (l *spoke) printNextSteps(out *screen) {
 	kubeconfig, _ := filepath.Abs(l.api.Kubeconfig)
 	out.printf("  Everything runs until Ctrl-C. Publish a name of your own, and query the public DNS server for it:\n\n")
-	create := fmt.Sprintf("kubectl --kubeconfig=%s create ingress hello --class=nginx --rule='hello.example.org/*=hello:80'", kubeconfig)
+	create := fmt.Sprintf("kubectl --kubeconfig=%s create ingress hello --class=public --rule='hello.example.org/*=hello:80'", kubeconfig)
 	out.printf("    %s\n", out.bold(create))
 	out.printf("    %s\n\n", out.bold(fmt.Sprintf("dig @127.0.0.1 -p %s +short hello.example.org", l.public.port())))
 	out.printf("  See the reasons for an answer, or all names on %s\n\n", out.bold(l.webhook.Status+"/"))

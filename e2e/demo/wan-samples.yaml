@@ -3,7 +3,7 @@ apiVersion: networking.k8s.io/v1
 kind: Ingress
 metadata: {name: shop, namespace: default}
 spec:
-  ingressClassName: nginx
+  ingressClassName: public
   rules:
     - host: shop.example.org
       http: {paths: [{path: /, pathType: Prefix, backend: {service: {name: shop, port: {number: 80}}}}]}
@@ -12,7 +12,7 @@ apiVersion: networking.k8s.io/v1
 kind: Ingress
 metadata: {name: admin, namespace: default}
 spec:
-  ingressClassName: nginx-internal
+  ingressClassName: internal
   rules:
     - host: admin.example.org
       http: {paths: [{path: /, pathType: Prefix, backend: {service: {name: admin, port: {number: 80}}}}]}
@@ -20,7 +20,7 @@ spec:
 # One record that follows the address, as a dynamic-DNS script would have it; the address here stands for it.
 apiVersion: externaldns.k8s.io/v1alpha1
 kind: DNSEndpoint
-metadata: {name: home, namespace: default}
+metadata: {name: home, namespace: default, labels: {dns: public}}
 spec:
   endpoints:
     - {dnsName: example.org, recordType: A, targets: [192.0.2.1]}

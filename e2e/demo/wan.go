@@ -32,25 +32,26 @@ const (
 	wanInterval = time.Minute
 )
 
-// wanConfig publishes the site's address in both views, and the internal class in one of them as it is.
+// wanConfig publishes the site's address in both views. The internal class is only in the internal view, with its own address.
 const wanConfig = `views:
   - name: public
     zones: [example.org]
     ttl: 1m
     backend:
       %[1]s
+    addresses: public
     rules:
-      - match: {ingressClasses: [nginx-internal]}
-        action: drop
-      - action: rewrite
-        target: site
+      - {match: {ingressClasses: [public]}, action: rewrite, target: site}
+      - {match: {gateways: [network/external]}, action: rewrite, target: site}
+      - {match: {kinds: [service, crd], labels: {dns: public}}, action: rewrite, target: site}
+      - {action: drop}
   - name: internal
     zones: [example.org]
     ttl: 1m
     backend:
       %[2]s
     rules:
-      - match: {ingressClasses: [nginx-internal]}
+      - match: {ingressClasses: [internal]}
         action: keep
       - action: rewrite
         target: site

@@ -88,9 +88,11 @@ views:
     ttl: 1m
     backend:
       %s
+    addresses: public
     rules:
-      - action: rewrite
-        target: hub
+      - {match: {ingressClasses: [public]}, action: rewrite, target: hub}
+      - {match: {gateways: [network/external]}, action: rewrite, target: hub}
+      - {action: drop}
 targets:
   hub: {static: [203.0.113.10]}
 externalDNS: {txtOwnerID: demo, txtPrefix: "_owner-%%{record_type}.", txtWildcardReplacement: any}

@@ -96,7 +96,7 @@ func claims(t *testing.T, objects *manifest.Objects) claim.Facts {
 func TestSamplesOfDemo(t *testing.T) {
 	const samples = "../command/demo/samples"
 	var text string
-	for _, name := range []string{"admin", "api", "mqtt", "shop"} {
+	for _, name := range []string{"admin", "api", "gateways", "mqtt", "shop", "wiki"} {
 		sample, err := os.ReadFile(filepath.Join(samples, name+".yaml"))
 		if err != nil {
 			t.Fatal(err)
@@ -110,14 +110,15 @@ func TestSamplesOfDemo(t *testing.T) {
 		"several JSON values": read(t, strings.ReplaceAll(listed(t, text), "\n", "")+listed(t, "kind: None")),
 		"a file from Windows": read(t, "", folder(t, map[string]string{"a/samples.yml": "\uFEFF" + strings.ReplaceAll(text, "\n", "\r\n")})),
 	} {
-		if objects.Count != 5 || len(objects.WithAssumedAddress) != 4 {
-			t.Errorf("%s: got %d objects, and %s with the assumed address; want 5 and 4", name, objects.Count, objects.WithAssumedAddress)
+		if objects.Count != 8 || len(objects.WithAssumedAddress) != 5 {
+			t.Errorf("%s: got %d objects, and %s with the assumed address; want 8 and 5", name, objects.Count, objects.WithAssumedAddress)
 		}
 		want := []string{
 			"admin.example.org A " + address,
 			"api.example.org A " + address,
 			"mqtt.example.org A " + address,
 			"shop.example.org A " + address,
+			"wiki.example.org A " + address,
 		}
 		if diff := cmp.Diff(want, endpoints(t, objects, types.Ingress, types.Service, types.GatewayHttpRoute)); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", name, diff)
@@ -125,6 +126,7 @@ func TestSamplesOfDemo(t *testing.T) {
 		facts := claims(t, objects)
 		for host, kind := range map[string]string{
 			"admin.example.org": "ingress", "api.example.org": "httproute", "mqtt.example.org": "service", "shop.example.org": "ingress",
+			"wiki.example.org": "httproute",
 		} {
 			if got := facts.ByHost(host); len(got) != 1 || got[0].Kind != kind || !slices.Equal(got[0].Targets, []string{address}) {
 				t.Errorf("%s: %s is requested by %+v, want one %s with %s", name, host, got, kind, address)

@@ -18,8 +18,7 @@ func (t *Table) Add(host string, claims []*claim.Claim, names []view.Name, stopp
 		if !c.Names(host) { // a wildcard
 			continue
 		}
-		class := append([]string{c.Kind, c.IngressClass}, c.ClassesOf(host)...)
-		objects = append(objects, strings.Join(slices.DeleteFunc(class, func(s string) bool { return s == "" }), " "))
+		objects = append(objects, describe(c, host))
 		for _, target := range c.TargetsOf(host) {
 			targets[typeOf(target)] = append(targets[typeOf(target)], target)
 		}
@@ -47,6 +46,15 @@ func (t *Table) Add(host string, claims []*claim.Claim, names []view.Name, stopp
 		}
 		t.Rows = append(t.Rows, row)
 	}
+}
+
+// describe returns the kind of an object, with its ingress class or its Gateways, such as "httproute network/external".
+func describe(c *claim.Claim, host string) string {
+	words := []string{c.Kind, c.IngressClass}
+	for _, g := range c.GatewaysOf(host) {
+		words = append(words, g.Namespace+"/"+g.Name)
+	}
+	return strings.Join(slices.DeleteFunc(slices.Compact(words), func(s string) bool { return s == "" }), " ")
 }
 
 func typeOf(target string) string {

@@ -63,6 +63,7 @@ func (t *Table) Check() error {
 		{"mqtt.example.org", "A", "203.0.113.10", "10.20.0.30"},
 		{"mqtt.example.org", "AAAA", "", "fd00:20::30"},
 		{"shop.example.org", "A", "203.0.113.10", "10.20.0.10"},
+		{"wiki.example.org", "A", "", "10.20.0.21"},
 	} {
 		byView := answers[rowKey{want.host, want.recordType}]
 		if byView == nil {

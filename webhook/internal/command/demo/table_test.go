@@ -110,6 +110,10 @@ func TestRows(t *testing.T) {
 		Others: map[string][]string{"a.example.org": {"TXT v=spf1 -all"}},
 	}
 	wildcard := &claim.Claim{Ref: ref, Hosts: []string{"*.example.org"}, Targets: []string{"10.0.0.9"}}
+	route := &claim.Claim{
+		Ref: claim.Ref{Kind: "httproute", Namespace: "default", Name: "a"}, Hosts: []string{"a.example.org"}, Targets: []string{"10.0.0.2"},
+		Gateways: []claim.Gateway{{Namespace: "network", Name: "external"}, {Namespace: "network", Name: "internal"}},
+	}
 	published := view.Name{View: "public", State: view.Published, Decision: "keep by rule 1"}
 	for _, c := range []struct {
 		label  string
@@ -123,6 +127,7 @@ func TestRows(t *testing.T) {
 		{"an alias and a TXT record", []*claim.Claim{alias}, published, []string{
 			"A ingress lb.example.net: keep", "TXT ingress v=spf1 -all: keep",
 		}},
+		{"a route on two Gateways", []*claim.Claim{route}, published, []string{"A httproute network/external network/internal 10.0.0.2: keep"}},
 		{"no address yet", []*claim.Claim{{Ref: ref, Hosts: []string{"a.example.org"}}}, view.Name{View: "public", State: view.Held}, []string{
 			"A ingress : held",
 		}},
@@ -148,7 +153,7 @@ func TestRows(t *testing.T) {
 
 // Existing files are the user's: they are not overwritten, and deleted ones are not written again.
 func TestWriteKeepsExistingFiles(t *testing.T) {
-	const all = "admin.yaml api.yaml blog.yaml mqtt.yaml rules.yaml shop.yaml"
+	const all = "admin.yaml api.yaml blog.yaml gateways.yaml mqtt.yaml rules.yaml shop.yaml wiki.yaml"
 	for _, c := range []struct {
 		existing  string
 		manifests bool

@@ -1,9 +1,9 @@
-# Of the class that is for the inside only: see rules.yaml.
+# No rule of the public view lists this class, so the name is only internal: see rules.yaml.
 apiVersion: networking.k8s.io/v1
 kind: Ingress
 metadata: {name: admin, namespace: default}
 spec:
-  ingressClassName: nginx-internal
+  ingressClassName: internal
   rules:
     - host: admin.example.org
       http: {paths: [{path: /, pathType: Prefix, backend: {service: {name: admin, port: {number: 80}}}}]}

@@ -1,7 +1,10 @@
 # An IngressRoute never has an address, so external-dns alone skips it. The rules publish it, internally with the address of the Service.
 apiVersion: traefik.io/v1alpha1
 kind: IngressRoute
-metadata: {name: blog, namespace: default}
+metadata:
+  name: blog
+  namespace: default
+  annotations: {kubernetes.io/ingress.class: public}
 spec:
   routes:
     - {kind: Rule, match: "Host(`blog.example.org`)", services: [{name: blog, port: 80}]}

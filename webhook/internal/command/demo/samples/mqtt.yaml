@@ -1,8 +1,10 @@
+# A Service has no ingress class and no Gateway, so a label makes it public.
 apiVersion: v1
 kind: Service
 metadata:
   name: mqtt
   namespace: default
+  labels: {dns: public}
   annotations: {external-dns.alpha.kubernetes.io/hostname: mqtt.example.org}
 spec:
   type: LoadBalancer

@@ -5,12 +5,20 @@ views:
     ttl: 1m
     backend:
       memory: {}
-    rules:
-      - match: {ingressClasses: [nginx-internal]}
-        action: drop
-      - action: rewrite
+    addresses: public # never a private address
+    rules: # they list what is public, and drop the rest
+      - match: {ingressClasses: [public]}
+        action: rewrite
         target: hub
         evenWithoutAddress: true
+      - match: {gateways: [network/external]}
+        action: rewrite
+        target: hub
+        evenWithoutAddress: true
+      - match: {kinds: [service, crd], labels: {dns: public}} # crd: DNSEndpoints, also for TXT
+        action: rewrite
+        target: hub
+      - action: drop
   - name: internal
     zones: [example.org]
     ttl: 1m
