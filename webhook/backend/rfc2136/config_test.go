@@ -147,22 +147,19 @@ func TestDocumentedConfigurationIsValid(t *testing.T) {
 	for _, block := range blocks {
 		text, _, _ := strings.Cut(block, "```")
 		var file struct {
-			Views []struct {
-				Backend struct {
-					RFC2136 rfc2136.Config `yaml:"rfc2136"`
-				} `yaml:"backend"`
-			} `yaml:"views"`
+			Backend struct {
+				RFC2136 rfc2136.Config `yaml:"rfc2136"`
+			} `yaml:"backend"`
 		}
 		if err := yaml.Unmarshal([]byte(text), &file); err != nil {
 			t.Fatal(err)
 		}
-		_, section, _ := strings.Cut(text, "      rfc2136:\n")
-		section, _, _ = strings.Cut(section, "    rules:")
+		_, section, _ := strings.Cut(text, "  rfc2136:\n")
 		var strict rfc2136.Config
 		if err := yaml.UnmarshalWithOptions([]byte(section), &strict, yaml.Strict()); err != nil {
 			t.Error(err)
 		}
-		if err := file.Views[0].Backend.RFC2136.Validate(); err != nil {
+		if err := file.Backend.RFC2136.Validate(); err != nil {
 			t.Error(err)
 		}
 	}
