@@ -114,7 +114,7 @@ func TestDemoFollows(t *testing.T) {
 	d.edit(t, "shop.yaml", "metadata:", "metadata")
 	d.sees(t, "! "+filepath.Join(d.folder, "shop.yaml")+":4: ")
 	d.edit(t, "rules.yaml", "action: keep", "action: keeep")
-	d.sees(t, `rules.yaml:31:17: views[1].rules[1].action: "keeep": must be rewrite, keep or drop`)
+	d.sees(t, `rules.yaml:32:17: views[1].rules[1].action: "keeep": must be rewrite, keep or drop`)
 	d.answers(t, "internal", "shop.example.org", "10.20.0.99")
 
 	if err := os.Remove(filepath.Join(d.folder, "mqtt.yaml")); err != nil {
