@@ -23,7 +23,8 @@ webhook:
         rules: # set the class of your public Ingresses, and your public Gateway
           - {match: {ingressClasses: [public]}, action: rewrite, target: edge, evenWithoutAddress: true}
           - {match: {gateways: [network/external]}, action: rewrite, target: edge, evenWithoutAddress: true}
-          - {match: {kinds: [service, crd], labels: {dns: public}}, action: rewrite, target: edge} # crd: DNSEndpoints, also for TXT
+          # Services, and DNSEndpoints (crd), also those for TXT records:
+          - {match: {kinds: [service, crd], labels: {dns: public}}, action: rewrite, target: edge, evenWithoutAddress: true}
           - {action: drop}
     targets:
       edge: {static: ["203.0.113.10", "2001:db8::10"]}

@@ -23,7 +23,8 @@ webhook:
         rules: # set the class of your public Ingresses, and your public Gateway
           - {match: {ingressClasses: [public]}, action: rewrite, target: firewall, evenWithoutAddress: true}
           - {match: {gateways: [network/external]}, action: rewrite, target: firewall, evenWithoutAddress: true}
-          - {match: {kinds: [service, crd], labels: {dns: public}}, action: rewrite, target: firewall} # crd: DNSEndpoints, also for TXT
+          # Services, and DNSEndpoints (crd), also those for TXT records:
+          - {match: {kinds: [service, crd], labels: {dns: public}}, action: rewrite, target: firewall, evenWithoutAddress: true}
           - {action: drop}
       - name: internal
         zones: [example.org]

@@ -21,7 +21,8 @@ webhook:
         rules: # set the class of your public Ingresses, and your public Gateway
           - {match: {ingressClasses: [public]}, action: rewrite, target: hub, evenWithoutAddress: true}
           - {match: {gateways: [network/external]}, action: rewrite, target: hub, evenWithoutAddress: true}
-          - {match: {kinds: [service, crd], labels: {dns: public}}, action: rewrite, target: hub} # crd: DNSEndpoints, also for TXT
+          # Services, and DNSEndpoints (crd), also those for TXT records:
+          - {match: {kinds: [service, crd], labels: {dns: public}}, action: rewrite, target: hub, evenWithoutAddress: true}
           - {action: drop}
     targets:
       hub: {static: ["203.0.113.10"]}

@@ -37,7 +37,8 @@ webhook:
         rules: # set the class of your public Ingresses, and your public Gateway
           - {match: {ingressClasses: [public]}, action: rewrite, target: world, evenWithoutAddress: true}
           - {match: {gateways: [network/external]}, action: rewrite, target: world, evenWithoutAddress: true}
-          - {match: {kinds: [service, crd], labels: {dns: public}}, action: rewrite, target: world} # crd: DNSEndpoints, also for TXT
+          # Services, and DNSEndpoints (crd), also those for TXT records:
+          - {match: {kinds: [service, crd], labels: {dns: public}}, action: rewrite, target: world, evenWithoutAddress: true}
           - {action: drop}
       - name: internal
         zonesFrom: {selector: {matchLabels: {dns.spokedns.io/nameserver: internal-dns}}}
