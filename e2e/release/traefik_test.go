@@ -12,7 +12,7 @@ import (
 )
 
 // followsAService publishes IngressRoutes without annotations: one with the hub's address, and one with 1,000 names that follow the
-// address of a Service.
+// address of a Service. That address is public, because the example's view has no others.
 func (h *house) followsAService() {
 	const names, zone = 1000, "traefik.example.org"
 	scenario, server := h.scenarios[release.OnPremises], h.OnPremises.Addr
@@ -24,7 +24,7 @@ func (h *house) followsAService() {
 	}
 	h.must(h.Apply(h.Context(),
 		"{apiVersion: v1, kind: Service, metadata: {name: traefik, namespace: default}, spec: {type: LoadBalancer, ports: [{port: 80}]}}"))
-	h.must(h.Address(h.Context(), "default", "service/traefik", "10.3.0.1"))
+	h.must(h.Address(h.Context(), "default", "service/traefik", "203.0.113.31"))
 	_, err = h.Helm(h.Context(), h.Args("upgrade", scenario, "--wait",
 		"--set-json", `webhook.externalDNS.sources=["ingress","service","traefik-proxy"]`,
 		"--set-json", `webhook.config.rails={"maxDeleteShare":1,"deleteAfter":"0s"}`,
@@ -40,7 +40,7 @@ func (h *house) followsAService() {
 		hosts = append(hosts, fmt.Sprintf("h%d.%s", i, zone))
 	}
 	h.ingressRoute("many", hosts...)
-	h.allAnswer(server, hosts, "10.3.0.1")
+	h.allAnswer(server, hosts, "203.0.113.31")
 
 	began := time.Now()
 	h.ingressRoute("whoami", "whoami.example.org")
@@ -48,8 +48,8 @@ func (h *house) followsAService() {
 	h.Logf("an IngressRoute is answered %s after kubectl began", time.Since(began).Round(time.Millisecond))
 
 	began = time.Now()
-	h.must(h.Address(h.Context(), "default", "service/traefik", "10.3.0.2"))
-	h.allAnswer(server, hosts, "10.3.0.2")
+	h.must(h.Address(h.Context(), "default", "service/traefik", "203.0.113.32"))
+	h.allAnswer(server, hosts, "203.0.113.32")
 	h.Logf("%d names have the Service's new address %s after kubectl began", names, time.Since(began).Round(time.Millisecond))
 
 	_, err = h.Kubectl(h.Context(), "delete", "--namespace=default", "ingressroute/many", "ingressroute/whoami")
