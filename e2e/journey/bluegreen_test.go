@@ -42,7 +42,7 @@ func TestFromOneClusterToTheNext(t *testing.T) {
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()
 	queried := make(chan error, 1)
-	go func() { queried <- dns.oneOf(ctx, hosts, oldAddress, newAddress) }()
+	go func() { queried <- dns.oneOf(ctx, 0, hosts, oldAddress, newAddress) }()
 
 	t.Log("1. blue shares its names")
 	blue.reload(config(blue, "blue", first(20), ""))

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/miekg/dns"
 
@@ -41,7 +42,7 @@ func TestNamesMoveToHTTPRoutes(t *testing.T) {
 		all(hosts, old)
 		ctx, stop := context.WithCancel(t.Context())
 		asked := make(chan error, 1)
-		go func() { asked <- dns.oneOf(ctx, hosts, old, moved) }()
+		go func() { asked <- dns.oneOf(ctx, 0, hosts, old, moved) }()
 
 		s.apply(gateway{name: "edge", class: "envoy"}) // without an address
 		s.apply(routes...)
@@ -69,10 +70,12 @@ func TestNamesMoveToHTTPRoutes(t *testing.T) {
 	})
 }
 
-// oneOf asks for the hosts without pause until ctx ends. An answer that is not exactly one of the addresses is an error.
-func (v server) oneOf(ctx context.Context, hosts []string, addresses ...string) error {
+// oneOf asks for the hosts until ctx ends, with a pause before each query. An answer that is not exactly one of the addresses is an error.
+// Without addresses, the hosts must have none.
+func (v server) oneOf(ctx context.Context, pause time.Duration, hosts []string, addresses ...string) error {
 	client := &dns.Client{}
 	for asked := 0; ctx.Err() == nil; asked++ {
+		time.Sleep(pause)
 		host := v.name(hosts[asked%len(hosts)])
 		in, _, err := client.ExchangeContext(ctx, new(dns.Msg).SetQuestion(dns.Fqdn(host), dns.TypeA), v.addr)
 		if err != nil {
@@ -84,7 +87,7 @@ func (v server) oneOf(ctx context.Context, hosts []string, addresses ...string) 
 				got = append(got, a.A.String())
 			}
 		}
-		if len(got) != 1 || !slices.Contains(addresses, got[0]) {
+		if len(got) != min(1, len(addresses)) || len(got) > 0 && !slices.Contains(addresses, got[0]) {
 			return fmt.Errorf("question %d for %s was answered with %s and %q, must be one of %q",
 				asked, host, dns.RcodeToString[in.Rcode], got, addresses)
 		}

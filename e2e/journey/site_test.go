@@ -118,11 +118,12 @@ func (s *site) remove(all ...claimant) {
 
 // view is one audience in a test's configuration.
 type view struct {
-	name    string
-	backend string // YAML of the backend section; see site.bind and site.etcd
-	rules   string // YAML list
-	zones   []string
-	prefer  []string
+	name      string
+	backend   string // YAML of the backend section; see site.bind and site.etcd
+	rules     string // YAML list
+	zones     []string
+	prefer    []string
+	addresses string // YAML; empty: all
 }
 
 // setup is what a test wants to run.
@@ -145,6 +146,9 @@ func (c setup) yaml(s *site) string {
 		}
 		fmt.Fprintf(&b, "- name: %s\n  zones: [%s]\n  prefer: [%s]\n  ttl: 1m\n  backend:\n%s  rules:\n%s",
 			v.name, strings.Join(zones, ", "), strings.Join(v.prefer, ", "), indent(4, v.backend), indent(2, v.rules))
+		if v.addresses != "" {
+			fmt.Fprintf(&b, "  addresses: %s\n", v.addresses)
+		}
 	}
 	hub := c.hub
 	if hub == nil {
