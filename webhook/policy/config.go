@@ -22,7 +22,7 @@ type View struct {
 	TTL   time.Duration `yaml:"ttl" help:"TTL of records that specify none; default: the backend's"`
 	Rules []Rule        `yaml:"rules" help:"the first matching rule applies; names that match no rule keep their own targets"`
 	// Addresses limits the addresses of all records, whatever the rules decide.
-	Addresses Addresses `yaml:"addresses" help:"public, private, or a list of ranges: the view gets no other address; default: all addresses"`
+	Addresses Addresses `yaml:"addresses" help:"the only addresses that the view may get: public, private, or a list of ranges; default: all"`
 	// Prefer moves names from one kind of object to another.
 	Prefer []string `yaml:"prefer" help:"kinds of objects, as in rules: if several objects have one name, that of the first kind with an address is published; other kinds are treated as without a list"`
 }
