@@ -91,3 +91,47 @@ func TestTheKindsOfExternalDNS(t *testing.T) {
 		t.Error(doubts)
 	}
 }
+
+func TestNamesThatNeverMatchAreDoubts(t *testing.T) {
+	t.Parallel()
+	for value, want := range map[string]string{"a,b": "[a, b]", "!a": "does not negate"} {
+		names := []string{value}
+		for _, m := range []policy.Match{{IngressClasses: names}, {GatewayClasses: names}, {Namespaces: names}} {
+			c := oneView(policy.Rule{Match: m, Action: policy.Keep})
+			if found := mistakes(errors.Join(c.Doubts()...)); c.Validate() != nil || len(found) != 1 || !strings.Contains(found[0].Want, want) {
+				t.Errorf("%+v: %v, want a warning with %q", m, found, want)
+			}
+		}
+	}
+}
+
+func TestAViewThatOnlyDropsAnIngressClassIsADoubt(t *testing.T) {
+	t.Parallel()
+	drop, toHub := policy.Rule{Action: policy.Drop}, policy.Rule{Action: policy.Rewrite, Target: "hub"}
+	of := func(r policy.Rule, m policy.Match) policy.Rule { r.Match = m; return r }
+	gateway, service := policy.Match{Gateways: []string{"a/b"}}, policy.Match{Kinds: []string{"Service"}}
+	for name, c := range map[string]struct {
+		rules              []policy.Rule
+		addresses, sources string
+		want               string // what the warning says is published
+	}{
+		"the rest is kept":          {want: "all Services and all routes"},
+		"the rest is rewritten":     {rules: []policy.Rule{toHub}, addresses: "public", want: "all Services and all routes"},
+		"public addresses are kept": {addresses: "public"},
+		"a Gateway is dropped":      {rules: []policy.Rule{of(drop, gateway), toHub}, want: "all Services"},
+		"Services are dropped":      {rules: []policy.Rule{of(drop, service), toHub}, want: "all routes"},
+		"Services are listed":       {rules: []policy.Rule{of(toHub, service), drop}, want: "all Services"},
+		"a Gateway is listed":       {rules: []policy.Rule{of(toHub, gateway), drop}},
+		"only Ingresses are read":   {rules: []policy.Rule{toHub}, sources: "ingress"},
+		"VirtualServices are read":  {rules: []policy.Rule{toHub}, sources: "ingress istio-virtualservice", want: "all routes"},
+	} {
+		config := oneView(append([]policy.Rule{of(drop, policy.Match{IngressClasses: []string{"internal"}})}, c.rules...)...)
+		if config.Filters.Sources = strings.Fields(c.sources); c.addresses != "" {
+			config.Views[0].Addresses = policy.Addresses{c.addresses}
+		}
+		found := mistakes(errors.Join(config.Doubts()...))
+		if c.want == "" && len(found) > 0 || c.want != "" && (len(found) != 1 || !strings.Contains(found[0].Want, "publishes "+c.want+",")) {
+			t.Errorf("%s: %v, want %q", name, found, c.want)
+		}
+	}
+}

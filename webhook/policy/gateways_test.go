@@ -1,0 +1,78 @@
+package policy_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/policy"
+)
+
+// routeOn returns an HTTPRoute on the Gateways external and internal, which have these addresses.
+func routeOn(external, internal string) *claim.Claim {
+	return object("httproute/a/www", wwwHost, func(c *claim.Claim) {
+		c.Targets, c.GatewayClasses = strings.Fields(internal+" "+external), []string{"inside", "outside"}
+		c.Gateways = []claim.Gateway{
+			{Namespace: "network", Name: "external", Class: "outside", Targets: strings.Fields(external)},
+			{Namespace: "network", Name: "internal", Class: "inside", Targets: strings.Fields(internal)},
+		}
+	})
+}
+
+func keepExternal() policy.Rule {
+	return policy.Rule{Match: policy.Match{Gateways: []string{"network/external"}}, Action: policy.Keep}
+}
+
+func TestInvalidGateways(t *testing.T) {
+	for value, want := range map[string]string{
+		"external": "or */external", "a/b,c/d": "must be one Gateway", "!a/b": "must be one Gateway", "a/": "must be one Gateway",
+		"a/b/c/d": "must be one Gateway", "a/b:https": "NAMESPACE/NAME/LISTENER", "": "must be one Gateway",
+	} {
+		found := mistakes(oneView(policy.Rule{Match: policy.Match{Gateways: []string{"*", value}}, Action: policy.Drop}).Validate())
+		if len(found) != 1 || found[0].Field != "views[0].rules[0].match.gateways[1]" || !strings.Contains(found[0].Want, want) {
+			t.Errorf("%q: %v, want %q", value, found, want)
+		}
+	}
+	for _, m := range []policy.Match{{Gateways: []string{}}, {Gateways: []string{"a/b"}, IngressClasses: []string{"c"}}} {
+		if oneView(policy.Rule{Match: m, Action: policy.Keep}).Validate() == nil {
+			t.Errorf("%+v was accepted", m)
+		}
+	}
+}
+
+func TestAGatewayWithoutAnAddressIsNotReplacedByAnother(t *testing.T) {
+	byClass := policy.Rule{Match: policy.Match{GatewayClasses: []string{"outside"}}, Action: policy.Keep}
+	for _, c := range []policy.Config{oneView(keepExternal()), oneView(byClass), only("public")} {
+		facts := policy.Facts{Claims: objects(routeOn("", "10.0.0.1"))}
+		r := adjust(t, c, facts, ep("www.example.org A 10.0.0.1", from("httproute/a/www")))
+		if d := r.Decisions[0]; len(r.Endpoints) > 0 || d.Action != policy.Hold || !strings.Contains(d.Detail.Reason, "network/external") {
+			t.Errorf("%v publishes %v", d, r.Endpoints)
+		}
+	}
+}
+
+// Both outcomes are keep, but they differ in their addresses.
+func TestARouteWithUnknownGatewaysIsHeld(t *testing.T) {
+	route := object("httproute/a/www", wwwHost, func(c *claim.Claim) { c.Unknown = "gateway network/external: forbidden" })
+	facts := policy.Facts{Claims: objects(route), Published: records(ep("www.example.org A 198.51.100.1"))}
+	r := adjust(t, oneView(keepExternal()), facts, ep("www.example.org A 10.0.0.1 198.51.100.1", from("httproute/a/www")))
+	same(t, r.Endpoints, eps(ep("www.example.org A 198.51.100.1", from("httproute/a/www"))))
+}
+
+func TestKeepIPv6OfTheMatchingGateway(t *testing.T) {
+	rule := keepExternal()
+	rule.Action, rule.Target, rule.KeepIPv6 = policy.Rewrite, "hub", true
+	facts := policy.Facts{Claims: objects(routeOn("2001:db8::2", "2001:db8::1"))}
+	r := adjust(t, oneView(rule), facts, ep("www.example.org AAAA 2001:db8::1 2001:db8::2", from("httproute/a/www")))
+	same(t, r.Endpoints,
+		eps(ep("www.example.org A 203.0.113.10", from("httproute/a/www")), ep("www.example.org AAAA 2001:db8::2", from("httproute/a/www"))))
+}
+
+func TestTheClassOfARouterNeedsNoIngressClass(t *testing.T) {
+	c := oneView()
+	c.Names.KnownClasses = true
+	router := object("ingressroute/a/www", wwwHost, func(c *claim.Claim) { c.IngressClass, c.Targets = "traefik", []string{"10.0.0.1"} })
+	facts := policy.Facts{Claims: objects(router), IngressClasses: []string{"nginx"}}
+	in := ep("www.example.org A 10.0.0.1", from("ingressroute/a/www"))
+	same(t, adjust(t, c, facts, in).Endpoints, eps(in))
+}
