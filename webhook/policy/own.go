@@ -107,6 +107,9 @@ func (r *run) ownTargets(recs []rec, kind string) (targets []string) {
 		case !r.contributes(req, recs):
 		case r.dropped(i), kind != "" && len(req.targets) > 0 && req.claim.Kind != kind:
 			excluded = append(excluded, req.targets...)
+			if !r.fromAny(recs, func(other int) bool { return !r.dropped(other) && r.requests[other].claim.MergedWith(req.claim.Kind) }) {
+				excluded = append(excluded, req.unclaimed...)
+			}
 			hidden = hidden || req.refused && req.targets == nil
 		case req.targets == nil || req.resolved(recs):
 			complete = false

@@ -266,7 +266,16 @@ func (p *publisher) setID(own string) string {
 
 // labels returns the record's labels with one claim for all of its kind: the first one, because external-dns writes any of them.
 func (p *publisher) labels(rc *rec) map[string]string {
-	return rc.withResource(p.representative(rc))
+	ref := p.representative(rc)
+	for i := range p.run.requests {
+		// The record is that of an object without a label, such as a pod. It must not be deleted as that of the dropped object.
+		if ref == nil && p.verdict.action != Hold && p.run.dropped(i) && refIs(&p.run.requests[i].claim.Ref, rc.labels[endpoint.ResourceLabelKey]) {
+			labels := maps.Clone(rc.labels)
+			delete(labels, endpoint.ResourceLabelKey)
+			return labels
+		}
+	}
+	return rc.withResource(ref)
 }
 
 // withResource returns the record's labels with this object as the resource.

@@ -106,7 +106,9 @@ func (p *Provider) unrequested(
 			}
 			// The rule may exclude another object that requests the same name.
 			object, known := claim.ParseRef(d.object)
-			d.excluded = d.excluded || !known || slices.ContainsFunc(decision.Claims, func(c *claim.Claim) bool { return c.Ref == object })
+			// An ownership record without an object is that of a pod, whose claim has no Ref either, or has been taken over.
+			own := func(c *claim.Claim) bool { return c.Ref == object || !known && d.hasTargetOf(c) }
+			d.excluded = d.excluded || !known && d.owner == "" || slices.ContainsFunc(decision.Claims, own)
 		}
 	}
 	for _, d := range candidates {

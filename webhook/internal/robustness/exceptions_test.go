@@ -22,7 +22,7 @@ type exception struct {
 func exceptions() []exception {
 	return []exception{
 		{"held or refused name", []property{noMemory, truthful}, (*run).isHeld},
-		{"blocked deletion", []property{noMemory, noEffect, independence}, (*run).isBlocked},
+		{"blocked deletion", []property{noMemory, noEffect, independence, inAddresses}, (*run).isBlocked},
 		{"object without an address", []property{noMemory, truthful}, (*run).waitsForAddress},
 		{"kept name follows its target", []property{noLeak, truthful}, (*run).followsTarget},
 		{"deletions without limits", []property{noGap}, (*run).emptiesZones},
@@ -36,7 +36,7 @@ func exceptions() []exception {
 		{"contested name", []property{noGap, noLeak, noMemory, truthful, noEffect, independence}, (*run).isContested},
 		{"record of another program", []property{noMemory, truthful, noEffect, independence}, (*run).isTaken},
 		{"alias beside other records", []property{noMemory, truthful}, (*run).hasAliasConflict},
-		{"mixed set identifiers", []property{noGap, noLeak, noMemory, truthful, noEffect, independence}, (*run).hasMixedSetIDs},
+		{"mixed set identifiers", []property{inAddresses, noGap, noLeak, noMemory, truthful, noEffect, independence}, (*run).hasMixedSetIDs},
 		{"recovering address", []property{noLeak}, (*run).hasUnreadyObjects},
 		{"recovering address", []property{truthful, noEffect, independence}, (*run).isRecovering},
 		{"filters that are not repeated", []property{noEffect}, func(r *run, _ name) bool {

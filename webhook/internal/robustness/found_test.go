@@ -231,6 +231,11 @@ func objectHistories() map[string]*history {
 			then(step{Begin: &fault{forbidden, "ingress"}, Wait: time.Millisecond}, step{Begin: &fault{addressLost, "o1"}, Wait: time.Minute}),
 		"a filtered object does not keep the record of a pod": withRules().reading("ingress", "pod").where(exclude(byLabelFilter)).
 			has(public.excluded(), ingress("o2", www).as("pod")).then(step{Delete: "o2", Wait: time.Minute}),
+		"a dropped object does not shorten the delay for the record of a pod": withRules().reading("crd", "pod").where(exclude(byLabelRule)).
+			has(public.as("crd").excluded(), ingress("o2", www).as("pod")).then(step{Delete: "o2"}),
+		"a dropped pod is not published for an unreadable object": withRules(
+			policy.Rule{Match: policy.Match{Namespaces: []string{"a"}}, Action: policy.Keep}, policy.Rule{Action: policy.Drop},
+		).reading("ingress", "pod").has(public, ingress("o2", www).as("pod")).then(step{Begin: &fault{forbidden, "ingress"}, Wait: time.Minute}),
 		"the first pod does not wait for the long wait to end": withRules().reading("ingress", "pod").where(idle).has(public).
 			then(step{Wait: 30 * time.Second}, step{Put: new(ingress("o2", shop).as("pod"))}),
 		"a new object does not wait for the long wait after external-dns was behind": withRules().where(idle).has(public).
@@ -238,10 +243,29 @@ func objectHistories() map[string]*history {
 	}
 }
 
+// exposureHistories have addresses of views, or rules by Gateway.
+func exposureHistories() map[string]*history {
+	onlyPublic := func(c *configuration) { c.Views[0].Addresses = policy.Addresses{"public"} }
+	public := func(h *history) { onlyPublic(&h.Config) }
+	route := ingress("o1", www).as("httproute")
+	route.Gateways = []string{"inner", "outer"}
+	loses := func(subject string) step { return step{Begin: &fault{addressLost, subject}, Wait: time.Minute} }
+	return map[string]*history{
+		"a name stays while the Gateway of its rule has no address": withRules(
+			policy.Rule{Match: policy.Match{Gateways: []string{"infra/outer"}}, Action: policy.Keep},
+		).reading("gateway-httproute").has(route).then(loses("outer")),
+		"a name stays while its public Gateway has no address": withRules().where(public).reading("gateway-httproute").has(route).
+			then(loses("outer")),
+		"a name stays while its public object has no address": withRules().where(public).
+			has(ingress("o1", www, "198.51.100.1"), ingress("o2", www, "10.1.0.2")).then(loses("o1")),
+		"a name without an address loses a private one": withRules().has(ingress("o1", www, "10.1.0.1")).then(loses("o1")).reloads(0, onlyPublic),
+	}
+}
+
 // Random histories rarely meet some of these cases, so make test runs the smallest history for each.
 func TestHistoriesThatHaveFailed(t *testing.T) {
 	t.Setenv("POD_NAMESPACE", "dns")
-	for _, all := range []map[string]*history{viewHistories(), objectHistories()} {
+	for _, all := range []map[string]*history{viewHistories(), objectHistories(), exposureHistories()} {
 		for name, h := range all {
 			t.Run(name, func(t *testing.T) {
 				if !h.valid() {

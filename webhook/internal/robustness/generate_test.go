@@ -12,7 +12,7 @@ import (
 
 // generate returns the history of a seed.
 func generate(seed uint64) *history {
-	g := &generator{Rand: rand.New(rand.NewPCG(seed, 0)), history: &history{}}
+	g := &generator{Rand: rand.New(rand.NewPCG(seed, 0)), history: &history{}, exposure: &generator{Rand: rand.New(rand.NewPCG(seed, 1))}}
 	g.installation()
 	g.Exclusion = maybe(g, 20, byLabelFilter, byRefusal, byLabelRule, byAddressRule)
 	g.Config = g.configuration()
@@ -29,7 +29,11 @@ func generate(seed uint64) *history {
 // addresses returns a few addresses, or a host name. Most belong only to the object with this number.
 func (g *generator) addresses(n int) []string {
 	v4 := fmt.Sprintf(pick(g, "10.1.0.%d", "10.1.1.%d", "10.2.0.%d", "198.51.100.%d"), n)
-	return pick(g, []string{v4}, []string{v4}, []string{v4}, []string{v4}, []string{"10.1.0.200"},
+	both := []string{v4}
+	if g.exposure.chance(50) {
+		both = append(both, fmt.Sprintf("198.51.100.%d", 50+n))
+	}
+	return pick(g, []string{v4}, []string{v4}, []string{v4}, both, []string{"10.1.0.200"},
 		[]string{v4, fmt.Sprintf("2001:db8:1::%d", n)}, []string{fmt.Sprintf("lb%d.example.net", n)})
 }
 
@@ -48,6 +52,8 @@ func (g *generator) object() *object {
 	}
 	if o.Kind == "ingress" {
 		o.Class = pick(g, "nginx", "nginx", "nginx-internal", "")
+	} else if o.Kind == "httpproxy" || isRouter(o.Kind) {
+		o.Class = pick(g.exposure, "nginx", "nginx-internal", "")
 	}
 	for range pick(g, 0, 0, 1, 1, 2) {
 		g.change(o)
@@ -110,7 +116,7 @@ func (g *generator) change(o *object) {
 				o.Annotations[prefix+"hostname"] = pick(g, g.hosts...) + maybe(g, 25, ".")
 			}
 		},
-		pick(g, annotate("webhook-view", viewNames()...), annotate("webhook-target", "keep", "hub", "198.51.100.99")),
+		pick(g, annotate("webhook-view", viewNames()...), annotate("webhook-target", "keep", "hub", pick(g.exposure, "198.51.100.99", "10.5.0.99"))),
 		pick(g, annotate("ttl", "20"), annotate("webhook-ttl", "15"), annotate("webhook-prefer", g.kinds...), annotate("webhook-share", "true"),
 			annotate("controller", "another"), func() { o.Annotations["bindy.firestoned.io/ip"] = "198.51.100.98" }),
 		pick(g, annotate("cloudflare-proxied", "true"), annotate("aws-weight", "5"), annotate("webhook-colour", "green")),

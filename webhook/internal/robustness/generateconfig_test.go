@@ -18,6 +18,9 @@ type generator struct {
 	*history
 	kinds, hosts []string // that the objects of this history have
 	count        int      // of the objects so far
+	// exposure chooses addresses of views and rules by Gateway. It has its own random numbers, so that the rest of a seed's history is the
+	// same with and without them.
+	exposure *generator
 }
 
 // chance returns true with a probability in percent.
@@ -127,6 +130,9 @@ func (g *generator) match() (m policy.Match) {
 			func() { m.Wildcard = new(g.chance(50)) },
 		)()
 	}
+	if e := g.exposure; slices.ContainsFunc(g.kinds, hasGateways) && e.chance(35) {
+		m = policy.Match{Gateways: []string{pick(e, "infra/outer", "infra/inner", "*/outer/tls", "*/inner/http", "a/*")}}
+	}
 	return m
 }
 
@@ -153,9 +159,16 @@ func (g *generator) rules(c *configuration) (rules []policy.Rule) {
 	return rules
 }
 
+// allowedAddresses returns the addresses of a view with a probability in percent.
+func (g *generator) allowedAddresses(percent int) policy.Addresses {
+	return maybe(g, percent, policy.Addresses{"public"}, policy.Addresses{"public"}, policy.Addresses{"private"},
+		policy.Addresses{"10.1.0.0/16", "198.51.100.0/24", "203.0.113.32/29", "203.0.113.20", "93.184.216.0/31"})
+}
+
 // addView adds a view with a name and a server that no other view has.
 func (g *generator) addView(c *configuration) {
 	v := viewSettings{TTL: maybe(g, 95, 10*time.Second), Rules: g.rules(c)}
+	v.Addresses = g.exposure.allowedAddresses(25)
 	if g.chance(15) {
 		v.Prefer = slices.DeleteFunc(some(g, 2, g.kinds...), func(kind string) bool { return !slices.Contains(claim.Kinds(), kind) })
 	}
@@ -211,7 +224,7 @@ func (g *generator) configuration() configuration {
 	}
 }
 
-// reloaded returns a valid configuration with one change.
+// reloaded returns a valid configuration with one or two changes.
 func (g *generator) reloaded(before configuration) *configuration {
 	for {
 		c := clone(&before)
@@ -231,6 +244,9 @@ func (g *generator) reloaded(before configuration) *configuration {
 			},
 			func() { c.Names.Exclusive, c.Names.KnownClasses = g.chance(50), g.chance(30) },
 		)()
+		if g.exposure.chance(20) {
+			v.Addresses = g.exposure.allowedAddresses(75)
+		}
 		if g.check(*c) == nil {
 			return c
 		}

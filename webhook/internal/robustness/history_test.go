@@ -77,6 +77,7 @@ type viewSettings struct {
 	TTL       time.Duration
 	Rules     []policy.Rule
 	Prefer    []string
+	Addresses policy.Addresses
 	ZonesFrom *zonesource.From `shrink:"whole"`
 }
 

@@ -28,6 +28,8 @@ func isRoute(kind string) bool  { return strings.HasPrefix(claim.Source(kind), "
 func isRouter(kind string) bool { return claim.Source(kind) == "traefik-proxy" }
 func isIstio(kind string) bool  { return strings.HasPrefix(claim.Source(kind), "istio-") }
 
+func hasGateways(kind string) bool { return isRoute(kind) || isIstio(kind) }
+
 // apiKind returns the API version and the kind for the kind of an object, or for the subject of a fault.
 func apiKind(kind string) (apiVersion, name string) {
 	switch {
@@ -217,6 +219,9 @@ func (m *manifests) addObject(o object) {
 			annotations[m.prefix+name] = strings.Join(values, ",")
 		}
 	})
+	if o.Class != "" && o.Kind != "ingress" {
+		annotations["kubernetes.io/ingress.class"] = o.Class
+	}
 	u := m.add(o.Kind, o.Namespace, o.Name, spec, status)
 	u.SetLabels(o.Labels)
 	u.SetAnnotations(annotations)

@@ -3,8 +3,10 @@ package robustness
 import (
 	"cmp"
 	"fmt"
+	"net/netip"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/spokedns/spokedns/webhook/backend"
@@ -18,6 +20,7 @@ type property string
 const (
 	noGap           property = "no gap"
 	noLeak          property = "no leak"
+	inAddresses     property = "no address outside addresses"
 	noMemory        property = "no memory"
 	independence    property = "views are independent"
 	noEffect        property = "excluded objects have no effect"
@@ -56,7 +59,38 @@ func (r *run) checkChange(at name, before, after records) {
 		if !slices.Contains(before.values(), value) && !slices.ContainsFunc(r.moments[:r.now+1], allows) {
 			r.violated(noLeak, at, "has %s, which it has in no settled state so far", value)
 		}
+		// A write that began before a reload can end after it.
+		current := r.moments[r.now]
+		begunBefore := current.Reload != nil && r.elapsed()-current.start < time.Second && r.moments[r.now-1].config.allows(at.server, value)
+		if !slices.Contains(before.values(), value) && !current.config.allows(at.server, value) && !begunBefore {
+			r.fail(inAddresses, "after step %d, %s on server %d has got %s", r.now, at.host, at.server, value) // without exceptions
+		}
 	}
+}
+
+// allows reports whether the addresses of the view on a server include a value. It only knows the values that histories have.
+func (c configuration) allows(server int, value string) bool {
+	i := slices.IndexFunc(c.Views, func(v viewSettings) bool { return v.Server == server })
+	addr, err := netip.ParseAddr(value)
+	if i < 0 || c.Views[i].Addresses == nil || err != nil {
+		return true
+	}
+	return slices.ContainsFunc(c.Views[i].Addresses, func(allowed string) bool {
+		if allowed == "public" || allowed == "private" {
+			return strings.HasPrefix(value, "10.") == (allowed == "private")
+		}
+		return netip.MustParsePrefix(allowed).Contains(addr)
+	})
+}
+
+// outsideAddresses returns a value of the webhook's records at a name that its view does not allow now, or "".
+func (r *run) outsideAddresses(at name) string {
+	for _, value := range r.network.servers[at.server].records().at(at.host).values() {
+		if !r.moments[r.now].config.allows(at.server, value) {
+			return value
+		}
+	}
+	return ""
 }
 
 // checkAfterStep checks what must be true whenever no request is in progress.
@@ -157,6 +191,11 @@ func (r *run) checkFinalState() {
 		final := r.moments[r.now]
 		for _, at := range namesIn(final.config, r.hosts) {
 			actual, want := r.network.servers[at.server].records().at(at.host), final.actual.records[at]
+			if outside := r.outsideAddresses(at); outside != "" && r.exception(inAddresses, at) == "" {
+				if differing++; waited > 2*r.reaction()+recovery {
+					r.violated(inAddresses, at, "still has %s", outside)
+				}
+			}
 			if actual.String() == want.String() || r.exception(noMemory, at) != "" {
 				continue
 			}

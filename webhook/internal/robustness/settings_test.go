@@ -138,7 +138,7 @@ func (h *history) view(v viewSettings) config.View {
 	settings := new(defaultBackend())
 	settings.Servers = []string{serverAddress(v.Server)}
 	out := config.View{
-		View:      policy.View{Name: v.Name, Zones: zonesOn(v.Server), TTL: v.TTL, Rules: v.Rules, Prefer: v.Prefer},
+		View:      policy.View{Name: v.Name, Zones: zonesOn(v.Server), TTL: v.TTL, Rules: v.Rules, Prefer: v.Prefer, Addresses: v.Addresses},
 		ZonesFrom: v.ZonesFrom, Backend: config.Section{Kind: "rfc2136", Settings: settings},
 	}
 	if v.ZonesFrom != nil {
