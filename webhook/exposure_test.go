@@ -233,11 +233,26 @@ func TestPlanWarnsOfAnInternalNameThatARoutePublishes(t *testing.T) {
 		got := planOf(t, shop+"---"+twoGateways, view)
 		for _, want := range []string{
 			"WARNING: view public drops ingress/shop/admin, but publishes its name admin.example.org for httproute/a/admin\n",
-			`WARNING: views[0].rules[0].match.ingressClasses: "nginx-internal": view public drops this class, but publishes all Services and all`,
+			`WARNING: views[0].rules[0].match.ingressClasses: "nginx-internal": view public drops Ingresses by class, but publishes all Services`,
 		} {
 			if !strings.Contains(got, want) {
 				t.Errorf("the plan lacks %q:\n%s", want, got)
 			}
+		}
+	}
+}
+
+func TestPlanWarnsOfNamesThatMayBePublic(t *testing.T) {
+	wildcard := strings.ReplaceAll(shop, "www.example.org", "'*.example.org'")
+	for want, got := range map[string]string{
+		"1 name may be PUBLIC in view public with another address than the assumed 10.0.0.1; " +
+			"plan with a public --address: www.example.org": planOf(
+			t, shop, "addresses: public"),
+		"view public publishes *.example.org, which also answers for 1 dropped name, such as admin.example.org": planOf(
+			t, wildcard, "rules: [{match: {ingressClasses: [nginx]}, action: keep}, {action: drop}]"),
+	} {
+		if !strings.Contains(got, "WARNING: "+want+"\n") {
+			t.Errorf("the plan lacks %q:\n%s", want, got)
 		}
 	}
 }

@@ -39,7 +39,7 @@ func TestInternalNamesStayInternalWhileTheyMoveToHTTPRoutes(t *testing.T) {
 	config.views[1].backend = own.backend
 	s.apply(ingresses...)
 	s.start(config, stack.ExternalDNSConfig{})
-	s.logged(s.webhook.Part, "view public drops this class, but publishes all Services and all routes")
+	s.logged(s.webhook.Part, "view public drops Ingresses by class, but publishes all Services and all routes")
 	all(public, shops, hub4)
 	all(internal, shops, publicIngress)
 	all(internal, admins, internalIngress)

@@ -43,7 +43,8 @@ func TestInvalidAddresses(t *testing.T) {
 	} {
 		c := oneView()
 		c.Views[0].Addresses = policy.Addresses{"public", value}
-		if found := mistakes(c.Validate()); len(found) != 1 || found[0].Field != "views[0].addresses[1]" || !strings.Contains(found[0].Want, want) {
+		found := mistakes(c.Validate())
+		if len(found) != 1 || found[0].Field != "views[0].addresses[1]" || !strings.Contains(found[0].Want, want) {
 			t.Errorf("%q: %v, want %q", value, found, want)
 		}
 	}
@@ -84,7 +85,8 @@ func TestAnObjectWithoutAllowedAddressesDisplacesNone(t *testing.T) {
 
 func TestTheLastAllowedAddressIsKeptIfItsCheckFails(t *testing.T) {
 	c := only("public", policy.Rule{Action: policy.Rewrite, Target: "hub"})
-	c.Targets["hub"] = policy.Target{Static: []string{"10.0.0.9", "203.0.113.10"}, Check: &policy.Check{TCP: 1, Every: time.Second, Failures: 1}}
+	check := &policy.Check{TCP: 1, Every: time.Second, Failures: 1}
+	c.Targets["hub"] = policy.Target{Static: []string{"10.0.0.9", "203.0.113.10"}, Check: check}
 	facts := policy.Facts{Published: records(), Check: func(_, address string, _ time.Duration) (health.State, error) {
 		if address == "10.0.0.9" {
 			return health.Up, nil

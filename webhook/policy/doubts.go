@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/spokedns/spokedns/program/pattern"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/internal/spelling"
@@ -68,48 +67,6 @@ func (t Match) warnings(path string, errs *setting.Errors) {
 			errs.Add(fmt.Sprintf("%s.hosts[%d]", path, i), h, errHostGlob.Error())
 		}
 	}
-}
-
-// warnOfOpenKinds warns if a view drops an ingress class, but publishes all objects of kinds that have no such class. sources are those of
-// external-dns; none: they are unknown.
-func (v View) warnOfOpenKinds(path string, sources []string, errs *setting.Errors) {
-	drop := slices.IndexFunc(v.Rules, func(r Rule) bool { return r.Action == Drop && len(r.Match.IngressClasses) > 0 })
-	if drop < 0 {
-		return
-	}
-	var open []string
-	for _, kind := range claim.Kinds() {
-		source := claim.Source(kind)
-		what := "all routes"
-		if kind == "service" {
-			what = "all Services"
-		}
-		classless := kind == "service" || kind == "virtualservice" || strings.HasPrefix(source, "gateway-")
-		if classless && (len(sources) == 0 || slices.Contains(sources, source)) && v.publishesAll(kind) {
-			open = append(open, what)
-		}
-	}
-	if len(open) > 0 {
-		errs.Add(fmt.Sprintf("%s.rules[%d].match.ingressClasses", path, drop), strings.Join(v.Rules[drop].Match.IngressClasses, ","),
-			fmt.Sprintf("view %s drops this class, but publishes %s, also internal ones; "+
-				"match what it should publish by ingressClasses and gateways, and end with {action: drop}",
-				v.Name, strings.Join(sorted(open), " and ")))
-	}
-}
-
-// publishesAll reports whether the view publishes all objects of a kind without an ingress class, whatever their addresses are.
-func (v View) publishesAll(kind string) bool {
-	for _, r := range v.Rules {
-		m := r.Match
-		otherKind := len(m.Kinds) > 0 && !slices.ContainsFunc(m.Kinds, func(k string) bool { return pattern.Parse(claim.KindOf(k)).Match(kind) })
-		if otherKind || len(m.IngressClasses) > 0 || kind == "service" && len(m.Gateways)+len(m.GatewayClasses) > 0 {
-			continue
-		}
-		if m.Kinds = nil; r.Action == Drop || m.empty() {
-			return r.Action == Rewrite || r.Action == Keep && v.Addresses == nil
-		}
-	}
-	return v.Addresses == nil
 }
 
 // kinds returns the values that external-dns's sources write into the label "resource", and the name "crd" for one of them.

@@ -109,6 +109,7 @@ func TestAViewThatOnlyDropsAnIngressClassIsADoubt(t *testing.T) {
 	t.Parallel()
 	drop, toHub := policy.Rule{Action: policy.Drop}, policy.Rule{Action: policy.Rewrite, Target: "hub"}
 	of := func(r policy.Rule, m policy.Match) policy.Rule { r.Match = m; return r }
+	zone := policy.Match{Hosts: []string{"*.example.org"}}
 	gateway, service := policy.Match{Gateways: []string{"a/b"}}, policy.Match{Kinds: []string{"Service"}}
 	for name, c := range map[string]struct {
 		rules              []policy.Rule
@@ -122,6 +123,8 @@ func TestAViewThatOnlyDropsAnIngressClassIsADoubt(t *testing.T) {
 		"Services are dropped":      {rules: []policy.Rule{of(drop, service), toHub}, want: "all routes"},
 		"Services are listed":       {rules: []policy.Rule{of(toHub, service), drop}, want: "all Services"},
 		"a Gateway is listed":       {rules: []policy.Rule{of(toHub, gateway), drop}},
+		"the whole zone is listed":  {rules: []policy.Rule{of(toHub, zone), drop}, want: "all Services and all routes"},
+		"all Gateways are listed":   {rules: []policy.Rule{of(toHub, policy.Match{Gateways: []string{"*/*"}}), drop}, want: "all routes"},
 		"only Ingresses are read":   {rules: []policy.Rule{toHub}, sources: "ingress"},
 		"VirtualServices are read":  {rules: []policy.Rule{toHub}, sources: "ingress istio-virtualservice", want: "all routes"},
 	} {

@@ -11,9 +11,8 @@ import (
 
 // ReadsGateways reports whether decisions depend on the Gateways of each object, which watch.Keep.Gateways provides.
 func (c Config) ReadsGateways() bool {
-	return slices.ContainsFunc(c.Views, func(v View) bool {
-		return v.Addresses != nil || slices.ContainsFunc(v.Rules, func(r Rule) bool { return len(r.Match.Gateways)+len(r.Match.GatewayClasses) > 0 })
-	})
+	byGateway := func(r Rule) bool { return len(r.Match.Gateways)+len(r.Match.GatewayClasses) > 0 }
+	return slices.ContainsFunc(c.Views, func(v View) bool { return v.Addresses != nil || slices.ContainsFunc(v.Rules, byGateway) })
 }
 
 // gatewayPattern is a compiled element of Match.Gateways.

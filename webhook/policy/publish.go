@@ -266,16 +266,18 @@ func (p *publisher) setID(own string) string {
 
 // labels returns the record's labels with one claim for all of its kind: the first one, because external-dns writes any of them.
 func (p *publisher) labels(rc *rec) map[string]string {
-	ref := p.representative(rc)
+	if ref := p.representative(rc); ref != nil || p.verdict.action == Hold {
+		return rc.withResource(ref)
+	}
 	for i := range p.run.requests {
 		// The record is that of an object without a label, such as a pod. It must not be deleted as that of the dropped object.
-		if ref == nil && p.verdict.action != Hold && p.run.dropped(i) && refIs(&p.run.requests[i].claim.Ref, rc.labels[endpoint.ResourceLabelKey]) {
+		if p.run.dropped(i) && refIs(&p.run.requests[i].claim.Ref, rc.labels[endpoint.ResourceLabelKey]) {
 			labels := maps.Clone(rc.labels)
 			delete(labels, endpoint.ResourceLabelKey)
 			return labels
 		}
 	}
-	return rc.withResource(ref)
+	return rc.labels
 }
 
 // withResource returns the record's labels with this object as the resource.

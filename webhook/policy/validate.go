@@ -255,8 +255,8 @@ func isNameGlob(s string) bool { return s != "" && !strings.ContainsAny(s, " \t/
 // empty reports whether it matches everything.
 func (t Match) empty() bool {
 	all := func(list []string) bool { return len(list) == 0 || slices.Contains(list, "*") }
-	return all(t.Hosts) && t.Wildcard == nil && len(t.Kinds)+len(t.Namespaces)+len(t.IngressClasses)+len(t.GatewayClasses)+
-		len(t.Gateways)+len(t.Labels)+len(t.Annotations)+len(t.TargetCIDRs) == 0
+	return all(t.Hosts) && t.Wildcard == nil && t.Gateways == nil &&
+		len(t.Kinds)+len(t.Namespaces)+len(t.IngressClasses)+len(t.GatewayClasses)+len(t.Labels)+len(t.Annotations)+len(t.TargetCIDRs) == 0
 }
 
 // parsePrefix parses an address range, or a single address as a range of one.

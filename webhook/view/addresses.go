@@ -8,8 +8,8 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/zones"
 )
 
-// restrictAddresses removes the addresses that their views do not allow from changes, and refuses those that have no other. All changes pass
-// it, also those that external-dns has planned with an earlier configuration.
+// restrictAddresses removes the addresses that their views do not allow from changes, and refuses those that have no other. All changes
+// pass it, also those that external-dns has planned with an earlier configuration.
 func (p *Provider) restrictAddresses(entries []*entry) {
 	for _, x := range entries {
 		if x.new == nil || x.refused != nil || p.allowsAll(x.view, x.new) {

@@ -50,6 +50,7 @@ type Plan struct {
 	Warnings []string `json:"warnings,omitempty"`
 
 	Errors      []string `json:"errors,omitempty"` // about input that was not understood, so that the plan is incomplete
+	Assumed     string   `json:"-"`                // the address that objects without one have got; "": there are none
 	InvalidBase bool     `json:"-"`                // the files with which the plan is compared have errors
 }
 

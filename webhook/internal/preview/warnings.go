@@ -12,33 +12,61 @@ import (
 // maxDroppedWarnings is for how many names of a view that are published despite a dropped object a plan has a warning each.
 const maxDroppedWarnings = 20
 
-// warnings returns what a reviewer must check: names that become public, names that are published although an object with the name is
-// dropped, and the warnings about the configuration.
+// warnings returns what a reviewer must check, about names and about the configuration.
 func (p *Plan) warnings() (all []string) {
 	for i := range p.Views {
 		v := &p.Views[i]
-		var public, despite []string
-		for j := range v.Names {
-			n := &v.Names[j]
-			if v.makesPublic(n) {
-				public = append(public, n.Host)
-			}
-			if len(n.Dropped) > 0 && hasAddress(n.After) {
-				others := slices.DeleteFunc(slices.Clone(n.Claims), func(object string) bool { return slices.Contains(n.Dropped, object) })
-				despite = append(despite, fmt.Sprintf("view %s drops %s, but publishes its name %s for %s",
-					v.Name, strings.Join(n.Dropped, ", "), n.Host, cmp.Or(strings.Join(others, ", "), "another object")))
-			}
-		}
-		if len(public) > 0 {
+		if hosts := v.hosts(v.makesPublic); len(hosts) > 0 {
 			all = append(all, fmt.Sprintf("%s PUBLIC in view %s: %s",
-				Counted(len(public), "name becomes", "names become"), v.Name, strings.Join(public, ", ")))
+				Counted(len(hosts), "name becomes", "names become"), v.Name, strings.Join(hosts, ", ")))
 		}
-		if more := len(despite) - maxDroppedWarnings; more > 1 {
-			despite = append(despite[:maxDroppedWarnings], fmt.Sprintf("view %s publishes %d more names of objects that it drops", v.Name, more))
+		assumed := func(n *Name) bool { return n.Action == Drop && strings.HasSuffix(n.Why, " does not allow "+p.Assumed) }
+		if hosts := v.hosts(assumed); v.Public && len(hosts) > 0 {
+			all = append(all, fmt.Sprintf("%s PUBLIC in view %s with another address than the assumed %s; plan with a public --address: %s",
+				Counted(len(hosts), "name may be", "names may be"), v.Name, p.Assumed, strings.Join(hosts, ", ")))
 		}
-		all = append(all, despite...)
+		all = slices.Concat(all, v.publishedDespiteDrop(), v.answeredByWildcard())
 	}
 	return append(all, p.Warnings...)
+}
+
+// hosts returns the selected host names.
+func (v *View) hosts(selected func(*Name) bool) (hosts []string) {
+	for i := range v.Names {
+		if selected(&v.Names[i]) {
+			hosts = append(hosts, v.Names[i].Host)
+		}
+	}
+	return hosts
+}
+
+// publishedDespiteDrop returns a warning for each name that the view publishes, although it drops an object with that name.
+func (v *View) publishedDespiteDrop() (all []string) {
+	for i := range v.Names {
+		if n := &v.Names[i]; len(n.Dropped) > 0 && hasAddress(n.After) {
+			others := slices.DeleteFunc(slices.Clone(n.Claims), func(object string) bool { return slices.Contains(n.Dropped, object) })
+			all = append(all, fmt.Sprintf("view %s drops %s, but publishes its name %s for %s",
+				v.Name, strings.Join(n.Dropped, ", "), n.Host, cmp.Or(strings.Join(others, ", "), "another object")))
+		}
+	}
+	if more := len(all) - maxDroppedWarnings; more > 1 {
+		all = append(all[:maxDroppedWarnings], fmt.Sprintf("view %s publishes %d more names of objects that it drops", v.Name, more))
+	}
+	return all
+}
+
+// answeredByWildcard returns a warning for each wildcard in the view that covers dropped names.
+func (v *View) answeredByWildcard() (all []string) {
+	for _, wildcard := range v.hosts(func(n *Name) bool { return strings.HasPrefix(n.Host, "*.") && hasAddress(n.After) }) {
+		covered := v.hosts(func(n *Name) bool {
+			return n.Action == Drop && len(n.After) == 0 && strings.HasSuffix(n.Host, wildcard[1:])
+		})
+		if len(covered) > 0 {
+			all = append(all, fmt.Sprintf("view %s publishes %s, which also answers for %s, such as %s",
+				v.Name, wildcard, Counted(len(covered), "dropped name", "dropped names"), covered[0]))
+		}
+	}
+	return all
 }
 
 // makesPublic reports whether the view is public, and a name is new in it or gets its first address.

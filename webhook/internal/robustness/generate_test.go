@@ -116,7 +116,8 @@ func (g *generator) change(o *object) {
 				o.Annotations[prefix+"hostname"] = pick(g, g.hosts...) + maybe(g, 25, ".")
 			}
 		},
-		pick(g, annotate("webhook-view", viewNames()...), annotate("webhook-target", "keep", "hub", pick(g.exposure, "198.51.100.99", "10.5.0.99"))),
+		pick(g, annotate("webhook-view", viewNames()...),
+			annotate("webhook-target", "keep", "hub", pick(g.exposure, "198.51.100.99", "10.5.0.99"))),
 		pick(g, annotate("ttl", "20"), annotate("webhook-ttl", "15"), annotate("webhook-prefer", g.kinds...), annotate("webhook-share", "true"),
 			annotate("controller", "another"), func() { o.Annotations["bindy.firestoned.io/ip"] = "198.51.100.98" }),
 		pick(g, annotate("cloudflare-proxied", "true"), annotate("aws-weight", "5"), annotate("webhook-colour", "green")),

@@ -162,7 +162,7 @@ func (g *generator) rules(c *configuration) (rules []policy.Rule) {
 // allowedAddresses returns the addresses of a view with a probability in percent.
 func (g *generator) allowedAddresses(percent int) policy.Addresses {
 	return maybe(g, percent, policy.Addresses{"public"}, policy.Addresses{"public"}, policy.Addresses{"private"},
-		policy.Addresses{"10.1.0.0/16", "198.51.100.0/24", "203.0.113.32/29", "203.0.113.20", "93.184.216.0/31"})
+		policy.Addresses{"10.1.0.0/16", "198.51.100.0/24", "203.0.113.32/29", "203.0.113.20/32", "93.184.216.0/31"})
 }
 
 // addView adds a view with a name and a server that no other view has.

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/internal/zones"
 	"github.com/spokedns/spokedns/webhook/ownership"
 	"github.com/spokedns/spokedns/webhook/view"
 )
@@ -181,6 +182,9 @@ func (r *run) checkDeadAddresses(at name, actual records) {
 // longestDelay is longer than all delays of generated configurations together, including those of addresses that have failed repeatedly.
 const longestDelay = time.Hour
 
+// newZoneDelay is how long nothing is deleted in a zone that has joined a view, with the longest rails.deleteAfter.
+const newZoneDelay = zones.Settled + 30*time.Second
+
 // checkFinalState waits until the zones equal the settled state, and stay so.
 func (r *run) checkFinalState() {
 	start := r.elapsed()
@@ -192,7 +196,7 @@ func (r *run) checkFinalState() {
 		for _, at := range namesIn(final.config, r.hosts) {
 			actual, want := r.network.servers[at.server].records().at(at.host), final.actual.records[at]
 			if outside := r.outsideAddresses(at); outside != "" && r.exception(inAddresses, at) == "" {
-				if differing++; waited > 2*r.reaction()+recovery {
+				if differing++; waited > 2*r.reaction()+recovery+newZoneDelay {
 					r.violated(inAddresses, at, "still has %s", outside)
 				}
 			}

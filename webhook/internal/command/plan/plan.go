@@ -138,6 +138,9 @@ func (own *flags) simulate(
 		return nil, nil, err
 	}
 	p.Notes, p.InvalidBase = slices.Concat(old.errors, notes, settings.Notes, p.Notes), len(old.errors) > 0
+	if settings.Manifests != nil && len(settings.Manifests().WithAssumedAddress) > 0 {
+		p.Assumed = own.Address.String()
+	}
 	p.SetErrors(invalid)
 	return planned, p, nil
 }
