@@ -130,9 +130,10 @@ type Claim struct {
 	// With watch.Keep.Gateway or watch.Keep.Gateways, HostGateways has all hosts.
 	WithoutAddress []string
 	HostGateways   map[string][]Gateway
-	// Gateways are those that have accepted a Route, those that a VirtualService names, or an Istio Gateway itself. They are only set with
-	// watch.Keep.Gateways. GatewaysOf returns those of one host.
-	Gateways []Gateway
+	// Gateways are those that have accepted a Route, those that a VirtualService names, or an Istio Gateway itself. GatewaysOf returns those
+	// of one host. Parents are all that a Route or VirtualService names, even if they do not exist. Both are only set with
+	// watch.Keep.Gateways.
+	Gateways, Parents []Gateway
 	// HasDefaultClass is true for an Ingress that has no class of its own.
 	HasDefaultClass bool
 	// HostClasses are the GatewayClasses that serve each host, if they differ between the hosts of a Route. Otherwise it is nil.
@@ -174,7 +175,7 @@ type Gateway struct {
 
 	// These fields are only set with watch.Keep.Gateways.
 	Class     string   // "" for Istio
-	Listeners []string // the names of the listeners, or of Istio's servers and their ports, that serve the object
+	Listeners []string // the names of the listeners, or of Istio's servers and their ports, that serve the object; nil: any
 	Targets   []string // what external-dns publishes for this Gateway
 }
 

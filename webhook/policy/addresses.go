@@ -125,11 +125,15 @@ func (p *publisher) restrict(first int) {
 	if r.out.Endpoints = remaining; len(removed) > 0 {
 		p.addNote("addresses: " + p.view.addresses.text + " does not allow " + strings.Join(sorted(removed), ", "))
 	}
-	if hasAddress || p.held || len(removed) == 0 && !p.withoutGateway {
+	lacksAllowed := len(removed) > 0 || p.withoutGateway
+	if hasAddress || p.held || !lacksAllowed && p.verdict.action != Drop {
 		return
 	}
 	if why := r.awaitedAddress(p.view); why != "" {
 		p.held, p.verdict.reason = true, why // the caller decides how long the records stay
+		return
+	}
+	if !lacksAllowed {
 		return
 	}
 	if len(removed) == 0 {
@@ -147,8 +151,10 @@ func (r *run) awaitedAddress(v *view) (why string) {
 		if req.lost && !r.dropped(i) {
 			return refText(req.claim) + " has no address now"
 		}
-		if gateway := v.awaitedGateway(req, r.name, &r.outcomesOf(i)[0]); gateway != "" {
-			return "gateway " + gateway + " of " + refText(req.claim) + " has no address now"
+		published := len(req.claim.Parents) > 1 && r.facts.Published != nil &&
+			slices.ContainsFunc(r.facts.Published(v.name, r.name), func(e *endpoint.Endpoint) bool { return isAddressType(e.RecordType) })
+		if why := v.awaitedGateway(req, r.name, &r.outcomesOf(i)[0], published); why != "" {
+			return refText(req.claim) + ": " + why
 		}
 	}
 	return ""

@@ -15,7 +15,7 @@ const (
 	ExcludedByFilter           // see Policy.FilteredBy
 	ExcludedByNames            // its namespace is not allowed to publish the host
 	ExcludedByRule             // a rule, an override or its set identifier keeps it out of the view
-	AwaitsGateway              // only a Gateway that has no address now can give it one that the view publishes
+	AwaitsGateway              // the Gateway through which the view would publish it has no address, or does not serve it now
 )
 
 // Excludes returns why an object does not count for a host in a view. Except for AwaitsGateway, that is certain, whatever address or
@@ -41,7 +41,7 @@ func (p Parts) Excludes(view string, c *claim.Claim, host string) Exclusion {
 	r.limitToViewsOfSetIDs(&req, host)
 	v := r.policy.view(view)
 	possible := v.possible(&req, host, nil, nil)
-	if v.awaitedGateway(&req, host, &possible[0]) != "" {
+	if v.awaitedGateway(&req, host, &possible[0], true) != "" {
 		return AwaitsGateway
 	}
 	publishes := slices.ContainsFunc(possible, func(o outcome) bool { return o.action != Drop })

@@ -34,7 +34,7 @@ func parseGatewayPattern(text string) (gatewayPattern, error) {
 
 func (p gatewayPattern) match(g claim.Gateway) bool {
 	named := func(listener string) bool { return p.listener.Match(strings.ToLower(listener)) }
-	return p.namespace.Match(g.Namespace) && p.name.Match(g.Name) && (p.listener.Everything() || slices.ContainsFunc(g.Listeners, named))
+	return p.namespace.Match(g.Namespace) && p.name.Match(g.Name) && (g.Listeners == nil || slices.ContainsFunc(g.Listeners, named))
 }
 
 // selectsGateways reports whether the rule matches by Gateway or by its class.
@@ -69,16 +69,36 @@ func (r *run) targetsOf(i int) []string { return r.outcomesOf(i)[0].targetsOf(&r
 // narrowed reports whether request i has the address of a Gateway that its rule does not match.
 func (r *run) narrowed(i int) bool { return len(r.targetsOf(i)) < len(r.requests[i].targets) }
 
-// awaitedGateway returns a Gateway without an address, if an outcome keeps the addresses of a request, and the view can publish none of
-// those that its other Gateways have. Otherwise it returns "".
-func (v *view) awaitedGateway(req *request, host string, o *outcome) string {
-	if o.action != Keep || req.annotated || len(req.targets) == 0 || v.addresses.allowsAny(o.targetsOf(req, host)) {
+// awaitedGateway returns why a request has no address in the view, although it has one through other Gateways, if that may be temporary:
+// the Gateway that the view would publish has no address, or does not serve the host. Otherwise it returns "". The second case only counts
+// for a published name, because a Gateway can reject a route for good.
+func (v *view) awaitedGateway(req *request, host string, o *outcome, published bool) (why string) {
+	unusable := o.action == Keep && !req.annotated && !v.addresses.allowsAny(o.targetsOf(req, host))
+	if len(req.targets) == 0 || !unusable && o.action != Drop {
 		return ""
 	}
-	for _, g := range req.claim.GatewaysOf(host) {
-		if len(g.Targets) == 0 && o.selects(g) {
-			return g.Namespace + "/" + g.Name
+	serving := req.claim.GatewaysOf(host)
+	for _, g := range serving {
+		if unusable && len(g.Targets) == 0 && o.selects(g) {
+			return "its Gateway " + g.Namespace + "/" + g.Name + " has no address now"
+		}
+	}
+	for _, parent := range req.claim.Parents {
+		serves := func(g claim.Gateway) bool {
+			return g.Namespace == parent.Namespace && g.Name == parent.Name &&
+				(parent.Listeners == nil || slices.Contains(g.Listeners, parent.Listeners[0]))
+		}
+		if published && parent.Name != "" && !slices.ContainsFunc(serving, serves) && v.publishesThrough(parent, *req, host) {
+			return "its Gateway " + parent.Namespace + "/" + parent.Name + " does not exist, or does not accept it now"
 		}
 	}
 	return ""
+}
+
+// publishesThrough reports whether the rules would publish a request if one more Gateway served it.
+func (v *view) publishesThrough(g claim.Gateway, req request, host string) bool {
+	c := *req.claim
+	c.Gateways, c.GatewayClasses = append(slices.Clip(c.GatewaysOf(host)), g), append(slices.Clip(c.ClassesOf(host)), g.Class)
+	c.HostGateways, c.HostClasses, req.claim = nil, nil, &c
+	return slices.ContainsFunc(v.possible(&req, host, nil, nil), func(o outcome) bool { return o.action != Drop && o.selects(g) })
 }

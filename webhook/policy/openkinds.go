@@ -39,8 +39,8 @@ func (v View) warnOfOpenKinds(path string, sources []string, errs *setting.Error
 	}
 }
 
-// publishesAll reports whether no rule can drop an object of a kind without an ingress class, and the view publishes one that no rule names,
-// also with an internal address.
+// publishesAll reports whether no rule can drop an object of a kind without an ingress class, and the view publishes one that no rule
+// names, also with an internal address.
 func (v View) publishesAll(kind string) bool {
 	const unnamed = "x--any--x"
 	object, host := &claim.Claim{Ref: claim.Ref{Kind: kind, Namespace: unnamed}}, unnamed

@@ -3,11 +3,15 @@ package view_test
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"sigs.k8s.io/external-dns/endpoint"
 	"sigs.k8s.io/external-dns/plan"
 
+	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/ownership"
 	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/view"
 )
 
 // external-dns can have planned changes before addresses was set.
@@ -36,5 +40,31 @@ func TestNoFailoverToAnAddressThatIsNotAllowed(t *testing.T) {
 		w.v4 = append(w.v4, step.site)
 		r.failOver(t)
 		check(t, "at "+step.site, r.addresses(t), "www.example.org A "+step.want)
+	}
+}
+
+func TestARecordThatWaitsForItsDeletionOnlyKeepsAllowedAddresses(t *testing.T) {
+	s := one()
+	s.views[0].Addresses = policy.Addresses{"public"}
+	s.change = func(c *view.Config) {
+		c.DeleteAfter, c.Registry = time.Hour, ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "hub"})
+	}
+	r := start(t, s)
+	var existing []backend.Change
+	for name, values := range map[string][]string{"db.example.org": {"10.0.0.1"}, "www.example.org": {"10.0.0.1", "198.51.100.1"}} {
+		text := []string{"heritage=external-dns,external-dns/owner=hub"}
+		existing = append(existing,
+			backend.Change{New: &backend.RRset{Key: backend.Key{Name: name, Type: "A"}, TTL: time.Minute, Values: values}},
+			backend.Change{New: &backend.RRset{Key: backend.Key{Name: "a-" + name, Type: "TXT"}, TTL: time.Minute, Values: text}})
+	}
+	if err := r.backends[0].Apply(t.Context(), "example.org", existing); err != nil {
+		t.Fatal(err)
+	}
+	r.records(t)
+	if got := r.adjust(t); len(got) != 1 || got[0].DNSName != "www.example.org" || got[0].Targets.String() != "198.51.100.1" {
+		t.Errorf("external-dns is told to keep %v", got)
+	}
+	if why := r.Explain("db.example.org")[0].Why; !strings.Contains(why, "does not allow 10.0.0.1") {
+		t.Errorf("the reason for the deletion is %q", why)
 	}
 }

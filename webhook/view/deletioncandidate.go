@@ -32,6 +32,7 @@ type deletionCandidate struct {
 // requestHints is what external-dns's requests show about a record that is missing from them.
 type requestHints struct {
 	excluded   bool   // the rules exclude the record from the view, or it cannot exist beside a requested record
+	notAllowed string // which of its addresses the view does not allow, if it is excluded because of them, for messages
 	filterFlag string // the flags of external-dns that may filter out the record's object, for messages
 }
 
@@ -61,6 +62,8 @@ func (d *deletionCandidate) findCause(
 	facts claim.Facts, rules *policy.Policy, objects policy.Parts,
 ) (why cause, message string, requestedBy claim.Ref) {
 	switch {
+	case d.excluded && d.notAllowed != "":
+		return excludedByRule, d.notAllowed, requestedBy
 	case d.excluded:
 		return excludedByRule, "it is not to be published in this view any more", requestedBy
 	case d.notOwned != nil:
@@ -101,7 +104,8 @@ func (d *deletionCandidate) findCause(
 		case d.isCompleteIn(c) && d.hasOtherSetIDsIn(c):
 		case d.isCompleteIn(c) && exclusion == policy.AwaitsGateway:
 			why, requestedBy = objectIncomplete, c.Ref
-			message = fmt.Sprintf("%s requests the name, but its Gateway for this view has no address. Check the Gateway's status", c.Ref)
+			message = fmt.Sprintf("%s requests the name, but its Gateway for this view has no address, or does not accept it. "+
+				"Check the status of both", c.Ref)
 		case d.isCompleteIn(c) && exclusion == policy.NotExcluded && d.mayBeUnread(facts, c, publishedFor):
 			why, requestedBy = objectIncomplete, c.Ref
 			message = fmt.Sprintf("%s requests the name and has just got its address, but external-dns does not report it yet", c.Ref)

@@ -47,7 +47,11 @@ func (p *Provider) recordsToKeep(
 		if !d.isKept(now) || failsInApply {
 			continue
 		}
-		for _, r := range d.rrsets {
+		rrsets := p.allowedOf(d)
+		if len(rrsets) == 0 {
+			rrsets = d.rrsets // their deletion is blocked
+		}
+		for _, r := range rrsets {
 			e := &endpoint.Endpoint{Labels: endpoint.Labels{endpoint.ResourceLabelKey: d.object}}
 			zones.Fill(e, r, p.views.SetID(d.viewZone.View, r.SetID))
 			kept = append(kept, e)
@@ -108,12 +112,16 @@ func (p *Provider) unrequested(
 			object, known := claim.ParseRef(d.object)
 			// An ownership record without an object is that of a pod, whose claim has no Ref either, or has been taken over.
 			own := func(c *claim.Claim) bool { return c.Ref == object || !known && d.hasTargetOf(c) }
+			if decision.Rule == policy.NoAddress {
+				d.notAllowed = "no address is left; " + decision.Detail.Note
+			}
 			d.excluded = d.excluded || !known && d.owner == "" || slices.ContainsFunc(decision.Claims, own)
 		}
 	}
 	for _, d := range candidates {
-		outside := func(r *backend.RRset) bool { return !p.allowsAll(d.viewZone.View, r) }
-		d.excluded = d.excluded || d.notOwned == nil && slices.ContainsFunc(d.rrsets, outside)
+		if d.notOwned == nil && len(p.allowedOf(d)) == 0 {
+			d.excluded, d.notAllowed = true, notAllowed(d.viewZone.View, d.rrsets[0]).Error()
+		}
 		if d.filterFlag = found.filterFlagFor(d.object); len(found) == 0 && p.config.emptiesZones() {
 			d.filterFlag = emptyLabelFilter
 		}

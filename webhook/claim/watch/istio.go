@@ -151,6 +151,7 @@ func (v *virtualService) claim(s *store) *claim.Claim {
 // without it.
 func (v *virtualService) setGateways(s *store, c *claim.Claim) {
 	for _, k := range v.gateways {
+		c.Parents = append(c.Parents, claim.Gateway{Namespace: k.namespace, Name: k.name})
 		g, exists := s.objects[istioGateways][k].(*istioGateway)
 		if !exists {
 			c.Gateways = append(c.Gateways, claim.Gateway{Namespace: k.namespace, Name: k.name, Targets: v.base.Targets})

@@ -26,7 +26,7 @@ type Keep struct {
 	// Gateway selects the Gateways that external-dns reads; nil: all. A host that one of them serves has no addresses of others. It also
 	// enables Claim.HostGateways for hosts with an address.
 	Gateway func(claim.Gateway) bool
-	// Gateways enables Claim.Gateways, and Claim.HostGateways for all hosts.
+	// Gateways enables Claim.Gateways and Claim.Parents, and Claim.HostGateways for all hosts.
 	Gateways bool
 	// Filtered returns why external-dns does not report a host of a claim, or ""; nil: it has no filters. It enables
 	// Claim.ServiceType and claim.Deselected.

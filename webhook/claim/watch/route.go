@@ -155,6 +155,9 @@ func (r *route) claim(s *store) *claim.Claim {
 		if why != "" {
 			c.Unknown = why
 		}
+		if r.reader.keep.Gateways && !p.accepted {
+			c.Parents = append(c.Parents, s.named(p, a))
+		}
 		if a == nil {
 			continue
 		}
@@ -231,6 +234,22 @@ func (r *route) gatewayOf(a *attachment, listeners []listener) claim.Gateway {
 		for _, l := range listeners {
 			g.Listeners = append(g.Listeners, l.name)
 		}
+	}
+	return g
+}
+
+// named returns the Gateway that a reference names. a is nil if it does not exist. The Gateway of an unknown ListenerSet has no name.
+func (s *store) named(p parent, a *attachment) (g claim.Gateway) {
+	if set, ok := s.objects[p.resource][p.key].(*listenerSet); ok {
+		g.Namespace, g.Name = set.gateway.namespace, set.gateway.name
+	} else if p.resource == gateways {
+		g.Namespace, g.Name = p.namespace, p.name
+	}
+	if a != nil {
+		g.Class = a.class
+	}
+	if p.section != "" {
+		g.Listeners = []string{p.section}
 	}
 	return g
 }

@@ -60,6 +60,11 @@ func (m moment) requesting(host string) []object {
 	return slices.DeleteFunc(slices.Clone(m.objects), func(o object) bool { return !slices.Contains(o.hosts(), host) })
 }
 
+// lostGateways returns the Gateways of a route that have no address, or that alone reject it.
+func (m moment) lostGateways(o object) []string {
+	return slices.DeleteFunc(slices.Clone(o.Gateways), func(name string) bool { return !m.lost(name) && !m.lost(o.Name+"/"+name) })
+}
+
 // isHeld reports whether a new webhook holds or refuses the name, too. It has no records to keep.
 func (r *run) isHeld(at name) bool {
 	state := r.moments[r.now].actual.states[at]
@@ -79,7 +84,7 @@ func (r *run) waitsForAddress(at name) bool {
 	m := r.moments[r.now]
 	return len(r.timelines[at]) > 0 && slices.ContainsFunc(m.requesting(at.host), func(o object) bool {
 		excluded := o.Excluded && r.excludesOn(at.server)
-		return !excluded && (len(o.Addresses)+len(o.Gateways) == 0 || m.lost(o.Name) || slices.ContainsFunc(o.Gateways, m.lost))
+		return !excluded && (len(o.Addresses)+len(o.Gateways) == 0 || m.lost(o.Name) || len(m.lostGateways(o)) > 0)
 	})
 }
 
@@ -120,7 +125,7 @@ func (r *run) hasRemainingGateway(at name) bool {
 			return v.Server == at.server && slices.ContainsFunc(v.Rules, func(rule policy.Rule) bool { return len(rule.Match.TargetCIDRs) > 0 })
 		}
 		return slices.ContainsFunc(m.config.Views, byAddress) && slices.ContainsFunc(m.requesting(at.host), func(o object) bool {
-			return slices.ContainsFunc(o.Gateways, m.lost) && len(slices.DeleteFunc(slices.Clone(o.Gateways), m.lost)) > 0
+			return len(m.lostGateways(o)) > 0 && len(m.lostGateways(o)) < len(o.Gateways)
 		})
 	})
 }

@@ -254,6 +254,10 @@ func exposureHistories() map[string]*history {
 		"a name stays while the Gateway of its rule has no address": withRules(
 			policy.Rule{Match: policy.Match{Gateways: []string{"infra/outer"}}, Action: policy.Keep},
 		).reading("gateway-httproute").has(route).then(loses("outer")),
+		"a name stays while only its internal Gateway accepts the route": withRules(
+			policy.Rule{Match: policy.Match{Gateways: []string{"infra/outer"}}, Action: policy.Rewrite, Target: "hub"},
+			policy.Rule{Action: policy.Drop},
+		).reading("gateway-httproute").has(route).then(loses("o1/outer")),
 		"a name stays while its public Gateway has no address": withRules().where(public).reading("gateway-httproute").has(route).
 			then(loses("outer")),
 		"a name stays while its public object has no address": withRules().where(public).

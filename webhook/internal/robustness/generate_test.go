@@ -209,5 +209,9 @@ func (g *generator) fault(w world) *fault {
 			faults = append(faults, down, down, down)
 		}
 	}
-	return new(pick(g, faults...))
+	f := pick(g, faults...)
+	if len(o.Gateways) > 1 && g.exposure.chance(40) {
+		f = fault{addressLost, o.Name + "/" + pick(g.exposure, o.Gateways...)} // only this Gateway rejects the route
+	}
+	return &f
 }

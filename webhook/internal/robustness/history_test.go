@@ -224,7 +224,8 @@ func (w world) only(kinds ...faultKind) world {
 	return w
 }
 
-// lost reports whether an object, a Gateway, a load balancer or the site has lost its address.
+// lost reports whether an object, a Gateway, a load balancer or the site has lost its address. For ROUTE/GATEWAY, it reports whether the
+// Gateway rejects the route.
 func (w world) lost(name string) bool { return w.faults[fault{addressLost, name}] }
 
 // String returns the history as steps that a person can follow.

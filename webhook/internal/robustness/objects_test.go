@@ -239,7 +239,7 @@ func (m *manifests) specOf(o object, addresses []string, annotate func(name stri
 			annotate("hostname", o.Hosts)
 		}
 		return spec, fields{"parents": each(o.Gateways, func(name string) any {
-			return fields{"parentRef": parent(name), "conditions": condition("Accepted", !m.lost(o.Name))}
+			return fields{"parentRef": parent(name), "conditions": condition("Accepted", !m.lost(o.Name) && !m.lost(o.Name+"/"+name))}
 		})}
 	case isRouter(o.Kind):
 		annotate("target", addresses)
