@@ -54,7 +54,10 @@ func TestCheckSaysWhatTheRulesMean(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := `view public publishes example.org to memory
+	want := `WARNING: views[0].rules[0].match.ingressClasses: "nginx-internal": view public drops Ingresses by class, but publishes ` +
+		`all Services and all routes, also internal ones; match what it should publish by ingressClasses and gateways, and end with ` +
+		`{action: drop}
+view public publishes example.org to memory
   1. namespace a or b, ingress class nginx-internal: drop, it is not published in this view
   2. everything else: rewrite to hub (203.0.113.10, 2001:db8::10), TTL 1m  (hub)
 view internal publishes internal.example.net to memory
