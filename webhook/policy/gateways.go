@@ -66,8 +66,14 @@ func (o *outcome) targetsOf(req *request, host string) []string {
 // targetsOf returns those of the own targets of request i that its rule may publish.
 func (r *run) targetsOf(i int) []string { return r.outcomesOf(i)[0].targetsOf(&r.requests[i], r.name) }
 
-// narrowed reports whether request i has the address of a Gateway that its rule does not match.
-func (r *run) narrowed(i int) bool { return len(r.targetsOf(i)) < len(r.requests[i].targets) }
+// narrowed reports whether external-dns may report the address of a Gateway for request i that its rule does not match. That includes an
+// unknown address beside its own: external-dns may have read a further Gateway first.
+func (r *run) narrowed(i int) bool {
+	req := &r.requests[i]
+	reported := func(target string) bool { return hasTarget(r.recs, target) }
+	return r.outcomesOf(i)[0].byGateway != nil &&
+		(len(r.targetsOf(i)) < len(req.targets) || len(req.unclaimed) > 0 && slices.ContainsFunc(req.targets, reported))
+}
 
 // awaitedGateway returns why a request has no address in the view, although it has one through other Gateways, if that may be temporary:
 // the Gateway that the view would publish has no address, or does not serve the host. Otherwise it returns "". The second case only counts

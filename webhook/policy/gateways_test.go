@@ -76,3 +76,11 @@ func TestTheClassOfARouterNeedsNoIngressClass(t *testing.T) {
 	in := ep("www.example.org A 10.0.0.1", from("ingressroute/a/www"))
 	same(t, adjust(t, c, facts, in).Endpoints, eps(in))
 }
+
+func TestTheAddressOfAGatewayThatIsNotKnownYetIsNotKept(t *testing.T) {
+	route := routeOn("198.51.100.1", "")
+	route.Gateways = route.Gateways[:1]
+	in := ep("www.example.org A 10.0.0.1 198.51.100.1", from("httproute/a/www"))
+	r := adjust(t, oneView(keepExternal()), policy.Facts{Claims: objects(route)}, in)
+	same(t, r.Endpoints, eps(ep("www.example.org A 198.51.100.1", from("httproute/a/www"))))
+}
