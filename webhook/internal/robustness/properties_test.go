@@ -52,7 +52,8 @@ func (m moment) allows(at name, value string) bool {
 // checkChange checks a change of a name by the webhook. The caller must hold mu.
 func (r *run) checkChange(at name, before, after records) {
 	unwanted := func(m moment) bool { return !m.wanted.records[at].hasAddress() }
-	if before.hasAddress() && !after.hasAddress() && !slices.ContainsFunc(r.recent(), unwanted) {
+	allowed := func(value string) bool { return r.moments[r.now].config.allows(at.server, value) }
+	if before.hasAddress() && slices.ContainsFunc(before.values(), allowed) && !after.hasAddress() && !slices.ContainsFunc(r.recent(), unwanted) {
 		r.violated(noGap, at, "has lost its records %v", before)
 	}
 	for _, value := range after.values() {
@@ -63,7 +64,7 @@ func (r *run) checkChange(at name, before, after records) {
 		// A write that began before a reload can end after it.
 		current := r.moments[r.now]
 		begunBefore := current.Reload != nil && r.elapsed()-current.start < time.Second && r.moments[r.now-1].config.allows(at.server, value)
-		if !slices.Contains(before.values(), value) && !current.config.allows(at.server, value) && !begunBefore {
+		if !slices.Contains(before.values(), value) && !allowed(value) && !begunBefore {
 			r.fail(inAddresses, "after step %d, %s on server %d has got %s", r.now, at.host, at.server, value) // without exceptions
 		}
 	}
