@@ -146,14 +146,18 @@ func (p *publisher) restrict(first int) {
 
 // awaitedAddress returns which object or Gateway may get an address that the view can publish; "" if there is none.
 func (r *run) awaitedAddress(v *view) (why string) {
+	published := func() bool {
+		isAddress := func(e *endpoint.Endpoint) bool { return e != nil && isAddressType(e.RecordType) }
+		return r.facts.Published != nil && slices.ContainsFunc(r.facts.Published(v.name, r.name), isAddress)
+	}
 	for i := range r.requests {
 		req := &r.requests[i]
-		if req.lost && !r.dropped(i) {
+		// A router of Traefik is never lost, because it does not wait for an address.
+		keptWithout := req.absent && req.targets == nil && !req.addressless && r.outcomesOf(i)[0].action == Keep
+		if req.lost && !r.dropped(i) || keptWithout && len(r.recs) > 0 && published() {
 			return refText(req.claim) + " has no address now"
 		}
-		published := len(req.claim.Parents) > 1 && r.facts.Published != nil &&
-			slices.ContainsFunc(r.facts.Published(v.name, r.name), func(e *endpoint.Endpoint) bool { return isAddressType(e.RecordType) })
-		if why := v.awaitedGateway(req, r.name, &r.outcomesOf(i)[0], published); why != "" {
+		if why := v.awaitedGateway(req, r.name, &r.outcomesOf(i)[0], len(req.claim.Parents) > 1 && published()); why != "" {
 			return refText(req.claim) + ": " + why
 		}
 	}

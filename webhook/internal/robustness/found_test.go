@@ -262,6 +262,8 @@ func exposureHistories() map[string]*history {
 			then(loses("outer")),
 		"a name stays while its public object has no address": withRules().where(public).
 			has(ingress("o1", www, "198.51.100.1"), ingress("o2", www, "10.1.0.2")).then(loses("o1")),
+		"a name stays while its public router has no target": withRules().where(public).reading("traefik-proxy").
+			has(ingress("o1", www, "198.51.100.1").as("ingressroute"), ingress("o2", www, "10.1.0.2").as("ingressroute")).then(loses("o1")),
 		"a name without an address loses a private one": withRules().has(ingress("o1", www, "10.1.0.1")).then(loses("o1")).reloads(0, onlyPublic),
 	}
 }

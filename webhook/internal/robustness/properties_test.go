@@ -53,7 +53,8 @@ func (m moment) allows(at name, value string) bool {
 func (r *run) checkChange(at name, before, after records) {
 	unwanted := func(m moment) bool { return !m.wanted.records[at].hasAddress() }
 	allowed := func(value string) bool { return r.moments[r.now].config.allows(at.server, value) }
-	if before.hasAddress() && slices.ContainsFunc(before.values(), allowed) && !after.hasAddress() && !slices.ContainsFunc(r.recent(), unwanted) {
+	hadAllowed := before.hasAddress() && slices.ContainsFunc(before.values(), allowed)
+	if hadAllowed && !after.hasAddress() && !slices.ContainsFunc(r.recent(), unwanted) {
 		r.violated(noGap, at, "has lost its records %v", before)
 	}
 	for _, value := range after.values() {
