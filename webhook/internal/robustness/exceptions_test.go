@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/policy"
 	"github.com/spokedns/spokedns/webhook/view"
 )
@@ -35,6 +36,8 @@ func exceptions() []exception {
 		{"record that was just filtered out", []property{truthful}, (*run).mayBeJustFiltered},
 		{"contested name", []property{noGap, noLeak, noMemory, truthful, noEffect, independence}, (*run).isContested},
 		{"record of another program", []property{noMemory, truthful, noEffect, independence}, (*run).isTaken},
+		{"record of another program", []property{noGap}, (*run).changesFamilyBesideText},
+		{"dropped while external-dns is behind", []property{noGap}, (*run).isDroppedBeforeItsSuccessor},
 		{"alias beside other records", []property{noMemory, truthful}, (*run).hasAliasConflict},
 		{"mixed set identifiers", []property{inAddresses, noGap, noLeak, noMemory, truthful, noEffect, independence}, (*run).hasMixedSetIDs},
 		{"recovering address", []property{noLeak}, (*run).hasUnreadyObjects},
@@ -163,6 +166,23 @@ func (r *run) isContested(at name) bool {
 func (r *run) isTaken(at name) bool {
 	return len(r.moments[r.now].actual.records[at]) > 0 &&
 		slices.ContainsFunc(r.foreign, func(f foreignRecord) bool { return f.Server == at.server && f.Host == at.host })
+}
+
+// changesFamilyBesideText reports whether a name with a TXT record of another program needs only record types that it did not have.
+func (r *run) changesFamilyBesideText(at name) bool {
+	timeline := r.timelines[at]
+	hadType := func(wanted backend.RRset) bool {
+		return slices.ContainsFunc(timeline[len(timeline)-2].records, func(had backend.RRset) bool { return had.Type == wanted.Type })
+	}
+	wanted := r.moments[r.now].wanted.records[at]
+	return len(timeline) > 1 && !slices.ContainsFunc(wanted, func(w backend.RRset) bool { return w.Type == "CNAME" || hadType(w) }) &&
+		slices.ContainsFunc(r.foreign, func(f foreignRecord) bool { return f.Server == at.server && f.Host == at.host && f.Type == "TXT" })
+}
+
+// isDroppedBeforeItsSuccessor reports whether the view drops an object of a name, and external-dns has not read another one that it keeps.
+func (r *run) isDroppedBeforeItsSuccessor(at name) bool {
+	unread := func(m moment) bool { return m.has(late) && m.Put != nil && slices.Contains(m.Put.hosts(), at.host) }
+	return len(r.moments[r.now].wanted.states[at].Dropped) > 0 && slices.ContainsFunc(r.recent(), unread)
 }
 
 // isRecovering reports whether health decides about the addresses of the name. An address returns after a delay.
