@@ -80,7 +80,12 @@ func (r *run) narrowed(i int) bool {
 // for a published name, because a Gateway can reject a route for good.
 func (v *view) awaitedGateway(req *request, host string, o *outcome, published bool) (why string) {
 	unusable := o.action == Keep && !req.annotated && !v.addresses.allowsAny(o.targetsOf(req, host))
-	if len(req.targets) == 0 || !unusable && o.action != Drop {
+	dropped := o.action == Drop
+	if o.action == Rewrite {
+		static := slices.Concat(o.answer.v4, o.answer.v6)
+		dropped = len(static) > 0 && !v.addresses.allowsAny(static)
+	}
+	if len(req.targets) == 0 || !unusable && !dropped {
 		return ""
 	}
 	serving := req.claim.GatewaysOf(host)

@@ -258,6 +258,10 @@ func exposureHistories() map[string]*history {
 			policy.Rule{Match: policy.Match{Gateways: []string{"infra/outer"}}, Action: policy.Rewrite, Target: "hub"},
 			policy.Rule{Action: policy.Drop},
 		).reading("gateway-httproute").has(route).then(loses("o1/outer")),
+		"a name stays while only a Gateway with a forbidden target accepts the route": withRules(
+			policy.Rule{Match: policy.Match{Gateways: []string{"infra/inner"}}, Action: policy.Keep}, toHub(),
+		).where(func(h *history) { h.Config.Views[0].Addresses = policy.Addresses{"private"} }).
+			reading("gateway-httproute").has(route).then(loses("o1/inner")),
 		"a name stays while its public Gateway has no address": withRules().where(public).reading("gateway-httproute").has(route).
 			then(loses("outer")),
 		"a name stays while its public object has no address": withRules().where(public).
