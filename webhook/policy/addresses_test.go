@@ -138,3 +138,10 @@ func FuzzAddresses(f *testing.F) {
 		}
 	})
 }
+
+func TestAnAddressThatIsNotAllowedDoesNotDisplaceTheCNAMEOfAnotherKind(t *testing.T) {
+	route := object("httproute/a/www", wwwHost, func(c *claim.Claim) { c.Targets = []string{"10.0.0.1"} })
+	r := adjust(t, only("public"), policy.Facts{Claims: objects(ingress("a/www", "nginx", wwwHost, "lb.example.net"), route)},
+		ep("www.example.org CNAME lb.example.net", from("ingress/a/www")), ep("www.example.org A 10.0.0.1", from("httproute/a/www")))
+	same(t, r.Endpoints, wants("CNAME lb.example.net"))
+}

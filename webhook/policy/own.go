@@ -64,12 +64,15 @@ func (r *run) oldestPublished(v *view, recs []rec) (first *request, others []str
 		return nil, nil
 	}
 	publishes := func(i int) bool {
-		return len(r.requests[i].targets) > 0 && !r.dropped(i) && !r.lacksUsableTarget(v, i) && r.contributes(&r.requests[i], recs)
+		return len(r.requests[i].targets) > 0 && !r.dropped(i) && r.contributes(&r.requests[i], recs)
 	}
 	for i := range r.requests {
-		if req := &r.requests[i]; publishes(i) && (first == nil || older(req.claim, first.claim)) {
+		if req := &r.requests[i]; publishes(i) && !r.lacksUsableTarget(v, i) && (first == nil || older(req.claim, first.claim)) {
 			first = req
 		}
+	}
+	if first == nil {
+		return nil, nil
 	}
 	for i := range r.requests {
 		if req := &r.requests[i]; publishes(i) && req.claim.Kind != first.claim.Kind && !slices.Equal(req.targets, first.targets) {
