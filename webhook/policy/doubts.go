@@ -24,11 +24,11 @@ func (c Config) Doubts() []error {
 				errs.Add(fmt.Sprintf("%s.zones[%d]", path, j), z, "must be the name of a zone, for example example.org")
 			}
 		}
+		allowed := v.Addresses.compile()
 		for j, r := range v.Rules {
 			field := fmt.Sprintf("%s.rules[%d]", path, j)
 			r.Match.warnings(field+".match", &errs)
-			static, allowed := c.Targets[r.Target].Static, v.Addresses.compile()
-			if len(static) > 0 && !allowed.allowsAny(static) {
+			if static := c.Targets[r.Target].Static; len(static) > 0 && !allowed.allowsAny(static) {
 				errs.Add(field+".target", r.Target, "has no address that addresses: "+allowed.text+" allows, so the rule publishes none")
 			}
 		}

@@ -132,10 +132,14 @@ func (r *run) hostIn(v *view, name string, claims []*claim.Claim, missing string
 		recs = r.withoutAddress(v, name, recs, &d)
 	}
 	if len(recs) == 0 && d.action != Drop {
-		if d.action != Keep || r.awaitedAddress(v) == "" {
+		if d.action != Keep {
 			return nil
 		}
-		d.action, d.reason = Hold, r.awaitedAddress(v) // the caller decides how long the records stay
+		why := r.awaitedAddress(v)
+		if why == "" {
+			return nil
+		}
+		d.action, d.reason = Hold, why // the caller decides how long the records stay
 	}
 	pub, first := publisher{run: r, view: v, name: name, verdict: d}, len(r.out.Endpoints)
 	if err := pub.all(recs); err != nil {
