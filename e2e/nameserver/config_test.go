@@ -184,3 +184,25 @@ func testDNSSEC(t *testing.T, v stack.BINDVersion) {
 		t.Errorf("a policy that the server does not know: %v; want *Unsupported", err)
 	}
 }
+
+// BIND fails to sign a few of a thousand new zones at its first attempt.
+func TestEveryNewZoneIsSigned(t *testing.T) {
+	stack.OnEachBIND(t, func(t *testing.T, v stack.BINDVersion) {
+		s := open(t, startBIND(t, stack.ForTest(t), stack.BINDConfig{Version: v}), v1alpha1.Primary, startSeed(t))
+		for i := range 100 {
+			z := nameserver.ZoneConfig{Zone: fmt.Sprintf("zone%d.example", i), DNSSECPolicy: "default"}
+			if _, err := s.Ensure(t.Context(), z, content(z.Zone, 1, 1)); err != nil {
+				t.Fatal(err)
+			}
+			err := stack.Eventually(t.Context(), stack.Patience, func(ctx context.Context) error {
+				if ds, err := s.DNS().DS(ctx, z.Zone); len(ds) == 0 {
+					return errors.Join(errors.New(z.Zone+" has no keys"), err)
+				}
+				return nil
+			})
+			if err != nil {
+				t.Fatal(err)
+			}
+		}
+	})
+}

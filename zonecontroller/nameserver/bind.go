@@ -50,7 +50,10 @@ func (b *bind) ensure(ctx context.Context, z ZoneConfig, content Content) (chang
 		next := plan(current, z, b.s.cfg.Role, b.view, desired)
 		switch next {
 		case nothing:
-			return changed, nil
+			if b.s.cfg.Role == v1alpha1.Primary && Signs(z.DNSSECPolicy) {
+				err = b.awaitKeys(ctx, z.Zone)
+			}
+			return changed, err
 		case keep:
 			return changed, notOurs(b.s.cfg.Name, z.Zone, current.serving)
 		case stuck:

@@ -141,6 +141,9 @@ func (c *Client) Retransfer(ctx context.Context, z Zone) error {
 	return c.runForZone(ctx, "retransfer", z)
 }
 
+// LoadKeys tells the server to apply the DNSSEC policy of a zone now.
+func (c *Client) LoadKeys(ctx context.Context, z Zone) error { return c.runForZone(ctx, "loadkeys", z) }
+
 // Reconfig tells the server to read its configuration again.
 func (c *Client) Reconfig(ctx context.Context) error {
 	_, err := c.Do(ctx, "reconfig")
