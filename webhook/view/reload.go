@@ -17,6 +17,7 @@ func (p *Provider) succeed(old *Provider) {
 	moved := func(view string) bool {
 		return p.views.ByName[view] != nil && p.config.Places[view] != old.config.Places[view]
 	}
+	p.zones.Succeed(old.zones, moved)
 	// With a single view, set identifiers do not contain its name.
 	single := len(p.views.Names) == 1 || len(old.views.Names) == 1
 	p.viewsChanged.Store(old.viewsChanged.Load() || slices.ContainsFunc(old.views.Names, moved) ||

@@ -1,6 +1,7 @@
 package view_test
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -257,6 +258,59 @@ func TestNothingIsDeletedInAZoneThatHasJustJoined(t *testing.T) {
 			t.Errorf("%s is left", left)
 		}
 	})
+}
+
+// A rule that excludes a name must apply at once, also in a zone from a DNSZone.
+func TestReloadDoesNotDelayDeletionsInAZoneThatStays(t *testing.T) {
+	for _, c := range []struct {
+		name    string
+		age     time.Duration
+		places  []string // of the view, after each reload
+		leaves  bool     // the zone is missing in the first listing after the reloads
+		deleted bool
+	}{
+		{"one reload", time.Minute, []string{"a"}, false, true},
+		{"two reloads without a listing", time.Minute, []string{"a", "a"}, false, true},
+		{"the zone is new", 59 * time.Second, []string{"a"}, false, false},
+		{"another server", time.Minute, []string{"b", "b"}, false, false},
+		{"the zone leaves and returns", time.Minute, []string{"a"}, true, false},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				l := &landscape{found: map[string]zonesource.State{"x.test": zonesource.Ready}}
+				var current view.Switch
+				load := func(place string) *rig {
+					r := start(t, setup{
+						views: []policy.View{{Name: "public", Zones: []string{"static.test", "x.test"}}},
+						wrap:  func(b backend.Backend) backend.Backend { l.Backend = cmp.Or(l.Backend, b); return l },
+						change: func(c *view.Config) {
+							c.Views[0].Zones, c.Found, c.Places = []string{"static.test"}, l.Found, map[string]string{"public": place}
+						},
+					})
+					current.Replace(r.Provider)
+					return r
+				}
+				r := load("a")
+				r.records(t)
+				r.apply(t, plan.Changes{Create: eps{inZone("x.test")}})
+				time.Sleep(c.age)
+				for _, place := range c.places {
+					r = load(place)
+				}
+				if c.leaves {
+					l.set("x.test", "")
+					r.records(t)
+					l.set("x.test", zonesource.Ready)
+				}
+				r.records(t)
+				r.adjust(t)
+				err := r.Apply(t.Context(), &plan.Changes{Delete: eps{inZone("x.test")}})
+				if c.deleted && err != nil || !c.deleted && (err == nil || !strings.Contains(err.Error(), "has joined view public only now")) {
+					t.Errorf("the deletion returned %v", err)
+				}
+			})
+		})
+	}
 }
 
 // Two external-dns share a webhook. While one is between two calls, the other one finds that a zone of the configuration cannot be read,

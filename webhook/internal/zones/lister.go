@@ -65,6 +65,8 @@ type Lister struct {
 	outages     outages
 	degraded    degradedServers
 	listFailure listFailure
+
+	beforeReload atomic.Pointer[joinTimes] // see Succeed; nil once a zoning has been activated
 }
 
 // New returns a Lister that has not listed any zone yet.
@@ -202,7 +204,7 @@ func (z *Lister) List(ctx context.Context, renew bool) (*Snapshot, error) {
 	z.assemble(next, last)
 	z.rememberUnread(next, last)
 	if last := z.zoning.Load(); renew && last != next.Zoning {
-		next.Zoning.joined(last, time.Now())
+		next.Zoning.joined(last, z.beforeReload.Load(), time.Now())
 	}
 	z.Seen(next)
 	z.checkPrefixes(ctx, next, last)

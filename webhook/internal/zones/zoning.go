@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -153,16 +154,48 @@ func (z *Zoning) has(p ViewZone) bool {
 }
 
 // joined sets since when each zone belongs to its view. Only the goroutine that created z may call it.
-func (z *Zoning) joined(last *Zoning, now time.Time) {
+func (z *Zoning) joined(last *Zoning, beforeReload *joinTimes, now time.Time) {
 	for p, m := range z.Of {
 		if m.Waits != "" {
 			continue
 		}
 		if m.Since = now; last.serves(p) {
 			m.Since = last.Of[p].Since
+		} else if since, ok := beforeReload.of(p); ok {
+			m.Since = since
 		}
 		z.Of[p] = m
 	}
+}
+
+// joinTimes contains Membership.Since of the updated zones from DNSZones. Its keys are the same in every configuration.
+type joinTimes map[zoneNames]time.Time
+
+type zoneNames struct{ view, zone string }
+
+// of returns when a zone has joined its view. t may be nil.
+func (t *joinTimes) of(p ViewZone) (since time.Time, ok bool) {
+	if t != nil {
+		since, ok = (*t)[zoneNames{p.View.Name, p.Zone}]
+	}
+	return since, ok
+}
+
+// Succeed takes over since when the zones from DNSZones belong to their views, so that a reload does not delay deletions. moved reports
+// whether a view has another DNS service than in old. It must be called before the first listing.
+func (z *Lister) Succeed(old *Lister, moved func(view string) bool) {
+	times := joinTimes{}
+	if unused := old.beforeReload.Load(); unused != nil {
+		maps.Copy(times, *unused)
+	} else {
+		for p, m := range old.Zoning().Of {
+			if m.Found != nil && m.Waits == "" {
+				times[zoneNames{p.View.Name, p.Zone}] = m.Since
+			}
+		}
+	}
+	maps.DeleteFunc(times, func(p zoneNames, _ time.Time) bool { return z.Views.ByName[p.view] == nil || moved(p.view) })
+	z.beforeReload.Store(&times)
 }
 
 // serves reports whether the zone is updated.
@@ -201,6 +234,7 @@ func (z *Lister) find() (*Zoning, error) {
 // activate makes next the zoning that all requests use, and logs the differences. Its caller must hold listing.
 func (z *Lister) activate(ctx context.Context, next *Zoning) {
 	last := z.zoning.Swap(next)
+	beforeReload := z.beforeReload.Swap(nil)
 	if last == next {
 		return
 	}
@@ -224,7 +258,9 @@ func (z *Lister) activate(ctx context.Context, next *Zoning) {
 			z.Log.InfoContext(ctx, "zone can be read again", "view", zone.View.Name, "zone", zone.Zone)
 		case m.Found == nil:
 		case m.Waits == "" && !last.serves(zone):
-			z.Log.InfoContext(ctx, "zone joined the view", "view", zone.View.Name, "zone", zone.Zone, "object", m.Found.Object)
+			if _, stayed := beforeReload.of(zone); !stayed {
+				z.Log.InfoContext(ctx, "zone joined the view", "view", zone.View.Name, "zone", zone.Zone, "object", m.Found.Object)
+			}
 		case m.Waits == "":
 		// Waits is not compared, because it can contain an error whose text changes.
 		case !had || before.Waits == "" || m.Found.State != before.Found.State || m.Found.Why != before.Found.Why:
