@@ -77,11 +77,15 @@ func (p *Provider) nameConflict(v *zones.View, r *backend.RRset, snapshot *zones
 }
 
 // blockedReplacement returns an error if r would replace an address or CNAME of another type, but external-dns would only delete that: it
-// creates no CNAME beside other records, and nothing beside an address that it does not own.
+// creates no CNAME beside other records, and nothing beside an address that it does not own, or in its place.
 func (p *Provider) blockedReplacement(
 	v *zones.View, r *backend.RRset, snapshot *zones.Snapshot, requested func() map[recordKey]bool,
 ) error {
-	if typeGroup(r.Type) != "" || snapshot.Has(v, r.Name, r.Type) {
+	if typeGroup(r.Type) != "" {
+		return nil
+	}
+	exists := snapshot.Has(v, r.Name, r.Type)
+	if exists && !p.isForeignBesideOtherFamily(v, r.Key, snapshot) {
 		return nil
 	}
 	var replaced, foreign *backend.RRset
@@ -92,12 +96,16 @@ func (p *Provider) blockedReplacement(
 			if isAddress || r.Type == endpoint.RecordTypeCNAME {
 				foreign = existing
 			}
+		case exists && requested()[recordKey{view: v.Name, name: r.Name, typ: existing.Type}]: // it stays, so r is only left alone
 		case isAddress:
 			replaced = existing
 		}
 	}
 	if replaced == nil {
 		return nil
+	}
+	if foreign != nil && foreign.Type == r.Type {
+		return errors.New("the name has a record of this type that external-dns does not own, so it cannot create this one")
 	}
 	if foreign != nil {
 		return fmt.Errorf("the name has a record of type %s that external-dns does not own, so it cannot create this one beside it", foreign.Type)
@@ -108,4 +116,18 @@ func (p *Provider) blockedReplacement(
 		}
 	}
 	return nil
+}
+
+// isForeignBesideOtherFamily reports whether external-dns does not own an existing A or AAAA record, and its name has the other type, too.
+func (p *Provider) isForeignBesideOtherFamily(v *zones.View, k backend.Key, snapshot *zones.Snapshot) bool {
+	both := snapshot.Has(v, k.Name, endpoint.RecordTypeAAAA) && snapshot.Has(v, k.Name, endpoint.RecordTypeA)
+	if !both || !p.config.Registry.Written() || snapshot.OwnershipRecord(v, k) != nil {
+		return false
+	}
+	for content, existing := range snapshot.RRsets(v, k.Name) {
+		if existing.Key == k {
+			return content.LostLabels[k] == nil
+		}
+	}
+	return false
 }

@@ -118,6 +118,8 @@ func viewHistories() map[string]*history {
 			then(foreign(www, "TXT", "site-verification=1"), step{Move: &move{"edge", []string{"edge.example.net"}}}),
 		"an address stays if external-dns cannot create its replacement": withRules().has(ingress("o1", www, "10.1.0.1")).
 			then(foreign(www, "AAAA", "2001:db8:f::1"), step{Put: new(ingress("o1", www, "lb1.example.net"))}),
+		"an address stays if another program has the record of its new family": withRules().has(ingress("o1", www, "2001:db8:1::1")).
+			then(foreign(www, "A", "198.18.0.1"), step{Put: new(ingress("o1", www, "198.51.100.1"))}),
 		"a record is deleted beside that of another program": withRules().has(ingress("o1", www, "10.1.0.1")).
 			then(foreign(www, "AAAA", "2001:db8:f::1"), step{Delete: "o1"}),
 		"a record that replaces a deleted one is not deleted": withRules().where(func(h *history) {
