@@ -24,7 +24,8 @@ type Keep struct {
 	// WithoutAddress enables Claim.WithoutAddress and Claim.HostGateways.
 	WithoutAddress bool
 	// Gateway selects the Gateways that external-dns reads; nil: all. A host that one of them serves has no addresses of others. It also
-	// enables Claim.HostGateways for hosts with an address.
+	// enables Claim.HostGateways for hosts with an address. While a Route names a selected Gateway that serves none of its hosts, the hosts
+	// that only others serve are in Claim.Unserved.
 	Gateway func(claim.Gateway) bool
 	// Gateways enables Claim.Gateways and Claim.Parents, and Claim.HostGateways for all hosts.
 	Gateways bool

@@ -167,7 +167,7 @@ func (r *route) claim(s *store) *claim.Claim {
 		if !p.accepted {
 			continue
 		}
-		listeners := slices.DeleteFunc(slices.Clone(a.listeners), func(l listener) bool { return !r.attachesTo(s, p, &l, a.namespace) })
+		listeners := r.listeners(s, p, a)
 		if r.reader.keep.Gateways && len(listeners) > 0 {
 			c.Gateways = append(c.Gateways, r.gatewayOf(a, listeners))
 		}
@@ -181,6 +181,9 @@ func (r *route) claim(s *store) *claim.Claim {
 			}
 		}
 	}
+	if selects != nil && r.awaitsSelected(s) {
+		keepSelectedHosts(&c, selected, perHost, classes)
+	}
 	maps.Copy(perHost, selected)
 	slices.Sort(c.GatewayClasses)
 	setTargets(&c, perHost)
@@ -192,6 +195,40 @@ func (r *route) claim(s *store) *claim.Claim {
 		}
 	}
 	return &c
+}
+
+// awaitsSelected reports whether the Route names a Gateway that external-dns reads, but that does not exist, or serves none of its hosts.
+func (r *route) awaitsSelected(s *store) bool {
+	return slices.ContainsFunc(r.parents, func(p parent) bool {
+		a, _ := s.attach(p)
+		if a == nil {
+			return r.reader.keep.Gateway(s.named(p, nil))
+		}
+		serves := func(other parent) bool {
+			return other.accepted && other.resource == p.resource && other.key == p.key && len(r.servedHosts(r.listeners(s, other, a))) > 0
+		}
+		return !p.accepted && r.reader.keep.Gateway(a.gateway) && !slices.ContainsFunc(r.parents, serves)
+	})
+}
+
+// keepSelectedHosts removes the hosts that only Gateways serve which external-dns does not read. They become Claim.Unserved, so their
+// records are kept like those of a Route that has no other Gateway, and not deleted like those of an object that is filtered out.
+func keepSelectedHosts(c *claim.Claim, selected, perHost, classes map[string][]string) {
+	for host := range perHost {
+		if _, ok := selected[host]; !ok {
+			delete(perHost, host)
+			delete(classes, host)
+			delete(c.HostGateways, host)
+		}
+	}
+	if len(perHost) == 0 {
+		c.Gateways, c.HostGateways = nil, nil
+	}
+}
+
+// listeners returns those of a parent that the Route is attached to.
+func (r *route) listeners(s *store, p parent, a *attachment) []listener {
+	return slices.DeleteFunc(slices.Clone(a.listeners), func(l listener) bool { return !r.attachesTo(s, p, &l, a.namespace) })
 }
 
 // unserved returns the hosts that the Route requests, but no listener serves.

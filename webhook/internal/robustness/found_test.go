@@ -264,6 +264,12 @@ func exposureHistories() map[string]*history {
 			policy.Rule{Match: policy.Match{Gateways: []string{"infra/inner"}}, Action: policy.Keep}, toHub(),
 		).where(func(h *history) { h.Config.Views[0].Addresses = policy.Addresses{"private"} }).
 			reading("gateway-httproute").has(route).then(loses("o1/inner")),
+		"a name stays while only a Gateway that external-dns does not read accepts the route": withRules().where(func(h *history) {
+			h.Installation.GatewayName = "outer"
+			h.Config.Rails = &config.Rails{
+				MaxDeleteShare: 1, MaxDeleteMin: 20, DeleteAfter: 30 * time.Second, KeepAddresses: 100 * time.Second, LeaveOutAfter: time.Minute,
+			}
+		}).reading("gateway-httproute").has(route).then(loses("o1/outer")),
 		"a name stays while its public Gateway has no address": withRules().where(public).reading("gateway-httproute").has(route).
 			then(loses("outer")),
 		"a name stays while its public object has no address": withRules().where(public).
