@@ -125,7 +125,7 @@ func (c *runCommand) setup(ctx context.Context, m manager.Manager, metrics prome
 			}
 			return controller.Server{Nameserver: s, DNS: s.DNS()}, nil
 		},
-		Ledger: ledger.New(direct, c.Namespace), Secrets: m.GetAPIReader(), Log: log,
+		Ledger: ledger.New(direct, c.Namespace), ConfigMaps: direct, Namespace: c.Namespace, Secrets: m.GetAPIReader(), Log: log,
 		Metrics: controller.NewMetrics(metrics), Events: controller.NewEvents(m.GetEventRecorder(programName)),
 		Zones: c.Zones, Writers: c.Writers, Poll: c.Poll, Probe: c.Probe, Call: c.Call,
 	})

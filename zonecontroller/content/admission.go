@@ -18,10 +18,12 @@ type admission struct {
 	ttl  time.Duration
 	own  map[backend.Key]bool // SOA, NS and glue
 	sets map[backend.Key]*rrset
+	// parts contains the accepted entries.
+	parts map[types.NamespacedName]backend.RRset
 
 	atOrBelow map[string][]*entry // entries at a name or below it, without the zone's own name
-	oldest    map[string]*entry   // the oldest entry at a name, which determines whether the name has a CNAME or other records
-	pointedTo map[string]*entry   // the oldest MX, NS or SRV record with this target
+	first     map[string]*entry   // the first entry at a name, which determines whether the name has a CNAME or other records
+	pointedTo map[string]*entry   // the first MX, NS or SRV record with this target
 	delegated map[string][]string // names with NS records, and their name servers
 }
 
@@ -37,7 +39,8 @@ type rrset struct {
 func newAdmission(own []backend.RRset, entries int) *admission {
 	a := &admission{
 		own: map[backend.Key]bool{}, sets: make(map[backend.Key]*rrset, entries),
-		atOrBelow: make(map[string][]*entry, entries), oldest: make(map[string]*entry, entries),
+		atOrBelow: make(map[string][]*entry, entries), first: make(map[string]*entry, entries),
+		parts:     make(map[types.NamespacedName]backend.RRset, entries),
 		pointedTo: map[string]*entry{}, delegated: map[string][]string{},
 	}
 	for _, set := range own {
@@ -52,12 +55,13 @@ func newAdmission(own []backend.RRset, entries int) *admission {
 // admit accepts an entry, or returns why it is invalid.
 func (a *admission) admit(e *entry) *Fault {
 	for _, check := range []func(*entry) *Fault{
-		a.checkOwn, a.checkAlone, a.checkTargets, a.checkDelegated, a.checkSigned, a.checkDelegation, a.checkSize,
+		a.checkOwn, a.checkTolerated, a.checkAlone, a.checkTargets, a.checkDelegated, a.checkSigned, a.checkDelegation, a.checkSize,
 	} {
 		if f := check(e); f != nil {
 			return f
 		}
 	}
+	a.parts[e.id] = backend.RRset{Key: e.key, TTL: e.ttl, Values: e.values}
 	set := a.sets[e.key]
 	if set == nil {
 		set = &rrset{ttl: e.ttl}
@@ -70,8 +74,8 @@ func (a *admission) admit(e *entry) *Fault {
 			set.values, set.size = append(set.values, v), set.size+len(v)
 		}
 	}
-	if a.oldest[e.key.Name] == nil {
-		a.oldest[e.key.Name] = e
+	if a.first[e.key.Name] == nil {
+		a.first[e.key.Name] = e
 	}
 	for name := range nameAndParents(e.key.Name, a.zone) {
 		a.atOrBelow[name] = append(a.atOrBelow[name], e)
@@ -115,9 +119,17 @@ func (a *admission) checkOwn(e *entry) *Fault {
 	return nil
 }
 
+// checkTolerated rejects values that would be added to the RRset of an object to which the zone's rules give the name.
+func (a *admission) checkTolerated(e *entry) *Fault {
+	if first := a.first[e.key.Name]; e.precedence == tolerated && a.sets[e.key] != nil && first.precedence != tolerated {
+		return fault(v1alpha1.ReasonNameNotAllowed, "spec.name", "spec.recordNames of the DNSZone give %s to %s", e.key.Name, first.id)
+	}
+	return nil
+}
+
 // checkAlone rejects a CNAME and other records with the same name.
 func (a *admission) checkAlone(e *entry) *Fault {
-	first := a.oldest[e.key.Name]
+	first := a.first[e.key.Name]
 	if first == nil {
 		return nil
 	}
@@ -140,7 +152,7 @@ func (a *admission) checkAlone(e *entry) *Fault {
 // checkTargets rejects MX, NS and SRV records that point to a CNAME.
 func (a *admission) checkTargets(e *entry) *Fault {
 	for _, target := range e.targets {
-		if first := a.oldest[target]; first != nil && first.key.Type == "CNAME" {
+		if first := a.first[target]; first != nil && first.key.Type == "CNAME" {
 			return fault(v1alpha1.ReasonTargetIsAlias, "spec.values",
 				"%q is a CNAME by %s, and %s may not point to one (RFC 2181 §10.3): use its target, %q",
 				target, first.id, e.key.Type, first.values[0])
@@ -154,8 +166,12 @@ func (a *admission) checkTargets(e *entry) *Fault {
 	return nil
 }
 
-// checkDelegated rejects records below a delegation, because no server would answer them.
+// checkDelegated rejects records below a delegation, because no server would answer them. A published address is the glue of NS records
+// that come later if they are being edited.
 func (a *admission) checkDelegated(e *entry) *Fault {
+	if e.precedence == published && isAddressType(e.key.Type) {
+		return nil
+	}
 	for cut := range nameAndParents(e.key.Name, a.zone) {
 		servers := a.delegated[cut]
 		if servers == nil || cut == e.key.Name && (e.key.Type == "NS" || e.key.Type == "DS") || isGlue(e, servers) {
@@ -213,7 +229,7 @@ func (a *admission) checkSize(e *entry) *Fault {
 	if size > maxSize {
 		return fault(
 			v1alpha1.ReasonTooLarge, "spec.values",
-			"%s would have %d bytes of values with those of older DNSRecords: must be at most %d, the maximum of a DNS message",
+			"%s would have %d bytes of values with those of other DNSRecords: must be at most %d, the maximum of a DNS message",
 			e.key, size, maxSize,
 		)
 	}
@@ -224,7 +240,7 @@ func (a *admission) checkSize(e *entry) *Fault {
 func (a *admission) wanted() Wanted {
 	w := Wanted{
 		Sets: make([]backend.RRset, 0, len(a.sets)), Of: make(map[backend.Key][]types.NamespacedName, len(a.sets)),
-		Delegated: map[backend.Key]bool{},
+		Delegated: map[backend.Key]bool{}, Parts: a.parts,
 	}
 	for key, set := range a.sets {
 		slices.Sort(set.values)

@@ -1,7 +1,7 @@
 // Package content determines which RRsets a DNSZone and its DNSRecords specify, which objects are invalid, and which changes
 // a server needs. It is pure.
 //
-// Objects are processed in the order of their age. A younger object never replaces records of an older one, and an invalid
+// An object never replaces records that another one has published. Among new records, those of the older object are used. An invalid
 // object does not affect others.
 package content
 

@@ -19,53 +19,34 @@ import (
 type Wanted struct {
 	// Sets are the RRsets, sorted by name and type. They do not include those of Zone.
 	Sets []backend.RRset
-	// Of contains the DNSRecords of each RRset, the oldest first.
+	// Of contains the DNSRecords of each RRset, in the order of their precedence.
 	Of map[backend.Key][]types.NamespacedName
 	// Delegated are the RRsets, including those of Zone, that are only part of referrals: NS records below the apex, and
 	// addresses at and below those names. Servers do not answer them with the AA bit.
 	Delegated map[backend.Key]bool
+	// Parts contains what each DNSRecord contributes to its RRset.
+	Parts map[types.NamespacedName]backend.RRset
 }
 
-// Records returns the RRsets of all valid DNSRecords in a zone, and the errors of the others. Records of other zones, and
-// those that are being deleted, are ignored.
+// Records returns the RRsets of all valid DNSRecords in a zone that has no published records, and the errors of the others. Records of
+// other zones, and those that are being deleted, are ignored.
 func Records(z *v1alpha1.DNSZone, recs []v1alpha1.DNSRecord) (Wanted, map[types.NamespacedName]Fault) {
-	faults := map[types.NamespacedName]Fault{}
-	own, zoneFaults := Zone(z)
-	if len(zoneFaults) > 0 {
-		return Wanted{}, faults // there is no valid zone
-	}
-	has, _ := Members(z) // an error is reported by Zone
-	a := newAdmission(own, len(recs))
-	entries := make([]*entry, 0, len(recs))
-	for i := range recs {
-		r := &recs[i]
-		if r.DeletionTimestamp != nil || !has(r) {
-			continue
-		}
-		if e, f := a.read(z, r); f != nil {
-			faults[idOf(r)] = *f
-		} else {
-			entries = append(entries, e)
-		}
-	}
-	slices.SortFunc(entries, compareEntries)
-	for _, e := range entries {
-		if f := a.admit(e); f != nil {
-			faults[e.id] = *f
-		}
-	}
-	return a.wanted(), faults
+	return History{}.Records(z, recs)
 }
 
-// compareEntries orders entries in the sequence in which they are accepted: the oldest first, and with the same age
-// those that are already answered. Many records with the same age were probably created from one file. Then delegations
+// compareEntries orders entries in the sequence in which they are accepted: by their precedence, then the oldest first, and with the
+// same age those that are already answered. Many records with the same age were probably created from one file. Then delegations
 // come before the records below them, and CNAMEs before MX and SRV records that point to them, so that the result does
 // not depend on the names of the objects.
 func compareEntries(a, b *entry) int {
+	byAge := cmp.Or(a.created.Compare(b.created), boolRank(!a.answered)-boolRank(!b.answered))
+	if a.precedence == published { // a restore changes their age
+		byAge = 0
+	}
 	return cmp.Or(
 		// DS records need NS records, which may be younger, and are in conflict with no others.
 		boolRank(a.key.Type == "DS")-boolRank(b.key.Type == "DS"),
-		a.created.Compare(b.created), boolRank(!a.answered)-boolRank(!b.answered), a.rank()-b.rank(), len(a.key.Name)-len(b.key.Name),
+		int(a.precedence-b.precedence), byAge, a.rank()-b.rank(), len(a.key.Name)-len(b.key.Name),
 		strings.Compare(a.id.Namespace, b.id.Namespace), strings.Compare(a.id.Name, b.id.Name),
 	)
 }
@@ -102,7 +83,8 @@ type entry struct {
 	values  []string
 	targets []string // names that values of MX, NS and SRV point to
 	// answered: the servers answer the current version of the object.
-	answered bool
+	answered   bool
+	precedence precedence
 }
 
 // read validates a DNSRecord by itself.
@@ -128,7 +110,7 @@ func (a *admission) read(z *v1alpha1.DNSZone, r *v1alpha1.DNSRecord) (*entry, *F
 			fmt.Errorf("%q: is reserved for the records in which clusters store what they share; choose another name", r.Spec.Name),
 		)
 	}
-	if want, ok := allowedByRules(z.Spec.RecordNames, r.Namespace, relative(name, a.zone)); !ok && r.Namespace != z.Namespace {
+	if want, ok := allowsName(z, r.Namespace, name); !ok {
 		return nil, fault(v1alpha1.ReasonNameNotAllowed, "spec.name",
 			"%q is not allowed for DNSRecords of the namespace %q by spec.recordNames of DNSZone %s: %s",
 			r.Spec.Name, r.Namespace, idOf(z), want)
@@ -168,6 +150,12 @@ func (a *admission) read(z *v1alpha1.DNSZone, r *v1alpha1.DNSRecord) (*entry, *F
 		return invalid("spec.name", fmt.Errorf("%q: must not be a wildcard, which cannot be delegated (RFC 4592 §4.2)", r.Spec.Name))
 	}
 	return e, nil
+}
+
+// allowsName reports whether DNSRecords of a namespace may use a name in a zone, and otherwise what would be valid.
+func allowsName(z *v1alpha1.DNSZone, namespace, name string) (want string, ok bool) {
+	want, ok = allowedByRules(z.Spec.RecordNames, namespace, relative(name, z.Spec.ZoneName))
+	return want, ok || namespace == z.Namespace
 }
 
 // Allows reports whether an object in the namespace own, which lists other namespaces, may be used from the namespace

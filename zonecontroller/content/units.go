@@ -38,6 +38,32 @@ func Units(changes []backend.Change) []backend.Change {
 	return changes
 }
 
+// Together puts the changes of both RRsets of each pair into one unit, such as those of a renamed record: the old one is only deleted
+// if the server accepts the new one.
+func Together(changes []backend.Change, pairs [][2]backend.Key) {
+	if len(pairs) == 0 {
+		return
+	}
+	units, joined := map[backend.Key]string{}, map[string]string{}
+	for _, c := range changes {
+		units[c.Key()] = c.Unit
+	}
+	last := func(unit string) string {
+		for joined[unit] != "" {
+			unit = joined[unit]
+		}
+		return unit
+	}
+	for _, pair := range pairs {
+		if a, b := last(units[pair[0]]), last(units[pair[1]]); a != "" && b != "" && a != b {
+			joined[a] = b
+		}
+	}
+	for i := range changes {
+		changes[i].Unit = last(changes[i].Unit)
+	}
+}
+
 // isAddressOrNS reports whether records of a type specify where a name is served.
 func isAddressOrNS(typ string) bool { return isAddressType(typ) || typ == "NS" }
 

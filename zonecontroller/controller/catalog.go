@@ -102,7 +102,7 @@ func (r *reconciliation) addToCatalogs(ctx context.Context, primaries []*primary
 // from primaries that have none of their members.
 func (r *reconciliation) removeFromCatalogs(ctx context.Context, leaving []*leavingServer, secondaries []*zoneServer) {
 	stays := catalogsOf(secondaries)
-	leaving = slices.DeleteFunc(slices.Clone(leaving), func(l *leavingServer) bool { return l.err != nil || l.successor != nil })
+	leaving = slices.DeleteFunc(slices.Clone(leaving), func(l *leavingServer) bool { return l.err != nil || l.successor != "" })
 	for _, l := range leaving {
 		switch name := catalogOf(l.object); {
 		case name == "":
@@ -138,9 +138,17 @@ func catalogMembers(
 ) (members map[string]bool, producers map[types.NamespacedName]bool) {
 	members, producers = map[string]bool{}, map[types.NamespacedName]bool{}
 	for i := range zones {
+		if zones[i].DeletionTimestamp != nil {
+			continue
+		}
+		// A secondary that is no longer selected keeps the zone until it is released.
+		for j := range servers {
+			if catalogOf(&servers[j]) == name && isOn(&zones[i], keyOf(&servers[j])) {
+				members[zones[i].Spec.ZoneName] = true
+			}
+		}
 		selected, err := choose(&zones[i], servers)
-		if err != nil || zones[i].DeletionTimestamp != nil ||
-			!slices.ContainsFunc(selected.servers, func(s *v1alpha1.DNSServer) bool { return catalogOf(s) == name }) {
+		if err != nil || !slices.ContainsFunc(selected.servers, func(s *v1alpha1.DNSServer) bool { return catalogOf(s) == name }) {
 			continue
 		}
 		members[zones[i].Spec.ZoneName] = true

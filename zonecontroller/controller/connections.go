@@ -38,9 +38,11 @@ type connection struct {
 
 	mu              sync.Mutex
 	down            error     // why it could not be reached; the poll resets it
-	recovered       time.Time // when it could last be reached again
+	recovered       time.Time // when it could last be reached again, or may have restarted
 	controlAfter    time.Time // time of the next attempt with its control channel
 	controlFailures int
+	// polled and handled are the numbers of connections for queries after the last poll, and when the zones were last read again.
+	polled, handled uint64
 }
 
 func newConnections(secrets client.Reader, dial Dial) *connections {
@@ -176,13 +178,35 @@ func (c *connection) markUp() bool {
 	defer c.mu.Unlock()
 	news := c.down != nil
 	if news {
-		c.recovered = time.Now()
+		c.recovered, c.handled = time.Now(), c.opened()
 	}
 	c.down, c.controlAfter, c.controlFailures = nil, time.Time{}, 0
 	return news
 }
 
-// recoveredAt returns when the server could be reached again after a failure, or zero.
+// opened returns how many connections were opened for queries, or 0 if that is unknown.
+func (c *connection) opened() uint64 {
+	if counter, counts := c.DNS.(interface{ Connections() uint64 }); counts {
+		return counter.Connections()
+	}
+	return 0
+}
+
+// mayHaveRestarted reports, after a poll, whether the server has closed a connection. It waits for a poll without a new connection, so
+// that a server that closes idle connections between all polls does not cause transfers each time.
+func (c *connection) mayHaveRestarted() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	before := c.polled
+	c.polled = c.opened()
+	if c.polled != before || c.polled <= max(c.handled, 1) {
+		return false
+	}
+	c.recovered, c.handled = time.Now(), c.polled
+	return true
+}
+
+// recoveredAt returns when the server may have restarted last, or zero.
 func (c *connection) recoveredAt() time.Time {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -37,6 +37,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend/rfc2136"
 	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
 	"github.com/spokedns/spokedns/zonecontroller/content"
+	"github.com/spokedns/spokedns/zonecontroller/internal/checkpoint"
 	"github.com/spokedns/spokedns/zonecontroller/nameserver"
 )
 
@@ -59,7 +60,8 @@ type DNS interface {
 	Close() error
 }
 
-// Server is a DNS server.
+// Server is a DNS server. The controller also uses the methods Retransfer of *nameserver.Server and Connections of *rfc2136.Zones, if
+// they exist.
 type Server struct {
 	Nameserver
 	DNS DNS
@@ -84,6 +86,9 @@ type Options struct {
 	Dial    Dial
 	Ledger  Ledger
 	Secrets client.Reader // reads Secrets one by one, not from a cache
+	// ConfigMaps stores the zones' checkpoints in Namespace, not through a cache; nil: they end with the process.
+	ConfigMaps client.Client
+	Namespace  string
 	// Channel opens a control channel to rotate its key; nil: with rndc.
 	Channel func(nameserver.RNDC) (Channel, error)
 	Log     *slog.Logger
@@ -108,6 +113,7 @@ type Controller struct {
 	client       client.Client
 	connections  *connections
 	memory       *memory
+	checkpoints  *checkpoint.Store
 	catalogs     sync.Map                                           // name → *catalog
 	filling      sync.Map                                           // name of a zone → *sync.Mutex
 	statuses     *statusWriter                                      // of DNSRecords and DNSServers
@@ -129,6 +135,7 @@ func New(c client.Client, opts Options) *Controller {
 	opts.Metrics.memory = memory
 	return &Controller{
 		opts: opts, client: c, memory: memory, connections: newConnections(opts.Secrets, opts.Dial),
+		checkpoints:  checkpoint.NewStore(opts.ConfigMaps, opts.Namespace),
 		statuses:     newStatusWriter(c, opts.Writers, opts.Log, opts.Metrics),
 		zoneStatuses: newStatusWriter(c, opts.Zones, opts.Log, opts.Metrics),
 		triggers:     make(chan event.TypedGenericEvent[types.NamespacedName], 1024),

@@ -575,9 +575,13 @@ func TestMistakesTakeNothingAway(t *testing.T) {
 		time.Sleep(settled)
 		w.want("mail MX=10 mx.example.net; new A=192.0.2.2; www A=192.0.2.1", a, b)
 
-		// Others may take its place, and it goes with its object.
+		// It keeps its name against others, and it goes with its object.
 		w.create(recordObject("alias", "zone", "CNAME", "else.example.net."))
 		change(w, recordObject("alias", "zone", "CNAME", ""), func(r *v1alpha1.DNSRecord) { r.Spec.Name = "www" })
+		time.Sleep(settled)
+		w.wantRecord("alias-cname", "False NameTaken")
+		w.want("mail MX=10 mx.example.net; new A=192.0.2.2; www A=192.0.2.1", a, b)
+		w.delete(www)
 		time.Sleep(settled)
 		w.want("mail MX=10 mx.example.net; new A=192.0.2.2; www CNAME=else.example.net", a, b)
 		mail := recordObject("mail", "zone", "MX", "")

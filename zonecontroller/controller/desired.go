@@ -1,9 +1,6 @@
 package controller
 
 import (
-	"maps"
-	"strings"
-
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/spokedns/spokedns/webhook/backend"
@@ -20,19 +17,20 @@ type desired struct {
 	own       []backend.Key                          // specified by the DNSZone: SOA, NS and glue
 	records   map[backend.Key][]types.NamespacedName // the DNSRecords of an RRset
 	referrals map[backend.Key]bool                   // only part of referrals, so never authoritative
-	faults    map[types.NamespacedName]content.Fault // invalid DNSRecords
-	retained  map[backend.Key]bool                   // published for an earlier, valid version of them
+	parts     map[types.NamespacedName]backend.RRset // what each DNSRecord contributes
+	faults    map[types.NamespacedName]content.Fault // refused DNSRecords; their parts are those of an earlier version
 	children  content.Below                          // zones below that are on servers of this one
 	hidden    map[backend.Key]*v1alpha1.DNSZone      // RRsets that are answered from one of these zones
 }
 
 // newDesired combines the RRsets of a zone and of its records.
-func newDesired(z *v1alpha1.DNSZone, own []backend.RRset, records []v1alpha1.DNSRecord, children content.Below) *desired {
-	wanted, faults := content.Records(z, records)
+func newDesired(z *v1alpha1.DNSZone, records []v1alpha1.DNSRecord, history content.History, children content.Below) *desired {
+	own, _ := content.Zone(z) // the zone is accepted
+	wanted, faults := history.Records(z, records)
 	d := &desired{
 		zone:  keyOf(z),
 		index: make(map[backend.Key]int, len(own)+len(wanted.Sets)), sets: make([]backend.RRset, 0, len(own)+len(wanted.Sets)),
-		records: wanted.Of, referrals: wanted.Delegated, faults: faults, children: children,
+		records: wanted.Of, parts: wanted.Parts, referrals: wanted.Delegated, faults: faults, children: children,
 	}
 	for _, set := range own {
 		d.own = append(d.own, set.Key)
@@ -46,7 +44,6 @@ func newDesired(z *v1alpha1.DNSZone, own []backend.RRset, records []v1alpha1.DNS
 	for i := range d.sets {
 		d.index[d.sets[i].Key] = i
 	}
-	d.retained = retained(d.zone, records, faults, d.sets)
 	// Hidden records are published nevertheless, because they are needed after the zone below is deleted.
 	d.hidden = children.Hide(z.Spec.ZoneName, d.sets)
 	return d
@@ -55,31 +52,4 @@ func newDesired(z *v1alpha1.DNSZone, own []backend.RRset, records []v1alpha1.DNS
 func (d *desired) has(key backend.Key) bool {
 	_, has := d.index[key]
 	return has
-}
-
-// retained returns RRsets that were published for objects that are now invalid, because a mistake must not delete records.
-// They are deleted with the object, if its namespace is no longer allowed, or if they are in conflict with other records.
-func retained(
-	zone types.NamespacedName, records []v1alpha1.DNSRecord, faults map[types.NamespacedName]content.Fault,
-	sets []backend.RRset,
-) map[backend.Key]bool {
-	keys := map[backend.Key]bool{}
-	aliases := map[string]bool{} // by name: whether the published record is a CNAME
-	for i := range records {
-		r := &records[i]
-		fqdn := statusIn(zone, r).FQDN
-		if f, refused := faults[keyOf(r)]; refused && f.Reason != v1alpha1.ReasonNamespaceNotAllowed && fqdn != "" {
-			typ := strings.ToUpper(r.Spec.Type)
-			keys[backend.Key{Name: fqdn, Type: typ}] = true
-			aliases[fqdn] = aliases[fqdn] || typ == "CNAME"
-		}
-	}
-	for i := range sets {
-		s := &sets[i]
-		alias, has := aliases[s.Name]
-		if has && (alias || s.Type == "CNAME") {
-			maps.DeleteFunc(keys, func(k backend.Key, _ bool) bool { return k.Name == s.Name })
-		}
-	}
-	return keys
 }

@@ -50,7 +50,7 @@ func (e *Events) zone(z *v1alpha1.DNSZone, reason, format string, args ...any) {
 
 // repeats reports whether a reason is found in every reconciliation, and not only after a change.
 func repeats(reason string) bool {
-	return reason == EventDiffer || reason == EventNotAccepted || reason == EventLost
+	return reason == EventDiffer || reason == EventNotAccepted || reason == EventLost || reason == EventNewKeys || reason == EventRefused
 }
 
 // record creates an Event about a record that cannot be published.
@@ -65,7 +65,7 @@ func (e *Events) record(r *v1alpha1.DNSRecord, note string) {
 func (e *Events) write(o runtime.Object, reason, note string) {
 	kind := corev1.EventTypeNormal
 	switch reason {
-	case EventLost, EventBehind, EventDiffer, EventOrphaned, EventNotAccepted, EventRecord:
+	case EventLost, EventBehind, EventDiffer, EventOrphaned, EventNotAccepted, EventRecord, EventNewKeys, EventRefused:
 		kind = corev1.EventTypeWarning
 	}
 	e.recorder.Eventf(o, nil, kind, reason, "Publish", "%s", note)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/backend/rfc2136"
+	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
 	"github.com/spokedns/spokedns/zonecontroller/content"
 )
 
@@ -78,14 +79,31 @@ func (z *zoneState) waitsUntil(now time.Time) time.Time {
 	return z.waitingSince.Add(waitForForeign)
 }
 
-// findForeign returns the foreign RRsets for primaries that have lost them, from another primary or from a secondary,
-// which keeps them until its next transfer. It returns nil if no server has them, and an error while a secondary that may
-// have them cannot be reached.
-func (r *reconciliation) findForeign(
-	ctx context.Context, plan *plan, primaries []*primary, secondaries []*zoneServer,
-) (map[backend.Key]*backend.RRset, error) {
+// peerCopy is the content of a server that has the foreign RRsets.
+type peerCopy struct {
+	live []backend.RRset // nil: no server has them
+	err  error           // a secondary that may have them cannot be reached
+}
+
+// copyForEmpty returns the copy for primaries without the zone, if there are any.
+func (r *reconciliation) copyForEmpty(
+	ctx context.Context, primaries []*primary, secondaries []*zoneServer, leaving []*leavingServer,
+) peerCopy {
+	if !slices.ContainsFunc(primaries, (*primary).empty) {
+		return peerCopy{}
+	}
+	others := slices.Clone(secondaries)
+	for _, l := range leaving {
+		others = append(others, &l.zoneServer)
+	}
+	return r.findCopy(ctx, primaries, others)
+}
+
+// findCopy returns the content of another primary, or else the latest copy on one of the other servers. A secondary keeps lost
+// RRsets until its next transfer.
+func (r *reconciliation) findCopy(ctx context.Context, primaries []*primary, others []*zoneServer) peerCopy {
 	for _, p := range withForeign(primaries) {
-		return foreignSets(p.live, plan.ours), nil
+		return peerCopy{live: p.live}
 	}
 	latest := func(a, b *zoneServer) int {
 		switch {
@@ -96,33 +114,35 @@ func (r *reconciliation) findForeign(
 		}
 		return 1
 	}
+	if i := slices.IndexFunc(others, func(s *zoneServer) bool { return s.diverged }); i >= 0 {
+		others = slices.Concat(others[i:], others[:i]) // others with its serial have already transferred the loss
+	}
 	var away error
-	for _, s := range slices.SortedStableFunc(slices.Values(secondaries), latest) {
+	for _, s := range slices.SortedStableFunc(slices.Values(others), latest) {
 		if s.serial == 0 {
 			continue // it never had the zone
 		}
 		live, soa, err := s.copyOf(ctx)
 		if err == nil && !rfc2136.Newer(s.serial, soa.Serial) {
 			r.state.noteSerial(soa.Serial)
-			return foreignSets(live, plan.ours), nil
+			return peerCopy{live: live}
 		}
-		if away == nil && (classify(err) == unreachable || errors.As(err, new(*failure))) {
+		// A leaving primary hands over its RRsets when it returns.
+		if away == nil && s.state != v1alpha1.Leaving && (classify(err) == unreachable || errors.As(err, new(*failure))) {
 			away = fmt.Errorf("%s: %w", s.name, err)
 		}
 	}
 	if away == nil {
-		return nil, nil
+		return peerCopy{}
 	}
 	if end := r.state.waitsUntil(r.now); r.now.Before(end) {
-		return nil, fmt.Errorf(
-			"records of other programs may be lost; waiting for them until %s: %w", end.UTC().Format(time.TimeOnly+" MST"),
-			away,
-		)
+		until := end.UTC().Format(time.TimeOnly + " MST")
+		return peerCopy{err: fmt.Errorf("records of other programs may be lost; waiting for them until %s: %w", until, away)}
 	}
-	return nil, nil
+	return peerCopy{}
 }
 
-// copyOf transfers the zone from a secondary.
+// copyOf transfers the zone from the server.
 func (s *zoneServer) copyOf(ctx context.Context) ([]backend.RRset, rfc2136.SOA, error) {
 	if s.err != nil {
 		return nil, rfc2136.SOA{}, s.err
@@ -144,13 +164,12 @@ func (r *reconciliation) restore(ctx context.Context, plan *plan, primaries []*p
 			p.incomplete = away
 			continue
 		}
-		foreign, err := r.findForeign(ctx, plan, primaries, secondaries)
-		if err != nil {
-			p.err = err
+		from := r.findCopy(ctx, primaries, secondaries)
+		if p.err = from.err; p.err != nil {
 			continue
 		}
-		p.toRestore = restoration(foreignSets(p.live, plan.ours), foreign)
-		p.incomplete = foreign == nil && away
+		p.toRestore = restoration(foreignSets(p.live, plan.ours), foreignSets(from.live, plan.ours))
+		p.incomplete = from.live == nil && away
 		if p.rolledBack && len(p.toRestore) > 0 {
 			p.restoreFirst = r.now.Before(r.state.waitsUntil(r.now))
 		}

@@ -94,7 +94,7 @@ func (m *Metrics) Collect(metrics chan<- prometheus.Metric) {
 	gauge(m.zones, f.zones)
 	for _, reason := range []string{
 		ReasonServersFailing, ReasonPrimariesDiffer, ReasonZoneRefused, ReasonLedger, v1alpha1.ReasonHidden,
-		v1alpha1.ReasonDuplicateZone,
+		v1alpha1.ReasonDuplicateZone, ReasonRestoring,
 	} {
 		gauge(m.degraded, f.degraded[reason], reason)
 	}

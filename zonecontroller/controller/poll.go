@@ -64,8 +64,13 @@ func (c *Controller) pollServer(ctx context.Context, server types.NamespacedName
 		}
 		questions.Go(func() error { return c.pollZone(asking, server, conn, zone) })
 	}
-	if err := questions.Wait(); err != nil && ctx.Err() == nil && conn.markDown(err) {
+	switch err := questions.Wait(); {
+	case ctx.Err() != nil:
+	case err != nil && conn.markDown(err):
 		c.opts.Log.Warn("server cannot be reached", "server", server, "error", err)
+		c.reconcileAll(ctx, server)
+	case err == nil && conn.mayHaveRestarted():
+		c.opts.Log.Debug("server has closed its connection, and may have restarted", "server", server)
 		c.reconcileAll(ctx, server)
 	}
 }

@@ -1,6 +1,7 @@
 package controller
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -18,19 +19,21 @@ import (
 type primary struct {
 	zoneServer
 	live         []backend.RRset // nil: the zone does not exist there, or could not be read (see err)
-	rolledBack   bool            // its serial is lower than before
+	rolledBack   bool            // it has an older version of the zone than before
 	filled       bool            // its content was created in this reconciliation
 	changes      []backend.Change
 	toRestore    []backend.Change      // lost RRsets of other programs
 	restoreFirst bool                  // write toRestore before the serial exceeds those of secondaries, which may have more of them
 	toVerify     map[backend.Key]bool  // RRsets that are changed in this reconciliation, or whose records are not ready
 	failed       map[backend.Key]error // rejected RRsets
+	ds           []string              // its keys, as DS records
+	unsigned     error                 // it has no keys, although the zone is signed
 	wrong        map[backend.Key]error // RRsets with other answers than specified
 }
 
 // readPrimaries reads the zone from all primaries. If a server has the zone but refuses its transfer, an earlier process
 // may have been interrupted, or another program has changed the settings. Then the settings are written first.
-func (r *reconciliation) readPrimaries(ctx context.Context, primaries []*primary, want *settings) {
+func (r *reconciliation) readPrimaries(ctx context.Context, primaries []*primary, secondaries []*zoneServer, want *settings) {
 	forEach(primaries, func(p *primary) {
 		if p.err != nil {
 			return
@@ -40,6 +43,7 @@ func (r *reconciliation) readPrimaries(ctx context.Context, primaries []*primary
 			p.read(ctx)
 		}
 	})
+	compareCopies(ctx, primaries, secondaries)
 	whole := true
 	for _, p := range primaries {
 		r.state.noteSerial(p.serial)
@@ -76,7 +80,7 @@ func (r *reconciliation) noteLoss(p *primary) {
 	what := "the server has lost the zone; it is created again"
 	switch {
 	case p.rolledBack:
-		what = fmt.Sprintf("the server went back to a serial before %d; missing records are restored, and existing ones are kept", p.serial)
+		what = fmt.Sprintf("the server went back to a version before serial %d; missing records are restored, and existing ones are kept", p.serial)
 	case p.err != nil || p.live != nil || p.serial == 0: // otherwise it had the zone before
 		return
 	}
@@ -93,16 +97,19 @@ func (r *reconciliation) noteLoss(p *primary) {
 // accepts only 100 records in an RRset by default, and would reject the whole zone.
 const maxValuesToFill = 100
 
+// empty reports whether the server has responded, and does not have the zone.
+func (p *primary) empty() bool { return p.err == nil && p.live == nil }
+
 // fill creates the zone on primaries that do not have it, and reports whether any of them has it now.
 func (r *reconciliation) fill(
-	ctx context.Context, plan *plan, want *settings, primaries []*primary, secondaries []*zoneServer,
+	ctx context.Context, plan *plan, want *settings, from peerCopy, primaries []*primary, secondaries []*zoneServer,
 ) (filled bool) {
-	empty := slices.DeleteFunc(slices.Clone(primaries), func(p *primary) bool { return p.err != nil || p.live != nil })
+	empty := slices.DeleteFunc(slices.Clone(primaries), func(p *primary) bool { return !p.empty() })
 	if len(empty) == 0 {
 		return false
 	}
 	defer r.lockFilling(r.state.name)()
-	foreign, err := r.findForeign(ctx, plan, primaries, secondaries)
+	foreign, err := foreignSets(from.live, plan.ours), from.err
 	var sets []backend.RRset
 	if err == nil {
 		floor := uint32(0)
@@ -128,7 +135,7 @@ func (r *reconciliation) fill(
 		if p.err == nil {
 			p.filled = true
 			p.toRestore = restoration(foreignSets(p.live, plan.ours), foreign)
-			p.incomplete = foreign == nil && r.state.serial != 0
+			p.incomplete = from.live == nil && r.state.serial != 0
 		}
 	})
 	for _, p := range empty {
@@ -179,9 +186,14 @@ func (r *reconciliation) setStates(primaries []*primary) (healed bool) {
 	for _, p := range primaries {
 		r.state.noteSerial(p.serial)
 		if p.err != nil {
-			p.setFailed()
+			p.setFailed(p.err)
 			continue
 		}
+		if p.unsigned != nil && len(r.state.announced) > 0 {
+			p.setFailed(p.unsigned)
+			continue
+		}
+		p.warning = cmp.Or(p.warning, p.unsigned)
 		healed = healed || p.lost
 		p.setServing(p.filled)
 	}

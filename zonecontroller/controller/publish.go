@@ -3,76 +3,12 @@ package controller
 import (
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/backend/rfc2136"
-	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
 	"github.com/spokedns/spokedns/zonecontroller/content"
 )
-
-// plan contains the RRsets to publish: all desired ones without conflicts.
-type plan struct {
-	*desired
-	inLedger  func(backend.Key) bool
-	withheld  map[backend.Key]error // not published, because another program has created the RRset on a primary
-	takenOver []backend.Key         // in the ledger, but managed by another program
-}
-
-// ours reports whether we publish an RRset, or have published it.
-func (p *plan) ours(key backend.Key) bool {
-	if p.has(key) {
-		return p.withheld[key] == nil
-	}
-	return p.inLedger(key) && !p.retained[key]
-}
-
-// plan determines the changes for each primary, and adds new RRsets to the ledger before they are published.
-func (r *reconciliation) plan(ctx context.Context, want *desired, primaries []*primary) (*plan, error) {
-	p := &plan{
-		desired: want, withheld: map[backend.Key]error{},
-		inLedger: func(key backend.Key) bool { return r.Ledger.Has(r.zone.UID, key) },
-	}
-	unready := r.state.unready(r.records, want)
-	for _, s := range primaries {
-		s.toVerify = maps.Clone(unready)
-	}
-	if !slices.ContainsFunc(primaries, func(s *primary) bool { return s.err == nil }) {
-		return p, nil // nothing can be published, so the ledger is not changed
-	}
-	for _, s := range primaries {
-		if s.live == nil {
-			continue
-		}
-		var conflicts map[backend.Key]error
-		s.changes, conflicts = content.Changes(p.sets, p.inLedger, s.live)
-		for key, err := range conflicts {
-			if p.has(key) {
-				p.withheld[key] = err
-			} else {
-				p.takenOver = append(p.takenOver, key)
-			}
-		}
-	}
-	for _, s := range primaries {
-		s.changes = slices.DeleteFunc(s.changes, func(c backend.Change) bool {
-			return p.withheld[c.Key()] != nil || c.New == nil && p.retained[c.Key()]
-		})
-	}
-	var fresh []backend.Key
-	for i := range p.sets {
-		key := p.sets[i].Key
-		zoneNS := key.Type == "NS" && key.Name == p.soa.Name // always ours
-		if !zoneNS && p.withheld[key] == nil && !p.inLedger(key) {
-			fresh = append(fresh, key)
-		}
-	}
-	if len(fresh) == 0 {
-		return p, nil
-	}
-	return p, r.Ledger.Add(ctx, r.zone.UID, fresh)
-}
 
 // publish writes the changes to one primary, with a serial that is at least the highest one, and verifies the answers.
 func (p *primary) publish(ctx context.Context, plan *plan, want *settings, highest uint32) {
@@ -195,15 +131,14 @@ func (p *primary) verify(ctx context.Context, plan *plan) {
 // pruneLedger removes RRsets from the ledger that no longer exist on any server, or that other programs manage now.
 func (r *reconciliation) pruneLedger(ctx context.Context, plan *plan, primaries []*primary) {
 	mayHave := func(p *primary) bool { return p.err != nil || len(p.failed) > 0 }
-	leaves := func(s *serverState) bool { return s.role == v1alpha1.Primary && s.state == v1alpha1.Leaving }
-	if len(primaries) == 0 || slices.ContainsFunc(primaries, mayHave) || slices.ContainsFunc(r.state.sorted(), leaves) {
+	if len(primaries) == 0 || slices.ContainsFunc(primaries, mayHave) || r.state.hasLeavingPrimary() {
 		return
 	}
-	stale := slices.DeleteFunc(r.Ledger.Keys(r.zone.UID), func(key backend.Key) bool { return plan.has(key) || plan.retained[key] })
+	stale := slices.DeleteFunc(r.Ledger.Keys(r.state.ledger), plan.has)
 	if stale = append(stale, plan.takenOver...); len(stale) == 0 {
 		return
 	}
-	if err := r.Ledger.Strike(ctx, r.zone.UID, stale); err != nil {
+	if err := r.Ledger.Strike(ctx, r.state.ledger, stale); err != nil {
 		r.Log.Warn("the ledger still has records that are no longer published", "zone", r.state.key, "error", err)
 	}
 }

@@ -11,6 +11,7 @@ const (
 	ReasonServing     = "Serving"     // Ready: every selected server serves the zone as specified
 	ReasonNotAccepted = "NotAccepted" // Ready: see Accepted
 	ReasonNotServing  = "NotServing"  // Ready: some servers do not serve the zone; see status.servers
+	ReasonNoPrimary   = "NoPrimary"   // Ready: only secondaries are selected
 	ReasonDeleting    = "Deleting"    // Ready: the zone is being removed from its servers
 
 	ReasonAsWished        = "AsWished"        // Degraded: there are no problems
@@ -18,6 +19,7 @@ const (
 	ReasonServersFailing  = "ServersFailing"  // Degraded: a server cannot be configured as specified
 	ReasonZoneRefused     = "ZoneRefused"     // Degraded: a server rejects the SOA, an NS record or glue
 	ReasonLedger          = "Ledger"          // Degraded: the ledger cannot be written, so no new records are published
+	ReasonRestoring       = "Restoring"       // Degraded: DNSRecords are missing after a restore, and their records are still kept
 )
 
 // Reasons of a DNSRecord's condition Ready, besides those of package content for invalid records.
@@ -57,6 +59,8 @@ const (
 	EventDiffer      = "PrimariesDiffer"
 	EventLeft        = "Left"     // the zone was removed from a server
 	EventOrphaned    = "Orphaned" // the removal was given up, and the server still has the zone
+	EventNewKeys     = "NewKeys"  // a primary signs with keys that the parent zone cannot know
+	EventRefused     = "ServersFailing"
 	EventNotAccepted = "NotAccepted"
 	EventRecord      = "NotPublished" // a record cannot be published
 )

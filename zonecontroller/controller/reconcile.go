@@ -2,6 +2,7 @@ package controller
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -10,7 +11,6 @@ import (
 	"golang.org/x/sync/errgroup"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
@@ -42,6 +42,8 @@ type result struct {
 	again       bool // reconcile again at once
 	incomplete  bool // there are problems, and another attempt may help
 	manyChanges bool // see memory.pause
+	// due is when it must be reconciled at the latest; zero: at no particular time.
+	due time.Time
 }
 
 // Reconcile reconciles one zone.
@@ -78,6 +80,7 @@ func (c *Controller) Reconcile(ctx context.Context, req reconcile.Request) (reco
 		}
 	}()
 	if err := r.load(ctx); err != nil {
+		r.reportUnread(err)
 		return reconcile.Result{}, err
 	}
 	if r.zone.DeletionTimestamp != nil {
@@ -89,7 +92,11 @@ func (c *Controller) Reconcile(ctx context.Context, req reconcile.Request) (reco
 	if err != nil {
 		return reconcile.Result{}, err
 	}
-	return reconcile.Result{RequeueAfter: r.state.next(end)}, nil
+	wait := r.state.next(end)
+	if !end.due.IsZero() {
+		wait = min(wait, max(time.Until(end.due), time.Millisecond))
+	}
+	return reconcile.Result{RequeueAfter: wait}, nil
 }
 
 // resync is the interval between reconciliations of a zone without problems.
@@ -110,7 +117,7 @@ func (z *zoneState) next(end result) time.Duration {
 	return min(500*time.Millisecond<<min(z.tries-1, 6), 30*time.Second)
 }
 
-// load reads the objects and the ledger.
+// load reads the objects, the checkpoint and the ledger.
 func (r *reconciliation) load(ctx context.Context) (err error) {
 	if r.records, err = r.listRecords(ctx, r.state.key); err != nil {
 		return err
@@ -134,35 +141,32 @@ func (r *reconciliation) load(ctx context.Context) (err error) {
 		return fmt.Errorf("list DNSServers: %w", err)
 	}
 	r.servers = servers.Items
-	if r.state.ledgerRead {
-		return nil
-	}
-	if !controllerutil.ContainsFinalizer(r.zone, v1alpha1.Finalizer) && len(r.zone.Status.Servers) == 0 && r.zone.DeletionTimestamp == nil {
-		r.Ledger.Begin(r.zone.UID) // a new zone has no published records
-	} else if err := r.Ledger.Load(ctx, r.zone.UID); err != nil {
-		return fmt.Errorf("load the ledger: %w", err)
-	}
-	r.state.ledgerRead = true
-	return nil
+	return errors.Join(r.recallServers(ctx, r.above), r.openCheckpoint(ctx))
 }
 
 // serve calls all steps for a zone that is not being deleted: it reads the specification and the servers, plans and
 // publishes the changes, verifies the answers, and writes the statuses.
 func (r *reconciliation) serve(ctx context.Context) (result, error) {
-	want, selected, fault := r.accept(ctx)
+	selected, fault := r.accept(ctx)
 	if fault != nil {
 		return r.reject(ctx, fault), nil
 	}
+	absent, err := r.forgetDeleted(ctx)
+	if err != nil {
+		return result{}, err
+	}
 	primaries, secondaries := r.openServers(ctx, selected)
+	leaving := r.openLeaving(ctx)
 	settings := newSettings(r.zone, primaries, secondaries)
-	r.readPrimaries(ctx, primaries, settings)
+	r.readPrimaries(ctx, primaries, secondaries, settings)
 	r.state.overtake(secondaries)
 	if err := r.register(ctx); err != nil {
 		return result{}, err
 	}
-	plan, err := r.plan(ctx, want, primaries)
-	if err == nil && r.fill(ctx, plan, settings, primaries, secondaries) {
-		plan, err = r.plan(ctx, want, primaries) // with the content of the new zones
+	from := r.copyForEmpty(ctx, primaries, secondaries, leaving)
+	plan, err := r.plan(ctx, selected, primaries, from.live)
+	if err == nil && r.fill(ctx, plan, settings, from, primaries, secondaries) {
+		plan, err = r.plan(ctx, selected, primaries, nil) // with the content of the new zones
 	}
 	if err != nil {
 		text := fmt.Sprintf("the list of published records cannot be saved, so no new records are published: %v", err)
@@ -171,47 +175,50 @@ func (r *reconciliation) serve(ctx context.Context) (result, error) {
 	}
 	r.restore(ctx, plan, primaries, secondaries)
 	forEach(primaries, func(p *primary) { p.publish(ctx, plan, settings, r.state.serial) })
+	r.state.notePublished(plan, primaries)
+	keys := r.readKeys(ctx, primaries)
 	healed := r.setStates(primaries)
 	r.reportRecords(plan, primaries)
 	unlisted := r.addToCatalogs(ctx, primaries, secondaries)
-	forEach(secondaries, func(s *zoneServer) { s.follow(ctx, settings, r.state.serial, primaries) })
-	overtaken := r.release(ctx, secondaries)
+	released := r.handOver(ctx, plan, settings, primaries, secondaries, leaving)
+	forEach(secondaries, func(s *zoneServer) { s.follow(ctx, settings, r.state.serial, keys, primaries) })
+	overtaken := r.release(ctx, released, secondaries)
 	r.notifyAgain(ctx)
 	r.pruneLedger(ctx, plan, primaries)
-	problems := slices.Concat(plan.problems(selected, primaries), unlisted, warnings(secondaries...))
-	if i := slices.IndexFunc(problems, func(p readiness) bool { return p.reason == ReasonPrimariesDiffer }); i >= 0 {
-		r.Events.zone(r.zone, EventDiffer, "%s", problems[i].message)
-	}
-	status := r.status(selected, problems, want.undelegated(r.state.name, primaries))
-	status.DSRecords = r.readDS(ctx, primaries)
+	problems := slices.Concat(
+		plan.problems(selected, primaries), unlisted, warnings(secondaries...), absent.problems(r.state.awaited.objects), r.saveCheckpoint(ctx),
+	)
+	r.reportProblems(problems)
+	status := r.status(selected, problems, plan.undelegated(r.state.name, primaries))
+	status.DSRecords = keys
 	r.writeStatus(status)
 	return result{
-		again: healed || overtaken, incomplete: r.state.incomplete(primaries, problems),
+		again: healed || overtaken, due: absent.until,
+		incomplete:  absent.moving || r.state.incomplete(primaries, problems) || awaitsComparison(primaries, secondaries),
 		manyChanges: slices.ContainsFunc(primaries, func(p *primary) bool { return len(p.changes) > maxListed }),
 	}, ctx.Err()
 }
 
-// accept returns the desired RRsets and the selected servers, or why the zone cannot be published.
-func (r *reconciliation) accept(ctx context.Context) (*desired, selection, *content.Fault) {
-	own, faults := content.Zone(r.zone)
-	if len(faults) > 0 {
+// accept returns the selected servers, or why the zone cannot be published.
+func (r *reconciliation) accept(ctx context.Context) (selection, *content.Fault) {
+	if _, faults := content.Zone(r.zone); len(faults) > 0 {
 		var texts []string
 		for _, f := range faults {
 			texts = append(texts, f.Error())
 		}
-		return nil, selection{}, &content.Fault{Reason: v1alpha1.ReasonInvalid, Message: strings.Join(texts, "; ")}
+		return selection{}, &content.Fault{Reason: v1alpha1.ReasonInvalid, Message: strings.Join(texts, "; ")}
 	}
 	selected, err := choose(r.zone, r.servers)
 	if err != nil {
-		return nil, selected, &content.Fault{Reason: ReasonInvalidSelector, Message: err.Error()}
+		return selected, &content.Fault{Reason: ReasonInvalidSelector, Message: err.Error()}
 	}
 	if fault := selected.admit(r.zone, r.state.servers, r.above); fault != nil {
-		return nil, selected, fault
+		return selected, fault
 	}
 	if text := r.catalogConflict(ctx, selected); text != "" {
-		return nil, selected, &content.Fault{Reason: v1alpha1.ReasonDuplicateZone, Message: text}
+		return selected, &content.Fault{Reason: v1alpha1.ReasonDuplicateZone, Message: text}
 	}
-	return newDesired(r.zone, own, r.records, childZones(r.below, selected)), selected, nil
+	return selected, nil
 }
 
 // register stores that the zone may exist on its servers, by our finalizer and status.servers.

@@ -2,10 +2,8 @@ package controller
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"k8s.io/apimachinery/pkg/api/meta"
@@ -79,26 +77,19 @@ func (c *Controller) reportNoZone(ctx context.Context, zone types.NamespacedName
 
 // reportRecords updates the statuses of all records.
 func (r *reconciliation) reportRecords(plan *plan, primaries []*primary) {
-	keys := make(map[types.NamespacedName]backend.Key, len(r.records))
-	ready := make(map[backend.Key]readiness, len(plan.records))
-	for key, records := range plan.records {
-		ready[key] = plan.readiness(key, primaries)
-		for _, record := range records {
-			keys[record] = key
-		}
-	}
 	r.state.published = len(plan.sets) - len(plan.withheld)
 	r.reportWith(func(record *v1alpha1.DNSRecord, before v1alpha1.RecordZone) (readiness, string) {
-		if f, wrong := plan.faults[keyOf(record)]; wrong {
-			if !plan.retained[backend.Key{Name: before.FQDN, Type: strings.ToUpper(record.Spec.Type)}] {
-				before.FQDN = ""
-			}
-			return readiness{reason: f.Reason, message: f.Error()}, before.FQDN
+		part, published := plan.parts[keyOf(record)]
+		f, refused := plan.faults[keyOf(record)]
+		switch {
+		case !refused:
+			return plan.readiness(part.Key, primaries), part.Name
+		case published:
+			return readiness{reason: f.Reason, message: fmt.Sprintf("%v; its earlier version (%s) stays in DNS", f, part.Key)}, part.Name
+		case plan.compared:
+			before.FQDN = ""
 		}
-		if key, ok := keys[keyOf(record)]; ok {
-			return ready[key], key.Name
-		}
-		return readiness{reason: ReasonZoneNotReady, message: "it has not been checked yet"}, ""
+		return readiness{reason: f.Reason, message: f.Error()}, before.FQDN
 	})
 }
 
@@ -144,15 +135,8 @@ func (r *reconciliation) reportWith(become func(record *v1alpha1.DNSRecord, befo
 
 // readiness returns the result for an RRset on all primaries.
 func (p *plan) readiness(key backend.Key, primaries []*primary) readiness {
-	if err := p.withheld[key]; err != nil {
-		reason := v1alpha1.ReasonConflict
-		if errors.As(err, new(*content.Owned)) {
-			reason = v1alpha1.ReasonExternalDNS
-		}
-		return readiness{reason: reason, message: err.Error()}
-	}
-	if by := p.hidden[key]; by != nil {
-		return readiness{reason: v1alpha1.ReasonHidden, message: hiddenBy(key, by)}
+	if is := p.obstacle(key); is != nil {
+		return *is
 	}
 	if len(primaries) == 0 {
 		return readiness{
@@ -201,6 +185,9 @@ func (z *zoneState) lastStatus(record *v1alpha1.DNSRecord) v1alpha1.RecordZone {
 func (z *zoneState) unready(records []v1alpha1.DNSRecord, want *desired) map[backend.Key]bool {
 	unready := map[types.NamespacedName]bool{}
 	for i := range records {
+		if _, refused := want.faults[keyOf(&records[i])]; refused {
+			continue
+		}
 		if s := z.lastStatus(&records[i]); !s.Ready || s.ObservedGeneration != records[i].Generation {
 			unready[keyOf(&records[i])] = true
 		}

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"time"
 
+	"k8s.io/apimachinery/pkg/types"
+
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/backend/rfc2136"
 	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
@@ -20,8 +22,9 @@ const orphanAfter = time.Hour
 // leavingServer is a server from which the zone is being removed.
 type leavingServer struct {
 	zoneServer
-	successor *v1alpha1.DNSZone // another DNSZone with this name, for which the zone is kept
-	catalog   string            // catalog zone because of which the server keeps the zone
+	ledger    types.UID
+	successor types.UID // the ledger of another DNSZone with this name, for which the zone is kept; empty: none
+	catalog   string    // catalog zone because of which the server keeps the zone
 }
 
 // remove removes a zone that is being deleted from all servers, and then its finalizer.
@@ -30,26 +33,24 @@ func (r *reconciliation) remove(ctx context.Context) (result, error) {
 		s.startLeaving(r.now)
 	}
 	r.reportAllRecords(readiness{reason: ReasonZoneNotReady, message: fmt.Sprintf("DNSZone %s is being deleted", r.state.key)})
-	r.release(ctx, nil)
+	r.release(ctx, r.openLeaving(ctx), nil)
 	r.notifyAgain(ctx)
 	if len(r.state.servers) > 0 {
 		r.writeStatus(r.removalStatus())
 		return result{incomplete: true}, ctx.Err()
 	}
-	if err := r.Ledger.Drop(ctx, r.zone.UID); err != nil {
+	if err := r.Ledger.Drop(ctx, r.state.ledger); err != nil {
 		return result{}, fmt.Errorf("drop the ledger: %w", err)
+	}
+	if err := r.state.checkpoint.Drop(ctx); err != nil {
+		return result{}, err
 	}
 	err := r.removeFinalizer(ctx, r.zone)
 	return result{gone: err == nil}, err
 }
 
-// release removes the zone from servers that are no longer selected. If the zone is being deleted everywhere, our records
-// are deleted first, so that servers that still transfer it do not keep them; then the zone is removed from the
-// secondaries, and last from the primaries. A zone that we did not create remains without our records. On a primary of a
-// zone that continues elsewhere, these records are deleted last, because secondaries may still transfer them. release
-// returns true if the other servers need a higher serial than a removed one.
-func (r *reconciliation) release(ctx context.Context, secondaries []*zoneServer) (overtake bool) {
-	var leaving []*leavingServer
+// openLeaving returns the servers from which the zone is being removed.
+func (r *reconciliation) openLeaving(ctx context.Context) (leaving []*leavingServer) {
 	for _, s := range r.state.sorted() {
 		if s.state != v1alpha1.Leaving {
 			continue
@@ -58,18 +59,27 @@ func (r *reconciliation) release(ctx context.Context, secondaries []*zoneServer)
 			leaving = append(leaving, l)
 		}
 	}
+	return leaving
+}
+
+// release removes the zone from servers that are no longer selected. If the zone is being deleted everywhere, our records
+// are deleted first, so that servers that still transfer it do not keep them; then the zone is removed from the
+// secondaries, and last from the primaries. A zone that we did not create remains without our records. On a primary of a
+// zone that continues elsewhere, these records are deleted last, because secondaries may still transfer them. release
+// returns true if the other servers need a higher serial than a removed one.
+func (r *reconciliation) release(ctx context.Context, leaving []*leavingServer, secondaries []*zoneServer) (overtake bool) {
 	of := func(role v1alpha1.Role) []*leavingServer {
 		return slices.DeleteFunc(slices.Clone(leaving), func(l *leavingServer) bool { return l.role != role || l.err != nil })
 	}
 	deleteOurs := func(l *leavingServer) {
 		l.err = l.deleteOwnRecords(ctx)
 		// A server that rejects the update may still delete the whole zone, for example one that has no content yet.
-		if refuses(l.err) && l.successor == nil && l.removeZone(ctx) == nil && l.unserved(ctx) == nil {
+		if refuses(l.err) && l.successor == "" && l.removeZone(ctx) == nil && l.unserved(ctx) == nil {
 			l.err = nil
 		}
 	}
 	removeZone := func(l *leavingServer) {
-		if l.successor == nil && l.catalog == "" {
+		if l.successor == "" && l.catalog == "" {
 			l.err = l.removeZone(ctx)
 		}
 	}
@@ -152,15 +162,15 @@ func (r *reconciliation) newLeavingServer(ctx context.Context, s *serverState) *
 		delete(r.state.servers, s.name)
 		return nil
 	}
-	l := &leavingServer{zoneServer: r.server(ctx, s, &r.servers[i])}
+	l := &leavingServer{zoneServer: r.server(ctx, s, &r.servers[i]), ledger: r.state.ledger}
 	if l.err == nil {
 		l.successor, l.err = r.successor(ctx, l.object)
 	}
 	return l
 }
 
-// successor returns another accepted DNSZone with this name on the server, or nil. The zone is then kept for it.
-func (r *reconciliation) successor(ctx context.Context, server *v1alpha1.DNSServer) (*v1alpha1.DNSZone, error) {
+// successor returns the ledger of another accepted DNSZone with this name on the server, or "". The zone is then kept for it.
+func (r *reconciliation) successor(ctx context.Context, server *v1alpha1.DNSServer) (types.UID, error) {
 	others := claimsOn(server, r.above)
 	for _, o := range others {
 		if o.Spec.ZoneName != r.state.name || o.UID == r.zone.UID || o.DeletionTimestamp != nil || content.Fenced(server, o, others) != nil {
@@ -168,10 +178,14 @@ func (r *reconciliation) successor(ctx context.Context, server *v1alpha1.DNSServ
 		}
 		_, faults := content.Zone(o.DNSZone)
 		if servers, err := choose(o.DNSZone, r.servers); err == nil && len(faults) == 0 && servers.has(keyOf(server)) {
-			return o.DNSZone, r.Ledger.Load(ctx, o.UID) // RRsets of both zones are kept
+			saved, err := r.checkpoints.Zone(ctx, o.DNSZone)
+			if err != nil {
+				return "", err
+			}
+			return saved.Ledger, r.Ledger.Load(ctx, saved.Ledger) // RRsets of both zones are kept
 		}
 	}
-	return nil, nil
+	return "", nil
 }
 
 // deleteOwnRecords deletes the records that we have published from a primary.
@@ -188,7 +202,7 @@ func (l *leavingServer) deleteOwnRecords(ctx context.Context) error {
 	}
 	needed := glue(l.zone.Spec.ZoneName, live)
 	changes, _ := content.Changes(nil, func(key backend.Key) bool {
-		return !needed[key] && l.Ledger.Has(l.zone.UID, key) && (l.successor == nil || !l.Ledger.Has(l.successor.UID, key))
+		return !needed[key] && l.Ledger.Has(l.ledger, key) && (l.successor == "" || !l.Ledger.Has(l.successor, key))
 	}, live)
 	if len(changes) == 0 {
 		return nil
@@ -227,6 +241,9 @@ func (l *leavingServer) finishLeaving() bool {
 		wait = l.zone.Spec.OrphanAfter.Duration
 	}
 	until := l.since.Add(wait)
+	if l.keptAt.After(l.since) {
+		until = l.keptAt.Add(wait)
+	}
 	switch {
 	case l.err == nil && l.catalog != "":
 		l.Events.zone(

@@ -1,8 +1,10 @@
 package controller
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/spokedns/spokedns/webhook/backend/rfc2136"
@@ -20,19 +22,19 @@ const (
 	behindAfter = 2 * refreshAfter
 )
 
-// follow configures the zone on a secondary, and lets it transfer the latest serial. While it serves the zone, only the
-// poll monitors it.
-func (s *zoneServer) follow(ctx context.Context, want *settings, latest uint32, primaries []*primary) {
+// follow configures the zone on a secondary, and lets it transfer the latest serial. While it serves an unsigned zone,
+// only the poll monitors it.
+func (s *zoneServer) follow(ctx context.Context, want *settings, latest uint32, keys []string, primaries []*primary) {
 	if s.err != nil {
-		s.setFailed()
+		s.setFailed(s.err)
 		return
 	}
 	unchanged := s.hasSettings(want) && s.settingsAreFresh(want, s.now)
-	if s.state == v1alpha1.Serving && unchanged {
+	if s.state == v1alpha1.Serving && unchanged && !s.diverged && s.message == "" && len(keys) == 0 {
 		return
 	}
 	if s.controlled() {
-		s.warning = s.ensure(ctx, want, nil)
+		s.warning = cmp.Or(s.ensure(ctx, want, nil), s.warning)
 	} else {
 		s.settings, s.settingsAt = &want.ZoneConfig, s.now
 	}
@@ -45,10 +47,14 @@ func (s *zoneServer) follow(ctx context.Context, want *settings, latest uint32, 
 		if !s.behind.IsZero() && !unchanged {
 			s.refresh(ctx, primaries)
 		}
-		s.setFollowing(latest)
+		rejected := s.checkKeys(ctx, keys)
+		if s.diverged || rejected != nil && s.behind.IsZero() {
+			s.retransfer(ctx, want, primaries)
+		}
+		s.setFollowing(latest, rejected)
 	case s.answer != notServed:
 		s.noteError(err)
-		s.setFailed()
+		s.setFailed(err)
 	case s.warning != nil:
 		s.set(v1alpha1.Failed, s.warning.Error(), s.now)
 	default:
@@ -92,10 +98,24 @@ func (s *zoneServer) refresh(ctx context.Context, primaries []*primary) {
 	}
 }
 
+// retransfer tells a secondary to replace its copy, unless it may have RRsets that a primary still lacks.
+func (s *zoneServer) retransfer(ctx context.Context, want *settings, primaries []*primary) {
+	server, can := s.conn.Nameserver.(interface {
+		Retransfer(ctx context.Context, zone string) error
+	})
+	if can && !want.frozen && !slices.ContainsFunc(primaries, func(p *primary) bool { return p.err != nil }) {
+		s.warning = cmp.Or(server.Retransfer(ctx, s.zone.Spec.ZoneName), s.warning)
+	}
+}
+
 // setFollowing sets the state of a secondary that answers for the zone. It is serving after it had the latest serial once.
-// A short delay after each change does not affect the state.
-func (s *zoneServer) setFollowing(latest uint32) {
+// A short delay after each change does not affect the state, unless resolvers reject its answers in the meantime.
+func (s *zoneServer) setFollowing(latest uint32, rejected error) {
 	switch late := s.now.Sub(s.behind) >= behindAfter; {
+	case rejected != nil && late:
+		s.setFailed(rejected)
+	case rejected != nil:
+		s.set(v1alpha1.Provisioned, "waiting for a transfer with the keys of a primary", s.now)
 	case s.behind.IsZero(), s.state == v1alpha1.Serving && !late:
 		s.setServing(false)
 	case late:

@@ -3,10 +3,10 @@ package controller
 import (
 	"context"
 	"errors"
-	"fmt"
 	"net"
 	"reflect"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -128,8 +128,9 @@ func refuses(err error) bool { return classify(err) == denied && !errors.As(err,
 // it.
 type settings struct {
 	nameserver.ZoneConfig
-	// keyless: the key of a primary with the zone cannot be read, so the list of primaries is incomplete.
-	keyless bool
+	// frozen: secondaries with the zone keep their primaries, because the key of one cannot be read, or because the selected ones cannot
+	// replace the leaving ones yet.
+	frozen bool
 	// invalidatedAt is when a server could last be reached again, or a secondary lacked changes: host names may have other
 	// addresses since.
 	invalidatedAt time.Time
@@ -148,7 +149,7 @@ func newSettings(z *v1alpha1.DNSZone, primaries []*primary, secondaries []*zoneS
 	for _, p := range primaries {
 		doubt(p.conn.recoveredAt())
 		if p.conn.err != nil {
-			s.keyless = s.keyless || p.serial != 0
+			s.frozen = s.frozen || p.serial != 0
 			continue
 		}
 		s.Primaries = append(s.Primaries, nameserver.Endpoint{Addr: p.conn.config.TransferAddress, Key: p.conn.config.TSIG})
@@ -197,7 +198,7 @@ var errControlPaused = errors.New("its control channel did not answer, and is tr
 // settings, and nothing is known to be missing.
 func (s *zoneServer) ensure(ctx context.Context, want *settings, sets []backend.RRset) error {
 	given := s.hasSettings(want)
-	if given && s.settingsAreFresh(want, s.now) || s.role == v1alpha1.Secondary && s.serves() && want.keyless {
+	if given && s.settingsAreFresh(want, s.now) || s.role == v1alpha1.Secondary && s.serves() && want.frozen {
 		return nil
 	}
 	if !s.conn.controlDue(s.now) {
@@ -214,23 +215,17 @@ func (s *zoneServer) ensure(ctx context.Context, want *settings, sets []backend.
 		}
 		return sets, nil
 	})
-	unsupported := errors.As(err, new(*nameserver.Unsupported))
-	if err != nil && !unsupported {
-		if classify(err) == unreachable {
+	if err != nil {
+		if !errors.As(err, new(*nameserver.Unsupported)) && classify(err) == unreachable {
 			s.conn.controlFailed(s.now)
-			if given {
-				return nil
-			}
 		}
+		if given && isOfControl(err) {
+			return nil // the DNSServer's status reports it, and the zone lacks nothing
+		}
+		s.settings = nil // it may have a part of them
 		return err
 	}
 	s.settings, s.settingsAt = &want.ZoneConfig, s.now
-	if unsupported {
-		if s.answer == served {
-			return nil
-		}
-		return err
-	}
 	s.conn.controlWorked()
 	if changed {
 		s.Log.Info("zone provisioned", "zone", s.zone.Spec.ZoneName, "server", s.name)
@@ -238,13 +233,20 @@ func (s *zoneServer) ensure(ctx context.Context, want *settings, sets []backend.
 	return nil
 }
 
+// isOfControl reports whether an error is about the server's control channel, and not about one zone.
+func isOfControl(err error) bool {
+	return errors.As(err, new(*nameserver.Unreachable)) || errors.As(err, new(*nameserver.Denied)) || errors.As(err, new(*nameserver.ClockSkew))
+}
+
 // setFailed sets the state of a server that does not serve the zone as specified.
-func (s *zoneServer) setFailed() {
+func (s *zoneServer) setFailed(err error) {
 	if s.state == v1alpha1.Serving || s.state == v1alpha1.Pending {
-		s.Events.zone(s.zone, EventLost, "%s: %v", s.name, s.err)
+		s.Events.zone(s.zone, EventLost, "%s: %v", s.name, err)
 	}
-	s.set(v1alpha1.Failed, s.err.Error(), s.now)
-	s.behind = time.Time{} // allow some time for transfers after it can be reached again
+	s.set(v1alpha1.Failed, err.Error(), s.now)
+	if s.err != nil {
+		s.behind = time.Time{} // allow some time for transfers after it can be reached again
+	}
 }
 
 // setServing sets the state of a server that serves the zone. filled: the zone was created in this reconciliation.
@@ -268,7 +270,8 @@ func (s *zoneServer) setServing(filled bool) {
 func warnings(servers ...*zoneServer) (problems []readiness) {
 	for _, s := range servers {
 		if s.warning != nil && s.state == v1alpha1.Serving {
-			problems = append(problems, readiness{reason: ReasonServersFailing, message: fmt.Sprintf("%s: %v", s.name, s.warning)})
+			name := s.name.String() + ": " // errors of package nameserver already begin with it
+			problems = append(problems, readiness{reason: ReasonServersFailing, message: name + strings.TrimPrefix(s.warning.Error(), name)})
 		}
 	}
 	return problems

@@ -11,7 +11,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
+	"github.com/spokedns/spokedns/zonecontroller/internal/checkpoint"
 	"github.com/spokedns/spokedns/zonecontroller/nameserver"
 )
 
@@ -26,16 +28,20 @@ type zoneState struct {
 	status  v1alpha1.DNSZoneStatus
 	servers map[types.NamespacedName]*serverState
 
-	serial       uint32 // the highest of all servers; 0: none yet
-	overtakes    int    // how often the primaries' serials were raised above that of a secondary
-	ledgerRead   bool
+	serial       uint32                            // the highest of all servers; 0: none yet
+	overtakes    int                               // how often the primaries' serials were raised above that of a secondary
 	reported     map[types.UID]v1alpha1.RecordZone // results that are not part of the records' statuses yet
 	chosen       bool                              // some of them are for reportSelectedRecords
 	waitingSince time.Time                         // since when a primary waits for lost RRsets of other programs
 	catalogs     map[string]bool                   // catalog zones that contain it
-	dsAt         time.Time                         // when its DS records were read
 	tries        int                               // consecutive reconciliations with problems
 	restUntil    time.Time                         // see memory.pause
+
+	checkpoint *checkpoint.Checkpoint // nil: it and the ledger are not read yet
+	ledger     types.UID              // identifies the ledger
+	versions   checkpoint.Records     // the last published version of each DNSRecord
+	awaited    awaited
+	announced  []string // the DS records of the status while no primary was leaving: those that the parent zone may have
 
 	records, ready, published int // for metrics: DNSRecords, those that are answered, RRsets
 }
@@ -60,6 +66,12 @@ type serverState struct {
 	incomplete bool
 	// lost: the server has served the zone, and does not any more.
 	lost bool
+	// comparedAt is when the copy of a secondary was last compared with the primary, and diverged whether it was different.
+	comparedAt time.Time
+	diverged   bool
+	// handedOver are the RRsets of other programs on a leaving primary that its successors have had.
+	handedOver map[backend.Key]*backend.RRset
+	keptAt     time.Time // when a leaving server last had to keep the zone
 }
 
 // answer is how a server responds to queries for a zone.
@@ -80,7 +92,13 @@ func newZoneState(zone *v1alpha1.DNSZone) *zoneState {
 		servers: map[types.NamespacedName]*serverState{}, serial: uint32(zone.Status.Serial), //nolint:gosec // a serial has 32 bits
 		catalogs: map[string]bool{},
 	}
-	for _, is := range zone.Status.Servers {
+	z.addServers(zone.Status.Servers)
+	return z
+}
+
+// addServers adds the servers of a status.
+func (z *zoneState) addServers(servers []v1alpha1.ZoneServer) {
+	for _, is := range servers {
 		s := &serverState{
 			name: serverName(&is), role: is.Role, state: is.State, serial: uint32(is.Serial), //nolint:gosec // as above
 			message: is.Message, since: is.Since.Time,
@@ -90,7 +108,6 @@ func newZoneState(zone *v1alpha1.DNSZone) *zoneState {
 		}
 		z.servers[s.name] = s
 	}
-	return z
 }
 
 // serverStatuses returns the servers for the status.
@@ -109,6 +126,11 @@ func (z *zoneState) sorted() []*serverState {
 	return slices.SortedFunc(maps.Values(z.servers), func(a, b *serverState) int { return strings.Compare(a.name.String(), b.name.String()) })
 }
 
+// hasLeavingPrimary reports whether a primary that is no longer selected may still have the zone.
+func (z *zoneState) hasLeavingPrimary() bool {
+	return slices.ContainsFunc(z.sorted(), func(s *serverState) bool { return s.role == v1alpha1.Primary && s.state == v1alpha1.Leaving })
+}
+
 // serves reports whether the server answers for the zone, possibly with old content.
 func (s *serverState) serves() bool { return s.state == v1alpha1.Serving || s.state == v1alpha1.Behind }
 
@@ -123,6 +145,7 @@ func (s *serverState) set(state v1alpha1.ZoneState, message string, now time.Tim
 func (s *serverState) startLeaving(now time.Time) {
 	if s.state != v1alpha1.Leaving {
 		s.set(v1alpha1.Leaving, "", now)
+		s.handedOver = nil
 	}
 }
 

@@ -36,7 +36,8 @@ var errKilled = errors.New("killed")
 type world struct {
 	t       *testing.T
 	api     client.WithWatch
-	changed chan struct{} // an object
+	stored  client.WithWatch // has the ConfigMaps
+	changed chan struct{}    // an object
 
 	mu      sync.Mutex
 	servers map[string]*fakeServer
@@ -88,6 +89,7 @@ func newWorld(t *testing.T) *world {
 	if err := errors.Join(v1alpha1.AddToScheme(s), corev1.AddToScheme(s)); err != nil {
 		t.Fatal(err)
 	}
+	w.stored = fake.NewClientBuilder().WithScheme(s).Build()
 	b := fake.NewClientBuilder().WithScheme(s).WithStatusSubresource(&v1alpha1.DNSZone{}, &v1alpha1.DNSRecord{}, &v1alpha1.DNSServer{})
 	if err := Index(t.Context(), indexes{b}); err != nil {
 		t.Fatal(err)
@@ -176,7 +178,7 @@ func (w *world) start(cutAt int, after bool) {
 		},
 	})
 	c := New(api, Options{
-		Dial: p.dial, Ledger: fakeLedger{p}, Secrets: w.api, Log: slog.New(slog.NewTextHandler(io.Discard, nil)),
+		Dial: p.dial, Ledger: fakeLedger{p}, Secrets: w.api, ConfigMaps: w.configMaps(p), Namespace: "dns", Log: slog.New(slog.NewTextHandler(io.Discard, nil)),
 		Events: NewEvents(w), Writers: 1, Channel: p.channel,
 	})
 	p.memory = c.memory
@@ -184,6 +186,21 @@ func (w *world) start(cutAt int, after bool) {
 	p.stop = func() { cancel(); ended.Wait() }
 	ended.Go(func() { _ = c.Work(ctx) })
 	ended.Go(func() { w.drive(ctx, c) })
+}
+
+// configMaps returns the client with which a process writes checkpoints.
+func (w *world) configMaps(p *process) client.Client {
+	return interceptor.NewClient(w.stored, interceptor.Funcs{
+		Create: func(ctx context.Context, c client.WithWatch, o client.Object, opts ...client.CreateOption) error {
+			return p.step("checkpoint create", func() error { return c.Create(ctx, o, opts...) })
+		},
+		Update: func(ctx context.Context, c client.WithWatch, o client.Object, opts ...client.UpdateOption) error {
+			return p.step("checkpoint update", func() error { return c.Update(ctx, o, opts...) })
+		},
+		Delete: func(ctx context.Context, c client.WithWatch, o client.Object, opts ...client.DeleteOption) error {
+			return p.step("checkpoint delete", func() error { return c.Delete(ctx, o, opts...) })
+		},
+	})
 }
 
 // drive reconciles everything whenever the manager would reconcile something.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -26,6 +27,12 @@ func (p *plan) problems(selected selection, primaries []*primary) []readiness {
 			if err := s.failed[key]; err != nil {
 				add(ReasonZoneRefused, fmt.Sprintf("%s: %v", s.name, err))
 			}
+		}
+		// No DNSRecord's status reports a deletion, or a restored RRset of another program.
+		if keys := slices.DeleteFunc(slices.SortedFunc(maps.Keys(s.failed), content.CompareKeys), func(key backend.Key) bool {
+			return p.has(key) || key.Type == "SOA" || backend.KindOf(s.failed[key]) != backend.Rejected
+		}); len(keys) > 0 {
+			add(ReasonServersFailing, fmt.Sprintf("%s does not delete or restore %s: %v", s.name, listKeys(keys), s.failed[keys[0]]))
 		}
 		all = append(all, warnings(&s.zoneServer)...)
 	}
@@ -53,6 +60,30 @@ func (p *plan) problems(selected selection, primaries []*primary) []readiness {
 	return all
 }
 
+// reportProblems logs new problems, and creates the Events for those that need a person.
+func (r *reconciliation) reportProblems(problems []readiness) {
+	known := meta.FindStatusCondition(r.state.status.Conditions, v1alpha1.Degraded)
+	if len(problems) > 0 && (known == nil || known.Status != metav1.ConditionTrue || known.ObservedGeneration != r.zone.Generation) {
+		r.Log.Warn("zone is not served as specified", "zone", r.state.key, "reason", problems[0].reason, "problem", problems[0].message)
+	}
+	for _, p := range problems {
+		switch p.reason {
+		case ReasonPrimariesDiffer:
+			r.Events.zone(r.zone, EventDiffer, "%s", p.message)
+		case ReasonServersFailing:
+			r.Events.zone(r.zone, EventRefused, "%s", p.message)
+		}
+	}
+}
+
+// reportUnread reports that the stored state of the zone cannot be read. Nothing is changed without it.
+func (r *reconciliation) reportUnread(err error) {
+	status := r.state.status.DeepCopy()
+	r.condition(status, v1alpha1.Ready, false, ReasonLedger, err.Error())
+	r.condition(status, v1alpha1.Degraded, true, ReasonLedger, err.Error())
+	r.writeStatus(status)
+}
+
 // reject reports why the zone is not accepted. Published records are kept unchanged.
 func (r *reconciliation) reject(ctx context.Context, fault *content.Fault) result {
 	holds := r.releaseDeleted(ctx)
@@ -74,16 +105,19 @@ func (r *reconciliation) reject(ctx context.Context, fault *content.Fault) resul
 func (r *reconciliation) status(selected selection, problems []readiness, undelegated string) *v1alpha1.DNSZoneStatus {
 	status := r.state.status.DeepCopy()
 	r.condition(status, v1alpha1.Accepted, true, ReasonAccepted, "no problems were found")
-	serving, wanted := 0, 0
+	serving, wanted, primaries, kept := 0, 0, 0, false
 	var failing, underway, texts []string
 	for _, s := range r.state.sorted() {
 		if s.state == v1alpha1.Leaving {
-			if s.message != "" {
+			if kept = kept || s.keptAt.Equal(r.now); s.message != "" {
 				underway = append(underway, fmt.Sprintf("%s still has the zone: %s", s.name, s.message))
 			}
 			continue
 		}
 		wanted++
+		if s.role == v1alpha1.Primary {
+			primaries++
+		}
 		text := fmt.Sprintf("%s is %s: %s", s.name, s.state, s.message)
 		switch s.state {
 		case v1alpha1.Serving:
@@ -102,16 +136,10 @@ func (r *reconciliation) status(selected selection, problems []readiness, undele
 		texts = append(texts, p.message)
 	}
 	switch {
-	case wanted == 0 && len(selected.forbidden) > 0:
-		r.condition(
-			status, v1alpha1.Ready, false, v1alpha1.ReasonNoServers,
-			fmt.Sprintf(
-				"serverSelector matches %s, which do not allow namespace %s: add it to their spec.allowedNamespaces",
-				strings.Join(selected.forbidden, ", "), r.zone.Namespace,
-			),
-		)
-	case wanted == 0:
-		r.condition(status, v1alpha1.Ready, false, v1alpha1.ReasonNoServers, "serverSelector matches no DNSServer: its labels must be on one")
+	case primaries == 0:
+		is := selected.withoutPrimary(r.zone.Namespace)
+		r.condition(status, v1alpha1.Ready, false, is.reason, strings.Join(slices.Concat([]string{is.message}, failing, underway), "; "))
+		texts = slices.Insert(texts, 0, is.message)
 	case serving < wanted:
 		r.condition(
 			status, v1alpha1.Ready, false, ReasonNotServing,
@@ -122,13 +150,26 @@ func (r *reconciliation) status(selected selection, problems []readiness, undele
 	default:
 		r.condition(status, v1alpha1.Ready, true, ReasonServing, fmt.Sprintf("all %d servers serve it", wanted)+undelegated)
 	}
-	if all := slices.Concat(failing, texts, underway); len(all) > 0 && serving > 0 {
+	if all := slices.Concat(failing, texts, underway); len(all) > 0 && (serving > 0 || kept) {
 		r.condition(status, v1alpha1.Degraded, true, reason, strings.Join(all, "; "))
 	} else {
 		r.condition(status, v1alpha1.Degraded, false, ReasonAsWished, "the served zones have no problems")
 	}
 	status.Ready = fmt.Sprintf("%d/%d", serving, wanted)
 	return status
+}
+
+// withoutPrimary returns the condition Ready of a zone whose servers include no primary.
+func (c *selection) withoutPrimary(namespace string) readiness {
+	is := readiness{reason: v1alpha1.ReasonNoServers, message: "serverSelector matches no DNSServer: its labels must be on one"}
+	if len(c.servers) > 0 {
+		is = readiness{reason: ReasonNoPrimary, message: "serverSelector matches only secondaries, whose copies expire: it must match a primary"}
+	}
+	if len(c.forbidden) > 0 {
+		is.message = fmt.Sprintf("serverSelector matches %s, which do not allow namespace %s: add it to their spec.allowedNamespaces",
+			strings.Join(c.forbidden, ", "), namespace)
+	}
+	return is
 }
 
 // removalStatus returns the status of a zone that is being deleted.
@@ -192,29 +233,7 @@ func setCondition(conditions *[]metav1.Condition, generation int64, now time.Tim
 func (z *zoneState) incomplete(primaries []*primary, problems []readiness) bool {
 	return slices.ContainsFunc(z.sorted(), func(s *serverState) bool { return s.state != v1alpha1.Serving }) ||
 		slices.ContainsFunc(primaries, func(p *primary) bool { return len(p.failed)+len(p.wrong) > 0 }) ||
-		slices.ContainsFunc(problems, func(p readiness) bool { return p.reason == ReasonZoneRefused || p.reason == ReasonServersFailing })
-}
-
-// readDS returns the DS records of a signed zone.
-func (r *reconciliation) readDS(ctx context.Context, primaries []*primary) []string {
-	known := r.state.status.DSRecords
-	if r.zone.Spec.DNSSECPolicy == "" {
-		return nil
-	}
-	if len(known) > 0 && r.now.Sub(r.state.dsAt) < resync {
-		return known
-	}
-	for _, p := range primaries {
-		if p.err != nil {
-			continue
-		}
-		ctx, cancel := context.WithTimeout(ctx, r.Call)
-		ds, err := p.conn.DNS.DS(ctx, r.state.name)
-		cancel()
-		if err == nil {
-			r.state.dsAt = r.now
-			return ds
-		}
-	}
-	return known
+		slices.ContainsFunc(problems, func(p readiness) bool {
+			return p.reason == ReasonZoneRefused || p.reason == ReasonServersFailing || p.reason == ReasonLedger
+		})
 }

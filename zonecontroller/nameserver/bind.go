@@ -36,9 +36,6 @@ func (b *bind) ensure(ctx context.Context, z ZoneConfig, content Content) (chang
 	if err != nil {
 		return false, fmt.Errorf("%s: zone %s: %w", b.s.cfg.Name, z.Zone, err)
 	}
-	if err := checkSupported(b.s.cfg, z); err != nil {
-		return false, err
-	}
 	desired := func(file string) []clause.Statement { return zoneStatements(file, z, b.s.cfg.Role, b.s.cfg.TSIG, p) }
 	f := contentTransfer{bind: b, z: z, content: content, desired: desired}
 	defer f.release()
@@ -48,19 +45,27 @@ func (b *bind) ensure(ctx context.Context, z ZoneConfig, content Content) (chang
 			return changed, b.withRemedy(z.Zone, err)
 		}
 		next := plan(current, z, b.s.cfg.Role, b.view, desired)
+		if next == keep {
+			return changed, notOurs(b.s.cfg.Name, z.Zone, current.serving)
+		}
+		if err := checkSupported(b.s.cfg, z); err != nil {
+			return changed, err
+		}
 		switch next {
 		case nothing:
 			if b.s.cfg.Role == v1alpha1.Primary && Signs(z.DNSSECPolicy) {
 				err = b.awaitKeys(ctx, z.Zone)
 			}
 			return changed, err
-		case keep:
-			return changed, notOurs(b.s.cfg.Name, z.Zone, current.serving)
 		case stuck:
 			return changed, b.stuck(z.Zone, current)
 		}
 		changed = true
 		if err := b.do(ctx, next, &f, current); err != nil {
+			inForce, _ := clause.Find(current.conf, "dnssec-policy")
+			if rndc.Is(err, rndc.NotFound) && isPrimary(current.conf) && z.DNSSECPolicy != "" && z.DNSSECPolicy != inForce.Value() {
+				return changed, refusePolicy(b.s.cfg.Name, z, inForce.Value(), err)
+			}
 			return changed, b.withRemedy(z.Zone, err)
 		}
 		// The server does the rest by itself.
@@ -145,12 +150,15 @@ func (b *bind) inspect(ctx context.Context, zone string) (bindZone, error) {
 		return bindZone{}, err
 	}
 	soa, soaErr := b.s.dns.SOA(ctx, zone)
-	if err != nil {
-		if soaErr == nil && isBuiltInEmpty(zone, soa) {
-			err = &Unsupported{b.s.cfg.Name, zone, "the server serves this zone empty by itself (RFC 6303)",
-				fmt.Sprintf("set `disable-empty-zone \"%s\";` in the options of its configuration", zone)}
-		}
+	switch {
+	case err == nil:
+	case soaErr != nil:
 		return bindZone{}, err
+	case isBuiltInEmpty(zone, soa):
+		return bindZone{}, &Unsupported{b.s.cfg.Name, zone, "the server serves this zone empty by itself (RFC 6303)",
+			fmt.Sprintf("set `disable-empty-zone \"%s\";` in the options of its configuration", zone)}
+	default: // without allow-new-zones, the server does not show the zones of its own configuration
+		return bindZone{conf: []clause.Statement{}, serving: true}, nil
 	}
 	f := bindZone{conf: conf, serving: soaErr == nil}
 	if err := b.s.dnsError(soaErr); err != nil || b.s.cfg.Role != v1alpha1.Primary || !ours(fileOf(conf), zone, b.view) {
@@ -278,6 +286,10 @@ func (b *bind) refresh(ctx context.Context, zone string) error {
 		return b.rndc.Notify(ctx, b.zone(zone))
 	}
 	return b.rndc.Refresh(ctx, b.zone(zone))
+}
+
+func (b *bind) retransfer(ctx context.Context, zone string) error {
+	return b.rndc.Retransfer(ctx, b.zone(zone))
 }
 
 func (b *bind) remove(ctx context.Context, zone string) error {

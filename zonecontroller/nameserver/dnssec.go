@@ -2,11 +2,28 @@ package nameserver
 
 import (
 	"context"
+	"fmt"
 	"time"
 )
 
 // Signs reports whether a DNSSEC policy signs a zone. BIND has two built-in policies that do not.
 func Signs(policy string) bool { return policy != "" && policy != "none" && policy != insecurePolicy }
+
+// policyRefused is the error for an existing zone whose DNSSEC policy cannot be changed as specified.
+type policyRefused struct {
+	error
+	inForce string // the policy that the zone has
+}
+
+func (e *policyRefused) Unwrap() error { return e.error }
+
+// refusePolicy returns the error for a policy that the server does not know.
+func refusePolicy(server string, z ZoneConfig, inForce string, err error) error {
+	return &policyRefused{&Unsupported{
+		server, z.Zone, fmt.Sprintf("dnssecPolicy %q is not applied: %v", z.DNSSECPolicy, err),
+		"it must be default, or the name of a policy in the server's configuration",
+	}, inForce}
+}
 
 // Reminders to sign a zone: how many, and how long the server gets before each.
 const (

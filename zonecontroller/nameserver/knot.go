@@ -1,7 +1,9 @@
 package nameserver
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -46,7 +48,7 @@ func (k *knotd) inspect(ctx context.Context, zone string) (knotZone, error) {
 	if o.state.Is == Serving || len(o.section["master"]) > 0 {
 		return o, nil
 	}
-	signed, err := k.signs(ctx, o.section)
+	signed, err := k.signs(ctx, o)
 	if err != nil {
 		return o, err
 	}
@@ -66,9 +68,17 @@ func (k *knotd) inspect(ctx context.Context, zone string) (knotZone, error) {
 
 // signs reports whether Knot signs a zone, because then it also needs the keys. Our zones specify no template, so missing
 // items are those of the template default.
-func (k *knotd) signs(ctx context.Context, section map[string][]string) (bool, error) {
+func (k *knotd) signs(ctx context.Context, o knotZone) (bool, error) {
 	template, err := k.tool.Section(ctx, "template[default]")
-	return len(section["dnssec-signing"]) > 0 || slices.Equal(template["dnssec-signing"], []string{"on"}), err
+	return o.policy() != "" || slices.Equal(template["dnssec-signing"], []string{"on"}), err
+}
+
+// policy returns the DNSSEC policy in the zone's own configuration, or "".
+func (o knotZone) policy() string {
+	if !slices.Equal(o.section["dnssec-signing"], []string{"on"}) {
+		return ""
+	}
+	return cmp.Or(strings.Join(o.section["dnssec-policy"], ""), "default")
 }
 
 func (o knotZone) ours() bool {
@@ -76,9 +86,6 @@ func (o knotZone) ours() bool {
 }
 
 func (k *knotd) ensure(ctx context.Context, z ZoneConfig, content Content) (bool, error) {
-	if err := checkSupported(k.s.cfg, z); err != nil {
-		return false, err
-	}
 	p, err := k.s.resolve(ctx, z)
 	if err != nil {
 		return false, fmt.Errorf("%s: zone %s: %w", k.s.cfg.Name, z.Zone, err)
@@ -90,16 +97,19 @@ func (k *knotd) ensure(ctx context.Context, z ZoneConfig, content Content) (bool
 	if current.section != nil && !current.ours() {
 		return false, notOurs(k.s.cfg.Name, z.Zone, current.state.Is == Serving)
 	}
+	if err := checkSupported(k.s.cfg, z); err != nil {
+		return false, err
+	}
 	file := newFile(z.Zone, "")
 	if f := current.section["file"]; len(f) == 1 {
 		file = f[0]
 	}
 	desired := newKnotConf(file, z, k.s.cfg.Role, k.s.cfg.TSIG, p)
-	if _, signed := current.section["dnssec-signing"]; signed && z.DNSSECPolicy == "" {
-		return false, &Unsupported{k.s.cfg.Name, z.Zone,
-			"Knot leaves the signatures of a zone that is not signed any more until they expire, and the zone fails to validate then",
+	if k.s.cfg.Role == v1alpha1.Primary && current.policy() != "" && z.DNSSECPolicy == "" {
+		return false, &policyRefused{&Unsupported{k.s.cfg.Name, z.Zone,
+			"it is still signed, because Knot would leave the signatures until they expire, and the zone would fail to validate then",
 			"remove the DS records from the parent zone, wait for their TTL, export the zone, because records without a " +
-				"DNSRecord are lost, and then delete the zone and create it again"}
+				"DNSRecord are lost, and then delete the zone and create it again"}, current.policy()}
 	}
 	if k.s.cfg.Role == v1alpha1.Primary && current.empty(z.Zone) {
 		return true, k.fill(ctx, z, current, desired, content)
@@ -108,12 +118,16 @@ func (k *knotd) ensure(ctx context.Context, z ZoneConfig, content Content) (bool
 		return false, nil
 	}
 	if !desired.same(current.section) {
-		if err := k.change(ctx, current, desired); err != nil {
+		err := k.change(ctx, current, desired)
+		if errors.As(err, new(*knot.Error)) && k.s.cfg.Role == v1alpha1.Primary && z.DNSSECPolicy != current.policy() {
+			err = refusePolicy(k.s.cfg.Name, z, current.policy(), err)
+		}
+		if err != nil {
 			return true, err
 		}
 	}
 	if k.s.cfg.Role == v1alpha1.Secondary && current.state.Is != Serving {
-		if _, err := k.tool.Run(ctx, "zone-retransfer", z.Zone); err != nil {
+		if err := k.retransfer(ctx, z.Zone); err != nil {
 			return true, err
 		}
 	}
@@ -203,6 +217,11 @@ func (k *knotd) refresh(ctx context.Context, zone string) error {
 		command = "zone-notify"
 	}
 	_, err := k.tool.Run(ctx, command, zone)
+	return err
+}
+
+func (k *knotd) retransfer(ctx context.Context, zone string) error {
+	_, err := k.tool.Run(ctx, "zone-retransfer", zone)
 	return err
 }
 

@@ -79,12 +79,15 @@ func newKnotConf(file string, z ZoneConfig, role v1alpha1.Role, key keyfile.Key,
 		allow("told", "address", primaries, "notify") // notifications are only accepted from our primaries
 		master = remotes("p", p.primaries)
 	}
-	signing, policy := "", z.DNSSECPolicy
-	if policy != "" {
+	var signing, policy string
+	switch {
+	case z.DNSSECPolicy == "":
+	case role == v1alpha1.Secondary: // it would replace the primary's signatures, also if its default template signs
+		signing = "off"
+	case z.DNSSECPolicy == "default": // Knot uses it if no policy is specified
 		signing = "on"
-	}
-	if policy == "default" { // Knot uses it if no policy is specified
-		policy = ""
+	default:
+		signing, policy = "on", z.DNSSECPolicy
 	}
 	for _, i := range [][2]string{
 		{"file", file}, {"acl", strings.Join(acls, " ")}, {"notify", notify}, {"master", master},

@@ -5,6 +5,7 @@
 package nameserver
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -111,6 +112,7 @@ type Health struct {
 type controller interface {
 	ensure(ctx context.Context, z ZoneConfig, content Content) (changed bool, err error)
 	refresh(ctx context.Context, zone string) error
+	retransfer(ctx context.Context, zone string) error
 	remove(ctx context.Context, zone string) error
 	// status returns the server's version.
 	status(ctx context.Context) (string, error)
@@ -187,12 +189,22 @@ func (s *Server) State(ctx context.Context, zone string) (State, error) {
 func isBuiltInEmpty(zone string, soa rfc2136.SOA) bool { return soa.Serial == 0 && soa.MName == zone }
 
 // Ensure creates or updates a zone, and returns when the server serves it. content is only called for new or lost zones of
-// a primary. Errors are *Unsupported, *Denied, *ClockSkew, *Unreachable, *Unfetched, or those of the server.
+// a primary. Errors are *Unsupported, *Denied, *ClockSkew, *Unreachable, *Unfetched, or those of the server. If the server refuses
+// the DNSSEC policy for an existing zone, the zone keeps its policy, and gets the other settings.
 func (s *Server) Ensure(ctx context.Context, z ZoneConfig, content Content) (changed bool, err error) {
 	if z.Zone, err = backend.Name(z.Zone); err != nil {
 		return false, err
 	}
+	if z.DNSSECPolicy == "none" { // BIND would drop the signatures at once, and resolvers reject the zone
+		z.DNSSECPolicy = ""
+	}
 	changed, err = s.control.ensure(ctx, z, content)
+	if refused := (*policyRefused)(nil); errors.As(err, &refused) {
+		z.DNSSECPolicy = refused.inForce
+		var other error
+		changed, other = s.control.ensure(ctx, z, content)
+		err = cmp.Or(other, err)
+	}
 	return changed, s.explain(ctx, err)
 }
 
@@ -204,6 +216,15 @@ func (s *Server) Refresh(ctx context.Context, zone string) error {
 		return err
 	}
 	return s.explain(ctx, s.control.refresh(ctx, zone))
+}
+
+// Retransfer tells a secondary to replace its copy of a zone, whatever its serial. It has no effect on servers without a Control.
+func (s *Server) Retransfer(ctx context.Context, zone string) error {
+	zone, err := backend.Name(zone)
+	if err != nil {
+		return err
+	}
+	return s.explain(ctx, s.control.retransfer(ctx, zone))
 }
 
 // Remove deletes a zone and its files from the server. A zone that does not exist, or that this package has not created,

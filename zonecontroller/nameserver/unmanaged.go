@@ -39,6 +39,8 @@ func (e *unmanaged) ensure(ctx context.Context, z ZoneConfig, _ Content) (bool, 
 
 func (e *unmanaged) refresh(context.Context, string) error { return nil }
 
+func (e *unmanaged) retransfer(context.Context, string) error { return nil }
+
 // remove returns an error until a catalog zone has deleted the zone. Other zones are kept.
 func (e *unmanaged) remove(ctx context.Context, zone string) error {
 	if e.s.cfg.Control.Catalog == "" {

@@ -172,6 +172,10 @@ func (z *Zones) limitConns(s *session) {
 	}
 }
 
+// Connections returns how many connections were opened for queries so far. The server has not restarted as long as queries succeed and
+// the number stays the same.
+func (z *Zones) Connections() uint64 { return z.querier.opened.Load() }
+
 // Forget releases the copy and the connection of a zone that is no longer managed.
 func (z *Zones) Forget(zone string) {
 	z.mu.Lock()

@@ -24,6 +24,7 @@ type querier struct {
 	server *server
 	sem    *semaphore.Weighted       // serializes connecting
 	conn   atomic.Pointer[queryConn] // nil: not connected
+	opened atomic.Uint64             // the number of connections so far
 }
 
 // question is the question section of a query.
@@ -103,6 +104,7 @@ func (q *querier) connection(ctx context.Context) (c *queryConn, kept bool, err 
 	c = &queryConn{server: q.server, conn: conn, key: key, closed: make(chan struct{}), pending: map[uint16]*pendingQuery{}}
 	go c.readReplies()
 	q.conn.Store(c)
+	q.opened.Add(1)
 	return c, false, nil
 }
 

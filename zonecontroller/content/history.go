@@ -1,0 +1,116 @@
+package content
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
+)
+
+// History is what is known about the DNSRecords of a zone besides their current versions.
+type History struct {
+	// Published contains the last published version of each DNSRecord, as in Wanted.Parts. The caller removes deleted objects.
+	Published map[types.NamespacedName]backend.RRset
+	// Refused contains the DNSRecords whose current version is in conflict with the content of a server.
+	Refused map[types.NamespacedName]Fault
+}
+
+// precedence decides conflicts between entries. The lower one is used.
+type precedence int
+
+const (
+	published precedence = iota - 2 // the servers have these values for the object
+	edited                          // the object has published other records with this name
+	fresh                           // the object has not published this name
+	tolerated                       // published, but the zone's rules no longer give the name to the object's namespace
+)
+
+// Records returns the RRsets of a zone's DNSRecords, and the errors of those that are refused. An object keeps its published version
+// while its current one is refused or not in recs, unless the zone does not allow its namespace.
+func (h History) Records(z *v1alpha1.DNSZone, recs []v1alpha1.DNSRecord) (Wanted, map[types.NamespacedName]Fault) {
+	faults := map[types.NamespacedName]Fault{}
+	own, zoneFaults := Zone(z)
+	if len(zoneFaults) > 0 {
+		return Wanted{}, faults // there is no valid zone
+	}
+	entries := h.entries(z, newAdmission(own, 0), recs, faults)
+	// A published version that replaces a refused one can be in conflict with entries that were accepted before it.
+	for {
+		slices.SortFunc(entries, compareEntries)
+		a, refused, repeat := newAdmission(own, len(entries)), map[types.NamespacedName]Fault{}, false
+		for i, e := range entries {
+			f := a.admit(e)
+			if f == nil {
+				continue
+			}
+			if last := h.entry(z, e.id); last != nil && (e.precedence == edited || e.precedence == fresh) {
+				entries[i], faults[e.id], repeat = last, *f, true
+			} else {
+				refused[e.id] = *f
+			}
+		}
+		if !repeat {
+			maps.Copy(refused, faults)
+			return a.wanted(), refused
+		}
+	}
+}
+
+// entries returns one entry for each object: its current version if that is valid by itself, and otherwise its published one.
+func (h History) entries(z *v1alpha1.DNSZone, a *admission, recs []v1alpha1.DNSRecord, faults map[types.NamespacedName]Fault) []*entry {
+	has, _ := Members(z) // an error is reported by Zone
+	entries := make([]*entry, 0, len(recs))
+	valid := make(map[types.NamespacedName]bool, len(recs))
+	for i := range recs {
+		r := &recs[i]
+		if r.DeletionTimestamp != nil || !has(r) {
+			continue
+		}
+		e, f := a.read(z, r)
+		if refusal, refused := h.Refused[idOf(r)]; refused {
+			f = &refusal
+		}
+		if f != nil {
+			faults[idOf(r)] = *f
+			continue
+		}
+		switch last := h.Published[e.id]; {
+		case last.Key == e.key && slices.Equal(last.Values, e.values):
+			e.precedence = published
+		case last.Name == e.key.Name:
+			e.precedence = edited
+		}
+		entries, valid[e.id] = append(entries, e), true
+	}
+	for id := range h.Published {
+		if valid[id] {
+			continue
+		}
+		if last := h.entry(z, id); last != nil {
+			entries = append(entries, last)
+		}
+	}
+	return entries
+}
+
+// entry returns the published version of an object, or nil if it has none that it may keep.
+func (h History) entry(z *v1alpha1.DNSZone, id types.NamespacedName) *entry {
+	last, known := h.Published[id]
+	if !known || !Allows(z.Namespace, z.Spec.RecordNamespaces, id.Namespace) {
+		return nil
+	}
+	e := &entry{id: id, key: last.Key, ttl: last.TTL, values: last.Values, precedence: published}
+	if _, ok := allowsName(z, id.Namespace, last.Name); !ok {
+		e.precedence = tolerated
+	}
+	if last.Type == "MX" || last.Type == "NS" || last.Type == "SRV" {
+		for _, value := range last.Values {
+			e.targets = append(e.targets, value[strings.LastIndexByte(value, ' ')+1:])
+		}
+	}
+	return e
+}

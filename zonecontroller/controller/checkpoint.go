@@ -1,0 +1,141 @@
+package controller
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
+
+	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
+	"github.com/spokedns/spokedns/zonecontroller/internal/checkpoint"
+)
+
+// openCheckpoint reads the checkpoint and the ledger of the zone, once in each process.
+func (r *reconciliation) openCheckpoint(ctx context.Context) error {
+	if r.state.checkpoint != nil {
+		return nil
+	}
+	c, err := r.checkpoints.Open(ctx, r.zone)
+	if err != nil {
+		return err
+	}
+	saved := c.Zone()
+	isNew := !c.Exists() && !controllerutil.ContainsFinalizer(r.zone, v1alpha1.Finalizer) && len(r.zone.Status.Servers) == 0
+	if isNew && r.zone.DeletionTimestamp == nil {
+		r.Ledger.Begin(saved.Ledger) // a new zone has no published records
+	} else if err := r.Ledger.Load(ctx, saved.Ledger); err != nil {
+		return fmt.Errorf("load the ledger: %w", err)
+	}
+	z := r.state
+	z.checkpoint, z.ledger, z.versions, z.announced = c, saved.Ledger, c.Records(), saved.DSRecords
+	if !c.Exists() {
+		z.announced = r.zone.Status.DSRecords
+	}
+	if lacksStatus(r.zone) {
+		z.addServers(serversOf(saved))
+		for _, s := range z.servers {
+			if s.since = r.now; s.role == v1alpha1.Primary {
+				z.noteSerial(s.serial)
+			}
+		}
+	}
+	if saved.UID != r.zone.UID {
+		z.awaited = awaited{objects: slices.Collect(maps.Keys(z.versions)), arrival: r.now}
+	}
+	return nil
+}
+
+// lacksStatus reports whether a DNSZone is new or restored.
+func lacksStatus(z *v1alpha1.DNSZone) bool {
+	return len(z.Status.Servers) == 0 && meta.FindStatusCondition(z.Status.Conditions, v1alpha1.Accepted) == nil
+}
+
+// recallServers gives the restored zones of a list their servers, because a zone that is served has precedence over others.
+func (r *reconciliation) recallServers(ctx context.Context, zones []v1alpha1.DNSZone) error {
+	for i := range zones {
+		if z := &zones[i]; z.UID != r.zone.UID && lacksStatus(z) {
+			saved, err := r.checkpoints.Zone(ctx, z)
+			if err != nil {
+				return err
+			}
+			z.Status.Servers = serversOf(saved)
+		}
+	}
+	return nil
+}
+
+func serversOf(saved checkpoint.Zone) []v1alpha1.ZoneServer {
+	var all []v1alpha1.ZoneServer
+	for _, s := range saved.Servers {
+		all = append(all, v1alpha1.ZoneServer{Name: s.Name, Role: s.Role, Serial: int64(s.Serial), State: v1alpha1.Pending})
+	}
+	return all
+}
+
+// saveCheckpoint writes what has changed, and returns the problem if it cannot.
+func (r *reconciliation) saveCheckpoint(ctx context.Context) []readiness {
+	before := r.state.checkpoint.Zone()
+	next := checkpoint.Zone{UID: r.zone.UID, Ledger: r.state.ledger, DSRecords: r.state.announced}
+	if len(r.state.awaited.objects) > 0 {
+		next.UID = before.UID // the next process must wait for them, too
+	}
+	for _, s := range r.state.sorted() {
+		server := checkpoint.Server{Name: s.name.String(), Role: s.role, Serial: s.serial}
+		// The first serial stays, or every update of another program would cause a write.
+		if i := slices.IndexFunc(before.Servers, func(o checkpoint.Server) bool { return o.Name == server.Name && o.Serial != 0 }); i >= 0 {
+			server.Serial = before.Servers[i].Serial
+		}
+		next.Servers = append(next.Servers, server)
+	}
+	if err := r.state.checkpoint.Save(ctx, next, r.state.versions); err != nil {
+		return []readiness{{reason: ReasonLedger, message: fmt.Sprintf("a backup would lack the state of the zone: %v", err)}}
+	}
+	return nil
+}
+
+// awaited contains the DNSRecords that had published records when a backup was taken, and that do not exist since it was restored.
+// They may have been deleted, or be restored later than their zone.
+type awaited struct {
+	objects []types.NamespacedName
+	arrival time.Time // of the last DNSRecord, or of the zone
+}
+
+// How long a missing DNSRecord is awaited after the last one arrived. Restores and GitOps tools create the objects of a namespace
+// together, so a namespace without any is probably still to come.
+const (
+	awaitObject    = 5 * time.Second
+	awaitNamespace = time.Hour
+)
+
+// remaining returns the objects that are still awaited, and when the first of them no longer is.
+func (a awaited) remaining(present map[types.NamespacedName]bool, now time.Time) (rest awaited, until time.Time) {
+	if len(a.objects) == 0 {
+		return a, until
+	}
+	rest.arrival = a.arrival
+	if slices.ContainsFunc(a.objects, func(id types.NamespacedName) bool { return present[id] }) {
+		rest.arrival = now
+	}
+	namespaces := map[string]bool{}
+	for id := range present {
+		namespaces[id.Namespace] = true
+	}
+	for _, id := range a.objects {
+		end := rest.arrival.Add(awaitNamespace)
+		if namespaces[id.Namespace] {
+			end = rest.arrival.Add(awaitObject)
+		}
+		if present[id] || !now.Before(end) {
+			continue
+		}
+		if rest.objects = append(rest.objects, id); until.IsZero() || end.Before(until) {
+			until = end
+		}
+	}
+	return rest, until
+}

@@ -1,0 +1,192 @@
+package controller
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"reflect"
+	"slices"
+
+	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/backend/rfc2136"
+	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
+	"github.com/spokedns/spokedns/zonecontroller/content"
+)
+
+// keep is the reason why a server that is no longer selected keeps the zone, without a time limit.
+type keep struct{ error }
+
+// errSameServer means that a selected DNSServer is the same server, for example after the object was renamed.
+var errSameServer = errors.New("it is selected under another name")
+
+// handOver copies the RRsets that only leaving primaries have to the selected ones, and returns the servers that can be released. The
+// others keep the zone until a selected primary serves all its records with keys that the parent zone can know.
+func (r *reconciliation) handOver(
+	ctx context.Context, plan *plan, want *settings, primaries []*primary, secondaries []*zoneServer, leaving []*leavingServer,
+) (released []*leavingServer) {
+	serving := slices.DeleteFunc(slices.Clone(primaries), func(p *primary) bool { return p.err != nil })
+	unreplaced := r.unreplaced(primaries, serving)
+	want.frozen = want.frozen || unreplaced != nil && (len(primaries) == 0 || r.state.hasLeavingPrimary())
+	for _, l := range leaving {
+		deleted := l.object.DeletionTimestamp != nil
+		var err error
+		switch {
+		case deleted && len(primaries) == 0:
+		case l.role == v1alpha1.Primary:
+			err = l.handOver(ctx, plan, serving, unreplaced)
+		case l.controlled() && slices.ContainsFunc(secondaries, l.isSame):
+			err = errSameServer
+		case !deleted && unreplaced != nil:
+			_, err = l.read(ctx, unreplaced)
+		}
+		switch {
+		case errors.Is(err, errSameServer):
+			delete(r.state.servers, l.name)
+		case errors.As(err, new(keep)) && !deleted:
+			l.keptAt = r.now
+			l.set(v1alpha1.Leaving, err.Error(), r.now)
+		default:
+			if err != nil {
+				l.err = err
+			}
+			released = append(released, l)
+		}
+	}
+	for _, p := range serving {
+		r.state.noteSerial(p.serial)
+	}
+	return released
+}
+
+// unreplaced returns why no selected primary can replace a leaving server, or nil.
+func (r *reconciliation) unreplaced(primaries, serving []*primary) error {
+	switch {
+	case len(primaries) == 0:
+		return keep{errors.New("it keeps the zone unchanged until a primary is selected, or the DNSZone is deleted")}
+	case len(serving) == 0:
+		return keep{errors.New("it keeps the zone unchanged until a selected primary serves it")}
+	case !slices.ContainsFunc(serving, r.state.trusts):
+		return keep{errors.New("it keeps the zone unchanged, because the selected primaries sign with other keys: select the old " +
+			"primary again, too; add status.dsRecords to the parent zone; wait for their TTL; and then deselect it")}
+	}
+	return nil
+}
+
+// isSame reports whether a secondary has the same address and control channel.
+func (l *leavingServer) isSame(s *zoneServer) bool {
+	return l.object.Spec.Address == s.object.Spec.Address && reflect.DeepEqual(l.conn.config.Control, s.conn.config.Control)
+}
+
+// read returns the content of a leaving server, or nil if it has nothing to keep. The error is unreplaced if that is not nil.
+func (l *leavingServer) read(ctx context.Context, unreplaced error) ([]backend.RRset, error) {
+	live, soa, err := l.copyOf(ctx)
+	gone := (*rfc2136.NotServed)(nil)
+	switch {
+	case err == nil:
+		l.serial = soa.Serial
+	case l.serial == 0, errors.As(err, &gone) && gone.Rcode != "SERVFAIL": // SERVFAIL: it has a file that it has not loaded
+		return nil, nil
+	case unreplaced == nil:
+		return nil, err
+	}
+	return live, unreplaced
+}
+
+// handOver copies the RRsets of other programs from a leaving primary to those that serve the zone. It returns nil if these have all
+// its records, and can replace it.
+func (l *leavingServer) handOver(ctx context.Context, plan *plan, serving []*primary, unreplaced error) error {
+	live, err := l.read(ctx, unreplaced)
+	if live == nil || len(serving) == 0 {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, l.Call)
+	defer cancel()
+	foreign := foreignSets(live, plan.ours)
+	// What happens to an RRset after it has arrived is intended, for example its deletion.
+	pending := maps.Clone(foreign)
+	maps.DeleteFunc(pending, func(key backend.Key, set *backend.RRset) bool {
+		return l.handedOver[key] != nil && l.handedOver[key].Same(set)
+	})
+	lacking := map[backend.Key]bool{}
+	for _, p := range serving {
+		keys, err := p.takeOver(ctx, l, pending)
+		if err != nil {
+			return err
+		}
+		for i := range live {
+			if p.failed[live[i].Key] != nil && plan.has(live[i].Key) && !p.has(live[i].Key) {
+				keys = append(keys, live[i].Key)
+			}
+		}
+		for _, key := range keys {
+			lacking[key] = true
+		}
+	}
+	maps.DeleteFunc(foreign, func(key backend.Key, _ *backend.RRset) bool { return lacking[key] })
+	if l.handedOver = foreign; len(lacking) == 0 {
+		return err
+	}
+	return keep{fmt.Errorf("it keeps the zone unchanged, because a selected primary refuses these records or has other values: %s; "+
+		"make them the same, or delete them on this server", listKeys(slices.SortedFunc(maps.Keys(lacking), content.CompareKeys)))}
+}
+
+// has reports whether the primary had an RRset when it was read.
+func (p *primary) has(key backend.Key) bool {
+	return slices.ContainsFunc(p.live, func(s backend.RRset) bool { return s.Key == key })
+}
+
+// takeOver writes RRsets of a leaving primary, and returns those that the primary lacks afterwards. It only replaces values that came
+// from there.
+func (p *primary) takeOver(ctx context.Context, from *leavingServer, sets map[backend.Key]*backend.RRset) ([]backend.Key, error) {
+	zone := p.zone.Spec.ZoneName
+	live, soa, err := transfer(ctx, p.conn.DNS, zone)
+	if err == nil && from.handedOver == nil && !rfc2136.Newer(p.serial, from.serial) && !rfc2136.Newer(from.serial, soa.Serial) {
+		err = p.distinguish(ctx, from, live, soa.Serial)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", p.name, err)
+	}
+	var lacking []backend.Key
+	has := foreignSets(live, func(backend.Key) bool { return false })
+	changes := restoration(has, sets)
+	for key, set := range sets {
+		switch old := has[key]; {
+		case old == nil || old.Same(set):
+		case from.handedOver[key] != nil && from.handedOver[key].Same(old):
+			changes = append(changes, backend.Change{Old: old, New: set})
+		default:
+			lacking = append(lacking, key)
+		}
+	}
+	if len(changes) == 0 {
+		return lacking, nil
+	}
+	for _, e := range backend.Errors(p.conn.DNS.Apply(ctx, zone, changes)) {
+		if e.Key == (backend.Key{}) || e.Kind == backend.Temporary {
+			return nil, fmt.Errorf("%s: %w", p.name, e)
+		}
+		lacking = append(lacking, e.Key)
+	}
+	return lacking, nil
+}
+
+// distinguish returns errSameServer if a leaving primary with the same serial is this server. Addresses do not show that, because a
+// server can have several. So it raises the serial here, by more than other programs do in a moment, and queries it there.
+func (p *primary) distinguish(ctx context.Context, other *leavingServer, live []backend.RRset, serial uint32) error {
+	const step = 16
+	raised := nextSerial(serial + step)
+	changes, err := soaChange(live, nil, raised)
+	if err == nil {
+		err = p.conn.DNS.Apply(ctx, p.zone.Spec.ZoneName, changes)
+	}
+	if err != nil {
+		return err
+	}
+	p.serial = raised
+	soa, err := other.conn.DNS.SOA(ctx, p.zone.Spec.ZoneName)
+	if err == nil && !rfc2136.Newer(raised, soa.Serial) {
+		return errSameServer
+	}
+	return err
+}

@@ -1,0 +1,105 @@
+package controller
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
+	"github.com/spokedns/spokedns/zonecontroller/content"
+)
+
+// plan contains the RRsets to publish: all desired ones without conflicts.
+type plan struct {
+	*desired
+	inLedger  func(backend.Key) bool
+	withheld  map[backend.Key]error // not published, because another program has created the RRset on a primary
+	takenOver []backend.Key         // in the ledger, but managed by another program
+	compared  bool                  // with the content of at least one server
+}
+
+// ours reports whether we publish an RRset, or have published it.
+func (p *plan) ours(key backend.Key) bool {
+	if p.has(key) {
+		return p.withheld[key] == nil
+	}
+	return p.inLedger(key)
+}
+
+// obstacle returns why the content of the servers prevents that an RRset is answered, or nil.
+func (p *plan) obstacle(key backend.Key) *readiness {
+	switch err := p.withheld[key]; {
+	case errors.As(err, new(*content.Owned)):
+		return &readiness{reason: v1alpha1.ReasonExternalDNS, message: err.Error()}
+	case err != nil:
+		return &readiness{reason: v1alpha1.ReasonConflict, message: err.Error()}
+	case p.hidden[key] != nil:
+		return &readiness{reason: v1alpha1.ReasonHidden, message: hiddenBy(key, p.hidden[key])}
+	}
+	return nil
+}
+
+// plan determines the changes for each primary, and adds new RRsets to the ledger before they are published. source is the content
+// from which primaries without the zone get the RRsets of other programs.
+func (r *reconciliation) plan(ctx context.Context, selected selection, primaries []*primary, source []backend.RRset) (*plan, error) {
+	read := slices.DeleteFunc(slices.Clone(primaries), func(s *primary) bool { return s.live == nil })
+	var zones [][]backend.RRset
+	for _, s := range read {
+		zones = append(zones, s.live)
+	}
+	if len(zones) == 0 && source != nil {
+		zones = append(zones, source)
+	}
+	history := content.History{Published: r.state.versions, Refused: map[types.NamespacedName]content.Fault{}}
+	var p *plan
+	var changes [][]backend.Change
+	for p == nil || r.correct(history, p, zones) {
+		p, changes = r.compare(newDesired(r.zone, r.records, history, childZones(r.below, selected)), zones)
+	}
+	moves := p.moves(r.state.versions)
+	for i, s := range read {
+		s.changes = slices.DeleteFunc(changes[i], func(c backend.Change) bool { return p.withheld[c.Key()] != nil })
+		content.Together(s.changes, moves)
+	}
+	unready := r.state.unready(r.records, p.desired)
+	for _, s := range primaries {
+		s.toVerify = maps.Clone(unready)
+	}
+	var fresh []backend.Key
+	for i := range p.sets {
+		key := p.sets[i].Key
+		zoneNS := key.Type == "NS" && key.Name == p.soa.Name // always ours
+		if !zoneNS && p.withheld[key] == nil && !p.inLedger(key) {
+			fresh = append(fresh, key)
+		}
+	}
+	if len(fresh) == 0 || !slices.ContainsFunc(primaries, func(s *primary) bool { return s.err == nil }) {
+		return p, nil // nothing new can be published, so the ledger is not changed
+	}
+	return p, r.Ledger.Add(ctx, r.state.ledger, fresh)
+}
+
+// compare returns the conflicts of the desired RRsets with the content of the servers, and the changes for each.
+func (r *reconciliation) compare(want *desired, zones [][]backend.RRset) (*plan, [][]backend.Change) {
+	p := &plan{
+		desired: want, withheld: map[backend.Key]error{}, compared: len(zones) > 0,
+		inLedger: func(key backend.Key) bool { return r.Ledger.Has(r.state.ledger, key) },
+	}
+	changes := make([][]backend.Change, len(zones))
+	for i, live := range zones {
+		var conflicts map[backend.Key]error
+		changes[i], conflicts = content.Changes(p.sets, p.inLedger, live)
+		for key, err := range conflicts {
+			if p.has(key) {
+				p.withheld[key] = err
+			} else {
+				p.takenOver = append(p.takenOver, key)
+			}
+		}
+	}
+	return p, changes
+}

@@ -1,0 +1,118 @@
+package controller
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
+	"github.com/spokedns/spokedns/zonecontroller/content"
+)
+
+// The published version of a DNSRecord stays in DNS until the object is deleted, or the primaries have its next version.
+
+// absence describes the published versions that are kept although their objects are not in the zone.
+type absence struct {
+	moving bool      // some objects name another zone, which does not answer them yet
+	until  time.Time // when the wait for restored objects ends; zero: none are awaited
+}
+
+// forgetDeleted removes the published versions of objects that have left the zone.
+func (r *reconciliation) forgetDeleted(ctx context.Context) (kept absence, err error) {
+	present := make(map[types.NamespacedName]bool, len(r.records))
+	for i := range r.records {
+		if r.records[i].DeletionTimestamp == nil {
+			present[keyOf(&r.records[i])] = true
+		}
+	}
+	r.state.awaited, kept.until = r.state.awaited.remaining(present, r.now)
+	for _, id := range r.state.awaited.objects {
+		present[id] = true
+	}
+	for id := range r.state.versions {
+		if present[id] {
+			continue
+		}
+		var record v1alpha1.DNSRecord
+		if err := r.client.Get(ctx, id, &record); client.IgnoreNotFound(err) != nil {
+			return kept, fmt.Errorf("read DNSRecord %s: %w", id, err)
+		}
+		if record.DeletionTimestamp == nil && content.ZoneOf(&record) != noZone && !content.Answered(&record) {
+			kept.moving = true
+		} else {
+			delete(r.state.versions, id)
+		}
+	}
+	return kept, nil
+}
+
+// problems returns that restored objects are missing.
+func (a absence) problems(missing []types.NamespacedName) []readiness {
+	if len(missing) == 0 {
+		return nil
+	}
+	first := slices.MinFunc(missing, func(a, b types.NamespacedName) int { return strings.Compare(a.String(), b.String()) })
+	return []readiness{{reason: ReasonRestoring, message: fmt.Sprintf(
+		"the DNSZone was restored or created again, but %d of its DNSRecords are missing, such as %s; their records are kept at least until %s",
+		len(missing), first, a.until.UTC().Format(time.TimeOnly+" MST"),
+	)}}
+}
+
+// correct adds to the history what the content of the servers shows, and reports whether the plan must be made again.
+func (r *reconciliation) correct(history content.History, p *plan, zones [][]backend.RRset) (corrected bool) {
+	for id, last := range history.Published {
+		key := p.parts[id].Key
+		if is := p.obstacle(key); key != last.Key && is != nil {
+			history.Refused[id], corrected = content.Fault{Reason: is.reason, Message: is.message}, true
+		}
+	}
+	// Without a checkpoint, only the status tells which RRset a refused object has published.
+	for i := range r.records {
+		id := keyOf(&r.records[i])
+		_, known := history.Published[id]
+		if _, refused := p.faults[id]; known || !refused || len(zones) == 0 {
+			continue
+		}
+		key := backend.Key{Name: r.state.lastStatus(&r.records[i]).FQDN, Type: strings.ToUpper(r.records[i].Spec.Type)}
+		if !p.inLedger(key) || p.has(key) {
+			continue
+		}
+		if at := slices.IndexFunc(zones[0], func(s backend.RRset) bool { return s.Key == key }); at >= 0 {
+			history.Published[id], corrected = zones[0][at], true
+		}
+	}
+	return corrected
+}
+
+// moves returns the old and the new RRset of each DNSRecord that changes its name or type.
+func (p *plan) moves(versions map[types.NamespacedName]backend.RRset) (pairs [][2]backend.Key) {
+	for id, last := range versions {
+		if next, wanted := p.parts[id]; wanted && next.Key != last.Key {
+			pairs = append(pairs, [2]backend.Key{last.Key, next.Key})
+		}
+	}
+	return pairs
+}
+
+// notePublished stores the versions that the primaries have accepted.
+func (z *zoneState) notePublished(p *plan, primaries []*primary) {
+	if !slices.ContainsFunc(primaries, func(s *primary) bool { return s.err == nil }) {
+		return
+	}
+	for id := range z.versions {
+		if _, wanted := p.parts[id]; !wanted {
+			delete(z.versions, id)
+		}
+	}
+	for id, part := range p.parts {
+		if p.withheld[part.Key] == nil && !slices.ContainsFunc(primaries, func(s *primary) bool { return s.failed[part.Key] != nil }) {
+			z.versions[id] = part
+		}
+	}
+}

@@ -1,0 +1,219 @@
+// Package checkpoint stores what the controller must know about a DNSZone after all objects were restored from a backup, with new
+// UIDs and creation times, and without their statuses.
+//
+// A checkpoint consists of numbered ConfigMaps beside the ledger. Their names depend only on the DNSZone's namespace, name and zoneName,
+// so that they are found without the permission to list ConfigMaps.
+package checkpoint
+
+import (
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"maps"
+	"reflect"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
+	"github.com/spokedns/spokedns/zonecontroller/ledger"
+)
+
+// Zone is the part of a checkpoint that is about the whole zone.
+type Zone struct {
+	UID       types.UID `json:"uid"`    // of the DNSZone for which it was written
+	Ledger    types.UID `json:"ledger"` // identifies the ledger: the first UID that the DNSZone had
+	Servers   []Server  `json:"servers,omitempty"`
+	DSRecords []string  `json:"dsRecords,omitempty"` // those that the parent zone may have
+}
+
+// Server is a DNSServer that has the zone, or may have it.
+type Server struct {
+	Name   string        `json:"name"`
+	Role   v1alpha1.Role `json:"role"`
+	Serial uint32        `json:"serial,omitempty"` // one that it has served; 0: none
+}
+
+// Records contains the last published version of each DNSRecord.
+type Records = map[types.NamespacedName]backend.RRset
+
+// Store reads checkpoints from the ConfigMaps of a namespace.
+type Store struct {
+	client    client.Client
+	namespace string
+}
+
+// NewStore returns a store. The client must not have a cache. If it is nil, nothing is read or written.
+func NewStore(c client.Client, namespace string) *Store { return &Store{c, namespace} }
+
+// Checkpoint is the checkpoint of one DNSZone. It is not safe for concurrent use.
+type Checkpoint struct {
+	store  *Store
+	prefix string
+	zone   Zone
+	parts  []*part
+}
+
+// part is one ConfigMap. The first one also contains the Zone.
+type part struct {
+	records Records
+	size    int  // about the bytes of the records
+	changed bool // since it was read or written
+}
+
+// partSize is the size up to which a part gets more records. A changed record causes a write of its part.
+const partSize = 64 << 10
+
+// Open reads the checkpoint of a DNSZone. If it has none, Exists reports false.
+func (s *Store) Open(ctx context.Context, z *v1alpha1.DNSZone) (*Checkpoint, error) {
+	return s.read(ctx, z, true)
+}
+
+// Zone reads only the part of a checkpoint that is about the whole zone.
+func (s *Store) Zone(ctx context.Context, z *v1alpha1.DNSZone) (Zone, error) {
+	c, err := s.read(ctx, z, false)
+	if err != nil {
+		return Zone{}, err
+	}
+	return c.zone, nil
+}
+
+func (s *Store) read(ctx context.Context, z *v1alpha1.DNSZone, all bool) (*Checkpoint, error) {
+	sum := sha256.Sum256([]byte(z.Namespace + "/" + z.Name + "/" + z.Spec.ZoneName))
+	c := &Checkpoint{store: s, prefix: fmt.Sprintf("spokedns-checkpoint-%x", sum[:16]), zone: Zone{UID: z.UID, Ledger: z.UID}}
+	for i := 0; s.client != nil && (all || i == 0); i++ {
+		cm := c.object(i)
+		err := s.client.Get(ctx, client.ObjectKeyFromObject(cm), cm)
+		if apierrors.IsNotFound(err) {
+			break
+		}
+		if err == nil {
+			err = c.decode(cm.Data)
+		}
+		if err != nil {
+			return nil, c.failed("read", i, err)
+		}
+	}
+	return c, nil
+}
+
+// Exists reports whether the checkpoint was ever saved.
+func (c *Checkpoint) Exists() bool { return len(c.parts) > 0 }
+
+// Zone returns the part that is about the whole zone.
+func (c *Checkpoint) Zone() Zone { return c.zone }
+
+// Records returns a copy of the published versions.
+func (c *Checkpoint) Records() Records {
+	all := Records{}
+	for _, p := range slices.Backward(c.parts) { // after an interrupted Save, two parts can have a record
+		maps.Copy(all, p.records)
+	}
+	return all
+}
+
+// Save replaces the content, and writes the parts that have changed. After an error, the next call writes them.
+func (c *Checkpoint) Save(ctx context.Context, zone Zone, records Records) error {
+	if !c.Exists() {
+		c.parts = []*part{{records: Records{}, changed: true}}
+	}
+	if !reflect.DeepEqual(zone, c.zone) {
+		c.zone, c.parts[0].changed = zone, true
+	}
+	c.distribute(records)
+	for i, p := range c.parts {
+		if !p.changed || c.store.client == nil {
+			continue
+		}
+		if err := c.write(ctx, i); err != nil {
+			return c.failed("write", i, err)
+		}
+		p.changed = false
+	}
+	return nil
+}
+
+// distribute puts records into the parts. A record stays in its part as long as that has room for it.
+func (c *Checkpoint) distribute(records Records) {
+	placed := make(map[types.NamespacedName]bool, len(records))
+	for _, p := range c.parts {
+		for id, old := range p.records {
+			next, wanted := records[id]
+			wanted = wanted && !placed[id]
+			if wanted && old.Key == next.Key && old.TTL == next.TTL && slices.Equal(old.Values, next.Values) {
+				placed[id] = true
+				continue
+			}
+			delete(p.records, id)
+			p.size, p.changed = p.size-sizeOf(id, old), true
+			if wanted && p.add(id, next) {
+				placed[id] = true
+			}
+		}
+	}
+	i := 0
+	for id, next := range records {
+		for !placed[id] && !c.parts[i].add(id, next) {
+			if i++; i == len(c.parts) {
+				c.parts = append(c.parts, &part{records: Records{}})
+			}
+		}
+	}
+}
+
+// add adds a record if the part has room for it. An empty part has room for any record.
+func (p *part) add(id types.NamespacedName, set backend.RRset) bool {
+	size := p.size + sizeOf(id, set)
+	if size > partSize && len(p.records) > 0 {
+		return false
+	}
+	p.records[id], p.size, p.changed = set, size, true
+	return true
+}
+
+func sizeOf(id types.NamespacedName, set backend.RRset) int {
+	size := len(id.Namespace) + len(id.Name) + len(set.Name) + 16
+	for _, value := range set.Values {
+		size += len(value) + 3
+	}
+	return size
+}
+
+// write replaces a ConfigMap without a precondition, because only the leader writes it, and its state is the latest.
+func (c *Checkpoint) write(ctx context.Context, i int) error {
+	cm := c.object(i)
+	var err error
+	if cm.Data, err = c.encode(i); err != nil {
+		return err
+	}
+	if err = c.store.client.Update(ctx, cm); apierrors.IsNotFound(err) {
+		err = c.store.client.Create(ctx, cm)
+	}
+	return err
+}
+
+// Drop deletes the checkpoint, the first part last, so that the next process finds the rest after an interruption.
+func (c *Checkpoint) Drop(ctx context.Context) error {
+	for i := len(c.parts) - 1; i >= 0 && c.store.client != nil; i-- {
+		if err := c.store.client.Delete(ctx, c.object(i)); client.IgnoreNotFound(err) != nil {
+			return c.failed("delete", i, err)
+		}
+	}
+	c.parts = nil
+	return nil
+}
+
+func (c *Checkpoint) object(i int) *corev1.ConfigMap {
+	return &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{
+		Namespace: c.store.namespace, Name: fmt.Sprintf("%s-%d", c.prefix, i), Labels: map[string]string{ledger.LabelZone: string(c.zone.Ledger)},
+	}}
+}
+
+func (c *Checkpoint) failed(action string, i int, err error) error {
+	return fmt.Errorf("checkpoint: %s ConfigMap %s/%s: %w", action, c.store.namespace, c.object(i).Name, err)
+}

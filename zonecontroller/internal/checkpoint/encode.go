@@ -1,0 +1,81 @@
+package checkpoint
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/spokedns/spokedns/webhook/backend"
+)
+
+// The keys of a ConfigMap. The zone is JSON, and only in the first part. The records are lines, whose values are quoted as in Go,
+// because a TXT value can contain any byte:
+//
+//	<namespace>/<object> <name> <type> <TTL> "<value>"…
+const (
+	zoneKey    = "zone.json"
+	recordsKey = "records"
+)
+
+// encode returns the data of a part's ConfigMap.
+func (c *Checkpoint) encode(i int) (map[string]string, error) {
+	lines := make([]string, 0, len(c.parts[i].records))
+	for id, set := range c.parts[i].records {
+		line := fmt.Appendf(nil, "%s %s %s %d", id, set.Name, set.Type, set.TTL/time.Second)
+		for _, value := range set.Values {
+			line = strconv.AppendQuote(append(line, ' '), value)
+		}
+		lines = append(lines, string(line)+"\n")
+	}
+	slices.Sort(lines)
+	data := map[string]string{recordsKey: strings.Join(lines, "")}
+	if i > 0 {
+		return data, nil
+	}
+	zone, err := json.Marshal(c.zone)
+	data[zoneKey] = string(zone)
+	return data, err
+}
+
+// decode adds the next part from the data of its ConfigMap.
+func (c *Checkpoint) decode(data map[string]string) error {
+	const remedy = "restore the ConfigMap from a backup, or delete it"
+	if !c.Exists() {
+		if err := json.Unmarshal([]byte(data[zoneKey]), &c.zone); err != nil {
+			return fmt.Errorf("%s is not what was written: %w; %s", zoneKey, err, remedy)
+		}
+	}
+	p := &part{records: Records{}}
+	for line := range strings.Lines(data[recordsKey]) {
+		id, set, ok := parseRecord(strings.TrimSpace(line))
+		if !ok {
+			return fmt.Errorf("line %.100q of %s is not what was written; %s", line, recordsKey, remedy)
+		}
+		p.records[id], p.size = set, p.size+sizeOf(id, set)
+	}
+	c.parts = append(c.parts, p)
+	return nil
+}
+
+func parseRecord(line string) (id types.NamespacedName, set backend.RRset, ok bool) {
+	fields := strings.SplitN(line, " ", 5)
+	if len(fields) < 5 {
+		return id, set, false
+	}
+	id.Namespace, id.Name, ok = strings.Cut(fields[0], "/")
+	ttl, err := strconv.ParseUint(fields[3], 10, 31)
+	set = backend.RRset{Key: backend.Key{Name: fields[1], Type: fields[2]}, TTL: time.Duration(ttl) * time.Second} //nolint:gosec // 31 bits
+	for rest := fields[4]; rest != "" && err == nil; {
+		var quoted, value string
+		if quoted, err = strconv.QuotedPrefix(rest); err == nil {
+			value, err = strconv.Unquote(quoted)
+		}
+		set.Values, rest = append(set.Values, value), strings.TrimPrefix(rest[len(quoted):], " ")
+	}
+	return id, set, ok && err == nil && len(set.Values) > 0
+}
