@@ -2,6 +2,7 @@ package detect
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"time"
 )
@@ -125,27 +126,69 @@ func (w *watch) routerVouches(now time.Time) bool {
 	return w.routerAnswer.Addr == w.state.Current && now.Sub(w.routerAnswer.At) <= 3*w.plan.RouterEvery
 }
 
-// askRouter queries the router. That needs no external query, so it is done more often than other canaries. If the router reports a new
-// address, a round starts at once, but only once for each address.
-func (w *watch) askRouter(ctx context.Context) {
-	const maxWait = time.Minute
+// askRouter queries the router. That needs no external query, so it is done more often than other canaries.
+func (w *watch) askRouter(ctx context.Context) { w.noteRouter(w.lookUpRouter(ctx)) }
+
+func (w *watch) lookUpRouter(ctx context.Context) Answer {
 	ctx, cancel := context.WithTimeout(ctx, w.plan.RouterEvery)
 	defer cancel()
-	a := w.ask(ctx, w.router)
-	w.routerAnswer = a
-	if a.Err != nil && w.routerAddr.IsValid() && KindOf(a.Err) != NoAnswer { // the router responds, but has no address now
-		w.routerWait, w.nextRouter = 0, a.At.Add(w.plan.RouterEvery)
-		return
+	return w.ask(ctx, w.router)
+}
+
+// routerDown reports whether the router supports our queries, but has no address or does not respond now. Both usually end with a new
+// address.
+func (w *watch) routerDown() bool {
+	return w.routerAnswer.Err != nil && (w.routerAddr.IsValid() || errors.Is(w.routerAnswer.Err, errDisconnected))
+}
+
+// interruptible returns an action that ends early if a router that is down reports a new address. Without a connection, queries to
+// providers last until their timeout, which would delay the round for that address.
+func (w *watch) interruptible(action func(context.Context)) func(context.Context) {
+	if !w.routerDown() {
+		return action
 	}
-	if a.Err != nil {
+	return func(ctx context.Context) {
+		ctx, cancel := context.WithCancel(ctx)
+		before, wait, moved := w.routerAddr, time.Until(w.nextRouter), make(chan Answer, 1)
+		go func() {
+			defer close(moved)
+			for ; ; wait = w.plan.RouterEvery {
+				select {
+				case <-ctx.Done():
+					return
+				case <-time.After(wait):
+				}
+				if a := w.lookUpRouter(ctx); a.Err == nil && a.Addr != before {
+					moved <- a
+					cancel()
+					return
+				}
+			}
+		}()
+		action(ctx)
+		cancel()
+		if a, ok := <-moved; ok {
+			w.noteRouter(a)
+		}
+	}
+}
+
+// noteRouter schedules the next query of the router. If the router reports a new address, a round starts at once, but only once for each
+// address.
+func (w *watch) noteRouter(a Answer) {
+	const maxWait = time.Minute
+	w.routerAnswer = a
+	if a.Err != nil && !w.routerDown() { // it may not support our queries
 		w.routerWait = min(max(2*w.routerWait, w.plan.RouterEvery), max(maxWait, w.plan.RouterEvery))
 		w.nextRouter = a.At.Add(w.routerWait)
 		return
 	}
-	w.routerWait = 0
+	w.routerWait, w.nextRouter = 0, a.At.Add(w.plan.RouterEvery)
+	if a.Err != nil {
+		return
+	}
 	moved := w.routerAddr.IsValid() && a.Addr != w.routerAddr
 	w.routerAddr = a.Addr
-	w.nextRouter = a.At.Add(w.plan.RouterEvery)
 	// If the router's address is not public, a change only shows that the site's address may have changed, too.
 	fresh := check(a.Addr, w.plan.Family) == nil && a.Addr != w.triedAddr
 	if a.Addr != w.state.Current && (fresh || moved) && !w.state.Waiting() {

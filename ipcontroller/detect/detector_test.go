@@ -1,7 +1,9 @@
 package detect_test
 
 import (
+	"context"
 	"net/netip"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -143,6 +145,65 @@ func TestWithARouterAChangeIsSeenAtOnce(t *testing.T) {
 			if r := w.last(); r.Addr != addr(next) || r.Status != detect.Verified {
 				t.Errorf("two seconds after the change: %+v", r)
 			}
+		}
+	})
+}
+
+// A router that has no address or restarts is queried as often as before, and queries to unreachable providers do not delay that.
+func TestTheNewAddressAfterAnOutageOfTheRouter(t *testing.T) {
+	disconnected := detect.Ask(t.Context(), routers(router(t, "0.0.0.0"))["port map"], detect.IPv4).Err
+	silent := &detect.Error{Kind: detect.NoAnswer, Err: context.DeadlineExceeded}
+	for name, c := range map[string]struct {
+		err       error
+		before    time.Duration // from the start to the outage
+		reachable bool          // the providers respond during the outage
+	}{
+		"no address":                        {disconnected, time.Minute, false},
+		"no address, but providers respond": {disconnected, time.Minute, true},
+		"no address since the start":        {disconnected, 0, false},
+		"no response":                       {silent, time.Minute, false},
+	} {
+		for outage := 4 * time.Second; outage < 2*time.Minute; outage += 2300 * time.Millisecond {
+			w, ops := newWorld(5)
+			var down atomic.Bool
+			p := plan(ops)
+			// The router has its own world, because it responds while the providers do not.
+			p.Router = new(world).router(func() (netip.Addr, error) {
+				if down.Load() {
+					return netip.Addr{}, c.err
+				}
+				w.mu.Lock()
+				defer w.mu.Unlock()
+				return w.addr, nil
+			})
+			down.Store(c.before == 0)
+			run(t, w, p, detect.Start{Addr: addr(here4)}, func(*detect.Detector) {
+				time.Sleep(c.before)
+				down.Store(true)
+				w.cutOff(!c.reachable)
+				time.Sleep(outage)
+				w.set(there4)
+				w.cutOff(false)
+				down.Store(false)
+				time.Sleep(2 * time.Second)
+				if r := w.last(); r.Addr != addr(there4) || r.Status != detect.Verified {
+					t.Errorf("%s for %s: two seconds later: %s %s, %s", name, outage, r.Status, r.Addr, r.Reason)
+				}
+			})
+		}
+	}
+}
+
+// A router that has never reported an address may not support the protocol, and is queried less and less often.
+func TestARouterThatNeverResponds(t *testing.T) {
+	w, ops := newWorld(5)
+	p := plan(ops)
+	p.Router = w.router(func() (netip.Addr, error) { return netip.Addr{}, &detect.Error{Kind: detect.NoAnswer} })
+	run(t, w, p, detect.Start{Addr: addr(here4)}, func(*detect.Detector) {
+		from := time.Now()
+		time.Sleep(time.Hour)
+		if n := w.asked("router", from); n > 80 {
+			t.Errorf("%d queries in an hour, want about one a minute", n)
 		}
 	})
 }

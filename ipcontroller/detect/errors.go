@@ -24,6 +24,9 @@ const (
 	Suspended   Kind = "suspended"    // not queried, because of an earlier rate limit
 )
 
+// errDisconnected is the response of a router without an Internet connection. Its Kind is NoAnswer.
+var errDisconnected = errors.New("the router has no external address")
+
 // Error is the reason why a source has returned no address.
 type Error struct {
 	Kind       Kind

@@ -165,7 +165,7 @@ func readSOAP(body string) (netip.Addr, error) {
 	}
 	text := strings.TrimSpace(envelope.Address)
 	if text == "" {
-		return netip.Addr{}, fail(NoAnswer, "the router has no external address")
+		return netip.Addr{}, fail(NoAnswer, "%w", errDisconnected)
 	}
 	a, err := netip.ParseAddr(text)
 	if err != nil {

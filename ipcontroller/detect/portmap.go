@@ -68,7 +68,7 @@ func readNATPMP(b []byte) (netip.Addr, error) {
 	case 2:
 		return netip.Addr{}, fail(Refused, "the router has NAT-PMP switched off")
 	case 3:
-		return netip.Addr{}, fail(NoAnswer, "the router has no external address")
+		return netip.Addr{}, fail(NoAnswer, "%w", errDisconnected)
 	default:
 		return netip.Addr{}, fail(Refused, "the router answers NAT-PMP with error %d", code)
 	}
@@ -109,7 +109,7 @@ func readPCP(b []byte) (netip.Addr, error) {
 	case 2:
 		return netip.Addr{}, fail(Refused, "the router does not allow port mappings (PCP error 2)")
 	case 7:
-		return netip.Addr{}, fail(NoAnswer, "the router has no external address (PCP error 7)")
+		return netip.Addr{}, fail(NoAnswer, "%w (PCP error 7)", errDisconnected)
 	case 12:
 		return netip.Addr{}, fail(Refused, "there is another NAT before the router: use hostNetwork (PCP error 12)")
 	default:
@@ -122,7 +122,7 @@ func readPCP(b []byte) (netip.Addr, error) {
 func outside(a netip.Addr) (netip.Addr, error) {
 	switch {
 	case a.IsUnspecified():
-		return netip.Addr{}, fail(NoAnswer, "the router has no external address")
+		return netip.Addr{}, fail(NoAnswer, "%w", errDisconnected)
 	case !a.Is4():
 		return netip.Addr{}, fail(WrongFamily, "the router responds with %s", a)
 	}

@@ -36,7 +36,7 @@ type watch struct {
 	routerAnswer Answer        // latest answer of the router
 	routerAddr   netip.Addr    // latest address that the router has reported
 	triedAddr    netip.Addr    // address of the router for which a round was made already
-	routerWait   time.Duration // before the next query of the router after errors
+	routerWait   time.Duration // before the next query of a router that may not support it
 }
 
 // Run detects the address continuously until ctx ends. It calls report from one goroutine, after every round and whenever a single source
@@ -63,12 +63,12 @@ func (d *Detector) Run(ctx context.Context, from Start, report func(Report)) {
 
 // next returns the next action and its time.
 func (w *watch) next() (time.Time, func(context.Context)) {
-	at, do := w.nextRound, w.makeRound
+	at, do := w.nextRound, w.interruptible(w.makeRound)
 	if t := w.nextRouter; !t.IsZero() && t.Before(at) {
 		at, do = t, w.askRouter
 	}
 	if t := w.nextCanary; !t.IsZero() && t.Before(at) {
-		at, do = t, w.sendCanary
+		at, do = t, w.interruptible(w.sendCanary)
 	}
 	return at, do
 }
@@ -107,11 +107,11 @@ func (w *watch) makeRound(ctx context.Context) {
 	}
 	w.canaryAnswers = nil
 	answers := w.round(ctx, ask, known, w.urgent)
-	if ctx.Err() != nil {
-		return // an interrupted round has no result
-	}
 	if noResponse(answers) {
 		w.budget.refund(start)
+	}
+	if ctx.Err() != nil {
+		return // an interrupted round has no result
 	}
 	w.decide(answers, start)
 }
