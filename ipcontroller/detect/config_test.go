@@ -203,6 +203,17 @@ func TestValidate(t *testing.T) {
 	}
 }
 
+// An invalid source is one mistake, even if too few providers remain without it.
+func TestAnInvalidSourceIsOneError(t *testing.T) {
+	sources := []string{"x=http://x.example/", "a=https://a.example/", "b=https://b.example/", "c=https://c.example/"}
+	for _, n := range []int{3, 4} {
+		err := detect.Config{Need: n, IPv4: detect.FamilyConfig{Sources: sources[:n]}}.Validate()
+		if err == nil || !strings.HasPrefix(err.Error(), "ipv4.sources[0]: ") || strings.Contains(err.Error(), "\n") {
+			t.Errorf("%d sources: got %v, want only the error of the first", n, err)
+		}
+	}
+}
+
 func TestEveryMistakeIsReported(t *testing.T) {
 	c := detect.Config{Rounds: 11, Router: "x", IPv4: detect.FamilyConfig{Mode: "x"}, IPv6: detect.FamilyConfig{Mode: "y"}}
 	err := c.Validate()

@@ -249,12 +249,13 @@ func (c FamilyConfig) operators(w *wrong, p Plan, trust Trust) (sources []Source
 		most = max(most, operators[id.Operator])
 		sources = append(sources, s)
 	}
-	if len(operators) < 3 {
+	switch least := min(3, len(operators)/2+1); {
+	case len(sources) < len(texts): // the number of providers is unknown until all sources are valid
+	case len(operators) < 3:
 		w.add(at+"sources", strings.Join(c.Sources, " "),
 			"must be sources of at least 3 operators: if 2 of 2 differ, it is unknown which one is right")
 		return sources
-	}
-	if least := min(3, len(operators)/2+1); p.Need < least || p.Need > len(operators) {
+	case p.Need < least || p.Need > len(operators):
 		w.add("need", strconv.Itoa(p.Need),
 			fmt.Sprintf("must be from %d to %d with the %d operators of %s", least, len(operators), len(operators), p.Family))
 	}
