@@ -9,7 +9,6 @@ import (
 	"net/http"
 	"sync"
 	"sync/atomic"
-	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 	coordinationclient "k8s.io/client-go/kubernetes/typed/coordination/v1"
@@ -18,6 +17,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/spokedns/spokedns/ipcontroller/detect"
+	"github.com/spokedns/spokedns/ipcontroller/page"
 	"github.com/spokedns/spokedns/ipcontroller/wanip"
 	"github.com/spokedns/spokedns/program/election"
 	"github.com/spokedns/spokedns/program/httpserver"
@@ -120,16 +120,18 @@ func (p *controller) run(ctx context.Context) error {
 
 func (p *controller) leading() bool { return p.epoch.Load() > 0 }
 
-// observe records a lookup in the metrics and the history.
+// observe records a lookup in the metrics, and a failed one in the history. Whether an address is right is only known after its round.
 func (p *controller) observe(f detect.Family, a detect.Answer) {
 	p.metrics.observe(f, a)
-	published := p.reader.Snapshot(time.Now()).Of(f).Addr
-	p.history.addMark(f, a.Source.Name, a.At, markOf(a.Addr, published))
+	if a.Err != nil {
+		p.history.addMark(f, a.Source.Name, a.At, page.Bad)
+	}
 }
 
 // handleReport records a report in the metrics, the history, Events and the log.
 func (p *controller) handleReport(r detect.Report) {
 	p.metrics.report(r)
+	p.history.addReport(r)
 	p.history.setFindings(r)
 	p.events.report(r)
 	if reason := p.history.newProblem(r); reason != "" {

@@ -41,15 +41,51 @@ func newHistory() *history {
 	}
 }
 
-// markOf compares the address that a source reports with the published one.
-func markOf(reported, published netip.Addr) page.Mark {
+// markOf compares the address that a source reports with the expected one.
+func markOf(reported, expected netip.Addr) page.Mark {
 	switch {
 	case !reported.IsValid():
 		return page.Bad
-	case published.IsValid() && reported != published:
+	case expected.IsValid() && reported != expected:
 		return page.Other
 	}
 	return page.Good
+}
+
+// reference returns the address with which the answers of a round are compared. If the providers agree on a new address, that is the one,
+// although it is published only after another round.
+func reference(status wanip.Status, votes wanip.Votes, published netip.Addr) netip.Addr {
+	if status == wanip.Ambiguous || votes.Agree < min(3, votes.Asked/2+1) { // the least that --need can be
+		return published
+	}
+	providers := map[netip.Addr]map[string]bool{}
+	for _, s := range votes.Sources {
+		if providers[s.Addr] == nil {
+			providers[s.Addr] = map[string]bool{}
+		}
+		if providers[s.Addr][s.Operator] = true; s.Addr.IsValid() && len(providers[s.Addr]) >= votes.Agree {
+			return s.Addr
+		}
+	}
+	return published
+}
+
+// addReport stores the addresses that the sources have reported to the leader.
+func (j *history) addReport(r detect.Report) {
+	expected := reference(r.Status, r.WAN().Votes, r.Addr)
+	for _, a := range r.Answers {
+		if a.Err == nil {
+			j.addMark(r.Family, a.Source.Name, a.At, markOf(a.Addr, expected))
+		}
+	}
+}
+
+// addFinding stores the results of the leader's last round in another replica.
+func (j *history) addFinding(family wanip.Family, f wanip.Finding) {
+	expected := reference(f.Status, f.Votes, f.Addr)
+	for _, s := range f.Votes.Sources {
+		j.addMark(family, s.Name, f.VerifiedAt, markOf(s.Addr, expected))
+	}
 }
 
 // addMark stores the result of a lookup. Each cell keeps the worst result of its 15 minutes.
@@ -150,12 +186,8 @@ func (p *controller) follow(ctx context.Context) {
 	for ctx.Err() == nil {
 		state := p.reader.Snapshot(time.Now()).State
 		for _, family := range wanip.Families() {
-			f := state.Of(family)
-			if p.leading() || f.VerifiedAt.IsZero() {
-				continue
-			}
-			for _, s := range f.Votes.Sources {
-				p.history.addMark(family, s.Name, f.VerifiedAt, markOf(s.Addr, f.Addr))
+			if f := state.Of(family); !p.leading() && !f.VerifiedAt.IsZero() {
+				p.history.addFinding(family, f)
 			}
 		}
 		listwatch.Wait(ctx, pollInterval)

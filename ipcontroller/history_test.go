@@ -3,9 +3,13 @@ package main
 import (
 	"errors"
 	"net/netip"
+	"strconv"
 	"testing"
+	"time"
 
 	"github.com/spokedns/spokedns/ipcontroller/detect"
+	"github.com/spokedns/spokedns/ipcontroller/page"
+	"github.com/spokedns/spokedns/ipcontroller/wanip"
 )
 
 // The reason why no address is confirmed is returned once, with the errors of the sources, and again only if it changes.
@@ -34,6 +38,42 @@ func TestNewProblem(t *testing.T) {
 	} {
 		if got := j.newProblem(c.r); got != c.want {
 			t.Errorf("%d: %q, want %q", i, got, c.want)
+		}
+	}
+}
+
+// Providers that agree on a new address do not differ while the old one is still published, on the page of any replica.
+func TestMarksOfARound(t *testing.T) {
+	now, published := time.Now(), netip.MustParseAddr(here)
+	addresses := map[rune]netip.Addr{'o': published, 'n': netip.MustParseAddr(there)}
+	letters := map[page.Mark]string{page.Good: "+", page.Other: "x", page.Bad: "-"}
+	for says, want := range map[string]string{ // o: the old address, n: a new one, -: none
+		"ooooo": "+++++", "nnnnn": "+++++", "nnn--": "+++--", "n": "+",
+		"oooon": "++++x", "onnnn": "x++++", "n----": "x----", "nn---": "xx---", "nnnoo": "xxx++", "ooonn": "+++xx",
+	} {
+		r := detect.Report{Family: detect.IPv4, Round: true, At: now}
+		leader, other := newHistory(), newHistory()
+		for i, letter := range says {
+			name := strconv.Itoa(i)
+			a := detect.Answer{Source: detect.Identity{Name: name, Operator: name}, Addr: addresses[letter], At: now}
+			if letter == '-' {
+				a.Err = errors.New("timeout")
+				leader.addMark(detect.IPv4, name, now, page.Bad)
+			}
+			r.Answers = append(r.Answers, a)
+		}
+		decision := detect.Agree(r.Answers, published, detect.Rules{Family: detect.IPv4, Need: min(3, len(says))})
+		_, r.Decision = detect.Confirming{Current: published}.Next(decision, 2, netip.Addr{})
+		leader.addReport(r)
+		other.addFinding(detect.IPv4, wanip.Finding{Addr: published, Status: r.Status, Votes: r.WAN().Votes, VerifiedAt: now})
+		for replica, j := range map[string]*history{"leader": leader, "other replica": other} {
+			got := ""
+			for i := range says {
+				got += letters[j.day(detect.IPv4, strconv.Itoa(i), now)[cells-1]]
+			}
+			if got != want {
+				t.Errorf("%s: %s: %s, want %s", says, replica, got, want)
+			}
 		}
 	}
 }
