@@ -86,7 +86,7 @@ func TestPreference(t *testing.T) {
 // TestPreferenceAfterARestart: the order does not depend on which API server answers first, nor on what the process did before.
 func TestPreferenceAfterARestart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t, "local", "kubeconfig/dns/a", "kubeconfig/dns/z")
+		w := newWorld(t, "local", "kubeconfig/dns/a", "kubeconfig/dns/b", "kubeconfig/dns/z")
 		w.clusters["kubeconfig/dns/z"].Labels["dns.spokedns.io/canary"] = "true"
 		for id, s := range w.clusters {
 			if id != "local" {
@@ -96,7 +96,7 @@ func TestPreferenceAfterARestart(t *testing.T) {
 		w.start(forwarding("landscape", zone))
 		time.Sleep(20 * time.Minute)
 		w.did()
-		want := []string{"apply kubeconfig/dns/z", "apply kubeconfig/dns/a", "apply local"}
+		want := []string{"apply kubeconfig/dns/z", "apply kubeconfig/dns/a", "apply kubeconfig/dns/b", "apply local"}
 		for _, added := range []v1alpha1.Zone{"a.example", "b.example"} {
 			w.restart()
 			time.Sleep(20 * time.Minute)
@@ -107,6 +107,31 @@ func TestPreferenceAfterARestart(t *testing.T) {
 			}
 		}
 	})
+}
+
+// The management cluster is changed when the changes of all others have ended, in whichever step it would be.
+func TestTheManagementClusterIsChangedAloneAndLast(t *testing.T) {
+	for n := 2; n <= 30; n++ {
+		synctest.Test(t, func(t *testing.T) {
+			w := newWorld(t, append(numbered(n-1), "local")...)
+			f := forwarding("landscape", zone)
+			f.Spec.Rollout = []v1alpha1.Rollout{{Canary: 1, Percent: 100}, {Canary: 30, Percent: 10}, {Canary: 1, Percent: 10}}[n%3]
+			w.start(f)
+			time.Sleep(5 * time.Minute)
+			if got := w.get("landscape").Status; got.Stage != v1alpha1.StageDone || int(got.Summary.Ready) != n {
+				t.Fatalf("%d clusters: %s, %s are ready", n, got.Stage, got.Ready)
+			}
+			w.stop()
+			applied := func(s *spoke) time.Time {
+				return s.calls[slices.IndexFunc(s.calls, func(c call) bool { return c.what == "apply" })].at
+			}
+			for id, s := range w.clusters {
+				if id != "local" && applied(w.clusters["local"]).Before(applied(s).Add(s.takes)) {
+					t.Errorf("%d clusters: the management cluster is changed before the change of %s has ended", n, id)
+				}
+			}
+		})
+	}
 }
 
 // TestRollback halts everything; another wish, or the word to try again, starts over.

@@ -221,8 +221,7 @@ func (fwd *forwarding) startNext(clusters map[string]*clusterState) {
 	for i, id := range members {
 		outcomes[i] = fwd.outcomeOf(fwd.clusters[id], clusters[id])
 	}
-	r := fwd.object.Spec.Rollout
-	stage, next := Next(outcomes, Steps{Canary: int(r.Canary), Percent: int(r.Percent)})
+	stage, next := Next(outcomes, fwd.steps(members, clusters))
 	fwd.stage = stage
 	// Clusters of a lower rank go first, so the others wait until these have been checked.
 	if unknown := slices.IndexFunc(members, func(id string) bool { return fwd.awaitsCheck(fwd.clusters[id], clusters[id]) }); unknown >= 0 {
@@ -232,6 +231,14 @@ func (fwd *forwarding) startNext(clusters map[string]*clusterState) {
 		rec := fwd.clusters[members[i]]
 		rec.Revision, rec.State, rec.Diff, rec.RolledBack = fwd.newest.Name, v1alpha1.StateUnderWay, "", ""
 	}
+}
+
+// steps returns the steps of a rollout to members. The management cluster is changed alone: corednsconfig needs its DNS to roll back
+// the other clusters.
+func (fwd *forwarding) steps(members []string, clusters map[string]*clusterState) Steps {
+	r := fwd.object.Spec.Rollout
+	lastAlone := len(members) > 0 && fwd.rank(members[len(members)-1], clusters) == managementRank
+	return Steps{Canary: int(r.Canary), Percent: int(r.Percent), LastAlone: lastAlone}
 }
 
 // members returns the selected clusters in the order of the rollout: clusters with CanaryLabel first, the management
@@ -249,15 +256,21 @@ func (fwd *forwarding) members(clusters map[string]*clusterState) []string {
 	return ids
 }
 
+const (
+	canaryRank = iota
+	usualRank
+	managementRank
+)
+
 // rank is lower for clusters that are changed earlier.
 func (fwd *forwarding) rank(id string, clusters map[string]*clusterState) int {
 	switch {
 	case clusters[id] != nil && clusters[id].Labels[CanaryLabel] == "true":
-		return 0
+		return canaryRank
 	case fleet.SourceOf(id) == v1alpha1.Local:
-		return 2
+		return managementRank
 	}
-	return 1
+	return usualRank
 }
 
 // awaitsCheck reports whether a cluster has not been checked since the start of this process, or for the newest rules.

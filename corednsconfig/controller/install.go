@@ -136,8 +136,7 @@ func (c *Controller) startNextInstalls(fwd *forwarding, holders map[string]*forw
 	if fwd.planning() || fwd.problem != "" || fwd.deleting() {
 		return
 	}
-	r := fwd.object.Spec.Rollout
-	_, next := Next(outcomes, Steps{Canary: int(r.Canary), Percent: int(r.Percent)})
+	_, next := Next(outcomes, fwd.steps(members, c.clusters))
 	for _, i := range next {
 		id, h := members[i], fwd.desiredInstalls[members[i]]
 		rec := fwd.clusters[id]

@@ -1,6 +1,10 @@
 package controller
 
-import "github.com/spokedns/spokedns/corednsconfig/api/v1alpha1"
+import (
+	"slices"
+
+	"github.com/spokedns/spokedns/corednsconfig/api/v1alpha1"
+)
 
 // Outcome is how far a cluster is with the newest rules.
 type Outcome int
@@ -20,6 +24,8 @@ const (
 type Steps struct {
 	Canary  int // clusters in the first step, at least 1
 	Percent int // of all clusters in the second, at least one cluster
+	// LastAlone: the last cluster is changed after all others, and none at the same time.
+	LastAlone bool
 }
 
 // Next returns the step of a rollout, and the clusters that are next, as indices into the outcomes. The outcomes must be
@@ -58,6 +64,14 @@ func Next(outcomes []Outcome, s Steps) (v1alpha1.Stage, []int) {
 	for i, o := range outcomes {
 		if o == Waiting && started+len(next) < limits[step] {
 			next = append(next, i)
+		}
+	}
+	if last := len(outcomes) - 1; s.LastAlone {
+		if outcomes[last] == UnderWay {
+			return stages[step], nil
+		}
+		if len(next) > 1 || count[UnderWay] > 0 || started > 0 && !healthy {
+			next = slices.DeleteFunc(next, func(i int) bool { return i == last })
 		}
 	}
 	return stages[step], next

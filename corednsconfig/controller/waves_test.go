@@ -74,6 +74,18 @@ func TestNext(t *testing.T) {
 	}
 }
 
+func TestNextWithTheLastAlone(t *testing.T) {
+	for clusters, want := range map[string][]int{ // the letters of TestNext
+		"w": {0}, "bsw": {2}, "www": {0, 1}, "guw": nil, "ggw": {2}, "nnw": nil, "gnw": nil, "ggnw": {3},
+		"ggggwww": {4, 5}, "gggggww": {5}, "ggggguw": nil, "ggggggw": {6}, "gggggwu": nil, "gggggwg": {5}, "gggggwb": {5},
+	} {
+		_, next := controller.Next(outcomes(t, clusters), controller.Steps{Canary: 3, Percent: 10, LastAlone: true})
+		if !slices.Equal(next, want) {
+			t.Errorf("%s: %v, want %v", clusters, next, want)
+		}
+	}
+}
+
 // TestNextLaws plays whole roll-outs in which everything that can happen to a cluster does.
 func TestNextLaws(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
