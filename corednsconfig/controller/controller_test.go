@@ -134,6 +134,28 @@ func TestTheManagementClusterIsChangedAloneAndLast(t *testing.T) {
 	}
 }
 
+// A permission that is granted late is noticed within half a minute, although other errors are retried only every five minutes by then.
+func TestAMissingPermissionIsGranted(t *testing.T) {
+	for missing := 20 * time.Minute; missing < 25*time.Minute; missing += 100 * time.Second {
+		synctest.Test(t, func(t *testing.T) {
+			w := newWorld(t, numbered(1)...)
+			s := w.clusters["kubeconfig/dns/c000"]
+			s.does = "forbidden"
+			w.start(forwarding("landscape", zone))
+			time.Sleep(missing)
+			w.want("landscape", "c000=Unreachable")
+			if c := meta.FindStatusCondition(w.get("landscape").Status.Clusters[0].Conditions, v1alpha1.Reachable); c.Reason != "Forbidden" {
+				t.Errorf("%+v", c)
+			}
+			w.mu.Lock()
+			s.does, s.takes = "", time.Second
+			w.mu.Unlock()
+			time.Sleep(40 * time.Second)
+			w.want("landscape", "c000=Ready")
+		})
+	}
+}
+
 // TestRollback halts everything; another wish, or the word to try again, starts over.
 func TestRollback(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

@@ -7,7 +7,9 @@ import (
 	"strings"
 	"time"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/spokedns/spokedns/corednsconfig/rollout"
 )
@@ -45,6 +47,9 @@ func (w *world) enter(ctx context.Context, what string, c rollout.Cluster) (*spo
 	case does == "error":
 		defer leave()
 		return nil, nil, errors.New("connection refused")
+	case does == "forbidden":
+		defer leave()
+		return nil, nil, apierrors.NewForbidden(schema.GroupResource{Resource: "configmaps"}, "coredns", errors.New("no Role allows it"))
 	case does == "panic":
 		defer leave()
 		panic("a fault of ours")
