@@ -13,7 +13,7 @@ import (
 
 const about = `Find out the site's public addresses, and keep them in a ConfigMap.
 
-Several independent operators are queried; an address is valid if enough of them
+Several independent providers are queried; an address is valid if enough of them
 agree. Only the elected leader queries and writes; the other replicas are on standby.
 
     ipcontroller --namespace=dns

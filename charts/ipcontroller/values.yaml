@@ -36,7 +36,7 @@ ipv4:
   # (ExternalIP of the nodes), interface, static, or off.
   # @schema {enum: [echo, service, node, interface, static, "off"]}
   mode: echo
-  # Address providers for mode echo, as OPERATOR[/NAME]=URL. Default: Cloudflare, Google, Cisco, Amazon and ipify.
+  # Address providers for mode echo, as PROVIDER[/NAME]=URL. Default: Cloudflare, Google, Cisco, Amazon and ipify.
   # @schema {items: {type: string, pattern: "^[^=]+=[a-z+]+://.+"}}
   sources: []
   # The address, in mode static.
@@ -54,7 +54,7 @@ ipv6:
   # How the IPv6 address is detected: as for IPv4, or prefix (the site's prefix with hostId).
   # @schema {enum: [echo, service, node, interface, prefix, static, "off"]}
   mode: "off"
-  # Address providers for modes echo and prefix, as OPERATOR[/NAME]=URL. Default: as for IPv4.
+  # Address providers for modes echo and prefix, as PROVIDER[/NAME]=URL. Default: as for IPv4.
   # @schema {items: {type: string, pattern: "^[^=]+=[a-z+]+://.+"}}
   sources: []
   # The address, in mode static.
@@ -75,7 +75,7 @@ ipv6:
   # @schema {pattern: "^(::[0-9a-fA-F:]+)?$"}
   hostId: ""
 
-# Operators that have to agree on an address.
+# Providers that have to agree on an address.
 # @schema {minimum: 1}
 need: 3
 

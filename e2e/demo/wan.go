@@ -85,7 +85,7 @@ func (w *wanSite) start(ctx context.Context, out *screen) error {
 		{"kube-apiserver with RBAC: the site's cluster", w.startCluster},
 		{"BIND: the public DNS of example.org", w.startPublic},
 		{"etcd and CoreDNS: the internal DNS of example.org", w.startInternal},
-		{"five operators that say who is asking: HTTPS, DNS over TLS, STUN", w.startInternet},
+		{"five providers that say who is asking: HTTPS, DNS over TLS, STUN", w.startInternet},
 		{"spokedns ipcontroller: asks one each 5 s, keeps a ConfigMap", w.startController},
 		{"spokedns webhook: reads that ConfigMap, may read no other", w.startWebhook},
 		{"2 Ingresses and a DNSEndpoint for the zone itself", w.deploy},
@@ -202,7 +202,7 @@ func (w *wanSite) play(ctx context.Context, out *screen) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	if err := out.step("two of the five operators lie: nothing moves", func() error { return w.lie(ctx, queries) }); err != nil {
+	if err := out.step("two of the five providers lie: nothing moves", func() error { return w.lie(ctx, queries) }); err != nil {
 		return false, w.withLogs(err)
 	}
 	change := change{before: before}
@@ -298,7 +298,7 @@ func (w *wanSite) lie(ctx context.Context, queries []wanQuery) error {
 		current := w.internet.Asked()
 		for k := range current {
 			if current[k] == before[k] {
-				return fmt.Errorf("operator %s was not asked since", w.internet.Operator(k))
+				return fmt.Errorf("provider %s was not asked since", w.internet.Operator(k))
 			}
 		}
 		return nil
@@ -355,7 +355,7 @@ func (c *change) show(out *screen, queries []wanQuery) bool {
 	}
 	summary := fmt.Sprintf("All answers are correct: a quorum after %.0f s, in DNS %.2f s later.", c.found.Seconds(), slowest.Seconds())
 	out.printf("\n  %s\n", out.green(summary))
-	intervals := fmt.Sprintf("One operator is asked every 5 s here, every 30 s by default. "+
+	intervals := fmt.Sprintf("One provider is asked every 5 s here, every 30 s by default. "+
 		"external-dns looks every %s; meanwhile it looked %g times.", wanInterval, c.syncs)
 	out.printf("  %s\n\n", out.dim(intervals))
 	return true

@@ -102,7 +102,7 @@ func TestThePageOfARunningSite(t *testing.T) {
 	for _, r := range []*stack.IPController{leader, follower} {
 		url := r.URL + "/"
 		shown := []string{
-			present, fixed6, former, "8.8.4.5", liar, "Verified", "Static", "3 of 5 operators agree",
+			present, fixed6, former, "8.8.4.5", liar, "Verified", "Static", "3 of 5 providers agree",
 			"agrees", "differs", "ConfigMap dns/spokedns-wan-ip",
 			"op0", "op1", "op2", "op3", "op4", "ipcontroller-0 leads on node-of-ipcontroller-0",
 		}

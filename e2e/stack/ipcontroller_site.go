@@ -14,7 +14,7 @@ import (
 	"github.com/spokedns/spokedns/ipcontroller/wanip"
 )
 
-// SiteConfig describes the address providers ("operators" in the ipcontroller's flags) of a site.
+// SiteConfig describes the address providers of a site.
 type SiteConfig struct {
 	Family wanip.Family // default IPv4
 	Host   string       // address the operators listen at; default 127.0.0.1, or ::1

@@ -77,15 +77,15 @@ func Agree(answers []Answer, previous netip.Addr, rules Rules) Decision {
 	d.sortSources(answers, named, rules.Family, lead.addr)
 	switch {
 	case len(tallies) == 0:
-		d.Reason = fmt.Sprintf("none of %d operators reported an address", d.Asked)
+		d.Reason = fmt.Sprintf("none of %d providers reported an address", d.Asked)
 	case other.named >= rival:
 		d.Status = Ambiguous
-		d.Reason = fmt.Sprintf("%d of %d operators report %s, but %d report %s", lead.named, d.Asked, lead.addr, other.named, other.addr)
+		d.Reason = fmt.Sprintf("%d of %d providers report %s, but %d report %s", lead.named, d.Asked, lead.addr, other.named, other.addr)
 	case lead.votes < rules.Need:
-		d.Reason = fmt.Sprintf("%d of %d operators agree on %s, and %d are needed", lead.votes, d.Asked, lead.addr, rules.Need)
+		d.Reason = fmt.Sprintf("%d of %d providers agree on %s, and %d are needed", lead.votes, d.Asked, lead.addr, rules.Need)
 	default:
 		d.Status, d.Addr = Verified, lead.addr
-		d.Reason = fmt.Sprintf("%d of %d operators agree on %s", lead.votes, d.Asked, lead.addr)
+		d.Reason = fmt.Sprintf("%d of %d providers agree on %s", lead.votes, d.Asked, lead.addr)
 	}
 	return d
 }

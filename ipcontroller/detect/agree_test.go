@@ -15,7 +15,7 @@ import (
 	"github.com/spokedns/spokedns/ipcontroller/detect"
 )
 
-// answer returns the answer of a source in the form "operator/name=address". "-" means no address. A name that begins with "router" is a
+// answer returns the answer of a source in the form "provider/name=address". "-" means no address. A name that begins with "router" is a
 // router.
 func answer(text string) detect.Answer {
 	who, said, _ := strings.Cut(text, "=")
@@ -60,47 +60,47 @@ func TestAgree(t *testing.T) {
 		want    want
 	}{
 		{"all agree", "a=A b=A c=A d=A e=A", 3,
-			want{detect.Verified, A, []string{"a", "b", "c", "d", "e"}, nil, nil, 5, 5, "5 of 5 operators agree on " + A}},
+			want{detect.Verified, A, []string{"a", "b", "c", "d", "e"}, nil, nil, 5, 5, "5 of 5 providers agree on " + A}},
 		{"just enough", "a=A b=A c=A d=- e=-", 3,
-			want{detect.Verified, A, []string{"a", "b", "c"}, nil, []string{"d", "e"}, 3, 5, "3 of 5 operators agree on " + A}},
+			want{detect.Verified, A, []string{"a", "b", "c"}, nil, []string{"d", "e"}, 3, 5, "3 of 5 providers agree on " + A}},
 		{"too few", "a=A b=A c=- d=- e=-", 3,
 			want{detect.Holding, old, []string{"a", "b"}, nil, []string{"c", "d", "e"}, 2, 5,
-				"2 of 5 operators agree on " + A + ", and 3 are needed"}},
+				"2 of 5 providers agree on " + A + ", and 3 are needed"}},
 		{"none", "a=- b=- c=- d=- e=-", 3,
-			want{detect.Holding, old, nil, nil, []string{"a", "b", "c", "d", "e"}, 0, 5, "none of 5 operators reported an address"}},
-		{"nobody asked", "", 3, want{detect.Holding, old, nil, nil, nil, 0, 0, "none of 0 operators reported an address"}},
+			want{detect.Holding, old, nil, nil, []string{"a", "b", "c", "d", "e"}, 0, 5, "none of 5 providers reported an address"}},
+		{"nobody asked", "", 3, want{detect.Holding, old, nil, nil, nil, 0, 0, "none of 0 providers reported an address"}},
 		{"one dissents", "a=A b=A c=A d=A e=B", 3,
-			want{detect.Verified, A, []string{"a", "b", "c", "d"}, []string{"e"}, nil, 4, 5, "4 of 5 operators agree on " + A}},
+			want{detect.Verified, A, []string{"a", "b", "c", "d"}, []string{"e"}, nil, 4, 5, "4 of 5 providers agree on " + A}},
 		{"two dissent, each in their way", "a=A b=A c=A d=B e=C", 3,
-			want{detect.Verified, A, []string{"a", "b", "c"}, []string{"d", "e"}, nil, 3, 5, "3 of 5 operators agree on " + A}},
+			want{detect.Verified, A, []string{"a", "b", "c"}, []string{"d", "e"}, nil, 3, 5, "3 of 5 providers agree on " + A}},
 		{"a rival with two votes", "a=A b=A c=A d=B e=B", 3,
 			want{detect.Ambiguous, old, []string{"a", "b", "c"}, []string{"d", "e"}, nil, 3, 5,
-				"3 of 5 operators report " + A + ", but 2 report " + B}},
+				"3 of 5 providers report " + A + ", but 2 report " + B}},
 		{"a rival, and nobody has enough", "a=A b=A c=B d=B e=-", 3,
 			want{detect.Ambiguous, old, []string{"a", "b"}, []string{"c", "d"}, []string{"e"}, 2, 5,
-				"2 of 5 operators report " + A + ", but 2 report " + B}},
+				"2 of 5 providers report " + A + ", but 2 report " + B}},
 		{"all differ", "a=A b=B c=C d=- e=-", 3,
 			want{detect.Holding, old, []string{"c"}, []string{"a", "b"}, []string{"d", "e"}, 1, 5,
-				"1 of 5 operators agree on " + C + ", and 3 are needed"}},
-		{"many sources of one operator are one vote", "a/a1=A a/a2=A a/a3=A a/a4=A b=-", 3,
+				"1 of 5 providers agree on " + C + ", and 3 are needed"}},
+		{"many sources of one provider are one vote", "a/a1=A a/a2=A a/a3=A a/a4=A b=-", 3,
 			want{detect.Holding, old, []string{"a1", "a2", "a3", "a4"}, nil, []string{"b"}, 1, 2,
-				"1 of 2 operators agree on " + A + ", and 3 are needed"}},
-		{"one source of an operator is enough for its vote", "a/a1=A a/a2=- b=A c=A", 3,
-			want{detect.Verified, A, []string{"a1", "b", "c"}, nil, []string{"a2"}, 3, 3, "3 of 3 operators agree on " + A}},
-		{"an operator that contradicts itself has none", "a/a1=A a/a2=B b=A c=A d=-", 3,
+				"1 of 2 providers agree on " + A + ", and 3 are needed"}},
+		{"one source of a provider is enough for its vote", "a/a1=A a/a2=- b=A c=A", 3,
+			want{detect.Verified, A, []string{"a1", "b", "c"}, nil, []string{"a2"}, 3, 3, "3 of 3 providers agree on " + A}},
+		{"a provider that contradicts itself has none", "a/a1=A a/a2=B b=A c=A d=-", 3,
 			want{detect.Holding, old, []string{"b", "c"}, []string{"a1", "a2"}, []string{"d"}, 2, 4,
-				"2 of 4 operators agree on " + A + ", and 3 are needed"}},
+				"2 of 4 providers agree on " + A + ", and 3 are needed"}},
 		{"but counts as an opponent", "a/a1=A a/a2=B b=A c=A d=A e=B", 3,
 			want{detect.Ambiguous, old, []string{"b", "c", "d"}, []string{"a1", "a2", "e"}, nil, 3, 5,
-				"4 of 5 operators report " + A + ", but 2 report " + B}},
+				"4 of 5 providers report " + A + ", but 2 report " + B}},
 		{"a router has no vote", "a=A b=A r/router=A", 3,
-			want{detect.Holding, old, []string{"a", "b"}, nil, nil, 2, 2, "2 of 2 operators agree on " + A + ", and 3 are needed"}},
+			want{detect.Holding, old, []string{"a", "b"}, nil, nil, 2, 2, "2 of 2 providers agree on " + A + ", and 3 are needed"}},
 		{"nor a veto", "a=A b=A c=A r/router1=B s/router2=B", 3,
-			want{detect.Verified, A, []string{"a", "b", "c"}, nil, nil, 3, 3, "3 of 3 operators agree on " + A}},
+			want{detect.Verified, A, []string{"a", "b", "c"}, nil, nil, 3, 3, "3 of 3 providers agree on " + A}},
 		{"two of three", "a=A b=A c=B", 2,
-			want{detect.Verified, A, []string{"a", "b"}, []string{"c"}, nil, 2, 3, "2 of 3 operators agree on " + A}},
+			want{detect.Verified, A, []string{"a", "b"}, []string{"c"}, nil, 2, 3, "2 of 3 providers agree on " + A}},
 		{"addresses that cannot be", "a=10.0.0.1 b=10.0.0.1 c=10.0.0.1 d=2606:4700::1 e=2606:4700::1", 2,
-			want{detect.Holding, old, nil, nil, []string{"a", "b", "c", "d", "e"}, 0, 5, "none of 5 operators reported an address"}},
+			want{detect.Holding, old, nil, nil, []string{"a", "b", "c", "d", "e"}, 0, 5, "none of 5 providers reported an address"}},
 	} {
 		var answers []detect.Answer
 		for f := range strings.FieldsSeq(tt.answers) {
@@ -165,7 +165,7 @@ func TestNoLieOfTwoInFiveIsBelieved(t *testing.T) {
 // With any number of providers and sources, a wrong address is not verified if fewer providers report it than must agree.
 func TestAgreeProperties(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		operators := rapid.IntRange(1, 9).Draw(t, "operators")
+		operators := rapid.IntRange(1, 9).Draw(t, "providers")
 		need := rapid.IntRange(1, 6).Draw(t, "need")
 		liars := rapid.IntRange(0, need-1).Draw(t, "liars")
 		lies := []string{"8.26.56.26", "8.26.56.27", "8.26.56.28", "127.0.0.1", "2606:4700::1111", "-"}

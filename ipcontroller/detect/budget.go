@@ -27,7 +27,7 @@ func (b budget) spend(now time.Time, to Identity) bool {
 
 // refund removes the queries that were counted at a given time, because they have not left the site.
 func (b budget) refund(at time.Time) {
-	for operator, spent := range b.spent {
-		b.spent[operator] = slices.DeleteFunc(spent, at.Equal)
+	for provider, spent := range b.spent {
+		b.spent[provider] = slices.DeleteFunc(spent, at.Equal)
 	}
 }

@@ -18,13 +18,13 @@ func (w *watch) nextCanaryTime(now time.Time) time.Time {
 	if w.plan.Static {
 		return time.Time{}
 	}
-	operators := map[string]bool{}
+	providers := map[string]bool{}
 	for _, s := range w.sources {
 		if s.fit(now) {
-			operators[s.Identity().Operator] = true
+			providers[s.Identity().Operator] = true
 		}
 	}
-	return now.Add(jitter(w.plan.pace(len(operators))))
+	return now.Add(jitter(w.plan.pace(len(providers))))
 }
 
 // fit reports whether a source can be used as a canary: it responds, and agreed with the last verified round.

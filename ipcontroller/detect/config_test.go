@@ -150,7 +150,7 @@ func TestValidate(t *testing.T) {
 		{`ipv6.hostID: must`, detect.Config{IPv6: detect.FamilyConfig{Mode: "prefix"}}},
 		{`ipv6.hostID: "1.2.3.4": must`, detect.Config{IPv6: detect.FamilyConfig{Mode: "prefix", HostID: "1.2.3.4"}}},
 		{`ipv6.prefixBits: "128": must`, detect.Config{IPv6: detect.FamilyConfig{Mode: "prefix", HostID: "::1", PrefixBits: 128}}},
-		{`ipv4.sources[0]: "https://x.example": must be OPERATOR=URL`, with("https://x.example")},
+		{`ipv4.sources[0]: "https://x.example": must be PROVIDER=URL`, with("https://x.example")},
 		{`ipv4.sources[0]: "X=https://x.example": must have the name in lower case: x`, with("X=https://x.example")},
 		{`ipv4.sources[0]: "x=http://x.example": must be https`, with("x=http://x.example")},
 		{`ipv4.mode: must be static, because ipv4.address is set`, v4(detect.FamilyConfig{Address: here4})},

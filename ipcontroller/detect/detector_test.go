@@ -253,7 +253,7 @@ func TestTooFewAnswer(t *testing.T) {
 			t.Errorf("got %+v", r)
 		}
 		if n := w.busiest("op4"); n > 28 {
-			t.Errorf("%d queries to one operator in an hour", n)
+			t.Errorf("%d queries to one provider in an hour", n)
 		}
 		w.mu.Lock()
 		down = false
@@ -307,6 +307,6 @@ func TestTwoWhoConspire(t *testing.T) {
 		}
 	}
 	if n := w.busiest("op0"); n > 28 {
-		t.Errorf("%d queries to an honest operator in an hour", n)
+		t.Errorf("%d queries to an honest provider in an hour", n)
 	}
 }

@@ -109,12 +109,12 @@ const settled = 12
 func (s sightings) settled() bool {
 	answers, only := 0, netip.Addr{}
 	for _, n := range slices.Backward(s) {
-		for a, operators := range n.by {
+		for a, providers := range n.by {
 			if only.IsValid() && a != only {
 				return false
 			}
 			only = a
-			answers += len(operators)
+			answers += len(providers)
 		}
 		if answers >= settled {
 			return true
@@ -131,11 +131,11 @@ func (s sightings) findEgresses() []Finding {
 	}
 	by := map[netip.Addr]map[string]bool{}
 	for _, n := range s {
-		for a, operators := range n.by {
+		for a, providers := range n.by {
 			if by[a] == nil {
 				by[a] = map[string]bool{}
 			}
-			for _, o := range operators {
+			for _, o := range providers {
 				by[a][o] = true
 			}
 		}
@@ -158,7 +158,7 @@ func (s sightings) findEgresses() []Finding {
 	several = sorted(several...)
 	return []Finding{{Trait: SeveralEgresses, Addrs: several,
 		Detail: "the Internet sees in turn " + join(several) +
-			": the site has several Internet connections, or operators report wrong addresses"}}
+			": the site has several Internet connections, or providers report wrong addresses"}}
 }
 
 // returns reports whether a was reported, later b, and later a again.

@@ -167,7 +167,7 @@ func (c FamilyConfig) plan(w *wrong, p *Plan, trust Trust, cluster Cluster) {
 	switch c.Mode {
 	case ModeOff:
 	case ModeEcho:
-		p.Sources = c.operators(w, *p, trust)
+		p.Sources = c.providers(w, *p, trust)
 	case ModeService:
 		namespace, name, ok := strings.Cut(c.Service, "/")
 		if !ok || namespace == "" || name == "" || strings.Contains(name, "/") {
@@ -212,7 +212,7 @@ func (c FamilyConfig) plan(w *wrong, p *Plan, trust Trust, cluster Cluster) {
 		p.PrefixBits = cmp.Or(c.PrefixBits, 64) // of a network (RFC 4291)
 		p.Sources = []Source{device}
 		if c.Interface == "" {
-			p.Sources = c.operators(w, *p, trust)
+			p.Sources = c.providers(w, *p, trust)
 		}
 		for i, s := range p.Sources {
 			p.Sources[i] = &HostID{Source: s, Bits: p.PrefixBits, Host: host}
@@ -225,14 +225,14 @@ func (c FamilyConfig) plan(w *wrong, p *Plan, trust Trust, cluster Cluster) {
 	}
 }
 
-// operators returns the external sources, and reports too few providers, duplicate names and a budget that is too small.
-func (c FamilyConfig) operators(w *wrong, p Plan, trust Trust) (sources []Source) {
+// providers returns the external sources, and reports too few providers, duplicate names and a budget that is too small.
+func (c FamilyConfig) providers(w *wrong, p Plan, trust Trust) (sources []Source) {
 	at := p.Family.String() + "."
 	texts := c.Sources
 	if len(texts) == 0 {
 		texts = defaultSources(p.Family)
 	}
-	names, operators, most := map[string]bool{}, map[string]int{}, 0
+	names, providers, most := map[string]bool{}, map[string]int{}, 0
 	for i, text := range texts {
 		field := fmt.Sprintf("%ssources[%d]", at, i)
 		s, err := parseSource(text, trust)
@@ -245,19 +245,19 @@ func (c FamilyConfig) operators(w *wrong, p Plan, trust Trust) (sources []Source
 			w.add(field, text, "must have another name, because an earlier source has this one: "+id.Operator+"/NAME=URL")
 		}
 		names[id.Name] = true
-		operators[id.Operator]++
-		most = max(most, operators[id.Operator])
+		providers[id.Operator]++
+		most = max(most, providers[id.Operator])
 		sources = append(sources, s)
 	}
-	switch least := min(3, len(operators)/2+1); {
+	switch least := min(3, len(providers)/2+1); {
 	case len(sources) < len(texts): // the number of providers is unknown until all sources are valid
-	case len(operators) < 3:
+	case len(providers) < 3:
 		w.add(at+"sources", strings.Join(c.Sources, " "),
-			"must be sources of at least 3 operators: if 2 of 2 differ, it is unknown which one is right")
+			"must be sources of at least 3 providers: if 2 of 2 differ, it is unknown which one is right")
 		return sources
-	case p.Need < least || p.Need > len(operators):
+	case p.Need < least || p.Need > len(providers):
 		w.add("need", strconv.Itoa(p.Need),
-			fmt.Sprintf("must be from %d to %d with the %d operators of %s", least, len(operators), len(operators), p.Family))
+			fmt.Sprintf("must be from %d to %d with the %d providers of %s", least, len(providers), len(providers), p.Family))
 	}
 	audits := int(math.Ceil(float64(time.Hour) / float64(max(p.Audit, time.Second))))
 	if least := (audits+changesAnHour*p.Rounds)*most + 2; p.PerOperator < least {

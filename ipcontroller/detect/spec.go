@@ -10,7 +10,7 @@ import (
 	"github.com/miekg/dns"
 )
 
-// A source is configured as OPERATOR[/NAME]=URL. The scheme selects its type, and the fragment has additional parameters:
+// A source is configured as PROVIDER[/NAME]=URL. The scheme selects its type, and the fragment has additional parameters:
 //
 //	ipify=https://api.ipify.org/                                     the body is the address
 //	acme=json+https://ip.example/v1#client.ip                        a member of the body is
@@ -23,24 +23,24 @@ import (
 // parseSource parses the configuration of a source.
 func parseSource(text string, trust Trust) (Source, error) {
 	who, where, ok := strings.Cut(text, "=")
-	operator, name, named := strings.Cut(who, "/")
+	provider, name, named := strings.Cut(who, "/")
 	if !named {
-		name = operator
+		name = provider
 	}
 	if lower := strings.ToLower(who); ok && lower != who && label(strings.ReplaceAll(lower, "/", "")) {
 		return nil, errors.New("must have the name in lower case: " + lower)
 	}
-	if !ok || !label(operator) || !label(name) {
-		return nil, errors.New("must be OPERATOR=URL or OPERATOR/NAME=URL, for example ipify=https://api.ipify.org/")
+	if !ok || !label(provider) || !label(name) {
+		return nil, errors.New("must be PROVIDER=URL or PROVIDER/NAME=URL, for example ipify=https://api.ipify.org/")
 	}
 	u, err := url.Parse(where)
 	if err != nil || u.Hostname() == "" || u.User != nil {
 		return nil, errors.New("must have a URL after the =, for example https://api.ipify.org/")
 	}
-	if known := runBy(u.Hostname()); known != "" && known != operator {
-		return nil, fmt.Errorf("must have %s as its operator, who runs %s: an operator has one vote", known, u.Hostname())
+	if known := runBy(u.Hostname()); known != "" && known != provider {
+		return nil, fmt.Errorf("must have %s as its provider, who runs %s: a provider has one vote", known, u.Hostname())
 	}
-	id := Identity{Name: name, Operator: operator, Via: ViaHTTPS}
+	id := Identity{Name: name, Operator: provider, Via: ViaHTTPS}
 	fragment := u.Fragment
 	u.Fragment, u.RawFragment = "", ""
 	kind, carrier, _ := strings.Cut(u.Scheme, "+")
@@ -161,8 +161,8 @@ func runBy(host string) string {
 		"ipify.org": "ipify",
 	}
 	for domain := strings.ToLower(strings.TrimSuffix(host, ".")); domain != ""; _, domain, _ = strings.Cut(domain, ".") {
-		if operator := known[domain]; operator != "" {
-			return operator
+		if provider := known[domain]; provider != "" {
+			return provider
 		}
 	}
 	return ""

@@ -107,7 +107,7 @@ func TestCarrierGradeNATShows(t *testing.T) {
 			time.Sleep(time.Hour)
 			// A router that always reports another address does not cause rounds.
 			if n := w.asked("op0", from); n > 28 {
-				t.Errorf("%s: %d queries to an operator", tt.router, n)
+				t.Errorf("%s: %d queries to a provider", tt.router, n)
 			}
 		})
 	}

@@ -84,10 +84,10 @@ func (w *watch) makeRound(ctx context.Context) {
 	start := time.Now()
 	known := w.reusable(start)
 	var ask []*source
-	operators, part := map[string]bool{}, map[string]bool{} // all providers, and those that take part
+	providers, part := map[string]bool{}, map[string]bool{} // all providers, and those that take part
 	for _, s := range w.sources {
 		id := s.Identity()
-		operators[id.Operator] = true
+		providers[id.Operator] = true
 		switch {
 		case slices.ContainsFunc(known, func(a Answer) bool { return a.Source == id }):
 		case s.paused(start) || w.budget.spend(start, id):
@@ -97,7 +97,7 @@ func (w *watch) makeRound(ctx context.Context) {
 		}
 		part[id.Operator] = true
 	}
-	if len(part) < min(w.plan.Need+1, len(operators)) {
+	if len(part) < min(w.plan.Need+1, len(providers)) {
 		w.budget.refund(start)
 		w.nextRound = start.Add(w.plan.Confirm) // checks the budget again, without any query
 		return

@@ -169,7 +169,7 @@ func (f Family) meaning() string {
 	case !f.Believed:
 		return "Existing records are kept unchanged, and no new ones are created."
 	case f.Status == "Verified":
-		return "Enough independent operators see this address."
+		return "Enough independent providers see this address."
 	case f.Status == "Static":
 		return "The address is set in the configuration and is not detected."
 	case f.Status == "Ambiguous":
