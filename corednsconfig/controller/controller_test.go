@@ -156,6 +156,31 @@ func TestAMissingPermissionIsGranted(t *testing.T) {
 	}
 }
 
+// A warning is in the status for as long as its cause exists, and the cluster is ready nevertheless.
+func TestAWarningInTheStatus(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t, numbered(2)...)
+		s := w.clusters["kubeconfig/dns/c001"]
+		s.does = "warn"
+		w.start(forwarding("landscape", zone))
+		for _, want := range []string{"; kubeconfig/dns/c001 has a warning: Corefile:9: autopath", ""} {
+			time.Sleep(15 * time.Minute)
+			w.want("landscape", "c000=Ready c001=Ready")
+			status := w.get("landscape").Status
+			if c := meta.FindStatusCondition(status.Conditions, v1alpha1.Ready); c.Status != metav1.ConditionTrue ||
+				c.Message != "2 of 2 clusters resolve the zones"+want {
+				t.Errorf("%+v, want the warning %q", c, want)
+			}
+			if meta.IsStatusConditionTrue(status.Clusters[1].Conditions, v1alpha1.Warning) != (want != "") {
+				t.Errorf("%+v, want the warning %q", status.Clusters[1].Conditions, want)
+			}
+			w.mu.Lock()
+			s.does = ""
+			w.mu.Unlock()
+		}
+	})
+}
+
 // TestRollback halts everything; another wish, or the word to try again, starts over.
 func TestRollback(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

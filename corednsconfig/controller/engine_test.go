@@ -137,7 +137,14 @@ func (w *world) Check(ctx context.Context, c rollout.Cluster, wish rollout.Wish)
 	if does == "unresolved" {
 		return report("+++++---", "upstreams do not answer"), nil
 	}
-	return report("++++++--", ""), nil
+	return warned(report("++++++--", ""), does), nil
+}
+
+func warned(r rollout.Report, does string) rollout.Report {
+	if does == "warn" {
+		r.Warnings = []string{"Corefile:9: autopath"}
+	}
+	return r
 }
 
 // Apply implements controller.Engine.
@@ -173,7 +180,7 @@ func (w *world) Apply(ctx context.Context, c rollout.Cluster, wish rollout.Wish)
 	}
 	r := report("++++++--", "")
 	r.Changed = changed
-	return r, nil
+	return warned(r, does), nil
 }
 
 // Remove implements controller.Engine.

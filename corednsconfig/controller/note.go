@@ -6,6 +6,7 @@ import (
 	"math"
 	"net"
 	"slices"
+	"strings"
 	"syscall"
 	"time"
 
@@ -165,6 +166,11 @@ func (fwd *forwarding) report(rec *v1alpha1.ClusterStatus, r rollout.Report) {
 			continue // keep the conflict of two DNSForwardings, which the engine does not know
 		}
 		fwd.set(rec, c.Type, c.Status, c.Reason, c.Message)
+	}
+	if len(r.Warnings) > 0 {
+		fwd.set(rec, v1alpha1.Warning, metav1.ConditionTrue, "SideEffects", strings.Join(r.Warnings, "\n"))
+	} else {
+		meta.RemoveStatusCondition(&rec.Conditions, v1alpha1.Warning)
 	}
 	rec.Dialect, rec.Hash, rec.RolledBack = r.Dialect, r.Hash, secret.Clipped(r.RolledBack, maxMessage)
 	//nolint:gosec // bounded

@@ -54,7 +54,7 @@ func (fwd *forwarding) status() v1alpha1.DNSForwardingStatus {
 func conditionOrder(condition string) int {
 	order := []string{
 		v1alpha1.Reachable, "Detected", "Supported", "Validated", "Applied", "Loaded", "Resolving", "Conflict", "Degraded",
-		v1alpha1.ExternalDNSInstalled, v1alpha1.Orphaned,
+		v1alpha1.ExternalDNSInstalled, v1alpha1.Orphaned, v1alpha1.Warning,
 	}
 	return slices.Index(order, condition)
 }
@@ -133,7 +133,7 @@ func (fwd *forwarding) setReady(s v1alpha1.Summary, set func(condition string, i
 		yes, message = "Planned", " clusters have a plan, see their diff; mode is Plan: nothing is written"
 	}
 	message = countOf(done, int(s.Selected)) + message
-	if text := fwd.failures(); text != "" {
+	if text := cmp.Or(fwd.failures(), fwd.warning()); text != "" {
 		message += "; " + text
 	}
 	no := "Progressing"
@@ -163,6 +163,16 @@ func (fwd *forwarding) failures() string {
 		var s v1alpha1.Summary
 		if addToSummary(&s, rec); s.Failed > 0 {
 			return fmt.Sprintf("%s is %s: %s", rec.Name, rec.State, failureMessage(rec))
+		}
+	}
+	return ""
+}
+
+// warning returns the first cluster with a warning.
+func (fwd *forwarding) warning() string {
+	for _, rec := range fwd.records() {
+		if c := meta.FindStatusCondition(rec.Conditions, v1alpha1.Warning); c != nil && rec.LeavingSince == nil {
+			return rec.Name + " has a warning: " + c.Message
 		}
 	}
 	return ""
@@ -217,6 +227,6 @@ func truncate(s *v1alpha1.DNSForwardingStatus) {
 }
 
 func isHealthy(c metav1.Condition) bool {
-	bad := c.Type == "Conflict" || c.Type == "Degraded" || c.Type == v1alpha1.Orphaned
+	bad := c.Type == "Conflict" || c.Type == "Degraded" || c.Type == v1alpha1.Orphaned || c.Type == v1alpha1.Warning
 	return (c.Status == metav1.ConditionFalse) == bad
 }

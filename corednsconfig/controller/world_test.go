@@ -50,7 +50,7 @@ type world struct {
 // spoke is one cluster.
 type spoke struct {
 	fleet.Cluster
-	does    string        // "", refuse, unsupported, rollback, unresolved, hang, error, forbidden, conflict, panic
+	does    string        // "", refuse, unsupported, rollback, unresolved, hang, error, forbidden, conflict, warn, panic
 	takes   time.Duration // an Apply
 	plans   time.Duration // a Plan
 	has     []string      // the zones forwarded

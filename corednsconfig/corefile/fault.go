@@ -45,6 +45,8 @@ const (
 	Loop Reason = "Loop"
 	// Shadow: a line no longer receives queries for some of its names.
 	Shadow Reason = "Shadow"
+	// Bypass: some queries for a specified zone do not reach its block.
+	Bypass Reason = "Bypass"
 	// Migration is not used any more.
 	//
 	// Deprecated: see [Rules].

@@ -8,7 +8,8 @@ import (
 )
 
 // Shadowed returns a *Fault for each line that has names in the wanted zones and no effect any more: once these zones
-// have blocks of their own, CoreDNS sends their queries only to those. src must be valid.
+// have blocks of their own, CoreDNS sends their queries only to those. It also returns one, with the reason Bypass, for
+// each line that keeps such queries from these blocks. src must be valid.
 func Shadowed(src []byte, p Process, want []Forward) []*Fault {
 	f, err := Parse(src, p)
 	if err != nil {
@@ -24,6 +25,9 @@ func Shadowed(src []byte, p Process, want []Forward) []*Fault {
 			}
 		}
 		for _, d := range b.directives {
+			if f := b.bypass(d, want); f != nil {
+				found = append(found, f)
+			}
 			for _, l := range d.subjects() {
 				for _, word := range l.Words {
 					if zone, relation := relatedZone(d.name, word, lostZones); zone != "" {
@@ -38,6 +42,32 @@ func Shadowed(src []byte, p Process, want []Forward) []*Fault {
 		}
 	}
 	return found
+}
+
+// bypass returns a fault if the directive is an active autopath. A pod first queries a name with its search domain, and autopath then
+// resolves the name itself with the plugins of its own block, whichever block has the zone.
+func (b Block) bypass(d directive, want []Forward) *Fault {
+	if d.name != "autopath" || slices.Contains(d.args(), "@kubernetes") && !b.verifiesPods() {
+		return nil
+	}
+	zones := slices.DeleteFunc(zonesOf(want), func(zone string) bool { // reverse lookups use no search domain
+		return within(canonical(zone), "in-addr.arpa") || within(canonical(zone), "ip6.arpa")
+	})
+	if len(zones) == 0 {
+		return nil
+	}
+	return &Fault{File: d.tokens[0].file, Line: d.tokens[0].line, Reason: Bypass, Text: fmt.Sprintf(
+		"autopath: the first query of a pod is answered in this block, so names that its upstreams also have get their answer, usually the "+
+			"public one: remove autopath, or use names with a trailing dot for %s", strings.Join(zones, ", "),
+	)}
+}
+
+// verifiesPods reports whether the kubernetes plugin knows the namespaces of its clients, which autopath needs.
+func (b Block) verifiesPods() bool {
+	return slices.ContainsFunc(b.directives, func(d directive) bool {
+		return d.name == "kubernetes" &&
+			slices.ContainsFunc(d.line().Inner, func(l Line) bool { return slices.Equal(l.Words, []string{"pods", "verified"}) })
+	})
 }
 
 // within reports whether the name is in the zone. Both must be canonical.

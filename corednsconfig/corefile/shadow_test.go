@@ -90,3 +90,24 @@ func TestShadowedZonesOfAnyPlugin(t *testing.T) {
 		t.Errorf("a line that never received queries for the zone: %q", got)
 	}
 }
+
+func TestAutopathBypassesOurBlocks(t *testing.T) {
+	const verified = "kubernetes cluster.local {\npods verified\n}\n"
+	for _, c := range []struct {
+		src, zone string
+		warns     bool
+	}{
+		{".:53 {\nautopath @kubernetes\n" + verified + "forward . 10.9.9.9\n}\n", "home.test", true},
+		{"cluster.local:53 {\nautopath @kubernetes\n" + verified + "forward . 10.9.9.9\n}\n", "home.test", true},
+		{".:53 {\nautopath /etc/resolv.conf\nforward . 10.9.9.9\n}\n", "home.test", true},
+		{".:53 {\nautopath @kubernetes\n" + verified + "}\n", "1.10.in-addr.arpa", false},
+		{".:53 {\nautopath @kubernetes\nkubernetes cluster.local {\npods insecure\n}\n}\n", "home.test", false},
+		{".:53 {\n" + verified + "}\n", "home.test", false},
+	} {
+		got := shadowed(t, c.src, c.zone)
+		if !c.warns && len(got) > 0 ||
+			c.warns && (len(got) != 1 || !strings.HasPrefix(got[0], "Corefile:2: autopath: ") || !strings.HasSuffix(got[0], c.zone)) {
+			t.Errorf("%q with %s: %q, want a warning: %t", c.src, c.zone, got, c.warns)
+		}
+	}
+}

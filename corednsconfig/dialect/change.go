@@ -16,7 +16,7 @@ type Change struct {
 	Cluster, NodeLocal *Candidate
 	// Foreign are other writers of the same objects, which may revert the edits.
 	Foreign []Owner
-	// Warnings are for users who read the plan.
+	// Warnings are for users who read the plan or the status.
 	Warnings []string
 	// Doubts are errors in the existing text for which the DNS server would reject its configuration. It may work
 	// nevertheless: with an unknown plugin, or because the server has not been restarted since.

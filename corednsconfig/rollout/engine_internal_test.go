@@ -368,3 +368,22 @@ func TestPlanBesideOthers(t *testing.T) {
 		}
 	})
 }
+
+func TestEveryCallReportsWarnings(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		w.edit(strings.Replace(worldCorefile, "in-addr.arpa", "{\npods verified\n}\nautopath @kubernetes", 1))
+		e := w.engine(Options{})
+		plan, err1 := e.Plan(t.Context(), w.cluster(), w.wish())
+		applied, err2 := e.Apply(t.Context(), w.cluster(), w.wish())
+		checked, err3 := e.Check(t.Context(), w.cluster(), w.wish())
+		if err := errors.Join(err1, err2, err3); err != nil || !checked.Is(Resolving) {
+			t.Fatalf("%v, %+v", err, checked.Conditions)
+		}
+		for i, warnings := range [][]string{plan.Warnings, plan.Report.Warnings, applied.Warnings, checked.Warnings} {
+			if len(warnings) != 1 || !strings.HasPrefix(warnings[0], "Corefile:6: autopath: ") {
+				t.Errorf("%d: %q", i, warnings)
+			}
+		}
+	})
+}

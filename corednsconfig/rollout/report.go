@@ -79,7 +79,7 @@ func clip(s string) string {
 
 // setApplied sets Applied, Conflict and Validated according to the plan and the stored state.
 func (r *Report) setApplied(change dialect.Change, s *state, w Wish) {
-	r.Drifted = len(change.Edits) > 0
+	r.Drifted, r.Warnings = len(change.Edits) > 0, change.Warnings
 	if s.Rejected.appliesTo(w) {
 		r.RolledBack = s.Rejected.Why
 	}

@@ -141,6 +141,8 @@ type Report struct {
 	// Restored is the time from the failure of cluster DNS until the cluster's names resolved again after a rollback; 0:
 	// there was no rollback in this call.
 	Restored time.Duration
+	// Warnings describe side effects of the configuration, and remaining manual steps.
+	Warnings []string
 }
 
 // Plan is a preview of Apply.
@@ -148,7 +150,7 @@ type Plan struct {
 	Report
 	// Diff is a unified diff, or empty if nothing would change. Its file names are "namespace/name/key".
 	Diff string
-	// Warnings describe side effects and remaining manual steps.
+	// Warnings are those of the Report, and those that only concern the Diff.
 	Warnings []string
 }
 

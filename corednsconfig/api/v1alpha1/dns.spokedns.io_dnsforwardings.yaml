@@ -482,7 +482,7 @@ spec:
                     conditions:
                       description: |-
                         Conditions: Detected, Supported, Validated, Applied, Loaded, Resolving, Conflict, Degraded; Reachable besides, and
-                        Orphaned for a cluster that could not be cleaned.
+                        Orphaned for a cluster that could not be cleaned, and Warning if there is one.
                       items:
                         description: Condition contains details for one aspect of
                           the current state of this API Resource.

@@ -118,7 +118,7 @@ type ClusterStatus struct {
 	// +optional
 	RolledBack string `json:"rolledBack,omitempty"`
 	// Conditions: Detected, Supported, Validated, Applied, Loaded, Resolving, Conflict, Degraded; Reachable besides, and
-	// Orphaned for a cluster that could not be cleaned.
+	// Orphaned for a cluster that could not be cleaned, and Warning if there is one.
 	//
 	// +optional
 	// +listType=map
@@ -177,4 +177,6 @@ const (
 	Reachable = "Reachable"
 	// Orphaned is True when something of ours was left in a cluster that could not be reached in time.
 	Orphaned = "Orphaned"
+	// Warning is True when the rules have a side effect, or do not apply to all queries. It is absent otherwise.
+	Warning = "Warning"
 )
