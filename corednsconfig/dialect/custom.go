@@ -18,6 +18,10 @@ type customTarget struct {
 
 func (t *customTarget) serves(zone string) bool { return t.dialect.Cluster.servesZone(zone) }
 
+func (t *customTarget) forwarded() []string {
+	return ourZones(textOf(t.dialect.facts.configMap(t.source.Namespace, t.source.Name), t.source.Key), t.dialect.Cluster.Site)
+}
+
 func (t *customTarget) rights() []Right {
 	return []Right{ownConfigMap(t.source.Namespace, t.source.Name)}
 }

@@ -30,6 +30,10 @@ func (t *helmTarget) rights() []Right { return []Right{ownChartConfig(t.namespac
 
 func (t *helmTarget) serves(zone string) bool { return t.dialect.Cluster.servesZone(zone) }
 
+func (t *helmTarget) forwarded() []string {
+	return ourZones(t.dialect.Cluster.Corefile, t.dialect.Cluster.Site)
+}
+
 func (t *helmTarget) plan(want []corefile.Forward) (targetChange, error) {
 	s := &t.dialect.Cluster
 	// The chart will render the same blocks in another format.

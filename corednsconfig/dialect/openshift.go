@@ -33,6 +33,18 @@ func (t *openshiftTarget) rights() []Right { return []Right{updateDNS(t.dns.GetN
 
 func (t *openshiftTarget) serves(zone string) bool { return t.dialect.Cluster.servesZone(zone) }
 
+func (t *openshiftTarget) forwarded() (zones []string) {
+	servers, _ := t.servers() // plan reports the error
+	for _, server := range servers {
+		server, _ := server.(map[string]any)
+		if name, _, _ := unstructured.NestedString(server, "name"); strings.HasPrefix(name, serverPrefix) {
+			list, _, _ := unstructured.NestedStringSlice(server, "zones")
+			zones = append(zones, list...)
+		}
+	}
+	return zones
+}
+
 func (t *openshiftTarget) plan(want []corefile.Forward) (targetChange, error) {
 	var p targetChange
 	want, p.warnings = withoutLog(want, t.ref())

@@ -19,6 +19,8 @@ type target interface {
 	plan(want []corefile.Forward) (targetChange, error)
 	// serves reports whether the pods' configuration contains the zone.
 	serves(zone string) bool
+	// forwarded returns the zones that we have written to the object.
+	forwarded() []string
 	rights() []Right
 }
 
@@ -79,6 +81,32 @@ func (d *Dialect) Pending(want []corefile.Forward) []string {
 		}
 	}
 	return pending
+}
+
+// Forwarded returns the zones that corednsconfig has added to the cluster's configuration, sorted.
+func (d *Dialect) Forwarded() []string {
+	var zones []string
+	for _, t := range d.targets {
+		zones = append(zones, t.forwarded()...)
+	}
+	slices.Sort(zones)
+	return slices.Compact(zones)
+}
+
+// ourZones returns the zones of our blocks in a text. An invalid text has none; Plan reports its error.
+func ourZones(text []byte, site corefile.Site) (zones []string) {
+	f, err := corefile.Parse(text, corefile.Process{Port: site.Port})
+	if err != nil {
+		return nil
+	}
+	for _, b := range f.Blocks() {
+		for _, k := range b.Keys {
+			if b.Ours || b.Altered {
+				zones = append(zones, k.Zone)
+			}
+		}
+	}
+	return zones
 }
 
 // servesZone reports whether the Corefile has the zone on the server's own port.
@@ -227,6 +255,8 @@ type corefileTarget struct {
 }
 
 func (t *corefileTarget) serves(zone string) bool { return t.server.servesZone(zone) }
+
+func (t *corefileTarget) forwarded() []string { return ourZones(t.server.Corefile, t.server.Site) }
 
 func (t *corefileTarget) rights() []Right {
 	if t.how == Report {

@@ -126,6 +126,22 @@ func TestPlanIsIdempotentAndReversible(t *testing.T) {
 	}
 }
 
+func TestForwarded(t *testing.T) {
+	for _, name := range supported(t) {
+		c := cluster(t, name)
+		d := mustDetect(t, c)
+		if got := d.Forwarded(); len(got) > 0 {
+			t.Errorf("%s: %q before any change", name, got)
+		}
+		change := mustPlan(t, d, []corefile.Forward{forward("b.example", "a.example")})
+		write(t, c, change)
+		render(t, c)
+		if got := mustDetect(t, c).Forwarded(); wroteSomething(change) && !slices.Equal(got, []string{"a.example", "b.example"}) {
+			t.Errorf("%s: %q, want the zones that were written", name, got)
+		}
+	}
+}
+
 // logs reports whether an edit adds more query logs.
 func logs(c dialect.Change) bool {
 	plugins := regexp.MustCompile(`(?m)^ *(- name: )?log$`)

@@ -56,6 +56,11 @@ func (t *stubTarget) serves(zone string) bool {
 	return ok && err == nil
 }
 
+func (t *stubTarget) forwarded() []string {
+	record, _ := readManagedStubs(t.configMap()) // plan reports the error
+	return slices.Collect(maps.Keys(record.Zones))
+}
+
 func (t *stubTarget) plan(want []corefile.Forward) (targetChange, error) {
 	p := targetChange{}
 	want, p.warnings = withoutLog(want, t.source.ref())

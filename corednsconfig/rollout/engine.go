@@ -119,9 +119,26 @@ func (e *Engine) Plan(ctx context.Context, c Cluster, w Wish) (p Plan, err error
 		}
 		r.report.setApplied(r.change, r.state, r.wish)
 		p.Diff, p.Warnings = diff(r.change.Edits), r.change.Warnings
+		if w.Beside {
+			p.Warnings = slices.Concat(r.unknownZones(), p.Warnings)
+		}
 		return nil
 	})
 	return p, err
+}
+
+// unknownZones returns a warning for each zone of ours that the plan removes because the stored state does not have it. The controller
+// decides by the DNSForwardings, which a plan for one cluster cannot read.
+func (r *rollout) unknownZones() (warnings []string) {
+	kept := zonesOf(r.wish.Forwards)
+	for _, zone := range r.dns.Forwarded() {
+		if !slices.Contains(kept, canonicalZone(zone)) {
+			warnings = append(warnings, fmt.Sprintf("zone %s is removed as shown only if no DNSForwarding specifies it for this cluster, "+
+				"and kept otherwise. The plan cannot tell, because Secret %s/%s is missing or does not list the zone",
+				zone, r.dns.Cluster.Namespace, SecretName))
+		}
+	}
+	return warnings
 }
 
 // mergeForwards adds forwarding rules to the existing ones, and replaces those for the same zones.

@@ -12,6 +12,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/spokedns/spokedns/corednsconfig/corefile"
@@ -385,5 +386,31 @@ func TestEveryCallReportsWarnings(t *testing.T) {
 				t.Errorf("%d: %q", i, warnings)
 			}
 		}
+	})
+}
+
+// Without the Secret, a plan says when the zones that it removes are really removed.
+func TestPlanBesideOthersWithoutTheSecret(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		e := w.engine(Options{})
+		if _, err := e.Apply(t.Context(), w.cluster(), w.wish()); err != nil {
+			t.Fatal(err)
+		}
+		check := func(zone, want string) {
+			t.Helper()
+			wish := Wish{Beside: true, Forwards: []corefile.Forward{{Zones: []string{zone}, Upstreams: w.wish().Forwards[0].Upstreams}}}
+			p, err := e.Plan(t.Context(), w.cluster(), wish)
+			if got := strings.Join(p.Warnings, "\n"); err != nil || !strings.HasPrefix(got, want) || want == "" && got != "" {
+				t.Errorf("%s: %v, %q; want %q", zone, err, got, want)
+			}
+		}
+		check("other.example", "")
+		stored := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "kube-system", Name: SecretName}}
+		if err := w.api.Delete(t.Context(), stored); err != nil {
+			t.Fatal(err)
+		}
+		check("other.example", "zone openmcp.cluster is removed as shown only if no DNSForwarding specifies it")
+		check("OpenMCP.cluster.", "")
 	})
 }
