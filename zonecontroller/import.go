@@ -86,6 +86,7 @@ func (c importCommand) readFile(zone string, log *slog.Logger) (string, []backen
 	if err != nil {
 		return "", nil, err
 	}
+	warnOfJournal(log, c.File, read)
 	for _, warning := range read.Warnings {
 		log.Warn(warning)
 	}

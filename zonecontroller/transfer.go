@@ -1,11 +1,17 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
 	"net"
+	"slices"
+	"time"
 
+	"github.com/miekg/dns"
+
+	"github.com/spokedns/spokedns/internal/zonetext"
 	"github.com/spokedns/spokedns/program/textfile"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/backend/rfc2136"
@@ -19,7 +25,7 @@ type source struct {
 	TSIGFile string `name:"tsig-file" placeholder:"FILE" help:"File with the key that signs the transfer, as tsig-keygen prints it."`
 }
 
-// transfer reads a zone, and logs a warning if it is signed.
+// transfer reads a zone, and logs warnings about what the RRsets lack: keys, and the strings of TXT records.
 func (s source) transfer(ctx context.Context, zone string, log *slog.Logger) ([]backend.RRset, error) {
 	cfg := rfc2136.Config{Servers: []string{withPort(s.Server)}}
 	if s.TSIGFile != "" {
@@ -42,6 +48,11 @@ func (s source) transfer(ctx context.Context, zone string, log *slog.Logger) ([]
 	if err != nil {
 		return nil, err
 	}
+	if slices.ContainsFunc(sets, func(set backend.RRset) bool { return set.Type == "TXT" }) {
+		if err := warnOfJoinedStrings(ctx, log, cfg, zone); err != nil {
+			log.Warn("it is unknown whether TXT records have several strings; if so, they are joined into one", "zone", zone, "error", err)
+		}
+	}
 	switch ds, err := server.DS(ctx, zone); {
 	case err != nil:
 		log.Warn("it is unknown whether the zone is signed (DNSSEC); if it is, "+signedHint, "zone", zone, "error", err)
@@ -49,6 +60,35 @@ func (s source) transfer(ctx context.Context, zone string, log *slog.Logger) ([]
 		warnSigned(log, zone, ds)
 	}
 	return sets, nil
+}
+
+// warnOfJoinedStrings logs the TXT records whose strings are joined. It transfers the zone again, because RRsets do not show that.
+func warnOfJoinedStrings(ctx context.Context, log *slog.Logger, cfg rfc2136.Config, zone string) error {
+	const timeout = 30 * time.Second // of each message
+	conn, err := (&net.Dialer{Timeout: timeout}).DialContext(ctx, "tcp", cfg.Servers[0])
+	if err != nil {
+		return err
+	}
+	defer conn.Close()
+	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
+	query, transfer := new(dns.Msg).SetAxfr(dns.Fqdn(zone)), dns.Transfer{Conn: &dns.Conn{Conn: conn}, ReadTimeout: timeout}
+	if key := cfg.TSIG; key.Name != "" {
+		query.SetTsig(dns.Fqdn(key.Name), dns.Fqdn(key.Algorithm), 300, time.Now().Unix())
+		transfer.TsigSecret = map[string]string{dns.Fqdn(key.Name): key.Secret}
+	}
+	messages, err := transfer.In(query, cfg.Servers[0])
+	if err != nil {
+		return err
+	}
+	for m := range messages {
+		err = cmp.Or(err, m.Error)
+		for _, rr := range m.RR {
+			if joined := zonetext.Joined(rr); joined != "" {
+				log.Warn(joined)
+			}
+		}
+	}
+	return err
 }
 
 // signedHint is a part of the warnings about signed zones.

@@ -44,16 +44,29 @@ func Read(s Source) (Content, error) {
 	if s.Zone != "" {
 		r.zone = dns.CanonicalName(s.Zone)
 	}
-	if err := r.read(&position{file: s.Name, origin: r.zone}, s.Text, 0); err != nil {
-		if isYAML := zonetext.CheckYAML(s.Name, s.Text); isYAML != nil {
-			err = fmt.Errorf("%w, or import the zone from its server with --server", isYAML)
-		}
+	err := r.read(&position{file: s.Name, origin: r.zone}, s.Text, 0)
+	if other := otherFormat(s.Name, s.Text, len(r.records), err); other != nil {
+		err = fmt.Errorf("%w, or import the zone from its server with --server", other)
+	}
+	if err != nil {
 		return Content{}, err
 	}
 	if r.zone == "" {
 		return Content{}, fmt.Errorf("%s: there is no SOA record: must be a zone file", s.Name)
 	}
 	return r.content()
+}
+
+// otherFormat returns an error that says what a file is, if it is not a zone in text form. records and err are the result of reading it.
+// Such a file does not always cause an error, because lines with an unknown type are skipped.
+func otherFormat(name, text string, records int, err error) error {
+	switch {
+	case err != nil:
+		return cmp.Or(zonetext.CheckFormat(name, text), zonetext.CheckYAML(name, text))
+	case records == 0:
+		return zonetext.CheckFormat(name, text)
+	}
+	return nil
 }
 
 // reader has the state of Read.
@@ -182,9 +195,10 @@ func (r *reader) include(p *position, args []word, depth int) error {
 		return fmt.Errorf("$INCLUDE %s: %w: specify the directory from named.conf's options with --directory", clipped(args[0].text), err)
 	}
 	r.beginGroup()
+	before := len(r.records)
 	err = r.read(inner, string(text), depth+1)
 	r.beginGroup()
-	return err
+	return cmp.Or(otherFormat(inner.file, string(text), len(r.records)-before, err), err)
 }
 
 // beginGroup starts a new group.
@@ -274,6 +288,9 @@ func (r *reader) content() (Content, error) {
 			key := backend.Key{Name: strings.TrimSuffix(h.Name, "."), Type: dns.Type(h.Rrtype).String()}
 			c.Left = append(c.Left, Left{key, fmt.Sprintf("%s:%d: it is outside the zone %s", rec.file, rec.line, zone)})
 			continue
+		}
+		if joined := zonetext.Joined(rec.RR); joined != "" {
+			c.Warnings = append(c.Warnings, fmt.Sprintf("%s:%d: %s", rec.file, rec.line, joined))
 		}
 		if key, ok := rec.RR.(*dns.DNSKEY); ok {
 			c.Keys = append(c.Keys, key)

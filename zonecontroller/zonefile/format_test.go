@@ -1,0 +1,95 @@
+package zonefile_test
+
+import (
+	"archive/tar"
+	"archive/zip"
+	"bytes"
+	"compress/gzip"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+	"testing"
+
+	"github.com/spokedns/spokedns/program/textfile"
+	"github.com/spokedns/spokedns/zonecontroller/zonefile"
+)
+
+const smallZone = "$TTL 1h\n@ SOA ns1.example.net. root 7 2h 15m 2w 5m\n NS ns1.example.net.\n"
+
+// A file that is no zone in text form is described and not quoted, also if it is included. e2e/zones/zonefile has the files of BIND.
+func TestFilesOfOtherFormats(t *testing.T) {
+	var gzipped, zipped, tarred bytes.Buffer
+	g, z, a := gzip.NewWriter(&gzipped), zip.NewWriter(&zipped), tar.NewWriter(&tarred)
+	member, err := z.Create("db")
+	if err := errors.Join(err, a.WriteHeader(&tar.Header{Name: "db", Size: int64(len(smallZone))})); err != nil {
+		t.Fatal(err)
+	}
+	_, err = io.WriteString(io.MultiWriter(g, member, a), smallZone)
+	if err := errors.Join(err, g.Close(), z.Close(), a.Close()); err != nil {
+		t.Fatal(err)
+	}
+	wide := func(format string) (text string) {
+		for _, c := range smallZone {
+			text += fmt.Sprintf(format, c)
+		}
+		return text
+	}
+	for _, c := range []struct{ text, want string }{
+		{gzipped.String(), "compressed with gzip"},
+		{zipped.String(), "a ZIP archive"},
+		{tarred.String(), "a tar archive"},
+		{"BZh91AY&SY\x01\x02", "compressed with bzip2"},
+		{"\xfd7zXZ\x00\x00\x04", "compressed with xz"},
+		{"\x28\xb5\x2f\xfd\x04\x58", "compressed with zstd"},
+		{"SQLite format 3\x00\x10\x00", "an SQLite database"},
+		{"\x7fELF\x02\x01\x01\x00\x00", "binary data"},
+		{strings.Repeat("\x00", 5000), "binary data"},
+		{wide("%c\x00"), "text in UTF-32, or in UTF-16 without a byte-order mark"},
+		{wide("\x00%c"), "text in UTF-32, or in UTF-16 without a byte-order mark"},
+		{"\xff\xfe\x00\x00" + wide("%c\x00\x00\x00"), "text in UTF-32, or in UTF-16 without a byte-order mark"},
+		{"<!DOCTYPE html>\n<title>Sign in</title>\n", "HTML or XML"},
+		{"// zones\nzone \"example.org\" IN {\n\ttype primary;\n};\n", "a configuration file of BIND"},
+		{`key "k" { algorithm hmac-sha256; secret "c2VjcmV0"; };`, "a configuration file of BIND"},
+	} {
+		text := textfile.Decode([]byte(c.text))
+		for prefix, source := range map[string]zonefile.Source{
+			"db is ":             {Name: "db", Text: string(text), Zone: "example.org"},
+			"db:4: included is ": {Name: "db", Text: smallZone + "$INCLUDE included\n", Zone: "example.org"},
+		} {
+			source.Include = func(string) ([]byte, error) { return text, nil }
+			_, err := zonefile.Read(source)
+			if want := prefix + c.want + ", not a zone file in text form: "; err == nil || !strings.HasPrefix(err.Error(), want) ||
+				strings.ContainsAny(err.Error(), `"\`) {
+				t.Errorf("%.20q: %v, want %s…", c.text, err, want)
+			}
+		}
+	}
+	if _, err := zonefile.Read(zonefile.Source{Name: "db", Zone: "example.org", Text: smallZone + "; H\xf6ste\nwww A x\n"}); err == nil ||
+		!strings.HasPrefix(err.Error(), "db:5: ") {
+		t.Errorf("a mistake in a zone file in Latin-1: %v, want its line", err)
+	}
+}
+
+func TestWarningAboutJoinedStrings(t *testing.T) {
+	long := strings.Repeat("a", 254)
+	for record, warns := range map[string]bool{
+		`web._http._tcp TXT "path=/" "u=guest"`:    true,
+		`www TXT two words`:                        true,
+		`www TXT "a" ""`:                           true,
+		`www TXT "` + long + `" "b"`:               true,
+		`www TXT "` + long + `a" "b"`:              false,
+		`www TXT "` + long + `\200" "b"`:           false,
+		`www TXT "path=/ u=guest"`:                 false,
+		`@ TXT "v=spf1 mx " "-all"`:                false,
+		`_dmarc TXT "v=DMARC1; " "p=none"`:         false,
+		`mail._domainkey TXT "k=rsa; " "p=MIIBIj"`: false,
+	} {
+		read, err := zonefile.Read(zonefile.Source{Name: "db", Zone: "example.org", Text: smallZone + record + "\n"})
+		name, _, _ := strings.Cut(record, " ")
+		if err != nil || (len(read.Warnings) > 0) != warns ||
+			warns && !strings.HasPrefix(read.Warnings[0], "db:4: "+name+".example.org TXT: the strings of a record are joined") {
+			t.Errorf("%.40s: %v, %q; want a warning: %t", record, err, read.Warnings, warns)
+		}
+	}
+}
