@@ -139,8 +139,8 @@ type WANIP struct {
 
 // Detect defines how the webhook detects a site's address itself.
 type Detect struct {
-	Sources []string `yaml:"sources" help:"services to query, as OPERATOR[/NAME]=URL; default: those of ipcontroller"`
-	Need    int      `yaml:"need" default:"3" help:"number of operators that have to agree"`
+	Sources []string `yaml:"sources" help:"services to query, as PROVIDER[/NAME]=URL; default: those of ipcontroller"`
+	Need    int      `yaml:"need" default:"3" help:"number of providers that have to agree"`
 }
 
 // The address families of a WANIP.
