@@ -2,7 +2,8 @@
 // programs, and after each round compares every zone of every primary with a model.
 //
 // It proves that nothing is deleted because of a response that is not understood, that records of other writers are kept,
-// that the records which objects request exist in the end, and that programs converge after being killed at any point.
+// that the records which objects request exist in the end, and that programs converge after being killed at any point. Mistakes in
+// objects change nothing in DNS and show in the statuses; zones move, and objects are restored from a backup, without a loss.
 package main
 
 import (
@@ -88,7 +89,7 @@ func enterMountNamespace() error {
 // rounds returns a function that returns the steps of the next round, or nil after the last.
 func rounds(seed uint64, file string) (func() []step, error) {
 	if file == "" {
-		return newPlanner(seed).round, nil
+		return newPlanner(seed).next, nil
 	}
 	f, err := os.Open(file)
 	if err != nil {

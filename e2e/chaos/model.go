@@ -33,6 +33,10 @@ type expected struct {
 	stale map[string]bool // servers that a backup gave the zone back, though its DNSZone was deleted
 	left  map[string]bool // keys of deleted objects that a backup brought back: external-dns deletes them later, if it can
 	older map[string]held // by server that was put back: what it may still have, until it was seen to be right
+
+	former     []string        // servers from which it has moved
+	mistaken   map[string]bool // names of DNSRecords whose last edit must be refused
+	overstated error           // a status was better than the servers
 }
 
 // backup is what the model knows of a moment at which a server's files were copied.
@@ -56,11 +60,27 @@ func (m *model) add(zone, home string, asked content) {
 		stale: map[string]bool{},
 		left:  map[string]bool{},
 		older: map[string]held{},
+
+		mistaken: map[string]bool{},
 	}
 	for _, server := range m.homes[home] {
 		e.on[server] = held{}
 	}
 	m.zones[zone] = e
+}
+
+// moved notes that a zone has another home. Its servers must have what other programs wrote on the former ones.
+func (m *model) moved(zone, home string) {
+	e, all := m.zones[zone], held{}
+	for _, h := range e.on {
+		for key, values := range h {
+			all[key] = union(all[key], values)
+		}
+	}
+	e.former, e.home, e.on = m.homes[e.home], home, map[string]held{}
+	for _, server := range m.homes[home] {
+		e.on[server] = maps.Clone(all)
+	}
 }
 
 // wrote notes that others had a server take an RRset, or delete it (""). When that is not sure, either may stand; also on a

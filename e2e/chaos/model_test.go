@@ -138,3 +138,12 @@ func TestLearn(t *testing.T) {
 		t.Errorf("unlike: %v; want old TXT alone, as it was written last", got)
 	}
 }
+
+func TestMoved(t *testing.T) {
+	m := withOld(newModel(map[string][]string{"home": {"one"}, "other": {"two", "three"}}))
+	m.moved(zone, "other")
+	for _, server := range []string{"two", "three"} {
+		right(t, m, server, content{"www A": "asked", "old TXT": "1"})
+		wrong(t, m, server, content{"www A": "asked"})
+	}
+}

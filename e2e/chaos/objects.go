@@ -45,11 +45,15 @@ spec:
 `, objectOf(zone, ""), namespace, zone, home, refresh)
 }
 
+// permanent is the name of a DNSRecord that every zone has.
+const permanent = "keep0"
+
 func (w *world) makeZone(ctx context.Context, zone, home string) error {
 	w.model.add(zone, home, content{
 		zone + ". SOA": soa(zone, "0"), zone + ". NS": "300 ns1." + zone + ".", "ns1." + zone + ". A": "300 192.0.2.53",
+		keyOf(zone, permanent): "300 " + valueOf(permanent, "0"),
 	})
-	return w.api.ApplyYAML(ctx, zoneObject(zone, home, "0"))
+	return w.api.ApplyYAML(ctx, zoneObject(zone, home, "0")+"---"+record(zone, permanent, permanent, valueOf(permanent, "0")))
 }
 
 func record(zone, object, name string, values ...string) string {

@@ -21,6 +21,8 @@ func (w *world) do(ctx context.Context, s step) error {
 	switch s.do {
 	case "kill", "start":
 		return w.program(ctx, s.do, args[0])
+	case "rebuild":
+		return w.rebuild(ctx)
 	}
 	zone, name, value := args[0], args[1], args[2]
 	if s.do == "zone" {
@@ -37,6 +39,12 @@ func (w *world) do(ctx context.Context, s step) error {
 	case "settings":
 		e.ask(zone+". SOA", soa(zone, value))
 		return w.api.ApplyYAML(ctx, zoneObject(zone, e.home, value))
+	case "typo", "untypo":
+		return w.typo(ctx, zone, name)
+	case "move":
+		return w.move(ctx, zone, name)
+	case "mistake":
+		return w.mistake(ctx, zone, name, value)
 	case "write":
 		w.hands.write(ctx, zone, name, "60 \"by hand "+value+"\"")
 	case "erase":
@@ -45,9 +53,11 @@ func (w *world) do(ctx context.Context, s step) error {
 		w.hands.meddle(ctx, zone, keyOf(zone, name))
 	case "record":
 		delete(e.free, keyOf(zone, name))
+		delete(e.mistaken, name)
 		e.ask(keyOf(zone, name), "300 "+valueOf(name, value))
 		return w.api.ApplyYAML(ctx, record(zone, name, name, strings.Trim(valueOf(name, value), `"`)))
 	case "unrecord":
+		delete(e.mistaken, name)
 		e.ask(keyOf(zone, name), "")
 		return w.api.Delete(ctx, record(zone, name, name))
 	case "crowd", "uncrowd":

@@ -34,7 +34,7 @@ func parseStep(line string) (step, error) {
 	if len(words) == 0 {
 		return step{}, fmt.Errorf("%q: no operation", line)
 	}
-	return step{words[0], words[1:], rest}, nil
+	return step{words[0], append([]string(nil), words[1:]...), rest}, nil
 }
 
 // planner makes a sequence of operations of a seed, and of nothing else: what became of them is not its business.
@@ -42,6 +42,8 @@ type planner struct {
 	rng     *rand.Rand
 	zones   []*planned
 	counted int
+	events  *rand.Rand // for withEvents and move
+	pending []step     // the next round, if it is planned already
 }
 
 // planned is a zone as it will be when everything planned so far is done.
@@ -56,7 +58,7 @@ type planned struct {
 }
 
 func newPlanner(seed uint64) *planner {
-	p := &planner{rng: rand.New(rand.NewPCG(seed, 0))} //nolint:gosec // repeatable, not secret
+	p := &planner{rng: rand.New(rand.NewPCG(seed, 0)), events: rand.New(rand.NewPCG(seed, 1))} //nolint:gosec // repeatable, not secret
 	for _, home := range homes() {
 		for _, zone := range home.zones {
 			p.zones = append(p.zones, &planned{name: zone, home: home.name, web: strings.HasPrefix(zone, "web."), stays: true})

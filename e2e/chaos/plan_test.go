@@ -12,7 +12,7 @@ func TestSeed(t *testing.T) {
 		p := newPlanner(seed)
 		var all []string
 		for range 200 {
-			for _, s := range p.round() {
+			for _, s := range p.next() {
 				all = append(all, s.String())
 				if again, err := parseStep(s.String()); err != nil || !reflect.DeepEqual(again, s) {
 					t.Fatalf("%q is read as %+v, %v; want %+v", s, again, err, s)
@@ -35,7 +35,7 @@ func TestNamesAreNew(t *testing.T) {
 	p := newPlanner(3)
 	gone := map[string]bool{}
 	for range 300 {
-		for _, s := range p.round() {
+		for _, s := range p.next() {
 			what := fmt.Sprint(s.args)
 			if len(s.args) > 1 {
 				what = fmt.Sprint(s.args[:2])

@@ -103,7 +103,7 @@ func (c *campaign) forgive() {
 			if err == nil && !e.gone {
 				e.forgive(server, is)
 			}
-			e.off = e.off || err != nil
+			e.off, e.overstated = e.off || err != nil, nil
 		}
 	}
 }
@@ -132,6 +132,14 @@ func (c *campaign) compare(ctx context.Context) error {
 
 func (c *campaign) compareOne(ctx context.Context, zone string, e *expected) error {
 	var wrong []error
+	if err := c.checkStatuses(ctx, zone, e); err != nil && !e.gone {
+		wrong = append(wrong, fmt.Errorf("%s: %w", zone, err))
+	}
+	for _, server := range e.former {
+		if _, err := serialOf(ctx, c.servers[server].Addr, zone); err == nil {
+			wrong = append(wrong, fmt.Errorf("%s has moved, and is still on %s", zone, server))
+		}
+	}
 	primaries := slices.Sorted(maps.Keys(e.on))
 	for _, server := range primaries {
 		if err := compare(ctx, c.servers[server].BIND, zone, e, server); err != nil {

@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"strings"
 
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
@@ -31,6 +33,7 @@ func homes() []home {
 type world struct {
 	*stack.Stack
 	api           *stack.APIServer
+	objects       client.Client
 	servers       map[string]*server
 	follower      *stack.BIND // a secondary of the pair, by a catalog zone
 	controller    *stack.ZoneController
@@ -68,6 +71,9 @@ func (w *world) start(ctx context.Context) error {
 
 func (w *world) startCluster(ctx context.Context) (err error) {
 	if w.api, err = w.APIServer(ctx, stack.APIServerConfig{CRDs: []string{stack.ZoneControllerCRDs()}}); err != nil {
+		return err
+	}
+	if w.objects, err = w.newClient(); err != nil {
 		return err
 	}
 	return w.api.ApplyYAML(ctx, "{apiVersion: v1, kind: Namespace, metadata: {name: "+namespace+"}}")

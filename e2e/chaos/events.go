@@ -1,0 +1,141 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
+)
+
+// mistakes returns the edits of a DNSRecord that the controller must refuse, by their kind.
+func mistakes(zone, name string) map[string]func(*v1alpha1.DNSRecordSpec) {
+	all := map[string]func(*v1alpha1.DNSRecordSpec){
+		"dot":  func(s *v1alpha1.DNSRecordSpec) { s.Name = name + "." + zone },
+		"zone": func(s *v1alpha1.DNSRecordSpec) { s.Zone.Name = "misspelled" },
+		"taken": func(s *v1alpha1.DNSRecordSpec) {
+			s.Name, s.Type, s.Values = permanent, "CNAME", []string{"elsewhere.example.net."}
+		},
+	}
+	if strings.HasPrefix(zone, "big.") {
+		all["foreign"] = func(s *v1alpha1.DNSRecordSpec) { s.Name, s.Type, s.Values = "n1", "A", []string{"198.51.100.1"} }
+	}
+	return all
+}
+
+// newClient returns a client for the controller's objects.
+func (w *world) newClient() (client.Client, error) {
+	scheme := runtime.NewScheme()
+	if err := v1alpha1.AddToScheme(scheme); err != nil {
+		return nil, err
+	}
+	return client.New(w.api.Config, client.Options{Scheme: scheme})
+}
+
+// edit changes an object of a zone.
+func edit[T client.Object](ctx context.Context, w *world, zone, name string, o T, change func(T)) error {
+	if err := w.objects.Get(ctx, client.ObjectKey{Namespace: namespace, Name: objectOf(zone, name)}, o); err != nil {
+		return err
+	}
+	before, _ := o.DeepCopyObject().(client.Object)
+	change(o)
+	return w.objects.Patch(ctx, o, client.MergeFrom(before))
+}
+
+// mistake edits a DNSRecord so that it is refused. The model does not change, because DNS must not.
+func (w *world) mistake(ctx context.Context, zone, name, kind string) error {
+	change := mistakes(zone, name)[kind]
+	if change == nil {
+		return fmt.Errorf("there is no mistake %q", kind)
+	}
+	w.model.zones[zone].mistaken[name] = true
+	return edit(ctx, w, zone, name, &v1alpha1.DNSRecord{}, func(r *v1alpha1.DNSRecord) { change(&r.Spec) })
+}
+
+// typo misspells a field of a DNSZone, or corrects both if field is empty.
+func (w *world) typo(ctx context.Context, zone, field string) error {
+	e := w.model.zones[zone]
+	return edit(ctx, w, zone, "", &v1alpha1.DNSZone{}, func(z *v1alpha1.DNSZone) {
+		wrong := z.Spec.DNSSECPolicy != "" || z.Spec.ServerSelector.MatchLabels["home"] != e.home
+		if wrong && isTrue(z.Status.Conditions, v1alpha1.Ready, z) && !isTrue(z.Status.Conditions, v1alpha1.Degraded, z) {
+			e.overstated = errors.New("its status showed no problem during a typing error")
+		}
+		z.Spec.DNSSECPolicy, z.Spec.ServerSelector.MatchLabels["home"] = "", e.home
+		switch field {
+		case "selector":
+			z.Spec.ServerSelector.MatchLabels["home"] = "misspelled"
+		case "policy":
+			z.Spec.DNSSECPolicy = "misspelled"
+		}
+	})
+}
+
+// isTrue reports whether a condition is true for the current version of an object.
+func isTrue(conditions []metav1.Condition, kind string, o metav1.Object) bool {
+	c := meta.FindStatusCondition(conditions, kind)
+	return c != nil && c.Status == metav1.ConditionTrue && c.ObservedGeneration == o.GetGeneration()
+}
+
+// checkStatuses returns an error if a status is, or was, better than the servers.
+func (w *world) checkStatuses(ctx context.Context, zone string, e *expected) error {
+	errs := []error{e.overstated}
+	for _, name := range slices.Sorted(maps.Keys(e.mistaken)) {
+		var r v1alpha1.DNSRecord
+		err := w.objects.Get(ctx, client.ObjectKey{Namespace: namespace, Name: objectOf(zone, name)}, &r)
+		if err == nil && (r.Status.ObservedGeneration != r.Generation || isTrue(r.Status.Conditions, v1alpha1.Ready, &r)) {
+			err = fmt.Errorf("the status of %s does not report its mistake: %+v", name, r.Status)
+		}
+		errs = append(errs, err)
+	}
+	return errors.Join(errs...)
+}
+
+// move lets a zone select the servers of another home.
+func (w *world) move(ctx context.Context, zone, home string) error {
+	if err := w.hands.settle(ctx); err != nil {
+		maps.DeleteFunc(w.hands.owed, func(d debt, _ string) bool { return d.zone == zone })
+	}
+	w.model.moved(zone, home)
+	return edit(ctx, w, zone, "", &v1alpha1.DNSZone{}, func(z *v1alpha1.DNSZone) { z.Spec.ServerSelector.MatchLabels["home"] = home })
+}
+
+// rebuild replaces all objects of the controller as a restore from a backup does: with new UIDs, in the reverse order of their age, and
+// without their statuses. The ConfigMaps are restored as they are.
+func (w *world) rebuild(ctx context.Context) error {
+	w.kill(w.controller.Part)
+	for _, list := range []client.ObjectList{&v1alpha1.DNSRecordList{}, &v1alpha1.DNSServerList{}, &v1alpha1.DNSZoneList{}} {
+		var objects []client.Object
+		err := errors.Join(w.objects.List(ctx, list), meta.EachListItem(list, func(item runtime.Object) error {
+			if o, ok := item.(client.Object); ok && o.GetDeletionTimestamp() == nil {
+				objects = append(objects, o)
+			}
+			return nil
+		}))
+		slices.SortFunc(objects, func(a, b client.Object) int { return b.GetCreationTimestamp().Compare(a.GetCreationTimestamp().Time) })
+		for _, o := range objects {
+			err = errors.Join(err, w.recreate(ctx, o))
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return w.controller.Restart(ctx)
+}
+
+func (w *world) recreate(ctx context.Context, o client.Object) error {
+	o.SetFinalizers(nil)
+	if err := errors.Join(w.objects.Update(ctx, o), w.objects.Delete(ctx, o)); err != nil {
+		return err
+	}
+	o.SetUID("")
+	o.SetResourceVersion("")
+	return w.objects.Create(ctx, o) // the API server drops the status
+}

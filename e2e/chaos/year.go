@@ -1,0 +1,87 @@
+package main
+
+import (
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"time"
+)
+
+// The events of an ordinary year happen to objects, not to servers: typing errors, moves, and a cluster that is restored from a backup.
+// They have their own random numbers, so the other operations of a seed do not depend on them.
+
+// withEvents adds events to a round. settled contains the DNSRecords that were published before it, as zone and name.
+func (p *planner) withEvents(steps []step, settled [][2]string) []step {
+	e := &planner{rng: p.events}
+	named := map[string]bool{}
+	for _, s := range steps {
+		named[strings.Join(s.args[:min(2, len(s.args))], " ")] = true
+	}
+	lines := [][]step{steps}
+	for range e.rng.IntN(3) {
+		if len(settled) == 0 {
+			break
+		}
+		// It is unknown whether a version from this round is published before the mistake.
+		if r := settled[e.rng.IntN(len(settled))]; !named[r[0]+" "+r[1]] && !named[r[0]] {
+			kind := pick(e.rng, slices.Sorted(maps.Keys(mistakes(r[0], r[1]))))
+			lines = append(lines, []step{e.step(time.Second, "mistake", r[0], r[1], kind)})
+		}
+	}
+	if z := pick(e.rng, p.zones); e.rng.IntN(2) == 0 && !named[z.name] {
+		field := pick(e.rng, []string{"selector", "policy"})
+		lines = append(lines, []step{e.step(3*time.Second, "typo", z.name, field), e.step(time.Second, "untypo", z.name)})
+	}
+	if steps = e.merge(lines); e.rng.IntN(4) == 0 {
+		steps = slices.Insert(steps, 0, e.step(time.Second, "rebuild"))
+	}
+	return steps
+}
+
+// move returns two rounds: a zone moves to the other home while programs and servers fail, and then all servers are backed up, because
+// an older backup would bring the zone back.
+func (p *planner) move() (moving, after []step) {
+	e := &planner{rng: p.events}
+	z := pick(e.rng, slices.DeleteFunc(slices.Clone(p.zones), func(z *planned) bool { return z.web }))
+	var servers []string
+	to := z.home
+	for _, h := range homes() {
+		if servers = append(servers, h.primaries...); h.name != z.home {
+			to = h.name
+		}
+	}
+	z.home = to
+	s := pick(e.rng, servers)
+	outage := pick(e.rng, [][2]string{{"kill", "start"}, {"cut", "open"}})
+	moving = e.merge([][]step{
+		{e.step(time.Second, "move", z.name, to)}, e.kills("controller"),
+		{e.step(5*time.Second, outage[0], s), e.step(time.Second, outage[1], s)},
+	})
+	for _, s := range servers {
+		after = append(after, e.step(time.Second, "backup", s))
+	}
+	return moving, after
+}
+
+// next returns the steps of the next round, with events.
+func (p *planner) next() []step {
+	if steps := p.pending; steps != nil {
+		p.pending = nil
+		return steps
+	}
+	var steps []step
+	if p.events.IntN(5) == 0 {
+		steps, p.pending = p.move()
+		return steps
+	}
+	var settled [][2]string
+	for _, z := range p.zones {
+		for _, name := range z.records {
+			settled = append(settled, [2]string{z.name, name})
+		}
+	}
+	return p.withEvents(p.round(), settled)
+}
+
+func pick[T any](rng *rand.Rand, all []T) T { return all[rng.IntN(len(all))] }
