@@ -112,7 +112,7 @@ func (s *zoneServer) retransfer(ctx context.Context, want *settings, primaries [
 // A short delay after each change does not affect the state, unless resolvers reject its answers in the meantime.
 func (s *zoneServer) setFollowing(latest uint32, rejected error) {
 	switch late := s.now.Sub(s.behind) >= behindAfter; {
-	case rejected != nil && late:
+	case rejected != nil && (late || s.behind.IsZero()):
 		s.setFailed(rejected)
 	case rejected != nil:
 		s.set(v1alpha1.Provisioned, "waiting for a transfer with the keys of a primary", s.now)

@@ -26,6 +26,7 @@ type fakeServer struct {
 	control   bool // zones can be created on it
 	channel   error
 	denied    bool
+	ds        []string                   // of its zones; nil: the same as on all other servers
 	skew      time.Duration              // of its clock, as it is measured: to a second
 	refuses   func(backend.Change) error // an RRset that it does not take
 	zones     map[string]*fakeZone
@@ -335,7 +336,13 @@ func (h *handle) Answers(_ context.Context, zone string, want []backend.RRset) [
 
 // DS is of DNS.
 func (h *handle) DS(context.Context, string) ([]string, error) {
-	return []string{"1 13 2 AB"}, h.reach()
+	err := h.reach()
+	h.s.mu.Lock()
+	defer h.s.mu.Unlock()
+	if h.s.ds != nil {
+		return h.s.ds, err
+	}
+	return []string{"1 13 2 AB"}, err
 }
 
 // Forget is of DNS.

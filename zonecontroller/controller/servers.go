@@ -198,7 +198,8 @@ var errControlPaused = errors.New("its control channel did not answer, and is tr
 // settings, and nothing is known to be missing.
 func (s *zoneServer) ensure(ctx context.Context, want *settings, sets []backend.RRset) error {
 	given := s.hasSettings(want)
-	if given && s.settingsAreFresh(want, s.now) || s.role == v1alpha1.Secondary && s.serves() && want.frozen {
+	frozen := want.frozen && s.role == v1alpha1.Secondary && s.serial != 0 && s.answer != notServed
+	if frozen || given && s.settingsAreFresh(want, s.now) {
 		return nil
 	}
 	if !s.conn.controlDue(s.now) {

@@ -1,0 +1,222 @@
+package zones
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/spokedns/spokedns/e2e/stack"
+	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
+)
+
+// knot starts a Knot server and creates its DNSServer.
+func (s *site) knot(name string, role v1alpha1.Role) *stack.Knot {
+	s.Helper()
+	k, err := s.st.Knot(s.ctx, stack.KnotConfig{Name: name})
+	s.must(err)
+	s.secret(name, k.Key)
+	o := s.server(name, role, k.Addr)
+	o.Spec.TSIG = &v1alpha1.SecretReference{Name: name}
+	o.Spec.Control = &v1alpha1.Control{Knot: &v1alpha1.Knot{Socket: k.Socket}}
+	s.create(o)
+	return k
+}
+
+// on returns a selector for servers of the site.
+func (s *site) on(servers ...string) metav1.LabelSelector {
+	return metav1.LabelSelector{
+		MatchLabels:      map[string]string{"site": s.ns},
+		MatchExpressions: []metav1.LabelSelectorRequirement{{Key: "name", Operator: metav1.LabelSelectorOpIn, Values: servers}},
+	}
+}
+
+// validates waits until delv accepts an A record on each server, with the DS records as trust anchors.
+func (s *site) validates(name, zone string, ds []string, addrs ...string) {
+	s.Helper()
+	program, err := stack.System("delv", "bind9-dnsutils")
+	s.must(err)
+	var anchors strings.Builder
+	for _, record := range ds {
+		digest := strings.LastIndexByte(record, ' ') + 1
+		fmt.Fprintf(&anchors, "%s. static-ds %s%q;\n", zone, record[:digest], record[digest:])
+	}
+	file := filepath.Join(s.TempDir(), "anchors")
+	s.must(os.WriteFile(file, []byte("trust-anchors {\n"+anchors.String()+"};\n"), 0o600))
+	for _, addr := range addrs {
+		host, port, err := net.SplitHostPort(addr)
+		s.must(err)
+		s.must(stack.Eventually(s.ctx, patience, func(ctx context.Context) error {
+			out, err := exec.CommandContext(ctx, program, "-a", file, "+root="+zone, "@"+host, "-p", port, name+"."+zone, "A").CombinedOutput()
+			if err == nil && !strings.HasPrefix(string(out), "; fully validated") {
+				err = fmt.Errorf("delv @%s %s.%s: %s", addr, name, zone, out)
+			}
+			return err
+		}))
+	}
+}
+
+func (s *site) mentions(message string, texts ...string) {
+	s.Helper()
+	for _, text := range texts {
+		if !strings.Contains(message, text) {
+			s.Errorf("%q lacks %q", message, text)
+		}
+	}
+}
+
+// Signed zones validate on every combination of BIND and Knot, also while the server refuses another policy.
+func TestSignedZones(t *testing.T) {
+	s := newSite(t)
+	primaries := map[string]string{"old": s.primary("old").Addr, "new": s.primary("new").Addr, "knot": s.knot("knot", v1alpha1.Primary).Addr}
+	bind, knot := s.bind("bind2", v1alpha1.Secondary, stack.BINDConfig{}), s.knot("knot2", v1alpha1.Secondary)
+	for name, addr := range primaries {
+		zone, www := s.dnszone(name, name+"."+s.zone), s.dnsrecord("www", name, "A", "192.0.2.1")
+		zone.Spec.DNSSECPolicy, zone.Spec.ServerSelector, www.Name = "default", s.on(name, "bind2", "knot2"), name
+		zone.Spec.AllowTransfer = []string{"10.9.0.0/16"}
+		s.create(zone, www)
+		s.is(zone, v1alpha1.Ready, "True Serving")
+		s.is(zone, v1alpha1.Degraded, "False AsWished")
+		ds := zone.Status.DSRecords
+		s.validates("www", zone.Spec.ZoneName, ds, addr, bind.Addr, knot.Addr)
+
+		change(s, zone, func(z *v1alpha1.DNSZone) { z.Spec.DNSSECPolicy = "defualt" })
+		s.mentions(s.is(zone, v1alpha1.Degraded, "True ServersFailing"), `dnssecPolicy "defualt" is not applied`)
+		change(s, www, func(r *v1alpha1.DNSRecord) { r.Spec.Name = "later" })
+		s.validates("later", zone.Spec.ZoneName, ds, addr, bind.Addr, knot.Addr)
+		change(s, zone, func(z *v1alpha1.DNSZone) { z.Spec.DNSSECPolicy = "default" })
+		s.is(zone, v1alpha1.Degraded, "False AsWished")
+	}
+	zone := s.dnszone("knot", "")
+	change(s, zone, func(z *v1alpha1.DNSZone) { z.Spec.DNSSECPolicy = "" })
+	s.mentions(s.is(zone, v1alpha1.Degraded, "True ServersFailing"), "it is still signed")
+}
+
+// A signed zone moves with the records of other programs, and validates with the DS records of the status at every step.
+func TestMove(t *testing.T) {
+	s := newSite(t)
+	from, to, secondary := s.primary("from"), s.primary("to"), s.bind("secondary", v1alpha1.Secondary, stack.BINDConfig{})
+	zone := s.dnszone("zone", s.zone)
+	zone.Spec.DNSSECPolicy, zone.Spec.ServerSelector = "default", s.on("from", "secondary")
+	s.create(zone, s.dnsrecord("www", "zone", "A", "192.0.2.1"))
+	s.is(zone, v1alpha1.Ready, "True Serving")
+	s.update(from, s.zone, "dhcp."+s.zone+". 60 A 192.0.2.99")
+	old := zone.Status.DSRecords
+	selects := func(servers ...string) {
+		change(s, zone, func(z *v1alpha1.DNSZone) { z.Spec.ServerSelector = s.on(servers...) })
+	}
+
+	selects("misspelled")
+	s.mentions(s.is(zone, v1alpha1.Degraded, "True ServersFailing"), "matches no DNSServer", "keeps the zone")
+	s.validates("dhcp", s.zone, old, from.Addr, secondary.Addr)
+
+	selects("to", "secondary")
+	s.mentions(s.is(zone, v1alpha1.Degraded, "True ServersFailing"), "sign with other keys")
+	s.answersAt(to.Addr, "dhcp."+s.zone, "A", "192.0.2.99")
+	s.validates("dhcp", s.zone, old, from.Addr, secondary.Addr)
+
+	selects("from", "to", "secondary")
+	s.is(zone, v1alpha1.Degraded, "False AsWished")
+	s.validates("dhcp", s.zone, zone.Status.DSRecords, from.Addr, to.Addr, secondary.Addr)
+
+	s.update(from, s.zone, "late."+s.zone+". 60 A 192.0.2.98")
+	selects("to", "secondary")
+	s.refused(s.zone, from)
+	s.is(zone, v1alpha1.Degraded, "False AsWished")
+	s.validates("late", s.zone, zone.Status.DSRecords, to.Addr, secondary.Addr)
+}
+
+// A DNSServer is replaced by another object for the same server.
+func TestRenamedServer(t *testing.T) {
+	s := newSite(t)
+	b, zone := s.primary("before"), s.dnszone("zone", s.zone)
+	s.create(zone)
+	s.is(zone, v1alpha1.Ready, "True Serving")
+	s.update(b, s.zone, "dhcp."+s.zone+". 60 A 192.0.2.99")
+	before, after := s.server("before", "", ""), s.server("after", "", "")
+	s.is(before, v1alpha1.Ready, "True Usable")
+	after.Spec = before.Spec
+	s.create(after)
+	s.is(after, v1alpha1.Ready, "True Usable")
+	s.delete(before)
+	s.must(stack.Eventually(s.ctx, patience, func(ctx context.Context) error {
+		if err := parts.client.Get(ctx, keyOf(before), before); err == nil {
+			return fmt.Errorf("the DNSServer still exists: %+v", before.Status)
+		}
+		return nil
+	}))
+	s.answersAt(b.Addr, "dhcp."+s.zone, "A", "192.0.2.99")
+}
+
+// The server refuses the new name of a record, so the old one stays.
+func TestRenameThatTheServerRefuses(t *testing.T) {
+	s := newSite(t)
+	n, err := s.st.BIND(s.ctx, stack.BINDConfig{Name: "limited", Version: latestBIND(s), Options: "max-records-per-type 2;"})
+	s.must(err)
+	s.secret("limited", n.Key)
+	o := s.server("limited", v1alpha1.Primary, n.Addr)
+	o.Spec.TSIG = &v1alpha1.SecretReference{Name: "limited"}
+	o.Spec.Control = &v1alpha1.Control{RNDC: &v1alpha1.RNDC{Address: n.Control, Key: *o.Spec.TSIG}}
+	www := s.dnsrecord("www", "zone", "A", "192.0.2.1")
+	s.create(o, s.dnszone("zone", s.zone), www)
+	s.is(www, v1alpha1.Ready, "True Answered")
+	change(s, www, func(r *v1alpha1.DNSRecord) {
+		r.Spec.Name, r.Spec.Values = "new", []string{"192.0.2.1", "192.0.2.2", "192.0.2.3"}
+	})
+	s.must(stack.Eventually(s.ctx, patience, func(ctx context.Context) error {
+		err := parts.client.Get(ctx, keyOf(www), www)
+		if err == nil && www.Status.ObservedGeneration != www.Generation {
+			err = fmt.Errorf("the status is still %+v", www.Status)
+		}
+		return err
+	}))
+	s.answersAt(n.Addr, "www."+s.zone, "A", "192.0.2.1")
+	change(s, www, func(r *v1alpha1.DNSRecord) { r.Spec.Values = []string{"192.0.2.2"} })
+	s.answersAt(n.Addr, "new."+s.zone, "A", "192.0.2.2")
+	s.answersAt(n.Addr, "www."+s.zone, "A")
+}
+
+func latestBIND(s *site) stack.BINDVersion {
+	versions, err := stack.BINDVersions(s.ctx)
+	s.must(err)
+	return versions[len(versions)-1]
+}
+
+// A primary is restored from a backup, and other programs raise its serial to the former one before the controller's next query.
+func TestRestoredWithTheSameSerial(t *testing.T) {
+	s := newSite(t)
+	p, secondary, zone := s.primary("p"), s.bind("s", v1alpha1.Secondary, stack.BINDConfig{}), s.dnszone("zone", s.zone)
+	s.create(zone)
+	s.is(zone, v1alpha1.Ready, "True Serving")
+	backup := snapshotOf(t, p)
+	s.create(s.dnsrecord("www", "zone", "A", "192.0.2.1"))
+	s.answersAt(p.Addr, "www."+s.zone, "A", "192.0.2.1")
+	s.update(p, s.zone, "lost."+s.zone+". 60 A 192.0.2.98")
+	s.answersAt(secondary.Addr, "lost."+s.zone, "A", "192.0.2.98")
+	former := s.dig(p.Addr, s.zone, "SOA")
+
+	s.must(parts.controller.Freeze())
+	resume := func() { s.must(parts.controller.Signal(syscall.SIGCONT)) }
+	defer resume()
+	p.Kill()
+	erase(t, p, "spokedns.*")
+	for name, content := range backup {
+		s.must(os.WriteFile(filepath.Join(p.Dir, filepath.Base(name)), content, 0o600))
+	}
+	s.must(p.Restart(s.ctx))
+	s.answersAt(p.Addr, "www."+s.zone, "A")
+	s.update(p, s.zone, "new."+s.zone+". 60 A 192.0.2.97")
+	s.update(p, s.zone, "newer."+s.zone+". 60 A 192.0.2.96")
+	s.answersAt(p.Addr, s.zone, "SOA", former...)
+	resume()
+	for name, value := range map[string]string{"www": "192.0.2.1", "lost": "192.0.2.98", "new": "192.0.2.97"} {
+		s.answers(name+"."+s.zone, "A", []string{value}, p, secondary)
+	}
+}

@@ -1,0 +1,150 @@
+package content_test
+
+import (
+	"maps"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"pgregory.net/rapid"
+
+	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
+	"github.com/spokedns/spokedns/zonecontroller/content"
+)
+
+// published returns the history after the objects were published.
+func published(records []v1alpha1.DNSRecord) content.History {
+	wanted, _ := content.Records(zone(), records)
+	return content.History{Published: wanted.Parts}
+}
+
+func TestEdits(t *testing.T) {
+	t.Parallel()
+	type records = []v1alpha1.DNSRecord
+	for name, tt := range map[string]struct {
+		before, after records
+		refused       []string
+		want          []string
+	}{
+		"another type is refused": {
+			records{record("a", 1, "www", "TXT", "x"), record("b", 2, "www", "A", "192.0.2.1")},
+			records{record("a", 1, "www", "TXT", "x"), record("b", 2, "www", "CNAME", "lb.example.net")},
+			[]string{"b"},
+			[]string{`www.example.org A 300 ["192.0.2.1"]`, `www.example.org TXT 300 ["x"]`},
+		},
+		"one object of an RRset is refused while the other changes": {
+			records{record("a", 1, "@", "MX", "10 a.example.net"), record("b", 2, "@", "MX", "20 b.example.net")},
+			records{record("a", 1, "@", "MX", "10 short"), record("b", 2, "@", "MX", "20 c.example.net")},
+			[]string{"a"},
+			[]string{`example.org MX 300 ["10 a.example.net" "20 c.example.net"]`},
+		},
+		"an older object requests a published name that is being edited": {
+			records{record("a", 1, "test", "CNAME", "a.example.net"), record("b", 2, "shop", "A", "192.0.2.1")},
+			records{record("a", 1, "shop", "CNAME", "a.example.net"), record("b", 2, "shop", "AAAA", "2001:db8::1")},
+			[]string{"a"},
+			[]string{`shop.example.org AAAA 300 ["2001:db8::1"]`, `test.example.org CNAME 300 ["a.example.net"]`},
+		},
+		"two objects swap their names": {
+			records{record("a", 1, "x", "CNAME", "a.example.net"), record("b", 2, "y", "CNAME", "b.example.net")},
+			records{record("a", 1, "y", "CNAME", "a.example.net"), record("b", 2, "x", "CNAME", "b.example.net")},
+			nil,
+			[]string{`x.example.org CNAME 300 ["b.example.net"]`, `y.example.org CNAME 300 ["a.example.net"]`},
+		},
+		"the name of a refused rename is not free": {
+			records{record("a", 1, "w", "CNAME", "a.example.net"), record("b", 2, "x", "A", "192.0.2.1"), record("c", 3, "y", "CNAME", "c.example")},
+			records{record("a", 1, "x", "CNAME", "a.example.net"), record("b", 2, "y", "A", "192.0.2.1"), record("c", 3, "y", "CNAME", "c.example")},
+			[]string{"a", "b"},
+			[]string{`w.example.org CNAME 300 ["a.example.net"]`, `x.example.org A 300 ["192.0.2.1"]`, `y.example.org CNAME 300 ["c.example"]`},
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			wanted, faults := published(tt.before).Records(zone(), tt.after)
+			var refused []string
+			for object := range faults {
+				refused = append(refused, object.Name)
+			}
+			slices.Sort(refused)
+			if diff := cmp.Diff(tt.want, text(wanted.Sets)) + cmp.Diff(tt.refused, refused); diff != "" {
+				t.Error(diff)
+			}
+		})
+	}
+}
+
+// A namespace that has lost a name keeps its record only until an allowed object requests it.
+func TestNameThatIsNoLongerAllowed(t *testing.T) {
+	t.Parallel()
+	z, tenant := zone(), record("a", 1, "www", "A", "192.0.2.1")
+	tenant.Namespace, tenant.Spec.Zone.Namespace, z.Spec.RecordNamespaces = "tenant", "dns", []string{"*"}
+	before, _ := content.Records(z, []v1alpha1.DNSRecord{tenant})
+	z.Spec.RecordNames = []v1alpha1.NameRule{{Names: []string{"other"}}}
+	for want, records := range map[string][]v1alpha1.DNSRecord{
+		"192.0.2.1": {tenant}, "192.0.2.2": {tenant, record("b", 2, "www", "A", "192.0.2.2")},
+	} {
+		wanted, _ := content.History{Published: before.Parts}.Records(z, records)
+		if diff := cmp.Diff([]backend.RRset{set("www.example.org", "A", 300, want)}, wanted.Sets); diff != "" {
+			t.Error(diff)
+		}
+	}
+}
+
+func TestAgeDoesNotAffectPublishedRecords(t *testing.T) {
+	t.Parallel()
+	rapid.Check(t, func(t *rapid.T) {
+		records := drawRecords(t)
+		history := published(records)
+		for i := range records {
+			records[i].CreationTimestamp = metav1.NewTime(time.Unix(rapid.Int64Range(1, 3).Draw(t, "new age"), 0))
+		}
+		wanted, faults := history.Records(zone(), records)
+		for object, part := range history.Published {
+			if diff := cmp.Diff(part, wanted.Parts[object]); diff != "" || contained(faults, object) {
+				t.Errorf("%s: %v %s", object, faults[object], diff)
+			}
+		}
+	})
+}
+
+// After any edits, an object has its current version or its published one, and the next reconciliation loses nothing.
+func TestEditsLoseNothing(t *testing.T) {
+	t.Parallel()
+	rapid.Check(t, func(t *rapid.T) {
+		records := drawRecords(t)
+		history, unchanged := published(records), map[types.NamespacedName]bool{}
+		for i, edit := range slices.Concat(drawRecords(t), records)[:len(records)] {
+			if unchanged[id(records[i].Name)] = rapid.Bool().Draw(t, "unchanged"); !unchanged[id(records[i].Name)] {
+				records[i].Spec = edit.Spec
+			}
+		}
+		wanted, faults := history.Records(zone(), records)
+		for object, part := range history.Published {
+			if part.Type == "DS" && !contained(wanted.Of, backend.Key{Name: part.Name, Type: "NS"}) {
+				continue // its delegation was renamed
+			}
+			if diff := cmp.Diff(part, wanted.Parts[object]); diff != "" && (unchanged[object] || contained(faults, object)) {
+				t.Errorf("%s: %v %s", object, faults[object], diff)
+			}
+		}
+		again, _ := content.History{Published: wanted.Parts}.Records(zone(), records)
+		for object := range maps.Keys(wanted.Parts) {
+			if !contained(again.Parts, object) && wanted.Parts[object].Type != "DS" {
+				t.Errorf("%s is lost in the next reconciliation", object)
+			}
+		}
+	})
+}
+
+func TestTogether(t *testing.T) {
+	t.Parallel()
+	a, b, c, d := set("a", "A", 1), set("b", "A", 1), set("c", "A", 1), set("d", "A", 1)
+	changes := content.Units([]backend.Change{{Old: &a}, {Old: &b, New: &b}, {New: &c}, {New: &d}})
+	content.Together(changes, [][2]backend.Key{{a.Key, b.Key}, {b.Key, c.Key}, {c.Key, a.Key}, {d.Key, {Name: "unchanged"}}})
+	if units := backend.Units(changes); len(units) != 2 || len(units[0]) != 3 {
+		t.Errorf("the units are %v, want a, b and c together, and d alone", units)
+	}
+}

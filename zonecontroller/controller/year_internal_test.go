@@ -1,0 +1,232 @@
+package controller
+
+import (
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
+)
+
+// selects changes the servers of the DNSZone zone, and waits.
+func (w *world) selects(servers ...string) {
+	w.t.Helper()
+	change(w, zoneObject("zone", example), func(z *v1alpha1.DNSZone) {
+		z.Spec.ServerSelector = metav1.LabelSelector{
+			MatchExpressions: []metav1.LabelSelectorRequirement{{Key: "name", Operator: metav1.LabelSelectorOpIn, Values: servers}},
+		}
+	})
+	time.Sleep(settled)
+}
+
+func (w *world) wantDegraded(text string) {
+	w.t.Helper()
+	c := meta.FindStatusCondition(w.zone("zone").Status.Conditions, v1alpha1.Degraded)
+	if c.Status != metav1.ConditionTrue || !strings.Contains(c.Message, text) {
+		w.t.Errorf("Degraded is %+v, want %q", c, text)
+	}
+}
+
+// lose stops the controller, and deletes objects without their finalizers.
+func (w *world) lose(objects ...client.Object) {
+	w.t.Helper()
+	w.process.stop()
+	for _, o := range objects {
+		change(w, o, func(o client.Object) { o.SetFinalizers(nil) })
+		w.delete(o)
+	}
+}
+
+// restored returns an object as it is created from a backup, or from Git.
+func restored[T client.Object](o T) T {
+	o.SetUID(o.GetUID() + "-restored")
+	return o
+}
+
+func TestTheLastCopyIsKept(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const all = "dhcp A=192.0.2.9; www A=192.0.2.1"
+		w, a, c := newServedWorld(t)
+		a.write(example, "dhcp."+example, "A", "192.0.2.9")
+		time.Sleep(settled)
+		w.selects("misspelled")
+		time.Sleep(2 * orphanAfter)
+		w.want(all, a, c)
+		w.wantZone("zone", "False NoServers", "True Accepted", "True ServersFailing")
+
+		w.selects("c")
+		w.want(all, a, c)
+		w.wantZone("zone", "False NoPrimary", "True Accepted", "True ServersFailing")
+
+		b := w.server("b", v1alpha1.Primary)
+		b.set(func() { b.up = false })
+		w.selects("b")
+		w.start(0, false)
+		time.Sleep(settled)
+		w.want(all, a, c)
+		w.wantDegraded("until a selected primary serves it")
+
+		b.set(func() { b.up = true })
+		time.Sleep(2 * settled)
+		w.want(all, b)
+		w.want("-", a, c)
+		w.wantZone("zone", "True Serving", "True Accepted", "False AsWished")
+	})
+}
+
+func TestMoveFromAPrimaryThatIsDown(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w, a, _ := newServedWorld(t)
+		w.selects("a")
+		a.write(example, "dhcp."+example, "A", "192.0.2.9")
+		a.write(example, "pc."+example, "A", "192.0.2.7")
+		a.set(func() { a.up = false })
+		b := w.server("b", v1alpha1.Primary)
+		w.selects("b")
+		w.want("www A=192.0.2.1", b)
+
+		b.write(example, "pc."+example, "A", "192.0.2.8")
+		a.set(func() { a.up = true })
+		time.Sleep(2 * settled)
+		w.want("dhcp A=192.0.2.9; pc A=192.0.2.8; www A=192.0.2.1", b)
+		w.wantDegraded("pc.example.org A")
+
+		b.write(example, "dhcp."+example, "A") // it has arrived, so it is not copied again
+		a.write(example, "pc."+example, "A")
+		time.Sleep(2 * settled)
+		w.want("pc A=192.0.2.8; www A=192.0.2.1", b)
+		w.want("-", a)
+	})
+}
+
+func TestMoveKeepsAConflict(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w, a, _ := newServedWorld(t)
+		a.write(example, "dhcp."+example, "A", "192.0.2.9")
+		w.create(recordObject("dhcp", "zone", "A", "192.0.2.2"))
+		time.Sleep(settled)
+		w.selects("a")
+		b := w.server("b", v1alpha1.Primary)
+		w.selects("b")
+		w.want("dhcp A=192.0.2.9; www A=192.0.2.1", b)
+		w.wantRecord("dhcp-a", "False Conflict")
+	})
+}
+
+func TestRefusedEditsKeepTheRecord(t *testing.T) {
+	for want, edit := range map[string]func(*v1alpha1.DNSRecord){
+		"Conflict":     func(r *v1alpha1.DNSRecord) { r.Spec.Name = "dhcp" },
+		"ZoneNotFound": func(r *v1alpha1.DNSRecord) { r.Spec.Zone.Name = "misspelled" },
+		"ZonesOwn": func(r *v1alpha1.DNSRecord) {
+			r.Spec.Name, r.Spec.Type, r.Spec.Values = "@", "NS", []string{"ns.example.net"}
+		},
+	} {
+		t.Run(want, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				w, a, c := newServedWorld(t)
+				a.write(example, "dhcp."+example, "A", "192.0.2.9")
+				www := recordObject("www", "zone", "A")
+				change(w, www, edit)
+				time.Sleep(settled)
+				w.start(0, false)
+				a.set(func() { clear(a.zones) })
+				time.Sleep(settled)
+				w.wantRecord("www-a", "False "+want)
+				w.want("dhcp A=192.0.2.9; www A=192.0.2.1", a, c)
+				w.delete(www)
+				time.Sleep(2 * settled)
+				w.want("dhcp A=192.0.2.9", a, c)
+			})
+		})
+	}
+}
+
+// Release 857c088c had no checkpoints.
+func TestRefusedRecordWithoutACheckpoint(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w, a, c := newServedWorld(t)
+		change(w, recordObject("www", "zone", "A"), func(r *v1alpha1.DNSRecord) { r.Spec.Values = []string{"192.0.2"} })
+		time.Sleep(settled)
+		w.process.stop()
+		if err := w.stored.DeleteAllOf(t.Context(), &corev1.ConfigMap{}, client.InNamespace("dns")); err != nil {
+			t.Fatal(err)
+		}
+		a.set(func() { a.up = false })
+		w.start(0, false)
+		time.Sleep(settled)
+		a.set(func() { a.up = true })
+		time.Sleep(settled)
+		w.want("www A=192.0.2.1", a, c)
+	})
+}
+
+func TestRestoredObjects(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w, a, c := newServedWorld(t)
+		w.create(recordObject("old", "zone", "A", "192.0.2.2"), zoneObject("duplicate", example))
+		time.Sleep(settled)
+		w.lose(zoneObject("zone", example), zoneObject("duplicate", example), recordObject("www", "zone", "A"), recordObject("old", "zone", "A"))
+
+		w.create(restored(zoneObject("duplicate", example)))
+		time.Sleep(time.Second)
+		w.create(restored(zoneObject("zone", example)))
+		w.start(0, false)
+		time.Sleep(10 * time.Minute)
+		w.start(0, false)
+		time.Sleep(settled)
+		w.want("old A=192.0.2.2; www A=192.0.2.1", a, c)
+		w.wantZone("zone", "True Serving", "True Accepted", "True Restoring")
+		w.wantFirst("duplicate", v1alpha1.ReasonDuplicateZone)
+
+		w.create(restored(recordObject("www", "zone", "A", "192.0.2.3")))
+		time.Sleep(settled)
+		w.want("www A=192.0.2.3", a, c)
+		w.wantZone("zone", "True Serving", "True Accepted", "False AsWished")
+
+		w.delete(zoneObject("duplicate", example))
+		w.delete(zoneObject("zone", example))
+		time.Sleep(settled)
+		var left corev1.ConfigMapList
+		if err := w.stored.List(t.Context(), &left); err != nil || len(left.Items)+len(w.ledger) > 0 {
+			t.Errorf("%d checkpoints and %d ledgers are left: %v", len(left.Items), len(w.ledger), err)
+		}
+	})
+}
+
+func TestOnlyPrimaryIsDeleted(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w, _, c := newServedWorld(t)
+		w.delete(&v1alpha1.DNSServer{ObjectMeta: zoneObject("a", example).ObjectMeta})
+		time.Sleep(settled)
+		w.want("www A=192.0.2.1", c)
+		w.wantZone("zone", "False NoPrimary", "True Accepted", "True ServersFailing")
+	})
+}
+
+func TestKeysOfServers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w, a, c := newServedWorld(t)
+		c.set(func() { c.ds = []string{"2 13 2 CD"} })
+		change(w, zoneObject("zone", example), func(z *v1alpha1.DNSZone) { z.Spec.DNSSECPolicy = "default" })
+		time.Sleep(settled)
+		w.wantZone("zone", "False NotServing", "True Accepted", "True ServersFailing")
+		w.wantDegraded("dns/c is Failed: resolvers reject its answers")
+
+		a.set(func() { a.ds = c.ds })
+		time.Sleep(2 * settled)
+		if z := w.wantZone("zone", "True Serving", "True Accepted", "False AsWished"); z.Status.DSRecords[0] != c.ds[0] || !w.told(EventNewKeys) {
+			t.Errorf("DS records %q, Events %q; want the new key in both", z.Status.DSRecords, w.events)
+		}
+
+		a.set(func() { a.ds = []string{} })
+		a.write(example, "dhcp."+example, "A", "192.0.2.9")
+		time.Sleep(settled)
+		w.wantDegraded("dns/a is Failed: it does not sign")
+	})
+}

@@ -1,0 +1,130 @@
+package checkpoint
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"pgregory.net/rapid"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/client/fake"
+
+	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
+)
+
+func dnsZone(uid types.UID) *v1alpha1.DNSZone {
+	return &v1alpha1.DNSZone{
+		ObjectMeta: metav1.ObjectMeta{Namespace: "dns", Name: "main", UID: uid}, Spec: v1alpha1.DNSZoneSpec{ZoneName: "example.org"},
+	}
+}
+
+func text(values ...string) backend.RRset {
+	return backend.RRset{Key: backend.Key{Name: "www.example.org", Type: "TXT"}, TTL: time.Minute, Values: values}
+}
+
+// Every later release must read this ConfigMap.
+func TestStoredFormat(t *testing.T) {
+	api := fake.NewClientBuilder().WithObjects(&corev1.ConfigMap{
+		ObjectMeta: metav1.ObjectMeta{Namespace: "home", Name: "spokedns-checkpoint-07b04285f8a2809b8c16d6b3e6479493-0"},
+		Data: map[string]string{
+			"zone.json": `{"uid":"second","ledger":"first","servers":[{"name":"dns/a","role":"Primary","serial":7}],"dsRecords":["1 13 2 AB"]}`,
+			"records":   `team/www www.example.org TXT 60 "a \"b\"" "\xc8\n"` + "\n",
+		},
+	}).Build()
+	c, err := NewStore(api, "home").Open(t.Context(), dnsZone("third"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	zone := Zone{UID: "second", Ledger: "first", Servers: []Server{{"dns/a", v1alpha1.Primary, 7}}, DSRecords: []string{"1 13 2 AB"}}
+	records := Records{{Namespace: "team", Name: "www"}: text(`a "b"`, "\xc8\n")}
+	if diff := cmp.Diff(zone, c.Zone()) + cmp.Diff(records, c.Records()); diff != "" {
+		t.Error(diff)
+	}
+}
+
+func TestSavedRecordsAreRead(t *testing.T) {
+	ctx := t.Context()
+	rapid.Check(t, func(t *rapid.T) {
+		api := fake.NewClientBuilder().Build()
+		store, records := NewStore(api, "home"), Records{}
+		c, err := store.Open(ctx, dnsZone("first"))
+		for range 4 {
+			maps.DeleteFunc(records, func(id types.NamespacedName, _ backend.RRset) bool { return len(id.Name)%3 == len(records)%3 })
+			for range rapid.IntRange(0, 6).Draw(t, "changes") {
+				id := types.NamespacedName{Namespace: "dns", Name: strings.Repeat("r", rapid.IntRange(1, 8).Draw(t, "object"))}
+				large := strings.Repeat("x", rapid.SampledFrom([]int{0, 20 << 10, 48 << 10}).Draw(t, "size"))
+				records[id] = text(string(rapid.SliceOf(rapid.Byte()).Draw(t, "value")), large)
+			}
+			if err == nil {
+				err = c.Save(ctx, c.Zone(), records)
+			}
+			if err == nil {
+				c, err = store.Open(ctx, dnsZone("second"))
+			}
+			if err != nil || c.Zone().Ledger != "first" || !cmp.Equal(records, c.Records()) {
+				t.Fatalf("another checkpoint is read than was saved: %v", err)
+			}
+		}
+		if err := c.Drop(ctx); err != nil || len(versions(t, api)) > 0 {
+			t.Errorf("after Drop: %v, %v", versions(t, api), err)
+		}
+	})
+}
+
+// versions returns the resourceVersion of each ConfigMap.
+func versions(t rapid.TB, api client.Client) map[string]string {
+	var list corev1.ConfigMapList
+	if err := api.List(context.Background(), &list); err != nil {
+		t.Fatal(err)
+	}
+	all := map[string]string{}
+	for _, cm := range list.Items {
+		all[cm.Name] = cm.ResourceVersion
+	}
+	return all
+}
+
+func TestOneChangeIsOneWrite(t *testing.T) {
+	api, records := fake.NewClientBuilder().Build(), Records{}
+	for i := range 5000 {
+		records[types.NamespacedName{Namespace: "dns", Name: fmt.Sprint("r", i)}] = text("before")
+	}
+	c, err := NewStore(api, "home").Open(t.Context(), dnsZone("first"))
+	if err = errors.Join(err, c.Save(t.Context(), c.Zone(), records)); err != nil {
+		t.Fatal(err)
+	}
+	before := versions(t, api)
+	records[types.NamespacedName{Namespace: "dns", Name: "r7"}] = text("after")
+	if err := c.Save(t.Context(), c.Zone(), records); err != nil {
+		t.Fatal(err)
+	}
+	written := versions(t, api)
+	maps.DeleteFunc(written, func(name, version string) bool { return before[name] == version })
+	if len(before) < 2 || len(written) != 1 {
+		t.Errorf("%d of %d ConfigMaps were written, want one of several", len(written), len(before))
+	}
+}
+
+func FuzzDecode(f *testing.F) {
+	f.Add(`dns/www www.example.org TXT 60 "a" "b"` + "\n")
+	f.Add(`dns/www www.example.org TXT 60 "a`)
+	f.Fuzz(func(t *testing.T, lines string) {
+		var c, again Checkpoint
+		if c.decode(map[string]string{zoneKey: "{}", recordsKey: lines}) != nil {
+			return
+		}
+		data, err := c.encode(0)
+		if err = errors.Join(err, again.decode(data)); err != nil || !cmp.Equal(c.Records(), again.Records()) {
+			t.Errorf("%q is written as %q: %v", lines, data, err)
+		}
+	})
+}
