@@ -87,8 +87,8 @@ func TestSignedZones(t *testing.T) {
 		ds := zone.Status.DSRecords
 		s.validates("www", zone.Spec.ZoneName, ds, addr, bind.Addr, knot.Addr)
 
-		change(s, zone, func(z *v1alpha1.DNSZone) { z.Spec.DNSSECPolicy = "defualt" })
-		s.mentions(s.is(zone, v1alpha1.Degraded, "True ServersFailing"), `dnssecPolicy "defualt" is not applied`)
+		change(s, zone, func(z *v1alpha1.DNSZone) { z.Spec.DNSSECPolicy = "unknown" })
+		s.mentions(s.is(zone, v1alpha1.Degraded, "True ServersFailing"), `dnssecPolicy "unknown" is not applied`)
 		change(s, www, func(r *v1alpha1.DNSRecord) { r.Spec.Name = "later" })
 		s.validates("later", zone.Spec.ZoneName, ds, addr, bind.Addr, knot.Addr)
 		change(s, zone, func(z *v1alpha1.DNSZone) { z.Spec.DNSSECPolicy = "default" })
@@ -133,7 +133,7 @@ func TestMove(t *testing.T) {
 	s.validates("late", s.zone, zone.Status.DSRecords, to.Addr, secondary.Addr)
 }
 
-// A DNSServer is replaced by another object for the same server.
+// A DNSServer is replaced by another object for the same server, whose address is spelled differently.
 func TestRenamedServer(t *testing.T) {
 	s := newSite(t)
 	b, zone := s.primary("before"), s.dnszone("zone", s.zone)
@@ -143,6 +143,7 @@ func TestRenamedServer(t *testing.T) {
 	before, after := s.server("before", "", ""), s.server("after", "", "")
 	s.is(before, v1alpha1.Ready, "True Usable")
 	after.Spec = before.Spec
+	after.Spec.Address = strings.Replace(b.Addr, "127.0.0.1", "[::ffff:7f00:1]", 1)
 	s.create(after)
 	s.is(after, v1alpha1.Ready, "True Usable")
 	s.delete(before)

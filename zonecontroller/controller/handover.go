@@ -32,11 +32,11 @@ func (r *reconciliation) handOver(
 		deleted := l.object.DeletionTimestamp != nil
 		var err error
 		switch {
+		case l.isSelected(primaries, secondaries):
+			err = errSameServer
 		case deleted && len(primaries) == 0:
 		case l.role == v1alpha1.Primary:
 			err = l.handOver(ctx, plan, serving, unreplaced)
-		case l.controlled() && slices.ContainsFunc(secondaries, l.isSame):
-			err = errSameServer
 		case !deleted && unreplaced != nil:
 			_, err = l.read(ctx, unreplaced)
 		}
@@ -73,9 +73,13 @@ func (r *reconciliation) unreplaced(primaries, serving []*primary) error {
 	return nil
 }
 
-// isSame reports whether a secondary has the same address and control channel.
-func (l *leavingServer) isSame(s *zoneServer) bool {
-	return l.object.Spec.Address == s.object.Spec.Address && reflect.DeepEqual(l.conn.config.Control, s.conn.config.Control)
+// isSelected reports whether a selected DNSServer has the same address and control channel.
+func (l *leavingServer) isSelected(primaries []*primary, secondaries []*zoneServer) bool {
+	same := func(s *zoneServer) bool {
+		return l.object.Spec.Address == s.object.Spec.Address && reflect.DeepEqual(l.conn.config.Control, s.conn.config.Control)
+	}
+	return l.controlled() && l.conn.err == nil &&
+		(slices.ContainsFunc(secondaries, same) || slices.ContainsFunc(primaries, func(p *primary) bool { return same(&p.zoneServer) }))
 }
 
 // read returns the content of a leaving server, or nil if it has nothing to keep. The error is unreplaced if that is not nil.
@@ -141,7 +145,7 @@ func (p *primary) has(key backend.Key) bool {
 func (p *primary) takeOver(ctx context.Context, from *leavingServer, sets map[backend.Key]*backend.RRset) ([]backend.Key, error) {
 	zone := p.zone.Spec.ZoneName
 	live, soa, err := transfer(ctx, p.conn.DNS, zone)
-	if err == nil && from.handedOver == nil && !rfc2136.Newer(p.serial, from.serial) && !rfc2136.Newer(from.serial, soa.Serial) {
+	if err == nil && !rfc2136.Newer(p.serial, from.serial) && !rfc2136.Newer(from.serial, soa.Serial) {
 		err = p.distinguish(ctx, from, live, soa.Serial)
 	}
 	if err != nil {

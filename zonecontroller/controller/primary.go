@@ -80,7 +80,7 @@ func (r *reconciliation) noteLoss(p *primary) {
 	what := "the server has lost the zone; it is created again"
 	switch {
 	case p.rolledBack:
-		what = fmt.Sprintf("the server went back to a version before serial %d; missing records are restored, and existing ones are kept", p.serial)
+		what = fmt.Sprintf("the server has lost changes up to serial %d; missing records are restored, and existing ones are kept", p.serial)
 	case p.err != nil || p.live != nil || p.serial == 0: // otherwise it had the zone before
 		return
 	}

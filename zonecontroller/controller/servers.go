@@ -236,7 +236,8 @@ func (s *zoneServer) ensure(ctx context.Context, want *settings, sets []backend.
 
 // isOfControl reports whether an error is about the server's control channel, and not about one zone.
 func isOfControl(err error) bool {
-	return errors.As(err, new(*nameserver.Unreachable)) || errors.As(err, new(*nameserver.Denied)) || errors.As(err, new(*nameserver.ClockSkew))
+	return errors.As(err, new(*nameserver.Unreachable)) || errors.As(err, new(*nameserver.Denied)) ||
+		errors.As(err, new(*nameserver.ClockSkew))
 }
 
 // setFailed sets the state of a server that does not serve the zone as specified.

@@ -178,7 +178,8 @@ func (w *world) start(cutAt int, after bool) {
 		},
 	})
 	c := New(api, Options{
-		Dial: p.dial, Ledger: fakeLedger{p}, Secrets: w.api, ConfigMaps: w.configMaps(p), Namespace: "dns", Log: slog.New(slog.NewTextHandler(io.Discard, nil)),
+		Dial: p.dial, Ledger: fakeLedger{p}, Secrets: w.api, ConfigMaps: w.configMaps(p), Namespace: "dns",
+		Log:    slog.New(slog.NewTextHandler(io.Discard, nil)),
 		Events: NewEvents(w), Writers: 1, Channel: p.channel,
 	})
 	p.memory = c.memory
