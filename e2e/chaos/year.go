@@ -41,9 +41,8 @@ func (p *planner) withEvents(steps []step, settled [][2]string) []step {
 
 // move returns two rounds: a zone moves to the other home while programs and servers fail, and then all servers are backed up, because
 // an older backup would bring the zone back.
-func (p *planner) move() (moving, after []step) {
+func (p *planner) move(z *planned) (moving, after []step) {
 	e := &planner{rng: p.events}
-	z := pick(e.rng, slices.DeleteFunc(slices.Clone(p.zones), func(z *planned) bool { return z.web }))
 	var servers []string
 	to := z.home
 	for _, h := range homes() {
@@ -70,9 +69,10 @@ func (p *planner) next() []step {
 		p.pending = nil
 		return steps
 	}
-	var steps []step
-	if p.events.IntN(5) == 0 {
-		steps, p.pending = p.move()
+	// The webhook does not follow a zone, and a primary that refuses an RRset does not replace one that has it.
+	if z := pick(p.events, p.zones); p.events.IntN(3) == 0 && !z.web && z.crowded == "" {
+		var steps []step
+		steps, p.pending = p.move(z)
 		return steps
 	}
 	var settled [][2]string

@@ -22,6 +22,7 @@ type primary struct {
 	rolledBack   bool            // it has an older version of the zone than before
 	filled       bool            // its content was created in this reconciliation
 	changes      []backend.Change
+	updated      bool                  // it has all changes but those in failed
 	toRestore    []backend.Change      // lost RRsets of other programs
 	restoreFirst bool                  // write toRestore before the serial exceeds those of secondaries, which may have more of them
 	toVerify     map[backend.Key]bool  // RRsets that are changed in this reconciliation, or whose records are not ready

@@ -37,7 +37,7 @@ func (p *primary) publish(ctx context.Context, plan *plan, want *settings, highe
 	if err := p.failed[plan.soa.Key]; err != nil && p.rolledBack {
 		p.err = err
 	}
-	p.apply(ctx, plan, p.changes)
+	p.updated = p.apply(ctx, plan, p.changes)
 	if changes := slices.Concat(p.toRestore, soa, p.changes); len(changes) > 0 {
 		p.Metrics.changed(changes, p.failed, p.err)
 		if soa, err := p.conn.DNS.SOA(ctx, p.zone.Spec.ZoneName); err == nil && !rfc2136.Newer(p.serial, soa.Serial) {
@@ -67,10 +67,11 @@ func soaChange(live []backend.RRset, want *backend.RRset, floor uint32) ([]backe
 	return []backend.Change{{Old: &live[i], New: &next}}, nil
 }
 
-// apply writes changes to one primary, unless it has failed before. A rejected change only affects its own RRset.
-func (p *primary) apply(ctx context.Context, plan *plan, changes []backend.Change) {
+// apply writes changes to one primary, unless it has failed before. A rejected change only affects its own RRset. It reports whether
+// all changes are made but those in failed.
+func (p *primary) apply(ctx context.Context, plan *plan, changes []backend.Change) bool {
 	if p.err != nil || len(changes) == 0 {
-		return
+		return p.err == nil
 	}
 	for _, c := range changes {
 		if c.New != nil && plan.has(c.New.Key) {
@@ -81,13 +82,14 @@ func (p *primary) apply(ctx context.Context, plan *plan, changes []backend.Chang
 	for _, e := range backend.Errors(err) {
 		if e.Key == (backend.Key{}) {
 			p.err = e
-			return
+			return false
 		}
 		p.failed[e.Key] = e
 		if e.Kind == backend.Temporary {
 			p.err = e
 		}
 	}
+	return true
 }
 
 // verify queries the changed RRsets. Those that are only part of referrals are read by a transfer instead.

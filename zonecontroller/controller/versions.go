@@ -102,7 +102,7 @@ func (p *plan) moves(versions map[types.NamespacedName]backend.RRset) (pairs [][
 
 // notePublished stores the versions that the primaries have accepted.
 func (z *zoneState) notePublished(p *plan, primaries []*primary) {
-	if !slices.ContainsFunc(primaries, func(s *primary) bool { return s.err == nil }) {
+	if !slices.ContainsFunc(primaries, func(s *primary) bool { return s.updated }) {
 		return
 	}
 	for id := range z.versions {

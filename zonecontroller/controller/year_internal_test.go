@@ -1,6 +1,7 @@
 package controller
 
 import (
+	"errors"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -11,6 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
 )
 
@@ -145,6 +147,27 @@ func TestRefusedEditsKeepTheRecord(t *testing.T) {
 			})
 		})
 	}
+}
+
+// BIND responds with SERVFAIL to an RRset with too many records, which does not keep it from accepting the others.
+func TestRefusedEditBesideAFailingRecord(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w, a, _ := newServedWorld(t)
+		a.set(func() {
+			a.refuses = func(c backend.Change) error {
+				if c.Key().Type == "TXT" {
+					return &backend.Error{Kind: backend.Temporary, Err: errors.New("SERVFAIL")}
+				}
+				return nil
+			}
+		})
+		w.create(recordObject("many", "zone", "TXT", "text"))
+		for _, value := range []string{"192.0.2.2", "192.0.2"} {
+			change(w, recordObject("www", "zone", "A"), func(r *v1alpha1.DNSRecord) { r.Spec.Values = []string{value} })
+			time.Sleep(settled)
+			w.want("www A=192.0.2.2", a)
+		}
+	})
 }
 
 // Release 857c088c had no checkpoints.
