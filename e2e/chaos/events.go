@@ -131,10 +131,12 @@ func (w *world) rebuild(ctx context.Context) error {
 }
 
 func (w *world) recreate(ctx context.Context, o client.Object) error {
+	finalizers := o.GetFinalizers()
 	o.SetFinalizers(nil)
 	if err := errors.Join(w.objects.Update(ctx, o), w.objects.Delete(ctx, o)); err != nil {
 		return err
 	}
+	o.SetFinalizers(finalizers)
 	o.SetUID("")
 	o.SetResourceVersion("")
 	return w.objects.Create(ctx, o) // the API server drops the status

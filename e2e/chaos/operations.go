@@ -9,7 +9,10 @@ import (
 	"strings"
 	"time"
 
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
 	"github.com/spokedns/spokedns/e2e/stack"
+	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
 )
 
 // do takes one step. An error is one of the campaign itself; what servers and programs make of it shows in the end.
@@ -89,22 +92,17 @@ func (w *world) befall(ctx context.Context, s *server, do, value string) error {
 	case "crawl":
 		return s.start(ctx, true)
 	case "backup":
-		return s.backUp(w.model)
+		err := s.backUp(w.model)
+		s.backupSerials = w.serialsOn(ctx, s)
+		return err
 	case "restore", "empty":
-		s.serials = map[string]uint32{}
-		for name, e := range w.model.zones {
-			if _, has := e.on[s.name]; has && !e.gone {
-				if serial, err := serialOf(ctx, s.Addr, name); err == nil {
-					s.serials[name] = serial
-				}
-			}
-		}
+		s.serials = w.serialsOn(ctx, s)
 		w.kill(s.Part)
 		if err := s.free(); err != nil {
 			return err
 		}
 		if do == "restore" {
-			if err := s.restore(w.model); err != nil {
+			if err := errors.Join(s.restore(w.model), w.noteUnseenLosses(ctx, s)); err != nil {
 				return err
 			}
 			return s.start(ctx, false)
@@ -133,6 +131,36 @@ func (w *world) befall(ctx context.Context, s *server, do, value string) error {
 		s.dns.set(0, false)
 	default:
 		return fmt.Errorf("%s %s: no such operation", do, s.name)
+	}
+	return nil
+}
+
+// serialsOn returns the serials of the zones that a server answers.
+func (w *world) serialsOn(ctx context.Context, s *server) map[string]uint32 {
+	serials := map[string]uint32{}
+	for name, e := range w.model.zones {
+		if _, has := e.on[s.name]; has && !e.gone {
+			if serial, err := serialOf(ctx, s.Addr, name); err == nil {
+				serials[name] = serial
+			}
+		}
+	}
+	return serials
+}
+
+// noteUnseenLosses finds the zones for which the controller has not seen a later serial than that of the restored backup. It cannot tell
+// their lost records from those that were only written to another primary, and reports that the primaries differ.
+func (w *world) noteUnseenLosses(ctx context.Context, s *server) error {
+	for name, serial := range s.backupSerials {
+		var z v1alpha1.DNSZone
+		if err := w.objects.Get(ctx, client.ObjectKey{Namespace: namespace, Name: objectOf(name, "")}, &z); client.IgnoreNotFound(err) != nil {
+			return err
+		}
+		e := w.model.zones[name]
+		unseen := func(o v1alpha1.ZoneServer) bool { return o.Name == namespace+"/"+s.name && o.Serial <= int64(serial) }
+		if h, has := e.on[s.name]; has && slices.ContainsFunc(z.Status.Servers, unseen) {
+			e.on[s.name] = e.orOlder(s.name, h)
+		}
 	}
 	return nil
 }

@@ -19,13 +19,14 @@ import (
 // writers reach it directly.
 type server struct {
 	*stack.BIND
-	name      string
-	dns       *link
-	control   *link
-	backupDir string // has the files of the backup
-	backup    backup
-	serials   map[string]uint32 // before the last restore
-	freezing  sync.Mutex        // locked while the process is stopped with SIGSTOP
+	name          string
+	dns           *link
+	control       *link
+	backupDir     string // has the files of the backup
+	backup        backup
+	serials       map[string]uint32 // before the last restore
+	backupSerials map[string]uint32
+	freezing      sync.Mutex // locked while the process is stopped with SIGSTOP
 }
 
 const (

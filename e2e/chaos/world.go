@@ -159,7 +159,7 @@ func (w *world) startZones(ctx context.Context) error {
 			if err := w.hands.crowd(ctx, name, "big."+h.name+".example"); err != nil {
 				return err
 			}
-			if err := w.servers[name].backUp(w.model); err != nil {
+			if err := w.befall(ctx, w.servers[name], "backup", ""); err != nil {
 				return err
 			}
 		}
