@@ -71,6 +71,12 @@ func (u *unit) encode(m *wire.Update, existing *zoneCopy, sc *scope) error {
 			continue
 		}
 		t, _ := wire.TypeOf(c.New.Type)
+		if c.New.Attrs[AttrData] != "" {
+			if err := addVerbatim(m, c.New, t); err != nil {
+				return err
+			}
+			continue
+		}
 		for _, v := range without(c.New.Values, keep[i]) {
 			var err error
 			if data, err = wire.AppendData(data[:0], t, v); err != nil {

@@ -55,6 +55,7 @@ func NewZones(c Config) (*Zones, error) {
 func zoneLimits(c Config, sc *scope) backend.Limits {
 	l := limits(c)
 	l.Types, l.ApexTypes, l.Missing = nil, nil, map[string]string{}
+	l.Attrs = []string{AttrData}
 	for t := range dns.TypeToString {
 		if t := wire.Type(t); madeByServer(t) {
 			l.Missing[t.String()] = "servers create it themselves, or it cannot be in a zone"

@@ -10,6 +10,7 @@ import (
 	"github.com/miekg/dns"
 
 	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/backend/rfc2136"
 )
 
 // Records returns the content of a zone as resource records, the SOA record first. Values must be canonical (see
@@ -27,7 +28,14 @@ func Records(zone string, content []backend.RRset) ([]dns.RR, error) {
 			}
 			soaIndex = len(out)
 		}
-		for _, v := range set.Values {
+		values := set.Values
+		if data := set.Attrs[rfc2136.AttrData]; data != "" {
+			values = nil
+			for text := range strings.FieldsSeq(data) {
+				values = append(values, fmt.Sprintf(`\# %d %s`, len(text)/2, text)) // RFC 3597 §5
+			}
+		}
+		for _, v := range values {
 			rr, err := record(set, v)
 			if err != nil {
 				return nil, err
@@ -43,7 +51,7 @@ func Records(zone string, content []backend.RRset) ([]dns.RR, error) {
 }
 
 func record(set backend.RRset, value string) (dns.RR, error) {
-	if set.Type == "TXT" {
+	if set.Type == "TXT" && set.Attrs[rfc2136.AttrData] == "" {
 		value = backend.ASCIIStrings(value)
 	}
 	if strings.ContainsAny(value, "\r\n") {
@@ -53,7 +61,7 @@ func record(set backend.RRset, value string) (dns.RR, error) {
 	switch {
 	case err != nil:
 		return nil, fmt.Errorf("%s: %q: %w", set.Key, value, err)
-	case rr == nil || dns.TypeToString[rr.Header().Rrtype] != set.Type:
+	case rr == nil || dns.Type(rr.Header().Rrtype).String() != set.Type:
 		return nil, fmt.Errorf("%s: %q is not a value of this type", set.Key, value)
 	}
 	rr.Header().Name = dns.Fqdn(set.Name) // not parsed, because special characters have another meaning in zone files
