@@ -2,16 +2,22 @@ package zones
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"io"
 	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/spokedns/spokedns/e2e/stack"
 	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
@@ -63,6 +69,26 @@ func (s *site) validates(name, zone string, ds []string, addrs ...string) {
 	}
 }
 
+// proxy returns another address of a TCP server.
+func (s *site) proxy(addr string) string {
+	l, err := (&net.ListenConfig{}).Listen(s.ctx, "tcp", "127.0.0.1:0")
+	s.must(err)
+	s.Cleanup(func() { _ = l.Close() })
+	relay := func(to, from net.Conn) {
+		_, _ = io.Copy(to, from)
+		_ = to.Close()
+	}
+	go func() {
+		for client, err := l.Accept(); err == nil; client, err = l.Accept() {
+			if server, err := (&net.Dialer{}).DialContext(context.Background(), "tcp", addr); err == nil {
+				go relay(client, server)
+				go relay(server, client)
+			}
+		}
+	}()
+	return l.Addr().String()
+}
+
 func (s *site) mentions(message string, texts ...string) {
 	s.Helper()
 	for _, text := range texts {
@@ -104,10 +130,12 @@ func TestMove(t *testing.T) {
 	s := newSite(t)
 	from, to, secondary := s.primary("from"), s.primary("to"), s.bind("secondary", v1alpha1.Secondary, stack.BINDConfig{})
 	zone := s.dnszone("zone", s.zone)
-	zone.Spec.DNSSECPolicy, zone.Spec.ServerSelector = "default", s.on("from", "secondary")
+	zone.Spec.DNSSECPolicy, zone.Spec.ServerSelector, zone.Spec.TTL = "default", s.on("from", "secondary"), 1
 	s.create(zone, s.dnsrecord("www", "zone", "A", "192.0.2.1"))
 	s.is(zone, v1alpha1.Ready, "True Serving")
 	s.update(from, s.zone, "dhcp."+s.zone+". 60 A 192.0.2.99")
+	s.update(from, s.zone, "printer."+s.zone+`. 60 TXT "path=/" "u=guest"`)
+	s.update(from, s.zone, "private."+s.zone+`. 60 TYPE65280 \# 2 abcd`)
 	old := zone.Status.DSRecords
 	selects := func(servers ...string) {
 		change(s, zone, func(z *v1alpha1.DNSZone) { z.Spec.ServerSelector = s.on(servers...) })
@@ -125,15 +153,27 @@ func TestMove(t *testing.T) {
 	selects("from", "to", "secondary")
 	s.is(zone, v1alpha1.Degraded, "False AsWished")
 	s.validates("dhcp", s.zone, zone.Status.DSRecords, from.Addr, to.Addr, secondary.Addr)
+	for _, name := range []string{"one", "two", "three"} { // the parent zone does not have the new DS record yet
+		s.create(s.dnsrecord(name, "zone", "A", "192.0.2.1"))
+		s.validates(name, s.zone, old, from.Addr, secondary.Addr)
+	}
+	time.Sleep(time.Duration(zone.Spec.TTL) * time.Second)
 
 	s.update(from, s.zone, "late."+s.zone+". 60 A 192.0.2.98")
+	s.update(from, s.zone, "later."+s.zone+`. 60 TXT "a=1" "b=2"`)
 	selects("to", "secondary")
 	s.refused(s.zone, from)
 	s.is(zone, v1alpha1.Degraded, "False AsWished")
-	s.validates("late", s.zone, zone.Status.DSRecords, to.Addr, secondary.Addr)
+	fresh := slices.DeleteFunc(zone.Status.DSRecords, func(ds string) bool { return slices.Contains(old, ds) })
+	s.validates("late", s.zone, fresh, to.Addr, secondary.Addr)
+	s.answersAt(to.Addr, "printer."+s.zone, "TXT", `"path=/" "u=guest"`)
+	s.answersAt(to.Addr, "later."+s.zone, "TXT", `"a=1" "b=2"`)
+	if got := s.dig(to.Addr, "private."+s.zone, "TYPE65280"); !slices.Equal(got, []string{`\# 2 ABCD`}) {
+		t.Errorf("the record of a private type is %q", got)
+	}
 }
 
-// A DNSServer is replaced by another object for the same server, whose address is spelled differently.
+// A DNSServer is replaced by another object for the same server, with another address.
 func TestRenamedServer(t *testing.T) {
 	s := newSite(t)
 	b, zone := s.primary("before"), s.dnszone("zone", s.zone)
@@ -142,21 +182,49 @@ func TestRenamedServer(t *testing.T) {
 	s.update(b, s.zone, "dhcp."+s.zone+". 60 A 192.0.2.99")
 	before, after := s.server("before", "", ""), s.server("after", "", "")
 	s.is(before, v1alpha1.Ready, "True Usable")
-	after.Spec = before.Spec
-	after.Spec.Address = strings.Replace(b.Addr, "127.0.0.1", "[::ffff:7f00:1]", 1)
+	after.Spec = *before.Spec.DeepCopy()
+	after.Spec.Control.RNDC.Address = s.proxy(b.Control)
 	s.create(after)
 	s.is(after, v1alpha1.Ready, "True Usable")
 	s.delete(before)
+	s.gone(before)
+	s.answersAt(b.Addr, "dhcp."+s.zone, "A", "192.0.2.99")
+	s.delete(zone) // while the proxy runs
+	s.gone(zone)
+}
+
+// gone waits until an object no longer exists.
+func (s *site) gone(o client.Object) {
+	s.Helper()
 	s.must(stack.Eventually(s.ctx, patience, func(ctx context.Context) error {
-		if err := parts.client.Get(ctx, keyOf(before), before); err == nil {
-			return fmt.Errorf("the DNSServer still exists: %+v", before.Status)
+		if err := parts.client.Get(ctx, keyOf(o), o); !apierrors.IsNotFound(err) {
+			return errors.Join(fmt.Errorf("%T %s still exists", o, o.GetName()), err)
 		}
 		return nil
 	}))
-	s.answersAt(b.Addr, "dhcp."+s.zone, "A", "192.0.2.99")
 }
 
-// The server refuses the new name of a record, so the old one stays.
+// Two servers swap their roles, for which each gets another DNSServer.
+func TestSwappedRoles(t *testing.T) {
+	s := newSite(t)
+	a, b, zone := s.primary("a"), s.bind("b", v1alpha1.Secondary, stack.BINDConfig{}), s.dnszone("zone", s.zone)
+	s.create(zone)
+	s.is(zone, v1alpha1.Ready, "True Serving")
+	s.update(a, s.zone, "dhcp."+s.zone+". 60 A 192.0.2.99")
+	for name, role := range map[string]v1alpha1.Role{"a": v1alpha1.Secondary, "b": v1alpha1.Primary} {
+		before, after := s.server(name, "", ""), s.server(name+"2", "", "")
+		s.is(before, v1alpha1.Ready, "True Usable")
+		after.Spec, after.Spec.Role = before.Spec, role
+		s.create(after)
+	}
+	change(s, zone, func(z *v1alpha1.DNSZone) { z.Spec.ServerSelector = s.on("a2", "b2") })
+	s.create(s.dnsrecord("www", "zone", "A", "192.0.2.1"))
+	s.answers("www."+s.zone, "A", []string{"192.0.2.1"}, b, a)
+	s.answers("dhcp."+s.zone, "A", []string{"192.0.2.99"}, b, a)
+	s.is(zone, v1alpha1.Degraded, "False AsWished")
+}
+
+// The server refuses the new name of a record, so the old one stays. It is also restored after a loss, despite a misspelled policy.
 func TestRenameThatTheServerRefuses(t *testing.T) {
 	s := newSite(t)
 	n, err := s.st.BIND(s.ctx, stack.BINDConfig{Name: "limited", Version: latestBIND(s), Options: "max-records-per-type 2;"})
@@ -178,6 +246,11 @@ func TestRenameThatTheServerRefuses(t *testing.T) {
 		}
 		return err
 	}))
+	s.answersAt(n.Addr, "www."+s.zone, "A", "192.0.2.1")
+	change(s, s.dnszone("zone", ""), func(z *v1alpha1.DNSZone) { z.Spec.DNSSECPolicy = "unknown" })
+	n.Kill()
+	erase(t, n, "spokedns.*")
+	s.must(n.Restart(s.ctx))
 	s.answersAt(n.Addr, "www."+s.zone, "A", "192.0.2.1")
 	change(s, www, func(r *v1alpha1.DNSRecord) { r.Spec.Values = []string{"192.0.2.2"} })
 	s.answersAt(n.Addr, "new."+s.zone, "A", "192.0.2.2")

@@ -32,9 +32,9 @@ func (r *reconciliation) openCheckpoint(ctx context.Context) error {
 		return fmt.Errorf("load the ledger: %w", err)
 	}
 	z := r.state
-	z.checkpoint, z.ledger, z.versions, z.announced = c, saved.Ledger, c.Records(), saved.DSRecords
+	z.checkpoint, z.ledger, z.versions, z.signing.Signing = c, saved.Ledger, c.Records(), saved.Signing
 	if !c.Exists() {
-		z.announced = r.zone.Status.DSRecords
+		z.signing.Announced = r.zone.Status.DSRecords
 	}
 	if lacksStatus(r.zone) {
 		z.addServers(serversOf(saved))
@@ -80,7 +80,7 @@ func serversOf(saved checkpoint.Zone) []v1alpha1.ZoneServer {
 // saveCheckpoint writes what has changed, and returns the problem if it cannot.
 func (r *reconciliation) saveCheckpoint(ctx context.Context) []readiness {
 	before := r.state.checkpoint.Zone()
-	next := checkpoint.Zone{UID: r.zone.UID, Ledger: r.state.ledger, DSRecords: r.state.announced}
+	next := checkpoint.Zone{UID: r.zone.UID, Ledger: r.state.ledger, Signing: r.state.signing.Signing}
 	if len(r.state.awaited.objects) > 0 {
 		next.UID = before.UID // the next process must wait for them, too
 	}

@@ -92,6 +92,11 @@ func (c *connections) refresh(ctx context.Context, s *v1alpha1.DNSServer) (conn 
 	return conn, true
 }
 
+// endpoint returns from where secondaries transfer the server's zones.
+func (c *connection) endpoint() nameserver.Endpoint {
+	return nameserver.Endpoint{Addr: c.config.TransferAddress, Key: c.config.TSIG}
+}
+
 func sameError(a, b error) bool {
 	return a == nil && b == nil || a != nil && b != nil && a.Error() == b.Error()
 }

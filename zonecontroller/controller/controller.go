@@ -60,8 +60,8 @@ type DNS interface {
 	Close() error
 }
 
-// Server is a DNS server. The controller also uses the methods Retransfer of *nameserver.Server and Connections of *rfc2136.Zones, if
-// they exist.
+// Server is a DNS server. The controller also uses the methods Retransfer of *nameserver.Server, and Connections and Verbatim of
+// *rfc2136.Zones, if they exist.
 type Server struct {
 	Nameserver
 	DNS DNS

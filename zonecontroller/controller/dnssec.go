@@ -5,49 +5,133 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
+	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
+	"github.com/spokedns/spokedns/zonecontroller/internal/checkpoint"
 	"github.com/spokedns/spokedns/zonecontroller/nameserver"
 )
 
 // errUnsigned is the problem of a primary without keys.
 var errUnsigned = errors.New("it does not sign the zone: its log says why; a zone in its own configuration needs a DNSSEC policy there")
 
+// signing is what the controller knows about the DNSSEC keys of a zone.
+type signing struct {
+	checkpoint.Signing
+	listed map[string]time.Time // since when the status lists the DS records that are not in Announced
+}
+
+// notePolicy stores a policy that all primaries have accepted.
+func (z *zoneState) notePolicy(policy string, primaries []*primary) {
+	if len(primaries) > 0 && !z.hasLeavingPrimary() &&
+		!slices.ContainsFunc(primaries, func(p *primary) bool { return !p.updated || p.warning != nil }) {
+		z.signing.Policy = policy
+	}
+}
+
 // readKeys returns the DS records that the parent zone needs: those of all primaries, because each signs with its own keys.
 func (r *reconciliation) readKeys(ctx context.Context, primaries []*primary) []string {
-	if !nameserver.Signs(r.zone.Spec.DNSSECPolicy) {
-		r.state.announced = nil
-		return nil
+	known := &r.state.signing
+	if policy := r.zone.Spec.DNSSECPolicy; !nameserver.Signs(policy) {
+		if known.Policy == policy && !r.state.hasLeavingPrimary() { // otherwise a server may still sign
+			if len(known.Announced) > 0 {
+				r.Events.zone(r.zone, EventUnsigned, "the zone is no longer signed; resolvers reject it while the parent zone has these DS records: %q",
+					known.Announced)
+			}
+			*known = signing{Signing: checkpoint.Signing{Policy: policy}}
+		}
+		return known.Announced
 	}
 	forEach(primaries, func(p *primary) {
 		if p.err != nil {
 			return
 		}
-		if p.ds, p.err = p.keys(ctx); p.err == nil && len(p.ds) == 0 {
+		ds, err := p.keys(ctx)
+		if p.err = err; err == nil && len(ds) == 0 {
 			p.unsigned, p.settings = errUnsigned, nil
+		} else if err == nil {
+			p.ds = ds
 		}
 	})
 	var all []string
-	complete := len(primaries) > 0 && !r.state.hasLeavingPrimary()
+	complete, leftAt := len(primaries) > 0, r.now
 	for _, p := range primaries {
 		all, complete = append(all, p.ds...), complete && len(p.ds) > 0
-		if len(p.ds) > 0 && !r.state.trusts(p) {
-			r.Events.zone(r.zone, EventNewKeys, "%s signs with new keys: resolvers reject its answers until the parent zone has the DS records %q",
-				p.name, p.ds)
+	}
+	for _, s := range r.state.servers {
+		if s.role == v1alpha1.Primary && s.state == v1alpha1.Leaving {
+			complete, leftAt = false, slices.MinFunc([]time.Time{leftAt, s.since}, time.Time.Compare)
 		}
 	}
 	if !complete {
-		all = append(all, r.state.announced...)
+		all = slices.Concat(all, known.Announced, r.state.status.DSRecords)
 	}
 	slices.Sort(all)
-	if all = slices.Compact(all); !r.state.hasLeavingPrimary() {
-		r.state.announced = all
+	all = slices.Compact(all)
+	added := slices.DeleteFunc(slices.Clone(all), func(ds string) bool { return slices.Contains(r.state.status.DSRecords, ds) })
+	if !subset(added, known.Announced) && len(known.Announced) > 0 {
+		r.Events.zone(r.zone, EventNewKeys, "a primary has new keys; resolvers reject its signatures until the parent zone has these DS "+
+			"records: %q", added)
 	}
+	*known = known.announce(all, r.now, leftAt.Add(-time.Duration(r.zone.Spec.TTL)*time.Second), r.state.hasLeavingPrimary())
 	return all
 }
 
-// trusts reports whether resolvers that trust the announced DS records accept the answers of a primary.
-func (z *zoneState) trusts(p *primary) bool {
-	return len(z.announced) == 0 || shareKey(z.announced, p.ds)
+// announce returns the state after the status has got these DS records. A new one is announced if it was listed at the deadline. It
+// need not wait if no other one is left, unless a primary is leaving.
+func (s signing) announce(all []string, now, deadline time.Time, leaving bool) signing {
+	next := signing{s.Signing, map[string]time.Time{}}
+	next.Announced = nil
+	for _, ds := range all {
+		since, isListed := s.listed[ds]
+		switch {
+		case slices.Contains(s.Announced, ds), isListed && !since.After(deadline), !leaving && !shareKey(all, s.Announced):
+			next.Announced = append(next.Announced, ds)
+		case isListed && !leaving:
+			next.listed[ds] = since
+		case !leaving: // the time of a move that is held does not count, or it would continue by itself
+			next.listed[ds] = now
+		}
+	}
+	return next
+}
+
+// trusts reports whether the parent zone can have the DS records for all keys of a primary.
+func (r *reconciliation) trusts(p *primary) bool {
+	announced := r.state.signing.Announced
+	return len(announced) == 0 || !nameserver.Signs(r.zone.Spec.DNSSECPolicy) || len(p.ds) > 0 && subset(p.ds, announced)
+}
+
+// followSigner returns the settings for secondaries. Those of a signed zone keep following primaries with the same keys, because
+// resolvers reject signatures of keys that they have not cached, or that the parent zone does not know yet.
+func (r *reconciliation) followSigner(want *settings, all []string, primaries []*primary) *settings {
+	followed, known := *want, &r.state.signing
+	if !nameserver.Signs(r.zone.Spec.DNSSECPolicy) {
+		return &followed
+	}
+	followed.anyKeys, followed.keys = all, all
+	i := slices.IndexFunc(primaries, func(p *primary) bool { return p.name.String() == known.Signer })
+	if i < 0 {
+		i = slices.IndexFunc(primaries, func(p *primary) bool { return p.err == nil && len(p.ds) > 0 && r.trusts(p) })
+	}
+	if i < 0 || want.frozen {
+		return &followed
+	}
+	signer := primaries[i]
+	if known.Signer = signer.name.String(); len(signer.ds) > 0 {
+		followed.keys = signer.ds
+	}
+	followed.Primaries = nil
+	for _, p := range primaries {
+		if p.conn.err == nil && (p == signer || shareKey(p.ds, signer.ds)) {
+			followed.Primaries = append(followed.Primaries, p.conn.endpoint())
+		}
+	}
+	return &followed
+}
+
+func subset(part, all []string) bool {
+	return !slices.ContainsFunc(part, func(ds string) bool { return !slices.Contains(all, ds) })
 }
 
 func shareKey(a, b []string) bool {
@@ -62,7 +146,11 @@ func (s *zoneServer) keys(ctx context.Context) ([]string, error) {
 }
 
 // checkKeys returns an error if resolvers that trust the DS records would reject the answers of a secondary.
-func (s *zoneServer) checkKeys(ctx context.Context, want []string) error {
+func (s *zoneServer) checkKeys(ctx context.Context, settings *settings) error {
+	want := settings.keys
+	if !s.controlled() { // its own configuration says which primaries it follows
+		want = settings.anyKeys
+	}
 	if len(want) == 0 {
 		return nil
 	}
@@ -70,5 +158,5 @@ func (s *zoneServer) checkKeys(ctx context.Context, want []string) error {
 	if err != nil || shareKey(has, want) {
 		return err
 	}
-	return fmt.Errorf("resolvers reject its answers, because its keys %q are not in status.dsRecords: it must not sign the zone itself", has)
+	return fmt.Errorf("resolvers reject its answers, because its keys %q are not those of its primary: it must not sign the zone itself", has)
 }

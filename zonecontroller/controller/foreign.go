@@ -103,7 +103,7 @@ func (r *reconciliation) copyForEmpty(
 // RRsets until its next transfer.
 func (r *reconciliation) findCopy(ctx context.Context, primaries []*primary, others []*zoneServer) peerCopy {
 	for _, p := range withForeign(primaries) {
-		return peerCopy{live: p.live}
+		return p.verbatim(ctx, p.live)
 	}
 	latest := func(a, b *zoneServer) int {
 		switch {
@@ -125,7 +125,7 @@ func (r *reconciliation) findCopy(ctx context.Context, primaries []*primary, oth
 		live, soa, err := s.copyOf(ctx)
 		if err == nil && !rfc2136.Newer(s.serial, soa.Serial) {
 			r.state.noteSerial(soa.Serial)
-			return peerCopy{live: live}
+			return s.verbatim(ctx, live)
 		}
 		// A leaving primary hands over its RRsets when it returns.
 		if away == nil && s.state != v1alpha1.Leaving && (classify(err) == unreachable || errors.As(err, new(*failure))) {
@@ -140,6 +140,17 @@ func (r *reconciliation) findCopy(ctx context.Context, primaries []*primary, oth
 		return peerCopy{err: fmt.Errorf("records of other programs may be lost; waiting for them until %s: %w", until, away)}
 	}
 	return peerCopy{}
+}
+
+// verbatim returns the server's RRsets in the form in which another server gets exactly the same records.
+func (s *zoneServer) verbatim(ctx context.Context, live []backend.RRset) (exact peerCopy) {
+	exact.live = live
+	if server, can := s.conn.DNS.(interface {
+		Verbatim(ctx context.Context, zone string, sets []backend.RRset) ([]backend.RRset, error)
+	}); can {
+		exact.live, exact.err = server.Verbatim(ctx, s.zone.Spec.ZoneName, live)
+	}
+	return exact
 }
 
 // copyOf transfers the zone from the server.

@@ -1,11 +1,11 @@
 package controller
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"maps"
-	"reflect"
 	"slices"
 
 	"github.com/spokedns/spokedns/webhook/backend"
@@ -37,8 +37,11 @@ func (r *reconciliation) handOver(
 		case deleted && len(primaries) == 0:
 		case l.role == v1alpha1.Primary:
 			err = l.handOver(ctx, plan, serving, unreplaced)
-		case !deleted && unreplaced != nil:
+		case deleted:
+		case unreplaced != nil:
 			_, err = l.read(ctx, unreplaced)
+		case slices.ContainsFunc(secondaries, func(s *zoneServer) bool { return s.serial == 0 }):
+			_, err = l.read(ctx, keep{errors.New("it keeps the zone until the new secondaries have it")})
 		}
 		switch {
 		case errors.Is(err, errSameServer):
@@ -47,9 +50,7 @@ func (r *reconciliation) handOver(
 			l.keptAt = r.now
 			l.set(v1alpha1.Leaving, err.Error(), r.now)
 		default:
-			if err != nil {
-				l.err = err
-			}
+			l.err = cmp.Or(err, l.err)
 			released = append(released, l)
 		}
 	}
@@ -66,20 +67,17 @@ func (r *reconciliation) unreplaced(primaries, serving []*primary) error {
 		return keep{errors.New("it keeps the zone unchanged until a primary is selected, or the DNSZone is deleted")}
 	case len(serving) == 0:
 		return keep{errors.New("it keeps the zone unchanged until a selected primary serves it")}
-	case !slices.ContainsFunc(serving, r.state.trusts):
+	case r.state.hasLeavingPrimary() && !slices.ContainsFunc(serving, r.trusts):
 		return keep{errors.New("it keeps the zone unchanged, because the selected primaries sign with other keys: select the old " +
-			"primary again, too; add status.dsRecords to the parent zone; wait for their TTL; and then deselect it")}
+			"primary again, too; add status.dsRecords to the parent zone; wait for their TTL, and at least spec.ttl; and then deselect it")}
 	}
 	return nil
 }
 
-// isSelected reports whether a selected DNSServer has the same address and control channel.
+// isSelected reports whether a selected DNSServer is the same server.
 func (l *leavingServer) isSelected(primaries []*primary, secondaries []*zoneServer) bool {
-	same := func(s *zoneServer) bool {
-		return l.object.Spec.Address == s.object.Spec.Address && reflect.DeepEqual(l.conn.config.Control, s.conn.config.Control)
-	}
-	return l.controlled() && l.conn.err == nil &&
-		(slices.ContainsFunc(secondaries, same) || slices.ContainsFunc(primaries, func(p *primary) bool { return same(&p.zoneServer) }))
+	return slices.ContainsFunc(secondaries, func(s *zoneServer) bool { return isSameServer(l.object, s.object) }) ||
+		slices.ContainsFunc(primaries, func(p *primary) bool { return isSameServer(l.object, p.object) })
 }
 
 // read returns the content of a leaving server, or nil if it has nothing to keep. The error is unreplaced if that is not nil.
@@ -100,39 +98,53 @@ func (l *leavingServer) read(ctx context.Context, unreplaced error) ([]backend.R
 // handOver copies the RRsets of other programs from a leaving primary to those that serve the zone. It returns nil if these have all
 // its records, and can replace it.
 func (l *leavingServer) handOver(ctx context.Context, plan *plan, serving []*primary, unreplaced error) error {
-	live, err := l.read(ctx, unreplaced)
+	if i := slices.IndexFunc(serving, func(p *primary) bool { return p.filled }); i >= 0 && l.handedOver == nil {
+		l.handedOver = foreignSets(serving[i].live, plan.ours)
+	}
+	live, unreplaced := l.read(ctx, unreplaced)
 	if live == nil || len(serving) == 0 {
-		return err
+		return unreplaced
 	}
 	ctx, cancel := context.WithTimeout(ctx, l.Call)
 	defer cancel()
-	foreign := foreignSets(live, plan.ours)
+	exact := l.verbatim(ctx, live)
+	if exact.err != nil {
+		return exact.err
+	}
+	foreign := foreignSets(exact.live, plan.ours)
 	// What happens to an RRset after it has arrived is intended, for example its deletion.
 	pending := maps.Clone(foreign)
-	maps.DeleteFunc(pending, func(key backend.Key, set *backend.RRset) bool {
-		return l.handedOver[key] != nil && l.handedOver[key].Same(set)
-	})
-	lacking := map[backend.Key]bool{}
+	maps.DeleteFunc(pending, func(key backend.Key, set *backend.RRset) bool { return sameValues(l.handedOver[key], set) })
+	var lacking []backend.Key
+	busy := false
 	for _, p := range serving {
-		keys, err := p.takeOver(ctx, l, pending)
+		keys, copied, err := p.takeOver(ctx, l, pending)
 		if err != nil {
 			return err
 		}
+		lacking, busy = append(lacking, keys...), busy || copied
 		for i := range live {
-			if p.failed[live[i].Key] != nil && plan.has(live[i].Key) && !p.has(live[i].Key) {
-				keys = append(keys, live[i].Key)
+			if key := live[i].Key; p.failed[key] != nil && plan.has(key) && !p.has(key) {
+				lacking = append(lacking, key)
 			}
 		}
-		for _, key := range keys {
-			lacking[key] = true
-		}
 	}
-	maps.DeleteFunc(foreign, func(key backend.Key, _ *backend.RRset) bool { return lacking[key] })
-	if l.handedOver = foreign; len(lacking) == 0 {
-		return err
+	for _, key := range lacking {
+		delete(foreign, key)
 	}
-	return keep{fmt.Errorf("it keeps the zone unchanged, because a selected primary refuses these records or has other values: %s; "+
-		"make them the same, or delete them on this server", listKeys(slices.SortedFunc(maps.Keys(lacking), content.CompareKeys)))}
+	switch l.handedOver = foreign; {
+	case len(lacking) > 0:
+		slices.SortFunc(lacking, content.CompareKeys)
+		return keep{fmt.Errorf("it keeps the zone unchanged, because a selected primary refuses these records or has other values: %s; "+
+			"make them the same, or delete them on this server", listKeys(slices.Compact(lacking)))}
+	case busy && unreplaced == nil: // an update between the last transfer and the deletion would be lost
+		return keep{errors.New("it keeps the zone while other programs write to it: let them write to the selected primaries")}
+	}
+	return unreplaced
+}
+
+func sameValues(a, b *backend.RRset) bool {
+	return a != nil && b != nil && slices.Equal(a.Values, b.Values)
 }
 
 // has reports whether the primary had an RRset when it was read.
@@ -140,39 +152,40 @@ func (p *primary) has(key backend.Key) bool {
 	return slices.ContainsFunc(p.live, func(s backend.RRset) bool { return s.Key == key })
 }
 
-// takeOver writes RRsets of a leaving primary, and returns those that the primary lacks afterwards. It only replaces values that came
-// from there.
-func (p *primary) takeOver(ctx context.Context, from *leavingServer, sets map[backend.Key]*backend.RRset) ([]backend.Key, error) {
+// takeOver writes RRsets of a leaving primary, and returns those that the primary lacks afterwards, and whether it has written any. It
+// only replaces values that came from there.
+func (p *primary) takeOver(
+	ctx context.Context, from *leavingServer, sets map[backend.Key]*backend.RRset,
+) (lacking []backend.Key, copied bool, err error) {
 	zone := p.zone.Spec.ZoneName
 	live, soa, err := transfer(ctx, p.conn.DNS, zone)
 	if err == nil && !rfc2136.Newer(p.serial, from.serial) && !rfc2136.Newer(from.serial, soa.Serial) {
 		err = p.distinguish(ctx, from, live, soa.Serial)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", p.name, err)
+		return nil, false, fmt.Errorf("%s: %w", p.name, err)
 	}
-	var lacking []backend.Key
 	has := foreignSets(live, func(backend.Key) bool { return false })
 	changes := restoration(has, sets)
 	for key, set := range sets {
 		switch old := has[key]; {
-		case old == nil || old.Same(set):
-		case from.handedOver[key] != nil && from.handedOver[key].Same(old):
+		case old == nil || sameValues(old, set):
+		case sameValues(from.handedOver[key], old):
 			changes = append(changes, backend.Change{Old: old, New: set})
 		default:
 			lacking = append(lacking, key)
 		}
 	}
 	if len(changes) == 0 {
-		return lacking, nil
+		return lacking, false, nil
 	}
 	for _, e := range backend.Errors(p.conn.DNS.Apply(ctx, zone, changes)) {
 		if e.Key == (backend.Key{}) || e.Kind == backend.Temporary {
-			return nil, fmt.Errorf("%s: %w", p.name, e)
+			return nil, false, fmt.Errorf("%s: %w", p.name, e)
 		}
 		lacking = append(lacking, e.Key)
 	}
-	return lacking, nil
+	return lacking, true, nil
 }
 
 // distinguish returns errSameServer if a leaving primary with the same serial is this server. Addresses do not show that, because a

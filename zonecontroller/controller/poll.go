@@ -107,10 +107,16 @@ func (c *Controller) pollZone(ctx context.Context, server types.NamespacedName, 
 
 // updateFromPoll stores the response of a server, and reports whether the zone must be reconciled.
 func (z *zoneState) updateFromPoll(s *serverState, is answer, serial uint32, now time.Time) bool {
-	if s.state == v1alpha1.Leaving || z.refused {
+	switch {
+	case s.state == v1alpha1.Leaving:
 		return false
+	case z.refused: // only its status is updated
+		return s.serial != 0 && s.state != v1alpha1.Pending && s.serves() != (is == served)
 	}
 	same := is == s.answer && (is != served || serial == s.serial)
+	if is != served && s.role == v1alpha1.Secondary {
+		s.settings = nil // it has lost them with the zone
+	}
 	if is != served || s.answer != served || s.role != v1alpha1.Secondary {
 		return !same
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend/rfc2136"
 	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
 	"github.com/spokedns/spokedns/zonecontroller/content"
+	"github.com/spokedns/spokedns/zonecontroller/nameserver"
 )
 
 // primary is a primary of the zone, with its content and the changes to it.
@@ -27,7 +28,6 @@ type primary struct {
 	restoreFirst bool                  // write toRestore before the serial exceeds those of secondaries, which may have more of them
 	toVerify     map[backend.Key]bool  // RRsets that are changed in this reconciliation, or whose records are not ready
 	failed       map[backend.Key]error // rejected RRsets
-	ds           []string              // its keys, as DS records
 	unsigned     error                 // it has no keys, although the zone is signed
 	wrong        map[backend.Key]error // RRsets with other answers than specified
 }
@@ -121,11 +121,11 @@ func (r *reconciliation) fill(
 			}
 			floor = nextSerial(r.state.serial)
 		}
-		sets, err = plan.firstContent(foreign, floor)
+		sets, err = r.firstContent(plan, foreign, floor)
 	}
 	forEach(empty, func(p *primary) {
 		if p.err = err; p.err == nil {
-			p.err = p.ensure(ctx, want, sets)
+			p.err = p.create(ctx, want, r.state, sets)
 		}
 		if p.err != nil {
 			return
@@ -146,10 +146,27 @@ func (r *reconciliation) fill(
 	return filled
 }
 
-// firstContent returns the initial content of a zone: our RRsets, those of other programs, and an SOA whose serial is at
-// least floor.
-func (p *plan) firstContent(foreign map[backend.Key]*backend.RRset, floor uint32) ([]backend.RRset, error) {
-	sets := slices.DeleteFunc(slices.Clone(p.sets), func(s backend.RRset) bool { return p.withheld[s.Key] != nil })
+// create creates the zone on a primary. If that fails for a zone that was served with another DNSSEC policy, it uses that one, so that a
+// misspelled policy does not keep a lost zone from being restored.
+func (p *primary) create(ctx context.Context, want *settings, zone *zoneState, sets []backend.RRset) error {
+	err := p.ensure(ctx, want, sets)
+	former := *want
+	former.DNSSECPolicy = zone.signing.Policy
+	unknown := former.DNSSECPolicy == "" && len(zone.signing.Announced) > 0
+	if errors.As(err, new(*nameserver.Unsupported)) && zone.serial != 0 && former.DNSSECPolicy != want.DNSSECPolicy && !unknown {
+		return p.ensure(ctx, &former, sets)
+	}
+	return err
+}
+
+// firstContent returns the initial content of a zone: our RRsets, those of other programs, and an SOA whose serial is at least floor.
+// If the zone has published records, later versions follow as updates, because one that the server refuses would fail the whole zone.
+func (r *reconciliation) firstContent(p *plan, foreign map[backend.Key]*backend.RRset, floor uint32) ([]backend.RRset, error) {
+	sets := p.sets
+	if len(r.state.versions) > 0 {
+		sets = newDesired(r.zone, nil, content.History{Published: r.state.versions}, nil).sets
+	}
+	sets = slices.DeleteFunc(slices.Clone(sets), func(s backend.RRset) bool { return p.withheld[s.Key] != nil || foreign[s.Key] != nil })
 	for _, set := range foreign {
 		sets = append(sets, *set)
 	}
@@ -190,7 +207,7 @@ func (r *reconciliation) setStates(primaries []*primary) (healed bool) {
 			p.setFailed(p.err)
 			continue
 		}
-		if p.unsigned != nil && len(r.state.announced) > 0 {
+		if p.unsigned != nil && len(r.state.signing.Announced) > 0 {
 			p.setFailed(p.unsigned)
 			continue
 		}

@@ -38,6 +38,7 @@ func (p *primary) publish(ctx context.Context, plan *plan, want *settings, highe
 		p.err = err
 	}
 	p.updated = p.apply(ctx, plan, p.changes)
+	p.logDeletions()
 	if changes := slices.Concat(p.toRestore, soa, p.changes); len(changes) > 0 {
 		p.Metrics.changed(changes, p.failed, p.err)
 		if soa, err := p.conn.DNS.SOA(ctx, p.zone.Spec.ZoneName); err == nil && !rfc2136.Newer(p.serial, soa.Serial) {
@@ -45,6 +46,19 @@ func (p *primary) publish(ctx context.Context, plan *plan, want *settings, highe
 		}
 	}
 	p.verify(ctx, plan)
+}
+
+// logDeletions logs the RRsets that were deleted, because no object is left whose status could show that.
+func (p *primary) logDeletions() {
+	var keys []backend.Key
+	for _, c := range p.changes {
+		if c.New == nil && p.updated && p.failed[c.Key()] == nil {
+			keys = append(keys, c.Key())
+		}
+	}
+	if len(keys) > 0 {
+		p.Log.Info("records deleted, because no DNSRecord in the zone requests them", "server", p.name, "records", listKeys(keys))
+	}
 }
 
 // soaChange returns the necessary change of a server's SOA: other fields, or a higher serial. A primary must not have a

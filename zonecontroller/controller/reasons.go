@@ -60,6 +60,7 @@ const (
 	EventLeft        = "Left"     // the zone was removed from a server
 	EventOrphaned    = "Orphaned" // the removal was given up, and the server still has the zone
 	EventNewKeys     = "NewKeys"  // a primary signs with keys that the parent zone cannot know
+	EventUnsigned    = "Unsigned" // signing was switched off
 	EventRefused     = "ServersFailing"
 	EventNotAccepted = "NotAccepted"
 	EventRecord      = "NotPublished" // a record cannot be published

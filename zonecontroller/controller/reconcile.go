@@ -176,12 +176,14 @@ func (r *reconciliation) serve(ctx context.Context) (result, error) {
 	r.restore(ctx, plan, primaries, secondaries)
 	forEach(primaries, func(p *primary) { p.publish(ctx, plan, settings, r.state.serial) })
 	r.state.notePublished(plan, primaries)
+	r.state.notePolicy(r.zone.Spec.DNSSECPolicy, primaries)
 	keys := r.readKeys(ctx, primaries)
 	healed := r.setStates(primaries)
 	r.reportRecords(plan, primaries)
 	unlisted := r.addToCatalogs(ctx, primaries, secondaries)
 	released := r.handOver(ctx, plan, settings, primaries, secondaries, leaving)
-	forEach(secondaries, func(s *zoneServer) { s.follow(ctx, settings, r.state.serial, keys, primaries) })
+	followed := r.followSigner(settings, keys, primaries)
+	forEach(secondaries, func(s *zoneServer) { s.follow(ctx, followed, r.state.serial, primaries) })
 	overtaken := r.release(ctx, released, secondaries)
 	r.notifyAgain(ctx)
 	r.pruneLedger(ctx, plan, primaries)
@@ -193,7 +195,7 @@ func (r *reconciliation) serve(ctx context.Context) (result, error) {
 	status.DSRecords = keys
 	r.writeStatus(status)
 	return result{
-		again: healed || overtaken, due: absent.until,
+		again: healed || overtaken || len(r.state.servers) < len(primaries)+len(secondaries)+len(leaving), due: absent.until,
 		incomplete:  absent.moving || r.state.incomplete(primaries, problems) || awaitsComparison(primaries, secondaries),
 		manyChanges: slices.ContainsFunc(primaries, func(p *primary) bool { return len(p.changes) > maxListed }),
 	}, ctx.Err()
@@ -215,6 +217,7 @@ func (r *reconciliation) accept(ctx context.Context) (selection, *content.Fault)
 	if fault := selected.admit(r.zone, r.state.servers, r.above); fault != nil {
 		return selected, fault
 	}
+	selected.omitTwins(r.servers, r.state.servers)
 	if text := r.catalogConflict(ctx, selected); text != "" {
 		return selected, &content.Fault{Reason: v1alpha1.ReasonDuplicateZone, Message: text}
 	}

@@ -93,10 +93,10 @@ func (r *reconciliation) reportRecords(plan *plan, primaries []*primary) {
 	})
 }
 
-// reportAllRecords sets the same status for all records, except for those whose current version is published.
-func (r *reconciliation) reportAllRecords(is readiness) {
+// reportAllRecords sets the same status for all records, except for those whose current version is published while the zone is answered.
+func (r *reconciliation) reportAllRecords(answered bool, is readiness) {
 	r.reportWith(func(record *v1alpha1.DNSRecord, before v1alpha1.RecordZone) (readiness, string) {
-		if before.Ready && before.ObservedGeneration == record.Generation && r.zone.DeletionTimestamp == nil {
+		if before.Ready && before.ObservedGeneration == record.Generation && answered {
 			return readiness{before.Ready, before.Reason, before.Message}, before.FQDN
 		}
 		return is, before.FQDN

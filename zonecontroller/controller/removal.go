@@ -32,7 +32,7 @@ func (r *reconciliation) remove(ctx context.Context) (result, error) {
 	for _, s := range r.state.servers {
 		s.startLeaving(r.now)
 	}
-	r.reportAllRecords(readiness{reason: ReasonZoneNotReady, message: fmt.Sprintf("DNSZone %s is being deleted", r.state.key)})
+	r.reportAllRecords(false, readiness{reason: ReasonZoneNotReady, message: fmt.Sprintf("DNSZone %s is being deleted", r.state.key)})
 	r.release(ctx, r.openLeaving(ctx), nil)
 	r.notifyAgain(ctx)
 	if len(r.state.servers) > 0 {

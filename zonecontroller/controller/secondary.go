@@ -24,13 +24,18 @@ const (
 
 // follow configures the zone on a secondary, and lets it transfer the latest serial. While it serves an unsigned zone,
 // only the poll monitors it.
-func (s *zoneServer) follow(ctx context.Context, want *settings, latest uint32, keys []string, primaries []*primary) {
+func (s *zoneServer) follow(ctx context.Context, want *settings, latest uint32, primaries []*primary) {
 	if s.err != nil {
 		s.setFailed(s.err)
 		return
 	}
+	sources := slices.ContainsFunc(primaries, func(p *primary) bool { return p.live != nil })
+	if s.serial == 0 && s.controlled() && len(primaries) > 0 && !sources { // its first transfer would be awaited until the timeout
+		s.set(v1alpha1.Pending, "waiting until a primary has the zone", s.now)
+		return
+	}
 	unchanged := s.hasSettings(want) && s.settingsAreFresh(want, s.now)
-	if s.state == v1alpha1.Serving && unchanged && !s.diverged && s.message == "" && len(keys) == 0 {
+	if s.state == v1alpha1.Serving && unchanged && !s.diverged && s.message == "" && len(want.keys) == 0 {
 		return
 	}
 	if s.controlled() {
@@ -47,11 +52,11 @@ func (s *zoneServer) follow(ctx context.Context, want *settings, latest uint32, 
 		if !s.behind.IsZero() && !unchanged {
 			s.refresh(ctx, primaries)
 		}
-		rejected := s.checkKeys(ctx, keys)
+		rejected := s.checkKeys(ctx, want)
 		if s.diverged || rejected != nil && s.behind.IsZero() {
 			s.retransfer(ctx, want, primaries)
 		}
-		s.setFollowing(latest, rejected)
+		s.setFollowing(latest, want, rejected)
 	case s.answer != notServed:
 		s.noteError(err)
 		s.setFailed(err)
@@ -110,14 +115,16 @@ func (s *zoneServer) retransfer(ctx context.Context, want *settings, primaries [
 
 // setFollowing sets the state of a secondary that answers for the zone. It is serving after it had the latest serial once.
 // A short delay after each change does not affect the state, unless resolvers reject its answers in the meantime.
-func (s *zoneServer) setFollowing(latest uint32, rejected error) {
+func (s *zoneServer) setFollowing(latest uint32, want *settings, rejected error) {
 	switch late := s.now.Sub(s.behind) >= behindAfter; {
-	case rejected != nil && (late || s.behind.IsZero()):
+	case rejected != nil && (s.state == v1alpha1.Failed || s.state == v1alpha1.Provisioned && s.now.Sub(s.since) >= refreshAfter):
 		s.setFailed(rejected)
 	case rejected != nil:
 		s.set(v1alpha1.Provisioned, "waiting for a transfer with the keys of a primary", s.now)
 	case s.behind.IsZero(), s.state == v1alpha1.Serving && !late:
 		s.setServing(false)
+	case late && want.frozen:
+		s.set(v1alpha1.Behind, "it keeps its former primaries until the selected ones can replace them", s.behind)
 	case late:
 		message := fmt.Sprintf("it has stayed at serial %d since %s, and the zone has %d: it must reach a primary over TCP "+
 			"and know the TSIG key; its log says why transfers fail",

@@ -74,6 +74,26 @@ func (c *selection) admit(z *v1alpha1.DNSZone, on map[types.NamespacedName]*serv
 	return nil
 }
 
+// omitTwins removes secondaries that are the same server as a primary of the zone, selected or not. A server has a zone in one role, and
+// a DNSServer's role is changed by creating another object.
+func (c *selection) omitTwins(all []v1alpha1.DNSServer, on map[types.NamespacedName]*serverState) {
+	c.servers = slices.DeleteFunc(slices.Clone(c.servers), func(s *v1alpha1.DNSServer) bool {
+		return s.Spec.Role == v1alpha1.Secondary && slices.ContainsFunc(all, func(o v1alpha1.DNSServer) bool {
+			return o.Spec.Role == v1alpha1.Primary && isSameServer(s, &o) && (on[keyOf(&o)] != nil || c.has(keyOf(&o)))
+		})
+	})
+}
+
+// isSameServer reports whether two DNSServers have the same address and control channel, and so the same zones.
+func isSameServer(a, b *v1alpha1.DNSServer) bool {
+	x, y := a.Spec.Control, b.Spec.Control
+	if x == nil || y == nil || a.Spec.Address != b.Spec.Address {
+		return false
+	}
+	return x.RNDC != nil && y.RNDC != nil && x.RNDC.Address == y.RNDC.Address && x.RNDC.View == y.RNDC.View ||
+		x.Knot != nil && y.Knot != nil && x.Knot.Socket == y.Knot.Socket
+}
+
 // claimsOn returns the zones that select a server or exist on it. Zones with the same name on different servers are
 // independent, for example to publish different answers inside and outside. A zone that is being deleted keeps its servers
 // until it is removed from them.

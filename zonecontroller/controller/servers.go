@@ -131,6 +131,8 @@ type settings struct {
 	// frozen: secondaries with the zone keep their primaries, because the key of one cannot be read, or because the selected ones cannot
 	// replace the leaving ones yet.
 	frozen bool
+	// keys are the DS records of the primaries that secondaries follow, and anyKeys those of all.
+	keys, anyKeys []string
 	// invalidatedAt is when a server could last be reached again, or a secondary lacked changes: host names may have other
 	// addresses since.
 	invalidatedAt time.Time
@@ -152,7 +154,7 @@ func newSettings(z *v1alpha1.DNSZone, primaries []*primary, secondaries []*zoneS
 			s.frozen = s.frozen || p.serial != 0
 			continue
 		}
-		s.Primaries = append(s.Primaries, nameserver.Endpoint{Addr: p.conn.config.TransferAddress, Key: p.conn.config.TSIG})
+		s.Primaries = append(s.Primaries, p.conn.endpoint())
 	}
 	for _, o := range secondaries {
 		doubt(o.conn.recoveredAt())

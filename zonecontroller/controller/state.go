@@ -41,7 +41,7 @@ type zoneState struct {
 	ledger     types.UID              // identifies the ledger
 	versions   checkpoint.Records     // the last published version of each DNSRecord
 	awaited    awaited
-	announced  []string // the DS records of the status while no primary was leaving: those that the parent zone may have
+	signing    signing
 
 	records, ready, published int // for metrics: DNSRecords, those that are answered, RRsets
 }
@@ -71,6 +71,7 @@ type serverState struct {
 	diverged   bool
 	// handedOver are the RRsets of other programs on a leaving primary that its successors have had.
 	handedOver map[backend.Key]*backend.RRset
+	ds         []string  // the last known keys of a primary, as DS records
 	keptAt     time.Time // when a leaving server last had to keep the zone
 }
 

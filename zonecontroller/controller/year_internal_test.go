@@ -2,6 +2,7 @@ package controller
 
 import (
 	"errors"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -251,5 +252,58 @@ func TestKeysOfServers(t *testing.T) {
 		a.write(example, "dhcp."+example, "A", "192.0.2.9")
 		time.Sleep(settled)
 		w.wantDegraded("dns/a is Failed: it does not sign")
+	})
+}
+
+func TestNewKeysMustBeListedBeforeAMove(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w, a, _ := newServedWorld(t)
+		change(w, zoneObject("zone", example), func(z *v1alpha1.DNSZone) { z.Spec.DNSSECPolicy = "default" })
+		w.selects("a")
+		b := w.server("b", v1alpha1.Primary)
+		b.set(func() { b.ds = []string{"2 13 2 CD"} })
+		w.selects("a", "b")
+		w.selects("b")
+		time.Sleep(time.Hour)
+		w.want("www A=192.0.2.1", a, b)
+		w.wantDegraded("sign with other keys")
+
+		w.selects("a", "b")
+		time.Sleep(300 * time.Second)
+		w.selects("b")
+		w.want("-", a)
+		if ds := w.zone("zone").Status.DSRecords; !slices.Equal(ds, b.ds) {
+			t.Errorf("the DS records are %q, want only %q", ds, b.ds)
+		}
+	})
+}
+
+func TestSecondariesAreReplacedInOrder(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w, _, c := newServedWorld(t)
+		c.set(func() { clear(c.zones) }) // without a restart
+		time.Sleep(settled)
+		w.want("www A=192.0.2.1", c)
+
+		d := w.server("d", v1alpha1.Secondary)
+		d.set(func() { d.up = false })
+		w.selects("a", "d")
+		w.want("www A=192.0.2.1", c)
+		d.set(func() { d.up = true })
+		time.Sleep(2 * settled)
+		w.want("-", c)
+	})
+}
+
+func TestLossOfAZoneThatIsNotAccepted(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w, a, _ := newServedWorld(t)
+		w.selects("not a label")
+		a.set(func() { clear(a.zones) })
+		time.Sleep(settled)
+		w.wantRecord("www-a", "False ZoneNotReady")
+		if status := w.zone("zone").Status; status.Ready != "1/2" || status.Servers[0].State != v1alpha1.Failed {
+			t.Errorf("the status is %+v, want a failed primary", status)
+		}
 	})
 }

@@ -53,18 +53,15 @@ func (b *bind) ensure(ctx context.Context, z ZoneConfig, content Content) (chang
 		}
 		switch next {
 		case nothing:
-			if b.s.cfg.Role == v1alpha1.Primary && Signs(z.DNSSECPolicy) {
-				err = b.awaitKeys(ctx, z.Zone)
-			}
-			return changed, err
+			return changed, b.s.awaitKeys(ctx, z)
 		case stuck:
 			return changed, b.stuck(z.Zone, current)
 		}
 		changed = true
 		if err := b.do(ctx, next, &f, current); err != nil {
 			inForce, _ := clause.Find(current.conf, "dnssec-policy")
-			if rndc.Is(err, rndc.NotFound) && isPrimary(current.conf) && z.DNSSECPolicy != "" && z.DNSSECPolicy != inForce.Value() {
-				return changed, refusePolicy(b.s.cfg.Name, z, inForce.Value(), err)
+			if rndc.Is(err, rndc.NotFound) && (next == promote || isPrimary(current.conf)) && isNewPolicy(z.DNSSECPolicy, inForce.Value()) {
+				return changed, refusePolicy(b.s.cfg.Name, z, next != promote, inForce.Value(), err)
 			}
 			return changed, b.withRemedy(z.Zone, err)
 		}

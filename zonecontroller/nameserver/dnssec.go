@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 	"time"
+
+	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
 )
 
 // Signs reports whether a DNSSEC policy signs a zone. BIND has two built-in policies that do not.
@@ -17,12 +19,22 @@ type policyRefused struct {
 
 func (e *policyRefused) Unwrap() error { return e.error }
 
-// refusePolicy returns the error for a policy that the server does not know.
-func refusePolicy(server string, z ZoneConfig, inForce string, err error) error {
-	return &policyRefused{&Unsupported{
-		server, z.Zone, fmt.Sprintf("dnssecPolicy %q is not applied: %v", z.DNSSECPolicy, err),
+// isNewPolicy reports whether a server may not know a policy.
+func isNewPolicy(policy, inForce string) bool {
+	return policy != "" && policy != "default" && policy != inForce
+}
+
+// refusePolicy returns the error for a policy that the server does not know. A zone that does not exist as a primary is not created
+// without it, because it may have been signed before it was lost.
+func refusePolicy(server string, z ZoneConfig, exists bool, inForce string, cause error) error {
+	err := &Unsupported{
+		server, z.Zone, fmt.Sprintf("dnssecPolicy %q is not applied: %v", z.DNSSECPolicy, cause),
 		"it must be default, or the name of a policy in the server's configuration",
-	}, inForce}
+	}
+	if !exists {
+		return err
+	}
+	return &policyRefused{err, inForce}
 }
 
 // Reminders to sign a zone: how many, and how long the server gets before each.
@@ -31,13 +43,16 @@ const (
 	keyReminderGap = 250 * time.Millisecond
 )
 
-// awaitKeys waits a moment until BIND has signed a zone. Its first attempt fails for a few of a thousand new zones, and without
-// a reminder the next one follows ten minutes later. A zone that stays unsigned is no error here, because callers read its keys.
-func (b *bind) awaitKeys(ctx context.Context, zone string) error {
+// awaitKeys waits a moment until a primary has signed a zone, and reminds it. BIND's first attempt fails for a few of a thousand new
+// zones, and its next one would be ten minutes later. A zone that stays unsigned is no error here, because callers read its keys.
+func (s *Server) awaitKeys(ctx context.Context, z ZoneConfig) error {
+	if s.cfg.Role != v1alpha1.Primary || !Signs(z.DNSSECPolicy) {
+		return nil
+	}
 	for range keyReminders {
 		for pause, waited := firstPause, time.Duration(0); waited < keyReminderGap; pause, waited = min(pause*2, longestPause), waited+pause {
-			if ds, err := b.s.dns.DS(ctx, zone); len(ds) > 0 || err != nil {
-				return b.s.dnsError(err)
+			if ds, err := s.dns.DS(ctx, z.Zone); len(ds) > 0 || err != nil {
+				return s.dnsError(err)
 			}
 			select {
 			case <-ctx.Done():
@@ -45,8 +60,10 @@ func (b *bind) awaitKeys(ctx context.Context, zone string) error {
 			case <-time.After(pause):
 			}
 		}
-		if err := b.rndc.LoadKeys(ctx, b.zone(zone)); err != nil {
-			return err
+		if b, isBIND := s.control.(*bind); isBIND {
+			if err := b.rndc.LoadKeys(ctx, b.zone(z.Zone)); err != nil {
+				return err
+			}
 		}
 	}
 	return nil

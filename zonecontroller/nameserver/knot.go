@@ -3,7 +3,6 @@ package nameserver
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -108,8 +107,11 @@ func (k *knotd) ensure(ctx context.Context, z ZoneConfig, content Content) (bool
 	if k.s.cfg.Role == v1alpha1.Primary && current.policy() != "" && z.DNSSECPolicy == "" {
 		return false, &policyRefused{&Unsupported{k.s.cfg.Name, z.Zone,
 			"it is still signed, because Knot would leave the signatures until they expire, and the zone would fail to validate then",
-			"remove the DS records from the parent zone, wait for their TTL, export the zone, because records without a " +
-				"DNSRecord are lost, and then delete the zone and create it again"}, current.policy()}
+			"remove the DS records from the parent zone, wait for their TTL, save the zone with `zonecontroller export " +
+				"--server`, because records without a DNSRecord are lost, and then delete the DNSZone and create it again"}, current.policy()}
+	}
+	if err := k.checkPolicy(ctx, z, current); err != nil {
+		return false, err
 	}
 	if k.s.cfg.Role == v1alpha1.Primary && current.empty(z.Zone) {
 		return true, k.fill(ctx, z, current, desired, content)
@@ -118,11 +120,7 @@ func (k *knotd) ensure(ctx context.Context, z ZoneConfig, content Content) (bool
 		return false, nil
 	}
 	if !desired.same(current.section) {
-		err := k.change(ctx, current, desired)
-		if errors.As(err, new(*knot.Error)) && k.s.cfg.Role == v1alpha1.Primary && z.DNSSECPolicy != current.policy() {
-			err = refusePolicy(k.s.cfg.Name, z, current.policy(), err)
-		}
-		if err != nil {
+		if err := k.change(ctx, current, desired); err != nil {
 			return true, err
 		}
 	}
@@ -134,7 +132,19 @@ func (k *knotd) ensure(ctx context.Context, z ZoneConfig, content Content) (bool
 	if err := k.s.awaitZone(ctx, z.Zone, k.s.cfg.Timeout); err != nil {
 		return true, &Unfetched{k.s.cfg.Name, z.Zone, addresses(z.Primaries), err}
 	}
-	return true, nil
+	return true, k.s.awaitKeys(ctx, z)
+}
+
+// checkPolicy returns an error if a primary does not have a new DNSSEC policy.
+func (k *knotd) checkPolicy(ctx context.Context, z ZoneConfig, current knotZone) error {
+	if k.s.cfg.Role != v1alpha1.Primary || !isNewPolicy(z.DNSSECPolicy, current.policy()) {
+		return nil
+	}
+	known, err := k.tool.Identifiers(ctx, "policy", "")
+	if err != nil || slices.Contains(known, z.DNSSECPolicy) {
+		return err
+	}
+	return refusePolicy(k.s.cfg.Name, z, current.section != nil, current.policy(), fmt.Errorf("the server has only the policies %q", known))
 }
 
 // empty reports whether a primary needs its initial content: it does not exist, has lost its content, or an earlier

@@ -26,10 +26,17 @@ import (
 
 // Zone is the part of a checkpoint that is about the whole zone.
 type Zone struct {
-	UID       types.UID `json:"uid"`    // of the DNSZone for which it was written
-	Ledger    types.UID `json:"ledger"` // identifies the ledger: the first UID that the DNSZone had
-	Servers   []Server  `json:"servers,omitempty"`
-	DSRecords []string  `json:"dsRecords,omitempty"` // those that the parent zone may have
+	UID     types.UID `json:"uid"`    // of the DNSZone for which it was written
+	Ledger  types.UID `json:"ledger"` // identifies the ledger: the first UID that the DNSZone had
+	Servers []Server  `json:"servers,omitempty"`
+	Signing
+}
+
+// Signing is the state of a zone's DNSSEC.
+type Signing struct {
+	Policy    string   `json:"dnssecPolicy,omitempty"` // the last one that all primaries have accepted
+	Announced []string `json:"dsRecords,omitempty"`    // the DS records that the parent zone can have
+	Signer    string   `json:"signer,omitempty"`       // the primary whose signatures the secondaries have
 }
 
 // Server is a DNSServer that has the zone, or may have it.

@@ -36,15 +36,17 @@ func TestStoredFormat(t *testing.T) {
 	api := fake.NewClientBuilder().WithObjects(&corev1.ConfigMap{
 		ObjectMeta: metav1.ObjectMeta{Namespace: "home", Name: "spokedns-checkpoint-07b04285f8a2809b8c16d6b3e6479493-0"},
 		Data: map[string]string{
-			"zone.json": `{"uid":"second","ledger":"first","servers":[{"name":"dns/a","role":"Primary","serial":7}],"dsRecords":["1 13 2 AB"]}`,
-			"records":   `team/www www.example.org TXT 60 "a \"b\"" "\xc8\n"` + "\n",
+			"zone.json": `{"uid":"second","ledger":"first","servers":[{"name":"dns/a","role":"Primary","serial":7}],` +
+				`"dnssecPolicy":"default","dsRecords":["1 13 2 AB"],"signer":"dns/a"}`,
+			"records": `team/www www.example.org TXT 60 "a \"b\"" "\xc8\n"` + "\n",
 		},
 	}).Build()
 	c, err := NewStore(api, "home").Open(t.Context(), dnsZone("third"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	zone := Zone{UID: "second", Ledger: "first", Servers: []Server{{"dns/a", v1alpha1.Primary, 7}}, DSRecords: []string{"1 13 2 AB"}}
+	zone := Zone{UID: "second", Ledger: "first", Servers: []Server{{"dns/a", v1alpha1.Primary, 7}}}
+	zone.Signing = Signing{Policy: "default", Announced: []string{"1 13 2 AB"}, Signer: "dns/a"}
 	records := Records{{Namespace: "team", Name: "www"}: text(`a "b"`, "\xc8\n")}
 	if diff := cmp.Diff(zone, c.Zone()) + cmp.Diff(records, c.Records()); diff != "" {
 		t.Error(diff)
