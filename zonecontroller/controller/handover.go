@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/backend/rfc2136"
@@ -60,14 +61,18 @@ func (r *reconciliation) handOver(
 	return released
 }
 
+// ownKeysAfter is how long a promoted secondary may still answer with the keys of its former primary.
+const ownKeysAfter = 5 * time.Second
+
 // unreplaced returns why no selected primary can replace a leaving server, or nil.
 func (r *reconciliation) unreplaced(primaries, serving []*primary) error {
+	trusted := func(p *primary) bool { return r.trusts(p) && (len(p.ds) == 0 || r.now.Sub(p.since) >= ownKeysAfter) }
 	switch {
 	case len(primaries) == 0:
 		return keep{errors.New("it keeps the zone unchanged until a primary is selected, or the DNSZone is deleted")}
 	case len(serving) == 0:
 		return keep{errors.New("it keeps the zone unchanged until a selected primary serves it")}
-	case r.state.hasLeavingPrimary() && !slices.ContainsFunc(serving, r.trusts):
+	case r.state.hasLeavingPrimary() && !slices.ContainsFunc(serving, trusted):
 		return keep{errors.New("it keeps the zone unchanged, because the selected primaries sign with other keys: select the old " +
 			"primary again, too; add status.dsRecords to the parent zone; wait for their TTL, and at least spec.ttl; and then deselect it")}
 	}

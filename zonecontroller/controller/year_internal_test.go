@@ -278,6 +278,18 @@ func TestNewKeysMustBeListedBeforeAMove(t *testing.T) {
 	})
 }
 
+func TestPromotedServerGetsItsOwnKeysLater(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w, a, _ := newServedWorld(t)
+		change(w, zoneObject("zone", example), func(z *v1alpha1.DNSZone) { z.Spec.DNSSECPolicy = "default" })
+		w.selects("a")
+		b := w.server("b", v1alpha1.Primary)
+		time.AfterFunc(3*time.Second, func() { b.set(func() { b.ds = []string{"2 13 2 CD"} }) })
+		w.selects("b")
+		w.want("www A=192.0.2.1", a, b)
+	})
+}
+
 func TestSecondariesAreReplacedInOrder(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, _, c := newServedWorld(t)
