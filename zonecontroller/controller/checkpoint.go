@@ -93,7 +93,7 @@ func (r *reconciliation) saveCheckpoint(ctx context.Context) []readiness {
 		next.Servers = append(next.Servers, server)
 	}
 	if err := r.state.checkpoint.Save(ctx, next, r.state.versions); err != nil {
-		return []readiness{{reason: ReasonLedger, message: fmt.Sprintf("a backup would lack the state of the zone: %v", err)}}
+		return []readiness{{ready: true, reason: ReasonLedger, message: fmt.Sprintf("a backup would lack the state of the zone: %v", err)}}
 	}
 	return nil
 }

@@ -1,6 +1,7 @@
 package controller
 
 import (
+	"context"
 	"errors"
 	"slices"
 	"strings"
@@ -12,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
@@ -220,6 +222,24 @@ func TestRestoredObjects(t *testing.T) {
 		if err := w.stored.List(t.Context(), &left); err != nil || len(left.Items)+len(w.ledger) > 0 {
 			t.Errorf("%d checkpoints and %d ledgers are left: %v", len(left.Items), len(w.ledger), err)
 		}
+	})
+}
+
+func TestCheckpointThatCannotBeWritten(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		w.stored = interceptor.NewClient(w.stored, interceptor.Funcs{
+			Create: func(context.Context, client.WithWatch, client.Object, ...client.CreateOption) error {
+				return errors.New("exceeded quota")
+			},
+		})
+		a := w.server("a", v1alpha1.Primary)
+		w.create(zoneObject("zone", example), recordObject("www", "zone", "A", "192.0.2.1"))
+		w.start(0, false)
+		time.Sleep(settled)
+		w.want("www A=192.0.2.1", a)
+		w.wantZone("zone", "True Serving", "True Accepted", "True Ledger")
+		w.wantDegraded("exceeded quota")
 	})
 }
 

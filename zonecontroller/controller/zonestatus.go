@@ -2,7 +2,6 @@ package controller
 
 import (
 	"cmp"
-	"context"
 	"fmt"
 	"maps"
 	"slices"
@@ -84,53 +83,6 @@ func (r *reconciliation) reportUnread(err error) {
 	r.writeStatus(status)
 }
 
-// reject reports why the zone is not accepted. Published records are kept unchanged.
-func (r *reconciliation) reject(ctx context.Context, fault *content.Fault) result {
-	holds := r.releaseDeleted(ctx)
-	answered := r.observe(ctx)
-	message := fault.Error()
-	ofRecords := fmt.Sprintf("DNSZone %s is not accepted: %s", r.state.key, message)
-	r.reportAllRecords(answered, readiness{reason: ReasonZoneNotReady, message: ofRecords})
-	status := r.state.status.DeepCopy()
-	if all := r.state.sorted(); status.Ready != "" {
-		all = slices.DeleteFunc(all, func(s *serverState) bool { return s.state == v1alpha1.Leaving })
-		wanted := len(all)
-		status.Ready = fmt.Sprintf("%d/%d", len(slices.DeleteFunc(all, func(s *serverState) bool { return s.state != v1alpha1.Serving })), wanted)
-	}
-	r.condition(status, v1alpha1.Accepted, false, fault.Reason, message)
-	r.condition(status, v1alpha1.Ready, false, ReasonNotAccepted, message)
-	meta.RemoveStatusCondition(&status.Conditions, v1alpha1.Degraded)
-	if c := meta.FindStatusCondition(r.state.status.Conditions, v1alpha1.Accepted); c == nil || c.Reason != fault.Reason {
-		r.Events.zone(r.zone, EventNotAccepted, "%s", message)
-	}
-	r.state.refused = true
-	r.writeStatus(status)
-	return result{incomplete: holds} // otherwise, it is reconciled again after an event
-}
-
-// observe updates the states of the servers of a zone that is not accepted, and reports whether all primaries still answer.
-func (r *reconciliation) observe(ctx context.Context) (answered bool) {
-	var servers []*zoneServer
-	for i := range r.servers {
-		if s := r.state.servers[keyOf(&r.servers[i])]; s != nil && s.serial != 0 && s.state != v1alpha1.Leaving && s.state != v1alpha1.Pending {
-			servers = append(servers, new(r.server(ctx, s, &r.servers[i])))
-		}
-	}
-	forEach(servers, func(s *zoneServer) {
-		if s.err == nil {
-			ctx, cancel := context.WithTimeout(ctx, s.Call)
-			defer cancel()
-			_, s.err = s.conn.DNS.SOA(ctx, s.zone.Spec.ZoneName)
-		}
-		if s.err != nil {
-			s.setFailed(fmt.Errorf("%w; nothing is restored while the DNSZone is not accepted", s.err))
-		} else if !s.serves() {
-			s.setServing(false)
-		}
-	})
-	return !slices.ContainsFunc(servers, func(s *zoneServer) bool { return s.role == v1alpha1.Primary && classify(s.err) == notServed })
-}
-
 // status returns the status of an accepted zone. undelegated is added to the message of a zone without problems.
 func (r *reconciliation) status(selected selection, problems []readiness, undelegated string) *v1alpha1.DNSZoneStatus {
 	status := r.state.status.DeepCopy()
@@ -175,7 +127,7 @@ func (r *reconciliation) status(selected selection, problems []readiness, undele
 			status, v1alpha1.Ready, false, ReasonNotServing,
 			fmt.Sprintf("%d of %d servers serve it; %s", serving, wanted, strings.Join(slices.Concat(failing, underway), "; ")),
 		)
-	case reason == ReasonZoneRefused || reason == ReasonLedger:
+	case (reason == ReasonZoneRefused || reason == ReasonLedger) && !problems[0].ready:
 		r.condition(status, v1alpha1.Ready, false, reason, strings.Join(texts, "; "))
 	default:
 		r.condition(status, v1alpha1.Ready, true, ReasonServing, fmt.Sprintf("all %d servers serve it", wanted)+undelegated)
