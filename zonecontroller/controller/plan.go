@@ -69,18 +69,26 @@ func (r *reconciliation) plan(ctx context.Context, selected selection, primaries
 	for _, s := range primaries {
 		s.toVerify = maps.Clone(unready)
 	}
+	if len(read) == 0 {
+		return p, nil // a server that is still loading the zone may have RRsets of other programs with these names
+	}
+	return p, r.claim(ctx, p, p.sets)
+}
+
+// claim adds those of the RRsets to the ledger that we publish for the first time.
+func (r *reconciliation) claim(ctx context.Context, p *plan, sets []backend.RRset) error {
 	var fresh []backend.Key
-	for i := range p.sets {
-		key := p.sets[i].Key
+	for i := range sets {
+		key := sets[i].Key
 		zoneNS := key.Type == "NS" && key.Name == p.soa.Name // always ours
-		if !zoneNS && p.withheld[key] == nil && !p.inLedger(key) {
+		if !zoneNS && p.ours(key) && !p.inLedger(key) {
 			fresh = append(fresh, key)
 		}
 	}
-	if len(fresh) == 0 || !slices.ContainsFunc(primaries, func(s *primary) bool { return s.err == nil }) {
-		return p, nil // nothing new can be published, so the ledger is not changed
+	if len(fresh) == 0 {
+		return nil
 	}
-	return p, r.Ledger.Add(ctx, r.state.ledger, fresh)
+	return r.Ledger.Add(ctx, r.state.ledger, fresh)
 }
 
 // compare returns the conflicts of the desired RRsets with the content of the servers, and the changes for each.

@@ -39,7 +39,7 @@ func (r *reconciliation) readPrimaries(ctx context.Context, primaries []*primary
 		if p.err != nil {
 			return
 		}
-		if p.read(ctx); refuses(p.err) && p.ensure(ctx, want, nil) == nil {
+		if p.read(ctx); refuses(p.err) && p.ensure(ctx, want, noContent) == nil {
 			p.err = nil
 			p.read(ctx)
 		}
@@ -123,9 +123,10 @@ func (r *reconciliation) fill(
 		}
 		sets, err = r.firstContent(plan, foreign, floor)
 	}
+	first := func(ctx context.Context) ([]backend.RRset, error) { return sets, r.claim(ctx, plan, sets) }
 	forEach(empty, func(p *primary) {
 		if p.err = err; p.err == nil {
-			p.err = p.create(ctx, want, r.state, sets)
+			p.err = p.create(ctx, want, r.state, first)
 		}
 		if p.err != nil {
 			return
@@ -148,13 +149,13 @@ func (r *reconciliation) fill(
 
 // create creates the zone on a primary. If that fails for a zone that was served with another DNSSEC policy, it uses that one, so that a
 // misspelled policy does not keep a lost zone from being restored.
-func (p *primary) create(ctx context.Context, want *settings, zone *zoneState, sets []backend.RRset) error {
-	err := p.ensure(ctx, want, sets)
+func (p *primary) create(ctx context.Context, want *settings, zone *zoneState, first nameserver.Content) error {
+	err := p.ensure(ctx, want, first)
 	former := *want
 	former.DNSSECPolicy = zone.signing.Policy
 	unknown := former.DNSSECPolicy == "" && len(zone.signing.Announced) > 0
 	if errors.As(err, new(*nameserver.Unsupported)) && zone.serial != 0 && former.DNSSECPolicy != want.DNSSECPolicy && !unknown {
-		return p.ensure(ctx, &former, sets)
+		return p.ensure(ctx, &former, first)
 	}
 	return err
 }

@@ -15,7 +15,7 @@ func (p *primary) publish(ctx context.Context, plan *plan, want *settings, highe
 	if p.err != nil {
 		return
 	}
-	p.warning = p.ensure(ctx, want, nil)
+	p.warning = p.ensure(ctx, want, noContent)
 	ctx, cancel := context.WithTimeout(ctx, p.Call)
 	defer cancel()
 	floor := highest

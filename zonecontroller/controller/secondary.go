@@ -39,7 +39,7 @@ func (s *zoneServer) follow(ctx context.Context, want *settings, latest uint32, 
 		return
 	}
 	if s.controlled() {
-		s.warning = cmp.Or(s.ensure(ctx, want, nil), s.warning)
+		s.warning = cmp.Or(s.ensure(ctx, want, noContent), s.warning)
 	} else {
 		s.settings, s.settingsAt = &want.ZoneConfig, s.now
 	}

@@ -26,6 +26,7 @@ type fakeServer struct {
 	control   bool // zones can be created on it
 	channel   error
 	denied    bool
+	loading   bool                       // it answers for no zone until the next command
 	ds        []string                   // of its zones; nil: the same as on all other servers
 	skew      time.Duration              // of its clock, as it is measured: to a second
 	refuses   func(backend.Change) error // an RRset that it does not take
@@ -229,6 +230,9 @@ func (h *handle) find(zone string) (*fakeZone, error) {
 	h.s.mu.Lock()
 	defer h.s.mu.Unlock()
 	z := h.s.zones[zone]
+	if h.s.loading {
+		return nil, &rfc2136.NotServed{Zone: zone, Rcode: "SERVFAIL"}
+	}
 	if z == nil || z.empty {
 		return nil, &rfc2136.NotServed{Zone: zone, Rcode: "REFUSED"}
 	}
@@ -382,7 +386,7 @@ func (h *handle) Ensure(ctx context.Context, c nameserver.ZoneConfig, fill names
 	}
 	h.s.mu.Lock()
 	z, control, channel := h.s.zones[c.Zone], h.s.control, h.s.channel
-	h.s.given[c.Zone] = c
+	h.s.given[c.Zone], h.s.loading = c, false
 	h.s.ensured[c.Zone]++
 	if channel == nil {
 		channel = h.s.fails[c.Zone]

@@ -196,9 +196,14 @@ func (s *serverState) settingsAreFresh(want *settings, now time.Time) bool {
 // zone.
 var errControlPaused = errors.New("its control channel did not answer, and is tried again in a moment")
 
-// ensure configures the zone on a server. sets are the content for a new zone. It does nothing if the server has the
+// noContent is the content for a zone that must not be created as a primary.
+func noContent(context.Context) ([]backend.RRset, error) {
+	return nil, errors.New("there is no content for it")
+}
+
+// ensure configures the zone on a server. first is the content for a new zone. It does nothing if the server has the
 // settings, and nothing is known to be missing.
-func (s *zoneServer) ensure(ctx context.Context, want *settings, sets []backend.RRset) error {
+func (s *zoneServer) ensure(ctx context.Context, want *settings, first nameserver.Content) error {
 	given := s.hasSettings(want)
 	frozen := want.frozen && s.role == v1alpha1.Secondary && s.serial != 0 && s.answer != notServed
 	if frozen || given && s.settingsAreFresh(want, s.now) {
@@ -212,12 +217,7 @@ func (s *zoneServer) ensure(ctx context.Context, want *settings, sets []backend.
 	}
 	ctx, cancel := context.WithTimeout(ctx, s.Call)
 	defer cancel()
-	changed, err := s.conn.Ensure(ctx, want.ZoneConfig, func(context.Context) ([]backend.RRset, error) {
-		if sets == nil {
-			return nil, errors.New("there is no content for it")
-		}
-		return sets, nil
-	})
+	changed, err := s.conn.Ensure(ctx, want.ZoneConfig, first)
 	if err != nil {
 		if !errors.As(err, new(*nameserver.Unsupported)) && classify(err) == unreachable {
 			s.conn.controlFailed(s.now)

@@ -124,6 +124,20 @@ func TestMoveKeepsAConflict(t *testing.T) {
 	})
 }
 
+func TestServerThatIsLoadingKeepsAConflict(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w, a, _ := newServedWorld(t)
+		w.selects("a")
+		a.write(example, "dhcp."+example, "A", "192.0.2.9")
+		w.create(recordObject("dhcp", "zone", "A", "192.0.2.2"))
+		time.Sleep(settled)
+		a.set(func() { a.loading = true })
+		time.Sleep(settled)
+		w.want("dhcp A=192.0.2.9; www A=192.0.2.1", a)
+		w.wantRecord("dhcp-a", "False Conflict")
+	})
+}
+
 func TestRefusedEditsKeepTheRecord(t *testing.T) {
 	for want, edit := range map[string]func(*v1alpha1.DNSRecord){
 		"Conflict":     func(r *v1alpha1.DNSRecord) { r.Spec.Name = "dhcp" },
