@@ -113,7 +113,7 @@ func (z *zoneState) updateFromPoll(s *serverState, is answer, serial uint32, now
 	case z.refused: // only its status is updated
 		return s.serial != 0 && s.state != v1alpha1.Pending && s.serves() != (is == served)
 	}
-	same := is == s.answer && (is != served || serial == s.serial)
+	same := is == s.answer && (is != served || serial == s.serial && !s.unread)
 	if is != served && s.role == v1alpha1.Secondary {
 		s.settings = nil // it has lost them with the zone
 	}

@@ -67,7 +67,7 @@ func (p *primary) read(ctx context.Context) {
 	case err != nil:
 		p.noteError(err)
 	default:
-		p.live, p.answer = live, served
+		p.live, p.answer, p.unread = live, served, false
 		if p.rolledBack = p.serial != 0 && rfc2136.Newer(p.serial, soa.Serial); p.rolledBack {
 			p.settings = nil // the settings may be old, too
 		} else {

@@ -42,7 +42,7 @@ func (p *primary) publish(ctx context.Context, plan *plan, want *settings, highe
 	if changes := slices.Concat(p.toRestore, soa, p.changes); len(changes) > 0 {
 		p.Metrics.changed(changes, p.failed, p.err)
 		if soa, err := p.conn.DNS.SOA(ctx, p.zone.Spec.ZoneName); err == nil && !rfc2136.Newer(p.serial, soa.Serial) {
-			p.serial = soa.Serial
+			p.serial, p.unread = soa.Serial, rfc2136.Newer(soa.Serial, nextSerial(p.serial))
 		}
 	}
 	p.verify(ctx, plan)

@@ -66,6 +66,8 @@ type serverState struct {
 	incomplete bool
 	// lost: the server has served the zone, and does not any more.
 	lost bool
+	// unread: our update has raised the serial by more than one, so another program may have written at the same time.
+	unread bool
 	// comparedAt is when the copy of a secondary was last compared with the primary, and diverged whether it was different.
 	comparedAt time.Time
 	diverged   bool

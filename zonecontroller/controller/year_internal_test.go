@@ -138,6 +138,24 @@ func TestServerThatIsLoadingKeepsAConflict(t *testing.T) {
 	})
 }
 
+func TestChangeOfAnotherProgramDuringOurUpdate(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w, a, _ := newServedWorld(t)
+		w.selects("a")
+		a.set(func() {
+			a.refuses = func(backend.Change) error {
+				z, meddled := a.zones[example], rrset("www."+example, "A", "192.0.2.66")
+				z.sets[meddled.Key], a.refuses = meddled, nil
+				z.setSerial(z.serial() + 2) // for both updates
+				return nil
+			}
+		})
+		w.create(recordObject("new", "zone", "A", "192.0.2.2"))
+		time.Sleep(5 * time.Second)
+		w.want("new A=192.0.2.2; www A=192.0.2.1", a)
+	})
+}
+
 func TestRefusedEditsKeepTheRecord(t *testing.T) {
 	for want, edit := range map[string]func(*v1alpha1.DNSRecord){
 		"Conflict":     func(r *v1alpha1.DNSRecord) { r.Spec.Name = "dhcp" },
