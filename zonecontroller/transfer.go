@@ -1,15 +1,11 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
 	"net"
 	"slices"
-	"time"
-
-	"github.com/miekg/dns"
 
 	"github.com/spokedns/spokedns/internal/zonetext"
 	"github.com/spokedns/spokedns/program/textfile"
@@ -17,6 +13,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend/rfc2136"
 	"github.com/spokedns/spokedns/webhook/setting"
 	"github.com/spokedns/spokedns/zonecontroller/keyfile"
+	"github.com/spokedns/spokedns/zonecontroller/nameserver/seed"
 )
 
 // source is a DNS server from which a zone is transferred.
@@ -48,10 +45,8 @@ func (s source) transfer(ctx context.Context, zone string, log *slog.Logger) ([]
 	if err != nil {
 		return nil, err
 	}
-	if slices.ContainsFunc(sets, func(set backend.RRset) bool { return set.Type == "TXT" }) {
-		if err := warnOfJoinedStrings(ctx, log, cfg, zone); err != nil {
-			log.Warn("it is unknown whether TXT records have several strings; if so, they are joined into one", "zone", zone, "error", err)
-		}
+	if err := warnOfJoinedStrings(ctx, log, server, zone, sets); err != nil {
+		log.Warn("it is unknown whether TXT records have several strings; if so, they are joined into one", "zone", zone, "error", err)
 	}
 	switch ds, err := server.DS(ctx, zone); {
 	case err != nil:
@@ -62,30 +57,18 @@ func (s source) transfer(ctx context.Context, zone string, log *slog.Logger) ([]
 	return sets, nil
 }
 
-// warnOfJoinedStrings logs the TXT records whose strings are joined. It transfers the zone again, because RRsets do not show that.
-func warnOfJoinedStrings(ctx context.Context, log *slog.Logger, cfg rfc2136.Config, zone string) error {
-	const timeout = 30 * time.Second // of each message
-	conn, err := (&net.Dialer{Timeout: timeout}).DialContext(ctx, "tcp", cfg.Servers[0])
+// warnOfJoinedStrings logs the TXT records whose strings are joined. sets are the result of the server's last transfer.
+func warnOfJoinedStrings(ctx context.Context, log *slog.Logger, server *rfc2136.Zones, zone string, sets []backend.RRset) error {
+	exact, err := server.Verbatim(ctx, zone, sets)
 	if err != nil {
 		return err
 	}
-	defer conn.Close()
-	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
-	query, transfer := new(dns.Msg).SetAxfr(dns.Fqdn(zone)), dns.Transfer{Conn: &dns.Conn{Conn: conn}, ReadTimeout: timeout}
-	if key := cfg.TSIG; key.Name != "" {
-		query.SetTsig(dns.Fqdn(key.Name), dns.Fqdn(key.Algorithm), 300, time.Now().Unix())
-		transfer.TsigSecret = map[string]string{dns.Fqdn(key.Name): key.Secret}
-	}
-	messages, err := transfer.In(query, cfg.Servers[0])
-	if err != nil {
-		return err
-	}
-	for m := range messages {
-		err = cmp.Or(err, m.Error)
-		for _, rr := range m.RR {
-			if joined := zonetext.Joined(rr); joined != "" {
-				log.Warn(joined)
-			}
+	records, err := seed.Records(zone, slices.DeleteFunc(slices.Clone(exact), func(set backend.RRset) bool {
+		return set.Type != "TXT" && set.Type != "SOA"
+	}))
+	for _, rr := range records {
+		if joined := zonetext.Joined(rr); joined != "" {
+			log.Warn(joined)
 		}
 	}
 	return err

@@ -3,7 +3,6 @@ package content
 import (
 	"maps"
 	"slices"
-	"strings"
 
 	"k8s.io/apimachinery/pkg/types"
 
@@ -103,14 +102,9 @@ func (h History) entry(z *v1alpha1.DNSZone, id types.NamespacedName) *entry {
 	if !known || !Allows(z.Namespace, z.Spec.RecordNamespaces, id.Namespace) {
 		return nil
 	}
-	e := &entry{id: id, key: last.Key, ttl: last.TTL, values: last.Values, precedence: published}
+	e := &entry{id: id, key: last.Key, ttl: last.TTL, values: last.Values, targets: targetsOf(last.Type, last.Values), precedence: published}
 	if _, ok := allowsName(z, id.Namespace, last.Name); !ok {
 		e.precedence = tolerated
-	}
-	if last.Type == "MX" || last.Type == "NS" || last.Type == "SRV" {
-		for _, value := range last.Values {
-			e.targets = append(e.targets, value[strings.LastIndexByte(value, ' ')+1:])
-		}
 	}
 	return e
 }

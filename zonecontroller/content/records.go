@@ -130,15 +130,13 @@ func (a *admission) read(z *v1alpha1.DNSZone, r *v1alpha1.DNSRecord) (*entry, *F
 		return invalid("spec.values", errors.New("must have at least one value"))
 	}
 	for i, text := range r.Spec.Values {
-		value, target, err := Value(typ, text)
+		value, _, err := Value(typ, text)
 		if err != nil {
 			return invalid(fmt.Sprintf("spec.values[%d]", i), err)
 		}
 		e.values = append(e.values, value)
-		if typ == "MX" || typ == "NS" || typ == "SRV" {
-			e.targets = append(e.targets, target)
-		}
 	}
+	e.targets = targetsOf(typ, e.values)
 	slices.Sort(e.values)
 	e.values = slices.Compact(e.values)
 	switch {

@@ -83,10 +83,23 @@ func targetValue(typ, value string) (canonical, target string, err error) {
 	if canonical, err = canonicalValue(typ, value); err != nil {
 		return "", "", fmt.Errorf("%w, as in %q", err, example(typ))
 	}
-	if target = canonical[strings.LastIndexByte(canonical, ' ')+1:]; target != "." {
+	if target = targetOf(canonical); target != "." {
 		err = checkSpelling(value, target)
 	}
 	return canonical, target, err
+}
+
+// targetOf returns the name at the end of a canonical value.
+func targetOf(value string) string { return value[strings.LastIndexByte(value, ' ')+1:] }
+
+// targetsOf returns the names in canonical values that must not be CNAMEs.
+func targetsOf(typ string, values []string) (targets []string) {
+	if typ == "MX" || typ == "NS" || typ == "SRV" {
+		for _, value := range values {
+			targets = append(targets, targetOf(value))
+		}
+	}
+	return targets
 }
 
 // isAddress reports whether a text is an address. It also recognizes addresses with a length or port, and invalid ones

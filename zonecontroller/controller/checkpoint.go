@@ -32,7 +32,7 @@ func (r *reconciliation) openCheckpoint(ctx context.Context) error {
 		return fmt.Errorf("load the ledger: %w", err)
 	}
 	z := r.state
-	z.checkpoint, z.ledger, z.versions, z.signing.Signing = c, saved.Ledger, c.Records(), saved.Signing
+	z.checkpoint, z.versions, z.signing.Signing = c, c.Records(), saved.Signing
 	if !c.Exists() {
 		z.signing.Announced = r.zone.Status.DSRecords
 	}
@@ -49,6 +49,9 @@ func (r *reconciliation) openCheckpoint(ctx context.Context) error {
 	}
 	return nil
 }
+
+// ledger returns the identifier of the zone's ledger.
+func (z *zoneState) ledger() types.UID { return z.checkpoint.Zone().Ledger }
 
 // lacksStatus reports whether a DNSZone is new or restored.
 func lacksStatus(z *v1alpha1.DNSZone) bool {
@@ -80,7 +83,7 @@ func serversOf(saved checkpoint.Zone) []v1alpha1.ZoneServer {
 // saveCheckpoint writes what has changed, and returns the problem if it cannot.
 func (r *reconciliation) saveCheckpoint(ctx context.Context) []readiness {
 	before := r.state.checkpoint.Zone()
-	next := checkpoint.Zone{UID: r.zone.UID, Ledger: r.state.ledger, Signing: r.state.signing.Signing}
+	next := checkpoint.Zone{UID: r.zone.UID, Ledger: before.Ledger, Signing: r.state.signing.Signing}
 	if len(r.state.awaited.objects) > 0 {
 		next.UID = before.UID // the next process must wait for them, too
 	}

@@ -11,7 +11,7 @@ import (
 
 // A primary that was restored from a backup can reach its former serial before the controller queries it. Then only its secondaries
 // have what was lost, and incremental transfers never correct their copies. So these are compared with the primary after it may have
-// restarted. Several primaries are compared with each other instead, and their secondaries always transfer the whole zone.
+// restarted. Several primaries are compared with each other instead.
 
 // toCompare returns the secondaries whose copies have not been compared since the only primary may have restarted.
 func toCompare(primaries []*primary, secondaries []*zoneServer) []*zoneServer {
@@ -51,8 +51,8 @@ func compareCopies(ctx context.Context, primaries []*primary, secondaries []*zon
 			continue
 		}
 		var differ []backend.Key
-		if none := func(backend.Key) bool { return false }; err == nil {
-			differ = differences([]map[backend.Key]*backend.RRset{foreignSets(p.live, none), foreignSets(live, none)})
+		if err == nil {
+			differ = differences([]map[backend.Key]*backend.RRset{allSets(p.live), allSets(live)})
 		}
 		switch {
 		case len(differ) == 0:

@@ -28,6 +28,11 @@ func foreignSets(live []backend.RRset, ours func(backend.Key) bool) map[backend.
 	return out
 }
 
+// allSets returns the RRsets of a server without the SOA.
+func allSets(live []backend.RRset) map[backend.Key]*backend.RRset {
+	return foreignSets(live, func(backend.Key) bool { return false })
+}
+
 // differences returns the sorted keys of RRsets that differ between servers.
 func differences(servers []map[backend.Key]*backend.RRset) []backend.Key {
 	differ := map[backend.Key]bool{}

@@ -170,7 +170,7 @@ func (p *primary) takeOver(
 	if err != nil {
 		return nil, false, fmt.Errorf("%s: %w", p.name, err)
 	}
-	has := foreignSets(live, func(backend.Key) bool { return false })
+	has := allSets(live)
 	changes := restoration(has, sets)
 	for key, set := range sets {
 		switch old := has[key]; {

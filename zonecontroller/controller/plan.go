@@ -33,7 +33,7 @@ func (p *plan) ours(key backend.Key) bool {
 // obstacle returns why the content of the servers prevents that an RRset is answered, or nil.
 func (p *plan) obstacle(key backend.Key) *readiness {
 	switch err := p.withheld[key]; {
-	case errors.As(err, new(*content.Owned)):
+	case err != nil && errors.As(err, new(*content.Owned)):
 		return &readiness{reason: v1alpha1.ReasonExternalDNS, message: err.Error()}
 	case err != nil:
 		return &readiness{reason: v1alpha1.ReasonConflict, message: err.Error()}
@@ -55,10 +55,11 @@ func (r *reconciliation) plan(ctx context.Context, selected selection, primaries
 		zones = append(zones, source)
 	}
 	history := content.History{Published: r.state.versions, Refused: map[types.NamespacedName]content.Fault{}}
+	children := childZones(r.below, selected)
 	var p *plan
 	var changes [][]backend.Change
 	for p == nil || r.correct(history, p, zones) {
-		p, changes = r.compare(newDesired(r.zone, r.records, history, childZones(r.below, selected)), zones)
+		p, changes = r.compare(newDesired(r.zone, r.records, history, children), zones)
 	}
 	moves := p.moves(r.state.versions)
 	for i, s := range read {
@@ -88,14 +89,15 @@ func (r *reconciliation) claim(ctx context.Context, p *plan, sets []backend.RRse
 	if len(fresh) == 0 {
 		return nil
 	}
-	return r.Ledger.Add(ctx, r.state.ledger, fresh)
+	return r.Ledger.Add(ctx, r.state.ledger(), fresh)
 }
 
 // compare returns the conflicts of the desired RRsets with the content of the servers, and the changes for each.
 func (r *reconciliation) compare(want *desired, zones [][]backend.RRset) (*plan, [][]backend.Change) {
+	ledger := r.state.ledger()
 	p := &plan{
 		desired: want, withheld: map[backend.Key]error{}, compared: len(zones) > 0,
-		inLedger: func(key backend.Key) bool { return r.Ledger.Has(r.state.ledger, key) },
+		inLedger: func(key backend.Key) bool { return r.Ledger.Has(ledger, key) },
 	}
 	changes := make([][]backend.Change, len(zones))
 	for i, live := range zones {

@@ -184,9 +184,7 @@ func (s *zoneServer) readSerial(ctx context.Context) {
 	if s.err != nil {
 		return
 	}
-	ctx, cancel := context.WithTimeout(ctx, s.Call)
-	defer cancel()
-	if soa, err := s.conn.DNS.SOA(ctx, s.zone.Spec.ZoneName); err == nil {
+	if soa, err := s.soa(ctx); err == nil {
 		s.serial = soa.Serial
 	}
 }

@@ -150,11 +150,11 @@ func (r *reconciliation) pruneLedger(ctx context.Context, plan *plan, primaries 
 	if len(primaries) == 0 || slices.ContainsFunc(primaries, mayHave) || r.state.hasLeavingPrimary() {
 		return
 	}
-	stale := slices.DeleteFunc(r.Ledger.Keys(r.state.ledger), plan.has)
+	stale := slices.DeleteFunc(r.Ledger.Keys(r.state.ledger()), plan.has)
 	if stale = append(stale, plan.takenOver...); len(stale) == 0 {
 		return
 	}
-	if err := r.Ledger.Strike(ctx, r.state.ledger, stale); err != nil {
+	if err := r.Ledger.Strike(ctx, r.state.ledger(), stale); err != nil {
 		r.Log.Warn("the ledger still has records that are no longer published", "zone", r.state.key, "error", err)
 	}
 }

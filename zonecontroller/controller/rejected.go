@@ -19,10 +19,8 @@ func (r *reconciliation) reject(ctx context.Context, fault *content.Fault) resul
 	ofRecords := fmt.Sprintf("DNSZone %s is not accepted: %s", r.state.key, message)
 	r.reportAllRecords(answered, readiness{reason: ReasonZoneNotReady, message: ofRecords})
 	status := r.state.status.DeepCopy()
-	if all := r.state.sorted(); status.Ready != "" {
-		all = slices.DeleteFunc(all, func(s *serverState) bool { return s.state == v1alpha1.Leaving })
-		wanted := len(all)
-		status.Ready = fmt.Sprintf("%d/%d", len(slices.DeleteFunc(all, func(s *serverState) bool { return s.state != v1alpha1.Serving })), wanted)
+	if serving, wanted := r.state.count(); status.Ready != "" {
+		status.Ready = fmt.Sprintf("%d/%d", serving, wanted)
 	}
 	r.condition(status, v1alpha1.Accepted, false, fault.Reason, message)
 	r.condition(status, v1alpha1.Ready, false, ReasonNotAccepted, message)
@@ -45,9 +43,7 @@ func (r *reconciliation) observe(ctx context.Context) (answered bool) {
 	}
 	forEach(servers, func(s *zoneServer) {
 		if s.err == nil {
-			ctx, cancel := context.WithTimeout(ctx, s.Call)
-			defer cancel()
-			_, s.err = s.conn.DNS.SOA(ctx, s.zone.Spec.ZoneName)
+			_, s.err = s.soa(ctx)
 		}
 		if s.err != nil {
 			s.setFailed(fmt.Errorf("%w; nothing is restored while the DNSZone is not accepted", s.err))

@@ -39,7 +39,7 @@ func (r *reconciliation) remove(ctx context.Context) (result, error) {
 		r.writeStatus(r.removalStatus())
 		return result{incomplete: true}, ctx.Err()
 	}
-	if err := r.Ledger.Drop(ctx, r.state.ledger); err != nil {
+	if err := r.Ledger.Drop(ctx, r.state.ledger()); err != nil {
 		return result{}, fmt.Errorf("drop the ledger: %w", err)
 	}
 	if err := r.state.checkpoint.Drop(ctx); err != nil {
@@ -162,7 +162,7 @@ func (r *reconciliation) newLeavingServer(ctx context.Context, s *serverState) *
 		delete(r.state.servers, s.name)
 		return nil
 	}
-	l := &leavingServer{zoneServer: r.server(ctx, s, &r.servers[i]), ledger: r.state.ledger}
+	l := &leavingServer{zoneServer: r.server(ctx, s, &r.servers[i]), ledger: r.state.ledger()}
 	if l.err == nil {
 		l.successor, l.err = r.successor(ctx, l.object)
 	}

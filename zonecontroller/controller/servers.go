@@ -75,6 +75,13 @@ func forEach[S interface{ fail(err error) }](servers []S, do func(S)) {
 
 func (s *zoneServer) fail(err error) { s.err = err }
 
+// soa queries the zone's SOA record.
+func (s *zoneServer) soa(ctx context.Context) (rfc2136.SOA, error) {
+	ctx, cancel := context.WithTimeout(ctx, s.Call)
+	defer cancel()
+	return s.conn.DNS.SOA(ctx, s.zone.Spec.ZoneName)
+}
+
 // noteError stores a DNS error. A server that cannot be reached is not used until the poll reaches it again.
 func (s *zoneServer) noteError(err error) {
 	s.err = err

@@ -38,7 +38,6 @@ type zoneState struct {
 	restUntil    time.Time                         // see memory.pause
 
 	checkpoint *checkpoint.Checkpoint // nil: it and the ledger are not read yet
-	ledger     types.UID              // identifies the ledger
 	versions   checkpoint.Records     // the last published version of each DNSRecord
 	awaited    awaited
 	signing    signing
@@ -127,6 +126,19 @@ func (z *zoneState) serverStatuses() []v1alpha1.ZoneServer {
 
 func (z *zoneState) sorted() []*serverState {
 	return slices.SortedFunc(maps.Values(z.servers), func(a, b *serverState) int { return strings.Compare(a.name.String(), b.name.String()) })
+}
+
+// count returns how many servers serve the zone as specified, and how many should.
+func (z *zoneState) count() (serving, wanted int) {
+	for _, s := range z.servers {
+		if s.state == v1alpha1.Serving {
+			serving++
+		}
+		if s.state != v1alpha1.Leaving {
+			wanted++
+		}
+	}
+	return serving, wanted
 }
 
 // hasLeavingPrimary reports whether a primary that is no longer selected may still have the zone.

@@ -68,7 +68,10 @@ func (a absence) problems(missing []types.NamespacedName) []readiness {
 func (r *reconciliation) correct(history content.History, p *plan, zones [][]backend.RRset) (corrected bool) {
 	for id, last := range history.Published {
 		key := p.parts[id].Key
-		if is := p.obstacle(key); key != last.Key && is != nil {
+		if key == last.Key {
+			continue
+		}
+		if is := p.obstacle(key); is != nil {
 			history.Refused[id], corrected = content.Fault{Reason: is.reason, Message: is.message}, true
 		}
 	}

@@ -87,7 +87,8 @@ func (r *reconciliation) reportUnread(err error) {
 func (r *reconciliation) status(selected selection, problems []readiness, undelegated string) *v1alpha1.DNSZoneStatus {
 	status := r.state.status.DeepCopy()
 	r.condition(status, v1alpha1.Accepted, true, ReasonAccepted, "no problems were found")
-	serving, wanted, primaries, kept := 0, 0, 0, false
+	serving, wanted := r.state.count()
+	hasPrimary, kept := false, false
 	var failing, underway, texts []string
 	for _, s := range r.state.sorted() {
 		if s.state == v1alpha1.Leaving {
@@ -96,14 +97,10 @@ func (r *reconciliation) status(selected selection, problems []readiness, undele
 			}
 			continue
 		}
-		wanted++
-		if s.role == v1alpha1.Primary {
-			primaries++
-		}
+		hasPrimary = hasPrimary || s.role == v1alpha1.Primary
 		text := fmt.Sprintf("%s is %s: %s", s.name, s.state, s.message)
 		switch s.state {
 		case v1alpha1.Serving:
-			serving++
 		case v1alpha1.Failed:
 			failing = append(failing, text)
 		default:
@@ -118,7 +115,7 @@ func (r *reconciliation) status(selected selection, problems []readiness, undele
 		texts = append(texts, p.message)
 	}
 	switch {
-	case primaries == 0:
+	case !hasPrimary:
 		is := selected.withoutPrimary(r.zone.Namespace)
 		r.condition(status, v1alpha1.Ready, false, is.reason, strings.Join(slices.Concat([]string{is.message}, failing, underway), "; "))
 		texts = slices.Insert(texts, 0, is.message)

@@ -53,7 +53,7 @@ func (b *bind) ensure(ctx context.Context, z ZoneConfig, content Content) (chang
 		}
 		switch next {
 		case nothing:
-			return changed, b.s.awaitKeys(ctx, z)
+			return changed, b.s.awaitKeys(ctx, z, func() error { return b.rndc.LoadKeys(ctx, b.zone(z.Zone)) })
 		case stuck:
 			return changed, b.stuck(z.Zone, current)
 		}

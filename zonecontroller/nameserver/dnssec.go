@@ -45,25 +45,27 @@ const (
 
 // awaitKeys waits a moment until a primary has signed a zone, and reminds it. BIND's first attempt fails for a few of a thousand new
 // zones, and its next one would be ten minutes later. A zone that stays unsigned is no error here, because callers read its keys.
-func (s *Server) awaitKeys(ctx context.Context, z ZoneConfig) error {
+func (s *Server) awaitKeys(ctx context.Context, z ZoneConfig, remind func() error) (err error) {
 	if s.cfg.Role != v1alpha1.Primary || !Signs(z.DNSSECPolicy) {
 		return nil
 	}
+	answered := func() bool {
+		var ds []string
+		ds, err = s.dns.DS(ctx, z.Zone)
+		return len(ds) > 0 || err != nil
+	}
 	for range keyReminders {
-		for pause, waited := firstPause, time.Duration(0); waited < keyReminderGap; pause, waited = min(pause*2, longestPause), waited+pause {
-			if ds, err := s.dns.DS(ctx, z.Zone); len(ds) > 0 || err != nil {
-				return s.dnsError(err)
-			}
-			select {
-			case <-ctx.Done():
-				return context.Cause(ctx)
-			case <-time.After(pause):
-			}
+		gap, cancel := context.WithTimeout(ctx, keyReminderGap)
+		done := await(gap, answered)
+		cancel()
+		if done {
+			return s.dnsError(err)
 		}
-		if b, isBIND := s.control.(*bind); isBIND {
-			if err := b.rndc.LoadKeys(ctx, b.zone(z.Zone)); err != nil {
-				return err
-			}
+		if ctx.Err() != nil {
+			return context.Cause(ctx)
+		}
+		if err := remind(); err != nil {
+			return err
 		}
 	}
 	return nil

@@ -132,7 +132,7 @@ func (k *knotd) ensure(ctx context.Context, z ZoneConfig, content Content) (bool
 	if err := k.s.awaitZone(ctx, z.Zone, k.s.cfg.Timeout); err != nil {
 		return true, &Unfetched{k.s.cfg.Name, z.Zone, addresses(z.Primaries), err}
 	}
-	return true, k.s.awaitKeys(ctx, z)
+	return true, k.s.awaitKeys(ctx, z, func() error { return nil }) // Knot needs no reminder
 }
 
 // checkPolicy returns an error if a primary does not have a new DNSSEC policy.

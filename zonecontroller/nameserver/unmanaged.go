@@ -70,20 +70,25 @@ func addresses(all []Endpoint) []string {
 }
 
 // awaitZone queries the server until it serves the zone.
-func (s *Server) awaitZone(ctx context.Context, zone string, within time.Duration) error {
+func (s *Server) awaitZone(ctx context.Context, zone string, within time.Duration) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, within)
 	defer cancel()
-	for pause := firstPause; ; pause = min(pause*2, longestPause) {
-		_, err := s.dns.SOA(ctx, zone)
-		if err == nil {
-			return nil
-		}
+	if !await(ctx, func() bool { _, err = s.dns.SOA(ctx, zone); return err == nil }) {
+		return errors.Join(err, context.Cause(ctx))
+	}
+	return nil
+}
+
+// await calls done at growing intervals until it reports true, or ctx ends.
+func await(ctx context.Context, done func() bool) bool {
+	for pause := firstPause; !done(); pause = min(pause*2, longestPause) {
 		select {
 		case <-ctx.Done():
-			return errors.Join(err, context.Cause(ctx))
+			return false
 		case <-time.After(pause):
 		}
 	}
+	return true
 }
 
 // Intervals between queries while waiting.
