@@ -23,17 +23,19 @@ func (p *publisher) properties(rc *rec, targets []string) endpoint.ProviderSpeci
 	if len(requests) == 0 || len(requests) == 1 && len(requests[0].claim.Annotations) == 0 {
 		return withoutOverrides(rc.props, rewritten)
 	}
+	hasRecord := func(i int) bool {
+		return !p.run.dropped(i) && (!rc.address() || requests[i].standsIn || p.run.sharesRecord(&requests[i], targets, rewritten))
+	}
 	var all endpoint.ProviderSpecific
 	for i := range requests {
-		req := &requests[i]
-		if !req.labelOnly && !p.run.dropped(i) && (!rc.address() || req.standsIn || p.run.sharesRecord(req, targets, rewritten)) {
+		if req := &requests[i]; !req.labelOnly && hasRecord(i) {
 			all = append(all, p.propertiesOf(req.claim, rc)...)
 		}
 	}
 	var reported endpoint.ProviderSpecific
 	for _, found := range p.run.found {
 		at := p.labeledRequest(&found)
-		own := len(requests) == 1 || at < 0 || requests[at].byProperty() && !p.run.dropped(at)
+		own := len(requests) == 1 || at < 0 || requests[at].byProperty() && hasRecord(at)
 		if own && found.typ == rc.typ && found.id == rc.id && found.isIn(p.view.name) {
 			reported = append(reported, found.props...)
 		}

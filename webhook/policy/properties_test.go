@@ -2,6 +2,7 @@ package policy_test
 
 import (
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 	"sigs.k8s.io/external-dns/endpoint"
@@ -56,5 +57,20 @@ func TestMergedDNSEndpointsHaveThePropertiesOfBoth(t *testing.T) {
 	r := adjust(t, oneView(), policy.Facts{Claims: objects(plain, green)}, ep(shop+" A 10.0.0.1 10.0.0.2", from("crd/a/plain")))
 	if want := (endpoint.ProviderSpecific{{Name: "webhook/color", Value: "green"}}); !cmp.Equal(r.Endpoints[0].ProviderSpecific, want) {
 		t.Errorf("the properties are %v, want %v", r.Endpoints[0].ProviderSpecific, want)
+	}
+}
+
+// external-dns labels a merged endpoint with any one of its objects, so the result must not depend on that.
+func TestUnpublishedDNSEndpointAddsNoProperties(t *testing.T) {
+	green := object("crd/a/green", shop, func(c *claim.Claim) {
+		c.Targets, c.HostProperties = []string{"10.0.0.2"}, map[string]map[string]string{shop: {"webhook/color": "green"}}
+	})
+	older := ingress("a/www", "nginx", shop, "10.0.0.1")
+	older.Created, green.Created = time.Unix(1, 0), time.Unix(2, 0)
+	reported := ep(shop+" A 10.0.0.2", from("crd/a/green"))
+	reported.SetProviderSpecificProperty("webhook/color", "green")
+	r := adjust(t, oneView(), policy.Facts{Claims: objects(older, green)}, ep(shop+" A 10.0.0.1", from("ingress/a/www")), reported)
+	if len(r.Endpoints) != 1 || len(r.Endpoints[0].ProviderSpecific) > 0 {
+		t.Errorf("the endpoints are %v, want the address of the Ingress without properties", r.Endpoints)
 	}
 }
