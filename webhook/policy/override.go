@@ -167,7 +167,9 @@ func (r *run) readOverrides(req *request) {
 		r.ignore(req, "webhook-"+req.texts.misspelt, "",
 			"no such annotation is known; did you mean webhook-"+spelling.Nearest(req.texts.misspelt, overrideNames())+"?")
 	}
-	if kind := req.claim.Kind; req.texts.routeTarget != "" && strings.HasPrefix(claim.Source(kind), "gateway-") {
+	isOther := func(target string) bool { return !slices.Contains(req.claim.Targets, strings.TrimSuffix(target, ".")) }
+	if text := req.texts.routeTarget; text != "" && strings.HasPrefix(claim.Source(req.claim.Kind), "gateway-") &&
+		slices.ContainsFunc(words(text), isOther) { // many routes repeat the target of their Gateway
 		r.ignore(req, "target", req.texts.routeTarget, "external-dns reads this annotation from the Gateway only; use webhook-target")
 	}
 	on := r.policy.overrides
