@@ -33,7 +33,7 @@ SERVER_PACKAGES := named:bind9 knotd:knot pdns_server:pdns-server /usr/lib/*/pdn
 DEMO_PACKAGES   := named:bind9 dig:bind9-dnsutils kubectl:kubernetes-client ip:iproute2
 IMAGE_PACKAGES  := buildah:buildah git:git
 PACKAGES        := $(SERVER_PACKAGES) $(DEMO_PACKAGES) $(IMAGE_PACKAGES) /usr/share/doc/busybox-static:busybox-static nsupdate:bind9-dnsutils gcc:gcc \
-                  chromium:chromium containerd:containerd runc:runc /usr/lib/cni/ptp:containernetworking-plugins \
+                  jq:jq curl:curl chromium:chromium containerd:containerd runc:runc /usr/lib/cni/ptp:containernetworking-plugins \
                   iptables:iptables nft:nftables krb5kdc:krb5-kdc kadmin.local:krb5-admin-server samba:samba \
                   /usr/share/samba/setup/provision.ldif:samba-ad-provision /usr/lib/*/samba/ldb/samba_dsdb.so:samba-dsdb-modules
 

@@ -140,7 +140,7 @@ func TestDemoFollows(t *testing.T) {
 
 // What somebody has edited is shown as it is, and never overwritten.
 func TestDemoLeavesWhatIsThere(t *testing.T) {
-	own := begin(t, "--file=-", "--", "--annotation-prefix=external-dns.alpha.kubernetes.io/") // of which a process has one
+	own := begin(t, "--file=-", "--", "--annotation-prefix=external-dns.kubernetes.io/") // of which a process has one
 	own.sees(t, "www.example.org")
 	own.answers(t, "internal", "admin.example.org", "10.1.2.3")
 	d := begin(t)

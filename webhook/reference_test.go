@@ -309,7 +309,7 @@ func TestExamplesInTheDocumentation(t *testing.T) {
 			t.Fatal(err)
 		}
 		for i, m := range fence.FindAllSubmatch(text, -1) {
-			if bytes.Contains(m[1], []byte("webhook plan ")) || bytes.Contains(m[0], []byte("yaml chart ")) {
+			if bytes.Contains(m[1], []byte("dns-plan.sh")) || bytes.Contains(m[0], []byte("yaml chart ")) {
 				continue // a CI pipeline or the values of a chart, which e2e tests
 			}
 			name := fmt.Sprintf("%s, example %d", path, i+1)

@@ -215,6 +215,10 @@ func (k *knowledge) name(v *zones.View, zone, host string) Name {
 	if k.snapshot != nil {
 		n.share(k.snapshot.SharedAt(v, host))
 	}
+	if n.State == Published && n.Owner != "" && len(n.Parts) == 0 && k.config.Registry.Doubts(n.Owner) {
+		n.Why = strings.TrimPrefix(n.Why+"; only the external-dns with the owner ID "+n.Owner+" updates it. "+
+			"If that no longer runs, use `webhook takeover --from-owner="+n.Owner+"`", "; ")
+	}
 	slices.SortFunc(n.Records, Record.Compare)
 	return n
 }

@@ -228,7 +228,7 @@ func keepSelectedHosts(c *claim.Claim, selected, perHost, classes map[string][]s
 
 // listeners returns those of a parent that the Route is attached to.
 func (r *route) listeners(s *store, p parent, a *attachment) []listener {
-	return slices.DeleteFunc(slices.Clone(a.listeners), func(l listener) bool { return !r.attachesTo(s, p, &l, a.namespace) })
+	return slices.DeleteFunc(slices.Clone(a.listeners), func(l listener) bool { return r.mismatch(s, p, &l, a.namespace) != noMismatch })
 }
 
 // unserved returns the hosts that the Route requests, but no listener serves.
@@ -299,12 +299,19 @@ func addGateway(c *claim.Claim, host string, g claim.Gateway) {
 	c.HostGateways[host] = append(c.HostGateways[host], g)
 }
 
-// attachesTo reports whether the reference to a parent selects the listener, and the listener allows the Route.
-func (r *route) attachesTo(s *store, p parent, l *listener, namespace string) bool {
-	return (p.section == "" || p.section == l.name) && (p.port == 0 || p.port == l.port) && slices.Contains(r.protocols, l.protocol) &&
-		(len(l.kinds) == 0 || slices.Contains(l.kinds, r.base.Kind)) &&
-		(l.from == "All" || l.from == "Same" && namespace == r.base.Namespace ||
-			l.from == "Selector" && s.selected(l.selector, r.base.Namespace))
+// mismatch returns why the reference to a parent does not select the listener, or the listener does not allow the Route.
+func (r *route) mismatch(s *store, p parent, l *listener, namespace string) mismatch {
+	switch {
+	case p.section != "" && p.section != l.name:
+		return otherSection
+	case p.port != 0 && p.port != l.port:
+		return otherPort
+	case !slices.Contains(r.protocols, l.protocol) || len(l.kinds) > 0 && !slices.Contains(l.kinds, r.base.Kind):
+		return otherKind
+	case l.from == "All", l.from == "Same" && namespace == r.base.Namespace, l.from == "Selector" && s.selected(l.selector, r.base.Namespace):
+		return noMismatch
+	}
+	return otherNamespace
 }
 
 // isComparable reports whether external-dns compares a Route's host, which an annotation can contain in any form, with that of a listener.

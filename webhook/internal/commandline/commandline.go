@@ -149,27 +149,27 @@ func (in *Invocation) File(content []byte) (*config.File, error) {
 	if in.Config == "" {
 		f, err = in.fileless()
 	} else {
-		f, err = config.Decode(in.Config, content, backendkind.All())
+		f, err = decode(in.Config, content)
 	}
 	if err != nil {
 		return nil, err
 	}
-	f.Overlay(&in.Options, func(field any) bool { return in.given[field] != "" })
+	in.overlay(f)
 	return f, errors.Join(f.Options.Validate(), f.Consistent())
 }
 
 // OtherFile returns the configuration that would be in effect with another file.
-func (in *Invocation) OtherFile(path string) (*config.File, error) {
-	content, err := textfile.Read(path)
-	if err != nil {
-		return nil, err
+func (in *Invocation) OtherFile(name string, content []byte) (*config.File, error) {
+	f, err := decode(name, content)
+	if err == nil {
+		in.overlay(f)
 	}
-	f, err := config.Decode(path, content, backendkind.All())
-	if err != nil {
-		return nil, err
-	}
+	return f, err
+}
+
+// overlay applies the options from flags and environment.
+func (in *Invocation) overlay(f *config.File) {
 	f.Overlay(&in.Options, func(field any) bool { return in.given[field] != "" })
-	return f, nil
 }
 
 // fileless builds the configuration from the settings that stand for a file.

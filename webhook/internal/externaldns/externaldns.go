@@ -28,14 +28,13 @@ import (
 
 // ExternalDNS is an external-dns that reads the objects of a cluster.
 type ExternalDNS struct {
-	config       *upstream.Config
-	policy       plan.Policy
-	sources      []source.Source
-	dnsEndpoints *dnsEndpoints // nil: all are selected
-	warnings     *warnings
-	filter       *endpoint.DomainFilter
-	webhook      extdns.Provider
-	newerFlags   newerFlags
+	config     *upstream.Config
+	policy     plan.Policy
+	sources    []source.Source
+	warnings   *warnings
+	filter     *endpoint.DomainFilter
+	webhook    extdns.Provider
+	newerFlags newerFlags
 
 	current, desired []*endpoint.Endpoint // of the last synchronization
 }
@@ -44,26 +43,25 @@ type ExternalDNS struct {
 // external-dns; "" is the latest release.
 func New(ctx context.Context, args []string, release string, cluster *rest.Config, webhook extdns.Provider) (*ExternalDNS, error) {
 	args, newerFlags := parseNewerFlags(args, release)
-	config, err := parse(args)
+	config, err := parse(withoutFlags(args, LegacyPrefixFlag))
 	if err != nil {
 		return nil, fmt.Errorf("flags of external-dns: %w", err)
+	}
+	if IsOn(args, LegacyPrefixFlag) {
+		cluster = withLegacyPrefix(cluster, config.AnnotationPrefix)
 	}
 	if annotations.AnnotationKeyPrefix != config.AnnotationPrefix { // an earlier external-dns in this process may still read the variable
 		annotations.SetAnnotationPrefix(config.AnnotationPrefix)
 	}
 	log.SetLogger(logr.Discard()) // without a logger, controller-runtime prints a long warning
-	configs, dnsEndpoints, err := splitSources(config, cluster)
+	configs, err := sourceConfigs(config, cluster)
 	if err != nil {
 		return nil, fmt.Errorf("flags of external-dns: %w", err)
 	}
 	var sources []source.Source
 	logged, informerError := collectWarnings(), informerErrors()
 	for _, c := range configs {
-		sourceConfig, err := source.NewSourceConfig(c, source.WithClientGenerator(Clients(cluster)))
-		if err != nil {
-			return nil, fmt.Errorf("flags of external-dns: %w", err)
-		}
-		s, err := wrappers.Build(ctx, sourceConfig)
+		s, err := wrappers.Build(ctx, c)
 		if err != nil {
 			if why := informerError.Load(); why != "" {
 				err = fmt.Errorf("%w: %s", err, why)
@@ -73,13 +71,12 @@ func New(ctx context.Context, args []string, release string, cluster *rest.Confi
 		sources = append(sources, s)
 	}
 	return &ExternalDNS{
-		config:       config,
-		policy:       plan.Policies[config.Policy],
-		sources:      sources,
-		dnsEndpoints: dnsEndpoints,
-		warnings:     logged,
-		webhook:      webhook,
-		newerFlags:   newerFlags,
+		config:     config,
+		policy:     plan.Policies[config.Policy],
+		sources:    sources,
+		warnings:   logged,
+		webhook:    webhook,
+		newerFlags: newerFlags,
 		filter: endpoint.NewDomainFilterWithOptions(
 			endpoint.WithDomainFilter(config.DomainFilter),
 			endpoint.WithDomainExclude(config.DomainExclude),
@@ -108,6 +105,9 @@ func parse(args []string) (*upstream.Config, error) {
 
 // OwnerID returns the owner ID of its records.
 func (e *ExternalDNS) OwnerID() string { return e.config.TXTOwnerID }
+
+// Policy returns its --policy.
+func (e *ExternalDNS) Policy() string { return e.config.Policy }
 
 // Unowned returns the existing records that prevented the last synchronization from publishing a name, because external-dns does not own
 // them. Each has the requesting object as a label, and no values.
@@ -190,7 +190,7 @@ func (e *ExternalDNS) endpoints(ctx context.Context) (found []*endpoint.Endpoint
 		}
 		found = append(found, some...)
 	}
-	return e.dnsEndpoints.apply(ctx, found)
+	return found, nil
 }
 
 // newRegistry returns the registry that the flags select.

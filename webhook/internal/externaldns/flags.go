@@ -11,6 +11,9 @@ import (
 	"github.com/spokedns/spokedns/webhook/claim"
 )
 
+// Prefix is the prefix of external-dns's annotations since v0.22.
+const Prefix = "external-dns.kubernetes.io/"
+
 // AlphaPrefix is the prefix of external-dns's annotations before v0.22.
 const AlphaPrefix = "external-dns.alpha.kubernetes.io/"
 
@@ -94,16 +97,9 @@ func MergeFlags(args, others []string) []string {
 	return all
 }
 
-// legacyPrefixFlag is a flag with which external-dns also reads annotations with AlphaPrefix, since v0.23. The linked version reads only
-// one prefix.
-const legacyPrefixFlag = "enable-legacy-annotation-prefix"
-
-// AcceptAnyPrefix returns args without the prefix of annotations, if external-dns reads both of its own prefixes.
-func AcceptAnyPrefix(args []string) []string {
-	if !HasFlag(args, legacyPrefixFlag) {
-		return args
-	}
-	return withoutFlags(args, legacyPrefixFlag, "annotation-prefix")
+// IsOn reports whether the arguments turn on a switch.
+func IsOn(args []string, name string) bool {
+	return slices.Contains(args, "--"+name) || slices.Contains(args, "--"+name+"=true")
 }
 
 func withoutFlags(args []string, names ...string) (rest []string) {
@@ -139,7 +135,7 @@ func splitKnown(args []string) (kept, unknown []string) {
 			f.name = name
 		}
 		switch {
-		case app.GetFlag(f.name) != nil || f.name == legacyPrefixFlag:
+		case app.GetFlag(f.name) != nil || f.name == LegacyPrefixFlag:
 			kept = append(kept, f.args...)
 		case !strings.HasPrefix(f.name, "webhook-provider-"): // the connection to the webhook does not matter here
 			unknown = append(unknown, strings.Join(f.args, " "))

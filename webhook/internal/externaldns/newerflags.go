@@ -1,10 +1,13 @@
 package externaldns
 
 import (
+	"maps"
 	"slices"
 	"strings"
 
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/util/version"
+	"k8s.io/client-go/rest"
 	"sigs.k8s.io/external-dns/endpoint"
 
 	"github.com/spokedns/spokedns/webhook/ownership"
@@ -55,5 +58,25 @@ func (f *newerFlags) filter(found []*endpoint.Endpoint) []*endpoint.Endpoint {
 		}
 		e.Targets = slices.DeleteFunc(e.Targets, func(target string) bool { return !f.targets.Match(target) })
 		return len(e.Targets) == 0
+	})
+}
+
+// LegacyPrefixFlag is a flag with which external-dns also reads annotations with AlphaPrefix, since v0.23.
+const LegacyPrefixFlag = "enable-legacy-annotation-prefix"
+
+// withLegacyPrefix implements LegacyPrefixFlag. Clients of the returned cluster get each annotation with AlphaPrefix with this prefix too,
+// unless the object has both.
+func withLegacyPrefix(cluster *rest.Config, prefix string) *rest.Config {
+	return withEditedObjects(cluster, AlphaPrefix, func(u *unstructured.Unstructured) {
+		resolved := map[string]string{}
+		for key, value := range u.GetAnnotations() {
+			if name, legacy := strings.CutPrefix(key, AlphaPrefix); legacy {
+				resolved[prefix+name] = value
+			}
+		}
+		if len(resolved) > 0 {
+			maps.Copy(resolved, u.GetAnnotations())
+			u.SetAnnotations(resolved)
+		}
 	})
 }

@@ -10,6 +10,7 @@ import (
 	upstream "sigs.k8s.io/external-dns/pkg/apis/externaldns"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/util/version"
 	"k8s.io/client-go/rest"
 
 	"github.com/spokedns/spokedns/listwatch"
@@ -23,8 +24,8 @@ type Running struct {
 	Release string   // the tag of its image; "" if it has none
 }
 
-// FindRunning reads the flags and the release of external-dns from an object such as deployment/external-dns.
-func FindRunning(ctx context.Context, cluster *rest.Config, namespace, object string) (*Running, error) {
+// pathOf returns the API path of an object such as deployment/external-dns; "" if the text is no such object.
+func pathOf(namespace, object string) string {
 	kind, name, _ := strings.Cut(object, "/")
 	path, ok := map[string]string{
 		"deployment":  "/apis/apps/v1/namespaces/%s/deployments/%s",
@@ -33,8 +34,16 @@ func FindRunning(ctx context.Context, cluster *rest.Config, namespace, object st
 		"pod":         "/api/v1/namespaces/%s/pods/%s",
 	}[strings.ToLower(kind)]
 	if !ok || name == "" {
-		return nil, fmt.Errorf("must be deployment/NAME, statefulset/NAME or pod/NAME")
+		return ""
 	}
+	return fmt.Sprintf(path, namespace, name)
+}
+
+// IsObject reports whether a text names an object that can run external-dns, such as deployment/external-dns.
+func IsObject(text string) bool { return pathOf("", text) != "" }
+
+// FindRunning reads the flags and the release of external-dns from such an object.
+func FindRunning(ctx context.Context, cluster *rest.Config, namespace, object string) (*Running, error) {
 	api, err := listwatch.New(cluster)
 	if err != nil {
 		return nil, err
@@ -45,22 +54,39 @@ func FindRunning(ctx context.Context, cluster *rest.Config, namespace, object st
 			Template corev1.PodTemplateSpec
 		}
 	}
-	if err := api.Get(ctx, fmt.Sprintf(path, namespace, name), &found); err != nil {
+	if err := api.Get(ctx, pathOf(namespace, object), &found); err != nil {
 		return nil, err
 	}
-	for _, c := range slices.Concat(found.Spec.Containers, found.Spec.Template.Spec.Containers) {
-		if flags := flagsOf(c); HasFlag(flags, "source") {
-			r := &Running{Release: releaseOf(c.Image)}
-			for old := range RenamedFlags() {
-				if HasFlag(flags, old) {
-					r.Renamed = append(r.Renamed, old)
-				}
-			}
-			r.Flags, r.Unknown = splitKnown(flags)
-			return r, nil
-		}
+	if r := RunningIn(slices.Concat(found.Spec.Containers, found.Spec.Template.Spec.Containers)); r != nil {
+		return r, nil
 	}
 	return nil, fmt.Errorf("no container in namespace %s runs external-dns with a --source", namespace)
+}
+
+// RunningIn returns the external-dns among the containers of a pod, or nil.
+func RunningIn(containers []corev1.Container) *Running {
+	for _, c := range containers {
+		flags := flagsOf(c)
+		if !HasFlag(flags, "source") || IsOn(flags, "webhook-server") {
+			continue
+		}
+		r := &Running{Release: releaseOf(c.Image)}
+		for old := range RenamedFlags() {
+			if HasFlag(flags, old) {
+				r.Renamed = append(r.Renamed, old)
+			}
+		}
+		if v, err := version.ParseGeneric(r.Release); err == nil {
+			prefix := Prefix
+			if v.LessThan(version.MajorMinor(0, 22)) {
+				prefix = AlphaPrefix
+			}
+			flags = MergeFlags(flags, []string{"--annotation-prefix=" + prefix})
+		}
+		r.Flags, r.Unknown = splitKnown(flags)
+		return r
+	}
+	return nil
 }
 
 // flagsOf returns the arguments of a container, and the flags in its environment variables that the arguments do not contain. $(NAME)

@@ -77,8 +77,8 @@ func (e *ExternalDNS) InvalidRecords() map[string]string {
 
 // InvalidTTL returns why external-dns ignores the TTL annotation of an object, or "".
 func InvalidTTL(c *claim.Claim) string {
-	value, has := c.Annotations[annotations.TtlKey]
-	if !has || annotations.TTLFromAnnotations(c.Annotations, c.Ref.String()).IsConfigured() {
+	value := annotation(c, "ttl")
+	if value == "" || annotations.TTLFromAnnotations(map[string]string{annotations.TtlKey: value}, c.Ref.String()).IsConfigured() {
 		return ""
 	}
 	return fmt.Sprintf("%s: ttl %q: must be a positive number of seconds, or a duration such as 5m", c.Ref, value)

@@ -2,14 +2,19 @@ package manifest
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
+	"path/filepath"
+	"reflect"
 	"regexp"
+	"slices"
 	"strings"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	utiljson "k8s.io/apimachinery/pkg/util/json"
@@ -22,6 +27,10 @@ type reader struct {
 	problems  []Problem
 	scheme    *runtime.Scheme
 	positions map[identity]position // where an object was read
+
+	dnsObjects     map[string][]*unstructured.Unstructured // those that affect DNS, by file
+	kustomizations []kustomization
+	duplicateKey   *Problem // a warning about the current document
 
 	text     string // the current document
 	textLine int    // its first line
@@ -94,25 +103,34 @@ func (r *reader) readDocument(pos position, text []byte) {
 	if begin := firstContent.FindIndex(text); begin != nil {
 		pos.line += bytes.Count(text[:begin[0]], []byte("\n"))
 	}
+	r.text, r.textLine, r.duplicateKey = string(text), first, nil
 	converted, warning, invalid := toJSON(text)
 	if invalid != nil {
 		if invalid.line >= 0 {
 			pos.line = first + invalid.line
 		}
-		r.addProblem(pos.file, pos.line, "%s", invalid.what)
+		r.addInvalid(pos, invalid.what)
 		return
 	}
 	if warning != nil {
-		r.objects.Warnings = append(r.objects.Warnings, Problem{File: pos.file, Line: first + warning.line, What: warning.what})
+		r.duplicateKey = &Problem{File: pos.file, Line: first + warning.line, What: warning.what}
 	}
 	var value any
 	if err := utiljson.Unmarshal(converted, &value); err != nil {
-		r.addProblem(pos.file, pos.line, "%s", err)
+		r.addInvalid(pos, err.Error())
 		return
 	}
 	if value != nil {
-		r.text, r.textLine = string(text), first
 		r.readValue(pos, value)
+	}
+}
+
+// addInvalid reports that the current document cannot be parsed, if that matters for DNS.
+func (r *reader) addInvalid(pos position, what string) {
+	if r.mayAffectDNS(pos, r.text) {
+		r.addProblem(pos.file, pos.line, "%s", what)
+	} else {
+		r.addSkipped(pos.file)
 	}
 }
 
@@ -137,15 +155,19 @@ func (r *reader) readValue(pos position, value any) {
 			}
 			r.readValue(pos, item)
 		}
-	case !pos.named && (notKubernetes || gvk.Group == kustomizeGroup):
+	case !pos.named && (gvk.Group == kustomizeGroup || gvk.Group == "" && strings.HasPrefix(filepath.Base(pos.file), "kustomization.")):
 		r.addSkipped(pos.file)
-		r.checkKustomization(pos, fields)
+		r.kustomizations = append(r.kustomizations, kustomization{pos, u})
+	case !pos.named && notKubernetes:
+		r.addSkipped(pos.file)
 	case notKubernetes:
 		r.addProblem(pos.file, pos.line, "no Kubernetes manifest: must have apiVersion, kind and metadata.name")
 	case gvk.Group == kustomizeGroup:
 		r.addProblem(pos.file, pos.line, "a kustomization: use its built manifests: kustomize build … | webhook plan --file=-")
 	default:
-		if err := r.readObject(pos, u); err != nil {
+		// An object without a valid type may be meant to be any object.
+		matters := affectsDNS(u) || gvk.Kind == "" && (pos.named || len(dnsTexts(fields["spec"])) > 0)
+		if err := r.readObject(pos, u, matters); err != nil && matters {
 			if mistake, ok := errors.AsType[*typeMistake](err); ok {
 				pos.line = max(pos.line, r.textLine+mistake.lineIn(r.text))
 			}
@@ -154,8 +176,8 @@ func (r *reader) readValue(pos position, value any) {
 	}
 }
 
-// readObject reads an object. It returns an error if an API server would reject it.
-func (r *reader) readObject(pos position, u *unstructured.Unstructured) error {
+// readObject reads an object. It returns an error if an API server would reject it. Only an object that matters gets warnings.
+func (r *reader) readObject(pos position, u *unstructured.Unstructured, matters bool) error {
 	for _, field := range [][]string{{"apiVersion"}, {"kind"}, {"metadata", "name"}} {
 		if text, _, _ := unstructured.NestedString(u.Object, field...); text == "" {
 			return fmt.Errorf("no %s: must have apiVersion, kind and metadata.name", strings.Join(field, "."))
@@ -169,25 +191,62 @@ func (r *reader) readObject(pos position, u *unstructured.Unstructured) error {
 	if err != nil {
 		return err
 	}
-	if !clusterScoped(gvk.Kind) && u.GetNamespace() == "" {
-		u.SetNamespace(r.Namespace)
+	if u.SetNamespace(cmp.Or(u.GetNamespace(), r.Namespace)); clusterScoped(gvk.Kind) {
+		u.SetNamespace("") // kustomize sets it for kinds that it does not know
 	}
-	if err := validate(r.scheme, gvk, text); err != nil {
+	if !matters {
+		r.addOther(pos, u, text)
+		return nil
+	}
+	names := strings.Join(dnsTexts(u.Object), " ")
+	if strings.Contains(refOf(u).String()+names, "{{") {
+		return fmt.Errorf("%s: %s", refOf(u), templateProblem)
+	}
+	variable := fluxVariable.FindString(names)
+	if err = validate(r.scheme, gvk, text); err == nil && variable == "" {
+		err = checkHostNames(u)
+	}
+	if _, wrongType := errors.AsType[*typeMistake](err); wrongType && fluxVariable.Match(text) {
+		err = fmt.Errorf("%w. If that is a variable, use the manifests that Flux applies: flux build kustomization …", err)
+	}
+	if err != nil {
 		return fmt.Errorf("%s: %w", refOf(u), err)
 	}
-	if err := checkHostNames(u); err != nil && !fluxVariable.Match(text) {
-		return fmt.Errorf("%s: %w", refOf(u), err)
-	}
-	id := identityOf(u)
-	if first, duplicate := r.positions[id]; duplicate {
+	r.dnsObjects[pos.file] = append(r.dnsObjects[pos.file], u)
+	if first, duplicate := r.positions[identityOf(u)]; !duplicate {
+		r.addObject(u, pos)
+	} else if other := r.objects.Find(refOf(u)); !affectsDNS(other) {
+		*other = *u
+	} else if first.file == pos.file && !pos.named || !reflect.DeepEqual(other, u) { // several rendered folders can include one base
 		return fmt.Errorf("%s: is in %s:%d already: must be there only once", refOf(u), first.file, first.line)
 	}
-	r.addObject(u, pos)
+	if r.duplicateKey != nil {
+		r.objects.Warnings, r.duplicateKey = append(r.objects.Warnings, *r.duplicateKey), nil
+	}
 	for _, warning := range warnings(r.scheme, gvk, text) {
 		r.addWarning(pos, refOf(u), warning)
 	}
-	r.checkVariables(pos, u, text)
+	if variable != "" {
+		r.addVariable(pos, u, variable)
+	}
 	return nil
+}
+
+// addOther adds an object that requests no name, unless clients could not decode it. Rules and Gateways may select it by its labels.
+func (r *reader) addOther(pos position, u *unstructured.Unstructured, text []byte) {
+	gvk := u.GroupVersionKind()
+	if installsChart(gvk.GroupKind()) {
+		r.addWarning(pos, refOf(u), "what it installs is not planned: add its rendered manifests, too: helm template … | webhook plan --file=-")
+	}
+	isListed := slices.Contains([]string{"namespace", "pod", "service", "endpointslice"}, strings.ToLower(gvk.Kind))
+	switch _, duplicate := r.positions[identityOf(u)]; {
+	case isListed && validate(r.scheme, gvk, text) != nil:
+	case !duplicate:
+		r.addObject(u, pos)
+	case gvk.Kind == "Namespace":
+		first := r.objects.Find(refOf(u))
+		first.SetLabels(labels.Merge(u.GetLabels(), first.GetLabels()))
+	}
 }
 
 func (r *reader) addObject(u *unstructured.Unstructured, pos position) {

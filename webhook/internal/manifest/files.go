@@ -1,6 +1,7 @@
 package manifest
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -26,7 +27,7 @@ func (r *reader) readPath(path string) {
 	info, err := os.Stat(path)
 	switch {
 	case path == "-":
-		path = stdin
+		path = cmp.Or(r.StdinName, stdin)
 		r.readText(path, r.Stdin, true)
 	case err == nil && info.IsDir():
 		r.readFolder(path)
@@ -117,4 +118,15 @@ func (r *reader) addSkipped(file string) {
 
 func (r *reader) addProblem(file string, line int, format string, values ...any) {
 	r.problems = append(r.problems, Problem{File: file, Line: line, What: fmt.Sprintf(format, values...)})
+}
+
+// ReadFile returns the text of a file that may have manifests.
+func ReadFile(path string) ([]byte, error) {
+	file, err := os.Open(path)
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+	text, err := io.ReadAll(io.LimitReader(file, maxSize+1)) // Read rejects a longer one
+	return textfile.Decode(text), err
 }

@@ -18,13 +18,17 @@ func istioGateway() schema.GroupKind {
 }
 
 // addMissingGateways adds the Gateways to which objects refer, if they are in no manifest. They are often in another repository, and
-// external-dns publishes nothing without them.
+// external-dns publishes nothing without them. A Gateway that the previous manifests had is deleted, and not added.
 func (r *reader) addMissingGateways() {
 	missing := map[identity]*unstructured.Unstructured{}
 	for _, u := range r.objects.all {
 		gk := u.GroupVersionKind().GroupKind()
 		for _, parent := range parentsOf(gk, u) {
 			if _, exists := r.positions[parent]; exists {
+				continue
+			}
+			if _, existed := r.Previous.files[parent]; existed || slices.Contains(r.Previous.deleted, parent) {
+				r.objects.deleted = append(r.objects.deleted, parent)
 				continue
 			}
 			pos, ref := r.positions[identityOf(u)], Ref{parent.Kind, parent.namespace, parent.name}
@@ -34,6 +38,7 @@ func (r *reader) addMissingGateways() {
 			}
 			if missing[parent] == nil {
 				missing[parent] = newGateway(parent)
+				r.objects.AssumedGateways = append(r.objects.AssumedGateways, ref)
 				r.objects.Warnings = append(r.objects.Warnings, Problem{File: pos.file, Line: pos.line, What: fmt.Sprintf(
 					"%s: %s is in no manifest: planned as if it accepts the object. Rules for gatewayClasses do not apply", refOf(u), ref,
 				)})
@@ -48,7 +53,9 @@ func (r *reader) addMissingGateways() {
 
 // newGateway returns a Gateway of the Gateway API without listeners, or a Gateway of Istio for all host names.
 func newGateway(id identity) *unstructured.Unstructured {
-	u := &unstructured.Unstructured{Object: map[string]any{"spec": map[string]any{}}}
+	u := &unstructured.Unstructured{Object: map[string]any{
+		"spec": map[string]any{"allowedListeners": map[string]any{"namespaces": map[string]any{"from": "All"}}},
+	}}
 	u.SetGroupVersionKind(id.WithVersion("v1"))
 	u.SetNamespace(id.namespace)
 	u.SetName(id.name)
@@ -87,8 +94,12 @@ func addListeners(gateway *unstructured.Unstructured, routeKind string, refs []m
 // parentsOf returns the Gateways through which an object is published.
 func parentsOf(gk schema.GroupKind, u *unstructured.Unstructured) (all []identity) {
 	switch {
-	case gk.Group == gatewayAPI && strings.HasSuffix(gk.Kind, "Route"):
-		for _, ref := range elementsOf(u, "spec", "parentRefs") {
+	case strings.HasPrefix(gk.Group, "gateway.networking."):
+		refs := elementsOf(u, "spec", "parentRefs")
+		if ref := mappingOf(u.Object, "spec", "parentRef"); ref != nil { // of a ListenerSet
+			refs = append(refs, ref)
+		}
+		for _, ref := range refs {
 			text := func(field, defaultValue string) string {
 				value, _ := ref[field].(string)
 				return cmp.Or(value, defaultValue)
@@ -98,7 +109,7 @@ func parentsOf(gk schema.GroupKind, u *unstructured.Unstructured) (all []identit
 				namespace: text("namespace", u.GetNamespace()),
 				name:      text("name", ""),
 			}
-			if parent.Kind != "Service" { // a Service is the parent of a Route in a service mesh
+			if parent.Kind == "Gateway" || strings.HasSuffix(parent.Kind, "ListenerSet") { // a Route in a service mesh has other parents
 				all = append(all, parent)
 			}
 		}
@@ -113,6 +124,20 @@ func parentsOf(gk schema.GroupKind, u *unstructured.Unstructured) (all []identit
 				namespace, shortName = u.GetNamespace(), name
 			}
 			all = append(all, identity{istioGateway(), namespace, shortName})
+		}
+	}
+	return all
+}
+
+// GatewayHostnames returns the hostname annotations of Gateways and ListenerSets of the Gateway API, where external-dns does not read them.
+func (o *Objects) GatewayHostnames() map[string]Ref {
+	all := map[string]Ref{}
+	for _, u := range o.OfKind("Gateway", "ListenerSet") {
+		_, ofService := o.gatewayService(u)
+		if key := annotationKey(u, "hostname"); u.GroupVersionKind().Group == gatewayAPI && strings.Contains(key, "dns") && ofService[key] == nil {
+			for host := range strings.SplitSeq(u.GetAnnotations()[key], ",") {
+				all[strings.ToLower(strings.Trim(host, " .\n"))] = refOf(u)
+			}
 		}
 	}
 	return all

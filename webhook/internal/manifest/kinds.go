@@ -1,7 +1,6 @@
 package manifest
 
 import (
-	"bytes"
 	"cmp"
 	"encoding/json"
 	"errors"
@@ -21,6 +20,8 @@ import (
 	kubernetes "k8s.io/client-go/kubernetes/scheme"
 	"sigs.k8s.io/external-dns/apis/v1alpha1"
 	gateway "sigs.k8s.io/gateway-api/pkg/client/clientset/versioned/scheme"
+
+	"github.com/spokedns/spokedns/webhook/claim"
 )
 
 // apiGroup is an API group that external-dns's sources or package claim/watch read.
@@ -56,8 +57,20 @@ func knownGroups() []apiGroup {
 	}
 }
 
+// RefOf returns the Ref for an object as external-dns names it.
+func RefOf(object claim.Ref) Ref {
+	for _, known := range knownGroups() {
+		if i := slices.IndexFunc(known.kinds, func(kind string) bool { return claim.KindOf(kind) == object.Kind }); i >= 0 {
+			return Ref{known.kinds[i], object.Namespace, object.Name}
+		}
+	}
+	return Ref(object)
+}
+
 func newObjects() *Objects {
-	o := &Objects{files: map[identity]string{}, versions: map[string][]string{}, kinds: map[schema.GroupResource]string{}}
+	o := &Objects{
+		files: map[identity]string{}, assumed: map[Ref]bool{}, versions: map[string][]string{}, kinds: map[schema.GroupResource]string{},
+	}
 	for _, known := range knownGroups() {
 		for _, version := range known.versions {
 			for _, kind := range known.kinds {
@@ -122,8 +135,6 @@ func validate(scheme *runtime.Scheme, gvk schema.GroupVersionKind, text []byte) 
 	switch {
 	case valid != nil && !supported && scheme.IsGroupRegistered(gvk.Group):
 		return fmt.Errorf("apiVersion: %q: must be %s", gvk.GroupVersion(), strings.Join(valid, " or "))
-	case supported && bytes.Contains(text, []byte("{{")):
-		return errors.New(templateProblem)
 	case !scheme.Recognizes(gvk):
 		return nil
 	}

@@ -8,7 +8,6 @@ import (
 	"io"
 	"maps"
 	"net/netip"
-	"os"
 	"slices"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -22,6 +21,8 @@ type Input struct {
 	Paths     []string   // files, folders with *.yaml, *.yml and *.json, and "-" for Stdin
 	Exclude   string     // a file in the folders that is not a manifest
 	Stdin     io.Reader  // only needed for "-"
+	StdinName string     // its name in problems; "" stands for stdin
+	Release   *Objects   // more objects, unless the manifests have them too; can be nil
 	Namespace string     // of objects without a namespace; "" stands for default
 	Address   netip.Addr // of load balancers without an address; if it is the zero value, they get none
 	// Previous are the objects that were read last, or nil. Objects that still exist keep their age. Objects from a file that cannot be read
@@ -32,13 +33,16 @@ type Input struct {
 // Objects are the objects in the manifests.
 type Objects struct {
 	Count              int       // the number of objects in the manifests
-	WithAssumedAddress []Ref     // objects whose address is Input.Address
+	WithAssumedAddress []Ref     // objects whose address is assumed
+	AssumedGateways    []Ref     // Gateways that objects name, but that are in no manifest
 	WithVariables      []Ref     // objects with variables in host names
 	Skipped            []string  // YAML and JSON files in the folders that are not manifests
 	Warnings           []Problem // warnings about objects that are used anyway
 
 	all      []*unstructured.Unstructured // in the order of the files
 	files    map[identity]string          // the file of each object
+	assumed  map[Ref]bool                 // whether the address in the status is assumed
+	deleted  []identity                   // Gateways that objects name, and that only earlier manifests had
 	versions map[string][]string          // by API group, the preferred one first
 	kinds    map[schema.GroupResource]string
 }
@@ -67,6 +71,8 @@ type Problem struct {
 	Line int // 0: the whole file
 	What string
 	More int // the number of other objects with the same problem
+
+	Unrendered bool // the cluster gets other objects than those in the files
 }
 
 // Error returns a text such as "shop.yaml:12: …".
@@ -90,13 +96,40 @@ func (o *Objects) Kinds() []schema.GroupKind {
 	return slices.Collect(maps.Keys(kinds))
 }
 
-// In reports whether a path is a folder, or a file with Kubernetes manifests.
-func In(path string) bool {
-	if info, err := os.Stat(path); err == nil && info.IsDir() {
-		return true
+// OfKind returns the objects of some kinds, in any API group.
+func (o *Objects) OfKind(kinds ...string) (all []*unstructured.Unstructured) {
+	for _, u := range o.all {
+		if slices.Contains(kinds, u.GetKind()) {
+			all = append(all, u)
+		}
 	}
-	objects, _ := Read(Input{Paths: []string{path}})
-	return objects.Count > 0
+	return all
+}
+
+// Find returns an object, or nil.
+func (o *Objects) Find(ref Ref) *unstructured.Unstructured {
+	if i := slices.IndexFunc(o.all, func(u *unstructured.Unstructured) bool { return refOf(u) == ref }); i >= 0 {
+		return o.all[i]
+	}
+	return nil
+}
+
+// fieldsOf returns the fields of an object, or nil.
+func (o *Objects) fieldsOf(kind, namespace, name string) map[string]any {
+	if u := o.Find(Ref{kind, namespace, name}); u != nil {
+		return u.Object
+	}
+	return nil
+}
+
+// WithHosts returns the objects that have host names or targets.
+func (o *Objects) WithHosts() (all []Ref) {
+	for _, u := range o.all {
+		if affectsDNS(u) && len(dnsTexts(u.Object)) > 0 {
+			all = append(all, refOf(u))
+		}
+	}
+	return all
 }
 
 // None returns no objects, but all kinds that clients read.
@@ -110,15 +143,37 @@ func (o *Objects) With(objects []*unstructured.Unstructured) *Objects {
 // Read reads all manifests that are valid. It returns a Problem for each one that is not.
 func Read(in Input) (*Objects, []Problem) {
 	in.Namespace = cmp.Or(in.Namespace, "default")
-	r := &reader{Input: in, objects: newObjects(), scheme: newScheme(), positions: map[identity]position{}}
+	r := &reader{
+		Input: in, objects: newObjects(), scheme: newScheme(),
+		positions: map[identity]position{}, dnsObjects: map[string][]*unstructured.Unstructured{},
+	}
 	for _, path := range in.Paths {
 		r.readPath(path)
 	}
-	if in.Previous == nil {
-		r.Previous = &Objects{}
-	}
+	r.Previous = r.previous()
+	r.checkKustomizations()
 	r.keepUnreadable()
+	r.addRelease()
 	r.addMissingGateways()
-	r.objects.addClusterFields(in.Address, r.Previous)
+	r.objects.addClusterFields(r.Previous)
+	if in.Address.IsValid() {
+		r.objects.AssumeAddresses(func(string) netip.Addr { return in.Address })
+	}
 	return r.objects, r.problems
+}
+
+func (r *reader) previous() *Objects { return cmp.Or(r.Previous, &Objects{}) }
+
+// addRelease adds the objects of Input.Release, such as its DNSZones.
+func (r *reader) addRelease() {
+	if r.Release == nil {
+		return
+	}
+	for _, u := range r.Release.all {
+		file, written := r.Release.files[identityOf(u)]
+		if _, exists := r.positions[identityOf(u)]; written && !exists {
+			r.positions[identityOf(u)], r.objects.files[identityOf(u)] = position{file: file}, ""
+			r.objects.add(u.DeepCopy())
+		}
+	}
 }

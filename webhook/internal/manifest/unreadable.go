@@ -25,10 +25,7 @@ func (o *Objects) MovedTo(from, to string) *Objects {
 // should be deleted.
 func (r *reader) keepUnreadable() {
 	hasProblem := func(file string) bool {
-		return file != "" && slices.ContainsFunc(r.problems, func(p Problem) bool {
-			below, err := filepath.Rel(p.File, file)
-			return err == nil && p.File != "" && filepath.IsLocal(below)
-		})
+		return file != "" && slices.ContainsFunc(r.problems, func(p Problem) bool { return p.File != "" && isWithin(file, p.File) })
 	}
 	var kept []*unstructured.Unstructured
 	for _, u := range r.Previous.all {
@@ -52,4 +49,10 @@ func (r *reader) keepUnreadable() {
 			r.addObject(u.DeepCopy(), position{file: r.Previous.files[identityOf(u)]})
 		}
 	}
+}
+
+// isWithin reports whether a file is at a path or below it.
+func isWithin(file, path string) bool {
+	below, err := filepath.Rel(path, file)
+	return err == nil && filepath.IsLocal(below)
 }

@@ -1,51 +1,113 @@
 package preview
 
 import (
+	"cmp"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
+)
+
+// These limits are in bytes. GitHub rejects comments with more than 65,536 characters, and a CI job may add some.
+const (
+	maxComment  = 60_000
+	maxMessages = 10_000 // for each of errors, warnings and notes
+	maxText     = 800    // for a message or cell, before it is escaped
 )
 
 // markdown writes the plan for a pull request: the errors, the summary, the warnings, and a table of the changes.
 func (p *Plan) markdown(to io.Writer, all bool) error {
-	var b strings.Builder
-	for _, message := range p.Errors {
-		b.WriteString("**Error:** " + cell(message) + "\n\n")
-	}
-	b.WriteString("**DNS:** " + cell(p.Summary()) + "\n")
-	for _, warning := range p.warnings() {
-		b.WriteString("\n**Warning:** " + cell(warning) + "\n")
-	}
-	for i := range p.Views {
-		v := &p.Views[i]
-		hasTable := false
-		for j := range v.Names {
-			n := &v.Names[j]
-			if (n.Action == Keep || n.Action == Drop && n.Why == "") && !all && len(n.Ignored) == 0 {
-				continue
-			}
-			if !hasTable {
-				fmt.Fprintf(&b, "\n%s (%s)\n\n", cell(v.Name), cell(strings.Join(v.Zones, ", ")))
-				b.WriteString("| | name | publishes | why |\n|---|---|---|---|\n")
-				hasTable = true
-			}
-			action := string(n.Action)
-			if v.makesPublic(n) {
-				action += ", **public**"
-			}
-			fmt.Fprintf(&b, "| %s | %s | %s | %s |\n", action, cell(n.Host), cell(n.change()), cell(n.reason()))
-		}
-	}
-	for _, note := range p.Notes {
-		b.WriteString("\n> " + cell(note) + "\n")
-	}
-	_, err := io.WriteString(to, b.String())
+	head := paragraphs("**Error:** %s\n\n", p.Errors) + "**DNS:** " + cell(p.Summary()) + "\n" + paragraphs("\n**Warning:** %s\n", p.Warnings)
+	notes := paragraphs("\n> %s\n", p.Notes)
+	_, err := io.WriteString(to, head+p.tables(all, maxComment-len(head)-len(notes))+notes)
 	return err
 }
 
-// cell escapes text for a cell of a table.
+// paragraphs formats as many messages as fit.
+func paragraphs(format string, messages []string) string {
+	var b strings.Builder
+	for i, message := range messages {
+		if b.Len() > maxMessages {
+			fmt.Fprintf(&b, format, fmt.Sprintf("… and %d more", len(messages)-i))
+			break
+		}
+		fmt.Fprintf(&b, format, cell(message))
+	}
+	return b.String()
+}
+
+// row is a name in the table of a view.
+type row struct {
+	*Name
+	view int
+	rank int // rows with a lower one are more important for a reviewer
+}
+
+// rows returns the names to show, the most important first.
+func (p *Plan) rows(all bool) (rows []row) {
+	for i := range p.Views {
+		v := &p.Views[i]
+		for j := range v.Names {
+			n := &v.Names[j]
+			rank := slices.Index([]bool{
+				n.isUnpublished(), n.Action == Delete, v.makesPublic(n), n.Action.Changes(),
+				n.Notable || n.Action == Drop && n.Why != "" && !n.isExcluded(), all,
+			}, true)
+			if rank >= 0 {
+				rows = append(rows, row{n, i, rank})
+			}
+		}
+	}
+	slices.SortStableFunc(rows, func(a, b row) int { return cmp.Compare(a.rank, b.rank) })
+	return rows
+}
+
+// tables returns a table for each view, of about this size together, and counts the names that do not fit.
+func (p *Plan) tables(all bool, size int) string {
+	tables, omitted := make([]string, len(p.Views)), map[Action]int{}
+	for _, r := range p.rows(all) {
+		v, line := &p.Views[r.view], ""
+		if size > 0 {
+			line = v.line(r.Name, tables[r.view] == "")
+		}
+		if size -= len(line); size > 0 {
+			tables[r.view] += line
+		} else {
+			omitted[r.Action]++
+		}
+	}
+	var counts []string
+	for _, a := range Actions() {
+		if omitted[a] > 0 {
+			counts = append(counts, fmt.Sprintf("%d × %s", omitted[a], a))
+		}
+	}
+	if len(counts) > 0 {
+		tables = append(tables, "\nMore names do not fit into this comment: "+strings.Join(counts, ", ")+". `--output=text` lists all.\n")
+	}
+	return strings.Join(tables, "")
+}
+
+// line returns the row of a name. The first one has the heading of the table, too.
+func (v *View) line(n *Name, first bool) (text string) {
+	if first {
+		text = fmt.Sprintf("\n%s (%s)\n\n| | name | publishes | why |\n|---|---|---|---|\n", cell(v.Name), cell(strings.Join(v.Zones, ", ")))
+	}
+	action := string(n.Action)
+	if v.makesPublic(n) {
+		action += ", **public**"
+	}
+	return text + fmt.Sprintf("| %s | %s | %s | %s |\n", action, cell(n.Host), cell(n.change()), cell(n.reason()))
+}
+
+// cell shortens and escapes text for a cell of a table. A space without width after @ and # prevents notifications and references to
+// issues, for which a backslash is not sufficient.
 func cell(text string) string {
+	if len(text) > maxText {
+		text = strings.ToValidUTF8(text[:maxText], "") + " …"
+	}
 	return strings.NewReplacer(
-		"\\", "\\\\", "|", "\\|", "*", "\\*", "_", "\\_", "`", "\\`", "[", "\\[", "<", "&lt;", "&", "&amp;", "\n", " ",
+		"\\", "\\\\", "|", "\\|", "*", "\\*", "_", "\\_", "`", "\\`", "[", "\\[", "~", "\\~", "$", "\\$", "<", "&lt;", "&", "&amp;",
+		"\n", " ", "\r", " ", "@", "@\u200b", "#", "#\u200b",
 	).Replace(text)
 }

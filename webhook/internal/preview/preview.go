@@ -5,13 +5,13 @@ package preview
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 
 	"sigs.k8s.io/external-dns/endpoint"
 
 	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/internal/placeholder"
 	"github.com/spokedns/spokedns/webhook/ownership"
 	"github.com/spokedns/spokedns/webhook/view"
 )
@@ -34,6 +34,9 @@ const (
 	Keep   Action = "keep"
 )
 
+// Excluded is the decision for a dropped name that external-dns is not meant to publish.
+const Excluded = "excluded"
+
 // Actions returns all actions in the order in which they are shown.
 func Actions() []Action {
 	return []Action{Create, Change, Delete, Note, Fail, Refuse, Hold, Leave, Wait, Drop, Keep}
@@ -49,9 +52,10 @@ type Plan struct {
 	// Warnings are about the configuration. Write adds those about names.
 	Warnings []string `json:"warnings,omitempty"`
 
-	Errors      []string `json:"errors,omitempty"` // about input that was not understood, so that the plan is incomplete
-	Assumed     string   `json:"-"`                // the address that objects without one have got; "": there are none
-	InvalidBase bool     `json:"-"`                // the files with which the plan is compared have errors
+	Errors       []string         `json:"errors,omitempty"` // about input that was not understood, so that the plan is incomplete
+	Assumed      string           `json:"-"`                // the address that objects without one have got
+	Placeholders *placeholder.Set `json:"-"`                // in values and messages; Write replaces them
+	InvalidBase  bool             `json:"-"`                // the files with which the plan is compared have errors
 }
 
 // SetErrors marks the plan as incomplete if there are errors. Names without an object are then held instead of deleted, because their
@@ -93,6 +97,13 @@ type Name struct {
 	Parts    []view.Part   `json:"parts,omitempty"`   // the records of the clusters that share the name
 	Ignored  []string      `json:"ignored,omitempty"` // settings of its objects that have no effect
 	Dropped  []string      `json:"dropped,omitempty"` // objects that the view drops, although it publishes the name for another one
+	Denied   []string      `json:"denied,omitempty"`  // objects that are not allowed to use the name
+	Unknown  []string      `json:"unknown,omitempty"` // the addresses in After that are only assumed; Write sets it
+
+	State     view.State `json:"-"` // after the synchronization
+	OldObject string     `json:"-"` // in the ownership record before it
+	Object    string     `json:"-"` // in the ownership record after it
+	Notable   bool       `json:"-"` // it is shown even if it is unchanged
 }
 
 // Of returns what would happen to the names of one view. before and after are its zones, and names the state of each name after the
@@ -103,15 +114,24 @@ func Of(names []view.Name, before, after []backend.RRset, unfilled []string) (al
 	for _, n := range names {
 		old, current := oldHosts[n.Host], newHosts[n.Host]
 		name := Name{
-			Host:     n.Host,
-			Action:   actionOf(n.State),
-			Before:   old.records,
-			After:    current.records,
-			Why:      n.Why,
-			Decision: n.Decision,
-			Owner:    n.Owner,
-			Ignored:  n.Doubts,
-			Parts:    n.Parts,
+			Host:      n.Host,
+			Action:    actionOf(n.State),
+			Before:    old.records,
+			After:     current.records,
+			Why:       n.Why,
+			Decision:  n.Decision,
+			Owner:     n.Owner,
+			Ignored:   n.Doubts,
+			Parts:     n.Parts,
+			State:     n.State,
+			OldObject: old.object,
+			Object:    current.object,
+		}
+		for _, d := range n.Denied {
+			name.Denied = append(name.Denied, d.Object.String())
+		}
+		if len(n.Denied) > 0 && name.Action == Keep {
+			name.Action = Refuse
 		}
 		for _, c := range n.Claims {
 			name.Claims = append(name.Claims, c.String())
@@ -126,17 +146,24 @@ func Of(names []view.Name, before, after []backend.RRset, unfilled []string) (al
 				name.Action, name.After, name.Why = Hold, old.records, old.object+" has host names that are filled in when it is applied"
 			}
 		case !slices.Equal(old.ownership, current.ownership):
-			name.Action, name.Why = Note, "only external-dns's ownership record changes"
+			name.Action, name.Why = Note, strings.TrimSuffix("only external-dns's ownership record changes; "+n.Why, "; ")
 		case n.State == view.Foreign:
 			others++
 			continue
 		}
 		all = append(all, name)
 	}
-	slices.SortStableFunc(all, func(a, b Name) int {
-		return cmp.Or(cmp.Compare(slices.Index(Actions(), a.Action), slices.Index(Actions(), b.Action)), strings.Compare(a.Host, b.Host))
-	})
 	return all, others
+}
+
+// Sort orders the names of each view by action and host.
+func (p *Plan) Sort() {
+	actions := Actions()
+	for _, v := range p.Views {
+		slices.SortStableFunc(v.Names, func(a, b Name) int {
+			return cmp.Or(cmp.Compare(slices.Index(actions, a.Action), slices.Index(actions, b.Action)), strings.Compare(a.Host, b.Host))
+		})
+	}
 }
 
 // hostRecords contains the records of a host name.
@@ -199,87 +226,4 @@ func actionOf(s view.State) Action {
 		return Drop
 	}
 	return Keep
-}
-
-// Count returns the number of names with this action, in all views.
-func (p *Plan) Count(a Action) (n int) {
-	for _, v := range p.Views {
-		for i := range v.Names {
-			if v.Names[i].Action == a {
-				n++
-			}
-		}
-	}
-	return n
-}
-
-// Changes reports whether any record would change.
-func (p *Plan) Changes() bool {
-	return slices.ContainsFunc(Actions(), func(a Action) bool { return a.Changes() && p.Count(a) > 0 })
-}
-
-// Unpublished returns the number of requested names that would not be published as requested.
-func (p *Plan) Unpublished() int {
-	return p.Count(Fail) + p.Count(Refuse) + p.Count(Hold) + p.Count(Leave) + p.Count(Wait) + p.ignored()
-}
-
-// ignored returns the number of published names whose objects have settings that are ignored, such as misspelt annotations.
-func (p *Plan) ignored() (n int) {
-	for _, v := range p.Views {
-		for i := range v.Names {
-			if a := v.Names[i].Action; len(v.Names[i].Ignored) > 0 && (a.Changes() || a == Keep) {
-				n++
-			}
-		}
-	}
-	return n
-}
-
-// Summary returns the numbers of names in one line.
-func (p *Plan) Summary() string {
-	var changes []string
-	for _, a := range Actions() {
-		if n := p.Count(a); a.Changes() && n > 0 {
-			changes = append(changes, fmt.Sprintf("%d to %s", n, a))
-		}
-	}
-	text := strings.Join(changes, ", ")
-	switch {
-	case len(p.Errors) > 0:
-		text = strings.TrimSuffix("The plan is incomplete because of errors; "+text, "; ")
-	case text != "":
-	case p.InvalidBase:
-		text = "No change was found, but the files of --diff have errors"
-	case p.Unpublished() > 0:
-		text = "No record would change"
-	default:
-		text = "Nothing to do"
-	}
-	return text + p.unchanged() + "."
-}
-
-// unchanged returns the numbers of names that are not changed.
-func (p *Plan) unchanged() string {
-	words := map[Action]string{
-		Fail:   "would fail",
-		Refuse: "refused",
-		Hold:   "held",
-		Leave:  "not changed, because external-dns does not own them",
-		Wait:   "waiting",
-		Drop:   "not in their view",
-		Keep:   "unchanged",
-	}
-	var parts []string
-	for _, a := range Actions() {
-		if n := p.Count(a); !a.Changes() && n > 0 {
-			parts = append(parts, fmt.Sprintf("%d %s", n, words[a]))
-		}
-	}
-	if n := p.ignored(); n > 0 {
-		parts = append(parts, fmt.Sprintf("%d with a setting that is ignored", n))
-	}
-	if len(parts) == 0 {
-		return ""
-	}
-	return "; " + strings.Join(parts, ", ")
 }

@@ -2,9 +2,11 @@ package preview_test
 
 import (
 	"bytes"
+	"fmt"
 	"strings"
 	"testing"
 	"time"
+	"unicode/utf8"
 
 	"github.com/google/go-cmp/cmp"
 
@@ -79,5 +81,29 @@ func TestMarkdownIsEscaped(t *testing.T) {
 		"| create | \\_x.example.org | TXT a\\|b &lt;script> \\[c](d) \\`e\\` | keep |\n"
 	if diff := cmp.Diff(want, out.String()); diff != "" {
 		t.Errorf("markdown (-want +got):\n%s", diff)
+	}
+}
+
+func TestLongCommentFitsAndKeepsFailures(t *testing.T) {
+	p := preview.Plan{Views: []preview.View{
+		{Name: "public", Public: true},
+		{Name: "last", Names: []preview.Name{{Host: "refused.example.org", Action: preview.Refuse, Why: "ask @team about #1"}}},
+	}}
+	for i := range 5000 {
+		p.Views[0].Names = append(p.Views[0].Names, preview.Name{Host: fmt.Sprintf("n%d.example.org", i), Action: preview.Create})
+		long := strings.Repeat("&ü", 1000)
+		p.Errors, p.Warnings, p.Notes = append(p.Errors, long), append(p.Warnings, long), append(p.Notes, long)
+	}
+	var out strings.Builder
+	if err := p.Write(&out, "markdown", false); err != nil {
+		t.Fatal(err)
+	}
+	text := out.String()
+	rest := fmt.Sprintf(": %d × create.", 5000-strings.Count(text, "| create"))
+	if len(text) > 65_000 || !utf8.ValidString(text) || !strings.Contains(text, "refused.example.org") || !strings.Contains(text, rest) {
+		t.Errorf("got %d bytes, want valid text that fits, has the refused name, and %q", len(text), rest)
+	}
+	if strings.Contains(text, "@team") || strings.Contains(text, "#1") {
+		t.Error("the comment notifies a team, or refers to an issue")
 	}
 }

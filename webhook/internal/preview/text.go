@@ -24,11 +24,15 @@ func (p *Plan) text(to io.Writer, all bool) error {
 		unchanged := 0
 		for j := range v.Names {
 			n := &v.Names[j]
-			if n.Action == Keep && !all && len(n.Ignored) == 0 {
+			switch {
+			case n.isExcluded() && !all:
+			case n.Action == Keep && !all && !n.hasIgnored() && !n.Notable:
 				unchanged++
-				continue
+			case n.Action.followsDecision():
+				fmt.Fprintf(table, "  %s %s\t%s\t%s\n", n.Action.symbol(), n.Host, n.change(), n.reason())
+			default:
+				fmt.Fprintf(table, "  %s %s\t%s\t%s: %s\n", n.Action.symbol(), n.Host, n.change(), n.Action, n.reason())
 			}
-			fmt.Fprintf(table, "  %s %s\t%s\t%s\n", n.Action.symbol(), n.Host, n.change(), n.reason())
 		}
 		_ = table.Flush() // writing to a strings.Builder cannot fail
 		if unchanged > 0 {
@@ -42,7 +46,7 @@ func (p *Plan) text(to io.Writer, all bool) error {
 	for _, note := range p.Notes {
 		b.WriteString("Note: " + note + "\n")
 	}
-	for _, warning := range p.warnings() {
+	for _, warning := range p.Warnings {
 		b.WriteString("WARNING: " + warning + "\n")
 	}
 	b.WriteString(p.Summary() + "\n")
@@ -105,17 +109,20 @@ func values(records []view.Record) string {
 	return strings.Join(parts, ", ")
 }
 
+// followsDecision reports whether the action is what the rules have decided.
+func (a Action) followsDecision() bool { return a == Keep || a == Drop || a.Changes() && a != Note }
+
 // reason returns the reason for the action in one line.
 func (n *Name) reason() string {
 	var b strings.Builder
-	if n.Action == Keep || n.Action == Drop || n.Action.Changes() && n.Action != Note {
+	if n.Action.followsDecision() {
 		b.WriteString(n.Decision)
 		if n.Why != "" && n.Decision != "" {
 			b.WriteString("; ")
 		}
 		b.WriteString(n.Why)
 	} else {
-		b.WriteString(string(n.Action) + ": " + strings.TrimPrefix(n.Why, string(view.Held)+": "))
+		b.WriteString(strings.TrimPrefix(n.Why, string(view.Held)+": "))
 	}
 	for _, ignored := range n.Ignored {
 		if !strings.Contains(b.String(), ignored) {
@@ -128,7 +135,11 @@ func (n *Name) reason() string {
 		separator = ", "
 	}
 	words := strings.FieldsFunc(b.String(), func(r rune) bool { return strings.ContainsRune(" :,;", r) })
-	if slices.ContainsFunc(n.Claims, func(object string) bool { return !slices.Contains(words, object) }) {
+	unnamed := func(object string) bool {
+		_, withoutKind, _ := strings.Cut(object, "/")
+		return !slices.Contains(words, object) && !slices.Contains(words, withoutKind)
+	}
+	if slices.ContainsFunc(n.Claims, unnamed) {
 		b.WriteString(", for " + strings.Join(n.Claims, ", "))
 	}
 	return b.String()

@@ -20,8 +20,7 @@ func (p *Plan) warnings() (all []string) {
 			all = append(all, fmt.Sprintf("%s PUBLIC in view %s: %s",
 				Counted(len(hosts), "name becomes", "names become"), v.Name, strings.Join(hosts, ", ")))
 		}
-		assumed := func(n *Name) bool { return n.Action == Drop && strings.HasSuffix(n.Why, " does not allow "+p.Assumed) }
-		if hosts := v.hosts(assumed); v.Public && len(hosts) > 0 {
+		if hosts := v.hosts(p.dropsUnknown); v.Public && len(hosts) > 0 {
 			all = append(all, fmt.Sprintf("%s PUBLIC in view %s with another address than the assumed %s; plan with a public --address: %s",
 				Counted(len(hosts), "name may be", "names may be"), v.Name, p.Assumed, strings.Join(hosts, ", ")))
 		}
@@ -74,6 +73,6 @@ func (v *View) makesPublic(n *Name) bool {
 	return v.Public && (n.Action == Create || n.Action == Change && !hasAddress(n.Before) && hasAddress(n.After))
 }
 
-func hasAddress(records []view.Record) bool {
-	return slices.ContainsFunc(records, func(r view.Record) bool { return r.Type == "A" || r.Type == "AAAA" || r.Type == "CNAME" })
-}
+func hasAddress(records []view.Record) bool { return slices.ContainsFunc(records, isAddress) }
+
+func isAddress(r view.Record) bool { return r.Type == "A" || r.Type == "AAAA" || r.Type == "CNAME" }

@@ -3,18 +3,16 @@ package simulation
 import (
 	"context"
 	"fmt"
+	"reflect"
 	"slices"
 
 	"github.com/spokedns/spokedns/webhook/config"
-	"github.com/spokedns/spokedns/webhook/internal/manifest"
 )
 
-// ContinueAfter publishes objects with the configuration old in empty zones. The next simulation, which must have the configuration next,
-// continues with these zones. Everything that it starts is stopped when ctx ends.
-func (s *Settings) ContinueAfter(ctx context.Context, objects *manifest.Objects, old, next *config.File) error {
-	settings := *s
-	settings.Cluster, settings.EmptyZones = objects.Config(), true
-	settings.Manifests = func() *manifest.Objects { return objects }
+// ContinueAfter simulates other settings with the configuration old in empty zones. The next simulation, which must have the configuration
+// next, continues with these zones. Everything that it starts is stopped when ctx ends.
+func (s *Settings) ContinueAfter(ctx context.Context, settings *Settings, old, next *config.File) error {
+	settings.EmptyZones, s.EmptyZones = true, true
 	earlier, err := settings.Start(ctx, old)
 	if err != nil {
 		return err
@@ -24,8 +22,8 @@ func (s *Settings) ContinueAfter(ctx context.Context, objects *manifest.Objects,
 		return err
 	}
 	// external-dns must look for the old kinds of objects, too, so that it deletes their names.
-	s.Earlier, s.sources, s.alphaAnnotations = earlier, settings.sources, settings.alphaAnnotations
-	if old == next {
+	s.Earlier, s.sources, s.oldObjects = earlier, settings.sources, earlier.Watcher().Snapshot()
+	if reflect.DeepEqual(old.Views, next.Views) {
 		return nil
 	}
 	// This simulation never synchronizes. It only provides the old records in the views of the next configuration.

@@ -44,7 +44,11 @@ func (n *NameServers) Update(s *Simulation) error {
 	}
 	for i, server := range n.servers {
 		if i < len(views) {
-			server.Replace(s.ZoneCopy(i).Names(), zones[views[i].Name].After)
+			records := zones[views[i].Name].After
+			for j := range records {
+				records[j].Values = s.settings.Placeholders.Assumed(records[j].Values)
+			}
+			server.Replace(s.ZoneCopy(i).Names(), records)
 		} else {
 			server.Replace(nil, nil)
 		}

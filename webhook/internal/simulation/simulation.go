@@ -8,42 +8,53 @@ import (
 	"fmt"
 	"log/slog"
 	"maps"
+	"net/netip"
+	"reflect"
 	"slices"
 	"time"
 
 	"k8s.io/client-go/rest"
 
+	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/claim/watch"
 	"github.com/spokedns/spokedns/webhook/config"
 	"github.com/spokedns/spokedns/webhook/internal/commandline"
 	"github.com/spokedns/spokedns/webhook/internal/externaldns"
 	"github.com/spokedns/spokedns/webhook/internal/manifest"
+	"github.com/spokedns/spokedns/webhook/internal/placeholder"
+	"github.com/spokedns/spokedns/webhook/internal/release"
 	"github.com/spokedns/spokedns/webhook/internal/server"
+	"github.com/spokedns/spokedns/webhook/policy"
 )
 
 // Settings are what simulations of several configurations have in common.
 type Settings struct {
 	Invocation *commandline.Invocation
-	Cluster    *rest.Config // the API server with the objects; UseCluster sets it
-	EmptyZones bool         // assume empty zones instead of reading them
-	Delays     bool         // keep names as long as the configuration says; otherwise the final result is reached at once
-	Earlier    *Simulation  // continue with the zones of this simulation, which has the same configuration; nil: read them
-	Flags      []string     // flags of external-dns
-	Unfilled   []string     // objects of manifests with placeholders, as external-dns names them: their host names are not known
+	Cluster    *rest.Config     // the API server with the objects; UseCluster sets it
+	EmptyZones bool             // assume empty zones instead of reading them
+	Delays     bool             // keep names as long as the configuration says; otherwise the final result is reached at once
+	Earlier    *Simulation      // continue with the zones of this simulation, which has the same configuration; nil: read them
+	Flags      []string         // flags of external-dns
+	Release    *release.Release // the rendered chart; ReadRelease sets it
 	Log        *slog.Logger
 
 	// Manifests returns the objects that the cluster has; nil for a real cluster. Kinds that the webhook does not watch are found there.
 	Manifests func() *manifest.Objects
 
+	Address      netip.Addr       // what is assumed for addresses that the manifests lack
+	Placeholders *placeholder.Set // distinguishes these addresses; AssumeAddresses sets it
+
 	Notes []string // what users must know about the flags of external-dns; UseFlagsOf adds them
 
-	release   string // of external-dns; "": the latest
+	like      Like
+	version   string // of external-dns; "": the latest
 	namespace string // where ConfigMaps of sites are, unless the configuration names a namespace; "": the namespace of this process
 
-	// The sources of all kinds that ever had host names, and whether any object had an annotation with the older prefix. external-dns keeps
-	// the sources of kinds whose last object was deleted, and then deletes their names.
-	sources          map[string]bool
-	alphaAnnotations bool
+	// The sources of all kinds that ever had host names. external-dns keeps the sources of kinds whose last object was deleted, and then
+	// deletes their names.
+	sources map[string]bool
+	// oldObjects are those for which the zones of Earlier were published.
+	oldObjects claim.Facts
 }
 
 const (
@@ -61,6 +72,8 @@ type Simulation struct {
 	ExternalDNS *externaldns.ExternalDNS
 
 	settings        *Settings
+	given           *config.File    // the configuration without the effects of flags and assumptions
+	rules           *policy.Policy  // those of the configuration
 	ctx             context.Context //nolint:containedctx // external-dns is replaced when its flags change, and ends with the simulation
 	cancel          context.CancelFunc
 	flags           []string // of ExternalDNS
@@ -77,8 +90,14 @@ func (s *Settings) UseCluster(f *config.File) (err error) {
 	return err
 }
 
+// UseManifests reads the objects from manifests.
+func (s *Settings) UseManifests(objects *manifest.Objects) {
+	s.Cluster, s.Manifests = objects.Config(), func() *manifest.Objects { return objects }
+}
+
 // Start starts a simulation of a configuration, and waits until it has read all objects.
 func (s *Settings) Start(ctx context.Context, f *config.File) (*Simulation, error) {
+	given := f
 	f = s.simulated(f)
 	ctx, cancel := context.WithCancel(ctx)
 	zones := server.Originals{Empty: s.EmptyZones, Delays: s.Delays}
@@ -91,8 +110,8 @@ func (s *Settings) Start(ctx context.Context, f *config.File) (*Simulation, erro
 		return nil, err
 	}
 	started := &Simulation{
-		Server: webhook, settings: s, ctx: ctx, cancel: cancel,
-		ownerKnown: f.ExternalDNS.TXTOwnerID != config.Defaults().ExternalDNS.TXTOwnerID,
+		Server: webhook, settings: s, given: given, ctx: ctx, cancel: cancel,
+		ownerKnown: s.Earlier != nil || s.Release != nil || f.ExternalDNS.TXTOwnerID != config.Defaults().ExternalDNS.TXTOwnerID,
 	}
 	if err := started.start(f); err != nil {
 		started.Stop()
@@ -130,22 +149,38 @@ func (s *Settings) simulated(f *config.File) *config.File {
 			f.Targets[name] = target
 		}
 	}
+	for name, unknown := range s.unknownTargets(f) {
+		f.Targets[name] = policy.Target{Static: []string{s.Placeholders.For(unknown).String()}}
+	}
 	return f
 }
 
 // Reconfigure applies another configuration. After an error, the previous one is still in use.
 func (s *Simulation) Reconfigure(ctx context.Context, f *config.File) error {
-	return s.Use(ctx, s.settings.simulated(f), false)
+	err := s.Use(ctx, s.settings.simulated(f), false)
+	if err == nil {
+		s.given = f
+	}
+	return err
 }
 
-// UpdateExternalDNS restarts external-dns if the objects or the configuration require other flags.
-func (s *Simulation) UpdateExternalDNS() error {
+// UpdateExternalDNS restarts external-dns if the objects or the configuration require other flags. It also applies the targets whose
+// objects were added to the manifests, or removed.
+func (s *Simulation) UpdateExternalDNS() (err error) {
+	if f := s.settings.simulated(s.given); !reflect.DeepEqual(f.Targets, s.Configuration().Targets) {
+		if err := s.Use(s.ctx, f, false); err != nil {
+			return err
+		}
+	}
+	if s.rules, err = policy.New(s.Configuration().Policy()); err != nil {
+		return err
+	}
 	flags := s.settings.externalDNSFlags(s.Configuration(), s.Watcher().Snapshot())
 	if slices.Equal(flags, s.flags) {
 		return nil
 	}
 	ctx, stop := context.WithCancel(s.ctx)
-	started, err := externaldns.New(ctx, flags, s.settings.release, s.settings.Cluster, s.Current())
+	started, err := externaldns.New(ctx, flags, s.settings.version, s.settings.Cluster, s.Current())
 	if err != nil {
 		stop()
 		return err
@@ -196,12 +231,8 @@ func (s *Simulation) waitForObjects() error {
 	}
 }
 
-// ZonesWith returns the zones that another configuration file would lead to.
-func (s *Settings) ZonesWith(ctx context.Context, path string) (map[string]Zones, error) {
-	f, err := s.Invocation.OtherFile(path)
-	if err != nil {
-		return nil, err
-	}
+// ZonesWith returns the zones that another configuration would lead to.
+func (s *Settings) ZonesWith(ctx context.Context, f *config.File) (map[string]Zones, error) {
 	other, err := s.Start(ctx, f)
 	if err != nil {
 		return nil, err

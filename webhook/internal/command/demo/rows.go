@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/internal/preview"
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
@@ -71,6 +72,8 @@ func explain(viewName string, names []view.Name, stopped []string) Answer {
 		return Answer{Rule: "in no zone", Why: "in none of its zones"}
 	}
 	switch n := names[i]; {
+	case n.Decision == preview.Excluded:
+		return Answer{Rule: n.Decision, Why: n.Decision + ": " + n.Why}
 	case n.State == view.Published || n.State == view.Dropped:
 		short, _, _ := strings.Cut(n.Decision, " by ")
 		short, _, _ = strings.Cut(short, ",") // as in "keep, no rule matches"

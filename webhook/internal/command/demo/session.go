@@ -55,7 +55,6 @@ const (
 	maxUnsettled   = 5
 	maxQueries     = 32 // at the same time
 	maxChangeLines = 10
-	defaultURL     = "http://127.0.0.1:8080" // of webhook explain
 )
 
 // start starts the simulation with the manifests and the configuration.
@@ -86,7 +85,7 @@ func start(
 	}
 	settings := &simulation.Settings{
 		Invocation: in, Cluster: s.cluster.Config(), Manifests: func() *manifest.Objects { return s.input.Previous },
-		EmptyZones: true, Delays: true, Flags: externalDNSFlags, Log: s.log,
+		EmptyZones: true, Delays: true, Flags: externalDNSFlags, Log: s.log, Address: own.Address,
 	}
 	if s.Simulation, err = settings.Start(ctx, f); err != nil {
 		return nil, err
@@ -248,7 +247,7 @@ func (s *session) printChanges(table *Table) {
 
 // notes returns the text below the table.
 func (s *session) notes() string {
-	notes := simulation.AssumedAddresses(s.input.Previous, s.input.Address)
+	notes := s.Assumptions()
 	if outside := s.OutsideZones(); outside != "" {
 		notes = append(notes, outside+": must be under zones in "+cmp.Or(s.invocation.Config, "the flags"))
 	}
@@ -273,7 +272,7 @@ func (s *session) printHelp(ctx context.Context, own *flags) error {
 	fmt.Fprintf(s.screen, "  %-10s http://%s/\n", "All names", address)
 	fmt.Fprintf(s.screen, "  %-10s Ctrl-C\n", "End")
 	explain := fmt.Sprintf("%s explain %s --url=http://%s", os.Args[0], s.table.Example(), address)
-	fmt.Fprintf(s.screen.Writer, "  %-10s %s\n\n", "Why?", strings.TrimSuffix(explain, " --url="+defaultURL)) // not wrapped, for copying
+	fmt.Fprintf(s.screen.Writer, "  %-10s %s\n\n", "Why?", explain) // not wrapped, for copying
 	return nil
 }
 

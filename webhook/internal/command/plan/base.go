@@ -1,72 +1,163 @@
 package plan
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
+	"os"
+	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/spokedns/spokedns/webhook/config"
 	"github.com/spokedns/spokedns/webhook/internal/manifest"
+	"github.com/spokedns/spokedns/webhook/internal/release"
 	"github.com/spokedns/spokedns/webhook/internal/simulation"
 )
 
-// base is what --diff compares with: old manifests, an old configuration, both or neither.
+// base is what --diff compares with: old manifests, an old configuration or release, both or neither.
 type base struct {
-	manifests, config string            // paths
+	manifests, config *oldPath // nil if they are not given
+	settings          simulation.Settings
+	file              *config.File      // nil if it is empty or invalid
 	objects           *manifest.Objects // nil without manifests
 	errors            []string          // they are only notes of the plan, because the change may correct them
 }
 
-// readOld sorts the paths of --diff by their content, and reads the manifests.
-func (own *flags) readOld() (*base, error) {
+// oldPath is a path of --diff. It is read only once, because it may be a pipe.
+type oldPath struct {
+	name    string
+	folder  bool
+	content []byte
+	err     error
+	release *release.Release // only with a release in --like
+}
+
+// read returns the manifests at the path.
+func (p *oldPath) read(in manifest.Input) (*manifest.Objects, []manifest.Problem) {
+	if in.Paths = []string{p.name}; !p.folder {
+		in.Paths, in.Stdin, in.StdinName = []string{"-"}, bytes.NewReader(p.content), p.name
+	}
+	return manifest.Read(in)
+}
+
+var manifestField = regexp.MustCompile(`\bapiVersion"?\s*:`)
+
+// sortOld sorts the paths of --diff by their content. current is the release of --like, or nil.
+func (own *flags) sortOld(current *release.Release) (*base, error) {
+	var paths []*oldPath
 	old := &base{}
-	for _, path := range own.Diff {
+	for _, name := range own.Diff {
+		info, err := os.Stat(name)
+		p := &oldPath{name: name, folder: err == nil && info.IsDir()}
+		if p.content, p.err = manifest.ReadFile(name); p.err == nil && current != nil {
+			p.release, _ = release.Parse(name, p.content, own.Namespace) // otherwise it has manifests or a configuration
+		}
+		// The manifests of a whole cluster have the release, too.
+		if paths = append(paths, p); p.release != nil && (old.config == nil || p.release.Objects.Count < old.config.release.Objects.Count) {
+			old.config = p
+		}
+	}
+	// An empty file is whatever the other path is not.
+	slices.SortStableFunc(paths, func(a, b *oldPath) int { return len(b.content) - len(a.content) })
+	for _, p := range paths {
+		isEmpty := p.err == nil && len(bytes.TrimSpace(p.content)) == 0
 		slot, kind := &old.config, "configuration files"
-		if len(own.File) > 0 && manifest.In(path) {
+		switch {
+		case p == old.config && (len(paths) > 1 || !own.hasManifests(p.release, current)):
+			continue
+		case len(own.File) > 0 && (p.folder || manifestField.Match(p.content) || isEmpty && old.config != nil):
 			slot, kind = &old.manifests, "manifests"
 		}
-		if *slot != "" {
-			return nil, fmt.Errorf("--diff: %s and %s are both taken for %s: must be one configuration file and, with --file, "+
-				"one existing folder or file with manifests", *slot, path, kind)
+		if *slot != nil {
+			return nil, fmt.Errorf("--diff: %s and %s are both taken for %s: must be one configuration file or, with --like=FILE, one release, "+
+				"and with --file one existing folder or file with manifests", (*slot).name, p.name, kind)
 		}
-		*slot = path
+		*slot = p
 	}
-	if old.manifests == "" {
+	return old, nil
+}
+
+// hasManifests reports whether the file with an old release also has the old manifests.
+func (own *flags) hasManifests(old, current *release.Release) bool {
+	isOther := func(ref manifest.Ref) bool { return current.Objects.Find(ref) == nil && ref.Namespace != old.Namespace }
+	return slices.Contains(own.File, own.Object) || len(own.File) > 0 && slices.ContainsFunc(old.Objects.WithHosts(), isOther)
+}
+
+// readOld reads what --diff names. For the rest, the base has the current settings and configuration.
+func (own *flags) readOld(settings *simulation.Settings, f *config.File) (*base, error) {
+	old, err := own.sortOld(settings.Release)
+	if err != nil {
+		return nil, err
+	}
+	old.settings, old.file = *settings, f
+	if err := old.readConfiguration(); err != nil {
+		return nil, fmt.Errorf("--diff=%s: %w", old.config.name, err)
+	}
+	if old.manifests == nil {
 		return old, nil
 	}
+	input := own.input(&old.settings)
+	input.Previous = &manifest.Objects{} // a folder may have been empty
 	var problems []manifest.Problem
-	old.objects, problems = manifest.Read(manifest.Input{
-		Paths: []string{old.manifests}, Namespace: own.Namespace, Address: own.Address,
-		Previous: &manifest.Objects{}, // a folder may have been empty
-	})
+	old.objects, problems = old.manifests.read(input)
 	for _, problem := range problems {
 		old.errors = append(old.errors, "--diff: "+problem.Error())
 	}
 	return old, nil
 }
 
-// publish publishes old manifests in empty zones, with which the simulation of f then continues. Without old manifests, it returns the
-// zones that the old configuration leads to, if there is one.
+func (b *base) readConfiguration() (err error) {
+	switch {
+	case b.config == nil:
+		return nil
+	case b.config.err != nil:
+		return b.config.err
+	case b.config.release == nil:
+		b.file, err = b.settings.Invocation.OtherFile(b.config.name, b.config.content)
+	default:
+		if b.settings.Release = b.config.release; b.settings.ConfiguredByRelease() {
+			b.file, err = b.settings.Configuration()
+		}
+	}
+	if mistakes, invalid := errors.AsType[config.Mistakes](err); invalid && !b.comparesOnlyRules() {
+		first, _, _ := strings.Cut(mistakes.Error(), "\n")
+		b.file, b.errors = nil, append(b.errors, "--diff: the old configuration is empty or invalid, so all names are planned as new: "+first)
+		return nil
+	}
+	return err
+}
+
+// comparesOnlyRules reports whether only an old configuration file is given. Both configurations are then simulated with the zones.
+func (b *base) comparesOnlyRules() bool {
+	return b.config != nil && b.manifests == nil && b.settings.Release == nil
+}
+
+// complete sets the objects and the flags of the base. current must have its own already.
+func (b *base) complete(ctx context.Context, like simulation.Like, current *simulation.Settings) {
+	if b.settings.Cluster, b.settings.Manifests = current.Cluster, current.Manifests; b.objects != nil {
+		b.settings.UseManifests(b.objects)
+	}
+	if b.settings.UseFlagsOf(ctx, like) != nil { // the change may add external-dns
+		b.settings.Flags = current.Flags
+	}
+	if b.file != nil {
+		b.file.Kubernetes.Enabled = true
+	}
+}
+
+// publish publishes the base in empty zones, with which the simulation of f then continues. If only rules are compared, it returns the
+// zones that the old ones lead to.
 func (b *base) publish(ctx context.Context, f *config.File, settings *simulation.Settings) (map[string]simulation.Zones, error) {
 	switch {
-	case b.objects == nil && b.config == "":
+	case b.manifests == nil && b.config == nil:
 		return nil, nil
-	case b.objects == nil:
-		return settings.ZonesWith(ctx, b.config)
-	case b.config == "":
-		return nil, settings.ContinueAfter(ctx, b.objects, f, f)
-	}
-	old, err := settings.Invocation.OtherFile(b.config)
-	if mistakes, invalid := errors.AsType[config.Mistakes](err); invalid {
-		first, _, _ := strings.Cut(mistakes.Error(), "\n")
-		b.errors = append(b.errors, "--diff: the old configuration is empty or invalid, so all names are planned as new: "+first)
+	case b.comparesOnlyRules():
+		return b.settings.ZonesWith(ctx, b.file)
+	case b.file == nil:
 		settings.EmptyZones = true
 		return nil, nil
 	}
-	if err != nil {
-		return nil, err
-	}
-	old.Kubernetes.Enabled = true
-	return nil, settings.ContinueAfter(ctx, b.objects, old, f)
+	return nil, settings.ContinueAfter(ctx, &b.settings, b.file, f)
 }

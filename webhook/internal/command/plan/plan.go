@@ -2,6 +2,7 @@
 package plan
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,20 +14,20 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/config"
 	"github.com/spokedns/spokedns/webhook/internal/commandline"
-	"github.com/spokedns/spokedns/webhook/internal/manifest"
 	"github.com/spokedns/spokedns/webhook/internal/preview"
 	"github.com/spokedns/spokedns/webhook/internal/simulation"
 )
 
 const about = `Show what external-dns and the webhook would change in DNS, without changing it.
 
-    CUSTOM_IP=203.0.113.10 webhook plan --zone=example.org --file=manifests/
-    webhook plan --config=views.yaml --file=new/ --diff=old/ --diff=old.yaml
+    webhook plan --like=release.yaml --file=manifests/
+    webhook plan --like=release.yaml --file=new/ --diff=old/ --diff=old.yaml
     webhook plan --config=views.yaml --like=deployment/external-dns -n dns
 
-The first plans manifests for empty zones. The second shows what a pull request
-changes. Both need neither a cluster nor DNS. The third reads the cluster and
-the zones. Flags of external-dns follow after --:
+release.yaml is the output of helm template. Without the chart, use --config or
+--zone. The first command plans manifests for empty zones. The second shows what
+a pull request changes. Both need neither a cluster nor DNS. The third reads the
+cluster and the zones. Flags of external-dns follow after --:
 
     webhook plan --config=views.yaml -- --source=ingress --txt-owner-id=spoke-1
 
@@ -39,13 +40,13 @@ requested.`
 // flags are the flags of plan in addition to those of the webhook.
 type flags struct {
 	File    []string       `short:"f" env:"-" group:"Command" placeholder:"PATH" help:"Plan for manifests instead of a cluster: files, folders, or - for standard input."`
-	Address netip.Addr     `env:"-" group:"Command" default:"10.0.0.1" placeholder:"ADDRESS" help:"Address for objects of manifests that have none, as a load balancer would assign it."`
-	Diff    []string       `env:"-" sep:"none" group:"Command" placeholder:"PATH" help:"Compare with the result of other manifests or another configuration file, instead of with the zones. Give it twice for both."`
-	Strict  bool           `env:"-" group:"Command" help:"Exit with status 3 if a requested name is refused, held, waiting, not owned by external-dns, or has an invalid annotation."`
-	Empty   bool           `name:"empty-zones" env:"-" group:"Command" help:"Assume empty zones instead of reading them."`
+	Address netip.Addr     `env:"-" group:"Command" default:"10.0.0.1" placeholder:"ADDRESS" help:"Address that rules and filters see for objects of manifests that have none."`
+	Diff    []string       `env:"-" sep:"none" group:"Command" placeholder:"PATH" help:"Compare with the result of other manifests, or of another release or configuration file, instead of with the zones. Give it twice for both."`
+	Strict  bool           `env:"-" group:"Command" help:"Exit with status 3 if a requested name is refused, held, waiting, not owned by external-dns, or has an invalid annotation. Manifests that must be rendered first are an error."`
+	Empty   *bool          `name:"empty-zones" negatable:"" env:"-" group:"Command" help:"Assume empty zones instead of reading them. This is the default for manifests with the configuration of a release."`
 	Answer  netip.AddrPort `env:"-" group:"Command" placeholder:"ADDRESS:PORT" help:"Then run DNS servers with the planned zones until interrupted: the first view has this port, each further view the next one."`
 	Output  string         `short:"o" env:"-" group:"Command" default:"text" enum:"text,json,markdown" placeholder:"FORMAT" help:"Form of the answer: text, json or markdown."`
-	All     bool           `env:"-" group:"Command" help:"Show unchanged names, too."`
+	All     bool           `env:"-" group:"Command" help:"Show unchanged names, and those that external-dns's filters exclude, too."`
 	simulation.Like
 }
 
@@ -68,7 +69,7 @@ func Run(ctx context.Context, version string, args []string, stdin io.Reader, st
 	limited, cancel := context.WithTimeout(ctx, own.Timeout)
 	defer cancel()
 	// The plan has the reason for each name that fails, so the webhook's log would only repeat it.
-	settings := &simulation.Settings{Invocation: in, Flags: externalDNSFlags, Log: slog.New(slog.DiscardHandler)}
+	settings := &simulation.Settings{Invocation: in, Flags: externalDNSFlags, Address: own.Address, Log: slog.New(slog.DiscardHandler)}
 	planned, p, err := own.simulate(limited, settings, stdin)
 	if err != nil {
 		if own.Output == "markdown" { // the comment on a pull request must not be empty
@@ -101,25 +102,23 @@ func Run(ctx context.Context, version string, args []string, stdin io.Reader, st
 func (own *flags) simulate(
 	ctx context.Context, settings *simulation.Settings, stdin io.Reader,
 ) (*simulation.Simulation, *preview.Plan, error) {
-	in := settings.Invocation
-	if in.Config == "" && in.Classic.Backend == "" {
-		in.Classic.Backend, own.Empty = "memory", true
-	}
-	settings.EmptyZones = own.Empty
-	f, err := in.Configuration()
+	f, err := own.configuration(settings)
 	if err != nil {
 		return nil, nil, err
 	}
-	old, err := own.readOld()
+	old, err := own.readOld(settings, f)
 	if err != nil {
 		return nil, nil, err
 	}
-	notes, invalid, err := own.readObjects(f, stdin, settings, old)
+	found, err := own.readObjects(f, stdin, settings, old)
 	if err != nil {
 		return nil, nil, err
 	}
 	if err := settings.UseFlagsOf(ctx, own.Like); err != nil {
 		return nil, nil, err
+	}
+	if old.complete(ctx, own.Like, settings); settings.Manifests != nil {
+		simulation.AssumeAddresses([]*simulation.Settings{settings, &old.settings}, []*config.File{f, cmp.Or(old.file, f)})
 	}
 	other, err := old.publish(ctx, f, settings)
 	if err != nil {
@@ -137,12 +136,26 @@ func (own *flags) simulate(
 		planned.Stop()
 		return nil, nil, err
 	}
-	p.Notes, p.InvalidBase = slices.Concat(old.errors, notes, settings.Notes, p.Notes), len(old.errors) > 0
-	if settings.Manifests != nil && len(settings.Manifests().WithAssumedAddress) > 0 {
-		p.Assumed = own.Address.String()
-	}
-	p.SetErrors(invalid)
+	p.Notes, p.InvalidBase = slices.Concat(old.errors, found.Notes, settings.Notes, p.Notes), len(old.errors) > 0
+	p.Warnings = append(found.Warnings, p.Warnings...)
+	p.SetErrors(found.Errors)
 	return planned, p, nil
+}
+
+// configuration returns the configuration to plan with, and sets whether its zones are read.
+func (own *flags) configuration(settings *simulation.Settings) (*config.File, error) {
+	if err := settings.ReadRelease(own.Like); err != nil {
+		return nil, err
+	}
+	if in := settings.Invocation; settings.ConfiguredByRelease() {
+		settings.EmptyZones = len(own.File) > 0 // only its pod has the keys
+	} else if in.Config == "" && in.Classic.Backend == "" {
+		in.Classic.Backend, settings.EmptyZones = "memory", true
+	}
+	if own.Empty != nil {
+		settings.EmptyZones = *own.Empty
+	}
+	return settings.Configuration()
 }
 
 // answer runs DNS servers with the planned zones until ctx ends.
@@ -155,37 +168,4 @@ func answer(ctx context.Context, address netip.AddrPort, planned *simulation.Sim
 		fmt.Fprintf(stderr, "view %s answers at %s: %s NAME\n", v.Name, servers.Address(i), servers.Dig(i))
 	}
 	return servers.Wait()
-}
-
-// readObjects sets the cluster or the manifests of a simulation. invalid contains the errors in manifests; their other objects are planned.
-// With old manifests, the old objects of an invalid file are kept.
-func (own *flags) readObjects(
-	f *config.File, stdin io.Reader, settings *simulation.Settings, old *base,
-) (notes, invalid []string, err error) {
-	if len(own.File) == 0 {
-		return nil, nil, settings.UseCluster(f)
-	}
-	input := manifest.Input{Paths: own.File, Stdin: stdin, Namespace: own.Namespace, Address: own.Address}
-	if old.objects != nil {
-		input.Previous = old.objects.MovedTo(old.manifests, own.File[0])
-	}
-	objects, problems := manifest.Read(input)
-	settings.Cluster, f.Kubernetes.Enabled = objects.Config(), true
-	settings.Manifests = func() *manifest.Objects { return objects }
-	for _, object := range objects.WithVariables {
-		settings.Unfilled = append(settings.Unfilled, object.Resource())
-	}
-	for _, problem := range problems {
-		invalid = append(invalid, problem.Error())
-	}
-	if objects.Count == 0 && len(invalid) > 0 {
-		return nil, nil, errors.New(strings.Join(invalid, "\n"))
-	}
-	if n := len(objects.Skipped); n > 0 {
-		notes = append(notes, fmt.Sprintf("%s no manifest, such as %s", preview.Counted(n, "file is", "files are"), objects.Skipped[0]))
-	}
-	for _, doubt := range objects.Warnings {
-		notes = append(notes, doubt.Error())
-	}
-	return append(notes, simulation.AssumedAddresses(objects, own.Address)...), invalid, nil
 }

@@ -63,11 +63,15 @@ func Run(ctx context.Context, version string, args []string, stdin io.Reader, st
 	if err != nil || in == nil {
 		return err
 	}
-	f, err := in.Configuration()
+	settings := &simulation.Settings{Invocation: in, Flags: externalDNSFlags}
+	if err := settings.ReadRelease(own.Like); err != nil {
+		return err
+	}
+	f, err := settings.Configuration()
 	if err != nil {
 		return err
 	}
-	settings := &simulation.Settings{Invocation: in, Flags: externalDNSFlags, Log: program.Logger(stderr, f.Log.Format, slog.LevelError)}
+	settings.Log = program.Logger(stderr, f.Log.Format, slog.LevelError)
 	if err := settings.UseCluster(f); err != nil {
 		return err
 	}
@@ -205,7 +209,7 @@ func (t *takeover) showTaken(ctx context.Context, names []Name, changes *plan.Ch
 	if err != nil {
 		return err
 	}
-	if rejected != nil {
+	if p.Warnings = nil; rejected != nil { // the warnings are about other names
 		p.Notes = append(p.Notes, "not all of them can be taken over: "+rejected.Error())
 	}
 	for i := range p.Views {

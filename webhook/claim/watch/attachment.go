@@ -1,0 +1,122 @@
+package watch
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	"github.com/spokedns/spokedns/webhook/claim"
+)
+
+// mismatch is why a Route is not attached to a listener. With a greater value, more of the listener matches.
+type mismatch int
+
+const (
+	noListener mismatch = iota
+	otherSection
+	otherPort
+	otherKind
+	otherNamespace
+	noMismatch
+)
+
+// Attachment describes how a host of a Route or VirtualService is attached to the Gateways that the object names.
+type Attachment struct {
+	Named    []claim.Gateway // those of a Route, even if they do not exist
+	Mesh     bool            // the object names no Gateway, so it is only for clients in the cluster
+	Rejected string          // why Gateways do not serve the host
+	// ListenerSet is NAMESPACE/NAME of a ListenerSet, if only ListenerSets serve the host.
+	ListenerSet string
+}
+
+// Attachment returns the Attachment of a host. It is the zero value for other kinds of objects.
+func (w *Watcher) Attachment(ref claim.Ref, host string) Attachment {
+	if found := w.objects([]claim.Ref{ref}); len(found) > 0 {
+		return w.store.attachment(found[0], host)
+	}
+	return Attachment{}
+}
+
+func (s *store) attachment(object lookup, host string) Attachment {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	switch o := s.objects[object.id][object.key].(type) {
+	case *route:
+		return o.attachment(s, host)
+	case *virtualService:
+		return o.attachment(s, host)
+	}
+	return Attachment{}
+}
+
+func (r *route) attachment(s *store, host string) Attachment {
+	out := Attachment{Mesh: len(r.parents) == 0}
+	var reasons []string
+	direct := false
+	for _, p := range r.parents {
+		a, _ := s.attach(p)
+		if a == nil {
+			out.Named, reasons = append(out.Named, s.named(p, nil)), merge(reasons, []string{p.describe() + " does not exist"})
+			continue
+		}
+		out.Named = append(out.Named, a.gateway)
+		switch {
+		case r.servedHosts(r.listeners(s, p, a))[host] == nil:
+			reasons = merge(reasons, []string{p.describe() + " " + r.rejection(s, p, a)})
+		case p.resource == gateways:
+			direct = true
+		default:
+			out.ListenerSet = p.String()
+		}
+	}
+	if out.Rejected = strings.Join(reasons, "; "); direct {
+		out.ListenerSet = ""
+	}
+	return out
+}
+
+func (p parent) describe() string {
+	if p.resource == gateways {
+		return "Gateway " + p.String()
+	}
+	return "ListenerSet " + p.String()
+}
+
+// rejection returns why an existing parent does not serve a host. It describes the listener that matches best.
+func (r *route) rejection(s *store, p parent, a *attachment) string {
+	best := noListener
+	var names, hostnames []string
+	for _, l := range a.listeners {
+		m := r.mismatch(s, p, &l, a.namespace)
+		if best, names = max(best, m), append(names, l.name); m == noMismatch {
+			hostnames = merge(hostnames, []string{cmp.Or(l.hostname, "valid host names")})
+		}
+	}
+	switch {
+	case best == noListener && a.gateway.ListenerSet:
+		return fmt.Sprintf("is not accepted by Gateway %s/%s: check its allowedListeners", a.gateway.Namespace, a.gateway.Name)
+	case best == noListener:
+		return "has no listener, or its controller annotation hides it from external-dns"
+	case best == otherSection:
+		return fmt.Sprintf("has no listener %q: sectionName must be one of %s", p.section, strings.Join(names, ", "))
+	case best == otherPort:
+		return fmt.Sprintf("has no such listener on port %d", p.port)
+	case best == otherKind:
+		return "has no listener for this kind of route: check its protocol and allowedRoutes.kinds"
+	case best == otherNamespace:
+		return "allows no routes from namespace " + r.base.Namespace + ": check its allowedRoutes, and the labels of the Namespace"
+	}
+	return "only has listeners for " + strings.Join(hostnames, ", ")
+}
+
+func (v *virtualService) attachment(s *store, host string) Attachment {
+	var reasons []string
+	for _, k := range v.gateways {
+		if g, exists := s.objects[istioGateways][k].(*istioGateway); !exists {
+			reasons = append(reasons, "Gateway "+k.String()+" does not exist")
+		} else if len(v.servers(g, host)) == 0 {
+			reasons = append(reasons, "Gateway "+k.String()+" has no server for this host and namespace, or exportTo excludes it")
+		}
+	}
+	return Attachment{Mesh: len(v.gateways) == 0 && v.base.Targets == nil, Rejected: strings.Join(reasons, "; ")}
+}

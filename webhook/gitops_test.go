@@ -1,0 +1,277 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/spokedns/spokedns/webhook/internal/commandline"
+)
+
+// objectOf returns a manifest. id is KIND/NAMESPACE/NAME, and "dns/" stands for the prefix of external-dns's annotations.
+func objectOf(id, annotations, spec string) string {
+	parts := strings.Split(id, "/")
+	version, known := map[string]string{
+		"Ingress": "networking.k8s.io/v1", "Service": "v1", "DNSEndpoint": "externaldns.k8s.io/v1alpha1",
+		"VirtualService": "networking.istio.io/v1", "EnvoyProxy": "gateway.envoyproxy.io/v1alpha1",
+		"ComputeAddress": "compute.cnrm.cloud.google.com/v1beta1", "HelmRelease": "helm.toolkit.fluxcd.io/v2",
+	}[parts[0]]
+	if !known {
+		version = "gateway.networking.k8s.io/v1"
+	}
+	return fmt.Sprintf("---\napiVersion: %s\nkind: %s\nmetadata: {namespace: %s, name: %s, annotations: {%s}}\nspec: {%s}\n",
+		version, parts[0], parts[1], parts[2], strings.ReplaceAll(annotations, "dns/", "external-dns.kubernetes.io/"), spec)
+}
+
+func ingressOf(id, annotations, class string) string {
+	return objectOf("Ingress/"+id, annotations, "ingressClassName: "+class+", rules: [{host: www.example.org}]")
+}
+
+func gatewayOf(annotations, spec string) string {
+	return objectOf("Gateway/net/edge", annotations, spec+"gatewayClassName: envoy, listeners: [{name: web, protocol: HTTP, port: 80}]")
+}
+
+func routeOf(id, parent string) string {
+	return objectOf("HTTPRoute/"+id, "", "hostnames: [www.example.org], parentRefs: [{namespace: net, "+parent+"}]")
+}
+
+// viewWith returns a configuration with one view, which has these settings in flow style.
+func viewWith(settings string) string {
+	return "views: [{name: public, zones: [example.org], backend: {memory: {}}, " + settings + "}]\n"
+}
+
+// pullRequest is a change of manifests, and the expected result of plan --strict.
+type pullRequest struct {
+	config, old, changed, flags string
+	status                      commandline.ExitStatus
+	want                        string // texts for wantPlan, separated by |
+}
+
+func checkPullRequests(t *testing.T, cases map[string]pullRequest) {
+	t.Helper()
+	for name, c := range cases {
+		t.Run(name, func(t *testing.T) {
+			if !strings.Contains(c.config, "views:") {
+				c.config = viewWith("") + c.config
+			}
+			args := []string{"--strict", "-f", "-", "--config=" + saved(t, "views.yaml", c.config)}
+			if c.old != "" {
+				args = append(args, "--diff="+saved(t, "old.yaml", c.old))
+			}
+			wantPlan(t, c.changed, append(args, strings.Fields(c.flags)...), c.status, strings.Split(c.want+"|!10.0.255.", "|")...)
+		})
+	}
+}
+
+func TestPlanDerivesOrDescribesAddresses(t *testing.T) {
+	www, route := ingressOf("a/www", "", "nginx"), routeOf("net/www", "name: edge")
+	named := gatewayOf("", "addresses: [{type: NamedAddress, value: shop}], ") + route
+	rewrite := viewWith("addresses: public, rules: [{action: rewrite, target: t}]")
+	checkPullRequests(t, map[string]pullRequest{
+		"move to a Gateway": {old: www, changed: route, status: 2, want: "address of ingress class nginx → address of Gateway net/edge"},
+		"other class":       {old: www, changed: ingressOf("a/www", "", "other"), status: 2, want: "→ address of ingress class other"},
+		"renamed Ingress":   {old: www, changed: ingressOf("a/web", "", "nginx"), want: "Nothing to do"},
+		"JSON":              {changed: www, flags: "-o=json --address=10.9.9.9", status: 2, want: `"10.9.9.9"|"address of ingress class nginx"`},
+		"named address":     {changed: named, status: 2, want: "address of Gateway net/edge (shop)|!CNAME"},
+		"reserved address":  {changed: named + objectOf("ComputeAddress/net/shop", "", "address: 10.1.1.1"), status: 2, want: " 10.1.1.1 "},
+		"annotation for the Service": {
+			changed: route + gatewayOf("", "infrastructure: {annotations: {lbipam.cilium.io/ips: 10.1.1.2}}, "), status: 2, want: " 10.1.1.2 ",
+		},
+		"EnvoyProxy": {
+			changed: route + gatewayOf("", "infrastructure: {parametersRef: {kind: EnvoyProxy, name: p}}, ") +
+				objectOf("EnvoyProxy/net/p", "", "provider: {kubernetes: {envoyService: {loadBalancerIP: 10.1.1.3}}}"),
+			status: 2, want: " 10.1.1.3 ",
+		},
+		"NodePort": {changed: objectOf("Service/a/b", "dns/hostname: b.example.org", "type: NodePort"), status: 2, want: "of the nodes"},
+		"headless": {changed: objectOf("Service/a/b", "dns/hostname: b.example.org", "clusterIP: None"), status: 2, want: "of the pods"},
+		"site":     {config: rewrite + "targets: {t: {wanIP: {}}}", changed: www, status: 2, want: "www.example.org  WAN address"},
+		"Service of a chart": {
+			config: rewrite + "targets: {t: {service: {namespace: a, name: lb}}}", changed: www, status: 2,
+			want: "www.example.org  address of Service a/lb",
+		},
+		"rule by address": {
+			config: viewWith("rules: [{match: {targetCIDRs: [10.0.0.0/30]}, action: drop}]"), changed: www, want: "1 dropped|select by address",
+		},
+	})
+}
+
+func TestPlanNamesTheCauseInTheManifests(t *testing.T) {
+	gateway, route := gatewayOf("", ""), routeOf("net/www", "name: edge")
+	onSet := routeOf("net/www", "kind: ListenerSet, name: set") +
+		objectOf("ListenerSet/net/set", "", "parentRef: {name: edge}, listeners: [{name: a, protocol: HTTP, port: 81}]")
+	otherHosts := strings.Replace(gateway, "port: 80", "port: 80, hostname: '*.example.net'", 1)
+	checkPullRequests(t, map[string]pullRequest{
+		"listener":          {changed: gateway + routeOf("net/www", "name: edge, sectionName: x"), status: 3, want: "must be one of web"},
+		"port":              {changed: gateway + routeOf("net/www", "name: edge, port: 1"), status: 3, want: "on port 1"},
+		"namespace":         {changed: gateway + routeOf("a/www", "name: edge"), status: 3, want: "no routes from namespace a"},
+		"beside an Ingress": {changed: gateway + routeOf("a/www", "name: edge") + ingressOf("a/www", "", "x"), status: 3, want: "no routes from"},
+		"protocol":          {changed: strings.Replace(gateway, "HTTP", "UDP", 1) + route, status: 3, want: "this kind of route"},
+		"host":              {changed: otherHosts + route, status: 3, want: "only has listeners for *.example.net"},
+		"deleted Gateway":   {old: gateway + route, changed: route, status: 3, want: "Gateway net/edge does not exist"},
+		"unread set":        {changed: onSet, status: 3, want: "only with --gateway-listener-sets"},
+		"read set":          {changed: onSet, config: "externalDNSFilters: {listenerSets: true}", status: 2, want: "1 to create."},
+		"rejected set":      {changed: gateway + onSet, status: 3, want: "allowedListeners"},
+		"on the Gateway":    {changed: gatewayOf("dns/hostname: db.example.org", ""), want: "WARNING: db.example.org is not published"},
+		"ClusterIP":         {changed: objectOf("Service/a/b", "dns/hostname: b.example.org", ""), status: 3, want: "internal-hostname"},
+		"record type": {
+			changed: objectOf("DNSEndpoint/a/b", "", "endpoints: [{dnsName: b.example.org, recordType: TXT, targets: [a]}]"),
+			status:  3, want: "lacks TXT",
+		},
+	})
+}
+
+func TestPlanAcceptsWhatIsExcludedOnPurpose(t *testing.T) {
+	const excluded = "Nothing to do; 1 excluded|!www.example.org"
+	www, rejected := ingressOf("a/www", "", "nginx"), gatewayOf("", "")+routeOf("a/www", "name: edge")
+	alias := func(name string) string {
+		return objectOf("DNSEndpoint/a/"+name, "for: "+name, "endpoints: [{dnsName: a.example.org, recordType: CNAME, targets: ["+name+".test]}]")
+	}
+	checkPullRequests(t, map[string]pullRequest{
+		"configuration": {changed: www, config: "externalDNSFilters: {annotationFilter: a=b}", want: excluded},
+		"namespaces":    {changed: www, config: "externalDNSFilters: {namespaces: [b, c]}", want: excluded},
+		"class":         {changed: www, flags: "-- --ingress-class=other", want: excluded},
+		"source":        {changed: www, flags: "-- --source=service", want: excluded},
+		"domain":        {changed: www, flags: "-- --exclude-domains=www.example.org", want: excluded},
+		"address":       {changed: www, flags: "-- --exclude-target-net=10.0.0.0/8", want: excluded},
+		"with --all":    {changed: www, flags: "--all -- --label-filter=a", want: "--label-filter excludes Ingress a/www"},
+		"other Gateway": {changed: rejected, flags: "-- --gateway-name=other", want: excluded},
+		"rule":          {changed: rejected, config: viewWith("rules: [{action: drop}]"), want: "1 dropped by rules"},
+		"mesh":          {changed: objectOf("VirtualService/a/b", "", "hosts: [www.example.org]"), want: excluded},
+		"one of two":    {changed: alias("in") + alias("out"), flags: "-- --annotation-filter=for=out", status: 2, want: "out.test|!in.test"},
+		"upsert-only":   {old: www, flags: "-- --policy=upsert-only", want: "Ingress a/www was deleted, but|!wait"},
+		"repeated value": {changed: gatewayOf("dns/target: lb.test", "") + strings.Replace(routeOf("net/www", "name: edge"), "{}",
+			"{external-dns.kubernetes.io/target: lb.test}", 1), status: 2, want: "!ignored"},
+	})
+}
+
+func TestPlanOfPullRequests(t *testing.T) {
+	const older = "external-dns.alpha.kubernetes.io/"
+	www, other := ingressOf("a/www", "", "nginx"), ingressOf("b/copy", "", "nginx")
+	twoViews := viewWith("rules: [{action: drop}]}, {name: internal, zones: [example.org], backend: {memory: {}}")
+	chart := objectOf("HelmRelease/a/b", "", "values: {ingress: {hosts: [b.example.org]}}")
+	checkPullRequests(t, map[string]pullRequest{
+		"another team's name": {
+			config: "names: {exclusive: true}", old: www, changed: other + www, flags: "-o=markdown", status: 3,
+			want: "not allowed for ingress/b/copy|!refuse:",
+		},
+		"two teams at once": {config: "names: {exclusive: true}", changed: www + other, status: 3, want: "1 refused for another object"},
+		"internal deletion": {config: twoViews, old: www, status: 2, want: "Ingress a/www was deleted|\n1 to delete."},
+		"renamed host":      {old: www, changed: strings.Replace(www, "www.", "web.", 1), status: 2, want: "a/www no longer requests"},
+		"both prefixes": {
+			changed: ingressOf("a/www", older+"hostname: more.example.org, "+older+"target: old.test, dns/target: new.test", "nginx"),
+			status:  2, want: "more.example.org  CNAME new.test|!old.test",
+		},
+		"older prefix is not read": {
+			changed: ingressOf("a/www", older+"target: old.test", "x"), flags: "-- --annotation-prefix=external-dns.kubernetes.io/",
+			status: 2, want: "!old.test",
+		},
+		"values of a chart": {old: chart, changed: strings.Replace(chart, "[b.", "[c.", 1), want: "WARNING: host names in the values"},
+		"variable":          {changed: strings.Replace(www, "www.example.org", `"www.${ZONE}"`, 1), status: 1, want: "flux build"},
+	})
+}
+
+// folderOf writes files to a new folder.
+func folderOf(t *testing.T, files map[string]string) string {
+	t.Helper()
+	dir := t.TempDir()
+	for name, text := range files {
+		path := filepath.Join(dir, name)
+		if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, []byte(text), 0o600)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return dir
+}
+
+func TestPlanIgnoresWhatIsNotAboutDNS(t *testing.T) {
+	const namespace = "apiVersion: v1\nkind: Namespace\nmetadata: {name: a}\n"
+	dir := folderOf(t, map[string]string{
+		"www.yaml":      ingressOf("a/www", `dns/target: 10.1.1.1, dashboard/key: "{{KEY}}", alert/to: "${TEAM}"`, "nginx"),
+		"secret.yaml":   "apiVersion: v1\nkind: Secret\nmetadata: {name: a}\ndata: {a: 'ENC[AES256_GCM,data:AA]'}\nsops: {version: 3}\n",
+		"volume.yaml":   "apiVersion: v1\nkind: PersistentVolumeClaim\nmetadata: {name: a}\nspec: {resources: {requests: {storage: '${S}'}}}\n",
+		"job.yaml":      "apiVersion: batch/v1\nkind: Job\nmetadata: {generateName: a-}\n",
+		"service.yaml":  objectOf("Service/a/b", "", "ports: [{port: '${PORT}'}]"),
+		"a/values.yaml": "kind: DaemonSet\nnamespace: a\n", "b/values.yaml": "name: {{ .Name }}\n", "c/values.yaml": "a: 1\na: 2\n",
+		"a/ns.yaml": namespace, "b/ns.yaml": namespace, "renovate.json": "{ // a comment\n",
+		"kustomization.yaml": "namespace: a\nresources: [www.yaml]\npatches: [{target: {kind: Deployment}, patch: x}]\n",
+	})
+	wantPlan(t, "", []string{"--zone=example.org", "--strict", "-f", dir}, 2, "1 to create.", "!Note", "!WARNING")
+}
+
+func TestStrictPlanRejectsWhatKustomizeChanges(t *testing.T) {
+	for _, text := range []string{
+		"resources: [www.yaml]\npatches: [{target: {kind: Ingress}, patch: x}]", "resources: [www.yaml]\nnamespace: b", "resources: []",
+		"resources: [www.yaml]\npatches: [{patch: 'kind: Ingress'}]", "resources: [www.yaml]\nreplacements: [{}]",
+	} {
+		dir := folderOf(t, map[string]string{"www.yaml": ingressOf("a/www", "", "nginx"), "kustomization.yaml": text})
+		wantPlan(t, "", []string{"--zone=example.org", "-f", dir}, 2, "WARNING: ")
+		wantPlan(t, "", []string{"--zone=example.org", "-f", dir, "--strict"}, 1, "kustomize build "+dir)
+	}
+}
+
+func TestPlanOfManifestsWithExistingRecords(t *testing.T) {
+	dir := folderOf(t, map[string]string{"db.example.org": `$ORIGIN example.org.
+@ 300 SOA ns.example.net. a.example.net. 1 1 1 1 1
+@ 300 NS ns.example.net.
+www 300 A 10.1.1.1
+a-www 300 TXT "heritage=external-dns,external-dns/owner=one,external-dns/resource=ingress/a/www"
+`})
+	owner := func(id string) []string {
+		return []string{"--zone=example.org", "--backend=file", "--file-directory=" + dir, "-f", "-", "--", "--txt-owner-id=" + id}
+	}
+	wantPlan(t, ingressOf("a/www", "", "nginx"), owner("one"), 0, "Nothing to do", "as if DNS has the right ones")
+	wantPlan(t, routeOf("net/www", "name: edge"), owner("one"), 2, "10.1.1.1 → address of Gateway net/edge")
+	wantPlan(t, ingressOf("a/www", "dns/target: 10.1.1.1", "nginx"), owner("two"), 0, "takeover --from-owner=one", "!Nothing to do")
+}
+
+const renderedRelease = `apiVersion: v1
+kind: ConfigMap
+metadata: {name: dns, namespace: dns}
+data:
+  config.yaml: |
+    views: [{name: public, zones: [example.org], backend: {rfc2136: {servers: ["127.0.0.1:1"], tsig: {name: k, secretFile: /none}}}}]
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: {name: dns, namespace: dns}
+spec:
+  template:
+    spec:
+      volumes: [{name: config, configMap: {name: dns}}]
+      initContainers: [{name: webhook, args: [--config=/c/config.yaml], volumeMounts: [{name: config, mountPath: /c}]}]
+      containers: [{name: external-dns, args: [--source=ingress, --txt-owner-id=one]}]
+`
+
+func TestPlanLikeARelease(t *testing.T) {
+	old, manifests := saved(t, "old.yaml", renderedRelease), saved(t, "shop.yaml", shop)
+	like := func(from, to string, more ...string) []string {
+		return append(more, "-f", manifests, "--strict", "--like="+saved(t, "release.yaml", strings.Replace(renderedRelease, from, to, 1)))
+	}
+	wantPlan(t, "", like("", ""), 2, "taken to be empty", "2 to create.")
+	wantPlan(t, "", like("=one", "=one, --registry=crd"), 2, "2 to create.")
+	wantPlan(t, "", like("", "", "--no-empty-zones"), 1, "/none")
+	wantPlan(t, "", like("", "", "--diff="+manifests, "--diff="+old), 0, "Nothing to do")
+	wantPlan(t, "", like("", "", "--diff="+saved(t, "empty.yaml", ""), "--diff="+manifests), 2, "all names are planned as new")
+	wantPlan(t, "", like("=one", "=one, --ingress-class=nginx", "--diff="+old), 2, "--ingress-class excludes Ingress shop/admin", "1 to delete")
+	wantPlan(t, "", like("=one", "=two", "--diff="+old), 3, "exec -it deployment/dns", "--from-owner=one")
+	wantPlan(t, "", like("=one", "=one, --txt-prefix=x-", "--diff="+old), 3, "takeover")
+	wantPlan(t, "", like("--source=ingress, ", ""), 1, "no Deployment there runs external-dns")
+
+	all := saved(t, "all.yaml", renderedRelease+"---"+strings.ReplaceAll(shop, "www.", "web."))
+	wantPlan(t, "", []string{"-f", all, "--like", all, "--diff", saved(t, "a.yaml", renderedRelease+"---"+shop)}, 2, "1 to create, 1 to delete")
+	values := saved(t, "my-values.yaml", "webhook: {config: {views: []}}\n")
+	for _, flag := range []string{"--config=", "--like="} {
+		wantPlan(t, "", []string{"-f", manifests, flag + values}, 1, "these are Helm values", "helm template dns charts/spokedns")
+	}
+	wantPlan(t, "", []string{"-f", manifests, "--config=" + old}, 1, "--like="+old)
+}
+
+func TestDemoAssumesTheAddressOfASite(t *testing.T) {
+	d := begin(t, "--file=-", "--config="+saved(t, "views.yaml", strings.Replace(hubAlone, "static: [203.0.113.10]", "wanIP: {}", 1)))
+	d.answers(t, "public", "www.example.org", "198.51.100.1")
+	d.sees(t, "the WAN address is in no manifest")
+	d.sees(t, " --url=http://127.0.0.1:")
+}

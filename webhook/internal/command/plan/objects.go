@@ -1,0 +1,60 @@
+package plan
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+
+	"github.com/spokedns/spokedns/webhook/config"
+	"github.com/spokedns/spokedns/webhook/internal/manifest"
+	"github.com/spokedns/spokedns/webhook/internal/preview"
+	"github.com/spokedns/spokedns/webhook/internal/simulation"
+)
+
+// input returns how manifests are read for a simulation.
+func (own *flags) input(settings *simulation.Settings) manifest.Input {
+	in := manifest.Input{Namespace: own.Namespace}
+	if settings.Release != nil {
+		in.Release = settings.Release.Objects
+	}
+	return in
+}
+
+// readObjects sets the cluster or the manifests of a simulation. found only has the messages about the manifests; objects without errors
+// are planned. With old manifests, the old objects of an invalid file are kept.
+func (own *flags) readObjects(f *config.File, stdin io.Reader, settings *simulation.Settings, old *base) (found preview.Plan, err error) {
+	if len(own.File) == 0 {
+		return found, settings.UseCluster(f)
+	}
+	input := own.input(settings)
+	if input.Paths, input.Stdin = own.File, stdin; old.objects != nil {
+		input.Previous = old.objects.MovedTo(old.manifests.name, own.File[0])
+	}
+	objects, problems := manifest.Read(input)
+	settings.UseManifests(objects)
+	f.Kubernetes.Enabled = true
+	for _, warning := range objects.Warnings {
+		switch {
+		case warning.Unrendered && (own.Strict || len(problems) > 0): // it may be the cause of the problems
+			found.Errors = append(found.Errors, warning.Error())
+		case warning.Unrendered:
+			found.Warnings = append(found.Warnings, warning.Error())
+		default:
+			found.Notes = append(found.Notes, warning.Error())
+		}
+	}
+	for _, problem := range problems {
+		found.Errors = append(found.Errors, problem.Error())
+	}
+	if objects.Count == 0 && len(found.Errors) > 0 {
+		return found, errors.New(strings.Join(found.Errors, "\n"))
+	}
+	if old.objects != nil {
+		for _, chart := range objects.UnrenderedChanges(old.objects) {
+			found.Warnings = append(found.Warnings, fmt.Sprintf("host names in the values of %s have changed, which this plan does not show: "+
+				"add the output of helm template to the manifests", chart))
+		}
+	}
+	return found, nil
+}

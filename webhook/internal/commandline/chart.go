@@ -1,0 +1,77 @@
+package commandline
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"regexp"
+	"slices"
+
+	"sigs.k8s.io/yaml"
+
+	"github.com/spokedns/spokedns/webhook/config"
+	"github.com/spokedns/spokedns/webhook/internal/backendkind"
+)
+
+// Pod is how a rendered chart starts the webhook.
+type Pod struct {
+	Name   string // of the configuration, for messages
+	Config []byte
+	Args   []string
+	Env    map[string]string
+}
+
+// InPod returns the configuration that is in effect in a pod, with the flags of this invocation on top.
+func (in *Invocation) InPod(pod *Pod) (*config.File, error) {
+	command := Command{Name: "webhook", Flags: &struct{}{}}
+	_, parser, err := NewParser(command, io.Discard, io.Discard)
+	if err != nil {
+		return nil, err
+	}
+	var fromEnv []string
+	for _, flag := range parser.Model.Flags {
+		if len(flag.Envs) > 0 && pod.Env[flag.Envs[0]] != "" {
+			fromEnv = append(fromEnv, "--"+flag.Name+"="+pod.Env[flag.Envs[0]])
+		}
+	}
+	started, err := Parse(command, slices.Concat(fromEnv, pod.Args), io.Discard, io.Discard)
+	if started == nil {
+		return nil, fmt.Errorf("the webhook would not start with its flags: %w", cmp.Or(err, errors.New("they only print a text")))
+	}
+	started.Config = pod.Name
+	f, err := started.File(pod.Config)
+	if err == nil {
+		in.overlay(f)
+	}
+	return f, err
+}
+
+// RejectHelmValues returns an error if a file has the values of a chart.
+func RejectHelmValues(name string, content []byte) error {
+	var top struct{ Views, Kind, Config, Webhook any }
+	if isYAML := yaml.Unmarshal(content, &top) == nil; !isYAML || top.Views != nil || top.Kind != nil || top.Config == nil && top.Webhook == nil {
+		return nil
+	}
+	chart := "spokedns"
+	if top.Config != nil {
+		chart = "webhook"
+	}
+	return fmt.Errorf("%s: these are Helm values, not a configuration of the webhook. Render them, and use the result:\n"+
+		"    helm template dns charts/%s --values %[1]s > release.yaml\n    webhook plan --like=release.yaml --file=manifests/", name, chart)
+}
+
+var manifestField = regexp.MustCompile(`(?m)^apiVersion:`)
+
+// decode decodes a configuration file. Its error says so if the file is the input or the output of a chart.
+func decode(name string, content []byte) (*config.File, error) {
+	f, err := config.Decode(name, content, backendkind.All())
+	if err == nil {
+		return f, nil
+	}
+	if manifestField.Match(content) {
+		return nil, fmt.Errorf("%s: has Kubernetes manifests, not a configuration of the webhook. For a rendered chart, use "+
+			"webhook plan --like=%[1]s", name)
+	}
+	return nil, cmp.Or(RejectHelmValues(name, content), err)
+}

@@ -1,0 +1,194 @@
+package manifest
+
+import (
+	"cmp"
+	"maps"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+)
+
+// gatewayLabel is the label of a Service that a controller has created for a Gateway. Its value is the Gateway's name.
+const gatewayLabel = gatewayAPI + "/gateway-name"
+
+// requestedAddresses returns the addresses that the spec and the annotations of a Service request from a load balancer.
+func requestedAddresses(spec, annotations map[string]any) []string {
+	text := textOf(spec, "loadBalancerIP")
+	for _, name := range slices.Sorted(maps.Keys(annotations)) {
+		switch _, field, _ := strings.Cut(name, "/"); strings.ToLower(field) {
+		case "loadbalancerips", "lb-ipam-ips", "ips", // MetalLB and kube-vip; both annotations of Cilium
+			"azure-load-balancer-ipv4", "azure-load-balancer-ipv6":
+			text += " " + textOf(annotations, name)
+		}
+	}
+	return addressesIn(text)
+}
+
+// addressesIn returns the IP addresses in a list. It omits other values, such as variables.
+func addressesIn(text string) (all []string) {
+	for _, word := range strings.FieldsFunc(text, func(r rune) bool { return r == ',' || r == ' ' }) {
+		if a, err := netip.ParseAddr(word); err == nil && !a.IsUnspecified() && !slices.Contains(all, a.String()) {
+			all = append(all, a.String())
+		}
+	}
+	return all
+}
+
+// gatewayAddresses returns the addresses that the manifests specify for a Gateway.
+func (o *Objects) gatewayAddresses(u *unstructured.Unstructured) (all []string) {
+	for _, a := range elementsOf(u, "spec", "addresses") {
+		switch value := textOf(a, "value"); {
+		case a["type"] == "NamedAddress":
+			all = append(all, addressesIn(textOf(o.fieldsOf("ComputeAddress", u.GetNamespace(), value), "spec", "address"))...)
+		case a["type"] != "Hostname":
+			all = append(all, addressesIn(value)...)
+		case strings.Contains(value, ".") && !strings.Contains(value, ".svc."): // Istio selects a Service in this way
+			all = append(all, value)
+		}
+	}
+	if all != nil {
+		return all
+	}
+	return requestedAddresses(o.gatewayService(u))
+}
+
+// gatewayService returns what the manifests specify of the spec and the annotations of the Service that is created for a Gateway.
+func (o *Objects) gatewayService(u *unstructured.Unstructured) (spec, annotations map[string]any) {
+	class := textOf(u.Object, "spec", "gatewayClassName")
+	parameters := mappingOf(u.Object, "spec", "infrastructure", "parametersRef")
+	if parameters == nil {
+		parameters = mappingOf(o.fieldsOf("GatewayClass", "", class), "spec", "parametersRef")
+	}
+	proxy := o.fieldsOf("EnvoyProxy", cmp.Or(textOf(parameters, "namespace"), u.GetNamespace()), textOf(parameters, "name"))
+	spec, annotations = mappingOf(proxy, "spec", "provider", "kubernetes", "envoyService"), map[string]any{}
+	if class == "istio" && mappingOf(u.Object, "spec", "infrastructure") == nil { // Istio then copies those of the Gateway
+		maps.Copy(annotations, mappingOf(u.Object, "metadata", "annotations"))
+	}
+	maps.Copy(annotations, mappingOf(u.Object, "spec", "infrastructure", "annotations"))
+	maps.Copy(annotations, mappingOf(spec, "annotations"))
+	return spec, annotations
+}
+
+// AssumeAddresses gives an address to each object that would get one in a cluster. address returns it for a description such as "address
+// of Gateway network/external". Objects behind the same load balancer have the same description.
+func (o *Objects) AssumeAddresses(address func(description string) netip.Addr) {
+	defaultClass := "the default ingress class"
+	for _, u := range o.OfKind("IngressClass") {
+		if u.GetAnnotations()["ingressclass.kubernetes.io/is-default-class"] == "true" {
+			defaultClass = "ingress class " + u.GetName()
+		}
+	}
+	hasPods := len(o.OfKind("Node")) > 0 || len(o.OfKind("EndpointSlice")) > 0
+	of := func(what string) string { return address("address of " + what).String() }
+	for _, u := range o.all {
+		assumed, hasTarget := false, annotated(u, "target")
+		switch u.GroupVersionKind().GroupKind().String() {
+		case "Ingress.networking.k8s.io", "HTTPProxy.projectcontour.io":
+			what := defaultClass
+			if class := cmp.Or(textOf(u.Object, "spec", "ingressClassName"), u.GetAnnotations()["kubernetes.io/ingress.class"]); class != "" {
+				what = "ingress class " + class
+			}
+			assumed = setLoadBalancer(u, of(what))
+		case "Gateway." + gatewayAPI:
+			assumed = setGatewayAddresses(u, of(describeGateway(u)))
+		case "Route.route.openshift.io":
+			assumed = setDefault(u, []any{map[string]any{
+				"host": textOf(u.Object, "spec", "host"), "routerName": "default", "routerCanonicalHostname": of("the default router"),
+				"conditions": []any{map[string]any{"type": "Admitted", "status": "True"}},
+			}}, "status", "ingress")
+		case "Service":
+			assumed = o.assumeServiceAddresses(u, hasPods, of)
+		}
+		if o.assumed[refOf(u)] = assumed; assumed && !hasTarget { // external-dns would publish the annotation instead
+			o.WithAssumedAddress = append(o.WithAssumedAddress, refOf(u))
+		}
+	}
+}
+
+// describeGateway includes the names of requested addresses, because another name means another address.
+func describeGateway(u *unstructured.Unstructured) string {
+	text := refOf(u).String()
+	for _, a := range elementsOf(u, "spec", "addresses") {
+		if value := textOf(a, "value"); value != "" {
+			text += " (" + value + ")"
+		}
+	}
+	return text
+}
+
+// assumeServiceAddresses reports whether a Service publishes an assumed address.
+func (o *Objects) assumeServiceAddresses(u *unstructured.Unstructured, hasPods bool, of func(string) string) (assumed bool) {
+	kind, what := textOf(u.Object, "spec", "type"), refOf(u).String()
+	headless := textOf(u.Object, "spec", "clusterIP") == "None"
+	if key := annotationKey(u, "hostname"); key != "" && !hasPods && (headless || kind == "NodePort") {
+		// external-dns would publish the addresses of pods or nodes, which no manifest has.
+		if what = "the pods of " + what; !headless {
+			what = "the nodes"
+		}
+		return !annotated(u, "target") && setDefault(u, of(what), "metadata", "annotations", strings.TrimSuffix(key, "hostname")+"target")
+	}
+	if kind != "ExternalName" && setDefault(u, of(what+" in the cluster"), "spec", "clusterIP") {
+		assumed = annotated(u, "internal-hostname") || kind == "ClusterIP" && annotated(u, "hostname") // otherwise it is not published
+	}
+	if name := u.GetLabels()[gatewayLabel]; name != "" {
+		if gateway := o.fieldsOf("Gateway", u.GetNamespace(), name); gateway != nil {
+			what = describeGateway(&unstructured.Unstructured{Object: gateway})
+		}
+	}
+	if _, written := o.files[identityOf(u)]; !written && mappingOf(u.Object, "spec", "selector") != nil {
+		what = "the Istio gateway with " + u.GetName()
+	}
+	return getsLoadBalancer(u) && setLoadBalancer(u, of(what)) || assumed
+}
+
+func getsLoadBalancer(service *unstructured.Unstructured) bool {
+	own, _, _ := unstructured.NestedStringSlice(service.Object, "spec", "externalIPs")
+	return textOf(service.Object, "spec", "type") == "LoadBalancer" && len(own) == 0
+}
+
+// setLoadBalancer sets the addresses in the status of an object if it has none, and reports whether it did.
+func setLoadBalancer(u *unstructured.Unstructured, addresses ...string) bool {
+	return setDefault(u, mappingsWith("ip", addresses), "status", "loadBalancer", "ingress")
+}
+
+// setGatewayAddresses is setLoadBalancer for a Gateway.
+func setGatewayAddresses(u *unstructured.Unstructured, addresses ...string) bool {
+	return setDefault(u, mappingsWith("value", addresses), "status", "addresses")
+}
+
+func mappingsWith(key string, values []string) (all []any) {
+	for _, value := range values {
+		all = append(all, map[string]any{key: value})
+	}
+	return all
+}
+
+// Specifies reports whether the manifests have an object, and no address was assumed for it.
+func (o *Objects) Specifies(ref Ref) bool { return o.Find(ref) != nil && !o.assumed[ref] }
+
+// Addresses returns the IP addresses that occur in objects for DNS.
+func (o *Objects) Addresses() (all []string) {
+	var visit func(value any)
+	visit = func(value any) {
+		switch value := value.(type) {
+		case string:
+			all = append(all, addressesIn(value)...)
+		case []any:
+			for _, element := range value {
+				visit(element)
+			}
+		case map[string]any:
+			for _, element := range value {
+				visit(element)
+			}
+		}
+	}
+	for _, u := range o.all {
+		if affectsDNS(u) {
+			visit(u.Object)
+		}
+	}
+	return all
+}

@@ -1,0 +1,69 @@
+package manifest
+
+import (
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+)
+
+// setDefault sets a field if it has no value, and reports whether it did.
+func setDefault[T any](u *unstructured.Unstructured, value T, field ...string) bool {
+	parent, last := u.Object, len(field)-1
+	for _, name := range field[:last] {
+		if parent[name] == nil {
+			parent[name] = map[string]any{}
+		}
+		next, ok := parent[name].(map[string]any)
+		if !ok {
+			return false
+		}
+		parent = next
+	}
+	old := parent[field[last]]
+	if list, ok := old.([]any); old == nil || old == "" || ok && len(list) == 0 {
+		parent[field[last]] = value
+		return true
+	}
+	return false
+}
+
+// elementsOf returns those elements of a list that are objects.
+func elementsOf(u *unstructured.Unstructured, field ...string) (all []map[string]any) {
+	list, _, _ := unstructured.NestedFieldNoCopy(u.Object, field...)
+	values, _ := list.([]any)
+	for _, element := range values {
+		if object, ok := element.(map[string]any); ok {
+			all = append(all, object)
+		}
+	}
+	return all
+}
+
+// textOf returns a field, or "" if it is no text.
+func textOf(fields map[string]any, field ...string) string {
+	text, _, _ := unstructured.NestedString(fields, field...)
+	return text
+}
+
+// mappingOf returns a field, or nil if it is no mapping.
+func mappingOf(fields map[string]any, field ...string) map[string]any {
+	value, _, _ := unstructured.NestedFieldNoCopy(fields, field...)
+	mapping, _ := value.(map[string]any)
+	return mapping
+}
+
+// annotated reports whether an object has one of these annotations of external-dns, with any prefix.
+func annotated(u *unstructured.Unstructured, names ...string) bool {
+	return slices.ContainsFunc(names, func(name string) bool { return annotationKey(u, name) != "" })
+}
+
+// annotationKey returns the key of an annotation with any prefix, or "". It prefers the prefixes of external-dns.
+func annotationKey(u *unstructured.Unstructured, name string) (found string) {
+	for key := range mappingOf(u.Object, "metadata", "annotations") {
+		if strings.HasSuffix(key, "/"+name) && !strings.HasPrefix(found, "external-dns.") {
+			found = key
+		}
+	}
+	return found
+}

@@ -1,0 +1,93 @@
+package manifest
+
+import (
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"github.com/spokedns/spokedns/webhook/internal/spelling"
+)
+
+// isDNSKind reports whether objects of a kind can request names or provide their addresses. It includes misspelt kinds.
+func isDNSKind(kind string) bool {
+	const shortestMisspelt = 6 // shorter names resemble too many other kinds
+	resembles := func(known string) bool {
+		return strings.EqualFold(known, kind) || len(known) >= shortestMisspelt && spelling.Edits(known, kind) == 1
+	}
+	return !slices.Contains([]string{"Namespace", "Pod", "EndpointSlice"}, kind) &&
+		slices.ContainsFunc(knownGroups(), func(g apiGroup) bool { return slices.ContainsFunc(g.kinds, resembles) })
+}
+
+// affectsDNS reports whether an object may request a name or provide an address. Mistakes in other objects are not reported: they may be
+// encrypted, or have variables, and other tools check them.
+func affectsDNS(u *unstructured.Unstructured) bool {
+	switch u.GetKind() {
+	case "Ingress":
+		return true
+	case "Pod":
+		return annotated(u, "hostname", "internal-hostname")
+	case "Service":
+		return annotated(u, "hostname", "internal-hostname") || textOf(u.Object, "spec", "type") == "LoadBalancer" || u.Object["spec"] == nil
+	}
+	return isDNSKind(u.GetKind())
+}
+
+var (
+	topLevelKind = regexp.MustCompile(`(?m)^kind:[ \t]*["']?(\w*)`)
+	anyKind      = regexp.MustCompile(`\bkind["']?:?\s*["']?(\w+)`)
+)
+
+// mayAffectDNS is affectsDNS for a document that is no valid object. In a folder, a document without a kind is usually another file, such
+// as the values of a chart.
+func (r *reader) mayAffectDNS(pos position, text string) bool {
+	kinds := topLevelKind.FindAllStringSubmatch(text, -1)
+	if kinds == nil {
+		hadObjects := slices.ContainsFunc(r.previous().all, func(u *unstructured.Unstructured) bool {
+			return r.Previous.files[identityOf(u)] == pos.file && affectsDNS(u)
+		})
+		if pos.named || hadObjects {
+			return true
+		}
+		if !strings.Contains(text, "apiVersion") {
+			return false
+		}
+		kinds = anyKind.FindAllStringSubmatch(text, -1)
+	}
+	return slices.ContainsFunc(kinds, func(k []string) bool { return k[1] == "" || strings.HasSuffix(k[1], "List") || isDNSKind(k[1]) })
+}
+
+// dnsTexts returns the host names and targets in an object, or in the values of a chart.
+func dnsTexts(value any) (all []string) {
+	var visit func(key string, value any)
+	visit = func(key string, value any) {
+		switch value := value.(type) {
+		case string:
+			if isDNSField(key) {
+				all = append(all, value)
+			}
+		case []any:
+			for _, element := range value {
+				visit(key, element)
+			}
+		case map[string]any:
+			if slices.Contains([]string{"filters", "http", "tcp", "env", "labels", "services", "status"}, key) {
+				return // host names there are those of backends and redirects
+			}
+			for _, name := range slices.Sorted(maps.Keys(value)) {
+				visit(name, value[name])
+			}
+		}
+	}
+	visit("", value)
+	return all
+}
+
+func isDNSField(key string) bool {
+	if prefix, name, isAnnotation := strings.Cut(key, "/"); isAnnotation {
+		return strings.Contains(prefix, "dns") && (strings.HasSuffix(name, "hostname") || strings.HasSuffix(name, "target"))
+	}
+	return slices.Contains([]string{"host", "hosts", "hostname", "hostnames", "dnsName", "fqdn", "match", "targets"}, key)
+}

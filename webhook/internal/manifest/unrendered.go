@@ -1,0 +1,177 @@
+package manifest
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"sigs.k8s.io/yaml"
+
+	"github.com/spokedns/spokedns/program/textfile"
+)
+
+// fluxVariable matches the beginning of a variable of Flux.
+var fluxVariable = regexp.MustCompile(`\$\{\w+`)
+
+// addVariable warns about a variable in a host name or target, because the records that the object requests in a cluster are unknown.
+func (r *reader) addVariable(pos position, u *unstructured.Unstructured, variable string) {
+	r.objects.WithVariables = append(r.objects.WithVariables, refOf(u))
+	r.addWarning(pos, refOf(u), variable+"} is filled in when Flux applies it, and its existing names are kept: "+
+		"use the manifests that Flux applies: flux build kustomization … | webhook plan --file=-").Unrendered = true
+}
+
+// kustomization is a file of kustomize in a folder of manifests. The files beside it are read as they are.
+type kustomization struct {
+	position
+	*unstructured.Unstructured
+}
+
+// checkKustomizations warns about those whose result has other objects for DNS than the files.
+func (r *reader) checkKustomizations() {
+	const shown = 3
+	count := 0
+	for _, k := range r.kustomizations {
+		field := r.unappliedField(k)
+		if field == "" {
+			continue
+		}
+		if count++; count > shown {
+			r.objects.Warnings[len(r.objects.Warnings)-1].More++
+			continue
+		}
+		command := "kustomize build " + filepath.Dir(k.file)
+		if len(r.objects.OfKind("Kustomization")) > 0 { // of Flux, which adds namespaces and variables
+			command = "flux build kustomization NAME --path=FOLDER --kustomization-file=FILE --dry-run"
+		}
+		r.objects.Warnings = append(r.objects.Warnings, Problem{File: k.file, Unrendered: true, What: fmt.Sprintf(
+			"%s is not applied: use its built manifests: %s | webhook plan --file=-", field, command,
+		)})
+	}
+}
+
+// unappliedField returns a field that adds, changes or omits objects for DNS; "" if there is none.
+func (r *reader) unappliedField(k kustomization) string {
+	for _, field := range []string{"patches", "patchesStrategicMerge", "patchesJson6902"} {
+		if patches, _ := k.Object[field].([]any); slices.ContainsFunc(patches, k.mayPatchDNS) {
+			return field
+		}
+	}
+	included, complete := r.includedBy(k, map[string]bool{})
+	fields, below := []string{"helmCharts"}, r.dnsObjectsIn(filepath.Dir(k.file))
+	if slices.ContainsFunc(slices.Concat(included, below), func(u *unstructured.Unstructured) bool {
+		return !clusterScoped(u.GetKind()) && u.GetNamespace() != k.Object["namespace"]
+	}) {
+		fields = append(fields, "namespace")
+	}
+	if len(included) > 0 || k.GetKind() == "Component" {
+		fields = append(fields, "replacements", "vars", "transformers", "namePrefix", "nameSuffix", "commonAnnotations", "commonLabels", "labels")
+	}
+	if i := slices.IndexFunc(fields, func(field string) bool { return k.Object[field] != nil }); i >= 0 {
+		return fields[i]
+	}
+	omitted := func(u *unstructured.Unstructured) bool {
+		// Flux applies subfolders by its own objects.
+		isBeside := filepath.Dir(r.objects.files[identityOf(u)]) == filepath.Dir(k.file)
+		return !slices.Contains(included, u) && (isBeside || len(r.objects.OfKind("Kustomization")) == 0)
+	}
+	if !complete || slices.ContainsFunc(below, omitted) {
+		return "the list of resources"
+	}
+	return ""
+}
+
+// includedBy returns the objects for DNS in the resources of a kustomization. complete is false if a local resource was not read.
+func (r *reader) includedBy(k kustomization, visited map[string]bool) (all []*unstructured.Unstructured, complete bool) {
+	visited[k.file], complete = true, true
+	for _, field := range []string{"resources", "bases", "components"} {
+		names, _, _ := unstructured.NestedStringSlice(k.Object, field)
+		for _, name := range names {
+			path := filepath.Join(filepath.Dir(k.file), name)
+			i := slices.IndexFunc(r.kustomizations, func(other kustomization) bool { return filepath.Dir(other.file) == path })
+			if i < 0 {
+				_, remote := os.Stat(path)
+				wasRead := slices.ContainsFunc(r.Paths, func(given string) bool { return isWithin(path, given) })
+				all, complete = append(all, r.dnsObjectsIn(path)...), complete && (wasRead || remote != nil)
+			} else if !visited[r.kustomizations[i].file] {
+				more, _ := r.includedBy(r.kustomizations[i], visited) // it has its own warning
+				all = append(all, more...)
+			}
+		}
+	}
+	return all, complete
+}
+
+// dnsObjectsIn returns the objects for DNS in a file or folder.
+func (r *reader) dnsObjectsIn(path string) (all []*unstructured.Unstructured) {
+	for file, objects := range r.dnsObjects {
+		if isWithin(file, path) {
+			all = append(all, objects...)
+		}
+	}
+	return all
+}
+
+// mayPatchDNS reports whether an element of a list of patches may change an object for DNS.
+func (k kustomization) mayPatchDNS(patch any) bool {
+	fields, _ := patch.(map[string]any)
+	if fields["target"] != nil {
+		kind := textOf(fields, "target", "kind")
+		return kind == "" || regexp.QuoteMeta(kind) != kind || isDNSKind(kind)
+	}
+	text, _ := patch.(string)
+	text += textOf(fields, "patch") + textOf(fields, "path")
+	if content, err := textfile.Read(filepath.Join(filepath.Dir(k.file), text)); err == nil {
+		text = string(content)
+	}
+	kinds := topLevelKind.FindAllStringSubmatch(text, -1)
+	return kinds == nil || slices.ContainsFunc(kinds, func(kind []string) bool { return isDNSKind(kind[1]) })
+}
+
+// installsChart reports whether a controller installs a Helm chart for objects of a kind.
+func installsChart(gk schema.GroupKind) bool {
+	return slices.Contains([]schema.GroupKind{
+		{Group: "helm.toolkit.fluxcd.io", Kind: "HelmRelease"},
+		{Group: "helm.cattle.io", Kind: "HelmChart"},
+		{Group: "argoproj.io", Kind: "Application"},
+		{Group: "argoproj.io", Kind: "ApplicationSet"},
+	}, gk)
+}
+
+// UnrenderedChanges returns the objects that install charts and have other host names in their values than before. It returns none if the
+// host names of other objects have changed too, because the charts may be rendered then.
+func (o *Objects) UnrenderedChanges(before *Objects) (changed []Ref) {
+	old, current := before.hostsByChart(), o.hostsByChart()
+	if old[Ref{}] != current[Ref{}] {
+		return nil
+	}
+	for _, u := range slices.Concat(o.all, before.all) {
+		if ref := refOf(u); old[ref] != current[ref] && !slices.Contains(changed, ref) {
+			changed = append(changed, ref)
+		}
+	}
+	return changed
+}
+
+// hostsByChart returns the host names in the values of each chart. The zero Ref has those of all other objects.
+func (o *Objects) hostsByChart() map[Ref]string {
+	hosts := map[Ref]string{}
+	var others []string
+	for _, u := range o.all {
+		if installsChart(u.GroupVersionKind().GroupKind()) {
+			var values any
+			text := textOf(u.Object, "spec", "valuesContent") + textOf(u.Object, "spec", "source", "helm", "values")
+			_ = yaml.Unmarshal([]byte(text), &values) // invalid values have no host names
+			hosts[refOf(u)] = strings.Join(dnsTexts([]any{u.Object, values}), " ")
+		} else if affectsDNS(u) {
+			others = append(others, dnsTexts(u.Object)...)
+		}
+	}
+	slices.Sort(others)
+	hosts[Ref{}] = strings.Join(others, " ")
+	return hosts
+}

@@ -1,0 +1,97 @@
+package preview
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// Count returns the number of names with this action, in all views.
+func (p *Plan) Count(a Action) int {
+	return p.count(func(n *Name) bool { return n.Action == a && !n.isExcluded() })
+}
+
+func (p *Plan) count(selected func(*Name) bool) (count int) {
+	for i := range p.Views {
+		count += len(p.Views[i].hosts(selected))
+	}
+	return count
+}
+
+// Changes reports whether any record would change.
+func (p *Plan) Changes() bool {
+	return slices.ContainsFunc(Actions(), func(a Action) bool { return a.Changes() && p.Count(a) > 0 })
+}
+
+// Unpublished returns the number of requested names that would not be published as requested.
+func (p *Plan) Unpublished() int { return p.count((*Name).isUnpublished) }
+
+func (n *Name) isUnpublished() bool {
+	return slices.Contains([]Action{Fail, Refuse, Hold, Leave, Wait}, n.Action) || n.hasIgnored() || n.changesDespiteDenial()
+}
+
+// hasIgnored reports whether the objects of a published name have settings that are ignored, such as misspelt annotations.
+func (n *Name) hasIgnored() bool {
+	return len(n.Ignored) > 0 && (n.Action.Changes() || n.Action == Keep)
+}
+
+func (n *Name) changesDespiteDenial() bool { return len(n.Denied) > 0 && n.Action.Changes() }
+
+func (n *Name) isExcluded() bool { return n.Action == Drop && n.Decision == Excluded }
+
+// Summary returns the numbers of names in one line.
+func (p *Plan) Summary() string {
+	var changes []string
+	for _, a := range Actions() {
+		if n := p.Count(a); a == Note && n > 0 {
+			changes = append(changes, fmt.Sprintf("%d with a new ownership record", n))
+		} else if a.Changes() && n > 0 {
+			changes = append(changes, fmt.Sprintf("%d to %s", n, a))
+		}
+	}
+	text := strings.Join(changes, ", ")
+	switch {
+	case len(p.Errors) > 0:
+		text = strings.TrimSuffix("The plan is incomplete because of errors; "+text, "; ")
+	case text != "":
+	case p.InvalidBase:
+		text = "No change was found, but the files of --diff have errors"
+	case p.Unpublished() > 0:
+		text = "No record would change"
+	default:
+		text = "Nothing to do"
+	}
+	return text + p.unchanged() + "."
+}
+
+// unchanged returns the numbers of names that are not changed.
+func (p *Plan) unchanged() string {
+	words := map[Action]string{
+		Fail:   "would fail",
+		Refuse: "refused",
+		Hold:   "held",
+		Leave:  "not changed, because external-dns does not own them",
+		Wait:   "waiting",
+		Drop:   "dropped by rules",
+		Keep:   "unchanged",
+	}
+	var parts []string
+	for _, a := range Actions() {
+		if n := p.Count(a); !a.Changes() && n > 0 {
+			parts = append(parts, fmt.Sprintf("%d %s", n, words[a]))
+		}
+	}
+	if n := p.count((*Name).isExcluded); n > 0 {
+		parts = append(parts, fmt.Sprintf("%d excluded by external-dns", n))
+	}
+	if n := p.count((*Name).changesDespiteDenial); n > 0 {
+		parts = append(parts, fmt.Sprintf("%d refused for another object", n))
+	}
+	if n := p.count((*Name).hasIgnored); n > 0 {
+		parts = append(parts, fmt.Sprintf("%d with a setting that is ignored", n))
+	}
+	if len(parts) == 0 {
+		return ""
+	}
+	return "; " + strings.Join(parts, ", ")
+}

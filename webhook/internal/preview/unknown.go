@@ -1,0 +1,111 @@
+package preview
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/spokedns/spokedns/webhook/view"
+)
+
+// IgnoreAssumedChanges removes the changes that only result from unknown addresses. realZones reports whether the old records are those of
+// a DNS service.
+func (p *Plan) IgnoreAssumedChanges(realZones bool) {
+	kept := 0
+	for _, v := range p.Views {
+		for i := range v.Names {
+			n := &v.Names[i]
+			if n.Action != Change {
+				continue
+			}
+			if realZones && p.keepExistingAddresses(n) {
+				kept++
+			}
+			if slices.EqualFunc(p.described(n.Before), p.described(n.After), same) {
+				if n.Action = Keep; len(n.Denied) > 0 {
+					n.Action = Refuse
+				}
+			}
+		}
+	}
+	if kept > 0 {
+		p.Notes = append(p.Notes, fmt.Sprintf("the manifests lack the addresses of %s: planned as if DNS has the right ones. "+
+			"To see which names move to another load balancer, use --diff", Counted(kept, "existing name", "existing names")))
+	}
+}
+
+// keepExistingAddresses replaces the unknown addresses of a name with those in DNS, unless the name now has another object, or the input
+// shows that these belong to something else.
+func (p *Plan) keepExistingAddresses(n *Name) bool {
+	isKnown := func(value string) bool { _, unknown := p.Placeholders.Lookup(value); return !unknown }
+	isOther := func(r view.Record) bool { return !isAddress(r) }
+	old, planned := slices.DeleteFunc(slices.Clone(n.Before), isOther), slices.DeleteFunc(slices.Clone(n.After), isOther)
+	if len(old) == 0 || len(planned) == 0 || n.OldObject != "" && n.OldObject != n.Object ||
+		slices.ContainsFunc(planned, func(r view.Record) bool { return slices.ContainsFunc(r.Values, isKnown) }) ||
+		slices.ContainsFunc(old, func(r view.Record) bool { return slices.ContainsFunc(r.Values, p.Placeholders.Has) }) {
+		return false
+	}
+	for i := range old {
+		old[i].TTL = planned[0].TTL
+	}
+	n.After = append(slices.DeleteFunc(n.After, isAddress), old...)
+	slices.SortFunc(n.After, view.Record.Compare)
+	return true
+}
+
+// described returns records with descriptions instead of placeholders.
+func (p *Plan) described(records []view.Record) []view.Record {
+	return withValues(records, func(values []string) []string {
+		values = slices.Clone(values)
+		for i, value := range values {
+			if unknown, is := p.Placeholders.Lookup(value); is {
+				values[i] = unknown.Description
+			}
+		}
+		return values
+	})
+}
+
+func withValues(records []view.Record, replace func([]string) []string) []view.Record {
+	records = slices.Clone(records)
+	for i := range records {
+		records[i].Values = replace(records[i].Values)
+	}
+	return records
+}
+
+// withoutPlaceholders returns a copy of the plan for output. Programs get the assumed addresses as values, and people their descriptions.
+func (p *Plan) withoutPlaceholders(forPrograms bool) *Plan {
+	replace := p.described
+	if forPrograms {
+		replace = func(records []view.Record) []view.Record { return withValues(records, p.Placeholders.Assumed) }
+	}
+	out := *p
+	out.Views, out.Warnings = slices.Clone(p.Views), p.warnings()
+	for i := range out.Views {
+		v := &out.Views[i]
+		v.Names = slices.Clone(v.Names)
+		for j := range v.Names {
+			n := &v.Names[j]
+			for _, r := range n.After {
+				for _, value := range r.Values {
+					if unknown, is := p.Placeholders.Lookup(value); is {
+						n.Unknown = append(n.Unknown, unknown.Description)
+					}
+				}
+			}
+			if p.dropsUnknown(n) {
+				n.Why += ", if it is like the assumed " + p.Assumed
+			}
+			n.Before, n.After, n.Why, n.Parts = replace(n.Before), replace(n.After), p.Placeholders.Describe(n.Why), slices.Clone(n.Parts)
+			for k := range n.Parts {
+				n.Parts[k].Records = replace(n.Parts[k].Records)
+			}
+		}
+	}
+	return &out
+}
+
+// dropsUnknown reports whether a name is not published because of an unknown address.
+func (p *Plan) dropsUnknown(n *Name) bool {
+	return n.State == view.Dropped && p.Placeholders.Describe(n.Why) != n.Why
+}

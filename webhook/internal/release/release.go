@@ -1,0 +1,124 @@
+// Package release finds external-dns and the configuration of the webhook in rendered manifests, such as the output of helm template.
+package release
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
+
+	"github.com/spokedns/spokedns/webhook/internal/commandline"
+	"github.com/spokedns/spokedns/webhook/internal/externaldns"
+	"github.com/spokedns/spokedns/webhook/internal/manifest"
+)
+
+// Release is an installation of external-dns, of the webhook, or of both.
+type Release struct {
+	manifest.Ref                      // the workload
+	Objects      *manifest.Objects    // all in the file
+	ExternalDNS  *externaldns.Running // nil if the file only has the configuration
+	Webhook      *commandline.Pod     // nil if external-dns runs without this webhook
+}
+
+// Parse returns the only release in a file. namespace is that of objects without one, and selects among several releases.
+func Parse(name string, content []byte, namespace string) (*Release, error) {
+	if err := commandline.RejectHelmValues(name, content); err != nil {
+		return nil, err
+	}
+	objects, problems := manifest.Read(manifest.Input{
+		Paths: []string{"-"}, Stdin: bytes.NewReader(content), StdinName: name, Namespace: namespace,
+	})
+	all := find(name, objects)
+	for _, other := range []func(*Release) bool{
+		func(r *Release) bool { return r.Webhook == nil }, func(r *Release) bool { return r.Namespace != namespace },
+	} {
+		if rest := slices.DeleteFunc(slices.Clone(all), other); len(rest) > 0 {
+			all = rest
+		}
+	}
+	switch {
+	case len(all) == 0 && len(problems) > 0:
+		return nil, fmt.Errorf("must be the output of helm template: %w", problems[0])
+	case len(all) == 0:
+		return nil, errors.New("no Deployment there runs external-dns: must be the output of helm template, which may have failed")
+	case len(all) > 1:
+		return nil, fmt.Errorf("both %s and %s run external-dns: must have one release, or one in the namespace of --namespace",
+			all[0].Ref, all[1].Ref)
+	}
+	return all[0], nil
+}
+
+// find returns the workloads that run external-dns. If there are none, it returns the configurations that charts with companionOnly have.
+func find(file string, objects *manifest.Objects) (all []*Release) {
+	newRelease := func(u *unstructured.Unstructured) *Release {
+		return &Release{Ref: manifest.Ref{Kind: u.GetKind(), Namespace: u.GetNamespace(), Name: u.GetName()}, Objects: objects}
+	}
+	for _, u := range objects.OfKind("Deployment", "StatefulSet") {
+		var workload appsv1.Deployment
+		if runtime.DefaultUnstructuredConverter.FromUnstructured(u.Object, &workload) != nil {
+			continue
+		}
+		r, pod := newRelease(u), &workload.Spec.Template.Spec
+		if r.ExternalDNS = externaldns.RunningIn(pod.Containers); r.ExternalDNS != nil {
+			r.Webhook, all = r.webhookIn(file, pod), append(all, r)
+		}
+	}
+	if len(all) > 0 {
+		return all
+	}
+	for _, u := range objects.OfKind("ConfigMap") {
+		if r := newRelease(u); u.GetLabels()["app.kubernetes.io/name"] == "spokedns-webhook" && u.GetAnnotations()["helm.sh/hook"] == "" {
+			if r.Webhook = r.configuration(file, r.Name, "config.yaml"); r.Webhook != nil {
+				all = append(all, r)
+			}
+		}
+	}
+	return all
+}
+
+// webhookIn returns the container that reads its configuration from a ConfigMap of the release, or nil.
+func (r *Release) webhookIn(file string, pod *corev1.PodSpec) *commandline.Pod {
+	for _, c := range slices.Concat(pod.InitContainers, pod.Containers) {
+		env := map[string]string{}
+		for _, e := range c.Env {
+			env[e.Name] = e.Value
+		}
+		config, given := externaldns.FlagValue(c.Args, "config")
+		if !given {
+			config = env["CONFIG"]
+		}
+		for _, mount := range c.VolumeMounts {
+			below, isMounted := strings.CutPrefix(config+"/", path.Clean(mount.MountPath)+"/")
+			i := slices.IndexFunc(pod.Volumes, func(v corev1.Volume) bool { return v.Name == mount.Name && v.ConfigMap != nil })
+			if !isMounted || i < 0 {
+				continue
+			}
+			if found := r.configuration(file, pod.Volumes[i].ConfigMap.Name, path.Join(mount.SubPath, below)); found != nil {
+				found.Args, found.Env = c.Args, env
+				return found
+			}
+		}
+	}
+	return nil
+}
+
+// configuration returns a webhook with the configuration in a ConfigMap, or nil.
+func (r *Release) configuration(file, name, key string) *commandline.Pod {
+	ref := manifest.Ref{Kind: "ConfigMap", Namespace: r.Namespace, Name: name}
+	u := r.Objects.Find(ref)
+	if u == nil {
+		return nil
+	}
+	text, found, _ := unstructured.NestedString(u.Object, "data", key)
+	if !found {
+		return nil
+	}
+	return &commandline.Pod{Name: fmt.Sprintf("%s: %s: %s", file, ref, key), Config: []byte(text)}
+}

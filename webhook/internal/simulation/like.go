@@ -1,0 +1,99 @@
+package simulation
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spokedns/spokedns/program"
+	"github.com/spokedns/spokedns/webhook/config"
+	"github.com/spokedns/spokedns/webhook/internal/externaldns"
+	"github.com/spokedns/spokedns/webhook/internal/manifest"
+	"github.com/spokedns/spokedns/webhook/internal/release"
+)
+
+// Like are the flags that select the external-dns to simulate, and limit the time for reading.
+type Like struct {
+	Object    string        `name:"like" env:"-" group:"Command" placeholder:"FILE|KIND/NAME" help:"Take the configuration and external-dns's flags from a file with the output of helm template, or only the flags from the Deployment or Pod that runs it, as deployment/external-dns."`
+	Namespace string        `short:"n" env:"-" group:"Command" default:"default" placeholder:"NAME" help:"Namespace of that object, of manifests without one, and of a site's ConfigMap."`
+	Timeout   time.Duration `env:"-" group:"Command" default:"1m" placeholder:"TIME" help:"How long reading the cluster and the zones may take."`
+}
+
+// ReadRelease sets Settings.Release, if a file is named. The configuration of the release is then used, unless flags give another one.
+func (s *Settings) ReadRelease(l Like) error {
+	if info, err := os.Stat(l.Object); l.Object == "" || externaldns.IsObject(l.Object) && (err != nil || info.IsDir()) {
+		return nil
+	}
+	content, err := manifest.ReadFile(l.Object)
+	if err != nil {
+		return fmt.Errorf("--like=%s: must be a file with the output of helm template, or deployment/NAME, statefulset/NAME or pod/NAME: %w",
+			l.Object, err)
+	}
+	if s.Release, err = release.Parse(l.Object, content, l.Namespace); err != nil {
+		return fmt.Errorf("--like=%s: %w", l.Object, err)
+	}
+	return nil
+}
+
+// ConfiguredByRelease reports whether the configuration is that of Settings.Release.
+func (s *Settings) ConfiguredByRelease() bool {
+	return s.Release != nil && s.Release.Webhook != nil && s.Invocation.Config == "" && s.Invocation.ForgetVariables()
+}
+
+// Configuration returns the configuration to simulate.
+func (s *Settings) Configuration() (*config.File, error) {
+	if s.ConfiguredByRelease() {
+		return s.Invocation.InPod(s.Release.Webhook)
+	}
+	return s.Invocation.Configuration()
+}
+
+// UseFlagsOf reads the flags of external-dns from the release or from the object that runs it, if one is named.
+func (s *Settings) UseFlagsOf(ctx context.Context, l Like) (err error) {
+	if _, err := program.Namespace(os.Getenv("POD_NAMESPACE"), ""); err != nil || l.Object != "" {
+		s.namespace = l.Namespace
+	}
+	var running *externaldns.Running
+	if s.like = l; s.Release != nil {
+		running, s.namespace = s.Release.ExternalDNS, s.Release.Namespace
+	} else if l.Object != "" {
+		if running, err = externaldns.FindRunning(ctx, s.Cluster, l.Namespace, l.Object); err != nil {
+			return fmt.Errorf("--like=%s in namespace %s (--namespace): %w", l.Object, l.Namespace, err)
+		}
+	}
+	if running == nil {
+		return nil
+	}
+	s.version = running.Release
+	for _, old := range running.Renamed {
+		s.Notes = append(
+			s.Notes,
+			fmt.Sprintf("--%s is called --%s since external-dns v0.22: rename it with the update", old, externaldns.RenamedFlags()[old]),
+		)
+	}
+	if len(running.Unknown) > 0 {
+		s.Notes = append(
+			s.Notes,
+			"ignored, because this program does not know these flags of another release of external-dns: "+strings.Join(running.Unknown, " "),
+		)
+	}
+	var hidden []string
+	s.Flags, hidden = externaldns.SplitHidden(externaldns.MergeFlags(s.Flags, running.Flags))
+	switch {
+	case slices.ContainsFunc(hidden, func(flag string) bool { return strings.HasPrefix(flag, "--txt-") }):
+		return fmt.Errorf(
+			"--like=%s: its flags %s have values from a Secret, ConfigMap or file: give them after --",
+			l.Object,
+			strings.Join(hidden, " "),
+		)
+	case len(hidden) > 0:
+		s.Notes = append(
+			s.Notes,
+			"ignored, because their values are in a Secret, ConfigMap or file: "+strings.Join(hidden, " ")+"; put them after -- if they are needed",
+		)
+	}
+	return nil
+}

@@ -1,0 +1,152 @@
+package simulation
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/claim/watch"
+	"github.com/spokedns/spokedns/webhook/internal/externaldns"
+	"github.com/spokedns/spokedns/webhook/internal/manifest"
+	"github.com/spokedns/spokedns/webhook/internal/preview"
+	"github.com/spokedns/spokedns/webhook/ownership"
+	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/view"
+)
+
+// Names returns all names by view: the requested ones, and those that exist in the zones.
+func (s *Simulation) Names(zones map[string]Zones) map[string][]view.Name {
+	hosts := slices.AppendSeq(s.Current().Provider().Hosts(), maps.Keys(s.ExternalDNS.InvalidRecords()))
+	existed := map[[2]string]bool{} // by view and host
+	for name, z := range zones {
+		for _, r := range z.Before {
+			if !ownership.Noted(r.Type, r.Values) {
+				hosts, existed[[2]string{name, r.Name}] = append(hosts, r.Name), true
+			}
+		}
+	}
+	slices.Sort(hosts)
+	names, objects := map[string][]view.Name{}, s.Watcher().Snapshot()
+	for _, host := range slices.Compact(hosts) {
+		for _, n := range s.ExplainName(host) {
+			if n.State != view.Unasked || existed[[2]string{n.View, host}] || len(requesters(objects, host)) > 0 {
+				names[n.View] = append(names[n.View], n)
+			}
+		}
+	}
+	return names
+}
+
+// requesters returns the objects that request exactly this host, whether or not a Gateway serves it.
+func requesters(objects claim.Facts, host string) []*claim.Claim {
+	return slices.DeleteFunc(slices.Clone(objects.ByHost(host)), func(c *claim.Claim) bool {
+		return !c.Names(host) && !slices.Contains(c.Unserved, host)
+	})
+}
+
+// ExplainName returns the state of a name in each view. It adds what a running webhook cannot know, because external-dns does not report
+// its flags, or what it skips and ignores.
+func (s *Simulation) ExplainName(host string) []view.Name {
+	names, invalid := s.Current().Provider().Explain(host), s.ExternalDNS.InvalidRecords()[host]
+	objects := requesters(s.Watcher().Snapshot(), host)
+	for i := range names {
+		n := &names[i]
+		switch {
+		case invalid == "":
+			s.explainObjects(n, objects)
+		case n.State == view.Unasked:
+			n.State, n.Why = view.Refused, invalid
+		case n.State == view.Leaving:
+			n.Why = invalid
+		default:
+			n.Doubts = append(slices.Clip(n.Doubts), invalid)
+		}
+	}
+	return names
+}
+
+// explainObjects adds why the objects of a name are not published as they request. If flags and rules exclude all of them, and nothing is
+// left to delete, the name is dropped.
+func (s *Simulation) explainObjects(n *view.Name, objects []*claim.Claim) {
+	unreported := n.Decision == "" || n.State == view.Unasked || n.State == view.Leaving
+	var exclusions, obstacles, ignored []string
+	decision := preview.Excluded
+	for _, c := range objects {
+		attachment := s.Watcher().Attachment(c.Ref, n.Host)
+		if why := s.exclusion(c, n.Host, attachment, unreported); why != "" {
+			if exclusions = append(exclusions, why); !unreported && len(n.Claims) > 1 {
+				n.Claims = slices.DeleteFunc(n.Claims, func(ref claim.Ref) bool { return ref == c.Ref })
+			}
+			continue
+		}
+		if unreported && s.rules.InParts(policy.Facts{}).Excludes(n.View, c, n.Host) == policy.ExcludedByRule {
+			exclusions, decision = append(exclusions, "the rules drop "+manifest.RefOf(c.Ref).String()), string(policy.Drop)
+			continue
+		}
+		if why := s.obstacle(c, n.Host, attachment); why != "" {
+			why = manifest.RefOf(c.Ref).String() + ": " + why
+			if obstacles = append(obstacles, why); !c.Names(n.Host) { // it is also reported if another object has the name
+				ignored = append(ignored, why)
+			}
+		}
+		if why := externaldns.InvalidTTL(c); why != "" {
+			ignored = append(ignored, why)
+		}
+	}
+	allExcluded := len(objects) > 0 && len(exclusions) == len(objects)
+	switch {
+	case !s.ExternalDNS.Manages(n.Host) && n.State != view.Foreign:
+		n.State, n.Decision, n.Why, n.Doubts = view.Dropped, preview.Excluded, "external-dns's domain filter excludes the name", nil
+	case allExcluded && unreported:
+		if n.Why = strings.Join(exclusions, "; "); n.State == view.Unasked || n.State == view.Dropped {
+			n.State, n.Decision = view.Dropped, decision
+		}
+	case len(obstacles) > 0 && (unreported && n.State != view.Foreign || n.State == view.Waiting):
+		n.Why = strings.Join(obstacles, "; ")
+	default:
+		n.Doubts = slices.Concat(n.Doubts, ignored)
+	}
+}
+
+// exclusion returns why external-dns is not meant to publish a host of an object; "" if it is.
+func (s *Simulation) exclusion(c *claim.Claim, host string, attachment watch.Attachment, unreported bool) string {
+	if !c.Names(host) { // the filters apply to the Gateways that it names, too
+		named := *c
+		named.HostGateways, c = map[string][]claim.Gateway{host: attachment.Named}, &named
+	}
+	flag := strings.NewReplacer(
+		"externalDNSFilters.", "", "sources", "--source", "namespaces", "--namespace", "labelFilter", "--label-filter",
+		"annotationFilter", "--annotation-filter", "ingressClasses", "--ingress-class", "serviceTypes", "--service-type-filter",
+		"gatewayNamespace", "--gateway-namespace", "gatewayName", "--gateway-name", "gatewayLabelFilter", "--gateway-label-filter",
+		"listenerSets", "",
+	)
+	by := s.rules.FilteredBy(c, host)
+	if by != "" {
+		by = flag.Replace(by)
+	} else if unreported {
+		by = s.ExternalDNS.ExcludedBy(c, host)
+	}
+	switch {
+	case by != "":
+		return fmt.Sprintf("external-dns's %s excludes %s", by, manifest.RefOf(c.Ref))
+	case attachment.Mesh:
+		return manifest.RefOf(c.Ref).String() + " names no Gateway"
+	}
+	return ""
+}
+
+// obstacle returns what in the objects or flags keeps external-dns from publishing a host of an object; "" if nothing is known.
+func (s *Simulation) obstacle(c *claim.Claim, host string, attachment watch.Attachment) string {
+	switch types := s.ExternalDNS.UnmanagedTypes(c, host); {
+	case attachment.ListenerSet != "" && !s.Configuration().Filters.ListenerSets:
+		return "external-dns reads ListenerSet " + attachment.ListenerSet +
+			" only with --gateway-listener-sets (in the chart: externalDNS.gateway.listenerSets)"
+	case len(types) > 0:
+		return "external-dns's --managed-record-types (in the chart: externalDNS.managedRecordTypes) lacks " + strings.Join(types, ", ")
+	case c.ServiceType == "ClusterIP" && len(c.TargetsOf(host)) == 0 && s.settings.Manifests != nil:
+		return "external-dns publishes type ClusterIP only with the annotation internal-hostname or target, or --publish-internal-services"
+	}
+	return attachment.Rejected
+}

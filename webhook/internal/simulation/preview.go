@@ -1,0 +1,187 @@
+package simulation
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/internal/externaldns"
+	"github.com/spokedns/spokedns/webhook/internal/manifest"
+	"github.com/spokedns/spokedns/webhook/internal/preview"
+	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/view"
+)
+
+// Preview returns the changes of each name. They are compared with the result of another simulation, or with the zones if other is nil.
+func (s *Simulation) Preview(ctx context.Context, other map[string]Zones) (*preview.Plan, error) {
+	zones, err := s.Zones(ctx)
+	if err != nil {
+		return nil, err
+	}
+	p := &preview.Plan{Placeholders: s.settings.Placeholders}
+	otherOwner := s.OtherOwner(zones)
+	p.Notes = slices.Concat(s.Assumptions(), []string{s.note, otherOwner, s.OutsideZones()}, s.ignoredKinds())
+	p.Notes = slices.DeleteFunc(p.Notes, func(note string) bool { return note == "" })
+	for _, warning := range s.ExternalDNS.Warnings() {
+		p.Notes = append(p.Notes, "external-dns: "+warning)
+	}
+	var unfilled []string
+	if s.settings.Manifests != nil {
+		p.Assumed = s.settings.Address.String()
+		for _, object := range s.settings.Manifests().WithVariables {
+			unfilled = append(unfilled, object.Resource())
+		}
+	}
+	if other != nil {
+		for name, z := range zones {
+			zones[name] = Zones{Before: other[name].After, After: z.After}
+		}
+	}
+	names := s.Names(zones)
+	for i, v := range s.Configuration().Views {
+		if v.ZonesFrom != nil && len(s.ZoneCopy(i).Names()) == 0 {
+			p.Notes = append(p.Notes, "view "+v.Name+" has its zones from DNSZones, and there are none: with --file, add the manifests with them")
+		}
+		changed, others := preview.Of(names[v.Name], zones[v.Name].Before, zones[v.Name].After, unfilled)
+		for j := range changed {
+			s.explainDeletion(&changed[j])
+		}
+		p.Views = append(p.Views, preview.View{
+			Name:    v.Name,
+			Zones:   s.ZoneCopy(i).Names(),
+			Backend: v.Backend.Kind,
+			Empty:   s.settings.EmptyZones && s.settings.Earlier == nil,
+			Public:  v.Addresses.Public(),
+			Names:   changed,
+			Others:  others,
+		})
+	}
+	p.IgnoreAssumedChanges(!s.settings.EmptyZones && other == nil)
+	if otherOwner == "" {
+		p.Warnings = s.markUnowned(p)
+	}
+	p.Warnings = slices.Concat(p.Warnings, s.gatewayAnnotations(), s.doubtfulAssumptions())
+	for _, doubt := range s.Configuration().Policy().Doubts() {
+		p.Warnings = append(p.Warnings, doubt.Error())
+	}
+	p.Sort()
+	return p, nil
+}
+
+// explainDeletion names the objects that no longer request a name. If the policy of external-dns keeps the records, nothing waits.
+func (s *Simulation) explainDeletion(n *preview.Name) {
+	kept := n.State == view.Leaving && s.ExternalDNS.Policy() != "sync"
+	if n.Action != preview.Delete && !kept {
+		return
+	}
+	objects := s.Watcher().Snapshot()
+	var old []claim.Ref
+	if s.settings.oldObjects != nil {
+		for _, c := range requesters(s.settings.oldObjects, n.Host) {
+			old = append(old, c.Ref)
+		}
+	}
+	if ref, known := claim.ParseRef(n.OldObject); known && len(old) == 0 {
+		old = append(old, ref)
+	}
+	var reasons []string
+	for _, ref := range old {
+		if !slices.ContainsFunc(requesters(objects, n.Host), func(c *claim.Claim) bool { return c.Ref == ref }) {
+			reasons = append(reasons, manifest.RefOf(ref).String()+" "+s.whyGone(objects, ref))
+		}
+	}
+	if len(reasons) > 0 {
+		n.Why = strings.Join(reasons, "; ")
+	}
+	if kept {
+		n.Action, n.Notable = preview.Keep, len(reasons) > 0
+		n.Why += ", but external-dns deletes no records with --policy=" + s.ExternalDNS.Policy()
+	}
+}
+
+// whyGone returns why an object does not request a name that was published for it.
+func (s *Simulation) whyGone(objects claim.Facts, ref claim.Ref) string {
+	switch watched, why := objects.Watched(ref.Kind); {
+	case why == claim.NotWanted && len(s.Configuration().Filters.Sources) > 0:
+		return "is not read without --source=" + claim.Source(ref.Kind)
+	case !watched || objects.ByRef(ref) != nil:
+		return "no longer requests the name"
+	case s.settings.Manifests != nil && s.settings.Earlier == nil:
+		return "is in no manifest"
+	}
+	return "was deleted"
+}
+
+// markUnowned finds the requested names that external-dns will never update, although their records may be right now. It returns a warning
+// for each of their owners.
+func (s *Simulation) markUnowned(p *preview.Plan) (warnings []string) {
+	if s.Configuration().ExternalDNS.Registry != "txt" {
+		return nil
+	}
+	var views []string
+	for _, v := range p.Views {
+		views = append(views, v.Name)
+	}
+	unowned := map[[2]string]bool{} // by view and host
+	for _, e := range s.ExternalDNS.Unowned() {
+		name, _, _ := policy.SplitSetID(views, e.SetIdentifier)
+		unowned[[2]string{name, e.DNSName}] = true
+	}
+	hosts := map[string][]string{} // by owner
+	for _, v := range p.Views {
+		for i := range v.Names {
+			n := &v.Names[i]
+			if !unowned[[2]string{v.Name, n.Host}] || n.Action != preview.Keep && n.Action != preview.Leave {
+				continue
+			}
+			if hosts[n.Owner] = append(hosts[n.Owner], n.Host); n.Action == preview.Keep {
+				n.Action, n.Why = preview.Leave, "the records are right now, but have "+s.describeOwner(n.Owner)
+			}
+		}
+	}
+	for _, owner := range slices.Sorted(maps.Keys(hosts)) {
+		names := slices.Compact(slices.Sorted(slices.Values(hosts[owner])))
+		warnings = append(warnings, fmt.Sprintf("external-dns (owner ID %q) will never update or delete %s with %s, such as %s. "+
+			"If no other program manages them, run: %s",
+			s.ExternalDNS.OwnerID(), preview.Counted(len(names), "name", "names"), s.describeOwner(owner), names[0], s.takeoverCommand(owner)))
+	}
+	return warnings
+}
+
+func (s *Simulation) describeOwner(owner string) string {
+	switch owner {
+	case "":
+		return "no ownership record"
+	case s.ExternalDNS.OwnerID():
+		return "an ownership record of another --txt-prefix"
+	}
+	return fmt.Sprintf("the owner ID %q", owner)
+}
+
+// takeoverCommand returns the command that takes the names of an owner. That of a release runs in its pod, which has the keys.
+func (s *Simulation) takeoverCommand(owner string) string {
+	command, settings := "webhook takeover", s.settings
+	if r := settings.Release; settings.ConfiguredByRelease() && r.ExternalDNS != nil {
+		config, _ := externaldns.FlagValue(r.Webhook.Args, "config")
+		command = fmt.Sprintf("kubectl -n %s exec -it %s/%s -c webhook -- /spokedns takeover --config=%s",
+			r.Namespace, strings.ToLower(r.Kind), r.Name, cmp.Or(config, r.Webhook.Env["CONFIG"]))
+	} else {
+		if settings.Invocation.Config != "" {
+			command += " --config=" + settings.Invocation.Config
+		}
+		if settings.like.Object != "" {
+			command += " --like=" + settings.like.Object + " -n " + settings.like.Namespace
+		}
+	}
+	if owner != "" && owner != s.ExternalDNS.OwnerID() {
+		command += " --from-owner=" + owner
+	}
+	if settings.like.Object == "" && (len(settings.Flags) > 0 || settings.Invocation.Config == "") {
+		command += ", with the flags of this plan for the backend and for external-dns"
+	}
+	return command
+}
