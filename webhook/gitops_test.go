@@ -5,10 +5,12 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
 	"github.com/spokedns/spokedns/webhook/internal/commandline"
+	"github.com/spokedns/spokedns/webhook/page"
 )
 
 // objectOf returns a manifest. id is KIND/NAMESPACE/NAME, and "dns/" stands for the prefix of external-dns's annotations.
@@ -274,4 +276,13 @@ func TestDemoAssumesTheAddressOfASite(t *testing.T) {
 	d.answers(t, "public", "www.example.org", "198.51.100.1")
 	d.sees(t, "the WAN address is in no manifest")
 	d.sees(t, " --url=http://127.0.0.1:")
+}
+
+func TestExplainWaitsForARouteThatIsNotAccepted(t *testing.T) {
+	d := begin(t, "--file="+saved(t, "route.yaml", gatewayOf("", "")+routeOf("net/www", "name: edge, sectionName: x")))
+	d.sees(t, " --url=")
+	_, err := ask(t, "explain", "httproute/net/www", "--wait=1ms", regexp.MustCompile(`--url=\S+`).FindString(d.screen.String()))
+	if err == nil || errors.As(err, new(page.NotFound)) || !strings.Contains(err.Error(), `has no listener "x"`) {
+		t.Errorf("got %#v, want a temporary error with the cause", err)
+	}
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/config"
 	"github.com/spokedns/spokedns/webhook/internal/command/check"
 	"github.com/spokedns/spokedns/webhook/internal/command/demo"
+	"github.com/spokedns/spokedns/webhook/internal/command/doctor"
 	"github.com/spokedns/spokedns/webhook/internal/command/explain"
 	"github.com/spokedns/spokedns/webhook/internal/command/plan"
 	"github.com/spokedns/spokedns/webhook/internal/command/takeover"
@@ -40,6 +41,7 @@ Commands, each with its own --help:
 
     webhook demo        show the answers for samples or your own manifests
     webhook plan        show what would change in DNS, without changing it
+    webhook doctor      check whether an installation works
     webhook explain     explain the state of a name in a running webhook
     webhook takeover    let external-dns own existing records
     webhook version     print the version
@@ -65,9 +67,9 @@ func main() {
 	}
 }
 
-// arguments returns the arguments of the program. As `kubectl dns explain`, it looks for the webhook in the cluster.
+// arguments returns the arguments of the program. As `kubectl dns explain` or `doctor`, it looks for the webhook in the cluster.
 func arguments(command []string) []string {
-	if args := command[1:]; filepath.Base(command[0]) == "kubectl-dns" && len(args) > 0 && args[0] == "explain" {
+	if args := command[1:]; filepath.Base(command[0]) == "kubectl-dns" && len(args) > 0 && (args[0] == "explain" || args[0] == "doctor") {
 		return slices.Insert(slices.Clone(args), 1, "--plugin")
 	}
 	return command[1:]
@@ -84,12 +86,14 @@ func run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.
 			return plan.Run(ctx, program.Version(version), args, stdin, stdout, stderr)
 		case "takeover":
 			return takeover.Run(ctx, program.Version(version), args, stdin, stdout, stderr)
+		case "doctor":
+			return doctor.Run(ctx, program.Version(version), args, stdout, stderr)
 		case "explain":
 			return explain.Run(ctx, program.Version(version), args, stdout, stderr)
 		default:
 			if !strings.HasPrefix(command, "-") {
 				return fmt.Errorf("%q is not a command%s",
-					command, spelling.Suggest(command, []string{"demo", "explain", "plan", "takeover", "help", "version"}))
+					command, spelling.Suggest(command, []string{"demo", "doctor", "explain", "plan", "takeover", "help", "version"}))
 			}
 		}
 	}

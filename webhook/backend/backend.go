@@ -170,3 +170,17 @@ type Answer struct {
 	RRsets []RRset // in the order of the types
 	Err    error   // why there are none, or not all
 }
+
+// Inspector is implemented by backends that can find out how a service hosts a zone.
+type Inspector interface {
+	// Inspect returns what it has found out, also with an error.
+	Inspect(ctx context.Context, zone string) (Hosting, error)
+}
+
+// Hosting describes how a service hosts a zone.
+type Hosting struct {
+	Identity        string   // the account or role with which the backend has authenticated; "": unknown
+	Public, Private bool     // who can query the zone; neither: unknown
+	Apex            string   // the service's zone that contains this one; "": it is the same
+	NameServers     []string // in any case, with or without a dot at the end
+}

@@ -22,7 +22,10 @@ import (
 )
 
 // Backend reads and writes the zones that one set of credentials can access.
-type Backend struct{ *driver }
+type Backend struct {
+	*driver
+	service *service
+}
 
 type driver = hosted.Backend[zoneID, stored]
 
@@ -56,7 +59,7 @@ func open(c Config, observe apicall.Observer, log *slog.Logger, getenv func(stri
 	s.Zones = hosted.NewZones(c.ZoneCache, s.list, s.choose)
 	isPrivate := func(zone string) bool { return s.Found(zone).kind == private }
 	ops := hosted.Ops{List: "azuredns: list", Read: "azuredns: list", Apply: "azuredns: update"}
-	return &Backend{hosted.New(s, ops, c.limits(isPrivate), c.Cache)}, nil
+	return &Backend{hosted.New(s, ops, c.limits(isPrivate), c.Cache), s}, nil
 }
 
 // service implements hosted.Service.

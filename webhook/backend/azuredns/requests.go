@@ -101,16 +101,22 @@ func (c *client) list(ctx context.Context, z zoneID) (records []record, err erro
 
 // get returns a record set, or nil if it does not exist.
 func (c *client) get(ctx context.Context, z zoneID, key backend.Key) (*record, error) {
-	var resp *http.Response
-	if err := c.singles[z.service()].get(policy.WithCaptureResponse(ctx, &resp), z, key); err != nil {
+	s, err := c.recordSet(ctx, z, key)
+	if err != nil {
 		return absentOr(err)
 	}
-	var s recordSet
-	if err := runtime.UnmarshalAsJSON(resp, &s); err != nil {
+	r, _ := z.record(s)
+	return &r, nil
+}
+
+// recordSet returns a record set as Azure sends it.
+func (c *client) recordSet(ctx context.Context, z zoneID, key backend.Key) (*recordSet, error) {
+	var resp *http.Response
+	if err := c.singles[z.service()].get(policy.WithCaptureResponse(ctx, &resp), z, key); err != nil {
 		return nil, err
 	}
-	r, _ := z.record(&s)
-	return &r, nil
+	s := &recordSet{}
+	return s, runtime.UnmarshalAsJSON(resp, s)
 }
 
 // put writes a record set if the existing one has this ETag or, without an ETag, if it does not exist. It returns the new ETag.

@@ -16,7 +16,10 @@ import (
 )
 
 // Backend reads and writes the managed zones of one or more projects.
-type Backend struct{ *driver }
+type Backend struct {
+	*driver
+	service *service
+}
 
 type driver = hosted.Backend[managedZone, *recordSet]
 
@@ -39,7 +42,7 @@ func New(c Config, observe apicall.Observer, log *slog.Logger) (*Backend, error)
 	s := &service{config: c, client: client}
 	s.Zones = hosted.NewZones(c.ZoneCache, client.zones, s.choose)
 	ops := hosted.Ops{List: "clouddns: list", Apply: "clouddns: update"}
-	return &Backend{hosted.New(s, ops, limits(c.BatchSize, c.DefaultTTL, s.isPrivate), c.Cache)}, nil
+	return &Backend{hosted.New(s, ops, limits(c.BatchSize, c.DefaultTTL, s.isPrivate), c.Cache), s}, nil
 }
 
 // service implements hosted.Service.

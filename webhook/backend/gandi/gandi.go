@@ -28,7 +28,10 @@ import (
 )
 
 // Backend reads and writes the domains of one account or organization.
-type Backend struct{ *driver }
+type Backend struct {
+	*driver
+	account *account
+}
 
 type driver = hosted.Backend[string, record]
 
@@ -56,7 +59,7 @@ func New(c Config, observe apicall.Observer, log *slog.Logger) (*Backend, error)
 		domains: listing.New[string](c.ZoneCache),
 		traffic: traffics{all: map[string]*traffic{}},
 	}
-	return &Backend{hosted.New(a, hosted.Ops{List: "gandi: list", Apply: "gandi: apply"}, a.limits, c.Cache)}, nil
+	return &Backend{hosted.New(a, hosted.Ops{List: "gandi: list", Apply: "gandi: apply"}, a.limits, c.Cache), a}, nil
 }
 
 // account implements hosted.Service. A zone is identified by the domain that contains it.

@@ -23,7 +23,8 @@ import (
 // Backend reads and writes hosted zones.
 type Backend struct {
 	*driver
-	forms forms
+	forms   forms
+	account *account
 }
 
 type driver = hosted.Backend[hostedZone, *types.ResourceRecordSet]
@@ -59,7 +60,7 @@ func (b *Budgets) New(c Config, observe apicall.Observer, log *slog.Logger) (*Ba
 	a := &account{config: c, client: client, log: log, tags: listing.New[map[string]map[string]string](c.ZoneCache)}
 	a.Zones = hosted.NewZones(c.ZoneCache, a.listZones, a.choose)
 	a.forms = forms{c, a.isPrivate}
-	return &Backend{hosted.New(a, hosted.Ops{List: "route53: list", Apply: opUpdate}, limits(a.forms), c.Cache), a.forms}, nil
+	return &Backend{hosted.New(a, hosted.Ops{List: "route53: list", Apply: opUpdate}, limits(a.forms), c.Cache), a.forms, a}, nil
 }
 
 // Apply implements backend.Backend.

@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"net/http/httputil"
 	"net/url"
+	"strings"
 	"time"
 )
 
@@ -16,7 +17,7 @@ const forwardedHeader = "Spokedns-Forwarded"
 const leaderTimeout = 7500 * time.Millisecond
 
 // leaderPages forwards requests for the web pages to the leader, because only the leader knows what external-dns requests. If the leader
-// does not respond, or its pages listen on loopback, own serves what this replica knows.
+// does not respond, own serves what this replica knows.
 func (l *leadership) leaderPages(own http.Handler) http.Handler {
 	transport := &http.Transport{
 		DialContext:           (&net.Dialer{Timeout: time.Second}).DialContext,
@@ -32,7 +33,8 @@ func (l *leadership) leaderPages(own http.Handler) http.Handler {
 		proxy := &httputil.ReverseProxy{
 			Transport: transport,
 			Rewrite: func(p *httputil.ProxyRequest) {
-				p.SetURL(&url.URL{Scheme: "http", Host: address})
+				host, path, _ := strings.Cut(address, "/")
+				p.SetURL(&url.URL{Scheme: "http", Host: host, Path: "/" + path})
 				p.Out.Header.Set(forwardedHeader, "true")
 			},
 			ErrorHandler: func(w http.ResponseWriter, _ *http.Request, _ error) { own.ServeHTTP(w, r) },

@@ -2,6 +2,7 @@ package server
 
 import (
 	"context"
+	"crypto/rand"
 	"crypto/tls"
 	"errors"
 	"fmt"
@@ -30,7 +31,10 @@ const drainTimeout = 15 * time.Second
 type listeners struct {
 	protocol, operations net.Listener
 	pages                net.Listener // nil: the pages are served with the operations
-	log                  *slog.Logger
+	// replicaPath is a random path at which the operations also serve the pages. Other replicas read it from the Lease, so they reach pages
+	// that listen on loopback, and other clients of the metrics do not.
+	replicaPath string
+	log         *slog.Logger
 }
 
 // listen opens all listeners before the webhook starts, so that early requests wait instead of failing.
@@ -57,6 +61,7 @@ func listen(ctx context.Context, s config.Server, log *slog.Logger) (*listeners,
 	}
 	l := &listeners{protocol: protocol, operations: operations, log: log}
 	if s.PagesListen != "" {
+		l.replicaPath = "/replicas/" + rand.Text()
 		if l.pages, err = lc.Listen(ctx, "tcp", s.PagesListen); err != nil {
 			return nil, errors.Join(fmt.Errorf("listen for pages: %w", err), l.close())
 		}
@@ -73,13 +78,9 @@ func listen(ctx context.Context, s config.Server, log *slog.Logger) (*listeners,
 	return l, nil
 }
 
-// pagesAddress returns the address at which other pods reach the web pages, or "" if they cannot or this pod's address is unknown.
+// pagesAddress returns the address and path at which other replicas reach the web pages, or "" if they cannot, or it is unknown.
 func (l *listeners) pagesAddress() string {
-	listener := l.pages
-	if listener == nil {
-		listener = l.operations
-	}
-	address, ok := listener.Addr().(*net.TCPAddr)
+	address, ok := l.operations.Addr().(*net.TCPAddr)
 	if !ok || address.IP.IsLoopback() {
 		return ""
 	}
@@ -90,7 +91,7 @@ func (l *listeners) pagesAddress() string {
 	if host == "" {
 		return ""
 	}
-	return net.JoinHostPort(host, strconv.Itoa(address.Port))
+	return net.JoinHostPort(host, strconv.Itoa(address.Port)) + l.replicaPath
 }
 
 // close closes listeners that serve was not called for.
@@ -112,6 +113,7 @@ func (l *listeners) serve(ctx context.Context, protocol http.Handler, operations
 	}
 	if l.pages != nil {
 		defer start(l.pages, pages).Close()
+		operations.Handle(l.replicaPath+"/*", http.StripPrefix(l.replicaPath, pages))
 	} else {
 		operations.NotFound(pages.ServeHTTP)
 	}

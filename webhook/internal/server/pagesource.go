@@ -84,8 +84,12 @@ func (s objectPageSource) Hosts(ctx context.Context, object claim.Ref) ([]string
 		return nil, page.NotFound(fmt.Sprintf("%s does not exist, or requests no host name", object))
 	case len(c.Hosts) > 0:
 		return c.Hosts, nil
-	case len(c.Unserved) > 0:
-		return nil, page.NotFound(fmt.Sprintf("%s requests names, but no Gateway accepts it", object))
+	case len(c.Unserved) > 0: // every new route begins like this, so the error is temporary
+		why := ""
+		if c.Unserved[0] != "" {
+			why = s.watcher.Attachment(object, c.Unserved[0]).Rejected
+		}
+		return nil, fmt.Errorf("%s requests names, but no Gateway accepts it: %s", object, cmp.Or(why, "check its Accepted condition"))
 	default:
 		return nil, page.NotFound(fmt.Sprintf("%s requests no host name", object))
 	}

@@ -98,7 +98,7 @@ func (s *Settings) UseManifests(objects *manifest.Objects) {
 // Start starts a simulation of a configuration, and waits until it has read all objects.
 func (s *Settings) Start(ctx context.Context, f *config.File) (*Simulation, error) {
 	given := f
-	f = s.simulated(f)
+	f = s.Effective(f)
 	ctx, cancel := context.WithCancel(ctx)
 	zones := server.Originals{Empty: s.EmptyZones, Delays: s.Delays}
 	if s.Earlier != nil {
@@ -137,9 +137,9 @@ func (s *Simulation) Stop() {
 	s.Close()
 }
 
-// simulated returns the configuration with the flags of external-dns. A simulation may run at another site, so it never detects
+// Effective returns the configuration with the flags of external-dns. A simulation may run at another site, so it never detects
 // addresses: it reads a site's address from the ConfigMap in the namespace of external-dns.
-func (s *Settings) simulated(f *config.File) *config.File {
+func (s *Settings) Effective(f *config.File) *config.File {
 	f = s.withFlags(f)
 	f.Targets = maps.Clone(f.Targets)
 	for name, target := range f.Targets {
@@ -157,7 +157,7 @@ func (s *Settings) simulated(f *config.File) *config.File {
 
 // Reconfigure applies another configuration. After an error, the previous one is still in use.
 func (s *Simulation) Reconfigure(ctx context.Context, f *config.File) error {
-	err := s.Use(ctx, s.settings.simulated(f), false)
+	err := s.Use(ctx, s.settings.Effective(f), false)
 	if err == nil {
 		s.given = f
 	}
@@ -167,7 +167,7 @@ func (s *Simulation) Reconfigure(ctx context.Context, f *config.File) error {
 // UpdateExternalDNS restarts external-dns if the objects or the configuration require other flags. It also applies the targets whose
 // objects were added to the manifests, or removed.
 func (s *Simulation) UpdateExternalDNS() (err error) {
-	if f := s.settings.simulated(s.given); !reflect.DeepEqual(f.Targets, s.Configuration().Targets) {
+	if f := s.settings.Effective(s.given); !reflect.DeepEqual(f.Targets, s.Configuration().Targets) {
 		if err := s.Use(s.ctx, f, false); err != nil {
 			return err
 		}

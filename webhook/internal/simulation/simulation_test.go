@@ -58,7 +58,7 @@ func TestASimulationReadsASiteWhereExternalDNSRuns(t *testing.T) {
 		if err := settings.UseFlagsOf(t.Context(), Like{Namespace: "edge"}); err != nil {
 			t.Fatal(err)
 		}
-		f := settings.simulated(&config.File{Targets: map[string]policy.Target{
+		f := settings.Effective(&config.File{Targets: map[string]policy.Target{
 			"site": {WANIP: &policy.WANIP{Detect: &policy.Detect{}}}, "named": {WANIP: &policy.WANIP{Namespace: "wan"}},
 		}})
 		site, named := f.Targets["site"].WANIP, f.Targets["named"].WANIP

@@ -38,6 +38,10 @@ func (d *domain) get(*http.Request) response {
 	return reply(http.StatusOK, map[string]any{"fqdn": d.name, "automatic_snapshots": false})
 }
 
+func nameServers(*domain, *http.Request) response {
+	return reply(http.StatusOK, []string{"ns-1-a.gandi.net", "ns-2-b.gandi.net", "ns-3-c.gandi.net"})
+}
+
 // all returns every RRset. LiveDNS lists neither the SOA nor the NS records of the domain itself.
 func (d *domain) all() (all []Record) {
 	for _, r := range d.records.From("") {

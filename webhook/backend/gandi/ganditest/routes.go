@@ -19,17 +19,18 @@ func (s *Server) handler() http.Handler {
 		operation string // as it is counted
 		handle    handler
 	}{
-		"GET /v5/domain/domains":               {"GET registrations", s.registrations},
-		"GET /v5/livedns/domains":              {"GET domains", s.listDomains},
-		"GET /v5/livedns/domains/{domain}":     {"GET domain", s.in((*domain).get)},
-		"GET " + records:                       {"GET records", s.in(s.listRecords)},
-		"POST " + records:                      {"POST records", s.in((*domain).create)},
-		"GET " + records + "/{name}":           {"GET name", s.in(s.getName)},
-		"PUT " + records + "/{name}":           {"PUT name", s.in((*domain).putName)},
-		"DELETE " + records + "/{name}":        {"DELETE name", s.in((*domain).deleteName)},
-		"GET " + records + "/{name}/{type}":    {"GET rrset", s.in((*domain).getRRset)},
-		"PUT " + records + "/{name}/{type}":    {"PUT rrset", s.in((*domain).putRRset)},
-		"DELETE " + records + "/{name}/{type}": {"DELETE rrset", s.in((*domain).deleteRRset)},
+		"GET /v5/domain/domains":                       {"GET registrations", s.registrations},
+		"GET /v5/livedns/domains":                      {"GET domains", s.listDomains},
+		"GET /v5/livedns/domains/{domain}":             {"GET domain", s.in((*domain).get)},
+		"GET /v5/livedns/domains/{domain}/nameservers": {"GET nameservers", s.in(nameServers)},
+		"GET " + records:                               {"GET records", s.in(s.listRecords)},
+		"POST " + records:                              {"POST records", s.in((*domain).create)},
+		"GET " + records + "/{name}":                   {"GET name", s.in(s.getName)},
+		"PUT " + records + "/{name}":                   {"PUT name", s.in((*domain).putName)},
+		"DELETE " + records + "/{name}":                {"DELETE name", s.in((*domain).deleteName)},
+		"GET " + records + "/{name}/{type}":            {"GET rrset", s.in((*domain).getRRset)},
+		"PUT " + records + "/{name}/{type}":            {"PUT rrset", s.in((*domain).putRRset)},
+		"DELETE " + records + "/{name}/{type}":         {"DELETE rrset", s.in((*domain).deleteRRset)},
 	} {
 		mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) { s.serve(w, r, route.operation, route.handle) })
 	}

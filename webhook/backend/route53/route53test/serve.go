@@ -108,6 +108,8 @@ func (s *Server) carryOut(q request) (any, *refusal) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	switch q.operation {
+	case "GetCallerIdentity":
+		return s.callerIdentity(q)
 	case "AssumeRole":
 		return s.assumeRole(q)
 	case "AssumeRoleWithWebIdentity":
@@ -172,7 +174,7 @@ func respond(w http.ResponseWriter, operation string, out any, no *refusal) {
 	status, name := http.StatusOK, xml.Name{Space: namespace, Local: operation + "Response"}
 	switch {
 	case no == nil:
-		if strings.HasPrefix(operation, "AssumeRole") {
+		if strings.HasPrefix(operation, "AssumeRole") || operation == "GetCallerIdentity" {
 			name.Space = "https://sts.amazonaws.com/doc/2011-06-15/"
 		}
 	case no.messages != nil:

@@ -114,3 +114,11 @@ func (s *Server) session(action, arn string, q request) any {
 		result{xml.Name{Local: action + "Result"}, c, user, "AROAEXAMPLE:" + q.http.Form.Get("RoleSessionName")},
 	}
 }
+
+// callerIdentity is GetCallerIdentity of STS. mu is locked.
+func (s *Server) callerIdentity(q request) (any, *refusal) {
+	who, no := s.caller(q, "sts")
+	return struct {
+		ARN string `xml:"GetCallerIdentityResult>Arn"`
+	}{who}, no
+}

@@ -9,20 +9,18 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"net/http"
 	"net/url"
 	"os"
-	"slices"
 	"strings"
 	"time"
 
 	"github.com/alecthomas/kong"
-	corev1 "k8s.io/api/core/v1"
 	"k8s.io/client-go/rest"
 
 	"github.com/spokedns/spokedns/program"
 	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/internal/pod"
 	"github.com/spokedns/spokedns/webhook/page"
 )
 
@@ -36,8 +34,9 @@ and the reasons.
     webhook explain ingress/shop/front -n dns --wait=60s
 
 The first runs in a pod of the webhook. The second uses the kubeconfig like
-kubectl, and needs permission to get pods/proxy. The last waits until DNS
-returns what the object specifies now, and fails with the reason if it does not.`
+kubectl, and needs permission to get pods/proxy, or pods/exec if the pages listen
+on 127.0.0.1. The last waits until DNS returns what the object specifies now,
+and fails with the reason if it does not.`
 
 // explanation contains the flags and arguments of the command.
 type explanation struct {
@@ -84,6 +83,9 @@ func Run(ctx context.Context, version string, args []string, stdout, stderr io.W
 			"%q: must be a host name, or an object as KIND/NAMESPACE/NAME, for example www.example.org or ingress/shop/front",
 			e.Name,
 		)
+	}
+	if found, _ := e.findPod(ctx); found != nil && !found.ServesPagesAt(e.Port) { // ask reports an error
+		return found.Exec(ctx, []string{"explain", e.Name, "--output=" + e.Output, "--wait=" + e.Wait.String()}, stdout, stderr)
 	}
 	began := time.Now()
 	known, err := e.ask(ctx, object)
@@ -182,45 +184,27 @@ func (e *explanation) way(ctx context.Context) (*http.Client, *url.URL, error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	core, namespace, pod := server.JoinPath("api", "v1"), cmp.Or(e.Namespace, "default"), e.Pod
-	if e.Service != "" {
-		return client, core.JoinPath("namespaces", namespace, "services", fmt.Sprintf("%s:%d", e.Service, e.Port), "proxy"), nil
+	resource, name := "services", e.Service
+	if name == "" {
+		resource, name = "pods", e.Pod
 	}
-	if pod == "" {
-		found, err := find(ctx, client, core.JoinPath("namespaces", namespace, "pods"))
-		if err == nil && len(found) == 0 && e.Namespace == "" {
-			found, err = find(ctx, client, core.JoinPath("pods"))
-		}
-		switch {
-		case err != nil:
-			return nil, nil, err
-		case len(found) == 0:
-			return nil, nil, fmt.Errorf("no running pod has the label %s; set --namespace, or --pod or --service", webhookLabel)
-		case len(found) > 1:
-			return nil, nil, fmt.Errorf("there are several webhooks; set --namespace and --pod to one of %s", strings.Join(found, ", "))
-		}
-		namespace, pod, _ = strings.Cut(found[0], "/")
+	namespace := cmp.Or(e.Namespace, "default")
+	if found, err := e.findPod(ctx); err != nil {
+		return nil, nil, err
+	} else if found != nil {
+		namespace, name = found.Namespace, found.Name
 	}
-	return client, core.JoinPath("namespaces", namespace, "pods", fmt.Sprintf("%s:%d", pod, e.Port), "proxy"), nil
+	return client, server.JoinPath("api", "v1", "namespaces", namespace, resource, fmt.Sprintf("%s:%d", name, e.Port), "proxy"), nil
 }
 
-// webhookLabel selects the pods of the chart.
-const webhookLabel = "app.kubernetes.io/name=spokedns-webhook"
-
-// find returns NAMESPACE/NAME of one running pod of each release: every replica serves the pages of the leader.
-func find(ctx context.Context, client *http.Client, pods *url.URL) ([]string, error) {
-	pods.RawQuery = url.Values{"labelSelector": {webhookLabel}, "fieldSelector": {"status.phase=Running"}}.Encode()
-	var list struct{ Items []corev1.Pod }
-	if _, err := fetchInto(ctx, client, pods, &list); err != nil {
-		return nil, err
-	}
-	found := map[string]string{}
-	for i := range list.Items {
-		if p := &list.Items[i]; p.DeletionTimestamp == nil {
-			found[p.Namespace+"/"+p.Labels["app.kubernetes.io/instance"]] = p.Namespace + "/" + p.Name
+// findPod returns the pod to connect to. It is nil if flags name a Service, or a pod that cannot be listed.
+func (e *explanation) findPod(ctx context.Context) (found *pod.Pod, err error) {
+	if e.throughAPI() && e.Service == "" {
+		if found, err = pod.Find(ctx, e.Kubernetes, e.userAgent, e.Namespace, e.Pod); e.Pod != "" {
+			err = nil
 		}
 	}
-	return slices.Sorted(maps.Values(found)), nil
+	return found, err
 }
 
 // fetchInto requests JSON from a webhook, and decodes it into v.

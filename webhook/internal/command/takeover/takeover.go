@@ -16,6 +16,7 @@ import (
 	"sigs.k8s.io/external-dns/plan"
 
 	"github.com/spokedns/spokedns/program"
+	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/internal/commandline"
 	"github.com/spokedns/spokedns/webhook/internal/externaldns"
@@ -38,11 +39,12 @@ external-dns follow after --. Flags of the webhook are accepted, too.
 If a cluster was removed, or its external-dns has a new owner ID, use
 --from-owner=ID to take its names, too. From names that several clusters share,
 its records are removed. If an object here requests such a name, they become
-this cluster's own.`
+this cluster's own. With --delete-unrequested, its other names are deleted.`
 
 // flags are the flags of takeover in addition to those of the webhook.
 type flags struct {
 	FromOwner string `env:"-" group:"Command" placeholder:"ID" help:"Take the names of this owner, too, and remove it from shared names: an external-dns that does not run any more, or has another owner ID."`
+	Delete    bool   `name:"delete-unrequested" env:"-" group:"Command" help:"Delete the names of --from-owner that no object here requests."`
 	Yes       bool   `short:"y" env:"-" group:"Command" help:"Do not ask."`
 	simulation.Like
 }
@@ -62,6 +64,9 @@ func Run(ctx context.Context, version string, args []string, stdin io.Reader, st
 	in, err := commandline.Parse(command, args, stdout, stderr)
 	if err != nil || in == nil {
 		return err
+	}
+	if own.Delete && own.FromOwner == "" {
+		return errors.New("--delete-unrequested: requires --from-owner with the owner ID of the removed cluster")
 	}
 	settings := &simulation.Settings{Invocation: in, Flags: externalDNSFlags}
 	if err := settings.ReadRelease(own.Like); err != nil {
@@ -105,6 +110,12 @@ func Run(ctx context.Context, version string, args []string, stdin io.Reader, st
 	if err != nil {
 		return err
 	}
+	var deletions []deletion
+	if own.Delete {
+		if deletions, err = t.findUnrequested(limited, time.Now(), stdout); err != nil {
+			return err
+		}
+	}
 	taken := 0
 	for _, n := range names {
 		if n.Left == "" {
@@ -113,7 +124,7 @@ func Run(ctx context.Context, version string, args []string, stdin io.Reader, st
 		}
 		fmt.Fprintf(stdout, "%s %s is left: %s\n", n.View, n.Host, n.Left)
 	}
-	if taken == 0 && len(shared) == 0 {
+	if taken+len(shared)+len(deletions) == 0 {
 		fmt.Fprintln(stdout, "No names to take over: external-dns owns every other requested name, or the name does not exist in DNS yet.")
 		return nil
 	}
@@ -123,7 +134,7 @@ func Run(ctx context.Context, version string, args []string, stdin io.Reader, st
 			return err
 		}
 		if len(t.ExternalDNS.Unowned()) == unowned {
-			if len(shared) == 0 {
+			if len(shared)+len(deletions) == 0 {
 				return errors.New("none of them can be taken over")
 			}
 			taken = 0
@@ -132,7 +143,11 @@ func Run(ctx context.Context, version string, args []string, stdin io.Reader, st
 	for _, zone := range shared {
 		zone.show(stdout, t.Configuration().Views[zone.view].Name, own.FromOwner, t.ExternalDNS.OwnerID())
 	}
-	if f.DryRun || !own.Yes && !confirmed(stdin, stdout) {
+	question := "Take them over?"
+	if len(deletions) > 0 {
+		question = "Make these changes, including the deletions? Other clusters may still need these names."
+	}
+	if f.DryRun || !own.Yes && !confirmed(question, stdin, stdout) {
 		return errors.New("nothing was written")
 	}
 	for _, zone := range shared {
@@ -141,6 +156,12 @@ func Run(ctx context.Context, version string, args []string, stdin io.Reader, st
 		}
 		fmt.Fprintf(stdout, "Cluster %s was removed from %s.\n",
 			own.FromOwner, preview.Counted(len(zone.removals), "shared name", "shared names"))
+	}
+	for _, d := range deletions {
+		if err := t.Backend(d.view).Apply(ctx, d.zone, d.changes); err != nil {
+			return err
+		}
+		fmt.Fprintf(stdout, "Deleted %s from zone %s.\n", preview.Counted(len(backend.Units(d.changes)), "name", "names"), d.zone)
 	}
 	if taken > 0 {
 		if err := t.write(ctx, names, changes); err != nil {
@@ -225,8 +246,8 @@ func (t *takeover) showTaken(ctx context.Context, names []Name, changes *plan.Ch
 }
 
 // confirmed asks the user. The end of the input means no.
-func confirmed(stdin io.Reader, stdout io.Writer) bool {
-	fmt.Fprint(stdout, "Take them over? [y/N] ")
+func confirmed(question string, stdin io.Reader, stdout io.Writer) bool {
+	fmt.Fprint(stdout, question+" [y/N] ")
 	line, _ := bufio.NewReader(stdin).ReadString('\n')
 	return strings.EqualFold(strings.TrimSpace(line), "y") || strings.EqualFold(strings.TrimSpace(line), "yes")
 }

@@ -1,0 +1,31 @@
+package azuredns
+
+import (
+	"cmp"
+	"context"
+
+	"github.com/spokedns/spokedns/webhook/backend"
+)
+
+// Inspect implements backend.Inspector.
+func (b *Backend) Inspect(ctx context.Context, zone string) (backend.Hosting, error) {
+	h := backend.Hosting{Identity: b.service.config.Auth.describe()}
+	z, err := b.service.Find(ctx, zone)
+	if h.Public, h.Private = z.kind == public, z.kind == private; err != nil || h.Private {
+		return h, err
+	}
+	set, err := b.service.client.recordSet(ctx, z, backend.Key{Name: zone, Type: "NS"})
+	if err != nil {
+		return h, explained(ctx, err)
+	}
+	h.NameServers = set.values()
+	return h, nil
+}
+
+// describe returns the identity for messages.
+func (a Auth) describe() string {
+	if a.method() != managedIdentity {
+		return "client " + a.ClientID + " of tenant " + a.TenantID + " (" + a.method() + ")"
+	}
+	return "the managed identity " + cmp.Or(a.ManagedIdentityClientID, a.ClientID, "of the node")
+}

@@ -1,0 +1,59 @@
+package route53
+
+import (
+	"cmp"
+	"context"
+	"os"
+	"strings"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/route53/types"
+	"github.com/aws/aws-sdk-go-v2/service/sts"
+
+	"github.com/spokedns/spokedns/webhook/backend"
+)
+
+// Inspect implements backend.Inspector.
+func (b *Backend) Inspect(ctx context.Context, zone string) (backend.Hosting, error) {
+	h := backend.Hosting{Identity: b.account.identity(ctx)}
+	z, err := b.account.Find(ctx, zone)
+	if err != nil {
+		return h, plain(err)
+	}
+	if h.Public, h.Private = !z.private, z.private; h.Private {
+		return h, nil
+	}
+	err = b.account.page(ctx, z, "", func(set *types.ResourceRecordSet) bool { // the zone's own name comes first
+		if set.Type == types.RRTypeNs {
+			for _, r := range set.ResourceRecords {
+				h.NameServers = append(h.NameServers, aws.ToString(r.Value))
+			}
+		}
+		return set.Type != types.RRTypeNs
+	})
+	return h, plain(err)
+}
+
+// identity returns the ARN that STS reports, which needs no permission. Otherwise it returns the access key, or the configured role.
+func (a *account) identity(ctx context.Context) string {
+	role := cmp.Or(strings.Join(a.config.Roles, ", then "), a.config.WebIdentity.Role, os.Getenv("AWS_ROLE_ARN"))
+	client, err := a.client.Now()
+	if err != nil {
+		return role
+	}
+	o := client.Options()
+	key, err := o.Credentials.Retrieve(ctx)
+	if err != nil {
+		return role
+	}
+	options := sts.Options{Region: o.Region, Credentials: o.Credentials, HTTPClient: o.HTTPClient, RetryMaxAttempts: 1}
+	if a.config.STSEndpoint != "" {
+		options.BaseEndpoint = &a.config.STSEndpoint
+	}
+	if o.BaseEndpoint == nil || options.BaseEndpoint != nil { // the key for another endpoint is not sent to AWS
+		if caller, err := sts.New(options).GetCallerIdentity(ctx, nil); err == nil && caller.Arn != nil {
+			return *caller.Arn
+		}
+	}
+	return cmp.Or(role, "access key "+key.AccessKeyID)
+}

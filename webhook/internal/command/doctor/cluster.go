@@ -1,0 +1,97 @@
+package doctor
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/claim/watch"
+	"github.com/spokedns/spokedns/webhook/config"
+	"github.com/spokedns/spokedns/webhook/internal/backendkind"
+	"github.com/spokedns/spokedns/webhook/internal/server"
+	"github.com/spokedns/spokedns/webhook/zonesource"
+)
+
+// checkCluster checks what the webhook reads from the API server. It returns the zones of DNSZones, by view.
+func (d *doctor) checkCluster(ctx context.Context, r *report) (zones map[string][]zonesource.Zone) {
+	s := d.settings
+	if s.Cluster == nil {
+		r.add(skipped, "objects", "no cluster is configured, so permissions and targets are not checked", "")
+		return nil
+	}
+	inMemory := *d.file
+	inMemory.Views = slices.Clone(d.file.Views)
+	for i := range inMemory.Views {
+		inMemory.Views[i].Backend = config.Section{Kind: "memory", Settings: &backendkind.Memory{}}
+		inMemory.Views[i].Zones = append(slices.Clip(inMemory.Views[i].Zones), "invalid") // only its provider may know the zones
+	}
+	cluster, err := server.NewSimulated(ctx, s.Invocation, &inMemory, s.Cluster, s.Log, server.Originals{Empty: true})
+	if err == nil {
+		err = cluster.Use(ctx, &inMemory, false)
+	}
+	if err != nil {
+		r.add(failed, "objects", err.Error(), "correct the configuration")
+		return nil
+	}
+	d.cluster = cluster
+	go func() { _ = cluster.Watcher().Run(ctx) }() // it returns no error when ctx ends
+	await(ctx, d.Timeout, func() bool {
+		return !slices.ContainsFunc(cluster.Watcher().Status(), func(s watch.Status) bool { return s.State == watch.Listing })
+	})
+	// The readers of targets and DNSZones report a problem until they have read their objects.
+	var targets *report
+	await(ctx, min(5*time.Second, d.Timeout), func() bool {
+		targets = d.checkTargets()
+		zones, err = cluster.FoundZones()
+		return err == nil && !slices.ContainsFunc(targets.Checks, func(c result) bool { return c.Status == failed })
+	})
+	d.checkKinds(r)
+	if r.Checks = append(r.Checks, targets.Checks...); err != nil {
+		r.add(failed, "objects", err.Error(), "install charts/zonecontroller/crds, and allow the webhook to list and watch DNSZones")
+	}
+	return zones
+}
+
+// checkKinds checks whether the watched kinds can be read. A missing CRD only matters for a source of external-dns.
+func (d *doctor) checkKinds(r *report) {
+	var read []string
+	for _, s := range d.cluster.Watcher().Status() {
+		source, sources := claim.Source(s.Kind), d.file.Filters.Sources
+		switch {
+		case s.State == watch.Synced:
+			name, _, _ := strings.Cut(s.Resource, ".")
+			read = append(read, name)
+		case s.State == watch.Absent && slices.Contains(sources, source):
+			r.add(failed, "objects", "the cluster has no CRD for "+s.Resource+", so external-dns exits",
+				"install the CRD (docs/install.md#crds), or remove the source "+source)
+		case s.State == watch.Forbidden:
+			r.add(failed, "objects", s.Reason, "allow the webhook to get, list and watch "+s.Resource+", or limit kubernetes.kinds")
+		case s.State == watch.Unreachable || s.State == watch.Listing:
+			r.add(failed, "objects", s.Resource+": "+cmp.Or(s.Reason, "no response"), "check the API server, and the credentials for it")
+			return
+		}
+	}
+	if len(read) > 0 {
+		r.add(passed, "objects", "the webhook can read "+strings.Join(slices.Compact(read), ", "), "")
+	}
+}
+
+func (d *doctor) checkTargets() *report {
+	r := &report{}
+	for _, name := range slices.Sorted(maps.Keys(d.file.Targets)) {
+		fix := "check the object's name and status, and allow the webhook to get, list and watch it"
+		if d.file.Targets[name].WANIP != nil {
+			fix = "check that ipcontroller runs, and that the webhook may read its ConfigMap (docs/wan-ip.md)"
+		}
+		if addresses, problem := d.cluster.TargetAddresses(name); problem != "" || len(addresses) == 0 {
+			r.add(failed, "target", name+": "+cmp.Or(problem, "it has no address"), fix)
+		} else {
+			r.add(passed, "target", name+" has "+strings.Join(addresses, ", "), "")
+		}
+	}
+	return r
+}

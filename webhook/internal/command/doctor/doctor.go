@@ -1,0 +1,211 @@
+// Package doctor implements `webhook doctor`: it checks whether a configuration works with its DNS services and its cluster.
+package doctor
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"os"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"golang.org/x/sync/errgroup"
+
+	"github.com/spokedns/spokedns/listwatch"
+	"github.com/spokedns/spokedns/program"
+	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/config"
+	"github.com/spokedns/spokedns/webhook/internal/backendkind"
+	"github.com/spokedns/spokedns/webhook/internal/commandline"
+	"github.com/spokedns/spokedns/webhook/internal/delegation"
+	"github.com/spokedns/spokedns/webhook/internal/pod"
+	"github.com/spokedns/spokedns/webhook/internal/server"
+	"github.com/spokedns/spokedns/webhook/internal/simulation"
+	"github.com/spokedns/spokedns/webhook/view"
+	"github.com/spokedns/spokedns/webhook/zonesource"
+)
+
+const about = `Check whether an installation works: credentials, zones, delegation, owners of
+records, permissions in the cluster, and targets.
+
+    kubectl dns doctor --write
+    webhook doctor --config=views.yaml
+
+The first runs in the webhook's pod, with its configuration and credentials. The
+second runs here. Flags of the webhook are accepted, too, and those of
+external-dns after --.
+
+Exit status: 1 if a check has failed, otherwise 0.`
+
+// podConfig is the configuration in a pod of the chart.
+const podConfig = "/etc/spokedns/config.yaml"
+
+// flags are the flags of doctor in addition to those of the webhook.
+type flags struct {
+	Write    bool          `env:"-" group:"Command" help:"Create, change, query and delete a TXT record in each zone."`
+	Wait     time.Duration `env:"-" group:"Command" default:"1m" placeholder:"TIME" help:"How long name servers may take to answer with that record."`
+	Resolver string        `env:"-" group:"Command" placeholder:"ADDRESS" help:"Resolver for the addresses of name servers. Default: the first in /etc/resolv.conf."`
+	Output   string        `short:"o" env:"-" group:"Command" default:"text" enum:"text,json" placeholder:"FORMAT" help:"Form of the answer: text or json."`
+	Pod      string        `env:"-" group:"Command" placeholder:"NAME" help:"Run in this pod of the webhook. Default for kubectl dns: the pod of the chart."`
+	Plugin   bool          `env:"-" group:"Command" hidden:""` // started by kubectl
+	simulation.Like
+}
+
+// doctor is one run of the command.
+type doctor struct {
+	*flags
+	file     *config.File
+	settings *simulation.Settings
+	resolver *delegation.Resolver
+	cluster  *server.Server // only reads objects; nil without a cluster
+}
+
+// Run runs the command. It returns the exit status 1 if a check has failed.
+func Run(ctx context.Context, version string, args []string, stdout, stderr io.Writer) error {
+	own := &flags{}
+	args, externalDNSFlags := commandline.CutFlags(args)
+	in, err := commandline.Parse(commandline.Command{Name: "webhook doctor", About: about, Flags: own, Version: version}, args, stdout, stderr)
+	if err != nil || in == nil {
+		return err
+	}
+	if in.Config == "" && in.Classic.Backend == "" && own.Object == "" {
+		if own.Plugin || own.Pod != "" {
+			return own.runInPod(ctx, in, stdout, stderr)
+		}
+		if _, err := os.Stat(podConfig); err == nil {
+			in.Config = podConfig
+		}
+	}
+	d := &doctor{flags: own, settings: &simulation.Settings{Invocation: in, Flags: externalDNSFlags, Log: slog.New(slog.DiscardHandler)}}
+	if err := d.configure(ctx); err != nil {
+		return err
+	}
+	found := d.check(ctx)
+	if ctx.Err() != nil {
+		found.add(failed, "all", "the command was interrupted", "run it again")
+	}
+	return found.write(stdout, own.Output)
+}
+
+// runInPod runs the command with the configuration and the credentials of the webhook's pod.
+func (own *flags) runInPod(ctx context.Context, in *commandline.Invocation, stdout, stderr io.Writer) error {
+	k, namespace := in.Options.Kubernetes, own.Namespace
+	if namespace == "default" {
+		namespace = ""
+	}
+	cluster := program.Kubernetes{Kubeconfig: k.Kubeconfig, Context: k.Context}
+	found, err := pod.Find(ctx, cluster, "spokedns-webhook/"+in.ProgramVersion, namespace, own.Pod)
+	if err != nil {
+		return err
+	}
+	return found.Exec(ctx, append([]string{
+		"doctor", fmt.Sprint("--write=", own.Write), "--wait=" + own.Wait.String(), "--timeout=" + own.Timeout.String(),
+		"--resolver=" + own.Resolver, "--output=" + own.Output,
+	}, found.Args...), stdout, stderr)
+}
+
+// configure reads the configuration like plan. The DNS services can be checked without a cluster.
+func (d *doctor) configure(ctx context.Context) (err error) {
+	if d.resolver, err = delegation.NewResolver(d.Resolver); err != nil {
+		return err
+	}
+	s := d.settings
+	if err := s.ReadRelease(d.Like); err != nil {
+		return err
+	}
+	if d.file, err = s.Configuration(); err != nil {
+		return err
+	}
+	needsCluster := d.Object != "" && s.Release == nil
+	if err := s.UseCluster(d.file); err != nil && (needsCluster || d.file.Kubernetes.Enabled && !errors.Is(err, program.ErrNoCluster)) {
+		return err
+	}
+	limited, cancel := context.WithTimeout(ctx, d.Timeout)
+	defer cancel()
+	err = s.UseFlagsOf(limited, d.Like)
+	d.file = s.Effective(d.file)
+	return err
+}
+
+// parallelZones is how many zones are checked at the same time.
+const parallelZones = 8
+
+// check runs all checks.
+func (d *doctor) check(ctx context.Context) *report {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	all := &report{}
+	for _, doubt := range d.file.Policy().Doubts() {
+		all.add(warning, "rules", doubt.Error(), "")
+	}
+	found := d.checkCluster(ctx, all)
+	var parts []*report
+	var running errgroup.Group
+	running.SetLimit(parallelZones)
+	opener, metrics := new(backendkind.Opener), view.NewMetrics(prometheus.NewRegistry())
+	for _, v := range d.file.Views {
+		r := &report{view: v.Name}
+		parts = append(parts, r)
+		opened, err := opener.OpenAll([]config.View{v}, nil, metrics, d.settings.Log)
+		if err != nil {
+			r.add(failed, "access", err.Error(), "correct the setting, or run `kubectl dns doctor` to use the files of the pod")
+			continue
+		}
+		defer backendkind.Close(opened, nil, d.settings.Log)
+		for _, name := range d.zonesOf(ctx, opened[0], found[v.Name], r) {
+			z := &zone{doctor: d, report: &report{view: v.Name, zone: name}, Opened: opened[0]}
+			parts = append(parts, z.report)
+			running.Go(func() error { z.check(ctx); return nil })
+		}
+	}
+	_ = running.Wait() // the errors are in the reports
+	for _, part := range parts {
+		all.Checks = append(all.Checks, part.Checks...)
+	}
+	return all
+}
+
+// zonesOf returns the zones of a view: those of the configuration and of DNSZones, or else those of its provider.
+func (d *doctor) zonesOf(ctx context.Context, b backendkind.Opened, found []zonesource.Zone, r *report) []string {
+	zones := b.View.CanonicalZones()
+	for _, z := range found {
+		if z.State == zonesource.Refused {
+			r.add(failed, "zones", "DNSZone "+z.Object+": "+z.Why, "correct the DNSZone, or zonesFrom")
+		} else if z.State != zonesource.Leaving {
+			zones = append(zones, z.Name)
+		}
+	}
+	var err error
+	if lister, ok := b.Backend.(interface {
+		Zones(context.Context) ([]string, error)
+	}); ok && len(zones) == 0 && b.View.ZonesFrom == nil {
+		err = d.retry(ctx, func(ctx context.Context) (err error) { zones, err = lister.Zones(ctx); return err })
+	}
+	if err != nil {
+		r.add(failed, "access", err.Error(), fixFor(err, b.View.Backend.Kind))
+	} else if len(zones) == 0 {
+		r.add(failed, "zones", "no zone of the view was found", "set zones, or create a DNSZone that zonesFrom selects and doctor can read")
+	}
+	return zones
+}
+
+// retry repeats a request for a few seconds after temporary errors, because a provider in the same pod may still be starting.
+func (d *doctor) retry(ctx context.Context, request func(context.Context) error) (err error) {
+	ctx, cancel := context.WithTimeout(ctx, d.Timeout)
+	defer cancel()
+	await(ctx, min(10*time.Second, d.Timeout/2), func() bool {
+		err = request(ctx)
+		return err == nil || backend.KindOf(err) != backend.Temporary
+	})
+	return err
+}
+
+// await calls done at growing intervals until it reports true, the time is over, or ctx ends.
+func await(ctx context.Context, longest time.Duration, done func() bool) {
+	deadline := time.Now().Add(longest)
+	for pause := 50 * time.Millisecond; !done() && time.Now().Before(deadline) && ctx.Err() == nil; pause = min(2*pause, time.Second) {
+		listwatch.Wait(ctx, pause)
+	}
+}

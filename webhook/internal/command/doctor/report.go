@@ -1,0 +1,87 @@
+package doctor
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"io"
+	"strings"
+	"text/tabwriter"
+
+	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/internal/commandline"
+)
+
+// status is the result of a check.
+type status string
+
+const (
+	passed  status = "ok"
+	skipped status = "skip" // it does not apply, or cannot be checked from here
+	warning status = "warn"
+	failed  status = "fail"
+)
+
+// result is a line of the report.
+type result struct {
+	Status  status `json:"status"`
+	View    string `json:"view,omitempty"`
+	Zone    string `json:"zone,omitempty"`
+	Check   string `json:"check"`
+	Message string `json:"message"`
+	Fix     string `json:"fix,omitempty"`
+}
+
+// report has the results of checks.
+type report struct {
+	Checks []result `json:"checks"`
+
+	view, zone string // of added results
+}
+
+func (r *report) add(s status, check, message, fix string) {
+	r.Checks = append(r.Checks, result{s, r.view, r.zone, check, strings.Join(strings.Fields(message), " "), fix})
+}
+
+// write prints the report as text or json. It returns the exit status 1 if a check has failed.
+func (r *report) write(to io.Writer, format string) (err error) {
+	count, table := map[status]int{}, tabwriter.NewWriter(to, 0, 0, 2, ' ', 0)
+	for _, c := range r.Checks {
+		word := string(c.Status)
+		if count[c.Status]++; c.Status == failed || c.Status == warning {
+			word = strings.ToUpper(word)
+		}
+		if c.Fix != "" {
+			c.Message = strings.TrimSuffix(c.Message, ".") + ". Fix: " + c.Fix
+		}
+		if format == "text" {
+			fmt.Fprintf(table, "%s\t%s %s\t%s\t%s\n", word, cmp.Or(c.View, "cluster"), c.Zone, c.Check, c.Message)
+		}
+	}
+	if format == "text" {
+		fmt.Fprintf(table, "\n%d passed, %d failed, %d with a warning, %d skipped.\n", count[passed], count[failed], count[warning], count[skipped])
+		err = table.Flush()
+	} else {
+		e := json.NewEncoder(to)
+		e.SetIndent("", "  ")
+		err = e.Encode(r)
+	}
+	if err == nil && count[failed] > 0 {
+		return commandline.ExitStatus(1)
+	}
+	return err
+}
+
+// fixFor returns what users can do about an error of a backend.
+func fixFor(err error, kind string) string {
+	advice := "check the address of the service, whether it runs, and firewalls and network policies"
+	switch backend.KindOf(err) {
+	case backend.Denied:
+		advice = "correct the credentials, or grant them the permissions for this zone"
+	case backend.Rejected:
+		advice = "check that the zone exists, and that the settings name its server, subscription or project"
+	case backend.Conflict:
+		advice = "run doctor again: another one may be running"
+	}
+	return advice + " (docs/backends/" + kind + ".md)"
+}

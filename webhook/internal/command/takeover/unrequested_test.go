@@ -1,0 +1,49 @@
+package takeover
+
+import (
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+)
+
+func TestOnlyUnrequestedRecordsOfTheOwnerAreDeleted(t *testing.T) {
+	const text = " TXT heritage=external-dns,external-dns/owner="
+	dir, zone := t.TempDir(), strings.Join([]string{
+		"$ORIGIN example.org.\n$TTL 300\n@ SOA ns host 1 2 3 4 5\n@ NS ns",
+		"gone A 10.0.0.1", "gone MX 1 mail", "a-gone" + text + "blue",
+		"prefix CNAME gone", "_owner-cname.prefix" + text + "blue",
+		"www A 10.0.0.1", "a-www" + text + "blue",
+		"other A 10.0.0.1", "a-other" + text + "green",
+		"both A 10.0.0.1", "a-both" + text + "blue", "x-a-both" + text + "green",
+		"manual A 10.0.0.1", "a-team-a-manual" + text + "blue", "",
+	}, "\n")
+	if err := os.WriteFile(filepath.Join(dir, "db.example.org"), []byte(zone), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	command := start(t, toFile(dir), shop, "blue")
+	if err := command.Synchronize(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	found, err := command.findUnrequested(t.Context(), time.Now(), io.Discard)
+	if err != nil || len(found) != 1 {
+		t.Fatalf("got %v, %v", found, err)
+	}
+	var got []string
+	for _, c := range found[0].changes {
+		got = append(got, strings.Replace(c.Key().String(), ".example.org", "", 1))
+	}
+	slices.Sort(got)
+	if diff := cmp.Diff([]string{"_owner-cname.prefix TXT", "a-gone TXT", "gone A", "prefix CNAME"}, got); diff != "" {
+		t.Errorf("the deletions (-want +got):\n%s", diff)
+	}
+	command.from = command.ExternalDNS.OwnerID()
+	if _, err := command.findUnrequested(t.Context(), time.Now(), io.Discard); err == nil {
+		t.Error("the cluster's own names can be deleted")
+	}
+}

@@ -1,0 +1,41 @@
+package server
+
+import (
+	"cmp"
+
+	"github.com/spokedns/spokedns/ipcontroller/wanip"
+	"github.com/spokedns/spokedns/webhook/zonesource"
+)
+
+// TargetAddresses returns the current addresses of a target, and why some are unknown or may be outdated.
+func (s *Server) TargetAddresses(name string) (addresses []string, problem string) {
+	if s.objectTargets.Has(name) {
+		current := s.objectTargets.Addresses(name)
+		return current.Values, current.Problem
+	}
+	t, _, site, isSite := s.sites.lookUp(name)
+	if !isSite {
+		return s.Configuration().Targets[name].Static, ""
+	}
+	for i, r := range []wanip.Reading{site.IPv4, site.IPv6} {
+		switch used := []bool{t.v4, t.v6}[i]; {
+		case !used || r.Kind == wanip.Absent:
+		case r.Kind == wanip.Known:
+			addresses = append(addresses, r.Addr.String())
+		default:
+			problem = cmp.Or(problem, r.Why)
+		}
+	}
+	return addresses, problem
+}
+
+// FoundZones returns the zones from DNSZones, by view.
+func (s *Server) FoundZones() (map[string][]zonesource.Zone, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	find, err := s.zonesFromObjects(s.Configuration())
+	if find == nil {
+		return nil, err
+	}
+	return find()
+}
