@@ -34,9 +34,9 @@ and the reasons.
     webhook explain ingress/shop/front -n dns --wait=60s
 
 The first runs in a pod of the webhook. The second uses the kubeconfig like
-kubectl, and needs permission to get pods/proxy, or pods/exec if the pages listen
-on 127.0.0.1. The last waits until DNS returns what the object specifies now,
-and fails with the reason if it does not.`
+kubectl, and needs permission to get pods/proxy, or pods/exec if the pages
+listen on 127.0.0.1. The last waits until DNS returns what the object specifies
+now, and fails with the reason if it does not.`
 
 // explanation contains the flags and arguments of the command.
 type explanation struct {

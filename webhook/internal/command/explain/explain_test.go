@@ -33,19 +33,20 @@ func TestExplainThroughTheAPIServer(t *testing.T) {
 	pods := []string{"dns-webhook-x"}
 	mux := http.NewServeMux()
 	list := func(w http.ResponseWriter, q *http.Request) {
+		w.Header().Set("Content-Type", "application/json")
 		items := []string{}
 		switch q.PathValue("namespace") {
 		case "secret":
 			http.Error(w, `{"kind":"Status","message":"pods is forbidden"}`, http.StatusForbidden)
 			return
 		case "default":
-			fmt.Fprint(w, `{"items":[]}`)
+			fmt.Fprint(w, `{"metadata":{"resourceVersion":"1"},"items":[]}`)
 			return
 		}
 		for _, name := range pods {
 			items = append(items, fmt.Sprintf(`{"metadata":{"namespace":"dns","name":%q,"labels":{"app.kubernetes.io/instance":%q}}}`, name, name))
 		}
-		fmt.Fprintf(w, `{"items":[%s]}`, strings.Join(items, ","))
+		fmt.Fprintf(w, `{"metadata":{"resourceVersion":"1"},"items":[%s]}`, strings.Join(items, ","))
 	}
 	mux.HandleFunc("GET /api/v1/pods", list)
 	mux.HandleFunc("GET /api/v1/namespaces/{namespace}/pods", list)
