@@ -286,3 +286,55 @@ func TestExplainWaitsForARouteThatIsNotAccepted(t *testing.T) {
 		t.Errorf("got %#v, want a temporary error with the cause", err)
 	}
 }
+
+func TestPlanDistinguishesMistakesFromMissingManifests(t *testing.T) {
+	const class = "---\n{apiVersion: networking.k8s.io/v1, kind: IngressClass, metadata: {name: nginx}}\n"
+	www, gateway := ingressOf("a/www", "", "nginx"), gatewayOf("", "")
+	withoutNamespace := objectOf("HTTPRoute/a/www", "", "hostnames: [www.example.org], parentRefs: [{name: edge}]")
+	checkPullRequests(t, map[string]pullRequest{
+		"class of a chart":  {changed: class + ingressOf("a/www", "", "traefik"), status: 2, want: "!no IngressClass"},
+		"second class":      {changed: class + ingressOf("a/www", "", "nginx2"), status: 2, want: "!no IngressClass"},
+		"misspelt class":    {changed: class + ingressOf("a/www", "", "ngnix"), status: 3, want: "did you mean nginx"},
+		"second Gateway":    {changed: gateway + routeOf("net/www", "name: edge-b"), status: 2, want: "!did you mean"},
+		"misspelt Gateway":  {changed: gateway + routeOf("net/www", "name: egde"), status: 1, want: "did you mean Gateway net/edge"},
+		"missing namespace": {changed: gateway + withoutNamespace, status: 1, want: "did you mean Gateway net/edge"},
+		"misspelt group":    {old: www, changed: strings.Replace(www, "k8s", "k8", 1), status: 1, want: "networking.k8.io|!to delete"},
+		"misspelt field":    {old: www, changed: strings.Replace(www, "rules", "rule", 1), status: 1, want: "spec.rule|!to delete"},
+		"deleted target": {
+			config: viewWith("rules: [{action: rewrite, target: t}]") + "targets: {t: {service: {namespace: a, name: lb}}}",
+			old:    www + objectOf("Service/a/lb", "", "type: LoadBalancer, loadBalancerIP: 10.5.5.5"), changed: www, status: 3, want: "1 held",
+		},
+	})
+}
+
+func TestPlanSaysWhyRecordsStay(t *testing.T) {
+	var many strings.Builder
+	for i := range 30 {
+		many.WriteString(strings.ReplaceAll(ingressOf("a/www", "", "nginx"), "www", fmt.Sprint("n", i)))
+	}
+	www := ingressOf("a/www", "team: a", "nginx")
+	alias := objectOf("DNSEndpoint/a/x", "", "endpoints: [{dnsName: www.example.org, recordType: CNAME, targets: [example.net]}]")
+	checkPullRequests(t, map[string]pullRequest{
+		"limit":       {old: www + many.String(), changed: www, status: 3, want: "Ingress a/n1 was deleted. The record is kept"},
+		"upsert-only": {old: www + many.String(), changed: www, flags: "-- --policy=upsert-only", want: "!maxDeleteShare"},
+		"create-only": {old: www, changed: ingressOf("a/www", "", "b"), flags: "-- --policy=create-only", status: 3, want: "create-only"},
+		"filter": {
+			old: www, changed: ingressOf("a/www", "", "nginx"), flags: "-- --annotation-filter=team", status: 3,
+			want: "excludes Ingress a/www. The record is kept",
+		},
+		"conflict": {old: www, changed: www + alias, want: "WARNING: view public has conflicting requests"},
+		"unreachable view": {
+			config: "views: [{name: a, zones: [example.org], backend: {memory: {}}}, " +
+				"{name: b, zones: [example.org], backend: {rfc2136: {servers: ['127.0.0.1:1'], tsig: {name: k, secret: c2VjcmV0}}}}]",
+			changed: www, status: 1, want: "view b: zone example.org cannot be read",
+		},
+		"other zone": {
+			config: strings.Replace(viewWith(""), ".org", ".net", 1), old: www, changed: www,
+			flags: "--diff=" + saved(t, "views.yaml", viewWith("")), want: "WARNING: this change removes the zone",
+		},
+		"other registry": {
+			config: "externalDNS: {registry: noop}", old: www, changed: www,
+			flags: "--diff=" + saved(t, "views.yaml", viewWith("")), want: "WARNING: with --registry=noop",
+		},
+	})
+}

@@ -291,7 +291,7 @@ func (k *knowledge) stateByRules(v *zones.View, host string, exists bool) (s Sta
 	changed := k.decisions != nil && !k.config.Thorough && (k.outdatedHosts[host] || objectsDiffer(host, k.publishedObjects, k.facts))
 	key := k.decisionLog.hostHash(v.Name, host)
 	r, isPending := k.deletions[key]
-	otherMayRequest := r.cause == filteredOut && time.Since(r.since) < otherInstanceGrace && !k.config.emptiesZones()
+	otherMayRequest := r.cause == filteredOut && time.Since(r.since) < otherInstanceGrace && !k.config.emptiesZones() && !k.config.Thorough
 	isPending = isPending && exists && !changed && !otherMayRequest
 	if why := k.failedChanges[key]; why != "" && (!isPending || !r.isKept(time.Now())) {
 		return Failed, why

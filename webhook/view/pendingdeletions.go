@@ -50,12 +50,15 @@ func (r *pendingDeletion) isKept(now time.Time) bool {
 	return r.blockedShare > 0 || r.deleteAt.IsZero() || now.Before(r.deleteAt)
 }
 
+// DeletionBlocked is the end of Name.Why if the deletion limit keeps the records.
+const DeletionBlocked = ". The record is kept, because too many records would be deleted at once. " +
+	"If the deletion is intended, raise rails.maxDeleteShare"
+
 // explanation returns for users why the record still exists, and when it is deleted.
 func (r *pendingDeletion) explanation(now time.Time) string {
 	switch {
 	case r.blockedShare > 0:
-		return r.reason + ". The record is kept, because too many records would be deleted at once. " +
-			"If the deletion is intended, raise rails.maxDeleteShare"
+		return r.reason + DeletionBlocked
 	case r.deleteAt.IsZero():
 		return r.reason
 	case now.Sub(r.deleteAt) > otherInstanceGrace:

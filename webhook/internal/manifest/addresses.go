@@ -87,7 +87,7 @@ func (o *Objects) AssumeAddresses(address func(description string) netip.Addr) {
 		switch u.GroupVersionKind().GroupKind().String() {
 		case "Ingress.networking.k8s.io", "HTTPProxy.projectcontour.io":
 			what := defaultClass
-			if class := cmp.Or(textOf(u.Object, "spec", "ingressClassName"), u.GetAnnotations()["kubernetes.io/ingress.class"]); class != "" {
+			if class := ingressClassOf(u); class != "" {
 				what = "ingress class " + class
 			}
 			assumed = setLoadBalancer(u, of(what))

@@ -224,7 +224,7 @@ func (r *reader) readObject(pos position, u *unstructured.Unstructured, matters 
 		r.objects.Warnings, r.duplicateKey = append(r.objects.Warnings, *r.duplicateKey), nil
 	}
 	for _, warning := range warnings(r.scheme, gvk, text) {
-		r.addWarning(pos, refOf(u), warning)
+		r.addWarning(pos, refOf(u), warning).Serious = isRejected(gvk, warning)
 	}
 	if variable != "" {
 		r.addVariable(pos, u, variable)

@@ -9,6 +9,8 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"github.com/spokedns/spokedns/webhook/internal/spelling"
 )
 
 const gatewayAPI = "gateway.networking.k8s.io"
@@ -39,9 +41,13 @@ func (r *reader) addMissingGateways() {
 			if missing[parent] == nil {
 				missing[parent] = newGateway(parent)
 				r.objects.AssumedGateways = append(r.objects.AssumedGateways, ref)
-				r.objects.Warnings = append(r.objects.Warnings, Problem{File: pos.file, Line: pos.line, What: fmt.Sprintf(
-					"%s: %s is in no manifest: planned as if it accepts the object. Rules for gatewayClasses do not apply", refOf(u), ref,
-				)})
+				what, meant := "planned as if it accepts the object. Rules for gatewayClasses do not apply", r.similarGateway(parent, u)
+				if meant != nil {
+					what = fmt.Sprintf("did you mean %s? If not, add its manifest", refOf(meant))
+				}
+				r.objects.Warnings = append(r.objects.Warnings, Problem{
+					File: pos.file, Line: pos.line, Serious: meant != nil, What: fmt.Sprintf("%s: %s is in no manifest: %s", refOf(u), ref, what),
+				})
 			}
 			addListeners(missing[parent], gk.Kind, elementsOf(u, "spec", "parentRefs"))
 		}
@@ -49,6 +55,18 @@ func (r *reader) addMissingGateways() {
 	for _, id := range slices.SortedFunc(maps.Keys(missing), func(a, b identity) int { return strings.Compare(a.String(), b.String()) }) {
 		r.objects.add(missing[id])
 	}
+}
+
+// similarGateway returns the Gateway that a route probably means if its reference is misspelt or lacks the namespace, or nil.
+func (r *reader) similarGateway(parent identity, route *unstructured.Unstructured) *unstructured.Unstructured {
+	for _, u := range r.objects.OfKind("Gateway") {
+		id := identityOf(u)
+		if id.GroupKind == parent.GroupKind && (id.namespace == parent.namespace && spelling.IsTypo(parent.name, id.name) ||
+			id.name == parent.name && (parent.namespace == route.GetNamespace() || spelling.IsTypo(parent.namespace, id.namespace))) {
+			return u
+		}
+	}
+	return nil
 }
 
 // newGateway returns a Gateway of the Gateway API without listeners, or a Gateway of Istio for all host names.

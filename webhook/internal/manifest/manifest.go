@@ -72,7 +72,7 @@ type Problem struct {
 	What string
 	More int // the number of other objects with the same problem
 
-	Unrendered bool // the cluster gets other objects than those in the files
+	Serious bool // the cluster gets other objects than those in the files, or an object almost certainly has a mistake
 }
 
 // Error returns a text such as "shop.yaml:12: …".

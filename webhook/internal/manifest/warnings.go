@@ -8,6 +8,8 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/json"
+
+	"github.com/spokedns/spokedns/webhook/internal/spelling"
 )
 
 // addWarning adds a warning about an object that is used anyway. If there is the same warning about another object of this kind, it only
@@ -61,4 +63,14 @@ func unknownKind(scheme *runtime.Scheme, gvk schema.GroupVersionKind) (all []str
 	}
 	return []string{fmt.Sprintf("publishes nothing: external-dns reads the %s of %s alone, not of %s",
 		gvk.Kind, strings.Join(others, " or "), gvk.GroupVersion())}
+}
+
+// isRejected reports whether every cluster rejects an object with this warning. Other kinds than Ingress may have got new fields.
+func isRejected(gvk schema.GroupVersionKind, warning string) bool {
+	return gvk.Kind == "Ingress" && strings.HasPrefix(warning, `unknown field "spec.`) ||
+		slices.ContainsFunc(knownGroups(), func(known apiGroup) bool {
+			return spelling.IsTypo(gvk.Group, known.group) ||
+				gvk.Group == known.group && slices.ContainsFunc(known.kinds, func(kind string) bool { return spelling.IsTypo(gvk.Kind, kind) }) &&
+					!slices.Contains(known.kinds, gvk.Kind)
+		})
 }

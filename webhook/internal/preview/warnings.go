@@ -24,7 +24,7 @@ func (p *Plan) warnings() (all []string) {
 			all = append(all, fmt.Sprintf("%s PUBLIC in view %s with another address than the assumed %s; plan with a public --address: %s",
 				Counted(len(hosts), "name may be", "names may be"), v.Name, p.Assumed, strings.Join(hosts, ", ")))
 		}
-		all = slices.Concat(all, v.publishedDespiteDrop(), v.answeredByWildcard())
+		all = slices.Concat(all, v.publishedDespiteDrop(), v.answeredByWildcard(), v.conflicts())
 	}
 	return append(all, p.Warnings...)
 }
@@ -52,6 +52,20 @@ func (v *View) publishedDespiteDrop() (all []string) {
 		all = append(all[:maxDroppedWarnings], fmt.Sprintf("view %s publishes %d more names of objects that it drops", v.Name, more))
 	}
 	return all
+}
+
+// conflicts returns a warning if objects request values for one name that cannot all be published.
+func (v *View) conflicts() []string {
+	var all []string
+	for i := range v.Names {
+		if _, why, found := strings.Cut(v.Names[i].Why, "conflict: "); found && v.Names[i].Action.followsDecision() {
+			all = append(all, v.Names[i].Host+": "+why)
+		}
+	}
+	if all == nil {
+		return nil
+	}
+	return []string{fmt.Sprintf("view %s has conflicting requests for %s, such as %s", v.Name, Counted(len(all), "name", "names"), all[0])}
 }
 
 // answeredByWildcard returns a warning for each wildcard in the view that covers dropped names.

@@ -18,10 +18,10 @@ import (
 	"github.com/spokedns/spokedns/webhook/policy"
 )
 
-// AssumeAddresses gives a placeholder to each address that the manifests lack. Simulations that are compared must be passed together, each
-// with its configuration.
+// AssumeAddresses gives a placeholder to each address that the manifests lack, and adds missing IngressClasses. Simulations that are
+// compared must be passed together, each with its configuration, and the base last.
 func AssumeAddresses(simulations []*Settings, files []*config.File) {
-	var known, ranges []string
+	var known, ranges, classes []string
 	for _, f := range files {
 		for _, target := range f.Targets {
 			known = append(known, target.Static...)
@@ -29,7 +29,7 @@ func AssumeAddresses(simulations []*Settings, files []*config.File) {
 		for _, v := range f.Views {
 			ranges = append(ranges, v.Addresses...)
 			for _, r := range v.Rules {
-				ranges = append(ranges, r.Match.TargetCIDRs...)
+				ranges, classes = append(ranges, r.Match.TargetCIDRs...), append(classes, r.Match.IngressClasses...)
 			}
 		}
 	}
@@ -39,12 +39,13 @@ func AssumeAddresses(simulations []*Settings, files []*config.File) {
 	}
 	set := placeholder.New(known, ranges)
 	for i, s := range simulations {
-		if s.Placeholders = set; i > 0 && s.Manifests() == simulations[0].Manifests() {
-			continue
+		if s.Placeholders = set; i == 0 || s.Manifests() != simulations[0].Manifests() {
+			s.Manifests().AssumeIngressClasses(classes, simulations[len(simulations)-1].Manifests())
+			s.Manifests().AssumeAddresses(func(description string) netip.Addr {
+				return set.For(placeholder.Unknown{Description: description, Assumed: s.Address})
+			})
 		}
-		s.Manifests().AssumeAddresses(func(description string) netip.Addr {
-			return set.For(placeholder.Unknown{Description: description, Assumed: s.Address})
-		})
+		s.UseManifests(s.Manifests()) // the API server must have the added objects
 	}
 }
 
@@ -61,7 +62,8 @@ func (s *Settings) unknownTargets(f *config.File) map[string]placeholder.Unknown
 	all, public := map[string]placeholder.Unknown{}, netip.MustParseAddr("198.51.100.1")
 	for name, target := range f.Targets {
 		if kind, object := target.Follows(); object != nil {
-			if ref := manifest.RefOf(claim.Ref{Kind: kind, Namespace: object.Namespace, Name: object.Name}); !s.Manifests().Specifies(ref) {
+			ref := manifest.RefOf(claim.Ref{Kind: kind, Namespace: object.Namespace, Name: object.Name})
+			if !s.Manifests().Specifies(ref) && !s.deletes(ref) {
 				all[name] = placeholder.Unknown{Description: "address of " + ref.String(), Assumed: allowedAddress(f, name, s.Address, public)}
 			}
 		}

@@ -6,7 +6,11 @@ import (
 	"reflect"
 	"slices"
 
+	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/config"
+	"github.com/spokedns/spokedns/webhook/internal/manifest"
+	"github.com/spokedns/spokedns/webhook/internal/preview"
+	"github.com/spokedns/spokedns/webhook/view"
 )
 
 // ContinueAfter simulates other settings with the configuration old in empty zones. The next simulation, which must have the configuration
@@ -22,7 +26,7 @@ func (s *Settings) ContinueAfter(ctx context.Context, settings *Settings, old, n
 		return err
 	}
 	// external-dns must look for the old kinds of objects, too, so that it deletes their names.
-	s.Earlier, s.sources, s.oldObjects = earlier, settings.sources, earlier.Watcher().Snapshot()
+	s.Earlier, s.sources, s.base = earlier, settings.sources, earlier
 	if reflect.DeepEqual(old.Views, next.Views) {
 		return nil
 	}
@@ -53,4 +57,45 @@ func (s *Settings) ContinueAfter(ctx context.Context, settings *Settings, old, n
 func continues(next, old config.View, zone string) bool {
 	samePlace := next.Backend.SharesZones(old.Backend) || next.Name == old.Name && next.Backend.Equal(old.Backend)
 	return samePlace && (slices.Contains(next.CanonicalZones(), zone) || next.ZonesFrom != nil || len(next.Zones) == 0)
+}
+
+// deletes reports whether an object is only in the manifests of the base.
+func (s *Settings) deletes(ref manifest.Ref) bool {
+	return s.base != nil && s.base.settings.Manifests().Find(ref) != nil && s.Manifests().Find(ref) == nil
+}
+
+// hiddenEffects returns a warning for each effect of the change since the base that the planned records do not show.
+func (s *Simulation) hiddenEffects() (warnings []string) {
+	base := s.settings.base
+	if base == nil {
+		return nil
+	}
+	var abandoned, shared []string
+	oldOwner := base.ExternalDNS.OwnerID()
+	for host := range claim.Hosts(s.Watcher().Snapshot()) {
+		old := slices.DeleteFunc(base.Current().Provider().Explain(host), func(n view.Name) bool { return len(n.Records) == 0 })
+		if len(s.Current().Provider().Explain(host)) < len(old) {
+			abandoned = append(abandoned, host)
+		}
+		if oldOwner != s.ExternalDNS.OwnerID() && slices.ContainsFunc(old, func(n view.Name) bool { return len(n.Parts) > 0 }) {
+			shared = append(shared, host)
+		}
+	}
+	if len(abandoned) > 0 {
+		warnings = append(warnings, fmt.Sprintf("this change removes the zone or view of %s, such as %s: the webhook no longer updates them there",
+			preview.Counted(len(abandoned), "published name", "published names"), slices.Min(abandoned)))
+	}
+	if len(shared) > 0 {
+		warnings = append(warnings, fmt.Sprintf("shared names such as %s keep the addresses of the old owner ID. To remove them, run: %s",
+			slices.Min(shared), s.takeoverCommand(oldOwner)))
+	}
+	if s.deletesAnyRecord() && !base.deletesAnyRecord() {
+		warnings = append(warnings, "with --registry=noop and --policy=sync, external-dns deletes the records that no object requests, also "+
+			"those of other programs. To see them, plan with --no-empty-zones and without --diff")
+	}
+	return warnings
+}
+
+func (s *Simulation) deletesAnyRecord() bool {
+	return s.Configuration().ExternalDNS.Registry == "noop" && s.ExternalDNS.Policy() == "sync"
 }

@@ -59,6 +59,9 @@ func (s *Settings) withFlags(f *config.File) *config.File {
 	if copied.ExternalDNS.Registry == "crd" && s.EmptyZones { // all records are then its own, so it does not matter where owners are stored
 		copied.ExternalDNS.Registry = "txt"
 	}
+	if policy, given := externaldns.FlagValue(s.Flags, "policy"); given && policy != "sync" {
+		copied.Rails.MaxDeleteShare = 1 // external-dns requests no deletions that the limit could block
+	}
 	return &copied
 }
 

@@ -100,9 +100,17 @@ func (s *Simulation) explainObjects(n *view.Name, objects []*claim.Claim) {
 	case !s.ExternalDNS.Manages(n.Host) && n.State != view.Foreign:
 		n.State, n.Decision, n.Why, n.Doubts = view.Dropped, preview.Excluded, "external-dns's domain filter excludes the name", nil
 	case allExcluded && unreported:
-		if n.Why = strings.Join(exclusions, "; "); n.State == view.Unasked || n.State == view.Dropped {
+		isBlocked := strings.HasSuffix(n.Why, view.DeletionBlocked)
+		switch n.Why = strings.Join(exclusions, "; "); {
+		case isBlocked:
+			n.Why += view.DeletionBlocked
+		case n.State == view.Unasked || n.State == view.Dropped:
 			n.State, n.Decision = view.Dropped, decision
+		case n.State == view.LeftAlone:
+			n.State, n.Decision, n.Why = view.Dropped, decision, n.Why+". Its records are kept, because another external-dns may publish them"
 		}
+	case n.State == view.LeftAlone && n.Owner == s.ExternalDNS.OwnerID() && s.ExternalDNS.Policy() == "create-only":
+		n.State, n.Why = view.Held, "external-dns changes no records with --policy=create-only"
 	case len(obstacles) > 0 && (unreported && n.State != view.Foreign || n.State == view.Waiting):
 		n.Why = strings.Join(obstacles, "; ")
 	default:

@@ -24,7 +24,7 @@ func (s *Simulation) Preview(ctx context.Context, other map[string]Zones) (*prev
 	}
 	p := &preview.Plan{Placeholders: s.settings.Placeholders}
 	otherOwner := s.OtherOwner(zones)
-	p.Notes = slices.Concat(s.Assumptions(), []string{s.note, otherOwner, s.OutsideZones()}, s.ignoredKinds())
+	p.Notes = slices.Concat(s.Assumptions(), []string{s.note, otherOwner, s.OutsideZones()})
 	p.Notes = slices.DeleteFunc(p.Notes, func(note string) bool { return note == "" })
 	for _, warning := range s.ExternalDNS.Warnings() {
 		p.Notes = append(p.Notes, "external-dns: "+warning)
@@ -64,9 +64,14 @@ func (s *Simulation) Preview(ctx context.Context, other map[string]Zones) (*prev
 	if otherOwner == "" {
 		p.Warnings = s.markUnowned(p)
 	}
-	p.Warnings = slices.Concat(p.Warnings, s.gatewayAnnotations(), s.doubtfulAssumptions())
+	p.Warnings = slices.Concat(p.Warnings, s.hiddenEffects(), s.gatewayAnnotations(), s.doubtfulAssumptions())
 	for _, doubt := range s.Configuration().Policy().Doubts() {
 		p.Warnings = append(p.Warnings, doubt.Error())
+	}
+	if p.Count(preview.Delete) > 0 { // the names may have moved to such a kind
+		p.Warnings = append(p.Warnings, s.ignoredKinds()...)
+	} else {
+		p.Notes = append(p.Notes, s.ignoredKinds()...)
 	}
 	p.Sort()
 	return p, nil
@@ -75,13 +80,14 @@ func (s *Simulation) Preview(ctx context.Context, other map[string]Zones) (*prev
 // explainDeletion names the objects that no longer request a name. If the policy of external-dns keeps the records, nothing waits.
 func (s *Simulation) explainDeletion(n *preview.Name) {
 	kept := n.State == view.Leaving && s.ExternalDNS.Policy() != "sync"
-	if n.Action != preview.Delete && !kept {
+	isBlocked := strings.HasSuffix(n.Why, view.DeletionBlocked)
+	if n.Action != preview.Delete && !kept && !isBlocked {
 		return
 	}
 	objects := s.Watcher().Snapshot()
 	var old []claim.Ref
-	if s.settings.oldObjects != nil {
-		for _, c := range requesters(s.settings.oldObjects, n.Host) {
+	if s.settings.base != nil {
+		for _, c := range requesters(s.settings.base.Watcher().Snapshot(), n.Host) {
 			old = append(old, c.Ref)
 		}
 	}
@@ -95,7 +101,9 @@ func (s *Simulation) explainDeletion(n *preview.Name) {
 		}
 	}
 	if len(reasons) > 0 {
-		n.Why = strings.Join(reasons, "; ")
+		if n.Why = strings.Join(reasons, "; "); isBlocked {
+			n.Why += view.DeletionBlocked
+		}
 	}
 	if kept {
 		n.Action, n.Notable = preview.Keep, len(reasons) > 0
@@ -139,7 +147,7 @@ func (s *Simulation) markUnowned(p *preview.Plan) (warnings []string) {
 				continue
 			}
 			if hosts[n.Owner] = append(hosts[n.Owner], n.Host); n.Action == preview.Keep {
-				n.Action, n.Why = preview.Leave, "the records are right now, but have "+s.describeOwner(n.Owner)
+				n.Action, n.Why = preview.Leave, "the records have the requested values, but "+s.describeOwner(n.Owner)
 			}
 		}
 	}

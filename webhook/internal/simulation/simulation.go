@@ -15,7 +15,6 @@ import (
 
 	"k8s.io/client-go/rest"
 
-	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/claim/watch"
 	"github.com/spokedns/spokedns/webhook/config"
 	"github.com/spokedns/spokedns/webhook/internal/commandline"
@@ -53,8 +52,8 @@ type Settings struct {
 	// The sources of all kinds that ever had host names. external-dns keeps the sources of kinds whose last object was deleted, and then
 	// deletes their names.
 	sources map[string]bool
-	// oldObjects are those for which the zones of Earlier were published.
-	oldObjects claim.Facts
+	// base has published the zones of Earlier, or is nil.
+	base *Simulation
 }
 
 const (

@@ -2,6 +2,7 @@ package simulation
 
 import (
 	"context"
+	"fmt"
 
 	"github.com/spokedns/spokedns/webhook/backend"
 )
@@ -15,7 +16,7 @@ func (s *Simulation) Zones(ctx context.Context) (map[string]Zones, error) {
 	for i, v := range s.Configuration().Views {
 		before, after, err := s.ZoneCopy(i).Zones(ctx)
 		if err != nil {
-			return nil, err
+			return nil, fmt.Errorf("view %s: %w", v.Name, err)
 		}
 		all[v.Name] = Zones{before, after}
 	}

@@ -1,7 +1,11 @@
 // Package spelling suggests the correct spelling of a misspelt word.
 package spelling
 
-import "strings"
+import (
+	"regexp"
+	"slices"
+	"strings"
+)
 
 // Nearest returns the known word that is most similar to word, or "" if none is similar.
 func Nearest(word string, known []string) string {
@@ -42,3 +46,16 @@ func Edits(a, b string) int {
 	}
 	return row[len(b)]
 }
+
+// IsTypo reports whether a name is very probably meant to be another one: it differs in case, by one letter, or in the order of two
+// letters. Names that differ in a number or in a suffix such as "-b" are usually intended.
+func IsTypo(name, known string) bool {
+	a, b := withoutNumber(strings.ToLower(name)), withoutNumber(strings.ToLower(known))
+	sorted := func(s string) string { return string(slices.Sorted(slices.Values([]byte(s)))) }
+	edits := Edits(a, b)
+	return name != known && (strings.EqualFold(name, known) || len(b) > 3 && (edits == 1 || edits == 2 && sorted(a) == sorted(b)))
+}
+
+var numberSuffix = regexp.MustCompile(`(-?\d+|-\w)$`)
+
+func withoutNumber(name string) string { return numberSuffix.ReplaceAllString(name, "") }

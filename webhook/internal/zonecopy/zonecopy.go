@@ -3,6 +3,7 @@ package zonecopy
 
 import (
 	"context"
+	"fmt"
 	"maps"
 	"slices"
 	"sync"
@@ -15,8 +16,9 @@ import (
 type Backend struct {
 	source backend.Backend
 
-	mu    sync.Mutex
-	zones map[string]*zone
+	mu     sync.Mutex
+	zones  map[string]*zone
+	unread map[string]error // why zones could not be read
 }
 
 type zone struct {
@@ -25,7 +27,9 @@ type zone struct {
 }
 
 // New returns a copy of the zones in another backend.
-func New(source backend.Backend) *Backend { return &Backend{source: source, zones: map[string]*zone{}} }
+func New(source backend.Backend) *Backend {
+	return &Backend{source: source, zones: map[string]*zone{}, unread: map[string]error{}}
+}
 
 // Empty returns a copy that assumes empty zones, but has the limits of the other backend.
 func Empty(source backend.Backend) *Backend { return New(empty{source}) }
@@ -87,7 +91,7 @@ func (b *Backend) zone(ctx context.Context, name string) (*zone, error) {
 		return z, nil
 	}
 	original, err := b.source.List(ctx, name)
-	if err != nil {
+	if b.unread[name] = err; err != nil {
 		return nil, err
 	}
 	current, err := memory.New(memory.Config{Zones: []string{name}, Limits: b.source.Limits()})
@@ -109,10 +113,15 @@ func (b *Backend) Names() []string {
 	return slices.Sorted(maps.Keys(b.zones))
 }
 
-// Zones returns the records of all zones that were read: the original ones, and those after the changes.
+// Zones returns the records of all zones: the original ones, and those after the changes. It fails if a zone could not be read.
 func (b *Backend) Zones(ctx context.Context) (before, after []backend.RRset, err error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
+	for _, name := range slices.Sorted(maps.Keys(b.unread)) {
+		if err := b.unread[name]; err != nil {
+			return nil, nil, fmt.Errorf("zone %s cannot be read: %w", name, err)
+		}
+	}
 	for name, z := range b.zones {
 		current, err := z.current.List(ctx, name)
 		if err != nil {

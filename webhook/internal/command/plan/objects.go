@@ -36,9 +36,9 @@ func (own *flags) readObjects(f *config.File, stdin io.Reader, settings *simulat
 	f.Kubernetes.Enabled = true
 	for _, warning := range objects.Warnings {
 		switch {
-		case warning.Unrendered && (own.Strict || len(problems) > 0): // it may be the cause of the problems
+		case warning.Serious && (own.Strict || len(problems) > 0): // it may be the cause of the problems
 			found.Errors = append(found.Errors, warning.Error())
-		case warning.Unrendered:
+		case warning.Serious:
 			found.Warnings = append(found.Warnings, warning.Error())
 		default:
 			found.Notes = append(found.Notes, warning.Error())

@@ -1,0 +1,34 @@
+package manifest
+
+import (
+	"cmp"
+	"slices"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"github.com/spokedns/spokedns/webhook/internal/spelling"
+)
+
+func ingressClassOf(u *unstructured.Unstructured) string {
+	return cmp.Or(textOf(u.Object, "spec", "ingressClassName"), u.GetAnnotations()["kubernetes.io/ingress.class"])
+}
+
+// AssumeIngressClasses adds the IngressClasses that Ingresses name, because charts usually install them. It omits those that the old
+// manifests had, and those that look like a misspelling of an existing class or of one in the rules.
+func (o *Objects) AssumeIngressClasses(inRules []string, old *Objects) {
+	var written []string
+	for _, u := range slices.Concat(o.OfKind("IngressClass"), old.OfKind("IngressClass")) {
+		written = append(written, u.GetName())
+	}
+	added, known := map[string]bool{"": true}, slices.Concat(written, inRules)
+	for _, u := range o.OfKind("Ingress") {
+		class := ingressClassOf(u)
+		if added[class] || slices.ContainsFunc(known, func(k string) bool { return k == class || spelling.IsTypo(class, k) }) {
+			continue
+		}
+		added[class] = true
+		o.add(&unstructured.Unstructured{Object: map[string]any{
+			"apiVersion": "networking.k8s.io/v1", "kind": "IngressClass", "metadata": map[string]any{"name": class},
+		}})
+	}
+}
