@@ -39,6 +39,30 @@ func (s *Server) followObjectTargets(ctx context.Context) {
 	}
 }
 
+// reportObjectTargets creates an Event when the object of a target has no current address, until ctx ends. It polls, so that a replica
+// also reports a problem that began before it became the leader.
+func (s *Server) reportObjectTargets(ctx context.Context) {
+	const interval = 3 * time.Second
+	var reported []string
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(interval):
+		}
+		var problems []string
+		if s.leadership.standby() == nil {
+			problems, _ = s.objectTargets.Status() // an object that is still being read needs no Event
+		}
+		for _, problem := range problems {
+			if !slices.Contains(reported, problem) {
+				s.createPodEvent(ctx, eventWarning, "TargetAddressUnknown", problem)
+			}
+		}
+		reported = problems
+	}
+}
+
 // withCurrentAddresses returns the targets for health checks: those that follow an object have its addresses as static ones.
 func (s *Server) withCurrentAddresses(targets map[string]policy.Target) map[string]policy.Target {
 	targets = maps.Clone(targets)

@@ -113,7 +113,7 @@ func New(in *commandline.Invocation, f *config.File, api *rest.Config, log *slog
 			Name: "spokedns_build_info", Help: "Always 1; the version is the label.",
 			ConstLabels: prometheus.Labels{"version": in.ProgramVersion},
 		}, func() float64 { return 1 }),
-		s.sites, s.targets, newCertificates(s.Configuration), s.leadership.leaderMetric(),
+		s.sites, s.targets, s.objectTargets, newCertificates(s.Configuration), s.leadership.leaderMetric(),
 	)
 	if api == nil {
 		return s, nil
@@ -197,6 +197,7 @@ func (s *Server) startBackgroundWork(ctx context.Context, content []byte) {
 		go func() { _ = s.watcher.Run(ctx) }() // it returns no error when ctx ends
 		go s.publishNewAddresses(ctx)
 		go s.followObjectTargets(ctx)
+		go s.reportObjectTargets(ctx)
 	}
 	go s.failOver(ctx)
 	go s.checkServers(ctx)
