@@ -52,7 +52,7 @@ func NewMetrics(reg prometheus.Registerer) *Metrics {
 	histogram := func(name, help string, labels ...string) *prometheus.HistogramVec {
 		return registered.NewHistogramVec(prometheus.HistogramOpts{Namespace: "spokedns", Name: name, Help: help, Buckets: buckets}, labels)
 	}
-	return &Metrics{
+	m := &Metrics{
 		zones: &zones.Metrics{
 			Operations: counter("backend_operations_total", "Lists and applies of a zone, by result.",
 				"view", "backend", "zone", "operation", "result"),
@@ -85,6 +85,10 @@ func NewMetrics(reg prometheus.Registerer) *Metrics {
 		leftAlone: gauge("names_left_alone", "Names with outdated records that external-dns does not own, by reason.", "view", "reason"),
 		success:   gauge("last_success_timestamp_seconds", "When an operation last succeeded, in Unix time.", "operation"),
 	}
+	for _, result := range []string{"success", "error", "put_off"} {
+		m.failovers.WithLabelValues(result) // Prometheus sees the first failover as an increase only if the series begins at 0
+	}
+	return m
 }
 
 // Forget resets the metrics about the last synchronization, because another replica is the leader now.

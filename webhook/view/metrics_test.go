@@ -47,7 +47,7 @@ func TestMetricsAreDocumented(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	const registered = 14
+	const registered = 15
 	if len(families) != registered {
 		t.Errorf("%d metrics have values, want all %d", len(families), registered)
 	}
