@@ -32,7 +32,9 @@ alerts:
     severity: warning
     summary: 'The DNS service of view {{ "{{ $labels.view }}" }} rejects requests because there are too many.'
   - alert: SpokednsDenied
-    expr: 'sum by (view, backend) (increase(spokedns_api_requests_total{result="denied", {{ $of }}}[10m])) > 0'
+    expr: >-
+      sum by (view, backend) (increase(spokedns_errors_total{kind="denied", {{ $of }}}[10m])) > 0
+      or sum by (view, backend) (increase(spokedns_api_requests_total{result="denied", {{ $of }}}[10m])) > 0
     for: 5m
     severity: critical
     summary: 'The credentials of view {{ "{{ $labels.view }}" }} are wrong or expired, or lack a permission.'
@@ -71,6 +73,13 @@ alerts:
     for: 5m
     severity: critical
     summary: 'The address of site {{ "{{ $labels.target }}" }} ({{ "{{ $labels.family }}" }}) is stale or unknown. Names keep the last one.'
+  - alert: SpokednsTargetAddressUnknown
+    expr: 'min by (target, object) (spokedns_target_address_known{ {{- $of -}} }) == 0'
+    for: 5m
+    severity: critical
+    summary: >-
+      Target {{ "{{ $labels.target }}" }} follows {{ "{{ $labels.object }}" }}, which is missing, unreadable or without an address.
+      Names keep the last address.
   - alert: SpokednsSiteAddressFallback
     expr: 'max by (target, family) (spokedns_wan_ip_fallback{ {{- $of -}} }) > 0'
     for: 5m

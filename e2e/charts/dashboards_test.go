@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 )
@@ -166,4 +167,22 @@ func TestGrafanaCanDrawTheDashboards(t *testing.T) {
 			}
 		}
 	}
+}
+
+// A large cluster without changes is synchronized only after --idle-wait, and Prometheus sees that with its next scrape.
+func TestAnIdleClusterIsGreen(t *testing.T) {
+	rendered, err := manifest(t, chartDir(t, "webhook"), "testdata/webhook/least.yaml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	idleWait, err := time.ParseDuration(every(`IDLE_WAIT, value: (\w+)`, rendered)[0])
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, p := range dashboards(t)["webhook"].Panels {
+		if strings.HasPrefix(p.Title, "Last loop") && *p.FieldConfig.Defaults.Thresholds.Steps[1].Value > (idleWait+time.Minute).Seconds() {
+			return
+		}
+	}
+	t.Errorf("the panel for the last loop must be green for a minute longer than %s", idleWait)
 }

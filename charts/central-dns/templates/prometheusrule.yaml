@@ -5,10 +5,8 @@
   expr: {{ $alert.expr | quote }}
   for: {{ $alert.for }}
   labels:
-    severity: {{ $alert.severity }}
-    {{- with $root.Values.prometheusRule.alertLabels }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
+    {{- $labels := dict "severity" $alert.severity "namespace" $root.Release.Namespace }}
+    {{- mergeOverwrite $labels ($root.Values.prometheusRule.alertLabels | default dict) | toYaml | nindent 4 }}
   annotations:
     summary: {{ $alert.summary | quote }}
     {{- with $root.Values.prometheusRule.runbookURL }}
