@@ -10,6 +10,7 @@ import (
 
 	"sigs.k8s.io/external-dns/endpoint"
 
+	"github.com/spokedns/spokedns/e2e/alerttest"
 	"github.com/spokedns/spokedns/e2e/stack"
 	"github.com/spokedns/spokedns/webhook/backend"
 )
@@ -236,6 +237,7 @@ func troubleLosesNothing(s *cloudSite) {
 	s.published()
 	s.atHome("first", "192.0.2.9")
 
+	denied := alerttest.Watch(s.T, "webhook", "SpokednsDenied", s.webhook.Status)
 	for _, c := range []struct {
 		kind  string
 		cause func(on bool)
@@ -253,6 +255,11 @@ func troubleLosesNothing(s *cloudSite) {
 			return nil
 		}))
 		s.atHome("first", "192.0.2.9")
+		if c.kind == "denied" {
+			denied.Fires()
+		} else {
+			denied.Silent()
+		}
 		c.cause(false)
 		s.published()
 	}

@@ -9,6 +9,7 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
+	"github.com/spokedns/spokedns/e2e/alerttest"
 	"github.com/spokedns/spokedns/e2e/stack"
 	"github.com/spokedns/spokedns/webhook/backend"
 )
@@ -34,7 +35,13 @@ func TestEtcdDown(t *testing.T) {
 	t.Parallel()
 	c := newStore(t)
 	c.server.MaxTTL = time.Second // to have answers expire within a test
+	port, err := stack.FreePort()
+	c.must(err)
+	c.server.Metrics = fmt.Sprintf("127.0.0.1:%d", port)
+	metrics := "http://" + c.server.Metrics
 	c.startCoreDNS()
+	down := alerttest.Watch(t, "central-dns", "SpokednsCentralDNSDown", metrics)
+	fails := alerttest.Watch(t, "central-dns", "SpokednsCentralDNSFails", metrics)
 	www, wild := c.publishRecords("c1")
 	www2, _ := c.publishRecords("c2")
 	for name, want := range map[string]string{www: www + " A 192.0.2.1", wild: wild + " A 192.0.2.2"} {
@@ -42,6 +49,8 @@ func TestEtcdDown(t *testing.T) {
 			t.Fatalf("%s is answered %s, want %s", name, got, want)
 		}
 	}
+	down.Silent()
+	fails.Silent()
 	time.Sleep(2 * time.Second) // the answers are older than their TTL
 	c.etcd.Kill()
 	for name, want := range map[string]string{www: www + " A 192.0.2.1", wild: wild + " A 192.0.2.2"} {
@@ -52,13 +61,18 @@ func TestEtcdDown(t *testing.T) {
 			t.Errorf("%s is answered %s, want %s with a TTL of 1 s", name, in.Answer, want)
 		}
 	}
-	for _, name := range []string{www2, "nobody.c1." + base} {
+	for i, name := range []string{www2, "nobody.c1." + base} {
 		start := time.Now()
 		if got := answer(c.ask(name, "A")); got != "SERVFAIL" {
 			t.Errorf("%s, not asked for before, is answered %s", name, got)
 		}
 		t.Logf("%s, not asked for before, is SERVFAIL in %s", name, time.Since(start).Round(time.Millisecond))
+		if i == 0 {
+			alerttest.Served(t, "central-dns", "coredns_", metrics)
+			fails = alerttest.Watch(t, "central-dns", "SpokednsCentralDNSFails", metrics) // the series for SERVFAIL exists now
+		}
 	}
+	fails.Fires()
 	c.must(c.etcd.Restart(t.Context()))
 	start := time.Now()
 	c.must(stack.EventuallyAnswers(t.Context(), c.addr, www2, "A", "192.0.2.1"))
@@ -70,6 +84,29 @@ func TestEtcdDown(t *testing.T) {
 		}
 		return nil
 	}))
+	c.coreDNS.Kill()
+	down.Fires()
+}
+
+// etcd loses its quorum, because a second member never starts. Then the first one exits, too.
+func TestAlertForEtcdWithoutALeader(t *testing.T) {
+	t.Parallel()
+	c := &center{T: t, Stack: stack.ForTest(t)}
+	etcd, err := c.Etcd(t.Context(), stack.EtcdConfig{NoSync: true})
+	c.must(err)
+	alerttest.Served(t, "central-dns", "etcd_", etcd.Endpoint)
+	noLeader := alerttest.Watch(t, "central-dns", "SpokednsCentralEtcdWithoutLeader", etcd.Endpoint)
+	noLeader.Silent()
+	client, err := etcd.Client()
+	c.must(err)
+	defer client.Close()
+	port, err := stack.FreePort()
+	c.must(err)
+	_, err = client.MemberAdd(t.Context(), []string{fmt.Sprintf("http://127.0.0.1:%d", port)})
+	c.must(err)
+	noLeader.Fires()
+	etcd.Kill()
+	noLeader.Fires()
 }
 
 // A CoreDNS that is started anew on the same file answers at once. While etcd is down it starts when it logs in

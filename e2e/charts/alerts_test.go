@@ -1,9 +1,14 @@
 package charts_test
 
 import (
+	"path/filepath"
 	"regexp"
 	"slices"
 	"testing"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
 )
 
 // alert is one of a PrometheusRule.
@@ -72,9 +77,63 @@ func TestAlertsAreAboutSeriesThatExist(t *testing.T) {
 			if !slices.Contains([]string{"info", "warning", "critical"}, a.Labels["severity"]) || len(a.Annotations["summary"]) < 20 {
 				t.Errorf("%s: severity %q, summary %q", a.Alert, a.Labels["severity"], a.Annotations["summary"])
 			}
+			if a.Labels["namespace"] != namespace {
+				t.Errorf("%s: the label namespace is %q, want %s", a.Alert, a.Labels["namespace"], namespace)
+			}
 			if want := "https://runbooks.example.org/" + a.Alert; a.Annotations["runbook_url"] != want {
 				t.Errorf("%s: runbook %q, want %s", a.Alert, a.Annotations["runbook_url"], want)
 			}
+		}
+	}
+}
+
+// For each critical alert, a test causes the problem with the real program.
+func TestCriticalAlertsAreTestedWithRealMetrics(t *testing.T) {
+	files, err := filepath.Glob("../*/*_test.go")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var tested []string
+	for _, file := range files {
+		tested = append(tested, every(`alerttest\.Watch\(t, "[\w-]+", "(\w+)"`, text(t, file))...)
+	}
+	for _, chart := range alertCharts() {
+		for _, a := range alerts(t, chart) {
+			if a.Labels["severity"] == "critical" && !slices.Contains(tested, a.Alert) {
+				t.Errorf("no test calls alerttest.Watch for %s", a.Alert)
+			}
+		}
+	}
+}
+
+// The label job of a series is the name of the Service that a ServiceMonitor selects.
+func TestAlertsSelectJobsThatAreScraped(t *testing.T) {
+	type serviceMonitor struct {
+		Spec struct {
+			Selector metav1.LabelSelector `json:"selector"`
+		} `json:"spec"`
+	}
+	for _, chart := range alertCharts() {
+		r := render(t, chartDir(t, chart), "testdata/"+chart+"/full.yaml")
+		for _, a := range rules(r) {
+			for _, job := range every(`job="([^"]+)"`, a.Expr) {
+				service := labels.Set(get[corev1.Service](r, "Service", job).Labels)
+				selects := func(m *serviceMonitor) bool {
+					return labels.SelectorFromSet(m.Spec.Selector.MatchLabels).Matches(service)
+				}
+				if !slices.ContainsFunc(all[serviceMonitor](r, "ServiceMonitor"), selects) {
+					t.Errorf("%s: no ServiceMonitor selects Service %s", a.Alert, job)
+				}
+			}
+		}
+	}
+}
+
+func TestAlertLabelsReplaceTheNamespace(t *testing.T) {
+	for _, chart := range alertCharts() {
+		r := render(t, chartDir(t, chart), "testdata/"+chart+"/full.yaml", "--set", "prometheusRule.alertLabels.namespace=team")
+		if got := rules(r)[0].Labels; got["namespace"] != "team" || got["severity"] == "" {
+			t.Errorf("%s: the labels are %v", chart, got)
 		}
 	}
 }

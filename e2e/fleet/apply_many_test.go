@@ -13,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/spokedns/spokedns/corednsconfig/api/v1alpha1"
+	"github.com/spokedns/spokedns/e2e/alerttest"
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
@@ -30,6 +31,7 @@ const (
 type many struct {
 	platform *stack.APIServer
 	part     *stack.Part
+	url      string          // of its metrics
 	clusters map[int]*served // those that answer
 	took     time.Duration   // until all of them were ready; 0: they are not
 }
@@ -56,7 +58,7 @@ func newMany(t *testing.T, s *stack.Stack, name, program string, bad map[int]str
 	for i, at := range bad {
 		makeKnown(t, platform, i, at, authority)
 	}
-	m.part, _ = start(t, s, "corednsconfig-"+name, program, platform.Kubeconfig,
+	m.part, m.url = start(t, s, "corednsconfig-"+name, program, platform.Kubeconfig,
 		"--source=Kubeconfig", "--call=10s", "--discover=30s", "--log-level=info")
 	return m
 }
@@ -161,6 +163,8 @@ func converge(t *testing.T, all map[string]*many) {
 
 // stopsAndGoesOn changes the rules. A cluster of the second step passes the load gate and then does not load them.
 func stopsAndGoesOn(t *testing.T, m *many) {
+	rolledBack := alerttest.Watch(t, "corednsconfig", "SpokednsForwardingRolledBack", m.url)
+	rolledBack.Silent()
 	faulty := m.clusters[faultyAt]
 	faulty.refuse(second)
 	before, writes := map[int]string{}, map[int]int64{}
@@ -199,6 +203,8 @@ func stopsAndGoesOn(t *testing.T, m *many) {
 			t.Errorf("%d requests wrote to cluster %d, whose turn it was not", c.writes.Load()-writes[i], i)
 		}
 	}
+	rolledBack.Fires()
+	alerttest.Served(t, "corednsconfig", "process_|spokedns_corednsconfig_(clusters|last|apply|drift|events|job|probe)", m.url)
 
 	faulty.refuse("")
 	text := []byte(`{"metadata":{"annotations":{"` + v1alpha1.RetryAnnotation + `":"healed"}}}`)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/spokedns/spokedns/corednsconfig/api/v1alpha1"
+	"github.com/spokedns/spokedns/e2e/alerttest"
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
@@ -34,8 +35,10 @@ func TestLeader(t *testing.T) {
 		}
 	}
 	leads(firstURL, 1)
-	_, secondURL := start(t, s, "second", program, kubeconfig, flags...)
+	standby, secondURL := start(t, s, "second", program, kubeconfig, flags...)
 	leads(secondURL, 0)
+	noLeader := alerttest.Watch(t, "corednsconfig", "SpokednsForwardingLeaderAbsent", firstURL, secondURL)
+	noLeader.Silent()
 	apply(t, api, landscape("landscape", "Plan", "openmcp.cluster", "10.0.0.53"))
 	await(t, api, "landscape", map[string]v1alpha1.State{"local": v1alpha1.StatePlanned})
 
@@ -53,4 +56,6 @@ func TestLeader(t *testing.T) {
 	if n := m.Sum("spokedns_corednsconfig_clusters"); n != 2 {
 		t.Errorf("spokedns_corednsconfig_clusters adds up to %v, want one cluster for each of two DNSForwardings", n)
 	}
+	standby.Kill()
+	noLeader.Fires()
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/spokedns/spokedns/e2e/alerttest"
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
@@ -101,6 +102,7 @@ func TestEtcdPasswordWrong(t *testing.T) {
 	s.start(wrong, stack.ExternalDNSConfig{})
 	s.apply(oneShop())
 	s.troubled()
+	alerttest.Watch(t, "webhook", "SpokednsDenied", s.webhook.Status).Fires()
 	s.logged(s.webhook.Part, "auth")
 	if strings.Contains(s.webhook.LogTail(10_000), "mistaken") {
 		t.Error("the log shows the password")

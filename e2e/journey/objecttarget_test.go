@@ -8,6 +8,7 @@ import (
 
 	rbacv1 "k8s.io/api/rbac/v1"
 
+	"github.com/spokedns/spokedns/e2e/alerttest"
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
@@ -47,6 +48,7 @@ func TestATargetFollowsAnObject(t *testing.T) {
 			hosts := []string{"shop", "bare"}
 			s.apply(edge("10.2.0.1"), oneShop(), ingress{name: "bare", class: "nginx", hosts: []string{"bare"}})
 			config := s.following(kind, "")
+			config.Env = []string{"POD_NAME=" + podName, "POD_NAMESPACE=" + s.ns}
 			s.startWebhook(config)
 			s.startExternalDNS(stack.ExternalDNSConfig{Sources: []string{"ingress"}})
 			for _, at := range []string{"10.2.0.1", "10.2.0.2", "lb-1.cloud.example.net", "lb-2.cloud.example.net", "10.2.0.3"} {
@@ -67,8 +69,12 @@ func TestATargetFollowsAnObject(t *testing.T) {
 					dns.holds(host, "A", "10.2.0.3")
 				}
 			}
+			unknown := alerttest.Watch(t, "webhook", "SpokednsTargetAddressUnknown", s.webhook.Status)
+			unknown.Silent()
 			s.remove(edge("10.2.0.3"))
 			kept()
+			unknown.Fires()
+			s.told("Warning", "TargetAddressUnknown", kind+"/"+s.ns+"/edge does not exist")
 
 			s.dns.Stop()
 			s.webhook.Stop()

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/spokedns/spokedns/e2e/alerttest"
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
@@ -59,12 +60,15 @@ func TestNamesOutliveAForgottenSource(t *testing.T) {
 	dns.answers("gone", "A", hub4)
 	dns.answers("shop5", "A", hub4)
 	s.settle()
+	refused := alerttest.Watch(t, "webhook", "SpokednsDeletionsRefused", s.webhook.Status)
+	refused.Silent()
 	s.dns.Stop()
 
 	s.remove(gone)
 	s.startExternalDNS(stack.ExternalDNSConfig{Name: "external-dns-forgetful", Sources: []string{"service"}})
 	dns.answers("gone", "A")
 	s.logged(s.webhook.Part, "refused to delete many records at once", "a missing --source, or no permission to read the object")
+	refused.Fires()
 	for i := range 6 {
 		dns.holds(fmt.Sprintf("shop%d", i), "A", hub4)
 	}

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/spokedns/spokedns/e2e/alerttest"
 	"github.com/spokedns/spokedns/e2e/stack"
 	"github.com/spokedns/spokedns/ipcontroller/wanip"
 )
@@ -26,12 +27,15 @@ func TestTheAPIServerIsAwayForAMinute(t *testing.T) {
 	replicas = append(replicas, h.replica("b"))
 	h.shows(replicas[1], func(raw stack.Raw) bool { return raw.IPv4.IP == first.String() })
 	before := h.state()
+	noLeader := alerttest.Watch(t, "ipcontroller", "SpokednsWANLeaderAbsent", replicas[0].URL, replicas[1].URL)
+	noLeader.Silent()
 
 	h.api.Kill()
 	died := time.Now()
 	h.site.Set(second)
 	h.counts(replicas[0], is(0), "spokedns_wan_ip_leader")
 	t.Logf("the leader stopped to lead %.1f s after the API server died", time.Since(died).Seconds())
+	noLeader.Fires()
 	for time.Since(died) < time.Minute {
 		for _, r := range replicas {
 			raw, err := r.Raw(h.ctx)

@@ -32,7 +32,7 @@ type ExternalDNSConfig struct {
 // ExternalDNS is a running external-dns.
 type ExternalDNS struct {
 	*Part
-	metrics string
+	URL string // of /metrics and /healthz
 }
 
 // ExternalDNS starts the real external-dns on the webhook provider, without --events: their fixed wait of
@@ -89,7 +89,7 @@ func (s *Stack) ExternalDNS(ctx context.Context, c ExternalDNSConfig) (*External
 	for _, source := range sources {
 		args = append(args, "--source="+source)
 	}
-	e := &ExternalDNS{metrics: "http://" + address + "/metrics"}
+	e := &ExternalDNS{URL: "http://" + address}
 	ready := AnswersOK(http.DefaultClient, "http://"+address+"/healthz")
 	e.Part, err = s.Start(ctx, cmp.Or(c.Name, "external-dns-"+owner), ready, exec.Command(program, append(args, c.ExtraArgs...)...))
 	if err != nil {
@@ -108,7 +108,7 @@ type Loops struct {
 
 // Loops reads the counters.
 func (e *ExternalDNS) Loops(ctx context.Context) (Loops, error) {
-	m, err := Scrape(ctx, e.metrics)
+	m, err := Scrape(ctx, e.URL+"/metrics")
 	if err != nil {
 		return Loops{}, err
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/miekg/dns"
 
+	"github.com/spokedns/spokedns/e2e/alerttest"
 	"github.com/spokedns/spokedns/e2e/stack"
 	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
 )
@@ -166,6 +167,8 @@ func TestTrouble(t *testing.T) {
 	s.is(zone, v1alpha1.Ready, "True Serving")
 	server := &v1alpha1.DNSServer{}
 	server.Namespace, server.Name = s.ns, "a"
+	notServed := alerttest.Watch(t, "zonecontroller", "SpokednsZoneNotServed", parts.controller.URL)
+	notServed.Silent()
 
 	t.Log("the server is down")
 	a.Kill()
@@ -175,6 +178,9 @@ func TestTrouble(t *testing.T) {
 	s.answers("two."+z, "A", []string{"192.0.2.2"}, b)
 	s.is(two, v1alpha1.Ready, "False ServerUnreachable")
 	s.is(server, v1alpha1.Ready, "False Unreachable")
+	notServed.Fires()
+	alerttest.Served(t, "zonecontroller", "process_|spokedns_zone_(zones|servers|rec|ledger|heals|orph|polls|status|degraded)",
+		parts.controller.URL)
 	s.must(a.Restart(s.ctx))
 	s.answers("two."+z, "A", []string{"192.0.2.2"}, a)
 	s.is(two, v1alpha1.Ready, "True Answered")

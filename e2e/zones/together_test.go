@@ -13,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/spokedns/spokedns/e2e/alerttest"
 	"github.com/spokedns/spokedns/e2e/stack"
 	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
 )
@@ -132,6 +133,8 @@ func TestGone(t *testing.T) {
 func TestKilledController(t *testing.T) {
 	s := newSite(t)
 	a, b := s.primary("a"), s.primary("b")
+	noLeader := alerttest.Watch(t, "zonecontroller", "SpokednsZoneLeaderAbsent", parts.controller.URL)
+	noLeader.Silent()
 	const rounds = 8
 	var zones []*v1alpha1.DNSZone
 	for i := range rounds {
@@ -148,6 +151,9 @@ func TestKilledController(t *testing.T) {
 			time.Sleep(time.Duration(rand.IntN(100)) * time.Millisecond)
 		}
 		parts.controller.Kill()
+		if i == 0 {
+			noLeader.Fires()
+		}
 		s.must(parts.controller.Restart(s.ctx))
 	}
 	for i, zone := range zones {

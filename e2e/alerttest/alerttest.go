@@ -1,0 +1,144 @@
+// Package alerttest evaluates the alerts and dashboards of the charts on the metrics of running programs.
+package alerttest
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/spokedns/spokedns/e2e/stack"
+)
+
+// minutes is the simulated time after which an alert is checked.
+const minutes = 20
+
+// Alert is an alert of a chart, with the programs that it is about.
+//
+// Tests cannot wait as long as a rule does, so promtool simulates the time: what has happened since the last check happens again every
+// minute. As in Prometheus, the value with which a counter first appears is not an increase.
+type Alert struct {
+	t     *testing.T
+	rule  rule
+	panel string // the query with which the dashboard counts alerts
+	job   string
+	urls  []string
+	first map[string]float64 // the first value of each series since the last check
+}
+
+// Watch renders an alert of a chart, and scrapes /metrics below each URL for the first time.
+func Watch(t *testing.T, chart, name string, urls ...string) *Alert {
+	t.Helper()
+	all, queries := rules(t, chart), panelQueries(t, chart)
+	i := slices.IndexFunc(all, func(r rule) bool { return r.Alert == name })
+	panel := slices.IndexFunc(queries, func(q string) bool { return strings.Contains(q, "ALERTS") })
+	if i < 0 || panel < 0 {
+		t.Fatalf("chart %s has no alert %s, or no panel for alerts", chart, name)
+	}
+	a := &Alert{t: t, rule: all[i], panel: queries[panel], job: chart, urls: urls}
+	if m := regexp.MustCompile(`job="([^"]+)"`).FindStringSubmatch(a.rule.Expr); m != nil {
+		a.job = m[1] // the tests of the charts compare it with the ServiceMonitors
+	}
+	a.first = a.scrape(t.Context())
+	return a
+}
+
+// Fires waits until the alert fires, and the dashboard counts it for the release's namespace.
+func (a *Alert) Fires() {
+	a.t.Helper()
+	a.await(1, "does not fire")
+}
+
+// Silent waits until the alert does not fire.
+func (a *Alert) Silent() {
+	a.t.Helper()
+	a.await(0, "fires")
+}
+
+func (a *Alert) await(want int, otherwise string) {
+	a.t.Helper()
+	var now map[string]float64
+	dir := a.t.TempDir()
+	err := stack.Eventually(a.t.Context(), stack.Patience, func(ctx context.Context) error {
+		now = a.scrape(ctx)
+		first := maps.Clone(now)
+		maps.Copy(first, a.first)
+		a.first = first
+		return a.evaluate(ctx, dir, now, want)
+	})
+	if err != nil {
+		a.t.Fatalf("%s %s: %v\nrule: %s\nfirst: %v\nlast: %v", a.rule.Alert, otherwise, err, a.rule.Expr, a.first, now)
+	}
+	a.first = now
+}
+
+// scrape returns the series that the rule names, with the labels that Prometheus adds, and the series up.
+func (a *Alert) scrape(ctx context.Context) map[string]float64 {
+	sample := regexp.MustCompile(`(?m)^(\w+)(?:\{(.*)\})? (\S+)$`)
+	out := map[string]float64{}
+	for _, url := range a.urls {
+		target := fmt.Sprintf("namespace=%q,job=%q,instance=%q", namespace, a.job, url)
+		body, err := stack.Get(ctx, http.DefaultClient, url+"/metrics")
+		if body += "\nup 1"; err != nil {
+			body = "up 0"
+		}
+		for _, m := range sample.FindAllStringSubmatch(body, -1) {
+			if strings.Contains(a.rule.Expr, m[1]) {
+				out[m[1]+"{"+target+","+m[2]+"}"], err = strconv.ParseFloat(m[3], 64)
+				must(a.t, err)
+			}
+		}
+	}
+	return out
+}
+
+// evaluate returns an error unless the dashboard shows alerts (want is 1) or none (0).
+func (a *Alert) evaluate(ctx context.Context, dir string, now map[string]float64, want int) error {
+	type object = map[string]any
+	var input []object
+	for series, value := range now {
+		step := 0.0
+		switch name, _, _ := strings.Cut(series, "{"); {
+		case strings.HasSuffix(name, "_total"):
+			step = max(0, value-a.first[series])
+		case strings.HasSuffix(name, "_timestamp_seconds"):
+			if value > a.first[series] {
+				step = 60
+			}
+			value = 0 // the start of promtool's clock
+		}
+		input = append(input, object{"series": series, "values": fmt.Sprintf("%f+%fx%d", value, step, minutes)})
+	}
+	check := object{"expr": "(" + a.panel + ") > bool 0", "eval_time": fmt.Sprint(minutes, "m"), "exp_samples": []object{{"value": want}}}
+	test := object{"interval": "1m", "input_series": input, "promql_expr_test": []object{check}}
+	for name, content := range map[string]object{
+		"rules.json": {"groups": []object{{"name": "chart", "rules": []rule{a.rule}}}},
+		"tests.json": {"rule_files": []string{"rules.json"}, "tests": []object{test}},
+	} {
+		text, err := json.Marshal(content)
+		must(a.t, err)
+		must(a.t, os.WriteFile(filepath.Join(dir, name), text, 0o600))
+	}
+	promtool, err := stack.Tool("promtool")
+	must(a.t, err)
+	if out, err := exec.CommandContext(ctx, promtool, "test", "rules", filepath.Join(dir, "tests.json")).CombinedOutput(); err != nil {
+		return fmt.Errorf("promtool: %w: %s", err, out)
+	}
+	return nil
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}

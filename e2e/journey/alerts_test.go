@@ -1,0 +1,54 @@
+package journey_test
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/spokedns/spokedns/e2e/alerttest"
+	"github.com/spokedns/spokedns/e2e/stack"
+)
+
+// A webhook that works gets a wrong TSIG key, and then exits.
+func TestAlertsForAWrongKey(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	own := s.ownBIND()
+	c := setup{views: []view{{name: "public", backend: own.backend, rules: classic}}}
+	s.start(c, stack.ExternalDNSConfig{})
+	denied := alerttest.Watch(t, "webhook", "SpokednsDenied", s.webhook.Status)
+	notSynced := alerttest.Watch(t, "webhook", "SpokednsNotSynced", s.webhook.Status)
+	s.apply(oneShop())
+	own.answers("shop", "A", hub4)
+	s.settle()
+	denied.Silent()
+	notSynced.Silent()
+	alerttest.Served(t, "webhook", "external_dns_", s.dns.URL)
+	alerttest.Served(t, "webhook", "process_|spokedns_(last|config|records|changes|request|backend|failovers)", s.webhook.Status)
+
+	c.views[0].backend = strings.Replace(own.backend, own.secret, "d3Jvbmcgc2VjcmV0IHdyb25nIHNlY3JldCB3cm9uZyE=", 1)
+	s.reload(c)
+	s.troubled()
+	notSynced = alerttest.Watch(t, "webhook", "SpokednsNotSynced", s.webhook.Status) // begins after the last success
+	s.troubled()
+	denied.Fires()
+	notSynced.Fires()
+
+	s.webhook.Kill()
+	notSynced.Fires()
+}
+
+// A name is held until the ConfigMap with the site's address exists.
+func TestAlertForAnUnknownSiteAddress(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	s.apply(oneShop())
+	s.startAtWAN(atWAN{backend: s.bind()}, stack.ExternalDNSConfig{})
+	alerttest.Served(t, "webhook", "spokedns_decisions", s.webhook.Status)
+	unknown := alerttest.Watch(t, "webhook", "SpokednsSiteAddressUnknown", s.webhook.Status)
+	unknown.Fires()
+
+	s.wan(firstWAN4, "", time.Now())
+	alerttest.Served(t, "webhook", "spokedns_wan_ip_(known|confirmed)", s.webhook.Status)
+	unknown.Silent()
+}
