@@ -93,7 +93,9 @@ func startZonesForDoctor(t *testing.T, s *stack.Stack) {
 	start(firstServer, map[string]doctorZone{
 		"good.org": {writable, both}, "stale.org": {writable, both}, "lame.org": {writable, both}, "readonly.org": {"", one},
 		"moved.org": {writable, one}, "unknown.org": {writable, one}, "more.org": {writable, both}, "owned.org": {writable, one + owned},
-		"signed.org": {writable, one + key}, "bogus.org": {writable, one + key},
+		"glueless.org": {writable, "@ NS ns\nns A " + firstServer + "\n"}, "alias.org": {writable, one}, "sub.more.org": {writable, one},
+		"limited.org": {"update-policy { grant k subdomain apps.limited.org. ANY; };", one},
+		"signed.org":  {writable, one + key}, "bogus.org": {writable, one + key},
 	})
 	start(secondServer, map[string]doctorZone{"good.org": {"type secondary; primaries { " + firstServer + "; };", ""}, "stale.org": {"", both}})
 	var ds *dns.DS
@@ -107,7 +109,8 @@ func startZonesForDoctor(t *testing.T, s *stack.Stack) {
 	}); err != nil {
 		t.Fatal(err)
 	}
-	org := "@ NS org.test.\n" + ds.String() + "\n" + strings.Replace(ds.String(), "signed", "bogus", 1) + "\n"
+	org := "@ NS org.test.\nglueless NS ns.glueless\nalias NS alias.test.\nlimited NS one.test.\n" +
+		ds.String() + "\n" + strings.Replace(ds.String(), "signed", "bogus", 1) + "\n"
 	for server, zones := range map[string]string{"one": "good stale lame readonly more owned signed bogus", "two": "good stale lame moved"} {
 		for zone := range strings.FieldsSeq(zones) {
 			org += zone + " NS " + server + ".test.\n"
@@ -115,12 +118,12 @@ func startZonesForDoctor(t *testing.T, s *stack.Stack) {
 	}
 	start(orgServer, map[string]doctorZone{"org": {"", org + "example NS ns1-01.azure-dns.com.\nexample NS ns2-01.azure-dns.net.\n"}})
 	start(rootServer, map[string]doctorZone{".": {"", fmt.Sprintf(
-		"@ NS root.test.\norg NS org.test.\nroot.test A %s\norg.test A %s\none.test A %s\ntwo.test A %s\n",
+		"@ NS root.test.\norg NS org.test.\nroot.test A %s\norg.test A %s\none.test A %s\ntwo.test A %s\nalias.test CNAME one.test.\n",
 		rootServer, orgServer, firstServer, secondServer)}})
 }
 
 func doctorCommand(t *testing.T, args ...string) *exec.Cmd {
-	cmd := exec.CommandContext(t.Context(), os.Getenv(doctorProgram), append([]string{"doctor", "--write", "--resolver=" + rootServer}, args...)...)
+	cmd := exec.CommandContext(t.Context(), os.Getenv(doctorProgram), append([]string{"doctor", "--write", "--below=", "--resolver=" + rootServer}, args...)...)
 	cmd.Env = []string{"HOME=" + t.TempDir()}
 	return cmd
 }
@@ -168,7 +171,11 @@ func doctorChecksBIND(t *testing.T) {
 		"signed.org":   {"ok dnssec: one.test"},
 		"bogus.org":    {"fail dnssec: no DS record"},
 		"stale.org":    {"fail answers: missing on two.test", "ok write: deleted"},
-		"lame.org":     {"fail delegation: two.test: it does not serve", "fail answers: two.test"},
+		"lame.org":     {"fail delegation: two.test: it does not serve"},
+		"glueless.org": {"fail delegation: no glue"},
+		"alias.org":    {"warn delegation: other NS records", "fail delegation: is a CNAME"},
+		"sub.more.org": {"fail delegation: zone more.org does not delegate it"},
+		"limited.org":  {"fail write: --below"},
 		"readonly.org": {"fail write: REFUSED"},
 		"moved.org":    {"fail delegation: set the NS records to one.test"},
 		"unknown.org":  {"fail delegation: zone org does not delegate it"},
@@ -182,6 +189,7 @@ func doctorChecksBIND(t *testing.T) {
 		}
 		wantDoctor(t, cmd, want...)
 	}
+	wantDoctor(t, doctorCommand(t, doctorConfig(t, "public", "limited.org", doctorBIND, ""), "--below=Apps.limited.org."), "ok write: .apps.")
 	wantDoctor(t, doctorCommand(t, doctorConfig(t, "private", "unknown.org", doctorBIND, "")), "skip delegation: internal", "ok answers: one")
 	wantDoctor(t, doctorCommand(t, doctorConfig(t, "public", "moved.org", doctorBIND, "dryRun: true"), "--resolver=127.0.0.1:1"),
 		"skip delegation: cannot be checked", "skip write: dryRun")
@@ -213,13 +221,13 @@ func doctorDeletesItsRecordAfterAnInterruption(t *testing.T) {
 	}
 }
 
-// Zone org delegates example.org to Azure.
+// Zone org delegates example.org to Azure, whose name servers do not exist here.
 func doctorChecksClouds(t *testing.T) {
 	for _, c := range []struct {
 		dropIn
 		identity, delegation, mistake string
 	}{
-		{onAzure(t), "as the managed identity ", "ok delegation: azure-dns", "AZURE_SUBSCRIPTION_ID=44444444-4444-4444-4444-444444444444"},
+		{onAzure(t), "as the managed identity ", "warn delegation: no address", "AZURE_SUBSCRIPTION_ID=44444444-4444-4444-4444-444444444444"},
 		{onGoogle(t), "gserviceaccount.com", "fail delegation: googledomains", "GCP_PROJECT_ID=another-project"},
 		{onAWS(t), "as arn:aws:", "fail delegation: awsdns", "AWS_HOSTED_ZONE_ID=Z0OTHER"},
 		{onGandi(t), "as the owner", "fail delegation: gandi.net", "API_KEY=wrong"},

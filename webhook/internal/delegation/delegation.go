@@ -44,7 +44,13 @@ func NewResolver(address string) (*Resolver, error) {
 // Server is a name server.
 type Server struct {
 	Name      string
+	Invalid   string   // why resolvers do not use it, or ""
 	addresses []string // with ports
+}
+
+// Is reports whether two servers have a name or an address in common.
+func (s Server) Is(other Server) bool {
+	return s.Name == other.Name || slices.ContainsFunc(s.addresses, func(a string) bool { return slices.Contains(other.addresses, a) })
 }
 
 // Names returns the sorted names of servers.
@@ -64,7 +70,9 @@ func (r *Resolver) Server(ctx context.Context, name string, known []backend.RRse
 	if len(known) == 0 {
 		for _, typ := range []uint16{dns.TypeA, dns.TypeAAAA} {
 			if response, err := r.recursive.query(ctx, name, typ, true); err == nil {
-				known = append(known, addressesIn(response.Answer)...)
+				if known = append(known, addressesIn(response.Answer)...); recordsOf[*dns.CNAME](response.Answer) != nil {
+					s.Invalid = "its name is a CNAME (RFC 2181 §10.3)"
+				}
 			}
 		}
 	}
@@ -92,6 +100,7 @@ type Delegation struct {
 	ParentServers []Server
 	Servers       []Server // none: the zone is not delegated
 	DS            []*dns.DS
+	Hidden        bool // the parent's server has the zone, too, so Servers are from the zone's own NS records
 }
 
 // Find returns the delegation of a zone. An error means that it is unknown.
@@ -111,10 +120,13 @@ func (r *Resolver) Find(ctx context.Context, zone string) (*Delegation, error) {
 		case response.RecursionAvailable && !response.Authoritative && above == ".":
 			return nil, errors.New("a resolver responds in place of the root servers")
 		case cut == zone:
+			d.Hidden = response.Authoritative
 			if response, err = parent.query(ctx, zone, dns.TypeDS, false); err != nil {
 				return nil, fmt.Errorf("the DS records in zone %s: %w", d.Parent, err)
 			}
-			d.Servers, d.DS = servers, recordsOf[*dns.DS](response.Answer)
+			if response.Rcode != dns.RcodeNameError { // a server with both zones answers this query from the parent
+				d.Servers, d.DS = servers, recordsOf[*dns.DS](response.Answer)
+			}
 			return d, nil
 		case response.Authoritative:
 			return d, nil
@@ -131,7 +143,11 @@ func (r *Resolver) referral(ctx context.Context, response *dns.Msg) (zone string
 		records = response.Ns
 	}
 	for _, ns := range recordsOf[*dns.NS](records) {
-		zone, servers = dns.CanonicalName(ns.Hdr.Name), append(servers, r.Server(ctx, ns.Ns, addressesIn(response.Extra)))
+		s := r.Server(ctx, ns.Ns, addressesIn(response.Extra))
+		if zone = dns.CanonicalName(ns.Hdr.Name); s.addresses == nil && dns.IsSubDomain(zone, ns.Ns) {
+			s.Invalid = "the parent has no glue record for it"
+		}
+		servers = append(servers, s)
 	}
 	return zone, servers
 }
@@ -169,7 +185,7 @@ func (s Server) query(ctx context.Context, name string, typ uint16, recursion bo
 				m, _, err = (&dns.Client{Net: "tcp", Timeout: queryTimeout}).ExchangeContext(ctx, q, address)
 			}
 			if err == nil && m.Rcode != dns.RcodeSuccess && m.Rcode != dns.RcodeNameError {
-				err = fmt.Errorf("%w (%s)", ErrNotServed, dns.RcodeToString[m.Rcode])
+				err = fmt.Errorf("%w (%s from %s)", ErrNotServed, dns.RcodeToString[m.Rcode], address)
 			}
 			replies <- reply{m, err}
 		}()

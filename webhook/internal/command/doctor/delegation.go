@@ -33,7 +33,8 @@ func (z *zone) checkDelegation(ctx context.Context) {
 	}
 	delegated := delegation.Names(found.Servers)
 	message := "zone " + found.Parent + " delegates to " + strings.Join(delegated, ", ")
-	fix := "at the registrar or in zone " + found.Parent + ", set the NS records to " + cmp.Or(strings.Join(own, ", "), "the zone's servers")
+	fix := "check the zone's own NS records. If they are right, set the NS records to " + cmp.Or(strings.Join(own, ", "), "the same") +
+		" at the registrar or in zone " + found.Parent
 	switch {
 	case len(delegated) == 0 && len(own) == 0 && strings.Contains(strings.Trim(found.Parent, "."), "."):
 		z.add(skipped, check, "it is a part of zone "+found.Parent+". --write tests whether the backend changes that zone", "")
@@ -42,31 +43,36 @@ func (z *zone) checkDelegation(ctx context.Context) {
 	case len(delegated) == 0:
 		z.add(failed, check, "zone "+found.Parent+" does not delegate it, so no client finds its records", fix)
 		return
-	case len(own) > 0 && !slices.ContainsFunc(own, func(name string) bool { return slices.Contains(delegated, name) }):
-		z.add(failed, check, message+", so no client queries this copy of the zone", fix+", or configure the right zone")
+	case len(own) > 0 && !slices.ContainsFunc(z.servers, func(s delegation.Server) bool { return slices.ContainsFunc(found.Servers, s.Is) }):
+		z.add(failed, check, message+", but this copy of the zone names none of them", fix+", or configure the right zone")
 		return
 	case len(own) > 0 && !slices.Equal(own, delegated):
 		z.add(warning, check, message+", but the zone has other NS records", fix)
+	case found.Hidden:
+		z.add(skipped, check, "the NS records in zone "+found.Parent+" cannot be queried, because one server has both zones", "")
 	default:
 		z.add(passed, check, message, "")
 	}
-	z.servers = found.Servers
+	z.servers = nil
 	z.checkKeys(ctx, apex, found)
 }
 
-// checkKeys checks whether each name server has the zone, and a key for the DS records of the parent.
+// checkKeys checks whether each name server has the zone, and a key for the DS records of the parent. It adds those that answer
+// to z.servers.
 func (z *zone) checkKeys(ctx context.Context, apex string, found *delegation.Delegation) {
 	var matching, other []string
 	for _, s := range found.Servers {
 		switch matches, err := s.HasKeyFor(ctx, apex, found.DS); {
+		case s.Invalid != "":
+			z.add(failed, "delegation", s.Name+": "+s.Invalid, "give the name server an address record")
 		case errors.Is(err, delegation.ErrNotServed):
-			z.add(failed, "delegation", s.Name+": "+err.Error(), "add the zone to that server, or remove its NS record")
-		case err != nil:
-			z.add(skipped, "delegation", s.Name+" cannot be queried from here: "+err.Error(), "")
+			z.add(failed, "delegation", s.Name+": "+err.Error(), "add the zone to that server, correct its address or glue, or remove its NS record")
+		case err != nil: // many firewalls do not forward internal queries for their public address
+			z.add(warning, "delegation", s.Name+" cannot be queried from here: "+err.Error(), "check its name, and query it from outside")
 		case matches:
-			matching = append(matching, s.Name)
+			matching, z.servers = append(matching, s.Name), append(z.servers, s)
 		default:
-			other = append(other, s.Name)
+			other, z.servers = append(other, s.Name), append(z.servers, s)
 		}
 	}
 	switch {

@@ -8,6 +8,7 @@ import (
 	"io"
 	"log/slog"
 	"os"
+	"strings"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -45,6 +46,7 @@ const podConfig = "/etc/spokedns/config.yaml"
 // flags are the flags of doctor in addition to those of the webhook.
 type flags struct {
 	Write    bool          `env:"-" group:"Command" help:"Create, change, query and delete a TXT record in each zone."`
+	Below    []string      `env:"-" group:"Command" placeholder:"DOMAIN" help:"Put that record into this subdomain of its zone."`
 	Wait     time.Duration `env:"-" group:"Command" default:"1m" placeholder:"TIME" help:"How long name servers may take to answer with that record."`
 	Resolver string        `env:"-" group:"Command" placeholder:"ADDRESS" help:"Resolver for the addresses of name servers. Default: the first in /etc/resolv.conf."`
 	Output   string        `short:"o" env:"-" group:"Command" default:"text" enum:"text,json" placeholder:"FORMAT" help:"Form of the answer: text or json."`
@@ -102,7 +104,7 @@ func (own *flags) runInPod(ctx context.Context, in *commandline.Invocation, stdo
 	}
 	return found.Exec(ctx, append([]string{
 		"doctor", fmt.Sprint("--write=", own.Write), "--wait=" + own.Wait.String(), "--timeout=" + own.Timeout.String(),
-		"--resolver=" + own.Resolver, "--output=" + own.Output,
+		"--resolver=" + own.Resolver, "--output=" + own.Output, "--below=" + strings.Join(own.Below, ","),
 	}, found.Args...), stdout, stderr)
 }
 

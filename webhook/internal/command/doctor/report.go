@@ -77,11 +77,11 @@ func fixFor(err error, kind string) string {
 	advice := "check the address of the service, whether it runs, and firewalls and network policies"
 	switch backend.KindOf(err) {
 	case backend.Denied:
-		advice = "correct the credentials, or grant them the permissions for this zone"
+		advice = "check the server and the credentials, and grant them the permissions for this zone"
 	case backend.Rejected:
 		advice = "check that the zone exists, and that the settings name its server, subscription or project"
 	case backend.Conflict:
-		advice = "run doctor again: another one may be running"
+		advice = "unless another doctor is running, two views write to one zone, so internal records may be public: check their keys"
 	}
 	return advice + " (docs/backends/" + kind + ".md)"
 }

@@ -20,7 +20,13 @@ const marker = "spokedns-doctor-"
 // and the next run finds a record that a killed process has left.
 func (z *zone) checkWrite(ctx context.Context) {
 	hash := sha256.Sum256([]byte(z.file.ExternalDNS.TXTOwnerID))
-	key := backend.Key{Name: fmt.Sprintf("_%s%x.%s", marker, hash[:4], z.zone), Type: "TXT"}
+	domain := z.zone
+	for _, below := range z.Below {
+		if name, err := backend.Name(below); err == nil && backend.InZone(name, z.zone) {
+			domain = name
+		}
+	}
+	key := backend.Key{Name: fmt.Sprintf("_%s%x.%s", marker, hash[:4], domain), Type: "TXT"}
 	if err := z.Limits().Check(z.zone, backend.RRset{Key: key, Values: []string{marker}}); err != nil {
 		z.add(skipped, "write", "the backend cannot store the test record: "+err.Error(), "")
 		return
@@ -32,7 +38,7 @@ func (z *zone) checkWrite(ctx context.Context) {
 	if err == nil {
 		z.checkAnswers(ctx, current)
 	} else {
-		z.add(failed, "write", err.Error(), fixFor(err, z.View.Backend.Kind))
+		z.add(failed, "write", err.Error(), fixFor(err, z.View.Backend.Kind)+". If only a subdomain may be changed, add --below")
 	}
 	// A failed request may have been made, so only a new listing shows what is to be deleted.
 	left := z.retry(context.WithoutCancel(ctx), func(ctx context.Context) error {
@@ -112,13 +118,16 @@ func (z *zone) checkAnswers(ctx context.Context, want *backend.RRset) {
 	switch {
 	case ctx.Err() != nil:
 		return
+	case len(outdated) > 0 && !z.isPublic() && len(current) > 0 && len(z.file.Views) > 1:
+		z.add(warning, "answers", "the test record is missing on "+strings.Join(outdated, ", "),
+			"check transfers to these servers, unless they answer this computer from another view")
 	case len(outdated) > 0:
 		z.add(failed, "answers", fmt.Sprintf("after %s, the test record is missing on %s", z.Wait, strings.Join(outdated, ", ")),
-			"check notifies and transfers to secondaries, and that the backend writes to the zone and view that these servers answer from")
+			"check transfers to secondaries, reloads of zone files, and that the backend writes to the zone and view of these servers")
 	case len(current) > 0:
 		z.add(passed, "answers", "the test record is on "+strings.Join(current, ", "), "")
 	case len(unreachable) == 0:
-		z.add(skipped, "answers", "the zone's name servers are unknown, or only answer inside its networks", "")
+		z.add(skipped, "answers", "the zone's name servers are unknown, or do not answer here", "")
 	}
 	if message := strings.Join(unreachable, ", ") + " cannot be queried from here"; len(unreachable) == len(z.servers) && unreachable != nil {
 		z.add(skipped, "answers", message, "")
