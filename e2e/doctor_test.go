@@ -1,6 +1,8 @@
 package e2e_test
 
 import (
+	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -10,6 +12,7 @@ import (
 	"os/exec"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -82,13 +85,15 @@ func startZonesForDoctor(t *testing.T, s *stack.Stack) {
 			}
 			return nil
 		}
-		if _, err := s.Start(t.Context(), address, serves, exec.Command(named, "-g", "-n", "1", "-c", fileWith(t, "conf", []byte(conf)))); err != nil {
+		cmd := exec.Command(named, "-g", "-n", "1", "-c", fileWith(t, "conf", []byte(conf)))
+		if _, err := s.Start(t.Context(), address, serves, cmd); err != nil {
 			t.Fatal(err)
 		}
 	}
 	const one, both, writable = "@ NS one.test.\n", "@ NS one.test.\n@ NS two.test.\n", "allow-update { key k; };"
 	const owned = "www A 10.0.0.1\na-www TXT heritage=external-dns,external-dns/owner=blue\n" +
-		"old A 10.0.0.2\nx-a-old TXT heritage=external-dns,external-dns/owner=default\n"
+		"old A 10.0.0.2\nx-a-old TXT heritage=external-dns,external-dns/owner=default\n" +
+		"*.y A 10.0.0.3\nany.y A 10.0.0.4\na-any.y TXT heritage=external-dns,external-dns/owner=default\n"
 	const key = "@ DNSKEY 257 3 15 " + doctorSecret + "\n" // doctor compares digests, and checks no signatures
 	start(firstServer, map[string]doctorZone{
 		"good.org": {writable, both}, "stale.org": {writable, both}, "lame.org": {writable, both}, "readonly.org": {"", one},
@@ -97,7 +102,9 @@ func startZonesForDoctor(t *testing.T, s *stack.Stack) {
 		"limited.org": {"update-policy { grant k subdomain apps.limited.org. ANY; };", one},
 		"signed.org":  {writable, one + key}, "bogus.org": {writable, one + key},
 	})
-	start(secondServer, map[string]doctorZone{"good.org": {"type secondary; primaries { " + firstServer + "; };", ""}, "stale.org": {"", both}})
+	start(secondServer, map[string]doctorZone{
+		"good.org": {"type secondary; primaries { " + firstServer + "; };", ""}, "stale.org": {"", both},
+	})
 	var ds *dns.DS
 	if err := stack.Eventually(t.Context(), time.Minute, func(ctx context.Context) error {
 		m, err := dns.ExchangeContext(ctx, new(dns.Msg).SetQuestion("signed.org.", dns.TypeDNSKEY), firstServer+":53")
@@ -123,7 +130,8 @@ func startZonesForDoctor(t *testing.T, s *stack.Stack) {
 }
 
 func doctorCommand(t *testing.T, args ...string) *exec.Cmd {
-	cmd := exec.CommandContext(t.Context(), os.Getenv(doctorProgram), append([]string{"doctor", "--write", "--below=", "--resolver=" + rootServer}, args...)...)
+	cmd := exec.CommandContext(t.Context(), os.Getenv(doctorProgram), "doctor", "--write", "--below=", "--resolver="+rootServer)
+	cmd.Args = append(cmd.Args, args...)
 	cmd.Env = []string{"HOME=" + t.TempDir()}
 	return cmd
 }
@@ -190,10 +198,14 @@ func doctorChecksBIND(t *testing.T) {
 		wantDoctor(t, cmd, want...)
 	}
 	wantDoctor(t, doctorCommand(t, doctorConfig(t, "public", "limited.org", doctorBIND, ""), "--below=Apps.limited.org."), "ok write: .apps.")
+	twoPrimaries := strings.Replace(doctorBIND, `"]`, `", "`+secondServer+`:53"]`, 1)
+	wantDoctor(t, doctorCommand(t, doctorConfig(t, "private", "stale.org", twoPrimaries, ""), "--wait=0s"),
+		"fail write: server "+secondServer, "fail answers: two.test")
 	wantDoctor(t, doctorCommand(t, doctorConfig(t, "private", "unknown.org", doctorBIND, "")), "skip delegation: internal", "ok answers: one")
 	wantDoctor(t, doctorCommand(t, doctorConfig(t, "public", "moved.org", doctorBIND, "dryRun: true"), "--resolver=127.0.0.1:1"),
 		"skip delegation: cannot be checked", "skip write: dryRun")
-	wantDoctor(t, doctorCommand(t, doctorConfig(t, "public", "good.org", strings.Replace(doctorBIND, "c3B", "AAA", 1), "")), "fail access: TSIG")
+	wantDoctor(t, doctorCommand(t, doctorConfig(t, "public", "good.org", strings.Replace(doctorBIND, "c3B", "AAA", 1), "")),
+		"fail access: TSIG")
 }
 
 func doctorDeletesItsRecordAfterAnInterruption(t *testing.T) {
@@ -204,7 +216,7 @@ func doctorDeletesItsRecordAfterAnInterruption(t *testing.T) {
 		}
 		return nil
 	}
-	for _, signal := range []os.Signal{os.Interrupt, os.Kill} {
+	for _, signal := range []os.Signal{os.Interrupt, syscall.SIGHUP, os.Kill} {
 		cmd := doctorCommand(t, config, "--wait=10m")
 		if err := errors.Join(cmd.Start(), stack.Eventually(t.Context(), time.Minute, exists), cmd.Process.Signal(signal)); err != nil {
 			t.Fatal(err)
@@ -297,16 +309,51 @@ func doctorChecksTheCluster(t *testing.T, s *stack.Stack) {
 		"externalDNSFilters: {sources: [ingress, service, crd]}\ntargets: {site: {wanIP: {}}, lb: {service: {namespace: a, name: b}}}")
 	wantDoctor(t, doctorCommand(t, config, "--kubeconfig="+limited), "fail objects: watch services", "fail objects: watch namespaces",
 		"fail objects: remove the source crd", "fail target: site: ", "fail target: lb: ", "warn owners: takeover --from-owner=blue")
+	takeoverDeletesOnlyWhatIsCertain(t, api)
+}
 
-	takeover := func(answer string) {
-		cmd := exec.CommandContext(t.Context(), os.Getenv(doctorProgram), "takeover", "--kubeconfig="+api.Kubeconfig, "--from-owner=default",
-			"--delete-unrequested", doctorConfig(t, "public", "owned.org", doctorBIND, "externalDNS: {txtOwnerID: green}"))
-		cmd.Stdin = strings.NewReader(answer)
-		out, _ := cmd.CombinedOutput()
-		if left, err := stack.Query(t.Context(), firstServer+":53", "old.owned.org", "A"); err != nil || (len(left) == 0) != (answer == "y") {
-			t.Errorf("after the answer %s, the name has %v, %v:\n%s", answer, left, err, out)
+// prompt answers the question of a command when it is printed.
+type prompt struct {
+	text   []byte
+	answer func()
+}
+
+func (p *prompt) Write(b []byte) (int, error) {
+	if p.text = append(p.text, b...); bytes.HasSuffix(p.text, []byte("[y/N] ")) {
+		p.answer()
+	}
+	return len(b), nil
+}
+
+func takeoverDeletesOnlyWhatIsCertain(t *testing.T, api *stack.APIServer) {
+	ingress := func(host string) {
+		const object = "---\n{apiVersion: networking.k8s.io/v1, kind: Ingress, metadata: {name: new}, spec: {rules: [{host: %s.owned.org}]}}"
+		if err := api.ApplyYAML(t.Context(), fmt.Sprintf(object, host)); err != nil {
+			t.Error(err)
 		}
 	}
-	takeover("n")
-	takeover("y")
+	for _, c := range []struct{ config, flag, hostAtPrompt, answer, want string }{
+		{"", "", "new", "n", "nothing was written"},
+		{"", "", "old", "y", "have changed meanwhile"},
+		{"", "--exclude-domains=old.owned.org", "new", "y", "domain filter"},
+		{"", "--fqdn-template={{.Name}}.owned.org", "new", "y", "has no address yet"},
+		{"kubernetes: {kinds: [service]}", "", "new", "y", "kind ingress"},
+		{"", "", "new", "y", "Deleted 1 name "},
+	} {
+		ingress("new")
+		config := doctorConfig(t, "public", "owned.org", doctorBIND, "externalDNS: {txtOwnerID: green, txtWildcardReplacement: any}\n"+c.config)
+		cmd := exec.CommandContext(t.Context(), os.Getenv(doctorProgram), "takeover", "--kubeconfig="+api.Kubeconfig, "--from-owner=default",
+			"--delete-unrequested", config, "--", "--source=ingress", cmp.Or(c.flag, "--policy=sync"))
+		stdin, err := cmd.StdinPipe()
+		if err != nil {
+			t.Fatal(err)
+		}
+		out := &prompt{answer: func() { ingress(c.hostAtPrompt); fmt.Fprintln(stdin, c.answer) }}
+		cmd.Stdout, cmd.Stderr = out, out
+		status := cmd.Run()
+		left, err := stack.Query(t.Context(), firstServer+":53", "old.owned.org", "A")
+		if err != nil || (len(left) == 0) != strings.HasPrefix(c.want, "Deleted") || !bytes.Contains(out.text, []byte(c.want)) {
+			t.Errorf("%+v: the command returns %v, and the name has %v, %v:\n%s", c, status, left, err, out.text)
+		}
+	}
 }

@@ -14,6 +14,7 @@ type Owned struct {
 	Record, Text *backend.RRset
 	Owner        string
 	OtherPrefix  bool   // the registry would not find the ownership record
+	Ambiguous    bool   // the ownership record may belong to another record instead
 	Prefix       string // only with OtherPrefix
 }
 
@@ -34,6 +35,9 @@ func Of(zone []backend.RRset, registry ownership.Registry) (all []Owned) {
 			continue
 		}
 		if o.Record, _ = first(registry.NotedAt(text.Name), text.SetID, records); o.Record != nil {
+			for name, typ := range registry.NotedAt(text.Name) {
+				o.Ambiguous = o.Ambiguous || name != o.Record.Name && records[backend.Key{Name: name, Type: typ, SetID: text.SetID}] != nil
+			}
 			all = append(all, o)
 			continue
 		}

@@ -158,3 +158,22 @@ func (s *Simulation) obstacle(c *claim.Claim, host string, attachment watch.Atta
 	}
 	return attachment.Rejected
 }
+
+// UnknownHosts returns why objects may request names that neither the webhook nor external-dns reports now, or "".
+func (s *Simulation) UnknownHosts() string {
+	objects := s.Watcher().Snapshot()
+	for _, kind := range slices.Concat(claim.Kinds(), claim.OptionalKinds()) {
+		if watched, _ := objects.Watched(kind); !watched && slices.Contains(externaldns.FlagValues(s.flags, "source"), claim.Source(kind)) {
+			return "the webhook does not read objects of kind " + kind + ": check kubernetes.kinds"
+		}
+	}
+	for c := range claim.All(objects) {
+		switch {
+		case slices.Contains(c.Unserved, ""):
+			return c.Ref.String() + " gets its names from a Gateway that does not accept it yet"
+		case c.Pending && externaldns.HasFlag(s.flags, "fqdn-template"):
+			return c.Ref.String() + " has no address yet, and may get names from --fqdn-template"
+		}
+	}
+	return ""
+}

@@ -8,7 +8,9 @@ import (
 	"io"
 	"log/slog"
 	"os"
+	"os/signal"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -84,6 +86,8 @@ func Run(ctx context.Context, version string, args []string, stdout, stderr io.W
 	if err := d.configure(ctx); err != nil {
 		return err
 	}
+	ctx, stop := signal.NotifyContext(ctx, syscall.SIGHUP) // the test record is also deleted if the terminal is closed
+	defer stop()
 	found := d.check(ctx)
 	if ctx.Err() != nil {
 		found.add(failed, "all", "the command was interrupted", "run it again")

@@ -36,6 +36,7 @@ func (z *zone) checkWrite(ctx context.Context) {
 		current, err = z.put(ctx, key, current)
 	}
 	if err == nil {
+		z.checkPrimaries("write")
 		z.checkAnswers(ctx, current)
 	} else {
 		z.add(failed, "write", err.Error(), fixFor(err, z.View.Backend.Kind)+". If only a subdomain may be changed, add --below")
@@ -50,7 +51,7 @@ func (z *zone) checkWrite(ctx context.Context) {
 	})
 	switch {
 	case left != nil:
-		z.add(failed, "write", key.String()+" may be left: "+left.Error(), "allow deletions, and run doctor --write again")
+		z.add(failed, "write", key.String()+" may be left: "+left.Error(), fixFor(left, z.View.Backend.Kind)+", then repeat --write")
 	case err == nil && current == nil:
 		z.add(failed, "write", key.String()+" was accepted, but is not listed", "check whether the provider makes a dry run, or filters names")
 	case err == nil:

@@ -64,12 +64,17 @@ func (z *zone) checkAccess(ctx context.Context) bool {
 		return false
 	}
 	z.add(passed, "access", as+kind+" lists "+preview.Counted(len(z.records), "record set", "record sets"), "")
+	z.checkPrimaries("access")
+	return true
+}
+
+// checkPrimaries reports the servers without which the backend has continued.
+func (z *zone) checkPrimaries(check string) {
 	if several, ok := z.Backend.(backend.Degraded); ok {
 		for _, away := range several.Away(z.zone) {
-			z.add(failed, "access", fmt.Sprintf("server %s: %v", away.Server, away.Err), fixFor(away.Err, kind))
+			z.add(failed, check, fmt.Sprintf("server %s: %v", away.Server, away.Err), fixFor(away.Err, z.View.Backend.Kind))
 		}
 	}
-	return true
 }
 
 // checkOwners reports who owns the existing records.

@@ -3,6 +3,7 @@ package takeover
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -150,6 +151,11 @@ func Run(ctx context.Context, version string, args []string, stdin io.Reader, st
 	if f.DryRun || !own.Yes && !confirmed(question, stdin, stdout) {
 		return errors.New("nothing was written")
 	}
+	limited, cancel = context.WithTimeout(ctx, own.Timeout)
+	defer cancel()
+	if err := t.recheck(limited, settings, f, deletions); err != nil {
+		return fmt.Errorf("nothing was written: %w", err)
+	}
 	for _, zone := range shared {
 		if err := t.removeShared(ctx, zone); err != nil {
 			return err
@@ -158,8 +164,8 @@ func Run(ctx context.Context, version string, args []string, stdin io.Reader, st
 			own.FromOwner, preview.Counted(len(zone.removals), "shared name", "shared names"))
 	}
 	for _, d := range deletions {
-		if err := t.Backend(d.view).Apply(ctx, d.zone, d.changes); err != nil {
-			return err
+		if err := cmp.Or(t.Backend(d.view).Apply(ctx, d.zone, d.changes), t.allServersRespond(d.view, d.zone)); err != nil {
+			return fmt.Errorf("only some of the names may have been deleted. Run this command again to see the others: %w", err)
 		}
 		fmt.Fprintf(stdout, "Deleted %s from zone %s.\n", preview.Counted(len(backend.Units(d.changes)), "name", "names"), d.zone)
 	}

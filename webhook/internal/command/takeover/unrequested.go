@@ -3,16 +3,20 @@ package takeover
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
+	"reflect"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/config"
 	"github.com/spokedns/spokedns/webhook/internal/owners"
 	"github.com/spokedns/spokedns/webhook/internal/share"
+	"github.com/spokedns/spokedns/webhook/internal/simulation"
 	"github.com/spokedns/spokedns/webhook/ownership"
 	"github.com/spokedns/spokedns/webhook/view"
 )
@@ -30,6 +34,9 @@ func (t *takeover) findUnrequested(ctx context.Context, now time.Time, to io.Wri
 	if t.from == t.ExternalDNS.OwnerID() || t.from == share.Owner {
 		return nil, fmt.Errorf("--from-owner=%s: must be the owner ID of a removed cluster with --delete-unrequested", t.from)
 	}
+	if why := t.UnknownHosts(); why != "" {
+		return nil, errors.New("--delete-unrequested: it is unknown which names this cluster requests, because " + why)
+	}
 	records, err := t.Current().Records(ctx)
 	if err != nil {
 		return nil, err
@@ -39,7 +46,7 @@ func (t *takeover) findUnrequested(ctx context.Context, now time.Time, to io.Wri
 	for i, v := range f.Views {
 		for _, zone := range t.ZoneCopy(i).Names() {
 			listed, err := t.Backend(i).List(ctx, zone)
-			if err != nil {
+			if err = cmp.Or(err, t.allServersRespond(i, zone)); err != nil {
 				return nil, err
 			}
 			heartbeat := share.ReadZone(zone, listed, registry, nil).Heartbeat(t.from)
@@ -49,8 +56,11 @@ func (t *takeover) findUnrequested(ctx context.Context, now time.Time, to io.Wri
 			d, deleted := deletion{view: i, zone: zone}, map[backend.Key]bool{}
 			for _, o := range owners.Of(listed, registry) {
 				host := o.Record.Name
-				hasOtherOwner := slices.ContainsFunc(index.owners[viewHost{v.Name, host}], func(o owner) bool { return o.id != t.from })
-				if o.Owner != t.from || hasOtherOwner || len(o.Text.Values) > 1 || !t.isUnrequested(v.Name, zone, host) {
+				if o.Owner != t.from || !t.isUnrequested(v.Name, zone, host) {
+					continue
+				}
+				if why := t.whyKept(o, index.owners[viewHost{v.Name, host}]); why != "" {
+					fmt.Fprintf(to, "%s %s is left: %s\n", v.Name, o.Record.Key, why)
 					continue
 				}
 				if d.changes = append(d.changes, backend.Change{Old: o.Text, Unit: host, Guard: true}); !deleted[o.Record.Key] {
@@ -60,11 +70,57 @@ func (t *takeover) findUnrequested(ctx context.Context, now time.Time, to io.Wri
 				}
 			}
 			if len(d.changes) > 0 {
+				slices.SortFunc(d.changes, func(a, b backend.Change) int { return strings.Compare(a.Key().String(), b.Key().String()) })
 				all = append(all, d)
 			}
 		}
 	}
 	return all, nil
+}
+
+// whyKept returns why an unrequested record of the other owner must not be deleted, or "".
+func (t *takeover) whyKept(o owners.Owned, ofHost []owner) string {
+	switch {
+	case !t.ExternalDNS.Manages(o.Record.Name):
+		return "external-dns's domain filter excludes the name"
+	case slices.ContainsFunc(ofHost, func(o owner) bool { return o.id != t.from }):
+		return "the name has another owner, too"
+	case len(o.Text.Values) > 1:
+		return "its ownership record " + o.Text.Name + " has other values, too"
+	case o.Ambiguous:
+		return "the ownership record " + o.Text.Name + " may be that of a wildcard, or of the name that replaces it"
+	}
+	return ""
+}
+
+// allServersRespond returns an error if a zone has a primary that would keep deleted records.
+func (t *takeover) allServersRespond(view int, zone string) (err error) {
+	if several, ok := t.Backend(view).(backend.Degraded); ok {
+		for _, away := range several.Away(zone) {
+			err = errors.Join(err, fmt.Errorf("zone %s: server %s must work for deletions: %w", zone, away.Server, away.Err))
+		}
+	}
+	return err
+}
+
+// recheck reads the objects and zones again, because the confirmation can take any time. It fails unless all deletions are still right.
+func (t *takeover) recheck(ctx context.Context, settings *simulation.Settings, f *config.File, confirmed []deletion) error {
+	if len(confirmed) == 0 {
+		return nil
+	}
+	started, err := settings.Start(ctx, f)
+	if err != nil {
+		return err
+	}
+	defer started.Stop()
+	if err := started.Synchronize(ctx); err != nil {
+		return err
+	}
+	current, err := (&takeover{started, t.from, t.log}).findUnrequested(ctx, time.Now(), io.Discard)
+	if err == nil && !reflect.DeepEqual(current, confirmed) {
+		err = errors.New("objects or records have changed meanwhile: run this command again")
+	}
+	return err
 }
 
 // isUnrequested reports whether it is certain that no object requests a name in a zone of a view, even one without an address.
