@@ -127,7 +127,10 @@ func serve(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 	}
 	switch {
 	case flags.Check:
-		return check.Run(f, stdout)
+		if err := check.Run(f, stdout); err != nil {
+			return err
+		}
+		return check.Access(ctx, f, stdout)
 	case flags.PrintConfig:
 		text, err := f.YAML()
 		if err != nil {

@@ -28,7 +28,9 @@ func checked(t *testing.T, content string) (string, error) {
 		return "", err
 	}
 	var out bytes.Buffer
-	err = Run(f, &out)
+	if err = Run(f, &out); err == nil {
+		err = Access(t.Context(), f, &out)
+	}
 	return out.String(), err
 }
 
