@@ -47,8 +47,8 @@ config: {}
 providers: {}
 
 check:
-  # Before an installation or upgrade, run a Job that checks the configuration with the existing Secrets. If it is invalid, Helm
-  # fails and nothing changes. Disable this if hooks are not allowed.
+  # Before an installation, upgrade or rollback, run a Job that checks the configuration and the credentials. If they are wrong, Helm
+  # fails and nothing changes. Also adds the pod of helm test. Disable this if hooks are not allowed.
   enabled: true
 
 webhook:

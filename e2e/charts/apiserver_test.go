@@ -73,6 +73,16 @@ func (s server) namespace(name string) {
 	}
 }
 
+// account creates a ServiceAccount, without which the server admits no pod that uses it.
+func (s server) account(namespace, name string) {
+	s.Helper()
+	account := &corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Name: name}}
+	_, err := s.client.CoreV1().ServiceAccounts(namespace).Create(s.Context(), account, metav1.CreateOptions{})
+	if err != nil && !apierrors.IsAlreadyExists(err) {
+		s.Fatal(err)
+	}
+}
+
 // resource returns the client for objects of u's kind.
 func (s server) resource(u *unstructured.Unstructured) dynamic.ResourceInterface {
 	s.Helper()
@@ -117,6 +127,9 @@ func (s server) takes(r release) {
 		if u.GetNamespace() != "" {
 			s.namespace(u.GetNamespace())
 		}
+		if account, _, _ := unstructured.NestedString(u.Object, "spec", "serviceAccountName"); account != "" {
+			s.account(u.GetNamespace(), account)
+		}
 		resource := s.resource(u)
 		dry := []string{metav1.DryRunAll}
 		if _, err := resource.Apply(s.Context(), u.GetName(), u, metav1.ApplyOptions{FieldManager: "helm", DryRun: dry}); err != nil {
@@ -160,11 +173,7 @@ func (s server) admits(r release) {
 		if pod.Spec.ServiceAccountName == "" {
 			pod.Spec.ServiceAccountName = "default"
 		}
-		account := &corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Name: pod.Spec.ServiceAccountName, Namespace: pod.Namespace}}
-		_, err := s.client.CoreV1().ServiceAccounts(pod.Namespace).Create(s.Context(), account, metav1.CreateOptions{})
-		if err != nil && !apierrors.IsAlreadyExists(err) {
-			s.Fatal(err)
-		}
+		s.account(pod.Namespace, pod.Spec.ServiceAccountName)
 		create := func(pod *corev1.Pod) error {
 			_, err := s.client.CoreV1().Pods(pod.Namespace).Create(s.Context(), pod, metav1.CreateOptions{DryRun: []string{metav1.DryRunAll}})
 			return err

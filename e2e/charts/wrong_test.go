@@ -107,7 +107,7 @@ func TestTheWebhookChartRefusesWrongValues(t *testing.T) {
 		{`image.repository=`, "image.repository"},
 		{`externalDNS.image.tag=`, "externalDNS.image.tag"},
 		{`externalDNS.txtOwnerId=`, "externalDNS.txtOwnerId"},
-		{`config=null`, "config"},
+		{`config=null`, "config: must be the webhook's configuration"},
 		{`externalDNS.txtSuffix=-x`, "externalDNS.txtSuffix"},
 		{`companionOnly=true`, "serviceAccount.name"},
 		{`config.views=[{"name":"a","backend":{"etcd":{"wildcardLabel":"_wildcard"}}}]`, "externalDNS.txtWildcardReplacement"},

@@ -55,6 +55,7 @@ func TestCharts(t *testing.T) {
 	}{
 		{"every pod of every scenario becomes ready", (*house).installs},
 		{"names appear in BIND, CoreDNS and Gandi", (*house).publishes},
+		{"helm test finds nothing in any scenario", (*house).passesTests},
 		{"nobody may do more than is granted", (*house).denies},
 		{"no lookup fails while parts are killed", (*house).survives},
 		{"name servers in the cluster outlast what they lose", (*house).outlasts},
@@ -67,6 +68,7 @@ func TestCharts(t *testing.T) {
 		{"10,000 names reach PowerDNS through its provider", (*house).publishesManyNames},
 		{"an IngressRoute is published, and 1,000 names follow a Service", (*house).followsAService},
 		{"what is wrong is named", (*house).refuses},
+		{"helm reports whether a release can work", (*house).reports},
 		{"cluster names resolve while the cluster's DNS is edited, and edited back by the uninstallation", (*house).forwards},
 		{"nothing is left", (*house).uninstalls},
 		{"the README's commands work", (*house).readme},

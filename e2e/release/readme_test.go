@@ -4,6 +4,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 
 	"github.com/spokedns/spokedns/e2e/stack"
@@ -35,12 +36,27 @@ func (h *house) readme() {
 	}
 	checkout := h.TempDir() // a copy, since helm leaves the umbrella's dependencies in it
 	h.must(os.CopyFS(filepath.Join(checkout, "charts"), os.DirFS(filepath.Join(stack.Root(), "charts"))))
-	cmd := exec.CommandContext(h.Context(), "bash", "-euo", "pipefail", "-c", strings.Join(commands, ""))
-	cmd.Dir = checkout
-	cmd.Env = append(os.Environ(), "KUBECONFIG="+h.Cluster.Kubeconfig, "PATH="+filepath.Join(stack.Root(), ".tools")+":"+os.Getenv("PATH"),
+	out := h.shell(checkout, strings.Join(commands, ""))
+	if strings.Contains(out, "WARNING") {
+		h.Error("the first installation prints a warning")
+	}
+	_, notes, _ := strings.Cut(out, "\nNOTES:")
+	printed := regexp.MustCompile(`(?m)^  .*\n`).FindAllString(notes, -1)
+	h.contains(h.shell(checkout, strings.Join(printed, "")), "\n10.0.0.80\n")
+	h.ready("dns")
+	h.passesTest("dns")
+}
+
+// shell runs commands in a directory, which is also in PATH, and returns their output.
+func (h *house) shell(dir, commands string) string {
+	h.Helper()
+	cmd := exec.CommandContext(h.Context(), "bash", "-euo", "pipefail", "-c", commands)
+	cmd.Dir = dir
+	cmd.Env = append(os.Environ(), "KUBECONFIG="+h.Cluster.Kubeconfig,
+		"PATH="+dir+":"+filepath.Join(stack.Root(), ".tools")+":"+os.Getenv("PATH"),
 		"HELM_CACHE_HOME="+h.TempDir(), "HELM_CONFIG_HOME="+h.TempDir(), "HELM_DATA_HOME="+h.TempDir())
 	out, err := cmd.CombinedOutput()
 	h.Logf("%s", out)
 	h.must(err)
-	h.ready("dns")
+	return string(out)
 }

@@ -130,7 +130,7 @@ func (h *House) StartCluster(ctx context.Context, more ...cluster.Image) error {
 	}
 	var err error
 	h.Cluster, err = cluster.Up(ctx, dir, cluster.Options{
-		Name: "release", Images: append(h.others, more...), Volumes: etcdMembers + 2*nameServers + 1,
+		Name: "release", Images: append(h.others, more...), Volumes: etcdMembers + 2*nameServers + 2,
 	})
 	if err != nil {
 		return err

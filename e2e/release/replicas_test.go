@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
 	"strings"
 	"time"
 
@@ -11,6 +13,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/spokedns/spokedns/e2e/release"
+	"github.com/spokedns/spokedns/e2e/stack"
 )
 
 // takesOver has external-dns run in two replicas, and takes away the one that writes while names change.
@@ -49,6 +52,27 @@ func (h *house) takesOver() {
 	}
 	h.flawless("BIND", h.stop(asking))
 	h.standsBy()
+}
+
+// privatePages has two replicas whose pages are on 127.0.0.1, as in values-production.yaml. The commands work nevertheless.
+func (h *house) privatePages() {
+	h.helm(h.Args("upgrade", h.scenarios[release.OnPremises], "--wait",
+		"--set", "webhook.replicas=2,webhook.webhook.pagesListen=127.0.0.1:8081")...)
+	h.ready(release.OnPremises)
+	in := " --namespace=" + release.OnPremises
+	program, err := stack.Program(h.Context(), "webhook")
+	h.must(err)
+	dir := h.TempDir()
+	h.must(os.Symlink(program, filepath.Join(dir, "kubectl-dns")))
+	pods := strings.Fields(h.shell(dir, "kubectl get pods --output=name --selector=app.kubernetes.io/name=spokedns-webhook"+in))
+	if len(pods) != 2 {
+		h.Errorf("pods %q, want 2", pods)
+	}
+	for _, pod := range pods {
+		h.contains(h.shell(dir, "kubectl exec "+pod+in+" --container=webhook -- /spokedns explain ingress/default/shop --wait=5m"), hub)
+	}
+	h.contains(h.shell(dir, "kubectl dns explain "+shop+in), "published", hub)
+	h.healthy(h.shell(dir, "kubectl dns doctor"+in))
 }
 
 // standsBy looks at both pods: each says the same of a name, and external-dns has nothing to complain about in either.

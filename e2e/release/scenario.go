@@ -90,7 +90,9 @@ func (h *House) Scenarios(gandi string, authority []byte) []Scenario {
 		}, func(ctx context.Context) error {
 			return h.Secret(ctx, Home, "gandi", map[string][]byte{"token": []byte(GandiToken), "ca.crt": authority})
 		}},
-		{Fresh, "nothing-yet", nil, nil},
+		{Fresh, "nothing-yet", []string{ // in this cluster, the example's address is that of the central DNS
+			`publicDNS.zones={"example.org":{"nameServers":[{"hostname":"ns1.example.org","ipv4Addresses":["203.0.113.53"]}]}}`,
+		}, nil},
 	}
 }
 

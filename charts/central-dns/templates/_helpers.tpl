@@ -1,5 +1,12 @@
 {{- define "central.fullname" -}}
-{{- .Values.fullnameOverride | default (printf "%s-central-dns" (.Release.Name | trunc 33 | trimSuffix "-")) -}}
+{{- $name := printf "%s-central-dns" (.Release.Name | trunc 33 | trimSuffix "-") -}}
+{{- if and (gt (len .Release.Name) 33) (not .Values.fullnameOverride) -}}
+{{- /* A release gets a hash only if another one has the shortened name, and then keeps it: installed objects are never renamed. */ -}}
+{{- $hashed := printf "%s-%s-central-dns" (.Release.Name | trunc 26 | trimAll "-.") (sha256sum .Release.Name | trunc 6) -}}
+{{- $owner := dig "metadata" "annotations" "meta.helm.sh/release-name" .Release.Name (lookup "v1" "ConfigMap" .Release.Namespace $name) -}}
+{{- if or (ne $owner .Release.Name) (lookup "v1" "ConfigMap" .Release.Namespace $hashed) -}}{{- $name = $hashed -}}{{- end -}}
+{{- end -}}
+{{- .Values.fullnameOverride | default $name -}}
 {{- end }}
 
 {{- /* Labels pods are found by: include "central.selector" (list . "coredns"). */ -}}

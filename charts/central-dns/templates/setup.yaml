@@ -14,6 +14,8 @@ metadata:
 spec:
   # It waits for etcd itself, and can run again.
   backoffLimit: 5
+  activeDeadlineSeconds: 3600 # a Job whose pod cannot start also ends
+  ttlSecondsAfterFinished: 3600 # a failed Job is kept for its log
   template:
     metadata:
       labels:

@@ -1,5 +1,12 @@
 {{- define "corednsconfig.fullname" -}}
-{{- .Values.fullnameOverride | default (printf "%s-corednsconfig" (.Release.Name | trunc 31 | trimSuffix "-")) -}}
+{{- $name := printf "%s-corednsconfig" (.Release.Name | trunc 31 | trimSuffix "-") -}}
+{{- if and (gt (len .Release.Name) 31) (not .Values.fullnameOverride) -}}
+{{- /* A release gets a hash only if another one has the shortened name, and then keeps it: installed objects are never renamed. */ -}}
+{{- $hashed := printf "%s-%s-corednsconfig" (.Release.Name | trunc 24 | trimAll "-.") (sha256sum .Release.Name | trunc 6) -}}
+{{- $owner := dig "metadata" "annotations" "meta.helm.sh/release-name" .Release.Name (lookup "apps/v1" "Deployment" .Release.Namespace $name) -}}
+{{- if or (ne $owner .Release.Name) (lookup "apps/v1" "Deployment" .Release.Namespace $hashed) -}}{{- $name = $hashed -}}{{- end -}}
+{{- end -}}
+{{- .Values.fullnameOverride | default $name -}}
 {{- end }}
 
 {{- define "corednsconfig.selector" -}}

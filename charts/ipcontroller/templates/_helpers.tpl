@@ -1,5 +1,12 @@
 {{- define "ipcontroller.fullname" -}}
-{{- .Values.fullnameOverride | default (printf "%s-ipcontroller" (.Release.Name | trunc 37 | trimSuffix "-")) -}}
+{{- $name := printf "%s-ipcontroller" (.Release.Name | trunc 37 | trimSuffix "-") -}}
+{{- if and (gt (len .Release.Name) 37) (not .Values.fullnameOverride) -}}
+{{- /* A release gets a hash only if another one has the shortened name, and then keeps it: installed objects are never renamed. */ -}}
+{{- $hashed := printf "%s-%s-ipcontroller" (.Release.Name | trunc 30 | trimAll "-.") (sha256sum .Release.Name | trunc 6) -}}
+{{- $owner := dig "metadata" "annotations" "meta.helm.sh/release-name" .Release.Name (lookup "apps/v1" "Deployment" .Release.Namespace $name) -}}
+{{- if or (ne $owner .Release.Name) (lookup "apps/v1" "Deployment" .Release.Namespace $hashed) -}}{{- $name = $hashed -}}{{- end -}}
+{{- end -}}
+{{- .Values.fullnameOverride | default $name -}}
 {{- end }}
 
 {{- define "ipcontroller.selector" -}}

@@ -1,6 +1,14 @@
 {{- /* As a dependency, the chart uses its alias, so that a release can contain it twice. */ -}}
 {{- define "nameserver.fullname" -}}
-{{- .Values.fullnameOverride | default (printf "%s-%s" (.Release.Name | trunc 31 | trimSuffix "-") (.Chart.Name | kebabcase | trunc 13 | trimSuffix "-")) -}}
+{{- $chart := .Chart.Name | kebabcase | trunc 13 | trimSuffix "-" -}}
+{{- $name := printf "%s-%s" (.Release.Name | trunc 31 | trimSuffix "-") $chart -}}
+{{- if and (gt (len .Release.Name) 31) (not .Values.fullnameOverride) -}}
+{{- /* A release gets a hash only if another one has the shortened name, and then keeps it: installed objects are never renamed. */ -}}
+{{- $hashed := printf "%s-%s-%s" (.Release.Name | trunc 24 | trimAll "-.") (sha256sum .Release.Name | trunc 6) $chart -}}
+{{- $owner := dig "metadata" "annotations" "meta.helm.sh/release-name" .Release.Name (lookup "v1" "ConfigMap" .Release.Namespace $name) -}}
+{{- if or (ne $owner .Release.Name) (lookup "v1" "ConfigMap" .Release.Namespace $hashed) -}}{{- $name = $hashed -}}{{- end -}}
+{{- end -}}
+{{- .Values.fullnameOverride | default $name -}}
 {{- end }}
 
 {{- /* The label by which DNSZones find the servers, and the webhook the zones. */ -}}

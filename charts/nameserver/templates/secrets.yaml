@@ -17,6 +17,7 @@ metadata:
     {{- include "nameserver.selector" (list $ "") | nindent 4 }}
   annotations:
     helm.sh/hook: pre-install,pre-upgrade
+    helm.sh/hook-weight: "-1" # before the webhook's check Job, which reads the key
 stringData:
   key: |
     {{ $key }}

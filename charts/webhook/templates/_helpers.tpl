@@ -1,5 +1,12 @@
 {{- define "webhook.fullname" -}}
-{{- .Values.fullnameOverride | default (printf "%s-webhook" (.Release.Name | trunc 42 | trimSuffix "-")) -}}
+{{- $name := printf "%s-webhook" (.Release.Name | trunc 42 | trimSuffix "-") -}}
+{{- if and (gt (len .Release.Name) 42) (not .Values.fullnameOverride) -}}
+{{- /* A release gets a hash only if another one has the shortened name, and then keeps it: installed objects are never renamed. */ -}}
+{{- $hashed := printf "%s-%s-webhook" (.Release.Name | trunc 35 | trimAll "-.") (sha256sum .Release.Name | trunc 6) -}}
+{{- $owner := dig "metadata" "annotations" "meta.helm.sh/release-name" .Release.Name (lookup "v1" "ConfigMap" .Release.Namespace $name) -}}
+{{- if or (ne $owner .Release.Name) (lookup "v1" "ConfigMap" .Release.Namespace $hashed) -}}{{- $name = $hashed -}}{{- end -}}
+{{- end -}}
+{{- .Values.fullnameOverride | default $name -}}
 {{- end }}
 
 {{- define "webhook.selector" -}}
@@ -119,7 +126,7 @@ write 30 times as long. Helm can only parse a duration by adding it to a date. *
 {{- define "webhook.providerTimeout" -}}
 {{- $epoch := toDate "2006-01-02Z07:00" "1970-01-01Z" -}}
 {{- $seconds := 10 -}}
-{{- range .Values.config.views -}}
+{{- range (.Values.config).views -}}
 {{- with ((.backend).chain).timeout -}}
 {{- $seconds = max $seconds (dateModify (toString .) $epoch | unixEpoch) -}}
 {{- end -}}
@@ -418,7 +425,7 @@ old one's volume, and not with drain. */ -}}
 {{- define "webhook.elects" -}}
 {{- $claims := false -}}
 {{- range .Values.extraVolumes -}}{{- $claims = or $claims (hasKey . "persistentVolumeClaim") -}}{{- end -}}
-{{- $cluster := ne (toString (dig "kubernetes" "enabled" true .Values.config)) "false" -}}
+{{- $cluster := ne (toString (dig "kubernetes" "enabled" true (.Values.config | default dict))) "false" -}}
 {{- if and $cluster (or (gt (int .Values.replicas) 1) (not $claims)) (not .Values.drain) (not .Values.companionOnly) }}yes{{ end -}}
 {{- end }}
 

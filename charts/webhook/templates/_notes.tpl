@@ -51,7 +51,7 @@ Install them{{ if $products }} (Istio and Traefik include theirs){{ end }}, or r
 {{- define "webhook.exposed" -}}
 {{- $secrets := list "clientCertificatePassword" "clientSecret" "password" "personalAccessToken" "secret" "secretKey" "sessionToken" -}}
 {{- $found := list -}}
-{{- range $i, $view := .Values.config.views -}}
+{{- range $i, $view := (.Values.config).views -}}
 {{- range $kind, $settings := $view.backend -}}
 {{- range $key, $value := $settings | default dict -}}
 {{- $at := printf "config.views[%d].backend.%s.%s" $i $kind $key -}}

@@ -3,8 +3,21 @@
 {{- $name := printf "%s-check" (include "webhook.fullname" .) }}
 {{- $volumes := list }}
 {{- $mounts := list }}
+{{- /* The release creates or changes its own Secrets only after this Job. */ -}}
+{{- $own := list }}
+{{- range .Values.externalSecrets }}
+{{- $own = append $own .name }}
+{{- end }}
+{{- range .Values.extraObjects }}
+{{- $object := tpl (toYaml .) $ | fromYaml }}
+{{- if hasSuffix "Secret" (toString $object.kind) }}
+{{- $own = append $own ($object.metadata).name }}
+{{- end }}
+{{- end }}
 {{- range $i, $secret := .Values.secrets }}
+{{- if not (has $secret.secretName $own) }}
 {{- $mounts = append $mounts (printf "%s=%s" $secret.secretName $secret.mountPath) }}
+{{- end }}
 {{- $volumes = append $volumes (dict "name" (printf "secret-%d" $i) "secret" (merge (dict "secretName" $secret.secretName "defaultMode" 0440 "optional" true) (pick $secret "items"))) }}
 {{- end }}
 {{- $extra := list }}
@@ -15,7 +28,10 @@
 {{- end }}
 {{- end }}
 {{- $env := list }}
-{{- range .Values.webhook.env }}
+{{- range $variable := .Values.webhook.env }}
+{{- range $kind, $source := pick (.valueFrom | default dict) "secretKeyRef" "configMapKeyRef" }}
+{{- $env = append $env (dict "name" $variable.name "valueFrom" (dict $kind (merge (dict "optional" true) $source))) }}
+{{- end }}
 {{- if not .valueFrom }}
 {{- $env = append $env . }}
 {{- end }}
@@ -28,7 +44,7 @@ metadata:
   labels:
     {{- include "webhook.labels" . | nindent 4 }}
   annotations:
-    helm.sh/hook: pre-install,pre-upgrade
+    helm.sh/hook: pre-install,pre-upgrade,pre-rollback
     helm.sh/hook-weight: "-1"
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
 data:
@@ -43,11 +59,12 @@ metadata:
   labels:
     {{- include "webhook.labels" . | nindent 4 }}
   annotations:
-    helm.sh/hook: pre-install,pre-upgrade
+    helm.sh/hook: pre-install,pre-upgrade,pre-rollback
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
     helm.sh/hook-output-log-policy: hook-succeeded,hook-failed
 spec:
   backoffLimit: 0
+  activeDeadlineSeconds: 900 # a Job whose pod cannot start also ends
   ttlSecondsAfterFinished: 3600 # a failed Job is kept for its log
   template:
     metadata:
@@ -86,6 +103,9 @@ spec:
             {{- end }}
           env:
             - {name: SECRET_MOUNTS, value: {{ join " " $mounts | quote }}} # to report which Secret is missing
+            - {name: CHECK_ACCESS, value: {{ ternary "fail" "warn" (empty $own) }}}
+            - name: RELEASE_SERVERS # from chart spokedns
+              valueFrom: {configMapKeyRef: {name: {{ include "webhook.fullname" . }}-servers-check, key: servers, optional: true}}
             {{- with $env }}
             {{- toYaml . | nindent 12 }}
             {{- end }}

@@ -117,7 +117,7 @@ metadata:
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ $name }}-events}
 subjects:
   - {{ $subject }}
-{{- range $target, $settings := .Values.config.targets }}
+{{- range $target, $settings := (.Values.config).targets }}
 {{- $read := dict }}
 {{- /* wanIP: {} is a target, too. */}}
 {{- if hasKey ($settings | default dict) "wanIP" }}

@@ -1,0 +1,64 @@
+package charts_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+	appsv1 "k8s.io/api/apps/v1"
+	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
+)
+
+// The pod of helm test has the webhook's identity, files and providers, but is not selected as one of its pods.
+func TestHelmTestRunsLikeTheWebhook(t *testing.T) {
+	for _, values := range []string{"full", "providers"} {
+		r := render(t, chartDir(t, "webhook"), "testdata/webhook/"+values+".yaml")
+		deployment := all[appsv1.Deployment](r, "Deployment")[0]
+		pod, test := deployment.Spec.Template, get[corev1.Pod](r, "Pod", deployment.Name+"-test")
+		webhook, doctor := pod.Spec.InitContainers[len(pod.Spec.InitContainers)-1], test.Spec.Containers[0]
+		pod.Labels["app.kubernetes.io/name"], pod.Labels["sidecar.istio.io/inject"] = "spokedns-webhook-check", "false"
+		want := []any{
+			append([]string{"doctor", "--write"}, webhook.Args...), webhook.Env, webhook.VolumeMounts, pod.Labels,
+			pod.Spec.ServiceAccountName, pod.Spec.Volumes, len(pod.Spec.InitContainers) + len(pod.Spec.Containers) - 2,
+		}
+		got := []any{
+			doctor.Args, doctor.Env, doctor.VolumeMounts, test.Labels,
+			test.Spec.ServiceAccountName, test.Spec.Volumes, len(test.Spec.InitContainers),
+		}
+		if diff := cmp.Diff(want, got); diff != "" {
+			t.Errorf("%s: -want +got\n%s", values, diff)
+		}
+	}
+}
+
+// A Secret that the release creates is not reported as missing, and its old content blocks no upgrade.
+func TestTheCheckKnowsTheSecretsOfTheRelease(t *testing.T) {
+	for _, set := range []string{
+		`extraObjects=[{"apiVersion":"v1","kind":"Secret","metadata":{"name":"tsig"}}]`,
+		`externalSecrets=[{"name":"tsig","secretStoreRef":{"name":"s"},"data":[{"secretKey":"k","remoteRef":{"key":"x"}}]}]`,
+	} {
+		r := render(t, chartDir(t, "webhook"), "testdata/webhook/least.yaml", "--set-json", set)
+		env := get[batchv1.Job](r, "Job", "edge-webhook-check").Spec.Template.Spec.Containers[0].Env
+		if diff := cmp.Diff([]corev1.EnvVar{{Name: "SECRET_MOUNTS"}, {Name: "CHECK_ACCESS", Value: "warn"}}, env[:2]); diff != "" {
+			t.Errorf("%s: -want +got\n%s", set, diff)
+		}
+	}
+}
+
+// Without a cluster, as in Argo CD, every release may be an existing one, whose objects must keep their names.
+func TestLongReleasesKeepTheirNames(t *testing.T) {
+	long := strings.Repeat("x", 53)
+	for chart, kept := range map[string]int{
+		"webhook": 42, "ipcontroller": 37, "central-dns": 33, "corednsconfig": 31, "nameserver": 31, "zonecontroller": 31,
+	} {
+		text, err := template(t, long, namespace, chartDir(t, chart), "--values", "testdata/"+chart+"/least.yaml")
+		if err != nil {
+			t.Fatal(err)
+		}
+		if want, got := "Service "+long[:kept]+"-"+chart, parsed(t, text).kinds(); !slices.Contains(got, want) {
+			t.Errorf("no %s among %q", want, got)
+		}
+	}
+}

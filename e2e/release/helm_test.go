@@ -1,0 +1,211 @@
+package release_test
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"sync"
+	"testing"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/spokedns/spokedns/e2e/release"
+	"github.com/spokedns/spokedns/e2e/stack"
+)
+
+// otherKey is a TSIG secret that no server has at first.
+const otherKey = "YW5vdGhlciBrZXksIGFub3RoZXIga2V5LCBhbm90aGU="
+
+// together runs subtests at the same time, regardless of the number of cores, because they mostly wait.
+func (h *house) together(parts map[string]func(*house)) {
+	var all sync.WaitGroup
+	for name, do := range parts {
+		all.Go(func() { h.Run(name, func(t *testing.T) { do(h.on(t)) }) })
+	}
+	all.Wait()
+}
+
+func (h *house) helm(args ...string) string {
+	h.Helper()
+	out, err := h.Helm(h.Context(), args...)
+	if err != nil {
+		h.Fatal(out, err)
+	}
+	return out
+}
+
+func (h *house) helmFails(reason string, args ...string) {
+	h.Helper()
+	out, err := h.Helm(h.Context(), args...)
+	if err == nil {
+		h.Fatalf("helm %q succeeds:\n%s", args, out)
+	}
+	h.contains(out+err.Error(), reason)
+}
+
+func (h *house) kubectl(namespace string, args ...string) string {
+	h.Helper()
+	out, err := h.Kubectl(h.Context(), append([]string{"--namespace", namespace}, args...)...)
+	h.must(err)
+	return out
+}
+
+func (h *house) contains(text string, words ...string) {
+	h.Helper()
+	for _, w := range words {
+		if !strings.Contains(text, w) {
+			h.Errorf("want %q in\n%s", w, text)
+		}
+	}
+}
+
+// documented returns the first group of a pattern in a page.
+func (h *house) documented(page, pattern string) string {
+	h.Helper()
+	text, err := os.ReadFile(filepath.Join(stack.Root(), page))
+	h.must(err)
+	found := regexp.MustCompile(pattern).FindSubmatch(text)
+	if found == nil {
+		h.Fatalf("%s does not contain %s", page, pattern)
+	}
+	return string(found[1])
+}
+
+// healthy checks a report of doctor.
+func (h *house) healthy(report string) {
+	h.Helper()
+	if !regexp.MustCompile(`(?m)^ok `).MatchString(report) || regexp.MustCompile(`(?m)^(FAIL|WARN)`).MatchString(report) {
+		h.Errorf("want a report without failures and warnings:\n%s", report)
+	}
+}
+
+func (h *house) passesTest(namespace string) {
+	h.Helper()
+	report := h.helm("test", release.Release, "--namespace", namespace, "--logs")
+	h.Log(report)
+	h.healthy(report)
+}
+
+func (h *house) passesTests() {
+	parts := map[string]func(*house){}
+	for _, namespace := range h.order {
+		if namespace != release.Center { // it has no webhook
+			parts[namespace] = func(h *house) { h.passesTest(namespace) }
+		}
+	}
+	h.together(parts)
+}
+
+// reports runs tests that each have a namespace to themselves.
+func (h *house) reports() {
+	h.together(map[string]func(*house){
+		"wrong key": (*house).wrongKey, "new key": (*house).newKey, "private pages": (*house).privatePages,
+		"quota and long names": func(h *house) { h.quota(); h.longNames() }, "GitOps": (*house).gitOps,
+	})
+}
+
+// wrongKey has two upgrades rejected, and then the rollback to the first of them.
+func (h *house) wrongKey() {
+	s, before := h.scenarios[release.Spoke], h.pod(release.Spoke, "webhook")
+	in := "--namespace=" + s.Namespace
+	good := h.helm("get", "all", release.Release, in, "--template={{.Release.Version}}")
+	h.helmFails("config: must be", h.Args("upgrade", s, "--set", "webhook.config=null")...)
+	h.must(h.Secret(h.Context(), s.Namespace, "wrong", map[string][]byte{"secret": []byte(otherKey)}))
+	h.helmFails("BADSIG", h.Args("upgrade", s, "--set", "webhook.secrets[0].secretName=wrong")...)
+	h.helmFails("does not accept the user", h.Args("upgrade", s, "--set", "webhook.config.views[1].backend.etcd.username=nobody")...)
+	h.helmFails("BADSIG", "rollback", release.Release, in)
+	h.helm("rollback", release.Release, good, in)
+
+	unreachable := fmt.Sprintf("webhook.config.views[0].backend.rfc2136.servers={%s:1}", h.Cluster.HostIP)
+	h.contains(h.helm(h.Args("upgrade", s, "--set", unreachable)...), "view public were not checked")
+	h.helm("rollback", release.Release, in, "--no-hooks")
+	h.kubectl(s.Namespace, "delete", "secret", "wrong")
+	if after := h.pod(s.Namespace, "webhook"); after.UID != before.UID || restarts(after) != restarts(before) {
+		h.Errorf("pod %s was disturbed", before.Name)
+	}
+}
+
+// newKey replaces the key of the release's own name servers. Their refusal fails helm test, but no upgrade.
+func (h *house) newKey() {
+	key := fmt.Appendf(nil, `key "tsig" { algorithm hmac-sha256; secret %q; };`, otherKey)
+	h.must(h.Secret(h.Context(), release.Fresh, "public-dns-tsig", map[string][]byte{"key": key}))
+	h.contains(h.helm(h.Args("upgrade", h.scenarios[release.Fresh])...), "WARNING: view public", "BADSIG")
+	h.helmFails("BADSIG", "test", release.Release, "--namespace", release.Fresh)
+	restart := h.documented("charts/nameserver/README.md", `kubectl --namespace dns (rollout restart .*=)public-nameserver`)
+	h.fresh(strings.Fields(restart + "public-dns")...)
+	h.fresh("rollout", "status", "statefulset/public-dns", "--timeout=5m")
+	h.fresh("wait", "--for=condition=Ready", "dnszones,dnsservers", "--all", "--timeout=5m")
+	h.passesTest(release.Fresh)
+}
+
+// limited is a namespace whose quota admits none of our pods.
+const limited = "limited"
+
+// quota leaves a Job without a pod, which Kubernetes deletes. The test shortens both of the Job's periods.
+func (h *house) quota() {
+	s := h.scenarios[release.OnPremises]
+	s.Namespace = limited
+	h.must(h.Namespace(h.Context(), limited))
+	h.kubectl(limited, "create", "quota", "cpu", "--hard=limits.cpu=4")
+	h.kubectl(limited, "wait", "quota/cpu", "--for=jsonpath={.status.used}", "--timeout=5m")
+	h.helmFails("pre-install", h.Args("install", s, "--timeout=10s")...)
+	h.eventually(func(context.Context) error {
+		if said := h.kubectl(limited, "describe", "job/dns-webhook-check"); !strings.Contains(said, "must specify limits.cpu") {
+			return fmt.Errorf("the Job does not name the quota:\n%s", said)
+		}
+		return nil
+	})
+	h.helm("uninstall", release.Release, "--namespace", limited)
+	job, err := h.api.BatchV1().Jobs(limited).Get(h.Context(), "dns-webhook-check", metav1.GetOptions{})
+	h.must(err)
+	if job.Spec.ActiveDeadlineSeconds == nil || job.Spec.TTLSecondsAfterFinished == nil {
+		h.Fatal("the Job is never deleted")
+	}
+	h.kubectl(limited, "patch", "job", job.Name, `--patch={"spec":{"activeDeadlineSeconds":1,"ttlSecondsAfterFinished":0}}`)
+	h.kubectl(limited, "wait", "--for=delete", "job/"+job.Name, "--timeout=5m")
+}
+
+// longNames installs two releases whose names differ at the end. The second keeps its objects when the first is gone.
+func (h *house) longNames() {
+	s, long := h.scenarios[release.OnPremises], strings.Repeat("x", 52)
+	s.Namespace = limited
+	deployment := func(name string) string {
+		args := h.Args("upgrade", s, "--install", "--no-hooks")
+		args[1] = name
+		h.helm(args...)
+		return h.kubectl(limited, "get", "deployments", "--output=name", "--selector=app.kubernetes.io/instance="+name)
+	}
+	h.contains(deployment(long+"a"), "/"+long[:42]+"-webhook")
+	second := deployment(long + "b")
+	h.helm("uninstall", long+"a", "--namespace", limited)
+	if now := deployment(long + "b"); now == "" || now != second {
+		h.Errorf("%q became %q", second, now)
+	}
+	h.helm("uninstall", long+"b", "--namespace", limited)
+}
+
+// gitOps creates the keys as the manual shows: all mounted Secrets exist, and a name server starts with them.
+func (h *house) gitOps() {
+	s, dir := h.scenarios[release.Fresh], h.TempDir()
+	s.Namespace = "gitops"
+	h.must(h.Namespace(h.Context(), s.Namespace))
+	commands := h.documented("docs/install.md", "(?s)## GitOps.*?```sh(.*?)```")
+	h.shell(dir, strings.ReplaceAll(commands, "--namespace dns", "--namespace "+s.Namespace))
+	rendered := h.helm("template", release.Release, h.Package.Dir, "--namespace", s.Namespace, "--no-hooks", "--set=publicDNS.replicas=1",
+		"--values", filepath.Join(h.Package.Dir, "examples", s.Example+".yaml"), "--values", filepath.Join(dir, "keys.yaml"))
+	secrets := h.kubectl(s.Namespace, "get", "secrets", "--output=name")
+	for _, mounted := range regexp.MustCompile(`secretName: ([a-z-]+)`).FindAllStringSubmatch(rendered, -1) {
+		h.contains(secrets, "secret/"+mounted[1])
+	}
+	for object := range strings.SplitSeq(rendered, "\n---\n") { // not the zones, which the other release's controllers would take
+		if strings.Contains(object, "publicDNS/templates/statefulset") || strings.Contains(object, "publicDNS/templates/configmap") {
+			h.must(h.Apply(h.Context(), object))
+		}
+	}
+	h.kubectl(s.Namespace, "wait", "pod/public-dns-0", "--for=create", "--timeout=5m")
+	h.kubectl(s.Namespace, "wait", "pod/public-dns-0", "--for=jsonpath={.status.containerStatuses[0].started}=true", "--timeout=5m")
+	h.kubectl(s.Namespace, "delete", "statefulset,configmap,poddisruptionbudget", "public-dns")
+}
