@@ -257,13 +257,15 @@ func TestPlanLikeARelease(t *testing.T) {
 	wantPlan(t, "", like("", "", "--no-empty-zones"), 1, "/none")
 	wantPlan(t, "", like("", "", "--diff="+manifests, "--diff="+old), 0, "Nothing to do")
 	wantPlan(t, "", like("", "", "--diff="+saved(t, "empty.yaml", ""), "--diff="+manifests), 2, "all names are planned as new")
-	wantPlan(t, "", like("=one", "=one, --ingress-class=nginx", "--diff="+old), 2, "--ingress-class excludes Ingress shop/admin", "1 to delete")
+	wantPlan(t, "", like("=one", "=one, --ingress-class=nginx", "--diff="+old), 2,
+		"--ingress-class excludes Ingress shop/admin", "1 to delete")
 	wantPlan(t, "", like("=one", "=two", "--diff="+old), 3, "exec -it deployment/dns", "--from-owner=one")
 	wantPlan(t, "", like("=one", "=one, --txt-prefix=x-", "--diff="+old), 3, "takeover")
 	wantPlan(t, "", like("--source=ingress, ", ""), 1, "no Deployment there runs external-dns")
 
 	all := saved(t, "all.yaml", renderedRelease+"---"+strings.ReplaceAll(shop, "www.", "web."))
-	wantPlan(t, "", []string{"-f", all, "--like", all, "--diff", saved(t, "a.yaml", renderedRelease+"---"+shop)}, 2, "1 to create, 1 to delete")
+	wantPlan(t, "", []string{"-f", all, "--like", all, "--diff", saved(t, "a.yaml", renderedRelease+"---"+shop)}, 2,
+		"1 to create, 1 to delete")
 	values := saved(t, "my-values.yaml", "webhook: {config: {views: []}}\n")
 	for _, flag := range []string{"--config=", "--like="} {
 		wantPlan(t, "", []string{"-f", manifests, flag + values}, 1, "these are Helm values", "helm template dns charts/spokedns")

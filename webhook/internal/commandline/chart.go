@@ -50,7 +50,8 @@ func (in *Invocation) InPod(pod *Pod) (*config.File, error) {
 // RejectHelmValues returns an error if a file has the values of a chart.
 func RejectHelmValues(name string, content []byte) error {
 	var top struct{ Views, Kind, Config, Webhook any }
-	if isYAML := yaml.Unmarshal(content, &top) == nil; !isYAML || top.Views != nil || top.Kind != nil || top.Config == nil && top.Webhook == nil {
+	isYAML := yaml.Unmarshal(content, &top) == nil
+	if !isYAML || top.Views != nil || top.Kind != nil || top.Config == nil && top.Webhook == nil {
 		return nil
 	}
 	chart := "spokedns"

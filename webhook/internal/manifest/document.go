@@ -236,7 +236,8 @@ func (r *reader) readObject(pos position, u *unstructured.Unstructured, matters 
 func (r *reader) addOther(pos position, u *unstructured.Unstructured, text []byte) {
 	gvk := u.GroupVersionKind()
 	if installsChart(gvk.GroupKind()) {
-		r.addWarning(pos, refOf(u), "what it installs is not planned: add its rendered manifests, too: helm template … | webhook plan --file=-")
+		_ = r.addWarning(pos, refOf(u),
+			"what it installs is not planned: add its rendered manifests, too: helm template … | webhook plan --file=-")
 	}
 	isListed := slices.Contains([]string{"namespace", "pod", "service", "endpointslice"}, strings.ToLower(gvk.Kind))
 	switch _, duplicate := r.positions[identityOf(u)]; {

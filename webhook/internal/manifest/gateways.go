@@ -152,7 +152,8 @@ func (o *Objects) GatewayHostnames() map[string]Ref {
 	all := map[string]Ref{}
 	for _, u := range o.OfKind("Gateway", "ListenerSet") {
 		_, ofService := o.gatewayService(u)
-		if key := annotationKey(u, "hostname"); u.GroupVersionKind().Group == gatewayAPI && strings.Contains(key, "dns") && ofService[key] == nil {
+		key := annotationKey(u, "hostname")
+		if u.GroupVersionKind().Group == gatewayAPI && strings.Contains(key, "dns") && ofService[key] == nil {
 			for host := range strings.SplitSeq(u.GetAnnotations()[key], ",") {
 				all[strings.ToLower(strings.Trim(host, " .\n"))] = refOf(u)
 			}

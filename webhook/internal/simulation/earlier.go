@@ -82,7 +82,7 @@ func (s *Simulation) hiddenEffects() (warnings []string) {
 		}
 	}
 	if len(abandoned) > 0 {
-		warnings = append(warnings, fmt.Sprintf("this change removes the zone or view of %s, such as %s: the webhook no longer updates them there",
+		warnings = append(warnings, fmt.Sprintf("this change removes the zone or view of %s, such as %s: they are no longer updated there",
 			preview.Counted(len(abandoned), "published name", "published names"), slices.Min(abandoned)))
 	}
 	if len(shared) > 0 {

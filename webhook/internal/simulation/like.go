@@ -25,7 +25,7 @@ type Like struct {
 // ReadRelease sets Settings.Release, if a file is named. The configuration of the release is then used, unless flags give another one.
 func (s *Settings) ReadRelease(l Like) error {
 	if info, err := os.Stat(l.Object); l.Object == "" || externaldns.IsObject(l.Object) && (err != nil || info.IsDir()) {
-		return nil
+		return nil //nolint:nilerr // it names an object of the cluster instead of a file
 	}
 	content, err := manifest.ReadFile(l.Object)
 	if err != nil {

@@ -59,7 +59,8 @@ func (r *report) write(to io.Writer, format string) (err error) {
 		}
 	}
 	if format == "text" {
-		fmt.Fprintf(table, "\n%d passed, %d failed, %d with a warning, %d skipped.\n", count[passed], count[failed], count[warning], count[skipped])
+		fmt.Fprintf(table, "\n%d passed, %d failed, %d with a warning, %d skipped.\n",
+			count[passed], count[failed], count[warning], count[skipped])
 		err = table.Flush()
 	} else {
 		e := json.NewEncoder(to)
