@@ -81,6 +81,17 @@ func writerPromises() []promise {
 			z.want[wanted.Key] = wanted
 			z.requireListed(t, "after the update")
 		}},
+		{"another writer reverts our TTL before the next listing", func(t *testing.T, _ Harness, z *zone) {
+			old, wanted := z.one(t, a("www", "192.0.2.1").seconds(600)), z.one(t, a("www", "192.0.2.1").seconds(300))
+			for range 2 {
+				z.put(t, old)
+				if err := z.Backend.Apply(t.Context(), z.Zone, []backend.Change{{Old: &old, New: &wanted}}); err != nil {
+					t.Fatalf("change the TTL: %v", err)
+				}
+				z.want[wanted.Key] = wanted
+			}
+			z.requireListed(t, "after the second change")
+		}},
 		{"another writer's records are listed and left alone", func(t *testing.T, _ Harness, z *zone) {
 			foreign := z.one(t, a("theirs", "198.51.100.1", "198.51.100.2"))
 			z.put(t, foreign)

@@ -91,7 +91,8 @@ func (b *Backend[Z, R]) read(ctx context.Context, zone string) (content[Z, R], e
 		if err != nil {
 			return content[Z, R]{}, b.failure(ctx, b.ops.Read, zone, err)
 		}
-		return content[Z, R]{records, id}, nil
+		// write.ZoneState recognizes a new listing by its address. One that equals the last shows that our writes since then were reverted.
+		return content[Z, R]{new(*records), id}, nil
 	})
 	if _, ok := errors.AsType[*backend.Error](err); err != nil && !ok {
 		err = &backend.Error{Kind: backend.Temporary, Err: err} // The caller stopped waiting. The service has not failed.
