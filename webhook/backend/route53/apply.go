@@ -128,20 +128,21 @@ func (w writer) request(ctx context.Context, edits []edit) error {
 	return err
 }
 
-// Refusal implements write.Service. The messages of Route 53 contain the names of record sets, or the target of an alias.
+// Refusal implements write.Service. The messages of Route 53 contain the names of record sets, the target of an alias, or a value.
 func (w writer) Refusal(err error, edits []edit) write.Refusal {
 	r := write.Refusal{Reason: reasonOf(err), Kind: kindOf(err), Err: plain(err)}
 	if r.Reason == write.Closed {
 		w.account.Forget()
 	}
-	var refusal *types.InvalidChangeBatch
-	if !errors.As(err, &refusal) {
+	if r.Reason != write.Stale {
 		return r
 	}
-	text := strings.Join(refusal.Messages, "\n")
+	text := explained(err)
+	isQuoted := func(v types.ResourceRecord) bool { return strings.Contains(text, " '"+aws.ToString(v.Value)+"'") }
 	for _, e := range edits {
 		alias := e.After != nil && e.After.Set.Alias()
-		if mentions(text, wireName(e.Key().Name)) || alias && mentions(text, wireName(e.After.Set.Values[0])) {
+		if mentions(text, wireName(e.Key().Name)) || alias && mentions(text, wireName(e.After.Set.Values[0])) ||
+			e.After != nil && slices.ContainsFunc(e.After.Raw.ResourceRecords, isQuoted) {
 			r.Named = append(r.Named, e.Key())
 		}
 	}

@@ -1,6 +1,7 @@
 package route53
 
 import (
+	"cmp"
 	"crypto/tls"
 	"errors"
 	"fmt"
@@ -90,12 +91,20 @@ func isConflict(err error) bool {
 	return slices.ContainsFunc(conflicts, func(s string) bool { return strings.Contains(text, s) })
 }
 
-// explained returns the complete text of an error. That of a change batch does not contain the messages of Route 53.
+// explained returns the reasons for which a change batch was refused, or else the text of the error. Route 53 sends one message with all
+// reasons in square brackets. Its API reference shows a list of messages instead.
 func explained(err error) string {
 	if batch, ok := errors.AsType[*types.InvalidChangeBatch](err); ok && len(batch.Messages) > 0 {
 		return strings.Join(batch.Messages, "; ")
 	}
-	return err.Error()
+	api, ok := errors.AsType[smithy.APIError](err)
+	if !ok {
+		return err.Error()
+	}
+	if reasons, ok := strings.CutPrefix(api.ErrorMessage(), "["); ok {
+		return strings.TrimSuffix(reasons, "]")
+	}
+	return cmp.Or(api.ErrorMessage(), api.ErrorCode())
 }
 
 // readableError is an error of a call with a text for users.

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"net/http"
 	"slices"
+	"strings"
 	"time"
 	"unicode/utf8"
 )
@@ -144,17 +145,17 @@ func normal(a Alias) *Alias {
 type refusal struct {
 	status        int
 	code, message string
-	messages      []string // of InvalidChangeBatch
 }
 
 func refused(status int, code, message string) *refusal {
 	return &refusal{status: status, code: code, message: message}
 }
 
+// invalid has all reasons in one message, as the service sends them. Only the API reference shows a list.
 func (s *Server) invalid(messages []string) *refusal {
 	r := refused(http.StatusBadRequest, "InvalidChangeBatch", "The change batch is not valid")
 	if !s.options.Terse {
-		r.messages = messages
+		r.message = "[" + strings.Join(messages, ", ") + "]"
 	}
 	return r
 }

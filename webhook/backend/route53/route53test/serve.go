@@ -177,12 +177,6 @@ func respond(w http.ResponseWriter, operation string, out any, no *refusal) {
 		if strings.HasPrefix(operation, "AssumeRole") || operation == "GetCallerIdentity" {
 			name.Space = "https://sts.amazonaws.com/doc/2011-06-15/"
 		}
-	case no.messages != nil:
-		status, name.Local = no.status, "InvalidChangeBatch"
-		out = struct {
-			Messages []string `xml:"Messages>Message"`
-			ID       string   `xml:"RequestId"`
-		}{no.messages, id}
 	default:
 		kind := "Sender"
 		if no.status >= http.StatusInternalServerError {

@@ -73,7 +73,7 @@ func apply(ctx context.Context, c *route53.Client, zone string, changes ...types
 // text returns an error with all messages of an InvalidChangeBatch.
 func text(err error) string {
 	if invalid, ok := errors.AsType[*types.InvalidChangeBatch](err); ok {
-		return "InvalidChangeBatch: " + strings.Join(invalid.Messages, "; ")
+		return "InvalidChangeBatch: " + strings.Trim(invalid.ErrorMessage(), "[]")
 	}
 	return fmt.Sprint(err)
 }
