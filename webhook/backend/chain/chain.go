@@ -40,8 +40,9 @@ type Backend struct {
 	listedTypes sync.Map // has the record types that any listing has contained
 
 	// The following are protected by peer.applying.
-	pace pace
-	lag  time.Duration // the longest time that an accepted change has needed to appear in a listing
+	pace     pace
+	lag      time.Duration // the longest time that an accepted change has needed to appear in a listing
+	spelling spelling      // that earlier requests have shown
 
 	mu    sync.Mutex
 	zones map[string]*zone

@@ -17,6 +17,7 @@ type records struct {
 	sum        [sha256.Size]byte      // hash of the response
 	sets       []backend.RRset        // sorted by key, without duplicates
 	unreadable map[backend.Key]string // records that cannot be read → reason
+	texts      listedTexts
 	mu         sync.Mutex
 	byZone     map[string][]backend.RRset // sets by zone, for the zones that were listed
 }
@@ -24,6 +25,7 @@ type records struct {
 // read converts a response to RRsets. Some providers return one endpoint for each value; these are merged.
 func (b *Backend) read(body []byte) (*records, error) {
 	r := &records{unreadable: map[backend.Key]string{}, byZone: map[string][]backend.RRset{}}
+	r.texts.byKey = map[backend.Key][]string{}
 	err := decodeEach(body, func(e *endpoint) {
 		set, err := e.rrset()
 		switch {
@@ -32,7 +34,9 @@ func (b *Backend) read(body []byte) (*records, error) {
 		case err != nil:
 			r.unreadable[set.Key] = err.Error()
 		default:
-			r.sets = append(r.sets, set)
+			if r.sets = append(r.sets, set); set.Type == "TXT" {
+				r.texts.add(set.Key, e.Targets)
+			}
 		}
 	})
 	if err != nil {

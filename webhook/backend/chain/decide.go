@@ -13,10 +13,13 @@ import (
 type existingRecords struct {
 	sets       []backend.RRset // sorted by key
 	unreadable map[backend.Key]string
+	texts      listedTexts
 }
 
 // in returns the records of a zone.
-func (r *records) in(zone string) existingRecords { return existingRecords{r.zone(zone), r.unreadable} }
+func (r *records) in(zone string) existingRecords {
+	return existingRecords{r.zone(zone), r.unreadable, r.texts}
+}
 
 // at returns the RRsets of a name.
 func (e existingRecords) at(name string) []backend.RRset {

@@ -37,7 +37,10 @@ func (a *applyCall) send(ctx, background context.Context, names []string) (err e
 		return a.deleteFirst(ctx, background, u)
 	}
 	aliases := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !a.pending[name].changesAlias() })
-	err = a.write(ctx, background, names, everyWrite)
+	used := a.existing.texts.spelling(a.backend.spelling)
+	if err = a.write(ctx, background, names, everyWrite); errors.Is(err, errNotListed) {
+		err = a.tryOtherSpelling(background, names, used)
+	}
 	if errors.Is(err, errNotListed) && len(a.remaining(aliases)) > 0 {
 		// If a CNAME replaces an address, providers that create before they delete silently lose the CNAME.
 		if err = a.write(background, background, aliases, everyWrite); err == nil && len(a.remaining(names)) > 0 {
@@ -141,7 +144,7 @@ func (r *sentRequest) post(ctx, background context.Context) error {
 		r.call.pending[w.Group()].saveReplaced(w)
 	}
 	r.began = time.Now()
-	r.err = b.client.apply(background, changesOf(r.writes))
+	r.err = b.client.apply(background, changesOf(r.writes, &r.call.existing.texts, b.spelling))
 	r.took = time.Since(r.began)
 	return nil
 }
@@ -172,6 +175,7 @@ func (r *sentRequest) awaitResult(ctx context.Context) error {
 		} else {
 			existing := listing.in(a.zone)
 			r.noteStored(ctx, existing)
+			r.learnSpelling(&existing.texts)
 			a.decideUnits(existing)
 			a.publish(nil)
 			if len(r.open()) == 0 {

@@ -42,17 +42,24 @@ type changes struct {
 }
 
 // changesOf converts writes to a request. Deleted and replaced records are sent in their existing form, which the other webhook knows.
-func changesOf(writes []write) changes {
+func changesOf(writes []write, texts *listedTexts, learned spelling) changes {
+	existing := func(w write) endpoint {
+		e := w.endpoint(w.current)
+		if listed := texts.byKey[w.Key()]; listed != nil && texts.spelling(learned) == asListed {
+			e.Targets = listed
+		}
+		return e
+	}
 	var out changes
 	for _, w := range writes {
 		switch {
 		case w.current == nil:
 			out.Create = append(out.Create, w.endpoint(w.New))
 		case w.New == nil:
-			out.Delete = append(out.Delete, w.endpoint(w.current))
+			out.Delete = append(out.Delete, existing(w))
 		default:
-			out.UpdateOld = append(out.UpdateOld, w.endpoint(w.current))
-			out.UpdateNew = append(out.UpdateNew, w.endpoint(w.New))
+			out.UpdateOld = append(out.UpdateOld, existing(w))
+			out.UpdateNew = append(out.UpdateNew, texts.keep(w.Key(), w.endpoint(w.New)))
 		}
 	}
 	return out

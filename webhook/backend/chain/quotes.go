@@ -1,0 +1,87 @@
+package chain
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/spokedns/spokedns/webhook/backend"
+)
+
+// listedTexts are the TXT values of a listing, as the provider spells them.
+type listedTexts struct {
+	byKey map[backend.Key][]string
+	// anyQuoted proves that the provider keeps quotes. unquotedOwner suggests that it removes them, because external-dns writes them.
+	anyQuoted, unquotedOwner bool
+}
+
+func (t *listedTexts) add(key backend.Key, targets []string) {
+	t.byKey[key] = append(t.byKey[key], targets...)
+	for _, target := range targets {
+		t.anyQuoted = t.anyQuoted || strings.HasPrefix(target, `"`)
+		t.unquotedOwner = t.unquotedOwner || strings.HasPrefix(target, "heritage=external-dns")
+	}
+}
+
+// spelling is how a provider expects existing TXT values. Cloudflare's and OVH's find a record by its listed content. That for rfc2136
+// lists values without quotes, but only finds one with spaces if it has them.
+type spelling int
+
+const (
+	unknownSpelling spelling = iota
+	asListed
+	inQuotes
+)
+
+// spelling returns how existing values are sent. learned is what earlier requests have shown.
+func (t *listedTexts) spelling(learned spelling) spelling {
+	switch {
+	case t.anyQuoted:
+		return asListed
+	case t.unquotedOwner:
+		return cmp.Or(learned, inQuotes)
+	}
+	return cmp.Or(learned, asListed)
+}
+
+// keep gives the values that an update keeps their listed spelling. A provider that removes quotes could split them at their spaces.
+func (t *listedTexts) keep(key backend.Key, e endpoint) endpoint {
+	for _, listed := range t.byKey[key] {
+		if i := slices.Index(e.Targets, backend.QuoteText(backend.Text(listed))); i >= 0 && t.anyQuoted {
+			e.Targets[i] = listed
+		}
+	}
+	return e
+}
+
+// learnSpelling notes whether the provider has removed the quotes of a record that a request has created.
+func (r *sentRequest) learnSpelling(texts *listedTexts) {
+	if b := r.call.backend; !texts.anyQuoted && slices.ContainsFunc(r.writes, func(w write) bool {
+		return w.current == nil && texts.byKey[w.Key()] != nil
+	}) {
+		b.spelling = cmp.Or(b.spelling, inQuotes)
+	}
+}
+
+// tryOtherSpelling repeats the units whose old TXT values an accepted request has left, if their spelling may be the cause.
+func (a *applyCall) tryOtherSpelling(ctx context.Context, names []string, used spelling) error {
+	left := slices.DeleteFunc(a.remaining(names), func(name string) bool {
+		return slices.ContainsFunc(a.pending[name].writes, func(w write) bool { return w.Key().Type != "TXT" || w.current == nil })
+	})
+	if a.existing.texts.anyQuoted || len(left) == 0 {
+		return errNotListed
+	}
+	before := a.backend.spelling
+	if a.backend.spelling = asListed; used == asListed {
+		a.backend.spelling = inQuotes
+	}
+	if err := a.write(ctx, ctx, left, everyWrite); err != nil {
+		a.backend.spelling = before
+		return err
+	}
+	if len(a.remaining(names)) > 0 {
+		return errNotListed
+	}
+	return nil
+}

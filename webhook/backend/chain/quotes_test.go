@@ -1,0 +1,94 @@
+package chain_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/backend/chain"
+	"github.com/spokedns/spokedns/webhook/backend/chain/chaintest"
+)
+
+// textProvider has one TXT record. Like Cloudflare's provider, it stores and finds values as they are sent. With parses, it is like that
+// for rfc2136: it stores values without quotes, and splits those that have none at their spaces.
+type textProvider struct {
+	mu     sync.Mutex
+	held   []string
+	parses bool
+}
+
+func (p *textProvider) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	w.Header().Set("Content-Type", chaintest.MediaType)
+	var c chaintest.Changes
+	switch {
+	case r.URL.Path == "/":
+		fmt.Fprint(w, "{}")
+	case r.Method == http.MethodGet:
+		all := []chaintest.Endpoint{}
+		for _, value := range p.held {
+			all = append(all, chaintest.Endpoint{DNSName: "t." + zone, RecordType: "TXT", Targets: []string{value}})
+		}
+		_ = json.NewEncoder(w).Encode(all)
+	case json.NewDecoder(r.Body).Decode(&c) == nil:
+		old := p.stored(append(c.Delete, c.UpdateOld...))
+		p.held = append(slices.DeleteFunc(p.held, func(v string) bool { return slices.Contains(old, v) }), p.stored(c.UpdateNew)...)
+		w.WriteHeader(http.StatusNoContent)
+	}
+}
+
+func (p *textProvider) stored(endpoints []chaintest.Endpoint) (values []string) {
+	for _, e := range endpoints {
+		for _, target := range e.Targets {
+			switch {
+			case !p.parses:
+				values = append(values, target)
+			case target[0] == '"':
+				values = append(values, backend.Text(target))
+			default:
+				values = append(values, strings.Fields(target)...)
+			}
+		}
+	}
+	return values
+}
+
+func TestExistingTXTValuesAreSentAsTheProviderFindsThem(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		parses             bool
+		held, values, want []string
+	}{
+		"update":           {held: []string{"a b"}, values: []string{"c d"}, want: []string{`"c d"`}},
+		"delete":           {held: []string{"a b", `"a b"`, `"c" "d"`}},
+		"keep":             {held: []string{"a b", `"x"`}, values: []string{"a b", "y"}, want: []string{"a b", `"y"`}},
+		"update in quotes": {parses: true, held: []string{"a b", "x y"}, values: []string{"a b", "c d"}, want: []string{"a b", "c d"}},
+		"delete in quotes": {parses: true, held: []string{"a b"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			p := &textProvider{held: c.held, parses: c.parses}
+			server := httptest.NewServer(p)
+			t.Cleanup(server.Close)
+			b := open(t, chain.Config{URL: server.URL, Timeout: 3 * time.Second})
+			change := backend.Change{Old: &list(t, b, zone)[0]}
+			if c.values != nil {
+				change.New = new(rrset("t."+zone, "TXT", 0, c.values...))
+			}
+			err := b.Apply(t.Context(), zone, []backend.Change{change})
+			p.mu.Lock()
+			defer p.mu.Unlock()
+			if err != nil || !slices.Equal(p.held, c.want) {
+				t.Errorf("got %v, and the service has %q, want %q", err, p.held, c.want)
+			}
+		})
+	}
+}
