@@ -1,6 +1,7 @@
 package gandi
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -83,26 +84,26 @@ func (w *writer) Form(c backend.Change) (backend.Change, error) {
 func (w *writer) Encode(r *backend.RRset) record { return written(*r, w.ID) }
 
 // At implements write.Service.
-func (w *writer) At(ctx context.Context, name string, _ []string, _ []entry) ([]entry, error) {
-	entries, err := w.read(ctx, name)
+func (w *writer) At(ctx context.Context, name string, _ []string, known []entry) ([]entry, error) {
+	entries, err := w.read(ctx, w.spellings(name, known))
 	return entries, w.Failure(ctx, err)
 }
 
-func (w *writer) read(ctx context.Context, name string) ([]entry, error) {
-	shown, err := w.account.client.name(ctx, w.ID, relative(name, w.ID))
-	if err != nil {
-		return nil, err
-	}
-	entries := make([]entry, 0, len(shown))
-	for _, r := range shown {
-		if r.Name == "" {
-			r.Name = relative(name, w.ID)
+// read returns the records of a name.
+func (w *writer) read(ctx context.Context, spellings []string) (entries []entry, _ error) {
+	for _, name := range spellings {
+		shown, err := w.account.client.name(ctx, w.ID, name)
+		if err != nil {
+			return nil, err
 		}
-		if e, ok := read(r, w.ID); ok && e.Name == name {
-			entries = append(entries, e)
+		for _, r := range shown {
+			r.Name = cmp.Or(r.Name, name)
+			if e, ok := read(r, w.ID); ok && r.Name == name {
+				entries = append(entries, e)
+			}
 		}
 	}
-	return entries, nil
+	return markDuplicates(entries), nil
 }
 
 // All implements write.Service.
@@ -131,11 +132,11 @@ func (w *writer) Send(ctx context.Context, edits []edit) error {
 	if denied != nil {
 		return denied
 	}
-	name := edits[0].Key().Name
+	spellings := w.spell(edits)
 	if before := edits[0].Before; len(edits) == 1 && (before == nil || contains(seen, before)) {
 		return w.one(ctx, edits[0])
 	}
-	existing, err := w.read(ctx, name)
+	existing, err := w.read(ctx, spellings)
 	if err != nil {
 		return err
 	}
@@ -143,16 +144,16 @@ func (w *writer) Send(ctx context.Context, edits []edit) error {
 		return errChanged
 	}
 	// At the domain's own name there can be records that LiveDNS does not list.
-	if len(edits) > 1 && name != w.ID {
+	if name := spellings[0]; len(edits) > 1 && len(spellings) == 1 && name != "@" {
 		items, theirs := w.items(existing, edits)
 		if theirs > 0 && slices.ContainsFunc(items, func(r record) bool { return r.Type == "CNAME" }) {
 			return errChanged // other records were created at the name of the new CNAME
 		}
 		err := w.account.traffic.in(w.ID).write(ctx, func() error {
 			if len(items) == 0 {
-				return w.account.client.removeName(ctx, w.ID, relative(name, w.ID))
+				return w.account.client.removeName(ctx, w.ID, name)
 			}
-			return w.account.client.replaceName(ctx, w.ID, relative(name, w.ID), items)
+			return w.account.client.replaceName(ctx, w.ID, name, items)
 		})
 		// LiveDNS can reject the records of others in this request, for example an old TTL below 300. Then ours are written separately.
 		if !refused(err) || theirs == 0 {
@@ -205,7 +206,7 @@ func (w *writer) one(ctx context.Context, e edit) error {
 	return w.account.traffic.in(w.ID).write(ctx, func() error {
 		switch {
 		case e.After == nil:
-			return w.account.client.remove(ctx, w.ID, relative(e.Before.Name, w.ID), e.Before.Type)
+			return w.account.client.remove(ctx, w.ID, e.Before.Raw.Name, e.Before.Type)
 		case e.Before != nil:
 			return w.account.client.replace(ctx, w.ID, e.After.Raw)
 		}

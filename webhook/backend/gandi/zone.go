@@ -171,11 +171,13 @@ func byNameAndType(a, b record) int {
 // content returns the content of a zone from the records of its domain.
 func (a *account) content(all []record, domain, zone string) *write.Content[record] {
 	c := write.NewContent[record](len(all))
+	var entries []entry
 	for _, r := range all {
-		e, ok := read(r, domain)
-		if !ok || !backend.InZone(e.Name, zone) {
-			continue
+		if e, ok := read(r, domain); ok && backend.InZone(e.Name, zone) {
+			entries = append(entries, e)
 		}
+	}
+	for _, e := range markDuplicates(entries) {
 		if e.Set != nil {
 			if err := a.limits.Check(zone, *e.Set); err != nil {
 				e.Set, e.Foreign = nil, fmt.Errorf("%w: %w", backend.ErrConflict, err)

@@ -61,9 +61,9 @@ func (d *domain) at(name string) (all []Record) {
 	return all
 }
 
-// key returns the name and type in the path of a request.
+// key returns the name and type in the path of a request. Names are case-sensitive (DNSControl/dnscontrol#3581).
 func key(r *http.Request) (name, typ string) {
-	return strings.ToLower(r.PathValue("name")), strings.ToUpper(r.PathValue("type"))
+	return r.PathValue("name"), strings.ToUpper(r.PathValue("type"))
 }
 
 // create is POST /records. An existing record is a conflict (terraform-provider-gandi #106), unless it has the same values. Then it is kept
@@ -73,7 +73,7 @@ func (d *domain) create(r *http.Request) response {
 	if refused := decode(r, &rec); refused != nil {
 		return *refused
 	}
-	rec.Name, rec.Type = strings.ToLower(rec.Name), strings.ToUpper(rec.Type)
+	rec.Type = strings.ToUpper(rec.Type)
 	existing := d.records.Get(apicalltest.Key(rec.Name, rec.Type))
 	switch {
 	case existing == nil:
@@ -148,9 +148,10 @@ func (d *domain) replace(name string, with []Record) {
 }
 
 func (d *domain) getRRset(r *http.Request) response {
-	rec := d.records.Get(apicalltest.Key(key(r)))
+	name, typ := key(r)
+	rec := d.records.Get(apicalltest.Key(name, typ))
 	if rec == nil {
-		return notFound()
+		return failure(http.StatusNotFound, "dns-record", "Not Found", "Can't find the DNS record "+name+"/"+typ+" in the zone")
 	}
 	return reply(http.StatusOK, rec)
 }

@@ -1,0 +1,31 @@
+package gandi_test
+
+import (
+	"testing"
+
+	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/backend/gandi/ganditest"
+)
+
+func TestNamesAreAddressedAsListed(t *testing.T) {
+	t.Parallel()
+	s, b := example(t)
+	name := "demov3." + zone
+	old, changed, text := rr(name, "A", 0, "192.0.2.1"), rr(name, "A", 0, "192.0.2.2"), rr(name, "TXT", 0, "x")
+	alias := rr(name, "CNAME", 0, "example.net")
+	s.Put(zone, ganditest.Record{Name: "demoV3", Type: "A", TTL: 300, Values: old.Values})
+	s.Put(zone, ganditest.Record{Name: "demov3", Type: "TXT", TTL: 300, Values: []string{`"x"`}})
+	list(t, b, zone)
+	apply(t, b, backend.Change{Old: &old, New: &changed}, backend.Change{Old: &text})
+	requireRecords(t, s, "demoV3 A 300 192.0.2.2")
+	list(t, b, zone)
+	apply(t, b, backend.Change{Old: &changed}, backend.Change{New: &alias})
+	requireRecords(t, s, "demoV3 CNAME 300 example.net.")
+	apply(t, b, backend.Change{Old: &alias})
+	requireRecords(t, s)
+
+	s.Put(zone, ganditest.Record{Name: "demoV3", Type: "A", TTL: 300, Values: old.Values})
+	s.Put(zone, ganditest.Record{Name: "demov3", Type: "A", TTL: 300, Values: changed.Values})
+	list(t, b, zone)
+	requireError(t, "apply", b.Apply(t.Context(), zone, []backend.Change{{Old: &old}}), backend.Conflict, "as demoV3 and as demov3")
+}
