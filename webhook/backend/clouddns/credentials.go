@@ -7,162 +7,105 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"net/url"
 	"os"
+	"path/filepath"
 	"strings"
-	"sync"
 	"time"
 
+	"cloud.google.com/go/compute/metadata"
 	"golang.org/x/oauth2"
 	"golang.org/x/oauth2/google"
-	"golang.org/x/sync/singleflight"
 	"google.golang.org/api/dns/v1"
 
 	"github.com/spokedns/spokedns/program/textfile"
-	"github.com/spokedns/spokedns/webhook/clienttls"
 )
 
-// tokens fetches access tokens. The credentials are read for every token, about once an hour and when their file has changed.
-type tokens struct {
-	file    string        // "": Application Default Credentials
-	timeout time.Duration // of a request for a token
-
-	flight singleflight.Group
-	mu     sync.Mutex
-	last   *granted
+// source returns the file with the credentials, and what names it, in the order of Google's tools. It is "" for the metadata server.
+func (t *tokens) source() (setting, file string) {
+	const variable = "GOOGLE_APPLICATION_CREDENTIALS"
+	if t.file != "" {
+		return "credentialsFile", t.file
+	}
+	if file := os.Getenv(variable); file != "" {
+		return variable, file
+	}
+	folder := cmp.Or(os.Getenv("APPDATA"), filepath.Join(cmp.Or(os.Getenv("HOME"), "/"), ".config"))
+	file = filepath.Join(folder, "gcloud", "application_default_credentials.json")
+	if _, err := os.Stat(file); err == nil {
+		return "gcloud's file", file
+	}
+	return "", ""
 }
 
-// granted is a token with what is known about its credentials.
-type granted struct {
-	token   *oauth2.Token
-	from    clienttls.Version // of the credentials
-	project string            // of the credentials; "": unknown
-	quota   string            // the project whose quota is used, from the environment or the credentials; "": unknown
-}
-
-// tokenError is an error about fetching a token.
-type tokenError struct{ err error }
-
-// Error implements error.
-func (e *tokenError) Error() string { return "no access token: " + e.err.Error() }
-
-// Unwrap returns the cause.
-func (e *tokenError) Unwrap() error { return e.err }
-
-// credentialsError is an error about missing or invalid credentials.
-type credentialsError struct{ err error }
-
-// Error implements error.
-func (e *credentialsError) Error() string { return e.err.Error() }
-
-// Unwrap returns the cause.
-func (e *credentialsError) Unwrap() error { return e.err }
-
-// meaning classifies the error. The libraries have a type for one kind of response, and only texts for the others.
-func (e *tokenError) meaning() meaning {
-	var answer *oauth2.RetrieveError
-	var credentials *credentialsError
-	switch text := e.err.Error(); {
-	case errors.As(e.err, &credentials):
-		return denied
-	case errors.As(e.err, &answer) && answer.Response != nil:
-		if s := answer.Response.StatusCode; s < http.StatusInternalServerError && s != http.StatusTooManyRequests {
-			return denied
+// credentials reads the file or the metadata server.
+func (t *tokens) credentials(ctx context.Context) (*google.Credentials, error) {
+	if setting, file := t.source(); file != "" {
+		creds, err := fromFile(ctx, setting, file)
+		if err != nil {
+			return nil, &credentialsError{err}
 		}
-		return faulty
-	case strings.Contains(text, "status code 429"):
-		return throttled
-	case strings.Contains(text, "status code 4"), strings.Contains(text, "failed to open credential file"):
-		return denied
+		return creds, nil
 	}
-	return noResponse
-}
-
-// get returns a valid token. If ctx ends first, the request for it continues for the next caller.
-func (t *tokens) get(ctx context.Context) (*granted, error) {
-	t.mu.Lock()
-	last := t.last
-	t.mu.Unlock()
-	if last != nil && last.token.Valid() && last.from == t.version() {
-		return last, nil
+	ctx, cancel := context.WithTimeout(ctx, t.timeout)
+	defer cancel()
+	creds, err := fromMetadata(ctx)
+	if err == nil {
+		return creds, nil
 	}
-	select {
-	case r := <-t.flight.DoChan("", func() (any, error) { return t.fetch() }):
-		if r.Err != nil {
-			return nil, &tokenError{r.Err}
-		}
-		return r.Val.(*granted), nil //nolint:forcetypeassert // fetch returns nothing else
-	case <-ctx.Done():
-		return nil, &tokenError{fmt.Errorf("no response before the timeout: %w", context.Cause(ctx))}
-	}
-}
-
-// forget discards a token that Cloud DNS did not accept, unless there is a newer one.
-func (t *tokens) forget(g *granted) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if t.last == g {
-		t.last = nil
-	}
-}
-
-// version returns the version of the file with the credentials, which the settings or the environment can name.
-func (t *tokens) version() clienttls.Version {
-	return clienttls.VersionOf(cmp.Or(t.file, os.Getenv("GOOGLE_APPLICATION_CREDENTIALS")))
-}
-
-func (t *tokens) fetch() (*granted, error) {
-	from := t.version()
-	// The client's timeout ends this, because the context is not used for that.
-	ctx := context.WithValue(context.Background(), oauth2.HTTPClient, &http.Client{Timeout: t.timeout})
-	creds, err := t.credentials(ctx)
-	if err != nil {
+	err = fmt.Errorf("no credentialsFile is set, and the metadata server of Google Cloud gives no credentials: %w", err)
+	if refusal, ok := errors.AsType[*metadata.Error](err); ok && refusal.Code <= http.StatusForbidden ||
+		errors.As(err, new(metadata.NotDefinedError)) {
 		return nil, &credentialsError{err}
 	}
-	token, err := creds.TokenSource.Token()
+	return nil, err
+}
+
+// fromMetadata requests a token from the metadata server. That often starts after the pod, and package google would remember for ever that
+// there was none (googleapis/google-cloud-go#14349).
+func fromMetadata(ctx context.Context) (*google.Credentials, error) {
+	project, err := metadata.GetWithContext(ctx, "project/project-id")
 	if err != nil {
 		return nil, err
 	}
-	var more struct {
-		Quota string `json:"quota_project_id"`
+	scope := url.QueryEscape(dns.NdevClouddnsReadwriteScope)
+	text, err := metadata.GetWithContext(ctx, "instance/service-accounts/default/token?scopes="+scope)
+	if err != nil {
+		return nil, err
 	}
-	if len(creds.JSON) > 0 {
-		if err := json.Unmarshal(creds.JSON, &more); err != nil {
-			return nil, err
-		}
+	token := &oauth2.Token{}
+	if json.Unmarshal([]byte(text), token) != nil || token.AccessToken == "" {
+		return nil, errors.New("its response is no token")
 	}
-	g := &granted{token: token, from: from, project: creds.ProjectID, quota: cmp.Or(os.Getenv("GOOGLE_CLOUD_QUOTA_PROJECT"), more.Quota)}
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.last = g
-	return g, nil
+	token.Expiry = time.Now().Add(time.Duration(token.ExpiresIn) * time.Second)
+	return &google.Credentials{ProjectID: strings.TrimSpace(project), TokenSource: oauth2.StaticTokenSource(token)}, nil
 }
 
-// credentials reads the configured file, or the credentials that Google's tools use: GOOGLE_APPLICATION_CREDENTIALS, gcloud's own file, or
-// the metadata server.
-func (t *tokens) credentials(ctx context.Context) (*google.Credentials, error) {
-	if t.file == "" {
-		return google.FindDefaultCredentials(ctx, dns.NdevClouddnsReadwriteScope)
-	}
-	content, err := textfile.Read(t.file)
+func fromFile(ctx context.Context, setting, file string) (*google.Credentials, error) {
+	content, err := textfile.Read(file)
 	if err != nil {
-		return nil, fmt.Errorf("credentialsFile: %w", err)
+		return nil, fmt.Errorf("%s: %w", setting, err)
 	}
 	var head struct {
 		Type string `json:"type"`
 	}
 	if err := json.Unmarshal(content, &head); err != nil {
-		return nil, fmt.Errorf("credentialsFile %s: must be a key file or credential configuration in JSON: %w", t.file, err)
+		return nil, fmt.Errorf("%s %s: must be a key file or credential configuration in JSON: %w", setting, file, err)
 	}
 	switch kind := google.CredentialsType(head.Type); kind {
 	case google.ServiceAccount, google.ExternalAccount, google.AuthorizedUser, google.ImpersonatedServiceAccount,
 		google.ExternalAccountAuthorizedUser:
-		creds, err := google.CredentialsFromJSONWithType(ctx, content, kind, dns.NdevClouddnsReadwriteScope)
+		scope := dns.NdevClouddnsReadwriteScope
+		if kind == google.ImpersonatedServiceAccount { // the library uses the same scope for the request to IAM
+			scope = dns.CloudPlatformScope
+		}
+		creds, err := google.CredentialsFromJSONWithType(ctx, content, kind, scope)
 		if err != nil {
-			return nil, fmt.Errorf("credentialsFile %s: %w", t.file, err)
+			return nil, fmt.Errorf("%s %s: %w", setting, file, err)
 		}
 		return creds, nil
 	default:
-		return nil, fmt.Errorf("credentialsFile %s: type %q: "+
-			"must be service_account, external_account, authorized_user or impersonated_service_account", t.file, head.Type)
+		return nil, fmt.Errorf("%s %s: type %q: "+
+			"must be service_account, external_account, authorized_user or impersonated_service_account", setting, file, head.Type)
 	}
 }

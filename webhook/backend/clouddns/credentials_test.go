@@ -58,6 +58,29 @@ func TestDefaultCredentials(t *testing.T) {
 			t.Error("nothing was written")
 		}
 	})
+	t.Run("metadata server that starts later", func(t *testing.T) {
+		s, c := started(t)
+		t.Setenv("GOOGLE_APPLICATION_CREDENTIALS", "")
+		t.Setenv("HOME", t.TempDir())
+		t.Setenv("GCE_METADATA_HOST", apicalltest.ClosedPort(t))
+		c.CredentialsFile, c.Projects = "", nil
+		b := opened(t, c)
+		_, err := b.List(t.Context(), zone)
+		requireZoneError(t, err, backend.Temporary, "no credentialsFile is set")
+		t.Setenv("GCE_METADATA_HOST", s.Host())
+		_, err = b.List(t.Context(), zone)
+		requireZoneError(t, err, backend.Denied, "metadata server")
+		s.Metadata(project)
+		mustList(t, b)
+	})
+	t.Run("impersonation", func(t *testing.T) {
+		s, c := started(t)
+		c.CredentialsFile = file(t, s.ImpersonationFile(project))
+		mustList(t, opened(t, c))
+		t.Setenv("GOOGLE_APPLICATION_CREDENTIALS", c.CredentialsFile)
+		c.CredentialsFile = ""
+		mustList(t, opened(t, c))
+	})
 	t.Run("missing file", func(t *testing.T) {
 		_, c := started(t)
 		t.Setenv("GOOGLE_APPLICATION_CREDENTIALS", "/nowhere/key.json")

@@ -30,6 +30,10 @@ func (b *Backend) Inspect(ctx context.Context, zone string) (backend.Hosting, er
 
 // identity returns the account of the credentials; "" if there are none.
 func (t *tokens) identity(ctx context.Context) string {
+	if _, file := t.source(); file == "" {
+		email, _ := metadata.EmailWithContext(ctx, "default")
+		return email
+	}
 	creds, err := t.credentials(ctx)
 	if err != nil {
 		return ""
@@ -40,8 +44,7 @@ func (t *tokens) identity(ctx context.Context) string {
 		Impersonation  string `json:"service_account_impersonation_url"`
 	}
 	if json.Unmarshal(creds.JSON, &file) != nil {
-		email, _ := metadata.EmailWithContext(ctx, "default")
-		return cmp.Or(email, "the service account of the metadata server")
+		return ""
 	}
 	_, impersonated, _ := strings.Cut(strings.TrimSuffix(file.Impersonation, ":generateAccessToken"), "/serviceAccounts/")
 	return cmp.Or(impersonated, file.Email, file.Audience, file.Type)

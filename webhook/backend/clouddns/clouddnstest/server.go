@@ -121,6 +121,7 @@ func (s *Server) handler() http.Handler {
 	mux.Handle("GET "+base+"/{zone}/rrsets", s.operation("resourceRecordSets.list", s.listSets))
 	mux.Handle("POST "+base+"/{zone}/changes", s.operation("changes.create", s.createChange))
 	mux.HandleFunc("POST /token", s.tokenForKey)
+	mux.HandleFunc("POST /v1/projects/-/serviceAccounts/{account}", s.impersonate)
 	mux.HandleFunc("POST /v1/token", s.tokenForSubject)
 	mux.HandleFunc("GET /computeMetadata/v1/", s.metadata)
 	return mux

@@ -5,11 +5,13 @@ import (
 	"crypto/rand"
 	"crypto/rsa"
 	"crypto/x509"
+	"encoding/json"
 	"encoding/pem"
 	"errors"
 	"fmt"
 	"maps"
 	"net/http"
+	"path"
 	"slices"
 	"strings"
 	"time"
@@ -117,26 +119,26 @@ func (s *Server) tokenForKey(w http.ResponseWriter, r *http.Request) {
 	s.mu.Lock()
 	slow := s.slow
 	s.mu.Unlock()
-	err := errors.New("unsupported grant type")
+	scope, err := "", errors.New("unsupported grant type")
 	_ = r.ParseForm() // only then, the context ends when the client disconnects
 	if !apicalltest.Wait(r.Context(), slow) {
 		return
 	}
 	if r.FormValue("grant_type") == grantJWT {
-		err = s.verify(r.FormValue("assertion"))
+		scope, err = s.verify(r.FormValue("assertion"))
 	}
-	s.grant(w, err, nil)
+	s.grant(w, err, scope, nil)
 }
 
 // verify checks the signature and the claims of an assertion (RFC 7523 §3).
-func (s *Server) verify(assertion string) error {
+func (s *Server) verify(assertion string) (scope string, _ error) {
 	var claims struct {
 		jwt.RegisteredClaims
 		Scope string
 	}
 	_, err := jwt.ParseWithClaims(assertion, &claims, func(*jwt.Token) (any, error) { return &s.key.PublicKey, nil },
 		jwt.WithIssuer(account), jwt.WithAudience(s.URL()+"/token"), jwt.WithExpirationRequired())
-	return cmp.Or(err, scoped(claims.Scope))
+	return claims.Scope, cmp.Or(err, scoped(claims.Scope))
 }
 
 // scoped checks that a token has one of the scopes for changes.create (dns-api.json, auth).
@@ -162,7 +164,7 @@ func (s *Server) tokenForSubject(w http.ResponseWriter, r *http.Request) {
 	case !known:
 		err = errors.New("the given credential is rejected by the attribute condition")
 	}
-	s.grant(w, err, map[string]any{"issued_token_type": tokenAccess})
+	s.grant(w, err, r.FormValue("scope"), map[string]any{"issued_token_type": tokenAccess})
 }
 
 // metadata is the necessary part of the metadata server (https://cloud.google.com/compute/docs/metadata/overview).
@@ -181,24 +183,51 @@ func (s *Server) metadata(w http.ResponseWriter, r *http.Request) {
 	case path == "project/project-id":
 		_, _ = w.Write([]byte(project))
 	case path == "instance/service-accounts/default/token":
-		s.grant(w, nil, nil)
+		s.grant(w, nil, r.FormValue("scopes"), nil)
+	case path == "instance/service-accounts/default/email":
+		_, _ = w.Write([]byte(account))
 	default:
 		http.NotFound(w, r)
 	}
 }
 
 // grant responds with an access token, or with an error (RFC 6749 §5).
-func (s *Server) grant(w http.ResponseWriter, why error, more map[string]any) {
+func (s *Server) grant(w http.ResponseWriter, why error, scope string, more map[string]any) {
 	if why != nil {
 		apicalltest.WriteJSON(w, http.StatusBadRequest, map[string]string{"error": "invalid_grant", "error_description": why.Error()})
 		return
 	}
-	token := "ya29." + rand.Text()
-	s.mu.Lock()
-	lifetime := s.limits.TokenLifetime
-	s.tokens[token] = time.Now().Add(lifetime)
-	s.mu.Unlock()
+	token, lifetime := s.issue(scope)
 	answer := map[string]any{"access_token": token, "token_type": "Bearer", "expires_in": int(lifetime.Seconds())}
 	maps.Copy(answer, more)
 	apicalltest.WriteJSON(w, http.StatusOK, answer)
+}
+
+// issue returns a new access token. It ends with its scope.
+func (s *Server) issue(scope string) (token string, lifetime time.Duration) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	token = "ya29." + rand.Text() + "." + path.Base(scope)
+	s.tokens[token] = time.Now().Add(s.limits.TokenLifetime)
+	return token, s.limits.TokenLifetime
+}
+
+// ImpersonationFile returns a credential configuration with which the account of a key file impersonates another one.
+func (s *Server) ImpersonationFile(project string) []byte {
+	return apicalltest.JSON(map[string]any{
+		"type": "impersonated_service_account", "source_credentials": json.RawMessage(s.KeyFile(project)),
+		"service_account_impersonation_url": s.URL() + "/v1/projects/-/serviceAccounts/dns@hub.iam.gserviceaccount.com:generateAccessToken",
+	})
+}
+
+// impersonate is generateAccessToken of IAM, which does not accept the scopes of Cloud DNS.
+func (s *Server) impersonate(w http.ResponseWriter, r *http.Request) {
+	if s.authorize(r) != nil || !strings.HasSuffix(r.Header.Get("Authorization"), ".cloud-platform") {
+		apicalltest.WriteJSON(w, http.StatusForbidden, map[string]any{"error": map[string]any{
+			"code": http.StatusForbidden, "message": "Request had insufficient authentication scopes.", "status": "PERMISSION_DENIED",
+		}})
+		return
+	}
+	token, lifetime := s.issue("")
+	apicalltest.WriteJSON(w, http.StatusOK, map[string]any{"accessToken": token, "expireTime": time.Now().Add(lifetime).Format(time.RFC3339)})
 }

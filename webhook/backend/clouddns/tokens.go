@@ -1,0 +1,136 @@
+package clouddns
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"os"
+	"strings"
+	"sync"
+	"time"
+
+	"golang.org/x/oauth2"
+	"golang.org/x/sync/singleflight"
+
+	"github.com/spokedns/spokedns/webhook/clienttls"
+)
+
+// tokens fetches access tokens. The credentials are read for every token, about once an hour and when their file has changed.
+type tokens struct {
+	file    string        // "": Application Default Credentials
+	timeout time.Duration // of a request for a token
+
+	flight singleflight.Group
+	mu     sync.Mutex
+	last   *granted
+}
+
+// granted is a token with what is known about its credentials.
+type granted struct {
+	token   *oauth2.Token
+	from    clienttls.Version // of the credentials
+	project string            // of the credentials; "": unknown
+	quota   string            // the project whose quota is used, from the environment or the credentials; "": unknown
+}
+
+// tokenError is an error about fetching a token.
+type tokenError struct{ err error }
+
+// Error implements error.
+func (e *tokenError) Error() string { return "no access token: " + e.err.Error() }
+
+// Unwrap returns the cause.
+func (e *tokenError) Unwrap() error { return e.err }
+
+// credentialsError is an error about missing or invalid credentials.
+type credentialsError struct{ err error }
+
+// Error implements error.
+func (e *credentialsError) Error() string { return e.err.Error() }
+
+// Unwrap returns the cause.
+func (e *credentialsError) Unwrap() error { return e.err }
+
+// meaning classifies the error. The libraries have a type for one kind of response, and only texts for the others.
+func (e *tokenError) meaning() meaning {
+	var answer *oauth2.RetrieveError
+	var credentials *credentialsError
+	switch text := e.err.Error(); {
+	case errors.As(e.err, &credentials):
+		return denied
+	case errors.As(e.err, &answer) && answer.Response != nil:
+		if s := answer.Response.StatusCode; s < http.StatusInternalServerError && s != http.StatusTooManyRequests {
+			return denied
+		}
+		return faulty
+	case strings.Contains(text, "status code 429"):
+		return throttled
+	case strings.Contains(text, "status code 4"), strings.Contains(text, "failed to open credential file"):
+		return denied
+	}
+	return noResponse
+}
+
+// get returns a valid token. If ctx ends first, the request for it continues for the next caller.
+func (t *tokens) get(ctx context.Context) (*granted, error) {
+	t.mu.Lock()
+	last := t.last
+	t.mu.Unlock()
+	if last != nil && last.token.Valid() && last.from == t.version() {
+		return last, nil
+	}
+	select {
+	case r := <-t.flight.DoChan("", func() (any, error) { return t.fetch() }):
+		if r.Err != nil {
+			return nil, &tokenError{r.Err}
+		}
+		return r.Val.(*granted), nil //nolint:forcetypeassert // fetch returns nothing else
+	case <-ctx.Done():
+		return nil, &tokenError{fmt.Errorf("no response before the timeout: %w", context.Cause(ctx))}
+	}
+}
+
+// forget discards a token that Cloud DNS did not accept, unless there is a newer one.
+func (t *tokens) forget(g *granted) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.last == g {
+		t.last = nil
+	}
+}
+
+// version returns the version of the file with the credentials.
+func (t *tokens) version() clienttls.Version {
+	_, file := t.source()
+	return clienttls.VersionOf(file)
+}
+
+func (t *tokens) fetch() (*granted, error) {
+	from := t.version()
+	// The client's timeout ends this, because the context is not used for that.
+	ctx := context.WithValue(context.Background(), oauth2.HTTPClient, &http.Client{Timeout: t.timeout})
+	creds, err := t.credentials(ctx)
+	if err != nil {
+		return nil, err
+	}
+	token, err := creds.TokenSource.Token()
+	if err != nil {
+		return nil, err
+	}
+	var more struct {
+		Quota string `json:"quota_project_id"`
+	}
+	if len(creds.JSON) > 0 {
+		if err := json.Unmarshal(creds.JSON, &more); err != nil {
+			return nil, err
+		}
+	}
+	g := &granted{token: token, from: from, project: creds.ProjectID, quota: cmp.Or(os.Getenv("GOOGLE_CLOUD_QUOTA_PROJECT"), more.Quota)}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.last = g
+	return g, nil
+}
