@@ -139,7 +139,7 @@ func TestPace(t *testing.T) {
 
 		// The service says that others used most of what is left.
 		time.Sleep(time.Minute)
-		left := response(200, "", "x-ms-ratelimit-remaining-subscription-writes", "5")
+		left := response(200, "", "x-ms-ratelimit-remaining-subscription-resource-requests", "5")
 		defer left.Body.Close()
 		p.learn(left, bucket, "zone writes", "writes")
 		began = time.Now()

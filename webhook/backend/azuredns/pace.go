@@ -1,6 +1,7 @@
 package azuredns
 
 import (
+	"cmp"
 	"context"
 	"net/http"
 	"strconv"
@@ -125,7 +126,9 @@ func (p *pace) learn(resp *http.Response, bucket *rate.Limiter, zone, kind strin
 		}
 		return
 	}
-	left, err := strconv.Atoi(resp.Header.Get("x-ms-ratelimit-remaining-subscription-" + kind))
+	// Resource Manager sends the first two instead of the last for services with limits of their own, such as DNS.
+	remaining := func(of string) string { return resp.Header.Get("x-ms-ratelimit-remaining-subscription-" + of) }
+	left, err := strconv.Atoi(cmp.Or(remaining("resource-requests"), remaining("resource-entities-read"), remaining(kind)))
 	if err != nil || bucket == nil {
 		return
 	}

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"os"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -168,4 +170,29 @@ func TestServiceWithoutResponses(t *testing.T) {
 	a.Delay(0)
 	apply(t.Context(), t, b, backend.Change{New: &www})
 	a.requireRecords(t, id, "www A 192.0.2.1")
+}
+
+// Each spoke synchronizes six times, as it does in a minute with the example's interval.
+func TestFiftySpokesWithTheChartsExample(t *testing.T) {
+	t.Parallel()
+	example, err := os.ReadFile("../../../charts/spokedns/examples/hub-and-spoke-azure.yaml")
+	caches := regexp.MustCompile(`cache: (\w+)`).FindAllSubmatch(example, -1)
+	if len(caches) != 2 {
+		t.Fatalf("both views must have a cache: %q, %v", caches, err)
+	}
+	a := start(t, azurednstest.Options{ListingsPerMinute: 60})
+	a.AddZone(sub, group, "zone.example", azurednstest.Public)
+	c := a.config()
+	if c.Cache, err = time.ParseDuration(string(caches[0][1])); c.Cache < time.Minute {
+		t.Fatalf("cache: %s, %v", c.Cache, err)
+	}
+	for range 50 {
+		b := a.open(t, c)
+		for range 6 {
+			list(t, b, "zone.example")
+		}
+	}
+	if n := a.Counts()["RecordSets_ListAllByDNSZone"]; n != 50 {
+		t.Errorf("%d listings, want one for each spoke", n)
+	}
 }

@@ -41,6 +41,8 @@ type Options struct {
 	MaxRecordSets int
 	// MaxText is the largest number of bytes in all TXT values of a record set. 0: 4,096; national clouds have 1,024.
 	MaxText int
+	// ListingsPerMinute limits the requests that list a zone. Azure allows 60, and 100 for private zones. 0: no limit.
+	ListingsPerMinute int
 	// Bucket limits the reads, the writes and the deletes of a subscription. The zero value is no limit.
 	Bucket Bucket
 	// TokenLife is how long an access token is valid. 0: an hour.

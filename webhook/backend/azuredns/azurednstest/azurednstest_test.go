@@ -281,7 +281,7 @@ func TestPermissionsTokensAndThrottling(t *testing.T) {
 	if err := get(policy.WithCaptureResponse(t.Context(), &resp)); err != nil {
 		t.Fatal(err)
 	}
-	if got := resp.Header.Get("x-ms-ratelimit-remaining-subscription-reads"); got != "2" {
+	if got := resp.Header.Get("x-ms-ratelimit-remaining-subscription-resource-requests"); got != "2" {
 		t.Errorf("%q reads left, want 2", got)
 	}
 	var err error

@@ -1,6 +1,7 @@
 package azurednstest
 
 import (
+	"cmp"
 	"context"
 	"math"
 	"net/http"
@@ -86,6 +87,11 @@ func throttled(retryAfter time.Duration) error {
 // limit takes a token of the subscription's bucket for reads, writes or deletes, and returns in a header how many are left
 // (request-limits-and-throttling, "Regional throttling and token bucket algorithm"). mu is locked.
 func (s *Server) limit(c call, header http.Header) error {
+	if n, key := s.options.ListingsPerMinute, c.scope(); n > 0 && strings.HasPrefix(c.operation, "RecordSets_List") {
+		if s.limits[key] = cmp.Or(s.limits[key], rate.NewLimiter(rate.Every(time.Minute/time.Duration(n)), n)); !s.limits[key].Allow() {
+			return throttled(time.Minute)
+		}
+	}
 	b := s.options.Bucket
 	if b.Size == 0 {
 		return nil
@@ -99,6 +105,10 @@ func (s *Server) limit(c call, header http.Header) error {
 	if !l.Allow() {
 		return throttled(time.Second)
 	}
-	header.Set("x-ms-ratelimit-remaining-subscription-"+class, strconv.Itoa(int(l.Tokens())))
+	name := "requests"
+	if strings.Contains(c.operation, "_List") {
+		name = "entities-read"
+	}
+	header.Set("x-ms-ratelimit-remaining-subscription-resource-"+name, strconv.Itoa(int(l.Tokens())))
 	return nil
 }

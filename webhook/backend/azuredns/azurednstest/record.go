@@ -59,6 +59,11 @@ func (z *zone) json() json.RawMessage {
 // add adds or replaces a record set. Its JSON is stored, because listings contain it often.
 func (z *zone) add(set *recordSet, etag string) {
 	properties := map[string]json.RawMessage{"fqdn": apicalltest.JSON(z.absolute(set.name) + ".")}
+	if z.kind == Private {
+		properties["isAutoRegistered"] = apicalltest.JSON(false)
+	} else {
+		properties["targetResource"], properties["provisioningState"] = apicalltest.JSON(struct{}{}), apicalltest.JSON("Succeeded")
+	}
 	for key, value := range set.properties {
 		if z.kind == Private {
 			key = privateKey(key)

@@ -199,11 +199,12 @@ func refusePrecondition(existing *recordSet, c call) error {
 	switch {
 	case c.Header.Get("If-None-Match") == "*" && existing != nil:
 		return refused(http.StatusPreconditionFailed, "PreconditionFailed",
-			"The record set '%s' exists already and hence cannot be created again.", c.relativeName)
+			"The Record set %s exists already and hence cannot be created again.", c.relativeName)
 	case match == "":
 		return nil
 	case existing == nil, match != "*" && match != existing.etag:
-		return refused(http.StatusPreconditionFailed, "PreconditionFailed", "The condition '%s' in the If-Match header was not satisfied.", match)
+		return refused(http.StatusPreconditionFailed, "PreconditionFailed",
+			"The Record set %s has been modified (etag mismatch).", c.relativeName)
 	}
 	return nil
 }
