@@ -163,7 +163,7 @@ externalDNS:
     listenerSets: false
   # Go template of host names for objects without any.
   fqdnTemplate: ""
-  # Events that external-dns creates on the objects.
+  # Events that external-dns creates on the objects. With several views, it creates no RecordReady.
   # @schema {uniqueItems: true, items: {type: string, enum: [RecordReady, RecordDeleted, RecordError]}}
   eventsEmit: []
   # Log level of external-dns.
