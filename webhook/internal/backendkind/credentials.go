@@ -1,0 +1,115 @@
+package backendkind
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io/fs"
+	"log/slog"
+	"net/url"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/backend/azuredns"
+	"github.com/spokedns/spokedns/webhook/backend/chain"
+	"github.com/spokedns/spokedns/webhook/backend/clouddns"
+	"github.com/spokedns/spokedns/webhook/backend/etcd"
+	"github.com/spokedns/spokedns/webhook/backend/gandi"
+	"github.com/spokedns/spokedns/webhook/backend/rfc2136"
+	"github.com/spokedns/spokedns/webhook/backend/route53"
+	"github.com/spokedns/spokedns/webhook/config"
+	"github.com/spokedns/spokedns/webhook/view"
+)
+
+// IsRefusal reports whether a service has refused credentials. It excludes denials that come from what the chart's Job may lack: a file,
+// or a trusted CA. Some SDKs return only an error's text.
+func IsRefusal(err error) bool {
+	return backend.KindOf(err) == backend.Denied && !errors.Is(err, fs.ErrNotExist) && !strings.Contains(err.Error(), "x509: ")
+}
+
+// TryCredentials reads the first zone of a view.
+func TryCredentials(ctx context.Context, v config.View) error {
+	if c, ok := v.Backend.Settings.(*rfc2136.Config); ok && c.TSIG.Name != "" {
+		return tryKey(ctx, *c, cmp.Or(cmp.Or(v.CanonicalZones()...), "."))
+	}
+	if len(v.Zones) == 0 || !hasCredentials(v.Backend.Settings) {
+		return errors.ErrUnsupported
+	}
+	log := slog.New(slog.DiscardHandler)
+	opened, err := new(Opener).OpenAll([]config.View{v}, nil, view.NewMetrics(prometheus.NewRegistry()), log)
+	if err != nil {
+		return err
+	}
+	defer Close(opened, nil, log)
+	_, err = opened[0].List(ctx, v.CanonicalZones()[0])
+	return err
+}
+
+// tryKey sends signed queries to each server. A refused transfer would prove nothing: the zone may not exist yet, or the server may not
+// allow the Job's address.
+func tryKey(ctx context.Context, c rfc2136.Config, zone string) error {
+	results := make([]error, len(c.Servers))
+	var all sync.WaitGroup
+	for i, address := range c.Servers {
+		one := c
+		one.Servers = []string{address}
+		all.Go(func() {
+			server, err := rfc2136.NewZones(one)
+			if err == nil {
+				if _, err = server.SOA(ctx, zone); backend.KindOf(err) == backend.Denied {
+					_, err = server.Probe(ctx) // succeeds if only the clocks differ
+				}
+				_ = server.Close() // nothing was written
+			}
+			if _, answered := errors.AsType[*rfc2136.NotServed](err); !answered {
+				results[i] = err
+			}
+		})
+	}
+	all.Wait()
+	if i := slices.IndexFunc(results, IsRefusal); i >= 0 {
+		return results[i]
+	}
+	return cmp.Or(results...)
+}
+
+// hasCredentials reports whether a backend logs in with a secret. Otherwise, it needs the identity or the sidecars of the webhook's pod.
+func hasCredentials(settings config.Settings) bool {
+	switch c := settings.(type) {
+	case *etcd.Config, *gandi.Config:
+		return true
+	case *chain.Config:
+		return c.Username != ""
+	case *azuredns.Config:
+		return !strings.HasSuffix(c.Auth.Method, "Identity") && c.Auth.ClientSecret+c.Auth.ClientSecretFile+c.Auth.ClientCertificateFile != ""
+	case *clouddns.Config:
+		key, _ := os.ReadFile(c.CredentialsFile)
+		return strings.Contains(string(key), `"private_key"`)
+	case *route53.Config:
+		return c.AccessKeyID != "" && c.SecretKey+c.SecretFile != ""
+	}
+	return false
+}
+
+// UsesServer reports whether a backend connects to one of these Services or addresses.
+func UsesServer(settings config.Settings, servers []string) bool {
+	var addresses []string
+	switch c := settings.(type) {
+	case *rfc2136.Config:
+		addresses = c.Servers
+	case *etcd.Config:
+		addresses = c.Endpoints
+	}
+	return slices.ContainsFunc(addresses, func(address string) bool {
+		at, err := url.Parse(address)
+		if err != nil || at.Host == "" {
+			at = &url.URL{Host: address}
+		}
+		return slices.ContainsFunc(servers, func(server string) bool { return strings.Contains("."+at.Hostname()+".", "."+server+".") })
+	})
+}
