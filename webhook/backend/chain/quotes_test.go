@@ -41,6 +41,11 @@ func (p *textProvider) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case json.NewDecoder(r.Body).Decode(&c) == nil:
 		old := p.stored(append(c.Delete, c.UpdateOld...))
 		p.held = append(slices.DeleteFunc(p.held, func(v string) bool { return slices.Contains(old, v) }), p.stored(c.UpdateNew)...)
+		if i := slices.Index(p.held, `"refused"`); i >= 0 {
+			p.held = slices.Delete(p.held, i, i+1)
+			w.WriteHeader(http.StatusInternalServerError)
+			return
+		}
 		w.WriteHeader(http.StatusNoContent)
 	}
 }
@@ -70,6 +75,7 @@ func TestExistingTXTValuesAreSentAsTheProviderFindsThem(t *testing.T) {
 		"update":           {held: []string{"a b"}, values: []string{"c d"}, want: []string{`"c d"`}},
 		"delete":           {held: []string{"a b", `"a b"`, `"c" "d"`}},
 		"keep":             {held: []string{"a b", `"x"`}, values: []string{"a b", "y"}, want: []string{"a b", `"y"`}},
+		"refused":          {held: []string{`"a"`, `"spf"`}, values: []string{"a", "refused"}, want: []string{`"a"`, `"spf"`}},
 		"update in quotes": {parses: true, held: []string{"a b", "x y"}, values: []string{"a b", "c d"}, want: []string{"a b", "c d"}},
 		"delete in quotes": {parses: true, held: []string{"a b"}},
 	} {
@@ -86,7 +92,7 @@ func TestExistingTXTValuesAreSentAsTheProviderFindsThem(t *testing.T) {
 			err := b.Apply(t.Context(), zone, []backend.Change{change})
 			p.mu.Lock()
 			defer p.mu.Unlock()
-			if err != nil || !slices.Equal(p.held, c.want) {
+			if (err != nil) != (name == "refused") || !slices.Equal(p.held, c.want) {
 				t.Errorf("got %v, and the service has %q, want %q", err, p.held, c.want)
 			}
 		})

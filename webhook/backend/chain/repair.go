@@ -88,6 +88,8 @@ func (u *unit) repairs(existing existingRecords) (changes []backend.Change) {
 		before := u.replaced[c.Key()]
 		restore := backend.Change{New: before, Unit: c.Unit}
 		switch {
+		case hasLostText(before, existing.find(c.Key()), c.New):
+			changes = append(changes, backend.Change{Old: existing.find(c.Key()), New: before, Unit: c.Unit})
 		case existing.find(c.Key()) != nil:
 		case before == nil && c.New != nil && isOwnership(c) && created:
 			changes = append(changes, backend.Change{New: c.New, Unit: c.Unit})
@@ -104,6 +106,16 @@ func (u *unit) repairs(existing existingRecords) (changes []backend.Change) {
 		changes = append(changes, owners...)
 	}
 	return changes
+}
+
+// hasLostText reports whether an update has deleted TXT values, and created none of their replacements. Unlike with addresses, the
+// remaining values have other purposes.
+func hasLostText(before, now, wanted *backend.RRset) bool {
+	hasMore := func(x, y *backend.RRset) bool {
+		return slices.ContainsFunc(x.Values, func(value string) bool { return !slices.Contains(y.Values, value) })
+	}
+	return before != nil && now != nil && wanted != nil && now.Type == "TXT" &&
+		hasMore(before, now) && hasMore(wanted, now) && !hasMore(now, before)
 }
 
 // try makes one attempt with a listing that is no older than since. The caller must hold peer.applying.
