@@ -47,7 +47,7 @@ config: {}
 providers: {}
 
 check:
-  # Before an installation, upgrade or rollback, run a Job that checks the configuration and the credentials. If they are wrong, Helm
+  # Before an installation, upgrade or rollback, run a Job that checks the configuration and the keys in it. If they are wrong, Helm
   # fails and nothing changes. Also adds the pod of helm test. Disable this if hooks are not allowed.
   enabled: true
 

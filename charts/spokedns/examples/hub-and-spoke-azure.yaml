@@ -19,7 +19,7 @@ webhook:
             subscriptions: [00000000-0000-0000-0000-000000000000]
             resourceGroups: [dns]
             type: public
-            cache: 5m # all spokes together may list a zone 60 times a minute
+            cache: 2m # all spokes together may list a zone 60 times a minute
         addresses: public # never a private address
         rules: # set the class of your public Ingresses, and your public Gateway
           - {match: {ingressClasses: [public]}, action: rewrite, target: firewall, evenWithoutAddress: true}
@@ -34,7 +34,7 @@ webhook:
             subscriptions: [00000000-0000-0000-0000-000000000000]
             resourceGroups: [dns]
             type: private
-            cache: 5m
+            cache: 2m
         rules: [{action: keep}]
     targets:
       firewall: {static: ["203.0.113.10"]}

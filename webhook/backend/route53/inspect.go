@@ -34,16 +34,16 @@ func (b *Backend) Inspect(ctx context.Context, zone string) (backend.Hosting, er
 	return h, plain(err)
 }
 
-// identity returns the ARN that STS reports, which needs no permission. Otherwise it returns the access key, or the configured role.
+// identity returns the ARN that STS reports, which needs no permission. Otherwise it returns the configured key and roles.
 func (a *account) identity(ctx context.Context) string {
-	role := cmp.Or(strings.Join(a.config.Roles, ", then "), a.config.WebIdentity.Role, os.Getenv("AWS_ROLE_ARN"))
+	first := cmp.Or(a.config.WebIdentity.Role, a.config.AccessKeyID, os.Getenv("AWS_ROLE_ARN"), "the identity from the environment")
+	role := strings.Join(append([]string{first}, a.config.Roles...), ", then ")
 	client, err := a.client.Now()
 	if err != nil {
 		return role
 	}
 	o := client.Options()
-	key, err := o.Credentials.Retrieve(ctx)
-	if err != nil {
+	if _, err := o.Credentials.Retrieve(ctx); err != nil {
 		return role
 	}
 	options := sts.Options{Region: o.Region, Credentials: o.Credentials, HTTPClient: o.HTTPClient, RetryMaxAttempts: 1}
@@ -55,5 +55,5 @@ func (a *account) identity(ctx context.Context) string {
 			return *caller.Arn
 		}
 	}
-	return cmp.Or(role, "access key "+key.AccessKeyID)
+	return role
 }
