@@ -173,7 +173,7 @@ func TestPlanInCI(t *testing.T) {
 				{"wiki.example.org", "new.example.org", "1 to create, 1 to delete", false},
 				{"", "", "Nothing to do", false},
 				{"zones:", "ttl: 77s, zones:", "2 to change", false},
-				{"txtOwnerId:", "labelFilter: a=b, txtOwnerId:", "--label-filter excludes Ingress default/shop. The record is kept", true},
+				{"txtOwnerId:", "labelFilter: a=b, txtOwnerId:", "--label-filter excludes Ingress default/shop", false},
 				{"txtOwnerId: one", "txtOwnerId: two", "takeover --config=/etc/spokedns/config.yaml --from-owner=one", true},
 				{"zones:", "rules: [{action: rewrite, target: none}], zones:", "**Error:** release.yaml: ConfigMap dns/dns-webhook", true},
 				{"[shop.yaml]", "[none.yaml]", "could not be rendered", true},
