@@ -172,12 +172,11 @@ func (s *Server) carryOut(q request) (any, *refusal) {
 func respond(w http.ResponseWriter, operation string, out any, no *refusal) {
 	const id = "01234567-89ab-cdef-0123-456789abcdef"
 	status, name := http.StatusOK, xml.Name{Space: namespace, Local: operation + "Response"}
-	switch {
-	case no == nil:
+	if no == nil {
 		if strings.HasPrefix(operation, "AssumeRole") || operation == "GetCallerIdentity" {
 			name.Space = "https://sts.amazonaws.com/doc/2011-06-15/"
 		}
-	default:
+	} else {
 		kind := "Sender"
 		if no.status >= http.StatusInternalServerError {
 			kind = "Receiver"
