@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -78,6 +79,8 @@ func ProgramWithClock(ctx context.Context, name string) (string, error) {
 			return nil, err
 		}
 		cmd.Path, cmd.Env = filepath.Join(goroot, "bin", "go"), append(cmd.Env, "GOROOT="+goroot, "GOTOOLCHAIN=local")
+		// Every package is compiled again, which takes much longer with optimizations.
+		cmd.Args, cmd.Env = slices.Insert(cmd.Args, 2, "-gcflags=all=-N -l -dwarf=false"), append(cmd.Env, "GOGC=400")
 		return func() { _ = os.RemoveAll(goroot) }, copyGo(strings.TrimSpace(string(own)), goroot)
 	})
 }
