@@ -3,6 +3,7 @@ package landscape_test
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -44,6 +45,7 @@ func TestOneClusterIsBroken(t *testing.T) {
 		time.Sleep(5 * time.Second)
 		f.answered(landscape.East)
 		f.killCoreDNS(landscape.East)
+		f.awaitRestartOfCoreDNS(landscape.East)
 		resolves(t, f.Landscape, landscape.East, landscape.ClusterName, "10.96.0.1")
 		f.ask(landscape.East)
 		f.is("local", v1alpha1.StateReady, "")
@@ -187,6 +189,32 @@ func (f *fleet) killCoreDNS(name string) {
 	if killed == 0 {
 		f.Fatalf("no CoreDNS runs in %s:\n%s", name, out)
 	}
+}
+
+// awaitRestartOfCoreDNS waits until all replicas are ready again. One answer does not show that: a new process responds before
+// kube-proxy has learned that its pod is not ready, and the Service then has no endpoints for a moment.
+func (f *fleet) awaitRestartOfCoreDNS(name string) {
+	f.Helper()
+	f.must(stack.Eventually(f.Context(), rollOut, func(ctx context.Context) error {
+		pods, err := f.Clusters[name].Kubectl(ctx, "", "get", "pods", "--namespace=kube-system", "--selector=k8s-app=kube-dns",
+			`--output=jsonpath={range .items[*].status.containerStatuses[*]}ready={.ready} restarts={.restartCount};{end}`)
+		if err == nil && (pods == "" || strings.Contains(pods, "ready=false") || strings.Contains(pods, "restarts=0")) {
+			err = fmt.Errorf("the pods of CoreDNS have %s", pods)
+		}
+		return err
+	}))
+	// kube-proxy may still have to apply the moment in which no replica was ready.
+	f.must(stack.Eventually(f.Context(), soon, func(ctx context.Context) error {
+		client, err := f.Clusters[name].AskNames(ctx, f.lookups, "-least=600")
+		if err != nil {
+			return err
+		}
+		tally, err := client.Stop()
+		if err == nil && len(tally.Failed) > 0 {
+			err = errors.New(tally.Failed[0])
+		}
+		return err
+	}))
 }
 
 // ask has a client in a cluster ask for the cluster's own names, until answered is called.
