@@ -111,7 +111,7 @@ type Claim struct {
 	Ref
 	Hosts          []string          // canonical host names that it requests, sorted; "*.apps.example.org" is a wildcard
 	IngressClass   string            // of an Ingress, a router of Traefik or an HTTPProxy; an Ingress can have the default class
-	ServiceType    string            // the type of a Service that requests hosts; only set with watch.Keep.Filtered
+	ServiceType    string            // the type of a Service; only set with watch.Keep.Filtered
 	GatewayClasses []string          // classes of the Gateways a Route is attached to, sorted
 	Labels         map[string]string // the object's labels that rules use
 	Annotations    map[string]string // the object's annotations that rules and overrides use

@@ -123,6 +123,9 @@ func (f *File) Reads() []string {
 			for k := range r.Match.Annotations {
 				keys = append(keys, "annotation "+k)
 			}
+			if selectors := []string{r.Match.LabelFilter, r.Match.AnnotationFilter, r.Match.GatewayLabelFilter}; slices.Max(selectors) != "" {
+				keys = append(keys, "filters "+strings.Join(selectors, "\n"))
+			}
 		}
 	}
 	selectors := []string{f.Filters.LabelFilter, f.Filters.AnnotationFilter, f.Filters.GatewayLabelFilter}

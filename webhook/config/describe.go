@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -150,7 +151,7 @@ func matches(m policy.Match) string {
 		parts = append(parts, map[bool]string{true: "wildcard names", false: "names without a wildcard"}[*m.Wildcard])
 	}
 	add := func(what string, list []string) {
-		if len(list) > 0 {
+		if cmp.Or(list...) != "" {
 			parts = append(parts, what+" "+strings.Join(list, " or "))
 		}
 	}
@@ -168,6 +169,10 @@ func matches(m policy.Match) string {
 	for _, k := range slices.Sorted(maps.Keys(m.Annotations)) {
 		parts = append(parts, "annotation "+k+"="+m.Annotations[k])
 	}
+	add("labels", []string{m.LabelFilter})
+	add("annotations", []string{m.AnnotationFilter})
+	add("gateway labels", []string{m.GatewayLabelFilter})
+	add("service type", m.ServiceTypes)
 	add("address in", m.TargetCIDRs)
 	return strings.Join(parts, ", ")
 }

@@ -109,6 +109,11 @@ type Match struct {
 	Annotations    map[string]string `yaml:"annotations" help:"annotations the object must have, all of them; * for any value"`
 	TargetCIDRs    []string          `yaml:"targetCIDRs" help:"address ranges; one of the object's own addresses must lie in one of them"`
 	Wildcard       *bool             `yaml:"wildcard" help:"true: only wildcard names, such as *.apps.example.org; false: only other names"`
+
+	ServiceTypes       []string `yaml:"serviceTypes" help:"type of the Service, such as LoadBalancer"`
+	LabelFilter        string   `yaml:"labelFilter" help:"selector for the object's labels, such as dns in (a, b)"`
+	AnnotationFilter   string   `yaml:"annotationFilter" help:"selector for its annotations"`
+	GatewayLabelFilter string   `yaml:"gatewayLabelFilter" help:"selector for the labels of a Gateway of the route"`
 }
 
 // Target contains the addresses to which names are rewritten: one of Static, WANIP, Service and Gateway.

@@ -40,13 +40,7 @@ func (p *Policy) SelectedGateways() func(claim.Gateway) bool {
 const filtersField = "externalDNSFilters"
 
 func (f Filters) validate(errs *setting.Errors) {
-	for _, s := range []struct{ field, selector string }{
-		{"labelFilter", f.LabelFilter}, {"annotationFilter", f.AnnotationFilter}, {"gatewayLabelFilter", f.GatewayLabelFilter},
-	} {
-		if _, err := labels.Parse(s.selector); err != nil {
-			errs.Add(filtersField+"."+s.field, s.selector, "must be a label selector, such as dns=public or dns in (a, b)")
-		}
-	}
+	validateSelectors(filtersField, f.LabelFilter, f.AnnotationFilter, f.GatewayLabelFilter, errs)
 	for i, prefix := range f.AnnotationPrefixes {
 		if prefix != newerPrefix && prefix != olderPrefix {
 			errs.Add(fmt.Sprintf("%s.annotationPrefixes[%d]", filtersField, i), prefix,
@@ -68,24 +62,12 @@ func (f Filters) validate(errs *setting.Errors) {
 // filters are compiled Filters.
 type filters struct {
 	Filters
-	labels, annotations, gatewayLabels labels.Selector
+	selectors
 }
 
 // compile compiles valid filters.
 func (f Filters) compile() *filters {
-	parse := func(text string) labels.Selector {
-		selector, _ := labels.Parse(text)
-		return selector
-	}
-	return &filters{f, parse(f.LabelFilter), parse(f.AnnotationFilter), parse(f.GatewayLabelFilter)}
-}
-
-// usesKey reports whether one of the selectors depends on a key.
-func usesKey(key string, selectors ...labels.Selector) bool {
-	return slices.ContainsFunc(selectors, func(s labels.Selector) bool {
-		requirements, _ := s.Requirements()
-		return slices.ContainsFunc(requirements, func(r labels.Requirement) bool { return r.Key() == key })
-	})
+	return &filters{f, parseSelectors(f.LabelFilter, f.AnnotationFilter, f.GatewayLabelFilter)}
 }
 
 // IncludesWithoutAddress reports whether a rule publishes objects that have no address.

@@ -5,13 +5,17 @@ import (
 	"slices"
 	"strings"
 
+	"k8s.io/apimachinery/pkg/labels"
+
 	"github.com/spokedns/spokedns/program/pattern"
 	"github.com/spokedns/spokedns/webhook/claim"
 )
 
 // ReadsGateways reports whether decisions depend on the Gateways of each object, which watch.Keep.Gateways provides.
 func (c Config) ReadsGateways() bool {
-	byGateway := func(r Rule) bool { return len(r.Match.Gateways)+len(r.Match.GatewayClasses) > 0 }
+	byGateway := func(r Rule) bool {
+		return len(r.Match.Gateways)+len(r.Match.GatewayClasses) > 0 || r.Match.GatewayLabelFilter != ""
+	}
 	return slices.ContainsFunc(c.Views, func(v View) bool { return v.Addresses != nil || slices.ContainsFunc(v.Rules, byGateway) })
 }
 
@@ -37,12 +41,14 @@ func (p gatewayPattern) match(g claim.Gateway) bool {
 	return p.namespace.Match(g.Namespace) && p.name.Match(g.Name) && (g.Listeners == nil || slices.ContainsFunc(g.Listeners, named))
 }
 
-// selectsGateways reports whether the rule matches by Gateway or by its class.
-func (r *rule) selectsGateways() bool { return len(r.gateways)+len(r.gateway) > 0 }
+// selectsGateways reports whether the rule matches by Gateway or by its class or labels.
+func (r *rule) selectsGateways() bool {
+	return len(r.gateways)+len(r.gateway) > 0 || !r.selectors.gatewayLabels.Empty()
+}
 
-// matchGateway reports whether a Gateway has one of the rule's classes, and is one of its Gateways.
+// matchGateway reports whether a Gateway has the rule's labels and one of its classes, and is one of its Gateways.
 func (r *rule) matchGateway(g claim.Gateway) bool {
-	return (len(r.gateway) == 0 || g.Class != "" && pattern.Any(r.gateway, g.Class)) &&
+	return (len(r.gateway) == 0 || g.Class != "" && pattern.Any(r.gateway, g.Class)) && r.selectors.gatewayLabels.Matches(labels.Set(g.Labels)) &&
 		(len(r.gateways) == 0 || slices.ContainsFunc(r.gateways, func(p gatewayPattern) bool { return p.match(g) }))
 }
 

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"k8s.io/apimachinery/pkg/labels"
+
 	"github.com/spokedns/spokedns/program/pattern"
 	"github.com/spokedns/spokedns/webhook/claim"
 )
@@ -37,7 +39,19 @@ func (r *rule) matchObject(req *request, host string) tri {
 		r.wildcard != nil && *r.wildcard != strings.HasPrefix(host, "*."):
 		return no
 	}
-	return min(r.matchClass(req, host), matchPairs(r.labels, c.Labels, req), matchPairs(r.annotations, c.Annotations, req))
+	return min(r.matchClass(req, host), r.matchServiceType(req),
+		matchPairs(r.labels, c.Labels, req), matchSelector(r.selectors.labels, c.Labels, req),
+		matchPairs(r.annotations, c.Annotations, req), matchSelector(r.selectors.annotations, c.Annotations, req))
+}
+
+func (r *rule) matchServiceType(req *request) tri {
+	switch {
+	case len(r.serviceTypes) == 0 || slices.Contains(r.serviceTypes, req.claim.ServiceType):
+		return yes
+	case req.claim.Kind == "service" && req.claim.ServiceType == "":
+		return maybe
+	}
+	return no
 }
 
 // matchClass compares classes and Gateways. One matching Gateway is enough, even if others are unknown: a route can be attached to two
@@ -56,7 +70,7 @@ func (r *rule) matchClass(req *request, host string) tri {
 	}
 	if r.selectsGateways() {
 		switch {
-		case len(r.gateways) == 0 && matchAnyOf(r.gateway, req.claim.ClassesOf(host)):
+		case len(r.gateways) == 0 && r.selectors.gatewayLabels.Empty() && matchAnyOf(r.gateway, req.claim.ClassesOf(host)):
 		case slices.ContainsFunc(req.claim.GatewaysOf(host), r.matchGateway):
 		case req.missing != nothingMissing && gateway:
 			result = min(result, maybe)
@@ -87,6 +101,16 @@ func matchAnyOf(globs []pattern.Pattern, values []string) bool {
 		}
 	}
 	return false
+}
+
+func matchSelector(selector labels.Selector, have map[string]string, req *request) tri {
+	switch {
+	case !selector.Empty() && req.missing == objectMissing:
+		return maybe
+	case selector.Matches(labels.Set(have)):
+		return yes
+	}
+	return no
 }
 
 func matchPairs(pairs []pair, have map[string]string, req *request) tri {

@@ -52,6 +52,13 @@ func TestMatch(t *testing.T) {
 		{"an address that the object's host name was resolved to", policy.Match{TargetCIDRs: []string{"10.9.9.9"}}, rt, true},
 		{"an address that the object has got just now", policy.Match{TargetCIDRs: []string{"10.9.9.9"}}, ing, true},
 		{"the record's address where the object has none", policy.Match{TargetCIDRs: []string{"10.9.9.9"}}, dns, true},
+		{"label selector", policy.Match{LabelFilter: "team in (shop, blog),!stage"}, ing, true},
+		{"another label selector", policy.Match{LabelFilter: "team!=shop"}, ing, false},
+		{"a missing label has another value", policy.Match{LabelFilter: "team!=shop"}, dns, true},
+		{"annotation selector", policy.Match{AnnotationFilter: "empty"}, ing, true},
+		{"another annotation selector", policy.Match{AnnotationFilter: "tier notin (front)"}, ing, false},
+		{"an Ingress has no Gateway", policy.Match{GatewayLabelFilter: "!public"}, ing, false},
+		{"an Ingress has no Service type", policy.Match{ServiceTypes: []string{"LoadBalancer"}}, ing, false},
 		{"fields are ANDed", policy.Match{Kinds: []string{"ingress"}, Namespaces: []string{"other"}}, ing, false},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -85,4 +92,16 @@ func TestRouteOnTwoGateways(t *testing.T) {
 		ep("in.example.org A 10.0.0.1", from("httproute/a/x")), ep("www.example.org A 10.0.0.2", from("httproute/a/x")))
 	same(t, r.Endpoints, eps(
 		ep("in.example.org A 10.0.0.1", from("httproute/a/x")), ep("www.example.org A 203.0.113.10", from("httproute/a/x"))))
+}
+
+func TestInvalidSelectorsAndServiceTypes(t *testing.T) {
+	for field, m := range map[string]policy.Match{
+		"labelFilter": {LabelFilter: "a in b"}, "annotationFilter": {AnnotationFilter: "=x"}, "gatewayLabelFilter": {GatewayLabelFilter: "("},
+		"serviceTypes[0]": {ServiceTypes: []string{"Headless"}},
+	} {
+		found := mistakes(oneView(policy.Rule{Match: m, Action: policy.Drop}).Validate())
+		if len(found) != 1 || found[0].Field != "views[0].rules[0].match."+field {
+			t.Errorf("%s: %v", field, found)
+		}
+	}
 }

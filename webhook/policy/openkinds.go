@@ -55,6 +55,7 @@ func (v View) publishesAll(kind string) bool {
 		r := compileRule(i, config, nil)
 		switch {
 		case len(r.kinds) > 0 && !pattern.Any(r.kinds, kind), len(r.ingress) > 0, r.selectsGateways() && kind == "service":
+		case len(r.serviceTypes) > 0 && kind != "service":
 		case r.action == Drop:
 			return false
 		case r.matchObject(&request{claim: object}, host) == yes && (r.action == Rewrite || len(r.cidrs) == 0):

@@ -49,27 +49,28 @@ func (p *Policy) Views() []string { return p.names }
 
 // ReadsLabel reports whether a rule depends on this label of objects. Other labels need not be kept in memory.
 func (p *Policy) ReadsLabel(key string) bool {
-	return p.reads(key, func(r *rule) []pair { return r.labels }) ||
+	return p.anyRule(func(r *rule) bool {
+		return hasKey(r.labels, key) || usesKey(key, r.selectors.labels, r.selectors.gatewayLabels)
+	}) ||
 		usesKey(key, p.filters.labels, p.filters.gatewayLabels)
 }
 
 // ReadsAnnotation reports whether a rule depends on this annotation of objects. The annotations of external-dns and of the hub-and-spoke
 // operator are also used, but not reported.
 func (p *Policy) ReadsAnnotation(key string) bool {
-	return p.reads(key, func(r *rule) []pair { return r.annotations }) || usesKey(key, p.filters.annotations)
+	return p.anyRule(func(r *rule) bool { return hasKey(r.annotations, key) || usesKey(key, r.selectors.annotations) }) ||
+		usesKey(key, p.filters.annotations)
 }
 
 // Shares reports whether names may be shared with other clusters.
 func (p *Policy) Shares() bool {
-	return p.overrides.share || slices.ContainsFunc(p.views, func(v view) bool {
-		return slices.ContainsFunc(v.rules, func(r rule) bool { return r.share != nil })
-	})
+	return p.overrides.share || p.anyRule(func(r *rule) bool { return r.share != nil })
 }
 
-func (p *Policy) reads(key string, of func(*rule) []pair) bool {
+func (p *Policy) anyRule(is func(*rule) bool) bool {
 	for i := range p.views {
 		for j := range p.views[i].rules {
-			if slices.ContainsFunc(of(&p.views[i].rules[j]), func(p pair) bool { return p.key == key }) {
+			if is(&p.views[i].rules[j]) {
 				return true
 			}
 		}

@@ -41,6 +41,8 @@ type rule struct {
 	gateways                                   []gatewayPattern
 	labels, annotations                        []pair
 	cidrs                                      []netip.Prefix
+	serviceTypes                               []string
+	selectors                                  selectors
 }
 
 // pair is a key that must exist, with a pattern for its value.
@@ -99,6 +101,7 @@ func compileRule(index int, r Rule, targets map[string]*answer) rule {
 		namespaces: pattern.ParseAll(r.Match.Namespaces),
 		ingress:    pattern.ParseAll(r.Match.IngressClasses), gateway: pattern.ParseAll(r.Match.GatewayClasses),
 		labels: parsePairs(r.Match.Labels), annotations: parsePairs(r.Match.Annotations),
+		serviceTypes: r.Match.ServiceTypes, selectors: parseSelectors(r.Match.LabelFilter, r.Match.AnnotationFilter, r.Match.GatewayLabelFilter),
 	}
 	for _, k := range r.Match.Kinds {
 		out.kinds = append(out.kinds, pattern.Parse(claim.KindOf(k)))
@@ -128,6 +131,10 @@ func parsePairs(m map[string]string) []pair {
 		out = append(out, pair{k, pattern.Parse(v)})
 	}
 	return out
+}
+
+func hasKey(pairs []pair, key string) bool {
+	return slices.ContainsFunc(pairs, func(p pair) bool { return p.key == key })
 }
 
 func seconds(d time.Duration) endpoint.TTL { return endpoint.TTL(d / time.Second) }

@@ -214,6 +214,12 @@ func (t Match) validate(path string, errs *setting.Errors) {
 			}
 		}
 	}
+	validateSelectors(path, t.LabelFilter, t.AnnotationFilter, t.GatewayLabelFilter, errs)
+	for i, typ := range t.ServiceTypes {
+		if !slices.Contains([]string{"ClusterIP", "NodePort", "LoadBalancer", "ExternalName"}, typ) {
+			errs.Add(fmt.Sprintf("%s.serviceTypes[%d]", path, i), typ, "must be ClusterIP, NodePort, LoadBalancer or ExternalName")
+		}
+	}
 	const twoRules = "matches nothing together with ingressClasses, because no object has both; make two rules"
 	if len(t.IngressClasses) > 0 && len(t.GatewayClasses) > 0 {
 		errs.Add(path+".gatewayClasses", strings.Join(t.GatewayClasses, ","), twoRules)
@@ -255,7 +261,8 @@ func isNameGlob(s string) bool { return s != "" && !strings.ContainsAny(s, " \t/
 // empty reports whether it matches everything.
 func (t Match) empty() bool {
 	all := func(list []string) bool { return len(list) == 0 || slices.Contains(list, "*") }
-	return all(t.Hosts) && t.Wildcard == nil && t.Gateways == nil &&
+	return all(t.Hosts) && t.Wildcard == nil && t.Gateways == nil && len(t.ServiceTypes) == 0 &&
+		strings.TrimSpace(t.LabelFilter+t.AnnotationFilter+t.GatewayLabelFilter) == "" &&
 		len(t.Kinds)+len(t.Namespaces)+len(t.IngressClasses)+len(t.GatewayClasses)+len(t.Labels)+len(t.Annotations)+len(t.TargetCIDRs) == 0
 }
 

@@ -283,7 +283,7 @@ func (s *store) named(p parent, a *attachment) (g claim.Gateway) {
 		g.Namespace, g.Name = p.namespace, p.name
 	}
 	if a != nil {
-		g.Class = a.class
+		g.Class, g.Labels = a.class, a.gateway.Labels
 	}
 	if p.section != "" {
 		g.Listeners = []string{p.section}

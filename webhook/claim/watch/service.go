@@ -53,6 +53,9 @@ func readService(r *reader, m *meta, spec *serviceSpec, status *loadBalancer) ob
 	}
 	c := r.base("service", m)
 	c.Targets = public
+	if r.keep.Filtered != nil {
+		c.ServiceType = intern(cmp.Or(spec.Type, "ClusterIP"))
+	}
 	if spec.Type != "ExternalName" {
 		r.setServices(c, []serviceRef{{Name: m.Name}})
 	}
@@ -66,9 +69,6 @@ func readService(r *reader, m *meta, spec *serviceSpec, status *loadBalancer) ob
 			perHost[h] = merge(perHost[h], internal)
 		}
 		if len(perHost) > 0 {
-			if r.keep.Filtered != nil {
-				c.ServiceType = intern(cmp.Or(spec.Type, "ClusterIP"))
-			}
 			setTargets(c, perHost)
 			r.setWithoutAddress(c)
 		}

@@ -133,6 +133,13 @@ func (g *generator) match() (m policy.Match) {
 	if e := g.exposure; slices.ContainsFunc(g.kinds, hasGateways) && e.chance(35) {
 		m = policy.Match{Gateways: []string{pick(e, "infra/outer", "infra/inner", "*/outer/tls", "*/inner/http", "a/*")}}
 	}
+	if e := g.exposure; e.chance(15) {
+		m = pick(e,
+			policy.Match{LabelFilter: pick(e, "tier in (front, back)", "tier!=front", "!tier")},
+			policy.Match{AnnotationFilter: pick(e, "team", "team notin (red)")},
+			policy.Match{GatewayLabelFilter: pick(e, "gateway=outer", "gateway!=outer")},
+			policy.Match{ServiceTypes: []string{pick(e, "LoadBalancer", "ClusterIP")}})
+	}
 	return m
 }
 

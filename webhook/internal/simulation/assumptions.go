@@ -136,7 +136,8 @@ func (s *Simulation) doubtfulAssumptions() (warnings []string) {
 	for _, v := range f.Views {
 		byAddress = byAddress || slices.ContainsFunc(v.Addresses, func(text string) bool { return strings.ContainsAny(text, ".:") })
 		for _, r := range v.Rules {
-			byAddress, byGateway = byAddress || len(r.Match.TargetCIDRs) > 0, byGateway || len(r.Match.GatewayClasses) > 0
+			byAddress = byAddress || len(r.Match.TargetCIDRs) > 0
+			byGateway = byGateway || len(r.Match.GatewayClasses) > 0 || r.Match.GatewayLabelFilter != ""
 		}
 	}
 	if byAddress && len(objects.WithAssumedAddress) > 0 {
