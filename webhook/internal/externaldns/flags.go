@@ -1,7 +1,10 @@
 package externaldns
 
 import (
+	"cmp"
+	"maps"
 	"slices"
+	"strconv"
 	"strings"
 
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -138,8 +141,48 @@ func splitKnown(args []string) (kept, unknown []string) {
 		case app.GetFlag(f.name) != nil || f.name == LegacyPrefixFlag:
 			kept = append(kept, f.args...)
 		case !strings.HasPrefix(f.name, "webhook-provider-"): // the connection to the webhook does not matter here
-			unknown = append(unknown, strings.Join(f.args, " "))
+			unknown = append(unknown, strings.Join(f.args, "="))
 		}
 	}
 	return kept, unknown
+}
+
+// AllFlags returns the values of flags by name. A switch is "true" or "false".
+func AllFlags(args []string) map[string][]string {
+	all := map[string][]string{}
+	for _, f := range splitFlags(args) {
+		_, value, hasValue := strings.Cut(strings.Join(f.args, "="), "=")
+		if !hasValue {
+			value = strconv.FormatBool(!strings.HasPrefix(f.args[0], "--no-"))
+		}
+		all[f.name] = append(all[f.name], value)
+	}
+	return all
+}
+
+// ChangedFlags is AllFlags without those that repeat a default of external-dns.
+func ChangedFlags(args []string) map[string][]string {
+	app, all := upstream.App(upstream.NewConfig()), AllFlags(args)
+	maps.DeleteFunc(all, func(name string, values []string) bool {
+		f := app.GetFlag(name)
+		return cmp.Or(values...) == "" || f != nil && slices.Equal(values, f.Model().Default)
+	})
+	return all
+}
+
+// FormatFlag returns the arguments for a flag of ChangedFlags, or nil if the linked version does not know it.
+func FormatFlag(name string, values []string) (args []string) {
+	if f := upstream.App(upstream.NewConfig()).GetFlag(name); f != nil {
+		for _, value := range values {
+			args = append(args, environmentFlags(name, value, f.Model().IsBoolFlag())...)
+		}
+	}
+	return args
+}
+
+// WithoutFilters returns the arguments without the flags that select objects or names.
+func WithoutFilters(args []string) []string {
+	return withoutFlags(args, "source", "namespace", "label-filter", "annotation-filter", "ingress-class", "service-type-filter",
+		"gateway-name", "gateway-namespace", "gateway-label-filter", "target-net-filter", "exclude-target-net",
+		"domain-filter", "exclude-domains", "regex-domain-filter", "regex-domain-exclusion")
 }

@@ -1,8 +1,11 @@
 package externaldns
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"net/url"
+	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -22,6 +25,47 @@ type Running struct {
 	Renamed []string // flags that have another name since external-dns v0.22
 	Unknown []string // flags that the linked version does not have
 	Release string   // the tag of its image; "" if it has none
+
+	Pod       *corev1.PodSpec
+	Container *corev1.Container // that of external-dns in Pod
+}
+
+// Before reports whether its release is known to be older than v0.MINOR.
+func (r *Running) Before(minor uint) bool {
+	v, err := version.ParseGeneric(r.Release)
+	return err == nil && v.LessThan(version.MajorMinor(0, minor))
+}
+
+// Sidecar returns the container that serves --provider=webhook, or nil if the provider is not in this pod.
+func (r *Running) Sidecar() (found *corev1.Container) {
+	provider, _ := FlagValue(r.Flags, "provider")
+	if at := r.WebhookURL().Hostname(); provider != "webhook" || !slices.Contains([]string{"localhost", "127.0.0.1", "::1", "0.0.0.0"}, at) {
+		return nil
+	}
+	for i, c := range slices.Concat(r.Pod.Containers, r.Pod.InitContainers) {
+		runs := i < len(r.Pod.Containers) || c.RestartPolicy != nil
+		if runs && c.Name != r.Container.Name && (found == nil || strings.Contains(c.Name, "webhook")) {
+			found = &c
+		}
+	}
+	return found
+}
+
+// WebhookURL returns where it expects --provider=webhook. The URL is empty if the flag is invalid.
+func (r *Running) WebhookURL() *url.URL {
+	text, _ := FlagValue(r.Flags, "webhook-provider-url")
+	parsed, _ := url.Parse(cmp.Or(text, "http://localhost:8888"))
+	return cmp.Or(parsed, &url.URL{})
+}
+
+// HasOtherProvider reports whether its provider is known not to be a spokedns with a configuration file.
+func (r *Running) HasOtherProvider() bool {
+	if c := r.Sidecar(); c != nil {
+		hasFile := HasFlag(c.Args, "config") || slices.ContainsFunc(c.Env, func(e corev1.EnvVar) bool { return e.Name == "CONFIG" })
+		return !hasFile && !strings.Contains(c.Image, "spokedns")
+	}
+	provider, _ := FlagValue(r.Flags, "provider")
+	return provider != "webhook"
 }
 
 // pathOf returns the API path of an object such as deployment/external-dns; "" if the text is no such object.
@@ -39,8 +83,11 @@ func pathOf(namespace, object string) string {
 	return fmt.Sprintf(path, namespace, name)
 }
 
-// IsObject reports whether a text names an object that can run external-dns, such as deployment/external-dns.
-func IsObject(text string) bool { return pathOf("", text) != "" }
+// IsObject reports whether a text names an object that can run external-dns, such as deployment/external-dns, instead of a file.
+func IsObject(text string) bool {
+	info, err := os.Stat(text)
+	return pathOf("", text) != "" && (err != nil || info.IsDir())
+}
 
 // FindRunning reads the flags and the release of external-dns from such an object.
 func FindRunning(ctx context.Context, cluster *rest.Config, namespace, object string) (*Running, error) {
@@ -57,28 +104,28 @@ func FindRunning(ctx context.Context, cluster *rest.Config, namespace, object st
 	if err := api.Get(ctx, pathOf(namespace, object), &found); err != nil {
 		return nil, err
 	}
-	if r := RunningIn(slices.Concat(found.Spec.Containers, found.Spec.Template.Spec.Containers)); r != nil {
+	if r := cmp.Or(RunningIn(&found.Spec.PodSpec), RunningIn(&found.Spec.Template.Spec)); r != nil {
 		return r, nil
 	}
 	return nil, fmt.Errorf("no container in namespace %s runs external-dns with a --source", namespace)
 }
 
 // RunningIn returns the external-dns among the containers of a pod, or nil.
-func RunningIn(containers []corev1.Container) *Running {
-	for _, c := range containers {
+func RunningIn(pod *corev1.PodSpec) *Running {
+	for i, c := range pod.Containers {
 		flags := flagsOf(c)
 		if !HasFlag(flags, "source") || IsOn(flags, "webhook-server") {
 			continue
 		}
-		r := &Running{Release: releaseOf(c.Image)}
+		r := &Running{Release: releaseOf(c.Image), Pod: pod, Container: &pod.Containers[i]}
 		for old := range RenamedFlags() {
 			if HasFlag(flags, old) {
 				r.Renamed = append(r.Renamed, old)
 			}
 		}
-		if v, err := version.ParseGeneric(r.Release); err == nil {
+		if _, err := version.ParseGeneric(r.Release); err == nil {
 			prefix := Prefix
-			if v.LessThan(version.MajorMinor(0, 22)) {
+			if r.Before(22) {
 				prefix = AlphaPrefix
 			}
 			flags = MergeFlags(flags, []string{"--annotation-prefix=" + prefix})
@@ -106,9 +153,10 @@ func flagsOf(c corev1.Container) []string {
 			fromEnv = append(fromEnv, environmentFlags(name, e.Value, f != nil && f.Model().IsBoolFlag())...)
 		}
 	}
-	args := slices.DeleteFunc(slices.Concat(c.Command, c.Args), func(arg string) bool {
-		return !strings.HasPrefix(arg, "-") && strings.Contains(arg, "external-dns")
-	})
+	args := slices.Concat(c.Command, c.Args)
+	for len(args) > 0 && !strings.HasPrefix(args[0], "-") { // the program
+		args = args[1:]
+	}
 	for i, arg := range args {
 		for name, value := range env {
 			arg = strings.ReplaceAll(arg, "$("+name+")", value)

@@ -27,15 +27,29 @@ type Release struct {
 	Webhook      *commandline.Pod     // nil if external-dns runs without this webhook
 }
 
-// Parse returns the only release in a file. namespace is that of objects without one, and selects among several releases.
-func Parse(name string, content []byte, namespace string) (*Release, error) {
+// ParseAll returns the releases in a file, at least one. namespace is that of objects without one.
+func ParseAll(name string, content []byte, namespace string) ([]*Release, error) {
 	if err := commandline.RejectHelmValues(name, content); err != nil {
 		return nil, err
 	}
 	objects, problems := manifest.Read(manifest.Input{
 		Paths: []string{"-"}, Stdin: bytes.NewReader(content), StdinName: name, Namespace: namespace,
 	})
-	all := find(name, objects)
+	switch all := find(name, objects); {
+	case len(all) > 0:
+		return all, nil
+	case len(problems) > 0:
+		return nil, fmt.Errorf("must be the output of helm template: %w", problems[0])
+	}
+	return nil, errors.New("no Deployment there runs external-dns: must be the output of helm template, which may have failed")
+}
+
+// Parse returns the only release in a file. namespace also selects among several releases.
+func Parse(name string, content []byte, namespace string) (*Release, error) {
+	all, err := ParseAll(name, content, namespace)
+	if err != nil {
+		return nil, err
+	}
 	for _, other := range []func(*Release) bool{
 		func(r *Release) bool { return r.Webhook == nil }, func(r *Release) bool { return r.Namespace != namespace },
 	} {
@@ -43,12 +57,7 @@ func Parse(name string, content []byte, namespace string) (*Release, error) {
 			all = rest
 		}
 	}
-	switch {
-	case len(all) == 0 && len(problems) > 0:
-		return nil, fmt.Errorf("must be the output of helm template: %w", problems[0])
-	case len(all) == 0:
-		return nil, errors.New("no Deployment there runs external-dns: must be the output of helm template, which may have failed")
-	case len(all) > 1:
+	if len(all) > 1 {
 		return nil, fmt.Errorf("both %s and %s run external-dns: must have one release, or one in the namespace of --namespace",
 			all[0].Ref, all[1].Ref)
 	}
@@ -66,7 +75,7 @@ func find(file string, objects *manifest.Objects) (all []*Release) {
 			continue
 		}
 		r, pod := newRelease(u), &workload.Spec.Template.Spec
-		if r.ExternalDNS = externaldns.RunningIn(pod.Containers); r.ExternalDNS != nil {
+		if r.ExternalDNS = externaldns.RunningIn(pod); r.ExternalDNS != nil {
 			r.Webhook, all = r.webhookIn(file, pod), append(all, r)
 		}
 	}

@@ -24,8 +24,8 @@ type Like struct {
 
 // ReadRelease sets Settings.Release, if a file is named. The configuration of the release is then used, unless flags give another one.
 func (s *Settings) ReadRelease(l Like) error {
-	if info, err := os.Stat(l.Object); l.Object == "" || externaldns.IsObject(l.Object) && (err != nil || info.IsDir()) {
-		return nil //nolint:nilerr // it names an object of the cluster instead of a file
+	if l.Object == "" || externaldns.IsObject(l.Object) {
+		return nil
 	}
 	content, err := manifest.ReadFile(l.Object)
 	if err != nil {
@@ -67,7 +67,7 @@ func (s *Settings) UseFlagsOf(ctx context.Context, l Like) (err error) {
 	if running == nil {
 		return nil
 	}
-	s.version = running.Release
+	s.version, s.OtherProvider = running.Release, running.HasOtherProvider()
 	for _, old := range running.Renamed {
 		s.Notes = append(
 			s.Notes,

@@ -44,6 +44,8 @@ type Settings struct {
 	Placeholders *placeholder.Set // distinguishes these addresses; AssumeAddresses sets it
 
 	Notes []string // what users must know about the flags of external-dns; UseFlagsOf adds them
+	// OtherProvider is true if UseFlagsOf has found an external-dns that does not use this webhook yet.
+	OtherProvider bool
 
 	like      Like
 	version   string // of external-dns; "": the latest

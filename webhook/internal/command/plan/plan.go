@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/spokedns/spokedns/webhook/config"
+	"github.com/spokedns/spokedns/webhook/internal/adoption"
 	"github.com/spokedns/spokedns/webhook/internal/commandline"
 	"github.com/spokedns/spokedns/webhook/internal/preview"
 	"github.com/spokedns/spokedns/webhook/internal/simulation"
@@ -47,6 +48,7 @@ type flags struct {
 	Answer  netip.AddrPort `env:"-" group:"Command" placeholder:"ADDRESS:PORT" help:"Then run DNS servers with the planned zones until interrupted: the first view has this port, each further view the next one."`
 	Output  string         `short:"o" env:"-" group:"Command" default:"text" enum:"text,json,markdown" placeholder:"FORMAT" help:"Form of the answer: text, json or markdown."`
 	All     bool           `env:"-" group:"Command" help:"Show unchanged names, and those that external-dns's filters exclude, too."`
+	Owners  []string       `name:"from-owner" env:"-" group:"Command" placeholder:"ID" help:"Plan as after a takeover of this owner's names."`
 	simulation.Like
 }
 
@@ -128,10 +130,7 @@ func (own *flags) simulate(
 	if err != nil {
 		return nil, nil, err
 	}
-	var p *preview.Plan
-	if err = planned.Synchronize(ctx); err == nil {
-		p, err = planned.Preview(ctx, other)
-	}
+	p, err := own.preview(ctx, planned, other)
 	if err != nil {
 		planned.Stop()
 		return nil, nil, err
@@ -140,6 +139,26 @@ func (own *flags) simulate(
 	p.Warnings = append(found.Warnings, p.Warnings...)
 	p.SetErrors(found.Errors)
 	return planned, p, nil
+}
+
+// preview synchronizes a simulation, and compares its zones with others, or with its earlier ones.
+func (own *flags) preview(ctx context.Context, planned *simulation.Simulation, other map[string]simulation.Zones) (*preview.Plan, error) {
+	var warnings []string
+	for _, owner := range own.Owners {
+		left, err := adoption.Simulate(ctx, planned, owner)
+		if err != nil {
+			return nil, err
+		}
+		warnings = append(warnings, left...)
+	}
+	if err := planned.Synchronize(ctx); err != nil {
+		return nil, err
+	}
+	p, err := planned.Preview(ctx, other)
+	if err == nil {
+		p.Warnings = append(warnings, p.Warnings...)
+	}
+	return p, err
 }
 
 // configuration returns the configuration to plan with, and sets whether its zones are read.

@@ -13,17 +13,17 @@ import (
 	"strings"
 	"time"
 
-	"sigs.k8s.io/external-dns/endpoint"
 	"sigs.k8s.io/external-dns/plan"
 
 	"github.com/spokedns/spokedns/program"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/config"
+	"github.com/spokedns/spokedns/webhook/internal/adoption"
 	"github.com/spokedns/spokedns/webhook/internal/commandline"
 	"github.com/spokedns/spokedns/webhook/internal/externaldns"
 	"github.com/spokedns/spokedns/webhook/internal/preview"
 	"github.com/spokedns/spokedns/webhook/internal/simulation"
-	"github.com/spokedns/spokedns/webhook/policy"
 )
 
 const about = `Let external-dns own existing records that were created manually, by a script or
@@ -44,9 +44,10 @@ this cluster's own. With --delete-unrequested, its other names are deleted.`
 
 // flags are the flags of takeover in addition to those of the webhook.
 type flags struct {
-	FromOwner string `env:"-" group:"Command" placeholder:"ID" help:"Take the names of this owner, too, and remove it from shared names: an external-dns that does not run any more, or has another owner ID."`
-	Delete    bool   `name:"delete-unrequested" env:"-" group:"Command" help:"Delete the names of --from-owner that no object here requests."`
-	Yes       bool   `short:"y" env:"-" group:"Command" help:"Do not ask."`
+	FromOwner   string `env:"-" group:"Command" placeholder:"ID" help:"Take the names of this owner, too, and remove it from shared names: an external-dns that does not run any more, or has another owner ID."`
+	Delete      bool   `name:"delete-unrequested" env:"-" group:"Command" help:"Delete the names of --from-owner that no object here requests."`
+	SkipUnowned bool   `env:"-" group:"Command" help:"Take only the names of --from-owner, and not those without an ownership record."`
+	Yes         bool   `short:"y" env:"-" group:"Command" help:"Do not ask."`
 	simulation.Like
 }
 
@@ -69,6 +70,9 @@ func Run(ctx context.Context, version string, args []string, stdin io.Reader, st
 	if own.Delete && own.FromOwner == "" {
 		return errors.New("--delete-unrequested: requires --from-owner with the owner ID of the removed cluster")
 	}
+	if own.SkipUnowned && own.FromOwner == "" {
+		return errors.New("--skip-unowned: requires --from-owner")
+	}
 	settings := &simulation.Settings{Invocation: in, Flags: externalDNSFlags}
 	if err := settings.ReadRelease(own.Like); err != nil {
 		return err
@@ -86,6 +90,7 @@ func Run(ctx context.Context, version string, args []string, stdin io.Reader, st
 	if err := settings.UseFlagsOf(limited, own.Like); err != nil {
 		return err
 	}
+	own.ignoreFiltersOfOneView(settings, f, externalDNSFlags, stdout)
 	started, err := settings.Start(limited, f)
 	if err != nil {
 		return err
@@ -96,7 +101,7 @@ func Run(ctx context.Context, version string, args []string, stdin io.Reader, st
 		return errors.New("no object requests a host name. Check the cluster's context, or set --like")
 	}
 	t := &takeover{Simulation: started, from: own.FromOwner, log: settings.Log}
-	names, changes, err := t.findUnowned(limited)
+	names, changes, err := adoption.Find(limited, started, own.FromOwner, own.SkipUnowned)
 	if err != nil {
 		return err
 	}
@@ -178,6 +183,19 @@ func Run(ctx context.Context, version string, args []string, stdin io.Reader, st
 	return nil
 }
 
+// ignoreFiltersOfOneView removes the filters of --like if it is an external-dns that the views replace: its filters select the objects
+// of one view, and exclude those of the other owner. Names without an owner are then left, because the filters may be what protects them.
+func (own *flags) ignoreFiltersOfOneView(settings *simulation.Settings, f *config.File, given []string, to io.Writer) {
+	switch {
+	case !settings.OtherProvider || len(f.Views) == 1:
+	case own.FromOwner == "":
+		fmt.Fprintf(to, "Only the objects that %s selects are considered. For the names of another instance, add --from-owner.\n", own.Object)
+	default:
+		fmt.Fprintf(to, "The rules of the views apply instead of the filters of %s. Names without an owner are left.\n", own.Object)
+		settings.Flags, own.SkipUnowned = externaldns.MergeFlags(given, externaldns.WithoutFilters(settings.Flags)), true
+	}
+}
+
 // requestsHosts reports whether any object requests a host name.
 func requestsHosts(objects claim.Facts) bool {
 	for range claim.Hosts(objects) {
@@ -186,44 +204,8 @@ func requestsHosts(objects claim.Facts) bool {
 	return false
 }
 
-// findUnowned returns the names with records that external-dns does not own, and the changes that make it their owner.
-func (t *takeover) findUnowned(ctx context.Context) ([]Name, *plan.Changes, error) {
-	if err := t.Synchronize(ctx); err != nil {
-		return nil, nil, err
-	}
-	records, err := t.Current().Records(ctx)
-	if err != nil {
-		return nil, nil, err
-	}
-	zones, views := t.read(records)
-	var all []Name
-	var taken []*endpoint.Endpoint
-	names := t.Names(nil)
-	for _, v := range views {
-		all = append(all, zones.Names(names[v], t.ExternalDNS.Unowned(), t.ExternalDNS.OwnerID(), t.from)...)
-	}
-	for _, n := range all {
-		if n.Left == "" {
-			taken = append(taken, n.Records...)
-		}
-	}
-	ownershipRecords, err := t.ExternalDNS.OwnershipRecords(ctx, taken)
-	return all, zones.Changes(ownershipRecords), err
-}
-
-// read indexes the records of all views.
-func (t *takeover) read(records []*endpoint.Endpoint) (zones *Zones, views []string) {
-	for _, v := range t.Configuration().Views {
-		views = append(views, v.Name)
-	}
-	return Read(records, func(id string) string {
-		view, _, _ := policy.SplitSetID(views, id)
-		return view
-	}), views
-}
-
 // showTaken writes the ownership records to the copies of the zones, and prints what external-dns changes in its next synchronization.
-func (t *takeover) showTaken(ctx context.Context, names []Name, changes *plan.Changes, to io.Writer) error {
+func (t *takeover) showTaken(ctx context.Context, names []adoption.Name, changes *plan.Changes, to io.Writer) error {
 	unowned, rejected := len(t.ExternalDNS.Unowned()), t.Current().Apply(ctx, changes)
 	if err := t.Synchronize(ctx); err != nil {
 		return err
@@ -243,7 +225,7 @@ func (t *takeover) showTaken(ctx context.Context, names []Name, changes *plan.Ch
 		v := &p.Views[i]
 		v.Others = 0
 		v.Names = slices.DeleteFunc(v.Names, func(shown preview.Name) bool {
-			return !slices.ContainsFunc(names, func(n Name) bool { return n.View == v.Name && n.Host == shown.Host && n.Left == "" })
+			return !slices.ContainsFunc(names, func(n adoption.Name) bool { return n.View == v.Name && n.Host == shown.Host && n.Left == "" })
 		})
 	}
 	p.Views = slices.DeleteFunc(p.Views, func(v preview.View) bool { return len(v.Names) == 0 })
@@ -259,15 +241,14 @@ func confirmed(question string, stdin io.Reader, stdout io.Writer) bool {
 }
 
 // write writes the ownership records to the zones themselves, unless a name has got an owner in the meantime.
-func (t *takeover) write(ctx context.Context, names []Name, changes *plan.Changes) error {
+func (t *takeover) write(ctx context.Context, names []adoption.Name, changes *plan.Changes) error {
 	if err := t.WriteZones(ctx); err != nil {
 		return err
 	}
-	records, err := t.Current().Records(ctx)
+	zones, err := adoption.ZonesOf(ctx, t.Simulation)
 	if err != nil {
 		return err
 	}
-	zones, _ := t.read(records)
 	for _, n := range names {
 		if why := zones.Left(n, t.ExternalDNS.OwnerID(), t.from); n.Left == "" && why != "" {
 			return fmt.Errorf("nothing was written, because the zones have changed meanwhile: %s: %s", n.Host, why)

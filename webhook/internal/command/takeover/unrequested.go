@@ -14,6 +14,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/config"
+	"github.com/spokedns/spokedns/webhook/internal/adoption"
 	"github.com/spokedns/spokedns/webhook/internal/owners"
 	"github.com/spokedns/spokedns/webhook/internal/share"
 	"github.com/spokedns/spokedns/webhook/internal/simulation"
@@ -37,11 +38,10 @@ func (t *takeover) findUnrequested(ctx context.Context, now time.Time, to io.Wri
 	if why := t.UnknownHosts(); why != "" {
 		return nil, errors.New("--delete-unrequested: it is unknown which names this cluster requests, because " + why)
 	}
-	records, err := t.Current().Records(ctx)
+	index, err := adoption.ZonesOf(ctx, t.Simulation)
 	if err != nil {
 		return nil, err
 	}
-	index, _ := t.read(records)
 	registry := ownership.New(f.ExternalDNS)
 	for i, v := range f.Views {
 		for _, zone := range t.ZoneCopy(i).Names() {
@@ -59,7 +59,7 @@ func (t *takeover) findUnrequested(ctx context.Context, now time.Time, to io.Wri
 				if o.Owner != t.from || !t.isUnrequested(v.Name, zone, host) {
 					continue
 				}
-				if why := t.whyKept(o, index.owners[viewHost{v.Name, host}]); why != "" {
+				if why := t.whyKept(o, index.Owners(v.Name, host)); why != "" {
 					fmt.Fprintf(to, "%s %s is left: %s\n", v.Name, o.Record.Key, why)
 					continue
 				}
@@ -79,11 +79,11 @@ func (t *takeover) findUnrequested(ctx context.Context, now time.Time, to io.Wri
 }
 
 // whyKept returns why an unrequested record of the other owner must not be deleted, or "".
-func (t *takeover) whyKept(o owners.Owned, ofHost []owner) string {
+func (t *takeover) whyKept(o owners.Owned, ofHost []string) string {
 	switch {
 	case !t.ExternalDNS.Manages(o.Record.Name):
 		return "external-dns's domain filter excludes the name"
-	case slices.ContainsFunc(ofHost, func(o owner) bool { return o.id != t.from }):
+	case slices.ContainsFunc(ofHost, func(id string) bool { return id != t.from }):
 		return "the name has another owner, too"
 	case len(o.Text.Values) > 1:
 		return "its ownership record " + o.Text.Name + " has other values, too"
@@ -116,7 +116,7 @@ func (t *takeover) recheck(ctx context.Context, settings *simulation.Settings, f
 	if err := started.Synchronize(ctx); err != nil {
 		return err
 	}
-	current, err := (&takeover{started, t.from, t.log}).findUnrequested(ctx, time.Now(), io.Discard)
+	current, err := (&takeover{Simulation: started, from: t.from}).findUnrequested(ctx, time.Now(), io.Discard)
 	if err == nil && !reflect.DeepEqual(current, confirmed) {
 		err = errors.New("objects or records have changed meanwhile: run this command again")
 	}

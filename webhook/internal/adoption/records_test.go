@@ -1,4 +1,4 @@
-package takeover
+package adoption
 
 import (
 	"strings"

@@ -1,4 +1,4 @@
-package takeover
+package adoption
 
 import (
 	"cmp"
@@ -153,6 +153,14 @@ func (z *Zones) Names(names []view.Name, unowned []*endpoint.Endpoint, own, from
 		all = append(all, t)
 	}
 	return all
+}
+
+// Owners returns the owner IDs in the ownership records of a host.
+func (z *Zones) Owners(view, host string) (ids []string) {
+	for _, o := range z.owners[viewHost{view, host}] {
+		ids = append(ids, o.id)
+	}
+	return ids
 }
 
 // Left returns why external-dns must not take ownership of a name, or "" if it can.

@@ -1,0 +1,94 @@
+// Package adoption finds the requested names that external-dns does not own, and the changes that make it their owner.
+package adoption
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"sigs.k8s.io/external-dns/endpoint"
+	"sigs.k8s.io/external-dns/plan"
+
+	"github.com/spokedns/spokedns/webhook/policy"
+
+	"github.com/spokedns/spokedns/webhook/internal/preview"
+	"github.com/spokedns/spokedns/webhook/internal/simulation"
+	"github.com/spokedns/spokedns/webhook/view"
+)
+
+// Find returns the names and the changes. from is another owner ID whose names can be taken. With onlyFrom, other names are ignored.
+func Find(ctx context.Context, s *simulation.Simulation, from string, onlyFrom bool) (all []Name, _ *plan.Changes, _ error) {
+	if err := s.Synchronize(ctx); err != nil {
+		return nil, nil, err
+	}
+	zones, err := ZonesOf(ctx, s)
+	if err != nil {
+		return nil, nil, err
+	}
+	names := s.Names(nil)
+	for _, v := range viewsOf(s) {
+		all = append(all, zones.Names(names[v], s.ExternalDNS.Unowned(), s.ExternalDNS.OwnerID(), from)...)
+	}
+	all = slices.DeleteFunc(all, func(n Name) bool { return onlyFrom && !slices.Contains(zones.Owners(n.View, n.Host), from) })
+	var taken []*endpoint.Endpoint
+	for _, n := range all {
+		if n.Left == "" {
+			taken = append(taken, n.Records...)
+		}
+	}
+	ownershipRecords, err := s.ExternalDNS.OwnershipRecords(ctx, taken)
+	return all, zones.Changes(ownershipRecords), err
+}
+
+// ZonesOf indexes the current records of all views.
+func ZonesOf(ctx context.Context, s *simulation.Simulation) (*Zones, error) {
+	records, err := s.Current().Records(ctx)
+	if err != nil {
+		return nil, err
+	}
+	views := viewsOf(s)
+	return Read(records, func(id string) string {
+		view, _, _ := policy.SplitSetID(views, id)
+		return view
+	}), nil
+}
+
+func viewsOf(s *simulation.Simulation) (names []string) {
+	for _, v := range s.Configuration().Views {
+		names = append(names, v.Name)
+	}
+	return names
+}
+
+// Simulate takes over the names of an owner in the copies of the zones. It returns warnings about those that would keep this owner.
+func Simulate(ctx context.Context, s *simulation.Simulation, from string) (warnings []string, _ error) {
+	_, changes, err := Find(ctx, s, from, true)
+	if err != nil {
+		return nil, err
+	}
+	zones, err := ZonesOf(ctx, s)
+	if err != nil {
+		return nil, err
+	}
+	names := s.Names(nil)
+	for _, v := range viewsOf(s) {
+		published := map[string]bool{}
+		for _, n := range names[v] {
+			published[n.Host] = n.State == view.Published || n.State == view.LeftAlone
+		}
+		var left []string
+		for name := range zones.exists {
+			if name.view == v && !published[name.host] && slices.Contains(zones.Owners(v, name.host), from) {
+				left = append(left, name.host)
+			}
+		}
+		if left != nil {
+			warnings = append(warnings, fmt.Sprintf("view %s would not update %s of owner %q, such as %s, because it publishes no object for them",
+				v, preview.Counted(len(left), "name", "names"), from, slices.Min(left)))
+		}
+	}
+	if err := s.Current().Apply(ctx, changes); err != nil {
+		warnings = append(warnings, "not all names can be taken over: "+err.Error())
+	}
+	return warnings, nil
+}
