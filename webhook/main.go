@@ -17,6 +17,7 @@ import (
 	"github.com/spokedns/spokedns/program"
 	"github.com/spokedns/spokedns/webhook/config"
 	"github.com/spokedns/spokedns/webhook/internal/command/check"
+	"github.com/spokedns/spokedns/webhook/internal/command/convert"
 	"github.com/spokedns/spokedns/webhook/internal/command/demo"
 	"github.com/spokedns/spokedns/webhook/internal/command/doctor"
 	"github.com/spokedns/spokedns/webhook/internal/command/explain"
@@ -43,6 +44,7 @@ Commands, each with its own --help:
     webhook plan        show what would change in DNS, without changing it
     webhook doctor      check whether an installation works
     webhook explain     explain the state of a name in a running webhook
+    webhook convert     print values that replace your external-dns releases
     webhook takeover    let external-dns own existing records
     webhook version     print the version
 
@@ -84,6 +86,8 @@ func run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.
 			return demo.Run(ctx, program.Version(version), args, stdin, stdout, stderr)
 		case "plan":
 			return plan.Run(ctx, program.Version(version), args, stdin, stdout, stderr)
+		case "convert":
+			return convert.Run(ctx, program.Version(version), args, stdout, stderr)
 		case "takeover":
 			return takeover.Run(ctx, program.Version(version), args, stdin, stdout, stderr)
 		case "doctor":
@@ -93,7 +97,7 @@ func run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.
 		default:
 			if !strings.HasPrefix(command, "-") {
 				return fmt.Errorf("%q is not a command%s",
-					command, spelling.Suggest(command, []string{"demo", "doctor", "explain", "plan", "takeover", "help", "version"}))
+					command, spelling.Suggest(command, []string{"convert", "demo", "doctor", "explain", "plan", "takeover", "help", "version"}))
 			}
 		}
 	}

@@ -1,0 +1,109 @@
+// Package convert implements `webhook convert`: it prints values for our chart that replace instances of external-dns.
+package convert
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+
+	"github.com/spokedns/spokedns/listwatch"
+	"github.com/spokedns/spokedns/program"
+	"github.com/spokedns/spokedns/webhook/internal/commandline"
+	"github.com/spokedns/spokedns/webhook/internal/externaldns"
+	"github.com/spokedns/spokedns/webhook/internal/manifest"
+	"github.com/spokedns/spokedns/webhook/internal/release"
+)
+
+const about = `Print values for chart spokedns that replace your external-dns releases.
+
+    webhook convert --like=deployment/external-dns-public \
+        --like=deployment/external-dns-internal -n network > my-values.yaml
+
+Each instance becomes a view. The new release has the owner ID of the first one.
+The remaining steps go to standard error. The command changes nothing, and
+prints no credentials.
+
+Exit status: 2 if something could not be converted, 1 after an error.`
+
+// Incomplete is the exit status if the values lack something that an instance has.
+const Incomplete commandline.ExitStatus = 2
+
+type flags struct {
+	Like      []string `required:"" env:"-" sep:"none" placeholder:"FILE|KIND/NAME" help:"An external-dns, as deployment/NAME, or a file with rendered manifests. Repeat it for each."`
+	Namespace string   `short:"n" env:"-" default:"default" placeholder:"NAME" help:"Namespace of the Deployments, and of manifests without one."`
+	Zone      []string `env:"-" placeholder:"ZONE" help:"Zones of instances whose --domain-filter is missing, or is only a part of a zone."`
+	Image     string   `env:"-" default:"registry.example.org/spokedns/webhook" placeholder:"REPOSITORY" help:"The webhook's image in your registry."`
+	program.Kubernetes
+}
+
+// Run runs the command.
+func Run(ctx context.Context, version string, args []string, stdout, stderr io.Writer) error {
+	own := &flags{}
+	parser, err := program.Flags{Name: "webhook convert", About: about, Version: version, Stdout: stdout, Stderr: stderr}.Parser(own)
+	if err != nil {
+		return err
+	}
+	if parsed, err := parser.Parse(args); parsed == nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, time.Minute)
+	defer cancel()
+	c := &conversion{values: tree{"image": tree{"repository": own.Image}}, zones: own.Zone, webhookEnv: map[string]corev1.EnvVar{}}
+	for _, like := range own.Like {
+		if externaldns.IsObject(like) {
+			err = own.readCluster(ctx, c, like, version)
+		} else {
+			err = own.readFile(c, like)
+		}
+		if err != nil {
+			return fmt.Errorf("--like=%s: %w", like, err)
+		}
+	}
+	c.convert()
+	if err := (tree{"webhook": c.values}).write(stdout); err != nil {
+		return err
+	}
+	if c.report(stderr); len(c.problems) > 0 {
+		return Incomplete
+	}
+	return nil
+}
+
+func (own *flags) readCluster(ctx context.Context, c *conversion, object, version string) error {
+	cluster, err := own.Config("spokedns-webhook/" + version)
+	if err != nil {
+		return err
+	}
+	running, err := externaldns.FindRunning(ctx, cluster, own.Namespace, object)
+	if err != nil {
+		return fmt.Errorf("in namespace %s (--namespace): %w", own.Namespace, err)
+	}
+	api, err := listwatch.New(cluster)
+	if err != nil {
+		return err
+	}
+	return c.add(own.Namespace, object, running, func(kind, name string, into any) bool {
+		return api.Get(ctx, fmt.Sprintf("/api/v1/namespaces/%s/%ss/%s", own.Namespace, strings.ToLower(kind), name), into) == nil
+	})
+}
+
+func (own *flags) readFile(c *conversion, file string) error {
+	content, err := manifest.ReadFile(file)
+	if err != nil {
+		return fmt.Errorf("must be deployment/NAME, or a file with the output of helm template: %w", err)
+	}
+	releases, err := release.ParseAll(file, content, own.Namespace)
+	for _, r := range releases {
+		err = errors.Join(err, c.add(r.Namespace, strings.ToLower(r.Kind)+"/"+r.Name, r.ExternalDNS, func(kind, name string, into any) bool {
+			u := r.Objects.Find(manifest.Ref{Kind: kind, Namespace: r.Namespace, Name: name})
+			return u != nil && runtime.DefaultUnstructuredConverter.FromUnstructured(u.Object, into) == nil
+		}))
+	}
+	return err
+}

@@ -1,0 +1,96 @@
+package convert
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+)
+
+var (
+	credentialFlag  = regexp.MustCompile(`(secret|password|token|api-?key|aes-key|external-id)$`)
+	credentialInURL = regexp.MustCompile(`[^/\s:@]+:[^/\s]+@|\?\w+=\S+`)
+	// Providers can give their credentials any name, so only settings of these forms are printed.
+	harmlessName = regexp.MustCompile(`(?i)(host|url|server|port|addr|address|endpoint|proxy|region|zones?|filter|domains?|site|view|ttl|` +
+		`level|format|version|timeout|file|path|dir|profile|arn|(client|tenant|project|subscription|zone).id|^tz)$`)
+	harmlessValue = regexp.MustCompile(`^(|true|false|[01]|\$\(\w+\))$`)
+)
+
+func secretKey(name, key string) *corev1.EnvVarSource {
+	return &corev1.EnvVarSource{SecretKeyRef: &corev1.SecretKeySelector{LocalObjectReference: corev1.LocalObjectReference{Name: name}, Key: key}}
+}
+
+// secret returns the data of a Secret, unless it is missing or encrypted by SOPS.
+func (in *instance) secret(name string) (data map[string]string, found bool) {
+	var secret corev1.Secret
+	if !in.get("Secret", name, &secret) || strings.Contains(fmt.Sprint(secret.StringData), "ENC[") {
+		return nil, false
+	}
+	data = map[string]string{}
+	for key, value := range secret.Data {
+		data[key] = string(value)
+	}
+	maps.Copy(data, secret.StringData)
+	return data, true
+}
+
+// inSecret returns the key of a Secret with the value of a flag or variable. If there is none, the user has to create it.
+func (in *instance) inSecret(setting, value string) *corev1.EnvVarSource {
+	if from := in.source(strings.Trim(value, "$()")); from.SecretKeyRef != nil && value != "" && reference.FindString(value) == value {
+		return from
+	}
+	name := "dns-" + in.name + "-" + strings.ToLower(strings.ReplaceAll(strings.Trim(setting, "-_"), "_", "-"))
+	in.prepare("Put the value of %s of %s into a Secret:\nkubectl -n %s create secret generic %s --from-literal=value=…",
+		setting, in.object, in.instances[0].namespace, name)
+	return secretKey(name, "value")
+}
+
+// credentialFile removes a flag with a credential, and returns the file that has its value in the webhook's container, or "".
+func (in *instance) credentialFile(flag string) string {
+	value := cmp.Or(in.flags[flag]...)
+	if delete(in.flags, flag); value == "" {
+		return ""
+	}
+	return in.mountKey(in.inSecret(spelled(flag), value).SecretKeyRef)
+}
+
+func (in *instance) mountKey(key *corev1.SecretKeySelector) string {
+	directory := "/etc/credentials/" + key.Name
+	in.values.add("secrets", tree{"secretName": key.Name, "mountPath": directory})
+	return directory + "/" + key.Key
+}
+
+// printable returns a variable whose value is in a Secret, if it may be a credential.
+func (in *instance) printable(e corev1.EnvVar) corev1.EnvVar {
+	if harmlessValue.MatchString(e.Value) || harmlessName.MatchString(e.Name) && !credentialInURL.MatchString(e.Value) {
+		return e
+	}
+	return corev1.EnvVar{Name: e.Name, ValueFrom: in.inSecret(e.Name, e.Value)}
+}
+
+// volume returns the volume of a mount.
+func (in *instance) volume(mount corev1.VolumeMount) (found corev1.Volume) {
+	if i := slices.IndexFunc(in.Pod.Volumes, func(v corev1.Volume) bool { return v.Name == mount.Name }); i >= 0 {
+		found = in.Pod.Volumes[i]
+	}
+	return found
+}
+
+// convertIdentity gives the pod the cloud identity of the instance's ServiceAccount, unless it has another one. It returns the identity.
+func (in *instance) convertIdentity(setting, annotation string) string {
+	var account corev1.ServiceAccount
+	if !in.get("ServiceAccount", cmp.Or(in.Pod.ServiceAccountName, "default"), &account) && in.Pod.ServiceAccountName != "" {
+		in.problem("Its ServiceAccount cannot be read. If that has the annotation %s, copy it to webhook.identity.%s.", annotation, setting)
+	}
+	identity := account.Annotations[annotation]
+	if in.values.get("identity."+setting) == nil {
+		in.values.set("identity."+setting, identity)
+	}
+	in.prepare("If your cloud grants %s to the ServiceAccount %s/%s, also grant it to %s/dns-webhook.",
+		cmp.Or(identity, "access"), in.namespace, cmp.Or(in.Pod.ServiceAccountName, "default"), in.instances[0].namespace)
+	return identity
+}

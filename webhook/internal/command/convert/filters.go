@@ -1,0 +1,166 @@
+package convert
+
+import (
+	"cmp"
+	"maps"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/claim"
+)
+
+// convertFilters sets the zones, addresses and rules of a view.
+func (in *instance) convertFilters(view tree) {
+	match, action := tree{}, tree{"action": "keep"}
+	in.convertDomains(view, match)
+	in.convertRanges(view, match)
+	match.set("namespaces", split(in.list("namespace")))
+	match.set("labelFilter", in.value("label-filter"))
+	match.set("annotationFilter", in.value("annotation-filter"))
+	view.set("ttl", in.value("min-ttl")) // in spite of its name, it only applies to records without a TTL
+	if (in.isOn("force-default-targets") || in.Before(18)) && in.flags["default-targets"] != nil {
+		in.values.set("config.targets."+in.name+".static", in.list("default-targets"))
+		action = tree{"action": "rewrite", "target": in.name}
+	}
+	for _, ofKinds := range in.matchesByKind() {
+		maps.Copy(ofKinds, match)
+		rule := maps.Clone(action)
+		rule["match"] = ofKinds
+		view.add("rules", rule)
+	}
+	view.add("rules", tree{"action": "drop"})
+}
+
+// matchesByKind returns a match for the kinds of each filter that only applies to some, and one for the other kinds of the sources.
+func (in *instance) matchesByKind() []tree {
+	ingresses, services, routes, others := tree{}, tree{}, tree{}, tree{}
+	ingresses.set("ingressClasses", in.list("ingress-class"))
+	services.set("serviceTypes", in.list("service-type-filter"))
+	routes.set("gatewayLabelFilter", in.value("gateway-label-filter"))
+	if gateway := cmp.Or(in.value("gateway-namespace"), "*") + "/" + cmp.Or(in.value("gateway-name"), "*"); gateway != "*/*" {
+		routes.add("gateways", gateway)
+	}
+	for _, source := range in.sources {
+		family, _, _ := strings.Cut(source, "-")
+		match := map[string]tree{"ingress": ingresses, "service": services, "gateway": routes}[family]
+		if len(match) == 0 {
+			match = others
+		}
+		for _, kind := range in.kindsOf(source) {
+			match.add("kinds", kind)
+		}
+	}
+	return slices.DeleteFunc([]tree{ingresses, routes, services, others}, func(match tree) bool { return match["kinds"] == nil })
+}
+
+func (in *instance) kindsOf(source string) []string {
+	switch source {
+	case "node", "pod", "f5-virtualserver", "f5-transportserver":
+		return []string{source}
+	case "ambassador-host", "gloo-proxy", "kong-tcpingress", "skipper-routegroup":
+		return strings.Split(source, "-")[1:]
+	}
+	kinds := slices.DeleteFunc(append(claim.Kinds(), claim.OptionalKinds()...), func(kind string) bool { return claim.Source(kind) != source })
+	if len(kinds) == 0 {
+		in.problem("The chart has no --source=%s. Move it to webhook.externalDNS.extraArgs, and add a rule and webhook.rbac.extraRules.", source)
+	}
+	return kinds
+}
+
+func (in *instance) convertDomains(view, match tree) {
+	in.domains = in.list("domain-filter")
+	zones := slices.Concat(in.list("rfc2136-zone"), in.list("zone-name-filter"))
+	if len(zones) == 0 {
+		zones = zonesOf(in.domains, in.zones)
+	}
+	if len(zones) == 0 {
+		in.problem("It has no --domain-filter, so its zones are unknown. Run convert again with --zone=example.org for each zone.")
+	}
+	for _, zone := range zones {
+		view.add("zones", canonical(zone))
+		if !slices.Contains(hostsOf(in.domains), canonical(zone)) {
+			match.set("hosts", hostsOf(in.domains))
+		}
+	}
+	if excluded := hostsOf(in.list("exclude-domains")); excluded != nil {
+		view.add("rules", tree{"match": tree{"hosts": excluded}, "action": "drop"})
+	}
+}
+
+// zonesOf returns the known zones that have names of the domains. A domain that has none of them is assumed to be a zone.
+func zonesOf(domains, known []string) (zones []string) {
+	if domains == nil {
+		return known
+	}
+	for _, domain := range domains {
+		related := slices.DeleteFunc(slices.Clone(known), func(zone string) bool {
+			return !backend.InZone(canonical(domain), canonical(zone)) && !backend.InZone(canonical(zone), canonical(domain))
+		})
+		if zones = append(zones, related...); len(related) == 0 {
+			zones = append(zones, domain)
+		}
+	}
+	return zones
+}
+
+// hostsOf returns the patterns for the values of a domain filter. A value with a leading dot only includes the names below it.
+func hostsOf(domains []string) (patterns []string) {
+	for _, domain := range domains {
+		if !strings.HasPrefix(domain, ".") {
+			patterns = append(patterns, canonical(domain))
+		}
+		patterns = append(patterns, "*."+canonical(domain))
+	}
+	return patterns
+}
+
+func canonical(domain string) string {
+	if strings.Contains(domain, "$") { // the name of a variable keeps its case
+		return strings.Trim(domain, ".")
+	}
+	return strings.ToLower(strings.Trim(domain, "."))
+}
+
+func (in *instance) convertRanges(view, match tree) {
+	included, excluded := in.ranges("target-net-filter"), in.ranges("exclude-target-net")
+	if in.Before(24) { // these releases also exclude CNAMEs
+		match.set("targetCIDRs", included)
+	}
+	if included == nil && excluded != nil {
+		included = []netip.Prefix{netip.PrefixFrom(netip.IPv4Unspecified(), 0), netip.PrefixFrom(netip.IPv6Unspecified(), 0)}
+	}
+	if included != nil {
+		addresses := []netip.Prefix{}
+		for _, p := range included {
+			addresses = append(addresses, without(p, excluded)...)
+		}
+		view["addresses"] = addresses
+	}
+}
+
+func (in *instance) ranges(flag string) (all []netip.Prefix) {
+	for _, text := range in.list(flag) {
+		if p, err := netip.ParsePrefix(text); err != nil {
+			in.note("--%s=%s is not an address range, so external-dns ignores it.", flag, text)
+		} else {
+			all = append(all, p.Masked())
+		}
+	}
+	return all
+}
+
+// without returns the parts of a range that are outside others.
+func without(p netip.Prefix, others []netip.Prefix) []netip.Prefix {
+	switch {
+	case !slices.ContainsFunc(others, p.Overlaps):
+		return []netip.Prefix{p}
+	case slices.ContainsFunc(others, func(o netip.Prefix) bool { return o.Bits() <= p.Bits() && o.Overlaps(p) }):
+		return nil
+	}
+	bytes := p.Addr().AsSlice()
+	bytes[p.Bits()/8] |= 0x80 >> (p.Bits() % 8)
+	upper, _ := netip.AddrFromSlice(bytes)
+	return append(without(netip.PrefixFrom(p.Addr(), p.Bits()+1), others), without(netip.PrefixFrom(upper, p.Bits()+1), others)...)
+}

@@ -1,0 +1,141 @@
+package convert
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/spokedns/spokedns/webhook/internal/externaldns"
+)
+
+// servedByExternalDNS reports whether the chart runs the instance's provider in a container of external-dns, which always has port 8888.
+func (in *instance) servedByExternalDNS() bool {
+	const names = "alibabacloud civo cloudflare dnsimple exoscale godaddy linode ns1 oci ovh pdns pihole scaleway"
+	return slices.Contains(strings.Fields(names), in.provider)
+}
+
+// providerOfExternalDNS adds the instance's provider to the chart's providers, and returns the settings of backend chain.
+func (in *instance) providerOfExternalDNS() tree {
+	switch first := slices.IndexFunc(in.instances, (*instance).servedByExternalDNS); {
+	case !in.servedByExternalDNS():
+		in.problem("The chart has no --provider=%s. Use the service's webhook (docs/backends/services.md).", in.provider)
+	case in.instances[first] != in:
+		in.problem("--provider=%s: a release can have only one of external-dns's providers, so %s.", in.provider, ownRelease)
+	}
+	p := in.providerEntry(in.Container, in.env)
+	in.flags["domain-filter"] = zonesOf(in.domains, in.zones)
+	prefix := regexp.QuoteMeta(strings.Replace(in.provider, "alibabacloud", "alibaba", 1))
+	for _, flag := range in.matching("^(" + prefix + "|tls|zone|batch|domain)-") {
+		values := in.flags[flag]
+		switch args := externaldns.FormatFlag(flag, values); {
+		case args == nil && values != nil:
+			in.problem("--%s is unknown here. If the chart's external-dns has it, add it to webhook.providers.%s.args.", flag, in.provider)
+		case credentialFlag.MatchString(flag) || slices.ContainsFunc(values, credentialInURL.MatchString):
+			p.add("env", corev1.EnvVar{Name: variableOf(flag), ValueFrom: in.inSecret("--"+flag, values[0])})
+		default:
+			for _, arg := range args {
+				p.add("args", arg)
+			}
+			for _, e := range in.Container.Env {
+				if strings.Contains(strings.Join(args, " "), "$("+e.Name+")") {
+					p.add("env", e)
+				}
+			}
+		}
+		delete(in.flags, flag)
+	}
+	if in.values.get("providers."+in.provider) == nil {
+		in.values.set("providers."+in.provider, p)
+	}
+	return tree{"provider": in.provider}
+}
+
+// providerEntry returns an entry of the chart's providers with the variables and files of a container.
+func (in *instance) providerEntry(c *corev1.Container, env []corev1.EnvVar) tree {
+	p := tree{}
+	p.set("envFrom", c.EnvFrom)
+	for _, e := range env {
+		p.add("env", in.printable(e))
+	}
+	for _, mount := range c.VolumeMounts {
+		if secret := in.volume(mount).Secret; secret != nil && mount.SubPath == "" {
+			entry := tree{"secretName": secret.SecretName, "mountPath": mount.MountPath}
+			entry.set("items", secret.Items)
+			p.add("secrets", entry)
+		} else {
+			in.problem("A provider can only mount whole Secrets. If it needs %s, add one to its secrets in webhook.providers.", mount.MountPath)
+		}
+	}
+	return p
+}
+
+// otherWebhook adds the instance's sidecar to the chart's providers, and returns the settings of backend chain.
+func (in *instance) otherWebhook() tree {
+	c, port := in.Sidecar(), in.WebhookURL().Port()
+	if c == nil {
+		return tree{"url": in.value("webhook-provider-url")}
+	}
+	earlier := slices.Index(in.instances, in)
+	protocol, health := portSettings(c.Image)
+	if earlier > 0 || slices.ContainsFunc(in.instances, (*instance).servedByExternalDNS) || port != "8888" {
+		port = strconv.Itoa(8889 + earlier)
+		setPort(c, cmp.Or(protocol, "SERVER_PORT="), port)
+	}
+	if health != "" {
+		setPort(c, health, strconv.Itoa(8081+earlier))
+	}
+	if protocol == "" || c.Command != nil {
+		in.problem("Check that webhook.providers.%s needs no command, listens on port %s, and does not need port 8080.", in.name, port)
+	}
+	p := in.providerEntry(c, c.Env)
+	p["image"], p["port"] = c.Image, json.Number(port)
+	flags := externaldns.AllFlags(c.Args)
+	for _, flag := range slices.Sorted(maps.Keys(flags)) {
+		for i, value := range flags[flag] {
+			if e := in.printable(corev1.EnvVar{Name: flag, Value: value}); e.ValueFrom != nil {
+				e.Name = fmt.Sprint(flag, i)
+				value = "$(" + e.Name + ")"
+				p.add("env", e)
+			}
+			p.add("args", "--"+flag+strings.TrimSuffix("="+value, "=true"))
+		}
+	}
+	in.values.set("providers."+in.name, p)
+	return tree{"provider": in.name}
+}
+
+// portSettings returns how the ports of a known webhook are set: a flag or variable, up to the number.
+func portSettings(image string) (protocol, health string) {
+	for _, known := range [][3]string{
+		{"adguard", "SERVER_PORT=", "HEALTHZ_PORT="},
+		{"digitalocean", "--port=", "--health-port="},
+		{"hetzner/", "WEBHOOK_ADDRESS=localhost:", "METRICS_ADDRESS=:"},
+		{"infoblox", "SERVER_PORT=", "HEALTH_CHECK_PORT="},
+		{"ionos", "SERVER_PORT=", "METRICS_PORT="},
+		{"mikrotik", "SERVER_PORT="},
+		{"opnsense", "SERVER_PORT="},
+		{"stackit", "--api-port="},
+		{"technitium", "LISTEN_PORT="},
+		{"unifi", "SERVER_PORT=", "HEALTH_SERVER_ADDR=:"},
+	} {
+		if strings.Contains(image, known[0]) {
+			return known[1], known[2]
+		}
+	}
+	return "", ""
+}
+
+func setPort(c *corev1.Container, setting, port string) {
+	if name, value, _ := strings.Cut(setting+port, "="); strings.HasPrefix(name, "--") {
+		c.Args = externaldns.MergeFlags([]string{setting + port}, c.Args)
+	} else {
+		c.Env = append(slices.DeleteFunc(c.Env, named(name)), corev1.EnvVar{Name: name, Value: value})
+	}
+}

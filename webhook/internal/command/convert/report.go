@@ -1,0 +1,63 @@
+package convert
+
+import (
+	"fmt"
+	"io"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// report prints the notes and the remaining steps, and last what could not be converted.
+func (c *conversion) report(to io.Writer) {
+	for _, note := range c.notes {
+		fmt.Fprintln(to, "note:", note)
+	}
+	fmt.Fprint(to, "\nWith the values in my-values.yaml, continue in a checkout of spokedns (docs/guides/two-releases.md):\n")
+	for i, step := range append(c.preparations, c.steps()...) {
+		fmt.Fprintf(to, "\n%d. %s\n", i+1, strings.ReplaceAll(step, "\n", "\n    "))
+	}
+	for _, problem := range c.problems {
+		fmt.Fprintln(to, "\nNOT CONVERTED:", problem)
+	}
+}
+
+// steps returns the steps from the installation on. Each has a line of text, and a line for each command.
+func (c *conversion) steps() []string {
+	first := c.instances[0]
+	install := "helm upgrade --install dns charts/spokedns -n " + first.namespace + " --values my-values.yaml --wait"
+	inPod := func(command string, args ...string) string {
+		line := "\nkubectl -n " + first.namespace + " exec -i deploy/dns-webhook -c webhook -- /spokedns " + command
+		for _, arg := range slices.Concat([]string{"--config=/etc/spokedns/config.yaml"}, args, []string{"--"}, c.planFlags) {
+			line += " " + quoted(arg)
+		}
+		return line
+	}
+	var stop, takeover string
+	var owners []string
+	for _, in := range c.instances {
+		stop += "\nkubectl -n " + in.namespace + " scale " + in.object + " --replicas=0"
+		if owner := "--from-owner=" + in.ownership[0]; !slices.Equal(in.ownership, first.ownership) && !slices.Contains(owners, owner) {
+			owners, takeover = append(owners, owner), takeover+inPod("takeover", owner, "--skip-unowned", "--no-dry-run")
+		}
+	}
+	steps := []string{
+		"Install the release as a dry run, which writes nothing:\nhelm dependency build charts/spokedns\n" +
+			install + " --set webhook.config.dryRun=true",
+		"Compare it with DNS. Continue only if the plan has no change that you do not want:" + inPod("plan", owners...),
+		"Stop the old instances. If Flux or Argo CD manages them, suspend that first:" + stop,
+	}
+	if takeover != "" {
+		steps = append(steps, "Take over the names with another owner ID or prefix. Otherwise, they no longer follow their objects:"+takeover)
+	}
+	return append(steps, "End the dry run:\n"+install+"\nkubectl -n "+first.namespace+" rollout restart deploy/dns-webhook",
+		"When all works, uninstall the old releases. Keep their CRDs, and the Secrets and ConfigMaps that the values name.")
+}
+
+// quoted returns a text as one word for a shell.
+func quoted(text string) string {
+	if regexp.MustCompile(`^[\w=./:,-]+$`).MatchString(text) {
+		return text
+	}
+	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
+}

@@ -1,0 +1,150 @@
+package convert
+
+import (
+	"cmp"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/spokedns/spokedns/webhook/internal/externaldns"
+)
+
+const ownRelease = "convert this instance alone, for a release of its own"
+
+// unneeded matches the flags that have no effect on records here: the chart and the backends have their own settings for these purposes.
+const unneeded = `^(log-|metrics-|webhook-provider-|kube-api-|inmemory-|traefik-disable-legacy$|events$|request-timeout$)|` +
+	`interval$|batch-|cache-|retries|axfr$`
+
+// otherProviders matches the flags that only providers read.
+const otherProviders = `^(aws|azure|google|rfc2136|coredns|cloudflare|pdns|pihole|ovh|oci|ns1|godaddy|exoscale|alibaba|tls|zone)-|^[A-Z]`
+
+// ownershipFlags returns the flags that determine which records external-dns owns.
+func ownershipFlags() []string {
+	return []string{"txt-owner-id", "txt-prefix", "txt-suffix", "txt-wildcard-replacement"}
+}
+
+// convertSharedSettings sets the values of the one external-dns that replaces all instances.
+func (c *conversion) convertSharedSettings() {
+	first, dns := c.instances[0], tree{}
+	c.values["externalDNS"] = dns
+	for _, in := range c.instances {
+		for _, source := range in.sources {
+			dns.add("sources", source)
+		}
+		for _, flag := range ownershipFlags() {
+			in.ownership = append(in.ownership, in.value(flag))
+		}
+		in.ownership[0] = cmp.Or(in.ownership[0], "default")
+	}
+	for i, key := range []string{"txtOwnerId", "txtPrefix", "txtSuffix", "txtWildcardReplacement"} {
+		dns[key] = first.ownership[i]
+	}
+	dns.set("registry", c.merge("registry", "The values have the first one. Unless that suits both DNS services", "txt")[0])
+	policies := c.merge("policy", "The values have the one that changes least. If that is not enough", "sync")
+	for _, policy := range []string{"sync", "upsert-only", "create-only"} {
+		if slices.Contains(policies, policy) {
+			dns.set("policy", policy)
+		}
+	}
+	c.planFlags = append(c.planFlags, fmt.Sprint("--policy=", dns["policy"]))
+	types := c.merge("managed-record-types", "The values have all types. If a view must not get them", "A", "AAAA", "CNAME")
+	if !slices.Equal(types, []string{"A", "AAAA", "CNAME"}) {
+		dns.set("managedRecordTypes", types)
+		c.planFlags = append(c.planFlags, externaldns.FormatFlag("managed-record-types", types)...)
+	}
+	c.convertAnnotationPrefixes(dns)
+	dns.set("eventsEmit", c.merge("events-emit", ""))
+	dns.set("gateway.listenerSets", slices.Contains(c.merge("gateway-listener-sets", ""), "true"))
+	// With a filter that all instances have, external-dns reads fewer objects than with rules.
+	for flag, key := range map[string]string{"namespace": "namespace", "label-filter": "labelFilter", "annotation-filter": "annotationFilter"} {
+		if c.differing(first, flag) == nil && (flag != "namespace" || len(split(first.peek(flag))) == 1) {
+			dns.set(key, cmp.Or(c.merge(flag, "")...))
+		}
+	}
+}
+
+// merge removes a flag from all instances, and returns all its values. If there is advice, different values are a problem.
+func (c *conversion) merge(flag, advice string, defaults ...string) (all []string) {
+	for _, in := range c.instances {
+		values := slices.Sorted(slices.Values(in.list(flag)))
+		if values == nil {
+			values = slices.Clone(defaults)
+		}
+		if advice != "" && all != nil && !slices.Equal(values, all) {
+			in.problem("--%s is %s instead of %s, but applies to all views. %s, %s.",
+				flag, strings.Join(values, ","), strings.Join(all, ","), advice, ownRelease)
+		}
+		all = append(all, slices.DeleteFunc(values, func(value string) bool { return slices.Contains(all, value) })...)
+	}
+	return all
+}
+
+func (c *conversion) convertAnnotationPrefixes(dns tree) {
+	unknown := slices.ContainsFunc(c.instances, func(in *instance) bool { return !externaldns.HasFlag(in.Flags, "annotation-prefix") })
+	prefixes := c.merge("annotation-prefix", "", externaldns.Prefix)
+	if slices.Contains(c.merge(externaldns.LegacyPrefixFlag, ""), "true") || unknown {
+		prefixes = append(prefixes, externaldns.AlphaPrefix)
+	}
+	switch {
+	case len(prefixes) == 1:
+		dns.set("annotationPrefix", prefixes[0])
+	case slices.ContainsFunc(prefixes, func(p string) bool { return p != externaldns.Prefix && p != externaldns.AlphaPrefix }):
+		c.problems = append(c.problems, "--annotation-prefix is "+strings.Join(prefixes, " and ")+", but applies to all views. "+
+			"Give the objects one prefix and the annotation webhook-view, or convert each instance alone, for a release of its own.")
+	default:
+		c.notes = append(c.notes, "All views read annotations with both of external-dns's own prefixes.")
+	}
+}
+
+// differing returns an instance for which the value that another one has for a flag would be a change, or nil.
+func (c *conversion) differing(in *instance, flag string) *instance {
+	source := regexp.MustCompile(`ingress|service|traefik|crd|gateway|pod|openshift|gloo`).FindString(flag)
+	for _, other := range c.instances {
+		if strings.Contains(strings.Join(other.sources, " "), source) && !slices.Equal(other.peek(flag), in.peek(flag)) {
+			return other
+		}
+	}
+	return nil
+}
+
+// convertRemainingFlags passes flags on to the new external-dns, or reports them.
+func (c *conversion) convertRemainingFlags() {
+	for _, in := range c.instances {
+		var unused []string
+		for _, flag := range in.matching(unneeded + "|" + otherProviders) {
+			unused = append(unused, spelled(flag))
+			delete(in.flags, flag)
+		}
+		if unused != nil {
+			in.note("These flags are not needed: %s.", strings.Join(unused, ", "))
+		}
+		for _, flag := range in.matching("") {
+			switch other := c.differing(in, flag); {
+			case externaldns.FormatFlag(flag, in.flags[flag]) == nil:
+				in.problem("--%s is unknown here. If the chart's external-dns has it, add it to webhook.externalDNS.extraArgs.", flag)
+			case credentialFlag.MatchString(flag):
+				in.problem("--%s is a credential. Set %s in webhook.externalDNS.env, and give the flag to plan.", flag, variableOf(flag))
+			case slices.Contains([]string{"dry-run", "once", "kubeconfig", "server"}, flag):
+				in.problem("--%s is left out. The new release continuously publishes the objects of the cluster in which you install it.", flag)
+			case other != nil:
+				in.problem("--%s differs from %s, and is left out. To use it for all views, add it to webhook.externalDNS.extraArgs. Otherwise, %s.",
+					flag, other.object, ownRelease)
+			default:
+				for _, arg := range externaldns.FormatFlag(flag, c.merge(flag, "")) {
+					c.values.add("externalDNS.extraArgs", arg)
+					c.planFlags = append(c.planFlags, arg)
+				}
+			}
+		}
+	}
+}
+
+func variableOf(flag string) string {
+	return "EXTERNAL_DNS_" + strings.ToUpper(strings.ReplaceAll(flag, "-", "_"))
+}
+
+// split returns the elements of lists with commas.
+func split(lists []string) []string {
+	return strings.FieldsFunc(strings.Join(lists, ","), func(r rune) bool { return r == ',' })
+}

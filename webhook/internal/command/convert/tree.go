@@ -1,0 +1,78 @@
+package convert
+
+import (
+	"cmp"
+	"io"
+	"reflect"
+	"slices"
+	"strings"
+
+	"go.yaml.in/yaml/v3"
+	helmyaml "sigs.k8s.io/yaml"
+)
+
+// tree is a part of Helm values. A path has its keys, separated by dots.
+type tree map[string]any
+
+func (t tree) get(path string) any {
+	key, rest, nested := strings.Cut(path, ".")
+	if below, _ := t[key].(tree); nested {
+		return below.get(rest)
+	}
+	return t[key]
+}
+
+// set sets a value, unless it is a zero value or an empty list.
+func (t tree) set(path string, value any) {
+	if v := reflect.ValueOf(value); v.IsZero() || v.Kind() == reflect.Slice && v.Len() == 0 {
+		return
+	}
+	key, rest, nested := strings.Cut(path, ".")
+	if nested {
+		below, exists := t[key].(tree)
+		if !exists {
+			below = tree{}
+		}
+		below.set(rest, value)
+		value = below
+	}
+	t[key] = value
+}
+
+// add appends a value to a list that does not have it yet.
+func (t tree) add(path string, value any) {
+	if list, _ := t.get(path).([]any); !slices.ContainsFunc(list, func(other any) bool { return reflect.DeepEqual(other, value) }) {
+		t.set(path, append(list, value))
+	}
+}
+
+// write prints YAML in the style of the charts' examples.
+func (t tree) write(to io.Writer) error {
+	text, err := helmyaml.Marshal(t) // it quotes what Helm would not read as a string
+	var document yaml.Node
+	if err = cmp.Or(err, yaml.Unmarshal(text, &document)); err != nil {
+		return err
+	}
+	format(&document)
+	encoder := yaml.NewEncoder(to)
+	encoder.SetIndent(2)
+	return encoder.Encode(&document)
+}
+
+// format moves the keys that readers look for to the front, and puts short collections on one line. It returns their width.
+func format(n *yaml.Node) (width int) {
+	if n.Kind == yaml.MappingNode {
+		frontLast := []string{"kinds", "match", "zones", "providers", "secrets", "externalDNS", "secretName", "image", "name"}
+		pairs := slices.SortedStableFunc(slices.Chunk(n.Content, 2), func(a, b []*yaml.Node) int {
+			return slices.Index(frontLast, b[0].Value) - slices.Index(frontLast, a[0].Value)
+		})
+		n.Content = slices.Concat(pairs...)
+	}
+	for _, child := range n.Content {
+		width += format(child) + len(", ")
+	}
+	if n.Content != nil && width < 100 {
+		n.Style = yaml.FlowStyle
+	}
+	return width + len(n.Value)
+}
