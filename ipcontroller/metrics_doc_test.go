@@ -16,7 +16,10 @@ import (
 	"github.com/spokedns/spokedns/internal/metricsdoc"
 )
 
-const metricsPage = "../docs/metrics.md"
+const (
+	metricsPage = "../docs/metrics.md"
+	movingPage  = "../docs/moving.md"
+)
 
 // docs/metrics.md lists every metric with its labels and its type, and no others.
 func TestDocumentedMetrics(t *testing.T) {
@@ -52,10 +55,10 @@ func TestDocumentedMetrics(t *testing.T) {
 	}
 }
 
-// docs/metrics.md has a line for every metric of ESDDNS. Every metric of spokedns that is named there, or in alerts, exists with the
+// docs/moving.md has a line for every metric of ESDDNS. Every metric of spokedns that is named there, or in alerts, exists with the
 // labels that are used.
 func TestMetricsOfESDDNS(t *testing.T) {
-	old := metricsdoc.Section(t, metricsPage, "### ESDDNS")
+	old := metricsdoc.Section(t, movingPage, "### ESDDNS")
 	for _, name := range []string{
 		"dns_updates_total{domain,record_type}", "dns_update_failures_total{domain,record_type,error_type}",
 		"dns_update_duration_seconds{domain}",
@@ -66,7 +69,7 @@ func TestMetricsOfESDDNS(t *testing.T) {
 		"stale_ip_warnings",
 	} {
 		if !regexp.MustCompile("(?m)^\\| (`[^`]*`, )?`" + regexp.QuoteMeta(name) + "`").MatchString(old) {
-			t.Errorf("docs/metrics.md has no line for %s", name)
+			t.Errorf("docs/moving.md has no line for %s", name)
 		}
 	}
 
@@ -79,7 +82,7 @@ func TestMetricsOfESDDNS(t *testing.T) {
 	}
 	text := metricsdoc.Section(t, metricsPage, "## The webhook") +
 		metricsdoc.Section(t, metricsPage, "## The ipcontroller") +
-		metricsdoc.Section(t, metricsPage, "## Metrics of other operators")
+		metricsdoc.Section(t, movingPage, "## Metrics of other operators")
 	used := regexp.MustCompile(`(spokedns_\w+)(?:\{([^}]*)\})?`).FindAllStringSubmatch(text, -1)
 	for _, use := range used {
 		labels, exists := known[use[1]]

@@ -1,8 +1,11 @@
-// `make site`: the manual as a static site. The table in the README is the menu.
+// `make site`: the manual as a static site. The tables in the README are the menu.
 import { readFileSync } from 'node:fs'
 
-const table = readFileSync('README.md', 'utf8').split('\n').filter((line) => line.startsWith('| [')).join()
-const menu = table.matchAll(/\[([^\]]+)\]\(([^)]+)\.md\)/g)
+const sections = readFileSync('README.md', 'utf8').split('\n## ')
+const group = (title) => {
+  const links = sections.find((section) => section.startsWith(`${title}\n`)).matchAll(/\[([^\]]+)\]\(([^)]+)\.md\)/g)
+  return { text: title, items: Array.from(links, ([, text, page]) => ({ text, link: `/${page}` })) }
+}
 
 // Braces are text here, as in {{namespace}}, and no expressions of the generator.
 const plain = (md) => {
@@ -19,6 +22,6 @@ export default {
   themeConfig: {
     search: { provider: 'local' },
     outline: 'deep',
-    sidebar: Array.from(menu, ([, text, page]) => ({ text, link: `/${page}` })),
+    sidebar: ['Guides', 'Reference'].map(group),
   },
 }
