@@ -47,7 +47,7 @@ func TestReference(t *testing.T) {
 		flags[f.Target.Addr().Interface()] = f
 	}
 	for name, part := range map[string]string{
-		"settings": settingsReference(&in.Options, flags),
+		"settings": settingsReference(t, &in.Options, flags),
 		"backends": backendReference(t, &in.Backends, flags),
 		"flags":    flagReference(append([]*kong.Flag{k.Model.HelpFlag}, k.Model.Flags...), "Configuration", "Without a file"),
 	} {
@@ -77,7 +77,8 @@ func between(t *testing.T, text, name, part string) string {
 }
 
 // settingsReference is one table for each key of the file that is policy, and one for each group of the others.
-func settingsReference(options *config.Options, flags map[any]*kong.Flag) string {
+func settingsReference(t *testing.T, options *config.Options, flags map[any]*kong.Flag) string {
+	t.Helper()
 	var b strings.Builder
 	for _, f := range config.Fields(reflect.TypeFor[config.File]()) {
 		if len(f.Index) == 1 {
@@ -92,7 +93,9 @@ func settingsReference(options *config.Options, flags map[any]*kong.Flag) string
 		if !slices.Contains(groups, group) {
 			groups = append(groups, group)
 		}
-		rows[group] = append(rows[group], rowsOf(f, f.Name, v.FieldByIndex(f.Index), flags)...)
+		for _, r := range rowsOf(f, f.Name, v.FieldByIndex(f.Index), flags) {
+			rows[group] = append(rows[group], withoutVariable(t, r))
+		}
 	}
 	for _, group := range groups {
 		b.WriteString(section(group, rows[group]))
@@ -100,22 +103,70 @@ func settingsReference(options *config.Options, flags map[any]*kong.Flag) string
 	return b.String() + "\n"
 }
 
-// backendReference is one table for each backend.
+// backendReference is one table of the settings that at least three backends have in common, and one for each backend.
 func backendReference(t *testing.T, backends *backendkind.Flags, flags map[any]*kong.Flag) string {
 	t.Helper()
-	var b strings.Builder
-	for _, kind := range slices.Sorted(maps.Keys(backendkind.All())) {
+	kinds := slices.Sorted(maps.Keys(backendkind.All()))
+	rows, uses := map[string][]row{}, map[row]int{}
+	for _, kind := range kinds {
 		settings, err := backends.Settings(kind)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if rows := rowsBelow("", reflect.ValueOf(settings).Elem(), flags); len(rows) > 0 {
-			b.WriteString(section(kind, rows))
+		for _, r := range rowsBelow("", reflect.ValueOf(settings).Elem(), flags) {
+			name := kind + config.FlagSuffix("."+strings.Trim(r[keyColumn], "`"))
+			r = withoutDerived(t, withoutVariable(t, r), flagColumn, "--"+name)
+			rows[kind] = append(rows[kind], r)
+			uses[r]++
+		}
+	}
+	var b strings.Builder
+	var common []row
+	for _, kind := range kinds {
+		if len(rows[kind]) == 0 {
+			b.WriteString("\n### " + kind + "\n\nNo settings: `" + kind + ": {}`. Records are kept in the process, and are not served.\n")
 			continue
 		}
-		b.WriteString("\n### " + kind + "\n\nNo settings: `" + kind + ": {}`. Records are kept in the process and answered to nobody.\n")
+		var own []row
+		var commonKeys []string
+		for _, r := range rows[kind] {
+			if uses[r] < 3 {
+				own = append(own, r)
+				continue
+			}
+			commonKeys = append(commonKeys, r[keyColumn])
+			if !slices.Contains(common, r) {
+				common = append(common, r)
+			}
+		}
+		b.WriteString(section(kind, own))
+		if len(commonKeys) > 0 {
+			b.WriteString("\n[Common settings](#common-settings):\n" + strings.Join(commonKeys, ", ") + ".\n")
+		}
 	}
-	return b.String() + "\n"
+	return section("Common settings", common) + b.String() + "\n"
+}
+
+// withoutVariable removes the variable that the page tells readers to derive from the flag.
+func withoutVariable(t *testing.T, r row) row {
+	t.Helper()
+	name, _, _ := strings.Cut(r[flagColumn], ", ")
+	variable := strings.NewReplacer("`", "", "--", "", "[no-]", "", "-", "_").Replace(name)
+	return withoutDerived(t, r, variableColumn, strings.ToUpper(variable))
+}
+
+// withoutDerived empties a column whose first name follows from a rule on the page, and appends its other names to the meaning.
+func withoutDerived(t *testing.T, r row, column int, derived string) row {
+	t.Helper()
+	first, others, _ := strings.Cut(r[column], ", ")
+	if first != code(derived) {
+		t.Errorf("the %s of %s is %q, but the rule in %s gives %q", columns[column], r[keyColumn], first, reference, derived)
+	}
+	if others != "" {
+		r[meaningColumn] += " Also " + others + "."
+	}
+	r[column] = ""
+	return r
 }
 
 // flagReference is one table for each of the groups whose flags are no settings of the file.
@@ -135,6 +186,14 @@ func flagReference(flags []*kong.Flag, groups ...string) string {
 
 // row is a setting: what each column says of it.
 type row [5]string
+
+const (
+	keyColumn = iota
+	flagColumn
+	variableColumn
+	_
+	meaningColumn
+)
 
 var columns = row{"key", "flag", "variable", "default", "meaning"}
 
@@ -170,7 +229,7 @@ func rowsOf(f config.Field, key string, v reflect.Value, flags map[any]*kong.Fla
 	if f.Help != "" { // a mapping without help only holds what follows it
 		r := row{code(key), "", "", cmp.Or(code(f.Default), kind), sentence(f.Help)}
 		if flag := flags[v.Addr().Interface()]; flag != nil {
-			r[1], r[2] = flagRow(flag)[1], flagRow(flag)[2]
+			r[flagColumn], r[variableColumn] = flagRow(flag)[flagColumn], flagRow(flag)[variableColumn]
 		}
 		out = append(out, r)
 	}
@@ -208,7 +267,7 @@ func describe(t reflect.Type) (kind string, inner reflect.Type, suffix string) {
 		}
 		return "mapping", nil, ""
 	case reflect.Bool:
-		return "true or false", nil, ""
+		return "boolean", nil, ""
 	case reflect.String:
 		return "", nil, "" // what most are
 	}
