@@ -43,7 +43,7 @@ config: {}
 # DNS services without a backend of their own (docs/backends/services.md), by external-dns's name for them. Each gets a container,
 # and a view selects it with backend.chain.provider. args are flags for the service; env and secrets are for this container only.
 # With image and port, it runs another webhook. A release can have only one provider of external-dns.
-# @schema {propertyNames: {pattern: "^[a-z0-9]([-a-z0-9]{0,40}[a-z0-9])?$"}, additionalProperties: {type: object, additionalProperties: false, dependencies: {port: [image]}, properties: {args: {type: array, items: {type: string, pattern: "^-"}, description: "Flags for the service."}, env: {$ref: "#/properties/webhook/properties/env"}, secrets: {$ref: "#/properties/secrets"}, resources: {$ref: "#/properties/webhook/properties/resources"}, image: {type: string, minLength: 1, description: "Image of another webhook, with its tag."}, port: {type: integer, minimum: 1, maximum: 65535, not: {enum: [7979, 7980, 8080, 8887]}, description: "Port of that webhook. Default: 8888."}}}}
+# @schema {propertyNames: {pattern: "^[a-z0-9]([-a-z0-9]{0,40}[a-z0-9])?$"}, additionalProperties: {type: object, additionalProperties: false, dependencies: {port: [image]}, properties: {args: {type: array, items: {type: string, pattern: "^-"}, description: "Flags for the service."}, env: {$ref: "#/properties/webhook/properties/env"}, envFrom: {$ref: "#/properties/webhook/properties/envFrom"}, secrets: {$ref: "#/properties/secrets"}, resources: {$ref: "#/properties/webhook/properties/resources"}, image: {type: string, minLength: 1, description: "Image of another webhook, with its tag."}, port: {type: integer, minimum: 1, maximum: 65535, not: {enum: [7979, 7980, 8080, 8887]}, description: "Port of that webhook. Default: 8888."}}}}
 providers: {}
 
 check:
@@ -62,6 +62,9 @@ webhook:
   # Environment variables of the webhook, such as credentials or HTTPS_PROXY.
   # @schema {kubernetes: "[]EnvVar"}
   env: []
+  # Secrets and ConfigMaps whose keys become environment variables of the webhook.
+  # @schema {kubernetes: "[]EnvFromSource"}
+  envFrom: []
   # CPU and memory of the webhook. The limit is sufficient for 100,000 names (docs/performance.md).
   # @schema {kubernetes: ResourceRequirements}
   resources:

@@ -7,6 +7,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	appsv1 "k8s.io/api/apps/v1"
+	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 )
 
@@ -125,6 +126,29 @@ func TestTheProvidersTimeoutFollowsTheViews(t *testing.T) {
 		env = slices.DeleteFunc(env, func(e corev1.EnvVar) bool { return e.Name != writeTimeout })
 		if len(env) != 1 || env[0].Value != want {
 			t.Errorf("%s: %v, want %s", value, env, want)
+		}
+	}
+}
+
+// The Secrets are optional for the check Job, because the release may create them later.
+func TestEnvFromReachesOnlyItsContainer(t *testing.T) {
+	r := render(t, chartDir(t, "webhook"), "testdata/webhook/providers.yaml", "--set", "webhook.envFrom[0].secretRef.name=webhook,"+
+		"providers.pdns.envFrom[0].secretRef.name=provider-pdns,providers.unifi.envFrom[0].secretRef.name=provider-unifi")
+	for kind, pod := range map[string]corev1.PodSpec{
+		"Deployment": get[appsv1.Deployment](r, "Deployment", "edge-webhook").Spec.Template.Spec,
+		"Job":        get[batchv1.Job](r, "Job", "edge-webhook-check").Spec.Template.Spec,
+		"Pod":        get[corev1.Pod](r, "Pod", "edge-webhook-test").Spec,
+	} {
+		for _, c := range slices.Concat(pod.InitContainers, pod.Containers) {
+			want := []corev1.EnvFromSource{{SecretRef: &corev1.SecretEnvSource{LocalObjectReference: corev1.LocalObjectReference{Name: c.Name}}}}
+			if kind == "Job" {
+				want[0].SecretRef.Optional = new(true)
+			} else if c.Name == "external-dns" {
+				want = nil
+			}
+			if diff := cmp.Diff(want, c.EnvFrom); diff != "" {
+				t.Errorf("%s, container %s: %s", kind, c.Name, diff)
+			}
 		}
 	}
 }

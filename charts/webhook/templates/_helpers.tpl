@@ -101,6 +101,10 @@ other images. Some of these use the webhook's port for health checks, and contin
   env:
     {{- toYaml . | nindent 4 }}
   {{- end }}
+  {{- with $provider.envFrom }}
+  envFrom:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
   {{- if $.own }}
   livenessProbe:
     httpGet: {path: /healthz, port: 7980}

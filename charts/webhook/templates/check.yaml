@@ -109,6 +109,13 @@ spec:
             {{- with $env }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
+          {{- with .Values.webhook.envFrom }}
+          envFrom:
+            {{- range deepCopy . }}
+            {{- range pick . "secretRef" "configMapRef" }}{{ $_ := set . "optional" true }}{{ end }}
+            - {{ toJson . }}
+            {{- end }}
+          {{- end }}
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true

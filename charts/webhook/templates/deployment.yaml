@@ -108,6 +108,10 @@ spec:
             {{- with .Values.webhook.env }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
+          {{- with .Values.webhook.envFrom }}
+          envFrom:
+            {{- toYaml . | nindent 12 }}
+          {{- end }}
           ports:
             - {name: webhook, containerPort: 8080, protocol: TCP}
           # Not /readyz, which waits until the cluster's objects are read: a restart would only delay this.

@@ -5,7 +5,7 @@
 {{- $sidecars := list }}
 {{- range concat $pod.initContainers $pod.containers }}
 {{- if eq .name "webhook" }}
-{{- $doctor := pick . "name" "image" "imagePullPolicy" "env" "securityContext" "resources" "volumeMounts" }}
+{{- $doctor := pick . "name" "image" "imagePullPolicy" "env" "envFrom" "securityContext" "resources" "volumeMounts" }}
 {{- $_ := set $pod "containers" (list (set $doctor "args" (concat (list "doctor" "--write") .args))) }}
 {{- else if ne .name "external-dns" }}
 {{- $sidecars = append $sidecars (set . "restartPolicy" "Always") }}

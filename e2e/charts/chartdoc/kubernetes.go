@@ -20,7 +20,7 @@ type definitions map[string]any
 // named are the types a @schema line may name.
 func named(name string) reflect.Type {
 	for _, example := range []any{
-		corev1.Affinity{}, corev1.Container{}, corev1.EnvVar{}, corev1.LocalObjectReference{},
+		corev1.Affinity{}, corev1.Container{}, corev1.EnvFromSource{}, corev1.EnvVar{}, corev1.LocalObjectReference{},
 		corev1.PersistentVolumeClaimSpec{}, corev1.PodSecurityContext{}, corev1.ResourceRequirements{}, corev1.Toleration{},
 		corev1.TopologySpreadConstraint{}, corev1.Volume{}, corev1.VolumeMount{},
 		appsv1.DeploymentStrategy{}, rbacv1.PolicyRule{},
