@@ -19,7 +19,7 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-var update = flag.Bool("update", false, "write the generated part of docs/central-dns.md")
+var update = flag.Bool("update", false, "write the generated part of docs/moving.md")
 
 func page() string { return filepath.Join(stack.Root(), "docs", "central-dns.md") }
 
@@ -67,7 +67,8 @@ func TestDocumentedRows(t *testing.T) {
 	for _, kind := range []string{"the records", "NODATA", "NXDOMAIN"} {
 		fmt.Fprintf(&b, "| %s | %s |\n", kind, strings.Join(same[kind], "; "))
 	}
-	text, err := os.ReadFile(page())
+	moving := filepath.Join(stack.Root(), "docs", "moving.md")
+	text, err := os.ReadFile(moving)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -78,7 +79,7 @@ func TestDocumentedRows(t *testing.T) {
 		t.Fatal("the page has no place for the rows")
 	}
 	if *update {
-		if err := os.WriteFile(page(), []byte(before+first+b.String()+last+after), 0o600); err != nil {
+		if err := os.WriteFile(moving, []byte(before+first+b.String()+last+after), 0o600); err != nil {
 			t.Fatal(err)
 		}
 	} else if diff := cmp.Diff(written, b.String()); diff != "" {

@@ -137,7 +137,7 @@ type Check struct {
 type WANIP struct {
 	Namespace string   `yaml:"namespace" help:"namespace of the ConfigMap; default: the webhook's own"`
 	Name      string   `yaml:"name" default:"spokedns-wan-ip" help:"name of the ConfigMap"`
-	Plain     bool     `yaml:"plain" help:"also accept a ConfigMap without ipcontroller's checksum, with the IPv4 address as current_ip and its time as detected_at, as ESDDNS writes it"`
+	Plain     bool     `yaml:"plain" help:"also accept a ConfigMap without ipcontroller's checksum, with the IPv4 address as current_ip and its time as detected_at"`
 	Families  []string `yaml:"families" help:"ipv4, ipv6 or both; default: those that ipcontroller detects"`
 	Detect    *Detect  `yaml:"detect" help:"detect the IPv4 address from this pod while the ConfigMap has no valid one; {} for the defaults. Only where this pod's own traffic leaves the site by that address"`
 }
@@ -156,12 +156,12 @@ const (
 
 // Overrides defines which annotations on objects are honoured. Their properties are never published.
 type Overrides struct {
-	Target *bool `yaml:"target" help:"honour webhook-target, and hub-dns-operator.io/target-hostname and record-type; on by default"`
+	Target *bool `yaml:"target" help:"honour webhook-target; on by default"`
 	View   *bool `yaml:"view" help:"honour webhook-view; on by default"`
 	TTL    *bool `yaml:"ttl" help:"honour webhook-ttl; on by default"`
 	Share  *bool `yaml:"share" help:"honour webhook-share; off by default"`
 	Prefer *bool `yaml:"prefer" help:"honour webhook-prefer; off by default"`
-	Scout  *bool `yaml:"scout" help:"honour bindy.firestoned.io/ip and ttl as webhook-target and webhook-ttl; off by default"`
+	Scout  *bool `yaml:"scout" help:"honour the annotations ip and ttl of another operator (docs/moving.md); off by default"`
 }
 
 // switches contains Overrides with the defaults applied.

@@ -14,7 +14,7 @@ const ownRelease = "convert this instance alone, for a release of its own"
 
 // unneeded matches the flags that have no effect on records here: the chart and the backends have their own settings for these purposes.
 const unneeded = `^(log-|metrics-|webhook-provider-|kube-api-|inmemory-|traefik-disable-legacy$|events$|request-timeout$)|` +
-	`interval$|batch-|cache-|retries|axfr$`
+	`interval$|batch-|cache-|retries|axfr$|^rfc2136-(tsig|kerberos)-`
 
 // otherProviders matches the flags that only providers read.
 const otherProviders = `^(aws|azure|google|rfc2136|coredns|cloudflare|pdns|pihole|ovh|oci|ns1|godaddy|exoscale|alibaba|tls|zone)-|^[A-Z]`

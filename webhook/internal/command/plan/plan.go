@@ -155,10 +155,19 @@ func (own *flags) preview(ctx context.Context, planned *simulation.Simulation, o
 		return nil, err
 	}
 	p, err := planned.Preview(ctx, other)
-	if err == nil {
-		p.Warnings = append(warnings, p.Warnings...)
+	if err != nil || len(own.Owners) == 0 {
+		return p, err
 	}
-	return p, err
+	for _, v := range p.Views {
+		for i := range v.Names {
+			if n := &v.Names[i]; n.Action == preview.Note { // the takeover has changed its ownership record
+				n.Action = preview.Keep
+			}
+		}
+	}
+	p.Warnings = append(warnings, p.Warnings...)
+	p.Sort()
+	return p, nil
 }
 
 // configuration returns the configuration to plan with, and sets whether its zones are read.

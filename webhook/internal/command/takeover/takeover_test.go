@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/spokedns/spokedns/webhook/config"
+	"github.com/spokedns/spokedns/webhook/internal/adoption"
 	"github.com/spokedns/spokedns/webhook/internal/backendkind"
 	"github.com/spokedns/spokedns/webhook/internal/commandline"
 	"github.com/spokedns/spokedns/webhook/internal/manifest"
@@ -38,7 +39,7 @@ func TestTakeoverWritesTextsAndNothingElse(t *testing.T) {
 				t.Fatal(err)
 			}
 			command := start(t, toFile(dir), strings.Replace(shop, "www.example.net", "example.org", 1), "", c.flags...)
-			names, changes, err := command.findUnowned(t.Context())
+			names, changes, err := adoption.Find(t.Context(), command.Simulation, command.from, false)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -77,7 +78,7 @@ func TestTakeoverLooksAgain(t *testing.T) {
 	}
 	write(gone)
 	command := start(t, toFile(dir), shop, "gone")
-	names, changes, err := command.findUnowned(t.Context())
+	names, changes, err := adoption.Find(t.Context(), command.Simulation, command.from, false)
 	if err != nil || len(changes.UpdateNew) != 1 {
 		t.Fatalf("%v: %+v", err, changes)
 	}

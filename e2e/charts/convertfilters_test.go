@@ -1,0 +1,125 @@
+package charts_test
+
+import (
+	"encoding/json"
+	"flag"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"os/exec"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/spokedns/spokedns/e2e/stack"
+)
+
+var convertedPairs = flag.Uint64("pairs", 6, "how many random pairs of external-dns are converted")
+
+func oneOf(r *rand.Rand, choices ...string) string { return choices[r.IntN(len(choices))] }
+
+// For random filters and objects, each view of the converted release has the records that its instance's own flags give.
+func TestConvertedRulesSelectWhatTheFiltersSelect(t *testing.T) {
+	program, err := stack.Program(t.Context(), "webhook")
+	if err != nil {
+		t.Fatal(err)
+	}
+	chart, compared := chartDir(t, "spokedns"), 0
+	for seed := range *convertedPairs {
+		r := rand.New(rand.NewPCG(seed, 0))
+		objects, instances := valuesFile(t, randomObjects(r)), []string{randomInstance(r, "a"), randomInstance(r, "b")}
+		values, err := exec.CommandContext(t.Context(), program, "convert", "--zone=example.org",
+			"--like="+valuesFile(t, instances[0]), "--like="+valuesFile(t, instances[1])).Output()
+		rendered, refusal := manifest(t, chart, valuesFile(t, string(values)))
+		if err != nil || refusal != nil {
+			t.Fatalf("%s: %v, %v", instances, err, refusal)
+		}
+		views := plannedRecords(t, program, rendered, "--file="+objects)
+		for i, instance := range instances {
+			want := plannedRecords(t, program, instance, "--file="+objects, "--zone=example.org")[0]
+			if compared += len(want); !maps.Equal(want, views[i]) {
+				t.Errorf("seed %d: %s\n%s\n%s", seed, instance, values, cmp.Diff(want, views[i]))
+			}
+		}
+	}
+	if compared < 30 {
+		t.Errorf("the filters leave only %d names to compare", compared)
+	}
+}
+
+// plannedRecords returns the values of each host, for each view.
+func plannedRecords(t *testing.T, program, release string, args ...string) (views []map[string]string) {
+	t.Helper()
+	out, _ := exec.CommandContext(t.Context(), program, append([]string{"plan", "-ojson", "--like=" + valuesFile(t, release)}, args...)...).
+		CombinedOutput()
+	var plan struct {
+		Views []struct {
+			Names []struct {
+				Host  string
+				After []struct{ Values []string }
+			}
+		}
+	}
+	if err := json.Unmarshal(out, &plan); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	for _, v := range plan.Views {
+		records := map[string]string{}
+		for _, n := range v.Names {
+			if len(n.After) > 0 {
+				records[n.Host] = fmt.Sprint(n.After)
+			}
+		}
+		views = append(views, records)
+	}
+	return views
+}
+
+func randomInstance(r *rand.Rand, name string) string {
+	args := []string{"--provider=inmemory"}
+	for _, i := range r.Perm(4)[:2+r.IntN(3)] {
+		args = append(args, "--source="+[]string{"ingress", "service", "gateway-httproute", "crd"}[i])
+	}
+	for _, choices := range [][]string{
+		{"ingress-class", "a", "b"}, {"namespace", "a", "b"}, {"service-type-filter", "LoadBalancer", "ExternalName"},
+		{"label-filter", "tier=a", "tier notin (a)", "!tier"}, {"annotation-filter", "tier", "tier in (a, b)", "tier notin (b)"},
+		{"gateway-name", "a", "b"}, {"gateway-namespace", "a"}, {"gateway-label-filter", "tier=a", "tier notin (a)"},
+		{"domain-filter", "example.org", "sub.example.org", ".sub.example.org"}, {"exclude-domains", "sub.example.org"},
+		{"target-net-filter", "10.0.0.0/8"}, {"exclude-target-net", "10.1.0.0/16"},
+		{"default-targets", "203.0.113.10', '--force-default-targets"},
+	} {
+		if r.IntN(5) == 0 {
+			args = append(args, "--"+choices[0]+"="+oneOf(r, choices[1:]...))
+		}
+	}
+	return fmt.Sprintf("{apiVersion: apps/v1, kind: Deployment, metadata: {name: %s}, spec: {template: {spec: "+
+		"{containers: [{name: dns, image: 'external-dns:%s', args: ['%s']}]}}}}", name, oneOf(r, "v0.22.0", "v0.24.0"), strings.Join(args, "', '"))
+}
+
+// randomObjects returns two Gateways, and objects of which some share a host with others of their kind.
+func randomObjects(r *rand.Rand) string {
+	var b strings.Builder
+	for _, g := range [][2]string{{"a", "10.1.1.1"}, {"b", "198.51.100.200"}} {
+		fmt.Fprintf(&b, "---\n{apiVersion: gateway.networking.k8s.io/v1, kind: Gateway, metadata: {name: %s, namespace: %[1]s, "+
+			"labels: {tier: %[1]s}}, spec: {gatewayClassName: envoy, addresses: [{value: %s}], "+
+			"listeners: [{name: web, protocol: HTTP, port: 80, allowedRoutes: {namespaces: {from: All}}}]}}\n", g[0], g[1])
+	}
+	const onA, onB = "{namespace: a, name: a}", "{namespace: b, name: b}"
+	for i := range 60 {
+		kinds := []string{
+			"networking.k8s.io/v1, kind: Ingress, spec: {ingressClassName: " + oneOf(r, "a", "b") + ", rules: [{host: HOST}]}, " +
+				"status: {loadBalancer: {ingress: [{ip: ADDRESS}]}}",
+			"v1, kind: Service, spec: {type: LoadBalancer, loadBalancerIP: ADDRESS, ports: [{port: 80}]}",
+			"v1, kind: Service, spec: {type: ExternalName, externalName: example.net}",
+			"externaldns.k8s.io/v1alpha1, kind: DNSEndpoint, spec: {endpoints: [{dnsName: HOST, recordType: A, targets: [ADDRESS]}]}",
+			"gateway.networking.k8s.io/v1, kind: HTTPRoute, spec: {hostnames: [HOST], parentRefs: [" + oneOf(r, onA, onB, onA+", "+onB) + "]}",
+		}
+		host := fmt.Sprintf("h%d.%sexample.org", i%40, oneOf(r, "", "sub."))
+		b.WriteString(strings.NewReplacer("HOST", host, "ADDRESS", fmt.Sprint(oneOf(r, "10.0.0.", "10.1.0.", "198.51.100."), i+2)).Replace(
+			fmt.Sprintf("---\n{apiVersion: %s, metadata: {name: o%d, namespace: %s, labels: {%s}, "+
+				"annotations: {external-dns.kubernetes.io/hostname: HOST, %s}}}\n",
+				kinds[i%len(kinds)], i, oneOf(r, "a", "b"), oneOf(r, "", "tier: a", "tier: b"), oneOf(r, "", "tier: a", "tier: b"))))
+	}
+	return b.String()
+}

@@ -1,0 +1,126 @@
+package convert
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"pgregory.net/rapid"
+	"sigs.k8s.io/yaml"
+)
+
+// deployment returns the manifest of an external-dns. container and pod are further fields in flow style, and sidecar another container.
+func deployment(name, flags, container, sidecar, pod string) string {
+	args, _ := json.Marshal(strings.Fields("--source=ingress --domain-filter=example.org " + flags))
+	return fmt.Sprintf("---\n{apiVersion: apps/v1, kind: Deployment, metadata: {name: external-dns-%s}, spec: {template: {spec: "+
+		"{containers: [{name: external-dns, image: 'external-dns:v0.24.0', args: %s, %s}, %s], %s}}}}\n", name, args, container, sidecar, pod)
+}
+
+func plain(name, flags string) string { return deployment(name, flags, "", "", "") }
+
+func object(kind, metadata, rest string) string {
+	return fmt.Sprintf("---\n{apiVersion: v1, kind: %s, metadata: {%s}, %s}\n", kind, metadata, rest)
+}
+
+// converted returns the values as JSON without quotes, followed by the report.
+func converted(t *testing.T, manifests string) (string, error) {
+	t.Helper()
+	file := filepath.Join(t.TempDir(), "releases.yaml")
+	if err := os.WriteFile(file, []byte(manifests), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	var values, report bytes.Buffer
+	err := Run(t.Context(), "test", []string{"--like=" + file}, &values, &report)
+	text, invalid := yaml.YAMLToJSON(values.Bytes())
+	if invalid != nil {
+		t.Fatalf("%v:\n%s", invalid, &values)
+	}
+	return strings.ReplaceAll(string(text), `"`, "") + "\n" + report.String(), err
+}
+
+const (
+	memory = "--provider=inmemory "
+	bind   = "--provider=rfc2136 --rfc2136-host=2001:db8::53 --rfc2136-tsig-axfr --rfc2136-tsig-keyname=key "
+	azure  = "volumes: [{name: file, secret: {secretName: azure}}]"
+	mount  = "volumeMounts: [{name: file, mountPath: /etc/kubernetes}]"
+)
+
+// In all cases, credentials are "HIDDEN". The expected texts are separated by "|".
+func TestConversions(t *testing.T) {
+	role := func(name string) string {
+		return object("ServiceAccount", "name: "+name+", annotations: {eks.amazonaws.com/role-arn: 'arn:aws:iam::123456789012:role/"+name+"'}", "")
+	}
+	const keyFile = mount + ", env: [{name: GOOGLE_APPLICATION_CREDENTIALS, value: /etc/kubernetes/key.json}]"
+	for name, c := range map[string]struct{ manifests, want string }{
+		"a key in a flag": {plain("a", bind+"--rfc2136-tsig-secret HIDDEN --rfc2136-min-ttl=1m"),
+			"defaultTTL:1m,minTTL:1m,servers:[[2001:db8::53]:53]|create secret generic dns-a-rfc2136-tsig-secret"},
+		"flags in a Secret": {deployment("a", bind, "envFrom: [{secretRef: {name: s}}]", "", "") +
+			object("Secret", "name: s", "stringData: {EXTERNAL_DNS_RFC2136_TSIG_SECRET: HIDDEN, EXTERNAL_DNS_INGRESS_CLASS: inside}"),
+			"secretFile:/etc/credentials/s/EXTERNAL_DNS_RFC2136_TSIG_SECRET|ingressClasses:[inside]"},
+		"a value that contains the program's name": {plain("a", memory+"--txt-owner-id external-dns-a"), "txtOwnerId:external-dns-a"},
+		"a text that YAML could take for a switch": {plain("a", memory+"--ingress-class=on"), "ingressClasses:[on]"},
+		"the same owner with another prefix":       {plain("a", memory) + plain("b", memory+"--txt-prefix=b-"), "--from-owner=default --skip"},
+		"a flag of both": {plain("a", memory+"--fqdn-template={{.Name}}") + plain("b", memory+"--fqdn-template={{.Name}}"),
+			"extraArgs:[--fqdn-template={{.Name}}]|'--fqdn-template={{.Name}}'"},
+		"a flag for a source of one": {plain("a", memory) + plain("b", memory+"--source=service --publish-internal-services"),
+			"extraArgs:[--publish-internal-services]"},
+		"etcd": {deployment("a", "--provider=coredns", "env: [{name: ETCD_USERNAME, value: u}, {name: ETCD_PASSWORD, value: HIDDEN}]", "", ""),
+			"passwordFile:/etc/credentials/dns-a-etcd-password/value,username:u"},
+		"Gandi": {deployment("a", "--provider=gandi", "env: [{name: GANDI_PAT, valueFrom: {secretKeyRef: {name: s, key: k}}}]", "", ""),
+			"personalAccessTokenFile:/etc/credentials/s/k"},
+		"two roles in AWS": {deployment("a", "--provider=aws --aws-zone-type=public", "", "", "serviceAccountName: a") + role("a") +
+			deployment("b", "--provider=aws --aws-zone-type=private", "", "", "serviceAccountName: b") + role("b"),
+			"roleArn:arn:aws:iam::123456789012:role/a|webIdentity:{role:arn:aws:iam::123456789012:role/b|grant it to default/dns-webhook"},
+		"two key files at one path": {deployment("a", "--provider=google --google-zone-visibility=public", keyFile, "", azure) +
+			deployment("b", "--provider=google --google-zone-visibility=private", keyFile, "", azure),
+			"credentialsFile:/etc/kubernetes/key.json|credentialsFile:/views/b/etc/kubernetes/key.json|mountPath:/views/b/etc/kubernetes"},
+		"azure.json": {deployment("a", "--provider=azure-private-dns", mount, "", azure) + object("Secret", "name: azure",
+			strings.ReplaceAll(`stringData: {azure.json: '{"subscriptionId": ID, "tenantId": ID, "aadClientId": ID, "resourceGroup": "dns", `,
+				"ID", `"00000000-0000-0000-0000-000000000001"`)+`"aadClientSecret": "HIDDEN"}'}`),
+			"resourceGroups:[dns]|type:private|method:clientSecret"},
+		"two providers": {plain("a", "--provider=pdns --pdns-api-key=HIDDEN --pdns-server=http://u:HIDDEN@pdns") + deployment("b",
+			"--provider=webhook", "", "{name: webhook, image: unifi, args: [--pw, HIDDEN], env: [{name: SK, value: HIDDEN}]}", ""),
+			"name:EXTERNAL_DNS_PDNS_API_KEY|{name:SERVER_PORT,value:8890}|port:8890|--pw=$(pw0)"},
+
+		"a flag of one":       {plain("a", memory) + plain("b", memory+"--ignore-ingress-tls-spec"), "NOT CONVERTED|tls-spec differs"},
+		"an unknown flag":     {plain("a", memory+"--future=HIDDEN"), "NOT CONVERTED|--future is unknown"},
+		"two policies":        {plain("a", memory) + plain("b", memory+"--policy=upsert-only"), "NOT CONVERTED|policy:upsert-only"},
+		"two prefixes":        {plain("a", memory) + plain("b", memory+"--annotation-prefix=b.example/"), "NOT CONVERTED: --annotation-prefix"},
+		"a missing setting":   {plain("a", "--provider=aws --aws-zone-match-parent"), "NOT CONVERTED|no setting for --aws-zone-match-parent"},
+		"a missing file":      {plain("a", "--provider=azure"), "NOT CONVERTED|azure.json cannot be read"},
+		"an unreadable value": {plain("a", memory+"--txt-owner-id=$(ID)"), "NOT CONVERTED|Replace $(ID)"},
+		"an old algorithm":    {plain("a", bind+"--rfc2136-tsig-secret=HIDDEN --rfc2136-tsig-secret-alg=hmac-md5"), "NOT CONVERTED|hmac-sha256"},
+		"one zone twice":      {plain("a", bind+"--rfc2136-insecure") + plain("b", bind+"--rfc2136-insecure"), "NOT CONVERTED|views[1]"},
+		"Pi-hole": {plain("a", "--provider=cloudflare") + plain("b", "--provider=pihole --registry=noop --pihole-password=HIDDEN"),
+			"NOT CONVERTED|only one of external-dns's providers"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			got, err := converted(t, c.manifests)
+			lacks := slices.DeleteFunc(strings.Split(c.want, "|"), func(want string) bool { return strings.Contains(got, want) })
+			if len(lacks) > 0 || strings.Contains(got, "HIDDEN") || errors.Is(err, Incomplete) != strings.HasPrefix(c.want, "NOT") {
+				t.Errorf("error %v, missing %q:\n%s", err, lacks, got)
+			}
+		})
+	}
+}
+
+func TestRangesWithoutOthers(t *testing.T) {
+	address := rapid.Map(rapid.Byte(), func(b byte) netip.Addr { return netip.AddrFrom4([4]byte{10, 0, b >> 4, b << 4}) })
+	prefix := rapid.Custom(func(t *rapid.T) netip.Prefix {
+		return netip.PrefixFrom(address.Draw(t, "address"), rapid.IntRange(19, 32).Draw(t, "bits")).Masked()
+	})
+	rapid.Check(t, func(t *rapid.T) {
+		p, others, a := prefix.Draw(t, "range"), rapid.SliceOfN(prefix, 0, 3).Draw(t, "others"), address.Draw(t, "address")
+		contains := func(p netip.Prefix) bool { return p.Contains(a) }
+		if rest := without(p, others); slices.ContainsFunc(rest, contains) != (p.Contains(a) && !slices.ContainsFunc(others, contains)) {
+			t.Errorf("the rest is %v", rest)
+		}
+	})
+}
