@@ -64,6 +64,11 @@ func Parse(c Command, args []string, stdout, stderr io.Writer) (*Invocation, err
 			f.Help = "Configuration file in YAML."
 		}
 	}
+	if c.Name == "webhook" {
+		if args, err = selectHelp(p.Model, args, stdout); err != nil {
+			return nil, err
+		}
+	}
 	ctx, err := p.Parse(args)
 	if err != nil || ctx == nil {
 		return nil, err
