@@ -160,7 +160,14 @@ func (d *decoder) entries(path string, node ast.Node) []entry {
 	var own, inherited []entry
 	for it := m.MapRange(); it.Next(); {
 		if !it.Key().IsMergeKey() {
-			own = append(own, entry{text(it.Key()), it.Key().GetToken().Position, it.Value()})
+			e := entry{text(it.Key()), it.Key().GetToken().Position, it.Value()}
+			if path == "externalDNS" && (e.key == "txtOwnerID" || e.key == "txtOwnerId") { // the latter is the chart's spelling
+				e.key = "txtOwnerID"
+				if slices.ContainsFunc(own, func(o entry) bool { return o.key == e.key }) {
+					d.fail(e.pos, join(path, e.key), "", "is also set as txtOwnerId; remove one of them")
+				}
+			}
+			own = append(own, e)
 			continue
 		}
 		for _, parent := range d.parents(path, it.Value()) {
