@@ -179,3 +179,13 @@ func TestCheckNamesAMissingSecret(t *testing.T) {
 		}
 	}
 }
+
+func TestCheckSaysWhatPiholeNeeds(t *testing.T) {
+	const views = "views: [{name: lan, zones: [example.org], backend: {chain: {provider: pihole}}}]\n"
+	for registry, warns := range map[string]bool{"txt": true, "noop": false} {
+		got, err := checked(t, views+"externalDNS: {registry: "+registry+"}")
+		if err != nil || strings.Contains(got, "WARNING: view lan: Pi-hole") != warns {
+			t.Errorf("%s: %v\n%s", registry, err, got)
+		}
+	}
+}
