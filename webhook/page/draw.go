@@ -22,6 +22,9 @@ var allHTML string
 //go:embed one.html
 var oneHTML string
 
+//go:embed zones.html
+var zonesHTML string
+
 // All is the page of all names.
 type All struct {
 	Now     time.Time
@@ -45,10 +48,32 @@ type One struct {
 // Render writes the page.
 func (o One) Render(w io.Writer) error { return render(w, oneHTML, o.Now, o) }
 
+// renderZones writes the page of the zones.
+func renderZones(w io.Writer, s Source) error {
+	var text strings.Builder
+	if err := s.WriteZones(&text); err != nil {
+		return err
+	}
+	all := All{Now: time.Now(), Names: Names{Health: s.Health()}}
+	return render(w, zonesHTML, all.Now, struct{ Mood, Text string }{all.Mood(), text.String()})
+}
+
+// breakAtDots returns a host name that browsers break only after its dots, unless a label is too long for a phone.
+func breakAtDots(host string) template.HTML {
+	const fitsOnPhone = 24
+	labels := strings.SplitAfter(template.HTMLEscapeString(host), ".")
+	for i, label := range labels {
+		if strings.Contains(label, "-") && len(label) <= fitsOnPhone {
+			labels[i] = `<span class="whole">` + label + "</span>"
+		}
+	}
+	return template.HTML(strings.Join(labels, "<wbr>")) //nolint:gosec // escaped above
+}
+
 func render(w io.Writer, source string, now time.Time, page any) error {
 	t, err := look.Page(source, now, template.FuncMap{
 		"mark": mark, "states": view.States, "kubectl": Kubectl, "part": part, "path": url.PathEscape,
-		"brief": brief, "doing": doing, "word": word,
+		"brief": brief, "doing": doing, "word": word, "host": breakAtDots,
 	})
 	if err != nil {
 		return err

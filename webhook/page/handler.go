@@ -33,7 +33,7 @@ const (
 //	/name/{name}       the state of a name
 //	/names/{name}      the same as JSON
 //	/objects/{kind}/{namespace}/{name}  the names that a Kubernetes object requests, as JSON
-//	/zones             the zones, as text
+//	/zones             the zones: a page for browsers, otherwise text
 func Handler(source func() Source, version string) http.Handler {
 	mux := http.NewServeMux() // also handles HEAD, and responds to other methods with 405
 	serve := func(pattern string, do func(http.ResponseWriter, *http.Request, Source)) {
@@ -87,7 +87,12 @@ func Handler(source func() Source, version string) http.Handler {
 		}
 		answer(w, http.StatusOK, names)
 	})
-	serve("/zones", func(w http.ResponseWriter, _ *http.Request, s Source) {
+	serve("/zones", func(w http.ResponseWriter, r *http.Request, s Source) {
+		w.Header().Set("Vary", "Accept")
+		if strings.Contains(r.Header.Get("Accept"), "text/html") {
+			look.Serve(w, http.StatusOK, func(b *bytes.Buffer) error { return renderZones(b, s) })
+			return
+		}
 		w.Header().Set("Content-Type", "text/plain; charset=utf-8")
 		_ = s.WriteZones(w) // fails only if the client has disconnected
 	})

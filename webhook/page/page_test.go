@@ -183,3 +183,25 @@ view internal, zone example.org: published
 		t.Errorf("(-want +got):\n%s", diff)
 	}
 }
+
+func TestOnlyBrowsersGetTheZonesAsAPage(t *testing.T) {
+	for accept, want := range map[string]string{"*/*": "text/plain", "text/html,*/*;q=0.8": "text/html"} {
+		w, r := httptest.NewRecorder(), httptest.NewRequest(http.MethodGet, "/zones", nil)
+		r.Header.Set("Accept", accept)
+		page.Handler(func() page.Source { return pagetest.Site(moment()) }, "v1").ServeHTTP(w, r)
+		if !strings.HasPrefix(w.Header().Get("Content-Type"), want) || !strings.Contains(w.Body.String(), "example.org") {
+			t.Errorf("%s: %v\n%s", accept, w.Header(), w.Body)
+		}
+	}
+}
+
+func TestHostNamesBreakAtDots(t *testing.T) {
+	for path, want := range map[string]string{
+		"/": "www.<wbr>example.<wbr>org", "/name/a-b.example.org": `<span class="whole">a-b.</span><wbr>example`,
+		"/name/%3Cb%3E.org": "&lt;b&gt;.<wbr>org",
+	} {
+		if got := ask(pagetest.Site(moment()), "GET", path).Body.String(); !strings.Contains(got, want) {
+			t.Errorf("%s lacks %s:\n%s", path, want, got)
+		}
+	}
+}
