@@ -1,6 +1,7 @@
 # external-dns and the webhook in spoke-1, by Argo CD: the same as spec.externalDNS of a DNSForwarding installs there
 # (docs/landscape.md). The values are those of the chart. Before the Application is deleted, set drain: true in it and wait
-# until external-dns says that all records are up to date; deleted at once it leaves its records behind.
+# until external-dns logs that all records are up to date. Otherwise, its records stay in DNS.
+# health.yaml has health checks for the CRDs of spokedns.
 apiVersion: argoproj.io/v1alpha1
 kind: Application
 metadata: {name: spoke-1-external-dns, namespace: argocd}
@@ -22,7 +23,7 @@ spec:
           sources: [service, ingress]
           txtOwnerId: spoke-1
         config:
-          names: {exclusive: true} # no team gets a name that another one has
+          names: {exclusive: true} # each name belongs to one namespace
           views:
             - name: internal
               zones: [spoke-1.openmcp.cluster]

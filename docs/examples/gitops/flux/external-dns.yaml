@@ -1,6 +1,6 @@
 # external-dns and the webhook in spoke-1, by Flux: the same as spec.externalDNS of a DNSForwarding installs there
 # (docs/landscape.md). The values are those of the chart. Before the HelmRelease is deleted, set drain: true in it and wait
-# until external-dns says that all records are up to date; deleted at once it leaves its records behind.
+# until external-dns logs that all records are up to date. Otherwise, its records stay in DNS.
 apiVersion: source.toolkit.fluxcd.io/v1
 kind: HelmRepository
 metadata: {name: spokedns, namespace: flux-system}
@@ -31,7 +31,7 @@ spec:
       sources: [service, ingress]
       txtOwnerId: spoke-1
     config:
-      names: {exclusive: true} # no team gets a name that another one has
+      names: {exclusive: true} # each name belongs to one namespace
       views:
         - name: internal
           zones: [spoke-1.openmcp.cluster]

@@ -1,0 +1,34 @@
+# Health checks of the CRDs of spokedns. Add these entries to configs.cm in the values of Argo CD's chart, or run:
+#
+#     kubectl --namespace argocd patch configmap argocd-cm --patch-file health.yaml
+data:
+  resource.customizations.health.dns.spokedns.io_DNSZone: &check |
+    -- These reasons are usual while the objects and servers of one sync start. Degraded would fail that sync.
+    local waiting = {
+      NoServers = true, NoPrimary = true, NotServing = true, ZoneNotFound = true, ZoneNotReady = true, NotAnswered = true,
+      ServerUnreachable = true, Unreachable = true, ControlUnreachable = true, SecretNotFound = true,
+    }
+    local current = {}
+    for _, condition in ipairs((obj.status or {}).conditions or {}) do
+      if condition.observedGeneration == obj.metadata.generation then
+        current[condition.type] = condition
+      end
+    end
+    local ready, stalled, degraded = current.Ready, current.Stalled, current.Degraded
+    if stalled and stalled.status == "True" then
+      return {status = "Degraded", message = stalled.message}
+    elseif current.Accepted and current.Accepted.status == "False" then
+      return {status = "Degraded", message = current.Accepted.message}
+    elseif not ready then
+      return {status = "Progressing", message = "Waiting for the controller"}
+    elseif ready.status == "True" and degraded and degraded.status == "True" then
+      return {status = "Degraded", message = degraded.message}
+    elseif ready.status == "True" then
+      return {status = "Healthy", message = ready.message}
+    elseif waiting[ready.reason] or obj.kind == "DNSForwarding" then
+      return {status = "Progressing", message = ready.message}
+    end
+    return {status = "Degraded", message = ready.message}
+  resource.customizations.health.dns.spokedns.io_DNSRecord: *check
+  resource.customizations.health.dns.spokedns.io_DNSServer: *check
+  resource.customizations.health.dns.spokedns.io_DNSForwarding: *check

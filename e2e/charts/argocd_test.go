@@ -1,0 +1,61 @@
+package charts_test
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	lua "github.com/yuin/gopher-lua"
+	corev1 "k8s.io/api/core/v1"
+	"sigs.k8s.io/yaml"
+
+	"github.com/spokedns/spokedns/e2e/stack"
+)
+
+// The checks run in Argo CD's interpreter, with only the base library.
+func TestHealthChecksForArgoCD(t *testing.T) {
+	text, err := os.ReadFile(filepath.Join(stack.Root(), "docs", "examples", "gitops", "argocd", "health.yaml"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	var patch corev1.ConfigMap
+	if err := yaml.UnmarshalStrict(text, &patch); err != nil {
+		t.Fatal(err)
+	}
+	state := lua.NewState(lua.Options{SkipOpenLibs: true})
+	defer state.Close()
+	lua.OpenBase(state)
+	for _, c := range []struct{ kind, conditions, want string }{ // a condition is generation/type/status/reason
+		{"DNSZone", "", "Progressing"},
+		{"DNSZone", "1/Ready/True/Serving", "Progressing"},
+		{"DNSZone", "2/Ready/True/Serving 2/Accepted/True/Accepted 2/Degraded/False/AsWished", "Healthy"},
+		{"DNSZone", "2/Ready/True/Serving 2/Degraded/True/PrimariesDiffer", "Degraded"},
+		{"DNSZone", "2/Ready/False/NotServing 2/Degraded/True/ServersFailing", "Progressing"},
+		{"DNSRecord", "2/Ready/False/ZoneNotFound", "Progressing"},
+		{"DNSRecord", "2/Ready/False/Conflict", "Degraded"},
+		{"DNSServer", "2/Ready/True/Usable 2/Controlled/False/MadeElsewhere", "Healthy"},
+		{"DNSServer", "2/Ready/False/Denied", "Degraded"},
+		{"DNSForwarding", "2/Ready/False/SourceFailed", "Progressing"},
+		{"DNSForwarding", "2/Stalled/True/Halted", "Degraded"},
+		{"DNSForwarding", "2/Accepted/False/BadSpec", "Degraded"},
+	} {
+		var conditions []string
+		for condition := range strings.FieldsSeq(c.conditions) {
+			f := strings.Split(condition, "/")
+			conditions = append(conditions, fmt.Sprintf("{observedGeneration=%s, type=%q, status=%q, reason=%q}", f[0], f[1], f[2], f[3]))
+		}
+		object := fmt.Sprintf("obj = {kind=%q, metadata={generation=2}}\n", c.kind)
+		if conditions != nil {
+			object += "obj.status = {conditions={" + strings.Join(conditions, ",") + "}}\n"
+		}
+		state.SetTop(0)
+		if err := state.DoString(object + patch.Data["resource.customizations.health.dns.spokedns.io_"+c.kind]); err != nil {
+			t.Fatal(err)
+		}
+		if got := state.GetField(state.Get(-1), "status").String(); got != c.want {
+			t.Errorf("%+v: %s", c, got)
+		}
+	}
+}
