@@ -57,7 +57,7 @@ removal:
   # @schema {pattern: "^([0-9]+(ms|s|m|h))+$"}
   patience: 10m
 
-# Lease that says who leads.
+# Name of the Lease for leader election.
 # @schema {pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"}
 lease: spokedns-corednsconfig
 

@@ -27,7 +27,7 @@ replicas: 2
 # @schema {pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"}
 configMap: spokedns-wan-ip
 
-# Lease that says who leads.
+# Name of the Lease for leader election.
 # @schema {pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"}
 lease: spokedns-ipcontroller
 
@@ -84,7 +84,7 @@ need: 3
 # @schema {pattern: "^((natpmp|upnp\\+http|ssdp)://.+)?$"}
 router: ""
 
-# Names that should have the site's addresses, such as home.example.org: the page and /raw say whether DNS answers so.
+# Names that should have the site's addresses, such as home.example.org: the page and /raw show whether they do.
 # @schema {items: {type: string, pattern: "^[a-zA-Z0-9]([-a-zA-Z0-9.]*[a-zA-Z0-9])?$"}}
 names: []
 
@@ -188,8 +188,7 @@ networkPolicy:
   from: []
   egress:
     # Allow outgoing connections only to name servers, the API server and the default address providers (HTTPS, DNS over TLS,
-    # STUN). The pods must use the site's own Internet connection. Otherwise, the address of a proxy or of another site's gateway
-    # is detected.
+    # STUN).
     enabled: false
     # Ports at which the pods reach the API server.
     # @schema {minItems: 1, items: {type: integer, minimum: 1, maximum: 65535}}

@@ -15,7 +15,7 @@ config:
       rules: # set the class of your public Ingresses, and your public Gateway
         - {match: {ingressClasses: [public]}, action: rewrite, target: hub}
         - {match: {gateways: [network/external]}, action: rewrite, target: hub}
-        - {match: {kinds: [service, crd], labels: {dns: public}}, action: rewrite, target: hub} # crd: DNSEndpoints, also for TXT
+        - {match: {kinds: [service, crd], labels: {dns: public}}, action: rewrite, target: hub} # crd: DNSEndpoints
         - {action: drop}
   targets:
     hub: {static: ["203.0.113.10"]}

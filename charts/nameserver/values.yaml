@@ -20,7 +20,7 @@ image:
 # @schema {kubernetes: "[]LocalObjectReference"}
 imagePullSecrets: []
 
-# Number of servers that answer queries. Upgrades replace one at a time, so with two or more, queries are always answered.
+# Number of servers that answer queries.
 # @schema {minimum: 1, maximum: 20}
 replicas: 2
 

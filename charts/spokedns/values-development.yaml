@@ -1,4 +1,4 @@
-# To be laid over a scenario: everything said aloud, nothing written, one replica of each.
+# Add this file to an example for debug logs and one replica of each program. The webhook logs changes, but does not make them.
 #
 #     helm install dns charts/spokedns --values charts/spokedns/examples/split-horizon.yaml \
 #         --values charts/spokedns/values-development.yaml

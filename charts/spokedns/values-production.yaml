@@ -1,5 +1,5 @@
-# To be laid over a scenario: watched, fenced in, and among the last to go when a node is short of room. A name belongs to one
-# namespace (docs/teams.md). Needs the Prometheus operator's definitions, and Prometheus in namespace monitoring.
+# Add this file to an example for alerts, stricter NetworkPolicies, more replicas and a high pod priority. Each name belongs to one
+# namespace (docs/teams.md). It requires the Prometheus operator's CRDs, and Prometheus in the namespace monitoring.
 #
 #     helm install dns charts/spokedns --values charts/spokedns/examples/split-horizon.yaml \
 #         --values charts/spokedns/values-production.yaml

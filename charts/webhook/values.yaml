@@ -21,12 +21,12 @@ image:
   # Repository of the webhook's image, such as registry.example.org/spokedns/webhook. Required: build and push the
   # image first (docs/install.md).
   repository: ""
-  # Tag of the webhook's image. Default: the chart's appVersion.
+  # Tag of the image. Default: the chart's appVersion.
   tag: ""
-  # Digest of the webhook's image, used instead of the tag.
+  # Digest of the image, used instead of the tag.
   # @schema {pattern: "^(sha256:[0-9a-f]{64})?$"}
   digest: ""
-  # Pull policy of the webhook's image.
+  # Pull policy of the image.
   # @schema {enum: [Always, IfNotPresent, Never]}
   pullPolicy: IfNotPresent
 
@@ -35,14 +35,13 @@ image:
 imagePullSecrets: []
 
 # The webhook's configuration file (docs/configuration.md), without the section externalDNS, which the chart creates from the
-# values of that name. The default of kubernetes.kinds follows externalDNS.sources. Most changes are applied without a restart.
-# Required.
-# @schema {additionalProperties: false, properties: {views: {type: array, minItems: 1, items: {type: object}}, targets: {type: object, additionalProperties: {properties: {static: {items: {type: string}}}}}, overrides: {type: object}, names: {type: object}, dryRun: {type: boolean}, rails: {type: object}, failover: {type: boolean}, kubernetes: {type: object}, log: {type: object}}}
+# values of that name. The default of kubernetes.kinds follows externalDNS.sources. views can also be a map by name, in
+# which a later values file changes single settings, or removes a view with null. Required.
+# @schema {additionalProperties: false, properties: {views: {type: [array, object], minItems: 1, items: {type: object}, minProperties: 1, additionalProperties: {type: [object, "null"], propertyNames: {not: {const: name}}}}, targets: {type: object, additionalProperties: {properties: {static: {items: {type: string}}}}}, overrides: {type: object}, names: {type: object}, dryRun: {type: boolean}, rails: {type: object}, failover: {type: boolean}, kubernetes: {type: object}, log: {type: object}}}
 config: {}
 
-# DNS services without a backend of their own (docs/backends/services.md), by external-dns's name for them. Each gets a container,
-# and a view selects it with backend.chain.provider. args are flags for the service; env and secrets are for this container only.
-# With image and port, it runs another webhook. A release can have only one provider of external-dns.
+# DNS services without a backend of their own (docs/backends/services.md). Each gets a container, and a view selects it with
+# backend.chain.provider.
 # @schema {propertyNames: {pattern: "^[a-z0-9]([-a-z0-9]{0,40}[a-z0-9])?$"}, additionalProperties: {type: object, additionalProperties: false, dependencies: {port: [image]}, properties: {args: {type: array, items: {type: string, pattern: "^-"}, description: "Flags for the service."}, env: {$ref: "#/properties/webhook/properties/env"}, envFrom: {$ref: "#/properties/webhook/properties/envFrom"}, secrets: {$ref: "#/properties/secrets"}, resources: {$ref: "#/properties/webhook/properties/resources"}, image: {type: string, minLength: 1, description: "Image of another webhook, with its tag."}, port: {type: integer, minimum: 1, maximum: 65535, not: {enum: [7979, 7980, 8080, 8887]}, description: "Port of that webhook. Default: 8888."}}}}
 providers: {}
 
@@ -211,11 +210,11 @@ rbac:
   # @schema {kubernetes: "[]PolicyRule"}
   extraRules: []
 
-# Additional labels of the pod.
+# Additional labels of the pods.
 # @schema {additionalProperties: {type: string}}
 podLabels: {}
 
-# Annotations of the pod.
+# Annotations of the pods.
 # @schema {additionalProperties: {type: string}}
 podAnnotations: {}
 
@@ -238,18 +237,18 @@ extraVolumeMounts: []
 # @schema {kubernetes: "[]Container"}
 extraContainers: []
 
-# PriorityClass of the pod.
+# PriorityClass of the pods.
 priorityClassName: ""
 
 # Seconds that the pod has to finish its work when it is stopped.
 # @schema {type: integer, minimum: 0}
 terminationGracePeriodSeconds: 30
 
-# Node selector of the pod.
+# Node selector of the pods.
 # @schema {additionalProperties: {type: string}}
 nodeSelector: {}
 
-# Tolerations of the pod.
+# Tolerations of the pods.
 # @schema {kubernetes: "[]Toleration"}
 tolerations: []
 

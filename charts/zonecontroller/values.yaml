@@ -36,7 +36,7 @@ removal:
   # Published records are kept in any case.
   enabled: true
 
-# Lease that says who leads.
+# Name of the Lease for leader election.
 # @schema {pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"}
 lease: spokedns-zonecontroller
 

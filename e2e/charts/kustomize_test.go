@@ -46,6 +46,12 @@ func TestKustomizeBuildsTheOverlays(t *testing.T) {
 			if got := after(config, "dryRun: "); got != want.dryRun {
 				t.Errorf("dryRun %q, want %q", got, want.dryRun)
 			}
+			if at != "base" {
+				got := get[appsv1.Deployment](r, "Deployment", "spokedns-ipcontroller").Spec.Template.Spec.Containers[0].Image
+				if got != "registry.example.org/spokedns/ipcontroller:"+version {
+					t.Errorf("ipcontroller has the image %s", got)
+				}
+			}
 			if pod.PriorityClassName != want.priority {
 				t.Errorf("priority %q, want %q", pod.PriorityClassName, want.priority)
 			}

@@ -1,16 +1,16 @@
-# Two BIND primaries on premises, written by dynamic update over TLS with a TSIG key from Secret tsig (key "secret");
-# ca.crt of the servers' authority stands in Secret dns-ca.
+# Two BIND primaries on premises, which accept dynamic updates over TLS. The Secret tsig must have the TSIG key as "secret", and the
+# Secret dns-ca the certificate of the servers' CA as "ca.crt".
 webhook:
   image: {repository: registry.example.org/spokedns/webhook}
   networkPolicy: {metricsFrom: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: monitoring}}}]}
   externalDNS:
-    sources: [ingress, service]   # and gateway-httproute, where the Gateway API is installed
+    sources: [ingress, service]   # add gateway-httproute if the Gateway API is installed
     txtOwnerId: datacenter-1
   secrets:
     - {secretName: tsig, mountPath: /etc/tsig}
     - {secretName: dns-ca, mountPath: /etc/dns}
   config:
-    names: {exclusive: true} # no team gets a name that another one has
+    names: {exclusive: true} # each name belongs to one namespace
     views:
       - name: public
         zones: [example.org]
@@ -23,7 +23,7 @@ webhook:
         rules: # set the class of your public Ingresses, and your public Gateway
           - {match: {ingressClasses: [public]}, action: rewrite, target: edge, evenWithoutAddress: true}
           - {match: {gateways: [network/external]}, action: rewrite, target: edge, evenWithoutAddress: true}
-          # Services, and DNSEndpoints (crd), also those for TXT records:
+          # Services and DNSEndpoints (source crd). TXT and MX records must also be in externalDNS.managedRecordTypes.
           - {match: {kinds: [service, crd], labels: {dns: public}}, action: rewrite, target: edge, evenWithoutAddress: true}
           - {action: drop}
     targets:

@@ -1,5 +1,5 @@
-# A site whose address changes: ipcontroller finds it out, and names at Gandi follow within seconds. DNSEndpoints with the
-# label dns: public are for single records that follow it, too.
+# A site whose public address changes. ipcontroller detects the address, and the webhook updates the names at Gandi within seconds.
+# For a name without an Ingress, create a DNSEndpoint with the label dns: public. The source crd requires the CRD DNSEndpoint.
 install: {ipcontroller: true}
 ipcontroller:
   image: {repository: registry.example.org/spokedns/ipcontroller}
@@ -8,12 +8,13 @@ webhook:
   image: {repository: registry.example.org/spokedns/webhook}
   networkPolicy: {metricsFrom: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: monitoring}}}]}
   externalDNS:
-    sources: [ingress, crd]   # and gateway-httproute, where the Gateway API is installed
+    sources: [ingress, crd]   # add gateway-httproute if the Gateway API is installed
+    managedRecordTypes: [A, AAAA, CNAME, MX, TXT]
     txtOwnerId: home
   secrets:
     - {secretName: gandi, mountPath: /etc/gandi}
   config:
-    names: {exclusive: true} # no team gets a name that another one has
+    names: {exclusive: true} # each name belongs to one namespace
     views:
       - name: public
         zones: [home.example.org]
@@ -23,7 +24,7 @@ webhook:
         rules: # set the class of your public Ingresses, and your public Gateway
           - {match: {ingressClasses: [public]}, action: rewrite, target: site}
           - {match: {gateways: [network/external]}, action: rewrite, target: site}
-          - {match: {kinds: [service, crd], labels: {dns: public}}, action: rewrite, target: site} # crd: DNSEndpoints, also for TXT
+          - {match: {kinds: [service, crd], labels: {dns: public}}, action: rewrite, target: site} # crd: DNSEndpoints
           - {action: drop}
     targets:
       site: {wanIP: {}}

@@ -1,16 +1,16 @@
-# A spoke in AWS behind the hub's firewall: the public hosted zone gets the firewall's address for what is public, and the private hosted
-# zone every name with its own address. The pod has a role of its own, and assumes the one of the hub's account.
+# A spoke in AWS behind the hub's firewall. The public hosted zone has the public names, with the firewall's address. The private hosted
+# zone has all names, with their own addresses. The pod has its own role, and assumes a role in the hub's account.
 webhook:
   image: {repository: registry.example.org/spokedns/webhook}
   networkPolicy: {metricsFrom: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: monitoring}}}]}
   identity:
     aws: {roleArn: "arn:aws:iam::111122223333:role/spokedns"}
   externalDNS:
-    sources: [ingress, service]   # and gateway-httproute, where the Gateway API is installed
+    sources: [ingress, service]   # add gateway-httproute if the Gateway API is installed
     txtOwnerId: spoke-1
-    interval: 30s            # AWS grants an account five requests a second
+    interval: 30s            # AWS allows an account five requests a second
   config:
-    names: {exclusive: true} # no team gets a name that another one has
+    names: {exclusive: true} # each name belongs to one namespace
     views:
       - name: public
         zones: [example.org]
@@ -22,7 +22,7 @@ webhook:
         rules: # set the class of your public Ingresses, and your public Gateway
           - {match: {ingressClasses: [public]}, action: rewrite, target: firewall, evenWithoutAddress: true}
           - {match: {gateways: [network/external]}, action: rewrite, target: firewall, evenWithoutAddress: true}
-          # Services, and DNSEndpoints (crd), also those for TXT records:
+          # Services and DNSEndpoints (source crd). TXT and MX records must also be in externalDNS.managedRecordTypes.
           - {match: {kinds: [service, crd], labels: {dns: public}}, action: rewrite, target: firewall, evenWithoutAddress: true}
           - {action: drop}
       - name: internal

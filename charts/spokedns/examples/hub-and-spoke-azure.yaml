@@ -1,18 +1,18 @@
-# A spoke in Azure behind the hub's firewall: Azure DNS gets the firewall's address for what is public, and Azure Private DNS every name
-# with its own address. The pod writes by workload identity.
+# A spoke in Azure behind the hub's firewall (docs/guides/hub-and-spoke.md). Azure DNS has the public names, with the firewall's address.
+# Azure Private DNS has all names, with their own addresses. The pod authenticates with workload identity.
 webhook:
   image: {repository: registry.example.org/spokedns/webhook}
   networkPolicy: {metricsFrom: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: monitoring}}}]}
   identity:
     azure: {clientId: 22222222-2222-2222-2222-222222222222}
   externalDNS:
-    sources: [ingress, service]   # and gateway-httproute, where the Gateway API is installed
+    sources: [ingress, service]   # add gateway-httproute if the Gateway API is installed
     txtOwnerId: spoke-1
-    interval: 10s            # Azure counts requests
+    interval: 10s            # Azure limits the rate of requests
   config:
-    names: {exclusive: true} # no team gets a name that another one has
-    views:
-      - name: public
+    names: {exclusive: true} # each name belongs to one namespace
+    views: # by name, so that the files in environments/ can change single settings
+      public:
         zones: [example.org]
         backend:
           azuredns:
@@ -24,10 +24,10 @@ webhook:
         rules: # set the class of your public Ingresses, and your public Gateway
           - {match: {ingressClasses: [public]}, action: rewrite, target: firewall, evenWithoutAddress: true}
           - {match: {gateways: [network/external]}, action: rewrite, target: firewall, evenWithoutAddress: true}
-          # Services, and DNSEndpoints (crd), also those for TXT records:
+          # Services and DNSEndpoints (source crd). TXT and MX records must also be in externalDNS.managedRecordTypes.
           - {match: {kinds: [service, crd], labels: {dns: public}}, action: rewrite, target: firewall, evenWithoutAddress: true}
           - {action: drop}
-      - name: internal
+      internal:
         zones: [example.org]
         backend:
           azuredns:

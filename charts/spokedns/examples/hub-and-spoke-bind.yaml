@@ -1,15 +1,15 @@
-# A spoke behind the hub's firewall: BIND, by dynamic update, gets the firewall's address for what is public.
-# Secret tsig holds the key of the update, as "secret".
+# A spoke behind the hub's firewall. The webhook sends the public names to BIND, with the firewall's address.
+# The Secret tsig must have the TSIG key as "secret".
 webhook:
   image: {repository: registry.example.org/spokedns/webhook}
   networkPolicy: {metricsFrom: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: monitoring}}}]}
   externalDNS:
-    sources: [ingress, service]   # and gateway-httproute, where the Gateway API is installed
+    sources: [ingress, service]   # add gateway-httproute if the Gateway API is installed
     txtOwnerId: spoke-1
   secrets:
     - {secretName: tsig, mountPath: /etc/tsig}
   config:
-    names: {exclusive: true} # no team gets a name that another one has
+    names: {exclusive: true} # each name belongs to one namespace
     views:
       - name: public
         zones: [example.org]
@@ -21,7 +21,7 @@ webhook:
         rules: # set the class of your public Ingresses, and your public Gateway
           - {match: {ingressClasses: [public]}, action: rewrite, target: hub, evenWithoutAddress: true}
           - {match: {gateways: [network/external]}, action: rewrite, target: hub, evenWithoutAddress: true}
-          # Services, and DNSEndpoints (crd), also those for TXT records:
+          # Services and DNSEndpoints (source crd). TXT and MX records must also be in externalDNS.managedRecordTypes.
           - {match: {kinds: [service, crd], labels: {dns: public}}, action: rewrite, target: hub, evenWithoutAddress: true}
           - {action: drop}
     targets:

@@ -1,16 +1,16 @@
-# A spoke in Google Cloud behind the hub's firewall: the public zone gets the firewall's address for what is public, and the private zone
-# every name with its own address. The pod writes by workload identity, into the hub's projects.
+# A spoke in Google Cloud behind the hub's firewall. The public zone has the public names, with the firewall's address. The private zone
+# has all names, with their own addresses. The zones are in the hub's projects, and the pod authenticates with workload identity.
 webhook:
   image: {repository: registry.example.org/spokedns/webhook}
   networkPolicy: {metricsFrom: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: monitoring}}}]}
   identity:
     google: {serviceAccount: spokedns@dns-public-1234.iam.gserviceaccount.com}
   externalDNS:
-    sources: [ingress, service]   # and gateway-httproute, where the Gateway API is installed
+    sources: [ingress, service]   # add gateway-httproute if the Gateway API is installed
     txtOwnerId: spoke-1
-    interval: 10s            # Google counts requests
+    interval: 10s            # Google limits the rate of requests
   config:
-    names: {exclusive: true} # no team gets a name that another one has
+    names: {exclusive: true} # each name belongs to one namespace
     views:
       - name: public
         zones: [example.org]
@@ -20,7 +20,7 @@ webhook:
         rules: # set the class of your public Ingresses, and your public Gateway
           - {match: {ingressClasses: [public]}, action: rewrite, target: firewall, evenWithoutAddress: true}
           - {match: {gateways: [network/external]}, action: rewrite, target: firewall, evenWithoutAddress: true}
-          # Services, and DNSEndpoints (crd), also those for TXT records:
+          # Services and DNSEndpoints (source crd). TXT and MX records must also be in externalDNS.managedRecordTypes.
           - {match: {kinds: [service, crd], labels: {dns: public}}, action: rewrite, target: firewall, evenWithoutAddress: true}
           - {action: drop}
       - name: internal

@@ -1,6 +1,6 @@
-# The center of a landscape: its DNS, and the forwards in all clusters whose kubeconfigs stand in Secrets here. The
-# plan of the DNSForwarding comes first; mode Apply carries it out. The kubeconfigs have a namespace of their own, because
-# corednsconfig can read every Secret beside them: kubectl create namespace clusters
+# The central DNS of a landscape (a fleet of clusters). Each cluster whose kubeconfig is in a Secret here forwards queries to it.
+# Read the plan in the status of the DNSForwarding, and then set mode: Apply. The kubeconfigs have their own namespace, because
+# corednsconfig can read every Secret there: kubectl create namespace clusters
 install: {webhook: false, corednsconfig: true, centralDNS: true}
 centralDNS:
   landscape:

@@ -12,7 +12,7 @@ webhook:
   secrets:
     - {secretName: etcd-client, mountPath: /etc/etcd-client}
   config:
-    names: {exclusive: true} # no team gets a name that another one has
+    names: {exclusive: true} # each name belongs to one namespace
     views:
       - name: internal
         zones: [workload01.openmcp.cluster]

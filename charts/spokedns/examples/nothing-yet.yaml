@@ -1,6 +1,6 @@
-# A cluster without any DNS server yet: BIND runs in it, once for the world and once for the inside, both with zone example.org.
-# The world is told where it reaches the cluster, the inside an Ingress's own address. To be changed: the zone's name, the three
-# addresses, and the registry. The registrar then gets ns1.example.org and its address.
+# A cluster without any DNS server. This installs BIND twice with the zone example.org: public clients get the cluster's public address,
+# and internal clients the address of each Ingress. Set your zone, the three addresses and your registry. Then enter ns1.example.org
+# and its address at your registrar.
 install: {zonecontroller: true, publicDNS: true, internalDNS: true}
 publicDNS:
   fullnameOverride: public-dns
@@ -19,13 +19,13 @@ webhook:
   image: {repository: registry.example.org/spokedns/webhook}
   networkPolicy: {metricsFrom: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: monitoring}}}]}
   externalDNS:
-    sources: [ingress, service]   # and gateway-httproute, where the Gateway API is installed
+    sources: [ingress, service]   # add gateway-httproute if the Gateway API is installed
     txtOwnerId: cluster-1
   secrets:
     - {secretName: public-dns-tsig, mountPath: /etc/public-dns}
     - {secretName: internal-dns-tsig, mountPath: /etc/internal-dns}
   config:
-    names: {exclusive: true} # no team gets a name that another one has
+    names: {exclusive: true} # each name belongs to one namespace
     views:
       - name: public
         zonesFrom: {selector: {matchLabels: {dns.spokedns.io/nameserver: public-dns}}}
@@ -37,7 +37,7 @@ webhook:
         rules: # set the class of your public Ingresses, and your public Gateway
           - {match: {ingressClasses: [public]}, action: rewrite, target: world, evenWithoutAddress: true}
           - {match: {gateways: [network/external]}, action: rewrite, target: world, evenWithoutAddress: true}
-          # Services, and DNSEndpoints (crd), also those for TXT records:
+          # Services and DNSEndpoints (source crd). TXT and MX records must also be in externalDNS.managedRecordTypes.
           - {match: {kinds: [service, crd], labels: {dns: public}}, action: rewrite, target: world, evenWithoutAddress: true}
           - {action: drop}
       - name: internal

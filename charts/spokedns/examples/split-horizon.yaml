@@ -1,15 +1,16 @@
-# One zone, two audiences: the world gets the hub's address from BIND, the inside the spoke's own from CoreDNS over etcd.
+# One zone with two views. Public clients get the hub's address from BIND. Internal clients get the spoke's own addresses from CoreDNS,
+# which reads them from etcd.
 webhook:
   image: {repository: registry.example.org/spokedns/webhook}
   networkPolicy: {metricsFrom: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: monitoring}}}]}
   externalDNS:
-    sources: [ingress, service]   # and gateway-httproute, where the Gateway API is installed
+    sources: [ingress, service]   # add gateway-httproute if the Gateway API is installed
     txtOwnerId: spoke-1
   secrets:
     - {secretName: tsig, mountPath: /etc/tsig}
     - {secretName: etcd-client, mountPath: /etc/etcd-client}
   config:
-    names: {exclusive: true} # no team gets a name that another one has
+    names: {exclusive: true} # each name belongs to one namespace
     views:
       - name: public
         zones: [example.org]
@@ -21,7 +22,7 @@ webhook:
         rules: # set the class of your public Ingresses, and your public Gateway
           - {match: {ingressClasses: [public]}, action: rewrite, target: hub, evenWithoutAddress: true}
           - {match: {gateways: [network/external]}, action: rewrite, target: hub, evenWithoutAddress: true}
-          # Services, and DNSEndpoints (crd), also those for TXT records:
+          # Services and DNSEndpoints (source crd). TXT and MX records must also be in externalDNS.managedRecordTypes.
           - {match: {kinds: [service, crd], labels: {dns: public}}, action: rewrite, target: hub, evenWithoutAddress: true}
           - {action: drop}
       - name: internal

@@ -69,7 +69,12 @@ other images. Some of these use the webhook's port for health checks, and contin
 {{- range $name, $provider := $root.Values.providers }}
 {{- $port := $provider.port | default 8888 | toString -}}
 {{- with get $ports $port -}}
-{{- fail (printf "providers.%s: port %s is already used by providers.%s; must be another port, or for a second provider of external-dns another release" $name $port .) -}}
+{{- if or $provider.image (get $root.Values.providers .).image -}}
+{{- fail (printf "providers.%s: port %s is already used by providers.%s; set another port, such as 8889, as providers.%s.port and for its image, usually as SERVER_PORT in env (docs/backends/services.md)" $name $port . (ternary . $name (empty $provider.image))) -}}
+{{- else if has "pihole" (list $name .) -}}
+{{- fail (include "webhook.pihole" $root) -}}
+{{- end -}}
+{{- fail (printf "providers.%s: port %s is already used by providers.%s; external-dns's own providers have no other port, so install one of them in a second release" $name $port .) -}}
 {{- end -}}
 {{- $_ := set $ports $port $name -}}
 {{- if eq (empty $provider.image) $.own }}
@@ -130,7 +135,7 @@ write 30 times as long. Helm can only parse a duration by adding it to a date. *
 {{- define "webhook.providerTimeout" -}}
 {{- $epoch := toDate "2006-01-02Z07:00" "1970-01-01Z" -}}
 {{- $seconds := 10 -}}
-{{- range (.Values.config).views -}}
+{{- range include "webhook.views" . | fromJsonArray -}}
 {{- with ((.backend).chain).timeout -}}
 {{- $seconds = max $seconds (dateModify (toString .) $epoch | unixEpoch) -}}
 {{- end -}}
@@ -200,7 +205,7 @@ Gateway names. */ -}}
 {{- if and .Values.externalDNS.txtPrefix .Values.externalDNS.txtSuffix -}}
 {{- fail (printf "externalDNS.txtSuffix: %q: must not be combined with txtPrefix; set externalDNS.txtPrefix to \"\"" .Values.externalDNS.txtSuffix) -}}
 {{- end -}}
-{{- range (.Values.config).views -}}
+{{- range include "webhook.views" . | fromJsonArray -}}
 {{- $label := ((.backend).etcd).wildcardLabel -}}
 {{- if and $label (has $.Values.externalDNS.txtWildcardReplacement (list "any" $label)) -}}
 {{- fail (printf "externalDNS.txtWildcardReplacement: %q: must be another word with wildcardLabel of backend etcd, such as star, because CoreDNS treats this one as a wildcard" $.Values.externalDNS.txtWildcardReplacement) -}}
@@ -224,6 +229,18 @@ namespace: {{ . | quote }}
 {{- end }}
 {{- end }}
 
+{{- /* config.views as a JSON list. A map is sorted by name: the order of views does not affect records. */ -}}
+{{- define "webhook.views" -}}
+{{- $views := (.Values.config).views | default list -}}
+{{- if kindIs "map" $views -}}
+{{- $views = list -}}
+{{- range $name, $view := .Values.config.views -}}
+{{- if kindIs "map" $view -}}{{- $views = append $views (set (deepCopy $view) "name" $name) -}}{{- end -}}
+{{- end -}}
+{{- end -}}
+{{- toJson $views -}}
+{{- end }}
+
 {{- /* The webhook's configuration file. */ -}}
 {{- define "webhook.config" -}}
 {{- if not .Values.config -}}
@@ -239,9 +256,11 @@ namespace: {{ . | quote }}
 {{- $_ := set $defaults "externalDNSFilters" (include "webhook.filters" . | fromJson) -}}
 {{- end -}}
 {{- $config := mergeOverwrite $defaults (deepCopy .Values.config) -}}
+{{- $byName := kindIs "map" $config.views -}}
+{{- if $byName -}}{{- $_ := set $config "views" (include "webhook.views" . | fromJsonArray) -}}{{- end -}}
 {{- range $i, $view := $config.views -}}
 {{- with ((.backend).chain).provider -}}
-{{- include "webhook.provided" (dict "root" $ "view" $view "at" (printf "config.views[%d].backend.chain" $i)) -}}
+{{- include "webhook.provided" (dict "root" $ "view" $view "at" (printf "config.views[%v].backend.chain" (ternary $view.name $i $byName))) -}}
 {{- end -}}
 {{- end -}}
 {{- $own := dict "externalDNS" $ownership -}}
@@ -321,7 +340,7 @@ source "empty" does not work in any release.) */ -}}
 {{- /* Ports of the backends, as a JSON list under "ports". */ -}}
 {{- define "webhook.backendPorts" -}}
 {{- $ports := list -}}
-{{- range (.Values.config).views -}}
+{{- range include "webhook.views" . | fromJsonArray -}}
 {{- range $kind, $settings := .backend -}}
 {{- range concat (($settings).servers | default list) (($settings).endpoints | default list) (compact (list ($settings).url ($settings).endpoint)) -}}
 {{- with include "webhook.port" . -}}{{- $ports = append $ports (int .) -}}{{- end -}}
@@ -364,7 +383,7 @@ source "empty" does not work in any release.) */ -}}
 {{- $_ := set $env .name true -}}
 {{- end -}}
 {{- $servers := dict -}}
-{{- range (.Values.config).views -}}
+{{- range include "webhook.views" . | fromJsonArray -}}
 {{- range $kind, $settings := .backend -}}
 {{- $settings = $settings | default dict -}}
 {{- if eq $kind "azuredns" -}}

@@ -52,9 +52,9 @@ Install them{{ if $products }} (Istio and Traefik include theirs){{ end }}, or r
 {{- $secrets := list "clientCertificatePassword" "clientSecret" "password" "personalAccessToken" "secret" "secretKey" "sessionToken" -}}
 {{- $found := list -}}
 {{- range $i, $view := (.Values.config).views -}}
-{{- range $kind, $settings := $view.backend -}}
+{{- range $kind, $settings := ($view).backend -}}
 {{- range $key, $value := $settings | default dict -}}
-{{- $at := printf "config.views[%d].backend.%s.%s" $i $kind $key -}}
+{{- $at := printf "config.views[%v].backend.%s.%s" $i $kind $key -}}
 {{- if and $value (has $key $secrets) -}}
 {{- $found = append $found $at -}}
 {{- else if kindIs "map" $value -}}
@@ -66,6 +66,18 @@ Install them{{ if $products }} (Istio and Traefik include theirs){{ end }}, or r
 {{- range $found }}
 WARNING: {{ . }} is a credential, and every user with access to ConfigMaps can read it in {{ include "webhook.fullname" $ }}.
 Put it into a Secret, mount that with the value secrets, and set {{ . }}File to the file instead.
+{{- end -}}
+{{- end }}
+
+{{- /* What Pi-hole needs, for an error or a warning. */ -}}
+{{- define "webhook.pihole" -}}
+providers.pihole: Pi-hole cannot store ownership records (TXT). Give it a release of its own, with externalDNS.registry: noop and externalDNS.policy: upsert-only (docs/guides/home-lab.md)
+{{- end }}
+
+{{- /* Warns of a registry that the provider does not support. */ -}}
+{{- define "webhook.unowned" -}}
+{{- if and (hasKey (.Values.providers | default dict) "pihole") (eq .Values.externalDNS.registry "txt") }}
+WARNING: {{ include "webhook.pihole" . }}.
 {{- end -}}
 {{- end }}
 

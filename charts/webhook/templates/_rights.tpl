@@ -116,7 +116,7 @@ annotations if it is not one of external-dns's defaults. */ -}}
 
 {{- /* "true" if a rule publishes objects that have no address. */ -}}
 {{- define "webhook.includesWithoutAddress" -}}
-{{- range (.Values.config).views -}}
+{{- range include "webhook.views" . | fromJsonArray -}}
 {{- range .rules -}}
 {{- if .evenWithoutAddress -}}true{{- end -}}
 {{- end -}}
@@ -160,7 +160,7 @@ annotations if it is not one of external-dns's defaults. */ -}}
 
 {{- /* "true" if a view gets zones from DNSZones. */ -}}
 {{- define "webhook.findsZones" -}}
-{{- range (.Values.config).views -}}
+{{- range include "webhook.views" . | fromJsonArray -}}
 {{- if kindIs "map" .zonesFrom -}}true{{- end -}}
 {{- end -}}
 {{- end }}
@@ -174,7 +174,7 @@ annotations if it is not one of external-dns's defaults. */ -}}
 
 {{- /* "true" if a rule depends on ready endpoints. */ -}}
 {{- define "webhook.readies" -}}
-{{- range (.Values.config).views -}}
+{{- range include "webhook.views" . | fromJsonArray -}}
 {{- range .rules -}}
 {{- if .ready -}}true{{- end -}}
 {{- end -}}

@@ -29,6 +29,13 @@ func Generated(dir string) (map[string]string, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
+	if filepath.Base(dir) != "spokedns" {
+		common, err := os.ReadFile(filepath.Join(dir, "..", "spokedns", "README.md"))
+		if err != nil {
+			return nil, err
+		}
+		readme = withoutCommon(readme, string(common))
+	}
 	return map[string]string{filepath.Join(dir, "values.schema.json"): string(schema), path: readme}, nil
 }
 

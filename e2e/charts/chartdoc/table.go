@@ -24,6 +24,22 @@ func README(page string, values []Value) (string, error) {
 	return before + begin + "\n" + table + "\n" + end + after, err
 }
 
+// withoutCommon replaces the rows that the page of common values also has with their names. A row that differs in any way is kept.
+func withoutCommon(page, common string) string {
+	var out, names strings.Builder
+	for line := range strings.Lines(page) {
+		if strings.HasPrefix(line, "| `") && strings.Contains(common, "\n"+line) {
+			names.WriteString(",\n" + strings.Fields(line)[1])
+			continue
+		}
+		if line == end && names.Len() > 0 {
+			out.WriteString("The chart also has these [common values](../spokedns/README.md#common-values):" + names.String()[1:] + ".\n\n")
+		}
+		out.WriteString(line)
+	}
+	return out.String()
+}
+
 func table(values []Value) (string, error) {
 	var b strings.Builder
 	b.WriteString("| value | default | meaning |\n|---|---|---|\n")

@@ -1,6 +1,6 @@
 dryRun: true
 log: {level: debug}
-externalDNS:                 # as the flags of external-dns in base/webhook.yaml
+externalDNS:                 # must match the flags of external-dns in base/webhook.yaml
   txtOwnerID: spoke-1
   txtPrefix: _owner-%{record_type}.
   txtWildcardReplacement: any
@@ -15,7 +15,7 @@ views:
     rules: # set the class of your public Ingresses, and your public Gateway
       - {match: {ingressClasses: [public]}, action: rewrite, target: hub}
       - {match: {gateways: [network/external]}, action: rewrite, target: hub}
-      - {match: {kinds: [service, crd], labels: {dns: public}}, action: rewrite, target: hub} # crd: DNSEndpoints, also for TXT
+      - {match: {kinds: [service, crd], labels: {dns: public}}, action: rewrite, target: hub} # crd: DNSEndpoints
       - {action: drop}
 targets:
-  hub: {static: ["203.0.113.99"]}
+  hub: {static: ["203.0.113.99"]} # or {wanIP: {}} for the address that ipcontroller detects

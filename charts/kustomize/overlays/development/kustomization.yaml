@@ -1,10 +1,11 @@
-# Everything is worked out and logged, nothing is written.
+# The webhook logs changes, but does not make them.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
-resources: [../../base]
+resources: [../../base, ../../ipcontroller] # remove ipcontroller if your public address is static
 images:
   - {name: spokedns/webhook, newName: registry.example.org/spokedns/webhook, newTag: 0.3.0}
-# Without a hash in its name: a changed configuration is put into use without a restart.
+  - {name: spokedns/ipcontroller, newName: registry.example.org/spokedns/ipcontroller, newTag: 0.3.0}
+# The name has no hash, so that the webhook applies a changed configuration without a restart.
 configMapGenerator:
   - {name: spokedns-webhook, namespace: dns, behavior: replace, files: [config.yaml], options: {disableNameSuffixHash: true}}
 patches:

@@ -1,7 +1,7 @@
 log: {format: json}
 server: {pagesListen: "127.0.0.1:8081"}
 rails: {maxDeleteShare: 0.3, maxDeleteMin: 10}
-externalDNS:                 # as the flags of external-dns in base/webhook.yaml
+externalDNS:                 # must match the flags of external-dns in base/webhook.yaml
   txtOwnerID: spoke-1
   txtPrefix: _owner-%{record_type}.
   txtWildcardReplacement: any
@@ -16,7 +16,7 @@ views:
     rules: # set the class of your public Ingresses, and your public Gateway
       - {match: {ingressClasses: [public]}, action: rewrite, target: hub}
       - {match: {gateways: [network/external]}, action: rewrite, target: hub}
-      - {match: {kinds: [service, crd], labels: {dns: public}}, action: rewrite, target: hub} # crd: DNSEndpoints, also for TXT
+      - {match: {kinds: [service, crd], labels: {dns: public}}, action: rewrite, target: hub} # crd: DNSEndpoints
       - {action: drop}
 targets:
-  hub: {static: ["203.0.113.10"]}
+  hub: {static: ["203.0.113.10"]} # or {wanIP: {}} for the address that ipcontroller detects

@@ -1,0 +1,10 @@
+# What differs from ../hub-and-spoke-azure.yaml in the staging cluster.
+webhook:
+  identity: {azure: {clientId: 44444444-4444-4444-4444-444444444444}}
+  externalDNS: {txtOwnerId: staging}
+  config:
+    views:
+      public: {zones: [staging.example.org]}
+      internal: {zones: [staging.example.org]}
+    targets:
+      firewall: {static: ["203.0.113.12"]}

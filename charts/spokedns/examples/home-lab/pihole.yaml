@@ -1,0 +1,18 @@
+# Pi-hole 6 for internal clients, as a second release beside ../home-lab.yaml.
+webhook:
+  image: {repository: registry.example.org/spokedns/webhook}
+  networkPolicy: {metricsFrom: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: monitoring}}}]}
+  externalDNS:
+    sources: [gateway-httproute, ingress, service]
+    registry: noop      # Pi-hole cannot store ownership records (TXT)
+    policy: upsert-only # sync would also delete the records that you entered yourself
+  providers:
+    pihole:
+      args: ["--pihole-server=http://192.168.1.2"]
+      env: [{name: EXTERNAL_DNS_PIHOLE_PASSWORD, valueFrom: {secretKeyRef: {name: pihole, key: password}}}]
+  config:
+    views:
+      internal:
+        zones: [example.org]
+        backend: {chain: {provider: pihole}}
+        rules: [{action: keep}]

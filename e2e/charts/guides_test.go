@@ -1,0 +1,98 @@
+package charts_test
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/spokedns/spokedns/e2e/stack"
+)
+
+func exampleFile(name string) string {
+	return filepath.Join(stack.Root(), "charts", "spokedns", "examples", name+".yaml")
+}
+
+// Each variant in the guides is rendered, and planned as the whole release.
+func TestTheGuidesLeadToAFirstName(t *testing.T) {
+	program, err := stack.Program(t.Context(), "webhook")
+	if err != nil {
+		t.Fatal(err)
+	}
+	route, err := os.ReadFile(exampleFile("home-lab/route"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	dir, azure, home := chartDir(t, "spokedns"), exampleFile("hub-and-spoke-azure")+",", exampleFile("home-lab")
+	for values, want := range map[string]struct{ name, address string }{
+		azure + exampleFile("environments/development"): {"public-ingress.dev.example.org", "203.0.113.11"},
+		azure + exampleFile("environments/staging"):     {"public-ingress.staging.example.org", "203.0.113.12"},
+		azure + exampleFile("environments/production"):  {"public-ingress.example.org", "203.0.113.10"},
+		home: {"hello.example.org", "93.184.215.14"},
+		home + "," + exampleFile("home-lab/adguard"): {"hello.example.org", "93.184.215.14"},
+		exampleFile("home-lab/pihole"):               {"hello.example.org", " 10."},
+	} {
+		t.Run(caseName(values), func(t *testing.T) {
+			text, err := manifest(t, dir, values)
+			if err != nil {
+				t.Fatal(err)
+			}
+			r := parsed(t, text)
+			config := get[corev1.ConfigMap](r, "ConfigMap", "edge-webhook").Data["config.yaml"]
+			cmd := exec.CommandContext(t.Context(), program, "plan", "--like="+valuesFile(t, text), "--file=-")
+			cmd.Stdin = strings.NewReader(objectsFor(r, config) + "---\n" + string(route))
+			out, _ := cmd.CombinedOutput()
+			planned := func(line string) bool {
+				return strings.Contains(line, want.name) && strings.Contains(line, want.address)
+			}
+			if cmd.ProcessState.ExitCode() != 2 || !slices.ContainsFunc(strings.Split(string(out), "\n"), planned) {
+				t.Errorf("want %v:\n%s", want, out)
+			}
+			if strings.HasPrefix(values, home) {
+				lan := container(t, get[appsv1.Deployment](r, "Deployment", "edge-webhook").Spec.Template.Spec, "provider-lan")
+				if !slices.Contains(lan.Env, corev1.EnvVar{Name: "SERVER_PORT", Value: after(config, "url: http://127.0.0.1:")}) {
+					t.Errorf("the second provider listens on another port: %v\n%s", lan.Env, config)
+				}
+			}
+		})
+	}
+}
+
+func TestViewsByNameRenderLikeAList(t *testing.T) {
+	const (
+		common = "image: {repository: r/w}\nexternalDNS: {txtOwnerId: a}\nnetworkPolicy: {egress: {enabled: true}}\nproviders: {civo: {}}\n"
+		a      = "zonesFrom: {selector: {}}, backend: {route53: {}}, rules: [{action: keep, ready: true}]"
+		b      = "backend: {chain: {provider: civo, timeout: 1m}}, ttl: 2000000"
+	)
+	dir := chartDir(t, "webhook")
+	list := render(t, dir, valuesFile(t, common+"config: {views: [{name: a, "+a+"}, {name: b, zones: [new.org], "+b+"}]}"))
+	byName := render(t, dir, valuesFile(t, common+"config: {views: {b: {zones: [old.org], "+b+"}, a: {"+a+"}, c: {"+a+"}}}")+","+
+		valuesFile(t, "config: {views: {b: {zones: [new.org]}, c: null}}"))
+	if diff := cmp.Diff(list.objects, byName.objects); diff != "" {
+		t.Error(diff)
+	}
+}
+
+func TestTheChartSaysWhatAHomeLabNeeds(t *testing.T) {
+	const pihole = "providers.pihole: Pi-hole cannot store ownership records"
+	refused(t, "spokedns", exampleFile("home-lab"), []wrong{
+		{`webhook.providers.pihole={}`, pihole},
+		{`webhook.providers.adguard={"image":"a"}`, "such as 8889, as providers.adguard.port"},
+		{`webhook.config.views.public.name="other"`, "name"},
+		{`webhook.config.views.public.backend.chain.provider="x"`, "config.views[public].backend.chain.provider"},
+	})
+	dir := chartDir(t, "spokedns")
+	for registry, warns := range map[string]bool{"txt": true, "noop": false} {
+		got := notes(t, "edge", dir, "--dry-run=client", "--values", exampleFile("home-lab/pihole"),
+			"--set", "webhook.externalDNS.txtOwnerId=a,webhook.externalDNS.registry="+registry)
+		if strings.Contains(got, "WARNING: "+pihole) != warns {
+			t.Errorf("registry %s:\n%s", registry, got)
+		}
+	}
+}
