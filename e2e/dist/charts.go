@@ -18,7 +18,7 @@ func stamp(dir, version string) error {
 	for pattern, field := range map[string]string{
 		"charts/*/Chart.yaml":                            `(?m)^((?: *version|appVersion): ).*$`,
 		"charts/kustomize/overlays/*/kustomization.yaml": `(newTag: )[0-9.]+`,
-		"docs/install.md":                                `( tag: )[0-9.]+`,
+		"docs/own-external-dns.md":                       `( tag: )[0-9.]+`,
 		"docs/examples/gitops/*/external-dns.yaml":       `((?:version|targetRevision): )[0-9.]+`,
 	} {
 		files, err := filepath.Glob(filepath.Join(dir, pattern))

@@ -13,7 +13,7 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// changes makes the changes of docs/install.md, "Changes after the installation", while a client asks without pause.
+// changes makes the changes of docs/operating.md, "Changes after the installation", while a client asks without pause.
 func (h *house) changes() {
 	asking := h.ask(h.Public.Addr, shop)
 	upgrade := func(args ...string) {

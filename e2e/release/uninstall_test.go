@@ -18,7 +18,7 @@ import (
 // uninstalls takes every release away, and the names of one before. What is there afterwards is what was there before, and what the
 // documentation says that stays.
 func (h *house) uninstalls() {
-	stays := map[string][]string{ // docs/install.md, "Uninstalling"
+	stays := map[string][]string{ // docs/operating.md, "Uninstalling"
 		release.Center: {
 			"leases.coordination.k8s.io spokedns-corednsconfig",
 			"persistentvolumeclaims data-dns-central-dns-etcd-0",

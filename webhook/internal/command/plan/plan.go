@@ -32,7 +32,7 @@ cluster and the zones. Flags of external-dns follow after --:
 
     webhook plan --config=views.yaml -- --source=ingress --txt-owner-id=spoke-1
 
-Flags of the webhook are accepted, too: webhook --help lists them.
+Flags of the webhook are accepted, too: webhook --help=all lists them.
 
 Exit status: 0 if nothing would change, 2 if something would change, 1 after an
 error, and with --strict 3 if a requested name would not be published as
