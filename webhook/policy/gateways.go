@@ -48,7 +48,8 @@ func (r *rule) selectsGateways() bool {
 
 // matchGateway reports whether a Gateway has the rule's labels and one of its classes, and is one of its Gateways.
 func (r *rule) matchGateway(g claim.Gateway) bool {
-	return (len(r.gateway) == 0 || g.Class != "" && pattern.Any(r.gateway, g.Class)) && r.selectors.gatewayLabels.Matches(labels.Set(g.Labels)) &&
+	return (len(r.gateway) == 0 || g.Class != "" && pattern.Any(r.gateway, g.Class)) &&
+		r.selectors.gatewayLabels.Matches(labels.Set(g.Labels)) &&
 		(len(r.gateways) == 0 || slices.ContainsFunc(r.gateways, func(p gatewayPattern) bool { return p.match(g) }))
 }
 

@@ -164,3 +164,11 @@ func (s *Opener) Open(v config.View, observe apicall.Observer, log *slog.Logger)
 	}
 	return nil, fmt.Errorf("backend %s cannot be opened: unexpected settings %s", v.Backend.Kind, reflect.TypeOf(v.Backend.Settings))
 }
+
+// ProviderOf returns the provider that backend chain selects by name, or "".
+func ProviderOf(settings config.Settings) string {
+	if c, ok := settings.(*chain.Config); ok {
+		return c.Provider
+	}
+	return ""
+}

@@ -13,7 +13,6 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/spokedns/spokedns/webhook/backend/chain"
 	"github.com/spokedns/spokedns/webhook/config"
 	"github.com/spokedns/spokedns/webhook/internal/backendkind"
 	"github.com/spokedns/spokedns/webhook/setting"
@@ -33,7 +32,7 @@ func Run(f *config.File, stdout io.Writer) error {
 		fmt.Fprintf(stdout, "WARNING: %v\n", doubt)
 	}
 	for _, v := range f.Views {
-		if c, ok := v.Backend.Settings.(*chain.Config); ok && c.Provider == "pihole" && f.ExternalDNS.Registry == "txt" {
+		if backendkind.ProviderOf(v.Backend.Settings) == "pihole" && f.ExternalDNS.Registry == "txt" {
 			fmt.Fprintf(stdout, "WARNING: view %s: Pi-hole cannot store ownership records (TXT). Give it a release of its own, with "+
 				"external-dns's registry noop and policy upsert-only (docs/guides/home-lab.md)\n", v.Name)
 		}

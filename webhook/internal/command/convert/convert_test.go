@@ -55,7 +55,8 @@ const (
 // In all cases, credentials are "HIDDEN". The expected texts are separated by "|".
 func TestConversions(t *testing.T) {
 	role := func(name string) string {
-		return object("ServiceAccount", "name: "+name+", annotations: {eks.amazonaws.com/role-arn: 'arn:aws:iam::123456789012:role/"+name+"'}", "")
+		return object("ServiceAccount",
+			"name: "+name+", annotations: {eks.amazonaws.com/role-arn: 'arn:aws:iam::123456789012:role/"+name+"'}", "")
 	}
 	const keyFile = mount + ", env: [{name: GOOGLE_APPLICATION_CREDENTIALS, value: /etc/kubernetes/key.json}]"
 	for name, c := range map[string]struct{ manifests, want string }{

@@ -21,7 +21,8 @@ var (
 )
 
 func secretKey(name, key string) *corev1.EnvVarSource {
-	return &corev1.EnvVarSource{SecretKeyRef: &corev1.SecretKeySelector{LocalObjectReference: corev1.LocalObjectReference{Name: name}, Key: key}}
+	secret := corev1.LocalObjectReference{Name: name}
+	return &corev1.EnvVarSource{SecretKeyRef: &corev1.SecretKeySelector{LocalObjectReference: secret, Key: key}}
 }
 
 // secret returns the data of a Secret, unless it is missing or encrypted by SOPS.

@@ -57,7 +57,8 @@ func (c *conversion) convertSharedSettings() {
 	dns.set("eventsEmit", c.merge("events-emit", ""))
 	dns.set("gateway.listenerSets", slices.Contains(c.merge("gateway-listener-sets", ""), "true"))
 	// With a filter that all instances have, external-dns reads fewer objects than with rules.
-	for flag, key := range map[string]string{"namespace": "namespace", "label-filter": "labelFilter", "annotation-filter": "annotationFilter"} {
+	filters := map[string]string{"namespace": "namespace", "label-filter": "labelFilter", "annotation-filter": "annotationFilter"}
+	for flag, key := range filters {
 		if c.differing(first, flag) == nil && (flag != "namespace" || len(split(first.peek(flag))) == 1) {
 			dns.set(key, cmp.Or(c.merge(flag, "")...))
 		}
