@@ -71,6 +71,7 @@ func TestTwoReleasesAreReplacedWithoutAChangedAnswer(t *testing.T) {
 	}
 	m.must(m.client.NetworkingV1().Ingresses(namespace).Delete(t.Context(), "n3", metav1.DeleteOptions{}))
 	m.await(3)
+	m.expectToFollow(3, "10.2.0.4") // the former owner's ownership record would prevent this
 
 	m.externalDNS.Stop()
 	m.webhook.Stop()

@@ -37,7 +37,11 @@ func Find(ctx context.Context, s *simulation.Simulation, from string, onlyFrom b
 		}
 	}
 	ownershipRecords, err := s.ExternalDNS.OwnershipRecords(ctx, taken)
-	return all, zones.Changes(ownershipRecords), err
+	changes := zones.Changes(ownershipRecords)
+	if from != s.ExternalDNS.OwnerID() {
+		changes.Delete = zones.superseded(taken, ownershipRecords, from)
+	}
+	return all, changes, err
 }
 
 // ZonesOf indexes the current records of all views.
@@ -88,7 +92,7 @@ func Simulate(ctx context.Context, s *simulation.Simulation, from string) (warni
 		}
 	}
 	if err := s.Current().Apply(ctx, changes); err != nil {
-		warnings = append(warnings, "not all names can be taken over: "+err.Error())
+		return nil, fmt.Errorf("--from-owner=%s: the takeover would fail. In a copy of the zones: %w", from, err)
 	}
 	return warnings, nil
 }

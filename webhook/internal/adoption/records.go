@@ -3,6 +3,7 @@ package adoption
 import (
 	"cmp"
 	"iter"
+	"maps"
 	"slices"
 	"strings"
 
@@ -28,7 +29,7 @@ type Name struct {
 // Zones contains the records of all views, as external-dns receives them.
 type Zones struct {
 	viewOf           func(setID string) string
-	exists           map[viewHost]bool
+	exists           map[viewHost][]string // the types of the records
 	owners           map[viewHost][]owner
 	ownershipRecords map[endpoint.EndpointKey]*endpoint.Endpoint
 }
@@ -46,7 +47,7 @@ type owner struct {
 func Read(records []*endpoint.Endpoint, viewOf func(setID string) string) *Zones {
 	z := &Zones{
 		viewOf:           viewOf,
-		exists:           map[viewHost]bool{},
+		exists:           map[viewHost][]string{},
 		owners:           map[viewHost][]owner{},
 		ownershipRecords: map[endpoint.EndpointKey]*endpoint.Endpoint{},
 	}
@@ -59,7 +60,8 @@ func Read(records []*endpoint.Endpoint, viewOf func(setID string) string) *Zones
 			}
 			continue
 		}
-		z.exists[viewHost{viewOf(e.SetIdentifier), e.DNSName}] = true
+		name := viewHost{viewOf(e.SetIdentifier), e.DNSName}
+		z.exists[name] = append(z.exists[name], e.RecordType)
 	}
 	for e, o := range owners {
 		v := viewOf(e.SetIdentifier)
@@ -98,7 +100,7 @@ func (z *Zones) hostsOf(v, text string) iter.Seq[string] {
 		}
 		longest := ""
 		for host := range possibleHosts(text) {
-			if len(strings.TrimPrefix(host, "*")) > len(strings.TrimPrefix(longest, "*")) && z.exists[viewHost{v, host}] {
+			if len(strings.TrimPrefix(host, "*")) > len(strings.TrimPrefix(longest, "*")) && z.exists[viewHost{v, host}] != nil {
 				longest = host
 			}
 		}
@@ -201,4 +203,36 @@ func (z *Zones) Changes(ownershipRecords []*endpoint.Endpoint) *plan.Changes {
 		changes.UpdateOld, changes.UpdateNew = append(changes.UpdateOld, old), append(changes.UpdateNew, record)
 	}
 	return changes
+}
+
+// superseded returns the ownership records of the former owner that have another name than the new ones, and only describe taken records.
+// They would keep external-dns from creating a name again after its deletion.
+func (z *Zones) superseded(taken, ownershipRecords []*endpoint.Endpoint, from string) (all []*endpoint.Endpoint) {
+	written := map[endpoint.EndpointKey]bool{}
+	for _, e := range slices.Concat(taken, ownershipRecords) {
+		written[e.Key()] = true
+	}
+	for key, e := range z.ownershipRecords {
+		if o, _ := ownerOf(e); o.id != from || written[key] || len(e.Targets) > 1 {
+			continue
+		}
+		described := z.describedBy(e)
+		if len(described) > 0 && !slices.ContainsFunc(described, func(k endpoint.EndpointKey) bool { return !written[k] }) {
+			all = append(all, e.DeepCopy().WithLabel(endpoint.OwnedRecordLabelKey, described[0].DNSName))
+		}
+	}
+	return all
+}
+
+// describedBy returns the existing records that an ownership record may describe: those of the type in its name, or else all of the host.
+func (z *Zones) describedBy(text *endpoint.Endpoint) (keys []endpoint.EndpointKey) {
+	v, named := z.viewOf(text.SetIdentifier), maps.Collect(ownership.Records(text.DNSName))
+	for host := range z.hostsOf(v, text.DNSName) {
+		for _, typ := range z.exists[viewHost{v, host}] {
+			if cmp.Or(named[host], typ) == typ {
+				keys = append(keys, endpoint.EndpointKey{DNSName: host, RecordType: typ, SetIdentifier: text.SetIdentifier})
+			}
+		}
+	}
+	return keys
 }

@@ -1,6 +1,7 @@
 package adoption
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -90,5 +91,28 @@ func TestWhoseNamesAreTaken(t *testing.T) {
 				t.Errorf("got %q, want %q", got, c.want)
 			}
 		})
+	}
+}
+
+func TestOnlyOwnershipRecordsOfTakenRecordsAreSuperseded(t *testing.T) {
+	const blue = "heritage=external-dns,external-dns/owner=blue"
+	text := func(name string, values ...string) *endpoint.Endpoint {
+		return endpoint.NewEndpoint(name+".example.org", "TXT", values...)
+	}
+	taken := []*endpoint.Endpoint{
+		endpoint.NewEndpoint("www.example.org", "A", "10.0.0.1"), endpoint.NewEndpoint("example.org", "A", "10.0.0.1"),
+	}
+	others := []*endpoint.Endpoint{
+		endpoint.NewEndpoint("www.example.org", "MX", "10 mx.example.org"), endpoint.NewEndpoint("shop.example.org", "A", "10.0.0.2"),
+	}
+	for e, want := range map[*endpoint.Endpoint]int{
+		text("a-www", blue): 1, text("k8s.main.a-www", blue): 1, text("a.www", blue): 1, text("old-a", blue): 1,
+		text("new-a.www", blue): 0, text("mx-www", blue): 0, text("a-shop", blue): 0, text("a-www", blue, "v=spf1"): 0,
+		text("a-www", "heritage=external-dns,external-dns/owner=green"): 0,
+	} {
+		zones := Read(append(slices.Concat(taken, others), e), func(string) string { return "public" })
+		if got := zones.superseded(taken, []*endpoint.Endpoint{text("new-a.www")}, "blue"); len(got) != want {
+			t.Errorf("%v: %d are deleted, want %d", e, len(got), want)
+		}
 	}
 }

@@ -13,7 +13,7 @@ import (
 
 var (
 	credentialFlag  = regexp.MustCompile(`(secret|password|token|api-?key|aes-key|external-id)$`)
-	credentialInURL = regexp.MustCompile(`[^/\s:@]+:[^/\s]+@|\?\w+=\S+`)
+	credentialInURL = regexp.MustCompile(`//[^/\s]+@|[^/\s:@]+:[^/\s]+@|\?\w+=\S+`)
 	// Providers can give their credentials any name, so only settings of these forms are printed.
 	harmlessName = regexp.MustCompile(`(?i)(host|url|server|port|addr|address|endpoint|proxy|region|zones?|filter|domains?|site|view|ttl|` +
 		`level|format|version|timeout|file|path|dir|profile|arn|(client|tenant|project|subscription|zone).id|^tz)$`)

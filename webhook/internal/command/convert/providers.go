@@ -69,7 +69,7 @@ func (in *instance) providerEntry(c *corev1.Container, env []corev1.EnvVar) tree
 			entry := tree{"secretName": secret.SecretName, "mountPath": mount.MountPath}
 			entry.set("items", secret.Items)
 			p.add("secrets", entry)
-		} else {
+		} else if c != in.Container || mount.MountPath != "/tmp" { // external-dns writes no files
 			in.problem("A provider can only mount whole Secrets. If it needs %s, add one to its secrets in webhook.providers.", mount.MountPath)
 		}
 	}

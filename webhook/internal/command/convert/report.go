@@ -37,7 +37,8 @@ func (c *conversion) steps() []string {
 	var owners []string
 	for _, in := range c.instances {
 		stop += "\nkubectl -n " + in.namespace + " scale " + in.object + " --replicas=0"
-		if owner := "--from-owner=" + in.ownership[0]; !slices.Equal(in.ownership, first.ownership) && !slices.Contains(owners, owner) {
+		differs := c.values.get("externalDNS.registry") == "txt" && !slices.Equal(in.ownership, first.ownership)
+		if owner := "--from-owner=" + in.ownership[0]; differs && !slices.Contains(owners, owner) {
 			owners, takeover = append(owners, owner), takeover+inPod("takeover", owner, "--skip-unowned", "--no-dry-run")
 		}
 	}
@@ -48,10 +49,13 @@ func (c *conversion) steps() []string {
 		"Stop the old instances. If Flux or Argo CD manages them, suspend that first:" + stop,
 	}
 	if takeover != "" {
-		steps = append(steps, "Take over the names with another owner ID or prefix. Otherwise, they no longer follow their objects:"+takeover)
+		steps = append(steps,
+			"Take over the other instance's names, whatever their prefix. Otherwise, they no longer follow their objects:"+takeover)
 	}
-	return append(steps, "End the dry run:\n"+install+"\nkubectl -n "+first.namespace+" rollout restart deploy/dns-webhook",
-		"When all works, uninstall the old releases. Keep their CRDs, and the Secrets and ConfigMaps that the values name.")
+	return append(steps,
+		"End the dry run. The restart applies that at once:\n"+install+"\nkubectl -n "+first.namespace+" rollout restart deploy/dns-webhook",
+		"When all works, uninstall the old releases. If `helm get manifest` lists Secrets or ConfigMaps that the values name, "+
+			"first replace these by copies of your own.")
 }
 
 // quoted returns a text as one word for a shell.

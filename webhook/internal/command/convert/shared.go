@@ -36,6 +36,9 @@ func (c *conversion) convertSharedSettings() {
 			in.ownership = append(in.ownership, in.value(flag))
 		}
 		in.ownership[0] = cmp.Or(in.ownership[0], "default")
+		if suitsApex := regexp.MustCompile(`%\{record_type}.*\.$`).MatchString; suitsApex(in.ownership[1]) && !suitsApex(first.ownership[1]) {
+			in.note("If it publishes a zone's own name, make it the first --like: only its --txt-prefix works for that name.")
+		}
 	}
 	for i, key := range []string{"txtOwnerId", "txtPrefix", "txtSuffix", "txtWildcardReplacement"} {
 		dns[key] = first.ownership[i]
@@ -118,7 +121,7 @@ func (c *conversion) convertRemainingFlags() {
 			delete(in.flags, flag)
 		}
 		if unused != nil {
-			in.note("These flags are not needed: %s.", strings.Join(unused, ", "))
+			in.note("These flags are left out, because they have no effect on records here: %s.", strings.Join(unused, ", "))
 		}
 		for _, flag := range in.matching("") {
 			switch other := c.differing(in, flag); {
