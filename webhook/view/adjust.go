@@ -16,6 +16,7 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/internal/deletion"
 	"github.com/spokedns/spokedns/webhook/internal/insync"
 	"github.com/spokedns/spokedns/webhook/internal/work"
 	"github.com/spokedns/spokedns/webhook/internal/zones"
@@ -65,7 +66,7 @@ type adjusting struct {
 	special     []policy.Decision // see isSpecial
 	outside     []policy.Outside
 	policies    policiesByView
-	requested   []recordKey // of the endpoints in the response
+	requested   []deletion.Key // of the endpoints in the response
 	refused     []refusal
 	differences []difference
 }
@@ -82,11 +83,14 @@ func (p *Provider) adjust(ctx context.Context, in *request, respond func([]*endp
 	}
 	outdated := p.noteInSync(in.all(), claims, time.Now())
 	p.addresses.noteSynchronization(claims)
-	found, withoutAddress := foundObjectsOf(in.all()), p.hostsWithoutAddress(claims, snapshot)
+	reported, withoutAddress := deletion.Reported{}, p.hostsWithoutAddress(claims, snapshot)
+	for e := range in.all() {
+		reported.Add(e.Object)
+	}
 	names := in.len + len(withoutAddress)
 	facts := p.facts(claims, snapshot)
 	a := &adjusting{
-		Provider: p, snapshot: snapshot, round: p.decisionLog.newRound(names), requested: make([]recordKey, 0, names),
+		Provider: p, snapshot: snapshot, round: p.decisionLog.newRound(names), requested: make([]deletion.Key, 0, names),
 		policies: p.lastSharePolicies(snapshot),
 		compare:  p.config.Thorough || p.ownershipMismatches.comparisonDue(names, time.Now()),
 	}
@@ -94,11 +98,15 @@ func (p *Provider) adjust(ctx context.Context, in *request, respond func([]*endp
 		return err
 	}
 	notices := a.conclude(ctx)
-	kept, keptNotices, err := p.recordsToKeep(ctx, found, a.requested, a.special, snapshot, began, time.Now())
+	kept, keptNotices, err := a.recordsToKeep(ctx,
+		deletion.Adjust{Began: began, Reported: reported, Requested: a.requested, Decisions: a.special})
 	if err != nil {
 		return err
 	}
 	respond(kept)
+	if p.config.Registry.Written() && p.externalDNS.mayMigrate(snapshot, p.deletions.IsRequested, time.Now()) {
+		p.inSyncVersion.Store(nil) // external-dns may have to write ownership records
+	}
 	if p.config.Tell != nil {
 		p.config.Tell(ctx, append(notices, keptNotices...))
 	}
@@ -186,7 +194,7 @@ func (a *adjusting) publish(ctx context.Context, decided []*endpoint.Endpoint, l
 	}
 	for _, e := range out {
 		v, setID, _ := a.views.ViewOf(e.SetIdentifier)
-		a.requested = append(a.requested, recordKey{v.Name, e.DNSName, e.RecordType, setID})
+		a.requested = append(a.requested, deletion.Key{View: v.Name, Name: e.DNSName, Type: e.RecordType, SetID: setID})
 	}
 	respond(out)
 	return nil

@@ -58,7 +58,7 @@ func (p *Provider) apply(ctx context.Context, parts iter.Seq2[*plan.Changes, err
 		return false, errViewsChanged
 	}
 	p.ownershipMismatches.forgetRequested(entries)
-	p.owned.noteOwners(ctx, p.log, entries)
+	p.externalDNS.noteOwners(ctx, p.log, entries)
 	if names := p.siteTargets.Load(); p.config.Moves != nil && names != nil {
 		p.decisionLog.warnOfOwner(ctx, p.log, p.config.Registry, entries, *names)
 	}
@@ -86,7 +86,7 @@ func (p *Provider) carryOut(ctx context.Context, entries []*entry, snapshot *zon
 	keepForbidden(jobs, backend.Conflict, &out, p.checkOrigin)
 	keepForbidden(jobs, backend.Conflict, &out, func(*job) check { return checkOwnership })
 	keepForbidden(jobs, backend.Conflict, &out, func(*job) check { return func(x *entry) error { return x.notOwned } })
-	keepForbidden(jobs, backend.Rejected, &out, func(j *job) check { return p.checkDeletions(ctx, j, hasOwnership, snapshot, time.Now()) })
+	keepForbidden(jobs, backend.Rejected, &out, func(j *job) check { return p.checkDeletions(ctx, j, hasOwnership, snapshot) })
 	for _, j := range jobs {
 		j.useExistingOwnership(snapshot)
 	}
@@ -251,7 +251,7 @@ func (x *entry) change(now time.Time, why string) history.Change {
 func (p *Provider) report(ctx context.Context, entries []*entry, out *outcome) error {
 	if !p.config.DryRun {
 		p.logMade(ctx, entries, out)
-		p.owned.noteChanges(entries, out)
+		p.deletions.NoteChanges(recordChanges(entries, out))
 		p.repeats.note(ctx, p.log, p.config.Metrics, entries, out)
 	}
 	p.decisionLog.logFailures(ctx, p.log, entries, out)

@@ -13,7 +13,7 @@ import (
 // Filter returns the zones of all views as external-dns's domain filter. If zones can be added later, it is empty, which allows all names,
 // because external-dns only requests it when it starts. Adjust and Records ignore names outside the zones. Filter never fails.
 func (p *Provider) Filter() (*endpoint.DomainFilter, error) {
-	p.owned.restarted(p.filter)
+	p.externalDNS.restarted(p.filter)
 	return endpoint.NewDomainFilter(p.filter), nil
 }
 
@@ -31,9 +31,7 @@ func outdated(zones []string) string {
 
 // filtered returns the zones that were added after external-dns had started.
 func (p *Provider) filtered() []string {
-	p.owned.mu.RLock()
-	filter := p.owned.domainFilter
-	p.owned.mu.RUnlock()
+	filter := p.externalDNS.zones()
 	if len(filter) == 0 {
 		return nil
 	}

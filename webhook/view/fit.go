@@ -9,6 +9,7 @@ import (
 	"sigs.k8s.io/external-dns/endpoint"
 
 	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/internal/deletion"
 	"github.com/spokedns/spokedns/webhook/internal/work"
 	"github.com/spokedns/spokedns/webhook/internal/zones"
 )
@@ -26,7 +27,7 @@ type refusal struct {
 // fitAll calls fit for all endpoints. It returns what the views can publish, with the existing records that are kept because of refusals,
 // those in before included.
 func (a *adjusting) fitAll(
-	in []*endpoint.Endpoint, before []refusal, requested func() map[recordKey]bool,
+	in []*endpoint.Endpoint, before []refusal, requested func() map[deletion.Key]bool,
 ) ([]*endpoint.Endpoint, []refusal, error) {
 	fitted := make([]*endpoint.Endpoint, len(in))
 	refusals := make([][]refusal, work.Chunks(len(in)))
@@ -55,7 +56,7 @@ func (a *adjusting) fitAll(
 
 // fit returns e in the form in which its view stores it, which usually is e itself, or why the view cannot publish it. Both are nil if no
 // view is responsible for it.
-func (a *adjusting) fit(e *endpoint.Endpoint, requested func() map[recordKey]bool) (*endpoint.Endpoint, *refusal) {
+func (a *adjusting) fit(e *endpoint.Endpoint, requested func() map[deletion.Key]bool) (*endpoint.Endpoint, *refusal) {
 	p, snapshot := a.Provider, a.snapshot
 	v, setID, ok := p.views.ViewOf(e.SetIdentifier)
 	if !ok {
@@ -108,15 +109,15 @@ func (a *adjusting) fit(e *endpoint.Endpoint, requested func() map[recordKey]boo
 // refuse returns the refusal of e by v, with the existing records that are kept instead.
 func (p *Provider) refuse(
 	v *zones.View, e *endpoint.Endpoint, key backend.Key, label string, err error,
-	snapshot *zones.Snapshot, requested func() map[recordKey]bool,
+	snapshot *zones.Snapshot, requested func() map[deletion.Key]bool,
 ) refusal {
 	r := refusal{view: v, key: key, label: label, err: err, object: e.Labels[endpoint.ResourceLabelKey]}
 	if errors.Is(err, errReserved) {
 		return r
 	}
 	for _, existing := range p.keepable(snapshot)(v.Name, key.Name) {
-		inPlace := replaces(existing.RecordType, key.Type) || typeGroup(existing.RecordType) == "" && typeGroup(key.Type) == "" &&
-			!requested()[recordKey{view: v.Name, name: key.Name, typ: existing.RecordType}]
+		inPlace := replaces(existing.RecordType, key.Type) || zones.IsAddressOrCNAME(existing.RecordType) && zones.IsAddressOrCNAME(key.Type) &&
+			!requested()[deletion.Key{View: v.Name, Name: key.Name, Type: existing.RecordType}]
 		existing.Targets = p.config.Policy.Allowed(v.Name, existing.RecordType, existing.Targets)
 		if inPlace && len(existing.Targets) > 0 && !zones.IsOwnershipText(existing) && existing.SetIdentifier == p.views.SetID(v, key.SetID) {
 			existing.Labels = e.Labels

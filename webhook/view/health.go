@@ -37,7 +37,7 @@ type BackendHealth struct {
 
 // Health returns the current state.
 func (p *Provider) Health() Health {
-	h := Health{Calls: p.config.Metrics.lastCalls(), Notes: p.Notes(), Stopped: p.owned.blockMessages()}
+	h := Health{Calls: p.config.Metrics.lastCalls(), Notes: p.Notes(), Stopped: p.deletions.Refusals()}
 	if err := p.Ready(); err != nil {
 		h.Notes = append(h.Notes, "the list of zones cannot be read: "+err.Error())
 	}

@@ -21,7 +21,7 @@ type Labelled struct {
 func (p *Provider) labelled(s *zones.Snapshot) Labelled {
 	p.ownershipMismatches.mu.Lock()
 	defer p.ownershipMismatches.mu.Unlock()
-	return Labelled{p, s.Records, len(p.ownershipMismatches.replaced) > 0, p.owned.toLabel(), false}
+	return Labelled{p, s.Records, len(p.ownershipMismatches.replaced) > 0, p.externalDNS.toLabel(), false}
 }
 
 // WithOwnershipRecords returns the same records as Provider.Records has them: with ownership records instead of their labels.

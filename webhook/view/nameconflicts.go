@@ -9,26 +9,27 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/idn"
+	"github.com/spokedns/spokedns/webhook/internal/deletion"
 	"github.com/spokedns/spokedns/webhook/internal/zones"
 	"github.com/spokedns/spokedns/webhook/ownership"
 )
 
 // requestedIn returns a function that returns the records that are requested by endpoints, and those that were accepted or refused in
 // earlier parts. They are only computed if it is called.
-func (p *Provider) requestedIn(in []*endpoint.Endpoint, accepted []recordKey, refused []refusal) func() map[recordKey]bool {
-	return sync.OnceValue(func() map[recordKey]bool {
-		records := make(map[recordKey]bool, len(in)+len(accepted))
+func (p *Provider) requestedIn(in []*endpoint.Endpoint, accepted []deletion.Key, refused []refusal) func() map[deletion.Key]bool {
+	return sync.OnceValue(func() map[deletion.Key]bool {
+		records := make(map[deletion.Key]bool, len(in)+len(accepted))
 		for _, key := range accepted {
-			records[recordKey{view: key.view, name: key.name, typ: key.typ}] = true
+			records[deletion.Key{View: key.View, Name: key.Name, Type: key.Type}] = true
 		}
 		for _, r := range refused {
-			records[recordKey{view: r.view.Name, name: r.key.Name, typ: r.key.Type}] = true
+			records[deletion.Key{View: r.view.Name, Name: r.key.Name, Type: r.key.Type}] = true
 		}
 		for _, e := range in {
 			v, _, ok := p.views.ViewOf(e.SetIdentifier)
 			ascii, _ := idn.ASCII(e.DNSName)
 			if name, err := backend.Name(ascii); ok && err == nil {
-				records[recordKey{view: v.Name, name: name, typ: e.RecordType}] = true
+				records[deletion.Key{View: v.Name, Name: name, Type: e.RecordType}] = true
 			}
 		}
 		return records
@@ -48,14 +49,14 @@ var errBesideAlias = errors.New("the existing record is an alias, which cannot h
 //
 // If ownership records have names that hosts can have, too, such as a-www.example.org, only CNAME and TXT records are conflicts, and only
 // if the host (www.example.org) has a record. Existing records are still updated.
-func (p *Provider) nameConflict(v *zones.View, r *backend.RRset, snapshot *zones.Snapshot, requested func() map[recordKey]bool) error {
+func (p *Provider) nameConflict(v *zones.View, r *backend.RRset, snapshot *zones.Snapshot, requested func() map[deletion.Key]bool) error {
 	for name := range ownership.Records(r.Name) {
 		if backend.Reserved(name) {
 			return errReserved
 		}
 	}
-	if typeGroup(r.Type) != "" && !snapshot.Has(v, r.Name, r.Type) && snapshot.Has(v, r.Name, endpoint.RecordTypeCNAME) &&
-		requested()[recordKey{view: v.Name, name: r.Name, typ: endpoint.RecordTypeCNAME}] {
+	if !zones.IsAddressOrCNAME(r.Type) && !snapshot.Has(v, r.Name, r.Type) && snapshot.Has(v, r.Name, endpoint.RecordTypeCNAME) &&
+		requested()[deletion.Key{View: v.Name, Name: r.Name, Type: endpoint.RecordTypeCNAME}] {
 		return errBesideAlias
 	}
 	if err := p.blockedReplacement(v, r, snapshot, requested); err != nil {
@@ -67,7 +68,7 @@ func (p *Provider) nameConflict(v *zones.View, r *backend.RRset, snapshot *zones
 	}
 	for name, typ := range p.config.Registry.NotedAt(r.Name) {
 		hasRecord := func() bool {
-			return snapshot.Has(v, name, typ) || requested()[recordKey{view: v.Name, name: name, typ: typ}]
+			return snapshot.Has(v, name, typ) || requested()[deletion.Key{View: v.Name, Name: name, Type: typ}]
 		}
 		if separate || !snapshot.Has(v, r.Name, r.Type) && hasRecord() {
 			return fmt.Errorf("the name is reserved for the ownership record of %s %s; choose another name", name, typ)
@@ -79,9 +80,9 @@ func (p *Provider) nameConflict(v *zones.View, r *backend.RRset, snapshot *zones
 // blockedReplacement returns an error if r would replace an address or CNAME of another type, but external-dns would only delete that: it
 // creates no CNAME beside other records, and nothing beside an address that it does not own, or in its place.
 func (p *Provider) blockedReplacement(
-	v *zones.View, r *backend.RRset, snapshot *zones.Snapshot, requested func() map[recordKey]bool,
+	v *zones.View, r *backend.RRset, snapshot *zones.Snapshot, requested func() map[deletion.Key]bool,
 ) error {
-	if typeGroup(r.Type) != "" {
+	if !zones.IsAddressOrCNAME(r.Type) {
 		return nil
 	}
 	exists := snapshot.Has(v, r.Name, r.Type)
@@ -90,13 +91,13 @@ func (p *Provider) blockedReplacement(
 	}
 	var replaced, foreign *backend.RRset
 	for _, existing := range snapshot.RRsets(v, r.Name) {
-		switch isAddress := typeGroup(existing.Type) == ""; {
+		switch isAddress := zones.IsAddressOrCNAME(existing.Type); {
 		case existing.SetID != r.SetID || zones.OwnerOf(existing) != "":
 		case p.config.Registry.Written() && snapshot.OwnershipRecord(v, existing.Key) == nil:
 			if isAddress || r.Type == endpoint.RecordTypeCNAME {
 				foreign = existing
 			}
-		case exists && requested()[recordKey{view: v.Name, name: r.Name, typ: existing.Type}]: // it stays, so r is only left alone
+		case exists && requested()[deletion.Key{View: v.Name, Name: r.Name, Type: existing.Type}]: // it stays, so r is only left alone
 		case isAddress:
 			replaced = existing
 		}
@@ -111,7 +112,8 @@ func (p *Provider) blockedReplacement(
 		return fmt.Errorf("the name has a record of type %s that external-dns does not own, so it cannot create this one beside it", foreign.Type)
 	}
 	for _, typ := range v.Backend.Limits().Types {
-		if r.Type == endpoint.RecordTypeCNAME && typeGroup(typ) != "" && requested()[recordKey{view: v.Name, name: r.Name, typ: typ}] {
+		if r.Type == endpoint.RecordTypeCNAME && !zones.IsAddressOrCNAME(typ) &&
+			requested()[deletion.Key{View: v.Name, Name: r.Name, Type: typ}] {
 			return fmt.Errorf("a CNAME cannot have other records at its name (RFC 1034 §3.6.2), and an object requests one of type %s", typ)
 		}
 	}

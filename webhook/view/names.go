@@ -13,6 +13,7 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/internal/deletion"
 	"github.com/spokedns/spokedns/webhook/internal/work"
 	"github.com/spokedns/spokedns/webhook/internal/zones"
 	"github.com/spokedns/spokedns/webhook/policy"
@@ -61,6 +62,8 @@ type Name struct {
 	Object   string      `json:"object,omitempty"`   // for which it was published, from the ownership record
 	History  []Change    `json:"history,omitempty"`  // the last one first
 	Answers  []Answer    `json:"answers,omitempty"`  // of the DNS servers, if Ask has queried them
+
+	DeletionBlocked bool `json:"deletionBlocked,omitempty"` // the deletion limit keeps its records
 }
 
 // Denial is an object that requests a name which belongs to another namespace.
@@ -119,10 +122,10 @@ type Change struct {
 type knowledge struct {
 	*Provider
 	reasons
-	mismatches map[uint64]string // ownershipMismatches.reported
-	deletions  map[uint64]pendingDeletion
-	snapshot   *zones.Snapshot // nil before the first list
-	facts      claim.Facts     // nil if the webhook does not watch objects
+	mismatches map[uint64]string           // ownershipMismatches.reported
+	verdicts   map[uint64]deletion.Verdict // for each name that of its address or CNAME, if there is one
+	snapshot   *zones.Snapshot             // nil before the first list
+	facts      claim.Facts                 // nil if the webhook does not watch objects
 
 	publishedObjects claim.Facts       // the objects in external-dns's last complete synchronization
 	outdatedHosts    map[string]bool   // host names whose last change external-dns has not read yet
@@ -133,7 +136,13 @@ type knowledge struct {
 func (p *Provider) knowledge() knowledge {
 	k := knowledge{
 		Provider: p, reasons: p.decisionLog.currentReasons(), snapshot: p.zones.Last(),
-		deletions: p.owned.byHost(&p.decisionLog), filteredZones: p.filtered(),
+		verdicts: map[uint64]deletion.Verdict{}, filteredZones: p.filtered(),
+	}
+	for _, v := range p.deletions.Pending(time.Now()) {
+		host := p.decisionLog.hostHash(v.View, v.Name)
+		if _, found := k.verdicts[host]; !found || v.Type == "" {
+			k.verdicts[host] = v
+		}
 	}
 	p.ownershipMismatches.mu.Lock()
 	k.mismatches, k.differingHosts = p.ownershipMismatches.reported, maps.Clone(p.ownershipMismatches.differing)
@@ -198,6 +207,7 @@ func (k *knowledge) name(v *zones.View, zone, host string) Name {
 		n.History = append(n.History, Change(c))
 	}
 	n.State, n.Why = k.state(v.In(zone), host, len(existing) > 0)
+	n.DeletionBlocked = n.State == Failed && k.verdicts[k.decisionLog.hostHash(v.Name, host)].Action == deletion.Block
 	if d, decided := k.decision(v, host); decided {
 		n.Since, n.Decision, n.Rule, n.Doubts, n.Denied = time.Unix(d.since, 0).UTC(), d.outcome, max(d.rule, -1)+1, d.doubts, d.denied
 		n.Dropped = d.dropped
@@ -236,8 +246,8 @@ func (r *reasons) decision(key uint64) (d decision, decided bool) {
 // why returns the reason for a change.
 func (k *knowledge) why(x *entry) string {
 	key := k.decisionLog.hostHash(x.view.Name, x.unit)
-	if r, isPending := k.deletions[key]; isPending && x.new == nil {
-		return r.reason
+	if r, isPending := k.verdicts[key]; isPending && x.new == nil {
+		return r.Reason
 	}
 	if d, decided := k.reasons.decision(key); decided {
 		return d.outcome
@@ -290,14 +300,14 @@ func (k *knowledge) stateByRules(v *zones.View, host string, exists bool) (s Sta
 	}
 	changed := k.decisions != nil && !k.config.Thorough && (k.outdatedHosts[host] || objectsDiffer(host, k.publishedObjects, k.facts))
 	key := k.decisionLog.hostHash(v.Name, host)
-	r, isPending := k.deletions[key]
-	otherMayRequest := r.cause == filteredOut && time.Since(r.since) < otherInstanceGrace && !k.config.emptiesZones() && !k.config.Thorough
+	r, isPending := k.verdicts[key]
+	otherMayRequest := r.Cause == deletion.FilteredOut && r.IsRecent() && !k.config.rails().EmptiesZones() && !k.config.Thorough
 	isPending = isPending && exists && !changed && !otherMayRequest
-	if why := k.failedChanges[key]; why != "" && (!isPending || !r.isKept(time.Now())) {
+	if why := k.failedChanges[key]; why != "" && (!isPending || r.Action == deletion.Delete) {
 		return Failed, why
 	}
 	if isPending {
-		return r.state(), r.explanation(time.Now())
+		return stateOf(r), r.Explanation()
 	}
 	d, decided := k.reasons.decision(key)
 	switch {
@@ -330,6 +340,19 @@ func (k *knowledge) stateByRules(v *zones.View, host string, exists bool) (s Sta
 		"If it does not, check its --managed-record-types and --domain-filter"
 }
 
+// stateOf returns the state of a name whose deletion is pending.
+func stateOf(v deletion.Verdict) State {
+	switch {
+	case v.Action == deletion.Block:
+		return Failed
+	case v.Cause == deletion.ObjectIncomplete || v.Cause == deletion.ObjectUnreadable:
+		return Held
+	case v.Cause == deletion.OtherPublisher:
+		return LeftAlone
+	}
+	return Leaving
+}
+
 // stateOfUnrequested returns the state of a name that external-dns did not request in its last synchronization.
 func (k *knowledge) stateOfUnrequested(v *zones.View, host string) (s State, why string) {
 	if k.decisions == nil {
@@ -339,13 +362,10 @@ func (k *knowledge) stateOfUnrequested(v *zones.View, host string) (s State, why
 	for _, e := range existing {
 		owner = cmp.Or(owner, k.snapshot.LabelsOf(v.Name, host, e.RecordType)[endpoint.OwnerLabelKey])
 	}
-	candidate := &deletionCandidate{recordKey: recordKey{view: v.Name, name: host}}
-	if len(k.decisions) == 0 && k.config.emptiesZones() {
-		candidate.filterFlag = emptyLabelFilter
-	}
-	cause, why, object := candidate.findCause(k.facts, k.config.Policy, k.config.Policy.InParts(policy.Facts{}))
+	emptying := len(k.decisions) == 0 && k.config.rails().EmptiesZones()
+	cause, why, object := deletion.CauseOf(v.Name, host, k.facts, k.config.Policy, emptying)
 	switch {
-	case len(existing) == 0 && cause == filteredOut && k.lacksAddress(object, host):
+	case len(existing) == 0 && cause == deletion.FilteredOut && k.lacksAddress(object, host):
 		return Dropped, why
 	case len(existing) == 0:
 		return Unasked, why
@@ -365,9 +385,7 @@ func (k *knowledge) lacksAddress(object claim.Ref, host string) bool {
 
 // isPublishable reports whether the last response to external-dns had a record for the name.
 func (k *knowledge) isPublishable(v *zones.View, host string) bool {
-	k.owned.mu.RLock()
-	defer k.owned.mu.RUnlock()
 	return slices.ContainsFunc(v.Backend.Limits().Types, func(typ string) bool {
-		return *k.owned.states.get(keyInGroup(v, backend.Key{Name: host, Type: typ})).origin(typ) == originRequested
+		return k.deletions.WasRequested(deletion.Key{View: v.Name, Name: host, Type: typ})
 	})
 }

@@ -174,7 +174,7 @@ func (p *Provider) Notes() []string {
 	notes := p.zones.Notes()
 	notes = append(notes, p.watches.Notes()...)
 	notes = append(notes, p.decisionLog.notes()...)
-	notes = append(notes, p.owned.notes()...)
+	notes = append(notes, p.externalDNS.notes()...)
 	if outdated := p.DomainFilterOutdated(); outdated != "" {
 		notes = append(notes, outdated)
 	}

@@ -17,7 +17,7 @@ import (
 func (p *Provider) Quiet(version uint64) bool {
 	p.progress.synchronizationStarted() // external-dns has started its next synchronization
 	v := p.inSyncVersion.Load()
-	return v != nil && *v == version && !p.owned.anyDue(time.Now())
+	return v != nil && *v == version && !p.deletions.AnyDue(time.Now())
 }
 
 // Settled reports whether the last synchronization had the zones as they were last listed, and its result can only change if an object, a

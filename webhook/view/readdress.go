@@ -15,6 +15,7 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/internal/deletion"
 	"github.com/spokedns/spokedns/webhook/internal/private"
 	"github.com/spokedns/spokedns/webhook/internal/zones"
 	"github.com/spokedns/spokedns/webhook/policy"
@@ -245,9 +246,7 @@ func (p *Provider) addressChange(e *endpoint.Endpoint, formerTargets endpoint.Ta
 		return nil
 	}
 	zone, inside := snapshot.Zoning.ZoneOf(v, e.DNSName)
-	p.owned.mu.RLock()
-	requested := p.owned.requests(recordKey{v.Name, e.DNSName, typeGroup(e.RecordType), setID})
-	p.owned.mu.RUnlock()
+	requested := p.deletions.IsRequested(deletion.Key{View: v.Name, Name: e.DNSName, Type: e.RecordType, SetID: setID})
 	if !inside || !requested {
 		return nil
 	}

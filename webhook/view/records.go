@@ -17,7 +17,7 @@ func (p *Provider) Records(ctx context.Context) ([]*endpoint.Endpoint, error) {
 		return nil, err
 	}
 	all := p.asOwned(s.Endpoints())
-	names := p.owned.toLabel()
+	names := p.externalDNS.toLabel()
 	for _, e := range all {
 		names.label(&p.views, e)
 	}

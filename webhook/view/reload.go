@@ -2,10 +2,29 @@ package view
 
 import (
 	"errors"
-	"maps"
+	"hash/maphash"
 	"slices"
-	"time"
+
+	"github.com/spokedns/spokedns/webhook/internal/deletion"
+	"github.com/spokedns/spokedns/webhook/internal/history"
+	"github.com/spokedns/spokedns/webhook/internal/share"
 )
+
+// lasting is the state that survives a reload: a Provider shares it with its successors. Each part has its own lock.
+type lasting struct {
+	deletions   *deletion.Tracker
+	externalDNS externalDNSProcess
+	crdRegistry crdRegistry
+	history     *history.History
+	watches     *share.HeartbeatMonitors
+}
+
+func newLasting() *lasting {
+	return &lasting{
+		deletions: deletion.NewTracker(), history: history.New(), watches: share.NewHeartbeatMonitors(),
+		crdRegistry: crdRegistry{seed: maphash.MakeSeed(), written: map[rrsetContent]bool{}, refusedCreates: map[deletion.Key]uint64{}},
+	}
+}
 
 // errViewsChanged is returned for changes that external-dns has planned for the views before a reload.
 var errViewsChanged = errors.New("the views have changed during this synchronization; external-dns makes the changes in its next one")
@@ -13,7 +32,7 @@ var errViewsChanged = errors.New("the views have changed during this synchroniza
 // succeed takes over what survives a reload. What is known about the records of a view only does if it still has the same DNS service.
 func (p *Provider) succeed(old *Provider) {
 	old.replaced.Store(true)
-	p.owned, p.history, p.watches = old.owned, old.history, old.watches
+	p.lasting = old.lasting
 	moved := func(view string) bool {
 		return p.views.ByName[view] != nil && p.config.Places[view] != old.config.Places[view]
 	}
@@ -24,17 +43,7 @@ func (p *Provider) succeed(old *Provider) {
 		single && !slices.Equal(p.views.Names, old.views.Names))
 	for _, view := range old.views.Names {
 		if moved(view) || p.views.ByName[view] == nil {
-			p.owned.forget(view)
+			p.deletions.Forget(view)
 		}
 	}
-}
-
-// forget discards what is known about the records of a view, as a restart does.
-func (o *owned) forget(view string) {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	maps.DeleteFunc(o.states, func(k recordKey, _ map[string]*recordState) bool { return k.view == view })
-	maps.DeleteFunc(o.pending, func(k recordKey, _ pendingDeletion) bool { return k.view == view })
-	maps.DeleteFunc(o.readZones, func(k zoneKey, _ bool) bool { return k.view == view })
-	maps.DeleteFunc(o.readSince, func(k zoneKey, _ time.Time) bool { return k.view == view })
 }

@@ -8,6 +8,8 @@ import (
 	"math"
 	"slices"
 	"sync"
+
+	"github.com/spokedns/spokedns/webhook/internal/deletion"
 )
 
 // repeats finds changes that external-dns requests again although they were made: another program reverts them, or the backend lists other
@@ -58,8 +60,8 @@ func (r *repeats) note(ctx context.Context, log *slog.Logger, m *Metrics, entrie
 
 // count stores a change, and returns how many times in a row it was made to its record.
 func (r *repeats) count(x *entry) uint16 {
-	record := uint32(maphash.Comparable(r.seed, keyOf(x.view, x.key))) //nolint:gosec // a part of the hash
-	current := repeat{hash: uint16(x.hash(r.seed)), times: 1}          //nolint:gosec // a part of the hash
+	record := uint32(maphash.Comparable(r.seed, deletion.KeyOf(x.view, x.key))) //nolint:gosec // a part of the hash
+	current := repeat{hash: uint16(x.hash(r.seed)), times: 1}                   //nolint:gosec // a part of the hash
 	if last := r.last[record]; last.hash == current.hash {
 		current.times += min(last.times, math.MaxUint16-1)
 	}

@@ -1,12 +1,12 @@
 package view
 
 import (
-	"errors"
 	"slices"
 
 	"sigs.k8s.io/external-dns/endpoint"
 
 	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/internal/deletion"
 	"github.com/spokedns/spokedns/webhook/internal/zones"
 	"github.com/spokedns/spokedns/webhook/ownership"
 )
@@ -15,9 +15,6 @@ import (
 // The ownership record still exists, but is for the other type, so external-dns would never update the name again. The next response to GET
 // /records reports the new record with the old one's labels. external-dns then restores what the objects request.
 type replaced map[hostKey]endpoint.Labels
-
-var errReplacedManually = errors.New("the record was replaced manually with one that external-dns had not published, " +
-	"and no object requests the name any more, so it is kept unchanged")
 
 // types returns CNAME, or the address types. A name has only one of the two.
 func types(alias bool) []string {
@@ -66,14 +63,12 @@ func (p *Provider) asOwned(all []*endpoint.Endpoint) []*endpoint.Endpoint {
 	if len(p.ownershipMismatches.replaced) == 0 {
 		return all
 	}
-	p.owned.mu.Lock()
-	defer p.owned.mu.Unlock()
 	for _, e := range all {
 		v, setID, _ := p.views.ViewOf(e.SetIdentifier)
 		labels := p.ownershipMismatches.replaced[hostKey{v.Name, e.DNSName}]
 		if labels != nil && slices.Contains(slices.Concat(types(true), types(false)), e.RecordType) {
 			e.Labels = labels
-			*p.owned.states.add(recordKey{v.Name, e.DNSName, typeGroup(e.RecordType), setID}).origin(e.RecordType) = originManual
+			p.deletions.NoteReplaced(deletion.Key{View: v.Name, Name: e.DNSName, Type: e.RecordType, SetID: setID})
 		}
 	}
 	return all

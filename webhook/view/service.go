@@ -10,6 +10,7 @@ import (
 	"sigs.k8s.io/external-dns/endpoint"
 
 	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/internal/deletion"
 	"github.com/spokedns/spokedns/webhook/internal/work"
 	"github.com/spokedns/spokedns/webhook/internal/zones"
 )
@@ -128,9 +129,9 @@ func (q *adjustment) refusals(p *Provider, err error, snapshot *zones.Snapshot) 
 		return nil, nil
 	}
 	var out []refusal
-	records := map[recordKey]bool{}
+	records := map[deletion.Key]bool{}
 	for i := range q.sets {
-		records[recordKey{view: q.view.Name, name: q.sets[i].Name, typ: q.sets[i].Type}] = true
+		records[deletion.Key{View: q.view.Name, Name: q.sets[i].Name, Type: q.sets[i].Type}] = true
 	}
 	for _, e := range backend.Errors(err) {
 		if e.Kind != backend.Rejected || e.Key == (backend.Key{}) {
@@ -140,7 +141,7 @@ func (q *adjustment) refusals(p *Provider, err error, snapshot *zones.Snapshot) 
 		if requested == nil {
 			return nil, errors.Join(errors.New("a rejected change that was not requested"), err)
 		}
-		out = append(out, p.refuse(q.view, requested, e.Key, "unsupported", e.Err, snapshot, func() map[recordKey]bool { return records }))
+		out = append(out, p.refuse(q.view, requested, e.Key, "unsupported", e.Err, snapshot, func() map[deletion.Key]bool { return records }))
 	}
 	return out, nil
 }

@@ -1,15 +1,5 @@
 // Package view publishes the endpoints of external-dns in the zones of each view. It applies the rules, converts endpoints to RRsets and
-// back, checks what a view can store, decides when a record may be deleted, and explains the state of each name.
-//
-// When external-dns no longer requests a record, Adjust returns it all the same until it may be deleted, so that external-dns keeps it:
-//
-//   - [policy.Policy.Adjust], while another object requests the name, the name is held, its namespace is not allowed to change it, or it
-//     is rewritten and its object has lost its address.
-//   - refuse, while the view cannot store its replacement.
-//   - recordsToKeep, for as long as the cause requires (findCause, retention), and if too many records would be deleted (limitDeletions).
-//
-// Apply checks the last point again (checkDeletions), and whether external-dns owns the record (checkOrigin). Package share keeps the
-// records of other clusters.
+// back, checks what a view can store, and explains the state of each name. Package internal/deletion decides when a record may be deleted.
 package view
 
 import (
@@ -26,9 +16,8 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/internal/deletion"
 	"github.com/spokedns/spokedns/webhook/internal/health"
-	"github.com/spokedns/spokedns/webhook/internal/history"
-	"github.com/spokedns/spokedns/webhook/internal/share"
 	"github.com/spokedns/spokedns/webhook/internal/work"
 	"github.com/spokedns/spokedns/webhook/internal/zones"
 	"github.com/spokedns/spokedns/webhook/ownership"
@@ -128,17 +117,16 @@ type Provider struct {
 
 	partSize int // see defaultPartSize
 
+	*lasting
+
 	zones               *zones.Lister
-	owned               *owned
 	siteTargets         atomic.Pointer[siteTargets] // as the last Adjust decided
 	addresses           addresses
 	progress            progress
 	shares              atomic.Pointer[policiesByView]
-	watches             *share.HeartbeatMonitors
 	decisionLog         decisionLog
 	repeats             repeats
 	ownershipMismatches ownershipMismatches
-	history             *history.History
 	inSyncVersion       atomic.Pointer[uint64]      // the version of the claims that is completely published; nil: none
 	replaced            atomic.Bool                 // another Provider has succeeded this one
 	viewsChanged        atomic.Bool                 // the set identifiers in the last response to an Adjust have another meaning now
@@ -158,8 +146,8 @@ func New(c Config) (*Provider, error) {
 	}
 	c.MaxDeleteShare, c.MinDeletes = cmp.Or(c.MaxDeleteShare, 0.5), cmp.Or(c.MinDeletes, 20)
 	p := &Provider{
-		config: c, views: zones.Views{ByName: map[string]*zones.View{}}, log: c.Log, history: history.New(),
-		owned: newOwned(), watches: share.NewHeartbeatMonitors(), partSize: defaultPartSize,
+		config: c, views: zones.Views{ByName: map[string]*zones.View{}}, log: c.Log,
+		lasting: newLasting(), partSize: defaultPartSize,
 	}
 	seed := maphash.MakeSeed() // the same for all, because knowledge uses their hashes of names together
 	p.decisionLog.seed, p.repeats.seed, p.ownershipMismatches.seed = seed, seed, seed
@@ -188,10 +176,10 @@ func New(c Config) (*Provider, error) {
 		Views: p.views, Found: c.Found, Registry: c.Registry, Log: c.Log, Metrics: c.Metrics.zones,
 		Seen: func(s *zones.Snapshot) {
 			if !p.replaced.Load() { // in the next configuration, a view's name can stand for other zones
-				p.owned.noteExisting(s)
+				p.deletions.NoteExisting(s)
 			}
 		},
-		Foreign: func(v *zones.View, k backend.Key) bool { return p.owned.isForeign(v, k) },
+		Foreign: func(v *zones.View, k backend.Key) bool { return p.deletions.IsForeign(deletion.KeyOf(v, k)) },
 	})
 	return p, nil
 }

@@ -13,7 +13,7 @@ func (p *Provider) hostsWithoutAddress(facts claim.Facts, snapshot *zones.Snapsh
 	for c := range claim.Pending(facts) {
 		for _, host := range c.Hosts {
 			published := func(v *zones.View) bool { return len(snapshot.Published(v.Name, host)) > 0 }
-			lost := !c.LacksAddress(host) && c.Awaits(host) && !p.config.emptiesZones() && slices.ContainsFunc(p.views.All, published)
+			lost := !c.LacksAddress(host) && c.Awaits(host) && !p.config.rails().EmptiesZones() && slices.ContainsFunc(p.views.All, published)
 			if (lost || c.LacksAddress(host)) && p.config.Policy.FilteredBy(c, host) == "" {
 				hosts = append(hosts, host)
 			}

@@ -104,6 +104,8 @@ type Name struct {
 	OldObject string     `json:"-"` // in the ownership record before it
 	Object    string     `json:"-"` // in the ownership record after it
 	Notable   bool       `json:"-"` // it is shown even if it is unchanged
+
+	DeletionBlocked bool `json:"-"`
 }
 
 // Of returns what would happen to the names of one view. before and after are its zones, and names the state of each name after the
@@ -126,6 +128,8 @@ func Of(names []view.Name, before, after []backend.RRset, unfilled []string) (al
 			State:     n.State,
 			OldObject: old.object,
 			Object:    current.object,
+
+			DeletionBlocked: n.DeletionBlocked,
 		}
 		for _, d := range n.Denied {
 			name.Denied = append(name.Denied, d.Object.String())

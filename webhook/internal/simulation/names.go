@@ -8,6 +8,7 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/claim/watch"
+	"github.com/spokedns/spokedns/webhook/internal/deletion"
 	"github.com/spokedns/spokedns/webhook/internal/externaldns"
 	"github.com/spokedns/spokedns/webhook/internal/manifest"
 	"github.com/spokedns/spokedns/webhook/internal/preview"
@@ -100,10 +101,9 @@ func (s *Simulation) explainObjects(n *view.Name, objects []*claim.Claim) {
 	case !s.ExternalDNS.Manages(n.Host) && n.State != view.Foreign:
 		n.State, n.Decision, n.Why, n.Doubts = view.Dropped, preview.Excluded, "external-dns's domain filter excludes the name", nil
 	case allExcluded && unreported:
-		isBlocked := strings.HasSuffix(n.Why, view.DeletionBlocked)
 		switch n.Why = strings.Join(exclusions, "; "); {
-		case isBlocked:
-			n.Why += view.DeletionBlocked
+		case n.DeletionBlocked:
+			n.Why += deletion.BlockedAdvice
 		case n.State == view.Unasked || n.State == view.Dropped:
 			n.State, n.Decision = view.Dropped, decision
 		case n.State == view.LeftAlone:

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/internal/deletion"
 	"github.com/spokedns/spokedns/webhook/internal/externaldns"
 	"github.com/spokedns/spokedns/webhook/internal/manifest"
 	"github.com/spokedns/spokedns/webhook/internal/preview"
@@ -80,8 +81,7 @@ func (s *Simulation) Preview(ctx context.Context, other map[string]Zones) (*prev
 // explainDeletion names the objects that no longer request a name. If the policy of external-dns keeps the records, nothing waits.
 func (s *Simulation) explainDeletion(n *preview.Name) {
 	kept := n.State == view.Leaving && s.ExternalDNS.Policy() != "sync"
-	isBlocked := strings.HasSuffix(n.Why, view.DeletionBlocked)
-	if n.Action != preview.Delete && !kept && !isBlocked {
+	if n.Action != preview.Delete && !kept && !n.DeletionBlocked {
 		return
 	}
 	objects := s.Watcher().Snapshot()
@@ -101,8 +101,8 @@ func (s *Simulation) explainDeletion(n *preview.Name) {
 		}
 	}
 	if len(reasons) > 0 {
-		if n.Why = strings.Join(reasons, "; "); isBlocked {
-			n.Why += view.DeletionBlocked
+		if n.Why = strings.Join(reasons, "; "); n.DeletionBlocked {
+			n.Why += deletion.BlockedAdvice
 		}
 	}
 	if kept {

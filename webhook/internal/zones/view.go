@@ -5,6 +5,8 @@ import (
 	"strings"
 	"time"
 
+	"sigs.k8s.io/external-dns/endpoint"
+
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/policy"
 )
@@ -59,4 +61,14 @@ func (vs *Views) SetID(v *View, own string) string {
 func (vs *Views) ViewOf(id string) (v *View, own string, ok bool) {
 	name, own, ok := policy.SplitSetID(vs.Names, id)
 	return vs.ByName[name], own, ok
+}
+
+// NotAllowed returns the error for an RRset whose addresses are all outside those of the view.
+func (v *View) NotAllowed(r *backend.RRset) error {
+	return fmt.Errorf("addresses of view %s does not allow %s", v.Name, strings.Join(r.Values, ", "))
+}
+
+// IsAddressOrCNAME reports whether a type is A, AAAA or CNAME. One of these can replace another.
+func IsAddressOrCNAME(typ string) bool {
+	return typ == endpoint.RecordTypeA || typ == endpoint.RecordTypeAAAA || typ == endpoint.RecordTypeCNAME
 }

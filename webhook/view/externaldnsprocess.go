@@ -5,13 +5,28 @@ import (
 	"log/slog"
 	"maps"
 	"slices"
+	"sync"
 	"time"
 
 	"sigs.k8s.io/external-dns/endpoint"
 
+	"github.com/spokedns/spokedns/webhook/internal/deletion"
 	"github.com/spokedns/spokedns/webhook/internal/zones"
 	"github.com/spokedns/spokedns/webhook/ownership"
 )
+
+// externalDNSProcess is what the webhook knows about external-dns since that has started.
+type externalDNSProcess struct {
+	mu           sync.RWMutex
+	domainFilter []string // the zones that it got at its start; empty: all zones, or it has not started yet
+	migration
+}
+
+func (o *externalDNSProcess) zones() []string {
+	o.mu.RLock()
+	defer o.mu.RUnlock()
+	return o.domainFilter
+}
 
 // migration makes external-dns's flag --migrate-from-txt-owner work. With this flag, external-dns plans an update of each record that it
 // owns, and writes the new owner with the update. But it skips all updates if every record has its desired values and labels, which is the
@@ -30,7 +45,7 @@ type labelledNames map[hostKey]bool
 const perOwner = 100
 
 // restarted is called when external-dns starts, and reads its domain filter: it may have another owner ID.
-func (o *owned) restarted(filter []string) {
+func (o *externalDNSProcess) restarted(filter []string) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.domainFilter = filter
@@ -39,7 +54,7 @@ func (o *owned) restarted(filter []string) {
 
 // noteOwners stores the owner IDs in changes that external-dns requests, and warns of those that are probably mistakes. The next Adjust
 // chooses the labelled names again.
-func (o *owned) noteOwners(ctx context.Context, log *slog.Logger, entries []*entry) {
+func (o *externalDNSProcess) noteOwners(ctx context.Context, log *slog.Logger, entries []*entry) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.labelled, o.chosen = nil, time.Time{}
@@ -56,7 +71,7 @@ func (o *owned) noteOwners(ctx context.Context, log *slog.Logger, entries []*ent
 }
 
 // notes returns the problems with the owner IDs that external-dns uses.
-func (o *owned) notes() (notes []string) {
+func (o *externalDNSProcess) notes() (notes []string) {
 	o.mu.RLock()
 	defer o.mu.RUnlock()
 	for _, owner := range slices.Sorted(maps.Keys(o.owners)) {
@@ -68,15 +83,17 @@ func (o *owned) notes() (notes []string) {
 }
 
 // toLabel returns the names whose records are reported with the label; nil: none.
-func (o *owned) toLabel() *labelledNames {
+func (o *externalDNSProcess) toLabel() *labelledNames {
 	o.mu.RLock()
 	defer o.mu.RUnlock()
 	return o.labelled
 }
 
 // mayMigrate chooses the records that are reported with the label: existing records that external-dns requests, and whose ownership records
-// have an owner ID that external-dns has not used since it started. It reports whether the choice has changed. The caller must hold mu.
-func (o *owned) mayMigrate(snapshot *zones.Snapshot, now time.Time) bool {
+// have an owner ID that external-dns has not used since it started. It reports whether the choice has changed.
+func (o *externalDNSProcess) mayMigrate(snapshot *zones.Snapshot, isRequested func(deletion.Key) bool, now time.Time) bool {
+	o.mu.Lock()
+	defer o.mu.Unlock()
 	if snapshot.Len() > manyRecords && now.Sub(o.chosen) < comparisonInterval {
 		return false
 	}
@@ -91,7 +108,7 @@ func (o *owned) mayMigrate(snapshot *zones.Snapshot, now time.Time) bool {
 				continue
 			}
 			for name, typ := range ownership.Records(text.Name) {
-				if typ != "" && o.requests(recordKey{content.View.Name, name, typeGroup(typ), text.SetID}) {
+				if typ != "" && isRequested(deletion.Key{View: content.View.Name, Name: name, Type: typ, SetID: text.SetID}) {
 					names[hostKey{content.View.Name, name}] = true
 					count[owner]++
 					break

@@ -1,16 +1,14 @@
-package deletelimit_test
+package deletion
 
 import (
 	"slices"
 	"testing"
 
 	"pgregory.net/rapid"
-
-	"github.com/spokedns/spokedns/webhook/internal/deletelimit"
 )
 
 func TestBlocked(t *testing.T) {
-	half := deletelimit.Limit{Share: 0.5, Always: 20}
+	half := Limit{Share: 0.5, Always: 20}
 	type count = map[string]int
 	for _, c := range []struct {
 		name               string
@@ -29,7 +27,7 @@ func TestBlocked(t *testing.T) {
 		{"unknown namespaces", count{"a": 100, "b": 1}, nil, 110, []string{"a", "b"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			if got := half.Blocked(c.deletions, c.records, c.total); !slices.Equal(got, c.want) {
+			if got := half.blocked(c.deletions, c.records, c.total); !slices.Equal(got, c.want) {
 				t.Errorf("the deletions of %v are blocked, want %v", got, c.want)
 			}
 		})
@@ -38,9 +36,9 @@ func TestBlocked(t *testing.T) {
 
 func TestLimitIsNeverExceeded(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		limit := deletelimit.Limit{Share: rapid.Float64Range(0.01, 0.99).Draw(t, "share"), Always: rapid.IntRange(1, 30).Draw(t, "always")}
+		limit := Limit{Share: rapid.Float64Range(0.01, 0.99).Draw(t, "share"), Always: rapid.IntRange(1, 30).Draw(t, "always")}
 		records := rapid.MapOfN(rapid.StringMatching(`[a-f]`), rapid.IntRange(1, 200), 1, 6).Draw(t, "records")
-		total := deletelimit.Sum(records)
+		total := sumOf(records)
 		deletions := map[string]int{}
 		lost := rapid.Float64Range(limit.Share, 1).Draw(t, "lost") // the fraction that a source without permissions no longer reports
 		sourceFailed := rapid.Bool().Draw(t, "source failed")
@@ -51,7 +49,7 @@ func TestLimitIsNeverExceeded(t *testing.T) {
 				deletions[namespace] = deleted
 			}
 		}
-		blocked := limit.Blocked(deletions, records, total)
+		blocked := limit.blocked(deletions, records, total)
 		allowed, otherRecords := 0, total
 		for namespace, n := range deletions {
 			if slices.Contains(blocked, namespace) {
@@ -60,7 +58,7 @@ func TestLimitIsNeverExceeded(t *testing.T) {
 				allowed += n
 			}
 		}
-		exceeded := deletelimit.Sum(deletions) > limit.Always && float64(deletelimit.Sum(deletions)) > limit.Share*float64(total)
+		exceeded := sumOf(deletions) > limit.Always && float64(sumOf(deletions)) > limit.Share*float64(total)
 		switch {
 		case !exceeded && blocked != nil:
 			t.Errorf("%v are blocked, but the limit is not exceeded", blocked)
@@ -76,7 +74,7 @@ func TestLimitIsNeverExceeded(t *testing.T) {
 				t.Errorf("%q is blocked without deletions", namespace)
 			}
 		}
-		unknown := limit.Blocked(deletions, nil, total)
+		unknown := limit.blocked(deletions, nil, total)
 		if exceeded && len(unknown) != len(deletions) {
 			t.Errorf("only %v are blocked, but the number of their records is unknown", unknown)
 		}

@@ -5,35 +5,47 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"hash/maphash"
 	"slices"
 	"strings"
+	"sync"
 
 	"sigs.k8s.io/external-dns/endpoint"
 
 	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/internal/deletion"
 	"github.com/spokedns/spokedns/webhook/internal/zones"
 )
 
-// blindState is the state for an external-dns that does not read the zones (--registry=crd, see ownership.Registry.Blind). Without it,
+// crdRegistry is the state for an external-dns that does not read the zones (--registry=crd). Without it,
 // external-dns would take ownership of existing records with the requested values, and delete them later. If one change of an Apply fails,
 // it also requests all others again as creations.
 //
 // So external-dns only owns existing records that this process has written, or that have an ownership record. An Apply with other existing
 // records changes nothing. The next Adjust removes their names from the response, so the next Apply succeeds.
-type blindState struct {
-	written        map[rrsetContent]bool // as external-dns requested them
-	refusedCreates map[recordKey]uint64  // records that could not be created, with the nameHash at that time
+type crdRegistry struct {
+	seed maphash.Seed
+
+	mu             sync.Mutex
+	written        map[rrsetContent]bool   // as external-dns requested them
+	refusedCreates map[deletion.Key]uint64 // records that could not be created, with the nameHash at that time
+}
+
+func (c *crdRegistry) wrote(v *zones.View, r *backend.RRset) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.written[contentOf(v, r)]
 }
 
 // rrsetContent is an RRset with its values. It is not hashed: if two had the same hash, external-dns could delete a record that it does not
 // own.
 type rrsetContent struct {
-	recordKey
+	deletion.Key
 	values string
 }
 
 func contentOf(v *zones.View, r *backend.RRset) rrsetContent {
-	return rrsetContent{keyOf(v, r.Key), strings.Join(r.Values, "\x00")}
+	return rrsetContent{deletion.KeyOf(v, r.Key), strings.Join(r.Values, "\x00")}
 }
 
 var (
@@ -78,28 +90,28 @@ func (p *Provider) withoutMade(entries []*entry, snapshot *zones.Snapshot) []*en
 			}
 		}
 	}
-	p.owned.mu.Lock()
-	defer p.owned.mu.Unlock()
+	p.crdRegistry.mu.Lock()
+	defer p.crdRegistry.mu.Unlock()
 	notOwned := map[hostKey]bool{}
 	entries = slices.DeleteFunc(entries, func(x *entry) bool {
 		if x.refused != nil {
 			return x.removed && x.new == nil && x.zone == "" // records outside the view's zones are not deleted
 		}
-		r, id := existing[rrsetKey{x.view, x.key}], keyOf(x.view, x.key)
-		ours := r != nil && (p.owned.written[contentOf(x.view, r)] ||
+		r, id := existing[rrsetKey{x.view, x.key}], deletion.KeyOf(x.view, x.key)
+		ours := r != nil && (p.crdRegistry.written[contentOf(x.view, r)] ||
 			p.config.Registry.Marks(r.Name, r.Type, snapshot.TextsOf(x.view, r.SetID)))
-		_, refused := p.owned.refusedCreates[id]
+		_, refused := p.crdRegistry.refusedCreates[id]
 		old, err := x.oldState(r, ours, refused)
 		switch {
 		case errors.Is(err, errAfterAll):
-			delete(p.owned.refusedCreates, id)
+			delete(p.crdRegistry.refusedCreates, id)
 			x.notOwned = err
 		case err != nil:
 			x.notOwned = fmt.Errorf("%w (--registry=crd). Delete it, or hand it over to external-dns with TXT %s %q",
 				err, p.config.Registry.TextName(x.key.Name, x.key.Type), p.config.Registry.Text())
 		default:
 			if x.old = old; old != nil && (r != nil || x.new != nil) {
-				p.owned.written[contentOf(x.view, old)] = true // if the call fails, external-dns requests the record as a creation
+				p.crdRegistry.written[contentOf(x.view, old)] = true // if the call fails, external-dns requests the record as a creation
 			}
 			write, err := backend.Decide(r, backend.Change{Old: x.old, New: x.new})
 			return !write && err == nil
@@ -115,7 +127,7 @@ func (p *Provider) withoutMade(entries []*entry, snapshot *zones.Snapshot) []*en
 
 // noteAttempts stores the records that were written, or may have been written, because the response was lost.
 func (p *Provider) noteAttempts(entries []*entry, out *outcome, snapshot *zones.Snapshot) {
-	o := p.owned
+	o := &p.crdRegistry
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	for _, x := range entries {
@@ -131,7 +143,7 @@ func (p *Provider) noteAttempts(entries []*entry, out *outcome, snapshot *zones.
 	}
 	for _, f := range out.failures {
 		if x := f.entry; f.kind == backend.Conflict && x.op() == "create" {
-			o.refusedCreates[keyOf(x.view, x.key)] = p.nameHash(x.view, x.key, snapshot)
+			o.refusedCreates[deletion.KeyOf(x.view, x.key)] = p.nameHash(x.view, x.key, snapshot)
 		}
 	}
 }
@@ -139,7 +151,7 @@ func (p *Provider) noteAttempts(entries []*entry, out *outcome, snapshot *zones.
 // nameHash hashes the existing records of a name, and its ownership record. If two states have the same hash, a refused record is not tried
 // again after that change.
 func (p *Provider) nameHash(v *zones.View, k backend.Key, snapshot *zones.Snapshot) uint64 {
-	h := newHash(p.owned.seed)
+	h := newHash(p.crdRegistry.seed)
 	for _, name := range []string{k.Name, p.config.Registry.TextName(k.Name, k.Type)} {
 		for _, e := range snapshot.Published(v.Name, name) {
 			h.add(e.RecordType, e.SetIdentifier).add(e.Targets...)
@@ -151,22 +163,22 @@ func (p *Provider) nameHash(v *zones.View, k backend.Key, snapshot *zones.Snapsh
 // withoutRefused removes records that could not be created from the response to an Adjust, until the existing records of the name change.
 // external-dns does not delete these, because it does not own them.
 func (p *Provider) withoutRefused(out []*endpoint.Endpoint, snapshot *zones.Snapshot) ([]*endpoint.Endpoint, []refusal) {
-	p.owned.mu.Lock()
-	defer p.owned.mu.Unlock()
-	if len(p.owned.refusedCreates) == 0 {
+	p.crdRegistry.mu.Lock()
+	defer p.crdRegistry.mu.Unlock()
+	if len(p.crdRegistry.refusedCreates) == 0 {
 		return out, nil
 	}
 	var refused []refusal
 	return slices.DeleteFunc(out, func(e *endpoint.Endpoint) bool {
 		v, setID, _ := p.views.ViewOf(e.SetIdentifier)
 		key := backend.Key{Name: e.DNSName, Type: e.RecordType, SetID: setID}
-		id := keyOf(v, key)
-		before, wasRefused := p.owned.refusedCreates[id]
+		id := deletion.KeyOf(v, key)
+		before, wasRefused := p.crdRegistry.refusedCreates[id]
 		if wasRefused && before == p.nameHash(v, key, snapshot) {
 			refused = append(refused, refusal{view: v, key: key, label: "taken", err: errTaken})
 			return true
 		}
-		delete(p.owned.refusedCreates, id)
+		delete(p.crdRegistry.refusedCreates, id)
 		return false
 	}), refused
 }

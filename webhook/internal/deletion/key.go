@@ -1,4 +1,4 @@
-package view
+package deletion
 
 import (
 	"strings"
@@ -9,30 +9,31 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/zones"
 )
 
-// recordKey identifies the records of a view with one name, type and set identifier. typ can also be a typeGroup.
-type recordKey struct{ view, name, typ, setID string }
+// Key identifies the records of a view with one name, type and set identifier. Type can also be a typeGroup.
+type Key struct{ View, Name, Type, SetID string }
 
-func keyOf(v *zones.View, k backend.Key) recordKey { return recordKey{v.Name, k.Name, k.Type, k.SetID} }
+// KeyOf returns the key of one RRset.
+func KeyOf(v *zones.View, k backend.Key) Key { return Key{v.Name, k.Name, k.Type, k.SetID} }
 
-func keyInGroup(v *zones.View, k backend.Key) recordKey {
-	return recordKey{v.Name, k.Name, typeGroup(k.Type), k.SetID}
-}
+// GroupOf returns the key of an RRset and of those that can replace it.
+func GroupOf(v *zones.View, k backend.Key) Key { return KeyOf(v, k).group() }
+
+func (k Key) group() Key { return Key{k.View, k.Name, typeGroup(k.Type), k.SetID} }
 
 // clone returns the key without the memory of a request, which is many times as large.
-func (k recordKey) clone() recordKey {
-	return recordKey{k.view, strings.Clone(k.name), strings.Clone(k.typ), strings.Clone(k.setID)}
+func (k Key) clone() Key {
+	return Key{k.View, strings.Clone(k.Name), strings.Clone(k.Type), strings.Clone(k.SetID)}
 }
 
 // typeGroup returns "" for A, AAAA and CNAME, because one of them can replace another, and all other types unchanged.
 func typeGroup(typ string) string {
-	switch typ {
-	case endpoint.RecordTypeA, endpoint.RecordTypeAAAA, endpoint.RecordTypeCNAME:
+	if zones.IsAddressOrCNAME(typ) {
 		return ""
 	}
 	return typ
 }
 
-// recordState is what the webhook remembers about the records of a recordKey, whose typ is a typeGroup.
+// recordState is what the webhook remembers about the records of a Key, whose Type is a typeGroup.
 type recordState struct {
 	origins [3]origin // of the RRsets; see origin
 	adjust  uint32    // the number of the last Adjust in which external-dns requested the record; 0: none
@@ -52,20 +53,20 @@ func (s *recordState) origin(typ string) *origin {
 
 // recordStates has the states of all records, by their keys without the name, and then by name: there can be 100,000 names, and few other
 // differences. Keys are compared as a whole, because with equal hashes, a record could be deleted by mistake.
-type recordStates map[recordKey]map[string]*recordState
+type recordStates map[Key]map[string]*recordState
 
 // get returns the state of a record, or an empty one, which is not stored, if there is none.
-func (all recordStates) get(k recordKey) *recordState {
-	if state := all[recordKey{k.view, "", k.typ, k.setID}][k.name]; state != nil {
+func (all recordStates) get(k Key) *recordState {
+	if state := all[Key{k.View, "", k.Type, k.SetID}][k.Name]; state != nil {
 		return state
 	}
 	return &recordState{}
 }
 
 // add returns the state of a record, and creates it if necessary. Then it clones the key, which may share the memory of a request.
-func (all recordStates) add(k recordKey) *recordState {
-	others := recordKey{k.view, "", k.typ, k.setID}
-	state := all[others][k.name]
+func (all recordStates) add(k Key) *recordState {
+	others := Key{k.View, "", k.Type, k.SetID}
+	state := all[others][k.Name]
 	if state != nil {
 		return state
 	}
@@ -73,10 +74,10 @@ func (all recordStates) add(k recordKey) *recordState {
 	if all[others] == nil {
 		all[others.clone()] = map[string]*recordState{}
 	}
-	all[others][strings.Clone(k.name)] = state
+	all[others][strings.Clone(k.Name)] = state
 	return state
 }
 
-func (all recordStates) remove(k recordKey) {
-	delete(all[recordKey{k.view, "", k.typ, k.setID}], k.name)
+func (all recordStates) remove(k Key) {
+	delete(all[Key{k.View, "", k.Type, k.SetID}], k.Name)
 }

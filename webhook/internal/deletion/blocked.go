@@ -1,0 +1,117 @@
+package deletion
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/spokedns/spokedns/webhook/internal/zones"
+	"github.com/spokedns/spokedns/webhook/ownership"
+)
+
+// Blocked are the deletions in a zone that the deletion limit blocks, for the objects of one namespace. They stay blocked after a
+// restart: while objects are restored one by one, the remaining deletions would otherwise become few enough to be made.
+type Blocked struct {
+	View, Zone, Owner, Namespace string
+	Share                        float64 // the rails.maxDeleteShare that blocked them
+	Since                        time.Time
+}
+
+// maxBlockedShare is the highest valid Share, because 1 and more block nothing. Stored data may contain other values.
+const maxBlockedShare = 0.999
+
+// blockedKey identifies Blocked.
+type blockedKey struct{ view, zone, owner, namespace string }
+
+func (b *Blocked) key() blockedKey { return blockedKey{b.View, b.Zone, b.Owner, b.Namespace} }
+
+// Blocked returns the deletions that are blocked now, to be stored for the next start.
+func (t *Tracker) Blocked() []Blocked {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return slices.SortedFunc(maps.Values(t.blocked), func(a, b Blocked) int {
+		return cmp.Or(cmp.Compare(a.View, b.View), cmp.Compare(a.Zone, b.Zone), cmp.Compare(a.Owner, b.Owner),
+			cmp.Compare(a.Namespace, b.Namespace))
+	})
+}
+
+// Restore continues to block what was blocked before a restart, or by the previous leader.
+func (t *Tracker) Restore(all []Blocked, now time.Time) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.blocked = map[blockedKey]Blocked{}
+	earlier := now.Add(-time.Second)
+	for _, b := range all {
+		if b.Since.After(earlier) { // the clock of the previous leader may be ahead
+			b.Since = earlier
+		}
+		b.Share = min(b.Share, maxBlockedShare)
+		t.blocked[b.key()] = b
+		t.sawDeletion = true // only deletions that external-dns requests are blocked
+	}
+}
+
+// shareBeforeRestart returns the Share that blocked a deletion before the webhook's restart, or 0. Deletions blocked since the zone is read
+// are ignored, because Tracker.pending has them. If a view was renamed, those of its former name are used.
+func (t *Tracker) shareBeforeRestart(views *zones.Views, d *candidate) (share float64) {
+	readSince := t.readSince[zoneKey{d.View, d.viewZone.Zone}]
+	for _, before := range t.blocked {
+		if !readSince.IsZero() && !before.Since.Before(readSince) {
+			continue
+		}
+		same := before.Zone == d.viewZone.Zone && before.Owner == d.owner && before.Namespace == ownership.Namespace(d.object)
+		if same && (before.View == d.View || views.ByName[before.View] == nil) {
+			share = max(share, before.Share)
+		}
+	}
+	return share
+}
+
+// recentlyRead reports whether the webhook has read a zone for less than otherInstanceGrace. Until then, deletions blocked before its
+// restart stay blocked, because another external-dns may not have synchronized yet.
+func (t *Tracker) recentlyRead(zone zoneKey, now time.Time) bool {
+	since, read := t.readSince[zone]
+	return !read || now.Sub(since) < otherInstanceGrace
+}
+
+// updateBlocked stores which deletions are blocked now. complete reports whether candidates has all pending deletions in the zones of the
+// snapshot. Deletions in zones that cannot be read, or only recently, stay blocked.
+func (t *Tracker) updateBlocked(
+	views *zones.Views, candidates []*candidate, snapshot *zones.Snapshot, complete bool, now time.Time,
+) {
+	next := map[blockedKey]Blocked{}
+	readSince, reviewed := map[zoneKey]time.Time{}, map[string]bool{}
+	for i := range snapshot.Contents {
+		content := &snapshot.Contents[i]
+		zone := zoneKey{content.View.Name, content.Zone}
+		if readSince[zone] = now; !t.readSince[zone].IsZero() {
+			readSince[zone] = t.readSince[zone]
+		}
+		if !t.recentlyRead(zone, now) {
+			reviewed[content.Zone] = true
+		}
+	}
+	for key, before := range t.blocked {
+		zone := zoneKey{before.View, before.Zone}
+		current := !readSince[zone].IsZero() && !t.recentlyRead(zone, now)
+		renamed := views.ByName[before.View] == nil && reviewed[before.Zone]
+		if !complete || !current && !renamed {
+			next[key] = before
+		}
+	}
+	for _, d := range candidates {
+		share := max(d.blockedShare, d.restoredShare)
+		if share == 0 {
+			continue
+		}
+		blocked := Blocked{d.View, d.viewZone.Zone, d.owner, ownership.Namespace(d.object), share, now}
+		if before, known := t.blocked[blocked.key()]; known {
+			blocked.Since = before.Since
+		}
+		next[blocked.key()] = blocked
+	}
+	if t.blocked = next; complete {
+		t.readSince = readSince
+	}
+}

@@ -1,0 +1,109 @@
+// Package deletion decides whether external-dns may delete a record that it owns and no longer requests.
+//
+// The decision has three steps: findCause determines why the record is not requested, Settings.delay how long it is kept for that cause,
+// and applyLimit whether too many records would be deleted at once.
+//
+//	cause             delay                                       limit (rails.maxDeleteShare)
+//	ExcludedByRule    none                                        applies
+//	NoObjectLeft      rails.deleteAfter                           applies
+//	KindMissing       rails.deleteAfter                           applies
+//	ObjectIncomplete  rails.keepAddresses, at least deleteAfter   applies after the delay, and counts these records separately
+//	FilteredOut       5 minutes (1)                               applies after a minute, even below rails.maxDeleteMin
+//	ZoneJustAdded     zones.Settled, and then rails.deleteAfter   does not apply
+//	ObjectUnreadable  until the cause changes (2)                 does not apply
+//	OtherPublisher    until the cause changes                     does not apply
+//
+//	(1) At most rails.deleteAfter, if that is 0 or there is no limit.
+//	(2) None while the zones are emptied; see Settings.EmptiesZones.
+//
+// The delay begins again when the cause changes, and after a restart. A blocked deletion stays blocked until the record is requested again,
+// its cause changes, or the limit is raised, also after a restart.
+//
+// The webhook calls [Tracker.ReviewUnrequested] in each Adjust, and adds the kept records to its response, so that external-dns plans no
+// deletion. In an Apply, [Tracker.CheckOrigin] and [Tracker.ReviewChanges] check the deletions that external-dns has planned all the same.
+//
+// A record never gets here while the response to Adjust has it for another reason: another object requests its name, package policy holds
+// the name or rewrites an object that has lost its address, or the view cannot store its replacement. Package share keeps the records of
+// other clusters. And external-dns only deletes records with its owner ID, and only with --policy=sync.
+package deletion
+
+import (
+	"maps"
+	"sync"
+	"time"
+
+	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/internal/zones"
+	"github.com/spokedns/spokedns/webhook/ownership"
+	"github.com/spokedns/spokedns/webhook/policy"
+)
+
+// Tracker has the history of records from which verdicts follow. It is safe for concurrent use.
+type Tracker struct {
+	mu sync.RWMutex
+
+	states     recordStates
+	adjusts    uint32           // how many times external-dns has called Adjust, from 1
+	readZones  map[zoneKey]bool // that the webhook has read since its start
+	deletedFor map[Key]string   // for which object external-dns had requested a record that it deleted: a backup may restore the record
+
+	pending       map[Key]pendingDeletion // the records that are not requested, until they are deleted or requested again
+	nextDue       time.Time               // when the delay of a record ends next
+	sawDeletion   bool                    // external-dns has requested a deletion, which it never does with --policy=upsert-only
+	limitMessages map[zoneKey]string
+	blocked       map[blockedKey]Blocked
+	readSince     map[zoneKey]time.Time // since when each zone has been read without interruption
+}
+
+// zoneKey is a zone of a view. Unlike zones.ViewZone, it is the same after a reload.
+type zoneKey struct{ view, zone string }
+
+// NewTracker returns a Tracker without history.
+func NewTracker() *Tracker {
+	return &Tracker{
+		states: recordStates{}, adjusts: 1, readZones: map[zoneKey]bool{}, deletedFor: map[Key]string{},
+		pending: map[Key]pendingDeletion{}, limitMessages: map[zoneKey]string{},
+	}
+}
+
+// Input is what verdicts depend on, besides the history.
+type Input struct {
+	Settings
+	Registry ownership.Registry
+	Policy   *policy.Policy
+	Facts    policy.Facts
+	Views    *zones.Views
+	Snapshot *zones.Snapshot
+	Zoning   *zones.Zoning // the current one, which can be newer than that of Snapshot
+	// Wrote reports whether this process has written an RRset. It is only called for a registry that does not read the zones.
+	Wrote func(*zones.View, *backend.RRset) bool
+	Now   time.Time
+}
+
+// Pending returns the verdicts about the records that were not requested in the last review.
+func (t *Tracker) Pending(now time.Time) []Verdict {
+	t.mu.RLock()
+	defer t.mu.RUnlock()
+	all := make([]Verdict, 0, len(t.pending))
+	for key, d := range t.pending {
+		all = append(all, d.verdict(key, now))
+	}
+	return all
+}
+
+// AnyDue reports whether the delay of a record has ended since the last review.
+func (t *Tracker) AnyDue(now time.Time) bool {
+	t.mu.RLock()
+	defer t.mu.RUnlock()
+	return !t.nextDue.IsZero() && !now.Before(t.nextDue)
+}
+
+// Forget discards the history of a view, as a restart does.
+func (t *Tracker) Forget(view string) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	maps.DeleteFunc(t.states, func(k Key, _ map[string]*recordState) bool { return k.View == view })
+	maps.DeleteFunc(t.pending, func(k Key, _ pendingDeletion) bool { return k.View == view })
+	maps.DeleteFunc(t.readZones, func(k zoneKey, _ bool) bool { return k.view == view })
+	maps.DeleteFunc(t.readSince, func(k zoneKey, _ time.Time) bool { return k.view == view })
+}

@@ -1,0 +1,144 @@
+package view
+
+import (
+	"context"
+	"errors"
+	"iter"
+	"strings"
+	"time"
+
+	"sigs.k8s.io/external-dns/endpoint"
+
+	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/internal/deletion"
+	"github.com/spokedns/spokedns/webhook/internal/zones"
+)
+
+func (c *Config) rails() deletion.Settings {
+	limit := deletion.Limit{Share: c.MaxDeleteShare, Always: c.MinDeletes}
+	return deletion.Settings{Limit: limit, DeleteAfter: c.DeleteAfter, KeepAddresses: c.KeepAddresses}
+}
+
+func (p *Provider) deletionInput(snapshot *zones.Snapshot) deletion.Input {
+	var claims claim.Facts
+	if p.config.Claims != nil {
+		claims = p.config.Claims.Snapshot()
+	}
+	return deletion.Input{
+		Settings: p.config.rails(), Registry: p.config.Registry, Policy: p.config.Policy, Facts: p.facts(claims, snapshot),
+		Views: &p.views, Snapshot: snapshot, Zoning: p.zones.Zoning(), Wrote: p.crdRegistry.wrote, Now: time.Now(),
+	}
+}
+
+// recordsToKeep returns the records that external-dns does not request and must not delete yet, and the notices about them.
+func (a *adjusting) recordsToKeep(ctx context.Context, result deletion.Adjust) (endpoints []*endpoint.Endpoint, notices []Notice, _ error) {
+	kept, refusals, err := a.deletions.ReviewUnrequested(a.deletionInput(a.snapshot), result)
+	a.reportRefusals(ctx, refusals)
+	for _, k := range kept {
+		for _, r := range k.RRsets {
+			e := &endpoint.Endpoint{Labels: endpoint.Labels{endpoint.ResourceLabelKey: k.Object}}
+			zones.Fill(e, r, a.views.SetID(a.views.ByName[k.View], r.SetID))
+			endpoints = append(endpoints, e)
+		}
+		if k.Announce {
+			notices = notice(notices, k.RequestedBy.String(), k.View, k.Name, Held, k.Explanation())
+		}
+		if k.First {
+			a.log.WarnContext(ctx, "record kept, although external-dns no longer requests it",
+				"view", k.View, "record", k.RRsets[0].Key.String(), "reason", k.Explanation())
+		}
+	}
+	return endpoints, notices, err
+}
+
+// checkOrigin returns a check that forbids to delete the records of another external-dns with the same owner ID.
+func (p *Provider) checkOrigin(j *job) check {
+	replaced := unitsWith(j.entries, func(x *entry) bool { return x.new != nil })
+	return func(x *entry) error {
+		if x.registry {
+			return nil
+		}
+		return p.deletions.CheckOrigin(x.forReview(), p.config.Registry, func() bool { return replaced()[x.unitKey()] })
+	}
+}
+
+// checkDeletions returns a check that forbids the deletions of a job that are not due, or are blocked.
+func (p *Provider) checkDeletions(ctx context.Context, j *job, hasOwnership func() map[unitKey]bool, snapshot *zones.Snapshot) check {
+	verdicts, refusals := p.deletions.ReviewChanges(p.deletionInput(snapshot), recordChanges(j.entries, &outcome{}))
+	p.reportRefusals(ctx, refusals)
+	reported := false
+	return func(x *entry) error {
+		switch v, isDeletion := verdicts[deletion.GroupOf(x.view, x.key)]; {
+		case !isDeletion || v.Action == deletion.Delete || x.registry:
+			return nil
+		case v.Action == deletion.Wait && hasOwnership()[x.unitKey()]:
+			return errPostponed // the ownership record is also kept, so external-dns requests the deletion again
+		case v.Action == deletion.Keep || v.IsDelayed():
+			return errors.New(v.Explanation())
+		case reported:
+			return errCompanion
+		}
+		reported = true
+		return errors.New(strings.Join(p.deletions.Refusals(), "; "))
+	}
+}
+
+func (x *entry) forReview() deletion.Change {
+	return deletion.Change{
+		ViewZone: x.view.In(x.zone), Key: x.key, Old: x.old, New: x.new, Owner: x.owner, Object: x.object, TakenOver: x.takenOver,
+	}
+}
+
+// recordChanges yields the entries that have not failed, without those of ownership records.
+func recordChanges(entries []*entry, out *outcome) iter.Seq[deletion.Change] {
+	return func(yield func(deletion.Change) bool) {
+		for _, x := range entries {
+			if !x.registry && !out.failed(x) && !yield(x.forReview()) {
+				return
+			}
+		}
+	}
+}
+
+func (p *Provider) reportRefusals(ctx context.Context, refusals []deletion.Refusal) {
+	for _, r := range refusals {
+		for namespace, n := range r.ByNamespace {
+			p.config.Metrics.deletesStopped.WithLabelValues(r.View, r.Zone, namespace).Add(float64(n))
+		}
+		if !r.First {
+			continue
+		}
+		p.log.ErrorContext(ctx, "refused to delete many records at once",
+			"view", r.View, "zone", r.Zone, "deletions", r.Records, "reason", r.Message)
+		if p.config.Warn != nil {
+			p.config.Warn(ctx, "DeletionsRefused", r.Message)
+		}
+	}
+}
+
+// BlockedDeletions are the deletions in a zone that the deletion limit blocks, for the objects of one namespace.
+type BlockedDeletions struct {
+	View      string    `json:"view"`
+	Zone      string    `json:"zone"`
+	Owner     string    `json:"owner,omitempty"`     // the owner ID in the ownership records
+	Namespace string    `json:"namespace,omitempty"` // of the objects for which the records were published
+	Share     float64   `json:"share"`               // the rails.maxDeleteShare that blocked them
+	Since     time.Time `json:"since"`
+}
+
+// BlockedDeletions returns the deletions that are blocked now, to be stored for the next start.
+func (p *Provider) BlockedDeletions() (all []BlockedDeletions) {
+	for _, b := range p.deletions.Blocked() {
+		all = append(all, BlockedDeletions(b))
+	}
+	return all
+}
+
+// RestoreBlockedDeletions continues to block what was blocked before a restart, or by the previous leader.
+func (p *Provider) RestoreBlockedDeletions(all []BlockedDeletions) {
+	var blocked []deletion.Blocked
+	for _, b := range all {
+		blocked = append(blocked, deletion.Blocked(b))
+	}
+	p.deletions.Restore(blocked, time.Now())
+}
