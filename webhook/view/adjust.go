@@ -143,7 +143,7 @@ func (a *adjusting) decide(ctx context.Context, parts iter.Seq[requestPart], fac
 			return errors.Join(failed, err)
 		}
 	}
-	a.shares.Store(new(a.policies)) // a pointer into a would keep the request in memory
+	a.result.Store(&result{a.siteTargetsOf(a.special, a.snapshot), a.policies, a.unpublishedOf(a.special, a.refused)})
 	a.round.end(ctx, a.log, a.config.Metrics)
 	if a.config.Refused != nil {
 		a.config.Refused(ctx, refusalsOf(a.special))
@@ -200,11 +200,9 @@ func (a *adjusting) publish(ctx context.Context, decided []*endpoint.Endpoint, l
 	return nil
 }
 
-// conclude stores and logs the result of all parts, and returns the notices for the users of objects.
+// conclude logs the result of all parts, and returns the notices for the users of objects.
 func (a *adjusting) conclude(ctx context.Context) []Notice {
 	a.decisionLog.logRefusals(ctx, a.log, a.config.Metrics, a.refused)
-	a.noteUnpublished(a.special, a.refused)
-	a.noteSiteTargets(a.special, a.snapshot)
 	notices := append(noticesOf(a.special, a.outside, a.round.dropped), noticesOfRefusals(a.refused)...)
 	if a.compare {
 		notices = append(notices, a.ownershipMismatches.report(ctx, a.log, a.config.Metrics, a.config.Registry, a.differences, a.snapshot)...)

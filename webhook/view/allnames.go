@@ -33,8 +33,8 @@ func (p *Provider) allNames() [][]listed {
 		}
 	}
 	hosts := slices.Collect(claim.Hosts(k.facts))
-	if unpublished := p.unpublished.Load(); unpublished != nil {
-		hosts = *unpublished
+	if p.config.Claims == nil {
+		hosts = p.result.Load().unpublished
 	}
 	return append(names, k.found(len(hosts), func(i int, add func(at *zones.ViewZone, host string, exists bool)) {
 		for _, v := range k.views.All {
@@ -58,11 +58,11 @@ func (k *knowledge) firstRecord(v *zones.View, host string) *backend.RRset {
 	return nil
 }
 
-// noteUnpublished stores the host names that an Adjust does not publish. Only needed if the webhook does not watch the objects that request
+// unpublishedOf returns the host names that an Adjust does not publish. Only needed if the webhook does not watch the objects that request
 // them.
-func (p *Provider) noteUnpublished(decisions []policy.Decision, refused []refusal) {
+func (p *Provider) unpublishedOf(decisions []policy.Decision, refused []refusal) []string {
 	if p.config.Claims != nil {
-		return
+		return nil
 	}
 	hosts := map[string]bool{}
 	for i := range decisions {
@@ -77,7 +77,7 @@ func (p *Provider) noteUnpublished(decisions []policy.Decision, refused []refusa
 	for host := range hosts {
 		unpublished = append(unpublished, strings.Clone(host)) // it shares the memory of a request
 	}
-	p.unpublished.Store(&unpublished)
+	return unpublished
 }
 
 // found returns the names that look adds for the numbers below n, with their states. It works on all processors.

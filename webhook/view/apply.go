@@ -59,8 +59,8 @@ func (p *Provider) apply(ctx context.Context, parts iter.Seq2[*plan.Changes, err
 	}
 	p.ownershipMismatches.forgetRequested(entries)
 	p.externalDNS.noteOwners(ctx, p.log, entries)
-	if names := p.siteTargets.Load(); p.config.Moves != nil && names != nil {
-		p.decisionLog.warnOfOwner(ctx, p.log, p.config.Registry, entries, *names)
+	if p.config.Moves != nil {
+		p.decisionLog.warnOfOwner(ctx, p.log, p.config.Registry, entries, p.result.Load().siteTargets)
 	}
 	snapshot, err := p.zones.Current(ctx)
 	if snapshot == nil {

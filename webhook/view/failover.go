@@ -104,12 +104,9 @@ func siteNames(decisions []policy.Decision, last siteTargets) siteTargets {
 	return names
 }
 
-// noteSiteTargets stores which names have a site's address. Those in zones that cannot be read now are kept, because they have no decision.
-func (p *Provider) noteSiteTargets(decisions []policy.Decision, snapshot *zones.Snapshot) {
-	var last siteTargets
-	if l := p.siteTargets.Load(); l != nil {
-		last = *l
-	}
+// siteTargetsOf returns which names have a site's address. Those in zones that cannot be read now are kept, because they have no decision.
+func (p *Provider) siteTargetsOf(decisions []policy.Decision, snapshot *zones.Snapshot) siteTargets {
+	last := p.result.Load().siteTargets
 	names := siteNames(decisions, last)
 	if len(snapshot.Zoning.Places) < len(snapshot.Zoning.Of) {
 		all := maps.Clone(names)
@@ -122,7 +119,7 @@ func (p *Provider) noteSiteTargets(decisions []policy.Decision, snapshot *zones.
 		}
 		names = all
 	}
-	p.siteTargets.Store(&names)
+	return names
 }
 
 // FailOver replaces a site's former address in the existing records that external-dns owns, without waiting for external-dns, whose next
@@ -141,21 +138,21 @@ func (p *Provider) FailOver(ctx context.Context, allow func() bool) (Moved, erro
 }
 
 func (p *Provider) failOver(ctx context.Context, allow func() bool) (Moved, error) {
-	names := p.siteTargets.Load()
-	if names == nil || len(*names) == 0 || p.config.Moves == nil {
+	names := p.result.Load().siteTargets
+	if len(names) == 0 || p.config.Moves == nil {
 		return Moved{}, nil
 	}
 	moves := map[string]Moves{}
-	for target := range maps.Values(*names) {
+	for target := range maps.Values(names) {
 		if _, ok := moves[target]; !ok {
 			moves[target] = p.config.Moves(target)
 		}
 	}
-	snapshot, listErr := p.listedWithZonesOf(ctx, *names)
+	snapshot, listErr := p.listedWithZonesOf(ctx, names)
 	if snapshot == nil {
 		return Moved{}, listErr
 	}
-	entries, notOwned := p.recordsToMove(snapshot, *names, moves)
+	entries, notOwned := p.recordsToMove(snapshot, names, moves)
 	moved := Moved{Records: len(entries), Left: notOwned}
 	switch {
 	case len(entries) == 0:

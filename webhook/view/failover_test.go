@@ -14,6 +14,7 @@ import (
 
 	"pgregory.net/rapid"
 	"sigs.k8s.io/external-dns/endpoint"
+	"sigs.k8s.io/external-dns/pkg/apis/externaldns"
 	"sigs.k8s.io/external-dns/plan"
 
 	"github.com/spokedns/spokedns/webhook/backend"
@@ -460,5 +461,23 @@ func TestNamesMoveInAZoneThatCouldNotBeRead(t *testing.T) {
 	}
 	if got := lines(r.records(t)); !strings.Contains(got, "203.0.113.2") || strings.Contains(got, "203.0.113.1 ") {
 		t.Errorf("published is\n%s", got)
+	}
+}
+
+func TestFailoverContinuesAfterAReload(t *testing.T) {
+	for place, want := range map[string]int{"": 1, "another server": 0} {
+		w := &wan{v4: []string{"203.0.113.1"}}
+		s := atSite(w)
+		l := newExternalDNS(t, s, externaldns.Config{TXTOwnerID: "hub", ManagedDNSRecordTypes: []string{"A"}})
+		l.rig.loop(t, "hub", endpoint.NewEndpoint("www.example.org", "A", "10.0.0.1"))
+		s.views[0].TTL, s.change = time.Hour, func(c *view.Config) {
+			atSite(w).change(c)
+			c.Places = map[string]string{"public": place}
+		}
+		l.configure(t, s)
+		w.v4 = append(w.v4, "203.0.113.2")
+		if moved := l.rig.failOver(t); moved.Records != want {
+			t.Errorf("place %q: %+v, want %d records", place, moved, want)
+		}
 	}
 }

@@ -15,6 +15,7 @@ type lasting struct {
 	deletions   *deletion.Tracker
 	externalDNS externalDNSProcess
 	crdRegistry crdRegistry
+	addresses   addresses
 	history     *history.History
 	watches     *share.HeartbeatMonitors
 }
@@ -36,6 +37,7 @@ func (p *Provider) succeed(old *Provider) {
 	moved := func(view string) bool {
 		return p.views.ByName[view] != nil && p.config.Places[view] != old.config.Places[view]
 	}
+	p.result.Store(old.result.Load().afterReload(&old.config, &p.config))
 	p.zones.Succeed(old.zones, moved)
 	// With a single view, set identifiers do not contain its name.
 	single := len(p.views.Names) == 1 || len(old.views.Names) == 1

@@ -19,25 +19,22 @@ import (
 
 // sharePolicies returns how the names of a view are shared, as decided in the last Adjust; nil before the first one.
 func (p *Provider) sharePolicies(v *zones.View) map[string]share.Policy {
-	if shares := p.shares.Load(); shares != nil {
-		return (*shares)[v]
-	}
-	return nil
+	return p.result.Load().shares[v.Name]
 }
 
-// policiesByView are the share.Policy of names, by their views. Names that this cluster does not share are only included if other clusters
-// share them.
-type policiesByView map[*zones.View]map[string]share.Policy
+// policiesByView are the share.Policy of names, by the names of their views. Names that this cluster does not share are only included if
+// other clusters share them.
+type policiesByView map[string]map[string]share.Policy
 
 // lastSharePolicies returns the policies with which an Adjust begins: those of existing records that are checked for readiness. This
 // continues while they are kept after their object was deleted.
 func (p *Provider) lastSharePolicies(snapshot *zones.Snapshot) policiesByView {
 	policies := policiesByView{}
 	for _, v := range p.views.All {
-		policies[v] = map[string]share.Policy{}
+		policies[v.Name] = map[string]share.Policy{}
 		for host, last := range p.sharePolicies(v) {
 			if last.Ready != nil && len(snapshot.Published(v.Name, host)) > 0 {
-				policies[v][host] = last
+				policies[v.Name][host] = last
 			}
 		}
 	}
@@ -49,8 +46,8 @@ func (p *Provider) addSharePolicies(policies policiesByView, decisions []policy.
 	for i := range decisions {
 		d := &decisions[i]
 		v := p.views.ByName[d.View]
-		if last, decided := p.sharePolicies(v)[d.Host]; d.Action == policy.Hold && decided && last.Ready != nil {
-			policies[v][strings.Clone(d.Host)] = last
+		if last, decided := p.result.Load().shares[d.View][d.Host]; d.Action == policy.Hold && decided && last.Ready != nil {
+			policies[v.Name][strings.Clone(d.Host)] = last
 			continue
 		}
 		isPublished := d.Action == policy.Keep || d.Action == policy.Rewrite
@@ -62,7 +59,7 @@ func (p *Provider) addSharePolicies(policies policiesByView, decisions []policy.
 		if sharePolicy.Share {
 			sharePolicy.Priority, sharePolicy.Ready = d.Share.Priority, p.readinessOf(d.Behind, host)
 		}
-		policies[v][host] = sharePolicy
+		policies[v.Name][host] = sharePolicy
 	}
 }
 
@@ -71,11 +68,12 @@ func (p *Provider) readinessOf(refs []claim.Ref, host string) func(time.Duration
 	if len(refs) == 0 || p.config.Ready == nil || p.config.Claims == nil {
 		return nil
 	}
+	claims, ready := p.config.Claims, p.config.Ready // the function can outlive p
 	return func(ttl time.Duration) health.State {
-		facts, states := p.config.Claims.Snapshot(), make([]health.State, len(refs))
+		facts, states := claims.Snapshot(), make([]health.State, len(refs))
 		for i, ref := range refs {
 			if c := facts.ByRef(ref); c != nil {
-				states[i] = p.config.Ready(c, host, ttl)
+				states[i] = ready(c, host, ttl)
 			}
 		}
 		return health.Best(states)
@@ -107,7 +105,7 @@ func (n *Name) share(z *share.Zone) {
 // sharedByOthers returns an error if a view cannot publish a name because other clusters share it.
 func (policies policiesByView) sharedByOthers(v *zones.View, host string, snapshot *zones.Snapshot) error {
 	if z := snapshot.SharedAt(v, host); z != nil {
-		return z.CanPublish(host, policies[v][host])
+		return z.CanPublish(host, policies[v.Name][host])
 	}
 	return nil
 }

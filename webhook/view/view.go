@@ -109,6 +109,9 @@ type Config struct {
 }
 
 // Provider publishes what external-dns requests in the views. It implements extdns.Provider.
+//
+// Its state has three lifetimes: lasting survives a reload, result is replaced by each synchronization, and the rest begins again with each
+// configuration.
 type Provider struct {
 	views  zones.Views
 	config Config
@@ -120,10 +123,8 @@ type Provider struct {
 	*lasting
 
 	zones               *zones.Lister
-	siteTargets         atomic.Pointer[siteTargets] // as the last Adjust decided
-	addresses           addresses
+	result              atomic.Pointer[result]
 	progress            progress
-	shares              atomic.Pointer[policiesByView]
 	decisionLog         decisionLog
 	repeats             repeats
 	ownershipMismatches ownershipMismatches
@@ -132,8 +133,6 @@ type Provider struct {
 	viewsChanged        atomic.Bool                 // the set identifiers in the last response to an Adjust have another meaning now
 	settled             atomic.Pointer[func() bool] // see Settled; nil: it is false
 	survey              work.Fresh[[][]listed]      // the states of all names
-	// unpublished are the host names that external-dns requests and that are not published, if the webhook does not watch objects.
-	unpublished atomic.Pointer[[]string]
 }
 
 // New returns a Provider. It does no network I/O.
@@ -149,6 +148,7 @@ func New(c Config) (*Provider, error) {
 		config: c, views: zones.Views{ByName: map[string]*zones.View{}}, log: c.Log,
 		lasting: newLasting(), partSize: defaultPartSize,
 	}
+	p.result.Store(&result{})
 	seed := maphash.MakeSeed() // the same for all, because knowledge uses their hashes of names together
 	p.decisionLog.seed, p.repeats.seed, p.ownershipMismatches.seed = seed, seed, seed
 	for i := range c.Views {
