@@ -11,17 +11,21 @@ import (
 
 // Labelled are the existing records with the labels in their ownership records; see Provider.Labelled.
 type Labelled struct {
-	provider *Provider
+	views    *zones.Views
 	records  *zones.Records
-	replaced bool // asOwned changes some of them
+	replaced *replaced
 	names    *labelledNames
 	plain    bool // see WithOwnershipRecords
 }
 
 func (p *Provider) labelled(s *zones.Snapshot) Labelled {
-	p.ownershipMismatches.mu.Lock()
-	defer p.ownershipMismatches.mu.Unlock()
-	return Labelled{p, s.Records, len(p.ownershipMismatches.replaced) > 0, p.externalDNS.toLabel(), false}
+	return Labelled{&p.views, s.Records, p.ownershipMismatches.currentReplaced(), p.externalDNS.toLabel(), false}
+}
+
+// label adds the labels that are not in a record's ownership record.
+func (l Labelled) label(e *endpoint.Endpoint) {
+	l.replaced.label(l.views, e)
+	l.names.label(l.views, e)
 }
 
 // WithOwnershipRecords returns the same records as Provider.Records has them: with ownership records instead of their labels.
@@ -31,7 +35,7 @@ func (l Labelled) WithOwnershipRecords() Labelled {
 }
 
 // Same reports whether both certainly have the same records.
-func (l Labelled) Same(other Labelled) bool { return l == other && !l.replaced }
+func (l Labelled) Same(other Labelled) bool { return l == other }
 
 // Len returns the approximate number of records.
 func (l Labelled) Len() int {
@@ -54,20 +58,20 @@ func (l Labelled) All() iter.Seq[*endpoint.Endpoint] {
 		return slices.Values[[]*endpoint.Endpoint](nil)
 	}
 	var all iter.Seq[*endpoint.Endpoint]
-	if l.replaced {
-		all = slices.Values(l.provider.asOwned(l.records.Endpoints()))
+	if l.replaced != nil {
+		all = slices.Values(l.records.Endpoints())
 	} else if !l.plain {
 		all = l.records.Labelled()
 	}
 	if all == nil {
 		all = l.records.All()
 	}
-	if l.names == nil {
+	if l.names == nil && l.replaced == nil {
 		return all
 	}
 	return func(yield func(*endpoint.Endpoint) bool) {
 		for e := range all {
-			if l.names.label(&l.provider.views, e); !yield(e) {
+			if l.label(e); !yield(e) {
 				return
 			}
 		}

@@ -44,18 +44,21 @@ func (g *progress) noteAdjust(facts claim.Facts, requested int, outdated []strin
 func (g *progress) synchronizationStarted() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if g.complete() {
+	if g.complete(); g.canComplete() {
 		g.idle = g.requested == 0 && !g.hasChanges
 	}
 }
 
-// complete marks the last synchronization as complete and returns true, unless changes are being made, or it is unknown which were made.
-func (g *progress) complete() bool {
-	isComplete := g.applying == 0 && !g.adjustedAt.IsZero() && (g.adjusted != nil || !g.hasChanges)
-	if isComplete {
+// canComplete is false while changes are being made, or if it is unknown which were made.
+func (g *progress) canComplete() bool {
+	return g.applying == 0 && !g.adjustedAt.IsZero() && (g.adjusted != nil || !g.hasChanges)
+}
+
+// complete marks the last synchronization as complete, if it can be.
+func (g *progress) complete() {
+	if g.canComplete() {
 		g.published = g.adjusted
 	}
-	return isComplete
 }
 
 // noteApply is called at the start of an Apply, and done at its end. failuresKnown reports whether the names of all failed changes are
@@ -81,11 +84,15 @@ func (g *progress) noteApply() (done func(failuresKnown bool)) {
 func (g *progress) lastComplete(now time.Time) (claim.Facts, map[string]bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if now.Sub(g.adjustedAt) >= planDuration {
-		g.complete()
+	if now.Sub(g.adjustedAt) >= planDuration && g.canComplete() {
+		return g.adjusted, g.outdatedHosts
 	}
 	return g.published, g.outdatedHosts
 }
+
+// EndSynchronization tells the Provider that external-dns has requested the records again, and so has no more changes. Records implies
+// this; it is only needed if the response is delayed.
+func (p *Provider) EndSynchronization() { p.progress.synchronizationStarted() }
 
 // Drained returns why external-dns may still have records to delete after all its sources were removed, or nil if it has deleted all
 // records.

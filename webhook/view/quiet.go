@@ -15,7 +15,6 @@ import (
 // Quiet reports whether the next synchronization has nothing to do: external-dns has requested everything that the objects request in that
 // version of the claims, all its changes were made, and no deletion is due.
 func (p *Provider) Quiet(version uint64) bool {
-	p.progress.synchronizationStarted() // external-dns has started its next synchronization
 	v := p.inSyncVersion.Load()
 	return v != nil && *v == version && !p.deletions.AnyDue(time.Now())
 }

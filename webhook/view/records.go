@@ -12,14 +12,13 @@ import (
 // Records lists all zones of all views. It fails if one of them cannot be listed, because external-dns would create the missing records
 // again.
 func (p *Provider) Records(ctx context.Context) ([]*endpoint.Endpoint, error) {
-	s, err := p.listForExternalDNS(ctx)
+	l, err := p.Labelled(ctx)
 	if err != nil {
 		return nil, err
 	}
-	all := p.asOwned(s.Endpoints())
-	names := p.externalDNS.toLabel()
+	all := l.records.Endpoints()
 	for _, e := range all {
-		names.label(&p.views, e)
+		l.label(e)
 	}
 	return all, nil
 }
@@ -27,11 +26,17 @@ func (p *Provider) Records(ctx context.Context) ([]*endpoint.Endpoint, error) {
 // Labelled lists the same records with the labels in their ownership records, and without the ownership records, as external-dns's registry
 // would after reading them.
 func (p *Provider) Labelled(ctx context.Context) (Labelled, error) {
-	s, err := p.listForExternalDNS(ctx)
+	p.inSyncVersion.Store(nil)
+	p.settled.Store(nil)
+	p.progress.synchronizationStarted()
+	s, err := p.startSynchronization(ctx)
 	if err != nil {
 		return Labelled{}, err
 	}
-	return p.labelled(s), nil
+	s.Told.Store(true)
+	l := p.labelled(s)
+	l.replaced.protect(p.deletions, &p.views, s)
+	return l, nil
 }
 
 // Standing returns what Labelled returned if no zone has changed since, without listing the zones.
@@ -40,18 +45,6 @@ func (p *Provider) Standing() Labelled {
 		return p.labelled(last)
 	}
 	return Labelled{}
-}
-
-// listForExternalDNS lists the zones for a response to external-dns.
-func (p *Provider) listForExternalDNS(ctx context.Context) (*zones.Snapshot, error) {
-	p.inSyncVersion.Store(nil)
-	p.settled.Store(nil)
-	p.progress.synchronizationStarted()
-	s, err := p.startSynchronization(ctx)
-	if err == nil {
-		s.Told.Store(true)
-	}
-	return s, err
 }
 
 // startSynchronization lists the zones at the start of a synchronization.

@@ -1,7 +1,7 @@
 package view
 
 import (
-	"slices"
+	"maps"
 
 	"sigs.k8s.io/external-dns/endpoint"
 
@@ -56,20 +56,37 @@ func (d *difference) ownershipRecord(
 	return nil, false, nil
 }
 
-// asOwned adds the labels in ownershipMismatches.replaced to the endpoints, which it modifies.
-func (p *Provider) asOwned(all []*endpoint.Endpoint) []*endpoint.Endpoint {
-	p.ownershipMismatches.mu.Lock()
-	defer p.ownershipMismatches.mu.Unlock()
-	if len(p.ownershipMismatches.replaced) == 0 {
-		return all
+// currentReplaced returns a copy of the replaced names, or nil if there are none.
+func (u *ownershipMismatches) currentReplaced() *replaced {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	if len(u.replaced) == 0 {
+		return nil
 	}
-	for _, e := range all {
-		v, setID, _ := p.views.ViewOf(e.SetIdentifier)
-		labels := p.ownershipMismatches.replaced[hostKey{v.Name, e.DNSName}]
-		if labels != nil && slices.Contains(slices.Concat(types(true), types(false)), e.RecordType) {
-			e.Labels = labels
-			p.deletions.NoteReplaced(deletion.Key{View: v.Name, Name: e.DNSName, Type: e.RecordType, SetID: setID})
+	return new(maps.Clone(u.replaced))
+}
+
+// protect keeps external-dns from deleting the manual records that it is about to get as its own, unless it restores the originals.
+func (r *replaced) protect(deletions *deletion.Tracker, views *zones.Views, snapshot *zones.Snapshot) {
+	if r == nil {
+		return
+	}
+	for at := range *r {
+		for _, set := range snapshot.RRsets(views.ByName[at.view], at.name) {
+			if zones.IsAddressOrCNAME(set.Type) {
+				deletions.NoteReplaced(deletion.KeyOf(views.ByName[at.view], set.Key))
+			}
 		}
 	}
-	return all
+}
+
+// label gives a manual record the labels of the one that it has replaced.
+func (r *replaced) label(views *zones.Views, e *endpoint.Endpoint) {
+	if r == nil || !zones.IsAddressOrCNAME(e.RecordType) {
+		return
+	}
+	v, _, _ := views.ViewOf(e.SetIdentifier)
+	if labels := (*r)[hostKey{v.Name, e.DNSName}]; labels != nil {
+		e.Labels = labels
+	}
 }

@@ -73,6 +73,9 @@ func (l *longPoll) wait(request context.Context) {
 	defer cancelWait()
 	l.awaitLeadership(ctx)
 	p, changes, events := l.provider(), l.changes(), l.events()
+	if p != nil {
+		p.EndSynchronization()
+	}
 	if p == nil || !p.Quiet(changes.Version) {
 		l.countUnchanged(true, events)
 		return
