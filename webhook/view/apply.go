@@ -90,17 +90,24 @@ func (p *Provider) carryOut(ctx context.Context, entries []*entry, snapshot *zon
 	for _, j := range jobs {
 		j.useExistingOwnership(snapshot)
 	}
+	return p.write(ctx, entries, jobs, snapshot, &out)
+}
+
+// write is the only way in which a Provider changes DNS. It makes the changes in jobs, and reports the result of all entries.
+func (p *Provider) write(ctx context.Context, entries []*entry, jobs []*job, snapshot *zones.Snapshot, out *outcome) error {
 	if p.config.DryRun {
 		p.dryRun(ctx, jobs)
 	} else {
 		done := p.zones.Writing()
-		p.runInOrder(ctx, jobs, snapshot, &out)
+		p.runInOrder(ctx, jobs, snapshot, out)
 		done()
 		if p.config.Registry.Blind() {
-			p.noteAttempts(entries, &out, snapshot)
+			p.noteAttempts(entries, out, snapshot)
 		}
 	}
-	return p.report(ctx, slices.DeleteFunc(entries, func(x *entry) bool { return !out.failed(x) && x.changesNothing() }), &out)
+	// Heartbeats are not reported, because they would hide that no name changes.
+	unreported := func(x *entry) bool { return !out.failed(x) && (x.changesNothing() || out.merged && x.registry) }
+	return p.report(ctx, slices.DeleteFunc(slices.Clone(entries), unreported), out)
 }
 
 // jobsOf groups the valid entries by view and zone, and adds the others to out as failures.
@@ -144,7 +151,7 @@ func (p *Provider) run(ctx context.Context, jobs []*job, snapshot *zones.Snapsho
 
 // runJob makes the changes of one zone in batches.
 func (p *Provider) runJob(ctx context.Context, j *job, zone *share.Zone, out *outcome) {
-	policies := p.sharePolicies(j.view)
+	policies, log := p.sharePolicies(j.view), p.log.With("view", j.view.Name)
 	for part := range batches(j.entries) {
 		if err := context.Cause(ctx); err != nil {
 			out.addLate(part, err)
@@ -152,11 +159,14 @@ func (p *Provider) runJob(ctx context.Context, j *job, zone *share.Zone, out *ou
 		}
 		changes := make([]backend.Change, len(part))
 		for i, x := range part {
-			changes[i] = backend.Change{Old: x.old, New: x.new, Unit: x.unit}
+			changes[i] = backend.Change{Old: x.old, New: x.new, Unit: x.unit, Guard: x.guard}
 		}
 		start := time.Now()
 		err := work.Caught(func() error {
-			return zone.Apply(ctx, p.log.With("view", j.view.Name), j.view.Backend, changes, policies)
+			if out.merged {
+				return withoutConflicts(part, zone.Send(ctx, log, j.view.Backend, changes))
+			}
+			return zone.Apply(ctx, log, j.view.Backend, changes, policies)
 		})()
 		p.config.Metrics.zones.Operation(j.view, j.zone, "apply", time.Since(start), err)
 		p.zones.Answered(ctx, j.view.In(j.zone), err)
@@ -251,6 +261,8 @@ func (x *entry) change(now time.Time, why string) history.Change {
 func (p *Provider) report(ctx context.Context, entries []*entry, out *outcome) error {
 	if !p.config.DryRun {
 		p.logMade(ctx, entries, out)
+	}
+	if !p.config.DryRun && !out.merged {
 		p.deletions.NoteChanges(recordChanges(entries, out))
 		p.repeats.note(ctx, p.log, p.config.Metrics, entries, out)
 	}

@@ -26,10 +26,11 @@ type entry struct {
 	owner     string // the owner label, if there is one
 	object    string // the resource label of a deleted record, if there is one: the object for which it was published
 	takenOver bool   // external-dns took ownership of the record after another program had created it
-	registry  bool   // it is an ownership record
+	registry  bool   // it is an ownership record, or a TXT record of package share
 	removed   bool   // external-dns requests to delete it; there may be a new state, too
 	refused   error
-	kept      bool   // its deletion is postponed; see errPostponed
+	kept      bool   // the change is postponed; see errPostponed and withoutConflicts
+	guard     bool   // see backend.Change
 	why       string // the reason for the change, if it does not follow from the rules
 	notOwned  error  // why external-dns must not change it, if external-dns cannot know that (--registry=crd)
 }

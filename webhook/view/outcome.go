@@ -26,7 +26,8 @@ func (f *failure) viewName() string {
 
 // outcome collects the failures of an Apply.
 type outcome struct {
-	all bool // the changes are all that external-dns requests, not those of a failover
+	all    bool // the changes are all that external-dns requests, not those of a failover
+	merged bool // they are those of writeShared, and not of this cluster's own records
 
 	mu       sync.Mutex
 	failures []*failure

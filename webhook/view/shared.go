@@ -1,10 +1,6 @@
 package view
 
 import (
-	"cmp"
-	"context"
-	"errors"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -116,75 +112,4 @@ func (p *Provider) sharedIn(snapshot *zones.Snapshot, j *job) *share.Zone {
 		return content.Shared.WithPresence(p.watches.Presence(j.view.Name, j.zone, time.Now()))
 	}
 	return share.ReadZone(j.zone, nil, p.config.Registry, nil)
-}
-
-// Tend updates shared names without external-dns: it writes this cluster's heartbeat, and excludes clusters that have none or no ready
-// endpoints. If a zone cannot be read or written, the others are still updated, and that zone is tried again later.
-func (p *Provider) Tend(ctx context.Context) error {
-	const more = 5 // attempts, where clusters whose pods fail together write the same names
-	overtaken, err := p.updateSharedNames(ctx, false, more)
-	for attemptsLeft := more - 1; overtaken; attemptsLeft-- {
-		overtaken, err = p.updateSharedNames(ctx, true, attemptsLeft)
-	}
-	return err
-}
-
-// updateSharedNames is one attempt of Tend, with the last snapshot or, if relist is set, a new one. overtaken reports whether another
-// cluster has changed the same names in the meantime, so that another attempt is useful.
-func (p *Provider) updateSharedNames(ctx context.Context, relist bool, attemptsLeft int) (overtaken bool, _ error) {
-	after := cmp.Or(p.config.LeaveOutAfter, share.DefaultTimeout)
-	snapshot, interval := p.zones.Last(), min(after, share.DefaultTimeout)/8
-	if p.config.DryRun || !p.mayShareNames(snapshot) || time.Now().Before(p.watches.PausedUntil) {
-		return false, nil
-	}
-	var errs []error
-	relist = relist || snapshot == nil || time.Since(snapshot.ListedAt) > interval ||
-		p.zones.Changed(snapshot) || p.watches.FailedRecently(time.Now())
-	if relist {
-		begun := time.Now()
-		limited, cancel := withHalfTime(ctx)
-		listed, err := p.zones.List(limited, false)
-		cancel()
-		if err != nil {
-			p.watches.PausedUntil, errs = begun.Add(interval), append(errs, err)
-		}
-		if listed == nil || listed.ListedAt.Before(begun) {
-			return false, err
-		}
-		snapshot = listed
-	}
-	for i := range snapshot.Contents {
-		content := &snapshot.Contents[i]
-		policies := p.sharePolicies(content.View)
-		if content.Failed || len(policies) == 0 && !content.Shared.Shared() {
-			continue
-		}
-		watch := p.watches.Monitor(content.View.Name, content.Zone, after)
-		changes := watch.Due(content.Shared, policies, time.Now())
-		p.watches.Record(ctx, p.log, content.View.Name, content.Zone, watch)
-		if len(changes) == 0 {
-			continue
-		}
-		done := p.zones.Writing()
-		lost, err := content.Shared.Write(ctx, p.log.With("view", content.View.Name), content.View.Backend, changes)
-		done()
-		retry := lost && (!relist || attemptsLeft > 0 && watch.FailedRecently(time.Now()))
-		overtaken = overtaken || retry
-		if err != nil {
-			errs = append(errs, fmt.Errorf("view %s: %w", content.View.Name, err))
-		}
-		if err != nil || lost && !retry {
-			p.watches.PausedUntil = time.Now().Add(interval)
-		}
-	}
-	return overtaken, errors.Join(errs...)
-}
-
-// mayShareNames reports whether there may be shared names to update. Before the zones are listed for the first time, the rules decide:
-// other clusters expect a heartbeat even if external-dns rarely calls.
-func (p *Provider) mayShareNames(snapshot *zones.Snapshot) bool {
-	if snapshot == nil {
-		return p.Ready() == nil && (p.config.Policy.Shares() || p.watches.Any())
-	}
-	return len(snapshot.Sharing) > 0 || slices.ContainsFunc(p.views.All, func(v *zones.View) bool { return len(p.sharePolicies(v)) > 0 })
 }

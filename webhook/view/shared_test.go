@@ -401,3 +401,22 @@ func TestJoiningNeedsOneSynchronization(t *testing.T) {
 		}
 	})
 }
+
+func TestTheExclusionOfAClusterIsInTheHistory(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		all := sharers(t, "blue", "green")
+		for i := range all {
+			all[i].have([]object{all[i].ingress("www", "www.example.org", fmt.Sprint("203.0.113.", i+1))})
+			all[i].turn(t)
+		}
+		blue := &all[0]
+		for range 20 {
+			time.Sleep(30 * time.Second)
+			blue.turn(t)
+		}
+		history := blue.rig.Explain("www.example.org")[0].History
+		if len(history) != 2 || fmt.Sprint(history[0].Old, history[0].New) != "[203.0.113.1 203.0.113.2] [203.0.113.1]" {
+			t.Errorf("want the exclusion and the creation: %+v", history)
+		}
+	})
+}

@@ -77,7 +77,7 @@ func (z *Zone) apply(
 		return nil, failed
 	}
 	met := map[string]bool{}
-	for _, e := range z.write(ctx, log, b, writes) {
+	for _, e := range z.Send(ctx, log, b, writes) {
 		var plain []backend.Key
 		for _, key := range append([]backend.Key{e.Key}, e.Rest...) {
 			unit := shared[key]

@@ -12,7 +12,7 @@ import (
 // Write makes changes of HeartbeatMonitor.Due or of removals. overtaken reports a conflict: the zone has changed since it was read.
 func (z *Zone) Write(ctx context.Context, log *slog.Logger, b backend.Backend, changes []backend.Change) (overtaken bool, err error) {
 	var failed []error
-	for _, e := range z.write(ctx, log, b, changes) {
+	for _, e := range z.Send(ctx, log, b, changes) {
 		if e.Kind == backend.Conflict {
 			overtaken = true
 		} else {
@@ -22,8 +22,8 @@ func (z *Zone) Write(ctx context.Context, log *slog.Logger, b backend.Backend, c
 	return overtaken, errors.Join(failed...)
 }
 
-// write makes changes, and logs the shared names whose answer includes records of other clusters.
-func (z *Zone) write(ctx context.Context, log *slog.Logger, b backend.Backend, changes []backend.Change) []*backend.Error {
+// Send makes changes, and logs the shared names whose answer includes records of other clusters.
+func (z *Zone) Send(ctx context.Context, log *slog.Logger, b backend.Backend, changes []backend.Change) []*backend.Error {
 	errs := backend.Errors(b.Apply(ctx, z.name, changes))
 	failed := map[backend.Key]bool{}
 	for _, e := range errs {
