@@ -98,11 +98,12 @@ func (r Registry) Marks(name, typ string, texts func(name string) []string) bool
 // Written reports whether the external-dns stores owners in TXT records (--registry=txt).
 func (r Registry) Written() bool { return r.kind == "txt" }
 
-// Takes reports whether the external-dns treats every record as its own (--registry=noop).
-func (r Registry) Takes() bool { return r.kind == "noop" }
+// OwnsAllRecords reports whether the external-dns treats every record as its own (--registry=noop).
+func (r Registry) OwnsAllRecords() bool { return r.kind == "noop" }
 
-// Blind reports whether the external-dns does not read the zones (--registry=crd). It stores its records in Kubernetes objects instead.
-func (r Registry) Blind() bool { return r.kind == "crd" }
+// IgnoresZones reports whether the external-dns does not read the zones (--registry=crd). It stores its records in Kubernetes objects
+// instead.
+func (r Registry) IgnoresZones() bool { return r.kind == "crd" }
 
 // Forgets reports whether the external-dns deletes the owners of all records that it does not receive (--registry=dynamodb). It would never
 // change or delete those records again.

@@ -165,8 +165,9 @@ func (r Registry) Notes(text, host, typ string) bool {
 	return ok && !strings.Contains(suffix, ".") && has(suffix)
 }
 
-// Apart reports whether the names of ownership records contain an underscore, as in _owner-a.www, so that no host can have the same name.
-func (r Registry) Apart() bool { return r.apart }
+// HasUnderscoreNames reports whether the names of ownership records contain an underscore, as in _owner-a.www, so that no host can have the
+// same name.
+func (r Registry) HasUnderscoreNames() bool { return r.apart }
 
 // NotedAt yields the name and type of all records whose ownership record has this name. It is the inverse of TextName.
 func (r Registry) NotedAt(text string) iter.Seq2[string, string] {
@@ -290,9 +291,9 @@ func ReadLabels(labels endpoint.Labels, text string) (ok bool) {
 	return ok
 }
 
-// Room returns an error if the name of a record's ownership record would be too long for DNS. external-dns would create the record
-// without an ownership record, and never delete it.
-func (r Registry) Room(name, typ string) error {
+// CheckNameLength returns an error if the name of a record's ownership record would be too long for DNS. external-dns would create the
+// record without an ownership record, and never delete it.
+func (r Registry) CheckNameLength(name, typ string) error {
 	first, _, _ := strings.Cut(name, ".")
 	if r.kind != "txt" || len(name)+r.longest <= maxLabel { // nearly all names are this short
 		return nil

@@ -151,7 +151,7 @@ func TestWhatATextIsAboutIsKnownWhateverTheAffixes(t *testing.T) {
 	}
 }
 
-// Room returns an error exactly if the name of the ownership record is not valid in DNS.
+// CheckNameLength returns an error exactly if the name of the ownership record is not valid in DNS.
 func TestRoomForTexts(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		affix := rapid.SampledFrom([]string{"", "x-", "_owner.", "_owner-%{record_type}.", "%{record_type}-by-"}).Draw(t, "affix")
@@ -164,10 +164,10 @@ func TestRoomForTexts(t *testing.T) {
 		name := label + strings.Repeat("."+strings.Repeat("y", 61), rapid.IntRange(0, 3).Draw(t, "more"))
 		typ := rapid.SampledFrom(ownership.Types()).Draw(t, "type")
 		_, err := backend.Name(r.TextName(name, typ))
-		if room := r.Room(name, typ); (room == nil) != (err == nil) {
+		if room := r.CheckNameLength(name, typ); (room == nil) != (err == nil) {
 			t.Errorf("%s %s, noted at %s: %v, want %v", name, typ, r.TextName(name, typ), room, err)
 		}
-		if err := ownership.New(ownership.Config{Registry: "noop"}).Room(name, typ); err != nil {
+		if err := ownership.New(ownership.Config{Registry: "noop"}).CheckNameLength(name, typ); err != nil {
 			t.Errorf("without texts: %v", err)
 		}
 	})

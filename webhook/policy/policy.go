@@ -16,7 +16,6 @@ import (
 	"sigs.k8s.io/external-dns/endpoint"
 
 	"github.com/spokedns/spokedns/webhook/claim"
-	"github.com/spokedns/spokedns/webhook/internal/health"
 )
 
 // Policy is a compiled Config. It is immutable and safe for concurrent use.
@@ -113,9 +112,9 @@ type Facts struct {
 	Pending func(host string) (why string, late bool)
 	// Check returns the health of an address of a target, if resolvers cache answers for ttl, and the error of a failed check. nil: there
 	// are no checks.
-	Check func(target, address string, ttl time.Duration) (health.State, error)
+	Check func(target, address string, ttl time.Duration) (Health, error)
 	// Ready returns the health of the Services behind a host of a claim. nil: they are not watched.
-	Ready func(c *claim.Claim, host string, ttl time.Duration) health.State
+	Ready func(c *claim.Claim, host string, ttl time.Duration) Health
 	// ReadyUnknown is why Ready has no information, and the consequences; "": it has.
 	ReadyUnknown string
 	// Covers reports whether the canonical name is in a zone of the view, if views have more zones than those of the configuration. nil:

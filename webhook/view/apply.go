@@ -66,7 +66,7 @@ func (p *Provider) apply(ctx context.Context, parts iter.Seq2[*plan.Changes, err
 	if snapshot == nil {
 		return false, err
 	}
-	if p.config.Registry.Blind() {
+	if p.config.Registry.IgnoresZones() {
 		if err != nil {
 			return false, err
 		}
@@ -101,7 +101,7 @@ func (p *Provider) write(ctx context.Context, entries []*entry, jobs []*job, sna
 		done := p.zones.Writing()
 		p.runInOrder(ctx, jobs, snapshot, out)
 		done()
-		if p.config.Registry.Blind() {
+		if p.config.Registry.IgnoresZones() {
 			p.noteAttempts(entries, out, snapshot)
 		}
 	}

@@ -68,7 +68,7 @@ func (x *entry) oldState(existing *backend.RRset, ours, refused bool) (old *back
 // currentRecords returns the existing records at the start of an Adjust. If external-dns does not read the zones, its synchronization
 // starts here.
 func (p *Provider) currentRecords(ctx context.Context) (*zones.Snapshot, error) {
-	if p.config.Registry.Blind() {
+	if p.config.Registry.IgnoresZones() {
 		return p.startSynchronization(ctx)
 	}
 	return p.zones.Current(ctx)

@@ -76,7 +76,7 @@ func (a *adjusting) fit(e *endpoint.Endpoint, requested func() map[deletion.Key]
 		err, label = limits.Check(zone, r), "unsupported"
 	}
 	if err == nil {
-		if err = p.config.Registry.Room(r.Name, r.Type); err != nil && snapshot.Has(v, r.Name, r.Type) {
+		if err = p.config.Registry.CheckNameLength(r.Name, r.Type); err != nil && snapshot.Has(v, r.Name, r.Type) {
 			err = nil // the ownership record of an existing record may have another prefix
 		}
 		label = "invalid"

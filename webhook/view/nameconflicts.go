@@ -62,7 +62,7 @@ func (p *Provider) nameConflict(v *zones.View, r *backend.RRset, snapshot *zones
 	if err := p.blockedReplacement(v, r, snapshot, requested); err != nil {
 		return err
 	}
-	separate := p.config.Registry.Apart()
+	separate := p.config.Registry.HasUnderscoreNames()
 	if !separate && r.Type != endpoint.RecordTypeCNAME && r.Type != endpoint.RecordTypeTXT {
 		return nil
 	}

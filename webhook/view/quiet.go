@@ -66,11 +66,12 @@ func (p *Provider) noteInSync(in iter.Seq[*insync.Endpoint], facts claim.Facts, 
 	return outdated
 }
 
-// Moved lists the zones, and reports whether one has changed, was added or removed, or cannot be read. took is the time that this needed.
-func (p *Provider) Moved(ctx context.Context) (moved bool, took time.Duration) {
+// CheckZones lists the zones, and reports whether one has changed, was added or removed, or cannot be read. took is the time that this
+// needed.
+func (p *Provider) CheckZones(ctx context.Context) (changed bool, took time.Duration) {
 	start, last := time.Now(), p.zones.Last()
 	snapshot, err := p.zones.List(ctx, true)
 	p.config.Metrics.ended("list", err)
-	moved = err != nil || last == nil || snapshot.Records != last.Records || !slices.Equal(snapshot.Zoning.Places, last.Zoning.Places)
-	return moved, time.Since(start)
+	changed = err != nil || last == nil || snapshot.Records != last.Records || !slices.Equal(snapshot.Zoning.Places, last.Zoning.Places)
+	return changed, time.Since(start)
 }

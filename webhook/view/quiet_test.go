@@ -72,7 +72,7 @@ func TestUnsettledByWhatExternalDNSHasNotSeen(t *testing.T) {
 	if err := l.zones["public"].Apply(t.Context(), "example.org", []backend.Change{{New: other}}); err != nil {
 		t.Fatal(err)
 	}
-	if l.rig.Moved(t.Context()); l.rig.Settled() {
+	if l.rig.CheckZones(t.Context()); l.rig.Settled() {
 		t.Error("settled although the zone has changed")
 	}
 	l.settle(t)

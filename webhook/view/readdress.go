@@ -118,7 +118,7 @@ func (p *Provider) Readdress(ctx context.Context) (int, error) {
 	changes, facts := p.config.Changes(), p.config.Claims.Snapshot()
 	before, pairs := p.addresses.changedClaims(changes, facts)
 	formerEndpoints, newEndpoints := p.addresses.changedEndpoints(pairs, facts)
-	if len(formerEndpoints) == 0 || p.config.Registry.Blind() {
+	if len(formerEndpoints) == 0 || p.config.Registry.IgnoresZones() {
 		return 0, nil
 	}
 	snapshot, err := p.listed(ctx)

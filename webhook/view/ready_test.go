@@ -60,7 +60,7 @@ func (s *site) start(t *testing.T) {
 // tend is what the webhook does by itself, without external-dns.
 func (s *site) tend(t *testing.T) {
 	t.Helper()
-	if err := s.webhook.Tend(t.Context()); err != nil {
+	if err := s.webhook.UpdateSharedNames(t.Context()); err != nil {
 		t.Error(err)
 	}
 }

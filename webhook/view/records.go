@@ -39,8 +39,8 @@ func (p *Provider) Labelled(ctx context.Context) (Labelled, error) {
 	return l, nil
 }
 
-// Standing returns what Labelled returned if no zone has changed since, without listing the zones.
-func (p *Provider) Standing() Labelled {
+// LastLabelled returns what Labelled returned if no zone has changed since, without listing the zones.
+func (p *Provider) LastLabelled() Labelled {
 	if last := p.zones.Last(); last != nil {
 		return p.labelled(last)
 	}

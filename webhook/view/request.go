@@ -75,7 +75,7 @@ func (r *request) bucketOf(host string) uint32 {
 	if name, err := backend.Name(host); err == nil {
 		host = name
 	}
-	if !r.registry.Apart() {
+	if !r.registry.HasUnderscoreNames() {
 		for range r.registry.NotedAt(host) {
 			return lastBucket
 		}

@@ -45,7 +45,7 @@ func (in *instance) shares(t *testing.T, how *policy.Share) {
 func (in *instance) turn(t *testing.T) {
 	t.Helper()
 	in.synchronize(t)
-	if err := in.webhook.Tend(t.Context()); err != nil {
+	if err := in.webhook.UpdateSharedNames(t.Context()); err != nil {
 		t.Error(err)
 	}
 }
@@ -271,7 +271,7 @@ func TestAClusterThatIsThereGivesItsSign(t *testing.T) {
 				befalls(t, blue, internal)
 				for range 240 {
 					time.Sleep(5 * time.Second)
-					_ = blue.webhook.Tend(t.Context())
+					_ = blue.webhook.UpdateSharedNames(t.Context())
 					green.turn(t)
 					if got := green.answers(t, "www.example.org"); got != "203.0.113.1 203.0.113.2" {
 						t.Fatalf("%q is answered", got)
@@ -314,7 +314,7 @@ func TestWhatCannotBePutRightIsTriedRarely(t *testing.T) {
 		service.lists = 0
 		for range 120 {
 			time.Sleep(5 * time.Second)
-			if err := blue.webhook.Tend(t.Context()); err != nil {
+			if err := blue.webhook.UpdateSharedNames(t.Context()); err != nil {
 				t.Error(err)
 			}
 		}

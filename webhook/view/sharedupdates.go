@@ -12,20 +12,20 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/zones"
 )
 
-// Tend updates shared names without external-dns: it writes this cluster's heartbeat, and excludes clusters that have none or no ready
-// endpoints. If a zone cannot be read or written, the others are still updated, and that zone is tried again later.
-func (p *Provider) Tend(ctx context.Context) error {
+// UpdateSharedNames updates shared names without external-dns: it writes this cluster's heartbeat, and excludes clusters that have none or
+// no ready endpoints. If a zone cannot be read or written, the others are still updated, and that zone is tried again later.
+func (p *Provider) UpdateSharedNames(ctx context.Context) error {
 	const more = 5 // attempts, where clusters whose pods fail together write the same names
-	overtaken, err := p.updateSharedNames(ctx, false, more)
+	overtaken, err := p.trySharedUpdate(ctx, false, more)
 	for attemptsLeft := more - 1; overtaken; attemptsLeft-- {
-		overtaken, err = p.updateSharedNames(ctx, true, attemptsLeft)
+		overtaken, err = p.trySharedUpdate(ctx, true, attemptsLeft)
 	}
 	return err
 }
 
-// updateSharedNames is one attempt of Tend, with the last snapshot or, if relist is set, a new one. overtaken reports whether another
-// cluster has changed the same names in the meantime, so that another attempt is useful.
-func (p *Provider) updateSharedNames(ctx context.Context, relist bool, attemptsLeft int) (overtaken bool, _ error) {
+// trySharedUpdate is one attempt of UpdateSharedNames, with the last snapshot or, if relist is set, a new one. overtaken reports whether
+// another cluster has changed the same names in the meantime, so that another attempt is useful.
+func (p *Provider) trySharedUpdate(ctx context.Context, relist bool, attemptsLeft int) (overtaken bool, _ error) {
 	after := cmp.Or(p.config.LeaveOutAfter, share.DefaultTimeout)
 	snapshot, interval := p.zones.Last(), min(after, share.DefaultTimeout)/8
 	if p.config.DryRun || !p.mayShareNames(snapshot) || time.Now().Before(p.watches.PausedUntil) {

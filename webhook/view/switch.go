@@ -131,9 +131,9 @@ func (s *Switch) CheckServers(ctx context.Context) {
 	_ = s.do(func(p *Provider) error { p.CheckServers(ctx); return nil }) // before there is one, there is nothing to check
 }
 
-// Tend calls Tend of the Provider that serves now.
-func (s *Switch) Tend(ctx context.Context) error {
-	return ignoreStarting(s.do(func(p *Provider) error { return p.Tend(ctx) }))
+// UpdateSharedNames calls UpdateSharedNames of the Provider that serves now.
+func (s *Switch) UpdateSharedNames(ctx context.Context) error {
+	return ignoreStarting(s.do(func(p *Provider) error { return p.UpdateSharedNames(ctx) }))
 }
 
 // FailOver calls FailOver of the Provider that serves now.

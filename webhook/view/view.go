@@ -17,7 +17,6 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/internal/deletion"
-	"github.com/spokedns/spokedns/webhook/internal/health"
 	"github.com/spokedns/spokedns/webhook/internal/work"
 	"github.com/spokedns/spokedns/webhook/internal/zones"
 	"github.com/spokedns/spokedns/webhook/ownership"
@@ -81,8 +80,8 @@ type Config struct {
 	// Moves returns the changes of a site's addresses, for FailOver.
 	Moves func(target string) Moves
 	// Check and Ready are fields of policy.Facts.
-	Check func(target, address string, ttl time.Duration) (health.State, error)
-	Ready func(c *claim.Claim, host string, ttl time.Duration) health.State
+	Check func(target, address string, ttl time.Duration) (policy.Health, error)
+	Ready func(c *claim.Claim, host string, ttl time.Duration) policy.Health
 	// ReadyUnknown returns why Ready has no information, and the consequences; nil: it always has.
 	ReadyUnknown func() string
 	// Registry determines which records external-dns owns.

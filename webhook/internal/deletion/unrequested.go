@@ -150,7 +150,7 @@ func (r *review) ownCandidates(content *zones.Content, rrsets []*backend.RRset) 
 		key := GroupOf(content.View, set.Key)
 		before := r.pending[key]
 		known := slices.Contains(before.types, set.Type)
-		if !known && r.Registry.Takes() && r.states.get(key).adjust != r.adjusts-1 {
+		if !known && r.Registry.OwnsAllRecords() && r.states.get(key).adjust != r.adjusts-1 {
 			continue // without ownership records, external-dns owns what it has requested; it may not manage the type of others
 		}
 		if !known && content.LostLabels[set.Key] == nil && !r.isOwned(content.View, set) {
@@ -178,7 +178,7 @@ func (r *review) ownCandidates(content *zones.Content, rrsets []*backend.RRset) 
 // isOwned reports whether external-dns's registry treats a record as its own.
 func (r *review) isOwned(v *zones.View, set *backend.RRset) bool {
 	switch owner := zones.OwnerOf(r.Snapshot.OwnershipRecord(v, set.Key)); {
-	case r.Registry.Blind():
+	case r.Registry.IgnoresZones():
 		return owner == r.Registry.Owner() || r.Wrote(v, set)
 	case owner != "":
 		return !r.Registry.Doubts(owner)

@@ -245,7 +245,7 @@ func (s *Server) readZonesOnStandby(ctx context.Context) {
 		var took time.Duration
 		if p := s.Current().Provider(); p != nil && s.leadership.standby() != nil {
 			limited, cancel := context.WithTimeout(ctx, requestBudget)
-			_, took = p.Moved(limited)
+			_, took = p.CheckZones(limited)
 			cancel()
 		}
 		listwatch.Wait(ctx, max(standbyReadInterval, pollCostFactor*took))

@@ -97,7 +97,7 @@ func (l *longPoll) idleWaitOf(p *view.Provider, events uint64) time.Duration {
 	if l.unchanged < idleRounds || events != l.lastEvents || !p.Settled() {
 		return 0
 	}
-	idleWait := min(l.idleWait, time.Duration(p.Standing().Len())*cmp.Or(l.perRecord, idleWaitPerRecord))
+	idleWait := min(l.idleWait, time.Duration(p.LastLabelled().Len())*cmp.Or(l.perRecord, idleWaitPerRecord))
 	if l.unchanged == idleRounds && idleWait > l.maxWait {
 		l.log.Info("nothing changes, so external-dns synchronizes less often until an object or a zone changes", "every", idleWait)
 	}
@@ -119,8 +119,8 @@ func (l *longPoll) countUnchanged(changed bool, events uint64) {
 // awaitChange returns true when a claim, a zone or the configuration has changed. It returns false when ctx ends, or isLate returns true
 // for the time that listing the zones takes.
 func (l *longPoll) awaitChange(ctx context.Context, p *view.Provider, changes claim.Changes, isLate func(time.Duration) bool) bool {
-	_, took := p.Moved(ctx) // the first result is ignored, because external-dns itself has just changed the zones
-	records := p.Standing()
+	_, took := p.CheckZones(ctx) // the first result is ignored, because external-dns itself has just changed the zones
+	records := p.LastLabelled()
 	l.prepareResponse(records)
 	for {
 		select {
@@ -132,7 +132,7 @@ func (l *longPoll) awaitChange(ctx context.Context, p *view.Provider, changes cl
 		case <-time.After(max(zoneCheckInterval, pollCostFactor*took)):
 		}
 		var moved bool
-		moved, took = p.Moved(ctx)
+		moved, took = p.CheckZones(ctx)
 		if changed := moved && ctx.Err() == nil || l.provider() != p || !p.Quiet(changes.Version); changed || isLate(took) {
 			return changed
 		}

@@ -52,14 +52,14 @@ func TestResponseIsReused(t *testing.T) {
 		if second := get(labelled); &second[0] != &first[0] {
 			t.Errorf("labelled %t: the same records were encoded again", labelled)
 		}
-		response.prepare(p.Standing())
+		response.prepare(p.LastLabelled())
 		name := fmt.Sprintf("new%d.example.org", i)
 		add(name, "A", "192.0.2.2")
 		if changed := get(labelled); !strings.Contains(string(changed), name) {
 			t.Errorf("labelled %t: the new record is missing in %s", labelled, changed)
 		}
 		response.encoded.Store(nil)
-		response.prepare(p.Standing())
+		response.prepare(p.LastLabelled())
 		if prepared := response.encoded.Load().body; &get(labelled)[0] != &prepared[0] {
 			t.Errorf("labelled %t: the prepared response was not sent", labelled)
 		}

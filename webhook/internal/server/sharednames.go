@@ -13,7 +13,7 @@ func (s *Server) maintainSharedNames(ctx context.Context) {
 	logged := ""
 	for ctx.Err() == nil {
 		problem := ""
-		err := s.whileLeading(ctx, func(ctx context.Context) error { return s.Current().Tend(ctx) })
+		err := s.whileLeading(ctx, func(ctx context.Context) error { return s.Current().UpdateSharedNames(ctx) })
 		if err != nil && !alreadyLogged(err) {
 			problem = err.Error()
 		}

@@ -123,7 +123,7 @@ func (z *Lister) Begin(ctx context.Context) (*Snapshot, error) {
 // Current returns the last snapshot if nothing was written since, and lists the zones again otherwise. It always lists them if external-dns
 // does not read the zones itself. Errors are those of List.
 func (z *Lister) Current(ctx context.Context) (*Snapshot, error) {
-	if s := z.last.Load(); s != nil && !z.Changed(s) && !z.Registry.Blind() {
+	if s := z.last.Load(); s != nil && !z.Changed(s) && !z.Registry.IgnoresZones() {
 		return s, nil
 	}
 	return z.List(ctx, false)
@@ -224,7 +224,7 @@ func (z *Lister) listAll(ctx context.Context, s, last *Snapshot, mayWait bool) (
 	why := make([]string, len(s.Contents))       // why a zone is skipped
 	var read atomic.Bool                         // at least one zone was read
 	before := z.zoning.Load()
-	mayWait = mayWait && !z.Registry.Blind() // with such a registry, external-dns would delete all records of a skipped zone
+	mayWait = mayWait && !z.Registry.IgnoresZones() // with such a registry, external-dns would delete all records of a skipped zone
 	var g errgroup.Group
 	g.SetLimit(Concurrency)
 	for i := range s.Contents {
