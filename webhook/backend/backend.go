@@ -1,8 +1,7 @@
-// Package backend owns the contract between the webhook and a DNS service: what an RRset is, how a
-// change to one is asked for, and what every service must promise.
+// Package backend defines the contract between the webhook and a DNS service: RRsets, changes to them, and what a backend must guarantee.
 //
-// A backend is a concrete type built by its package's New(Config); it does no network I/O before its
-// first List or Apply. The promises are checked by package backendtest, which every backend passes.
+// A backend implements Backend; all other interfaces are optional. Its package's New(Config) creates it, and it does no network I/O before
+// the first List or Apply. Every backend must pass the conformance suite in package backendtest.
 package backend
 
 import (
@@ -16,7 +15,7 @@ import (
 type Key struct {
 	Name  string // lower case, A-labels, no trailing dot; the leftmost label may be "*"
 	Type  string // upper case: "A", "TXT", …
-	SetID string // tells RRsets of one name and type apart where Limits.SetIDs allows it; else ""
+	SetID string // distinguishes RRsets of the same name and type if Limits.SetIDs is set; otherwise ""
 }
 
 // String is the form used in messages: "www.example.org A" or "www.example.org A (blue)".
@@ -27,25 +26,25 @@ func (k Key) String() string {
 	return k.Name + " " + k.Type + " (" + k.SetID + ")"
 }
 
-// RRset is all records of one name and type (RFC 2181 §5), the unit of everything below the wire.
-// RRsets are values: nobody modifies one, or its Values or Attrs, after handing it over.
+// RRset is all records of one name and type (RFC 2181 §5). Once it has been passed or returned, neither the caller nor the backend may
+// modify it, its Values or its Attrs. A TTL of 0 selects the default TTL. List returns 0 if the stored records have no fixed TTL.
 type RRset struct {
 	Key
-	TTL    time.Duration     // whole seconds; 0 asks for the backend's default, and is listed where what stands has none that lasts
+	TTL    time.Duration     // whole seconds
 	Values []string          // canonical (see Canonical), sorted, no duplicates, never empty
 	Attrs  map[string]string // service-specific properties named in Limits.Attrs; nil when there are none
 }
 
-// AttrAlias is the attribute of an alias: "true" on an A or AAAA RRset whose one value is the name that
-// the service looks up itself when it answers, as Route 53 does. external-dns calls it so too.
+// AttrAlias is external-dns's attribute for alias records, such as those of Route 53. It is "true" on an A or AAAA RRset whose only value
+// is a domain name, which the service resolves when it answers a query.
 const AttrAlias = "alias"
 
-// Alias reports whether the RRset stands for the addresses of the name that is its value.
+// Alias reports whether the RRset is an alias record (see AttrAlias).
 func (r *RRset) Alias() bool {
 	return (r.Type == "A" || r.Type == "AAAA") && r.Attrs[AttrAlias] == "true"
 }
 
-// Same reports whether both hold the same values and attributes. TTLs are not compared.
+// Same reports whether both RRsets are nil, or have the same key, values and attributes. TTLs are not compared.
 func (r *RRset) Same(o *RRset) bool {
 	if r == nil || o == nil {
 		return r == o
@@ -61,20 +60,18 @@ func (r *RRset) Same(o *RRset) bool {
 	return true
 }
 
-// Change replaces Old by New. Exactly one of them may be nil: a nil Old creates, a nil New deletes.
-// When both are set they have the same Key.
+// Change replaces Old with New. A nil Old creates an RRset, and a nil New deletes one. Otherwise both are set and have the same Key.
 type Change struct {
 	Old, New *RRset
-	// Unit names what stands or falls together: the changes of one Apply with the same Unit are made in
-	// one step where the service can, and a refusal of one refuses the others. The portable layer puts a
-	// name's records and their ownership TXT records into one Unit. Empty means the record's own name.
+	// Unit groups the changes of one Apply that succeed or fail together, atomically if the service supports it (see Limits.Atomic). The
+	// webhook puts the records of a name and their ownership TXT records into one unit. The default is the RRset's name.
 	Unit string
-	// Guard says that the rest of the unit is right only while Old stands. A service that cannot refuse a unit for one RRset of it is
-	// asked what stands before anything is written.
+	// Guard makes Old a prerequisite for the whole unit. If the service cannot reject a unit because one RRset differs, the backend must read
+	// this RRset from the service before it writes any part of the unit.
 	Guard bool
 }
 
-// Key is the key of the RRset the change is about.
+// Key returns the key of the RRset that is changed.
 func (c Change) Key() Key {
 	if c.New != nil {
 		return c.New.Key
@@ -90,90 +87,85 @@ func (c Change) Group() string {
 	return c.Key().Name
 }
 
-// Backend is one DNS service holding the zones of a view. It is safe for concurrent use.
-//
-// Zone names are canonical like record names; every RRset is at or below its zone's name.
+// Backend reads and writes the zones of a view in one DNS service. It must be safe for concurrent use. Zone names are canonical (see Name).
+// If the service reports that a zone does not exist, List and Apply return an *Error that has Zone set and is not a Conflict.
 type Backend interface {
-	// Limits says what the service can store. It is constant for the life of the backend.
+	// Limits returns what the service can store. The result never changes.
 	Limits() Limits
 
-	// List returns every RRset of the zone that Limits can express, or an error; never a part. SOA and
-	// the apex NS, which belong to the zone and not to its users, are left out. RRsets of types outside
-	// Limits are left out too and stay untouched. The order is unspecified.
+	// List returns all RRsets of the zone, including those of other writers, in canonical form (see Canonical) and in any order. It omits the
+	// SOA, the apex NS and RRsets that Limits cannot express, such as other types; the backend leaves those untouched. It never returns a
+	// partial list: with an error the slice is nil. If ctx has ended, the error is Temporary.
 	//
-	// The caller does not modify what it gets. A zone that did not change since the last call may be
-	// answered with the very same slice, which callers use to skip work.
+	// Nobody may modify the result. If the zone is unchanged, List may return the same slice again, which lets callers skip work.
 	List(ctx context.Context, zone string) ([]RRset, error)
 
-	// Apply makes the changes. It is idempotent: repeating a call whose answer was lost succeeds and
-	// changes nothing. An RRset that matches neither Old nor New is a Conflict and stays untouched (see
-	// Decide). A failed unit never stops another one; the error names every RRset that failed, as
-	// *Error values (see Errors), or, when the zone as a whole could not be changed, the zone in one
-	// *Error with a zero Key. There is no moment in which a name that had records before and has some
-	// after answers with none.
-	//
-	// When ctx ends, Apply stops between units: what is done is durable, and the rest is reported as
-	// Temporary, so that the next call can carry on.
+	// Apply makes the changes, unit by unit (see Units and Sequence). The next List must show them. An empty list of changes succeeds.
+	//   - An RRset in New that fails Limits.Check is Rejected.
+	//   - Decide determines from the zone's current RRset, not from an earlier List, whether to write. Repeating a call therefore succeeds and
+	//     changes nothing. An RRset that matches neither Old nor New is a Conflict and stays untouched, also in concurrent calls.
+	//   - A change that would leave a CNAME and another type at one name is a Conflict (ErrAlone). One unit may replace one with the other.
+	//   - A name that has records before and after the call must never be without records in between.
+	//   - A failed unit does not stop other units. The result joins (errors.Join) one *Error for each failed RRset, including the other RRsets
+	//     of a failed atomic unit. If the whole zone cannot be changed, the result is one *Error with a zero Key.
+	//   - If ctx has ended, Apply starts no further unit. Completed units are durable, and the others are Temporary (see Unfinished).
 	Apply(ctx context.Context, zone string, changes []Change) error
 }
 
-// Adjuster is implemented by backends whose service has a form of its own for what is asked of it: it
-// fills in defaults, turns one RRset into others, or does not take it. The portable layer asks before
-// anything is planned, so that a second run finds nothing to do.
+// Adjuster is implemented by backends whose service does not store RRsets as given: it fills in defaults, converts one RRset into others,
+// or rejects it. The webhook calls Adjust before changes are planned, so that the next synchronization finds no difference.
 type Adjuster interface {
-	// Adjust returns the RRsets in the form in which List will return them once they are applied. Each
-	// result belongs to the one asked for under the same name and set identifier. It is idempotent. TTLs
-	// of 0 stay 0. What the service will not take is left out of the result and named by a Rejected
-	// *Error; an error of any other kind, or without a Key, means that nothing can be said at all.
+	// Adjust returns the RRsets as List will return them after Apply. Each result keeps the name and set identifier of its input, and a TTL of
+	// 0 stays 0. Adjust is idempotent. It omits each RRset that the service would reject, and reports it in a Rejected *Error. An error of
+	// another kind, or without a Key, invalidates the whole result.
 	Adjust(ctx context.Context, zone string, sets []RRset) ([]RRset, error)
 }
 
 // Closer is implemented by backends that hold connections or goroutines.
 type Closer interface{ Close() error }
 
-// Resumer is implemented by backends that know something that has to outlast a restart, such as changes that a service has refused.
+// Resumer is implemented by backends with state that must survive a restart, such as the changes that the service has rejected.
 type Resumer interface {
-	// State returns it; nil: there is nothing.
+	// State returns the state to save, or nil if there is none.
 	State() json.RawMessage
-	// Resume continues with the State of another backend of this kind, as far as it has the same zones.
+	// Resume restores the State of another backend of the same type, for the zones that both have.
 	Resume(state json.RawMessage) error
 }
 
-// Prober is implemented by backends that can find out by one small question, which may be asked every few seconds, whether the
-// servers of a zone answer.
+// Prober is implemented by backends that can check whether a zone's servers respond, with a request cheap enough to send every few seconds.
 type Prober interface {
 	Probe(ctx context.Context, zone string) error
 }
 
-// Degraded is implemented by backends that have several servers with the same zones and go on while some of them are away.
+// Degraded is implemented by backends that write the same zones to several servers and keep working while some are unavailable.
 type Degraded interface {
-	// Away returns the servers that a zone goes on without. Each gets what it missed before it counts again.
+	// Away returns the zone's unavailable servers. The backend sends a server the changes that it missed before using it again.
 	Away(zone string) []Absence
 }
 
-// Absence is the time in which a zone goes on without one of its servers.
+// Absence describes a server that is unavailable for a zone.
 type Absence struct {
 	Server string // as it is configured
 	Since  time.Time
-	Err    error // why it does not count
+	Err    error // why the server is not used
 }
 
-// Asker is implemented by backends whose servers answer questions about single names, as they answer everybody's.
+// Asker is implemented by backends whose servers answer ordinary DNS queries.
 type Asker interface {
-	// Ask returns what each server of the zone answers now for the records of a name that have these types.
+	// Ask queries each server of the zone for the given name and types.
 	Ask(ctx context.Context, zone, name string, types []string) []Answer
 }
 
-// Answer is what a server says of a name.
+// Answer is the response of one server to Ask.
 type Answer struct {
 	Server string  // as it is configured
 	RRsets []RRset // in the order of the types
-	Err    error   // why there are none, or not all
+	Err    error   // why RRsets is empty or incomplete
 }
 
 // Inspector is implemented by backends that can find out how a service hosts a zone.
 type Inspector interface {
-	// Inspect returns what it has found out, also with an error.
+	// Inspect returns how the zone is hosted. With an error, it returns what it has found out so far.
 	Inspect(ctx context.Context, zone string) (Hosting, error)
 }
 
@@ -182,5 +174,5 @@ type Hosting struct {
 	Identity        string   // the account or role with which the backend has authenticated; "": unknown
 	Public, Private bool     // who can query the zone; neither: unknown
 	Apex            string   // the service's zone that contains this one; "": it is the same
-	NameServers     []string // in any case, with or without a dot at the end
+	NameServers     []string // in upper or lower case, with or without a trailing dot
 }

@@ -8,17 +8,16 @@ import (
 	"strings"
 )
 
-// InZone reports whether a canonical name is the zone's own or lies below it, on label boundaries.
+// InZone reports whether a canonical name is the zone's apex or a subdomain of it.
 func InZone(name, zone string) bool {
 	return name == zone || strings.HasSuffix(name, zone) && name[len(name)-len(zone)-1] == '.'
 }
 
-// Name returns the canonical form of a domain name: lower case, no trailing dot, "*" for "\052". It
-// refuses names DNS cannot hold: empty, longer than 253 bytes, labels empty or longer than 63 bytes
-// (RFC 1035 §2.3.4), and bytes outside printable ASCII or among those that master files give a meaning.
+// Name returns the canonical form of a domain name: lower case, no trailing dot, "*" for "\052". A name must have 1 to 253 bytes and a
+// label 1 to 63 (RFC 1035 §2.3.4), all of them printable ASCII without a special meaning in zone files.
 //
-// A "*" is a byte like others where it is not the whole leftmost label (RFC 4592 §2.1.1): external-dns
-// keeps the ownership of *.example.org at a-*.example.org unless it is told to replace the star.
+// A "*" is an ordinary character unless it is the whole leftmost label (RFC 4592 §2.1.1). By default, external-dns stores the ownership
+// record of *.example.org at a-*.example.org.
 func Name(s string) (string, error) {
 	n := strings.TrimSuffix(strings.Map(lower, s), ".")
 	if rest, ok := strings.CutPrefix(n, `\052.`); ok {
@@ -32,7 +31,7 @@ func Name(s string) (string, error) {
 			return "", fmt.Errorf("%q is not a domain name: each label has 1 to 63 bytes", s)
 		}
 		for _, c := range []byte(label) {
-			if !plain(c) {
+			if !isLabelByte(c) {
 				return "", fmt.Errorf("%q is not a domain name: byte %q in a label", s, c)
 			}
 		}
@@ -40,15 +39,15 @@ func Name(s string) (string, error) {
 	return n, nil
 }
 
-// Reserved reports whether clusters note at a canonical name what they share: before a host name, or before the zone's. Such a name is no
-// object's to publish, whatever the type: who wrote there could answer for others.
+// Reserved reports whether a canonical name is reserved for the records with which clusters coordinate shared names. No Kubernetes object
+// may publish any record there, because it could then change the answers of other clusters.
 func Reserved(name string) bool {
 	label, _, _ := strings.Cut(name, ".")
 	return label == "_shared" || label == "_shared-any" || label == "_clusters"
 }
 
-// plain reports whether a byte may stand in a label as it is.
-func plain(c byte) bool {
+// isLabelByte reports whether a byte is allowed in a label without escaping.
+func isLabelByte(c byte) bool {
 	switch c {
 	case '"', '\'', '\\', ';', '(', ')', '@', '$', ',', '<', '>', '&':
 		return false
@@ -68,16 +67,16 @@ func lower(r rune) rune {
 // Canonical returns the RRset in the one form that all layers compare: canonical names, values in
 // canonical text, sorted and without duplicates. The forms are:
 //
-//	A, AAAA           the address as netip prints it; never an IPv4-mapped IPv6 address. Of an alias
+//	A, AAAA           the address as netip prints it; never an IPv4-mapped IPv6 address. For an alias
 //	                  (see RRset.Alias), the one name it points to, canonical
 //	CNAME, NS, PTR    the name, canonical
 //	MX                "<preference> <name>"; the name may be "." (RFC 7505)
 //	SRV               "<priority> <weight> <port> <name>"; the name may be "." (RFC 2782)
 //	NAPTR             `<order> <preference> "<flags>" "<services>" "<regexp>" <name or .>`, where only \" and
-//	                  \\ are escaped, and as \DDD what is not printable ASCII
+//	                  \\ are escaped, and bytes outside printable ASCII are \DDD
 //	TXT               the bytes of the text itself: no quotes, no escapes, strings joined
 //
-// Other types keep their values as they are. An error names the value and what would be right.
+// Other types keep their values as they are. An error names the value and the expected format.
 func Canonical(r RRset) (RRset, error) {
 	name, err := Name(r.Name)
 	if err != nil {

@@ -17,7 +17,7 @@ func TestName(t *testing.T) {
 		"www.example.org":               "www.example.org",
 		"WWW.Example.ORG.":              "www.example.org",
 		"*.example.org":                 "*.example.org",
-		"a-*.example.org":               "a-*.example.org", // as external-dns names the ownership of the above
+		"a-*.example.org":               "a-*.example.org", // the wildcard's ownership record
 		"a.*.example.org":               "a.*.example.org",
 		`\052.example.org.`:             "*.example.org",
 		"_sip._tcp.example.org":         "_sip._tcp.example.org",
@@ -32,7 +32,7 @@ func TestName(t *testing.T) {
 	}
 }
 
-func TestNameRefuses(t *testing.T) {
+func TestNameRejectsInvalidNames(t *testing.T) {
 	t.Parallel()
 	for _, in := range []string{
 		"", ".", "..", "a..b", ".a", "a..", strings.Repeat("a", 64) + ".org", strings.Repeat("a.", 127) + "b",
@@ -59,7 +59,7 @@ func TestCanonicalAlias(t *testing.T) {
 	}
 	r.Attrs = map[string]string{"alias": "false"}
 	if got, err := backend.Canonical(r); err == nil {
-		t.Errorf("got %v; want a name refused as address of what is no alias", got.Values)
+		t.Errorf("got %v; want an error for a name in an A record that is not an alias", got.Values)
 	}
 }
 
@@ -107,7 +107,7 @@ func TestCanonical(t *testing.T) {
 	}
 }
 
-// However the strings of a NAPTR value are escaped, the same bytes have one form: servers return their own.
+// Servers choose their own escapes, so all spellings of a NAPTR value must have the same canonical form.
 func TestCanonicalNAPTREscapes(t *testing.T) {
 	t.Parallel()
 	const want = `1 1 "u" "E2U+sip" "!^+44.(.*)$!\\1\"\195\188!" .`

@@ -26,23 +26,23 @@ func TestDecide(t *testing.T) {
 		current, old, new *backend.RRset
 		want              string
 	}{
-		{"create in an empty place", nil, nil, one, write},
+		{"create where nothing exists", nil, nil, one, write},
 		{"create again", one, nil, one, nothing},
-		{"create where another stands", two, nil, one, conflict},
-		{"create where the same stands with another TTL", oneForAnHour, nil, one, write},
-		{"create for the default TTL where the same stands", oneForAnHour, nil, oneForDefault, nothing},
-		{"create where the same stands with other properties", withAttr, nil, one, conflict},
+		{"create where another exists", two, nil, one, conflict},
+		{"create where the same exists with another TTL", oneForAnHour, nil, one, write},
+		{"create for the default TTL where the same exists", oneForAnHour, nil, oneForDefault, nothing},
+		{"create where the same exists with other properties", withAttr, nil, one, conflict},
 		{"update", one, one, two, write},
 		{"update again", two, one, two, nothing},
-		{"update where a third stands", three, one, two, conflict},
-		{"update where nothing stands", nil, one, two, conflict},
+		{"update where a third exists", three, one, two, conflict},
+		{"update where nothing exists", nil, one, two, conflict},
 		{"update of the TTL alone", one, one, oneForAnHour, write},
 		{"update of one whose TTL someone changed", oneForAnHour, one, two, write},
 		{"update of the properties alone", one, one, withAttr, write},
 		{"delete", one, one, nil, write},
 		{"delete again", nil, one, nil, nothing},
 		{"delete of one whose TTL someone changed", oneForAnHour, one, nil, write},
-		{"delete where another stands", two, one, nil, conflict},
+		{"delete where another exists", two, one, nil, conflict},
 	} {
 		got, err := backend.Decide(c.current, backend.Change{Old: c.old, New: c.new})
 		want := map[string]bool{write: true}[c.want]
@@ -52,8 +52,7 @@ func TestDecide(t *testing.T) {
 	}
 }
 
-// The laws behind idempotence and conflict, for any zone content and any change.
-func TestDecideLaws(t *testing.T) {
+func TestDecideIsIdempotentAndOverwritesOnlyExpectedRecords(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		current, change := maybeSet(t, "current"), backend.Change{Old: maybeSet(t, "old"), New: maybeSet(t, "new")}
@@ -69,7 +68,7 @@ func TestDecideLaws(t *testing.T) {
 			t.Errorf("the second time: %t, %v after %t, %v", again, errAgain, write, err)
 		}
 		if err == nil && !after.Same(change.New) {
-			t.Errorf("no conflict, but %v stands and %v is wanted", after, change.New)
+			t.Errorf("no conflict, but %v exists and %v is wanted", after, change.New)
 		}
 		if write && !current.Same(change.Old) && !current.Same(change.New) {
 			t.Errorf("%v would be overwritten, which is neither %v nor %v", current, change.Old, change.New)

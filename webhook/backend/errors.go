@@ -9,17 +9,17 @@ import (
 	"strings"
 )
 
-// Kind says what a failure means to the caller.
+// Kind classifies a failure for the caller.
 type Kind int
 
 const (
-	// Temporary failures may heal by themselves: unreachable, throttled, timed out.
+	// Temporary means that a retry may succeed, for example after an outage, throttling or a timeout.
 	Temporary Kind = iota
-	// Conflict: what stands in the zone is not what the caller believed; it was left untouched.
+	// Conflict means that the zone's records are not those that the caller expected. They were left untouched.
 	Conflict
-	// Rejected: the service, or Limits, refuses this RRset; asking again will not help.
+	// Rejected means that the service or Limits does not accept this RRset. A retry will not help.
 	Rejected
-	// Denied: the credentials do not permit the operation.
+	// Denied means that the credentials do not permit the operation.
 	Denied
 )
 
@@ -44,8 +44,7 @@ type Error struct {
 	Op   string // "rfc2136: update", "etcd: list": the backend and what it was doing
 	Zone string
 	Key  Key // zero when the failure is about the whole zone
-	// Rest are further RRsets that failed for the same reason, where an error for each would say nothing more:
-	// what was not reached any more.
+	// Rest lists further RRsets that failed for the same reason, such as those that were not attempted before a timeout.
 	Rest []Key
 	Err  error
 }
@@ -79,7 +78,7 @@ func (e *Unreachable) Error() string { return e.Err.Error() }
 // Unwrap returns the cause.
 func (e *Unreachable) Unwrap() error { return e.Err }
 
-// UnreachableIn returns the servers that do not answer, each with the reason, as far as err is about such.
+// UnreachableIn returns the cause of each Unreachable error in err, by server.
 func UnreachableIn(err error) map[string]error {
 	down := map[string]error{}
 	for _, e := range Errors(err) {
@@ -90,7 +89,7 @@ func UnreachableIn(err error) map[string]error {
 	return down
 }
 
-// IsOutage reports whether err is about nothing but servers that do not answer.
+// IsOutage reports whether err is not nil and all its failures are caused by unreachable servers.
 func IsOutage(err error) bool {
 	all := Errors(err)
 	return len(all) > 0 && !slices.ContainsFunc(all, func(e *Error) bool {
@@ -99,8 +98,7 @@ func IsOutage(err error) bool {
 	})
 }
 
-// Errors returns every *Error in err's tree, outermost first, in order. An error that holds none is
-// returned as one Temporary *Error, so that nothing is lost.
+// Errors returns the outermost *Error values in err's tree, in order. If there are none, it wraps a non-nil err in a Temporary *Error.
 func Errors(err error) []*Error {
 	if err == nil {
 		return nil
@@ -134,8 +132,8 @@ func KindOf(err error) Kind {
 	return Temporary
 }
 
-// Unfinished reports the changes that were not reached before ctx ended, as one Temporary error that
-// counts them and names the first; nil when there are none. The cause of ctx is in its tree.
+// Unfinished returns one Temporary error for the changes that were not attempted before ctx ended, or nil if there are none. The error
+// wraps the cause of ctx. done is the number of completed changes.
 func Unfinished(ctx context.Context, op, zone string, changes []Change, done int) error {
 	if len(changes) == 0 {
 		return nil
@@ -144,7 +142,7 @@ func Unfinished(ctx context.Context, op, zone string, changes []Change, done int
 		"%d of %d changes were made before the timeout; this one is the next: %w", done, done+len(changes), context.Cause(ctx)))
 }
 
-// Unreached is one Temporary error about changes, at least one, that were not tried for the same reason.
+// Unreached returns one Temporary error for changes that were not attempted for the same reason. changes must not be empty.
 func Unreached(op, zone string, changes []Change, why error) *Error {
 	e := &Error{Kind: Temporary, Op: op, Zone: zone, Key: changes[0].Key(), Err: why}
 	for _, c := range changes[1:] {
@@ -153,8 +151,8 @@ func Unreached(op, zone string, changes []Change, why error) *Error {
 	return e
 }
 
-// Caught calls do and returns a panic in it as an error, with its stack. A panic in a goroutine of a
-// backend's own would end the program, because whoever called the backend cannot recover it.
+// Caught calls do and converts a panic into an error with the stack trace. Use it in goroutines that a backend starts: the backend's caller
+// cannot recover a panic there, so it would end the program.
 func Caught(do func()) (err error) {
 	defer func() {
 		if p := recover(); p != nil {

@@ -12,7 +12,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 )
 
-func TestErrorReadsFromTheOutsideIn(t *testing.T) {
+func TestErrorNamesOperationZoneKeyAndCause(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		err  *backend.Error
@@ -53,17 +53,17 @@ func TestErrorsFindsEveryOneInOrder(t *testing.T) {
 	}
 }
 
-func TestErrorsLosesNothing(t *testing.T) {
+func TestUnclassifiedErrorsAreTemporary(t *testing.T) {
 	t.Parallel()
 	if got := backend.Errors(nil); got != nil {
 		t.Errorf("Errors(nil) = %v", got)
 	}
-	plain := fmt.Errorf("dial: %w", io.EOF)
-	got := backend.Errors(plain)
+	unclassified := fmt.Errorf("dial: %w", io.EOF)
+	got := backend.Errors(unclassified)
 	if len(got) != 1 || got[0].Kind != backend.Temporary || !errors.Is(got[0], io.EOF) {
 		t.Errorf("Errors of a plain error = %v, want it as one temporary error", got)
 	}
-	if k := backend.KindOf(plain); k != backend.Temporary {
+	if k := backend.KindOf(unclassified); k != backend.Temporary {
 		t.Errorf("KindOf a plain error = %s", k)
 	}
 }
@@ -98,7 +98,7 @@ func TestKindStrings(t *testing.T) {
 	}
 }
 
-func TestCaught(t *testing.T) {
+func TestCaughtReturnsPanicWithStack(t *testing.T) {
 	t.Parallel()
 	done := false
 	if err := backend.Caught(func() { done = true }); err != nil || !done {

@@ -7,30 +7,29 @@ import (
 	"time"
 )
 
-// Limits is what a service can store, as data: it decides what is published, what the conformance
-// suite asks, and what the feature table in the documentation says.
+// Limits describes what a service can store. It determines what the webhook publishes, what the conformance suite tests, and the feature
+// table in the documentation. Set at least Types, DefaultTTL and Atomic.
 type Limits struct {
-	Types      []string          // record types that can be written, sorted
-	Missing    map[string]string // type → why it cannot be stored, for the types people ask for
-	ApexTypes  []string          // types that can stand at the zone's own name; nil: as Types, without CNAME and NS
-	Wildcard   bool              // "*.example.org" can be stored and is answered for
-	SetIDs     bool              // several RRsets of one name and type, told apart by Key.SetID
-	Attrs      []string          // attribute names that are stored and returned; AnyAttr: whatever is given
+	Types      []string          // supported record types, sorted; must include A, AAAA, CNAME and TXT
+	Missing    map[string]string // for commonly requested types that are not in Types, the reason why
+	ApexTypes  []string          // the subset of Types that is allowed at the zone apex; nil: all except CNAME and NS
+	Wildcard   bool              // whether the service stores and expands wildcards such as "*.example.org"
+	SetIDs     bool              // whether a name and type can have several RRsets, distinguished by Key.SetID
+	Attrs      []string          // names of the supported attributes, or AnyAttr
 	MinTTL     time.Duration     // lowest TTL; lower ones are raised
 	MaxTTL     time.Duration     // highest TTL; higher ones are lowered. 0: 2147483647 s (RFC 2181 §8)
-	DefaultTTL time.Duration     // for RRsets that ask for none
+	DefaultTTL time.Duration     // replaces a TTL of 0; at least MinTTL
 	MaxValues  int               // values in one RRset; 0: no limit
 	MaxText    int               // bytes in one TXT value, over all its strings; 0: 65,000
-	Atomic     Atomicity         // how much changes in one step
-	MaxBatch   int               // changes in one step; 0: no fixed number
+	Atomic     Atomicity         // which changes the service applies atomically
+	MaxBatch   int               // changes in one request; 0: no fixed limit
 	Unshared   string            // why clusters cannot share names here; "": they can
 
-	// Refuse says why an RRset that passes everything above cannot be stored all the same: what no
-	// number expresses, an empty text for example. Nil refuses nothing. Check calls it last.
+	// Refuse is an optional check for restrictions that the other fields cannot express, such as no empty TXT values. Check calls it last.
 	Refuse func(zone string, r RRset) error
 }
 
-// AnyAttr in Limits.Attrs says that the backend hands on every attribute, because another one decides.
+// AnyAttr in Limits.Attrs means that the backend accepts every attribute, because it forwards them to a provider that validates them.
 const AnyAttr = "*"
 
 // HasAttr reports whether an attribute of this name is stored.
@@ -38,29 +37,29 @@ func (l Limits) HasAttr(name string) bool {
 	return slices.Contains(l.Attrs, name) || slices.Contains(l.Attrs, AnyAttr)
 }
 
-// Atomicity is how much a service changes in one step.
+// Atomicity is the largest group of changes that a service applies atomically.
 type Atomicity string
 
 const (
-	// AtomicRRset: each RRset by itself.
+	// AtomicRRset means that only the change of a single RRset is atomic, so a unit can be applied in part (see Sequence).
 	AtomicRRset Atomicity = "rrset"
-	// AtomicUnit: all changes of one Unit.
+	// AtomicUnit means that all changes of one unit are applied, or none.
 	AtomicUnit Atomicity = "unit"
-	// AtomicBatch: all changes of one request to the service.
+	// AtomicBatch means that all changes of one request to the service are applied, or none.
 	AtomicBatch Atomicity = "batch"
 )
 
-// MaxTTL is the highest TTL DNS knows (RFC 2181 §8).
+// MaxTTL is the highest valid TTL (RFC 2181 §8).
 const MaxTTL = (1<<31 - 1) * time.Second
 
-// Clamp returns the TTL the service would store when asked for ttl: the default for 0 and below, else
-// the nearest one in range, in whole seconds and at least one. Clamping again changes nothing.
+// Clamp returns the TTL that the service would store for ttl. It replaces 0 or less with DefaultTTL, rounds down to whole seconds (at least
+// one), and limits the result to the range from MinTTL to MaxTTL. It is idempotent.
 func (l Limits) Clamp(ttl time.Duration) time.Duration {
 	if ttl <= 0 {
 		ttl = l.DefaultTTL
 	}
 	if ttl > 0 {
-		ttl = max(ttl.Truncate(time.Second), time.Second) // less than one would turn into "the default"
+		ttl = max(ttl.Truncate(time.Second), time.Second) // 0 would select the default
 	}
 	high := l.MaxTTL
 	if high == 0 {
@@ -69,8 +68,7 @@ func (l Limits) Clamp(ttl time.Duration) time.Duration {
 	return max(l.MinTTL, min(ttl, high))
 }
 
-// Check says why the RRset cannot be stored in the zone, or nil. It does not look at the zone's
-// content.
+// Check returns an error if the service cannot store the RRset in the zone. It does not read the zone.
 func (l Limits) Check(zone string, r RRset) error {
 	switch {
 	case !InZone(r.Name, zone):

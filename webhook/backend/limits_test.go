@@ -34,7 +34,7 @@ func TestClamp(t *testing.T) {
 	}
 }
 
-func TestClampLaws(t *testing.T) {
+func TestClampIsIdempotentAndStaysInRange(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		seconds := func(label string, low, high int) time.Duration {
@@ -72,10 +72,10 @@ func TestCheck(t *testing.T) {
 	}
 	blue := set("www.example.org", "A", "192.0.2.1")
 	blue.SetID = "blue"
-	heavy, odd := set("www.example.org", "A", "192.0.2.1"), set("www.example.org", "A", "192.0.2.1")
-	heavy.Attrs, odd.Attrs = map[string]string{"weight": "1"}, map[string]string{"mood": "good"}
-	everywhere := l
-	everywhere.Wildcard, everywhere.SetIDs, everywhere.ApexTypes = true, true, []string{"CNAME"}
+	weighted, odd := set("www.example.org", "A", "192.0.2.1"), set("www.example.org", "A", "192.0.2.1")
+	weighted.Attrs, odd.Attrs = map[string]string{"weight": "1"}, map[string]string{"mood": "good"}
+	permissive := l
+	permissive.Wildcard, permissive.SetIDs, permissive.ApexTypes = true, true, []string{"CNAME"}
 	for _, c := range []struct {
 		name   string
 		limits backend.Limits
@@ -83,23 +83,23 @@ func TestCheck(t *testing.T) {
 		want   string // part of the reason; "" when storable
 	}{
 		{"address", l, set("www.example.org", "A", "192.0.2.1"), ""},
-		{"at the zone", l, set("example.org", "A", "192.0.2.1"), ""},
-		{"known property", l, heavy, ""},
+		{"at the apex", l, set("example.org", "A", "192.0.2.1"), ""},
+		{"known property", l, weighted, ""},
 		{"outside the zone", l, set("www.example.net", "A", "192.0.2.1"), "not in zone example.org"},
-		{"only looks inside", l, set("badexample.org", "A", "192.0.2.1"), "not in zone"},
+		{"suffix within a label", l, set("badexample.org", "A", "192.0.2.1"), "not in zone"},
 		{"type with a reason", l, set("www.example.org", "CAA", "x"), "the server cannot serve it"},
 		{"type without one", l, set("www.example.org", "MX", "1 x"), "supported types: A, CNAME, NS, TXT"},
-		{"CNAME at the zone", l, set("example.org", "CNAME", "x"), "RFC 1034"},
-		{"NS at the zone", l, set("example.org", "NS", "x"), "managed by the DNS service"},
-		{"CNAME at a zone that can", everywhere, set("example.org", "CNAME", "x"), ""},
-		{"A at a zone that cannot", everywhere, set("example.org", "A", "192.0.2.1"), "supported types: CNAME"},
+		{"CNAME at the apex", l, set("example.org", "CNAME", "x"), "RFC 1034"},
+		{"NS at the apex", l, set("example.org", "NS", "x"), "managed by the DNS service"},
+		{"CNAME at the apex, in ApexTypes", permissive, set("example.org", "CNAME", "x"), ""},
+		{"A at the apex, not in ApexTypes", permissive, set("example.org", "A", "192.0.2.1"), "supported types: CNAME"},
 		{"wildcard", l, set("*.example.org", "A", "192.0.2.1"), "wildcard"},
-		{"wildcard where it can be", everywhere, set("*.example.org", "A", "192.0.2.1"), ""},
+		{"wildcard if supported", permissive, set("*.example.org", "A", "192.0.2.1"), ""},
 		{"set identifier", l, blue, "set identifiers"},
-		{"set identifier where it can be", everywhere, blue, ""},
+		{"set identifier if supported", permissive, blue, ""},
 		{"no values", l, set("www.example.org", "A"), "no values"},
 		{"too many values", l, set("www.example.org", "A", "1", "2", "3"), "3 values, at most 2"},
-		{"two aliases", l, set("www.example.org", "CNAME", "a", "b"), "one value, not 2"},
+		{"two CNAME values", l, set("www.example.org", "CNAME", "a", "b"), "one value, not 2"},
 		{"unknown property", l, odd, `"mood"`},
 		{"long text", l, set("www.example.org", "TXT", "ok", "01234567890"), "11 bytes, at most 10"},
 		{"refused text", l, set("www.example.org", "TXT", ""), "empty TXT value"},
@@ -113,6 +113,6 @@ func TestCheck(t *testing.T) {
 	}
 	err := (backend.Limits{Types: []string{"TXT"}}).Check("example.org", set("a.example.org", "TXT", strings.Repeat("x", 65001)))
 	if err == nil {
-		t.Error("a text that fits no message was accepted")
+		t.Error("a TXT value above the default limit was accepted")
 	}
 }

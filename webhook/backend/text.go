@@ -5,15 +5,14 @@ import (
 	"unicode/utf8"
 )
 
-// Text returns the bytes that a TXT target of external-dns stands for. Targets come as the text itself,
-// or in the presentation form of RFC 1035 §5.1: quoted strings, one or more, with \" \\ and \DDD inside.
-// What begins like the second and is none is the first.
+// Text decodes a TXT target of external-dns. A target is either literal text or in the presentation format of RFC 1035 §5.1: one or more
+// quoted strings with the escapes \" \\ and \DDD. A target that is not valid in that format is literal text.
 func Text(target string) string {
 	if !strings.HasPrefix(target, `"`) {
 		return target
 	}
 	if text, ok := strings.CutSuffix(target[1:], `"`); ok && !strings.ContainsAny(text, `"\\`) {
-		return text // one string without escapes: all of external-dns's own
+		return text // fast path for one string without escapes, as in all ownership records
 	}
 	if text, ok := Unquoted(target); ok {
 		return text
@@ -21,7 +20,7 @@ func Text(target string) string {
 	return target
 }
 
-// Unquoted returns the bytes that quoted strings stand for together. ok is false for what is none.
+// Unquoted decodes and concatenates one or more quoted strings. ok is false if the input is malformed.
 func Unquoted(quoted string) (text string, ok bool) {
 	var b strings.Builder
 	for rest := quoted; rest != ""; rest = strings.TrimLeft(rest, " \t") {
@@ -60,14 +59,13 @@ func unquote(b *strings.Builder, s string) (rest string, ok bool) {
 
 func isDigit(c byte) bool { return c >= '0' && c <= '9' }
 
-// QuoteText returns the text as one quoted string, of which Text makes the same bytes again and which
-// survives JSON: control bytes, and bytes that are no UTF-8, as \DDD.
+// QuoteText encodes text as one quoted string that Text can decode. To be safe in JSON, it escapes control bytes and invalid UTF-8 as \DDD.
 func QuoteText(text string) string { return quote(text, utf8.ValidString(text)) }
 
-// quoteASCII is QuoteText for places that take ASCII only.
+// quoteASCII is like QuoteText, but escapes all non-ASCII bytes.
 func quoteASCII(text string) string { return quote(text, false) }
 
-func quote(text string, characters bool) string {
+func quote(text string, keepUTF8 bool) string {
 	var b strings.Builder
 	b.Grow(len(text) + 8)
 	b.WriteByte('"')
@@ -76,7 +74,7 @@ func quote(text string, characters bool) string {
 		case c == '"' || c == '\\':
 			b.WriteByte('\\')
 			b.WriteByte(c)
-		case c < ' ' || c == 0x7f || c >= 0x80 && !characters:
+		case c < ' ' || c == 0x7f || c >= 0x80 && !keepUTF8:
 			b.Write([]byte{'\\', '0' + c/100, '0' + c/10%10, '0' + c%10})
 		default:
 			b.WriteByte(c)
@@ -86,11 +84,10 @@ func quote(text string, characters bool) string {
 	return b.String()
 }
 
-// Strings is a text as a zone file has it: in quoted strings of at most 255 bytes.
+// Strings encodes a TXT value as in a zone file: as quoted strings of at most 255 bytes each.
 func Strings(text string) string { return inStrings(text, QuoteText) }
 
-// ASCIIStrings is Strings for services whose texts are ASCII: what is none is \DDD, which survives whatever is between us
-// and the zone.
+// ASCIIStrings is like Strings, but escapes all non-ASCII bytes as \DDD, so that a service that expects ASCII cannot alter them.
 func ASCIIStrings(text string) string { return inStrings(text, quoteASCII) }
 
 func inStrings(text string, quoted func(string) string) string {

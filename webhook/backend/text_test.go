@@ -47,7 +47,7 @@ func TestQuoteText(t *testing.T) {
 	}
 }
 
-// Every text has a quoted form, which stands for it again and survives JSON.
+// The quoted form of every text is valid UTF-8 and decodes to that text.
 func FuzzQuoteText(f *testing.F) {
 	for _, s := range []string{"", `"`, `""`, "a", "\xff", `\`, `"a" "b"`, "\"\\\x00é"} {
 		f.Add(s)

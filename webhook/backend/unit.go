@@ -19,18 +19,15 @@ func Units(changes []Change) [][]Change {
 	return units
 }
 
-// Sequence orders the changes of one unit for a service that makes them one at a time, so that wherever
-// it ends, what stands is owned and no name is without an answer for longer than need be:
-//
-//  1. ownership texts are created and updated: TXT records of the unit at other names than its own;
-//  2. what stands in the way of a CNAME, or is one that stands in the way, is deleted (RFC 1034 §3.6.2);
-//  3. records are created and updated;
-//  4. records are deleted;
-//  5. ownership texts are deleted.
-//
-// Within a step the given order is kept.
+// Sequence orders the changes of one unit for a service that applies them one at a time. After an interruption at any point, every record
+// still has its ownership record, and a name is without records as briefly as possible. The sort is stable:
+//  1. Create and update ownership records, which are the TXT records whose name differs from Unit.
+//  2. Delete records at names where a CNAME is created or deleted, because it cannot coexist with other types (RFC 1034 §3.6.2).
+//  3. Create and update records.
+//  4. Delete the other records.
+//  5. Delete ownership records.
 func Sequence(unit []Change) []Change {
-	swapped := map[string]bool{} // names at which a CNAME comes or goes while something else goes or comes
+	swapped := map[string]bool{} // names at which a CNAME is created or deleted
 	for _, c := range unit {
 		if c.Key().Type == "CNAME" && (c.Old == nil) != (c.New == nil) {
 			swapped[c.Key().Name] = true

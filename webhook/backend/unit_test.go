@@ -85,7 +85,7 @@ func TestSequence(t *testing.T) {
 	}{
 		{"create", []backend.Change{create("www", "A"), create("a-www", "TXT")}, "+a-www TXT, +www A, "},
 		{"delete", []backend.Change{remove("a-www", "TXT"), remove("www", "A")}, "-www A, -a-www TXT, "},
-		{"text of its own", []backend.Change{create("www", "A"), create("www", "TXT"), create("a-www", "TXT")}, "+a-www TXT, +www A, +www TXT, "},
+		{"ordinary TXT", []backend.Change{create("www", "A"), create("www", "TXT"), create("a-www", "TXT")}, "+a-www TXT, +www A, +www TXT, "},
 		{"A to AAAA has no gap", []backend.Change{remove("www", "A"), create("www", "AAAA")}, "+www AAAA, -www A, "},
 		{"A to CNAME", []backend.Change{create("www", "CNAME"), remove("www", "A"), remove("a-www", "TXT"), create("cname-www", "TXT")},
 			"+cname-www TXT, -www A, +www CNAME, -a-www TXT, "},
@@ -112,6 +112,6 @@ func TestSequence(t *testing.T) {
 		}
 	}
 	if alone := backend.Sequence([]backend.Change{{New: set("a-www", "TXT")}, {Old: set("x", "A")}}); alone[0].New == nil {
-		t.Error("without a unit a text is a record like others: creates before deletes")
+		t.Error("without a unit a TXT record is an ordinary record: want it created before the deletion")
 	}
 }
