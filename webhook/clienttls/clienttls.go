@@ -1,5 +1,4 @@
-// Package clienttls owns how a client is told whom to trust over TLS and who it is itself: by files, as
-// Kubernetes mounts them.
+// Package clienttls configures TLS clients from files with CA and client certificates, and reloads the files when they change.
 package clienttls
 
 import (
@@ -11,7 +10,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/setting"
 )
 
-// Files are the settings. The zero value trusts the system's authorities and shows no certificate.
+// Files holds the TLS settings of a client. The zero value trusts the system's CAs and presents no client certificate.
 type Files struct {
 	CAFile     string `yaml:"caFile"     name:"ca-file"     help:"Certificate authorities to trust instead of the system's, in PEM." placeholder:"FILE"`
 	CertFile   string `yaml:"certFile"   name:"cert-file"   help:"Client certificate, in PEM." placeholder:"FILE"`
@@ -31,10 +30,9 @@ func (f Files) Validate() error {
 	return &setting.Error{Field: missing, Want: "certFile and keyFile must be set together"}
 }
 
-// Config reads the files, so that a mistake in one shows at once, and returns the TLS configuration of a
-// client. The client certificate is read again at every handshake, so that a renewed one needs no
-// restart. The authorities stay those of now: for another connection later, ask again, or use Transport.
-// Errors are *setting.Error.
+// Config reads and validates the files, and returns the TLS configuration of a client. Errors are of type *setting.Error. The client
+// certificate is read again at every handshake, so that renewing it needs no restart. The CA file is read only once: to pick up changes,
+// call Config for each connection, or use Transport.
 func (f Files) Config() (*tls.Config, error) {
 	c := &tls.Config{MinVersion: tls.VersionTLS12, ServerName: f.ServerName}
 	var errs setting.Errors

@@ -42,7 +42,7 @@ func TestValidate(t *testing.T) {
 	}
 }
 
-func TestFilesThatCannotBeUsed(t *testing.T) {
+func TestConfigRejectsInvalidFiles(t *testing.T) {
 	nonsense := filepath.Join(t.TempDir(), "nonsense")
 	if err := os.WriteFile(nonsense, []byte("no PEM"), 0o600); err != nil {
 		t.Fatal(err)
@@ -61,7 +61,7 @@ func TestFilesThatCannotBeUsed(t *testing.T) {
 	}
 }
 
-// issue writes a self-signed certificate of an hour and its key, and returns it parsed.
+// issue writes a self-signed certificate that is valid for an hour, and its key. It returns the certificate.
 func issue(t *testing.T, name, certFile, keyFile string) *x509.Certificate {
 	t.Helper()
 	return issueUntil(t, name, certFile, keyFile, time.Now().Add(time.Hour))

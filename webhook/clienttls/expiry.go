@@ -8,19 +8,17 @@ import (
 	"github.com/spokedns/spokedns/program/textfile"
 )
 
-// Expiry is when what the files hold is no longer good: the last of the authorities, and the client certificate. Zero
-// is what there is no file for, or none that can be read.
+// Expiry returns when the last CA certificate and the client certificate expire. A time is zero if its file is not set or unreadable.
 func (f Files) Expiry() (authorities, client time.Time) {
 	for _, c := range certificates(f.CAFile) {
-		if c.NotAfter.After(authorities) { // while one is being replaced the file holds both
+		if c.NotAfter.After(authorities) { // during a rotation, the file contains the old and the new CA
 			authorities = c.NotAfter
 		}
 	}
 	return authorities, Expiry(f.CertFile)
 }
 
-// Expiry is when the first certificate of a file ends, which is the one shown to others: those behind it lead to an
-// authority. Zero if there is no such file, or none that can be read.
+// Expiry returns when the leaf certificate, which is the first in the file, expires. It returns zero if no certificate can be read.
 func Expiry(file string) time.Time {
 	if chain := certificates(file); len(chain) > 0 {
 		return chain[0].NotAfter
@@ -28,7 +26,7 @@ func Expiry(file string) time.Time {
 	return time.Time{}
 }
 
-// certificates are those of a file in PEM, in its order.
+// certificates returns the certificates of a PEM file, in order.
 func certificates(file string) (out []*x509.Certificate) {
 	if file == "" {
 		return nil

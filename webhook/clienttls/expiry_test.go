@@ -35,8 +35,8 @@ func TestExpiry(t *testing.T) {
 		"nothing":                {clienttls.Files{}, time.Time{}, time.Time{}},
 		"one of each":            {clienttls.Files{CAFile: path("late.crt"), CertFile: path("soon.crt")}, late, soon},
 		"several, and their key": {clienttls.Files{CAFile: path("both.pem"), CertFile: path("both.pem")}, late, soon},
-		"what is none":           {clienttls.Files{CAFile: path("nonsense.pem"), CertFile: path("empty.pem")}, time.Time{}, time.Time{}},
-		"what is not there":      {clienttls.Files{CAFile: path("missing"), CertFile: path("missing")}, time.Time{}, time.Time{}},
+		"no certificates":        {clienttls.Files{CAFile: path("nonsense.pem"), CertFile: path("empty.pem")}, time.Time{}, time.Time{}},
+		"missing files":          {clienttls.Files{CAFile: path("missing"), CertFile: path("missing")}, time.Time{}, time.Time{}},
 	} {
 		authorities, client := c.files.Expiry()
 		if !authorities.Equal(c.authorities) || !client.Equal(c.client) {

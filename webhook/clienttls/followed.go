@@ -8,10 +8,10 @@ import (
 	"github.com/spokedns/spokedns/program/textfile"
 )
 
-// Version tells one content of files from another.
+// Version is a hash of the contents of files.
 type Version [sha256.Size]byte
 
-// VersionOf reads files as they are now. One that cannot be read, or has no name, counts as one without content.
+// VersionOf hashes the current contents of files. An unreadable file or an empty path counts as an empty file.
 func VersionOf(files ...string) Version {
 	h := sha256.New()
 	for _, file := range files {
@@ -22,8 +22,7 @@ func VersionOf(files ...string) Version {
 	return Version(h.Sum(nil))
 }
 
-// Followed is what is made of files, and made anew once their content is another one: the kubelet mounts a corrected Secret
-// while we run.
+// Followed caches a value that is built from files. It rebuilds the value when they change, such as when the kubelet updates a Secret.
 type Followed[T any] struct {
 	build func() (T, error)
 	files []string
@@ -34,12 +33,12 @@ type Followed[T any] struct {
 	value T
 }
 
-// Follow returns what build makes of files. Nothing is read yet.
+// Follow returns a Followed that creates its value with build. It does not read the files yet.
 func Follow[T any](build func() (T, error), files ...string) *Followed[T] {
 	return &Followed[T]{build: build, files: files}
 }
 
-// Now is what the files make at this time. An error is tried again by the next call.
+// Now returns the value for the current contents of the files. Errors are not cached.
 func (f *Followed[T]) Now() (T, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -9,18 +9,17 @@ import (
 	"github.com/spokedns/spokedns/webhook/clienttls"
 )
 
-// What is made of files is made anew when one of them changes, comes or goes, and when it failed; else it is the same.
-func TestFollowed(t *testing.T) {
+func TestFollowedRebuildsOnlyAfterChangeOrError(t *testing.T) {
 	dir := t.TempDir()
 	one, two := filepath.Join(dir, "one"), filepath.Join(dir, "two")
-	made := 0
+	builds := 0
 	f := clienttls.Follow(func() (int, error) {
-		made++
+		builds++
 		content, err := os.ReadFile(one)
 		if string(content) == "bad" {
 			err = errors.New("bad")
 		}
-		return made, err
+		return builds, err
 	}, one, two, "")
 	write := func(file, content string) func() error {
 		return func() error { return os.WriteFile(file, []byte(content), 0o600) }
@@ -31,18 +30,18 @@ func TestFollowed(t *testing.T) {
 		change func() error
 		want   int // 0: an error
 	}{
-		{"it is missing", nothing, 0},
-		{"it comes", write(one, "a"), 2},
+		{"the file is missing", nothing, 0},
+		{"the file is created", write(one, "a"), 2},
 		{"nothing changes", nothing, 2},
-		{"it is written as it was", write(one, "a"), 2},
-		{"it changes", write(one, "b"), 3},
-		{"another comes", write(two, ""), 3},
-		{"another changes", write(two, "b"), 4},
+		{"the file is written as it was", write(one, "a"), 2},
+		{"the file changes", write(one, "b"), 3},
+		{"an additional file is created", write(two, ""), 3},
+		{"an additional file changes", write(two, "b"), 4},
 		{"bytes move from one to the other", func() error { return errors.Join(write(one, "bb")(), write(two, "")()) }, 5},
-		{"it is wrong", write(one, "bad"), 0},
-		{"it stays wrong", nothing, 0},
-		{"it is corrected", write(one, "b"), 8},
-		{"another goes", func() error { return os.Remove(two) }, 8},
+		{"the file is wrong", write(one, "bad"), 0},
+		{"the file stays wrong", nothing, 0},
+		{"the file is corrected", write(one, "b"), 8},
+		{"an additional file is deleted", func() error { return os.Remove(two) }, 8},
 	} {
 		if err := step.change(); err != nil {
 			t.Fatal(err)

@@ -7,11 +7,11 @@ import (
 	"github.com/spokedns/spokedns/webhook/setting"
 )
 
-// Transport sends HTTP requests over TLS as the files say when they are sent.
+// Transport is an http.RoundTripper that reloads its TLS configuration when the CA file changes.
 type Transport struct{ now *Followed[*http.Transport] }
 
-// Transport returns base with the TLS of the files, which are read, so that a mistake in one shows at once. Connections that
-// were made on former authorities are not used again. Errors are *setting.Error.
+// Transport reads and validates the files, and returns a copy of base that uses them. After the CA file has changed, existing connections
+// are not reused. Errors are of type *setting.Error.
 func (f Files) Transport(base *http.Transport) (*Transport, error) {
 	var last *http.Transport
 	t := &Transport{Follow(func() (*http.Transport, error) {
@@ -35,7 +35,7 @@ func (t *Transport) RoundTrip(req *http.Request) (*http.Response, error) {
 	now, err := t.now.Now()
 	if err != nil {
 		if req.Body != nil {
-			_ = req.Body.Close() // as every RoundTripper does
+			_ = req.Body.Close() // required by http.RoundTripper
 		}
 		return nil, &tls.CertificateVerificationError{Err: setting.Under("tls", err)}
 	}

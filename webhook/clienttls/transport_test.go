@@ -15,7 +15,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/clienttls"
 )
 
-// An authority is replaced while the client runs: the server has another certificate from then on.
+// The CA and the server's certificate are replaced while the client runs.
 func TestChangedAuthoritiesAreTrusted(t *testing.T) {
 	dir := t.TempDir()
 	ca := filepath.Join(dir, "ca.crt")
@@ -55,7 +55,7 @@ func TestChangedAuthoritiesAreTrusted(t *testing.T) {
 		servers[name] = s
 	}
 	for _, step := range []struct {
-		file string // that the authorities are from
+		file string // is copied to the CA file
 		want map[string]string
 	}{
 		{"former.crt", map[string]string{"former": "", "present": "unknown authority"}},
@@ -77,7 +77,7 @@ func TestChangedAuthoritiesAreTrusted(t *testing.T) {
 	}
 }
 
-func TestATransportOfFilesThatCannotBeUsed(t *testing.T) {
+func TestTransportRejectsMissingCAFile(t *testing.T) {
 	if _, err := (clienttls.Files{CAFile: filepath.Join(t.TempDir(), "missing")}).Transport(&http.Transport{}); field(err) != "caFile" {
 		t.Errorf("got %v, want an error about caFile", err)
 	}
