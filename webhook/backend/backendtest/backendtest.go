@@ -1,15 +1,12 @@
-// Package backendtest owns the conformance suite: what every backend promises, as tests that run
-// against any backend and, through a harness, against the real service behind it.
+// Package backendtest is the conformance suite for backend.Backend. A backend's test calls Run with a Harness for its service.
 //
-// Most of it is a list of groups that read like zone files (see groups.go). Each step of a group states
-// everything the zone shall hold. The suite compares that with what the backend lists, applies the
-// difference and requires that List then equals the intent, that applying again changes nothing, and
-// that a new comparison finds nothing to do. The rest (promises_*.go) provokes what data cannot say:
-// conflicts, lost replies, other writers, ended contexts. What a service stores beside values is its own, so
-// the harness brings samples of it (see policies.go).
+// Most tests are groups of steps (groups_*.go), and each step lists the desired records of the whole zone. The suite applies the difference
+// from List. It then requires that List returns the desired records, and that repeating the Apply changes nothing.
 //
-// Nothing is skipped. A record that Limits excludes is required to be refused instead, and the reason
-// is logged.
+// The other tests (promises_*.go) cover conflicts, lost responses, concurrent writers and canceled contexts. Attributes are specific to a
+// service, so the harness provides samples of them (see Policy).
+//
+// No test is skipped. If Limits excludes a record, the backend must reject it, and the suite logs the reason.
 package backendtest
 
 import (
@@ -19,17 +16,16 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 )
 
-// Harness makes the subjects of a test.
+// Harness creates the backends under test.
 type Harness struct {
-	// Fresh returns a backend and an empty zone it serves. It is called once or more in every subtest,
-	// which ends the subject by t.Cleanup.
+	// Fresh returns a backend with an empty zone, and releases both with t.Cleanup. Every subtest calls it at least once.
 	Fresh func(t *testing.T) Subject
 
-	// Unknown is the name of a zone the service does not hold: List and Apply must refuse it. Empty
-	// when the service cannot tell: List must then be empty.
+	// Unknown is a zone that does not exist in the service, for which List and Apply must fail. Leave it empty if the service cannot detect
+	// unknown zones. List must then return no RRsets for them.
 	Unknown string
 
-	// Names is how many names the largest zone of the suite has; 0: two thousand.
+	// Names is the number of names in the largest test zone. The default is 2,000.
 	Names int
 
 	// Policies are samples of the attributes that the service stores, for backends whose Limits name some.
@@ -44,28 +40,25 @@ type Subject struct {
 	// Other is a second empty zone of the same backend.
 	Other string
 
-	// Verify asks the service itself, by DNS queries, whether it answers exactly the values of each
-	// RRset at its name and type, in the text of backend.Canonical. An RRset without Values must not be
-	// answered. NS below the zone's own name is answered as a referral. It may wait a little for a
-	// service that publishes later, and fails the test otherwise.
+	// Verify queries the service over DNS and fails the test unless the answers have exactly the canonical values of each RRset. An RRset
+	// without Values must have no answer, and NS records below the apex are returned as a referral. Verify may wait for changes to propagate.
 	Verify func(t *testing.T, zone string, want []backend.RRset)
 
-	// Put makes r the zone's RRset of its key and Remove takes one away, behind the backend's back, as
-	// another writer would. Without them a reopened backend, else the backend itself, stands in.
+	// Put creates or replaces an RRset, and Remove deletes one. Both bypass the backend, as another writer would. If they are nil, the suite
+	// writes through the backend from Reopen.
 	Put    func(t *testing.T, zone string, r backend.RRset)
 	Remove func(t *testing.T, zone string, key backend.Key)
 
-	// Reopen returns another backend on the same zones: a second writer, or the first one restarted.
-	// Without it, Backend stands in.
+	// Reopen returns a new backend for the same zones, to simulate a second writer or a restart. If it is nil, the suite uses Backend.
 	Reopen func(t *testing.T) backend.Backend
 }
 
-// Run checks every promise of backend.Backend.
+// Run tests that a backend fulfills the contract of backend.Backend.
 func Run(t *testing.T, h Harness) {
 	t.Helper()
 	t.Run("limits", func(t *testing.T) { limits(t, h.Fresh(t).Backend.Limits()) })
 	for _, g := range groups() {
-		t.Run(strings.ReplaceAll(g.name, " ", "-"), func(t *testing.T) { play(t, h.Fresh(t), g) })
+		t.Run(strings.ReplaceAll(g.name, " ", "-"), func(t *testing.T) { runGroup(t, h.Fresh(t), g) })
 	}
 	for _, p := range promises() {
 		t.Run(strings.ReplaceAll(p.name, " ", "-"), func(t *testing.T) { p.check(t, h, open(t, h)) })
@@ -73,7 +66,7 @@ func Run(t *testing.T, h Harness) {
 	t.Run("policies", func(t *testing.T) { runPolicies(t, h) })
 }
 
-// promise is one test that is not a list of zone contents.
+// promise tests one guarantee of the contract that a group cannot express.
 type promise struct {
 	name  string
 	check func(t *testing.T, h Harness, z *zone)

@@ -15,8 +15,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend/memory"
 )
 
-// A suite is worth what it notices. Each fault is a mistake a backend's author could make; the suite has
-// to fail on it, and on nothing else.
+// faults returns mistakes that the author of a backend could make. The suite must fail for each of them, and pass for "none".
 func faults() map[string]func(*faulty) {
 	return map[string]func(*faulty){
 		"none": func(*faulty) {},
@@ -60,7 +59,7 @@ func faults() map[string]func(*faulty) {
 				return f.Backend.Apply(ctx, zone, one)
 			}
 		},
-		"takes units apart": func(f *faulty) {
+		"splits units": func(f *faulty) {
 			f.apply = func(ctx context.Context, zone string, changes []backend.Change) error {
 				var errs []error
 				for _, c := range changes {
@@ -77,13 +76,13 @@ func faults() map[string]func(*faulty) {
 				return nil
 			}
 		},
-		"keeps its success to itself when one fails": func(f *faulty) {
+		"hides errors": func(f *faulty) {
 			f.apply = func(ctx context.Context, zone string, changes []backend.Change) error {
 				_ = f.Backend.Apply(ctx, zone, changes)
 				return nil
 			}
 		},
-		"deletes what begins alike": func(f *faulty) {
+		"deletes names with the same prefix": func(f *faulty) {
 			f.apply = func(ctx context.Context, zone string, changes []backend.Change) error {
 				listed, err := f.Backend.List(ctx, zone)
 				for _, c := range changes {
@@ -97,7 +96,7 @@ func faults() map[string]func(*faulty) {
 				return errors.Join(err, f.Backend.Apply(ctx, zone, changes))
 			}
 		},
-		"stops listening to its context": func(f *faulty) {
+		"ignores its context": func(f *faulty) {
 			f.apply = func(_ context.Context, zone string, changes []backend.Change) error {
 				return f.Backend.Apply(context.Background(), zone, changes)
 			}
@@ -110,7 +109,7 @@ func faults() map[string]func(*faulty) {
 				return f.Backend.List(ctx, zone)
 			}
 		},
-		"lists what was": func(f *faulty) {
+		"lists stale records": func(f *faulty) {
 			seen := map[string][]backend.RRset{}
 			f.list = func(ctx context.Context, zone string) ([]backend.RRset, error) {
 				if sets, ok := seen[zone]; ok && len(sets) > 0 {
@@ -133,7 +132,7 @@ func faults() map[string]func(*faulty) {
 		"lower-cases texts":       listing("TXT", strings.ToLower),
 		"cuts texts at 255 bytes": listing("TXT", func(v string) string { return v[:min(len(v), 255)] }),
 		"drops quotes of texts":   listing("TXT", func(v string) string { return strings.Trim(v, `"`) }),
-		"loses the dot of nowhere": listing("MX", func(v string) string {
+		"loses the dot of a null MX": listing("MX", func(v string) string {
 			return strings.TrimSuffix(v, " .")
 		}),
 		"lists no more than a hundred values": func(f *faulty) {
@@ -211,7 +210,7 @@ func TestSuite(t *testing.T) {
 	})
 }
 
-// The suite ends the test it fails, so every fault gets a process of its own.
+// A failing suite also fails its parent test, so each fault runs in a subprocess.
 func TestSuiteNoticesEveryFault(t *testing.T) {
 	t.Parallel()
 	self, err := os.Executable()

@@ -7,7 +7,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 )
 
-// group is a zone's life: every step is all it shall hold at that time.
+// group is a sequence of steps, each of which lists the desired records of the whole zone.
 type group struct {
 	name  string
 	steps []step
@@ -15,7 +15,7 @@ type group struct {
 
 type step struct {
 	zone    []record
-	answers []record // what else the service answers then, by wildcards; no values: no such answer
+	answers []record // expected answers for other names, to test wildcards; without values, no answer is expected
 }
 
 // holds is a step without further answers.
@@ -24,21 +24,21 @@ func holds(records ...record) step { return step{zone: records} }
 // answering adds answers the service has to give that are not records of the zone.
 func (s step) answering(records ...record) step { s.answers = records; return s }
 
-func life(name string, steps ...step) group { return group{name: name, steps: steps} }
+func newGroup(name string, steps ...step) group { return group{name: name, steps: steps} }
 
 func groups() []group {
 	return slices.Concat(addressGroups(), textGroups(), hostGroups(), nameGroups(), ttlGroups(), swapGroups())
 }
 
-// play takes a subject through a group and empties the zone again.
-func play(t *testing.T, s Subject, g group) {
+// runGroup applies the steps of a group and then empties the zone.
+func runGroup(t *testing.T, s Subject, g group) {
 	t.Helper()
 	z := open(t, Harness{Fresh: func(*testing.T) Subject { return s }})
 	for _, step := range g.steps {
-		z.hold(t, step.zone...)
+		z.syncTo(t, step.zone...)
 		z.requireAnswers(t, step.answers)
 	}
-	z.hold(t)
+	z.syncTo(t)
 }
 
 // requireAnswers verifies answers that follow from the zone's wildcards.

@@ -8,7 +8,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 )
 
-// limits requires that Limits makes sense in itself.
+// limits requires that Limits is consistent.
 func limits(t *testing.T, l backend.Limits) {
 	t.Helper()
 	if !slices.IsSorted(l.Types) {

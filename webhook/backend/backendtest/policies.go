@@ -11,20 +11,19 @@ import (
 
 // Policy is a sample of attributes that a service stores.
 type Policy struct {
-	Name string // what it is, for the name of the test
+	Name string // the name of the subtest
 
 	// One and Two are valid attributes of an RRset, and different.
 	One, Two map[string]string
 
-	// SetIDs says that they go with a set identifier, and stand beside each other at one name and type.
+	// SetIDs means that the attributes need a set identifier, and that One and Two can coexist at one name and type.
 	SetIDs bool
 
-	// Alias says that the attributes are those of an alias, which has one name as its value.
+	// Alias means that the attributes describe an alias record, whose only value is a domain name.
 	Alias bool
 }
 
-// runPolicies checks what Limits.SetIDs and Limits.Attrs promise, with the harness's samples. A backend
-// that stores attributes has to bring some, unless it stores any, because another one decides.
+// runPolicies tests Limits.SetIDs and Limits.Attrs. If the backend lists attributes without AnyAttr, the harness must provide samples.
 func runPolicies(t *testing.T, h Harness) {
 	t.Helper()
 	limits := h.Fresh(t).Backend.Limits()
@@ -54,11 +53,11 @@ func policyPromises(p Policy) []promise {
 	one, two, plain := p.record("www", 1, 1), p.record("www", 1, 2), a("www", "192.0.2.7")
 	var all []promise
 	add := func(name string, steps ...[]record) {
-		all = append(all, promise{name, func(t *testing.T, _ Harness, z *zone) { z.live(t, p, steps...) }})
+		all = append(all, promise{name, func(t *testing.T, _ Harness, z *zone) { z.syncSteps(t, p, steps...) }})
 	}
 	if p.One != nil {
 		add("attributes change alone", []record{one}, []record{two}, []record{one})
-		add("attributes come and go", []record{plain}, []record{one}, []record{plain}, []record{two})
+		add("attributes are added and removed", []record{plain}, []record{one}, []record{plain}, []record{two})
 		all = append(all,
 			promise{"attributes are listed", func(t *testing.T, _ Harness, z *zone) { z.listsAttributes(t, p, one) }},
 			promise{"attributes are part of a conflict", func(t *testing.T, _ Harness, z *zone) { z.attributesConflict(t, p, one, two) }})
@@ -68,7 +67,7 @@ func policyPromises(p Policy) []promise {
 	}
 	other := p.record("www", 2, 2)
 	both := []record{one, other}
-	add("sets live and die apart", both, []record{other}, both, []record{one}, []record{plain}, both)
+	add("sets are created and deleted independently", both, []record{other}, both, []record{one}, []record{plain}, both)
 	add("sets change together", both, []record{one.seconds(90), other.seconds(90)}, both)
 	beside := []record{txt("www", "beside"), a("elsewhere", "192.0.2.9"), mx("www", "10 mail")}
 	add("sets beside others", slices.Concat(both, beside), beside, append(slices.Clone(beside), other))
@@ -81,21 +80,21 @@ func policyPromises(p Policy) []promise {
 		changed := one
 		changed.values = []string{"198.51.100.1"}
 		add("sets change values", both, []record{changed, other}, both)
-		add("sets with their ownership texts", slices.Concat(owned(one), owned(other)), owned(other), slices.Concat(owned(changed), owned(other)))
+		add("sets with ownership records", slices.Concat(owned(one), owned(other)), owned(other), slices.Concat(owned(changed), owned(other)))
 	}
 	return append(all, promise{"sets seen by another backend", func(t *testing.T, _ Harness, z *zone) {
-		z.live(t, p, both)
+		z.syncSteps(t, p, both)
 		z.Backend = z.reopen(t)
 		z.requireListed(t, "by the second backend")
-		z.live(t, p, []record{other})
+		z.syncSteps(t, p, []record{other})
 	}})
 }
 
-// record is an RRset with the attributes One or Two, for as many sets as there are.
+// record returns a sample RRset. set (1 or 2) selects its value and set identifier, and attrs (1 or 2) selects One or Two.
 func (p Policy) record(label string, set, attrs int) record {
 	r := a(label, map[int]string{1: "192.0.2.1", 2: "192.0.2.2"}[set])
 	if p.Alias {
-		r.values = []string{aliased}
+		r.values = []string{aliasTarget}
 	}
 	if p.SetIDs {
 		r = r.set(map[int]string{1: "blue", 2: "Green set"}[set])
@@ -104,27 +103,26 @@ func (p Policy) record(label string, set, attrs int) record {
 	return r
 }
 
-// aliased is what aliases point to.
-const aliased = "target"
+// aliasTarget is what aliases point to.
+const aliasTarget = "target"
 
-// live makes the zone hold one list of records after the other, each as the backend adjusts it.
-func (z *zone) live(t *testing.T, p Policy, steps ...[]record) {
+// syncSteps sets the zone to each list of records in turn, after the backend has adjusted it.
+func (z *zone) syncSteps(t *testing.T, p Policy, steps ...[]record) {
 	t.Helper()
 	for _, records := range steps {
 		if p.Alias {
-			records = append(slices.Clone(records), a(aliased, "192.0.2.250"))
+			records = append(slices.Clone(records), a(aliasTarget, "192.0.2.250"))
 		}
 		for i, r := range records {
-			if len(r.values) == 1 && r.values[0] == aliased {
-				records[i].values = []string{absolute(aliased, z.Zone)}
+			if len(r.values) == 1 && r.values[0] == aliasTarget {
+				records[i].values = []string{absolute(aliasTarget, z.Zone)}
 			}
 		}
-		z.become(t, z.adjusted(t, records...))
+		z.syncRRsets(t, z.adjusted(t, records...))
 	}
 }
 
-// adjusted turns records into RRsets as the portable layer does: the backend adjusts them, and once more
-// without a difference, before their TTLs are clamped.
+// adjusted converts records to RRsets as the webhook does: it calls Adjust and clamps the TTLs. It also requires that Adjust is idempotent.
 func (z *zone) adjusted(t *testing.T, records ...record) map[backend.Key]backend.RRset {
 	t.Helper()
 	sets := make([]backend.RRset, 0, len(records))
@@ -170,7 +168,7 @@ func byKey(sets []backend.RRset) map[backend.Key]backend.RRset {
 // listsAttributes requires that a sample is listed with attributes, whatever form the backend gives them.
 func (z *zone) listsAttributes(t *testing.T, p Policy, r record) {
 	t.Helper()
-	z.live(t, p, []record{r})
+	z.syncSteps(t, p, []record{r})
 	for key, set := range z.list(t) {
 		if key.Name == absolute(r.label, z.Zone) && len(set.Attrs) == 0 {
 			t.Errorf("%s is listed without attributes, but was written with %v", key, r.attrs)
@@ -178,10 +176,10 @@ func (z *zone) listsAttributes(t *testing.T, p Policy, r record) {
 	}
 }
 
-// attributesConflict requires that a change which believes in other attributes touches nothing.
+// attributesConflict requires that a change whose Old has outdated attributes is a conflict and changes nothing.
 func (z *zone) attributesConflict(t *testing.T, p Policy, one, two record) {
 	t.Helper()
-	z.live(t, p, []record{one})
+	z.syncSteps(t, p, []record{one})
 	var stale []backend.Change
 	for key, set := range z.want {
 		if key.Name == absolute(one.label, z.Zone) {
@@ -190,10 +188,10 @@ func (z *zone) attributesConflict(t *testing.T, p Policy, one, two record) {
 	}
 	first := z.Backend
 	z.Backend = z.reopen(t)
-	z.live(t, p, []record{two})
+	z.syncSteps(t, p, []record{two})
 	z.Backend = first
 	for _, c := range stale {
 		requireErrors(t, z.Backend.Apply(t.Context(), z.Zone, []backend.Change{c}), backend.Conflict, c.Key())
 	}
-	z.requireListed(t, "after a change that believed in other attributes")
+	z.requireListed(t, "after a change with outdated attributes")
 }

@@ -82,8 +82,8 @@ func policyFaults() map[string]func(*faulty) {
 
 const policyFaultVariable = "BACKENDTEST_POLICY_FAULT"
 
-// stores is a memory backend that stores attributes, with the fault that the environment names.
-func stores(attrs []string, policies ...backendtest.Policy) backendtest.Harness {
+// attributeHarness returns a harness for a memory backend that stores attributes and has the fault that the environment names.
+func attributeHarness(attrs []string, policies ...backendtest.Policy) backendtest.Harness {
 	limits := memory.Everything()
 	limits.SetIDs, limits.Attrs = true, attrs
 	return backendtest.Harness{
@@ -115,31 +115,31 @@ func weighted() backendtest.Policy {
 
 func TestPolicies(t *testing.T) {
 	t.Parallel()
-	backendtest.Run(t, stores([]string{"region", "weight"}, weighted(), backendtest.Policy{
+	backendtest.Run(t, attributeHarness([]string{"region", "weight"}, weighted(), backendtest.Policy{
 		Name: "no set identifier", One: map[string]string{"weight": "1"}, Two: map[string]string{"region": "east"},
 	}))
 }
 
 func TestSetIdentifiersAlone(t *testing.T) {
 	t.Parallel()
-	backendtest.Run(t, stores(nil))
+	backendtest.Run(t, attributeHarness(nil))
 }
 
 func TestAnyAttributeNeedsNoSample(t *testing.T) {
 	t.Parallel()
-	backendtest.Run(t, stores([]string{backend.AnyAttr}))
+	backendtest.Run(t, attributeHarness([]string{backend.AnyAttr}))
 }
 
-// TestWithoutSamples fails; it runs only as the process of another test.
+// TestWithoutSamples is expected to fail when TestSuiteNoticesFaultsInPolicies runs it in a subprocess.
 func TestWithoutSamples(t *testing.T) {
 	t.Parallel()
 	if os.Getenv(policyFaultVariable) == "" {
 		if _, ok := policyFaults()["none"]; !ok {
-			t.Fatal("the fault that is none is missing")
+			t.Fatal("the entry for no fault is missing")
 		}
 		return
 	}
-	backendtest.Run(t, stores([]string{"weight"}))
+	backendtest.Run(t, attributeHarness([]string{"weight"}))
 }
 
 func TestSuiteNoticesFaultsInPolicies(t *testing.T) {
@@ -157,7 +157,7 @@ func TestSuiteNoticesFaultsInPolicies(t *testing.T) {
 	})
 }
 
-// requireNoticed runs a test in a process of its own, because the suite ends the test it fails.
+// requireNoticed requires that a test fails. It uses a subprocess, so that the calling test does not fail too.
 func requireNoticed(t *testing.T, test, fault, want string) {
 	t.Helper()
 	self, err := os.Executable()

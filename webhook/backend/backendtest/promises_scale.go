@@ -14,18 +14,18 @@ import (
 // scalePromises are about many records and many callers.
 func scalePromises() []promise {
 	return []promise{
-		{"any content after any other", func(t *testing.T, _ Harness, z *zone) {
+		{"random zone contents", func(t *testing.T, _ Harness, z *zone) {
 			random := rand.New(rand.NewPCG(1, 1)) //nolint:gosec // the same zones in every run
 			for range 12 {
-				z.hold(t, anything(random)...)
+				z.syncTo(t, randomRecords(random)...)
 			}
 		}},
 		{"many names", func(t *testing.T, h Harness, z *zone) {
 			n := cmp.Or(h.Names, 2000)
-			z.hold(t, hosts(n, 1)...)
-			z.hold(t, hosts(n, 2)...)
-			z.hold(t, hosts(n/2, 2)...)
-			z.hold(t)
+			z.syncTo(t, hosts(n, 1)...)
+			z.syncTo(t, hosts(n, 2)...)
+			z.syncTo(t, hosts(n/2, 2)...)
+			z.syncTo(t)
 		}},
 		{"concurrent writers of different names", func(t *testing.T, _ Harness, z *zone) {
 			const writers = 8
@@ -68,7 +68,7 @@ func scalePromises() []promise {
 			for w, err := range errs {
 				if err == nil {
 					if len(won) > 0 {
-						t.Fatalf("two writers were told they created %s", tries[w].Key)
+						t.Fatalf("two writers succeeded in creating %s", tries[w].Key)
 					}
 					won[tries[w].Key] = tries[w]
 				} else {
@@ -79,7 +79,7 @@ func scalePromises() []promise {
 		}},
 		{"list while others write", func(t *testing.T, _ Harness, z *zone) {
 			stable := z.sets(t, hosts(100, 1)...)
-			z.become(t, stable)
+			z.syncRRsets(t, stable)
 			moving := z.one(t, a("moving", "192.0.2.1"))
 			done := make(chan error, 1)
 			go func() {
@@ -114,7 +114,7 @@ func scalePromises() []promise {
 	}
 }
 
-// hosts are n records, half of them addresses and half of them their ownership texts.
+// hosts are n records, half of them addresses and half of them their ownership records.
 func hosts(n, generation int) []record {
 	out := make([]record, 0, n)
 	for i := range n / 2 {
@@ -124,9 +124,9 @@ func hosts(n, generation int) []record {
 	return out
 }
 
-// anything is a zone's content out of few names, types, values and TTLs, so that one list of them has much in
-// common with the next. At a-www there may be an address beside the ownership text of www.
-func anything(random *rand.Rand) []record {
+// randomRecords returns random records from a few names, types, values and TTLs, so that consecutive results overlap. The name a-www
+// may have an A record in addition to the ownership record of www.
+func randomRecords(random *rand.Rand) []record {
 	var out []record
 	add := func(r record) { out = append(out, r.seconds(60*(1+random.IntN(2)))) }
 	maybe := func(r record) {

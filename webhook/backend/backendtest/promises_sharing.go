@@ -22,7 +22,7 @@ type cluster struct {
 	has      *backend.RRset // what it publishes
 }
 
-// publish changes what the cluster has at a name; nil: nothing any more. Where others were faster it asks again, as external-dns does.
+// publish sets the cluster's RRset, or withdraws it if want is nil. It retries after a conflict, as external-dns does.
 func (c *cluster) publish(t *testing.T, zone string, want *backend.RRset) (err error) {
 	for range 5 {
 		if err = c.try(t, zone, want); err == nil || backend.KindOf(err) != backend.Conflict {
@@ -50,8 +50,8 @@ func (c *cluster) try(t *testing.T, zone string, want *backend.RRset) error {
 	case want == nil:
 		changes = append(changes, backend.Change{Old: &text, Unit: name})
 	}
-	wishes := map[string]share.Policy{name: {Share: true}}
-	return share.ReadZone(zone, listed, c.registry, nil).Apply(t.Context(), slog.New(slog.DiscardHandler), c, changes, wishes)
+	sharing := map[string]share.Policy{name: {Share: true}}
+	return share.ReadZone(zone, listed, c.registry, nil).Apply(t.Context(), slog.New(slog.DiscardHandler), c, changes, sharing)
 }
 
 // sharingPromises are about names that several clusters publish.
@@ -101,7 +101,7 @@ func sharingPromises() []promise {
 			return
 		}
 		name, state := "www."+z.Zone, health.Up
-		wishes := map[string]share.Policy{name: {Share: true, Ready: func(time.Duration) health.State { return state }}}
+		sharing := map[string]share.Policy{name: {Share: true, Ready: func(time.Duration) health.State { return state }}}
 		clusters := []*cluster{{Backend: z.Backend}, {Backend: z.reopen(t)}}
 		for i, c := range clusters {
 			c.registry = ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: fmt.Sprint("cluster-", i)})
@@ -121,7 +121,7 @@ func sharingPromises() []promise {
 				t.Fatal(err)
 			}
 			seen := share.ReadZone(z.Zone, listed, clusters[1].registry, nil)
-			changes := (&share.HeartbeatMonitor{Timeout: share.DefaultTimeout}).Due(seen, wishes, time.Now())
+			changes := (&share.HeartbeatMonitor{Timeout: share.DefaultTimeout}).Due(seen, sharing, time.Now())
 			if overtaken, err := seen.Write(t.Context(), slog.New(slog.DiscardHandler), clusters[1], changes); overtaken || err != nil {
 				t.Fatalf("overtaken: %v, %v", overtaken, err)
 			}

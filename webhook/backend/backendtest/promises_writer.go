@@ -15,25 +15,25 @@ func writerPromises() []promise {
 			z.requireConflict(t, backend.Change{New: &ours})
 		}},
 		{"conflict on update", func(t *testing.T, _ Harness, z *zone) {
-			z.hold(t, a("www", "192.0.2.1"))
+			z.syncTo(t, a("www", "192.0.2.1"))
 			old, wanted := z.one(t, a("www", "192.0.2.1")), z.one(t, a("www", "192.0.2.2"))
 			z.put(t, z.one(t, a("www", "198.51.100.1")))
 			z.requireConflict(t, backend.Change{Old: &old, New: &wanted})
 		}},
 		{"conflict on update of one that grew", func(t *testing.T, _ Harness, z *zone) {
-			z.hold(t, a("www", "192.0.2.1"))
+			z.syncTo(t, a("www", "192.0.2.1"))
 			old, wanted := z.one(t, a("www", "192.0.2.1")), z.one(t, a("www", "192.0.2.2"))
 			z.put(t, z.one(t, a("www", "192.0.2.1", "198.51.100.1")))
 			z.requireConflict(t, backend.Change{Old: &old, New: &wanted})
 		}},
 		{"conflict on update of one that is gone", func(t *testing.T, _ Harness, z *zone) {
-			z.hold(t, a("www", "192.0.2.1"))
+			z.syncTo(t, a("www", "192.0.2.1"))
 			old, wanted := z.one(t, a("www", "192.0.2.1")), z.one(t, a("www", "192.0.2.2"))
 			z.remove(t, old.Key)
 			z.requireConflict(t, backend.Change{Old: &old, New: &wanted})
 		}},
 		{"conflict on delete", func(t *testing.T, _ Harness, z *zone) {
-			z.hold(t, a("www", "192.0.2.1"))
+			z.syncTo(t, a("www", "192.0.2.1"))
 			old := z.one(t, a("www", "192.0.2.1"))
 			z.put(t, z.one(t, a("www", "198.51.100.1")))
 			z.requireConflict(t, backend.Change{Old: &old})
@@ -43,12 +43,12 @@ func writerPromises() []promise {
 			ours := z.one(t, txt("a-www", "owner=hub"))
 			z.requireConflict(t, backend.Change{New: &ours})
 		}},
-		{"conflict of a CNAME with a standing address", func(t *testing.T, _ Harness, z *zone) {
+		{"conflict of a CNAME with an existing address", func(t *testing.T, _ Harness, z *zone) {
 			z.put(t, z.one(t, a("www", "198.51.100.1")))
 			ours := z.one(t, cname("www", "lb.example.net."))
 			z.requireConflict(t, backend.Change{New: &ours})
 		}},
-		{"conflict of an address with a standing CNAME", func(t *testing.T, _ Harness, z *zone) {
+		{"conflict of an address with an existing CNAME", func(t *testing.T, _ Harness, z *zone) {
 			z.put(t, z.one(t, cname("www", "lb.example.net.")))
 			ours := z.one(t, a("www", "192.0.2.1"))
 			z.requireConflict(t, backend.Change{New: &ours})
@@ -57,12 +57,12 @@ func writerPromises() []promise {
 			same := z.one(t, a("www", "192.0.2.1"))
 			z.put(t, same)
 			if err := z.Backend.Apply(t.Context(), z.Zone, []backend.Change{{New: &same}}); err != nil {
-				t.Fatalf("create what stands already: %v", err)
+				t.Fatalf("create an existing RRset: %v", err)
 			}
-			z.requireListed(t, "after creating what stood already")
+			z.requireListed(t, "after creating an existing RRset")
 		}},
 		{"another writer deleted it first", func(t *testing.T, _ Harness, z *zone) {
-			z.hold(t, a("www", "192.0.2.1"), a("stays", "192.0.2.2"))
+			z.syncTo(t, a("www", "192.0.2.1"), a("stays", "192.0.2.2"))
 			old := z.one(t, a("www", "192.0.2.1"))
 			z.remove(t, old.Key)
 			if err := z.Backend.Apply(t.Context(), z.Zone, []backend.Change{{Old: &old}}); err != nil {
@@ -71,7 +71,7 @@ func writerPromises() []promise {
 			z.requireListed(t, "after deleting what was gone")
 		}},
 		{"another writer's TTL is no conflict", func(t *testing.T, _ Harness, z *zone) {
-			z.hold(t, a("www", "192.0.2.1").seconds(300))
+			z.syncTo(t, a("www", "192.0.2.1").seconds(300))
 			old := z.one(t, a("www", "192.0.2.1").seconds(300))
 			z.put(t, z.one(t, a("www", "192.0.2.1").seconds(600)))
 			wanted := z.one(t, a("www", "192.0.2.2").seconds(300))
@@ -95,25 +95,25 @@ func writerPromises() []promise {
 		{"another writer's records are listed and left alone", func(t *testing.T, _ Harness, z *zone) {
 			foreign := z.one(t, a("theirs", "198.51.100.1", "198.51.100.2"))
 			z.put(t, foreign)
-			z.hold(t, a("theirs", "198.51.100.1", "198.51.100.2"), a("ours", "192.0.2.1"), txt("theirs", "ours beside theirs"))
-			z.hold(t, a("theirs", "198.51.100.1", "198.51.100.2"))
+			z.syncTo(t, a("theirs", "198.51.100.1", "198.51.100.2"), a("ours", "192.0.2.1"), txt("theirs", "ours beside theirs"))
+			z.syncTo(t, a("theirs", "198.51.100.1", "198.51.100.2"))
 		}},
 		{"another backend sees and continues", func(t *testing.T, _ Harness, z *zone) {
-			z.hold(t, a("www", "192.0.2.1"), owner("www", "A"))
+			z.syncTo(t, a("www", "192.0.2.1"), owner("www", "A"))
 			first := z.Backend
 			z.Backend = z.reopen(t)
 			z.requireListed(t, "by the second backend")
-			z.hold(t, a("www", "192.0.2.2"), owner("www", "A"), a("new", "192.0.2.3"))
+			z.syncTo(t, a("www", "192.0.2.2"), owner("www", "A"), a("new", "192.0.2.3"))
 			z.Backend = first
 			z.requireListed(t, "by the first backend, after the second one wrote,")
-			z.hold(t, a("new", "192.0.2.4"))
+			z.syncTo(t, a("new", "192.0.2.4"))
 		}},
 		{"a stale writer does no harm", func(t *testing.T, _ Harness, z *zone) {
-			z.hold(t, a("www", "192.0.2.1"))
+			z.syncTo(t, a("www", "192.0.2.1"))
 			stale := z.plan(z.list(t), z.sets(t, a("www", "192.0.2.2")))
 			second := *z
 			second.Backend = z.reopen(t)
-			second.hold(t, a("www", "192.0.2.3"))
+			second.syncTo(t, a("www", "192.0.2.3"))
 			z.want = second.want
 			requireErrors(t, z.Backend.Apply(t.Context(), z.Zone, stale), backend.Conflict, stale[0].Key())
 			z.requireListed(t, "after a stale change")
@@ -135,7 +135,7 @@ func (z *zone) put(t *testing.T, r backend.RRset) {
 	if z.Put != nil {
 		z.Put(t, z.Zone, r)
 	} else {
-		z.asStandIn(t, backend.Change{Old: z.standing(r.Key), New: &r})
+		z.applyAsOtherWriter(t, backend.Change{Old: z.existing(r.Key), New: &r})
 	}
 	z.want[r.Key] = r
 	z.requireListed(t, "after another writer's change")
@@ -147,20 +147,20 @@ func (z *zone) remove(t *testing.T, key backend.Key) {
 	if z.Remove != nil {
 		z.Remove(t, z.Zone, key)
 	} else {
-		z.asStandIn(t, backend.Change{Old: z.standing(key)})
+		z.applyAsOtherWriter(t, backend.Change{Old: z.existing(key)})
 	}
 	delete(z.want, key)
 	z.requireListed(t, "after another writer's change")
 }
 
-func (z *zone) standing(key backend.Key) *backend.RRset {
+func (z *zone) existing(key backend.Key) *backend.RRset {
 	if r, ok := z.want[key]; ok {
 		return &r
 	}
 	return nil
 }
 
-func (z *zone) asStandIn(t *testing.T, c backend.Change) {
+func (z *zone) applyAsOtherWriter(t *testing.T, c backend.Change) {
 	t.Helper()
 	if err := z.reopen(t).Apply(t.Context(), z.Zone, []backend.Change{c}); err != nil {
 		t.Fatalf("as another writer: %v", err)

@@ -8,7 +8,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 )
 
-// zonePromises are about zones and about calls as such.
+// zonePromises test unknown and separate zones, calls that change nothing, and the results of List.
 func zonePromises() []promise {
 	return []promise{
 		{"unknown zone", func(t *testing.T, h Harness, z *zone) {
@@ -31,37 +31,37 @@ func zonePromises() []promise {
 			requireAboutZone(t, err, h.Unknown)
 		}},
 		{"no changes", func(t *testing.T, _ Harness, z *zone) {
-			z.hold(t, a("www", "192.0.2.1"))
+			z.syncTo(t, a("www", "192.0.2.1"))
 			z.requireListed(t, "again")
 			if err := z.Backend.Apply(t.Context(), z.Zone, nil); err != nil {
 				t.Errorf("apply of nothing: %v", err)
 			}
 			z.requireListed(t, "after an apply of nothing")
 		}},
-		{"delete of what never was", func(t *testing.T, _ Harness, z *zone) {
+		{"delete of a nonexistent RRset", func(t *testing.T, _ Harness, z *zone) {
 			never := z.one(t, a("never", "192.0.2.1"))
 			if err := z.Backend.Apply(t.Context(), z.Zone, []backend.Change{{Old: &never}}); err != nil {
-				t.Errorf("delete of what never was: %v", err)
+				t.Errorf("delete of a nonexistent RRset: %v", err)
 			}
 			z.requireListed(t, "after a delete of nothing")
 		}},
-		{"zones are apart", func(t *testing.T, _ Harness, z *zone) {
+		{"zones are independent", func(t *testing.T, _ Harness, z *zone) {
 			if z.Other == "" {
 				t.Log("the subject has one zone only")
-				z.hold(t, a("www", "192.0.2.1"))
+				z.syncTo(t, a("www", "192.0.2.1"))
 				return
 			}
 			other := *z
 			other.Zone, other.want, other.units = z.Other, map[backend.Key]backend.RRset{}, map[backend.Key]string{}
-			z.hold(t, a("www", "192.0.2.1"), txt("@", "first"))
+			z.syncTo(t, a("www", "192.0.2.1"), txt("@", "first"))
 			other.requireListed(t, "in the other zone")
-			other.hold(t, a("www", "192.0.2.2"), txt("@", "second"))
+			other.syncTo(t, a("www", "192.0.2.2"), txt("@", "second"))
 			z.requireListed(t, "after writing the other zone")
-			z.hold(t)
+			z.syncTo(t)
 			other.requireListed(t, "after emptying the first zone")
 		}},
-		{"lists are values", func(t *testing.T, _ Harness, z *zone) {
-			z.hold(t, a("www", "192.0.2.1", "192.0.2.2"), txt("note", "x"))
+		{"apply does not modify earlier lists", func(t *testing.T, _ Harness, z *zone) {
+			z.syncTo(t, a("www", "192.0.2.1", "192.0.2.2"), txt("note", "x"))
 			before, err := z.Backend.List(t.Context(), z.Zone)
 			if err != nil {
 				t.Fatal(err)
@@ -71,7 +71,7 @@ func zonePromises() []promise {
 				set.Values, set.Attrs = slices.Clone(set.Values), maps.Clone(set.Attrs)
 				remembered[set.Key] = set
 			}
-			z.hold(t, a("www", "192.0.2.3"), a("new", "192.0.2.4"))
+			z.syncTo(t, a("www", "192.0.2.3"), a("new", "192.0.2.4"))
 			after := map[backend.Key]backend.RRset{}
 			for _, set := range before {
 				after[set.Key] = set
@@ -79,7 +79,7 @@ func zonePromises() []promise {
 			requireEqual(t, "after a change, in the slice listed before,", remembered, after)
 		}},
 		{"values are sorted and canonical", func(t *testing.T, _ Harness, z *zone) {
-			z.hold(t, a("www", "192.0.2.9", "192.0.2.10", "10.0.0.1"), txt("note", "b", "a", "B"), mx("mail", "20 b", "10 a", "5 c"))
+			z.syncTo(t, a("www", "192.0.2.9", "192.0.2.10", "10.0.0.1"), txt("note", "b", "a", "B"), mx("mail", "20 b", "10 a", "5 c"))
 			for key, set := range z.list(t) {
 				canonical, err := backend.Canonical(set)
 				if err != nil || !canonical.Same(&set) {

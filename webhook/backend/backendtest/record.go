@@ -15,7 +15,7 @@ type record struct {
 	typ    string
 	values []string
 	ttl    time.Duration
-	unit   string // label of the name it stands and falls with
+	unit   string // the relative name for Change.Unit
 	long   int    // when not 0, labels are put before the name until it has this many bytes
 	setID  string
 	attrs  map[string]string
@@ -33,7 +33,7 @@ func ns(label string, v ...string) record    { return record{label: label, typ: 
 func ptr(label string, v ...string) record   { return record{label: label, typ: "PTR", values: v} }
 func naptr(label string, v ...string) record { return record{label: label, typ: "NAPTR", values: v} }
 
-// owner is the ownership text external-dns writes beside a record: "a-www" for the A of "www".
+// owner is the ownership record external-dns writes beside a record: "a-www" for the A of "www".
 func owner(label, typ string) record {
 	return txt(strings.ToLower(typ)+"-"+label,
 		`"heritage=external-dns,external-dns/owner=hub,external-dns/resource=ingress/shop/`+strings.ReplaceAll(label, "*", "any")+`"`).in(label)
@@ -44,7 +44,7 @@ func (r record) seconds(n int) record             { r.ttl = time.Duration(n) * t
 func (r record) longName(bytes int) record        { r.long = bytes; return r }
 func (r record) set(id string) record             { r.setID = id; return r }
 func (r record) attr(name, value string) record   { r.attrs = map[string]string{name: value}; return r }
-func (r record) lasting(ttl time.Duration) record { r.ttl = ttl; return r }
+func (r record) withTTL(ttl time.Duration) record { r.ttl = ttl; return r }
 
 // absolute is the canonical name that a relative one means in the zone.
 func absolute(name, zone string) string {
@@ -59,7 +59,7 @@ func absolute(name, zone string) string {
 	return name + "." + zone
 }
 
-// rrset is the record as the portable layer would hand it to the backend: canonical, its TTL clamped.
+// rrset returns the record as the webhook would pass it to the backend: in canonical form and with a clamped TTL.
 func (r record) rrset(zone string, l backend.Limits) (set backend.RRset, unit string, err error) {
 	name := absolute(r.label, zone)
 	for missing := r.long - len(name); missing > 0; missing = r.long - len(name) {

@@ -10,7 +10,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 )
 
-// zone drives a subject: it remembers what the zone shall hold and which unit each RRset belongs to.
+// zone is a Subject together with its expected RRsets and their units.
 type zone struct {
 	Subject
 	limits backend.Limits
@@ -26,7 +26,7 @@ func open(t *testing.T, h Harness) *zone {
 	return z
 }
 
-// sets turns records into RRsets. What Limits excludes must be refused, and is left out of the result.
+// sets converts records to RRsets. It omits those that Limits excludes, and requires that the backend rejects them.
 func (z *zone) sets(t *testing.T, records ...record) map[backend.Key]backend.RRset {
 	t.Helper()
 	out := make(map[backend.Key]backend.RRset, len(records))
@@ -83,9 +83,8 @@ func (z *zone) plan(have, want map[backend.Key]backend.RRset) []backend.Change {
 	return changes
 }
 
-// become makes the zone hold exactly want and checks the laws: List equals the intent, the same Apply
-// again changes nothing, and a second plan is empty.
-func (z *zone) become(t *testing.T, want map[backend.Key]backend.RRset) {
+// syncRRsets changes the zone to want. It requires that List then returns want, also after the same Apply has been repeated.
+func (z *zone) syncRRsets(t *testing.T, want map[backend.Key]backend.RRset) {
 	t.Helper()
 	changes := z.plan(z.list(t), want)
 	if err := z.Backend.Apply(t.Context(), z.Zone, changes); err != nil {
@@ -103,13 +102,13 @@ func (z *zone) become(t *testing.T, want map[backend.Key]backend.RRset) {
 	z.verify(t, gone)
 }
 
-// hold is become for records.
-func (z *zone) hold(t *testing.T, records ...record) {
+// syncTo converts the records to RRsets and calls syncRRsets.
+func (z *zone) syncTo(t *testing.T, records ...record) {
 	t.Helper()
-	z.become(t, z.sets(t, records...))
+	z.syncRRsets(t, z.sets(t, records...))
 }
 
-// verify asks the service for what the zone shall hold and for what it no longer shall.
+// verify checks over DNS that the expected RRsets are served and the deleted ones are not.
 func (z *zone) verify(t *testing.T, gone map[backend.Key]backend.RRset) {
 	t.Helper()
 	if z.Verify == nil {
@@ -179,7 +178,7 @@ func requireEqual(t *testing.T, when string, want, got map[backend.Key]backend.R
 	}
 	if len(wrong) > 0 {
 		slices.Sort(wrong)
-		t.Fatalf("%s the list is not the intent in %d places:\n\t%s", when, len(wrong), strings.Join(wrong[:min(len(wrong), 10)], "\n\t"))
+		t.Fatalf("%s the listed RRsets are wrong in %d places:\n\t%s", when, len(wrong), strings.Join(wrong[:min(len(wrong), 10)], "\n\t"))
 	}
 }
 
