@@ -89,15 +89,15 @@ const maxParallelQuestions = 10
 // resolve sends each query to all replicas, until one fails.
 func resolve(ctx context.Context, a *access, seen round, all []question) resolution {
 	answers := make([]resolution, len(all))
-	var asking errgroup.Group
-	asking.SetLimit(maxParallelQuestions)
+	var queries errgroup.Group
+	queries.SetLimit(maxParallelQuestions)
 	for i, q := range all {
-		asking.Go(func() error {
-			answers[i] = askReplicas(ctx, a, seen, q)
+		queries.Go(func() error {
+			answers[i] = queryReplicas(ctx, a, seen, q)
 			return nil
 		})
 	}
-	_ = asking.Wait()
+	_ = queries.Wait()
 	out := resolution{allQueried: len(seen.Replicas) > 0}
 	for _, got := range answers {
 		out.queried += got.queried
@@ -108,8 +108,8 @@ func resolve(ctx context.Context, a *access, seen round, all []question) resolut
 	return out
 }
 
-// askReplicas sends one query to all replicas, until one fails.
-func askReplicas(ctx context.Context, a *access, seen round, q question) resolution {
+// queryReplicas sends one query to all replicas, until one fails.
+func queryReplicas(ctx context.Context, a *access, seen round, q question) resolution {
 	out := resolution{allQueried: true}
 	for _, r := range seen.Replicas {
 		if !r.queryable() {

@@ -8,13 +8,13 @@ import (
 	"github.com/spokedns/spokedns/corednsconfig/dialect"
 )
 
-func TestWhatClientsMiss(t *testing.T) {
+func TestClientProblemNamesTheFailedQuery(t *testing.T) {
 	addr, ok, bad := netip.MustParseAddr("10.96.0.10"), probe{OK: true}, probe{Why: "SERVFAIL"}
 	for _, tt := range []struct {
 		trialResult
 		want string
 	}{
-		{trialResult{Output: "no such image"}, ""}, // says nothing about the address
+		{trialResult{Output: "no such image"}, ""}, // the address was not tested
 		{trialResult{Loaded: true, Cluster: ok, Negative: bad, Forwarded: ok}, ""},
 		{trialResult{Loaded: true, Cluster: bad, Forwarded: ok}, "10.96.0.10 does not answer the cluster's own names: SERVFAIL"},
 		{trialResult{Loaded: true, Cluster: ok, Forwarded: bad}, "10.96.0.10 does not answer the forwarded zones: SERVFAIL"},
@@ -25,7 +25,7 @@ func TestWhatClientsMiss(t *testing.T) {
 	}
 }
 
-func TestAClientHandsEverythingOn(t *testing.T) {
+func TestClientTrialForwardsAllQueries(t *testing.T) {
 	for _, addr := range []string{"10.96.0.10", "fd00::a", "169.254.20.10"} {
 		v := &rollout{dns: &dialect.Dialect{}, wish: Wish{Forwards: []corefile.Forward{{Zones: []string{"openmcp.cluster"}}}}}
 		v.dns.Cluster.Site.Port = 1053
@@ -42,7 +42,7 @@ func TestAClientHandsEverythingOn(t *testing.T) {
 	}
 }
 
-func TestClientsThatFailAreToldAndForgotten(t *testing.T) {
+func TestClientFailuresAreReportedAndCleared(t *testing.T) {
 	v := &rollout{report: newReport(), state: &state{Unanswered: "10.96.0.10 does not answer"}}
 	v.report.setTrue(Resolving, "Resolving", "answered")
 	v.reportClients()
@@ -57,6 +57,6 @@ func TestClientsThatFailAreToldAndForgotten(t *testing.T) {
 	v.state.Unanswered, v.wish.Gate = "as it was once", GateOff
 	v.reportClients()
 	if !v.report.Is(Resolving) {
-		t.Errorf("what nobody wants tried any more is held against it: %+v", v.report.Condition(Resolving))
+		t.Errorf("an old failure is reported although the gate is off: %+v", v.report.Condition(Resolving))
 	}
 }

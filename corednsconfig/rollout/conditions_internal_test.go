@@ -6,8 +6,8 @@ import (
 	"github.com/spokedns/spokedns/corednsconfig/dialect"
 )
 
-// What only the owner can write is said before what was refused once: another attempt would not help.
-func TestWhyItIsNotWritten(t *testing.T) {
+// OwnerOnly takes precedence over an earlier rollback, because another attempt would not help.
+func TestAppliedReportsWhyAChangeIsNotWritten(t *testing.T) {
 	w := Wish{Forwards: forwardTo("192.0.2.1:53", "a.example")}
 	refused, before := &rejectedWish{Wish: w.Forwards, Why: "it broke"}, &rejectedWish{Wish: w.Forwards, Attempt: "1", Why: "it broke"}
 	ours, owners := editOf([]byte("x"), []byte("y")), editOf([]byte("x"), []byte("y"))
@@ -17,13 +17,13 @@ func TestWhyItIsNotWritten(t *testing.T) {
 		state             state
 		applied, conflict string
 	}{
-		"it is":                      {nil, state{}, "True/Written", "False/None"},
-		"it has yet to be":           {[]dialect.Edit{ours}, state{}, "False/Differs", "False/None"},
-		"it was taken back":          {[]dialect.Edit{ours}, state{Rejected: refused}, "False/RolledBack", "False/None"},
-		"another attempt was":        {[]dialect.Edit{ours}, state{Rejected: before, GivenWay: before}, "False/Differs", "False/None"},
-		"somebody was given way":     {[]dialect.Edit{ours}, state{GivenWay: refused}, "False/GivenWay", "True/GivenWay"},
-		"only its owner can write":   {[]dialect.Edit{owners}, state{Rejected: refused}, "False/OwnerOnly", "False/None"},
-		"it is, after it was undone": {nil, state{GivenWay: refused}, "True/Written", "True/GivenWay"},
+		"written":                     {nil, state{}, "True/Written", "False/None"},
+		"pending":                     {[]dialect.Edit{ours}, state{}, "False/Differs", "False/None"},
+		"rolled back":                 {[]dialect.Edit{ours}, state{Rejected: refused}, "False/RolledBack", "False/None"},
+		"earlier attempt rolled back": {[]dialect.Edit{ours}, state{Rejected: before, GivenWay: before}, "False/Differs", "False/None"},
+		"stopped after a conflict":    {[]dialect.Edit{ours}, state{GivenWay: refused}, "False/GivenWay", "True/GivenWay"},
+		"only its owner can write":    {[]dialect.Edit{owners}, state{Rejected: refused}, "False/OwnerOnly", "False/None"},
+		"written despite a conflict":  {nil, state{GivenWay: refused}, "True/Written", "True/GivenWay"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := newReport()

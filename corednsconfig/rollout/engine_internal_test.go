@@ -32,7 +32,7 @@ func expectConditions(t *testing.T, r Report, want map[string]string) {
 
 func TestApplyAndRemove(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newFakeCluster(t)
 		e := w.engine(Options{})
 		p, err := e.Plan(t.Context(), w.cluster(), w.wish())
 		if err != nil {
@@ -63,33 +63,33 @@ func TestApplyAndRemove(t *testing.T) {
 		if _, err = e.Remove(t.Context(), w.cluster()); err != nil {
 			t.Fatal(err)
 		}
-		if w.text() != worldCorefile {
+		if w.text() != initialCorefile {
 			t.Errorf("want the original, got\n%s", w.text())
 		}
 		var s corev1.Secret
 		if err := w.api.Get(t.Context(), types.NamespacedName{Namespace: "kube-system", Name: SecretName}, &s); !apierrors.IsNotFound(err) {
-			t.Errorf("the memory is still there: %v", err)
+			t.Errorf("the state Secret still exists: %v", err)
 		}
 	})
 }
 
 func TestRollback(t *testing.T) {
-	edited := strings.Replace(worldCorefile, "    errors\n", "    errors\n    log\n", 1)
+	edited := strings.Replace(initialCorefile, "    errors\n", "    errors\n    log\n", 1)
 	for name, c := range map[string]struct {
 		rejects, breaks func(string) bool
 		meanwhile       func(string) string
 		left            string
 		reason          string
 	}{
-		"what is refused":                              {ours, never, nil, worldCorefile, "does not load it"},
-		"what breaks cluster names":                    {never, ours, nil, worldCorefile, "cluster's own names"},
-		"what breaks, around what a user wrote":        {never, ours, addLog, edited, "cluster's own names"},
-		"what is refused, around what a user wrote":    {ours, never, addLog, edited, "does not load it"},
-		"what is never loaded, and had not been tried": {never, never, nil, worldCorefile, "no replica loaded it"},
+		"rejected by CoreDNS":                         {ours, never, nil, initialCorefile, "does not load it"},
+		"breaks cluster names":                        {never, ours, nil, initialCorefile, "cluster's own names"},
+		"breaks, with a concurrent edit":              {never, ours, addLog, edited, "cluster's own names"},
+		"rejected by CoreDNS, with a concurrent edit": {ours, never, addLog, edited, "does not load it"},
+		"untested and never loaded":                   {never, never, nil, initialCorefile, "no replica loaded it"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				w := newWorld(t)
+				w := newFakeCluster(t)
 				w.rejects, w.breaks = c.rejects, c.breaks
 				if strings.Contains(name, "never") {
 					w.lag = time.Hour
@@ -112,7 +112,7 @@ func TestRollback(t *testing.T) {
 				if !strings.Contains(r.RolledBack, c.reason) || len(events) != 2 || events[1] != EventRolledBack {
 					t.Errorf("because %q, events %v", r.RolledBack, events)
 				}
-				// Another engine, another day: it is remembered.
+				// A new engine still knows of the rollback a day later.
 				time.Sleep(24 * time.Hour)
 				writes := w.writes
 				r, err = w.engine(Options{}).Apply(t.Context(), w.cluster(), w.wish())
@@ -128,10 +128,9 @@ func addLog(text string) string {
 	return strings.Replace(text, "    errors\n", "    errors\n    log\n", 1)
 }
 
-// What breaks cluster DNS while nothing of ours is new, or before we came, leads to no edit.
-func TestOthersFaults(t *testing.T) {
+func TestUnrelatedDNSFailuresCauseNoWrites(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newFakeCluster(t)
 		w.breaks = func(string) bool { return true }
 		r, err := w.engine(Options{}).Apply(t.Context(), w.cluster(), w.wish())
 		if err != nil {
@@ -146,7 +145,7 @@ func TestOthersFaults(t *testing.T) {
 			t.Fatal(err)
 		}
 		writes := w.writes
-		w.upstreamAway = true
+		w.upstreamDown = true
 		if r, err = w.engine(Options{}).Apply(t.Context(), w.cluster(), w.wish()); err != nil || w.writes != writes {
 			t.Errorf("a central outage: %v, %d mutating calls", err, w.writes-writes)
 		}
@@ -159,32 +158,31 @@ func TestOthersFaults(t *testing.T) {
 	})
 }
 
-// Ended at any mutating call, before it reaches the API server or after it did, the next Apply converges, and Remove
-// leaves the original.
-func TestKilledAnywhere(t *testing.T) {
+// Apply is killed at each mutating call in turn. The next Apply must converge, and Remove must restore the original.
+func TestApplyRecoversFromACrashAtAnyWrite(t *testing.T) {
 	for _, harmful := range []bool{false, true} {
 		for n := 1; n <= 6; n++ {
-			for _, lost := range []bool{false, true} { // the call, or only its answer
+			for _, lost := range []bool{false, true} { // whether the call fails with errInterrupted or with the context's error
 				synctest.Test(t, func(t *testing.T) {
-					w := newWorld(t)
+					w := newFakeCluster(t)
 					if harmful {
 						w.breaks = ours
 					}
 					ctx, kill := context.WithCancel(t.Context())
-					w.cut = func(i int) error {
+					w.beforeWrite = func(i int) error {
 						if i < n {
 							return nil
 						}
 						kill()
 						if lost || i > n {
-							return errCut()
+							return errInterrupted()
 						}
 						return nil
 					}
 					dead := w.engine(Options{})
 					_, _ = dead.Apply(ctx, w.cluster(), w.wish())
 					kill()
-					w.cut = nil
+					w.beforeWrite = nil
 					time.Sleep(time.Minute)
 					e := w.engine(Options{})
 					r, err := e.Apply(t.Context(), w.cluster(), w.wish())
@@ -200,7 +198,7 @@ func TestKilledAnywhere(t *testing.T) {
 					if _, err := e.Remove(t.Context(), w.cluster()); err != nil {
 						t.Fatal(err)
 					}
-					if w.text() != worldCorefile {
+					if w.text() != initialCorefile {
 						t.Errorf("harmful %t, killed at call %d (lost %t): want the original, got\n%s", harmful, n, lost, w.text())
 					}
 				})
@@ -209,13 +207,12 @@ func TestKilledAnywhere(t *testing.T) {
 	}
 }
 
-// An owner who is faster than the replicas is counted too.
-func TestRevertedBeforeItIsLoaded(t *testing.T) {
+func TestRevertsBeforeTheReloadCountAsConflict(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newFakeCluster(t)
 		e := w.engine(Options{Notify: func(_ string, e Event) {
 			if e.Reason == EventWritten {
-				time.AfterFunc(5*time.Second, func() { w.edit(worldCorefile) })
+				time.AfterFunc(5*time.Second, func() { w.edit(initialCorefile) })
 			}
 		}})
 		for i := range maxReverts {
@@ -235,11 +232,10 @@ func TestRevertedBeforeItIsLoaded(t *testing.T) {
 	})
 }
 
-// A CoreDNS without metrics tells by its answers.
-func TestWithoutMetrics(t *testing.T) {
+func TestReplicasWithoutMetricsAreVerifiedByQueries(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
-		bare := strings.Replace(worldCorefile, "    prometheus :9153\n", "", 1)
+		w := newFakeCluster(t)
+		bare := strings.Replace(initialCorefile, "    prometheus :9153\n", "", 1)
 		w.edit(bare)
 		w.loaded, w.read, w.seen = bare, bare, bare
 		e := w.engine(Options{})
@@ -262,13 +258,12 @@ func TestWithoutMetrics(t *testing.T) {
 	})
 }
 
-// An Apply long after one that was cut off neither takes back what has been loaded since nor leaves it unverified.
-func TestTakenUpLate(t *testing.T) {
+func TestInterruptedRolloutIsVerifiedAnHourLater(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newFakeCluster(t)
 		ctx, cancel := context.WithCancel(t.Context())
 		if _, err := w.engine(Options{Notify: func(string, Event) { cancel() }}).Apply(ctx, w.cluster(), w.wish()); err == nil {
-			t.Fatal("it was not cut off")
+			t.Fatal("Apply was not interrupted")
 		}
 		time.Sleep(time.Hour)
 		r, err := w.engine(Options{}).Apply(t.Context(), w.cluster(), w.wish())
@@ -279,15 +274,14 @@ func TestTakenUpLate(t *testing.T) {
 	})
 }
 
-// What was cut off and breaks the cluster's names is taken back by the next Apply, also when that is to write something
-// else: nothing new is written while they do not resolve, so nobody else would.
-func TestCutOffAndBroken(t *testing.T) {
+// This also holds if the next Apply has other rules. Nothing new is written while cluster DNS is broken, so it would never recover.
+func TestInterruptedHarmfulChangeIsRolledBack(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newFakeCluster(t)
 		w.breaks = func(text string) bool { return strings.Contains(text, "192.0.2.1 ") }
 		ctx, cancel := context.WithCancel(t.Context())
 		if _, err := w.engine(Options{Notify: func(string, Event) { cancel() }}).Apply(ctx, w.cluster(), w.wish()); err == nil {
-			t.Fatal("it was not cut off")
+			t.Fatal("Apply was not interrupted")
 		}
 		time.Sleep(time.Minute)
 		other := w.wish()
@@ -308,12 +302,11 @@ func TestCutOffAndBroken(t *testing.T) {
 	})
 }
 
-// What others write at the same time is met with a new plan, for as long as that is no waste of time.
-func TestOthersWriteAtTheSameTime(t *testing.T) {
+func TestWriteConflictsAreRetriedUpToALimit(t *testing.T) {
 	for conflicts, want := range map[int]string{0: "True", 4: "True", 5: "False/Busy"} {
 		synctest.Test(t, func(t *testing.T) {
-			w := newWorld(t)
-			w.cut = func(n int) error {
+			w := newFakeCluster(t)
+			w.beforeWrite = func(n int) error {
 				if n > conflicts {
 					return nil
 				}
@@ -328,31 +321,31 @@ func TestOthersWriteAtTheSameTime(t *testing.T) {
 	}
 }
 
-// A right that is missing is named, and nothing is said about cluster DNS, which nobody could ask.
-func TestAMissingRightIsNoFault(t *testing.T) {
+// Cluster DNS could not be queried, so it must not be reported as broken.
+func TestMissingPermissionIsReturnedAsError(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
-		w.noWay = fmt.Errorf("port-forward to pod kube-system/coredns-0: %w",
+		w := newFakeCluster(t)
+		w.dialErr = fmt.Errorf("port-forward to pod kube-system/coredns-0: %w",
 			apierrors.NewForbidden(corev1.Resource("pods/portforward"), "coredns-0", errors.New("no right to create it")))
 		before := w.text()
 		_, err := w.engine(Options{}).Apply(t.Context(), w.cluster(), w.wish())
 		if !apierrors.IsForbidden(err) || !strings.Contains(err.Error(), "pods/portforward") {
-			t.Errorf("%v, want an error that names the right", err)
+			t.Errorf("%v, want an error that names the permission", err)
 		}
 		if w.text() != before {
-			t.Errorf("written all the same:\n%s", w.text())
+			t.Errorf("written despite the error:\n%s", w.text())
 		}
-		w.noWay = nil
+		w.dialErr = nil
 		if r, err := w.engine(Options{}).Apply(t.Context(), w.cluster(), w.wish()); err != nil || !r.Is(Loaded) {
-			t.Errorf("with the right: %v, %+v", err, r.Conditions)
+			t.Errorf("with the permission: %v, %+v", err, r.Conditions)
 		}
 	})
 }
 
-// A plan for another zone leaves what is forwarded already, as a second DNSForwarding does.
-func TestPlanBesideOthers(t *testing.T) {
+// Wish.Beside behaves like a second DNSForwarding.
+func TestPlanKeepsOtherForwardedZones(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newFakeCluster(t)
 		if _, err := w.engine(Options{}).Apply(t.Context(), w.cluster(), w.wish()); err != nil {
 			t.Fatal(err)
 		}
@@ -372,8 +365,8 @@ func TestPlanBesideOthers(t *testing.T) {
 
 func TestEveryCallReportsWarnings(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
-		w.edit(strings.Replace(worldCorefile, "in-addr.arpa", "{\npods verified\n}\nautopath @kubernetes", 1))
+		w := newFakeCluster(t)
+		w.edit(strings.Replace(initialCorefile, "in-addr.arpa", "{\npods verified\n}\nautopath @kubernetes", 1))
 		e := w.engine(Options{})
 		plan, err1 := e.Plan(t.Context(), w.cluster(), w.wish())
 		applied, err2 := e.Apply(t.Context(), w.cluster(), w.wish())
@@ -389,10 +382,10 @@ func TestEveryCallReportsWarnings(t *testing.T) {
 	})
 }
 
-// Without the Secret, a plan says when the zones that it removes are really removed.
-func TestPlanBesideOthersWithoutTheSecret(t *testing.T) {
+// Without the Secret, the plan cannot tell whether other zones would really be removed.
+func TestPlanWarnsOfRemovedZonesWithoutTheSecret(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newFakeCluster(t)
 		e := w.engine(Options{})
 		if _, err := e.Apply(t.Context(), w.cluster(), w.wish()); err != nil {
 			t.Fatal(err)

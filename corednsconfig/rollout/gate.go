@@ -14,7 +14,7 @@ import (
 	"github.com/spokedns/spokedns/corednsconfig/dialect"
 )
 
-// gate tests configurations in a CoreDNS of its own.
+// gate runs the load test: it starts a separate CoreDNS with a configuration.
 type gate struct {
 	name        string
 	parallel    int
@@ -55,15 +55,14 @@ const (
 	inconclusive verdict = "Inconclusive" // it could not be tested, or the current configuration has the same problem
 )
 
-// namesLine reports whether CoreDNS's log contains the line of an error in the configuration.
-func namesLine(output string) bool { return regexp.MustCompile(`:[0-9]+ - `).MatchString(output) }
+// hasLineNumber reports whether CoreDNS's log contains the line of an error in the configuration.
+func hasLineNumber(output string) bool { return regexp.MustCompile(`:[0-9]+ - `).MatchString(output) }
 
-// compareTrials compares the candidate with the current configuration, so that existing problems do not lead to a
-// rejection. proven: the forwarding rules have worked in this cluster, so upstreams that do not respond are unavailable
-// and not wrong. For sameProgram, see gate.
+// compareTrials compares the candidate with the current configuration, so that existing problems do not lead to a rejection. If proven is
+// true, the rules have worked in this cluster before, so unresponsive upstreams are an outage and not a mistake. For sameProgram, see gate.
 func compareTrials(before, after trialResult, proven, sameProgram bool) (verdict, string) {
 	switch {
-	case !after.Loaded && !before.Loaded && sameProgram && namesLine(before.Output):
+	case !after.Loaded && !before.Loaded && sameProgram && hasLineNumber(before.Output):
 		return failed, "CoreDNS does not load the cluster's current configuration, and would load no change to it: " + before.Output
 	case !after.Loaded && !before.Loaded:
 		return inconclusive, "neither the new nor the current configuration loads in the trial CoreDNS: " + cmp.Or(before.Output, after.Output)

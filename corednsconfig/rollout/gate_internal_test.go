@@ -15,7 +15,7 @@ import (
 	"github.com/spokedns/spokedns/corednsconfig/dialect"
 )
 
-func TestJudge(t *testing.T) {
+func TestCompareTrials(t *testing.T) {
 	yes, no := probe{OK: true}, probe{Why: "SERVFAIL"}
 	fine := trialResult{Loaded: true, Cluster: yes, Negative: yes, Forwarded: yes}
 	with := func(f func(*trialResult)) trialResult { g := fine; f(&g); return g }
@@ -35,13 +35,13 @@ func TestJudge(t *testing.T) {
 		"an unknown plugin on this machine": {typo, typo, true, true, inconclusive},
 		"loads where the current one fails": {dead, fine, false, false, passed},
 		"no cluster names":                  {fine, noCluster, true, false, failed},
-		"no cluster names as it is":         {noCluster, noCluster, true, false, inconclusive},
-		"answers what does not exist":       {fine, with(func(f *trialResult) { f.Negative = no }), true, false, failed},
-		"as it did before": {
+		"cluster names failed before":       {noCluster, noCluster, true, false, inconclusive},
+		"NXDOMAIN is lost":                  {fine, with(func(f *trialResult) { f.Negative = no }), true, false, failed},
+		"NXDOMAIN was lost before": {
 			with(func(f *trialResult) { f.Negative = no }), with(func(f *trialResult) { f.Negative = no }), true, false, passed,
 		},
 		"upstreams that have never answered": {fine, noUpstream, false, false, failed},
-		"upstreams that are out":             {fine, noUpstream, true, false, passed},
+		"outage of proven upstreams":         {fine, noUpstream, true, false, passed},
 	} {
 		if got, why := compareTrials(c.before, c.after, c.proven, !c.other); got != c.want || why == "" {
 			t.Errorf("%s: got %s (%s), want %s", name, got, why, c.want)
@@ -114,7 +114,7 @@ func TestTrialPod(t *testing.T) {
 			seen[v.Name+"/"+item.Path] = string(ours.BinaryData[item.Key])
 		}
 		for key, text := range ours.BinaryData {
-			if len(v.ConfigMap.Items) == 0 { // all of it
+			if len(v.ConfigMap.Items) == 0 { // all keys are mounted
 				seen[v.Name+"/"+key] = string(text)
 			}
 		}
@@ -210,8 +210,7 @@ openmcp.cluster:1053 {
 	}
 }
 
-// A word that was quoted comes back from CoreDNS's own lexer as it was.
-func TestQuote(t *testing.T) {
+func TestCoreDNSParsesQuotedWordsUnchanged(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		word := rapid.StringMatching(`[a-z "#.:/-]{1,12}`).Draw(t, "word")
 		if strings.Contains(word, "import") {

@@ -19,21 +19,21 @@ func probed(at time.Time, probes map[string]probe) round {
 }
 
 func TestHealth(t *testing.T) {
-	const ok, bad, away = "ok", "SERVFAIL", ""
+	const ok, bad, down = "ok", "SERVFAIL", ""
 	for name, c := range map[string]struct {
 		rounds [][2]string // what two replicas answer
 		every  time.Duration
 		broken string
 	}{
-		"all is well":                           {[][2]string{{ok, ok}, {ok, ok}, {ok, ok}}, 2 * time.Second, ""},
-		"three failures of one":                 {[][2]string{{ok, ok}, {ok, bad}, {ok, bad}, {ok, bad}}, 2 * time.Second, "b"},
-		"two failures":                          {[][2]string{{ok, ok}, {ok, bad}, {ok, bad}, {ok, ok}}, 2 * time.Second, ""},
-		"three, with answers in between":        {[][2]string{{ok, ok}, {ok, bad}, {ok, ok}, {ok, bad}, {ok, bad}}, 2 * time.Second, "b"},
-		"three, too far apart":                  {[][2]string{{ok, ok}, {ok, bad}, {ok, bad}, {ok, bad}}, 8 * time.Second, ""},
-		"one that never answered":               {[][2]string{{ok, bad}, {ok, bad}, {ok, bad}, {ok, bad}}, 2 * time.Second, ""},
-		"neither ever answered":                 {[][2]string{{bad, bad}, {bad, bad}, {bad, bad}}, 2 * time.Second, ""},
-		"the pod cannot be reacheds":            {[][2]string{{ok, ok}, {away, away}, {away, away}, {away, away}}, 2 * time.Second, ""},
-		"nobody, though each only now and then": {[][2]string{{ok, away}, {away, bad}, {away, bad}, {away, bad}}, 2 * time.Second, wholeDNS},
+		"all is well":                         {[][2]string{{ok, ok}, {ok, ok}, {ok, ok}}, 2 * time.Second, ""},
+		"three failures of one":               {[][2]string{{ok, ok}, {ok, bad}, {ok, bad}, {ok, bad}}, 2 * time.Second, "b"},
+		"two failures":                        {[][2]string{{ok, ok}, {ok, bad}, {ok, bad}, {ok, ok}}, 2 * time.Second, ""},
+		"three, with answers in between":      {[][2]string{{ok, ok}, {ok, bad}, {ok, ok}, {ok, bad}, {ok, bad}}, 2 * time.Second, "b"},
+		"three, too far apart":                {[][2]string{{ok, ok}, {ok, bad}, {ok, bad}, {ok, bad}}, 8 * time.Second, ""},
+		"one that never answered":             {[][2]string{{ok, bad}, {ok, bad}, {ok, bad}, {ok, bad}}, 2 * time.Second, ""},
+		"neither ever answered":               {[][2]string{{bad, bad}, {bad, bad}, {bad, bad}}, 2 * time.Second, ""},
+		"the pods cannot be reached":          {[][2]string{{ok, ok}, {down, down}, {down, down}, {down, down}}, 2 * time.Second, ""},
+		"one unreachable, one never answered": {[][2]string{{ok, down}, {down, bad}, {down, bad}, {down, bad}}, 2 * time.Second, wholeDNS},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var w health
@@ -53,7 +53,7 @@ func TestHealth(t *testing.T) {
 	}
 }
 
-// Fewer than three failures in all never break a cluster, and three in a row of one that answered always do.
+// Fewer than three failures never count as broken. Three consecutive failures of a replica that has responded before always do.
 func TestHealthProperty(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var w health
@@ -89,7 +89,7 @@ func TestHealthProperty(t *testing.T) {
 	})
 }
 
-func TestHealthForgets(t *testing.T) {
+func TestHealthDropsFailuresOutsideTheWindow(t *testing.T) {
 	var w health
 	now := time.Unix(1000, 0)
 	w = w.add(probed(now, map[string]probe{"a": {OK: true}}))

@@ -32,6 +32,6 @@ coredns_reload_version_info{hash="sha512",value="953949"} 1
 		t.Errorf("a CoreDNS that was never reloaded: %+v, %v", got, err)
 	}
 	if _, err = parseMetrics(strings.NewReader("<html>")); err == nil {
-		t.Error("want an error for what is no metrics")
+		t.Error("want an error for invalid metrics")
 	}
 }

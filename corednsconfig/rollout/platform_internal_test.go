@@ -11,11 +11,10 @@ import (
 	"github.com/spokedns/spokedns/corednsconfig/corefile"
 )
 
-// TestTwoPlatforms: the one that was there first keeps its forwards, and the other says whose they are. Without that each
-// would take the other's out, for ever.
-func TestTwoPlatforms(t *testing.T) {
+// Otherwise, two management clusters would remove each other's forwarding rules forever.
+func TestSecondManagementClusterKeepsRulesOfTheFirst(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newFakeCluster(t)
 		is := func(id string) func(context.Context) (string, error) {
 			return func(context.Context) (string, error) { return id, nil }
 		}
@@ -35,7 +34,7 @@ func TestTwoPlatforms(t *testing.T) {
 			}
 			expectConditions(t, r, map[string]string{Validated: "False/KeptElsewhere", Applied: "False/Refused"})
 			if c := r.Condition(Validated); !strings.Contains(c.Message, "uid-1") || !strings.Contains(c.Message, SecretName) {
-				t.Errorf("it says %q", c.Message)
+				t.Errorf("the message is %q", c.Message)
 			}
 			time.Sleep(time.Minute)
 			if r, err := first.Check(t.Context(), w.cluster(), w.wish()); err != nil || r.Drifted {
@@ -47,7 +46,7 @@ func TestTwoPlatforms(t *testing.T) {
 			t.Errorf("%v, it would write\n%s", err, p.Diff)
 		}
 		expectConditions(t, p.Report, map[string]string{Validated: "False/KeptElsewhere"})
-		// It never had anything there, and takes nothing out.
+		// The second one has written nothing, so it removes nothing.
 		r, err := second.Remove(t.Context(), w.cluster())
 		if err != nil {
 			t.Fatal(err)
@@ -56,7 +55,7 @@ func TestTwoPlatforms(t *testing.T) {
 		if w.text() != text || w.writes != writes {
 			t.Errorf("%d mutating calls, and there is\n%s", w.writes-writes, w.text())
 		}
-		// When the first has gone, the second follows.
+		// After the first one has removed its rules, the second one can write.
 		if _, err := first.Remove(t.Context(), w.cluster()); err != nil {
 			t.Fatal(err)
 		}

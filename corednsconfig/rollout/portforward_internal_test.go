@@ -25,27 +25,27 @@ import (
 
 // The ports of the pod of newForwardingServer.
 const (
-	echoes  = 1 // what it is told
+	echoes  = 1
 	refuses = 2
 	hangsUp = 3
 	silent  = 4
-	broken  = 5 // says the node
+	broken  = 5 // the node reports an error
 )
 
-// lines counts the connections to an API server.
-type lines struct{ open, most atomic.Int32 }
+// connCounts counts the connections to an API server.
+type connCounts struct{ open, peak atomic.Int32 }
 
 type counting struct {
 	http.RoundTripper
-	*lines
+	*connCounts
 }
 
-type line struct {
+type countedConn struct {
 	io.ReadWriteCloser
 	closed func()
 }
 
-func (l line) Close() error {
+func (l countedConn) Close() error {
 	defer l.closed()
 	return l.ReadWriteCloser.Close()
 }
@@ -56,16 +56,16 @@ func (l counting) RoundTrip(req *http.Request) (*http.Response, error) {
 		return resp, err
 	}
 	for open := l.open.Add(1); ; {
-		if most := l.most.Load(); open <= most || l.most.CompareAndSwap(most, open) {
+		if peak := l.peak.Load(); open <= peak || l.peak.CompareAndSwap(peak, open) {
 			break
 		}
 	}
-	resp.Body = line{resp.Body.(io.ReadWriteCloser), sync.OnceFunc(func() { l.open.Add(-1) })}
+	resp.Body = countedConn{resp.Body.(io.ReadWriteCloser), sync.OnceFunc(func() { l.open.Add(-1) })}
 	return resp, nil
 }
 
 // newForwardingServer is the API server of a cluster with one pod that can be reached.
-func newForwardingServer(t *testing.T) (Cluster, *lines) {
+func newForwardingServer(t *testing.T) (Cluster, *connCounts) {
 	t.Helper()
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
 		switch req.URL.Path {
@@ -100,7 +100,7 @@ func newForwardingServer(t *testing.T) (Cluster, *lines) {
 		_ = message.Close()
 	}))
 	t.Cleanup(server.Close)
-	counted := &lines{}
+	counted := &connCounts{}
 	return Cluster{Config: &rest.Config{Host: server.URL, WrapTransport: func(next http.RoundTripper) http.RoundTripper {
 		return counting{next, counted}
 	}}}, counted
@@ -126,15 +126,15 @@ func exchange(ctx context.Context, f forwarder, c Cluster, port int) error {
 		return err
 	}
 	if string(answer) != "hello" {
-		return errors.New("it said " + string(answer))
+		return errors.New("unexpected response: " + string(answer))
 	}
 	return nil
 }
 
-// What a pod does is told from what is wrong with the way there, and nothing is left of either.
-func TestForwardedPorts(t *testing.T) {
+// No connection may leak in either case.
+func TestPortForwardDistinguishesPodAndConnectionErrors(t *testing.T) {
 	f := make(forwarder, 3)
-	c, lines := newForwardingServer(t)
+	c, connCounts := newForwardingServer(t)
 	for port, want := range map[int]error{echoes: nil, refuses: syscall.ECONNREFUSED, hangsUp: io.EOF, silent: os.ErrDeadlineExceeded} {
 		if err := exchange(t.Context(), f, c, port); !errors.Is(err, want) || unresponsive(err) != (want != nil) {
 			t.Errorf("port %d: %v, want %v", port, err, want)
@@ -148,7 +148,7 @@ func TestForwardedPorts(t *testing.T) {
 	defer conn.Close()
 	time.Sleep(200 * time.Millisecond)
 	if _, err := io.WriteString(conn, "hello"); err == nil || !strings.Contains(err.Error(), "no such namespace") || unresponsive(err) {
-		t.Errorf("a way that breaks before anything is said: %v", err)
+		t.Errorf("a connection that breaks before the first write: %v", err)
 	}
 	short, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
 	defer cancel()
@@ -160,14 +160,13 @@ func TestForwardedPorts(t *testing.T) {
 		!strings.Contains(err.Error(), "404 Not Found: no such pod") || unresponsive(err) {
 		t.Errorf("a pod that is not there: %v", err)
 	}
-	expectNoneOpen(t, f, lines)
+	expectNoneOpen(t, f, connCounts)
 }
 
-// Whatever many ask at the same time, no more connections are open than may be, everybody gets one, and who waits for one
-// waits no longer than he wants to.
-func TestForwardsHaveRoom(t *testing.T) {
+// Every caller gets a connection eventually, unless its context ends while it waits.
+func TestPortForwardLimitsOpenConnections(t *testing.T) {
 	f := make(forwarder, 3)
-	c, lines := newForwardingServer(t)
+	c, connCounts := newForwardingServer(t)
 	var all errgroup.Group
 	for range 20 {
 		all.Go(func() error { return exchange(t.Context(), f, c, echoes) })
@@ -175,7 +174,7 @@ func TestForwardsHaveRoom(t *testing.T) {
 	if err := all.Wait(); err != nil {
 		t.Error(err)
 	}
-	if n := lines.most.Load(); n > 3 {
+	if n := connCounts.peak.Load(); n > 3 {
 		t.Errorf("%d were open at a time, want at most 3", n)
 	}
 	var held []net.Conn
@@ -190,15 +189,15 @@ func TestForwardsHaveRoom(t *testing.T) {
 	short, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 	defer cancel()
 	if _, err := f.dial(short, c, &pod, echoes); !errors.Is(err, context.DeadlineExceeded) {
-		t.Errorf("%v, want it to have waited for nothing", err)
+		t.Errorf("%v, want a timeout", err)
 	}
 	for _, conn := range held {
 		_ = conn.Close()
 	}
-	expectNoneOpen(t, f, lines)
+	expectNoneOpen(t, f, connCounts)
 }
 
-func expectNoneOpen(t *testing.T, open forwarder, l *lines) {
+func expectNoneOpen(t *testing.T, open forwarder, l *connCounts) {
 	t.Helper()
 	for range 100 {
 		if len(open) == 0 && l.open.Load() == 0 {
@@ -206,5 +205,5 @@ func expectNoneOpen(t *testing.T, open forwarder, l *lines) {
 		}
 		time.Sleep(50 * time.Millisecond)
 	}
-	t.Errorf("%d are taken, and %d open; want none", len(open), l.open.Load())
+	t.Errorf("%d slots are in use, and %d connections open; want none", len(open), l.open.Load())
 }

@@ -16,7 +16,7 @@ import (
 type question struct {
 	Name    string
 	Type    uint16
-	Right   func(*dns.Msg) bool
+	Accept  func(*dns.Msg) bool
 	Timeout time.Duration
 }
 
@@ -29,7 +29,7 @@ const (
 func kubernetesService(domain string) question {
 	return question{Name: dns.Fqdn(
 		"kubernetes.default.svc." + domain,
-	), Type: dns.TypeA, Timeout: clusterTimeout, Right: func(m *dns.Msg) bool {
+	), Type: dns.TypeA, Timeout: clusterTimeout, Accept: func(m *dns.Msg) bool {
 		return m.Rcode == dns.RcodeSuccess && len(m.Answer) > 0
 	}}
 }
@@ -37,14 +37,14 @@ func kubernetesService(domain string) question {
 func noSuchService(domain string) question {
 	return question{Name: dns.Fqdn(
 		"spokedns-no-such-service.default.svc." + domain,
-	), Type: dns.TypeA, Timeout: clusterTimeout, Right: func(m *dns.Msg) bool {
+	), Type: dns.TypeA, Timeout: clusterTimeout, Accept: func(m *dns.Msg) bool {
 		return m.Rcode == dns.RcodeNameError
 	}}
 }
 
 // forwarded returns a query for an existing name, which may have no records of this type.
 func forwarded(name string, rrtype uint16) question {
-	return question{Name: name, Type: rrtype, Timeout: upstreamTimeout, Right: func(m *dns.Msg) bool { return m.Rcode == dns.RcodeSuccess }}
+	return question{Name: name, Type: rrtype, Timeout: upstreamTimeout, Accept: func(m *dns.Msg) bool { return m.Rcode == dns.RcodeSuccess }}
 }
 
 // questions returns the queries for the forwarded zones: for the names in Probe, or else for each zone's own name.
@@ -90,7 +90,7 @@ func query(ctx context.Context, dial dialer, q question) (probe, error) {
 		err = fmt.Errorf("query %s: %w", q.Name, err)
 		return probe{Why: err.Error()}, err
 	}
-	if q.Right(reply) {
+	if q.Accept(reply) {
 		return probe{OK: true, RTT: time.Since(start)}, nil
 	}
 	message := dns.RcodeToString[reply.Rcode]

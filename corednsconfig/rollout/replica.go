@@ -203,7 +203,7 @@ func stateInSample(m sample, want expectation, failing bool) replicaState {
 		return unseen
 	}
 	same := want.Hash != "" && f.Hash == want.Hash
-	readNoOther := want.follows(m.Started) && (want.follows(m.Created) || m.Started.After(want.MountsFresh) || want.mustHaveRead(m))
+	startedWithCandidate := want.follows(m.Started) && (want.follows(m.Created) || m.Started.After(want.MountsFresh) || want.mustHaveRead(m))
 	switch {
 	case failing && (same || want.Hash == ""):
 		return rejected
@@ -213,7 +213,7 @@ func stateInSample(m sample, want expectation, failing bool) replicaState {
 		return loaded
 	case want.Hash != "" && f.Hash != "":
 		return waiting
-	case want.ZonesDiffer || readNoOther:
+	case want.ZonesDiffer || startedWithCandidate:
 		return loaded
 	case want.Hash == "":
 		return unseen

@@ -46,9 +46,9 @@ func TestProgress(t *testing.T) {
 			first, []sample{running("old", 0, zones()), running("new", 1, zones()), running("new", 1, zones())}, rejected},
 		"rejected, and the zones were there before": {
 			upstreams, []sample{running("old", 0, zones(zone)), running("new", 1, zones(zone)), running("new", 1, zones(zone))}, rejected},
-		"rejected between two looks": {
+		"rejected between two samples": {
 			upstreams, []sample{running("old", 2, zones(zone)), running("new", 2, zones(zone)), running("new", 3, zones(zone))}, rejected},
-		"a file of somebody else was rejected on the way": {
+		"another writer's file was rejected in between": {
 			first,
 			[]sample{running("old", 0, zones()), running("other", 1, zones()), running("new", 1, zones(zone)), running("new", 1, zones(zone))},
 			loaded},
@@ -56,18 +56,18 @@ func TestProgress(t *testing.T) {
 		"between the old servers and the new": {
 			first, []sample{running("old", 0, zones()), running("new", 0, zones()), running("new", 0, zones())}, waiting,
 		},
-		"taken out": {
+		"removed": {
 			removal, []sample{running("old", 0, zones(zone)), running("new", 0, zones()), running("new", 0, zones())}, loaded,
 		},
-		"not taken out yet": {removal, []sample{running("old", 0, zones(zone)), running("old", 0, zones(zone))}, waiting},
-		"hash unknown, zones tell": {
+		"not removed yet": {removal, []sample{running("old", 0, zones(zone)), running("old", 0, zones(zone))}, waiting},
+		"hash unknown, zones match": {
 			unknown, []sample{running("", 0, zones()), running("x", 0, zones(zone)), running("x", 0, zones(zone))}, loaded,
 		},
 		"hash unknown, rejected": {
 			unknown, []sample{running("", 0, zones()), running("x", 1, zones()), running("x", 1, zones())}, rejected,
 		},
 		"no metrics": {first, []sample{{Pod: "1", Started: old}, {Pod: "1", Started: old}}, unseen},
-		"figures lost on the way stay as they were": {
+		"missing metrics keep the state": {
 			first,
 			[]sample{running("old", 0, zones()), running("new", 0, zones(zone)), running("new", 0, zones(zone)), {Pod: "1", Started: old}},
 			loaded},
@@ -77,13 +77,13 @@ func TestProgress(t *testing.T) {
 				with(running("", 0, zones(zone)), func(m *sample) { m.Pod, m.Created, m.Started = "2", fresh, fresh }),
 				with(running("", 0, zones(zone)), func(m *sample) { m.Pod, m.Created, m.Started = "2", fresh, fresh }),
 			}, loaded},
-		"a container started again may have read an old file": {
+		"a restarted container may have read an old file": {
 			upstreams, []sample{
 				running("old", 0, zones(zone)),
 				with(running("", 0, zones(zone)), func(m *sample) { m.Restarts, m.Started = 1, fresh }),
 				with(running("", 0, zones(zone)), func(m *sample) { m.Restarts, m.Started = 1, fresh }),
 			}, waiting},
-		"a container started again that would have reloaded an old file by now": {
+		"a restarted container that would have reloaded an old file by now": {
 			upstreams,
 			[]sample{running("old", 0, zones(zone)), with(running("", 0, zones(zone)), again), with(running("", 0, zones(zone)), again)},
 			loaded},
@@ -97,20 +97,20 @@ func TestProgress(t *testing.T) {
 				with(running("", 0, zones(zone)), func(m *sample) { m.Pod, m.Created, m.Started = "2", written, fresh }),
 				with(running("", 0, zones(zone)), func(m *sample) { m.Pod, m.Created, m.Started = "2", written, fresh }),
 			}, loaded},
-		"a container started again when mounts were fresh": {
+		"a container restarted when mounts were fresh": {
 			upstreams, []sample{
 				running("old", 0, zones(zone)),
 				with(running("", 0, zones(zone)), func(m *sample) { m.Restarts, m.Started = 1, late }),
 				with(running("", 0, zones(zone)), func(m *sample) { m.Restarts, m.Started = 1, late }),
 			}, loaded},
-		"falls over it": {
+		"crashes after the write": {
 			first, []sample{
 				running("old", 0, zones()),
 				{Pod: "1", Restarts: 1, Crashing: true}, {Pod: "1", Restarts: 1, Crashing: true},
 			}, rejected},
-		"a new pod falls over it": {
+		"a new pod crashes after the write": {
 			first, []sample{{Pod: "2", Created: fresh, Restarts: 1, Crashing: true}}, rejected},
-		"fell over something else before": {
+		"crashed before the write": {
 			first, []sample{{Pod: "1", Restarts: 7, Crashing: true}, {Pod: "1", Restarts: 7, Crashing: true}}, unseen},
 	} {
 		t.Run(name, func(t *testing.T) {

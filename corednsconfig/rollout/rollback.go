@@ -60,8 +60,8 @@ func (r *rollout) awaitRecovery(ctx context.Context, names health, detected time
 				}
 			}
 		}
-		well := len(failing) == 0 && seen.answered()
-		if well && r.report.Restored == 0 {
+		healthy := len(failing) == 0 && seen.answered()
+		if healthy && r.report.Restored == 0 {
 			r.report.Restored = seen.At.Sub(detected)
 			r.report.setFalse(Degraded, "Recovered", "the cluster's own names resolve again, %s after the rollback",
 				r.report.Restored.Round(time.Millisecond))
@@ -73,7 +73,7 @@ func (r *rollout) awaitRecovery(ctx context.Context, names health, detected time
 				"the last working configuration is restored, but the cluster's own names still do not resolve",
 			)
 		}
-		if late || well && len(stale) == 0 {
+		if late || healthy && len(stale) == 0 {
 			return nil
 		}
 		next := nextToRestart(seen, stale, failing)

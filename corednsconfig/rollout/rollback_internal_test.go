@@ -6,19 +6,19 @@ import (
 	"testing"
 )
 
-// After a rollback every replica that may still have the bad file is started again, and never more than one that answers.
+// After a rollback, every replica that may have the bad file is restarted, but only one healthy replica at a time.
 func TestNextToRestart(t *testing.T) {
 	for name, c := range map[string]struct {
 		answers string // "a+" answers, "b-" does not, "c?" is starting
 		stale   string
 		want    string
 	}{
-		"who fails":                          {"a- b+ c+", "a b c", "a"},
-		"all who fail at once":               {"a- b- c+", "a b c", "a b"},
-		"nobody while a new one starts":      {"n? b+ c+", "b c", ""},
-		"one of the others when all answer":  {"n+ b+ c+", "b c", "b"},
-		"who fails later, before the others": {"n+ b+ c-", "b c", "c"},
-		"no new one":                         {"n- m+", "", ""},
+		"the failing replica":               {"a- b+ c+", "a b c", "a"},
+		"all failing replicas at once":      {"a- b- c+", "a b c", "a b"},
+		"none while a new one starts":       {"n? b+ c+", "b c", ""},
+		"one of the others when all answer": {"n+ b+ c+", "b c", "b"},
+		"a newly failing replica first":     {"n+ b+ c-", "b c", "c"},
+		"never a new replica":               {"n- m+", "", ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var seen round

@@ -39,8 +39,7 @@ type Wish struct {
 	Probe []string
 	// Gate specifies whether a load test is required.
 	Gate GateMode
-	// Attempt is any text. A wish that was rolled back, or stopped after a conflict, is only tried again with another
-	// text.
+	// Attempt is an arbitrary token. After a rollback or a conflict, the same forwarding rules are only tried again with a different token.
 	Attempt string
 }
 

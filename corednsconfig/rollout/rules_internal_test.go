@@ -15,15 +15,15 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 )
 
-// without is an engine that lacks what TrialRules grant.
-func (w *world) without() *Engine {
+// restrictedEngine returns an engine that lacks the permissions of TrialRules.
+func (w *fakeCluster) restrictedEngine() *Engine {
 	e := w.engine(Options{})
-	reach := e.client
+	newClient := e.client
 	forbidden := func(o client.Object) error {
 		return apierrors.NewForbidden(schema.GroupResource{Resource: "objects"}, o.GetName(), nil)
 	}
 	e.client = func(cfg *rest.Config) (client.Client, error) {
-		c, err := reach(cfg)
+		c, err := newClient(cfg)
 		if err != nil {
 			return nil, err
 		}
@@ -42,19 +42,19 @@ func (w *world) without() *Engine {
 	return e
 }
 
-// Who may make no pods and no Secrets changes a cluster all the same and takes it back, and it is said what was not tried.
-func TestWithoutTrialPods(t *testing.T) {
-	for gate, says := range map[GateMode]struct{ first, later string }{
+// Without permission to create pods and Secrets, the condition Validated reports that the change was not tested.
+func TestApplyAndRemoveWorkWithoutTrialPermissions(t *testing.T) {
+	for gate, wants := range map[GateMode]struct{ first, later string }{
 		GateOff:  {"the load gate is off", "the load gate is off"},
 		GateAuto: {"it was not tested: a pod in the cluster: ", "it was not tested before the change"},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			w := newWorld(t)
-			memory := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "kube-system", Name: SecretName}}
-			if err := w.api.Create(t.Context(), memory); err != nil {
+			w := newFakeCluster(t)
+			stateSecret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "kube-system", Name: SecretName}}
+			if err := w.api.Create(t.Context(), stateSecret); err != nil {
 				t.Fatal(err)
 			}
-			e, wish := w.without(), w.wish()
+			e, wish := w.restrictedEngine(), w.wish()
 			wish.Gate = gate
 			for range 2 {
 				r, err := e.Apply(t.Context(), w.cluster(), wish)
@@ -62,19 +62,19 @@ func TestWithoutTrialPods(t *testing.T) {
 					t.Fatal(err)
 				}
 				expectConditions(t, r, map[string]string{Validated: "True", Applied: "True", Loaded: "True", Resolving: "True"})
-				if message := r.Condition(Validated).Message; !strings.Contains(message, says.first) {
-					t.Errorf("%q: Validated says %q, want %q", gate, message, says.first)
+				if message := r.Condition(Validated).Message; !strings.Contains(message, wants.first) {
+					t.Errorf("%q: Validated has message %q, want %q", gate, message, wants.first)
 				}
-				if r, err = e.Check(t.Context(), w.cluster(), wish); err != nil || !strings.Contains(r.Condition(Validated).Message, says.later) {
-					t.Errorf("%q: later Validated says %q, %v; want %q", gate, r.Condition(Validated).Message, err, says.later)
+				if r, err = e.Check(t.Context(), w.cluster(), wish); err != nil || !strings.Contains(r.Condition(Validated).Message, wants.later) {
+					t.Errorf("%q: later Validated has message %q, %v; want %q", gate, r.Condition(Validated).Message, err, wants.later)
 				}
-				if _, err := e.Remove(t.Context(), w.cluster()); err != nil || w.text() != worldCorefile {
+				if _, err := e.Remove(t.Context(), w.cluster()); err != nil || w.text() != initialCorefile {
 					t.Errorf("%q: removal: %v, left behind\n%s", gate, err, w.text())
 				}
-				if err := w.api.Get(t.Context(), client.ObjectKeyFromObject(memory), memory); err != nil {
-					t.Fatalf("the Secret that cannot be made again: %v", err)
+				if err := w.api.Get(t.Context(), client.ObjectKeyFromObject(stateSecret), stateSecret); err != nil {
+					t.Fatalf("the Secret must be kept, because it cannot be created again: %v", err)
 				}
-				if left, err := decodeState(memory.Data); err != nil || left.Phase != idle || len(left.Entries) > 0 {
+				if left, err := decodeState(stateSecret.Data); err != nil || left.Phase != idle || len(left.Entries) > 0 {
 					t.Errorf("%q: remembered after the removal: %+v, %v", gate, left, err)
 				}
 			}

@@ -94,7 +94,7 @@ func textOf(cm corev1.ConfigMap, key string) []byte {
 	return nil
 }
 
-// rejectedWish is a configuration that is not tried again until it changes, or its attempt.
+// rejectedWish is a configuration that is not tried again until its forwarding rules or Wish.Attempt change.
 type rejectedWish struct {
 	Wish    []corefile.Forward `json:"wish,omitempty"`
 	Attempt string             `json:"attempt,omitempty"`

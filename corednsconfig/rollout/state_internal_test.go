@@ -24,7 +24,6 @@ func editOf(before, after []byte) dialect.Edit {
 	}
 }
 
-// Decode(Encode(m)) = m, whatever bytes the texts are made of.
 func TestStateRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var m state
@@ -54,12 +53,12 @@ func TestStateRoundTrip(t *testing.T) {
 	})
 }
 
-func TestStateOfTexts(t *testing.T) {
+func TestStateTracksTextsAndRollbacks(t *testing.T) {
 	now := time.Unix(1000, 0)
 	var m state
 	a, b := Wish{Forwards: forwardTo("192.0.2.1:53", "a.example")}, Wish{Forwards: forwardTo("192.0.2.1:53", "b.example")}
 	m.begin(now, a, []dialect.Edit{editOf([]byte("x"), []byte("x+a"))}, true, nil)
-	// A conflict: somebody else wrote, and the edit is planned anew.
+	// After a conflict with another writer, the edit is planned again.
 	m.begin(now, a, []dialect.Edit{editOf([]byte("y"), []byte("y+a"))}, true, nil)
 	m.verified(now)
 	m.begin(now, b, []dialect.Edit{editOf([]byte("y+a"), []byte("y+b"))}, true, nil)
@@ -88,15 +87,15 @@ func TestStateOfTexts(t *testing.T) {
 	}
 }
 
-func TestReverts(t *testing.T) {
+func TestOnlyRevertsWithinTheWindowCount(t *testing.T) {
 	var m state
 	start := time.Unix(1000, 0)
 	for i, c := range []struct {
-		after time.Duration
-		give  bool
+		after   time.Duration
+		tooMany bool
 	}{{0, false}, {9 * time.Minute, false}, {11 * time.Minute, false}, {12 * time.Minute, true}} {
-		if got := m.addRevert(start.Add(c.after), "eks"); got != c.give {
-			t.Errorf("revert %d: got %t, want %t", i, got, c.give)
+		if got := m.addRevert(start.Add(c.after), "eks"); got != c.tooMany {
+			t.Errorf("revert %d: got %t, want %t", i, got, c.tooMany)
 		}
 	}
 	if d := cmp.Diff([]string{"eks"}, m.revertedBy()); d != "" {
@@ -104,7 +103,7 @@ func TestReverts(t *testing.T) {
 	}
 }
 
-func TestSame(t *testing.T) {
+func TestSameForwards(t *testing.T) {
 	a := forwardTo("192.0.2.1:53", "b.example", "A.example.")
 	for name, c := range map[string]struct {
 		b    []corefile.Forward

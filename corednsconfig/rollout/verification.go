@@ -125,8 +125,7 @@ type failure struct {
 // wholeDNS is the name for all replicas together.
 const wholeDNS = "cluster DNS"
 
-// assumedHealthy is the state before an earlier call has written: nothing is written while the cluster's own names do not
-// resolve.
+// assumedHealthy replaces a baseline that this call has not measured. Apply only writes while the cluster's own names resolve.
 func assumedHealthy() health { return health{good: map[string]bool{wholeDNS: true}} }
 
 // add adds a round. A replica that has never responded is ignored, because it may be starting, or have failed before the

@@ -50,15 +50,15 @@ func TestVerification(t *testing.T) {
 			[]round{look(0, "old", 0, true), look(2*s, "new", 0, false), look(4*s, "new", 0, false), look(6*s, "new", 0, false)},
 			mustRollBack,
 		},
-		"stumbles": {
+		"fails only twice": {
 			watched,
 			[]round{look(0, "old", 0, true), look(2*s, "new", 0, false), look(4*s, "new", 0, false), look(6*s, "new", 0, true)},
 			keepWaiting,
 		},
-		"never loads, nobody tried it": {watched, []round{look(0, "old", 0, true), look(150*s, "old", 0, true)}, mustRollBack},
-		"never loads, though it can":   {tested, []round{look(0, "old", 0, true), look(150*s, "old", 0, true)}, stopWaiting},
-		"is taken up late":             {watched, []round{look(200*s, "new", 0, true)}, keepWaiting},
-		"is taken up late, and loaded": {
+		"never loads, untested":      {watched, []round{look(0, "old", 0, true), look(150*s, "old", 0, true)}, mustRollBack},
+		"never loads, though tested": {tested, []round{look(0, "old", 0, true), look(150*s, "old", 0, true)}, stopWaiting},
+		"is resumed late":            {watched, []round{look(200*s, "new", 0, true)}, keepWaiting},
+		"is resumed late, and loaded": {
 			watched,
 			[]round{look(200*s, "new", 0, true), look(202*s, "new", 0, true), look(204*s, "new", 0, true), look(206*s, "new", 0, true)},
 			finished,
@@ -70,7 +70,7 @@ func TestVerification(t *testing.T) {
 		"needs a restart": {
 			limits{Converge: 150 * s, Tested: true}, []round{look(0, "old", 0, true), look(16*s, "old", 0, true)}, stopWaiting,
 		},
-		"nobody is there": {watched, []round{{At: written.Add(150 * s)}}, stopWaiting},
+		"no replicas": {watched, []round{{At: written.Add(150 * s)}}, stopWaiting},
 	} {
 		t.Run(name, func(t *testing.T) {
 			v := verification{Written: written, Replicas: map[string]progress{}}
@@ -86,8 +86,8 @@ func TestVerification(t *testing.T) {
 	}
 }
 
-// Nothing is taken back while the cluster's names resolve and no replica refuses it, if it was seen to load before.
-func TestVerificationTakesNothingBackWithoutHarm(t *testing.T) {
+// A change that passed the load test is never rolled back unless the cluster's names fail or a replica rejects it.
+func TestHarmlessTestedChangeIsNeverRolledBack(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		written := time.Unix(10_000, 0)
 		expect := expectation{Hash: "new", Zones: []string{"z."}, ZonesDiffer: true, Written: written, MountsFresh: written.Add(staleMount)}
@@ -104,13 +104,13 @@ func TestVerificationTakesNothingBackWithoutHarm(t *testing.T) {
 						Zones: map[string]bool{"z.": rapid.Bool().Draw(t, "zone")},
 					}
 				}
-				answered := probe{OK: rapid.Bool().Draw(t, "answered")} // or there was no way to it
+				answered := probe{OK: rapid.Bool().Draw(t, "answered")} // false: the pod is unreachable
 				r.Replicas = append(r.Replicas, replica{pod: podNamed(name), server: &server{expect: expect}, sample: m, names: answered})
 			}
 			var what outcome
 			c, what, _ = c.step(r, limits{Converge: 150 * time.Second, Tested: true, Watched: true})
 			if what == mustRollBack {
-				t.Fatal("taken back without harm")
+				t.Fatal("rolled back without a failure")
 			}
 		}
 	})

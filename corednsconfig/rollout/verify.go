@@ -41,7 +41,7 @@ func (r *rollout) verify(ctx context.Context, old *dialect.Dialect, names health
 		r.report.setProgress(v, seen, watched, what, why)
 		undecided := v.undecided() && !removal && len(pending) == 0
 		switch {
-		case what == finished, what == stopWaiting && undecided: // setFalse look will ever tell more
+		case what == finished, what == stopWaiting && undecided: // further rounds would not show more
 			return r.finish(ctx, v, seen)
 		case what == mustRollBack:
 			return r.rollBack(ctx, v.Health, why)

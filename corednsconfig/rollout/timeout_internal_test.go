@@ -13,17 +13,16 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 )
 
-// An upstream that is silent holds up a check for as long as one question takes, however many names there are.
-func TestSilentUpstream(t *testing.T) {
+func TestUnresponsiveUpstreamDelaysCheckByOneTimeout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newFakeCluster(t)
 		e := w.engine(Options{})
 		wish := w.wish()
 		wish.Probe = []string{"a.openmcp.cluster", "b.openmcp.cluster", "c.openmcp.cluster", "d.openmcp.cluster"}
 		if _, err := e.Apply(t.Context(), w.cluster(), wish); err != nil {
 			t.Fatal(err)
 		}
-		w.upstreamAway, w.upstreamSilent = true, true
+		w.upstreamDown, w.upstreamSilent = true, true
 		began := time.Now()
 		r, err := e.Check(t.Context(), w.cluster(), wish)
 		if err != nil {
@@ -36,11 +35,10 @@ func TestSilentUpstream(t *testing.T) {
 	})
 }
 
-// A cluster whose API server falls silent after the write is given up when the time to converge is over, without a word
-// about its DNS; the next Apply takes it up.
-func TestFallsSilentAfterTheWrite(t *testing.T) {
+// Apply stops after Options.Converge without reporting cluster DNS as broken. The next Apply continues the rollout.
+func TestChangeIsKeptIfAPIServerHangsAfterTheWrite(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newFakeCluster(t)
 		var silent atomic.Bool
 		hang := func(ctx context.Context) error {
 			if silent.Load() {
@@ -53,9 +51,9 @@ func TestFallsSilentAfterTheWrite(t *testing.T) {
 				silent.Store(true)
 			}
 		}})
-		reach := e.client
+		newClient := e.client
 		e.client = func(cfg *rest.Config) (client.Client, error) {
-			c, err := reach(cfg)
+			c, err := newClient(cfg)
 			if err != nil {
 				return nil, err
 			}
@@ -84,20 +82,20 @@ func TestFallsSilentAfterTheWrite(t *testing.T) {
 			t.Errorf("given up after %s, want some more than %s", took, defaultConverge)
 		}
 		if !ours(w.text()) {
-			t.Error("it was taken back, although nobody knows of any harm")
+			t.Error("the change was rolled back although no failure was observed")
 		}
-		w.reload() // nobody has asked CoreDNS meanwhile, and so this world has not moved
+		w.reload() // the fake CoreDNS notices changes only when it is queried
 		time.Sleep(w.lag)
 		silent.Store(false)
 		if r, err = e.Apply(t.Context(), w.cluster(), w.wish()); err != nil {
 			t.Fatal(err)
 		}
 		expectConditions(t, r, map[string]string{Applied: "True", Loaded: "True", Resolving: "True", Degraded: "False"})
-		var memory corev1.Secret
-		if err := w.api.Get(t.Context(), client.ObjectKey{Namespace: "kube-system", Name: SecretName}, &memory); err != nil {
+		var stateSecret corev1.Secret
+		if err := w.api.Get(t.Context(), client.ObjectKey{Namespace: "kube-system", Name: SecretName}, &stateSecret); err != nil {
 			t.Fatal(err)
 		}
-		if m, err := decodeState(memory.Data); err != nil || m.Phase != settled {
+		if m, err := decodeState(stateSecret.Data); err != nil || m.Phase != settled {
 			t.Errorf("%+v, %v: want it settled", m, err)
 		}
 	})

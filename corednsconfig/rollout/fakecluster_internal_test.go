@@ -26,20 +26,19 @@ import (
 	"github.com/spokedns/spokedns/corednsconfig/corefile"
 )
 
-// world is a cluster with one CoreDNS, made of a ConfigMap and rules. Its CoreDNS looks at the ConfigMap whenever it is
-// asked, as far as lag has passed since the last change.
-type world struct {
+// fakeCluster simulates a cluster with one CoreDNS pod. At each connection, the pod loads its ConfigMap if it changed at least lag ago.
+type fakeCluster struct {
 	t      *testing.T
 	api    client.WithWatch
 	writes int // mutating calls so far
 
-	// cut is called before a mutating call, and may refuse it.
-	cut func(n int) error
-	// rejects and breaks say what CoreDNS does not load, and what it loads and then answers no cluster names with.
+	// beforeWrite is called before each mutating call, and can make it fail.
+	beforeWrite func(n int) error
+	// rejects selects the Corefiles that CoreDNS fails to load, and breaks those with which the cluster's names do not resolve.
 	rejects, breaks func(text string) bool
-	upstreamAway    bool
+	upstreamDown    bool
 	upstreamSilent  bool  // so that CoreDNS answers after 5 s
-	noWay           error // to any port of a pod
+	dialErr         error // returned for every port of a pod
 	lag             time.Duration
 
 	mu      sync.Mutex
@@ -51,7 +50,7 @@ type world struct {
 	changed time.Time
 }
 
-const worldCorefile = `.:53 {
+const initialCorefile = `.:53 {
     errors
     kubernetes cluster.local in-addr.arpa
     prometheus :9153
@@ -63,9 +62,11 @@ const worldCorefile = `.:53 {
 
 func never(string) bool { return false }
 
-func newWorld(t *testing.T) *world {
+func newFakeCluster(t *testing.T) *fakeCluster {
 	t.Helper()
-	w := &world{t: t, loaded: worldCorefile, read: worldCorefile, seen: worldCorefile, rejects: never, breaks: never, lag: 20 * time.Second}
+	w := &fakeCluster{
+		t: t, loaded: initialCorefile, read: initialCorefile, seen: initialCorefile, rejects: never, breaks: never, lag: 20 * time.Second,
+	}
 	meta := metav1.ObjectMeta{Namespace: "kube-system", Name: "coredns"}
 	labels := map[string]string{"k8s-app": "kube-dns"}
 	w.api = fake.NewClientBuilder().WithScheme(scheme.Scheme).WithObjects(
@@ -75,7 +76,7 @@ func newWorld(t *testing.T) *world {
 				{Name: "dns", Port: 53, Protocol: corev1.ProtocolUDP}, {Name: "dns-tcp", Port: 53, Protocol: corev1.ProtocolTCP},
 			}},
 		},
-		&corev1.ConfigMap{ObjectMeta: meta, Data: map[string]string{"Corefile": worldCorefile}},
+		&corev1.ConfigMap{ObjectMeta: meta, Data: map[string]string{"Corefile": initialCorefile}},
 		&corev1.Pod{
 			ObjectMeta: metav1.ObjectMeta{Namespace: "kube-system", Name: "coredns-0", UID: "1", Labels: labels},
 			Spec: corev1.PodSpec{
@@ -96,8 +97,8 @@ func newWorld(t *testing.T) *world {
 	return w
 }
 
-// engine reaches the world instead of a cluster.
-func (w *world) engine(opts Options) *Engine {
+// engine returns an Engine that is connected to the fake cluster.
+func (w *fakeCluster) engine(opts Options) *Engine {
 	w.t.Helper()
 	opts.Dial = w.dial
 	e, err := New(opts)
@@ -129,28 +130,28 @@ func (w *world) engine(opts Options) *Engine {
 	return e
 }
 
-func (w *world) mutating(ctx context.Context) error {
+func (w *fakeCluster) mutating(ctx context.Context) error {
 	w.writes++
-	if w.cut != nil {
-		if err := w.cut(w.writes); err != nil {
+	if w.beforeWrite != nil {
+		if err := w.beforeWrite(w.writes); err != nil {
 			return err
 		}
 	}
 	return ctx.Err()
 }
 
-func (w *world) wish() Wish {
+func (w *fakeCluster) wish() Wish {
 	return Wish{
 		Gate:     GateOff,
 		Forwards: []corefile.Forward{{Zones: []string{"openmcp.cluster"}, Upstreams: []netip.AddrPort{netip.MustParseAddrPort("192.0.2.1:53")}}},
 	}
 }
 
-func (w *world) cluster() Cluster {
+func (w *fakeCluster) cluster() Cluster {
 	return Cluster{Name: "world", Config: &rest.Config{Host: "http://world"}}
 }
 
-func (w *world) text() string {
+func (w *fakeCluster) text() string {
 	w.t.Helper()
 	var cm corev1.ConfigMap
 	if err := w.api.Get(context.Background(), types.NamespacedName{Namespace: "kube-system", Name: "coredns"}, &cm); err != nil {
@@ -159,7 +160,7 @@ func (w *world) text() string {
 	return cm.Data["Corefile"]
 }
 
-func (w *world) edit(text string) {
+func (w *fakeCluster) edit(text string) {
 	w.t.Helper()
 	var cm corev1.ConfigMap
 	if err := w.api.Get(context.Background(), types.NamespacedName{Namespace: "kube-system", Name: "coredns"}, &cm); err != nil {
@@ -171,8 +172,8 @@ func (w *world) edit(text string) {
 	}
 }
 
-// reload is what CoreDNS does by itself: it looks at the file, which follows the ConfigMap after a while.
-func (w *world) reload() {
+// reload simulates the reload plugin, and the delay with which the kubelet updates the mounted ConfigMap.
+func (w *fakeCluster) reload() {
 	if now := w.text(); now != w.seen {
 		w.seen, w.changed = now, time.Now()
 	}
@@ -182,7 +183,7 @@ func (w *world) reload() {
 	file, err := corefile.Parse([]byte(w.seen),
 		corefile.Process{Path: "/etc/coredns/Corefile", Imports: map[string][]byte{}, Env: map[string]string{}})
 	if err != nil {
-		return // a warning in the log, and nothing else
+		return // CoreDNS only logs a warning
 	}
 	algorithm, sum, err := file.Hash(corefile.Version{Major: 1, Minor: 12})
 	if err != nil {
@@ -196,11 +197,11 @@ func (w *world) reload() {
 	w.loaded = w.seen
 }
 
-func (w *world) dial(_ context.Context, _ Cluster, _ *corev1.Pod, port int) (net.Conn, error) {
+func (w *fakeCluster) dial(_ context.Context, _ Cluster, _ *corev1.Pod, port int) (net.Conn, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.noWay != nil {
-		return nil, w.noWay
+	if w.dialErr != nil {
+		return nil, w.dialErr
 	}
 	w.reload()
 	here, there := net.Pipe()
@@ -208,14 +209,14 @@ func (w *world) dial(_ context.Context, _ Cluster, _ *corev1.Pod, port int) (net
 	case 53:
 		go w.answer(there)
 	case 9153:
-		go w.serveFigures(there)
+		go w.serveMetrics(there)
 	default:
 		return nil, fmt.Errorf("nothing at port %d", port)
 	}
 	return here, nil
 }
 
-func (w *world) answer(conn net.Conn) {
+func (w *fakeCluster) answer(conn net.Conn) {
 	defer conn.Close()
 	c := &dns.Conn{Conn: conn}
 	req, err := c.ReadMsg()
@@ -231,7 +232,7 @@ func (w *world) answer(conn net.Conn) {
 	case name == "kubernetes.default.svc.cluster.local.":
 		reply.Answer = append(reply.Answer,
 			&dns.A{Hdr: dns.RR_Header{Name: name, Rrtype: dns.TypeA, Class: dns.ClassINET}, A: net.IPv4(10, 96, 0, 1)})
-	case strings.HasSuffix(name, "openmcp.cluster.") && strings.Contains(w.loaded, "openmcp.cluster") && !w.upstreamAway:
+	case strings.HasSuffix(name, "openmcp.cluster.") && strings.Contains(w.loaded, "openmcp.cluster") && !w.upstreamDown:
 	case strings.HasSuffix(name, "openmcp.cluster."):
 		reply.Rcode = dns.RcodeServerFailure
 	default:
@@ -244,7 +245,7 @@ func (w *world) answer(conn net.Conn) {
 	_ = c.WriteMsg(reply)
 }
 
-func (w *world) serveFigures(conn net.Conn) {
+func (w *fakeCluster) serveMetrics(conn net.Conn) {
 	defer conn.Close()
 	if _, err := http.ReadRequest(bufio.NewReader(conn)); err != nil {
 		return
@@ -267,5 +268,5 @@ func (w *world) serveFigures(conn net.Conn) {
 	fmt.Fprintf(conn, "HTTP/1.1 200 OK\r\nContent-Length: %d\r\nConnection: close\r\n\r\n%s", len(body), body)
 }
 
-// errCut is the end of the program, or of the network.
-func errCut() error { return errors.New("cut off") }
+// errInterrupted simulates a crash or a network failure.
+func errInterrupted() error { return errors.New("cut off") }

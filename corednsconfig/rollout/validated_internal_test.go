@@ -6,10 +6,10 @@ import (
 	"testing/synctest"
 )
 
-// What somebody else wrote, with which CoreDNS would not start, is no reason to leave our blocks in, and none to call the whole valid.
-func TestDoubtsAboutTheTextOfOthers(t *testing.T) {
+// Invalid blocks of other writers do not prevent the removal of ours, but the result is not reported as valid.
+func TestInvalidBlocksOfOthersMakeValidatedUnknown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newFakeCluster(t)
 		e := w.engine(Options{})
 		if _, err := e.Apply(t.Context(), w.cluster(), w.wish()); err != nil {
 			t.Fatal(err)
@@ -22,7 +22,7 @@ func TestDoubtsAboutTheTextOfOthers(t *testing.T) {
 		}
 		expectConditions(t, p.Report, map[string]string{Validated: "Unknown/Doubtful"})
 		if m := p.Condition(Validated).Message; !strings.Contains(m, "a.example.:53 is already served") {
-			t.Errorf("Validated says %q", m)
+			t.Errorf("Validated has message %q", m)
 		}
 	})
 }
