@@ -76,8 +76,8 @@ type Controller struct {
 	mu          sync.Mutex // for the fields that both controllers use
 	forwardings map[string]*forwarding
 	clusters    map[string]*clusterState
-	jobs        map[request]*job        // the last ones that were enqueued
-	rights      map[string]cachedRights // for external-dns, by cluster
+	jobs        map[request]*job             // the last ones that were enqueued
+	rights      map[string]cachedPermissions // for external-dns, by cluster
 
 	listed    time.Time // only Reconcile uses this field and the next one
 	selection string    // digest of the specs at the last listing
@@ -94,7 +94,7 @@ func New(c client.Client, opts Options) *Controller {
 		opts: opts, client: c, trigger: make(chan event.GenericEvent, 1),
 		queue:       priorityqueue.New[request]("cluster"),
 		retries:     workqueue.NewTypedItemExponentialFailureRateLimiter[request](firstRetry, lastRetry),
-		forwardings: map[string]*forwarding{}, clusters: map[string]*clusterState{}, rights: map[string]cachedRights{},
+		forwardings: map[string]*forwarding{}, clusters: map[string]*clusterState{}, rights: map[string]cachedPermissions{},
 	}
 }
 
@@ -187,11 +187,11 @@ func (c *Controller) addFinalizers(ctx context.Context, items []v1alpha1.DNSForw
 
 // discover lists the clusters if the interval has passed, or if the DNSForwardings may now select others.
 func (c *Controller) discover(ctx context.Context) {
-	var asked []any
+	var specs []any
 	for _, fwd := range c.byAge() {
-		asked = append(asked, fwd.object.Spec.ClusterSelector, fwd.object.Spec.ExternalDNS, fwd.planning(), fwd.deleting())
+		specs = append(specs, fwd.object.Spec.ClusterSelector, fwd.object.Spec.ExternalDNS, fwd.planning(), fwd.deleting())
 	}
-	if digest := digest(asked); digest != c.selection || time.Since(c.listed) >= c.opts.Discover {
+	if digest := digest(specs); digest != c.selection || time.Since(c.listed) >= c.opts.Discover {
 		ctx, cancel := context.WithTimeout(ctx, time.Minute)
 		defer cancel()
 		l := c.opts.Fleet.List(ctx, c.wanted)

@@ -21,20 +21,19 @@ import (
 
 const zone = "openmcp.cluster"
 
-// only selects clusters by name.
-func only(f *v1alpha1.DNSForwarding, names ...string) *v1alpha1.DNSForwarding {
+// selectOnly selects clusters by name.
+func selectOnly(f *v1alpha1.DNSForwarding, names ...string) *v1alpha1.DNSForwarding {
 	f.Spec.ClusterSelector = &v1alpha1.ClusterSelector{LabelSelector: metav1.LabelSelector{
 		MatchExpressions: []metav1.LabelSelectorRequirement{{Key: "name", Operator: metav1.LabelSelectorOpIn, Values: names}},
 	}}
 	return f
 }
 
-// TestWaves: a canary, a tenth, the rest; and in the end all resolve.
-func TestWaves(t *testing.T) {
+func TestRolloutChangesCanaryThenTenPercentThenRest(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t, numbered(21)...)
+		w := newFixture(t, numbered(21)...)
 		w.start(forwarding("landscape", zone))
-		count := func() int { return strings.Count(w.holding(), "=") }
+		count := func() int { return strings.Count(w.contents(), "=") }
 		for _, step := range []struct {
 			after time.Duration
 			stage v1alpha1.Stage
@@ -57,52 +56,51 @@ func TestWaves(t *testing.T) {
 			!meta.IsStatusConditionTrue(s.Conditions, v1alpha1.Accepted) || s.ObservedGeneration != 1 {
 			t.Errorf("%+v", s)
 		}
-		if got := len(w.did()); got != 21 {
+		if got := len(w.actions()); got != 21 {
 			t.Errorf("%d applies, want 21", got)
 		}
-		// From then on there is nothing to do, and it is not done.
+		// After the rollout, neither the clusters nor the status are written.
 		version := w.get("landscape").ResourceVersion
 		time.Sleep(25 * time.Minute)
-		if did := w.did(); len(did) > 0 || w.get("landscape").ResourceVersion != version {
-			t.Errorf("without a reason: %v", did)
+		if actions := w.actions(); len(actions) > 0 || w.get("landscape").ResourceVersion != version {
+			t.Errorf("unexpected writes after the rollout: %v", actions)
 		}
 	})
 }
 
-// TestPreference: who is labelled goes first, the platform last.
-func TestPreference(t *testing.T) {
+func TestLabeledCanaryIsFirstAndManagementClusterLast(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t, "local", "clusterapi/x/a", "openmcp/x/z")
+		w := newFixture(t, "local", "clusterapi/x/a", "openmcp/x/z")
 		w.clusters["openmcp/x/z"].Labels["dns.spokedns.io/canary"] = "true"
 		w.start(forwarding("landscape", zone))
 		time.Sleep(10 * time.Minute)
 		want := []string{"apply openmcp/x/z", "annotate openmcp/x/z openmcp.cluster", "apply clusterapi/x/a", "apply local"}
-		if diff := cmp.Diff(want, w.did()); diff != "" {
+		if diff := cmp.Diff(want, w.actions()); diff != "" {
 			t.Errorf("-want +got\n%s", diff)
 		}
 	})
 }
 
-// TestPreferenceAfterARestart: the order does not depend on which API server answers first, nor on what the process did before.
-func TestPreferenceAfterARestart(t *testing.T) {
+// The order depends neither on which API server responds first, nor on the state of the previous process.
+func TestRolloutOrderIsTheSameAfterARestart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t, "local", "kubeconfig/dns/a", "kubeconfig/dns/b", "kubeconfig/dns/z")
+		w := newFixture(t, "local", "kubeconfig/dns/a", "kubeconfig/dns/b", "kubeconfig/dns/z")
 		w.clusters["kubeconfig/dns/z"].Labels["dns.spokedns.io/canary"] = "true"
 		for id, s := range w.clusters {
 			if id != "local" {
-				s.plans = 3100 * time.Millisecond
+				s.planTime = 3100 * time.Millisecond
 			}
 		}
 		w.start(forwarding("landscape", zone))
 		time.Sleep(20 * time.Minute)
-		w.did()
+		w.actions()
 		want := []string{"apply kubeconfig/dns/z", "apply kubeconfig/dns/a", "apply kubeconfig/dns/b", "apply local"}
 		for _, added := range []v1alpha1.Zone{"a.example", "b.example"} {
 			w.restart()
 			time.Sleep(20 * time.Minute)
 			w.change("landscape", func(f *v1alpha1.DNSForwarding) { f.Spec.Rules[0].Zones = append(f.Spec.Rules[0].Zones, added) })
 			time.Sleep(20 * time.Minute)
-			if diff := cmp.Diff(want, w.did()); diff != "" {
+			if diff := cmp.Diff(want, w.actions()); diff != "" {
 				t.Errorf("-want +got\n%s", diff)
 			}
 		}
@@ -113,7 +111,7 @@ func TestPreferenceAfterARestart(t *testing.T) {
 func TestTheManagementClusterIsChangedAloneAndLast(t *testing.T) {
 	for n := 2; n <= 30; n++ {
 		synctest.Test(t, func(t *testing.T) {
-			w := newWorld(t, append(numbered(n-1), "local")...)
+			w := newFixture(t, append(numbered(n-1), "local")...)
 			f := forwarding("landscape", zone)
 			f.Spec.Rollout = []v1alpha1.Rollout{{Canary: 1, Percent: 100}, {Canary: 30, Percent: 10}, {Canary: 1, Percent: 10}}[n%3]
 			w.start(f)
@@ -126,7 +124,7 @@ func TestTheManagementClusterIsChangedAloneAndLast(t *testing.T) {
 				return s.calls[slices.IndexFunc(s.calls, func(c call) bool { return c.what == "apply" })].at
 			}
 			for id, s := range w.clusters {
-				if id != "local" && applied(w.clusters["local"]).Before(applied(s).Add(s.takes)) {
+				if id != "local" && applied(w.clusters["local"]).Before(applied(s).Add(s.applyTime)) {
 					t.Errorf("%d clusters: the management cluster is changed before the change of %s has ended", n, id)
 				}
 			}
@@ -138,9 +136,9 @@ func TestTheManagementClusterIsChangedAloneAndLast(t *testing.T) {
 func TestAMissingPermissionIsGranted(t *testing.T) {
 	for missing := 20 * time.Minute; missing < 25*time.Minute; missing += 100 * time.Second {
 		synctest.Test(t, func(t *testing.T) {
-			w := newWorld(t, numbered(1)...)
+			w := newFixture(t, numbered(1)...)
 			s := w.clusters["kubeconfig/dns/c000"]
-			s.does = "forbidden"
+			s.behavior = "forbidden"
 			w.start(forwarding("landscape", zone))
 			time.Sleep(missing)
 			w.want("landscape", "c000=Unreachable")
@@ -148,7 +146,7 @@ func TestAMissingPermissionIsGranted(t *testing.T) {
 				t.Errorf("%+v", c)
 			}
 			w.mu.Lock()
-			s.does, s.takes = "", time.Second
+			s.behavior, s.applyTime = "", time.Second
 			w.mu.Unlock()
 			time.Sleep(40 * time.Second)
 			w.want("landscape", "c000=Ready")
@@ -159,9 +157,9 @@ func TestAMissingPermissionIsGranted(t *testing.T) {
 // A warning is in the status for as long as its cause exists, and the cluster is ready nevertheless.
 func TestAWarningInTheStatus(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t, numbered(2)...)
+		w := newFixture(t, numbered(2)...)
 		s := w.clusters["kubeconfig/dns/c001"]
-		s.does = "warn"
+		s.behavior = "warn"
 		w.start(forwarding("landscape", zone))
 		for _, want := range []string{"; kubeconfig/dns/c001 has a warning: Corefile:9: autopath", ""} {
 			time.Sleep(15 * time.Minute)
@@ -175,17 +173,16 @@ func TestAWarningInTheStatus(t *testing.T) {
 				t.Errorf("%+v, want the warning %q", status.Clusters[1].Conditions, want)
 			}
 			w.mu.Lock()
-			s.does = ""
+			s.behavior = ""
 			w.mu.Unlock()
 		}
 	})
 }
 
-// TestRollback halts everything; another wish, or the word to try again, starts over.
-func TestRollback(t *testing.T) {
+func TestRollbackHaltsTheRolloutUntilRetry(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t, numbered(5)...)
-		w.clusters["kubeconfig/dns/c001"].does = "rollback"
+		w := newFixture(t, numbered(5)...)
+		w.clusters["kubeconfig/dns/c001"].behavior = "rollback"
 		w.start(forwarding("landscape", zone))
 		time.Sleep(time.Hour)
 		w.want("landscape", "c000=Ready c001=RolledBack c002=Pending c003=Pending c004=Pending")
@@ -198,11 +195,11 @@ func TestRollback(t *testing.T) {
 		if len(events) != 1 || !strings.Contains(events[0], "landscape Warning Halted the roll-out of revision") {
 			t.Errorf("Events: %q", events)
 		}
-		if got := len(w.did()); got != 2 {
-			t.Errorf("%d applies, want that of the canary and that of the one", got)
+		if got := len(w.actions()); got != 2 {
+			t.Errorf("%d applies, want 2: the canary and the cluster that was rolled back", got)
 		}
 		w.mu.Lock()
-		w.clusters["kubeconfig/dns/c001"].does = ""
+		w.clusters["kubeconfig/dns/c001"].behavior = ""
 		w.mu.Unlock()
 		w.change("landscape", func(f *v1alpha1.DNSForwarding) {
 			f.Annotations = map[string]string{v1alpha1.RetryAnnotation: "now"}
@@ -212,10 +209,9 @@ func TestRollback(t *testing.T) {
 	})
 }
 
-// TestBadClusters: each is a fact about one cluster, which has the reason in its status, and the others are as if it were not there. A new
-// process goes on like that.
-func TestBadClusters(t *testing.T) {
-	for does, c := range map[string]struct {
+// The failing cluster has the reason in its status, also after a restart of the controller.
+func TestFailingClusterDoesNotBlockOthers(t *testing.T) {
+	for behavior, c := range map[string]struct {
 		state  v1alpha1.State
 		reason string
 	}{
@@ -227,10 +223,10 @@ func TestBadClusters(t *testing.T) {
 		"conflict":    {v1alpha1.StateConflict, "eks"},
 		"panic":       {v1alpha1.StateUnreachable, "a fault of ours"},
 	} {
-		t.Run(does, func(t *testing.T) {
+		t.Run(behavior, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				w := newWorld(t, numbered(3)...)
-				w.clusters["kubeconfig/dns/c000"].does = does // it would be the canary
+				w := newFixture(t, numbered(3)...)
+				w.clusters["kubeconfig/dns/c000"].behavior = behavior // it would be the canary
 				w.start(forwarding("landscape", zone))
 				time.Sleep(10 * time.Minute)
 				others := func(has string) {
@@ -243,10 +239,10 @@ func TestBadClusters(t *testing.T) {
 						t.Errorf("Ready is %+v", ready)
 					}
 					if !slices.ContainsFunc(s.Clusters[0].Conditions, func(is metav1.Condition) bool { return strings.Contains(is.Message, c.reason) }) {
-						t.Errorf("nothing says %q: %+v", c.reason, s.Clusters[0].Conditions)
+						t.Errorf("no condition contains %q: %+v", c.reason, s.Clusters[0].Conditions)
 					}
-					if holding := w.holding(); holding != "c001="+has+" c002="+has {
-						t.Errorf("the clusters have %s, want %s in the others", holding, has)
+					if contents := w.contents(); contents != "c001="+has+" c002="+has {
+						t.Errorf("the clusters have %s, want %s in the others", contents, has)
 					}
 				}
 				others(zone + ">10.0.0.53")
@@ -257,7 +253,7 @@ func TestBadClusters(t *testing.T) {
 				time.Sleep(10 * time.Minute)
 				others(zone + ">10.9.9.9")
 				w.mu.Lock()
-				w.clusters["kubeconfig/dns/c000"].does = ""
+				w.clusters["kubeconfig/dns/c000"].behavior = ""
 				w.mu.Unlock()
 				time.Sleep(30 * time.Minute)
 				w.want("landscape", "c000=Ready c001=Ready c002=Ready")
@@ -266,11 +262,11 @@ func TestBadClusters(t *testing.T) {
 	}
 }
 
-// TestUnresolved: while the canary does not resolve, because the central DNS is not there yet, nobody follows.
-func TestUnresolved(t *testing.T) {
+// This happens when the central DNS is not running yet.
+func TestRolloutWaitsUntilTheCanaryResolves(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t, numbered(3)...)
-		w.clusters["kubeconfig/dns/c000"].does = "unresolved"
+		w := newFixture(t, numbered(3)...)
+		w.clusters["kubeconfig/dns/c000"].behavior = "unresolved"
 		w.clusters["kubeconfig/dns/c000"].Labels["dns.spokedns.io/canary"] = "true"
 		w.start(forwarding("landscape", zone))
 		time.Sleep(time.Hour)
@@ -278,21 +274,20 @@ func TestUnresolved(t *testing.T) {
 		w.restart()
 		time.Sleep(time.Hour)
 		w.want("landscape", "c000=Unresolved c001=Pending c002=Pending")
-		if did := w.did(); len(did) != 1 {
-			t.Errorf("%v, want one write however long it lasts", did)
+		if actions := w.actions(); len(actions) != 1 {
+			t.Errorf("%v, want one write however long it lasts", actions)
 		}
 		w.mu.Lock()
-		w.clusters["kubeconfig/dns/c000"].does = ""
+		w.clusters["kubeconfig/dns/c000"].behavior = ""
 		w.mu.Unlock()
 		time.Sleep(20 * time.Minute)
 		w.want("landscape", "c000=Ready c001=Ready c002=Ready")
 	})
 }
 
-// TestUnusable: what keeps a cluster from being reached stands in its condition, and passes.
-func TestUnusable(t *testing.T) {
+func TestExpiredCredentialsAreReportedUntilRenewed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t, numbered(2)...)
+		w := newFixture(t, numbered(2)...)
 		s := w.clusters["kubeconfig/dns/c000"]
 		good := s.Config
 		s.Config, s.Err = nil, &fleet.Unusable{Reason: fleet.Expired, Text: "valid until yesterday"}
@@ -311,10 +306,9 @@ func TestUnusable(t *testing.T) {
 	})
 }
 
-// TestPlan touches nothing, and shows what it would do.
-func TestPlan(t *testing.T) {
+func TestPlanModeShowsTheDiffAndWritesNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t, numbered(2)...)
+		w := newFixture(t, numbered(2)...)
 		f := forwarding("landscape", zone)
 		f.Spec.Mode = v1alpha1.Plan
 		w.start(f)
@@ -323,32 +317,33 @@ func TestPlan(t *testing.T) {
 			w.mu.Lock()
 			defer w.mu.Unlock()
 			if !maps.Equal(w.writes, map[string]bool{"kubeconfig/dns/c000": want, "kubeconfig/dns/c001": want}) {
-				t.Errorf("rights to write: %v, want %t", w.writes, want)
+				t.Errorf("write permissions: %v, want %t", w.writes, want)
 			}
 		}
 		time.Sleep(time.Hour)
 		writes(false)
 		w.want("landscape", "c000=Planned c001=Planned")
 		s := w.get("landscape").Status
-		if s.Clusters[0].Diff != "-\n+openmcp.cluster>10.0.0.53\n" || s.Stage != v1alpha1.StagePlan || len(w.did()) > 0 || w.holding() != "" {
-			t.Errorf("%s %q, %s", s.Stage, s.Clusters[0].Diff, w.holding())
+		if s.Clusters[0].Diff != "-\n+openmcp.cluster>10.0.0.53\n" || s.Stage != v1alpha1.StagePlan ||
+			len(w.actions()) > 0 || w.contents() != "" {
+			t.Errorf("%s %q, %s", s.Stage, s.Clusters[0].Diff, w.contents())
 		}
 		w.change("landscape", func(f *v1alpha1.DNSForwarding) { f.Spec.Mode = v1alpha1.Apply })
 		time.Sleep(time.Second)
 		writes(true)
 		time.Sleep(10 * time.Minute)
 		w.want("landscape", "c000=Ready c001=Ready")
-		// What is there stays when the mode is Plan again, and the next rules are shown against it.
-		w.did()
+		// Back in mode Plan, the applied rules are kept, and the diff compares the new rules with them.
+		w.actions()
 		w.change("landscape", func(f *v1alpha1.DNSForwarding) {
 			f.Spec.Mode = v1alpha1.Plan
 			f.Spec.Rules[0].Upstreams[0] = "10.9.9.9"
 		})
 		time.Sleep(time.Hour)
-		writes(true) // to repair them
+		writes(true) // needed to repair drift
 		w.want("landscape", "c000=Planned c001=Planned")
 		got := w.get("landscape").Status.Clusters[0].Diff
-		if got != "-openmcp.cluster>10.0.0.53\n+openmcp.cluster>10.9.9.9\n" || len(w.did()) > 0 {
+		if got != "-openmcp.cluster>10.0.0.53\n+openmcp.cluster>10.9.9.9\n" || len(w.actions()) > 0 {
 			t.Errorf("%q", got)
 		}
 		w.change("landscape", func(f *v1alpha1.DNSForwarding) {
@@ -360,25 +355,25 @@ func TestPlan(t *testing.T) {
 	})
 }
 
-// TestSteady: rules change, and clusters whose turn it is not keep the old ones, also when they drift.
-func TestSteady(t *testing.T) {
+// Drift in a pending cluster is repaired with the old rules, too.
+func TestPendingClustersKeepTheOldRules(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t, numbered(3)...)
+		w := newFixture(t, numbered(3)...)
 		w.start(forwarding("landscape", zone))
 		time.Sleep(10 * time.Minute)
 		w.mu.Lock()
-		w.clusters["kubeconfig/dns/c000"].does = "unresolved"
+		w.clusters["kubeconfig/dns/c000"].behavior = "unresolved"
 		w.clusters["kubeconfig/dns/c000"].Labels["dns.spokedns.io/canary"] = "true"
 		w.mu.Unlock()
 		time.Sleep(time.Minute) // the label is noticed
 		w.change("landscape", func(f *v1alpha1.DNSForwarding) { f.Spec.Rules[0].Upstreams[0] = "10.9.9.9" })
 		time.Sleep(5 * time.Minute)
 		w.mu.Lock()
-		w.clusters["kubeconfig/dns/c002"].has = nil // somebody else
+		w.clusters["kubeconfig/dns/c002"].has = nil // another program removes the rules
 		w.mu.Unlock()
 		time.Sleep(20 * time.Minute)
 		w.want("landscape", "c000=Unresolved c001=Pending c002=Pending")
-		if got, want := w.holding(), "c000=openmcp.cluster>10.9.9.9 c001=openmcp.cluster>10.0.0.53 c002=openmcp.cluster>10.0.0.53"; got != want {
+		if got, want := w.contents(), "c000=openmcp.cluster>10.9.9.9 c001=openmcp.cluster>10.0.0.53 c002=openmcp.cluster>10.0.0.53"; got != want {
 			t.Errorf("%s, want %s", got, want)
 		}
 		if n := len(w.get("landscape").Status.Revisions); n != 2 {
@@ -387,32 +382,32 @@ func TestSteady(t *testing.T) {
 	})
 }
 
-// TestTwo: of two for one zone the older wins wherever both select, and the other says so. It takes over when it is alone.
-func TestTwo(t *testing.T) {
+// The younger DNSForwarding reports the conflict, and takes over when the older one is deleted.
+func TestOlderForwardingWinsAZoneConflict(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t, numbered(3)...)
+		w := newFixture(t, numbered(3)...)
 		young := forwarding("a-young", zone, "young.example")
 		young.CreationTimestamp = metav1.NewTime(time.Now().Add(time.Minute))
 		young.Spec.Rules[0].Upstreams[0] = "10.9.9.9"
 		other := forwarding("third", "third.example")
-		w.start(young, only(forwarding("old", zone), "c000", "c001"), other)
+		w.start(young, selectOnly(forwarding("old", zone), "c000", "c001"), other)
 		time.Sleep(20 * time.Minute)
 		w.want("old", "c000=Ready c001=Ready")
 		w.want("a-young", "c000=Refused c001=Refused c002=Ready")
 		w.want("third", "c000=Ready c001=Ready c002=Ready")
 		s := w.get("a-young").Status
-		const says = "zone openmcp.cluster is forwarded by DNSForwarding old, which is older"
+		const wantMessage = "zone openmcp.cluster is forwarded by DNSForwarding old, which is older"
 		c := meta.FindStatusCondition(s.Clusters[0].Conditions, rollout.Conflict)
-		if c == nil || c.Status != metav1.ConditionTrue || !strings.Contains(c.Message, says) {
+		if c == nil || c.Status != metav1.ConditionTrue || !strings.Contains(c.Message, wantMessage) {
 			t.Errorf("Conflict is %+v", c)
 		}
 		if c := meta.FindStatusCondition(s.Conditions, v1alpha1.Accepted); c.Status != metav1.ConditionFalse ||
-			c.Reason != "ZoneTaken" || !strings.Contains(c.Message, says) {
+			c.Reason != "ZoneTaken" || !strings.Contains(c.Message, wantMessage) {
 			t.Errorf("Accepted is %+v", c)
 		}
 		const both = "c000=openmcp.cluster>10.0.0.53,third.example>10.0.0.53 c001=openmcp.cluster>10.0.0.53,third.example>10.0.0.53 " +
 			"c002=third.example>10.0.0.53,openmcp.cluster>10.9.9.9,young.example>10.9.9.9"
-		if got := w.holding(); got != both {
+		if got := w.contents(); got != both {
 			t.Errorf("got  %s\nwant %s", got, both)
 		}
 		w.delete("old")

@@ -60,7 +60,7 @@ func (c *Controller) updateClusters(l fleet.Listing) {
 		s.Cluster, s.present, s.uncertain = found, true, false
 	}
 	for id, s := range c.clusters {
-		if _, there := l.Clusters[id]; there {
+		if _, exists := l.Clusters[id]; exists {
 			continue
 		}
 		_, s.uncertain = l.Failed[fleet.SourceOf(id)]
@@ -113,7 +113,7 @@ func (c *Controller) decide(now time.Time) map[request]*job {
 			)
 		}
 	}
-	c.orphans(now)
+	c.markOrphans(now)
 	jobs := map[request]*job{}
 	for id, s := range c.clusters {
 		if !s.present || s.Config == nil {
@@ -158,8 +158,8 @@ func (fwd *forwarding) rolledBack() string {
 	return ""
 }
 
-// orphans gives up clusters from which the forwarding rules could not be removed in time.
-func (c *Controller) orphans(now time.Time) {
+// markOrphans marks clusters as orphaned if their forwarding rules could not be removed in time.
+func (c *Controller) markOrphans(now time.Time) {
 	for _, fwd := range c.forwardings {
 		timeout := time.Hour
 		if after := fwd.object.Spec.OrphanAfter; after != nil {
@@ -223,7 +223,7 @@ func (s *clusterState) job(oldestFirst []*forwarding) *job {
 	planned := map[string]string{}
 	for _, fwd := range oldestFirst { // plan the newest rules if they are not in the cluster
 		rec := fwd.clusters[s.ID]
-		if rec == nil || rec.LeavingSince != nil || fwd.problem != "" || fwd.deleting() || fwd.givesWay(rec) ||
+		if rec == nil || rec.LeavingSince != nil || fwd.problem != "" || fwd.deleting() || fwd.lostZone(rec) ||
 			rec.Revision == fwd.newest.Name && !fwd.planning() {
 			continue
 		}
@@ -264,7 +264,7 @@ func (s *clusterState) markUnreachable(oldestFirst []*forwarding) {
 // unreachable adds the reason to the status of one cluster. Its forwarding rules may still exist.
 func (fwd *forwarding) unreachable(rec *v1alpha1.ClusterStatus, reason, text string) {
 	fwd.set(rec, v1alpha1.Reachable, metav1.ConditionFalse, reason, text)
-	if rec.LeavingSince == nil && !fwd.givesWay(rec) {
+	if rec.LeavingSince == nil && !fwd.lostZone(rec) {
 		rec.State = v1alpha1.StateUnreachable
 	}
 }

@@ -14,11 +14,11 @@ import (
 	"github.com/spokedns/spokedns/corednsconfig/rollout"
 )
 
-// usual is how long a call takes. It never ends at the moment of a reconciliation, which would see some clusters and not others.
-const usual = 1100 * time.Millisecond
+// callTime is chosen so that calls never end at the same instant as a reconciliation, which would see only some of their results.
+const callTime = 1100 * time.Millisecond
 
-// enter is the begin of a call to a cluster.
-func (w *world) enter(ctx context.Context, what string, c rollout.Cluster) (*spoke, func(), error) {
+// beginCall records a call to a cluster, and simulates its duration and failures. The returned function ends the call.
+func (w *fixture) beginCall(ctx context.Context, what string, c rollout.Cluster) (*spoke, func(), error) {
 	w.mu.Lock()
 	s := w.clusters[c.Name]
 	if s == nil {
@@ -26,7 +26,7 @@ func (w *world) enter(ctx context.Context, what string, c rollout.Cluster) (*spo
 		return nil, nil, errors.New("no such host")
 	}
 	if s.busy {
-		w.t.Errorf("two at once at %s", c.Name)
+		w.t.Errorf("concurrent calls for %s", c.Name)
 	}
 	if c.Config == nil || c.Config.Host != "https://"+c.Name {
 		w.t.Errorf("%s is reached by %v", c.Name, c.Config)
@@ -36,35 +36,35 @@ func (w *world) enter(ctx context.Context, what string, c rollout.Cluster) (*spo
 	if what == "apply" || what == "remove" {
 		w.log = append(w.log, what+" "+c.Name)
 	}
-	does, takes, plans := s.does, s.takes, s.plans
+	behavior, applyTime, planTime := s.behavior, s.applyTime, s.planTime
 	w.mu.Unlock()
-	leave := func() { w.mu.Lock(); s.busy = false; w.mu.Unlock() }
+	endCall := func() { w.mu.Lock(); s.busy = false; w.mu.Unlock() }
 	switch {
-	case does == "hang":
-		defer leave()
+	case behavior == "hang":
+		defer endCall()
 		nap(ctx, 10*time.Second)
 		return nil, nil, context.DeadlineExceeded
-	case does == "error":
-		defer leave()
+	case behavior == "error":
+		defer endCall()
 		return nil, nil, errors.New("connection refused")
-	case does == "forbidden":
-		defer leave()
+	case behavior == "forbidden":
+		defer endCall()
 		return nil, nil, apierrors.NewForbidden(schema.GroupResource{Resource: "configmaps"}, "coredns", errors.New("no Role allows it"))
-	case does == "panic":
-		defer leave()
+	case behavior == "panic":
+		defer endCall()
 		panic("a fault of ours")
 	case what == "apply":
-		nap(ctx, takes)
+		nap(ctx, applyTime)
 	case what == "plan":
-		nap(ctx, plans)
+		nap(ctx, planTime)
 	default:
-		nap(ctx, usual)
+		nap(ctx, callTime)
 	}
 	if err := ctx.Err(); err != nil {
-		leave()
+		endCall()
 		return nil, nil, err
 	}
-	return s, leave, nil
+	return s, endCall, nil
 }
 
 func zones(w rollout.Wish) []string {
@@ -90,22 +90,22 @@ func report(statuses string, reason string) rollout.Report {
 	return r
 }
 
-// is what a cluster does and has now.
-func (w *world) is(s *spoke) (does string, has []string) {
+// snapshot returns the current behavior and forwarded zones of a cluster.
+func (w *fixture) snapshot(s *spoke) (behavior string, has []string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return s.does, slices.Clone(s.has)
+	return s.behavior, slices.Clone(s.has)
 }
 
 // Plan implements controller.Engine.
-func (w *world) Plan(ctx context.Context, c rollout.Cluster, wish rollout.Wish) (rollout.Plan, error) {
-	s, leave, err := w.enter(ctx, "plan", c)
+func (w *fixture) Plan(ctx context.Context, c rollout.Cluster, wish rollout.Wish) (rollout.Plan, error) {
+	s, endCall, err := w.beginCall(ctx, "plan", c)
 	if err != nil {
 		return rollout.Plan{}, err
 	}
-	defer leave()
-	does, has := w.is(s)
-	switch does {
+	defer endCall()
+	behavior, has := w.snapshot(s)
+	switch behavior {
 	case "unsupported":
 		return rollout.Plan{Report: report("+-??????", "no cluster DNS")}, nil
 	case "refuse":
@@ -119,43 +119,43 @@ func (w *world) Plan(ctx context.Context, c rollout.Cluster, wish rollout.Wish) 
 }
 
 // Check implements controller.Engine.
-func (w *world) Check(ctx context.Context, c rollout.Cluster, wish rollout.Wish) (rollout.Report, error) {
-	s, leave, err := w.enter(ctx, "check", c)
+func (w *fixture) Check(ctx context.Context, c rollout.Cluster, wish rollout.Wish) (rollout.Report, error) {
+	s, endCall, err := w.beginCall(ctx, "check", c)
 	if err != nil {
 		return rollout.Report{}, err
 	}
-	defer leave()
-	does, has := w.is(s)
+	defer endCall()
+	behavior, has := w.snapshot(s)
 	if !slices.Equal(has, zones(wish)) {
 		r := report("+++-??--", "not written")
 		r.Drifted = true
-		if does == "rollback" {
+		if behavior == "rollback" {
 			r.RolledBack = "names stopped resolving"
 		}
 		return r, nil
 	}
-	if does == "unresolved" {
+	if behavior == "unresolved" {
 		return report("+++++---", "upstreams do not answer"), nil
 	}
-	return warned(report("++++++--", ""), does), nil
+	return warned(report("++++++--", ""), behavior), nil
 }
 
-func warned(r rollout.Report, does string) rollout.Report {
-	if does == "warn" {
+func warned(r rollout.Report, behavior string) rollout.Report {
+	if behavior == "warn" {
 		r.Warnings = []string{"Corefile:9: autopath"}
 	}
 	return r
 }
 
 // Apply implements controller.Engine.
-func (w *world) Apply(ctx context.Context, c rollout.Cluster, wish rollout.Wish) (rollout.Report, error) {
-	s, leave, err := w.enter(ctx, "apply", c)
+func (w *fixture) Apply(ctx context.Context, c rollout.Cluster, wish rollout.Wish) (rollout.Report, error) {
+	s, endCall, err := w.beginCall(ctx, "apply", c)
 	if err != nil {
 		return rollout.Report{}, err
 	}
-	defer leave()
-	does, _ := w.is(s)
-	switch does {
+	defer endCall()
+	behavior, _ := w.snapshot(s)
+	switch behavior {
 	case "unsupported":
 		return report("+-??????", "no cluster DNS"), nil
 	case "refuse":
@@ -171,25 +171,23 @@ func (w *world) Apply(ctx context.Context, c rollout.Cluster, wish rollout.Wish)
 	}
 	w.mu.Lock()
 	changed := !slices.Equal(s.has, zones(wish))
-	if s.has = zones(wish); changed {
-		s.touched++
-	}
+	s.has = zones(wish)
 	w.mu.Unlock()
-	if does == "unresolved" {
+	if behavior == "unresolved" {
 		return report("+++++---", "upstreams do not answer"), nil
 	}
 	r := report("++++++--", "")
 	r.Changed = changed
-	return warned(r, does), nil
+	return warned(r, behavior), nil
 }
 
 // Remove implements controller.Engine.
-func (w *world) Remove(ctx context.Context, c rollout.Cluster) (rollout.Report, error) {
-	s, leave, err := w.enter(ctx, "remove", c)
+func (w *fixture) Remove(ctx context.Context, c rollout.Cluster) (rollout.Report, error) {
+	s, endCall, err := w.beginCall(ctx, "remove", c)
 	if err != nil {
 		return rollout.Report{}, err
 	}
-	defer leave()
+	defer endCall()
 	w.mu.Lock()
 	s.has = nil
 	w.mu.Unlock()

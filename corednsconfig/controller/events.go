@@ -16,8 +16,8 @@ import (
 // repeatAfter is the time after which the same Event is created again.
 const repeatAfter = time.Hour
 
-// longestNote is the API server's limit for the text of an Event.
-const longestNote = 1000
+// maxNote is the API server's limit for the text of an Event.
+const maxNote = 1000
 
 // Events creates Kubernetes Events on DNSForwardings, the same one at most once an hour. It is safe for concurrent use. A
 // nil value creates none.
@@ -43,7 +43,7 @@ func (e *Events) emit(f *v1alpha1.DNSForwarding, event rollout.Event, cluster st
 	if cluster != "" {
 		note = "cluster " + cluster + ": " + note
 	}
-	e.recorder.Eventf(f, nil, kind, string(event.Reason), "RollOut", "%s", secret.Clipped(note, longestNote))
+	e.recorder.Eventf(f, nil, kind, string(event.Reason), "RollOut", "%s", secret.Clipped(note, maxNote))
 }
 
 // Reasons of Events about a whole DNSForwarding, besides those of package rollout.
@@ -61,7 +61,7 @@ func (e *Events) isNew(what string, now time.Time) bool {
 			delete(e.emitted, key)
 		}
 	}
-	if _, told := e.emitted[what]; told {
+	if _, duplicate := e.emitted[what]; duplicate {
 		return false
 	}
 	e.emitted[what] = now

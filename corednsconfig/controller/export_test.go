@@ -2,5 +2,5 @@ package controller
 
 import "sigs.k8s.io/controller-runtime/pkg/event"
 
-// News is what the manager waits for beside changed objects.
-func (c *Controller) News() <-chan event.GenericEvent { return c.trigger }
+// Triggers returns the channel on which the controller requests a reconciliation.
+func (c *Controller) Triggers() <-chan event.GenericEvent { return c.trigger }

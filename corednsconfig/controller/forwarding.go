@@ -167,7 +167,7 @@ func (fwd *forwarding) resolveConflicts(olderOnes []*forwarding) {
 		}
 		zone, by := conflictingZone(fwd.newest, selecting)
 		if zone == "" {
-			if fwd.givesWay(rec) {
+			if fwd.lostZone(rec) {
 				meta.RemoveStatusCondition(&rec.Conditions, rollout.Conflict)
 				rec.State = v1alpha1.StatePending
 			}
@@ -186,8 +186,8 @@ func (fwd *forwarding) resolveConflicts(olderOnes []*forwarding) {
 
 const zoneTaken = "ZoneTaken"
 
-// givesWay reports whether an older DNSForwarding has one of our zones in the cluster.
-func (fwd *forwarding) givesWay(rec *v1alpha1.ClusterStatus) bool {
+// lostZone reports whether an older DNSForwarding has one of our zones in the cluster.
+func (fwd *forwarding) lostZone(rec *v1alpha1.ClusterStatus) bool {
 	c := meta.FindStatusCondition(rec.Conditions, rollout.Conflict)
 	return c != nil && c.Status == metav1.ConditionTrue && c.Reason == zoneTaken
 }
@@ -278,7 +278,7 @@ func (fwd *forwarding) awaitsCheck(rec *v1alpha1.ClusterStatus, s *clusterState)
 	if s == nil || !s.present || s.Config == nil {
 		return false
 	}
-	return !s.checked || rec.Revision != fwd.newest.Name && !fwd.givesWay(rec) && s.triedRevisions[fwd.name()] != fwd.newest.Name
+	return !s.checked || rec.Revision != fwd.newest.Name && !fwd.lostZone(rec) && s.triedRevisions[fwd.name()] != fwd.newest.Name
 }
 
 // outcomeOf converts the status of a cluster for [Next]. After the rules were assigned, the cluster is under way until its
@@ -297,8 +297,8 @@ func (fwd *forwarding) outcomeOf(rec *v1alpha1.ClusterStatus, s *clusterState) O
 		}
 		return Skipped
 	}
-	looked := s != nil && s.present && s.Config != nil && s.planDigests[fwd.name()] != ""
-	if looked && rec.State == v1alpha1.StatePending && meta.IsStatusConditionTrue(rec.Conditions, rollout.Supported) && !fwd.givesWay(rec) {
+	hasPlan := s != nil && s.present && s.Config != nil && s.planDigests[fwd.name()] != ""
+	if hasPlan && rec.State == v1alpha1.StatePending && meta.IsStatusConditionTrue(rec.Conditions, rollout.Supported) && !fwd.lostZone(rec) {
 		return Waiting
 	}
 	return Blocked

@@ -15,17 +15,17 @@ import (
 	"github.com/spokedns/spokedns/corednsconfig/install"
 )
 
-// helm is external-dns in all clusters, as it is wished unless a test says otherwise.
+// helm is a fake controller.Installer. It succeeds unless a test sets another behavior for a cluster.
 type helm struct {
-	mu    sync.Mutex
-	has   map[string]string // "namespace/release values" by cluster
-	drain map[string]bool
-	does  map[string]string // fail, hang, panic
-	log   []string
+	mu       sync.Mutex
+	has      map[string]string // "namespace/release values" by cluster
+	drain    map[string]bool
+	behavior map[string]string // fail, hang, panic
+	log      []string
 }
 
 func newHelm() *helm {
-	return &helm{has: map[string]string{}, drain: map[string]bool{}, does: map[string]string{}}
+	return &helm{has: map[string]string{}, drain: map[string]bool{}, behavior: map[string]string{}}
 }
 
 func short(cluster string) string { return cluster[strings.LastIndex(cluster, "/")+1:] }
@@ -34,13 +34,12 @@ func text(w install.Wish) string {
 	return fmt.Sprintf("%s/%s %v", w.Namespace, w.Release, w.Values["a"])
 }
 
-// Step implements controller.Installer. It takes five seconds; what was put there is up ten later, and what drains is
-// drained as much later.
+// Step implements controller.Installer. It takes five seconds. After installing or draining, it requests the next step in ten seconds.
 func (h *helm) Step(ctx context.Context, c install.Cluster, w install.Wish) (install.Report, error) {
 	h.mu.Lock()
-	does := h.does[short(c.Name)]
+	behavior := h.behavior[short(c.Name)]
 	h.mu.Unlock()
-	switch does {
+	switch behavior {
 	case "hang":
 		nap(ctx, 14*time.Minute)
 		return install.Report{}, context.DeadlineExceeded
@@ -55,7 +54,7 @@ func (h *helm) Step(ctx context.Context, c install.Cluster, w install.Wish) (ins
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	name, had := short(c.Name), h.has[short(c.Name)]
-	did := func(what install.Step) { h.log = append(h.log, string(what)+" "+name) }
+	record := func(what install.Step) { h.log = append(h.log, string(what)+" "+name) }
 	switch {
 	case w.Values == nil && had == "":
 		return install.Report{State: install.Gone}, nil
@@ -63,16 +62,16 @@ func (h *helm) Step(ctx context.Context, c install.Cluster, w install.Wish) (ins
 		return install.Report{}, fmt.Errorf("%s/%s is to go, and there is %s", w.Namespace, w.Release, had)
 	case w.Values == nil && !h.drain[name]:
 		h.drain[name] = true
-		did(install.Drain)
+		record(install.Drain)
 		return install.Report{State: install.Draining, Did: install.Drain, NamespaceReady: true, Again: 10 * time.Second}, nil
 	case w.Values == nil:
 		delete(h.has, name)
 		delete(h.drain, name)
-		did(install.Uninstall)
+		record(install.Uninstall)
 		return install.Report{State: install.Gone, Did: install.Uninstall}, nil
 	case had != text(w):
 		h.has[name] = text(w)
-		did(install.Install)
+		record(install.Install)
 		return install.Report{State: install.Installing, Did: install.Install, NamespaceReady: true, Again: 10 * time.Second}, nil
 	}
 	return install.Report{State: install.Installed, NamespaceReady: true, Message: "it is installed as specified"}, nil
@@ -107,8 +106,8 @@ func rightsText(rights []install.Right, known bool) string {
 	return fmt.Sprint(known, out)
 }
 
-// holding is what is where.
-func (h *helm) holding() string {
+// contents returns the release in each cluster.
+func (h *helm) contents() string {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	var out []string
@@ -118,8 +117,8 @@ func (h *helm) holding() string {
 	return strings.Join(out, "; ")
 }
 
-// did is what was done since the last time it was asked.
-func (h *helm) did() string {
+// actions returns the actions since its last call.
+func (h *helm) actions() string {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	out := strings.Join(h.log, "; ")
@@ -127,8 +126,8 @@ func (h *helm) did() string {
 	return out
 }
 
-func (h *helm) set(name, does string) {
+func (h *helm) set(name, behavior string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.does[name] = does
+	h.behavior[name] = behavior
 }

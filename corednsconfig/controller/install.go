@@ -28,9 +28,9 @@ const drainTimeout = 10 * time.Minute
 
 // Reasons of the condition ExternalDNS, besides those of package install and of errors.
 const (
-	otherInstalls = "Conflict" // an older DNSForwarding installs it
-	waitsForTurn  = "Pending"
-	planned       = "Planned"
+	installConflict = "Conflict" // an older DNSForwarding installs it
+	installPending  = "Pending"
+	planned         = "Planned"
 )
 
 // Reasons of Events about external-dns: installEvent with the action as suffix, and two warnings.
@@ -170,7 +170,7 @@ func (c *Controller) installOutcome(fwd *forwarding, id string, holder *forwardi
 	rec, s, h := fwd.clusters[id], c.clusters[id], fwd.desiredInstalls[id]
 	switch {
 	case holder != fwd:
-		fwd.set(rec, v1alpha1.ExternalDNSInstalled, metav1.ConditionFalse, otherInstalls,
+		fwd.set(rec, v1alpha1.ExternalDNSInstalled, metav1.ConditionFalse, installConflict,
 			"DNSForwarding "+holder.name()+" installs external-dns in this cluster. Specify spec.externalDNS in only one of the two")
 		return Blocked
 	case h.err != nil:
@@ -190,7 +190,7 @@ func (c *Controller) installOutcome(fwd *forwarding, id string, holder *forwardi
 	}
 	if !fwd.planning() {
 		fwd.set(
-			rec, v1alpha1.ExternalDNSInstalled, metav1.ConditionFalse, waitsForTurn,
+			rec, v1alpha1.ExternalDNSInstalled, metav1.ConditionFalse, installPending,
 			"waiting for earlier clusters in the rollout; an installed release is kept unchanged",
 		)
 	}
@@ -216,14 +216,14 @@ func (fwd *forwarding) installJob(s *clusterState) *job {
 		j.install = install.Wish{Namespace: have.Namespace, Release: have.Release, DrainTimeout: drainTimeoutOf(fwd)}
 		j.installDigest = ""
 	case have.Digest != h.digest:
-		return nil // it keeps what it has until it is the next in the rollout
+		return nil // the installed release is kept until the rollout reaches this cluster
 	}
 	j.digest = digest([]any{j.kind, j.installFor, j.install.Namespace, j.install.Release, j.installDigest})
 	return j
 }
 
-// installed adds the result of a job for external-dns to the status, and returns the time until the next one.
-func (c *Controller) installed(r request, j *job) time.Duration {
+// recordInstall adds the result of a job for external-dns to the status, and returns the time until the next one.
+func (c *Controller) recordInstall(r request, j *job) time.Duration {
 	fwd, rec := c.record(j.installFor, r.cluster)
 	if rec == nil {
 		return c.opts.Resync
@@ -286,15 +286,15 @@ func (fwd *forwarding) setInstalled(out *v1alpha1.DNSForwardingStatus, set func(
 		meta.RemoveStatusCondition(&out.Conditions, v1alpha1.ExternalDNSInstalled)
 		return
 	}
-	there, wished, first := 0, 0, ""
+	installed, desired, first := 0, 0, ""
 	for _, rec := range fwd.records() {
 		c := meta.FindStatusCondition(rec.Conditions, v1alpha1.ExternalDNSInstalled)
 		if c == nil {
 			continue
 		}
-		wished++
+		desired++
 		if c.Status == metav1.ConditionTrue {
-			there++
+			installed++
 		} else if first == "" {
 			first = "; " + rec.Name + " is not: " + c.Reason + ": " + c.Message
 		}
@@ -303,6 +303,6 @@ func (fwd *forwarding) setInstalled(out *v1alpha1.DNSForwardingStatus, set func(
 	if fwd.planning() {
 		reason = planned
 	}
-	set(v1alpha1.ExternalDNSInstalled, there == wished && !fwd.planning(), string(install.Installed), reason,
-		countOf(there, wished)+" clusters have external-dns as specified"+first)
+	set(v1alpha1.ExternalDNSInstalled, installed == desired && !fwd.planning(), string(install.Installed), reason,
+		countOf(installed, desired)+" clusters have external-dns as specified"+first)
 }

@@ -16,8 +16,8 @@ import (
 	"github.com/spokedns/spokedns/corednsconfig/api/v1alpha1"
 )
 
-// with has external-dns installed everywhere, with a value.
-func with(f *v1alpha1.DNSForwarding, value string) *v1alpha1.DNSForwarding {
+// withExternalDNS adds an external-dns for all clusters, with one chart value.
+func withExternalDNS(f *v1alpha1.DNSForwarding, value string) *v1alpha1.DNSForwarding {
 	f.Spec.ExternalDNS = &v1alpha1.ExternalDNS{Installs: []v1alpha1.Install{{
 		Namespace: "external-dns", ReleaseName: "external-dns", Values: &runtime.RawExtension{Raw: fmt.Appendf(nil, `{"a": %q}`, value)},
 	}}}
@@ -25,7 +25,7 @@ func with(f *v1alpha1.DNSForwarding, value string) *v1alpha1.DNSForwarding {
 }
 
 // installs are the conditions ExternalDNS as "c000=Installed c001=HelmFailed".
-func (w *world) installs(name string) string {
+func (w *fixture) installs(name string) string {
 	w.t.Helper()
 	var out []string
 	for _, c := range w.get(name).Status.Clusters {
@@ -36,32 +36,31 @@ func (w *world) installs(name string) string {
 	return strings.Join(out, " ")
 }
 
-func (w *world) wantInstalls(name, want string) {
+func (w *fixture) wantInstalls(name, want string) {
 	w.t.Helper()
 	if got := w.installs(name); got != want {
 		w.t.Errorf("%s: %s, want %s\n%+v", name, got, want, w.get(name).Status)
 	}
 }
 
-func installing(t *testing.T, ids ...string) *world {
-	w := newWorld(t, ids...)
+func newInstallFixture(t *testing.T, ids ...string) *fixture {
+	w := newFixture(t, ids...)
 	w.helm = newHelm()
 	return w
 }
 
-// TestInstallTravels: external-dns comes to a canary first, and to the rest when it is well there; then nothing is done.
-func TestInstallTravels(t *testing.T) {
+func TestInstallStartsWithTheCanaryAndRunsOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := installing(t, numbered(3)...)
-		w.start(with(forwarding("landscape", zone), "<cluster.name>.x"))
+		w := newInstallFixture(t, numbered(3)...)
+		w.start(withExternalDNS(forwarding("landscape", zone), "<cluster.name>.x"))
 		time.Sleep(8 * time.Second)
-		if did := w.helm.did(); did != "Installed c000" {
-			t.Errorf("first: %s", did)
+		if actions := w.helm.actions(); actions != "Installed c000" {
+			t.Errorf("first: %s", actions)
 		}
 		w.wantInstalls("landscape", "c000=Installing c001=Pending c002=Pending")
 		time.Sleep(10 * time.Minute)
 		w.wantInstalls("landscape", "c000=Installed c001=Installed c002=Installed")
-		is, want := w.helm.holding(), "c000=external-dns/external-dns c000.x; "+
+		is, want := w.helm.contents(), "c000=external-dns/external-dns c000.x; "+
 			"c001=external-dns/external-dns c001.x; c002=external-dns/external-dns c002.x"
 		if is != want {
 			t.Errorf("%s, want %s", is, want)
@@ -73,68 +72,66 @@ func TestInstallTravels(t *testing.T) {
 		if !slices.Contains(w.recorder.all(), "landscape Normal ExternalDNSInstalled cluster kubeconfig/dns/c000: ") {
 			t.Errorf("%q", w.recorder.all())
 		}
-		w.helm.did()
+		w.helm.actions()
 		version := w.get("landscape").ResourceVersion
 		time.Sleep(30 * time.Minute)
-		if did := w.helm.did(); did != "" || w.get("landscape").ResourceVersion != version {
-			t.Errorf("without a reason: %s", did)
+		if actions := w.helm.actions(); actions != "" || w.get("landscape").ResourceVersion != version {
+			t.Errorf("unexpected writes after the rollout: %s", actions)
 		}
-		// Another process knows what this one knew.
+		// A restarted controller installs nothing again.
 		w.restart()
 		time.Sleep(time.Minute)
-		if did := w.helm.did(); did != "" {
-			t.Errorf("after a restart: %s", did)
+		if actions := w.helm.actions(); actions != "" {
+			t.Errorf("after a restart: %s", actions)
 		}
 	})
 }
 
-// TestBadInstallStopsAtTheCanary: a change that does not come up reaches one cluster, and holds up no forwarding.
+// The rollout of the forwarding rules continues nevertheless.
 func TestBadInstallStopsAtTheCanary(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := installing(t, numbered(3)...)
-		w.start(with(forwarding("landscape", zone), "good"))
+		w := newInstallFixture(t, numbered(3)...)
+		w.start(withExternalDNS(forwarding("landscape", zone), "good"))
 		time.Sleep(15 * time.Minute)
-		w.helm.did()
+		w.helm.actions()
 		w.helm.set("c000", "fail")
 		w.change("landscape", func(f *v1alpha1.DNSForwarding) {
-			with(f, "bad")
+			withExternalDNS(f, "bad")
 			f.Spec.Rules[0].Upstreams = []v1alpha1.Upstream{"10.0.0.54"}
 		})
 		time.Sleep(20 * time.Minute)
 		w.wantInstalls("landscape", "c000=HelmFailed c001=Pending c002=Pending")
-		if did := w.helm.did(); did != "" {
-			t.Errorf("elsewhere: %s", did)
+		if actions := w.helm.actions(); actions != "" {
+			t.Errorf("elsewhere: %s", actions)
 		}
 		w.want("landscape", "c000=Ready c001=Ready c002=Ready")
-		if has := w.holding(); strings.Count(has, "10.0.0.54") != 3 {
-			t.Errorf("the forwards did not travel: %s", has)
+		if has := w.contents(); strings.Count(has, "10.0.0.54") != 3 {
+			t.Errorf("the forwarding rules did not reach all clusters: %s", has)
 		}
-		// What is well again goes on by itself.
+		// The rollout resumes when the canary recovers.
 		w.helm.set("c000", "")
 		time.Sleep(20 * time.Minute)
 		w.wantInstalls("landscape", "c000=Installed c001=Installed c002=Installed")
 	})
 }
 
-// TestInstallHarmsNobody: a cluster in which installing hangs, fails or panics resolves as the others, and they are
-// installed.
-func TestInstallHarmsNobody(t *testing.T) {
-	for _, does := range []string{"hang", "error", "panic"} {
-		t.Run(does, func(t *testing.T) {
+func TestFailingInstallBlocksNeitherForwardingNorOtherClusters(t *testing.T) {
+	for _, behavior := range []string{"hang", "error", "panic"} {
+		t.Run(behavior, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				w := installing(t, numbered(4)...)
-				w.start(with(forwarding("landscape", zone), "x"))
-				w.helm.set("c003", does)
+				w := newInstallFixture(t, numbered(4)...)
+				w.start(withExternalDNS(forwarding("landscape", zone), "x"))
+				w.helm.set("c003", behavior)
 				time.Sleep(50 * time.Minute)
 				if is := w.installs("landscape"); !strings.HasPrefix(is, "c000=Installed c001=Installed c002=Installed c003=") ||
 					strings.HasSuffix(is, "c003=Installed") {
 					t.Error(is)
 				}
 				w.want("landscape", "c000=Ready c001=Ready c002=Ready c003=Ready")
-				// Also what is to go goes while it hangs.
-				w.change("landscape", func(f *v1alpha1.DNSForwarding) { only(f, "c003") })
+				// Other clusters are uninstalled while this one still fails.
+				w.change("landscape", func(f *v1alpha1.DNSForwarding) { selectOnly(f, "c003") })
 				time.Sleep(5 * time.Minute)
-				if is := w.helm.holding(); is != "" {
+				if is := w.helm.contents(); is != "" {
 					t.Errorf("left: %s", is)
 				}
 			})
@@ -142,35 +139,35 @@ func TestInstallHarmsNobody(t *testing.T) {
 	}
 }
 
-// TestInstallGoes: what is no longer wished is drained and goes, by whatever it is no longer wished; a deleted
-// DNSForwarding waits for it.
-func TestInstallGoes(t *testing.T) {
+// The deletion of a DNSForwarding waits for the uninstallation.
+func TestUnspecifiedReleaseIsDrainedAndUninstalled(t *testing.T) {
 	for name, change := range map[string]func(*v1alpha1.DNSForwarding){
 		"no install": func(f *v1alpha1.DNSForwarding) { f.Spec.ExternalDNS = nil },
 		"selected by none": func(f *v1alpha1.DNSForwarding) {
-			f.Spec.ExternalDNS.Installs[0].ClusterSelector = only(forwarding("x"), "nobody").Spec.ClusterSelector
+			f.Spec.ExternalDNS.Installs[0].ClusterSelector = selectOnly(forwarding("x"), "nobody").Spec.ClusterSelector
 		},
-		"not selected":       func(f *v1alpha1.DNSForwarding) { only(f, "nobody") },
+		"not selected":       func(f *v1alpha1.DNSForwarding) { selectOnly(f, "nobody") },
 		"DNSForwarding gone": nil,
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				w := installing(t, numbered(2)...)
-				w.start(with(forwarding("landscape", zone), "x"))
+				w := newInstallFixture(t, numbered(2)...)
+				w.start(withExternalDNS(forwarding("landscape", zone), "x"))
 				time.Sleep(15 * time.Minute)
-				w.helm.did()
+				w.helm.actions()
 				if change == nil {
 					w.delete("landscape")
 				} else {
 					w.change("landscape", change)
 				}
 				time.Sleep(10 * time.Second)
-				w.restart() // in the middle
+				w.restart() // while draining
 				time.Sleep(5 * time.Minute)
-				did := strings.Split(w.helm.did(), "; ")
-				slices.Sort(did)
-				if got := strings.Join(did, "; "); got != "Drained c000; Drained c001; Uninstalled c000; Uninstalled c001" || w.helm.holding() != "" {
-					t.Errorf("%s, left %s", got, w.helm.holding())
+				actions := strings.Split(w.helm.actions(), "; ")
+				slices.Sort(actions)
+				if got := strings.Join(actions, "; "); got != "Drained c000; Drained c001; Uninstalled c000; Uninstalled c001" ||
+					w.helm.contents() != "" {
+					t.Errorf("%s, left %s", got, w.helm.contents())
 				}
 				if change == nil {
 					var f v1alpha1.DNSForwarding
@@ -190,27 +187,26 @@ func TestInstallGoes(t *testing.T) {
 	}
 }
 
-// TestInstallMoves: to another namespace it goes by way of nowhere, with its records.
-func TestInstallMoves(t *testing.T) {
+func TestNamespaceChangeDrainsAndReinstalls(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := installing(t, numbered(1)...)
-		w.start(with(forwarding("landscape", zone), "x"))
+		w := newInstallFixture(t, numbered(1)...)
+		w.start(withExternalDNS(forwarding("landscape", zone), "x"))
 		time.Sleep(5 * time.Minute)
-		w.helm.did()
+		w.helm.actions()
 		w.change("landscape", func(f *v1alpha1.DNSForwarding) { f.Spec.ExternalDNS.Installs[0].Namespace = "dns" })
 		time.Sleep(5 * time.Minute)
-		if did := w.helm.did(); did != "Drained c000; Uninstalled c000; Installed c000" || w.helm.holding() != "c000=dns/external-dns x" {
-			t.Errorf("%s: %s", did, w.helm.holding())
+		if actions := w.helm.actions(); actions != "Drained c000; Uninstalled c000; Installed c000" ||
+			w.helm.contents() != "c000=dns/external-dns x" {
+			t.Errorf("%s: %s", actions, w.helm.contents())
 		}
 		w.wantInstalls("landscape", "c000=Installed")
 	})
 }
 
-// TestInstallPlan: in mode Plan it is shown what would be done, and nothing is.
-func TestInstallPlan(t *testing.T) {
+func TestPlanModeInstallsNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := installing(t, numbered(2)...)
-		f := with(forwarding("landscape", zone), "x")
+		w := newInstallFixture(t, numbered(2)...)
+		f := withExternalDNS(forwarding("landscape", zone), "x")
 		f.Spec.Mode = v1alpha1.Plan
 		w.start(f)
 		time.Sleep(time.Minute)
@@ -221,8 +217,8 @@ func TestInstallPlan(t *testing.T) {
 			}
 		}
 		w.wantInstalls("landscape", "c000=Planned c001=Planned")
-		if did := w.helm.did(); did != "" || meta.IsStatusConditionTrue(s.Conditions, v1alpha1.ExternalDNSInstalled) {
-			t.Errorf("%s: %+v", did, s.Conditions)
+		if actions := w.helm.actions(); actions != "" || meta.IsStatusConditionTrue(s.Conditions, v1alpha1.ExternalDNSInstalled) {
+			t.Errorf("%s: %+v", actions, s.Conditions)
 		}
 		w.change("landscape", func(f *v1alpha1.DNSForwarding) { f.Spec.Mode = v1alpha1.Apply })
 		time.Sleep(10 * time.Minute)
@@ -230,26 +226,26 @@ func TestInstallPlan(t *testing.T) {
 		if c := w.get("landscape").Status.Clusters[0]; c.InstallDiff != "" {
 			t.Errorf("%+v", c)
 		}
-		// Back in Plan, what is there stays, whatever is wished.
-		w.helm.did()
+		// Back in mode Plan, the release is kept even if it is no longer specified.
+		w.helm.actions()
 		w.change("landscape", func(f *v1alpha1.DNSForwarding) { f.Spec.Mode = v1alpha1.Plan; f.Spec.ExternalDNS = nil })
 		time.Sleep(10 * time.Minute)
-		if did := w.helm.did(); did != "" {
-			t.Error(did)
+		if actions := w.helm.actions(); actions != "" {
+			t.Error(actions)
 		}
 	})
 }
 
-// TestOneInstallsInACluster: of two DNSForwardings the older one installs, and who has something there keeps it.
-func TestOneInstallsInACluster(t *testing.T) {
+// An older DNSForwarding takes over only after the younger one has uninstalled its release.
+func TestOnlyOneForwardingInstallsInACluster(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := installing(t, numbered(1)...)
-		young := with(forwarding("young", "b.example"), "young")
+		w := newInstallFixture(t, numbered(1)...)
+		young := withExternalDNS(forwarding("young", "b.example"), "young")
 		young.CreationTimestamp = metav1.NewTime(time.Now().Add(time.Hour))
 		w.start(forwarding("old", "a.example"), young)
 		time.Sleep(5 * time.Minute)
 		w.wantInstalls("young", "c000=Installed")
-		w.change("old", func(f *v1alpha1.DNSForwarding) { with(f, "old") })
+		w.change("old", func(f *v1alpha1.DNSForwarding) { withExternalDNS(f, "old") })
 		time.Sleep(5 * time.Minute)
 		w.wantInstalls("young", "c000=Installed")
 		w.wantInstalls("old", "c000=Conflict")
@@ -257,35 +253,34 @@ func TestOneInstallsInACluster(t *testing.T) {
 		w.change("young", func(f *v1alpha1.DNSForwarding) { f.Spec.ExternalDNS = nil })
 		time.Sleep(5 * time.Minute)
 		w.wantInstalls("old", "c000=Installed")
-		if is := w.helm.holding(); is != "c000=external-dns/external-dns old" {
+		if is := w.helm.contents(); is != "c000=external-dns/external-dns old" {
 			t.Error(is)
 		}
 	})
 }
 
-// TestBadValuesTouchNothing: a fault in values is said with its path, in the cluster that has it.
+// The condition contains the path of the invalid value.
 func TestBadValuesTouchNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := installing(t, numbered(1)...)
-		w.start(with(forwarding("landscape", zone), "<cluster.nam>"))
+		w := newInstallFixture(t, numbered(1)...)
+		w.start(withExternalDNS(forwarding("landscape", zone), "<cluster.nam>"))
 		time.Sleep(5 * time.Minute)
 		w.wantInstalls("landscape", "c000=BadValues")
 		s := w.get("landscape").Status
 		c := meta.FindStatusCondition(s.Conditions, v1alpha1.ExternalDNSInstalled)
-		if c == nil || !strings.Contains(c.Message, "values.a: <cluster.nam> is no placeholder") || w.helm.did() != "" {
+		if c == nil || !strings.Contains(c.Message, "values.a: <cluster.nam> is no placeholder") || w.helm.actions() != "" {
 			t.Errorf("%+v", s.Conditions)
 		}
 		w.want("landscape", "c000=Ready")
 	})
 }
 
-// TestRightsOfInstalls: those in the namespace are asked for once it is there; while something goes, nobody knows better
-// than what was asked for.
-func TestRightsOfInstalls(t *testing.T) {
+// Permissions in the release's namespace are requested once it exists. During a removal they are unknown, so the fleet keeps the old ones.
+func TestInstallPermissionsAreKeptUntilUninstalled(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := installing(t, "openmcp/x/m")
-		w.start(with(forwarding("landscape", zone), "x"))
-		asked := func(want string) {
+		w := newInstallFixture(t, "openmcp/x/m")
+		w.start(withExternalDNS(forwarding("landscape", zone), "x"))
+		wantPermissions := func(want string) {
 			t.Helper()
 			w.mu.Lock()
 			defer w.mu.Unlock()
@@ -294,15 +289,15 @@ func TestRightsOfInstalls(t *testing.T) {
 			}
 		}
 		time.Sleep(5 * time.Minute)
-		asked("true [:x external-dns:secrets]")
+		wantPermissions("true [:x external-dns:secrets]")
 		w.helm.set("m", "fail")
 		w.change("landscape", func(f *v1alpha1.DNSForwarding) { f.Spec.ExternalDNS = nil })
 		time.Sleep(3 * time.Minute)
 		w.helm.set("m", "hang")
 		time.Sleep(time.Minute)
-		asked("false []")
+		wantPermissions("false []")
 		w.helm.set("m", "")
 		time.Sleep(30 * time.Minute)
-		asked("true []")
+		wantPermissions("true []")
 	})
 }

@@ -59,7 +59,7 @@ type job struct {
 
 	wish        rollout.Wish
 	wishDigest  string                 // of wish
-	revisions   map[string]string      // by name, of those that are part of wish
+	revisions   map[string]string      // the revision of each DNSForwarding that contributes to wish
 	justStarted bool                   // the rollout of one of them has just started here
 	stable      bool                   // all of them are configured
 	withdrawn   []string               // names whose rules are to be removed
@@ -84,8 +84,8 @@ type plannedWish struct {
 }
 
 func (j *job) concerns(name string) bool {
-	_, looks := j.toPlan[name]
-	return looks || j.revisions[name] != "" || slices.Contains(j.withdrawn, name)
+	_, isPlanned := j.toPlan[name]
+	return isPlanned || j.revisions[name] != "" || slices.Contains(j.withdrawn, name)
 }
 
 // jobTimeout is the upper limit for one job. The engine's own timeouts are much shorter.
@@ -140,29 +140,29 @@ func (c *Controller) dueJob(r request, now time.Time) (*job, time.Duration) {
 		return &j, 0
 	}
 	due := !now.Before(s.nextCheck)
-	there := len(j.revisions) > 0 && j.wishDigest == s.digest
+	upToDate := len(j.revisions) > 0 && j.wishDigest == s.digest
 	switch {
 	case !j.changed && !due:
-		if j.toPlan = nil; j.stable && there {
+		if j.toPlan = nil; j.stable && upToDate {
 			j.kind = quickCheck
 		}
 	case len(j.revisions) == 0 && len(j.withdrawn) > 0:
 		j.kind = remove
-	case len(j.withdrawn) > 0 || j.justStarted && !there:
+	case len(j.withdrawn) > 0 || j.justStarted && !upToDate:
 		j.kind = apply
-	case len(j.revisions) > 0 && (due || j.justStarted || !there):
+	case len(j.revisions) > 0 && (due || j.justStarted || !upToDate):
 		j.kind = fullCheck
 	}
 	j.toPlan = maps.Clone(j.toPlan)
 	maps.DeleteFunc(j.toPlan, func(name string, l plannedWish) bool { return !due && s.planDigests[name] == l.digest })
 	if j.kind == noChange && len(j.toPlan) == 0 {
-		return nil, c.later(s, now)
+		return nil, c.untilNextCheck(s, now)
 	}
 	return &j, 0
 }
 
-// later returns the time until the next quick or full check of a cluster.
-func (c *Controller) later(s *clusterState, now time.Time) time.Duration {
+// untilNextCheck returns the time until the next quick or full check of a cluster.
+func (c *Controller) untilNextCheck(s *clusterState, now time.Time) time.Duration {
 	return max(c.opts.Settle, min(c.opts.Drift, s.nextCheck.Sub(now)))
 }
 

@@ -23,7 +23,7 @@ type Metrics struct {
 	jobs      *prometheus.HistogramVec // kind
 	probe     *prometheus.GaugeVec     // cluster
 	success   *prometheus.GaugeVec     // cluster
-	ends      *prometheus.GaugeVec     // cluster
+	expiry    *prometheus.GaugeVec     // cluster
 	installs  *prometheus.CounterVec   // result
 	installed *prometheus.GaugeVec     // state
 
@@ -61,13 +61,13 @@ func NewMetrics(r prometheus.Registerer) *Metrics {
 			"reason",
 		),
 		success: gauge("last_success", "When the cluster was last seen to resolve the zones, in seconds since 1970.", "cluster"),
-		ends: gauge(
+		expiry: gauge(
 			"certificate_expiry_timestamp_seconds",
 			"When the client certificate for the cluster expires, in seconds since 1970.", "cluster",
 		),
 		known: map[string]bool{},
 	}
-	r.MustRegister(m.clusters, m.applies, m.rollbacks, m.drifts, m.events, m.jobs, m.probe, m.success, m.installs, m.installed, m.ends)
+	r.MustRegister(m.clusters, m.applies, m.rollbacks, m.drifts, m.events, m.jobs, m.probe, m.success, m.installs, m.installed, m.expiry)
 	return m
 }
 
@@ -126,11 +126,11 @@ func (m *Metrics) setCertificateExpiry(l fleet.Listing) {
 		return
 	}
 	if len(l.Failed) == 0 {
-		m.ends.Reset()
+		m.expiry.Reset()
 	}
 	for _, c := range l.Clusters {
 		if end, ok := fleet.CertificateEnd(c.Config); ok {
-			m.ends.WithLabelValues(c.ID).Set(float64(end.Unix()))
+			m.expiry.WithLabelValues(c.ID).Set(float64(end.Unix()))
 		}
 	}
 }

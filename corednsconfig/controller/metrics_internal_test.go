@@ -19,8 +19,8 @@ import (
 	"github.com/spokedns/spokedns/corednsconfig/fleet"
 )
 
-// reachedBy reaches a cluster by a certificate that ends then.
-func reachedBy(t *testing.T, end time.Time) *rest.Config {
+// configWithCert returns a client configuration whose certificate expires at end.
+func configWithCert(t *testing.T, end time.Time) *rest.Config {
 	t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -34,7 +34,7 @@ func reachedBy(t *testing.T, end time.Time) *rest.Config {
 	return &rest.Config{TLSClientConfig: rest.TLSClientConfig{CertData: pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})}}
 }
 
-func TestPrometheusLearnsWhenCertificatesOfClustersEnd(t *testing.T) {
+func TestCertificateExpiryIsExportedPerCluster(t *testing.T) {
 	registry := prometheus.NewPedanticRegistry()
 	m := NewMetrics(registry)
 	shown := func() map[string]float64 {
@@ -56,7 +56,7 @@ func TestPrometheusLearnsWhenCertificatesOfClustersEnd(t *testing.T) {
 	}
 	soon, late := time.Unix(2_000_000_000, 0), time.Unix(3_000_000_000, 0)
 	clusters := map[string]fleet.Cluster{
-		"a": {ID: "a", Config: reachedBy(t, soon)}, "b": {ID: "b", Config: reachedBy(t, late)},
+		"a": {ID: "a", Config: configWithCert(t, soon)}, "b": {ID: "b", Config: configWithCert(t, late)},
 		"token": {ID: "token", Config: &rest.Config{BearerToken: "x"}}, "none": {ID: "none", Err: &fleet.Unusable{Reason: fleet.NoKubeconfig}},
 		"broken": {ID: "broken", Config: &rest.Config{TLSClientConfig: rest.TLSClientConfig{CertData: []byte("no PEM")}}},
 	}

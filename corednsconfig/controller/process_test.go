@@ -14,10 +14,9 @@ import (
 	"github.com/spokedns/spokedns/corednsconfig/api/v1alpha1"
 )
 
-// TestWrittenFirst: while the status cannot be written, nothing is written to clusters.
-func TestWrittenFirst(t *testing.T) {
+func TestNoClusterIsChangedBeforeTheStatusIsWritten(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t, numbered(2)...)
+		w := newFixture(t, numbered(2)...)
 		broken := true
 		w.funcs.SubResourcePatch = func(
 			ctx context.Context, c client.Client, sub string, o client.Object, p client.Patch, opts ...client.SubResourcePatchOption,
@@ -31,8 +30,8 @@ func TestWrittenFirst(t *testing.T) {
 		}
 		w.start(forwarding("landscape", zone))
 		time.Sleep(time.Hour)
-		if did := w.did(); len(did) > 0 {
-			t.Errorf("%v", did)
+		if actions := w.actions(); len(actions) > 0 {
+			t.Errorf("%v", actions)
 		}
 		w.mu.Lock()
 		broken = false
@@ -42,20 +41,19 @@ func TestWrittenFirst(t *testing.T) {
 	})
 }
 
-// TestRestart: a new process goes on where the old one was, whenever that ended.
-func TestRestart(t *testing.T) {
+func TestRolloutResumesAfterARestart(t *testing.T) {
 	for after := time.Second; after < 4*time.Minute; after += 41 * time.Second {
 		t.Run(after.String(), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				w := newWorld(t, numbered(12)...)
+				w := newFixture(t, numbered(12)...)
 				w.start(forwarding("landscape", zone))
 				time.Sleep(after)
-				started, landed := len(w.did()), w.landed()
+				started, configured := len(w.actions()), w.configured()
 				w.restart()
 				time.Sleep(20 * time.Second)
-				// While a step is under way nobody of the next one is begun.
-				if again := len(w.did()); landed < started && (started <= 1 && again > 1 || started <= 3 && again > 2) {
-					t.Errorf("%d were started before, of which %d had come to an end, and %d after", started, landed, again)
+				// No cluster of the next step may start before the current step has finished.
+				if again := len(w.actions()); configured < started && (started <= 1 && again > 1 || started <= 3 && again > 2) {
+					t.Errorf("%d were started before, of which %d had finished, and %d after", started, configured, again)
 				}
 				time.Sleep(20 * time.Minute)
 				if s := w.get("landscape").Status; s.Ready != "12/12" || s.Stage != v1alpha1.StageDone {
@@ -66,40 +64,38 @@ func TestRestart(t *testing.T) {
 	}
 }
 
-// TestRestartHalted: what was halted stays so.
-func TestRestartHalted(t *testing.T) {
+func TestRolloutStaysHaltedAfterARestart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t, numbered(3)...)
-		w.clusters["kubeconfig/dns/c000"].does = "rollback"
+		w := newFixture(t, numbered(3)...)
+		w.clusters["kubeconfig/dns/c000"].behavior = "rollback"
 		w.clusters["kubeconfig/dns/c000"].Labels["dns.spokedns.io/canary"] = "true"
 		w.start(forwarding("landscape", zone))
 		time.Sleep(10 * time.Minute)
-		w.did()
+		w.actions()
 		w.restart()
 		time.Sleep(time.Hour)
-		if did := w.did(); len(did) > 0 || w.get("landscape").Status.Stage != v1alpha1.StageHalted {
-			t.Errorf("%v, at %s", did, w.get("landscape").Status.Stage)
+		if actions := w.actions(); len(actions) > 0 || w.get("landscape").Status.Stage != v1alpha1.StageHalted {
+			t.Errorf("%v, at %s", actions, w.get("landscape").Status.Stage)
 		}
 	})
 }
 
-// TestHung: of 200 clusters one hangs, in every call, and the others are done when they would have been without it.
-func TestHung(t *testing.T) {
-	took := func(does string) (d time.Duration) {
+func TestHangingClusterDoesNotDelayOthers(t *testing.T) {
+	took := func(behavior string) (d time.Duration) {
 		synctest.Test(t, func(t *testing.T) {
-			w := newWorld(t, numbered(200)...)
-			w.clusters["kubeconfig/dns/c100"].does = does
+			w := newFixture(t, numbered(200)...)
+			w.clusters["kubeconfig/dns/c100"].behavior = behavior
 			start := time.Now()
 			w.start(forwarding("landscape", zone))
 			want := "200/200"
-			if does != "" {
+			if behavior != "" {
 				want = "199/200"
 			}
 			for w.get("landscape").Status.Ready != want && time.Since(start) < time.Hour {
 				time.Sleep(5 * time.Second)
 			}
 			d = time.Since(start)
-			if got := strings.Count(w.holding(), "="); got < 199 {
+			if got := strings.Count(w.contents(), "="); got < 199 {
 				t.Errorf("%d clusters have it after %s", got, d)
 			}
 		})
@@ -112,13 +108,12 @@ func TestHung(t *testing.T) {
 	}
 }
 
-// TestRests: where nothing can be done, nothing is gone through again and again.
-func TestRests(t *testing.T) {
-	for _, does := range []string{"", "refuse", "rollback", "hang", "unresolved"} {
-		t.Run(does, func(t *testing.T) {
+func TestControllerDoesNotBusyLoop(t *testing.T) {
+	for _, behavior := range []string{"", "refuse", "rollback", "hang", "unresolved"} {
+		t.Run(behavior, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				w := newWorld(t, numbered(3)...)
-				w.clusters["kubeconfig/dns/c001"].does = does
+				w := newFixture(t, numbered(3)...)
+				w.clusters["kubeconfig/dns/c001"].behavior = behavior
 				w.start(forwarding("landscape", zone))
 				time.Sleep(time.Hour)
 				w.mu.Lock()
@@ -128,30 +123,29 @@ func TestRests(t *testing.T) {
 				w.mu.Lock()
 				defer w.mu.Unlock()
 				if n := w.rounds - before; n > 10*60 {
-					t.Errorf("gone through %d times in an hour", n)
+					t.Errorf("reconciled %d times in an hour", n)
 				}
 			})
 		})
 	}
 }
 
-// TestDrift: what somebody takes out is put in again within a minute or two.
-func TestDrift(t *testing.T) {
+func TestDriftIsRepairedWithinMinutes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t, numbered(3)...)
+		w := newFixture(t, numbered(3)...)
 		w.start(forwarding("landscape", zone))
 		time.Sleep(9 * time.Minute)
-		w.did()
+		w.actions()
 		w.mu.Lock()
 		w.clusters["kubeconfig/dns/c002"].has = nil
 		w.mu.Unlock()
-		time.Sleep(61*time.Second + time.Minute + 5*time.Second) // a glance, an Apply, and the controller's pace
-		if diff := cmp.Diff([]string{"apply kubeconfig/dns/c002"}, w.did()); diff != "" {
+		time.Sleep(61*time.Second + time.Minute + 5*time.Second) // a quick check, an Apply, and the controller's delays
+		if diff := cmp.Diff([]string{"apply kubeconfig/dns/c002"}, w.actions()); diff != "" {
 			t.Errorf("-want +got\n%s", diff)
 		}
 		w.want("landscape", "c000=Ready c001=Ready c002=Ready")
-		if got := strings.Count(w.holding(), "="); got != 3 {
-			t.Error(w.holding())
+		if got := strings.Count(w.contents(), "="); got != 3 {
+			t.Error(w.contents())
 		}
 	})
 }

@@ -16,10 +16,9 @@ import (
 	"github.com/spokedns/spokedns/corednsconfig/fleet"
 )
 
-// TestRemoval takes the annotation first, then the zones; then the object goes.
-func TestRemoval(t *testing.T) {
+func TestDeletionRemovesTheAnnotationBeforeTheRules(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t, "openmcp/x/a", "openmcp/x/b")
+		w := newFixture(t, "openmcp/x/a", "openmcp/x/b")
 		f := forwarding("landscape", zone)
 		f.Spec.BaseDomain = "<cluster.name>.<cluster.namespace>.openmcp.cluster"
 		w.start(f)
@@ -27,7 +26,7 @@ func TestRemoval(t *testing.T) {
 		want := []string{
 			"apply openmcp/x/a", "annotate openmcp/x/a a.x.openmcp.cluster", "apply openmcp/x/b", "annotate openmcp/x/b b.x.openmcp.cluster",
 		}
-		if diff := cmp.Diff(want, w.did()); diff != "" {
+		if diff := cmp.Diff(want, w.actions()); diff != "" {
 			t.Errorf("-want +got\n%s", diff)
 		}
 		w.delete("landscape")
@@ -36,22 +35,22 @@ func TestRemoval(t *testing.T) {
 		if err := w.api.Get(t.Context(), client.ObjectKey{Name: "landscape"}, &gone); !apierrors.IsNotFound(err) {
 			t.Errorf("%v, want it gone", err)
 		}
-		did := w.did()
+		actions := w.actions()
 		for _, id := range []string{"openmcp/x/a", "openmcp/x/b"} {
-			if a, r := slices.Index(did, "annotate "+id), slices.Index(did, "remove "+id); a < 0 || r < a {
-				t.Errorf("%v, want the annotation of %s go before its zones", did, id)
+			if a, r := slices.Index(actions, "annotate "+id), slices.Index(actions, "remove "+id); a < 0 || r < a {
+				t.Errorf("%v, want the annotation of %s removed before its zones", actions, id)
 			}
 		}
-		if len(did) != 4 || w.holding() != "" {
-			t.Errorf("%v, %s", did, w.holding())
+		if len(actions) != 4 || w.contents() != "" {
+			t.Errorf("%v, %s", actions, w.contents())
 		}
 	})
 }
 
-// TestDeselected: a cluster that is no longer selected is cleaned, and one whose source cannot be listed is not.
-func TestDeselected(t *testing.T) {
+// A cluster whose source cannot be listed does not count as deselected.
+func TestRulesAreRemovedFromDeselectedClusters(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t, append(numbered(2), "openmcp/x/a")...)
+		w := newFixture(t, append(numbered(2), "openmcp/x/a")...)
 		w.start(forwarding("landscape", zone))
 		time.Sleep(10 * time.Minute)
 		w.mu.Lock()
@@ -62,10 +61,10 @@ func TestDeselected(t *testing.T) {
 		w.mu.Lock()
 		w.failed = map[v1alpha1.Source]error{}
 		w.mu.Unlock()
-		w.change("landscape", func(f *v1alpha1.DNSForwarding) { only(f, "c001", "a") })
+		w.change("landscape", func(f *v1alpha1.DNSForwarding) { selectOnly(f, "c001", "a") })
 		time.Sleep(5 * time.Minute)
 		w.want("landscape", "c001=Ready a=Ready")
-		if got := w.holding(); strings.Contains(got, "c000") {
+		if got := w.contents(); strings.Contains(got, "c000") {
 			t.Error(got)
 		}
 		w.change("landscape", func(f *v1alpha1.DNSForwarding) { f.Spec.ClusterSelector = nil })
@@ -74,19 +73,18 @@ func TestDeselected(t *testing.T) {
 	})
 }
 
-// TestOrphaned: a removal waits for a cluster that cannot be reached, and not for ever.
-func TestOrphaned(t *testing.T) {
-	for name, lose := range map[string]func(w *world){
-		"hangs": func(w *world) { w.clusters["kubeconfig/dns/c001"].does = "hang" },
-		"gone":  func(w *world) { delete(w.clusters, "kubeconfig/dns/c001") },
-		"expired": func(w *world) {
+func TestDeletionOrphansUnreachableClustersAfterATimeout(t *testing.T) {
+	for name, lose := range map[string]func(w *fixture){
+		"hangs": func(w *fixture) { w.clusters["kubeconfig/dns/c001"].behavior = "hang" },
+		"gone":  func(w *fixture) { delete(w.clusters, "kubeconfig/dns/c001") },
+		"expired": func(w *fixture) {
 			s := w.clusters["kubeconfig/dns/c001"]
 			s.Config, s.Err = nil, &fleet.Unusable{Reason: fleet.Expired, Text: "old"}
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				w := newWorld(t, numbered(2)...)
+				w := newFixture(t, numbered(2)...)
 				w.start(forwarding("landscape", zone))
 				time.Sleep(10 * time.Minute)
 				w.mu.Lock()

@@ -12,8 +12,7 @@ import (
 	"time"
 )
 
-// What a cluster is said not to be reached for, by what its HTTP client says.
-func TestReasonOfAnError(t *testing.T) {
+func TestReasonOfClassifiesHTTPClientErrors(t *testing.T) {
 	ask := func(client *http.Client, url string) error {
 		req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, url, nil)
 		if err != nil {

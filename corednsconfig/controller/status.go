@@ -86,12 +86,12 @@ func (fwd *forwarding) setConditions(out *v1alpha1.DNSForwardingStatus) {
 		}
 		meta.SetStatusCondition(&out.Conditions, c)
 	}
-	yields := fwd.conflict()
+	zoneConflict := fwd.conflict()
 	switch {
 	case fwd.problem != "":
 		set(v1alpha1.Accepted, false, "", "BadSpec", fwd.problem)
-	case yields != "":
-		set(v1alpha1.Accepted, false, "", zoneTaken, yields)
+	case zoneConflict != "":
+		set(v1alpha1.Accepted, false, "", zoneTaken, zoneConflict)
 	default:
 		set(v1alpha1.Accepted, true, "Accepted", "", "the spec can be used")
 	}
@@ -150,7 +150,7 @@ func countOf(n, all int) string { return fmt.Sprintf("%d of %d", n, all) }
 // conflict returns the first cluster in which an older DNSForwarding has one of our zones.
 func (fwd *forwarding) conflict() string {
 	for _, rec := range fwd.records() {
-		if fwd.givesWay(rec) {
+		if fwd.lostZone(rec) {
 			return "cluster " + rec.Name + ": " + meta.FindStatusCondition(rec.Conditions, "Conflict").Message
 		}
 	}

@@ -16,11 +16,11 @@ import (
 	"github.com/spokedns/spokedns/corednsconfig/rollout"
 )
 
-// largest is what etcd takes for an object, with room for its spec and metadata.
-const largest = 1<<20 + 256<<10
+// maxStatusSize is etcd's size limit for an object, minus room for the spec and metadata.
+const maxStatusSize = 1<<20 + 256<<10
 
-// TestFit: whatever clusters have to say, the status fits into an object, and every cluster is in it with its state.
-func TestFit(t *testing.T) {
+// Truncation shortens texts, but drops no cluster.
+func TestTruncatedStatusFitsIntoAnObject(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		n := rapid.SampledFrom([]int{1, 10, 200, 500, 700}).Draw(t, "clusters")
 		message := strings.Repeat("ä", rapid.IntRange(0, maxMessage/2).Draw(t, "message"))
@@ -49,8 +49,8 @@ func TestFit(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if len(text) > largest {
-			t.Fatalf("%d clusters with messages of %d bytes: %d bytes, want at most %d", n, len(message), len(text), largest)
+		if len(text) > maxStatusSize {
+			t.Fatalf("%d clusters with messages of %d bytes: %d bytes, want at most %d", n, len(message), len(text), maxStatusSize)
 		}
 		if len(s.Clusters) != n || !utf8.Valid(text) {
 			t.Fatalf("%d of %d clusters are left", len(s.Clusters), n)
@@ -69,8 +69,8 @@ func rule(upstream string, zones ...string) v1alpha1.RevisionRule {
 	return v1alpha1.RevisionRule{Zones: zones, Upstreams: []string{upstream}}
 }
 
-// TestWish: the parts of a cluster come together, each zone once, the older part first.
-func TestWish(t *testing.T) {
+// If several contributions have the same zone, the oldest one wins.
+func TestContributionsAreMergedWithEachZoneOnce(t *testing.T) {
 	got := wish([]contribution{
 		{
 			revision: revision("", rule("10.0.0.1", "a.example", "b.example"), rule("[2001:db8::1]:5353", "c.example")),
@@ -106,7 +106,7 @@ func TestWish(t *testing.T) {
 	}
 }
 
-func TestGate(t *testing.T) {
+func TestStrictestLoadGateWins(t *testing.T) {
 	for _, c := range []struct {
 		gates []string
 		want  rollout.GateMode
@@ -139,8 +139,7 @@ func TestBaseDomain(t *testing.T) {
 	}
 }
 
-// TestRevision: what decides where names go makes another revision, and nothing else does.
-func TestRevision(t *testing.T) {
+func TestOnlyRulesAndRetryChangeTheRevision(t *testing.T) {
 	f := func(change func(*v1alpha1.DNSForwarding)) string {
 		f := &v1alpha1.DNSForwarding{Spec: v1alpha1.DNSForwardingSpec{
 			Rules: []v1alpha1.Rule{{Zones: []v1alpha1.Zone{"a.example"}, Upstreams: []v1alpha1.Upstream{"10.0.0.1"}}},

@@ -14,26 +14,26 @@ import (
 	"github.com/spokedns/spokedns/corednsconfig/api/v1alpha1"
 )
 
-// TestWait: helm --wait, and whoever else judges objects by kstatus, waits until the mode is carried out, and no longer.
-func TestWait(t *testing.T) {
+// helm --wait uses kstatus.
+func TestKstatusIsCurrentOnlyWhenAllClustersAreDone(t *testing.T) {
 	plan := func(f *v1alpha1.DNSForwarding) { f.Spec.Mode = v1alpha1.Plan }
 	for name, c := range map[string]struct {
 		clusters []string
-		does     string // the first of them
+		behavior string // of the first cluster
 		failed   bool   // the clusters cannot be listed
 		spec     func(*v1alpha1.DNSForwarding)
 		want     status.Status
 	}{
 		"applied":                       {clusters: numbered(2), want: status.CurrentStatus},
 		"planned":                       {clusters: numbered(2), spec: plan, want: status.CurrentStatus},
-		"applied before there are any":  {want: status.CurrentStatus},
-		"planned before there are any":  {spec: plan, want: status.CurrentStatus},
-		"nobody knows which there are":  {failed: true, spec: plan, want: status.InProgressStatus},
-		"applied but for one":           {clusters: numbered(2), does: "hang", want: status.InProgressStatus},
-		"planned but for one":           {clusters: numbered(2), does: "refuse", spec: plan, want: status.InProgressStatus},
-		"the central DNS is not there":  {clusters: numbered(2), does: "unresolved", want: status.InProgressStatus},
-		"halted until somebody says on": {clusters: numbered(2), does: "rollback", want: status.FailedStatus},
-		"a selector that is none": {clusters: numbered(2), want: status.FailedStatus, spec: func(f *v1alpha1.DNSForwarding) {
+		"applied without clusters":      {want: status.CurrentStatus},
+		"planned without clusters":      {spec: plan, want: status.CurrentStatus},
+		"clusters cannot be listed":     {failed: true, spec: plan, want: status.InProgressStatus},
+		"applied except in one cluster": {clusters: numbered(2), behavior: "hang", want: status.InProgressStatus},
+		"planned except in one cluster": {clusters: numbered(2), behavior: "refuse", spec: plan, want: status.InProgressStatus},
+		"the central DNS is not there":  {clusters: numbered(2), behavior: "unresolved", want: status.InProgressStatus},
+		"halted after a rollback":       {clusters: numbered(2), behavior: "rollback", want: status.FailedStatus},
+		"invalid selector": {clusters: numbered(2), want: status.FailedStatus, spec: func(f *v1alpha1.DNSForwarding) {
 			f.Spec.ClusterSelector = &v1alpha1.ClusterSelector{LabelSelector: metav1.LabelSelector{
 				MatchExpressions: []metav1.LabelSelectorRequirement{{Key: "name", Operator: metav1.LabelSelectorOpIn}},
 			}}
@@ -41,9 +41,9 @@ func TestWait(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				w := newWorld(t, c.clusters...)
-				if c.does != "" {
-					w.clusters[c.clusters[0]].does = c.does
+				w := newFixture(t, c.clusters...)
+				if c.behavior != "" {
+					w.clusters[c.clusters[0]].behavior = c.behavior
 				}
 				if c.failed {
 					w.failed[v1alpha1.Kubeconfig] = errors.New("no leader")
@@ -54,7 +54,7 @@ func TestWait(t *testing.T) {
 				}
 				w.start(f)
 				time.Sleep(20 * time.Minute)
-				if got := w.seen("landscape"); got.Status != c.want {
+				if got := w.kstatus("landscape"); got.Status != c.want {
 					t.Errorf("%s: %s, want %s", got.Status, got.Message, c.want)
 				}
 			})
@@ -62,32 +62,31 @@ func TestWait(t *testing.T) {
 	}
 }
 
-// TestWaitForAChange: an upgrade is not taken for carried out by what was true before it.
-func TestWaitForAChange(t *testing.T) {
+func TestKstatusIsNotCurrentForAnOutdatedStatus(t *testing.T) {
 	for _, mode := range []v1alpha1.Mode{v1alpha1.Plan, v1alpha1.Apply} {
 		synctest.Test(t, func(t *testing.T) {
-			w := newWorld(t, numbered(2)...)
+			w := newFixture(t, numbered(2)...)
 			f := forwarding("landscape", zone)
 			f.Spec.Mode = mode
 			w.start(f)
 			time.Sleep(20 * time.Minute)
 			w.change("landscape", func(f *v1alpha1.DNSForwarding) { f.Spec.Rules[0].Upstreams[0] = "10.9.9.9" })
-			for w.seen("landscape").Status != status.CurrentStatus {
+			for w.kstatus("landscape").Status != status.CurrentStatus {
 				time.Sleep(time.Second)
 			}
-			got, want := w.holding(), "c000=openmcp.cluster>10.9.9.9 c001=openmcp.cluster>10.9.9.9"
+			got, want := w.contents(), "c000=openmcp.cluster>10.9.9.9 c001=openmcp.cluster>10.9.9.9"
 			if mode == v1alpha1.Plan {
 				got, want = w.get("landscape").Status.Clusters[1].Diff, "-\n+openmcp.cluster>10.9.9.9\n"
 			}
 			if got != want {
-				t.Errorf("%s passes for carried out with %q, want %q", mode, got, want)
+				t.Errorf("%s is reported as current with %q, want %q", mode, got, want)
 			}
 		})
 	}
 }
 
-// seen is a DNSForwarding in the eyes of kstatus.
-func (w *world) seen(name string) *status.Result {
+// kstatus returns the status that kstatus computes for a DNSForwarding.
+func (w *fixture) kstatus(name string) *status.Result {
 	w.t.Helper()
 	fields, err := runtime.DefaultUnstructuredConverter.ToUnstructured(w.get(name))
 	if err != nil {

@@ -6,7 +6,7 @@ import (
 	"github.com/spokedns/spokedns/corednsconfig/api/v1alpha1"
 )
 
-// Outcome is how far a cluster is with the newest rules.
+// Outcome is the progress of the newest rules in a cluster.
 type Outcome int
 
 // The outcomes.
@@ -80,6 +80,6 @@ func Next(outcomes []Outcome, s Steps) (v1alpha1.Stage, []int) {
 // limits returns how many clusters have been started at the end of each step.
 func (s Steps) limits(total int) [3]int {
 	canary := min(max(s.Canary, 1), total)
-	contribution := max((total*s.Percent+99)/100, 1)
-	return [3]int{canary, min(canary+contribution, total), total}
+	secondStep := max((total*s.Percent+99)/100, 1)
+	return [3]int{canary, min(canary+secondStep, total), total}
 }

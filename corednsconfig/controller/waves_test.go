@@ -42,10 +42,10 @@ func TestNext(t *testing.T) {
 		"none":                           {controller.Steps{Canary: 1, Percent: 10}, "", done, nil},
 		"one":                            {controller.Steps{Canary: 1, Percent: 10}, "w", canary, []int{0}},
 		"the first is the canary":        {controller.Steps{Canary: 1, Percent: 10}, "wwww", canary, []int{0}},
-		"a blocked one is not":           {controller.Steps{Canary: 1, Percent: 10}, "bwww", canary, []int{1}},
+		"a blocked cluster is skipped":   {controller.Steps{Canary: 1, Percent: 10}, "bwww", canary, []int{1}},
 		"while it is under way":          {controller.Steps{Canary: 1, Percent: 10}, "uwww", canary, nil},
-		"refused: another":               {controller.Steps{Canary: 1, Percent: 10}, "swww", canary, []int{1}},
-		"not resolving: nobody":          {controller.Steps{Canary: 1, Percent: 10}, "nwww", canary, nil},
+		"a refused canary is replaced":   {controller.Steps{Canary: 1, Percent: 10}, "swww", canary, []int{1}},
+		"an unresolved canary blocks":    {controller.Steps{Canary: 1, Percent: 10}, "nwww", canary, nil},
 		"good: a tenth, at least one":    {controller.Steps{Canary: 1, Percent: 10}, "gwww", part, []int{1}},
 		"a tenth of 20":                  {controller.Steps{Canary: 1, Percent: 10}, "gwwwwwwwwwwwwwwwwwww", part, []int{1, 2}},
 		"a tenth of 21, rounded up":      {controller.Steps{Canary: 1, Percent: 10}, "gwwwwwwwwwwwwwwwwwwww", part, []int{1, 2, 3}},
@@ -63,7 +63,7 @@ func TestNext(t *testing.T) {
 		"several canaries, one refused":  {controller.Steps{Canary: 3, Percent: 10}, "gswuww", canary, []int{2}},
 		"all at once after the canary":   {controller.Steps{Canary: 1, Percent: 100}, "gwww", part, []int{1, 2, 3}},
 		"everything blocked":             {controller.Steps{Canary: 1, Percent: 10}, "bbss", done, nil},
-		"two good canaries and one that": {controller.Steps{Canary: 3, Percent: 34}, "ggnwww", part, []int{3, 4, 5}},
+		"two of three canaries are good": {controller.Steps{Canary: 3, Percent: 34}, "ggnwww", part, []int{3, 4, 5}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			stage, next := controller.Next(outcomes(t, c.clusters), c.steps)
@@ -86,8 +86,7 @@ func TestNextWithTheLastAlone(t *testing.T) {
 	}
 }
 
-// TestNextLaws plays whole roll-outs in which everything that can happen to a cluster does.
-func TestNextLaws(t *testing.T) {
+func TestNextKeepsItsInvariantsInRandomRollouts(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		n := rapid.IntRange(1, 60).Draw(t, "clusters")
 		s := controller.Steps{Canary: rapid.IntRange(1, 5).Draw(t, "canary"), Percent: rapid.IntRange(1, 100).Draw(t, "percent")}
@@ -120,33 +119,32 @@ func check(t *rapid.T, clusters []controller.Outcome, s controller.Steps, stage 
 	}
 	again, same := controller.Next(clusters, s)
 	if diff := cmp.Diff(next, same); diff != "" || again != stage {
-		t.Fatalf("asked twice it says %s %v and %s %v", stage, next, again, same)
+		t.Fatalf("two calls returned %s %v and %s %v", stage, next, again, same)
 	}
 	if !slices.IsSorted(next) || len(slices.Compact(slices.Clone(next))) != len(next) {
 		t.Fatalf("not each once and in order: %v", next)
 	}
 	for _, i := range next {
 		if clusters[i] != controller.Waiting {
-			t.Fatalf("%d is let in and is %v", i, clusters[i])
+			t.Fatalf("%d is selected and is %v", i, clusters[i])
 		}
 	}
 	if count[controller.RolledBack] > 0 && (len(next) > 0 || stage != v1alpha1.StageHalted) {
-		t.Fatalf("after a rollback %v are let in, at %s", next, stage)
+		t.Fatalf("after a rollback %v are selected, at %s", next, stage)
 	}
 	if len(next) == 0 {
 		return
 	}
 	started := count[controller.Good] + count[controller.UnderWay] + count[controller.Unproven]
 	if total := started + len(next); total > s.Canary && count[controller.Good] <= count[controller.Unproven] {
-		t.Fatalf("%d are let in beside %v, of which not more are good than not", len(next), clusters)
+		t.Fatalf("%d are selected beside %v, without a majority of good clusters", len(next), clusters)
 	}
 	if started < s.Canary && started+len(next) > s.Canary {
-		t.Fatalf("%d started and %d let in with %d canaries", started, len(next), s.Canary)
+		t.Fatalf("%d started and %d selected with %d canaries", started, len(next), s.Canary)
 	}
 }
 
-// TestNextEnds: where nothing goes wrong, every cluster is let in once.
-func TestNextEnds(t *testing.T) {
+func TestSuccessfulRolloutEndsWithinThreeSteps(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		clusters := make([]controller.Outcome, rapid.IntRange(1, 300).Draw(t, "clusters"))
 		s := controller.Steps{Canary: rapid.IntRange(1, 5).Draw(t, "canary"), Percent: rapid.IntRange(1, 100).Draw(t, "percent")}
@@ -154,7 +152,7 @@ func TestNextEnds(t *testing.T) {
 		for ; slices.Contains(clusters, controller.Waiting); rounds++ {
 			stage, next := controller.Next(clusters, s)
 			if len(next) == 0 {
-				t.Fatalf("nobody is next at %s", stage)
+				t.Fatalf("no cluster is next at %s", stage)
 			}
 			for _, i := range next {
 				clusters[i] = controller.Good

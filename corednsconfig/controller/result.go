@@ -22,10 +22,10 @@ import (
 // The delay before the next attempt doubles after each failure. It is three times as long for clusters that do not resolve the
 // zones yet, or whose owners must correct the configuration.
 const (
-	firstRetry = 10 * time.Second
-	lastRetry  = 5 * time.Minute
-	notReady   = 3
-	forbidden  = 30 * time.Second
+	firstRetry     = 10 * time.Second
+	lastRetry      = 5 * time.Minute
+	notReadyFactor = 3
+	forbiddenRetry = 30 * time.Second
 )
 
 // recordResult adds the result of a job to the statuses, and returns the time until the next one.
@@ -37,7 +37,7 @@ func (c *Controller) recordResult(r request, j *job, now time.Time) time.Duratio
 		return 0
 	}
 	if r.externalDNS {
-		return c.installed(r, j)
+		return c.recordInstall(r, j)
 	}
 	s.checked = true
 	for name, l := range j.toPlan {
@@ -52,12 +52,12 @@ func (c *Controller) recordResult(r request, j *job, now time.Time) time.Duratio
 		}
 		again := c.retries.When(r)
 		if apierrors.IsForbidden(j.err) {
-			return min(again, forbidden) // permissions are often granted soon after the first error
+			return min(again, forbiddenRetry) // permissions are often granted soon after the first error
 		}
 		return again
 	}
 	if j.kind == quickCheck && j.report == nil {
-		return c.later(s, now) // nothing has changed
+		return c.untilNextCheck(s, now) // nothing has changed
 	}
 	if j.report != nil {
 		s.digest = j.wishDigest
@@ -91,12 +91,12 @@ func (c *Controller) recordResult(r request, j *job, now time.Time) time.Duratio
 	case left:
 		again = min(again, c.retries.When(r))
 	case !ready:
-		again = min(again, lastRetry, notReady*c.retries.When(r))
+		again = min(again, lastRetry, notReadyFactor*c.retries.When(r))
 	default:
 		c.retries.Forget(r)
 	}
 	s.nextCheck = now.Add(again)
-	return c.later(s, now)
+	return c.untilNextCheck(s, now)
 }
 
 func (c *Controller) record(name, id string) (*forwarding, *v1alpha1.ClusterStatus) {
@@ -160,7 +160,7 @@ func gone(r rollout.Report) bool {
 // report copies a report to the status of a cluster.
 func (fwd *forwarding) report(rec *v1alpha1.ClusterStatus, r rollout.Report) {
 	fwd.reachable(rec)
-	kept := fwd.givesWay(rec)
+	kept := fwd.lostZone(rec)
 	for _, c := range r.Conditions {
 		if kept && c.Type == rollout.Conflict {
 			continue // keep the conflict of two DNSForwardings, which the engine does not know

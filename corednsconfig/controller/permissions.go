@@ -10,15 +10,14 @@ import (
 	"github.com/spokedns/spokedns/corednsconfig/install"
 )
 
-// cachedRights are the permissions that were last computed for external-dns in one cluster.
-type cachedRights struct {
+// cachedPermissions are the permissions that were last computed for external-dns in one cluster.
+type cachedPermissions struct {
 	digest string
 	rights []install.Right
 	joined bool // includes the permissions for the previous specification
 }
 
-// Writes reports whether the controller changes a cluster, or still has to remove earlier changes. It may be called like
-// Rights.
+// Writes reports whether the controller changes a cluster, or still has to remove earlier changes. It is safe for concurrent use.
 func (c *Controller) Writes(cluster fleet.Cluster) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -43,7 +42,7 @@ func (c *Controller) Rights(cluster fleet.Cluster) (rights []install.Right, know
 	if !known || !h.specified {
 		return nil, known
 	}
-	all, err := c.rightsFor(cluster.ID, h, rec)
+	all, err := c.permissionsFor(cluster.ID, h, rec)
 	if err != nil {
 		return nil, false // nothing is installed after this error
 	}
@@ -72,27 +71,27 @@ func (c *Controller) knownInstall(cluster fleet.Cluster) (desiredInstall, v1alph
 	return desiredInstall{}, v1alpha1.ClusterStatus{}, true
 }
 
-// rightsFor computes the permissions once for each specification. Until the new one is installed, the old permissions are
+// permissionsFor computes the permissions once for each specification. Until the new one is installed, the old permissions are
 // kept, because objects of the previous release may have to be deleted.
-func (c *Controller) rightsFor(id string, h desiredInstall, rec v1alpha1.ClusterStatus) ([]install.Right, error) {
+func (c *Controller) permissionsFor(id string, h desiredInstall, rec v1alpha1.ClusterStatus) ([]install.Right, error) {
 	c.mu.Lock()
-	last, there := c.rights[id]
+	last, exists := c.rights[id]
 	c.mu.Unlock()
 	settled := meta.IsStatusConditionTrue(rec.Conditions, v1alpha1.ExternalDNSInstalled) && rec.ExternalDNS != nil &&
 		rec.ExternalDNS.Digest == h.digest
-	if there && last.digest == h.digest && (!settled || !last.joined) {
+	if exists && last.digest == h.digest && (!settled || !last.joined) {
 		return last.rights, nil
 	}
 	rights, err := c.opts.Installer.Rights(context.Background(), h.wish)
 	if err != nil {
 		return nil, err
 	}
-	join := there && !settled
+	join := exists && !settled
 	if join {
 		rights = install.Join(last.rights, rights)
 	}
 	c.mu.Lock()
-	c.rights[id] = cachedRights{h.digest, rights, join}
+	c.rights[id] = cachedPermissions{h.digest, rights, join}
 	c.mu.Unlock()
 	return rights, nil
 }

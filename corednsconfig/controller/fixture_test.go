@@ -27,22 +27,22 @@ import (
 	"github.com/spokedns/spokedns/corednsconfig/fleet"
 )
 
-// world is a platform with clusters whose DNS takes what it is given, or does otherwise where a test says so.
-type world struct {
+// fixture simulates a management cluster and its fleet. Changes succeed unless a test sets another behavior for a cluster.
+type fixture struct {
 	t        *testing.T
 	api      client.WithWatch
 	funcs    interceptor.Funcs
-	changed  chan struct{} // a DNSForwarding
-	stop     func()        // the process
-	works    *controller.Controller
+	changed  chan struct{} // signals a change of a DNSForwarding
+	stop     func()        // stops the controller
+	ctrl     *controller.Controller
 	recorder *recorder
-	helm     *helm // what installs; nil: nobody
+	helm     *helm // nil: external-dns is not managed
 
 	mu       sync.Mutex
 	clusters map[string]*spoke
 	failed   map[v1alpha1.Source]error
-	rights   map[string]string // asked for at the last listing, besides those for forwards
-	writes   map[string]bool   // whether there are writes to ask rights for
+	rights   map[string]string // permissions for external-dns at the last listing, by cluster
+	writes   map[string]bool   // whether write permissions were requested, by cluster
 	rounds   int
 	log      []string // "apply kubeconfig/dns/a", "annotate openmcp/x/y openmcp.cluster"
 }
@@ -50,23 +50,22 @@ type world struct {
 // spoke is one cluster.
 type spoke struct {
 	fleet.Cluster
-	does    string        // "", refuse, unsupported, rollback, unresolved, hang, error, forbidden, conflict, warn, panic
-	takes   time.Duration // an Apply
-	plans   time.Duration // a Plan
-	has     []string      // the zones forwarded
-	busy    bool
-	touched int // writes
-	calls   []call
+	behavior  string // "", refuse, unsupported, rollback, unresolved, hang, error, forbidden, conflict, warn, panic
+	applyTime time.Duration
+	planTime  time.Duration
+	has       []string // the zones forwarded
+	busy      bool
+	calls     []call
 }
 
-// call is one of the engine to a cluster.
+// call records a call of the engine for a cluster.
 type call struct {
 	what string
 	at   time.Time
 }
 
-func newWorld(t *testing.T, ids ...string) *world {
-	w := &world{
+func newFixture(t *testing.T, ids ...string) *fixture {
+	w := &fixture{
 		t: t, changed: make(chan struct{}, 1), clusters: map[string]*spoke{}, failed: map[v1alpha1.Source]error{}, recorder: &recorder{},
 	}
 	for _, id := range ids {
@@ -75,7 +74,7 @@ func newWorld(t *testing.T, ids ...string) *world {
 	return w
 }
 
-func (w *world) cluster(id string) *spoke {
+func (w *fixture) cluster(id string) *spoke {
 	parts := strings.Split(id, "/")
 	c := fleet.Cluster{
 		ID: id, Source: fleet.SourceOf(id), Name: parts[len(parts)-1], Labels: map[string]string{"name": parts[len(parts)-1]},
@@ -85,7 +84,7 @@ func (w *world) cluster(id string) *spoke {
 		c.Namespace = parts[1]
 	}
 	c.HasObject = c.Source == v1alpha1.OpenMCP
-	s := &spoke{Cluster: c, takes: time.Minute, plans: usual}
+	s := &spoke{Cluster: c, applyTime: time.Minute, planTime: callTime}
 	w.mu.Lock()
 	w.clusters[id] = s
 	w.mu.Unlock()
@@ -100,8 +99,8 @@ func numbered(n int) []string {
 	return ids
 }
 
-// start begins with the DNSForwardings given. What the controller does is done while the test sleeps.
-func (w *world) start(forwardings ...*v1alpha1.DNSForwarding) {
+// start creates the DNSForwardings and starts the controller, which runs while the test sleeps.
+func (w *fixture) start(forwardings ...*v1alpha1.DNSForwarding) {
 	w.t.Helper()
 	s := runtime.NewScheme()
 	if err := v1alpha1.AddToScheme(s); err != nil {
@@ -114,8 +113,8 @@ func (w *world) start(forwardings ...*v1alpha1.DNSForwarding) {
 	w.restart()
 }
 
-// restart puts a new process in place of the old one.
-func (w *world) restart() {
+// restart replaces the controller with a new one.
+func (w *fixture) restart() {
 	if w.stop != nil {
 		w.stop()
 	}
@@ -131,13 +130,13 @@ func (w *world) restart() {
 	})
 	var ended sync.WaitGroup
 	w.stop = func() { cancel(); ended.Wait() }
-	w.works = c
+	w.ctrl = c
 	ended.Go(func() { _ = c.Work(ctx) })
 	ended.Go(func() { w.manage(ctx, c) })
 }
 
 // manage reconciles when the manager would.
-func (w *world) manage(ctx context.Context, c *controller.Controller) {
+func (w *fixture) manage(ctx context.Context, c *controller.Controller) {
 	for ctx.Err() == nil {
 		r, err := c.Reconcile(ctx, reconcile.Request{})
 		w.mu.Lock()
@@ -149,7 +148,7 @@ func (w *world) manage(ctx context.Context, c *controller.Controller) {
 		select {
 		case <-ctx.Done():
 		case <-time.After(r.RequeueAfter):
-		case <-c.News():
+		case <-c.Triggers():
 			nap(ctx, 500*time.Millisecond)
 		case <-w.changed:
 			nap(ctx, 500*time.Millisecond)
@@ -178,7 +177,7 @@ func forwarding(name string, zones ...string) *v1alpha1.DNSForwarding {
 	return f
 }
 
-func (w *world) create(f *v1alpha1.DNSForwarding) {
+func (w *fixture) create(f *v1alpha1.DNSForwarding) {
 	w.t.Helper()
 	if err := w.api.Create(w.t.Context(), f.DeepCopy()); err != nil {
 		w.t.Fatal(err)
@@ -186,7 +185,7 @@ func (w *world) create(f *v1alpha1.DNSForwarding) {
 	w.wake()
 }
 
-func (w *world) delete(name string) {
+func (w *fixture) delete(name string) {
 	w.t.Helper()
 	if err := w.api.Delete(w.t.Context(), w.get(name)); err != nil {
 		w.t.Fatal(err)
@@ -194,14 +193,14 @@ func (w *world) delete(name string) {
 	w.wake()
 }
 
-func (w *world) wake() {
+func (w *fixture) wake() {
 	select {
 	case w.changed <- struct{}{}:
 	default:
 	}
 }
 
-func (w *world) get(name string) *v1alpha1.DNSForwarding {
+func (w *fixture) get(name string) *v1alpha1.DNSForwarding {
 	w.t.Helper()
 	var f v1alpha1.DNSForwarding
 	if err := w.api.Get(w.t.Context(), client.ObjectKey{Name: name}, &f); err != nil {
@@ -210,7 +209,7 @@ func (w *world) get(name string) *v1alpha1.DNSForwarding {
 	return &f
 }
 
-func (w *world) change(name string, change func(*v1alpha1.DNSForwarding)) {
+func (w *fixture) change(name string, change func(*v1alpha1.DNSForwarding)) {
 	w.t.Helper()
 	f := w.get(name)
 	change(f)
@@ -222,7 +221,7 @@ func (w *world) change(name string, change func(*v1alpha1.DNSForwarding)) {
 }
 
 // states are the clusters of a DNSForwarding as "c000=Ready c001=Pending".
-func (w *world) states(name string) string {
+func (w *fixture) states(name string) string {
 	w.t.Helper()
 	var out []string
 	for _, c := range w.get(name).Status.Clusters {
@@ -231,8 +230,8 @@ func (w *world) states(name string) string {
 	return strings.Join(out, " ")
 }
 
-// holding are the clusters that have any of our zones.
-func (w *world) holding() string {
+// contents returns the forwarded zones of each cluster that has any.
+func (w *fixture) contents() string {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	var out []string
@@ -244,8 +243,8 @@ func (w *world) holding() string {
 	return strings.Join(out, " ")
 }
 
-// did is what was done to clusters since the last time it was asked.
-func (w *world) did() []string {
+// actions returns the changes to clusters since its last call.
+func (w *fixture) actions() []string {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	out := w.log
@@ -253,8 +252,8 @@ func (w *world) did() []string {
 	return out
 }
 
-// landed is how many clusters have what was wished.
-func (w *world) landed() (n int) {
+// configured returns the number of clusters that have forwarding rules.
+func (w *fixture) configured() (n int) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for _, s := range w.clusters {
@@ -265,7 +264,7 @@ func (w *world) landed() (n int) {
 	return n
 }
 
-func (w *world) want(name, want string) {
+func (w *fixture) want(name, want string) {
 	w.t.Helper()
 	if got := w.states(name); got != want {
 		text, _ := json.MarshalIndent(w.get(name).Status, "", " ")
@@ -274,7 +273,7 @@ func (w *world) want(name, want string) {
 }
 
 // List implements controller.Fleet.
-func (w *world) List(_ context.Context, _ func(fleet.Cluster) bool) fleet.Listing {
+func (w *fixture) List(_ context.Context, _ func(fleet.Cluster) bool) fleet.Listing {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	l := fleet.Listing{Clusters: map[string]fleet.Cluster{}, Failed: maps.Clone(w.failed)}
@@ -284,15 +283,15 @@ func (w *world) List(_ context.Context, _ func(fleet.Cluster) bool) fleet.Listin
 			c := s.Cluster
 			c.Labels = maps.Clone(c.Labels)
 			l.Clusters[id] = c
-			rights, known := w.works.Rights(c) // as the real one does, while it lists
-			w.rights[id], w.writes[id] = rightsText(rights, known), w.works.Writes(c)
+			rights, known := w.ctrl.Rights(c) // fleet.Fleet also calls it during a listing
+			w.rights[id], w.writes[id] = rightsText(rights, known), w.ctrl.Writes(c)
 		}
 	}
 	return l
 }
 
 // Annotate implements controller.Fleet.
-func (w *world) Annotate(_ context.Context, c fleet.Cluster, domain string) error {
+func (w *fixture) Annotate(_ context.Context, c fleet.Cluster, domain string) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if s := w.clusters[c.ID]; s != nil && s.HasObject {

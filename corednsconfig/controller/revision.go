@@ -59,14 +59,14 @@ type contribution struct {
 // wish merges all contributions. If several have the same zone, the first one is used.
 func wish(parts []contribution) rollout.Wish {
 	var w rollout.Wish
-	conflictingZone := map[string]bool{}
+	seenZones := map[string]bool{}
 	var attempts []string
 	for _, p := range parts {
 		for _, rule := range p.revision.Rules {
 			f := corefile.Forward{Log: rule.Log}
 			for _, zone := range rule.Zones {
-				if !conflictingZone[zone] {
-					conflictingZone[zone] = true
+				if !seenZones[zone] {
+					seenZones[zone] = true
 					f.Zones = append(f.Zones, zone)
 				}
 			}
@@ -83,7 +83,7 @@ func wish(parts []contribution) rollout.Wish {
 	}
 	for _, p := range parts {
 		for _, probe := range p.probes {
-			if !slices.Contains(w.Probe, string(probe)) && within(string(probe), conflictingZone) {
+			if !slices.Contains(w.Probe, string(probe)) && within(string(probe), seenZones) {
 				w.Probe = append(w.Probe, string(probe))
 			}
 		}
