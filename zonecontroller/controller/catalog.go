@@ -366,7 +366,7 @@ func (c *catalog) members(allowed map[string]bool, producers []*producer, unread
 	if !found || unread {
 		maps.Copy(members, allowed)
 	}
-	for _, m := range batch { // the last request is used
+	for _, m := range batch { // the last request for a zone wins
 		if m.in {
 			members[m.zone] = true
 		} else {

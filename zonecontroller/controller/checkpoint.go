@@ -58,7 +58,7 @@ func lacksStatus(z *v1alpha1.DNSZone) bool {
 	return len(z.Status.Servers) == 0 && meta.FindStatusCondition(z.Status.Conditions, v1alpha1.Accepted) == nil
 }
 
-// recallServers gives the restored zones of a list their servers, because a zone that is served has precedence over others.
+// recallServers fills in status.servers of restored zones from their checkpoints, because a served zone has precedence over others.
 func (r *reconciliation) recallServers(ctx context.Context, zones []v1alpha1.DNSZone) error {
 	for i := range zones {
 		if z := &zones[i]; z.UID != r.zone.UID && lacksStatus(z) {
@@ -101,8 +101,8 @@ func (r *reconciliation) saveCheckpoint(ctx context.Context) []readiness {
 	return nil
 }
 
-// awaited contains the DNSRecords that had published records when a backup was taken, and that do not exist since it was restored.
-// They may have been deleted, or be restored later than their zone.
+// awaited contains the DNSRecords that had published records in a backup, and are missing after its restore. They may have been deleted, or
+// be restored later than their zone.
 type awaited struct {
 	objects []types.NamespacedName
 	arrival time.Time // of the last DNSRecord, or of the zone

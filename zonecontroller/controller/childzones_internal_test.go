@@ -18,8 +18,8 @@ func tenant[T client.Object](o T) T {
 	return o
 }
 
-// is checks a condition of an object in any namespace, and what its message says.
-func (w *world) is(o client.Object, kind, want string, says ...string) {
+// wantCondition checks the status, reason and message of a condition of an object in any namespace.
+func (w *fixture) wantCondition(o client.Object, kind, want string, substrings ...string) {
 	w.t.Helper()
 	if err := w.api.Get(w.t.Context(), keyOf(o), o); err != nil {
 		w.t.Fatal(err)
@@ -35,49 +35,49 @@ func (w *world) is(o client.Object, kind, want string, says ...string) {
 		w.t.Errorf("%s of %s is %q, want %q: %+v", kind, keyOf(o), got, want, conditions)
 	}
 	for _, c := range conditions {
-		for _, text := range says {
+		for _, text := range substrings {
 			if c.Type == kind && !strings.Contains(c.Message, text) {
-				w.t.Errorf("%s of %s says %q, want %q in it", kind, keyOf(o), c.Message, text)
+				w.t.Errorf("%s of %s has message %q, want %q in it", kind, keyOf(o), c.Message, text)
 			}
 		}
 	}
 }
 
-// TestHidden: what a server answers from a zone below is not Ready, whoever came first, and is again when that zone is gone.
-func TestHidden(t *testing.T) {
+// The order of creation does not matter, and the records are ready again after the child zone is deleted.
+func TestRecordsHiddenByAChildZoneAreNotReady(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newFixture(t)
 		a := w.server("a", v1alpha1.Primary, func(s *v1alpha1.DNSServer) { s.Spec.AllowedNamespaces = []string{"*"} })
 		zone, www := zoneObject("zone", example), recordObject("www", "zone", "A", "192.0.2.1")
 		w.create(zone, www, recordObject("api", "zone", "A", "192.0.2.2"))
 		w.start(0, false)
 		time.Sleep(settled)
-		w.is(www, v1alpha1.Ready, "True Answered")
+		w.wantCondition(www, v1alpha1.Ready, "True Answered")
 
 		child := tenant(zoneObject("child", "www.example.org"))
 		w.create(child)
 		time.Sleep(settled)
-		w.is(child, v1alpha1.Ready, "True Serving")
-		w.is(www, v1alpha1.Ready, "False HiddenByChildZone", "the zone www.example.org of DNSZone team/child", "on the same server")
-		w.is(zone, v1alpha1.Ready, "True Serving") // or who makes a zone could stop all that waits for this one
-		w.is(zone, v1alpha1.Degraded, "True HiddenByChildZone", "www.example.org A", "DNSZone team/child")
+		w.wantCondition(child, v1alpha1.Ready, "True Serving")
+		w.wantCondition(www, v1alpha1.Ready, "False HiddenByChildZone", "the zone www.example.org of DNSZone team/child", "on the same server")
+		w.wantCondition(zone, v1alpha1.Ready, "True Serving") // otherwise a tenant could block everything that waits for this zone
+		w.wantCondition(zone, v1alpha1.Degraded, "True HiddenByChildZone", "www.example.org A", "DNSZone team/child")
 		w.wantRecord("api-a", "True Answered")
-		w.want("api A=192.0.2.2; www A=192.0.2.1", a) // and is there when it is wanted
+		w.want("api A=192.0.2.2; www A=192.0.2.1", a) // hidden records stay published
 		late := recordObject("a.www", "zone", "A", "192.0.2.3")
 		w.create(late)
 		w.start(0, false)
 		time.Sleep(settled)
-		w.is(late, v1alpha1.Ready, "False HiddenByChildZone")
+		w.wantCondition(late, v1alpha1.Ready, "False HiddenByChildZone")
 		before := len(w.steps)
 		time.Sleep(2 * resync)
 		if len(w.steps) != before {
-			t.Errorf("without a reason: %v", w.steps[before:])
+			t.Errorf("unexpected writes: %v", w.steps[before:])
 		}
 
 		w.delete(child)
 		time.Sleep(settled)
-		w.is(www, v1alpha1.Ready, "True Answered")
-		w.is(late, v1alpha1.Ready, "True Answered")
+		w.wantCondition(www, v1alpha1.Ready, "True Answered")
+		w.wantCondition(late, v1alpha1.Ready, "True Answered")
 		w.wantZone("zone", "True Serving", "True Accepted", "False AsWished")
 
 		change(w, zone, func(z *v1alpha1.DNSZone) { z.Spec.RecordNamespaces = []string{"team"} })
@@ -86,15 +86,15 @@ func TestHidden(t *testing.T) {
 		own := tenant(zoneObject("guest", "guest.example.org"))
 		w.create(guest, own)
 		time.Sleep(settled)
-		w.is(guest, v1alpha1.Ready, "False HiddenByChildZone")
-		w.is(zone, v1alpha1.Ready, "True Serving") // it is nobody else's loss
+		w.wantCondition(guest, v1alpha1.Ready, "False HiddenByChildZone")
+		w.wantCondition(zone, v1alpha1.Ready, "True Serving") // the namespace only hides its own record
 		w.delete(own)
 
 		w.create(zoneObject("b", "b.example.org"))
 		time.Sleep(settled)
-		w.is(zone, v1alpha1.Ready, "True Serving",
+		w.wantCondition(zone, v1alpha1.Ready, "True Serving",
 			`specify NS records for b.example.org with ["ns1.example.net"] here, as DNSZone dns/b has them`)
-		// What delegates a zone belongs into the one above, also where one server has both.
+		// NS and DS records belong to the parent zone, even if one server has both zones.
 		w.create(recordObject("b", "zone", "NS", "ns1.example.net."), recordObject("b", "zone", "DS", "12345 13 2 "+strings.Repeat("ab", 32)))
 		time.Sleep(settled)
 		w.wantRecord("b-ns", "True Answered")

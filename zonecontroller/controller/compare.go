@@ -32,7 +32,7 @@ func awaitsComparison(primaries []*primary, secondaries []*zoneServer) bool {
 // compareCopies finds the secondaries that have the primary's serial, but other records.
 func compareCopies(ctx context.Context, primaries []*primary, secondaries []*zoneServer) {
 	for _, s := range secondaries {
-		if s.serial == 0 { // its first copy is still to come
+		if s.serial == 0 { // it has not transferred the zone yet
 			s.comparedAt = time.Now()
 		}
 	}

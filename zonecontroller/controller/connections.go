@@ -41,7 +41,7 @@ type connection struct {
 	recovered       time.Time // when it could last be reached again, or may have restarted
 	controlAfter    time.Time // time of the next attempt with its control channel
 	controlFailures int
-	// polled and handled are the numbers of connections for queries after the last poll, and when the zones were last read again.
+	// polled is the result of opened after the last poll, and handled is its result when the zones were last read again.
 	polled, handled uint64
 }
 
@@ -173,20 +173,20 @@ func (c *connection) controlWorked() {
 func (c *connection) markDown(err error) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	news := c.down == nil
+	changed := c.down == nil
 	c.down = err
-	return news
+	return changed
 }
 
 func (c *connection) markUp() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	news := c.down != nil
-	if news {
+	changed := c.down != nil
+	if changed {
 		c.recovered, c.handled = time.Now(), c.opened()
 	}
 	c.down, c.controlAfter, c.controlFailures = nil, time.Time{}, 0
-	return news
+	return changed
 }
 
 // opened returns how many connections were opened for queries, or 0 if that is unknown.

@@ -86,7 +86,7 @@ type Options struct {
 	Dial    Dial
 	Ledger  Ledger
 	Secrets client.Reader // reads Secrets one by one, not from a cache
-	// ConfigMaps stores the zones' checkpoints in Namespace, not through a cache; nil: they end with the process.
+	// ConfigMaps is an uncached client that stores the zones' checkpoints in Namespace; nil: they are only kept in memory.
 	ConfigMaps client.Client
 	Namespace  string
 	// Channel opens a control channel to rotate its key; nil: with rndc.

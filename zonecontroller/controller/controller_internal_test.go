@@ -20,18 +20,18 @@ import (
 
 const example = "example.org"
 
-// want checks what servers hold.
-func (w *world) want(holds string, servers ...*fakeServer) {
+// want checks the records of the example zone on the servers.
+func (w *fixture) want(holds string, servers ...*fakeServer) {
 	w.t.Helper()
 	for _, s := range servers {
-		if got := s.holds(example); got != holds {
+		if got := s.records(example); got != holds {
 			w.t.Errorf("%s holds %q, want %q", s.name, got, holds)
 		}
 	}
 }
 
 // wantRecord checks a record's condition.
-func (w *world) wantRecord(name, want string) v1alpha1.DNSRecord {
+func (w *fixture) wantRecord(name, want string) v1alpha1.DNSRecord {
 	w.t.Helper()
 	r := w.record(name)
 	if got := reason(r.Status.Conditions, v1alpha1.Ready); got != want {
@@ -41,7 +41,7 @@ func (w *world) wantRecord(name, want string) v1alpha1.DNSRecord {
 }
 
 // wantZone checks a zone's conditions: "Ready Accepted Degraded".
-func (w *world) wantZone(name string, want ...string) v1alpha1.DNSZone {
+func (w *fixture) wantZone(name string, want ...string) v1alpha1.DNSZone {
 	w.t.Helper()
 	z := w.zone(name)
 	var got []string
@@ -56,10 +56,9 @@ func (w *world) wantZone(name string, want ...string) v1alpha1.DNSZone {
 
 const settled = 30 * time.Second
 
-// TestPublish: objects become RRsets on every server, and go with them.
-func TestPublish(t *testing.T) {
+func TestRecordsArePublishedAndDeletedOnAllServers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newFixture(t)
 		a, b, c := w.server("a", v1alpha1.Primary), w.server("b", v1alpha1.Primary), w.server("c", v1alpha1.Secondary)
 		www := recordObject("www", "zone", "A", "192.0.2.1")
 		backup := recordObject("mail", "zone", "MX", "20 b.example.net")
@@ -83,10 +82,10 @@ func TestPublish(t *testing.T) {
 		time.Sleep(settled)
 		w.want("mail MX=10 a.example.net; web A=192.0.2.1", a, b, c)
 		before := w.zone("zone").ResourceVersion
-		asked := len(w.steps)
+		steps := len(w.steps)
 		time.Sleep(time.Hour)
-		if got := w.zone("zone").ResourceVersion; got != before || len(w.steps) != asked {
-			t.Errorf("without a reason: %v", w.steps[asked:])
+		if got := w.zone("zone").ResourceVersion; got != before || len(w.steps) != steps {
+			t.Errorf("unexpected writes: %v", w.steps[steps:])
 		}
 		w.delete(www)
 		z2 := w.zone("zone")
@@ -102,10 +101,10 @@ func TestPublish(t *testing.T) {
 	})
 }
 
-// TestOthers: what is not ours is left alone, on every primary, and taken over if it is what is wished.
-func TestOthers(t *testing.T) {
+// A foreign RRset is adopted only if it equals the desired one.
+func TestForeignRecordsAreNotOverwritten(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newFixture(t)
 		a, b := w.server("a", v1alpha1.Primary), w.server("b", v1alpha1.Primary)
 		for _, s := range []*fakeServer{a, b} {
 			s.put(example, 7, rrset("hand.example.org", "A", "192.0.2.9"),
@@ -121,10 +120,10 @@ func TestOthers(t *testing.T) {
 		w.wantRecord("same-a", "True Answered")
 		w.wantZone("zone", "True Serving", "True Accepted", "True PrimariesDiffer")
 		w.wantFirst("zone", ReasonPrimariesDiffer)
-		if n := w.process.memory.figures().degraded[ReasonPrimariesDiffer]; n != 1 {
+		if n := w.process.memory.totals().degraded[ReasonPrimariesDiffer]; n != 1 {
 			t.Errorf("%d zones count as different, want 1", n)
 		}
-		a.write(example, "taken.example.org", "A") // its writer gives it up
+		a.write(example, "taken.example.org", "A") // the other program deletes it
 		time.Sleep(settled)
 		w.wantFirst("zone", ReasonServing)
 		w.want("hand A=192.0.2.9; same A=192.0.2.2; taken A=192.0.2.1", a, b)
@@ -133,14 +132,13 @@ func TestOthers(t *testing.T) {
 		z := w.zone("zone")
 		w.delete(&z)
 		time.Sleep(settled)
-		w.want("hand A=192.0.2.9", a, b) // the zone was there before us
+		w.want("hand A=192.0.2.9", a, b) // the controller did not create the zone, so it remains
 	})
 }
 
-// TestHandEdits: ours is put right, whoever changed it.
-func TestHandEdits(t *testing.T) {
+func TestManualEditsOfOwnedRecordsAreReverted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newFixture(t)
 		a, b := w.server("a", v1alpha1.Primary), w.server("b", v1alpha1.Primary)
 		w.create(zoneObject("zone", example), recordObject("www", "zone", "A", "192.0.2.1"), recordObject("api", "zone", "A", "192.0.2.2"))
 		w.start(0, false)
@@ -153,9 +151,9 @@ func TestHandEdits(t *testing.T) {
 	})
 }
 
-// TestHealing: an emptied server, and one that went back in time, get everything again, others' records from a peer.
-func TestHealing(t *testing.T) {
-	for name, lose := range map[string]func(*fakeServer){
+// A primary loses the zone, or reverts to a backup. Foreign records are copied from the other primary.
+func TestLostZoneIsRestored(t *testing.T) {
+	for name, wipe := range map[string]func(*fakeServer){
 		"emptied":                  func(s *fakeServer) { clear(s.zones) },
 		"no data":                  func(s *fakeServer) { s.zones[example].empty = true },
 		"restored":                 func(s *fakeServer) { z := s.zones[example]; clear(z.sets); z.setSerial(1) },
@@ -164,7 +162,7 @@ func TestHealing(t *testing.T) {
 		for _, restart := range []bool{false, true} {
 			t.Run(name, func(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
-					w := newWorld(t)
+					w := newFixture(t)
 					a, b, c := w.server("a", v1alpha1.Primary), w.server("b", v1alpha1.Primary), w.server("c", v1alpha1.Secondary)
 					w.create(zoneObject("zone", example), recordObject("www", "zone", "A", "192.0.2.1"))
 					w.start(0, false)
@@ -179,20 +177,20 @@ func TestHealing(t *testing.T) {
 					}
 					a.set(func() { a.up = false })
 					time.Sleep(settled)
-					a.set(func() { a.up = true; lose(a) })
+					a.set(func() { a.up = true; wipe(a) })
 					if restart {
 						w.start(0, false)
 					}
 					time.Sleep(settled)
 					w.want("foreign TXT=x; foreign2 TXT=y; www A=192.0.2.1", a, b, c)
 					w.wantZone("zone", "True Serving", "True Accepted", "False AsWished")
-					if !w.told(EventHealed) {
+					if !w.hasEvent(EventHealed) {
 						t.Errorf("%q", w.events)
 					}
 					if a.zones[example].serial() != b.zones[example].serial() {
 						t.Errorf("serials %d and %d", a.zones[example].serial(), b.zones[example].serial())
 					}
-					// And secondaries follow from either.
+					// The secondary still receives changes.
 					w.create(recordObject("new", "zone", "A", "192.0.2.5"))
 					time.Sleep(settled)
 					w.want("foreign TXT=x; foreign2 TXT=y; new A=192.0.2.5; www A=192.0.2.1", a, b, c)
@@ -202,10 +200,10 @@ func TestHealing(t *testing.T) {
 	}
 }
 
-// TestSerialThatALostPrimaryGaveOut: a secondary has the last serial of a primary that is gone, which nobody else has seen.
-func TestSerialThatALostPrimaryGaveOut(t *testing.T) {
+// Only the secondary has seen the last serial of the primary that loses the zone.
+func TestRecreatedZoneExceedsTheSerialOfItsSecondary(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newFixture(t)
 		a, b, c := w.server("a", v1alpha1.Primary), w.server("b", v1alpha1.Primary), w.server("c", v1alpha1.Secondary)
 		w.create(zoneObject("zone", example), recordObject("www", "zone", "A", "192.0.2.1"))
 		w.start(0, false)
@@ -218,10 +216,10 @@ func TestSerialThatALostPrimaryGaveOut(t *testing.T) {
 	})
 }
 
-// TestManyValues: an RRset that a server does not take in a first content comes after it, that of others as well.
-func TestManyValues(t *testing.T) {
+// BIND rejects such RRsets in the initial content of a zone. Foreign RRsets are affected, too.
+func TestLargeRRsetsAreAddedAfterTheZoneIsCreated(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newFixture(t)
 		a, b := w.server("a", v1alpha1.Primary), w.server("b", v1alpha1.Primary)
 		var many []string
 		for i := range 150 {
@@ -245,19 +243,19 @@ func TestManyValues(t *testing.T) {
 	})
 }
 
-// TestRestoredBackup: what a backup has of others is theirs, and stays, also where it is all there is of it.
-func TestRestoredBackup(t *testing.T) {
+// They are kept even if no other server has them.
+func TestForeignRecordsOfABackupAreKept(t *testing.T) {
 	for name, c := range map[string]struct {
 		peer, want, differ string
-		away               bool // the peer, for a while
+		outage             bool // the peer is temporarily down
 	}{
 		"the only primary":               {"", "kept TXT=x; www A=192.0.2.1", "False AsWished", false},
 		"one of two":                     {"b", "kept TXT=x; later TXT=y; www A=192.0.2.1", "True PrimariesDiffer", false},
-		"one of two, the other was away": {"b", "kept TXT=x; later TXT=y; www A=192.0.2.1", "True PrimariesDiffer", true},
+		"one of two, the other was down": {"b", "kept TXT=x; later TXT=y; www A=192.0.2.1", "True PrimariesDiffer", true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				w := newWorld(t)
+				w := newFixture(t)
 				a := w.server("a", v1alpha1.Primary)
 				var b *fakeServer
 				if c.peer != "" {
@@ -271,7 +269,7 @@ func TestRestoredBackup(t *testing.T) {
 					time.Sleep(settled)
 				}
 				serial := a.zones[example].serial()
-				if c.away {
+				if c.outage {
 					b.set(func() { b.up = false })
 					time.AfterFunc(settled, func() { b.set(func() { b.up = true }) })
 				}
@@ -292,9 +290,8 @@ func TestRestoredBackup(t *testing.T) {
 	}
 }
 
-// TestOnlyPrimary loses what others wrote, or a part of it, on the only primary: it comes back from a secondary, also when that is
-// away for a while, and is waited for no longer than it is worth.
-func TestOnlyPrimary(t *testing.T) {
+// If the secondary is down, the primary waits for it, but only for waitForForeign.
+func TestOnlyPrimaryRecoversForeignRecordsFromASecondary(t *testing.T) {
 	const whole = "foreign TXT=x; www A=192.0.2.1"
 	empty := func(a *fakeServer) { clear(a.zones) }
 	restored := func(a *fakeServer) {
@@ -303,28 +300,28 @@ func TestOnlyPrimary(t *testing.T) {
 		z.setSerial(1)
 	}
 	for name, c := range map[string]struct {
-		lose func(*fakeServer)
-		away time.Duration // of the secondary
-		want string
+		wipe   func(*fakeServer)
+		outage time.Duration // downtime of the secondary
+		want   string
 	}{
-		"its disk":                               {empty, 0, whole},
-		"its disk, and its secondary is away":    {empty, 2 * time.Minute, whole},
-		"its disk, and its secondary stays away": {empty, 2 * waitForForeign, "www A=192.0.2.1"},
-		"a backup":                               {restored, 0, whole},
-		"a backup, and its secondary is away":    {restored, 2 * time.Minute, whole},
-		"a backup, and its secondary stays away": {restored, 2 * waitForForeign, "www A=192.0.2.1"},
+		"lost disk":                                {empty, 0, whole},
+		"lost disk, and its secondary is down":     {empty, 2 * time.Minute, whole},
+		"lost disk, and its secondary stays down":  {empty, 2 * waitForForeign, "www A=192.0.2.1"},
+		"old backup":                               {restored, 0, whole},
+		"old backup, and its secondary is down":    {restored, 2 * time.Minute, whole},
+		"old backup, and its secondary stays down": {restored, 2 * waitForForeign, "www A=192.0.2.1"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				w, a, s := newServedWorld(t)
+				w, a, s := newServedFixture(t)
 				a.write(example, "foreign.example.org", "TXT", "x")
 				time.Sleep(settled)
 				w.want(whole, s)
-				if c.away > 0 {
+				if c.outage > 0 {
 					s.set(func() { s.up = false })
 				}
-				a.set(func() { c.lose(a) })
-				time.Sleep(c.away)
+				a.set(func() { c.wipe(a) })
+				time.Sleep(c.outage)
 				s.set(func() { s.up = true })
 				time.Sleep(2 * time.Minute)
 				w.want(c.want, a, s)
@@ -334,10 +331,9 @@ func TestOnlyPrimary(t *testing.T) {
 	}
 }
 
-// TestRefusedRecordAfterABackup: a record that the server never takes does not keep secondaries from what is new.
-func TestRefusedRecordAfterABackup(t *testing.T) {
+func TestRefusedRecordDoesNotBlockTransfersAfterARestore(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newFixture(t)
 		a, s := w.server("a", v1alpha1.Primary), w.server("c", v1alpha1.Secondary)
 		w.create(zoneObject("zone", example), recordObject("www", "zone", "A", "192.0.2.1"))
 		a.refuses = func(c backend.Change) error {
@@ -358,8 +354,7 @@ func TestRefusedRecordAfterABackup(t *testing.T) {
 	})
 }
 
-// TestFailures: one server's failure harms no other, one record's no other record.
-func TestFailures(t *testing.T) {
+func TestFailingServerOrRecordDoesNotAffectOthers(t *testing.T) {
 	down := func(s *fakeServer) { s.up = false }
 	for name, c := range map[string]struct {
 		fail   func(*fakeServer)
@@ -386,7 +381,7 @@ func TestFailures(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				w := newWorld(t)
+				w := newFixture(t)
 				a, b := w.server("a", v1alpha1.Primary), w.server("b", v1alpha1.Primary)
 				w.create(zoneObject("zone", example), recordObject("www", "zone", "A", "192.0.2.1"))
 				w.start(0, false)
@@ -412,11 +407,10 @@ func TestFailures(t *testing.T) {
 	}
 }
 
-// TestDeselection: a server that is not selected any more lets go, and comes back when it is; what cannot be reached is
-// hasSettings up after a while.
-func TestDeselection(t *testing.T) {
+// The server gets the zone back when it is selected again. An unreachable server is given up after spec.orphanAfter.
+func TestZoneIsRemovedFromDeselectedServers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newFixture(t)
 		a, b := w.server("a", v1alpha1.Primary), w.server("b", v1alpha1.Primary)
 		z := zoneObject("zone", example)
 		z.Spec.OrphanAfter = &metav1.Duration{Duration: 5 * time.Minute}
@@ -448,19 +442,18 @@ func TestDeselection(t *testing.T) {
 			t.Errorf("%+v", s)
 		}
 		time.Sleep(6 * time.Minute)
-		if s := w.zone("zone").Status; len(s.Servers) != 1 || !w.told(EventOrphaned) {
+		if s := w.zone("zone").Status; len(s.Servers) != 1 || !w.hasEvent(EventOrphaned) {
 			t.Errorf("%+v, %q", s, w.events)
 		}
-		if !slices.Equal(b.forgotten, []string{example, example}) { // as it left, and as it was given up
+		if !slices.Equal(b.forgotten, []string{example, example}) { // once for the removal, and once when it was given up
 			t.Errorf("copies of %q were dropped", b.forgotten)
 		}
 	})
 }
 
-// TestServerDeletion waits for its zones to leave.
-func TestServerDeletion(t *testing.T) {
+func TestServerDeletionRemovesItsZonesFirst(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newFixture(t)
 		a, b := w.server("a", v1alpha1.Primary), w.server("b", v1alpha1.Primary)
 		w.create(zoneObject("zone", example))
 		w.start(0, false)
@@ -481,11 +474,11 @@ func TestServerDeletion(t *testing.T) {
 	})
 }
 
-// TestDuplicates: the older wins, the other says so and takes over when it is alone. On servers of their own both are, and go on there
-// when they are asked for on the other's, too.
-func TestDuplicates(t *testing.T) {
+// The younger DNSZone reports the conflict, and takes over when the older one is deleted. On separate servers both are served, and they
+// stay there when each also selects the other's server.
+func TestOlderOfTwoDuplicateZonesIsServed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newFixture(t)
 		a, b := w.server("a", v1alpha1.Primary), w.server("b", v1alpha1.Primary)
 		old := zoneObject("z-old", example)
 		old.Spec.ServerSelector = metav1.LabelSelector{MatchLabels: map[string]string{"name": "a"}}
@@ -515,8 +508,8 @@ func TestDuplicates(t *testing.T) {
 		time.Sleep(settled)
 		w.want("late A=192.0.2.3; old A=192.0.2.1", a)
 		w.want("young A=192.0.2.2", b)
-		w.is(old, v1alpha1.Degraded, "True DuplicateZone", "dns/b", "DNSZone dns/young has the name")
-		w.is(young, v1alpha1.Degraded, "True DuplicateZone", "dns/a", "DNSZone dns/z-old has the name")
+		w.wantCondition(old, v1alpha1.Degraded, "True DuplicateZone", "dns/b", "DNSZone dns/young has the name")
+		w.wantCondition(young, v1alpha1.Degraded, "True DuplicateZone", "dns/a", "DNSZone dns/z-old has the name")
 		w.delete(old)
 		time.Sleep(settled)
 		w.want("young A=192.0.2.2", a, b)
@@ -524,10 +517,10 @@ func TestDuplicates(t *testing.T) {
 	})
 }
 
-// TestGates stand between namespaces, in both directions.
-func TestGates(t *testing.T) {
+// A server must allow the zone's namespace, and the zone must allow the record's.
+func TestCrossNamespaceUseMustBeAllowed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newFixture(t)
 		a := w.server("a", v1alpha1.Primary, func(s *v1alpha1.DNSServer) { s.Namespace = "infra" })
 		a.name = "infra/a"
 		w.servers["infra/a"] = a
@@ -555,10 +548,9 @@ func TestGates(t *testing.T) {
 	})
 }
 
-// TestMistakesTakeNothingAway: a published record that is changed into something that is refused is answered as before.
-func TestMistakesTakeNothingAway(t *testing.T) {
+func TestInvalidEditKeepsThePublishedRecord(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newFixture(t)
 		a, b := w.server("a", v1alpha1.Primary), w.server("b", v1alpha1.Primary)
 		w.create(zoneObject("zone", example), recordObject("www", "zone", "A", "192.0.2.1"),
 			recordObject("mail", "zone", "MX", "10 mx.example.net."))
@@ -575,7 +567,7 @@ func TestMistakesTakeNothingAway(t *testing.T) {
 		time.Sleep(settled)
 		w.want("mail MX=10 mx.example.net; new A=192.0.2.2; www A=192.0.2.1", a, b)
 
-		// It keeps its name against others, and it goes with its object.
+		// The published version still blocks conflicting records, until its object is deleted.
 		w.create(recordObject("alias", "zone", "CNAME", "else.example.net."))
 		change(w, recordObject("alias", "zone", "CNAME", ""), func(r *v1alpha1.DNSRecord) { r.Spec.Name = "www" })
 		time.Sleep(settled)
@@ -593,10 +585,9 @@ func TestMistakesTakeNothingAway(t *testing.T) {
 	})
 }
 
-// TestBadObjects: each says what is wrong, and others are as if it were not there.
-func TestBadObjects(t *testing.T) {
+func TestInvalidObjectsAreReportedAndDoNotAffectOthers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newFixture(t)
 		a := w.server("a", v1alpha1.Primary)
 		bad := zoneObject("bad", "no..name")
 		selector := zoneObject("selector", "selector.example")
@@ -616,10 +607,10 @@ func TestBadObjects(t *testing.T) {
 	})
 }
 
-// TestCatalog: secondaries learn of zones by a catalog zone, which comes back with all members at once.
-func TestCatalog(t *testing.T) {
+// A lost catalog zone is restored with all its members.
+func TestSecondariesFollowTheCatalogZone(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newFixture(t)
 		a, b := w.server("a", v1alpha1.Primary), w.server("b", v1alpha1.Primary)
 		c := w.server("c", v1alpha1.Secondary, func(s *v1alpha1.DNSServer) {
 			s.Spec.Control = &v1alpha1.Control{Catalog: &v1alpha1.Catalog{Zone: "catalog.example"}}
@@ -639,7 +630,7 @@ func TestCatalog(t *testing.T) {
 		w.delete(&z)
 		time.Sleep(settled)
 		w.want("-", a, b, c)
-		if c.holds("two.example") == "-" {
+		if c.records("two.example") == "-" {
 			t.Error("the other zone is gone, too")
 		}
 	})

@@ -77,8 +77,8 @@ func (r *reconciliation) readKeys(ctx context.Context, primaries []*primary) []s
 	return all
 }
 
-// announce returns the state after the status has got these DS records. A new one is announced if it was listed at the deadline. It
-// need not wait if no other one is left, unless a primary is leaving.
+// announce returns the state after the status lists these DS records. A new one counts as known to the parent zone if it was listed by the
+// deadline, or at once if no announced key remains and no primary is leaving.
 func (s signing) announce(all []string, now, deadline time.Time, leaving bool) signing {
 	next := signing{s.Signing, map[string]time.Time{}}
 	next.Announced = nil
@@ -89,7 +89,7 @@ func (s signing) announce(all []string, now, deadline time.Time, leaving bool) s
 			next.Announced = append(next.Announced, ds)
 		case isListed && !leaving:
 			next.listed[ds] = since
-		case !leaving: // the time of a move that is held does not count, or it would continue by itself
+		case !leaving: // time does not count while a move is blocked, or the move would resume without user action
 			next.listed[ds] = now
 		}
 	}

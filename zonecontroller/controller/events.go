@@ -55,7 +55,7 @@ func repeats(reason string) bool {
 
 // record creates an Event about a record that cannot be published.
 func (e *Events) record(r *v1alpha1.DNSRecord, note string) {
-	if e == nil || !e.hasRoom(time.Now()) || !e.isNew(string(r.UID)+"\n"+note, time.Now()) {
+	if e == nil || !e.withinLimit(time.Now()) || !e.isNew(string(r.UID)+"\n"+note, time.Now()) {
 		return
 	}
 	e.write(r, EventRecord, note)
@@ -80,15 +80,15 @@ func (e *Events) isNew(what string, now time.Time) bool {
 			delete(e.written, key)
 		}
 	}
-	if _, told := e.written[what]; told {
+	if _, seen := e.written[what]; seen {
 		return false
 	}
 	e.written[what] = now
 	return true
 }
 
-// hasRoom reports whether another Event may be created in this minute.
-func (e *Events) hasRoom(now time.Time) bool {
+// withinLimit reports whether another Event may be created in this minute.
+func (e *Events) withinLimit(now time.Time) bool {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if now.Sub(e.minute) >= time.Minute {

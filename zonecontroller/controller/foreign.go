@@ -122,7 +122,7 @@ func (r *reconciliation) findCopy(ctx context.Context, primaries []*primary, oth
 	if i := slices.IndexFunc(others, func(s *zoneServer) bool { return s.diverged }); i >= 0 {
 		others = slices.Concat(others[i:], others[:i]) // others with its serial have already transferred the loss
 	}
-	var away error
+	var unavailable error
 	for _, s := range slices.SortedStableFunc(slices.Values(others), latest) {
 		if s.serial == 0 {
 			continue // it never had the zone
@@ -133,16 +133,16 @@ func (r *reconciliation) findCopy(ctx context.Context, primaries []*primary, oth
 			return s.verbatim(ctx, live)
 		}
 		// A leaving primary hands over its RRsets when it returns.
-		if away == nil && s.state != v1alpha1.Leaving && (classify(err) == unreachable || errors.As(err, new(*failure))) {
-			away = fmt.Errorf("%s: %w", s.name, err)
+		if unavailable == nil && s.state != v1alpha1.Leaving && (classify(err) == unreachable || errors.As(err, new(*failure))) {
+			unavailable = fmt.Errorf("%s: %w", s.name, err)
 		}
 	}
-	if away == nil {
+	if unavailable == nil {
 		return peerCopy{}
 	}
 	if end := r.state.waitsUntil(r.now); r.now.Before(end) {
 		until := end.UTC().Format(time.TimeOnly + " MST")
-		return peerCopy{err: fmt.Errorf("records of other programs may be lost; waiting for them until %s: %w", until, away)}
+		return peerCopy{err: fmt.Errorf("records of other programs may be lost; waiting for them until %s: %w", until, unavailable)}
 	}
 	return peerCopy{}
 }
@@ -171,13 +171,13 @@ func (s *zoneServer) copyOf(ctx context.Context) ([]backend.RRset, rfc2136.SOA, 
 // restore finds the foreign RRsets that primaries have lost.
 func (r *reconciliation) restore(ctx context.Context, plan *plan, primaries []*primary, secondaries []*zoneServer) {
 	peers := len(withForeign(primaries)) > 0
-	away := slices.ContainsFunc(primaries, func(p *primary) bool { return p.live == nil })
+	unavailable := slices.ContainsFunc(primaries, func(p *primary) bool { return p.live == nil })
 	for _, p := range primaries {
 		if p.err != nil || !p.rolledBack && !p.incomplete {
 			continue
 		}
 		if !peers && !p.rolledBack { // the secondaries have already transferred its content
-			p.incomplete = away
+			p.incomplete = unavailable
 			continue
 		}
 		from := r.findCopy(ctx, primaries, secondaries)
@@ -185,7 +185,7 @@ func (r *reconciliation) restore(ctx context.Context, plan *plan, primaries []*p
 			continue
 		}
 		p.toRestore = restoration(foreignSets(p.live, plan.ours), foreignSets(from.live, plan.ours))
-		p.incomplete = from.live == nil && away
+		p.incomplete = from.live == nil && unavailable
 		if p.rolledBack && len(p.toRestore) > 0 {
 			p.restoreFirst = r.now.Before(r.state.waitsUntil(r.now))
 		}

@@ -32,15 +32,13 @@ func apply(has sets, changes []backend.Change) sets {
 	return next
 }
 
-// TestRestoration: a server that lost content has afterwards what its peer has, nothing of what it has is touched, and a second
-// time there is nothing to do.
-func TestRestoration(t *testing.T) {
+func TestRestorationAddsOnlyMissingRRsets(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		has, peer := anySets(t, "has"), anySets(t, "peer")
 		after := apply(has, restoration(has, peer))
 		for key, set := range has {
 			if after[key] != set {
-				t.Errorf("%s is not what it was", key)
+				t.Errorf("%s was changed", key)
 			}
 		}
 		for key := range peer {

@@ -15,8 +15,8 @@ import (
 	"github.com/spokedns/spokedns/zonecontroller/content"
 )
 
-// keep is the reason why a server that is no longer selected keeps the zone, without a time limit.
-type keep struct{ error }
+// keepError is the reason why a deselected server keeps the zone, without a time limit.
+type keepError struct{ error }
 
 // errSameServer means that a selected DNSServer is the same server, for example after the object was renamed.
 var errSameServer = errors.New("it is selected under another name")
@@ -42,12 +42,12 @@ func (r *reconciliation) handOver(
 		case unreplaced != nil:
 			_, err = l.read(ctx, unreplaced)
 		case slices.ContainsFunc(secondaries, func(s *zoneServer) bool { return s.serial == 0 }):
-			_, err = l.read(ctx, keep{errors.New("it keeps the zone until the new secondaries have it")})
+			_, err = l.read(ctx, keepError{errors.New("it keeps the zone until the new secondaries have it")})
 		}
 		switch {
 		case errors.Is(err, errSameServer):
 			delete(r.state.servers, l.name)
-		case errors.As(err, new(keep)) && !deleted:
+		case errors.As(err, new(keepError)) && !deleted:
 			l.keptAt = r.now
 			l.set(v1alpha1.Leaving, err.Error(), r.now)
 		default:
@@ -69,11 +69,11 @@ func (r *reconciliation) unreplaced(primaries, serving []*primary) error {
 	trusted := func(p *primary) bool { return r.trusts(p) && (len(p.ds) == 0 || r.now.Sub(p.since) >= ownKeysAfter) }
 	switch {
 	case len(primaries) == 0:
-		return keep{errors.New("it keeps the zone unchanged until a primary is selected, or the DNSZone is deleted")}
+		return keepError{errors.New("it keeps the zone unchanged until a primary is selected, or the DNSZone is deleted")}
 	case len(serving) == 0:
-		return keep{errors.New("it keeps the zone unchanged until a selected primary serves it")}
+		return keepError{errors.New("it keeps the zone unchanged until a selected primary serves it")}
 	case r.state.hasLeavingPrimary() && !slices.ContainsFunc(serving, trusted):
-		return keep{errors.New("it keeps the zone unchanged, because the selected primaries sign with other keys: select the old " +
+		return keepError{errors.New("it keeps the zone unchanged, because the selected primaries sign with other keys: select the old " +
 			"primary again, too; add status.dsRecords to the parent zone; wait for their TTL, and at least spec.ttl; and then deselect it")}
 	}
 	return nil
@@ -85,7 +85,7 @@ func (l *leavingServer) isSelected(primaries []*primary, secondaries []*zoneServ
 		slices.ContainsFunc(primaries, func(p *primary) bool { return isSameServer(l.object, p.object) })
 }
 
-// read returns the content of a leaving server, or nil if it has nothing to keep. The error is unreplaced if that is not nil.
+// read returns the content of a leaving server together with the error unreplaced, or nil and no error if it has nothing to keep.
 func (l *leavingServer) read(ctx context.Context, unreplaced error) ([]backend.RRset, error) {
 	live, soa, err := l.copyOf(ctx)
 	gone := (*rfc2136.NotServed)(nil)
@@ -117,7 +117,7 @@ func (l *leavingServer) handOver(ctx context.Context, plan *plan, serving []*pri
 		return exact.err
 	}
 	foreign := foreignSets(exact.live, plan.ours)
-	// What happens to an RRset after it has arrived is intended, for example its deletion.
+	// An unchanged RRset is copied only once, because later edits or deletions on the new primary are intended.
 	pending := maps.Clone(foreign)
 	maps.DeleteFunc(pending, func(key backend.Key, set *backend.RRset) bool { return sameValues(l.handedOver[key], set) })
 	var lacking []backend.Key
@@ -140,10 +140,10 @@ func (l *leavingServer) handOver(ctx context.Context, plan *plan, serving []*pri
 	switch l.handedOver = foreign; {
 	case len(lacking) > 0:
 		slices.SortFunc(lacking, content.CompareKeys)
-		return keep{fmt.Errorf("it keeps the zone unchanged, because a selected primary refuses these records or has other values: %s; "+
+		return keepError{fmt.Errorf("it keeps the zone unchanged, because a selected primary refuses these records or has other values: %s; "+
 			"make them the same, or delete them on this server", listKeys(slices.Compact(lacking)))}
 	case busy && unreplaced == nil: // an update between the last transfer and the deletion would be lost
-		return keep{errors.New("it keeps the zone while other programs write to it: let them write to the selected primaries")}
+		return keepError{errors.New("it keeps the zone while other programs write to it: let them write to the selected primaries")}
 	}
 	return unreplaced
 }

@@ -85,7 +85,7 @@ func (m *Metrics) Collect(metrics chan<- prometheus.Metric) {
 	gauge := func(d *prometheus.Desc, value int, labels ...string) {
 		metrics <- prometheus.MustNewConstMetric(d, prometheus.GaugeValue, float64(value), labels...)
 	}
-	f := m.memory.figures()
+	f := m.memory.totals()
 	for _, state := range []v1alpha1.ZoneState{
 		v1alpha1.Pending, v1alpha1.Provisioned, v1alpha1.Serving, v1alpha1.Behind, v1alpha1.Failed, v1alpha1.Leaving,
 	} {
@@ -103,17 +103,17 @@ func (m *Metrics) Collect(metrics chan<- prometheus.Metric) {
 	gauge(m.ledger, f.published)
 }
 
-// figures are sums over all zones.
-type figures struct {
+// totals are sums over all zones.
+type totals struct {
 	zones, ready, records, published int
 	servers                          map[v1alpha1.ZoneState]int
 	degraded                         map[string]int
 }
 
-func (m *memory) figures() figures {
+func (m *memory) totals() totals {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	f := figures{zones: len(m.zones), servers: map[v1alpha1.ZoneState]int{}, degraded: map[string]int{}}
+	f := totals{zones: len(m.zones), servers: map[v1alpha1.ZoneState]int{}, degraded: map[string]int{}}
 	for _, k := range m.zones {
 		f.ready += k.ready
 		f.records += k.records

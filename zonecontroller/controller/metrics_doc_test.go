@@ -12,11 +12,11 @@ import (
 
 // docs/metrics.md has every metric with its labels, and none that does not exist.
 func TestTheDocumentationHasTheseMetrics(t *testing.T) {
-	there := metricsdoc.Registered(func(r prometheus.Registerer) { controller.NewMetrics(r) })
-	// Of the program that has the election; the test of the chart reads them there.
-	there["spokedns_zone_leader"], there["spokedns_build_info"] = []string{}, []string{"version"}
+	found := metricsdoc.Registered(func(r prometheus.Registerer) { controller.NewMetrics(r) })
+	// The main program registers these, and the chart's test checks them.
+	found["spokedns_zone_leader"], found["spokedns_build_info"] = []string{}, []string{"version"}
 	explained, _ := metricsdoc.Explained(metricsdoc.Section(t, "../../docs/metrics.md", "## The zonecontroller"))
-	if diff := cmp.Diff(there, explained); diff != "" {
+	if diff := cmp.Diff(found, explained); diff != "" {
 		t.Errorf("docs/metrics.md (-registered +explained):\n%s", diff)
 	}
 }

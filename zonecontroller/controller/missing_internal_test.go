@@ -11,11 +11,10 @@ import (
 	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
 )
 
-// TestZonesMayComeAfterTheirRecords: who applies a directory at once is not told of zones that were still to come, and a
-// thousand records without a zone are told once each.
-func TestZonesMayComeAfterTheirRecords(t *testing.T) {
+// Applying a whole directory causes no ZoneNotFound for a zone that is created a moment later. Each record's status is written once.
+func TestZoneMayBeCreatedAfterItsRecords(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newFixture(t)
 		s := w.server("ns1", v1alpha1.Primary)
 		for i := range 50 {
 			w.create(recordObject(fmt.Sprintf("early%d", i), "org", "A", "192.0.2.1"),
@@ -27,20 +26,20 @@ func TestZonesMayComeAfterTheirRecords(t *testing.T) {
 		time.Sleep(settled)
 		w.wantRecord("early7-a", "True Answered")
 		w.wantRecord("lost7-a", "False ZoneNotFound")
-		if len(strings.Fields(s.holds(example))) < 50 {
-			t.Errorf("%s holds %s", s.name, s.holds(example))
+		if len(strings.Fields(s.records(example))) < 50 {
+			t.Errorf("%s holds %s", s.name, s.records(example))
 		}
 		w.process.stop()
-		told := map[string]int{}
+		writes := map[string]int{}
 		for _, step := range w.steps {
 			if strings.HasPrefix(step, "status") && strings.HasSuffix(step, "-a") {
-				told[step]++
+				writes[step]++
 			}
 		}
-		if len(told) != 100 {
-			t.Errorf("%d records were told something, want 100", len(told))
+		if len(writes) != 100 {
+			t.Errorf("%d records got a status, want 100", len(writes))
 		}
-		for step, times := range told {
+		for step, times := range writes {
 			if times != 1 {
 				t.Errorf("%s: %d times, want once", step, times)
 			}

@@ -30,7 +30,7 @@ func (p *plan) ours(key backend.Key) bool {
 	return p.inLedger(key)
 }
 
-// obstacle returns why the content of the servers prevents that an RRset is answered, or nil.
+// obstacle returns the conflict or child zone that prevents an RRset from being served, or nil.
 func (p *plan) obstacle(key backend.Key) *readiness {
 	switch err := p.withheld[key]; {
 	case err != nil && errors.As(err, new(*content.Owned)):

@@ -12,8 +12,8 @@ import (
 	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
 )
 
-// maxQuestions is how many queries for serials are sent to a server at the same time.
-const maxQuestions = 8
+// maxQueries is how many queries for serials are sent to a server at the same time.
+const maxQueries = 8
 
 // maxZonesPerSecond is how many zones of a server are queried in a second. If it has more, a round takes longer.
 const maxZonesPerSecond = 500
@@ -50,21 +50,21 @@ func (c *Controller) poll(ctx context.Context) {
 // pollServer queries one server for all its zones. It stops after the first query without a response, because the server
 // is probably down.
 func (c *Controller) pollServer(ctx context.Context, server types.NamespacedName, conn *connection) {
-	questions, asking := errgroup.WithContext(ctx)
-	questions.SetLimit(maxQuestions)
+	queries, pollCtx := errgroup.WithContext(ctx)
+	queries.SetLimit(maxQueries)
 	for i, zone := range c.memory.on(server) {
 		if i > 0 && i%maxZonesPerSecond == 0 {
 			select {
-			case <-asking.Done():
+			case <-pollCtx.Done():
 			case <-time.After(time.Second):
 			}
 		}
-		if asking.Err() != nil {
+		if pollCtx.Err() != nil {
 			break
 		}
-		questions.Go(func() error { return c.pollZone(asking, server, conn, zone) })
+		queries.Go(func() error { return c.pollZone(pollCtx, server, conn, zone) })
 	}
-	switch err := questions.Wait(); {
+	switch err := queries.Wait(); {
 	case ctx.Err() != nil:
 	case err != nil && conn.markDown(err):
 		c.opts.Log.Warn("server cannot be reached", "server", server, "error", err)

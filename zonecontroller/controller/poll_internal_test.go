@@ -22,9 +22,8 @@ func (s serving) SOA(context.Context, string) (rfc2136.SOA, error) {
 	return rfc2136.SOA{Serial: s.serial}, nil
 }
 
-// TestPollOfRefusedZones: another serial of a zone that is not accepted is the doing of the DNSZone that has it, and nobody
-// looks at it every other second.
-func TestPollOfRefusedZones(t *testing.T) {
+// Such changes come from the DNSZone that owns the name, and must not trigger a reconciliation at every poll.
+func TestPollIgnoresSerialChangesOfRejectedZones(t *testing.T) {
 	at, server := types.NamespacedName{Namespace: "dns", Name: "zone"}, types.NamespacedName{Namespace: "dns", Name: "a"}
 	changed := serverState{name: server, state: v1alpha1.Serving, answer: served, serial: 7}
 	late := serverState{
@@ -32,8 +31,8 @@ func TestPollOfRefusedZones(t *testing.T) {
 	}
 	for _, is := range []struct {
 		serverState
-		refused bool
-		looks   int
+		refused   bool
+		triggered int
 	}{{changed, false, 1}, {changed, true, 0}, {late, false, 1}, {late, true, 0}} {
 		c := New(nil, Options{Log: slog.New(slog.DiscardHandler)})
 		c.memory.end(&zoneState{
@@ -44,52 +43,51 @@ func TestPollOfRefusedZones(t *testing.T) {
 				t.Errorf("it was not reached: %v", err)
 			}
 		}
-		if got := len(c.triggers); got != is.looks {
-			t.Errorf("%+v: it is looked at %d times", is, got)
+		if got := len(c.triggers); got != is.triggered {
+			t.Errorf("%+v: reconciled %d times", is, got)
 		}
 	}
 }
 
-// TestPollOfSecondaries: one that lacks the latest serial is looked at when it is due to be told so, or when it has fetched another one
-// and does not count as serving yet.
-func TestPollOfSecondaries(t *testing.T) {
+// The zone is reconciled when the secondary's refresh is due, or when it has transferred a serial and is not Serving yet.
+func TestPollOfASecondaryReconcilesOnlyWhenNeeded(t *testing.T) {
 	now := time.Now()
 	const latest = 10
 	for name, is := range map[string]struct {
 		state     v1alpha1.ZoneState
-		behind    time.Duration // for how long; 0: it is not
+		behind    time.Duration // how long it has been behind; 0: it is not behind
 		refreshIn time.Duration
-		answers   uint32 // it had 8
-		looks     bool
-		wantSince time.Duration // that it is behind; -1: it is not
+		answers   uint32 // the serial in its response; the previous one was 8
+		triggered bool
+		wantSince time.Duration // how long it has been behind afterwards; -1: it is not behind
 	}{
 		"a change a moment ago": {state: v1alpha1.Serving, answers: 8},
 		"still the same serial": {
 			state: v1alpha1.Serving, behind: 5 * time.Second, refreshIn: time.Second, answers: 8, wantSince: 5 * time.Second,
 		},
-		"a missed notification":        {state: v1alpha1.Serving, behind: refreshAfter, answers: 8, looks: true, wantSince: refreshAfter},
-		"one of many changes fetched":  {state: v1alpha1.Serving, behind: refreshAfter, answers: 9, wantSince: -1},
-		"all fetched":                  {state: v1alpha1.Serving, behind: refreshAfter, answers: latest, wantSince: -1},
-		"an older serial":              {state: v1alpha1.Serving, answers: 7, looks: true, wantSince: -1},
-		"behind, and told a while ago": {state: v1alpha1.Behind, behind: time.Hour, refreshIn: time.Second, answers: 8, wantSince: time.Hour},
-		"behind, and to be told again": {state: v1alpha1.Behind, behind: time.Hour, answers: 8, looks: true, wantSince: time.Hour},
-		"behind no more":               {state: v1alpha1.Behind, behind: time.Hour, answers: latest, looks: true, wantSince: time.Hour},
-		"back, and told a moment ago":  {state: v1alpha1.Failed, behind: time.Second, refreshIn: time.Second, answers: 8, wantSince: time.Second},
+		"a missed notification":       {state: v1alpha1.Serving, behind: refreshAfter, answers: 8, triggered: true, wantSince: refreshAfter},
+		"one of many changes fetched": {state: v1alpha1.Serving, behind: refreshAfter, answers: 9, wantSince: -1},
+		"all fetched":                 {state: v1alpha1.Serving, behind: refreshAfter, answers: latest, wantSince: -1},
+		"an older serial":             {state: v1alpha1.Serving, answers: 7, triggered: true, wantSince: -1},
+		"behind, refreshed earlier":   {state: v1alpha1.Behind, behind: time.Hour, refreshIn: time.Second, answers: 8, wantSince: time.Hour},
+		"behind, refresh is due":      {state: v1alpha1.Behind, behind: time.Hour, answers: 8, triggered: true, wantSince: time.Hour},
+		"behind no more":              {state: v1alpha1.Behind, behind: time.Hour, answers: latest, triggered: true, wantSince: time.Hour},
+		"back, just refreshed":        {state: v1alpha1.Failed, behind: time.Second, refreshIn: time.Second, answers: 8, wantSince: time.Second},
 		"back with the latest serial": {
-			state: v1alpha1.Failed, behind: time.Second, refreshIn: time.Second, answers: latest, looks: true, wantSince: time.Second,
+			state: v1alpha1.Failed, behind: time.Second, refreshIn: time.Second, answers: latest, triggered: true, wantSince: time.Second,
 		},
 	} {
 		z, s := &zoneState{serial: latest}, &serverState{role: v1alpha1.Secondary, state: is.state, answer: served, serial: 8}
 		if is.behind > 0 {
 			s.behind, s.refreshAt = now.Add(-is.behind), now.Add(is.refreshIn)
 		}
-		looks := z.updateFromPoll(s, served, is.answers, now)
+		triggered := z.updateFromPoll(s, served, is.answers, now)
 		since := time.Duration(-1)
 		if !s.behind.IsZero() {
 			since = now.Sub(s.behind)
 		}
-		if looks != is.looks || since != is.wantSince {
-			t.Errorf("%s: looked at: %t, behind since %s", name, looks, since)
+		if triggered != is.triggered || since != is.wantSince {
+			t.Errorf("%s: reconciled: %t, behind since %s", name, triggered, since)
 		}
 	}
 }

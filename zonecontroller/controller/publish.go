@@ -108,7 +108,7 @@ func (p *primary) apply(ctx context.Context, plan *plan, changes []backend.Chang
 
 // verify queries the changed RRsets. Those that are only part of referrals are read by a transfer instead.
 func (p *primary) verify(ctx context.Context, plan *plan) {
-	var questions, referred []backend.RRset
+	var queries, referred []backend.RRset
 	for key := range p.toVerify {
 		set := plan.sets[plan.index[key]]
 		switch {
@@ -116,13 +116,13 @@ func (p *primary) verify(ctx context.Context, plan *plan) {
 		case plan.referrals[key]:
 			referred = append(referred, set)
 		default:
-			questions = append(questions, set)
+			queries = append(queries, set)
 		}
 	}
-	if len(questions) > 0 {
-		for i, err := range p.conn.DNS.Answers(ctx, p.zone.Spec.ZoneName, questions) {
+	if len(queries) > 0 {
+		for i, err := range p.conn.DNS.Answers(ctx, p.zone.Spec.ZoneName, queries) {
 			if err != nil {
-				p.wrong[questions[i].Key] = err
+				p.wrong[queries[i].Key] = err
 			}
 		}
 	}

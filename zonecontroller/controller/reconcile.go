@@ -72,7 +72,7 @@ func (c *Controller) Reconcile(ctx context.Context, req reconcile.Request) (reco
 			return
 		}
 		if end.manyChanges {
-			r.state.restUntil = time.Now().Add(min(10*time.Since(r.now), maxPause))
+			r.state.pauseUntil = time.Now().Add(min(10*time.Since(r.now), maxPause))
 		}
 		c.memory.end(r.state)
 		if r.state.chosen {
@@ -217,7 +217,7 @@ func (r *reconciliation) accept(ctx context.Context) (selection, *content.Fault)
 	if fault := selected.admit(r.zone, r.state.servers, r.above); fault != nil {
 		return selected, fault
 	}
-	selected.omitTwins(r.servers, r.state.servers)
+	selected.omitDuplicateServers(r.servers, r.state.servers)
 	if text := r.catalogConflict(ctx, selected); text != "" {
 		return selected, &content.Fault{Reason: v1alpha1.ReasonDuplicateZone, Message: text}
 	}

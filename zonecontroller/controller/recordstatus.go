@@ -42,13 +42,13 @@ func (c *Controller) reportRecord(
 	}
 	setCondition(&status.Conditions, r.Generation, now, v1alpha1.Ready, readiness{next.Ready, next.Reason, next.Message})
 	c.statuses.write(recordKind, r, status)
-	if !next.Ready && next.Reason != before.Reason && needsPerson(next.Reason) {
+	if !next.Ready && next.Reason != before.Reason && isRecordError(next.Reason) {
 		c.opts.Events.record(r, next.Message)
 	}
 }
 
-// needsPerson reports whether the record itself must be changed, and not its zone or a server.
-func needsPerson(reason string) bool {
+// isRecordError reports whether the record itself must be changed, and not its zone or a server.
+func isRecordError(reason string) bool {
 	switch reason {
 	case ReasonZoneNotFound, ReasonZoneNotReady, ReasonServerUnreachable, ReasonNotAnswered:
 		return false
@@ -105,7 +105,7 @@ func (r *reconciliation) reportAllRecords(answered bool, is readiness) {
 
 // reportWith updates the statuses of all records with the readiness and name that become returns. Results that are not
 // part of the status yet are stored.
-func (r *reconciliation) reportWith(become func(record *v1alpha1.DNSRecord, before v1alpha1.RecordZone) (is readiness, fqdn string)) {
+func (r *reconciliation) reportWith(evaluate func(record *v1alpha1.DNSRecord, before v1alpha1.RecordZone) (is readiness, fqdn string)) {
 	reported := map[types.UID]v1alpha1.RecordZone{}
 	r.state.records, r.state.ready, r.state.chosen = 0, 0, false
 	for i := range r.records {
@@ -114,7 +114,7 @@ func (r *reconciliation) reportWith(become func(record *v1alpha1.DNSRecord, befo
 			continue
 		}
 		before := r.state.lastStatus(record)
-		is, fqdn := become(record, before)
+		is, fqdn := evaluate(record, before)
 		next := v1alpha1.RecordZone{
 			ObservedGeneration: record.Generation, FQDN: fqdn, Ready: is.ready, Reason: is.reason, Message: clip(is.message),
 		}

@@ -13,8 +13,8 @@ import (
 	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
 )
 
-// goneAfter is when a DNSServer that is being deleted is gone; it fails after twice the time that a removal waits.
-func (w *world) goneAfter(name string) time.Duration {
+// goneAfter waits until a DNSServer is deleted, and returns how long that took. It fails the test after twice orphanAfter.
+func (w *fixture) goneAfter(name string) time.Duration {
 	w.t.Helper()
 	start := time.Now()
 	var s v1alpha1.DNSServer
@@ -24,24 +24,24 @@ func (w *world) goneAfter(name string) time.Duration {
 		}
 		time.Sleep(time.Second)
 	}
-	w.t.Errorf("%s is there for ever: %+v", name, s.Status)
+	w.t.Errorf("%s was not deleted: %+v", name, s.Status)
 	return time.Since(start)
 }
 
-// TestRefusedZonesHoldNoServer that they are not on. Where one is published it stays, also when nobody waits for it any more.
-func TestRefusedZonesHoldNoServer(t *testing.T) {
+// If the server may have the zone, its deletion waits for orphanAfter, and published records are kept.
+func TestRejectedZoneDoesNotBlockServerDeletion(t *testing.T) {
 	for name, c := range map[string]struct {
 		before, after func(*fakeServer)
 		least, most   time.Duration
 		holds         string
 	}{
-		"never reached":            {func(s *fakeServer) { s.up = false }, func(s *fakeServer) { s.up = true }, 0, settled, "-"},
-		"never reached, and never": {func(s *fakeServer) { s.up = false }, func(*fakeServer) {}, orphanAfter, orphanAfter + time.Minute, "-"},
-		"published":                {func(*fakeServer) {}, func(*fakeServer) {}, orphanAfter, orphanAfter + time.Minute, "www A=192.0.2.1"},
+		"unreachable at first":    {func(s *fakeServer) { s.up = false }, func(s *fakeServer) { s.up = true }, 0, settled, "-"},
+		"permanently unreachable": {func(s *fakeServer) { s.up = false }, func(*fakeServer) {}, orphanAfter, orphanAfter + time.Minute, "-"},
+		"published":               {func(*fakeServer) {}, func(*fakeServer) {}, orphanAfter, orphanAfter + time.Minute, "www A=192.0.2.1"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				w := newWorld(t)
+				w := newFixture(t)
 				a, b := w.server("a", v1alpha1.Primary), w.server("b", v1alpha1.Primary)
 				b.set(func() { c.before(b) })
 				z := zoneObject("zone", example)
@@ -56,7 +56,7 @@ func TestRefusedZonesHoldNoServer(t *testing.T) {
 				b.set(func() { c.after(b) })
 				w.delete(&v1alpha1.DNSServer{ObjectMeta: metav1.ObjectMeta{Namespace: "dns", Name: "b"}})
 				if took := w.goneAfter("b"); took < c.least || took > c.most {
-					t.Errorf("it was let go after %s, want from %s to %s", took, c.least, c.most)
+					t.Errorf("the DNSServer was deleted after %s, want from %s to %s", took, c.least, c.most)
 				}
 				w.want("www A=192.0.2.1", a)
 				w.want(c.holds, b)
@@ -65,10 +65,9 @@ func TestRefusedZonesHoldNoServer(t *testing.T) {
 	}
 }
 
-// TestCatalogsAndZonesOfOneName are never written into one zone: on a primary the one that is there keeps the name, and the
-// other one says whose it is.
-func TestCatalogsAndZonesOfOneName(t *testing.T) {
-	says := func(t *testing.T, conditions []metav1.Condition, kind string, parts ...string) {
+// The zone that exists on the primary keeps the name, and the other one reports the owner.
+func TestCatalogAndZoneWithOneNameAreNotMerged(t *testing.T) {
+	wantMessage := func(t *testing.T, conditions []metav1.Condition, kind string, parts ...string) {
 		t.Helper()
 		for _, c := range conditions {
 			for _, part := range parts {
@@ -83,42 +82,42 @@ func TestCatalogsAndZonesOfOneName(t *testing.T) {
 		z.Spec.ServerSelector = selecting("a")
 		return z
 	}
-	t.Run("the catalog was there", func(t *testing.T) {
+	t.Run("the catalog exists first", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
-			w := newWorld(t)
+			w := newFixture(t)
 			a := w.server("a", v1alpha1.Primary)
-			c := w.follower("c", a)
+			c := w.catalogSecondary("c", a)
 			w.create(zoneObject("zone", example))
 			w.start(0, false)
 			time.Sleep(settled)
-			before := a.holds(catalogZone)
+			before := a.records(catalogZone)
 			w.create(namesake(), recordObject("www", "namesake", "A", "192.0.2.1"))
 			time.Sleep(settled)
 			z := w.wantZone("namesake", "False NotAccepted", "False DuplicateZone", "none")
-			says(t, z.Status.Conditions, v1alpha1.Accepted, catalogZone, "DNSServer dns/c", "is on dns/a", "spec.control.catalog.zone")
-			if got := a.holds(catalogZone); got != before {
+			wantMessage(t, z.Status.Conditions, v1alpha1.Accepted, catalogZone, "DNSServer dns/c", "is on dns/a", "spec.control.catalog.zone")
+			if got := a.records(catalogZone); got != before {
 				t.Errorf("the catalog zone was %q and is %q", before, got)
 			}
 			w.want("", a, c)
 		})
 	})
-	t.Run("the zone was there", func(t *testing.T) {
+	t.Run("the zone exists first", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
-			w := newWorld(t)
+			w := newFixture(t)
 			a, b := w.server("a", v1alpha1.Primary), w.server("b", v1alpha1.Primary)
 			z, member := namesake(), zoneObject("zone", example)
 			w.create(z, recordObject("www", "namesake", "A", "192.0.2.1"))
 			w.start(0, false)
 			time.Sleep(settled)
-			w.follower("c", a, b)
+			w.catalogSecondary("c", a, b)
 			w.create(member)
 			time.Sleep(settled)
 			w.wantZone("namesake", "True Serving", "True Accepted", "False AsWished")
 			got := w.wantZone("zone", "True Serving", "True Accepted", "True ServersFailing")
-			says(t, got.Status.Conditions, v1alpha1.Degraded, "catalog zone "+catalogZone, "dns/a", "DNSZone dns/namesake")
+			wantMessage(t, got.Status.Conditions, v1alpha1.Degraded, "catalog zone "+catalogZone, "dns/a", "DNSZone dns/namesake")
 			change(w, member, func(z *v1alpha1.DNSZone) { z.Spec.ServerSelector = selecting("b", "c") })
 			time.Sleep(settled)
-			if got := a.holds(catalogZone); got != "www A=192.0.2.1" || !b.lists(example) {
+			if got := a.records(catalogZone); got != "www A=192.0.2.1" || !b.lists(example) {
 				t.Errorf("a has %q, b lists it: %t", got, b.lists(example))
 			}
 			w.delete(z)

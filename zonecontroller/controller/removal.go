@@ -126,7 +126,7 @@ func (r *reconciliation) releaseDeleted(ctx context.Context) (holds bool) {
 	return holds
 }
 
-// unserved is nil when a server does not answer for the zone. What was begun there and never answered is taken away.
+// unserved returns nil if the server does not serve the zone. It deletes a zone that was created there but never served.
 func (l *leavingServer) unserved(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, l.Call)
 	defer cancel()
@@ -135,7 +135,7 @@ func (l *leavingServer) unserved(ctx context.Context) error {
 	case served:
 		return errors.New("it serves the zone, which stays as long as the DNSZone is not accepted")
 	case notServed:
-		if l.serial != 0 { // it did, and may have its content still
+		if l.serial != 0 { // it has served the zone, and may still have its records
 			return nil
 		}
 		return l.removeZone(ctx)

@@ -152,9 +152,9 @@ func (c *Controller) await(ctx context.Context, channels []nameserver.RNDC, used
 			return err
 		}
 		to.Key = t.Await
-		asked, err := c.opts.Channel(to)
+		probe, err := c.opts.Channel(to)
 		if err == nil {
-			_, err = asked.Status(ctx)
+			_, err = probe.Status(ctx)
 		}
 		refused := errors.As(err, new(*rndc.Denied))
 		switch {

@@ -20,15 +20,15 @@ import (
 	"github.com/spokedns/spokedns/zonecontroller/nameserver/rndc"
 )
 
-// fakeChannel is a control channel in the hands of a process.
+// fakeChannel is a process's connection to the control channel of a fakeServer.
 type fakeChannel struct {
 	p *process
 	s *fakeServer
 	c nameserver.RNDC
 }
 
-// takes says whether a controls statement has a key, with its secret.
-func takes(controls string, k keyfile.Key) bool {
+// acceptsKey reports whether a controls statement contains a key and its secret.
+func acceptsKey(controls string, k keyfile.Key) bool {
 	_, list, _ := strings.Cut(controls, "keys {")
 	return strings.Contains(controls, k.Statement()) && strings.Contains(list, fmt.Sprintf("%q;", k.Name))
 }
@@ -40,17 +40,17 @@ func (p *process) channel(c nameserver.RNDC) (Channel, error) {
 	return &fakeChannel{p, p.w.servers["dns/"+name], c}, nil
 }
 
-// Status is of Channel.
+// Status implements Channel.
 func (f *fakeChannel) Status(context.Context) (rndc.Status, error) {
 	f.s.mu.Lock()
 	defer f.s.mu.Unlock()
-	if !takes(f.s.controls, f.c.Key) {
+	if !acceptsKey(f.s.controls, f.c.Key) {
 		return rndc.Status{}, &rndc.Denied{Addr: f.c.Address, Key: f.c.Key.Name}
 	}
 	return rndc.Status{}, nil
 }
 
-// Reconfig is of Channel.
+// Reconfig implements Channel.
 func (f *fakeChannel) Reconfig(ctx context.Context) error {
 	if _, err := f.Status(ctx); err != nil {
 		return err
@@ -61,9 +61,8 @@ func (f *fakeChannel) Reconfig(ctx context.Context) error {
 	})
 }
 
-// controlled makes two servers whose control channels share a key that is too old in a minute, and has its Secret come to them after a
-// while.
-func (w *world) controlled(arrives time.Duration) (secret *corev1.Secret, servers []*fakeServer) {
+// serversWithSharedKey adds two servers whose shared control key is due for rotation in a minute. Secret updates reach them with a delay.
+func (w *fixture) serversWithSharedKey(mountDelay time.Duration) (secret *corev1.Secret, servers []*fakeServer) {
 	key := keyfile.Key{Name: "rndc", Algorithm: "hmac-sha256", Secret: "c2VjcmV0"}
 	controls := key.Statement() + "controls { inet * port 953 allow { 10.0.0.0/8; } keys { \"rndc\"; }; };\n"
 	secret = &corev1.Secret{
@@ -92,7 +91,7 @@ func (w *world) controlled(arrives time.Duration) (secret *corev1.Secret, server
 			now := w.secret()
 			select {
 			case <-w.t.Context().Done():
-			case <-time.After(arrives):
+			case <-time.After(mountDelay):
 			}
 			for _, s := range servers {
 				s.set(func() { s.mounted = string(now.Data["control.conf"]) })
@@ -102,20 +101,20 @@ func (w *world) controlled(arrives time.Duration) (secret *corev1.Secret, server
 	return secret, servers
 }
 
-func (w *world) secret() *corev1.Secret {
+func (w *fixture) secret() *corev1.Secret {
 	var s corev1.Secret
 	_ = w.api.Get(context.Background(), types.NamespacedName{Namespace: "dns", Name: "control"}, &s)
 	return &s
 }
 
-func (w *world) serverIs(name, kind string) string {
+func (w *fixture) serverCondition(name, kind string) string {
 	var s v1alpha1.DNSServer
 	_ = w.api.Get(context.Background(), types.NamespacedName{Namespace: "dns", Name: name}, &s)
 	return reason(s.Status.Conditions, kind)
 }
 
-// wantRotated checks that all have the new key, and nobody the one before.
-func (w *world) wantRotated(servers []*fakeServer) {
+// wantRotated checks that all servers accept only the new key.
+func (w *fixture) wantRotated(servers []*fakeServer) {
 	w.t.Helper()
 	secret := w.secret()
 	key, err := keyfile.Parse(secret.Data)
@@ -124,55 +123,54 @@ func (w *world) wantRotated(servers []*fakeServer) {
 	}
 	want := "\ncontrols { inet * port 953 allow { 10.0.0.0/8; } keys { \"" + key.Name + "\"; }; };\n"
 	for _, s := range servers {
-		if !strings.HasSuffix(s.controls, want) || strings.Count(s.controls, "secret") != 1 || !takes(s.controls, key) {
-			w.t.Errorf("%s takes %s\nwant %s", s.name, s.controls, want)
+		if !strings.HasSuffix(s.controls, want) || strings.Count(s.controls, "secret") != 1 || !acceptsKey(s.controls, key) {
+			w.t.Errorf("%s has loaded %s\nwant %s", s.name, s.controls, want)
 		}
 	}
 }
 
-// TestRotation: the key is changed when it is too old, and every server is in control all the while.
-func TestRotation(t *testing.T) {
+func TestKeyIsRotatedWithoutLosingControl(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
-		_, servers := w.controlled(70 * time.Second)
+		w := newFixture(t)
+		_, servers := w.serversWithSharedKey(70 * time.Second)
 		w.start(0, false)
 		time.Sleep(50 * time.Second)
-		if w.secret().Data["next"] != nil || w.serverIs("a", v1alpha1.KeyCurrent) != "True KeyInTime" ||
-			w.serverIs("b", v1alpha1.KeyCurrent) != "none" {
+		if w.secret().Data["next"] != nil || w.serverCondition("a", v1alpha1.KeyCurrent) != "True KeyInTime" ||
+			w.serverCondition("b", v1alpha1.KeyCurrent) != "none" {
 			t.Errorf("too early: %q", w.secret().Data)
 		}
-		said := false
+		reported := false
 		for range 600 {
 			time.Sleep(time.Second)
-			said = said || w.serverIs("a", v1alpha1.KeyCurrent) == "False KeyNotTaken"
+			reported = reported || w.serverCondition("a", v1alpha1.KeyCurrent) == "False KeyNotTaken"
 			for _, name := range []string{"a", "b"} {
-				if is := w.serverIs(name, v1alpha1.Controlled); is != "True InControl" {
+				if is := w.serverCondition(name, v1alpha1.Controlled); is != "True InControl" {
 					t.Fatalf("%s is %s", name, is)
 				}
 			}
 		}
 		w.wantRotated(servers)
-		if is := w.serverIs("a", v1alpha1.KeyCurrent); !said || is != "True KeyInTime" {
-			t.Errorf("said %t, in the end %s", said, is)
+		if is := w.serverCondition("a", v1alpha1.KeyCurrent); !reported || is != "True KeyInTime" {
+			t.Errorf("KeyNotTaken reported: %t, final condition: %s", reported, is)
 		}
 	})
 }
 
-// before reads a Secret as it was.
-type before struct {
+// staleReader returns an outdated version of a Secret.
+type staleReader struct {
 	client.Reader
 	secret *corev1.Secret
 }
 
-func (b before) Get(_ context.Context, _ client.ObjectKey, o client.Object, _ ...client.GetOption) error {
+func (b staleReader) Get(_ context.Context, _ client.ObjectKey, o client.Object, _ ...client.GetOption) error {
 	b.secret.DeepCopyInto(o.(*corev1.Secret))
 	return nil
 }
 
-// TestRotationByAnother: servers that share a key all see to it, and that another one was faster is no trouble.
-func TestRotationByAnother(t *testing.T) {
-	w := newWorld(t)
-	secret, _ := w.controlled(time.Second)
+// Each DNSServer that shares a key may rotate it.
+func TestConcurrentRotationIsNotAnError(t *testing.T) {
+	w := newFixture(t)
+	secret, _ := w.serversWithSharedKey(time.Second)
 	old := secret.DeepCopy()
 	if err := w.api.Update(t.Context(), secret); err != nil {
 		t.Fatal(err)
@@ -181,19 +179,19 @@ func TestRotationByAnother(t *testing.T) {
 	if err := w.api.Get(t.Context(), types.NamespacedName{Namespace: "dns", Name: "a"}, &s); err != nil {
 		t.Fatal(err)
 	}
-	c := New(w.api, Options{Log: slog.New(slog.DiscardHandler), Secrets: before{secret: old}})
+	c := New(w.api, Options{Log: slog.New(slog.DiscardHandler), Secrets: staleReader{secret: old}})
 	if is := c.rotate(t.Context(), &s, time.Now().Add(time.Hour)); !is.ready {
 		t.Errorf("%+v", is)
 	}
 }
 
-// TestRotationKilledAnywhere kills the process at every step, before it and after it; the next one goes on.
-func TestRotationKilledAnywhere(t *testing.T) {
-	for cut, killed := 2, true; killed; cut++ {
+// The controller is killed before and after each step.
+func TestRotationRecoversFromACrashAtAnyStep(t *testing.T) {
+	for kill, killed := 2, true; killed; kill++ {
 		synctest.Test(t, func(t *testing.T) {
-			w := newWorld(t)
-			_, servers := w.controlled(5 * time.Second)
-			w.start(cut/2, cut%2 == 1)
+			w := newFixture(t)
+			_, servers := w.serversWithSharedKey(5 * time.Second)
+			w.start(kill/2, kill%2 == 1)
 			time.Sleep(3 * time.Minute)
 			w.mu.Lock()
 			killed = w.process.killed
@@ -208,23 +206,22 @@ func TestRotationKilledAnywhere(t *testing.T) {
 	}
 }
 
-// TestRotationThatCannotBe leaves the key as it is, and says why.
-func TestRotationThatCannotBe(t *testing.T) {
+func TestFailedRotationKeepsTheKeyAndReportsWhy(t *testing.T) {
 	for name, c := range map[string]struct {
-		arrives time.Duration
-		change  func(w *world, s *corev1.Secret)
-		is      string
+		mountDelay time.Duration
+		change     func(w *fixture, s *corev1.Secret)
+		is         string
 	}{
-		"named includes nothing": {10000 * time.Hour, func(*world, *corev1.Secret) {}, "False KeyNotTaken"},
-		"no control.conf":        {time.Second, func(_ *world, s *corev1.Secret) { delete(s.Data, "control.conf") }, "False SecretMalformed"},
-		"the key of updates": {time.Second, func(w *world, _ *corev1.Secret) {
+		"named includes nothing": {10000 * time.Hour, func(*fixture, *corev1.Secret) {}, "False KeyNotTaken"},
+		"no control.conf":        {time.Second, func(_ *fixture, s *corev1.Secret) { delete(s.Data, "control.conf") }, "False SecretMalformed"},
+		"also the TSIG key": {time.Second, func(w *fixture, _ *corev1.Secret) {
 			w.server("c", v1alpha1.Primary, func(o *v1alpha1.DNSServer) { o.Spec.TSIG = &v1alpha1.SecretReference{Name: "control"} })
 		}, "False SecretMalformed"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				w := newWorld(t)
-				secret, _ := w.controlled(c.arrives)
+				w := newFixture(t)
+				secret, _ := w.serversWithSharedKey(c.mountDelay)
 				before := string(secret.Data["key"])
 				c.change(w, secret)
 				if err := w.api.Update(t.Context(), secret); err != nil {
@@ -232,13 +229,13 @@ func TestRotationThatCannotBe(t *testing.T) {
 				}
 				w.start(0, false)
 				time.Sleep(time.Hour)
-				if told := strings.Count(strings.Join(w.steps, "\n"), "reconfig"); told > 100 {
-					t.Errorf("servers were told to read their configuration %d times in an hour", told)
+				if n := strings.Count(strings.Join(w.steps, "\n"), "reconfig"); n > 100 {
+					t.Errorf("servers reloaded their configuration %d times in an hour", n)
 				}
 				if got := string(w.secret().Data["key"]); got != before {
 					t.Errorf("the key became %s", got)
 				}
-				is, control := w.serverIs("a", v1alpha1.KeyCurrent), w.serverIs("a", v1alpha1.Controlled)
+				is, control := w.serverCondition("a", v1alpha1.KeyCurrent), w.serverCondition("a", v1alpha1.Controlled)
 				if is != c.is || control != "True InControl" {
 					t.Errorf("%s, %s; want %s", is, control, c.is)
 				}

@@ -10,8 +10,8 @@ import (
 	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
 )
 
-// onServer is a zone on one of its servers, as its status has it.
-func (w *world) onServer(zone, server string) v1alpha1.ZoneServer {
+// onServer returns the entry for a server in the status of a zone.
+func (w *fixture) onServer(zone, server string) v1alpha1.ZoneServer {
 	w.t.Helper()
 	for _, s := range w.zone(zone).Status.Servers {
 		if s.Name == server {
@@ -23,7 +23,7 @@ func (w *world) onServer(zone, server string) v1alpha1.ZoneServer {
 }
 
 // statusesWritten is how often statuses of DNSZones were written.
-func (w *world) statusesWritten() (n int) {
+func (w *fixture) statusesWritten() (n int) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for _, step := range w.steps {
@@ -34,10 +34,9 @@ func (w *world) statusesWritten() (n int) {
 	return n
 }
 
-// TestSecondariesThatGetNothingNew are behind after a while, are told to fetch, and count until they have it.
-func TestSecondariesThatGetNothingNew(t *testing.T) {
+func TestStuckSecondaryIsReportedBehindAndRefreshed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w, a, c := newServedWorld(t)
+		w, a, c := newServedFixture(t)
 		old := w.onServer("zone", "dns/c")
 		c.set(func() { c.stuck = true })
 		w.create(recordObject("new", "zone", "A", "192.0.2.2"))
@@ -54,7 +53,7 @@ func TestSecondariesThatGetNothingNew(t *testing.T) {
 		}
 		for _, part := range []string{fmt.Sprintf("at serial %d since", old.Serial), fmt.Sprintf("the zone has %d", a.zones[example].serial())} {
 			if !strings.Contains(behind.Message, part) {
-				t.Errorf("%q does not say %q", behind.Message, part)
+				t.Errorf("%q does not contain %q", behind.Message, part)
 			}
 		}
 		counts := func() (refreshed, checked int) {
@@ -62,19 +61,19 @@ func TestSecondariesThatGetNothingNew(t *testing.T) {
 			a.set(func() { checked = a.ensured[example] })
 			return refreshed, checked
 		}
-		if refreshed, _ := counts(); refreshed == 0 || !w.told(EventBehind) {
-			t.Errorf("it was told to look %d times; %q", refreshed, w.events)
+		if refreshed, _ := counts(); refreshed == 0 || !w.hasEvent(EventBehind) {
+			t.Errorf("it was refreshed %d times; %q", refreshed, w.events)
 		}
 		w.start(0, false)
 		time.Sleep(10 * time.Minute)
 		if again := w.onServer("zone", "dns/c"); again != behind {
-			t.Errorf("another process says %+v, want %+v", again, behind)
+			t.Errorf("after a restart: %+v, want %+v", again, behind)
 		}
 		refreshed, checked := counts()
 		time.Sleep(10 * maxRefreshInterval)
 		again, rechecked := counts()
 		if n, m := again-refreshed, rechecked-checked; n < 9 || n > 10 || m < n {
-			t.Errorf("in ten minutes it was told to fetch the zone %d times, and the settings of its primary were checked %d times", n, m)
+			t.Errorf("in ten minutes it was refreshed %d times, and the settings of its primary were checked %d times", n, m)
 		}
 		c.set(func() { c.stuck = false })
 		time.Sleep(settled)
@@ -83,12 +82,12 @@ func TestSecondariesThatGetNothingNew(t *testing.T) {
 	})
 }
 
-// TestMissedNotifications are made up for long before the SOA's refresh, also by a secondary that nobody here can tell to look.
-func TestMissedNotifications(t *testing.T) {
+// The refresh comes long before the SOA's refresh time. For a secondary without a control channel, the primary repeats its NOTIFY.
+func TestSecondaryIsRefreshedAfterAMissedNotify(t *testing.T) {
 	for name, catalog := range map[string]string{"by its own control": "", "by its primary": catalogZone} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				w := newWorld(t)
+				w := newFixture(t)
 				a := w.server("a", v1alpha1.Primary)
 				c := w.server("c", v1alpha1.Secondary, func(s *v1alpha1.DNSServer) {
 					if catalog != "" {
@@ -101,12 +100,12 @@ func TestMissedNotifications(t *testing.T) {
 				w.create(zoneObject("zone", example))
 				w.start(0, false)
 				time.Sleep(settled)
-				c.set(func() { c.deaf = true })
+				c.set(func() { c.missedNotify = true })
 				w.create(recordObject("www", "zone", "A", "192.0.2.1"))
 				time.Sleep(refreshAfter + settled)
 				w.want("www A=192.0.2.1", c)
 				w.wantZone("zone", "True Serving", "True Accepted", "False AsWished")
-				if w.told(EventBehind) {
+				if w.hasEvent(EventBehind) {
 					t.Errorf("%q", w.events)
 				}
 			})
@@ -114,15 +113,14 @@ func TestMissedNotifications(t *testing.T) {
 	}
 }
 
-// TestServersThatReturn: a secondary that returns with an old serial is told to fetch the latest one at once, and counts as serving when it
-// has that. The same holds when its primary was away, too, and may have another address.
-func TestServersThatReturn(t *testing.T) {
+// The secondary is Serving only when it has the latest serial. This also holds if its primary was down, and may have another address.
+func TestReturningSecondaryIsRefreshedAtOnce(t *testing.T) {
 	for _, primaryLost := range []bool{false, true} {
 		t.Run(fmt.Sprintf("with the primary %t", primaryLost), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				w, a, c := newServedWorld(t)
+				w, a, c := newServedFixture(t)
 				a.set(func() { a.up = !primaryLost })
-				c.set(func() { c.up, c.deaf = false, true })
+				c.set(func() { c.up, c.missedNotify = false, true })
 				time.Sleep(time.Hour)
 				w.create(recordObject("new", "zone", "A", "192.0.2.2"))
 				time.Sleep(settled)
@@ -130,8 +128,8 @@ func TestServersThatReturn(t *testing.T) {
 				c.set(func() { c.up = true })
 				for range 50 {
 					time.Sleep(100 * time.Millisecond)
-					if got := w.onServer("zone", "dns/c"); got.State == v1alpha1.Serving && c.holds(example) != a.holds(example) {
-						t.Fatalf("%+v, and it has %q", got, c.holds(example))
+					if got := w.onServer("zone", "dns/c"); got.State == v1alpha1.Serving && c.records(example) != a.records(example) {
+						t.Fatalf("%+v, and it has %q", got, c.records(example))
 					}
 				}
 				w.want("new A=192.0.2.2; www A=192.0.2.1", a, c)
@@ -141,36 +139,35 @@ func TestServersThatReturn(t *testing.T) {
 	}
 }
 
-// TestMissedCatalogNotifications: a secondary that was down when its catalog zone changed follows the change as soon as it is back.
-func TestMissedCatalogNotifications(t *testing.T) {
+// The secondary was down when its catalog zone changed.
+func TestMissedCatalogNotifyIsRepeated(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newFixture(t)
 		a := w.server("a", v1alpha1.Primary)
-		c := w.follower("c", a)
+		c := w.catalogSecondary("c", a)
 		first := zoneObject("first", "first.example")
 		w.create(first)
 		w.start(0, false)
 		time.Sleep(settled)
-		c.set(func() { c.deaf = true })
+		c.set(func() { c.missedNotify = true })
 		w.create(zoneObject("zone", example))
 		time.Sleep(settled)
 		w.wantZone("zone", "True Serving", "True Accepted", "False AsWished")
-		if c.holds(example) == "-" {
+		if c.records(example) == "-" {
 			t.Error("the secondary has not added the zone")
 		}
-		c.set(func() { c.deaf = true })
+		c.set(func() { c.missedNotify = true })
 		w.delete(first)
 		time.Sleep(settled)
-		if got := c.holds("first.example"); got != "-" || len(w.keys(t.Context())) != 1 {
+		if got := c.records("first.example"); got != "-" || len(w.keys(t.Context())) != 1 {
 			t.Errorf("the secondary still has the zone (%s), and the zones are %v", got, w.keys(t.Context()))
 		}
 	})
 }
 
-// TestSecondariesThatGetOn are not behind, however often the zone changes.
-func TestSecondariesThatGetOn(t *testing.T) {
+func TestSlowSecondaryThatMakesProgressIsNotBehind(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newFixture(t)
 		w.server("a", v1alpha1.Primary)
 		c := w.server("c", v1alpha1.Secondary)
 		c.slow = refreshAfter / 2
@@ -185,8 +182,8 @@ func TestSecondariesThatGetOn(t *testing.T) {
 				t.Fatalf("after %d changes: %+v", i+1, s)
 			}
 		}
-		if w.told(EventBehind) || c.refreshed > 0 {
-			t.Errorf("it was told to look %d times; %q", c.refreshed, w.events)
+		if w.hasEvent(EventBehind) || c.refreshed > 0 {
+			t.Errorf("it was refreshed %d times; %q", c.refreshed, w.events)
 		}
 		if n := w.statusesWritten() - written; n > 100 {
 			t.Errorf("after 100 changes the status of the zone was written %d times", n)

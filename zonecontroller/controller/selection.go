@@ -74,9 +74,9 @@ func (c *selection) admit(z *v1alpha1.DNSZone, on map[types.NamespacedName]*serv
 	return nil
 }
 
-// omitTwins removes secondaries that are the same server as a primary of the zone, selected or not. A server has a zone in one role, and
-// a DNSServer's role is changed by creating another object.
-func (c *selection) omitTwins(all []v1alpha1.DNSServer, on map[types.NamespacedName]*serverState) {
+// omitDuplicateServers removes secondaries that are the same server as a primary of the zone, selected or not. A server has a zone
+// in one role, and a DNSServer's role is changed by creating another object.
+func (c *selection) omitDuplicateServers(all []v1alpha1.DNSServer, on map[types.NamespacedName]*serverState) {
 	c.servers = slices.DeleteFunc(slices.Clone(c.servers), func(s *v1alpha1.DNSServer) bool {
 		return s.Spec.Role == v1alpha1.Secondary && slices.ContainsFunc(all, func(o v1alpha1.DNSServer) bool {
 			return o.Spec.Role == v1alpha1.Primary && isSameServer(s, &o) && (on[keyOf(&o)] != nil || c.has(keyOf(&o)))

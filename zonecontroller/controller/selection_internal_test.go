@@ -8,8 +8,7 @@ import (
 	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
 )
 
-// TestChoose: all ways to select, and the gate of namespaces.
-func TestChoose(t *testing.T) {
+func TestChooseAppliesSelectorAndAllowedNamespaces(t *testing.T) {
 	server := func(name, namespace string, allowed []string, labels ...string) v1alpha1.DNSServer {
 		s := v1alpha1.DNSServer{
 			ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name, Labels: map[string]string{}},

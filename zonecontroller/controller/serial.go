@@ -2,7 +2,7 @@ package controller
 
 import "github.com/spokedns/spokedns/webhook/backend/rfc2136"
 
-// laterSerial is the later of two serials (RFC 1982); 0 is none.
+// laterSerial returns the later of two serials (RFC 1982). 0 means that a serial is unknown.
 func laterSerial(a, b uint32) uint32 {
 	if a == 0 || b != 0 && rfc2136.Newer(b, a) {
 		return b
@@ -10,16 +10,16 @@ func laterSerial(a, b uint32) uint32 {
 	return a
 }
 
-// nextSerial comes after a serial; 0 is none.
+// nextSerial increments a serial, and skips 0.
 func nextSerial(serial uint32) uint32 { return max(serial+1, 1) }
 
-// noteSerial notes a serial that a server has.
+// noteSerial updates the zone's highest serial with that of a server.
 func (z *zoneState) noteSerial(serial uint32) { z.serial = laterSerial(z.serial, serial) }
 
-// maxOvertakes is how often a secondary is overtaken that is ahead again. One that signs for itself has serials of its own.
+// maxOvertakes limits how often overtake raises the serial, because a secondary that signs the zone itself keeps raising its own.
 const maxOvertakes = 3
 
-// overtake makes primaries go beyond a secondary that is ahead of all of them: it would never hear of them.
+// overtake raises the zone's serial above that of a secondary that is ahead of all primaries, which would otherwise ignore their changes.
 func (z *zoneState) overtake(secondaries []*zoneServer) {
 	ahead := false
 	for _, s := range secondaries {

@@ -8,19 +8,18 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend/rfc2136"
 )
 
-// TestHigher: of two serials the later one, in the arithmetic of RFC 1982; none is before all.
-func TestHigher(t *testing.T) {
+// Every serial is later than 0, which means unknown.
+func TestLaterSerialFollowsRFC1982(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		a, b := rapid.Uint32().Draw(t, "a"), rapid.Uint32().Draw(t, "b")
 		h := laterSerial(a, b)
 		if h != a && h != b || a != 0 && rfc2136.Newer(a, h) || b != 0 && a != b-1<<31 && rfc2136.Newer(b, h) {
-			t.Errorf("higher(%d, %d) is %d", a, b, h)
+			t.Errorf("laterSerial(%d, %d) is %d", a, b, h)
 		}
 	})
 }
 
-// TestOvertakingTheEndOfSerials: 0 is no serial.
-func TestOvertakingTheEndOfSerials(t *testing.T) {
+func TestOvertakeSkipsSerialZero(t *testing.T) {
 	for ahead, want := range map[uint32]uint32{7: 8, 4294967294: 4294967295, 4294967295: 1} {
 		z := &zoneState{serial: ahead - 2}
 		if z.overtake([]*zoneServer{{serverState: &serverState{serial: ahead}}}); z.serial != want {

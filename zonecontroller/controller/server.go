@@ -159,8 +159,8 @@ func keepSkew(s *v1alpha1.DNSServer, h *nameserver.Health) {
 		return
 	}
 	h.Skew = was.Duration
-	if told := (*nameserver.ClockSkew)(nil); errors.As(h.Control, &told) {
-		h.Control = &nameserver.ClockSkew{Server: told.Server, Skew: h.Skew}
+	if skewErr := (*nameserver.ClockSkew)(nil); errors.As(h.Control, &skewErr) {
+		h.Control = &nameserver.ClockSkew{Server: skewErr.Server, Skew: h.Skew}
 	}
 }
 

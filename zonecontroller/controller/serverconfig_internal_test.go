@@ -2,8 +2,7 @@ package controller
 
 import "testing"
 
-// TestAddresses: with a port and without, and what is none.
-func TestAddresses(t *testing.T) {
+func TestWithPortAddsTheDefaultAndRejectsInvalidAddresses(t *testing.T) {
 	for in, want := range map[string]string{
 		"10.0.0.53":           "10.0.0.53:53",
 		"10.0.0.53:5353":      "10.0.0.53:5353",

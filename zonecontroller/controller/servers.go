@@ -96,10 +96,10 @@ func transfer(ctx context.Context, server DNS, zone string) ([]backend.RRset, rf
 	if err == nil {
 		return live, soa, nil
 	}
-	_, asked := server.SOA(ctx, zone)
-	if classify(asked) == notServed {
-		return nil, soa, asked
-	} else if asked == nil && classify(err) == unreachable {
+	_, soaErr := server.SOA(ctx, zone)
+	if classify(soaErr) == notServed {
+		return nil, soa, soaErr
+	} else if soaErr == nil && classify(err) == unreachable {
 		err = &failure{err}
 	}
 	return nil, soa, err
@@ -150,13 +150,13 @@ func newSettings(z *v1alpha1.DNSZone, primaries []*primary, secondaries []*zoneS
 		Zone: z.Spec.ZoneName, DNSSECPolicy: z.Spec.DNSSECPolicy,
 		AllowTransfer: slices.Clone(z.Spec.AllowTransfer), AlsoNotify: slices.Clone(z.Spec.AlsoNotify),
 	}}
-	doubt := func(at time.Time) {
+	invalidate := func(at time.Time) {
 		if at.After(s.invalidatedAt) {
 			s.invalidatedAt = at
 		}
 	}
 	for _, p := range primaries {
-		doubt(p.conn.recoveredAt())
+		invalidate(p.conn.recoveredAt())
 		if p.conn.err != nil {
 			s.frozen = s.frozen || p.serial != 0
 			continue
@@ -164,9 +164,9 @@ func newSettings(z *v1alpha1.DNSZone, primaries []*primary, secondaries []*zoneS
 		s.Primaries = append(s.Primaries, p.conn.endpoint())
 	}
 	for _, o := range secondaries {
-		doubt(o.conn.recoveredAt())
+		invalidate(o.conn.recoveredAt())
 		if o.refreshDue(o.now) {
-			doubt(o.now)
+			invalidate(o.now)
 		}
 		allowSecondary(&s.ZoneConfig, o.conn)
 	}
@@ -229,7 +229,7 @@ func (s *zoneServer) ensure(ctx context.Context, want *settings, first nameserve
 		if !errors.As(err, new(*nameserver.Unsupported)) && classify(err) == unreachable {
 			s.conn.controlFailed(s.now)
 		}
-		if given && isOfControl(err) {
+		if given && isControlError(err) {
 			return nil // the DNSServer's status reports it, and the zone lacks nothing
 		}
 		s.settings = nil // it may have a part of them
@@ -243,8 +243,8 @@ func (s *zoneServer) ensure(ctx context.Context, want *settings, first nameserve
 	return nil
 }
 
-// isOfControl reports whether an error is about the server's control channel, and not about one zone.
-func isOfControl(err error) bool {
+// isControlError reports whether an error is about the server's control channel, and not about one zone.
+func isControlError(err error) bool {
 	return errors.As(err, new(*nameserver.Unreachable)) || errors.As(err, new(*nameserver.Denied)) ||
 		errors.As(err, new(*nameserver.ClockSkew))
 }

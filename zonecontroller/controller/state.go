@@ -35,7 +35,7 @@ type zoneState struct {
 	waitingSince time.Time                         // since when a primary waits for lost RRsets of other programs
 	catalogs     map[string]bool                   // catalog zones that contain it
 	tries        int                               // consecutive reconciliations with problems
-	restUntil    time.Time                         // see memory.pause
+	pauseUntil   time.Time                         // see memory.pause
 
 	checkpoint *checkpoint.Checkpoint // nil: it and the ledger are not read yet
 	versions   checkpoint.Records     // the last published version of each DNSRecord
@@ -235,7 +235,7 @@ func (m *memory) pause(ctx context.Context, zone types.NamespacedName) {
 	if z == nil {
 		return
 	}
-	if rest := time.Until(z.restUntil); rest > 0 {
+	if rest := time.Until(z.pauseUntil); rest > 0 {
 		select {
 		case <-ctx.Done():
 		case <-time.After(rest):

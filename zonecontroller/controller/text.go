@@ -9,11 +9,11 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 )
 
-// longestMessage is the maximum length of messages in statuses.
-const longestMessage = 1000
+// maxMessage is the maximum length of messages in statuses.
+const maxMessage = 1000
 
 func clip(text string) string {
-	return secret.Clipped(withoutLocalAddress(text), longestMessage)
+	return secret.Clipped(withoutLocalAddress(text), maxMessage)
 }
 
 // withoutLocalAddress removes our own address from errors of connections: "read tcp 10.0.0.7:43210->10.0.0.53:53: …". The

@@ -11,7 +11,7 @@ import (
 	"github.com/spokedns/spokedns/zonecontroller/nameserver"
 )
 
-func TestSteady(t *testing.T) {
+func TestLocalAddressesAreRemovedFromMessages(t *testing.T) {
 	for text, want := range map[string]string{
 		"":                             "",
 		"connection refused":           "connection refused",
@@ -29,28 +29,28 @@ func TestSteady(t *testing.T) {
 	}
 }
 
-// TestFaultsAreWrittenOnce: as long as the same is wrong, no status is written and no Event told.
+// While a problem persists unchanged, the controller writes no status and creates no Event.
 func TestFaultsAreWrittenOnce(t *testing.T) {
-	for name, fail := range map[string]func(w *world, a, c *fakeServer){
-		"down":      func(_ *world, a, _ *fakeServer) { a.set(func() { a.up = false }) },
-		"secondary": func(_ *world, _, c *fakeServer) { c.set(func() { c.up = false }) },
-		"wrong key": func(_ *world, a, _ *fakeServer) { a.set(func() { a.denied = true }) },
-		"no control": func(_ *world, a, _ *fakeServer) {
+	for name, fail := range map[string]func(w *fixture, a, c *fakeServer){
+		"down":      func(_ *fixture, a, _ *fakeServer) { a.set(func() { a.up = false }) },
+		"secondary": func(_ *fixture, _, c *fakeServer) { c.set(func() { c.up = false }) },
+		"wrong key": func(_ *fixture, a, _ *fakeServer) { a.set(func() { a.denied = true }) },
+		"no control": func(_ *fixture, a, _ *fakeServer) {
 			a.set(func() { a.channel = &nameserver.Unreachable{Server: a.name, Err: errIgnored} })
 		},
-		"skewed": func(_ *world, a, _ *fakeServer) {
+		"skewed": func(_ *fixture, a, _ *fakeServer) {
 			a.set(func() {
 				a.skew, a.channel = 6*time.Minute, &nameserver.ClockSkew{Server: a.name, Skew: 6 * time.Minute}
 			})
 		},
-		"leaving": func(w *world, a, _ *fakeServer) {
+		"leaving": func(w *fixture, a, _ *fakeServer) {
 			a.set(func() { a.up = false })
 			w.delete(&v1alpha1.DNSServer{ObjectMeta: zoneObject("a", example).ObjectMeta})
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				w := newWorld(t)
+				w := newFixture(t)
 				a, c := w.server("a", v1alpha1.Primary), w.server("c", v1alpha1.Secondary)
 				w.server("b", v1alpha1.Primary)
 				w.create(zoneObject("zone", example), recordObject("www", "zone", "A", "192.0.2.1"))
@@ -67,7 +67,7 @@ func TestFaultsAreWrittenOnce(t *testing.T) {
 					t.Errorf("%d statuses were written: %q; %+v", len(again), again[0], w.zone("zone").Status)
 				}
 				if again := w.events[events:]; len(again) > 0 {
-					t.Errorf("told again: %q", again)
+					t.Errorf("repeated Events: %q", again)
 				}
 			})
 		})

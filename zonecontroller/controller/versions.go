@@ -52,7 +52,7 @@ func (r *reconciliation) forgetDeleted(ctx context.Context) (kept absence, err e
 	return kept, nil
 }
 
-// problems returns that restored objects are missing.
+// problems reports the DNSRecords that are missing after a restore.
 func (a absence) problems(missing []types.NamespacedName) []readiness {
 	if len(missing) == 0 {
 		return nil

@@ -11,8 +11,8 @@ import (
 	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
 )
 
-// chooses has a zone choose records by a label.
-func chooses(z *v1alpha1.DNSZone, labels ...map[string]string) *v1alpha1.DNSZone {
+// withRecordsFrom adds label selectors to spec.recordsFrom of a zone.
+func withRecordsFrom(z *v1alpha1.DNSZone, labels ...map[string]string) *v1alpha1.DNSZone {
 	for _, l := range labels {
 		z.Spec.RecordsFrom = append(z.Spec.RecordsFrom, v1alpha1.RecordSource{Selector: v1alpha1.RecordSelector{MatchLabels: l}})
 	}
@@ -25,7 +25,7 @@ func labelled(r *v1alpha1.DNSRecord, labels map[string]string) *v1alpha1.DNSReco
 }
 
 // wantIn checks in which zones a record is, and whether it is answered there.
-func (w *world) wantIn(name string, want ...string) {
+func (w *fixture) wantIn(name string, want ...string) {
 	w.t.Helper()
 	var got []string
 	for _, in := range w.record(name).Status.Zones {
@@ -37,13 +37,13 @@ func (w *world) wantIn(name string, want ...string) {
 	}
 }
 
-// TestChosenRecords: a record that names no zone is in each that chooses it, and goes from one that does no more.
-func TestChosenRecords(t *testing.T) {
+// The record is removed from a zone that no longer selects it.
+func TestRecordIsPublishedInEveryZoneThatSelectsIt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newFixture(t)
 		a := w.server("a", v1alpha1.Primary)
 		outside, shop := map[string]string{"dns": "outside"}, map[string]string{"app": "shop"}
-		first, second := chooses(zoneObject("first", example), outside, shop), chooses(zoneObject("second", "example.com"), shop)
+		first, second := withRecordsFrom(zoneObject("first", example), outside, shop), withRecordsFrom(zoneObject("second", "example.com"), shop)
 		named := labelled(recordObject("named", "first", "A", "192.0.2.9"), shop)
 		both := labelled(recordObject("both", "", "A", "192.0.2.1"), shop)
 		one, none := labelled(recordObject("one", "", "A", "192.0.2.2"), outside), recordObject("none", "", "A", "192.0.2.3")
@@ -51,7 +51,7 @@ func TestChosenRecords(t *testing.T) {
 		w.start(0, false)
 		time.Sleep(settled)
 		w.want("both A=192.0.2.1; named A=192.0.2.9; one A=192.0.2.2", a)
-		if got := a.holds("example.com"); got != "both A=192.0.2.1" {
+		if got := a.records("example.com"); got != "both A=192.0.2.1" {
 			t.Errorf("example.com has %q", got)
 		}
 		w.wantIn("both-a", "dns/first both.example.org Answered", "dns/second both.example.com Answered")
@@ -71,7 +71,7 @@ func TestChosenRecords(t *testing.T) {
 		change(w, none, func(r *v1alpha1.DNSRecord) { r.Spec.Zone.Name = "second" })
 		time.Sleep(settled)
 		w.want("both A=192.0.2.1; named A=192.0.2.9", a)
-		if got := a.holds("example.com"); got != "none A=192.0.2.3" {
+		if got := a.records("example.com"); got != "none A=192.0.2.3" {
 			t.Errorf("example.com has %q", got)
 		}
 		w.wantIn("both-a", "dns/first both.example.org Answered")
@@ -80,22 +80,21 @@ func TestChosenRecords(t *testing.T) {
 		w.wantRecord("none-a", "True Answered")
 
 		before, steps := w.record("both-a").ResourceVersion, len(w.steps)
-		w.start(0, false) // a new process finds all as it is
+		w.start(0, false) // a restart must change nothing
 		time.Sleep(resync + settled)
 		if w.record("both-a").ResourceVersion != before || len(w.steps) != steps {
-			t.Errorf("without a reason: %q", w.steps[steps:])
+			t.Errorf("unexpected writes: %q", w.steps[steps:])
 		}
 	})
 }
 
-// TestChosenAndRefused: what is wrong in one zone is said of that one, and the record stays in the other. Who may have records in a zone
-// is who may be chosen.
-func TestChosenAndRefused(t *testing.T) {
+// The status names the zone with the error. A zone selects only records of the namespaces that it allows.
+func TestRecordRejectedByOneZoneStaysInTheOther(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newFixture(t)
 		a := w.server("a", v1alpha1.Primary)
 		shop := map[string]string{"app": "shop"}
-		first, second := chooses(zoneObject("first", example), shop), chooses(zoneObject("second", "example.com"), shop)
+		first, second := withRecordsFrom(zoneObject("first", example), shop), withRecordsFrom(zoneObject("second", "example.com"), shop)
 		second.Spec.RecordNamespaces = []string{"team"}
 		second.Spec.RecordNames = []v1alpha1.NameRule{{Names: []string{"{{namespace}}"}}}
 		alias := recordObject("www", "second", "CNAME", "host.example.net")
@@ -106,7 +105,7 @@ func TestChosenAndRefused(t *testing.T) {
 		w.start(0, false)
 		time.Sleep(settled)
 		w.want("www A=192.0.2.1", a)
-		if got := a.holds("example.com"); got != "www CNAME=host.example.net" {
+		if got := a.records("example.com"); got != "www CNAME=host.example.net" {
 			t.Errorf("example.com has %q", got)
 		}
 		w.wantIn("www-a", "dns/first www.example.org Answered", "dns/second  NameTaken")
@@ -126,7 +125,7 @@ func TestChosenAndRefused(t *testing.T) {
 			}
 		})
 		time.Sleep(settled)
-		w.want("www A=192.0.2.1", a) // a selector that is not understood takes nothing away
+		w.want("www A=192.0.2.1", a) // an invalid selector deletes nothing
 		if got := reason(w.zone("first").Status.Conditions, v1alpha1.Accepted); got != "False Invalid" {
 			t.Error(got)
 		}

@@ -24,12 +24,11 @@ func selecting(names ...string) metav1.LabelSelector {
 	}
 }
 
-// elsewhere has zones made by somebody else.
-func elsewhere(s *v1alpha1.DNSServer) { s.Spec.Control = nil }
+// withoutControl removes the control channel, so that zones must be created outside the controller.
+func withoutControl(s *v1alpha1.DNSServer) { s.Spec.Control = nil }
 
-// TestServersAreReplacedWithoutWaiting: one whose old connections are busy holds up nobody else.
-func TestServersAreReplacedWithoutWaiting(t *testing.T) {
-	busy, done := &handle{}, make(chan struct{})
+func TestClosingABusyConnectionDoesNotBlock(t *testing.T) {
+	busy, done := &fakeConn{}, make(chan struct{})
 	c := newConnections(nil, func(nameserver.Config) (Server, error) {
 		return Server{Nameserver: busy, DNS: slowToClose{busy, done}}, nil
 	})
@@ -49,7 +48,7 @@ func TestServersAreReplacedWithoutWaiting(t *testing.T) {
 	select {
 	case <-ended:
 	case <-time.After(30 * time.Second):
-		t.Error("everybody waits for the old connections")
+		t.Error("get or drop blocks until the old connection is closed")
 	}
 	close(done)
 	<-ended
@@ -63,12 +62,11 @@ type slowToClose struct {
 
 func (s slowToClose) Close() error { <-s.done; return nil }
 
-// TestLeavingServersLoseWhatIsDeletedMeanwhile: what is ours on a server that is to let go and cannot be reached is not
-// forgotten until it has let go.
-func TestLeavingServersLoseWhatIsDeletedMeanwhile(t *testing.T) {
+// The ledger keeps our RRsets until they are deleted from a deselected server that was unreachable.
+func TestDeselectedServerIsCleanedUpWhenItReturns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
-		a, b := w.server("a", v1alpha1.Primary, elsewhere), w.server("b", v1alpha1.Primary, elsewhere)
+		w := newFixture(t)
+		a, b := w.server("a", v1alpha1.Primary, withoutControl), w.server("b", v1alpha1.Primary, withoutControl)
 		for _, s := range []*fakeServer{a, b} {
 			s.put(example, 7, rrset(example, "NS", "ns1.example.net"))
 		}
@@ -92,10 +90,9 @@ func TestLeavingServersLoseWhatIsDeletedMeanwhile(t *testing.T) {
 	})
 }
 
-// TestKeysThatCannotBeRead hold what servers were told of others.
-func TestKeysThatCannotBeRead(t *testing.T) {
+func TestUnreadableKeysKeepTheSettingsOfOtherServers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newFixture(t)
 		keyed := func(address string) func(s *v1alpha1.DNSServer) {
 			return func(s *v1alpha1.DNSServer) {
 				s.Spec.Address, s.Spec.TSIG = address, &v1alpha1.SecretReference{Name: s.Name}
@@ -115,34 +112,34 @@ func TestKeysThatCannotBeRead(t *testing.T) {
 		for _, name := range []string{"b", "d"} {
 			w.delete(&corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "dns", Name: name}})
 		}
-		for _, lives := range []string{"the same process", "another one"} {
+		for _, phase := range []string{"the same process", "another one"} {
 			time.Sleep(resync + time.Minute)
 			if got := a.settings(example).AllowTransfer; !slices.Equal(got, []string{"192.0.2.3", "192.0.2.4"}) {
-				t.Errorf("%s: %v may transfer", lives, got)
+				t.Errorf("%s: %v may transfer", phase, got)
 			}
 			var from []string
 			for _, p := range c.settings(example).Primaries {
 				from = append(from, p.Addr+" "+p.Key.Name)
 			}
 			if !slices.Equal(from, []string{"192.0.2.1:53 a", "192.0.2.2:53 b"}) {
-				t.Errorf("%s: a secondary fetches from %v", lives, from)
+				t.Errorf("%s: a secondary fetches from %v", phase, from)
 			}
 			w.start(0, false)
 		}
 	})
 }
 
-// settings are those that a zone was given last.
+// settings returns the last settings that were written for a zone.
 func (s *fakeServer) settings(zone string) nameserver.ZoneConfig {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.given[zone]
 }
 
-// TestSettingsAreLookedAtAgain: addresses of host names change, and people change zones.
-func TestSettingsAreLookedAtAgain(t *testing.T) {
+// Host names can get other addresses, and users can edit zones on the server.
+func TestZoneSettingsAreReappliedRegularly(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newFixture(t)
 		a, c := w.server("a", v1alpha1.Primary), w.server("c", v1alpha1.Secondary)
 		w.create(zoneObject("zone", example))
 		w.start(0, false)
@@ -165,10 +162,9 @@ func TestSettingsAreLookedAtAgain(t *testing.T) {
 	})
 }
 
-// TestPrimariesThatNeverServed do not answer, and nobody says they do.
-func TestPrimariesThatNeverServed(t *testing.T) {
+func TestRecordIsNotReadyWhileAPrimaryLacksTheZone(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newFixture(t)
 		w.server("a", v1alpha1.Primary)
 		w.create(zoneObject("zone", example), recordObject("www", "zone", "A", "192.0.2.1"))
 		w.start(0, false)
@@ -191,15 +187,15 @@ func TestPrimariesThatNeverServed(t *testing.T) {
 	})
 }
 
-// TestHeirsThatCannotInherit do not keep a zone on servers that nobody would take off them again.
-func TestHeirsThatCannotInherit(t *testing.T) {
+// Otherwise, nothing would ever remove the zone from the server.
+func TestZoneIsNotKeptForAnInvalidSuccessor(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newFixture(t)
 		a := w.server("a", v1alpha1.Primary)
-		z, heir := zoneObject("zone", example), zoneObject("heir", example)
-		heir.CreationTimestamp = metav1.NewTime(time.Now().Add(time.Minute))
-		heir.Spec.NameServers[0].Hostname = "192.0.2.1"
-		w.create(z, heir, recordObject("www", "zone", "A", "192.0.2.1"))
+		z, successor := zoneObject("zone", example), zoneObject("heir", example)
+		successor.CreationTimestamp = metav1.NewTime(time.Now().Add(time.Minute))
+		successor.Spec.NameServers[0].Hostname = "192.0.2.1"
+		w.create(z, successor, recordObject("www", "zone", "A", "192.0.2.1"))
 		w.start(0, false)
 		time.Sleep(settled)
 		w.wantZone("heir", "False NotAccepted", "False Invalid", "none")
@@ -209,11 +205,10 @@ func TestHeirsThatCannotInherit(t *testing.T) {
 	})
 }
 
-// TestHeirsKeepTheirs: what two DNSZones of a name published alike stays when one of them goes, also when a process has not
-// looked at the other one yet.
-func TestHeirsKeepTheirs(t *testing.T) {
+// Two DNSZones with one name publish the same record, and one is deleted before the restarted controller has reconciled the other.
+func TestDeletingADuplicateZoneKeepsTheSuccessorsRecords(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newFixture(t)
 		a, b := w.server("a", v1alpha1.Primary), w.server("b", v1alpha1.Primary)
 		young, old := zoneObject("a-young", example), zoneObject("b-old", example)
 		young.CreationTimestamp = metav1.NewTime(time.Now().Add(time.Minute))
@@ -243,10 +238,9 @@ func TestHeirsKeepTheirs(t *testing.T) {
 	})
 }
 
-// TestDelegationsThatAreNotTaken are told, and tried again.
-func TestDelegationsThatAreNotTaken(t *testing.T) {
+func TestIgnoredDelegationIsReportedAndRetried(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newFixture(t)
 		a := w.server("a", v1alpha1.Primary)
 		a.set(func() {
 			a.refuses = func(c backend.Change) error {
@@ -273,8 +267,8 @@ func TestDelegationsThatAreNotTaken(t *testing.T) {
 
 const catalogZone = "catalog.example"
 
-// follower is a secondary that learns of its zones by a catalog zone.
-func (w *world) follower(name string, of ...*fakeServer) *fakeServer {
+// catalogSecondary adds a secondary that uses the catalog zone.
+func (w *fixture) catalogSecondary(name string, of ...*fakeServer) *fakeServer {
 	s := w.server(name, v1alpha1.Secondary, func(s *v1alpha1.DNSServer) {
 		s.Spec.Control = &v1alpha1.Control{Catalog: &v1alpha1.Catalog{Zone: catalogZone}}
 	})
@@ -282,7 +276,7 @@ func (w *world) follower(name string, of ...*fakeServer) *fakeServer {
 	return s
 }
 
-// lists says whether a zone is in a server's catalog zone.
+// lists reports whether a zone is a member of the server's catalog zone.
 func (s *fakeServer) lists(zone string) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -294,12 +288,11 @@ func (s *fakeServer) lists(zone string) bool {
 	return in
 }
 
-// TestCatalogThatCouldNotBeWritten is written later.
-func TestCatalogThatCouldNotBeWritten(t *testing.T) {
+func TestFailedCatalogWriteIsRetried(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newFixture(t)
 		a, b := w.server("a", v1alpha1.Primary), w.server("b", v1alpha1.Primary)
-		c := w.follower("c", a, b)
+		c := w.catalogSecondary("c", a, b)
 		w.create(zoneObject("zone", example))
 		w.start(0, false)
 		time.Sleep(settled)
@@ -319,14 +312,13 @@ func TestCatalogThatCouldNotBeWritten(t *testing.T) {
 	})
 }
 
-// TestCatalogOfABackup: secondaries go on to follow a primary whose catalog zone was restored, and drop nothing that the backup lacks, also
-// where nobody remembers the serial that they have.
-func TestCatalogOfABackup(t *testing.T) {
+// The secondaries keep following the primary, even if the controller has restarted and does not know their serial.
+func TestRestoredCatalogDropsNoMembers(t *testing.T) {
 	for _, restarts := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
-			w := newWorld(t)
+			w := newFixture(t)
 			a := w.server("a", v1alpha1.Primary)
-			c := w.follower("c", a)
+			c := w.catalogSecondary("c", a)
 			w.create(zoneObject("first", "first.example"))
 			w.start(0, false)
 			time.Sleep(settled)
@@ -352,7 +344,7 @@ func TestCatalogOfABackup(t *testing.T) {
 			}
 			time.Sleep(settled)
 			for _, zone := range []string{example, "first.example", "third.example"} {
-				if c.holds(zone) == "-" {
+				if c.records(zone) == "-" {
 					t.Errorf("restarted %t: the secondary does not have %s", restarts, zone)
 				}
 			}
@@ -363,12 +355,12 @@ func TestCatalogOfABackup(t *testing.T) {
 	}
 }
 
-// TestCatalogOfWhoMissedAnEntry: a primary that was away when a zone was entered does not have secondaries drop it.
-func TestCatalogOfWhoMissedAnEntry(t *testing.T) {
+// Otherwise, secondaries would delete the zone that was added while the primary was down.
+func TestPrimaryGetsCatalogMembersThatItMissed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newFixture(t)
 		a, b := w.server("a", v1alpha1.Primary), w.server("b", v1alpha1.Primary)
-		w.follower("c", a, b)
+		w.catalogSecondary("c", a, b)
 		z := zoneObject("zone", example)
 		z.Spec.ServerSelector = selecting("a", "b")
 		w.create(z, zoneObject("first", "first.example"))
@@ -379,7 +371,7 @@ func TestCatalogOfWhoMissedAnEntry(t *testing.T) {
 		change(w, z, func(z *v1alpha1.DNSZone) { z.Spec.ServerSelector = selecting("a", "b", "c") })
 		time.Sleep(settled)
 		if !a.lists(example) || b.lists(example) {
-			t.Fatal("it is not entered where it can be")
+			t.Fatal("want the zone only in the catalog of the reachable primary")
 		}
 		b.set(func() { b.up = true })
 		time.Sleep(time.Minute)

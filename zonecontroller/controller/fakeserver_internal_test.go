@@ -18,39 +18,39 @@ import (
 
 // fakeServer is a DNS server in memory.
 type fakeServer struct {
-	name      string
-	role      v1alpha1.Role
-	transfers sync.Mutex // one at a time
-	mu        sync.Mutex
-	up        bool
-	control   bool // zones can be created on it
-	channel   error
-	denied    bool
-	loading   bool                       // it answers for no zone until the next command
-	ds        []string                   // of its zones; nil: the same as on all other servers
-	skew      time.Duration              // of its clock, as it is measured: to a second
-	refuses   func(backend.Change) error // an RRset that it does not take
-	zones     map[string]*fakeZone
-	follows   []*fakeServer // primaries of a catalog zone
-	catalog   string
-	entries   map[backend.Key]backend.RRset // of the catalog zone, as it was transferred last, with this serial
-	entered   uint32
-	dropped   int           // zones, because the catalog zone had them no more
-	stuck     bool          // transfers to it fail
-	deaf      bool          // it has not heard of a change, until it is told to look
-	slow      time.Duration // from one transfer to the next
-	fetched   time.Time     // when the last one was
-	refreshed int           // how often it was told to look
-	asked     int
-	given     map[string]nameserver.ZoneConfig // settings of zones, as they were given last
-	ensured   map[string]int                   // how often
-	forgotten []string                         // zones of which no copy is kept
-	fails     map[string]error                 // zones that cannot be made on it
-	controls  string                           // the keys that its control channel takes, as it read them last
-	mounted   string                           // what it would read now
+	name          string
+	role          v1alpha1.Role
+	transfers     sync.Mutex // one at a time
+	mu            sync.Mutex
+	up            bool
+	control       bool // zones can be created on it
+	channel       error
+	denied        bool
+	loading       bool                       // it answers for no zone until the next command
+	ds            []string                   // of its zones; nil: the same as on all other servers
+	skew          time.Duration              // of its clock; measurements vary by a second
+	refuses       func(backend.Change) error // returns an error for changes that it rejects
+	zones         map[string]*fakeZone
+	follows       []*fakeServer // primaries of a catalog zone
+	catalog       string
+	entries       map[backend.Key]backend.RRset // of the last transferred catalog zone
+	catalogSerial uint32
+	dropped       int           // zones that it deleted because they left the catalog zone
+	stuck         bool          // transfers to it fail
+	missedNotify  bool          // ignores changes until the next Refresh
+	slow          time.Duration // from one transfer to the next
+	fetched       time.Time     // when the last one was
+	refreshed     int           // calls of Refresh that reached it
+	requests      int
+	given         map[string]nameserver.ZoneConfig // the last settings of each zone
+	ensured       map[string]int                   // calls of Ensure, by zone
+	forgotten     []string                         // arguments of Forget
+	fails         map[string]error                 // errors of Ensure, by zone
+	controls      string                           // the control.conf that it has loaded
+	mounted       string                           // the control.conf that it would load now
 }
 
-// errIgnored has a fakeServer say that it took what it did not take.
+// errIgnored makes a fakeServer report success for a change that it does not apply.
 var errIgnored = errors.New("ignored")
 
 type fakeZone struct {
@@ -59,7 +59,7 @@ type fakeZone struct {
 	made  bool
 	of    []*fakeServer // a secondary's primaries
 	empty bool
-	// sealed: it has its first content and is answered, and neither handed out nor changed before it is a primary.
+	// sealed means that the zone answers queries, but refuses transfers and updates until it is promoted to a primary zone.
 	sealed bool
 }
 
@@ -77,7 +77,7 @@ func (z *fakeZone) setSerial(serial uint32) {
 	z.soa.Values = []string{strings.Join(f, " ")}
 }
 
-// put makes a zone by hand.
+// put creates a zone without the controller.
 func (s *fakeServer) put(zone string, serial uint32, sets ...backend.RRset) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -90,7 +90,7 @@ func (s *fakeServer) put(zone string, serial uint32, sets ...backend.RRset) {
 	s.zones[zone] = z
 }
 
-// write changes a zone by hand, as nsupdate does; without values it deletes.
+// write replaces an RRset without the controller, as nsupdate does. Without values, it deletes the RRset.
 func (s *fakeServer) write(zone, name, typ string, values ...string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -108,8 +108,8 @@ func rrset(name, typ string, values ...string) backend.RRset {
 	return backend.RRset{Key: backend.Key{Name: name, Type: typ}, TTL: 5 * time.Minute, Values: values}
 }
 
-// holds is what a server has of a zone beside its NS and SOA: "www A=192.0.2.1 …"; "-": it does not have the zone.
-func (s *fakeServer) holds(zone string) string {
+// records returns the records of a zone except NS and SOA, such as "www A=192.0.2.1", or "-" if the server does not have the zone.
+func (s *fakeServer) records(zone string) string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	z := s.zones[zone]
@@ -133,26 +133,26 @@ func (s *fakeServer) set(f func()) {
 	f()
 }
 
-// handle is a server in the hands of a process.
-type handle struct {
+// fakeConn is a process's connection to a fakeServer.
+type fakeConn struct {
 	p *process
 	s *fakeServer
 	c nameserver.Config
 }
 
-func (h *handle) reach() error {
+func (h *fakeConn) reach() error {
 	if h.p.dead() {
 		return errKilled
 	}
 	h.s.mu.Lock()
 	defer h.s.mu.Unlock()
-	h.s.asked++
+	h.s.requests++
 	switch {
 	case !h.s.up:
 		return &backend.Error{
 			Kind: backend.Temporary,
 			Op:   "fake: ask",
-			Err:  fmt.Errorf("read tcp 192.0.2.99:%d->192.0.2.1:53: connection reset by peer", 30000+h.s.asked),
+			Err:  fmt.Errorf("read tcp 192.0.2.99:%d->192.0.2.1:53: connection reset by peer", 30000+h.s.requests),
 		}
 	case h.s.denied:
 		return &backend.Error{Kind: backend.Denied, Op: "fake: ask", Err: errors.New("BADKEY")}
@@ -166,25 +166,25 @@ func (p *process) dead() bool {
 	return p.killed
 }
 
-// sync is a secondary's transfer.
+// sync simulates a zone transfer to a secondary.
 func (s *fakeServer) sync(zone string) {
 	s.transfers.Lock()
 	defer s.transfers.Unlock()
 	s.mu.Lock()
 	z := s.zones[zone]
-	follows, catalog, deaf, entries, entered := s.follows, s.catalog, s.deaf, s.entries, s.entered
+	follows, catalog, missedNotify, entries, catalogSerial := s.follows, s.catalog, s.missedNotify, s.entries, s.catalogSerial
 	s.mu.Unlock()
-	if catalog != "" && !deaf {
+	if catalog != "" && !missedNotify {
 		for _, p := range follows {
 			p.mu.Lock()
-			if c := p.zones[catalog]; c != nil && !c.empty && (entries == nil || rfc2136.Newer(c.serial(), entered)) {
-				entries, entered = maps.Clone(c.sets), c.serial()
+			if c := p.zones[catalog]; c != nil && !c.empty && (entries == nil || rfc2136.Newer(c.serial(), catalogSerial)) {
+				entries, catalogSerial = maps.Clone(c.sets), c.serial()
 			}
 			p.mu.Unlock()
 		}
 		_, listed := entries[nameserver.CatalogMember(catalog, zone).Key]
 		s.mu.Lock()
-		s.entries, s.entered = entries, entered
+		s.entries, s.catalogSerial = entries, catalogSerial
 		switch {
 		case listed && z == nil:
 			z = &fakeZone{empty: true, of: follows, made: true}
@@ -200,7 +200,7 @@ func (s *fakeServer) sync(zone string) {
 		return
 	}
 	s.mu.Lock()
-	waits := !z.empty && (s.stuck || s.deaf || time.Since(s.fetched) < s.slow)
+	waits := !z.empty && (s.stuck || s.missedNotify || time.Since(s.fetched) < s.slow)
 	s.mu.Unlock()
 	if waits {
 		return
@@ -220,7 +220,7 @@ func (s *fakeServer) sync(zone string) {
 	}
 }
 
-func (h *handle) find(zone string) (*fakeZone, error) {
+func (h *fakeConn) find(zone string) (*fakeZone, error) {
 	if err := h.reach(); err != nil {
 		return nil, err
 	}
@@ -239,8 +239,8 @@ func (h *handle) find(zone string) (*fakeZone, error) {
 	return z, nil
 }
 
-// SOA is of DNS.
-func (h *handle) SOA(_ context.Context, zone string) (rfc2136.SOA, error) {
+// SOA implements DNS.
+func (h *fakeConn) SOA(_ context.Context, zone string) (rfc2136.SOA, error) {
 	z, err := h.find(zone)
 	if err != nil {
 		return rfc2136.SOA{}, err
@@ -250,8 +250,8 @@ func (h *handle) SOA(_ context.Context, zone string) (rfc2136.SOA, error) {
 	return rfc2136.SOA{Serial: z.serial()}, nil
 }
 
-// unsealed is a zone that is handed out and changed.
-func (h *handle) unsealed(zone string) (*fakeZone, error) {
+// unsealed returns a zone if it allows transfers and updates.
+func (h *fakeConn) unsealed(zone string) (*fakeZone, error) {
 	z, err := h.find(zone)
 	if err != nil {
 		return nil, err
@@ -264,8 +264,8 @@ func (h *handle) unsealed(zone string) (*fakeZone, error) {
 	return z, nil
 }
 
-// Transfer is of DNS.
-func (h *handle) Transfer(_ context.Context, zone string) ([]backend.RRset, rfc2136.SOA, error) {
+// Transfer implements DNS.
+func (h *fakeConn) Transfer(_ context.Context, zone string) ([]backend.RRset, rfc2136.SOA, error) {
 	z, err := h.unsealed(zone)
 	if err != nil {
 		return nil, rfc2136.SOA{}, err
@@ -275,8 +275,8 @@ func (h *handle) Transfer(_ context.Context, zone string) ([]backend.RRset, rfc2
 	return append(slices.Collect(maps.Values(z.sets)), z.soa), rfc2136.SOA{Serial: z.serial()}, nil
 }
 
-// Apply is of DNS.
-func (h *handle) Apply(_ context.Context, zone string, changes []backend.Change) error {
+// Apply implements DNS.
+func (h *fakeConn) Apply(_ context.Context, zone string, changes []backend.Change) error {
 	z, err := h.unsealed(zone)
 	if err != nil {
 		return err
@@ -296,14 +296,14 @@ func (h *handle) Apply(_ context.Context, zone string, changes []backend.Change)
 					continue
 				} else if err != nil {
 					kind := backend.Rejected
-					if said := (*backend.Error)(nil); errors.As(err, &said) {
-						kind = said.Kind
+					if reported := (*backend.Error)(nil); errors.As(err, &reported) {
+						kind = reported.Kind
 					}
 					failed = append(failed, &backend.Error{Kind: kind, Op: "fake: update", Zone: zone, Key: c.Key(), Err: err})
 					continue
 				}
 			}
-			if live, there := z.sets[c.Key()]; there && (c.Old == nil || !live.Same(c.Old)) && (c.New == nil || !live.Same(c.New)) {
+			if live, found := z.sets[c.Key()]; found && (c.Old == nil || !live.Same(c.Old)) && (c.New == nil || !live.Same(c.New)) {
 				failed = append(failed, &backend.Error{Kind: backend.Conflict, Op: "fake: update", Zone: zone, Key: c.Key(), Err: backend.ErrConflict})
 				continue
 			}
@@ -321,8 +321,8 @@ func (h *handle) Apply(_ context.Context, zone string, changes []backend.Change)
 	return errors.Join(append(failed, err)...)
 }
 
-// Answers is of DNS.
-func (h *handle) Answers(_ context.Context, zone string, want []backend.RRset) []error {
+// Answers implements DNS.
+func (h *fakeConn) Answers(_ context.Context, zone string, want []backend.RRset) []error {
 	errs := make([]error, len(want))
 	z, err := h.find(zone)
 	for i := range want {
@@ -330,7 +330,7 @@ func (h *handle) Answers(_ context.Context, zone string, want []backend.RRset) [
 			continue
 		}
 		h.s.mu.Lock()
-		if has, there := z.sets[want[i].Key]; !there || !has.Same(&want[i]) {
+		if has, found := z.sets[want[i].Key]; !found || !has.Same(&want[i]) {
 			errs[i] = fmt.Errorf("it answers %v", has.Values)
 		}
 		h.s.mu.Unlock()
@@ -338,8 +338,8 @@ func (h *handle) Answers(_ context.Context, zone string, want []backend.RRset) [
 	return errs
 }
 
-// DS is of DNS.
-func (h *handle) DS(context.Context, string) ([]string, error) {
+// DS implements DNS.
+func (h *fakeConn) DS(context.Context, string) ([]string, error) {
 	err := h.reach()
 	h.s.mu.Lock()
 	defer h.s.mu.Unlock()
@@ -349,29 +349,29 @@ func (h *handle) DS(context.Context, string) ([]string, error) {
 	return []string{"1 13 2 AB"}, err
 }
 
-// Forget is of DNS.
-func (h *handle) Forget(zone string) {
+// Forget implements DNS.
+func (h *fakeConn) Forget(zone string) {
 	h.s.mu.Lock()
 	defer h.s.mu.Unlock()
 	h.s.forgotten = append(h.s.forgotten, zone)
 }
 
-// Close is of DNS.
-func (h *handle) Close() error { return nil }
+// Close implements DNS.
+func (h *fakeConn) Close() error { return nil }
 
-// Probe is of Nameserver.
-func (h *handle) Probe(context.Context) (nameserver.Health, error) {
+// Probe implements Nameserver.
+func (h *fakeConn) Probe(context.Context) (nameserver.Health, error) {
 	if err := h.reach(); err != nil {
 		return nameserver.Health{}, err
 	}
 	h.s.mu.Lock()
 	defer h.s.mu.Unlock()
-	if c := h.c.Control.RNDC; c != nil && !takes(h.s.controls, c.Key) {
+	if c := h.c.Control.RNDC; c != nil && !acceptsKey(h.s.controls, c.Key) {
 		return nameserver.Health{Control: &nameserver.Denied{}}, nil
 	}
 	health := nameserver.Health{Version: "fake 1", Controlled: h.s.control && h.s.channel == nil, Control: h.s.channel}
 	if h.s.skew != 0 {
-		health.Skew = h.s.skew + time.Duration(h.s.asked%2)*time.Second
+		health.Skew = h.s.skew + time.Duration(h.s.requests%2)*time.Second
 		if h.s.channel != nil {
 			health.Control = &nameserver.ClockSkew{Server: h.s.name, Skew: health.Skew}
 		}
@@ -379,8 +379,8 @@ func (h *handle) Probe(context.Context) (nameserver.Health, error) {
 	return health, nil
 }
 
-// Ensure is of Nameserver.
-func (h *handle) Ensure(ctx context.Context, c nameserver.ZoneConfig, fill nameserver.Content) (bool, error) {
+// Ensure implements Nameserver.
+func (h *fakeConn) Ensure(ctx context.Context, c nameserver.ZoneConfig, fill nameserver.Content) (bool, error) {
 	if err := h.reach(); err != nil {
 		return false, &nameserver.Unreachable{Server: h.s.name, Err: err}
 	}
@@ -468,26 +468,26 @@ func (h *handle) Ensure(ctx context.Context, c nameserver.ZoneConfig, fill names
 	return true, promote()
 }
 
-// Refresh is of Nameserver.
-func (h *handle) Refresh(context.Context, string) error {
+// Refresh implements Nameserver.
+func (h *fakeConn) Refresh(context.Context, string) error {
 	if err := h.reach(); err != nil {
 		return &nameserver.Unreachable{Server: h.s.name, Err: err}
 	}
-	told := []*fakeServer{h.s}
+	notified := []*fakeServer{h.s}
 	if h.s.role == v1alpha1.Primary {
-		told = slices.Collect(maps.Values(h.p.w.servers))
+		notified = slices.Collect(maps.Values(h.p.w.servers))
 	}
-	for _, s := range told {
+	for _, s := range notified {
 		s.mu.Lock()
 		s.refreshed++
-		s.deaf = false
+		s.missedNotify = false
 		s.mu.Unlock()
 	}
 	return nil
 }
 
-// Remove is of Nameserver.
-func (h *handle) Remove(_ context.Context, zone string) error {
+// Remove implements Nameserver.
+func (h *fakeConn) Remove(_ context.Context, zone string) error {
 	if err := h.reach(); err != nil {
 		return &nameserver.Unreachable{Server: h.s.name, Err: err}
 	}

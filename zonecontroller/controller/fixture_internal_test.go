@@ -29,30 +29,29 @@ import (
 	"github.com/spokedns/spokedns/zonecontroller/nameserver"
 )
 
-// errKilled is what a process sees of the world after its end.
+// errKilled is returned by all calls of a process after it was killed.
 var errKilled = errors.New("killed")
 
-// world is a cluster with DNS servers, and the process that looks after them.
-type world struct {
+// fixture simulates a cluster, its DNS servers and the controller.
+type fixture struct {
 	t       *testing.T
 	api     client.WithWatch
 	stored  client.WithWatch // has the ConfigMaps
-	changed chan struct{}    // an object
+	changed chan struct{}    // signals a change of an object
 
 	mu      sync.Mutex
 	servers map[string]*fakeServer
 	ledger  map[types.UID]map[backend.Key]bool
 	events  []string
-	steps   []string // what a process did, one after the other
+	steps   []string // the side effects of all processes, in order
 	process *process
 }
 
-// process is one life of the controller. At its last step it is killed, before the step takes place or after it did and
-// before it heard so.
+// process is one run of the controller. It can be killed before a step, or after the step has taken effect but before it returns.
 type process struct {
-	w      *world
+	w      *fixture
 	stop   func()
-	cutAt  int // 0: it lives
+	killAt int // number of the step; 0: never
 	after  bool
 	count  int
 	killed bool
@@ -60,7 +59,7 @@ type process struct {
 	memory *memory
 }
 
-// step is taken by everything that leaves a trace outside of the process.
+// step runs and counts an operation with a side effect outside the process.
 func (p *process) step(what string, do func() error) error {
 	p.w.mu.Lock()
 	if p.killed {
@@ -69,22 +68,22 @@ func (p *process) step(what string, do func() error) error {
 	}
 	p.count++
 	p.w.steps = append(p.w.steps, what)
-	cut := p.count == p.cutAt
-	p.killed = cut
+	kill := p.count == p.killAt
+	p.killed = kill
 	p.w.mu.Unlock()
-	if cut && !p.after {
+	if kill && !p.after {
 		return errKilled
 	}
 	err := do()
-	if cut {
+	if kill {
 		return errKilled
 	}
 	return err
 }
 
-func newWorld(t *testing.T) *world {
+func newFixture(t *testing.T) *fixture {
 	t.Helper()
-	w := &world{t: t, changed: make(chan struct{}, 1), servers: map[string]*fakeServer{}, ledger: map[types.UID]map[backend.Key]bool{}}
+	w := &fixture{t: t, changed: make(chan struct{}, 1), servers: map[string]*fakeServer{}, ledger: map[types.UID]map[backend.Key]bool{}}
 	s := runtime.NewScheme()
 	if err := errors.Join(v1alpha1.AddToScheme(s), corev1.AddToScheme(s)); err != nil {
 		t.Fatal(err)
@@ -115,10 +114,10 @@ func newWorld(t *testing.T) *world {
 	return w
 }
 
-// newServedWorld has a primary and a secondary server that both serve a zone with one record.
-func newServedWorld(t *testing.T) (w *world, primary, secondary *fakeServer) {
+// newServedFixture has a primary and a secondary server that both serve a zone with one record.
+func newServedFixture(t *testing.T) (w *fixture, primary, secondary *fakeServer) {
 	t.Helper()
-	w = newWorld(t)
+	w = newFixture(t)
 	primary, secondary = w.server("a", v1alpha1.Primary), w.server("c", v1alpha1.Secondary)
 	w.create(zoneObject("zone", example), recordObject("www", "zone", "A", "192.0.2.1"))
 	w.start(0, false)
@@ -126,14 +125,14 @@ func newServedWorld(t *testing.T) (w *world, primary, secondary *fakeServer) {
 	return w, primary, secondary
 }
 
-// zoneIfAny is the DNSZone of an object's name as it is now; an empty one when there is none.
-func (w *world) zoneIfAny(o client.Object) *v1alpha1.DNSZone {
+// zoneIfAny returns the current DNSZone with the object's name, or an empty one.
+func (w *fixture) zoneIfAny(o client.Object) *v1alpha1.DNSZone {
 	var z v1alpha1.DNSZone
 	_ = w.api.Get(context.Background(), keyOf(o), &z)
 	return &z
 }
 
-func (w *world) wake() {
+func (w *fixture) wake() {
 	select {
 	case w.changed <- struct{}{}:
 	default:
@@ -147,15 +146,15 @@ func (i indexes) IndexField(_ context.Context, o client.Object, field string, f 
 	return nil
 }
 
-// start begins a process that is killed at a step; 0: never.
-func (w *world) start(cutAt int, after bool) {
+// start restarts the controller, and kills it before or after step killAt. If killAt is 0, it keeps running.
+func (w *fixture) start(killAt int, after bool) {
 	w.t.Helper()
 	if w.process != nil {
 		w.process.stop()
 	}
 	ctx, cancel := context.WithCancel(w.t.Context())
 	w.t.Cleanup(cancel)
-	p := &process{w: w, cutAt: cutAt, after: after, loaded: map[types.UID]bool{}}
+	p := &process{w: w, killAt: killAt, after: after, loaded: map[types.UID]bool{}}
 	w.process = p
 	api := interceptor.NewClient(w.api, interceptor.Funcs{
 		Patch: func(ctx context.Context, c client.WithWatch, o client.Object, patch client.Patch, opts ...client.PatchOption) error {
@@ -190,7 +189,7 @@ func (w *world) start(cutAt int, after bool) {
 }
 
 // configMaps returns the client with which a process writes checkpoints.
-func (w *world) configMaps(p *process) client.Client {
+func (w *fixture) configMaps(p *process) client.Client {
 	return interceptor.NewClient(w.stored, interceptor.Funcs{
 		Create: func(ctx context.Context, c client.WithWatch, o client.Object, opts ...client.CreateOption) error {
 			return p.step("checkpoint create", func() error { return c.Create(ctx, o, opts...) })
@@ -205,7 +204,7 @@ func (w *world) configMaps(p *process) client.Client {
 }
 
 // drive reconciles everything whenever the manager would reconcile something.
-func (w *world) drive(ctx context.Context, c *Controller) {
+func (w *fixture) drive(ctx context.Context, c *Controller) {
 	for ctx.Err() == nil {
 		again := time.Hour
 		after := func(r reconcile.Result, err error) {
@@ -240,7 +239,7 @@ func (w *world) drive(ctx context.Context, c *Controller) {
 	}
 }
 
-func (w *world) keys(ctx context.Context) []types.NamespacedName {
+func (w *fixture) keys(ctx context.Context) []types.NamespacedName {
 	var keys []types.NamespacedName
 	var zones v1alpha1.DNSZoneList
 	_ = w.api.List(ctx, &zones)
@@ -258,13 +257,13 @@ func (w *world) keys(ctx context.Context) []types.NamespacedName {
 }
 
 // Eventf is the recorder of Events.
-func (w *world) Eventf(o, _ runtime.Object, kind, reason, _, note string, args ...any) {
+func (w *fixture) Eventf(o, _ runtime.Object, kind, reason, _, note string, args ...any) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.events = append(w.events, kind+" "+reason+" "+fmt.Sprintf(note, args...))
 }
 
-func (w *world) told(reason string) bool {
+func (w *fixture) hasEvent(reason string) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return slices.ContainsFunc(w.events, func(e string) bool { return strings.Fields(e)[1] == reason })
@@ -285,7 +284,7 @@ func (l fakeLedger) Begin(zone types.UID) {
 	defer l.p.w.mu.Unlock()
 	l.p.loaded[zone] = true
 	if len(l.p.w.ledger[zone]) > 0 {
-		l.p.w.t.Errorf("the ledger of %s is begun anew", zone)
+		l.p.w.t.Errorf("the ledger of %s is initialized although it has entries", zone)
 	}
 }
 
@@ -346,10 +345,10 @@ func (p *process) dial(c nameserver.Config) (Server, error) {
 	if s == nil {
 		return Server{}, fmt.Errorf("%s: no such server", c.Name)
 	}
-	return Server{Nameserver: &handle{p, s, c}, DNS: &handle{p, s, c}}, nil
+	return Server{Nameserver: &fakeConn{p, s, c}, DNS: &fakeConn{p, s, c}}, nil
 }
 
-// zoneObject is a DNSZone as the API server would hand it out.
+// zoneObject returns a DNSZone with the fields that the API server would set.
 func zoneObject(name, zoneName string) *v1alpha1.DNSZone {
 	return &v1alpha1.DNSZone{
 		ObjectMeta: metav1.ObjectMeta{
@@ -380,7 +379,7 @@ func recordObject(name, zone, typ string, values ...string) *v1alpha1.DNSRecord 
 }
 
 // server adds a DNSServer with its server.
-func (w *world) server(name string, role v1alpha1.Role, change ...func(*v1alpha1.DNSServer)) *fakeServer {
+func (w *fixture) server(name string, role v1alpha1.Role, change ...func(*v1alpha1.DNSServer)) *fakeServer {
 	w.t.Helper()
 	s := &fakeServer{
 		name:    "dns/" + name,
@@ -416,7 +415,7 @@ func (w *world) server(name string, role v1alpha1.Role, change ...func(*v1alpha1
 	return s
 }
 
-func (w *world) create(objects ...client.Object) {
+func (w *fixture) create(objects ...client.Object) {
 	w.t.Helper()
 	for _, o := range objects {
 		if err := w.api.Create(w.t.Context(), o); err != nil {
@@ -425,8 +424,8 @@ func (w *world) create(objects ...client.Object) {
 	}
 }
 
-// change changes an object as a person would: its generation goes up.
-func change[T client.Object](w *world, o T, f func(T)) {
+// change edits an object and increments its generation.
+func change[T client.Object](w *fixture, o T, f func(T)) {
 	w.t.Helper()
 	for {
 		if err := w.api.Get(w.t.Context(), client.ObjectKeyFromObject(o), o); err != nil {
@@ -443,15 +442,15 @@ func change[T client.Object](w *world, o T, f func(T)) {
 	}
 }
 
-func (w *world) delete(o client.Object) {
+func (w *fixture) delete(o client.Object) {
 	w.t.Helper()
 	if err := w.api.Delete(w.t.Context(), o); err != nil {
 		w.t.Fatal(err)
 	}
 }
 
-// zone is a DNSZone's status by now.
-func (w *world) zone(name string) v1alpha1.DNSZone {
+// zone returns the current DNSZone.
+func (w *fixture) zone(name string) v1alpha1.DNSZone {
 	w.t.Helper()
 	var z v1alpha1.DNSZone
 	if err := w.api.Get(w.t.Context(), types.NamespacedName{Namespace: "dns", Name: name}, &z); err != nil {
@@ -460,7 +459,7 @@ func (w *world) zone(name string) v1alpha1.DNSZone {
 	return z
 }
 
-// reason is that of a condition, with its status: "True Serving".
+// reason returns the status and reason of a condition, such as "True Serving".
 func reason(conditions []metav1.Condition, kind string) string {
 	for _, c := range conditions {
 		if c.Type == kind {
@@ -471,14 +470,14 @@ func reason(conditions []metav1.Condition, kind string) string {
 }
 
 // wantFirst checks the reason of the condition that kubectl shows.
-func (w *world) wantFirst(zone, reason string) {
+func (w *fixture) wantFirst(zone, reason string) {
 	w.t.Helper()
 	if c := w.zone(zone).Status.Conditions; c[0].Reason != reason {
 		w.t.Errorf("the conditions of %s begin with %+v, want %s", zone, c[0], reason)
 	}
 }
 
-func (w *world) record(name string) v1alpha1.DNSRecord {
+func (w *fixture) record(name string) v1alpha1.DNSRecord {
 	w.t.Helper()
 	var r v1alpha1.DNSRecord
 	if err := w.api.Get(w.t.Context(), types.NamespacedName{Namespace: "dns", Name: name}, &r); err != nil {

@@ -15,41 +15,40 @@ import (
 	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
 )
 
-// journey is something that happens to objects or servers, and what servers hold in the end, however often the
-// process was killed on the way.
-type journey struct {
-	before func(w *world) // done and settled, before the process begins that is killed
-	does   func(w *world)
+// scenario is a change of objects or servers, and the records that are expected afterwards, wherever the controller is killed.
+type scenario struct {
+	before func(w *fixture) // prepares the initial state
+	action func(w *fixture)
 	want   string // of a and b; c is their secondary
 	other  string // of b, when it is not the same
 }
 
-func journeys() map[string]journey {
-	one := func(w *world) {
+func scenarios() map[string]scenario {
+	one := func(w *fixture) {
 		w.create(zoneObject("zone", example), recordObject("www", "zone", "A", "192.0.2.1"), recordObject("api", "zone", "A", "192.0.2.2"))
 	}
-	get := func(w *world, name string) *v1alpha1.DNSRecord {
+	get := func(w *fixture, name string) *v1alpha1.DNSRecord {
 		r := w.record(name)
 		return &r
 	}
-	return map[string]journey{
-		"create": {func(*world) {}, one, "api A=192.0.2.2; www A=192.0.2.1", ""},
-		"change": {one, func(w *world) {
+	return map[string]scenario{
+		"create": {func(*fixture) {}, one, "api A=192.0.2.2; www A=192.0.2.1", ""},
+		"change": {one, func(w *fixture) {
 			change(w, get(w, "www-a"), func(r *v1alpha1.DNSRecord) { r.Spec.Values = []string{"192.0.2.9"} })
 		}, "api A=192.0.2.2; www A=192.0.2.9", ""},
 		"rename": {
-			one, func(w *world) { change(w, get(w, "www-a"), func(r *v1alpha1.DNSRecord) { r.Spec.Name = "web" }) },
+			one, func(w *fixture) { change(w, get(w, "www-a"), func(r *v1alpha1.DNSRecord) { r.Spec.Name = "web" }) },
 			"api A=192.0.2.2; web A=192.0.2.1", "",
 		},
-		"other type": {one, func(w *world) {
+		"other type": {one, func(w *fixture) {
 			change(w, get(w, "www-a"), func(r *v1alpha1.DNSRecord) { r.Spec.Type, r.Spec.Values = "CNAME", []string{"x.example.net"} })
 		}, "api A=192.0.2.2; www CNAME=x.example.net", ""},
-		"delete record": {one, func(w *world) { w.delete(get(w, "www-a")) }, "api A=192.0.2.2", ""},
-		"delete zone": {one, func(w *world) {
+		"delete record": {one, func(w *fixture) { w.delete(get(w, "www-a")) }, "api A=192.0.2.2", ""},
+		"delete zone": {one, func(w *fixture) {
 			z := w.zone("zone")
 			w.delete(&z)
 		}, "-", ""},
-		"deselect": {one, func(w *world) {
+		"deselect": {one, func(w *fixture) {
 			z := w.zone("zone")
 			change(w, &z, func(z *v1alpha1.DNSZone) {
 				z.Spec.ServerSelector = metav1.LabelSelector{
@@ -57,36 +56,35 @@ func journeys() map[string]journey {
 				}
 			})
 		}, "api A=192.0.2.2; www A=192.0.2.1", "-"},
-		"empty": {func(w *world) {
+		"empty": {func(w *fixture) {
 			one(w)
 			time.Sleep(soon)
 			for _, name := range []string{"dns/a", "dns/b"} {
 				w.servers[name].write(example, "foreign.example.org", "TXT", "x")
 			}
-		}, func(w *world) { s := w.servers["dns/a"]; s.set(func() { clear(s.zones) }) }, "api A=192.0.2.2; foreign TXT=x; www A=192.0.2.1", ""},
-		"restore": {one, func(w *world) {
+		}, func(w *fixture) { s := w.servers["dns/a"]; s.set(func() { clear(s.zones) }) }, "api A=192.0.2.2; foreign TXT=x; www A=192.0.2.1", ""},
+		"restore": {one, func(w *fixture) {
 			s := w.servers["dns/a"]
 			s.set(func() { z := s.zones[example]; clear(z.sets); z.setSerial(1) })
 		}, "api A=192.0.2.2; www A=192.0.2.1", ""},
 	}
 }
 
-// soon is enough for everything to be done when nothing is in the way.
+// soon is long enough for the controller to converge if nothing fails.
 const soon = 7 * time.Second
 
-// TestKilledAnywhere kills the process at every step it takes on every journey, before the step and after it, and lets the
-// next one finish.
-func TestKilledAnywhere(t *testing.T) {
-	for name, j := range journeys() {
+// The controller is killed before and after each step of each scenario, and the next process must finish the work.
+func TestControllerRecoversFromACrashAtAnyStep(t *testing.T) {
+	for name, j := range scenarios() {
 		for _, after := range []bool{false, true} {
 			t.Run(fmt.Sprintf("%s after=%t", name, after), func(t *testing.T) {
-				for cut := 1; ; cut++ {
-					if cut > 200 {
-						t.Fatal("it never comes to an end")
+				for kill := 1; ; kill++ {
+					if kill > 200 {
+						t.Fatal("the scenario needs more than 200 steps")
 					}
-					if !j.killedAt(t, cut, after) {
-						if cut < 3 {
-							t.Errorf("only %d steps were taken", cut-1)
+					if !j.killedAt(t, kill, after) {
+						if kill < 3 {
+							t.Errorf("only %d steps were taken", kill-1)
 						}
 						break
 					}
@@ -96,22 +94,22 @@ func TestKilledAnywhere(t *testing.T) {
 	}
 }
 
-// killedAt goes on the journey once. It returns false when the process was not killed, because it took fewer steps.
-func (j journey) killedAt(t *testing.T, cut int, after bool) (killed bool) {
+// killedAt runs the scenario once. It returns false if the test failed, or if the process finished in fewer steps.
+func (j scenario) killedAt(t *testing.T, kill int, after bool) (killed bool) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newFixture(t)
 		a, b, c := w.server("a", v1alpha1.Primary), w.server("b", v1alpha1.Primary), w.server("c", v1alpha1.Secondary)
 		w.start(0, false)
 		j.before(w)
 		time.Sleep(soon)
 		w.process.stop()
 		w.steps = nil
-		j.does(w)
-		w.start(cut, after)
+		j.action(w)
+		w.start(kill, after)
 		time.Sleep(soon)
 		w.mu.Lock()
 		killed = w.process.killed
-		last := w.steps[:min(cut, len(w.steps))]
+		last := w.steps[:min(kill, len(w.steps))]
 		w.mu.Unlock()
 		w.start(0, false)
 		time.Sleep(2 * soon)
@@ -134,21 +132,21 @@ func (j journey) killedAt(t *testing.T, cut int, after bool) (killed bool) {
 			w.wantLedger()
 		}
 		if t.Failed() {
-			t.Errorf("killed at step %d (after it: %t): %s", cut, after, strings.Join(last, ", "))
+			t.Errorf("killed at step %d (after it: %t): %s", kill, after, strings.Join(last, ", "))
 		}
 	})
 	return killed && !t.Failed()
 }
 
-// TestDeletedWhileItIsMade kills the process at every step of making a zone; the next one finds it deleted, and leaves nothing.
-func TestDeletedWhileItIsMade(t *testing.T) {
-	for cut, killed := 1, true; killed; cut++ {
+// The controller is killed at each step of creating a zone, and the DNSZone is deleted before the next process starts.
+func TestZoneDeletedDuringCreationLeavesNothing(t *testing.T) {
+	for kill, killed := 1, true; killed; kill++ {
 		synctest.Test(t, func(t *testing.T) {
-			w := newWorld(t)
+			w := newFixture(t)
 			a, b, c := w.server("a", v1alpha1.Primary), w.server("b", v1alpha1.Primary), w.server("c", v1alpha1.Secondary)
 			z := zoneObject("zone", example)
 			w.create(z, recordObject("www", "zone", "A", "192.0.2.1"))
-			w.start(cut, true)
+			w.start(kill, true)
 			time.Sleep(soon)
 			w.mu.Lock()
 			killed = w.process.killed
@@ -158,14 +156,14 @@ func TestDeletedWhileItIsMade(t *testing.T) {
 			time.Sleep(2 * soon)
 			w.want("-", a, b, c)
 			if err := w.api.Get(t.Context(), keyOf(z), z); !apierrors.IsNotFound(err) {
-				t.Errorf("killed at step %d: %v, %+v; %q", cut, err, z.Status, w.steps)
+				t.Errorf("killed at step %d: %v, %+v; %q", kill, err, z.Status, w.steps)
 			}
 		})
 	}
 }
 
-// wantLedger checks that exactly what is wished is in the ledger.
-func (w *world) wantLedger() {
+// wantLedger checks that the ledger contains exactly the RRsets that the controller has published.
+func (w *fixture) wantLedger() {
 	w.t.Helper()
 	var got []string
 	for _, keys := range w.ledger {
@@ -177,7 +175,7 @@ func (w *world) wantLedger() {
 	}
 	slices.Sort(got)
 	var want []string
-	for _, text := range strings.Split(w.servers["dns/a"].holds(example), "; ") {
+	for _, text := range strings.Split(w.servers["dns/a"].records(example), "; ") {
 		if key, _, _ := strings.Cut(text, "="); !strings.HasPrefix(key, "foreign") {
 			want = append(want, key)
 		}

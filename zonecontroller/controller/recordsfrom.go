@@ -53,11 +53,11 @@ func (c *Controller) zonesOfRecord(ctx context.Context, o client.Object) []recon
 	if requests[0].NamespacedName != noZone {
 		return requests
 	}
-	choosers, err := c.selectingZones(ctx)
+	selectors, err := c.selectingZones(ctx)
 	if err != nil {
 		c.opts.Log.Error("DNSZones cannot be listed", "error", err)
 	}
-	for _, z := range choosers {
+	for _, z := range selectors {
 		if z.has(r) {
 			requests = append(requests, reconcile.Request{NamespacedName: keyOf(z)})
 		}
@@ -96,7 +96,7 @@ func (m *memory) lastStatus(zone types.NamespacedName, r *v1alpha1.DNSRecord) v1
 // reportSelectedRecords updates the statuses of records without spec.zone.
 func (c *Controller) reportSelectedRecords(ctx context.Context, now time.Time) (reconcile.Result, error) {
 	records, err := c.listRecords(ctx, noZone)
-	choosers, err2 := c.selectingZones(ctx)
+	selectors, err2 := c.selectingZones(ctx)
 	if err := errors.Join(err, err2); err != nil {
 		return reconcile.Result{}, err
 	}
@@ -106,12 +106,12 @@ func (c *Controller) reportSelectedRecords(ctx context.Context, now time.Time) (
 		if r.DeletionTimestamp != nil {
 			continue
 		}
-		in, known := c.zonesWith(r, choosers)
+		in, known := c.zonesWith(r, selectors)
 		switch {
 		case !known: // the zone requests another update after its reconciliation
 		case len(in) > 0:
-			first := slices.IndexFunc(choosers, func(z selectingZone) bool { return keyOf(z).String() == in[0].Name })
-			c.reportRecord(r, statusOf(r), summary(in), choosers[first].Spec.ZoneName, now, in...)
+			first := slices.IndexFunc(selectors, func(z selectingZone) bool { return keyOf(z).String() == in[0].Name })
+			c.reportRecord(r, statusOf(r), summary(in), selectors[first].Spec.ZoneName, now, in...)
 		case now.Sub(r.CreationTimestamp.Time) < 2*missingGrace: // its zone may be created at the same time
 			early = true
 		default:
@@ -129,8 +129,8 @@ func (c *Controller) reportSelectedRecords(ctx context.Context, now time.Time) (
 
 // zonesWith returns the results of all zones that select a record. They are unknown until each zone has processed the
 // current version of the record.
-func (c *Controller) zonesWith(r *v1alpha1.DNSRecord, choosers []selectingZone) (in []v1alpha1.RecordZone, known bool) {
-	for _, z := range choosers {
+func (c *Controller) zonesWith(r *v1alpha1.DNSRecord, selectors []selectingZone) (in []v1alpha1.RecordZone, known bool) {
+	for _, z := range selectors {
 		if !z.has(r) {
 			continue
 		}

@@ -19,8 +19,8 @@ import (
 	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
 )
 
-// selects changes the servers of the DNSZone zone, and waits.
-func (w *world) selects(servers ...string) {
+// selectServers changes the servers of the DNSZone zone, and waits.
+func (w *fixture) selectServers(servers ...string) {
 	w.t.Helper()
 	change(w, zoneObject("zone", example), func(z *v1alpha1.DNSZone) {
 		z.Spec.ServerSelector = metav1.LabelSelector{
@@ -30,7 +30,7 @@ func (w *world) selects(servers ...string) {
 	time.Sleep(settled)
 }
 
-func (w *world) wantDegraded(text string) {
+func (w *fixture) wantDegraded(text string) {
 	w.t.Helper()
 	c := meta.FindStatusCondition(w.zone("zone").Status.Conditions, v1alpha1.Degraded)
 	if c.Status != metav1.ConditionTrue || !strings.Contains(c.Message, text) {
@@ -38,8 +38,8 @@ func (w *world) wantDegraded(text string) {
 	}
 }
 
-// lose stops the controller, and deletes objects without their finalizers.
-func (w *world) lose(objects ...client.Object) {
+// forceDelete stops the controller, and deletes objects without their finalizers.
+func (w *fixture) forceDelete(objects ...client.Object) {
 	w.t.Helper()
 	w.process.stop()
 	for _, o := range objects {
@@ -57,21 +57,21 @@ func restored[T client.Object](o T) T {
 func TestTheLastCopyIsKept(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const all = "dhcp A=192.0.2.9; www A=192.0.2.1"
-		w, a, c := newServedWorld(t)
+		w, a, c := newServedFixture(t)
 		a.write(example, "dhcp."+example, "A", "192.0.2.9")
 		time.Sleep(settled)
-		w.selects("misspelled")
+		w.selectServers("misspelled")
 		time.Sleep(2 * orphanAfter)
 		w.want(all, a, c)
 		w.wantZone("zone", "False NoServers", "True Accepted", "True ServersFailing")
 
-		w.selects("c")
+		w.selectServers("c")
 		w.want(all, a, c)
 		w.wantZone("zone", "False NoPrimary", "True Accepted", "True ServersFailing")
 
 		b := w.server("b", v1alpha1.Primary)
 		b.set(func() { b.up = false })
-		w.selects("b")
+		w.selectServers("b")
 		w.start(0, false)
 		time.Sleep(settled)
 		w.want(all, a, c)
@@ -85,15 +85,15 @@ func TestTheLastCopyIsKept(t *testing.T) {
 	})
 }
 
-func TestMoveFromAPrimaryThatIsDown(t *testing.T) {
+func TestDeselectedPrimaryHandsOverRecordsWhenItReturns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w, a, _ := newServedWorld(t)
-		w.selects("a")
+		w, a, _ := newServedFixture(t)
+		w.selectServers("a")
 		a.write(example, "dhcp."+example, "A", "192.0.2.9")
 		a.write(example, "pc."+example, "A", "192.0.2.7")
 		a.set(func() { a.up = false })
 		b := w.server("b", v1alpha1.Primary)
-		w.selects("b")
+		w.selectServers("b")
 		w.want("www A=192.0.2.1", b)
 
 		b.write(example, "pc."+example, "A", "192.0.2.8")
@@ -112,13 +112,13 @@ func TestMoveFromAPrimaryThatIsDown(t *testing.T) {
 
 func TestMoveKeepsAConflict(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w, a, _ := newServedWorld(t)
+		w, a, _ := newServedFixture(t)
 		a.write(example, "dhcp."+example, "A", "192.0.2.9")
 		w.create(recordObject("dhcp", "zone", "A", "192.0.2.2"))
 		time.Sleep(settled)
-		w.selects("a")
+		w.selectServers("a")
 		b := w.server("b", v1alpha1.Primary)
-		w.selects("b")
+		w.selectServers("b")
 		w.want("dhcp A=192.0.2.9; www A=192.0.2.1", b)
 		w.wantRecord("dhcp-a", "False Conflict")
 	})
@@ -126,8 +126,8 @@ func TestMoveKeepsAConflict(t *testing.T) {
 
 func TestServerThatIsLoadingKeepsAConflict(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w, a, _ := newServedWorld(t)
-		w.selects("a")
+		w, a, _ := newServedFixture(t)
+		w.selectServers("a")
 		a.write(example, "dhcp."+example, "A", "192.0.2.9")
 		w.create(recordObject("dhcp", "zone", "A", "192.0.2.2"))
 		time.Sleep(settled)
@@ -138,10 +138,10 @@ func TestServerThatIsLoadingKeepsAConflict(t *testing.T) {
 	})
 }
 
-func TestChangeOfAnotherProgramDuringOurUpdate(t *testing.T) {
+func TestEditDuringOurUpdateIsReverted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w, a, _ := newServedWorld(t)
-		w.selects("a")
+		w, a, _ := newServedFixture(t)
+		w.selectServers("a")
 		a.set(func() {
 			a.refuses = func(backend.Change) error {
 				z, meddled := a.zones[example], rrset("www."+example, "A", "192.0.2.66")
@@ -166,7 +166,7 @@ func TestRefusedEditsKeepTheRecord(t *testing.T) {
 	} {
 		t.Run(want, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				w, a, c := newServedWorld(t)
+				w, a, c := newServedFixture(t)
 				a.write(example, "dhcp."+example, "A", "192.0.2.9")
 				www := recordObject("www", "zone", "A")
 				change(w, www, edit)
@@ -185,9 +185,9 @@ func TestRefusedEditsKeepTheRecord(t *testing.T) {
 }
 
 // BIND responds with SERVFAIL to an RRset with too many records, which does not keep it from accepting the others.
-func TestRefusedEditBesideAFailingRecord(t *testing.T) {
+func TestInvalidEditKeepsTheRecordWhileAnotherFails(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w, a, _ := newServedWorld(t)
+		w, a, _ := newServedFixture(t)
 		a.set(func() {
 			a.refuses = func(c backend.Change) error {
 				if c.Key().Type == "TXT" {
@@ -206,9 +206,9 @@ func TestRefusedEditBesideAFailingRecord(t *testing.T) {
 }
 
 // Release 857c088c had no checkpoints.
-func TestRefusedRecordWithoutACheckpoint(t *testing.T) {
+func TestInvalidEditKeepsTheRecordWithoutACheckpoint(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w, a, c := newServedWorld(t)
+		w, a, c := newServedFixture(t)
 		change(w, recordObject("www", "zone", "A"), func(r *v1alpha1.DNSRecord) { r.Spec.Values = []string{"192.0.2"} })
 		time.Sleep(settled)
 		w.process.stop()
@@ -224,12 +224,13 @@ func TestRefusedRecordWithoutACheckpoint(t *testing.T) {
 	})
 }
 
-func TestRestoredObjects(t *testing.T) {
+func TestRestoredObjectsStillOwnTheirRecords(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w, a, c := newServedWorld(t)
+		w, a, c := newServedFixture(t)
 		w.create(recordObject("old", "zone", "A", "192.0.2.2"), zoneObject("duplicate", example))
 		time.Sleep(settled)
-		w.lose(zoneObject("zone", example), zoneObject("duplicate", example), recordObject("www", "zone", "A"), recordObject("old", "zone", "A"))
+		w.forceDelete(zoneObject("zone", example), zoneObject("duplicate", example),
+			recordObject("www", "zone", "A"), recordObject("old", "zone", "A"))
 
 		w.create(restored(zoneObject("duplicate", example)))
 		time.Sleep(time.Second)
@@ -257,9 +258,9 @@ func TestRestoredObjects(t *testing.T) {
 	})
 }
 
-func TestCheckpointThatCannotBeWritten(t *testing.T) {
+func TestCheckpointFailureDoesNotBlockPublishing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newFixture(t)
 		w.stored = interceptor.NewClient(w.stored, interceptor.Funcs{
 			Create: func(context.Context, client.WithWatch, client.Object, ...client.CreateOption) error {
 				return errors.New("exceeded quota")
@@ -275,9 +276,9 @@ func TestCheckpointThatCannotBeWritten(t *testing.T) {
 	})
 }
 
-func TestOnlyPrimaryIsDeleted(t *testing.T) {
+func TestSecondaryKeepsTheZoneWhenTheOnlyPrimaryIsDeleted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w, _, c := newServedWorld(t)
+		w, _, c := newServedFixture(t)
 		w.delete(&v1alpha1.DNSServer{ObjectMeta: zoneObject("a", example).ObjectMeta})
 		time.Sleep(settled)
 		w.want("www A=192.0.2.1", c)
@@ -285,9 +286,9 @@ func TestOnlyPrimaryIsDeleted(t *testing.T) {
 	})
 }
 
-func TestKeysOfServers(t *testing.T) {
+func TestWrongNewAndMissingDNSSECKeysAreReported(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w, a, c := newServedWorld(t)
+		w, a, c := newServedFixture(t)
 		c.set(func() { c.ds = []string{"2 13 2 CD"} })
 		change(w, zoneObject("zone", example), func(z *v1alpha1.DNSZone) { z.Spec.DNSSECPolicy = "default" })
 		time.Sleep(settled)
@@ -296,7 +297,8 @@ func TestKeysOfServers(t *testing.T) {
 
 		a.set(func() { a.ds = c.ds })
 		time.Sleep(2 * settled)
-		if z := w.wantZone("zone", "True Serving", "True Accepted", "False AsWished"); z.Status.DSRecords[0] != c.ds[0] || !w.told(EventNewKeys) {
+		if z := w.wantZone("zone", "True Serving", "True Accepted", "False AsWished"); z.Status.DSRecords[0] != c.ds[0] ||
+			!w.hasEvent(EventNewKeys) {
 			t.Errorf("DS records %q, Events %q; want the new key in both", z.Status.DSRecords, w.events)
 		}
 
@@ -309,20 +311,20 @@ func TestKeysOfServers(t *testing.T) {
 
 func TestNewKeysMustBeListedBeforeAMove(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w, a, _ := newServedWorld(t)
+		w, a, _ := newServedFixture(t)
 		change(w, zoneObject("zone", example), func(z *v1alpha1.DNSZone) { z.Spec.DNSSECPolicy = "default" })
-		w.selects("a")
+		w.selectServers("a")
 		b := w.server("b", v1alpha1.Primary)
 		b.set(func() { b.ds = []string{"2 13 2 CD"} })
-		w.selects("a", "b")
-		w.selects("b")
+		w.selectServers("a", "b")
+		w.selectServers("b")
 		time.Sleep(time.Hour)
 		w.want("www A=192.0.2.1", a, b)
 		w.wantDegraded("sign with other keys")
 
-		w.selects("a", "b")
+		w.selectServers("a", "b")
 		time.Sleep(300 * time.Second)
-		w.selects("b")
+		w.selectServers("b")
 		w.want("-", a)
 		if ds := w.zone("zone").Status.DSRecords; !slices.Equal(ds, b.ds) {
 			t.Errorf("the DS records are %q, want only %q", ds, b.ds)
@@ -332,26 +334,26 @@ func TestNewKeysMustBeListedBeforeAMove(t *testing.T) {
 
 func TestPromotedServerGetsItsOwnKeysLater(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w, a, _ := newServedWorld(t)
+		w, a, _ := newServedFixture(t)
 		change(w, zoneObject("zone", example), func(z *v1alpha1.DNSZone) { z.Spec.DNSSECPolicy = "default" })
-		w.selects("a")
+		w.selectServers("a")
 		b := w.server("b", v1alpha1.Primary)
 		time.AfterFunc(3*time.Second, func() { b.set(func() { b.ds = []string{"2 13 2 CD"} }) })
-		w.selects("b")
+		w.selectServers("b")
 		w.want("www A=192.0.2.1", a, b)
 	})
 }
 
 func TestSecondariesAreReplacedInOrder(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w, _, c := newServedWorld(t)
+		w, _, c := newServedFixture(t)
 		c.set(func() { clear(c.zones) }) // without a restart
 		time.Sleep(settled)
 		w.want("www A=192.0.2.1", c)
 
 		d := w.server("d", v1alpha1.Secondary)
 		d.set(func() { d.up = false })
-		w.selects("a", "d")
+		w.selectServers("a", "d")
 		w.want("www A=192.0.2.1", c)
 		d.set(func() { d.up = true })
 		time.Sleep(2 * settled)
@@ -359,10 +361,10 @@ func TestSecondariesAreReplacedInOrder(t *testing.T) {
 	})
 }
 
-func TestLossOfAZoneThatIsNotAccepted(t *testing.T) {
+func TestLossOfARejectedZoneIsReported(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w, a, _ := newServedWorld(t)
-		w.selects("not a label")
+		w, a, _ := newServedFixture(t)
+		w.selectServers("not a label")
 		a.set(func() { clear(a.zones) })
 		time.Sleep(settled)
 		w.wantRecord("www-a", "False ZoneNotReady")

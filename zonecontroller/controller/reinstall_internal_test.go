@@ -8,10 +8,10 @@ import (
 	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
 )
 
-// TestInstalledAgain: a controller whose predecessor let go of all objects knows what is theirs.
-func TestInstalledAgain(t *testing.T) {
+// Uninstalling the controller has removed the finalizers.
+func TestReinstalledControllerStillOwnsItsRecords(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newFixture(t)
 		a := w.server("a", v1alpha1.Primary)
 		z, www := zoneObject("zone", example), recordObject("www", "zone", "A", "192.0.2.1")
 		w.create(z, www, recordObject("api", "zone", "A", "192.0.2.2"))

@@ -10,11 +10,11 @@ import (
 	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
 )
 
-// TestZoneFences: a zone that a fence refuses comes to no server and stands in nobody's way. One that is there already stays as it is,
-// however the fence is mistyped, and goes when it is deleted.
-func TestZoneFences(t *testing.T) {
+// A zone whose name is not allowed reaches no server and blocks no other zone. A zone that is already served is kept unchanged after a typo
+// in the rules, and can still be deleted.
+func TestNameRulesRejectNewZonesAndKeepServedOnes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newFixture(t)
 		a := w.server("a", v1alpha1.Primary, func(s *v1alpha1.DNSServer) {
 			s.Spec.AllowedNamespaces = []string{"*"}
 			s.Spec.ZoneNames = []v1alpha1.NameRule{{Names: []string{"{{namespace}}.example.org"}}}
@@ -24,43 +24,43 @@ func TestZoneFences(t *testing.T) {
 			change(w, server, func(s *v1alpha1.DNSServer) { s.Spec.ZoneNames = []v1alpha1.NameRule{{Names: names}} })
 			time.Sleep(settled)
 		}
-		zone, own, thief := zoneObject("zone", example), tenant(zoneObject("own", "team.example.org")), tenant(zoneObject("thief", example))
-		zone.CreationTimestamp = metav1.NewTime(time.Now().Add(time.Second)) // the thief was first
+		zone, own, intruder := zoneObject("zone", example), tenant(zoneObject("own", "team.example.org")), tenant(zoneObject("thief", example))
+		zone.CreationTimestamp = metav1.NewTime(time.Now().Add(time.Second)) // the intruder is older
 		own.CreationTimestamp = metav1.NewTime(time.Now().Add(time.Minute))
 		r := recordObject("www", "own", "A", "192.0.2.1")
-		w.create(zone, own, thief, tenant(r))
+		w.create(zone, own, intruder, tenant(r))
 		w.start(0, false)
 		time.Sleep(settled)
-		w.is(thief, v1alpha1.Accepted, "False NameNotAllowed", `"team.example.org"`, "dns/a")
-		w.is(zone, v1alpha1.Ready, "True Serving")
-		w.is(own, v1alpha1.Accepted, "False NameNotAllowed", `add the namespace "team" to its spec.childNamespaces`)
+		w.wantCondition(intruder, v1alpha1.Accepted, "False NameNotAllowed", `"team.example.org"`, "dns/a")
+		w.wantCondition(zone, v1alpha1.Ready, "True Serving")
+		w.wantCondition(own, v1alpha1.Accepted, "False NameNotAllowed", `add the namespace "team" to its spec.childNamespaces`)
 		change(w, zone, func(z *v1alpha1.DNSZone) { z.Spec.ChildNamespaces = []string{"*"} })
 		time.Sleep(settled)
-		w.is(own, v1alpha1.Ready, "True Serving")
-		w.is(r, v1alpha1.Ready, "True Answered")
+		w.wantCondition(own, v1alpha1.Ready, "True Serving")
+		w.wantCondition(r, v1alpha1.Ready, "True Answered")
 
 		rules("{{namespace}}.example.com")
-		w.is(own, v1alpha1.Accepted, "False NameNotAllowed", "team.example.com")
-		if got := a.holds("team.example.org"); got != "www A=192.0.2.1" {
-			t.Errorf("a mistyped fence left %q", got)
+		w.wantCondition(own, v1alpha1.Accepted, "False NameNotAllowed", "team.example.com")
+		if got := a.records("team.example.org"); got != "www A=192.0.2.1" {
+			t.Errorf("a mistyped name rule left %q", got)
 		}
 		rules("{{namespace}}.example.org")
-		w.is(own, v1alpha1.Ready, "True Serving")
+		w.wantCondition(own, v1alpha1.Ready, "True Serving")
 		rules("nobody")
 		w.delete(own)
 		w.delete(zone)
 		time.Sleep(settled)
-		if got := a.holds("team.example.org") + a.holds(example); got != "--" { // the thief does not inherit it
+		if got := a.records("team.example.org") + a.records(example); got != "--" { // the intruder does not take over
 			t.Errorf("the server keeps %q", got)
 		}
 	})
 }
 
-// TestWhoIsThereStays: an older zone that a fence kept out does not put out the one that is served when the fence goes, nor after a
-// restart, nor while the server has lost its zones. It comes when the other one has left.
-func TestWhoIsThereStays(t *testing.T) {
+// The served zone stays when the name rules are removed, after a restart, and when the server loses its zones. The older zone takes over
+// only after the served one is deleted.
+func TestOlderZoneDoesNotDisplaceAServedOne(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newFixture(t)
 		a := w.server("a", v1alpha1.Primary, func(s *v1alpha1.DNSServer) {
 			s.Spec.AllowedNamespaces = []string{"*"}
 			s.Spec.ZoneNames = []v1alpha1.NameRule{{Names: []string{"{{namespace}}.example.org"}}}
@@ -70,8 +70,8 @@ func TestWhoIsThereStays(t *testing.T) {
 		w.create(old, zone, recordObject("www", "zone", "A", "192.0.2.1"))
 		w.start(0, false)
 		time.Sleep(settled)
-		w.is(old, v1alpha1.Accepted, "False NameNotAllowed")
-		for _, happens := range []func(){
+		w.wantCondition(old, v1alpha1.Accepted, "False NameNotAllowed")
+		for _, disturb := range []func(){
 			func() {
 				server := &v1alpha1.DNSServer{ObjectMeta: metav1.ObjectMeta{Namespace: "dns", Name: "a"}}
 				change(w, server, func(s *v1alpha1.DNSServer) { s.Spec.ZoneNames = nil })
@@ -79,23 +79,22 @@ func TestWhoIsThereStays(t *testing.T) {
 			func() { w.start(0, false) },
 			func() { a.set(func() { clear(a.zones) }) },
 		} {
-			happens()
+			disturb()
 			time.Sleep(settled)
-			w.is(zone, v1alpha1.Ready, "True Serving")
+			w.wantCondition(zone, v1alpha1.Ready, "True Serving")
 			w.want("www A=192.0.2.1", a)
 		}
-		w.is(old, v1alpha1.Accepted, "False DuplicateZone", "DNSZone dns/zone has the name")
+		w.wantCondition(old, v1alpha1.Accepted, "False DuplicateZone", "DNSZone dns/zone has the name")
 		w.delete(zone)
 		time.Sleep(settled)
-		w.is(old, v1alpha1.Ready, "True Serving")
+		w.wantCondition(old, v1alpha1.Ready, "True Serving")
 	})
 }
 
-// TestRecordFences: what was published before a fence refuses it stays until somebody who may have the name asks for it, or its object
-// goes.
-func TestRecordFences(t *testing.T) {
+// The record stays until an allowed object requests the name, or its own object is deleted.
+func TestNewNameRulesKeepPublishedRecords(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newFixture(t)
 		a := w.server("a", v1alpha1.Primary)
 		zone, www, api := zoneObject("zone", example), tenant(recordObject("www", "zone",
 			"A", "192.0.2.1")), tenant(recordObject("api", "zone", "A", "192.0.2.2"))
@@ -104,7 +103,7 @@ func TestRecordFences(t *testing.T) {
 		w.create(zone, www, api)
 		w.start(0, false)
 		time.Sleep(settled)
-		w.is(www, v1alpha1.Ready, "True Answered")
+		w.wantCondition(www, v1alpha1.Ready, "True Answered")
 		change(w, zone, func(z *v1alpha1.DNSZone) {
 			z.Spec.RecordNames = []v1alpha1.NameRule{{Names: []string{"{{namespace}}", "*.{{namespace}}"}}}
 		})
@@ -112,7 +111,8 @@ func TestRecordFences(t *testing.T) {
 		fresh.Spec.Zone.Namespace = "dns"
 		w.create(fresh)
 		time.Sleep(settled)
-		w.is(www, v1alpha1.Ready, "False NameNotAllowed", `"www" is not allowed for DNSRecords of the namespace "team"`, `["team" "*.team"]`)
+		w.wantCondition(www, v1alpha1.Ready, "False NameNotAllowed",
+			`"www" is not allowed for DNSRecords of the namespace "team"`, `["team" "*.team"]`)
 		w.want("api A=192.0.2.2; www A=192.0.2.1", a)
 		w.create(recordObject("www", "zone", "A", "192.0.2.9"))
 		w.delete(api)
@@ -120,6 +120,6 @@ func TestRecordFences(t *testing.T) {
 		time.Sleep(settled)
 		w.want("new.team A=192.0.2.3; www A=192.0.2.9", a)
 		w.wantRecord("www-a", "True Answered")
-		w.is(fresh, v1alpha1.Ready, "True Answered")
+		w.wantCondition(fresh, v1alpha1.Ready, "True Answered")
 	})
 }
