@@ -11,9 +11,9 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// installed is the default scene in a cluster with running pods, installed by helm from the examples.
-type installed struct {
-	*release.House
+// clusterScene is the default scene in a cluster with running pods, installed by helm from the examples.
+type clusterScene struct {
+	*release.Environment
 	scenarios map[string]release.Scenario
 	internal  string // address of the central DNS, as reached from this machine
 	exits     chan error
@@ -21,16 +21,16 @@ type installed struct {
 
 // inCluster is the scene of the charts.
 func inCluster(dir string) (string, scene) {
-	return "one zone, two audiences, in a cluster", &installed{
-		House:     release.New(dir),
-		scenarios: map[string]release.Scenario{},
-		exits:     make(chan error, 1),
+	return "one zone, two audiences, in a cluster", &clusterScene{
+		Environment: release.New(dir),
+		scenarios:   map[string]release.Scenario{},
+		exits:       make(chan error, 1),
 	}
 }
 
-func (i *installed) exited() <-chan error { return i.exits }
+func (i *clusterScene) exited() <-chan error { return i.exits }
 
-func (i *installed) start(ctx context.Context, out *screen) error {
+func (i *clusterScene) start(ctx context.Context, out *screen) error {
 	err := out.steps(ctx, []step{
 		{"our images, from this checkout", i.Build},
 		{"a Kubernetes cluster with running pods", func(ctx context.Context) error { return i.StartCluster(ctx) }},
@@ -62,7 +62,7 @@ func (i *installed) start(ctx context.Context, out *screen) error {
 	return err
 }
 
-func (i *installed) gatewayAPI(ctx context.Context) error {
+func (i *clusterScene) gatewayAPI(ctx context.Context) error {
 	file, err := stack.GatewayAPICRDs("standard")
 	if err != nil {
 		return err
@@ -72,7 +72,7 @@ func (i *installed) gatewayAPI(ctx context.Context) error {
 }
 
 // install installs the scenario in the namespace and waits for its pods.
-func (i *installed) install(namespace string) func(context.Context) error {
+func (i *clusterScene) install(namespace string) func(context.Context) error {
 	return func(ctx context.Context) error {
 		if err := i.Install(ctx, i.scenarios[namespace]); err != nil {
 			return err
@@ -83,7 +83,7 @@ func (i *installed) install(namespace string) func(context.Context) error {
 	}
 }
 
-func (i *installed) play(ctx context.Context, out *screen) (bool, error) {
+func (i *clusterScene) play(ctx context.Context, out *screen) (bool, error) {
 	rows, err := deploySamples(ctx, out, i.Public.Addr, i.internal, time.Minute, func(manifests string) error {
 		_, err := i.Cluster.Kubectl(ctx, manifests, "apply", "--filename", "-")
 		return err
@@ -100,7 +100,7 @@ func (i *installed) play(ctx context.Context, out *screen) (bool, error) {
 }
 
 // printNextSteps prints commands to try.
-func (i *installed) printNextSteps(out *screen) {
+func (i *clusterScene) printNextSteps(out *screen) {
 	out.printf("  Everything runs until Ctrl-C. Publish a name of your own, and query the public DNS server for it:\n\n")
 	out.printf("    %s\n", out.bold(fmt.Sprintf("export KUBECONFIG=%s", i.Cluster.Kubeconfig)))
 	out.printf("    %s\n", out.bold("kubectl create ingress hello --class=public --rule='hello.example.org/*=hello:80'"))

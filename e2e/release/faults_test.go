@@ -14,9 +14,9 @@ import (
 	"github.com/spokedns/spokedns/e2e/release"
 )
 
-// survives kills what publishes, what answers, and what looks after both.
-func (h *house) survives() {
-	public, internal := h.ask(h.Public.Addr, shop), h.ask(h.central(), shop, bank)
+// survivesCrashes kills the webhook, the central DNS and Kubernetes components in turn. No lookup may fail.
+func (h *suite) survivesCrashes() {
+	public, internal := h.startLookups(h.Public.Addr, shop), h.startLookups(h.centralAddr(), shop, bank)
 	for _, one := range []struct {
 		what string
 		do   func()
@@ -26,7 +26,7 @@ func (h *house) survives() {
 		{"a replica of the central CoreDNS", h.replaceCoreDNS},
 		{"containerd and the kubelet", func() {
 			h.must(h.Cluster.Restart(h.Context(), cluster.Containerd))
-			// The kubelet ends when it comes too early for containerd; what looks after it on a node starts it again.
+			// The kubelet exits if containerd is not ready yet. On a real node, systemd would restart it.
 			h.eventually(func(ctx context.Context) error { return h.Cluster.Restart(ctx, cluster.Kubelet) })
 		}},
 		{"the API server", func() { h.must(h.Cluster.Restart(h.Context(), cluster.APIServer)) }},
@@ -34,21 +34,21 @@ func (h *house) survives() {
 		began := time.Now()
 		one.do()
 		for _, namespace := range h.order {
-			h.ready(namespace)
+			h.awaitReady(namespace)
 		}
-		h.Logf("%s: gone and back within %s", one.what, time.Since(began).Round(100*time.Millisecond))
+		h.Logf("%s: recovered within %s", one.what, time.Since(began).Round(100*time.Millisecond))
 	}
-	// All of it works on: what is new is published.
+	// New names must still be published.
 	h.ingress("late", "public", "late.example.org", "10.1.0.20")
-	h.answers(h.Public.Addr, "late.example.org", "A", hub)
-	h.answers(h.central(), "late.example.org", "A", "10.1.0.20")
-	h.answers(h.Public.Addr, "admin.example.org", "A") // what is internal stayed it
-	h.flawless("BIND", h.stop(public))
-	h.flawless("the central CoreDNS", h.stop(internal))
+	h.awaitAnswer(h.Public.Addr, "late.example.org", "A", hub)
+	h.awaitAnswer(h.centralAddr(), "late.example.org", "A", "10.1.0.20")
+	h.awaitAnswer(h.Public.Addr, "admin.example.org", "A") // the internal name has not become public
+	h.expectNoFailures("BIND", h.stopLookups(public))
+	h.expectNoFailures("the central CoreDNS", h.stopLookups(internal))
 }
 
 // replaceCoreDNS deletes one replica of the central CoreDNS, as a drain does.
-func (h *house) replaceCoreDNS() {
+func (h *suite) replaceCoreDNS() {
 	h.Helper()
 	pods, err := h.api.CoreV1().Pods(release.Center).List(h.Context(),
 		metav1.ListOptions{LabelSelector: "app.kubernetes.io/component=coredns"})
@@ -60,30 +60,30 @@ func (h *house) replaceCoreDNS() {
 	h.must(err)
 }
 
-// reloads changes a setting by helm, and takes it back: nobody restarts.
-func (h *house) reloads() {
+// reloadsConfiguration changes a setting with helm and rolls it back. The pod must not restart.
+func (h *suite) reloadsConfiguration() {
 	before := h.pod(release.Spoke, "webhook")
 	const other = "203.0.113.20"
 	_, err := h.Helm(
 		h.Context(), h.Args("upgrade", h.scenarios[release.Spoke], "--set-json", fmt.Sprintf(`webhook.config.targets.hub.static=[%q]`, other))...,
 	)
 	h.must(err)
-	h.answers(h.Public.Addr, shop, "A", other)
-	h.answers(h.central(), shop, "A", "10.1.0.10")
+	h.awaitAnswer(h.Public.Addr, shop, "A", other)
+	h.awaitAnswer(h.centralAddr(), shop, "A", "10.1.0.10")
 	_, err = h.Helm(h.Context(), "rollback", release.Release, "1", "--namespace", release.Spoke)
 	h.must(err)
-	h.answers(h.Public.Addr, shop, "A", hub)
+	h.awaitAnswer(h.Public.Addr, shop, "A", hub)
 	if after := h.pod(release.Spoke, "webhook"); after.UID != before.UID || restarts(after) != restarts(before) {
 		h.Errorf("pod %s with %d restarts was %s with %d", after.UID, restarts(after), before.UID, restarts(before))
 	}
 }
 
-// failsOver kills the ipcontroller that leads.
-func (h *house) failsOver() {
+// ipControllerFailsOver kills the ipcontroller that leads.
+func (h *suite) ipControllerFailsOver() {
 	leader := func(ctx context.Context) (string, error) {
 		lease, err := h.api.CoordinationV1().Leases(release.Home).Get(ctx, "spokedns-ipcontroller", metav1.GetOptions{})
 		if err != nil || lease.Spec.HolderIdentity == nil {
-			return "", errors.Join(err, errors.New("nobody leads"))
+			return "", errors.Join(err, errors.New("the Lease has no holder"))
 		}
 		return *lease.Spec.HolderIdentity, nil
 	}
@@ -110,7 +110,7 @@ func (h *house) failsOver() {
 	h.eventually(func(ctx context.Context) error {
 		now, err := leader(ctx)
 		if err == nil && now == first {
-			err = fmt.Errorf("%s leads still", first)
+			err = fmt.Errorf("%s is still the leader", first)
 		}
 		return err
 	})
@@ -120,6 +120,6 @@ func (h *house) failsOver() {
 		}
 		return nil
 	})
-	h.ready(release.Home)
+	h.awaitReady(release.Home)
 	h.gandiHas(camera, release.SiteAddress)
 }

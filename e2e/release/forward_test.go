@@ -16,16 +16,16 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// forwards lets corednsconfig edit the cluster's own DNS, and its uninstallation take the edit back, while a pod resolves
-// names of the cluster.
-func (h *house) forwards() {
+// forwardsClusterDNS checks that corednsconfig edits the cluster's Corefile, and that uninstalling it restores the original. Meanwhile, a
+// pod resolves cluster names.
+func (h *suite) forwardsClusterDNS() {
 	kubeconfig, err := os.ReadFile(h.Cluster.Kubeconfig)
 	h.must(err)
 	h.must(h.Secret(h.Context(), release.Clusters, "itself", map[string][]byte{"kubeconfig": kubeconfig}))
 	_, err = h.Kubectl(h.Context(), "label", "secret", "itself", "--namespace", release.Clusters, "dns.spokedns.io/kubeconfig=true")
 	h.must(err)
 	before := h.corefile()
-	stop := h.askInPod()
+	stop := h.startLookupsInPod()
 
 	_, err = h.Helm(
 		h.Context(), h.Args("upgrade", h.scenarios[release.Center], "--set-json", `corednsconfig.forwardings.landscape.mode="Apply"`)...,
@@ -38,7 +38,7 @@ func (h *house) forwards() {
 		}
 		return err
 	})
-	// The name of one cluster, in the landscape's DNS, by the cluster's own.
+	// The cluster DNS forwards this name to the central DNS.
 	h.eventually(func(ctx context.Context) error {
 		out, err := h.Cluster.Exec(ctx, "dig", "+short", "+time=2", "+tries=1", "@"+h.Cluster.DNSIP.String(), bank)
 		if err == nil && strings.TrimSpace(out) != "10.2.0.10" {
@@ -52,27 +52,27 @@ func (h *house) forwards() {
 		h.Errorf("DNSForwardings without their controller: %q, %v", left, err)
 	}
 	if after := h.corefile(); after != before {
-		h.Errorf("the Corefile is\n%s\nwant what it was:\n%s", after, before)
+		h.Errorf("the Corefile is\n%s\nwant the original:\n%s", after, before)
 	}
-	h.flawless("cluster names in a pod", stop())
+	h.expectNoFailures("cluster names in a pod", stop())
 }
 
-func (h *house) corefile() string {
+func (h *suite) corefile() string {
 	h.Helper()
 	text, err := h.Kubectl(h.Context(), "get", "configmap", "coredns", "--namespace=kube-system", "--output=jsonpath={.data.Corefile}")
 	h.must(err)
 	return text
 }
 
-// askInPod asks for names of the cluster from a pod, until it is stopped.
-func (h *house) askInPod() (stop func() cluster.Tally) {
+// startLookupsInPod queries cluster names from a pod until stop is called.
+func (h *suite) startLookupsInPod() (stop func() cluster.Tally) {
 	h.Helper()
 	kubectl, err := stack.Tool("kubectl")
 	h.must(err)
 	const pod = "asking"
 	cmd := exec.CommandContext(h.Context(), kubectl, "--kubeconfig", h.Cluster.Kubeconfig,
 		"run", pod, "--namespace=default", "--image="+lookupsRef,
-		"--restart=Never", "--stdin", "--quiet", "--pod-running-timeout=2m", "--", leastLookups,
+		"--restart=Never", "--stdin", "--quiet", "--pod-running-timeout=2m", "--", minLookupsFlag,
 		h.Cluster.DNSIP.String()+":53", "kubernetes.default.svc."+cluster.Domain, "kube-dns.kube-system.svc."+cluster.Domain)
 	in, err := cmd.StdinPipe()
 	h.must(err)
@@ -88,7 +88,7 @@ func (h *house) askInPod() (stop func() cluster.Tally) {
 	return func() cluster.Tally {
 		h.Helper()
 		h.must(in.Close())
-		_ = cmd.Wait() // what it says stands in the pod's log
+		_ = cmd.Wait() // the result is read from the pod's log
 		h.eventually(func(ctx context.Context) error { return phase(ctx, corev1.PodSucceeded) })
 		text, err := h.Kubectl(h.Context(), "logs", pod, "--namespace=default")
 		h.must(err)

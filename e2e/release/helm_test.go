@@ -19,16 +19,16 @@ import (
 // otherKey is a TSIG secret that no server has at first.
 const otherKey = "YW5vdGhlciBrZXksIGFub3RoZXIga2V5LCBhbm90aGU="
 
-// together runs subtests at the same time, regardless of the number of cores, because they mostly wait.
-func (h *house) together(parts map[string]func(*house)) {
+// runParallel runs subtests at the same time, regardless of the number of cores, because they mostly wait.
+func (h *suite) runParallel(subtests map[string]func(*suite)) {
 	var all sync.WaitGroup
-	for name, do := range parts {
+	for name, do := range subtests {
 		all.Go(func() { h.Run(name, func(t *testing.T) { do(h.on(t)) }) })
 	}
 	all.Wait()
 }
 
-func (h *house) helm(args ...string) string {
+func (h *suite) helm(args ...string) string {
 	h.Helper()
 	out, err := h.Helm(h.Context(), args...)
 	if err != nil {
@@ -37,7 +37,7 @@ func (h *house) helm(args ...string) string {
 	return out
 }
 
-func (h *house) helmFails(reason string, args ...string) {
+func (h *suite) helmFails(reason string, args ...string) {
 	h.Helper()
 	out, err := h.Helm(h.Context(), args...)
 	if err == nil {
@@ -46,14 +46,14 @@ func (h *house) helmFails(reason string, args ...string) {
 	h.contains(out+err.Error(), reason)
 }
 
-func (h *house) kubectl(namespace string, args ...string) string {
+func (h *suite) kubectl(namespace string, args ...string) string {
 	h.Helper()
 	out, err := h.Kubectl(h.Context(), append([]string{"--namespace", namespace}, args...)...)
 	h.must(err)
 	return out
 }
 
-func (h *house) contains(text string, words ...string) {
+func (h *suite) contains(text string, words ...string) {
 	h.Helper()
 	for _, w := range words {
 		if !strings.Contains(text, w) {
@@ -63,7 +63,7 @@ func (h *house) contains(text string, words ...string) {
 }
 
 // documented returns the first group of a pattern in a page.
-func (h *house) documented(page, pattern string) string {
+func (h *suite) documented(page, pattern string) string {
 	h.Helper()
 	text, err := os.ReadFile(filepath.Join(stack.Root(), page))
 	h.must(err)
@@ -74,41 +74,41 @@ func (h *house) documented(page, pattern string) string {
 	return string(found[1])
 }
 
-// healthy checks a report of doctor.
-func (h *house) healthy(report string) {
+// expectHealthy checks a report of doctor.
+func (h *suite) expectHealthy(report string) {
 	h.Helper()
 	if !regexp.MustCompile(`(?m)^ok `).MatchString(report) || regexp.MustCompile(`(?m)^(FAIL|WARN)`).MatchString(report) {
 		h.Errorf("want a report without failures and warnings:\n%s", report)
 	}
 }
 
-func (h *house) passesTest(namespace string) {
+func (h *suite) passesHelmTest(namespace string) {
 	h.Helper()
 	report := h.helm("test", release.Release, "--namespace", namespace, "--logs")
 	h.Log(report)
-	h.healthy(report)
+	h.expectHealthy(report)
 }
 
-func (h *house) passesTests() {
-	parts := map[string]func(*house){}
+func (h *suite) allPassHelmTest() {
+	subtests := map[string]func(*suite){}
 	for _, namespace := range h.order {
 		if namespace != release.Center { // it has no webhook
-			parts[namespace] = func(h *house) { h.passesTest(namespace) }
+			subtests[namespace] = func(h *suite) { h.passesHelmTest(namespace) }
 		}
 	}
-	h.together(parts)
+	h.runParallel(subtests)
 }
 
-// reports runs tests that each have a namespace to themselves.
-func (h *house) reports() {
-	h.together(map[string]func(*house){
-		"wrong key": (*house).wrongKey, "new key": (*house).newKey, "private pages": (*house).privatePages,
-		"quota and long names": func(h *house) { h.quota(); h.longNames() }, "GitOps": (*house).gitOps,
+// helmReportsProblems runs tests that each have a namespace to themselves.
+func (h *suite) helmReportsProblems() {
+	h.runParallel(map[string]func(*suite){
+		"wrong key": (*suite).wrongKey, "new key": (*suite).newKey, "private pages": (*suite).privatePages,
+		"quota and long names": func(h *suite) { h.quota(); h.longNames() }, "GitOps": (*suite).gitOps,
 	})
 }
 
-// wrongKey has two upgrades rejected, and then the rollback to the first of them.
-func (h *house) wrongKey() {
+// wrongKey checks that helm rejects upgrades with wrong credentials, and also a rollback to such a revision.
+func (h *suite) wrongKey() {
 	s, before := h.scenarios[release.Spoke], h.pod(release.Spoke, "webhook")
 	in := "--namespace=" + s.Namespace
 	good := h.helm("get", "all", release.Release, in, "--template={{.Release.Version}}")
@@ -124,28 +124,28 @@ func (h *house) wrongKey() {
 	h.helm("rollback", release.Release, in, "--no-hooks")
 	h.kubectl(s.Namespace, "delete", "secret", "wrong")
 	if after := h.pod(s.Namespace, "webhook"); after.UID != before.UID || restarts(after) != restarts(before) {
-		h.Errorf("pod %s was disturbed", before.Name)
+		h.Errorf("pod %s was replaced or restarted", before.Name)
 	}
 }
 
-// newKey replaces the key of the release's own name servers. Their refusal fails helm test, but no upgrade.
-func (h *house) newKey() {
+// newKey replaces the TSIG key of the release's own name servers. Until they restart, helm test fails, but an upgrade only warns.
+func (h *suite) newKey() {
 	key := fmt.Appendf(nil, `key "tsig" { algorithm hmac-sha256; secret %q; };`, otherKey)
 	h.must(h.Secret(h.Context(), release.Fresh, "public-dns-tsig", map[string][]byte{"key": key}))
 	h.contains(h.helm(h.Args("upgrade", h.scenarios[release.Fresh])...), "WARNING: view public", "BADSIG")
 	h.helmFails("BADSIG", "test", release.Release, "--namespace", release.Fresh)
 	restart := h.documented("charts/nameserver/README.md", `kubectl --namespace dns (rollout restart .*=)public-nameserver`)
-	h.fresh(strings.Fields(restart + "public-dns")...)
-	h.fresh("rollout", "status", "statefulset/public-dns", "--timeout=5m")
-	h.fresh("wait", "--for=condition=Ready", "dnszones,dnsservers", "--all", "--timeout=5m")
-	h.passesTest(release.Fresh)
+	h.kubectlInFresh(strings.Fields(restart + "public-dns")...)
+	h.kubectlInFresh("rollout", "status", "statefulset/public-dns", "--timeout=5m")
+	h.kubectlInFresh("wait", "--for=condition=Ready", "dnszones,dnsservers", "--all", "--timeout=5m")
+	h.passesHelmTest(release.Fresh)
 }
 
 // limited is a namespace whose quota admits none of our pods.
 const limited = "limited"
 
-// quota leaves a Job without a pod, which Kubernetes deletes. The test shortens both of the Job's periods.
-func (h *house) quota() {
+// quota checks that Kubernetes deletes a hook Job whose pod a quota rejects. The test shortens the Job's deadline and TTL.
+func (h *suite) quota() {
 	s := h.scenarios[release.OnPremises]
 	s.Namespace = limited
 	h.must(h.Namespace(h.Context(), limited))
@@ -153,8 +153,8 @@ func (h *house) quota() {
 	h.kubectl(limited, "wait", "quota/cpu", "--for=jsonpath={.status.used}", "--timeout=5m")
 	h.helmFails("pre-install", h.Args("install", s, "--timeout=10s")...)
 	h.eventually(func(context.Context) error {
-		if said := h.kubectl(limited, "describe", "job/dns-webhook-check"); !strings.Contains(said, "must specify limits.cpu") {
-			return fmt.Errorf("the Job does not name the quota:\n%s", said)
+		if output := h.kubectl(limited, "describe", "job/dns-webhook-check"); !strings.Contains(output, "must specify limits.cpu") {
+			return fmt.Errorf("the Job does not name the quota:\n%s", output)
 		}
 		return nil
 	})
@@ -169,7 +169,7 @@ func (h *house) quota() {
 }
 
 // longNames installs two releases whose names differ at the end. The second keeps its objects when the first is gone.
-func (h *house) longNames() {
+func (h *suite) longNames() {
 	s, long := h.scenarios[release.OnPremises], strings.Repeat("x", 52)
 	s.Namespace = limited
 	deployment := func(name string) string {
@@ -188,7 +188,7 @@ func (h *house) longNames() {
 }
 
 // gitOps creates the keys as the manual shows: all mounted Secrets exist, and a name server starts with them.
-func (h *house) gitOps() {
+func (h *suite) gitOps() {
 	s, dir := h.scenarios[release.Fresh], h.TempDir()
 	s.Namespace = "gitops"
 	h.must(h.Namespace(h.Context(), s.Namespace))
@@ -200,7 +200,7 @@ func (h *house) gitOps() {
 	for _, mounted := range regexp.MustCompile(`secretName: ([a-z-]+)`).FindAllStringSubmatch(rendered, -1) {
 		h.contains(secrets, "secret/"+mounted[1])
 	}
-	for object := range strings.SplitSeq(rendered, "\n---\n") { // not the zones, which the other release's controllers would take
+	for object := range strings.SplitSeq(rendered, "\n---\n") { // skip the zones, which the other release's controllers would manage
 		if strings.Contains(object, "publicDNS/templates/statefulset") || strings.Contains(object, "publicDNS/templates/configmap") {
 			h.must(h.Apply(h.Context(), object))
 		}

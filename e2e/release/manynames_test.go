@@ -14,7 +14,7 @@ import (
 )
 
 // publishesManyNames publishes 10,000 names through the HTTP API of PowerDNS, and changes their address.
-func (h *house) publishesManyNames() {
+func (h *suite) publishesManyNames() {
 	const ingresses, hostsEach, selector = 100, 100, "many=true"
 	api := h.api.NetworkingV1().Ingresses("default")
 	var hosts []string
@@ -57,6 +57,6 @@ func (h *house) publishesManyNames() {
 	_, err := h.Helm(h.Context(), h.Args("upgrade", h.scenarios[release.PowerDNS])...)
 	h.must(err)
 	h.must(api.DeleteCollection(h.Context(), metav1.DeleteOptions{}, metav1.ListOptions{LabelSelector: selector}))
-	h.answers(h.PowerDNS.Addr, shop, "A", hub)
-	h.ready(release.PowerDNS)
+	h.awaitAnswer(h.PowerDNS.Addr, shop, "A", hub)
+	h.awaitReady(release.PowerDNS)
 }

@@ -12,14 +12,14 @@ import (
 	"github.com/spokedns/spokedns/e2e/release"
 )
 
-func (h *house) installs() {
+func (h *suite) installScenarios() {
 	h.ingress("shop", "public", shop, "10.1.0.10")
 	for _, namespace := range h.order {
 		began := time.Now()
 		h.must(h.Install(h.Context(), h.scenarios[namespace]))
-		h.ready(namespace)
+		h.awaitReady(namespace)
 		if namespace == release.Fresh {
-			h.answers(h.asked(namespace, "public-dns"), shop, "A", hub)
+			h.awaitAnswer(h.serviceAddr(namespace, "public-dns"), shop, "A", hub)
 		}
 		h.Logf("%s: from helm install to the last pod ready: %s", h.scenarios[namespace].Example, time.Since(began).Round(100*time.Millisecond))
 	}
@@ -32,7 +32,7 @@ const (
 )
 
 // ingress makes an Ingress with an address.
-func (h *house) ingress(name, class, host, address string) {
+func (h *suite) ingress(name, class, host, address string) {
 	h.Helper()
 	h.must(h.Apply(h.Context(), fmt.Sprintf(`apiVersion: networking.k8s.io/v1
 kind: Ingress
@@ -44,30 +44,30 @@ spec:
 	h.must(h.Address(h.Context(), "default", "ingress/"+name, address))
 }
 
-// central is where this machine asks the central DNS.
-func (h *house) central() string {
+// centralAddr returns the address at which the host reaches the central DNS.
+func (h *suite) centralAddr() string {
 	h.Helper()
-	return h.asked(release.Center, release.Release+"-central-dns")
+	return h.serviceAddr(release.Center, release.Release+"-central-dns")
 }
 
-// inside is where this machine asks name servers in the cluster; none: the charts that are installed have none.
-func (h *house) inside(service string) []string {
+// nameServerAddrs returns the address of a name server Service in the cluster, or nil if the installed charts have no name servers.
+func (h *suite) nameServerAddrs(service string) []string {
 	h.Helper()
 	if !slices.Contains(h.order, release.Fresh) {
 		return nil
 	}
-	return []string{h.asked(release.Fresh, service)}
+	return []string{h.serviceAddr(release.Fresh, service)}
 }
 
-// asked is where this machine asks the DNS behind a Service.
-func (h *house) asked(namespace, service string) string {
+// serviceAddr returns the address at which the host reaches a DNS Service.
+func (h *suite) serviceAddr(namespace, service string) string {
 	h.Helper()
 	at, err := h.Addr(h.Context(), namespace, service)
 	h.must(err)
 	return at
 }
 
-func (h *house) publishes() {
+func (h *suite) publishesNames() {
 	h.ingress("admin", "nginx-internal", "admin.example.org", "10.1.0.11")
 	h.ingress("camera", "public", camera, "10.1.0.12")
 	h.must(h.Apply(
@@ -76,42 +76,42 @@ func (h *house) publishes() {
 	))
 	h.must(h.Address(h.Context(), "default", "service/bank", "10.2.0.10"))
 
-	public := append(h.inside("public-dns"), h.Public.Addr, h.OnPremises.Addr)
+	public := append(h.nameServerAddrs("public-dns"), h.Public.Addr, h.OnPremises.Addr)
 	if slices.Contains(h.order, release.PowerDNS) {
 		public = append(public, h.PowerDNS.Addr)
 	}
 	for _, server := range public {
-		h.answers(server, shop, "A", hub)
-		h.answers(server, "admin.example.org", "A")
+		h.awaitAnswer(server, shop, "A", hub)
+		h.awaitAnswer(server, "admin.example.org", "A")
 	}
-	for _, server := range append(h.inside("internal-dns"), h.central()) {
-		h.answers(server, shop, "A", "10.1.0.10")
-		h.answers(server, "admin.example.org", "A", "10.1.0.11")
+	for _, server := range append(h.nameServerAddrs("internal-dns"), h.centralAddr()) {
+		h.awaitAnswer(server, shop, "A", "10.1.0.10")
+		h.awaitAnswer(server, "admin.example.org", "A", "10.1.0.11")
 	}
-	h.answers(h.central(), bank, "A", "10.2.0.10")
+	h.awaitAnswer(h.centralAddr(), bank, "A", "10.2.0.10")
 	h.gandiHas(camera, release.SiteAddress)
 }
 
-// leastLookups has a client go on until it has asked often enough for one in a thousand that fails to show.
-const leastLookups = "-least=2000"
+// minLookupsFlag makes a client send enough queries to reveal a failure rate of one in a thousand.
+const minLookupsFlag = "-least=2000"
 
-// ask asks a server for names from this machine, without pause.
-func (h *house) ask(server string, names ...string) *cluster.Lookups {
+// startLookups starts a client on the host that queries the server continuously.
+func (h *suite) startLookups(server string, names ...string) *cluster.Lookups {
 	h.Helper()
-	asking, err := cluster.StartLookups(exec.CommandContext(h.Context(), h.lookups, append([]string{leastLookups, server}, names...)...))
+	lookups, err := cluster.StartLookups(exec.CommandContext(h.Context(), h.lookups, append([]string{minLookupsFlag, server}, names...)...))
 	h.must(err)
-	return asking
+	return lookups
 }
 
-func (h *house) stop(asking *cluster.Lookups) cluster.Tally {
+func (h *suite) stopLookups(lookups *cluster.Lookups) cluster.Tally {
 	h.Helper()
-	t, err := asking.Stop()
+	t, err := lookups.Stop()
 	h.must(err)
 	return t
 }
 
-// flawless fails the test unless all were answered.
-func (h *house) flawless(what string, t cluster.Tally) {
+// expectNoFailures fails the test if any lookup failed.
+func (h *suite) expectNoFailures(what string, t cluster.Tally) {
 	h.Helper()
 	h.Logf("%s: %d lookups, %d failed, slowest %s", what, t.Asked, len(t.Failed), t.Worst.Round(time.Microsecond))
 	if len(t.Failed) > 0 {
@@ -120,7 +120,7 @@ func (h *house) flawless(what string, t cluster.Tally) {
 }
 
 // gandiHas waits until Gandi has the address of a name in example.org.
-func (h *house) gandiHas(name, address string) {
+func (h *suite) gandiHas(name, address string) {
 	h.Helper()
 	want := strings.TrimSuffix(name, ".example.org")
 	h.eventually(func(context.Context) error {

@@ -14,50 +14,50 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// otherBINDRef is an image with the oldest BIND there is; the chart's own has the newest.
+// otherBINDRef is an image with the oldest available BIND. The chart's default image has the newest.
 const otherBINDRef = "localhost/bind:1"
 
-// outlasts takes from the name servers in the cluster what they may lose, and asks them all the while.
-func (h *house) outlasts() {
-	server, scenario := h.asked(release.Fresh, "public-dns"), h.scenarios[release.Fresh]
+// survivesNameServerReplacement deletes the primary's volume and changes the version of BIND, while a client queries continuously.
+func (h *suite) survivesNameServerReplacement() {
+	server, scenario := h.serviceAddr(release.Fresh, "public-dns"), h.scenarios[release.Fresh]
 	image := strings.Split(otherBINDRef, ":")
 	for _, one := range []struct {
 		what string
 		do   func()
 	}{
 		{"the primary's pod is deleted with its volume", func() {
-			h.fresh("delete", "pvc", "zones-public-dns-0", "--wait=false")
-			h.fresh("delete", "pod", "public-dns-0")
+			h.kubectlInFresh("delete", "pvc", "zones-public-dns-0", "--wait=false")
+			h.kubectlInFresh("delete", "pod", "public-dns-0")
 		}},
 		{"all get another version of BIND", func() {
 			_, err := h.Helm(h.Context(), h.Args("upgrade", scenario,
 				"--set-json", fmt.Sprintf(`publicDNS.image={"repository":%q,"tag":%q}`, image[0], image[1]))...)
 			h.must(err)
 		}},
-		{"and the one before again", func() {
+		{"the version of BIND is rolled back", func() {
 			_, err := h.Helm(h.Context(), "rollback", release.Release, "--namespace", release.Fresh)
 			h.must(err)
 		}},
 	} {
-		start, asking := time.Now(), h.ask(server, shop)
+		start, lookups := time.Now(), h.startLookups(server, shop)
 		one.do()
-		h.fresh("rollout", "status", "statefulset/public-dns", "--timeout=5m")
+		h.kubectlInFresh("rollout", "status", "statefulset/public-dns", "--timeout=5m")
 		h.eventually(func(ctx context.Context) error { return h.eachAnswers(ctx, "public-dns", hub) })
 		h.Logf("%s: all answer after %s", one.what, time.Since(start).Round(100*time.Millisecond))
-		h.flawless(one.what, h.stop(asking))
+		h.expectNoFailures(one.what, h.stopLookups(lookups))
 	}
 }
 
-// fresh runs kubectl in the namespace of nothing-yet.
-func (h *house) fresh(args ...string) string {
+// kubectlInFresh runs kubectl in the namespace of nothing-yet.
+func (h *suite) kubectlInFresh(args ...string) string {
 	h.Helper()
 	out, err := h.Kubectl(h.Context(), append([]string{"--namespace", release.Fresh}, args...)...)
 	h.must(err)
 	return out
 }
 
-// eachAnswers says which of two servers of a set does not answer for the shop with the address.
-func (h *house) eachAnswers(ctx context.Context, set, address string) error {
+// eachAnswers returns an error unless both pods of the StatefulSet resolve shop to the address.
+func (h *suite) eachAnswers(ctx context.Context, set, address string) error {
 	for i := range 2 {
 		if err := h.podAnswers(ctx, fmt.Sprintf("%s-%d", set, i), shop, address); err != nil {
 			return err
@@ -66,8 +66,8 @@ func (h *house) eachAnswers(ctx context.Context, set, address string) error {
 	return nil
 }
 
-// podAnswers asks one server.
-func (h *house) podAnswers(ctx context.Context, pod, name, address string) error {
+// podAnswers returns an error unless the pod resolves the name to the address.
+func (h *suite) podAnswers(ctx context.Context, pod, name, address string) error {
 	is, err := h.api.CoreV1().Pods(release.Fresh).Get(ctx, pod, metav1.GetOptions{})
 	if err != nil {
 		return err
@@ -79,8 +79,9 @@ func (h *house) podAnswers(ctx context.Context, pod, name, address string) error
 	return err
 }
 
-// runsOut has a name server whose volume gets full: it answers what it has, says what it does not take, and takes it when there is room.
-func (h *house) runsOut() {
+// survivesFullVolume fills a name server's volume. Existing records are still served. A new DNSRecord reports the refusal, and becomes
+// ready once space is freed.
+func (h *suite) survivesFullVolume() {
 	const pod, zone = "tiny-nameserver-0", "tiny.example"
 	dir := filepath.Join(h.Cluster.Dir, "volumes", "tiny")
 	h.must(os.Mkdir(dir, 0o755))
@@ -114,19 +115,19 @@ spec:
 	}
 	record("large", "TXT", strings.Repeat("x", 4000))
 	h.eventually(func(context.Context) error {
-		said := h.fresh("get", "dnsrecord", "large", "--output=jsonpath={.status.conditions[*].message}")
-		if !strings.Contains(said, "refused by") {
-			return fmt.Errorf("the record that has no room says %q", said)
+		output := h.kubectlInFresh("get", "dnsrecord", "large", "--output=jsonpath={.status.conditions[*].message}")
+		if !strings.Contains(output, "refused by") {
+			return fmt.Errorf("the record that does not fit has the status %q", output)
 		}
 		return nil
 	})
-	h.fresh("delete", "pod", pod)
+	h.kubectlInFresh("delete", "pod", pod)
 	answered("before", "10.1.0.1")
 	h.must(node("rm", dir+"/ballast"))
-	h.fresh("wait", "--for=condition=Ready", "dnsrecord/large", "--timeout=2m")
-	h.fresh("delete", "dnszone", "--selector=dns.spokedns.io/nameserver=tiny-nameserver")
+	h.kubectlInFresh("wait", "--for=condition=Ready", "dnsrecord/large", "--timeout=2m")
+	h.kubectlInFresh("delete", "dnszone", "--selector=dns.spokedns.io/nameserver=tiny-nameserver")
 	_, err = h.Helm(h.Context(), "uninstall", "tiny", "--namespace", release.Fresh)
 	h.must(err)
-	h.fresh("delete", "dnsrecord/before", "dnsrecord/large", "secret/tiny-nameserver-tsig",
+	h.kubectlInFresh("delete", "dnsrecord/before", "dnsrecord/large", "secret/tiny-nameserver-tsig",
 		"secret/tiny-nameserver-control", "pvc/zones-tiny-nameserver-0", "pv/tiny")
 }

@@ -10,9 +10,9 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// readme does what the README says under "Into a cluster", word for word, behind `make images` and `make cluster`: this
-// cluster is as that one.
-func (h *house) readme() {
+// runsReadmeCommands runs the README's section "Into a cluster" verbatim. It skips `make images` and `make cluster`, because the test's
+// cluster is equivalent.
+func (h *suite) runsReadmeCommands() {
 	text, err := os.ReadFile(filepath.Join(stack.Root(), "README.md"))
 	h.must(err)
 	_, section, found := strings.Cut(string(text), "\n## Into a cluster\n")
@@ -20,19 +20,20 @@ func (h *house) readme() {
 		h.Fatal("the README has no section \"Into a cluster\"")
 	}
 	section, _, _ = strings.Cut(section, "\n## ")
-	var commands, made []string
+	var commands, makeTargets []string
 	for line := range strings.Lines(section) {
 		line, indented := strings.CutPrefix(line, "    ")
 		switch {
 		case !indented:
 		case strings.HasPrefix(line, "make "):
-			made = append(made, strings.Fields(line)[1])
+			makeTargets = append(makeTargets, strings.Fields(line)[1])
 		default:
 			commands = append(commands, line)
 		}
 	}
-	if len(made) < 2 || made[0] != "images" || made[1] != "cluster" || !strings.Contains(strings.Join(commands, ""), "helm install") {
-		h.Fatalf("want make images, make cluster and helm install: %q, %q", made, commands)
+	if len(makeTargets) < 2 || makeTargets[0] != "images" || makeTargets[1] != "cluster" ||
+		!strings.Contains(strings.Join(commands, ""), "helm install") {
+		h.Fatalf("want make images, make cluster and helm install: %q, %q", makeTargets, commands)
 	}
 	checkout := h.TempDir() // a copy, since helm leaves the umbrella's dependencies in it
 	h.must(os.CopyFS(filepath.Join(checkout, "charts"), os.DirFS(filepath.Join(stack.Root(), "charts"))))
@@ -43,12 +44,12 @@ func (h *house) readme() {
 	_, notes, _ := strings.Cut(out, "\nNOTES:")
 	printed := regexp.MustCompile(`(?m)^  .*\n`).FindAllString(notes, -1)
 	h.contains(h.shell(checkout, strings.Join(printed, "")), "\n10.0.0.80\n")
-	h.ready("dns")
-	h.passesTest("dns")
+	h.awaitReady("dns")
+	h.passesHelmTest("dns")
 }
 
 // shell runs commands in a directory, which is also in PATH, and returns their output.
-func (h *house) shell(dir, commands string) string {
+func (h *suite) shell(dir, commands string) string {
 	h.Helper()
 	cmd := exec.CommandContext(h.Context(), "bash", "-euo", "pipefail", "-c", commands)
 	cmd.Dir = dir

@@ -17,28 +17,28 @@ import (
 	"github.com/spokedns/spokedns/e2e/images"
 )
 
-// publish pushes the releases to a registry that only this machine and the cluster reach. The node takes it for images.Registry.
-func (h *House) publish(ctx context.Context) error {
-	dir := filepath.Join(h.Dir, "registry")
+// publish pushes the releases to a registry that only the host and the cluster reach. The node uses it as a mirror of images.Registry.
+func (e *Environment) publish(ctx context.Context) error {
+	dir := filepath.Join(e.Dir, "registry")
 	if err := os.Mkdir(dir, 0o755); err != nil {
 		return err
 	}
-	l, err := (&net.ListenConfig{}).Listen(ctx, "tcp", net.JoinHostPort(h.Cluster.HostIP.String(), "0"))
+	l, err := (&net.ListenConfig{}).Listen(ctx, "tcp", net.JoinHostPort(e.Cluster.HostIP.String(), "0"))
 	if err != nil {
 		return err
 	}
 	blobs := ociregistry.NewDiskBlobHandler(dir)
-	h.registry = &http.Server{
+	e.registry = &http.Server{
 		Handler:           ociregistry.New(ociregistry.WithBlobHandler(blobs), ociregistry.Logger(log.New(io.Discard, "", 0))),
 		ReadHeaderTimeout: time.Minute,
 	}
-	go func() { _ = h.registry.Serve(l) }()
+	go func() { _ = e.registry.Serve(l) }()
 	host, path, _ := strings.Cut(images.Registry, "/")
-	if err := h.Cluster.Mirror(host, l.Addr().String()); err != nil {
+	if err := e.Cluster.Mirror(host, l.Addr().String()); err != nil {
 		return err
 	}
-	h.charts = l.Addr().String() + "/" + path + "/charts/"
-	for _, b := range h.built {
+	e.charts = l.Addr().String() + "/" + path + "/charts/"
+	for _, b := range e.built {
 		if _, err := dist.Push(ctx, b.dir, l.Addr().String()+"/"+path, b.images, b.source); err != nil {
 			return err
 		}

@@ -1,5 +1,5 @@
-// Package release owns the house in which our charts are installed as a user installs them: a real Kubernetes with
-// running pods, our images, the real helm, and around it the servers that scenarios write to.
+// Package release provides an environment in which tests install the charts as a user does: a Kubernetes cluster with running pods, our
+// images, helm, and the DNS servers that the scenarios write to.
 package release
 
 import (
@@ -24,12 +24,11 @@ import (
 	"github.com/spokedns/spokedns/internal/pki"
 )
 
-// House is a cluster and what is around it. Build, StartCluster and StartServers bring it up, in this order.
-type House struct {
+// Environment is a cluster with external DNS servers. To start it, call Build, StartCluster and StartServers in this order.
+type Environment struct {
 	*stack.Stack
 	Cluster *cluster.Cluster
-	// Public is the BIND of the scenario split-horizon, OnPremises that of bind-on-premises. Both hold example.org, on
-	// this machine's end of the cable to the cluster.
+	// Public is the BIND of the scenario split-horizon, OnPremises that of bind-on-premises. Both serve example.org on the cluster's HostIP.
 	Public, OnPremises *stack.Named
 	PowerDNS           *stack.PowerDNS // of the scenario powerdns, with the same zone
 	// Package is the chart that is installed next.
@@ -37,8 +36,8 @@ type House struct {
 
 	built     []built
 	registry  *http.Server
-	charts    string          // what stands before a chart's name in the registry
-	others    []cluster.Image // that the charts run besides
+	charts    string          // prefix of the charts' references in the registry
+	others    []cluster.Image // third-party images that the charts use
 	authority *pki.Authority  // of the central etcd
 }
 
@@ -55,32 +54,32 @@ type built struct {
 	source images.Source
 }
 
-// New returns a house of which nothing stands yet. It works in dir, on a disk.
-func New(dir string) *House { return &House{Stack: stack.New(dir)} }
+// New returns an environment that is not started yet. The working directory dir must be on a disk.
+func New(dir string) *Environment { return &Environment{Stack: stack.New(dir)} }
 
-// Close ends everything.
-func (h *House) Close() {
-	h.Stack.Close()
-	if h.registry != nil {
-		_ = h.registry.Close()
+// Close stops the servers, the registry and the cluster.
+func (e *Environment) Close() {
+	e.Stack.Close()
+	if e.registry != nil {
+		_ = e.registry.Close()
 	}
-	if h.Cluster != nil {
-		_ = h.Cluster.Close() // its processes are gone or it says so in its own tests
+	if e.Cluster != nil {
+		_ = e.Cluster.Close() // package cluster tests its own cleanup
 	}
 }
 
 // Build makes a release for this machine, as `make dist` does, and unpacks the umbrella chart's package.
-func (h *House) Build(ctx context.Context) error {
+func (e *Environment) Build(ctx context.Context) error {
 	source, err := images.SourceOf(ctx, stack.Root(), os.Getenv)
 	if err != nil {
 		return err
 	}
-	return h.build(ctx, stack.Root(), source)
+	return e.build(ctx, stack.Root(), source)
 }
 
-// BuildCommit is Build of an earlier commit. Its images stay beside those of another Build.
-func (h *House) BuildCommit(ctx context.Context, commit string) error {
-	root, err := os.MkdirTemp(h.Dir, "checkout-")
+// BuildCommit is like Build, for an earlier commit. The images of other builds remain available.
+func (e *Environment) BuildCommit(ctx context.Context, commit string) error {
+	root, err := os.MkdirTemp(e.Dir, "checkout-")
 	if err != nil {
 		return err
 	}
@@ -93,11 +92,11 @@ func (h *House) BuildCommit(ctx context.Context, commit string) error {
 	if err != nil {
 		return err
 	}
-	return h.build(ctx, root, source)
+	return e.build(ctx, root, source)
 }
 
-func (h *House) build(ctx context.Context, root string, source images.Source) error {
-	dir := filepath.Join(h.Dir, "dist-"+source.Release)
+func (e *Environment) build(ctx context.Context, root string, source images.Source) error {
+	dir := filepath.Join(e.Dir, "dist-"+source.Release)
 	made, err := dist.Make(ctx, dist.Options{
 		Root: root, Dir: dir, Platforms: []string{"linux/" + runtime.GOARCH}, Registry: images.Registry, Source: source,
 	})
@@ -108,9 +107,9 @@ func (h *House) build(ctx context.Context, root string, source images.Source) er
 	if err != nil {
 		return err
 	}
-	h.built, h.others = append(h.built, built{dir, made, source}), append(h.others, others...)
+	e.built, e.others = append(e.built, built{dir, made, source}), append(e.others, others...)
 	unpacked := filepath.Join(dir, "unpacked")
-	h.Package = Package{Dir: filepath.Join(unpacked, "spokedns"), Version: source.Release}
+	e.Package = Package{Dir: filepath.Join(unpacked, "spokedns"), Version: source.Release}
 	if err := os.Mkdir(unpacked, 0o755); err != nil {
 		return err
 	}
@@ -121,75 +120,75 @@ func (h *House) build(ctx context.Context, root string, source images.Source) er
 	return nil
 }
 
-// StartCluster starts the cluster with the images that the charts run besides ours, and the given ones. It takes ours from a registry
-// beside it, which has what `make dist PUSH=1` pushes.
-func (h *House) StartCluster(ctx context.Context, more ...cluster.Image) error {
-	dir := filepath.Join(h.Dir, "cluster")
+// StartCluster starts the cluster with the charts' third-party images and the given ones. The node pulls our images from a local registry,
+// which has what `make dist PUSH=1` pushes.
+func (e *Environment) StartCluster(ctx context.Context, more ...cluster.Image) error {
+	dir := filepath.Join(e.Dir, "cluster")
 	if err := os.Mkdir(dir, 0o700); err != nil {
 		return err
 	}
 	var err error
-	h.Cluster, err = cluster.Up(ctx, dir, cluster.Options{
-		Name: "release", Images: append(h.others, more...), Volumes: etcdMembers + 2*nameServers + 2,
+	e.Cluster, err = cluster.Up(ctx, dir, cluster.Options{
+		Name: "release", Images: append(e.others, more...), Volumes: etcdMembers + 2*nameServers + 2,
 	})
 	if err != nil {
 		return err
 	}
-	return h.publish(ctx)
+	return e.publish(ctx)
 }
 
 // ManyNamesZone is a zone that only PowerDNS has.
 const ManyNamesZone = "many.example"
 
-// StartServers starts the servers around the cluster.
-func (h *House) StartServers(ctx context.Context) (err error) {
-	host := h.Cluster.HostIP.String()
-	if h.Public, err = h.Named(ctx, stack.NamedConfig{Name: "public", Zones: []string{"example.org", AddedZone}, Host: host}); err != nil {
+// StartServers starts the DNS servers outside the cluster.
+func (e *Environment) StartServers(ctx context.Context) (err error) {
+	host := e.Cluster.HostIP.String()
+	if e.Public, err = e.Named(ctx, stack.NamedConfig{Name: "public", Zones: []string{"example.org", AddedZone}, Host: host}); err != nil {
 		return err
 	}
-	h.OnPremises, err = h.Named(ctx, stack.NamedConfig{Name: "on-premises", Zones: []string{"example.org"}, Host: host, TLS: true})
+	e.OnPremises, err = e.Named(ctx, stack.NamedConfig{Name: "on-premises", Zones: []string{"example.org"}, Host: host, TLS: true})
 	if err != nil {
 		return err
 	}
-	h.PowerDNS, err = h.Stack.PowerDNS(ctx, host, "example.org", ManyNamesZone)
+	e.PowerDNS, err = e.Stack.PowerDNS(ctx, host, "example.org", ManyNamesZone)
 	return err
 }
 
-// Helm runs the real helm against the cluster, once there is one, with an empty home, and returns all that it says.
-func (h *House) Helm(ctx context.Context, args ...string) (string, error) {
+// Helm runs helm with its own home directory, against the cluster if that is started. It returns stdout and stderr.
+func (e *Environment) Helm(ctx context.Context, args ...string) (string, error) {
 	program, err := stack.Tool("helm")
 	if err != nil {
 		return "", err
 	}
-	home := filepath.Join(h.Dir, "helm")
+	home := filepath.Join(e.Dir, "helm")
 	kubeconfig := ""
-	if h.Cluster != nil {
-		kubeconfig = h.Cluster.Kubeconfig
+	if e.Cluster != nil {
+		kubeconfig = e.Cluster.Kubeconfig
 	}
 	cmd := exec.CommandContext(ctx, program, args...)
 	cmd.Env = append(os.Environ(), "HELM_CACHE_HOME="+home, "HELM_CONFIG_HOME="+home, "HELM_DATA_HOME="+home, "KUBECONFIG="+kubeconfig)
-	var out, complaint bytes.Buffer
-	cmd.Stdout, cmd.Stderr = &out, &complaint
+	var out, stderr bytes.Buffer
+	cmd.Stdout, cmd.Stderr = &out, &stderr
 	if err := cmd.Run(); err != nil {
-		return out.String(), fmt.Errorf("helm %s: %w: %s", strings.Join(args, " "), err, complaint.String())
+		return out.String(), fmt.Errorf("helm %s: %w: %s", strings.Join(args, " "), err, stderr.String())
 	}
-	return out.String() + complaint.String(), nil
+	return out.String() + stderr.String(), nil
 }
 
 // Kubectl runs kubectl as the administrator.
-func (h *House) Kubectl(ctx context.Context, args ...string) (string, error) {
-	return h.Cluster.Kubectl(ctx, "", args...)
+func (e *Environment) Kubectl(ctx context.Context, args ...string) (string, error) {
+	return e.Cluster.Kubectl(ctx, "", args...)
 }
 
 // Apply applies a manifest.
-func (h *House) Apply(ctx context.Context, manifest string) error {
-	_, err := h.Cluster.Kubectl(ctx, manifest, "apply", "--server-side", "--force-conflicts", "--filename", "-")
+func (e *Environment) Apply(ctx context.Context, manifest string) error {
+	_, err := e.Cluster.Kubectl(ctx, manifest, "apply", "--server-side", "--force-conflicts", "--filename", "-")
 	return err
 }
 
 // Namespace makes a namespace that admits restricted pods only.
-func (h *House) Namespace(ctx context.Context, name string) error {
-	return h.Apply(ctx, fmt.Sprintf(`apiVersion: v1
+func (e *Environment) Namespace(ctx context.Context, name string) error {
+	return e.Apply(ctx, fmt.Sprintf(`apiVersion: v1
 kind: Namespace
 metadata:
   name: %s
@@ -198,27 +197,27 @@ metadata:
 }
 
 // Secret makes a Secret of the given files.
-func (h *House) Secret(ctx context.Context, namespace, name string, files map[string][]byte) error {
+func (e *Environment) Secret(ctx context.Context, namespace, name string, files map[string][]byte) error {
 	var data strings.Builder
 	for _, key := range slices.Sorted(maps.Keys(files)) {
 		fmt.Fprintf(&data, "  %q: %s\n", key, base64.StdEncoding.EncodeToString(files[key]))
 	}
-	return h.Apply(ctx, fmt.Sprintf("apiVersion: v1\nkind: Secret\nmetadata: {name: %s, namespace: %s}\ndata:\n%s",
+	return e.Apply(ctx, fmt.Sprintf("apiVersion: v1\nkind: Secret\nmetadata: {name: %s, namespace: %s}\ndata:\n%s",
 		name, namespace, data.String()))
 }
 
 // Address gives an Ingress or a LoadBalancer Service an address, as a cloud would: object is "ingress/shop".
-func (h *House) Address(ctx context.Context, namespace, object, address string) error {
-	_, err := h.Kubectl(ctx, "--namespace", namespace, "patch", object, "--subresource=status", "--type=merge",
+func (e *Environment) Address(ctx context.Context, namespace, object, address string) error {
+	_, err := e.Kubectl(ctx, "--namespace", namespace, "patch", object, "--subresource=status", "--type=merge",
 		fmt.Sprintf(`--patch={"status":{"loadBalancer":{"ingress":[{"ip":%q}]}}}`, address))
 	return err
 }
 
-// Addr is where this machine asks the DNS behind a Service, host:port: the node hands on what comes to that port.
-func (h *House) Addr(ctx context.Context, namespace, service string) (string, error) {
-	port, err := h.Kubectl(ctx, "get", "service", service, "--namespace", namespace, "--output=jsonpath={.spec.ports[0].nodePort}")
+// Addr returns the NodePort address (host:port) of a DNS Service.
+func (e *Environment) Addr(ctx context.Context, namespace, service string) (string, error) {
+	port, err := e.Kubectl(ctx, "get", "service", service, "--namespace", namespace, "--output=jsonpath={.spec.ports[0].nodePort}")
 	if err != nil {
 		return "", err
 	}
-	return net.JoinHostPort(h.Cluster.NodeIP.String(), port), nil
+	return net.JoinHostPort(e.Cluster.NodeIP.String(), port), nil
 }

@@ -16,12 +16,12 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// takesOver has external-dns run in two replicas, and takes away the one that writes while names change.
-func (h *house) takesOver() {
+// standbyTakesOver runs two replicas of external-dns, removes the leader, and checks that new names are still published.
+func (h *suite) standbyTakesOver() {
 	_, err := h.Helm(h.Context(), h.Args("upgrade", h.scenarios[release.OnPremises], "--set-json", "webhook.replicas=2")...)
 	h.must(err)
-	h.ready(release.OnPremises)
-	asking := h.ask(h.OnPremises.Addr, shop)
+	h.awaitReady(release.OnPremises)
+	lookups := h.startLookups(h.OnPremises.Addr, shop)
 	for i, c := range []struct {
 		end   string
 		grace []string
@@ -33,7 +33,7 @@ func (h *house) takesOver() {
 		h.eventually(func(ctx context.Context) error {
 			lease, err := h.api.CoordinationV1().Leases(release.OnPremises).Get(ctx, "dns-webhook", metav1.GetOptions{})
 			if err == nil && (lease.Spec.HolderIdentity == nil || *lease.Spec.HolderIdentity == "") {
-				err = errors.New("nobody leads")
+				err = errors.New("the Lease has no holder")
 			}
 			if err == nil {
 				leader = *lease.Spec.HolderIdentity
@@ -46,19 +46,19 @@ func (h *house) takesOver() {
 		h.must(err)
 		host := fmt.Sprintf("after%d", i)
 		h.ingress(host, "public", host+".example.org", "10.1.0.30")
-		h.answers(h.OnPremises.Addr, host+".example.org", "A", hub)
+		h.awaitAnswer(h.OnPremises.Addr, host+".example.org", "A", hub)
 		h.Logf("the pod that writes is %s: a new name is published after %s", c.end, time.Since(began).Round(100*time.Millisecond))
-		h.ready(release.OnPremises)
+		h.awaitReady(release.OnPremises)
 	}
-	h.flawless("BIND", h.stop(asking))
-	h.standsBy()
+	h.expectNoFailures("BIND", h.stopLookups(lookups))
+	h.checkBothReplicas()
 }
 
-// privatePages has two replicas whose pages are on 127.0.0.1, as in values-production.yaml. The commands work nevertheless.
-func (h *house) privatePages() {
+// privatePages checks that the commands work with two replicas whose pages listen on 127.0.0.1, as in values-production.yaml.
+func (h *suite) privatePages() {
 	h.helm(h.Args("upgrade", h.scenarios[release.OnPremises], "--wait",
 		"--set", "webhook.replicas=2,webhook.webhook.pagesListen=127.0.0.1:8081")...)
-	h.ready(release.OnPremises)
+	h.awaitReady(release.OnPremises)
 	in := " --namespace=" + release.OnPremises
 	program, err := stack.Program(h.Context(), "webhook")
 	h.must(err)
@@ -72,20 +72,21 @@ func (h *house) privatePages() {
 		h.contains(h.shell(dir, "kubectl exec "+pod+in+" --container=webhook -- /spokedns explain ingress/default/shop --wait=5m"), hub)
 	}
 	h.contains(h.shell(dir, "kubectl dns explain "+shop+in), "published", hub)
-	h.healthy(h.shell(dir, "kubectl dns doctor"+in))
+	h.expectHealthy(h.shell(dir, "kubectl dns doctor"+in))
 }
 
-// standsBy looks at both pods: each says the same of a name, and external-dns has nothing to complain about in either.
-func (h *house) standsBy() {
-	time.Sleep(15 * time.Second) // longer than a request of external-dns waits by itself
+// checkBothReplicas checks that both pods report a name as published, and that external-dns logs no error in either.
+func (h *suite) checkBothReplicas() {
+	time.Sleep(15 * time.Second) // longer than the default request timeout of external-dns
 	pods, err := h.api.CoreV1().Pods(release.OnPremises).List(h.Context(),
 		metav1.ListOptions{LabelSelector: "app.kubernetes.io/name=spokedns-webhook"})
 	h.must(err)
 	for _, pod := range pods.Items {
 		in := []string{"--namespace", release.OnPremises, pod.Name}
-		said, err := h.Kubectl(h.Context(), append(append([]string{"exec"}, in...), "--container=webhook", "--", "/spokedns", "explain", shop)...)
-		if err != nil || !strings.Contains(said, "published") {
-			h.Errorf("pod %s: %v\n%s", pod.Name, err, said)
+		output, err := h.Kubectl(h.Context(),
+			append(append([]string{"exec"}, in...), "--container=webhook", "--", "/spokedns", "explain", shop)...)
+		if err != nil || !strings.Contains(output, "published") {
+			h.Errorf("pod %s: %v\n%s", pod.Name, err, output)
 		}
 		log, err := h.Kubectl(h.Context(), append(append([]string{"logs"}, in...), "--container=external-dns")...)
 		if err != nil || strings.Contains(log, "level=error") {
@@ -97,12 +98,12 @@ func (h *house) standsBy() {
 	}
 }
 
-// provides replaces a pod whose provider does not end when it is told to, while a name comes and one goes.
-func (h *house) provides() {
+// upgradesWithProvider replaces a pod whose provider does not exit on SIGTERM, while one name is added and another is deleted.
+func (h *suite) upgradesWithProvider() {
 	h.ingress("leaves", "public", "leaves.example.org", "10.1.0.31")
-	h.answers(h.PowerDNS.Addr, "leaves.example.org", "A", hub)
+	h.awaitAnswer(h.PowerDNS.Addr, "leaves.example.org", "A", hub)
 	before := h.pod(release.PowerDNS, "webhook")
-	asking := h.ask(h.PowerDNS.Addr, shop)
+	lookups := h.startLookups(h.PowerDNS.Addr, shop)
 	began := time.Now()
 	_, err := h.Helm(h.Context(), h.Args("upgrade", h.scenarios[release.PowerDNS], "--set", "webhook.externalDNS.logLevel=debug")...)
 	h.must(err)
@@ -112,18 +113,18 @@ func (h *house) provides() {
 		case apierrors.IsNotFound(err):
 			return nil
 		case err == nil && old.DeletionTimestamp == nil:
-			err = fmt.Errorf("pod %s is not told to end", old.Name)
+			err = fmt.Errorf("pod %s is not terminating", old.Name)
 		}
 		return err
 	})
-	told := time.Now()
+	terminatedAt := time.Now()
 	_, err = h.Kubectl(h.Context(), "delete", "ingress", "leaves")
 	h.must(err)
 	h.ingress("arrives", "public", "arrives.example.org", "10.1.0.32")
-	h.answers(h.PowerDNS.Addr, "arrives.example.org", "A", hub)
-	h.Logf("the new pod writes %s after the old one was told to end, and %s after helm began",
-		time.Since(told).Round(100*time.Millisecond), time.Since(began).Round(100*time.Millisecond))
-	h.answers(h.PowerDNS.Addr, "leaves.example.org", "A")
-	h.ready(release.PowerDNS)
-	h.flawless("PowerDNS", h.stop(asking))
+	h.awaitAnswer(h.PowerDNS.Addr, "arrives.example.org", "A", hub)
+	h.Logf("the new pod writes %s after the old one began to terminate, and %s after helm began",
+		time.Since(terminatedAt).Round(100*time.Millisecond), time.Since(began).Round(100*time.Millisecond))
+	h.awaitAnswer(h.PowerDNS.Addr, "leaves.example.org", "A")
+	h.awaitReady(release.PowerDNS)
+	h.expectNoFailures("PowerDNS", h.stopLookups(lookups))
 }

@@ -13,7 +13,7 @@ import (
 
 // followsAService publishes IngressRoutes without annotations: one with the hub's address, and one with 1,000 names that follow the
 // address of a Service. That address is public, because the example's view has no others.
-func (h *house) followsAService() {
+func (h *suite) followsAService() {
 	const names, zone = 1000, "traefik.example.org"
 	scenario, server := h.scenarios[release.OnPremises], h.OnPremises.Addr
 	crds, err := stack.TraefikCRDs()
@@ -33,7 +33,7 @@ func (h *house) followsAService() {
 			`{"match":{"hosts":["*.`+zone+`"]},"action":"rewrite","target":"traefik","evenWithoutAddress":true},`+
 			`{"action":"rewrite","target":"edge","evenWithoutAddress":true}]`)...)
 	h.must(err)
-	h.ready(release.OnPremises)
+	h.awaitReady(release.OnPremises)
 
 	var hosts []string
 	for i := range names {
@@ -44,7 +44,7 @@ func (h *house) followsAService() {
 
 	began := time.Now()
 	h.ingressRoute("whoami", "whoami.example.org")
-	h.answers(server, "whoami.example.org", "A", hub)
+	h.awaitAnswer(server, "whoami.example.org", "A", hub)
 	h.Logf("an IngressRoute is answered %s after kubectl began", time.Since(began).Round(time.Millisecond))
 
 	began = time.Now()
@@ -57,13 +57,13 @@ func (h *house) followsAService() {
 	h.allAnswer(server, append(hosts, "whoami.example.org"))
 	_, err = h.Helm(h.Context(), h.Args("upgrade", scenario, "--wait")...)
 	h.must(err)
-	h.ready(release.OnPremises)
+	h.awaitReady(release.OnPremises)
 	_, err = h.Kubectl(h.Context(), "delete", "--namespace=default", "service/traefik")
 	h.must(err)
 }
 
 // ingressRoute creates an IngressRoute without annotations.
-func (h *house) ingressRoute(name string, hosts ...string) {
+func (h *suite) ingressRoute(name string, hosts ...string) {
 	h.Helper()
 	var routes strings.Builder
 	for _, host := range hosts {
@@ -74,7 +74,7 @@ func (h *house) ingressRoute(name string, hosts ...string) {
 }
 
 // allAnswer waits until the server answers each of the hosts with these addresses.
-func (h *house) allAnswer(server string, hosts []string, addresses ...string) {
+func (h *suite) allAnswer(server string, hosts []string, addresses ...string) {
 	h.Helper()
 	h.eventually(func(ctx context.Context) error {
 		for ; len(hosts) > 0; hosts = hosts[1:] {

@@ -15,10 +15,9 @@ import (
 	"github.com/spokedns/spokedns/e2e/release"
 )
 
-// uninstalls takes every release away, and the names of one before. What is there afterwards is what was there before, and what the
-// documentation says that stays.
-func (h *house) uninstalls() {
-	stays := map[string][]string{ // docs/operating.md, "Uninstalling"
+// uninstalls drains one release and uninstalls all of them. Only objects that existed before, or that the documentation lists, may remain.
+func (h *suite) uninstalls() {
+	retained := map[string][]string{ // docs/operating.md, "Uninstalling"
 		release.Center: {
 			"leases.coordination.k8s.io spokedns-corednsconfig",
 			"persistentvolumeclaims data-dns-central-dns-etcd-0",
@@ -46,16 +45,16 @@ func (h *house) uninstalls() {
 	}
 	_, err := h.Helm(h.Context(), h.Args("upgrade", h.scenarios[release.OnPremises], "--set", "webhook.drain=true", "--wait")...)
 	h.must(err)
-	h.answersNow(h.OnPremises.Addr, shop)
+	h.expectAnswer(h.OnPremises.Addr, shop)
 	for _, namespace := range slices.Backward(h.order) {
 		_, err := h.Helm(h.Context(), "uninstall", release.Release, "--ignore-not-found", "--namespace", namespace)
 		h.must(err)
 		// docs/zones.md, "Uninstalling"
 		_, err = h.Kubectl(h.Context(), "delete", "configmaps", "--selector=dns.spokedns.io/ledger-of", "--namespace", namespace)
 		h.must(err)
-		want := append([]string{"configmaps kube-root-ca.crt", "serviceaccounts default"}, stays[namespace]...)
+		want := append([]string{"configmaps kube-root-ca.crt", "serviceaccounts default"}, retained[namespace]...)
 		slices.Sort(want)
-		h.eventually(func(ctx context.Context) error { // pods take their time to end
+		h.eventually(func(ctx context.Context) error { // pods need time to terminate
 			if diff := cmp.Diff(want, h.objects(ctx, namespace, "")); diff != "" {
 				return fmt.Errorf("left in %s: %s", namespace, diff)
 			}
@@ -65,14 +64,13 @@ func (h *house) uninstalls() {
 	if left := h.objects(h.Context(), "", "app.kubernetes.io/part-of=spokedns"); len(left) > 0 {
 		h.Errorf("left in the cluster: %q", left)
 	}
-	// What is published stays: nobody loses a name because a release goes.
-	h.answers(h.Public.Addr, shop, "A", hub)
+	// Uninstalling without a drain deletes no records.
+	h.awaitAnswer(h.Public.Addr, shop, "A", hub)
 	h.gandiHas(camera, release.SiteAddress)
 }
 
-// objects are those of every kind the API server knows, in a namespace or anywhere, with a label if one is given. Events
-// are none of them.
-func (h *house) objects(ctx context.Context, namespace, selector string) []string {
+// objects lists the objects of all kinds except Events. An empty namespace or selector matches everything.
+func (h *suite) objects(ctx context.Context, namespace, selector string) []string {
 	h.Helper()
 	finder, err := discovery.NewDiscoveryClientForConfig(h.Cluster.Config)
 	h.must(err)

@@ -20,71 +20,73 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// TestUpgrade installs the last release, or that of the commit FROM, goes on to this checkout as docs/upgrading.md says, and back, while
-// names change. Who asks for names notices nothing, and all that was stored is understood by both.
+// TestUpgrade installs the last release, or the commit FROM, upgrades to this checkout as in docs/upgrading.md, and rolls back, while names
+// change. No lookup may fail, and both versions must understand the stored state.
 func TestUpgrade(t *testing.T) {
 	from := os.Getenv("FROM")
 	if from == "" {
 		from = dist.Last
 	}
-	h := newHouse(t, from)
-	today := h.Package
+	h := newSuite(t, from)
+	current := h.Package
 	h.Package = h.earlier[0]
-	h.order = slices.DeleteFunc(h.order, func(namespace string) bool { // it had fewer examples
+	h.order = slices.DeleteFunc(h.order, func(namespace string) bool { // the older release may have fewer examples
 		_, err := os.Stat(filepath.Join(h.Package.Dir, "examples", h.scenarios[namespace].Example+".yaml"))
 		return err != nil
 	})
-	h.installs()
-	h.publishes()
+	h.installScenarios()
+	h.publishesNames()
 	if slices.Contains(h.order, release.Fresh) {
-		h.records()
+		h.createRecords()
 	}
 	h.ingress("first", "public", "first.example.org", "10.1.0.50")
-	h.answers(h.Public.Addr, "first.example.org", "A", hub)
-	before := h.answered()
+	h.awaitAnswer(h.Public.Addr, "first.example.org", "A", hub)
+	before := h.queryAll()
 	t.Logf("%d names and types are answered", len(before))
 
-	h.Package = today
-	h.renewDefinitions()
-	h.moves("the upgrade", before, "first", "second", func(namespace string) []string { return h.Args("upgrade", h.scenarios[namespace]) })
-	h.moves("the way back", before, "second", "third", func(namespace string) []string {
+	h.Package = current
+	h.updateCRDs()
+	h.changeVersion("the upgrade", before, "first", "second", func(namespace string) []string {
+		return h.Args("upgrade", h.scenarios[namespace])
+	})
+	h.changeVersion("the rollback", before, "second", "third", func(namespace string) []string {
 		return []string{"rollback", release.Release, "--namespace", namespace}
 	})
 }
 
-// moves has all releases go somewhere else while clients ask without pause, and one name goes and another one comes.
-func (h *house) moves(what string, before map[string]string, goes, comes string, args func(namespace string) []string) {
+// changeVersion upgrades or rolls back all releases while clients query continuously, one name is removed and another is added.
+func (h *suite) changeVersion(what string, before map[string]string, removed, added string, args func(namespace string) []string) {
 	h.Helper()
-	began, asking := time.Now(), map[string]*cluster.Lookups{}
-	for server, names := range map[string][]string{h.Public.Addr: {shop}, h.OnPremises.Addr: {shop}, h.central(): {shop, bank}} {
-		asking[server] = h.ask(server, names...)
+	began, lookups := time.Now(), map[string]*cluster.Lookups{}
+	for server, names := range map[string][]string{h.Public.Addr: {shop}, h.OnPremises.Addr: {shop}, h.centralAddr(): {shop, bank}} {
+		lookups[server] = h.startLookups(server, names...)
 	}
-	_, err := h.Kubectl(h.Context(), "delete", "ingress", goes)
+	_, err := h.Kubectl(h.Context(), "delete", "ingress", removed)
 	h.must(err)
-	h.ingress(comes, "public", comes+".example.org", "10.1.0.50")
-	var moving errgroup.Group
+	h.ingress(added, "public", added+".example.org", "10.1.0.50")
+	var group errgroup.Group
 	for _, namespace := range h.order {
-		moving.Go(func() error {
+		group.Go(func() error {
 			if _, err := h.Helm(h.Context(), args(namespace)...); err != nil {
 				return err
 			}
-			return stack.Eventually(h.Context(), soon, func(ctx context.Context) error { return h.unready(ctx, namespace) })
+			return stack.Eventually(h.Context(), waitTimeout, func(ctx context.Context) error { return h.checkReady(ctx, namespace) })
 		})
 	}
-	h.must(moving.Wait())
-	h.answers(h.Public.Addr, comes+".example.org", "A", hub)
-	h.answers(h.Public.Addr, goes+".example.org", "A")
-	for server, client := range asking {
-		h.flawless(what+": "+server, h.stop(client))
+	h.must(group.Wait())
+	h.awaitAnswer(h.Public.Addr, added+".example.org", "A", hub)
+	h.awaitAnswer(h.Public.Addr, removed+".example.org", "A")
+	for server, client := range lookups {
+		h.expectNoFailures(what+": "+server, h.stopLookups(client))
 	}
-	if diff := cmp.Diff(before, h.answered()); diff != "" {
+	if diff := cmp.Diff(before, h.queryAll()); diff != "" {
 		h.Errorf("%s: answers before and after:\n%s", what, diff)
 	}
 	h.Logf("%s of %d releases took %s", what, len(h.order), time.Since(began).Round(time.Second))
 }
 
-// renewDefinitions does what docs/upgrading.md says of them.
-func (h *house) renewDefinitions() {
+// updateCRDs runs the commands for CRDs from docs/upgrading.md.
+func (h *suite) updateCRDs() {
 	h.Helper()
 	page, err := os.ReadFile(filepath.Join(stack.Root(), "docs", "upgrading.md"))
 	h.must(err)
@@ -98,47 +100,47 @@ func (h *house) renewDefinitions() {
 	}
 }
 
-// kinds are records of each type, as DNSRecords have them.
-var kinds = map[string]string{
+// valuesByType has a DNSRecord value for each record type.
+var valuesByType = map[string]string{
 	"A": "10.4.0.1", "AAAA": "2001:db8::4", "CNAME": "www.example.net.", "MX": "10 mail.example.net.",
 	"TXT": "v=spf1 -all", "SRV": "0 5 5060 sip.example.net.",
 	"CAA": `0 issue "ca.example"`, "NS": "ns1.example.net.",
 }
 
-// records makes a DNSRecord of each type.
-func (h *house) records() {
+// createRecords makes a DNSRecord of each type.
+func (h *suite) createRecords() {
 	h.Helper()
-	for typ, value := range kinds {
+	for typ, value := range valuesByType {
 		name := "all-" + strings.ToLower(typ)
 		h.must(h.Apply(h.Context(), fmt.Sprintf("apiVersion: dns.spokedns.io/v1alpha1\nkind: DNSRecord\nmetadata: {name: %s, namespace: %s}\n"+
 			"spec: {zone: {name: public-dns-example.org}, name: %[1]s, type: %[3]s, values: [%[4]q]}\n", name, release.Fresh, typ, value)))
-		h.fresh("wait", "--for=condition=Ready", "dnsrecord/"+name, "--timeout=2m")
+		h.kubectlInFresh("wait", "--for=condition=Ready", "dnsrecord/"+name, "--timeout=2m")
 	}
 }
 
-// answered is what the servers say to all names.
-func (h *house) answered() map[string]string {
+// queryAll returns the current answers by server, name and type.
+func (h *suite) queryAll() map[string]string {
 	h.Helper()
 	out := map[string]string{}
-	ask := func(server, addr, name, typ string) {
+	query := func(server, addr, name, typ string) {
 		values, err := stack.Query(h.Context(), addr, name, typ)
 		h.must(err)
 		out[server+" "+name+" "+typ] = strings.Join(values, " ")
 	}
-	servers := map[string]string{"public": h.Public.Addr, "on premises": h.OnPremises.Addr, "central": h.central()}
-	for _, addr := range h.inside("internal-dns") {
+	servers := map[string]string{"public": h.Public.Addr, "on premises": h.OnPremises.Addr, "central": h.centralAddr()}
+	for _, addr := range h.nameServerAddrs("internal-dns") {
 		servers["internal in the cluster"] = addr
 	}
-	for _, addr := range h.inside("public-dns") {
+	for _, addr := range h.nameServerAddrs("public-dns") {
 		servers["public in the cluster"] = addr
-		for typ := range kinds {
-			ask("public in the cluster", addr, "all-"+strings.ToLower(typ)+".example.org", typ)
+		for typ := range valuesByType {
+			query("public in the cluster", addr, "all-"+strings.ToLower(typ)+".example.org", typ)
 		}
 	}
 	for server, addr := range servers {
-		ask(server, addr, shop, "A")
-		ask(server, addr, "admin.example.org", "A")
+		query(server, addr, shop, "A")
+		query(server, addr, "admin.example.org", "A")
 	}
-	ask("central", servers["central"], bank, "A")
+	query("central", servers["central"], bank, "A")
 	return out
 }

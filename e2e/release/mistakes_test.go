@@ -19,15 +19,15 @@ func restarts(pod corev1.Pod) (n int32) {
 	return n
 }
 
-// refuses does what goes wrong in real life.
-func (h *house) refuses() {
+// reportsMistakes makes common mistakes and checks the resulting messages.
+func (h *suite) reportsMistakes() {
 	h.missingSecret()
 	h.wrongView()
-	says := func(err error, out string, words ...string) {
+	expectOutput := func(err error, out string, words ...string) {
 		h.Helper()
 		for _, w := range words {
 			if text := fmt.Sprint(out, err); !strings.Contains(text, w) {
-				h.Errorf("want it to say %q:\n%s", w, text)
+				h.Errorf("want the output to contain %q:\n%s", w, text)
 			}
 		}
 	}
@@ -36,15 +36,15 @@ func (h *house) refuses() {
 	// Alerts without the Prometheus operator: nothing is changed, and the kinds are named.
 	out, err := h.Helm(h.Context(), h.Args("upgrade", spoke, "--values", filepath.Join(h.Package.Dir, "values-production.yaml"))...)
 	if err == nil {
-		h.Error("helm upgraded without the operator's definitions")
+		h.Error("helm upgraded without the operator's CRDs")
 	}
-	says(err, out, "PrometheusRule", "ServiceMonitor")
+	expectOutput(err, out, "PrometheusRule", "ServiceMonitor")
 
-	// A source whose kinds are not there: helm warns.
+	// helm warns about a source whose CRDs are missing.
 	out, err = h.Helm(h.Context(),
 		h.Args("upgrade", spoke, "--dry-run=server", "--set-json", `webhook.externalDNS.sources=["ingress","gateway-httproute"]`)...)
 	h.must(err)
-	says(nil, out, "WARNING", "gateway-httproute (gateway.networking.k8s.io/v1/HTTPRoute)")
+	expectOutput(nil, out, "WARNING", "gateway-httproute (gateway.networking.k8s.io/v1/HTTPRoute)")
 	out, err = h.Helm(h.Context(), h.Args("upgrade", spoke, "--dry-run=server")...)
 	h.must(err)
 	if strings.Contains(out, "WARNING") {
@@ -57,12 +57,12 @@ func (h *house) refuses() {
 		if err == nil {
 			h.Errorf("%s is rendered for Kubernetes 1.28", s.Example)
 		}
-		says(err, out, "kubeVersion", "1.29")
+		expectOutput(err, out, "kubeVersion", "1.29")
 	}
 }
 
-// missingSecret installs before the Secret is there: helm and the pod say which one it waits for, and it goes on when that comes.
-func (h *house) missingSecret() {
+// missingSecret installs a release before its Secret exists. helm and an Event name the Secret, and the pod starts once it is created.
+func (h *suite) missingSecret() {
 	const namespace = "early"
 	s := h.scenarios[release.OnPremises]
 	s.Namespace = namespace
@@ -72,39 +72,39 @@ func (h *house) missingSecret() {
 	if want := "WARNING: Secret tsig does not exist"; !strings.Contains(out, want) {
 		h.Errorf("want helm to say %q:\n%s", want, out)
 	}
-	h.event(namespace, "FailedMount", `secret "tsig" not found`)
+	h.awaitEvent(namespace, "FailedMount", `secret "tsig" not found`)
 	for _, name := range []string{"tsig", "dns-ca"} {
 		from, err := h.api.CoreV1().Secrets(release.OnPremises).Get(h.Context(), name, metav1.GetOptions{})
 		h.must(err)
 		h.must(h.Secret(h.Context(), namespace, name, from.Data))
 	}
-	h.ready(namespace)
+	h.awaitReady(namespace)
 	_, err = h.Helm(h.Context(), "uninstall", release.Release, "--namespace", namespace)
 	h.must(err)
 }
 
-// wrongView gives a view a name that none may have: helm says so and changes nothing. Where helm does not ask, the webhook says
-// so, and goes on with what it had.
-func (h *house) wrongView() {
+// wrongView sets an invalid view name, which helm rejects. With the check disabled, the webhook reports the name in an Event and keeps its
+// previous configuration.
+func (h *suite) wrongView() {
 	before := h.pod(release.Spoke, "webhook")
 	wrong := []string{"--set-json", `webhook.config.views[0].name="Public View"`}
 	out, err := h.Helm(h.Context(), h.Args("upgrade", h.scenarios[release.Spoke], wrong...)...)
 	if text := fmt.Sprint(out, err); err == nil || !strings.Contains(text, "views[0].name") || !strings.Contains(text, "lower-case") {
-		h.Errorf("want helm to end with what the webhook says:\n%s", text)
+		h.Errorf("want helm to fail with the webhook's error:\n%s", text)
 	}
 	_, err = h.Helm(h.Context(), h.Args("upgrade", h.scenarios[release.Spoke], append(wrong, "--set", "webhook.check.enabled=false")...)...)
 	h.must(err)
-	h.event(release.Spoke, "ConfigurationRefused", `views[0].name`, `Public View`, "lower-case")
-	h.answers(h.Public.Addr, shop, "A", hub)
+	h.awaitEvent(release.Spoke, "ConfigurationRefused", `views[0].name`, `Public View`, "lower-case")
+	h.awaitAnswer(h.Public.Addr, shop, "A", hub)
 	_, err = h.Helm(h.Context(), h.Args("upgrade", h.scenarios[release.Spoke])...)
 	h.must(err)
 	if after := h.pod(release.Spoke, "webhook"); !isReady(after) || after.UID != before.UID || restarts(after) != restarts(before) {
-		h.Errorf("pod %s was disturbed", after.Name)
+		h.Errorf("pod %s was replaced or restarted, or is not ready", after.Name)
 	}
 }
 
-// event waits for a warning about a pod that says these words.
-func (h *house) event(namespace, reason string, words ...string) {
+// awaitEvent waits for a warning Event on a pod that contains all the words.
+func (h *suite) awaitEvent(namespace, reason string, words ...string) {
 	h.Helper()
 	h.eventually(func(ctx context.Context) error {
 		events, err := h.api.CoreV1().Events(namespace).List(ctx,
@@ -121,6 +121,6 @@ func (h *house) event(namespace, reason string, words ...string) {
 				return nil
 			}
 		}
-		return fmt.Errorf("no event %s in %s says %q: %v", reason, namespace, words, events.Items)
+		return fmt.Errorf("no event %s in %s contains %q: %v", reason, namespace, words, events.Items)
 	})
 }

@@ -23,69 +23,69 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend/gandi/ganditest"
 )
 
-// soon is how long a test waits for what takes a few seconds on an idle machine.
-const soon = 5 * time.Minute
+// waitTimeout is generous, for busy machines. On an idle one, a step takes a few seconds.
+const waitTimeout = 5 * time.Minute
 
 const lookupsRef = "localhost/lookups:1"
 
-// house is a house and what the tests know of it.
-type house struct {
+// suite is an Environment with the state that the tests share.
+type suite struct {
 	*testing.T
-	*release.House
+	*release.Environment
 	api       kubernetes.Interface
 	fake      *ganditest.Server
 	lookups   string // path of the program
 	scenarios map[string]release.Scenario
-	order     []string          // of the scenarios
+	order     []string          // the scenarios' namespaces, in installation order
 	earlier   []release.Package // of earlier commits
 }
 
-func (h *house) on(t *testing.T) *house {
+func (h *suite) on(t *testing.T) *suite {
 	copied := *h
 	copied.T = t
 	return &copied
 }
 
-// TestCharts installs every scenario that needs no cloud into one cluster, uses it, breaks it, and takes it away.
+// TestCharts installs every scenario that needs no cloud into one cluster, uses it, injects faults, and uninstalls it.
 func TestCharts(t *testing.T) {
-	h := newHouse(t)
-	for _, part := range []struct {
+	h := newSuite(t)
+	for _, subtest := range []struct {
 		name string
-		do   func(*house)
+		do   func(*suite)
 	}{
-		{"every pod of every scenario becomes ready", (*house).installs},
-		{"names appear in BIND, CoreDNS and Gandi", (*house).publishes},
-		{"helm test finds nothing in any scenario", (*house).passesTests},
-		{"nobody may do more than is granted", (*house).denies},
-		{"no lookup fails while parts are killed", (*house).survives},
-		{"name servers in the cluster outlast what they lose", (*house).outlasts},
-		{"one whose volume is full loses nothing", (*house).runsOut},
-		{"the ConfigMap is put into use, and rolled back", (*house).reloads},
-		{"another replica leads when the leader is gone", (*house).failsOver},
-		{"of two replicas of external-dns one writes, and the other one takes over", (*house).takesOver},
-		{"ordinary changes reach DNS, and interrupt nothing", (*house).changes},
-		{"an upgrade goes on without waiting for a provider of external-dns", (*house).provides},
-		{"10,000 names reach PowerDNS through its provider", (*house).publishesManyNames},
-		{"an IngressRoute is published, and 1,000 names follow a Service", (*house).followsAService},
-		{"what is wrong is named", (*house).refuses},
-		{"helm reports whether a release can work", (*house).reports},
-		{"cluster names resolve while the cluster's DNS is edited, and edited back by the uninstallation", (*house).forwards},
-		{"nothing is left", (*house).uninstalls},
-		{"the README's commands work", (*house).readme},
+		{"every pod of every scenario becomes ready", (*suite).installScenarios},
+		{"names appear in BIND, CoreDNS and Gandi", (*suite).publishesNames},
+		{"helm test passes in every scenario", (*suite).allPassHelmTest},
+		{"service accounts have only the permissions that they need", (*suite).hasLeastPrivilege},
+		{"no lookup fails while components are killed", (*suite).survivesCrashes},
+		{"name servers in the cluster survive a lost volume and a version change", (*suite).survivesNameServerReplacement},
+		{"a name server with a full volume loses no records", (*suite).survivesFullVolume},
+		{"a changed ConfigMap is applied and rolled back without a restart", (*suite).reloadsConfiguration},
+		{"another replica leads when the leader is gone", (*suite).ipControllerFailsOver},
+		{"the standby replica of external-dns takes over from the leader", (*suite).standbyTakesOver},
+		{"ordinary changes reach DNS, and interrupt nothing", (*suite).appliesRoutineChanges},
+		{"an upgrade does not wait for the old provider container to exit", (*suite).upgradesWithProvider},
+		{"10,000 names reach PowerDNS through its provider", (*suite).publishesManyNames},
+		{"an IngressRoute is published, and 1,000 names follow a Service", (*suite).followsAService},
+		{"errors name their cause", (*suite).reportsMistakes},
+		{"helm reports whether a release can work", (*suite).helmReportsProblems},
+		{"cluster names resolve while the cluster's DNS is edited and restored", (*suite).forwardsClusterDNS},
+		{"uninstalling leaves only the documented objects", (*suite).uninstalls},
+		{"the README's commands work", (*suite).runsReadmeCommands},
 	} {
 		began := time.Now()
-		if !t.Run(part.name, func(t *testing.T) { part.do(h.on(t)) }) {
+		if !t.Run(subtest.name, func(t *testing.T) { subtest.do(h.on(t)) }) {
 			h.describe()
-			return // the next ones build on it
+			return // later subtests depend on this one
 		}
-		t.Logf("%s: %s", part.name, time.Since(began).Round(time.Second))
+		t.Logf("%s: %s", subtest.name, time.Since(began).Round(time.Second))
 	}
 }
 
-// newHouse starts one. Images of earlier commits are there, too.
-func newHouse(t *testing.T, commits ...string) *house {
+// newSuite starts an environment with releases of this checkout and of the given commits.
+func newSuite(t *testing.T, commits ...string) *suite {
 	t.Helper()
-	h := &house{T: t, House: release.New(t.TempDir()), scenarios: map[string]release.Scenario{}}
+	h := &suite{T: t, Environment: release.New(t.TempDir()), scenarios: map[string]release.Scenario{}}
 	t.Cleanup(h.Close)
 	for _, commit := range commits {
 		h.must(h.BuildCommit(t.Context(), commit))
@@ -95,32 +95,32 @@ func newHouse(t *testing.T, commits ...string) *house {
 	var err error
 	h.lookups, err = cluster.Program(t.Context(), t.TempDir(), "./rollout/lookups")
 	h.must(err)
-	asking, err := cluster.Scratch(lookupsRef, map[string]string{"/lookups": h.lookups}, []string{"/lookups"}, "65532:65532")
+	lookups, err := cluster.Scratch(lookupsRef, map[string]string{"/lookups": h.lookups}, []string{"/lookups"}, "65532:65532")
 	h.must(err)
 	versions, err := stack.BINDVersions(t.Context())
 	h.must(err)
 	bind, err := cluster.BIND(t.Context(), otherBINDRef, versions[0])
 	h.must(err)
-	h.must(h.StartCluster(t.Context(), asking, bind))
+	h.must(h.StartCluster(t.Context(), lookups, bind))
 	t.Log(h.Cluster.Summary())
 	h.must(h.StartServers(t.Context()))
 	h.api, err = kubernetes.NewForConfig(h.Cluster.Config)
 	h.must(err)
-	for _, s := range h.Scenarios(h.gandi()) {
+	for _, s := range h.Scenarios(h.startGandi()) {
 		h.scenarios[s.Namespace], h.order = s, append(h.order, s.Namespace)
 	}
 	return h
 }
 
-func (h *house) must(err error) {
+func (h *suite) must(err error) {
 	h.Helper()
 	if err != nil {
 		h.Fatal(err)
 	}
 }
 
-// gandi serves a stand-in for Gandi where pods reach it, and gives its URL and the authority of its certificate.
-func (h *house) gandi() (at string, authority []byte) {
+// startGandi serves a fake Gandi API that pods can reach, and returns its URL and CA certificate.
+func (h *suite) startGandi() (at string, authority []byte) {
 	h.Helper()
 	var err error
 	h.fake, err = ganditest.New(ganditest.Options{Domains: []string{"example.org"}, Token: release.GandiToken})
@@ -144,27 +144,27 @@ func (h *house) gandi() (at string, authority []byte) {
 }
 
 // eventually fails the test when the check does not succeed in time.
-func (h *house) eventually(check func(ctx context.Context) error) {
+func (h *suite) eventually(check func(ctx context.Context) error) {
 	h.Helper()
-	h.must(stack.Eventually(h.Context(), soon, check))
+	h.must(stack.Eventually(h.Context(), waitTimeout, check))
 }
 
-// answers waits until the server answers with these values.
-func (h *house) answers(server, name, typ string, values ...string) {
+// awaitAnswer waits until the server answers with these values.
+func (h *suite) awaitAnswer(server, name, typ string, values ...string) {
 	h.Helper()
 	if err := stack.EventuallyAnswers(h.Context(), server, name, typ, values...); err != nil {
 		h.Error(err)
 	}
 }
 
-// ready waits until every pod in the namespace is.
-func (h *house) ready(namespace string) {
+// awaitReady waits until every pod in the namespace is ready.
+func (h *suite) awaitReady(namespace string) {
 	h.Helper()
-	h.eventually(func(ctx context.Context) error { return h.unready(ctx, namespace) })
+	h.eventually(func(ctx context.Context) error { return h.checkReady(ctx, namespace) })
 }
 
-// unready says which pods of a namespace are not ready or not there, nil if all are and there is one.
-func (h *house) unready(ctx context.Context, namespace string) error {
+// checkReady returns an error if pods of the namespace are missing or not ready, or if it has no pods.
+func (h *suite) checkReady(ctx context.Context, namespace string) error {
 	deployments, err := h.api.AppsV1().Deployments(namespace).List(ctx, metav1.ListOptions{})
 	if err != nil {
 		return err
@@ -207,8 +207,8 @@ func isReady(pod corev1.Pod) bool {
 	})
 }
 
-// pod is the only pod of the component in the namespace, once those that a Deployment gives up are being deleted.
-func (h *house) pod(namespace, component string) corev1.Pod {
+// pod waits until the component has exactly one pod that is not terminating, and returns it.
+func (h *suite) pod(namespace, component string) corev1.Pod {
 	h.Helper()
 	var only corev1.Pod
 	h.eventually(func(ctx context.Context) error {
@@ -216,18 +216,18 @@ func (h *house) pod(namespace, component string) corev1.Pod {
 		if err != nil {
 			return err
 		}
-		there := slices.DeleteFunc(pods.Items, func(pod corev1.Pod) bool { return pod.DeletionTimestamp != nil })
-		if len(there) != 1 {
-			return fmt.Errorf("%d pods of %s in %s, want 1", len(there), component, namespace)
+		running := slices.DeleteFunc(pods.Items, func(pod corev1.Pod) bool { return pod.DeletionTimestamp != nil })
+		if len(running) != 1 {
+			return fmt.Errorf("%d pods of %s in %s, want 1", len(running), component, namespace)
 		}
-		only = there[0]
+		only = running[0]
 		return nil
 	})
 	return only
 }
 
-// kill deletes a pod without giving it time to end, and waits until another one is there.
-func (h *house) kill(namespace, pod string) {
+// kill deletes a pod without a grace period, and waits until it is gone or replaced.
+func (h *suite) kill(namespace, pod string) {
 	h.Helper()
 	none := int64(0)
 	before, err := h.api.CoreV1().Pods(namespace).Get(h.Context(), pod, metav1.GetOptions{})
@@ -245,8 +245,8 @@ func (h *house) kill(namespace, pod string) {
 	})
 }
 
-// describe shows what is in the cluster, after a failure.
-func (h *house) describe() {
+// describe logs pods, warning Events and container logs after a failure.
+func (h *suite) describe() {
 	ctx := context.WithoutCancel(h.Context())
 	for _, args := range [][]string{
 		{"get", "pods", "--all-namespaces", "--output=wide"}, {"get", "events", "--all-namespaces", "--field-selector=type!=Normal"},

@@ -6,9 +6,9 @@ import (
 	"github.com/spokedns/spokedns/e2e/release"
 )
 
-// denies asks the API server what the accounts of the releases may do: what they need, and nothing that would hurt.
-func (h *house) denies() {
-	for account, questions := range map[string]map[string]bool{
+// hasLeastPrivilege checks that the releases' service accounts have the permissions that they need, and no dangerous ones.
+func (h *suite) hasLeastPrivilege() {
+	for account, requests := range map[string]map[string]bool{
 		release.Spoke + ":dns-webhook": {
 			"list ingresses.networking.k8s.io --all-namespaces":   true,
 			"watch services --all-namespaces":                     true,
@@ -44,18 +44,18 @@ func (h *house) denies() {
 			"patch dnsforwardings.dns.spokedns.io/landscape":    true,
 			"list secrets --namespace kube-system":              false,
 			"get secrets/tsig --namespace spoke":                false,
-			"update configmaps/coredns --namespace kube-system": false, // its kubeconfigs may, it may not
+			"update configmaps/coredns --namespace kube-system": false, // allowed only through its kubeconfigs
 			"delete pods --namespace kube-system":               false,
 			"create dnsforwardings.dns.spokedns.io":             false,
-			"delete dnsforwardings.dns.spokedns.io/landscape":   true, // by its uninstallation
+			"delete dnsforwardings.dns.spokedns.io/landscape":   true, // needed to uninstall
 			"delete dnsforwardings.dns.spokedns.io/other":       false,
 		},
 	} {
-		for question, want := range questions {
-			args := append([]string{"auth", "can-i", "--as=system:serviceaccount:" + account}, strings.Fields(question)...)
+		for request, want := range requests {
+			args := append([]string{"auth", "can-i", "--as=system:serviceaccount:" + account}, strings.Fields(request)...)
 			out, err := h.Kubectl(h.Context(), args...)
 			if answer := strings.TrimSpace(out); answer != map[bool]string{true: "yes", false: "no"}[want] {
-				h.Errorf("may %s %s? %q, %v", account, question, answer, err)
+				h.Errorf("may %s %s? %q, %v", account, request, answer, err)
 			}
 		}
 	}
