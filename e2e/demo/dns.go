@@ -33,7 +33,7 @@ func (l *spoke) startPublic(ctx context.Context) error {
 		return err
 	}
 	l.public = dnsService{n.Addr, stack.RFC2136Backend(n.Key, n.Addr)}
-	l.parts = append(l.parts, n.Part)
+	l.processes = append(l.processes, n.Part)
 	return nil
 }
 
@@ -47,6 +47,6 @@ func (l *spoke) startInternal(ctx context.Context) error {
 		return err
 	}
 	l.internal = dnsService{c.Addr, stack.EtcdBackend(e)}
-	l.parts = append(l.parts, e.Part, c.Part)
+	l.processes = append(l.processes, e.Part, c.Part)
 	return nil
 }

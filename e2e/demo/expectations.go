@@ -18,7 +18,7 @@ const hubAddress = "203.0.113.10"
 // expectation is a host that a sample requests, with its correct answers.
 type expectation struct {
 	host, typ        string
-	object           string // for people
+	object           string // description for the table
 	resource         string // for the webhook: the label external-dns puts on the endpoint
 	cluster          string // the address in the object's status
 	public, internal string // the right answers; empty when there must be none
@@ -35,7 +35,7 @@ func expectations() []expectation {
 	}
 }
 
-// answers are the records of a right answer, for comparing.
+// answers converts an expected value to a list of records.
 func answers(value string) []string {
 	if value == "" {
 		return nil

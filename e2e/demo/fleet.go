@@ -136,7 +136,7 @@ func (f *fleet) play(ctx context.Context, out *screen) (bool, error) {
 	return f.show(out, before, after, slices.Equal(files, again)), f.Apply(ctx)
 }
 
-// scaled changes how many pods west has behind the name that both have, and waits for what east's DNS answers then.
+// scaled returns a step that scales west's pods for the shared name, and waits for the wanted answer in east.
 func (f *fleet) scaled(pods int, want ...string) func(context.Context) error {
 	return func(ctx context.Context) error {
 		if err := f.Scale(ctx, landscape.West, "www", pods); err != nil {
@@ -179,7 +179,7 @@ func (f *fleet) corefiles(ctx context.Context) ([]string, error) {
 // show prints the answers and reports whether all are correct.
 func (f *fleet) show(out *screen, before, after map[clusterQuery]string, same bool) bool {
 	var cells [][]cell
-	right := 0
+	correct := 0
 	for _, q := range f.queries() {
 		wantBefore, want := "", f.names()[q.host]
 		if q.host == landscape.ClusterName {
@@ -187,14 +187,14 @@ func (f *fleet) show(out *screen, before, after map[clusterQuery]string, same bo
 		}
 		cells = append(cells, []cell{
 			{text: q.host}, {text: q.cluster},
-			answerCell(out, strings.Fields(before[q]), wantBefore, &right),
-			answerCell(out, strings.Fields(after[q]), want, &right),
+			answerCell(out, strings.Fields(before[q]), wantBefore, &correct),
+			answerCell(out, strings.Fields(after[q]), want, &correct),
 		})
 	}
 	out.printf("\n")
 	out.table([]string{"HOST", "ASKED IN", "BEFORE", "WITH THE DNSFORWARDING"}, cells)
 	switch {
-	case right < 2*len(cells):
+	case correct < 2*len(cells):
 		out.printf("\n  %s\n\n", out.red("Not every answer is right."))
 	case !same:
 		out.printf("\n  %s\n\n", out.red("After the removal, a Corefile differs from the original."))

@@ -56,7 +56,7 @@ type scene interface {
 	// start brings everything up, one visible step after the other.
 	start(ctx context.Context, out *screen) error
 	// play runs the scene, and reports whether all answers are correct.
-	play(ctx context.Context, out *screen) (right bool, err error)
+	play(ctx context.Context, out *screen) (correct bool, err error)
 	// printNextSteps prints commands to try.
 	printNextSteps(out *screen)
 	// exited reports a process that exited unexpectedly.
@@ -81,12 +81,12 @@ func run(ctx context.Context, out *screen, once bool, begin func(dir string) (ti
 	if err := l.start(ctx, out); err != nil {
 		return err
 	}
-	right, err := l.play(ctx, out)
+	correct, err := l.play(ctx, out)
 	if err != nil {
 		return err
 	}
 	if once {
-		if !right {
+		if !correct {
 			return errWrongAnswer
 		}
 		return nil

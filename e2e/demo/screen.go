@@ -10,8 +10,7 @@ import (
 	"unicode/utf8"
 )
 
-// screen is where the demo shows itself: colours and lines that are rewritten on a terminal, plain lines
-// anywhere else.
+// screen prints the demo's output. On a terminal it uses colours and rewrites lines; elsewhere it prints plain lines.
 type screen struct {
 	io.Writer
 	terminal, colour bool
@@ -43,7 +42,7 @@ type step struct {
 	do   func(context.Context) error
 }
 
-// steps shows them, one after the other.
+// steps runs and prints the steps in order, until one fails.
 func (s *screen) steps(ctx context.Context, all []step) error {
 	for _, one := range all {
 		if err := s.step(one.what, func() error { return one.do(ctx) }); err != nil {

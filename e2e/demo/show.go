@@ -8,7 +8,7 @@ import (
 // show prints the table, with the rules' decisions if there are any, and reports whether every answer is correct.
 func show(out *screen, rows []row) bool {
 	var cells [][]cell
-	right := 0
+	correct := 0
 	headings := []string{"HOST", "KUBERNETES SAYS", "", "PUBLIC DNS", "INTERNAL DNS"}
 	if rows[0].decision != nil {
 		headings = slices.Insert(headings, 3, "RULES: PUBLIC | INTERNAL")
@@ -16,7 +16,7 @@ func show(out *screen, rows []row) bool {
 	for _, r := range rows {
 		line := []cell{
 			{text: r.host}, {text: r.object}, {text: r.cluster, paint: out.dim},
-			answerCell(out, r.public, r.expectation.public, &right), answerCell(out, r.internal, r.expectation.internal, &right),
+			answerCell(out, r.public, r.expectation.public, &correct), answerCell(out, r.internal, r.expectation.internal, &correct),
 		}
 		if r.decision != nil {
 			line = slices.Insert(line, 3, cell{text: r.decision.summary("public", r.cluster) + " | " + r.decision.summary("internal", r.cluster)})
@@ -25,7 +25,7 @@ func show(out *screen, rows []row) bool {
 	}
 	out.printf("\n")
 	out.table(headings, cells)
-	if right < 2*len(rows) {
+	if correct < 2*len(rows) {
 		out.printf("\n  %s\n\n", out.red("Not all answers are correct."))
 		return false
 	}
@@ -38,14 +38,14 @@ func show(out *screen, rows []row) bool {
 	return true
 }
 
-// answerCell formats an answer, and increments right if it is correct.
-func answerCell(out *screen, got []string, want string, right *int) cell {
+// answerCell formats an answer, and increments the counter if the answer is correct.
+func answerCell(out *screen, got []string, want string, correct *int) cell {
 	text := strings.Join(got, " ")
 	if text == "" {
 		text = "no answer"
 	}
 	if text == want || want == "" && len(got) == 0 {
-		*right++
+		*correct++
 		return cell{"✓ " + text, out.green}
 	}
 	if want == "" {

@@ -20,7 +20,7 @@ type spoke struct {
 	public, internal dnsService
 	webhook          *stack.Webhook
 	dns              *stack.ExternalDNS
-	parts            []*stack.Part // must run as long as the demo
+	processes        []*stack.Part // must run as long as the demo
 	exits            chan error    // reports the first one that exits unexpectedly
 }
 
@@ -86,7 +86,7 @@ func (l *spoke) startExternalDNS(ctx context.Context) (err error) {
 
 // watch reports the first process that exits while the demo runs.
 func (l *spoke) watch(ctx context.Context) {
-	for _, p := range append(l.parts, l.api.Part, l.webhook.Part, l.dns.Part) {
+	for _, p := range append(l.processes, l.api.Part, l.webhook.Part, l.dns.Part) {
 		go func() {
 			select {
 			case <-ctx.Done():
@@ -122,7 +122,7 @@ type row struct {
 	expectation
 	decision         decision
 	public, internal []string
-	right            bool
+	correct          bool
 }
 
 // deploySamples deploys the samples and waits for the answers of both servers.
@@ -142,7 +142,7 @@ func deploySamples(
 	err = out.step("from there to the last right answer", func() error {
 		return stack.Eventually(ctx, within, func(ctx context.Context) (err error) {
 			rows, err = queryBoth(ctx, publicDNS, internalDNS, expectations())
-			if err == nil && slices.ContainsFunc(rows, func(r row) bool { return !r.right }) {
+			if err == nil && slices.ContainsFunc(rows, func(r row) bool { return !r.correct }) {
 				err = errWrongAnswer
 			}
 			return err
@@ -166,8 +166,8 @@ func queryBoth(ctx context.Context, publicDNS, internalDNS string, expected []ex
 		if err != nil {
 			return nil, err
 		}
-		right := slices.Equal(public, answers(e.public)) && slices.Equal(internal, answers(e.internal))
-		rows = append(rows, row{expectation: e, public: public, internal: internal, right: right})
+		correct := slices.Equal(public, answers(e.public)) && slices.Equal(internal, answers(e.internal))
+		rows = append(rows, row{expectation: e, public: public, internal: internal, correct: correct})
 	}
 	return rows, nil
 }

@@ -1,4 +1,4 @@
-# What the site's people deploy. None of them knows the site's address, which its provider changes when it likes.
+# The site's objects. None contains the site's address, which the Internet provider can change at any time.
 apiVersion: networking.k8s.io/v1
 kind: Ingress
 metadata: {name: shop, namespace: default}
@@ -17,7 +17,7 @@ spec:
     - host: admin.example.org
       http: {paths: [{path: /, pathType: Prefix, backend: {service: {name: admin, port: {number: 80}}}}]}
 ---
-# One record that follows the address, as a dynamic-DNS script would have it; the address here stands for it.
+# One record that follows the address, as with a dynamic DNS script. The address here is a placeholder.
 apiVersion: externaldns.k8s.io/v1alpha1
 kind: DNSEndpoint
 metadata: {name: home, namespace: default, labels: {dns: public}}

@@ -92,7 +92,7 @@ func (w *wanSite) start(ctx context.Context, out *screen) error {
 		{"external-dns v0.24, which looks once a minute", w.startExternalDNS},
 	})
 	if err == nil {
-		w.parts = append(w.parts, w.controller.Part)
+		w.processes = append(w.processes, w.controller.Part)
 		w.watch(ctx)
 	}
 	return err
@@ -177,8 +177,8 @@ func (w *wanSite) queries() []wanQuery {
 	}
 }
 
-// right is the right answer while the site has an address.
-func (q wanQuery) right(addr string) string {
+// correct returns the expected answer while the site has the address.
+func (q wanQuery) correct(addr string) string {
 	if q.site {
 		return addr
 	}
@@ -230,18 +230,18 @@ func (w *wanSite) changeAddress(ctx context.Context, queries []wanQuery, c *chan
 	if err != nil {
 		return err
 	}
-	began, right := time.Now(), map[wanQuery]time.Time{}
+	began, correct := time.Now(), map[wanQuery]time.Time{}
 	w.internet.Set(netip.MustParseAddr(secondWAN))
 	wrong := stack.Eventually(ctx, 2*wanInterval, func(ctx context.Context) error {
 		for _, q := range queries {
-			if _, done := right[q]; done {
+			if _, done := correct[q]; done {
 				continue
 			}
-			if got, err := q.query(ctx); err == nil && got == q.right(secondWAN) {
-				right[q] = time.Now()
+			if got, err := q.query(ctx); err == nil && got == q.correct(secondWAN) {
+				correct[q] = time.Now()
 			}
 		}
-		if len(right) < len(queries) {
+		if len(correct) < len(queries) {
 			return errWrongAnswer
 		}
 		return nil
@@ -255,7 +255,7 @@ func (w *wanSite) changeAddress(ctx context.Context, queries []wanQuery, c *chan
 		return err
 	}
 	c.found, c.after, c.syncs = at.Sub(began), map[wanQuery]time.Duration{}, syncsAfter.Begun-syncsBefore.Begun
-	for q, t := range right {
+	for q, t := range correct {
 		c.after[q] = t.Sub(at)
 	}
 	return wrong
@@ -269,8 +269,8 @@ func (w *wanSite) await(ctx context.Context, queries []wanQuery, addr string) er
 			return err
 		}
 		for _, q := range queries {
-			if got[q] != q.right(addr) {
-				return fmt.Errorf("%s at %s is %q, want %q", q.host, q.where, got[q], q.right(addr))
+			if got[q] != q.correct(addr) {
+				return fmt.Errorf("%s at %s is %q, want %q", q.host, q.where, got[q], q.correct(addr))
 			}
 		}
 		return nil
@@ -333,7 +333,7 @@ func (w *wanSite) withLogs(err error) error {
 func (c *change) show(out *screen, queries []wanQuery) bool {
 	var cells [][]cell
 	var slowest time.Duration
-	right := 0
+	correct := 0
 	for _, q := range queries {
 		when := "as before"
 		if q.site {
@@ -342,14 +342,14 @@ func (c *change) show(out *screen, queries []wanQuery) bool {
 		}
 		cells = append(cells, []cell{
 			{text: q.host}, {text: q.where},
-			answerCell(out, strings.Fields(c.before[q]), q.right(firstWAN), &right),
-			answerCell(out, strings.Fields(c.now[q]), q.right(secondWAN), &right),
+			answerCell(out, strings.Fields(c.before[q]), q.correct(firstWAN), &correct),
+			answerCell(out, strings.Fields(c.now[q]), q.correct(secondWAN), &correct),
 			{text: when, paint: out.dim},
 		})
 	}
 	out.printf("\n")
 	out.table([]string{"HOST", "ASKED AT", "BEFORE", "NOW", "AFTER THE QUORUM"}, cells)
-	if right < 2*len(queries) {
+	if correct < 2*len(queries) {
 		out.printf("\n  %s\n\n", out.red("Not every answer is right."))
 		return false
 	}

@@ -44,7 +44,7 @@ func (z *zonesScene) start(ctx context.Context, out *screen) error {
 		{"external-dns v0.24", z.startExternalDNS},
 	})
 	if err == nil {
-		z.parts = append(z.parts, z.controller.Part)
+		z.processes = append(z.processes, z.controller.Part)
 		z.watch(ctx)
 	}
 	return err
@@ -144,7 +144,7 @@ func (z *zonesScene) play(ctx context.Context, out *screen) (bool, error) {
 		return false, fmt.Errorf("%w\n%s", err, z.controller.LogTail(10))
 	}
 	var cells [][]cell
-	right := 0
+	correct := 0
 	for _, w := range z.desiredRecords() {
 		row := []cell{{text: w.name}, {text: w.typ}, {text: w.by, paint: out.dim}}
 		for _, b := range z.binds {
@@ -156,13 +156,13 @@ func (z *zonesScene) play(ctx context.Context, out *screen) (bool, error) {
 			}); err != nil {
 				return false, err
 			}
-			row = append(row, answerCell(out, []string{strings.Join(got, ", ")}, w.want, &right))
+			row = append(row, answerCell(out, []string{strings.Join(got, ", ")}, w.want, &correct))
 		}
 		cells = append(cells, row)
 	}
 	out.printf("\n")
 	out.table([]string{"NAME", "TYPE", "ASKED FOR BY", "FIRST SERVER", "SECOND SERVER, EMPTIED AND HEALED"}, cells)
-	if right < 2*len(cells) {
+	if correct < 2*len(cells) {
 		out.printf("\n  %s\n\n", out.red("Not every answer is right."))
 		return false, nil
 	}
@@ -185,7 +185,7 @@ func (z *zonesScene) await(ctx context.Context) error {
 
 // killAndErase simulates the loss of a server's disk.
 func (z *zonesScene) killAndErase(b *stack.BIND) error {
-	z.parts = slices.DeleteFunc(z.parts, func(p *stack.Part) bool { return p == b.Part })
+	z.processes = slices.DeleteFunc(z.processes, func(p *stack.Part) bool { return p == b.Part })
 	b.Kill()
 	_, err := b.Erase()
 	return err
