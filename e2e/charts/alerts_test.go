@@ -11,7 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 )
 
-// alert is one of a PrometheusRule.
+// alert is an alerting rule of a PrometheusRule.
 type alert struct {
 	Alert       string            `json:"alert"`
 	Expr        string            `json:"expr"`
@@ -20,7 +20,7 @@ type alert struct {
 	Annotations map[string]string `json:"annotations"`
 }
 
-// prometheusRule is the shape the Prometheus operator gives it.
+// prometheusRule is the part of the Prometheus operator's type that the tests read.
 type prometheusRule struct {
 	Spec struct {
 		Groups []struct {
@@ -40,7 +40,7 @@ func rules(r release) (out []alert) {
 	return out
 }
 
-// alerts are those of a chart, everything on.
+// alerts returns a chart's alerts with all features enabled.
 func alerts(t *testing.T, chart string) []alert {
 	t.Helper()
 	out := rules(render(t, chartDir(t, chart), "testdata/"+chart+"/full.yaml"))
@@ -55,8 +55,8 @@ func alertCharts() []string {
 	return []string{"webhook", "ipcontroller", "corednsconfig", "central-dns", "zonecontroller"}
 }
 
-// An alert on a series that does not exist never fires, and a summary with a label that does not exist says nothing.
-func TestAlertsAreAboutSeriesThatExist(t *testing.T) {
+// An alert on an unknown series never fires, and an unknown label leaves a gap in the summary.
+func TestAlertsUseExistingSeries(t *testing.T) {
 	known, names := knownSeries(t), []string{}
 	label := regexp.MustCompile(`\$labels\.(\w+)`)
 	for _, chart := range alertCharts() {
@@ -95,7 +95,7 @@ func TestCriticalAlertsAreTestedWithRealMetrics(t *testing.T) {
 	}
 	var tested []string
 	for _, file := range files {
-		tested = append(tested, every(`alerttest\.Watch\(t, "[\w-]+", "(\w+)"`, text(t, file))...)
+		tested = append(tested, submatches(`alerttest\.Watch\(t, "[\w-]+", "(\w+)"`, text(t, file))...)
 	}
 	for _, chart := range alertCharts() {
 		for _, a := range alerts(t, chart) {
@@ -116,7 +116,7 @@ func TestAlertsSelectJobsThatAreScraped(t *testing.T) {
 	for _, chart := range alertCharts() {
 		r := render(t, chartDir(t, chart), "testdata/"+chart+"/full.yaml")
 		for _, a := range rules(r) {
-			for _, job := range every(`job="([^"]+)"`, a.Expr) {
+			for _, job := range submatches(`job="([^"]+)"`, a.Expr) {
 				service := labels.Set(get[corev1.Service](r, "Service", job).Labels)
 				selects := func(m *serviceMonitor) bool {
 					return labels.SelectorFromSet(m.Spec.Selector.MatchLabels).Matches(service)

@@ -26,7 +26,7 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// server is a real API server that knows our objects and whose namespaces admit restricted pods only.
+// server is an API server with our CRDs. Its namespaces admit only restricted pods.
 type server struct {
 	*testing.T
 	api    *stack.APIServer
@@ -101,9 +101,8 @@ func (s server) resource(u *unstructured.Unstructured) dynamic.ResourceInterface
 	return s.api.Dynamic.Resource(mapping.Resource).Namespace(at)
 }
 
-// define adds the definitions of other people that releases have objects of: of the Prometheus operator, of
-// cert-manager, and of External Secrets.
-func (s server) define() {
+// applyThirdPartyCRDs applies the CRDs of the Prometheus operator, cert-manager and External Secrets.
+func (s server) applyThirdPartyCRDs() {
 	s.Helper()
 	in := func(path string, elements ...string) string {
 		return filepath.Join(append([]string{module(s.T, "tools/crds", path)}, elements...)...)
@@ -119,9 +118,9 @@ func (s server) define() {
 	}
 }
 
-// takes tries every object of a release without keeping it: server-side apply, and strict creation, which refuses
-// unknown fields.
-func (s server) takes(r release) {
+// acceptsObjects submits every object of a release as a dry run: with server-side apply, and with strict creation, which rejects unknown
+// fields.
+func (s server) acceptsObjects(r release) {
 	s.Helper()
 	for _, u := range r.objects {
 		if u.GetNamespace() != "" {
@@ -142,7 +141,7 @@ func (s server) takes(r release) {
 	}
 }
 
-// pods are those of a release's workloads.
+// pods returns a pod for each workload of a release.
 func pods(r release) (out []*corev1.Pod) {
 	add := func(name, namespace string, template corev1.PodTemplateSpec) {
 		pod := &corev1.Pod{ObjectMeta: template.ObjectMeta, Spec: template.Spec}
@@ -165,8 +164,8 @@ func pods(r release) (out []*corev1.Pod) {
 	return out
 }
 
-// admits lets the server judge every pod of a release by pod security "restricted".
-func (s server) admits(r release) {
+// admitsPods checks that every pod of a release meets the restricted Pod Security Standard.
+func (s server) admitsPods(r release) {
 	s.Helper()
 	for _, pod := range pods(r) {
 		s.namespace(pod.Namespace)
@@ -181,32 +180,32 @@ func (s server) admits(r release) {
 		if err := create(pod); err != nil {
 			s.Errorf("pod of %s: %v", pod.Name, err)
 		}
-		// The judge is awake: what may write its root passes, what may gain rights does not.
+		// To show that admission is active, the same pod must be rejected without its security context.
 		loose := pod.DeepCopy()
 		loose.Spec.Containers[0].SecurityContext = nil
 		if err := create(loose); err == nil || !strings.Contains(err.Error(), "violates PodSecurity") {
-			s.Errorf("a pod of %s without a security context is let in: %v", pod.Name, err)
+			s.Errorf("a pod of %s without a security context is admitted: %v", pod.Name, err)
 		}
 	}
 }
 
-// What only asks a server what it would do shares one that knows everybody's definitions.
+// These subtests only make dry runs, so they share one API server with all CRDs.
 func TestTheAPIServerJudges(t *testing.T) {
 	s := startServer(t)
-	s.define()
+	s.applyThirdPartyCRDs()
 	s.namespace(namespace)
-	t.Run("every release", func(t *testing.T) { s.on(t).takesEveryRelease(t) })
+	t.Run("every release", func(t *testing.T) { s.on(t).acceptsEveryRelease(t) })
 	t.Run("unknown fields", func(t *testing.T) { s.on(t).refusesUnknownFields(t) })
-	t.Run("the pages' values", func(t *testing.T) { s.on(t).takesWhatThePagesShow(t) })
+	t.Run("documented values", func(t *testing.T) { s.on(t).acceptsDocumentedValues(t) })
 	t.Run("kubeconform", func(t *testing.T) { s.on(t).agreesWithKubeconform(t) })
 }
 
-func (s server) takesEveryRelease(t *testing.T) {
+func (s server) acceptsEveryRelease(t *testing.T) {
 	seen := map[string]bool{}
 	everyCase(t, func(t *testing.T, _, dir, values string) {
 		r := render(t, dir, values)
-		s.on(t).takes(r)
-		s.on(t).admits(r)
+		s.on(t).acceptsObjects(r)
+		s.on(t).admitsPods(r)
 		for _, u := range r.objects {
 			seen[u.GetKind()] = true
 		}
@@ -218,7 +217,7 @@ func (s server) takesEveryRelease(t *testing.T) {
 	}
 }
 
-// The server that judges is awake: a field that no definition has is refused, also in other people's kinds.
+// The shows that field validation is active, also for third-party kinds.
 func (s server) refusesUnknownFields(t *testing.T) {
 	r := render(t, chartDir(t, "webhook"), "testdata/webhook/full.yaml")
 	tried := 0
@@ -240,7 +239,7 @@ func (s server) refusesUnknownFields(t *testing.T) {
 	}
 }
 
-// install applies the accounts and rights of a release for good.
+// install applies a release's service accounts and RBAC objects.
 func (s server) install(r release) {
 	s.Helper()
 	for _, u := range r.objects {
@@ -266,18 +265,18 @@ func (s server) kubeconfig(account string) string {
 	return path
 }
 
-// The real programs run with the rights of their releases on one server, each as an account of its own.
+// Each program runs with only the permissions of its release's service account.
 func TestProgramsLiveWithTheirRights(t *testing.T) {
 	s := startServer(t)
 	s.namespace(namespace)
-	t.Run("webhook and external-dns", func(t *testing.T) { s.on(t).letsThePodLive(t) })
-	t.Run("ipcontroller", func(t *testing.T) { s.on(t).letsIPControllerWrite(t) })
-	t.Run("corednsconfig", func(t *testing.T) { s.on(t).letsCorednsconfigLive(t) })
-	t.Run("zonecontroller", func(t *testing.T) { s.on(t).letsZonecontrollerLive(t) })
+	t.Run("webhook and external-dns", func(t *testing.T) { s.on(t).runsWebhookAndExternalDNS(t) })
+	t.Run("ipcontroller", func(t *testing.T) { s.on(t).runsIPController(t) })
+	t.Run("corednsconfig", func(t *testing.T) { s.on(t).runsCorednsconfig(t) })
+	t.Run("zonecontroller", func(t *testing.T) { s.on(t).runsZonecontroller(t) })
 }
 
-// The real external-dns and the real webhook, as the release's account, read everything they want to.
-func (s server) letsThePodLive(t *testing.T) {
+// The checks that the release's service account can read everything that both programs need.
+func (s server) runsWebhookAndExternalDNS(t *testing.T) {
 	var crds []string
 	for _, find := range []func() (string, error){
 		func() (string, error) { return stack.GatewayAPICRDs("experimental") }, stack.DNSEndpointCRD, stack.IstioCRDs, stack.TraefikCRDs,
@@ -327,27 +326,27 @@ func (s server) letsThePodLive(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			said, err := os.ReadFile(w.Log)
+			output, err := os.ReadFile(w.Log)
 			if err != nil {
 				t.Fatal(err)
 			}
-			// It asks for what it may read, for all of that, and for nothing else.
-			if strings.Contains(string(said), "level=WARN") {
-				t.Errorf("the webhook warns:\n%s", said)
+			// The webhook must use all its read permissions, and need no others.
+			if strings.Contains(string(output), "level=WARN") {
+				t.Errorf("the webhook warns:\n%s", output)
 			}
 			for _, role := range all[rbacv1.ClusterRole](r, "ClusterRole") {
 				if strings.HasSuffix(role.Name, ":external-dns") {
 					continue
 				}
-				for _, right := range flat(role.Rules) {
-					verb, rest, _ := strings.Cut(right, " ")
+				for _, permission := range flattenRules(role.Rules) {
+					verb, rest, _ := strings.Cut(permission, " ")
 					if verb == "create" {
 						continue
 					}
 					resource := strings.TrimSuffix(strings.Fields(rest)[0], ".")
 					defined := !strings.HasSuffix(resource, ".x-k8s.io") // the Gateway API has moved it
-					if defined && !strings.Contains(string(said), "resource="+resource+" state=") {
-						t.Errorf("the webhook may read %s, and does not:\n%s", resource, said)
+					if defined && !strings.Contains(string(output), "resource="+resource+" state=") {
+						t.Errorf("the webhook may read %s, and does not:\n%s", resource, output)
 					}
 				}
 			}

@@ -27,15 +27,15 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// The real etcd with the StatefulSet's flags, the real corednsconfig with the Job's, and the real CoreDNS with the
-// Corefile: what the chart renders works together, on certificates alone. Only paths, names and ports are this machine's.
+// This runs etcd, corednsconfig and CoreDNS with the rendered flags and Corefile, authenticated only by certificates. The test replaces
+// only paths, host names and ports.
 func TestTheCentralDNSWorksAsRendered(t *testing.T) {
 	r := render(t, chartDir(t, "central-dns"), "testdata/central-dns/least.yaml",
 		"--set", "etcd.replicas=1", "--set", "landscape.nameServers={192.0.2.53}", "--set", "landscape.clusters[0].name=workload01",
 		"--set", "setup.passwordsSecret=passwords",
 		"--set-json",
 		`server.zoneFiles=[{"zone":"static.openmcp.cluster","contents":"$TTL 60\n@ SOA ns hostmaster 1 7200 1800 86400 30\nwww A 192.0.2.80\n"}]`)
-	parts, dir := stack.ForTest(t), t.TempDir()
+	processes, dir := stack.ForTest(t), t.TempDir()
 	tls := newCertificates(t, dir)
 	tls.issue("etcd-tls", "etcd")
 	tls.issue("etcd-client", "skydns.coredns")
@@ -49,7 +49,7 @@ func TestTheCentralDNSWorksAsRendered(t *testing.T) {
 		":2379", ports[0], ":2380", ports[1], ":2381", ports[2],
 		":1053", ports[3], ":5301", ports[4], ":9153", ports[5], ":8080", ports[6], ":8181", ports[7],
 	)
-	here := func(args []string) (out []string) {
+	localArgs := func(args []string) (out []string) {
 		for _, a := range args {
 			out = append(out, local.Replace(local.Replace(a))) // once for the pod's name, once for the host's
 		}
@@ -63,7 +63,7 @@ func TestTheCentralDNSWorksAsRendered(t *testing.T) {
 	start := func(name, tool string, ready func(context.Context) error, args []string) {
 		program, err := stack.Tool(tool)
 		if err == nil {
-			_, err = parts.Start(t.Context(), name, ready, exec.Command(program, args...))
+			_, err = processes.Start(t.Context(), name, ready, exec.Command(program, args...))
 		}
 		if err != nil {
 			t.Fatal(err)
@@ -84,14 +84,14 @@ func TestTheCentralDNSWorksAsRendered(t *testing.T) {
 	}
 
 	etcd := get[appsv1.StatefulSet](r, "StatefulSet", "edge-central-dns-etcd").Spec.Template.Spec.Containers[0]
-	start("etcd", "etcd", listens(ports[2]), here(etcd.Args))
+	start("etcd", "etcd", listens(ports[2]), localArgs(etcd.Args))
 	job := get[batchv1.Job](r, "Job", "edge-central-dns-setup").Spec.Template.Spec.Containers[0]
-	setup := func(says string) {
+	setup := func(want string) {
 		t.Helper()
-		cmd := exec.CommandContext(t.Context(), "go", append([]string{"run", "./corednsconfig"}, here(job.Args)...)...)
+		cmd := exec.CommandContext(t.Context(), "go", append([]string{"run", "./corednsconfig"}, localArgs(job.Args)...)...)
 		cmd.Dir = stack.Root()
-		if out, err := cmd.CombinedOutput(); err != nil || !strings.Contains(string(out), says) {
-			t.Fatalf("%v, want %q:\n%s", err, says, out)
+		if out, err := cmd.CombinedOutput(); err != nil || !strings.Contains(string(out), want) {
+			t.Fatalf("%v, want %q:\n%s", err, want, out)
 		}
 	}
 	password := filepath.Join("etcd-passwords", "skydns.cluster.workload01")
@@ -135,7 +135,7 @@ func TestTheCentralDNSWorksAsRendered(t *testing.T) {
 	}
 }
 
-// listens is a readiness check: somebody accepts connections there.
+// listens returns a readiness check that connects to the port.
 func listens(port string) func(context.Context) error {
 	return func(ctx context.Context) error {
 		conn, err := new(net.Dialer).DialContext(ctx, "tcp", "127.0.0.1"+port)
@@ -146,7 +146,7 @@ func listens(port string) func(context.Context) error {
 	}
 }
 
-// freePorts are free ones, each as ":PORT".
+// freePorts returns n free ports, each as ":PORT".
 func freePorts(t *testing.T, n int) (out []string) {
 	t.Helper()
 	for range n {
@@ -159,7 +159,7 @@ func freePorts(t *testing.T, n int) (out []string) {
 	return out
 }
 
-// certificates are those of one authority, as Secrets hold them.
+// certificates is a CA that writes certificates in the layout of a TLS Secret.
 type certificates struct {
 	*testing.T
 	dir  string

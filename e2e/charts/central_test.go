@@ -15,8 +15,8 @@ import (
 	"github.com/spokedns/spokedns/corednsconfig/central"
 )
 
-// The chart's Corefile is the one that corednsconfig renders for the file beside it, which the Job reads.
-func TestTheCentralCorefileIsTheProgramsOwn(t *testing.T) {
+// The chart must render the same Corefile as corednsconfig does from central.yaml, which the Job reads.
+func TestTheCentralCorefileMatchesCorednsconfig(t *testing.T) {
 	for _, values := range cases(t, "central-dns") {
 		t.Run(filepath.Base(values), func(t *testing.T) {
 			for _, cm := range all[corev1.ConfigMap](render(t, chartDir(t, "central-dns"), values), "ConfigMap") {
@@ -39,7 +39,7 @@ func TestTheCentralCorefileIsTheProgramsOwn(t *testing.T) {
 	}
 }
 
-func TestTheCentralDNSIsAskedInEveryWay(t *testing.T) {
+func TestTheCentralDNSExposesAllProtocols(t *testing.T) {
 	r := render(t, chartDir(t, "central-dns"), "testdata/central-dns/full.yaml")
 	service := get[corev1.Service](r, "Service", "center")
 	var ports []string
@@ -57,8 +57,8 @@ func TestTheCentralDNSIsAskedInEveryWay(t *testing.T) {
 	}
 }
 
-// Without the Secret the Job says nothing of passwords: somebody may have set them by hand.
-func TestTheCentralPasswordsAreOfTheSecret(t *testing.T) {
+// Without the Secret, the Job must not change passwords, because an administrator may have set them manually.
+func TestCentralPasswordsAreSetOnlyWithASecret(t *testing.T) {
 	for _, secret := range []string{"", "passwords"} {
 		r := render(t, chartDir(t, "central-dns"), "testdata/central-dns/least.yaml", "--set", "setup.passwordsSecret="+secret)
 		args := get[batchv1.Job](r, "Job", "edge-central-dns-setup").Spec.Template.Spec.Containers[0].Args
@@ -68,8 +68,8 @@ func TestTheCentralPasswordsAreOfTheSecret(t *testing.T) {
 	}
 }
 
-// Nobody gets into etcd without a certificate, and the members know each other's names.
-func TestTheCentralEtcdAsksForCertificates(t *testing.T) {
+// Both clients and peers need a certificate. The test also checks the list of members.
+func TestTheCentralEtcdRequiresCertificates(t *testing.T) {
 	r := render(t, chartDir(t, "central-dns"), "testdata/central-dns/least.yaml")
 	args := get[appsv1.StatefulSet](r, "StatefulSet", "edge-central-dns-etcd").Spec.Template.Spec.Containers[0].Args
 	flags := map[string]bool{}
@@ -93,7 +93,7 @@ func TestTheCentralEtcdAsksForCertificates(t *testing.T) {
 }
 
 func TestTheCentralDNSChartRefusesWrongValues(t *testing.T) {
-	refused(t, "central-dns", "testdata/central-dns/least.yaml", []wrong{
+	expectRejected(t, "central-dns", "testdata/central-dns/least.yaml", []wrong{
 		{`landscape.zone=a.example`, "zone"},
 		{`landscape.zones=[]`, "landscape.zones"},
 		{`landscape.zones=["Openmcp.cluster"]`, "zones"},

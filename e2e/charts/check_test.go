@@ -18,8 +18,8 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// A configuration that the webhook refuses ends the upgrade before anything of the release is touched. The real helm asks
-// the real webhook; only the pod of the Job is the test's.
+// An invalid configuration fails the upgrade before the release is changed. helm and the webhook are real; the test only simulates the
+// Job's pod.
 func (s server) refusesAWrongConfiguration(t *testing.T) {
 	program, err := stack.Program(t.Context(), "webhook")
 	if err != nil {
@@ -46,7 +46,7 @@ func (s server) refusesAWrongConfiguration(t *testing.T) {
 	before := config()
 	wrong := []string{"--set", "config.views[0].name=Public View"}
 	if err := run("upgrade", wrong...); err == nil || !strings.Contains(err.Error(), "pre-upgrade") {
-		t.Errorf("%v: want the hook to end the upgrade", err)
+		t.Errorf("%v: want the hook to fail the upgrade", err)
 	}
 	if after := config(); after != before {
 		t.Errorf("the refused configuration is in place:\n%s", after)
@@ -55,10 +55,10 @@ func (s server) refusesAWrongConfiguration(t *testing.T) {
 		t.Errorf("%v: want no check where it is switched off", err)
 	}
 	if err := run("upgrade"); err != nil {
-		t.Errorf("%v: want a right configuration to be taken after a wrong one", err)
+		t.Errorf("%v: want a valid configuration to be accepted after an invalid one", err)
 	}
 
-	// The next pod would not start with it.
+	// A new pod would not start with this key.
 	secrets, wrongKey := s.client.CoreV1().Secrets(namespace), &corev1.Secret{
 		ObjectMeta: metav1.ObjectMeta{Name: "tsig"},
 		StringData: map[string]string{"secret": "no base64"},
@@ -67,21 +67,21 @@ func (s server) refusesAWrongConfiguration(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := run("upgrade"); err == nil {
-		t.Error("a wrong key is taken")
+		t.Error("a wrong key is accepted")
 	}
 	job, err := s.client.BatchV1().Jobs(namespace).Get(t.Context(), "edge-webhook-check", metav1.GetOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if said := job.Status.Conditions[0].Message; !strings.Contains(said, "secretFile") || !strings.Contains(said, "base64") {
-		t.Errorf("the check of a wrong key says %s", said)
+	if output := job.Status.Conditions[0].Message; !strings.Contains(output, "secretFile") || !strings.Contains(output, "base64") {
+		t.Errorf("the check of a wrong key says %s", output)
 	}
 	if err := secrets.Delete(t.Context(), "tsig", metav1.DeleteOptions{}); err != nil {
 		t.Fatal(err)
 	}
 }
 
-// Clusters of one name are right for the schema, and not for corednsconfig: nothing is installed.
+// Duplicate cluster names pass the schema, but corednsconfig rejects them, so nothing is installed.
 func (s server) refusesAWrongLandscape(t *testing.T) {
 	program, err := stack.Program(t.Context(), "corednsconfig")
 	if err != nil {
@@ -105,15 +105,15 @@ func (s server) refusesAWrongLandscape(t *testing.T) {
 	}
 }
 
-// runJobs does what the Job controller and a kubelet do for Jobs of one container that runs the program, until it is stopped.
+// runJobs simulates the Job controller and the kubelet until stop is called. Each Job's only container runs the program.
 func (s server) runJobs(program string) (stop func()) {
 	ctx, cancel := context.WithCancel(s.Context())
 	var ended sync.WaitGroup
-	ended.Go(func() { s.endJobs(ctx, program) })
+	ended.Go(func() { s.completeJobs(ctx, program) })
 	return func() { cancel(); ended.Wait() }
 }
 
-func (s server) endJobs(ctx context.Context, program string) {
+func (s server) completeJobs(ctx context.Context, program string) {
 	for ; ctx.Err() == nil; time.Sleep(50 * time.Millisecond) {
 		jobs, err := s.client.BatchV1().Jobs(namespace).List(ctx, metav1.ListOptions{})
 		if err != nil {
@@ -147,11 +147,11 @@ func (s server) endJobs(ctx context.Context, program string) {
 func (s server) runJob(ctx context.Context, job *batchv1.Job, program string) (string, error) {
 	pod := job.Spec.Template.Spec
 	dir := s.TempDir()
-	var moved []string // mount paths, each with the directory that stands for it
+	var paths []string // pairs of a mount path and its local directory
 	for _, mount := range pod.Containers[0].VolumeMounts {
-		moved = append(moved, mount.MountPath, filepath.Join(dir, mount.Name))
+		paths = append(paths, mount.MountPath, filepath.Join(dir, mount.Name))
 	}
-	here := strings.NewReplacer(moved...)
+	localPaths := strings.NewReplacer(paths...)
 	for _, volume := range pod.Volumes {
 		files, err := s.files(ctx, volume)
 		if err != nil {
@@ -161,20 +161,20 @@ func (s server) runJob(ctx context.Context, job *batchv1.Job, program string) (s
 			return "", err
 		}
 		for name, text := range files {
-			if err := os.WriteFile(filepath.Join(dir, volume.Name, name), []byte(here.Replace(text)), 0o600); err != nil {
+			if err := os.WriteFile(filepath.Join(dir, volume.Name, name), []byte(localPaths.Replace(text)), 0o600); err != nil {
 				return "", err
 			}
 		}
 	}
 	var args []string
 	for _, a := range pod.Containers[0].Args {
-		args = append(args, here.Replace(a))
+		args = append(args, localPaths.Replace(a))
 	}
 	out, err := exec.CommandContext(ctx, program, args...).CombinedOutput()
 	return string(out), err
 }
 
-// files are those of a volume. An optional Secret that is not there has none.
+// files returns the files of a volume. A missing optional Secret has none.
 func (s server) files(ctx context.Context, volume corev1.Volume) (map[string]string, error) {
 	if volume.ConfigMap != nil {
 		cm, err := s.client.CoreV1().ConfigMaps(namespace).Get(ctx, volume.ConfigMap.Name, metav1.GetOptions{})

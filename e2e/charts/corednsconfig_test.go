@@ -21,7 +21,7 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// Kubeconfigs in other people's namespaces are readable only where a source keeps them there.
+// Secrets in other namespaces are readable only for sources that store their kubeconfigs there.
 func TestSecretsAreReadableOnlyForTheirSource(t *testing.T) {
 	for source, want := range map[string][]string{
 		"Local":      {"dns: get secrets. *"},
@@ -32,9 +32,9 @@ func TestSecretsAreReadableOnlyForTheirSource(t *testing.T) {
 		r := render(t, chartDir(t, "corednsconfig"), "testdata/corednsconfig/least.yaml", "--set", "sources={"+source+"}")
 		var got []string
 		add := func(namespace string, rules []rbacv1.PolicyRule) {
-			for _, right := range flat(rules) {
-				if strings.Contains(right, " secrets.") {
-					got = append(got, namespace+": "+right)
+			for _, permission := range flattenRules(rules) {
+				if strings.Contains(permission, " secrets.") {
+					got = append(got, namespace+": "+permission)
 				}
 			}
 		}
@@ -42,7 +42,7 @@ func TestSecretsAreReadableOnlyForTheirSource(t *testing.T) {
 			add("", role.Rules)
 		}
 		for _, role := range all[rbacv1.Role](r, "Role") {
-			if role.Namespace != "kube-system" { // where the program keeps its own
+			if role.Namespace != "kube-system" { // which has the program's state Secret
 				add(role.Namespace, role.Rules)
 			}
 		}
@@ -53,58 +53,56 @@ func TestSecretsAreReadableOnlyForTheirSource(t *testing.T) {
 }
 
 // Where kubeconfigs have a namespace of their own, no other Secret can be read.
-func TestKubeconfigsMayLiveApart(t *testing.T) {
+func TestKubeconfigsCanHaveTheirOwnNamespace(t *testing.T) {
 	r := render(t, chartDir(t, "corednsconfig"), "testdata/corednsconfig/least.yaml", "--set", "secretsNamespace=clusters")
 	for _, role := range all[rbacv1.Role](r, "Role") {
-		for _, right := range flat(role.Rules) {
-			if strings.Contains(right, " secrets. *") && strings.HasPrefix(right, "get") && role.Namespace != "clusters" {
-				t.Errorf("in %s: %s", role.Namespace, right)
+		for _, permission := range flattenRules(role.Rules) {
+			if strings.Contains(permission, " secrets. *") && strings.HasPrefix(permission, "get") && role.Namespace != "clusters" {
+				t.Errorf("in %s: %s", role.Namespace, permission)
 			}
 		}
 	}
-	rights := flat(get[rbacv1.Role](r, "Role", "edge-corednsconfig-secrets").Rules)
-	if !slices.Equal(rights, []string{"get secrets. *", "list secrets. *"}) {
-		t.Errorf("%q", rights)
+	permissions := flattenRules(get[rbacv1.Role](r, "Role", "edge-corednsconfig-secrets").Rules)
+	if !slices.Equal(permissions, []string{"get secrets. *", "list secrets. *"}) {
+		t.Errorf("%q", permissions)
 	}
 	args := get[appsv1.Deployment](r, "Deployment", "edge-corednsconfig").Spec.Template.Spec.Containers[0].Args
 	if !slices.Contains(args, "--secrets-namespace=clusters") {
-		t.Errorf("it looks elsewhere: %q", args)
+		t.Errorf("--secrets-namespace=clusters is missing: %q", args)
 	}
 }
 
-// In the namespaces of cluster DNS there are the rights that a DNSForwarding of that mode and load gate needs: to read, to
-// write, or to make pods, too.
-func TestRightsFollowTheMode(t *testing.T) {
+// The mode and the load gate determine whether corednsconfig may only read the cluster DNS, also write it, or also create pods.
+func TestPermissionsDependOnTheMode(t *testing.T) {
 	for _, c := range []struct {
-		mode, gate            string
-		writes, makes, memory bool
+		mode, gate                 string
+		writes, creates, hasSecret bool
 	}{
 		{mode: "Plan", gate: "Auto"}, {mode: "Plan", gate: "Off"},
-		{mode: "Apply", gate: "Off", writes: true, memory: true},
-		{mode: "Apply", gate: "Require", writes: true, makes: true}, {mode: "Apply", gate: "Auto", writes: true, makes: true},
+		{mode: "Apply", gate: "Off", writes: true, hasSecret: true},
+		{mode: "Apply", gate: "Require", writes: true, creates: true}, {mode: "Apply", gate: "Auto", writes: true, creates: true},
 	} {
 		r := render(t, chartDir(t, "corednsconfig"), "testdata/corednsconfig/least.yaml", "--set", "local.mode="+c.mode+",local.loadGate="+c.gate)
-		rights := append(flat(get[rbacv1.Role](r, "Role", "edge-corednsconfig-dns").Rules),
-			flat(get[rbacv1.ClusterRole](r, "ClusterRole", "dns:edge-corednsconfig:local").Rules)...)
-		writes := slices.ContainsFunc(rights, func(right string) bool {
-			return !strings.HasPrefix(right, "get ") && !strings.HasPrefix(right, "list ")
+		permissions := append(flattenRules(get[rbacv1.Role](r, "Role", "edge-corednsconfig-dns").Rules),
+			flattenRules(get[rbacv1.ClusterRole](r, "ClusterRole", "dns:edge-corednsconfig:local").Rules)...)
+		writes := slices.ContainsFunc(permissions, func(permission string) bool {
+			return !strings.HasPrefix(permission, "get ") && !strings.HasPrefix(permission, "list ")
 		})
-		makes := slices.Contains(rights, "create pods. *") || slices.Contains(rights, "create secrets. *")
-		memory := slices.Contains(r.kinds(), "Secret spokedns-corednsconfig")
-		if writes != c.writes || makes != c.makes || memory != c.memory {
+		creates := slices.Contains(permissions, "create pods. *") || slices.Contains(permissions, "create secrets. *")
+		hasSecret := slices.Contains(r.kinds(), "Secret spokedns-corednsconfig")
+		if writes != c.writes || creates != c.creates || hasSecret != c.hasSecret {
 			t.Errorf("mode %s, load gate %s: writes %t, makes pods or Secrets %t, comes with the Secret %t:\n%s",
-				c.mode, c.gate, writes, makes, memory, strings.Join(rights, "\n"))
+				c.mode, c.gate, writes, creates, hasSecret, strings.Join(permissions, "\n"))
 		}
 	}
 }
 
-// The Secret in which corednsconfig remembers is made where it may not make it, and its content survives every change of
-// the values.
-func TestTheMemoryOutlivesUpgrades(t *testing.T) {
+// The chart creates the state Secret if corednsconfig lacks the permission to do so. No change of values may erase its content.
+func TestTheStateSecretSurvivesUpgrades(t *testing.T) {
 	s := startServer(t)
 	secrets := s.client.CoreV1().Secrets("kube-system")
 	s.namespace("kube-system")
-	remember := func(secret *corev1.Secret) { secret.Data = map[string][]byte{"state.json": []byte("{}")} }
+	setState := func(secret *corev1.Secret) { secret.Data = map[string][]byte{"state.json": []byte("{}")} }
 	run := func(args ...string) {
 		t.Helper()
 		args = append(args, chartDir(t, "corednsconfig"), "--namespace", namespace, "--kubeconfig", s.api.Kubeconfig,
@@ -117,12 +115,12 @@ func TestTheMemoryOutlivesUpgrades(t *testing.T) {
 		}
 	}
 	own := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: "spokedns-corednsconfig"}}
-	remember(own)
+	setState(own)
 	if _, err := secrets.Create(t.Context(), own, metav1.CreateOptions{}); err != nil {
 		t.Fatal(err)
 	}
 	run("install", "edge", "--create-namespace")
-	run("upgrade", "edge", "--set", "local.loadGate=Off") // beside the one that the program has made
+	run("upgrade", "edge", "--set", "local.loadGate=Off") // the program has already created the Secret
 	if err := secrets.Delete(t.Context(), own.Name, metav1.DeleteOptions{}); err != nil {
 		t.Fatal(err)
 	}
@@ -134,7 +132,7 @@ func TestTheMemoryOutlivesUpgrades(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	remember(made)
+	setState(made)
 	if _, err := secrets.Update(t.Context(), made, metav1.UpdateOptions{FieldManager: "spokedns-corednsconfig"}); err != nil {
 		t.Fatal(err)
 	}
@@ -142,9 +140,9 @@ func TestTheMemoryOutlivesUpgrades(t *testing.T) {
 	run("upgrade", "other")
 }
 
-// The real corednsconfig, with the flags of the release and as its account, leads, looks for clusters in every source,
-// and says in the status of a DNSForwarding what it found; nothing is denied.
-func (s server) letsCorednsconfigLive(t *testing.T) {
+// corednsconfig runs with the release's flags and service account. It must become the leader, discover clusters from every source and list
+// them in the DNSForwarding's status, without a denied request.
+func (s server) runsCorednsconfig(t *testing.T) {
 	r := render(t, chartDir(t, "corednsconfig"), "testdata/corednsconfig/full.yaml", "--set", "discover=1s")
 	s.install(r)
 	program, err := stack.Program(t.Context(), "corednsconfig")
@@ -158,7 +156,7 @@ func (s server) letsCorednsconfigLive(t *testing.T) {
 	args := get[appsv1.Deployment](r, "Deployment", "forwarding").Spec.Template.Spec.Containers[0].Args
 	cmd := exec.Command(program, append(args, "--kubeconfig="+s.kubeconfig("forwarding"), fmt.Sprintf("--listen=127.0.0.1:%d", port))...)
 	cmd.Env = []string{"POD_NAMESPACE=" + namespace}
-	part, err := stack.ForTest(t).Start(t.Context(), "corednsconfig", nil, cmd)
+	process, err := stack.ForTest(t).Start(t.Context(), "corednsconfig", nil, cmd)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -167,20 +165,20 @@ func (s server) letsCorednsconfigLive(t *testing.T) {
 		t.Fatal(err)
 	}
 	kind := schema.GroupVersionResource{Group: "dns.spokedns.io", Version: "v1alpha1", Resource: "dnsforwardings"}
-	said := false
-	for deadline := time.Now().Add(time.Minute); !said && time.Now().Before(deadline); time.Sleep(200 * time.Millisecond) {
+	reported := false
+	for deadline := time.Now().Add(time.Minute); !reported && time.Now().Before(deadline); time.Sleep(200 * time.Millisecond) {
 		u, err := s.api.Dynamic.Resource(kind).Get(t.Context(), "landscape", metav1.GetOptions{})
 		if err != nil {
 			t.Fatal(err)
 		}
 		clusters, _, _ := unstructured.NestedSlice(u.Object, "status", "clusters")
-		said = len(clusters) > 0
+		reported = len(clusters) > 0
 	}
-	log, err := os.ReadFile(part.Log)
+	log, err := os.ReadFile(process.Log)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if !said {
+	if !reported {
 		t.Errorf("the status of the DNSForwarding names no cluster:\n%s", log)
 	}
 	if strings.Contains(string(log), "is forbidden: User") {
@@ -197,12 +195,12 @@ func (s server) letsCorednsconfigLive(t *testing.T) {
 		}
 	}
 	if scraped["spokedns_corednsconfig_leader"] == nil || scraped["spokedns_build_info"] == nil {
-		t.Error("the program says neither who leads nor its version")
+		t.Error("the leader metric or the build metric is missing")
 	}
 }
 
-// What "corednsconfig rights" prints for a DNSForwarding is what the chart takes, and gives: to the letter.
-func TestTheChartGivesTheRightsToInstall(t *testing.T) {
+// The chart accepts the values that "corednsconfig rights" prints for a DNSForwarding, and grants exactly those permissions.
+func TestTheChartGrantsThePermissionsToInstall(t *testing.T) {
 	program, err := stack.Program(t.Context(), "corednsconfig")
 	if err != nil {
 		t.Fatal(err)
@@ -236,13 +234,13 @@ func TestTheChartGivesTheRightsToInstall(t *testing.T) {
 		t.Errorf("in %s: printed -, chart +\n%s", got.Namespace, diff)
 	}
 	whole := get[rbacv1.ClusterRole](r, "ClusterRole", "dns:edge-corednsconfig:installs")
-	if !slices.Contains(flat(whole.Rules), "create namespaces. external-dns") {
-		t.Errorf("%q", flat(whole.Rules))
+	if !slices.Contains(flattenRules(whole.Rules), "create namespaces. external-dns") {
+		t.Errorf("%q", flattenRules(whole.Rules))
 	}
 }
 
 func TestTheCorednsconfigChartRefusesWrongValues(t *testing.T) {
-	refused(t, "corednsconfig", "testdata/corednsconfig/least.yaml", []wrong{
+	expectRejected(t, "corednsconfig", "testdata/corednsconfig/least.yaml", []wrong{
 		{`image.repository=`, "image.repository"},
 		{`replicas=0`, "replicas"},
 		{`source=["Local"]`, "source"},

@@ -11,7 +11,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
-// grafana is what of a dashboard's JSON is looked at.
+// grafana is the part of a dashboard's JSON that the tests check.
 type grafana struct {
 	UID           string `json:"uid"`
 	Title         string `json:"title"`
@@ -67,26 +67,26 @@ func dashboards(t *testing.T) map[string]grafana {
 	return out
 }
 
-func TestDashboardsAskForSeriesThatExist(t *testing.T) {
+func TestDashboardsQueryExistingSeries(t *testing.T) {
 	known := knownSeries(t)
 	chosen := strings.NewReplacer("$__rate_interval", "5m", "$__range", "6h", "$namespace", "dns", "$job", "x")
 	legend := regexp.MustCompile(`\{\{\s*(\w+)\s*\}\}`)
-	ofNoJob := regexp.MustCompile(`ALERTS|etcd_`) // alerts have none, and etcd's is another one than the page's choice
-	asked := 0
+	withoutJob := regexp.MustCompile(`ALERTS|etcd_`) // alerts have no job label, and etcd's job is not the selected one
+	queries := 0
 	for chart, g := range dashboards(t) {
 		for _, p := range g.Panels {
 			for _, q := range p.Targets {
-				asked++
+				queries++
 				of, err := known.check(chosen.Replace(q.Expr))
 				if err != nil {
 					t.Errorf("%s, %s: %s: %v", chart, p.Title, q.Expr, err)
 					continue
 				}
 				if !strings.Contains(q.Expr, "$namespace") {
-					t.Errorf("%s, %s: %s looks at every namespace", chart, p.Title, q.Expr)
+					t.Errorf("%s, %s: %s selects every namespace", chart, p.Title, q.Expr)
 				}
-				if !strings.Contains(q.Expr, "$job") && !ofNoJob.MatchString(q.Expr) {
-					t.Errorf("%s, %s: %s looks at every release", chart, p.Title, q.Expr)
+				if !strings.Contains(q.Expr, "$job") && !withoutJob.MatchString(q.Expr) {
+					t.Errorf("%s, %s: %s selects every release", chart, p.Title, q.Expr)
 				}
 				for _, m := range legend.FindAllStringSubmatch(q.LegendFormat, -1) {
 					if !slices.Contains(of, m[1]) {
@@ -109,8 +109,8 @@ func TestDashboardsAskForSeriesThatExist(t *testing.T) {
 		}
 	}
 	const least = 70
-	if asked < least {
-		t.Errorf("only %d queries", asked)
+	if queries < least {
+		t.Errorf("only %d queries", queries)
 	}
 }
 
@@ -122,7 +122,7 @@ func TestGrafanaCanDrawTheDashboards(t *testing.T) {
 		}
 		uids[g.UID] = true
 		if len(g.Templating.List) == 0 || g.Templating.List[0].Name != "datasource" || g.Templating.List[0].Type != "datasource" {
-			t.Errorf("%s: the data source is no choice", chart)
+			t.Errorf("%s: the data source cannot be selected", chart)
 		}
 		taken, ids := map[[2]int]string{}, map[int]bool{}
 		for _, p := range g.Panels {
@@ -137,7 +137,7 @@ func TestGrafanaCanDrawTheDashboards(t *testing.T) {
 			for x := at.X; x < at.X+at.W; x++ {
 				for y := at.Y; y < at.Y+at.H; y++ {
 					if other, is := taken[[2]int{x, y}]; is {
-						t.Fatalf("%s: %s lies over %s", chart, p.Title, other)
+						t.Fatalf("%s: %s overlaps %s", chart, p.Title, other)
 					}
 					taken[[2]int{x, y}] = p.Title
 				}
@@ -152,7 +152,7 @@ func TestGrafanaCanDrawTheDashboards(t *testing.T) {
 			steps := p.FieldConfig.Defaults.Thresholds.Steps
 			for i, s := range steps {
 				if (s.Value == nil) != (i == 0) || i > 1 && *s.Value < *steps[i-1].Value {
-					t.Errorf("%s, %s: the steps do not rise from nothing", chart, p.Title)
+					t.Errorf("%s, %s: the thresholds must start with null and ascend", chart, p.Title)
 				}
 			}
 			refs := map[string]bool{}
@@ -175,7 +175,7 @@ func TestAnIdleClusterIsGreen(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	idleWait, err := time.ParseDuration(every(`IDLE_WAIT, value: (\w+)`, rendered)[0])
+	idleWait, err := time.ParseDuration(submatches(`IDLE_WAIT, value: (\w+)`, rendered)[0])
 	if err != nil {
 		t.Fatal(err)
 	}

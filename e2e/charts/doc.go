@@ -1,3 +1,3 @@
-// Package charts owns the proof of the Helm charts: the real helm renders them, the objects are decoded strictly, a
-// real API server takes them, and the real programs accept the configuration and live with the rights in them.
+// Package charts tests the Helm charts: helm renders them, the objects are decoded strictly, an API server accepts them, and the programs
+// run with the rendered configuration and permissions.
 package charts

@@ -43,7 +43,7 @@ func snippets(t *testing.T) (out []snippet) {
 	return out
 }
 
-// upstreamChart is the directory of external-dns's own chart, as its module brings it.
+// upstreamChart returns the directory of external-dns's own chart in its Go module.
 func upstreamChart(t *testing.T) string {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), "go", "list", "-m", "-f", "{{.Dir}}", "sigs.k8s.io/external-dns")
@@ -55,9 +55,8 @@ func upstreamChart(t *testing.T) string {
 	return filepath.Join(strings.TrimSpace(string(out)), "charts", "external-dns")
 }
 
-// Every values file that the pages show is one: the chart takes it, the API server takes what it renders to, and the
-// webhook its configuration.
-func (s server) takesWhatThePagesShow(t *testing.T) {
+// Every values file in the docs must render. The API server must accept the objects, and the webhook its configuration.
+func (s server) acceptsDocumentedValues(t *testing.T) {
 	program, err := stack.Program(t.Context(), "webhook")
 	if err != nil {
 		t.Fatal(err)
@@ -72,11 +71,11 @@ func (s server) takesWhatThePagesShow(t *testing.T) {
 				dir = chartDir(t, chart)
 			}
 			r := render(t, dir, valuesFile(t, sn.text))
-			s.on(t).takes(r)
-			s.on(t).admits(r)
+			s.on(t).acceptsObjects(r)
+			s.on(t).admitsPods(r)
 			for _, cm := range all[corev1.ConfigMap](r, "ConfigMap") {
 				if config, ok := cm.Data["config.yaml"]; ok && strings.Contains(config, "views:") {
-					accepts(t, program, config)
+					checkWebhookConfig(t, program, config)
 				}
 			}
 		})
@@ -88,8 +87,8 @@ func (s server) takesWhatThePagesShow(t *testing.T) {
 	}
 }
 
-// Younger external-dns do not start without a policy, and look for annotations under another prefix unless told.
-func TestThePagesTellExternalDNSWhatItNeeds(t *testing.T) {
+// Newer versions of external-dns do not start without a policy, and have another default annotation prefix.
+func TestDocumentedExternalDNSCommandsHaveRequiredFlags(t *testing.T) {
 	shown := 0
 	for _, pages := range []string{"*.md", "docs/*.md", "docs/*/*.md", "charts/*/*.md"} {
 		paths, err := filepath.Glob(filepath.Join(stack.Root(), pages))
@@ -103,7 +102,7 @@ func TestThePagesTellExternalDNSWhatItNeeds(t *testing.T) {
 			}
 			for line := range strings.Lines(strings.ReplaceAll(string(text), "\\\n", " ")) {
 				flags, command := strings.CutPrefix(strings.TrimSpace(line), "external-dns --")
-				if !command || !strings.Contains(flags, " --") { // in passing
+				if !command || !strings.Contains(flags, " --") { // not a complete command
 					continue
 				}
 				shown++
@@ -119,8 +118,8 @@ func TestThePagesTellExternalDNSWhatItNeeds(t *testing.T) {
 	}
 }
 
-// What the page tells the two charts fits together: names, account, ownership, the pod's labels.
-func TestTheCompanionFitsTheOtherChart(t *testing.T) {
+// The documented values of both charts must agree on names, service account, ownership and pod labels.
+func TestTheCompanionMatchesTheUpstreamChart(t *testing.T) {
 	var ours, theirs release
 	for _, sn := range snippets(t) {
 		switch sn.chart {
@@ -138,7 +137,7 @@ func TestTheCompanionFitsTheOtherChart(t *testing.T) {
 		mounted = mounted || v.ConfigMap != nil && v.ConfigMap.Name == "dns-webhook"
 	}
 	if !mounted {
-		t.Error("nobody mounts ConfigMap dns-webhook")
+		t.Error("the pod does not mount ConfigMap dns-webhook")
 	}
 	for _, b := range all[rbacv1.ClusterRoleBinding](ours, "ClusterRoleBinding") {
 		if b.Subjects[0].Name != pod.Spec.ServiceAccountName {
@@ -163,7 +162,7 @@ func TestTheCompanionFitsTheOtherChart(t *testing.T) {
 	}
 }
 
-// rendered is a chart as a release of that name.
+// rendered returns the manifests of a chart for a release name.
 func rendered(t *testing.T, name, dir, values string) string {
 	t.Helper()
 	out, err := template(t, name, namespace, dir, "--values", valuesFile(t, values))

@@ -10,15 +10,15 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
-// Draining, external-dns looks at nothing and may delete all that is its own, whatever else it was told; and the pods
-// can be told from those before.
+// During a drain, external-dns selects no objects and may delete all its records, regardless of other values. A label distinguishes the new
+// pods from the old ones.
 func TestADrainWithdrawsEverything(t *testing.T) {
 	r := render(t, chartDir(t, "webhook"), "testdata/webhook/drain.yaml")
 	pod := get[appsv1.Deployment](r, "Deployment", "edge-webhook").Spec.Template
 	if pod.Labels["dns.spokedns.io/drain"] != "true" {
 		t.Errorf("labels %v", pod.Labels)
 	}
-	said := slices.DeleteFunc(slices.Clone(pod.Spec.Containers[0].Args), func(arg string) bool {
+	got := slices.DeleteFunc(slices.Clone(pod.Spec.Containers[0].Args), func(arg string) bool {
 		name, _, _ := strings.Cut(arg, "=")
 		return !slices.Contains([]string{
 			"--source", "--label-filter", "--policy", "--interval", "--events", "--once", "--domain-filter", "--txt-owner-id",
@@ -28,13 +28,13 @@ func TestADrainWithdrawsEverything(t *testing.T) {
 		"--source=ingress", "--label-filter=dns.spokedns.io/drain,!dns.spokedns.io/drain", "--policy=sync",
 		"--interval=2s", "--txt-owner-id=spoke-1", "--domain-filter=example.org",
 	}
-	if diff := cmp.Diff(want, said); diff != "" {
+	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("-want +got\n%s", diff)
 	}
 	config := get[corev1.ConfigMap](r, "ConfigMap", "edge-webhook").Data["config.yaml"]
 	if !strings.Contains(config, "maxDeleteShare: 1\n") || !strings.Contains(config, "maxDeleteMin: 5\n") ||
 		!strings.Contains(config, "deleteAfter: 0s\n") {
-		t.Errorf("the rails may hold it up:\n%s", config)
+		t.Errorf("the deletion limits could block the drain:\n%s", config)
 	}
-	refused(t, "webhook", "testdata/webhook/noop.yaml", []wrong{{"drain=true", "would delete those of others"}})
+	expectRejected(t, "webhook", "testdata/webhook/noop.yaml", []wrong{{"drain=true", "would delete those of others"}})
 }

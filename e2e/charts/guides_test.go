@@ -79,9 +79,9 @@ func TestViewsByNameRenderLikeAList(t *testing.T) {
 	}
 }
 
-func TestTheChartSaysWhatAHomeLabNeeds(t *testing.T) {
+func TestHomeLabMistakesAreReported(t *testing.T) {
 	const pihole = "providers.pihole: Pi-hole cannot store ownership records"
-	refused(t, "spokedns", exampleFile("home-lab"), []wrong{
+	expectRejected(t, "spokedns", exampleFile("home-lab"), []wrong{
 		{`webhook.providers.pihole={}`, pihole},
 		{`webhook.providers.adguard={"image":"a"}`, "such as 8889, as providers.adguard.port"},
 		{`webhook.config.views.public.name="other"`, "name"},

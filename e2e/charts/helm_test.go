@@ -19,7 +19,7 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// namespace is where releases go.
+// namespace is the namespace of all releases.
 const namespace = "dns"
 
 // chartDir is the directory of one of our charts. The umbrella is copied with its dependencies beside it, so that
@@ -51,7 +51,7 @@ func version(t *testing.T) string {
 	return source.Release
 }
 
-// helm runs the real helm with an empty home and gives what it prints.
+// helm runs helm with an empty home directory and returns its output.
 func helm(t *testing.T, args ...string) (string, error) {
 	t.Helper()
 	program, err := stack.Tool("helm")
@@ -61,10 +61,10 @@ func helm(t *testing.T, args ...string) (string, error) {
 	home := t.TempDir()
 	cmd := exec.CommandContext(t.Context(), program, args...)
 	cmd.Env = append(os.Environ(), "HELM_CACHE_HOME="+home, "HELM_CONFIG_HOME="+home, "HELM_DATA_HOME="+home, "KUBECONFIG=")
-	var out, complaint bytes.Buffer
-	cmd.Stdout, cmd.Stderr = &out, &complaint
+	var out, stderr bytes.Buffer
+	cmd.Stdout, cmd.Stderr = &out, &stderr
 	if err := cmd.Run(); err != nil {
-		return out.String(), fmt.Errorf("helm %s: %w: %s", strings.Join(args, " "), err, complaint.String())
+		return out.String(), fmt.Errorf("helm %s: %w: %s", strings.Join(args, " "), err, stderr.String())
 	}
 	return out.String(), nil
 }
@@ -81,8 +81,7 @@ type release struct {
 	objects []*unstructured.Unstructured
 }
 
-// render is manifest, taken apart. Every object of Kubernetes' own API is decoded strictly: an unknown or doubled
-// field fails the test.
+// render renders a chart and parses the objects. Built-in kinds are decoded strictly: an unknown or duplicate field fails the test.
 func render(t *testing.T, dir, values string, args ...string) release {
 	t.Helper()
 	text, err := manifest(t, dir, values, args...)
@@ -166,8 +165,8 @@ func valuesFile(t *testing.T, text string) string {
 	return path
 }
 
-// cases are the values that a chart is tried with: testdata of ours, and of the umbrella each scenario it ships, alone
-// and under each overlay, as helm takes several files, with commas between.
+// cases returns the values files for testing a chart: those in testdata, and each example, alone and with each overlay. Several files are
+// separated by commas, as for helm.
 func cases(t *testing.T, chart string) []string {
 	t.Helper()
 	find := func(elements ...string) []string {
@@ -194,7 +193,7 @@ func cases(t *testing.T, chart string) []string {
 	return out
 }
 
-// caseName is short for values.
+// caseName returns a subtest name for values files.
 func caseName(values string) string {
 	var names []string
 	for path := range strings.SplitSeq(values, ",") {

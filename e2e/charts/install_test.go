@@ -19,25 +19,25 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// The real helm installs into one server; each test leaves it without releases.
+// The subtests share one API server.
 func TestHelmInstalls(t *testing.T) {
 	s := startServer(t)
-	t.Run("without definitions", func(t *testing.T) { s.on(t).namesAbsentDefinitions(t) })
-	t.Run("and leaves nothing behind", func(t *testing.T) { s.on(t).isLeftWithNothing(t) })
+	t.Run("missing CRDs are reported", func(t *testing.T) { s.on(t).reportsMissingCRDs(t) })
+	t.Run("uninstalling leaves nothing behind", func(t *testing.T) { s.on(t).uninstallsCleanly(t) })
 	s.namespace(namespace)
-	t.Run("new definitions", func(t *testing.T) { s.on(t).renewsDefinitions(t) })
-	t.Run("whatever Kubernetes holds fast", func(t *testing.T) { s.on(t).changesWhatIsFixed(t) })
-	t.Run("and goes on with the annotations that were read", func(t *testing.T) { s.on(t).keepsAnnotations(t) })
-	t.Run("a first name", func(t *testing.T) { s.on(t).leadsToAFirstName(t) })
-	s.define()
-	t.Run("any values after any others", func(t *testing.T) { s.on(t).changesValues(t) })
-	t.Run("no wrong landscape", func(t *testing.T) { s.on(t).refusesAWrongLandscape(t) })
-	t.Run("no wrong configuration", func(t *testing.T) { s.on(t).refusesAWrongConfiguration(t) })
+	t.Run("the documented commands update CRDs", func(t *testing.T) { s.on(t).updatesCRDs(t) })
+	t.Run("immutable fields do not fail an upgrade", func(t *testing.T) { s.on(t).upgradesDespiteImmutableFields(t) })
+	t.Run("an upgrade keeps the annotation prefix", func(t *testing.T) { s.on(t).keepsAnnotations(t) })
+	t.Run("the commands in the notes work", func(t *testing.T) { s.on(t).leadsToAFirstName(t) })
+	s.applyThirdPartyCRDs()
+	t.Run("upgrades work between any two values files", func(t *testing.T) { s.on(t).changesValues(t) })
+	t.Run("an invalid landscape is rejected", func(t *testing.T) { s.on(t).refusesAWrongLandscape(t) })
+	t.Run("an invalid configuration is rejected", func(t *testing.T) { s.on(t).refusesAWrongConfiguration(t) })
 }
 
-// The real helm installs each chart into a real API server, upgrades it, rolls back and takes it away: nothing of ours
-// is left but the definitions. No controller runs there, so that Jobs of hooks would never end.
-func (s server) isLeftWithNothing(t *testing.T) {
+// helm installs, upgrades, rolls back and uninstalls each chart. Only the CRDs may remain. Hooks are disabled, because no controller would
+// run their Jobs.
+func (s server) uninstallsCleanly(t *testing.T) {
 	s.namespace("wan")
 	for _, chart := range chartNames(t) {
 		t.Run(chart, func(t *testing.T) {
@@ -55,34 +55,34 @@ func (s server) isLeftWithNothing(t *testing.T) {
 				return out
 			}
 			run("install", "edge", dir, "--values", values, "--create-namespace", "--no-hooks")
-			before := s.ours()
+			before := s.labelledObjects()
 			if len(before) == 0 {
 				t.Fatal("nothing was installed")
 			}
 			run("upgrade", "edge", dir, "--values", values, "--no-hooks", "--set", change(chart))
 			run("rollback", "edge", "1", "--no-hooks")
-			if after := s.ours(); !slices.Equal(before, after) {
+			if after := s.labelledObjects(); !slices.Equal(before, after) {
 				t.Errorf("installed %q, rolled back to %q", before, after)
 			}
 			run("uninstall", "edge", "--no-hooks")
-			if left := s.ours(); len(left) > 0 {
+			if left := s.labelledObjects(); len(left) > 0 {
 				t.Errorf("left behind: %q", left)
 			}
 		})
 	}
 }
 
-// Helm never changes definitions. The documented lines put today's in the place of those that it installed.
-func (s server) renewsDefinitions(t *testing.T) {
+// Helm never updates CRDs, so the documented commands must replace the installed ones.
+func (s server) updatesCRDs(t *testing.T) {
 	page, err := os.ReadFile(filepath.Join(stack.Root(), "docs", "upgrading.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	lines := regexp.MustCompile(`(?m)^    (kubectl apply .* charts/(\w+)/crds)\b`).FindAllStringSubmatch(string(page), -1)
 	if len(lines) != 2 {
-		t.Fatalf("docs/upgrading.md shows %d lines that renew definitions: %q", len(lines), lines)
+		t.Fatalf("docs/upgrading.md shows %d lines that update CRDs: %q", len(lines), lines)
 	}
-	definitions := s.api.Dynamic.Resource(schema.GroupVersionResource{
+	crds := s.api.Dynamic.Resource(schema.GroupVersionResource{
 		Group:    "apiextensions.k8s.io",
 		Version:  "v1",
 		Resource: "customresourcedefinitions",
@@ -97,9 +97,9 @@ func (s server) renewsDefinitions(t *testing.T) {
 		if err != nil || len(files) == 0 {
 			t.Fatalf("%s: %v, %v", name, files, err)
 		}
-		column := func(definition string) string {
+		column := func(crd string) string {
 			t.Helper()
-			u, err := definitions.Get(t.Context(), definition, metav1.GetOptions{})
+			u, err := crds.Get(t.Context(), crd, metav1.GetOptions{})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -115,17 +115,17 @@ func (s server) renewsDefinitions(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			definition := regexp.MustCompile(`(?m)^  name: (.*)$`).FindStringSubmatch(string(text))[1]
-			installed = append(installed, definition)
+			crd := regexp.MustCompile(`(?m)^  name: (.*)$`).FindStringSubmatch(string(text))[1]
+			installed = append(installed, crd)
 			if err := os.WriteFile(file, bytes.ReplaceAll(text, []byte("name: Age"), []byte("name: Older")), 0o600); err != nil {
 				t.Fatal(err)
 			}
-			if err := definitions.Delete(t.Context(), definition, metav1.DeleteOptions{}); err != nil {
+			if err := crds.Delete(t.Context(), crd, metav1.DeleteOptions{}); err != nil {
 				t.Fatal(err)
 			}
 			if err := stack.Eventually(t.Context(), time.Minute, func(ctx context.Context) error {
-				if _, err := definitions.Get(ctx, definition, metav1.GetOptions{}); !apierrors.IsNotFound(err) {
-					return fmt.Errorf("%s is still there: %w", definition, err)
+				if _, err := crds.Get(ctx, crd, metav1.GetOptions{}); !apierrors.IsNotFound(err) {
+					return fmt.Errorf("%s is still there: %w", crd, err)
 				}
 				return nil
 			}); err != nil {
@@ -138,15 +138,15 @@ func (s server) renewsDefinitions(t *testing.T) {
 		); err != nil {
 			t.Fatal(err)
 		}
-		for _, definition := range installed {
-			if is := column(definition); is != `"name":"Older"` {
-				t.Fatalf("helm installed no older %s: %s", definition, is)
+		for _, crd := range installed {
+			if is := column(crd); is != `"name":"Older"` {
+				t.Fatalf("helm installed no older %s: %s", crd, is)
 			}
 		}
-		s.on(t).paste([]string{"cd " + stack.Root(), command})
-		for _, definition := range installed {
-			if is := column(definition); is != `"name":"Age"` {
-				t.Errorf("%s: %s is still the older one: %s", command, definition, is)
+		s.on(t).runShell([]string{"cd " + stack.Root(), command})
+		for _, crd := range installed {
+			if is := column(crd); is != `"name":"Age"` {
+				t.Errorf("%s: %s is still the older one: %s", command, crd, is)
 			}
 		}
 		if _, err := helm(t, "uninstall", "edge", "--no-hooks", "--namespace", namespace, "--kubeconfig", s.api.Kubeconfig); err != nil {
@@ -155,9 +155,9 @@ func (s server) renewsDefinitions(t *testing.T) {
 	}
 }
 
-// What Kubernetes lets nobody change by itself is no reason for an upgrade to fail: how pods are replaced follows from their number, and
-// volumes stay as they are.
-func (s server) changesWhatIsFixed(t *testing.T) {
+// Fields that Kubernetes does not allow to change must not fail an upgrade. The update strategy depends on the number of replicas, and
+// volume claim templates are kept unchanged.
+func (s server) upgradesDespiteImmutableFields(t *testing.T) {
 	for chart, values := range map[string][]string{
 		"webhook":     {"replicas=2", "replicas=1", "replicas=2", "drain=true", "replicas=2", "replicas=1"},
 		"nameserver":  {"replicas=2", "storage.resources.requests.storage=2Gi", "storage.storageClassName=fast"},
@@ -219,7 +219,7 @@ func (s server) keepsAnnotations(t *testing.T) {
 	}
 }
 
-// change is a value that an upgrade changes.
+// change returns a value to set in an upgrade of the chart.
 func change(chart string) string {
 	return map[string]string{
 		"webhook": "config.dryRun=true", "ipcontroller": "replicas=3", "corednsconfig": "sources={Kubeconfig}",
@@ -228,8 +228,8 @@ func change(chart string) string {
 	}[chart]
 }
 
-// ours are the objects in the server that carry our label.
-func (s server) ours() (out []string) {
+// labelledObjects are the objects in the server that carry our label.
+func (s server) labelledObjects() (out []string) {
 	s.Helper()
 	for _, r := range []schema.GroupVersionResource{
 		{Version: "v1", Resource: "configmaps"}, {Version: "v1", Resource: "services"}, {Version: "v1", Resource: "serviceaccounts"},
@@ -255,8 +255,8 @@ func (s server) ours() (out []string) {
 	return out
 }
 
-// Without the operator's definitions helm installs nothing, and says which kind is missing.
-func (s server) namesAbsentDefinitions(t *testing.T) {
+// Without the Prometheus operator's CRDs, helm installs nothing and names the missing kind.
+func (s server) reportsMissingCRDs(t *testing.T) {
 	for value, kind := range map[string]string{
 		"serviceMonitor.enabled=true": "ServiceMonitor",
 		"prometheusRule.enabled=true": "PrometheusRule",
@@ -266,7 +266,7 @@ func (s server) namesAbsentDefinitions(t *testing.T) {
 		if err == nil || !strings.Contains(err.Error(), kind) {
 			t.Errorf("%s: %v; want the message to name %s", value, err, kind)
 		}
-		if left := s.ours(); len(left) > 0 {
+		if left := s.labelledObjects(); len(left) > 0 {
 			t.Errorf("%s: installed %q", value, left)
 		}
 	}

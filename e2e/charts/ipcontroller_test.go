@@ -15,10 +15,10 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-func TestTheIPControllersRightsAreTheDocumentedOnes(t *testing.T) {
+func TestIPControllerPermissionsMatchTheDocs(t *testing.T) {
 	r := render(t, chartDir(t, "ipcontroller"), "testdata/ipcontroller/least.yaml")
 	role := get[rbacv1.Role](r, "Role", "edge-ipcontroller")
-	diff := cmp.Diff(flat(documented(t, "wan-ip.md", "spokedns-ipcontroller")), flat(role.Rules))
+	diff := cmp.Diff(flattenRules(documented(t, "wan-ip.md", "spokedns-ipcontroller")), flattenRules(role.Rules))
 	if diff != "" || role.Namespace != namespace {
 		t.Errorf("in %s: documented -, chart +:\n%s", role.Namespace, diff)
 	}
@@ -27,11 +27,11 @@ func TestTheIPControllersRightsAreTheDocumentedOnes(t *testing.T) {
 	}
 	full := render(t, chartDir(t, "ipcontroller"), "testdata/ipcontroller/full.yaml")
 	service := get[rbacv1.Role](full, "Role", "site-nginx")
-	if diff := cmp.Diff([]string{"get services. nginx"}, flat(service.Rules)); diff != "" || service.Namespace != "ingress" {
+	if diff := cmp.Diff([]string{"get services. nginx"}, flattenRules(service.Rules)); diff != "" || service.Namespace != "ingress" {
 		t.Errorf("in %s:\n%s", service.Namespace, diff)
 	}
 	node := get[rbacv1.ClusterRole](full, "ClusterRole", "dns:site")
-	if diff := cmp.Diff([]string{"list nodes. *"}, flat(node.Rules)); diff != "" {
+	if diff := cmp.Diff([]string{"list nodes. *"}, flattenRules(node.Rules)); diff != "" {
 		t.Error(diff)
 	}
 }
@@ -47,21 +47,21 @@ func TestThePageOfTheIPControllerHasSeveralPorts(t *testing.T) {
 	}
 }
 
-func TestReplicasOfTheIPControllerKeepApart(t *testing.T) {
+func TestIPControllerReplicasHaveAntiAffinity(t *testing.T) {
 	r := render(t, chartDir(t, "ipcontroller"), "testdata/ipcontroller/least.yaml")
 	d := get[appsv1.Deployment](r, "Deployment", "edge-ipcontroller")
-	apart := d.Spec.Template.Spec.Affinity.PodAntiAffinity.PreferredDuringSchedulingIgnoredDuringExecution
-	if *d.Spec.Replicas != 2 || len(apart) != 1 {
-		t.Fatalf("%d replicas, %v", *d.Spec.Replicas, apart)
+	antiAffinity := d.Spec.Template.Spec.Affinity.PodAntiAffinity.PreferredDuringSchedulingIgnoredDuringExecution
+	if *d.Spec.Replicas != 2 || len(antiAffinity) != 1 {
+		t.Fatalf("%d replicas, %v", *d.Spec.Replicas, antiAffinity)
 	}
-	if diff := cmp.Diff(d.Spec.Selector.MatchLabels, apart[0].PodAffinityTerm.LabelSelector.MatchLabels); diff != "" {
-		t.Errorf("replicas keep apart from others than replicas: %s", diff)
+	if diff := cmp.Diff(d.Spec.Selector.MatchLabels, antiAffinity[0].PodAffinityTerm.LabelSelector.MatchLabels); diff != "" {
+		t.Errorf("the anti-affinity does not select the replicas: %s", diff)
 	}
 }
 
-// The real ipcontroller, started with the flags of the release and as its account, finds the addresses in a
-// Service's status and at a node, and writes them.
-func (s server) letsIPControllerWrite(t *testing.T) {
+// ipcontroller runs with the release's flags and service account. It must read the addresses of a Service and a Node, and write them to the
+// ConfigMap.
+func (s server) runsIPController(t *testing.T) {
 	r := render(t, chartDir(t, "ipcontroller"), "testdata/ipcontroller/full.yaml", "--set", "router=")
 	s.install(r)
 	const ipv4, ipv6 = "193.0.14.129", "2001:7fd::1"
@@ -79,7 +79,7 @@ status: {addresses: [{type: ExternalIP, address: "%s"}]}
 `, ipv4, ipv6)); err != nil {
 		t.Fatal(err)
 	}
-	parts := stack.ForTest(t)
+	processes := stack.ForTest(t)
 	program, err := stack.Program(t.Context(), "ipcontroller")
 	if err != nil {
 		t.Fatal(err)
@@ -91,7 +91,7 @@ status: {addresses: [{type: ExternalIP, address: "%s"}]}
 	args := get[appsv1.Deployment](r, "Deployment", "site").Spec.Template.Spec.Containers[0].Args
 	cmd := exec.Command(program, append(args, "--kubeconfig="+s.kubeconfig("wan"), fmt.Sprintf("--listen=127.0.0.1:%d", port))...)
 	cmd.Env = []string{"POD_NAMESPACE=" + namespace, "POD_NAME=site-0", "NODE_NAME=node-1"}
-	if _, err := parts.Start(t.Context(), "ipcontroller", nil, cmd); err != nil {
+	if _, err := processes.Start(t.Context(), "ipcontroller", nil, cmd); err != nil {
 		t.Fatal(err)
 	}
 	var cm *corev1.ConfigMap
@@ -105,7 +105,7 @@ status: {addresses: [{type: ExternalIP, address: "%s"}]}
 }
 
 func TestTheIPControllerChartRefusesWrongValues(t *testing.T) {
-	refused(t, "ipcontroller", "testdata/ipcontroller/least.yaml", []wrong{
+	expectRejected(t, "ipcontroller", "testdata/ipcontroller/least.yaml", []wrong{
 		{`replica=3`, "replica"},
 		{`replicas=0`, "replicas"},
 		{`replicas="two"`, "replicas"},

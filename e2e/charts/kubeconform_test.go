@@ -13,13 +13,13 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// openapi is what of the API server's own description of its objects is of use here.
+// openapi is the part of the API server's OpenAPI document that the test needs.
 type openapi struct {
 	Definitions map[string]map[string]any `json:"definitions"`
 }
 
-// described asks the server until it describes all the kinds: those of new definitions come a moment later.
-func (s server) described(kinds ...string) openapi {
+// awaitOpenAPI polls until the OpenAPI document has all the kinds. Those of new CRDs appear with a delay.
+func (s server) awaitOpenAPI(kinds ...string) openapi {
 	s.Helper()
 	for end := time.Now().Add(time.Minute); ; time.Sleep(200 * time.Millisecond) {
 		text, err := s.client.RESTClient().Get().AbsPath("/openapi/v2").SetHeader("Accept", "application/json").DoRaw(s.Context())
@@ -50,7 +50,7 @@ func (o openapi) files(kind string) map[string]any {
 		groups, _ := definition["x-kubernetes-group-version-kind"].([]any)
 		for _, g := range groups {
 			g, _ := g.(map[string]any)
-			if g["kind"] != kind || len(groups) > 1 { // several: what is no object
+			if g["kind"] != kind || len(groups) > 1 { // types in several groups are not resources
 				continue
 			}
 			group, _ := g["group"].(string)
@@ -75,14 +75,14 @@ func (o openapi) collect(name string, to map[string]any) {
 	}
 	to[name] = nil
 	strict := o.strict(o.Definitions[name], to)
-	switch name[strings.LastIndexByte(name, '.')+1:] { // the description says string, and the server takes numbers
+	switch name[strings.LastIndexByte(name, '.')+1:] { // OpenAPI declares a string, but the server also accepts numbers
 	case "IntOrString", "Quantity":
 		strict = map[string]any{"type": []string{"string", "number"}}
 	}
 	to[name] = strict
 }
 
-// strict is a schema that allows no field it does not know.
+// strict returns a copy of the schema that rejects unknown fields.
 func (o openapi) strict(schema any, to map[string]any) any {
 	switch v := schema.(type) {
 	case []any:
@@ -108,15 +108,15 @@ func (o openapi) strict(schema any, to map[string]any) any {
 	return schema
 }
 
-// What users run to check what charts render says of ours what the API server says: it has schemas of all kinds, made
-// from that server's own description, and none of its own from elsewhere.
+// Users check manifests with kubeconform, so it must accept ours. All its schemas come from the API server's OpenAPI document; it downloads
+// none.
 func (s server) agreesWithKubeconform(t *testing.T) {
 	program, err := stack.Tool("kubeconform")
 	if err != nil {
 		t.Fatal(err)
 	}
 	dir := t.TempDir()
-	known := s.described("ServiceMonitor", "PrometheusRule", "Certificate", "ExternalSecret", "DNSForwarding", "DNSServer", "DNSZone")
+	known := s.awaitOpenAPI("ServiceMonitor", "PrometheusRule", "Certificate", "ExternalSecret", "DNSForwarding", "DNSServer", "DNSZone")
 	written := map[string]bool{}
 	conforms := func(t *testing.T, r release, manifest string) (string, error) {
 		files := map[string]any{}
@@ -151,7 +151,7 @@ func (s server) agreesWithKubeconform(t *testing.T) {
 			t.Errorf("%v\n%s", err, out)
 		}
 	})
-	// It is awake: a field nobody knows, deep inside.
+	// To show that validation is active, kubeconform must reject mistakes in nested fields.
 	text, err := manifest(t, chartDir(t, "webhook"), "testdata/webhook/full.yaml")
 	if err != nil {
 		t.Fatal(err)
@@ -163,7 +163,7 @@ func (s server) agreesWithKubeconform(t *testing.T) {
 	} {
 		wrong := strings.Replace(text, from, to, 1)
 		if out, err := conforms(t, parsed(t, text), wrong); wrong == text || err == nil {
-			t.Errorf("with %s instead of %s it has nothing to say:\n%s", to, from, out)
+			t.Errorf("with %s instead of %s kubeconform reports no error:\n%s", to, from, out)
 		}
 	}
 }

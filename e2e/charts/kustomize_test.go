@@ -11,7 +11,7 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// The real kubectl builds base and overlays; what comes out is taken as a release is.
+// The output of kubectl kustomize must pass the same checks as a Helm release.
 func TestKustomizeBuildsTheOverlays(t *testing.T) {
 	kubectl, err := stack.Tool("kubectl")
 	if err != nil {
@@ -35,10 +35,10 @@ func TestKustomizeBuildsTheOverlays(t *testing.T) {
 				t.Fatalf("%v:\n%s", err, out)
 			}
 			r := parsed(t, string(out))
-			s.on(t).takes(r)
-			s.on(t).admits(r)
+			s.on(t).acceptsObjects(r)
+			s.on(t).admitsPods(r)
 			config := get[corev1.ConfigMap](r, "ConfigMap", "spokedns-webhook").Data["config.yaml"]
-			accepts(t, program, config)
+			checkWebhookConfig(t, program, config)
 			pod := get[appsv1.Deployment](r, "Deployment", "spokedns-webhook").Spec.Template.Spec
 			if got := pod.InitContainers[0].Image; got != want.image {
 				t.Errorf("image %s, want %s", got, want.image)

@@ -2,8 +2,8 @@ package charts_test
 
 import "testing"
 
-// Names that YAML takes for something else are names all the same: a customer's number as the namespace, for example.
-func TestNamesThatLookLikeNumbers(t *testing.T) {
+// A valid name can look like a YAML number, for example a customer number as the namespace.
+func TestNumericNamesAreRenderedAsStrings(t *testing.T) {
 	everyCase(t, func(t *testing.T, _, dir, values string) {
 		text, err := template(t, "1234", "1e3", dir, "--values", values)
 		if err != nil {

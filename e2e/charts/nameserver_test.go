@@ -19,8 +19,8 @@ import (
 	"github.com/spokedns/spokedns/zonecontroller/keyfile"
 )
 
-// One server takes updates, and the Service asks whom the values say.
-func TestWhichNameServerIsThePrimary(t *testing.T) {
+// At most one server is the primary, and the Service selects all servers except a hidden one.
+func TestValuesSelectThePrimaryNameServer(t *testing.T) {
 	dir, least := chartDir(t, "nameserver"), "testdata/nameserver/least.yaml"
 	const name = "edge-nameserver"
 	for primary, want := range map[string]map[string]v1alpha1.Role{
@@ -35,16 +35,16 @@ func TestWhichNameServerIsThePrimary(t *testing.T) {
 		if diff := cmp.Diff(want, got); diff != "" {
 			t.Errorf("%s: %s", primary, diff)
 		}
-		asked := get[corev1.Service](r, "Service", name).Spec.Selector
+		selector := get[corev1.Service](r, "Service", name).Spec.Selector
 		for _, pod := range pods(r) {
-			if is := holds(pod.Labels, asked); is == strings.HasSuffix(pod.Name, "-hidden") {
-				t.Errorf("%s: the Service asks %s: %v", primary, pod.Name, is)
+			if is := matchesSelector(pod.Labels, selector); is == strings.HasSuffix(pod.Name, "-hidden") {
+				t.Errorf("%s: the Service selects %s: %v", primary, pod.Name, is)
 			}
 		}
 	}
 }
 
-func holds(labels, selector map[string]string) bool {
+func matchesSelector(labels, selector map[string]string) bool {
 	for k, v := range selector {
 		if labels[k] != v {
 			return false
@@ -53,8 +53,8 @@ func holds(labels, selector map[string]string) bool {
 	return true
 }
 
-// BIND of each version takes the configuration with the keys that the chart makes, and zonecontroller reads them.
-func TestBINDTakesTheConfiguration(t *testing.T) {
+// Every version of BIND accepts the configuration with the generated keys, and zonecontroller can parse the keys.
+func TestBINDAcceptsTheConfiguration(t *testing.T) {
 	stack.OnEachBIND(t, func(t *testing.T, v stack.BINDVersion) {
 		program, err := v.Program("named-checkconf")
 		if err != nil {
@@ -90,7 +90,7 @@ func TestBINDTakesTheConfiguration(t *testing.T) {
 }
 
 func TestTheNameserverChartRefusesWrongValues(t *testing.T) {
-	refused(t, "nameserver", "testdata/nameserver/least.yaml", []wrong{
+	expectRejected(t, "nameserver", "testdata/nameserver/least.yaml", []wrong{
 		{`image.repository=`, "repository"},
 		{`replicas=0`, "replicas"},
 		{`primary=Second`, "primary"},
@@ -103,8 +103,8 @@ func TestTheNameserverChartRefusesWrongValues(t *testing.T) {
 	})
 }
 
-// A server is asked when it answers for all its zones: BIND 9.20 takes questions while it still loads them.
-func TestANameServerIsAskedWhenItHasLoadedItsZones(t *testing.T) {
+// BIND 9.20 accepts queries while it is still loading zones, so an open port is not enough.
+func TestTheNameServerProbeWaitsForAllZones(t *testing.T) {
 	script := all[corev1.ConfigMap](render(t, chartDir(t, "nameserver"), "testdata/nameserver/least.yaml"), "ConfigMap")[0].Data["loaded"]
 	rndc, err := stack.System("rndc", "bind9")
 	if err != nil {
@@ -120,9 +120,9 @@ func TestANameServerIsAskedWhenItHasLoadedItsZones(t *testing.T) {
 		t.Fatal(err)
 	}
 	stack.OnEachBIND(t, func(t *testing.T, v stack.BINDVersion) {
-		parts := stack.New(t.TempDir())
-		defer parts.Close()
-		b, err := parts.BIND(t.Context(),
+		processes := stack.New(t.TempDir())
+		defer processes.Close()
+		b, err := processes.BIND(t.Context(),
 			stack.BINDConfig{Version: v, Statements: fmt.Sprintf("zone example.org { type primary; file %q; };\n", filepath.Join(dir, "zone"))})
 		if err != nil {
 			t.Fatal(err)
@@ -141,7 +141,7 @@ func TestANameServerIsAskedWhenItHasLoadedItsZones(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got, err := b.Query(t.Context(), "h1.example.org", "A"); err != nil || len(got) != 1 {
-			t.Errorf("it counts as started and answers %v, %v", got, err)
+			t.Errorf("the probe succeeded, but the server answers %v, %v", got, err)
 		}
 	})
 }

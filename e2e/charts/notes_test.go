@@ -11,20 +11,20 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// notes are what helm says behind an installation.
+// notes runs helm install and returns the notes that it prints.
 func notes(t *testing.T, args ...string) string {
 	t.Helper()
 	out, err := helm(t, append([]string{"install"}, args...)...)
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, said, _ := strings.Cut(out, "\nNOTES:")
-	return said
+	_, output, _ := strings.Cut(out, "\nNOTES:")
+	return output
 }
 
-// pasted are the commands in notes.
-func pasted(said string) (lines []string) {
-	for line := range strings.Lines(said) {
+// commandsIn returns the indented commands in the notes.
+func commandsIn(output string) (lines []string) {
+	for line := range strings.Lines(output) {
 		if line, indented := strings.CutPrefix(line, "  "); indented {
 			lines = append(lines, strings.TrimSpace(line))
 		}
@@ -32,12 +32,13 @@ func pasted(said string) (lines []string) {
 	return lines
 }
 
-// A credential in the values is in a ConfigMap, too, and helm says so.
+// A credential in the values is also stored in a ConfigMap.
 func TestNotesWarnOfCredentialsInTheValues(t *testing.T) {
 	warnings := func(backend string) (lines []string) {
-		said := notes(t, "edge", chartDir(t, "webhook"), "--namespace", namespace, "--dry-run=client", "--values", "testdata/webhook/least.yaml",
+		output := notes(t, "edge", chartDir(t, "webhook"), "--namespace", namespace, "--dry-run=client",
+			"--values", "testdata/webhook/least.yaml",
 			"--set-json", `config.views=[{"name":"public","zones":["example.org"],"backend":`+backend+`}]`)
-		for line := range strings.Lines(said) {
+		for line := range strings.Lines(output) {
 			if rest, is := strings.CutPrefix(line, "WARNING: "); is {
 				lines = append(lines, strings.Fields(rest)[0])
 			}
@@ -60,8 +61,8 @@ func TestNotesWarnOfCredentialsInTheValues(t *testing.T) {
 	}
 }
 
-// Each definition that a cluster lacks has its line, once, and the last one spares the pod its back-off.
-func TestNotesBringAbsentDefinitions(t *testing.T) {
+// The notes have one command for each missing CRD bundle. The last command restarts the pod, to skip its back-off.
+func TestNotesShowHowToInstallMissingCRDs(t *testing.T) {
 	gateway, err := stack.GatewayAPICRDs("standard")
 	if err != nil {
 		t.Fatal(err)
@@ -84,16 +85,16 @@ func TestNotesBringAbsentDefinitions(t *testing.T) {
 		"externalDNS.registry=crd":                                  {externalDNS("dnsrecords.externaldns.k8s.io.yaml")},
 		"config.views[0].zonesFrom.selector.matchLabels.a=b":        {apply("charts/zonecontroller/crds")},
 	} {
-		said := notes(t, "edge", chartDir(t, "webhook"), "--namespace", namespace,
+		output := notes(t, "edge", chartDir(t, "webhook"), "--namespace", namespace,
 			"--dry-run=client", "--values", "testdata/webhook/least.yaml", "--set", set)
-		_, warning, warned := strings.Cut(said, "WARNING: ")
+		_, warning, warned := strings.Cut(output, "WARNING: ")
 		if warned != (want != nil) {
-			t.Errorf("%s: warned %t:\n%s", set, warned, said)
+			t.Errorf("%s: warned %t:\n%s", set, warned, output)
 		}
 		if want != nil {
 			want = append(want, "kubectl -n dns rollout restart deploy/edge-webhook")
 		}
-		if diff := cmp.Diff(want, pasted(warning)); diff != "" {
+		if diff := cmp.Diff(want, commandsIn(warning)); diff != "" {
 			t.Errorf("%s: -want +got\n%s", set, diff)
 		}
 	}

@@ -30,13 +30,13 @@ func names[T any](of []T, name func(T) string) (out []string) {
 	return out
 }
 
-// Each is asked where it listens, and alone has its credentials.
+// The webhook uses each provider's port, and only the provider's container has its credentials.
 func TestProvidersHaveContainersOfTheirOwn(t *testing.T) {
 	r := render(t, chartDir(t, "webhook"), "testdata/webhook/providers.yaml")
 	deployment := get[appsv1.Deployment](r, "Deployment", "edge-webhook")
 	pod := deployment.Spec.Template.Spec
 	called := func(c corev1.Container) string { return c.Name }
-	// What does not end by itself ends last, and what may serve its health on the webhook's port comes after that.
+	// A provider that ignores SIGTERM is stopped last. One that could bind the webhook's health port starts after the webhook.
 	if diff := cmp.Diff([]string{"provider-pdns", "webhook", "external-dns", "provider-unifi"},
 		slices.Concat(names(pod.InitContainers, called), names(pod.Containers, called))); diff != "" {
 		t.Errorf("the order of containers: %s", diff)
@@ -66,12 +66,12 @@ func TestProvidersHaveContainersOfTheirOwn(t *testing.T) {
 	}
 	if !slices.Contains(container(t, pod, "webhook").Args, "--listen=127.0.0.1:8887") ||
 		!slices.Contains(container(t, pod, "external-dns").Args, "--webhook-provider-url=http://127.0.0.1:8887/labels") {
-		t.Error("external-dns does not ask where the webhook listens")
+		t.Error("external-dns does not use the webhook's listen address")
 	}
 	config := get[corev1.ConfigMap](r, "ConfigMap", "edge-webhook").Data["config.yaml"]
 	if !strings.Contains(config, "provider: pdns\n") || !strings.Contains(config, "url: http://127.0.0.1:8889\n") ||
 		strings.Contains(config, "provider: unifi") {
-		t.Errorf("the webhook asks somewhere else:\n%s", config)
+		t.Errorf("the webhook has the wrong provider addresses:\n%s", config)
 	}
 }
 
@@ -79,7 +79,7 @@ func TestWrongProvidersAreRefused(t *testing.T) {
 	view := func(chain string) string {
 		return `config.views=[{"name":"public","zones":["example.org"],"backend":{"chain":` + chain + `},"rules":[{"action":"keep"}]}]`
 	}
-	refused(t, "webhook", "testdata/webhook/providers.yaml", []wrong{
+	expectRejected(t, "webhook", "testdata/webhook/providers.yaml", []wrong{
 		{`providers.pdns.args=["--source=ingress"]`,
 			`providers.pdns.args: "--source=ingress": must not be here, because it is set by externalDNS.sources`},
 		{`providers.pdns.args=["--registry=noop"]`, "set by externalDNS.registry"},
@@ -102,7 +102,7 @@ func TestWrongProvidersAreRefused(t *testing.T) {
 			`config.views[0].backend.chain.url: "http://127.0.0.1:8888": must not be combined with provider`},
 		{`{"companionOnly":true,"serviceAccount":{"name":"external-dns"}}`, "providers: pdns, unifi: must be empty with companionOnly"},
 	})
-	refused(t, "webhook", "testdata/webhook/least.yaml", []wrong{
+	expectRejected(t, "webhook", "testdata/webhook/least.yaml", []wrong{
 		{view(`{"provider":"civo"}`), "add providers.civo with its credentials"},
 		{`providers.powerdns={}`, "providers.powerdns: no such provider of external-dns for this webhook; must be one of alibabacloud, aws, "},
 	})
@@ -110,7 +110,7 @@ func TestWrongProvidersAreRefused(t *testing.T) {
 
 const writeTimeout = "EXTERNAL_DNS_WEBHOOK_PROVIDER_WRITE_TIMEOUT"
 
-// external-dns as a server responds for as long as the webhook waits, unless the values have another time for it.
+// The provider's write timeout covers the time that the webhook waits, unless the values override it.
 func TestTheProvidersTimeoutFollowsTheViews(t *testing.T) {
 	view := func(timeout string) string {
 		return `config.views=[{"name":"public","zones":["example.org"],"backend":{"chain":{"provider":"pdns","timeout":"` + timeout + `"}}}]`

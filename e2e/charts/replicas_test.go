@@ -10,7 +10,7 @@ import (
 	rbacv1 "k8s.io/api/rbac/v1"
 )
 
-// One value makes two replicas of which one writes: a Lease they may hold, a budget that leaves one, and a node for each.
+// replicas=2 is enough to get leader election, a PodDisruptionBudget and a spread across nodes.
 func TestTwoReplicasElectAWriter(t *testing.T) {
 	const least, name = "testdata/webhook/least.yaml", "edge-webhook"
 	dir := chartDir(t, "webhook")
@@ -20,18 +20,18 @@ func TestTwoReplicasElectAWriter(t *testing.T) {
 		t.Errorf("%d replicas, replaced by %q", *d.Replicas, d.Strategy.Type)
 	}
 	if !slices.Contains(d.Template.Spec.InitContainers[0].Args, "--lease="+name) {
-		t.Error("the webhook is not told of the Lease: both would write")
+		t.Error("the webhook has no --lease: both would write")
 	}
 	if spread := d.Template.Spec.TopologySpreadConstraints; len(spread) != 1 || spread[0].TopologyKey != "kubernetes.io/hostname" {
 		t.Errorf("both may be on one node: %v", spread)
 	}
 	if budget := get[policyv1.PodDisruptionBudget](two, "PodDisruptionBudget", name); budget.Spec.MaxUnavailable.IntValue() != 1 {
-		t.Errorf("a drain may take %v", budget.Spec.MaxUnavailable)
+		t.Errorf("maxUnavailable is %v", budget.Spec.MaxUnavailable)
 	}
 	rules := get[rbacv1.Role](two, "Role", name+"-lease").Rules
 	i := slices.IndexFunc(rules, func(r rbacv1.PolicyRule) bool { return slices.Contains(r.Verbs, "update") })
 	if i < 0 || !slices.Equal(rules[i].ResourceNames, []string{name}) {
-		t.Errorf("they may not hold the Lease, or any: %v", rules)
+		t.Errorf("want permission to update only this Lease: %v", rules)
 	}
 
 	one := render(t, dir, least)
@@ -39,12 +39,12 @@ func TestTwoReplicasElectAWriter(t *testing.T) {
 		t.Errorf("%d replicas, spread by %v", *d.Replicas, d.Template.Spec.TopologySpreadConstraints)
 	}
 	if budgets := all[policyv1.PodDisruptionBudget](one, "PodDisruptionBudget"); len(budgets) > 0 {
-		t.Errorf("a single replica has a PodDisruptionBudget that nobody asked for: %v", budgets)
+		t.Errorf("a single replica has a PodDisruptionBudget by default: %v", budgets)
 	}
 }
 
-// A new pod that cannot start, whatever the reason, replaces none that works. Only where both would wait for one volume, and where all
-// records are deleted, the old pod ends first.
+// A new pod that cannot start must not replace a working one. The old pod stops first only if both need the same volume, if there is no
+// Lease, or during a drain.
 func TestANewPodIsReadyBeforeTheOldOneEnds(t *testing.T) {
 	const name = "edge-webhook"
 	claim := `extraVolumes=[{"name":"zones","persistentVolumeClaim":{"claimName":"zones"}}]`

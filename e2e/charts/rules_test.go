@@ -15,16 +15,16 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// firing is an alert with a series under which it fires, and one under which it does not, with a value a minute as promtool
-// writes them. Labels common to the chart's series stand in place of a %s. Without the second only the first is tried.
-type firing struct{ alert, series, fires, rests string }
+// alertCase has samples for which an alert fires, and samples for which it is silent, one per minute in promtool's notation. The chart's
+// common labels replace %s in the series. Empty samples are skipped.
+type alertCase struct{ alert, series, fires, silent string }
 
 func TestAlertsFireWhenTheyShould(t *testing.T) {
 	for chart, c := range map[string]struct {
 		labels string
-		table  []firing
+		table  []alertCase
 	}{
-		"webhook": {`namespace="dns"`, []firing{
+		"webhook": {`namespace="dns"`, []alertCase{
 			{"SpokednsNotSynced", `spokedns_last_success_timestamp_seconds{operation="list", %s}`, "0x120", "0+60x120"},
 			{"SpokednsNotSynced", `spokedns_build_info{%s}`, "1x120", ""}, // nothing was ever read
 			{"SpokednsSoftErrors", `external_dns_controller_consecutive_soft_errors{%s}`, "3x120", "0x120"},
@@ -52,7 +52,7 @@ func TestAlertsFireWhenTheyShould(t *testing.T) {
 			},
 			{"SpokednsConfigurationRefused", `spokedns_config_last_reload_success{%s}`, "0x120", "1x120"},
 		}},
-		"ipcontroller": {`namespace="dns", job="site"`, []firing{
+		"ipcontroller": {`namespace="dns", job="site"`, []alertCase{
 			{"SpokednsWANAddressUnknown", `spokedns_wan_ip_known{family="ipv4", %s}`, "0x120", "1x120"},
 			{"SpokednsWANLeaderAbsent", `spokedns_wan_ip_leader{%s}`, "0x120", "1x120"},
 			{"SpokednsWANLeaderAbsent", `spokedns_wan_ip_known{family="ipv4", %s}`, "1x120", ""}, // no replica runs
@@ -62,9 +62,9 @@ func TestAlertsFireWhenTheyShould(t *testing.T) {
 			{"SpokednsWANNotWritten", `spokedns_wan_ip_writes_total{result="error", %s}`, "0+1x120", "7x120"},
 			{"SpokednsWANBehindCGNAT", `spokedns_wan_ip_behind_cgnat{%s}`, "1x120", "0x120"},
 		}},
-		"corednsconfig": {`namespace="dns", job="forwarding"`, []firing{
+		"corednsconfig": {`namespace="dns", job="forwarding"`, []alertCase{
 			{"SpokednsForwardingLeaderAbsent", `spokedns_corednsconfig_leader{%s}`, "0x120", "1x120"},
-			{"SpokednsForwardingLeaderAbsent", `spokedns_build_info{%s}`, "1x120", ""}, // no replica says a word
+			{"SpokednsForwardingLeaderAbsent", `spokedns_build_info{%s}`, "1x120", ""}, // no replica exports the leader metric
 			{"SpokednsForwardingRolledBack", `spokedns_corednsconfig_rollback_total{%s}`, "0+1x120", "7x120"},
 			{"SpokednsForwardingUndone", `spokedns_corednsconfig_drift_total{%s}`, "0+1x120", "7x120"},
 			{"SpokednsForwardingNotResolving", `spokedns_corednsconfig_last_success{cluster="c", %s}`, "0x120", "0+60x120"},
@@ -76,9 +76,9 @@ func TestAlertsFireWhenTheyShould(t *testing.T) {
 			{"SpokednsForwardingExternalDNSFails", `spokedns_corednsconfig_external_dns_clusters{reason="Installing", %s}`, "", "1x120"},
 			{"SpokednsForwardingHeldUp", `spokedns_corednsconfig_clusters{state="Unresolved", %s}`, "1x120", "0x120"},
 		}},
-		"zonecontroller": {`namespace="dns", job="zones"`, []firing{
+		"zonecontroller": {`namespace="dns", job="zones"`, []alertCase{
 			{"SpokednsZoneLeaderAbsent", `spokedns_zone_leader{%s}`, "0x120", "1x120"},
-			{"SpokednsZoneLeaderAbsent", `spokedns_build_info{%s}`, "1x120", ""}, // no replica says a word
+			{"SpokednsZoneLeaderAbsent", `spokedns_build_info{%s}`, "1x120", ""}, // no replica exports the leader metric
 			{"SpokednsZoneNotServed", `spokedns_zone_servers{state="Failed", %s}`, "1x120", "0x120"},
 			{"SpokednsZoneSlow", `spokedns_zone_servers{state="Provisioned", %s}`, "1x120", "0x120"},
 			{"SpokednsZoneRecordsNotReady", `spokedns_zone_records{ready="false", %s}`, "1x120", "0x120"},
@@ -89,7 +89,7 @@ func TestAlertsFireWhenTheyShould(t *testing.T) {
 			{"SpokednsZoneDegraded", `spokedns_zone_degraded{reason="ServersFailing", %s}`, "", "1x120"}, // has alerts of its own
 			{"SpokednsZoneOrphaned", `spokedns_zone_orphaned_total{%s}`, "0+1x120", "7x120"},
 		}},
-		"central-dns": {`namespace="dns"`, []firing{
+		"central-dns": {`namespace="dns"`, []alertCase{
 			{"SpokednsCentralDNSDown", `up{job="center-metrics", %s}`, "0x120", "1x120"},
 			{"SpokednsCentralDNSFails", `coredns_dns_responses_total{zone="z", rcode="SERVFAIL", job="center-metrics", %s}`, "0+60x120", "7x120"},
 			{"SpokednsCentralDNSStale", `coredns_cache_served_stale_total{job="center-metrics", %s}`, "0+1x120", "7x120"},
@@ -123,8 +123,8 @@ func TestAlertsFireWhenTheyShould(t *testing.T) {
 	}
 }
 
-// promtool lets Prometheus judge the rules and try each row.
-func promtool(t *testing.T, rules []alert, table []firing) {
+// promtool lints the rules and runs each case as a rule test.
+func promtool(t *testing.T, rules []alert, table []alertCase) {
 	t.Helper()
 	program, err := stack.Tool("promtool")
 	if err != nil {
@@ -133,7 +133,7 @@ func promtool(t *testing.T, rules []alert, table []firing) {
 	dir := t.TempDir()
 	var cases []any
 	for _, f := range table {
-		for values, count := range map[string]int{f.fires: 1, f.rests: 0} {
+		for values, count := range map[string]int{f.fires: 1, f.silent: 0} {
 			if values == "" {
 				continue
 			}

@@ -29,8 +29,8 @@ func runbooks(t *testing.T) map[string]string {
 	return out
 }
 
-// every is all that a pattern finds, its first group.
-func every(pattern, text string) (out []string) {
+// submatches returns the first group of every match of the pattern.
+func submatches(pattern, text string) (out []string) {
 	for _, m := range regexp.MustCompile(pattern).FindAllStringSubmatch(text, -1) {
 		out = append(out, m[1])
 	}
@@ -57,18 +57,18 @@ func TestEveryAlertHasItsRunbook(t *testing.T) {
 			continue
 		}
 		wanted := []string{"Meaning", "What users notice", "Diagnosis", "Causes and fixes", "When to silence"}
-		if diff := cmp.Diff(wanted, every(`(?m)^## (.+)$`, page)); diff != "" || !strings.HasPrefix(page, "# "+name+"\n") {
+		if diff := cmp.Diff(wanted, submatches(`(?m)^## (.+)$`, page)); diff != "" || !strings.HasPrefix(page, "# "+name+"\n") {
 			t.Errorf("%s: headings: %s", name, diff)
 		}
-		_, look, _ := strings.Cut(page, "## Diagnosis")
-		look, causes, _ := strings.Cut(look, "## Causes and fixes")
-		for i, block := range strings.Split(look, "\n    $ ")[1:] {
+		_, diagnosis, _ := strings.Cut(page, "## Diagnosis")
+		diagnosis, causes, _ := strings.Cut(diagnosis, "## Causes and fixes")
+		for i, block := range strings.Split(diagnosis, "\n    $ ")[1:] {
 			command, output, _ := strings.Cut(block, "\n")
 			if !strings.HasPrefix(output, "    ") {
 				t.Errorf("%s: command %d, %s, has no output to expect", name, i+1, command)
 			}
 		}
-		if n := strings.Count(look, "\n    $ "); n < 2 {
+		if n := strings.Count(diagnosis, "\n    $ "); n < 2 {
 			t.Errorf("%s: %d commands, want two", name, n)
 		}
 		if n := strings.Count(causes, "\n| ") - 1; n < 2 {
@@ -85,23 +85,23 @@ func TestEveryAlertHasItsRunbook(t *testing.T) {
 	}
 }
 
-// What a page names is there: series, pages and their headings, other alerts, settings of charts and of the webhook.
-func TestRunbooksNameWhatExists(t *testing.T) {
+// This covers series, linked pages and headings, and the settings of the charts and the webhook.
+func TestRunbookReferencesExist(t *testing.T) {
 	known, settings := knownSeries(t), settings(t)
 	heading := func(line string) string {
 		return strings.ReplaceAll(regexp.MustCompile(`[^a-z0-9 -]`).ReplaceAllString(strings.ToLower(line), ""), " ", "-")
 	}
 	for name, page := range runbooks(t) {
-		for _, series := range every(`\b((?:spokedns|etcd)_[a-z_]+[a-z])`, page) {
+		for _, series := range submatches(`\b((?:spokedns|etcd)_[a-z_]+[a-z])`, page) {
 			if strings.HasSuffix(series, "spokedns_wan_ip") || strings.HasSuffix(series, "etcd_mvcc_db_total_size") ||
 				strings.HasSuffix(series, "certificate_expiry") {
-				continue // the beginning of several, for grep
+				continue // a prefix for grep
 			}
 			if _, err := known.labelsOf(series); err != nil {
 				t.Errorf("%s: %v", name, err)
 			}
 		}
-		for _, link := range every(`\]\(([^)]+)\)`, page) {
+		for _, link := range submatches(`\]\(([^)]+)\)`, page) {
 			path, anchor, _ := strings.Cut(link, "#")
 			path = filepath.Join(stack.Root(), "docs", "runbooks", path)
 			content, err := os.ReadFile(path)
@@ -110,14 +110,14 @@ func TestRunbooksNameWhatExists(t *testing.T) {
 				continue
 			}
 			var anchors []string
-			for _, h := range every(`(?m)^#+ (.+)$`, string(content)) {
+			for _, h := range submatches(`(?m)^#+ (.+)$`, string(content)) {
 				anchors = append(anchors, heading(h))
 			}
 			if anchor != "" && !slices.Contains(anchors, anchor) {
 				t.Errorf("%s: %s has no #%s, only %q", name, path, anchor, anchors)
 			}
 		}
-		for _, setting := range every("`([a-zA-Z\\[\\]]+(?:\\.[a-zA-Z<>\\[\\]]+)+)`", page) {
+		for _, setting := range submatches("`([a-zA-Z\\[\\]]+(?:\\.[a-zA-Z<>\\[\\]]+)+)`", page) {
 			if !settings[setting] && !strings.HasSuffix(setting, ".yaml") {
 				t.Errorf("%s: there is no setting %s", name, setting)
 			}
@@ -125,8 +125,7 @@ func TestRunbooksNameWhatExists(t *testing.T) {
 	}
 }
 
-// settings are those of all charts, and those of the webhook's file, as docs/configuration.md has them. What ends in a
-// group of them is one, too.
+// settings returns the paths of all chart values with their parent groups, and the same for the settings in docs/configuration.md.
 func settings(t *testing.T) map[string]bool {
 	t.Helper()
 	out := map[string]bool{}
@@ -147,15 +146,14 @@ func settings(t *testing.T) map[string]bool {
 			add(v.Path)
 		}
 	}
-	for _, key := range every("(?m)^\\| `([^`]+)` \\|", text(t, stack.Root(), "docs", "configuration.md")) {
+	for _, key := range submatches("(?m)^\\| `([^`]+)` \\|", text(t, stack.Root(), "docs", "configuration.md")) {
 		add(key)
 		add("config." + key)
 	}
 	return out
 }
 
-// The log lines that are looked for are written by the programs.
-func TestRunbooksLookForWhatIsLogged(t *testing.T) {
+func TestRunbooksQuoteExistingLogMessages(t *testing.T) {
 	var code strings.Builder
 	for _, program := range []string{"webhook", "ipcontroller", "corednsconfig", "zonecontroller", "program"} {
 		err := filepath.WalkDir(filepath.Join(stack.Root(), program), func(path string, _ os.DirEntry, err error) error {
@@ -168,22 +166,21 @@ func TestRunbooksLookForWhatIsLogged(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	source := regexp.MustCompile(`"\s*\+\s*"`).ReplaceAllString(code.String(), "") // a long text has several lines
-	looked := 0
+	source := regexp.MustCompile(`"\s*\+\s*"`).ReplaceAllString(code.String(), "") // join concatenated string literals
+	checked := 0
 	for name, page := range runbooks(t) {
-		for _, msg := range append(every(`level=[A-Z]+ msg="([^"]+)"`, page), every(`level=[A-Z]+ msg=([^" ]+)`, page)...) {
-			looked++
+		for _, msg := range append(submatches(`level=[A-Z]+ msg="([^"]+)"`, page), submatches(`level=[A-Z]+ msg=([^" ]+)`, page)...) {
+			checked++
 			if !strings.Contains(source, `"`+msg+`"`) {
 				t.Errorf("%s: no program logs %q", name, msg)
 			}
 		}
 	}
-	if looked < 15 {
-		t.Errorf("only %d lines", looked)
+	if checked < 15 {
+		t.Errorf("only %d lines", checked)
 	}
 }
 
-// Every flag in a command is one of that program's.
 func TestRunbooksUseFlagsThatExist(t *testing.T) {
 	home := t.TempDir()
 	programs := map[string]string{}
@@ -202,9 +199,9 @@ func TestRunbooksUseFlagsThatExist(t *testing.T) {
 		programs[program] = path
 	}
 	help := map[string]string{}
-	ask := func(program string, args ...string) string {
+	helpOf := func(program string, args ...string) string {
 		key := program + " " + strings.Join(args, " ")
-		if _, asked := help[key]; !asked {
+		if _, cached := help[key]; !cached {
 			cmd := exec.CommandContext(t.Context(), programs[program], args...)
 			cmd.Env = append(os.Environ(), "HOME="+home)
 			out, err := cmd.CombinedOutput()
@@ -217,7 +214,8 @@ func TestRunbooksUseFlagsThatExist(t *testing.T) {
 	}
 	checked := 0
 	for name, page := range runbooks(t) {
-		commands := append(every(`(?m)^    \$ (.+)$`, page), every("`((?:kubectl|helm|webhook|corednsconfig|zonecontroller) [^`]+)`", page)...)
+		commands := append(submatches(`(?m)^    \$ (.+)$`, page),
+			submatches("`((?:kubectl|helm|webhook|corednsconfig|zonecontroller) [^`]+)`", page)...)
 		for _, line := range commands {
 			for command := range strings.SplitSeq(line, " | ") {
 				words := strings.Fields(command)
@@ -234,16 +232,16 @@ func TestRunbooksUseFlagsThatExist(t *testing.T) {
 				}
 				switch words[0] {
 				case "kubectl":
-					known = ask("kubectl", "options") + ask("kubectl", sub[0], "--help")
+					known = helpOf("kubectl", "options") + helpOf("kubectl", sub[0], "--help")
 					if sub[0] == "rollout" || sub[0] == "auth" {
-						known = ask("kubectl", "options") + ask("kubectl", sub[0], sub[1], "--help")
+						known = helpOf("kubectl", "options") + helpOf("kubectl", sub[0], sub[1], "--help")
 					}
 				case "helm", "corednsconfig", "zonecontroller":
-					known = ask(words[0], sub[0], "--help")
+					known = helpOf(words[0], sub[0], "--help")
 				default:
-					known = ask(words[0], "--help")
+					known = helpOf(words[0], "--help")
 				}
-				for _, flag := range every(`(?:^|\s)(--[a-z][a-z-]+|-[a-zA-Z]\b)`, " "+strings.Join(words, " ")) {
+				for _, flag := range submatches(`(?:^|\s)(--[a-z][a-z-]+|-[a-zA-Z]\b)`, " "+strings.Join(words, " ")) {
 					if strings.Contains(command, " -- ") && !strings.Contains(strings.Split(command, " -- ")[0], flag) {
 						continue // of the program that runs inside
 					}

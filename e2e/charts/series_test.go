@@ -18,17 +18,17 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// series are those that somebody serves: labels by name. Our programs' are those of docs/metrics.md, which their own
-// tests hold against what they register; other people's are from the pages that come with their programs.
+// series maps metric names to their labels. Our metrics come from docs/metrics.md, which the programs' tests compare with their registries.
+// Third-party metrics come from those projects.
 type series map[string][]string
 
-// knownSeries are all there are.
+// knownSeries returns all series that alerts, dashboards and runbooks may use.
 func knownSeries(t *testing.T) series {
 	t.Helper()
 	known := series{
-		"ALERTS":                        {"alertname", "alertstate", "severity"}, // Prometheus makes it
-		"up":                            nil,                                     // and this
-		"process_resident_memory_bytes": nil,                                     // and client_golang
+		"ALERTS":                        {"alertname", "alertstate", "severity"}, // from Prometheus
+		"up":                            nil,                                     // from Prometheus
+		"process_resident_memory_bytes": nil,                                     // from client_golang
 	}
 	row := regexp.MustCompile("(?m)^\\| `(spokedns_\\w+)` \\| \\w+ \\|([^|]*)\\|")
 	for _, m := range row.FindAllStringSubmatch(text(t, stack.Root(), "docs", "metrics.md"), -1) {
@@ -67,7 +67,7 @@ func knownSeries(t *testing.T) series {
 			}
 		}
 	}
-	const least = 100 // a page that is read no more would make everything unknown, and this few
+	const least = 100 // fewer means that a page is no longer parsed correctly
 	if len(known) < least {
 		t.Fatalf("only %d series are known", len(known))
 	}
@@ -86,7 +86,7 @@ func text(t *testing.T, elements ...string) string {
 // words are the names in a list of labels.
 func words(list string) []string { return regexp.MustCompile(`[a-z_]+`).FindAllString(list, -1) }
 
-// module is where the source of a module is that e2e or one of its tools requires.
+// module returns the source directory of a module that e2e or one of its tools requires.
 func module(t *testing.T, of, path string) string {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), "go", "mod", "download", "-json", path)
@@ -119,8 +119,7 @@ func (s series) labelsOf(name string) ([]string, error) {
 	return append(slices.Clone(found), "namespace", "job", "instance", "pod", "container", "service", "endpoint"), nil
 }
 
-// check reads an expression with Prometheus's own parser: every series exists with the labels it is asked by. What comes
-// out has the labels that are returned.
+// check parses a PromQL expression, verifies that its series and labels exist, and returns the labels of the result.
 func (s series) check(expr string) ([]string, error) {
 	node, err := parser.NewParser(parser.Options{}).ParseExpr(expr)
 	if err != nil {
@@ -148,7 +147,7 @@ func (s series) labels(node parser.Expr) ([]string, error) {
 	case *parser.BinaryExpr:
 		return s.combined(n)
 	}
-	return nil, nil // a number or a text
+	return nil, nil // a number or string literal
 }
 
 func (s series) selected(n *parser.VectorSelector) ([]string, error) {
@@ -218,8 +217,7 @@ func (s series) combined(n *parser.BinaryExpr) ([]string, error) {
 	return left, nil
 }
 
-// The judge of all expressions is awake.
-func TestWrongExpressionsAreSeen(t *testing.T) {
+func TestInvalidExpressionsAreDetected(t *testing.T) {
 	s := series{"a_total": {"view"}, "b": {"view", "zone"}, "h": {"call"}}
 	for expr, want := range map[string]string{
 		`rate(a_total[5m]`:                  "unclosed",

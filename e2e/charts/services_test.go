@@ -40,8 +40,8 @@ func shownProviders(t *testing.T, page string) map[string]json.RawMessage {
 	return out
 }
 
-// The page has every provider of external-dns, and the chart takes the same ones.
-func TestEveryServiceOfExternalDNSIsThere(t *testing.T) {
+// The chart must also accept each of them, except aws-sd.
+func TestEveryProviderOfExternalDNSIsDocumented(t *testing.T) {
 	text, err := os.ReadFile(servicesPage())
 	if err != nil {
 		t.Fatal(err)
@@ -52,17 +52,17 @@ func TestEveryServiceOfExternalDNSIsThere(t *testing.T) {
 			continue
 		}
 		if shown[name] == nil && !strings.Contains(string(text), "`"+name+"`") {
-			t.Errorf("%s does not tell of %s", servicesPage(), name)
+			t.Errorf("%s does not mention %s", servicesPage(), name)
 		}
 		_, err := manifest(t, dir, "testdata/webhook/least.yaml", "--set-json", "providers."+name+"={}")
-		if taken := err == nil; taken != (name != externaldns.ProviderAWSSD) {
-			t.Errorf("the chart takes %s: %v, %v", name, taken, err)
+		if accepted := err == nil; accepted != (name != externaldns.ProviderAWSSD) {
+			t.Errorf("the chart accepts %s: %v, %v", name, accepted, err)
 		}
 	}
 }
 
-// What the page shows is understood: external-dns has the flags and variables, the webhook asks the provider.
-func TestTheLinesForEachServiceAreRight(t *testing.T) {
+// external-dns must know the flags and variables, and the webhook must be configured to use the provider.
+func TestDocumentedProviderValuesAreValid(t *testing.T) {
 	text, err := os.ReadFile(servicesPage())
 	if err != nil {
 		t.Fatal(err)
@@ -74,7 +74,7 @@ func TestTheLinesForEachServiceAreRight(t *testing.T) {
 			`config.views=[{"name":"public","zones":["example.org"],"backend":{"chain":{"provider":"`+name+`"}},"rules":[{"action":"keep"}]}]`)
 		configYAML := get[corev1.ConfigMap](r, "ConfigMap", "edge-webhook").Data["config.yaml"]
 		if !strings.Contains(configYAML, "provider: "+name+"\n") {
-			t.Errorf("%s: the webhook does not ask it:\n%s", name, configYAML)
+			t.Errorf("%s: the webhook does not use the provider:\n%s", name, configYAML)
 		}
 		c := container(t, get[appsv1.Deployment](r, "Deployment", "edge-webhook").Spec.Template.Spec, "provider-"+name)
 		if !slices.Contains(externaldns.ProviderNames, name) {
@@ -82,7 +82,7 @@ func TestTheLinesForEachServiceAreRight(t *testing.T) {
 		}
 		config := externaldns.NewConfig()
 		if err := config.ParseFlags(c.Args); err != nil {
-			t.Errorf("%s: external-dns does not take %q: %v", name, c.Args, err)
+			t.Errorf("%s: external-dns cannot parse %q: %v", name, c.Args, err)
 		} else if err := validation.ValidateConfig(config); err != nil {
 			t.Errorf("%s: external-dns refuses %q: %v", name, c.Args, err)
 		}

@@ -12,8 +12,7 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// Each switch brings its chart and nothing else.
-func TestSwitchesOfTheUmbrella(t *testing.T) {
+func TestEachSwitchInstallsOnlyItsSubchart(t *testing.T) {
 	dir := chartDir(t, "spokedns")
 	images := `{"webhook":{"image":{"repository":"r/w"},"externalDNS":{"txtOwnerId":"a"},"config":{"views":[{"name":"a"}]}},` +
 		`"ipcontroller":{"image":{"repository":"r/i"}},"corednsconfig":{"image":{"repository":"r/c"}},` +
@@ -43,8 +42,8 @@ func TestSwitchesOfTheUmbrella(t *testing.T) {
 	}
 }
 
-// Under the overlay for development nothing is written; under the one for production everything is watched.
-func TestOverlaysOfTheUmbrella(t *testing.T) {
+// The development overlay enables the dry run, and the production overlay enables monitoring.
+func TestOverlaysSetDryRunAndMonitoring(t *testing.T) {
 	dir := chartDir(t, "spokedns")
 	overlay := func(name string) release {
 		at := func(elements ...string) string {
@@ -61,7 +60,7 @@ func TestOverlaysOfTheUmbrella(t *testing.T) {
 	}
 	for overlay, r := range map[string]release{"production": production, "development": development} {
 		env := get[appsv1.Deployment](r, "Deployment", "edge-webhook").Spec.Template.Spec.InitContainers[0].Env
-		if apart := slices.Contains(env, corev1.EnvVar{Name: "PAGES_LISTEN", Value: "127.0.0.1:8081"}); apart != (overlay == "production") {
+		if private := slices.Contains(env, corev1.EnvVar{Name: "PAGES_LISTEN", Value: "127.0.0.1:8081"}); private != (overlay == "production") {
 			t.Errorf("%s: the webhook has %v", overlay, env)
 		}
 	}
@@ -75,7 +74,7 @@ func TestOverlaysOfTheUmbrella(t *testing.T) {
 }
 
 func TestTheUmbrellaRefusesWrongValues(t *testing.T) {
-	refused(t, "spokedns", filepath.Join(stack.Root(), "charts", "spokedns", "examples", "landscape-center.yaml"), []wrong{
+	expectRejected(t, "spokedns", filepath.Join(stack.Root(), "charts", "spokedns", "examples", "landscape-center.yaml"), []wrong{
 		{`instal.webhook=true`, "instal"},
 		{`install.zonecontrollers=true`, "zonecontrollers"},
 		{`install.webhook="yes"`, "webhook"},

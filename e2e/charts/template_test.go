@@ -15,8 +15,8 @@ import (
 	helmrelease "helm.sh/helm/v4/pkg/release/v1"
 )
 
-// template is `helm template --include-crds` on Kubernetes 1.36, by helm's own library: to start the program takes longer
-// than to render. Of the flags it knows those for values and --kube-version, each with its value behind it.
+// template is `helm template --include-crds` for Kubernetes 1.36. It uses helm as a library, because starting the CLI takes longer than
+// rendering. It supports the flags for values and --kube-version, each followed by its value.
 func template(t *testing.T, name, namespace, dir string, flags ...string) (string, error) {
 	t.Helper()
 	install := action.NewInstall(action.NewConfiguration(action.ConfigurationSetLogger(slog.DiscardHandler)))
@@ -64,8 +64,8 @@ func template(t *testing.T, name, namespace, dir string, flags ...string) (strin
 	return text, nil
 }
 
-// What the other tests look at is what users get from the program.
-func TestTheProgramRendersTheSame(t *testing.T) {
+// The other tests use the library, but users run the CLI.
+func TestHelmCLIAndLibraryRenderTheSame(t *testing.T) {
 	for _, chart := range chartNames(t) {
 		dir, values := chartDir(t, chart), cases(t, chart)[0]
 		ours, err := manifest(t, dir, values)

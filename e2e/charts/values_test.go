@@ -29,7 +29,7 @@ func chartNames(t *testing.T) (names []string) {
 	return names
 }
 
-func TestWhatIsGeneratedIsCurrent(t *testing.T) {
+func TestGeneratedFilesAreCurrent(t *testing.T) {
 	files, err := chartdoc.FromPrograms(t.Context(), stack.Root())
 	if err != nil {
 		t.Fatal(err)
@@ -56,13 +56,13 @@ func TestWhatIsGeneratedIsCurrent(t *testing.T) {
 			t.Error(err)
 		}
 		if diff := cmp.Diff(want, string(got)); diff != "" {
-			t.Errorf("%s is not what it follows from; run make generate:\n%s", path, diff)
+			t.Errorf("%s is out of date; run make generate:\n%s", path, diff)
 		}
 	}
 }
 
 // Every value is used by a template, and templates use no value that values.yaml does not have.
-func TestValuesAndTemplatesKnowEachOther(t *testing.T) {
+func TestValuesMatchTemplates(t *testing.T) {
 	mention := regexp.MustCompile(`\.Values((?:\.[A-Za-z0-9]+)+)`)
 	for _, chart := range chartNames(t) {
 		dir := filepath.Join(stack.Root(), "charts", chart)
@@ -83,7 +83,7 @@ func TestValuesAndTemplatesKnowEachOther(t *testing.T) {
 		var known []string
 		for _, v := range chartdoc.Leaves(values) {
 			known = append(known, v.Path)
-			// Values of a dependency are its own chart's business, and checked there.
+			// A dependency's values are checked with its own chart.
 			if !slices.ContainsFunc(used, func(u string) bool { return u == v.Path || strings.HasPrefix(u, v.Path+".") }) &&
 				!dependency(t, dir, v.Path) {
 				t.Errorf("%s: no template uses %s", chart, v.Path)
@@ -97,7 +97,7 @@ func TestValuesAndTemplatesKnowEachOther(t *testing.T) {
 	}
 }
 
-// sources are the templates of a chart and the files they take in.
+// sources returns a chart's templates and the files that they include.
 func sources(t *testing.T, dir string) (texts []string) {
 	t.Helper()
 	for _, pattern := range []string{"templates/*", "*.yaml", "files/*"} {
@@ -116,7 +116,7 @@ func sources(t *testing.T, dir string) (texts []string) {
 	return texts
 }
 
-// dependency says whether a value is handed to, or decides about, one of the charts below.
+// dependency reports whether a value is passed to a subchart or enables one.
 func dependency(t *testing.T, dir, path string) bool {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join(dir, "Chart.yaml"))
@@ -126,15 +126,15 @@ func dependency(t *testing.T, dir, path string) bool {
 	return regexp.MustCompile(`(?m)^ *(- )?(name|alias|condition): ` + regexp.QuoteMeta(path) + `$`).Match(text)
 }
 
-func TestLintHasNothingToSay(t *testing.T) {
+func TestHelmLintPasses(t *testing.T) {
 	everyCase(t, func(t *testing.T, _, dir, values string) {
 		set, err := (&helmvalues.Options{ValueFiles: strings.Split(values, ",")}).MergeValues(nil)
 		if err != nil {
 			t.Fatal(err)
 		}
 		lint := action.Lint{Strict: true, Namespace: namespace}
-		if said := lint.Run([]string{dir}, set); action.HasWarningsOrErrors(said) {
-			t.Errorf("%v\n%v", said.Errors, said.Messages)
+		if result := lint.Run([]string{dir}, set); action.HasWarningsOrErrors(result) {
+			t.Errorf("%v\n%v", result.Errors, result.Messages)
 		}
 	})
 }

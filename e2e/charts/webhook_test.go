@@ -30,7 +30,7 @@ func TestTheWebhookAcceptsItsConfiguration(t *testing.T) {
 				continue
 			}
 			checked++
-			accepts(t, program, config)
+			checkWebhookConfig(t, program, config)
 		}
 	})
 	if checked == 0 {
@@ -38,9 +38,8 @@ func TestTheWebhookAcceptsItsConfiguration(t *testing.T) {
 	}
 }
 
-// accepts asks the real webhook about a configuration. Files that it names are in Secrets; they are put into a
-// directory of the test.
-func accepts(t *testing.T, program, config string) {
+// checkWebhookConfig runs webhook --check on a configuration.
+func checkWebhookConfig(t *testing.T, program, config string) {
 	t.Helper()
 	dir := t.TempDir()
 	path := filepath.Join(dir, "config.yaml")
@@ -121,8 +120,8 @@ func TestIdleWaitYieldsToOwnSettings(t *testing.T) {
 	}
 }
 
-// What the webhook itself only warns of is no reason for helm to refuse an upgrade.
-func TestWhatIsDoubtfulIsTheWebhooksToSay(t *testing.T) {
+// helm must not reject an upgrade for a value about which the webhook only warns.
+func TestValuesThatOnlyCauseWarningsAreAccepted(t *testing.T) {
 	for _, value := range []string{"203.0.113.10:443", "203.0.113.10/32", "https://hub.example.org"} {
 		r := render(t, chartDir(t, "webhook"), "testdata/webhook/least.yaml", "--set", "config.targets.hub.static={"+value+"}")
 		if config := get[corev1.ConfigMap](r, "ConfigMap", "edge-webhook").Data["config.yaml"]; !strings.Contains(config, value) {
@@ -147,8 +146,8 @@ func TestAChangedConfigurationRestartsNothing(t *testing.T) {
 	}
 }
 
-// A change that only a new pod takes, or that a running one would take minutes later, brings a new pod.
-func TestSettingsThatNeedANewPod(t *testing.T) {
+// The pod is replaced for settings that a running pod would apply never, or only minutes later.
+func TestOnlyStartupSettingsReplaceThePod(t *testing.T) {
 	const values = "testdata/webhook/least.yaml"
 	checksum := func(set ...string) string {
 		r := render(t, chartDir(t, "webhook"), values, set...)
@@ -168,8 +167,7 @@ func TestSettingsThatNeedANewPod(t *testing.T) {
 	}
 }
 
-// What external-dns is told about ownership is what the webhook is told.
-func TestOwnershipIsSaidOnce(t *testing.T) {
+func TestOwnershipSettingsReachBothContainers(t *testing.T) {
 	for _, c := range []struct{ values, flags, section string }{
 		{"least", "--registry=txt --txt-owner-id=spoke-1 --txt-prefix=_owner-%{record_type}. --txt-wildcard-replacement=any",
 			"externalDNS: registry: txt txtOwnerID: spoke-1 txtPrefix: _owner-%{record_type}. txtWildcardReplacement: any"},
@@ -191,7 +189,7 @@ func TestOwnershipIsSaidOnce(t *testing.T) {
 	}
 }
 
-// external-dns ends at a flag that it does not know, and deletes the names of objects whose annotations it does not read.
+// external-dns exits on an unknown flag, and deletes the names of objects whose annotations it does not read.
 func TestAnnotationsOfBothPrefixesAreReadWhereTheyCanBe(t *testing.T) {
 	older := []string{"--annotation-prefix=external-dns.alpha.kubernetes.io/"}
 	both := []string{"--annotation-prefix=external-dns.kubernetes.io/", "--enable-legacy-annotation-prefix"}
@@ -216,8 +214,7 @@ func TestAnnotationsOfBothPrefixesAreReadWhereTheyCanBe(t *testing.T) {
 	}
 }
 
-// What external-dns reads of annotations the webhook reads too.
-func TestAnnotationPrefixIsSaidOnce(t *testing.T) {
+func TestTheWebhookGetsTheAnnotationPrefix(t *testing.T) {
 	r := render(t, chartDir(t, "webhook"), "testdata/webhook/least.yaml", "--set", "externalDNS.annotationPrefix=dns.example.org/")
 	config := get[corev1.ConfigMap](r, "ConfigMap", "edge-webhook").Data["config.yaml"]
 	if !strings.Contains(config, "annotationPrefix: dns.example.org/") {
@@ -273,8 +270,8 @@ func TestEgressFollowsTheBackends(t *testing.T) {
 	}
 }
 
-// Who has credentials does not ask the cloud for some, and KDCs are reached where they are.
-func TestEgressToCredentials(t *testing.T) {
+// A backend with explicit credentials gets no access to the cloud's metadata service. GSS-TSIG gets access to the KDCs' ports.
+func TestEgressDependsOnTheCredentials(t *testing.T) {
 	const (
 		azure  = "443 80 of 169.254.169.254/32"
 		google = "443 988 of 169.254.169.252/32 80 of 169.254.169.254/32"

@@ -33,7 +33,7 @@ func checkedConfig(r release) (w watched) {
 		r.t.Fatal(err)
 	}
 	config := get[corev1.ConfigMap](r, "ConfigMap", "edge-webhook").Data["config.yaml"]
-	accepts(r.t, program, config)
+	checkWebhookConfig(r.t, program, config)
 	if err := yaml.Unmarshal([]byte(config), &w); err != nil {
 		r.t.Fatal(err)
 	}
@@ -91,7 +91,7 @@ func TestFiltersInExtraArgsAreRefused(t *testing.T) {
 	} {
 		table = append(table, wrong{`externalDNS.extraArgs=["` + flag + `"]`, flag + `": must be set by its own value`})
 	}
-	refused(t, "webhook", filterValues, table)
+	expectRejected(t, "webhook", filterValues, table)
 	dir := chartDir(t, "webhook")
 	render(t, dir, filterValues, "--set-json", `externalDNS.extraArgs=["--domain-filter=example.org"]`)
 	render(t, dir, filterValues, "--set", onlyWithAddress, "--set-json", `externalDNS.extraArgs=["--label-filter=a"]`)
@@ -103,7 +103,8 @@ func TestOpenShiftAndContourFollowEvenWithoutAddress(t *testing.T) {
 	for _, mode := range []string{"companionOnly=false", "companionOnly=true,serviceAccount.name=external-dns"} {
 		for rule, want := range map[string]bool{onlyWithAddress: false, "config.views[0].rules[0].evenWithoutAddress=true": true} {
 			r := render(t, dir, filterValues, "--set", mode, "--set", rule)
-			kinds, permissions := checkedConfig(r).Kubernetes.Kinds, flat(get[rbacv1.ClusterRole](r, "ClusterRole", "dns:edge-webhook").Rules)
+			kinds := checkedConfig(r).Kubernetes.Kinds
+			permissions := flattenRules(get[rbacv1.ClusterRole](r, "ClusterRole", "dns:edge-webhook").Rules)
 			for kind, resource := range map[string]string{"route": "routes.route.openshift.io", "httpproxy": "httpproxies.projectcontour.io"} {
 				if slices.Contains(kinds, kind) != want {
 					t.Errorf("%s %s: kinds %q", mode, rule, kinds)
@@ -127,7 +128,7 @@ func TestRolesOfTargetsThatFollowAnObject(t *testing.T) {
 	} {
 		name := "edge-webhook-target-" + target
 		role, binding := get[rbacv1.Role](r, "Role", name), get[rbacv1.RoleBinding](r, "RoleBinding", name)
-		diff := cmp.Diff([]string{"get " + want.object, "list " + want.object, "watch " + want.object}, flat(role.Rules))
+		diff := cmp.Diff([]string{"get " + want.object, "list " + want.object, "watch " + want.object}, flattenRules(role.Rules))
 		if diff != "" || role.Namespace != want.namespace {
 			t.Errorf("%s in %s: want -, got +:\n%s", name, role.Namespace, diff)
 		}

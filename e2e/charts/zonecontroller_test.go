@@ -15,8 +15,8 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// Keys of servers are read where the servers are, and nowhere else. Those alone are written that are changed in turn.
-func TestKeysAreReadWhereServersAre(t *testing.T) {
+// Only the Secrets of rotated keys are writable.
+func TestKeysAreReadableOnlyInServerNamespaces(t *testing.T) {
 	for values, want := range map[string][]string{
 		"least": {"dns: get secrets. *"},
 		"full":  {"bind: get secrets. *", "bind: update secrets. bind-control", "knot: get secrets. *", "knot: update secrets. bind-control"},
@@ -24,9 +24,9 @@ func TestKeysAreReadWhereServersAre(t *testing.T) {
 		r := render(t, chartDir(t, "zonecontroller"), "testdata/zonecontroller/"+values+".yaml")
 		var got []string
 		add := func(namespace string, rules []rbacv1.PolicyRule) {
-			for _, right := range flat(rules) {
-				if strings.Contains(right, " secrets.") {
-					got = append(got, namespace+": "+right)
+			for _, permission := range flattenRules(rules) {
+				if strings.Contains(permission, " secrets.") {
+					got = append(got, namespace+": "+permission)
 				}
 			}
 		}
@@ -42,9 +42,9 @@ func TestKeysAreReadWhereServersAre(t *testing.T) {
 	}
 }
 
-// The real zonecontroller, with the flags of the release and as its account, leads; nothing is denied, and everything it
-// says in metrics is documented.
-func (s server) letsZonecontrollerLive(t *testing.T) {
+// zonecontroller runs with the release's flags and service account. It must become the leader without a denied request, and all its metrics
+// must be documented.
+func (s server) runsZonecontroller(t *testing.T) {
 	r := render(t, chartDir(t, "zonecontroller"), "testdata/zonecontroller/least.yaml")
 	s.install(r)
 	program, err := stack.Program(t.Context(), "zonecontroller")
@@ -58,7 +58,7 @@ func (s server) letsZonecontrollerLive(t *testing.T) {
 	}
 	cmd := exec.Command(program, append(args, "--kubeconfig="+s.kubeconfig("edge-zonecontroller"), "--listen=127.0.0.1"+ports[0])...)
 	cmd.Env = []string{"POD_NAMESPACE=" + namespace, "POD_IP=127.0.0.1"}
-	part, err := stack.ForTest(t).Start(t.Context(), "zonecontroller", nil, cmd)
+	process, err := stack.ForTest(t).Start(t.Context(), "zonecontroller", nil, cmd)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -67,12 +67,12 @@ func (s server) letsZonecontrollerLive(t *testing.T) {
 		time.Now().Before(deadline); time.Sleep(200 * time.Millisecond) {
 		scraped, err = stack.Scrape(t.Context(), fmt.Sprintf("http://127.0.0.1%s/metrics", ports[0]))
 	}
-	log, readErr := os.ReadFile(part.Log)
+	log, readErr := os.ReadFile(process.Log)
 	if readErr != nil {
 		t.Fatal(readErr)
 	}
 	if err != nil || scraped.Sum("spokedns_zone_leader") != 1 {
-		t.Fatalf("it does not lead: %v\n%s", err, log)
+		t.Fatalf("zonecontroller is not the leader: %v\n%s", err, log)
 	}
 	if strings.Contains(string(log), "is forbidden: User") {
 		t.Errorf("something was denied:\n%s", log)
@@ -86,7 +86,7 @@ func (s server) letsZonecontrollerLive(t *testing.T) {
 }
 
 func TestTheZonecontrollerChartRefusesWrongValues(t *testing.T) {
-	refused(t, "zonecontroller", "testdata/zonecontroller/least.yaml", []wrong{
+	expectRejected(t, "zonecontroller", "testdata/zonecontroller/least.yaml", []wrong{
 		{`image.repository=`, "image.repository"},
 		{`replicas=0`, "replicas"},
 		{`serverNamespace=["bind"]`, "serverNamespace"},

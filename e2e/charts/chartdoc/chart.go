@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 )
 
-// Generated is what follows from the values.yaml in a chart's directory: content by path.
+// Generated returns the files that are generated from a chart's values.yaml, as content by path.
 func Generated(dir string) (map[string]string, error) {
 	source, err := os.ReadFile(filepath.Join(dir, "values.yaml"))
 	if err != nil {

@@ -1,13 +1,13 @@
-// Package chartdoc owns what follows from a chart's values.yaml: the schema that refuses wrong values, and the table
+// Package chartdoc generates files from a chart's values.yaml: the schema that refuses wrong values, and the table
 // of the chart's README.
 //
-// The comment right above a value is its meaning; a value without one is an error. Its default says its type. What
-// the default cannot say stands in a last line of the comment,
+// The comment right above a value describes it, and is required. The default determines the value's type.
+// Further constraints are in the last line of the comment,
 //
 //	# @schema {enum: [txt, noop]}
 //
 // with keywords of JSON Schema as a YAML mapping. The keyword kubernetes names a type of Kubernetes' API, or a list
-// of them ("[]EnvVar"), whose own shape is then asked for.
+// of them ("[]EnvVar"), whose schema the value must then match.
 package chartdoc
 
 import (
@@ -27,13 +27,13 @@ type Value struct {
 	Children []Value        // of a group, in the order of the file
 }
 
-// Group says whether the value only holds others.
+// Group reports whether the value contains other values.
 func (v Value) Group() bool { return len(v.Children) > 0 }
 
 // Name is the last part of the path.
 func (v Value) Name() string { return v.Path[strings.LastIndexByte(v.Path, '.')+1:] }
 
-// Parse reads a values.yaml. Every fault is reported, joined.
+// Parse reads a values.yaml, and returns all errors joined.
 func Parse(source []byte) ([]Value, error) {
 	var document yaml.Node
 	if err := yaml.Unmarshal(source, &document); err != nil {
@@ -45,16 +45,16 @@ func Parse(source []byte) ([]Value, error) {
 	return parse("", document.Content[0])
 }
 
-func parse(above string, node *yaml.Node) (values []Value, err error) {
+func parse(prefix string, node *yaml.Node) (values []Value, err error) {
 	var errs []error
 	for i := 0; i+1 < len(node.Content); i += 2 {
 		key, content := node.Content[i], node.Content[i+1]
-		v := Value{Path: above + key.Value, Default: content}
+		v := Value{Path: prefix + key.Value, Default: content}
 		if v.Help, v.Keywords, err = comment(key.HeadComment); err != nil {
 			errs = append(errs, fmt.Errorf("%s: %w", v.Path, err))
 			continue
 		}
-		// A mapping that says what it may hold is one value, its content an example of it or a default.
+		// A mapping with its own schema is a single value, not a group. Its content is an example or a default.
 		_, typed := v.Keywords["kubernetes"]
 		_, open := v.Keywords["additionalProperties"]
 		if content.Kind == yaml.MappingNode && len(content.Content) > 0 && !typed && !open {
@@ -69,7 +69,7 @@ func parse(above string, node *yaml.Node) (values []Value, err error) {
 	return values, errors.Join(errs...)
 }
 
-// comment takes a comment apart.
+// comment splits a comment into the description and the schema keywords.
 func comment(text string) (help string, keywords map[string]any, err error) {
 	var words []string
 	for line := range strings.Lines(text) {
@@ -85,7 +85,7 @@ func comment(text string) (help string, keywords map[string]any, err error) {
 	return strings.TrimSpace(strings.Join(words, " ")), keywords, nil
 }
 
-// Leaves are the values below vs that are no groups.
+// Leaves returns all values in vs, recursively, that are not groups.
 func Leaves(vs []Value) (leaves []Value) {
 	for _, v := range vs {
 		if v.Group() {

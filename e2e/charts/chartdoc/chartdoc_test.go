@@ -25,7 +25,7 @@ labels: {a: b}
 tolerations: []
 `
 
-func TestSchemaSaysWhatTheCommentsSay(t *testing.T) {
+func TestSchemaIsDerivedFromComments(t *testing.T) {
 	parsed, err := chartdoc.Parse([]byte(values))
 	if err != nil {
 		t.Fatal(err)
@@ -59,7 +59,7 @@ func TestSchemaSaysWhatTheCommentsSay(t *testing.T) {
 	}
 	toleration := got.Definitions["Toleration"]
 	if got.AdditionalProperties || toleration.AdditionalProperties || toleration.Properties["tolerationSeconds"] == nil {
-		t.Errorf("further values are let in, or Toleration lacks its fields: %s", text)
+		t.Errorf("unknown values are allowed, or Toleration lacks its fields: %s", text)
 	}
 }
 
@@ -83,7 +83,7 @@ func TestTableHasARowForEachValue(t *testing.T) {
 	}
 }
 
-func TestFaultsNameTheValue(t *testing.T) {
+func TestErrorsNameTheValue(t *testing.T) {
 	for text, named := range map[string]string{
 		"# Fine.\na: 1\nb: {}\n":                           "b (line 3)",
 		"c:\n  d: \"\"\n":                                  "c.d (line 2)",

@@ -13,26 +13,26 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// Rights are what corednsconfig may do to the DNS of the cluster it runs in, as its own command prints it.
-type Rights struct {
+// Permissions are the RBAC rules that corednsconfig needs for the DNS of its own cluster.
+type Permissions struct {
 	Cluster    []rbacv1.PolicyRule            `json:"cluster,omitempty"`
 	Namespaces map[string][]rbacv1.PolicyRule `json:"namespaces"`
 }
 
-// Forwarding is what the chart of corednsconfig takes from the program at root: the definition of DNSForwarding, and
-// the rights that "corednsconfig rights" prints. Content by path.
+// Forwarding returns the generated files of the chart corednsconfig, as content by path: the DNSForwarding CRD, and the RBAC rules that
+// "corednsconfig rights" prints.
 func Forwarding(ctx context.Context, root string) (map[string]string, error) {
 	crd, err := os.ReadFile(filepath.Join(root, "corednsconfig", "api", "v1alpha1", "dns.spokedns.io_dnsforwardings.yaml"))
 	if err != nil {
 		return nil, err
 	}
-	rights, seen := map[string]Rights{}, map[string]bool{}
+	permissions, seen := map[string]Permissions{}, map[string]bool{}
 	for _, more := range [][2]string{{"plan", "--mode=Plan"}, {"write", "--load-gate=Off"}, {"trial", "--mode=Apply"}} {
 		roles, err := printedRoles(ctx, root, "corednsconfig", more[1], "--dns-namespace=kube-system", "--dns-namespace=openshift-dns")
 		if err != nil {
 			return nil, err
 		}
-		added := Rights{Namespaces: map[string][]rbacv1.PolicyRule{}}
+		added := Permissions{Namespaces: map[string][]rbacv1.PolicyRule{}}
 		for _, role := range roles {
 			rules := slices.DeleteFunc(role.Rules, func(r rbacv1.PolicyRule) bool { return seen[role.Namespace+r.String()] })
 			for _, r := range rules {
@@ -45,9 +45,9 @@ func Forwarding(ctx context.Context, root string) (map[string]string, error) {
 				added.Namespaces[role.Namespace] = rules
 			}
 		}
-		rights[more[0]] = added
+		permissions[more[0]] = added
 	}
-	text, err := yaml.Marshal(rights)
+	text, err := yaml.Marshal(permissions)
 	if err != nil {
 		return nil, err
 	}
@@ -59,7 +59,7 @@ func Forwarding(ctx context.Context, root string) (map[string]string, error) {
 	}, nil
 }
 
-// printedRoles are what the command rights of a program at root prints; other objects have no rules, and are in it too.
+// printedRoles runs a program's command "rights" and decodes all objects as roles. Objects of other kinds have no rules.
 func printedRoles(ctx context.Context, root, program string, args ...string) (out []rbacv1.ClusterRole, err error) {
 	cmd := exec.CommandContext(ctx, "go", append([]string{"run", "./" + program, "rights"}, args...)...)
 	cmd.Dir = root

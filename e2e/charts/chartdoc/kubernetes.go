@@ -17,7 +17,7 @@ import (
 // definitions are the schemas of types of Kubernetes' API that the values of a chart use, by the type's name.
 type definitions map[string]any
 
-// named are the types a @schema line may name.
+// named returns the Kubernetes type that a @schema line names, or nil if it is not supported.
 func named(name string) reflect.Type {
 	for _, example := range []any{
 		corev1.Affinity{}, corev1.Container{}, corev1.EnvFromSource{}, corev1.EnvVar{}, corev1.LocalObjectReference{},
@@ -56,7 +56,7 @@ func (d definitions) of(t reflect.Type) map[string]any {
 		return d.of(t.Elem())
 	case reflect.Struct:
 		if _, ok := d[t.Name()]; !ok {
-			d[t.Name()] = nil // a type that holds itself ends here
+			d[t.Name()] = nil // stops the recursion for recursive types
 			properties := map[string]any{}
 			d.fields(t, properties)
 			d[t.Name()] = map[string]any{"type": "object", "additionalProperties": false, "properties": properties}

@@ -8,8 +8,7 @@ import (
 	"strings"
 )
 
-// Kustomize is the base for users of kustomize, as the helm program renders it: content by path. What only tells that
-// Helm looks after an object is left out.
+// Kustomize renders the kustomize bases with helm, and returns their content by path. Helm's own labels are removed.
 func Kustomize(ctx context.Context, root, helm string) (map[string]string, error) {
 	dir := filepath.Join(root, "charts", "kustomize")
 	files := map[string]string{}

@@ -19,7 +19,7 @@ func Schema(values []Value) ([]byte, error) {
 		return nil, err
 	}
 	properties := root["properties"].(map[string]any)
-	// Helm hands a subchart the parent's global values, whether it asked for them or not.
+	// Helm passes the parent's global values to every subchart.
 	properties["global"] = map[string]any{"type": "object", "description": "Values of the chart above, which this one does not use."}
 	root["$schema"] = "http://json-schema.org/draft-07/schema#"
 	if len(types) > 0 {

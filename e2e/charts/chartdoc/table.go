@@ -7,13 +7,13 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// Marks in a README between which the table stands.
+// The markers that enclose the table in a README.
 const (
 	begin = "<!-- generated: values -->\n"
 	end   = "<!-- end of values -->\n"
 )
 
-// README is the page with the table between the marks written anew.
+// README returns the page with a regenerated table between the markers.
 func README(page string, values []Value) (string, error) {
 	before, rest, ok := strings.Cut(page, begin)
 	_, after, ok2 := strings.Cut(rest, end)

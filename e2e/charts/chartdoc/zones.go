@@ -11,15 +11,15 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// ZoneRights are what zonecontroller may do, as its own command prints it.
-type ZoneRights struct {
+// ZonePermissions are the RBAC rules that zonecontroller needs.
+type ZonePermissions struct {
 	Cluster []rbacv1.PolicyRule `json:"cluster"` // on the objects
 	Own     []rbacv1.PolicyRule `json:"own"`     // in its own namespace
 	Keys    []rbacv1.PolicyRule `json:"keys"`    // where servers' keys are
 }
 
-// Zones is what the chart of zonecontroller takes from the program at root: the definitions of its objects, and the rights
-// that "zonecontroller rights" prints. Content by path.
+// Zones returns the generated files of the chart zonecontroller, as content by path: its CRDs, and the RBAC rules that "zonecontroller
+// rights" prints.
 func Zones(ctx context.Context, root string) (map[string]string, error) {
 	dir, out := filepath.Join(root, "charts", "zonecontroller"), map[string]string{}
 	definitions, err := filepath.Glob(filepath.Join(root, "zonecontroller", "api", "v1alpha1", "*.yaml"))
@@ -37,23 +37,23 @@ func Zones(ctx context.Context, root string) (map[string]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	var rights ZoneRights
+	var permissions ZonePermissions
 	for _, role := range roles {
 		switch role.Kind + role.Namespace {
 		case "ClusterRole":
-			rights.Cluster = role.Rules
+			permissions.Cluster = role.Rules
 		case "Roleown":
-			rights.Own = role.Rules
+			permissions.Own = role.Rules
 		case "Rolekeys":
-			rights.Keys = role.Rules
+			permissions.Keys = role.Rules
 		}
 	}
-	text, err := yaml.Marshal(rights)
+	text, err := yaml.Marshal(permissions)
 	out[filepath.Join(dir, "files", "rights.yaml")] = "# What \"zonecontroller rights\" prints, by namespace.\n" + string(text)
 	return out, err
 }
 
-// FromPrograms is what charts take from the programs at root: content by path.
+// FromPrograms returns the chart files that are generated from the programs at root, as content by path.
 func FromPrograms(ctx context.Context, root string) (map[string]string, error) {
 	files, err := Forwarding(ctx, root)
 	if err != nil {

@@ -1,5 +1,5 @@
-// Command generate owns no content: it writes anew what follows from the values.yaml of every chart, its schema and
-// the table of its README, what charts take from programs, and the base for kustomize. Run it in e2e: go run ./charts/generate
+// Command generate regenerates each chart's schema and README table, the chart files that come from the programs, and the kustomize bases.
+// Run it in e2e: go run ./charts/generate
 package main
 
 import (

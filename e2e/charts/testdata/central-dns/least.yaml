@@ -1,4 +1,4 @@
-# What has to be said, and nothing else.
+# Only the required values.
 landscape:
   zones: [openmcp.cluster]
 setup: {image: {repository: registry.example.org/spokedns/corednsconfig}}

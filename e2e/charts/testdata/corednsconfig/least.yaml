@@ -1,2 +1,2 @@
-# What has to be said, and nothing else.
+# Only the required values.
 image: {repository: registry.example.org/spokedns/corednsconfig}

@@ -1,4 +1,4 @@
-# A webhook that finds the site's address out by itself, and a DNS server on a port of its own.
+# A webhook that detects the site's address itself, and a DNS server on a custom port.
 image: {repository: registry.example.org/spokedns/webhook}
 externalDNS: {txtOwnerId: spoke-1}
 config:

@@ -1,4 +1,4 @@
-# What full.yaml and its like become before they are uninstalled.
+# A release that is drained before it is uninstalled.
 image: {repository: registry.example.org/spokedns/webhook}
 drain: true
 externalDNS:

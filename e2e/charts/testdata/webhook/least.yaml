@@ -1,4 +1,4 @@
-# What has to be said, and nothing else.
+# Only the required values.
 image: {repository: registry.example.org/spokedns/webhook}
 externalDNS: {txtOwnerId: spoke-1}
 config:

@@ -1,2 +1,2 @@
-# The least there is.
+# Only the required values.
 image: {repository: registry.example.org/spokedns/zonecontroller}

@@ -10,8 +10,8 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// open are the NetworkPolicies of a release that admit every pod of the cluster where they could name some.
-func open(r release) (names []string) {
+// openPolicies returns the names of a release's NetworkPolicies that have a peer which matches every pod in the cluster.
+func openPolicies(r release) (names []string) {
 	for _, policy := range all[networkingv1.NetworkPolicy](r, "NetworkPolicy") {
 		for _, rule := range policy.Spec.Ingress {
 			for _, peer := range rule.From {
@@ -25,21 +25,21 @@ func open(r release) (names []string) {
 	return names
 }
 
-// Who begins with an example lets no pod read metrics but those of the monitoring.
-func TestExamplesSayWhoReadsMetrics(t *testing.T) {
+// In the examples, only monitoring pods may read metrics.
+func TestExamplesRestrictAccessToMetrics(t *testing.T) {
 	umbrella := chartDir(t, "spokedns")
 	examples, err := filepath.Glob(filepath.Join(stack.Root(), "charts", "spokedns", "examples", "*.yaml"))
 	if err != nil || len(examples) == 0 {
 		t.Fatalf("%q, %v", examples, err)
 	}
 	for _, example := range examples {
-		if names := open(render(t, umbrella, example)); len(names) > 0 {
+		if names := openPolicies(render(t, umbrella, example)); len(names) > 0 {
 			t.Errorf("%s: every pod may reach %q", filepath.Base(example), names)
 		}
 	}
 	for _, sn := range snippets(t) {
 		if chart, _, _ := strings.Cut(sn.chart, " "); chart != "external-dns" {
-			if names := open(render(t, chartDir(t, chart), valuesFile(t, sn.text))); len(names) > 0 {
+			if names := openPolicies(render(t, chartDir(t, chart), valuesFile(t, sn.text))); len(names) > 0 {
 				t.Errorf("%s, %s: every pod may reach %q", sn.page, sn.chart, names)
 			}
 		}
@@ -50,7 +50,7 @@ func TestExamplesSayWhoReadsMetrics(t *testing.T) {
 		`"centralDNS":{"landscape":{"zones":["a.example"]},"setup":{"image":{"repository":"r/c"}}}}`
 	production := filepath.Join(stack.Root(), "charts", "spokedns", "values-production.yaml")
 	r := render(t, umbrella, examples[0]+","+valuesFile(t, everything)+","+production)
-	if names := open(r); len(names) > 0 {
+	if names := openPolicies(r); len(names) > 0 {
 		t.Errorf("production: every pod may reach %q", names)
 	}
 	if n := len(all[networkingv1.NetworkPolicy](r, "NetworkPolicy")); n != 6 {
@@ -58,37 +58,38 @@ func TestExamplesSayWhoReadsMetrics(t *testing.T) {
 	}
 }
 
-// Who installs a chart without saying who may read metrics is told, and nobody else.
-func TestNotesSayThatEveryPodReads(t *testing.T) {
+// The warning appears only if the values do not restrict access.
+func TestNotesWarnOfUnrestrictedMetrics(t *testing.T) {
 	const everyPod = "Every pod in the cluster can read"
 	notes := func(dir, values string, args ...string) string {
 		t.Helper()
 		return notes(t, append([]string{"edge", dir, "--namespace", namespace, "--dry-run=client", "--values", values}, args...)...)
 	}
 	for _, chart := range chartNames(t) {
-		if chart == "spokedns" || chart == "nameserver" { // who has no metrics of its own
+		if chart == "spokedns" || chart == "nameserver" { // these have no metrics of their own
 			continue
 		}
 		key, least := "metricsFrom", filepath.Join("testdata", chart, "least.yaml")
 		if chart == "ipcontroller" {
 			key = "from"
 		}
-		said := notes(chartDir(t, chart), least)
-		if !strings.Contains(said, everyPod) || !strings.Contains(said, "networkPolicy (enabled, "+key+")") {
-			t.Errorf("%s: want it to say that every pod may read, and %s:\n%s", chart, key, said)
+		output := notes(chartDir(t, chart), least)
+		if !strings.Contains(output, everyPod) || !strings.Contains(output, "networkPolicy (enabled, "+key+")") {
+			t.Errorf("%s: want it to say that every pod may read, and %s:\n%s", chart, key, output)
 		}
-		if said := notes(
+		if output := notes(
 			chartDir(t, chart), least, "--set-json", "networkPolicy."+key+`=[{"podSelector":{}}]`,
-		); strings.Contains(said, everyPod) {
-			t.Errorf("%s, with %s:\n%s", chart, key, said)
+		); strings.Contains(output, everyPod) {
+			t.Errorf("%s, with %s:\n%s", chart, key, output)
 		}
 	}
 	umbrella, example := chartDir(t, "spokedns"), filepath.Join(stack.Root(), "charts", "spokedns", "examples", "changing-address.yaml")
-	if said := notes(umbrella, example); strings.Contains(said, everyPod) {
-		t.Errorf("the example:\n%s", said)
+	if output := notes(umbrella, example); strings.Contains(output, everyPod) {
+		t.Errorf("the example:\n%s", output)
 	}
-	said := notes(umbrella, example, "--set", "ipcontroller.networkPolicy.from=null", "--set", "webhook.networkPolicy.enabled=false")
-	if !strings.Contains(said, "monitoring, set: ipcontroller.networkPolicy (enabled, from), webhook.networkPolicy (enabled, metricsFrom).") {
-		t.Errorf("the example without its peers:\n%s", said)
+	output := notes(umbrella, example, "--set", "ipcontroller.networkPolicy.from=null", "--set", "webhook.networkPolicy.enabled=false")
+	if !strings.Contains(output,
+		"monitoring, set: ipcontroller.networkPolicy (enabled, from), webhook.networkPolicy (enabled, metricsFrom).") {
+		t.Errorf("the example without its peers:\n%s", output)
 	}
 }

@@ -13,14 +13,14 @@ import (
 	"helm.sh/helm/v4/pkg/kube"
 )
 
-// A release can go from any values to any others: each of a chart's cases is installed after each other one.
+// An upgrade must work from each of a chart's values files to every other.
 func (s server) changesValues(t *testing.T) {
 	for _, chart := range chartNames(t) {
 		t.Run(chart, func(t *testing.T) {
 			s, dir := s.on(t), chartDir(t, chart)
 			var tried []string
 			for _, values := range cases(t, chart) {
-				if strings.Contains(values, ",") { // an overlay, which changes nothing that could not be changed
+				if strings.Contains(values, ",") { // overlays change no immutable fields
 					continue
 				}
 				tried = append(tried, values)
@@ -32,7 +32,7 @@ func (s server) changesValues(t *testing.T) {
 			}
 			h := s.helm(dir)
 			at := ""
-			for _, next := range eachAfterEach(tried) {
+			for _, next := range allTransitions(tried) {
 				if err := h.upgrade(next); err != nil {
 					t.Errorf("from %s to %s: %v", filepath.Base(at), filepath.Base(next), err)
 				}
@@ -45,17 +45,17 @@ func (s server) changesValues(t *testing.T) {
 	}
 }
 
-// eachAfterEach is a way through all on which each comes right after each other one, once.
-func eachAfterEach(all []string) (way []string) {
+// allTransitions returns a sequence in which each element directly follows every other element once.
+func allTransitions(all []string) (sequence []string) {
 	for i, one := range all {
 		for _, other := range all[i+1:] {
-			way = append(way, one, other)
+			sequence = append(sequence, one, other)
 		}
 	}
-	return append(way, all[0])
+	return append(sequence, all[0])
 }
 
-// inProcess is helm's library: hundreds of upgrades by the program take minutes.
+// inProcess uses helm as a library, because hundreds of upgrades with the CLI take minutes.
 type inProcess struct {
 	server
 	config *action.Configuration

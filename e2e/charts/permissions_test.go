@@ -35,8 +35,8 @@ func documented(t *testing.T, page, name string) []rbacv1.PolicyRule {
 	return nil
 }
 
-// flat are rules as a sorted list of single rights.
-func flat(rules []rbacv1.PolicyRule) (out []string) {
+// flattenRules returns the rules as a sorted list of "verb resource.group name".
+func flattenRules(rules []rbacv1.PolicyRule) (out []string) {
 	for _, r := range rules {
 		names := r.ResourceNames
 		if len(names) == 0 {
@@ -56,30 +56,32 @@ func flat(rules []rbacv1.PolicyRule) (out []string) {
 	return slices.Compact(out)
 }
 
-// With every kind that rules can match, the webhook's rights are those of the page, and no others.
-func TestTheWebhooksRightsAreTheDocumentedOnes(t *testing.T) {
+// The values enable every kind that rules can match.
+func TestWebhookPermissionsMatchTheDocs(t *testing.T) {
 	r := render(t, chartDir(t, "webhook"), "testdata/webhook/full.yaml")
 	role := get[rbacv1.ClusterRole](r, "ClusterRole", "dns:dns-everything")
-	if diff := cmp.Diff(flat(documented(t, "kubernetes.md", "spokedns-webhook")), flat(role.Rules)); diff != "" {
+	if diff := cmp.Diff(flattenRules(documented(t, "kubernetes.md", "spokedns-webhook")), flattenRules(role.Rules)); diff != "" {
 		t.Errorf("documented -, chart +:\n%s", diff)
 	}
 	site := get[rbacv1.Role](r, "Role", "dns-everything-target-site")
-	if diff := cmp.Diff(flat(documented(t, "wan-ip.md", "spokedns-wan-ip")), flat(site.Rules)); diff != "" || site.Namespace != "wan" {
+	if diff := cmp.Diff(flattenRules(documented(t, "wan-ip.md", "spokedns-wan-ip")), flattenRules(site.Rules)); diff != "" ||
+		site.Namespace != "wan" {
 		t.Errorf("in %s: documented -, chart +:\n%s", site.Namespace, diff)
 	}
 	lab := get[rbacv1.Role](r, "Role", "dns-everything-target-lab_2")
-	diff := cmp.Diff([]string{"get configmaps. lab-address", "list configmaps. lab-address", "watch configmaps. lab-address"}, flat(lab.Rules))
+	diff := cmp.Diff([]string{"get configmaps. lab-address", "list configmaps. lab-address", "watch configmaps. lab-address"},
+		flattenRules(lab.Rules))
 	if diff != "" || lab.Namespace != namespace {
 		t.Errorf("in %s:\n%s", lab.Namespace, diff)
 	}
 	events := get[rbacv1.Role](r, "Role", "dns-everything-events")
-	if diff := cmp.Diff([]string{"create events. *"}, flat(events.Rules)); diff != "" || events.Namespace != namespace {
+	if diff := cmp.Diff([]string{"create events. *"}, flattenRules(events.Rules)); diff != "" || events.Namespace != namespace {
 		t.Errorf("in %s:\n%s", events.Namespace, diff)
 	}
 }
 
-// Where external-dns notes what is its own in objects, it may do so in its namespace.
-func TestTheRegistryOfObjectsHasItsRights(t *testing.T) {
+// With the registry crd, external-dns stores ownership in DNSRecords of its own namespace.
+func TestTheCRDRegistryGetsItsPermissions(t *testing.T) {
 	r := render(t, chartDir(t, "webhook"), "testdata/webhook/least.yaml", "--set", "externalDNS.registry=crd")
 	role := get[rbacv1.Role](r, "Role", "edge-webhook-registry")
 	var want []string
@@ -88,13 +90,13 @@ func TestTheRegistryOfObjectsHasItsRights(t *testing.T) {
 	}
 	want = append(want, "get dnsrecords/status.externaldns.k8s.io *", "update dnsrecords/status.externaldns.k8s.io *")
 	slices.Sort(want)
-	if diff := cmp.Diff(want, flat(role.Rules)); diff != "" || role.Namespace != namespace {
+	if diff := cmp.Diff(want, flattenRules(role.Rules)); diff != "" || role.Namespace != namespace {
 		t.Errorf("in %s: want -, got +:\n%s", role.Namespace, diff)
 	}
 }
 
-// Rights come with the sources: one source brings what it needs and nothing else.
-func TestRightsFollowTheSources(t *testing.T) {
+// Each source adds only the permissions that it needs.
+func TestPermissionsDependOnTheSources(t *testing.T) {
 	read := func(resources ...string) (out []string) {
 		for _, resource := range resources {
 			for _, verb := range []string{"get", "list", "watch"} {
@@ -122,14 +124,14 @@ func TestRightsFollowTheSources(t *testing.T) {
 		r := render(t, chartDir(t, "webhook"), "testdata/webhook/least.yaml", "--set", "externalDNS.sources={"+source+"}")
 		got := map[string][]string{}
 		for _, role := range all[rbacv1.ClusterRole](r, "ClusterRole") {
-			got[role.Name] = flat(role.Rules)
+			got[role.Name] = flattenRules(role.Rules)
 		}
 		wanted := map[string][]string{"dns:edge-webhook:external-dns": want.externalDNS}
 		if want.webhook != nil {
 			wanted["dns:edge-webhook"] = append(want.webhook, "create events. *") // on what it reads
 		}
-		for _, rights := range wanted {
-			slices.Sort(rights)
+		for _, permissions := range wanted {
+			slices.Sort(permissions)
 		}
 		if diff := cmp.Diff(wanted, got); diff != "" {
 			t.Errorf("%s: want -, got +:\n%s", source, diff)

@@ -5,11 +5,11 @@ import (
 	"testing"
 )
 
-// wrong is a value that is refused, set over a values file that is not.
+// wrong is an invalid value to set on top of a valid values file, and the text that the error must contain.
 type wrong struct{ set, named string }
 
-// refused renders with each wrong value; the message names the value.
-func refused(t *testing.T, chart, values string, table []wrong) {
+// expectRejected checks that rendering fails for each value, with an error that names it.
+func expectRejected(t *testing.T, chart, values string, table []wrong) {
 	t.Helper()
 	dir := chartDir(t, chart)
 	if _, err := manifest(t, dir, values); err != nil {
@@ -32,8 +32,8 @@ func refused(t *testing.T, chart, values string, table []wrong) {
 }
 
 func TestTheWebhookChartRefusesWrongValues(t *testing.T) {
-	refused(t, "webhook", "testdata/webhook/least.yaml", []wrong{
-		// What does not exist.
+	expectRejected(t, "webhook", "testdata/webhook/least.yaml", []wrong{
+		// Unknown keys.
 		{`imagee=x`, "imagee"},
 		{`image.repo=x`, "repo"},
 		{`externalDNS.txtOwnerID=spoke-1`, "txtOwnerID"},
@@ -53,7 +53,7 @@ func TestTheWebhookChartRefusesWrongValues(t *testing.T) {
 		{`podSecurityContext={"runAsUsr":1}`, "runAsUsr"},
 		{`networkPolicy.metricsFrom=[{"namespace":"monitoring"}]`, "namespace"},
 		{`externalSecrets=[{"name":"a","secretStoreRef":{"name":"s"},"data":[{"secretKey":"k","remoteRef":{"path":"x"}}]}]`, "path"},
-		// Of another type.
+		// Wrong types.
 		{`companionOnly="yes"`, "companionOnly"},
 		{`image.repository=[]`, "repository"},
 		{`externalDNS.sources="ingress"`, "sources"},
@@ -68,7 +68,7 @@ func TestTheWebhookChartRefusesWrongValues(t *testing.T) {
 		{`rbac.extraRules={"verbs":["get"]}`, "extraRules"},
 		{`imagePullSecrets=["registry"]`, "imagePullSecrets"},
 		{`extraVolumes=[{"name":"a","configMap":"b"}]`, "configMap"},
-		// None of those possible.
+		// Values outside the allowed range or format.
 		{`image.pullPolicy=Sometimes`, "pullPolicy"},
 		{`image.digest=latest`, "digest"},
 		{`externalDNS.image.digest=sha256:123`, "digest"},
@@ -103,7 +103,7 @@ func TestTheWebhookChartRefusesWrongValues(t *testing.T) {
 			`externalSecrets=[{"name":"a","secretStoreRef":{"name":"s","kind":"Vault"},"data":[{"secretKey":"k","remoteRef":{"key":"x"}}]}]`, "kind",
 		},
 		{`fullnameOverride=a-name-that-is-much-too-long-for-everything-that-is-made-of-it`, "fullnameOverride"},
-		// What is missing, or does not go together.
+		// Missing or conflicting values.
 		{`image.repository=`, "image.repository"},
 		{`externalDNS.image.tag=`, "externalDNS.image.tag"},
 		{`externalDNS.txtOwnerId=`, "externalDNS.txtOwnerId"},

@@ -15,21 +15,21 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// Who installs name servers into an empty cluster pastes what the notes say, with a load balancer and without.
+// The commands in the notes must work after an installation into an empty cluster, with and without a load balancer.
 func (s server) leadsToAFirstName(t *testing.T) {
 	const fresh = "fresh"
 	values := filepath.Join(stack.Root(), "charts", "spokedns", "examples", "nothing-yet.yaml")
-	said := notes(t, "dns", chartDir(t, "spokedns"), "--namespace", fresh, "--create-namespace",
+	output := notes(t, "dns", chartDir(t, "spokedns"), "--namespace", fresh, "--create-namespace",
 		"--no-hooks", "--values", values, "--kubeconfig", s.api.Kubeconfig)
-	if strings.Contains(said, "WARNING") {
-		t.Errorf("the release brings the definitions of its zones:\n%s", said)
+	if strings.Contains(output, "WARNING") {
+		t.Errorf("want no warning, because the release includes the zone CRDs:\n%s", output)
 	}
 	service, err := s.client.CoreV1().Services(fresh).Get(t.Context(), "internal-dns", metav1.GetOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.runs(fresh, "internal-dns-0", "10.1.0.7")
-	s.runs(fresh, "public-dns-0", "10.1.0.7")
+	s.fakeRunningPod(fresh, "internal-dns-0", "10.1.0.7")
+	s.fakeRunningPod(fresh, "public-dns-0", "10.1.0.7")
 	for _, test := range []struct {
 		ingress []corev1.LoadBalancerIngress
 		want    string
@@ -43,7 +43,7 @@ func (s server) leadsToAFirstName(t *testing.T) {
 			t.Fatal(err)
 		}
 		want := "dig " + test.want + " +short hello.example.org\n/spokedns explain hello.example.org\n"
-		if out := s.paste(pasted(said)); !strings.HasSuffix(out, want) {
+		if out := s.runShell(commandsIn(output)); !strings.HasSuffix(out, want) {
 			t.Errorf("%+v: want at the end\n%sgot\n%s", test.ingress, want, out)
 		}
 		hello, err := s.client.NetworkingV1().Ingresses("default").Get(t.Context(), "hello", metav1.GetOptions{})
@@ -61,8 +61,8 @@ func (s server) leadsToAFirstName(t *testing.T) {
 	}
 }
 
-// runs pretends that a pod runs on a node with that address.
-func (s server) runs(namespace, name, node string) {
+// fakeRunningPod creates a pod whose status has the node's address.
+func (s server) fakeRunningPod(namespace, name, node string) {
 	s.Helper()
 	account := &corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Name: "default"}}
 	if _, err := s.client.CoreV1().ServiceAccounts(namespace).Create(s.Context(), account, metav1.CreateOptions{}); err != nil &&
@@ -81,8 +81,8 @@ func (s server) runs(namespace, name, node string) {
 	}
 }
 
-// paste runs lines as a shell does. No DNS server and no webhook run here, so what they would be asked is printed.
-func (s server) paste(lines []string) string {
+// runShell runs the lines in a shell. No DNS server or webhook is running, so dig and kubectl exec only print their arguments.
+func (s server) runShell(lines []string) string {
 	s.Helper()
 	kubectl, err := stack.Tool("kubectl")
 	if err != nil {
