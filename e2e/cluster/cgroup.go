@@ -34,7 +34,7 @@ func newCgroups(pid int) (*cgroups, error) {
 	for _, h := range hierarchies {
 		dir := filepath.Join(h, g.name)
 		if err := os.Mkdir(dir, 0o755); err != nil {
-			return nil, errors.Join(g.remove(), writable(err))
+			return nil, errors.Join(g.remove(), withPrivilegeHint(err))
 		}
 		g.dirs = append(g.dirs, dir)
 		if unified {
@@ -42,20 +42,20 @@ func newCgroups(pid int) (*cgroups, error) {
 		} else {
 			err = errors.Join(inheritCPUs(h, dir), os.Mkdir(filepath.Join(dir, "system"), 0o755), inheritCPUs(dir, filepath.Join(dir, "system")))
 		}
-		if err = errors.Join(err, outweigh(dir), outweigh(filepath.Join(dir, "system"))); err != nil {
-			return nil, errors.Join(g.remove(), writable(err))
+		if err = errors.Join(err, raiseCPUWeight(dir), raiseCPUWeight(filepath.Join(dir, "system"))); err != nil {
+			return nil, errors.Join(g.remove(), withPrivilegeHint(err))
 		}
 	}
 	return g, nil
 }
 
-// outweigh gives a group ten times the processor time of any other that waits for it. By default a whole node gets as much as one
-// compiler beside it, and its daemons a third of that, which on a busy machine is too little for the API server to answer in time.
-func outweigh(dir string) error {
+// raiseCPUWeight gives a group ten times the default CPU weight. By default a whole node gets as much as one compiler process, and its
+// daemons a third of that. On a busy machine, the API server then times out.
+func raiseCPUWeight(dir string) error {
 	for file, weight := range map[string]string{"cpu.shares": "10240", "cpu.weight": "1000"} {
 		file = filepath.Join(dir, file)
 		if _, err := os.Stat(file); errors.Is(err, fs.ErrNotExist) {
-			continue // the other version's, or a hierarchy without processors
+			continue // a file of the other cgroup version, or a hierarchy without the cpu controller
 		}
 		if err := os.WriteFile(file, []byte(weight), 0o644); err != nil {
 			return err
@@ -64,12 +64,12 @@ func outweigh(dir string) error {
 	return nil
 }
 
-func writable(err error) error {
+func withPrivilegeHint(err error) error {
 	return fmt.Errorf("control groups: %w (in a container the cluster needs it privileged and with the host's cgroup namespace)", err)
 }
 
-// cgroupHierarchies finds where control groups can be made: the one root of version 2, or every
-// controller's of version 1, and with them version 2's without controllers, which runc uses too.
+// cgroupHierarchies returns the root of cgroup v2, or all hierarchies of v1. The latter include the v2 hierarchy without controllers, which
+// runc also uses.
 func cgroupHierarchies() (dirs []string, unified bool, err error) {
 	if _, err := os.Stat(filepath.Join(cgroupRoot, "cgroup.controllers")); err == nil {
 		return []string{cgroupRoot}, true, nil
@@ -91,7 +91,7 @@ func cgroupHierarchies() (dirs []string, unified bool, err error) {
 	return dirs, false, nil
 }
 
-// delegate lets the children of dir have the controllers the kubelet wants (version 2).
+// delegate enables the controllers that the kubelet needs for the children of dir (cgroup v2).
 func delegate(dir string) error {
 	available, err := os.ReadFile(filepath.Join(dir, "cgroup.controllers"))
 	if err != nil {
@@ -104,7 +104,7 @@ func delegate(dir string) error {
 	has := strings.Fields(string(enabled))
 	for _, controller := range []string{"cpu", "cpuset", "io", "memory", "pids"} {
 		if slices.Contains(has, controller) || !slices.Contains(strings.Fields(string(available)), controller) {
-			continue // what is missing, the kubelet names better than we could
+			continue // the kubelet reports missing controllers itself
 		}
 		if err := os.WriteFile(filepath.Join(dir, "cgroup.subtree_control"), []byte("+"+controller), 0o644); err != nil {
 			return err
@@ -113,8 +113,7 @@ func delegate(dir string) error {
 	return nil
 }
 
-// inheritCPUs gives a new cpuset group its parent's processors and memory nodes: with none, which is
-// what version 1 makes it with, no process can enter.
+// inheritCPUs copies the parent's CPUs and memory nodes to a new cpuset group. cgroup v1 creates it with none, so no process could join it.
 func inheritCPUs(parent, dir string) error {
 	for _, file := range []string{"cpuset.cpus", "cpuset.mems"} {
 		value, err := os.ReadFile(filepath.Join(parent, file))
@@ -131,8 +130,8 @@ func inheritCPUs(parent, dir string) error {
 	return nil
 }
 
-// entrances are the files a daemon writes its process id to.
-func (g *cgroups) entrances() []string {
+// procsFiles are the files a daemon writes its process id to.
+func (g *cgroups) procsFiles() []string {
 	var files []string
 	for _, dir := range g.dirs {
 		files = append(files, filepath.Join(dir, "system", "cgroup.procs"))
@@ -140,7 +139,7 @@ func (g *cgroups) entrances() []string {
 	return files
 }
 
-// remove takes the groups away once their processes, which were just killed, are gone.
+// remove deletes the groups. It retries while their killed processes are still exiting.
 func (g *cgroups) remove() error {
 	var err error
 	for range 100 {
@@ -156,7 +155,7 @@ func (g *cgroups) remove() error {
 	return fmt.Errorf("control groups: %w", err)
 }
 
-// removeCgroup removes the group with all below it. What is not there is removed.
+// removeCgroup removes a group and its descendants. A missing group is not an error.
 func removeCgroup(dir string) error {
 	entries, err := os.ReadDir(dir)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -173,7 +172,7 @@ func removeCgroup(dir string) error {
 	return err
 }
 
-// sweepCgroups removes the empty groups of nodes whose owner was killed before it could.
+// sweepCgroups removes the empty groups of nodes that were killed without cleanup.
 func sweepCgroups() error {
 	hierarchies, _, err := cgroupHierarchies()
 	if err != nil {
@@ -187,7 +186,7 @@ func sweepCgroups() error {
 		for _, dir := range left {
 			pid := strings.TrimPrefix(filepath.Base(dir), cgroupPrefix)
 			if _, err := os.Stat(filepath.Join("/proc", pid)); errors.Is(err, fs.ErrNotExist) {
-				_ = removeCgroup(dir) // one that is not empty is somebody's after all
+				_ = removeCgroup(dir) // fails if the group is still in use
 			}
 		}
 	}

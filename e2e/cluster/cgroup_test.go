@@ -11,11 +11,11 @@ import (
 	"testing"
 )
 
-// version2 tells a process of this test that it has a mount namespace to itself.
+// version2 is set for the child process of the test, which has its own mount namespace.
 const version2 = "SPOKEDNS_TEST_CGROUP_VERSION_2"
 
-// TestControlGroupsVersion2 puts the second version's hierarchy in the first's place, for one process. On a
-// machine of the first version it has no controllers to delegate.
+// TestControlGroupsVersion2 mounts cgroup v2 at the cgroup root, in a child process. On a cgroup v1 machine, that hierarchy has no
+// controllers to delegate.
 func TestControlGroupsVersion2(t *testing.T) {
 	if os.Getenv(version2) == "" {
 		again := exec.Command(os.Args[0], "-test.run=^TestControlGroupsVersion2$", "-test.v")
@@ -38,12 +38,12 @@ func TestControlGroupsVersion2(t *testing.T) {
 			t.Error(err)
 		}
 	}()
-	entrances := g.entrances()
-	if len(entrances) != 1 || entrances[0] != filepath.Join(cgroupRoot, g.name, "system", "cgroup.procs") {
-		t.Fatalf("got %v", entrances)
+	procsFiles := g.procsFiles()
+	if len(procsFiles) != 1 || procsFiles[0] != filepath.Join(cgroupRoot, g.name, "system", "cgroup.procs") {
+		t.Fatalf("got %v", procsFiles)
 	}
-	// A daemon can enter, the pods' groups can be made, and those of the living are not swept.
-	daemon := exec.Command("sh", "-c", "echo $$ >"+entrances[0]+" && cat /proc/$$/cgroup")
+	// A daemon can join, the pods' groups can be created, and the groups of a running node are not swept.
+	daemon := exec.Command("sh", "-c", "echo $$ >"+procsFiles[0]+" && cat /proc/$$/cgroup")
 	out, err := daemon.CombinedOutput()
 	if err != nil || !strings.Contains(string(out), "/"+g.name+"/system\n") {
 		t.Errorf("the daemon: %v, %s", err, out)
@@ -63,13 +63,13 @@ func TestControlGroupsVersion2(t *testing.T) {
 	}
 }
 
-// TestWeight shows what both versions' groups are told, and that one without processors is told nothing.
-func TestWeight(t *testing.T) {
+// This covers both cgroup versions, and a group without the cpu controller, which must not change.
+func TestCPUWeightIsRaised(t *testing.T) {
 	t.Parallel()
 	for file, want := range map[string]string{"cpu.shares": "10240", "cpu.weight": "1000", "cpu.stat": "as it was"} {
 		dir := t.TempDir()
 		path := filepath.Join(dir, file)
-		err := errors.Join(os.WriteFile(path, []byte("as it was"), 0o600), outweigh(dir))
+		err := errors.Join(os.WriteFile(path, []byte("as it was"), 0o600), raiseCPUWeight(dir))
 		got, readErr := os.ReadFile(path)
 		if err != nil || readErr != nil || string(got) != want {
 			t.Errorf("%s is %q (%v, %v), want %q", file, got, err, readErr, want)
@@ -77,8 +77,8 @@ func TestWeight(t *testing.T) {
 	}
 }
 
-// TestDelegation shows which controllers the kubelet's groups get, by what would be written.
-func TestDelegation(t *testing.T) {
+// The test uses regular files, so it sees only the last controller that was written.
+func TestAvailableControllersAreDelegated(t *testing.T) {
 	t.Parallel()
 	for available, want := range map[string]string{
 		"cpuset cpu io memory hugetlb pids rdma": "+pids",
@@ -95,6 +95,6 @@ func TestDelegation(t *testing.T) {
 		}
 	}
 	if err := delegate(t.TempDir()); !errors.Is(err, fs.ErrNotExist) {
-		t.Errorf("got %v, want that it is no control group", err)
+		t.Errorf("got %v, want fs.ErrNotExist", err)
 	}
 }

@@ -1,6 +1,6 @@
-// Package cluster owns a real Kubernetes of one node with running pods, for tests and for hand work: its
-// control plane, kubelet, kube-proxy, containerd and cluster DNS, in namespaces of their own on this
-// machine, and its end without a trace.
+// Package cluster runs a single-node Kubernetes cluster with pods, for tests and for manual use. Its
+// control plane, kubelet, kube-proxy, containerd and cluster DNS run in their own Linux namespaces on this
+// machine, and are removed completely when the cluster is closed.
 //
 // Several clusters run side by side; each takes about 0.9 GB of memory. Nothing is fetched: images are
 // made of programs of this machine (Scratch). A pod reaches its own cluster, and servers that listen on HostIP;
@@ -14,7 +14,7 @@
 // Kubernetes is configured as kubeadm would, but for three things: kube-proxy is in its nftables mode, the
 // kubelet brings a changed ConfigMap to a pod's files within ten seconds instead of sixty, and it deletes
 // nothing when the disk is full. A Service answers some moments after its pods are ready, as in any
-// cluster: ask until it does.
+// cluster: retry until it does.
 //
 // Network policies are not enforced; there is no IPv6, no load balancer, no storage but the node's and
 // Options.Volumes of it, and no aggregated API.
@@ -44,12 +44,12 @@ import (
 // Domain is the domain of every cluster's Services.
 const Domain = "cluster.local"
 
-// Options say what is particular about a cluster. The zero value is a good one.
+// Options configure a cluster. The zero value is valid.
 type Options struct {
 	Name     string   // of the node and of the kubeconfig's context, a DNS label; "node" when empty
-	Images   []Image  // there before the first pod; further ones come with Import
-	Archives []string // the same, as files that hold an OCI image layout: what `make images` leaves
-	Volumes  int      // persistent volumes of 8Gi for who claims one, on the node; nobody makes more
+	Images   []Image  // imported before the first pod starts; Import adds more later
+	Archives []string // like Images, but OCI archives such as those of `make images`
+	Volumes  int      // number of local 8Gi PersistentVolumes; there is no provisioner
 	Detached bool     // outlive the process that started it, until Down
 }
 
@@ -57,14 +57,14 @@ type Options struct {
 type Cluster struct {
 	Name        string
 	Dir         string       // its working directory: logs, keys, what containerd and etcd store
-	Kubeconfig  string       // path of the administrator's kubeconfig file, good on this machine
+	Kubeconfig  string       // path of the administrator's kubeconfig file, for use on this machine
 	Config      *rest.Config // the same, without client-side throttling
 	HostIP      netip.Addr   // this machine as the node and the pods see it: test servers listen here
 	NodeIP      netip.Addr   // the node as this machine and the pods see it: NodePorts are here
 	PodCIDR     netip.Prefix // the same in every cluster, as are the next two
 	ServiceCIDR netip.Prefix // its first address is the API server's
 	DNSIP       netip.Addr   // of the Service kube-dns
-	Steps       []Step       // what its start took
+	Steps       []Step       // timings of the startup
 
 	node *node
 
@@ -72,7 +72,7 @@ type Cluster struct {
 	daemons map[Component]*daemon
 }
 
-// Step is a stage of the start and how long after its beginning it was reached.
+// Step is a stage of the startup, with the time that had elapsed when it was reached.
 type Step struct {
 	Name  string
 	After time.Duration
@@ -141,7 +141,7 @@ func (c *Cluster) up(ctx context.Context, opts Options) (err error) {
 	if err != nil {
 		return err
 	}
-	images, err := ownImages(init)
+	images, err := systemImages(init)
 	if err != nil {
 		return err
 	}
@@ -161,7 +161,7 @@ func (c *Cluster) up(ctx context.Context, opts Options) (err error) {
 	step("node sandbox")
 
 	var control, runtime, rest errgroup.Group
-	defer func() { _, _ = runtime.Wait(), rest.Wait() }() // nothing goes on behind an error
+	defer func() { _, _ = runtime.Wait(), rest.Wait() }() // leave no goroutine running after an error
 	runtime.Go(func() error {
 		if err := c.startContainerd(ctx); err != nil {
 			return err
@@ -205,7 +205,7 @@ func (c *Cluster) nodeReady(ctx context.Context) error {
 	return nil
 }
 
-// Summary says in one line what the start took.
+// Summary returns the timings of the startup in one line.
 func (c *Cluster) Summary() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "cluster %s (%s) up:", c.Name, c.NodeIP)
@@ -226,7 +226,7 @@ func (c *Cluster) Close() error {
 	defer c.mu.Unlock()
 	for _, d := range c.daemons {
 		if d.done != nil {
-			<-d.done // what brought it into the node waits for it outside
+			<-d.done // its nsenter process runs outside the node
 		}
 	}
 	return err

@@ -19,7 +19,7 @@ import (
 
 const probeRef = "localhost/probe:1"
 
-// workload is a Deployment as strict as clusters demand, with a Service inside and a NodePort outside.
+// workload is a Deployment that meets the restricted Pod Security Standard, with a ClusterIP and a NodePort Service.
 const workload = `
 apiVersion: v1
 kind: Namespace
@@ -64,13 +64,13 @@ func TestClusters(t *testing.T) {
 	t.Run("services answer", func(t *testing.T) { servesServices(t, a) })
 	t.Run("pods reach servers of this machine", func(t *testing.T) { reachesHost(t, a) })
 	t.Run("pods reach nothing else", func(t *testing.T) { reachesNothingElse(t, a, b) })
-	t.Run("components can be killed and started again", func(t *testing.T) { survives(t, a) })
+	t.Run("components can be killed and started again", func(t *testing.T) { survivesRestarts(t, a) })
 	t.Run("nothing is left", func(t *testing.T) {
 		for _, c := range []*Cluster{a, b} {
 			if err := c.Close(); err != nil {
 				t.Error(err)
 			}
-			if left := trace(t, c.node); len(left) > 0 {
+			if left := leftovers(t, c.node); len(left) > 0 {
 				t.Errorf("left of %s: %s", c.Name, strings.Join(left, "\n"))
 			}
 			if err := c.Close(); err != nil {
@@ -94,7 +94,7 @@ func startBoth(t *testing.T, first, second Options) (a, b *Cluster) {
 	}()
 	var failed error
 	wait := sync.OnceFunc(func() { failed = <-secondUp })
-	t.Cleanup(func() { // the first may fail to start, and the tests below to close the second
+	t.Cleanup(func() { // closes the second cluster even if the first fails to start or a test fails
 		if wait(); b != nil {
 			_ = b.Close()
 		}
@@ -114,7 +114,7 @@ func deploys(t *testing.T, c *Cluster) {
 	deploy(t, c)
 	_, err := c.Kubectl(t.Context(), "", "--namespace", "strict", "run", "lax", "--image", probeRef)
 	if err == nil || !strings.Contains(err.Error(), "violates PodSecurity") {
-		t.Errorf("a pod that asks for more: got %v, want a refusal", err)
+		t.Errorf("a pod without a security context: got %v, want a refusal", err)
 	}
 	version, err := c.Kubectl(t.Context(), "", "version", "--output", "yaml")
 	if err != nil || strings.Count(version, "gitVersion: v1.37.3") != 2 {
@@ -144,20 +144,20 @@ func resolves(t *testing.T, c *Cluster) {
 		"probe.strict.svc.cluster.local":       service,
 		"probe":                                service,
 	} {
-		if got := ask(t, c, "/lookup", "host", host); got != want {
+		if got := awaitProbe(t, c, "/lookup", "host", host); got != want {
 			t.Errorf("%s: got %s, want %s", host, got, want)
 		}
 	}
 }
 
 func servesServices(t *testing.T, c *Cluster) {
-	if got := ask(t, c, "/healthz", "", ""); got != "ok" {
+	if got := awaitProbe(t, c, "/healthz", "", ""); got != "ok" {
 		t.Errorf("NodePort from this machine: got %s", got)
 	}
-	if got := ask(t, c, "/get", "url", "http://probe.strict/healthz"); got != "ok" {
+	if got := awaitProbe(t, c, "/get", "url", "http://probe.strict/healthz"); got != "ok" {
 		t.Errorf("ClusterIP from a pod: got %s", got)
 	}
-	if got := ask(t, c, "/get", "url", "http://"+c.NodeIP.String()+":30080/healthz"); got != "ok" {
+	if got := awaitProbe(t, c, "/get", "url", "http://"+c.NodeIP.String()+":30080/healthz"); got != "ok" {
 		t.Errorf("NodePort from a pod: got %s", got)
 	}
 	dig, err := c.Exec(t.Context(), "dig", "+short", "@"+c.DNSIP.String(), "-x", "10.96.0.10")
@@ -177,28 +177,28 @@ func reachesHost(t *testing.T, c *Cluster) {
 	})}
 	go func() { _ = server.Serve(listener) }()
 	defer server.Close()
-	if got, want := ask(t, c, "/get", "url", "http://"+listener.Addr().String()), "hello "+c.NodeIP.String(); got != want {
+	if got, want := awaitProbe(t, c, "/get", "url", "http://"+listener.Addr().String()), "hello "+c.NodeIP.String(); got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
 
 func reachesNothingElse(t *testing.T, c, other *Cluster) {
 	for _, address := range []string{"192.0.2.1", other.NodeIP.String()} {
-		status, body := answer(t, c, "/get", "url", "http://"+address+":30080/")
+		status, body := callProbe(t, c, "/get", "url", "http://"+address+":30080/")
 		if status != http.StatusBadGateway || !strings.Contains(body, "no route to host") && !strings.Contains(body, "network is unreachable") {
 			t.Errorf("%s: got %d %s, want that there is no route", address, status, body)
 		}
 	}
 }
 
-// survives kills components; pods go on, and after a restart the cluster rolls out again.
-func survives(t *testing.T, c *Cluster) {
+// survivesRestarts kills and restarts each component. Pods keep running, and a rollout works afterwards.
+func survivesRestarts(t *testing.T, c *Cluster) {
 	for _, component := range []Component{Kubelet, Containerd, APIServer, Etcd, ControllerManager, Scheduler, KubeProxy} {
 		if err := c.Kill(component); err != nil {
 			t.Fatal(err)
 		}
-		if got := ask(t, c, "/healthz", "", ""); got != "ok" {
-			t.Errorf("without %s the NodePort says %s", component, got)
+		if got := awaitProbe(t, c, "/healthz", "", ""); got != "ok" {
+			t.Errorf("without %s the NodePort returns %s", component, got)
 		}
 		if err := c.Kill(component); err != nil {
 			t.Errorf("killing %s again: %v", component, err)
@@ -216,11 +216,11 @@ func survives(t *testing.T, c *Cluster) {
 	})
 	kubectl(t, c, "", "--namespace", "strict", "rollout", "status", "deployment/probe", "--timeout=60s")
 	if err := c.Kill("kube-apiservre"); err == nil {
-		t.Error("a component that is none can be killed")
+		t.Error("Kill accepts an unknown component")
 	}
 }
 
-func TestNames(t *testing.T) {
+func TestInvalidClusterNamesAreRejected(t *testing.T) {
 	t.Parallel()
 	for _, name := range []string{"Hub", "a_b", "-a", "a-", strings.Repeat("a", 64)} {
 		_, err := Up(t.Context(), t.TempDir(), Options{Name: name})
@@ -241,7 +241,7 @@ func TestAFailedStartLeavesNothing(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if left := trace(t, n); len(left) > 0 {
+	if left := leftovers(t, n); len(left) > 0 {
 		t.Errorf("left: %v", left)
 	}
 }
@@ -268,12 +268,12 @@ func kubectl(t *testing.T, c *Cluster, stdin string, args ...string) string {
 	return out
 }
 
-// ask has a pod of the cluster, found by its NodePort, look at the network, and returns what it saw. A Service
-// answers some time after its pods are ready, so it asks until it is answered well.
-func ask(t *testing.T, c *Cluster, path, parameter, value string) (body string) {
+// awaitProbe calls a probe pod through its NodePort, and returns the body. It retries until the status is 200, because a Service responds
+// only some time after its pods are ready.
+func awaitProbe(t *testing.T, c *Cluster, path, parameter, value string) (body string) {
 	t.Helper()
 	eventually(t, path+" "+value, func() error {
-		status, got := answer(t, c, path, parameter, value)
+		status, got := callProbe(t, c, path, parameter, value)
 		if status != http.StatusOK {
 			return fmt.Errorf("%d %s", status, got)
 		}
@@ -283,7 +283,7 @@ func ask(t *testing.T, c *Cluster, path, parameter, value string) (body string) 
 	return body
 }
 
-func answer(t *testing.T, c *Cluster, path, parameter, value string) (int, string) {
+func callProbe(t *testing.T, c *Cluster, path, parameter, value string) (int, string) {
 	t.Helper()
 	where := url.URL{Scheme: "http", Host: c.NodeIP.String() + ":30080", Path: path, RawQuery: url.Values{parameter: {value}}.Encode()}
 	ctx, cancel := context.WithTimeout(t.Context(), 15*time.Second)

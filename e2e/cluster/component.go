@@ -49,9 +49,8 @@ func (c *Cluster) startDaemon(ctx context.Context, name Component, ready func(co
 	return c.run(ctx, name, d)
 }
 
-// Restart starts a component again with the arguments it had, and waits until it says that it is well. One
-// that runs is killed before. Nobody else does: a component that ends, as the kubelet does when it comes
-// up without containerd, stays ended.
+// Restart kills a component if it is running, starts it with the same arguments, and waits until it is ready. Components are never
+// restarted automatically, not even the kubelet, which exits if it starts without containerd.
 func (c *Cluster) Restart(ctx context.Context, name Component) error {
 	if err := c.Kill(name); err != nil {
 		return err
@@ -63,8 +62,8 @@ func (c *Cluster) Restart(ctx context.Context, name Component) error {
 	return c.run(ctx, name, d)
 }
 
-// Kill ends a component at once, as a crash does, and waits until it is gone. Pods go on: with containerd
-// or the kubelet gone, nobody looks after them, and that is all. A component that has ended stays so.
+// Kill sends SIGKILL to a component, if it is running, and waits until it has exited. Pods keep running, even without containerd or the
+// kubelet.
 func (c *Cluster) Kill(name Component) error {
 	d, err := c.daemon(name)
 	if err != nil {
@@ -113,8 +112,8 @@ func (c *Cluster) run(ctx context.Context, name Component, d *daemon) error {
 	argv := append([]string{"-ec", enterGroups, string(name)}, c.node.enter(d.argv)...)
 	// It ends with the node, not with the context it was started under.
 	d.cmd = exec.CommandContext(context.WithoutCancel(ctx), "/bin/sh", argv...)
-	// A clean environment: proxies and the like of whoever starts it are not the cluster's.
-	d.cmd.Env = []string{"PATH=" + nodePath, "GROUPS_TO_ENTER=" + strings.Join(c.node.cg.entrances(), " ")}
+	// The cluster must not inherit the caller's environment, such as proxy settings.
+	d.cmd.Env = []string{"PATH=" + nodePath, "GROUPS_TO_ENTER=" + strings.Join(c.node.cg.procsFiles(), " ")}
 	d.cmd.Stdout, d.cmd.Stderr = log, log
 	d.cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	if err := d.cmd.Start(); err != nil {
@@ -123,7 +122,7 @@ func (c *Cluster) run(ctx context.Context, name Component, d *daemon) error {
 	d.done = make(chan struct{})
 	go func(cmd *exec.Cmd, done chan struct{}) { _ = cmd.Wait(); close(done) }(d.cmd, d.done)
 	if err := stack.Await(ctx, stack.Patience, d.done, d.ready); err != nil {
-		return fmt.Errorf("%s is not ready: %w; its last words:\n%s", name, err, stack.LastLines(c.logFile(name), 5))
+		return fmt.Errorf("%s is not ready: %w; the end of its log:\n%s", name, err, stack.LastLines(c.logFile(name), 5))
 	}
 	return nil
 }
@@ -147,7 +146,7 @@ func (c *Cluster) logFile(name Component) string {
 	return filepath.Join(c.Dir, "log", string(name)+".log")
 }
 
-// Logs returns what a component has written so far. What the containers of pods write, Kubectl shows.
+// Logs returns a component's output so far. Use Kubectl for the logs of pods.
 func (c *Cluster) Logs(name Component) (string, error) {
 	b, err := os.ReadFile(c.logFile(name))
 	return string(b), err

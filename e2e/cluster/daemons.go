@@ -41,7 +41,7 @@ func (c *Cluster) startEtcd(ctx context.Context) error {
 }
 
 func (c *Cluster) startAPIServer(ctx context.Context) error {
-	return c.tool(ctx, APIServer, c.serves,
+	return c.tool(ctx, APIServer, c.apiServerReady,
 		"--etcd-servers=http://127.0.0.1:2379",
 		"--bind-address=0.0.0.0", "--advertise-address="+c.NodeIP.String(), "--secure-port=6443",
 		"--tls-cert-file="+c.pki("apiserver.crt"), "--tls-private-key-file="+c.pki("apiserver.key"),
@@ -67,8 +67,8 @@ func (c *Cluster) startScheduler(ctx context.Context) error {
 		"--kubeconfig="+c.kubeconfig(string(Scheduler)), "--leader-elect=false", "--bind-address="+c.NodeIP.String(), "--cert-dir="+c.pki(""))
 }
 
-// startContainerd starts containerd with the network plugins' configuration: every pod has a cable to the
-// node, so that all its traffic passes the node's packet filter, and with it kube-proxy's rules.
+// startContainerd configures CNI and starts containerd. Every pod has a veth pair to the node, so that all its traffic passes kube-proxy's
+// rules in the node's packet filter.
 func (c *Cluster) startContainerd(ctx context.Context) error {
 	_, err := c.config("cni/10-pods.conflist", fmt.Sprintf(`{"cniVersion": "1.0.0", "name": "pods", "plugins": [
  {"type": "ptp", "ipMasq": true, "mtu": 1500,
@@ -109,8 +109,7 @@ func (c *Cluster) startContainerd(ctx context.Context) error {
 	return c.startDaemon(ctx, Containerd, answers, program, "--config", path)
 }
 
-// startKubelet starts the kubelet. Disk pressure is not its business here: what it would delete, images
-// above all, could not be fetched again.
+// startKubelet starts the kubelet without disk eviction and image garbage collection, because deleted images could not be pulled again.
 func (c *Cluster) startKubelet(ctx context.Context) error {
 	resolvConf, err := c.config("resolv.conf", "nameserver "+c.HostIP.String()+"\n")
 	if err != nil {
@@ -144,7 +143,7 @@ fileCheckFrequency: 0s
 		"--hostname-override="+c.Name, "--node-ip="+c.NodeIP.String(), "--root-dir=/var/lib/kubelet")
 }
 
-// startKubeProxy starts kube-proxy. The connection tracking settings it would change are the machine's.
+// startKubeProxy starts kube-proxy. It must not change the conntrack settings, which apply to the whole machine.
 func (c *Cluster) startKubeProxy(ctx context.Context) error {
 	path, err := c.config("kube-proxy.yaml", fmt.Sprintf(`apiVersion: kubeproxy.config.k8s.io/v1alpha1
 kind: KubeProxyConfiguration
@@ -162,8 +161,8 @@ conntrack: {maxPerCore: 0, min: 0, tcpEstablishedTimeout: 0s, tcpCloseWaitTimeou
 	return c.tool(ctx, KubeProxy, c.healthy("http", "10256"), "--config="+path)
 }
 
-// healthy asks the /healthz that a daemon serves on the node's address. Its certificate, if it has one, it
-// made itself; nothing secret is said.
+// healthy returns a check of a daemon's /healthz on the node's address. It skips TLS verification, because the certificate is self-signed
+// and no secret is sent.
 func (c *Cluster) healthy(scheme, port string) func(context.Context) error {
 	client := &http.Client{Transport: &http.Transport{
 		TLSClientConfig:   &tls.Config{InsecureSkipVerify: true}, //nolint:gosec // see above

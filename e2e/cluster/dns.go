@@ -19,9 +19,8 @@ const (
 	corednsRef = "registry.k8s.io/coredns/coredns:v1.15.0"
 )
 
-// ownImages are those without which no pod, or no name, is to be had. The sandboxes of pods have the same
-// first process as the node.
-func ownImages(init string) ([]Image, error) {
+// systemImages returns the pause and CoreDNS images, which every cluster needs. Pod sandboxes use the same init program as the node.
+func systemImages(init string) ([]Image, error) {
 	pause, err := Scratch(PauseRef, map[string]string{"/pause": init}, []string{"/pause"}, "65535:65535")
 	if err != nil {
 		return nil, err
@@ -41,8 +40,8 @@ func (c *Cluster) applyDNS(ctx context.Context) error {
 	return err
 }
 
-// dnsReady waits for every replica, and then for the Service: kube-proxy learns of them a moment later.
-// (That a Deployment is Available says nothing here: kubeadm allows one of two to be missing.)
+// dnsReady waits for every replica, and then for the Service, which kube-proxy updates a moment later. The condition Available is not
+// enough, because kubeadm allows one of two replicas to be missing.
 func (c *Cluster) dnsReady(ctx context.Context) error {
 	_, err := c.Kubectl(ctx, "", "--namespace", "kube-system", "rollout", "status", "deployment/coredns", "--timeout=120s")
 	if err != nil {

@@ -51,15 +51,15 @@ func Scratch(ref string, files map[string]string, entrypoint []string, user stri
 		if !path.IsAbs(inside) || path.Clean(inside) != inside {
 			return image, fmt.Errorf("image %s: %q is not a clean absolute path", ref, inside)
 		}
-		if err := loadable(outside); err != nil {
+		if err := checkStatic(outside); err != nil {
 			return image, fmt.Errorf("image %s: %w", ref, err)
 		}
 	}
 	return image, nil
 }
 
-// loadable refuses a program that needs a dynamic loader; any other file is fine.
-func loadable(file string) error {
+// checkStatic refuses a program that needs a dynamic loader; any other file is fine.
+func checkStatic(file string) error {
 	f, err := os.Open(file)
 	if err != nil {
 		return err

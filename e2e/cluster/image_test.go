@@ -19,7 +19,7 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/validate"
 )
 
-func TestScratchRefuses(t *testing.T) {
+func TestScratchRejectsInvalidImages(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	file := filepath.Join(dir, "file")
@@ -42,11 +42,11 @@ func TestScratchRefuses(t *testing.T) {
 		"a port is no tag":   {"localhost:5000/webhook", ok, []string{"/a"}, "full reference"},
 		"latest":             {"localhost/webhook:latest", ok, []string{"/a"}, "full reference"},
 		"no entrypoint":      {"localhost/webhook:1", ok, nil, "no entrypoint"},
-		"foreign entrypoint": {"localhost/webhook:1", ok, []string{"/b"}, "the entrypoint /b is none of its files"},
+		"missing entrypoint": {"localhost/webhook:1", ok, []string{"/b"}, "the entrypoint /b is none of its files"},
 		"relative path":      {"localhost/webhook:1", map[string]string{"a": file}, []string{"a"}, "clean absolute path"},
 		"path with dots":     {"localhost/webhook:1", map[string]string{"/x/../a": file}, []string{"/x/../a"}, "clean absolute path"},
 		"missing file":       {"localhost/webhook:1", map[string]string{"/a": file + "2"}, []string{"/a"}, "no such file"},
-		"a program with a need": {
+		"dynamically linked": {
 			"localhost/webhook:1", map[string]string{"/a": dynamic}, []string{"/a"}, "dynamically linked: build it with CGO_ENABLED=0",
 		},
 	} {

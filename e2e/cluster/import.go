@@ -24,7 +24,7 @@ func (c *Cluster) Import(ctx context.Context, images ...Image) error {
 	return nil
 }
 
-// ImportArchives is Import of files that hold an OCI image layout each, with the references in them.
+// ImportArchives is like Import, for OCI archives that contain their references.
 func (c *Cluster) ImportArchives(ctx context.Context, files ...string) error {
 	for _, file := range files {
 		err := c.importOne(ctx, func(w io.Writer) error {
@@ -43,7 +43,7 @@ func (c *Cluster) ImportArchives(ctx context.Context, files ...string) error {
 	return nil
 }
 
-// Mirror lets pods have the images of a registry, host or host:port, from another one that speaks HTTP at the address.
+// Mirror makes the node pull the images of a registry (host or host:port) from a plain HTTP mirror at the address.
 func (c *Cluster) Mirror(registry, address string) error {
 	dir := filepath.Join(c.registries(), registry)
 	if err := os.MkdirAll(dir, 0o755); err != nil {
@@ -52,7 +52,7 @@ func (c *Cluster) Mirror(registry, address string) error {
 	return os.WriteFile(filepath.Join(dir, "hosts.toml"), fmt.Appendf(nil, "[host.%q]\n", "http://"+address), 0o644)
 }
 
-// registries is where containerd looks up where a registry is.
+// registries returns the directory with containerd's registry configuration.
 func (c *Cluster) registries() string { return filepath.Join(c.Dir, "registries") }
 
 func (c *Cluster) importOne(ctx context.Context, write func(io.Writer) error) error {
@@ -67,7 +67,7 @@ func (c *Cluster) importOne(ctx context.Context, write func(io.Writer) error) er
 	cmd.Stdin = r
 	_, err := output(cmd)
 	r.Close()
-	// What ctr says of half an image helps nobody when the image could not be written.
+	// A write error is more useful than ctr's error about the truncated image.
 	if writing := <-written; writing != nil && !errors.Is(writing, io.ErrClosedPipe) {
 		return writing
 	}
@@ -80,8 +80,8 @@ func BIND(ctx context.Context, ref string, version stack.BINDVersion) (Image, er
 	return Image{Ref: ref, Files: files, Entrypoint: []string{"/named"}, User: "65532:65532"}, err
 }
 
-// ChartImages are the images that the charts of a checkout run and that are not ours, made of the programs `make tools` built and, for
-// BIND, of the newest that `make packages` brought, under the references that stand in the charts' values.
+// ChartImages returns the third-party images of a checkout's charts, with the references from the charts' values. They contain the programs
+// of `make tools` and the newest BIND of `make packages`.
 func ChartImages(ctx context.Context, root string) ([]Image, error) {
 	type reference struct{ Repository, Tag string }
 	var values struct {

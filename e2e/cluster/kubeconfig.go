@@ -16,11 +16,11 @@ import (
 	"github.com/spokedns/spokedns/internal/pki"
 )
 
-// writeKubeconfigs writes one kubeconfig per client, and makes the administrator's the cluster's own.
+// writeKubeconfigs writes one kubeconfig per client, and sets Kubeconfig and Config to the administrator's.
 func (c *Cluster) writeKubeconfigs(ca *pki.Authority, clients map[string]pki.Subject) error {
 	server := "https://" + net.JoinHostPort(c.NodeIP.String(), "6443")
-	for file, who := range clients {
-		p, err := ca.Issue(who)
+	for file, subject := range clients {
+		p, err := ca.Issue(subject)
 		if err != nil {
 			return err
 		}
@@ -45,8 +45,8 @@ func (c *Cluster) kubeconfig(client string) string {
 	return filepath.Join(c.Dir, "kubeconfig", client)
 }
 
-// serves asks the API server's /readyz.
-func (c *Cluster) serves(ctx context.Context) error {
+// apiServerReady checks the API server's /readyz.
+func (c *Cluster) apiServerReady(ctx context.Context) error {
 	client, err := rest.HTTPClientFor(c.Config)
 	if err != nil {
 		return err

@@ -11,21 +11,21 @@ import (
 	"time"
 )
 
-// Lookups is a running client that asks a DNS server for names without pause: the program rollout/lookups.
+// Lookups is a running rollout/lookups, a client that queries a DNS server continuously.
 type Lookups struct {
 	cmd *exec.Cmd
 	in  io.Closer
 	out io.Reader
 }
 
-// Tally is what such a client says in the end.
+// Tally is the client's final report.
 type Tally struct {
 	Asked  int
 	Failed []string
-	Worst  time.Duration // of an answer
+	Worst  time.Duration // the longest response time
 }
 
-// StartLookups starts the client, wherever the command runs it.
+// StartLookups starts cmd, which must run the client.
 func StartLookups(cmd *exec.Cmd) (*Lookups, error) {
 	cmd.Stderr = os.Stderr
 	in, err := cmd.StdinPipe()
@@ -39,7 +39,7 @@ func StartLookups(cmd *exec.Cmd) (*Lookups, error) {
 	return &Lookups{cmd, in, out}, cmd.Start()
 }
 
-// Stop ends the client as soon as it has asked often enough.
+// Stop waits until the client has sent its minimum number of queries, and returns its report.
 func (l *Lookups) Stop() (t Tally, err error) {
 	if err := l.in.Close(); err != nil {
 		return t, err
@@ -54,7 +54,7 @@ func (l *Lookups) Stop() (t Tally, err error) {
 	return t, json.Unmarshal(text, &t)
 }
 
-// AskNames asks the cluster's DNS from its node for names that every cluster has. program is where the client is.
+// AskNames starts the client, whose path is program, on the node. It queries the cluster DNS for names that every cluster has.
 func (c *Cluster) AskNames(ctx context.Context, program string, options ...string) (*Lookups, error) {
 	server := net.JoinHostPort(c.DNSIP.String(), "53")
 	args := slices.Concat([]string{program}, options,

@@ -14,9 +14,9 @@ import (
 
 const linkPrefix = "spokedns"
 
-// connectToHost lays a cable between the machine and the node: a veth pair with the addresses
-// 10.213.N.1, ours, and 10.213.N.2, the node's. The device's name takes N, so that clusters started at
-// the same time, by whatever process, never take the same.
+// connectToHost connects the machine and the node by a veth pair with the addresses
+// 10.213.N.1, ours, and 10.213.N.2, the node's. The device's name contains N, so that clusters started at
+// the same time, by whatever process, never get the same addresses.
 //
 // Nothing else can be reached from the node: there is no route, whatever the machine would forward.
 func (n *node) connectToHost(ctx context.Context, services netip.Prefix) (host, inside netip.Addr, err error) {
@@ -70,8 +70,8 @@ func run(ctx context.Context, argv []string) error {
 	return nil
 }
 
-// removeLink removes the machine's end of a cable. The kernel does it too, some time after the node's
-// last process, perhaps while ip looks for it.
+// removeLink removes the machine's end of the veth pair. The kernel also removes it some time after the node's last process exits, so it
+// may be gone already.
 func removeLink(link string) error {
 	err := ip(context.Background(), "link", "del", link)
 	if err != nil && (strings.Contains(err.Error(), "Cannot find device") || strings.Contains(err.Error(), "No such device")) {

@@ -27,7 +27,7 @@ var nodeScript string
 // node and takes its mounts, network devices and packet filter rules away.
 type node struct {
 	PID     int    // of the owner
-	Started uint64 // its start time in clock ticks since boot, which tells it from a later process of that number
+	Started uint64 // the owner's start time in clock ticks since boot, to detect a reused PID
 	Link    string // the network device on the machine's side
 	Cgroup  string // name of its control groups
 
@@ -36,7 +36,7 @@ type node struct {
 	cmd *exec.Cmd // nil when another process started it
 }
 
-// recordFile holds the node in the working directory, for whoever takes it away.
+// recordFile describes the node in its working directory, so that another process can remove it.
 const recordFile = "node.json"
 
 // newNode starts a node in dir whose first process is the program init. A detached one outlives this process.
@@ -55,7 +55,7 @@ func newNode(ctx context.Context, dir, name, init string, detached bool) (_ *nod
 	if !detached {
 		n.cmd.SysProcAttr.Pdeathsig = syscall.SIGKILL
 	}
-	var said bytes.Buffer
+	var errorOutput bytes.Buffer
 	stdout, err := n.cmd.StdoutPipe()
 	if err != nil {
 		return nil, err
@@ -75,9 +75,9 @@ func newNode(ctx context.Context, dir, name, init string, detached bool) (_ *nod
 	n.PID = n.cmd.Process.Pid
 	// Both pipes end when the script becomes the init, or fails.
 	ready, _ := io.ReadAll(stdout)
-	_, _ = said.ReadFrom(stderr)
+	_, _ = errorOutput.ReadFrom(stderr)
 	if string(ready) != "ready\n" {
-		return nil, fmt.Errorf("prepare the node's mounts: %s", strings.TrimSpace(said.String()))
+		return nil, fmt.Errorf("prepare the node's mounts: %s", strings.TrimSpace(errorOutput.String()))
 	}
 	if n.Started, err = startTime(n.PID); err != nil {
 		return nil, err
@@ -89,7 +89,7 @@ func newNode(ctx context.Context, dir, name, init string, detached bool) (_ *nod
 	return n, n.record()
 }
 
-// prepareDir makes what the node's first process mounts.
+// prepareDir creates the files and directories that the node's init mounts.
 func prepareDir(dir string) error {
 	for _, hidden := range []string{"/run", "/var/run", "/var/lib", "/var/log", "/proc", "/sys"} {
 		if rel, err := filepath.Rel(hidden, dir); err == nil && rel != ".." && !strings.HasPrefix(rel, "../") {
@@ -147,13 +147,13 @@ func recordedNode(dir string) (*node, error) {
 	return n, nil
 }
 
-// alive says whether the owner still runs.
+// alive reports whether the owner is still running.
 func (n *node) alive() bool {
 	started, err := startTime(n.PID)
 	return err == nil && (n.Started == 0 || n.Started == started)
 }
 
-// remove kills the owner, waits until it is gone, and takes away what a process cannot own.
+// remove kills the owner, waits until it has exited, and deletes the network device and the control groups.
 func (n *node) remove() error {
 	if n.alive() {
 		if err := syscall.Kill(n.PID, syscall.SIGKILL); err != nil && !errors.Is(err, syscall.ESRCH) {

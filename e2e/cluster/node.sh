@@ -14,7 +14,7 @@ mount --bind "$dir/varlog" /var/log
 mount -t tmpfs -o mode=755 tmpfs /run
 mkdir -p /run/lock
 
-# The kubelet insists on values of the whole machine's settings. It finds them here and changes none.
+# The kubelet requires certain machine-wide sysctl values. These mounts fake them, so that it changes none.
 for file in "$dir"/sysctl/*; do
   mount --bind "$file" "/proc/sys/$(basename "$file" | tr . /)"
 done
@@ -30,7 +30,7 @@ mount --make-rshared /sys
 
 ip link set lo up
 echo 1 >/proc/sys/net/ipv4/ip_forward
-# Whoever asks for what is not here is told so each time, not when a budget allows.
+# Disable the ICMP rate limit, so that every packet to an unreachable address gets an error.
 echo 0 >/proc/sys/net/ipv4/icmp_ratelimit
 
 echo ready

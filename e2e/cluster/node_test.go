@@ -18,10 +18,10 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// ownerDir names the working directory to a process of this test that owns a node and is killed.
+// ownerDir passes the working directory to the child process, which starts a node and is then killed.
 const ownerDir = "SPOKEDNS_TEST_OWNER_DIR"
 
-// TestNodeEndsWithItsOwner kills a process that started a node, as a test run over its time limit is.
+// TestNodeEndsWithItsOwner kills the process that started a node, as happens when a test run times out.
 func TestNodeEndsWithItsOwner(t *testing.T) {
 	if dir := os.Getenv(ownerDir); dir != "" {
 		ownNode(t, dir)
@@ -43,7 +43,7 @@ func TestNodeEndsWithItsOwner(t *testing.T) {
 	line, err := bufio.NewReader(stdout).ReadString('\n')
 	pid, notPID := strconv.Atoi(strings.TrimSpace(line))
 	if err != nil || notPID != nil {
-		t.Fatalf("the owner said %q (%v)", line, err)
+		t.Fatalf("the owner printed %q (%v)", line, err)
 	}
 	n, err := recordedNode(dir)
 	if err != nil || n.PID != pid {
@@ -57,13 +57,13 @@ func TestNodeEndsWithItsOwner(t *testing.T) {
 		}
 		return nil
 	})
-	if left := trace(t, n); len(left) != 1 || !strings.HasPrefix(left[0], "control groups") {
+	if left := leftovers(t, n); len(left) != 1 || !strings.HasPrefix(left[0], "control groups") {
 		t.Errorf("left after the owner was killed: %v, want only empty control groups", left)
 	}
 	if err := sweepCgroups(); err != nil {
 		t.Fatal(err)
 	}
-	if left := trace(t, n); len(left) > 0 {
+	if left := leftovers(t, n); len(left) > 0 {
 		t.Errorf("left after the next start would have swept: %v", left)
 	}
 }
@@ -77,27 +77,26 @@ func ownNode(t *testing.T, dir string) {
 	time.Sleep(time.Hour) // killed long before
 }
 
-// TestNodeOfAnotherProcess takes a node down that somebody else started.
-func TestNodeOfAnotherProcess(t *testing.T) {
+func TestDownRemovesADetachedNode(t *testing.T) {
 	dir := t.TempDir()
 	n, err := newNode(t.Context(), dir, "left", buildInit(t, dir), true)
 	if err != nil {
 		t.Fatal(err)
 	}
-	go func() { _ = n.cmd.Wait() }() // as whatever inherits an orphan does
+	go func() { _ = n.cmd.Wait() }() // reap it, as init does with an orphan
 	if err := Down(dir); err != nil {
 		t.Fatal(err)
 	}
-	if left := trace(t, n); len(left) > 0 {
+	if left := leftovers(t, n); len(left) > 0 {
 		t.Errorf("left: %v", left)
 	}
 	if err := Down(t.TempDir()); !errors.Is(err, fs.ErrNotExist) {
-		t.Errorf("got %v, want an error that says there is none", err)
+		t.Errorf("got %v, want fs.ErrNotExist", err)
 	}
 }
 
-// TestARecordedProcessIDIsNotEnough: after a restart of the machine the number may be anybody's.
-func TestARecordedProcessIDIsNotEnough(t *testing.T) {
+// After a reboot, the recorded PID may belong to any process.
+func TestAReusedPIDIsNotKilled(t *testing.T) {
 	sleeper := exec.Command("sleep", "3600")
 	if err := sleeper.Start(); err != nil {
 		t.Fatal(err)
@@ -108,11 +107,11 @@ func TestARecordedProcessIDIsNotEnough(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := sleeper.Process.Signal(syscall.Signal(0)); err != nil {
-		t.Errorf("the stranger is gone: %v", err)
+		t.Errorf("the unrelated process was killed: %v", err)
 	}
 }
 
-func TestWorkingDirectories(t *testing.T) {
+func TestUnusableDirectoriesAreRejected(t *testing.T) {
 	t.Parallel()
 	for dir, want := range map[string]string{
 		"/run/x":      "want a directory elsewhere",
@@ -127,7 +126,7 @@ func TestWorkingDirectories(t *testing.T) {
 	}
 }
 
-// TestCommandsEndWithTheirContext: what runs in the node is not a child of the test's.
+// Commands in the node are children of nsenter, not of the test.
 func TestCommandsEndWithTheirContext(t *testing.T) {
 	dir := t.TempDir()
 	n, err := newNode(t.Context(), dir, "commands", buildInit(t, dir), false)
@@ -148,9 +147,9 @@ func TestCommandsEndWithTheirContext(t *testing.T) {
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
-	said := bufio.NewReader(stdout)
+	lines := bufio.NewReader(stdout)
 	for _, want := range []string{"here\n", "commands\n"} {
-		if got, err := said.ReadString('\n'); err != nil || got != want {
+		if got, err := lines.ReadString('\n'); err != nil || got != want {
 			t.Errorf("got %q, %v; want %q", got, err, want)
 		}
 	}
@@ -159,7 +158,7 @@ func TestCommandsEndWithTheirContext(t *testing.T) {
 	eventually(t, "the command in the node ends", func() error {
 		out, err := output(n.command(t.Context(), "sh", "-c", "cat /proc/[0-9]*/cmdline"))
 		if err == nil && strings.Contains(out, "sleep\x003600") {
-			err = errors.New("it sleeps")
+			err = errors.New("sleep is still running")
 		}
 		return err
 	})
@@ -174,8 +173,8 @@ func buildInit(t *testing.T, dir string) string {
 	return init
 }
 
-// trace lists what is left of a node.
-func trace(t *testing.T, n *node) []string {
+// leftovers lists what is left of a node.
+func leftovers(t *testing.T, n *node) []string {
 	t.Helper()
 	var left []string
 	mounts, err := os.ReadFile("/proc/self/mountinfo")

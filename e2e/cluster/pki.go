@@ -8,7 +8,7 @@ import (
 	"github.com/spokedns/spokedns/internal/pki"
 )
 
-// lifetime of certificates is a month: a cluster for hand work may stay up for a while.
+// lifetime of certificates is a month, because a cluster for manual use may run for a while.
 const lifetime = 30 * 24 * time.Hour
 
 // writePKI writes every certificate and key of the cluster to <Dir>/pki and a kubeconfig for each client

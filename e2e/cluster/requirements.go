@@ -17,7 +17,7 @@ const nodePath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 // cniDir is where Debian puts the network plugins.
 const cniDir = "/usr/lib/cni"
 
-// machine is what requirements asks of this machine.
+// machine is the view of the host that requirements checks. Tests replace it.
 type machine struct {
 	uid    int
 	tool   func(name string) (string, error)
@@ -32,7 +32,7 @@ func thisMachine() machine {
 	}}
 }
 
-// requirements says all that is missing for a cluster, and how to get it, in one error.
+// requirements returns one error that lists everything that is missing for a cluster, and how to get it.
 func requirements(m machine) error {
 	var missing []error
 	if m.uid != 0 {

@@ -6,8 +6,7 @@ import (
 	"testing"
 )
 
-// TestAllThatIsMissingIsNamedAtOnce: whoever sets a machine up should not learn of it one by one.
-func TestAllThatIsMissingIsNamedAtOnce(t *testing.T) {
+func TestAllMissingRequirementsAreReportedAtOnce(t *testing.T) {
 	t.Parallel()
 	bare := machine{
 		uid:  1000,
@@ -23,7 +22,7 @@ func TestAllThatIsMissingIsNamedAtOnce(t *testing.T) {
 		"no runc of runc", "no nft of nftables", "no dig of bind9-dnsutils", "no file /usr/lib/cni/ptp", "containernetworking-plugins",
 	} {
 		if err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("got %v, want it to say %q", err, want)
+			t.Errorf("got %v, want an error with %q", err, want)
 		}
 	}
 	full := machine{
@@ -32,6 +31,6 @@ func TestAllThatIsMissingIsNamedAtOnce(t *testing.T) {
 		exists: func(string) error { return nil },
 	}
 	if err := requirements(full); err != nil {
-		t.Errorf("with all there: %v", err)
+		t.Errorf("with all requirements met: %v", err)
 	}
 }

@@ -1,5 +1,5 @@
-// Command byhand owns the clusters that people leave up to try the charts in: it starts one with the images `make images`
-// left and everything else the charts run, says how to reach it, and takes it down again.
+// Command byhand starts and stops clusters for trying the charts manually. It imports the images of `make images` and the charts'
+// third-party images, and prints how to reach the cluster.
 package main
 
 import (
@@ -45,7 +45,7 @@ func run(ctx context.Context, name string, down bool) error {
 		_ = os.RemoveAll(dir)
 		return err
 	}
-	first, err := firstName()
+	first, err := instructions()
 	if err != nil {
 		return err
 	}
@@ -55,7 +55,7 @@ func run(ctx context.Context, name string, down bool) error {
 	return nil
 }
 
-// up starts a cluster in which the charts can be installed as they stand.
+// up starts a cluster in which the charts can be installed unchanged.
 func up(ctx context.Context, dir, name string) (*cluster.Cluster, error) {
 	archives, err := filepath.Glob(filepath.Join(stack.Root(), "bin", "images", "*.tar"))
 	if err != nil {
@@ -70,6 +70,6 @@ func up(ctx context.Context, dir, name string) (*cluster.Cluster, error) {
 	}
 	return cluster.Up(ctx, dir, cluster.Options{
 		Name: name, Detached: true, Archives: archives, Images: others,
-		Volumes: 5, // the members of an etcd, or the servers of nothing-yet.yaml and one that lost its own
+		Volumes: 5, // enough for an etcd, or for the servers of nothing-yet.yaml and one replacement
 	})
 }

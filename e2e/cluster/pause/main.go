@@ -1,5 +1,4 @@
-// Command pause owns a process id: it is the first process of a node and of every pod's sandbox. It
-// sleeps, buries orphans, and ends when asked to.
+// Command pause is PID 1 of a node and of every pod's sandbox. It reaps orphaned processes, and exits on SIGTERM or SIGINT.
 package main
 
 import (
@@ -16,12 +15,12 @@ func main() {
 		if s != syscall.SIGCHLD {
 			return
 		}
-		bury()
+		reapChildren()
 	}
 }
 
-// bury waits for every child that has ended; one signal may stand for several.
-func bury() {
+// reapChildren reaps all children that have exited, because several SIGCHLDs may arrive as one.
+func reapChildren() {
 	for {
 		pid, err := syscall.Wait4(-1, nil, syscall.WNOHANG, nil)
 		if errors.Is(err, syscall.EINTR) {

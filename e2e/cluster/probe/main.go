@@ -1,5 +1,5 @@
-// Command probe owns a pod's view of the network, for tests: it says over HTTP what names and servers look
-// like from where it runs.
+// Command probe is an HTTP server for tests. It resolves names and fetches URLs
+// from inside a pod.
 //
 //	GET /lookup?host=NAME   the addresses of NAME, one a line, by the pod's /etc/resolv.conf
 //	GET /get?url=URL        the body of URL

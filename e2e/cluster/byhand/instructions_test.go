@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-func TestFirstName(t *testing.T) {
-	text, err := firstName()
+func TestInstructionsPublishAFirstName(t *testing.T) {
+	text, err := instructions()
 	if err != nil {
 		t.Fatal(err)
 	}

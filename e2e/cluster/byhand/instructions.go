@@ -8,7 +8,7 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// install is what README.md says to try first.
+// install contains the first commands of README.md.
 const install = `Name servers and all that publishes names, with the images of ` + "`make images`" + `:
 
   helm dependency build charts/spokedns
@@ -16,8 +16,8 @@ const install = `Name servers and all that publishes names, with the images of `
 
 `
 
-// firstName is how to install into an empty cluster, and what the chart's notes say afterwards.
-func firstName() (string, error) {
+// instructions returns the commands to install into an empty cluster, followed by the chart's notes.
+func instructions() (string, error) {
 	notes, err := template.ParseFiles(filepath.Join(stack.Root(), "charts", "spokedns", "files", "first-name.txt"))
 	if err != nil {
 		return "", err
