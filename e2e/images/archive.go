@@ -38,8 +38,8 @@ func onlyImage(dir string) (v1.Image, error) {
 	return at.Image(manifest.Manifests[0].Digest)
 }
 
-// compressed is what a node fetches: configuration and layers.
-func compressed(image v1.Image) (int64, error) {
+// compressedSize returns the bytes that a node pulls: configuration and layers.
+func compressedSize(image v1.Image) (int64, error) {
 	manifest, err := image.Manifest()
 	if err != nil {
 		return 0, err
@@ -74,7 +74,7 @@ func writeArchive(image Image, index v1.ImageIndex, when time.Time) error {
 		return err
 	}
 	for _, ref := range image.Refs {
-		// The first is what containerd takes for its name, the other what everybody else does.
+		// containerd reads the image's name from the first annotation, other tools from the second.
 		names := map[string]string{"io.containerd.image.name": ref, "org.opencontainers.image.ref.name": ref}
 		if err := at.AppendIndex(index, layout.WithAnnotations(names)); err != nil {
 			return err
@@ -87,8 +87,8 @@ func writeArchive(image Image, index v1.ImageIndex, when time.Time) error {
 	return errors.Join(WriteTar(archive, dir, when), archive.Close())
 }
 
-// WriteTar writes a directory as a tar archive, sorted, without owners, with one time and without the umask: the same
-// directory is the same archive.
+// WriteTar writes a directory as a reproducible tar archive: entries are sorted, have no owner and the same time, and do not depend on the
+// umask.
 func WriteTar(w io.Writer, dir string, when time.Time) error {
 	archive := tar.NewWriter(w)
 	err := filepath.WalkDir(dir, func(path string, entry os.DirEntry, err error) error {

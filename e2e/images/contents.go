@@ -20,19 +20,19 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// authorities are the certificate authorities Mozilla trusts for the web, as a PEM file. Those it trusts for old
-// certificates only are among them: such a file cannot say that, nor does any distribution's.
+// authorities returns Mozilla's root certificates as PEM. As in Linux distributions, this includes roots that are trusted only for old
+// certificates, because PEM cannot express that constraint.
 func authorities() []byte {
 	var out bytes.Buffer
 	for root := range bundle.Roots() {
-		_ = pem.Encode(&out, &pem.Block{Type: "CERTIFICATE", Bytes: root.Certificate}) // a buffer takes everything
+		_ = pem.Encode(&out, &pem.Block{Type: "CERTIFICATE", Bytes: root.Certificate}) // writing to a buffer cannot fail
 	}
 	return out.Bytes()
 }
 
 const authoritiesModule = "golang.org/x/crypto/x509roots/fallback"
 
-// authoritiesVersion is what go.mod says beside this package: the linker tells tests nothing of their modules.
+// authoritiesVersion reads the module's version from go.mod, because test binaries have no module information.
 func authoritiesVersion() (string, error) {
 	file := filepath.Join(stack.Root(), "e2e", "go.mod")
 	text, err := os.ReadFile(file)
@@ -47,8 +47,8 @@ func authoritiesVersion() (string, error) {
 	return "", fmt.Errorf("%s does not require %s", file, authoritiesModule)
 }
 
-// components is the bill of materials of an image.
-func components(executable, program string, source Source) ([]byte, error) {
+// imageSBOM is the bill of materials of an image.
+func imageSBOM(executable, program string, source Source) ([]byte, error) {
 	bom, err := materials(source, executable)
 	if err != nil {
 		return nil, err
@@ -66,7 +66,7 @@ func components(executable, program string, source Source) ([]byte, error) {
 	return encoded(bom)
 }
 
-// Materials is the bill of materials of a whole release: what any of its programs has in it.
+// Materials returns the bill of materials for all programs of a release.
 func Materials(source Source, executables ...string) ([]byte, error) {
 	bom, err := materials(source, executables...)
 	if err != nil {
@@ -75,7 +75,7 @@ func Materials(source Source, executables ...string) ([]byte, error) {
 	return encoded(bom)
 }
 
-// materials lists the modules that the linker says are in the programs, Go itself, and the certificate authorities.
+// materials lists the modules in the programs' build information, Go itself, and the certificate authorities.
 func materials(source Source, executables ...string) (*cdx.BOM, error) {
 	var list []cdx.Component
 	var module string
@@ -117,7 +117,7 @@ func encoded(bom *cdx.BOM) ([]byte, error) {
 	return out.Bytes(), err
 }
 
-// fromModule is a module as the linker had it: what replaces it, where something does.
+// fromModule returns the component for a module, or for its replacement if it has one.
 func fromModule(m *debug.Module) cdx.Component {
 	if m.Replace != nil {
 		m = m.Replace

@@ -13,7 +13,7 @@ import (
 
 // TestDockerfile builds a checkout as `docker build` does: with a base image that has a shell and Go, here Debian's busybox and our Go.
 func TestDockerfile(t *testing.T) {
-	root, storage := tiny(t), t.TempDir()
+	root, storage := tinyCheckout(t), t.TempDir()
 	output := func(name string, args ...string) string {
 		t.Helper()
 		cmd := exec.CommandContext(t.Context(), name, args...)

@@ -1,8 +1,8 @@
-// Package images owns how our programs become container images: what lies in them, how they are built with the
-// Dockerfile, under which references they are known, and how they are pushed.
+// Package images builds container images of our programs with the Dockerfile,
+// tags them, and pushes them.
 //
-// The same commit, the same Go and the same buildah make the same image, byte for byte, wherever the checkout lies: every
-// time is the commit's, programs know neither their directory nor the machine, and the certificate authorities are those
+// The same commit, the same Go and the same buildah make the same image, byte for byte, in any directory: every
+// timestamp is the commit's, programs contain no paths of the machine, and the certificate authorities are those
 // of a pinned module (Mozilla's, as the Go project publishes them) and not this machine's.
 package images
 
@@ -22,16 +22,16 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// Registry is where the charts' examples and the documentation say that images are: in it they are taken as they stand.
+// Registry is the registry in the charts' examples and the documentation. With it, the examples work unchanged.
 const Registry = "registry.example.org/spokedns"
 
-// Options say what is built, and of what.
+// Options configure Build.
 type Options struct {
 	Root          string   // the checkout: programs and Dockerfile
-	Dir           string   // what the Dockerfile copies from, the checkout or another directory; gets bin/images
-	Programs      []string // of Programs
+	Dir           string   // the build context; the output is written to its bin/images
+	Programs      []string // a subset of the result of Programs
 	Architectures []string // of Linux, as GOARCH; an image's index lists one image for each
-	Registry      string   // what stands before the program's name in its references
+	Registry      string   // prefix of the image references
 	Source        Source
 }
 
@@ -44,7 +44,7 @@ type Image struct {
 	Sizes   map[string]int64 // compressed, in bytes, for each architecture
 }
 
-// Programs are those of a checkout: the directories that have a main.go.
+// Programs returns the directories of a checkout that have a main.go.
 func Programs(root string) ([]string, error) {
 	mains, err := filepath.Glob(filepath.Join(root, "*", "main.go"))
 	if err != nil {
@@ -101,7 +101,7 @@ func (o Options) build(ctx context.Context, program string) (Image, error) {
 		if err != nil {
 			return image, err
 		}
-		if image.Sizes[arch], err = compressed(one); err != nil {
+		if image.Sizes[arch], err = compressedSize(one); err != nil {
 			return image, err
 		}
 		built[arch] = one
@@ -114,10 +114,10 @@ func (o Options) build(ctx context.Context, program string) (Image, error) {
 	return image, writeArchive(image, index, o.Source.Time)
 }
 
-// out is where everything is left.
+// out returns the output directory.
 func (o Options) out() string { return filepath.Join(o.Dir, "bin", "images") }
 
-// prepare makes what goes into an image: rootfs/PROGRAM-ARCHITECTURE.
+// prepare writes an image's files to rootfs/PROGRAM-ARCHITECTURE.
 func (o Options) prepare(ctx context.Context, program, arch string) error {
 	executable := o.Executable(program, arch)
 	root := filepath.Dir(executable)
@@ -131,7 +131,7 @@ func (o Options) prepare(ctx context.Context, program, arch string) error {
 	if err := o.Compile(ctx, program, "linux", arch, executable); err != nil {
 		return err
 	}
-	bom, err := components(executable, program, o.Source)
+	bom, err := imageSBOM(executable, program, o.Source)
 	if err != nil {
 		return err
 	}
@@ -145,7 +145,7 @@ func (o Options) prepare(ctx context.Context, program, arch string) error {
 			return err
 		}
 	}
-	return sameModes(root)
+	return normalizeModes(root)
 }
 
 // Executable is the path of the program that Build puts into the image for the architecture.
@@ -165,8 +165,8 @@ func (o Options) Compile(ctx context.Context, program, system, arch, executable 
 	return nil
 }
 
-// sameModes takes the umask of whoever builds out of the image.
-func sameModes(root string) error {
+// normalizeModes makes the file modes independent of the umask.
+func normalizeModes(root string) error {
 	return filepath.WalkDir(root, func(path string, entry os.DirEntry, err error) error {
 		if err != nil {
 			return err
@@ -178,8 +178,8 @@ func sameModes(root string) error {
 	})
 }
 
-// assemble lets buildah build the Dockerfile. Its storage is made for this build and goes with it: nothing of another
-// build, or of this machine's containers, is looked at.
+// assemble builds the Dockerfile with buildah. It uses temporary storage, so that other builds and the machine's containers cannot affect
+// the result.
 func (o Options) assemble(ctx context.Context, program, arch string) (v1.Image, error) {
 	work, err := os.MkdirTemp("", "spokedns-image-")
 	if err != nil {

@@ -28,16 +28,15 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// largest is what a node may have to fetch, in bytes.
-func largest(program string) int64 {
+// maxSize returns the limit for a program's compressed image, in bytes.
+func maxSize(program string) int64 {
 	if program == "webhook" {
 		return 60e6
 	}
 	return 25e6
 }
 
-// The images of this checkout hold the program and what it needs, and nothing else.
-func TestOurImages(t *testing.T) {
+func TestImagesContainOnlyWhatTheProgramNeeds(t *testing.T) {
 	programs, err := images.Programs(stack.Root())
 	if err != nil {
 		t.Fatal(err)
@@ -48,10 +47,10 @@ func TestOurImages(t *testing.T) {
 		t.Run(image.Program, func(t *testing.T) {
 			size := image.Sizes["amd64"]
 			t.Logf("%s: %.1f MB compressed, %s", image.Refs[0], float64(size)/1e6, image.Digest)
-			if size <= 0 || size > largest(image.Program) {
-				t.Errorf("%d bytes, want at most %d", size, largest(image.Program))
+			if size <= 0 || size > maxSize(image.Program) {
+				t.Errorf("%d bytes, want at most %d", size, maxSize(image.Program))
 			}
-			holds(t, image, source)
+			checkImage(t, image, source)
 		})
 	}
 }
@@ -80,8 +79,8 @@ func build(t *testing.T, o images.Options) []images.Image {
 	return built
 }
 
-// holds looks at what the archive brings to a node.
-func holds(t *testing.T, image images.Image, source images.Source) {
+// checkImage checks the configuration and the files of an image.
+func checkImage(t *testing.T, image images.Image, source images.Source) {
 	t.Helper()
 	one := onlyImage(t, image)
 	config, err := one.ConfigFile()
@@ -115,21 +114,21 @@ func holds(t *testing.T, image images.Image, source images.Source) {
 	}
 	if !x509.NewCertPool().AppendCertsFromPEM(files["etc/ssl/certs/ca-certificates.crt"]) ||
 		strings.Count(string(files["etc/ssl/certs/ca-certificates.crt"]), "BEGIN CERTIFICATE") < 100 {
-		t.Error("the certificate authorities are not those of the web")
+		t.Error("the CA bundle is invalid or incomplete")
 	}
 	executable := filepath.Join(t.TempDir(), "spokedns")
 	if err := os.WriteFile(executable, files["spokedns"], 0o700); err != nil {
 		t.Fatal(err)
 	}
-	said, err := exec.CommandContext(t.Context(), executable, "--version").Output()
-	if err != nil || strings.TrimSpace(string(said)) != source.Version {
-		t.Errorf("--version: %q, %v; want %s", said, err, source.Version)
+	output, err := exec.CommandContext(t.Context(), executable, "--version").Output()
+	if err != nil || strings.TrimSpace(string(output)) != source.Version {
+		t.Errorf("--version: %q, %v; want %s", output, err, source.Version)
 	}
-	lists(t, files["sbom.cdx.json"], executable)
+	checkSBOM(t, files["sbom.cdx.json"], executable)
 }
 
-// lists compares a bill of materials with what the linker says.
-func lists(t *testing.T, bom []byte, executable string) {
+// checkSBOM compares a bill of materials with the executable's build information.
+func checkSBOM(t *testing.T, bom []byte, executable string) {
 	t.Helper()
 	var got cdx.BOM
 	if err := json.Unmarshal(bom, &got); err != nil {
@@ -207,8 +206,7 @@ func unpacked(t *testing.T, archive string) string {
 	return dir
 }
 
-// contents are the files of an image. What is neither file nor directory, and what somebody else than root could write,
-// fails the test.
+// contents returns the files of an image. It fails the test for special files, and for entries that users other than root can write.
 func contents(t *testing.T, image v1.Image) map[string][]byte {
 	t.Helper()
 	r := mutate.Extract(image)
@@ -237,13 +235,13 @@ func contents(t *testing.T, image v1.Image) map[string][]byte {
 	}
 }
 
-// failsWith is a build that has to say these words.
+// failsWith expects Build to return an error that contains all the words.
 func failsWith(ctx context.Context, t *testing.T, o images.Options, words ...string) {
 	t.Helper()
 	_, err := images.Build(ctx, o)
 	for _, w := range words {
 		if err == nil || !strings.Contains(err.Error(), w) {
-			t.Errorf("%v; want it to say %q", err, w)
+			t.Errorf("%v; want an error with %q", err, w)
 		}
 	}
 }

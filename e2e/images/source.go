@@ -15,16 +15,16 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// Source is what an image is made of, as it says of itself.
+// Source identifies the code from which an image is built.
 type Source struct {
-	Release  string    // the charts' appVersion, "0.1.0", which is the tag they ask for
+	Release  string    // the charts' appVersion, such as "0.1.0", which is their default image tag
 	Version  string    // what the program prints, and another tag
-	Revision string    // the commit, "-dirty" behind it when the checkout is not what was committed
+	Revision string    // the commit, with the suffix "-dirty" if there are uncommitted changes
 	Time     time.Time // of the commit
 }
 
-// between is the version of what is built on the way to a release: that release, and the first twelve digits of the revision.
-func between(release, revision string) string {
+// developmentVersion returns the version between releases: the next release and the first twelve digits of the revision.
+func developmentVersion(release, revision string) string {
 	commit, dirty, _ := strings.Cut(revision, "-")
 	version := release + "-" + commit[:min(12, len(commit))]
 	if dirty != "" {
@@ -35,10 +35,10 @@ func between(release, revision string) string {
 
 func (s Source) created() string { return s.Time.UTC().Format(time.RFC3339) }
 
-// tags are those of an image: a release has its number alone.
+// tags returns an image's tags. A release has only one.
 func (s Source) tags() []string { return slices.Compact([]string{s.Release, s.Version}) }
 
-// check refuses what could be no tag.
+// check rejects versions that are not valid tags.
 func (s Source) check() error {
 	for _, tag := range s.tags() {
 		if !regexp.MustCompile(`^[A-Za-z0-9_][A-Za-z0-9_.-]{0,127}$`).MatchString(tag) {
@@ -48,8 +48,8 @@ func (s Source) check() error {
 	return nil
 }
 
-// SourceOf reads what a checkout is. Where there is no git, the environment says it: REVISION, and SOURCE_DATE_EPOCH
-// (reproducible-builds.org) in seconds. Both win over git.
+// SourceOf reads a checkout's version, commit and time. The variables REVISION and SOURCE_DATE_EPOCH (in seconds, see
+// reproducible-builds.org) take precedence over git, and are required without it.
 func SourceOf(ctx context.Context, root string, env func(string) string) (Source, error) {
 	release, err := appVersion(filepath.Join(root, "charts", "spokedns", "Chart.yaml"))
 	if err != nil {
@@ -61,7 +61,7 @@ func SourceOf(ctx context.Context, root string, env func(string) string) (Source
 			return s, fmt.Errorf("revision: %w; outside of a git checkout give REVISION", err)
 		}
 	}
-	s.Version = between(s.Release, s.Revision)
+	s.Version = developmentVersion(s.Release, s.Revision)
 	seconds := env("SOURCE_DATE_EPOCH")
 	if seconds == "" {
 		if seconds, err = Git(ctx, root, "show", "--no-patch", "--format=%ct", "HEAD"); err != nil {
@@ -91,7 +91,7 @@ func appVersion(chart string) (string, error) {
 	return c.AppVersion, nil
 }
 
-// Git runs git in a checkout and gives what it prints.
+// Git runs git in a checkout and returns its output.
 func Git(ctx context.Context, root string, args ...string) (string, error) {
 	cmd := exec.CommandContext(ctx, "git", append([]string{"-C", root}, args...)...)
 	out, err := cmd.Output()

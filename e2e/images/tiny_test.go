@@ -20,8 +20,8 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// tiny is a checkout of one small program with our Dockerfile.
-func tiny(t *testing.T) string {
+// tinyCheckout is a checkout of one small program with our Dockerfile.
+func tinyCheckout(t *testing.T) string {
 	t.Helper()
 	dir := t.TempDir()
 	for path, text := range map[string]string{
@@ -62,12 +62,12 @@ func tinySource(t *testing.T, root string) images.Source {
 	return source
 }
 
-// One reference, several architectures, pushed to a registry and taken from it again; a second push changes nothing.
+// Each reference leads to an index of all architectures. A second push changes nothing.
 func TestImagesOfSeveralArchitecturesArePushed(t *testing.T) {
 	server := httptest.NewServer(registry.New(registry.Logger(log.New(io.Discard, "", 0))))
 	defer server.Close()
 	host := strings.TrimPrefix(server.URL, "http://")
-	root := tiny(t)
+	root := tinyCheckout(t)
 	built := build(t, images.Options{
 		Root: root, Dir: root, Programs: []string{"tiny"}, Architectures: []string{"arm64", "amd64"},
 		Registry: host + "/dns", Source: tinySource(t, root),
@@ -118,8 +118,8 @@ func TestImagesOfSeveralArchitecturesArePushed(t *testing.T) {
 	}
 }
 
-func TestWhatCannotBeBuiltIsNamed(t *testing.T) {
-	root := tiny(t)
+func TestBuildErrorsNameTheCause(t *testing.T) {
+	root := tinyCheckout(t)
 	o := images.Options{
 		Root:          root,
 		Dir:           root,
@@ -141,24 +141,24 @@ func TestWhatCannotBeBuiltIsNamed(t *testing.T) {
 	wrong(func(o *images.Options) { o.Source.Release = "1.2.3+x" }, "1.2.3+x", "tag")
 }
 
-func TestWhatASourceSaysOfItself(t *testing.T) {
-	root := tiny(t) // which is no git checkout
+func TestSourceIsReadFromTheEnvironmentWithoutGit(t *testing.T) {
+	root := tinyCheckout(t) // which is no git checkout
 	environment := map[string]string{}
 	env := func(name string) string { return environment[name] }
-	ask := func() (images.Source, error) { return images.SourceOf(t.Context(), root, env) }
-	if _, err := ask(); err == nil || !strings.Contains(err.Error(), "REVISION") {
+	load := func() (images.Source, error) { return images.SourceOf(t.Context(), root, env) }
+	if _, err := load(); err == nil || !strings.Contains(err.Error(), "REVISION") {
 		t.Errorf("%v; want it to ask for REVISION", err)
 	}
 	environment["REVISION"] = "0123456789abcdef-dirty"
-	if _, err := ask(); err == nil || !strings.Contains(err.Error(), "SOURCE_DATE_EPOCH") {
+	if _, err := load(); err == nil || !strings.Contains(err.Error(), "SOURCE_DATE_EPOCH") {
 		t.Errorf("%v; want it to ask for SOURCE_DATE_EPOCH", err)
 	}
 	environment["SOURCE_DATE_EPOCH"] = "yesterday"
-	if _, err := ask(); err == nil || !strings.Contains(err.Error(), `"yesterday"`) {
+	if _, err := load(); err == nil || !strings.Contains(err.Error(), `"yesterday"`) {
 		t.Errorf("%v; want it to name the value", err)
 	}
 	environment["SOURCE_DATE_EPOCH"] = "1700000000"
-	got, err := ask()
+	got, err := load()
 	want := images.Source{
 		Release: "1.2.3", Version: "1.2.3-0123456789ab-dirty", Revision: "0123456789abcdef-dirty", Time: time.Unix(1700000000, 0).UTC(),
 	}
@@ -171,7 +171,7 @@ func TestWhatASourceSaysOfItself(t *testing.T) {
 func TestReleasesAreNotReplaced(t *testing.T) {
 	server := httptest.NewServer(registry.New(registry.Logger(log.New(io.Discard, "", 0))))
 	defer server.Close()
-	root := tiny(t)
+	root := tinyCheckout(t)
 	push := func(version, revision string) error {
 		source := tinySource(t, root)
 		source.Version, source.Revision = version, revision

@@ -1,4 +1,4 @@
-// Command make owns `make images`: it builds the images of this checkout, says how large they are, and pushes them.
+// Command make implements `make images`: it builds the images of this checkout, prints their sizes, and optionally pushes them.
 package main
 
 import (
