@@ -23,8 +23,8 @@ const (
 	imageTag         = "e2e"
 )
 
-// knownAs is what the controller calls a cluster.
-func knownAs(name string) string {
+// nameInController returns the controller's name for a cluster.
+func nameInController(name string) string {
 	if name == West {
 		return "local"
 	}
@@ -55,7 +55,8 @@ func (l *Landscape) installs() string {
                 ttl: 1m
                 backend: {etcd: {endpoints: [%[7]q], prefix: %[8]s, username: %[9]s, passwordFile: /etc/etcd/password}}
                 rules: [{action: keep}]
-`, knownAs(name), name, webhookImage, externalDNSImage, imageTag, Zone(name), l.etcdFrom(name), l.config.Path, l.config.ClusterRole(name))
+`, nameInController(name), name, webhookImage, externalDNSImage, imageTag,
+			Zone(name), l.etcdFrom(name), l.config.Path, l.config.ClusterRole(name))
 	}
 	return b.String()
 }
@@ -64,12 +65,12 @@ func (l *Landscape) installs() string {
 func (l *Landscape) etcdFrom(name string) string {
 	at, err := url.Parse(l.etcd.Endpoint)
 	if err != nil {
-		return err.Error() // the stack made it
+		return err.Error() // cannot happen: package stack built the URL
 	}
 	return "http://" + l.Clusters[name].HostIP.String() + ":" + at.Port()
 }
 
-// prepareInstalls brings the images to the clusters, and the passwords to the platform.
+// prepareInstalls imports the images into the clusters, and stores the passwords in the management cluster.
 func (l *Landscape) prepareInstalls(ctx context.Context) error {
 	program, err := stack.Tool("external-dns-v0.24")
 	if err != nil {
@@ -104,17 +105,17 @@ func (l *Landscape) account(ctx context.Context, name string) (string, error) {
 	c := l.Clusters[name]
 	args := []string{"rights"}
 	if l.Installs {
-		wish := filepath.Join(l.Dir, "forwarding.yaml")
-		if err := os.WriteFile(wish, []byte(l.Forwarding()), 0o600); err != nil {
+		file := filepath.Join(l.Dir, "forwarding.yaml")
+		if err := os.WriteFile(file, []byte(l.Forwarding()), 0o600); err != nil {
 			return "", err
 		}
-		args = append(args, "--forwarding="+wish, "--cluster="+name)
+		args = append(args, "--forwarding="+file, "--cluster="+name)
 	}
-	rights, err := exec.CommandContext(ctx, l.program, args...).Output()
+	rbac, err := exec.CommandContext(ctx, l.program, args...).Output()
 	if err != nil {
 		return "", fmt.Errorf("corednsconfig rights: %w", err)
 	}
-	if _, err := c.Kubectl(ctx, string(rights), "apply", "--filename", "-"); err != nil {
+	if _, err := c.Kubectl(ctx, string(rbac), "apply", "--filename", "-"); err != nil {
 		return "", err
 	}
 	token, err := c.Kubectl(ctx, "", "create", "token", "spokedns-corednsconfig", "--namespace=kube-system", "--duration=2h")

@@ -1,5 +1,5 @@
-// Package landscape owns a landscape of two real clusters with running pods and the central DNS between them: each
-// publishes its names into one etcd, and corednsconfig makes the cluster DNS of both forward the base domain to it.
+// Package landscape runs two clusters with pods and a central DNS. Each cluster publishes its names into one etcd, and corednsconfig makes
+// the cluster DNS of both forward the base domain to the central DNS.
 package landscape
 
 import (
@@ -26,7 +26,7 @@ const Base = "landscape.example"
 // Shared is the zone in which both clusters publish.
 const Shared = "all." + Base
 
-// The clusters. West is also the platform: the DNSForwarding stands there, and the Secret by which East is known.
+// The clusters. West is also the management cluster: it has the DNSForwarding and East's kubeconfig Secret.
 const (
 	West = "west"
 	East = "east"
@@ -35,7 +35,7 @@ const (
 const (
 	// Platform is the namespace of the controller, in West.
 	Platform = "spokedns"
-	dnsPort  = 5353 // not 53, at which each cluster's own upstream is looked for
+	dnsPort  = 5353 // port 53 is reserved for each cluster's default upstream
 	password = "of-the-demo"
 )
 
@@ -45,7 +45,7 @@ type Landscape struct {
 	Clusters map[string]*cluster.Cluster
 	// Controller is the running corednsconfig, nil before StartController.
 	Controller *stack.Part
-	// Installs says that the controller installs external-dns and our webhook in both clusters, instead of Publish.
+	// Installs makes the controller install external-dns and the webhook in both clusters. It replaces calls to Publish.
 	Installs bool
 
 	etcd    *stack.Etcd
@@ -54,21 +54,21 @@ type Landscape struct {
 	program string // of corednsconfig
 }
 
-// New returns a landscape of which nothing runs yet. It works in dir, on a disk.
+// New returns a landscape that is not started yet. The working directory dir must be on a disk.
 func New(dir string) *Landscape {
 	return &Landscape{Stack: stack.New(dir), Clusters: map[string]*cluster.Cluster{}, config: central.Landscape{
 		Path: "/skydns", Zones: []string{Base}, Clusters: []central.Cluster{{Name: West}, {Name: East}}, SharedZones: []string{Shared},
 	}}
 }
 
-// Names are the clusters.
+// Names returns the names of the clusters.
 func Names() []string { return []string{West, East} }
 
-// Close ends everything.
+// Close stops all processes and both clusters.
 func (l *Landscape) Close() {
 	l.Stack.Close()
 	for _, c := range l.Clusters {
-		_ = c.Close() // its processes are gone or it says so in its own tests
+		_ = c.Close() // package cluster tests its own cleanup
 	}
 }
 
@@ -81,7 +81,7 @@ func (l *Landscape) Build(ctx context.Context) (err error) {
 	return err
 }
 
-// StartClusters starts both at the same time.
+// StartClusters starts both clusters concurrently.
 func (l *Landscape) StartClusters(ctx context.Context) error {
 	var g errgroup.Group
 	started := make([]*cluster.Cluster, len(Names()))
@@ -111,8 +111,7 @@ func (l *Landscape) StartClusters(ctx context.Context) error {
 	return l.connect(ctx)
 }
 
-// connect lets each cluster reach the central DNS at all of its addresses, as an address in a real network is
-// reached from everywhere.
+// connect adds routes, so that each cluster reaches all addresses of the central DNS, as in a real network.
 func (l *Landscape) connect(ctx context.Context) error {
 	for _, name := range Names() {
 		c := l.Clusters[name]
@@ -128,7 +127,7 @@ func (l *Landscape) connect(ctx context.Context) error {
 	return nil
 }
 
-// Upstreams are where the central DNS answers the clusters: at this machine's end of each one's cable.
+// Upstreams returns the addresses of the central DNS, which are the clusters' HostIPs.
 func (l *Landscape) Upstreams() []netip.Addr {
 	var at []netip.Addr
 	for _, name := range Names() {
@@ -180,7 +179,7 @@ func (l *Landscape) startCoreDNS(ctx context.Context) error {
 	return err
 }
 
-// Zone is where a cluster's names stand.
+// Zone returns the zone in which a cluster publishes its names.
 func Zone(name string) string { return name + "." + Base }
 
 // Publish runs external-dns and our webhook for a cluster: each LoadBalancer Service gets a name.
@@ -250,7 +249,7 @@ func (l *Landscape) Scale(ctx context.Context, name, deployment string, pods int
 	return err
 }
 
-// Resolve asks a cluster's own DNS, as a pod of it would, and returns the addresses.
+// Resolve queries a cluster's DNS Service, and returns the addresses.
 func (l *Landscape) Resolve(ctx context.Context, name, host string) ([]string, error) {
 	c := l.Clusters[name]
 	out, err := c.Exec(ctx, "dig", "+short", "+time=3", "+tries=1", "@"+c.DNSIP.String(), host, "A")
@@ -263,7 +262,7 @@ func (l *Landscape) Resolve(ctx context.Context, name, host string) ([]string, e
 // ClusterName is a name that every cluster resolves by itself.
 const ClusterName = "kubernetes.default.svc." + cluster.Domain
 
-// Corefile is the Corefile of a cluster's DNS as it stands in its ConfigMap.
+// Corefile returns the Corefile in a cluster's ConfigMap.
 func (l *Landscape) Corefile(ctx context.Context, name string) (string, error) {
 	return l.Clusters[name].Kubectl(ctx, "", "get", "configmap", "coredns", "--namespace=kube-system", "--output=jsonpath={.data.Corefile}")
 }
@@ -289,7 +288,7 @@ spec:
 	return text
 }
 
-// StartController makes East known to West and starts corednsconfig there.
+// StartController stores East's kubeconfig in West, and starts corednsconfig against West.
 func (l *Landscape) StartController(ctx context.Context) error {
 	west := l.Clusters[West]
 	crd := filepath.Join(stack.Root(), "corednsconfig", "api", "v1alpha1", "dns.spokedns.io_dnsforwardings.yaml")
@@ -332,7 +331,7 @@ func (l *Landscape) RunController(ctx context.Context) error {
 	return err
 }
 
-// Plan is what corednsconfig says it would write to a cluster to forward one more zone.
+// Plan returns the output of "corednsconfig plan" for one more zone in a cluster.
 func (l *Landscape) Plan(ctx context.Context, name, zone string) (string, error) {
 	upstream := netip.AddrPortFrom(l.Upstreams()[0], dnsPort).String()
 	out, err := exec.CommandContext(ctx, l.program, "plan", "--kubeconfig="+l.Clusters[name].Kubeconfig,
@@ -340,13 +339,13 @@ func (l *Landscape) Plan(ctx context.Context, name, zone string) (string, error)
 	return string(out), err
 }
 
-// Apply makes the DNSForwarding be there.
+// Apply creates or updates the DNSForwarding.
 func (l *Landscape) Apply(ctx context.Context) error {
 	_, err := l.Clusters[West].Kubectl(ctx, l.Forwarding(), "apply", "--filename", "-")
 	return err
 }
 
-// Delete deletes the DNSForwarding and waits until it is taken out of every cluster.
+// Delete deletes the DNSForwarding and waits until its rules are removed from every cluster.
 func (l *Landscape) Delete(ctx context.Context, within time.Duration) error {
 	_, err := l.Clusters[West].Kubectl(ctx, "", "delete", "dnsforwarding", "landscape", "--timeout="+within.String())
 	return err

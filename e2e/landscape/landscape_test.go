@@ -12,8 +12,8 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// soon is how long a test waits for what takes a few seconds on an idle machine.
-const soon = stack.Patience
+// waitTimeout is generous, for busy machines. On an idle one, a step takes a few seconds.
+const waitTimeout = stack.Patience
 
 // start brings a landscape up without the controller.
 func start(t *testing.T) *landscape.Landscape {
@@ -34,10 +34,10 @@ func start(t *testing.T) *landscape.Landscape {
 	return l
 }
 
-// resolves waits until a cluster's own DNS answers with these addresses, none: until it answers without.
+// resolves waits until a cluster's DNS answers with exactly these addresses, which may be none.
 func resolves(t *testing.T, l *landscape.Landscape, cluster, host string, want ...string) {
 	t.Helper()
-	err := stack.Eventually(t.Context(), soon, func(ctx context.Context) error {
+	err := stack.Eventually(t.Context(), waitTimeout, func(ctx context.Context) error {
 		got, err := l.Resolve(ctx, cluster, host)
 		if err == nil && !slices.Equal(got, want) {
 			err = fmt.Errorf("%s is %v in %s, want %v", host, got, cluster, want)
@@ -58,10 +58,10 @@ func corefile(t *testing.T, l *landscape.Landscape, cluster string) string {
 	return text
 }
 
-// installed waits until external-dns is in every cluster that it is wished for.
-func installed(t *testing.T, l *landscape.Landscape) {
+// awaitExternalDNS waits until external-dns is installed in every selected cluster.
+func awaitExternalDNS(t *testing.T, l *landscape.Landscape) {
 	t.Helper()
-	err := stack.Eventually(t.Context(), soon, func(ctx context.Context) error {
+	err := stack.Eventually(t.Context(), waitTimeout, func(ctx context.Context) error {
 		out, err := l.Clusters[landscape.West].Kubectl(ctx, "", "get", "dnsforwarding",
 			"landscape", `--output=jsonpath={.status.conditions[?(@.type=="ExternalDNS")]}`)
 		if err == nil && !strings.Contains(out, `"status":"True"`) {
@@ -74,8 +74,8 @@ func installed(t *testing.T, l *landscape.Landscape) {
 	}
 }
 
-// left are the objects in a cluster that an installation makes, and what makes of its namespace there is.
-func left(t *testing.T, l *landscape.Landscape, cluster string) []string {
+// installedObjects lists a cluster's objects that belong to the installation of external-dns, including its namespace.
+func installedObjects(t *testing.T, l *landscape.Landscape, cluster string) []string {
 	t.Helper()
 	out, err := l.Clusters[cluster].Kubectl(t.Context(), "", "get", "namespaces,clusterroles,clusterrolebindings", "--output=name")
 	if err != nil {
@@ -91,9 +91,8 @@ func left(t *testing.T, l *landscape.Landscape, cluster string) []string {
 	})
 }
 
-// A Service in one cluster is resolved by name in the other, through its own cluster DNS, by an external-dns that was
-// installed for it. What is no longer wished goes, its records first; and when the DNSForwarding is gone, every Corefile
-// is what it was.
+// The controller installs external-dns, and each cluster resolves the other's Services. Removing an installation deletes its records first.
+// Deleting the DNSForwarding restores every Corefile.
 func TestClustersResolveEachOther(t *testing.T) {
 	l, ctx := start(t), t.Context()
 	const shop, bank = "shop." + landscape.West + "." + landscape.Base, "bank." + landscape.East + "." + landscape.Base
@@ -110,11 +109,11 @@ func TestClustersResolveEachOther(t *testing.T) {
 	if err := l.Apply(ctx); err != nil {
 		t.Fatal(err)
 	}
-	if err := l.Ready(ctx, rollOut); err != nil {
+	if err := l.Ready(ctx, rolloutTimeout); err != nil {
 		out, _ := l.Clusters[landscape.West].Kubectl(ctx, "", "get", "dnsforwarding", "--output=yaml")
 		t.Fatalf("%v\n%s\n%s", err, out, l.Controller.LogTail(30))
 	}
-	installed(t, l)
+	awaitExternalDNS(t, l)
 	t.Logf("both clusters, one after the other, within %s", time.Since(began).Round(time.Second))
 	for _, name := range landscape.Names() {
 		resolves(t, l, name, shop, "10.20.0.10")
@@ -122,13 +121,13 @@ func TestClustersResolveEachOther(t *testing.T) {
 		resolves(t, l, name, landscape.ClusterName, "10.96.0.1")
 	}
 
-	// A name that comes later needs nothing but external-dns.
+	// A name that is added later needs no rollout.
 	if err := l.Expose(ctx, landscape.East, "late", "10.30.0.11"); err != nil {
 		t.Fatal(err)
 	}
 	resolves(t, l, landscape.West, "late."+landscape.Zone(landscape.East), "10.30.0.11")
 
-	// Where external-dns is no longer wished, its names go with it, and those of others stay.
+	// Removing external-dns from one cluster deletes only that cluster's names.
 	began = time.Now()
 	if _, err := l.Clusters[landscape.West].Kubectl(ctx, "", "patch", "dnsforwarding", "landscape", "--type=json",
 		`--patch=[{"op": "remove", "path": "/spec/externalDNS/installs/1"}]`); err != nil {
@@ -137,10 +136,10 @@ func TestClustersResolveEachOther(t *testing.T) {
 	resolves(t, l, landscape.West, bank)
 	resolves(t, l, landscape.West, "late."+landscape.Zone(landscape.East))
 	resolves(t, l, landscape.East, shop, "10.20.0.10")
-	err := stack.Eventually(ctx, soon, func(context.Context) error {
-		// The namespace was made with the rights in it, and stays with them.
-		if is := left(t, l, landscape.East); !slices.Equal(is, []string{"namespace/external-dns"}) {
-			return fmt.Errorf("left in %s: %q", landscape.East, is)
+	err := stack.Eventually(ctx, waitTimeout, func(context.Context) error {
+		// The namespace remains, because it was created with the controller's RBAC rules and contains them.
+		if got := installedObjects(t, l, landscape.East); !slices.Equal(got, []string{"namespace/external-dns"}) {
+			return fmt.Errorf("left in %s: %q", landscape.East, got)
 		}
 		return nil
 	})
@@ -149,11 +148,11 @@ func TestClustersResolveEachOther(t *testing.T) {
 	}
 	t.Logf("names withdrawn and external-dns gone within %s", time.Since(began).Round(time.Second))
 
-	if err := l.Delete(ctx, rollOut); err != nil {
+	if err := l.Delete(ctx, rolloutTimeout); err != nil {
 		t.Fatalf("%v\n%s", err, l.Controller.LogTail(30))
 	}
-	if is := left(t, l, landscape.West); len(is) > 0 {
-		t.Errorf("left in %s: %q", landscape.West, is)
+	if got := installedObjects(t, l, landscape.West); len(got) > 0 {
+		t.Errorf("left in %s: %q", landscape.West, got)
 	}
 	for _, name := range landscape.Names() {
 		if after := corefile(t, l, name); after != before[name] {
@@ -163,5 +162,5 @@ func TestClustersResolveEachOther(t *testing.T) {
 	}
 }
 
-// rollOut is how long two clusters, one after the other, may take: CoreDNS looks for a new Corefile every 30 s.
-const rollOut = 6 * time.Minute
+// rolloutTimeout is how long two clusters, one after the other, may take: CoreDNS looks for a new Corefile every 30 s.
+const rolloutTimeout = 6 * time.Minute

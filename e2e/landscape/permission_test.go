@@ -8,7 +8,7 @@ import (
 	"github.com/spokedns/spokedns/e2e/landscape"
 )
 
-// A permission that one cluster lacks is named in its status, and the change goes on soon after it is granted.
+// A cluster's status names a missing permission, and the rollout continues once it is granted.
 func TestAPermissionIsMissing(t *testing.T) {
 	f := newFleet(t)
 	c := f.Clusters[landscape.East]
@@ -18,14 +18,14 @@ func TestAPermissionIsMissing(t *testing.T) {
 		`--patch=[{"op": "replace", "path": "/rules", "value": [{"apiGroups": [""], `+
 			`"resources": ["configmaps", "services", "pods"], "verbs": ["get", "list"]}]}]`)
 	f.must(err)
-	f.zones(first)
-	f.is("local", v1alpha1.StateReady, "")
-	f.is(east, v1alpha1.StateUnreachable, `cannot get resource "secrets"`)
+	f.forwardZones(first)
+	f.awaitState("local", v1alpha1.StateReady, "")
+	f.awaitState(east, v1alpha1.StateUnreachable, `cannot get resource "secrets"`)
 	_, err = c.Kubectl(t.Context(), role, "replace", "--force", "--filename", "-")
 	f.must(err)
 	granted := time.Now()
-	f.is(east, v1alpha1.StateReady, "")
+	f.awaitState(east, v1alpha1.StateReady, "")
 	t.Logf("ready %s after the permission was granted", time.Since(granted).Round(time.Second))
-	f.answered(landscape.West)
-	f.answered(landscape.East)
+	f.expectNoFailedLookups(landscape.West)
+	f.expectNoFailedLookups(landscape.East)
 }

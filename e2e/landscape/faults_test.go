@@ -16,67 +16,67 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// fleet is a landscape whose clusters forward zones, while a client in each asks for its own names without pause.
+// fleet is a landscape in which a client in each cluster continuously queries that cluster's own names.
 type fleet struct {
 	*testing.T
 	*landscape.Landscape
 	lookups string // path of the client
-	asking  map[string]*cluster.Lookups
+	clients map[string]*cluster.Lookups
 }
 
-// One cluster's problem is its own: the other one gets what is new, nobody has to restart anything, and no lookup fails but while a pod of
-// CoreDNS itself is gone.
+// A fault in one cluster does not block changes to the other, and needs no manual restart. Lookups may fail only while CoreDNS itself is
+// down.
 func TestOneClusterIsBroken(t *testing.T) {
 	f := newFleet(t)
-	f.zones(first)
-	f.is("local", v1alpha1.StateReady, "")
-	f.is(east, v1alpha1.StateReady, "")
+	f.forwardZones(first)
+	f.awaitState("local", v1alpha1.StateReady, "")
+	f.awaitState(east, v1alpha1.StateReady, "")
 
-	f.Run("the platform comes last, also after a restart", func(t *testing.T) {
+	f.Run("the management cluster is changed last even after a restart", func(t *testing.T) {
 		f := f.in(t)
 		f.Controller.Kill()
 		f.must(f.RunController(t.Context()))
-		f.zones(first, second)
-		f.written(landscape.East, second)
+		f.forwardZones(first, second)
+		f.awaitInCorefile(landscape.East, second)
 		if strings.Contains(corefile(t, f.Landscape, landscape.West), second) {
-			t.Error("the platform's own cluster was changed before the other one")
+			t.Error("the management cluster was changed before the other one")
 		}
-		// Killed before it has read the file, CoreDNS begins with what is new.
+		// CoreDNS is killed before it reloads, so it starts with the new Corefile.
 		time.Sleep(5 * time.Second)
-		f.answered(landscape.East)
+		f.expectNoFailedLookups(landscape.East)
 		f.killCoreDNS(landscape.East)
 		f.awaitRestartOfCoreDNS(landscape.East)
 		resolves(t, f.Landscape, landscape.East, landscape.ClusterName, "10.96.0.1")
-		f.ask(landscape.East)
-		f.is("local", v1alpha1.StateReady, "")
-		f.is(east, v1alpha1.StateReady, "")
+		f.startLookups(landscape.East)
+		f.awaitState("local", v1alpha1.StateReady, "")
+		f.awaitState(east, v1alpha1.StateReady, "")
 	})
-	f.Run("a typing error of somebody else", func(t *testing.T) {
+	f.Run("a typo in a Corefile blocks only its cluster", func(t *testing.T) {
 		f := f.in(t)
-		right := corefile(t, f.Landscape, landscape.East)
-		f.edit(landscape.East, strings.Replace(right, "loadbalance", "loadbalanse", 1))
-		f.zones(first, second, third)
-		f.is("local", v1alpha1.StateReady, "")
+		valid := corefile(t, f.Landscape, landscape.East)
+		f.setCorefile(landscape.East, strings.Replace(valid, "loadbalance", "loadbalanse", 1))
+		f.forwardZones(first, second, third)
+		f.awaitState("local", v1alpha1.StateReady, "")
 		wrong := corefile(t, f.Landscape, landscape.East)
 		before, _, _ := strings.Cut(wrong, "loadbalanse")
 		line := 1 + strings.Count(before, "\n")
-		f.is(east, v1alpha1.StateRefused, fmt.Sprintf("Corefile:%d", line))
+		f.awaitState(east, v1alpha1.StateRefused, fmt.Sprintf("Corefile:%d", line))
 		if strings.Contains(wrong, third) {
 			t.Error("something was written into a Corefile that does not load")
 		}
 		plan, err := f.Plan(t.Context(), landscape.East, third)
 		if err != nil || !strings.Contains(plan, "not tested yet") || !strings.Contains(plan, "+") || strings.Contains(plan, "\n-"+first) {
-			t.Errorf("the plan of one more zone takes away others, or says that it was tried: %v\n%s", err, plan)
+			t.Errorf("the plan of one more zone removes others, or claims to be tested: %v\n%s", err, plan)
 		}
-		f.edit(landscape.East, strings.Replace(wrong, "loadbalanse", "loadbalance", 1))
-		f.is(east, v1alpha1.StateReady, "")
-		f.written(landscape.East, third)
+		f.setCorefile(landscape.East, strings.Replace(wrong, "loadbalanse", "loadbalance", 1))
+		f.awaitState(east, v1alpha1.StateReady, "")
+		f.awaitInCorefile(landscape.East, third)
 	})
-	f.answered(landscape.West)
-	f.answered(landscape.East)
+	f.expectNoFailedLookups(landscape.West)
+	f.expectNoFailedLookups(landscape.East)
 }
 
-// east is what the controller calls that cluster.
+// east is the controller's name for the cluster East.
 const east = "kubeconfig/" + landscape.Platform + "/" + landscape.East
 
 // The zones, all of which the central DNS answers.
@@ -88,7 +88,7 @@ const (
 
 func newFleet(t *testing.T) *fleet {
 	t.Helper()
-	f := &fleet{T: t, Landscape: landscape.New(t.TempDir()), asking: map[string]*cluster.Lookups{}}
+	f := &fleet{T: t, Landscape: landscape.New(t.TempDir()), clients: map[string]*cluster.Lookups{}}
 	t.Cleanup(f.Close)
 	for _, step := range []func(context.Context) error{f.Build, f.StartClusters, f.StartCentral, f.StartController} {
 		f.must(step(t.Context()))
@@ -97,12 +97,12 @@ func newFleet(t *testing.T) *fleet {
 	f.lookups, err = cluster.Program(t.Context(), t.TempDir(), "./rollout/lookups")
 	f.must(err)
 	for _, name := range landscape.Names() {
-		f.ask(name)
+		f.startLookups(name)
 	}
 	return f
 }
 
-func (f *fleet) in(t *testing.T) *fleet { return &fleet{t, f.Landscape, f.lookups, f.asking} }
+func (f *fleet) in(t *testing.T) *fleet { return &fleet{t, f.Landscape, f.lookups, f.clients} }
 
 func (f *fleet) must(err error) {
 	f.Helper()
@@ -111,18 +111,19 @@ func (f *fleet) must(err error) {
 	}
 }
 
-// zones has the clusters forward these zones.
-func (f *fleet) zones(all ...string) {
+// forwardZones applies a DNSForwarding for these zones.
+func (f *fleet) forwardZones(all ...string) {
 	f.Helper()
 	manifest := strings.Replace(f.Forwarding(), "zones: ["+landscape.Base+"]", "zones: ["+strings.Join(all, ", ")+"]", 1)
 	_, err := f.Clusters[landscape.West].Kubectl(f.Context(), manifest, "apply", "--filename", "-")
 	f.must(err)
 }
 
-// is waits until a cluster has this state for the present rules, and a condition that says why.
-func (f *fleet) is(name string, state v1alpha1.State, why string) {
+// awaitState waits until a cluster has the state, and a condition with the message. If the message is empty, the cluster must have the
+// current revision instead.
+func (f *fleet) awaitState(name string, state v1alpha1.State, message string) {
 	f.Helper()
-	err := stack.Eventually(f.Context(), rollOut, func(ctx context.Context) error {
+	err := stack.Eventually(f.Context(), rolloutTimeout, func(ctx context.Context) error {
 		out, err := f.Clusters[landscape.West].Kubectl(ctx, "", "get", "dnsforwarding", "landscape", "--output=json")
 		if err != nil {
 			return err
@@ -133,15 +134,15 @@ func (f *fleet) is(name string, state v1alpha1.State, why string) {
 		}
 		at := slices.IndexFunc(now.Status.Clusters, func(c v1alpha1.ClusterStatus) bool { return c.Name == name })
 		if at < 0 || now.Status.ObservedGeneration != now.Generation {
-			return fmt.Errorf("the status says nothing of %s yet", name)
+			return fmt.Errorf("the status does not include %s yet", name)
 		}
-		is := now.Status.Clusters[at]
-		said := why == "" && is.Revision == now.Status.Revision
-		for _, c := range is.Conditions {
-			said = said || why != "" && strings.Contains(c.Message, why)
+		got := now.Status.Clusters[at]
+		matches := message == "" && got.Revision == now.Status.Revision
+		for _, c := range got.Conditions {
+			matches = matches || message != "" && strings.Contains(c.Message, message)
 		}
-		if is.State != state || !said {
-			return fmt.Errorf("%s is %s, want %s with %q: %+v", name, is.State, state, why, is)
+		if got.State != state || !matches {
+			return fmt.Errorf("%s is %s, want %s with %q: %+v", name, got.State, state, message, got)
 		}
 		return nil
 	})
@@ -150,10 +151,10 @@ func (f *fleet) is(name string, state v1alpha1.State, why string) {
 	}
 }
 
-// written waits until a cluster's Corefile has a text.
-func (f *fleet) written(name, text string) {
+// awaitInCorefile waits until a cluster's Corefile has a text.
+func (f *fleet) awaitInCorefile(name, text string) {
 	f.Helper()
-	f.must(stack.Eventually(f.Context(), rollOut, func(ctx context.Context) error {
+	f.must(stack.Eventually(f.Context(), rolloutTimeout, func(ctx context.Context) error {
 		now, err := f.Corefile(ctx, name)
 		if err == nil && !strings.Contains(now, text) {
 			err = fmt.Errorf("the Corefile of %s has no %s:\n%s", name, text, now)
@@ -162,8 +163,8 @@ func (f *fleet) written(name, text string) {
 	}))
 }
 
-// edit writes a cluster's Corefile, as its owner does.
-func (f *fleet) edit(name, text string) {
+// setCorefile writes a cluster's Corefile, as its owner does.
+func (f *fleet) setCorefile(name, text string) {
 	f.Helper()
 	patch, err := json.Marshal(map[string]any{"data": map[string]string{"Corefile": text}})
 	f.must(err)
@@ -195,7 +196,7 @@ func (f *fleet) killCoreDNS(name string) {
 // kube-proxy has learned that its pod is not ready, and the Service then has no endpoints for a moment.
 func (f *fleet) awaitRestartOfCoreDNS(name string) {
 	f.Helper()
-	f.must(stack.Eventually(f.Context(), rollOut, func(ctx context.Context) error {
+	f.must(stack.Eventually(f.Context(), rolloutTimeout, func(ctx context.Context) error {
 		pods, err := f.Clusters[name].Kubectl(ctx, "", "get", "pods", "--namespace=kube-system", "--selector=k8s-app=kube-dns",
 			`--output=jsonpath={range .items[*].status.containerStatuses[*]}ready={.ready} restarts={.restartCount};{end}`)
 		if err == nil && (pods == "" || strings.Contains(pods, "ready=false") || strings.Contains(pods, "restarts=0")) {
@@ -204,7 +205,7 @@ func (f *fleet) awaitRestartOfCoreDNS(name string) {
 		return err
 	}))
 	// kube-proxy may still have to apply the moment in which no replica was ready.
-	f.must(stack.Eventually(f.Context(), soon, func(ctx context.Context) error {
+	f.must(stack.Eventually(f.Context(), waitTimeout, func(ctx context.Context) error {
 		client, err := f.Clusters[name].AskNames(ctx, f.lookups, "-least=600")
 		if err != nil {
 			return err
@@ -217,18 +218,18 @@ func (f *fleet) awaitRestartOfCoreDNS(name string) {
 	}))
 }
 
-// ask has a client in a cluster ask for the cluster's own names, until answered is called.
-func (f *fleet) ask(name string) {
+// startLookups queries a cluster's own names continuously, until expectNoFailedLookups is called.
+func (f *fleet) startLookups(name string) {
 	f.Helper()
-	asking, err := f.Clusters[name].AskNames(context.WithoutCancel(f.Context()), f.lookups)
+	clients, err := f.Clusters[name].AskNames(context.WithoutCancel(f.Context()), f.lookups)
 	f.must(err)
-	f.asking[name] = asking
+	f.clients[name] = clients
 }
 
-// answered ends the client. That a lookup has failed is an error.
-func (f *fleet) answered(name string) {
+// expectNoFailedLookups stops the client, and fails the test if any lookup failed.
+func (f *fleet) expectNoFailedLookups(name string) {
 	f.Helper()
-	t, err := f.asking[name].Stop()
+	t, err := f.clients[name].Stop()
 	f.must(err)
 	f.Logf("%s: %d lookups, %d failed, slowest %s", name, t.Asked, len(t.Failed), t.Worst.Round(time.Microsecond))
 	if len(t.Failed) > 0 {
