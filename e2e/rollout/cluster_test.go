@@ -1,5 +1,5 @@
-// Package rollout owns the proof that corednsconfig/rollout edits no cluster's DNS to its harm: on real clusters with
-// running pods, on a real API server, and with real CoreDNS processes.
+// Package rollout tests that corednsconfig/rollout does not break a cluster's DNS. It uses clusters with running pods, and an API server
+// with a local CoreDNS process.
 package rollout
 
 import (
@@ -28,28 +28,28 @@ import (
 
 const baseDomain = "openmcp.cluster"
 
-// house is a cluster with everything around it.
-type house struct {
+// podCluster is a cluster with running pods and an upstream DNS server.
+type podCluster struct {
 	*cluster.Cluster
 	api      kubernetes.Interface
-	rights   *rest.Config // of an account with the documented rights
+	account  *rest.Config // has only the documented permissions
 	upstream *upstream
 	lookups  string // path of the program
 }
 
-func newHouse(t *testing.T) *house {
+func newPodCluster(t *testing.T) *podCluster {
 	t.Helper()
-	h := &house{Cluster: cluster.Start(t, cluster.Options{Name: "rollout"})}
+	h := &podCluster{Cluster: cluster.Start(t, cluster.Options{Name: "rollout"})}
 	t.Log(h.Summary())
 	var err error
 	if h.api, err = kubernetes.NewForConfig(h.Config); err != nil {
 		t.Fatal(err)
 	}
-	h.rights = account(t, h.Config, h.api, "corednsconfig", slices.Concat(dialect.ReadRights(),
+	h.account = account(t, h.Config, h.api, "corednsconfig", slices.Concat(dialect.ReadRights(),
 		dialect.WriteRights(dialect.Corefile, false),
 		dialect.WriteRights(dialect.CustomConfigMap, false),
-		[]dialect.Right{inSystem(rollout.Rules())}))
-	// The node's resolver, so that other names are refused at once.
+		[]dialect.Right{inKubeSystem(rollout.Rules())}))
+	// This is the node's resolver. It makes queries for other names fail immediately.
 	startUpstream(t, netip.AddrPortFrom(h.HostIP, 53), nil)
 	h.upstream = startUpstream(t, netip.AddrPortFrom(h.HostIP, 10053), map[string]string{"app.w1." + baseDomain: "172.18.201.1"})
 	if h.lookups, err = cluster.Program(t.Context(), t.TempDir(), "./rollout/lookups"); err != nil {
@@ -58,16 +58,18 @@ func newHouse(t *testing.T) *house {
 	return h
 }
 
-func (h *house) cluster() rollout.Cluster { return rollout.Cluster{Name: h.Name, Config: h.rights} }
+func (h *podCluster) cluster() rollout.Cluster {
+	return rollout.Cluster{Name: h.Name, Config: h.account}
+}
 
-func (h *house) wish() rollout.Wish {
+func (h *podCluster) desired() rollout.Wish {
 	return rollout.Wish{
 		Forwards: []corefile.Forward{{Zones: []string{baseDomain}, Upstreams: []netip.AddrPort{h.upstream.addr}}},
 		Probe:    []string{"app.w1." + baseDomain},
 	}
 }
 
-func (h *house) corefile(t *testing.T) string {
+func (h *podCluster) corefile(t *testing.T) string {
 	t.Helper()
 	cm, err := h.api.CoreV1().ConfigMaps("kube-system").Get(t.Context(), "coredns", metav1.GetOptions{})
 	if err != nil {
@@ -76,7 +78,7 @@ func (h *house) corefile(t *testing.T) string {
 	return cm.Data["Corefile"]
 }
 
-func (h *house) setCorefile(t *testing.T, text string) {
+func (h *podCluster) setCorefile(t *testing.T, text string) {
 	t.Helper()
 	maps := h.api.CoreV1().ConfigMaps("kube-system")
 	cm, err := maps.Get(t.Context(), "coredns", metav1.GetOptions{})
@@ -89,16 +91,16 @@ func (h *house) setCorefile(t *testing.T, text string) {
 	}
 }
 
-// ask asks for cluster names from the node, without pause.
-func (h *house) ask(t *testing.T, options ...string) (stop func() cluster.Tally) {
+// startLookups queries cluster names continuously from the node.
+func (h *podCluster) startLookups(t *testing.T, options ...string) (stop func() cluster.Tally) {
 	t.Helper()
-	asking, err := h.AskNames(t.Context(), h.lookups, options...)
+	lookups, err := h.AskNames(t.Context(), h.lookups, options...)
 	if err != nil {
 		t.Fatal(err)
 	}
 	return func() cluster.Tally {
 		t.Helper()
-		tally, err := asking.Stop()
+		tally, err := lookups.Stop()
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -106,8 +108,8 @@ func (h *house) ask(t *testing.T, options ...string) (stop func() cluster.Tally)
 	}
 }
 
-// resolve asks cluster DNS from the node.
-func (h *house) resolve(ctx context.Context, name string) (string, error) {
+// resolve queries the cluster DNS from the node.
+func (h *podCluster) resolve(ctx context.Context, name string) (string, error) {
 	return h.Exec(ctx, "dig", "+short", "+time=2", "+tries=1", "@"+h.DNSIP.String(), name)
 }
 
@@ -206,25 +208,25 @@ func want(t *testing.T, r rollout.Report, conditions map[string]string) {
 
 // TestCluster rolls out to a cluster with two replicas of CoreDNS and the stock reload interval.
 func TestCluster(t *testing.T) {
-	h := newHouse(t)
-	t.Run("a good edit and its removal go unnoticed", h.goodEdit)
+	h := newPodCluster(t)
+	t.Run("no lookup fails during a valid edit and its removal", h.goodEdit)
 	t.Run("the load gate refuses", h.loadGateRefuses)
-	t.Run("takes back", h.rollsBack)
-	t.Run("a Service that leads nowhere", h.clientsFail)
-	t.Run("a key of our own where the Corefile imports one", h.customKey)
+	t.Run("rolls back", h.rollsBack)
+	t.Run("a broken Service is reported", h.clientsFail)
+	t.Run("an imported ConfigMap is edited instead of the Corefile", h.customKey)
 }
 
-func (h *house) goodEdit(t *testing.T) {
+func (h *podCluster) goodEdit(t *testing.T) {
 	original := h.corefile(t)
 	e := newEngine(t, rollout.Options{})
-	p, err := e.Plan(t.Context(), h.cluster(), h.wish())
+	p, err := e.Plan(t.Context(), h.cluster(), h.desired())
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Logf("plan: %s\n%s", show(p.Report), p.Diff)
-	stop := h.ask(t, "-least=2000")
+	stop := h.startLookups(t, "-least=2000")
 	start := time.Now()
-	r, err := e.Apply(t.Context(), h.cluster(), h.wish())
+	r, err := e.Apply(t.Context(), h.cluster(), h.desired())
 	if err != nil {
 		t.Fatalf("%v\n%s", err, show(r))
 	}
@@ -236,7 +238,7 @@ func (h *house) goodEdit(t *testing.T) {
 	if got, err := h.resolve(t.Context(), "app.w1."+baseDomain); err != nil || got != "172.18.201.1\n" {
 		t.Errorf("app.w1.%s: %q, %v", baseDomain, got, err)
 	}
-	if r, err = e.Check(t.Context(), h.cluster(), h.wish()); err != nil {
+	if r, err = e.Check(t.Context(), h.cluster(), h.desired()); err != nil {
 		t.Fatal(err)
 	}
 	want(t, r, map[string]string{rollout.Applied: "True", rollout.Loaded: "True", rollout.Resolving: "True", rollout.Degraded: "False"})
@@ -252,12 +254,12 @@ func (h *house) goodEdit(t *testing.T) {
 		t.Errorf("lookups failed: %v", tally.Failed)
 	}
 	if got := h.corefile(t); got != original {
-		t.Errorf("the original is not back:\n%s", got)
+		t.Errorf("the original was not restored:\n%s", got)
 	}
 }
 
-// clientsFail is a cluster whose replicas answer, while the address that its pods ask does not.
-func (h *house) clientsFail(t *testing.T) {
+// clientsFail breaks the Service kube-dns, so that the replicas respond but pods cannot reach them.
+func (h *podCluster) clientsFail(t *testing.T) {
 	port := func(target string) {
 		t.Helper()
 		patch := `[{"op":"replace","path":"/spec/ports/0/targetPort","value":` + target + `}]`
@@ -266,10 +268,10 @@ func (h *house) clientsFail(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	e := newEngine(t, rollout.Options{Notify: onWritten(h.hurry)})
+	e := newEngine(t, rollout.Options{Notify: onWritten(h.refreshMounts)})
 	port("5399")
 	defer port("53")
-	r, err := e.Apply(t.Context(), h.cluster(), h.wish())
+	r, err := e.Apply(t.Context(), h.cluster(), h.desired())
 	if err != nil {
 		t.Fatalf("%v\n%s", err, show(r))
 	}
@@ -280,13 +282,13 @@ func (h *house) clientsFail(t *testing.T) {
 		rollout.Resolving: "False/ClientsFailing",
 		rollout.Degraded:  "False",
 	})
-	if r, err = e.Check(t.Context(), h.cluster(), h.wish()); err != nil {
+	if r, err = e.Check(t.Context(), h.cluster(), h.desired()); err != nil {
 		t.Fatal(err)
 	}
 	want(t, r, map[string]string{rollout.Resolving: "False/ClientsFailing"})
 	port("53")
 	err = stack.Eventually(t.Context(), time.Minute, func(context.Context) error {
-		if r, err = e.Apply(t.Context(), h.cluster(), h.wish()); err == nil && !r.Is(rollout.Resolving) {
+		if r, err = e.Apply(t.Context(), h.cluster(), h.desired()); err == nil && !r.Is(rollout.Resolving) {
 			err = errors.New(r.Condition(rollout.Resolving).Message)
 		}
 		return err
@@ -299,8 +301,8 @@ func (h *house) clientsFail(t *testing.T) {
 	}
 }
 
-// customKey is a cluster whose owner keeps the Corefile and imports what others add.
-func (h *house) customKey(t *testing.T) {
+// customKey uses a Corefile that imports coredns-custom. The Corefile itself must not change.
+func (h *podCluster) customKey(t *testing.T) {
 	h.setCorefile(t, strings.Replace(h.corefile(t), "    reload\n", "    reload 5s 1s\n", 1)+"import /etc/coredns/custom/*.server\n")
 	original := h.corefile(t)
 	patch := `{"spec":{"template":{"spec":{
@@ -309,12 +311,12 @@ func (h *house) customKey(t *testing.T) {
 	if _, err := h.Kubectl(t.Context(), "", "--namespace", "kube-system", "patch", "deployment", "coredns", "--patch", patch); err != nil {
 		t.Fatal(err)
 	}
-	if err := h.settles(t); err != nil {
+	if err := h.awaitCoreDNS(t); err != nil {
 		t.Fatal(err)
 	}
-	e := newEngine(t, rollout.Options{Notify: onWritten(h.hurry)})
-	stop := h.ask(t)
-	r, err := e.Apply(t.Context(), h.cluster(), h.wish())
+	e := newEngine(t, rollout.Options{Notify: onWritten(h.refreshMounts)})
+	stop := h.startLookups(t)
+	r, err := e.Apply(t.Context(), h.cluster(), h.desired())
 	if err != nil {
 		t.Fatalf("%v\n%s", err, show(r))
 	}

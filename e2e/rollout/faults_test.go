@@ -17,8 +17,8 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// faulty plans like the dialect and then spoils what is to be written, as a fault of ours would that no check knows.
-func faulty(spoil func(text string) string) func(*dialect.Dialect, []corefile.Forward) (dialect.Change, error) {
+// faultyPlanner corrupts the dialect's plan. It simulates a bug that no static check detects.
+func faultyPlanner(corrupt func(text string) string) func(*dialect.Dialect, []corefile.Forward) (dialect.Change, error) {
 	return func(d *dialect.Dialect, want []corefile.Forward) (dialect.Change, error) {
 		change, err := d.Plan(want)
 		if err != nil || len(want) == 0 {
@@ -26,10 +26,10 @@ func faulty(spoil func(text string) string) func(*dialect.Dialect, []corefile.Fo
 		}
 		var edits []dialect.Edit
 		for _, e := range change.Edits {
-			text := spoil(string(e.After))
+			text := corrupt(string(e.After))
 			change.Cluster.Corefile = []byte(text)
 			if text == string(e.Before) {
-				continue // it is there already
+				continue // already written
 			}
 			e.After = []byte(text)
 			if err := unstructured.SetNestedField(e.Object.Object, text, "data", e.Key); err != nil {
@@ -42,15 +42,15 @@ func faulty(spoil func(text string) string) func(*dialect.Dialect, []corefile.Fo
 	}
 }
 
-// The faults: one that CoreDNS refuses, and one that it loads and that leaves nobody to answer cluster names.
-func refused(text string) string {
+// CoreDNS rejects the first of these faults. It loads the second, and then no longer answers cluster names.
+func withInvalidPolicy(text string) string {
 	return strings.Replace(text, "policy sequential", "policy no-such-policy", 1)
 }
 
-func misplaced(text string) string { return strings.Replace(text, ".:53 {", ".:5353 {", 1) }
+func withWrongPort(text string) string { return strings.Replace(text, ".:53 {", ".:5353 {", 1) }
 
-// hurry makes the kubelet look at what the pods mount, which it does by itself once a minute or so.
-func (h *house) hurry() {
+// refreshMounts annotates the CoreDNS pods, so that the kubelet updates their volumes before its next periodic sync.
+func (h *podCluster) refreshMounts() {
 	list, err := h.api.CoreV1().Pods("kube-system").List(context.Background(), metav1.ListOptions{LabelSelector: "k8s-app=kube-dns"})
 	if err != nil {
 		return
@@ -70,28 +70,28 @@ func onWritten(f func()) func(string, rollout.Event) {
 	}
 }
 
-func (h *house) loadGateRefuses(t *testing.T) {
+func (h *podCluster) loadGateRefuses(t *testing.T) {
 	original := h.corefile(t)
 	for name, c := range map[string]struct {
-		spoil func(string) string
-		says  string
+		corrupt func(string) string
+		message string
 	}{
-		"what does not load":                {refused, "no-such-policy"},
-		"what loads and answers no cluster": {misplaced, "no longer answers the cluster's own names"},
+		"a Corefile that does not load":        {withInvalidPolicy, "no-such-policy"},
+		"a Corefile that breaks cluster names": {withWrongPort, "no longer answers the cluster's own names"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			e := newEngine(t, rollout.Options{Planner: faulty(c.spoil)})
+			e := newEngine(t, rollout.Options{Planner: faultyPlanner(c.corrupt)})
 			start := time.Now()
-			wish := h.wish()
-			wish.Gate = rollout.GateRequire
-			r, err := e.Apply(t.Context(), h.cluster(), wish)
+			desired := h.desired()
+			desired.Gate = rollout.GateRequire
+			r, err := e.Apply(t.Context(), h.cluster(), desired)
 			if err != nil {
 				t.Fatal(err)
 			}
 			t.Logf("refused after %s: %s", time.Since(start).Round(time.Millisecond), r.Condition(rollout.Validated).Message)
 			want(t, r, map[string]string{rollout.Validated: "False/LoadGate", rollout.Applied: "False/Refused"})
-			if !strings.Contains(r.Condition(rollout.Validated).Message, c.says) {
-				t.Errorf("want a message with %q, got %q", c.says, r.Condition(rollout.Validated).Message)
+			if !strings.Contains(r.Condition(rollout.Validated).Message, c.message) {
+				t.Errorf("want a message with %q, got %q", c.message, r.Condition(rollout.Validated).Message)
 			}
 			if r.Changed || h.corefile(t) != original {
 				t.Error("something was written")
@@ -100,15 +100,15 @@ func (h *house) loadGateRefuses(t *testing.T) {
 	}
 }
 
-// rollsBack lets faults through the gates and past them.
-func (h *house) rollsBack(t *testing.T) {
+// rollsBack disables the load gate, so that the faults reach the cluster.
+func (h *podCluster) rollsBack(t *testing.T) {
 	original := h.corefile(t)
-	wish := h.wish()
-	wish.Gate = rollout.GateOff
-	t.Run("what CoreDNS refuses, unnoticed by clients", func(t *testing.T) {
-		stop := h.ask(t)
-		e := newEngine(t, rollout.Options{Planner: faulty(refused), Notify: onWritten(h.hurry)})
-		r, err := e.Apply(t.Context(), h.cluster(), wish)
+	desired := h.desired()
+	desired.Gate = rollout.GateOff
+	t.Run("a rejected Corefile without failed lookups", func(t *testing.T) {
+		stop := h.startLookups(t)
+		e := newEngine(t, rollout.Options{Planner: faultyPlanner(withInvalidPolicy), Notify: onWritten(h.refreshMounts)})
+		r, err := e.Apply(t.Context(), h.cluster(), desired)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -120,14 +120,14 @@ func (h *house) rollsBack(t *testing.T) {
 			t.Errorf("lookups failed: %v", tally.Failed)
 		}
 		if h.corefile(t) != original {
-			t.Errorf("the original is not back:\n%s", h.corefile(t))
+			t.Errorf("the original was not restored:\n%s", h.corefile(t))
 		}
 	})
-	t.Run("what leaves cluster names unanswered", func(t *testing.T) {
-		stop := h.ask(t)
-		e := newEngine(t, rollout.Options{Planner: faulty(misplaced), Notify: onWritten(h.hurry)})
-		wish.Attempt = "second"
-		r, err := e.Apply(t.Context(), h.cluster(), wish)
+	t.Run("a Corefile that breaks cluster names", func(t *testing.T) {
+		stop := h.startLookups(t)
+		e := newEngine(t, rollout.Options{Planner: faultyPlanner(withWrongPort), Notify: onWritten(h.refreshMounts)})
+		desired.Attempt = "second"
+		r, err := e.Apply(t.Context(), h.cluster(), desired)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -139,15 +139,15 @@ func (h *house) rollsBack(t *testing.T) {
 			t.Errorf("want a rollback that restores cluster names")
 		}
 		if h.corefile(t) != original {
-			t.Errorf("the original is not back:\n%s", h.corefile(t))
+			t.Errorf("the original was not restored:\n%s", h.corefile(t))
 		}
-		if err := h.settles(t); err != nil {
+		if err := h.awaitCoreDNS(t); err != nil {
 			t.Error(err)
 		}
 	})
-	t.Run("and does not try it again until somebody says so", func(t *testing.T) {
+	t.Run("and does not retry the same attempt", func(t *testing.T) {
 		e := newEngine(t, rollout.Options{})
-		r, err := e.Apply(t.Context(), h.cluster(), wish)
+		r, err := e.Apply(t.Context(), h.cluster(), desired)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -156,14 +156,14 @@ func (h *house) rollsBack(t *testing.T) {
 			t.Error("something was written")
 		}
 	})
-	if err := h.forget(t); err != nil {
+	if err := h.clearState(t); err != nil {
 		t.Fatal(err)
 	}
 }
 
-// settles waits until cluster DNS is whole again, and those who left it are gone: a pod that ends refuses what kube-proxy
-// still sends it.
-func (h *house) settles(t *testing.T) error {
+// awaitCoreDNS waits until all replicas are ready and the old pods are gone. A terminating pod refuses the queries that kube-proxy still
+// sends to it.
+func (h *podCluster) awaitCoreDNS(t *testing.T) error {
 	_, err := h.Kubectl(t.Context(), "", "--namespace", "kube-system", "rollout", "status", "deployment/coredns", "--timeout=120s")
 	if err != nil {
 		return err
@@ -177,8 +177,8 @@ func (h *house) settles(t *testing.T) error {
 	})
 }
 
-// forget takes away what the engine remembers, so that the next case starts afresh.
-func (h *house) forget(t *testing.T) error {
+// clearState deletes the engine's stored state, so that it does not affect the next subtest.
+func (h *podCluster) clearState(t *testing.T) error {
 	_, err := newEngine(t, rollout.Options{}).Remove(t.Context(), h.cluster())
 	return err
 }

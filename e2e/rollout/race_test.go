@@ -19,36 +19,36 @@ import (
 	"github.com/spokedns/spokedns/corednsconfig/rollout"
 )
 
-// TestRacingWriters lets a thousand edits of others meet edits of ours, which come and go all the while. On a busy machine ours
-// hardly get a turn, and the others go on more slowly until there were some.
-func TestRacingWriters(t *testing.T) {
-	l := newLand(t)
-	const writers, edits, more, enough = 8, 125, 60, 5
+// Other writers make a thousand edits while the engine repeatedly adds and removes its block. On a busy machine the engine rarely wins, so
+// the others then continue more slowly until it has written often enough.
+func TestConcurrentEditsAreNotLost(t *testing.T) {
+	l := newLocalCluster(t)
+	const writers, edits, extraEdits, minWrites = 8, 125, 60, 5
 	stop := make(chan struct{})
 	var ours sync.WaitGroup
-	var written, busy atomic.Int64
+	var written, conflicts atomic.Int64
 	ours.Go(func() {
-		for in := true; ; {
+		for apply := true; ; {
 			select {
 			case <-stop:
 				return
 			default:
 			}
 			ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
-			e := l.engine(t, rollout.Options{Notify: onWritten(cancel)}) // to be written is enough here
+			e := l.engine(t, rollout.Options{Notify: onWritten(cancel)}) // do not wait for the reload
 			var r rollout.Report
 			var err error
-			if in {
-				r, err = e.Apply(ctx, l.cluster(), l.wish())
+			if apply {
+				r, err = e.Apply(ctx, l.cluster(), l.desired())
 			} else {
 				r, err = e.Remove(ctx, l.cluster())
 			}
 			switch {
 			case r.Changed:
 				written.Add(1)
-				in = !in
+				apply = !apply
 			case apierrors.IsConflict(err):
-				busy.Add(1)
+				conflicts.Add(1)
 			case err != nil && ctx.Err() == nil:
 				t.Errorf("%v\n%s", err, show(r))
 			}
@@ -59,7 +59,7 @@ func TestRacingWriters(t *testing.T) {
 	var made [writers]int
 	for w := range writers {
 		g.Go(func() error {
-			for i := 0; i < edits || i < edits+more && written.Load() < enough; i++ {
+			for i := 0; i < edits || i < edits+extraEdits && written.Load() < minWrites; i++ {
 				if err := l.addLine(t.Context(), fmt.Sprintf("# edit %d of writer %d", i, w)); err != nil {
 					return err
 				}
@@ -79,7 +79,7 @@ func TestRacingWriters(t *testing.T) {
 	close(stop)
 	ours.Wait()
 	e := l.engine(t, rollout.Options{})
-	l.apply(t, e, l.wish())
+	l.apply(t, e, l.desired())
 	text := l.corefile(t)
 	if n := strings.Count(text, "openmcp.cluster:"); n != 1 {
 		t.Errorf("want one block of ours, got %d", n)
@@ -98,17 +98,17 @@ func TestRacingWriters(t *testing.T) {
 		}
 	}
 	rest := withoutEdits(left)
-	t.Logf("%d edits of others beside %d of ours (%d given up after five tries): %d lost", all, written.Load(), busy.Load(), lost)
+	t.Logf("%d edits of others beside %d of ours (%d given up after five tries): %d lost", all, written.Load(), conflicts.Load(), lost)
 	if lost != 0 || rest != l.original {
-		t.Errorf("%d edits lost; besides them is left:\n%s", lost, rest)
+		t.Errorf("%d edits lost; the Corefile without the edits is:\n%s", lost, rest)
 	}
-	if written.Load() < enough {
-		t.Errorf("ours were written %d times; that is no race", written.Load())
+	if written.Load() < minWrites {
+		t.Errorf("the engine wrote only %d times, too few for a race", written.Load())
 	}
 }
 
-// addLine adds a line at the head of the Corefile, as a careful writer does.
-func (l *land) addLine(ctx context.Context, line string) error {
+// addLine prepends a line to the Corefile, and retries on conflicts.
+func (l *localCluster) addLine(ctx context.Context, line string) error {
 	maps := l.api.CoreV1().ConfigMaps("kube-system")
 	for {
 		cm, err := maps.Get(ctx, "coredns", metav1.GetOptions{})
@@ -133,8 +133,8 @@ func withoutEdits(text string) string {
 	return strings.Join(kept, "")
 }
 
-// TestHungCluster asks a cluster that takes connections and says nothing.
-func TestHungCluster(t *testing.T) {
+// The API server accepts connections but never responds.
+func TestCallsToAHungClusterTimeOut(t *testing.T) {
 	listener, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -156,20 +156,20 @@ func TestHungCluster(t *testing.T) {
 			p, err := e.Plan(ctx, c, rollout.Wish{Forwards: nil})
 			return p.Report, err
 		},
-		"Apply":  func(ctx context.Context) (rollout.Report, error) { return e.Apply(ctx, c, anyWish()) },
-		"Check":  func(ctx context.Context) (rollout.Report, error) { return e.Check(ctx, c, anyWish()) },
+		"Apply":  func(ctx context.Context) (rollout.Report, error) { return e.Apply(ctx, c, anyDesired()) },
+		"Check":  func(ctx context.Context) (rollout.Report, error) { return e.Check(ctx, c, anyDesired()) },
 		"Remove": func(ctx context.Context) (rollout.Report, error) { return e.Remove(ctx, c) },
 	} {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		r, err := call(ctx)
 		if err == nil || ctx.Err() != nil {
-			t.Errorf("%s: want it to give up by itself, got %v", name, err)
+			t.Errorf("%s: want the engine's own timeout, got %v", name, err)
 		}
 		want(t, r, map[string]string{rollout.Detected: "Unknown/Unreachable"})
 		cancel()
 	}
 }
 
-func anyWish() rollout.Wish {
-	return (&land{upstream: &upstream{}}).wish()
+func anyDesired() rollout.Wish {
+	return (&localCluster{upstream: &upstream{}}).desired()
 }

@@ -1,5 +1,5 @@
-// Command lookups owns a client that asks a DNS server without pause, as a busy pod does, until its standard input ends and it has
-// asked often enough; then it says how often it asked and what went wrong.
+// Command lookups queries a DNS server continuously, as a busy pod does, until its standard input is closed and it has sent the minimum
+// number of queries. It then prints a Tally as JSON.
 package main
 
 import (
@@ -17,19 +17,19 @@ import (
 	"github.com/miekg/dns"
 )
 
-// Tally is what it says.
+// Tally is the final report.
 type Tally struct {
 	Asked  int
-	Failed []string      // at most mostFailed
-	Worst  time.Duration // of an answer
+	Failed []string      // at most maxFailures
+	Worst  time.Duration // the longest response time
 
 	port int
 }
 
 const (
-	mostFailed = 100
-	pause      = 5 * time.Millisecond
-	patience   = 5 * time.Second // that of the C library's resolver
+	maxFailures = 100
+	pause       = 5 * time.Millisecond
+	timeout     = 5 * time.Second // that of the C library's resolver
 )
 
 func main() {
@@ -46,15 +46,15 @@ func main() {
 		stop()
 	}()
 	t := Tally{port: int(time.Now().UnixMilli() / pause.Milliseconds())}
-	for i := 0; ctx.Err() == nil || t.Asked < *least && len(t.Failed) < mostFailed; i++ {
-		t.ask(server, names[i%len(names)])
+	for i := 0; ctx.Err() == nil || t.Asked < *least && len(t.Failed) < maxFailures; i++ {
+		t.query(server, names[i%len(names)])
 		time.Sleep(pause)
 	}
 	_ = json.NewEncoder(os.Stdout).Encode(t)
 }
 
-// ask asks once, from a port of its own, so that every question may go to another replica. Nothing is asked again.
-func (t *Tally) ask(server, name string) {
+// query sends one query without retries. It uses a new source port, so that each query can reach another replica.
+func (t *Tally) query(server, name string) {
 	t.Asked++
 	conn, err := t.dial(server)
 	if err != nil {
@@ -62,7 +62,7 @@ func (t *Tally) ask(server, name string) {
 		return
 	}
 	defer conn.Close()
-	client := dns.Client{Timeout: patience}
+	client := dns.Client{Timeout: timeout}
 	reply, rtt, err := client.ExchangeWithConn(new(dns.Msg).SetQuestion(dns.Fqdn(name), dns.TypeA), conn)
 	switch {
 	case err != nil:
@@ -75,9 +75,9 @@ func (t *Tally) ask(server, name string) {
 	t.fail(name, err)
 }
 
-// dial takes the next port that is free. Where the questions of a port go is remembered for half a minute (connection
-// tracking): a port is taken again later only, as with any client that does not ask a hundred times a second. The first port goes by
-// the clock, so that a client does not take those of the one before it.
+// dial uses the next free source port. conntrack keeps a port's destination for 30 s, so ports must not be reused sooner, which a client
+// with a normal query rate would not do either. The first port depends on the clock, so that a client does not reuse the ports of the
+// previous client.
 func (t *Tally) dial(server string) (*dns.Conn, error) {
 	const lowest, highest = 12_000, 32_000
 	for {
@@ -94,7 +94,7 @@ func (t *Tally) dial(server string) (*dns.Conn, error) {
 }
 
 func (t *Tally) fail(name string, err error) {
-	if len(t.Failed) < mostFailed {
+	if len(t.Failed) < maxFailures {
 		t.Failed = append(t.Failed, fmt.Sprintf("%s %s: %v", time.Now().UTC().Format(time.TimeOnly), name, err))
 	}
 }

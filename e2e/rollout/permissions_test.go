@@ -18,13 +18,13 @@ import (
 	"github.com/spokedns/spokedns/corednsconfig/rollout"
 )
 
-// inSystem are rules in the namespace of cluster DNS.
-func inSystem(rules ...[]rbacv1.PolicyRule) dialect.Right {
+// inKubeSystem scopes the rules to the namespace of the cluster DNS.
+func inKubeSystem(rules ...[]rbacv1.PolicyRule) dialect.Right {
 	return dialect.Right{Namespace: "kube-system", Rules: slices.Concat(rules...)}
 }
 
-// account is the configuration of a service account that has these rights and no others.
-func account(t *testing.T, server *rest.Config, api kubernetes.Interface, name string, rights []dialect.Right) *rest.Config {
+// account creates a service account with exactly these permissions, and returns its client configuration.
+func account(t *testing.T, server *rest.Config, api kubernetes.Interface, name string, permissions []dialect.Right) *rest.Config {
 	t.Helper()
 	account := rbacv1.Subject{Kind: "ServiceAccount", Namespace: "default", Name: name}
 	_, err := api.CoreV1().ServiceAccounts(account.Namespace).Create(t.Context(),
@@ -32,11 +32,11 @@ func account(t *testing.T, server *rest.Config, api kubernetes.Interface, name s
 	if err != nil {
 		t.Fatal(err)
 	}
-	for i, right := range rights {
-		meta := metav1.ObjectMeta{Name: fmt.Sprintf("%s-%d", name, i), Namespace: right.Namespace}
-		if right.Namespace == "" {
+	for i, permission := range permissions {
+		meta := metav1.ObjectMeta{Name: fmt.Sprintf("%s-%d", name, i), Namespace: permission.Namespace}
+		if permission.Namespace == "" {
 			_, err = api.RbacV1().ClusterRoles().Create(t.Context(),
-				&rbacv1.ClusterRole{ObjectMeta: meta, Rules: right.Rules}, metav1.CreateOptions{})
+				&rbacv1.ClusterRole{ObjectMeta: meta, Rules: permission.Rules}, metav1.CreateOptions{})
 			if err == nil {
 				_, err = api.RbacV1().ClusterRoleBindings().Create(t.Context(), &rbacv1.ClusterRoleBinding{
 					ObjectMeta: meta, Subjects: []rbacv1.Subject{account},
@@ -44,10 +44,10 @@ func account(t *testing.T, server *rest.Config, api kubernetes.Interface, name s
 				}, metav1.CreateOptions{})
 			}
 		} else {
-			_, err = api.RbacV1().Roles(right.Namespace).Create(t.Context(),
-				&rbacv1.Role{ObjectMeta: meta, Rules: right.Rules}, metav1.CreateOptions{})
+			_, err = api.RbacV1().Roles(permission.Namespace).Create(t.Context(),
+				&rbacv1.Role{ObjectMeta: meta, Rules: permission.Rules}, metav1.CreateOptions{})
 			if err == nil {
-				_, err = api.RbacV1().RoleBindings(right.Namespace).Create(t.Context(), &rbacv1.RoleBinding{
+				_, err = api.RbacV1().RoleBindings(permission.Namespace).Create(t.Context(), &rbacv1.RoleBinding{
 					ObjectMeta: meta, Subjects: []rbacv1.Subject{account},
 					RoleRef: rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "Role", Name: meta.Name},
 				}, metav1.CreateOptions{})
@@ -68,30 +68,29 @@ func account(t *testing.T, server *rest.Config, api kubernetes.Interface, name s
 	}
 }
 
-// narrowRights: with the rights to read everything is planned and nothing written; without those for trial pods a change is
-// written, followed and taken back.
-func (l *land) narrowRights(t *testing.T) {
-	e, read := l.engine(t, rollout.Options{}), append(dialect.ReadRights(), inSystem(rollout.ReadRules()))
+// minimalPermissions checks that read permissions allow Plan but not Apply. Apply and Remove work without the permissions for trial pods.
+func (l *localCluster) minimalPermissions(t *testing.T) {
+	e, read := l.engine(t, rollout.Options{}), append(dialect.ReadRights(), inKubeSystem(rollout.ReadRules()))
 	at := rollout.Cluster{Name: "land", Config: account(t, l.server.Config, l.api, "reads", read)}
-	p, err := e.Plan(t.Context(), at, l.wish())
+	p, err := e.Plan(t.Context(), at, l.desired())
 	if err != nil || !strings.Contains(p.Diff, "+"+baseDomain) {
 		t.Errorf("plan: %v, diff\n%s", err, p.Diff)
 	}
-	if _, err := e.Apply(t.Context(), at, l.wish()); !apierrors.IsForbidden(err) || l.corefile(t) != l.original {
-		t.Errorf("with the rights to read: %v, and the Corefile is\n%s", err, l.corefile(t))
+	if _, err := e.Apply(t.Context(), at, l.desired()); !apierrors.IsForbidden(err) || l.corefile(t) != l.original {
+		t.Errorf("with read permissions: %v, and the Corefile is\n%s", err, l.corefile(t))
 	}
 
-	memory := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: rollout.SecretName}}
-	if _, err := l.api.CoreV1().Secrets("kube-system").Create(t.Context(), memory, metav1.CreateOptions{}); err != nil {
+	state := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: rollout.SecretName}}
+	if _, err := l.api.CoreV1().Secrets("kube-system").Create(t.Context(), state, metav1.CreateOptions{}); err != nil {
 		t.Fatal(err)
 	}
-	write := slices.Concat(read, dialect.WriteRights(dialect.Corefile, false), []dialect.Right{inSystem(rollout.WriteRules())})
+	write := slices.Concat(read, dialect.WriteRights(dialect.Corefile, false), []dialect.Right{inKubeSystem(rollout.WriteRules())})
 	at.Config = account(t, l.server.Config, l.api, "writes", write)
-	r, err := e.Apply(t.Context(), at, l.wish())
+	r, err := e.Apply(t.Context(), at, l.desired())
 	if err != nil {
 		t.Fatal(err)
 	}
-	want(t, r, good())
+	want(t, r, healthyConditions())
 	if r, err = e.Remove(t.Context(), at); err != nil || l.corefile(t) != l.original {
 		t.Errorf("removal: %v, %s, left behind\n%s", err, show(r), l.corefile(t))
 	}

@@ -25,10 +25,10 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// land is a real API server and a real CoreDNS. The test plays the kubelet: it copies the ConfigMap to the file that
-// CoreDNS watches, and starts CoreDNS again when its pod was deleted.
-type land struct {
-	t        *testing.T // what it lives with
+// localCluster is an API server and a local CoreDNS process. The test simulates the kubelet: it copies the ConfigMap to the file that
+// CoreDNS watches, and restarts CoreDNS when its pod is deleted.
+type localCluster struct {
+	t        *testing.T // the parent test, which outlives the subtests
 	server   *stack.APIServer
 	api      kubernetes.Interface
 	stack    *stack.Stack
@@ -43,7 +43,7 @@ type land struct {
 	starts  int
 }
 
-const landCorefile = `# kept by hand
+const localCorefile = `# kept by hand
 .:PORT {
     bind 127.0.0.1
     errors
@@ -57,10 +57,10 @@ const landCorefile = `# kept by hand
 }
 `
 
-func newLand(t *testing.T) *land {
+func newLocalCluster(t *testing.T) *localCluster {
 	t.Helper()
 	s := stack.ForTest(t)
-	l := &land{t: t, stack: s, dir: filepath.Join(t.TempDir(), "config")}
+	l := &localCluster{t: t, stack: s, dir: filepath.Join(t.TempDir(), "config")}
 	var err error
 	if l.server, err = s.APIServer(t.Context(), stack.APIServerConfig{}); err != nil {
 		t.Fatal(err)
@@ -72,7 +72,7 @@ func newLand(t *testing.T) *land {
 	l.upstream = startUpstream(t, netip.AddrPortFrom(netip.MustParseAddr("127.0.0.1"), uint16(freePort(t))), //nolint:gosec // a port
 		map[string]string{"app.w1." + baseDomain: "172.18.201.1"})
 	l.original = strings.NewReplacer("PORT", strconv.Itoa(l.port), "METRICS", strconv.Itoa(l.metrics), "KUBECONFIG", l.server.Kubeconfig).
-		Replace(landCorefile)
+		Replace(localCorefile)
 	if err := os.MkdirAll(l.dir, 0o755); err != nil {
 		t.Fatal(err)
 	}
@@ -103,8 +103,8 @@ func freePort(t *testing.T) int {
 	return port
 }
 
-// install makes what an installer makes.
-func (l *land) install(t *testing.T) {
+// install creates the objects of the cluster DNS.
+func (l *localCluster) install(t *testing.T) {
 	t.Helper()
 	meta := metav1.ObjectMeta{Namespace: "kube-system", Name: "coredns"}
 	dns := metav1.ObjectMeta{Namespace: "kube-system", Name: "kube-dns", Labels: map[string]string{"k8s-app": "kube-dns"}}
@@ -137,7 +137,7 @@ func (l *land) install(t *testing.T) {
 	l.createPod(t.Context())
 }
 
-func (l *land) createPod(ctx context.Context) {
+func (l *localCluster) createPod(ctx context.Context) {
 	controlled := true
 	_, _ = l.api.CoreV1().Pods("kube-system").Create(ctx, &corev1.Pod{
 		ObjectMeta: metav1.ObjectMeta{
@@ -159,9 +159,9 @@ func (l *land) createPod(ctx context.Context) {
 	}, metav1.CreateOptions{})
 }
 
-// kubelet keeps the file and the process as the API server has them.
-func (l *land) kubelet(ctx context.Context) {
-	running := current{}
+// kubelet keeps the file and the process in sync with the ConfigMap and the pod.
+func (l *localCluster) kubelet(ctx context.Context) {
+	running := runningPod{}
 	for ctx.Err() == nil {
 		_ = l.sync(ctx, &running)
 		select {
@@ -171,10 +171,10 @@ func (l *land) kubelet(ctx context.Context) {
 	}
 }
 
-// current is the pod whose process runs.
-type current struct{ uid string }
+// runningPod is the pod whose process runs.
+type runningPod struct{ uid string }
 
-func (l *land) sync(ctx context.Context, running *current) error {
+func (l *localCluster) sync(ctx context.Context, running *runningPod) error {
 	cm, err := l.api.CoreV1().ConfigMaps("kube-system").Get(ctx, "coredns", metav1.GetOptions{})
 	if err != nil {
 		return err
@@ -191,13 +191,13 @@ func (l *land) sync(ctx context.Context, running *current) error {
 	pod, err := l.api.CoreV1().Pods("kube-system").Get(ctx, "coredns-0", metav1.GetOptions{})
 	switch {
 	case apierrors.IsNotFound(err):
-		l.end()
+		l.killCoreDNS()
 		l.createPod(ctx)
 		return nil
 	case err != nil:
 		return err
 	case pod.DeletionTimestamp != nil:
-		l.end()
+		l.killCoreDNS()
 		now := int64(0)
 		return l.api.CoreV1().Pods("kube-system").Delete(ctx, pod.Name, metav1.DeleteOptions{GracePeriodSeconds: &now})
 	case running.uid == string(pod.UID) && l.alive():
@@ -223,7 +223,7 @@ func (l *land) sync(ctx context.Context, running *current) error {
 	return err
 }
 
-func (l *land) start(ctx context.Context) error {
+func (l *localCluster) start(ctx context.Context) error {
 	program, err := stack.Tool("coredns")
 	if err != nil {
 		return err
@@ -240,7 +240,7 @@ func (l *land) start(ctx context.Context) error {
 	return err
 }
 
-func (l *land) end() {
+func (l *localCluster) killCoreDNS() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.coredns != nil {
@@ -249,7 +249,7 @@ func (l *land) end() {
 	}
 }
 
-func (l *land) alive() bool {
+func (l *localCluster) alive() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.coredns == nil {
@@ -263,13 +263,13 @@ func (l *land) alive() bool {
 	}
 }
 
-func (l *land) addr() string { return net.JoinHostPort("127.0.0.1", strconv.Itoa(l.port)) }
+func (l *localCluster) addr() string { return net.JoinHostPort("127.0.0.1", strconv.Itoa(l.port)) }
 
-func (l *land) cluster() rollout.Cluster {
+func (l *localCluster) cluster() rollout.Cluster {
 	return rollout.Cluster{Name: "land", Config: l.server.Config}
 }
 
-func (l *land) wish() rollout.Wish {
+func (l *localCluster) desired() rollout.Wish {
 	return rollout.Wish{
 		Forwards: []corefile.Forward{{Zones: []string{baseDomain}, Upstreams: []netip.AddrPort{l.upstream.addr}}},
 		Probe:    []string{"app.w1." + baseDomain},
@@ -278,16 +278,16 @@ func (l *land) wish() rollout.Wish {
 }
 
 // dial stands in for port-forwarding, which needs a kubelet.
-func (l *land) dial(ctx context.Context, _ rollout.Cluster, _ *corev1.Pod, port int) (net.Conn, error) {
+func (l *localCluster) dial(ctx context.Context, _ rollout.Cluster, _ *corev1.Pod, port int) (net.Conn, error) {
 	return new(net.Dialer).DialContext(ctx, "tcp", net.JoinHostPort("127.0.0.1", strconv.Itoa(port)))
 }
 
-func (l *land) engine(t *testing.T, opts rollout.Options) *rollout.Engine {
+func (l *localCluster) engine(t *testing.T, opts rollout.Options) *rollout.Engine {
 	opts.Dial = l.dial
 	return newEngine(t, opts)
 }
 
-func (l *land) corefile(t *testing.T) string {
+func (l *localCluster) corefile(t *testing.T) string {
 	t.Helper()
 	cm, err := l.api.CoreV1().ConfigMaps("kube-system").Get(t.Context(), "coredns", metav1.GetOptions{})
 	if err != nil {
@@ -297,7 +297,7 @@ func (l *land) corefile(t *testing.T) string {
 }
 
 // write replaces the Corefile, as another owner does.
-func (l *land) write(t *testing.T, owner, text string) {
+func (l *localCluster) write(t *testing.T, owner, text string) {
 	t.Helper()
 	maps := l.api.CoreV1().ConfigMaps("kube-system")
 	cm, err := maps.Get(t.Context(), "coredns", metav1.GetOptions{})
@@ -310,7 +310,7 @@ func (l *land) write(t *testing.T, owner, text string) {
 	}
 }
 
-func (l *land) apply(t *testing.T, e *rollout.Engine, w rollout.Wish) rollout.Report {
+func (l *localCluster) apply(t *testing.T, e *rollout.Engine, w rollout.Wish) rollout.Report {
 	t.Helper()
 	r, err := e.Apply(t.Context(), l.cluster(), w)
 	if err != nil {
@@ -319,8 +319,8 @@ func (l *land) apply(t *testing.T, e *rollout.Engine, w rollout.Wish) rollout.Re
 	return r
 }
 
-// good is what a whole roll-out reports.
-func good() map[string]string {
+// healthyConditions returns the conditions after a successful rollout.
+func healthyConditions() map[string]string {
 	return map[string]string{
 		rollout.Detected: "True", rollout.Supported: "True", rollout.Validated: "True", rollout.Applied: "True",
 		rollout.Loaded: "True", rollout.Resolving: "True", rollout.Conflict: "False", rollout.Degraded: "False",

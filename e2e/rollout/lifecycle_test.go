@@ -14,32 +14,32 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// TestLand goes through the life of a cluster: others write, restart, migrate and revert beside us.
-func TestLand(t *testing.T) {
-	l := newLand(t)
-	t.Run("narrow rights do for a plan, and for a change that is not tried", l.narrowRights)
-	t.Run("what is wished is written, loaded and resolves", l.appliesAndRemoves)
-	t.Run("upstreams that are away lead to no edit", l.outage)
-	t.Run("CoreDNS started again runs the same", l.startedAgain)
-	t.Run("a roll-out that was cut off is taken up", l.takenUp)
+// Other programs restart CoreDNS, migrate the Corefile and revert our edits. The subtests share one cluster.
+func TestRolloutToleratesOutsideChanges(t *testing.T) {
+	l := newLocalCluster(t)
+	t.Run("minimal permissions suffice to plan and to apply without the load gate", l.minimalPermissions)
+	t.Run("forwarding rules are applied and removed", l.appliesAndRemoves)
+	t.Run("an upstream outage causes no edit", l.outage)
+	t.Run("a restarted CoreDNS is reported as loaded", l.survivesRestart)
+	t.Run("an interrupted rollout is resumed", l.resumesRollout)
 	t.Run("a migration that drops comments leads to no second block", l.migrated)
-	t.Run("an owner who keeps reverting is given way", l.reverted)
-	t.Run("the load gate has a CoreDNS of ours where pods cannot run", l.processGate)
-	t.Run("the original is back in the end", l.removed)
+	t.Run("repeated reverts are reported as a conflict and stop the edits", l.reverted)
+	t.Run("the load gate uses a local CoreDNS where pods cannot run", l.processGate)
+	t.Run("removal restores the original Corefile", l.removed)
 }
 
-func (l *land) appliesAndRemoves(t *testing.T) {
+func (l *localCluster) appliesAndRemoves(t *testing.T) {
 	e := l.engine(t, rollout.Options{})
-	r := l.apply(t, e, l.wish())
+	r := l.apply(t, e, l.desired())
 	t.Log(show(r))
-	want(t, r, good())
+	want(t, r, healthyConditions())
 	if r.Converged == 0 || r.LoadedReplicas != 1 || !strings.HasPrefix(r.Hash, "sha512:") {
 		t.Error("want one replica loaded, with a hash and a time")
 	}
-	if r = l.apply(t, e, l.wish()); r.Changed {
+	if r = l.apply(t, e, l.desired()); r.Changed {
 		t.Error("the second Apply changed something")
 	}
-	want(t, r, good())
+	want(t, r, healthyConditions())
 	r, err := e.Remove(t.Context(), l.cluster())
 	if err != nil {
 		t.Fatal(err)
@@ -49,17 +49,17 @@ func (l *land) appliesAndRemoves(t *testing.T) {
 		t.Errorf("want the original, got\n%s", got)
 	}
 	if _, err := l.api.CoreV1().Secrets("kube-system").Get(t.Context(), rollout.SecretName, metav1.GetOptions{}); err == nil {
-		t.Error("the memory is still there")
+		t.Error("the state Secret still exists")
 	}
 }
 
-func (l *land) outage(t *testing.T) {
+func (l *localCluster) outage(t *testing.T) {
 	e := l.engine(t, rollout.Options{})
-	want(t, l.apply(t, e, l.wish()), good())
+	want(t, l.apply(t, e, l.desired()), healthyConditions())
 	before := l.corefile(t)
 	l.upstream.stop()
-	// What is cached outlives the upstream; a name that was not asked for does not.
-	w := l.wish()
+	// Cached names still resolve without the upstream, so probe a name that was never queried.
+	w := l.desired()
 	w.Probe = []string{"other.w1." + baseDomain}
 	r, err := e.Check(t.Context(), l.cluster(), w)
 	if err != nil {
@@ -88,12 +88,12 @@ func (l *land) outage(t *testing.T) {
 	}
 }
 
-func (l *land) startedAgain(t *testing.T) {
+func (l *localCluster) survivesRestart(t *testing.T) {
 	e := l.engine(t, rollout.Options{})
-	want(t, l.apply(t, e, l.wish()), good())
-	l.end() // a crash: the same pod, another process, and no reload since
+	want(t, l.apply(t, e, l.desired()), healthyConditions())
+	l.killCoreDNS() // a crash: the same pod, another process, and no reload since
 	err := stack.Eventually(t.Context(), stack.Patience, func(ctx context.Context) error {
-		r, err := e.Check(ctx, l.cluster(), l.wish())
+		r, err := e.Check(ctx, l.cluster(), l.desired())
 		if err == nil && (!r.Is(rollout.Loaded) || !r.Is(rollout.Resolving)) {
 			err = errors.New(show(r))
 		}
@@ -104,26 +104,26 @@ func (l *land) startedAgain(t *testing.T) {
 	}
 }
 
-func (l *land) takenUp(t *testing.T) {
-	w := l.wish()
+func (l *localCluster) resumesRollout(t *testing.T) {
+	w := l.desired()
 	w.Forwards[0].Zones = append(w.Forwards[0].Zones, "second.example")
 	ctx, stop := context.WithCancel(t.Context())
 	e := l.engine(t, rollout.Options{Notify: onWritten(stop)})
 	if r, err := e.Apply(ctx, l.cluster(), w); !errors.Is(err, context.Canceled) {
-		t.Fatalf("want it cut off, got %v\n%s", err, show(r))
+		t.Fatalf("want Apply to be canceled, got %v\n%s", err, show(r))
 	}
 	var reasons []rollout.EventReason
 	e = l.engine(t, rollout.Options{Notify: func(_ string, e rollout.Event) { reasons = append(reasons, e.Reason) }})
 	r := l.apply(t, e, w)
-	want(t, r, good())
+	want(t, r, healthyConditions())
 	if r.Changed || len(reasons) != 1 || reasons[0] != rollout.EventLoaded {
 		t.Errorf("want the roll-out followed to its end and nothing written, got changed %t and %v", r.Changed, reasons)
 	}
 }
 
-func (l *land) migrated(t *testing.T) {
+func (l *localCluster) migrated(t *testing.T) {
 	e := l.engine(t, rollout.Options{})
-	want(t, l.apply(t, e, l.wish()), good())
+	want(t, l.apply(t, e, l.desired()), healthyConditions())
 	migrated, err := migration.Migrate("1.8.6", "1.12.1", l.corefile(t), true)
 	if err != nil {
 		t.Fatal(err)
@@ -132,11 +132,11 @@ func (l *land) migrated(t *testing.T) {
 		t.Fatal("the migration keeps comments; there is nothing to prove")
 	}
 	l.write(t, "kubeadm", migrated)
-	if r := l.apply(t, e, l.wish()); r.Changed || !r.Is(rollout.Applied) {
-		t.Errorf("want the block without its mark taken for ours: %s", show(r))
+	if r := l.apply(t, e, l.desired()); r.Changed || !r.Is(rollout.Applied) {
+		t.Errorf("want the block to be recognized without its marker comment: %s", show(r))
 	}
 	err = stack.Eventually(t.Context(), stack.Patience, func(ctx context.Context) error {
-		r, err := e.Check(ctx, l.cluster(), l.wish())
+		r, err := e.Check(ctx, l.cluster(), l.desired())
 		if err == nil && (!r.Is(rollout.Loaded) || !r.Is(rollout.Resolving)) {
 			err = errors.New(show(r))
 		}
@@ -157,36 +157,36 @@ func (l *land) migrated(t *testing.T) {
 	l.write(t, "kubeadm", l.original)
 }
 
-func (l *land) reverted(t *testing.T) {
+func (l *localCluster) reverted(t *testing.T) {
 	var conflicts int
 	opts := rollout.Options{Notify: func(_ string, e rollout.Event) {
 		if e.Reason == rollout.EventConflict {
 			conflicts++
 		}
 	}}
-	want(t, l.apply(t, l.engine(t, opts), l.wish()), good())
+	want(t, l.apply(t, l.engine(t, opts), l.desired()), healthyConditions())
 	for range 2 {
 		l.write(t, "addon-manager", l.original)
-		r := l.apply(t, l.engine(t, opts), l.wish()) // a new engine each time: it has to remember
-		want(t, r, good())
+		r := l.apply(t, l.engine(t, opts), l.desired()) // a new engine must read the count from the cluster
+		want(t, r, healthyConditions())
 	}
 	l.write(t, "addon-manager", l.original)
-	r := l.apply(t, l.engine(t, opts), l.wish())
+	r := l.apply(t, l.engine(t, opts), l.desired())
 	t.Log(r.Condition(rollout.Conflict).Message)
 	want(t, r, map[string]string{rollout.Conflict: "True", rollout.Applied: "False/GivenWay", rollout.Degraded: "False"})
 	if r.Changed || l.corefile(t) != l.original ||
 		!strings.Contains(r.Condition(rollout.Conflict).Message, "addon-manager") || conflicts != 1 {
-		t.Errorf("want it left alone and named, once: %d conflicts, %s", conflicts, show(r))
+		t.Errorf("want no edit and one conflict that names the other writer: %d conflicts, %s", conflicts, show(r))
 	}
-	if r = l.apply(t, l.engine(t, opts), l.wish()); r.Changed || !r.Is(rollout.Conflict) || conflicts != 1 {
-		t.Errorf("want it left alone still: %s", show(r))
+	if r = l.apply(t, l.engine(t, opts), l.desired()); r.Changed || !r.Is(rollout.Conflict) || conflicts != 1 {
+		t.Errorf("want no edit and no new conflict on the next Apply: %s", show(r))
 	}
-	w := l.wish()
+	w := l.desired()
 	w.Attempt = "the add-on manager was told"
-	want(t, l.apply(t, l.engine(t, opts), w), good())
+	want(t, l.apply(t, l.engine(t, opts), w), healthyConditions())
 }
 
-func (l *land) processGate(t *testing.T) {
+func (l *localCluster) processGate(t *testing.T) {
 	program, err := stack.Tool("coredns")
 	if err != nil {
 		t.Fatal(err)
@@ -194,22 +194,22 @@ func (l *land) processGate(t *testing.T) {
 	if _, err := l.engine(t, rollout.Options{}).Remove(t.Context(), l.cluster()); err != nil {
 		t.Fatal(err)
 	}
-	w := l.wish()
+	w := l.desired()
 	w.Gate = rollout.GateRequire
-	e := l.engine(t, rollout.Options{Command: []string{program}, Planner: faulty(refused), Trial: 5 * time.Second})
+	e := l.engine(t, rollout.Options{Command: []string{program}, Planner: faultyPlanner(withInvalidPolicy), Trial: 5 * time.Second})
 	r := l.apply(t, e, w)
 	want(t, r, map[string]string{rollout.Validated: "False/LoadGate", rollout.Applied: "False/Refused"})
 	t.Log(r.Condition(rollout.Validated).Message)
 	if !strings.Contains(r.Condition(rollout.Validated).Message, "no-such-policy") || l.corefile(t) != l.original {
-		t.Errorf("want it refused in CoreDNS's own words, and nothing written: %s", show(r))
+		t.Errorf("want the error message of CoreDNS, and nothing written: %s", show(r))
 	}
 	e = l.engine(t, rollout.Options{Command: []string{program}, Trial: 5 * time.Second})
 	r = l.apply(t, e, w)
-	want(t, r, good())
+	want(t, r, healthyConditions())
 	want(t, r, map[string]string{rollout.Validated: "True/LoadGate"})
 }
 
-func (l *land) removed(t *testing.T) {
+func (l *localCluster) removed(t *testing.T) {
 	if _, err := l.engine(t, rollout.Options{}).Remove(t.Context(), l.cluster()); err != nil {
 		t.Fatal(err)
 	}
