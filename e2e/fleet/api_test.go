@@ -19,15 +19,14 @@ func forwardings() schema.GroupVersionResource {
 	return schema.GroupVersionResource{Group: "dns.spokedns.io", Version: "v1alpha1", Resource: "dnsforwardings"}
 }
 
-// TestAPI shows the API server good and bad DNSForwardings. A bad one is refused, and what is said names the field,
-// the value, and what would be right.
+// The API server accepts valid DNSForwardings. Its error for an invalid one names the field, the value and the requirement.
 func TestAPI(t *testing.T) {
 	ctx := t.Context()
 	api, err := stack.ForTest(t).APIServer(ctx, stack.APIServerConfig{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := api.ApplyCRDs(ctx, definition()); err != nil {
+	if err := api.ApplyCRDs(ctx, crdPath()); err != nil {
 		t.Fatal(err)
 	}
 	create := func(ctx context.Context, spec, name string) error {
@@ -41,35 +40,35 @@ func TestAPI(t *testing.T) {
 		_, err := api.Dynamic.Resource(forwardings()).Create(ctx, u, metav1.CreateOptions{DryRun: []string{metav1.DryRunAll}})
 		return err
 	}
-	for name, spec := range good() {
+	for name, spec := range validSpecs() {
 		t.Run("good/"+name, func(t *testing.T) {
 			if err := create(ctx, spec, "landscape"); err != nil {
 				t.Errorf("%v\n%s", err, spec)
 			}
 		})
 	}
-	for name, c := range bad() {
+	for name, c := range invalidSpecs() {
 		t.Run("bad/"+name, func(t *testing.T) {
 			err := create(ctx, c.spec, "landscape")
 			if !apierrors.IsInvalid(err) {
 				t.Fatalf("%v, want it refused\n%s", err, c.spec)
 			}
-			for _, part := range c.says {
+			for _, part := range c.wantText {
 				if !strings.Contains(err.Error(), part) {
-					t.Errorf("it says %v\nwithout %q", err, part)
+					t.Errorf("error %v\ndoes not contain %q", err, part)
 				}
 			}
 		})
 	}
 	t.Run("bad/name", func(t *testing.T) {
-		err := create(ctx, good()["least"], strings.Repeat("a", 64))
+		err := create(ctx, validSpecs()["minimal"], strings.Repeat("a", 64))
 		if !apierrors.IsInvalid(err) || !strings.Contains(err.Error(), "at most 63") {
 			t.Errorf("%v, want the name refused", err)
 		}
 	})
 	t.Run("defaults", func(t *testing.T) {
 		if err := api.ApplyYAML(
-			ctx, "apiVersion: dns.spokedns.io/v1alpha1\nkind: DNSForwarding\nmetadata: {name: d}\nspec:\n"+indent(good()["least"]),
+			ctx, "apiVersion: dns.spokedns.io/v1alpha1\nkind: DNSForwarding\nmetadata: {name: d}\nspec:\n"+indent(validSpecs()["minimal"]),
 		); err != nil {
 			t.Fatal(err)
 		}
@@ -83,7 +82,7 @@ func TestAPI(t *testing.T) {
 		if got != want {
 			t.Errorf("got  %s\nwant %s", got, want)
 		}
-		// By kstatus, and so for helm --wait, it is not carried out before the controller has seen it.
+		// With this default status, kstatus and helm --wait treat the object as in progress until the controller has seen it.
 		if got := fmt.Sprint(u.Object["status"]); got != "map[observedGeneration:0]" {
 			t.Errorf("its status is %s", got)
 		}
@@ -98,7 +97,7 @@ func rules(zones, upstreams string) string {
 	return fmt.Sprintf("rules: [{zones: [%s], upstreams: [%s]}]\n", zones, upstreams)
 }
 
-func good() map[string]string {
+func validSpecs() map[string]string {
 	const upstream = "10.0.0.53"
 	base := rules("openmcp.cluster", upstream)
 	many := "rules:\n"
@@ -113,7 +112,7 @@ func good() map[string]string {
 		many += fmt.Sprintf("- {zones: [%s], upstreams: [%s]}\n", strings.Join(zones, ", "), strings.Join(upstreams, ", "))
 	}
 	return map[string]string{
-		"least":        base,
+		"minimal":      base,
 		"reverse zone": rules("openmcp.cluster, 18.172.in-addr.arpa", upstream),
 		"nested zones": "rules:\n- {zones: [openmcp.cluster], upstreams: [10.0.0.53]}\n" +
 			"- {zones: [eu.openmcp.cluster], upstreams: [10.1.0.53]}\n",
@@ -124,10 +123,10 @@ func good() map[string]string {
 		"base domain":     base + "baseDomain: <cluster.name>.<cluster.namespace>.openmcp.cluster",
 		"selector": base + "clusterSelector: {sources: [Local, OpenMCP], matchLabels: {landscape: live}, " +
 			"matchExpressions: [{key: purpose.dns.spokedns.io/mcp, operator: Exists}]}",
-		"roll-out":        base + "rollout: {canary: 3, percent: 25, loadGate: Require}\nmode: Apply\norphanAfter: 0s",
-		"as much as goes": many,
-		"external-dns":    base + "externalDNS: {installs: [{values: {any: [thing, {at: all}]}}]}",
-		"all of it": base + `externalDNS:
+		"roll-out":     base + "rollout: {canary: 3, percent: 25, loadGate: Require}\nmode: Apply\norphanAfter: 0s",
+		"maximum size": many,
+		"external-dns": base + "externalDNS: {installs: [{values: {any: [thing, {at: all}]}}]}",
+		"all external-dns fields": base + `externalDNS:
   environment: live
   drainTimeout: 0s
   installs:
@@ -140,15 +139,15 @@ func good() map[string]string {
 	}
 }
 
-type refused struct {
-	spec string
-	says []string
+type invalidSpec struct {
+	spec     string
+	wantText []string
 }
 
-func bad() map[string]refused {
+func invalidSpecs() map[string]invalidSpec {
 	const upstream = "10.0.0.53"
 	base := rules("openmcp.cluster", upstream)
-	cases := map[string]refused{
+	cases := map[string]invalidSpec{
 		"no rules":     {"rules: []", []string{"spec.rules", "at least 1"}},
 		"no zones":     {rules("", upstream), []string{"spec.rules[0].zones", "at least 1"}},
 		"no upstreams": {rules("openmcp.cluster", ""), []string{"spec.rules[0].upstreams", "at least 1"}},
@@ -161,15 +160,17 @@ func bad() map[string]refused {
 		},
 		"upstream twice":   {rules("openmcp.cluster", "10.0.0.53, 10.0.0.53"), []string{"spec.rules[0].upstreams[1]", "Duplicate"}},
 		"upstream and :53": {rules("openmcp.cluster", `10.0.0.53, "10.0.0.53:53"`), []string{"spec.rules[0].upstreams", "once"}},
-		"probe elsewhere": {
+		"probe outside the zones": {
 			base + "probes: [openmcp.cluster, www.example.org]", []string{"spec.probes", `"www.example.org": must be a name in one of the zones`},
 		},
-		"probe beside": {base + "probes: [notopenmcp.cluster]", []string{"spec.probes", `"notopenmcp.cluster"`}},
-		"mode":         {base + "mode: Dry", []string{"spec.mode", "Dry", "Plan", "Apply"}},
-		"canary":       {base + "rollout: {canary: 0}", []string{"spec.rollout.canary", "greater than or equal to 1"}},
-		"percent":      {base + "rollout: {percent: 101}", []string{"spec.rollout.percent", "less than or equal to 100"}},
-		"load gate":    {base + "rollout: {loadGate: Maybe}", []string{"spec.rollout.loadGate", "Maybe", "Require"}},
-		"source":       {base + "clusterSelector: {sources: [Cloud]}", []string{"spec.clusterSelector.sources[0]", "Cloud", "OpenMCP"}},
+		"probe with a similar suffix": {base + "probes: [notopenmcp.cluster]", []string{"spec.probes", `"notopenmcp.cluster"`}},
+		"mode":                        {base + "mode: Dry", []string{"spec.mode", "Dry", "Plan", "Apply"}},
+		"canary":                      {base + "rollout: {canary: 0}", []string{"spec.rollout.canary", "greater than or equal to 1"}},
+		"percent":                     {base + "rollout: {percent: 101}", []string{"spec.rollout.percent", "less than or equal to 100"}},
+		"load gate":                   {base + "rollout: {loadGate: Maybe}", []string{"spec.rollout.loadGate", "Maybe", "Require"}},
+		"source": {
+			base + "clusterSelector: {sources: [Cloud]}", []string{"spec.clusterSelector.sources[0]", "Cloud", "OpenMCP"},
+		},
 		"orphan after": {base + "orphanAfter: 169h", []string{"spec.orphanAfter", `"169h": must be a time from 0s to 168h`}},
 		"base domain": {
 			base + "baseDomain: <cluster.uid>.example",
@@ -226,23 +227,23 @@ func bad() map[string]refused {
 		"OpenMCP.cluster", "openmcp.cluster.", "-a.example", "a..example", "a b", "*.example",
 		".", "ü.example", strings.Repeat("a", 64) + ".example",
 	} {
-		cases["zone "+zone] = refused{
+		cases["zone "+zone] = invalidSpec{
 			rules(`"`+zone+`"`, upstream), []string{"spec.rules[0].zones[0]", `"` + zone + `": must be a domain name in lower case`},
 		}
 	}
 	for _, zone := range []string{"cluster.local", "svc.cluster.local", "local"} {
-		cases["zone "+zone] = refused{
+		cases["zone "+zone] = invalidSpec{
 			rules(zone, upstream), []string{"spec.rules[0].zones[0]", `"` + zone + `" overlaps cluster.local`, "openmcp.cluster"},
 		}
 	}
 	for _, zone := range []string{"arpa", "in-addr.arpa", "ip6.arpa"} {
-		cases["zone "+zone] = refused{rules(zone, upstream), []string{"spec.rules[0].zones[0]", `"` + zone + `" holds the reverse names`}}
+		cases["zone "+zone] = invalidSpec{rules(zone, upstream), []string{"spec.rules[0].zones[0]", `"` + zone + `" holds the reverse names`}}
 	}
 	for _, u := range []string{
 		"dns.example.org", "10.0.0", "10.0.0.256", "10.0.0.53:0", "10.0.0.53:65536", "2001:db8::53:x", "[2001:db8::53]",
 		"[10.0.0.53]:53", "tls://10.0.0.53", "10.0.0.53/24", "/etc/resolv.conf", "1.2.3.4:53:53",
 	} {
-		cases["upstream "+u] = refused{
+		cases["upstream "+u] = invalidSpec{
 			rules("openmcp.cluster", `"`+u+`"`), []string{"spec.rules[0].upstreams[0]", `"` + u + `": must be the IP address of a DNS server`},
 		}
 	}
@@ -250,7 +251,7 @@ func bad() map[string]refused {
 		"127.0.0.1", "127.0.0.1:5353", "::1", "[::1]:53", "0.0.0.0", "::", "169.254.20.10", "224.0.0.251",
 		"255.255.255.255", "fe80::1", "ff02::fb", "[ff02::fb]:53",
 	} {
-		cases["upstream "+u] = refused{
+		cases["upstream "+u] = invalidSpec{
 			rules("openmcp.cluster", `"`+u+`"`), []string{"spec.rules[0].upstreams[0]", `"` + u + `" means a server on the same host`},
 		}
 	}

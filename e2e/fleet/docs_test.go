@@ -15,7 +15,7 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// documented are the YAML blocks of docs/landscape.md that have a text.
+// documented returns the YAML blocks of docs/landscape.md that contain the text.
 func documented(t *testing.T, text string) []string {
 	t.Helper()
 	page, err := os.ReadFile(filepath.Join(stack.Root(), "docs", "landscape.md"))
@@ -35,9 +35,8 @@ func documented(t *testing.T, text string) []string {
 	return blocks
 }
 
-// rightsOf makes the service account in the platform that the documentation describes, with its rights and no others, and
-// returns its kubeconfig.
-func rightsOf(t *testing.T, program string, platform *stack.APIServer) string {
+// documentedAccount creates a service account with exactly the documented permissions, and returns its kubeconfig.
+func documentedAccount(t *testing.T, program string, platform *stack.APIServer) string {
 	t.Helper()
 	kubeconfig, err := platform.Account(t.Context(), "dns", &rbacv1.Role{ObjectMeta: metav1.ObjectMeta{Name: "spokedns-corednsconfig"}})
 	if err != nil {
@@ -56,14 +55,14 @@ func rightsOf(t *testing.T, program string, platform *stack.APIServer) string {
 	return kubeconfig
 }
 
-// TestDocumented: the API server takes the examples, and kubectl shows what the page says it shows.
-func TestDocumented(t *testing.T) {
+// The API server accepts the examples, and kubectl prints the documented columns.
+func TestDocumentedExamplesAreValid(t *testing.T) {
 	ctx := t.Context()
 	api, err := stack.ForTest(t).APIServer(ctx, stack.APIServerConfig{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := api.ApplyCRDs(ctx, definition()); err != nil {
+	if err := api.ApplyCRDs(ctx, crdPath()); err != nil {
 		t.Fatal(err)
 	}
 	apply(t, api, "apiVersion: v1\nkind: Namespace\nmetadata: {name: dns}\n")
@@ -86,7 +85,7 @@ func TestDocumented(t *testing.T) {
 	if want := "NAME MODE ZONES READY FAILED STAGE AGE"; strings.Join(strings.Fields(header), " ") != want {
 		t.Errorf("kubectl shows %q, want %s", header, want)
 	}
-	// The server publishes what explain reads a moment after the definition.
+	// The API server publishes the OpenAPI schema shortly after the CRD is created.
 	if err := stack.Eventually(ctx, time.Minute, func(context.Context) error {
 		_, errs, err := command(t, kubectl, "--kubeconfig="+api.Kubeconfig, "explain", "dnsforwarding.spec.rules.upstreams")
 		if err != nil {

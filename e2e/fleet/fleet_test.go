@@ -30,14 +30,14 @@ func accessRequests() schema.GroupVersionResource {
 	return schema.GroupVersionResource{Group: "clusters.openmcp.cloud", Version: "v1alpha1", Resource: "accessrequests"}
 }
 
-// TestFleet runs the program against three real API servers, a server that never answers and one that is not there:
-// every bad cluster is a fact about that one, and in mode Plan nothing is written anywhere.
-func TestFleet(t *testing.T) {
+// The controller runs against three real API servers and several unreachable clusters. Each failure appears only in the status of its
+// cluster, and mode Plan writes to no cluster.
+func TestFailingClustersDoNotAffectOthers(t *testing.T) {
 	ctx, s, program := t.Context(), stack.ForTest(t), build(t)
-	platform := cluster(t, s, "platform", stock("cluster.local"))
-	spoke := cluster(t, s, "spoke", stock("cluster.local"))
-	mcp := cluster(t, s, "mcp", stock("cluster.local"))
-	if err := platform.ApplyCRDs(ctx, definition(), "testdata/clusters.yaml"); err != nil {
+	platform := startCluster(t, s, "platform", kubeadmCorefile("cluster.local"))
+	spoke := startCluster(t, s, "spoke", kubeadmCorefile("cluster.local"))
+	mcp := startCluster(t, s, "mcp", kubeadmCorefile("cluster.local"))
+	if err := platform.ApplyCRDs(ctx, crdPath(), "testdata/clusters.yaml"); err != nil {
 		t.Fatal(err)
 	}
 	apply(t, platform, `
@@ -68,7 +68,7 @@ spec: {profile: kind, purposes: [mcp], tenancy: Exclusive}
 		"expired":   replaceUser(string(good), "token: e30.eyJleHAiOjE3MDAwMDAwMDB9.c2ln"),
 		"program":   replaceUser(string(good), "exec: {apiVersion: client.authentication.k8s.io/v1, command: /bin/sh, interactiveMode: Never}"),
 		"dead":      strings.Replace(string(good), spoke.Config.Host, "https://127.0.0.1:9", 1),
-		"hung":      strings.Replace(string(good), spoke.Config.Host, "https://"+silent(t), 1),
+		"hung":      strings.Replace(string(good), spoke.Config.Host, "https://"+hangingServer(t), 1),
 	} {
 		if err := platform.Apply(ctx, &corev1.Secret{
 			TypeMeta:   metav1.TypeMeta{APIVersion: "v1", Kind: "Secret"},
@@ -78,14 +78,14 @@ spec: {profile: kind, purposes: [mcp], tenancy: Exclusive}
 			t.Fatal(err)
 		}
 	}
-	kubeconfig := rightsOf(t, program, platform)
+	kubeconfig := documentedAccount(t, program, platform)
 	start(t, s, "corednsconfig", program, kubeconfig)
-	grant(t, platform, mcp) // beside it: an AccessRequest has to come first
+	grant(t, platform, mcp) // runs in the background, because the AccessRequest does not exist yet
 
 	before := map[string]map[string]string{}
 	clusters := map[string]*stack.APIServer{"spoke": spoke, "mcp": mcp}
-	apply(t, platform, landscape("plan", "Plan", "openmcp.cluster", "10.0.0.53"))
-	granted(t, platform, mcp)
+	apply(t, platform, forwardingYAML("plan", "Plan", "openmcp.cluster", "10.0.0.53"))
+	awaitGrant(t, platform)
 	for name, api := range clusters {
 		before[name] = snapshot(t, api)
 	}
@@ -141,15 +141,15 @@ spec: {profile: kind, purposes: [mcp], tenancy: Exclusive}
 			t.Fatal(err)
 		}
 		if text := fmt.Sprint(u.Object["spec"]); strings.Contains(text, "cluster-admin") || strings.Contains(text, "[*]") {
-			t.Errorf("it asks for more than is needed: %s", text)
+			t.Errorf("the AccessRequest is too broad: %s", text)
 		}
 		for _, verb := range []string{"create", "update", "patch", "delete"} {
 			if text := fmt.Sprint(u.Object["spec"]); strings.Contains(text, verb) {
-				t.Errorf("to plan, it asks for %s: %s", verb, text)
+				t.Errorf("in mode Plan, the AccessRequest contains %s: %s", verb, text)
 			}
 		}
 	})
-	t.Run("refused", func(t *testing.T) { refusals(t, platform, with, unchanged) })
+	t.Run("refused", func(t *testing.T) { testRefusals(t, platform, with, unchanged) })
 	t.Run("removal", func(t *testing.T) {
 		for _, name := range []string{"plan", "applied"} {
 			if err := platform.Dynamic.Resource(forwardings()).Delete(ctx, name, metav1.DeleteOptions{}); err != nil {
@@ -173,36 +173,38 @@ spec: {profile: kind, purposes: [mcp], tenancy: Exclusive}
 			if apierrors.IsNotFound(err) {
 				return nil
 			}
-			return fmt.Errorf("access is still asked for: %w", err)
+			return fmt.Errorf("the AccessRequest still exists: %w", err)
 		}); err != nil {
 			t.Error(err)
 		}
 	})
 }
 
-// refusals are wishes that no cluster can be given, in mode Apply. The clusters have no running pods, so that what is
-// not refused for its own sake could not be seen on any replica, and would not be written for that.
-func refusals(t *testing.T, platform *stack.APIServer, with func(v1alpha1.State) map[string]v1alpha1.State, unchanged func(*testing.T)) {
+// testRefusals applies DNSForwardings that every cluster must refuse. No pods run in these clusters, so even a valid change would not be
+// written: no replica could confirm it.
+func testRefusals(
+	t *testing.T, platform *stack.APIServer, with func(v1alpha1.State) map[string]v1alpha1.State, unchanged func(*testing.T),
+) {
 	ctx := t.Context()
-	apply(t, platform, landscape("applied", "Apply", "openmcp.cluster", "10.0.0.53"))
+	apply(t, platform, forwardingYAML("applied", "Apply", "openmcp.cluster", "10.0.0.53"))
 	everywhere := with(v1alpha1.StateRefused)
 	for name := range everywhere {
-		everywhere[name] = v1alpha1.StateRefused // the zone is taken in clusters that cannot be reached, too
+		everywhere[name] = v1alpha1.StateRefused // the conflict also applies to unreachable clusters
 	}
 	f := await(t, platform, "applied", everywhere)
-	const says = "zone openmcp.cluster is forwarded by DNSForwarding plan, which is older"
+	const wantText = "zone openmcp.cluster is forwarded by DNSForwarding plan, which is older"
 	c := condition(t, f, "kubeconfig/dns/spoke", "Conflict")
-	if c.Status != metav1.ConditionTrue || c.Reason != "ZoneTaken" || !strings.Contains(c.Message, says) {
+	if c.Status != metav1.ConditionTrue || c.Reason != "ZoneTaken" || !strings.Contains(c.Message, wantText) {
 		t.Errorf("Conflict is %+v", c)
 	}
 	if c := meta.FindStatusCondition(f.Status.Conditions, v1alpha1.Accepted); c == nil ||
-		c.Status != metav1.ConditionFalse || !strings.Contains(c.Message, says) {
+		c.Status != metav1.ConditionFalse || !strings.Contains(c.Message, wantText) {
 		t.Errorf("Accepted is %+v", c)
 	}
 	unchanged(t)
 
-	// One of its own, through the cluster's own DNS.
-	apply(t, platform, landscape("applied", "Apply", "other.example", "10.96.0.10"))
+	// This zone has no conflict, but the upstream is the cluster's own DNS.
+	apply(t, platform, forwardingYAML("applied", "Apply", "other.example", "10.96.0.10"))
 	f = await(t, platform, "applied", with(v1alpha1.StateRefused))
 	if c := condition(t, f, "openmcp/landscape/mcp", "Validated"); c.Status != metav1.ConditionFalse ||
 		c.Reason != "Loop" || !strings.Contains(c.Message, "10.96.0.10") {
@@ -210,9 +212,9 @@ func refusals(t *testing.T, platform *stack.APIServer, with func(v1alpha1.State)
 	}
 	unchanged(t)
 
-	// A broken Corefile is found without a restart, and said with its line; the plan in the same cluster goes along.
-	setDNS(t, platform, stock("cluster.local")+"example.org {\n    forward . 10.0.0.1\n")
-	apply(t, platform, landscape("applied", "Apply", "other.example", "10.0.0.54"))
+	// The running controller detects an invalid Corefile, and reports the line.
+	setDNS(t, platform, kubeadmCorefile("cluster.local")+"example.org {\n    forward . 10.0.0.1\n")
+	apply(t, platform, forwardingYAML("applied", "Apply", "other.example", "10.0.0.54"))
 	if err := stack.Eventually(ctx, time.Minute, func(context.Context) error {
 		f = forwardingOf(t, platform, "applied")
 		for _, c := range f.Status.Clusters {
@@ -238,7 +240,7 @@ func apply(t *testing.T, api *stack.APIServer, manifest string) {
 	}
 }
 
-func landscape(name, mode, zone, upstream string) string {
+func forwardingYAML(name, mode, zone, upstream string) string {
 	return fmt.Sprintf(`
 apiVersion: dns.spokedns.io/v1alpha1
 kind: DNSForwarding
@@ -253,8 +255,8 @@ func replaceUser(kubeconfig, user string) string {
 	return before + "users: [{name: stack, user: {" + user + "}}]\n"
 }
 
-// silent is the address of a server that takes connections and says nothing.
-func silent(t *testing.T) string {
+// hangingServer returns the address of a server that accepts connections and never responds.
+func hangingServer(t *testing.T) string {
 	t.Helper()
 	return stack.Accept(t, func(c net.Conn) {
 		<-t.Context().Done()
@@ -262,11 +264,11 @@ func silent(t *testing.T) string {
 	})
 }
 
-// account is whom openMCP gives the rights in a cluster.
+// account is the service account to which openMCP grants permissions.
 const account = "spokedns"
 
-// grant plays openMCP: it gives an account in the cluster what the AccessRequest asks for, and nothing else, and writes
-// its kubeconfig into a Secret; again when the request changes.
+// grant simulates openMCP. Whenever the AccessRequest changes, it grants exactly the requested permissions to a service account, and writes
+// the account's kubeconfig to a Secret.
 func grant(t *testing.T, platform, mcp *stack.APIServer) {
 	t.Helper()
 	go func() {
@@ -360,8 +362,8 @@ func grantOne(ctx context.Context, platform, mcp *stack.APIServer, u *unstructur
 	return err
 }
 
-// granted waits until that is done, so that the cluster is at rest.
-func granted(t *testing.T, platform, _ *stack.APIServer) {
+// awaitGrant waits until the AccessRequest is granted, so that the cluster no longer changes.
+func awaitGrant(t *testing.T, platform *stack.APIServer) {
 	t.Helper()
 	err := stack.Eventually(t.Context(), time.Minute, func(ctx context.Context) error {
 		u, err := platform.Dynamic.Resource(accessRequests()).Namespace("landscape").Get(ctx, "mcp.spokedns-corednsconfig", metav1.GetOptions{})

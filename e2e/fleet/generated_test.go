@@ -11,8 +11,7 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// TestGenerated has the definition of DNSForwarding and its copying code made anew: what is committed is that.
-func TestGenerated(t *testing.T) {
+func TestGeneratedFilesAreUpToDate(t *testing.T) {
 	generator, err := stack.Tool("controller-gen")
 	if err != nil {
 		t.Fatal(err)
@@ -33,12 +32,12 @@ func TestGenerated(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		got, err := os.ReadFile(filepath.Join(filepath.Dir(definition()), file.Name()))
+		got, err := os.ReadFile(filepath.Join(filepath.Dir(crdPath()), file.Name()))
 		if err != nil {
 			t.Fatal(err)
 		}
 		if diff := cmp.Diff(string(got), string(want)); diff != "" {
-			t.Errorf("%s is not what its types say; run make generate (-committed +made):\n%s", file.Name(), diff)
+			t.Errorf("%s is out of date; run make generate (-committed +generated):\n%s", file.Name(), diff)
 		}
 	}
 }

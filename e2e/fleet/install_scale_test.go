@@ -11,10 +11,9 @@ import (
 	"github.com/spokedns/spokedns/corednsconfig/install"
 )
 
-// TestFiftyInstallAtOnce: as many as the controller works on at a time, by default, are installed together, each in a
-// namespace of its own of one API server, within the memory that all of it may take.
-func TestFiftyInstallAtOnce(t *testing.T) {
-	b := newBench(t)
+// By default, the controller works on 50 clusters at a time. Here, each is a namespace of one API server.
+func TestFiftyParallelInstallsFitInMemory(t *testing.T) {
+	b := newInstallFixture(t)
 	const atOnce = 50
 	ended := make(chan struct{})
 	used := func() uint64 {
@@ -23,7 +22,7 @@ func TestFiftyInstallAtOnce(t *testing.T) {
 		return m.HeapInuse + m.StackInuse
 	}
 	runtime.GC()
-	before := used() // what the tests before it left
+	before := used() // left over from earlier tests
 	var peak uint64
 	var watch sync.WaitGroup
 	watch.Go(func() {
@@ -40,10 +39,10 @@ func TestFiftyInstallAtOnce(t *testing.T) {
 	began := time.Now()
 	var all sync.WaitGroup
 	for i := range atOnce {
-		w := wished(t, "west")
+		w := desiredInstall(t, "west")
 		w.Namespace, w.Secrets = fmt.Sprintf("external-dns-%02d", i), []v1alpha1.SecretCopy{{Source: "etcd-of-spokes", Target: "etcd"}}
 		all.Go(func() {
-			for _, want := range []install.Step{install.DoNothing, install.Install} { // the namespace first
+			for _, want := range []install.Step{install.DoNothing, install.Install} { // the first step creates the namespace
 				r, err := b.engine.Step(t.Context(), install.Cluster{Name: w.Namespace, Config: b.api.Config}, w)
 				if err != nil || r.State != install.Installing || r.Did != want {
 					t.Errorf("%s: %+v, %v", w.Namespace, r, err)
@@ -57,7 +56,7 @@ func TestFiftyInstallAtOnce(t *testing.T) {
 	close(ended)
 	watch.Wait()
 	t.Logf("%d installed at once within %s; peak of memory %d MiB", atOnce, took.Round(100*time.Millisecond), peak>>20)
-	if peak > mostBytes {
-		t.Errorf("it took %d MiB, want at most %d", peak>>20, mostBytes>>20)
+	if peak > maxMemory {
+		t.Errorf("peak memory is %d MiB, want at most %d", peak>>20, maxMemory>>20)
 	}
 }

@@ -20,8 +20,8 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// wished is an install with a Secret, as a DNSForwarding says it.
-func wished(t *testing.T, owner string) install.Wish {
+// desiredInstall returns an installation with one copied Secret.
+func desiredInstall(t *testing.T, owner string) install.Wish {
 	t.Helper()
 	values, err := install.Values([]byte(`{
 		"image": {"repository": "registry.example.org/spokedns/webhook", "tag": "1"},
@@ -39,22 +39,22 @@ func wished(t *testing.T, owner string) install.Wish {
 	}
 }
 
-// bench is an engine with just the rights it asks for, on a real API server in which no pod runs.
-type bench struct {
+// installFixture is an engine with only the permissions that it requests, on a real API server without pods.
+type installFixture struct {
 	*testing.T
-	api    *stack.APIServer
-	admin  *kubernetes.Clientset
-	chart  *install.Chart
-	engine *install.Engine
-	spoke  install.Cluster
-	ahead  time.Duration // of the engine's clock
-	older  bool          // the rights are those that were asked for before the webhook told of names by Events
+	api           *stack.APIServer
+	admin         *kubernetes.Clientset
+	chart         *install.Chart
+	engine        *install.Engine
+	spoke         install.Cluster
+	clockOffset   time.Duration // of the engine's clock
+	withoutEvents bool          // omit the permission for Events, which older versions did not request
 }
 
-func newBench(t *testing.T) *bench {
+func newInstallFixture(t *testing.T) *installFixture {
 	t.Helper()
 	s := stack.ForTest(t)
-	b := &bench{T: t}
+	b := &installFixture{T: t}
 	var err error
 	if b.api, err = s.APIServer(t.Context(), stack.APIServerConfig{}); err != nil {
 		t.Fatal(err)
@@ -73,15 +73,15 @@ func newBench(t *testing.T) *bench {
 		Chart:     b.chart,
 		Platform:  platform,
 		Namespace: "dns",
-		Now:       func() time.Time { return time.Now().Add(b.ahead) },
+		Now:       func() time.Time { return time.Now().Add(b.clockOffset) },
 	})
 	b.namespace("dns")
-	b.secret("dns", "etcd-of-spokes", "first")
+	b.setSecret("dns", "etcd-of-spokes", "first")
 	settle(t, b.api)
 	return b
 }
 
-func (b *bench) namespace(name string) {
+func (b *installFixture) namespace(name string) {
 	b.Helper()
 	if _, err := b.admin.CoreV1().Namespaces().Create(
 		b.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name}}, metav1.CreateOptions{},
@@ -90,8 +90,8 @@ func (b *bench) namespace(name string) {
 	}
 }
 
-// secret makes it hold a password.
-func (b *bench) secret(namespace, name, password string) {
+// setSecret creates or updates a Secret with a password.
+func (b *installFixture) setSecret(namespace, name, password string) {
 	b.Helper()
 	s := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name}, Data: map[string][]byte{"password": []byte(password)}}
 	_, err := b.admin.CoreV1().Secrets(namespace).Create(b.Context(), s, metav1.CreateOptions{})
@@ -103,23 +103,23 @@ func (b *bench) secret(namespace, name, password string) {
 	}
 }
 
-// grant gives a user the rights for a wish and nothing else, and has the engine be that user.
-func (b *bench) grant(w install.Wish) {
+// grant makes the engine act as a user with exactly the permissions that w needs.
+func (b *installFixture) grant(w install.Wish) {
 	b.Helper()
 	rights, err := b.engine.Rights(b.Context(), w)
 	if err != nil {
 		b.Fatal(err)
 	}
-	var whole []rbacv1.PolicyRule
+	var clusterRules []rbacv1.PolicyRule
 	for _, r := range rights {
 		if r.Namespace == "" {
-			whole = slices.DeleteFunc(r.Rules, func(rule rbacv1.PolicyRule) bool {
-				return b.older && slices.Equal(rule.Resources, []string{"events"})
+			clusterRules = slices.DeleteFunc(r.Rules, func(rule rbacv1.PolicyRule) bool {
+				return b.withoutEvents && slices.Equal(rule.Resources, []string{"events"})
 			})
 			continue
 		}
 		if _, err := b.admin.CoreV1().Namespaces().Get(b.Context(), r.Namespace, metav1.GetOptions{}); err != nil {
-			continue // as with an AccessRequest: later
+			continue // as with an AccessRequest, the Role is created once the namespace exists
 		}
 		name := metav1.ObjectMeta{Namespace: r.Namespace, Name: "installer"}
 		subjects := []rbacv1.Subject{{Kind: rbacv1.UserKind, APIGroup: rbacv1.GroupName, Name: "installer"}}
@@ -137,7 +137,7 @@ func (b *bench) grant(w install.Wish) {
 			b.Fatal(err)
 		}
 	}
-	kubeconfig, err := b.api.Identity(b.Context(), "installer", whole)
+	kubeconfig, err := b.api.Identity(b.Context(), "installer", clusterRules)
 	if err != nil {
 		b.Fatal(err)
 	}
@@ -148,8 +148,8 @@ func (b *bench) grant(w install.Wish) {
 	b.spoke = install.Cluster{Name: "spoke-1", Config: config}
 }
 
-// step does one, which must end like this.
-func (b *bench) step(w install.Wish, state install.State, did install.Step) install.Report {
+// step runs one step of the engine, and requires this result.
+func (b *installFixture) step(w install.Wish, state install.State, did install.Step) install.Report {
 	b.Helper()
 	r, err := b.engine.Step(b.Context(), b.spoke, w)
 	if err != nil || r.State != state || r.Did != did {
@@ -159,24 +159,24 @@ func (b *bench) step(w install.Wish, state install.State, did install.Step) inst
 	return r
 }
 
-// plans shows what would be done, which must say this, nothing: nothing would; and touches nothing.
-func (b *bench) plans(w install.Wish, says ...string) {
+// checkPlan checks that planning writes nothing, and that the plan contains the texts. Without texts, the plan must be empty.
+func (b *installFixture) checkPlan(w install.Wish, wantText ...string) {
 	b.Helper()
 	before := snapshot(b.T, b.api)
 	text, err := b.engine.Plan(b.Context(), b.spoke, w)
-	if err != nil || (text == "") != (len(says) == 0) {
+	if err != nil || (text == "") != (len(wantText) == 0) {
 		b.Fatalf("%v, %q", err, text)
 	}
-	for _, want := range says {
+	for _, want := range wantText {
 		if !strings.Contains(text, want) {
 			b.Errorf("the plan lacks %q:\n%s", want, text)
 		}
 	}
-	same(b.T, before, snapshot(b.T, b.api))
+	checkUnchanged(b.T, before, snapshot(b.T, b.api))
 }
 
-// ready has the Deployment be up, as a cluster's controllers would say.
-func (b *bench) ready(namespace string) {
+// markReady sets the status of the Deployment as the Deployment controller would.
+func (b *installFixture) markReady(namespace string) {
 	b.Helper()
 	list, err := b.admin.AppsV1().Deployments(namespace).List(b.Context(), metav1.ListOptions{})
 	if err != nil || len(list.Items) != 1 {
@@ -190,8 +190,8 @@ func (b *bench) ready(namespace string) {
 	}
 }
 
-// installed brings a wish to be installed.
-func (b *bench) installed(w install.Wish) {
+// mustInstall runs all steps until w is installed.
+func (b *installFixture) mustInstall(w install.Wish) {
 	b.Helper()
 	b.grant(w)
 	r := b.step(w, install.Installing, install.DoNothing)
@@ -201,21 +201,20 @@ func (b *bench) installed(w install.Wish) {
 	b.grant(w)
 	b.step(w, install.Installing, install.Install)
 	b.step(w, install.Installing, install.DoNothing)
-	b.ready(w.Namespace)
+	b.markReady(w.Namespace)
 	b.step(w, install.Installed, install.DoNothing)
 }
 
-// TestInstallWithNarrowRights: from nothing to a release and back to nothing, by a user who has the rights that are asked
-// for and no other, on a real API server.
-func TestInstallWithNarrowRights(t *testing.T) {
-	b := newBench(t)
+// The test covers installation, repair, upgrade and removal.
+func TestInstallNeedsOnlyRequestedPermissions(t *testing.T) {
+	b := newInstallFixture(t)
 	before := snapshot(t, b.api)
-	w := wished(t, "west")
+	w := desiredInstall(t, "west")
 	b.grant(w)
-	b.plans(w, "+ namespace external-dns\n", "= Secret etcd-of-spokes as external-dns/etcd\n",
+	b.checkPlan(w, "+ namespace external-dns\n", "= Secret etcd-of-spokes as external-dns/etcd\n",
 		"install release", `+ externalDNS.txtOwnerId: "west-spoke-1"`)
-	b.installed(w)
-	b.plans(w)
+	b.mustInstall(w)
+	b.checkPlan(w)
 	copied := func() string {
 		s, err := b.admin.CoreV1().Secrets("external-dns").Get(t.Context(), "etcd", metav1.GetOptions{})
 		if err != nil {
@@ -227,33 +226,33 @@ func TestInstallWithNarrowRights(t *testing.T) {
 		t.Errorf("the copy holds %q", copied())
 	}
 
-	// Nothing to do is nothing done: not an object is written.
+	// A step without changes writes no object.
 	quiet := snapshot(t, b.api)
 	b.step(w, install.Installed, install.DoNothing)
-	same(t, quiet, snapshot(t, b.api))
+	checkUnchanged(t, quiet, snapshot(t, b.api))
 
-	// A Secret's content is followed.
-	b.secret("dns", "etcd-of-spokes", "second")
+	// The copy of a Secret follows its source.
+	b.setSecret("dns", "etcd-of-spokes", "second")
 	b.step(w, install.Installed, install.DoNothing)
 	if copied() != "second" {
 		t.Errorf("the copy holds %q", copied())
 	}
 
-	// What somebody changes or deletes is put back; what they add stays.
+	// Manual changes and deletions are reverted. Additions are kept.
 	config, err := b.admin.CoreV1().ConfigMaps("external-dns").Get(t.Context(), "external-dns-webhook", metav1.GetOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	right := config.Data["config.yaml"]
+	original := config.Data["config.yaml"]
 	config.Labels["somebody"], config.Data["config.yaml"] = "was-here", "views: []"
 	if _, err := b.admin.CoreV1().ConfigMaps("external-dns").Update(t.Context(), config, metav1.UpdateOptions{}); err != nil {
 		t.Fatal(err)
 	}
 	b.step(w, install.Installing, install.Repair)
-	b.ready(w.Namespace)
+	b.markReady(w.Namespace)
 	b.step(w, install.Installed, install.DoNothing)
 	config, err = b.admin.CoreV1().ConfigMaps("external-dns").Get(t.Context(), "external-dns-webhook", metav1.GetOptions{})
-	if err != nil || config.Data["config.yaml"] != right || config.Labels["somebody"] != "was-here" {
+	if err != nil || config.Data["config.yaml"] != original || config.Labels["somebody"] != "was-here" {
 		t.Errorf("%v, %+v", err, config)
 	}
 	if err := b.admin.CoreV1().Services("external-dns").Delete(t.Context(), "external-dns-webhook", metav1.DeleteOptions{}); err != nil {
@@ -261,25 +260,25 @@ func TestInstallWithNarrowRights(t *testing.T) {
 	}
 	b.step(w, install.Installing, install.Repair)
 
-	// Other values, one revision on.
-	other := wished(t, "east")
-	b.plans(other, "upgrade release", `~ externalDNS.txtOwnerId: "east-spoke-1"`)
+	// New values cause an upgrade.
+	other := desiredInstall(t, "east")
+	b.checkPlan(other, "upgrade release", `~ externalDNS.txtOwnerId: "east-spoke-1"`)
 	b.step(other, install.Installing, install.Upgrade)
-	b.ready(w.Namespace)
+	b.markReady(w.Namespace)
 	b.step(other, install.Installed, install.DoNothing)
 
-	// The way out: first the records, then the rest. Nobody withdraws them here, so it takes the deadline.
-	leave := install.Wish{Namespace: w.Namespace, Release: w.Release, DrainTimeout: time.Minute}
-	b.plans(leave, "drain and uninstall release")
-	b.step(leave, install.Draining, install.Drain)
+	// The removal first drains the records. No external-dns runs here to delete them, so the drain lasts until its deadline.
+	removal := install.Wish{Namespace: w.Namespace, Release: w.Release, DrainTimeout: time.Minute}
+	b.checkPlan(removal, "drain and uninstall release")
+	b.step(removal, install.Draining, install.Drain)
 	if d, err := b.admin.AppsV1().Deployments("external-dns").Get(t.Context(), "external-dns-webhook", metav1.GetOptions{}); err != nil ||
 		!slices.Contains(d.Spec.Template.Spec.Containers[0].Args, "--source=ingress") {
 		t.Errorf("%v: it does not drain: %+v", err, d)
 	}
-	b.step(leave, install.Draining, install.DoNothing)
-	b.ahead = time.Minute
-	if r := b.step(leave, install.Removing, install.Uninstall); !r.Left {
-		t.Errorf("%+v: want it said that records may be left", r)
+	b.step(removal, install.Draining, install.DoNothing)
+	b.clockOffset = time.Minute
+	if r := b.step(removal, install.Removing, install.Uninstall); !r.Left {
+		t.Errorf("%+v: want a report that records may be left", r)
 	}
 	// Namespaces are emptied by a controller that does not run here.
 	ns, err := b.admin.CoreV1().Namespaces().Get(t.Context(), "external-dns", metav1.GetOptions{})
@@ -299,11 +298,10 @@ func TestInstallWithNarrowRights(t *testing.T) {
 	}
 }
 
-// TestTheInstallersRightsEndThere: what is asked for lets nobody do anything else.
-func TestTheInstallersRightsEndThere(t *testing.T) {
-	b := newBench(t)
-	w := wished(t, "west")
-	b.installed(w)
+func TestInstallerCannotEscalatePermissions(t *testing.T) {
+	b := newInstallFixture(t)
+	w := desiredInstall(t, "west")
+	b.mustInstall(w)
 	user, err := kubernetes.NewForConfig(rest.CopyConfig(b.spoke.Config))
 	if err != nil {
 		t.Fatal(err)
@@ -311,7 +309,7 @@ func TestTheInstallersRightsEndThere(t *testing.T) {
 	ctx := t.Context()
 	role := func(name string, rules ...rbacv1.PolicyRule) error {
 		at := user.RbacV1().ClusterRoles()
-		_, err := at.Patch(ctx, name, "application/apply-patch+yaml", body(t, &rbacv1.ClusterRole{
+		_, err := at.Patch(ctx, name, "application/apply-patch+yaml", toJSON(t, &rbacv1.ClusterRole{
 			TypeMeta:   metav1.TypeMeta{APIVersion: "rbac.authorization.k8s.io/v1", Kind: "ClusterRole"},
 			ObjectMeta: metav1.ObjectMeta{Name: name},
 			Rules:      rules,
@@ -319,7 +317,7 @@ func TestTheInstallersRightsEndThere(t *testing.T) {
 		return err
 	}
 	bind := func(name, to string) error {
-		_, err := user.RbacV1().ClusterRoleBindings().Patch(ctx, name, "application/apply-patch+yaml", body(t, &rbacv1.ClusterRoleBinding{
+		_, err := user.RbacV1().ClusterRoleBindings().Patch(ctx, name, "application/apply-patch+yaml", toJSON(t, &rbacv1.ClusterRoleBinding{
 			TypeMeta:   metav1.TypeMeta{APIVersion: "rbac.authorization.k8s.io/v1", Kind: "ClusterRoleBinding"},
 			ObjectMeta: metav1.ObjectMeta{Name: name},
 			RoleRef:    rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "ClusterRole", Name: to},
@@ -337,7 +335,7 @@ func TestTheInstallersRightsEndThere(t *testing.T) {
 		return err
 	}
 	if err := role(own, rbacv1.PolicyRule{APIGroups: []string{""}, Resources: []string{"services"}, Verbs: []string{"list"}}); err != nil {
-		t.Fatalf("its own role, with what it has: %v", err)
+		t.Fatalf("granting a held permission in its own role: %v", err)
 	}
 	for what, err := range map[string]error{
 		"more in its own role": role(
@@ -362,8 +360,8 @@ func TestTheInstallersRightsEndThere(t *testing.T) {
 		}
 	}
 
-	// A chart that grants more than the rights were asked for is refused by the API server, and it is said.
-	more := wished(t, "west")
+	// If the chart grants more than the installer holds, the API server refuses it, and the report contains the error.
+	more := desiredInstall(t, "west")
 	more.Values["rbac"] = map[string]any{
 		"extraRules": []any{map[string]any{"apiGroups": []any{""}, "resources": []any{"secrets"}, "verbs": []any{"get"}}},
 	}
@@ -373,16 +371,16 @@ func TestTheInstallersRightsEndThere(t *testing.T) {
 		t.Errorf("%+v, %v", r, err)
 	}
 	t.Log(r.Message)
-	// With the rights it goes through.
+	// With the additional permissions, the upgrade succeeds.
 	b.grant(more)
 	b.step(more, install.Installing, install.Upgrade)
 }
 
-// TestRightsOfBefore: a right that names do not depend on is left out where it may not be granted, and granted as soon as it may.
-func TestRightsOfBefore(t *testing.T) {
-	b := newBench(t)
-	w := wished(t, "west")
-	tells := func() bool {
+// Publishing names does not need the permission for Events, so it is omitted while the installer cannot grant it.
+func TestOptionalPermissionIsGrantedOncePossible(t *testing.T) {
+	b := newInstallFixture(t)
+	w := desiredInstall(t, "west")
+	canCreateEvents := func() bool {
 		t.Helper()
 		role, err := b.admin.RbacV1().ClusterRoles().Get(t.Context(), "external-dns:external-dns-webhook", metav1.GetOptions{})
 		if err != nil || len(role.Rules) < 2 {
@@ -390,60 +388,58 @@ func TestRightsOfBefore(t *testing.T) {
 		}
 		return slices.ContainsFunc(role.Rules, func(r rbacv1.PolicyRule) bool { return slices.Contains(r.Resources, "events") })
 	}
-	b.older = true
-	b.installed(w)
-	if tells() {
-		t.Error("it was granted what the installer may not")
+	b.withoutEvents = true
+	b.mustInstall(w)
+	if canCreateEvents() {
+		t.Error("the webhook has a permission that the installer cannot grant")
 	}
 	b.step(w, install.Installed, install.DoNothing)
-	b.older = false
+	b.withoutEvents = false
 	b.grant(w)
 	b.step(w, install.Installing, install.Repair)
-	if !tells() {
-		t.Error("the right is still missing")
+	if !canCreateEvents() {
+		t.Error("the permission for Events is still missing")
 	}
-	b.ready(w.Namespace)
+	b.markReady(w.Namespace)
 	b.step(w, install.Installed, install.DoNothing)
 }
 
-// A release is brought to fewer rights by an installer that has just those, as docs/landscape.md has them printed again.
-func TestFewerRights(t *testing.T) {
-	b := newBench(t)
-	more := wished(t, "west")
+// The installer holds only the reduced permissions, because docs/landscape.md tells users to generate them again.
+func TestUpgradeCanReducePermissions(t *testing.T) {
+	b := newInstallFixture(t)
+	more := desiredInstall(t, "west")
 	more.Values["rbac"] = map[string]any{
 		"extraRules": []any{map[string]any{"apiGroups": []any{""}, "resources": []any{"secrets"}, "verbs": []any{"get"}}},
 	}
-	b.installed(more)
-	w := wished(t, "west")
+	b.mustInstall(more)
+	w := desiredInstall(t, "west")
 	b.grant(w)
 	b.step(w, install.Installing, install.Upgrade)
 }
 
-// Whatever the API server refuses of a drain: the deadline ends it.
-func TestADrainEndsWithoutItsRights(t *testing.T) {
-	b := newBench(t)
-	more := wished(t, "west")
+func TestForbiddenDrainEndsAtItsDeadline(t *testing.T) {
+	b := newInstallFixture(t)
+	more := desiredInstall(t, "west")
 	more.Values["rbac"] = map[string]any{
 		"extraRules": []any{map[string]any{"apiGroups": []any{""}, "resources": []any{"secrets"}, "verbs": []any{"get"}}},
 	}
-	b.installed(more)
-	b.grant(wished(t, "west"))
-	leave := install.Wish{Namespace: more.Namespace, Release: more.Release, DrainTimeout: time.Minute}
+	b.mustInstall(more)
+	b.grant(desiredInstall(t, "west"))
+	removal := install.Wish{Namespace: more.Namespace, Release: more.Release, DrainTimeout: time.Minute}
 	for range 5 {
-		r, err := b.engine.Step(t.Context(), b.spoke, leave)
+		r, err := b.engine.Step(t.Context(), b.spoke, removal)
 		if t.Logf("%+v, %v", r, err); r.Did == install.Uninstall {
 			return
 		}
-		b.ahead += time.Minute
+		b.clockOffset += time.Minute
 	}
-	t.Error("it never ends")
+	t.Error("the drain never ends")
 }
 
-// TestInstallRecovers: what was begun and never ended is brought to where it can be worked on.
-func TestInstallRecovers(t *testing.T) {
-	b := newBench(t)
-	w := wished(t, "west")
-	b.installed(w)
+func TestInstallRecoversInterruptedReleases(t *testing.T) {
+	b := newInstallFixture(t)
+	w := desiredInstall(t, "west")
+	b.mustInstall(w)
 	hang := func(status string) {
 		t.Helper()
 		list, err := b.admin.CoreV1().Secrets("external-dns").List(t.Context(), metav1.ListOptions{LabelSelector: "owner=helm"})
@@ -456,67 +452,67 @@ func TestInstallRecovers(t *testing.T) {
 				newest = s
 			}
 		}
-		rewrite(t, b.admin, &newest, status)
+		setReleaseStatus(t, b.admin, &newest, status)
 	}
-	// A first attempt that hangs: nothing of it is thrown away.
+	// An interrupted first installation is retried without deleting its objects.
 	hang("pending-install")
 	r, err := b.engine.Step(t.Context(), b.spoke, w)
 	if err != nil || r.Reason != install.Busy {
-		t.Fatalf("%+v, %v: want it taken for somebody's who is at it", r, err)
+		t.Fatalf("%+v, %v: want reason Busy", r, err)
 	}
-	b.ahead = 6 * time.Minute
+	b.clockOffset = 6 * time.Minute
 	b.step(w, install.Installing, install.Release)
 	b.step(w, install.Installing, install.Retry)
-	b.ahead = 0
-	b.ready(w.Namespace)
+	b.clockOffset = 0
+	b.markReady(w.Namespace)
 	b.step(w, install.Installed, install.DoNothing)
 
-	// A later one: back to what stood, and on from there.
-	other := wished(t, "east")
+	// An interrupted upgrade is rolled back and then repeated.
+	other := desiredInstall(t, "east")
 	b.step(other, install.Installing, install.Upgrade)
 	hang("pending-upgrade")
-	b.ahead = 6 * time.Minute
+	b.clockOffset = 6 * time.Minute
 	b.step(other, install.Installing, install.Rollback)
-	b.ahead = 0
+	b.clockOffset = 0
 	b.step(other, install.Installing, install.Upgrade)
-	b.ready(w.Namespace)
+	b.markReady(w.Namespace)
 	b.step(other, install.Installed, install.DoNothing)
 
-	// An uninstallation that hangs is ended, and what is wished made anew.
+	// An interrupted uninstallation is completed, and the release is installed again.
 	hang("uninstalling")
 	b.step(other, install.Installing, install.Uninstall)
 	b.step(other, install.Installing, install.Install)
 }
 
-// TestInstallLeavesOthersAlone: what is somebody else's is said and not touched, and nothing is done by halves.
-func TestInstallLeavesOthersAlone(t *testing.T) {
-	b := newBench(t)
-	w := wished(t, "west")
+// Invalid input and conflicts with unmanaged objects are reported before anything is written.
+func TestInstallKeepsUnmanagedObjects(t *testing.T) {
+	b := newInstallFixture(t)
+	w := desiredInstall(t, "west")
 	b.namespace("external-dns")
 	b.grant(w)
-	fails := func(w install.Wish, reason install.Reason, says ...string) {
+	fails := func(w install.Wish, reason install.Reason, wantText ...string) {
 		t.Helper()
 		before := snapshot(t, b.api)
 		r, err := b.engine.Step(t.Context(), b.spoke, w)
 		if err != nil || r.State != install.Failed || r.Reason != reason {
 			t.Fatalf("%+v, %v: want %s", r, err, reason)
 		}
-		for _, want := range says {
+		for _, want := range wantText {
 			if !strings.Contains(r.Message, want) {
 				t.Errorf("%q lacks %q", r.Message, want)
 			}
 		}
 		t.Logf("%s: %s", r.Reason, r.Message)
-		same(t, before, snapshot(t, b.api))
+		checkUnchanged(t, before, snapshot(t, b.api))
 	}
-	bad := wished(t, "west")
+	bad := desiredInstall(t, "west")
 	bad.Values["externalDNS"].(map[string]any)["policy"] = "everything"
 	fails(bad, install.BadValues, "policy", "sync")
 	missing := w
 	missing.Secrets = []v1alpha1.SecretCopy{{Source: "nowhere", Target: "etcd"}}
 	fails(missing, install.SecretMissing, "nowhere", "dns")
 
-	b.secret("external-dns", "etcd", "theirs")
+	b.setSecret("external-dns", "etcd", "theirs")
 	fails(w, install.SecretTaken, "external-dns/etcd")
 	if err := b.admin.CoreV1().Secrets("external-dns").Delete(t.Context(), "etcd", metav1.DeleteOptions{}); err != nil {
 		t.Fatal(err)
@@ -530,9 +526,9 @@ func TestInstallLeavesOthersAlone(t *testing.T) {
 		t.Fatal(err)
 	}
 	fails(w, install.SecretRefused, "kubeconfig")
-	b.secret("dns", "etcd-of-spokes", "first") // without the label
+	b.setSecret("dns", "etcd-of-spokes", "first") // without the label
 
-	// A release that somebody made with helm.
+	// Without the label, the release looks like one that a user installed with helm.
 	b.step(w, install.Installing, install.Install)
 	list, err := b.admin.CoreV1().Secrets("external-dns").List(t.Context(), metav1.ListOptions{LabelSelector: "owner=helm"})
 	if err != nil || len(list.Items) != 1 {
@@ -544,8 +540,8 @@ func TestInstallLeavesOthersAlone(t *testing.T) {
 		t.Fatal(err)
 	}
 	fails(w, install.ForeignRelease, "releaseName")
-	leave := install.Wish{Namespace: w.Namespace, Release: w.Release, DrainTimeout: time.Minute}
-	if r := b.step(leave, install.Gone, install.DoNothing); !strings.Contains(r.Message, "did not create it") {
+	removal := install.Wish{Namespace: w.Namespace, Release: w.Release, DrainTimeout: time.Minute}
+	if r := b.step(removal, install.Gone, install.DoNothing); !strings.Contains(r.Message, "did not create it") {
 		t.Errorf("%+v", r)
 	}
 	if _, err := b.admin.AppsV1().Deployments("external-dns").Get(t.Context(), "external-dns-webhook", metav1.GetOptions{}); err != nil {

@@ -11,15 +11,15 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// TestLeader: of two replicas one works. When it is killed the other goes on from what stands in the status.
-func TestLeader(t *testing.T) {
+// Only one of two replicas is active. The new leader continues from the status that the old one wrote.
+func TestStandbyReplacesKilledLeader(t *testing.T) {
 	ctx, s, program := t.Context(), stack.ForTest(t), build(t)
-	api := cluster(t, s, "platform", stock("cluster.local"))
-	if err := api.ApplyCRDs(ctx, definition()); err != nil {
+	api := startCluster(t, s, "platform", kubeadmCorefile("cluster.local"))
+	if err := api.ApplyCRDs(ctx, crdPath()); err != nil {
 		t.Fatal(err)
 	}
 	apply(t, api, "apiVersion: v1\nkind: Namespace\nmetadata: {name: dns}\n")
-	kubeconfig := rightsOf(t, program, api)
+	kubeconfig := documentedAccount(t, program, api)
 	flags := []string{"--source=Local", "--lease-duration=3s", "--renew-deadline=2s", "--retry-period=500ms"}
 	first, firstURL := start(t, s, "first", program, kubeconfig, flags...)
 	leads := func(url string, want float64) {
@@ -39,16 +39,16 @@ func TestLeader(t *testing.T) {
 	leads(secondURL, 0)
 	noLeader := alerttest.Watch(t, "corednsconfig", "SpokednsForwardingLeaderAbsent", firstURL, secondURL)
 	noLeader.Silent()
-	apply(t, api, landscape("landscape", "Plan", "openmcp.cluster", "10.0.0.53"))
+	apply(t, api, forwardingYAML("landscape", "Plan", "openmcp.cluster", "10.0.0.53"))
 	await(t, api, "landscape", map[string]v1alpha1.State{"local": v1alpha1.StatePlanned})
 
 	killed := time.Now()
 	first.Kill()
 	leads(secondURL, 1)
-	apply(t, api, landscape("another", "Plan", "other.example", "10.0.0.53"))
+	apply(t, api, forwardingYAML("another", "Plan", "other.example", "10.0.0.53"))
 	await(t, api, "another", map[string]v1alpha1.State{"local": v1alpha1.StatePlanned})
 	await(t, api, "landscape", map[string]v1alpha1.State{"local": v1alpha1.StatePlanned})
-	t.Logf("%s after the leader was killed the other had planned for what is new", time.Since(killed).Round(100*time.Millisecond))
+	t.Logf("%s after the leader was killed the standby had planned the new DNSForwarding", time.Since(killed).Round(100*time.Millisecond))
 	m, err := stack.Scrape(ctx, secondURL+"/metrics")
 	if err != nil {
 		t.Fatal(err)

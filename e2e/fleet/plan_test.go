@@ -12,11 +12,11 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// TestPlanCommand: a plan shows what would be written, or says in which line what is wrong, and touches nothing.
-func TestPlanCommand(t *testing.T) {
+// For invalid input, the command reports the cause and, for a Corefile, the line.
+func TestPlanPrintsDiffWithoutWriting(t *testing.T) {
 	s := stack.ForTest(t)
 	program := build(t)
-	api := cluster(t, s, "spoke", stock("cluster.local"))
+	api := startCluster(t, s, "spoke", kubeadmCorefile("cluster.local"))
 	run := func(t *testing.T, args ...string) (string, string, error) {
 		t.Helper()
 		before := snapshot(t, api)
@@ -38,10 +38,10 @@ func TestPlanCommand(t *testing.T) {
 				t.Errorf("it lacks %q", want)
 			}
 		}
-		// What patch makes of the diff has every line that was there.
+		// The diff must apply to the original Corefile.
 		dir := t.TempDir()
 		file := filepath.Join(dir, "Corefile")
-		if err := os.WriteFile(file, []byte(stock("cluster.local")), 0o600); err != nil {
+		if err := os.WriteFile(file, []byte(kubeadmCorefile("cluster.local")), 0o600); err != nil {
 			t.Fatal(err)
 		}
 		patch := exec.CommandContext(t.Context(), "git", "apply", "--unsafe-paths", "-p3", "--directory="+dir)
@@ -54,31 +54,33 @@ func TestPlanCommand(t *testing.T) {
 	for name, c := range map[string]struct {
 		corefile string
 		args     []string
-		says     []string
+		wantText []string
 	}{
 		"zone under the cluster domain": {
-			stock("k8s.corp"), []string{"--zone=apps.k8s.corp", "--upstream=10.0.0.53"}, []string{"ClusterDomain", "apps.k8s.corp"},
+			kubeadmCorefile("k8s.corp"), []string{"--zone=apps.k8s.corp", "--upstream=10.0.0.53"}, []string{"ClusterDomain", "apps.k8s.corp"},
 		},
-		"zone above the cluster domain": {stock("k8s.corp"), []string{"--zone=corp", "--upstream=10.0.0.53"}, []string{"ClusterDomain", "corp"}},
+		"zone above the cluster domain": {
+			kubeadmCorefile("k8s.corp"), []string{"--zone=corp", "--upstream=10.0.0.53"}, []string{"ClusterDomain", "corp"},
+		},
 		"the cluster itself": {
-			stock("cluster.local"), []string{"--zone=openmcp.cluster", "--upstream=10.96.0.10"}, []string{"Loop", "10.96.0.10"},
+			kubeadmCorefile("cluster.local"), []string{"--zone=openmcp.cluster", "--upstream=10.96.0.10"}, []string{"Loop", "10.96.0.10"},
 		},
-		"broken before us": {
-			stock("cluster.local") + "example.org {\n    forward . 10.0.0.1\n",
+		"Corefile that is already invalid": {
+			kubeadmCorefile("cluster.local") + "example.org {\n    forward . 10.0.0.1\n",
 			[]string{"--zone=openmcp.cluster", "--upstream=10.0.0.53"},
 			[]string{"BadCorefile", "Corefile:22: the block of line 21 is not closed"},
 		},
 		"the user's own block": {
-			stock("cluster.local") + "OpenMCP.cluster. {\n    forward . 10.0.0.1\n}\n",
+			kubeadmCorefile("cluster.local") + "OpenMCP.cluster. {\n    forward . 10.0.0.1\n}\n",
 			[]string{"--zone=openmcp.cluster", "--upstream=10.0.0.53"},
 			[]string{"UserZone", "Corefile:21"},
 		},
 		"no address": {
-			stock("cluster.local"),
+			kubeadmCorefile("cluster.local"),
 			[]string{"--zone=openmcp.cluster", "--upstream=dns.example"},
 			[]string{"--upstream", `"dns.example"`, "10.0.0.53"},
 		},
-		"no zone": {stock("cluster.local"), []string{"--zone=a b", "--upstream=10.0.0.53"}, []string{`a b`}},
+		"no zone": {kubeadmCorefile("cluster.local"), []string{"--zone=a b", "--upstream=10.0.0.53"}, []string{`a b`}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			setDNS(t, api, c.corefile)
@@ -86,9 +88,9 @@ func TestPlanCommand(t *testing.T) {
 			if err == nil || out != "" {
 				t.Fatalf("%v, %s", err, out)
 			}
-			for _, want := range c.says {
+			for _, want := range c.wantText {
 				if !strings.Contains(errs, want) {
-					t.Errorf("it says %s\nwithout %q", errs, want)
+					t.Errorf("output %s\ndoes not contain %q", errs, want)
 				}
 			}
 			t.Log(errs)

@@ -13,8 +13,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// rewrite gives a revision that Helm keeps in a Secret another status, as if the program had ended in the middle.
-func rewrite(t *testing.T, c kubernetes.Interface, s *corev1.Secret, status string) {
+// setReleaseStatus changes the status of a stored Helm revision, to simulate an interrupted operation.
+func setReleaseStatus(t *testing.T, c kubernetes.Interface, s *corev1.Secret, status string) {
 	t.Helper()
 	d := driver.NewSecrets(c.CoreV1().Secrets(s.Namespace))
 	stored, err := d.Get(s.Name)
@@ -31,16 +31,15 @@ func rewrite(t *testing.T, c kubernetes.Interface, s *corev1.Secret, status stri
 	}
 }
 
-// same says what was written between two snapshots.
-func same(t *testing.T, before, after map[string]string) {
+// checkUnchanged fails the test if two snapshots differ.
+func checkUnchanged(t *testing.T, before, after map[string]string) {
 	t.Helper()
 	if diff := cmp.Diff(before, after); diff != "" {
-		t.Errorf("it was written (-before +after)\n%s", diff)
+		t.Errorf("objects have changed (-before +after)\n%s", diff)
 	}
 }
 
-// body is an object in JSON.
-func body(t *testing.T, object any) []byte {
+func toJSON(t *testing.T, object any) []byte {
 	t.Helper()
 	text, err := json.Marshal(object)
 	if err != nil {

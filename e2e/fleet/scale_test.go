@@ -34,41 +34,40 @@ import (
 
 const (
 	clusters  = 200
-	mostBytes = 384 << 20 // three quarters of what the chart allows
+	maxMemory = 384 << 20 // three quarters of what the chart allows
 )
 
-// everywhere has external-dns installed in every cluster.
-const everywhere = `{values: {
+// installEverywhere is an install entry that selects every cluster.
+const installEverywhere = `{values: {
     image: {repository: registry.example.org/spokedns/webhook}, externalDNS: {txtOwnerId: <cluster.name>},
     config: {views: [{name: v, zones: [<cluster.name>.openmcp.cluster], ` +
 	`backend: {etcd: {endpoints: ["http://10.0.0.53:2379"]}}, rules: [{action: keep}]}]}}}`
 
-// TestTwoHundred plans for 200 clusters, each with an address, a certificate and credentials of its own, one of which
-// never answers. All of them are one real API server behind 200 doors.
-func TestTwoHundred(t *testing.T) {
+// Each cluster has its own address, certificate and credentials. One never responds. The others are proxies to one real API server.
+func TestPlanFor200ClustersFitsInMemory(t *testing.T) {
 	ctx, s := t.Context(), stack.ForTest(t)
 	platform, err := s.APIServer(ctx, stack.APIServerConfig{Name: "platform"})
 	if err != nil {
 		t.Fatal(err)
 	}
-	spoke := cluster(t, s, "spoke", stock("cluster.local"))
-	if err := platform.ApplyCRDs(ctx, definition()); err != nil {
+	spoke := startCluster(t, s, "spoke", kubeadmCorefile("cluster.local"))
+	if err := platform.ApplyCRDs(ctx, crdPath()); err != nil {
 		t.Fatal(err)
 	}
 	apply(t, platform, "apiVersion: v1\nkind: Namespace\nmetadata: {name: dns}\n")
-	hung := silent(t)
+	hung := hangingServer(t)
 	for i := range clusters {
-		at, authority := door(t, spoke)
+		at, caCert := startProxy(t, spoke)
 		if i == clusters/2 {
 			at = "https://" + hung
 		}
-		makeKnown(t, platform, i, at, authority)
+		registerCluster(t, platform, i, at, caCert)
 	}
 	before := snapshot(t, spoke)
 	part, _ := start(t, s, "corednsconfig", build(t), platform.Kubeconfig, "--source=Kubeconfig", "--call=10s")
-	rise := time.Now()
-	apply(t, platform, strings.Replace(landscape("landscape", "Plan", "openmcp.cluster", "10.0.0.53"),
-		"}]}", "}], externalDNS: {installs: ["+everywhere+"]}}", 1))
+	started := time.Now()
+	apply(t, platform, strings.Replace(forwardingYAML("landscape", "Plan", "openmcp.cluster", "10.0.0.53"),
+		"}]}", "}], externalDNS: {installs: ["+installEverywhere+"]}}", 1))
 	var planned time.Duration
 	await := func(within time.Duration, want int, state v1alpha1.State) {
 		t.Helper()
@@ -88,7 +87,7 @@ func TestTwoHundred(t *testing.T) {
 		}
 	}
 	await(2*time.Minute, clusters-1, v1alpha1.StatePlanned)
-	planned = time.Since(rise)
+	planned = time.Since(started)
 	await(2*time.Minute, 1, v1alpha1.StateUnreachable)
 	if err := stack.Eventually(ctx, 2*time.Minute, func(context.Context) error {
 		n := 0
@@ -98,19 +97,19 @@ func TestTwoHundred(t *testing.T) {
 			}
 		}
 		if n != clusters-1 {
-			return fmt.Errorf("of %d clusters it is shown what would be installed, want %d", n, clusters-1)
+			return fmt.Errorf("%d clusters have an install diff, want %d", n, clusters-1)
 		}
 		return nil
 	}); err != nil {
 		t.Fatal(err)
 	}
-	t.Logf("what would be installed of external-dns is shown within %s", time.Since(rise).Round(100*time.Millisecond))
-	peak := peakOf(t, part)
+	t.Logf("all install diffs are shown within %s", time.Since(started).Round(100*time.Millisecond))
+	peak := peakMemory(t, part)
 	f := forwardingOf(t, platform, "landscape")
 	t.Logf("%d clusters, one hung: the others planned within %s, at %d at a time; peak of memory %d MiB",
 		clusters, planned.Round(100*time.Millisecond), 50, peak>>20)
-	if peak > mostBytes {
-		t.Errorf("it took %d MiB, want at most %d", peak>>20, mostBytes>>20)
+	if peak > maxMemory {
+		t.Errorf("peak memory is %d MiB, want at most %d", peak>>20, maxMemory>>20)
 	}
 	if c := condition(t, f, "kubeconfig/dns/c100", v1alpha1.Reachable); c.Status != metav1.ConditionFalse || c.Reason != "Timeout" {
 		t.Errorf("the hung one: %+v", c)
@@ -122,8 +121,8 @@ func TestTwoHundred(t *testing.T) {
 	}
 }
 
-// makeKnown has the platform know cluster number i, whose token is of-<i>.
-func makeKnown(t *testing.T, platform *stack.APIServer, i int, at, authority string) {
+// registerCluster creates the kubeconfig Secret of cluster number i, whose token is of-<i>.
+func registerCluster(t *testing.T, platform *stack.APIServer, i int, at, caCert string) {
 	t.Helper()
 	text := fmt.Sprintf(`apiVersion: v1
 kind: Config
@@ -131,7 +130,7 @@ current-context: c
 contexts: [{name: c, context: {cluster: c, user: c}}]
 clusters: [{name: c, cluster: {server: "%s", certificate-authority-data: %s}}]
 users: [{name: c, user: {token: of-%d}}]
-`, at, authority, i)
+`, at, caCert, i)
 	if err := platform.Apply(t.Context(), &corev1.Secret{
 		TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "Secret"},
 		ObjectMeta: metav1.ObjectMeta{
@@ -145,8 +144,8 @@ users: [{name: c, user: {token: of-%d}}]
 	}
 }
 
-// door is an HTTPS server with a certificate of its own in front of an API server, and that certificate in base64.
-func door(t *testing.T, api *stack.APIServer) (string, string) {
+// startProxy starts an HTTPS proxy to an API server, and returns its URL and its certificate in base64.
+func startProxy(t *testing.T, api *stack.APIServer) (string, string) {
 	t.Helper()
 	target, err := url.Parse(api.Config.Host)
 	if err != nil {
@@ -156,13 +155,13 @@ func door(t *testing.T, api *stack.APIServer) (string, string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return serveTLS(t, &httputil.ReverseProxy{Transport: transport, ErrorLog: quiet(), Rewrite: func(r *httputil.ProxyRequest) {
+	return serveTLS(t, &httputil.ReverseProxy{Transport: transport, ErrorLog: discardLogger(), Rewrite: func(r *httputil.ProxyRequest) {
 		r.SetURL(target)
-		r.Out.Header.Del("Authorization") // the door's own credentials are used
+		r.Out.Header.Del("Authorization") // the proxy uses its own credentials
 	}})
 }
 
-func quiet() *log.Logger { return log.New(io.Discard, "", 0) }
+func discardLogger() *log.Logger { return log.New(io.Discard, "", 0) }
 
 // serveTLS starts an HTTPS server with a certificate of its own, and returns its address and that certificate in base64.
 func serveTLS(t *testing.T, handler http.Handler) (string, string) {
@@ -183,15 +182,15 @@ func serveTLS(t *testing.T, handler http.Handler) (string, string) {
 		t.Fatal(err)
 	}
 	server.TLS = &tls.Config{Certificates: []tls.Certificate{{Certificate: [][]byte{der}, PrivateKey: key}}, MinVersion: tls.VersionTLS12}
-	server.Config.ErrorLog = quiet()
+	server.Config.ErrorLog = discardLogger()
 	server.EnableHTTP2 = true
 	server.StartTLS()
 	t.Cleanup(server.Close)
 	return server.URL, base64.StdEncoding.EncodeToString(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}))
 }
 
-// peakOf is the most memory that a process has had, in bytes.
-func peakOf(t *testing.T, p *stack.Part) int {
+// peakMemory returns the peak resident memory of a process, in bytes.
+func peakMemory(t *testing.T, p *stack.Part) int {
 	t.Helper()
 	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", p.PID()))
 	if err != nil {

@@ -26,15 +26,15 @@ import (
 	"github.com/spokedns/spokedns/corednsconfig/install"
 )
 
-// shelf is a platform's server of charts: a Helm repository, an OCI registry and plain files, over TLS and with a password.
-type shelf struct {
+// chartServer serves a Helm repository, an OCI registry and plain files, with TLS and a password.
+type chartServer struct {
 	*httptest.Server
 	credentials string
-	away        atomic.Bool
-	asked       atomic.Int32
+	down        atomic.Bool
+	requests    atomic.Int32
 }
 
-func newShelf(t *testing.T) *shelf {
+func newChartServer(t *testing.T) *chartServer {
 	t.Helper()
 	dir := t.TempDir()
 	made := &chart.Chart{
@@ -59,10 +59,10 @@ func newShelf(t *testing.T) *shelf {
 	mux.Handle("/v2/", ociregistry.New(ociregistry.Logger(log.New(io.Discard, "", 0))))
 	mux.Handle("/charts/files/", http.StripPrefix("/charts/files/", http.FileServer(http.Dir(dir))))
 	mux.Handle("/charts/index.yaml", http.StripPrefix("/charts/", http.FileServer(http.Dir(dir))))
-	s := &shelf{credentials: t.TempDir()}
+	s := &chartServer{credentials: t.TempDir()}
 	s.Server = httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		s.asked.Add(1)
-		if s.away.Load() {
+		s.requests.Add(1)
+		if s.down.Load() {
 			http.Error(w, "away", http.StatusServiceUnavailable)
 			return
 		}
@@ -95,7 +95,7 @@ func newShelf(t *testing.T) *shelf {
 	return s
 }
 
-// commit puts a chart into a Git repository and makes the archive that a forge has of it.
+// commit commits a chart to a new Git repository, and creates an archive like the ones that Git hosts offer.
 func commit(t *testing.T, c *chart.Chart, archive string) {
 	t.Helper()
 	repository := t.TempDir()
@@ -123,15 +123,15 @@ func commit(t *testing.T, c *chart.Chart, archive string) {
 	}
 }
 
-// A chart comes from wherever the platform has it, once, and what cannot be had is an error that says so.
-func TestChartsThatThePlatformNames(t *testing.T) {
+// If the chart cannot be fetched, the error names the cause.
+func TestCustomChartIsFetchedOnceFromEachSource(t *testing.T) {
 	t.Parallel()
-	s := newShelf(t)
+	s := newChartServer(t)
 	w := install.Wish{Namespace: "external-dns", Release: "external-dns", Values: map[string]any{"txtOwnerId": "spoke-1"}}
 	oci := "oci" + strings.TrimPrefix(s.URL, "https") + "/charts/external-dns"
 	for name, c := range map[string]struct {
-		source install.Source
-		wrong  string
+		source  install.Source
+		wantErr string
 	}{
 		"repository":     {install.Source{Repository: s.URL + "/charts", Chart: "external-dns", Version: "1.2.3"}, ""},
 		"registry":       {install.Source{Chart: oci, Version: "1.2.3"}, ""},
@@ -151,10 +151,10 @@ func TestChartsThatThePlatformNames(t *testing.T) {
 		}
 		named := install.NamedChart(c.source)
 		made, err := named.Render(t.Context(), w)
-		if c.wrong != "" {
+		if c.wantErr != "" {
 			var values *install.ValuesError
-			if err == nil || !strings.Contains(err.Error(), c.wrong) || errors.As(err, &values) {
-				t.Errorf("%s: %v, want %q", name, err, c.wrong)
+			if err == nil || !strings.Contains(err.Error(), c.wantErr) || errors.As(err, &values) {
+				t.Errorf("%s: %v, want %q", name, err, c.wantErr)
 			}
 			continue
 		}
@@ -162,12 +162,12 @@ func TestChartsThatThePlatformNames(t *testing.T) {
 			t.Errorf("%s: %v, %v", name, made, err)
 			continue
 		}
-		before := s.asked.Load()
-		if _, err := named.Render(t.Context(), w); err != nil || s.asked.Load() != before {
-			t.Errorf("%s: once more: %v, asked %d times", name, err, s.asked.Load()-before)
+		before := s.requests.Load()
+		if _, err := named.Render(t.Context(), w); err != nil || s.requests.Load() != before {
+			t.Errorf("%s: second rendering: %v, %d requests", name, err, s.requests.Load()-before)
 		}
 	}
-	// A pull secret does, too.
+	// A pull secret also works as credentials.
 	err := errors.Join(os.Remove(filepath.Join(s.credentials, "username")), os.Remove(filepath.Join(s.credentials, "password")))
 	if err != nil {
 		t.Fatal(err)
@@ -188,14 +188,13 @@ func TestChartsThatThePlatformNames(t *testing.T) {
 		Chart: s.URL + "/charts/files/external-dns-1.2.3.tgz",
 	}).Render(t.Context(), w); err == nil ||
 		!strings.Contains(err.Error(), "certificate") {
-		t.Errorf("without its authority: %v", err)
+		t.Errorf("without the CA certificate: %v", err)
 	}
 }
 
-// A chart of somebody else's is installed, kept and taken out; its records stay, and that is said. While its server is away nothing of
-// it changes.
-func TestInstallOfANamedChart(t *testing.T) {
-	b, s := newBench(t), newShelf(t)
+// The release is unchanged while the chart server is down. The removal reports that the records remain.
+func TestCustomChartIsInstalledAndRemoved(t *testing.T) {
+	b, s := newInstallFixture(t), newChartServer(t)
 	source := install.Source{Repository: s.URL + "/charts", Chart: "external-dns", Version: "1.2.3", Credentials: s.credentials}
 	engine := func() { b.engine = install.New(install.Options{Chart: install.NamedChart(source), Namespace: "dns"}) }
 	engine()
@@ -215,16 +214,16 @@ func TestInstallOfANamedChart(t *testing.T) {
 		t.Errorf("%v, %v", args, err)
 	}
 
-	s.away.Store(true)
+	s.down.Store(true)
 	engine()
 	quiet := snapshot(t, b.api)
 	if r, err := b.engine.Step(t.Context(), b.spoke, w); err == nil || !strings.Contains(err.Error(), "fetch chart external-dns") {
 		t.Errorf("%+v, %v", r, err)
 	}
-	same(t, quiet, snapshot(t, b.api))
+	checkUnchanged(t, quiet, snapshot(t, b.api))
 
 	r := b.step(install.Wish{Namespace: w.Namespace, Release: w.Release, DrainTimeout: time.Minute}, install.Removing, install.Uninstall)
 	if !r.Left {
-		t.Errorf("%+v: want it said that records may be left", r)
+		t.Errorf("%+v: want a report that records may be left", r)
 	}
 }

@@ -1,4 +1,4 @@
-// Package fleet owns the tests of the compiled corednsconfig on real API servers.
+// Package fleet tests the compiled corednsconfig on real API servers.
 package fleet
 
 import (
@@ -25,12 +25,12 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// definition is the path of the definition of DNSForwarding.
-func definition() string {
+// crdPath returns the path of the DNSForwarding CRD.
+func crdPath() string {
 	return filepath.Join(stack.Root(), "corednsconfig", "api", "v1alpha1", "dns.spokedns.io_dnsforwardings.yaml")
 }
 
-// build makes the program.
+// build compiles corednsconfig and returns its path.
 func build(t *testing.T) string {
 	t.Helper()
 	path, err := stack.Program(t.Context(), "corednsconfig")
@@ -40,8 +40,8 @@ func build(t *testing.T) string {
 	return path
 }
 
-// stock is the Corefile of a cluster made by kubeadm, with its domain.
-func stock(domain string) string {
+// kubeadmCorefile returns kubeadm's default Corefile for a cluster domain.
+func kubeadmCorefile(domain string) string {
 	return `.:53 {
     errors
     health {
@@ -65,8 +65,8 @@ func stock(domain string) string {
 `
 }
 
-// cluster starts an API server in which stands the cluster DNS of a kubeadm cluster. Nothing runs: it can be looked at.
-func cluster(t *testing.T, s *stack.Stack, name, corefile string) *stack.APIServer {
+// startCluster starts an API server with the DNS objects of a kubeadm cluster. No pods run in it.
+func startCluster(t *testing.T, s *stack.Stack, name, corefile string) *stack.APIServer {
 	t.Helper()
 	api, err := s.APIServer(t.Context(), stack.APIServerConfig{Name: name})
 	if err != nil {
@@ -77,7 +77,7 @@ func cluster(t *testing.T, s *stack.Stack, name, corefile string) *stack.APIServ
 	return api
 }
 
-// settle waits for the server's own Service, which comes a moment after it is ready; from then on nothing changes by itself.
+// settle waits for the Service kubernetes, which is the last object that a new API server creates.
 func settle(t *testing.T, api *stack.APIServer) {
 	t.Helper()
 	err := stack.Eventually(t.Context(), time.Minute, func(ctx context.Context) error {
@@ -106,7 +106,7 @@ func setDNS(t *testing.T, api *stack.APIServer, corefile string) {
 	}
 }
 
-// snapshot is the version of every object in a cluster. Leases are left out, which the API server renews itself.
+// snapshot returns the resource versions of all objects except Leases, which the API server renews itself.
 func snapshot(t *testing.T, api *stack.APIServer) map[string]string {
 	t.Helper()
 	found, err := discovery.NewDiscoveryClientForConfig(api.Config)
@@ -133,7 +133,7 @@ func snapshot(t *testing.T, api *stack.APIServer) map[string]string {
 			}
 			for _, o := range objects.Items {
 				if gv.Group == rbacv1.GroupName && strings.HasPrefix(o.GetName(), account+"-") {
-					continue // openMCP's, who grants again when other rights are asked for
+					continue // openMCP rewrites these objects when the AccessRequest changes
 				}
 				versions[fmt.Sprintf("%s %s/%s", r.Name, o.GetNamespace(), o.GetName())] = o.GetResourceVersion()
 			}
@@ -162,7 +162,7 @@ func start(t *testing.T, s *stack.Stack, name, program, kubeconfig string, flags
 	return part, url
 }
 
-// command runs the program to its end.
+// command runs a program and returns its output.
 func command(t *testing.T, program string, args ...string) (stdout, stderr string, err error) {
 	t.Helper()
 	var out, errs bytes.Buffer
@@ -185,7 +185,7 @@ func forwardingOf(t *testing.T, api *stack.APIServer, name string) *v1alpha1.DNS
 	return &f
 }
 
-// await waits until every cluster named is in its state, and says what came of the others.
+// await waits until the status lists exactly these clusters and states.
 func await(t *testing.T, api *stack.APIServer, name string, want map[string]v1alpha1.State) *v1alpha1.DNSForwarding {
 	t.Helper()
 	var f *v1alpha1.DNSForwarding
@@ -207,7 +207,7 @@ func await(t *testing.T, api *stack.APIServer, name string, want map[string]v1al
 	return f
 }
 
-// condition is one of a cluster in a status.
+// condition returns a condition from the status of a cluster.
 func condition(t *testing.T, f *v1alpha1.DNSForwarding, cluster, kind string) metav1.Condition {
 	t.Helper()
 	for _, c := range f.Status.Clusters {

@@ -26,9 +26,9 @@ import (
 
 const corefilePath = "/etc/coredns/Corefile"
 
-// coreDNS stands in for the CoreDNS of one replica.
+// coreDNS simulates one replica of CoreDNS.
 type coreDNS struct {
-	read, hash string // the file it read last, and what it reports for it; it reports nothing before the first reload
+	read, hash string // the last Corefile and its hash; the hash is empty before the first reload
 	failed     int
 	loaded     []caddyfile.ServerBlock
 }
@@ -52,14 +52,14 @@ func readCorefile(text string) ([]caddyfile.ServerBlock, string, error) {
 	return blocks, hex.EncodeToString(sum[:]), nil
 }
 
-// look has a replica read the file if it is time; the lock is held.
-func (c *served) look(d *coreDNS) {
+// reloadIfDue reloads a changed Corefile after the reload delay. The caller holds c.mu.
+func (c *fakeCluster) reloadIfDue(d *coreDNS) {
 	if d.read == c.file || time.Since(c.changed) < c.reload {
 		return
 	}
 	blocks, hash, err := readCorefile(c.file)
 	if err != nil {
-		return // a warning in the log, and nothing else
+		return // CoreDNS only logs a warning
 	}
 	d.read, d.hash = c.file, hash
 	if c.refuses != "" && strings.Contains(c.file, c.refuses) {
@@ -69,8 +69,8 @@ func (c *served) look(d *coreDNS) {
 	d.loaded = blocks
 }
 
-// answer is what a CoreDNS with a configuration says; the lock is held. The central DNS knows every name.
-func (c *served) answer(blocks []caddyfile.ServerBlock, question dns.Question) (rcode int, records []dns.RR) {
+// answer responds as a CoreDNS with these server blocks would. Every name exists in the central DNS. The caller holds c.mu.
+func (c *fakeCluster) answer(blocks []caddyfile.ServerBlock, question dns.Question) (rcode int, records []dns.RR) {
 	name := strings.ToLower(question.Name)
 	best, at := "", -1
 	for i, b := range blocks {
@@ -92,9 +92,9 @@ func (c *served) answer(blocks []caddyfile.ServerBlock, question dns.Question) (
 		}}
 	case blocks[at].Tokens["forward"] == nil:
 		return dns.RcodeServerFailure, nil
-	case blocks[at].Tokens["forward"][2].Text == servedAddress: // one that asks as clients do
+	case blocks[at].Tokens["forward"][2].Text == clusterDNSAddress: // a pod that queries the DNS Service, as clients do
 		replica := c.replicas["coredns-0"]
-		c.look(replica)
+		c.reloadIfDue(replica)
 		return c.answer(replica.loaded, question)
 	case best == ".":
 		return dns.RcodeNameError, nil
@@ -107,8 +107,8 @@ func zoneOf(key string) string {
 	return dns.CanonicalName(zone)
 }
 
-// figures are the metrics of a replica; the lock is held.
-func (d *coreDNS) figures() string {
+// metrics returns the replica's metrics in text format. The caller holds the cluster's mutex.
+func (d *coreDNS) metrics() string {
 	text := fmt.Sprintf(
 		"# TYPE coredns_reload_failed_total counter\ncoredns_reload_failed_total %d\n# TYPE coredns_plugin_enabled gauge\n", d.failed,
 	)
@@ -124,7 +124,7 @@ func (d *coreDNS) figures() string {
 }
 
 // forward serves the ports of a pod, as a kubelet does behind an API server.
-func (c *served) forward(w http.ResponseWriter, r *http.Request) {
+func (c *fakeCluster) forward(w http.ResponseWriter, r *http.Request) {
 	var pod corev1.Pod
 	if err := c.api.Get(r.Context(), client.ObjectKey{Namespace: "kube-system", Name: r.PathValue("name")}, &pod); err != nil {
 		reply(w, r, nil, err)
@@ -134,25 +134,25 @@ func (c *served) forward(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	var mu sync.Mutex
-	complaints := map[string]httpstream.Stream{}
+	errorStreams := map[string]httpstream.Stream{}
 	conn := spdy.NewResponseUpgrader().UpgradeResponse(w, r, func(s httpstream.Stream, replied <-chan struct{}) error {
 		mu.Lock()
 		defer mu.Unlock()
 		id := s.Headers().Get(corev1.PortForwardRequestIDHeader)
 		if s.Headers().Get(corev1.StreamType) == corev1.StreamTypeError {
-			complaints[id] = s
+			errorStreams[id] = s
 			return nil
 		}
-		complaint := complaints[id]
-		if delete(complaints, id); complaint == nil {
+		errorStream := errorStreams[id]
+		if delete(errorStreams, id); errorStream == nil {
 			return errors.New("no stream for errors came before that for data")
 		}
 		go func() {
 			<-replied
-			if err := c.speak(&pod, s.Headers().Get(corev1.PortHeader), s); err != nil {
-				_, _ = io.WriteString(complaint, err.Error())
+			if err := c.servePort(&pod, s.Headers().Get(corev1.PortHeader), s); err != nil {
+				_, _ = io.WriteString(errorStream, err.Error())
 			}
-			_, _ = complaint.Close(), s.Close()
+			_, _ = errorStream.Close(), s.Close()
 		}()
 		return nil
 	})
@@ -161,8 +161,8 @@ func (c *served) forward(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// speak is one connection to a port of a pod.
-func (c *served) speak(pod *corev1.Pod, port string, s io.ReadWriter) error {
+// servePort handles one connection to a port of a pod.
+func (c *fakeCluster) servePort(pod *corev1.Pod, port string, s io.ReadWriter) error {
 	switch replica := c.replicas[pod.Name]; {
 	case port == "53":
 		return c.serveDNS(pod, s)
@@ -171,8 +171,8 @@ func (c *served) speak(pod *corev1.Pod, port string, s io.ReadWriter) error {
 			return err
 		}
 		c.mu.Lock()
-		c.look(replica)
-		text := replica.figures()
+		c.reloadIfDue(replica)
+		text := replica.metrics()
 		c.mu.Unlock()
 		_, err := fmt.Fprintf(s, "HTTP/1.1 200 OK\r\nContent-Length: %d\r\nConnection: close\r\n\r\n%s", len(text), text)
 		return err
@@ -180,8 +180,8 @@ func (c *served) speak(pod *corev1.Pod, port string, s io.ReadWriter) error {
 	return fmt.Errorf("port %s: connect: connection refused", port)
 }
 
-// serveDNS answers one question over TCP.
-func (c *served) serveDNS(pod *corev1.Pod, s io.ReadWriter) error {
+// serveDNS answers one query over TCP.
+func (c *fakeCluster) serveDNS(pod *corev1.Pod, s io.ReadWriter) error {
 	var size [2]byte
 	if _, err := io.ReadFull(s, size[:]); err != nil {
 		return err
@@ -194,27 +194,27 @@ func (c *served) serveDNS(pod *corev1.Pod, s io.ReadWriter) error {
 	if err := question.Unpack(text); err != nil {
 		return err
 	}
-	blocks, err := c.runs(pod)
+	blocks, err := c.loadedConfig(pod)
 	if err != nil {
 		return err
 	}
-	said := new(dns.Msg).SetReply(question)
+	response := new(dns.Msg).SetReply(question)
 	c.mu.Lock()
-	said.Rcode, said.Answer = c.answer(blocks, question.Question[0])
+	response.Rcode, response.Answer = c.answer(blocks, question.Question[0])
 	c.mu.Unlock()
-	if text, err = said.Pack(); err != nil {
+	if text, err = response.Pack(); err != nil {
 		return err
 	}
 	_, err = s.Write(append(binary.BigEndian.AppendUint16(nil, uint16(len(text))), text...)) //nolint:gosec // a message of DNS
 	return err
 }
 
-// runs is the configuration that the CoreDNS of a pod has loaded. One that is no replica has what its ConfigMap says.
-func (c *served) runs(pod *corev1.Pod) ([]caddyfile.ServerBlock, error) {
+// loadedConfig returns the server blocks that a pod has loaded. A pod that is not a replica uses its own ConfigMap.
+func (c *fakeCluster) loadedConfig(pod *corev1.Pod) ([]caddyfile.ServerBlock, error) {
 	if replica := c.replicas[pod.Name]; replica != nil {
 		c.mu.Lock()
 		defer c.mu.Unlock()
-		c.look(replica)
+		c.reloadIfDue(replica)
 		return replica.loaded, nil
 	}
 	for _, v := range pod.Spec.Volumes {

@@ -25,42 +25,45 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 )
 
-// served is a cluster of which this process serves all: the API server, with a certificate and credentials of its own, and
-// through its port-forwarding the pods of cluster DNS. It is strict: what it does not know it refuses and remembers.
-type served struct {
-	url, authority string
-	token          string
-	api            client.WithWatch // keeps the objects, as strict about their versions as an API server
-	reload         time.Duration    // from a change of the Corefile until the replicas read it
-	writes         atomic.Int64     // mutating requests so far
+// fakeCluster simulates an API server with its own certificate and credentials, and the CoreDNS pods behind its port forwarding. It rejects
+// and records unsupported requests.
+type fakeCluster struct {
+	url, caCert string
+	token       string
+	api         client.WithWatch // stores the objects, and checks resource versions as an API server does
+	reload      time.Duration    // from a change of the Corefile until the replicas read it
+	writes      atomic.Int64     // mutating requests so far
 
 	mu       sync.Mutex
-	unknown  []string // requests that nobody should make
-	file     string   // the Corefile, since changed
+	unknown  []string // unsupported requests
+	file     string   // the current Corefile
 	changed  time.Time
-	refuses  string // what has it in it the replicas do not load; empty: they load everything
+	refuses  string // unless empty, the replicas fail to load a Corefile that contains this text
 	replicas map[string]*coreDNS
 }
 
-const servedAddress = "10.96.0.10"
+const clusterDNSAddress = "10.96.0.10"
 
-// newServed starts a cluster made by kubeadm, with two replicas of CoreDNS.
-func newServed(t *testing.T, token string, reload time.Duration) *served {
+// newFakeCluster starts a fake kubeadm cluster with two replicas of CoreDNS.
+func newFakeCluster(t *testing.T, token string, reload time.Duration) *fakeCluster {
 	t.Helper()
-	c := &served{token: token, reload: reload, file: stock("cluster.local"), replicas: map[string]*coreDNS{}}
-	marks := map[string]string{"k8s-app": "kube-dns"}
+	c := &fakeCluster{token: token, reload: reload, file: kubeadmCorefile("cluster.local"), replicas: map[string]*coreDNS{}}
+	dnsLabels := map[string]string{"k8s-app": "kube-dns"}
 	objects := []client.Object{
 		&corev1.Service{
-			ObjectMeta: metav1.ObjectMeta{Namespace: "kube-system", Name: "kube-dns", Labels: marks},
-			Spec: corev1.ServiceSpec{ClusterIP: servedAddress, ClusterIPs: []string{servedAddress}, Selector: marks, Ports: []corev1.ServicePort{
-				{Name: "dns", Port: 53, Protocol: corev1.ProtocolUDP}, {Name: "dns-tcp", Port: 53, Protocol: corev1.ProtocolTCP},
-			}},
+			ObjectMeta: metav1.ObjectMeta{Namespace: "kube-system", Name: "kube-dns", Labels: dnsLabels},
+			Spec: corev1.ServiceSpec{
+				ClusterIP: clusterDNSAddress, ClusterIPs: []string{clusterDNSAddress}, Selector: dnsLabels,
+				Ports: []corev1.ServicePort{
+					{Name: "dns", Port: 53, Protocol: corev1.ProtocolUDP}, {Name: "dns-tcp", Port: 53, Protocol: corev1.ProtocolTCP},
+				},
+			},
 		},
 		&corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: "kube-system", Name: "coredns"}, Data: map[string]string{"Corefile": c.file}},
 	}
 	for i := range 2 {
 		pod := &corev1.Pod{
-			ObjectMeta: metav1.ObjectMeta{Namespace: "kube-system", Name: "coredns-" + strconv.Itoa(i), UID: uuid.NewUUID(), Labels: marks},
+			ObjectMeta: metav1.ObjectMeta{Namespace: "kube-system", Name: "coredns-" + strconv.Itoa(i), UID: uuid.NewUUID(), Labels: dnsLabels},
 			Spec: corev1.PodSpec{
 				ServiceAccountName: "coredns",
 				Containers: []corev1.Container{{
@@ -80,12 +83,12 @@ func newServed(t *testing.T, token string, reload time.Duration) *served {
 		}
 		c.replicas[pod.Name] = replica
 	}
-	few := runtime.NewScheme() // the time each write takes grows with what it knows
-	if err := corev1.AddToScheme(few); err != nil {
+	coreScheme := runtime.NewScheme() // writes are slower with a larger scheme
+	if err := corev1.AddToScheme(coreScheme); err != nil {
 		t.Fatal(err)
 	}
-	c.api = fake.NewClientBuilder().WithScheme(few).WithObjects(objects...).Build()
-	c.url, c.authority = serveTLS(t, c.routes())
+	c.api = fake.NewClientBuilder().WithScheme(coreScheme).WithObjects(objects...).Build()
+	c.url, c.caCert = serveTLS(t, c.routes())
 	return c
 }
 
@@ -100,8 +103,8 @@ func running(container string, since time.Time) corev1.PodStatus {
 	}
 }
 
-// routes are all that the API server answers.
-func (c *served) routes() http.Handler {
+// routes returns the handler of the API server.
+func (c *fakeCluster) routes() http.Handler {
 	const list = "/api/v1/namespaces/kube-system/{resource}"
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /api", func(w http.ResponseWriter, r *http.Request) {
@@ -117,8 +120,8 @@ func (c *served) routes() http.Handler {
 	} {
 		mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
 			object, objects := kindOf(r.PathValue("resource"))
-			if object == nil || !known(r.URL.Query()) {
-				c.strange(w, r)
+			if object == nil || !supportedQuery(r.URL.Query()) {
+				c.rejectUnknown(w, r)
 				return
 			}
 			if r.Method != http.MethodGet {
@@ -131,7 +134,7 @@ func (c *served) routes() http.Handler {
 		})
 	}
 	mux.HandleFunc("POST "+list+"/{name}/portforward", c.forward)
-	mux.HandleFunc("/", c.strange)
+	mux.HandleFunc("/", c.rejectUnknown)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Header.Get("Authorization") != "Bearer "+c.token {
 			reply(w, r, nil, apierrors.NewUnauthorized("these are the credentials of another cluster"))
@@ -141,8 +144,8 @@ func (c *served) routes() http.Handler {
 	})
 }
 
-// known says whether a query asks for nothing that would have to be understood.
-func known(q url.Values) bool {
+// supportedQuery reports whether the fake can handle or ignore all query parameters.
+func supportedQuery(q url.Values) bool {
 	for key := range q {
 		if !slices.Contains([]string{"labelSelector", "limit", "fieldManager", "timeout"}, key) {
 			return false
@@ -151,15 +154,15 @@ func known(q url.Values) bool {
 	return true
 }
 
-// strange refuses a request, and has the test know of it.
-func (c *served) strange(w http.ResponseWriter, r *http.Request) {
+// rejectUnknown rejects a request and records it for checkRequests.
+func (c *fakeCluster) rejectUnknown(w http.ResponseWriter, r *http.Request) {
 	c.mu.Lock()
 	c.unknown = append(c.unknown, r.Method+" "+r.URL.String())
 	c.mu.Unlock()
 	http.Error(w, "this cluster knows nothing of that", http.StatusNotImplemented)
 }
 
-func (c *served) resources(w http.ResponseWriter, r *http.Request) {
+func (c *fakeCluster) resources(w http.ResponseWriter, r *http.Request) {
 	all := metav1.APIResourceList{TypeMeta: metav1.TypeMeta{Kind: "APIResourceList", APIVersion: "v1"}, GroupVersion: "v1"}
 	for resource, kind := range map[string]string{"services": "Service", "pods": "Pod", "configmaps": "ConfigMap", "secrets": "Secret"} {
 		all.APIResources = append(all.APIResources, metav1.APIResource{
@@ -183,7 +186,7 @@ func kindOf(resource string) (client.Object, client.ObjectList) {
 	return nil, nil
 }
 
-func (c *served) list(r *http.Request, _ client.Object, list client.ObjectList) (any, error) {
+func (c *fakeCluster) list(r *http.Request, _ client.Object, list client.ObjectList) (any, error) {
 	selector, err := labels.Parse(r.URL.Query().Get("labelSelector"))
 	if err != nil {
 		return nil, apierrors.NewBadRequest(err.Error())
@@ -191,13 +194,13 @@ func (c *served) list(r *http.Request, _ client.Object, list client.ObjectList) 
 	return list, c.api.List(r.Context(), list, client.InNamespace("kube-system"), client.MatchingLabelsSelector{Selector: selector})
 }
 
-func (c *served) get(r *http.Request, o client.Object, _ client.ObjectList) (any, error) {
+func (c *fakeCluster) get(r *http.Request, o client.Object, _ client.ObjectList) (any, error) {
 	return o, c.api.Get(r.Context(), client.ObjectKeyFromObject(o), o)
 }
 
-// create also plays what would start a pod.
-func (c *served) create(r *http.Request, o client.Object, _ client.ObjectList) (any, error) {
-	if err := sent(r, o); err != nil {
+// create also marks a new pod as running.
+func (c *fakeCluster) create(r *http.Request, o client.Object, _ client.ObjectList) (any, error) {
+	if err := decodeBody(r, o); err != nil {
 		return nil, err
 	}
 	o.SetUID(uuid.NewUUID())
@@ -212,9 +215,9 @@ func (c *served) create(r *http.Request, o client.Object, _ client.ObjectList) (
 	return o, nil
 }
 
-// update also plays the kubelet: what is in the ConfigMap gets to the pods.
-func (c *served) update(r *http.Request, o client.Object, _ client.ObjectList) (any, error) {
-	if err := sent(r, o); err != nil {
+// update also simulates the kubelet, which delivers the ConfigMap to the pods.
+func (c *fakeCluster) update(r *http.Request, o client.Object, _ client.ObjectList) (any, error) {
+	if err := decodeBody(r, o); err != nil {
 		return nil, err
 	}
 	if err := c.api.Update(r.Context(), o); err != nil {
@@ -230,10 +233,10 @@ func (c *served) update(r *http.Request, o client.Object, _ client.ObjectList) (
 	return o, nil
 }
 
-// remove also plays the garbage collector: a ConfigMap goes with the pod that owns it.
-func (c *served) remove(r *http.Request, o client.Object, _ client.ObjectList) (any, error) {
+// remove also simulates the garbage collector, which deletes the ConfigMaps that a pod owns.
+func (c *fakeCluster) remove(r *http.Request, o client.Object, _ client.ObjectList) (any, error) {
 	var how metav1.DeleteOptions
-	if err := sent(r, &how); err != nil {
+	if err := decodeBody(r, &how); err != nil {
 		return nil, err
 	}
 	if err := c.api.Get(r.Context(), client.ObjectKeyFromObject(o), o); err != nil {
@@ -256,8 +259,8 @@ func (c *served) remove(r *http.Request, o client.Object, _ client.ObjectList) (
 	return metav1.Status{TypeMeta: metav1.TypeMeta{Kind: "Status", APIVersion: "v1"}, Status: metav1.StatusSuccess}, nil
 }
 
-// sent reads the body of a request, as JSON or protobuf. None leaves the object as it is.
-func sent(r *http.Request, into runtime.Object) error {
+// decodeBody decodes a JSON or protobuf request. An empty body leaves the object unchanged.
+func decodeBody(r *http.Request, into runtime.Object) error {
 	text, err := io.ReadAll(r.Body)
 	if err != nil || len(text) == 0 {
 		return err
@@ -293,27 +296,27 @@ func reply(w http.ResponseWriter, r *http.Request, answer any, err error) {
 	_ = json.NewEncoder(w).Encode(answer)
 }
 
-// corefile is what stands in the ConfigMap.
-func (c *served) corefile() string {
+// corefile returns the Corefile in the ConfigMap.
+func (c *fakeCluster) corefile() string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.file
 }
 
-// misused says what was asked of the cluster that it does not know.
-func (c *served) misused() error {
+// checkRequests returns an error if the cluster has received unsupported requests.
+func (c *fakeCluster) checkRequests() error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if len(c.unknown) > 0 {
-		return fmt.Errorf("requests that it does not know: %v", c.unknown)
+		return fmt.Errorf("unsupported requests: %v", c.unknown)
 	}
 	return nil
 }
 
-// proper says what is in the cluster or was asked of it that should not have been.
-func (c *served) proper(t *testing.T) error {
+// checkClean returns an error for unsupported requests and for leftover objects.
+func (c *fakeCluster) checkClean(t *testing.T) error {
 	t.Helper()
-	if err := c.misused(); err != nil {
+	if err := c.checkRequests(); err != nil {
 		return err
 	}
 	var pods corev1.PodList
@@ -328,8 +331,8 @@ func (c *served) proper(t *testing.T) error {
 	return nil
 }
 
-// refuse has the replicas load nothing any more that has the text in it; empty: they load everything.
-func (c *served) refuse(text string) {
+// refuse makes the replicas fail to load any Corefile that contains the text. An empty text ends the failures.
+func (c *fakeCluster) refuse(text string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.refuses = text

@@ -27,49 +27,49 @@ const (
 	first, second = "10.0.0.53", "10.0.1.53" // upstreams of the rules
 )
 
-// many is a platform with corednsconfig and 200 clusters.
-type many struct {
+// largeFleet is a management cluster with corednsconfig, and 200 fake clusters.
+type largeFleet struct {
 	platform *stack.APIServer
 	part     *stack.Part
-	url      string          // of its metrics
-	clusters map[int]*served // those that answer
-	took     time.Duration   // until all of them were ready; 0: they are not
+	url      string               // of its metrics
+	clusters map[int]*fakeCluster // only the reachable ones
+	took     time.Duration        // until all of them were ready; 0 before that
 }
 
-func newMany(t *testing.T, s *stack.Stack, name, program string, bad map[int]string) *many {
+func newLargeFleet(t *testing.T, s *stack.Stack, name, program string, bad map[int]string) *largeFleet {
 	t.Helper()
 	platform, err := s.APIServer(t.Context(), stack.APIServerConfig{Name: name})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := platform.ApplyCRDs(t.Context(), definition()); err != nil {
+	if err := platform.ApplyCRDs(t.Context(), crdPath()); err != nil {
 		t.Fatal(err)
 	}
 	apply(t, platform, "apiVersion: v1\nkind: Namespace\nmetadata: {name: dns}\n")
-	m := &many{platform: platform, clusters: map[int]*served{}}
-	var authority string
+	m := &largeFleet{platform: platform, clusters: map[int]*fakeCluster{}}
+	var caCert string
 	for i := range clusters {
 		if bad[i] == "" {
-			c := newServed(t, fmt.Sprintf("of-%d", i), time.Second)
-			m.clusters[i], authority = c, c.authority
-			makeKnown(t, platform, i, c.url, c.authority)
+			c := newFakeCluster(t, fmt.Sprintf("of-%d", i), time.Second)
+			m.clusters[i], caCert = c, c.caCert
+			registerCluster(t, platform, i, c.url, c.caCert)
 		}
 	}
 	for i, at := range bad {
-		makeKnown(t, platform, i, at, authority)
+		registerCluster(t, platform, i, at, caCert)
 	}
 	m.part, m.url = start(t, s, "corednsconfig-"+name, program, platform.Kubeconfig,
 		"--source=Kubeconfig", "--call=10s", "--discover=30s", "--log-level=info")
 	return m
 }
 
-func (m *many) wish(t *testing.T, upstream string) {
+func (m *largeFleet) setUpstream(t *testing.T, upstream string) {
 	t.Helper()
-	apply(t, m.platform, landscape("landscape", "Apply", "openmcp.cluster", upstream))
+	apply(t, m.platform, forwardingYAML("landscape", "Apply", "openmcp.cluster", upstream))
 }
 
-// await waits until the status is as it should be.
-func (m *many) await(t *testing.T, want func(f *v1alpha1.DNSForwarding) error) *v1alpha1.DNSForwarding {
+// await waits until want accepts the status.
+func (m *largeFleet) await(t *testing.T, want func(f *v1alpha1.DNSForwarding) error) *v1alpha1.DNSForwarding {
 	t.Helper()
 	var f *v1alpha1.DNSForwarding
 	if err := stack.Eventually(t.Context(), 20*time.Minute, func(context.Context) error {
@@ -81,8 +81,8 @@ func (m *many) await(t *testing.T, want func(f *v1alpha1.DNSForwarding) error) *
 	return f
 }
 
-// recordOf is the record of a cluster by its number.
-func recordOf(f *v1alpha1.DNSForwarding, i int) v1alpha1.ClusterStatus {
+// clusterStatus returns the status of cluster number i.
+func clusterStatus(f *v1alpha1.DNSForwarding, i int) v1alpha1.ClusterStatus {
 	for _, c := range f.Status.Clusters {
 		if c.Name == idOf(i) {
 			return c
@@ -93,21 +93,21 @@ func recordOf(f *v1alpha1.DNSForwarding, i int) v1alpha1.ClusterStatus {
 
 func idOf(i int) string { return fmt.Sprintf("kubeconfig/dns/c%03d", i) }
 
-// TestTwoHundredApplied has the program bring a forward to 200 clusters in all steps, in two landscapes at the same time: in
-// one all clusters are well, in the other one accepts connections and never answers, and one refuses them. Then, in the
-// second, a change that one cluster does not load stops there, and goes on when somebody says so.
-func TestTwoHundredApplied(t *testing.T) {
+// Two fleets are rolled out at the same time. In one, all clusters are healthy. In the other, one cluster hangs and one refuses
+// connections. A later change halts at a cluster that does not load it, and continues after the retry annotation is set.
+func TestRolloutReaches200Clusters(t *testing.T) {
 	s, program := stack.ForTest(t), build(t)
-	well := newMany(t, s, "well", program, nil)
-	ill := newMany(t, s, "ill", program, map[int]string{hungAt: "https://" + silent(t), refusedAt: "https://127.0.0.1:9"})
-	converge(t, map[string]*many{"well": well, "ill": ill})
-	t.Logf("%d clusters in three steps, 50 at a time: all well, converged within %s; "+
+	healthy := newLargeFleet(t, s, "healthy", program, nil)
+	degraded := newLargeFleet(t, s, "degraded", program,
+		map[int]string{hungAt: "https://" + hangingServer(t), refusedAt: "https://127.0.0.1:9"})
+	converge(t, map[string]*largeFleet{"healthy": healthy, "degraded": degraded})
+	t.Logf("%d clusters in three steps, 50 at a time: all healthy, converged within %s; "+
 		"one hung and one refusing, the other %d converged within %s",
-		clusters, well.took.Round(100*time.Millisecond), len(ill.clusters), ill.took.Round(100*time.Millisecond))
+		clusters, healthy.took.Round(100*time.Millisecond), len(degraded.clusters), degraded.took.Round(100*time.Millisecond))
 
-	f := ill.await(t, func(f *v1alpha1.DNSForwarding) error {
-		if recordOf(f, hungAt).State != v1alpha1.StateUnreachable || recordOf(f, refusedAt).State != v1alpha1.StateUnreachable {
-			return fmt.Errorf("the hung one is %s, the other %s", recordOf(f, hungAt).State, recordOf(f, refusedAt).State)
+	f := degraded.await(t, func(f *v1alpha1.DNSForwarding) error {
+		if clusterStatus(f, hungAt).State != v1alpha1.StateUnreachable || clusterStatus(f, refusedAt).State != v1alpha1.StateUnreachable {
+			return fmt.Errorf("the hung one is %s, the other %s", clusterStatus(f, hungAt).State, clusterStatus(f, refusedAt).State)
 		}
 		return nil
 	})
@@ -116,22 +116,22 @@ func TestTwoHundredApplied(t *testing.T) {
 			t.Errorf("cluster %d: %+v, want %s", i, c, reason)
 		}
 	}
-	t.Run("a cluster that does not load it", func(t *testing.T) { stopsAndGoesOn(t, ill) })
-	for name, m := range map[string]*many{"well": well, "ill": ill} {
-		peak := peakOf(t, m.part)
+	t.Run("a failed reload halts the rollout", func(t *testing.T) { testHaltAndRetry(t, degraded) })
+	for name, m := range map[string]*largeFleet{"healthy": healthy, "degraded": degraded} {
+		peak := peakMemory(t, m.part)
 		t.Logf("%s: peak of memory %d MiB", name, peak>>20)
-		if peak > mostBytes {
-			t.Errorf("%s: it took %d MiB, want at most %d", name, peak>>20, mostBytes>>20)
+		if peak > maxMemory {
+			t.Errorf("%s: peak memory is %d MiB, want at most %d", name, peak>>20, maxMemory>>20)
 		}
 	}
 }
 
-// converge has landscapes reach the first rules, and checks each cluster.
-func converge(t *testing.T, all map[string]*many) {
+// converge rolls out the first rules in all fleets, and checks each cluster.
+func converge(t *testing.T, all map[string]*largeFleet) {
 	t.Helper()
-	rise := time.Now()
+	started := time.Now()
 	for _, m := range all {
-		m.wish(t, first)
+		m.setUpstream(t, first)
 	}
 	if err := stack.Eventually(t.Context(), 20*time.Minute, func(context.Context) error {
 		for name, m := range all {
@@ -140,10 +140,10 @@ func converge(t *testing.T, all map[string]*many) {
 			}
 			f := forwardingOf(t, m.platform, "landscape")
 			if int(f.Status.Summary.Ready) == len(m.clusters) {
-				m.took = time.Since(rise)
+				m.took = time.Since(started)
 				continue
 			}
-			return errors.Join(m.clusters[0].misused(), fmt.Errorf("%s: %s, %+v", name, f.Status.Stage, f.Status.Summary))
+			return errors.Join(m.clusters[0].checkRequests(), fmt.Errorf("%s: %s, %+v", name, f.Status.Stage, f.Status.Summary))
 		}
 		return nil
 	}); err != nil {
@@ -151,7 +151,7 @@ func converge(t *testing.T, all map[string]*many) {
 	}
 	for name, m := range all {
 		for i, c := range m.clusters {
-			if err := c.proper(t); err != nil {
+			if err := c.checkClean(t); err != nil {
 				t.Errorf("%s: cluster %d: %v", name, i, err)
 			}
 			if !strings.Contains(c.corefile(), "forward . "+first) {
@@ -161,8 +161,8 @@ func converge(t *testing.T, all map[string]*many) {
 	}
 }
 
-// stopsAndGoesOn changes the rules. A cluster of the second step passes the load gate and then does not load them.
-func stopsAndGoesOn(t *testing.T, m *many) {
+// testHaltAndRetry changes the rules. A cluster of the second step passes the load gate and then does not load them.
+func testHaltAndRetry(t *testing.T, m *largeFleet) {
 	rolledBack := alerttest.Watch(t, "corednsconfig", "SpokednsForwardingRolledBack", m.url)
 	rolledBack.Silent()
 	faulty := m.clusters[faultyAt]
@@ -172,20 +172,20 @@ func stopsAndGoesOn(t *testing.T, m *many) {
 		before[i], writes[i] = c.corefile(), c.writes.Load()
 	}
 	began := time.Now()
-	m.wish(t, second)
+	m.setUpstream(t, second)
 	f := m.await(t, func(f *v1alpha1.DNSForwarding) error {
 		for i := range secondStep {
 			want := v1alpha1.StateReady
 			if i == faultyAt {
 				want = v1alpha1.StateRolledBack
 			}
-			if r := recordOf(f, i); r.State != want || r.Revision != f.Status.Revision {
+			if r := clusterStatus(f, i); r.State != want || r.Revision != f.Status.Revision {
 				return fmt.Errorf("cluster %d is %s, want %s", i, r.State, want)
 			}
 		}
 		return nil
 	})
-	t.Logf("halted, and what was under way finished, within %s", time.Since(began).Round(100*time.Millisecond))
+	t.Logf("the rollout halted and running changes finished within %s", time.Since(began).Round(100*time.Millisecond))
 	halted := meta.FindStatusCondition(f.Status.Conditions, v1alpha1.Halted)
 	if f.Status.Stage != v1alpha1.StageHalted || halted == nil || halted.Status != metav1.ConditionTrue ||
 		!strings.Contains(halted.Message, idOf(faultyAt)) {
@@ -198,9 +198,9 @@ func stopsAndGoesOn(t *testing.T, m *many) {
 				t.Errorf("cluster %d:\n%s", i, c.corefile())
 			}
 		case c.corefile() != before[i]:
-			t.Errorf("cluster %d is not as it was:\n%s", i, c.corefile())
+			t.Errorf("cluster %d has changed:\n%s", i, c.corefile())
 		case i != faultyAt && c.writes.Load() != writes[i]:
-			t.Errorf("%d requests wrote to cluster %d, whose turn it was not", c.writes.Load()-writes[i], i)
+			t.Errorf("%d requests wrote to cluster %d, which belongs to a later step", c.writes.Load()-writes[i], i)
 		}
 	}
 	rolledBack.Fires()
@@ -219,7 +219,7 @@ func stopsAndGoesOn(t *testing.T, m *many) {
 				moved++
 			}
 		}
-		if r := recordOf(f, faultyAt); r.State != v1alpha1.StateReady || f.Status.Stage != v1alpha1.StageRest || moved == 0 {
+		if r := clusterStatus(f, faultyAt); r.State != v1alpha1.StateReady || f.Status.Stage != v1alpha1.StageRest || moved == 0 {
 			return fmt.Errorf("%s: cluster %d is %s, %d of the last step have the new rules", f.Status.Stage, faultyAt, r.State, moved)
 		}
 		return nil
