@@ -13,7 +13,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend/rfc2136"
 )
 
-func TestAnswersAreJudged(t *testing.T) {
+func TestAnswersReportsMismatches(t *testing.T) {
 	t.Parallel()
 	onEach(t, func(t *testing.T, s *server) {
 		z := s.open(t)
@@ -26,11 +26,11 @@ func TestAnswersAreJudged(t *testing.T) {
 			set("ns1.sub", "A", 60, "192.0.2.53"),
 		)...)
 		for _, c := range []struct {
-			what  string
-			want  backend.RRset
-			wrong string // words of the error; "" for a right answer
+			what    string
+			want    backend.RRset
+			wantErr string // part of the error; empty if the answer matches
 		}{
-			{"as it is", set("www", "A", 60, "192.0.2.1", "192.0.2.2"), ""},
+			{"exact match", set("www", "A", 60, "192.0.2.1", "192.0.2.2"), ""},
 			{"any TTL", set("www", "A", 0, "192.0.2.1", "192.0.2.2"), ""},
 			{"another TTL", set("www", "A", 61, "192.0.2.1", "192.0.2.2"), "with TTL 60"},
 			{"less", set("www", "A", 60, "192.0.2.1"), `"192.0.2.2"`},
@@ -49,10 +49,10 @@ func TestAnswersAreJudged(t *testing.T) {
 			{"no name", set("web", "A", 0), ""},
 			{"no type", set("www", "AAAA", 0), ""},
 			{"no address behind the alias", set("alias", "A", 0), ""},
-			{"what stands", set("www", "A", 0), `"192.0.2.1"`},
-			{"a standing wildcard", set("*.apps", "A", 0), `"192.0.2.80"`},
-			{"a standing delegation", set("sub", "NS", 0), "ns1.sub"},
-			{"standing glue", set("ns1.sub", "A", 0), "192.0.2.53"},
+			{"an existing record", set("www", "A", 0), `"192.0.2.1"`},
+			{"an existing wildcard", set("*.apps", "A", 0), `"192.0.2.80"`},
+			{"an existing delegation", set("sub", "NS", 0), "ns1.sub"},
+			{"existing glue", set("ns1.sub", "A", 0), "192.0.2.53"},
 			{"nothing below a delegation", set("www.sub", "A", 0), ""},
 			{"answered by a wildcard only", set("gone.apps", "A", 0), ""},
 			{"no address under a wildcard", set("exact.apps", "A", 0), ""},
@@ -61,23 +61,23 @@ func TestAnswersAreJudged(t *testing.T) {
 			err := z.Answers(t.Context(), zone, []backend.RRset{c.want})[0]
 			var mismatch *rfc2136.Mismatch
 			switch {
-			case c.wrong == "" && err != nil:
+			case c.wantErr == "" && err != nil:
 				t.Errorf("%s: %v", c.what, err)
-			case c.wrong != "" && (!errors.As(err, &mismatch) || mismatch.Key != c.want.Key ||
-				!strings.Contains(err.Error(), s.addr) || !strings.Contains(err.Error(), c.wrong)):
-				t.Errorf("%s: want a mismatch that says %q, got %v", c.what, c.wrong, err)
+			case c.wantErr != "" && (!errors.As(err, &mismatch) || mismatch.Key != c.want.Key ||
+				!strings.Contains(err.Error(), s.addr) || !strings.Contains(err.Error(), c.wantErr)):
+				t.Errorf("%s: want a mismatch that contains %q, got %v", c.what, c.wantErr, err)
 			}
 		}
 	})
 }
 
-func TestAServerSaysWhoItIs(t *testing.T) {
+func TestProbeChecksVersionAndKey(t *testing.T) {
 	t.Parallel()
 	onEach(t, func(t *testing.T, s *server) {
 		z := s.open(t)
 		_, err := z.Probe(t.Context())
-		_, asked := z.SOA(t.Context(), zone)
-		if err := errors.Join(err, asked); err != nil {
+		_, soaErr := z.SOA(t.Context(), zone)
+		if err := errors.Join(err, soaErr); err != nil {
 			t.Fatal(err)
 		}
 		id, err := z.Probe(t.Context())
@@ -93,17 +93,18 @@ func TestAServerSaysWhoItIs(t *testing.T) {
 		if strings.HasSuffix(t.Name(), "/PowerDNS") && !strings.Contains(id.Version, "PowerDNS") {
 			t.Errorf("its version is %q", id.Version)
 		}
-		stranger := openWith(t, s.addr, stack.TSIGKey{Name: "stranger", Algorithm: "hmac-sha256", Secret: "c3RyYW5nZXI="})
-		guesser := openWith(t, s.addr, stack.TSIGKey{Name: s.key.Name, Algorithm: "hmac-sha256", Secret: "c3RyYW5nZXI="})
-		for key, z := range map[string]*rfc2136.Zones{"stranger": stranger, s.key.Name: guesser} {
-			_, asked := z.SOA(t.Context(), zone)
-			_, probed := z.Probe(t.Context())
-			_, _, transferred := z.Transfer(t.Context(), zone)
-			if strings.HasSuffix(t.Name(), "/PowerDNS") && transferred != nil {
-				transferred = probed // NOTAUTH, as for a zone that it does not have
+		unknownKey := openWith(t, s.addr, stack.TSIGKey{Name: "stranger", Algorithm: "hmac-sha256", Secret: "c3RyYW5nZXI="})
+		wrongSecret := openWith(t, s.addr, stack.TSIGKey{Name: s.key.Name, Algorithm: "hmac-sha256", Secret: "c3RyYW5nZXI="})
+		for key, z := range map[string]*rfc2136.Zones{"stranger": unknownKey, s.key.Name: wrongSecret} {
+			_, soaErr := z.SOA(t.Context(), zone)
+			_, probeErr := z.Probe(t.Context())
+			_, _, transferErr := z.Transfer(t.Context(), zone)
+			if strings.HasSuffix(t.Name(), "/PowerDNS") && transferErr != nil {
+				transferErr = probeErr // NOTAUTH, as for a zone that it does not have
 			}
 			for what, err := range map[string]error{
-				"probe": probed, "SOA": asked, "transfer": transferred, "apply": z.Apply(t.Context(), zone, create(set("www", "A", 60, "192.0.2.1"))),
+				"probe": probeErr, "SOA": soaErr, "transfer": transferErr,
+				"apply": z.Apply(t.Context(), zone, create(set("www", "A", 60, "192.0.2.1"))),
 			} {
 				if backend.KindOf(err) != backend.Denied || err == nil || !strings.Contains(err.Error(), key) {
 					t.Errorf("%s with a wrong key %s: want it denied, got %v", what, key, err)
@@ -113,7 +114,7 @@ func TestAServerSaysWhoItIs(t *testing.T) {
 	})
 }
 
-func TestZonesThatAreNotServed(t *testing.T) {
+func TestUnservedZonesAreReported(t *testing.T) {
 	t.Parallel()
 	onEach(t, func(t *testing.T, s *server) {
 		z := s.open(t)
@@ -122,11 +123,11 @@ func TestZonesThatAreNotServed(t *testing.T) {
 		}
 		for _, name := range []string{"unknown.example", "www." + zone, "example"} {
 			_, err := z.SOA(t.Context(), name)
-			var not *rfc2136.NotServed
-			if !errors.As(err, &not) || not.Zone != name {
+			var notServed *rfc2136.NotServed
+			if !errors.As(err, &notServed) || notServed.Zone != name {
 				t.Errorf("%s: want it reported as not served, got %v", name, err)
 			}
-			if _, err := z.DS(t.Context(), name); name != "www."+zone && !errors.As(err, &not) {
+			if _, err := z.DS(t.Context(), name); name != "www."+zone && !errors.As(err, &notServed) {
 				t.Errorf("keys of %s: want it reported as not served, got %v", name, err)
 			}
 		}
@@ -136,19 +137,19 @@ func TestZonesThatAreNotServed(t *testing.T) {
 	})
 }
 
-func TestNobodyIsThere(t *testing.T) {
+func TestOutageIsATemporaryError(t *testing.T) {
 	t.Parallel()
 	n, s := startBIND(t, stack.NamedConfig{})
 	z := s.open(t)
 	apply(t, z, create(set("www", "A", 60, "192.0.2.1"))...)
 	requireAnswers(t, z, set("www", "A", 60, "192.0.2.1"))
 	n.Kill()
-	_, probed := z.Probe(t.Context())
-	_, asked := z.SOA(t.Context(), zone)
-	_, _, transferred := z.Transfer(t.Context(), zone)
+	_, probeErr := z.Probe(t.Context())
+	_, soaErr := z.SOA(t.Context(), zone)
+	_, _, transferErr := z.Transfer(t.Context(), zone)
 	answers := z.Answers(t.Context(), zone, []backend.RRset{set("www", "A", 60, "192.0.2.1"), set("web", "A", 0)})
 	for what, err := range map[string]error{
-		"probe": probed, "SOA": asked, "transfer": transferred, "answer": answers[0], "no answer": answers[1],
+		"probe": probeErr, "SOA": soaErr, "transfer": transferErr, "answer": answers[0], "no answer": answers[1],
 	} {
 		var mismatch *rfc2136.Mismatch
 		if backend.KindOf(err) != backend.Temporary || err == nil || !strings.Contains(err.Error(), s.addr) || errors.As(err, &mismatch) {
@@ -161,7 +162,7 @@ func TestNobodyIsThere(t *testing.T) {
 	requireAnswers(t, z, set("www", "A", 60, "192.0.2.1"))
 }
 
-func TestASignedZone(t *testing.T) {
+func TestSignedZoneCanBeManaged(t *testing.T) {
 	t.Parallel()
 	key := stack.TSIGKey{Name: "externaldns", Algorithm: "hmac-sha256", Secret: "c3Bva2VkbnMgc3Bva2VkbnMgc3Bva2VkbnMgc3Bva2U="}
 	_, s := startBIND(t, stack.NamedConfig{
@@ -169,28 +170,28 @@ func TestASignedZone(t *testing.T) {
 		ZoneOptions: `allow-update { key "externaldns"; }; allow-transfer { key "externaldns"; }; dnssec-policy default;`,
 	})
 	z := s.open(t)
-	apply(t, z, create(everything()...)...)
+	apply(t, z, create(allTypes()...)...)
 	sets, _ := transfer(t, z)
 	for k := range sets {
 		if slices.Contains([]string{"RRSIG", "NSEC", "DNSKEY", "CDS", "CDNSKEY", "TYPE65534"}, k.Type) {
 			t.Errorf("%s is transferred", k)
 		}
 	}
-	for _, r := range everything() {
+	for _, r := range allTypes() {
 		if got := sets[r.Key]; !got.Same(&r) || got.TTL != r.TTL {
 			t.Errorf("%s is %q, want %q", r.Key, got.Values, r.Values)
 		}
 	}
-	requireAnswers(t, z, everything()...)
+	requireAnswers(t, z, allTypes()...)
 	live := sets[backend.Key{Name: zone, Type: "SOA"}]
 	soa, err := rfc2136.ParseSOA(live.Values[0])
 	if err != nil {
 		t.Fatal(err)
 	}
 	soa.Retry, soa.Serial = 555, soa.Serial+100
-	wish := set("@", "SOA", 3600, soa.Value())
-	apply(t, z, backend.Change{Old: &live, New: &wish})
-	requireAnswers(t, z, wish)
+	desired := set("@", "SOA", 3600, soa.Value())
+	apply(t, z, backend.Change{Old: &live, New: &desired})
+	requireAnswers(t, z, desired)
 
 	ds, err := z.DS(t.Context(), zone)
 	if err != nil || len(ds) != 1 {

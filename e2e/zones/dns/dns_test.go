@@ -1,5 +1,4 @@
-// Package dns_test owns the proof that rfc2136.Zones looks after whole zones on real servers: BIND, Knot and
-// PowerDNS.
+// Package dns_test tests rfc2136.Zones on real servers: BIND, Knot and PowerDNS.
 package dns_test
 
 import (
@@ -18,8 +17,8 @@ import (
 
 const zone = "zone.example"
 
-// patience is for PowerDNS on a busy machine.
-const patience = time.Minute
+// waitTimeout is long enough for PowerDNS on a busy machine.
+const waitTimeout = time.Minute
 
 // server is one real server with empty zones.
 type server struct {
@@ -39,7 +38,7 @@ func startBIND(t *testing.T, c stack.NamedConfig) (*stack.Named, *server) {
 	return n, &server{n.Addr, n.Key}
 }
 
-// onEach runs a test on every kind of server, with a zone of the name zone on it.
+// onEach runs a test on every kind of server. Each serves the test zone.
 func onEach(t *testing.T, test func(t *testing.T, s *server)) {
 	t.Helper()
 	stack.OnEachBIND(t, func(t *testing.T, v stack.BINDVersion) {
@@ -73,7 +72,7 @@ func (s *server) open(t *testing.T) *rfc2136.Zones {
 func openWith(t *testing.T, addr string, key stack.TSIGKey) *rfc2136.Zones {
 	t.Helper()
 	z, err := rfc2136.NewZones(rfc2136.Config{
-		Servers: []string{addr}, Timeout: patience, TSIG: rfc2136.TSIG{Name: key.Name, Algorithm: key.Algorithm, Secret: key.Secret},
+		Servers: []string{addr}, Timeout: waitTimeout, TSIG: rfc2136.TSIG{Name: key.Name, Algorithm: key.Algorithm, Secret: key.Secret},
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -86,7 +85,7 @@ func openWith(t *testing.T, addr string, key stack.TSIGKey) *rfc2136.Zones {
 	return z
 }
 
-// set is an RRset; "@" is the zone's own name.
+// set returns an RRset. The name "@" is the apex.
 func set(name, typ string, ttl int, values ...string) backend.RRset {
 	full := name + "." + zone
 	if name == "@" {
@@ -131,10 +130,10 @@ func transfer(t *testing.T, z *rfc2136.Zones) (map[backend.Key]backend.RRset, rf
 	return out, soa
 }
 
-// requireAnswers waits for the answers: PowerDNS keeps what it answered before for some time.
+// requireAnswers waits for the answers, because PowerDNS caches earlier ones.
 func requireAnswers(t *testing.T, z *rfc2136.Zones, want ...backend.RRset) {
 	t.Helper()
-	deadline := time.Now().Add(patience)
+	deadline := time.Now().Add(waitTimeout)
 	for {
 		var wrong []string
 		for _, err := range z.Answers(t.Context(), zone, want) {
@@ -152,8 +151,8 @@ func requireAnswers(t *testing.T, z *rfc2136.Zones, want ...backend.RRset) {
 	}
 }
 
-// everything is an RRset or two of every type that a DNSRecord can have, and some that only people write.
-func everything() []backend.RRset {
+// allTypes returns RRsets of every type that a DNSRecord supports, and of some other types.
+func allTypes() []backend.RRset {
 	return []backend.RRset{
 		set("a", "A", 60, "192.0.2.1", "192.0.2.2"),
 		set("a", "AAAA", 60, "2001:db8::1"),
@@ -185,7 +184,7 @@ func TestZonesHoldEveryType(t *testing.T) {
 	onEach(t, func(t *testing.T, s *server) {
 		z := s.open(t)
 		before, _ := transfer(t, z)
-		want := everything()
+		want := allTypes()
 		apply(t, z, create(want...)...)
 		after, soa := transfer(t, z)
 		if got := after[backend.Key{Name: zone, Type: "SOA"}].Values; len(got) != 1 || got[0] != soa.Value() {
@@ -233,10 +232,10 @@ func TestZonesHoldEveryType(t *testing.T) {
 	})
 }
 
-func TestZonesChangeTheirOwnRecords(t *testing.T) {
+func TestSOAAndNSCanBeChanged(t *testing.T) {
 	t.Parallel()
 	onEach(t, func(t *testing.T, s *server) {
-		takesTTL := !strings.HasSuffix(t.Name(), "/PowerDNS") // it keeps the SOA's own
+		acceptsTTL := !strings.HasSuffix(t.Name(), "/PowerDNS") // PowerDNS keeps the TTL of the SOA
 		z := s.open(t)
 		zoneNow, live := transfer(t, z)
 		oldNS, oldSOA := zoneNow[backend.Key{Name: zone, Type: "NS"}], zoneNow[backend.Key{Name: zone, Type: "SOA"}]
@@ -251,10 +250,11 @@ func TestZonesChangeTheirOwnRecords(t *testing.T) {
 			{[]string{"ns5.example.net"}, 300},
 		} {
 			newNS := set("@", "NS", c.ttl, c.ns...)
-			wish := live
-			wish.MName, wish.RName, wish.Refresh, wish.Minimum = newNS.Values[0], "hostmaster.example.org", uint32(1000+step), uint32(30+step)
-			wish.Serial = live.Serial + 1000
-			newSOA := set("@", "SOA", 900+step, wish.Value())
+			desired := live
+			desired.MName, desired.RName = newNS.Values[0], "hostmaster.example.org"
+			desired.Refresh, desired.Minimum = uint32(1000+step), uint32(30+step)
+			desired.Serial = live.Serial + 1000
+			newSOA := set("@", "SOA", 900+step, desired.Value())
 			changes := []backend.Change{{Old: &oldNS, New: &newNS}, {Old: &oldSOA, New: &newSOA}}
 			if step == 0 {
 				changes = append(changes, create(set("ns1", "A", 300, "192.0.2.53"))...)
@@ -265,8 +265,8 @@ func TestZonesChangeTheirOwnRecords(t *testing.T) {
 			if diff := cmp.Diff(newNS, oldNS); diff != "" {
 				t.Errorf("step %d: the name servers (-want +got):\n%s", step, diff)
 			}
-			if !live.Same(wish) || rfc2136.Newer(wish.Serial, live.Serial) || takesTTL && oldSOA.TTL != newSOA.TTL {
-				t.Errorf("step %d: the SOA is %+v with TTL %s, want %+v with %s", step, live, oldSOA.TTL, wish, newSOA.TTL)
+			if !live.Same(desired) || rfc2136.Newer(desired.Serial, live.Serial) || acceptsTTL && oldSOA.TTL != newSOA.TTL {
+				t.Errorf("step %d: the SOA is %+v with TTL %s, want %+v with %s", step, live, oldSOA.TTL, desired, newSOA.TTL)
 			}
 			requireAnswers(t, z, newNS, newSOA)
 			apply(t, z, changes...) // once more: nothing to do
@@ -276,8 +276,8 @@ func TestZonesChangeTheirOwnRecords(t *testing.T) {
 		}
 		for what, c := range map[string]backend.Change{
 			"no name servers": {Old: &oldNS}, "no SOA": {Old: &oldSOA},
-			"another's SOA": {New: &backend.RRset{Key: backend.Key{Name: "x." + zone, Type: "SOA"}, Values: oldSOA.Values}},
-			"a DNSKEY":      {New: &backend.RRset{Key: backend.Key{Name: zone, Type: "DNSKEY"}, Values: []string{"257 3 13 AAAA"}}},
+			"SOA below the apex": {New: &backend.RRset{Key: backend.Key{Name: "x." + zone, Type: "SOA"}, Values: oldSOA.Values}},
+			"a DNSKEY":           {New: &backend.RRset{Key: backend.Key{Name: zone, Type: "DNSKEY"}, Values: []string{"257 3 13 AAAA"}}},
 		} {
 			if err := z.Apply(t.Context(), zone, []backend.Change{c}); backend.KindOf(err) != backend.Rejected {
 				t.Errorf("%s: want it rejected, got %v", what, err)
@@ -292,12 +292,12 @@ func TestZonesLetALaterSerialWin(t *testing.T) {
 		z, other := s.open(t), s.open(t)
 		zoneNow, live := transfer(t, z)
 		oldSOA := zoneNow[backend.Key{Name: zone, Type: "SOA"}]
-		for i := range 5 { // the server counts up meanwhile
+		for i := range 5 { // each update increments the serial
 			apply(t, other, create(set(fmt.Sprintf("meanwhile%d", i), "A", 60, "192.0.2.1"))...)
 		}
-		wish := live
-		wish.Retry, wish.Serial = 77, 0
-		newSOA := set("@", "SOA", 3600, wish.Value())
+		desired := live
+		desired.Retry, desired.Serial = 77, 0
+		newSOA := set("@", "SOA", 3600, desired.Value())
 		apply(t, z, backend.Change{Old: &oldSOA, New: &newSOA})
 		_, now := transfer(t, z)
 		if now.Retry != 77 || !rfc2136.Newer(now.Serial, live.Serial) {
@@ -307,7 +307,7 @@ func TestZonesLetALaterSerialWin(t *testing.T) {
 		stale.Retry = 78
 		unseen := set("@", "SOA", 3600, stale.Value())
 		if err := z.Apply(t.Context(), zone, []backend.Change{{Old: &oldSOA, New: &unseen}}); backend.KindOf(err) != backend.Conflict {
-			t.Errorf("a change of an SOA that does not stand any more: want a conflict, got %v", err)
+			t.Errorf("a change of an outdated SOA: want a conflict, got %v", err)
 		}
 	})
 }

@@ -16,7 +16,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend/rfc2136"
 )
 
-// write adds a record as somebody with nsupdate.
+// write adds a record as another client would.
 func (s *server) write(t *testing.T, record string) {
 	t.Helper()
 	rr, err := dns.NewRR(record)
@@ -26,14 +26,14 @@ func (s *server) write(t *testing.T, record string) {
 	m := new(dns.Msg).SetUpdate(dns.Fqdn(zone))
 	m.Insert([]dns.RR{rr})
 	m.SetTsig(dns.Fqdn(s.key.Name), dns.Fqdn(s.key.Algorithm), 300, time.Now().Unix())
-	c := dns.Client{Net: "tcp", Timeout: patience, TsigSecret: map[string]string{dns.Fqdn(s.key.Name): s.key.Secret}}
+	c := dns.Client{Net: "tcp", Timeout: waitTimeout, TsigSecret: map[string]string{dns.Fqdn(s.key.Name): s.key.Secret}}
 	in, _, err := c.ExchangeContext(t.Context(), m, s.addr)
 	if err != nil || in.Rcode != dns.RcodeSuccess {
 		t.Fatalf("%s: %v (%v)", record, in, err)
 	}
 }
 
-func TestWhatOthersSpellInAnotherWay(t *testing.T) {
+func TestOtherSpellingsAreEqual(t *testing.T) {
 	t.Parallel()
 	onEach(t, func(t *testing.T, s *server) {
 		z := s.open(t)
@@ -41,19 +41,19 @@ func TestWhatOthersSpellInAnotherWay(t *testing.T) {
 		s.write(t, "zone.example. 60 CAA 0 issue CA.example")
 		s.write(t, `cut.zone.example. 60 TXT "in" "pieces"`)
 		s.write(t, "fp.zone.example. 60 SSHFP 4 2 "+strings.Repeat("ab", 32))
-		stands := []backend.RRset{
+		existing := []backend.RRset{
 			set("svc", "SVCB", 60, "1 lb.example.net alpn=h2"), set("@", "CAA", 60, `0 issue "CA.example"`),
 			set("cut", "TXT", 60, "inpieces"), set("fp", "SSHFP", 60, "4 2 "+strings.Repeat("AB", 32)),
 		}
 		sets, _ := transfer(t, z)
 		var changes []backend.Change
-		for i, r := range stands {
+		for i, r := range existing {
 			if got := sets[r.Key]; !got.Same(&r) || got.TTL != r.TTL {
 				t.Errorf("%s is %q, want %q", r.Key, got.Values, r.Values)
 			}
-			changes = append(changes, backend.Change{Old: &stands[i]})
+			changes = append(changes, backend.Change{Old: &existing[i]})
 		}
-		requireAnswers(t, z, stands...)
+		requireAnswers(t, z, existing...)
 		svc := set("svc", "SVCB", 90, "2 lb2.example.net")
 		changes[0].New = &svc
 		apply(t, z, changes...)
@@ -64,7 +64,7 @@ func TestWhatOthersSpellInAnotherWay(t *testing.T) {
 	})
 }
 
-func TestZonesLeaveAloneWhatIsNotAsBelieved(t *testing.T) {
+func TestUnexpectedRecordsConflict(t *testing.T) {
 	t.Parallel()
 	onEach(t, func(t *testing.T, s *server) {
 		z := s.open(t)
@@ -90,7 +90,7 @@ func TestZonesLeaveAloneWhatIsNotAsBelieved(t *testing.T) {
 	})
 }
 
-func TestAliasesComeAndGoInOneStep(t *testing.T) {
+func TestCNAMESwapIsAtomic(t *testing.T) {
 	t.Parallel()
 	onEach(t, func(t *testing.T, s *server) {
 		z := s.open(t)
@@ -100,7 +100,7 @@ func TestAliasesComeAndGoInOneStep(t *testing.T) {
 		s.write(t, "www.zone.example. 60 HINFO PC Linux")
 		err := z.Apply(t.Context(), zone, []backend.Change{{Old: &a}, {Old: &caa}, {New: &cname}})
 		if backend.KindOf(err) != backend.Conflict || err == nil {
-			t.Errorf("an alias beside what somebody else wrote: %v", err)
+			t.Errorf("a CNAME next to an unmanaged record: %v", err)
 		}
 		requireAnswers(t, z, a, caa)
 		hinfo := set("www", "HINFO", 60, `"PC" "Linux"`)
@@ -111,9 +111,8 @@ func TestAliasesComeAndGoInOneStep(t *testing.T) {
 	})
 }
 
-// TestManyZones asks about three hundred zones at once, and changes and transfers them, with few connections:
-// the server takes fewer than there are zones.
-func TestManyZones(t *testing.T) {
+// The test queries, changes and transfers 300 zones. The server accepts fewer connections than that.
+func TestManyZonesShareConnections(t *testing.T) {
 	t.Parallel()
 	names := make([]string, 300)
 	for i := range names {
@@ -151,12 +150,12 @@ func TestManyZones(t *testing.T) {
 	}
 }
 
-func TestZonesOverTLS(t *testing.T) {
+func TestZonesWorkOverTLS(t *testing.T) {
 	t.Parallel()
 	n, _ := startBIND(t, stack.NamedConfig{TLS: true})
 	c := rfc2136.Config{
 		Servers: []string{n.TLSAddr},
-		Timeout: patience,
+		Timeout: waitTimeout,
 		TSIG:    rfc2136.TSIG{Name: n.Key.Name, Secret: n.Key.Secret},
 		TLS:     rfc2136.TLS{Enabled: true},
 	}

@@ -9,8 +9,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 )
 
-// TestSpeed logs how long RRsets take on one BIND: those of usual types, and as many of one that the general
-// library reads and writes.
+// TestSpeed logs the duration of each operation on one BIND, for a common type and for one that the general DNS library encodes.
 func TestSpeed(t *testing.T) {
 	for name, typ := range map[string]string{"usual": "A", "further": "TLSA"} {
 		for _, n := range []int{1, 1000, 10_000} {
