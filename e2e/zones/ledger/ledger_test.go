@@ -1,4 +1,4 @@
-// Package ledger_test owns the proof that the ledger of zonecontroller keeps its word on a real API server.
+// Package ledger_test tests the ledger of zonecontroller on a real API server.
 package ledger_test
 
 import (
@@ -39,14 +39,14 @@ func TestLedgerOnAnAPIServer(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Run("a zone", func(t *testing.T) { aZone(t, c) })
-	t.Run("two leaders", func(t *testing.T) { twoLeaders(t, c) })
-	t.Run("corrupt", func(t *testing.T) { corrupt(t, c) })
-	t.Run("figures", func(t *testing.T) { figures(t, c) })
+	t.Run("keys are added and removed", func(t *testing.T) { testLifecycle(t, c) })
+	t.Run("two leaders lose no keys", func(t *testing.T) { testTwoLeaders(t, c) })
+	t.Run("a corrupt ConfigMap is reported", func(t *testing.T) { testCorruption(t, c) })
+	t.Run("speed", func(t *testing.T) { logSpeed(t, c) })
 }
 
-// found is what another process finds.
-func found(t *testing.T, c client.Client, zone types.UID) []backend.Key {
+// loadKeys reads a zone's keys with a new ledger, as another process would.
+func loadKeys(t *testing.T, c client.Client, zone types.UID) []backend.Key {
 	t.Helper()
 	l := ledger.New(c, namespace)
 	if err := l.Load(t.Context(), zone); err != nil {
@@ -55,7 +55,7 @@ func found(t *testing.T, c client.Client, zone types.UID) []backend.Key {
 	return l.Keys(zone)
 }
 
-func stored(t *testing.T, c client.Client, zone types.UID) []corev1.ConfigMap {
+func configMaps(t *testing.T, c client.Client, zone types.UID) []corev1.ConfigMap {
 	t.Helper()
 	var list corev1.ConfigMapList
 	if err := c.List(t.Context(), &list, client.InNamespace(namespace), client.MatchingLabels{ledger.LabelZone: string(zone)}); err != nil {
@@ -64,34 +64,34 @@ func stored(t *testing.T, c client.Client, zone types.UID) []corev1.ConfigMap {
 	return list.Items
 }
 
-func aZone(t *testing.T, c client.Client) {
+func testLifecycle(t *testing.T, c client.Client) {
 	const zone = types.UID("6a1c7b5e-0000-4000-8000-000000000001")
 	l := ledger.New(c, namespace)
 	if err := l.Add(t.Context(), zone, hosts(0, 300)); err != nil {
 		t.Fatal(err)
 	}
-	if got := found(t, c, zone); !slices.Equal(got, hosts(0, 300)) {
+	if got := loadKeys(t, c, zone); !slices.Equal(got, hosts(0, 300)) {
 		t.Errorf("%d of 300 keys are found", len(got))
 	}
 	if err := l.Strike(t.Context(), zone, hosts(1, 300)); err != nil {
 		t.Fatal(err)
 	}
-	if got := found(t, c, zone); !slices.Equal(got, hosts(0, 1)) {
+	if got := loadKeys(t, c, zone); !slices.Equal(got, hosts(0, 1)) {
 		t.Errorf("%d keys are found, want one", len(got))
 	}
-	if n := len(stored(t, c, zone)); n != 16 {
+	if n := len(configMaps(t, c, zone)); n != 16 {
 		t.Errorf("%d ConfigMaps, want 16", n)
 	}
 	if err := l.Drop(t.Context(), zone); err != nil {
 		t.Fatal(err)
 	}
-	if n := len(stored(t, c, zone)) + len(found(t, c, zone)); n != 0 {
+	if n := len(configMaps(t, c, zone)) + len(loadKeys(t, c, zone)); n != 0 {
 		t.Errorf("%d ConfigMaps and keys are left", n)
 	}
 }
 
-// twoLeaders add to one zone at the same time, and nothing of either is lost.
-func twoLeaders(t *testing.T, c client.Client) {
+// testTwoLeaders adds keys to one zone from two ledgers at the same time.
+func testTwoLeaders(t *testing.T, c client.Client) {
 	const zone = types.UID("6a1c7b5e-0000-4000-8000-000000000002")
 	var all sync.WaitGroup
 	errs := make([]error, 2)
@@ -107,7 +107,7 @@ func twoLeaders(t *testing.T, c client.Client) {
 	if err := errors.Join(errs...); err != nil {
 		t.Fatal(err)
 	}
-	if got := found(t, c, zone); !slices.Equal(got, hosts(0, 400)) {
+	if got := loadKeys(t, c, zone); !slices.Equal(got, hosts(0, 400)) {
 		t.Errorf("%d of 400 keys are found", len(got))
 	}
 	old, successor := ledger.New(c, namespace), ledger.New(c, namespace)
@@ -116,19 +116,19 @@ func twoLeaders(t *testing.T, c client.Client) {
 	}
 	var changed *ledger.Changed
 	if err := old.Strike(t.Context(), zone, hosts(0, 400)); !errors.As(err, &changed) {
-		t.Errorf("a strike over what a successor wrote: %v", err)
+		t.Errorf("Strike after a successor has written: %v", err)
 	}
-	if got := found(t, c, zone); !slices.Equal(got, hosts(0, 500)) {
+	if got := loadKeys(t, c, zone); !slices.Equal(got, hosts(0, 500)) {
 		t.Errorf("%d of 500 keys are found after it", len(got))
 	}
 }
 
-func corrupt(t *testing.T, c client.Client) {
+func testCorruption(t *testing.T, c client.Client) {
 	const zone = types.UID("6a1c7b5e-0000-4000-8000-000000000003")
 	if err := ledger.New(c, namespace).Add(t.Context(), zone, hosts(0, 300)); err != nil {
 		t.Fatal(err)
 	}
-	cm := stored(t, c, zone)[3]
+	cm := configMaps(t, c, zone)[3]
 	for k, v := range cm.BinaryData {
 		cm.BinaryData[k] = v[:len(v)/2]
 	}
@@ -143,8 +143,8 @@ func corrupt(t *testing.T, c client.Client) {
 	}
 }
 
-// figures are logged: how long it takes to write down and to read again.
-func figures(t *testing.T, c client.Client) {
+// logSpeed logs how long it takes to add, load and remove keys.
+func logSpeed(t *testing.T, c client.Client) {
 	for _, n := range []int{1, 1000, 10_000} {
 		zone := types.UID(fmt.Sprintf("6a1c7b5e-0000-4000-8000-%012d", n+100))
 		l := ledger.New(c, namespace)
@@ -157,12 +157,12 @@ func figures(t *testing.T, c client.Client) {
 		}
 		added := time.Since(began)
 		began = time.Now()
-		if len(found(t, c, zone)) != n {
+		if len(loadKeys(t, c, zone)) != n {
 			t.Errorf("not all of %d keys are found", n)
 		}
 		loaded := time.Since(began)
 		size := 0
-		for _, cm := range stored(t, c, zone) {
+		for _, cm := range configMaps(t, c, zone) {
 			for _, v := range cm.BinaryData {
 				size += len(v)
 			}
