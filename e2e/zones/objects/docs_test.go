@@ -31,7 +31,7 @@ func read(t *testing.T, path ...string) string {
 	return string(text)
 }
 
-// blocks are the code blocks of docs/zones.md in a language.
+// blocks returns the code blocks of docs/zones.md in a language.
 func blocks(t *testing.T, language string) []string {
 	t.Helper()
 	var all []string
@@ -53,8 +53,8 @@ func example(t *testing.T, file string) string {
 	return read(t, "docs", "examples", "zones", file)
 }
 
-// platform is an API server with the namespaces of the examples, where the page's commands were run.
-func platform(t *testing.T) *stack.APIServer {
+// documentedCluster starts an API server with the namespaces of the examples, and runs the commands of docs/zones.md.
+func documentedCluster(t *testing.T) *stack.APIServer {
 	t.Helper()
 	api := server(t)
 	for _, ns := range []string{"dns", "team-a", "team-b"} {
@@ -68,7 +68,7 @@ func platform(t *testing.T) *stack.APIServer {
 	return api
 }
 
-// run runs commands as the page has them, in the checkout.
+// run runs a shell script in the root of the repository.
 func run(t *testing.T, api *stack.APIServer, script string) {
 	t.Helper()
 	home := t.TempDir()
@@ -81,9 +81,8 @@ func run(t *testing.T, api *stack.APIServer, script string) {
 	}
 }
 
-// TestDocumented: the API server takes every example, as it is.
-func TestDocumented(t *testing.T) {
-	api := platform(t)
+func TestDocumentedExamplesAreValid(t *testing.T) {
+	api := documentedCluster(t)
 	files, err := filepath.Glob(filepath.Join(stack.Root(), "docs", "examples", "zones", "*.yaml"))
 	if err != nil || len(files) < 2 {
 		t.Fatalf("%q, %v: want the examples", files, err)
@@ -96,7 +95,6 @@ func TestDocumented(t *testing.T) {
 	}
 }
 
-// TestReasonsAreDocumented: the page has every reason that a condition can have.
 func TestReasonsAreDocumented(t *testing.T) {
 	page := read(t, "docs", "zones.md")
 	reasons := regexp.MustCompile(`(?m)^\s+Reason\w+\s+= "(\w+)"`)
@@ -114,14 +112,14 @@ func TestReasonsAreDocumented(t *testing.T) {
 	}
 }
 
-// dryRun has the API server judge a manifest as kubectl apply --server-side --dry-run=server does.
+// dryRun validates a manifest with kubectl apply --server-side --dry-run=server.
 func dryRun(t *testing.T, api *stack.APIServer, name, manifest string) {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "manifest.yaml")
 	if err := os.WriteFile(path, []byte(manifest), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	// The server publishes the definitions that kubectl reads a moment after it has them.
+	// The API server publishes the schemas that kubectl reads shortly after the CRDs are created.
 	if err := stack.Eventually(t.Context(), time.Minute, func(ctx context.Context) error {
 		_, err := kubectl(ctx, api, "apply", "--server-side", "--dry-run=server", "--validate=strict", "-f", path)
 		return err
@@ -130,11 +128,11 @@ func dryRun(t *testing.T, api *stack.APIServer, name, manifest string) {
 	}
 }
 
-// TestQuickstart does what the page says, on servers with the configuration and the keys that chart nameserver has made, and with the
-// controller's own rights. Only addresses and directories are this machine's.
-func TestQuickstart(t *testing.T) {
+// The test follows docs/zones.md. The servers use the configuration and keys from the chart nameserver, and the controller has only its own
+// permissions. Only addresses and directories are replaced.
+func TestQuickstartPublishesRecords(t *testing.T) {
 	ctx := t.Context()
-	api := platform(t)
+	api := documentedCluster(t)
 	s := stack.ForTest(t)
 	program, err := stack.Program(ctx, "zonecontroller")
 	if err != nil {
@@ -155,16 +153,16 @@ func TestQuickstart(t *testing.T) {
 	made := files()
 	run(t, api, "helm upgrade bind charts/nameserver --namespace dns --set threads=3; helm rollback bind 1 --namespace dns")
 	if diff := cmp.Diff(made, files()); diff != "" {
-		t.Errorf("an upgrade and a rollback change what the servers have:\n%s", diff)
+		t.Errorf("an upgrade and a rollback change the servers' files:\n%s", diff)
 	}
 	var addresses []string
 	versions, err := stack.BINDVersions(ctx)
 	if err != nil {
 		t.Fatal(err)
 	}
-	for i := range 2 { // the chart is for any version
+	for i := range 2 { // the chart must work with every BIND version
 		name := fmt.Sprintf("%s-%d", release, i)
-		addr, control := named(t, s, versions[i%len(versions)], name, made)
+		addr, control := startNamed(t, s, versions[i%len(versions)], name, made)
 		run(t, api, fmt.Sprintf(
 			`kubectl --namespace dns patch dnsserver %s --type=merge --patch='{"spec":{"address":%q,"control":{"rndc":{"address":%q}}}}'`,
 			name, addr, control,
@@ -202,7 +200,7 @@ func TestQuickstart(t *testing.T) {
 	}
 }
 
-// entries are those of a Secret or a ConfigMap.
+// entries returns the data of a Secret or a ConfigMap.
 func entries(t *testing.T, api *stack.APIServer, resource, name string) map[string]string {
 	t.Helper()
 	u, err := api.Dynamic.Resource(schema.GroupVersionResource{Version: "v1", Resource: resource}).Namespace("dns").Get(t.Context(),
@@ -223,8 +221,8 @@ func entries(t *testing.T, api *stack.APIServer, resource, name string) map[stri
 	return data
 }
 
-// named starts a server with the files of the chart.
-func named(t *testing.T, s *stack.Stack, v stack.BINDVersion, name string, files map[string]string) (addr, control string) {
+// startNamed starts a server with the files of the chart.
+func startNamed(t *testing.T, s *stack.Stack, v stack.BINDVersion, name string, files map[string]string) (addr, control string) {
 	t.Helper()
 	program, err := v.Program("named")
 	if err != nil {

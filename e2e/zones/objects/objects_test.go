@@ -1,5 +1,4 @@
-// Package objects owns the tests of DNSServer, DNSZone and DNSRecord on a real API server: what it takes, what it
-// refuses, and what people see of them.
+// Package objects tests the validation, defaults and kubectl output of DNSServer, DNSZone and DNSRecord on a real API server.
 package objects
 
 import (
@@ -25,7 +24,6 @@ import (
 	"github.com/spokedns/spokedns/zonecontroller/content"
 )
 
-// resource is that of a kind.
 func resource(kind string) schema.GroupVersionResource {
 	return schema.GroupVersionResource{Group: "dns.spokedns.io", Version: "v1alpha1", Resource: strings.ToLower(kind) + "s"}
 }
@@ -42,8 +40,8 @@ func server(t *testing.T) *stack.APIServer {
 	return api
 }
 
-// try shows the API server an object, which it does not keep.
-func try(ctx context.Context, d dynamic.Interface, kind, spec string) error {
+// dryRunCreate submits an object to the API server without storing it.
+func dryRunCreate(ctx context.Context, d dynamic.Interface, kind, spec string) error {
 	u := &unstructured.Unstructured{Object: map[string]any{}}
 	if err := yaml.Unmarshal([]byte("spec:\n"+indent(spec)), &u.Object); err != nil {
 		return fmt.Errorf("test: %w", err)
@@ -55,7 +53,7 @@ func try(ctx context.Context, d dynamic.Interface, kind, spec string) error {
 	if err != nil {
 		return err
 	}
-	// By kstatus, and so for helm --wait, it is not carried out before the controller has seen it.
+	// With this default status, kstatus and helm --wait treat the object as in progress until the controller has seen it.
 	if status := fmt.Sprint(made.Object["status"]); status != "map[observedGeneration:0]" {
 		return fmt.Errorf("its status is %s", status)
 	}
@@ -66,53 +64,52 @@ func indent(s string) string {
 	return "  " + strings.ReplaceAll(strings.TrimSpace(s), "\n", "\n  ") + "\n"
 }
 
-// TestAPI shows the API server right and wrong objects. A wrong one is refused, and what is said names the field, the
-// value, and what would be right.
+// The API server accepts valid objects. Its error for an invalid one names the field, the value and the requirement.
 func TestAPI(t *testing.T) {
 	api := server(t)
-	taken, refused := 0, 0
-	for kind, specs := range right() {
+	accepted, refused := 0, 0
+	for kind, specs := range validSpecs() {
 		for name, spec := range specs {
-			taken++
-			t.Run("right/"+kind+"/"+name, func(t *testing.T) {
-				if err := try(t.Context(), api.Dynamic, kind, spec); err != nil {
+			accepted++
+			t.Run("valid/"+kind+"/"+name, func(t *testing.T) {
+				if err := dryRunCreate(t.Context(), api.Dynamic, kind, spec); err != nil {
 					t.Errorf("%v\n%s", err, spec)
 				}
 			})
 		}
 	}
-	for kind, cases := range wrong() {
+	for kind, cases := range invalidSpecs() {
 		for name, c := range cases {
 			refused++
-			t.Run("wrong/"+kind+"/"+name, func(t *testing.T) {
-				err := try(t.Context(), api.Dynamic, kind, c.spec)
+			t.Run("invalid/"+kind+"/"+name, func(t *testing.T) {
+				err := dryRunCreate(t.Context(), api.Dynamic, kind, c.spec)
 				if !apierrors.IsInvalid(err) {
 					t.Fatalf("%v, want it refused\n%s", err, c.spec)
 				}
-				for _, part := range c.says {
+				for _, part := range c.wantErr {
 					if !strings.Contains(err.Error(), part) {
-						t.Errorf("it says %v\nwithout %q", err, part)
+						t.Errorf("error %v\ndoes not contain %q", err, part)
 					}
 				}
 				if strings.Contains(err.Error(), "no such overload") || strings.Contains(err.Error(), "evaluation error") ||
 					strings.Contains(err.Error(), "failed rule") {
-					t.Errorf("it says how it judges: %v", err)
+					t.Errorf("the error exposes CEL internals: %v", err)
 				}
 			})
 		}
 	}
-	t.Logf("%d right and %d wrong objects", taken, refused)
-	if taken < 30 || refused < 60 {
-		t.Errorf("%d right and %d wrong objects, want at least 30 and 60", taken, refused)
+	t.Logf("%d valid and %d invalid objects", accepted, refused)
+	if accepted < 30 || refused < 60 {
+		t.Errorf("%d valid and %d invalid objects, want at least 30 and 60", accepted, refused)
 	}
-	t.Run("defaults", func(t *testing.T) { defaults(t, api) })
-	t.Run("immutable", func(t *testing.T) { immutable(t, api) })
-	t.Run("shown", func(t *testing.T) { shown(t, api) })
+	t.Run("defaults", func(t *testing.T) { testDefaults(t, api) })
+	t.Run("immutable", func(t *testing.T) { testImmutableFields(t, api) })
+	t.Run("shown", func(t *testing.T) { testKubectlOutput(t, api) })
 }
 
-// TestWhatIsTakenMeansSomething: what the API server takes of a zone and of records in it, package content takes, too.
-func TestWhatIsTakenMeansSomething(t *testing.T) {
-	for name, spec := range right()["DNSZone"] {
+// Package content must accept every zone and record that the API server accepts.
+func TestPackageContentAcceptsValidSpecs(t *testing.T) {
+	for name, spec := range validSpecs()["DNSZone"] {
 		z := decoded[v1alpha1.DNSZone](t, manifest("DNSZone", "main", spec))
 		if z.Spec.TTL == 0 {
 			z.Spec.TTL = 300 // the API server fills it in
@@ -121,19 +118,19 @@ func TestWhatIsTakenMeansSomething(t *testing.T) {
 			t.Errorf("zone %s: %v", name, faults)
 		}
 	}
-	z := decoded[v1alpha1.DNSZone](t, manifest("DNSZone", "main", right()["DNSZone"]["least"]+"ttl: 300"))
-	for name, spec := range right()["DNSRecord"] {
+	z := decoded[v1alpha1.DNSZone](t, manifest("DNSZone", "main", validSpecs()["DNSZone"]["minimal"]+"ttl: 300"))
+	for name, spec := range validSpecs()["DNSRecord"] {
 		r := decoded[v1alpha1.DNSRecord](t, manifest("DNSRecord", "tried", spec))
 		r.Spec.Zone = v1alpha1.ZoneReference{Name: "main"}
 		records := []v1alpha1.DNSRecord{*r}
-		if r.Spec.Type == "DS" { // it stands beside NS records
+		if r.Spec.Type == "DS" { // a DS record needs a delegation
 			ns := r.DeepCopy()
 			ns.Name, ns.Spec.Type, ns.Spec.Values = "beside", "NS", []string{"ns1.example.net."}
 			records = append(records, *ns)
 		}
 		_, faults := content.Records(z, records)
 		for _, f := range faults {
-			if f.Reason != v1alpha1.ReasonTooLarge { // of many long values each one is right
+			if f.Reason != v1alpha1.ReasonTooLarge { // valid values can be too large together
 				t.Errorf("record %s: %v", name, f)
 			}
 		}
@@ -154,8 +151,8 @@ func manifest(kind, name, spec string) string {
 		kind, name, indent(spec))
 }
 
-func defaults(t *testing.T, api *stack.APIServer) {
-	if err := api.ApplyYAML(t.Context(), manifest("DNSZone", "least", right()["DNSZone"]["least"])); err != nil {
+func testDefaults(t *testing.T, api *stack.APIServer) {
+	if err := api.ApplyYAML(t.Context(), manifest("DNSZone", "least", validSpecs()["DNSZone"]["minimal"])); err != nil {
 		t.Fatal(err)
 	}
 	u, err := api.Dynamic.Resource(resource("DNSZone")).Namespace("default").Get(t.Context(), "least", metav1.GetOptions{})
@@ -171,9 +168,8 @@ func defaults(t *testing.T, api *stack.APIServer) {
 	}
 }
 
-// immutable: what cannot change in place is said to need another object.
-func immutable(t *testing.T, api *stack.APIServer) {
-	for _, c := range []struct{ kind, from, to, says string }{
+func testImmutableFields(t *testing.T, api *stack.APIServer) {
+	for _, c := range []struct{ kind, from, to, wantErr string }{
 		{"DNSZone", zone("example.org", "ns1.example.net"), zone("example.com", "ns1.example.net"), `"example.org" cannot become "example.com"`},
 		{"DNSServer", "address: 10.0.0.53\nrole: Primary", "address: 10.0.0.53\nrole: Secondary", `"Primary" cannot become "Secondary"`},
 	} {
@@ -181,16 +177,18 @@ func immutable(t *testing.T, api *stack.APIServer) {
 			t.Fatal(err)
 		}
 		err := api.ApplyYAML(t.Context(), manifest(c.kind, "kept", c.to))
-		if err == nil || !strings.Contains(err.Error(), c.says) {
-			t.Errorf("%v, want %q", err, c.says)
+		if err == nil || !strings.Contains(err.Error(), c.wantErr) {
+			t.Errorf("%v, want %q", err, c.wantErr)
 		}
 	}
 }
 
-// shown: kubectl shows what people look for, under short names and as a category.
-func shown(t *testing.T, api *stack.APIServer) {
+// testKubectlOutput checks the columns, short names, category and field selectors.
+func testKubectlOutput(t *testing.T, api *stack.APIServer) {
 	for kind, spec := range map[string]string{
-		"DNSServer": right()["DNSServer"]["least"], "DNSZone": right()["DNSZone"]["least"], "DNSRecord": right()["DNSRecord"]["A"],
+		"DNSServer": validSpecs()["DNSServer"]["minimal"],
+		"DNSZone":   validSpecs()["DNSZone"]["minimal"],
+		"DNSRecord": validSpecs()["DNSRecord"]["A"],
 	} {
 		if err := api.ApplyYAML(t.Context(), manifest(kind, "shown", spec)); err != nil {
 			t.Fatal(err)
@@ -211,7 +209,7 @@ func shown(t *testing.T, api *stack.APIServer) {
 		"get dnsz --field-selector=spec.zoneName=a.b":     "No resources found",
 		"get dnsrec --field-selector=spec.zone.name=main": "NAME NAME TYPE",
 	} {
-		// The server publishes what kubectl reads a moment after the definition.
+		// The API server updates its discovery data shortly after a CRD is created.
 		if err := stack.Eventually(t.Context(), time.Minute, func(ctx context.Context) error {
 			out, err := kubectl(ctx, api, strings.Fields(args)...)
 			if err == nil && !strings.Contains(strings.Join(strings.Fields(out), " "), want) {
@@ -236,8 +234,7 @@ func kubectl(ctx context.Context, api *stack.APIServer, args ...string) (string,
 	return string(out), nil
 }
 
-// TestGenerated has the definitions and their copying code made anew: what is committed is that.
-func TestGenerated(t *testing.T) {
+func TestGeneratedFilesAreUpToDate(t *testing.T) {
 	generator, err := stack.Tool("controller-gen")
 	if err != nil {
 		t.Fatal(err)
@@ -263,7 +260,7 @@ func TestGenerated(t *testing.T) {
 			t.Fatal(err)
 		}
 		if diff := cmp.Diff(string(got), string(want)); diff != "" {
-			t.Errorf("%s is not what its types say; run make generate (-committed +made):\n%s", file.Name(), diff)
+			t.Errorf("%s is out of date; run make generate (-committed +generated):\n%s", file.Name(), diff)
 		}
 	}
 }

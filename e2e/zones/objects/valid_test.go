@@ -25,8 +25,8 @@ func record(name, typ string, values ...string) string {
 
 func primary(rest string) string { return "address: 10.0.0.53\nrole: Primary\n" + rest }
 
-// right are specs that are taken, by kind.
-func right() map[string]map[string]string {
+// validSpecs returns specs that the API server must accept, by kind.
+func validSpecs() map[string]map[string]string {
 	long := strings.Repeat("a", 63)
 	name := strings.Join([]string{long, long, long, strings.Repeat("b", 57)}, ".")
 	list := func(n int, format string) string {
@@ -37,10 +37,10 @@ func right() map[string]map[string]string {
 		return strings.Join(all, ", ")
 	}
 	const otherSOA = "zoneName: example.org\nnameServers: [{hostname: ns1.example.net}]\nserverSelector: {matchLabels: {dns: main}}\n"
-	least := zone("example.org", "ns1.example.net")
+	minimal := zone("example.org", "ns1.example.net")
 	return map[string]map[string]string{
 		"DNSServer": {
-			"least":          "address: 10.0.0.53\nrole: Primary",
+			"minimal":        "address: 10.0.0.53\nrole: Primary",
 			"port":           "address: 10.0.0.53:5353\nrole: Secondary\ntransferAddress: '[2001:db8::53]:5353'",
 			"IPv6":           "address: 2001:db8::53\nrole: Primary",
 			"host name":      "address: ns1.dns.svc.cluster.local:53\nrole: Primary",
@@ -57,7 +57,7 @@ func right() map[string]map[string]string {
 			"many names": primary("zoneNames: [" + list(32, "{namespaces: [team-%d], names: [a"+long+"]}") + "]"),
 		},
 		"DNSZone": {
-			"least": least,
+			"minimal": minimal,
 			"glue": zone("example.org", "hostname: ns1.example.org, ipv4Addresses: [192.0.2.53], ipv6Addresses: ['2001:DB8::53']",
 				"hostname: NS2.Example.org., ipv4Addresses: [192.0.2.54], ttl: 86400"),
 			"glue at the apex":  zone("example.org", "hostname: example.org, ipv4Addresses: [192.0.2.53]"),
@@ -70,18 +70,18 @@ func right() map[string]map[string]string {
 			"SOA": otherSOA + "soa: {primaryNS: ns1.example.net., adminEmail: first.last@example.org, " +
 				"serial: 4294967295, refresh: 7200, retry: 900, expire: 1209600, negativeTTL: 0, ttl: 3600}",
 			"mailbox as a name": otherSOA + `soa: {primaryNS: ns1.example.net, adminEmail: 'first\.last.example.org'}`,
-			"expressions": strings.Replace(least, "{matchLabels: {dns: main}}",
+			"expressions": strings.Replace(minimal, "{matchLabels: {dns: main}}",
 				"{matchLabels: {a: b}, matchExpressions: [{key: a, operator: In, values: [b, c]}, "+
 					"{key: d, operator: NotIn, values: [e]}, {key: f, operator: Exists}, {key: g, operator: DoesNotExist}]}", 1),
-			"lists": least + "dnssecPolicy: default\nallowTransfer: [10.0.0.54, 10.1.0.0/16, '2001:db8::/32']\n" +
+			"lists": minimal + "dnssecPolicy: default\nallowTransfer: [10.0.0.54, 10.1.0.0/16, '2001:db8::/32']\n" +
 				"alsoNotify: [10.0.0.54, '10.0.0.55:5353', '[2001:db8::54]:53']\nrecordNamespaces: ['*']\norphanAfter: 0s\nttl: 60",
-			"fences": least + "childNamespaces: [team-a]\n" +
+			"name rules": minimal + "childNamespaces: [team-a]\n" +
 				"recordNames: [{names: ['{{namespace}}', '*.{{ namespace }}']}, {namespaces: [mail], names: ['@', '_dmarc', '*._domainkey']}]",
-			"chosen records": least + "recordsFrom: [{selector: {matchLabels: {dns: public}}}, " +
+			"record selectors": minimal + "recordsFrom: [{selector: {matchLabels: {dns: public}}}, " +
 				"{selector: {matchExpressions: [{key: a, operator: In, values: [b]}, {key: c, operator: Exists}]}}]",
-			"many choices": least + "recordsFrom: [" + list(16, "{selector: {matchLabels: {a%d: b}}}") + "]",
-			"sixteen":      zone("example.org", strings.Split(list(16, "ns%d.example.net"), ", ")...),
-			"full of them": least + "allowTransfer: [" + list(64, "10.0.0.%d") + "]\nrecordNamespaces: [" + list(128, "team-%d") + "]",
+			"many selectors": minimal + "recordsFrom: [" + list(16, "{selector: {matchLabels: {a%d: b}}}") + "]",
+			"sixteen":        zone("example.org", strings.Split(list(16, "ns%d.example.net"), ", ")...),
+			"longest lists":  minimal + "allowTransfer: [" + list(64, "10.0.0.%d") + "]\nrecordNamespaces: [" + list(128, "team-%d") + "]",
 		},
 		"DNSRecord": {
 			"A":              record("www", "A", "192.0.2.1", "192.0.2.2"),

@@ -5,19 +5,19 @@ import (
 	"strings"
 )
 
-// refused is a spec with what has to be said of it.
-type refused struct {
-	spec string
-	says []string
+// invalidSpec is a spec and the texts that its error must contain.
+type invalidSpec struct {
+	spec    string
+	wantErr []string
 }
 
-// wrong are specs that are refused, by kind.
-func wrong() map[string]map[string]refused {
-	return map[string]map[string]refused{"DNSServer": wrongServers(), "DNSZone": wrongZones(), "DNSRecord": wrongRecords()}
+// invalidSpecs returns specs that the API server must reject, by kind.
+func invalidSpecs() map[string]map[string]invalidSpec {
+	return map[string]map[string]invalidSpec{"DNSServer": invalidServers(), "DNSZone": invalidZones(), "DNSRecord": invalidRecords()}
 }
 
-func wrongServers() map[string]refused {
-	cases := map[string]refused{
+func invalidServers() map[string]invalidSpec {
+	cases := map[string]invalidSpec{
 		"no address":    {"role: Primary", []string{"spec.address", "Required"}},
 		"no role":       {"address: 10.0.0.53", []string{"spec.role"}},
 		"role":          {"address: 10.0.0.53\nrole: Master", []string{"spec.role", "Master", "Primary", "Secondary"}},
@@ -76,7 +76,7 @@ func wrongServers() map[string]refused {
 		},
 		"other placeholder":  {primary("zoneNames: [{names: ['{{name}}.org']}]"), []string{`"{{name}}.org": must be a name`}},
 		"rule without names": {primary("zoneNames: [{namespaces: [a]}]"), []string{"spec.zoneNames[0].names", "Required"}},
-		"rule for nobody": {
+		"rule with an invalid namespace": {
 			primary("zoneNames: [{namespaces: [Team_A], names: ['*']}]"),
 			[]string{"spec.zoneNames[0].namespaces", `"Team_A": must be the name of a namespace, in which * matches any characters`},
 		},
@@ -86,25 +86,25 @@ func wrongServers() map[string]refused {
 		"10.0.0", "10.0.0.256", "10.0.0.53:0", "10.0.0.53:65536", "ns1.example.org", "2001:db8::53:x",
 		"[2001:db8::53]", "[10.0.0.53]:53", "tcp://10.0.0.53", "10.0.0.0/24", "a b:53",
 	} {
-		cases["address "+a] = refused{
+		cases["address "+a] = invalidSpec{
 			fmt.Sprintf("address: %q\nrole: Primary", a), []string{"spec.address", `"` + a + `": must be an IP address, with or without a port`},
 		}
 	}
 	return cases
 }
 
-func wrongZones() map[string]refused {
-	least := zone("example.org", "ns1.example.net")
+func invalidZones() map[string]invalidSpec {
+	minimal := zone("example.org", "ns1.example.net")
 	soa := func(fields string) string {
 		return "zoneName: example.org\nnameServers: [{hostname: ns1.example.net}]\n" +
 			"serverSelector: {matchLabels: {dns: main}}\nsoa: {" + fields + "}"
 	}
 	const names = "primaryNS: ns1.example.net, adminEmail: a@example.org"
 	selector := func(s string) string {
-		return strings.Replace(least, "{matchLabels: {dns: main}}", s, 1)
+		return strings.Replace(minimal, "{matchLabels: {dns: main}}", s, 1)
 	}
 	const expression = "{matchExpressions: [{key: tier, operator: %s}]}"
-	cases := map[string]refused{
+	cases := map[string]invalidSpec{
 		"no SOA": {
 			"zoneName: example.org\nnameServers: [{hostname: ns1.example.net}]\nserverSelector: {matchLabels: {a: b}}",
 			[]string{"spec.soa", "Required"},
@@ -140,7 +140,7 @@ func wrongZones() map[string]refused {
 			zone("example.org", "hostname: ns1.example.org, ipv4Addresses: [192.0.2.1], ttl: 0"),
 			[]string{"spec.nameServers[0].ttl", "greater than or equal to 1"},
 		},
-		"TTL":          {least + "ttl: 2147483648", []string{"spec.ttl", "less than or equal to 2147483647"}},
+		"TTL":          {minimal + "ttl: 2147483648", []string{"spec.ttl", "less than or equal to 2147483647"}},
 		"serial 0":     {soa(names + ", serial: 0"), []string{"spec.soa.serial", "greater than or equal to 1"}},
 		"serial":       {soa(names + ", serial: 4294967296"), []string{"spec.soa.serial", "less than or equal to 4294967295"}},
 		"refresh":      {soa(names + ", refresh: -1"), []string{"spec.soa.refresh", "greater than or equal to 1"}},
@@ -174,52 +174,52 @@ func wrongZones() map[string]refused {
 				"spec.serverSelector.matchExpressions", "must have values with the operators In and NotIn, and none with Exists and DoesNotExist",
 			},
 		},
-		"policy":         {least + "dnssecPolicy: 'a\"; b'", []string{"spec.dnssecPolicy", "must be the name of a dnssec-policy"}},
-		"allow-transfer": {least + "allowTransfer: [any]", []string{"spec.allowTransfer", `"any": must be an address or a network`}},
+		"policy":         {minimal + "dnssecPolicy: 'a\"; b'", []string{"spec.dnssecPolicy", "must be the name of a dnssec-policy"}},
+		"allow-transfer": {minimal + "allowTransfer: [any]", []string{"spec.allowTransfer", `"any": must be an address or a network`}},
 		"also-notify": {
-			least + "alsoNotify: [10.0.0.54, ns2.example.org]", []string{"spec.alsoNotify", `"ns2.example.org": must be an IP address`},
+			minimal + "alsoNotify: [10.0.0.54, ns2.example.org]", []string{"spec.alsoNotify", `"ns2.example.org": must be an IP address`},
 		},
 		"record namespaces": {
-			least + "recordNamespaces: ['team-*']", []string{"spec.recordNamespaces", `"team-*": must be the name of a namespace`},
+			minimal + "recordNamespaces: ['team-*']", []string{"spec.recordNamespaces", `"team-*": must be the name of a namespace`},
 		},
 		"record names": {
-			least + "recordNames: [{names: [www.example.org.]}]",
+			minimal + "recordNames: [{names: [www.example.org.]}]",
 			[]string{"spec.recordNames[0].names", `"www.example.org.": must be a name`, "without a dot at the end"},
 		},
 		"child namespaces": {
-			least + "childNamespaces: ['team-*']", []string{"spec.childNamespaces", `"team-*": must be the name of a namespace`},
+			minimal + "childNamespaces: ['team-*']", []string{"spec.childNamespaces", `"team-*": must be the name of a namespace`},
 		},
-		"choice of all": {
-			least + "recordsFrom: [{selector: {}}]",
+		"empty record selector": {
+			minimal + "recordsFrom: [{selector: {}}]",
 			[]string{
 				"spec.recordsFrom[0].selector",
 				"selects nothing: must have matchLabels or matchExpressions; to select all DNSRecords, use an expression with operator Exists",
 			},
 		},
-		"choice by operator": {
-			least + "recordsFrom: [{selector: {matchExpressions: [{key: a, operator: Like}]}}]",
+		"record selector operator": {
+			minimal + "recordsFrom: [{selector: {matchExpressions: [{key: a, operator: Like}]}}]",
 			[]string{"spec.recordsFrom[0].selector.matchExpressions", "every operator must be In, NotIn, Exists or DoesNotExist"},
 		},
-		"orphan after": {least + "orphanAfter: 169h", []string{"spec.orphanAfter", `"169h": must be a time from 0s to 168h`}},
+		"orphan after": {minimal + "orphanAfter: 169h", []string{"spec.orphanAfter", `"169h": must be a time from 0s to 168h`}},
 	}
 	for _, z := range []string{
 		"Example.org", "example.org.", ".", "-a.org", "a-.org", "a..org", "*.example.org",
 		"a b", "ü.example", "$a.org", strings.Repeat("a", 64) + ".org",
 	} {
-		cases["name "+z] = refused{
+		cases["name "+z] = invalidSpec{
 			zone(fmt.Sprintf("%q", z), "ns1.example.net"),
 			[]string{"spec.zoneName", `"` + z + `": must be a domain name in lower case without a dot at the end`},
 		}
 	}
-	cases["name 192.0.2.0"] = refused{
+	cases["name 192.0.2.0"] = invalidSpec{
 		zone("192.0.2.0", "ns1.example.net"), []string{"spec.zoneName", `"192.0.2.0" is an address`, "in-addr.arpa"},
 	}
 	return cases
 }
 
-func wrongRecords() map[string]refused {
+func invalidRecords() map[string]invalidSpec {
 	values := "spec.values"
-	cases := map[string]refused{
+	cases := map[string]invalidSpec{
 		"zone without name": {"zone: {}\nname: www\ntype: A\nvalues: [192.0.2.1]", []string{"spec.zone.name", "Required"}},
 		"zone name": {
 			"zone: {name: Example.org}\nname: www\ntype: A\nvalues: [192.0.2.1]",
@@ -265,11 +265,11 @@ func wrongRecords() map[string]refused {
 		},
 	}
 	for _, n := range []string{"", "a..b", ".a", "-a", "a-", "a.*.b", "a*", "w w", "ü", "@.a", "a@b", "$a", strings.Repeat("a", 64)} {
-		says := `"` + n + `": must be a name relative to the zone`
+		wantErr := `"` + n + `": must be a name relative to the zone`
 		if n == "" {
-			says = "at least 1"
+			wantErr = "at least 1"
 		}
-		cases["name "+n] = refused{record(n, "A", "192.0.2.1"), []string{"spec.name", says}}
+		cases["name "+n] = invalidSpec{record(n, "A", "192.0.2.1"), []string{"spec.name", wantErr}}
 	}
 	for typ, bad := range map[string]map[string]string{
 		"A": {
@@ -324,9 +324,9 @@ func wrongRecords() map[string]refused {
 		},
 		"HTTPS": {". alpn=h2": "a priority from 0 to 65535", "70000 .": "a priority", "1": "a priority"},
 	} {
-		for v, says := range bad {
+		for v, wantErr := range bad {
 			shown := `"` + v + `"`
-			cases[typ+" "+v] = refused{record("www", typ, "'"+v+"'"), []string{values, shown, says}}
+			cases[typ+" "+v] = invalidSpec{record("www", typ, "'"+v+"'"), []string{values, shown, wantErr}}
 		}
 	}
 	return cases
