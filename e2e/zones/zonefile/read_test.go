@@ -14,8 +14,8 @@ import (
 	"github.com/spokedns/spokedns/zonecontroller/zonefile"
 )
 
-// compiled is a zone file as BIND understands it: one record a line, all names and TTLs written out. Strings of a TXT record are joined,
-// which is no difference here.
+// compiled returns BIND's canonical form of a zone file: one record per line, with full names and TTLs. It joins the strings of TXT
+// records, because their boundaries do not matter here.
 func compiled(t *testing.T, text string) (records string, ok bool) {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "zone.db")
@@ -26,15 +26,15 @@ func compiled(t *testing.T, text string) (records string, ok bool) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	out, said, err := run(t, program, "-i", "none", "-k", "ignore", "-n", "ignore", "-s", "full", "-o", "-", zone, file)
+	out, stderr, err := run(t, program, "-i", "none", "-k", "ignore", "-n", "ignore", "-s", "full", "-o", "-", zone, file)
 	if err != nil {
-		return said, false
+		return stderr, false
 	}
 	return strings.ReplaceAll(strings.ToLower(out), `" "`, ""), true
 }
 
-// again is a zone file as we read and write it.
-func again(name, text string) (string, error) {
+// roundTrip reads a zone file with package zonefile, and writes it again.
+func roundTrip(name, text string) (string, error) {
 	read, err := zonefile.Read(zonefile.Source{Name: name, Text: text, Zone: zone, Include: textfile.Read})
 	if err != nil {
 		return "", err
@@ -44,7 +44,7 @@ func again(name, text string) (string, error) {
 	return b.String(), err
 }
 
-// TestAZoneFileIsReadAsBINDDoes: what is read of a file and written again is to BIND the same zone.
+// After a round trip, BIND must read the same zone as from the original file.
 func TestAZoneFileIsReadAsBINDDoes(t *testing.T) {
 	for _, name := range []string{"found.db", "example.org.db"} {
 		text, err := os.ReadFile(filepath.Join("testdata", name))
@@ -55,7 +55,7 @@ func TestAZoneFileIsReadAsBINDDoes(t *testing.T) {
 		if !ok {
 			t.Fatalf("BIND does not read %s: %s", name, want)
 		}
-		ours, err := again(name, string(text))
+		ours, err := roundTrip(name, string(text))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -65,7 +65,7 @@ func TestAZoneFileIsReadAsBINDDoes(t *testing.T) {
 	}
 }
 
-// TestAnyZoneFileIsReadAsBINDDoes puts lines together that BIND reads, each in a way that the others decide.
+// The files are random combinations of lines whose meaning depends on the preceding lines.
 func TestAnyZoneFileIsReadAsBINDDoes(t *testing.T) {
 	line := rapid.Custom(func(r *rapid.T) string {
 		pick := func(of ...string) string { return rapid.SampledFrom(of).Draw(r, "part") }
@@ -94,7 +94,7 @@ func TestAnyZoneFileIsReadAsBINDDoes(t *testing.T) {
 			return
 		}
 		read++
-		ours, err := again("db", text)
+		ours, err := roundTrip("db", text)
 		if err != nil {
 			r.Fatalf("BIND reads it: %v\n%s", err, text)
 		}

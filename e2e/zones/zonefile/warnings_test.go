@@ -12,10 +12,10 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// A zone gets a DNS-SD record by a dynamic update. import warns of its strings, of the journal while only that has the record, and
-// describes the files of BIND that are not text.
-func TestImportOfAZoneThatTakesUpdates(t *testing.T) {
-	program, keyFile := prepared(t)
+// A dynamic update adds a DNS-SD record. import warns that it joins the record's strings, and that the journal has changes which the file
+// lacks. It also recognizes BIND's binary files.
+func TestImportWarnsAboutDynamicZones(t *testing.T) {
+	program, keyFile := programAndKey(t)
 	dir := t.TempDir()
 	file, journal := filepath.Join(dir, "db"), filepath.Join(dir, "db.jnl")
 	if err := os.WriteFile(file, []byte("$TTL 1h\n@ SOA ns1.example.net. root 7 2h 15m 2w 5m\n NS ns1.example.net.\n"), 0o600); err != nil {

@@ -1,5 +1,5 @@
-// Package zonefile owns the test of the compiled zonecontroller's commands import and export: a zone goes from a real
-// BIND into a real API server, from there into a zone file, and with that into another BIND, and is the same.
+// Package zonefile tests the commands import and export of the compiled zonecontroller. A zone must be unchanged after it has moved from
+// BIND to an API server, to a zone file, and to another BIND.
 package zonefile
 
 import (
@@ -26,14 +26,14 @@ import (
 
 const zone = "example.org"
 
-// key signs transfers; without it the servers refuse them.
+// The servers refuse transfers that are not signed with this key.
 const (
 	keyName   = "mover"
 	keySecret = "c3Bva2VkbnMgc3Bva2VkbnMgc3Bva2VkbnMgc3Bva2U="
 	keyText   = "key \"mover\" {\n\talgorithm hmac-sha256;\n\tsecret \"" + keySecret + "\";\n};\n"
 )
 
-// serve starts a BIND that has the zone from a copy of a file, and takes updates of it. Options are statements of the zone.
+// serve starts a BIND that serves a copy of a zone file and accepts updates. The options are added to the zone statement.
 func serve(t *testing.T, s *stack.Stack, name, source string, options ...string) string {
 	t.Helper()
 	text, err := os.ReadFile(source)
@@ -77,8 +77,7 @@ zone %q { type primary; file %q; allow-transfer { key %[6]q; }; allow-update { k
 	return addr
 }
 
-// transferred is all that a server has of the zone, as text in one order, by a client that is not ours. The case of names
-// is no difference (RFC 4343).
+// transferred returns the zone's sorted records, read with an independent client. It ignores the case of names (RFC 4343).
 func transferred(t *testing.T, addr string) []string {
 	t.Helper()
 	m := new(dns.Msg)
@@ -118,8 +117,8 @@ func run(t *testing.T, program string, args ...string) (stdout, stderr string, e
 	return out.String(), errs.String(), err
 }
 
-// kept is what objects can stand for: the zone without what the test zone has of other things.
-func kept(records []string) []string {
+// importable returns the records of the test zone that import does not skip.
+func importable(records []string) []string {
 	return slices.DeleteFunc(slices.Clone(records), func(r string) bool {
 		for _, name := range []string{"shop.", "a-shop.", "where.", "odd+name."} {
 			if strings.HasPrefix(r, name) {
@@ -130,8 +129,8 @@ func kept(records []string) []string {
 	})
 }
 
-// prepared builds the program and writes the key by which the servers know it.
-func prepared(t *testing.T) (program, keyFile string) {
+// programAndKey builds zonecontroller and writes the TSIG key file.
+func programAndKey(t *testing.T) (program, keyFile string) {
 	t.Helper()
 	program, err := stack.Program(t.Context(), "zonecontroller")
 	if err != nil {
@@ -144,24 +143,24 @@ func prepared(t *testing.T) (program, keyFile string) {
 	return program, keyFile
 }
 
-func TestAZoneGoesRound(t *testing.T) {
+func TestImportAndExportPreserveAZone(t *testing.T) {
 	ctx := t.Context()
 	s := stack.ForTest(t)
-	program, keyFile := prepared(t)
+	program, keyFile := programAndKey(t)
 	from := serve(t, s, "before", filepath.Join("testdata", zone+".db"))
 	before := transferred(t, from)
 
-	objects, said, err := run(t, program, "import", "--server="+from, "--zone="+zone, "--tsig-file="+keyFile, "--selector=dns=main")
+	objects, stderr, err := run(t, program, "import", "--server="+from, "--zone="+zone, "--tsig-file="+keyFile, "--selector=dns=main")
 	if err != nil {
-		t.Fatalf("%v\n%s", err, said)
+		t.Fatalf("%v\n%s", err, stderr)
 	}
 	for _, left := range []string{"shop.example.org A", "a-shop.example.org TXT", "where.example.org LOC", "odd+name.example.org TXT"} {
-		if !strings.Contains(said, "record=\""+left+"\"") {
-			t.Errorf("import says\n%swithout naming %s, which it leaves out", said, left)
+		if !strings.Contains(stderr, "record=\""+left+"\"") {
+			t.Errorf("import prints\n%swithout naming the skipped record %s", stderr, left)
 		}
 	}
-	if n := strings.Count(said, "skipped"); n != 4 {
-		t.Errorf("import leaves out %d records, want 4:\n%s", n, said)
+	if n := strings.Count(stderr, "skipped"); n != 4 {
+		t.Errorf("import leaves out %d records, want 4:\n%s", n, stderr)
 	}
 
 	api, err := s.APIServer(ctx, stack.APIServerConfig{})
@@ -172,16 +171,16 @@ func TestAZoneGoesRound(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := api.ApplyYAML(ctx, objects); err != nil {
-		t.Fatalf("the API server does not take what import prints: %v\n%s", err, objects)
+		t.Fatalf("the API server rejects the imported objects: %v\n%s", err, objects)
 	}
 
 	for name, args := range map[string][]string{
 		"from the objects": {"--kubeconfig=" + api.Kubeconfig}, "from the server": {"--server=" + from, "--tsig-file=" + keyFile},
 	} {
 		t.Run(name, func(t *testing.T) {
-			text, said, err := run(t, program, append([]string{"export", "--zone=" + zone}, args...)...)
+			text, stderr, err := run(t, program, append([]string{"export", "--zone=" + zone}, args...)...)
 			if err != nil {
-				t.Fatalf("%v\n%s", err, said)
+				t.Fatalf("%v\n%s", err, stderr)
 			}
 			file := filepath.Join(t.TempDir(), zone+".db")
 			if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
@@ -196,7 +195,7 @@ func TestAZoneGoesRound(t *testing.T) {
 			}
 			want := before
 			if name == "from the objects" {
-				want = kept(before)
+				want = importable(before)
 			}
 			if diff := cmp.Diff(want, transferred(t, serve(t, s, strings.ReplaceAll(name, " ", "-"), file))); diff != "" {
 				t.Errorf("the zone has changed on its way (-before +after):\n%s", diff)
@@ -205,7 +204,7 @@ func TestAZoneGoesRound(t *testing.T) {
 	}
 	file := filepath.Join("testdata", zone+".db")
 	if fromFile, _, err := run(t, program, "import", "--file="+file, "--selector=dns=main"); err != nil || fromFile != objects {
-		t.Errorf("the file leads to something else than the server that has it (%v):\n%s", err, cmp.Diff(objects, fromFile))
+		t.Errorf("the imports from the file and from the server differ (%v):\n%s", err, cmp.Diff(objects, fromFile))
 	}
 	again, _, err := run(t, program, "import", "--server="+from, "--zone="+zone, "--tsig-file="+keyFile, "--selector=dns=main")
 	if err != nil || again != objects {
@@ -213,18 +212,17 @@ func TestAZoneGoesRound(t *testing.T) {
 	}
 }
 
-// TestAZoneIsTakenOver: objects that import printed find everything as they ask for it. Nothing changes in DNS, not even a
-// serial, and the records are theirs.
-func TestAZoneIsTakenOver(t *testing.T) {
+// Applying the imported objects changes nothing in DNS, not even the serial.
+func TestImportedObjectsAdoptRecords(t *testing.T) {
 	ctx := t.Context()
 	s := stack.ForTest(t)
-	program, keyFile := prepared(t)
+	program, keyFile := programAndKey(t)
 	addr := serve(t, s, "named", filepath.Join("testdata", zone+".db"))
 	before := transferred(t, addr)
-	objects, said, err := run(t, program, "import", "--server="+addr, "--zone="+zone,
+	objects, stderr, err := run(t, program, "import", "--server="+addr, "--zone="+zone,
 		"--tsig-file="+keyFile, "--selector=dns=main", "--namespace=dns")
 	if err != nil {
-		t.Fatalf("%v\n%s", err, said)
+		t.Fatalf("%v\n%s", err, stderr)
 	}
 	api, err := s.APIServer(ctx, stack.APIServerConfig{})
 	if err != nil {
@@ -278,7 +276,7 @@ spec: {address: "%s", role: Primary, tsig: {name: mover}}
 	if diff := cmp.Diff(before, transferred(t, addr)); diff != "" {
 		t.Errorf("the zone has changed (-before +after):\n%s", diff)
 	}
-	// Now they are theirs: what is deleted goes, and nothing else.
+	// The objects now own the records, so deleting one deletes exactly its record.
 	if err := records.Delete(ctx, "www.example.org-cname", metav1.DeleteOptions{}); err != nil {
 		t.Fatal(err)
 	}
@@ -296,11 +294,11 @@ spec: {address: "%s", role: Primary, tsig: {name: mover}}
 	}
 }
 
-// TestASignedZoneIsNamed: its signatures do not come along, and without them it is bogus while the parent has DS records.
-func TestASignedZoneIsNamed(t *testing.T) {
+// Signatures are not copied. Without them, the zone is bogus while its parent has DS records.
+func TestSignedZoneCausesAWarning(t *testing.T) {
 	ctx := t.Context()
 	s := stack.ForTest(t)
-	program, keyFile := prepared(t)
+	program, keyFile := programAndKey(t)
 	file := filepath.Join(t.TempDir(), "plain.db")
 	if err := os.WriteFile(file, []byte("$TTL 1h\n@ SOA ns1.example.net. root 1 2h 15m 2w 1h\n@ NS ns1.example.net.\n"), 0o600); err != nil {
 		t.Fatal(err)
@@ -316,17 +314,17 @@ func TestASignedZoneIsNamed(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, args := range [][]string{{"import", "--selector=dns=main"}, {"export"}} {
-		_, said, err := run(t, program, append(args, "--server="+addr, "--zone="+zone, "--tsig-file="+keyFile)...)
+		_, stderr, err := run(t, program, append(args, "--server="+addr, "--zone="+zone, "--tsig-file="+keyFile)...)
 		for _, part := range []string{"signed (DNSSEC)", "dnssecPolicy", "DS records", "13 2 "} {
-			if err != nil || !strings.Contains(said, part) {
-				t.Errorf("%s: %v, %s\nwant %q", args[0], err, said, part)
+			if err != nil || !strings.Contains(stderr, part) {
+				t.Errorf("%s: %v, %s\nwant %q", args[0], err, stderr, part)
 			}
 		}
 	}
 }
 
-// TestWhatCannotBeRead: what is wrong is said with the flag, or by the server.
-func TestWhatCannotBeRead(t *testing.T) {
+// Each error names the invalid flag or contains the server's response.
+func TestImportErrorsNameTheCause(t *testing.T) {
 	program, err := stack.Program(t.Context(), "zonecontroller")
 	if err != nil {
 		t.Fatal(err)
@@ -337,8 +335,8 @@ func TestWhatCannotBeRead(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, c := range []struct {
-		args []string
-		says []string
+		args    []string
+		wantErr []string
 	}{
 		{[]string{"--zone=example.org", "--server=" + addr}, []string{"import: ", "example.org", "REFUSED"}},
 		{[]string{"--zone=example.net", "--server=" + addr}, []string{"import: ", "example.net"}},
@@ -350,13 +348,13 @@ func TestWhatCannotBeRead(t *testing.T) {
 			[]string{"--tsig-file", "must be one key statement as tsig-keygen prints it"},
 		},
 	} {
-		out, said, err := run(t, program, append([]string{"import", "--selector=a=b"}, c.args...)...)
+		out, stderr, err := run(t, program, append([]string{"import", "--selector=a=b"}, c.args...)...)
 		if err == nil || out != "" {
 			t.Errorf("%q: %v, printed\n%s", c.args, err, out)
 		}
-		for _, part := range c.says {
-			if !strings.Contains(said, part) {
-				t.Errorf("%q: %s\nwant %q", c.args, said, part)
+		for _, part := range c.wantErr {
+			if !strings.Contains(stderr, part) {
+				t.Errorf("%q: %s\nwant %q", c.args, stderr, part)
 			}
 		}
 	}
