@@ -17,85 +17,85 @@ import (
 	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
 )
 
-// TestLoss: servers lose what they have in every way, and get it again: what objects ask for, and what others wrote.
-func TestLoss(t *testing.T) {
-	s := newSite(t)
+// Servers lose data in several ways. The controller restores both managed and unmanaged records.
+func TestLostDataIsRestored(t *testing.T) {
+	s := newFixture(t)
 	a, b := s.primary("a"), s.primary("b")
-	c := s.follower("c", "catalog.loss", a, b)
+	c := s.catalogSecondary("c", "catalog.loss", a, b)
 	zone := s.dnszone("zone", s.zone)
 	s.create(zone, s.dnsrecord("www", "zone", "A", "192.0.2.1"), s.dnsrecord("*.apps", "zone", "A", "192.0.2.80"))
 	z := s.zone
-	s.is(zone, v1alpha1.Ready, "True Serving")
+	s.awaitCondition(zone, v1alpha1.Ready, "True Serving")
 	for _, p := range []*stack.BIND{a, b} {
 		s.update(p, z, "hand."+z+" 300 TXT by-hand")
 	}
-	s.answers("hand."+z, "TXT", []string{`"by-hand"`}, a, b, c)
-	whole := func() {
+	s.awaitAnswer("hand."+z, "TXT", []string{`"by-hand"`}, a, b, c)
+	awaitRestored := func() {
 		t.Helper()
-		s.answers("www."+z, "A", []string{"192.0.2.1"}, a, b, c)
-		s.answers("x.apps."+z, "A", []string{"192.0.2.80"}, a, b, c)
-		s.answers("hand."+z, "TXT", []string{`"by-hand"`}, a, b, c)
-		s.is(zone, v1alpha1.Ready, "True Serving")
+		s.awaitAnswer("www."+z, "A", []string{"192.0.2.1"}, a, b, c)
+		s.awaitAnswer("x.apps."+z, "A", []string{"192.0.2.80"}, a, b, c)
+		s.awaitAnswer("hand."+z, "TXT", []string{`"by-hand"`}, a, b, c)
+		s.awaitCondition(zone, v1alpha1.Ready, "True Serving")
 	}
 
 	t.Log("SIGKILL, and the journals are gone")
 	a.Kill()
 	erase(t, a, "*.jnl")
 	s.must(a.Restart(s.ctx))
-	whole()
+	awaitRestored()
 
 	t.Log("a new disk: everything is gone")
 	a.Kill()
 	erase(t, a)
 	s.must(a.Restart(s.ctx))
-	whole()
+	awaitRestored()
 
-	t.Log("a snapshot of earlier is restored")
+	t.Log("an earlier snapshot is restored")
 	s.rndc(b, "sync", "-clean")
 	snapshot := snapshotOf(t, b)
 	s.create(s.dnsrecord("later", "zone", "A", "192.0.2.77"))
-	s.answers("later."+z, "A", []string{"192.0.2.77"}, a, b, c)
+	s.awaitAnswer("later."+z, "A", []string{"192.0.2.77"}, a, b, c)
 	b.Kill()
 	erase(t, b, "spokedns.*", "*.jnl")
 	for name, text := range snapshot {
 		s.must(os.WriteFile(filepath.Join(b.Dir, name), text, 0o600))
 	}
 	s.must(b.Restart(s.ctx))
-	s.answers("later."+z, "A", []string{"192.0.2.77"}, a, b, c)
-	whole()
+	s.awaitAnswer("later."+z, "A", []string{"192.0.2.77"}, a, b, c)
+	awaitRestored()
 
 	t.Log("the zone is deleted by hand")
 	s.rndc(a, "delzone", "-clean", z)
-	whole()
+	awaitRestored()
 
 	t.Log("a secondary loses everything")
 	c.Kill()
 	erase(t, c, "*.db", "__catz__*", "*.jnl")
 	s.must(c.Restart(s.ctx))
-	whole()
+	awaitRestored()
 
-	t.Log("both primaries are emptied while nobody looks: the secondary still knows what others wrote")
-	parts.controller.Kill()
+	t.Log("both primaries are emptied while the controller is down; only the secondary has the unmanaged records")
+	shared.controller.Kill()
 	a.Kill()
 	b.Kill()
 	for _, p := range []*stack.BIND{a, b} {
 		erase(t, p)
 		s.must(p.Restart(s.ctx))
 	}
-	s.must(parts.controller.Restart(s.ctx))
-	s.answers("www."+z, "A", []string{"192.0.2.1"}, a, b, c)
-	s.is(zone, v1alpha1.Ready, "True Serving")
+	s.must(shared.controller.Restart(s.ctx))
+	s.awaitAnswer("www."+z, "A", []string{"192.0.2.1"}, a, b, c)
+	s.awaitCondition(zone, v1alpha1.Ready, "True Serving")
 }
 
-// TestServersThatReturn: a primary and its secondary are lost together, and return with other addresses than the secondary knows. The zone
-// counts as served when the secondary has what was published meanwhile.
-func TestServersThatReturn(t *testing.T) {
-	s := newSite(t)
+// A primary and its secondary fail together. After the restart, the secondary has an outdated address of its primary. The zone is Ready
+// only when the secondary has the record that was created during the outage.
+func TestReadyWaitsForSecondary(t *testing.T) {
+	s := newFixture(t)
 	a, c := s.primary("a"), s.bind("c", v1alpha1.Secondary, stack.BINDConfig{})
 	zone := s.dnszone("zone", s.zone)
 	s.create(zone, s.dnsrecord("old", "zone", "A", "192.0.2.1"))
-	s.is(zone, v1alpha1.Ready, "True Serving")
-	s.answers("old."+s.zone, "A", []string{"192.0.2.1"}, a, c)
+	s.awaitCondition(zone, v1alpha1.Ready, "True Serving")
+	s.awaitAnswer("old."+s.zone, "A", []string{"192.0.2.1"}, a, c)
 	files, err := c.Files("spokedns.")
 	s.must(err)
 	s.rndc(
@@ -103,100 +103,100 @@ func TestServersThatReturn(t *testing.T) {
 	)
 	a.Kill()
 	c.Kill()
-	s.is(zone, v1alpha1.Ready, "False NotServing")
+	s.awaitCondition(zone, v1alpha1.Ready, "False NotServing")
 	s.create(s.dnsrecord("new", "zone", "A", "192.0.2.2"))
 	s.must(a.Restart(s.ctx))
 	s.must(c.Restart(s.ctx))
-	s.is(zone, v1alpha1.Ready, "True Serving")
-	if got, err := authority(s.ctx, c.Addr, "new."+s.zone, "A"); err != nil || len(got) != 1 {
+	s.awaitCondition(zone, v1alpha1.Ready, "True Serving")
+	if got, err := queryAuthoritative(s.ctx, c.Addr, "new."+s.zone, "A"); err != nil || len(got) != 1 {
 		t.Errorf("the secondary answers %q, %v", got, err)
 	}
 }
 
-// TestHands: what people do on servers by hand is put right where it is ours, and stays where it is not.
-func TestHands(t *testing.T) {
-	s := newSite(t)
+// The controller reverts manual changes to its own records, and keeps all other manual changes.
+func TestOnlyOwnRecordsAreRepaired(t *testing.T) {
+	s := newFixture(t)
 	a, b := s.primary("a"), s.primary("b")
 	zone := s.dnszone("zone", s.zone)
 	s.create(zone, s.dnsrecord("www", "zone", "A", "192.0.2.1"), s.dnsrecord("api", "zone", "A", "192.0.2.2"))
 	z := s.zone
-	s.is(zone, v1alpha1.Ready, "True Serving")
+	s.awaitCondition(zone, v1alpha1.Ready, "True Serving")
 
 	s.nsupdate(a, "update delete www."+z+" A", "update add www."+z+" 60 A 203.0.113.1", "update add extra."+z+" 60 A 203.0.113.2")
-	s.answers("www."+z, "A", []string{"192.0.2.1"}, a, b)
-	if got := s.is(zone, v1alpha1.Degraded, "True PrimariesDiffer"); !strings.Contains(got, "extra."+z) {
+	s.awaitAnswer("www."+z, "A", []string{"192.0.2.1"}, a, b)
+	if got := s.awaitCondition(zone, v1alpha1.Degraded, "True PrimariesDiffer"); !strings.Contains(got, "extra."+z) {
 		t.Errorf("%q does not name what differs", got)
 	}
-	s.answers("extra."+z, "A", []string{"203.0.113.2"}, a)
-	s.answers("extra."+z, "A", nil, b)
+	s.awaitAnswer("extra."+z, "A", []string{"203.0.113.2"}, a)
+	s.awaitAnswer("extra."+z, "A", nil, b)
 	s.nsupdate(a, "update delete extra."+z)
-	s.is(zone, v1alpha1.Degraded, "False AsWished")
+	s.awaitCondition(zone, v1alpha1.Degraded, "False AsWished")
 
-	t.Log("a name that somebody else has")
+	t.Log("a DNSRecord conflicts with an unmanaged record")
 	for _, p := range []*stack.BIND{a, b} {
 		s.nsupdate(p, "update add taken."+z+" 60 A 203.0.113.3")
 	}
 	taken := s.dnsrecord("taken", "zone", "A", "192.0.2.3")
 	s.create(taken)
-	s.is(taken, v1alpha1.Ready, "False Conflict")
-	s.answers("taken."+z, "A", []string{"203.0.113.3"}, a, b)
+	s.awaitCondition(taken, v1alpha1.Ready, "False Conflict")
+	s.awaitAnswer("taken."+z, "A", []string{"203.0.113.3"}, a, b)
 	for _, p := range []*stack.BIND{a, b} {
 		s.nsupdate(p, "update delete taken."+z)
 	}
-	s.answers("taken."+z, "A", []string{"192.0.2.3"}, a, b)
-	s.is(taken, v1alpha1.Ready, "True Answered")
+	s.awaitAnswer("taken."+z, "A", []string{"192.0.2.3"}, a, b)
+	s.awaitCondition(taken, v1alpha1.Ready, "True Answered")
 
-	t.Log("frozen: updates are refused until somebody thaws it")
+	t.Log("a frozen zone refuses updates until it is thawed")
 	s.rndc(a, "freeze", z)
 	frozen := s.dnsrecord("frozen", "zone", "A", "192.0.2.4")
 	s.create(frozen)
-	s.answers("frozen."+z, "A", []string{"192.0.2.4"}, b)
-	s.not(frozen, v1alpha1.Ready)
+	s.awaitAnswer("frozen."+z, "A", []string{"192.0.2.4"}, b)
+	s.awaitFalse(frozen, v1alpha1.Ready)
 	s.rndc(a, "thaw", z)
-	s.answers("frozen."+z, "A", []string{"192.0.2.4"}, a)
-	s.is(frozen, v1alpha1.Ready, "True Answered")
+	s.awaitAnswer("frozen."+z, "A", []string{"192.0.2.4"}, a)
+	s.awaitCondition(frozen, v1alpha1.Ready, "True Answered")
 }
 
-// TestTrouble: a server that cannot be used harms no other, and says what is wrong with it.
-func TestTrouble(t *testing.T) {
-	s := newSite(t)
+// An unusable server does not affect the others, and its status reports the cause.
+func TestServerFailureIsIsolated(t *testing.T) {
+	s := newFixture(t)
 	a, b := s.primary("a"), s.primary("b")
 	zone := s.dnszone("zone", s.zone)
 	s.create(zone, s.dnsrecord("one", "zone", "A", "192.0.2.1"))
 	z := s.zone
-	s.is(zone, v1alpha1.Ready, "True Serving")
+	s.awaitCondition(zone, v1alpha1.Ready, "True Serving")
 	server := &v1alpha1.DNSServer{}
 	server.Namespace, server.Name = s.ns, "a"
-	notServed := alerttest.Watch(t, "zonecontroller", "SpokednsZoneNotServed", parts.controller.URL)
+	notServed := alerttest.Watch(t, "zonecontroller", "SpokednsZoneNotServed", shared.controller.URL)
 	notServed.Silent()
 
 	t.Log("the server is down")
 	a.Kill()
-	s.is(zone, v1alpha1.Ready, "False NotServing")
+	s.awaitCondition(zone, v1alpha1.Ready, "False NotServing")
 	two := s.dnsrecord("two", "zone", "A", "192.0.2.2")
 	s.create(two)
-	s.answers("two."+z, "A", []string{"192.0.2.2"}, b)
-	s.is(two, v1alpha1.Ready, "False ServerUnreachable")
-	s.is(server, v1alpha1.Ready, "False Unreachable")
+	s.awaitAnswer("two."+z, "A", []string{"192.0.2.2"}, b)
+	s.awaitCondition(two, v1alpha1.Ready, "False ServerUnreachable")
+	s.awaitCondition(server, v1alpha1.Ready, "False Unreachable")
 	notServed.Fires()
 	alerttest.Served(t, "zonecontroller", "process_|spokedns_zone_(zones|servers|rec|ledger|heals|orph|polls|status|degraded)",
-		parts.controller.URL)
+		shared.controller.URL)
 	s.must(a.Restart(s.ctx))
-	s.answers("two."+z, "A", []string{"192.0.2.2"}, a)
-	s.is(two, v1alpha1.Ready, "True Answered")
-	s.is(server, v1alpha1.Ready, "True Usable")
+	s.awaitAnswer("two."+z, "A", []string{"192.0.2.2"}, a)
+	s.awaitCondition(two, v1alpha1.Ready, "True Answered")
+	s.awaitCondition(server, v1alpha1.Ready, "True Usable")
 
-	t.Log("the control channel is down: what is there goes on")
+	t.Log("the control channel is down: existing zones are still updated")
 	change(s, server, func(o *v1alpha1.DNSServer) { o.Spec.Control.RNDC.Address = "127.0.0.1:9" })
-	s.is(server, v1alpha1.Controlled, "False ControlUnreachable")
+	s.awaitCondition(server, v1alpha1.Controlled, "False ControlUnreachable")
 	three := s.dnsrecord("three", "zone", "A", "192.0.2.3")
 	s.create(three)
-	s.answers("three."+z, "A", []string{"192.0.2.3"}, a, b)
-	s.is(three, v1alpha1.Ready, "True Answered")
+	s.awaitAnswer("three."+z, "A", []string{"192.0.2.3"}, a, b)
+	s.awaitCondition(three, v1alpha1.Ready, "True Answered")
 	change(s, server, func(o *v1alpha1.DNSServer) { o.Spec.Control.RNDC.Address = a.Control })
-	s.is(server, v1alpha1.Ready, "True Usable")
+	s.awaitCondition(server, v1alpha1.Ready, "True Usable")
 
-	t.Log("the key is another one, and then malformed, missing, and right")
+	t.Log("the key is wrong, then malformed, then missing, and finally correct")
 	key := a.Key
 	for _, wrong := range []struct {
 		key    stack.TSIGKey
@@ -206,19 +206,19 @@ func TestTrouble(t *testing.T) {
 		{stack.TSIGKey{Name: key.Name, Algorithm: key.Algorithm, Secret: "no base64!"}, "False SecretMalformed"},
 	} {
 		s.setKey("a", wrong.key)
-		s.is(server, v1alpha1.Ready, wrong.reason)
+		s.awaitCondition(server, v1alpha1.Ready, wrong.reason)
 	}
 	four := s.dnsrecord("four", "zone", "A", "192.0.2.4")
 	s.create(four)
-	s.answers("four."+z, "A", []string{"192.0.2.4"}, b)
-	s.is(four, v1alpha1.Ready, "False ServerUnreachable")
+	s.awaitAnswer("four."+z, "A", []string{"192.0.2.4"}, b)
+	s.awaitCondition(four, v1alpha1.Ready, "False ServerUnreachable")
 	change(s, server, func(o *v1alpha1.DNSServer) { o.Spec.TSIG.Name = "nowhere" })
-	s.is(server, v1alpha1.Ready, "False SecretNotFound")
+	s.awaitCondition(server, v1alpha1.Ready, "False SecretNotFound")
 	change(s, server, func(o *v1alpha1.DNSServer) { o.Spec.TSIG.Name = "a" })
 	s.setKey("a", key)
-	s.answers("four."+z, "A", []string{"192.0.2.4"}, a)
-	s.is(four, v1alpha1.Ready, "True Answered")
-	s.is(zone, v1alpha1.Ready, "True Serving")
+	s.awaitAnswer("four."+z, "A", []string{"192.0.2.4"}, a)
+	s.awaitCondition(four, v1alpha1.Ready, "True Answered")
+	s.awaitCondition(zone, v1alpha1.Ready, "True Serving")
 }
 
 // erase removes files of a server that does not run.
@@ -229,7 +229,7 @@ func erase(t *testing.T, b *stack.BIND, patterns ...string) {
 	}
 }
 
-// snapshotOf is a copy of a server's zone files.
+// snapshotOf returns a copy of a server's zone files.
 func snapshotOf(t *testing.T, b *stack.BIND) map[string][]byte {
 	t.Helper()
 	names, err := b.Files("spokedns.")
@@ -245,8 +245,8 @@ func snapshotOf(t *testing.T, b *stack.BIND) map[string][]byte {
 	return files
 }
 
-// rndc is BIND's own control program.
-func (s *site) rndc(b *stack.BIND, args ...string) {
+// rndc runs BIND's rndc.
+func (s *fixture) rndc(b *stack.BIND, args ...string) {
 	s.Helper()
 	program, err := stack.System("rndc", "bind9-utils")
 	s.must(err)
@@ -260,8 +260,8 @@ func (s *site) rndc(b *stack.BIND, args ...string) {
 	}
 }
 
-// nsupdate is BIND's own program for updates.
-func (s *site) nsupdate(b *stack.BIND, lines ...string) {
+// nsupdate runs BIND's nsupdate.
+func (s *fixture) nsupdate(b *stack.BIND, lines ...string) {
 	s.Helper()
 	program, err := stack.System("nsupdate", "bind9-dnsutils")
 	s.must(err)
@@ -273,8 +273,8 @@ func (s *site) nsupdate(b *stack.BIND, lines ...string) {
 	}
 }
 
-// update adds a record by hand.
-func (s *site) update(b *stack.BIND, zone, record string) {
+// update adds an unmanaged record.
+func (s *fixture) update(b *stack.BIND, zone, record string) {
 	s.Helper()
 	rr, err := dns.NewRR(record)
 	s.must(err)
@@ -289,11 +289,11 @@ func (s *site) update(b *stack.BIND, zone, record string) {
 	}
 }
 
-// not waits until a record is not Ready.
-func (s *site) not(r *v1alpha1.DNSRecord, kind string) {
+// awaitFalse waits until a condition of a record is False.
+func (s *fixture) awaitFalse(r *v1alpha1.DNSRecord, kind string) {
 	s.Helper()
 	check := func(ctx context.Context) error {
-		if err := parts.client.Get(ctx, keyOf(r), r); err != nil {
+		if err := shared.client.Get(ctx, keyOf(r), r); err != nil {
 			return err
 		}
 		for _, c := range r.Status.Conditions {
@@ -303,5 +303,5 @@ func (s *site) not(r *v1alpha1.DNSRecord, kind string) {
 		}
 		return fmt.Errorf("%s is %+v, want it not %s", r.Name, r.Status, kind)
 	}
-	s.must(stack.Eventually(s.ctx, patience, check))
+	s.must(stack.Eventually(s.ctx, waitTimeout, check))
 }

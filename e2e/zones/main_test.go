@@ -1,5 +1,5 @@
-// Package zones owns the proof that zones and records as objects become answers: the compiled program, with the rights it
-// asks for, on a real API server, BIND and Knot. What counts is what servers answer with authority.
+// Package zones tests the compiled zonecontroller, with only the permissions that it requests, on a real API server, BIND and Knot. The
+// tests check the servers' authoritative answers.
 package zones
 
 import (
@@ -27,14 +27,14 @@ import (
 	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
 )
 
-// patience is how long anything may take on a busy machine.
-const patience = 60 * time.Second
+// waitTimeout is long enough for a busy machine.
+const waitTimeout = 60 * time.Second
 
-// home is where the program keeps its ledger and its Lease.
-const home = "spokedns"
+// controllerNamespace contains the controller's ledger and Lease.
+const controllerNamespace = "spokedns"
 
-// parts are started once for all tests.
-var parts struct {
+// shared contains the processes that all tests use.
+var shared struct {
 	once       sync.Once
 	stack      *stack.Stack
 	api        *stack.APIServer
@@ -45,101 +45,102 @@ var parts struct {
 }
 
 func TestMain(m *testing.M) {
-	code := m.Run() // returning ends the program with it
-	if parts.stack == nil {
+	code := m.Run() // becomes the exit code when TestMain returns
+	if shared.stack == nil {
 		return
 	}
-	parts.stack.Close()
+	shared.stack.Close()
 	if code != 0 {
-		parts.stack.PrintLogs(os.Stderr, 60)
+		shared.stack.PrintLogs(os.Stderr, 60)
 	}
-	_ = os.RemoveAll(parts.stack.Dir)
+	_ = os.RemoveAll(shared.stack.Dir)
 }
 
-// once starts what all tests use.
-func once(t *testing.T) {
+// startShared starts the shared processes on its first call.
+func startShared(t *testing.T) {
 	t.Helper()
-	parts.once.Do(func() {
+	shared.once.Do(func() {
 		dir, err := os.MkdirTemp("", "zones")
 		if err != nil {
 			t.Fatal(err)
 		}
-		parts.stack = stack.New(dir)
+		shared.stack = stack.New(dir)
 		if err := start(context.Background(), dir); err != nil {
 			t.Fatal(err)
 		}
 	})
-	if parts.controller == nil {
-		t.Fatal("what all tests use could not be started")
+	if shared.controller == nil {
+		t.Fatal("the shared API server and controller could not be started")
 	}
 }
 
 func start(ctx context.Context, dir string) (err error) {
-	if parts.program, err = stack.Program(ctx, "zonecontroller"); err != nil {
+	if shared.program, err = stack.Program(ctx, "zonecontroller"); err != nil {
 		return err
 	}
-	if parts.api, err = parts.stack.APIServer(ctx, stack.APIServerConfig{}); err != nil {
+	if shared.api, err = shared.stack.APIServer(ctx, stack.APIServerConfig{}); err != nil {
 		return err
 	}
-	if err := parts.api.ApplyCRDs(ctx, stack.ZoneControllerCRDs()); err != nil {
+	if err := shared.api.ApplyCRDs(ctx, stack.ZoneControllerCRDs()); err != nil {
 		return err
 	}
 	s := runtime.NewScheme()
 	if err := errors.Join(corev1.AddToScheme(s), rbacv1.AddToScheme(s), v1alpha1.AddToScheme(s)); err != nil {
 		return err
 	}
-	if parts.client, err = client.New(parts.api.Config, client.Options{Scheme: s}); err != nil {
+	if shared.client, err = client.New(shared.api.Config, client.Options{Scheme: s}); err != nil {
 		return err
 	}
-	if err := namespace(ctx, home); err != nil {
+	if err := namespace(ctx, controllerNamespace); err != nil {
 		return err
 	}
-	if parts.kubeconfig, err = parts.api.ZoneControllerAccount(ctx, parts.program, home); err != nil {
+	if shared.kubeconfig, err = shared.api.ZoneControllerAccount(ctx, shared.program, controllerNamespace); err != nil {
 		return err
 	}
-	parts.controller, err = parts.stack.ZoneController(ctx,
-		stack.ZoneControllerConfig{Program: parts.program, Kubeconfig: parts.kubeconfig, Namespace: home, Args: []string{"--probe=1s"}})
+	shared.controller, err = shared.stack.ZoneController(ctx, stack.ZoneControllerConfig{
+		Program: shared.program, Kubeconfig: shared.kubeconfig, Namespace: controllerNamespace, Args: []string{"--probe=1s"},
+	})
 	return err
 }
 
 func namespace(ctx context.Context, name string) error {
-	return parts.client.Create(ctx, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name}})
+	return shared.client.Create(ctx, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name}})
 }
 
-// site is a namespace with servers of its own.
-type site struct {
+// fixture is a namespace with its own servers. The test's name is part of DNS labels and socket paths, so it must be short.
+type fixture struct {
 	*testing.T
-	ctx  context.Context
-	st   *stack.Stack
-	ns   string
-	zone string // the name in DNS of its first zone
-	made int    // servers with a control channel
+	ctx       context.Context
+	st        *stack.Stack
+	ns        string
+	zone      string // DNS name of the first zone
+	bindCount int    // servers with a control channel
 }
 
-func newSite(t *testing.T) *site {
+func newFixture(t *testing.T) *fixture {
 	t.Helper()
-	once(t)
+	startShared(t)
 	name := strings.ToLower(strings.ReplaceAll(strings.TrimPrefix(t.Name(), "Test"), "/", "-"))
-	s := &site{T: t, ctx: t.Context(), st: stack.ForTest(t), ns: name, zone: name + ".example"}
+	s := &fixture{T: t, ctx: t.Context(), st: stack.ForTest(t), ns: name, zone: name + ".example"}
 	if err := namespace(s.ctx, s.ns); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := parts.api.ZoneControllerAccount(s.ctx, parts.program, home, s.ns); err != nil {
+	if _, err := shared.api.ZoneControllerAccount(s.ctx, shared.program, controllerNamespace, s.ns); err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(s.leave)
+	t.Cleanup(s.cleanUp)
 	return s
 }
 
-// leave takes the site's objects away, so that the next test finds a program at rest.
-func (s *site) leave() {
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+// cleanUp deletes the fixture's objects, so that the controller is idle when the next test starts.
+func (s *fixture) cleanUp() {
+	ctx, cancel := context.WithTimeout(context.Background(), waitTimeout)
 	defer cancel()
 	if s.Failed() {
-		s.show(ctx)
+		s.logStatuses(ctx)
 	}
 	for _, o := range []client.Object{&v1alpha1.DNSRecord{}, &v1alpha1.DNSZone{}, &v1alpha1.DNSServer{}} {
-		_ = parts.client.DeleteAllOf(ctx, o, client.InNamespace(s.ns))
+		_ = shared.client.DeleteAllOf(ctx, o, client.InNamespace(s.ns))
 	}
 	if s.Failed() {
 		return
@@ -147,7 +148,7 @@ func (s *site) leave() {
 	gone := func(ctx context.Context) error {
 		var zones v1alpha1.DNSZoneList
 		var servers v1alpha1.DNSServerList
-		err := errors.Join(parts.client.List(ctx, &zones, client.InNamespace(s.ns)), parts.client.List(ctx, &servers, client.InNamespace(s.ns)))
+		err := errors.Join(shared.client.List(ctx, &zones, client.InNamespace(s.ns)), shared.client.List(ctx, &servers, client.InNamespace(s.ns)))
 		if err != nil {
 			return err
 		}
@@ -156,41 +157,41 @@ func (s *site) leave() {
 		}
 		return nil
 	}
-	if err := stack.Eventually(ctx, patience, gone); err != nil {
+	if err := stack.Eventually(ctx, waitTimeout, gone); err != nil {
 		s.Error(err)
 	}
 }
 
-func (s *site) must(err error) {
+func (s *fixture) must(err error) {
 	s.Helper()
 	if err != nil {
 		s.Fatal(err)
 	}
 }
 
-func (s *site) create(objects ...client.Object) {
+func (s *fixture) create(objects ...client.Object) {
 	s.Helper()
 	for _, o := range objects {
-		s.must(parts.client.Create(s.ctx, o))
+		s.must(shared.client.Create(s.ctx, o))
 	}
 }
 
-func (s *site) delete(o client.Object) {
+func (s *fixture) delete(o client.Object) {
 	s.Helper()
-	s.must(parts.client.Delete(s.ctx, o))
+	s.must(shared.client.Delete(s.ctx, o))
 }
 
 // change changes an object as kubectl edit would.
-func change[T client.Object](s *site, o T, f func(T)) {
+func change[T client.Object](s *fixture, o T, f func(T)) {
 	s.Helper()
-	s.must(parts.client.Get(s.ctx, client.ObjectKeyFromObject(o), o))
+	s.must(shared.client.Get(s.ctx, client.ObjectKeyFromObject(o), o))
 	before := o.DeepCopyObject().(T)
 	f(o)
-	s.must(parts.client.Patch(s.ctx, o, client.MergeFrom(before)))
+	s.must(shared.client.Patch(s.ctx, o, client.MergeFrom(before)))
 }
 
-// secret keeps a key.
-func (s *site) secret(name string, key stack.TSIGKey) {
+// secret stores a key in a Secret.
+func (s *fixture) secret(name string, key stack.TSIGKey) {
 	s.Helper()
 	s.create(&corev1.Secret{
 		ObjectMeta: metav1.ObjectMeta{Namespace: s.ns, Name: name},
@@ -198,18 +199,18 @@ func (s *site) secret(name string, key stack.TSIGKey) {
 	})
 }
 
-// primary starts a BIND server and makes its DNSServer.
-func (s *site) primary(name string) *stack.BIND {
+// primary starts a BIND primary and creates its DNSServer.
+func (s *fixture) primary(name string) *stack.BIND {
 	return s.bind(name, v1alpha1.Primary, stack.BINDConfig{})
 }
 
-// bind starts a BIND server and makes its DNSServer. Of two servers each has another version.
-func (s *site) bind(name string, role v1alpha1.Role, cfg stack.BINDConfig) *stack.BIND {
+// bind starts a BIND server and creates its DNSServer. Successive calls alternate between the BIND versions.
+func (s *fixture) bind(name string, role v1alpha1.Role, cfg stack.BINDConfig) *stack.BIND {
 	s.Helper()
 	versions, err := stack.BINDVersions(s.ctx)
 	s.must(err)
-	cfg.Name, cfg.Version = name, versions[s.made%len(versions)]
-	s.made++
+	cfg.Name, cfg.Version = name, versions[s.bindCount%len(versions)]
+	s.bindCount++
 	b, err := s.st.BIND(s.ctx, cfg)
 	s.must(err)
 	s.secret(name, b.Key)
@@ -221,15 +222,15 @@ func (s *site) bind(name string, role v1alpha1.Role, cfg stack.BINDConfig) *stac
 }
 
 // server is a DNSServer without keys and control.
-func (s *site) server(name string, role v1alpha1.Role, addr string) *v1alpha1.DNSServer {
+func (s *fixture) server(name string, role v1alpha1.Role, addr string) *v1alpha1.DNSServer {
 	return &v1alpha1.DNSServer{
 		ObjectMeta: metav1.ObjectMeta{Namespace: s.ns, Name: name, Labels: map[string]string{"site": s.ns, "name": name}},
 		Spec:       v1alpha1.DNSServerSpec{Address: addr, Role: role},
 	}
 }
 
-// follower starts a BIND server that follows a catalog zone of primaries.
-func (s *site) follower(name, catalog string, primaries ...*stack.BIND) *stack.BIND {
+// catalogSecondary starts a BIND server that follows a catalog zone of primaries.
+func (s *fixture) catalogSecondary(name, catalog string, primaries ...*stack.BIND) *stack.BIND {
 	s.Helper()
 	var of []string
 	for _, p := range primaries {
@@ -252,8 +253,8 @@ func (s *site) follower(name, catalog string, primaries ...*stack.BIND) *stack.B
 	return b
 }
 
-// dnszone is a DNSZone on all servers of the site.
-func (s *site) dnszone(name, zone string) *v1alpha1.DNSZone {
+// dnszone returns a DNSZone that selects all servers of the fixture.
+func (s *fixture) dnszone(name, zone string) *v1alpha1.DNSZone {
 	return &v1alpha1.DNSZone{
 		ObjectMeta: metav1.ObjectMeta{Namespace: s.ns, Name: name},
 		Spec: v1alpha1.DNSZoneSpec{
@@ -267,7 +268,7 @@ func (s *site) dnszone(name, zone string) *v1alpha1.DNSZone {
 	}
 }
 
-func (s *site) dnsrecord(name, zone, typ string, values ...string) *v1alpha1.DNSRecord {
+func (s *fixture) dnsrecord(name, zone, typ string, values ...string) *v1alpha1.DNSRecord {
 	object := strings.NewReplacer("*", "any", "@", "apex", "_", "").Replace(strings.ToLower(name + "-" + typ))
 	return &v1alpha1.DNSRecord{
 		ObjectMeta: metav1.ObjectMeta{Namespace: s.ns, Name: object},
@@ -275,21 +276,20 @@ func (s *site) dnsrecord(name, zone, typ string, values ...string) *v1alpha1.DNS
 	}
 }
 
-// answers waits until every server answers a name of the zone with authority and exactly the values; none: that there are
-// none.
-func (s *site) answers(name, typ string, values []string, servers ...*stack.BIND) {
+// awaitAnswer waits until every server answers authoritatively with exactly these values, which may be none.
+func (s *fixture) awaitAnswer(name, typ string, values []string, servers ...*stack.BIND) {
 	s.Helper()
 	for _, b := range servers {
-		s.answersAt(b.Addr, name, typ, values...)
+		s.awaitAnswerAt(b.Addr, name, typ, values...)
 	}
 }
 
-func (s *site) answersAt(addr, name, typ string, values ...string) {
+func (s *fixture) awaitAnswerAt(addr, name, typ string, values ...string) {
 	s.Helper()
 	want := slices.Sorted(slices.Values(values))
-	// A server that has just been filled says for a moment that it cannot answer, which dig shows as nothing.
+	// A server that has just loaded a zone briefly responds with an error, which dig prints as an empty answer.
 	check := func(ctx context.Context) error {
-		got, err := authority(ctx, addr, name, typ)
+		got, err := queryAuthoritative(ctx, addr, name, typ)
 		if err == nil && !slices.Equal(got, want) {
 			err = fmt.Errorf("%s answers %s %s with %q, want %q", addr, name, typ, got, want)
 		}
@@ -300,13 +300,13 @@ func (s *site) answersAt(addr, name, typ string, values ...string) {
 		}
 		return err
 	}
-	if err := stack.Eventually(s.ctx, patience, check); err != nil {
+	if err := stack.Eventually(s.ctx, waitTimeout, check); err != nil {
 		s.Fatal(err)
 	}
 }
 
-// authority asks one server; an answer without the AA bit is an error.
-func authority(ctx context.Context, addr, name, typ string) ([]string, error) {
+// queryAuthoritative queries one server. An answer without the AA bit is an error.
+func queryAuthoritative(ctx context.Context, addr, name, typ string) ([]string, error) {
 	m := new(dns.Msg).SetQuestion(dns.Fqdn(name), dns.StringToType[typ])
 	m.RecursionDesired = false
 	in, _, err := (&dns.Client{Net: "tcp", Timeout: 5 * time.Second}).ExchangeContext(ctx, m, addr)
@@ -326,8 +326,8 @@ func authority(ctx context.Context, addr, name, typ string) ([]string, error) {
 	return values, nil
 }
 
-// dig is what people ask with.
-func (s *site) dig(addr, name, typ string) []string {
+// dig queries a server with dig, as a user would.
+func (s *fixture) dig(addr, name, typ string) []string {
 	s.Helper()
 	host, port, err := net.SplitHostPort(addr)
 	s.must(err)
@@ -343,28 +343,28 @@ func (s *site) dig(addr, name, typ string) []string {
 	return values
 }
 
-// refused waits until servers do not know the zone.
-func (s *site) refused(zone string, servers ...*stack.BIND) {
+// awaitNotServed waits until the servers no longer serve the zone.
+func (s *fixture) awaitNotServed(zone string, servers ...*stack.BIND) {
 	s.Helper()
 	for _, b := range servers {
 		check := func(ctx context.Context) error {
-			if got, err := authority(ctx, b.Addr, zone, "SOA"); err == nil {
+			if got, err := queryAuthoritative(ctx, b.Addr, zone, "SOA"); err == nil {
 				return fmt.Errorf("%s answers for %s with %q, want it gone", b.Addr, zone, got)
 			}
 			return nil
 		}
-		if err := stack.Eventually(s.ctx, patience, check); err != nil {
+		if err := stack.Eventually(s.ctx, waitTimeout, check); err != nil {
 			s.Fatal(err)
 		}
 	}
 }
 
-// is waits until a condition of an object is "Status Reason", and returns its message.
-func (s *site) is(o client.Object, kind, want string) string {
+// awaitCondition waits until a condition of an object is "Status Reason", and returns its message.
+func (s *fixture) awaitCondition(o client.Object, kind, want string) string {
 	s.Helper()
 	message := ""
 	check := func(ctx context.Context) error {
-		if err := parts.client.Get(ctx, client.ObjectKeyFromObject(o), o); err != nil {
+		if err := shared.client.Get(ctx, client.ObjectKeyFromObject(o), o); err != nil {
 			return err
 		}
 		var conditions []metav1.Condition
@@ -384,27 +384,27 @@ func (s *site) is(o client.Object, kind, want string) string {
 		message = c.Message
 		return nil
 	}
-	if err := stack.Eventually(s.ctx, patience, check); err != nil {
+	if err := stack.Eventually(s.ctx, waitTimeout, check); err != nil {
 		s.Fatal(err)
 	}
 	return message
 }
 
-// eachRecord waits until all records of the site are "Status Reason".
-func (s *site) eachRecord(list *v1alpha1.DNSRecordList, want string) {
+// awaitAllRecords waits until the Ready condition of every DNSRecord is want, given as "Status Reason".
+func (s *fixture) awaitAllRecords(list *v1alpha1.DNSRecordList, want string) {
 	s.Helper()
-	s.must(parts.client.List(s.ctx, list, client.InNamespace(s.ns)))
+	s.must(shared.client.List(s.ctx, list, client.InNamespace(s.ns)))
 	for i := range list.Items {
-		s.is(&list.Items[i], v1alpha1.Ready, want)
+		s.awaitCondition(&list.Items[i], v1alpha1.Ready, want)
 	}
 }
 
-// show logs what the site's objects say of themselves.
-func (s *site) show(ctx context.Context) {
+// logStatuses logs the statuses of the fixture's zones and servers.
+func (s *fixture) logStatuses(ctx context.Context) {
 	var zones v1alpha1.DNSZoneList
 	var servers v1alpha1.DNSServerList
-	_ = parts.client.List(ctx, &zones, client.InNamespace(s.ns))
-	_ = parts.client.List(ctx, &servers, client.InNamespace(s.ns))
+	_ = shared.client.List(ctx, &zones, client.InNamespace(s.ns))
+	_ = shared.client.List(ctx, &servers, client.InNamespace(s.ns))
 	for _, z := range zones.Items {
 		s.Logf("DNSZone %s, deleted %v: %+v", z.Name, z.DeletionTimestamp, z.Status)
 	}

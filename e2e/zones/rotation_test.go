@@ -20,10 +20,9 @@ import (
 	"github.com/spokedns/spokedns/zonecontroller/nameserver/rndc"
 )
 
-// TestRotation: a control key that is too old is changed for another one, which every BIND takes before the old one goes. What named
-// includes comes to it a while after the Secret has it, as to a pod.
-func TestRotation(t *testing.T) {
-	s := newSite(t)
+// Every BIND accepts the new key before the old one is removed. As in a pod, the included file lags behind the Secret.
+func TestOldControlKeyIsRotated(t *testing.T) {
+	s := newFixture(t)
 	old := keyfile.Key{Name: "rndc", Algorithm: "hmac-sha256", Secret: "c3Bva2VkbnMgc3Bva2VkbnMgc3Bva2VkbnMgc3Bva2U="}
 	versions, err := stack.BINDVersions(s.ctx)
 	s.must(err)
@@ -49,11 +48,11 @@ func TestRotation(t *testing.T) {
 			StringData: map[string]string{"key": old.Statement(), "control.conf": text},
 		}
 		s.create(secret)
-		out, err := exec.CommandContext(s.ctx, parts.program, "rights", "--namespace="+home,
+		out, err := exec.CommandContext(s.ctx, shared.program, "rights", "--namespace="+controllerNamespace,
 			"--server-namespace="+s.ns, "--rotated-secret=bind0-rndc", "--rotated-secret=bind1-rndc").Output()
 		s.must(err)
-		s.must(parts.api.ApplyYAML(s.ctx, string(out)))
-		go deliver(s.ctx, secret, file)
+		s.must(shared.api.ApplyYAML(s.ctx, string(out)))
+		go syncSecretFile(s.ctx, secret, file)
 		o := s.server(name, v1alpha1.Primary, b.Addr)
 		o.Spec.TSIG = &v1alpha1.SecretReference{Name: name}
 		o.Spec.Control = &v1alpha1.Control{RNDC: &v1alpha1.RNDC{
@@ -64,9 +63,9 @@ func TestRotation(t *testing.T) {
 		s.create(o)
 	}
 	for i, b := range servers {
-		s.must(stack.Eventually(s.ctx, patience, func(ctx context.Context) error {
+		s.must(stack.Eventually(s.ctx, waitTimeout, func(ctx context.Context) error {
 			var secret corev1.Secret
-			if err := parts.client.Get(ctx, client.ObjectKey{Namespace: s.ns, Name: fmt.Sprintf("bind%d-rndc", i)}, &secret); err != nil {
+			if err := shared.client.Get(ctx, client.ObjectKey{Namespace: s.ns, Name: fmt.Sprintf("bind%d-rndc", i)}, &secret); err != nil {
 				return err
 			}
 			now, err := keyfile.Parse(secret.Data)
@@ -76,24 +75,24 @@ func TestRotation(t *testing.T) {
 			if err != nil {
 				return err
 			}
-			if err := asks(ctx, b, now); err != nil {
+			if err := rndcStatus(ctx, b, now); err != nil {
 				return err
 			}
-			if err := asks(ctx, b, old); !errors.As(err, new(*rndc.Denied)) {
+			if err := rndcStatus(ctx, b, old); !errors.As(err, new(*rndc.Denied)) {
 				return fmt.Errorf("the old key: %w, want it denied", err)
 			}
 			return nil
 		}))
 	}
 	s.create(s.dnszone("zone", s.zone), s.dnsrecord("www", "zone", "A", "192.0.2.1"))
-	s.answers("www."+s.zone, "A", []string{"192.0.2.1"}, servers...)
+	s.awaitAnswer("www."+s.zone, "A", []string{"192.0.2.1"}, servers...)
 	var o v1alpha1.DNSServer
 	o.Namespace, o.Name = s.ns, "bind0"
-	s.is(&o, v1alpha1.KeyCurrent, "True KeyInTime")
+	s.awaitCondition(&o, v1alpha1.KeyCurrent, "True KeyInTime")
 }
 
-// asks uses a control channel with a key.
-func asks(ctx context.Context, b *stack.BIND, key keyfile.Key) error {
+// rndcStatus sends the status command with this key.
+func rndcStatus(ctx context.Context, b *stack.BIND, key keyfile.Key) error {
 	c, err := rndc.New(rndc.Config{Addr: b.Control, Key: key})
 	if err == nil {
 		_, err = c.Status(ctx)
@@ -101,11 +100,11 @@ func asks(ctx context.Context, b *stack.BIND, key keyfile.Key) error {
 	return err
 }
 
-// deliver brings what named includes from a Secret to its file, a while later.
-func deliver(ctx context.Context, secret *corev1.Secret, file string) {
+// syncSecretFile keeps copying control.conf from a Secret to a file, with a delay like the kubelet's.
+func syncSecretFile(ctx context.Context, secret *corev1.Secret, file string) {
 	for ctx.Err() == nil {
 		var now corev1.Secret
-		err := parts.client.Get(ctx, client.ObjectKeyFromObject(secret), &now)
+		err := shared.client.Get(ctx, client.ObjectKeyFromObject(secret), &now)
 		select {
 		case <-ctx.Done():
 		case <-time.After(2 * time.Second):

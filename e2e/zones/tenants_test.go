@@ -15,16 +15,16 @@ import (
 	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
 )
 
-// tenant is somebody who may do everything with zones and records in a namespace of their own, and nothing else.
+// tenant is a user who can only manage zones and records, and only in one namespace.
 type tenant struct {
-	*site
+	*fixture
 	as client.Client
 	ns string
 }
 
-func (s *site) tenant(name string) *tenant {
+func (s *fixture) tenant(name string) *tenant {
 	s.Helper()
-	t := &tenant{site: s, ns: s.ns + "-" + name}
+	t := &tenant{fixture: s, ns: s.ns + "-" + name}
 	s.must(namespace(s.ctx, t.ns))
 	s.create(
 		&rbacv1.Role{
@@ -38,13 +38,13 @@ func (s *site) tenant(name string) *tenant {
 			Subjects:   []rbacv1.Subject{{Kind: rbacv1.UserKind, APIGroup: rbacv1.GroupName, Name: t.ns}},
 			RoleRef:    rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "Role", Name: "dns"},
 		})
-	cfg := rest.CopyConfig(parts.api.Config)
+	cfg := rest.CopyConfig(shared.api.Config)
 	cfg.Impersonate.UserName = t.ns
 	var err error
-	t.as, err = client.New(cfg, client.Options{Scheme: parts.client.Scheme()})
+	t.as, err = client.New(cfg, client.Options{Scheme: shared.client.Scheme()})
 	s.must(err)
 	s.Cleanup(func() {
-		ctx, cancel := context.WithTimeout(context.Background(), patience)
+		ctx, cancel := context.WithTimeout(context.Background(), waitTimeout)
 		defer cancel()
 		if err := errors.Join(
 			t.as.DeleteAllOf(ctx, &v1alpha1.DNSRecord{}, client.InNamespace(t.ns)),
@@ -56,33 +56,33 @@ func (s *site) tenant(name string) *tenant {
 	return t
 }
 
-// applies makes an object of the site in the tenant's namespace, as the tenant.
-func (t *tenant) applies(o client.Object) {
+// createOwn creates an object as the tenant, in the tenant's namespace.
+func (t *tenant) createOwn(o client.Object) {
 	t.Helper()
 	o.SetNamespace(t.ns)
 	if r, ok := o.(*v1alpha1.DNSRecord); ok && r.Spec.Zone.Namespace == "" && r.Spec.Zone.Name == "zone" {
-		r.Spec.Zone.Namespace = t.site.ns
+		r.Spec.Zone.Namespace = t.fixture.ns
 	}
 	t.must(t.as.Create(t.ctx, o))
 }
 
-// TestTenants: a platform's zone and its teams', on one server. With fences each has the names that are given to its namespace, whoever
-// asks first; without them a team can take a name from the platform, and the platform's record says so.
-func TestTenants(t *testing.T) {
-	s := newSite(t)
+// The platform and its teams share a server. With name rules, each namespace gets only its own names, regardless of which requests them
+// first. Without rules, a team can hide a record of the platform, and the record's status reports that.
+func TestTenantsAreIsolated(t *testing.T) {
+	s := newFixture(t)
 	a := s.primary("a")
 	server := s.server("a", v1alpha1.Primary, a.Addr)
-	fence := []v1alpha1.NameRule{{Names: []string{"{{namespace}}." + s.zone, "*.{{namespace}}." + s.zone}}}
-	change(s, server, func(o *v1alpha1.DNSServer) { o.Spec.AllowedNamespaces, o.Spec.ZoneNames = []string{"*"}, fence })
+	nameRules := []v1alpha1.NameRule{{Names: []string{"{{namespace}}." + s.zone, "*.{{namespace}}." + s.zone}}}
+	change(s, server, func(o *v1alpha1.DNSServer) { o.Spec.AllowedNamespaces, o.Spec.ZoneNames = []string{"*"}, nameRules })
 	shop, bank := s.tenant("shop"), s.tenant("bank")
 
 	zone, www := s.dnszone("zone", s.zone), s.dnsrecord("www", "zone", "A", "192.0.2.1")
 	zone.Spec.ChildNamespaces, zone.Spec.RecordNamespaces = []string{"*"}, []string{"*"}
 	zone.Spec.RecordNames = []v1alpha1.NameRule{{Names: []string{"{{namespace}}", "*.{{namespace}}"}}}
 	s.create(zone, www)
-	s.is(www, v1alpha1.Ready, "True Answered")
+	s.awaitCondition(www, v1alpha1.Ready, "True Answered")
 
-	t.Log("a team has rights in its own namespace alone")
+	t.Log("a team has permissions only in its own namespace")
 	for _, o := range []client.Object{s.dnszone("mine", "mine."+s.zone), s.dnsrecord("mine", "zone", "A", "192.0.2.66"), server} {
 		o.SetResourceVersion("")
 		if err := bank.as.Create(s.ctx, o); !apierrors.IsForbidden(err) {
@@ -90,56 +90,56 @@ func TestTenants(t *testing.T) {
 		}
 	}
 
-	t.Log("names of others are refused, as zones and as records, and harm nobody")
+	t.Log("zones and records with names of other namespaces are refused")
 	hijack, squat := s.dnszone("www", "www."+s.zone), s.dnszone("squat", shop.ns+"."+s.zone)
 	stray := s.dnsrecord("api", "zone", "A", "192.0.2.66")
-	bank.applies(hijack)
-	bank.applies(squat)
-	bank.applies(stray)
+	bank.createOwn(hijack)
+	bank.createOwn(squat)
+	bank.createOwn(stray)
 	for _, o := range []*v1alpha1.DNSZone{hijack, squat} {
-		if text := s.is(o, v1alpha1.Accepted, "False NameNotAllowed"); !strings.Contains(text, `"*.`+bank.ns+"."+s.zone+`"`) {
+		if text := s.awaitCondition(o, v1alpha1.Accepted, "False NameNotAllowed"); !strings.Contains(text, `"*.`+bank.ns+"."+s.zone+`"`) {
 			t.Errorf("%s: %s", o.Name, text)
 		}
 	}
-	s.is(stray, v1alpha1.Ready, "False NameNotAllowed")
-	s.answers("api."+s.zone, "A", nil, a)
+	s.awaitCondition(stray, v1alpha1.Ready, "False NameNotAllowed")
+	s.awaitAnswer("api."+s.zone, "A", nil, a)
 
-	t.Log("their own are answered")
+	t.Log("the teams' own names are published")
 	own, page := s.dnszone("own", shop.ns+"."+s.zone), s.dnsrecord("www", "own", "A", "192.0.2.80")
-	shop.applies(own)
-	shop.applies(page)
-	s.is(own, v1alpha1.Ready, "True Serving")
-	s.answers("www."+shop.ns+"."+s.zone, "A", []string{"192.0.2.80"}, a)
+	shop.createOwn(own)
+	shop.createOwn(page)
+	s.awaitCondition(own, v1alpha1.Ready, "True Serving")
+	s.awaitAnswer("www."+shop.ns+"."+s.zone, "A", []string{"192.0.2.80"}, a)
 	desk := s.dnsrecord("desk."+bank.ns, "zone", "A", "192.0.2.81")
-	bank.applies(desk)
-	s.is(desk, v1alpha1.Ready, "True Answered")
-	s.answers("desk."+bank.ns+"."+s.zone, "A", []string{"192.0.2.81"}, a)
-	s.answers("www."+s.zone, "A", []string{"192.0.2.1"}, a)
-	s.is(www, v1alpha1.Ready, "True Answered")
+	bank.createOwn(desk)
+	s.awaitCondition(desk, v1alpha1.Ready, "True Answered")
+	s.awaitAnswer("desk."+bank.ns+"."+s.zone, "A", []string{"192.0.2.81"}, a)
+	s.awaitAnswer("www."+s.zone, "A", []string{"192.0.2.1"}, a)
+	s.awaitCondition(www, v1alpha1.Ready, "True Answered")
 
-	t.Log("a mistyped fence takes nothing away")
+	t.Log("a mistyped name rule deletes nothing")
 	change(s, server, func(o *v1alpha1.DNSServer) {
 		o.Spec.ZoneNames = []v1alpha1.NameRule{{Names: []string{"{{namespace}}.elsewhere"}}}
 	})
-	s.is(own, v1alpha1.Accepted, "False NameNotAllowed")
-	s.answers("www."+shop.ns+"."+s.zone, "A", []string{"192.0.2.80"}, a)
+	s.awaitCondition(own, v1alpha1.Accepted, "False NameNotAllowed")
+	s.awaitAnswer("www."+shop.ns+"."+s.zone, "A", []string{"192.0.2.80"}, a)
 
-	t.Log("without a fence a team takes a name, and the platform is told")
+	t.Log("without name rules, a team's zone hides a record, and the statuses report that")
 	s.must(bank.as.Delete(s.ctx, squat))
 	change(s, server, func(o *v1alpha1.DNSServer) { o.Spec.ZoneNames = nil })
-	s.is(own, v1alpha1.Ready, "True Serving")
-	s.is(hijack, v1alpha1.Ready, "True Serving")
-	s.answers("www."+s.zone, "A", nil, a)
+	s.awaitCondition(own, v1alpha1.Ready, "True Serving")
+	s.awaitCondition(hijack, v1alpha1.Ready, "True Serving")
+	s.awaitAnswer("www."+s.zone, "A", nil, a)
 	for _, text := range []string{
-		s.is(www, v1alpha1.Ready, "False HiddenByChildZone"), s.is(zone, v1alpha1.Degraded, "True HiddenByChildZone"),
+		s.awaitCondition(www, v1alpha1.Ready, "False HiddenByChildZone"), s.awaitCondition(zone, v1alpha1.Degraded, "True HiddenByChildZone"),
 	} {
 		if !strings.Contains(text, "DNSZone "+bank.ns+"/www") {
 			t.Error(text)
 		}
 	}
-	s.is(zone, v1alpha1.Ready, "True Serving")
+	s.awaitCondition(zone, v1alpha1.Ready, "True Serving")
 	s.must(bank.as.Delete(s.ctx, hijack))
-	s.answers("www."+s.zone, "A", []string{"192.0.2.1"}, a)
-	s.is(www, v1alpha1.Ready, "True Answered")
-	s.is(zone, v1alpha1.Ready, "True Serving")
+	s.awaitAnswer("www."+s.zone, "A", []string{"192.0.2.1"}, a)
+	s.awaitCondition(www, v1alpha1.Ready, "True Answered")
+	s.awaitCondition(zone, v1alpha1.Ready, "True Serving")
 }

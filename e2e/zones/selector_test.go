@@ -6,9 +6,9 @@ import (
 	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
 )
 
-// TestChosen: one record is in two zones by its label, and leaves each when it is not chosen there any more.
-func TestChosen(t *testing.T) {
-	s := newSite(t)
+// Two zones select the same DNSRecord. It is removed from a zone that no longer selects it.
+func TestZonesSelectRecordsByLabel(t *testing.T) {
+	s := newFixture(t)
 	a := s.primary("a")
 	first, second := s.dnszone("first", "first."+s.zone), s.dnszone("second", "second."+s.zone)
 	for _, z := range []*v1alpha1.DNSZone{first, second} {
@@ -16,18 +16,18 @@ func TestChosen(t *testing.T) {
 	}
 	www := s.dnsrecord("www", "", "A", "192.0.2.1")
 	s.create(www, first, second)
-	s.is(www, v1alpha1.Ready, "False ZoneNotFound")
+	s.awaitCondition(www, v1alpha1.Ready, "False ZoneNotFound")
 	change(s, www, func(r *v1alpha1.DNSRecord) { r.Labels = map[string]string{"dns": "public"} })
 	for _, z := range []*v1alpha1.DNSZone{first, second} {
-		s.answers("www."+z.Spec.ZoneName, "A", []string{"192.0.2.1"}, a)
+		s.awaitAnswer("www."+z.Spec.ZoneName, "A", []string{"192.0.2.1"}, a)
 	}
-	s.is(www, v1alpha1.Ready, "True Answered")
+	s.awaitCondition(www, v1alpha1.Ready, "True Answered")
 	if len(www.Status.Zones) != 2 {
 		t.Errorf("the record is in %+v, want two zones", www.Status.Zones)
 	}
 	change(s, second, func(z *v1alpha1.DNSZone) { z.Spec.RecordsFrom = nil })
-	s.answers("www.second."+s.zone, "A", nil, a)
-	s.answers("www.first."+s.zone, "A", []string{"192.0.2.1"}, a)
+	s.awaitAnswer("www.second."+s.zone, "A", nil, a)
+	s.awaitAnswer("www.first."+s.zone, "A", []string{"192.0.2.1"}, a)
 	s.delete(www)
-	s.answers("www.first."+s.zone, "A", nil, a)
+	s.awaitAnswer("www.first."+s.zone, "A", nil, a)
 }

@@ -16,12 +16,12 @@ import (
 	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
 )
 
-// served waits until a server answers a name with authority and a value, asking often, and returns when it did.
-func (s *site) served(b *stack.BIND, name, typ string) time.Time {
+// awaitFirstAnswer polls until a server has an authoritative answer for the name, and returns that time.
+func (s *fixture) awaitFirstAnswer(b *stack.BIND, name, typ string) time.Time {
 	s.Helper()
-	deadline := time.Now().Add(patience)
+	deadline := time.Now().Add(waitTimeout)
 	for {
-		got, err := authority(s.ctx, b.Addr, name, typ)
+		got, err := queryAuthoritative(s.ctx, b.Addr, name, typ)
 		if err == nil && len(got) > 0 {
 			return time.Now()
 		}
@@ -37,30 +37,30 @@ func median(times []time.Duration) time.Duration {
 	return times[len(times)/2]
 }
 
-// TestFigures logs how long things take on one BIND: from the object's creation being answered to the authoritative answer.
-func TestFigures(t *testing.T) {
-	s := newSite(t)
+// TestCreationLatency logs the time from the creation of an object to the authoritative answer, on one BIND.
+func TestCreationLatency(t *testing.T) {
+	s := newFixture(t)
 	a := s.primary("a")
 	var creations, additions []time.Duration
 	for i := range 20 {
 		zone := s.dnszone(fmt.Sprintf("z%d", i), fmt.Sprintf("z%d.%s", i, s.zone))
 		began := time.Now()
 		s.create(zone)
-		creations = append(creations, s.served(a, zone.Spec.ZoneName, "SOA").Sub(began))
+		creations = append(creations, s.awaitFirstAnswer(a, zone.Spec.ZoneName, "SOA").Sub(began))
 	}
 	s.Logf("create a zone: p50 %s, worst %s", median(creations), creations[len(creations)-1])
 	for i := range 40 {
 		r := s.dnsrecord(fmt.Sprintf("r%d", i), "z0", "A", "192.0.2.1")
 		began := time.Now()
 		s.create(r)
-		additions = append(additions, s.served(a, r.Spec.Name+".z0."+s.zone, "A").Sub(began))
+		additions = append(additions, s.awaitFirstAnswer(a, r.Spec.Name+".z0."+s.zone, "A").Sub(began))
 	}
 	s.Logf("add an A record: p50 %s, worst %s", median(additions), additions[len(additions)-1])
 }
 
-// TestStorm: a hundred zones at once, a thousand records at once.
-func TestStorm(t *testing.T) {
-	s := newSite(t)
+// The test creates 100 zones at once, and then 1,000 records.
+func TestBurstOfObjectsIsServed(t *testing.T) {
+	s := newFixture(t)
 	a := s.primary("a")
 	began := time.Now()
 	var objects []client.Object
@@ -70,7 +70,7 @@ func TestStorm(t *testing.T) {
 	s.createAll(objects)
 	created := time.Since(began)
 	for i := range 100 {
-		s.served(a, fmt.Sprintf("z%d.%s", i, s.zone), "SOA")
+		s.awaitFirstAnswer(a, fmt.Sprintf("z%d.%s", i, s.zone), "SOA")
 	}
 	s.Logf("100 zones: served after %s, of which their creation in the API took %s", time.Since(began), created)
 
@@ -82,13 +82,13 @@ func TestStorm(t *testing.T) {
 	s.createAll(objects)
 	created = time.Since(began)
 	for i := range 1000 {
-		s.served(a, fmt.Sprintf("r%d.z0.%s", i, s.zone), "A")
+		s.awaitFirstAnswer(a, fmt.Sprintf("r%d.z0.%s", i, s.zone), "A")
 	}
 	s.Logf("1,000 records: answered after %s, %s after the last was created in the API", time.Since(began), time.Since(began)-created)
-	s.Logf("resident: %s", resident(parts.controller.PID()))
+	s.Logf("resident: %s", resident(shared.controller.PID()))
 	ready := func(ctx context.Context) error {
 		var list v1alpha1.DNSRecordList
-		if err := parts.client.List(ctx, &list, client.InNamespace(s.ns)); err != nil {
+		if err := shared.client.List(ctx, &list, client.InNamespace(s.ns)); err != nil {
 			return err
 		}
 		for _, r := range list.Items {
@@ -98,12 +98,12 @@ func TestStorm(t *testing.T) {
 		}
 		return nil
 	}
-	s.must(stack.Eventually(s.ctx, patience, ready))
+	s.must(stack.Eventually(s.ctx, waitTimeout, ready))
 	s.Logf("1,000 statuses: %s", time.Since(began))
 }
 
 // createAll creates objects, a few at a time.
-func (s *site) createAll(objects []client.Object) {
+func (s *fixture) createAll(objects []client.Object) {
 	s.Helper()
 	var wait sync.WaitGroup
 	queue := make(chan client.Object)
@@ -111,7 +111,7 @@ func (s *site) createAll(objects []client.Object) {
 	for range 8 {
 		wait.Go(func() {
 			for o := range queue {
-				if err := parts.client.Create(s.ctx, o); err != nil {
+				if err := shared.client.Create(s.ctx, o); err != nil {
 					errs <- err
 				}
 			}
@@ -128,7 +128,7 @@ func (s *site) createAll(objects []client.Object) {
 	}
 }
 
-// resident is the memory of a process.
+// resident returns the resident memory of a process.
 func resident(pid int) string {
 	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
 	if err != nil {

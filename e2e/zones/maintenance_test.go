@@ -24,7 +24,7 @@ import (
 )
 
 // knot starts a Knot server and creates its DNSServer.
-func (s *site) knot(name string, role v1alpha1.Role) *stack.Knot {
+func (s *fixture) knot(name string, role v1alpha1.Role) *stack.Knot {
 	s.Helper()
 	k, err := s.st.Knot(s.ctx, stack.KnotConfig{Name: name})
 	s.must(err)
@@ -36,8 +36,8 @@ func (s *site) knot(name string, role v1alpha1.Role) *stack.Knot {
 	return k
 }
 
-// on returns a selector for servers of the site.
-func (s *site) on(servers ...string) metav1.LabelSelector {
+// selector selects servers of the fixture by name.
+func (s *fixture) selector(servers ...string) metav1.LabelSelector {
 	return metav1.LabelSelector{
 		MatchLabels:      map[string]string{"site": s.ns},
 		MatchExpressions: []metav1.LabelSelectorRequirement{{Key: "name", Operator: metav1.LabelSelectorOpIn, Values: servers}},
@@ -45,7 +45,7 @@ func (s *site) on(servers ...string) metav1.LabelSelector {
 }
 
 // validates waits until delv accepts an A record on each server, with the DS records as trust anchors.
-func (s *site) validates(name, zone string, ds []string, addrs ...string) {
+func (s *fixture) validates(name, zone string, ds []string, addrs ...string) {
 	s.Helper()
 	program, err := stack.System("delv", "bind9-dnsutils")
 	s.must(err)
@@ -59,7 +59,7 @@ func (s *site) validates(name, zone string, ds []string, addrs ...string) {
 	for _, addr := range addrs {
 		host, port, err := net.SplitHostPort(addr)
 		s.must(err)
-		s.must(stack.Eventually(s.ctx, patience, func(ctx context.Context) error {
+		s.must(stack.Eventually(s.ctx, waitTimeout, func(ctx context.Context) error {
 			out, err := exec.CommandContext(ctx, program, "-a", file, "+root="+zone, "@"+host, "-p", port, name+"."+zone, "A").CombinedOutput()
 			if err == nil && !strings.HasPrefix(string(out), "; fully validated") {
 				err = fmt.Errorf("delv @%s %s.%s: %s", addr, name, zone, out)
@@ -70,7 +70,7 @@ func (s *site) validates(name, zone string, ds []string, addrs ...string) {
 }
 
 // proxy returns another address of a TCP server.
-func (s *site) proxy(addr string) string {
+func (s *fixture) proxy(addr string) string {
 	l, err := (&net.ListenConfig{}).Listen(s.ctx, "tcp", "127.0.0.1:0")
 	s.must(err)
 	s.Cleanup(func() { _ = l.Close() })
@@ -89,7 +89,7 @@ func (s *site) proxy(addr string) string {
 	return l.Addr().String()
 }
 
-func (s *site) mentions(message string, texts ...string) {
+func (s *fixture) mentions(message string, texts ...string) {
 	s.Helper()
 	for _, text := range texts {
 		if !strings.Contains(message, text) {
@@ -99,59 +99,59 @@ func (s *site) mentions(message string, texts ...string) {
 }
 
 // Signed zones validate on every combination of BIND and Knot, also while the server refuses another policy.
-func TestSignedZones(t *testing.T) {
-	s := newSite(t)
+func TestSignedZonesValidate(t *testing.T) {
+	s := newFixture(t)
 	primaries := map[string]string{"old": s.primary("old").Addr, "new": s.primary("new").Addr, "knot": s.knot("knot", v1alpha1.Primary).Addr}
 	bind, knot := s.bind("bind2", v1alpha1.Secondary, stack.BINDConfig{}), s.knot("knot2", v1alpha1.Secondary)
 	for name, addr := range primaries {
 		zone, www := s.dnszone(name, name+"."+s.zone), s.dnsrecord("www", name, "A", "192.0.2.1")
-		zone.Spec.DNSSECPolicy, zone.Spec.ServerSelector, www.Name = "default", s.on(name, "bind2", "knot2"), name
+		zone.Spec.DNSSECPolicy, zone.Spec.ServerSelector, www.Name = "default", s.selector(name, "bind2", "knot2"), name
 		zone.Spec.AllowTransfer = []string{"10.9.0.0/16"}
 		s.create(zone, www)
-		s.is(zone, v1alpha1.Ready, "True Serving")
-		s.is(zone, v1alpha1.Degraded, "False AsWished")
+		s.awaitCondition(zone, v1alpha1.Ready, "True Serving")
+		s.awaitCondition(zone, v1alpha1.Degraded, "False AsWished")
 		ds := zone.Status.DSRecords
 		s.validates("www", zone.Spec.ZoneName, ds, addr, bind.Addr, knot.Addr)
 
 		change(s, zone, func(z *v1alpha1.DNSZone) { z.Spec.DNSSECPolicy = "unknown" })
-		s.mentions(s.is(zone, v1alpha1.Degraded, "True ServersFailing"), `dnssecPolicy "unknown" is not applied`)
+		s.mentions(s.awaitCondition(zone, v1alpha1.Degraded, "True ServersFailing"), `dnssecPolicy "unknown" is not applied`)
 		change(s, www, func(r *v1alpha1.DNSRecord) { r.Spec.Name = "later" })
 		s.validates("later", zone.Spec.ZoneName, ds, addr, bind.Addr, knot.Addr)
 		change(s, zone, func(z *v1alpha1.DNSZone) { z.Spec.DNSSECPolicy = "default" })
-		s.is(zone, v1alpha1.Degraded, "False AsWished")
+		s.awaitCondition(zone, v1alpha1.Degraded, "False AsWished")
 	}
 	zone := s.dnszone("knot", "")
 	change(s, zone, func(z *v1alpha1.DNSZone) { z.Spec.DNSSECPolicy = "" })
-	s.mentions(s.is(zone, v1alpha1.Degraded, "True ServersFailing"), "it is still signed")
+	s.mentions(s.awaitCondition(zone, v1alpha1.Degraded, "True ServersFailing"), "it is still signed")
 }
 
 // A signed zone moves with the records of other programs, and validates with the DS records of the status at every step.
-func TestMove(t *testing.T) {
-	s := newSite(t)
+func TestMovedZoneStaysValid(t *testing.T) {
+	s := newFixture(t)
 	from, to, secondary := s.primary("from"), s.primary("to"), s.bind("secondary", v1alpha1.Secondary, stack.BINDConfig{})
 	zone := s.dnszone("zone", s.zone)
-	zone.Spec.DNSSECPolicy, zone.Spec.ServerSelector, zone.Spec.TTL = "default", s.on("from", "secondary"), 1
+	zone.Spec.DNSSECPolicy, zone.Spec.ServerSelector, zone.Spec.TTL = "default", s.selector("from", "secondary"), 1
 	s.create(zone, s.dnsrecord("www", "zone", "A", "192.0.2.1"))
-	s.is(zone, v1alpha1.Ready, "True Serving")
+	s.awaitCondition(zone, v1alpha1.Ready, "True Serving")
 	s.update(from, s.zone, "dhcp."+s.zone+". 60 A 192.0.2.99")
 	s.update(from, s.zone, "printer."+s.zone+`. 60 TXT "path=/" "u=guest"`)
 	s.update(from, s.zone, "private."+s.zone+`. 60 TYPE65280 \# 2 abcd`)
 	old := zone.Status.DSRecords
 	selects := func(servers ...string) {
-		change(s, zone, func(z *v1alpha1.DNSZone) { z.Spec.ServerSelector = s.on(servers...) })
+		change(s, zone, func(z *v1alpha1.DNSZone) { z.Spec.ServerSelector = s.selector(servers...) })
 	}
 
 	selects("misspelled")
-	s.mentions(s.is(zone, v1alpha1.Degraded, "True ServersFailing"), "matches no DNSServer", "keeps the zone")
+	s.mentions(s.awaitCondition(zone, v1alpha1.Degraded, "True ServersFailing"), "matches no DNSServer", "keeps the zone")
 	s.validates("dhcp", s.zone, old, from.Addr, secondary.Addr)
 
 	selects("to", "secondary")
-	s.mentions(s.is(zone, v1alpha1.Degraded, "True ServersFailing"), "sign with other keys")
-	s.answersAt(to.Addr, "dhcp."+s.zone, "A", "192.0.2.99")
+	s.mentions(s.awaitCondition(zone, v1alpha1.Degraded, "True ServersFailing"), "sign with other keys")
+	s.awaitAnswerAt(to.Addr, "dhcp."+s.zone, "A", "192.0.2.99")
 	s.validates("dhcp", s.zone, old, from.Addr, secondary.Addr)
 
 	selects("from", "to", "secondary")
-	s.is(zone, v1alpha1.Degraded, "False AsWished")
+	s.awaitCondition(zone, v1alpha1.Degraded, "False AsWished")
 	s.validates("dhcp", s.zone, zone.Status.DSRecords, from.Addr, to.Addr, secondary.Addr)
 	for _, name := range []string{"one", "two", "three"} { // the parent zone does not have the new DS record yet
 		s.create(s.dnsrecord(name, "zone", "A", "192.0.2.1"))
@@ -162,42 +162,42 @@ func TestMove(t *testing.T) {
 	s.update(from, s.zone, "late."+s.zone+". 60 A 192.0.2.98")
 	s.update(from, s.zone, "later."+s.zone+`. 60 TXT "a=1" "b=2"`)
 	selects("to", "secondary")
-	s.refused(s.zone, from)
-	s.is(zone, v1alpha1.Degraded, "False AsWished")
+	s.awaitNotServed(s.zone, from)
+	s.awaitCondition(zone, v1alpha1.Degraded, "False AsWished")
 	fresh := slices.DeleteFunc(zone.Status.DSRecords, func(ds string) bool { return slices.Contains(old, ds) })
 	s.validates("late", s.zone, fresh, to.Addr, secondary.Addr)
-	s.answersAt(to.Addr, "printer."+s.zone, "TXT", `"path=/" "u=guest"`)
-	s.answersAt(to.Addr, "later."+s.zone, "TXT", `"a=1" "b=2"`)
+	s.awaitAnswerAt(to.Addr, "printer."+s.zone, "TXT", `"path=/" "u=guest"`)
+	s.awaitAnswerAt(to.Addr, "later."+s.zone, "TXT", `"a=1" "b=2"`)
 	if got := s.dig(to.Addr, "private."+s.zone, "TYPE65280"); !slices.Equal(got, []string{`\# 2 ABCD`}) {
 		t.Errorf("the record of a private type is %q", got)
 	}
 }
 
 // A DNSServer is replaced by another object for the same server, with another address.
-func TestRenamedServer(t *testing.T) {
-	s := newSite(t)
+func TestRenamedServerKeepsZones(t *testing.T) {
+	s := newFixture(t)
 	b, zone := s.primary("before"), s.dnszone("zone", s.zone)
 	s.create(zone)
-	s.is(zone, v1alpha1.Ready, "True Serving")
+	s.awaitCondition(zone, v1alpha1.Ready, "True Serving")
 	s.update(b, s.zone, "dhcp."+s.zone+". 60 A 192.0.2.99")
 	before, after := s.server("before", "", ""), s.server("after", "", "")
-	s.is(before, v1alpha1.Ready, "True Usable")
+	s.awaitCondition(before, v1alpha1.Ready, "True Usable")
 	after.Spec = *before.Spec.DeepCopy()
 	after.Spec.Control.RNDC.Address = s.proxy(b.Control)
 	s.create(after)
-	s.is(after, v1alpha1.Ready, "True Usable")
+	s.awaitCondition(after, v1alpha1.Ready, "True Usable")
 	s.delete(before)
-	s.gone(before)
-	s.answersAt(b.Addr, "dhcp."+s.zone, "A", "192.0.2.99")
+	s.awaitDeleted(before)
+	s.awaitAnswerAt(b.Addr, "dhcp."+s.zone, "A", "192.0.2.99")
 	s.delete(zone) // while the proxy runs
-	s.gone(zone)
+	s.awaitDeleted(zone)
 }
 
-// gone waits until an object no longer exists.
-func (s *site) gone(o client.Object) {
+// awaitDeleted waits until an object no longer exists.
+func (s *fixture) awaitDeleted(o client.Object) {
 	s.Helper()
-	s.must(stack.Eventually(s.ctx, patience, func(ctx context.Context) error {
-		if err := parts.client.Get(ctx, keyOf(o), o); !apierrors.IsNotFound(err) {
+	s.must(stack.Eventually(s.ctx, waitTimeout, func(ctx context.Context) error {
+		if err := shared.client.Get(ctx, keyOf(o), o); !apierrors.IsNotFound(err) {
 			return errors.Join(fmt.Errorf("%T %s still exists", o, o.GetName()), err)
 		}
 		return nil
@@ -205,28 +205,28 @@ func (s *site) gone(o client.Object) {
 }
 
 // Two servers swap their roles, for which each gets another DNSServer.
-func TestSwappedRoles(t *testing.T) {
-	s := newSite(t)
+func TestRoleSwapKeepsRecords(t *testing.T) {
+	s := newFixture(t)
 	a, b, zone := s.primary("a"), s.bind("b", v1alpha1.Secondary, stack.BINDConfig{}), s.dnszone("zone", s.zone)
 	s.create(zone)
-	s.is(zone, v1alpha1.Ready, "True Serving")
+	s.awaitCondition(zone, v1alpha1.Ready, "True Serving")
 	s.update(a, s.zone, "dhcp."+s.zone+". 60 A 192.0.2.99")
 	for name, role := range map[string]v1alpha1.Role{"a": v1alpha1.Secondary, "b": v1alpha1.Primary} {
 		before, after := s.server(name, "", ""), s.server(name+"2", "", "")
-		s.is(before, v1alpha1.Ready, "True Usable")
+		s.awaitCondition(before, v1alpha1.Ready, "True Usable")
 		after.Spec, after.Spec.Role = before.Spec, role
 		s.create(after)
 	}
-	change(s, zone, func(z *v1alpha1.DNSZone) { z.Spec.ServerSelector = s.on("a2", "b2") })
+	change(s, zone, func(z *v1alpha1.DNSZone) { z.Spec.ServerSelector = s.selector("a2", "b2") })
 	s.create(s.dnsrecord("www", "zone", "A", "192.0.2.1"))
-	s.answers("www."+s.zone, "A", []string{"192.0.2.1"}, b, a)
-	s.answers("dhcp."+s.zone, "A", []string{"192.0.2.99"}, b, a)
-	s.is(zone, v1alpha1.Degraded, "False AsWished")
+	s.awaitAnswer("www."+s.zone, "A", []string{"192.0.2.1"}, b, a)
+	s.awaitAnswer("dhcp."+s.zone, "A", []string{"192.0.2.99"}, b, a)
+	s.awaitCondition(zone, v1alpha1.Degraded, "False AsWished")
 }
 
 // The server refuses the new name of a record, so the old one stays. It is also restored after a loss, despite a misspelled policy.
-func TestRenameThatTheServerRefuses(t *testing.T) {
-	s := newSite(t)
+func TestRefusedRenameKeepsOldName(t *testing.T) {
+	s := newFixture(t)
 	n, err := s.st.BIND(s.ctx, stack.BINDConfig{Name: "limited", Version: latestBIND(s), Options: "max-records-per-type 2;"})
 	s.must(err)
 	s.secret("limited", n.Key)
@@ -235,49 +235,49 @@ func TestRenameThatTheServerRefuses(t *testing.T) {
 	o.Spec.Control = &v1alpha1.Control{RNDC: &v1alpha1.RNDC{Address: n.Control, Key: *o.Spec.TSIG}}
 	www := s.dnsrecord("www", "zone", "A", "192.0.2.1")
 	s.create(o, s.dnszone("zone", s.zone), www)
-	s.is(www, v1alpha1.Ready, "True Answered")
+	s.awaitCondition(www, v1alpha1.Ready, "True Answered")
 	change(s, www, func(r *v1alpha1.DNSRecord) {
 		r.Spec.Name, r.Spec.Values = "new", []string{"192.0.2.1", "192.0.2.2", "192.0.2.3"}
 	})
-	s.must(stack.Eventually(s.ctx, patience, func(ctx context.Context) error {
-		err := parts.client.Get(ctx, keyOf(www), www)
+	s.must(stack.Eventually(s.ctx, waitTimeout, func(ctx context.Context) error {
+		err := shared.client.Get(ctx, keyOf(www), www)
 		if err == nil && www.Status.ObservedGeneration != www.Generation {
 			err = fmt.Errorf("the status is still %+v", www.Status)
 		}
 		return err
 	}))
-	s.answersAt(n.Addr, "www."+s.zone, "A", "192.0.2.1")
+	s.awaitAnswerAt(n.Addr, "www."+s.zone, "A", "192.0.2.1")
 	change(s, s.dnszone("zone", ""), func(z *v1alpha1.DNSZone) { z.Spec.DNSSECPolicy = "unknown" })
 	n.Kill()
 	erase(t, n, "spokedns.*")
 	s.must(n.Restart(s.ctx))
-	s.answersAt(n.Addr, "www."+s.zone, "A", "192.0.2.1")
+	s.awaitAnswerAt(n.Addr, "www."+s.zone, "A", "192.0.2.1")
 	change(s, www, func(r *v1alpha1.DNSRecord) { r.Spec.Values = []string{"192.0.2.2"} })
-	s.answersAt(n.Addr, "new."+s.zone, "A", "192.0.2.2")
-	s.answersAt(n.Addr, "www."+s.zone, "A")
+	s.awaitAnswerAt(n.Addr, "new."+s.zone, "A", "192.0.2.2")
+	s.awaitAnswerAt(n.Addr, "www."+s.zone, "A")
 }
 
-func latestBIND(s *site) stack.BINDVersion {
+func latestBIND(s *fixture) stack.BINDVersion {
 	versions, err := stack.BINDVersions(s.ctx)
 	s.must(err)
 	return versions[len(versions)-1]
 }
 
 // A primary is restored from a backup, and other programs raise its serial to the former one before the controller's next query.
-func TestRestoredWithTheSameSerial(t *testing.T) {
-	s := newSite(t)
+func TestSameSerialRestoreIsRepaired(t *testing.T) {
+	s := newFixture(t)
 	p, secondary, zone := s.primary("p"), s.bind("s", v1alpha1.Secondary, stack.BINDConfig{}), s.dnszone("zone", s.zone)
 	s.create(zone)
-	s.is(zone, v1alpha1.Ready, "True Serving")
+	s.awaitCondition(zone, v1alpha1.Ready, "True Serving")
 	backup := snapshotOf(t, p)
 	s.create(s.dnsrecord("www", "zone", "A", "192.0.2.1"))
-	s.answersAt(p.Addr, "www."+s.zone, "A", "192.0.2.1")
+	s.awaitAnswerAt(p.Addr, "www."+s.zone, "A", "192.0.2.1")
 	s.update(p, s.zone, "lost."+s.zone+". 60 A 192.0.2.98")
-	s.answersAt(secondary.Addr, "lost."+s.zone, "A", "192.0.2.98")
+	s.awaitAnswerAt(secondary.Addr, "lost."+s.zone, "A", "192.0.2.98")
 	former := s.dig(p.Addr, s.zone, "SOA")
 
-	s.must(parts.controller.Freeze())
-	resume := func() { s.must(parts.controller.Signal(syscall.SIGCONT)) }
+	s.must(shared.controller.Freeze())
+	resume := func() { s.must(shared.controller.Signal(syscall.SIGCONT)) }
 	defer resume()
 	p.Kill()
 	erase(t, p, "spokedns.*")
@@ -285,12 +285,12 @@ func TestRestoredWithTheSameSerial(t *testing.T) {
 		s.must(os.WriteFile(filepath.Join(p.Dir, filepath.Base(name)), content, 0o600))
 	}
 	s.must(p.Restart(s.ctx))
-	s.answersAt(p.Addr, "www."+s.zone, "A")
+	s.awaitAnswerAt(p.Addr, "www."+s.zone, "A")
 	s.update(p, s.zone, "new."+s.zone+". 60 A 192.0.2.97")
 	s.update(p, s.zone, "newer."+s.zone+". 60 A 192.0.2.96")
-	s.answersAt(p.Addr, s.zone, "SOA", former...)
+	s.awaitAnswerAt(p.Addr, s.zone, "SOA", former...)
 	resume()
 	for name, value := range map[string]string{"www": "192.0.2.1", "lost": "192.0.2.98", "new": "192.0.2.97"} {
-		s.answers(name+"."+s.zone, "A", []string{value}, p, secondary)
+		s.awaitAnswer(name+"."+s.zone, "A", []string{value}, p, secondary)
 	}
 }
