@@ -17,8 +17,7 @@ import (
 	"github.com/spokedns/spokedns/zonecontroller/nameserver"
 )
 
-// TestConfigurationIsReadBack sets configurations of all kinds, on primaries and secondaries: what named prints
-// of each is recognised as what was set, and a change made by hand is undone.
+// Ensure recognizes each of its configurations in the output of showzone, and reverts a manual change.
 func TestConfigurationIsReadBack(t *testing.T) { stack.OnEachBIND(t, testConfigurationIsReadBack) }
 
 func testConfigurationIsReadBack(t *testing.T, v stack.BINDVersion) {
@@ -35,23 +34,23 @@ func testConfigurationIsReadBack(t *testing.T, v stack.BINDVersion) {
 			AllowTransfer: rapid.SliceOfN(networks(), 0, 4).Draw(r, "allowTransfer"),
 			AlsoNotify:    rapid.SliceOfN(endpoints(), 0, 4).Draw(r, "alsoNotify"),
 		}
-		if _, err := primary.Ensure(ctx, z, never(t)); err != nil {
+		if _, err := primary.Ensure(ctx, z, noContent(t)); err != nil {
 			r.Fatal(err)
 		}
-		if changed, err := primary.Ensure(ctx, z, never(t)); changed || err != nil {
+		if changed, err := primary.Ensure(ctx, z, noContent(t)); changed || err != nil {
 			out, _ := rndcTool(t, b, "showzone", zone)
 			r.Fatalf("again: %t, %v; want that %q is recognised as %+v", changed, err, out, z)
 		}
 	})
 	file := matches(t, b, "spokedns.*.db")[0]
 	z := nameserver.ZoneConfig{Zone: zone, AllowTransfer: []string{"192.0.2.0/24"}}
-	if _, err := primary.Ensure(ctx, z, never(t)); err != nil {
+	if _, err := primary.Ensure(ctx, z, noContent(t)); err != nil {
 		t.Fatal(err)
 	}
 	if out, err := rndcTool(t, b, "modzone", zone, fmt.Sprintf(`{ type primary; file %q; allow-update { any; }; };`, file)); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
-	if changed, err := primary.Ensure(ctx, z, never(t)); !changed || err != nil {
+	if changed, err := primary.Ensure(ctx, z, noContent(t)); !changed || err != nil {
 		t.Errorf("after a change by hand: %t, %v; want it undone", changed, err)
 	}
 }
@@ -59,7 +58,7 @@ func testConfigurationIsReadBack(t *testing.T, v stack.BINDVersion) {
 func addresses() *rapid.Generator[netip.Addr] {
 	return rapid.Custom(func(r *rapid.T) netip.Addr {
 		if rapid.Bool().Draw(r, "v4") {
-			// Told of changes are only hosts of this machine.
+			// These addresses receive NOTIFY messages, so they must be on loopback.
 			return netip.AddrFrom4([4]byte{127, rapid.Byte().Draw(r, "b"), rapid.Byte().Draw(r, "c"), 1})
 		}
 		b := [16]byte(rapid.SliceOfN(rapid.Byte(), 16, 16).Draw(r, "v6"))
@@ -88,15 +87,17 @@ func endpoints() *rapid.Generator[string] {
 	})
 }
 
-func TestViews(t *testing.T) { stack.OnEachBIND(t, testViews) }
+func TestZoneIsCreatedOnlyInItsView(t *testing.T) {
+	stack.OnEachBIND(t, testZoneIsCreatedOnlyInItsView)
+}
 
-func testViews(t *testing.T, v stack.BINDVersion) {
+func testZoneIsCreatedOnlyInItsView(t *testing.T, v stack.BINDVersion) {
 	ctx := t.Context()
 	b := startBIND(t, stack.ForTest(t), stack.BINDConfig{Version: v, Views: []string{"other", "inside"}})
-	from := startSeed(t)
+	seeder := startSeed(t)
 	inView := func(view string) *nameserver.Server {
-		return with(t, nameserver.Config{
-			Name: view, Role: v1alpha1.Primary, Address: b.Addr, TSIG: key(b.Key), Seed: from, Timeout: 5 * time.Second,
+		return newServer(t, nameserver.Config{
+			Name: view, Role: v1alpha1.Primary, Address: b.Addr, TSIG: key(b.Key), Seed: seeder, Timeout: 5 * time.Second,
 			Control: nameserver.Control{RNDC: &nameserver.RNDC{Address: b.Control, Key: key(b.ControlKey), View: view}},
 		})
 	}
@@ -120,9 +121,9 @@ func testViews(t *testing.T, v stack.BINDVersion) {
 	}
 }
 
-func TestDNSSEC(t *testing.T) { stack.OnEachBIND(t, testDNSSEC) }
+func TestSigningFollowsThePolicy(t *testing.T) { stack.OnEachBIND(t, testSigningFollowsThePolicy) }
 
-func testDNSSEC(t *testing.T, v stack.BINDVersion) {
+func testSigningFollowsThePolicy(t *testing.T, v stack.BINDVersion) {
 	ctx := t.Context()
 	b := startBIND(t, stack.ForTest(t), stack.BINDConfig{Version: v})
 	s := open(t, b, v1alpha1.Primary, startSeed(t))
@@ -148,7 +149,7 @@ func testDNSSEC(t *testing.T, v stack.BINDVersion) {
 	if err := update(ctx, s, z.Zone); err != nil {
 		t.Error(err)
 	}
-	if changed, err := s.Ensure(ctx, z, never(t)); changed || err != nil {
+	if changed, err := s.Ensure(ctx, z, noContent(t)); changed || err != nil {
 		t.Errorf("again: %t, %v", changed, err)
 	}
 	b.Kill()
@@ -161,26 +162,26 @@ func testDNSSEC(t *testing.T, v stack.BINDVersion) {
 		t.Fatal(err)
 	}
 	if after := signed(true); !slices.Equal(after, before) {
-		t.Errorf("filled again, the keys are others: DS %q, before %q", after, before)
+		t.Errorf("the keys changed when the zone was restored: DS %q, before %q", after, before)
 	}
 	z.DNSSECPolicy = ""
-	if changed, err := s.Ensure(ctx, z, never(t)); !changed || err != nil {
+	if changed, err := s.Ensure(ctx, z, noContent(t)); !changed || err != nil {
 		t.Errorf("without the policy: %t, %v; want true, nil", changed, err)
 	}
-	if changed, err := s.Ensure(ctx, z, never(t)); changed || err != nil {
+	if changed, err := s.Ensure(ctx, z, noContent(t)); changed || err != nil {
 		out, _ := rndcTool(t, b, "showzone", z.Zone)
 		t.Errorf("without the policy, again: %t, %v (%s)", changed, err, out)
 	}
 	if out, err := rndcTool(t, b, "showzone", z.Zone); err != nil || !strings.Contains(out, `dnssec-policy "insecure"`) {
-		t.Errorf("%s, %v; want the policy that takes signatures away in order", out, err)
+		t.Errorf("%s, %v; want the policy that removes signatures safely", out, err)
 	}
 	z.DNSSECPolicy = "default"
-	if changed, err := s.Ensure(ctx, z, never(t)); !changed || err != nil {
+	if changed, err := s.Ensure(ctx, z, noContent(t)); !changed || err != nil {
 		t.Errorf("with the policy again: %t, %v; want true, nil", changed, err)
 	}
 	z.DNSSECPolicy = "missing"
 	var unsupported *nameserver.Unsupported
-	if _, err := s.Ensure(ctx, z, never(t)); !errors.As(err, &unsupported) {
+	if _, err := s.Ensure(ctx, z, noContent(t)); !errors.As(err, &unsupported) {
 		t.Errorf("a policy that the server does not know: %v; want *Unsupported", err)
 	}
 }

@@ -16,17 +16,18 @@ import (
 	"github.com/spokedns/spokedns/zonecontroller/nameserver"
 )
 
-// TestWhatOthersWroteStays damages what a server has beside a zone, or has it refuse the zone: the file is whole, and with it what
-// somebody else wrote.
-func TestWhatOthersWroteStays(t *testing.T) { stack.OnEachBIND(t, testWhatOthersWroteStays) }
+// The journal or the signed copy of a zone is unusable. The zone file is intact, so its unmanaged records must survive.
+func TestRepairKeepsUnmanagedRecords(t *testing.T) {
+	stack.OnEachBIND(t, testRepairKeepsUnmanagedRecords)
+}
 
-func testWhatOthersWroteStays(t *testing.T, v stack.BINDVersion) {
+func testRepairKeepsUnmanagedRecords(t *testing.T, v stack.BINDVersion) {
 	for name, c := range map[string]struct {
 		policy string
-		damage func(t *testing.T, b *stack.BIND) // with the server ended
+		damage func(t *testing.T, b *stack.BIND) // called while the server is stopped
 	}{
-		"the journal is cut": {"", func(t *testing.T, b *stack.BIND) { shorten(t, b, "spokedns.*.jnl") }},
-		"the file is put back to a serial that the journal leaves out": {"", func(t *testing.T, b *stack.BIND) {
+		"the journal is truncated": {"", func(t *testing.T, b *stack.BIND) { truncate(t, b, "spokedns.*.jnl") }},
+		"the file has an older serial that is not in the journal": {"", func(t *testing.T, b *stack.BIND) {
 			for _, path := range matches(t, b, "spokedns.*.db") {
 				text, err := os.ReadFile(path)
 				older := bytes.Replace(text, []byte("100        ; serial"), []byte("50 ; serial"), 1)
@@ -55,11 +56,11 @@ func testWhatOthersWroteStays(t *testing.T, v stack.BINDVersion) {
 			if _, err := s.Ensure(ctx, z, content(z.Zone, 5, 3)); err != nil {
 				t.Fatal(err)
 			}
-			byDefault(t, b, z.Zone)
+			useDefaultInlineSigning(t, b, z.Zone)
 			if err := update(ctx, s, z.Zone); err != nil {
 				t.Fatal(err)
 			}
-			raise(t, s, z.Zone, 100)
+			raiseSerial(t, s, z.Zone, 100)
 			if out, err := rndcTool(t, b, "sync", z.Zone); err != nil {
 				t.Fatalf("%v: %s", err, out)
 			}
@@ -73,24 +74,24 @@ func testWhatOthersWroteStays(t *testing.T, v stack.BINDVersion) {
 				t.Error(err)
 			}
 			if err := stack.EventuallyAnswers(ctx, b.Addr, "added.example.org", "A", "192.0.2.1"); err != nil {
-				t.Errorf("what somebody else wrote: %v", err)
+				t.Errorf("the unmanaged record: %v", err)
 			}
 			if err := update(ctx, s, z.Zone); err != nil {
-				t.Errorf("it takes no updates: %v", err)
+				t.Errorf("the zone refuses updates: %v", err)
 			}
-			if changed, err := s.Ensure(ctx, z, never(t)); changed || err != nil {
+			if changed, err := s.Ensure(ctx, z, noContent(t)); changed || err != nil {
 				t.Errorf("again: %t, %v; want nothing to do", changed, err)
 			}
 			z.AllowTransfer = []string{"192.0.2.1"}
-			if changed, err := s.Ensure(ctx, z, never(t)); !changed || err != nil {
+			if changed, err := s.Ensure(ctx, z, noContent(t)); !changed || err != nil {
 				t.Errorf("another configuration: %t, %v; want true, nil", changed, err)
 			}
 		})
 	}
 }
 
-// raise gives a zone a later serial, as a primary gets that overtakes others.
-func raise(t *testing.T, s *nameserver.Server, zone string, serial int) {
+// raiseSerial sets a later serial, as the controller does when a primary must overtake others.
+func raiseSerial(t *testing.T, s *nameserver.Server, zone string, serial int) {
 	t.Helper()
 	sets, _, err := s.DNS().Transfer(t.Context(), zone)
 	i := slices.IndexFunc(sets, func(r backend.RRset) bool { return r.Type == "SOA" })
@@ -106,8 +107,8 @@ func raise(t *testing.T, s *nameserver.Server, zone string, serial int) {
 	}
 }
 
-// byDefault has a signed zone of ours as one that was made without a word about where its signatures are.
-func byDefault(t *testing.T, b *stack.BIND, zone string) {
+// useDefaultInlineSigning recreates a signed zone without its inline-signing option, so that BIND's default applies.
+func useDefaultInlineSigning(t *testing.T, b *stack.BIND, zone string) {
 	t.Helper()
 	out, err := rndcTool(t, b, "showzone", zone)
 	if err != nil {
@@ -124,13 +125,12 @@ func byDefault(t *testing.T, b *stack.BIND, zone string) {
 	}
 }
 
-// TestAZoneThatIsRefusedIsLeftAlone has a server start with a limit that a zone is beyond: that is said, and the zone is there
-// again when the limit is raised.
-func TestAZoneThatIsRefusedIsLeftAlone(t *testing.T) {
-	stack.OnEachBIND(t, testAZoneThatIsRefusedIsLeftAlone)
+// The server restarts with a limit that the zone exceeds. Ensure reports that, and the zone loads again once the limit is raised.
+func TestZoneOverALimitIsKept(t *testing.T) {
+	stack.OnEachBIND(t, testZoneOverALimitIsKept)
 }
 
-func testAZoneThatIsRefusedIsLeftAlone(t *testing.T, v stack.BINDVersion) {
+func testZoneOverALimitIsKept(t *testing.T, v stack.BINDVersion) {
 	ctx := t.Context()
 	b := startBIND(t, stack.ForTest(t), stack.BINDConfig{Version: v, Options: "max-records-per-type 0;"})
 	z := nameserver.ZoneConfig{Zone: "example.org"}
@@ -156,11 +156,11 @@ func testAZoneThatIsRefusedIsLeftAlone(t *testing.T, v stack.BINDVersion) {
 		return open(t, b, v1alpha1.Primary, startSeed(t))
 	}
 	s = restart("max-records-per-type 100;")
-	if changed, err := s.Ensure(ctx, z, never(t)); changed || err == nil || !strings.Contains(err.Error(), "too many records") {
+	if changed, err := s.Ensure(ctx, z, noContent(t)); changed || err == nil || !strings.Contains(err.Error(), "too many records") {
 		t.Errorf("Ensure: %t, %v; want the server's reason and nothing done", changed, err)
 	}
 	s = restart("max-records-per-type 0;")
-	if changed, err := s.Ensure(ctx, z, never(t)); changed || err != nil {
+	if changed, err := s.Ensure(ctx, z, noContent(t)); changed || err != nil {
 		t.Errorf("Ensure: %t, %v; want nothing to do", changed, err)
 	}
 	sets, _, err := s.DNS().Transfer(ctx, z.Zone)

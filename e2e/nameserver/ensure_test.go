@@ -8,9 +8,9 @@ import (
 	"github.com/spokedns/spokedns/zonecontroller/nameserver"
 )
 
-func TestEnsureOnBIND(t *testing.T) { stack.OnEachBIND(t, testEnsureOnBIND) }
+func TestEnsureCreatesAZoneOnce(t *testing.T) { stack.OnEachBIND(t, testEnsureCreatesAZoneOnce) }
 
-func testEnsureOnBIND(t *testing.T, v stack.BINDVersion) {
+func testEnsureCreatesAZoneOnce(t *testing.T, v stack.BINDVersion) {
 	ctx := t.Context()
 	b := startBIND(t, stack.ForTest(t), stack.BINDConfig{Version: v})
 	s := open(t, b, v1alpha1.Primary, startSeed(t))
@@ -34,7 +34,7 @@ func testEnsureOnBIND(t *testing.T, v stack.BINDVersion) {
 	if err := stack.EventuallyAnswers(ctx, b.Addr, "host4.example.org", "A", "10.0.0.4"); err != nil {
 		t.Error(err)
 	}
-	if changed, err = s.Ensure(ctx, z, never(t)); err != nil || changed {
+	if changed, err = s.Ensure(ctx, z, noContent(t)); err != nil || changed {
 		t.Errorf("Ensure again: %t, %v; want false, nil", changed, err)
 	}
 }

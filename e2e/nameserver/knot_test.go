@@ -16,7 +16,7 @@ import (
 	"github.com/spokedns/spokedns/zonecontroller/nameserver/knot"
 )
 
-func TestKnot(t *testing.T) {
+func TestKnotZonesAreManaged(t *testing.T) {
 	ctx := t.Context()
 	st := stack.ForTest(t)
 	k, err := st.Knot(ctx, stack.KnotConfig{Name: "knot-1"})
@@ -27,14 +27,14 @@ func TestKnot(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	from := startSeed(t)
+	seeder := startSeed(t)
 	program, err := stack.System("knotc", "knot")
 	if err != nil {
 		t.Fatal(err)
 	}
 	server := func(k *stack.Knot, role v1alpha1.Role) *nameserver.Server {
-		return with(t, nameserver.Config{
-			Name: k.Addr, Role: role, Address: k.Addr, TSIG: key(k.Key), Seed: from,
+		return newServer(t, nameserver.Config{
+			Name: k.Addr, Role: role, Address: k.Addr, TSIG: key(k.Key), Seed: seeder,
 			Control: nameserver.Control{Knot: &nameserver.Knot{Socket: k.Socket, Program: program}},
 		})
 	}
@@ -47,14 +47,14 @@ func TestKnot(t *testing.T) {
 	if changed, err := s.Ensure(ctx, z, content(z.Zone, 5, 300)); !changed || err != nil {
 		t.Fatalf("Ensure: %t, %v; want true, nil", changed, err)
 	}
-	if changed, err := s.Ensure(ctx, z, never(t)); changed || err != nil {
+	if changed, err := s.Ensure(ctx, z, noContent(t)); changed || err != nil {
 		t.Errorf("again: %t, %v; want false, nil", changed, err)
 	}
 	if err := update(ctx, s, z.Zone); err != nil {
 		t.Errorf("update: %v", err)
 	}
 	z.AllowTransfer = z.AllowTransfer[:1]
-	if changed, err := s.Ensure(ctx, z, never(t)); !changed || err != nil {
+	if changed, err := s.Ensure(ctx, z, noContent(t)); !changed || err != nil {
 		t.Errorf("another configuration: %t, %v; want true, nil", changed, err)
 	}
 	if err := stack.EventuallyAnswers(ctx, k.Addr, "added.example.org", "A", "192.0.2.1"); err != nil {
@@ -62,10 +62,10 @@ func TestKnot(t *testing.T) {
 	}
 
 	mirror := nameserver.ZoneConfig{Zone: z.Zone, Primaries: []nameserver.Endpoint{{Addr: k.Addr, Key: key(k.Key)}}}
-	if changed, err := secondary.Ensure(ctx, mirror, never(t)); !changed || err != nil {
+	if changed, err := secondary.Ensure(ctx, mirror, noContent(t)); !changed || err != nil {
 		t.Errorf("secondary: %t, %v; want true, nil", changed, err)
 	}
-	if changed, err := secondary.Ensure(ctx, mirror, never(t)); changed || err != nil {
+	if changed, err := secondary.Ensure(ctx, mirror, noContent(t)); changed || err != nil {
 		t.Errorf("secondary, again: %t, %v; want false, nil", changed, err)
 	}
 
@@ -89,14 +89,14 @@ func TestKnot(t *testing.T) {
 			t.Errorf("secondary: %v", err)
 		}
 	})
-	t.Run("a zone of somebody else's", func(t *testing.T) {
+	t.Run("an unmanaged zone is kept", func(t *testing.T) {
 		for _, args := range [][]string{{"conf-begin"}, {"conf-set", "zone[own.test]"}, {"conf-commit"}} {
 			if out, err := exec.CommandContext(ctx, program, append([]string{"-s", k.Socket}, args...)...).CombinedOutput(); err != nil {
 				t.Fatalf("%v: %s", err, out)
 			}
 		}
 		var unsupported *nameserver.Unsupported
-		if _, err := s.Ensure(ctx, nameserver.ZoneConfig{Zone: "own.test"}, never(t)); !errors.As(err, &unsupported) {
+		if _, err := s.Ensure(ctx, nameserver.ZoneConfig{Zone: "own.test"}, noContent(t)); !errors.As(err, &unsupported) {
 			t.Errorf("Ensure: %v; want *Unsupported", err)
 		}
 		if err := s.Remove(ctx, "own.test"); err != nil {
@@ -135,8 +135,9 @@ func TestKnot(t *testing.T) {
 		if err := k.Restart(ctx); err != nil {
 			t.Fatal(err)
 		}
-		if changed, err := s.Ensure(ctx, z, never(t)); err == nil || !strings.Contains(err.Error(), "a key of the zone is missing, or its file") {
-			t.Errorf("something is missing of a signed zone: %t, %v; want it said and nothing done", changed, err)
+		if changed, err := s.Ensure(ctx, z, noContent(t)); err == nil ||
+			!strings.Contains(err.Error(), "a key of the zone is missing, or its file") {
+			t.Errorf("a signed zone without its file: %t, %v; want an error about the missing file", changed, err)
 		}
 		k.Kill()
 		for _, path := range glob(t, k, "*.away") {
@@ -152,7 +153,7 @@ func TestKnot(t *testing.T) {
 		}
 		var unsupported *nameserver.Unsupported
 		z.DNSSECPolicy = ""
-		if _, err := s.Ensure(ctx, z, never(t)); !errors.As(err, &unsupported) {
+		if _, err := s.Ensure(ctx, z, noContent(t)); !errors.As(err, &unsupported) {
 			t.Errorf("not signed any more: %v; want *Unsupported", err)
 		}
 	})
@@ -173,20 +174,21 @@ func TestKnot(t *testing.T) {
 		if err := k.Restart(ctx); err != nil {
 			t.Fatal(err)
 		}
-		if changed, err := s.Ensure(ctx, z, never(t)); err == nil || !strings.Contains(err.Error(), "a key of the zone is missing, or its file") {
-			t.Errorf("%t, %v; want it said and nothing done", changed, err)
+		if changed, err := s.Ensure(ctx, z, noContent(t)); err == nil ||
+			!strings.Contains(err.Error(), "a key of the zone is missing, or its file") {
+			t.Errorf("%t, %v; want an error about the missing file", changed, err)
 		}
 	})
-	t.Run("not there", func(t *testing.T) {
+	t.Run("unreachable server", func(t *testing.T) {
 		k.Stop()
 		var unreachable *nameserver.Unreachable
-		if _, err := s.Ensure(ctx, z, never(t)); !errors.As(err, &unreachable) {
+		if _, err := s.Ensure(ctx, z, noContent(t)); !errors.As(err, &unreachable) {
 			t.Errorf("Ensure: %v; want *Unreachable", err)
 		}
 	})
 }
 
-// glob finds files of a server, at least one.
+// glob returns the server's matching files, and requires at least one.
 func glob(t *testing.T, k *stack.Knot, pattern string) []string {
 	t.Helper()
 	files, err := filepath.Glob(filepath.Join(k.Dir, pattern))
@@ -196,9 +198,8 @@ func glob(t *testing.T, k *stack.Knot, pattern string) []string {
 	return files
 }
 
-// TestKnotIsCutAnywhere cuts the making of a zone before every command. Somebody else, who knows nothing of it,
-// ends it, and the transaction that was left open.
-func TestKnotIsCutAnywhere(t *testing.T) {
+// The creation of a zone is interrupted before each command. A new client must close the open transaction and complete the zone.
+func TestInterruptedKnotEnsureResumes(t *testing.T) {
 	ctx := t.Context()
 	k, err := stack.ForTest(t).Knot(ctx, stack.KnotConfig{Name: "knot-1"})
 	if err != nil {
@@ -208,15 +209,15 @@ func TestKnotIsCutAnywhere(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	from := startSeed(t)
+	seeder := startSeed(t)
 	server := func(program string) *nameserver.Server {
-		return with(t, nameserver.Config{
-			Name: k.Addr, Role: v1alpha1.Primary, Address: k.Addr, TSIG: key(k.Key), Seed: from,
+		return newServer(t, nameserver.Config{
+			Name: k.Addr, Role: v1alpha1.Primary, Address: k.Addr, TSIG: key(k.Key), Seed: seeder,
 			Control: nameserver.Control{Knot: &nameserver.Knot{Socket: k.Socket, Program: program}},
 		})
 	}
 	for at, done := 0, false; !done; at++ {
-		// Runs are counted, and those after the last that is let through fail for good.
+		// The script counts its runs, and fails all runs after the allowed number.
 		dir := t.TempDir()
 		cut := filepath.Join(dir, "knotc")
 		script := fmt.Sprintf("#!/bin/sh\nread -r n < %[1]s/runs\necho $((n + 1)) > %[1]s/runs\n"+
@@ -233,7 +234,7 @@ func TestKnotIsCutAnywhere(t *testing.T) {
 		if _, err := other.Ensure(ctx, z, content(z.Zone, 3, 2)); err != nil {
 			t.Fatalf("cut at %d: %v", at, err)
 		}
-		if changed, err := other.Ensure(ctx, z, never(t)); changed || err != nil {
+		if changed, err := other.Ensure(ctx, z, noContent(t)); changed || err != nil {
 			t.Errorf("cut at %d, again: %t, %v; want nothing to do", at, changed, err)
 		}
 		if err := update(ctx, other, z.Zone); err != nil {

@@ -15,16 +15,16 @@ import (
 	"github.com/spokedns/spokedns/zonecontroller/nameserver"
 )
 
-const ownZone = "$TTL 60\n@ SOA ns hostmaster 4 3600 600 604800 60\n@ NS ns\nns A 127.0.0.1\n"
+const staticZone = "$TTL 60\n@ SOA ns hostmaster 4 3600 600 604800 60\n@ NS ns\nns A 127.0.0.1\n"
 
-// own is a server with a zone of its own configuration, and another one that it cannot load.
-func own(t *testing.T, v stack.BINDVersion) *stack.BIND {
+// startWithStaticZones starts a BIND with two zones in named.conf, one of which cannot be loaded.
+func startWithStaticZones(t *testing.T, v stack.BINDVersion) *stack.BIND {
 	t.Helper()
 	b := startBIND(t, stack.ForTest(t), stack.BINDConfig{Version: v, Statements: `
 		zone "own.test" { type primary; file "own.db"; allow-update { key "externaldns"; }; allow-transfer { key "externaldns"; }; };
 		zone "broken.test" { type primary; file "missing.db"; };
 	`})
-	if err := os.WriteFile(filepath.Join(b.Dir, "own.db"), []byte(ownZone), 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(b.Dir, "own.db"), []byte(staticZone), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	b.Stop()
@@ -34,15 +34,14 @@ func own(t *testing.T, v stack.BINDVersion) *stack.BIND {
 	return b
 }
 
-// TestZonesOfOthersStay has zones of the server's own configuration, and one that somebody added by rndc, stay
-// as they are, whatever is asked for. BIND itself would delete them when told to.
-func TestZonesOfOthersStay(t *testing.T) { stack.OnEachBIND(t, testZonesOfOthersStay) }
+// Ensure and Remove do not change zones from named.conf, or zones that a user added with rndc. BIND itself would allow deleting them.
+func TestUnmanagedZonesAreKept(t *testing.T) { stack.OnEachBIND(t, testUnmanagedZonesAreKept) }
 
-func testZonesOfOthersStay(t *testing.T, v stack.BINDVersion) {
+func testUnmanagedZonesAreKept(t *testing.T, v stack.BINDVersion) {
 	ctx := t.Context()
-	b := own(t, v)
+	b := startWithStaticZones(t, v)
 	s := open(t, b, v1alpha1.Primary, startSeed(t))
-	if err := os.WriteFile(filepath.Join(b.Dir, "added.db"), []byte(ownZone), 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(b.Dir, "added.db"), []byte(staticZone), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	out, err := rndcTool(t, b, "addzone", "added.test", `{ type primary; file "added.db"; allow-update { key "externaldns"; }; };`)
@@ -51,7 +50,7 @@ func testZonesOfOthersStay(t *testing.T, v stack.BINDVersion) {
 	}
 	for _, zone := range []string{"own.test", "added.test"} {
 		z := nameserver.ZoneConfig{Zone: zone, AllowTransfer: []string{"192.0.2.1"}}
-		if changed, err := s.Ensure(ctx, z, never(t)); changed || err != nil {
+		if changed, err := s.Ensure(ctx, z, noContent(t)); changed || err != nil {
 			t.Errorf("Ensure %s: %t, %v; want to use it as it is", zone, changed, err)
 		}
 		if err := update(ctx, s, zone); err != nil {
@@ -65,27 +64,27 @@ func testZonesOfOthersStay(t *testing.T, v stack.BINDVersion) {
 		}
 	}
 	var unsupported *nameserver.Unsupported
-	if changed, err := s.Ensure(ctx, nameserver.ZoneConfig{Zone: "broken.test"}, never(t)); changed || !errors.As(err, &unsupported) {
+	if changed, err := s.Ensure(ctx, nameserver.ZoneConfig{Zone: "broken.test"}, noContent(t)); changed || !errors.As(err, &unsupported) {
 		t.Errorf("a broken zone: %t, %v; want *Unsupported", changed, err)
 	}
 }
 
-func TestServersThatCannotMakeZones(t *testing.T) {
-	stack.OnEachBIND(t, testServersThatCannotMakeZones)
+func TestUnusableServersAreReported(t *testing.T) {
+	stack.OnEachBIND(t, testUnusableServersAreReported)
 }
 
-func testServersThatCannotMakeZones(t *testing.T, v stack.BINDVersion) {
+func testUnusableServersAreReported(t *testing.T, v stack.BINDVersion) {
 	ctx := t.Context()
-	from := startSeed(t)
+	seeder := startSeed(t)
 	open := func(b *stack.BIND, edit func(*nameserver.Config)) *nameserver.Server {
 		cfg := nameserver.Config{
-			Name: "primary-1", Role: v1alpha1.Primary, Address: b.Addr, TSIG: key(b.Key), Seed: from,
+			Name: "primary-1", Role: v1alpha1.Primary, Address: b.Addr, TSIG: key(b.Key), Seed: seeder,
 			Control: nameserver.Control{RNDC: &nameserver.RNDC{Address: b.Control, Key: key(b.ControlKey)}},
 		}
 		edit(&cfg)
-		return with(t, cfg)
+		return newServer(t, cfg)
 	}
-	b := own(t, v)
+	b := startWithStaticZones(t, v)
 	z := nameserver.ZoneConfig{Zone: "example.org"}
 	free, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -98,10 +97,10 @@ func testServersThatCannotMakeZones(t *testing.T, v stack.BINDVersion) {
 	var denied *nameserver.Denied
 	var unreachable *nameserver.Unreachable
 	for _, tt := range []struct {
-		name string
-		edit func(*nameserver.Config)
-		want any
-		says string
+		name     string
+		edit     func(*nameserver.Config)
+		want     any
+		wantText string
 	}{
 		{"no control", func(c *nameserver.Config) { c.Control = nameserver.Control{} }, &unsupported, "set spec.control of the DNSServer"},
 		{"no TSIG key", func(c *nameserver.Config) { c.TSIG.Name, c.TSIG.Secret, c.TSIG.Algorithm = "", "", "" }, &unsupported, "spec.tsig"},
@@ -112,16 +111,16 @@ func testServersThatCannotMakeZones(t *testing.T, v stack.BINDVersion) {
 		},
 		{"a TSIG key that the server does not know", func(c *nameserver.Config) { c.TSIG.Name = "other" }, &denied, "other"},
 		{"another TSIG secret", func(c *nameserver.Config) { c.TSIG.Secret = "YW5vdGhlcg==" }, &denied, "externaldns"},
-		{"nobody there", func(c *nameserver.Config) { c.Control.RNDC.Address = down }, &unreachable, "is not reached"},
+		{"unreachable control channel", func(c *nameserver.Config) { c.Control.RNDC.Address = down }, &unreachable, "is not reached"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			s := open(b, tt.edit)
-			if _, err := s.Ensure(ctx, z, never(t)); !errors.As(err, tt.want) || !strings.Contains(err.Error(), tt.says) {
-				t.Errorf("Ensure: %v; want %T that says %q", err, tt.want, tt.says)
+			if _, err := s.Ensure(ctx, z, noContent(t)); !errors.As(err, tt.want) || !strings.Contains(err.Error(), tt.wantText) {
+				t.Errorf("Ensure: %v; want %T that contains %q", err, tt.want, tt.wantText)
 			}
 		})
 	}
-	t.Run("what is healthy", func(t *testing.T) {
+	t.Run("Probe reports the control channel", func(t *testing.T) {
 		h, err := open(b, func(*nameserver.Config) {}).Probe(ctx)
 		if err != nil || !h.Controlled || h.Control != nil || !strings.HasPrefix(h.Version, "BIND 9") || h.Skew != 0 {
 			t.Errorf("%+v, %v", h, err)
@@ -131,7 +130,7 @@ func testServersThatCannotMakeZones(t *testing.T, v stack.BINDVersion) {
 			t.Errorf("another secret: %+v, %v", h, err)
 		}
 	})
-	t.Run("a zone that BIND serves empty by itself", func(t *testing.T) {
+	t.Run("a built-in empty zone", func(t *testing.T) {
 		b := startBIND(t, stack.ForTest(t), stack.BINDConfig{Version: v, Options: "empty-zones-enable yes; recursion yes;"})
 		s := open(b, func(*nameserver.Config) {})
 		const zone = "168.192.in-addr.arpa"

@@ -18,24 +18,23 @@ import (
 	"github.com/spokedns/spokedns/zonecontroller/nameserver"
 )
 
-// TestLossIsFilled loses what a server holds, in every way there is, and fills it again.
-func TestLossIsFilled(t *testing.T) { stack.OnEachBIND(t, testLossIsFilled) }
+func TestLostZoneIsRestored(t *testing.T) { stack.OnEachBIND(t, testLostZoneIsRestored) }
 
-func testLossIsFilled(t *testing.T, v stack.BINDVersion) {
+func testLostZoneIsRestored(t *testing.T, v stack.BINDVersion) {
 	for _, loss := range []struct {
 		name string
-		lose func(t *testing.T, b *stack.BIND) // with the server ended
+		lose func(t *testing.T, b *stack.BIND) // called while the server is stopped
 	}{
 		{"the zone's file", func(t *testing.T, b *stack.BIND) { erase(t, b, "spokedns.*") }},
 		{"the disk", func(t *testing.T, b *stack.BIND) { erase(t, b, "spokedns.*", "*.nzd*") }},
 		{"the list of zones", func(t *testing.T, b *stack.BIND) { erase(t, b, "*.nzd*") }},
-		{"the end of the zone's file", func(t *testing.T, b *stack.BIND) { shorten(t, b, "spokedns.*.db") }},
+		{"the end of the zone's file", func(t *testing.T, b *stack.BIND) { truncate(t, b, "spokedns.*.db") }},
 	} {
 		t.Run(loss.name, func(t *testing.T) {
 			ctx := t.Context()
 			b := startBIND(t, stack.ForTest(t), stack.BINDConfig{Version: v})
-			from := startSeed(t)
-			s := open(t, b, v1alpha1.Primary, from)
+			seeder := startSeed(t)
+			s := open(t, b, v1alpha1.Primary, seeder)
 			z := nameserver.ZoneConfig{Zone: "example.org"}
 			if _, err := s.Ensure(ctx, z, content(z.Zone, 5, 3)); err != nil {
 				t.Fatal(err)
@@ -52,7 +51,7 @@ func testLossIsFilled(t *testing.T, v stack.BINDVersion) {
 			if err := b.Restart(ctx); err != nil {
 				t.Fatal(err)
 			}
-			s = open(t, b, v1alpha1.Primary, from) // one without a connection to a server that was killed
+			s = open(t, b, v1alpha1.Primary, seeder) // a new client, because the server was killed
 			left := matches(t, b, "spokedns.*.db")
 			changed, err := s.Ensure(ctx, z, content(z.Zone, before.SOA.Serial+1, 4))
 			if err != nil || !changed {
@@ -62,22 +61,22 @@ func testLossIsFilled(t *testing.T, v stack.BINDVersion) {
 				t.Error(err)
 			}
 			if err := stack.EventuallyAnswers(ctx, b.Addr, "added.example.org", "A"); err != nil {
-				t.Errorf("of the life before: %v", err)
+				t.Errorf("the record from before the loss: %v", err)
 			}
 			if after, err := s.State(ctx, z.Zone); err != nil || after.SOA.Serial != 7 {
 				t.Errorf("%+v, %v; want serial 7", after, err)
 			}
 			for _, path := range left {
 				if _, err := os.Stat(path); err != nil {
-					t.Errorf("somebody could have read more of it: %v", err)
+					t.Errorf("the old file must be kept for manual recovery: %v", err)
 				}
 			}
 		})
 	}
 }
 
-// TestNothingIsLetGoWithoutContent has a zone that cannot be read stay as it is while there is no other content.
-func TestNothingIsLetGoWithoutContent(t *testing.T) {
+// An unreadable zone is not removed until there is content to replace it.
+func TestDamagedZoneIsKeptWithoutContent(t *testing.T) {
 	ctx := t.Context()
 	b := startBIND(t, stack.ForTest(t), stack.BINDConfig{})
 	s := open(t, b, v1alpha1.Primary, startSeed(t))
@@ -86,7 +85,7 @@ func TestNothingIsLetGoWithoutContent(t *testing.T) {
 		t.Fatal(err)
 	}
 	b.Kill()
-	shorten(t, b, "spokedns.*.db")
+	truncate(t, b, "spokedns.*.db")
 	if err := b.Restart(ctx); err != nil {
 		t.Fatal(err)
 	}
@@ -100,12 +99,12 @@ func TestNothingIsLetGoWithoutContent(t *testing.T) {
 	}
 }
 
-// shorten cuts files in the middle.
-func shorten(t *testing.T, b *stack.BIND, pattern string) {
+// truncate cuts the matching files to half their size.
+func truncate(t *testing.T, b *stack.BIND, pattern string) {
 	t.Helper()
 	paths := matches(t, b, pattern)
 	if len(paths) == 0 {
-		t.Fatalf("nothing is called %q", pattern)
+		t.Fatalf("no file matches %q", pattern)
 	}
 	for _, path := range paths {
 		info, err := os.Stat(path)
@@ -121,7 +120,7 @@ func shorten(t *testing.T, b *stack.BIND, pattern string) {
 func erase(t *testing.T, b *stack.BIND, patterns ...string) {
 	t.Helper()
 	if erased, err := b.Erase(patterns...); err != nil || erased == 0 {
-		t.Fatalf("%d files are called %q: %v", erased, patterns, err)
+		t.Fatalf("%d files match %q: %v", erased, patterns, err)
 	}
 }
 
@@ -134,11 +133,10 @@ func matches(t *testing.T, b *stack.BIND, pattern string) []string {
 	return all
 }
 
-// TestNeverNoSuchName asks without pause while a zone of 1,000 records comes and goes: the server either knows nothing of the
-// zone, or all of it.
-func TestNeverNoSuchName(t *testing.T) { stack.OnEachBIND(t, testNeverNoSuchName) }
+// The test queries continuously while a zone with 1,000 records is created and removed. No response may be NXDOMAIN.
+func TestPartialZoneIsNeverServed(t *testing.T) { stack.OnEachBIND(t, testPartialZoneIsNeverServed) }
 
-func testNeverNoSuchName(t *testing.T, v stack.BINDVersion) {
+func testPartialZoneIsNeverServed(t *testing.T, v stack.BINDVersion) {
 	ctx := t.Context()
 	b := startBIND(t, stack.ForTest(t), stack.BINDConfig{Version: v})
 	s := open(t, b, v1alpha1.Primary, startSeed(t))
@@ -170,7 +168,7 @@ func testNeverNoSuchName(t *testing.T, v stack.BINDVersion) {
 	}
 }
 
-// watch asks for an address without pause until the function it returns is called, which tells the answers.
+// watch queries a name continuously. The returned function stops the queries, and returns the count of each kind of response.
 func watch(t *testing.T, addr, name string) func() map[string]int {
 	t.Helper()
 	counts := map[string]int{}
@@ -208,10 +206,10 @@ func watch(t *testing.T, addr, name string) func() map[string]int {
 	}
 }
 
-// TestManyRecords fills zones whose file is still being written when they are made primaries.
-func TestManyRecords(t *testing.T) { stack.OnEachBIND(t, testManyRecords) }
+// These zones are so large that BIND is still writing their files when they become primaries.
+func TestLargeZonesAreComplete(t *testing.T) { stack.OnEachBIND(t, testLargeZonesAreComplete) }
 
-func testManyRecords(t *testing.T, v stack.BINDVersion) {
+func testLargeZonesAreComplete(t *testing.T, v stack.BINDVersion) {
 	ctx := t.Context()
 	b := startBIND(t, stack.ForTest(t), stack.BINDConfig{Version: v})
 	s := open(t, b, v1alpha1.Primary, startSeed(t))
@@ -229,10 +227,11 @@ func testManyRecords(t *testing.T, v stack.BINDVersion) {
 	}
 }
 
-// TestContentThatIsRefused leaves nothing behind: neither a zone nor files.
-func TestContentThatIsRefused(t *testing.T) { stack.OnEachBIND(t, testContentThatIsRefused) }
+func TestRefusedContentLeavesNothing(t *testing.T) {
+	stack.OnEachBIND(t, testRefusedContentLeavesNothing)
+}
 
-func testContentThatIsRefused(t *testing.T, v stack.BINDVersion) {
+func testRefusedContentLeavesNothing(t *testing.T, v stack.BINDVersion) {
 	ctx := t.Context()
 	b := startBIND(t, stack.ForTest(t), stack.BINDConfig{Version: v})
 	s := open(t, b, v1alpha1.Primary, startSeed(t))
@@ -244,5 +243,5 @@ func testContentThatIsRefused(t *testing.T, v stack.BINDVersion) {
 	if state, err := s.State(ctx, z.Zone); err != nil || state.Is != nameserver.Absent {
 		t.Errorf("%+v, %v; want nothing", state, err)
 	}
-	nothingLeft(t, b, "spokedns.")
+	awaitNoFiles(t, b, "spokedns.")
 }

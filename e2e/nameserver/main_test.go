@@ -1,4 +1,4 @@
-// Package nameserver tests how zones come and go, on real servers.
+// Package nameserver tests the creation, repair and removal of zones on real servers.
 package nameserver
 
 import (
@@ -25,7 +25,6 @@ func key(k stack.TSIGKey) keyfile.Key {
 	return keyfile.Key{Name: k.Name, Algorithm: k.Algorithm, Secret: k.Secret}
 }
 
-// startBIND starts a BIND server in a stack of the test's.
 func startBIND(t *testing.T, s *stack.Stack, cfg stack.BINDConfig) *stack.BIND {
 	t.Helper()
 	b, err := s.BIND(t.Context(), cfg)
@@ -35,7 +34,7 @@ func startBIND(t *testing.T, s *stack.Stack, cfg stack.BINDConfig) *stack.BIND {
 	return b
 }
 
-// startSeed serves first contents until the test ends.
+// startSeed serves the initial content of zones until the test ends.
 func startSeed(t *testing.T) *seed.Server {
 	t.Helper()
 	ctx, cancel := context.WithCancel(context.Background())
@@ -54,16 +53,16 @@ func startSeed(t *testing.T) *seed.Server {
 	return s
 }
 
-// open is a server of that role, controlled by rndc.
+// open returns a client for a BIND in this role, controlled by rndc.
 func open(t *testing.T, b *stack.BIND, role v1alpha1.Role, s *seed.Server) *nameserver.Server {
 	t.Helper()
-	return with(t, nameserver.Config{
+	return newServer(t, nameserver.Config{
 		Name: b.Addr, Role: role, Address: b.Addr, TSIG: key(b.Key), Seed: s,
 		Control: nameserver.Control{RNDC: &nameserver.RNDC{Address: b.Control, Key: key(b.ControlKey)}},
 	})
 }
 
-func with(t *testing.T, cfg nameserver.Config) *nameserver.Server {
+func newServer(t *testing.T, cfg nameserver.Config) *nameserver.Server {
 	t.Helper()
 	s, err := nameserver.New(cfg)
 	if err != nil {
@@ -73,7 +72,7 @@ func with(t *testing.T, cfg nameserver.Config) *nameserver.Server {
 	return s
 }
 
-// content is a zone with a serial and as many addresses as asked for: host0, host1, …
+// content returns a zone with this serial and this number of hosts: host0, host1, …
 func content(zone string, serial uint32, hosts int) nameserver.Content {
 	return func(context.Context) ([]backend.RRset, error) {
 		set := func(name, typ string, values ...string) backend.RRset {
@@ -83,7 +82,7 @@ func content(zone string, serial uint32, hosts int) nameserver.Content {
 			set(zone, "SOA", fmt.Sprintf("ns.%s. hostmaster.%s. %d 3600 600 604800 60", zone, zone, serial)),
 			set(zone, "NS", "ns."+zone),
 			set("ns."+zone, "A", "127.0.0.1"),
-			set("odd_name."+zone, "A", "127.0.0.2"), // a host name to nobody, and all the same a name
+			set("odd_name."+zone, "A", "127.0.0.2"), // a valid domain name, but not a valid host name
 		}
 		for i := range hosts {
 			all = append(all, set(fmt.Sprintf("host%d.%s", i, zone), "A", fmt.Sprintf("10.%d.%d.%d", i>>16, i>>8&255, i&255)))
@@ -92,11 +91,11 @@ func content(zone string, serial uint32, hosts int) nameserver.Content {
 	}
 }
 
-// never is the content of a zone that must not be filled.
-func never(t *testing.T) nameserver.Content {
+// noContent fails the test if the zone's content is requested.
+func noContent(t *testing.T) nameserver.Content {
 	return func(context.Context) ([]backend.RRset, error) {
-		t.Error("content was asked for")
-		return nil, fmt.Errorf("content was asked for")
+		t.Error("unexpected request for the zone's content")
+		return nil, fmt.Errorf("unexpected request for the zone's content")
 	}
 }
 
@@ -110,7 +109,7 @@ func failing(err error) nameserver.Content {
 	return func(context.Context) ([]backend.RRset, error) { return nil, err }
 }
 
-// without leaves out what stands at a name.
+// without omits the records of a name.
 func without(c nameserver.Content, name string) nameserver.Content {
 	return func(ctx context.Context) ([]backend.RRset, error) {
 		all, err := c(ctx)
@@ -136,8 +135,8 @@ func rndcTool(t *testing.T, b *stack.BIND, args ...string) (string, error) {
 	return string(out), err
 }
 
-// nothingLeft waits until a server has no files that begin with the prefix: it deletes them after it has said so.
-func nothingLeft(t *testing.T, b *stack.BIND, prefix string) {
+// awaitNoFiles waits until a server has no files with the prefix. BIND deletes them after it has replied to the command.
+func awaitNoFiles(t *testing.T, b *stack.BIND, prefix string) {
 	t.Helper()
 	err := stack.Eventually(t.Context(), stack.Patience, func(context.Context) error {
 		files, err := b.Files(prefix)

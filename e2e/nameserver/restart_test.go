@@ -9,8 +9,8 @@ import (
 	"github.com/spokedns/spokedns/zonecontroller/nameserver"
 )
 
-// TestZonesOutliveARestart has a server that is busy with questions know every zone that it was given when it starts again.
-// BIND 9.20 ends a removal some time after it has said so, and more so when it is busy.
+// BIND 9.20 completes a removal some time after its reply, especially under load. Zones that are created while the server is busy with
+// queries must still exist after a restart.
 func TestZonesOutliveARestart(t *testing.T) { stack.OnEachBIND(t, testZonesOutliveARestart) }
 
 func testZonesOutliveARestart(t *testing.T, v stack.BINDVersion) {
@@ -19,20 +19,20 @@ func testZonesOutliveARestart(t *testing.T, v stack.BINDVersion) {
 	s := open(t, b, v1alpha1.Primary, startSeed(t))
 	const zones = 100
 	name := func(i int) string { return fmt.Sprintf("kept%d.test", i) }
-	quiet := []func() map[string]int{watch(t, b.Addr, "www.example.org"), watch(t, b.Addr, "www.example.org")}
+	stopQueries := []func() map[string]int{watch(t, b.Addr, "www.example.org"), watch(t, b.Addr, "www.example.org")}
 	for i := range zones {
 		if _, err := s.Ensure(ctx, nameserver.ZoneConfig{Zone: name(i)}, content(name(i), 1, 1)); err != nil {
 			t.Errorf("%s: %v", name(i), err)
 		}
 	}
-	for _, end := range quiet {
+	for _, end := range stopQueries {
 		end()
 	}
 	b.Stop()
 	if err := b.Restart(ctx); err != nil {
 		t.Fatal(err)
 	}
-	if out, err := rndcTool(t, b, "status"); err != nil { // is answered when all zones are loaded
+	if out, err := rndcTool(t, b, "status"); err != nil { // BIND replies once all zones are loaded
 		t.Fatalf("%v: %s", err, out)
 	}
 	for i := range zones {

@@ -16,7 +16,7 @@ import (
 	"github.com/spokedns/spokedns/zonecontroller/nameserver/rndc"
 )
 
-func channel(t *testing.T, b *stack.BIND, k keyfile.Key, now func() time.Time) *rndc.Client {
+func rndcClient(t *testing.T, b *stack.BIND, k keyfile.Key, now func() time.Time) *rndc.Client {
 	t.Helper()
 	c, err := rndc.New(rndc.Config{Addr: b.Control, Key: k, Now: now})
 	if err != nil {
@@ -25,15 +25,14 @@ func channel(t *testing.T, b *stack.BIND, k keyfile.Key, now func() time.Time) *
 	return c
 }
 
-// TestCommands gives named every command there is a method for.
-func TestCommands(t *testing.T) { stack.OnEachBIND(t, testCommands) }
+func TestBINDAcceptsAllCommands(t *testing.T) { stack.OnEachBIND(t, testBINDAcceptsAllCommands) }
 
-func testCommands(t *testing.T, v stack.BINDVersion) {
+func testBINDAcceptsAllCommands(t *testing.T, v stack.BINDVersion) {
 	ctx := t.Context()
 	b := startBIND(t, stack.ForTest(t), stack.BINDConfig{Version: v})
-	c := channel(t, b, key(b.ControlKey), nil)
+	c := rndcClient(t, b, key(b.ControlKey), nil)
 	z := rndc.Zone{Name: "example.org"}
-	if err := os.WriteFile(filepath.Join(b.Dir, "zone.db"), []byte(ownZone), 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(b.Dir, "zone.db"), []byte(staticZone), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	conf := func(more ...clause.Statement) []clause.Statement {
@@ -90,35 +89,34 @@ func testCommands(t *testing.T, v stack.BINDVersion) {
 	}
 	var refused *rndc.Error
 	if err := c.AddZone(ctx, z, conf(clause.Of("allow-query").With(clause.Of("nonsense")))); !errors.As(err, &refused) {
-		t.Errorf("a configuration that means nothing: %v; want *rndc.Error", err)
+		t.Errorf("an invalid configuration: %v; want *rndc.Error", err)
 	}
 }
 
-func TestAlgorithmsOfTheControlChannel(t *testing.T) {
+func TestAllControlKeyAlgorithmsWork(t *testing.T) {
 	for _, algorithm := range keyfile.Algorithms() {
 		t.Run(algorithm, func(t *testing.T) {
 			b := startBIND(t, stack.ForTest(t), stack.BINDConfig{
 				ControlKey: stack.TSIGKey{Name: "control", Algorithm: algorithm, Secret: "Y29udHJvbCBjb250cm9sIGNvbnRyb2wgY29udHJvbA=="},
 			})
-			if _, err := channel(t, b, key(b.ControlKey), nil).Status(t.Context()); err != nil {
+			if _, err := rndcClient(t, b, key(b.ControlKey), nil).Status(t.Context()); err != nil {
 				t.Error(err)
 			}
 			var denied *rndc.Denied
-			if _, err := channel(t, b, key(b.Key), nil).Status(t.Context()); !errors.As(err, &denied) {
+			if _, err := rndcClient(t, b, key(b.Key), nil).Status(t.Context()); !errors.As(err, &denied) {
 				t.Errorf("with a key of another name and secret: %v; want *Denied", err)
 			}
 		})
 	}
 }
 
-// TestClocks has clocks apart by as much as named tolerates, and by more.
-func TestClocks(t *testing.T) {
+func TestLargeClockSkewIsDenied(t *testing.T) {
 	b := startBIND(t, stack.ForTest(t), stack.BINDConfig{})
 	for _, tt := range []struct {
 		off  time.Duration
 		fine bool
 	}{{0, true}, {4 * time.Minute, true}, {-4 * time.Minute, true}, {6 * time.Minute, false}, {-6 * time.Minute, false}} {
-		_, err := channel(t, b, key(b.ControlKey), func() time.Time { return time.Now().Add(tt.off) }).Status(t.Context())
+		_, err := rndcClient(t, b, key(b.ControlKey), func() time.Time { return time.Now().Add(tt.off) }).Status(t.Context())
 		var denied *rndc.Denied
 		if tt.fine && err != nil || !tt.fine && (!errors.As(err, &denied) || !strings.Contains(err.Error(), "clocks")) {
 			t.Errorf("%s ahead: %v; want fine: %t", tt.off, err, tt.fine)
@@ -126,12 +124,12 @@ func TestClocks(t *testing.T) {
 	}
 }
 
-// TestChannelUnderLoad asks from many goroutines at once, more than named's accept queue holds.
-func TestChannelUnderLoad(t *testing.T) { stack.OnEachBIND(t, testChannelUnderLoad) }
+// The test sends more commands at once than named's accept queue holds.
+func TestConcurrentCommandsSucceed(t *testing.T) { stack.OnEachBIND(t, testConcurrentCommandsSucceed) }
 
-func testChannelUnderLoad(t *testing.T, v stack.BINDVersion) {
+func testConcurrentCommandsSucceed(t *testing.T, v stack.BINDVersion) {
 	b := startBIND(t, stack.ForTest(t), stack.BINDConfig{Version: v})
-	c := channel(t, b, key(b.ControlKey), nil)
+	c := rndcClient(t, b, key(b.ControlKey), nil)
 	errs := make(chan error)
 	for range 200 {
 		go func() {

@@ -16,9 +16,9 @@ import (
 	"github.com/spokedns/spokedns/zonecontroller/nameserver"
 )
 
-func TestSecondaryByControl(t *testing.T) { stack.OnEachBIND(t, testSecondaryByControl) }
+func TestSecondaryIsManagedByRNDC(t *testing.T) { stack.OnEachBIND(t, testSecondaryIsManagedByRNDC) }
 
-func testSecondaryByControl(t *testing.T, v stack.BINDVersion) {
+func testSecondaryIsManagedByRNDC(t *testing.T, v stack.BINDVersion) {
 	ctx := t.Context()
 	st := stack.ForTest(t)
 	p, q := startBIND(t, st, stack.BINDConfig{Version: v, Name: "primary"}), startBIND(t, st, stack.BINDConfig{Version: v, Name: "secondary"})
@@ -28,11 +28,11 @@ func testSecondaryByControl(t *testing.T, v stack.BINDVersion) {
 		t.Fatal(err)
 	}
 	z := nameserver.ZoneConfig{Zone: zone.Zone, Primaries: []nameserver.Endpoint{{Addr: p.Addr, Key: key(p.Key)}}}
-	changed, err := secondary.Ensure(ctx, z, never(t))
+	changed, err := secondary.Ensure(ctx, z, noContent(t))
 	if err != nil || !changed {
 		t.Fatalf("Ensure: %t, %v; want true, nil", changed, err)
 	}
-	if changed, err := secondary.Ensure(ctx, z, never(t)); err != nil || changed {
+	if changed, err := secondary.Ensure(ctx, z, noContent(t)); err != nil || changed {
 		t.Errorf("again: %t, %v; want false, nil", changed, err)
 	}
 	if err := update(ctx, primary, zone.Zone); err != nil {
@@ -46,14 +46,14 @@ func testSecondaryByControl(t *testing.T, v stack.BINDVersion) {
 	if err := q.Restart(ctx); err != nil {
 		t.Fatal(err)
 	}
-	secondary = open(t, q, v1alpha1.Secondary, nil) // one without a connection to a server that was killed
-	if _, err := secondary.Ensure(ctx, z, never(t)); err != nil {
+	secondary = open(t, q, v1alpha1.Secondary, nil) // a new client, because the server was killed
+	if _, err := secondary.Ensure(ctx, z, noContent(t)); err != nil {
 		t.Error(err)
 	}
 	if err := stack.EventuallyAnswers(ctx, q.Addr, "added.example.org", "A", "192.0.2.1"); err != nil {
 		t.Errorf("after its files were lost: %v", err)
 	}
-	// BIND deletes a file that it is still writing too early.
+	// If BIND is still writing the file, the removal comes too early to delete it.
 	written := func(context.Context) error {
 		if files, err := q.Files("spokedns."); err != nil || len(files) == 0 {
 			return fmt.Errorf("no file yet (%w)", err)
@@ -69,11 +69,11 @@ func testSecondaryByControl(t *testing.T, v stack.BINDVersion) {
 	if state, err := secondary.State(ctx, z.Zone); err != nil || state.Is != nameserver.Absent {
 		t.Errorf("removed: %+v, %v", state, err)
 	}
-	nothingLeft(t, q, "spokedns.")
+	awaitNoFiles(t, q, "spokedns.")
 }
 
-// TestRefresh: a secondary that nobody tells of changes has them when it is told to look.
-func TestRefresh(t *testing.T) {
+// The secondaries receive no NOTIFY, so only Refresh makes them transfer the change.
+func TestRefreshUpdatesSecondaries(t *testing.T) {
 	ctx := t.Context()
 	st := stack.ForTest(t)
 	p, q := startBIND(t, st, stack.BINDConfig{Name: "primary"}), startBIND(t, st, stack.BINDConfig{Name: "secondary"})
@@ -92,13 +92,14 @@ func TestRefresh(t *testing.T) {
 	}
 	secondaries := map[string]*nameserver.Server{
 		q.Addr: open(t, q, v1alpha1.Secondary, nil),
-		k.Addr: with(t, nameserver.Config{
+		k.Addr: newServer(t, nameserver.Config{
 			Name: k.Addr, Role: v1alpha1.Secondary, Address: k.Addr, TSIG: key(k.Key),
 			Control: nameserver.Control{Knot: &nameserver.Knot{Socket: k.Socket, Program: program}},
 		}),
 	}
 	for _, s := range secondaries {
-		_, err := s.Ensure(ctx, nameserver.ZoneConfig{Zone: zone, Primaries: []nameserver.Endpoint{{Addr: p.Addr, Key: key(p.Key)}}}, never(t))
+		z := nameserver.ZoneConfig{Zone: zone, Primaries: []nameserver.Endpoint{{Addr: p.Addr, Key: key(p.Key)}}}
+		_, err := s.Ensure(ctx, z, noContent(t))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -116,7 +117,7 @@ func TestRefresh(t *testing.T) {
 	}
 	for addr, s := range secondaries {
 		if state, err := s.State(ctx, zone); err != nil || state.SOA.Serial == now.SOA.Serial {
-			t.Errorf("%s has heard of the change: %+v, %v", addr, state, err)
+			t.Errorf("%s has the change before Refresh: %+v, %v", addr, state, err)
 		}
 		if err := s.Refresh(ctx, zone); err != nil {
 			t.Errorf("Refresh: %v", err)
@@ -127,10 +128,12 @@ func TestRefresh(t *testing.T) {
 	}
 }
 
-// TestSecondaryOfTwoPrimaries that took the same changes in another order has all of them, whichever it follows.
-func TestSecondaryOfTwoPrimaries(t *testing.T) { stack.OnEachBIND(t, testSecondaryOfTwoPrimaries) }
+// Two primaries receive changes in a different order. The secondary must get all of them, whichever primary it transfers from.
+func TestSecondaryFollowsTwoPrimaries(t *testing.T) {
+	stack.OnEachBIND(t, testSecondaryFollowsTwoPrimaries)
+}
 
-func testSecondaryOfTwoPrimaries(t *testing.T, v stack.BINDVersion) {
+func testSecondaryFollowsTwoPrimaries(t *testing.T, v stack.BINDVersion) {
 	ctx := t.Context()
 	st := stack.ForTest(t)
 	follower := startBIND(t, st, stack.BINDConfig{Version: v, Name: "secondary"})
@@ -159,7 +162,7 @@ func testSecondaryOfTwoPrimaries(t *testing.T, v stack.BINDVersion) {
 			t.Error(err)
 		}
 	}
-	if _, err := open(t, follower, v1alpha1.Secondary, nil).Ensure(ctx, follows, never(t)); err != nil {
+	if _, err := open(t, follower, v1alpha1.Secondary, nil).Ensure(ctx, follows, noContent(t)); err != nil {
 		t.Fatal(err)
 	}
 	write(primaries[0], "a")
@@ -169,8 +172,8 @@ func testSecondaryOfTwoPrimaries(t *testing.T, v stack.BINDVersion) {
 	answers("b")
 }
 
-// TestPrimaryTellsAgain: a secondary that was away when its zone changed has the change when its primary is told to refresh.
-func TestPrimaryTellsAgain(t *testing.T) {
+// A secondary was down when its zone changed. It gets the change after Refresh is called on the primary.
+func TestRefreshOnPrimarySendsNotify(t *testing.T) {
 	ctx := t.Context()
 	st := stack.ForTest(t)
 	p, q := startBIND(t, st, stack.BINDConfig{Name: "primary"}), startBIND(t, st, stack.BINDConfig{Name: "secondary"})
@@ -180,7 +183,7 @@ func TestPrimaryTellsAgain(t *testing.T) {
 		t.Fatal(err)
 	}
 	follows := nameserver.ZoneConfig{Zone: z.Zone, Primaries: []nameserver.Endpoint{{Addr: p.Addr, Key: key(p.Key)}}}
-	if _, err := open(t, q, v1alpha1.Secondary, nil).Ensure(ctx, follows, never(t)); err != nil {
+	if _, err := open(t, q, v1alpha1.Secondary, nil).Ensure(ctx, follows, noContent(t)); err != nil {
 		t.Fatal(err)
 	}
 	q.Stop()
@@ -201,10 +204,10 @@ func TestPrimaryTellsAgain(t *testing.T) {
 	}
 }
 
-// TestCatalog lets a BIND and a Knot server follow a catalog zone that a BIND primary carries.
-func TestCatalog(t *testing.T) { stack.OnEachBIND(t, testCatalog) }
+// A BIND and a Knot server follow a catalog zone on a BIND primary.
+func TestSecondariesFollowACatalog(t *testing.T) { stack.OnEachBIND(t, testSecondariesFollowACatalog) }
 
-func testCatalog(t *testing.T, v stack.BINDVersion) {
+func testSecondariesFollowACatalog(t *testing.T, v stack.BINDVersion) {
 	ctx := t.Context()
 	st := stack.ForTest(t)
 	const catalog = "catalog.invalid"
@@ -224,19 +227,19 @@ func testCatalog(t *testing.T, v stack.BINDVersion) {
 	}
 	primary := open(t, p, v1alpha1.Primary, startSeed(t))
 	followers := []*nameserver.Server{}
-	told := []string{}
-	// Knot answers no question that is signed by a key which no ACL of the zone names.
+	notified := []string{}
+	// Knot answers a signed query only if an ACL of the zone names the key.
 	for addr, key := range map[string]keyfile.Key{q.Addr: key(p.Key), k.Addr: {}} {
-		followers = append(followers, with(t, nameserver.Config{
+		followers = append(followers, newServer(t, nameserver.Config{
 			Name: addr, Role: v1alpha1.Secondary, Address: addr, TSIG: key, Control: nameserver.Control{Catalog: catalog}, Timeout: 20 * time.Second,
 		}))
-		told = append(told, addr)
+		notified = append(notified, addr)
 	}
 	none := func(context.Context) ([]backend.RRset, error) { return nameserver.CatalogZone(catalog, 1), nil }
-	if _, err := primary.Ensure(ctx, nameserver.ZoneConfig{Zone: catalog, AlsoNotify: told}, none); err != nil {
+	if _, err := primary.Ensure(ctx, nameserver.ZoneConfig{Zone: catalog, AlsoNotify: notified}, none); err != nil {
 		t.Fatal(err)
 	}
-	z := nameserver.ZoneConfig{Zone: "example.org", AlsoNotify: told}
+	z := nameserver.ZoneConfig{Zone: "example.org", AlsoNotify: notified}
 	if _, err := primary.Ensure(ctx, z, content(z.Zone, 1, 2)); err != nil {
 		t.Fatal(err)
 	}
@@ -245,7 +248,7 @@ func testCatalog(t *testing.T, v stack.BINDVersion) {
 		t.Fatal(err)
 	}
 	for _, f := range followers {
-		if _, err := f.Ensure(ctx, nameserver.ZoneConfig{Zone: z.Zone}, never(t)); err != nil {
+		if _, err := f.Ensure(ctx, nameserver.ZoneConfig{Zone: z.Zone}, noContent(t)); err != nil {
 			t.Errorf("Ensure: %v", err)
 		}
 		if err := f.Remove(ctx, z.Zone); err == nil {
@@ -261,11 +264,11 @@ func testCatalog(t *testing.T, v stack.BINDVersion) {
 			t.Errorf("Remove: %v", err)
 		}
 	}
-	short := with(t, nameserver.Config{
+	short := newServer(t, nameserver.Config{
 		Name: "f", Role: v1alpha1.Secondary, Address: q.Addr, Control: nameserver.Control{Catalog: catalog}, Timeout: 100 * time.Millisecond,
 	})
 	var unfetched *nameserver.Unfetched
-	if _, err := short.Ensure(ctx, nameserver.ZoneConfig{Zone: "other.test"}, never(t)); !errors.As(err, &unfetched) {
+	if _, err := short.Ensure(ctx, nameserver.ZoneConfig{Zone: "other.test"}, noContent(t)); !errors.As(err, &unfetched) {
 		t.Errorf("no member: %v; want *Unfetched", err)
 	}
 }

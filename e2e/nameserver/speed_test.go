@@ -12,11 +12,12 @@ import (
 	"github.com/spokedns/spokedns/zonecontroller/nameserver"
 )
 
-// TestManyZones makes 100 zones one after the other, and 100 at the same time, and removes them all. How long it
-// takes is logged.
-func TestManyZones(t *testing.T) { stack.OnEachBIND(t, testManyZones) }
+// The test creates 100 zones sequentially and 100 concurrently, removes them, and logs the durations.
+func TestManyZonesAreCreatedAndRemoved(t *testing.T) {
+	stack.OnEachBIND(t, testManyZonesAreCreatedAndRemoved)
+}
 
-func testManyZones(t *testing.T, v stack.BINDVersion) {
+func testManyZonesAreCreatedAndRemoved(t *testing.T, v stack.BINDVersion) {
 	ctx := t.Context()
 	b := startBIND(t, stack.ForTest(t), stack.BINDConfig{Version: v})
 	s := open(t, b, v1alpha1.Primary, startSeed(t))
@@ -65,5 +66,5 @@ func testManyZones(t *testing.T, v stack.BINDVersion) {
 	}
 	all.Wait()
 	t.Logf("%d zones removed: %s", 2*zones, time.Since(start).Round(time.Millisecond))
-	nothingLeft(t, b, "spokedns.")
+	awaitNoFiles(t, b, "spokedns.")
 }
