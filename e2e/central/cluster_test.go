@@ -8,29 +8,27 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// cluster is a Kubernetes cluster that publishes into the center: a real API server, our webhook and a real
-// external-dns.
+// cluster is a real API server, the webhook and external-dns, which publish to the central DNS.
 type cluster struct {
-	*center
+	*centralDNS
 	zone    string
 	api     *stack.APIServer
 	webhook *stack.Webhook
 	dns     *stack.ExternalDNS
 }
 
-// fqdnTemplate gives LoadBalancer Services the name k8s_gateway gives them, and Nodes theirs. Services that ask
-// for a name of their own do not get to it, but for the annotation only k8s_gateway knows; those that ask for their endpoints get
-// those.
+// fqdnTemplate gives LoadBalancer Services and Nodes the same names as k8s_gateway, including its hostname annotation. It does not apply to
+// Services with external-dns's hostname annotation, or to those that resolve to their endpoints.
 const fqdnTemplate = `{{if eq .Kind "Service"}}{{if ne (index .Labels "k8s-gateway.dns/resolve-endpoints") "true"}}` +
 	`{{with index .Annotations "coredns.io/hostname"}}{{.}}{{else}}{{.Name}}.{{.Namespace}}.ZONE{{end}}{{end}}` +
 	`{{else if eq .Kind "Node"}}{{.Name}}.ZONE{{end}}`
 
-// pairsTemplate says for each ready endpoint of a Service that asks for it which name it belongs to.
+// pairsTemplate yields name:address for each ready endpoint of a Service with the label resolve-endpoints.
 const pairsTemplate = `{{if eq .Kind "EndpointSlice"}}{{if eq (index .Labels "k8s-gateway.dns/resolve-endpoints") "true"}}` +
 	`{{range .Object.endpoints}}{{if .conditions.ready}}{{range .addresses}}` +
 	`{{index $.Labels "kubernetes.io/service-name"}}.{{$.Namespace}}.ZONE:{{.}},{{end}}{{end}}{{end}}{{end}}{{end}}`
 
-// externalDNSArgs are what answers as k8s_gateway does takes beside its sources.
+// externalDNSArgs returns the flags, other than the sources, that external-dns needs to match k8s_gateway.
 func externalDNSArgs(zone string) []string {
 	return []string{
 		"--service-type-filter=LoadBalancer",
@@ -44,7 +42,7 @@ func externalDNSArgs(zone string) []string {
 }
 
 // webhookYAML is the webhook's configuration; the class of a Gateway is filtered here, as external-dns cannot.
-func (c *center) webhookYAML(name, zone string) string {
+func (c *centralDNS) webhookYAML(name, zone string) string {
 	cfg := c.clusterConfig(name)
 	return fmt.Sprintf(`views:
 - name: internal
@@ -66,13 +64,13 @@ func (c *center) webhookYAML(name, zone string) string {
 }
 
 // newCluster starts everything but external-dns.
-func (c *center) newCluster(name string) *cluster {
+func (c *centralDNS) newCluster(name string) *cluster {
 	c.Helper()
-	k := &cluster{center: c, zone: c.zoneOf(name)}
+	k := &cluster{centralDNS: c, zone: c.zoneOf(name)}
 	var err error
 	k.api, err = c.APIServer(c.Context(), stack.APIServerConfig{})
 	c.must(err)
-	// The TLSRoutes external-dns v0.24 reads are of a version only this channel serves.
+	// Only this channel serves the version of TLSRoute that external-dns v0.24 reads.
 	gatewayAPI, err := stack.GatewayAPICRDs("experimental")
 	c.must(err)
 	dnsEndpoint, err := stack.DNSEndpointCRD()
@@ -95,11 +93,11 @@ func (k *cluster) publish() {
 	k.settle(k.dns)
 }
 
-// settle waits until external-dns has planned nothing in two loops.
+// settle waits for two synchronizations without changes.
 func (k *cluster) settle(dns *stack.ExternalDNS) {
 	k.Helper()
 	base := stack.Loops{Applies: -1}
-	k.must(stack.Eventually(k.Context(), soon, func(ctx context.Context) error {
+	k.must(stack.Eventually(k.Context(), waitTimeout, func(ctx context.Context) error {
 		l, err := dns.Loops(ctx)
 		if err != nil {
 			return err

@@ -13,9 +13,9 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend/backendtest"
 )
 
-// The webhook's backend needs no more rights than its cluster's: it passes its conformance suite as a user who
-// may read and write two prefixes, and what it writes is answered by the central CoreDNS, wildcards too.
-func TestBackendWithTheRightsOfItsCluster(t *testing.T) {
+// The etcd backend passes the conformance suite as a user with access to only two prefixes. The central CoreDNS serves its records,
+// including wildcards.
+func TestBackendConformsWithClusterPermissions(t *testing.T) {
 	c := newStore(t)
 	var zones []string
 	c.landscape.Clusters = nil
@@ -28,9 +28,9 @@ func TestBackendWithTheRightsOfItsCluster(t *testing.T) {
 		c.landscape.Clusters = append(c.landscape.Clusters, cluster)
 		zones = append(zones, cluster.Zones...)
 	}
-	rights, err := central.Apply(t.Context(), c.root, c.landscape, c.passwords())
+	authChanges, err := central.Apply(t.Context(), c.root, c.landscape, c.passwords())
 	c.must(err)
-	t.Logf("%d changes of rights for %d clusters", len(rights), pairs)
+	t.Logf("%d changes of permissions for %d clusters", len(authChanges), pairs)
 	c.uncached = true
 	c.startCoreDNS()
 	next := 0
@@ -47,15 +47,15 @@ func TestBackendWithTheRightsOfItsCluster(t *testing.T) {
 	}})
 }
 
-// verify asks CoreDNS what it answers for the RRsets. It gives a CNAME only in answer to a question for an
-// address, a weight of 0 as 1, and a wildcard for one label only, where RFC 4592 has it for any number.
-func (c *center) verify(t *testing.T, zone string, want []backend.RRset) {
+// verify compares CoreDNS's answers with the RRsets. CoreDNS returns a CNAME only for address queries, and turns an SRV weight of 0 into 1.
+// Unlike in RFC 4592, its wildcards match only one label.
+func (c *centralDNS) verify(t *testing.T, zone string, want []backend.RRset) {
 	t.Helper()
 	for _, set := range want {
-		values, ask := slices.Clone(set.Values), set.Type
+		values, query := slices.Clone(set.Values), set.Type
 		switch set.Type {
 		case "CNAME":
-			ask = "A"
+			query = "A"
 		case "SRV":
 			for i, v := range values {
 				f := strings.Fields(v)
@@ -69,9 +69,9 @@ func (c *center) verify(t *testing.T, zone string, want []backend.RRset) {
 		if set.Name == "two.one.apps."+zone {
 			values = nil
 		}
-		in := c.ask(set.Name, ask)
+		in := c.query(set.Name, query)
 		if set.Type == "CNAME" && len(values) == 1 && backend.InZone(values[0], zone) && len(in.Answer) == 0 {
-			continue // it leads to a name of the zone without addresses
+			continue // the target is in the zone and has no addresses
 		}
 		var got []string
 		for _, rr := range in.Answer {
@@ -86,7 +86,7 @@ func (c *center) verify(t *testing.T, zone string, want []backend.RRset) {
 	}
 }
 
-// data is the record's data in the text of backend.Canonical.
+// data returns the record's data in the format of backend.Canonical.
 func data(rr dns.RR) string {
 	txt, ok := rr.(*dns.TXT)
 	if !ok {

@@ -38,13 +38,13 @@ func documented(t *testing.T, kind string) string {
 	return block
 }
 
-// The tables on the page are those of the test which asks: what is answered otherwise, and what is answered the same.
+// The comparison with k8s_gateway in docs/moving.md is generated from the rows that TestAnswersMatchK8sGateway checks.
 func TestDocumentedRows(t *testing.T) {
 	var b strings.Builder
 	b.WriteString("| | question | k8s_gateway | here |\n|---|---|---|---|\n")
-	// cell is an answer, where records of the name that was asked for stand without it.
-	cell := func(ask, answer string) string {
-		name, _, _ := strings.Cut(ask, " ")
+	// cell formats an answer, and omits the owner name if it is the queried name.
+	cell := func(query, answer string) string {
+		name, _, _ := strings.Cut(query, " ")
 		records := strings.Split(answer, " | ")
 		for i, r := range records {
 			records[i] = strings.TrimPrefix(r, strings.TrimPrefix(name+".{} ", "@."))
@@ -54,7 +54,7 @@ func TestDocumentedRows(t *testing.T) {
 	same := map[string][]string{}
 	for _, r := range rows() {
 		if r.ours != "" {
-			fmt.Fprintf(&b, "| %s | `%s` | %s | %s: %s |\n", r.what, r.ask, cell(r.ask, r.plugin), cell(r.ask, r.ours), r.why)
+			fmt.Fprintf(&b, "| %s | `%s` | %s | %s: %s |\n", r.what, r.query, cell(r.query, r.plugin), cell(r.query, r.ours), r.why)
 			continue
 		}
 		kind := "the records"
@@ -83,12 +83,11 @@ func TestDocumentedRows(t *testing.T) {
 			t.Fatal(err)
 		}
 	} else if diff := cmp.Diff(written, b.String()); diff != "" {
-		t.Errorf("the page's tables are others; run go test ./central -run Documented -update in e2e (-written +generated):\n%s", diff)
+		t.Errorf("the page's tables are out of date; run go test ./central -run Documented -update in e2e (-written +generated):\n%s", diff)
 	}
 }
 
-// The file on the page sets up an etcd that is new, the second time there is nothing to do, a password that was
-// renewed is in force, and CoreDNS answers from the Corefile made of it.
+// The documented file sets up a new etcd, and yields a working Corefile. A second run changes nothing, unless a password has changed.
 func TestDocumentedSetup(t *testing.T) {
 	t.Parallel()
 	s := stack.ForTest(t)
@@ -96,7 +95,7 @@ func TestDocumentedSetup(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c := &center{T: t, Stack: s, etcd: e}
+	c := &centralDNS{T: t, Stack: s, etcd: e}
 	port, err := stack.FreePort()
 	c.must(err)
 	wildcards, err := stack.FreePort()
@@ -129,20 +128,20 @@ func TestDocumentedSetup(t *testing.T) {
 		c.must(central.Setup(t.Context(), options, &out))
 		return out.String()
 	}
-	said := setUp()
+	output := setUp()
 	for _, want := range []string{
 		"added user skydns.cluster.workload02", "wrote /skydns/cluster/openmcp/dns/ns/ns1", "turned authentication on",
 	} {
-		if !strings.Contains(said, want+"\n") {
-			t.Errorf("it says %q, which lacks %q", said, want)
+		if !strings.Contains(output, want+"\n") {
+			t.Errorf("Setup prints %q, which lacks %q", output, want)
 		}
 	}
-	if said := setUp(); said != "" {
-		t.Errorf("once more it says %q", said)
+	if output := setUp(); output != "" {
+		t.Errorf("the second run prints %q", output)
 	}
 	write("skydns.cluster.workload01", "renewed")
-	if said, want := setUp(), "changed the password of user skydns.cluster.workload01\n"; said != want {
-		t.Errorf("with a renewed password it says %q, want %q", said, want)
+	if output, want := setUp(), "changed the password of user skydns.cluster.workload01\n"; output != want {
+		t.Errorf("with a renewed password Setup prints %q, want %q", output, want)
 	}
 	if _, err := e.ClientAs("skydns.cluster.workload01", "renewed"); err != nil {
 		t.Errorf("the renewed password: %v", err)
@@ -156,20 +155,20 @@ func TestDocumentedSetup(t *testing.T) {
 	c.landscape, c.server, c.addr = parsed.Landscape, parsed.Server, fmt.Sprintf("127.0.0.1:%d", port)
 	c.probe = "openmcp.cluster"
 	c.runCoreDNS()
-	got, want := answer(c.ask("openmcp.cluster",
+	got, want := answer(c.query("openmcp.cluster",
 		"NS")), "openmcp.cluster NS ns1.ns.dns.openmcp.cluster | openmcp.cluster NS ns2.ns.dns.openmcp.cluster"
 	if got != want {
 		t.Errorf("the zone's name servers are %s, want %s", got, want)
 	}
-	for _, ask := range []string{"openmcp.cluster", "workload01.openmcp.cluster", "eu.openmcp.cluster"} {
-		if got := answer(c.ask(ask, "A")); got != "NODATA" {
-			t.Errorf("%s is answered %s, want that it exists and has no address", ask, got)
+	for _, query := range []string{"openmcp.cluster", "workload01.openmcp.cluster", "eu.openmcp.cluster"} {
+		if got := answer(c.query(query, "A")); got != "NODATA" {
+			t.Errorf("%s is answered %s, want that it exists and has no address", query, got)
 		}
 	}
 	for i, path := range []string{"/health", "/ready"} {
 		req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+listen(i)+path, nil)
 		c.must(err)
-		c.must(stack.Eventually(t.Context(), soon, func(context.Context) error {
+		c.must(stack.Eventually(t.Context(), waitTimeout, func(context.Context) error {
 			resp, err := http.DefaultClient.Do(req)
 			if err != nil {
 				return err
@@ -186,7 +185,7 @@ func TestDocumentedSetup(t *testing.T) {
 	}
 }
 
-// The webhook takes the configuration on the page.
+// The webhook accepts the documented configuration.
 func TestDocumentedWebhook(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

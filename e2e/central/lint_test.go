@@ -18,9 +18,8 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// What the linter says CoreDNS does with a key, CoreDNS does: each zone here has one fault, which is found, and
-// is asked for what it spoils. The answers are those of the bare etcd plugin.
-func TestCoreDNSDoesWhatFindingsSay(t *testing.T) {
+// Each zone has one fault. The linter must find it, and CoreDNS's plain etcd plugin must answer as the finding describes.
+func TestLintFindingsMatchCoreDNS(t *testing.T) {
 	t.Parallel()
 	s := stack.ForTest(t)
 	e, err := s.Etcd(t.Context(), stack.EtcdConfig{NoSync: true})
@@ -38,89 +37,89 @@ func TestCoreDNSDoesWhatFindingsSay(t *testing.T) {
 	}
 	www := map[string]string{"www/1": `{"host":"192.0.2.1","ttl":60,"targetstrip":1,"group":"www"}`}
 	for _, tt := range []struct {
-		code  etcdlint.Code
-		keys  map[string]string // below the zone's path
-		lease bool
-		asks  map[string]string // "name type" → answer, {} being the zone
+		code    etcdlint.Code
+		keys    map[string]string // below the zone's path
+		lease   bool
+		answers map[string]string // "name type" → answer, {} being the zone
 	}{
 		{
 			code: etcdlint.Malformed, keys: map[string]string{"a/b/1": `{"host":"192.0.2.9","port":"443"}`},
-			asks: map[string]string{"b.a.{} A": "SERVFAIL", "a.{} A": "SERVFAIL", "{} TXT": "SERVFAIL", "www.{} A": "www.{} A 192.0.2.1"},
+			answers: map[string]string{"b.a.{} A": "SERVFAIL", "a.{} A": "SERVFAIL", "{} TXT": "SERVFAIL", "www.{} A": "www.{} A 192.0.2.1"},
 		},
 		{
-			code: etcdlint.UpperCase,
-			keys: map[string]string{"Shop/1": `{"host":"192.0.2.9","ttl":60}`},
-			asks: map[string]string{"shop.{} A": "NXDOMAIN", "Shop.{} A": "NXDOMAIN"},
+			code:    etcdlint.UpperCase,
+			keys:    map[string]string{"Shop/1": `{"host":"192.0.2.9","ttl":60}`},
+			answers: map[string]string{"shop.{} A": "NXDOMAIN", "Shop.{} A": "NXDOMAIN"},
 		},
 		{
 			code: etcdlint.Wildcard, keys: map[string]string{"apps/*": `{"host":"192.0.2.9","ttl":60}`},
-			asks: map[string]string{"foo.apps.{} A": "NXDOMAIN", "any.{} A": "any.{} A 192.0.2.1 | any.{} A 192.0.2.9"},
+			answers: map[string]string{"foo.apps.{} A": "NXDOMAIN", "any.{} A": "any.{} A 192.0.2.1 | any.{} A 192.0.2.9"},
 		},
-		{code: etcdlint.NoName, keys: map[string]string{"/x": `{"host":"192.0.2.9","ttl":60}`}, asks: map[string]string{"x.{} A": "NXDOMAIN"}},
+		{code: etcdlint.NoName, keys: map[string]string{"/x": `{"host":"192.0.2.9","ttl":60}`}, answers: map[string]string{"x.{} A": "NXDOMAIN"}},
 		{
 			code: etcdlint.Hidden, keys: map[string]string{"x": `{"host":"192.0.2.8","ttl":60}`, "x/y": `{"host":"192.0.2.9","ttl":60,"group":"y"}`},
-			asks: map[string]string{"x.{} A": "x.{} A 192.0.2.9", "y.x.{} A": "y.x.{} A 192.0.2.9"},
+			answers: map[string]string{"x.{} A": "x.{} A 192.0.2.9", "y.x.{} A": "y.x.{} A 192.0.2.9"},
 		},
 		{
 			code: etcdlint.NameServer, keys: map[string]string{"dns/ns/2": `{"host":"ns.example.net","ttl":60,"group":"x"}`},
-			asks: map[string]string{"{} NS": "SERVFAIL"},
+			answers: map[string]string{"{} NS": "SERVFAIL"},
 		},
 		{
-			code: etcdlint.Host,
-			keys: map[string]string{"x/1": `{"host":"192.0.2.9:443","ttl":60}`},
-			asks: map[string]string{"x.{} A": "x.{} CNAME 192.0.2.9:443"},
+			code:    etcdlint.Host,
+			keys:    map[string]string{"x/1": `{"host":"192.0.2.9:443","ttl":60}`},
+			answers: map[string]string{"x.{} A": "x.{} CNAME 192.0.2.9:443"},
 		},
 		{
 			code: etcdlint.HostAndText, keys: map[string]string{"x/1": `{"host":"192.0.2.9","text":"note","ttl":60}`},
-			asks: map[string]string{"x.{} TXT": "NODATA", "x.{} A": "x.{} A 192.0.2.9"},
+			answers: map[string]string{"x.{} TXT": "NODATA", "x.{} A": "x.{} A 192.0.2.9"},
 		},
 		{
 			code: etcdlint.NameAndText, keys: map[string]string{
 				"x/1":    `{"host":"www.{}","text":"note","ttl":60,"targetstrip":1}`,
 				"_sip/1": `{"host":"www.{}","port":5060,"text":"note","ttl":60,"targetstrip":1}`,
 			},
-			asks: map[string]string{"x.{} A": "NODATA", "x.{} TXT": `x.{} TXT "note"`, "_sip.{} SRV": "NODATA"},
+			answers: map[string]string{"x.{} A": "NODATA", "x.{} TXT": `x.{} TXT "note"`, "_sip.{} SRV": "NODATA"},
 		},
 		{
 			code: etcdlint.NoApex, keys: map[string]string{"x/1": `{"host":"192.0.2.9","ttl":60,"targetstrip":1}`},
-			asks: map[string]string{"{} A": "{} A 192.0.2.1 | {} A 192.0.2.9"},
+			answers: map[string]string{"{} A": "{} A 192.0.2.1 | {} A 192.0.2.9"},
 		},
 		{
 			code: etcdlint.SlowApex, keys: map[string]string{"$": `{"host":"{}","port":-1,"priority":-1,"targetstrip":1,"group":"{}"}`},
-			asks: map[string]string{"{} A": "NODATA"},
+			answers: map[string]string{"{} A": "NODATA"},
 		},
 		{
 			code: etcdlint.Below, keys: map[string]string{
 				"x/1":   `{"host":"192.0.2.8","ttl":60,"targetstrip":1}`,
 				"x/y/1": `{"host":"192.0.2.9","ttl":60,"targetstrip":1}`,
 			},
-			asks: map[string]string{"x.{} A": "x.{} A 192.0.2.8 | x.{} A 192.0.2.9"},
+			answers: map[string]string{"x.{} A": "x.{} A 192.0.2.8 | x.{} A 192.0.2.9"},
 		},
 		{
 			code: etcdlint.AliasBeside, keys: map[string]string{
 				"x/1": `{"host":"www.{}","ttl":60,"targetstrip":1}`,
 				"x/2": `{"host":"192.0.2.9","ttl":60,"targetstrip":1}`,
 			},
-			asks: map[string]string{"x.{} A": "www.{} A 192.0.2.1 | x.{} A 192.0.2.9 | x.{} CNAME www.{}"},
+			answers: map[string]string{"x.{} A": "www.{} A 192.0.2.1 | x.{} A 192.0.2.9 | x.{} CNAME www.{}"},
 		},
 		{
-			code:  etcdlint.Leased,
-			lease: true,
-			keys:  map[string]string{"x/1": `{"host":"192.0.2.9","ttl":86400}`},
-			asks:  map[string]string{"x.{} A": "x.{} A 192.0.2.9", "x.{} TTL": "at most 1h0m0s"},
+			code:    etcdlint.Leased,
+			lease:   true,
+			keys:    map[string]string{"x/1": `{"host":"192.0.2.9","ttl":86400}`},
+			answers: map[string]string{"x.{} A": "x.{} A 192.0.2.9", "x.{} TTL": "at most 1h0m0s"},
 		},
-		{code: etcdlint.NoNameServer, keys: www, asks: map[string]string{"{} NS": "NXDOMAIN"}},
-		{code: etcdlint.Empty, keys: map[string]string{"x/1": `{ }`}, asks: map[string]string{"x.{} A": "NODATA"}},
-		{code: etcdlint.NoTTL, keys: map[string]string{"x/1": `{"host":"192.0.2.9"}`}, asks: map[string]string{"x.{} TTL": "at least 5m0s"}},
+		{code: etcdlint.NoNameServer, keys: www, answers: map[string]string{"{} NS": "NXDOMAIN"}},
+		{code: etcdlint.Empty, keys: map[string]string{"x/1": `{ }`}, answers: map[string]string{"x.{} A": "NODATA"}},
+		{code: etcdlint.NoTTL, keys: map[string]string{"x/1": `{"host":"192.0.2.9"}`}, answers: map[string]string{"x.{} TTL": "at least 5m0s"}},
 		{
 			code: etcdlint.Pointer, keys: map[string]string{
 				"1/0badcafe": `{"host":"www.example.org","ttl":60}`,
 				"2":          `{"host":"www.example.org","ttl":60}`,
 				"3":          `{"host":"www.example.org","text":"note","ttl":60}`,
 			},
-			asks: map[string]string{"1.{} PTR": "NXDOMAIN", "2.{} PTR": "2.{} PTR www.example.org", "3.{} PTR": "3.{} PTR www.example.org"},
+			answers: map[string]string{"1.{} PTR": "NXDOMAIN", "2.{} PTR": "2.{} PTR www.example.org", "3.{} PTR": "3.{} PTR www.example.org"},
 		},
-		{code: etcdlint.Outside, keys: nil, asks: map[string]string{"x.elsewhere.example A": "REFUSED"}},
+		{code: etcdlint.Outside, keys: nil, answers: map[string]string{"x.elsewhere.example A": "REFUSED"}},
 	} {
 		t.Run(string(tt.code), func(t *testing.T) {
 			zone := "z-" + strings.ToLower(string(tt.code)) + ".example"
@@ -163,14 +162,14 @@ func TestCoreDNSDoesWhatFindingsSay(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			c := &center{T: t, addr: d.Addr}
-			for ask, want := range tt.asks {
-				name, typ, _ := strings.Cut(strings.ReplaceAll(ask, "{}", zone), " ")
+			c := &centralDNS{T: t, addr: d.Addr}
+			for query, want := range tt.answers {
+				name, typ, _ := strings.Cut(strings.ReplaceAll(query, "{}", zone), " ")
 				want = strings.ReplaceAll(want, "{}", zone)
 				if typ == "TTL" {
 					c.requireTTL(name, want)
-				} else if got := answer(c.ask(name, typ)); got != want {
-					t.Errorf("%s is answered %s, want %s", strings.ReplaceAll(ask, "{}", zone), got, want)
+				} else if got := answer(c.query(name, typ)); got != want {
+					t.Errorf("%s is answered %s, want %s", strings.ReplaceAll(query, "{}", zone), got, want)
 				}
 			}
 		})
@@ -178,7 +177,7 @@ func TestCoreDNSDoesWhatFindingsSay(t *testing.T) {
 }
 
 // requireTTL compares the TTL of the name's address with "at most …" or "at least …".
-func (c *center) requireTTL(name, want string) {
+func (c *centralDNS) requireTTL(name, want string) {
 	c.Helper()
 	ttl, err := stack.QueryTTL(c.Context(), c.addr, name, "A")
 	c.must(err)
@@ -189,15 +188,15 @@ func (c *center) requireTTL(name, want string) {
 	}
 }
 
-// The command reads as CoreDNS's user, in pages; a landscape as we write it is clean but for what is not there.
-func TestLintCommand(t *testing.T) {
+// The command reads the keys in pages, as CoreDNS's user. A newly set up landscape has no findings.
+func TestLintFindsOnlyInvalidKeys(t *testing.T) {
 	t.Parallel()
 	c := newStore(t)
 	options := c.lintOptions()
 	c.lintClean()
 	var out bytes.Buffer
 
-	// More than two pages, two of them wrong.
+	// Write more than two pages of valid keys, and two invalid keys.
 	for batch := range 250 {
 		var ops []clientv3.Op
 		for i := range 100 {
@@ -219,7 +218,7 @@ func TestLintCommand(t *testing.T) {
 	c.put("/skydns/example/lab/c2/Bad/1", `{"host":"192.0.2.1","ttl":60}`)
 	start := time.Now()
 	err := etcdlint.Run(t.Context(), options, &out)
-	t.Logf("25,000 keys read and judged in %s", time.Since(start).Round(time.Millisecond))
+	t.Logf("25,000 keys read and checked in %s", time.Since(start).Round(time.Millisecond))
 	var found *etcdlint.Found
 	if !errors.As(err, &found) || found.Findings != 2 || etcdlint.ExitCode(err) != 1 ||
 		!strings.Contains(out.String(), "2 errors, 0 warnings, 0 notes") {
@@ -235,8 +234,8 @@ func TestLintCommand(t *testing.T) {
 	}
 }
 
-// lintOptions are the command's, for CoreDNS's user.
-func (c *center) lintOptions() etcdlint.Options {
+// lintOptions returns the command's options for CoreDNS's user.
+func (c *centralDNS) lintOptions() etcdlint.Options {
 	c.Helper()
 	password := filepath.Join(c.TempDir(), "password")
 	c.must(os.WriteFile(password, []byte(coreDNSPassword+"\n"), 0o600))
@@ -251,7 +250,7 @@ func (c *center) lintOptions() etcdlint.Options {
 }
 
 // lintClean checks that the command finds nothing.
-func (c *center) lintClean() {
+func (c *centralDNS) lintClean() {
 	c.Helper()
 	var out bytes.Buffer
 	if err := etcdlint.Run(c.Context(), c.lintOptions(), &out); err != nil {

@@ -2,8 +2,7 @@ package central_test
 
 import "strings"
 
-// manifest are the objects of the table, ZONE being the cluster's zone; statuses are what a cluster's
-// controllers would have written.
+// manifest returns the objects for rows in this zone, with the statuses that a cluster's controllers would write.
 func manifest(zone string) string {
 	return strings.NewReplacer("ZONE", zone, "ACCEPTED", accepted).Replace(objects)
 }

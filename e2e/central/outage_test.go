@@ -15,7 +15,7 @@ import (
 )
 
 // publishRecords writes as the cluster's webhook would: a name, and a wildcard.
-func (c *center) publishRecords(cluster string) (www, wild string) {
+func (c *centralDNS) publishRecords(cluster string) (www, wild string) {
 	c.Helper()
 	zone := c.zoneOf(cluster)
 	www, wild = "www."+zone, "x.apps."+zone
@@ -29,9 +29,9 @@ func (c *center) publishRecords(cluster string) (www, wild string) {
 	return www, wild
 }
 
-// While etcd is down, what was asked for before is answered still, a wildcard's names too; what was not is
-// SERVFAIL, never NXDOMAIN, which clients would believe. After the outage all is as before.
-func TestEtcdDown(t *testing.T) {
+// While etcd is down, cached names still resolve, including those of wildcards. Other names get SERVFAIL, never NXDOMAIN, which clients
+// would treat as final. All names resolve again after the outage.
+func TestCachedAnswersSurviveEtcdOutage(t *testing.T) {
 	t.Parallel()
 	c := newStore(t)
 	c.server.MaxTTL = time.Second // to have answers expire within a test
@@ -45,7 +45,7 @@ func TestEtcdDown(t *testing.T) {
 	www, wild := c.publishRecords("c1")
 	www2, _ := c.publishRecords("c2")
 	for name, want := range map[string]string{www: www + " A 192.0.2.1", wild: wild + " A 192.0.2.2"} {
-		if got := answer(c.ask(name, "A")); got != want {
+		if got := answer(c.query(name, "A")); got != want {
 			t.Fatalf("%s is answered %s, want %s", name, got, want)
 		}
 	}
@@ -55,7 +55,7 @@ func TestEtcdDown(t *testing.T) {
 	c.etcd.Kill()
 	for name, want := range map[string]string{www: www + " A 192.0.2.1", wild: wild + " A 192.0.2.2"} {
 		start := time.Now()
-		in := c.ask(name, "A")
+		in := c.query(name, "A")
 		t.Logf("%s is answered from before the outage in %s", name, time.Since(start).Round(time.Millisecond))
 		if got := answer(in); got != want || in.Answer[0].Header().Ttl != 1 {
 			t.Errorf("%s is answered %s, want %s with a TTL of 1 s", name, in.Answer, want)
@@ -63,10 +63,10 @@ func TestEtcdDown(t *testing.T) {
 	}
 	for i, name := range []string{www2, "nobody.c1." + base} {
 		start := time.Now()
-		if got := answer(c.ask(name, "A")); got != "SERVFAIL" {
-			t.Errorf("%s, not asked for before, is answered %s", name, got)
+		if got := answer(c.query(name, "A")); got != "SERVFAIL" {
+			t.Errorf("%s, which is not cached, is answered %s", name, got)
 		}
-		t.Logf("%s, not asked for before, is SERVFAIL in %s", name, time.Since(start).Round(time.Millisecond))
+		t.Logf("%s, which is not cached, is SERVFAIL in %s", name, time.Since(start).Round(time.Millisecond))
 		if i == 0 {
 			alerttest.Served(t, "central-dns", "coredns_", metrics)
 			fails = alerttest.Watch(t, "central-dns", "SpokednsCentralDNSFails", metrics) // the series for SERVFAIL exists now
@@ -78,8 +78,8 @@ func TestEtcdDown(t *testing.T) {
 	c.must(stack.EventuallyAnswers(t.Context(), c.addr, www2, "A", "192.0.2.1"))
 	t.Logf("answered again %s after etcd was back", time.Since(start).Round(time.Millisecond))
 	c.must(stack.EventuallyAnswers(t.Context(), c.addr, wild, "A", "192.0.2.2"))
-	c.must(stack.Eventually(t.Context(), soon, func(context.Context) error {
-		if got := answer(c.ask("nobody.c1."+base, "A")); got != "NXDOMAIN" {
+	c.must(stack.Eventually(t.Context(), waitTimeout, func(context.Context) error {
+		if got := answer(c.query("nobody.c1."+base, "A")); got != "NXDOMAIN" {
 			return fmt.Errorf("a name that is not there is answered %s", got)
 		}
 		return nil
@@ -91,7 +91,7 @@ func TestEtcdDown(t *testing.T) {
 // etcd loses its quorum, because a second member never starts. Then the first one exits, too.
 func TestAlertForEtcdWithoutALeader(t *testing.T) {
 	t.Parallel()
-	c := &center{T: t, Stack: stack.ForTest(t)}
+	c := &centralDNS{T: t, Stack: stack.ForTest(t)}
 	etcd, err := c.Etcd(t.Context(), stack.EtcdConfig{NoSync: true})
 	c.must(err)
 	alerttest.Served(t, "central-dns", "etcd_", etcd.Endpoint)
@@ -109,11 +109,10 @@ func TestAlertForEtcdWithoutALeader(t *testing.T) {
 	noLeader.Fires()
 }
 
-// A CoreDNS that is started anew on the same file answers at once. While etcd is down it starts when it logs in
-// by certificate; by password it does not, because it logs in while it starts.
-func TestCoreDNSStartedAnew(t *testing.T) {
+// While etcd is down, CoreDNS can start only if it authenticates with a certificate. With a password, it logs in during startup.
+func TestCoreDNSAnswersAfterRestart(t *testing.T) {
 	t.Parallel()
-	c := newCenter(t)
+	c := newCentralDNS(t)
 	www, wild := c.publishRecords("c1")
 	restart := func() {
 		c.coreDNS.Stop()
@@ -136,10 +135,10 @@ func TestCoreDNSStartedAnew(t *testing.T) {
 	c.must(stack.EventuallyAnswers(t.Context(), c.addr, www, "A", "192.0.2.1"))
 	c.etcd.Kill()
 	restart()
-	if got := answer(c.ask(www, "A")); got != "SERVFAIL" {
-		t.Errorf("without etcd and without a memory %s is answered %s", www, got)
+	if got := answer(c.query(www, "A")); got != "SERVFAIL" {
+		t.Errorf("without etcd and with an empty cache %s is answered %s", www, got)
 	}
-	if got := answer(c.ask(base, "SOA")); got == "SERVFAIL" {
+	if got := answer(c.query(base, "SOA")); got == "SERVFAIL" {
 		t.Errorf("the zone's SOA is answered %s", got)
 	}
 	c.must(c.etcd.Restart(t.Context()))
@@ -156,15 +155,15 @@ func TestCoreDNSStartedAnew(t *testing.T) {
 	}
 	t.Logf("with a password and without etcd: %.200v", err)
 	c.must(c.etcd.Restart(t.Context()))
-	c.must(stack.Eventually(t.Context(), soon, c.tryCoreDNS))
+	c.must(stack.Eventually(t.Context(), waitTimeout, c.tryCoreDNS))
 	c.must(stack.EventuallyAnswers(t.Context(), c.addr, www, "A", "192.0.2.1"))
 }
 
-// What the cluster does not have to be up for: with the API server and external-dns gone, and the webhook too,
-// its names stay. The plugin answers SERVFAIL until it has read its cluster.
-func TestClusterDown(t *testing.T) {
+// Names resolve without the cluster's API server, external-dns and webhook. In contrast, k8s_gateway responds with SERVFAIL until it has
+// read its cluster.
+func TestNamesSurviveClusterOutage(t *testing.T) {
 	t.Parallel()
-	c := newCenter(t)
+	c := newCentralDNS(t)
 	k := c.newCluster("c1")
 	c.must(k.api.ApplyYAML(t.Context(), manifest(k.zone)))
 	k.publish()
@@ -173,15 +172,14 @@ func TestClusterDown(t *testing.T) {
 	k.api.Kill()
 	c.coreDNS.Stop()
 	c.runCoreDNS()
-	for _, ask := range []string{"web", "db.shop", "x.apps", "tls"} {
-		if got := k.row(ask, "A"); got == "NXDOMAIN" || got == "SERVFAIL" || got == "NODATA" {
-			t.Errorf("%s is answered %s", ask, got)
+	for _, query := range []string{"web", "db.shop", "x.apps", "tls"} {
+		if got := k.lookup(query, "A"); got == "NXDOMAIN" || got == "SERVFAIL" || got == "NODATA" {
+			t.Errorf("%s is answered %s", query, got)
 		}
 	}
 }
 
-// How long names take, with 20,000 keys in etcd and without the cache: one that is there, one of a wildcard,
-// which is looked for twice, and one that is not there.
+// TestLatency logs query times with 20,000 keys in etcd and no cache. A name that matches a wildcard needs two lookups.
 func TestLatency(t *testing.T) {
 	c := newStore(t)
 	c.uncached = true
@@ -215,7 +213,7 @@ func TestLatency(t *testing.T) {
 		const times = 50
 		for range times {
 			start := time.Now()
-			got := answer(c.ask(q.name, q.typ))
+			got := answer(c.query(q.name, q.typ))
 			took := time.Since(start)
 			slowest, sum = max(slowest, took), sum+took
 			if got != q.want {
@@ -226,8 +224,8 @@ func TestLatency(t *testing.T) {
 	}
 }
 
-// A cluster that the Corefile does not name yet is answered all the same: it only has no name servers of its own.
-func TestClusterThatTheCorefileDoesNotName(t *testing.T) {
+// Until the Corefile lists a cluster, only the NS records of its zone are missing.
+func TestClusterMissingFromCorefileResolves(t *testing.T) {
 	t.Parallel()
 	c := newStore(t)
 	zone := c.zoneOf("c1")
@@ -241,13 +239,13 @@ func TestClusterThatTheCorefileDoesNotName(t *testing.T) {
 	www, wild := c.publishRecords("c1")
 	require := func(nameServers string) {
 		t.Helper()
-		for ask, want := range map[string]string{
+		for query, want := range map[string]string{
 			www + " A": www + " A 192.0.2.1", wild + " A": wild + " A 192.0.2.2", zone + " A": zone + " A 192.0.2.9",
 			"nobody." + zone + " A": "NXDOMAIN", zone + " NS": nameServers,
 		} {
-			name, typ, _ := strings.Cut(ask, " ")
-			if got := answer(c.ask(name, typ)); got != want {
-				t.Errorf("%s is answered %s, want %s", ask, got, want)
+			name, typ, _ := strings.Cut(query, " ")
+			if got := answer(c.query(name, typ)); got != want {
+				t.Errorf("%s is answered %s, want %s", query, got, want)
 			}
 		}
 	}

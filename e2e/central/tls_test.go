@@ -20,8 +20,8 @@ import (
 	"github.com/spokedns/spokedns/internal/pki"
 )
 
-// The central DNS answers over TLS and HTTPS as it does without, and takes a renewed certificate while it runs.
-func TestOverTLSAndHTTPS(t *testing.T) {
+// CoreDNS also loads a renewed certificate without a restart.
+func TestAnswersOverTLSAndHTTPS(t *testing.T) {
 	t.Parallel()
 	c := newStore(t)
 	ca, err := pki.New("clients' authority", pki.PerTest)
@@ -85,7 +85,7 @@ func TestOverTLSAndHTTPS(t *testing.T) {
 	before, err := serial(t.Context())
 	c.must(err)
 	issue()
-	c.must(stack.Eventually(t.Context(), soon, func(ctx context.Context) error {
+	c.must(stack.Eventually(t.Context(), waitTimeout, func(ctx context.Context) error {
 		now, err := serial(ctx)
 		if err == nil && now == before {
 			err = fmt.Errorf("the certificate is still %s", now)
@@ -98,7 +98,7 @@ func TestOverTLSAndHTTPS(t *testing.T) {
 		"_acme-challenge." + base:        "_acme-challenge." + base + " CNAME acme.example.net",
 	} {
 		for _, typ := range []string{"TXT", "CNAME"} {
-			if got := answer(c.ask(name, typ)); got != want {
+			if got := answer(c.query(name, typ)); got != want {
 				t.Errorf("%s %s: %s, want %s", name, typ, got, want)
 			}
 		}

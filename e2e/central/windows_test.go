@@ -14,7 +14,7 @@ import (
 	"github.com/spokedns/spokedns/corednsconfig/etcdclient"
 )
 
-// Whatever an editor or a shell on Windows makes of the files, central-setup reads them.
+// central-setup reads the encodings and line endings that editors and shells on Windows produce.
 func TestSetupWithFilesSavedOnWindows(t *testing.T) {
 	t.Parallel()
 	c := newStore(t)
@@ -60,7 +60,7 @@ func TestSetupWithFilesSavedOnWindows(t *testing.T) {
 		}
 		client, err := c.etcd.ClientAs(role, password)
 		if err != nil {
-			t.Errorf("%s: the password is another: %v", form, err)
+			t.Errorf("%s: login with the password: %v", form, err)
 			continue
 		}
 		_ = client.Close()

@@ -15,7 +15,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 )
 
-// A cluster's user writes and reads its own keys and nobody else's; CoreDNS's reads all of them and writes none.
+// A cluster's user can access only its own keys. CoreDNS's user can read all keys and write none.
 func TestUsersReachTheirOwnKeysOnly(t *testing.T) {
 	t.Parallel()
 	c := newStore(t)
@@ -35,7 +35,7 @@ func TestUsersReachTheirOwnKeysOnly(t *testing.T) {
 	}
 	if changed, err := central.Apply(t.Context(), c1, c.landscape, c.passwords()); !errors.Is(err, rpctypes.ErrPermissionDenied) ||
 		len(changed) > 0 {
-		t.Errorf("c1 applies the rights: %q, %v", changed, err)
+		t.Errorf("c1 applies the permissions: %q, %v", changed, err)
 	}
 	_, grantErr := c1.UserGrantRole(t.Context(), c.landscape.ClusterRole("c1"), "root")
 	for _, tt := range []struct {
@@ -52,7 +52,7 @@ func TestUsersReachTheirOwnKeysOnly(t *testing.T) {
 		{"c1 writes the base domain's", put(c1, "/skydns/example/lab/dns/ns/ns1"), false},
 		{"c1 reads the landscape", get(c1, "/skydns/", clientv3.WithPrefix()), false},
 		{"c1 deletes the landscape", del(c1, "/skydns/"), false},
-		{"c1 gives itself rights", grantErr, false},
+		{"c1 grants itself a role", grantErr, false},
 		{"CoreDNS reads the landscape", get(reader, "/skydns/", clientv3.WithPrefix()), true},
 		{"CoreDNS reads the key that is a zone's path", get(reader, "/skydns/example"), true},
 		{"CoreDNS reads beside the landscape", get(reader, "/other/", clientv3.WithPrefix()), false},
@@ -65,13 +65,12 @@ func TestUsersReachTheirOwnKeysOnly(t *testing.T) {
 	}
 }
 
-// Applied again nothing changes; what others changed is put right; a password that changed works at once; and
-// a cluster that is gone cannot get in, while others who work meanwhile go on.
-func TestRightsConverge(t *testing.T) {
+// Apply is idempotent, and reverts manual changes, including passwords. A removed cluster loses access, and the others keep working.
+func TestPermissionsConverge(t *testing.T) {
 	t.Parallel()
 	c := newStore(t)
-	if rights, keys := c.apply(); len(rights)+len(keys) > 0 {
-		t.Errorf("the second time it changed %q and %q", rights, keys)
+	if authChanges, keys := c.apply(); len(authChanges)+len(keys) > 0 {
+		t.Errorf("the second time it changed %q and %q", authChanges, keys)
 	}
 	ctx, role := t.Context(), c.landscape.ClusterRole("c1")
 	working := c.backend(t, "c2")
@@ -89,13 +88,13 @@ func TestRightsConverge(t *testing.T) {
 	c.must(err)
 	c.put("/skydns/example/lab/$", "{}")
 	c.put("/skydns/example/lab/dns/ns/ns7", `{"host":"192.0.2.7"}`)
-	rights, keys := c.apply()
+	authChanges, keys := c.apply()
 	for _, want := range []string{
 		"revoked /skydns/ from role " + role, "granted /skydns/example/lab/c1/ to role " + role,
 		"changed the password of user " + role, "revoked role root from user " + role,
 	} {
-		if !slices.Contains(rights, want) {
-			t.Errorf("it did not say %q, but %q", want, rights)
+		if !slices.Contains(authChanges, want) {
+			t.Errorf("%q is missing from the changes %q", want, authChanges)
 		}
 	}
 	if want := []string{"/skydns/example/lab/$", "/skydns/example/lab/dns/ns/ns7"}; !slices.Equal(keys, want) {
@@ -106,23 +105,22 @@ func TestRightsConverge(t *testing.T) {
 	c.must(first.Apply(ctx, "c1."+base, []backend.Change{{New: &own}}))
 
 	c.landscape.Clusters = c.landscape.Clusters[1:]
-	rights, _ = c.apply()
-	if want := []string{"deleted user " + role, "deleted role " + role}; !slices.Equal(rights, want) {
-		t.Errorf("without c1 it changed %q, want %q", rights, want)
+	authChanges, _ = c.apply()
+	if want := []string{"deleted user " + role, "deleted role " + role}; !slices.Equal(authChanges, want) {
+		t.Errorf("without c1 it changed %q, want %q", authChanges, want)
 	}
 	if err := first.Apply(ctx, "c1."+base, []backend.Change{{Old: &own}}); backend.KindOf(err) != backend.Denied {
 		t.Errorf("a webhook of the removed cluster: %v, want to be denied", err)
 	}
-	c.must(stack.Eventually(ctx, soon, func(ctx context.Context) error {
+	c.must(stack.Eventually(ctx, waitTimeout, func(ctx context.Context) error {
 		_, err := working.List(ctx, "c2."+base)
 		return err
 	}))
 	c.must(working.Apply(ctx, "c2."+base, []backend.Change{{Old: &www}}))
 }
 
-// A new etcd becomes one with authentication, and is left as it is the second time; users without a password
-// get in with a certificate of their name.
-func TestNewEtcd(t *testing.T) {
+// Setting up a new etcd is idempotent. Users that authenticate with a certificate cannot log in with a password.
+func TestAuthenticationIsEnabledOnce(t *testing.T) {
 	t.Parallel()
 	s := stack.ForTest(t)
 	e, err := s.Etcd(t.Context(), stack.EtcdConfig{TLS: true, NoSync: true})
@@ -160,9 +158,8 @@ func TestNewEtcd(t *testing.T) {
 	}
 }
 
-// etcd decides when it makes a user whether it has a password. One that comes later works all the same, and one that is taken
-// away does not; before authentication is on, too.
-func TestPasswordsThatComeAndGo(t *testing.T) {
+// etcd fixes at creation whether a user has a password, so Apply must replace the user. This also works while authentication is off.
+func TestPasswordsCanBeAddedAndRemoved(t *testing.T) {
 	t.Parallel()
 	c := newStore(t)
 	role, ctx := c.landscape.ClusterRole("c1"), t.Context()
@@ -177,7 +174,7 @@ func TestPasswordsThatComeAndGo(t *testing.T) {
 			t.Errorf("%s logs in and writes with its password: %v, want success: %t", role, err, want)
 		}
 	}
-	anew := "replaced user " + role + ", which now authenticates with "
+	replaced := "replaced user " + role + ", which now authenticates with "
 	for _, off := range []bool{false, true} {
 		had := true
 		for _, has := range []bool{true, false, false, true, true} {
@@ -193,11 +190,11 @@ func TestPasswordsThatComeAndGo(t *testing.T) {
 			c.must(err)
 			var want []string
 			switch {
-			case off || has == had: // while authentication is off nobody can tell
+			case off || has == had: // the difference is not detectable while authentication is off
 			case has:
-				want = []string{anew + "a password"}
+				want = []string{replaced + "a password"}
 			default:
-				want = []string{anew + "a certificate"}
+				want = []string{replaced + "a certificate"}
 			}
 			if had = has; !slices.Equal(changed, want) {
 				t.Errorf("it changed %q, want %q", changed, want)
@@ -210,7 +207,7 @@ func TestPasswordsThatComeAndGo(t *testing.T) {
 			}
 		}
 	}
-	// Who says nothing of passwords leaves them as they are.
+	// A nil map keeps all passwords unchanged.
 	changed, err := central.Apply(ctx, c.root, c.landscape, nil)
 	if err != nil || len(changed) > 0 {
 		t.Errorf("without passwords it changed %q: %v", changed, err)

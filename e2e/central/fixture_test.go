@@ -1,5 +1,5 @@
-// Package central_test owns the proof that the central DNS does what its Corefile, its users and its keys are
-// for: on a real etcd with TLS and authentication, real CoreDNS, and a real cluster's external-dns.
+// Package central_test tests the Corefile, users and keys of the central DNS. It uses a real etcd with TLS and authentication, CoreDNS, an
+// API server and external-dns.
 package central_test
 
 import (
@@ -26,21 +26,21 @@ import (
 	"github.com/spokedns/spokedns/webhook/clienttls"
 )
 
-// soon is how long a test waits for what takes a second or two on an idle machine.
-const soon = stack.Patience
+// waitTimeout is how long a test waits for what takes a second or two on an idle machine.
+const waitTimeout = stack.Patience
 
-// Passwords hold what a Corefile and a shell would take for something else.
+// CoreDNS's password contains characters that are special in a Corefile or a shell.
 const (
 	rootPassword    = "root"
 	coreDNSPassword = `co"re {} dns # \1 $HOME`
 	clusterPassword = "cluster"
 )
 
-// base is the landscape's zone; c1 and c2 are its clusters, and c10 shares the beginning of a name with c1.
+// base is the landscape's zone. Its clusters are c1, c2 and c10; one name is a prefix of another on purpose.
 const base = "lab.example"
 
-// center is one central DNS.
-type center struct {
+// centralDNS is an etcd and the CoreDNS that serves it.
+type centralDNS struct {
 	*testing.T
 	*stack.Stack
 	landscape central.Landscape
@@ -49,22 +49,22 @@ type center struct {
 	root      *clientv3.Client
 	coreDNS   *stack.Part
 	addr      string // of CoreDNS
-	probe     string // zone that is asked for until CoreDNS is up; base when empty
+	probe     string // zone that is queried until CoreDNS is up; base when empty
 	uncached  bool   // leave the cache out of the Corefile, for tests in which answers change all the time
 }
 
-// newCenter starts an etcd, applies the rights, writes the zones' keys and starts CoreDNS on the rendered file.
-func newCenter(t *testing.T) *center {
+// newCentralDNS starts and sets up an etcd, and starts CoreDNS with the rendered Corefile.
+func newCentralDNS(t *testing.T) *centralDNS {
 	t.Helper()
 	c := newStore(t)
 	c.startCoreDNS()
 	return c
 }
 
-// newStore is a center without CoreDNS.
-func newStore(t *testing.T) *center {
+// newStore starts and sets up only the etcd.
+func newStore(t *testing.T) *centralDNS {
 	t.Helper()
-	c := &center{T: t, Stack: stack.ForTest(t), landscape: central.Landscape{
+	c := &centralDNS{T: t, Stack: stack.ForTest(t), landscape: central.Landscape{
 		Path: "/skydns", Zones: []string{base, "2.0.192.in-addr.arpa"},
 		Clusters:    []central.Cluster{{Name: "c1"}, {Name: "c2"}, {Name: "c10", Zones: []string{"c10.eu." + base}}},
 		NameServers: []netip.Addr{netip.MustParseAddr("192.0.2.53"), netip.MustParseAddr("2001:db8::53")},
@@ -79,8 +79,8 @@ func newStore(t *testing.T) *center {
 	return c
 }
 
-// passwords are those of the landscape's users.
-func (c *center) passwords() map[string]string {
+// passwords returns the password of each user.
+func (c *centralDNS) passwords() map[string]string {
 	p := map[string]string{}
 	for _, role := range c.landscape.Roles() {
 		p[role.Name] = clusterPassword
@@ -89,18 +89,18 @@ func (c *center) passwords() map[string]string {
 	return p
 }
 
-// apply brings rights and keys to etcd.
-func (c *center) apply() (rights, keys []string) {
+// apply writes the permissions and the zones' keys to etcd, and returns the changes.
+func (c *centralDNS) apply() (authChanges, keys []string) {
 	c.Helper()
-	rights, err := central.Apply(c.Context(), c.root, c.landscape, c.passwords())
+	authChanges, err := central.Apply(c.Context(), c.root, c.landscape, c.passwords())
 	c.must(err)
 	keys, err = central.Seed(c.Context(), c.root, c.landscape)
 	c.must(err)
-	return rights, keys
+	return authChanges, keys
 }
 
 // startCoreDNS renders the Corefile and starts CoreDNS on it.
-func (c *center) startCoreDNS() {
+func (c *centralDNS) startCoreDNS() {
 	c.Helper()
 	ports := make([]int, 3)
 	for i := range ports {
@@ -119,13 +119,13 @@ func (c *center) startCoreDNS() {
 	c.runCoreDNS()
 }
 
-// runCoreDNS starts CoreDNS on what is rendered from the landscape and the server as they are now.
-func (c *center) runCoreDNS() {
+// runCoreDNS starts CoreDNS with the current c.landscape and c.server.
+func (c *centralDNS) runCoreDNS() {
 	c.Helper()
 	c.must(c.tryCoreDNS(c.Context()))
 }
 
-func (c *center) tryCoreDNS(ctx context.Context) error {
+func (c *centralDNS) tryCoreDNS(ctx context.Context) error {
 	text, err := central.Corefile(c.landscape, c.server)
 	if err != nil {
 		return err
@@ -133,7 +133,7 @@ func (c *center) tryCoreDNS(ctx context.Context) error {
 	if c.uncached {
 		text = regexp.MustCompile(`(?s) *cache \{.*?\}\n`).ReplaceAllString(text, "")
 	}
-	text = strings.Replace(text, "    reload\n", "    reload 2s 1s\n", 1) // by itself every half a minute
+	text = strings.Replace(text, "    reload\n", "    reload 2s 1s\n", 1) // the default is 30 s
 	path := filepath.Join(c.Dir, "Corefile")
 	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 		return err
@@ -153,7 +153,7 @@ func (c *center) tryCoreDNS(ctx context.Context) error {
 }
 
 // clusterConfig is the etcd section of the cluster's webhook.
-func (c *center) clusterConfig(cluster string) etcd.Config {
+func (c *centralDNS) clusterConfig(cluster string) etcd.Config {
 	return etcd.Config{
 		Endpoints: []string{c.etcd.Endpoint}, Prefix: c.landscape.Path,
 		Username: c.landscape.ClusterRole(cluster), Password: clusterPassword,
@@ -162,8 +162,8 @@ func (c *center) clusterConfig(cluster string) etcd.Config {
 	}
 }
 
-// backend is the webhook's etcd backend with the rights of the cluster.
-func (c *center) backend(t *testing.T, cluster string) *etcd.Backend {
+// backend returns the webhook's etcd backend with the cluster's credentials.
+func (c *centralDNS) backend(t *testing.T, cluster string) *etcd.Backend {
 	t.Helper()
 	b, err := etcd.New(c.clusterConfig(cluster), slog.New(slog.NewTextHandler(t.Output(), nil)))
 	if err != nil {
@@ -174,7 +174,7 @@ func (c *center) backend(t *testing.T, cluster string) *etcd.Backend {
 }
 
 // zoneOf is the first zone of the cluster.
-func (c *center) zoneOf(name string) string {
+func (c *centralDNS) zoneOf(name string) string {
 	c.Helper()
 	for _, cluster := range c.landscape.Clusters {
 		if cluster.Name == name {
@@ -185,8 +185,8 @@ func (c *center) zoneOf(name string) string {
 	return ""
 }
 
-// client is a bare client with the rights of a user.
-func (c *center) client(user, password string) *clientv3.Client {
+// client returns a plain etcd client for a user.
+func (c *centralDNS) client(user, password string) *clientv3.Client {
 	c.Helper()
 	client, err := c.etcd.ClientAs(user, password)
 	c.must(err)
@@ -194,7 +194,7 @@ func (c *center) client(user, password string) *clientv3.Client {
 	return client
 }
 
-func (c *center) must(err error) {
+func (c *centralDNS) must(err error) {
 	c.Helper()
 	if err != nil {
 		c.Fatal(err)
@@ -202,27 +202,27 @@ func (c *center) must(err error) {
 }
 
 // put writes a key as root.
-func (c *center) put(key, value string, opts ...clientv3.OpOption) {
+func (c *centralDNS) put(key, value string, opts ...clientv3.OpOption) {
 	c.Helper()
 	_, err := c.root.Put(c.Context(), key, value, opts...)
 	c.must(err)
 }
 
-// ask asks CoreDNS once and returns the answer, whatever it is.
-func (c *center) ask(name, typ string) *dns.Msg {
+// query queries CoreDNS once, and returns the response regardless of its code.
+func (c *centralDNS) query(name, typ string) *dns.Msg {
 	c.Helper()
 	in, err := c.exchange(c.Context(), name, typ)
 	c.must(err)
 	return in
 }
 
-func (c *center) exchange(ctx context.Context, name, typ string) (*dns.Msg, error) {
+func (c *centralDNS) exchange(ctx context.Context, name, typ string) (*dns.Msg, error) {
 	m := new(dns.Msg).SetQuestion(dns.Fqdn(name), dns.StringToType[typ])
 	in, _, err := (&dns.Client{Net: "tcp", Timeout: 10 * time.Second}).ExchangeContext(ctx, m, c.addr)
 	return in, err
 }
 
-// answer is an answer in one line: "NOERROR a.b A 192.0.2.1 | …", the records sorted, "NODATA" for none.
+// answer formats a response as one line of sorted records, "a.b A 192.0.2.1 | …", or as its error code, or as "NODATA".
 func answer(in *dns.Msg) string {
 	var records []string
 	for _, rr := range in.Answer {

@@ -12,11 +12,10 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// row is a question, what the CoreDNS plugin k8s_gateway answers with the same objects in the cluster, and what
-// we answer when that is something else, with the reason.
-type row struct{ what, ask, plugin, ours, why string }
+// row is a query and the answer of the CoreDNS plugin k8s_gateway for the same objects. If our answer differs, ours and why are set.
+type row struct{ what, query, plugin, ours, why string }
 
-// rows are relative to the cluster's zone: "@" is its own name, and {} stands for it in answers.
+// rows uses names relative to the cluster's zone. "@" is the apex, and {} in an answer is the zone's name.
 func rows() []row {
 	return []row{
 		{"Ingress, IPv4", "web A", "web.{} A 192.0.2.10", "", ""},
@@ -103,9 +102,8 @@ func rows() []row {
 	}
 }
 
-// A cluster's objects come out of the central DNS as the plugin would answer from the cluster itself, or
-// otherwise for a reason.
-func TestRowsOfThePlugin(t *testing.T) {
+// Every difference from the plugin must have a documented reason.
+func TestAnswersMatchK8sGateway(t *testing.T) {
 	t.Parallel()
 	c := newStore(t)
 	c.server.Upstreams = []string{cloudDNS(t)}
@@ -124,41 +122,41 @@ func TestRowsOfThePlugin(t *testing.T) {
 		if (r.ours == "") != (r.why == "") {
 			t.Errorf("%s: a difference needs a reason, and a reason a difference", r.what)
 		}
-		name, typ, _ := strings.Cut(r.ask, " ")
-		got := k.row(name, typ)
+		name, typ, _ := strings.Cut(r.query, " ")
+		got := k.lookup(name, typ)
 		verdict := "as the plugin"
 		if r.ours != "" {
 			differ++
 			verdict = "the plugin: " + r.plugin + "; " + r.why
 		}
-		t.Logf("%-40s %-16s %s  (%s)", r.what, r.ask, strings.ReplaceAll(got, k.zone, "{}"), strings.ReplaceAll(verdict, k.zone, "{}"))
+		t.Logf("%-40s %-16s %s  (%s)", r.what, r.query, strings.ReplaceAll(got, k.zone, "{}"), strings.ReplaceAll(verdict, k.zone, "{}"))
 		if want = strings.ReplaceAll(want, "{}", k.zone); got != want {
-			t.Errorf("%s: %s is answered\n\t%s, want\n\t%s", r.what, r.ask, got, want)
+			t.Errorf("%s: %s is answered\n\t%s, want\n\t%s", r.what, r.query, got, want)
 		}
 	}
-	t.Logf("%d rows, %d otherwise than the plugin", len(rows()), differ)
+	t.Logf("%d rows, %d differ from the plugin", len(rows()), differ)
 
-	// What the linter finds in a landscape that runs is nothing.
+	// The published keys must have no lint findings.
 	k.lintClean()
 }
 
-// row is the answer to one question in one line.
-func (k *cluster) row(name, typ string) string {
+// lookup queries a name in the cluster's zone, and returns the answer in the format of rows.
+func (k *cluster) lookup(name, typ string) string {
 	k.Helper()
 	full := name + "." + k.zone
 	if name == "@" {
 		full = k.zone
 	}
 	if typ == "TTL" {
-		ttl := k.ask(full, "A").Answer
+		ttl := k.query(full, "A").Answer
 		if len(ttl) == 0 {
 			return "no answer"
 		}
 		return (time.Duration(ttl[0].Header().Ttl) * time.Second).String()
 	}
-	in := k.ask(full, typ)
+	in := k.query(full, typ)
 	if !in.Authoritative && in.Rcode != dns.RcodeServerFailure {
-		k.Errorf("the answer to %s %s does not say that it is authoritative", full, typ)
+		k.Errorf("the answer to %s %s is not authoritative", full, typ)
 	}
 	for _, rr := range in.Answer {
 		if soa, ok := rr.(*dns.SOA); ok {
