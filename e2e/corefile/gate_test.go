@@ -1,4 +1,4 @@
-// Package corefile_test holds what corednsconfig/corefile says about Corefiles against a real CoreDNS.
+// Package corefile_test checks the predictions of corednsconfig/corefile against a real CoreDNS.
 package corefile_test
 
 import (
@@ -17,8 +17,8 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// Every faulty Corefile says on its first line whether CoreDNS 1.15.0 starts with it. Those that it starts with are faults of
-// another release, or traps.
+// The first line of each faulty Corefile states whether CoreDNS 1.15.0 starts with it. If it does, the file fails in another release, or
+// does not work as intended.
 func TestCoreDNSAgreesWithTheStaticGate(t *testing.T) {
 	program, err := stack.Tool("coredns")
 	if err != nil {
@@ -53,7 +53,7 @@ func TestCoreDNSAgreesWithTheStaticGate(t *testing.T) {
 	t.Logf("%d faulty Corefiles, %d of them refused by CoreDNS 1.15.0 too", len(paths), refused)
 }
 
-// tryToStart runs CoreDNS with src, its ports replaced by free ones, until it says that it runs or ends.
+// tryToStart runs CoreDNS with src on free ports, until it prints its version or exits.
 func tryToStart(t *testing.T, program string, src []byte) (started bool, output string) {
 	t.Helper()
 	for _, port := range []string{":53", ":9153", "127.0.0.1:8181"} {
@@ -73,7 +73,7 @@ func tryToStart(t *testing.T, program string, src []byte) (started bool, output 
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
 	defer cancel()
-	out := &watched{want: []byte("CoreDNS-1.15.0"), found: make(chan struct{})}
+	out := &outputWatcher{want: []byte("CoreDNS-1.15.0"), found: make(chan struct{})}
 	cmd := exec.CommandContext(ctx, program, "-conf", path, "-dns.port", fmt.Sprint(free))
 	cmd.Stdout, cmd.Stderr = out, out
 	if err := cmd.Start(); err != nil {
@@ -97,17 +97,17 @@ func tryToStart(t *testing.T, program string, src []byte) (started bool, output 
 	}
 }
 
-// watched collects output and tells when it holds want. os/exec writes to it from one goroutine.
-type watched struct {
+// outputWatcher collects output, and closes found once it contains want. os/exec writes to it from one goroutine.
+type outputWatcher struct {
 	want, text []byte
 	found      chan struct{}
-	told       bool
+	signaled   bool
 }
 
-func (w *watched) Write(p []byte) (int, error) {
+func (w *outputWatcher) Write(p []byte) (int, error) {
 	w.text = append(w.text, p...)
-	if !w.told && bytes.Contains(w.text, w.want) {
-		w.told = true
+	if !w.signaled && bytes.Contains(w.text, w.want) {
+		w.signaled = true
 		close(w.found)
 	}
 	return len(p), nil

@@ -18,8 +18,8 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// running is a CoreDNS that reloads, with imports and variables, as a cluster's does.
-type running struct {
+// coreDNS is a running CoreDNS that uses reload, imports and environment variables, as in a cluster.
+type coreDNS struct {
 	dir, path, metrics, addr string
 	port, metricsPort        int
 	process                  corefile.Process
@@ -43,13 +43,13 @@ const original = `# the user's own
 import custom/*.server
 `
 
-func start(t *testing.T) *running {
+func start(t *testing.T) *coreDNS {
 	t.Helper()
 	program, err := stack.Tool("coredns")
 	if err != nil {
 		t.Fatal(err)
 	}
-	r := &running{dir: t.TempDir()}
+	r := &coreDNS{dir: t.TempDir()}
 	for _, port := range []*int{&r.port, &r.metricsPort} {
 		if *port, err = stack.FreePort(); err != nil {
 			t.Fatal(err)
@@ -92,7 +92,7 @@ func start(t *testing.T) *running {
 	return r
 }
 
-func (r *running) write(t *testing.T, src []byte) {
+func (r *coreDNS) write(t *testing.T, src []byte) {
 	t.Helper()
 	if err := os.WriteFile(r.path+".new", src, 0o600); err != nil {
 		t.Fatal(err)
@@ -102,7 +102,7 @@ func (r *running) write(t *testing.T, src []byte) {
 	}
 }
 
-func (r *running) predict(t *testing.T, src []byte) (algorithm, sum string) {
+func (r *coreDNS) predict(t *testing.T, src []byte) (algorithm, sum string) {
 	t.Helper()
 	file, err := corefile.Parse(src, r.process)
 	if err != nil {
@@ -115,8 +115,8 @@ func (r *running) predict(t *testing.T, src []byte) (algorithm, sum string) {
 	return algorithm, sum
 }
 
-// reports waits until CoreDNS says that it runs the configuration with this hash.
-func (r *running) reports(t *testing.T, algorithm, sum string) {
+// awaitHash waits until CoreDNS reports this hash for its configuration.
+func (r *coreDNS) awaitHash(t *testing.T, algorithm, sum string) {
 	t.Helper()
 	err := stack.Eventually(t.Context(), stack.Patience, func(ctx context.Context) error {
 		m, err := stack.Scrape(ctx, "http://"+r.metrics+"/metrics")
@@ -133,7 +133,7 @@ func (r *running) reports(t *testing.T, algorithm, sum string) {
 	}
 }
 
-func central(t *testing.T) netip.AddrPort {
+func startUpstream(t *testing.T) netip.AddrPort {
 	t.Helper()
 	conn, err := net.ListenPacket("udp", "127.0.0.1:0")
 	if err != nil {
@@ -151,8 +151,7 @@ func central(t *testing.T) netip.AddrPort {
 	return netip.MustParseAddrPort(conn.LocalAddr().String())
 }
 
-// The whole way: the hash of what runs, our block put in, the predicted hash reported, its zone answered by the upstream, our
-// block taken out, and the first hash again.
+// The predicted hash must match for the original file, after adding our block, and after removing it. The block must forward its zone.
 func TestHashIsWhatCoreDNSReports(t *testing.T) {
 	r := start(t)
 	before, err := os.ReadFile(r.path)
@@ -160,7 +159,7 @@ func TestHashIsWhatCoreDNSReports(t *testing.T) {
 		t.Fatal(err)
 	}
 	algorithm, first := r.predict(t, before)
-	err = stack.Eventually(t.Context(), stack.Patience, func(context.Context) error { // it answers before it has said so
+	err = stack.Eventually(t.Context(), stack.Patience, func(context.Context) error { // CoreDNS answers before it logs the hash
 		log, err := os.ReadFile(r.log)
 		if err == nil && !strings.Contains(string(log), "Running configuration SHA512 = "+first) {
 			err = fmt.Errorf("CoreDNS does not log the hash %s %s:\n%s", algorithm, first, log)
@@ -182,7 +181,7 @@ func TestHashIsWhatCoreDNSReports(t *testing.T) {
 		t.Fatalf("site %+v, want port %d and prometheus %s", site, r.port, r.metrics)
 	}
 	site.Version = corefile.Version{Major: 1, Minor: 15}
-	want := []corefile.Forward{{Zones: []string{"openmcp.test"}, Upstreams: []netip.AddrPort{central(t)}, Log: true}}
+	want := []corefile.Forward{{Zones: []string{"openmcp.test"}, Upstreams: []netip.AddrPort{startUpstream(t)}, Log: true}}
 	after, err := corefile.Edit(before, want, site)
 	if err != nil {
 		t.Fatal(err)
@@ -192,7 +191,7 @@ func TestHashIsWhatCoreDNSReports(t *testing.T) {
 	}
 	r.write(t, after)
 	algorithm, second := r.predict(t, after)
-	r.reports(t, algorithm, second)
+	r.awaitHash(t, algorithm, second)
 	m, err := stack.Scrape(t.Context(), "http://"+r.metrics+"/metrics")
 	if err != nil {
 		t.Fatal(err)
@@ -209,7 +208,7 @@ func TestHashIsWhatCoreDNSReports(t *testing.T) {
 		log, err := os.ReadFile(r.log)
 		if err != nil || !strings.Contains(string(log), "A IN svc.openmcp.test.") ||
 			strings.Contains(string(log), "A IN elsewhere.example.org.") {
-			return fmt.Errorf("%w, want the questions for our zone logged, and no others:\n%s", err, log)
+			return fmt.Errorf("%w, want the queries for our zone logged, and no others:\n%s", err, log)
 		}
 		return nil
 	}); err != nil {
@@ -221,13 +220,12 @@ func TestHashIsWhatCoreDNSReports(t *testing.T) {
 		t.Fatal(err)
 	}
 	if string(back) != string(before) {
-		t.Fatalf("taken out, the file is\n%s", back)
+		t.Fatalf("after removing our block, the file is\n%s", back)
 	}
 	r.write(t, back)
-	r.reports(t, algorithm, first)
+	r.awaitHash(t, algorithm, first)
 }
 
-// Whatever way the Corefiles of the corpus are written: CoreDNS starts with our block in them and serves its zone.
 func TestCoreDNSStartsWithOurBlockInAnyLayout(t *testing.T) {
 	program, err := stack.Tool("coredns")
 	if err != nil {
@@ -267,8 +265,8 @@ func TestCoreDNSStartsWithOurBlockInAnyLayout(t *testing.T) {
 	}
 }
 
-// withoutCluster makes a Corefile of a cluster one that runs without: plugins that need an API server, the pod's resolv.conf or
-// a fixed port of their own become comments or harmless, in the same place.
+// withoutCluster lets a Corefile run outside a cluster. It replaces plugins that need an API server, the pod's resolv.conf or a fixed port
+// with harmless ones, and keeps the layout.
 func withoutCluster(src []byte) []byte {
 	text := strings.NewReplacer(
 		"kubernetes", "template IN PTR", `"kubernetes"`, "template", "pods insecure", "rcode NXDOMAIN", `pods "insecure"`, "rcode NXDOMAIN",
