@@ -19,19 +19,19 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// distributions are one of each kind that is written, and the kind it is.
+// distribution is the name of a fixture, and the dialect that must be detected for it.
 type distribution struct {
 	name      string
 	kind      dialect.Kind
 	nodeLocal bool
 }
 
-func TestOneServerAfterTheOther(t *testing.T) {
+func TestEveryDistributionIsChangedAndRestored(t *testing.T) {
 	api, err := stack.ForTest(t).APIServer(t.Context(), stack.APIServerConfig{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	// Before the definitions are there: kinds that the server does not know are a fact.
+	// These run before the CRDs are installed, because a kind that the server does not know must not cause an error.
 	for _, d := range []distribution{
 		{"kubeadm", dialect.Corefile, false},
 		{"kubeadm-nodelocal", dialect.Corefile, true},
@@ -41,9 +41,9 @@ func TestOneServerAfterTheOther(t *testing.T) {
 		{"gke-coredns", dialect.StubDomains, false},
 		{"microshift", dialect.Corefile, false},
 	} {
-		t.Run(d.name, func(t *testing.T) { wholeWay(t, api, d) })
+		t.Run(d.name, func(t *testing.T) { testLifecycle(t, api, d) })
 	}
-	if err := api.ApplyCRDs(t.Context(), definitions(t)...); err != nil {
+	if err := api.ApplyCRDs(t.Context(), crdPaths(t)...); err != nil {
 		t.Fatal(err)
 	}
 	for _, d := range []distribution{
@@ -51,28 +51,29 @@ func TestOneServerAfterTheOther(t *testing.T) {
 		{"rke2", dialect.HelmChartConfig, false},
 		{"rke2-adjusted", dialect.HelmChartConfig, false},
 	} {
-		t.Run(d.name, func(t *testing.T) { wholeWay(t, api, d) })
+		t.Run(d.name, func(t *testing.T) { testLifecycle(t, api, d) })
 	}
-	t.Run("conflicts", func(t *testing.T) { conflicts(t, api) })
+	t.Run("conflicts", func(t *testing.T) { testConflicts(t, api) })
 }
 
-// wholeWay reads, plans, writes, changes its mind and takes back, with the rights of the kind and no others.
-func wholeWay(t *testing.T, api *stack.APIServer, is distribution) {
+// testLifecycle adds, changes and removes forwarding rules, with only the permissions that the dialect lists.
+func testLifecycle(t *testing.T, api *stack.APIServer, distro distribution) {
 	ctx := t.Context()
-	build(t, api, is.name)
+	createObjects(t, api, distro.name)
 	admin := clientOf(t, api, "")
-	reader := withRights(t, api, is.name+"-reader", dialect.ReadRights())
+	reader := clientWith(t, api, distro.name+"-reader", dialect.ReadRights())
 	d := detect(t, reader)
-	if d.Kind != is.kind || (d.NodeLocal != nil) != is.nodeLocal {
-		t.Fatalf("kind %s, node-local %v: want %+v", d.Kind, d.NodeLocal, is)
+	if d.Kind != distro.kind || (d.NodeLocal != nil) != distro.nodeLocal {
+		t.Fatalf("kind %s, node-local %v: want %+v", d.Kind, d.NodeLocal, distro)
 	}
-	writer := withRights(t, api, is.name+"-writer", slices.Concat(dialect.ReadRights(), d.WriteRights()))
-	byKind := withRights(t, api, is.name+"-by-kind", slices.Concat(dialect.ReadRights(), dialect.WriteRights(is.kind, is.nodeLocal)))
+	writer := clientWith(t, api, distro.name+"-writer", slices.Concat(dialect.ReadRights(), d.WriteRights()))
+	byKind := clientWith(t, api, distro.name+"-by-kind",
+		slices.Concat(dialect.ReadRights(), dialect.WriteRights(distro.kind, distro.nodeLocal)))
 
 	var before []string
 	for i, want := range [][]corefile.Forward{
-		wish("10.200.0.53", "openmcp.cluster"), wish("10.200.0.54", "openmcp.cluster", "other.example"),
-		wish("10.200.0.53", "openmcp.cluster"), nil,
+		forwards("10.200.0.53", "openmcp.cluster"), forwards("10.200.0.54", "openmcp.cluster", "other.example"),
+		forwards("10.200.0.53", "openmcp.cluster"), nil,
 	} {
 		change, err := detect(t, writer).Plan(want)
 		if err != nil {
@@ -86,7 +87,7 @@ func wholeWay(t *testing.T, api *stack.APIServer, is distribution) {
 		}
 		for _, e := range change.Edits {
 			if err := e.Write(ctx, reader); !apierrors.IsForbidden(err) {
-				t.Errorf("%d: written without the right to: %v", i, err)
+				t.Errorf("%d: the read-only user's write is not forbidden: %v", i, err)
 			}
 			by := writer
 			if i%2 == 1 {
@@ -105,14 +106,14 @@ func wholeWay(t *testing.T, api *stack.APIServer, is distribution) {
 		}
 		if want == nil {
 			if diff := cmp.Diff(before, snapshots(t, admin, change)); diff != "" {
-				t.Errorf("a trace is left: -before +after\n%s", diff)
+				t.Errorf("the objects are not restored: -before +after\n%s", diff)
 			}
 		}
 	}
-	noMoreThanListed(t, writer)
+	checkOtherAccessIsForbidden(t, writer)
 }
 
-func wish(upstream string, zones ...string) []corefile.Forward {
+func forwards(upstream string, zones ...string) []corefile.Forward {
 	return []corefile.Forward{{Zones: zones, Upstreams: []netip.AddrPort{
 		netip.AddrPortFrom(netip.MustParseAddr(upstream), 53), netip.MustParseAddrPort("10.200.1.53:5353"),
 	}}}
@@ -131,7 +132,7 @@ func detect(t *testing.T, c client.Reader) *dialect.Dialect {
 	return d
 }
 
-// snapshots are the objects that a change writes, as people see them.
+// snapshots returns the objects that a change writes, without the metadata that changes with each write.
 func snapshots(t *testing.T, c client.Client, change dialect.Change) []string {
 	t.Helper()
 	var all []string
@@ -158,8 +159,7 @@ func snapshots(t *testing.T, c client.Client, change dialect.Change) []string {
 	return all
 }
 
-// noMoreThanListed tries what must not be possible.
-func noMoreThanListed(t *testing.T, c client.Client) {
+func checkOtherAccessIsForbidden(t *testing.T, c client.Client) {
 	t.Helper()
 	ctx := t.Context()
 	other := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: "kube-system", Name: "extension-apiserver-authentication"}}
@@ -177,8 +177,8 @@ func noMoreThanListed(t *testing.T, c client.Client) {
 	}
 }
 
-// conflicts: whoever writes between plan and write keeps what he wrote.
-func conflicts(t *testing.T, api *stack.APIServer) {
+// testConflicts checks that another user's change between Plan and Write is kept.
+func testConflicts(t *testing.T, api *stack.APIServer) {
 	admin := clientOf(t, api, "")
 	for name, between := range map[string]func(t *testing.T){
 		"kubeadm": func(t *testing.T) {
@@ -206,8 +206,8 @@ func conflicts(t *testing.T, api *stack.APIServer) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			build(t, api, name)
-			change, err := detect(t, admin).Plan(wish("10.200.0.53", "openmcp.cluster"))
+			createObjects(t, api, name)
+			change, err := detect(t, admin).Plan(forwards("10.200.0.53", "openmcp.cluster"))
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -217,8 +217,8 @@ func conflicts(t *testing.T, api *stack.APIServer) {
 					t.Errorf("%s: want a conflict, got %v", e.Ref, err)
 				}
 			}
-			// Planned anew, both are there.
-			change, err = detect(t, admin).Plan(wish("10.200.0.53", "openmcp.cluster"))
+			// A new plan contains both changes.
+			change, err = detect(t, admin).Plan(forwards("10.200.0.53", "openmcp.cluster"))
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -227,7 +227,7 @@ func conflicts(t *testing.T, api *stack.APIServer) {
 					t.Error(err)
 				}
 				if text := string(e.After); !strings.Contains(text, "mine") || !strings.Contains(text, "openmcp.cluster") {
-					t.Errorf("%s: want what both wrote, got\n%s", e.Ref, text)
+					t.Errorf("%s: want both changes, got\n%s", e.Ref, text)
 				}
 			}
 		})

@@ -1,5 +1,5 @@
-// Package dialect_test owns the proof of how clusters are read and written on a real API server: with the listed rights and
-// no others, and with the definitions that OpenShift and RKE2 ship.
+// Package dialect_test tests reading and writing each dialect on a real API server, with only the listed permissions, and with the CRDs
+// that OpenShift and RKE2 ship.
 package dialect_test
 
 import (
@@ -27,16 +27,16 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// definitions are the CustomResourceDefinitions of OpenShift's DNS operator and of RKE2's Helm controller, as they ship them.
-func definitions(t *testing.T) []string {
+// crdPaths returns the original CRDs of OpenShift's DNS operator and RKE2's Helm controller.
+func crdPaths(t *testing.T) []string {
 	t.Helper()
 	return []string{
-		definition(t, "github.com/openshift/api", "operator/v1/zz_generated.crd-manifests/0000_70_dns_00_dnses.crd.yaml"),
-		definition(t, "github.com/k3s-io/helm-controller", "pkg/crds/yaml/generated"),
+		moduleFile(t, "github.com/openshift/api", "operator/v1/zz_generated.crd-manifests/0000_70_dns_00_dnses.crd.yaml"),
+		moduleFile(t, "github.com/k3s-io/helm-controller", "pkg/crds/yaml/generated"),
 	}
 }
 
-func definition(t *testing.T, module, path string) string {
+func moduleFile(t *testing.T, module, path string) string {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), "go", "mod", "download", "-json", module)
 	cmd.Dir = filepath.Join(stack.Root(), "e2e", "tools", "dnscrds")
@@ -55,7 +55,7 @@ func definition(t *testing.T, module, path string) string {
 	return path
 }
 
-// fixture are the objects of a distribution, as the dialect's own tests have them.
+// fixture reads the objects of a distribution from the testdata of package dialect.
 func fixture(t *testing.T, name string) []*unstructured.Unstructured {
 	t.Helper()
 	file, err := os.Open(filepath.Join(stack.Root(), "corednsconfig", "dialect", "testdata", name+".yaml"))
@@ -79,7 +79,7 @@ func fixture(t *testing.T, name string) []*unstructured.Unstructured {
 	}
 }
 
-// forServer leaves out what a server fills in itself, and brings addresses of Services into the server's range.
+// forServer removes the fields that the API server sets, and moves the addresses of Services into its range.
 func forServer(u *unstructured.Unstructured) *unstructured.Unstructured {
 	u.SetManagedFields(nil)
 	u.SetResourceVersion("")
@@ -95,8 +95,8 @@ func forServer(u *unstructured.Unstructured) *unstructured.Unstructured {
 	return u
 }
 
-// build makes the objects of a distribution, and takes them away when the test is over.
-func build(t *testing.T, api *stack.APIServer, name string) {
+// createObjects creates the objects of a distribution, and deletes them when the test ends.
+func createObjects(t *testing.T, api *stack.APIServer, name string) {
 	t.Helper()
 	for _, u := range fixture(t, name) {
 		for _, o := range []runtime.Object{namespace(u.GetNamespace()), account(u), u} {
@@ -108,7 +108,7 @@ func build(t *testing.T, api *stack.APIServer, name string) {
 			}
 		}
 		if u.GetKind() == "Namespace" {
-			continue // nothing here would carry its deletion out
+			continue // no namespace controller runs here to complete the deletion
 		}
 		t.Cleanup(func() {
 			ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
@@ -135,7 +135,7 @@ func namespace(name string) runtime.Object {
 	return &corev1.Namespace{TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "Namespace"}, ObjectMeta: metav1.ObjectMeta{Name: name}}
 }
 
-// account is the service account that a pod runs as; the server takes no pod without it.
+// account returns a pod's service account, without which the API server rejects the pod.
 func account(u *unstructured.Unstructured) runtime.Object {
 	name, found, _ := unstructured.NestedString(u.Object, "spec", "serviceAccountName")
 	if !found {
@@ -164,15 +164,15 @@ func clientOf(t *testing.T, api *stack.APIServer, kubeconfig string) client.Clie
 	return c
 }
 
-// withRights is the client of a service account with exactly these rights.
-func withRights(t *testing.T, api *stack.APIServer, name string, rights []dialect.Right) client.Client {
+// clientWith returns the client of a service account with exactly these permissions.
+func clientWith(t *testing.T, api *stack.APIServer, name string, permissions []dialect.Right) client.Client {
 	t.Helper()
 	kubeconfig, err := api.Account(t.Context(), "spokedns", &rbacv1.Role{ObjectMeta: metav1.ObjectMeta{Name: name}})
 	if err != nil {
 		t.Fatal(err)
 	}
 	subjects := []rbacv1.Subject{{Kind: rbacv1.ServiceAccountKind, Name: name, Namespace: "spokedns"}}
-	for i, r := range rights {
+	for i, r := range permissions {
 		at := metav1.ObjectMeta{Namespace: r.Namespace, Name: fmt.Sprintf("%s-%d", name, i)}
 		objects := []runtime.Object{
 			&rbacv1.Role{TypeMeta: rbacKind("Role"), ObjectMeta: at, Rules: r.Rules},
@@ -188,7 +188,7 @@ func withRights(t *testing.T, api *stack.APIServer, name string, rights []dialec
 					RoleRef:    roleRef("ClusterRole", at.Name),
 				},
 			}
-		} else if r.Namespace != "kube-system" && !there(t, api, r.Namespace) {
+		} else if r.Namespace != "kube-system" && !namespaceExists(t, api, r.Namespace) {
 			continue // as in a cluster that does not have the namespace
 		}
 		if err := api.Apply(t.Context(), objects...); err != nil {
@@ -198,7 +198,7 @@ func withRights(t *testing.T, api *stack.APIServer, name string, rights []dialec
 	return clientOf(t, api, kubeconfig)
 }
 
-func there(t *testing.T, api *stack.APIServer, namespace string) bool {
+func namespaceExists(t *testing.T, api *stack.APIServer, namespace string) bool {
 	t.Helper()
 	err := clientOf(t, api, "").Get(t.Context(), client.ObjectKey{Name: namespace}, &corev1.Namespace{})
 	if client.IgnoreNotFound(err) != nil {
