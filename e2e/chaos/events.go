@@ -32,7 +32,7 @@ func mistakes(zone, name string) map[string]func(*v1alpha1.DNSRecordSpec) {
 }
 
 // newClient returns a client for the controller's objects.
-func (w *world) newClient() (client.Client, error) {
+func (w *environment) newClient() (client.Client, error) {
 	scheme := runtime.NewScheme()
 	if err := v1alpha1.AddToScheme(scheme); err != nil {
 		return nil, err
@@ -41,7 +41,7 @@ func (w *world) newClient() (client.Client, error) {
 }
 
 // edit changes an object of a zone.
-func edit[T client.Object](ctx context.Context, w *world, zone, name string, o T, change func(T)) error {
+func edit[T client.Object](ctx context.Context, w *environment, zone, name string, o T, change func(T)) error {
 	if err := w.objects.Get(ctx, client.ObjectKey{Namespace: namespace, Name: objectOf(zone, name)}, o); err != nil {
 		return err
 	}
@@ -51,7 +51,7 @@ func edit[T client.Object](ctx context.Context, w *world, zone, name string, o T
 }
 
 // mistake edits a DNSRecord so that it is refused. The model does not change, because DNS must not.
-func (w *world) mistake(ctx context.Context, zone, name, kind string) error {
+func (w *environment) mistake(ctx context.Context, zone, name, kind string) error {
 	change := mistakes(zone, name)[kind]
 	if change == nil {
 		return fmt.Errorf("there is no mistake %q", kind)
@@ -61,14 +61,14 @@ func (w *world) mistake(ctx context.Context, zone, name, kind string) error {
 }
 
 // typo misspells a field of a DNSZone, or corrects both if field is empty.
-func (w *world) typo(ctx context.Context, zone, field string) error {
+func (w *environment) typo(ctx context.Context, zone, field string) error {
 	e := w.model.zones[zone]
 	return edit(ctx, w, zone, "", &v1alpha1.DNSZone{}, func(z *v1alpha1.DNSZone) {
-		wrong := z.Spec.DNSSECPolicy != "" || z.Spec.ServerSelector.MatchLabels["home"] != e.home
+		wrong := z.Spec.DNSSECPolicy != "" || z.Spec.ServerSelector.MatchLabels["home"] != e.group
 		if wrong && isTrue(z.Status.Conditions, v1alpha1.Ready, z) && !isTrue(z.Status.Conditions, v1alpha1.Degraded, z) {
 			e.overstated = errors.New("its status showed no problem during a typing error")
 		}
-		z.Spec.DNSSECPolicy, z.Spec.ServerSelector.MatchLabels["home"] = "", e.home
+		z.Spec.DNSSECPolicy, z.Spec.ServerSelector.MatchLabels["home"] = "", e.group
 		switch field {
 		case "selector":
 			z.Spec.ServerSelector.MatchLabels["home"] = "misspelled"
@@ -84,8 +84,8 @@ func isTrue(conditions []metav1.Condition, kind string, o metav1.Object) bool {
 	return c != nil && c.Status == metav1.ConditionTrue && c.ObservedGeneration == o.GetGeneration()
 }
 
-// checkStatuses returns an error if a status is, or was, better than the servers.
-func (w *world) checkStatuses(ctx context.Context, zone string, e *expected) error {
+// checkStatuses returns an error if a status fails, or has failed, to report a problem.
+func (w *environment) checkStatuses(ctx context.Context, zone string, e *expected) error {
 	errs := []error{e.overstated}
 	for _, name := range slices.Sorted(maps.Keys(e.mistaken)) {
 		var r v1alpha1.DNSRecord
@@ -98,18 +98,18 @@ func (w *world) checkStatuses(ctx context.Context, zone string, e *expected) err
 	return errors.Join(errs...)
 }
 
-// move lets a zone select the servers of another home.
-func (w *world) move(ctx context.Context, zone, home string) error {
-	if err := w.hands.settle(ctx); err != nil {
-		maps.DeleteFunc(w.hands.owed, func(d debt, _ string) bool { return d.zone == zone })
+// move makes a zone select the servers of another group.
+func (w *environment) move(ctx context.Context, zone, group string) error {
+	if err := w.otherWriter.retryPending(ctx); err != nil {
+		maps.DeleteFunc(w.otherWriter.pending, func(d rrsetRef, _ string) bool { return d.zone == zone })
 	}
-	w.model.moved(zone, home)
-	return edit(ctx, w, zone, "", &v1alpha1.DNSZone{}, func(z *v1alpha1.DNSZone) { z.Spec.ServerSelector.MatchLabels["home"] = home })
+	w.model.moved(zone, group)
+	return edit(ctx, w, zone, "", &v1alpha1.DNSZone{}, func(z *v1alpha1.DNSZone) { z.Spec.ServerSelector.MatchLabels["home"] = group })
 }
 
 // rebuild replaces all objects of the controller as a restore from a backup does: with new UIDs, in the reverse order of their age, and
 // without their statuses. The ConfigMaps are restored as they are.
-func (w *world) rebuild(ctx context.Context) error {
+func (w *environment) rebuild(ctx context.Context) error {
 	w.kill(w.controller.Part)
 	for _, list := range []client.ObjectList{&v1alpha1.DNSRecordList{}, &v1alpha1.DNSServerList{}, &v1alpha1.DNSZoneList{}} {
 		var objects []client.Object
@@ -130,7 +130,7 @@ func (w *world) rebuild(ctx context.Context) error {
 	return w.controller.Restart(ctx)
 }
 
-func (w *world) recreate(ctx context.Context, o client.Object) error {
+func (w *environment) recreate(ctx context.Context, o client.Object) error {
 	finalizers := o.GetFinalizers()
 	o.SetFinalizers(nil)
 	if err := errors.Join(w.objects.Update(ctx, o), w.objects.Delete(ctx, o)); err != nil {

@@ -26,8 +26,8 @@ import (
 func main() {
 	minutes := flag.Float64("minutes", 5, "begin no round after so many minutes")
 	seed := flag.Uint64("seed", 0, "repeat the operations of another run; 0: a new seed")
-	going := flag.Bool("keep-going", false, "go on after a loss")
-	patience := flag.Duration("patience", 90*time.Second, "how long everything may take to be right after a round")
+	keepGoing := flag.Bool("keep-going", false, "go on after a loss")
+	timeout := flag.Duration("patience", 90*time.Second, "how long everything may take to be right after a round")
 	play := flag.String("play", "", "do the operations in this file instead; an empty line ends a round")
 	without := flag.String("without", "",
 		"leave out these operations, by their names with commas between them; secondary: do not look at that one")
@@ -44,12 +44,12 @@ func main() {
 	losses := 0
 	if err == nil {
 		c := &campaign{
-			out:      os.Stdout,
-			seed:     *seed,
-			patience: *patience,
-			going:    *going,
-			without:  strings.Split(*without, ","),
-			did:      map[string]int{},
+			out:       os.Stdout,
+			seed:      *seed,
+			timeout:   *timeout,
+			keepGoing: *keepGoing,
+			without:   strings.Split(*without, ","),
+			counts:    map[string]int{},
 		}
 		losses, err = c.run(ctx, next, time.Duration(*minutes*float64(time.Minute)))
 	}
@@ -121,12 +121,12 @@ func rounds(seed uint64, file string) (func() []step, error) {
 }
 
 // run does rounds until there are no more or the time is over, and returns how many had a loss.
-func (c *campaign) run(ctx context.Context, next func() []step, long time.Duration) (losses int, err error) {
+func (c *campaign) run(ctx context.Context, next func() []step, duration time.Duration) (losses int, err error) {
 	dir, err := os.MkdirTemp("", "spokedns-chaos-")
 	if err != nil {
 		return 0, err
 	}
-	c.world = newWorld(dir)
+	c.environment = newEnvironment(dir)
 	defer func() {
 		c.stop()
 		_ = os.RemoveAll(dir)
@@ -135,7 +135,7 @@ func (c *campaign) run(ctx context.Context, next func() []step, long time.Durati
 	if err := c.start(ctx); err != nil {
 		return 0, err
 	}
-	for end := time.Now().Add(long); time.Now().Before(end); {
+	for end := time.Now().Add(duration); time.Now().Before(end); {
 		steps := next()
 		if steps == nil {
 			break
@@ -148,15 +148,15 @@ func (c *campaign) run(ctx context.Context, next func() []step, long time.Durati
 			continue
 		}
 		c.losses++
-		kept, err := c.trace(steps, loss)
+		kept, err := c.saveLogs(steps, loss)
 		c.printf("LOST with seed %d in round %d, the logs are in %s: %v\n", c.seed, c.rounds, kept, loss)
 		if err != nil {
 			return c.losses, err
 		}
-		if !c.going {
+		if !c.keepGoing {
 			break
 		}
-		c.forgive()
+		c.acceptLoss()
 	}
 	c.printSummary()
 	return c.losses, nil
@@ -167,8 +167,8 @@ func (c *campaign) printf(format string, args ...any) { _, _ = fmt.Fprintf(c.out
 // printSummary prints what was done.
 func (c *campaign) printSummary() {
 	var kinds []string
-	for _, do := range slices.Sorted(maps.Keys(c.did)) {
-		kinds = append(kinds, fmt.Sprintf("%s %d", do, c.did[do]))
+	for _, do := range slices.Sorted(maps.Keys(c.counts)) {
+		kinds = append(kinds, fmt.Sprintf("%s %d", do, c.counts[do]))
 	}
 	c.printf("\noperations: %s\nrounds %d, kills %d, losses %d, seed %d\n", strings.Join(kinds, ", "), c.rounds, c.kills, c.losses, c.seed)
 }

@@ -7,88 +7,88 @@ import (
 	"strings"
 )
 
-// content is a zone as a transfer shows it: by "name type", "ttl value | value". Of the SOA the serial is left out.
+// content maps "name type" to "ttl value | value" for each RRset of a zone. The SOA's serial is omitted.
 type content map[string]string
 
-// held is what others wrote on one server: by key the contents that are right, of which "" is none. There is more than
-// one while nobody can know: an update was not answered, or a backup was restored where servers had different things.
-type held map[string][]string
+// allowedValues lists the acceptable values of each RRset on a server, where "" means absent. There are several if the outcome is
+// uncertain: an update got no response, or a backup was restored while the servers differed.
+type allowedValues map[string][]string
 
-// model is what has to be there in the end, whatever happened on the way.
+// model is the state that the servers must reach after any sequence of faults.
 type model struct {
-	homes map[string][]string // the primaries of each home
-	zones map[string]*expected
+	groups map[string][]string // the primaries of each group
+	zones  map[string]*expected
 }
 
-// expected is what one zone has to hold.
+// expected is the required state of one zone.
 type expected struct {
-	home  string
-	gone  bool            // its DNSZone was deleted
-	off   bool            // a loss in it is told, and not told again before it is right
-	asked content         // by objects: exactly this, on every primary
-	asks  held            // what objects asked for since all was right, by key: servers may still have any of it
-	free  map[string]bool // keys about which servers may differ: more is asked for than BIND takes
-	on    map[string]held // by server
-	said  content         // what others wrote last, "" when they deleted it
-	stale map[string]bool // servers that a backup gave the zone back, though its DNSZone was deleted
-	left  map[string]bool // keys of deleted objects that a backup brought back: external-dns deletes them later, if it can
-	older map[string]held // by server that was put back: what it may still have, until it was seen to be right
+	group         string
+	gone          bool                     // its DNSZone was deleted
+	lossReported  bool                     // suppresses further reports until the zone is correct again
+	desired       content                  // what objects request; every primary must have exactly this
+	formerDesired allowedValues            // values requested since the last successful check, which servers may still have
+	free          map[string]bool          // keys that are not compared, for example because they have more values than BIND accepts
+	on            map[string]allowedValues // unmanaged records, by server
+	lastWritten   content                  // by the other writer; "" is a deletion
+	stale         map[string]bool          // servers on which a backup restored the zone after its DNSZone was deleted
+	resurrected   map[string]bool          // keys of deleted objects that a backup restored; external-dns may delete them later
+	restoredFrom  map[string]allowedValues // by restored server: the backup's records, until the next successful check
 
 	former     []string        // servers from which it has moved
 	mistaken   map[string]bool // names of DNSRecords whose last edit must be refused
-	overstated error           // a status was better than the servers
+	overstated error           // a status failed to report a problem
 }
 
-// backup is what the model knows of a moment at which a server's files were copied.
+// backup is the model's state at the time of a server's backup, by zone.
 type backup struct {
-	held  map[string]held
-	asked map[string]held
+	unmanaged map[string]allowedValues
+	desired   map[string]allowedValues
 }
 
-func newModel(homes map[string][]string) *model {
-	return &model{homes: homes, zones: map[string]*expected{}}
+func newModel(groups map[string][]string) *model {
+	return &model{groups: groups, zones: map[string]*expected{}}
 }
 
-func (m *model) add(zone, home string, asked content) {
+func (m *model) add(zone, group string, desired content) {
 	e := &expected{
-		home:  home,
-		asked: asked,
-		asks:  held{},
-		free:  map[string]bool{},
-		on:    map[string]held{},
-		said:  content{},
-		stale: map[string]bool{},
-		left:  map[string]bool{},
-		older: map[string]held{},
+		group:         group,
+		desired:       desired,
+		formerDesired: allowedValues{},
+		free:          map[string]bool{},
+		on:            map[string]allowedValues{},
+		lastWritten:   content{},
+		stale:         map[string]bool{},
+		resurrected:   map[string]bool{},
+		restoredFrom:  map[string]allowedValues{},
 
 		mistaken: map[string]bool{},
 	}
-	for _, server := range m.homes[home] {
-		e.on[server] = held{}
+	for _, server := range m.groups[group] {
+		e.on[server] = allowedValues{}
 	}
 	m.zones[zone] = e
 }
 
-// moved notes that a zone has another home. Its servers must have what other programs wrote on the former ones.
-func (m *model) moved(zone, home string) {
-	e, all := m.zones[zone], held{}
+// moved records that a zone has moved to another group, whose servers must get its unmanaged records.
+func (m *model) moved(zone, group string) {
+	e, all := m.zones[zone], allowedValues{}
 	for _, h := range e.on {
 		for key, values := range h {
 			all[key] = union(all[key], values)
 		}
 	}
-	e.former, e.home, e.on = m.homes[e.home], home, map[string]held{}
-	for _, server := range m.homes[home] {
+	e.former, e.group, e.on = m.groups[e.group], group, map[string]allowedValues{}
+	for _, server := range m.groups[group] {
 		e.on[server] = maps.Clone(all)
 	}
 }
 
-// wrote notes that others had a server take an RRset, or delete it (""). When that is not sure, either may stand; also on a
-// server that was put back, for what it lost may come from another primary in the same moment.
-func (m *model) wrote(server, zone, key, now string, sure bool) {
+// wrote records an update of an unmanaged RRset, where "" is a deletion. The old value stays acceptable if the update is unconfirmed, or if
+// the server was restored, because lost records may be copied from another primary at the same time.
+func (m *model) wrote(server, zone, key, now string, confirmed bool) {
 	h := m.zones[zone].on[server]
-	m.zones[zone].said[key] = now
-	if _, putBack := m.zones[zone].older[server]; sure && !putBack {
+	m.zones[zone].lastWritten[key] = now
+	if _, wasRestored := m.zones[zone].restoredFrom[server]; confirmed && !wasRestored {
 		h[key] = []string{now}
 		return
 	}
@@ -108,71 +108,71 @@ func union(lists ...[]string) []string {
 	return slices.Compact(all)
 }
 
-// copied is what a copy of a server's files holds.
-func (m *model) copied(server string) backup {
-	b := backup{held: map[string]held{}, asked: map[string]held{}}
+// snapshot returns what a backup of the server would contain now.
+func (m *model) snapshot(server string) backup {
+	b := backup{unmanaged: map[string]allowedValues{}, desired: map[string]allowedValues{}}
 	for name, e := range m.zones {
 		if h, has := e.on[server]; has { // also when its DNSZone has just been deleted: the server may have it still
-			b.held[name], b.asked[name] = e.orOlder(server, h), held{}
-			for key, value := range e.asked {
-				b.asked[name][key] = []string{value}
+			b.unmanaged[name], b.desired[name] = e.withBackupValues(server, h), allowedValues{}
+			for key, value := range e.desired {
+				b.desired[name][key] = []string{value}
 			}
-			for key, values := range e.asks {
-				b.asked[name][key] = union(b.asked[name][key], values)
+			for key, values := range e.formerDesired {
+				b.desired[name][key] = union(b.desired[name][key], values)
 			}
 		}
 	}
 	return b
 }
 
-// restored notes that a server has a backup's files again. What others wrote after the backup is gone with it, unless
-// another primary has it. What the backup has may stand, also what others deleted or changed since: nobody knows which is
-// younger; and so may what an object asked for then, and none does now.
+// restored records that a server was restored from a backup. Later unmanaged records are lost, unless another primary has them. Outdated
+// unmanaged records from the backup may remain, because the controller cannot know which version is newer. The same applies to records that
+// objects no longer request.
 func (m *model) restored(server string, b backup) {
 	for name, e := range m.zones {
 		h, has := e.on[server]
 		if !has {
 			continue
 		}
-		was, had := b.held[name]
+		was, had := b.unmanaged[name]
 		if e.gone {
 			e.stale[server] = had
 			continue
 		}
-		e.on[server], e.older[server] = e.after(server, h, was), was
-		for key, values := range b.asked[name] {
-			if e.asked[key] == "" {
+		e.on[server], e.restoredFrom[server] = e.afterRestore(server, h, was), was
+		for key, values := range b.desired[name] {
+			if e.desired[key] == "" {
 				e.on[server][key] = union(orNone(e.on[server][key]), []string{""}, values)
-				e.left[key] = true
+				e.resurrected[key] = true
 			}
 		}
 	}
 }
 
-// overtaken notes that others wrote to a server that was put back until its serials were what they had been: nobody can see
-// that it lacks something. That its primaries differ is told, and what it has may stay so.
+// overtaken records that a restored server has reached its former serials through other updates, which hides the loss. The controller only
+// reports that the primaries differ, so the backup's records may remain.
 func (m *model) overtaken(server string) {
 	for _, e := range m.zones {
 		if h, has := e.on[server]; has {
-			e.on[server] = e.orOlder(server, h)
+			e.on[server] = e.withBackupValues(server, h)
 		}
 	}
 }
 
-// ask notes what objects ask for from now on, "" for nothing.
-func (e *expected) ask(key, value string) {
-	if was, asked := e.asked[key]; asked {
-		e.asks[key] = append(e.asks[key], was)
+// setDesired records the value that objects now request, or "" for none.
+func (e *expected) setDesired(key, value string) {
+	if was, desired := e.desired[key]; desired {
+		e.formerDesired[key] = append(e.formerDesired[key], was)
 	}
-	if e.asked[key] = value; value == "" {
-		delete(e.asked, key)
+	if e.desired[key] = value; value == "" {
+		delete(e.desired, key)
 	}
 }
 
-// orOlder is what a server has, or had in the backup that it was put back to.
-func (e *expected) orOlder(server string, h held) held {
+// withBackupValues returns h, extended by the values of the backup from which the server was restored.
+func (e *expected) withBackupValues(server string, h allowedValues) allowedValues {
 	h = maps.Clone(h)
-	if was, putBack := e.older[server]; putBack {
+	if was, wasRestored := e.restoredFrom[server]; wasRestored {
 		for key := range h {
 			h[key] = union(orNone(h[key]), orNone(was[key]))
 		}
@@ -180,32 +180,32 @@ func (e *expected) orOlder(server string, h held) held {
 	return h
 }
 
-// after is what is right on a server that was put back from now to was.
-func (e *expected) after(server string, now, was held) held {
-	next := held{}
+// afterRestore returns the acceptable values on a server whose records now were replaced by the backup was.
+func (e *expected) afterRestore(server string, now, was allowedValues) allowedValues {
+	next := allowedValues{}
 	if len(e.on) == 1 {
 		for key, values := range was {
-			if e.asked[key] == "" {
+			if e.desired[key] == "" {
 				next[key] = values
 			}
 		}
 		return next
 	}
-	for key := range joined(now, was, e.on) {
+	for key := range allKeys(now, was, e.on) {
 		for peer, has := range e.on {
 			if peer != server {
 				next[key] = union(next[key], orNone(has[key]))
 			}
 		}
 		next[key] = union(next[key], slices.DeleteFunc(slices.Clone(was[key]), func(v string) bool { return v == "" }))
-		if mine := orNone(now[key]); !slices.Equal(next[key], mine) { // it is not the same everywhere
+		if mine := orNone(now[key]); !slices.Equal(next[key], mine) { // the servers differ
 			next[key] = union(next[key], mine)
 		}
 	}
 	return next
 }
 
-func joined(now, was held, on map[string]held) map[string]bool {
+func allKeys(now, was allowedValues, on map[string]allowedValues) map[string]bool {
 	keys := map[string]bool{}
 	for _, h := range append(slices.Collect(maps.Values(on)), now, was) {
 		for key := range h {
@@ -215,25 +215,25 @@ func joined(now, was held, on map[string]held) map[string]bool {
 	return keys
 }
 
-// emptied notes that a server lost all it had. What others wrote comes back from another primary.
+// emptied records that a server lost all data. Unmanaged records must be restored from another primary.
 func (m *model) emptied(server string) { m.restored(server, backup{}) }
 
-// compare says in what a zone on a server is other than it has to be.
-func (e *expected) compare(server string, is content) []string {
+// compare returns the differences between the zone on a server and the model.
+func (e *expected) compare(server string, actual content) []string {
 	var wrong []string
-	for key, want := range e.asked {
-		if got := is[key]; got != want && !e.free[key] {
+	for key, want := range e.desired {
+		if got := actual[key]; got != want && !e.free[key] {
 			wrong = append(wrong, fmt.Sprintf("%s: an object asks for %q, there is %q", key, clip(want), clip(got)))
 		}
 	}
 	h := e.on[server]
-	for key, right := range h {
-		if got := is[key]; e.asked[key] == "" && !e.free[key] && !slices.Contains(right, got) {
-			wrong = append(wrong, fmt.Sprintf("%s: others wrote %q, there is %q", key, clip(strings.Join(right, `" or "`)), clip(got)))
+	for key, allowed := range h {
+		if got := actual[key]; e.desired[key] == "" && !e.free[key] && !slices.Contains(allowed, got) {
+			wrong = append(wrong, fmt.Sprintf("%s: others wrote %q, there is %q", key, clip(strings.Join(allowed, `" or "`)), clip(got)))
 		}
 	}
-	for key, got := range is {
-		if _, known := h[key]; !known && e.asked[key] == "" && !e.free[key] {
+	for key, got := range actual {
+		if _, known := h[key]; !known && e.desired[key] == "" && !e.free[key] {
 			wrong = append(wrong, fmt.Sprintf("%s: nobody asks for it, there is %q", key, clip(got)))
 		}
 	}
@@ -248,49 +248,49 @@ func clip(s string) string {
 	return s
 }
 
-// learn takes what was found, and is right, for what has to be there from now on.
-func (e *expected) learn(server string, is content) {
-	delete(e.older, server)
-	clear(e.asks)
+// learn narrows the acceptable values to those that a successful check has found.
+func (e *expected) learn(server string, actual content) {
+	delete(e.restoredFrom, server)
+	clear(e.formerDesired)
 	h := e.on[server]
-	for key, right := range h {
-		switch got := is[key]; {
-		case got == "" || e.asked[key] != "":
+	for key, allowed := range h {
+		switch got := actual[key]; {
+		case got == "" || e.desired[key] != "":
 			delete(h, key)
-		case e.left[key]:
+		case e.resurrected[key]:
 			h[key] = []string{got, ""}
-		case len(right) > 1:
+		case len(allowed) > 1:
 			h[key] = []string{got}
 		}
 	}
 }
 
-// forgive takes what is there for what has to be, so that one loss is not found again in every round.
-func (e *expected) forgive(server string, is content) {
-	for key, want := range e.asked {
-		if is[key] != want {
+// acceptLoss adapts the model to the actual zone, so that a loss is not reported again in every round.
+func (e *expected) acceptLoss(server string, actual content) {
+	for key, want := range e.desired {
+		if actual[key] != want {
 			e.free[key] = true
 		}
 	}
 	h := e.on[server]
 	for key := range h {
-		h[key] = []string{is[key]}
+		h[key] = []string{actual[key]}
 	}
-	for key, got := range is {
-		if e.asked[key] == "" {
+	for key, got := range actual {
+		if e.desired[key] == "" {
 			h[key] = []string{got}
 		}
 	}
 }
 
-// unlike are keys of others that not all primaries have alike, with what was written last.
-func (e *expected) unlike() content {
+// divergent returns the last written value of each unmanaged RRset that differs between the primaries.
+func (e *expected) divergent() content {
 	differ := content{}
 	for server, h := range e.on {
-		for key, right := range h {
+		for key, allowed := range h {
 			for peer, has := range e.on {
-				if peer != server && !slices.Equal(orNone(has[key]), right) {
-					differ[key] = e.said[key]
+				if peer != server && !slices.Equal(orNone(has[key]), allowed) {
+					differ[key] = e.lastWritten[key]
 				}
 			}
 		}

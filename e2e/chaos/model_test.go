@@ -4,7 +4,7 @@ import "testing"
 
 const zone = "z.example"
 
-// pair is a model of two primaries with one zone, and alone one of a single primary; in both others wrote old.
+// pair returns a model with two primaries, and one zone that has the unmanaged record "old".
 func pair(t *testing.T) *model {
 	t.Helper()
 	return withOld(newModel(map[string][]string{"home": {"one", "two"}}))
@@ -17,73 +17,72 @@ func alone(t *testing.T) *model {
 
 func withOld(m *model) *model {
 	m.add(zone, "home", content{"www A": "asked"})
-	for _, s := range m.homes["home"] {
+	for _, s := range m.groups["home"] {
 		m.wrote(s, zone, "old TXT", "1", true)
 	}
 	return m
 }
 
-func right(t *testing.T, m *model, server string, is content) {
+func checkAccepted(t *testing.T, m *model, server string, actual content) {
 	t.Helper()
-	if wrong := m.zones[zone].compare(server, is); len(wrong) > 0 {
-		t.Errorf("%s with %v: %q; want it right", server, is, wrong)
+	if wrong := m.zones[zone].compare(server, actual); len(wrong) > 0 {
+		t.Errorf("%s with %v: %q; want no differences", server, actual, wrong)
 	}
 }
 
-func wrong(t *testing.T, m *model, server string, is content) {
+func checkRejected(t *testing.T, m *model, server string, actual content) {
 	t.Helper()
-	if len(m.zones[zone].compare(server, is)) == 0 {
-		t.Errorf("%s with %v is right; want it wrong", server, is)
+	if len(m.zones[zone].compare(server, actual)) == 0 {
+		t.Errorf("%s with %v is accepted; want a difference", server, actual)
 	}
 }
 
-func TestCompare(t *testing.T) {
+func TestCompareFindsEveryDifference(t *testing.T) {
 	m := alone(t)
-	right(t, m, "one", content{"www A": "asked", "old TXT": "1"})
-	for _, is := range []content{
+	checkAccepted(t, m, "one", content{"www A": "asked", "old TXT": "1"})
+	for _, actual := range []content{
 		{"old TXT": "1"},
 		{"www A": "other", "old TXT": "1"},
 		{"www A": "asked"},
 		{"www A": "asked", "old TXT": "2"},
 		{"www A": "asked", "old TXT": "1", "more A": "x"},
 	} {
-		wrong(t, m, "one", is)
+		checkRejected(t, m, "one", actual)
 	}
 	m.wrote("one", zone, "old TXT", "2", false)
-	right(t, m, "one", content{"www A": "asked", "old TXT": "1"})
-	right(t, m, "one", content{"www A": "asked", "old TXT": "2"})
-	wrong(t, m, "one", content{"www A": "asked"})
+	checkAccepted(t, m, "one", content{"www A": "asked", "old TXT": "1"})
+	checkAccepted(t, m, "one", content{"www A": "asked", "old TXT": "2"})
+	checkRejected(t, m, "one", content{"www A": "asked"})
 }
 
-// TestRestoredAlone: a backup takes back what others wrote after it, and nothing else.
-func TestRestoredAlone(t *testing.T) {
+func TestRestoredSinglePrimaryLosesLaterWrites(t *testing.T) {
 	m := alone(t)
-	m.zones[zone].ask("gone A", "before")
-	m.zones[zone].ask("gone A", "was")
-	m.zones[zone].ask("gone A", "") // and the server has it still
-	b := m.copied("one")
-	m.zones[zone].asked["late A"] = "late"
+	m.zones[zone].setDesired("gone A", "before")
+	m.zones[zone].setDesired("gone A", "was")
+	m.zones[zone].setDesired("gone A", "") // and the server has it still
+	b := m.snapshot("one")
+	m.zones[zone].desired["late A"] = "late"
 	m.wrote("one", zone, "old TXT", "2", true)
 	m.wrote("one", zone, "new TXT", "3", true)
 	m.restored("one", b)
-	right(t, m, "one", content{"www A": "asked", "late A": "late", "old TXT": "1"})
-	right(t, m, "one", content{"www A": "asked", "late A": "late", "old TXT": "1", "gone A": "was"})
-	right(t, m, "one", content{"www A": "asked", "late A": "late", "old TXT": "1", "gone A": "before"})
-	wrong(t, m, "one", content{"www A": "asked", "late A": "late", "old TXT": "2"})
-	wrong(t, m, "one", content{"www A": "asked", "late A": "late"})
-	wrong(t, m, "one", content{"www A": "asked", "old TXT": "1"})
+	checkAccepted(t, m, "one", content{"www A": "asked", "late A": "late", "old TXT": "1"})
+	checkAccepted(t, m, "one", content{"www A": "asked", "late A": "late", "old TXT": "1", "gone A": "was"})
+	checkAccepted(t, m, "one", content{"www A": "asked", "late A": "late", "old TXT": "1", "gone A": "before"})
+	checkRejected(t, m, "one", content{"www A": "asked", "late A": "late", "old TXT": "2"})
+	checkRejected(t, m, "one", content{"www A": "asked", "late A": "late"})
+	checkRejected(t, m, "one", content{"www A": "asked", "old TXT": "1"})
 
-	// What a deleted object had may be there at the end of a round, and be deleted in the next one.
+	// The record of a deleted object may exist at the end of a round, and be deleted in the next one.
 	m.zones[zone].learn("one", content{"www A": "asked", "late A": "late", "old TXT": "1", "gone A": "was"})
-	right(t, m, "one", content{"www A": "asked", "late A": "late", "old TXT": "1", "gone A": "was"})
-	right(t, m, "one", content{"www A": "asked", "late A": "late", "old TXT": "1"})
-	wrong(t, m, "one", content{"www A": "asked", "late A": "late", "gone A": "was"})
+	checkAccepted(t, m, "one", content{"www A": "asked", "late A": "late", "old TXT": "1", "gone A": "was"})
+	checkAccepted(t, m, "one", content{"www A": "asked", "late A": "late", "old TXT": "1"})
+	checkRejected(t, m, "one", content{"www A": "asked", "late A": "late", "gone A": "was"})
 }
 
-// TestRestoredOfTwo: what the other primary has comes back, and what the backup has may stay.
-func TestRestoredOfTwo(t *testing.T) {
+// Outdated records from the backup may remain.
+func TestRestoredPrimaryRecoversFromItsPeer(t *testing.T) {
 	m := pair(t)
-	b := m.copied("one")
+	b := m.snapshot("one")
 	for _, s := range []string{"one", "two"} {
 		m.wrote(s, zone, "old TXT", "", true)
 		m.wrote(s, zone, "new TXT", "3", true)
@@ -91,59 +90,58 @@ func TestRestoredOfTwo(t *testing.T) {
 	m.wrote("one", zone, "half TXT", "4", true) // two was down
 	m.restored("one", b)
 	for _, s := range []string{"one", "two"} {
-		right(t, m, s, content{"www A": "asked", "new TXT": "3"})
-		wrong(t, m, s, content{"www A": "asked"})
+		checkAccepted(t, m, s, content{"www A": "asked", "new TXT": "3"})
+		checkRejected(t, m, s, content{"www A": "asked"})
 	}
-	right(t, m, "one", content{"www A": "asked", "new TXT": "3", "old TXT": "1"})
-	wrong(t, m, "two", content{"www A": "asked", "new TXT": "3", "old TXT": "1"})
-	right(t, m, "one", content{"www A": "asked", "new TXT": "3", "half TXT": "4"})
-	wrong(t, m, "two", content{"www A": "asked", "new TXT": "3", "half TXT": "4"})
-	if got, named := m.zones[zone].unlike()["old TXT"]; !named || got != "" {
-		t.Errorf("%q, %t; want old TXT deleted, as others had it", got, named)
+	checkAccepted(t, m, "one", content{"www A": "asked", "new TXT": "3", "old TXT": "1"})
+	checkRejected(t, m, "two", content{"www A": "asked", "new TXT": "3", "old TXT": "1"})
+	checkAccepted(t, m, "one", content{"www A": "asked", "new TXT": "3", "half TXT": "4"})
+	checkRejected(t, m, "two", content{"www A": "asked", "new TXT": "3", "half TXT": "4"})
+	if got, named := m.zones[zone].divergent()["old TXT"]; !named || got != "" {
+		t.Errorf("%q, %t; want old TXT deleted, as it was written last", got, named)
 	}
 }
 
-// TestOvertaken: a backup whose serial is what it was before is taken for whole.
-func TestOvertaken(t *testing.T) {
+// A restore is undetectable once the serial has reached its former value.
+func TestUndetectableRestoreMayLoseRecords(t *testing.T) {
 	m := pair(t)
-	b := m.copied("one")
+	b := m.snapshot("one")
 	for _, s := range []string{"one", "two"} {
 		m.wrote(s, zone, "new TXT", "3", true)
 	}
 	m.restored("one", b)
-	m.copied("one") // another backup changes nothing about it
+	m.snapshot("one") // another backup changes nothing about it
 	m.overtaken("one")
-	right(t, m, "one", content{"www A": "asked", "old TXT": "1"})
-	right(t, m, "one", content{"www A": "asked", "old TXT": "1", "new TXT": "3"})
-	wrong(t, m, "one", content{"www A": "asked", "new TXT": "3"})
-	wrong(t, m, "two", content{"www A": "asked", "old TXT": "1"})
+	checkAccepted(t, m, "one", content{"www A": "asked", "old TXT": "1"})
+	checkAccepted(t, m, "one", content{"www A": "asked", "old TXT": "1", "new TXT": "3"})
+	checkRejected(t, m, "one", content{"www A": "asked", "new TXT": "3"})
+	checkRejected(t, m, "two", content{"www A": "asked", "old TXT": "1"})
 }
 
-func TestEmptied(t *testing.T) {
+func TestEmptiedPrimaryRecoversFromItsPeer(t *testing.T) {
 	m := pair(t)
 	m.emptied("one")
-	right(t, m, "one", content{"www A": "asked", "old TXT": "1"})
-	wrong(t, m, "one", content{"www A": "asked"})
+	checkAccepted(t, m, "one", content{"www A": "asked", "old TXT": "1"})
+	checkRejected(t, m, "one", content{"www A": "asked"})
 }
 
-// TestLearn: what was open is settled by what is there, and what servers have differently is named.
-func TestLearn(t *testing.T) {
+func TestLearnResolvesUncertainWrites(t *testing.T) {
 	m := pair(t)
 	e := m.zones[zone]
 	m.wrote("one", zone, "old TXT", "2", false)
 	e.learn("one", content{"www A": "asked", "old TXT": "2"})
 	e.learn("two", content{"www A": "asked", "old TXT": "1"})
-	wrong(t, m, "one", content{"www A": "asked", "old TXT": "1"})
-	if got := e.unlike(); len(got) != 1 || got["old TXT"] != "2" {
-		t.Errorf("unlike: %v; want old TXT alone, as it was written last", got)
+	checkRejected(t, m, "one", content{"www A": "asked", "old TXT": "1"})
+	if got := e.divergent(); len(got) != 1 || got["old TXT"] != "2" {
+		t.Errorf("divergent: %v; want old TXT alone, as it was written last", got)
 	}
 }
 
-func TestMoved(t *testing.T) {
+func TestMovedZoneKeepsUnmanagedRecords(t *testing.T) {
 	m := withOld(newModel(map[string][]string{"home": {"one"}, "other": {"two", "three"}}))
 	m.moved(zone, "other")
 	for _, server := range []string{"two", "three"} {
-		right(t, m, server, content{"www A": "asked", "old TXT": "1"})
-		wrong(t, m, server, content{"www A": "asked"})
+		checkAccepted(t, m, server, content{"www A": "asked", "old TXT": "1"})
+		checkRejected(t, m, server, content{"www A": "asked"})
 	}
 }

@@ -6,12 +6,12 @@ import (
 	"strings"
 )
 
-// objectOf is the name of an object about a name in a zone.
+// objectOf returns the name of the Kubernetes object for a name in a zone.
 func objectOf(zone, name string) string {
 	return strings.Trim(name+"-"+strings.ReplaceAll(zone, ".", "-"), "-")
 }
 
-// keyOf is the RRset of a DNSRecord: names with an even number have an address, the others a text.
+// keyOf returns the key of a DNSRecord's RRset. Names with an even number have type A, the others TXT.
 func keyOf(zone, name string) string {
 	typ := "A"
 	if strings.ContainsAny(name[len(name)-1:], "13579") {
@@ -31,7 +31,7 @@ func soa(zone, refresh string) string {
 	return fmt.Sprintf("300 ns1.%s. hostmaster.example.net. 3600%s 600 604800 300", zone, refresh)
 }
 
-func zoneObject(zone, home, refresh string) string {
+func zoneObject(zone, group, refresh string) string {
 	return fmt.Sprintf(`
 apiVersion: dns.spokedns.io/v1alpha1
 kind: DNSZone
@@ -42,18 +42,18 @@ spec:
   soa: {primaryNS: ns1.%[3]s, adminEmail: hostmaster@example.net, refresh: 3600%[5]s, retry: 600, expire: 604800, negativeTTL: 300}
   nameServers: [{hostname: ns1.%[3]s, ipv4Addresses: [192.0.2.53]}]
   serverSelector: {matchLabels: {home: %[4]s}}
-`, objectOf(zone, ""), namespace, zone, home, refresh)
+`, objectOf(zone, ""), namespace, zone, group, refresh)
 }
 
 // permanent is the name of a DNSRecord that every zone has.
 const permanent = "keep0"
 
-func (w *world) makeZone(ctx context.Context, zone, home string) error {
-	w.model.add(zone, home, content{
+func (w *environment) makeZone(ctx context.Context, zone, group string) error {
+	w.model.add(zone, group, content{
 		zone + ". SOA": soa(zone, "0"), zone + ". NS": "300 ns1." + zone + ".", "ns1." + zone + ". A": "300 192.0.2.53",
 		keyOf(zone, permanent): "300 " + valueOf(permanent, "0"),
 	})
-	return w.api.ApplyYAML(ctx, zoneObject(zone, home, "0")+"---"+record(zone, permanent, permanent, valueOf(permanent, "0")))
+	return w.api.ApplyYAML(ctx, zoneObject(zone, group, "0")+"---"+record(zone, permanent, permanent, valueOf(permanent, "0")))
 }
 
 func record(zone, object, name string, values ...string) string {
@@ -70,8 +70,8 @@ spec: {zone: {name: %s}, name: %q, type: %s, values: [%s]}
 `, objectOf(zone, object), namespace, objectOf(zone, ""), name, typ, strings.Join(quoted, ", "))
 }
 
-// crowd has two objects ask for 120 values of a name, of which BIND takes 100, or for 60 again.
-func (w *world) crowd(ctx context.Context, e *expected, zone, name string, many bool) error {
+// crowd makes two objects request 120 values for a name, although BIND accepts only 100. If many is false, it returns to 60.
+func (w *environment) crowd(ctx context.Context, e *expected, zone, name string, many bool) error {
 	key := keyOf(zone, name)
 	var halves [2][]string
 	var first []string
@@ -82,7 +82,7 @@ func (w *world) crowd(ctx context.Context, e *expected, zone, name string, many 
 		}
 		halves[i%2] = append(halves[i%2], strings.Trim(value, `"`))
 	}
-	e.ask(key, "300 "+strings.Join(first, " | "))
+	e.setDesired(key, "300 "+strings.Join(first, " | "))
 	if !many {
 		delete(e.free, key)
 		return w.api.Delete(ctx, record(zone, name+"b", name))
@@ -94,7 +94,7 @@ func (w *world) crowd(ctx context.Context, e *expected, zone, name string, many 
 	return w.api.ApplyYAML(ctx, record(zone, name+"b", name, halves[1]...))
 }
 
-// publishedFor is what external-dns writes for an Ingress: the address, and whose it is.
+// publishedFor returns the A record and the ownership record that external-dns writes for an Ingress.
 func publishedFor(zone, name, value string) content {
 	return content{
 		name + "." + zone + ". A": "60 10.1.0." + value,

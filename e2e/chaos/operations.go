@@ -15,15 +15,15 @@ import (
 	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
 )
 
-// do takes one step. An error is one of the campaign itself; what servers and programs make of it shows in the end.
-func (w *world) do(ctx context.Context, s step) error {
+// do executes one step. An error means that the test setup failed; the step's effects are checked at the end of the round.
+func (w *environment) do(ctx context.Context, s step) error {
 	args := slices.Concat(s.args, []string{"", "", ""})
 	if server := w.servers[args[0]]; server != nil {
-		return w.befall(ctx, server, s.do, args[1])
+		return w.doOnServer(ctx, server, s.do, args[1])
 	}
 	switch s.do {
 	case "kill", "start":
-		return w.program(ctx, s.do, args[0])
+		return w.doOnProgram(ctx, s.do, args[0])
 	case "rebuild":
 		return w.rebuild(ctx)
 	}
@@ -38,10 +38,10 @@ func (w *world) do(ctx context.Context, s step) error {
 	switch s.do {
 	case "unzone":
 		e.gone = true
-		return w.api.Delete(ctx, zoneObject(zone, e.home, "0"))
+		return w.api.Delete(ctx, zoneObject(zone, e.group, "0"))
 	case "settings":
-		e.ask(zone+". SOA", soa(zone, value))
-		return w.api.ApplyYAML(ctx, zoneObject(zone, e.home, value))
+		e.setDesired(zone+". SOA", soa(zone, value))
+		return w.api.ApplyYAML(ctx, zoneObject(zone, e.group, value))
 	case "typo", "untypo":
 		return w.typo(ctx, zone, name)
 	case "move":
@@ -49,31 +49,31 @@ func (w *world) do(ctx context.Context, s step) error {
 	case "mistake":
 		return w.mistake(ctx, zone, name, value)
 	case "write":
-		w.hands.write(ctx, zone, name, "60 \"by hand "+value+"\"")
+		w.otherWriter.write(ctx, zone, name, "60 \"by hand "+value+"\"")
 	case "erase":
-		w.hands.write(ctx, zone, name, "")
+		w.otherWriter.write(ctx, zone, name, "")
 	case "meddle":
-		w.hands.meddle(ctx, zone, keyOf(zone, name))
+		w.otherWriter.meddle(ctx, zone, keyOf(zone, name))
 	case "record":
 		delete(e.free, keyOf(zone, name))
 		delete(e.mistaken, name)
-		e.ask(keyOf(zone, name), "300 "+valueOf(name, value))
+		e.setDesired(keyOf(zone, name), "300 "+valueOf(name, value))
 		return w.api.ApplyYAML(ctx, record(zone, name, name, strings.Trim(valueOf(name, value), `"`)))
 	case "unrecord":
 		delete(e.mistaken, name)
-		e.ask(keyOf(zone, name), "")
+		e.setDesired(keyOf(zone, name), "")
 		return w.api.Delete(ctx, record(zone, name, name))
 	case "crowd", "uncrowd":
 		return w.crowd(ctx, e, zone, name, s.do == "crowd")
 	case "ingress":
 		for key, published := range publishedFor(zone, name, value) {
-			e.ask(key, published)
+			e.setDesired(key, published)
 			delete(e.free, key)
 		}
 		return w.api.ApplyYAML(ctx, ingress(zone, name, value))
 	case "uningress":
 		for key := range publishedFor(zone, name, value) {
-			e.ask(key, "")
+			e.setDesired(key, "")
 		}
 		return w.api.Delete(ctx, ingress(zone, name, "0"))
 	default:
@@ -82,8 +82,8 @@ func (w *world) do(ctx context.Context, s step) error {
 	return nil
 }
 
-// befall is what happens to a server.
-func (w *world) befall(ctx context.Context, s *server, do, value string) error {
+// doOnServer executes an operation on a primary.
+func (w *environment) doOnServer(ctx context.Context, s *server, do, value string) error {
 	switch do {
 	case "kill":
 		w.kill(s.Part)
@@ -113,7 +113,7 @@ func (w *world) befall(ctx context.Context, s *server, do, value string) error {
 		}
 		return s.start(ctx, false)
 	case "catchup":
-		w.hands.catchUp(ctx, s.name)
+		w.otherWriter.catchUp(ctx, s.name)
 		w.model.overtaken(s.name)
 	case "fill":
 		return s.fill()
@@ -136,7 +136,7 @@ func (w *world) befall(ctx context.Context, s *server, do, value string) error {
 }
 
 // serialsOn returns the serials of the zones that a server answers.
-func (w *world) serialsOn(ctx context.Context, s *server) map[string]uint32 {
+func (w *environment) serialsOn(ctx context.Context, s *server) map[string]uint32 {
 	serials := map[string]uint32{}
 	for name, e := range w.model.zones {
 		if _, has := e.on[s.name]; has && !e.gone {
@@ -150,7 +150,7 @@ func (w *world) serialsOn(ctx context.Context, s *server) map[string]uint32 {
 
 // noteUnseenLosses finds the zones for which the controller has not seen a later serial than that of the restored backup. It cannot tell
 // their lost records from those that were only written to another primary, and reports that the primaries differ.
-func (w *world) noteUnseenLosses(ctx context.Context, s *server) error {
+func (w *environment) noteUnseenLosses(ctx context.Context, s *server) error {
 	for name, serial := range s.backupSerials {
 		var z v1alpha1.DNSZone
 		if err := w.objects.Get(ctx, client.ObjectKey{Namespace: namespace, Name: objectOf(name, "")}, &z); client.IgnoreNotFound(err) != nil {
@@ -159,20 +159,20 @@ func (w *world) noteUnseenLosses(ctx context.Context, s *server) error {
 		e := w.model.zones[name]
 		unseen := func(o v1alpha1.ZoneServer) bool { return o.Name == namespace+"/"+s.name && o.Serial <= int64(serial) }
 		if h, has := e.on[s.name]; has && slices.ContainsFunc(z.Status.Servers, unseen) {
-			e.on[s.name] = e.orOlder(s.name, h)
+			e.on[s.name] = e.withBackupValues(s.name, h)
 		}
 	}
 	return nil
 }
 
-// start starts a server that does not run. On a full disk it may not; it is started again when there is room.
+// start starts a stopped server. It ignores a failure on a full disk, because the server is started again once space is freed.
 func (s *server) start(ctx context.Context, slowly bool) error {
 	if running(s.Part) {
 		return nil
 	}
 	start := s.Restart
 	if slowly {
-		start = s.crawl
+		start = s.startSlowly
 	}
 	if err := start(ctx); err != nil && (ctx.Err() != nil || !s.full()) {
 		return err
@@ -180,8 +180,8 @@ func (s *server) start(ctx context.Context, slowly bool) error {
 	return nil
 }
 
-// program kills one of ours, or starts it again.
-func (w *world) program(ctx context.Context, do, name string) (err error) {
+// doOnProgram kills or restarts the controller, the webhook or the secondary.
+func (w *environment) doOnProgram(ctx context.Context, do, name string) (err error) {
 	var part *stack.Part
 	switch name {
 	case "controller":
@@ -207,13 +207,13 @@ func (w *world) program(ctx context.Context, do, name string) (err error) {
 			return err
 		}
 		w.webhook = again
-		return w.publish(ctx)
+		return w.ensureExternalDNS(ctx)
 	}
 	return nil
 }
 
-// publish starts external-dns again if it has ended, as it does when it does not reach its webhook.
-func (w *world) publish(ctx context.Context) error {
+// ensureExternalDNS restarts external-dns, which exits if it cannot reach its webhook.
+func (w *environment) ensureExternalDNS(ctx context.Context) error {
 	if running(w.dns.Part) {
 		return nil
 	}
@@ -224,8 +224,8 @@ func (w *world) publish(ctx context.Context) error {
 	return err
 }
 
-// relieve ends all faults, and starts what does not run.
-func (w *world) relieve(ctx context.Context) error {
+// clearFaults ends all faults, and starts all stopped processes.
+func (w *environment) clearFaults(ctx context.Context) error {
 	var errs []error
 	for _, s := range w.servers {
 		s.control.set(0, false)
@@ -233,27 +233,27 @@ func (w *world) relieve(ctx context.Context) error {
 		errs = append(errs, s.free(), s.start(ctx, false))
 	}
 	for _, name := range []string{"controller", "webhook", "follower"} {
-		errs = append(errs, w.program(ctx, "start", name))
+		errs = append(errs, w.doOnProgram(ctx, "start", name))
 	}
-	return errors.Join(append(errs, w.publish(ctx))...)
+	return errors.Join(append(errs, w.ensureExternalDNS(ctx))...)
 }
 
-// fallen are parts that ended without having been killed.
-func (w *world) fallen() []string {
+// unexpectedExits describes the processes that exited without being killed.
+func (w *environment) unexpectedExits() []string {
 	parts := map[string]*stack.Part{"controller": w.controller.Part, "webhook": w.webhook.Part, "follower": w.follower.Part}
 	for name, s := range w.servers {
 		parts[name] = s.Part
 	}
-	var fell []string
+	var exits []string
 	for name, part := range parts {
 		if !running(part) && !w.killed[part] {
-			fell = append(fell, fmt.Sprintf("%s ended by itself:\n%s", name, part.LogTail(5)))
+			exits = append(exits, fmt.Sprintf("%s ended by itself:\n%s", name, part.LogTail(5)))
 		}
 	}
-	return fell
+	return exits
 }
 
-func (w *world) kill(p *stack.Part) {
+func (w *environment) kill(p *stack.Part) {
 	if running(p) {
 		w.killed[p] = true
 		p.Kill()

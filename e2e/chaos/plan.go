@@ -11,22 +11,22 @@ import (
 
 // step is one operation and how long to wait after it. It reads as it is printed: "write web.pair.example o3 17 +120ms".
 type step struct {
-	do   string
-	args []string
-	rest time.Duration
+	do    string
+	args  []string
+	pause time.Duration
 }
 
-// String is what parseStep takes.
+// String returns the format that parseStep reads.
 func (s step) String() string {
-	return strings.Join(append([]string{s.do}, s.args...), " ") + " +" + s.rest.String()
+	return strings.Join(append([]string{s.do}, s.args...), " ") + " +" + s.pause.String()
 }
 
 func parseStep(line string) (step, error) {
 	words := strings.Fields(line)
-	var rest time.Duration
+	var pause time.Duration
 	if last := len(words) - 1; last > 0 && strings.HasPrefix(words[last], "+") {
 		var err error
-		if rest, err = time.ParseDuration(words[last][1:]); err != nil {
+		if pause, err = time.ParseDuration(words[last][1:]); err != nil {
 			return step{}, fmt.Errorf("%q: %w", line, err)
 		}
 		words = words[:last]
@@ -34,10 +34,10 @@ func parseStep(line string) (step, error) {
 	if len(words) == 0 {
 		return step{}, fmt.Errorf("%q: no operation", line)
 	}
-	return step{words[0], append([]string(nil), words[1:]...), rest}, nil
+	return step{words[0], append([]string(nil), words[1:]...), pause}, nil
 }
 
-// planner makes a sequence of operations of a seed, and of nothing else: what became of them is not its business.
+// planner generates operations. They depend only on the seed, never on the results of earlier operations.
 type planner struct {
 	rng     *rand.Rand
 	zones   []*planned
@@ -48,61 +48,61 @@ type planner struct {
 
 // planned is a zone as it will be when everything planned so far is done.
 type planned struct {
-	name, home string
-	web        bool // external-dns publishes there
-	stays      bool
-	records    []string
-	ingresses  []string
-	others     []string
-	crowded    string
+	name, group string
+	web         bool // external-dns publishes there
+	stays       bool
+	records     []string
+	ingresses   []string
+	others      []string
+	crowded     string
 }
 
 func newPlanner(seed uint64) *planner {
 	p := &planner{rng: rand.New(rand.NewPCG(seed, 0)), events: rand.New(rand.NewPCG(seed, 1))} //nolint:gosec // repeatable, not secret
-	for _, home := range homes() {
-		for _, zone := range home.zones {
-			p.zones = append(p.zones, &planned{name: zone, home: home.name, web: strings.HasPrefix(zone, "web."), stays: true})
+	for _, group := range groups() {
+		for _, zone := range group.zones {
+			p.zones = append(p.zones, &planned{name: zone, group: group.name, web: strings.HasPrefix(zone, "web."), stays: true})
 		}
 	}
 	return p
 }
 
-// round is a day's work with one or two disasters in it. Everything is up at its beginning.
+// round returns routine changes mixed with one or two server faults. All processes run when it begins.
 func (p *planner) round() []step {
-	lines := [][]step{p.work(4 + p.rng.IntN(10))}
-	hit := p.rng.Perm(len(homes()))[:1+p.rng.IntN(2)]
+	sequences := [][]step{p.work(4 + p.rng.IntN(10))}
+	hit := p.rng.Perm(len(groups()))[:1+p.rng.IntN(2)]
 	for _, i := range hit {
-		servers := homes()[i].primaries
-		lines = append(lines, p.disaster(servers[p.rng.IntN(len(servers))], len(servers) > 1))
+		servers := groups()[i].primaries
+		sequences = append(sequences, p.serverFault(servers[p.rng.IntN(len(servers))], len(servers) > 1))
 	}
 	if p.rng.IntN(2) == 0 {
-		lines = append(lines, p.kills("controller"))
+		sequences = append(sequences, p.kills("controller"))
 	}
 	if p.rng.IntN(3) == 0 {
-		lines = append(lines, p.kills("webhook"))
+		sequences = append(sequences, p.kills("webhook"))
 	}
 	if p.rng.IntN(4) == 0 {
-		lines = append(lines, p.kills("follower"))
+		sequences = append(sequences, p.kills("follower"))
 	}
-	return p.merge(lines)
+	return p.merge(sequences)
 }
 
-// merge shuffles lines into one, each in its own order.
-func (p *planner) merge(lines [][]step) []step {
+// merge interleaves the sequences randomly, and keeps the order within each.
+func (p *planner) merge(sequences [][]step) []step {
 	var all []step
 	for {
-		lines = slices.DeleteFunc(lines, func(l []step) bool { return len(l) == 0 })
-		if len(lines) == 0 {
+		sequences = slices.DeleteFunc(sequences, func(l []step) bool { return len(l) == 0 })
+		if len(sequences) == 0 {
 			return all
 		}
-		i := p.rng.IntN(len(lines))
-		all = append(all, lines[i][0])
-		lines[i] = lines[i][1:]
+		i := p.rng.IntN(len(sequences))
+		all = append(all, sequences[i][0])
+		sequences[i] = sequences[i][1:]
 	}
 }
 
-func (p *planner) step(most time.Duration, do string, args ...string) step {
-	return step{do, args, time.Duration(p.rng.Int64N(int64(most))).Round(time.Millisecond)}
+func (p *planner) step(limit time.Duration, do string, args ...string) step {
+	return step{do, args, time.Duration(p.rng.Int64N(int64(limit))).Round(time.Millisecond)}
 }
 
 func (p *planner) kills(program string) []step {
@@ -113,8 +113,8 @@ func (p *planner) kills(program string) []step {
 	return all
 }
 
-// disaster is what befalls one primary. One that is alone is not emptied: nobody would have what others wrote.
-func (p *planner) disaster(s string, peers bool) []step {
+// serverFault returns a fault of one primary. A primary without peers is never emptied, because its unmanaged records would be lost.
+func (p *planner) serverFault(s string, peers bool) []step {
 	long, short := 3*time.Second, 500*time.Millisecond
 	switch n := p.rng.IntN(11); {
 	case n == 0:
@@ -158,12 +158,12 @@ func (p *planner) name(letter string) string {
 
 func (p *planner) value() string { return strconv.Itoa(p.rng.IntN(250)) }
 
-// work is what people and programs do all day.
+// work returns up to n routine changes by users and programs.
 func (p *planner) work(n int) []step {
 	var all []step
 	for range n {
 		z := p.zones[p.rng.IntN(len(p.zones))]
-		s := p.errand(z)
+		s := p.routineStep(z)
 		if s.do != "" {
 			all = append(all, s)
 		}
@@ -171,19 +171,19 @@ func (p *planner) work(n int) []step {
 	return all
 }
 
-func (p *planner) errand(z *planned) step {
+func (p *planner) routineStep(z *planned) step {
 	short := 400 * time.Millisecond
 	switch n := p.rng.IntN(24); {
 	case n < 5:
-		return p.step(short, "record", z.name, p.one(&z.records, "r"), p.value())
+		return p.step(short, "record", z.name, p.pickName(&z.records, "r"), p.value())
 	case n < 7:
 		return p.drop(&z.records, "unrecord", z.name)
 	case n < 12:
-		return p.step(short, "write", z.name, p.one(&z.others, "o"), p.value())
+		return p.step(short, "write", z.name, p.pickName(&z.others, "o"), p.value())
 	case n < 14:
 		return p.drop(&z.others, "erase", z.name)
 	case n < 16 && z.web:
-		return p.step(short, "ingress", z.name, p.one(&z.ingresses, "i"), p.value())
+		return p.step(short, "ingress", z.name, p.pickName(&z.ingresses, "i"), p.value())
 	case n == 16 && z.web:
 		return p.drop(&z.ingresses, "uningress", z.name)
 	case n == 17 && len(z.records) > 0:
@@ -191,8 +191,8 @@ func (p *planner) errand(z *planned) step {
 	case n == 18:
 		return p.crowd(z)
 	case n == 19:
-		home := homes()[p.rng.IntN(len(homes()))]
-		z := &planned{name: p.name("z") + "." + home.name + ".example", home: home.name}
+		group := groups()[p.rng.IntN(len(groups()))]
+		z := &planned{name: p.name("z") + "." + group.name + ".example", group: group.name}
 		p.zones = append(p.zones, z)
 		return p.step(short, "zone", z.name)
 	case n == 20 && !z.stays:
@@ -201,15 +201,14 @@ func (p *planner) errand(z *planned) step {
 	case n == 21:
 		return p.step(short, "settings", z.name, p.value())
 	case n == 22:
-		home := homes()[p.rng.IntN(len(homes()))]
-		return p.step(short, "backup", home.primaries[p.rng.IntN(len(home.primaries))])
+		group := groups()[p.rng.IntN(len(groups()))]
+		return p.step(short, "backup", group.primaries[p.rng.IntN(len(group.primaries))])
 	}
-	return p.step(short, "record", z.name, p.one(&z.records, "r"), p.value())
+	return p.step(short, "record", z.name, p.pickName(&z.records, "r"), p.value())
 }
 
-// one is one of the names, or a new one. A name that was let go of is not used again: a backup may have brought it back as
-// nobody's.
-func (p *planner) one(names *[]string, letter string) string {
+// pickName returns one of the names, or a new one. Deleted names are not reused, because a backup may restore them without an owner.
+func (p *planner) pickName(names *[]string, letter string) string {
 	if len(*names) > 0 && p.rng.IntN(2) == 0 {
 		return (*names)[p.rng.IntN(len(*names))]
 	}
@@ -228,7 +227,7 @@ func (p *planner) drop(names *[]string, do, zone string) step {
 	return p.step(400*time.Millisecond, do, zone, name)
 }
 
-// crowd has two objects ask for more values of one RRset than BIND takes, and later for fewer.
+// crowd alternates between requesting more values for an RRset than BIND accepts, and fewer.
 func (p *planner) crowd(z *planned) step {
 	if z.crowded != "" {
 		name := z.crowded

@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// TestSeed: a seed always gives the same operations, every one of which can be given back as it is printed.
-func TestSeed(t *testing.T) {
+// Each printed operation can also be parsed again.
+func TestSeedDeterminesOperations(t *testing.T) {
 	rounds := func(seed uint64) []string {
 		p := newPlanner(seed)
 		var all []string
@@ -30,8 +30,8 @@ func TestSeed(t *testing.T) {
 	}
 }
 
-// TestNamesAreNew: a name that was let go of is never asked for again, since a backup may have brought it back.
-func TestNamesAreNew(t *testing.T) {
+// A backup may have restored the record of a deleted name.
+func TestDeletedNamesAreNotReused(t *testing.T) {
 	p := newPlanner(3)
 	gone := map[string]bool{}
 	for range 300 {
@@ -45,7 +45,7 @@ func TestNamesAreNew(t *testing.T) {
 				gone[what] = true
 			case "record", "write", "ingress", "zone":
 				if gone[what] {
-					t.Fatalf("%s: the name was let go of before", s)
+					t.Fatalf("%s: the name was deleted before", s)
 				}
 			}
 		}

@@ -15,21 +15,21 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// campaign is rounds of operations and what came of them.
+// campaign contains the settings and results of a run.
 type campaign struct {
-	*world
-	out      io.Writer
-	seed     uint64
-	going    bool          // also after a loss
-	patience time.Duration // how long everything may take to be right after the last fault
-	without  []string      // operations that are left out
-	rounds   int
-	did      map[string]int // by operation
-	kills    int
-	losses   int
+	*environment
+	out       io.Writer
+	seed      uint64
+	keepGoing bool          // continue after a loss
+	timeout   time.Duration // for converging after the last fault
+	without   []string      // operations that are left out
+	rounds    int
+	counts    map[string]int // by operation
+	kills     int
+	losses    int
 }
 
-// round takes the steps, ends all faults, and says what is not right in the end.
+// round executes the steps and ends all faults. It returns a loss if the servers do not converge in time.
 func (c *campaign) round(ctx context.Context, steps []step) (loss error, err error) {
 	c.rounds++
 	c.printf("round %d\n", c.rounds)
@@ -38,7 +38,7 @@ func (c *campaign) round(ctx context.Context, steps []step) (loss error, err err
 			continue
 		}
 		c.printf("  %s\n", s)
-		c.did[s.do]++
+		c.counts[s.do]++
 		if s.do == "kill" || s.do == "restore" || s.do == "empty" {
 			c.kills++
 		}
@@ -48,79 +48,78 @@ func (c *campaign) round(ctx context.Context, steps []step) (loss error, err err
 		select {
 		case <-ctx.Done():
 			return nil, ctx.Err()
-		case <-time.After(s.rest):
+		case <-time.After(s.pause):
 		}
 	}
-	for _, fell := range c.fallen() {
-		c.printf("  %s\n", fell)
+	for _, exit := range c.unexpectedExits() {
+		c.printf("  %s\n", exit)
 	}
-	if err := c.relieve(ctx); err != nil {
+	if err := c.clearFaults(ctx); err != nil {
 		return nil, err
 	}
 	start := time.Now()
-	for loss = c.right(ctx); loss != nil; loss = c.right(ctx) {
+	for loss = c.verify(ctx); loss != nil; loss = c.verify(ctx) {
 		if ctx.Err() != nil {
 			return nil, ctx.Err()
 		}
-		if time.Since(start) > c.patience {
+		if time.Since(start) > c.timeout {
 			return loss, nil
 		}
-		time.Sleep(500 * time.Millisecond) // a transfer costs the servers time that they need
+		time.Sleep(500 * time.Millisecond) // constant transfers would slow the servers down
 	}
 	c.printf("  right after %s\n", time.Since(start).Round(100*time.Millisecond))
 	return nil, nil
 }
 
-// right transfers every zone from every primary, and once more when all are as they have to be: what is deleted late is
-// lost as well.
-func (c *campaign) right(ctx context.Context) error {
+// verify compares all zones with the model, and again after a pause, to detect late deletions.
+func (c *campaign) verify(ctx context.Context) error {
 	for _, pause := range []time.Duration{0, 2500 * time.Millisecond} {
 		time.Sleep(pause)
-		if err := errors.Join(c.hands.settle(ctx), c.compare(ctx)); err != nil {
+		if err := errors.Join(c.otherWriter.retryPending(ctx), c.compare(ctx)); err != nil {
 			return err
 		}
 	}
 	for name, e := range c.model.zones {
 		for server := range e.on {
-			if is, err := transfer(c.servers[server].BIND, name); err == nil && !e.gone {
-				e.learn(server, is)
+			if actual, err := transfer(c.servers[server].BIND, name); err == nil && !e.gone {
+				e.learn(server, actual)
 			}
 		}
-		for key, value := range e.unlike() {
+		for key, value := range e.divergent() {
 			for server := range e.on {
-				c.hands.tell(ctx, debt{server, name, key}, value)
+				c.otherWriter.send(ctx, rrsetRef{server, name, key}, value)
 			}
 		}
 	}
 	return nil
 }
 
-// forgive goes on from what there is, and is silent about zones that are not served until they are.
-func (c *campaign) forgive() {
+// acceptLoss adapts the model to the servers. Zones that are not served are ignored until they are correct again.
+func (c *campaign) acceptLoss() {
 	for name, e := range c.model.zones {
 		for server := range e.on {
-			is, err := transfer(c.servers[server].BIND, name)
+			actual, err := transfer(c.servers[server].BIND, name)
 			if err == nil && !e.gone {
-				e.forgive(server, is)
+				e.acceptLoss(server, actual)
 			}
-			e.off, e.overstated = e.off || err != nil, nil
+			e.lossReported, e.overstated = e.lossReported || err != nil, nil
 		}
 	}
 }
 
-// compare holds every zone on every server against the model.
+// compare compares every zone on every server with the model.
 func (c *campaign) compare(ctx context.Context) error {
 	var wrong []error
 	for _, name := range slices.Sorted(maps.Keys(c.model.zones)) {
 		e := c.model.zones[name]
 		err := c.compareOne(ctx, name, e)
-		if err != nil && !e.off {
+		if err != nil && !e.lossReported {
 			wrong = append(wrong, err)
 		}
-		e.off = e.off && err != nil
+		e.lossReported = e.lossReported && err != nil
 	}
 	for name, s := range c.servers {
-		for i := range elsewhere {
+		for i := range staticZones {
 			zone := fmt.Sprintf("a%d.elsewhere.example", i)
 			if serial, err := serialOf(ctx, s.Addr, zone); err != nil || serial != 1 {
 				wrong = append(wrong, fmt.Errorf("%s, which nobody ever changes, on %s: serial %d, %w", zone, name, serial, err))
@@ -156,7 +155,7 @@ func (c *campaign) compareOne(ctx context.Context, zone string, e *expected) err
 	return fmt.Errorf("%s on its secondary: %w", zone, last)
 }
 
-// compare holds a zone on a server against what has to be on one of its primaries.
+// compare compares the zone on b with the model of the primary as.
 func compare(ctx context.Context, b *stack.BIND, zone string, e *expected, as string) error {
 	if e.gone {
 		if _, err := serialOf(ctx, b.Addr, zone); err == nil && !e.stale[as] {
@@ -164,28 +163,28 @@ func compare(ctx context.Context, b *stack.BIND, zone string, e *expected, as st
 		}
 		return nil
 	}
-	is, err := transfer(b, zone)
+	actual, err := transfer(b, zone)
 	if err != nil {
 		return err
 	}
-	if differ := e.compare(as, is); len(differ) > 0 {
+	if differ := e.compare(as, actual); len(differ) > 0 {
 		return errors.New(list(differ))
 	}
 	return nil
 }
 
 func list(lines []string) string {
-	const most = 12
+	const limit = 12
 	more := ""
-	if len(lines) > most {
-		more = fmt.Sprintf("\n    and %d more", len(lines)-most)
-		lines = lines[:most]
+	if len(lines) > limit {
+		more = fmt.Sprintf("\n    and %d more", len(lines)-limit)
+		lines = lines[:limit]
 	}
 	return "\n    " + strings.Join(lines, "\n    ") + more
 }
 
-// trace keeps what shows how a loss came about, and returns where.
-func (c *campaign) trace(steps []step, loss error) (string, error) {
+// saveLogs saves the operations and logs of a failed round, and returns their directory.
+func (c *campaign) saveLogs(steps []step, loss error) (string, error) {
 	dir := filepath.Join(os.TempDir(), fmt.Sprintf("spokedns-chaos-losses-%d", c.seed), fmt.Sprintf("round-%d", c.rounds))
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return "", err

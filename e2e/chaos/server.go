@@ -31,9 +31,9 @@ type server struct {
 
 const (
 	diskSize = 64 << 20
-	// elsewhere are zones of a server's own configuration, so many and so large that it loads for a while.
-	elsewhere      = 4
-	elsewhereNames = 60_000
+	// The zones in named.conf are so large that a server takes a while to start.
+	staticZones     = 4
+	staticZoneNames = 60_000
 )
 
 func newServer(ctx context.Context, st *stack.Stack, name string, version stack.BINDVersion) (*server, error) {
@@ -46,14 +46,14 @@ func newServer(ctx context.Context, st *stack.Stack, name string, version stack.
 	}
 	var large strings.Builder
 	large.WriteString("$TTL 60\n@ SOA ns hostmaster 1 3600 600 604800 60\n@ NS ns\nns A 127.0.0.1\n")
-	for i := range elsewhereNames {
+	for i := range staticZoneNames {
 		fmt.Fprintf(&large, "h%d A 10.0.%d.%d\n", i, i>>8&255, i&255)
 	}
 	if err := os.WriteFile(filepath.Join(dir, "elsewhere.db"), []byte(large.String()), 0o600); err != nil {
 		return nil, err
 	}
 	statements := ""
-	for i := range elsewhere {
+	for i := range staticZones {
 		statements += fmt.Sprintf("zone \"a%d.elsewhere.example\" { type primary; file \"elsewhere.db\"; };\n", i)
 	}
 	b, err := st.BIND(ctx, stack.BINDConfig{Name: name, Version: version, Statements: statements})
@@ -128,7 +128,7 @@ func (s *server) backUp(m *model) error {
 	if err := os.Mkdir(s.backupDir, 0o700); err != nil {
 		return err
 	}
-	s.backup = m.copied(s.name)
+	s.backup = m.snapshot(s.name)
 	return copyData(s.Dir, s.backupDir)
 }
 
@@ -168,9 +168,9 @@ func (s *server) free() error {
 	return err
 }
 
-// crawl starts the server as on an overloaded machine: while it loads its zones and receives queries, the process is stopped
+// startSlowly starts the server as on an overloaded machine: while it loads its zones and receives queries, the process is stopped
 // most of the time.
-func (s *server) crawl(ctx context.Context) error {
+func (s *server) startSlowly(ctx context.Context) error {
 	if err := s.Restart(ctx); err != nil {
 		return err
 	}

@@ -54,7 +54,7 @@ func text(rr dns.RR) string {
 	return strings.TrimPrefix(rr.String(), rr.Header().String())
 }
 
-// serialOf asks with authority: an error is also that the server does not serve the zone.
+// serialOf returns a zone's serial, or an error if the server is not authoritative for it.
 func serialOf(ctx context.Context, addr, zone string) (uint32, error) {
 	m := new(dns.Msg).SetQuestion(dns.Fqdn(zone), dns.TypeSOA)
 	m.RecursionDesired = false

@@ -12,25 +12,25 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// namespace is where all objects are, and the zonecontroller with its ledger.
+// namespace contains all objects, including the zonecontroller's ledger.
 const namespace = "chaos"
 
-// home is a group of primaries that hold the same zones.
-type home struct {
+// group is a set of primaries that serve the same zones.
+type group struct {
 	name      string
 	primaries []string
 	zones     []string // exist during the whole run; external-dns publishes into those called web
 }
 
-func homes() []home {
-	return []home{
+func groups() []group {
+	return []group{
 		{"solo", []string{"solo"}, []string{"web.solo.example", "big.solo.example"}},
 		{"pair", []string{"one", "two"}, []string{"web.pair.example", "big.pair.example"}},
 	}
 }
 
-// world is everything that runs.
-type world struct {
+// environment contains all processes of a run, and the model.
+type environment struct {
 	*stack.Stack
 	api           *stack.APIServer
 	objects       client.Client
@@ -42,22 +42,22 @@ type world struct {
 	dns           *stack.ExternalDNS
 	dnsConfig     stack.ExternalDNSConfig
 	model         *model
-	hands         *hands
+	otherWriter   *otherWriter
 	killed        map[*stack.Part]bool
 }
 
-func newWorld(dir string) *world {
+func newEnvironment(dir string) *environment {
 	of := map[string][]string{}
-	for _, h := range homes() {
+	for _, h := range groups() {
 		of[h.name] = h.primaries
 	}
-	w := &world{Stack: stack.New(dir), servers: map[string]*server{}, model: newModel(of), killed: map[*stack.Part]bool{}}
-	w.hands = &hands{world: w, owed: map[debt]string{}}
+	w := &environment{Stack: stack.New(dir), servers: map[string]*server{}, model: newModel(of), killed: map[*stack.Part]bool{}}
+	w.otherWriter = &otherWriter{environment: w, pending: map[rrsetRef]string{}}
 	return w
 }
 
 // start starts all processes, and creates the permanent zones.
-func (w *world) start(ctx context.Context) error {
+func (w *environment) start(ctx context.Context) error {
 	steps := []func(context.Context) error{
 		w.startCluster, w.startServers, w.startFollower, w.startController, w.startZones, w.startWebhookAndExternalDNS,
 	}
@@ -69,7 +69,7 @@ func (w *world) start(ctx context.Context) error {
 	return nil
 }
 
-func (w *world) startCluster(ctx context.Context) (err error) {
+func (w *environment) startCluster(ctx context.Context) (err error) {
 	if w.api, err = w.APIServer(ctx, stack.APIServerConfig{CRDs: []string{stack.ZoneControllerCRDs()}}); err != nil {
 		return err
 	}
@@ -79,13 +79,13 @@ func (w *world) startCluster(ctx context.Context) (err error) {
 	return w.api.ApplyYAML(ctx, "{apiVersion: v1, kind: Namespace, metadata: {name: "+namespace+"}}")
 }
 
-// startServers starts the primaries, the second of a home with the latest BIND.
-func (w *world) startServers(ctx context.Context) error {
+// startServers starts the primaries. The second of a group runs the latest BIND.
+func (w *environment) startServers(ctx context.Context) error {
 	versions, err := stack.BINDVersions(ctx)
 	if err != nil {
 		return err
 	}
-	for _, h := range homes() {
+	for _, h := range groups() {
 		for i, name := range h.primaries {
 			s, err := newServer(ctx, w.Stack, name, versions[min(i, len(versions)-1)])
 			if err != nil {
@@ -104,7 +104,7 @@ func (w *world) startServers(ctx context.Context) error {
 	return nil
 }
 
-func (w *world) startFollower(ctx context.Context) (err error) {
+func (w *environment) startFollower(ctx context.Context) (err error) {
 	var of []string
 	for _, p := range []string{"one", "two"} {
 		host, port, _ := net.SplitHostPort(w.servers[p].Addr)
@@ -132,7 +132,7 @@ spec:
 `, namespace, w.follower.Addr))
 }
 
-func (w *world) startController(ctx context.Context) (err error) {
+func (w *environment) startController(ctx context.Context) (err error) {
 	w.controller, err = w.ZoneController(ctx, stack.ZoneControllerConfig{
 		Cluster: w.api, Namespace: namespace, Args: []string{"--probe=1s", "--log-level=debug"},
 	})
@@ -140,15 +140,15 @@ func (w *world) startController(ctx context.Context) (err error) {
 }
 
 // startZones creates the permanent zones with records of other writers, and takes a first backup of each server.
-func (w *world) startZones(ctx context.Context) error {
-	for _, h := range homes() {
+func (w *environment) startZones(ctx context.Context) error {
+	for _, h := range groups() {
 		for _, zone := range h.zones {
 			if err := w.makeZone(ctx, zone, h.name); err != nil {
 				return err
 			}
 		}
 	}
-	for _, h := range homes() {
+	for _, h := range groups() {
 		for _, name := range h.primaries {
 			for _, zone := range h.zones {
 				err := stack.EventuallyAnswers(ctx, w.servers[name].Addr, "ns1."+zone, "A", "192.0.2.53")
@@ -156,10 +156,10 @@ func (w *world) startZones(ctx context.Context) error {
 					return fmt.Errorf("%w\n%s", err, w.controller.LogTail(20))
 				}
 			}
-			if err := w.hands.crowd(ctx, name, "big."+h.name+".example"); err != nil {
+			if err := w.otherWriter.populate(ctx, name, "big."+h.name+".example"); err != nil {
 				return err
 			}
-			if err := w.befall(ctx, w.servers[name], "backup", ""); err != nil {
+			if err := w.doOnServer(ctx, w.servers[name], "backup", ""); err != nil {
 				return err
 			}
 		}
@@ -167,9 +167,9 @@ func (w *world) startZones(ctx context.Context) error {
 	return nil
 }
 
-func (w *world) startWebhookAndExternalDNS(ctx context.Context) (err error) {
+func (w *environment) startWebhookAndExternalDNS(ctx context.Context) (err error) {
 	config := "views:\n"
-	for _, h := range homes() {
+	for _, h := range groups() {
 		var servers []string
 		for _, name := range h.primaries {
 			servers = append(servers, w.servers[name].dns.address())
@@ -194,7 +194,7 @@ func (w *world) startWebhookAndExternalDNS(ctx context.Context) (err error) {
 }
 
 // stop stops all processes and unmounts the servers' disks, so that the directory can be removed.
-func (w *world) stop() {
+func (w *environment) stop() {
 	w.Close()
 	for name := range w.servers {
 		unmount(filepath.Join(w.Dir, name))

@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// The events of an ordinary year happen to objects, not to servers: typing errors, moves, and a cluster that is restored from a backup.
-// They have their own random numbers, so the other operations of a seed do not depend on them.
+// Events affect objects, not servers: typing errors, moves, and a cluster that is restored from a backup. They have their own random
+// numbers, so the other operations of a seed do not depend on them.
 
 // withEvents adds events to a round. settled contains the DNSRecords that were published before it, as zone and name.
 func (p *planner) withEvents(steps []step, settled [][2]string) []step {
@@ -18,7 +18,7 @@ func (p *planner) withEvents(steps []step, settled [][2]string) []step {
 	for _, s := range steps {
 		named[strings.Join(s.args[:min(2, len(s.args))], " ")] = true
 	}
-	lines := [][]step{steps}
+	sequences := [][]step{steps}
 	for range e.rng.IntN(3) {
 		if len(settled) == 0 {
 			break
@@ -26,31 +26,31 @@ func (p *planner) withEvents(steps []step, settled [][2]string) []step {
 		// It is unknown whether a version from this round is published before the mistake.
 		if r := settled[e.rng.IntN(len(settled))]; !named[r[0]+" "+r[1]] && !named[r[0]] {
 			kind := pick(e.rng, slices.Sorted(maps.Keys(mistakes(r[0], r[1]))))
-			lines = append(lines, []step{e.step(time.Second, "mistake", r[0], r[1], kind)})
+			sequences = append(sequences, []step{e.step(time.Second, "mistake", r[0], r[1], kind)})
 		}
 	}
 	if z := pick(e.rng, p.zones); e.rng.IntN(2) == 0 && !named[z.name] {
 		field := pick(e.rng, []string{"selector", "policy"})
-		lines = append(lines, []step{e.step(3*time.Second, "typo", z.name, field), e.step(time.Second, "untypo", z.name)})
+		sequences = append(sequences, []step{e.step(3*time.Second, "typo", z.name, field), e.step(time.Second, "untypo", z.name)})
 	}
-	if steps = e.merge(lines); e.rng.IntN(4) == 0 {
+	if steps = e.merge(sequences); e.rng.IntN(4) == 0 {
 		steps = slices.Insert(steps, 0, e.step(time.Second, "rebuild"))
 	}
 	return steps
 }
 
-// move returns two rounds: a zone moves to the other home while programs and servers fail, and then all servers are backed up, because
-// an older backup would bring the zone back.
+// move returns two rounds. In the first, a zone moves to the other group while programs and servers fail. In the second, all servers are
+// backed up, because an older backup would bring the zone back.
 func (p *planner) move(z *planned) (moving, after []step) {
 	e := &planner{rng: p.events}
 	var servers []string
-	to := z.home
-	for _, h := range homes() {
-		if servers = append(servers, h.primaries...); h.name != z.home {
+	to := z.group
+	for _, h := range groups() {
+		if servers = append(servers, h.primaries...); h.name != z.group {
 			to = h.name
 		}
 	}
-	z.home = to
+	z.group = to
 	s := pick(e.rng, servers)
 	outage := pick(e.rng, [][2]string{{"kill", "start"}, {"cut", "open"}})
 	moving = e.merge([][]step{

@@ -1,0 +1,139 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"strings"
+	"time"
+
+	"github.com/miekg/dns"
+
+	"github.com/spokedns/spokedns/e2e/stack"
+)
+
+// otherWriter simulates other programs that write unmanaged records with signed updates. It sends each update to every primary, and retries
+// the ones that failed.
+type otherWriter struct {
+	*environment
+	pending map[rrsetRef]string // values of failed updates; "" is a deletion
+}
+
+type rrsetRef struct{ server, zone, key string }
+
+// write sets the TXT record of a name on all primaries of a zone. An empty value deletes it.
+func (w *otherWriter) write(ctx context.Context, zone, name, value string) {
+	e := w.model.zones[zone]
+	key := name + "." + zone + ". TXT"
+	for _, server := range w.model.groups[e.group] {
+		w.send(ctx, rrsetRef{server, zone, key}, value)
+	}
+}
+
+func (w *otherWriter) send(ctx context.Context, d rrsetRef, value string) {
+	err := w.update(ctx, d.server, d.zone, replacement(d.key, value))
+	w.model.wrote(d.server, d.zone, d.key, value, err == nil)
+	if err != nil {
+		w.pending[d] = value
+		return
+	}
+	delete(w.pending, d)
+}
+
+// retryPending repeats the failed updates, and returns an error if one fails again.
+func (w *otherWriter) retryPending(ctx context.Context) error {
+	var failed error
+	for d, value := range maps.Clone(w.pending) {
+		if w.model.zones[d.zone].gone {
+			delete(w.pending, d)
+			continue
+		}
+		w.send(ctx, d, value)
+		if _, still := w.pending[d]; still && !w.model.zones[d.zone].lossReported {
+			failed = fmt.Errorf("%s does not take %s of others", d.server, d.key)
+		}
+	}
+	return failed
+}
+
+// meddle changes a managed RRset without updating the model, because the controller must revert the change.
+func (w *otherWriter) meddle(ctx context.Context, zone, key string) {
+	server := w.model.groups[w.model.zones[zone].group][0]
+	value := `60 "meddled"`
+	if strings.HasSuffix(key, " A") {
+		value = "60 198.51.100.66"
+	}
+	_ = w.update(ctx, server, zone, func(m *dns.Msg) {
+		replacement(key, value)(m)
+		name, typ, _ := strings.Cut(key, " ")
+		m.RRsetUsed([]dns.RR{&dns.ANY{Hdr: dns.RR_Header{Name: name, Rrtype: dns.StringToType[typ]}}}) // do not create an unmanaged RRset
+	})
+}
+
+// replacement returns an update that replaces one RRset.
+func replacement(key, value string) func(*dns.Msg) {
+	return func(m *dns.Msg) {
+		name, typ, _ := strings.Cut(key, " ")
+		m.RemoveRRset([]dns.RR{&dns.ANY{Hdr: dns.RR_Header{Name: name, Rrtype: dns.StringToType[typ]}}})
+		ttl, values, _ := strings.Cut(value, " ")
+		for v := range strings.SplitSeq(values, " | ") {
+			if rr, err := dns.NewRR(strings.Join([]string{name, ttl, "IN", typ, v}, " ")); err == nil && v != "" {
+				m.Insert([]dns.RR{rr})
+			}
+		}
+	}
+}
+
+func (w *otherWriter) update(ctx context.Context, server, zone string, change func(*dns.Msg)) error {
+	s := w.servers[server]
+	m := new(dns.Msg).SetUpdate(dns.Fqdn(zone))
+	change(m)
+	m.SetTsig(dns.Fqdn(s.Key.Name), dns.Fqdn(s.Key.Algorithm), 300, time.Now().Unix())
+	c := dns.Client{Net: "tcp", Timeout: 3 * time.Second, TsigSecret: map[string]string{dns.Fqdn(s.Key.Name): s.Key.Secret}}
+	in, _, err := c.ExchangeContext(ctx, m, s.Addr)
+	if err == nil && in.Rcode != dns.RcodeSuccess {
+		err = errors.New(dns.RcodeToString[in.Rcode])
+	}
+	return err
+}
+
+// populate writes 10,000 records to a zone. It retries, because a new zone refuses updates until it has become a primary zone.
+func (w *otherWriter) populate(ctx context.Context, server, zone string) error {
+	const messages, names = 40, 250
+	for i := range messages {
+		write := func(m *dns.Msg) {
+			for k := range names {
+				name := fmt.Sprintf("n%d.%s.", i*names+k, zone)
+				rr := &dns.A{
+					Hdr: dns.RR_Header{Name: name, Rrtype: dns.TypeA, Class: dns.ClassINET, Ttl: 300},
+					A:   []byte{10, byte(i), byte(k), 1}, //nolint:gosec // small
+				}
+				m.Insert([]dns.RR{rr})
+				w.model.wrote(server, zone, name+" A", "300 "+rr.A.String(), true)
+			}
+		}
+		err := stack.Eventually(ctx, time.Minute, func(ctx context.Context) error { return w.update(ctx, server, zone, write) })
+		if err != nil {
+			return fmt.Errorf("records of others for %s on %s: %w", zone, server, err)
+		}
+	}
+	return nil
+}
+
+// catchUp writes to the zones of a restored server until they reach their serials from before the restore.
+func (w *otherWriter) catchUp(ctx context.Context, server string) {
+	const limit = 600
+	s := w.servers[server]
+	for zone, before := range s.serials {
+		var serial uint32
+		loaded := stack.Eventually(ctx, 5*time.Second, func(ctx context.Context) (err error) {
+			serial, err = serialOf(ctx, s.Addr, zone)
+			return err
+		})
+		for i := 0; i < limit && loaded == nil && int32(before-serial) > 0; i++ { //nolint:gosec // as RFC 1982 compares
+			w.write(ctx, zone, "tick", fmt.Sprintf("60 %q", fmt.Sprint(i)))
+			serial, loaded = serialOf(ctx, s.Addr, zone)
+		}
+	}
+}
