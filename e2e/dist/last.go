@@ -15,7 +15,7 @@ import (
 )
 
 // Last is the commit of the last release: what is built from now on is compared with it, and has to be able to follow it.
-const Last = "a0eb001f72dfa91ba464b72d56440417bba38e48"
+const Last = "857c088c87b28d8365adb3996c73e101e5cffda1"
 
 // Newer returns an error if a checkout cannot be released with a version, because programs or charts have changed since the release with
 // that version: nodes would continue to run its images.
