@@ -13,8 +13,8 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// stamp writes the version into the charts, into what the umbrella asks for, and where our images are named without a chart.
-func stamp(dir, version string) error {
+// writeVersion writes the version into the charts, the umbrella chart's dependencies, the overlays and the examples.
+func writeVersion(dir, version string) error {
 	for pattern, field := range map[string]string{
 		"charts/*/Chart.yaml":                            `(?m)^((?: *version|appVersion): ).*$`,
 		"charts/kustomize/overlays/*/kustomization.yaml": `(newTag: )[0-9.]+`,
@@ -42,9 +42,9 @@ func stamp(dir, version string) error {
 	return nil
 }
 
-// Raise writes the version into the charts of a checkout, so that what is installed from there asks for the images of that release.
+// Raise writes the version into the charts of a checkout, so that they use the images of that release.
 func Raise(ctx context.Context, root, version string) error {
-	if err := stamp(root, version); err != nil {
+	if err := writeVersion(root, version); err != nil {
 		return err
 	}
 	helm, err := stack.Tool("helm")
@@ -73,8 +73,7 @@ func Raise(ctx context.Context, root, version string) error {
 	return nil
 }
 
-// charts packages every chart. The umbrella's package holds the others, which helm puts there in any order, so each is packed
-// again.
+// charts packages every chart. It repacks each archive to make it reproducible, because helm adds subcharts in random order.
 func (o Options) charts(ctx context.Context, work string) error {
 	helm, err := stack.Tool("helm")
 	if err != nil {
@@ -87,7 +86,7 @@ func (o Options) charts(ctx context.Context, work string) error {
 	home := filepath.Join(work, "helm")
 	for _, chart := range charts {
 		dir := filepath.Dir(chart)
-		name := o.named(filepath.Base(dir)) + ".tgz"
+		name := o.withVersion(filepath.Base(dir)) + ".tgz"
 		packed, unpacked := filepath.Join(home, name), filepath.Join(home, "unpacked", name)
 		if err := os.MkdirAll(unpacked, 0o755); err != nil {
 			return err

@@ -1,5 +1,5 @@
-// Package dist owns what a release consists of: the programs, their images, the charts and a bill of materials, all of one
-// version, and their sums. Whoever has these files needs no checkout.
+// Package dist builds the files of a release: the programs, their images, the charts, a bill of materials and the checksums.
+// Installing from these files needs no checkout.
 //
 // The same commit, Go, buildah and helm make the same files, byte for byte.
 package dist
@@ -22,16 +22,16 @@ import (
 	"github.com/spokedns/spokedns/e2e/images"
 )
 
-// Options say what a release is made of, and for whom.
+// Options are the source, the platforms and the destination of a release.
 type Options struct {
 	Root      string   // the checkout
-	Dir       string   // gets the release, in place of what was there once it is whole
-	Platforms []string // as GOOS/GOARCH: programs for each, images for those of Linux
-	Registry  string   // what stands before a program's name in the references of its image
+	Dir       string   // the output directory, which is replaced when the release is complete
+	Platforms []string // GOOS/GOARCH of the programs; images are built only for Linux
+	Registry  string   // the host and path of the images
 	Source    images.Source
 }
 
-// Make makes a release: programs/, images/, charts/, the bill of materials, and at last SHA256SUMS.
+// Make builds a release: programs/, images/, charts/, the bill of materials, and SHA256SUMS.
 func Make(ctx context.Context, o Options) ([]images.Image, error) {
 	if err := CheckPlatforms(ctx, o.Platforms); err != nil {
 		return nil, err
@@ -71,7 +71,7 @@ func (o Options) make(ctx context.Context) ([]images.Image, error) {
 	if err := errors.Join(os.RemoveAll(o.Dir), os.MkdirAll(work, 0o755)); err != nil {
 		return nil, err
 	}
-	if err := checkout(o.Root, work, o.Source.Release); err != nil {
+	if err := copySource(o.Root, work, o.Source.Release); err != nil {
 		return nil, err
 	}
 	if err := relocate(work, o.Registry); err != nil {
@@ -102,27 +102,27 @@ func (o Options) make(ctx context.Context) ([]images.Image, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := os.WriteFile(filepath.Join(o.Dir, o.named("spokedns")+".cdx.json"), bom, 0o644); err != nil {
+	if err := os.WriteFile(filepath.Join(o.Dir, o.withVersion("spokedns")+".cdx.json"), bom, 0o644); err != nil {
 		return nil, err
 	}
 	if err := os.RemoveAll(work); err != nil {
 		return nil, err
 	}
-	return built, sums(o.Dir)
+	return built, writeChecksums(o.Dir)
 }
 
-// checkout copies what programs, images and charts are made of, and writes the version into the charts there. So it is also
-// in the chart that corednsconfig carries, which asks for the images of its own release.
-func checkout(root, dir, version string) error {
-	parts, err := os.ReadDir(root)
+// copySource copies the source of the programs, images and charts, and writes the version into the copy. The chart that corednsconfig
+// embeds therefore uses the images of the same release.
+func copySource(root, dir, version string) error {
+	entries, err := os.ReadDir(root)
 	if err != nil {
 		return err
 	}
-	for _, part := range parts {
-		from, to := filepath.Join(root, part.Name()), filepath.Join(dir, part.Name())
+	for _, entry := range entries {
+		from, to := filepath.Join(root, entry.Name()), filepath.Join(dir, entry.Name())
 		switch {
-		case slices.Contains([]string{".git", ".tools", "bin", "dist", "dist.new", "e2e"}, part.Name()):
-		case part.IsDir():
+		case slices.Contains([]string{".git", ".tools", "bin", "dist", "dist.new", "e2e"}, entry.Name()):
+		case entry.IsDir():
 			err = os.CopyFS(to, os.DirFS(from))
 		default:
 			err = copyFile(from, to)
@@ -131,7 +131,7 @@ func checkout(root, dir, version string) error {
 			return err
 		}
 	}
-	return stamp(dir, version)
+	return writeVersion(dir, version)
 }
 
 // unsetImage is an image in a chart's values whose repository has no default.
@@ -174,8 +174,8 @@ func copyFile(from, to string) error {
 	return os.WriteFile(to, content, 0o644)
 }
 
-// named is how files are named for what is in them.
-func (o Options) named(what string) string { return what + "-" + o.Source.Release }
+// withVersion appends the release's version to a file name.
+func (o Options) withVersion(name string) string { return name + "-" + o.Source.Release }
 
 // images builds the images, if there are any for these platforms.
 func (o Options) images(ctx context.Context, build images.Options) ([]images.Image, error) {
@@ -191,7 +191,7 @@ func (o Options) images(ctx context.Context, build images.Options) ([]images.Ima
 		return nil, err
 	}
 	for i, image := range built {
-		built[i].Archive = filepath.Join(dir, o.named(image.Program)+".tar")
+		built[i].Archive = filepath.Join(dir, o.withVersion(image.Program)+".tar")
 		if err := os.Rename(image.Archive, built[i].Archive); err != nil {
 			return nil, err
 		}
@@ -199,7 +199,7 @@ func (o Options) images(ctx context.Context, build images.Options) ([]images.Ima
 	return built, nil
 }
 
-// programs writes an archive for each program and platform, and says where the programs are. Those for Linux are the same
+// programs writes an archive for each program and platform, and returns the paths of the executables. Those for Linux are the same
 // files as in the images.
 func (o Options) programs(ctx context.Context, build images.Options) (executables []string, err error) {
 	for _, platform := range o.Platforms {
@@ -213,8 +213,8 @@ func (o Options) programs(ctx context.Context, build images.Options) (executable
 				}
 			}
 			executables = append(executables, executable)
-			files := filepath.Join(build.Dir, "programs", o.named(program)+"-"+system+"-"+arch)
-			if err := gather(files, map[string]string{
+			files := filepath.Join(build.Dir, "programs", o.withVersion(program)+"-"+system+"-"+arch)
+			if err := linkFiles(files, map[string]string{
 				program: executable, "LICENSE": filepath.Join(build.Root, "LICENSE"), "README.md": filepath.Join(build.Root, "README.md"),
 			}); err != nil {
 				return nil, err
@@ -227,8 +227,8 @@ func (o Options) programs(ctx context.Context, build images.Options) (executable
 	return executables, nil
 }
 
-// gather makes a directory of files from elsewhere in the same file system.
-func gather(dir string, files map[string]string) error {
+// linkFiles creates a directory with hard links to the files.
+func linkFiles(dir string, files map[string]string) error {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return err
 	}
@@ -240,7 +240,7 @@ func gather(dir string, files map[string]string) error {
 	return nil
 }
 
-// archive writes what is in a directory.
+// archive writes the contents of dir to a compressed tar file of the release.
 func (o Options) archive(name, dir string) error {
 	path := filepath.Join(o.Dir, name)
 	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
@@ -254,8 +254,8 @@ func (o Options) archive(name, dir string) error {
 	return errors.Join(images.WriteTar(zipped, dir, o.Source.Time), zipped.Close(), out.Close())
 }
 
-// sums writes SHA256SUMS, as `sha256sum --check` takes it.
-func sums(dir string) error {
+// writeChecksums writes SHA256SUMS in the format of sha256sum.
+func writeChecksums(dir string) error {
 	var list strings.Builder
 	err := filepath.WalkDir(dir, func(path string, entry os.DirEntry, err error) error {
 		if err != nil || entry.IsDir() {

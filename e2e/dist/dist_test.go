@@ -31,8 +31,7 @@ const (
 	registry = "registry.example.net/dns" // of a fork
 )
 
-// A release for this platform is whole, of one version, and the same when it is made again, from another copy of the checkout.
-func TestRelease(t *testing.T) {
+func TestReleaseIsCompleteAndReproducible(t *testing.T) {
 	dir, built := release(t)
 	run(t, dir, "sha256sum", "--check", "--strict", "--quiet", "SHA256SUMS")
 	var programs []string
@@ -43,12 +42,12 @@ func TestRelease(t *testing.T) {
 		for _, program := range programs {
 			unpacked := t.TempDir()
 			run(t, dir, "tar", "-xzf", "programs/"+program+"-"+version+"-linux-"+runtime.GOARCH+".tar.gz", "-C", unpacked)
-			if said := run(t, unpacked, "./"+program, "--version"); said != version+"\n" {
-				t.Errorf("%s says %q", program, said)
+			if out := run(t, unpacked, "./"+program, "--version"); out != version+"\n" {
+				t.Errorf("%s --version prints %q", program, out)
 			}
 			run(t, unpacked, "test", "-s", "LICENSE", "-a", "-s", "README.md")
 			if program == "corednsconfig" && !bytes.Contains(read(t, unpacked, program), []byte("\nappVersion: "+version+"\n")) {
-				t.Error("corednsconfig carries the chart of another version")
+				t.Error("corednsconfig embeds the chart of another version")
 			}
 		}
 	})
@@ -102,10 +101,10 @@ func TestRelease(t *testing.T) {
 		pulled := t.TempDir()
 		run(t, pulled, "helm", "pull", "oci://"+to+"/charts/spokedns", "--version", version, "--plain-http")
 		if !bytes.Equal(read(t, pulled, "spokedns-"+version+".tgz"), read(t, dir, "charts", "spokedns-"+version+".tgz")) {
-			t.Error("another chart was pulled than pushed")
+			t.Error("the pulled chart differs from the pushed one")
 		}
 	})
-	t.Run("again", func(t *testing.T) {
+	t.Run("a second build is identical", func(t *testing.T) {
 		again, _ := release(t)
 		if diff := cmp.Diff(string(read(t, dir, "SHA256SUMS")), string(read(t, again, "SHA256SUMS"))); diff != "" {
 			t.Error(diff)
@@ -113,7 +112,7 @@ func TestRelease(t *testing.T) {
 	})
 }
 
-// release makes one for this platform.
+// release builds a release for this platform.
 func release(t *testing.T) (string, []images.Image) {
 	t.Helper()
 	source, err := images.SourceOf(t.Context(), stack.Root(), os.Getenv)
@@ -133,7 +132,7 @@ func release(t *testing.T) (string, []images.Image) {
 	return dir, built
 }
 
-// charts are the packages and values for each: the examples in the umbrella's, for the others the least there is to say.
+// charts returns the values files for each chart archive: the examples for the umbrella chart, and minimal values for the others.
 func charts(t *testing.T, dir string) map[string][]string {
 	t.Helper()
 	unpacked := t.TempDir()
@@ -165,7 +164,7 @@ func charts(t *testing.T, dir string) map[string][]string {
 	return out
 }
 
-// run runs a program in the directory, our helm with an empty home, and gives what it prints.
+// run runs a program in dir and returns its output. For helm, it uses the pinned version with an empty home directory.
 func run(t *testing.T, dir, program string, args ...string) string {
 	t.Helper()
 	home := t.TempDir()
@@ -178,11 +177,11 @@ func run(t *testing.T, dir, program string, args ...string) string {
 	}
 	cmd := exec.CommandContext(t.Context(), program, args...)
 	cmd.Dir, cmd.Env = dir, env
-	var complaint bytes.Buffer
-	cmd.Stderr = &complaint
+	var stderr bytes.Buffer
+	cmd.Stderr = &stderr
 	out, err := cmd.Output()
 	if err != nil {
-		t.Fatalf("%s %s: %v: %s%s", program, strings.Join(args, " "), err, out, complaint.String())
+		t.Fatalf("%s %s: %v: %s%s", program, strings.Join(args, " "), err, out, stderr.String())
 	}
 	return string(out)
 }
@@ -196,8 +195,7 @@ func read(t *testing.T, elements ...string) []byte {
 	return content
 }
 
-// A release that cannot be made takes nothing away.
-func TestAnEarlierReleaseStays(t *testing.T) {
+func TestFailedBuildKeepsTheEarlierRelease(t *testing.T) {
 	for platform, want := range map[string]string{"linux/amd46": `PLATFORMS: "linux/amd46"`, "linux/amd64": "nowhere"} {
 		dir := filepath.Join(t.TempDir(), "dist")
 		if err := errors.Join(os.Mkdir(dir, 0o755), os.WriteFile(filepath.Join(dir, "SHA256SUMS"), []byte("sums"), 0o600)); err != nil {
@@ -213,8 +211,8 @@ func TestAnEarlierReleaseStays(t *testing.T) {
 	}
 }
 
-// Nodes go on running the images that they have, so what has changed since the last release has a version of its own.
-func TestWhatChangedHasANewVersion(t *testing.T) {
+// Nodes do not pull an image again if they already have its tag.
+func TestChangesSinceTheLastReleaseNeedANewVersion(t *testing.T) {
 	source, err := images.SourceOf(t.Context(), stack.Root(), os.Getenv)
 	if err != nil {
 		t.Fatal(err)
@@ -240,12 +238,12 @@ func TestWhatChangedHasANewVersion(t *testing.T) {
 	}
 }
 
-func TestTheVersionOfARelease(t *testing.T) {
+func TestVersionedAcceptsOnlyValidVersions(t *testing.T) {
 	source := images.Source{Release: "0.1.0", Version: "0.1.0-3209993aabbc-dirty", Revision: "3209993aabbccddeeff00112233445566778899a-dirty"}
 	for given, want := range map[string]string{
 		"1.2.3": "1.2.3", "v1.2.3": "1.2.3", "v1.2.3-rc.1": "1.2.3-rc.1",
-		"v1.2.3-4-g3209993-dirty": "1.2.3-4-g3209993-dirty", // git describe behind a tag
-		"3209993-dirty":           source.Version,           // and where there is none
+		"v1.2.3-4-g3209993-dirty": "1.2.3-4-g3209993-dirty", // git describe after a tag
+		"3209993-dirty":           source.Version,           // git describe without tags
 		"":                        source.Version,
 		"0.0.9":                   "", // lower than the charts
 		"1.2":                     "", "dev": "", "1.2.3/4": "", "latest": "",
@@ -253,7 +251,7 @@ func TestTheVersionOfARelease(t *testing.T) {
 		got, err := dist.Versioned(source, given)
 		if want == "" {
 			if err == nil || !strings.Contains(err.Error(), `"`+given+`"`) {
-				t.Errorf("%q: %v; want it to be named", given, err)
+				t.Errorf("%q: %v; want an error that quotes the version", given, err)
 			}
 			continue
 		}

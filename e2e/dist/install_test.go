@@ -10,32 +10,32 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// `go install` takes a program from its repository with the Go that is installed here, which may be as old as go.mod allows.
-// The ipcontroller has the fewest dependencies. Git is sent to a clone of this checkout, and can go nowhere else.
-func TestGoInstall(t *testing.T) {
+// `go install` must work with the machine's Go, which may be as old as go.mod allows. The test installs the ipcontroller, because it has
+// the fewest dependencies. Git is redirected to a clone of this checkout, and cannot use the network.
+func TestGoInstallWorksWithTheInstalledGo(t *testing.T) {
 	const module = "github.com/spokedns/spokedns"
 	dir := t.TempDir()
 	clone := filepath.Join(dir, "clone")
 	run(t, stack.Root(), "git", "clone", "--quiet", "--bare", ".", clone)
 	commit := strings.TrimSpace(run(t, clone, "git", "rev-parse", "HEAD"))
-	known := strings.TrimSpace(run(t, stack.Root(), "go", "env", "GOMODCACHE"))
+	cache := strings.TrimSpace(run(t, stack.Root(), "go", "env", "GOMODCACHE"))
 	proxy := strings.TrimSpace(run(t, stack.Root(), "go", "env", "GOPROXY"))
 	cmd := exec.CommandContext(t.Context(), installedGo(t), "install", module+"/ipcontroller@"+commit)
 	cmd.Dir = dir
 	cmd.Env = append(os.Environ(), "GOTOOLCHAIN=local", "GOROOT=", "GOBIN="+dir, "GOFLAGS=-trimpath -modcacherw", "CGO_ENABLED=0",
-		// What was fetched for the checkout is not fetched again, and nothing of this test stays.
-		"GOMODCACHE="+filepath.Join(dir, "modules"), "GOPROXY=file://"+known+"/cache/download,"+proxy, "GOSUMDB=off", "GOPRIVATE="+module,
+		// The machine's module cache serves as a proxy, so that the test neither downloads modules again nor adds any to it.
+		"GOMODCACHE="+filepath.Join(dir, "modules"), "GOPROXY=file://"+cache+"/cache/download,"+proxy, "GOSUMDB=off", "GOPRIVATE="+module,
 		"GIT_ALLOW_PROTOCOL=file", "GIT_CONFIG_COUNT=1", "GIT_CONFIG_KEY_0=url."+clone+".insteadOf", "GIT_CONFIG_VALUE_0=https://"+module)
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("%s: %v:\n%s", cmd.Path, err, out)
 	}
-	if said := run(t, dir, "./ipcontroller", "--version"); !strings.HasSuffix(said, "-"+commit[:12]+"\n") {
-		t.Errorf("it says %q, want commit %s", said, commit)
+	if out := run(t, dir, "./ipcontroller", "--version"); !strings.HasSuffix(out, "-"+commit[:12]+"\n") {
+		t.Errorf("--version prints %q, want commit %s", out, commit)
 	}
 	t.Logf("%s", run(t, dir, cmd.Path, "version", "ipcontroller"))
 }
 
-// installedGo is the go command that a shell finds here. `go test` puts its own before it.
+// installedGo is the go command that a shell finds here. `go test` puts its own toolchain first in PATH.
 func installedGo(t *testing.T) string {
 	t.Helper()
 	all := strings.Fields(run(t, "", "which", "-a", "go"))

@@ -14,13 +14,13 @@ import (
 	"github.com/spokedns/spokedns/e2e/images"
 )
 
-// Last is the commit of the last release: what is built from now on is compared with it, and has to be able to follow it.
+// Last is the commit of the last release. The upgrade test starts from it, and the Makefile reads this line to compare the exported API.
 const Last = "857c088c87b28d8365adb3996c73e101e5cffda1"
 
 // Newer returns an error if a checkout cannot be released with a version, because programs or charts have changed since the release with
 // that version: nodes would continue to run its images.
 func Newer(ctx context.Context, root, version string) error {
-	if err := fetched(ctx, root, Last); err != nil {
+	if err := ensureCommit(ctx, root, Last); err != nil {
 		return err
 	}
 	chart, err := images.Git(ctx, root, "show", Last+":charts/spokedns/Chart.yaml")
@@ -47,9 +47,9 @@ func Newer(ctx context.Context, root, version string) error {
 	return err
 }
 
-// Checkout puts a commit into a directory.
+// Checkout extracts the files of a commit into a directory.
 func Checkout(ctx context.Context, root, commit, dir string) error {
-	if err := fetched(ctx, root, commit); err != nil {
+	if err := ensureCommit(ctx, root, commit); err != nil {
 		return err
 	}
 	archive := filepath.Join(dir, "commit.tar")
@@ -62,8 +62,8 @@ func Checkout(ctx context.Context, root, commit, dir string) error {
 	return os.Remove(archive)
 }
 
-// fetched has a commit be there, also in a clone without the whole history.
-func fetched(ctx context.Context, root, commit string) error {
+// ensureCommit fetches a commit if the clone does not have it.
+func ensureCommit(ctx context.Context, root, commit string) error {
 	if _, err := images.Git(ctx, root, "cat-file", "-e", commit+"^{commit}"); err == nil {
 		return nil
 	}

@@ -16,8 +16,8 @@ import (
 	"github.com/spokedns/spokedns/e2e/images"
 )
 
-// Push pushes the images and charts of the release in dir to a registry and path, and returns their references with digests: what can be
-// signed.
+// Push pushes the images and charts of the release in dir to a registry and path, and returns their references with digests, which a
+// pipeline signs.
 func Push(ctx context.Context, dir, to string, built []images.Image, source images.Source) (refs []string, err error) {
 	for _, image := range built {
 		image.Refs = slices.Clone(image.Refs)

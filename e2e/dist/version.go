@@ -9,8 +9,8 @@ import (
 	"github.com/spokedns/spokedns/e2e/images"
 )
 
-// Versioned is the source of a release of that version: "1.2.3", "v1.2.3", or what git describe says. Where nothing is
-// tagged that is the commit alone, and the source's own version stands.
+// Versioned returns the source with a release version: "1.2.3", "v1.2.3", or the output of git describe. Without tags, that output is
+// only a commit, and the source keeps its own version.
 func Versioned(source images.Source, version string) (images.Source, error) {
 	if commit, _, _ := strings.Cut(version, "-"); !strings.HasPrefix(source.Revision, commit) {
 		source.Version = strings.TrimPrefix(version, "v")

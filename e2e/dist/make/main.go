@@ -1,4 +1,4 @@
-// Command make owns `make dist`: it makes a release of this checkout in dist/, and optionally pushes its images and charts.
+// Command make implements `make dist`: it builds a release of this checkout in dist/, and optionally pushes its images and charts.
 package main
 
 import (
@@ -20,9 +20,9 @@ import (
 )
 
 func main() {
-	version := flag.String("version", "", "of everything; the charts' and the commit when empty")
-	platforms := flag.String("platforms", "", "GOOS/GOARCH of the programs, with spaces between; images are made for those of Linux")
-	registry := flag.String("registry", images.Registry, "what stands before the program's name in the references of its image")
+	version := flag.String("version", "", "version of the release (default: the version of the charts, followed by the commit)")
+	platforms := flag.String("platforms", "", "GOOS/GOARCH of the programs, separated by spaces; images are built only for Linux")
+	registry := flag.String("registry", images.Registry, "host and path of the images")
 	push := flag.Bool("push", false, "push the images and charts to the registry, too")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
@@ -77,9 +77,9 @@ func run(ctx context.Context, version string, platforms []string, registry strin
 	return os.WriteFile(filepath.Join(dir, "pushed"), []byte(strings.Join(pushed, "\n")+"\n"), 0o644) // a pipeline signs these
 }
 
-// raise gives the checkout the version of the release that is made of it.
+// raise checks the release's version and writes it into the checkout.
 func raise(ctx context.Context, root, before, version string) error {
-	if os.Getenv("REVISION") == "" { // else there is no history to compare with
+	if os.Getenv("REVISION") == "" { // otherwise there is no history to compare with
 		if err := dist.Newer(ctx, root, version); err != nil {
 			return err
 		}
