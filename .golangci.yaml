@@ -1,4 +1,4 @@
-# The house rules a linter can see. Every exception says why.
+# The rules of CONTRIBUTING.md that a linter can check. Every exception has a reason.
 version: "2"
 linters:
   default: standard
@@ -32,23 +32,23 @@ linters:
   settings:
     depguard:
       rules:
-        # Imports run downwards: config, extdns, view, policy, claim, backend, setting. Only internal/backendkind names backends.
-        junk:
+        # The layers from top to bottom are config, extdns, view, policy, claim, backend and setting.
+        replaced:
           list-mode: lax
           deny:
-            - {pkg: github.com/pkg/errors, desc: "errors and fmt do"}
-            - {pkg: github.com/sirupsen/logrus, desc: "log/slog"}
-            - {pkg: github.com/stretchr/testify, desc: "plain tests and go-cmp"}
-            - {pkg: golang.org/x/exp, desc: "the standard library has it"}
-            - {pkg: math/rand$, desc: "math/rand/v2"}
+            - {pkg: github.com/pkg/errors, desc: "use errors and fmt"}
+            - {pkg: github.com/sirupsen/logrus, desc: "use log/slog"}
+            - {pkg: github.com/stretchr/testify, desc: "use testing and go-cmp"}
+            - {pkg: golang.org/x/exp, desc: "use the standard library"}
+            - {pkg: math/rand$, desc: "use math/rand/v2"}
         yaml:
           files: ["**/*.go", "!**/program/yamltext/*.go", "!$test"]
-          deny: [{pkg: github.com/goccy/go-yaml/parser, desc: "program/yamltext reads it within bounds"}]
+          deny: [{pkg: github.com/goccy/go-yaml/parser, desc: "use program/yamltext, which limits the input"}]
         setting:
           files: ["**/webhook/setting/**", "!$test"]
           list-mode: lax
           allow: [github.com/spokedns/spokedns/program/secret]
-          deny: [{pkg: github.com/spokedns/spokedns, desc: "setting is the lowest room"}]
+          deny: [{pkg: github.com/spokedns/spokedns, desc: "setting is the lowest layer"}]
         backend:
           files: ["**/webhook/backend/*.go", "!$test"]
           list-mode: strict
@@ -56,12 +56,12 @@ linters:
         backends:
           files: ["**/webhook/backend/*/*.go"]
           deny:
-            - {pkg: github.com/spokedns/spokedns/webhook/claim, desc: "a backend knows RRsets only"}
-            - {pkg: github.com/spokedns/spokedns/webhook/policy, desc: "a backend knows RRsets only"}
-            - {pkg: github.com/spokedns/spokedns/webhook/view, desc: "a backend knows RRsets only"}
-            - {pkg: github.com/spokedns/spokedns/webhook/extdns, desc: "a backend knows RRsets only"}
-            - {pkg: github.com/spokedns/spokedns/webhook/config, desc: "a backend knows its own Config only"}
-            - {pkg: sigs.k8s.io/external-dns, desc: "the wire stays above the view"}
+            - {pkg: github.com/spokedns/spokedns/webhook/claim, desc: "a backend works only with RRsets"}
+            - {pkg: github.com/spokedns/spokedns/webhook/policy, desc: "a backend works only with RRsets"}
+            - {pkg: github.com/spokedns/spokedns/webhook/view, desc: "a backend works only with RRsets"}
+            - {pkg: github.com/spokedns/spokedns/webhook/extdns, desc: "a backend works only with RRsets"}
+            - {pkg: github.com/spokedns/spokedns/webhook/config, desc: "a backend reads only its own Config"}
+            - {pkg: sigs.k8s.io/external-dns, desc: "a backend must not depend on the types of external-dns"}
         siblings:
           files: ["**/webhook/backend/*/**/*.go", "**/webhook/backend/*/*.go", "!$test"]
           list-mode: lax
@@ -69,7 +69,7 @@ linters:
             - github.com/spokedns/spokedns/webhook/backend/apicall
             - github.com/spokedns/spokedns/webhook/backend/listing
             - github.com/spokedns/spokedns/webhook/backend/rfc2136/internal
-          deny: [{pkg: github.com/spokedns/spokedns/webhook/backend/, desc: "never sideways between backends"}]
+          deny: [{pkg: github.com/spokedns/spokedns/webhook/backend/, desc: "backends must not import each other"}]
         clienttls:
           files: ["**/webhook/clienttls/*.go", "!$test"]
           list-mode: strict
@@ -78,178 +78,186 @@ linters:
           files: ["**/program/*.go", "!$test"]
           list-mode: lax
           allow: [github.com/spokedns/spokedns/program/grant, github.com/spokedns/spokedns/program/secret]
-          deny: [{pkg: github.com/spokedns/spokedns, desc: "what all programs stand on stands on none"}]
+          deny: [{pkg: github.com/spokedns/spokedns, desc: "all programs import this package, so it must not import them"}]
         detect:
           files: ["**/ipcontroller/detect/**/*.go", "**/ipcontroller/detect/*.go", "!$test"]
           deny:
-            - {pkg: github.com/spokedns/spokedns/webhook, desc: "programs share contracts only"}
-            - {pkg: k8s.io, desc: "who knows the cluster hands addresses in"}
+            - {pkg: github.com/spokedns/spokedns/webhook, desc: "programs share only contract packages"}
+            - {pkg: k8s.io, desc: "the caller reads the cluster and passes the addresses"}
         wanip:
           files: ["**/ipcontroller/wanip/*.go", "!$test"]
           list-mode: lax
           allow: [github.com/spokedns/spokedns/listwatch]
           deny:
-            - {pkg: github.com/spokedns/spokedns, desc: "the contract depends on nobody"}
+            - {pkg: github.com/spokedns/spokedns, desc: "a contract package must not depend on a program"}
         listwatch:
           files: ["**/listwatch/*.go", "!$test"]
-          deny: [{pkg: github.com/spokedns/spokedns, desc: "what both programs read the API server with knows neither"}]
+          deny: [{pkg: github.com/spokedns/spokedns, desc: "several programs import listwatch, so it must not import them"}]
         programs:
           files: ["**/webhook/**/*.go", "!$test"]
           list-mode: lax
-          # Of detect only what a reader falls back to, wired by main.
+          # The webhook uses detect only as a fallback for the address that it reads with wanip.
           allow: [github.com/spokedns/spokedns/ipcontroller/wanip, github.com/spokedns/spokedns/ipcontroller/detect]
           deny:
-            - {pkg: github.com/spokedns/spokedns/ipcontroller, desc: "programs share contracts only"}
-            - {pkg: github.com/spokedns/spokedns/zonecontroller, desc: "of a DNSZone little is needed: zonesource/follow reads it"}
+            - {pkg: github.com/spokedns/spokedns/ipcontroller, desc: "programs share only contract packages"}
+            - {pkg: github.com/spokedns/spokedns/zonecontroller, desc: "use zonesource/follow to read DNSZones"}
         ownership:
           files: ["**/webhook/ownership/*.go", "!$test"]
           list-mode: lax
           allow: [github.com/spokedns/spokedns/webhook/setting]
-          deny: [{pkg: github.com/spokedns/spokedns, desc: "names and texts only"}]
+          deny: [{pkg: github.com/spokedns/spokedns, desc: "ownership works only with names and TXT values"}]
         page:
           files: ["**/ipcontroller/page/*.go", "!$test"]
           list-mode: lax
           allow: [github.com/spokedns/spokedns/program/look]
           deny:
-            - {pkg: github.com/spokedns/spokedns, desc: "the page draws what it is given"}
-            - {pkg: k8s.io, desc: "the page draws what it is given"}
+            - {pkg: github.com/spokedns/spokedns, desc: "the page renders only the data that its caller passes"}
+            - {pkg: k8s.io, desc: "the page renders only the data that its caller passes"}
         corednsconfig:
           files: ["**/corednsconfig/**/*.go", "!$test"]
           deny:
-            - {pkg: github.com/spokedns/spokedns/webhook, desc: "programs share contracts only"}
-            - {pkg: github.com/spokedns/spokedns/ipcontroller, desc: "programs share contracts only"}
-            - {pkg: sigs.k8s.io/external-dns, desc: "what may edit kube-system carries nothing it does not need"}
+            - {pkg: github.com/spokedns/spokedns/webhook, desc: "programs share only contract packages"}
+            - {pkg: github.com/spokedns/spokedns/ipcontroller, desc: "programs share only contract packages"}
+            - {pkg: sigs.k8s.io/external-dns, desc: "a program that can edit kube-system must have few dependencies"}
         corefile:
           files: ["**/corednsconfig/corefile/*.go", "!$test"]
           deny:
-            - {pkg: github.com/spokedns/spokedns, desc: "the lowest room"}
-            - {pkg: k8s.io, desc: "a Corefile is bytes"}
-            - {pkg: sigs.k8s.io, desc: "a Corefile is bytes"}
+            - {pkg: github.com/spokedns/spokedns, desc: "corefile is the lowest layer"}
+            - {pkg: k8s.io, desc: "corefile works on text and must not depend on Kubernetes"}
+            - {pkg: sigs.k8s.io, desc: "corefile works on text and must not depend on Kubernetes"}
             - {pkg: net/http, desc: "corefile does no I/O"}
             - {pkg: os$, desc: "corefile does no I/O"}
-            - {pkg: log/slog, desc: "corefile returns facts; others log them"}
+            - {pkg: log/slog, desc: "return the result, and let the caller log it"}
         dialect:
           files: ["**/corednsconfig/dialect/*.go", "!$test"]
           list-mode: lax
           allow: [github.com/spokedns/spokedns/corednsconfig/corefile]
-          deny: [{pkg: github.com/spokedns/spokedns/corednsconfig, desc: "imports run downwards"}]
+          deny: [{pkg: github.com/spokedns/spokedns/corednsconfig, desc: "a package may import only lower layers"}]
         central:
           files: ["**/corednsconfig/central/*.go", "**/corednsconfig/etcdlint/*.go", "!$test"]
           list-mode: lax
           allow: [github.com/spokedns/spokedns/corednsconfig/etcdclient]
-          deny: [{pkg: github.com/spokedns/spokedns/corednsconfig, desc: "the central DNS knows no cluster's"}]
+          deny: [{pkg: github.com/spokedns/spokedns/corednsconfig, desc: "the central DNS must not depend on a cluster's DNS"}]
         fleet:
           files: ["**/corednsconfig/fleet/*.go", "!$test"]
           list-mode: lax
           allow: [github.com/spokedns/spokedns/corednsconfig/api]
-          deny: [{pkg: github.com/spokedns/spokedns/corednsconfig, desc: "imports run downwards"}]
+          deny: [{pkg: github.com/spokedns/spokedns/corednsconfig, desc: "a package may import only lower layers"}]
         install:
           files: ["**/corednsconfig/install/*.go", "!$test"]
           list-mode: lax
-          allow: [github.com/spokedns/spokedns/corednsconfig/api, github.com/spokedns/spokedns/internal/rbac, github.com/spokedns/spokedns/program/textfile]
-          deny: [{pkg: github.com/spokedns/spokedns, desc: "a chart is handed in"}]
+          allow:
+            - github.com/spokedns/spokedns/corednsconfig/api
+            - github.com/spokedns/spokedns/internal/rbac
+            - github.com/spokedns/spokedns/program/textfile
+          deny: [{pkg: github.com/spokedns/spokedns, desc: "the caller passes the chart"}]
         helm:
           files: ["**/*.go", "!**/corednsconfig/install/*.go", "!**/e2e/dist/*.go", "!$test"]
-          deny: [{pkg: helm.sh/helm, desc: "only install, and what pushes a release, use Helm"}]
+          deny: [{pkg: helm.sh/helm, desc: "only corednsconfig/install and e2e/dist may use Helm"}]
         rollout:
           files: ["**/corednsconfig/rollout/*.go", "!$test"]
           list-mode: lax
           allow: [github.com/spokedns/spokedns/corednsconfig/corefile, github.com/spokedns/spokedns/corednsconfig/dialect]
-          deny: [{pkg: github.com/spokedns/spokedns/corednsconfig, desc: "imports run downwards"}]
+          deny: [{pkg: github.com/spokedns/spokedns/corednsconfig, desc: "a package may import only lower layers"}]
         zonecontroller:
           files: ["**/zonecontroller/**/*.go", "!$test"]
           list-mode: lax
-          allow: [github.com/spokedns/spokedns/webhook/backend, github.com/spokedns/spokedns/webhook/setting, github.com/spokedns/spokedns/webhook/clienttls]
+          allow:
+            - github.com/spokedns/spokedns/webhook/backend
+            - github.com/spokedns/spokedns/webhook/setting
+            - github.com/spokedns/spokedns/webhook/clienttls
           deny:
-            - {pkg: github.com/spokedns/spokedns/webhook, desc: "of the webhook only what speaks DNS"}
-            - {pkg: github.com/spokedns/spokedns/ipcontroller, desc: "programs share contracts only"}
-            - {pkg: github.com/spokedns/spokedns/corednsconfig, desc: "programs share contracts only"}
-            - {pkg: sigs.k8s.io/external-dns, desc: "records of external-dns are known by their texts"}
+            - {pkg: github.com/spokedns/spokedns/webhook, desc: "zonecontroller may import only the webhook's DNS packages"}
+            - {pkg: github.com/spokedns/spokedns/ipcontroller, desc: "programs share only contract packages"}
+            - {pkg: github.com/spokedns/spokedns/corednsconfig, desc: "programs share only contract packages"}
+            - {pkg: sigs.k8s.io/external-dns, desc: "recognize the records of external-dns by their ownership records"}
         content:
           files: ["**/zonecontroller/content/*.go", "**/zonecontroller/zonefile/*.go", "!$test"]
           deny:
-            - {pkg: k8s.io/client-go, desc: "objects in, RRsets out"}
-            - {pkg: sigs.k8s.io/controller-runtime, desc: "objects in, RRsets out"}
-            - {pkg: log/slog, desc: "facts are returned; others log them"}
+            - {pkg: k8s.io/client-go, desc: "this package converts objects and must not call the API server"}
+            - {pkg: sigs.k8s.io/controller-runtime, desc: "this package converts objects and must not call the API server"}
+            - {pkg: log/slog, desc: "return the result, and let the caller log it"}
         nameserver:
           files: ["**/zonecontroller/nameserver/**/*.go", "**/zonecontroller/keyfile/*.go", "!$test"]
           deny:
-            - {pkg: k8s.io/client-go, desc: "who knows the cluster hands keys and addresses in"}
-            - {pkg: sigs.k8s.io/controller-runtime, desc: "who knows the cluster hands keys and addresses in"}
+            - {pkg: k8s.io/client-go, desc: "the caller reads the cluster and passes the keys and addresses"}
+            - {pkg: sigs.k8s.io/controller-runtime, desc: "the caller reads the cluster and passes the keys and addresses"}
         claim:
           files: ["**/webhook/claim/*.go", "**/webhook/claim/**/*.go"]
           deny:
-            - {pkg: github.com/spokedns/spokedns/webhook/policy, desc: "imports run downwards"}
-            - {pkg: github.com/spokedns/spokedns/webhook/view, desc: "imports run downwards"}
-            - {pkg: github.com/spokedns/spokedns/webhook/extdns, desc: "imports run downwards"}
-            - {pkg: github.com/spokedns/spokedns/webhook/config, desc: "imports run downwards"}
+            - {pkg: github.com/spokedns/spokedns/webhook/policy, desc: "a package may import only lower layers"}
+            - {pkg: github.com/spokedns/spokedns/webhook/view, desc: "a package may import only lower layers"}
+            - {pkg: github.com/spokedns/spokedns/webhook/extdns, desc: "a package may import only lower layers"}
+            - {pkg: github.com/spokedns/spokedns/webhook/config, desc: "a package may import only lower layers"}
         zonesource:
           files: ["**/webhook/zonesource/*.go", "!$test"]
           deny:
-            - {pkg: github.com/spokedns/spokedns/webhook/view, desc: "imports run downwards"}
-            - {pkg: github.com/spokedns/spokedns/webhook/config, desc: "imports run downwards"}
-            - {pkg: github.com/spokedns/spokedns/listwatch, desc: "objects come as values; follow reads them"}
-            - {pkg: k8s.io/client-go, desc: "objects come as values; follow reads them"}
-            - {pkg: log/slog, desc: "facts are returned; others log them"}
+            - {pkg: github.com/spokedns/spokedns/webhook/view, desc: "a package may import only lower layers"}
+            - {pkg: github.com/spokedns/spokedns/webhook/config, desc: "a package may import only lower layers"}
+            - {pkg: github.com/spokedns/spokedns/listwatch, desc: "zonesource/follow reads the objects and passes them"}
+            - {pkg: k8s.io/client-go, desc: "zonesource/follow reads the objects and passes them"}
+            - {pkg: log/slog, desc: "return the result, and let the caller log it"}
         zonefollow:
           files: ["**/webhook/zonesource/follow/*.go", "!$test"]
           list-mode: lax
           allow: [github.com/spokedns/spokedns/webhook/zonesource]
-          deny: [{pkg: github.com/spokedns/spokedns/webhook, desc: "knows the zones' room only"}]
+          deny: [{pkg: github.com/spokedns/spokedns/webhook, desc: "zonesource is the only webhook package that follow may import"}]
         policy:
           files: ["**/webhook/policy/*.go", "!$test"]
           deny:
-            - {pkg: github.com/spokedns/spokedns/webhook/claim/watch, desc: "policy is pure: facts come as values"}
-            - {pkg: github.com/spokedns/spokedns/webhook/view, desc: "imports run downwards"}
-            - {pkg: github.com/spokedns/spokedns/webhook/extdns, desc: "imports run downwards"}
-            - {pkg: github.com/spokedns/spokedns/webhook/config, desc: "imports run downwards"}
+            - {pkg: github.com/spokedns/spokedns/webhook/claim/watch, desc: "policy does no I/O; the caller passes the claims"}
+            - {pkg: github.com/spokedns/spokedns/webhook/view, desc: "a package may import only lower layers"}
+            - {pkg: github.com/spokedns/spokedns/webhook/extdns, desc: "a package may import only lower layers"}
+            - {pkg: github.com/spokedns/spokedns/webhook/config, desc: "a package may import only lower layers"}
             - {pkg: k8s.io/client-go, desc: "policy does no I/O"}
             - {pkg: net/http, desc: "policy does no I/O"}
             - {pkg: os$, desc: "policy does no I/O"}
-            - {pkg: log/slog, desc: "policy returns facts; others log them"}
+            - {pkg: log/slog, desc: "return the result, and let the caller log it"}
         view:
           files: ["**/webhook/view/*.go", "!$test"]
           list-mode: lax
           allow: [github.com/spokedns/spokedns/webhook/backend/apicall]
           deny:
-            - {pkg: github.com/spokedns/spokedns/webhook/config, desc: "imports run downwards"}
-            - {pkg: github.com/spokedns/spokedns/webhook/claim/watch, desc: "the view sees claims, not where they come from"}
-            - {pkg: github.com/spokedns/spokedns/webhook/zonesource/follow, desc: "the view sees zones, not where they come from"}
-            - {pkg: github.com/spokedns/spokedns/webhook/backend/, desc: "only webhook/internal/backendkind names backends"}
+            - {pkg: github.com/spokedns/spokedns/webhook/config, desc: "a package may import only lower layers"}
+            - {pkg: github.com/spokedns/spokedns/webhook/claim/watch, desc: "view must not depend on how claims are read"}
+            - {pkg: github.com/spokedns/spokedns/webhook/zonesource/follow, desc: "view must not depend on how DNSZones are read"}
+            - {pkg: github.com/spokedns/spokedns/webhook/backend/, desc: "only webhook/internal/backendkind may import backends"}
         names:
           files: ["**/webhook/page/*.go", "!$test"]
           deny:
-            - {pkg: github.com/spokedns/spokedns/webhook/config, desc: "imports run downwards"}
-            - {pkg: github.com/spokedns/spokedns/webhook/backend/, desc: "only webhook/internal/backendkind names backends"}
-            - {pkg: k8s.io/client-go, desc: "the page shows what its source knows"}
+            - {pkg: github.com/spokedns/spokedns/webhook/config, desc: "a package may import only lower layers"}
+            - {pkg: github.com/spokedns/spokedns/webhook/backend/, desc: "only webhook/internal/backendkind may import backends"}
+            - {pkg: k8s.io/client-go, desc: "the page renders only the data of its source"}
         extdns:
           files: ["**/webhook/extdns/*.go", "!$test"]
           list-mode: lax
           allow: [github.com/spokedns/spokedns/program/secret]
-          deny: [{pkg: github.com/spokedns/spokedns, desc: "the protocol knows nothing of what serves it"}]
+          deny: [{pkg: github.com/spokedns/spokedns, desc: "the protocol must not depend on a provider"}]
         config:
           files: ["**/webhook/config/*.go", "!$test"]
-          deny: [{pkg: github.com/spokedns/spokedns/webhook/backend/, desc: "only webhook/internal/backendkind names backends"}]
+          deny: [{pkg: github.com/spokedns/spokedns/webhook/backend/, desc: "only webhook/internal/backendkind may import backends"}]
         commands:
           files: ["**/webhook/internal/command/*/*.go", "!$test"]
           deny:
-            - {pkg: github.com/spokedns/spokedns/webhook/backend/, desc: "only webhook/internal/backendkind names backends"}
-            - {pkg: github.com/spokedns/spokedns/webhook/internal/command/, desc: "never sideways between commands"}
+            - {pkg: github.com/spokedns/spokedns/webhook/backend/, desc: "only webhook/internal/backendkind may import backends"}
+            - {pkg: github.com/spokedns/spokedns/webhook/internal/command/, desc: "commands must not import each other"}
     errcheck:
       exclude-functions: [fmt.Fprint, fmt.Fprintf, fmt.Fprintln, (io.Closer).Close]
     forbidigo:
       analyze-types: true
       forbid:
-        - {pattern: '^yaml\.(Unmarshal|UnmarshalWithOptions|NewDecoder)$', pkg: '^github\.com/goccy/go-yaml$', msg: "program/yamltext reads it within bounds"}
-        - {pattern: '^(\w+\.)+Skip(f|Now)?$', msg: "a missing part fails the test"}
-        - {pattern: '^log\.(Print|Fatal|Panic).*$', msg: "log/slog, and errors returned to main"}
-        - {pattern: '^os\.Exit$', msg: "only main exits"}
+        - pattern: '^yaml\.(Unmarshal|UnmarshalWithOptions|NewDecoder)$'
+          pkg: '^github\.com/goccy/go-yaml$'
+          msg: "use program/yamltext, which limits the input"
+        - {pattern: '^(\w+\.)+Skip(f|Now)?$', msg: "a test must fail if a program that it needs is missing"}
+        - {pattern: '^log\.(Print|Fatal|Panic).*$', msg: "use log/slog, or return the error to main"}
+        - {pattern: '^os\.Exit$', msg: "only main may exit"}
     gocritic:
       disabled-checks:
-        - ifElseChain     # a chain of unlike conditions reads better than switch true
-        - exitAfterDefer  # main's own business
+        - ifElseChain     # a chain of unrelated conditions reads better than switch true
+        - exitAfterDefer  # only main exits, and it does so on purpose
         - appendAssign    # buffers are reused on purpose
-        - mapKey          # tests try odd keys
+        - mapKey          # tests use unusual keys on purpose
     lll: {line-length: 140, tab-width: 1}
     staticcheck:
       checks: [all, -ST1000, -ST1003, -ST1016, -ST1020, -ST1021, -ST1022, -QF1008]
@@ -270,11 +278,11 @@ linters:
     rules:
       - {path: main\.go, linters: [forbidigo], text: os\.Exit}
       - {path: (_test\.go|program/yamltext/), linters: [forbidigo], text: program/yamltext}
-      # Parts started once per test run, golden flags and lookup tables of test cases.
+      # Tests have globals for shared servers, for flags that update golden files, and for tables of cases.
       - {path: (_test\.go|backendtest/), linters: [gochecknoglobals, noctx, unparam]}
-      # The parts of the stack end with the stack, not with a context.
+      # The stack stops its own processes, so they need no context.
       - {path: (stack|bench|demo|landscape)/, linters: [noctx]}
-      # Closing what is only read from, or is being thrown away, has no error worth handling.
+      # An error from closing a reader or a discarded resource needs no handling.
       - {linters: [errcheck], text: '\.(Close|Shutdown)`? is not checked'}
       # Struct tags, markers and go:generate lines cannot be broken.
       - {linters: [lll], source: '^\s*\w+ .*`\w+:".*"`$'}

@@ -1,4 +1,4 @@
-# One program and nothing else: no shell, no packages, and a numeric user.
+# The image contains one program and the CA certificates. It has no shell and no packages, and runs as a numeric user.
 #
 #     docker build --build-arg PROGRAM=webhook --tag webhook .
 #

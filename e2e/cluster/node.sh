@@ -1,9 +1,9 @@
-# The first process of a node: it prepares the node's mounts and sleeps as its init until it is killed,
-# which ends everything in the node. Arguments: working directory, node name, the init to become.
+# This is the first process of a node. It prepares the node's mounts and then executes the init program. Killing it stops all processes of
+# the node. Arguments: working directory, node name, init program.
 set -eu
 dir=$1 name=$2 init=$3
 
-# Nothing mounted here may show outside; inside, mounts are shared, as the kubelet expects.
+# Mounts must not propagate to the host. Within the node they are shared, as the kubelet expects.
 mount --make-rprivate /
 mount --make-rshared /
 mount -t proc proc /proc
@@ -14,13 +14,13 @@ mount --bind "$dir/varlog" /var/log
 mount -t tmpfs -o mode=755 tmpfs /run
 mkdir -p /run/lock
 
-# The kubelet requires certain machine-wide sysctl values. These mounts fake them, so that it changes none.
+# The kubelet requires certain values of machine-wide sysctls. These files have those values, so that it does not change the host.
 for file in "$dir"/sysctl/*; do
   mount --bind "$file" "/proc/sys/$(basename "$file" | tr . /)"
 done
 
-# /sys of this network namespace, with the machine's control groups. Private first: an unmount that
-# propagates would take the new ones with it.
+# The node needs the /sys of its network namespace, with the host's cgroups. The temporary mount is private, because unmounting it would
+# otherwise also remove the new mounts.
 mount --rbind /sys/fs/cgroup "$dir/cgroup"
 mount --make-rprivate "$dir/cgroup"
 mount -t sysfs sysfs /sys
@@ -30,7 +30,7 @@ mount --make-rshared /sys
 
 ip link set lo up
 echo 1 >/proc/sys/net/ipv4/ip_forward
-# Disable the ICMP rate limit, so that every packet to an unreachable address gets an error.
+# Without a rate limit, every packet to an unreachable destination gets an ICMP error.
 echo 0 >/proc/sys/net/ipv4/icmp_ratelimit
 
 echo ready

@@ -2,7 +2,7 @@ module github.com/spokedns/spokedns/e2e/tools/crds
 
 go 1.27.3
 
-// Only the definitions these modules ship are used, no code: there is nothing to tidy here.
+// The tests use only the CRDs of these modules. Do not run go mod tidy, which would remove the requirements.
 require (
 	github.com/cert-manager/cert-manager v1.21.3
 	github.com/external-secrets/external-secrets v1.3.2

@@ -1,4 +1,4 @@
-// The etcd that the chart central-dns installs: tests of the chart prove nothing about another one.
+// The tests of the chart central-dns must use the etcd version that the chart installs.
 module github.com/spokedns/spokedns/e2e/tools/etcd-v3.6
 
 go 1.26.8

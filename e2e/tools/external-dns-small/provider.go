@@ -1,4 +1,4 @@
-// Package factory takes the place of external-dns's own when external-dns-small is built: the demo needs no other provider than the
+// Package factory replaces the package of external-dns when external-dns-small is built: the demo needs no other provider than the
 // webhook, and the SDKs of the others take minutes to compile.
 package factory
 
@@ -12,7 +12,7 @@ import (
 	"sigs.k8s.io/external-dns/provider/webhook"
 )
 
-// Select returns the provider that the flags ask for.
+// Select returns the provider that the flags specify.
 func Select(ctx context.Context, c *externaldns.Config, zones *endpoint.DomainFilter) (provider.Provider, error) {
 	if c.Provider != externaldns.ProviderWebhook {
 		return nil, fmt.Errorf("--provider=%s is not in external-dns-small: want webhook, or external-dns-v0.24", c.Provider)

@@ -1,5 +1,5 @@
-// The oldest external-dns that is supported. Its libraries have the versions of e2e/go.mod, where they are compiled anyway: what the
-// tests hold against it is its own code.
+// The oldest supported external-dns. The tests are about its own code, so its libraries have the versions of e2e/go.mod, which are
+// already compiled.
 module github.com/spokedns/spokedns/e2e/tools/external-dns-v0.20
 
 go 1.26.0
