@@ -38,6 +38,7 @@ func TestReleaseIsCompleteAndReproducible(t *testing.T) {
 	for _, image := range built {
 		programs = append(programs, image.Program)
 	}
+	t.Run("checksums match the flat files", func(t *testing.T) { verifyFlat(t, dir) })
 	t.Run("programs run", func(t *testing.T) {
 		for _, program := range programs {
 			unpacked := t.TempDir()
