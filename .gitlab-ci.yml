@@ -1,20 +1,35 @@
-# Schedule a nightly pipeline for `make test-all`, on a runner with privileged containers.
+# Schedule a nightly pipeline to run `make test-all`.
 default: {image: "golang:1.27-bookworm"}
-variables: {GIT_DEPTH: 0}
+variables:
+  GIT_DEPTH: 0
+  # buildah and the test clusters need privileged containers. Outside GitLab.com, set this variable to the tag of such a runner.
+  PRIVILEGED_RUNNER: saas-linux-small-amd64
+
+.privileged:
+  tags: [$PRIVILEGED_RUNNER]
+  timeout: 3 hours
+  before_script:
+    - unshare --mount true || { echo "Set PRIVILEGED_RUNNER to the tag of a runner with privileged containers." >&2; exit 1; }
 
 test:
-  rules: [{if: $CI_COMMIT_TAG == null}]
+  rules: [{if: $CI_COMMIT_TAG == null && $CI_PIPELINE_SOURCE != "schedule"}]
   timeout: 3 hours
-  script:
-    - make $(if [ "$CI_PIPELINE_SOURCE" = schedule ]; then echo test-all; else echo test; fi)
+  script: [make test]
+
+test-all:
+  extends: .privileged
+  rules: [{if: $CI_COMMIT_TAG == null && $CI_PIPELINE_SOURCE == "schedule"}]
+  script: [make test-all]
 
 release:
+  extends: .privileged
   rules: [{if: $CI_COMMIT_TAG =~ /^v/}]
   id_tokens: {SIGSTORE_ID_TOKEN: {aud: sigstore}}
   script:
     - go install github.com/sigstore/cosign/v3/cmd/cosign@v3.1.6
     - mkdir -p ~/.docker
-    - printf '{"auths":{"%s":{"auth":"%s"}}}' "$CI_REGISTRY" "$(printf '%s:%s' "$CI_REGISTRY_USER" "$CI_REGISTRY_PASSWORD" | base64 -w0)" >~/.docker/config.json
+    - auth=$(printf '%s:%s' "$CI_REGISTRY_USER" "$CI_REGISTRY_PASSWORD" | base64 -w0)
+    - printf '{"auths":{"%s":{"auth":"%s"}}}' "$CI_REGISTRY" "$auth" >~/.docker/config.json
     - make dist VERSION="${CI_COMMIT_TAG#v}" REGISTRY="$CI_REGISTRY_IMAGE" PUSH=1
     - xargs --max-args=1 cosign sign --yes <dist/pushed
     - cosign sign-blob --yes --bundle dist/SHA256SUMS.sigstore.json dist/SHA256SUMS
