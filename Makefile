@@ -42,6 +42,9 @@ START  := $(shell date +%s)
 elapsed = @printf '\033[1m==> %s after %d s\033[0m\n' '$(1)' $$(($$(date +%s) - $(START)))
 heading = @printf '\033[1m==> %s\033[0m\n' "$(1)"
 
+# $(call select,TestA TestB,directories) is a pattern for -run or -skip. It stops make if one of the tests does not exist.
+select = '$(or $(shell e2e/select-tests '$(1)' $(2)),$(error target $@ selects a test that does not exist))'
+
 .PHONY: help
 help: ## Show this list
 	@echo "spokedns: DNS for Kubernetes behind hubs, firewalls and changing addresses"
@@ -134,29 +137,33 @@ race: ## Run the unit tests with the race detector, and a fifth of the random ca
 race-build:
 	@CGO_ENABLED=1 GOGC=400 go list -race -export -test ./... >/dev/null
 
+CONFORMANCE := TestRFC2136ConformanceOnBIND TestRFC2136ConformanceOnKnot TestRFC2136ConformanceOnPowerDNS
 .PHONY: conformance
 conformance: server-packages ## Run the backend conformance tests on Debian's BIND, Knot and PowerDNS
 	$(call heading,conformance tests)
-	@cd e2e && go test -vet=off -count=1 -run '^TestRFC2136ConformanceOn(BIND|Knot|PowerDNS)$$' .
+	@cd e2e && go test -vet=off -count=1 -run $(call select,$(CONFORMANCE),e2e) .
 
 # The slowest packages come first here, too. The upgrade test needs the whole machine, so test-all runs it separately.
 LONGEST := ./rollout ./release . ./fleet ./charts ./journey ./zones/... ./landscape ./page ./nameserver
+UPGRADE  = $(call select,TestUpgrade,e2e/release)
 .PHONY: e2e
 e2e: tools packages build ## Run the end-to-end tests: with real servers and external-dns, and with the charts in a real cluster
 	$(call heading,end-to-end tests)
-	@cd e2e && go test -vet=off -ldflags="-s -w" -count=1 -timeout 45m $(PARALLEL) -skip '^TestUpgrade$$' $(LONGEST) ./...
+	@cd e2e && go test -vet=off -ldflags="-s -w" -count=1 -timeout 45m $(PARALLEL) -skip $(UPGRADE) $(LONGEST) ./...
 
-OLDEST := TestAPI|TestTheAPIServerJudges|TestProgramsLiveWithTheirRights|TestEveryExternalDNS|TestAnswersFollowReadiness|TestTwoReplicasOneWriter
+OLDEST_DIRS  := charts fleet zones/objects journey
+OLDEST_TESTS := TestAPI TestTheAPIServerJudges TestProgramsLiveWithTheirRights TestEveryExternalDNS TestAnswersFollowReadiness \
+                TestTwoReplicasOneWriter
 .PHONY: oldest
 oldest: tools packages build ## Test CRDs, charts, permissions, names, Leases and EndpointSlices on the oldest supported API server
 	$(call heading,the oldest supported API server)
-	@cd e2e && KUBE_APISERVER=kube-apiserver-v1.31 go test -vet=off -ldflags="-s -w" -count=1 $(PARALLEL) -run '^($(OLDEST))$$' \
-	  ./charts ./fleet ./zones/objects ./journey
+	@cd e2e && KUBE_APISERVER=kube-apiserver-v1.31 go test -vet=off -ldflags="-s -w" -count=1 $(PARALLEL) \
+	  -run $(call select,$(OLDEST_TESTS),$(OLDEST_DIRS:%=e2e/%)) $(OLDEST_DIRS:%=./%)
 
 .PHONY: upgrade
 upgrade: tools packages ## Test an upgrade from the last release and its rollback in a real cluster (FROM=commit: from another release)
 	$(call heading,upgrade)
-	@cd e2e && go test -vet=off -count=1 -timeout 30m -v -run '^TestUpgrade$$' ./release
+	@cd e2e && go test -vet=off -count=1 -timeout 30m -v -run $(UPGRADE) ./release
 
 .PHONY: demo-once
 demo-once:
@@ -164,8 +171,13 @@ demo-once:
 	@$(MAKE) demo ONCE=1 WAN=1
 	@$(MAKE) demo ONCE=1 ZONES=1
 
+.PHONY: check-api
+check-api: .tools/apidiff ## Check that the exported Go API is compatible with the last release
+	$(call heading,exported API)
+	@GOGC=400 e2e/check-api "$$(sed -n 's/^const Last = "\(.*\)"$$/\1/p' e2e/dist/last.go)"
+
 .PHONY: check
-check: .tools/$(LINT) ## Format, lint, import rules, tidiness; with GOVULNDB=URL known vulnerabilities
+check: .tools/$(LINT) check-api ## Check the API, formatting, linter rules and go.mod files (GOVULNDB=URL: also known vulnerabilities)
 	$(call heading,check)
 	@go mod tidy -diff
 	@cd e2e && go mod tidy -diff
@@ -190,7 +202,7 @@ generate: .tools/controller-gen ## Regenerate the reference documentation, the C
 
 .PHONY: screenshots
 screenshots: packages ## Regenerate the screenshots in docs/images
-	@cd e2e && go test -count=1 -run TestTheDocumentationShowsTodaysPage ./page -screenshots
+	@cd e2e && go test -count=1 -run $(call select,TestTheDocumentationShowsTodaysPage,e2e/page) ./page -screenshots
 
 # VitePress finds its npm packages and the linked files only next to the pages, so everything is copied to one directory.
 .PHONY: site
@@ -225,7 +237,7 @@ simulate: ## Run HISTORIES random histories of the webhook in simulated time, on
 	@go test -vet=off -c -o bin/robustness ./webhook/internal/robustness
 	@first=$(or $(SEED),1); end=$$((first + $(HISTORIES))); \
 	  for seed in $$(seq $$first 1000 $$((end - 1))); do echo -first=$$seed -histories=$$((end - seed < 1000 ? end - seed : 1000)); done | \
-	  xargs -t -L 1 -P $$(nproc) bin/robustness -test.run '^TestRandomHistories'
+	  xargs -t -L 1 -P $$(nproc) bin/robustness -test.run $(call select,TestRandomHistoriesKeepAllProperties,webhook/internal/robustness)
 	$(call elapsed,$(HISTORIES) histories have passed)
 
 FUZZTIME ?= 30s
