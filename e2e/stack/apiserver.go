@@ -28,8 +28,7 @@ type APIServerConfig struct {
 	CRDs  []string // files and directories with CRDs to install, see ApplyCRDs
 }
 
-// APIServer is a real kube-apiserver with RBAC on and an etcd of its own. No controller runs beside it:
-// what an object's status says is what a test wrote there.
+// APIServer is a real kube-apiserver with RBAC and its own etcd. No controllers run, so tests must write the status of objects themselves.
 type APIServer struct {
 	*Part
 	Config     *rest.Config // of an administrator, without client-side throttling
@@ -71,7 +70,7 @@ func (s *Stack) APIServer(ctx context.Context, cfg APIServerConfig) (*APIServer,
 	if err != nil {
 		return nil, err
 	}
-	if err := a.becomeAdmin("https://" + net.JoinHostPort("127.0.0.1", strconv.Itoa(port))); err != nil {
+	if err := a.initAdminClients("https://" + net.JoinHostPort("127.0.0.1", strconv.Itoa(port))); err != nil {
 		return nil, err
 	}
 	flags := slices.Concat(credentials, []string{
@@ -91,7 +90,7 @@ func (s *Stack) APIServer(ctx context.Context, cfg APIServerConfig) (*APIServer,
 	return a, err
 }
 
-// writeServerCredentials makes the server's certificate and the key that signs service account tokens,
+// writeServerCredentials creates the server's certificate and the key that signs service account tokens,
 // and returns the flags naming them.
 func (a *APIServer) writeServerCredentials() ([]string, error) {
 	serving, err := a.ca.Issue(pki.Subject{Name: "kube-apiserver", Hosts: []string{"127.0.0.1", "localhost"}})
@@ -134,7 +133,7 @@ func AnswersOK(client *http.Client, url string) func(context.Context) error {
 	return func(ctx context.Context) error { _, err := Get(ctx, client, url); return err }
 }
 
-// Get reads what is at the URL. Another answer than 200 is an error that holds it.
+// Get returns the response body of a GET request. A status other than 200 is an error, which includes the body.
 func Get(ctx context.Context, client *http.Client, url string) (string, error) {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
 	if err != nil {

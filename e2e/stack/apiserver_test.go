@@ -17,7 +17,7 @@ var (
 	ingresses = schema.GroupVersionResource{Group: "networking.k8s.io", Version: "v1", Resource: "ingresses"}
 )
 
-func TestAPIServerKnowsEveryDefinitionAndAppliesObjectsWithStatus(t *testing.T) {
+func TestAPIServerInstallsCRDsAndAppliesObjectsWithStatus(t *testing.T) {
 	ctx := t.Context()
 	api, err := stack.ForTest(t).APIServer(ctx, stack.APIServerConfig{})
 	if err != nil {
@@ -63,7 +63,7 @@ spec: {routes: []}
 	}
 }
 
-func TestAPIServerIdentityMayDoOnlyWhatItsRulesSay(t *testing.T) {
+func TestAPIServerIdentityIsLimitedToItsRules(t *testing.T) {
 	ctx := t.Context()
 	api, err := stack.ForTest(t).APIServer(ctx, stack.APIServerConfig{})
 	if err != nil {

@@ -11,18 +11,18 @@ import (
 	"strings"
 )
 
-// BINDConfig describes a BIND server, on which zones may come and go by its control channel.
+// BINDConfig describes a BIND server on which zones can be added and deleted through the control channel.
 type BINDConfig struct {
-	Name       string      // of the part, "bind" when empty
-	Host       string      // address it answers at, 127.0.0.1 when empty
-	Zones      []string    // that the Statements have it serve
+	Name       string      // of the process, "bind" when empty
+	Host       string      // listen address, 127.0.0.1 when empty
+	Zones      []string    // the zones that Statements declares
 	Keys       []TSIGKey   // for updates and transfers; one hmac-sha256 key when empty
 	ControlKey TSIGKey     // of the control channel; the first of Keys when empty
-	Options    string      // further statements of the options block, which win over those there are
-	Statements string      // further statements of the file: zones of its own
-	Views      []string    // each with the Statements in it; none: no views
+	Options    string      // additional statements for the options block; they override the defaults
+	Statements string      // additional top-level statements, such as zones
+	Views      []string    // names of views, each of which contains Statements
 	Version    BINDVersion // the system's when empty
-	Env        []string    // in addition
+	Env        []string    // added to the defaults
 }
 
 // BIND is a running BIND server that can be killed and started again on the same data.
@@ -32,7 +32,7 @@ type BIND struct {
 	ControlKey TSIGKey
 }
 
-// BIND starts the server and waits until it serves its zones, or takes connections for control when it has none.
+// BIND starts the server and waits until it serves its zones. Without zones, it waits for the control channel.
 func (s *Stack) BIND(ctx context.Context, cfg BINDConfig) (*BIND, error) {
 	name := cmp.Or(cfg.Name, "bind")
 	server, err := s.server(name, cfg.Host)
@@ -66,9 +66,9 @@ func (s *Stack) BIND(ctx context.Context, cfg BINDConfig) (*BIND, error) {
 	return b, b.Restart(ctx)
 }
 
-// Configure writes the configuration again, for the next start or `rndc reconfig`. Addresses and keys stay.
+// Configure rewrites the configuration, for the next start or `rndc reconfig`. Addresses and keys do not change.
 //
-// More SOA questions a second than BIND's 20 are allowed: each new zone begins with one.
+// It raises BIND's limit of 20 SOA queries per second, because each new zone needs one.
 func (b *BIND) Configure(cfg BINDConfig) error {
 	var conf strings.Builder
 	keys := append([]TSIGKey{b.Key}, cfg.Keys...)
@@ -84,9 +84,9 @@ func (b *BIND) Configure(cfg BINDConfig) error {
 	}
 	host, port, _ := net.SplitHostPort(b.Addr)
 	_, control, _ := net.SplitHostPort(b.Control)
-	for _, unless := range []string{"allow-new-zones yes;", "empty-zones-enable no;", "recursion no;"} {
-		if word, _, _ := strings.Cut(unless, " "); !strings.Contains(cfg.Options, word) {
-			cfg.Options += " " + unless
+	for _, fallback := range []string{"allow-new-zones yes;", "empty-zones-enable no;", "recursion no;"} {
+		if word, _, _ := strings.Cut(fallback, " "); !strings.Contains(cfg.Options, word) {
+			cfg.Options += " " + fallback
 		}
 	}
 	fmt.Fprintf(&conf, `options {
@@ -120,7 +120,7 @@ func (b *BIND) Files(prefix string) ([]string, error) {
 	return paths, err
 }
 
-// Erase deletes the server's files that match, and returns how many there were. Without a pattern it is all that it serves.
+// Erase deletes the server's files that match the patterns, and returns their number. The default is the files of all added zones.
 func (b *BIND) Erase(patterns ...string) (erased int, err error) {
 	if len(patterns) == 0 {
 		patterns = []string{"spokedns.*", "*.nzf", "*.nzd*", "*.jnl"}

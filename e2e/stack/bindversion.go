@@ -10,14 +10,14 @@ import (
 	"testing"
 )
 
-// BINDVersion is a version of BIND that servers of a stack can have; empty, it is the system's.
+// BINDVersion is an installed version of BIND. The zero value is the system's version.
 type BINDVersion struct {
 	Name string // "9.20"
-	dir  string // of its programs; empty: where the system has them
+	dir  string // directory of its programs; empty for the system's version
 }
 
-// BINDVersions are those that people run: the system's, and 9.20 where the system's is older. Where it is newer there is no
-// older one to be had.
+// BINDVersions returns the versions to test: the system's version, and 9.20 if the system's is older. On newer systems, no older version is
+// available.
 func BINDVersions(ctx context.Context) ([]BINDVersion, error) {
 	program, err := BINDVersion{}.Program("named")
 	if err != nil {
@@ -50,8 +50,8 @@ func OnEachBIND(t *testing.T, test func(*testing.T, BINDVersion)) {
 	}
 }
 
-// Files are what named needs where there is nothing else, as in an image, with the tools that chart nameserver takes for granted
-// beside it: path there → file on this machine. All programs are in the root.
+// Files returns the files for a minimal image: named, the tools that the nameserver chart expects, and their libraries. It maps paths in
+// the image to paths on this machine. All programs are in the image's root directory.
 func (v BINDVersion) Files(ctx context.Context) (map[string]string, error) {
 	files := map[string]string{}
 	for name, debianPackage := range map[string]string{"named": "bind9", "rndc": "bind9-utils", "sh": "dash", "sleep": "coreutils"} {

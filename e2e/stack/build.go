@@ -13,13 +13,13 @@ import (
 	"time"
 )
 
-// Program builds one of our programs from this checkout, as the Makefile does for releases, and returns its path. What another
-// test has built is used again.
+// Program builds one of our programs from this checkout, as the Makefile does for releases, and returns its path. It reuses the binary if
+// it is up to date.
 func Program(ctx context.Context, name string) (string, error) {
 	return build(ctx, name, filepath.Join(Root(), "bin", "test", "spokedns-"+name), nil)
 }
 
-// build is Program at a path. with may have another compiler build it.
+// build builds a program at path. The optional function with can change the command, for example to use another compiler.
 func build(ctx context.Context, name, path string, with func(*exec.Cmd) (done func(), err error)) (string, error) {
 	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil { //nolint:gosec // programs are run by others, too
 		return "", err
@@ -51,7 +51,7 @@ func build(ctx context.Context, name, path string, with func(*exec.Cmd) (done fu
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return "", fmt.Errorf("build %s: %w:\n%s", name, err, out)
 	}
-	return path, os.Chtimes(path, began, began) // what was changed meanwhile is younger
+	return path, os.Chtimes(path, began, began) // so that edits during the build cause a rebuild
 }
 
 // upToDate reports whether the program is newer than all source files of the checkout. The go command needs

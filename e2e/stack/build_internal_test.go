@@ -7,8 +7,7 @@ import (
 	"time"
 )
 
-// A program is built anew when there is none, and when anything that may be in it was changed, added or removed since.
-func TestAProgramIsOfTheCheckout(t *testing.T) {
+func TestProgramIsRebuiltIfMissingOrOutdated(t *testing.T) {
 	checkout, built := t.TempDir(), time.Now().Add(-time.Hour)
 	program := filepath.Join(checkout, "bin", "program")
 	source := filepath.Join(checkout, "webhook", "main.go")
@@ -21,9 +20,9 @@ func TestAProgramIsOfTheCheckout(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	at := func(path string, after time.Duration) {
+	at := func(path string, retryTimer time.Duration) {
 		t.Helper()
-		if err := os.Chtimes(path, built.Add(after), built.Add(after)); err != nil {
+		if err := os.Chtimes(path, built.Add(retryTimer), built.Add(retryTimer)); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -34,15 +33,15 @@ func TestAProgramIsOfTheCheckout(t *testing.T) {
 		at(program, 0)
 	}
 	if old(); !upToDate(program, checkout) {
-		t.Error("nothing was changed but a test")
+		t.Error("the program is considered outdated, although only a test changed")
 	}
 	for _, path := range []string{source, filepath.Dir(source)} {
 		old()
 		if at(path, time.Second); upToDate(program, checkout) {
-			t.Errorf("%s was changed", path)
+			t.Errorf("the program is considered up to date, although %s changed", path)
 		}
 	}
 	if old(); upToDate(program+"-other", checkout) {
-		t.Error("there is no such program")
+		t.Error("a missing program is considered up to date")
 	}
 }

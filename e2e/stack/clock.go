@@ -14,13 +14,13 @@ import (
 	"time"
 )
 
-// Clock is the clock of programs that ProgramWithClock has built: it may be wrong, and jump.
-type Clock string // path of a file that has the seconds by which it is ahead
+// Clock is the adjustable wall clock of programs that ProgramWithClock has built.
+type Clock string // path of a file that contains the offset in seconds
 
-// NewClock returns a clock that is right.
+// NewClock returns a clock without an offset.
 func NewClock(path string) (Clock, error) { return Clock(path), Clock(path).Set(0) }
 
-// Set has the clock be ahead by so much, from now on.
+// Set changes the clock's offset from the real time.
 func (c Clock) Set(ahead time.Duration) error {
 	if err := os.WriteFile(string(c)+".new", []byte(strconv.Itoa(int(ahead.Seconds()))), 0o600); err != nil {
 		return err
@@ -28,7 +28,7 @@ func (c Clock) Set(ahead time.Duration) error {
 	return os.Rename(string(c)+".new", string(c))
 }
 
-// Env has a program use the clock.
+// Env returns the environment variable that makes a program use the clock.
 func (c Clock) Env() string { return "WRONG_CLOCK=" + string(c) }
 
 // wrongClock is added to Go's package time.
@@ -66,8 +66,8 @@ func follow(file string) {
 }
 `
 
-// ProgramWithClock is Program for one that runs by a Clock: what it takes for the present time is wrong, timers are right. It is
-// compiled with a copy of Go, because files of a toolchain cannot be overlaid.
+// ProgramWithClock is like Program, but time.Now in the program follows a Clock. Timers are not affected. It compiles with a patched copy
+// of Go, because files of a toolchain cannot be overlaid.
 func ProgramWithClock(ctx context.Context, name string) (string, error) {
 	return build(ctx, name, filepath.Join(Root(), "bin", "test", "spokedns-"+name+"-clock"), func(cmd *exec.Cmd) (done func(), err error) {
 		own, err := exec.CommandContext(ctx, "go", "env", "GOROOT").Output()
@@ -85,7 +85,7 @@ func ProgramWithClock(ctx context.Context, name string) (string, error) {
 	})
 }
 
-// copyGo copies Go, and has package time use wrongClock.
+// copyGo copies the toolchain and adds wrongClock to its package time.
 func copyGo(own, to string) error {
 	source, err := os.ReadFile(filepath.Join(own, "src", "time", "time.go"))
 	if err != nil {
@@ -108,7 +108,7 @@ func copyGo(own, to string) error {
 		"VERSION":          string(version),
 		"src/time/time.go": strings.Replace(string(source), reads, reads+"\tsec += wrong\n", 1), "src/time/wrong.go": wrongClock,
 	} {
-		_ = os.Remove(filepath.Join(to, path)) // as read-only as in the cache of modules
+		_ = os.Remove(filepath.Join(to, path)) // copies from the module cache may be read-only
 		if err := os.WriteFile(filepath.Join(to, path), []byte(text), 0o600); err != nil {
 			return err
 		}

@@ -9,7 +9,7 @@ import (
 	"sigs.k8s.io/external-dns/endpoint"
 )
 
-// Accept takes connections at loopback until the test ends, and has each served in a goroutine of its own. It returns its address.
+// Accept listens on loopback until the test ends, and calls serve in a new goroutine for each connection. It returns the address.
 func Accept(t testing.TB, serve func(net.Conn)) string {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -51,7 +51,7 @@ func NewConnector(t testing.TB, endpoints ...*endpoint.Endpoint) *Connector {
 // Serve replaces the endpoints.
 func (c *Connector) Serve(endpoints ...*endpoint.Endpoint) { c.endpoints.Store(&endpoints) }
 
-// Endpoints are those that it serves.
+// Endpoints returns the endpoints that are currently served.
 func (c *Connector) Endpoints() []*endpoint.Endpoint { return *c.endpoints.Load() }
 
 // ExternalDNS is the configuration of an external-dns that reads from here.

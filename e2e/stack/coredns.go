@@ -15,11 +15,11 @@ import (
 
 // CoreDNSConfig describes a CoreDNS that answers from etcd, or from zone files.
 type CoreDNSConfig struct {
-	Name     string   // of the part, "coredns" when empty
-	Tool     string   // which of the built ones, "coredns" when empty
-	Zones    []string // it is authoritative for
+	Name     string   // of the process, "coredns" when empty
+	Tool     string   // name of the binary in .tools, "coredns" when empty
+	Zones    []string // zones for which it is authoritative
 	Etcd     *Etcd    // where the records are
-	Files    string   // or the directory of their zone files, which are looked at every second
+	Files    string   // instead of Etcd: a directory of zone files, which are reloaded every second
 	Prefix   string   // path of the records in etcd, "/skydns" when empty
 	User     string   // of etcd, with Password; empty without authentication
 	Password string

@@ -16,9 +16,9 @@ import (
 	"github.com/spokedns/spokedns/internal/pki"
 )
 
-// Divert is a proxy on loopback that answers for services of the Internet: what a client sends to one of
-// its hosts goes to that host's handler, over TLS with a certificate of its own authority. Every other
-// host is refused and remembered, so that nothing leaves the machine and nobody believes it did.
+// Divert is an HTTP proxy on loopback that replaces Internet services. It passes requests for a configured host to that host's handler, and
+// terminates TLS with a certificate from its own CA. It refuses and records requests for all other hosts, so that no request leaves the
+// machine and tests can detect the attempt.
 type Divert struct {
 	URL    string // of the proxy
 	CAFile string // certificate of its authority, PEM
@@ -26,13 +26,13 @@ type Divert struct {
 	hosts   map[string]http.Handler
 	proxy   *http.Server
 	service *http.Server
-	inside  string // where the tunnels lead
+	inside  string // address of the TLS server at which CONNECT tunnels end
 
 	mu      sync.Mutex
 	refused []string
 }
 
-// NewDivert starts a proxy that answers for the hosts; the certificate of its authority goes into dir.
+// NewDivert starts a proxy for the hosts, and writes its CA certificate to dir.
 func NewDivert(dir string, hosts map[string]http.Handler) (*Divert, error) {
 	ca, err := pki.New("diverted services", pki.PerTest)
 	if err != nil {
@@ -65,7 +65,7 @@ func NewDivert(dir string, hosts map[string]http.Handler) (*Divert, error) {
 	}
 	d.URL, d.inside = "http://"+listener.Addr().String(), tunnels.Addr().String()
 	d.proxy = &http.Server{Handler: http.HandlerFunc(d.connect)}
-	quiet := slog.NewLogLogger(slog.DiscardHandler, slog.LevelError) // a client that does not trust us says so itself
+	quiet := slog.NewLogLogger(slog.DiscardHandler, slog.LevelError) // clients report failed handshakes themselves
 	d.service = &http.Server{Handler: http.HandlerFunc(d.serve), TLSConfig: secure, ErrorLog: quiet}
 	go func() { _ = d.proxy.Serve(listener) }()
 	go func() { _ = d.service.ServeTLS(tunnels, "", "") }()
@@ -75,8 +75,8 @@ func NewDivert(dir string, hosts map[string]http.Handler) (*Divert, error) {
 // Close ends the proxy and every connection through it.
 func (d *Divert) Close() { _, _ = d.proxy.Close(), d.service.Close() }
 
-// Env is the environment with which a program's requests to the Internet come here. Those to loopback do
-// not, whatever it says. The AWS SDK, unlike others, has a variable of its own for authorities.
+// Env returns the environment variables that send a program's requests through the proxy. Requests to loopback always bypass it. The AWS
+// SDK needs its own variable for the CA.
 func (d *Divert) Env() []string {
 	return []string{
 		"HTTPS_PROXY=" + d.URL,
@@ -94,7 +94,7 @@ func (d *Divert) Refused() []string {
 	return slices.Clone(d.refused)
 }
 
-// handler is that of a host, which may carry a port.
+// handler returns the handler of a host, which may include a port. For an unknown host, it records the refusal and returns nil.
 func (d *Divert) handler(host string) http.Handler {
 	name := host
 	if bare, _, err := net.SplitHostPort(host); err == nil {
@@ -130,7 +130,7 @@ func (d *Divert) connect(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, err.Error(), http.StatusInternalServerError)
 		return
 	}
-	_, _ = conn.Write([]byte("HTTP/1.1 200 Connection established\r\n\r\n")) // the relay ends when nobody is there any more
+	_, _ = conn.Write([]byte("HTTP/1.1 200 Connection established\r\n\r\n")) // if the client has disconnected, relay returns
 	relay(conn, service)
 }
 

@@ -12,8 +12,8 @@ import (
 	"testing"
 )
 
-// greeter says who was asked for what, over which protocol.
-func greeter(name string) http.Handler {
+// echoHandler responds with its name and the request's host, URL and protocol.
+func echoHandler(name string) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		_, _ = io.WriteString(w, name+" "+r.Host+" "+r.URL.String()+" "+r.Proto)
 	})
@@ -21,7 +21,7 @@ func greeter(name string) http.Handler {
 
 func newTestDivert(t *testing.T) *Divert {
 	t.Helper()
-	d, err := NewDivert(t.TempDir(), map[string]http.Handler{"api.one.example": greeter("one"), "two.example": greeter("two")})
+	d, err := NewDivert(t.TempDir(), map[string]http.Handler{"api.one.example": echoHandler("one"), "two.example": echoHandler("two")})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -29,7 +29,7 @@ func newTestDivert(t *testing.T) *Divert {
 	return d
 }
 
-// client is one that trusts the proxy's authority.
+// client returns an HTTP client that uses the proxy and trusts its CA.
 func (d *Divert) client(t *testing.T) *http.Client {
 	t.Helper()
 	pem, err := os.ReadFile(d.CAFile)
@@ -77,17 +77,16 @@ func TestDivertAnswersForItsHostsAndNoOthers(t *testing.T) {
 		t.Errorf("refused %v", d.Refused())
 	}
 	if _, _, err := fetch(t, client, "https://www.example.org/"); err == nil || !strings.Contains(err.Error(), "Forbidden") {
-		t.Errorf("a host that is none of its own: %v", err)
+		t.Errorf("a host that is not diverted: %v", err)
 	}
 	if status, _, err := fetch(t, client, "http://169.254.169.254/token"); err != nil || status != http.StatusForbidden {
-		t.Errorf("a plain request to a host that is none of its own: %d, %v", status, err)
+		t.Errorf("a plain request to a host that is not diverted: %d, %v", status, err)
 	}
 	if want := []string{"www.example.org:443", "169.254.169.254"}; !slices.Equal(d.Refused(), want) {
 		t.Errorf("refused %v, want %v", d.Refused(), want)
 	}
 }
 
-// A tunnel to one host does not let requests to a foreign one through.
 func TestDivertRefusesForeignHostsInsideATunnel(t *testing.T) {
 	t.Parallel()
 	d := newTestDivert(t)
@@ -106,7 +105,7 @@ func TestDivertRefusesForeignHostsInsideATunnel(t *testing.T) {
 	}
 }
 
-func TestDivertIsTrustedByItsAuthorityOnly(t *testing.T) {
+func TestDivertCertificateNeedsItsCA(t *testing.T) {
 	t.Parallel()
 	d := newTestDivert(t)
 	client := d.client(t)

@@ -22,12 +22,12 @@ import (
 // EtcdConfig describes an etcd server. The zero value is one with plain HTTP, without users, that syncs
 // to disk as a production server does.
 type EtcdConfig struct {
-	Name         string // of the part, "etcd" when empty
+	Name         string // of the process, "etcd" when empty
 	TLS          bool   // serve https, and require a client certificate signed by the same authority
 	RootPassword string // when set, authentication is on and root has this password
 	NoSync       bool   // do not wait for the disk; for tests that measure nothing
 	QuotaBytes   int    // largest database; 0 for etcd's own default
-	// Also are further addresses of this machine to listen at, on the port of the Endpoint, such as those pods reach.
+	// Also lists additional listen addresses, such as those that pods can reach. They use the port of Endpoint.
 	Also []netip.Addr
 }
 
@@ -66,7 +66,7 @@ func (s *Stack) Etcd(ctx context.Context, cfg EtcdConfig) (*Etcd, error) {
 		"--name", cfg.Name, "--data-dir", filepath.Join(dir, "data"), "--log-level", "warn",
 		"--listen-client-urls", e.Endpoint, "--advertise-client-urls", e.Endpoint,
 		"--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer, "--initial-cluster", cfg.Name + "=" + peer,
-		"--bcrypt-cost", "4", // a password is checked in no time
+		"--bcrypt-cost", "4", // makes password checks fast
 	}
 	for _, at := range cfg.Also {
 		url := scheme + "://" + netip.AddrPortFrom(at, uint16(clientPort)).String() //nolint:gosec // a port
@@ -134,7 +134,7 @@ func (e *Etcd) ClientAs(user, password string) (*clientv3.Client, error) {
 	return clientv3.New(cfg)
 }
 
-// AddUser makes a user whose only role may read and write the keys below the prefix.
+// AddUser creates a user whose only role may read and write the keys below the prefix.
 func (e *Etcd) AddUser(ctx context.Context, user, password, prefix string) error {
 	client, err := e.Client()
 	if err != nil {
@@ -179,7 +179,7 @@ func (e *Etcd) answers(ctx context.Context) error {
 	return err
 }
 
-// issueCertificates makes an authority and one certificate, for the server and its clients alike.
+// issueCertificates creates an authority and one certificate, for the server and its clients alike.
 func (e *Etcd) issueCertificates(dir string) error {
 	ca, err := pki.New("etcd authority", pki.PerTest)
 	if err != nil {

@@ -11,7 +11,7 @@ import (
 
 // ExternalDNSConfig describes how one external-dns runs.
 type ExternalDNSConfig struct {
-	Name       string        // of the part and its log; default "external-dns-<Owner>"
+	Name       string        // of the process and its log; default "external-dns-<Owner>"
 	Version    string        // "v0.24" (the default), "v0.20", or "small": v0.24 with only the webhook provider
 	Cluster    *APIServer    // the cluster whose objects it reads, with the permissions from its documentation
 	Kubeconfig string        // instead of Cluster; empty for sources that need no cluster
@@ -23,7 +23,7 @@ type ExternalDNSConfig struct {
 	Registry   string        // default "txt"
 	TXTPrefix  string        // of ownership records; default "_owner-%{record_type}.", which suits every name, the zone's own included
 	NoPrefix   bool          // ownership records have external-dns's default names
-	Wildcard   string        // what ownership records have in place of a star; default "any"
+	Wildcard   string        // replaces * in the names of ownership records; default "any"
 	Policy     string        // default "sync"
 	Interval   time.Duration // between two synchronizations; default 900 ms, which results in one a second
 	ExtraArgs  []string
@@ -35,9 +35,8 @@ type ExternalDNS struct {
 	URL string // of /metrics and /healthz
 }
 
-// ExternalDNS starts the real external-dns on the webhook provider, without --events: their fixed wait of
-// five seconds is what the short interval avoids. It is ready when it serves its metrics, which can be
-// before its first synchronization.
+// ExternalDNS starts the real external-dns with the webhook provider. It uses a short interval instead of --events, which has a fixed delay
+// of five seconds. It returns when external-dns serves its metrics, which can be before the first synchronization.
 func (s *Stack) ExternalDNS(ctx context.Context, c ExternalDNSConfig) (*ExternalDNS, error) {
 	program, err := Tool("external-dns-" + cmp.Or(c.Version, "v0.24"))
 	if err != nil {
@@ -98,7 +97,7 @@ func (s *Stack) ExternalDNS(ctx context.Context, c ExternalDNSConfig) (*External
 	return e, nil
 }
 
-// Loops is what external-dns counted since it started.
+// Loops contains external-dns's synchronization counters.
 type Loops struct {
 	Begun   float64 // synchronizations that requested the webhook's records
 	Idle    float64 // synchronizations that planned no change

@@ -46,7 +46,7 @@ func ReadWANAddress() rbacv1.PolicyRule {
 
 // WebhookIdentity creates the user of our webhook, which may read the objects that can request a name, and has the
 // given permissions in addition. It returns the path of its kubeconfig file.
-func (a *APIServer) WebhookIdentity(ctx context.Context, besides ...rbacv1.PolicyRule) (string, error) {
+func (a *APIServer) WebhookIdentity(ctx context.Context, extra ...rbacv1.PolicyRule) (string, error) {
 	read := []string{"get", "list", "watch"}
 	return a.Identity(ctx, "spokedns-webhook", append([]rbacv1.PolicyRule{
 		{APIGroups: []string{""}, Resources: []string{"services", "namespaces"}, Verbs: read},
@@ -56,5 +56,5 @@ func (a *APIServer) WebhookIdentity(ctx context.Context, besides ...rbacv1.Polic
 			"gateways", "listenersets", "httproutes", "grpcroutes", "tlsroutes", "tcproutes", "udproutes",
 		}},
 		{APIGroups: []string{"externaldns.k8s.io"}, Resources: []string{"dnsendpoints"}, Verbs: read},
-	}, besides...))
+	}, extra...))
 }

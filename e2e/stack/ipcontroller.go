@@ -13,13 +13,13 @@ import (
 
 // IPControllerConfig describes how one replica of the ipcontroller runs.
 type IPControllerConfig struct {
-	Name       string   // of the part, its log, and the replica in the election; default "ipcontroller"
+	Name       string   // of the process, its log, and the replica in the election; default "ipcontroller"
 	Program    string   // path of the built program, from Program
 	Kubeconfig string   // of its service account, from APIServer.IPControllerAccount
 	Namespace  string   // of the ConfigMap and the Lease
 	Site       *Site    // the address providers to query; nil: those in Args
-	Network    *Network // where it runs; nil: where the test does
-	Args, Env  []string // in addition
+	Network    *Network // its network namespace; nil: that of the test
+	Args, Env  []string // added to the defaults
 	Unready    bool     // return as soon as it listens, for tests in which it cannot become ready
 }
 
@@ -80,7 +80,7 @@ func (p *IPController) Leading(ctx context.Context) (bool, error) {
 	return m.Sum("spokedns_wan_ip_leader") == 1, err
 }
 
-// RawAddress is one family in what /raw answers.
+// RawAddress is one address family in the response of /raw.
 type RawAddress struct {
 	Usable bool    `json:"usable"`
 	IP     string  `json:"IP"`
@@ -88,7 +88,7 @@ type RawAddress struct {
 	Age    float64 `json:"age_seconds"`
 }
 
-// Raw is what /raw answers.
+// Raw is the response of /raw.
 type Raw struct {
 	IPv4    RawAddress `json:"wan_ip_state"`
 	IPv6    RawAddress `json:"ipv6_state"`

@@ -15,9 +15,8 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// IPControllerAccount makes the service account our ipcontroller runs as in a namespace, which is made if it
-// is missing, with exactly the Role that docs/wan-ip.md shows and nothing else. It returns the path of a
-// kubeconfig file with a token of it.
+// IPControllerAccount creates the ipcontroller's service account with exactly the Role from docs/wan-ip.md, and the namespace if it is
+// missing. It returns the path of a kubeconfig file for the account.
 func (a *APIServer) IPControllerAccount(ctx context.Context, namespace string) (string, error) {
 	role, err := DocumentedRole("wan-ip.md", "spokedns-ipcontroller")
 	if err != nil {
@@ -26,7 +25,7 @@ func (a *APIServer) IPControllerAccount(ctx context.Context, namespace string) (
 	return a.Account(ctx, namespace, role)
 }
 
-// DocumentedRole is the Role of that name as a page of docs shows it.
+// DocumentedRole reads the named Role from a page in docs/.
 func DocumentedRole(page, name string) (*rbacv1.Role, error) {
 	text, err := os.ReadFile(filepath.Join(Root(), "docs", page))
 	if err != nil {
@@ -47,7 +46,7 @@ func DocumentedRole(page, name string) (*rbacv1.Role, error) {
 	return nil, fmt.Errorf("docs/%s shows no Role %s", page, name)
 }
 
-// Account makes a service account of the Role's name in a namespace, with that Role, and returns the path of a
+// Account creates a service account of the Role's name in a namespace, with that Role, and returns the path of a
 // kubeconfig file with a token of it. Called again it replaces the Role.
 func (a *APIServer) Account(ctx context.Context, namespace string, role *rbacv1.Role) (string, error) {
 	role = role.DeepCopy()
@@ -79,7 +78,7 @@ func (a *APIServer) AccountConfig(ctx context.Context, namespace, name string) (
 		return "", fmt.Errorf("token of %s/%s: %w", namespace, name, err)
 	}
 	path := filepath.Join(a.dir, namespace+"-"+name+".kubeconfig")
-	// The certificate's name, so that the file also serves who reaches the server by another way.
+	// TLSServerName keeps the certificate valid for clients that reach the server at another address.
 	server := clientcmdapi.Cluster{Server: a.Config.Host, CertificateAuthorityData: a.Config.CAData, TLSServerName: "localhost"}
 	return path, WriteKubeconfig(path, "stack", server, clientcmdapi.AuthInfo{Token: token.Status.Token})
 }

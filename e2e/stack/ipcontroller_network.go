@@ -12,15 +12,15 @@ import (
 	"k8s.io/client-go/tools/clientcmd"
 )
 
-// Network is a network namespace with two cables to this machine: one to the API server, which can be pulled
-// out, and one to the Internet of a Site. It needs root, and is gone with its stack whatever happens.
+// Network is a network namespace with two veth links to the host. One leads to the API server and can be disconnected, the other leads to
+// the address providers of a Site. It needs root, and is always removed with its stack.
 type Network struct {
-	Inside  string // address of what runs in it, on the cable to the Internet
-	Outside string // address of this machine on that cable: SiteConfig.Host
+	Inside  string // the namespace's address on the link to the providers
+	Outside string // the host's address on that link, for SiteConfig.Host
 
 	*namespace
-	api  cable
-	door net.Listener
+	api         vethPair
+	apiListener net.Listener
 }
 
 // Network makes a network namespace from which the API server can be reached.
@@ -30,7 +30,7 @@ func (s *Stack) Network(ctx context.Context, api *APIServer) (*Network, error) {
 		return nil, err
 	}
 	n := &Network{namespace: space}
-	if err := n.lay(api.Config.Host); err != nil {
+	if err := n.createLinks(api.Config.Host); err != nil {
 		n.holder.Stop()
 		return nil, fmt.Errorf("network namespace: %w", err)
 	}
@@ -38,8 +38,8 @@ func (s *Stack) Network(ctx context.Context, api *APIServer) (*Network, error) {
 	return n, nil
 }
 
-// lay lays the cables, and opens the door for what comes over the one to the API server.
-func (n *Network) lay(server string) error {
+// createLinks creates both links, and listens for connections to the API server.
+func (n *Network) createLinks(server string) error {
 	u, err := url.Parse(server)
 	if err != nil {
 		return err
@@ -52,19 +52,19 @@ func (n *Network) lay(server string) error {
 		return err
 	}
 	n.Outside, n.Inside = internet.outside, internet.inside
-	n.door, err = net.Listen("tcp", net.JoinHostPort(n.api.outside, u.Port()))
+	n.apiListener, err = net.Listen("tcp", net.JoinHostPort(n.api.outside, u.Port()))
 	return err
 }
 
-// forward brings what comes over the cable to the API server, until the namespace ends.
+// forward relays connections from the namespace to the API server, until the namespace is removed.
 func (n *Network) forward(server string) {
 	u, err := url.Parse(server)
 	if err != nil {
 		return
 	}
-	go func() { <-n.holder.Done(); _ = n.door.Close() }()
+	go func() { <-n.holder.Done(); _ = n.apiListener.Close() }()
 	for {
-		client, err := n.door.Accept()
+		client, err := n.apiListener.Accept()
 		if err != nil {
 			return
 		}
@@ -77,21 +77,21 @@ func (n *Network) forward(server string) {
 	}
 }
 
-// Kubeconfig rewrites a kubeconfig file for who reaches the API server from inside.
+// Kubeconfig writes a copy of a kubeconfig file for use inside the namespace, and returns its path.
 func (n *Network) Kubeconfig(path string) (string, error) {
 	config, err := clientcmd.LoadFromFile(path)
 	if err != nil {
 		return "", err
 	}
 	for _, cluster := range config.Clusters {
-		cluster.Server = "https://" + n.door.Addr().String()
+		cluster.Server = "https://" + n.apiListener.Addr().String()
 	}
 	path = filepath.Join(filepath.Dir(path), "inside-"+strconv.Itoa(n.holder.PID())+"-"+filepath.Base(path))
 	return path, clientcmd.WriteToFile(*config, path)
 }
 
-// Cut pulls the cable to the API server out: packets get lost, connections stay as they are.
+// Cut takes the link to the API server down. Packets are dropped, but connections are not closed.
 func (n *Network) Cut() error { return run(exec.Command(n.ip, "link", "set", n.api.device, "down")) }
 
-// Mend puts it in again.
+// Mend brings the link to the API server up again.
 func (n *Network) Mend() error { return run(exec.Command(n.ip, "link", "set", n.api.device, "up")) }

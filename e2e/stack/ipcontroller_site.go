@@ -17,26 +17,26 @@ import (
 // SiteConfig describes the address providers of a site.
 type SiteConfig struct {
 	Family wanip.Family // default IPv4
-	Host   string       // address the operators listen at; default 127.0.0.1, or ::1
-	Kinds  []string     // one operator each: text, json, trace, doh, dot, dns or stun; default: as the ipcontroller's own five
+	Host   string       // listen address of the providers; default 127.0.0.1, or ::1
+	Kinds  []string     // one per provider: text, json, trace, doh, dot, dns or stun; default: those of the ipcontroller's five
 	Router bool         // and a router, queried each second by NAT-PMP
 }
 
-// Site is a site's way to the Internet: operators that really serve HTTPS, DNS over TLS and STUN and see it
-// come from the address that was set, some of which may lie, dawdle or break.
+// Site simulates a site's Internet connection. Its address providers serve real HTTPS, DNS over TLS and STUN, and report the address that
+// was set. Tests can make them report a wrong address, respond slowly, or fail.
 type Site struct {
 	Router *detecttest.Router // nil without one
-	CAFile string             // authority of their certificates
+	CAFile string             // CA certificate of the providers
 
 	config    SiteConfig
 	operators []*detecttest.Operator
 
 	mu     sync.Mutex
 	addr   netip.Addr
-	broken map[int]bool // those that Set does not touch
+	broken map[int]bool // providers with an injected fault, which Set skips
 }
 
-// NewSite starts the operators, which see a first address; the certificate of their authority goes into dir.
+// NewSite starts address providers that report addr, and writes their CA certificate to dir.
 func NewSite(dir string, c SiteConfig, addr netip.Addr) (*Site, error) {
 	host := "127.0.0.1"
 	if c.Family = wanip.Family(cmp.Or(uint8(c.Family), uint8(wanip.IPv4))); c.Family == wanip.IPv6 {
@@ -72,7 +72,7 @@ func NewSite(dir string, c SiteConfig, addr netip.Addr) (*Site, error) {
 	return s, nil
 }
 
-// Close ends the operators.
+// Close stops the providers and the router.
 func (s *Site) Close() {
 	for _, o := range s.operators {
 		o.Close()
@@ -82,7 +82,7 @@ func (s *Site) Close() {
 	}
 }
 
-// Operator is what an operator is called in settings, metrics and reports.
+// Operator returns the name of provider k in settings, metrics and reports.
 func (s *Site) Operator(k int) string { return fmt.Sprintf("op%d", k) }
 
 // Args returns the ipcontroller's flags for querying these providers.
@@ -97,7 +97,7 @@ func (s *Site) Args() []string {
 	return args
 }
 
-// source is the URL of an operator's service.
+// source returns the URL of provider k.
 func (s *Site) source(k int, kind string) string {
 	o := s.operators[k]
 	switch kind {
@@ -117,7 +117,7 @@ func (s *Site) source(k int, kind string) string {
 	return o.URL() + "/"
 }
 
-// Set moves the site to another address: all see it but those that lie or are broken.
+// Set changes the site's address on the router and on all providers without an injected fault.
 func (s *Site) Set(addr netip.Addr) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -132,7 +132,7 @@ func (s *Site) Set(addr netip.Addr) {
 	}
 }
 
-// each does something to operators, all of them when none are named.
+// each calls do for the given providers, or for all if none are given.
 func (s *Site) each(which []int, do func(k int, o *detecttest.Operator)) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -161,7 +161,7 @@ func (s *Site) Lie(addr netip.Addr, which ...int) {
 	})
 }
 
-// Slow makes operators wait before they answer, until they are healed.
+// Slow delays the responses of providers, until they are healed.
 func (s *Site) Slow(d time.Duration, which ...int) {
 	s.each(which, func(k int, o *detecttest.Operator) {
 		s.broken[k] = true
@@ -169,7 +169,7 @@ func (s *Site) Slow(d time.Duration, which ...int) {
 	})
 }
 
-// Down makes operators take queries and never answer, or hang up, until they are healed.
+// Down makes providers drop queries and abort HTTP requests, until they are healed.
 func (s *Site) Down(which ...int) {
 	s.each(which, func(k int, o *detecttest.Operator) {
 		s.broken[k] = true
@@ -178,7 +178,7 @@ func (s *Site) Down(which ...int) {
 	})
 }
 
-// Answer makes those that serve HTTPS answer in another way, until they are healed.
+// Answer replaces the HTTPS handler of providers, until they are healed.
 func (s *Site) Answer(h http.HandlerFunc, which ...int) {
 	s.each(which, func(k int, o *detecttest.Operator) {
 		s.broken[k] = true
@@ -186,7 +186,7 @@ func (s *Site) Answer(h http.HandlerFunc, which ...int) {
 	})
 }
 
-// AnswerPackets makes those that serve DNS or STUN send other packets than their reply, until they are healed.
+// AnswerPackets makes DNS and STUN providers send the result of f instead of their reply, until they are healed.
 func (s *Site) AnswerPackets(f func(reply []byte) [][]byte, which ...int) {
 	s.each(which, func(k int, o *detecttest.Operator) {
 		s.broken[k] = true

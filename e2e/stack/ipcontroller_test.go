@@ -14,8 +14,7 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// A replica on a real API server, with the documented rights and real operators, writes the site's address and
-// follows it.
+// The replica runs on a real API server with the documented permissions, and must also follow a change of the address.
 func TestIPControllerWritesTheSitesAddress(t *testing.T) {
 	ctx, s := t.Context(), stack.ForTest(t)
 	first, second := netip.MustParseAddr("8.8.4.4"), netip.MustParseAddr("9.9.9.10")
@@ -56,7 +55,7 @@ func TestIPControllerWritesTheSitesAddress(t *testing.T) {
 			}
 			raw, err := p.Raw(ctx)
 			if err == nil && (cm.Data["current_ip"] != want.String() || !raw.IPv4.Usable || raw.IPv4.IP != want.String()) {
-				err = fmt.Errorf("the ConfigMap says %q, /raw %+v, want %s", cm.Data["current_ip"], raw, want)
+				err = fmt.Errorf("the ConfigMap has %q, /raw %+v, want %s", cm.Data["current_ip"], raw, want)
 			}
 			return err
 		})
@@ -66,13 +65,12 @@ func TestIPControllerWritesTheSitesAddress(t *testing.T) {
 	}
 	for k, n := range site.Asked() {
 		if n == 0 {
-			t.Errorf("operator %s was never asked", site.Operator(k))
+			t.Errorf("provider %s was never queried", site.Operator(k))
 		}
 	}
 }
 
-// What runs in a network namespace reaches the API server until its cable is pulled out, and then again.
-func TestANetworkCanBeCutOff(t *testing.T) {
+func TestNetworkCanBeDisconnectedAndReconnected(t *testing.T) {
 	ctx, s := t.Context(), stack.ForTest(t)
 	api, err := s.APIServer(ctx, stack.APIServerConfig{})
 	if err != nil {
@@ -94,26 +92,26 @@ func TestANetworkCanBeCutOff(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	ask := func() error {
+	requestVersion := func() error {
 		out, err := network.Command(exec.Command(kubectl, "--kubeconfig="+kubeconfig, "--request-timeout=2s", "version")).CombinedOutput()
 		if err != nil {
 			err = fmt.Errorf("%w: %s", err, out)
 		}
 		return err
 	}
-	if err := ask(); err != nil {
+	if err := requestVersion(); err != nil {
 		t.Errorf("connected: %v", err)
 	}
 	if err := network.Cut(); err != nil {
 		t.Fatal(err)
 	}
-	if ask() == nil {
-		t.Error("cut off, it reaches the API server")
+	if requestVersion() == nil {
+		t.Error("the API server is reachable although the link is down")
 	}
 	if err := network.Mend(); err != nil {
 		t.Fatal(err)
 	}
-	if err := stack.Eventually(ctx, stack.Patience, func(context.Context) error { return ask() }); err != nil {
+	if err := stack.Eventually(ctx, stack.Patience, func(context.Context) error { return requestVersion() }); err != nil {
 		t.Error(err)
 	}
 }

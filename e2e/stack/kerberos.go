@@ -15,7 +15,7 @@ import (
 // KerberosConfig describes a realm.
 type KerberosConfig struct {
 	Realm    string        // "EXAMPLE.ORG" when empty
-	Lifetime time.Duration // of tickets at most; 0: a day
+	Lifetime time.Duration // maximum lifetime of tickets; 0: a day
 	Ahead    time.Duration // how far the KDC's clock is ahead of the machine's
 }
 
@@ -25,7 +25,7 @@ type Kerberos struct {
 	Realm    string
 	KDC      string // host:port for TCP
 	Conf     string // path of its krb5.conf
-	User     string // who may write DNS
+	User     string // the user that may update DNS
 	Password string // of User
 	Server   string // name of the DNS server; the service is DNS/Server
 	Keytab   string // path of the keys of the service
@@ -37,7 +37,7 @@ type Kerberos struct {
 // Principal is the user with the realm.
 func (k *Kerberos) Principal() string { return k.User + "@" + k.Realm }
 
-// Kerberos starts a KDC and waits until it takes connections. Nothing of it is in /etc or /var.
+// Kerberos starts a KDC and waits until it accepts connections. It writes no files to /etc or /var.
 func (s *Stack) Kerberos(ctx context.Context, cfg KerberosConfig) (*Kerberos, error) {
 	port, err := FreePort()
 	if err != nil {
@@ -116,7 +116,7 @@ func krb5Conf(realm, kdc string) string {
 // Admin runs commands of kadmin, "addprinc -pw secret svc-dns" for example.
 func (k *Kerberos) Admin(ctx context.Context, commands ...string) error {
 	out, err := k.run(ctx, strings.Join(commands, "\n")+"\n", "kadmin.local", "krb5-admin-server")
-	// It says what is wrong and ends as if all were well.
+	// kadmin prints errors, but still exits with status 0.
 	for line := range strings.Lines(out) {
 		if err == nil && strings.Contains(line, " while ") {
 			err = fmt.Errorf("kadmin.local: %s", strings.TrimSpace(line))
@@ -125,7 +125,7 @@ func (k *Kerberos) Admin(ctx context.Context, commands ...string) error {
 	return err
 }
 
-// Keys writes the keys of a principal into a file, a keytab, and returns its path. They stay as they are.
+// Keys exports a principal's keys to a keytab without changing them, and returns its path.
 func (k *Kerberos) Keys(ctx context.Context, principal string) (string, error) {
 	path := filepath.Join(k.dir, strings.ReplaceAll(principal, "/", "-")+".keytab")
 	return path, k.Admin(ctx, "ktadd -norandkey -k "+path+" "+principal)

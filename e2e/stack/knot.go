@@ -13,19 +13,19 @@ import (
 
 // KnotConfig describes a Knot DNS server.
 type KnotConfig struct {
-	Name  string   // of the part, "knot" when empty
+	Name  string   // of the process, "knot" when empty
 	Zones []string // primary and empty at first; the key may transfer and update them
 	More  string   // further sections of the configuration
 }
 
-// Knot is a running Knot DNS server, on which zones may come and go by its control socket.
+// Knot is a running Knot DNS server on which zones can be added and deleted through the control socket.
 type Knot struct {
 	*Server
-	Socket string // of its control
+	Socket string // path of the control socket
 }
 
-// Knot starts the server and waits until it serves its zones, or takes connections for control when it has none. Its
-// configuration is a database, as it has to be for zones that are added to outlast a restart.
+// Knot starts the server and waits until it serves its zones. Without zones, it waits for the control socket. The configuration is stored
+// in a database, because added zones would not survive a restart otherwise.
 func (s *Stack) Knot(ctx context.Context, cfg KnotConfig) (*Knot, error) {
 	name := cmp.Or(cfg.Name, "knot")
 	server, err := s.server(name, "")
@@ -81,7 +81,7 @@ template:
 		return nil, err
 	}
 	k.start = func(ctx context.Context) (*Part, error) {
-		// After a crash Knot takes the number in this file for its own while another process has it.
+		// If another process has reused the PID after a crash, Knot assumes that it is already running.
 		_ = os.Remove(filepath.Join(k.Dir, "knot.pid"))
 		return s.Start(ctx, name, ready, exec.Command(knotd, "-C", database))
 	}

@@ -16,12 +16,11 @@ import (
 	"k8s.io/client-go/dynamic"
 )
 
-// fieldManager is who server-side apply says owns the fields we write.
+// fieldManager identifies the tests in server-side apply.
 const fieldManager = "spokedns-e2e"
 
-// Apply creates the objects or changes them to what is given, their status included: with no controller
-// running, the caller plays the one that would write it. Objects need apiVersion and kind; those without
-// a namespace go to "default".
+// Apply creates or updates the objects. It also writes their status, because no controllers run. Objects need apiVersion and kind. The
+// namespace defaults to "default".
 func (a *APIServer) Apply(ctx context.Context, objects ...runtime.Object) error {
 	for _, o := range objects {
 		content, err := runtime.DefaultUnstructuredConverter.ToUnstructured(o)
@@ -50,7 +49,7 @@ func (a *APIServer) ApplyYAML(ctx context.Context, manifest string) error {
 	return nil
 }
 
-// Delete removes the objects of a manifest at once; what is not there is no error.
+// Delete deletes the objects of a manifest. It ignores objects that do not exist.
 func (a *APIServer) Delete(ctx context.Context, manifest string) error {
 	objects, err := parseManifest([]byte(manifest))
 	if err != nil {
@@ -81,14 +80,14 @@ func (a *APIServer) apply(ctx context.Context, u *unstructured.Unstructured) err
 	if status, ok := u.Object["status"].(map[string]any); !ok || len(status) == 0 {
 		return nil
 	}
-	// A kind without a status subresource took the status with the object.
+	// If the kind has no status subresource, the first Apply has already stored the status.
 	if _, err := resource.ApplyStatus(ctx, u.GetName(), u, options); err != nil && !apierrors.IsNotFound(err) {
 		return fmt.Errorf("status: %w", err)
 	}
 	return nil
 }
 
-// resource finds where objects like u live; it asks the server again when a kind is not known yet.
+// resource returns the client for u's kind and namespace. It repeats discovery if the kind is unknown.
 func (a *APIServer) resource(u *unstructured.Unstructured) (dynamic.ResourceInterface, error) {
 	gvk := u.GroupVersionKind()
 	mapping, err := a.mapper.RESTMapping(gvk.GroupKind(), gvk.Version)

@@ -32,14 +32,13 @@ func IstioCRDs() (string, error) {
 	return modulePath("istio.io/api", "kubernetes/customresourcedefinitions.gen.yaml")
 }
 
-// TraefikCRDs are minimal definitions of IngressRoute, IngressRouteTCP and IngressRouteUDP: the right
-// names, any content.
+// TraefikCRDs returns the path of minimal CRDs for IngressRoute, IngressRouteTCP and IngressRouteUDP, which accept any content.
 func TraefikCRDs() (string, error) {
 	return filepath.Join(Root(), "e2e", "stack", "crds", "traefik.yaml"), nil
 }
 
-// ApplyCRDs installs every CustomResourceDefinition in the files and directories and waits until the
-// server serves them. Other objects in there are left out: they guard upgrades, not use.
+// ApplyCRDs installs every CustomResourceDefinition in the files and directories, and waits until the server serves them. It skips other
+// objects in the files, which only guard upgrades.
 func (a *APIServer) ApplyCRDs(ctx context.Context, paths ...string) error {
 	var definitions []*unstructured.Unstructured
 	for _, path := range paths {
@@ -50,7 +49,7 @@ func (a *APIServer) ApplyCRDs(ctx context.Context, paths ...string) error {
 			if files, err = filepath.Glob(filepath.Join(path, "*.yaml")); err != nil {
 				return err
 			}
-			// The Gateway API's trial group: no program here reads it, and older API servers do not accept its rules.
+			// Skip the Gateway API's experimental group: no program here reads it, and older API servers reject its validation rules.
 			files = slices.DeleteFunc(files, func(file string) bool { return strings.Contains(file, ".x-k8s.io_") })
 		}
 		for _, file := range files {
@@ -85,7 +84,7 @@ func (a *APIServer) applyCRDs(ctx context.Context, file string) (definitions []*
 		if u.GetKind() != "CustomResourceDefinition" {
 			continue
 		}
-		// Generated files carry an empty status, which is the server's to write.
+		// Generated files contain an empty status, which only the server should write.
 		unstructured.RemoveNestedField(u.Object, "status")
 		if err := a.Apply(ctx, u); err != nil {
 			return nil, err

@@ -18,7 +18,7 @@ import (
 	"github.com/spokedns/spokedns/internal/pki"
 )
 
-// Identity makes a user that may do what the rules allow, in every namespace, and nothing else; it
+// Identity creates a user that may do what the rules allow, in every namespace, and nothing else; it
 // returns the path of its kubeconfig file. Called again with the same name it replaces the rules.
 func (a *APIServer) Identity(ctx context.Context, name string, rules []rbacv1.PolicyRule) (string, error) {
 	role := &rbacv1.ClusterRole{
@@ -52,8 +52,8 @@ func ConfigFor(kubeconfig string) (*rest.Config, error) {
 	return cfg, nil
 }
 
-// becomeAdmin prepares the administrator's credentials and clients for the server at that URL.
-func (a *APIServer) becomeAdmin(url string) error {
+// initAdminClients prepares the administrator's credentials and clients for the server at that URL.
+func (a *APIServer) initAdminClients(url string) error {
 	cfg, err := a.clientConfig(url, pki.Subject{Name: "admin", Groups: []string{"system:masters"}})
 	if err != nil {
 		return err
@@ -72,8 +72,8 @@ func (a *APIServer) becomeAdmin(url string) error {
 	return nil
 }
 
-func (a *APIServer) clientConfig(url string, who pki.Subject) (*rest.Config, error) {
-	pair, err := a.ca.Issue(who)
+func (a *APIServer) clientConfig(url string, subject pki.Subject) (*rest.Config, error) {
+	pair, err := a.ca.Issue(subject)
 	if err != nil {
 		return nil, err
 	}
@@ -81,7 +81,7 @@ func (a *APIServer) clientConfig(url string, who pki.Subject) (*rest.Config, err
 		Host:            url,
 		TLSClientConfig: rest.TLSClientConfig{CAData: a.ca.PEM, CertData: pair.Cert, KeyData: pair.Key},
 		QPS:             -1,
-		WarningHandler:  rest.NoWarnings{}, // deprecations of what a test installs on purpose
+		WarningHandler:  rest.NoWarnings{}, // tests use deprecated APIs on purpose
 	}, nil
 }
 

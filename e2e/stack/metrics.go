@@ -28,7 +28,7 @@ func Scrape(ctx context.Context, url string) (Metrics, error) {
 func (m Metrics) Sum(name string, labels ...string) float64 {
 	var sum float64
 	for _, sample := range m[name].GetMetric() {
-		if !carries(sample, labels) {
+		if !hasLabels(sample, labels) {
 			continue
 		}
 		sum += sample.GetCounter().GetValue() + sample.GetGauge().GetValue() + sample.GetUntyped().GetValue() +
@@ -37,7 +37,7 @@ func (m Metrics) Sum(name string, labels ...string) float64 {
 	return sum
 }
 
-func carries(sample *dto.Metric, labels []string) bool {
+func hasLabels(sample *dto.Metric, labels []string) bool {
 	has := make(map[string]string, len(sample.GetLabel()))
 	for _, l := range sample.GetLabel() {
 		has[l.GetName()] = l.GetValue()

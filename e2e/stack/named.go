@@ -14,7 +14,7 @@ import (
 // NamedConfig describes a BIND server. Zones are primary and empty at first; every key may transfer and
 // update them.
 type NamedConfig struct {
-	Name        string // of the part, "named" when empty
+	Name        string // of the process, "named" when empty
 	Zones       []string
 	Keys        []TSIGKey     // one hmac-sha256 key when empty
 	TLS         bool          // listen for DNS over TLS, too
@@ -36,9 +36,9 @@ type Named struct {
 
 // Named starts a BIND server and waits until it serves its zones.
 //
-// Two limits of BIND's own are lifted that are documented for users: it refuses an MX record whose host in the same zone has
-// no address yet, and more than 100 records in an RRset. It does not log every record that is written or transferred, which
-// would cost more than writing it.
+// It lifts two limits that are documented for users: by default, BIND refuses an MX record whose host in the same zone has no address yet,
+// and more than 100 records in an RRset. It also turns off the logs of updates and transfers, which would cost more than the updates
+// themselves.
 func (s *Stack) Named(ctx context.Context, cfg NamedConfig) (*Named, error) {
 	env, err := s.clock(ctx, cfg.Ahead)
 	if err != nil {

@@ -11,16 +11,15 @@ import (
 	"strings"
 )
 
-// namespace is a network of its own in which parts run: nothing leads out of it but its cables. It needs root, and is gone with
-// its stack whatever happens.
+// namespace is a network namespace whose only connections are its veth pairs. It needs root, and is always removed with its stack.
 type namespace struct {
 	holder *Part
-	ip     string // the program
-	cables int
+	ip     string // path of ip(8)
+	links  int
 }
 
-// cable leads from this machine into a namespace.
-type cable struct {
+// vethPair connects the host to a namespace.
+type vethPair struct {
 	device          string // this machine's end
 	outside, inside string // addresses of its ends
 }
@@ -38,7 +37,7 @@ func (s *Stack) namespace(ctx context.Context, name string) (*namespace, error) 
 	if err != nil {
 		return nil, err
 	}
-	// Who runs in it and asks the resolver asks the namespace itself.
+	// Keep the DNS lookups of programs inside the namespace.
 	resolver := filepath.Join(s.Dir, name+"-resolv.conf")
 	if err := os.WriteFile(resolver, []byte("nameserver 127.0.0.1\n"), 0o600); err != nil {
 		return nil, err
@@ -66,16 +65,16 @@ func (s *Stack) namespace(ctx context.Context, name string) (*namespace, error) 
 	return n, nil
 }
 
-// connect lays one of two cables at most. Their networks are of 198.18.0.0/15, which is for tests of networks (RFC 2544); the
-// process id keeps those that are there at the same time apart.
-func (n *namespace) connect(name string) (cable, error) {
+// connect adds a veth pair, of which a namespace can have two. The subnets are in 198.18.0.0/15, which is reserved for network tests (RFC
+// 2544). They are derived from the process ID, so that concurrent namespaces do not collide.
+func (n *namespace) connect(name string) (vethPair, error) {
 	pid := n.holder.PID()
 	at := func(i int) string {
-		block := pid%(1<<14)*8 + 4*n.cables + i
+		block := pid%(1<<14)*8 + 4*n.links + i
 		return netip.AddrFrom4([4]byte{198, byte(18 + block>>16), byte(block >> 8), byte(block)}).String()
 	}
-	c := cable{device: fmt.Sprintf("spk%d%c", pid, 'a'+n.cables), outside: at(1), inside: at(2)}
-	n.cables++
+	c := vethPair{device: fmt.Sprintf("spk%d%c", pid, 'a'+n.links), outside: at(1), inside: at(2)}
+	n.links++
 	for _, args := range []string{
 		fmt.Sprintf("link add %s type veth peer name %s netns %d", c.device, name, pid),
 		fmt.Sprintf("address add %s/30 dev %s", c.outside, c.device),
@@ -100,7 +99,7 @@ func run(cmd *exec.Cmd) error {
 	return nil
 }
 
-// Command is a command that runs inside.
+// Command wraps cmd so that it runs in the namespace.
 func (n *namespace) Command(cmd *exec.Cmd) *exec.Cmd {
 	args := append([]string{fmt.Sprintf("--target=%d", n.holder.PID()), "--net", "--mount", "--wd", "--", cmd.Path}, cmd.Args[1:]...)
 	inside := exec.Command("nsenter", args...)

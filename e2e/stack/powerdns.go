@@ -17,11 +17,11 @@ const pdnsSchema = "/usr/share/pdns-backend-sqlite3/schema/schema.sqlite3.sql"
 // PowerDNS is a running PowerDNS server, with its HTTP API.
 type PowerDNS struct {
 	*Server
-	API, APIKey string // the API's URL, and what it asks for
+	API, APIKey string // URL and key of the HTTP API
 }
 
-// PowerDNS starts a PowerDNS server on SQLite and waits until it serves its zones, which are primary and empty at first; its key
-// may transfer and update them. It is at loopback unless there is another host.
+// PowerDNS starts a PowerDNS server on SQLite and waits until it serves its zones, which are primary and empty at first. Its key may
+// transfer and update them. The host defaults to loopback.
 func (s *Stack) PowerDNS(ctx context.Context, host string, zones ...string) (*PowerDNS, error) {
 	server, err := s.server("pdns", host)
 	if err != nil {
@@ -77,8 +77,8 @@ api-key=%[5]s
 	return p, p.Restart(ctx)
 }
 
-// createDatabase makes the tables, the key and the zones, with the rights that pdnsutil's
-// "set-meta ZONE TSIG-ALLOW-DNSUPDATE KEY" and its like give.
+// createDatabase creates the tables, the key and the zones. It grants the same permissions as pdnsutil's "set-meta ZONE
+// TSIG-ALLOW-DNSUPDATE KEY" and its equivalent for transfers.
 func createDatabase(ctx context.Context, p *Server, zones []string) error {
 	schema, err := os.ReadFile(pdnsSchema)
 	if err != nil {

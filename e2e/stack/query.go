@@ -13,11 +13,9 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 )
 
-// Query queries the server at addr (host:port) for the records of one name and type, over UDP and again
-// over TCP if the response was truncated. It returns the values of that type in the answer, sorted, in the
-// text of backend.Canonical; also those the server found by following a CNAME, and for a name that is
-// delegated those in the referral. A name that does not exist or has no such records gives none; any
-// other response code than NOERROR and NXDOMAIN is an error.
+// Query queries the server at addr (host:port) over UDP, and again over TCP if that fails or the response is truncated. It returns the
+// sorted values of the requested type, formatted by backend.Canonical. They include values behind a CNAME and, for a delegated name, those
+// in the referral. NXDOMAIN and NODATA result in no values. Any response code other than NOERROR and NXDOMAIN is an error.
 func Query(ctx context.Context, addr, name, typ string) ([]string, error) {
 	in, err := exchange(ctx, addr, name, typ)
 	if err != nil {
@@ -67,14 +65,14 @@ func Await(ctx context.Context, within time.Duration, ended <-chan struct{}, che
 			return fmt.Errorf("it ended: %w", err)
 		case <-ctx.Done():
 			return fmt.Errorf("not within %s: %w", within, err)
-		case <-after(began):
+		case <-retryTimer(began):
 		}
 	}
 }
 
-// after is when to make a check again that began at the given time and failed: in 20 ms. One that takes long, such as
-// one that starts a program, waits longer, so that what is waited for has the machine.
-func after(began time.Time) <-chan time.Time {
+// retryTimer fires when a failed check that started at began should be repeated, usually after 20 ms. Slow checks, such as those that start
+// a program, wait longer to leave CPU time to the process under test.
+func retryTimer(began time.Time) <-chan time.Time {
 	return time.After(min(max(20*time.Millisecond, 4*time.Since(began)), 500*time.Millisecond))
 }
 
@@ -111,7 +109,7 @@ func exchange(ctx context.Context, addr, name, typ string) (*dns.Msg, error) {
 	return in, nil
 }
 
-// records are the records of the type that the answer gives, or the referral that stands for one.
+// records returns the records of the type from the answer section, or from the referral if the response is one.
 func records(in *dns.Msg, name, typ string) []dns.RR {
 	all, referral := in.Answer, !in.Authoritative && len(in.Answer) == 0
 	if referral {

@@ -12,16 +12,16 @@ import (
 	"strings"
 )
 
-// Samba is a running domain controller of Active Directory, in a network of its own with the ports that belong to it. BIND
-// answers for its zones, with Samba's module, and so does Samba's own DNS server.
+// Samba is a running Active Directory domain controller, on the standard ports in its own network namespace. Both BIND (with Samba's DLZ
+// module) and Samba's internal DNS server serve its zones.
 type Samba struct {
 	Addr     string // host:port of BIND
 	Internal string // host:port of Samba's own DNS server
 	KDC      string // address
 	Realm    string
 	Server   string // name of the domain controller
-	User     string // who may write the zones
-	Other    string // who may create records in them, as everybody in the domain
+	User     string // a user that may write the zones
+	Other    string // an ordinary domain user, which may create records
 	Password string // of both
 	Conf     string // path of a krb5.conf for its clients
 }
@@ -29,8 +29,8 @@ type Samba struct {
 //go:embed samba_domain.py
 var sambaDomain string
 
-// Samba makes a domain with empty zones and waits until both servers serve them. It takes root, ten seconds of a processor, and
-// nothing outside of the stack's directory.
+// Samba provisions a domain with empty zones and waits until both servers serve them. It needs root and ten seconds of CPU time, and writes
+// only to the stack's directory.
 func (s *Stack) Samba(ctx context.Context, zones []string) (*Samba, error) {
 	dir := filepath.Join(s.Dir, "samba")
 	if err := os.MkdirAll(filepath.Join(dir, "named"), 0o700); err != nil {
@@ -40,12 +40,12 @@ func (s *Stack) Samba(ctx context.Context, zones []string) (*Samba, error) {
 	if err != nil {
 		return nil, err
 	}
-	cable, err := space.connect("lan")
+	link, err := space.connect("lan")
 	if err != nil {
 		return nil, err
 	}
 	d := &Samba{
-		Addr: net.JoinHostPort(cable.inside, "53"), Internal: net.JoinHostPort(cable.inside, "5353"), KDC: cable.inside,
+		Addr: net.JoinHostPort(link.inside, "53"), Internal: net.JoinHostPort(link.inside, "5353"), KDC: link.inside,
 		Realm: "AD.EXAMPLE.ORG", Server: "dc.ad.example.org", User: "svc-dns", Other: "alice", Password: "Correct-Horse-1",
 		Conf: filepath.Join(dir, "krb5.conf"),
 	}

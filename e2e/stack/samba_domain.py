@@ -1,4 +1,4 @@
-"""Makes the domain of a Samba domain controller, as smb.conf says, with two users: one may write its DNS zones, the other create records in them.
+"""Provisions the Samba domain in smb.conf, with two users: one may write its DNS zones, the other may only create records.
 
 samba-tool would do it with the server's help and take seconds for each zone.
 """

@@ -32,7 +32,7 @@ type Server struct {
 	start func(context.Context) (*Part, error)
 }
 
-// server prepares one: its directory and its port, at loopback unless there is another host.
+// server allocates the directory and the port of a server. The host defaults to loopback.
 func (s *Stack) server(name, host string) (*Server, error) {
 	port, err := FreePort()
 	if err != nil {
@@ -56,7 +56,7 @@ func (d *Server) Query(ctx context.Context, name, typ string) ([]string, error) 
 	return Query(ctx, d.Addr, name, typ)
 }
 
-// emptyZone is the content of a zone with nothing in it, in a file that names no zone.
+// emptyZone is a zone file with only SOA and NS records. It works for any origin.
 const emptyZone = "@ 3600 SOA ns hostmaster 1 3600 600 604800 60\n@ 3600 NS ns.invalid.\n"
 
 // writeEmpty writes the files of zones that have nothing in them.
@@ -69,7 +69,7 @@ func writeEmpty(dir string, zones []string) error {
 	return nil
 }
 
-// servesAll is ready when the server answers for the first and the last zone.
+// servesAll returns a readiness check that queries the first and the last zone.
 func servesAll(addr string, zones []string) func(context.Context) error {
 	return func(ctx context.Context) error {
 		for _, zone := range []string{zones[0], zones[len(zones)-1]} {
@@ -85,7 +85,7 @@ func servesAll(addr string, zones []string) func(context.Context) error {
 	}
 }
 
-// connects is ready when the server accepts connections at an address.
+// connects returns a readiness check that connects to an address.
 func connects(network, addr string) func(context.Context) error {
 	return func(ctx context.Context) error {
 		conn, err := (&net.Dialer{Timeout: time.Second}).DialContext(ctx, network, addr)

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// shim compiles functions that a program is to have instead of the C library's, and returns the variable that makes it load them.
+// shim compiles replacements for functions of the C library, and returns the LD_PRELOAD variable that loads them.
 func (s *Stack) shim(ctx context.Context, name, code string) (string, error) {
 	compiler, err := System("gcc", "gcc")
 	if err != nil {

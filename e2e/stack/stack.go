@@ -1,7 +1,7 @@
-// Package stack runs the real servers and programs that tests, the demo and the benchmark use: it starts them
-// on loopback from a temporary directory, waits until they respond, and stops them.
+// Package stack runs the real servers and programs that tests, the demo and the benchmark use: it starts them on loopback from a temporary
+// directory, waits until they respond, and stops them.
 //
-// A part that is missing is an error that says how to get it, never a reason to skip.
+// If a program is not installed, the error explains how to install it. Tests are never skipped for that reason.
 package stack
 
 import (
@@ -23,9 +23,9 @@ import (
 	"time"
 )
 
-// Stack is a set of running parts that end together.
+// Stack is a set of processes that are stopped together.
 type Stack struct {
-	Dir string // working directory; every part has a sub-directory and a log file in it
+	Dir string // working directory; every process has a sub-directory and a log file in it
 
 	mu    sync.Mutex
 	parts []*Part
@@ -34,8 +34,7 @@ type Stack struct {
 // New returns an empty stack working in dir, which must exist.
 func New(dir string) *Stack { return &Stack{Dir: dir} }
 
-// ForTest returns a stack that ends with the test; when the test failed, the end of every part's log is
-// shown.
+// ForTest returns a stack that is closed when the test ends. If the test fails, it prints the end of each process's log.
 func ForTest(t testing.TB) *Stack {
 	t.Helper()
 	s := New(t.TempDir())
@@ -50,7 +49,7 @@ func ForTest(t testing.TB) *Stack {
 	return s
 }
 
-// Close stops every part in reverse order of their start, and waits for it.
+// Close stops every process in reverse order of their start, and waits for it.
 func (s *Stack) Close() {
 	s.mu.Lock()
 	parts := slices.Clone(s.parts)
@@ -60,7 +59,7 @@ func (s *Stack) Close() {
 	}
 }
 
-// PrintLogs writes the last n lines of every part's log.
+// PrintLogs writes the last n lines of every process's log.
 func (s *Stack) PrintLogs(w io.Writer, n int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -78,7 +77,7 @@ type Part struct {
 	err  error         // valid once done is closed
 }
 
-// Patience is how long a part may take to become ready on a busy machine.
+// Patience is the timeout for a process to become ready on a busy machine.
 const Patience = 3 * time.Minute
 
 // Start runs a program with its output in <Dir>/<name>.log and waits until ready returns nil.
@@ -125,7 +124,7 @@ func (p *Part) await(ctx context.Context, ready func(context.Context) error) err
 // PID is the process id.
 func (p *Part) PID() int { return p.cmd.Process.Pid }
 
-// Args are what it was started with.
+// Args returns the command-line arguments of the process.
 func (p *Part) Args() []string { return p.cmd.Args[1:] }
 
 // Done is closed when the process has exited.
@@ -202,7 +201,7 @@ func Tool(name string) (string, error) {
 	return path, nil
 }
 
-// System finds a program of the operating system, also where only root's PATH looks.
+// System returns the path of an installed program. It searches PATH and the sbin directories.
 func System(name, debianPackage string) (string, error) {
 	for _, dir := range append(filepath.SplitList(os.Getenv("PATH")), "/usr/sbin", "/usr/local/sbin", "/sbin") {
 		path := filepath.Join(dir, name)
@@ -213,14 +212,13 @@ func System(name, debianPackage string) (string, error) {
 	return "", fmt.Errorf("%s is missing: run `make packages`, or install the Debian package %s", name, debianPackage)
 }
 
-// FreePort returns a loopback port that was free for both TCP and UDP a moment ago. It lies below the
-// range from which Linux takes the local ports of outgoing connections, so that none takes it while its
-// server starts, or is down for a while. Nor does another test that runs now: it is this program's until it ends.
+// FreePort returns a loopback port that was free for both TCP and UDP a moment ago. The port is below Linux's ephemeral range, so that no
+// outgoing connection uses it while its server starts or is down. It is also reserved against concurrent tests until this process exits.
 func FreePort() (int, error) {
 	const lowest, highest = 10_000, 32_000
 	for range 100 {
 		port := lowest + rand.IntN(highest-lowest)
-		if !reserved(port) {
+		if !reserve(port) {
 			continue
 		}
 		address := fmt.Sprintf("127.0.0.1:%d", port)
@@ -238,8 +236,8 @@ func FreePort() (int, error) {
 	return 0, errors.New("no port is free for both TCP and UDP")
 }
 
-// reserved reports whether the port is this program's from now on. The system takes back the lock of its file when the program ends.
-func reserved(port int) bool {
+// reserve tries to reserve the port with a file lock, which the kernel releases when this process exits.
+func reserve(port int) bool {
 	path := filepath.Join(os.TempDir(), fmt.Sprintf("spokedns-port-%d", port))
 	file, err := syscall.Open(path, syscall.O_CREAT|syscall.O_RDWR|syscall.O_CLOEXEC, 0o600)
 	if err != nil {
@@ -252,7 +250,7 @@ func reserved(port int) bool {
 	return true
 }
 
-// FreePorts returns two ports of the kind.
+// FreePorts calls FreePort twice.
 func FreePorts() (one, other int, err error) {
 	if one, err = FreePort(); err == nil {
 		other, err = FreePort()

@@ -27,7 +27,7 @@ func TestVersionsAreDocumented(t *testing.T) {
 	for _, row := range rows.FindAllStringSubmatch(string(page), -1) {
 		documented[row[1]] = version.FindAllString(row[2], -1)
 	}
-	says := func(program string, args ...string) string {
+	versionOf := func(program string, args ...string) string {
 		out, err := exec.CommandContext(t.Context(), program, args...).CombinedOutput()
 		found := version.FindString(string(out)) // pdns_server fails after it has printed its version
 		if found == "" {
@@ -43,11 +43,11 @@ func TestVersionsAreDocumented(t *testing.T) {
 		return path
 	}
 	tested := map[string][]string{
-		"Kubernetes":   {says(tool("kube-apiserver"), "--version"), says(tool("kube-apiserver-v1.31"), "--version")},
-		"Helm":         {says(tool("helm"), "version", "--short")},
-		"external-dns": {linked(t, tool("external-dns-v0.24")), linked(t, tool("external-dns-v0.20"))},
-		"CoreDNS":      {says(tool("coredns"), "-version")},
-		"etcd":         {says(tool("etcd"), "--version"), says(tool("etcd-v3.6"), "--version")},
+		"Kubernetes":   {versionOf(tool("kube-apiserver"), "--version"), versionOf(tool("kube-apiserver-v1.31"), "--version")},
+		"Helm":         {versionOf(tool("helm"), "version", "--short")},
+		"external-dns": {moduleVersion(t, tool("external-dns-v0.24")), moduleVersion(t, tool("external-dns-v0.20"))},
+		"CoreDNS":      {versionOf(tool("coredns"), "-version")},
+		"etcd":         {versionOf(tool("etcd"), "--version"), versionOf(tool("etcd-v3.6"), "--version")},
 	}
 	release, err := os.ReadFile("/etc/os-release")
 	if err != nil {
@@ -66,7 +66,7 @@ func TestVersionsAreDocumented(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			tested[name] = []string{says(path, "--version")}
+			tested[name] = []string{versionOf(path, "--version")}
 		}
 	} else {
 		t.Log("the name servers' versions are those of Debian 12, and not compared on this system")
@@ -79,8 +79,8 @@ func TestVersionsAreDocumented(t *testing.T) {
 	}
 }
 
-// linked is the version of external-dns in a program, which does not print its own.
-func linked(t *testing.T, program string) string {
+// moduleVersion is the version of external-dns in a program, which does not print its own.
+func moduleVersion(t *testing.T, program string) string {
 	t.Helper()
 	info, err := buildinfo.ReadFile(program)
 	if err != nil {

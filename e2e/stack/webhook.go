@@ -14,19 +14,19 @@ import (
 
 // WebhookConfig describes how a webhook runs.
 type WebhookConfig struct {
-	Name        string              // of the part, its log and its configuration file; default "webhook"
+	Name        string              // of the process, its log and its configuration file; default "webhook"
 	Program     string              // path of another program than the one of this checkout
 	ConfigYAML  string              // its configuration file; empty runs it without one
 	Cluster     *APIServer          // the cluster whose objects it reads, with the permissions of the chart
 	Permissions []rbacv1.PolicyRule // more permissions in Cluster
 	Kubeconfig  string              // instead of Cluster
-	Args, Env   []string            // in addition
+	Args, Env   []string            // added to the defaults
 	Patient     bool                // keep the default --max-wait; otherwise a second, so that tests see many synchronizations
 	Unready     bool                // return as soon as it listens, for tests in which it cannot become ready
 	APIPort     int                 // 0 chooses a free port; a restarted webhook takes its predecessor's
 }
 
-// Webhook is our program, running.
+// Webhook is a running spokedns webhook.
 type Webhook struct {
 	*Part
 	Program    string
@@ -37,7 +37,7 @@ type Webhook struct {
 	Status     string // URL of metrics, health and readiness
 }
 
-// Webhook starts our program and waits until it is ready: its rules are valid and the claims are known.
+// Webhook starts the webhook and waits until it is ready: its rules are valid and it has read the cluster's objects.
 func (s *Stack) Webhook(ctx context.Context, c WebhookConfig) (*Webhook, error) {
 	var err error
 	if c.Program == "" {
@@ -62,7 +62,7 @@ func (s *Stack) Webhook(ctx context.Context, c WebhookConfig) (*Webhook, error) 
 	name := cmp.Or(c.Name, "webhook")
 	args := []string{"--listen=" + api, "--metrics-listen=" + status}
 	if c.ConfigYAML != "" {
-		dir := filepath.Join(s.Dir, name) // of its own: the webhook watches the whole directory
+		dir := filepath.Join(s.Dir, name) // a separate directory, because the webhook watches all of it
 		w.ConfigFile = filepath.Join(dir, "config.yaml")
 		if err := os.MkdirAll(dir, 0o700); err != nil {
 			return nil, err

@@ -17,13 +17,13 @@ const WebhookServerURL = "http://" + webhookServerAddress
 
 const webhookServerAddress = "127.0.0.1:8888"
 
-// WebhookServerConfig says which provider an external-dns serves as a webhook.
+// WebhookServerConfig selects the provider that external-dns serves as a webhook.
 type WebhookServerConfig struct {
 	Version string   // of external-dns: "v0.24" (the default) or "v0.20"
 	Args    []string // the provider and its settings
 }
 
-// RFC2136Provider is external-dns's own provider for DNS servers.
+// RFC2136Provider returns the flags for external-dns's built-in rfc2136 provider.
 func RFC2136Provider(n *Server, zones ...string) []string {
 	host, port, _ := net.SplitHostPort(n.Addr)
 	args := []string{
@@ -36,9 +36,8 @@ func RFC2136Provider(n *Server, zones ...string) []string {
 	return args
 }
 
-// WebhookServer starts the real external-dns as a webhook server and waits until it answers at
-// WebhookServerURL. The port is fixed, so there is one at a time on a machine: a lock that the process
-// holds for its life makes others wait.
+// WebhookServer starts the real external-dns as a webhook server and waits until it responds at WebhookServerURL. The port is fixed, so the
+// process holds a lock until it exits, and other tests on the machine wait for that lock.
 func (s *Stack) WebhookServer(ctx context.Context, c WebhookServerConfig) (*Part, error) {
 	version := c.Version
 	if version == "" {
@@ -48,11 +47,11 @@ func (s *Stack) WebhookServer(ctx context.Context, c WebhookServerConfig) (*Part
 	if err != nil {
 		return nil, err
 	}
-	turn, err := takeTurn(ctx)
+	lock, err := lockWebhookPort(ctx)
 	if err != nil {
 		return nil, err
 	}
-	defer turn.Close() // the process keeps its own
+	defer lock.Close() // the child process inherits the lock
 	l, err := net.Listen("tcp", webhookServerAddress)
 	if err != nil {
 		return nil, fmt.Errorf("external-dns --webhook-server has to listen on %s, which another program does: %w", webhookServerAddress, err)
@@ -64,13 +63,13 @@ func (s *Stack) WebhookServer(ctx context.Context, c WebhookServerConfig) (*Part
 	}
 	args := []string{"--webhook-server", "--source=fake", "--policy=sync", fmt.Sprintf("--metrics-address=127.0.0.1:%d", port)}
 	cmd := exec.Command(program, append(args, c.Args...)...)
-	cmd.ExtraFiles = []*os.File{turn}
+	cmd.ExtraFiles = []*os.File{lock}
 	return s.Start(ctx, "webhook-server", AnswersOK(http.DefaultClient, WebhookServerURL+"/"), cmd)
 }
 
-// takeTurn waits for the lock of the fixed port. It is free when the returned file is closed in every
+// lockWebhookPort waits for the lock of the fixed port. It is free when the returned file is closed in every
 // process that has it.
-func takeTurn(ctx context.Context) (*os.File, error) {
+func lockWebhookPort(ctx context.Context) (*os.File, error) {
 	path := filepath.Join(os.TempDir(), "spokedns-e2e-webhook-server.lock")
 	f, err := os.OpenFile(path, os.O_CREATE|os.O_RDWR, 0o600)
 	if err != nil {

@@ -15,7 +15,7 @@ import (
 
 // ZoneControllerConfig describes how one replica of the zonecontroller runs.
 type ZoneControllerConfig struct {
-	Name       string     // of the part and its log; default "zonecontroller"
+	Name       string     // of the process and its log; default "zonecontroller"
 	Program    string     // path of another program than the one of this checkout
 	Cluster    *APIServer // the cluster whose objects it reads, with the permissions of the chart
 	Kubeconfig string     // instead of Cluster
