@@ -15,9 +15,9 @@ import (
 // The leader loses the permission to write the ConfigMap, which is then deleted.
 func TestAlertsForAConfigMapThatCannotBeWritten(t *testing.T) {
 	t.Parallel()
-	h := newHome(t, stack.SiteConfig{})
+	h := newHarness(t, stack.SiteConfig{})
 	a := h.replica("a")
-	h.publishes(first)
+	h.awaitPublished(first)
 	notWritten := alerttest.Watch(t, "ipcontroller", "SpokednsWANNotWritten", a.URL)
 	notWritten.Silent()
 	unknown := alerttest.Watch(t, "ipcontroller", "SpokednsWANAddressUnknown", a.URL)
@@ -46,6 +46,6 @@ func TestAlertsForAConfigMapThatCannotBeWritten(t *testing.T) {
 	notWritten.Fires()
 	a.Stop() // it remembers the address for some minutes
 	remove()
-	b := h.start(stack.IPControllerConfig{Name: "b", Args: quick(), Unready: true})
+	b := h.start(stack.IPControllerConfig{Name: "b", Args: fastArgs(), Unready: true})
 	alerttest.Watch(t, "ipcontroller", "SpokednsWANAddressUnknown", b.URL).Fires()
 }

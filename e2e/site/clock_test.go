@@ -12,8 +12,8 @@ import (
 	"github.com/spokedns/spokedns/ipcontroller/wanip"
 )
 
-// left writes the ConfigMap as a leader with another clock would have left it.
-func (h *home) left(at time.Time, epoch int64) {
+// seedConfigMap creates the ConfigMap as a previous leader would have written it at the given time.
+func (h *harness) seedConfigMap(at time.Time, epoch int64) {
 	h.Helper()
 	found := wanip.Finding{Status: wanip.Verified, Addr: first, DetectedAt: at, VerifiedAt: at, ChangedAt: at}
 	cm, err := wanip.Encode(wanip.State{
@@ -26,16 +26,16 @@ func (h *home) left(at time.Time, epoch int64) {
 	h.must(err)
 }
 
-// The clock of the leader before was wrong, by a lot: its address and its past are gone on from, its times are not,
-// and an epoch above that of the Lease does not keep a new leader out.
-func TestAClockWasWrong(t *testing.T) {
+// The new leader keeps the previous leader's address and history, but not its timestamps. An epoch in the ConfigMap that is higher than
+// that of the Lease must not block the new leader.
+func TestNewLeaderRecoversFromWrongClock(t *testing.T) {
 	t.Parallel()
 	for name, off := range map[string]time.Duration{"ahead": 48 * time.Hour, "behind": -40 * 365 * 24 * time.Hour, "right": 0} {
 		for _, moved := range []bool{false, true} {
 			t.Run(fmt.Sprintf("%s, moved %t", name, moved), func(t *testing.T) {
 				t.Parallel()
-				h := newHome(t, stack.SiteConfig{})
-				h.left(time.Now().Add(off), 40)
+				h := newHarness(t, stack.SiteConfig{})
+				h.seedConfigMap(time.Now().Add(off), 40)
 				now := first
 				if moved {
 					now = second
@@ -43,8 +43,8 @@ func TestAClockWasWrong(t *testing.T) {
 				}
 				began := time.Now().Add(-time.Second)
 				a := h.replica("a")
-				h.writtenBy("a")
-				h.publishes(now)
+				h.awaitWriter("a")
+				h.awaitPublished(now)
 				h.until("new times", func() error {
 					s := h.state()
 					if d := s.IPv4.DetectedAt; d.Before(began) || d.After(time.Now().Add(time.Second)) {
@@ -65,33 +65,32 @@ func TestAClockWasWrong(t *testing.T) {
 				if s.Sequence <= 70 || s.Epoch <= 40 {
 					t.Errorf("sequence %d after 70, epoch %d after 40", s.Sequence, s.Epoch)
 				}
-				h.shows(a, func(raw stack.Raw) bool {
+				h.awaitRaw(a, func(raw stack.Raw) bool {
 					return raw.IPv4.Usable && raw.IPv4.IP == now.String() && raw.IPv4.Age >= 0 && raw.IPv4.Age <= 60
 				})
-				h.onlyEver(wanip.IPv4, first, now)
+				h.checkOnlyPublished(wanip.IPv4, first, now)
 			})
 		}
 	}
 }
 
-// The leader's machine stands still for as long as the Lease lasts and longer, as a frozen virtual machine does, and
-// goes on as if nothing had been: what it wants to write then is fenced off.
-func TestALeaderIsFrozen(t *testing.T) {
+// The leader is paused for longer than the lease duration, like a frozen virtual machine, and then resumes.
+func TestFrozenLeaderCannotWriteAfterResuming(t *testing.T) {
 	t.Parallel()
-	h := newHome(t, stack.SiteConfig{})
+	h := newHarness(t, stack.SiteConfig{})
 	a := h.replica("a")
-	h.publishes(first)
+	h.awaitPublished(first)
 	b := h.replica("b")
 	h.must(a.Freeze())
 	h.site.Set(second)
-	h.writtenBy("b")
-	h.publishes(second)
+	h.awaitWriter("b")
+	h.awaitPublished(second)
 	taken := h.state()
-	h.site.Set(third) // it wakes up into a change, which it will want to write
+	h.site.Set(third) // a will try to write this change when it resumes
 	h.must(a.Signal(syscall.SIGCONT))
-	h.publishes(third)
-	h.counts(a, is(0), "spokedns_wan_ip_leader")
-	h.shows(a, func(raw stack.Raw) bool { return raw.Leader == "b" && raw.IPv4.IP == third.String() })
+	h.awaitPublished(third)
+	h.awaitMetric(a, is(0), "spokedns_wan_ip_leader")
+	h.awaitRaw(a, func(raw stack.Raw) bool { return raw.Leader == "b" && raw.IPv4.IP == third.String() })
 	if leading, err := b.Leading(h.ctx); !leading || err != nil {
 		t.Errorf("b leads: %t, %v", leading, err)
 	}
@@ -106,5 +105,5 @@ func TestALeaderIsFrozen(t *testing.T) {
 			t.Errorf("%s has written with epoch %d, after b's %d", s.Holder, s.Epoch, taken.Epoch)
 		}
 	}
-	h.onlyEver(wanip.IPv4, first, second, third)
+	h.checkOnlyPublished(wanip.IPv4, first, second, third)
 }

@@ -19,26 +19,26 @@ import (
 
 const leaseName = "spokedns-ipcontroller"
 
-// What the issue promises of a new leader's first write.
+// The time within which a new leader must have written the ConfigMap.
 const (
 	afterKill = 20 * time.Second
 	afterStop = 3 * time.Second
 )
 
-// succession ends the leader three times, and measures until its successor has written.
-func succession(t *testing.T, end func(*stack.IPController) time.Time, within time.Duration) {
-	h := newHome(t, stack.SiteConfig{})
+// checkLeaderHandover terminates the leader three times, and measures the time until its successor writes.
+func checkLeaderHandover(t *testing.T, end func(*stack.IPController) time.Time, within time.Duration) {
+	h := newHarness(t, stack.SiteConfig{})
 	leader := h.replica("r0")
-	h.publishes(first)
+	h.awaitPublished(first)
 	epoch := h.state().Epoch
 	var all []time.Duration
 	for i := range 3 {
 		name := fmt.Sprintf("r%d", i+1)
 		next := h.replica(name)
-		h.shows(next, func(raw stack.Raw) bool { return raw.Leader == leader.Name })
-		time.Sleep(time.Duration(700*i) * time.Millisecond) // so that the leader ends at another moment of its period
+		h.awaitRaw(next, func(raw stack.Raw) bool { return raw.Leader == leader.Name })
+		time.Sleep(time.Duration(700*i) * time.Millisecond) // vary the moment within the renewal period
 		ended := end(leader)
-		h.writtenBy(name)
+		h.awaitWriter(name)
 		took := time.Since(ended)
 		t.Logf("the new leader had written after %.1f s", took.Seconds())
 		all = append(all, took)
@@ -49,30 +49,30 @@ func succession(t *testing.T, end func(*stack.IPController) time.Time, within ti
 		leader, epoch = next, s.Epoch
 	}
 	slices.Sort(all)
-	if all[1] > within { // one may have met a machine that was busy with something else
-		t.Errorf("it took %v, %s are promised", all, within)
+	if all[1] > within { // the median, because a busy machine may have delayed one run
+		t.Errorf("the handovers took %v, want a median of at most %s", all, within)
 	}
 	h.site.Set(second)
-	h.publishes(second)
-	h.onlyEver(wanip.IPv4, first, second)
+	h.awaitPublished(second)
+	h.checkOnlyPublished(wanip.IPv4, first, second)
 	if n := len(h.state().History); n != 2 {
 		t.Errorf("%d changes in the history, want 2", n)
 	}
 }
 
-func TestALeaderIsKilled(t *testing.T) {
+func TestKilledLeaderIsReplacedInTime(t *testing.T) {
 	t.Parallel()
-	succession(t, func(p *stack.IPController) time.Time { p.Kill(); return time.Now() }, afterKill)
+	checkLeaderHandover(t, func(p *stack.IPController) time.Time { p.Kill(); return time.Now() }, afterKill)
 }
 
-func TestALeaderIsStopped(t *testing.T) {
+func TestStoppedLeaderIsReplacedInTime(t *testing.T) {
 	t.Parallel()
-	succession(t, func(p *stack.IPController) time.Time { now := time.Now(); p.Stop(); return now }, afterStop)
+	checkLeaderHandover(t, func(p *stack.IPController) time.Time { now := time.Now(); p.Stop(); return now }, afterStop)
 }
 
-// The leader's cable to the API server is pulled out, not the one to the Internet. The other one takes over; the
-// former notices by itself, changes nothing when it is back, and is there when the other one ends.
-func TestALeaderIsCutOff(t *testing.T) {
+// The leader loses its link to the API server, but not to the Internet. It steps down by itself, writes nothing when the link is restored,
+// and leads again when its successor stops.
+func TestDisconnectedLeaderIsReplaced(t *testing.T) {
 	t.Parallel()
 	p := shared(t)
 	own := stack.ForTest(t)
@@ -80,22 +80,22 @@ func TestALeaderIsCutOff(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	h := newHome(t, stack.SiteConfig{Host: network.Outside})
+	h := newHarness(t, stack.SiteConfig{Host: network.Outside})
 	inside, err := network.Kubeconfig(h.account)
 	h.must(err)
-	a := h.start(stack.IPControllerConfig{Name: "a", Kubeconfig: inside, Network: network, Args: quick()})
-	h.publishes(first)
+	a := h.start(stack.IPControllerConfig{Name: "a", Kubeconfig: inside, Network: network, Args: fastArgs()})
+	h.awaitPublished(first)
 	b := h.replica("b")
-	h.counts(b, is(0), "spokedns_wan_ip_leader")
+	h.awaitMetric(b, is(0), "spokedns_wan_ip_leader")
 	epoch := h.state().Epoch
 
 	cut := time.Now()
 	h.must(network.Cut())
-	h.site.Set(second) // both see it; a cannot tell
-	h.writtenBy("b")
+	h.site.Set(second) // both replicas detect the change, but a cannot write it
+	h.awaitWriter("b")
 	t.Logf("the other one had written %.1f s after the cut", time.Since(cut).Seconds())
-	h.publishes(second)
-	h.counts(a, is(0), "spokedns_wan_ip_leader") // by itself: it is still cut off
+	h.awaitPublished(second)
+	h.awaitMetric(a, is(0), "spokedns_wan_ip_leader") // a steps down while it is still disconnected
 	taken := h.state()
 	if taken.Epoch <= epoch {
 		t.Errorf("epoch %d after %d", taken.Epoch, epoch)
@@ -103,15 +103,15 @@ func TestALeaderIsCutOff(t *testing.T) {
 
 	h.must(network.Mend())
 	h.site.Set(third)
-	h.publishes(third)
-	h.shows(a, func(raw stack.Raw) bool { return raw.Leader == "b" && raw.IPv4.IP == third.String() })
+	h.awaitPublished(third)
+	h.awaitRaw(a, func(raw stack.Raw) bool { return raw.Leader == "b" && raw.IPv4.IP == third.String() })
 	if s := h.state(); s.Holder != "b" || s.Epoch != taken.Epoch {
 		t.Errorf("%s has written with epoch %d, after b's %d", s.Holder, s.Epoch, taken.Epoch)
 	}
 	b.Stop()
-	h.writtenBy("a")
+	h.awaitWriter("a")
 	h.site.Set(first)
-	h.publishes(first)
+	h.awaitPublished(first)
 	writers := ""
 	for _, cm := range h.seen() {
 		if s, err := wanip.Decode(cm); err == nil && (writers == "" || writers[len(writers)-1:] != s.Holder) {
@@ -121,11 +121,11 @@ func TestALeaderIsCutOff(t *testing.T) {
 	if writers != "aba" {
 		t.Errorf("%s have written, want a, b, a", writers)
 	}
-	h.onlyEver(wanip.IPv4, first, second, third)
+	h.checkOnlyPublished(wanip.IPv4, first, second, third)
 }
 
 // putLease writes the Lease by hand.
-func (h *home) putLease(spec coordinationv1.LeaseSpec) {
+func (h *harness) putLease(spec coordinationv1.LeaseSpec) {
 	h.Helper()
 	h.must(h.api.Apply(h.ctx, &coordinationv1.Lease{
 		TypeMeta:   metav1.TypeMeta{APIVersion: "coordination.k8s.io/v1", Kind: "Lease"},
@@ -136,9 +136,9 @@ func (h *home) putLease(spec coordinationv1.LeaseSpec) {
 
 func to[T any](v T) *T { return &v }
 
-// Whatever a wrong clock, a hand or another program has left in the Lease: somebody leads, and later ones go on
-// from there.
-func TestALeaseOfAnotherTime(t *testing.T) {
+// A wrong clock, a user or another program may have left any values in the Lease. A replica must still become the leader, and the epoch
+// must keep increasing.
+func TestUnusualLeaseIsTakenOver(t *testing.T) {
 	t.Parallel()
 	at := func(d time.Duration) *metav1.MicroTime { return to(metav1.NewMicroTime(time.Now().Add(d))) }
 	for name, spec := range map[string]coordinationv1.LeaseSpec{
@@ -157,13 +157,13 @@ func TestALeaseOfAnotherTime(t *testing.T) {
 			AcquireTime:          to(metav1.NewMicroTime(time.Unix(0, 0))),
 		},
 		"empty": {},
-		"no room above": {
+		"maximum counter": {
 			HolderIdentity:       to("gone"),
 			LeaseDurationSeconds: to(int32(3)),
 			LeaseTransitions:     to(int32(1<<31 - 1)),
 			RenewTime:            at(0),
 		},
-		"for a lifetime": {
+		"maximum duration": {
 			HolderIdentity:       to("gone"),
 			LeaseDurationSeconds: to(int32(1<<31 - 1)),
 			LeaseTransitions:     to(int32(7)),
@@ -172,13 +172,13 @@ func TestALeaseOfAnotherTime(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			h := newHome(t, stack.SiteConfig{})
+			h := newHarness(t, stack.SiteConfig{})
 			h.must(h.api.ApplyYAML(h.ctx, "apiVersion: v1\nkind: Namespace\nmetadata: {name: "+h.ns+"}"))
 			h.putLease(spec)
 			a := h.replica("a")
-			if err := stack.Eventually(h.ctx, 2*soon, func(context.Context) error {
+			if err := stack.Eventually(h.ctx, 2*waitTimeout, func(context.Context) error {
 				if h.configMap().Data["ipv4"] != first.String() {
-					return fmt.Errorf("nobody has written")
+					return fmt.Errorf("no replica has written the address")
 				}
 				return nil
 			}); err != nil {
@@ -190,7 +190,7 @@ func TestALeaseOfAnotherTime(t *testing.T) {
 			}
 			a.Stop()
 			h.replica("b")
-			h.writtenBy("b")
+			h.awaitWriter("b")
 			if s := h.state(); s.Epoch <= was {
 				t.Errorf("epoch %d after %d", s.Epoch, was)
 			}
@@ -198,11 +198,11 @@ func TestALeaseOfAnotherTime(t *testing.T) {
 	}
 }
 
-// A program that elects by client-go has led before: its Lease is taken over when it has run out, counted on
-// from, and left alone while it is renewed.
-func TestALeaseOfClientGo(t *testing.T) {
+// The ipcontroller respects a Lease while client-go renews it. When the Lease expires, the ipcontroller takes it over and continues its
+// count of transitions.
+func TestLeaseIsCompatibleWithClientGo(t *testing.T) {
 	t.Parallel()
-	h := newHome(t, stack.SiteConfig{})
+	h := newHarness(t, stack.SiteConfig{})
 	ctx, stop := context.WithCancel(h.ctx)
 	defer stop()
 	led, ended := make(chan struct{}), make(chan struct{})
@@ -219,7 +219,7 @@ func TestALeaseOfClientGo(t *testing.T) {
 	go func() { defer close(ended); elector.Run(ctx) }()
 	<-led
 	a := h.replica("a")
-	h.until("it sees who leads", func() error {
+	h.until("the replica logs the leader", func() error {
 		if log := a.LogTail(100); !strings.Contains(log, "msg=following leader=client-go") {
 			return errorText(log)
 		}
@@ -227,11 +227,11 @@ func TestALeaseOfClientGo(t *testing.T) {
 	})
 	time.Sleep(7 * time.Second) // longer than the Lease lasts without being renewed
 	if leading, err := a.Leading(h.ctx); leading || err != nil {
-		t.Errorf("it leads beside another: %t, %v", leading, err)
+		t.Errorf("the replica leads while client-go holds the Lease: %t, %v", leading, err)
 	}
 	stop()
 	<-ended
-	h.publishes(first)
+	h.awaitPublished(first)
 	lease, err := h.client.CoordinationV1().Leases(h.ns).Get(h.ctx, leaseName, metav1.GetOptions{})
 	h.must(err)
 	if lease.Spec.HolderIdentity == nil || *lease.Spec.HolderIdentity != "a" || h.state().Epoch != int64(*lease.Spec.LeaseTransitions) {
@@ -246,7 +246,7 @@ func TestALeaseOfClientGo(t *testing.T) {
 	go func() { defer close(ended); elector.Run(again) }()
 	select {
 	case <-led:
-	case <-time.After(soon):
+	case <-time.After(waitTimeout):
 		t.Error("client-go does not take over")
 	}
 	stopAgain()

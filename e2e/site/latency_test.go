@@ -9,26 +9,25 @@ import (
 	"github.com/spokedns/spokedns/ipcontroller/wanip"
 )
 
-// With the settings as they come: a real change, and the ConfigMap after it. One in which nothing goes wrong takes
-// a canary (33 s at most, and jitter) and two rounds 4 s apart.
-func TestAChangeWithTheDefaults(t *testing.T) {
+// Without faults, detection takes one canary interval (at most 33 s, plus jitter) and two rounds that are 4 s apart.
+func TestChangeIsPublishedWithDefaultSettings(t *testing.T) {
 	t.Parallel()
-	h := newHome(t, stack.SiteConfig{})
+	h := newHarness(t, stack.SiteConfig{})
 	h.start(stack.IPControllerConfig{Name: "a"})
-	h.publishes(first)
+	h.awaitPublished(first)
 	h.site.Set(second)
 	changed := time.Now()
-	h.publishes(second)
+	h.awaitPublished(second)
 	t.Logf("written %.1f s after the change", time.Since(changed).Seconds())
-	h.onlyEver(wanip.IPv4, first, second)
+	h.checkOnlyPublished(wanip.IPv4, first, second)
 }
 
-// With a router to ask, a change needs no vote.
-func TestAChangeWithARouter(t *testing.T) {
+// A change that the router reports needs no vote.
+func TestChangeFromTheRouterIsPublished(t *testing.T) {
 	t.Parallel()
-	h := newHome(t, stack.SiteConfig{Router: true})
+	h := newHarness(t, stack.SiteConfig{Router: true})
 	h.start(stack.IPControllerConfig{Name: "a"})
-	h.publishes(first)
+	h.awaitPublished(first)
 	var took []time.Duration
 	for i := range 5 {
 		time.Sleep(time.Duration(1100+170*i) * time.Millisecond)
@@ -38,24 +37,24 @@ func TestAChangeWithARouter(t *testing.T) {
 		}
 		h.site.Set(next)
 		changed := time.Now()
-		h.publishes(next)
+		h.awaitPublished(next)
 		took = append(took, time.Since(changed))
 	}
 	slices.Sort(took)
 	t.Logf("written after %v", took)
-	h.onlyEver(wanip.IPv4, first, second)
+	h.checkOnlyPublished(wanip.IPv4, first, second)
 }
 
-// An hour with nothing to see, sixty times as fast: what is a second there is a minute here. The pace of the
-// canaries, which follows from the operators' shares, has to be said, because shares count real hours.
-func TestTheQueriesOfAnHour(t *testing.T) {
+// The test simulates an hour without changes in one minute. It must set the canary interval explicitly, because the default is derived from
+// each provider's query budget per real hour.
+func TestHourlyQueriesStayWithinBudget(t *testing.T) {
 	t.Parallel()
-	h := newHome(t, stack.SiteConfig{})
+	h := newHarness(t, stack.SiteConfig{})
 	h.start(stack.IPControllerConfig{Name: "a", Args: []string{
 		"--canary=550ms", // 33 s
 		"--audit=15s", "--confirm=100ms", "--per-operator=100000",
 	}})
-	h.publishes(first)
+	h.awaitPublished(first)
 	before := h.site.Asked()
 	time.Sleep(time.Minute)
 	all := 0
@@ -69,6 +68,6 @@ func TestTheQueriesOfAnHour(t *testing.T) {
 	}
 	t.Logf("%d queries in all", all)
 	if all > 140 || all < 70 {
-		t.Errorf("%d queries, want at most 140 in an hour, and a watch that watches", all)
+		t.Errorf("%d queries, want 70 to 140 in an hour", all)
 	}
 }

@@ -11,9 +11,9 @@ import (
 	"github.com/spokedns/spokedns/ipcontroller/wanip"
 )
 
-// The API server is dead for a minute, and the address changes meanwhile. Nobody ends, nobody leads for longer
-// than a lease, what was known is still shown, and the change is written when the server is back.
-func TestTheAPIServerIsAwayForAMinute(t *testing.T) {
+// The API server is down for a minute, and the address changes meanwhile. No replica exits, the leader steps down, /raw still shows the
+// last address, and the change is written when the server is back.
+func TestReplicasSurviveAnAPIServerOutage(t *testing.T) {
 	t.Parallel()
 	p := shared(t)
 	own := stack.ForTest(t)
@@ -21,11 +21,11 @@ func TestTheAPIServerIsAwayForAMinute(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	h := newHomeIn(t, in, p.program, stack.SiteConfig{})
+	h := newHarnessIn(t, in, p.program, stack.SiteConfig{})
 	replicas := []*stack.IPController{h.replica("a")}
-	h.publishes(first)
+	h.awaitPublished(first)
 	replicas = append(replicas, h.replica("b"))
-	h.shows(replicas[1], func(raw stack.Raw) bool { return raw.IPv4.IP == first.String() })
+	h.awaitRaw(replicas[1], func(raw stack.Raw) bool { return raw.IPv4.IP == first.String() })
 	before := h.state()
 	noLeader := alerttest.Watch(t, "ipcontroller", "SpokednsWANLeaderAbsent", replicas[0].URL, replicas[1].URL)
 	noLeader.Silent()
@@ -33,7 +33,7 @@ func TestTheAPIServerIsAwayForAMinute(t *testing.T) {
 	h.api.Kill()
 	died := time.Now()
 	h.site.Set(second)
-	h.counts(replicas[0], is(0), "spokedns_wan_ip_leader")
+	h.awaitMetric(replicas[0], is(0), "spokedns_wan_ip_leader")
 	t.Logf("the leader stopped to lead %.1f s after the API server died", time.Since(died).Seconds())
 	noLeader.Fires()
 	for time.Since(died) < time.Minute {
@@ -44,18 +44,18 @@ func TestTheAPIServerIsAwayForAMinute(t *testing.T) {
 			}
 			select {
 			case <-r.Done():
-				t.Fatalf("%s has ended", r.Name)
+				t.Fatalf("%s has exited", r.Name)
 			default:
 			}
 		}
 		time.Sleep(500 * time.Millisecond)
 	}
-	h.shows(replicas[0], func(raw stack.Raw) bool { return raw.Problem != "" })
+	h.awaitRaw(replicas[0], func(raw stack.Raw) bool { return raw.Problem != "" })
 
 	h.must(h.api.Restart(h.ctx, own))
 	back := time.Now()
 	h.record() // the old watch has ended
-	h.publishes(second)
+	h.awaitPublished(second)
 	t.Logf("the change was written %.1f s after the API server was back", time.Since(back).Seconds())
 	after := h.state()
 	if after.Epoch <= before.Epoch || after.Sequence <= before.Sequence {
@@ -65,20 +65,19 @@ func TestTheAPIServerIsAwayForAMinute(t *testing.T) {
 		t.Errorf("history %+v", after.History)
 	}
 	for _, r := range replicas {
-		h.shows(r, func(raw stack.Raw) bool {
+		h.awaitRaw(r, func(raw stack.Raw) bool {
 			return raw.IPv4.Usable && raw.IPv4.IP == second.String() && raw.Problem == ""
 		})
 		select {
 		case <-r.Done():
-			t.Errorf("%s has ended", r.Name)
+			t.Errorf("%s has exited", r.Name)
 		default:
 		}
 	}
-	h.onlyEver(wanip.IPv4, first, second)
+	h.checkOnlyPublished(wanip.IPv4, first, second)
 }
 
-// A replica that starts while the API server is away says so, and gets on when it is back.
-func TestAStartWithoutAnAPIServer(t *testing.T) {
+func TestReplicaIsUnreadyUntilTheAPIServerIsUp(t *testing.T) {
 	t.Parallel()
 	p := shared(t)
 	own := stack.ForTest(t)
@@ -86,12 +85,12 @@ func TestAStartWithoutAnAPIServer(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	h := newHomeIn(t, in, p.program, stack.SiteConfig{})
+	h := newHarnessIn(t, in, p.program, stack.SiteConfig{})
 	h.api.Kill()
-	a := h.start(stack.IPControllerConfig{Name: "a", Args: quick(), Unready: true})
-	h.until("it says that it cannot", func() error {
+	a := h.start(stack.IPControllerConfig{Name: "a", Args: fastArgs(), Unready: true})
+	h.until("the replica reports the problem", func() error {
 		if a.Ready(h.ctx) == nil {
-			return errorText("it says that it is ready")
+			return errorText("the replica is ready without an API server")
 		}
 		raw, err := a.Raw(h.ctx)
 		if err == nil && (raw.IPv4.Usable || raw.Problem == "") {
@@ -100,6 +99,6 @@ func TestAStartWithoutAnAPIServer(t *testing.T) {
 		return err
 	})
 	h.must(h.api.Restart(h.ctx, own))
-	h.publishes(first)
-	h.must(stack.Eventually(h.ctx, soon, func(ctx context.Context) error { return a.Ready(ctx) }))
+	h.awaitPublished(first)
+	h.must(stack.Eventually(h.ctx, waitTimeout, func(ctx context.Context) error { return a.Ready(ctx) }))
 }

@@ -19,14 +19,13 @@ import (
 	"github.com/spokedns/spokedns/ipcontroller/wanip"
 )
 
-// From nothing: the ConfigMap appears with all that is promised of it, every replica shows it, and Events and
-// metrics tell of it.
-func TestStart(t *testing.T) {
+// The ConfigMap gets all documented keys, and the address also appears on each replica's pages, in Events and in metrics.
+func TestFirstStartPublishesTheAddress(t *testing.T) {
 	t.Parallel()
-	h := newHome(t, stack.SiteConfig{})
+	h := newHarness(t, stack.SiteConfig{})
 	before := time.Now().Add(-time.Second)
 	a := h.replica("a")
-	h.publishes(first)
+	h.awaitPublished(first)
 	b := h.replica("b")
 
 	cm := h.configMap()
@@ -77,22 +76,22 @@ func TestStart(t *testing.T) {
 		if page, err := p.Get(h.ctx, "/"); err != nil || !strings.Contains(page, first.String()) {
 			t.Errorf("the page of %s does not show the address (%v):\n%s", p.Name, err, page)
 		}
-		h.counts(p, is(1), "spokedns_wan_ip_info", "family=ipv4", "address="+first.String())
-		h.counts(p, is(1), "spokedns_wan_ip_known", "family=ipv4")
+		h.awaitMetric(p, is(1), "spokedns_wan_ip_info", "family=ipv4", "address="+first.String())
+		h.awaitMetric(p, is(1), "spokedns_wan_ip_known", "family=ipv4")
 	}
-	h.counts(a, is(1), "spokedns_wan_ip_leader")
-	h.counts(b, is(0), "spokedns_wan_ip_leader")
-	h.counts(a, is(1), "spokedns_wan_ip_changes_total", "family=ipv4")
+	h.awaitMetric(a, is(1), "spokedns_wan_ip_leader")
+	h.awaitMetric(b, is(0), "spokedns_wan_ip_leader")
+	h.awaitMetric(a, is(1), "spokedns_wan_ip_changes_total", "family=ipv4")
 	for k := range 5 {
-		h.counts(a, is(1), "spokedns_wan_ip_source_healthy", "source="+h.site.Operator(k))
+		h.awaitMetric(a, is(1), "spokedns_wan_ip_source_healthy", "source="+h.site.Operator(k))
 	}
 
-	if note := h.told("Normal", "WANIPChanged"); !strings.Contains(note, first.String()) {
-		t.Errorf("the Event says %q", note)
+	if note := h.awaitEvent("Normal", "WANIPChanged"); !strings.Contains(note, first.String()) {
+		t.Errorf("the Event's message is %q", note)
 	}
 	h.site.Set(second)
-	h.publishes(second)
-	// As a person sees it.
+	h.awaitPublished(second)
+	// Users must see the change in kubectl describe.
 	kubectl, err := stack.System("kubectl", "kubernetes-client")
 	h.must(err)
 	h.until("kubectl describe", func() error {
@@ -104,24 +103,24 @@ func TestStart(t *testing.T) {
 		}
 		return err
 	})
-	h.onlyEver(wanip.IPv4, first, second)
+	h.checkOnlyPublished(wanip.IPv4, first, second)
 }
 
 type errorText string
 
 func (e errorText) Error() string { return string(e) }
 
-// The documented rights are those that are used, no more and no less, and nothing is asked for in vain.
-func TestTheDocumentedRightsAreThoseUsed(t *testing.T) {
+// Every documented permission is used, and no request is denied.
+func TestDocumentedPermissionsMatchTheRequests(t *testing.T) {
 	t.Parallel()
-	h := newHome(t, stack.SiteConfig{})
+	h := newHarness(t, stack.SiteConfig{})
 	h.replica("a")
-	h.publishes(first)
-	b := h.replica("b") // gets the Lease that is there
+	h.awaitPublished(first)
+	b := h.replica("b") // reads the existing Lease
 	h.until("b follows", func() error { _, err := b.Raw(h.ctx); return err })
 	h.site.Set(second)
-	h.publishes(second)
-	h.told("Normal", "WANIPChanged")
+	h.awaitPublished(second)
+	h.awaitEvent("Normal", "WANIPChanged")
 
 	role, err := stack.DocumentedRole("wan-ip.md", "spokedns-ipcontroller")
 	h.must(err)
@@ -141,24 +140,24 @@ func TestTheDocumentedRightsAreThoseUsed(t *testing.T) {
 			}
 		}
 	}
-	h.until("all rights are used", func() error {
+	h.until("all permissions are used", func() error {
 		used := map[string]bool{}
 		for _, r := range h.requests() {
 			if r.Verb == "create" { // it cannot be restricted by name
 				r.On.Name = ""
 			}
 			if r.Response.Code == http.StatusForbidden || r.Response.Code == http.StatusUnauthorized || r.On.Namespace != h.ns {
-				t.Errorf("asked in vain: %+v", r)
+				t.Errorf("request denied or outside the namespace: %+v", r)
 			}
 			used[r.On.APIGroup+"/"+r.On.Resource+"/"+r.On.Name+" "+r.Verb] = true
 		}
 		if diff := cmp.Diff(documented, used); diff != "" {
-			return errorText("rights documented (-) and used (+):\n" + diff)
+			return errorText("permissions documented (-) and used (+):\n" + diff)
 		}
 		return nil
 	})
 
-	// And it may do nothing else.
+	// The Role must not allow anything else.
 	cfg, err := stack.ConfigFor(h.account)
 	h.must(err)
 	client, err := kubernetes.NewForConfig(cfg)

@@ -1,6 +1,5 @@
-// Package site_test owns the proof of the ipcontroller on real parts: replicas of the compiled program on a
-// real API server with the documented rights, real operators to ask, and everything that can go wrong with
-// them. What is asserted is what a user sees: the ConfigMap, Events, /raw and the metrics.
+// Package site_test runs replicas of the compiled ipcontroller against a real API server and local address providers, with the documented
+// permissions, and injects faults. The tests check what a user sees: the ConfigMap, Events, /raw and the metrics.
 package site_test
 
 import (
@@ -18,59 +17,59 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// parts are what all tests share because starting them takes time.
-type parts struct {
+// environment contains the API server and the binary. All tests share them, because they are slow to start and build.
+type environment struct {
 	*stack.Stack
 	cluster
 	program string
 }
 
-// cluster is an API server that writes down who asked it for what.
+// cluster is an API server with an audit log.
 type cluster struct {
 	api    *stack.APIServer
 	client kubernetes.Interface // of an administrator
 	audit  string               // path of its audit log
 }
 
-// together is how what TestMain ends gets to the tests that start it.
-var together struct {
+// sharedEnv is started by the first test that needs it, and stopped by TestMain.
+var sharedEnv struct {
 	sync.Once
-	*parts
+	*environment
 	err error
 }
 
 func TestMain(m *testing.M) {
 	flag.Parse()
 	if f := flag.Lookup("test.parallel"); f.Value.String() == f.DefValue {
-		_ = flag.Set("test.parallel", "20") // tests wait for clocks most of the time
+		_ = flag.Set("test.parallel", "20") // the tests mostly wait for timers
 	}
-	code := m.Run() // returning ends the program with it
-	if together.parts != nil {
-		together.Close()
+	code := m.Run() // becomes the exit status when TestMain returns
+	if sharedEnv.environment != nil {
+		sharedEnv.Close()
 		if code != 0 {
-			together.PrintLogs(os.Stderr, 15)
+			sharedEnv.PrintLogs(os.Stderr, 15)
 		}
-		_ = os.RemoveAll(together.Dir)
+		_ = os.RemoveAll(sharedEnv.Dir)
 	}
 }
 
-// shared starts the shared parts for the first test that asks.
-func shared(t *testing.T) *parts {
+// shared returns the shared environment, and starts it on the first call.
+func shared(t *testing.T) *environment {
 	t.Helper()
-	together.Do(func() { together.parts, together.err = startParts() })
-	if together.err != nil {
-		t.Fatalf("start the shared parts: %v", together.err)
+	sharedEnv.Do(func() { sharedEnv.environment, sharedEnv.err = startEnvironment() })
+	if sharedEnv.err != nil {
+		t.Fatalf("start the shared parts: %v", sharedEnv.err)
 	}
-	return together.parts
+	return sharedEnv.environment
 }
 
-func startParts() (*parts, error) {
+func startEnvironment() (*environment, error) {
 	dir, err := os.MkdirTemp("", "spokedns-site-")
 	if err != nil {
 		return nil, err
 	}
-	p := &parts{Stack: stack.New(dir)}
-	// No test's context: the parts outlive the test that started them.
+	p := &environment{Stack: stack.New(dir)}
+	// The servers outlive the test that starts them, so they cannot use its context.
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Minute)
 	defer cancel()
 	if p.program, err = stack.Program(ctx, "ipcontroller"); err == nil {

@@ -23,47 +23,47 @@ import (
 	"github.com/spokedns/spokedns/ipcontroller/wanip"
 )
 
-// soon is how long a test waits for what takes a second or two on an idle machine.
-const soon = stack.Patience
+// waitTimeout is generous for busy machines. On an idle machine, most waits take a second or two.
+const waitTimeout = stack.Patience
 
-// Public addresses a site may have, and one that liars tell.
+// Public addresses of the site, and the address that faulty providers report.
 var (
 	first, second, third = addr("8.8.4.4"), addr("9.9.9.10"), addr("5.9.10.11")
-	lie                  = addr("1.2.3.4")
+	wrongAddr            = addr("1.2.3.4")
 )
 
 func addr(text string) netip.Addr { return netip.MustParseAddr(text) }
 
-// quick is everything the ipcontroller does in seconds, done in tenths of them. The election keeps its times.
-func quick() []string {
+// fastArgs returns flags that shorten the detection intervals. The timing of the leader election is unchanged.
+func fastArgs() []string {
 	return []string{"--canary=500ms", "--audit=2s", "--confirm=200ms", "--per-operator=1000000", "--log-level=debug"}
 }
 
-// home is one test's site: a namespace in the API server and operators of its own.
-type home struct {
+// harness is one test's site, with its own Kubernetes namespace and address providers.
+type harness struct {
 	*testing.T
 	ctx     context.Context
 	program string
 	cluster
-	own     *stack.Stack // parts that end with the test
+	own     *stack.Stack // processes that stop with the test
 	ns      string
 	account string // kubeconfig of the ipcontroller's service account
 	site    *stack.Site
 
 	mu       sync.Mutex
-	versions []*corev1.ConfigMap // every one that ever stood there; nil: deleted
+	versions []*corev1.ConfigMap // every observed version; nil marks a deletion
 }
 
-func newHome(t *testing.T, c stack.SiteConfig, extra ...rbacv1.PolicyRule) *home {
+func newHarness(t *testing.T, c stack.SiteConfig, extra ...rbacv1.PolicyRule) *harness {
 	t.Helper()
 	p := shared(t)
-	return newHomeIn(t, p.cluster, p.program, c, extra...)
+	return newHarnessIn(t, p.cluster, p.program, c, extra...)
 }
 
-// newHomeIn is newHome on another API server than the shared one.
-func newHomeIn(t *testing.T, in cluster, program string, c stack.SiteConfig, extra ...rbacv1.PolicyRule) *home {
+// newHarnessIn is like newHarness, but uses the given API server.
+func newHarnessIn(t *testing.T, in cluster, program string, c stack.SiteConfig, extra ...rbacv1.PolicyRule) *harness {
 	t.Helper()
-	h := &home{T: t, ctx: t.Context(), program: program, cluster: in, own: stack.ForTest(t)}
+	h := &harness{T: t, ctx: t.Context(), program: program, cluster: in, own: stack.ForTest(t)}
 	name := strings.ToLower(regexp.MustCompile(`[^A-Za-z0-9]+`).ReplaceAllString(t.Name(), "-"))
 	h.ns = strings.Trim(name[max(0, len(name)-50):], "-")
 	role, err := stack.DocumentedRole("wan-ip.md", "spokedns-ipcontroller")
@@ -82,21 +82,21 @@ func newHomeIn(t *testing.T, in cluster, program string, c stack.SiteConfig, ext
 	return h
 }
 
-func (h *home) must(err error) {
+func (h *harness) must(err error) {
 	h.Helper()
 	if err != nil {
 		h.Fatal(err)
 	}
 }
 
-// replica starts one with quick times.
-func (h *home) replica(name string, more ...string) *stack.IPController {
+// replica starts a replica with short detection intervals.
+func (h *harness) replica(name string, more ...string) *stack.IPController {
 	h.Helper()
-	return h.start(stack.IPControllerConfig{Name: name, Args: append(quick(), more...)})
+	return h.start(stack.IPControllerConfig{Name: name, Args: append(fastArgs(), more...)})
 }
 
 // start starts a replica.
-func (h *home) start(c stack.IPControllerConfig) *stack.IPController {
+func (h *harness) start(c stack.IPControllerConfig) *stack.IPController {
 	h.Helper()
 	c.Program, c.Namespace = h.program, h.ns
 	if c.Kubeconfig == "" {
@@ -110,8 +110,8 @@ func (h *home) start(c stack.IPControllerConfig) *stack.IPController {
 	return p
 }
 
-// record watches the ConfigMap from now on, so that a test can say what never stood there.
-func (h *home) record() {
+// record collects every version of the ConfigMap from now on, so that a test can check that a value was never written.
+func (h *harness) record() {
 	h.Helper()
 	w, err := h.client.CoreV1().ConfigMaps(h.ns).Watch(h.ctx, metav1.SingleObject(metav1.ObjectMeta{Name: wanip.DefaultName}))
 	h.must(err)
@@ -132,15 +132,15 @@ func (h *home) record() {
 	}()
 }
 
-// seen is every ConfigMap that stood there.
-func (h *home) seen() []*corev1.ConfigMap {
+// seen returns all recorded versions of the ConfigMap.
+func (h *harness) seen() []*corev1.ConfigMap {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	return slices.Clone(h.versions)
 }
 
-// onlyEver fails if anything but these addresses was ever published, or an address was taken away.
-func (h *home) onlyEver(family wanip.Family, allowed ...netip.Addr) {
+// checkOnlyPublished fails the test if any other address was ever published, or if the address was ever removed.
+func (h *harness) checkOnlyPublished(family wanip.Family, allowed ...netip.Addr) {
 	h.Helper()
 	had := false
 	for _, cm := range h.seen() {
@@ -148,10 +148,10 @@ func (h *home) onlyEver(family wanip.Family, allowed ...netip.Addr) {
 			continue
 		}
 		text := cm.Data[family.String()]
-		a, _ := netip.ParseAddr(text) // of nothing: not valid
+		a, _ := netip.ParseAddr(text) // an empty value is handled below
 		switch {
 		case text == "" && had:
-			h.Errorf("the address was taken away: %v", cm.Data)
+			h.Errorf("the address was removed: %v", cm.Data)
 		case text != "" && !slices.Contains(allowed, a):
 			h.Errorf("%s was published: %v", text, cm.Data)
 		}
@@ -162,8 +162,8 @@ func (h *home) onlyEver(family wanip.Family, allowed ...netip.Addr) {
 	}
 }
 
-// configMap is the ConfigMap as it stands; empty while there is none.
-func (h *home) configMap() *corev1.ConfigMap {
+// configMap returns the current ConfigMap, or an empty one if it does not exist.
+func (h *harness) configMap() *corev1.ConfigMap {
 	h.Helper()
 	cm, err := h.client.CoreV1().ConfigMaps(h.ns).Get(h.ctx, wanip.DefaultName, metav1.GetOptions{})
 	if err != nil && !apierrors.IsNotFound(err) {
@@ -175,16 +175,16 @@ func (h *home) configMap() *corev1.ConfigMap {
 	return cm
 }
 
-// until waits for check to have nothing to complain of.
-func (h *home) until(what string, check func() error) {
+// until waits until check returns nil.
+func (h *harness) until(what string, check func() error) {
 	h.Helper()
-	if err := stack.Eventually(h.ctx, soon, func(context.Context) error { return check() }); err != nil {
+	if err := stack.Eventually(h.ctx, waitTimeout, func(context.Context) error { return check() }); err != nil {
 		h.Fatalf("%s: %v\n%v\n%v", what, err, h.configMap().Annotations, h.configMap().Data)
 	}
 }
 
-// says waits until keys of the ConfigMap have these values.
-func (h *home) says(keyValue ...string) {
+// awaitData waits until keys of the ConfigMap have these values.
+func (h *harness) awaitData(keyValue ...string) {
 	h.Helper()
 	h.until("the ConfigMap", func() error {
 		data := h.configMap().Data
@@ -197,22 +197,22 @@ func (h *home) says(keyValue ...string) {
 	})
 }
 
-// publishes waits for an address that is verified.
-func (h *home) publishes(a netip.Addr) {
+// awaitPublished waits for an address that is verified.
+func (h *harness) awaitPublished(a netip.Addr) {
 	h.Helper()
 	name := wanip.FamilyOf(a).String()
-	h.says(name, a.String(), name+"_status", "Verified")
+	h.awaitData(name, a.String(), name+"_status", "Verified")
 }
 
-// holds waits for a status, with the address as it was.
-func (h *home) holds(a netip.Addr, status string) {
+// awaitStatus waits until the ConfigMap has this address and status.
+func (h *harness) awaitStatus(a netip.Addr, status string) {
 	h.Helper()
 	name := wanip.FamilyOf(a).String()
-	h.says(name, a.String(), name+"_status", status)
+	h.awaitData(name, a.String(), name+"_status", status)
 }
 
-// state is what the ConfigMap says, by the contract.
-func (h *home) state() wanip.State {
+// state decodes the current ConfigMap.
+func (h *harness) state() wanip.State {
 	h.Helper()
 	s, err := wanip.Decode(h.configMap())
 	if err != nil {
@@ -221,8 +221,8 @@ func (h *home) state() wanip.State {
 	return s
 }
 
-// writtenBy waits until a replica has written.
-func (h *home) writtenBy(name string) {
+// awaitWriter waits until a replica has written.
+func (h *harness) awaitWriter(name string) {
 	h.Helper()
 	h.until("the holder", func() error {
 		if s := h.state(); s.Holder != name {
@@ -232,8 +232,8 @@ func (h *home) writtenBy(name string) {
 	})
 }
 
-// counts waits until the sum of a metric of a replica is as wanted.
-func (h *home) counts(p *stack.IPController, want func(float64) bool, name string, labels ...string) {
+// awaitMetric waits until the sum of a metric of a replica is as wanted.
+func (h *harness) awaitMetric(p *stack.IPController, want func(float64) bool, name string, labels ...string) {
 	h.Helper()
 	h.until("metric "+name, func() error {
 		m, err := p.Metrics(h.ctx)
@@ -244,8 +244,8 @@ func (h *home) counts(p *stack.IPController, want func(float64) bool, name strin
 	})
 }
 
-// shows waits until /raw of a replica is as wanted.
-func (h *home) shows(p *stack.IPController, want func(stack.Raw) bool) {
+// awaitRaw waits until /raw of a replica is as wanted.
+func (h *harness) awaitRaw(p *stack.IPController, want func(stack.Raw) bool) {
 	h.Helper()
 	h.until("/raw of "+p.Name, func() error {
 		raw, err := p.Raw(h.ctx)
@@ -257,10 +257,10 @@ func (h *home) shows(p *stack.IPController, want func(stack.Raw) bool) {
 }
 
 func is(want float64) func(float64) bool { return func(v float64) bool { return v == want } }
-func some(v float64) bool                { return v > 0 }
+func positive(v float64) bool            { return v > 0 }
 
-// told waits for an Event on the ConfigMap and returns its note.
-func (h *home) told(kind, reason string) (note string) {
+// awaitEvent waits for an Event on the ConfigMap and returns its note.
+func (h *harness) awaitEvent(kind, reason string) (note string) {
 	h.Helper()
 	h.until("Event "+reason, func() error {
 		events, err := h.client.EventsV1().Events(h.ns).List(h.ctx, metav1.ListOptions{})
@@ -274,7 +274,7 @@ func (h *home) told(kind, reason string) (note string) {
 				return nil
 			}
 		}
-		return fmt.Errorf("no such one among %d", len(events.Items))
+		return fmt.Errorf("none of %d Events matches", len(events.Items))
 	})
 	return note
 }
@@ -290,8 +290,8 @@ type request struct {
 	Response struct{ Code int } `json:"responseStatus"`
 }
 
-// requests is what the ipcontroller's service account has asked the API server for.
-func (h *home) requests() (out []request) {
+// requests returns the API requests of the ipcontroller's service account.
+func (h *harness) requests() (out []request) {
 	h.Helper()
 	f, err := os.Open(h.audit)
 	h.must(err)
