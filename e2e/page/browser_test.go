@@ -1,5 +1,5 @@
-// Package page_test proves the ipcontroller's page in a real Chromium: what it shows, at which widths, and that
-// it needs nothing from elsewhere. It also draws the picture of it that the documentation shows.
+// Package page_test checks the web pages of the ipcontroller and the webhook in a real Chromium: their content, their layout at several
+// widths, and that they load no external resources. It also creates the screenshots for the documentation.
 package page_test
 
 import (
@@ -30,7 +30,7 @@ import (
 // browser is a running Chromium.
 type browser struct{ ctx context.Context } //nolint:containedctx // that is how chromedp names a browser
 
-// startBrowser starts one that ends with the test and reaches loopback only.
+// startBrowser starts a Chromium that can only reach loopback, and stops it when the test ends.
 func startBrowser(t *testing.T) browser {
 	t.Helper()
 	program, err := stack.System("chromium", "chromium")
@@ -39,7 +39,7 @@ func startBrowser(t *testing.T) browser {
 	}
 	options := append(slices.Clone(chromedp.DefaultExecAllocatorOptions[:]),
 		chromedp.ExecPath(program),
-		chromedp.NoSandbox, // root has none, containers often neither; it only sees our own page
+		chromedp.NoSandbox, // the sandbox is unavailable to root and in many containers; only our own pages are loaded
 		chromedp.DisableGPU,
 		chromedp.Flag("hide-scrollbars", true),
 		chromedp.Flag("host-resolver-rules", "MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"),
@@ -54,7 +54,7 @@ func startBrowser(t *testing.T) browser {
 	return browser{ctx}
 }
 
-// screen is what somebody looks at the page with.
+// screen is a viewport width and a colour scheme.
 type screen struct {
 	width int64
 	dark  bool
@@ -62,19 +62,19 @@ type screen struct {
 
 func (s screen) String() string { return fmt.Sprintf("%d px, dark %t", s.width, s.dark) }
 
-// screens are those the page is made for.
+// screens returns the screens that the pages must support.
 func screens() []screen {
 	return []screen{{1200, false}, {1200, true}, {400, false}, {400, true}, {760, false}, {320, false}}
 }
 
-// tab is the page on a screen, and everything the browser minded or asked for.
+// tab is an open page, with the problems that the browser reported and the requests that it sent.
 type tab struct {
 	t   *testing.T
 	ctx context.Context //nolint:containedctx // that is how chromedp names a tab
 
-	mu      sync.Mutex
-	trouble []string
-	asked   []string // URLs
+	mu        sync.Mutex
+	problems  []string
+	requested []string // URLs
 }
 
 // open shows a URL, in a tab that closes with the test.
@@ -82,10 +82,10 @@ func (b browser) open(t *testing.T, url string, s screen) *tab {
 	t.Helper()
 	ctx, end := chromedp.NewContext(b.ctx)
 	t.Cleanup(end)
-	ctx, late := context.WithTimeout(ctx, 2*time.Minute)
-	t.Cleanup(late)
+	ctx, cancel := context.WithTimeout(ctx, 2*time.Minute)
+	t.Cleanup(cancel)
 	p := &tab{t: t, ctx: ctx}
-	if err := chromedp.Listen(ctx, p.hear); err != nil {
+	if err := chromedp.Listen(ctx, p.recordEvent); err != nil {
 		t.Fatal(err)
 	}
 	scheme := "light"
@@ -110,7 +110,7 @@ func (p *tab) do(actions ...chromedp.Action[chromedp.Void]) {
 	}
 }
 
-// step is a command whose answer nobody needs.
+// step returns an action that runs a DevTools command and discards its result.
 func step[P, R any](command cdp.Command[P, R], params P) chromedp.Action[chromedp.Void] {
 	return chromedp.Func(func(ctx context.Context, t *chromedp.Target) error {
 		_, err := cdp.Call(ctx, t, command, params)
@@ -118,31 +118,31 @@ func step[P, R any](command cdp.Command[P, R], params P) chromedp.Action[chromed
 	})
 }
 
-// hear notes what goes wrong: policy violations, errors and warnings of any kind, anything on the console.
-func (p *tab) hear(event any) {
+// recordEvent records requests and problems: policy violations, errors, warnings and any console output.
+func (p *tab) recordEvent(event any) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	switch e := event.(type) {
 	case *log.EventEntryAdded:
-		p.trouble = append(p.trouble, fmt.Sprintf("%s: %s", e.Entry.Source, e.Entry.Text))
+		p.problems = append(p.problems, fmt.Sprintf("%s: %s", e.Entry.Source, e.Entry.Text))
 	case *runtime.EventConsoleAPICalled:
-		p.trouble = append(p.trouble, "console: "+string(e.Type))
+		p.problems = append(p.problems, "console: "+string(e.Type))
 	case *runtime.EventExceptionThrown:
-		p.trouble = append(p.trouble, "exception: "+e.ExceptionDetails.Text)
+		p.problems = append(p.problems, "exception: "+e.ExceptionDetails.Text)
 	case *audits.EventIssueAdded:
-		p.trouble = append(p.trouble, "issue: "+string(e.Issue.Code))
+		p.problems = append(p.problems, "issue: "+string(e.Issue.Code))
 	case *network.EventRequestWillBeSent:
-		p.asked = append(p.asked, e.Request.URL)
+		p.requested = append(p.requested, e.Request.URL)
 	}
 }
 
-func (p *tab) heard() (trouble, asked []string) {
+func (p *tab) recorded() (problems, requested []string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return slices.Clone(p.trouble), slices.Clone(p.asked)
+	return slices.Clone(p.problems), slices.Clone(p.requested)
 }
 
-// get evaluates an expression in the page; again when the page has just replaced itself by a newer one.
+// get evaluates an expression in the page. It retries, because evaluation fails while the page refreshes itself.
 func get[T any](p *tab, expression string) (out T) {
 	p.t.Helper()
 	var err error
@@ -155,7 +155,7 @@ func get[T any](p *tab, expression string) (out T) {
 	return out
 }
 
-// text is what a person can read.
+// text returns the visible text.
 func (p *tab) text() string { return get[string](p, "document.body.innerText") }
 
 // picture is a screenshot of all of the page.
@@ -172,11 +172,11 @@ func (p *tab) picture() image.Image {
 	return decoded
 }
 
-// node is what a screen reader knows of a part of the page.
+// node is a node of the accessibility tree.
 type node struct{ role, name, description string }
 
-// spoken is the page as a screen reader has it.
-func (p *tab) spoken() (out []node) {
+// accessibilityTree returns the nodes that a screen reader sees.
+func (p *tab) accessibilityTree() (out []node) {
 	p.t.Helper()
 	tree, err := chromedp.Call(p.ctx, accessibility.GetFullAXTree, accessibility.GetFullAXTreeParams{})
 	if err != nil {
@@ -196,8 +196,8 @@ func (p *tab) spoken() (out []node) {
 	return out
 }
 
-// having counts the nodes of a role.
-func having(nodes []node, role string) (n int) {
+// countRole counts the nodes of a role.
+func countRole(nodes []node, role string) (n int) {
 	for _, x := range nodes {
 		if x.role == role {
 			n++
@@ -206,13 +206,13 @@ func having(nodes []node, role string) (n int) {
 	return n
 }
 
-// overflowing are the elements that stick out of the screen to the right, or are cut off without a sign.
+// overflowing is a script that lists the elements that extend beyond the right edge of the screen.
 const overflowing = `[...document.querySelectorAll("body *")].filter(e => {
 	const box = e.getBoundingClientRect();
 	return box.width > 0 && getComputedStyle(e).clipPath === "none" && !e.closest("thead") && box.right > innerWidth + 0.5;
 }).map(e => e.tagName + "." + (e.getAttribute("class") || "") + " " + e.textContent.slice(0, 40))`
 
-// checkLayout holds for every state on every screen.
+// checkLayout checks that the page fits the screen, is not blank, and uses the screen's colour scheme.
 func (p *tab) checkLayout(s screen) {
 	p.t.Helper()
 	if out := get[[]string](p, overflowing); len(out) > 0 {
@@ -224,7 +224,7 @@ func (p *tab) checkLayout(s screen) {
 	const height = "document.documentElement.scrollHeight"
 	want := get[int](p, height)
 	shot := p.picture()
-	for now := get[int](p, height); now != want; now = get[int](p, height) { // it has replaced itself meanwhile
+	for now := get[int](p, height); now != want; now = get[int](p, height) { // the page has refreshed meanwhile
 		want, shot = now, p.picture()
 	}
 	if got := int64(shot.Bounds().Dx()); got != s.width {
@@ -242,13 +242,13 @@ func (p *tab) checkLayout(s screen) {
 	}
 }
 
-// coloursOf counts the colours of a picture, and says whether most of it is dark.
+// coloursOf counts the colours of a picture, and reports whether most of it is dark.
 func coloursOf(shot image.Image) (colours int, dark bool) {
 	flat := image.NewRGBA(shot.Bounds())
 	draw.Draw(flat, flat.Bounds(), shot, flat.Bounds().Min, draw.Src)
 	count := map[[4]byte]int{}
 	for row := range slices.Chunk(flat.Pix, flat.Stride) {
-		for start := 0; start < len(row); { // by runs of a colour: most of a page is
+		for start := 0; start < len(row); { // count whole runs of one colour, which make up most of a page
 			end := start + 4
 			for end < len(row) && bytes.Equal(row[start:start+4], row[end:end+4]) {
 				end += 4
@@ -266,19 +266,19 @@ func coloursOf(shot image.Image) (colours int, dark bool) {
 	return len(count), 8*darker > len(flat.Pix)
 }
 
-// checkTrouble: the browser minded nothing, and asked nobody but who serves the page.
-func (p *tab) checkTrouble(url string) {
+// checkNoProblems checks that the browser reported no problems and requested only the page itself.
+func (p *tab) checkNoProblems(url string) {
 	p.t.Helper()
-	trouble, asked := p.heard()
-	if len(trouble) > 0 {
-		p.t.Errorf("Chromium minds: %q", trouble)
+	problems, requested := p.recorded()
+	if len(problems) > 0 {
+		p.t.Errorf("Chromium reports problems: %q", problems)
 	}
-	if len(asked) == 0 {
-		p.t.Error("nothing was asked for")
+	if len(requested) == 0 {
+		p.t.Error("no request was recorded")
 	}
-	for _, u := range asked {
+	for _, u := range requested {
 		if u != url && !strings.HasPrefix(u, "data:") {
-			p.t.Errorf("asked for %s", u)
+			p.t.Errorf("unexpected request for %s", u)
 		}
 	}
 }

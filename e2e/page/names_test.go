@@ -24,7 +24,7 @@ func serveNames(t *testing.T, s *names.Source) string {
 }
 
 func TestTheNamesFitEveryScreen(t *testing.T) {
-	b, site := startBrowser(t), names.Site(moment())
+	b, site := startBrowser(t), names.Site(sampleTime())
 	url := serveNames(t, site)
 	for _, s := range screens() {
 		t.Run(s.String(), func(t *testing.T) {
@@ -44,15 +44,15 @@ func TestTheNamesFitEveryScreen(t *testing.T) {
 					t.Errorf("no %q in:\n%s", want, text)
 				}
 			}
-			nodes := p.spoken()
+			nodes := p.accessibilityTree()
 			for role, want := range map[string]int{
 				"table": 1, "row": 1 + len(site.Known), "rowheader": len(site.Known), "columnheader": 4, "alert": 1, "search": 1,
 			} {
-				if got := having(nodes, role); got != want {
+				if got := countRole(nodes, role); got != want {
 					t.Errorf("%d of role %s, want %d", got, role, want)
 				}
 			}
-			p.checkTrouble(url)
+			p.checkNoProblems(url)
 
 			one := url + "name/" + names.Host
 			p = b.open(t, one, s)
@@ -66,14 +66,14 @@ func TestTheNamesFitEveryScreen(t *testing.T) {
 					t.Errorf("no %q in:\n%s", want, text)
 				}
 			}
-			p.checkTrouble(one)
+			p.checkNoProblems(one)
 		})
 	}
 }
 
-// People find a name by typing a part of it, choose a state, and follow the link; there is no script that could help.
-func TestANameIsFoundByHand(t *testing.T) {
-	p := startBrowser(t).open(t, serveNames(t, names.Site(moment())), screens()[0])
+// A user searches for part of a name, follows the links, and filters by state. The pages have no scripts.
+func TestNamesCanBeSearchedAndFiltered(t *testing.T) {
+	p := startBrowser(t).open(t, serveNames(t, names.Site(sampleTime())), screens()[0])
 	click := func(on string, words ...string) {
 		t.Helper()
 		p.do(chromedp.Click(on))
@@ -97,14 +97,14 @@ func TestANameIsFoundByHand(t *testing.T) {
 	click("tbody a", "Records in zone example.org", "kubectl")
 	click("header a", "All names", "mail.example.org")
 	click(".chips a", "1 to 1 of 1", "old.example.org")
-	if trouble, _ := p.heard(); len(trouble) > 0 {
-		t.Errorf("Chromium minds: %q", trouble)
+	if problems, _ := p.recorded(); len(problems) > 0 {
+		t.Errorf("Chromium reports problems: %q", problems)
 	}
 }
 
-// What others wrote may be long and without a space: it is broken, not run out of the screen.
+// Text from other systems may be long and contain no spaces. It must wrap.
 func TestLongNamesStayOnTheScreen(t *testing.T) {
-	b, site := startBrowser(t), names.Site(moment())
+	b, site := startBrowser(t), names.Site(sampleTime())
 	long := strings.Repeat("averylongword", 20)
 	for i := range site.Known {
 		n := &site.Known[i]
@@ -124,7 +124,7 @@ func TestLongNamesStayOnTheScreen(t *testing.T) {
 			t.Run(fmt.Sprintf("/%s at %s", path, s), func(t *testing.T) {
 				p := b.open(t, url+path, s)
 				p.checkLayout(s)
-				p.checkTrouble(url + path)
+				p.checkNoProblems(url + path)
 			})
 		}
 	}

@@ -21,14 +21,14 @@ import (
 
 const (
 	former, present, next = "8.8.4.4", "9.9.9.10", "9.9.9.11"
-	liar                  = "81.2.69.160"
+	wrongAddr             = "81.2.69.160"
 	inside                = "100.64.3.4" // what the carrier gave the router
 	fixed6                = "2620:fe::10"
 )
 
-// site is two replicas on a real API server, in a world that is not in order: of five operators one says another
-// address and one has had enough of being asked, and the carrier has a NAT.
-func site(t *testing.T) (leader, follower *stack.IPController, world *stack.Site) {
+// startSite starts two replicas on a real API server, with several faults: one of five providers reports a wrong address, another one
+// throttles requests, and the site is behind carrier-grade NAT.
+func startSite(t *testing.T) (leader, follower *stack.IPController, providers *stack.Site) {
 	ctx, s := t.Context(), stack.ForTest(t)
 	must := func(err error) {
 		t.Helper()
@@ -36,13 +36,13 @@ func site(t *testing.T) (leader, follower *stack.IPController, world *stack.Site
 			t.Fatal(err)
 		}
 	}
-	world, err := stack.NewSite(s.Dir, stack.SiteConfig{Kinds: []string{"trace", "stun", "dot", "text", "text"}, Router: true},
+	providers, err := stack.NewSite(s.Dir, stack.SiteConfig{Kinds: []string{"trace", "stun", "dot", "text", "text"}, Router: true},
 		netip.MustParseAddr(present))
 	must(err)
-	t.Cleanup(world.Close)
-	world.Router.Say(netip.MustParseAddr(inside))
-	world.Lie(netip.MustParseAddr(liar), 3)
-	world.Answer(func(w http.ResponseWriter, _ *http.Request) {
+	t.Cleanup(providers.Close)
+	providers.Router.Say(netip.MustParseAddr(inside))
+	providers.Lie(netip.MustParseAddr(wrongAddr), 3)
+	providers.Answer(func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Retry-After", "1800")
 		http.Error(w, "asked too often", http.StatusTooManyRequests)
 	}, 4)
@@ -52,10 +52,10 @@ func site(t *testing.T) (leader, follower *stack.IPController, world *stack.Site
 	must(err)
 	account, err := api.IPControllerAccount(ctx, "dns")
 	must(err)
-	must(api.Apply(ctx, yesterday(t, time.Now())))
+	must(api.Apply(ctx, previousConfigMap(t, time.Now())))
 	start := func(name string) *stack.IPController {
 		p, err := s.IPController(ctx, stack.IPControllerConfig{
-			Name: name, Program: program, Kubeconfig: account, Namespace: "dns", Site: world,
+			Name: name, Program: program, Kubeconfig: account, Namespace: "dns", Site: providers,
 			Args: []string{
 				"--canary=1s", "--confirm=200ms", "--audit=5s", "--per-operator=100000", "--ipv6-mode=static", "--ipv6-address=" + fixed6,
 			},
@@ -71,11 +71,11 @@ func site(t *testing.T) (leader, follower *stack.IPController, world *stack.Site
 		}
 		return err
 	}))
-	return leader, start("ipcontroller-1"), world
+	return leader, start("ipcontroller-1"), providers
 }
 
-// yesterday is the ConfigMap as a leader left it that the replicas take over from.
-func yesterday(t *testing.T, now time.Time) *corev1.ConfigMap {
+// previousConfigMap returns the ConfigMap that the replicas take over from an earlier leader.
+func previousConfigMap(t *testing.T, now time.Time) *corev1.ConfigMap {
 	t.Helper()
 	at, since := now.Add(-20*time.Second), now.Add(-20*time.Hour)
 	addr := netip.MustParseAddr(former)
@@ -95,14 +95,13 @@ func yesterday(t *testing.T, now time.Time) *corev1.ConfigMap {
 	return cm
 }
 
-// The pages of a leader and of a follower, as a person in front of a browser has them.
-func TestThePageOfARunningSite(t *testing.T) {
-	leader, follower, world := site(t)
+func TestLeaderAndFollowerShowTheCurrentState(t *testing.T) {
+	leader, follower, providers := startSite(t)
 	b := startBrowser(t)
 	for _, r := range []*stack.IPController{leader, follower} {
 		url := r.URL + "/"
 		shown := []string{
-			present, fixed6, former, "8.8.4.5", liar, "Verified", "Static", "3 of 5 providers agree",
+			present, fixed6, former, "8.8.4.5", wrongAddr, "Verified", "Static", "3 of 5 providers agree",
 			"agrees", "differs", "ConfigMap dns/spokedns-wan-ip",
 			"op0", "op1", "op2", "op3", "op4", "ipcontroller-0 leads on node-of-ipcontroller-0",
 		}
@@ -130,11 +129,11 @@ func TestThePageOfARunningSite(t *testing.T) {
 					}
 				}
 				p.checkLayout(s)
-				nodes := p.spoken()
-				if n := having(nodes, "table"); n != 2 {
+				nodes := p.accessibilityTree()
+				if n := countRole(nodes, "table"); n != 2 {
 					t.Errorf("%d tables", n)
 				}
-				p.checkTrouble(url)
+				p.checkNoProblems(url)
 			})
 		}
 	}
@@ -143,28 +142,27 @@ func TestThePageOfARunningSite(t *testing.T) {
 	if strings.Contains(p.text(), next) {
 		t.Fatalf("%s is there already", next)
 	}
-	world.Set(netip.MustParseAddr(next))
+	providers.Set(netip.MustParseAddr(next))
 	if err := stack.Eventually(t.Context(), time.Minute, func(context.Context) error {
 		text, err := chromedp.Run(p.ctx, chromedp.Evaluate[string]("document.body.innerText")) // fails while a page replaces another
 		if err == nil && !strings.Contains(text, next) {
-			err = fmt.Errorf("the open page still says:\n%s", text)
+			err = fmt.Errorf("the open page still shows:\n%s", text)
 		}
 		return err
 	}); err != nil {
 		t.Error(err)
 	}
-	p.checkTrouble(follower.URL + "/")
+	p.checkNoProblems(follower.URL + "/")
 
 	p = b.open(t, leader.URL+"/", screens()[0])
-	world.Lie(netip.MustParseAddr(liar), 2, 3)
-	p.until("Ambiguous", "Two addresses have votes. The previous one is kept.", next, "Held · "+next)
-	world.Down(0, 1, 2, 3)
-	p.until("Holding", "No quorum: the last confirmed address is used.", next, "no address", "Held · "+next)
-	p.checkTrouble(leader.URL + "/")
+	providers.Lie(netip.MustParseAddr(wrongAddr), 2, 3)
+	p.reloadUntil("Ambiguous", "Two addresses have votes. The previous one is kept.", next, "Held · "+next)
+	providers.Down(0, 1, 2, 3)
+	p.reloadUntil("Holding", "No quorum: the last confirmed address is used.", next, "no address", "Held · "+next)
+	p.checkNoProblems(leader.URL + "/")
 }
 
-// A replica that has never reached the API server says so, and has no address.
-func TestThePageWithoutAnAPIServer(t *testing.T) {
+func TestPageReportsAnUnreachableAPIServer(t *testing.T) {
 	s := stack.ForTest(t)
 	program, err := stack.Program(t.Context(), "ipcontroller")
 	if err != nil {
@@ -188,14 +186,14 @@ clusters: [{name: x, cluster: {server: "http://127.0.0.1:%d"}}]}`, port), 0o600)
 	b := startBrowser(t)
 	for _, screen := range screens() {
 		p := b.open(t, r.URL+"/", screen)
-		p.until("Unknown", "not known", "no leader", "ConfigMap dns/spokedns-wan-ip cannot be followed", "connection refused")
+		p.reloadUntil("Unknown", "not known", "no leader", "ConfigMap dns/spokedns-wan-ip cannot be followed", "connection refused")
 		p.checkLayout(screen)
-		p.checkTrouble(r.URL + "/")
+		p.checkNoProblems(r.URL + "/")
 	}
 }
 
-// until loads the page again until it has all these words, the title included.
-func (p *tab) until(words ...string) {
+// reloadUntil loads the page again until it has all these words, the title included.
+func (p *tab) reloadUntil(words ...string) {
 	p.t.Helper()
 	if err := stack.Eventually(p.ctx, time.Minute, func(context.Context) error {
 		p.do(chromedp.Reload())

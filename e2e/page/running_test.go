@@ -15,8 +15,8 @@ import (
 	names "github.com/spokedns/spokedns/webhook/page/pagetest"
 )
 
-// The page of a name says what BIND answers now, beside what the webhook read last.
-func TestThePageOfANameOnARealServer(t *testing.T) {
+// The page of a name shows BIND's current response next to the records that the webhook read last.
+func TestNamePageShowsLiveDNSResponses(t *testing.T) {
 	s := stack.ForTest(t)
 	must := func(err error) {
 		t.Helper()
@@ -28,15 +28,15 @@ func TestThePageOfANameOnARealServer(t *testing.T) {
 	must(err)
 	bind, err := s.Named(t.Context(), stack.NamedConfig{Zones: []string{"example.org"}})
 	must(err)
-	byHand, err := rfc2136.New(rfc2136.Config{Servers: []string{bind.Addr}, TSIG: rfc2136.TSIG{Name: bind.Key.Name, Secret: bind.Key.Secret}})
+	direct, err := rfc2136.New(rfc2136.Config{Servers: []string{bind.Addr}, TSIG: rfc2136.TSIG{Name: bind.Key.Name, Secret: bind.Key.Secret}})
 	must(err)
-	t.Cleanup(func() { _ = byHand.Close() })
-	var stands *backend.RRset
+	t.Cleanup(func() { _ = direct.Close() })
+	var existing *backend.RRset
 	put := func(address string) {
 		t.Helper()
 		next := &backend.RRset{Key: backend.Key{Name: names.Host, Type: "A"}, TTL: time.Minute, Values: []string{address}}
-		must(byHand.Apply(t.Context(), "example.org", []backend.Change{{Old: stands, New: next}}))
-		stands = next
+		must(direct.Apply(t.Context(), "example.org", []backend.Change{{Old: existing, New: next}}))
+		existing = next
 	}
 	put("198.51.100.1")
 	w, err := s.Webhook(t.Context(), stack.WebhookConfig{Program: program, Args: []string{"--no-kubernetes"}, ConfigYAML: fmt.Sprintf(
@@ -44,9 +44,9 @@ func TestThePageOfANameOnARealServer(t *testing.T) {
 		bind.Addr, bind.Key.Name, bind.Key.Secret)})
 	must(err)
 	b := startBrowser(t)
-	b.open(t, w.Status+"/", screens()[0]).until("It has sent no request")
+	b.open(t, w.Status+"/", screens()[0]).reloadUntil("It has sent no request")
 
-	req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, w.API+"/records", nil) // as external-dns begins a loop
+	req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, w.API+"/records", nil) // starts a synchronization
 	must(err)
 	req.Header.Set("Accept", extdns.MediaType)
 	resp, err := http.DefaultClient.Do(req)
@@ -55,20 +55,20 @@ func TestThePageOfANameOnARealServer(t *testing.T) {
 	must(err)
 	must(resp.Body.Close())
 	p := b.open(t, w.Status+"/", screens()[0])
-	p.until("Read the existing records", names.Host, "A 198.51.100.1")
+	p.reloadUntil("Read the existing records", names.Host, "A 198.51.100.1")
 
 	put("198.51.100.2")
 	url := w.Status + "/name/" + names.Host
 	p = b.open(t, url, screens()[0])
 	text := p.text()
-	stood, now, found := strings.Cut(text, "Current responses of its DNS servers")
-	if !found || !strings.Contains(stood, "198.51.100.1") || !strings.Contains(now, bind.Addr+" A 198.51.100.2") {
+	lastRead, now, found := strings.Cut(text, "Current responses of its DNS servers")
+	if !found || !strings.Contains(lastRead, "198.51.100.1") || !strings.Contains(now, bind.Addr+" A 198.51.100.2") {
 		t.Errorf("want what was read before, and what is answered now, in:\n%s", text)
 	}
 	if strings.Contains(text, bind.Key.Secret) {
 		t.Error("the page has a secret")
 	}
-	p.checkTrouble(url)
+	p.checkNoProblems(url)
 	bind.Kill()
-	p.until("connection refused")
+	p.reloadUntil("connection refused")
 }

@@ -14,8 +14,8 @@ import (
 	"github.com/spokedns/spokedns/program/look"
 )
 
-// moment is when the samples are drawn: their pictures do not change from day to day.
-func moment() time.Time { return time.Date(2026, 11, 21, 14, 37, 9, 0, time.UTC) }
+// sampleTime is fixed, so that the screenshots do not change from day to day.
+func sampleTime() time.Time { return time.Date(2026, 11, 21, 14, 37, 9, 0, time.UTC) }
 
 // serve shows a view at a URL.
 func serve(t *testing.T, v page.View) string {
@@ -29,10 +29,10 @@ func show(t *testing.T, draw func(*bytes.Buffer) error) string {
 	return server.URL + "/"
 }
 
-// Every state people meet, on every screen: all of it fits, nothing is missing, nothing is minded.
+// The test also checks that no content is missing, and that the browser reports no problems.
 func TestEveryStateFitsEveryScreen(t *testing.T) {
 	b := startBrowser(t)
-	for name, v := range pagetest.Samples(moment()) {
+	for name, v := range pagetest.Samples(sampleTime()) {
 		url := serve(t, v)
 		for _, s := range screens() {
 			t.Run(fmt.Sprintf("%s at %s", name, s), func(t *testing.T) {
@@ -47,7 +47,7 @@ func TestEveryStateFitsEveryScreen(t *testing.T) {
 					}
 					for _, source := range f.Sources {
 						if !strings.Contains(text, source.Name) || !strings.Contains(text, source.Says) {
-							t.Errorf("%s, who says %q, is not in:\n%s", source.Name, source.Says, text)
+							t.Errorf("source %s with result %q is not in:\n%s", source.Name, source.Says, text)
 						}
 					}
 				}
@@ -61,17 +61,17 @@ func TestEveryStateFitsEveryScreen(t *testing.T) {
 						t.Errorf("no %q in:\n%s", note, text)
 					}
 				}
-				p.checkSpoken(v)
-				p.checkTrouble(url)
+				p.checkAccessibility(v)
+				p.checkNoProblems(url)
 			})
 		}
 	}
 }
 
-// checkSpoken: who cannot see finds the tables as tables on every screen, and the pictures in words.
-func (p *tab) checkSpoken(v page.View) {
+// checkAccessibility checks that a screen reader recognizes the tables, and that each chart has a description.
+func (p *tab) checkAccessibility(v page.View) {
 	p.t.Helper()
-	nodes := p.spoken()
+	nodes := p.accessibilityTree()
 	tables, rows, pictures := 0, 0, 0
 	for _, f := range v.Families {
 		if len(f.Sources) > 0 {
@@ -93,7 +93,7 @@ func (p *tab) checkSpoken(v page.View) {
 		"rowheader":    rows - tables,
 		"heading":      1 + max(len(v.Families), 1) + pictures + tables,
 	} {
-		if got := having(nodes, role); got != want {
+		if got := countRole(nodes, role); got != want {
 			p.t.Errorf("%d of role %s, want %d", got, role, want)
 		}
 	}
@@ -102,23 +102,23 @@ func (p *tab) checkSpoken(v page.View) {
 		if n.role == "image" && strings.Contains(n.name, "addresses and health of the sources in the last 24 hours") {
 			described++
 			if !strings.Contains(n.name+n.description, "since") {
-				p.t.Errorf("the picture does not say what is in it: %+v", n)
+				p.t.Errorf("the chart's description is incomplete: %+v", n)
 			}
 		}
 	}
 	if described != pictures {
-		p.t.Errorf("%d pictures with words, want %d", described, pictures)
+		p.t.Errorf("%d charts have a description, want %d", described, pictures)
 	}
-	if v.Problem != "" && having(nodes, "alert") != 1 {
-		p.t.Error("the problem is no alert")
+	if v.Problem != "" && countRole(nodes, "alert") != 1 {
+		p.t.Error("the problem does not have the role alert")
 	}
 }
 
-// What others wrote may be long and without a space: it is broken, not run out of the screen.
+// Text from other systems may be long and contain no spaces. It must wrap.
 func TestLongWordsStayOnTheScreen(t *testing.T) {
 	b := startBrowser(t)
 	long := strings.Repeat("averylongword", 20)
-	v := pagetest.Site(moment())
+	v := pagetest.Site(sampleTime())
 	v.Holder, v.Node, v.ConfigMap, v.Version, v.Problem, v.Notes = long, long, long, long, long, []string{long}
 	for i := range v.Families {
 		f := &v.Families[i]
@@ -132,15 +132,15 @@ func TestLongWordsStayOnTheScreen(t *testing.T) {
 		t.Run(s.String(), func(t *testing.T) {
 			p := b.open(t, url, s)
 			p.checkLayout(s)
-			p.checkTrouble(url)
+			p.checkNoProblems(url)
 		})
 	}
 }
 
-// What is largest is what people come for.
+// The address is what users open the page for.
 func TestTheAddressIsTheLargestText(t *testing.T) {
 	b := startBrowser(t)
-	url := serve(t, pagetest.Site(moment()))
+	url := serve(t, pagetest.Site(sampleTime()))
 	for _, s := range screens() {
 		p := b.open(t, url, s)
 		const size = `(() => { let most = 0, text = ""; for (const e of document.querySelectorAll("main *")) {
@@ -154,10 +154,10 @@ func TestTheAddressIsTheLargestText(t *testing.T) {
 	}
 }
 
-// The test would notice: what the policy forbids is refused, and told.
-func TestChromiumMindsWhatThePolicyForbids(t *testing.T) {
+// This shows that the other tests would notice a violation of the Content Security Policy.
+func TestChromiumBlocksAndReportsPolicyViolations(t *testing.T) {
 	b := startBrowser(t)
-	url := serve(t, pagetest.Site(moment()))
+	url := serve(t, pagetest.Site(sampleTime()))
 	for what, script := range map[string]string{
 		"an image from elsewhere": `document.body.append(Object.assign(document.createElement("img"), {src: "https://elsewhere.example/x.png"}))`,
 		"a script": `document.body.append(Object.assign(document.createElement("script"), ` +
@@ -167,22 +167,22 @@ func TestChromiumMindsWhatThePolicyForbids(t *testing.T) {
 	} {
 		t.Run(what, func(t *testing.T) {
 			p := b.open(t, url, screens()[0])
-			p.checkTrouble(url)
+			p.checkNoProblems(url)
 			get[int](p, script+"; 0")
 			for limit := time.Now().Add(10 * time.Second); ; time.Sleep(20 * time.Millisecond) {
-				trouble, _ := p.heard()
-				if strings.Contains(strings.Join(trouble, "\n"), "Content Security Policy") {
+				problems, _ := p.recorded()
+				if strings.Contains(strings.Join(problems, "\n"), "Content Security Policy") {
 					break
 				}
 				if time.Now().After(limit) {
-					t.Fatalf("it minds only %q", trouble)
+					t.Fatalf("no policy violation was reported, only %q", problems)
 				}
 			}
 			if title := get[string](p, "document.title"); title == "taken" {
 				t.Error("the script has run")
 			}
 			if shown := get[string](p, `getComputedStyle(document.querySelector("main")).display`); shown == "none" {
-				t.Error("the style has come through")
+				t.Error("the style was applied")
 			}
 		})
 	}

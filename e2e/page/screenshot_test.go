@@ -26,16 +26,15 @@ import (
 	names "github.com/spokedns/spokedns/webhook/page/pagetest"
 )
 
-// keyword names the text in the picture that says of which page it is.
+// keyword names the PNG text chunk that contains the page's fingerprint.
 const keyword = "spokedns-page"
 
 var screenshots = flag.Bool("screenshots", false, "draw the pictures of the documentation anew: make screenshots")
 
-// The pictures in the documentation are of today's pages.
 func TestTheDocumentationShowsTodaysPage(t *testing.T) {
-	b, site := startBrowser(t), names.Site(moment())
+	b, site := startBrowser(t), names.Site(sampleTime())
 	for file, draw := range map[string]func(*bytes.Buffer) error{
-		"ipcontroller.png": func(b *bytes.Buffer) error { return page.Render(b, pagetest.Site(moment())) },
+		"ipcontroller.png": func(b *bytes.Buffer) error { return page.Render(b, pagetest.Site(sampleTime())) },
 		"names.png":        func(b *bytes.Buffer) error { return site.All().Render(b) },
 		"name.png":         func(b *bytes.Buffer) error { return site.One(names.Host).Render(b) },
 	} {
@@ -43,8 +42,8 @@ func TestTheDocumentationShowsTodaysPage(t *testing.T) {
 	}
 }
 
-// checkPicture compares a picture with the page: it carries a fingerprint of all the HTML it was drawn from. Whether another
-// Chromium or other fonts would draw it a little differently is not asked.
+// checkPicture checks that a screenshot contains the fingerprint of the page's current HTML. It does not compare pixels, because they
+// depend on the version of Chromium and on the fonts.
 func checkPicture(t *testing.T, b browser, path string, draw func(*bytes.Buffer) error) {
 	var html bytes.Buffer
 	if err := draw(&html); err != nil {
@@ -69,7 +68,7 @@ func checkPicture(t *testing.T, b browser, path string, draw func(*bytes.Buffer)
 	}
 	got, err := fingerprint(kept)
 	if err != nil || got != want {
-		t.Errorf("%s is of another page (%q, %v), want %q: run `make screenshots`", path, got, err, want)
+		t.Errorf("%s is outdated (%q, %v), want %q: run `make screenshots`", path, got, err, want)
 	}
 	then, err := png.Decode(bytes.NewReader(kept))
 	if err != nil {
@@ -84,7 +83,7 @@ func checkPicture(t *testing.T, b browser, path string, draw func(*bytes.Buffer)
 	}
 }
 
-// encode writes a small PNG, of the colours there is most of, with a fingerprint in it.
+// encode returns a small PNG with the 256 most frequent colours and the fingerprint.
 func encode(t *testing.T, shot image.Image, hash string) []byte {
 	t.Helper()
 	count := map[color.Color]int{}
@@ -109,7 +108,7 @@ func encode(t *testing.T, shot image.Image, hash string) []byte {
 // afterHeader is where the first chunk after IHDR begins.
 const afterHeader = 8 + 4 + 4 + 13 + 4
 
-// chunk is one as PNG has them.
+// chunk encodes a PNG chunk.
 func chunk(kind, data string) []byte {
 	out := binary.BigEndian.AppendUint32(nil, uint32(len(data))) //nolint:gosec // a few bytes
 	out = append(out, kind+data...)
