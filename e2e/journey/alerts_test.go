@@ -14,11 +14,11 @@ func TestAlertsForAWrongKey(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
 	own := s.ownBIND()
-	c := setup{views: []view{{name: "public", backend: own.backend, rules: classic}}}
+	c := setup{views: []view{{name: "public", backend: own.backend, rules: hubRules}}}
 	s.start(c, stack.ExternalDNSConfig{})
 	denied := alerttest.Watch(t, "webhook", "SpokednsDenied", s.webhook.Status)
 	notSynced := alerttest.Watch(t, "webhook", "SpokednsNotSynced", s.webhook.Status)
-	s.apply(oneShop())
+	s.apply(shopIngress())
 	own.answers("shop", "A", hub4)
 	s.settle()
 	denied.Silent()
@@ -28,9 +28,9 @@ func TestAlertsForAWrongKey(t *testing.T) {
 
 	c.views[0].backend = strings.Replace(own.backend, own.secret, "d3Jvbmcgc2VjcmV0IHdyb25nIHNlY3JldCB3cm9uZyE=", 1)
 	s.reload(c)
-	s.troubled()
+	s.awaitErrors()
 	notSynced = alerttest.Watch(t, "webhook", "SpokednsNotSynced", s.webhook.Status) // begins after the last success
-	s.troubled()
+	s.awaitErrors()
 	denied.Fires()
 	notSynced.Fires()
 
@@ -42,13 +42,13 @@ func TestAlertsForAWrongKey(t *testing.T) {
 func TestAlertForAnUnknownSiteAddress(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
-	s.apply(oneShop())
+	s.apply(shopIngress())
 	s.startAtWAN(atWAN{backend: s.bind()}, stack.ExternalDNSConfig{})
 	alerttest.Served(t, "webhook", "spokedns_decisions", s.webhook.Status)
 	unknown := alerttest.Watch(t, "webhook", "SpokednsSiteAddressUnknown", s.webhook.Status)
 	unknown.Fires()
 
-	s.wan(firstWAN4, "", time.Now())
+	s.writeWAN(firstWAN4, "", time.Now())
 	alerttest.Served(t, "webhook", "spokedns_wan_ip_(known|confirmed)", s.webhook.Status)
 	unknown.Silent()
 }

@@ -10,29 +10,29 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// The API server hangs. What is published stays, a webhook that starts meanwhile says that it does not
-// know the claims yet instead of guessing, and all goes on when the server does.
-func TestAPIServerHangs(t *testing.T) {
+// A webhook that starts while the API server hangs must report that it is not ready, because it has not read the objects yet. Publishing
+// continues when the server resumes.
+func TestAPIServerHangKeepsPublishedRecords(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
 	s.ownCluster()
 	dns := bind(s)
-	c := setup{views: []view{{name: "public", backend: s.bind(), rules: classic}}}
+	c := setup{views: []view{{name: "public", backend: s.bind(), rules: hubRules}}}
 	s.start(c, stack.ExternalDNSConfig{})
-	s.apply(oneShop())
+	s.apply(shopIngress())
 	dns.answers("shop", "A", hub4)
 	s.settle()
 	first := s.webhook
 
 	s.must(s.shared.api.Freeze())
 	s.staysSettled(3)
-	dns.holds("shop", "A", hub4)
+	dns.answersNow("shop", "A", hub4)
 
 	s.startWebhook(stack.WebhookConfig{Name: "webhook-late", ConfigYAML: c.yaml(s), Unready: true})
 	late := s.webhook
 	s.webhook = first
 	if late.Ready(s.ctx) == nil {
-		t.Error("a webhook that has seen no claims says that it is ready")
+		t.Error("the webhook is ready before it has read any objects")
 	}
 	req, err := http.NewRequestWithContext(s.ctx, http.MethodPost, late.API+"/adjustendpoints", strings.NewReader(
 		`[{"dnsName":"`+s.name("shop")+`","targets":["10.1.0.10"],"recordType":"A","labels":{"resource":"ingress/`+s.ns+`/shop"}}]`))
@@ -46,10 +46,10 @@ func TestAPIServerHangs(t *testing.T) {
 	}
 
 	s.must(s.shared.api.Signal(syscall.SIGCONT))
-	s.must(stack.Eventually(s.ctx, soon, func(ctx context.Context) error { return late.Ready(ctx) }))
+	s.must(stack.Eventually(s.ctx, waitTimeout, func(ctx context.Context) error { return late.Ready(ctx) }))
 	s.apply(ingress{name: "later", class: "nginx", hosts: []string{"later"}, at: []string{"10.1.0.10"}})
 	dns.answers("later", "A", hub4)
-	s.alive()
+	s.checkRunning()
 }
 
 // ownCluster gives the test an API server that nobody else uses.

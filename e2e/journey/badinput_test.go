@@ -12,24 +12,24 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// Each wrong thing below is told about where and what it is, external-dns survives it, nothing
-// published is lost, and what is unrelated flows.
+// For each fault in this file, the webhook must report what is wrong and where. external-dns must keep running, published records must be
+// kept, and unrelated changes must be applied.
 
-// oneShop is what most of these tests publish.
-func oneShop() ingress {
+// shopIngress is what most of these tests publish.
+func shopIngress() ingress {
 	return ingress{name: "shop", class: "nginx", hosts: []string{"shop"}, at: []string{"10.1.0.10"}}
 }
 
-func TestServerDownAtStart(t *testing.T) {
+func TestPublishingStartsWhenTheServerIsUp(t *testing.T) {
 	t.Parallel()
 	t.Run("BIND", func(t *testing.T) {
 		t.Parallel()
 		s := newSite(t)
 		own := s.ownBIND()
 		own.stop()
-		s.start(setup{views: []view{{name: "public", backend: own.backend, rules: classic}}}, stack.ExternalDNSConfig{})
-		s.apply(oneShop())
-		s.troubled()
+		s.start(setup{views: []view{{name: "public", backend: own.backend, rules: hubRules}}}, stack.ExternalDNSConfig{})
+		s.apply(shopIngress())
+		s.awaitErrors()
 		s.logged(s.webhook.Part, own.addr)
 		own.restart()
 		own.answers("shop", "A", hub4)
@@ -40,9 +40,9 @@ func TestServerDownAtStart(t *testing.T) {
 		s := newSite(t)
 		own := s.ownEtcd(stack.EtcdConfig{NoSync: true})
 		own.stop()
-		s.start(setup{views: []view{{name: "public", backend: own.backend, rules: classic}}}, stack.ExternalDNSConfig{})
-		s.apply(oneShop())
-		s.troubled()
+		s.start(setup{views: []view{{name: "public", backend: own.backend, rules: hubRules}}}, stack.ExternalDNSConfig{})
+		s.apply(shopIngress())
+		s.awaitErrors()
 		s.logged(s.webhook.Part, strings.TrimPrefix(own.etcd.Endpoint, "http://"))
 		own.restart()
 		own.answers("shop", "A", hub4)
@@ -62,46 +62,46 @@ func TestWrongTSIGKeyIsNamed(t *testing.T) {
 		name := "webhook-" + what
 		s.startWebhook(stack.WebhookConfig{
 			Name:       name,
-			ConfigYAML: setup{views: []view{{name: "public", backend: backend, rules: classic}}}.yaml(s),
+			ConfigYAML: setup{views: []view{{name: "public", backend: backend, rules: hubRules}}}.yaml(s),
 		})
 		s.startExternalDNS(stack.ExternalDNSConfig{Name: "external-dns-" + what})
-		s.apply(oneShop())
-		s.troubled()
+		s.apply(shopIngress())
+		s.awaitErrors()
 		key := own.key
 		if what == "name" {
 			key = "nobody"
 		}
 		s.logged(s.webhook.Part, key, s.zone)
 	}
-	own.holds("shop", "A")
+	own.answersNow("shop", "A")
 }
 
 func TestZoneMissingOnTheServerIsNamed(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
-	s.start(setup{views: []view{{name: "public", backend: s.bind(), rules: classic, zones: []string{s.zone}}}}, stack.ExternalDNSConfig{})
-	s.apply(oneShop())
+	s.start(setup{views: []view{{name: "public", backend: s.bind(), rules: hubRules, zones: []string{s.zone}}}}, stack.ExternalDNSConfig{})
+	s.apply(shopIngress())
 	bind(s).answers("shop", "A", hub4)
 
 	const missing = "missing.example"
-	s.reload(setup{views: []view{{name: "public", backend: s.bind(), rules: classic, zones: []string{s.zone, missing}}}})
+	s.reload(setup{views: []view{{name: "public", backend: s.bind(), rules: hubRules, zones: []string{s.zone, missing}}}})
 	s.logged(s.webhook.Part, missing)
 	s.apply(ingress{name: "later", class: "nginx", hosts: []string{"later"}, at: []string{"10.1.0.10"}})
 	bind(s).answers("later", "A", hub4) // the other zone continues
-	bind(s).holds("shop", "A", hub4)
+	bind(s).answersNow("shop", "A", hub4)
 }
 
-func TestEtcdPasswordWrong(t *testing.T) {
+func TestWrongEtcdPasswordIsReportedButNotLogged(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
 	own := s.ownEtcd(stack.EtcdConfig{NoSync: true, RootPassword: "correct"})
-	right := setup{views: []view{{name: "public", backend: own.backend, rules: classic}}}
+	right := setup{views: []view{{name: "public", backend: own.backend, rules: hubRules}}}
 	wrong := right
-	wrong.views = []view{{name: "public", backend: strings.Replace(own.backend, "correct", "mistaken", 1), rules: classic}}
+	wrong.views = []view{{name: "public", backend: strings.Replace(own.backend, "correct", "mistaken", 1), rules: hubRules}}
 
 	s.start(wrong, stack.ExternalDNSConfig{})
-	s.apply(oneShop())
-	s.troubled()
+	s.apply(shopIngress())
+	s.awaitErrors()
 	alerttest.Watch(t, "webhook", "SpokednsDenied", s.webhook.Status).Fires()
 	s.logged(s.webhook.Part, "auth")
 	if strings.Contains(s.webhook.LogTail(10_000), "mistaken") {
@@ -112,9 +112,9 @@ func TestEtcdPasswordWrong(t *testing.T) {
 	s.settle()
 }
 
-// CoreDNS fails a whole branch over one value it cannot read. We report it, leave it to its owner, and
-// go on with everything else.
-func TestForeignMalformedKeyInEtcd(t *testing.T) {
+// One malformed value makes CoreDNS fail for a whole subtree. The webhook reports the key, does not change it, and continues with all other
+// names.
+func TestMalformedEtcdKeyIsReportedAndKept(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
 	dns := coreDNS(s)
@@ -126,8 +126,8 @@ func TestForeignMalformedKeyInEtcd(t *testing.T) {
 	_, err = client.Put(s.ctx, key, value)
 	s.must(err)
 
-	s.start(setup{views: []view{{name: "public", backend: s.etcd(), rules: classic}}}, stack.ExternalDNSConfig{})
-	shop := oneShop()
+	s.start(setup{views: []view{{name: "public", backend: s.etcd(), rules: hubRules}}}, stack.ExternalDNSConfig{})
+	shop := shopIngress()
 	s.apply(shop)
 	dns.answers("shop", "A", hub4)
 	s.logged(s.webhook.Part, key)
@@ -141,12 +141,12 @@ func TestForeignMalformedKeyInEtcd(t *testing.T) {
 	}
 }
 
-// Endpoints no API server would let through: external-dns takes them from a connector.
-func TestImpossibleEndpointsStopNobody(t *testing.T) {
+// An API server would reject these endpoints, so external-dns reads them from a connector source.
+func TestInvalidEndpointsDoNotBlockValidOnes(t *testing.T) {
 	t.Parallel()
-	inEveryHome(t, func(t *testing.T, s *site, home home, dns server) {
+	forEachDNSService(t, func(t *testing.T, s *site, svc dnsService, dns server) {
 		const keep = "- action: keep"
-		s.startWebhook(stack.WebhookConfig{ConfigYAML: setup{views: []view{{name: "public", backend: home.backend(s), rules: keep}}}.yaml(s)})
+		s.startWebhook(stack.WebhookConfig{ConfigYAML: setup{views: []view{{name: "public", backend: svc.backend(s), rules: keep}}}.yaml(s)})
 		c := stack.NewConnector(s,
 			record(s, "good", "A", "10.1.0.1"),
 			record(s, strings.Repeat("x", 64), "A", "10.1.0.2"),
@@ -167,7 +167,7 @@ func TestImpossibleEndpointsStopNobody(t *testing.T) {
 		c.Serve(record(s, "good", "A", "10.1.0.9"), record(s, "empty..label", "A", "10.1.0.3"))
 		dns.answers("good", "A", "10.1.0.9")
 		dns.answers("also-good", "CNAME")
-		s.alive()
+		s.checkRunning()
 	})
 }
 
@@ -175,9 +175,9 @@ func TestBadConfigurationOnReloadKeepsTheOld(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
 	dns := bind(s)
-	good := setup{views: []view{{name: "public", backend: s.bind(), rules: classic}}}
+	good := setup{views: []view{{name: "public", backend: s.bind(), rules: hubRules}}}
 	s.start(good, stack.ExternalDNSConfig{})
-	s.apply(oneShop())
+	s.apply(shopIngress())
 	dns.answers("shop", "A", hub4)
 
 	for i, bad := range []struct{ file, named string }{
@@ -190,7 +190,7 @@ func TestBadConfigurationOnReloadKeepsTheOld(t *testing.T) {
 		{"", "views"},
 	} {
 		s.must(os.WriteFile(s.webhook.ConfigFile, []byte(bad.file), 0o600))
-		s.must(stack.Eventually(s.ctx, soon, func(context.Context) error {
+		s.must(stack.Eventually(s.ctx, waitTimeout, func(context.Context) error {
 			if n := s.reloads("failure"); int(n) != i+1 {
 				return fmt.Errorf("after %d wrong files %g are counted", i+1, n)
 			}
@@ -200,20 +200,19 @@ func TestBadConfigurationOnReloadKeepsTheOld(t *testing.T) {
 	}
 	s.apply(ingress{name: "later", class: "nginx", hosts: []string{"later"}, at: []string{"10.1.0.10"}})
 	dns.answers("later", "A", hub4)
-	dns.holds("shop", "A", hub4)
+	dns.answersNow("shop", "A", hub4)
 
 	good.hub = []string{"203.0.113.20"}
 	s.reload(good)
 	dns.answers("shop", "A", "203.0.113.20")
-	s.alive()
+	s.checkRunning()
 }
 
-// What is wrong with a request itself gets a status that says so; what a retry could heal stays in the
-// range external-dns survives.
-func TestMalformedRequests(t *testing.T) {
+// An invalid request gets a 4xx status. If a retry could succeed, the status must be one at which external-dns does not exit.
+func TestMalformedRequestsGetTheRightStatus(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
-	s.startWebhook(stack.WebhookConfig{ConfigYAML: setup{views: []view{{name: "public", backend: s.bind(), rules: classic}}}.yaml(s)})
+	s.startWebhook(stack.WebhookConfig{ConfigYAML: setup{views: []view{{name: "public", backend: s.bind(), rules: hubRules}}}.yaml(s)})
 	const media = "application/external.dns.webhook+json;version=1"
 	huge := strings.NewReader("[" + strings.Repeat(" ", 100<<20) + "]")
 	for _, c := range []struct {
@@ -240,7 +239,7 @@ func TestMalformedRequests(t *testing.T) {
 	s.must(s.webhook.Ready(s.ctx))
 }
 
-// reversed is a name's labels from the root on, as etcd's keys have them.
+// reversed returns a name's labels in reverse order, as in etcd's keys.
 func reversed(name string) string {
 	labels := strings.Split(name, ".")
 	var b strings.Builder

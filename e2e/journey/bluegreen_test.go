@@ -12,14 +12,14 @@ import (
 )
 
 // The steps of docs/moving.md, "From one cluster to the next". Every query is answered with the address of exactly one cluster.
-func TestFromOneClusterToTheNext(t *testing.T) {
+func TestNamesMoveToANewClusterWithoutAGap(t *testing.T) {
 	t.Parallel()
 	const oldAddress, newAddress = "203.0.113.1", "203.0.113.2"
 	blue, green := newSite(t), newSite(t)
 	green.zone = blue.zone
 	dns, hosts := bind(blue), []string{"shop", "api", "www"}
 	config := func(s *site, owner, share, options string) setup {
-		// One API server stands for both clusters.
+		// One API server simulates both clusters.
 		rules := "- {match: {namespaces: [" + s.ns + "]}, action: keep, share: " + share + "}\n- {action: drop}"
 		return setup{views: []view{{name: "public", backend: s.bind(), rules: rules}}, options: s.ownership(owner) + options}
 	}
@@ -53,7 +53,7 @@ func TestFromOneClusterToTheNext(t *testing.T) {
 	green.start(config(green, "green", first(30), ""), stack.ExternalDNSConfig{Owner: "green"})
 	sharedBy("blue", "green")
 	for _, host := range hosts {
-		dns.holds(host, "A", oldAddress)
+		dns.answersNow(host, "A", oldAddress)
 	}
 
 	t.Log("3. the names switch, back, and again")
@@ -76,11 +76,11 @@ func TestFromOneClusterToTheNext(t *testing.T) {
 	blue.startExternalDNS(stack.ExternalDNSConfig{
 		Name: "external-dns-drain", Owner: "blue", Sources: []string{"ingress"}, ExtraArgs: []string{"--label-filter=" + nothing},
 	})
-	blue.must(stack.Eventually(ctx, soon, stack.AnswersOK(http.DefaultClient, blue.webhook.Status+"/readyz?require=drained")))
+	blue.must(stack.Eventually(ctx, waitTimeout, stack.AnswersOK(http.DefaultClient, blue.webhook.Status+"/readyz?require=drained")))
 	blue.dns.Stop()
 	blue.webhook.Stop()
 	sharedBy("green")
-	dns.holds("retired", "A")
+	dns.answersNow("retired", "A")
 
 	t.Log("5. green stops sharing")
 	green.reload(config(green, "green", "null", ""))
@@ -94,13 +94,13 @@ func TestFromOneClusterToTheNext(t *testing.T) {
 	if err := <-queried; err != nil {
 		t.Error(err)
 	}
-	green.alive()
+	green.checkRunning()
 }
 
 // sharedBy waits until exactly these clusters have records in a shared name.
 func (v server) sharedBy(host string, owners ...string) {
 	v.Helper()
-	v.must(stack.Eventually(v.ctx, soon, func(ctx context.Context) error {
+	v.must(stack.Eventually(v.ctx, waitTimeout, func(ctx context.Context) error {
 		values, err := stack.Query(ctx, v.addr, v.name("_shared."+host), "TXT")
 		missing := func(owner string) bool { return !strings.Contains(strings.Join(values, " "), owner) }
 		if err == nil && (len(values) != len(owners) || slices.ContainsFunc(owners, missing)) {

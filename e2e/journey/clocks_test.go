@@ -13,14 +13,14 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// sequence is what a name is answered, each answer once, until the test ends. Who asks for it gets the answer of that moment, too.
-func (v server) sequence(host string) (soFar func() []string) {
+// recordAnswers queries a host until the test ends, and records each change of the answer. soFar queries once more and returns all answers.
+func (v server) recordAnswers(host string) (soFar func() []string) {
 	ctx, stop := context.WithCancel(v.ctx)
-	answers, ask := make(chan []string), make(chan struct{})
+	answers, request := make(chan []string), make(chan struct{})
 	v.Cleanup(stop)
 	go func() {
 		var all []string
-		for asked := false; ctx.Err() == nil; {
+		for requested := false; ctx.Err() == nil; {
 			got, err := stack.Query(ctx, v.addr, v.name(host), "A")
 			is := strings.Join(got, " ")
 			if err != nil {
@@ -29,24 +29,24 @@ func (v server) sequence(host string) (soFar func() []string) {
 			if ctx.Err() == nil && (len(all) == 0 || all[len(all)-1] != is) {
 				all = append(all, is)
 			}
-			if asked {
+			if requested {
 				answers <- slices.Clone(all)
 			}
-			asked = false
+			requested = false
 			select {
 			case <-ctx.Done():
-			case <-ask:
-				asked = true
+			case <-request:
+				requested = true
 			case <-time.After(10 * time.Millisecond):
 			}
 		}
 	}()
-	return func() []string { ask <- struct{}{}; return <-answers }
+	return func() []string { request <- struct{}{}; return <-answers }
 }
 
-// wholeSite runs everything that a site with a changing address has: who tells the address, ipcontroller, webhook and external-dns. Without
-// programs and clocks they are the usual ones.
-func (s *site) wholeSite(
+// startWithIPController starts address providers, the ipcontroller, the webhook and external-dns. If programs and clocks are nil, it uses
+// the normal binaries and the real time.
+func (s *site) startWithIPController(
 	c stack.SiteConfig, at string, programs map[string]string, clocks map[string]stack.Clock, args ...string,
 ) (*stack.Site, *stack.IPController) {
 	s.Helper()
@@ -65,19 +65,19 @@ func (s *site) wholeSite(
 	})
 	s.must(err)
 	s.startAtWAN(atWAN{backend: s.bind(), program: programs["webhook"], env: []string{clocks["webhook"].Env()}}, stack.ExternalDNSConfig{})
-	s.apply(oneShop())
+	s.apply(shopIngress())
 	return internet, controller
 }
 
-// The line is down for a while, so that the router has no address. DNS keeps the old one, and has the new one when there is one.
-func TestARouterHasNoAddressForAWhile(t *testing.T) {
+// The Internet connection is down for a while, and then returns with a new address.
+func TestAddressIsKeptWhileTheRouterHasNone(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
 	dns := bind(s)
 	const before, after = "8.8.4.4", "9.9.9.10"
-	internet, _ := s.wholeSite(stack.SiteConfig{Router: true}, before, nil, nil)
+	internet, _ := s.startWithIPController(stack.SiteConfig{Router: true}, before, nil, nil)
 	dns.answers("shop", "A", before)
-	answered := dns.sequence("shop")
+	answered := dns.recordAnswers("shop")
 	internet.Router.Say(netip.IPv4Unspecified())
 	internet.Down()
 	time.Sleep(80 * time.Second)
@@ -91,8 +91,8 @@ func TestARouterHasNoAddressForAWhile(t *testing.T) {
 	}
 }
 
-// A site whose clocks are wrong, jump and are set right, while its address changes: DNS follows, and what the site has lost never returns.
-func TestClocksAreWrong(t *testing.T) {
+// The clocks jump and are corrected while the site's address changes. A previous address must never be published again.
+func TestDNSFollowsTheAddressDespiteWrongClocks(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
 	clocks := map[string]stack.Clock{}
@@ -109,11 +109,11 @@ func TestClocksAreWrong(t *testing.T) {
 		s.must(clocks[name].Set(ahead))
 	}
 	addresses := []string{"8.8.4.4", "9.9.9.10", "5.9.10.11", "81.2.69.142", "81.2.69.160", "89.160.20.112"}
-	internet, controller := s.wholeSite(stack.SiteConfig{}, addresses[0], programs,
+	internet, controller := s.startWithIPController(stack.SiteConfig{}, addresses[0], programs,
 		clocks, "--canary=500ms", "--confirm=200ms", "--per-operator=1000000")
 	dns := bind(s)
 	dns.answers("shop", "A", addresses[0])
-	answered := dns.sequence("shop")
+	answered := dns.recordAnswers("shop")
 	moves := func(i int) {
 		t.Helper()
 		answered() // On a busy machine, the address before would be missing otherwise.
@@ -121,8 +121,8 @@ func TestClocksAreWrong(t *testing.T) {
 	}
 	wrong := func(want float64) {
 		t.Helper()
-		s.must(stack.Eventually(s.ctx, soon, func(context.Context) error {
-			if is := s.counted("spokedns_wan_ip_clock_wrong"); is != want {
+		s.must(stack.Eventually(s.ctx, waitTimeout, func(context.Context) error {
+			if is := s.metric("spokedns_wan_ip_clock_wrong"); is != want {
 				return fmt.Errorf("spokedns_wan_ip_clock_wrong is %g, want %g", is, want)
 			}
 			return nil
@@ -135,7 +135,7 @@ func TestClocksAreWrong(t *testing.T) {
 	set("ipcontroller", time.Hour)
 	set("webhook", time.Hour)
 	moves(2)
-	s.must(stack.Eventually(s.ctx, soon, func(ctx context.Context) error {
+	s.must(stack.Eventually(s.ctx, waitTimeout, func(ctx context.Context) error {
 		raw, err := controller.Raw(ctx)
 		if err == nil && raw.IPv4.IP != addresses[2] {
 			err = fmt.Errorf("the ipcontroller has %s", raw.IPv4.IP)
@@ -146,8 +146,8 @@ func TestClocksAreWrong(t *testing.T) {
 	set("ipcontroller", 0)
 	set("webhook", 0)
 	dns.answers("shop", "A", addresses[2])
-	time.Sleep(30 * time.Second) // for what was remembered to come back
-	dns.holds("shop", "A", addresses[2])
+	time.Sleep(30 * time.Second) // time in which a cached previous address could reappear
+	dns.answersNow("shop", "A", addresses[2])
 
 	// Only the clock of the ipcontroller is ahead, then behind.
 	for i, ahead := range []time.Duration{time.Hour, -time.Hour} {

@@ -11,8 +11,8 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// crowd is n hosts, the i-th at its own address.
-func crowd(s *site, n int) []*endpoint.Endpoint {
+// manyHosts returns n endpoints with distinct names and addresses.
+func manyHosts(s *site, n int) []*endpoint.Endpoint {
 	all := make([]*endpoint.Endpoint, n)
 	for i := range all {
 		all[i] = record(s, fmt.Sprintf("h%06d", i), "A", fmt.Sprintf("10.%d.%d.%d", 100+i>>16, i>>8&255, i&255))
@@ -20,8 +20,8 @@ func crowd(s *site, n int) []*endpoint.Endpoint {
 	return all
 }
 
-// arrived is how many of 40 hosts spread over the crowd answer.
-func (v server) arrived(ctx context.Context, n int) (int, error) {
+// countPublished queries 40 evenly spaced names of manyHosts, and returns how many of them resolve.
+func (v server) countPublished(ctx context.Context, n int) (int, error) {
 	const samples = 40
 	arrived := 0
 	for k := range samples {
@@ -34,11 +34,11 @@ func (v server) arrived(ctx context.Context, n int) (int, error) {
 	return arrived, nil
 }
 
-// arrive waits until some of the crowd answer, or all.
-func (v server) arrive(n int, all bool, within time.Duration) {
+// awaitPublished waits until at least one of the sampled names resolves, or all of them if all is set.
+func (v server) awaitPublished(n int, all bool, within time.Duration) {
 	v.Helper()
 	v.must(stack.Eventually(v.ctx, within, func(ctx context.Context) error {
-		arrived, err := v.arrived(ctx, n)
+		arrived, err := v.countPublished(ctx, n)
 		if err == nil && (arrived == 0 || all && arrived < 40) {
 			err = fmt.Errorf("%d of 40 samples have arrived", arrived)
 		}
@@ -46,72 +46,70 @@ func (v server) arrive(n int, all bool, within time.Duration) {
 	}))
 }
 
-// halfway checks that not all of the crowd answer: that what happened now happened in the middle.
-func (v server) halfway(n int) {
+// checkIncomplete checks that some sampled names are still missing, which shows that the apply was interrupted.
+func (v server) checkIncomplete(n int) {
 	v.Helper()
-	arrived, err := v.arrived(v.ctx, n)
+	arrived, err := v.countPublished(v.ctx, n)
 	v.must(err)
 	if arrived == 40 {
-		v.Error("everything had arrived: this was not in the middle")
+		v.Error("all names are published: the apply was not interrupted")
 	}
 }
 
-// The webhook dies in the middle of an apply, and external-dns with it. Both come back, as Kubernetes
-// would bring them, and finish the work.
-func TestWebhookKilledInTheMiddle(t *testing.T) {
+// The webhook is killed during an apply, and external-dns stops too. The test restarts both, as Kubernetes would.
+func TestApplyResumesAfterAWebhookCrash(t *testing.T) {
 	t.Parallel()
-	for _, home := range homes() {
-		t.Run(home.name, func(t *testing.T) {
+	for _, svc := range dnsServices() {
+		t.Run(svc.name, func(t *testing.T) {
 			t.Parallel()
 			const n = 20_000
 			s := newSite(t)
-			dns := home.in(s)
+			dns := svc.in(s)
 			config := stack.WebhookConfig{
-				ConfigYAML: setup{views: []view{{name: "public", backend: home.farAway(s), rules: "- action: keep"}}}.yaml(s),
+				ConfigYAML: setup{views: []view{{name: "public", backend: svc.slowBackend(s), rules: "- action: keep"}}}.yaml(s),
 			}
 			s.startWebhook(config)
 			c := stack.NewConnector(s, record(s, "before", "A", "10.1.0.1"))
 			s.startExternalDNS(c.ExternalDNS())
 			dns.answers("before", "A", "10.1.0.1")
 
-			c.Serve(append(crowd(s, n), record(s, "before", "A", "10.1.0.1"))...)
-			dns.arrive(n, false, soon)
+			c.Serve(append(manyHosts(s, n), record(s, "before", "A", "10.1.0.1"))...)
+			dns.awaitPublished(n, false, waitTimeout)
 			s.webhook.Kill()
 			s.dns.Stop()
-			dns.halfway(n)
-			dns.holds("before", "A", "10.1.0.1")
+			dns.checkIncomplete(n)
+			dns.answersNow("before", "A", "10.1.0.1")
 
 			config.APIPort, config.Name = s.webhook.APIPort, "webhook-again"
 			s.startWebhook(config)
 			again := c.ExternalDNS()
 			again.Name = "external-dns-again"
 			s.startExternalDNS(again)
-			dns.arrive(n, true, 2*time.Minute)
+			dns.awaitPublished(n, true, 2*time.Minute)
 			s.settle()
-			dns.holds("before", "A", "10.1.0.1")
+			dns.answersNow("before", "A", "10.1.0.1")
 		})
 	}
 }
 
-// The DNS server goes away in the middle of an apply and comes back.
-func TestServerStoppedInTheMiddle(t *testing.T) {
+func TestApplyResumesAfterADNSServerRestart(t *testing.T) {
 	t.Parallel()
 	const n = 20_000
 	run := func(t *testing.T, s *site, own *ownServer) {
 		s.startWebhook(stack.WebhookConfig{
-			ConfigYAML: setup{views: []view{{name: "public", backend: own.farAway, rules: "- action: keep"}}}.yaml(s),
+			ConfigYAML: setup{views: []view{{name: "public", backend: own.slowBackend, rules: "- action: keep"}}}.yaml(s),
 		})
 		before := record(s, "before", "A", "10.1.0.1")
 		c := stack.NewConnector(s, before)
 		s.startExternalDNS(c.ExternalDNS())
 		own.answers("before", "A", "10.1.0.1")
-		c.Serve(append(crowd(s, n), before)...)
-		own.arrive(n, false, soon)
+		c.Serve(append(manyHosts(s, n), before)...)
+		own.awaitPublished(n, false, waitTimeout)
 		own.stop()
-		s.troubled()
+		s.awaitErrors()
 		own.restart()
-		own.arrive(n, true, 2*time.Minute)
-		own.holds("before", "A", "10.1.0.1")
+		own.awaitPublished(n, true, 2*time.Minute)
+		own.answersNow("before", "A", "10.1.0.1")
 		s.settle()
 	}
 	t.Run("BIND", func(t *testing.T) {
@@ -126,22 +124,21 @@ func TestServerStoppedInTheMiddle(t *testing.T) {
 	})
 }
 
-// 100,000 names at once, over a link on which they take longer than external-dns waits for one call: the
-// work is done in durable steps, each answered before external-dns would hang up, and carried on by its
-// next loop.
-func TestAHundredThousandNamesAgainstTheTimeLimit(t *testing.T) {
-	for _, home := range homes() {
-		t.Run(home.name, func(t *testing.T) {
+// The link is so slow that 100,000 names take longer than external-dns's request timeout. The webhook must write a part of them and respond
+// before the timeout. The next synchronization continues from there.
+func TestLargeApplyIsSpreadOverSynchronizations(t *testing.T) {
+	for _, svc := range dnsServices() {
+		t.Run(svc.name, func(t *testing.T) {
 			const n = 100_000
 			s := newSite(t)
-			dns := home.in(s)
+			dns := svc.in(s)
 			s.startWebhook(stack.WebhookConfig{
-				ConfigYAML: setup{views: []view{{name: "public", backend: home.farAway(s), rules: "- action: keep"}}}.yaml(s),
+				ConfigYAML: setup{views: []view{{name: "public", backend: svc.slowBackend(s), rules: "- action: keep"}}}.yaml(s),
 			})
-			c := stack.NewConnector(s, crowd(s, n)...)
+			c := stack.NewConnector(s, manyHosts(s, n)...)
 			s.startExternalDNS(c.ExternalDNS())
-			dns.arrive(n, true, 5*time.Minute)
-			s.alive()
+			dns.awaitPublished(n, true, 5*time.Minute)
+			s.checkRunning()
 			s.settle()
 			l := s.loops()
 			if l.Errors == 0 {

@@ -8,17 +8,17 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// Records written down in a DNSEndpoint: types that are no addresses pass untouched, whatever the rules.
-func TestDNSEndpoint(t *testing.T) {
+// The rules do not rewrite MX, SRV and TXT records.
+func TestDNSEndpointRecordsArePublished(t *testing.T) {
 	t.Parallel()
-	inEveryHome(t, func(t *testing.T, s *site, home home, dns server) {
-		// The crd source of v0.21 refuses an SRV target that ends with a dot, and a later step every
-		// other one: SRV comes in beside it.
+	forEachDNSService(t, func(t *testing.T, s *site, svc dnsService, dns server) {
+		// The crd source of v0.21 rejects SRV targets with a trailing dot, and a later step rejects those without one. The SRV record therefore
+		// comes from a connector source.
 		sip := stack.NewConnector(s, record(s, "_sip._tcp", "SRV", "10 60 5060 sip.example.net."))
 		x := sip.ExternalDNS()
 		x.Sources = append(x.Sources, "crd")
 		x.ExtraArgs = append(x.ExtraArgs, managed("A", "AAAA", "CNAME", "MX", "SRV", "TXT")...)
-		s.start(setup{views: []view{{name: "public", backend: home.backend(s), rules: classic}}}, x)
+		s.start(setup{views: []view{{name: "public", backend: svc.backend(s), rules: hubRules}}}, x)
 		mail := &endpoint.Endpoint{DNSName: "mail", RecordType: "MX", Targets: endpoint.Targets{"10 " + s.name("mx1"), "20 " + s.name("mx2")}}
 		s.apply(dnsEndpoint{name: "records", records: []*endpoint.Endpoint{
 			mail,
@@ -29,7 +29,7 @@ func TestDNSEndpoint(t *testing.T) {
 		dns.answers("_sip._tcp", "SRV", "10 60 5060 sip.example.net")
 		dns.answers("note", "TXT", "v=spf1 -all")
 		dns.answers("host", "A", hub4)
-		dns.holdsTTL("host", "A", "2m")
+		dns.checkTTL("host", "A", "2m")
 
 		mail.Targets = endpoint.Targets{"10 " + s.name("mx3")}
 		s.apply(dnsEndpoint{name: "records", records: []*endpoint.Endpoint{mail}})
@@ -39,21 +39,20 @@ func TestDNSEndpoint(t *testing.T) {
 		dns.answers("host", "A")
 		s.settle()
 		s.staysSettled(3)
-		s.alive()
+		s.checkRunning()
 	})
 }
 
-// The zone's own name works in both; wildcards only where the server can answer them, and where it
-// cannot they are refused with a reason and stop nobody else.
-func TestApexAndWildcard(t *testing.T) {
+// The apex works in both backends. If a backend does not support wildcards, the webhook logs them and publishes the other names.
+func TestApexAndSupportedWildcardsArePublished(t *testing.T) {
 	t.Parallel()
-	inEveryHome(t, func(t *testing.T, s *site, home home, dns server) {
-		s.start(setup{views: []view{{name: "public", backend: home.backend(s), rules: classic}}}, stack.ExternalDNSConfig{})
+	forEachDNSService(t, func(t *testing.T, s *site, svc dnsService, dns server) {
+		s.start(setup{views: []view{{name: "public", backend: svc.backend(s), rules: hubRules}}}, stack.ExternalDNSConfig{})
 
 		s.apply(ingress{name: "all", class: "nginx", hosts: []string{"@", "*.apps", "www"}, at: []string{"10.1.0.10"}})
 		dns.answers("@", "A", hub4)
 		dns.answers("www", "A", hub4)
-		if home.wildcards {
+		if svc.wildcards {
 			dns.answers("anything.apps", "A", hub4)
 		} else {
 			s.logged(s.webhook.Part, "*.apps."+s.zone)
@@ -65,7 +64,7 @@ func TestApexAndWildcard(t *testing.T) {
 		dns.answers("@", "A")
 		dns.answers("anything.apps", "A")
 		s.settle()
-		s.alive()
+		s.checkRunning()
 	})
 }
 

@@ -20,7 +20,7 @@ func TestInternalNamesStayInternalWhileTheyMoveToHTTPRoutes(t *testing.T) {
 	public, internal := bind(s), own.server
 	const publicIngress, internalIngress, publicGateway, internalGateway = "10.1.0.10", "10.1.0.11", "10.1.0.20", "10.1.0.21"
 	var shops, admins []string
-	var ingresses, routes []claimant
+	var ingresses, routes []testObject
 	for i := range 20 {
 		shop, admin := fmt.Sprintf("shop%d", i), fmt.Sprintf("admin%d", i)
 		shops, admins = append(shops, shop), append(admins, admin)
@@ -86,5 +86,5 @@ func TestInternalNamesStayInternalWhileTheyMoveToHTTPRoutes(t *testing.T) {
 	s.staysSettled(3)
 	stop()
 	s.must(clients.Wait())
-	s.alive()
+	s.checkRunning()
 }

@@ -9,41 +9,40 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// Nobody keeps the ConfigMap: the webhook finds the address out itself, by the same quorum. It never writes, and
-// believes the ConfigMap as soon as there is one.
-func TestTheWebhookDetectsWhileNobodyElseDoes(t *testing.T) {
+// The webhook uses the same quorum as the ipcontroller. It never writes the ConfigMap, and uses it as soon as it exists.
+func TestWebhookDetectsTheAddressWithoutAConfigMap(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
 	dns := bind(s)
-	operators, err := stack.NewSite(s.own.Dir, stack.SiteConfig{}, netip.MustParseAddr(firstWAN4))
+	providers, err := stack.NewSite(s.own.Dir, stack.SiteConfig{}, netip.MustParseAddr(firstWAN4))
 	s.must(err)
-	t.Cleanup(operators.Close)
-	operators.Lie(netip.MustParseAddr("1.2.3.4"), 1) // one of five, which must not matter
+	t.Cleanup(providers.Close)
+	providers.Lie(netip.MustParseAddr("1.2.3.4"), 1) // one of five, which must not matter
 	var sources []string
-	for _, arg := range operators.Args() {
+	for _, arg := range providers.Args() {
 		if source, ok := strings.CutPrefix(arg, "--ipv4-sources="); ok {
 			sources = append(sources, "'"+source+"'")
 		}
 	}
-	s.apply(oneShop())
+	s.apply(shopIngress())
 	s.startAtWAN(atWAN{
 		backend: s.bind(), detect: "{sources: [" + strings.Join(sources, ", ") + "]}",
-		env: []string{"SSL_CERT_FILE=" + operators.CAFile},
+		env: []string{"SSL_CERT_FILE=" + providers.CAFile},
 	}, stack.ExternalDNSConfig{})
 	dns.answers("shop", "A", firstWAN4)
 	s.settle()
 	s.staysSettled(2)
 
-	s.wan(secondWAN4, "", time.Now())
+	s.writeWAN(secondWAN4, "", time.Now())
 	dns.answers("shop", "A", secondWAN4)
 	s.settle()
 
-	s.alive()
-	asked := 0
-	for _, n := range operators.Asked() {
-		asked += n
+	s.checkRunning()
+	queries := 0
+	for _, n := range providers.Asked() {
+		queries += n
 	}
-	if rounds := asked / len(operators.Asked()); rounds > 3 {
-		t.Errorf("the operators were asked in %d rounds, want two for a first address", rounds)
+	if rounds := queries / len(providers.Asked()); rounds > 3 {
+		t.Errorf("the providers were queried in %d rounds, want two for a first address", rounds)
 	}
 }

@@ -6,10 +6,10 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-func TestHTTPRouteByGatewayClass(t *testing.T) {
+func TestRulesMatchHTTPRoutesByGatewayClass(t *testing.T) {
 	t.Parallel()
-	inEveryHome(t, func(t *testing.T, s *site, home home, dns server) {
-		s.start(setup{views: []view{{name: "public", backend: home.backend(s), rules: `
+	forEachDNSService(t, func(t *testing.T, s *site, svc dnsService, dns server) {
+		s.start(setup{views: []view{{name: "public", backend: svc.backend(s), rules: `
 - match: {gatewayClasses: [envoy-internal]}
   action: keep
 - match: {kinds: [httproute]}
@@ -32,6 +32,6 @@ func TestHTTPRouteByGatewayClass(t *testing.T) {
 		s.remove(api)
 		dns.answers("api", "A")
 		s.settle()
-		s.alive()
+		s.checkRunning()
 	})
 }

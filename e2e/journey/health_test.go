@@ -9,8 +9,8 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// pods makes what is behind a Service ready or not, as the cluster's controllers would say it.
-func (s *site) pods(service string, ready bool) {
+// setPodsReady writes a Service's EndpointSlice, as the cluster's controllers would.
+func (s *site) setPodsReady(service string, ready bool) {
 	s.Helper()
 	s.must(s.shared.api.ApplyYAML(s.ctx, fmt.Sprintf(`
 apiVersion: discovery.k8s.io/v1
@@ -21,17 +21,17 @@ endpoints: [{addresses: [10.0.0.1], conditions: {ready: %t}}]
 `, s.ns, service, ready)))
 }
 
-// Three clusters have one name, and an external-dns each that looks once in ten minutes. One loses its pods, one is new, and one loses its
-// line to the DNS server: the others are answered, until it is back.
+// Three clusters share a name, and their external-dns instances synchronize only at the start. One cluster loses its pods, one joins
+// without ready pods, and one loses its connection to the DNS server. Each is missing from the answer until it recovers.
 func TestAnswersFollowReadiness(t *testing.T) {
 	t.Parallel()
-	inEveryHome(t, func(t *testing.T, blue *site, home home, dns server) {
+	forEachDNSService(t, func(t *testing.T, blue *site, svc dnsService, dns server) {
 		green, red := newSite(t), newSite(t)
 		green.zone, red.zone = blue.zone, blue.zone
 		start := func(s *site, owner, address, backend string) {
 			s.Helper()
 			config := setup{
-				// One API server stands for all clusters, and each sees the Services of the others.
+				// One API server simulates all clusters, so each sees the Services of the others.
 				views: []view{{
 					name:    "public",
 					backend: backend,
@@ -42,49 +42,49 @@ func TestAnswersFollowReadiness(t *testing.T) {
 			}
 			s.apply(service{name: "shop", hosts: []string{"shop"}, at: []string{address}})
 			s.startWebhook(stack.WebhookConfig{ConfigYAML: config.yaml(s)})
-			s.startExternalDNS(stack.ExternalDNSConfig{Owner: owner, Interval: rarely})
+			s.startExternalDNS(stack.ExternalDNSConfig{Owner: owner, Interval: onlyAtStart})
 		}
-		line := newLine(blue, home.address(blue))
-		blue.pods("shop", true)
-		green.pods("shop", true)
-		start(blue, "blue", "203.0.113.1", home.over(blue, line.address))
+		link := newProxy(blue, svc.address(blue))
+		blue.setPodsReady("shop", true)
+		green.setPodsReady("shop", true)
+		start(blue, "blue", "203.0.113.1", svc.backendVia(blue, link.address))
 		dns.answers("shop", "A", "203.0.113.1")
-		start(green, "green", "203.0.113.2", home.backend(green))
+		start(green, "green", "203.0.113.2", svc.backend(green))
 		dns.answers("shop", "A", "203.0.113.1", "203.0.113.2")
 
-		green.pods("shop", false)
+		green.setPodsReady("shop", false)
 		dns.answers("shop", "A", "203.0.113.1")
-		green.pods("shop", true)
+		green.setPodsReady("shop", true)
 		dns.answers("shop", "A", "203.0.113.1", "203.0.113.2")
 
-		red.pods("shop", false)
-		start(red, "red", "203.0.113.3", home.backend(red))
-		red.looked(0, 1)
-		dns.holds("shop", "A", "203.0.113.1", "203.0.113.2")
-		red.pods("shop", true)
+		red.setPodsReady("shop", false)
+		start(red, "red", "203.0.113.3", svc.backend(red))
+		red.awaitSyncs(0, 1)
+		dns.answersNow("shop", "A", "203.0.113.1", "203.0.113.2")
+		red.setPodsReady("shop", true)
 		dns.answers("shop", "A", "203.0.113.1", "203.0.113.2", "203.0.113.3")
 
-		line.silent.Store(true)
+		link.stalled.Store(true)
 		dns.answers("shop", "A", "203.0.113.2", "203.0.113.3")
-		line.silent.Store(false)
+		link.stalled.Store(false)
 		dns.answers("shop", "A", "203.0.113.1", "203.0.113.2", "203.0.113.3")
-		blue.pods("shop", false)
-		green.pods("shop", false)
+		blue.setPodsReady("shop", false)
+		green.setPodsReady("shop", false)
 		dns.answers("shop", "A", "203.0.113.3")
-		red.pods("shop", false)
-		for range 15 { // an answer stays, although nobody is ready
+		red.setPodsReady("shop", false)
+		for range 15 { // the answer must not be empty, although no cluster is ready
 			time.Sleep(time.Second)
 			if got, err := stack.Query(t.Context(), dns.addr, dns.name("shop"), "A"); err != nil || len(got) == 0 {
-				t.Errorf("nobody is ready: %q, %v", got, err)
+				t.Errorf("want an answer although no cluster is ready, got %q, %v", got, err)
 			}
 		}
 		for _, s := range []*site{blue, green, red} {
-			s.alive()
+			s.checkRunning()
 		}
 	})
 }
 
-// listen takes connections at an address until the test ends.
+// listen listens on a TCP address until the test ends.
 func (s *site) listen(address string) net.Listener {
 	s.Helper()
 	l, err := new(net.ListenConfig).Listen(s.ctx, "tcp", address)
@@ -93,29 +93,29 @@ func (s *site) listen(address string) net.Listener {
 	return l
 }
 
-// A hub has two addresses, of which one fails and comes back, while external-dns looks once in ten minutes.
-func TestAnAddressOfTheHubFails(t *testing.T) {
+// Both addresses of the hub fail, one after the other. external-dns synchronizes only at the start.
+func TestFailedHubAddressIsRemoved(t *testing.T) {
 	t.Parallel()
-	inEveryHome(t, func(t *testing.T, s *site, home home, dns server) {
+	forEachDNSService(t, func(t *testing.T, s *site, svc dnsService, dns server) {
 		one := s.listen("127.0.0.2:0")
 		_, port, _ := net.SplitHostPort(one.Addr().String())
 		two := s.listen("127.0.0.3:" + port)
 		s.apply(hundredHosts(0))
 		s.start(setup{
-			views: []view{{name: "public", backend: home.backend(s), rules: "- {action: rewrite, target: hub, ttl: 2s}"}},
+			views: []view{{name: "public", backend: svc.backend(s), rules: "- {action: rewrite, target: hub, ttl: 2s}"}},
 			hub:   []string{"127.0.0.2", "127.0.0.3"}, check: "{tcp: " + port + ", every: 1s}",
 			options: "externalDNS: {txtOwnerID: e2e, txtPrefix: '_owner-%{record_type}.'}\n",
-		}, stack.ExternalDNSConfig{Interval: rarely})
+		}, stack.ExternalDNSConfig{Interval: onlyAtStart})
 		dns.answers("shop0", "A", "127.0.0.2", "127.0.0.3")
 		s.must(two.Close())
 		for _, host := range []string{"shop0", "shop99"} {
 			dns.answers(host, "A", "127.0.0.2")
 		}
-		s.must(one.Close()) // the last one stays
-		dns.holds("shop0", "A", "127.0.0.2")
+		s.must(one.Close()) // the last address is never removed
+		dns.answersNow("shop0", "A", "127.0.0.2")
 		if loops := s.loops(); loops.Begun != 1 {
-			t.Errorf("external-dns looked %g times, want once, at the start", loops.Begun)
+			t.Errorf("external-dns synchronized %g times, want once, at the start", loops.Begun)
 		}
-		s.alive()
+		s.checkRunning()
 	})
 }

@@ -7,10 +7,10 @@ import (
 )
 
 // The classic hub and spoke, in BIND and in etcd behind CoreDNS.
-func TestIngressGoesToTheHubAndTheInternalClassStays(t *testing.T) {
+func TestOnlyPublicIngressesGetTheHubAddress(t *testing.T) {
 	t.Parallel()
-	inEveryHome(t, func(t *testing.T, s *site, home home, dns server) {
-		s.start(setup{views: []view{{name: "public", backend: home.backend(s), rules: classic}}}, stack.ExternalDNSConfig{})
+	forEachDNSService(t, func(t *testing.T, s *site, svc dnsService, dns server) {
+		s.start(setup{views: []view{{name: "public", backend: svc.backend(s), rules: hubRules}}}, stack.ExternalDNSConfig{})
 
 		s.apply(
 			ingress{name: "shop", class: "nginx", hosts: []string{"shop"}, at: []string{"10.1.0.10"}},
@@ -25,16 +25,15 @@ func TestIngressGoesToTheHubAndTheInternalClassStays(t *testing.T) {
 		dns.answers("old-admin", "A", "10.1.0.11")
 		dns.answers("old-shop", "A", hub4)
 		s.settle()
-		s.alive()
+		s.checkRunning()
 	})
 }
 
-// An Ingress without a class has the default one, also when that is chosen later. Not parallel: the
-// default class is the whole cluster's.
-func TestIngressOfTheDefaultClass(t *testing.T) {
+// The default class also applies if it is set later. The test is not parallel, because the default class affects the whole cluster.
+func TestIngressWithoutAClassUsesTheDefault(t *testing.T) {
 	s := newSite(t)
 	dns := bind(s)
-	s.start(setup{views: []view{{name: "public", backend: s.bind(), rules: classic}}}, stack.ExternalDNSConfig{})
+	s.start(setup{views: []view{{name: "public", backend: s.bind(), rules: hubRules}}}, stack.ExternalDNSConfig{})
 
 	s.apply(ingress{name: "shop", hosts: []string{"shop"}, at: []string{"10.1.0.11"}})
 	dns.answers("shop", "A", hub4)
@@ -45,13 +44,13 @@ func TestIngressOfTheDefaultClass(t *testing.T) {
 	dns.answers("shop", "A", "10.1.0.11")
 }
 
-// external-dns merges Ingresses that share a host and tells the webhook about one of them, chosen by
-// chance in every loop. The answer must not depend on that.
+// external-dns merges Ingresses that share a host, and names a random one of them to the webhook in each synchronization. The answer must
+// not depend on that choice.
 func TestSharedHostIsStable(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
 	dns := bind(s)
-	s.start(setup{views: []view{{name: "public", backend: s.bind(), rules: classic}}}, stack.ExternalDNSConfig{})
+	s.start(setup{views: []view{{name: "public", backend: s.bind(), rules: hubRules}}}, stack.ExternalDNSConfig{})
 
 	outside := ingress{name: "outside", class: "nginx", hosts: []string{"shop"}, at: []string{"10.1.0.10"}}
 	inside := ingress{name: "inside", class: "nginx-internal", hosts: []string{"shop"}, at: []string{"10.1.0.11"}}
@@ -59,7 +58,7 @@ func TestSharedHostIsStable(t *testing.T) {
 	dns.answers("shop", "A", hub4)
 	s.settle()
 	s.staysSettled(10)
-	dns.holds("shop", "A", hub4)
+	dns.answersNow("shop", "A", hub4)
 
 	s.remove(outside)
 	dns.answers("shop", "A", "10.1.0.11")
@@ -68,10 +67,10 @@ func TestSharedHostIsStable(t *testing.T) {
 	dns.answers("shop", "A", hub4)
 }
 
-func TestIngressLifecycle(t *testing.T) {
+func TestRecordsFollowIngressChanges(t *testing.T) {
 	t.Parallel()
-	inEveryHome(t, func(t *testing.T, s *site, home home, dns server) {
-		s.start(setup{views: []view{{name: "public", backend: home.backend(s), rules: classic}}}, stack.ExternalDNSConfig{})
+	forEachDNSService(t, func(t *testing.T, s *site, svc dnsService, dns server) {
+		s.start(setup{views: []view{{name: "public", backend: svc.backend(s), rules: hubRules}}}, stack.ExternalDNSConfig{})
 
 		admin := ingress{name: "admin", class: "nginx-internal", hosts: []string{"admin"}, at: []string{"10.1.0.11"}}
 		s.apply(admin)
@@ -93,12 +92,12 @@ func TestIngressLifecycle(t *testing.T) {
 	})
 }
 
-// A dual-stack load balancer behind a dual-stack hub gets both of the hub's addresses, behind an
-// IPv4-only hub only that: a private IPv6 address must not leak.
-func TestDualStack(t *testing.T) {
+// A dual-stack load balancer gets both addresses of a dual-stack hub. With an IPv4-only hub it gets no AAAA record, because its private
+// IPv6 address must not leak.
+func TestDualStackNamesGetOnlyTheHubsFamilies(t *testing.T) {
 	t.Parallel()
-	inEveryHome(t, func(t *testing.T, s *site, home home, dns server) {
-		both := setup{hub: []string{hub4, hub6}, views: []view{{name: "public", backend: home.backend(s), rules: classic}}}
+	forEachDNSService(t, func(t *testing.T, s *site, svc dnsService, dns server) {
+		both := setup{hub: []string{hub4, hub6}, views: []view{{name: "public", backend: svc.backend(s), rules: hubRules}}}
 		s.start(both, stack.ExternalDNSConfig{})
 
 		s.apply(
@@ -113,19 +112,19 @@ func TestDualStack(t *testing.T) {
 		both.hub = []string{hub4}
 		s.reload(both)
 		dns.answers("shop", "AAAA")
-		dns.holds("shop", "A", hub4)
-		dns.holds("admin", "AAAA", "fd00:1::11")
+		dns.answersNow("shop", "A", hub4)
+		dns.answersNow("admin", "AAAA", "fd00:1::11")
 		s.settle()
 	})
 }
 
-func TestOverridesByAnnotation(t *testing.T) {
+func TestAnnotationsOverrideRulesUnlessDisabled(t *testing.T) {
 	t.Parallel()
 	const prefix = "external-dns.alpha.kubernetes.io/"
 	s := newSite(t)
 	public, internal := bind(s), coreDNS(s)
 	both := setup{views: []view{
-		{name: "public", backend: s.bind(), rules: classic},
+		{name: "public", backend: s.bind(), rules: hubRules},
 		{name: "internal", backend: s.etcd(), rules: "- action: keep"},
 	}}
 	s.start(both, stack.ExternalDNSConfig{})
@@ -148,8 +147,8 @@ func TestOverridesByAnnotation(t *testing.T) {
 	public.answers("brief", "A", hub4)
 	public.answers("seed", "CNAME", "edge.example.net")
 	s.settle()
-	public.holds("private", "A")
-	public.holdsTTL("brief", "A", "30s")
+	public.answersNow("private", "A")
+	public.checkTTL("brief", "A", "30s")
 
 	both.overrides = "{target: false, view: false, ttl: false}"
 	s.reload(both)
@@ -157,22 +156,22 @@ func TestOverridesByAnnotation(t *testing.T) {
 	public.answers("private", "A", hub4)
 	public.answers("seed", "A", hub4)
 	s.settle()
-	public.holds("seed", "CNAME")
-	public.holdsTTL("brief", "A", "1m")
+	public.answersNow("seed", "CNAME")
+	public.checkTTL("brief", "A", "1m")
 }
 
-// A hub that is known by name: addresses become an alias, except where there can be none.
-func TestHubWithAName(t *testing.T) {
+// The apex cannot have a CNAME record, so it is not published.
+func TestHubHostNameIsPublishedAsCNAME(t *testing.T) {
 	t.Parallel()
-	inEveryHome(t, func(t *testing.T, s *site, home home, dns server) {
-		c := setup{hub: []string{"edge.example.net"}, views: []view{{name: "public", backend: home.backend(s), rules: classic}}}
+	forEachDNSService(t, func(t *testing.T, s *site, svc dnsService, dns server) {
+		c := setup{hub: []string{"edge.example.net"}, views: []view{{name: "public", backend: svc.backend(s), rules: hubRules}}}
 		s.start(c, stack.ExternalDNSConfig{})
 		s.apply(ingress{name: "shop", class: "nginx", hosts: []string{"shop", "@"}, at: []string{"10.1.0.10", "fd00:1::10"}})
 		dns.answers("shop", "CNAME", "edge.example.net")
 		s.logged(s.webhook.Part, "record not published", s.zone+" CNAME")
 		s.settle()
 		s.staysSettled(3)
-		dns.holds("@", "A")
+		dns.answersNow("@", "A")
 
 		c.hub = []string{hub4, hub6}
 		s.reload(c)
@@ -180,11 +179,11 @@ func TestHubWithAName(t *testing.T) {
 		dns.answers("shop", "AAAA", hub6)
 		dns.answers("@", "A", hub4)
 		s.settle()
-		s.alive()
+		s.checkRunning()
 	})
 }
 
-// An ingress controller that is upgraded clears the status of its Ingresses, and external-dns leaves them out. Their names stay.
+// During an upgrade, an ingress controller clears the status of its Ingresses, so that external-dns skips them.
 func TestNamesOutliveTheStatusOfTheirIngress(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
@@ -201,10 +200,10 @@ func TestNamesOutliveTheStatusOfTheirIngress(t *testing.T) {
 	cleared.at = nil
 	s.apply(cleared)
 	s.logged(s.webhook.Part, "has no address now", "internal shop")
-	s.settle() // the loop that has just met it may have begun before
+	s.settle() // the current synchronization may have started before the change
 	s.staysSettled(5)
-	public.holds("shop", "A", hub4)
-	internal.holds("shop", "A", "10.1.0.10")
+	public.answersNow("shop", "A", hub4)
+	internal.answersNow("shop", "A", "10.1.0.10")
 	if now := public.serial(); now != serial {
 		t.Errorf("the zone has changed: serial %d, then %d", serial, now)
 	}

@@ -13,9 +13,9 @@ import (
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 )
 
-// claimant is an object that asks for host names, in the few words a test needs. Host names are relative
-// to the test's zone, "@" being the zone itself; addresses are what a controller wrote to the status.
-type claimant interface {
+// testObject is a short description of a Kubernetes object. Host names are relative to the test's zone, and "@" is the apex. The field at
+// contains the addresses in the object's status.
+type testObject interface {
 	object(s *site) runtime.Object
 }
 
@@ -75,7 +75,7 @@ func (c ingressClass) object(*site) runtime.Object {
 	return o
 }
 
-// service is a LoadBalancer Service; its hosts are asked for by annotation.
+// service is a LoadBalancer Service that requests its hosts with an annotation.
 type service struct {
 	name        string
 	hosts, at   []string
@@ -163,7 +163,7 @@ func (r httpRoute) object(s *site) runtime.Object {
 	return o
 }
 
-// dnsEndpoint is external-dns's own kind: records written down.
+// dnsEndpoint is a DNSEndpoint of external-dns.
 type dnsEndpoint struct {
 	name        string
 	records     []*endpoint.Endpoint // names relative to the zone

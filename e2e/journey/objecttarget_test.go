@@ -37,16 +37,16 @@ func (s *site) following(kind, check string) stack.WebhookConfig {
 // Names follow the address and the host name of a Service or Gateway, and keep the last one while the object is missing.
 func TestATargetFollowsAnObject(t *testing.T) {
 	t.Parallel()
-	for kind, edge := range map[string]func(at string) claimant{
-		"service": func(at string) claimant { return service{name: "edge", at: []string{at}} },
-		"gateway": func(at string) claimant { return gateway{name: "edge", class: "envoy", at: []string{at}} },
+	for kind, edge := range map[string]func(at string) testObject{
+		"service": func(at string) testObject { return service{name: "edge", at: []string{at}} },
+		"gateway": func(at string) testObject { return gateway{name: "edge", class: "envoy", at: []string{at}} },
 	} {
 		t.Run(kind, func(t *testing.T) {
 			t.Parallel()
 			s := newSite(t)
 			dns := bind(s)
 			hosts := []string{"shop", "bare"}
-			s.apply(edge("10.2.0.1"), oneShop(), ingress{name: "bare", class: "nginx", hosts: []string{"bare"}})
+			s.apply(edge("10.2.0.1"), shopIngress(), ingress{name: "bare", class: "nginx", hosts: []string{"bare"}})
 			config := s.following(kind, "")
 			config.Env = []string{"POD_NAME=" + podName, "POD_NAMESPACE=" + s.ns}
 			s.startWebhook(config)
@@ -66,7 +66,7 @@ func TestATargetFollowsAnObject(t *testing.T) {
 				s.logged(s.webhook.Part, "edge does not exist")
 				s.settle()
 				for _, host := range hosts {
-					dns.holds(host, "A", "10.2.0.3")
+					dns.answersNow(host, "A", "10.2.0.3")
 				}
 			}
 			unknown := alerttest.Watch(t, "webhook", "SpokednsTargetAddressUnknown", s.webhook.Status)
@@ -74,7 +74,7 @@ func TestATargetFollowsAnObject(t *testing.T) {
 			s.remove(edge("10.2.0.3"))
 			kept()
 			unknown.Fires()
-			s.told("Warning", "TargetAddressUnknown", kind+"/"+s.ns+"/edge does not exist")
+			s.awaitEvent("Warning", "TargetAddressUnknown", kind+"/"+s.ns+"/edge does not exist")
 
 			s.dns.Stop()
 			s.webhook.Stop()
@@ -87,13 +87,13 @@ func TestATargetFollowsAnObject(t *testing.T) {
 			for _, host := range hosts {
 				dns.answers(host, "A", "10.2.0.4")
 			}
-			s.alive()
+			s.checkRunning()
 		})
 	}
 }
 
 // The addresses of a Service are checked, including one that it gets later.
-func TestAnAddressOfAServiceFails(t *testing.T) {
+func TestFailedServiceAddressIsRemoved(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
 	dns := bind(s)
@@ -101,12 +101,12 @@ func TestAnAddressOfAServiceFails(t *testing.T) {
 	second, third := s.listen("127.0.0.3:"+port), s.listen("127.0.0.4:"+port)
 	probed := func(l net.Listener) {
 		t.Helper()
-		s.must(l.(*net.TCPListener).SetDeadline(time.Now().Add(soon)))
+		s.must(l.(*net.TCPListener).SetDeadline(time.Now().Add(waitTimeout)))
 		conn, err := l.Accept()
 		s.must(err)
 		s.must(conn.Close())
 	}
-	s.apply(service{name: "edge", at: []string{"127.0.0.2", "127.0.0.3"}}, oneShop())
+	s.apply(service{name: "edge", at: []string{"127.0.0.2", "127.0.0.3"}}, shopIngress())
 	s.startWebhook(s.following("service", "{tcp: "+port+", every: 1s}"))
 	s.startExternalDNS(stack.ExternalDNSConfig{Sources: []string{"ingress"}})
 	dns.answers("shop", "A", "127.0.0.2", "127.0.0.3")
@@ -119,5 +119,5 @@ func TestAnAddressOfAServiceFails(t *testing.T) {
 	probed(third)
 	s.must(third.Close())
 	dns.answers("shop", "A", "127.0.0.2")
-	s.alive()
+	s.checkRunning()
 }

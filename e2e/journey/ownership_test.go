@@ -7,17 +7,17 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// Two clusters share a zone: each with its own external-dns and webhook. Nobody takes the other's names.
-func TestTwoClustersOnOneZone(t *testing.T) {
+// Each cluster has its own external-dns, webhook and owner ID.
+func TestClustersInOneZoneKeepTheirOwnNames(t *testing.T) {
 	t.Parallel()
-	for _, home := range homes() {
-		t.Run(home.name, func(t *testing.T) {
+	for _, svc := range dnsServices() {
+		t.Run(svc.name, func(t *testing.T) {
 			t.Parallel()
 			east, west := newSite(t), newSite(t)
 			west.zone = east.zone
-			dns := home.in(east)
+			dns := svc.in(east)
 			setupOf := func(hub string) setup {
-				return setup{hub: []string{hub}, views: []view{{name: "public", backend: home.backend(east), rules: classic}}}
+				return setup{hub: []string{hub}, views: []view{{name: "public", backend: svc.backend(east), rules: hubRules}}}
 			}
 			east.start(setupOf("203.0.113.1"), stack.ExternalDNSConfig{Owner: "east"})
 			west.start(setupOf("203.0.113.2"), stack.ExternalDNSConfig{Owner: "west"})
@@ -26,44 +26,44 @@ func TestTwoClustersOnOneZone(t *testing.T) {
 			east.apply(shop)
 			dns.answers("shop", "A", "203.0.113.1")
 
-			// The same name in the other cluster waits; that cluster's own names do not.
+			// west cannot publish the name that east owns, but it publishes its other names.
 			west.apply(shop, ingress{name: "west", class: "nginx", hosts: []string{"west"}, at: []string{"10.1.0.10"}})
 			dns.answers("west", "A", "203.0.113.2")
 			east.settle()
 			west.settle()
-			dns.holds("shop", "A", "203.0.113.1")
+			dns.answersNow("shop", "A", "203.0.113.1")
 
-			// It removes what it never owned: nothing happens.
+			// Deleting west's Ingress does not affect east's record.
 			west.remove(shop)
 			west.settle()
-			dns.holds("shop", "A", "203.0.113.1")
+			dns.answersNow("shop", "A", "203.0.113.1")
 
-			// It wants the name again, and gets it once its owner lets go.
+			// west requests the name again, and gets it after east has deleted its record.
 			west.apply(shop)
 			east.remove(shop)
 			dns.answers("shop", "A", "203.0.113.2")
 			east.settle()
 			west.settle()
-			dns.holds("west", "A", "203.0.113.2")
-			east.alive()
-			west.alive()
+			dns.answersNow("west", "A", "203.0.113.2")
+			east.checkRunning()
+			west.checkRunning()
 		})
 	}
 }
 
-// Two installs for a namespace each share a zone and, by mistake, the owner id, so that each takes the other's names for
-// its own that lost their objects. Nobody deletes them, and both logs say why.
-func TestTwoInstallsWithOneOwner(t *testing.T) {
+// Two instances watch one namespace each. They share a zone and, by mistake, the owner ID, so each external-dns considers the other's
+// records orphaned. Both webhooks must refuse to delete them, and log why.
+func TestDuplicateOwnerIDCausesNoDeletions(t *testing.T) {
 	t.Parallel()
-	for _, told := range []bool{true, false} {
-		t.Run(fmt.Sprintf("told of namespaces %t", told), func(t *testing.T) {
+	for _, withNamespace := range []bool{true, false} {
+		t.Run(fmt.Sprintf("namespace configured %t", withNamespace), func(t *testing.T) {
 			t.Parallel()
 			east, west := newSite(t), newSite(t)
 			west.zone = east.zone
 			dns := bind(east)
 			start := func(s *site, hub string) {
-				c := setup{hub: []string{hub}, views: []view{{name: "public", backend: s.bind(), rules: classic}}}
-				if told {
+				c := setup{hub: []string{hub}, views: []view{{name: "public", backend: s.bind(), rules: hubRules}}}
+				if withNamespace {
 					c.options = "externalDNS: {txtOwnerID: spoke-1, txtPrefix: '_owner-%{record_type}.', txtWildcardReplacement: any, " +
 						"namespace: " + s.ns + "}\n"
 				}
@@ -73,14 +73,14 @@ func TestTwoInstallsWithOneOwner(t *testing.T) {
 			cafe := ingress{name: "cafe", class: "nginx", hosts: []string{"cafe"}, at: []string{"10.1.0.10"}}
 
 			start(east, "203.0.113.1")
-			if !told { // then it has to be there before the other one's names are
+			if !withNamespace { // without the namespace setting, west must run before east's names appear
 				start(west, "203.0.113.2")
 				west.settle()
 			}
 			east.settle()
 			east.apply(shop)
 			dns.answers("shop", "A", "203.0.113.1")
-			if told {
+			if withNamespace {
 				start(west, "203.0.113.2")
 			}
 			west.apply(cafe)
@@ -91,8 +91,8 @@ func TestTwoInstallsWithOneOwner(t *testing.T) {
 			west.logged(west.webhook.Part, refusal, east.name("shop"), "ingress/"+east.ns+"/shop")
 			serial := dns.serial()
 			for _, s := range []*site{east, west} {
-				s.alive()
-				if n := s.counted("spokedns_changes_total", "op=delete", "result=success"); n != 0 {
+				s.checkRunning()
+				if n := s.metric("spokedns_changes_total", "op=delete", "result=success"); n != 0 {
 					t.Errorf("%g records were deleted:\n%s", n, s.webhook.LogTail(20))
 				}
 			}
@@ -100,12 +100,12 @@ func TestTwoInstallsWithOneOwner(t *testing.T) {
 				t.Errorf("the zone changed: serial %d, then %d", serial, now)
 			}
 
-			// Its own names come and go as ever.
+			// Each instance can still delete its own names.
 			east.remove(shop)
 			dns.answers("shop", "A")
 			west.settle()
-			dns.holds("cafe", "A", "203.0.113.2")
-			east.alive()
+			dns.answersNow("cafe", "A", "203.0.113.2")
+			east.checkRunning()
 		})
 	}
 }
@@ -135,10 +135,10 @@ func (s *site) restart(name string, x stack.ExternalDNSConfig, readsItself bool)
 	s.startExternalDNS(x)
 }
 
-// owned is the configuration for an owner ID, with which internal names keep their addresses.
-func (s *site) owned(id string) setup {
+// setupWithOwner is the configuration for an owner ID, with which internal names keep their addresses.
+func (s *site) setupWithOwner(id string) setup {
 	return setup{
-		views:   []view{{name: "public", backend: s.bind(), rules: classic}},
+		views:   []view{{name: "public", backend: s.bind(), rules: hubRules}},
 		options: "externalDNS: {txtOwnerID: " + id + ", txtPrefix: '_owner-%{record_type}.', txtWildcardReplacement: any}\n",
 	}
 }
@@ -151,7 +151,7 @@ func TestOwnerIDIsChanged(t *testing.T) {
 		owner := func(id string) string {
 			return "heritage=external-dns,external-dns/owner=" + id + ",external-dns/resource=ingress/" + s.ns + "/shop"
 		}
-		s.startWebhook(stack.WebhookConfig{ConfigYAML: s.owned("blue").yaml(s)})
+		s.startWebhook(stack.WebhookConfig{ConfigYAML: s.setupWithOwner("blue").yaml(s)})
 		x.Owner = "blue"
 		s.restart("before", x, readsItself)
 		s.apply(shop)
@@ -159,7 +159,7 @@ func TestOwnerIDIsChanged(t *testing.T) {
 		s.settle()
 
 		if readsItself { // else the webhook keeps the former owner ID
-			s.reload(s.owned("green"))
+			s.reload(s.setupWithOwner("green"))
 		}
 		x.Owner, x.ExtraArgs = "green", []string{"--migrate-from-txt-owner=blue"}
 		s.restart("migrating", x, readsItself)
@@ -176,16 +176,16 @@ func TestOwnerIDIsChanged(t *testing.T) {
 		s.remove(shop)
 		dns.answers("shop", "A")
 		dns.answers("_owner-a.any.shop", "TXT")
-		s.alive()
+		s.checkRunning()
 	})
 }
 
 // In the args of a Deployment, the quotes of --txt-owner-id="blue" are a part of the value.
-func TestOwnerIDInQuotes(t *testing.T) {
+func TestQuotedOwnerIDWorksWithAWarning(t *testing.T) {
 	everyVersion(t, func(s *site, x stack.ExternalDNSConfig, readsItself bool) {
 		dns := bind(s)
 		shop := ingress{name: "shop", class: "nginx-internal", hosts: []string{"shop"}, at: []string{"10.1.0.10"}}
-		s.startWebhook(stack.WebhookConfig{ConfigYAML: s.owned("blue").yaml(s)})
+		s.startWebhook(stack.WebhookConfig{ConfigYAML: s.setupWithOwner("blue").yaml(s)})
 		x.Owner = `"blue"`
 		s.restart("quoted", x, readsItself)
 		s.apply(shop)
@@ -197,16 +197,16 @@ func TestOwnerIDInQuotes(t *testing.T) {
 		dns.answers("shop", "A", "10.1.0.11")
 		s.remove(shop)
 		dns.answers("shop", "A")
-		s.alive()
+		s.checkRunning()
 	})
 }
 
 // external-dns has another --txt-prefix than the webhook is configured with. It gets no error when an object is deleted.
-func TestAnotherPrefixThanConfigured(t *testing.T) {
+func TestMismatchedTXTPrefixCausesNoErrors(t *testing.T) {
 	everyVersion(t, func(s *site, x stack.ExternalDNSConfig, readsItself bool) {
 		dns := bind(s)
 		shop := ingress{name: "shop", class: "nginx", hosts: []string{"shop", "*.shop"}, at: []string{"10.1.0.10"}}
-		s.startWebhook(stack.WebhookConfig{ConfigYAML: s.owned("e2e").yaml(s)})
+		s.startWebhook(stack.WebhookConfig{ConfigYAML: s.setupWithOwner("e2e").yaml(s)})
 		x.TXTPrefix, x.Wildcard = "x-%{record_type}-y.", "star"
 		s.restart("prefixed", x, readsItself)
 		s.apply(shop)
@@ -218,7 +218,7 @@ func TestAnotherPrefixThanConfigured(t *testing.T) {
 		dns.answers("other.shop", "A")
 		s.settle()
 		if l := s.loops(); l.Errors != 0 {
-			s.Errorf("external-dns met %g errors:\n%s", l.Errors, s.dns.LogTail(20))
+			s.Errorf("external-dns got %g errors:\n%s", l.Errors, s.dns.LogTail(20))
 		}
 	})
 }

@@ -11,43 +11,43 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// planned is the answer of `webhook plan -o json`, as far as the tests look at it.
+// planned contains the fields of `webhook plan -o json` that the tests check.
 type planned struct {
 	Views []struct {
 		Name  string
 		Names []struct {
 			Host, Action, Why string
-			Before, After     []standing
+			Before, After     []plannedRecord
 		}
 	}
 }
 
-type standing struct {
+type plannedRecord struct {
 	Type   string
 	TTL    int
 	Values []string
 }
 
-// plan runs `webhook plan` with the webhook's configuration and the flags of the Deployment that stands for external-dns.
+// plan runs `webhook plan` with the webhook's configuration and the flags of the external-dns Deployment.
 func (s *site) plan() (p planned, status int) {
 	s.Helper()
 	cmd := exec.CommandContext(s.ctx, s.shared.program, "plan", "--config="+s.webhook.ConfigFile, "--kubeconfig="+s.shared.api.Kubeconfig,
 		"--like=deployment/external-dns", "--namespace="+s.ns, "--output=json", "--all")
-	var complaints strings.Builder
-	cmd.Stderr = &complaints
+	var stderr strings.Builder
+	cmd.Stderr = &stderr
 	out, err := cmd.Output()
 	if err != nil && cmd.ProcessState == nil {
 		s.Fatal(err)
 	}
 	if err := json.Unmarshal(out, &p); err != nil {
-		s.Fatalf("plan: %v\n%s\n%s", err, out, &complaints)
+		s.Fatalf("plan: %v\n%s\n%s", err, out, &stderr)
 	}
 	return p, cmd.ProcessState.ExitCode()
 }
 
-// stands is what the plan says of each name now, or will say of it afterwards.
-func (p planned) stands(after bool) map[string][]standing {
-	names := map[string][]standing{}
+// records returns the records of each name before or after the planned changes.
+func (p planned) records(after bool) map[string][]plannedRecord {
+	names := map[string][]plannedRecord{}
 	for _, v := range p.Views {
 		for _, n := range v.Names {
 			records := n.Before
@@ -73,8 +73,8 @@ func (p planned) actions() map[string]string {
 	return actions
 }
 
-// What a plan says happens, whichever external-dns comes after it: the zones become what it said, and then it has nothing to say.
-func TestPlanIsWhatHappens(t *testing.T) {
+// With each version of external-dns, the zones end up as planned, and a second plan has no changes.
+func TestPlanPredictsTheAppliedChanges(t *testing.T) {
 	t.Parallel()
 	for _, version := range []string{"v0.20", "v0.24"} {
 		t.Run(version, func(t *testing.T) {
@@ -99,7 +99,7 @@ func TestPlanIsWhatHappens(t *testing.T) {
 				service{name: "mqtt", hosts: []string{"mqtt"}, at: []string{"10.1.0.31"}, annotations: map[string]string{ttlAnnotation: "90"}},
 			)
 			s.remove(goes)
-			said, status := s.plan()
+			predicted, status := s.plan()
 			if status != 2 {
 				t.Errorf("exit status %d, want 2: there is something to do", status)
 			}
@@ -108,7 +108,7 @@ func TestPlanIsWhatHappens(t *testing.T) {
 				"public api": "create", "public mqtt": "create",
 				"internal stays": "keep", "internal moves": "change", "internal goes": "delete", "internal admin": "create",
 				"internal api": "create", "internal mqtt": "create",
-			}, said.actions()); diff != "" {
+			}, predicted.actions()); diff != "" {
 				t.Errorf("the plan (-want +got):\n%s", diff)
 			}
 
@@ -120,8 +120,8 @@ func TestPlanIsWhatHappens(t *testing.T) {
 			if status != 0 {
 				t.Errorf("exit status %d, want 0: external-dns has done everything", status)
 			}
-			if diff := cmp.Diff(said.stands(true), now.stands(false)); diff != "" {
-				t.Errorf("what stands is not what was planned (-planned +stands):\n%s", diff)
+			if diff := cmp.Diff(predicted.records(true), now.records(false)); diff != "" {
+				t.Errorf("the records differ from the plan (-planned +actual):\n%s", diff)
 			}
 		})
 	}
@@ -137,13 +137,13 @@ func deploymentOf(s *site, args []string) string {
 		"      containers: [{name: external-dns, image: external-dns, args: " + string(quoted) + "}]\n"
 }
 
-// A name that somebody wrote by hand, and one of a cluster that has gone, follow the rules once they are taken over, and not before.
-func TestTakingNamesOver(t *testing.T) {
+// The names were created manually, or by a cluster that no longer exists.
+func TestExistingNamesFollowRulesOnlyAfterTakeover(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
 	dns := bind(s)
-	s.byHand("A", "byhand", "192.0.2.1")
-	rules := setup{views: []view{{name: "public", backend: s.bind(), rules: classic}}}
+	s.nsupdate("A", "byhand", "192.0.2.1")
+	rules := setup{views: []view{{name: "public", backend: s.bind(), rules: hubRules}}}
 	www := ingress{name: "www", class: "nginx", hosts: []string{"byhand", "alias", "inherited"}, at: []string{"10.1.0.10"}}
 	old := ingress{name: "old", class: "nginx", hosts: []string{"inherited"}, at: []string{"10.1.0.9"}}
 	s.apply(old)
@@ -155,17 +155,17 @@ func TestTakingNamesOver(t *testing.T) {
 
 	s.startExternalDNS(stack.ExternalDNSConfig{Owner: "here"})
 	s.settle()
-	s.byHand("CNAME", "alias", "elsewhere.example.net.")
+	s.nsupdate("CNAME", "alias", "elsewhere.example.net.")
 	s.settle()
 	s.apply(www)
 	s.settle()
-	dns.holds("byhand", "A", "192.0.2.1")
-	(&team{*s, s.client(s.shared.api.Kubeconfig)}).sees("www", "NameLeftAlone", "no ownership record")
+	dns.answersNow("byhand", "A", "192.0.2.1")
+	(&team{*s, s.client(s.shared.api.Kubeconfig)}).awaitIngressEvent("www", "NameLeftAlone", "no ownership record")
 	s.must(s.shared.api.ApplyYAML(s.ctx, deploymentOf(s, s.dns.Args())))
-	said := s.takeover()
-	if !strings.Contains(said, "inherited."+s.zone+" is left: external-dns does not own it: its owner ID is gone") ||
-		!strings.Contains(said, "192.0.2.1 → "+hub4) {
-		t.Errorf("it says\n%s", said)
+	output := s.takeover()
+	if !strings.Contains(output, "inherited."+s.zone+" is left: external-dns does not own it: its owner ID is gone") ||
+		!strings.Contains(output, "192.0.2.1 → "+hub4) {
+		t.Errorf("unexpected output:\n%s", output)
 	}
 	dns.answers("byhand", "A", hub4)
 	dns.answers("alias", "A", hub4)
@@ -179,10 +179,10 @@ func TestTakingNamesOver(t *testing.T) {
 	s.remove(www)
 	dns.answers("byhand", "A")
 	dns.answers("inherited", "A")
-	s.alive()
+	s.checkRunning()
 }
 
-// takeover runs `webhook takeover` without being asked.
+// takeover runs `webhook takeover --yes` and returns its output.
 func (s *site) takeover(flags ...string) string {
 	s.Helper()
 	args := []string{

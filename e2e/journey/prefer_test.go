@@ -12,12 +12,12 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// Names move from their Ingresses to HTTPRoutes while both are there, and back where a route is not ready: whoever asks meanwhile is
-// answered with one of the two addresses, never with both, never with none.
+// Names move from Ingresses to HTTPRoutes while both exist, and back if a route is not ready. Every query in the meantime must return
+// exactly one of the two addresses.
 func TestNamesMoveToHTTPRoutes(t *testing.T) {
 	t.Parallel()
-	inEveryHome(t, func(t *testing.T, s *site, home home, dns server) {
-		const old, moved, hostsOfRoute = "10.1.0.10", "10.1.0.20", 16 // more than 16 the Gateway API refuses
+	forEachDNSService(t, func(t *testing.T, s *site, svc dnsService, dns server) {
+		const old, moved, hostsOfRoute = "10.1.0.10", "10.1.0.20", 16 // the Gateway API allows at most 16
 		var hosts []string
 		for i := range 200 {
 			hosts = append(hosts, fmt.Sprintf("h%d", i))
@@ -28,7 +28,7 @@ func TestNamesMoveToHTTPRoutes(t *testing.T) {
 				dns.answers(host, "A", address)
 			}
 		}
-		var ingresses, routes []claimant
+		var ingresses, routes []testObject
 		for some := range slices.Chunk(hosts, 20) {
 			ingresses = append(ingresses, ingress{name: some[0], class: "nginx", hosts: some, at: []string{old}})
 		}
@@ -37,12 +37,12 @@ func TestNamesMoveToHTTPRoutes(t *testing.T) {
 		}
 		s.apply(ingresses...)
 		s.start(setup{views: []view{{
-			name: "public", backend: home.backend(s), prefer: []string{"httproute", "ingress"}, rules: "- {match: {}, action: keep}",
+			name: "public", backend: svc.backend(s), prefer: []string{"httproute", "ingress"}, rules: "- {match: {}, action: keep}",
 		}}}, stack.ExternalDNSConfig{Sources: []string{"ingress", "gateway-httproute"}})
 		all(hosts, old)
 		ctx, stop := context.WithCancel(t.Context())
-		asked := make(chan error, 1)
-		go func() { asked <- dns.oneOf(ctx, 0, hosts, old, moved) }()
+		queried := make(chan error, 1)
+		go func() { queried <- dns.oneOf(ctx, 0, hosts, old, moved) }()
 
 		s.apply(gateway{name: "edge", class: "envoy"}) // without an address
 		s.apply(routes...)
@@ -63,23 +63,23 @@ func TestNamesMoveToHTTPRoutes(t *testing.T) {
 		s.settle()
 		all(hosts, moved)
 		stop()
-		if err := <-asked; err != nil {
+		if err := <-queried; err != nil {
 			t.Error(err)
 		}
-		s.alive()
+		s.checkRunning()
 	})
 }
 
-// oneOf asks for the hosts until ctx ends, with a pause before each query. An answer that is not exactly one of the addresses is an error.
-// Without addresses, the hosts must have none.
+// oneOf queries the hosts until ctx ends, with a pause before each query. It returns an error unless each answer is exactly one of the
+// addresses. If no addresses are given, the answers must be empty.
 func (v server) oneOf(ctx context.Context, pause time.Duration, hosts []string, addresses ...string) error {
 	client := &dns.Client{}
-	for asked := 0; ctx.Err() == nil; asked++ {
+	for queries := 0; ctx.Err() == nil; queries++ {
 		time.Sleep(pause)
-		host := v.name(hosts[asked%len(hosts)])
+		host := v.name(hosts[queries%len(hosts)])
 		in, _, err := client.ExchangeContext(ctx, new(dns.Msg).SetQuestion(dns.Fqdn(host), dns.TypeA), v.addr)
 		if err != nil {
-			continue // no answer is not the answer that there is no such name
+			continue // a failed query does not mean that the name is missing
 		}
 		var got []string
 		for _, rr := range in.Answer {
@@ -88,8 +88,8 @@ func (v server) oneOf(ctx context.Context, pause time.Duration, hosts []string, 
 			}
 		}
 		if len(got) != min(1, len(addresses)) || len(got) > 0 && !slices.Contains(addresses, got[0]) {
-			return fmt.Errorf("question %d for %s was answered with %s and %q, must be one of %q",
-				asked, host, dns.RcodeToString[in.Rcode], got, addresses)
+			return fmt.Errorf("query %d for %s was answered with %s and %q, must be one of %q",
+				queries, host, dns.RcodeToString[in.Rcode], got, addresses)
 		}
 	}
 	return nil

@@ -11,9 +11,9 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// One of two primaries is killed and loses its zone. The other is written and read meanwhile, people are told, and the first has
-// all of it when it is back, although external-dns asks for nothing any more.
-func TestOneOfTwoPrimariesKilledAndEmptied(t *testing.T) {
+// One of two primaries is killed and loses its zone. The webhook continues with the other one and reports the degradation. When the server
+// is back, the webhook restores its records, although external-dns requests no changes.
+func TestEmptiedPrimaryIsRestored(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
 	var both [2]*stack.Named
@@ -45,10 +45,10 @@ func TestOneOfTwoPrimariesKilledAndEmptied(t *testing.T) {
 	}
 	published(stays)
 	s.logged(s.webhook.Part, "degraded", leaves.addr)
-	s.says("/readyz", "ok", "degraded since", leaves.addr)
-	s.says("/zones", "degraded since", leaves.addr)
-	if got := s.counted("spokedns_degraded", "view=public", "server="+leaves.addr); got != 1 {
-		t.Errorf("%g zones go on without the server that was killed, want 1", got)
+	s.awaitPage("/readyz", "ok", "degraded since", leaves.addr)
+	s.awaitPage("/zones", "degraded since", leaves.addr)
+	if got := s.metric("spokedns_degraded", "view=public", "server="+leaves.addr); got != 1 {
+		t.Errorf("%g zones continue without the server that was killed, want 1", got)
 	}
 	s.settle()
 
@@ -57,12 +57,12 @@ func TestOneOfTwoPrimariesKilledAndEmptied(t *testing.T) {
 	published(leaves)
 	published(stays)
 	s.logged(s.webhook.Part, "in use again", leaves.addr)
-	if got := s.counted("spokedns_degraded"); got != 0 {
-		t.Errorf("%g zones go on without a server, though all are back", got)
+	if got := s.metric("spokedns_degraded"); got != 0 {
+		t.Errorf("%g zones continue without a server, though all are back", got)
 	}
 	s.staysSettled(3)
 
-	// It happens again while no webhook runs. The next one knows nothing of it.
+	// The zone is lost again while no webhook runs, so the next webhook has not seen the outage.
 	s.dns.Stop()
 	s.webhook.Stop()
 	both[1].Kill()
@@ -78,10 +78,10 @@ func TestOneOfTwoPrimariesKilledAndEmptied(t *testing.T) {
 	s.settle()
 }
 
-// says waits until a page of the webhook holds all of the words.
-func (s *site) says(path string, words ...string) {
+// awaitPage waits until a page of the webhook contains all the words.
+func (s *site) awaitPage(path string, words ...string) {
 	s.Helper()
-	s.must(stack.Eventually(s.ctx, soon, func(context.Context) error {
+	s.must(stack.Eventually(s.ctx, waitTimeout, func(context.Context) error {
 		resp, err := http.Get(s.webhook.Status + path)
 		if err != nil {
 			return err
@@ -90,7 +90,7 @@ func (s *site) says(path string, words ...string) {
 		text, err := io.ReadAll(resp.Body)
 		for _, word := range words {
 			if !strings.Contains(string(text), word) {
-				return fmt.Errorf("%s does not say %q (%w):\n%s", path, word, err, text)
+				return fmt.Errorf("%s does not contain %q (%w):\n%s", path, word, err, text)
 			}
 		}
 		return nil

@@ -28,7 +28,7 @@ func TestProtectionsOutlastRestarts(t *testing.T) {
 				hub:   []string{"127.0.0.2", "127.0.0.3"}, check: "{tcp: " + port + ", every: 1s, failures: 2}",
 				options: "externalDNS: {txtOwnerID: e2e, txtPrefix: '_owner-%{record_type}.'}\n",
 			}
-			named := func(from, to int) (all []claimant) {
+			named := func(from, to int) (all []testObject) {
 				for i := from; i < to; i++ {
 					host := fmt.Sprint("h", i)
 					all = append(all, ingress{name: host, class: "nginx", hosts: []string{host}, at: []string{"10.1.0.10"}})
@@ -45,7 +45,7 @@ func TestProtectionsOutlastRestarts(t *testing.T) {
 			dns.answers("h0", "A", "127.0.0.2")
 			s.remove(named(10, 50)...)
 			s.must(stack.Eventually(s.ctx, time.Minute, func(context.Context) error {
-				if s.counted("spokedns_deletions_refused_total") == 0 {
+				if s.metric("spokedns_deletions_refused_total") == 0 {
 					return fmt.Errorf("no deletion is blocked")
 				}
 				return nil
@@ -62,7 +62,7 @@ func TestProtectionsOutlastRestarts(t *testing.T) {
 				second := s.startPod("b", c)
 				first.webhook.Kill()
 				first.dns.Kill()
-				s.leads(second, 1)
+				s.awaitLeader(second, 1)
 			default:
 				c.views[0].name = "world"
 				s.reload(c)
@@ -71,9 +71,9 @@ func TestProtectionsOutlastRestarts(t *testing.T) {
 			dns.answers("new", "A", "127.0.0.2")
 			time.Sleep(45 * time.Second) // longer than rails.deleteAfter
 			for _, host := range []string{"h35", "h49"} {
-				dns.holds(host, "A", "127.0.0.2")
+				dns.answersNow(host, "A", "127.0.0.2")
 			}
-			s.alive()
+			s.checkRunning()
 		})
 	}
 }

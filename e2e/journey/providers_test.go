@@ -13,7 +13,7 @@ import (
 // explains waits until the output of `webhook explain` for a host contains all texts.
 func (s *site) explains(host string, texts ...string) {
 	s.Helper()
-	s.must(stack.Eventually(s.ctx, soon, func(ctx context.Context) error {
+	s.must(stack.Eventually(s.ctx, waitTimeout, func(ctx context.Context) error {
 		out, err := exec.CommandContext(ctx, s.shared.program, "explain", s.name(host), "--url="+s.webhook.Status).CombinedOutput()
 		for _, text := range texts {
 			if !strings.Contains(string(out), text) {
@@ -25,7 +25,7 @@ func (s *site) explains(host string, texts ...string) {
 }
 
 // external-dns → the webhook → external-dns's provider for PowerDNS → PowerDNS, which is unreachable for a while.
-func TestPowerDNSBehindItsProvider(t *testing.T) {
+func TestChainedPowerDNSRecoversFromAnOutage(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
 	p, err := s.own.PowerDNS(s.ctx, "", s.zone)
@@ -38,12 +38,12 @@ func TestPowerDNSBehindItsProvider(t *testing.T) {
 	misspelt := map[string]string{"external-dns.alpha.kubernetes.io/webhook-tll": "60"}
 	kept := ingress{name: "kept", class: "nginx-internal", hosts: []string{"kept"}, at: []string{"10.1.0.11"}}
 	s.apply(kept, ingress{name: "shop", hosts: []string{"shop"}, at: []string{"10.1.0.10"}, annotations: misspelt})
-	config := setup{views: []view{{name: "public", backend: "chain: {provider: pdns}", rules: classic}}}
+	config := setup{views: []view{{name: "public", backend: "chain: {provider: pdns}", rules: hubRules}}}
 	s.start(config, stack.ExternalDNSConfig{})
 	dns.answers("shop", "A", hub4)
 	s.settle()
 	s.staysSettled(3)
-	if n := s.counted("spokedns_changes_total", "op=update"); n != 0 {
+	if n := s.metric("spokedns_changes_total", "op=update"); n != 0 {
 		t.Errorf("%g updates, want only the creation of the record with the misspelt annotation", n)
 	}
 
@@ -60,5 +60,5 @@ func TestPowerDNSBehindItsProvider(t *testing.T) {
 	dns.answers("kept", "A", "10.1.0.12")
 	dns.answers("shop", "A", "203.0.113.77")
 	s.settle()
-	s.alive()
+	s.checkRunning()
 }

@@ -10,18 +10,18 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// external-dns notes what is its own in objects of the cluster, and does not look at the zone. Names come and go; what
-// somebody wrote stays, also when an object asks for the same name with the same address, and goes again.
-func TestOwnershipInObjects(t *testing.T) {
+// With --registry=crd, external-dns stores ownership in Kubernetes objects and does not read the zone. A manually created record must be
+// kept, even if an object requests the same name and address and is then deleted.
+func TestCRDRegistryKeepsUnownedRecords(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
 	zone := bind(s)
 	s.allow("external-dns", `
   - {apiGroups: [externaldns.k8s.io], resources: [dnsrecords], verbs: [get, list, watch, create, update, delete]}
   - {apiGroups: [externaldns.k8s.io], resources: [dnsrecords/status], verbs: [get, update]}`)
-	s.byHand("A", "written", hub4)
+	s.nsupdate("A", "written", hub4)
 	config := setup{
-		views:   []view{{name: "public", backend: s.bind(), rules: classic}},
+		views:   []view{{name: "public", backend: s.bind(), rules: hubRules}},
 		options: "externalDNS: {registry: crd, txtOwnerID: e2e, txtPrefix: '_owner-%{record_type}.'}\n",
 	}
 	s.start(config, stack.ExternalDNSConfig{Registry: "crd", ExtraArgs: []string{"--crd-registry-namespace=" + s.ns}})
@@ -32,12 +32,12 @@ func TestOwnershipInObjects(t *testing.T) {
 	s.apply(named("shop"), named("written"))
 	zone.answers("shop", "A", hub4)
 	s.logged(s.webhook.Part, hub4+" already exists", "written."+s.zone)
-	s.settle() // nobody asks for it again and again
+	s.settle() // external-dns must not keep retrying the record
 	s.remove(named("written"))
 	s.settle()
-	zone.holds("written", "A", hub4)
+	zone.answersNow("written", "A", hub4)
 
-	// A new webhook does not know what the one before wrote, and external-dns does.
+	// After a restart, only external-dns knows which records were written.
 	s.webhook.Stop()
 	s.startWebhook(stack.WebhookConfig{ConfigYAML: config.yaml(s)})
 	s.dns.Stop()
@@ -47,21 +47,21 @@ func TestOwnershipInObjects(t *testing.T) {
 		ExtraArgs: []string{"--crd-registry-namespace=" + s.ns},
 	})
 	s.settle()
-	zone.holds("shop", "A", hub4)
+	zone.answersNow("shop", "A", hub4)
 	s.remove(named("shop"))
 	zone.answers("shop", "A")
 
-	// Handed over as the log says, it is external-dns's.
-	s.byHand("TXT", "_owner-a.written", `"heritage=external-dns,external-dns/owner=e2e"`)
+	// With the ownership record that the log suggests, external-dns owns the record.
+	s.nsupdate("TXT", "_owner-a.written", `"heritage=external-dns,external-dns/owner=e2e"`)
 	s.apply(named("written"))
 	s.settle()
 	s.remove(named("written"))
 	zone.answers("written", "A")
-	s.alive()
+	s.checkRunning()
 }
 
-// byHand writes a record into the site's zone on BIND, as somebody with nsupdate.
-func (s *site) byHand(typ, host, value string) {
+// nsupdate adds a record to the site's zone directly on BIND, as an administrator would.
+func (s *site) nsupdate(typ, host, value string) {
 	s.Helper()
 	server := s.shared.bind
 	rr, err := dns.NewRR(s.name(host) + ". 60 IN " + typ + " " + value)

@@ -12,7 +12,7 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// server is one DNS server as a test asks it.
+// server is a DNS server that a test queries.
 type server struct {
 	*site
 	addr string
@@ -22,11 +22,11 @@ type server struct {
 // are no such records.
 func (v server) answers(host, typ string, values ...string) {
 	v.Helper()
-	v.must(stack.Eventually(v.ctx, soon, func(ctx context.Context) error { return v.compare(ctx, host, typ, values) }))
+	v.must(stack.Eventually(v.ctx, waitTimeout, func(ctx context.Context) error { return v.compare(ctx, host, typ, values) }))
 }
 
-// holds checks that the server answers with exactly these values now.
-func (v server) holds(host, typ string, values ...string) {
+// answersNow checks that the server answers with exactly these values now.
+func (v server) answersNow(host, typ string, values ...string) {
 	v.Helper()
 	if err := v.compare(v.ctx, host, typ, values); err != nil {
 		v.Error(err)
@@ -35,19 +35,18 @@ func (v server) holds(host, typ string, values ...string) {
 
 // compare is nil when the server answers with exactly these values.
 func (v server) compare(ctx context.Context, host, typ string, values []string) error {
-	ask := stack.Query
+	query := stack.Query
 	if typ == "CNAME" {
-		ask = aliasOf
+		query = aliasOf
 	}
-	got, err := ask(ctx, v.addr, v.name(host), typ)
+	got, err := query(ctx, v.addr, v.name(host), typ)
 	if want := slices.Sorted(slices.Values(values)); err == nil && !slices.Equal(got, want) {
 		err = fmt.Errorf("%s %s is %q, want %q", v.name(host), typ, got, want)
 	}
 	return err
 }
 
-// aliasOf finds the CNAME of a name where clients find it, in the answer to a question for addresses:
-// the etcd plugin of CoreDNS does not answer the question for the CNAME itself.
+// aliasOf reads the CNAME of a name from the answer to an A query, as clients do. CoreDNS's etcd plugin does not answer CNAME queries.
 func aliasOf(ctx context.Context, addr, name, _ string) ([]string, error) {
 	in, _, err := (&dns.Client{}).ExchangeContext(ctx, new(dns.Msg).SetQuestion(dns.Fqdn(name), dns.TypeA), addr)
 	if err != nil {
@@ -62,8 +61,8 @@ func aliasOf(ctx context.Context, addr, name, _ string) ([]string, error) {
 	return targets, nil
 }
 
-// holdsTTL checks the TTL of the answer.
-func (v server) holdsTTL(host, typ, want string) {
+// checkTTL checks the TTL of the answer.
+func (v server) checkTTL(host, typ, want string) {
 	v.Helper()
 	ttl, err := stack.QueryTTL(v.ctx, v.addr, v.name(host), typ)
 	v.must(err)

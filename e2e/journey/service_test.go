@@ -6,10 +6,10 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-func TestLoadBalancerService(t *testing.T) {
+func TestRecordsFollowLoadBalancerServices(t *testing.T) {
 	t.Parallel()
-	inEveryHome(t, func(t *testing.T, s *site, home home, dns server) {
-		s.start(setup{views: []view{{name: "public", backend: home.backend(s), rules: `
+	forEachDNSService(t, func(t *testing.T, s *site, svc dnsService, dns server) {
+		s.start(setup{views: []view{{name: "public", backend: svc.backend(s), rules: `
 - match: {kinds: [service], targetCIDRs: [10.9.0.0/16]}
   action: keep
 - action: rewrite
@@ -33,6 +33,6 @@ func TestLoadBalancerService(t *testing.T) {
 		dns.answers("mqtt", "A")
 		dns.answers("broker", "A")
 		s.settle()
-		s.alive()
+		s.checkRunning()
 	})
 }

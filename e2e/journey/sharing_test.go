@@ -11,22 +11,22 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// Three clusters publish one name. One is killed and one cut off from the DNS server: the third alone is answered, until they are
-// back. Nobody writes anything while nothing changes.
+// One cluster is killed, and one is disconnected from the DNS server. Until they are back, the answer contains only the third cluster's
+// address. external-dns applies no changes in the steady state.
 func TestThreeClustersShareAName(t *testing.T) {
 	t.Parallel()
 	blue, green, red := newSite(t), newSite(t), newSite(t)
 	green.zone, red.zone = blue.zone, blue.zone
-	dns, line := bind(blue), newLine(blue, blue.shared.bind.Addr)
+	dns, link := bind(blue), newProxy(blue, blue.shared.bind.Addr)
 	shop := func(address string) ingress {
 		return ingress{name: "shop", class: "nginx", hosts: []string{"shop"}, at: []string{address}}
 	}
 	blue.apply(shop("203.0.113.1"))
 	green.apply(shop("203.0.113.2"))
 	red.apply(shop("203.0.113.3"))
-	blue.sharer("blue", "share: true", dns.addr, "")
-	green.sharer("green", "share: true", dns.addr, "")
-	red.sharer("red", "share: true", line.address, "")
+	blue.startSharing("blue", "share: true", dns.addr, "")
+	green.startSharing("green", "share: true", dns.addr, "")
+	red.startSharing("red", "share: true", link.address, "")
 	dns.answers("shop", "A", "203.0.113.1", "203.0.113.2", "203.0.113.3")
 	for _, s := range []*site{blue, green, red} {
 		s.settle()
@@ -35,26 +35,26 @@ func TestThreeClustersShareAName(t *testing.T) {
 
 	green.dns.Kill()
 	green.webhook.Kill()
-	line.silent.Store(true)
+	link.stalled.Store(true)
 	dns.answers("shop", "A", "203.0.113.1")
-	line.silent.Store(false)
-	green.sharer("green", "share: true", dns.addr, "-again")
+	link.stalled.Store(false)
+	green.startSharing("green", "share: true", dns.addr, "-again")
 	dns.answers("shop", "A", "203.0.113.1", "203.0.113.2", "203.0.113.3")
 
-	// Each takes its own part away, and the last one the name.
+	// Each cluster removes only its own address, and the last one deletes the name.
 	green.remove(shop("203.0.113.2"))
 	dns.answers("shop", "A", "203.0.113.1", "203.0.113.3")
 	blue.remove(shop("203.0.113.1"))
 	red.remove(shop("203.0.113.3"))
 	dns.answers("shop", "A")
 	for _, s := range []*site{blue, green, red} {
-		s.alive()
+		s.checkRunning()
 	}
 }
 
-// sharer starts a cluster that shares its names, with a rule that has more settings. It writes to BIND at an address. One API server
-// stands for all clusters, so that the rule is about the namespace.
-func (s *site) sharer(owner, more, server, suffix string) {
+// startSharing starts a cluster that writes shared names to the BIND at server. more contains additional settings for its rule. The rule
+// matches on the namespace, because one API server simulates all clusters.
+func (s *site) startSharing(owner, more, server, suffix string) {
 	s.Helper()
 	config := setup{
 		views: []view{{
@@ -70,7 +70,7 @@ func (s *site) sharer(owner, more, server, suffix string) {
 
 // One cluster has had no ready pods for a while, and those of the other one restart: the address that worked last stays. The first cluster
 // that has ready pods again replaces it at once.
-func TestPodsOfTheLastClusterRestart(t *testing.T) {
+func TestLastWorkingAddressIsKeptWhilePodsRestart(t *testing.T) {
 	t.Parallel()
 	for name, modes := range map[string][2]string{
 		"all": {"share: true", "share: true"}, "first": {"share: {mode: first, priority: 1}", "share: {mode: first, priority: 2}"},
@@ -82,29 +82,29 @@ func TestPodsOfTheLastClusterRestart(t *testing.T) {
 			dns := bind(one)
 			for i, s := range []*site{one, two} {
 				s.apply(service{name: "shop", hosts: []string{"shop"}, at: []string{[]string{"203.0.113.1", "203.0.113.2"}[i]}})
-				s.pods("shop", true)
-				s.sharer([]string{"one", "two"}[i], modes[i]+", ready: true", dns.addr, "")
+				s.setPodsReady("shop", true)
+				s.startSharing([]string{"one", "two"}[i], modes[i]+", ready: true", dns.addr, "")
 				s.settle()
 			}
-			one.pods("shop", false)
+			one.setPodsReady("shop", false)
 			dns.answers("shop", "A", "203.0.113.2")
 			time.Sleep(12 * time.Second) // so that the clusters do not fail together
-			two.pods("shop", false)
+			two.setPodsReady("shop", false)
 			for range 40 {
-				dns.holds("shop", "A", "203.0.113.2")
+				dns.answersNow("shop", "A", "203.0.113.2")
 				time.Sleep(250 * time.Millisecond)
 			}
-			one.pods("shop", true)
+			one.setPodsReady("shop", true)
 			dns.answers("shop", "A", "203.0.113.1")
-			one.alive()
-			two.alive()
+			one.checkRunning()
+			two.checkRunning()
 		})
 	}
 }
 
-// A cluster is removed for good. Its records are not answered when the last other cluster deletes its object, and a command removes them
-// from all names that it shared.
-func TestAClusterIsRemovedForGood(t *testing.T) {
+// A cluster is removed permanently. Its address must not remain in the answer when the last other cluster deletes its object. The takeover
+// command removes its records from all shared names.
+func TestRecordsOfARemovedClusterAreCleanedUp(t *testing.T) {
 	t.Parallel()
 	one, two := newSite(t), newSite(t)
 	two.zone = one.zone
@@ -114,13 +114,13 @@ func TestAClusterIsRemovedForGood(t *testing.T) {
 	}
 	one.apply(at("both", "203.0.113.1"), at("again", "203.0.113.1"), at("alone", "203.0.113.1"))
 	two.apply(at("both", "203.0.113.2"), at("again", "203.0.113.2"))
-	one.sharer("one", "share: true", dns.addr, "")
-	dns.answers("alone", "A", "203.0.113.1") // what appears later, the other webhook would only delete after a restart
-	two.sharer("two", "share: true", dns.addr, "")
+	one.startSharing("one", "share: true", dns.addr, "")
+	dns.answers("alone", "A", "203.0.113.1") // if the name appeared later, the second webhook would delete it only after a restart
+	two.startSharing("two", "share: true", dns.addr, "")
 	for _, host := range []string{"both", "again"} {
 		dns.answers(host, "A", "203.0.113.1", "203.0.113.2")
 	}
-	one.must(stack.Eventually(one.ctx, soon, func(ctx context.Context) error {
+	one.must(stack.Eventually(one.ctx, waitTimeout, func(ctx context.Context) error {
 		heartbeats, err := stack.Query(ctx, dns.addr, "_clusters."+one.zone, "TXT")
 		if err == nil && len(heartbeats) < 2 {
 			err = fmt.Errorf("not every cluster has written a heartbeat: %q", heartbeats)
@@ -140,13 +140,13 @@ func TestAClusterIsRemovedForGood(t *testing.T) {
 	dns.answers("both", "A")
 	dns.answers("again", "A", "203.0.113.2")
 
-	dns.holds("alone", "A", "203.0.113.1")
-	if said := two.takeover("--from-owner=one"); !strings.Contains(said, "removed from 2 shared names") {
-		t.Errorf("it says\n%s", said)
+	dns.answersNow("alone", "A", "203.0.113.1")
+	if output := two.takeover("--from-owner=one"); !strings.Contains(output, "removed from 2 shared names") {
+		t.Errorf("unexpected output:\n%s", output)
 	}
 	dns.answers("alone", "A")
-	dns.holds("again", "A", "203.0.113.2")
+	dns.answersNow("again", "A", "203.0.113.2")
 	two.remove(at("again", "203.0.113.2"))
 	dns.answers("again", "A")
-	two.alive()
+	two.checkRunning()
 }

@@ -17,31 +17,29 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// soon is how long a test waits for what takes a second or two on an idle machine.
-const soon = stack.Patience
+// waitTimeout is generous for busy machines. On an idle machine, most waits take a second or two.
+const waitTimeout = stack.Patience
 
-// The hub's addresses: what the world should see instead of the spoke's load balancers.
+// The hub's addresses, which public clients must get instead of those of the spoke's load balancers.
 const (
 	hub4 = "203.0.113.10"
 	hub6 = "2001:db8::10"
 )
 
-// classic are the rules of the hub and spoke: everything goes to the hub, but the internal class keeps
-// its own address.
-const classic = `
+// hubRules rewrite all names to the hub's address, except those of the internal Ingress class.
+const hubRules = `
 - match: {ingressClasses: [nginx-internal]}
   action: keep
 - action: rewrite
   target: hub
 `
 
-// site is one test's corner of the shared parts: a namespace in the API server and a zone in every DNS
-// service, with a webhook and an external-dns of its own.
+// site is the fixture of one test: a namespace and a zone on the shared servers, and its own webhook and external-dns.
 type site struct {
 	*testing.T
 	ctx    context.Context
-	shared *parts
-	own    *stack.Stack // parts that end with the test
+	shared *environment
+	own    *stack.Stack // processes that stop with the test
 	ns     string
 	zone   string
 
@@ -81,7 +79,7 @@ func (s *site) meta(name string, annotations map[string]string) metav1.ObjectMet
 	return metav1.ObjectMeta{Namespace: s.ns, Name: name, Annotations: all}
 }
 
-// allow gives a user of the API server more rights in the namespace of the site.
+// allow gives a user of the API server more permissions in the namespace of the site.
 func (s *site) allow(user, rules string) {
 	s.Helper()
 	s.must(s.shared.api.ApplyYAML(s.ctx, `
@@ -98,8 +96,8 @@ subjects: [{apiGroup: rbac.authorization.k8s.io, kind: User, name: `+user+`}]
 `))
 }
 
-// apply makes the objects be as described.
-func (s *site) apply(all ...claimant) {
+// apply creates or updates the objects.
+func (s *site) apply(all ...testObject) {
 	s.Helper()
 	for _, c := range all {
 		s.must(s.shared.api.Apply(s.ctx, c.object(s)))
@@ -107,7 +105,7 @@ func (s *site) apply(all ...claimant) {
 }
 
 // remove deletes the objects.
-func (s *site) remove(all ...claimant) {
+func (s *site) remove(all ...testObject) {
 	s.Helper()
 	for _, c := range all {
 		manifest, err := yaml.Marshal(c.object(s))
@@ -126,7 +124,7 @@ type view struct {
 	addresses string // YAML; empty: all
 }
 
-// setup is what a test wants to run.
+// setup describes the webhook's configuration.
 type setup struct {
 	views     []view
 	hub       []string // default hub4
@@ -208,11 +206,11 @@ func (s *site) loops() stack.Loops {
 	return l
 }
 
-// settle waits until external-dns has planned nothing in two loops after the last change.
+// settle waits until external-dns has planned nothing in two synchronizations after the last change.
 func (s *site) settle() {
 	s.Helper()
 	base := s.loops()
-	s.must(stack.Eventually(s.ctx, soon, func(ctx context.Context) error {
+	s.must(stack.Eventually(s.ctx, waitTimeout, func(ctx context.Context) error {
 		l, err := s.dns.Loops(ctx)
 		if err != nil {
 			return err
@@ -227,47 +225,47 @@ func (s *site) settle() {
 	}))
 }
 
-// staysSettled checks that external-dns plans nothing in the next loops.
+// staysSettled checks that external-dns plans nothing in the next synchronizations.
 func (s *site) staysSettled(loops float64) {
 	s.Helper()
 	base := s.loops()
-	s.must(stack.Eventually(s.ctx, soon, func(ctx context.Context) error {
+	s.must(stack.Eventually(s.ctx, waitTimeout, func(ctx context.Context) error {
 		l, err := s.dns.Loops(ctx)
 		if err != nil {
 			return err
 		}
 		if l.Begun < base.Begun+loops {
-			return fmt.Errorf("only %g loops so far", l.Begun-base.Begun)
+			return fmt.Errorf("only %g synchronizations so far", l.Begun-base.Begun)
 		}
 		return nil
 	}))
 	if l := s.loops(); l.Applies != base.Applies || l.Errors != base.Errors {
-		s.Errorf("in %g loops without a change in the cluster external-dns asked for %g changes and met %g errors:\n%s",
+		s.Errorf("in %g synchronizations without a change in the cluster, external-dns requested %g changes and got %g errors:\n%s",
 			l.Begun-base.Begun, l.Applies-base.Applies, l.Errors-base.Errors, s.dns.LogTail(30))
 	}
 }
 
-// alive checks that external-dns did not end: every answer of the webhook was one it survives.
-func (s *site) alive() {
+// checkRunning checks that no response of the webhook has made external-dns exit.
+func (s *site) checkRunning() {
 	s.Helper()
 	select {
 	case <-s.dns.Done():
-		s.Fatalf("external-dns ended:\n%s", s.dns.LogTail(20))
+		s.Fatalf("external-dns exited:\n%s", s.dns.LogTail(20))
 	default:
 	}
 }
 
-// logged waits until a part's log holds every one of the texts in one line.
+// logged waits until one line in the log of a process contains all the texts.
 func (s *site) logged(p *stack.Part, texts ...string) {
 	s.Helper()
-	s.must(stack.Eventually(s.ctx, soon, func(context.Context) error {
+	s.must(stack.Eventually(s.ctx, waitTimeout, func(context.Context) error {
 		log := p.LogTail(10_000)
 		for line := range strings.Lines(log) {
 			if !slices.ContainsFunc(texts, func(text string) bool { return !strings.Contains(line, text) }) {
 				return nil
 			}
 		}
-		return fmt.Errorf("no line of %s holds all of %q; its last ones:\n%s", p.Name, texts, p.LogTail(15))
+		return fmt.Errorf("no line of %s contains all of %q; its last ones:\n%s", p.Name, texts, p.LogTail(15))
 	}))
 }
 
@@ -276,7 +274,7 @@ func (s *site) reload(c setup) {
 	s.Helper()
 	before := s.reloads("success")
 	s.must(os.WriteFile(s.webhook.ConfigFile, []byte(c.yaml(s)), 0o600))
-	s.must(stack.Eventually(s.ctx, soon, func(context.Context) error {
+	s.must(stack.Eventually(s.ctx, waitTimeout, func(context.Context) error {
 		if s.reloads("success") == before {
 			return fmt.Errorf("the new configuration is not in use:\n%s", s.webhook.LogTail(10))
 		}
@@ -287,30 +285,30 @@ func (s *site) reload(c setup) {
 // reloads is how many configurations the webhook put into use ("success") or refused ("failure").
 func (s *site) reloads(result string) float64 {
 	s.Helper()
-	return s.counted("spokedns_config_reload_total", "result="+result)
+	return s.metric("spokedns_config_reload_total", "result="+result)
 }
 
-// counted reads one of the webhook's metrics.
-func (s *site) counted(metric string, labels ...string) float64 {
+// metric reads one of the webhook's metrics.
+func (s *site) metric(metric string, labels ...string) float64 {
 	s.Helper()
 	m, err := s.webhook.Metrics(s.ctx)
 	s.must(err)
 	return m.Sum(metric, labels...)
 }
 
-// troubled waits until external-dns has heard two more errors, and is still there.
-func (s *site) troubled() {
+// awaitErrors waits until external-dns has received two more errors, and checks that it still runs.
+func (s *site) awaitErrors() {
 	s.Helper()
 	base := s.loops()
-	s.must(stack.Eventually(s.ctx, soon, func(ctx context.Context) error {
-		s.alive()
+	s.must(stack.Eventually(s.ctx, waitTimeout, func(ctx context.Context) error {
+		s.checkRunning()
 		l, err := s.dns.Loops(ctx)
 		if err == nil && l.Errors < base.Errors+2 {
 			err = fmt.Errorf("%g errors so far", l.Errors-base.Errors)
 		}
 		return err
 	}))
-	s.alive()
+	s.checkRunning()
 }
 
 func record(s *site, host, typ string, targets ...string) *endpoint.Endpoint {

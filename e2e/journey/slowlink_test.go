@@ -8,8 +8,7 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// slowLink forwards TCP connections to a server, but takes no more than so many bytes a second from the
-// client: a busy server, or one far away. It returns its own address.
+// slowLink starts a TCP proxy that limits the client's upload rate, to simulate a busy or distant server. It returns the proxy's address.
 func slowLink(s *site, server string, bytesPerSecond int) string {
 	s.Helper()
 	return stack.Accept(s, func(client net.Conn) { forward(client, server, bytesPerSecond) })

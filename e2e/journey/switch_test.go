@@ -10,12 +10,12 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// A load balancer gets a name instead of an address, and back: A and CNAME of one name change places.
-// Somebody who asks all the time never hears that the name does not exist.
+// A load balancer alternates between an address and a host name, so that A and CNAME records replace each other. A client that queries
+// continuously must never get an empty answer.
 func TestSwitchBetweenAddressAndNameWithoutAGap(t *testing.T) {
 	t.Parallel()
-	inEveryHome(t, func(t *testing.T, s *site, home home, at server) {
-		s.start(setup{views: []view{{name: "public", backend: home.backend(s), rules: classic}}}, stack.ExternalDNSConfig{})
+	forEachDNSService(t, func(t *testing.T, s *site, svc dnsService, at server) {
+		s.start(setup{views: []view{{name: "public", backend: svc.backend(s), rules: hubRules}}}, stack.ExternalDNSConfig{})
 		admin := ingress{name: "admin", class: "nginx-internal", hosts: []string{"admin"}, at: []string{"10.1.0.11"}}
 		s.apply(admin)
 		at.answers("admin", "A", "10.1.0.11")
@@ -42,17 +42,16 @@ func TestSwitchBetweenAddressAndNameWithoutAGap(t *testing.T) {
 	})
 }
 
-// watchForGap asks for the host's addresses again and again until ctx ends, and returns an error when
-// an answer is empty.
+// watchForGap queries the host's A records until ctx ends, and returns an error if an answer is empty.
 func (v server) watchForGap(ctx context.Context, host string) error {
 	client := &dns.Client{}
-	for asked := 1; ctx.Err() == nil; asked++ {
+	for queries := 1; ctx.Err() == nil; queries++ {
 		in, _, err := client.ExchangeContext(ctx, new(dns.Msg).SetQuestion(dns.Fqdn(v.name(host)), dns.TypeA), v.addr)
 		switch {
-		case err != nil: // no answer is not the answer that there is no such name
+		case err != nil: // a failed query does not mean that the name is missing
 		case in.Rcode != dns.RcodeSuccess || len(in.Answer) == 0:
-			return fmt.Errorf("question %d for %s was answered with %s and %d records",
-				asked, v.name(host), dns.RcodeToString[in.Rcode], len(in.Answer))
+			return fmt.Errorf("query %d for %s was answered with %s and %d records",
+				queries, v.name(host), dns.RcodeToString[in.Rcode], len(in.Answer))
 		}
 	}
 	return nil

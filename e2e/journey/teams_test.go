@@ -19,7 +19,7 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// team is a tenant: it may do what it likes in a namespace of its own, and nothing elsewhere.
+// team is a tenant with all permissions in its own namespace, and none elsewhere.
 type team struct {
 	site // in the team's namespace
 	api  client.Client
@@ -47,8 +47,8 @@ func (s *site) client(kubeconfig string) client.Client {
 	return api
 }
 
-// makes has the team make an object, and its controller write the status.
-func (t *team) makes(all ...claimant) {
+// create creates objects with the team's credentials, and then writes their status as a controller would.
+func (t *team) create(all ...testObject) {
 	t.Helper()
 	for _, c := range all {
 		content, err := runtime.DefaultUnstructuredConverter.ToUnstructured(c.object(&t.site))
@@ -58,10 +58,10 @@ func (t *team) makes(all ...claimant) {
 	}
 }
 
-// sees waits until kubectl describe shows the team an Event on an object of its own.
-func (t *team) sees(object, reason, text string) {
+// awaitIngressEvent waits until the team can read an Event on its Ingress, as kubectl describe would.
+func (t *team) awaitIngressEvent(object, reason, text string) {
 	t.Helper()
-	t.must(stack.Eventually(t.ctx, soon, func(ctx context.Context) error {
+	t.must(stack.Eventually(t.ctx, waitTimeout, func(ctx context.Context) error {
 		var o unstructured.Unstructured
 		o.SetAPIVersion("networking.k8s.io/v1")
 		o.SetKind("Ingress")
@@ -78,18 +78,18 @@ func (t *team) sees(object, reason, text string) {
 				return nil
 			}
 		}
-		return fmt.Errorf("none of the %d Events on %s says %s: %q", len(events.Items), object, reason, text)
+		return fmt.Errorf("none of the %d Events on %s has reason %s and text %q", len(events.Items), object, reason, text)
 	}))
 }
 
-// forTeams runs the webhook with a fence, and an external-dns that sees every namespace.
-func (s *site) forTeams(names string) setup {
+// startForTeams starts the webhook with the given names setting, and an external-dns that watches all namespaces.
+func (s *site) startForTeams(names string) setup {
 	s.Helper()
-	return s.forTeamsBy(names, classic, "- action: keep")
+	return s.startForTeamsWithRules(names, hubRules, "- action: keep")
 }
 
-// forTeamsBy is forTeams with rules for the world and for the inside.
-func (s *site) forTeamsBy(names, public, internal string) setup {
+// startForTeamsWithRules is like startForTeams, with custom rules for the public and the internal view.
+func (s *site) startForTeamsWithRules(names, public, internal string) setup {
 	s.Helper()
 	c := setup{
 		views:   []view{{name: "public", backend: s.bind(), rules: public}, {name: "internal", backend: s.etcd(), rules: internal}},
@@ -105,60 +105,60 @@ func (s *site) forTeamsBy(names, public, internal string) setup {
 	return c
 }
 
-// A name belongs to the namespace that asked for it first, whatever others ask for.
+// A name belongs to the namespace that requested it first.
 func TestANameBelongsToOneTeam(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
 	public, internal := bind(s), coreDNS(s)
-	s.forTeams("{exclusive: true}")
+	s.startForTeams("{exclusive: true}")
 	a, b := s.team("a"), s.team("b")
 
 	old := ingress{name: "old", class: "nginx", hosts: []string{"elder"}, at: []string{"10.1.0.66"}}
-	b.makes(old)
+	b.create(old)
 	public.answers("elder", "A", hub4)
-	time.Sleep(time.Second) // the API server notes the age of objects in seconds
-	a.makes(ingress{name: "shop", class: "nginx", hosts: []string{"www"}, at: []string{"10.1.0.10"}})
+	time.Sleep(time.Second) // creation timestamps have a resolution of one second
+	a.create(ingress{name: "shop", class: "nginx", hosts: []string{"www"}, at: []string{"10.1.0.10"}})
 	public.answers("www", "A", hub4)
 	internal.answers("www", "A", "10.1.0.10")
 	grab := ingress{name: "grab", class: "nginx", hosts: []string{"www", "free"}, at: []string{"10.1.0.66"},
 		annotations: map[string]string{"external-dns.kubernetes.io/webhook-target": "198.51.100.66"}}
-	b.makes(grab, dnsEndpoint{
+	b.create(grab, dnsEndpoint{
 		name:    "text",
 		records: []*endpoint.Endpoint{{DNSName: "www", RecordType: "TXT", Targets: endpoint.Targets{"stolen"}}},
 	})
-	public.answers("free", "A", "198.51.100.66") // what nobody has is had by who asks
+	public.answers("free", "A", "198.51.100.66") // any team can get an unused name
 	s.settle()
-	public.holds("www", "A", hub4)
-	public.holds("www", "TXT")
-	internal.holds("www", "A", "10.1.0.10")
+	public.answersNow("www", "A", hub4)
+	public.answersNow("www", "TXT")
+	internal.answersNow("www", "A", "10.1.0.10")
 	old.hosts = append(old.hosts, "www")
 	b.apply(old)
-	b.sees("old", "NameRefused", s.name("www"))
+	b.awaitIngressEvent("old", "NameRefused", s.name("www"))
 	s.settle()
-	internal.holds("www", "A", "10.1.0.10")
-	b.sees("grab", "NameRefused", s.name("www"))
-	a.sees("shop", "NameDefended", s.name("www"))
-	said, err := exec.CommandContext(s.ctx, s.shared.program, "explain",
+	internal.answersNow("www", "A", "10.1.0.10")
+	b.awaitIngressEvent("grab", "NameRefused", s.name("www"))
+	a.awaitIngressEvent("shop", "NameDefended", s.name("www"))
+	output, err := exec.CommandContext(s.ctx, s.shared.program, "explain",
 		"ing/"+b.ns+"/grab", "--url="+s.webhook.Status, "--wait=1s").CombinedOutput()
-	if want := "not allowed: " + s.name("www") + " belongs to namespace " + a.ns; err == nil || !strings.Contains(string(said), want) {
-		t.Errorf("explain of who is refused: %v, want %q:\n%s", err, want, said)
+	if want := "not allowed: " + s.name("www") + " belongs to namespace " + a.ns; err == nil || !strings.Contains(string(output), want) {
+		t.Errorf("explain for the refused Ingress: %v, want %q:\n%s", err, want, output)
 	}
 
 	b.remove(old)
 	a.remove(ingress{name: "shop"})
 	public.answers("www", "A", "198.51.100.66")
 	s.settle()
-	s.alive()
+	s.checkRunning()
 }
 
-// Whoever publishes _acme-challenge.www can get a certificate for www: only the team that has www may do so.
-func TestACertificateBelongsToWhoHasTheHost(t *testing.T) {
+// A team that publishes _acme-challenge.www can get a certificate for www.
+func TestOnlyTheHostsOwnerCanPublishACMEChallenges(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
 	dns := bind(s)
-	s.forTeams("{exclusive: true}")
+	s.startForTeams("{exclusive: true}")
 	a, b := s.team("a"), s.team("b")
-	a.makes(ingress{name: "shop", class: "nginx", hosts: []string{"www", "own"}, at: []string{"10.1.0.10"}})
+	a.create(ingress{name: "shop", class: "nginx", hosts: []string{"www", "own"}, at: []string{"10.1.0.10"}})
 	dns.answers("www", "A", hub4)
 	token := func(value string, hosts ...string) (o dnsEndpoint) {
 		o.name = value
@@ -167,27 +167,26 @@ func TestACertificateBelongsToWhoHasTheHost(t *testing.T) {
 		}
 		return o
 	}
-	b.makes(token("stolen", "_acme-challenge.www", "_443._tcp.www", "_acme-challenge.free"))
-	a.makes(token("ours", "_acme-challenge.own"))
-	dns.answers("_acme-challenge.free", "TXT", "stolen") // nobody has that host
+	b.create(token("stolen", "_acme-challenge.www", "_443._tcp.www", "_acme-challenge.free"))
+	a.create(token("ours", "_acme-challenge.own"))
+	dns.answers("_acme-challenge.free", "TXT", "stolen") // no team owns that host
 	dns.answers("_acme-challenge.own", "TXT", "ours")
 	s.settle()
-	dns.holds("_acme-challenge.www", "TXT")
-	dns.holds("_443._tcp.www", "TXT")
-	a.sees("shop", "NameDefended", s.name("_acme-challenge.www"))
-	s.alive()
+	dns.answersNow("_acme-challenge.www", "TXT")
+	dns.answersNow("_443._tcp.www", "TXT")
+	a.awaitIngressEvent("shop", "NameDefended", s.name("_acme-challenge.www"))
+	s.checkRunning()
 }
 
-// Namespaces have the names that are theirs, for every kind of object; and what stood before somebody drew the line stays
-// until its object goes.
-func TestTeamsHaveNamesOfTheirOwn(t *testing.T) {
+// names.allow applies to every kind of object. A name that was published before the restriction is kept until its object is deleted.
+func TestTeamsCanPublishOnlyAllowedNames(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
 	dns := bind(s)
-	c := s.forTeams("{}")
+	c := s.startForTeams("{}")
 	a, b := s.team("a"), s.team("b")
 	early := ingress{name: "early", class: "nginx", hosts: []string{"early"}, at: []string{"10.1.0.66"}}
-	b.makes(early)
+	b.create(early)
 	dns.answers("early", "A", hub4)
 
 	c.options = fmt.Sprintf(
@@ -197,7 +196,7 @@ func TestTeamsHaveNamesOfTheirOwn(t *testing.T) {
 	s.reload(c)
 	gate := gateway{name: "edge", class: "public", at: []string{"10.1.0.30"}}
 	for _, m := range []*team{a, b} {
-		m.makes(gate,
+		m.create(gate,
 			ingress{name: "all", class: "nginx", hosts: []string{m.ns, "www." + m.ns, "*." + m.ns, "a", "*", "@"}, at: []string{"10.1.0.10"}},
 			service{name: "mqtt", hosts: []string{"mqtt." + m.ns, "b"}, at: []string{"10.1.0.20"}},
 			httpRoute{name: "api", gateway: "edge", hosts: []string{"api." + m.ns, "c"}},
@@ -211,34 +210,33 @@ func TestTeamsHaveNamesOfTheirOwn(t *testing.T) {
 		for _, host := range []string{"", "www.", "other.", "mqtt.", "api.", "host."} {
 			dns.answers(host+m.ns, "A", hub4)
 		}
-		m.sees("all", "NameRefused", s.name("a"))
+		m.awaitIngressEvent("all", "NameRefused", s.name("a"))
 	}
 	s.settle()
 	for _, host := range []string{"a", "b", "c", "d", "other", "@"} {
-		dns.holds(host, "A")
+		dns.answersNow(host, "A")
 	}
-	dns.holds("e", "TXT")
-	dns.holds("early", "A", hub4)
+	dns.answersNow("e", "TXT")
+	dns.answersNow("early", "A", hub4)
 	b.remove(early)
 	dns.answers("early", "A")
-	s.alive()
+	s.checkRunning()
 }
 
-// What one team deletes does not stop what others delete.
-func TestAMassDeletionIsOneTeamsOwn(t *testing.T) {
+func TestMassDeletionDoesNotBlockOtherTeams(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
 	dns := bind(s)
-	s.forTeams("{exclusive: true}")
+	s.startForTeams("{exclusive: true}")
 	a, b := s.team("a"), s.team("b")
 	var many []string
 	for i := range 1000 {
 		many = append(many, fmt.Sprintf("n%d", i))
 	}
 	big := ingress{name: "big", class: "nginx", hosts: many, at: []string{"10.1.0.20"}}
-	b.makes(big)
+	b.create(big)
 	gone := ingress{name: "gone", class: "nginx", hosts: []string{"gone"}, at: []string{"10.1.0.10"}}
-	a.makes(gone, ingress{name: "shop", class: "nginx", hosts: []string{"www"}, at: []string{"10.1.0.10"}})
+	a.create(gone, ingress{name: "shop", class: "nginx", hosts: []string{"www"}, at: []string{"10.1.0.10"}})
 	for _, host := range []string{"n999", "gone", "www"} {
 		dns.answers(host, "A", hub4)
 	}
@@ -247,44 +245,45 @@ func TestAMassDeletionIsOneTeamsOwn(t *testing.T) {
 	s.logged(s.webhook.Part, "refused to delete many records at once", b.ns)
 	a.remove(gone)
 	dns.answers("gone", "A")
-	dns.holds("n999", "A", hub4)
-	s.alive()
+	dns.answersNow("n999", "A", hub4)
+	s.checkRunning()
 }
 
-// Who publishes a name in the place of an ownership text would keep the record that it is about from being written.
-func TestNobodyTakesThePlaceOfOwnershipTexts(t *testing.T) {
+// A record at the name of an ownership record would block the record that the ownership record belongs to.
+func TestNamesOfOwnershipRecordsAreReserved(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
 	dns := bind(s)
-	s.forTeams("{exclusive: true}")
+	s.startForTeams("{exclusive: true}")
 	a, b := s.team("a"), s.team("b")
-	b.makes(dnsEndpoint{name: "early", records: []*endpoint.Endpoint{
+	b.create(dnsEndpoint{name: "early", records: []*endpoint.Endpoint{
 		{DNSName: "_owner-a.later", RecordType: "CNAME", Targets: endpoint.Targets{"elsewhere.example.net"}},
 		{DNSName: "free", RecordType: "A", Targets: endpoint.Targets{"10.1.0.66"}},
 	}})
 	dns.answers("free", "A", hub4)
 	s.logged(s.webhook.Part, "record not published", "_owner-a.later")
-	a.makes(ingress{name: "later", class: "nginx", hosts: []string{"later"}, at: []string{"10.1.0.10"}})
+	a.create(ingress{name: "later", class: "nginx", hosts: []string{"later"}, at: []string{"10.1.0.10"}})
 	dns.answers("later", "A", hub4)
 	s.settle()
 	s.staysSettled(3)
-	s.alive()
+	s.checkRunning()
 }
 
-// Whoever may only create objects has no part in names that clusters share, nor in any other of another team.
-func TestNobodyJoinsAnothersNameByAnObject(t *testing.T) {
+// A team that can only create Kubernetes objects must not be able to add values to another team's names, whether they are shared or not.
+func TestObjectsCannotForgeSharedRecords(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
-	s.forTeamsBy("{exclusive: true}", "- {action: keep, share: true, match: {hosts: ["+s.name("shop")+"]}}", "- {action: keep, share: true}")
+	s.startForTeamsWithRules("{exclusive: true}",
+		"- {action: keep, share: true, match: {hosts: ["+s.name("shop")+"]}}", "- {action: keep, share: true}")
 	a, b := s.team("a"), s.team("b")
 	part := func(host, typ, value string) string {
 		return fmt.Sprintf(`spokedns-share/1 {"cluster":"aaa","records":[{"type":%q,"ttl":60,"values":[%q]},`+
 			`{"name":"_owner-%s.%s","type":"TXT","values":["heritage=external-dns,external-dns/owner=aaa"]}]}`,
 			typ, value, strings.ToLower(typ), host)
 	}
-	a.makes(ingress{name: "shop", class: "nginx", hosts: []string{"www", "shop"}, at: []string{"10.1.0.10"}},
+	a.create(ingress{name: "shop", class: "nginx", hosts: []string{"www", "shop"}, at: []string{"10.1.0.10"}},
 		dnsEndpoint{name: "mail", records: []*endpoint.Endpoint{{DNSName: "@", RecordType: "TXT", Targets: endpoint.Targets{"v=spf1 -all"}}}})
-	b.makes(service{name: "signs", hosts: []string{"_clusters", "_shared.free"}, at: []string{"10.1.0.66"}},
+	b.create(service{name: "signs", hosts: []string{"_clusters", "_shared.free"}, at: []string{"10.1.0.66"}},
 		dnsEndpoint{name: "parts", records: []*endpoint.Endpoint{
 			{DNSName: "_shared.www", RecordType: "TXT", Targets: endpoint.Targets{part(s.name("www"), "A", "198.51.100.66")}},
 			{DNSName: "_shared.shop", RecordType: "TXT", Targets: endpoint.Targets{part(s.name("shop"), "A", "198.51.100.66")}},
@@ -292,7 +291,7 @@ func TestNobodyJoinsAnothersNameByAnObject(t *testing.T) {
 			{DNSName: "free", RecordType: "A", Targets: endpoint.Targets{"10.1.0.66"}},
 		}})
 	for _, dns := range []server{bind(s), coreDNS(s)} {
-		dns.answers("free", "A", "10.1.0.66") // after which all has been seen
+		dns.answers("free", "A", "10.1.0.66") // shows that all objects have been processed
 		dns.answers("www", "A", "10.1.0.10")
 		dns.answers("shop", "A", "10.1.0.10")
 	}
@@ -300,9 +299,9 @@ func TestNobodyJoinsAnothersNameByAnObject(t *testing.T) {
 	s.settle()
 	s.staysSettled(3)
 	for _, dns := range []server{bind(s), coreDNS(s)} {
-		dns.holds("www", "A", "10.1.0.10")
-		dns.holds("shop", "A", "10.1.0.10")
-		dns.holds("@", "TXT", "v=spf1 -all")
+		dns.answersNow("www", "A", "10.1.0.10")
+		dns.answersNow("shop", "A", "10.1.0.10")
+		dns.answersNow("@", "TXT", "v=spf1 -all")
 	}
-	s.alive()
+	s.checkRunning()
 }

@@ -6,7 +6,7 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// The main journey with every external-dns we support; the others run the youngest.
+// The main scenario runs with each supported version of external-dns. Most other tests use only the latest.
 func TestEveryExternalDNS(t *testing.T) {
 	t.Parallel()
 	for _, version := range []string{"v0.20", "v0.24"} {
@@ -34,7 +34,7 @@ func TestEveryExternalDNS(t *testing.T) {
 			internal.answers("mqtt", "A", "10.1.0.30")
 			internal.answers("api", "A", "10.1.0.20")
 			s.settle()
-			public.holds("admin", "A")
+			public.answersNow("admin", "A")
 			s.staysSettled(5)
 
 			shop.at = []string{"10.1.0.12"}
@@ -44,7 +44,7 @@ func TestEveryExternalDNS(t *testing.T) {
 			public.answers("shop", "A")
 			internal.answers("shop", "A")
 			s.settle()
-			s.alive()
+			s.checkRunning()
 		})
 	}
 }

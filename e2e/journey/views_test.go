@@ -6,8 +6,8 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// splitHorizon publishes the hub's address to the world through BIND, and the real one inside through
-// etcd and CoreDNS; what is internal stays out of the public view.
+// splitHorizon publishes the hub's address in a public view on BIND, and the real address in an internal view on etcd. The public view
+// excludes the internal Ingress class.
 func splitHorizon(s *site) setup {
 	return setup{views: []view{
 		{
@@ -19,8 +19,7 @@ func splitHorizon(s *site) setup {
 	}}
 }
 
-// One external-dns, two audiences.
-func TestTwoViewsOnOneExternalDNS(t *testing.T) {
+func TestOneExternalDNSUpdatesTwoViewsIndependently(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
 	public, internal := bind(s), coreDNS(s)
@@ -32,16 +31,16 @@ func TestTwoViewsOnOneExternalDNS(t *testing.T) {
 	internal.answers("shop", "A", "10.1.0.10")
 	internal.answers("admin", "A", "10.1.0.11")
 	s.settle()
-	public.holds("admin", "A")
+	public.answersNow("admin", "A")
 	s.staysSettled(3)
 
-	// The address inside changes, the one outside does not: the public server must not be touched.
+	// Only the internal address changes, so the public zone must not be written.
 	before := public.serial()
 	shop.at = []string{"10.1.0.12"}
 	s.apply(shop)
 	internal.answers("shop", "A", "10.1.0.12")
 	s.settle()
-	public.holds("shop", "A", hub4)
+	public.answersNow("shop", "A", hub4)
 	if after := public.serial(); after != before {
 		t.Errorf("the public zone went from serial %d to %d though nothing public changed", before, after)
 	}
@@ -51,15 +50,15 @@ func TestTwoViewsOnOneExternalDNS(t *testing.T) {
 	s.apply(shop)
 	public.answers("shop", "A")
 	s.settle()
-	internal.holds("shop", "A", "10.1.0.12")
+	internal.answersNow("shop", "A", "10.1.0.12")
 
 	s.remove(shop)
 	internal.answers("shop", "A")
 	s.settle()
-	s.alive()
+	s.checkRunning()
 }
 
-// While the server of one view is down, that view loses nothing, and the other one continues: a new name, and a deleted one.
+// While the server of one view is down, that view loses no records, and the other view still creates and deletes names.
 func TestAViewWhoseServerIsDownRecovers(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
@@ -83,13 +82,13 @@ func TestAViewWhoseServerIsDownRecovers(t *testing.T) {
 	s.remove(named("old"))
 	internal.answers("later", "A", "10.1.0.10")
 	internal.answers("old", "A")
-	internal.holds("shop", "A", "10.1.0.10")
-	s.alive()
+	internal.answersNow("shop", "A", "10.1.0.10")
+	s.checkRunning()
 
 	own.restart()
 	public.answers("later", "A", hub4)
 	internal.answers("later", "A", "10.1.0.10")
-	public.holds("shop", "A", hub4)
+	public.answersNow("shop", "A", hub4)
 	public.answers("old", "A")
 	s.settle()
 }

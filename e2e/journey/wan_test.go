@@ -31,16 +31,16 @@ const toWAN = `
 - action: rewrite
   target: wan`
 
-// atWAN says how the webhook runs whose names have the site's address.
+// atWAN configures a webhook that publishes the site's address.
 type atWAN struct {
 	backend string
-	detect  string   // YAML of the target's setting detect; empty: it finds out nothing itself
+	detect  string   // YAML of the target's detect setting; empty disables detection
 	options string   // YAML at top level; empty: those that fit the stack's external-dns
-	env     []string // in addition
+	env     []string // added to the defaults
 	program string   // default: as the other tests
 }
 
-// startAtWAN runs the webhook with the rights on that one ConfigMap, and external-dns.
+// startAtWAN starts external-dns, and a webhook that may read the ipcontroller's ConfigMap.
 func (s *site) startAtWAN(c atWAN, x stack.ExternalDNSConfig) {
 	s.Helper()
 	s.startWebhookAtWAN(c)
@@ -76,12 +76,12 @@ func (s *site) startWebhookAtWAN(c atWAN) {
 // podName is where the webhook writes its Events.
 const podName = "webhook-0"
 
-// told waits for an Event of the webhook.
-func (s *site) told(typ, reason, text string) {
+// awaitEvent waits for an Event of the webhook.
+func (s *site) awaitEvent(typ, reason, text string) {
 	s.Helper()
 	client, err := kubernetes.NewForConfig(s.shared.api.Config)
 	s.must(err)
-	s.must(stack.Eventually(s.ctx, soon, func(ctx context.Context) error {
+	s.must(stack.Eventually(s.ctx, waitTimeout, func(ctx context.Context) error {
 		events, err := client.CoreV1().Events(s.ns).List(ctx,
 			metav1.ListOptions{FieldSelector: "involvedObject.name=" + podName + ",type=" + typ + ",reason=" + reason})
 		if err != nil {
@@ -96,8 +96,8 @@ func (s *site) told(typ, reason, text string) {
 	}))
 }
 
-// wan writes the ConfigMap as the ipcontroller does; an empty address is a family that is not managed.
-func (s *site) wan(v4, v6 string, detected time.Time) {
+// writeWAN writes the ConfigMap as the ipcontroller does; an empty address is a family that is not managed.
+func (s *site) writeWAN(v4, v6 string, detected time.Time) {
 	s.Helper()
 	finding := func(addr string) wanip.Finding {
 		if addr == "" {
@@ -123,41 +123,41 @@ func (s *site) wan(v4, v6 string, detected time.Time) {
 
 func TestNamesFollowTheSitesAddress(t *testing.T) {
 	t.Parallel()
-	inEveryHome(t, func(t *testing.T, s *site, home home, dns server) {
-		s.startAtWAN(atWAN{backend: home.backend(s)}, stack.ExternalDNSConfig{})
-		shop := oneShop()
+	forEachDNSService(t, func(t *testing.T, s *site, svc dnsService, dns server) {
+		s.startAtWAN(atWAN{backend: svc.backend(s)}, stack.ExternalDNSConfig{})
+		shop := shopIngress()
 		s.apply(shop, ingress{name: "admin", class: "nginx-internal", hosts: []string{"admin"}, at: []string{"10.1.0.11"}})
 
-		// Nothing is known yet: the name waits, and what does not depend on it flows.
+		// While the address is unknown, only the names that depend on it are held.
 		dns.answers("admin", "A", "10.1.0.11")
 		s.settle()
-		dns.holds("shop", "A")
+		dns.answersNow("shop", "A")
 		s.logged(s.webhook.Part, "no ConfigMap")
 
-		s.wan(firstWAN4, firstWAN6, time.Now())
+		s.writeWAN(firstWAN4, firstWAN6, time.Now())
 		dns.answers("shop", "A", firstWAN4)
 		dns.answers("shop", "AAAA", firstWAN6)
-		dns.holds("admin", "A", "10.1.0.11")
+		dns.answersNow("admin", "A", "10.1.0.11")
 		s.settle()
 
-		// Another address; IPv6 is no longer looked after.
-		s.wan(secondWAN4, "", time.Now())
+		// The IPv4 address changes, and IPv6 is no longer managed.
+		s.writeWAN(secondWAN4, "", time.Now())
 		dns.answers("shop", "A", secondWAN4)
 		dns.answers("shop", "AAAA")
 		s.settle()
 		s.staysSettled(2)
 
-		// Whatever becomes of the ConfigMap, what is published stays, and everything else flows.
-		for what, spoil := range map[string]func(){
-			"a private address": func() { s.spoilWAN("ipv4", "192.168.1.1") },
-			"garbage":           func() { s.spoilWAN("ipv4", "<html>") },
-			"stale":             func() { s.wan(firstWAN4, "", time.Now().Add(-time.Hour)) },
-			"from the future":   func() { s.wan(firstWAN4, "", time.Now().Add(time.Hour)) },
+		// If the ConfigMap is invalid or missing, published records are kept and other changes are applied.
+		for what, corrupt := range map[string]func(){
+			"a private address": func() { s.corruptWAN("ipv4", "192.168.1.1") },
+			"garbage":           func() { s.corruptWAN("ipv4", "<html>") },
+			"stale":             func() { s.writeWAN(firstWAN4, "", time.Now().Add(-time.Hour)) },
+			"from the future":   func() { s.writeWAN(firstWAN4, "", time.Now().Add(time.Hour)) },
 			"gone": func() {
 				s.must(s.shared.api.Delete(s.ctx, "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: "+wanip.DefaultName+", namespace: "+s.ns+"}"))
 			},
 		} {
-			spoil()
+			corrupt()
 			other := ingress{name: "other", class: "nginx-internal", hosts: []string{"other"}, at: []string{"10.1.0.12"}}
 			s.apply(other)
 			dns.answers("other", "A", "10.1.0.12")
@@ -165,19 +165,19 @@ func TestNamesFollowTheSitesAddress(t *testing.T) {
 			if t.Failed() {
 				t.Fatalf("with an address that is %s", what)
 			}
-			dns.holds("shop", "A", secondWAN4)
+			dns.answersNow("shop", "A", secondWAN4)
 			s.remove(other)
 			dns.answers("other", "A")
 		}
-		s.wan(firstWAN4, "", time.Now())
+		s.writeWAN(firstWAN4, "", time.Now())
 		dns.answers("shop", "A", firstWAN4)
 		s.settle()
-		s.alive()
+		s.checkRunning()
 	})
 }
 
-// spoilWAN writes one key of the ConfigMap by hand.
-func (s *site) spoilWAN(key, value string) {
+// corruptWAN writes one key of the ConfigMap by hand.
+func (s *site) corruptWAN(key, value string) {
 	s.Helper()
 	s.must(s.shared.api.Apply(s.ctx, &corev1.ConfigMap{
 		TypeMeta:   metav1.TypeMeta{APIVersion: "v1", Kind: "ConfigMap"},
@@ -186,16 +186,15 @@ func (s *site) spoilWAN(key, value string) {
 	}))
 }
 
-// The plain case of a dynamic-DNS script: one record of the zone itself that follows the site's address.
-// A DNSEndpoint asks for it with any address in place of the one that is not known to who writes it.
-func TestTheZoneItselfFollowsTheSitesAddress(t *testing.T) {
+// This is the typical job of a dynamic DNS script. The DNSEndpoint has a placeholder address, because its author cannot know the real one.
+func TestApexFollowsTheSitesAddress(t *testing.T) {
 	t.Parallel()
-	inEveryHome(t, func(t *testing.T, s *site, home home, dns server) {
-		s.startAtWAN(atWAN{backend: home.backend(s)}, stack.ExternalDNSConfig{Sources: []string{"crd"}})
-		s.wan(firstWAN4, "", time.Now())
+	forEachDNSService(t, func(t *testing.T, s *site, svc dnsService, dns server) {
+		s.startAtWAN(atWAN{backend: svc.backend(s)}, stack.ExternalDNSConfig{Sources: []string{"crd"}})
+		s.writeWAN(firstWAN4, "", time.Now())
 		s.apply(dnsEndpoint{name: "root", records: []*endpoint.Endpoint{{DNSName: "@", RecordType: "A", Targets: endpoint.Targets{"192.0.2.1"}}}})
 		dns.answers("@", "A", firstWAN4)
-		s.wan(secondWAN4, "", time.Now())
+		s.writeWAN(secondWAN4, "", time.Now())
 		dns.answers("@", "A", secondWAN4)
 		s.settle()
 		s.staysSettled(2)

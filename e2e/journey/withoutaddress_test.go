@@ -25,10 +25,10 @@ func (r ingressRoute) object(s *site) runtime.Object {
 }
 
 // public adds the label dns=public to an object.
-type public struct{ claimant }
+type public struct{ testObject }
 
 func (p public) object(s *site) runtime.Object {
-	o := p.claimant.object(s)
+	o := p.testObject.object(s)
 	s.must(meta.NewAccessor().SetLabels(o, map[string]string{"dns": "public"}))
 	return o
 }
@@ -64,7 +64,7 @@ func (v server) ownedBy(host, owner, resource string) {
 
 // Objects that external-dns skips get the hub's address and an ownership record, unless its label filter excludes them. Their names are
 // deleted with them.
-func TestObjectsWithoutAnAddress(t *testing.T) {
+func TestObjectsWithoutAnAddressGetTheHubAddress(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
 	s.withTraefik()
@@ -75,7 +75,7 @@ func TestObjectsWithoutAnAddress(t *testing.T) {
 	}, stack.ExternalDNSConfig{
 		Sources: []string{"traefik-proxy", "ingress", "gateway-httproute"}, ExtraArgs: []string{"--label-filter=dns=public"},
 	})
-	objects := map[string]claimant{ // by kind, which is also the name and the host
+	objects := map[string]testObject{ // by kind, which is also the name and the host
 		"ingressroute": ingressRoute{name: "ingressroute"},
 		"ingress":      ingress{name: "ingress", class: "nginx", hosts: []string{"ingress"}},
 		"httproute":    httpRoute{name: "httproute", gateway: "edge", hosts: []string{"httproute"}},
@@ -89,8 +89,8 @@ func TestObjectsWithoutAnAddress(t *testing.T) {
 	}
 	s.settle()
 	s.staysSettled(2)
-	dns.holds("unlabelled", "A")
-	dns.holds("refused", "A")
+	dns.answersNow("unlabelled", "A")
+	dns.answersNow("refused", "A")
 
 	// When the object gets an address, external-dns reports it, and nothing changes.
 	applies := s.loops().Applies
@@ -99,7 +99,7 @@ func TestObjectsWithoutAnAddress(t *testing.T) {
 	if now := s.loops().Applies; now != applies {
 		t.Errorf("an address of the Ingress caused %g changes", now-applies)
 	}
-	dns.holds("ingress", "A", hub4)
+	dns.answersNow("ingress", "A", hub4)
 
 	s.apply(public{ingressRoute{name: "unlabelled"}})
 	dns.answers("unlabelled", "A", hub4)
@@ -108,6 +108,6 @@ func TestObjectsWithoutAnAddress(t *testing.T) {
 		dns.answers(kind, "A")
 		dns.answers("_owner-a."+kind, "TXT")
 	}
-	dns.holds("unlabelled", "A", hub4)
-	s.alive()
+	dns.answersNow("unlabelled", "A", hub4)
+	s.checkRunning()
 }

@@ -9,15 +9,14 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// The law that everything read back is what was written: a second external-dns plans nothing, with
-// every kind of record a backend takes, in the loops of the first and in the first loop of another.
+// Records of every type must be read back as they were written. Then neither the running external-dns nor a new one plans any changes.
 func TestSecondRunChangesNothing(t *testing.T) {
 	t.Parallel()
-	inEveryHome(t, func(t *testing.T, s *site, home home, dns server) {
+	forEachDNSService(t, func(t *testing.T, s *site, svc dnsService, dns server) {
 		config := stack.NewConnector(s, record(s, "_sip._tcp", "SRV", "10 60 5060 sip.example.net.")).ExternalDNS()
 		config.Sources = append(config.Sources, "ingress", "service", "crd", "gateway-httproute")
 		config.ExtraArgs = append(config.ExtraArgs, managed("A", "AAAA", "CNAME", "MX", "SRV")...)
-		s.start(setup{hub: []string{hub4, hub6}, views: []view{{name: "public", backend: home.backend(s), rules: classic}}}, config)
+		s.start(setup{hub: []string{hub4, hub6}, views: []view{{name: "public", backend: svc.backend(s), rules: hubRules}}}, config)
 		s.apply(
 			ingress{name: "shop", class: "nginx", hosts: []string{"shop", "@", "very.deep.down"}, at: []string{"10.1.0.10", "fd00:1::10"}},
 			ingress{name: "admin", class: "nginx-internal", hosts: []string{"admin"}, at: []string{"10.1.0.11", "fd00:1:0:0:0:0:0:b"},
@@ -45,7 +44,7 @@ func TestSecondRunChangesNothing(t *testing.T) {
 		s.logged(s.dns.Part, "All records are already up to date")
 		s.staysSettled(2)
 		if l := s.loops(); l.Applies != 0 {
-			t.Errorf("the second external-dns asked for %g changes:\n%s", l.Applies, s.dns.LogTail(30))
+			t.Errorf("the second external-dns requested %g changes:\n%s", l.Applies, s.dns.LogTail(30))
 		}
 	})
 }

@@ -7,8 +7,8 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// The zone is one of Active Directory, which a Kerberos user writes.
-func TestIngressGoesToActiveDirectory(t *testing.T) {
+// The webhook authenticates as a Kerberos user.
+func TestIngressReachesActiveDirectory(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
 	d, err := s.own.Samba(s.ctx, []string{s.zone})
@@ -16,7 +16,7 @@ func TestIngressGoesToActiveDirectory(t *testing.T) {
 	backend := fmt.Sprintf("rfc2136:\n  servers: [%q]\n  activeDirectory: samba\n"+
 		"  gssTSIG: {enabled: true, username: %s, password: %s, configFile: %q, serverName: %s}",
 		d.Addr, d.User, d.Password, d.Conf, d.Server)
-	s.start(setup{views: []view{{name: "internal", backend: backend, rules: classic}}}, stack.ExternalDNSConfig{})
+	s.start(setup{views: []view{{name: "internal", backend: backend, rules: hubRules}}}, stack.ExternalDNSConfig{})
 
 	dns, shop := server{s, d.Addr}, ingress{name: "shop", class: "nginx-internal", hosts: []string{"shop"}, at: []string{"10.1.0.10"}}
 	s.apply(shop)

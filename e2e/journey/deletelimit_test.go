@@ -8,18 +8,17 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// Most names of a zone vanish at once, as they do when a filter is wrong. That is refused and explained,
-// other changes flow, and who means it can say so.
-func TestMassDeletionIsRefusedUntilItIsMeant(t *testing.T) {
+// Most names of a zone disappear at once, as with a wrong filter. The webhook blocks the deletions, logs why, and applies other changes.
+func TestMassDeletionIsBlockedUntilTheLimitIsRaised(t *testing.T) {
 	t.Parallel()
-	inEveryHome(t, func(t *testing.T, s *site, home home, dns server) {
-		c := setup{views: []view{{name: "public", backend: home.backend(s), rules: classic}}}
+	forEachDNSService(t, func(t *testing.T, s *site, svc dnsService, dns server) {
+		c := setup{views: []view{{name: "public", backend: svc.backend(s), rules: hubRules}}}
 		s.start(c, stack.ExternalDNSConfig{})
 		fleet := ingress{name: "fleet", class: "nginx", at: []string{"10.1.0.10"}}
 		for i := range 30 {
 			fleet.hosts = append(fleet.hosts, fmt.Sprintf("ship-%d", i))
 		}
-		s.apply(fleet, oneShop())
+		s.apply(fleet, shopIngress())
 		dns.answers("ship-0", "A", hub4)
 		dns.answers("ship-29", "A", hub4)
 		s.settle()
@@ -28,25 +27,25 @@ func TestMassDeletionIsRefusedUntilItIsMeant(t *testing.T) {
 		s.logged(s.webhook.Part, s.zone, "maxDeleteShare")
 		s.apply(ingress{name: "later", class: "nginx", hosts: []string{"later"}, at: []string{"10.1.0.10"}})
 		dns.answers("later", "A", hub4)
-		dns.holds("ship-0", "A", hub4)
-		dns.holds("ship-29", "A", hub4)
-		s.alive()
+		dns.answersNow("ship-0", "A", hub4)
+		dns.answersNow("ship-29", "A", hub4)
+		s.checkRunning()
 
 		c.options = "rails: {maxDeleteShare: 1}\n"
 		s.reload(c)
 		dns.answers("ship-0", "A")
 		dns.answers("ship-29", "A")
 		s.settle()
-		dns.holds("shop", "A", hub4)
+		dns.answersNow("shop", "A", hub4)
 	})
 }
 
-// One --source fewer leaves out objects that are there. Their names stay, and a Service that is really gone goes.
+// Without --source=ingress, external-dns skips Ingresses that still exist. Their names are kept, but that of a deleted Service is removed.
 func TestNamesOutliveAForgottenSource(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
 	dns := bind(s)
-	s.start(setup{views: []view{{name: "public", backend: s.bind(), rules: classic}}}, stack.ExternalDNSConfig{})
+	s.start(setup{views: []view{{name: "public", backend: s.bind(), rules: hubRules}}}, stack.ExternalDNSConfig{})
 	for i := range 6 {
 		n := fmt.Sprintf("shop%d", i)
 		s.apply(ingress{name: n, class: "nginx", hosts: []string{n}, at: []string{"10.1.0.10"}})
@@ -70,11 +69,11 @@ func TestNamesOutliveAForgottenSource(t *testing.T) {
 	s.logged(s.webhook.Part, "refused to delete many records at once", "a missing --source, or no permission to read the object")
 	refused.Fires()
 	for i := range 6 {
-		dns.holds(fmt.Sprintf("shop%d", i), "A", hub4)
+		dns.answersNow(fmt.Sprintf("shop%d", i), "A", hub4)
 	}
 	s.dns.Stop()
 	s.startExternalDNS(stack.ExternalDNSConfig{Name: "external-dns-again"})
 	s.settle()
-	dns.holds("shop0", "A", hub4)
-	s.alive()
+	dns.answersNow("shop0", "A", hub4)
+	s.checkRunning()
 }

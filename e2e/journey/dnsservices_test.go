@@ -10,26 +10,28 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// home is where a test's records live: a real DNS service, and how the webhook is told about it.
-type home struct {
+// dnsService is a real DNS service, with the webhook's backend configuration for it.
+type dnsService struct {
 	name      string
 	wildcards bool // the service can answer for *.name
 	in        func(*site) server
 	backend   func(*site) string
-	address   func(*site) string // where the webhook writes, as it stands in backend
+	address   func(*site) string // the server address in the backend section
 	slow      int                // bytes a second at which 100,000 names take longer than one call may
 }
 
-// farAway is the backend section over a slow link.
-func (h home) farAway(s *site) string { return h.over(s, slowLink(s, h.address(s), h.slow)) }
-
-// over is the backend section by way of another address.
-func (h home) over(s *site, address string) string {
-	return strings.Replace(h.backend(s), h.address(s), address, 1)
+// slowBackend is the backend section over a slow link.
+func (d dnsService) slowBackend(s *site) string {
+	return d.backendVia(s, slowLink(s, d.address(s), d.slow))
 }
 
-func homes() []home {
-	return []home{
+// backendVia returns the backend section with another server address, such as a proxy's.
+func (d dnsService) backendVia(s *site, address string) string {
+	return strings.Replace(d.backend(s), d.address(s), address, 1)
+}
+
+func dnsServices() []dnsService {
+	return []dnsService{
 		{
 			name: "BIND", wildcards: true, in: bind, backend: (*site).bind, slow: 1 << 20,
 			address: func(s *site) string { return s.shared.bind.Addr },
@@ -41,13 +43,13 @@ func homes() []home {
 	}
 }
 
-// inEveryHome runs a journey once for each home, all of them at a time, each on a site of its own.
-func inEveryHome(t *testing.T, journey func(t *testing.T, s *site, home home, dns server)) {
-	for _, home := range homes() {
-		t.Run(home.name, func(t *testing.T) {
+// forEachDNSService runs a test in parallel for each DNS service, each time with a new site.
+func forEachDNSService(t *testing.T, journey func(t *testing.T, s *site, svc dnsService, dns server)) {
+	for _, svc := range dnsServices() {
+		t.Run(svc.name, func(t *testing.T) {
 			t.Parallel()
 			s := newSite(t)
-			journey(t, s, home, home.in(s))
+			journey(t, s, svc, svc.in(s))
 		})
 	}
 }
@@ -91,11 +93,11 @@ func (v server) serial() uint32 {
 	return 0
 }
 
-// ownServer is a DNS service of one test's own, to be stopped and broken.
+// ownServer is a DNS service that only one test uses, so that the test can stop it.
 type ownServer struct {
 	server
 	backend       string // section for the webhook
-	farAway       string // the same over a slow link
+	slowBackend   string // the same over a slow link
 	key, secret   string // of TSIG
 	stop, restart func()
 	etcd          *stack.Etcd // nil when it is a BIND
@@ -108,8 +110,8 @@ func (s *site) ownBIND() *ownServer {
 	section := rfc2136Section(n)
 	return &ownServer{
 		server: server{s, n.Addr}, backend: section,
-		farAway: strings.Replace(section, n.Addr, slowLink(s, n.Addr, 1<<20), 1),
-		key:     n.Key.Name, secret: n.Key.Secret,
+		slowBackend: strings.Replace(section, n.Addr, slowLink(s, n.Addr, 1<<20), 1),
+		key:         n.Key.Name, secret: n.Key.Secret,
 		stop:    func() { n.Stop() },
 		restart: func() { s.Helper(); s.must(n.Restart(s.ctx)) },
 	}
@@ -128,8 +130,8 @@ func (s *site) ownEtcd(c stack.EtcdConfig) *ownServer {
 	section, address := etcdSection(e, c.RootPassword), strings.TrimPrefix(e.Endpoint, "http://")
 	return &ownServer{
 		server: server{s, d.Addr}, backend: section, etcd: e,
-		farAway: strings.Replace(section, address, slowLink(s, address, 4<<20), 1),
-		stop:    func() { e.Stop() },
-		restart: func() { s.Helper(); s.must(e.Restart(s.ctx)) },
+		slowBackend: strings.Replace(section, address, slowLink(s, address, 4<<20), 1),
+		stop:        func() { e.Stop() },
+		restart:     func() { s.Helper(); s.must(e.Restart(s.ctx)) },
 	}
 }

@@ -8,10 +8,9 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// From external-dns on its own, as its chart sets it up, to external-dns with the webhook: told how the ownership records
-// are named, every name follows; told otherwise, the webhook says at once what to set, and nothing is lost meanwhile.
-// On its own again, external-dns goes on with the same names.
-func TestMovingFromExternalDNSAlone(t *testing.T) {
+// The test migrates from plain external-dns with its chart's defaults to the webhook, and back. With a wrong TXT prefix, the webhook logs
+// what to set and keeps all records. With the right prefix, all names follow the rules.
+func TestMigrationFromPlainExternalDNSKeepsNames(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
 	dns := bind(s)
@@ -31,35 +30,35 @@ func TestMovingFromExternalDNSAlone(t *testing.T) {
 		n := fmt.Sprintf("n%02d", i)
 		s.apply(ingress{name: n, class: "nginx", hosts: []string{n}, at: []string{"10.1.0.10"}})
 	}
-	holdAll := func(addr string) {
+	awaitAll := func(addr string) {
 		t.Helper()
 		for i := range names {
 			dns.answers(fmt.Sprintf("n%02d", i), "A", addr)
 		}
 	}
-	holdAll("10.1.0.10")
+	awaitAll("10.1.0.10")
 	s.dns.Stop()
 
-	told := func(prefix string) setup {
+	withPrefix := func(prefix string) setup {
 		return setup{
-			views:   []view{{name: "public", backend: s.bind(), rules: classic}},
+			views:   []view{{name: "public", backend: s.bind(), rules: hubRules}},
 			options: fmt.Sprintf("externalDNS: {txtOwnerID: spoke-1, txtPrefix: '%s'}\n", prefix),
 		}
 	}
 	const ours = "_owner-%{record_type}."
-	s.start(told(ours), stack.ExternalDNSConfig{Owner: "spoke-1"})
+	s.start(withPrefix(ours), stack.ExternalDNSConfig{Owner: "spoke-1"})
 	s.logged(s.webhook.Part, "12 names have ownership records with another prefix", `externalDNS.txtPrefix to \"\"`)
 	s.settle()
-	holdAll("10.1.0.10")
+	awaitAll("10.1.0.10")
 	s.dns.Stop()
 
-	s.reload(told(""))
+	s.reload(withPrefix(""))
 	s.startExternalDNS(stack.ExternalDNSConfig{Name: "external-dns-moved", Owner: "spoke-1", NoPrefix: true})
-	holdAll(hub4)
+	awaitAll(hub4)
 	s.remove(ingress{name: "n00", class: "nginx", hosts: []string{"n00"}})
 	dns.answers("n00", "A")
 	dns.answers("a-n00", "TXT")
-	dns.holds("n01", "A", hub4)
+	dns.answersNow("n01", "A", hub4)
 
 	s.dns.Stop()
 	s.webhook.Stop()
@@ -70,5 +69,5 @@ func TestMovingFromExternalDNSAlone(t *testing.T) {
 	}
 	s.remove(ingress{name: "n01", class: "nginx", hosts: []string{"n01"}})
 	dns.answers("n01", "A")
-	dns.holds("n02", "A", "10.1.0.10")
+	dns.answersNow("n02", "A", "10.1.0.10")
 }

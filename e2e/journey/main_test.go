@@ -14,9 +14,9 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// parts are what all tests share because starting them takes time: an API server with the definitions
-// tests need, BIND, etcd and CoreDNS, and our program, built once. Every test takes zones of its own.
-type parts struct {
+// environment contains an API server with CRDs, BIND, etcd, CoreDNS and the webhook binary. All tests share them, because they are slow to
+// start and build. Each test gets its own zones.
+type environment struct {
 	*stack.Stack
 	api      *stack.APIServer
 	bind     *stack.Named
@@ -27,13 +27,13 @@ type parts struct {
 	identity struct{ webhook, externalDNS string }
 }
 
-// zoneCount is how many zones are there to be taken; more than the tests need.
+// zoneCount is the size of the zone pool. It must exceed what all tests need together.
 const zoneCount = 150
 
-// together is how what TestMain ends gets to the tests that start it.
-var together struct {
+// sharedEnv is started by the first test that needs it, and stopped by TestMain.
+var sharedEnv struct {
 	sync.Once
-	*parts
+	*environment
 	err error
 }
 
@@ -42,39 +42,39 @@ func TestMain(m *testing.M) {
 	if f := flag.Lookup("test.parallel"); f.Value.String() == f.DefValue {
 		_ = flag.Set("test.parallel", "6") // tests wait for other programs most of the time
 	}
-	code := m.Run() // returning ends the program with it
-	if together.parts != nil {
-		together.Close()
+	code := m.Run() // becomes the exit status when TestMain returns
+	if sharedEnv.environment != nil {
+		sharedEnv.Close()
 		if code != 0 {
-			together.PrintLogs(os.Stderr, 15)
+			sharedEnv.PrintLogs(os.Stderr, 15)
 		}
-		_ = os.RemoveAll(together.Dir)
+		_ = os.RemoveAll(sharedEnv.Dir)
 	}
 }
 
-// shared starts the shared parts for the first test that asks.
-func shared(t *testing.T) *parts {
+// shared returns the shared environment, and starts it on the first call.
+func shared(t *testing.T) *environment {
 	t.Helper()
-	together.Do(func() { together.parts, together.err = startParts() })
-	if together.err != nil {
-		t.Fatalf("start the shared parts: %v", together.err)
+	sharedEnv.Do(func() { sharedEnv.environment, sharedEnv.err = startEnvironment() })
+	if sharedEnv.err != nil {
+		t.Fatalf("start the shared parts: %v", sharedEnv.err)
 	}
-	return together.parts
+	return sharedEnv.environment
 }
 
-func startParts() (*parts, error) {
+func startEnvironment() (*environment, error) {
 	dir, err := os.MkdirTemp("", "spokedns-e2e-")
 	if err != nil {
 		return nil, err
 	}
-	p := &parts{Stack: stack.New(dir), zones: make(chan string, zoneCount)}
+	p := &environment{Stack: stack.New(dir), zones: make(chan string, zoneCount)}
 	var zones []string
 	for i := range zoneCount {
 		zone := fmt.Sprintf("z%02d.example.org", i)
 		zones = append(zones, zone)
 		p.zones <- zone
 	}
-	// No test's context: the parts outlive the test that started them.
+	// The servers outlive the test that starts them, so they cannot use its context.
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Minute)
 	defer cancel()
 	if err := p.start(ctx, zones); err != nil {
@@ -85,7 +85,7 @@ func startParts() (*parts, error) {
 	return p, nil
 }
 
-func (p *parts) start(ctx context.Context, zones []string) (err error) {
+func (p *environment) start(ctx context.Context, zones []string) (err error) {
 	if p.program, err = stack.Program(ctx, "webhook"); err != nil {
 		return err
 	}
@@ -101,7 +101,7 @@ func (p *parts) start(ctx context.Context, zones []string) (err error) {
 	return p.startCluster(ctx)
 }
 
-func (p *parts) startCluster(ctx context.Context) (err error) {
+func (p *environment) startCluster(ctx context.Context) (err error) {
 	if p.api, err = p.APIServer(ctx, stack.APIServerConfig{}); err != nil {
 		return err
 	}
@@ -127,7 +127,7 @@ func (p *parts) startCluster(ctx context.Context) (err error) {
 	return err
 }
 
-func (p *parts) takeZone(t *testing.T) string {
+func (p *environment) takeZone(t *testing.T) string {
 	t.Helper()
 	select {
 	case zone := <-p.zones:

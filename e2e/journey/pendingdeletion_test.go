@@ -7,9 +7,9 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// Objects are deleted and restored, swapped for others, and refused by their Gateway for a while: external-dns misses each of them, and
-// no name is ever missing. What is really gone leaves after half a minute.
-func TestNamesOutliveWhatBefallsTheirObjects(t *testing.T) {
+// Objects are deleted and restored, replaced, or rejected by their Gateway for a while. external-dns stops requesting their names, but the
+// names must keep resolving. The name of an object that stays deleted is removed after 30 seconds.
+func TestNamesAreKeptWhileObjectsAreBrieflyMissing(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
 	dns := bind(s)
@@ -37,7 +37,7 @@ func TestNamesOutliveWhatBefallsTheirObjects(t *testing.T) {
 	s.apply(refused, swapped)
 	for time.Since(begun) < 20*time.Second {
 		for name, address := range names {
-			dns.holds(name, "A", address)
+			dns.answersNow(name, "A", address)
 		}
 		time.Sleep(200 * time.Millisecond)
 	}
@@ -45,10 +45,10 @@ func TestNamesOutliveWhatBefallsTheirObjects(t *testing.T) {
 	s.apply(refused, swapped, of("restored"))
 	dns.answers("swapped", "A", "10.1.0.20")
 	dns.answers("gone", "A")
-	if stood := time.Since(begun); stood < 29*time.Second {
-		t.Errorf("a name is gone %v after its object", stood)
+	if elapsed := time.Since(begun); elapsed < 29*time.Second {
+		t.Errorf("a name is gone %v after its object", elapsed)
 	}
-	dns.holds("refused", "A", "10.1.0.20")
-	dns.holds("restored", "A", "10.1.0.10")
-	s.alive()
+	dns.answersNow("refused", "A", "10.1.0.20")
+	dns.answersNow("restored", "A", "10.1.0.10")
+	s.checkRunning()
 }
