@@ -17,16 +17,16 @@ import (
 	webhookview "github.com/spokedns/spokedns/webhook/view"
 )
 
-// Properties, set identifiers and TTLs go through two webhooks to a service, and back, so that external-dns
-// plans nothing in its second loop: what the service stores, and what it does not.
+// Properties, set identifiers and TTLs pass through two webhooks to a service and back. external-dns must plan no changes in its second
+// synchronization, whether or not the service stores them.
 func TestPropertiesGoThroughTheChain(t *testing.T) {
 	t.Parallel()
 	everything := func(l *backend.Limits) { l.SetIDs, l.Attrs = true, []string{backend.AnyAttr} }
 	for name, c := range map[string]struct {
 		service func(*backend.Limits)
 		views   []string
-		setIDs  bool // ask for several records of a name
-		alias   bool // ask for an address record that names a host
+		setIDs  bool // request several records with one name
+		alias   bool // request an A record whose target is a host name
 	}{
 		"a service that stores everything": {everything, []string{"near"}, true, true},
 		"two views of such a service":      {everything, []string{"near", "other"}, true, true},
@@ -41,7 +41,7 @@ func TestPropertiesGoThroughTheChain(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			near := inMemory(t, func(backend.Backend) backend.Backend { return behindAnother(t, c.service) }, c.views...)
+			near := inMemory(t, func(backend.Backend) backend.Backend { return chainToWebhook(t, c.service) }, c.views...)
 			r, err := txtregistry.New(&externaldns.Config{TXTOwnerID: "me", TXTPrefix: "%{record_type}-.", ManagedDNSRecordTypes: managedTypes},
 				dialWebhook(t, protocolHandler(near)))
 			if err != nil {
@@ -59,17 +59,17 @@ func TestPropertiesGoThroughTheChain(t *testing.T) {
 				if c.alias {
 					wanted = append(wanted, endpoint.NewEndpoint("alias.example.org", "A", "lb.example.net").WithProviderSpecific("alias", "true"))
 				}
-				return loopOver(t, r, wanted)
+				return syncEndpoints(t, r, wanted)
 			}
 			if first := loop("10"); len(first.Create) == 0 {
-				t.Fatal("the first loop creates nothing")
+				t.Fatal("the first synchronization creates nothing")
 			}
 			if second := loop("10"); second.HasChanges() {
-				t.Errorf("the second loop plans %s", asJSON(t, second))
+				t.Errorf("the second synchronization plans %s", asJSON(t, second))
 			}
 			loop("20")
 			if fourth := loop("20"); fourth.HasChanges() {
-				t.Errorf("the loop after a change plans %s", asJSON(t, fourth))
+				t.Errorf("the synchronization after a change plans %s", asJSON(t, fourth))
 			}
 		})
 	}
@@ -80,8 +80,8 @@ func withoutMX(l *backend.Limits) {
 	l.Missing = map[string]string{"MX": "no mail here"}
 }
 
-// behindAnother is a chain to a webhook of ours in front of a service with these limits.
-func behindAnother(t *testing.T, service func(*backend.Limits)) backend.Backend {
+// chainToWebhook returns a chain backend whose peer is a spokedns webhook for a service with these limits.
+func chainToWebhook(t *testing.T, service func(*backend.Limits)) backend.Backend {
 	t.Helper()
 	limits := memory.Everything()
 	limits.ApexTypes = nil
@@ -95,8 +95,8 @@ func behindAnother(t *testing.T, service func(*backend.Limits)) backend.Backend 
 	return openChain(t, chain.Config{URL: serve(t, far)})
 }
 
-// loopOver is external-dns's loop over endpoints as a source makes them.
-func loopOver(t *testing.T, r registry.Registry, wanted []*endpoint.Endpoint) *plan.Changes {
+// syncEndpoints runs one synchronization of external-dns for the endpoints, and returns the changes.
+func syncEndpoints(t *testing.T, r registry.Registry, wanted []*endpoint.Endpoint) *plan.Changes {
 	t.Helper()
 	current, err := r.Records(t.Context())
 	if err != nil {
@@ -117,10 +117,10 @@ func loopOver(t *testing.T, r registry.Registry, wanted []*endpoint.Endpoint) *p
 	return changes
 }
 
-// The TTL that a view gives to records which ask for none is the peer's to accept or to raise, too.
+// The peer may also raise the view's default TTL, and that must not cause repeated changes.
 func TestAViewsTTLGoesThroughTheChain(t *testing.T) {
 	t.Parallel()
-	far := behindAnother(t, func(l *backend.Limits) { l.MinTTL = l.DefaultTTL })
+	far := chainToWebhook(t, func(l *backend.Limits) { l.MinTTL = l.DefaultTTL })
 	near := viewHandler(t, webhookview.View{
 		Name: "near", Zones: []string{"example.org"}, TTL: time.Minute, Backend: far, BackendName: "chain",
 	})
@@ -130,9 +130,9 @@ func TestAViewsTTLGoesThroughTheChain(t *testing.T) {
 		t.Fatal(err)
 	}
 	for i := range 3 {
-		changes := loopOver(t, r, []*endpoint.Endpoint{endpoint.NewEndpoint("www.example.org", "A", "192.0.2.1")})
+		changes := syncEndpoints(t, r, []*endpoint.Endpoint{endpoint.NewEndpoint("www.example.org", "A", "192.0.2.1")})
 		if changes.HasChanges() != (i == 0) {
-			t.Errorf("loop %d plans %s", i, asJSON(t, changes))
+			t.Errorf("synchronization %d plans %s", i, asJSON(t, changes))
 		}
 	}
 }

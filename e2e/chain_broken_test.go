@@ -17,8 +17,8 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend/chain/chaintest"
 )
 
-// Whatever the other webhook does, external-dns meets a failure that it survives, the view beside gets
-// what it is asked for, and when the other one is well again so are we.
+// However the peer webhook fails, external-dns gets an error that it survives, and the other view is still written. The chained view
+// recovers together with the peer.
 func TestABrokenPeerBreaksNothingElse(t *testing.T) {
 	t.Parallel()
 	for name, broken := range map[string]http.HandlerFunc{
@@ -36,13 +36,13 @@ func TestABrokenPeerBreaksNothingElse(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			var ill atomic.Bool
+			var peerDown atomic.Bool
 			peer := chaintest.New()
 			peer.Replace = func(w http.ResponseWriter, r *http.Request) bool {
-				if ill.Load() {
+				if peerDown.Load() {
 					broken(w, r)
 				}
-				return ill.Load()
+				return peerDown.Load()
 			}
 			url := serve(t, peer)
 			first := true
@@ -60,26 +60,26 @@ func TestABrokenPeerBreaksNothingElse(t *testing.T) {
 			wanted := func(view string) *endpoint.Endpoint {
 				return endpoint.NewEndpoint("www.example.org", "A", "192.0.2.1").WithSetIdentifier(view)
 			}
-			ill.Store(true)
+			peerDown.Store(true)
 			for call, err := range callAll(client) {
 				if err != nil && !errors.Is(err, provider.SoftError) {
-					t.Errorf("%s ends external-dns: %v", call, err)
+					t.Errorf("%s would make external-dns exit: %v", call, err)
 				}
 			}
 			changes := &plan.Changes{Create: []*endpoint.Endpoint{wanted("chained"), wanted("healthy")}}
 			if err := client.ApplyChanges(t.Context(), changes); !errors.Is(err, provider.SoftError) {
-				t.Errorf("apply ends external-dns: %v", err)
+				t.Errorf("apply would make external-dns exit: %v", err)
 			}
 			if n := len(peer.Held()); n != 0 {
 				t.Errorf("the broken peer holds %d records", n)
 			}
-			ill.Store(false)
+			peerDown.Store(false)
 			got, err := client.Records(t.Context())
 			if err != nil || len(got) != 1 || got[0].SetIdentifier != "healthy" {
 				t.Errorf("records after it: %s, %v; want the one of the healthy view", asJSON(t, got), err)
 			}
 			if err := client.ApplyChanges(t.Context(), changes); err != nil || len(peer.Held()) != 1 {
-				t.Errorf("once it is well again: %v", err)
+				t.Errorf("apply after the peer has recovered: %v", err)
 			}
 		})
 	}

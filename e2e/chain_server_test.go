@@ -17,11 +17,11 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend/chain"
 )
 
-// The chain in front of the real external-dns as a webhook server with its own rfc2136 provider on BIND.
-// That provider writes blindly and reads loosely, so the suite's promises cannot all hold. What has to hold
-// is here, and what does not is in docs/backends/chain.md.
+// These tests chain to the real external-dns, which serves its rfc2136 provider for BIND as a webhook. That provider writes without
+// prerequisites and does not read all records back exactly, so it cannot pass the conformance suite. The tests cover what must work, and
+// docs/backends/chain.md lists the limits.
 
-// chained is such a server and zones of it.
+// chained is a chain backend and the DNS server behind its peer.
 type chained struct {
 	*testing.T
 	bind *dnsServer
@@ -33,7 +33,7 @@ func serverZones() []string {
 	return []string{"life.example", "swap.example", "bad.example", "foreign.example", "weak.example", "path.example"}
 }
 
-// The same in front of the provider for PowerDNS's HTTP API, which takes no alias beside an address.
+// PowerDNS's HTTP API rejects a CNAME record next to an address record.
 func TestChainToExternalDNSServerOfPowerDNS(t *testing.T) {
 	t.Parallel()
 	s := stack.ForTest(t)
@@ -50,7 +50,7 @@ func TestChainToExternalDNSServerOfPowerDNS(t *testing.T) {
 	if got, err := c.Zones(t.Context()); err != nil || !slices.Equal(got, zones) {
 		t.Errorf("zones %q, %v; want %q", got, err, zones)
 	}
-	c.lifeOfRecords()
+	c.recordLifecycle()
 	c.swaps()
 }
 
@@ -67,12 +67,12 @@ func TestChainToExternalDNSServer(t *testing.T) {
 	b := openChain(t, chain.Config{URL: stack.WebhookServerURL, Types: []string{"A", "AAAA", "CNAME", "NS", "PTR", "TXT"}})
 	c := &chained{Backend: b, bind: &dnsServer{n.Addr, n.Key, nil}}
 	for name, test := range map[string]func(*chained){
-		"records live and die":               (*chained).lifeOfRecords,
-		"types take each other's place":      (*chained).swaps,
-		"one bad record":                     (*chained).oneBadRecord,
-		"others' records":                    (*chained).othersRecords,
-		"what the provider cannot do":        (*chained).weaknesses,
-		"it does not say which zones it has": (*chained).noZones,
+		"records can be changed":         (*chained).recordLifecycle,
+		"A and CNAME replace each other": (*chained).swaps,
+		"a bad record blocks no others":  (*chained).oneBadRecord,
+		"unmanaged records are kept":     (*chained).unmanagedRecords,
+		"limits are as documented":       (*chained).providerLimits,
+		"zones must be configured":       (*chained).noZones,
 	} {
 		t.Run(name, func(t *testing.T) {
 			mine := *c
@@ -83,9 +83,8 @@ func TestChainToExternalDNSServer(t *testing.T) {
 	t.Run("the whole path", func(t *testing.T) { wholePath(t, c.bind, s) })
 }
 
-// become makes the zone hold want, and requires that it is listed and answered, and that asking again
-// asks for nothing.
-func (c *chained) become(zone string, want ...backend.RRset) {
+// applyAndVerify changes the zone to want. It checks that the records are listed and resolve, and that repeating the changes succeeds.
+func (c *chained) applyAndVerify(zone string, want ...backend.RRset) {
 	c.Helper()
 	changes := c.difference(zone, want)
 	if err := c.Apply(c.Context(), zone, changes); err != nil {
@@ -105,7 +104,7 @@ func (c *chained) become(zone string, want ...backend.RRset) {
 	c.bind.verify(c.T, want)
 }
 
-// difference is what has to change.
+// difference returns the changes that turn the zone into want.
 func (c *chained) difference(zone string, want []backend.RRset) []backend.Change {
 	c.Helper()
 	var changes []backend.Change
@@ -141,21 +140,21 @@ func set(name, typ string, ttl time.Duration, values ...string) backend.RRset {
 
 const owned = "heritage=external-dns,external-dns/owner=me,external-dns/resource=ingress/shop/www"
 
-func (c *chained) lifeOfRecords() {
+func (c *chained) recordLifecycle() {
 	const zone = "life.example"
-	c.become(zone,
+	c.applyAndVerify(zone,
 		set("www.life.example", "A", time.Minute, "192.0.2.1", "192.0.2.2"), set("www.life.example", "AAAA", time.Minute, "2001:db8::1"),
 		set("a-www.life.example", "TXT", time.Minute, owned), set("*.apps.life.example", "A", 0, "192.0.2.3"),
 		set("alias.life.example", "CNAME", time.Hour, "lb.example.net"), set("life.example", "A", 5*time.Minute, "192.0.2.4"),
 		set("sub.life.example", "NS", time.Hour, "ns1.example.net", "ns2.example.net"),
 		set("1.life.example", "PTR", time.Minute, "www.life.example"),
 		set("text.life.example", "TXT", time.Minute, "plain words", "two  spaces"))
-	c.become(zone,
+	c.applyAndVerify(zone,
 		set("www.life.example", "A", time.Minute, "192.0.2.2", "192.0.2.9"), set("www.life.example", "AAAA", 2*time.Minute, "2001:db8::1"),
 		set("a-www.life.example", "TXT", time.Minute, owned), set("*.apps.life.example", "A", 0, "192.0.2.5"),
 		set("alias.life.example", "CNAME", time.Hour, "lb2.example.net"),
 		set("sub.life.example", "NS", time.Hour, "ns1.example.net"), set("text.life.example", "TXT", time.Minute, "other words"))
-	c.become(zone)
+	c.applyAndVerify(zone)
 }
 
 func (c *chained) swaps() {
@@ -163,14 +162,13 @@ func (c *chained) swaps() {
 	address, text := set("www.swap.example", "A", time.Minute, "192.0.2.1"), set("a-www.swap.example", "TXT", time.Minute, owned)
 	alias := set("www.swap.example", "CNAME", time.Minute, "lb.example.net")
 	for range 2 {
-		c.become(zone, address, text)
-		c.become(zone, alias, text)
+		c.applyAndVerify(zone, address, text)
+		c.applyAndVerify(zone, alias, text)
 	}
-	c.become(zone)
+	c.applyAndVerify(zone)
 }
 
-// BIND refuses an address at a name with an underscore (check-names), and with it the message, into which
-// the provider puts 50 records.
+// BIND refuses an A record whose name has an underscore (check-names). That fails the whole update, in which the provider sends 50 records.
 func (c *chained) oneBadRecord() {
 	const zone = "bad.example"
 	var want []backend.RRset
@@ -186,15 +184,15 @@ func (c *chained) oneBadRecord() {
 			c.Errorf("error %v, want one about %s", err, bad.Key)
 		}
 		if left := c.difference(zone, want); len(left) != 0 {
-			c.Errorf("%d records besides were not made, the first is %s", len(left), left[0].Key())
+			c.Errorf("%d valid records were not created, the first is %s", len(left), left[0].Key())
 		}
 		want = append(want, set("later.bad.example", "A", time.Minute, "192.0.2.2"))
 	}
-	c.become(zone)
+	c.applyAndVerify(zone)
 }
 
-// The provider would add its values to theirs.
-func (c *chained) othersRecords() {
+// Without the chain's conflict check, the provider would add our values to the existing RRset.
+func (c *chained) unmanagedRecords() {
 	const zone = "foreign.example"
 	theirs := set("www.foreign.example", "A", time.Minute, "198.51.100.1")
 	c.bind.put(c.T, zone, theirs)
@@ -211,8 +209,8 @@ func (c *chained) othersRecords() {
 	c.bind.verify(c.T, []backend.RRset{theirs, other, mail})
 }
 
-// docs/backends/chain.md says what the provider is too weak for. What it does then does no harm to others.
-func (c *chained) weaknesses() {
+// The provider's limits must match docs/backends/chain.md, and must not affect other records.
+func (c *chained) providerLimits() {
 	const zone = "weak.example"
 	all := openChain(c.T, chain.Config{URL: stack.WebhookServerURL})
 	long := set("long.weak.example", "TXT", time.Minute, strings.Repeat("a", 300))
@@ -233,7 +231,7 @@ func (c *chained) weaknesses() {
 		set(quotes.Name, "TXT", time.Minute, `say \"hi\"`),
 	}
 	if diff := cmp.Diff(want, c.list(zone), cmpopts.SortSlices(func(a, b backend.RRset) bool { return a.Name < b.Name })); diff != "" {
-		c.Errorf("it is able to do more, or less, than the documentation says: -want +listed\n%s", diff)
+		c.Errorf("the provider's limits differ from the documentation: -want +listed\n%s", diff)
 	}
 	err := c.Apply(c.Context(), zone, []backend.Change{{New: &long}, {New: &mail}})
 	var kinds []backend.Kind
@@ -258,10 +256,10 @@ func wholePath(t *testing.T, bind *dnsServer, s *stack.Stack) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	journey(t, s, bind.addr, near)
+	checkNameLifecycle(t, s, bind.addr, near)
 }
 
-// nearConfig is a webhook that publishes the hub's address in place of others by way of another webhook.
+// nearConfig configures a webhook that rewrites addresses to the hub's and publishes them through another webhook.
 func nearConfig(url string, view, settings string) string {
 	return fmt.Sprintf(`
 views:
@@ -277,9 +275,9 @@ rails: {maxDeleteShare: 1}
 `, view, url, settings)
 }
 
-// journey is the life of a few names in path.example by the real external-dns: they are rewritten, the
-// second loop plans nothing, changes arrive, and the other webhook's end does not end external-dns.
-func journey(t *testing.T, s *stack.Stack, addr string, near *stack.Webhook) {
+// checkNameLifecycle creates, updates and deletes names in path.example with the real external-dns. After each step, external-dns must plan
+// no further changes, and it must not exit.
+func checkNameLifecycle(t *testing.T, s *stack.Stack, addr string, near *stack.Webhook) {
 	source := stack.NewConnector(t)
 	host := func(name, typ string, targets ...string) *endpoint.Endpoint {
 		return endpoint.NewEndpoint(name+".path.example", typ, targets...)
@@ -316,17 +314,17 @@ func journey(t *testing.T, s *stack.Stack, addr string, near *stack.Webhook) {
 	staysSettled(t, dns)
 	select {
 	case <-dns.Done():
-		t.Error("external-dns ended")
+		t.Error("external-dns exited")
 	default:
 	}
 }
 
-// staysSettled requires that three loops in a row plan nothing once nothing is left to do.
+// staysSettled requires that three synchronizations in a row plan nothing once nothing is left to do.
 func staysSettled(t *testing.T, dns *stack.ExternalDNS) {
 	t.Helper()
 	var last stack.Loops
 	quiet := -1
-	err := stack.Eventually(t.Context(), soon, func(ctx context.Context) error {
+	err := stack.Eventually(t.Context(), waitTimeout, func(ctx context.Context) error {
 		now, err := dns.Loops(ctx)
 		if err != nil {
 			return err
@@ -348,9 +346,9 @@ func staysSettled(t *testing.T, dns *stack.ExternalDNS) {
 	}
 }
 
-// external-dns → our webhook → our webhook → BIND, whose zones the first learns from the second, which
-// comes up later and is killed on the way.
-func TestChainOfOurPrograms(t *testing.T) {
+// external-dns → our webhook → our webhook → BIND. The first webhook gets its zones from the second, which starts later and is killed
+// during the test.
+func TestChainOfTwoWebhooksSurvivesAPeerRestart(t *testing.T) {
 	t.Parallel()
 	s := stack.ForTest(t)
 	n, err := s.Named(t.Context(), stack.NamedConfig{Zones: []string{"path.example"}})
@@ -367,18 +365,18 @@ func TestChainOfOurPrograms(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	farAway := stack.WebhookConfig{
+	peerConfig := stack.WebhookConfig{
 		Name: "far", Program: program, APIPort: port, Args: []string{"--no-kubernetes"}, ConfigYAML: farConfig(n, "path.example"),
 	}
-	far, err := s.Webhook(t.Context(), farAway)
+	far, err := s.Webhook(t.Context(), peerConfig)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := stack.Eventually(t.Context(), soon, near.Ready); err != nil {
+	if err := stack.Eventually(t.Context(), waitTimeout, near.Ready); err != nil {
 		t.Fatal(err)
 	}
 	source := stack.NewConnector(t)
-	journey(t, s, n.Addr, near)
+	checkNameLifecycle(t, s, n.Addr, near)
 
 	source.Serve(endpoint.NewEndpoint("late.path.example", "A", "10.1.0.10"))
 	config := source.ExternalDNS()
@@ -396,16 +394,16 @@ func TestChainOfOurPrograms(t *testing.T) {
 	}
 	far.Kill()
 	source.Serve(endpoint.NewEndpoint("later.path.example", "A", "10.1.0.10"))
-	if err := stack.Eventually(t.Context(), soon, func(ctx context.Context) error {
+	if err := stack.Eventually(t.Context(), waitTimeout, func(ctx context.Context) error {
 		now, err := dns.Loops(ctx)
 		if err == nil && now.Errors < before.Errors+2 {
-			err = fmt.Errorf("external-dns met %g errors, and before the other webhook was killed %g", now.Errors, before.Errors)
+			err = fmt.Errorf("external-dns got %g errors, and before the other webhook was killed %g", now.Errors, before.Errors)
 		}
 		return err
 	}); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := s.Webhook(t.Context(), farAway); err != nil {
+	if _, err := s.Webhook(t.Context(), peerConfig); err != nil {
 		t.Fatal(err)
 	}
 	if err := stack.EventuallyAnswers(t.Context(), n.Addr, "later.path.example", "A", "203.0.113.10"); err != nil {

@@ -23,8 +23,7 @@ import (
 	webhookview "github.com/spokedns/spokedns/webhook/view"
 )
 
-// The chain in front of our own webhook: in process with zones in memory, and as the built program with
-// zones on BIND. In both it keeps every promise.
+// These tests run the conformance suite on a chain to our own webhook: in process with zones in memory, and as a binary with zones on BIND.
 
 func openChain(t *testing.T, c chain.Config) *chain.Backend {
 	t.Helper()
@@ -89,17 +88,17 @@ func serve(t *testing.T, h http.Handler) (url string) {
 	return server.URL
 }
 
-// asItsView is the chain with what a view in front of it adds: a TTL for records that ask for none, and
-// what the peer said when it was asked to adjust: this one stores neither set identifiers nor properties.
-type asItsView struct{ *chain.Backend }
+// withViewDefaults adds to a chain backend what a view would add: a default TTL, and the limits that the peer reveals when it adjusts
+// endpoints. This peer stores neither set identifiers nor properties.
+type withViewDefaults struct{ *chain.Backend }
 
-func (b asItsView) Limits() backend.Limits {
+func (b withViewDefaults) Limits() backend.Limits {
 	l := b.Backend.Limits()
 	l.DefaultTTL, l.SetIDs, l.Attrs = 5*time.Minute, false, nil
 	return l
 }
 
-func (b asItsView) Apply(ctx context.Context, zone string, changes []backend.Change) error {
+func (b withViewDefaults) Apply(ctx context.Context, zone string, changes []backend.Change) error {
 	var errs []error
 	var fine []backend.Change
 	for _, c := range changes {
@@ -130,7 +129,7 @@ func TestChainConformanceOnOurProgramOnBIND(t *testing.T) {
 	}
 	bind := &dnsServer{n.Addr, n.Key, zones}
 	direct := bind.open(t, rfc2136.Config{})
-	open := func(t *testing.T) backend.Backend { return asItsView{openChain(t, chain.Config{URL: far.API})} }
+	open := func(t *testing.T) backend.Backend { return withViewDefaults{openChain(t, chain.Config{URL: far.API})} }
 	backendtest.Run(t, backendtest.Harness{
 		Unknown: "unknown.example",
 		Fresh: func(t *testing.T) backendtest.Subject {
@@ -147,7 +146,7 @@ func TestChainConformanceOnOurProgramOnBIND(t *testing.T) {
 	})
 }
 
-// farConfig is the configuration of a webhook that publishes to BIND what it is asked to.
+// farConfig configures a webhook that publishes records to BIND unchanged.
 func farConfig(n *stack.Named, zones ...string) string {
 	return fmt.Sprintf(`
 views:

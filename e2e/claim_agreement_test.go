@@ -17,15 +17,15 @@ import (
 	"github.com/spokedns/spokedns/webhook/claim/watch"
 )
 
-// listener is a webhook that remembers what external-dns last wanted to publish.
-type listener struct {
+// endpointRecorder is a webhook that records the endpoints that external-dns requested last.
+type endpointRecorder struct {
 	*httptest.Server
 	mu   sync.Mutex
 	last []*endpoint.Endpoint
 }
 
-func newListener(t *testing.T) *listener {
-	l := &listener{}
+func newEndpointRecorder(t *testing.T) *endpointRecorder {
+	l := &endpointRecorder{}
 	l.Server = httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "application/external.dns.webhook+json;version=1")
 		switch r.Method + " " + r.URL.Path {
@@ -50,7 +50,7 @@ func newListener(t *testing.T) *listener {
 	return l
 }
 
-// published is what each object publishes: by "resource" label, then host.
+// published contains targets by "resource" label and host.
 type published map[string]map[string][]string
 
 func (p published) add(label, host string, targets []string) {
@@ -61,7 +61,7 @@ func (p published) add(label, host string, targets []string) {
 	slices.Sort(p[label][host])
 }
 
-func (l *listener) published() published {
+func (l *endpointRecorder) published() published {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	all := published{}
@@ -73,7 +73,7 @@ func (l *listener) published() published {
 	return all
 }
 
-// claimed is the same as the claims of the objects with these labels say.
+// claimed returns the targets that the watcher's claims predict for the objects with these labels.
 func claimed(w *watch.Watcher, labels []string) published {
 	facts, all := w.Snapshot(), published{}
 	for _, label := range labels {
@@ -185,18 +185,17 @@ spec:
     - {match: "Host(` + "`r1.example.org`, `r2.example.org`" + `) && PathPrefix(` + "`/a`" + `)"}
     - {match: "HostHeader(` + "`r3.example.org`) || Host(`*`) || HostRegexp(`x.example.org`" + `)"}`
 
-// The law that decisions stand on: what external-dns publishes for an object is what its claim says, host
-// by host and address by address.
+// All decisions of the webhook assume that an object's claim has exactly the hosts and addresses that external-dns publishes for it.
 func TestClaimsAgreeWithExternalDNS(t *testing.T) {
 	s := stack.ForTest(t)
 	api, err := s.APIServer(t.Context(), stack.APIServerConfig{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	installDefinitions(t, api)
+	installCRDs(t, api)
 	manifest := strings.Join(append([]string{allKinds, plainIngress, subtleKinds}, acceptedRoutes()...), "\n---")
 	applyManifest(t, api, manifest)
-	l := newListener(t)
+	l := newEndpointRecorder(t)
 	_, err = s.ExternalDNS(t.Context(), stack.ExternalDNSConfig{
 		Kubeconfig: api.Kubeconfig, WebhookURL: l.URL, Registry: "noop",
 		Sources: []string{
@@ -218,7 +217,7 @@ func TestClaimsAgreeWithExternalDNS(t *testing.T) {
 		"virtualservice/default/split", "ingressroute/default/t", "ingressroute/default/rules",
 		"ingressroutetcp/default/t", "ingressrouteudp/default/t",
 	}
-	awaitFact(t, "the same", func() string { return cmp.Diff(l.published(), claimed(w, labels)) })
+	awaitCondition(t, "the same", func() string { return cmp.Diff(l.published(), claimed(w, labels)) })
 	if n := len(l.published()); n < 18 {
 		t.Errorf("external-dns published for %d objects only", n)
 	}

@@ -35,7 +35,7 @@ func documentedRules(t *testing.T) []rbacv1.PolicyRule {
 	return role.Rules
 }
 
-// watchAs runs a watcher with the rights of a new identity.
+// watchAs runs a watcher with the permissions of a new identity.
 func watchAs(t *testing.T, api *stack.APIServer, name string, rules []rbacv1.PolicyRule) *watch.Watcher {
 	t.Helper()
 	kubeconfig, err := api.Identity(t.Context(), name, rules)
@@ -61,7 +61,7 @@ func watchAs(t *testing.T, api *stack.APIServer, name string, rules []rbacv1.Pol
 			t.Errorf("Run ended with %v", err)
 		}
 	})
-	awaitFact(t, "synced", func() string {
+	awaitCondition(t, "synced", func() string {
 		if err := w.Synced(); err != nil {
 			return err.Error()
 		}
@@ -70,8 +70,8 @@ func watchAs(t *testing.T, api *stack.APIServer, name string, rules []rbacv1.Pol
 	return w
 }
 
-// awaitFact waits until what is wrong is nothing.
-func awaitFact(t *testing.T, what string, wrong func() string) {
+// awaitCondition waits until wrong, which describes the remaining problem, returns an empty string.
+func awaitCondition(t *testing.T, what string, wrong func() string) {
 	t.Helper()
 	last := "nothing was seen"
 	for end := time.Now().Add(time.Minute); time.Now().Before(end); time.Sleep(10 * time.Millisecond) {
@@ -86,7 +86,7 @@ func awaitFact(t *testing.T, what string, wrong func() string) {
 func awaitClaim(t *testing.T, w *watch.Watcher, label, want string) {
 	t.Helper()
 	ref, _ := claim.ParseRef(label)
-	awaitFact(t, label+" claiming "+want, func() string {
+	awaitCondition(t, label+" claiming "+want, func() string {
 		c := w.Snapshot().ByRef(ref)
 		if c == nil {
 			return "there is no claim"
@@ -207,8 +207,8 @@ func acceptedRoutes() []string {
 	}
 }
 
-// installDefinitions installs every CRD that a watcher looks for.
-func installDefinitions(t *testing.T, api *stack.APIServer) {
+// installCRDs installs every CRD that a watcher looks for.
+func installCRDs(t *testing.T, api *stack.APIServer) {
 	t.Helper()
 	var paths []string
 	for _, find := range []func() (string, error){
@@ -253,16 +253,16 @@ spec: {controller: example.org/controller}`
 		awaitClaim(t, w, "ingress/default/plain", "[plain.example.org] [] [10.0.0.1]")
 	})
 
-	t.Run("definitions appear later", func(t *testing.T) {
+	t.Run("CRDs are installed later", func(t *testing.T) {
 		if complete, reason := w.Snapshot().Watched("httproute"); complete || reason != "" {
 			t.Errorf("Watched(httproute) = %v, %q before there is such a kind", complete, reason)
 		}
-		installDefinitions(t, api)
+		installCRDs(t, api)
 		for _, kind := range []string{
 			"ingress", "service", "httproute", "grpcroute", "tlsroute", "tcproute", "udproute", "crd",
 			"gateway", "virtualservice", "ingressroute", "ingressroutetcp", "ingressrouteudp",
 		} {
-			awaitFact(t, kind+" watched", func() string {
+			awaitCondition(t, kind+" watched", func() string {
 				if complete, reason := w.Snapshot().Watched(kind); !complete {
 					return "it is not, " + reason
 				}
@@ -293,7 +293,7 @@ spec: {controller: example.org/controller}`
 		}
 	})
 
-	t.Run("a right is missing", func(t *testing.T) {
+	t.Run("a permission is missing", func(t *testing.T) {
 		rules := slices.DeleteFunc(documentedRules(t), func(r rbacv1.PolicyRule) bool {
 			return slices.Contains(r.Resources, "services")
 		})
@@ -301,7 +301,7 @@ spec: {controller: example.org/controller}`
 		awaitClaim(t, limited, "httproute/default/r", "[set.example.net] [hub] [10.0.0.2]")
 		complete, reason := limited.Snapshot().Watched("service")
 		if complete || !strings.Contains(reason, `User "limited" cannot list resource "services"`) {
-			t.Errorf("Watched(service) = %v, %q; want the missing right", complete, reason)
+			t.Errorf("Watched(service) = %v, %q; want the missing permission", complete, reason)
 		}
 		if _, err := api.Identity(t.Context(), "limited", documentedRules(t)); err != nil {
 			t.Fatal(err)
@@ -329,7 +329,7 @@ spec: {controller: example.org/controller}`
 		if err := api.Delete(t.Context(), everything+"\n---"+plainIngress); err != nil {
 			t.Fatal(err)
 		}
-		awaitFact(t, "gone", func() string {
+		awaitCondition(t, "gone", func() string {
 			facts := w.Snapshot()
 			for _, host := range []string{
 				"plain.example.org", "set.example.net", "mail.example.org", "app.mesh.example.org", "gw.example.org", "t.example.org",

@@ -21,17 +21,16 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend/route53/route53test"
 )
 
-// dropIn is a deployment of an operator before: its environment, and the services as it knows them, under
-// their own names.
+// dropIn is the environment of an operator that spokedns replaces, with fakes of its cloud services by their real host names.
 type dropIn struct {
-	env   []string
-	hosts map[string]http.Handler
-	holds func() []backend.RRset
+	env     []string
+	hosts   map[string]http.Handler
+	records func() []backend.RRset
 }
 
-// What ran with the operators before runs with our program, its environment unchanged: it finds the
-// services at their own addresses, logs in as they did, and publishes the custom address.
-func TestCloudsWithTheEnvironmentOfTheOperatorsBefore(t *testing.T) {
+// With the unchanged environment variables of such an operator, the webhook uses the default endpoints, authenticates in the same way, and
+// publishes the custom address.
+func TestCloudsAcceptTheEnvironmentOfReplacedOperators(t *testing.T) {
 	t.Parallel()
 	binary := builtWebhook(t)
 	for name, deployed := range map[string]func(t *testing.T) dropIn{
@@ -57,29 +56,28 @@ func TestCloudsWithTheEnvironmentOfTheOperatorsBefore(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			err = stack.Eventually(t.Context(), soon, func(ctx context.Context) error {
+			err = stack.Eventually(t.Context(), waitTimeout, func(ctx context.Context) error {
 				if err := p.sync(ctx); err != nil {
 					return fmt.Errorf("%w:\n%s", err, p.webhook.LogTail(3))
 				}
-				for _, r := range d.holds() {
+				for _, r := range d.records() {
 					if r.Name == "www.example.org" && r.Type == "A" && slices.Equal(r.Values, []string{"203.0.113.10"}) {
 						return nil
 					}
 				}
-				return fmt.Errorf("the service holds %v", d.holds())
+				return fmt.Errorf("the service holds %v", d.records())
 			})
 			if err != nil {
 				t.Error(err)
 			}
-			if asked := internet.Refused(); len(asked) > 0 {
-				t.Errorf("somebody else was asked, too: %v", asked)
+			if requested := internet.Refused(); len(requested) > 0 {
+				t.Errorf("requests to unexpected hosts: %v", requested)
 			}
 		})
 	}
 }
 
-// onAzure is the hub-and-spoke operator with a managed identity, which the metadata service of its machine
-// vouches for.
+// onAzure is the hub-and-spoke operator with a managed identity, whose tokens come from the instance metadata service.
 func onAzure(*testing.T) dropIn {
 	const subscription = "33333333-3333-3333-3333-333333333333"
 	fake := azurednstest.New(azurednstest.Options{})
@@ -89,8 +87,8 @@ func onAzure(*testing.T) dropIn {
 			"CLOUD_PROVIDER=azure", "AZURE_SUBSCRIPTION_ID=" + subscription, "AZURE_DNS_ZONE=example.org", "AZURE_DNS_RESOURCE_GROUP=dns",
 			"MANAGED_IDENTITY_CLIENT_ID=" + azurednstest.ClientID,
 		},
-		hosts: map[string]http.Handler{"management.azure.com": fake, "169.254.169.254": fake},
-		holds: func() []backend.RRset { return fake.Records(zone) },
+		hosts:   map[string]http.Handler{"management.azure.com": fake, "169.254.169.254": fake},
+		records: func() []backend.RRset { return fake.Records(zone) },
 	}
 }
 
@@ -114,10 +112,10 @@ func onGoogle(t *testing.T) dropIn {
 			"GOOGLE_APPLICATION_CREDENTIALS=" + fileWith(t, "key.json", fake.KeyFile(project)),
 		},
 		hosts: map[string]http.Handler{"dns.googleapis.com": httputil.NewSingleHostReverseProxy(address)},
-		holds: func() []backend.RRset {
+		records: func() []backend.RRset {
 			var all []backend.RRset
 			for _, r := range fake.Records(project, zone) {
-				all = append(all, held(t, r.Name, r.Type, r.Rrdatas)...)
+				all = append(all, toRRsets(t, r.Name, r.Type, r.Rrdatas)...)
 			}
 			return all
 		},
@@ -137,17 +135,17 @@ func onAWS(t *testing.T) dropIn {
 			"AWS_CONFIG_FILE=" + fileWith(t, "config", nil), "AWS_SHARED_CREDENTIALS_FILE=" + fileWith(t, "credentials", nil),
 		},
 		hosts: map[string]http.Handler{"route53.amazonaws.com": fake},
-		holds: func() []backend.RRset {
+		records: func() []backend.RRset {
 			var all []backend.RRset
 			for _, r := range fake.Records(zone) {
-				all = append(all, held(t, r.Name, r.Type, r.Values)...)
+				all = append(all, toRRsets(t, r.Name, r.Type, r.Values)...)
 			}
 			return all
 		},
 	}
 }
 
-// onGandi is the operator of a site's own name, with an API key.
+// onGandi is the dynamic DNS operator with an API key.
 func onGandi(t *testing.T) dropIn {
 	t.Helper()
 	fake, err := ganditest.New(ganditest.Options{Domains: []string{"example.org"}})
@@ -160,10 +158,10 @@ func onGandi(t *testing.T) dropIn {
 			"BACKEND=gandi", "API_KEY=" + ganditest.APIKey, "TARGET_DOMAIN_FQDN=example.org", "RECORD_NAME_ROOT=www", "RECORD_TTL=300",
 		},
 		hosts: map[string]http.Handler{"api.gandi.net": fake},
-		holds: func() []backend.RRset {
+		records: func() []backend.RRset {
 			var all []backend.RRset
 			for _, r := range fake.Records("example.org") {
-				all = append(all, held(t, r.Name+".example.org", r.Type, r.Values)...)
+				all = append(all, toRRsets(t, r.Name+".example.org", r.Type, r.Values)...)
 			}
 			return all
 		},

@@ -19,13 +19,12 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend/route53/route53test"
 )
 
-// cloud is a service under test, with cloudZone in it, and empty.
+// cloud is a fake cloud DNS service with the empty zone cloudZone.
 type cloud struct {
-	section string                 // of the webhook's configuration: the backend
+	section string                 // backend section of the webhook's configuration
 	env     []string               // of the webhook
-	records func() []backend.RRset // what the zone holds, without what belongs to the zone itself
-	// What goes wrong from now on, or does so no longer: every request is throttled, those that write are
-	// refused, or all of them for want of rights.
+	records func() []backend.RRset // the zone's records, except SOA and NS
+	// These functions turn a fault on or off: throttling all requests, refusing writes, and denying all requests.
 	throttle, refuseWrites, deny func(on bool)
 }
 
@@ -40,13 +39,13 @@ func publicAzure(t *testing.T) *cloud { return azure(t, azurednstest.Public) }
 
 func privateAzure(t *testing.T) *cloud { return azure(t, azurednstest.Private) }
 
-// azure is asked by a service principal about public zones, and by a workload identity about private ones.
+// azure authenticates with a service principal for public zones, and with a workload identity for private zones.
 func azure(t *testing.T, kind azurednstest.Kind) *cloud {
 	t.Helper()
 	const subscription = "33333333-3333-3333-3333-333333333333"
 	fake := azurednstest.New(azurednstest.Options{})
 	zone := fake.AddZone(subscription, "dns", cloudZone, kind)
-	g := &gate{Handler: fake}
+	g := &faultInjector{Handler: fake}
 	server := g.serve(t, (*httptest.Server).StartTLS)
 	ca := fileWith(t, "ca.crt", pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw}))
 	auth := fmt.Sprintf("{method: clientSecret, clientSecretFile: %q}", fileWith(t, "secret", []byte(azurednstest.ClientSecret)))
@@ -59,9 +58,9 @@ func azure(t *testing.T, kind azurednstest.Kind) *cloud {
 			subscription, kind, server.URL, server.URL, ca, auth),
 		env:     []string{"AZURE_TENANT_ID=" + azurednstest.Tenant, "AZURE_CLIENT_ID=" + azurednstest.ClientID},
 		records: func() []backend.RRset { return fake.Records(zone) },
-		throttle: g.all("/subscriptions/", false, http.StatusTooManyRequests,
+		throttle: g.toggle("/subscriptions/", false, http.StatusTooManyRequests,
 			`{"error": {"code": "TooManyRequests", "message": "The request was throttled."}}`),
-		refuseWrites: g.all("/subscriptions/", true, http.StatusForbidden,
+		refuseWrites: g.toggle("/subscriptions/", true, http.StatusForbidden,
 			`{"error": {"code": "AuthorizationFailed", "message": "The client does not have authorization."}}`),
 		deny: func(on bool) {
 			if on {
@@ -73,7 +72,7 @@ func azure(t *testing.T, kind azurednstest.Kind) *cloud {
 	}
 }
 
-// google is asked with a key file.
+// google authenticates with a key file.
 func google(t *testing.T) *cloud {
 	t.Helper()
 	const project, zone = "platform-test", "cloud"
@@ -99,7 +98,7 @@ func google(t *testing.T) *cloud {
 		records: func() []backend.RRset {
 			var all []backend.RRset
 			for _, r := range fake.Records(project, zone) {
-				all = append(all, held(t, r.Name, r.Type, r.Rrdatas)...)
+				all = append(all, toRRsets(t, r.Name, r.Type, r.Rrdatas)...)
 			}
 			return all
 		},
@@ -111,7 +110,7 @@ func google(t *testing.T) *cloud {
 	}
 }
 
-// aws is asked by a pod that changes its projected token for a role's credentials.
+// aws authenticates like a pod that exchanges its projected token for a role's credentials.
 func aws(t *testing.T) *cloud {
 	t.Helper()
 	const role, token = "arn:aws:iam::" + route53test.Account + ":role/dns", "projected-token"
@@ -120,9 +119,9 @@ func aws(t *testing.T) *cloud {
 	fake.AddRole(role, "", "*")
 	fake.AddToken(token, role)
 	zone := fake.AddZone(route53test.Zone{Name: cloudZone})
-	g := &gate{Handler: fake}
+	g := &faultInjector{Handler: fake}
 	server := g.serve(t, (*httptest.Server).Start)
-	said := func(code string) string {
+	errorResponse := func(code string) string {
 		return `<ErrorResponse xmlns="https://route53.amazonaws.com/doc/2013-04-01/"><Error><Type>Sender</Type><Code>` + code +
 			`</Code><Message>no</Message></Error><RequestId>1</RequestId></ErrorResponse>`
 	}
@@ -133,17 +132,17 @@ func aws(t *testing.T) *cloud {
 		records: func() []backend.RRset {
 			var all []backend.RRset
 			for _, r := range fake.Records(zone) {
-				all = append(all, held(t, r.Name, r.Type, r.Values)...)
+				all = append(all, toRRsets(t, r.Name, r.Type, r.Values)...)
 			}
 			return all
 		},
-		throttle:     g.all("/2013-04-01/", false, http.StatusBadRequest, said("Throttling")),
-		refuseWrites: g.all("/2013-04-01/", true, http.StatusForbidden, said("AccessDenied")),
-		deny:         g.all("/2013-04-01/", false, http.StatusForbidden, said("AccessDenied")),
+		throttle:     g.toggle("/2013-04-01/", false, http.StatusBadRequest, errorResponse("Throttling")),
+		refuseWrites: g.toggle("/2013-04-01/", true, http.StatusForbidden, errorResponse("AccessDenied")),
+		deny:         g.toggle("/2013-04-01/", false, http.StatusForbidden, errorResponse("AccessDenied")),
 	}
 }
 
-// gandi is asked with a personal access token.
+// gandi authenticates with a personal access token.
 func gandi(t *testing.T) *cloud {
 	t.Helper()
 	fake, err := ganditest.New(ganditest.Options{Domains: []string{cloudZone}})
@@ -151,31 +150,31 @@ func gandi(t *testing.T) *cloud {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = fake.Close() })
-	g := &gate{Handler: fake}
+	g := &faultInjector{Handler: fake}
 	server := g.serve(t, (*httptest.Server).Start)
-	said := func(status int, object string) (int, string) {
+	errorResponse := func(status int, object string) (int, string) {
 		return status, fmt.Sprintf(`{"code": %d, "object": %q, "message": "no", "cause": %q}`, status, object, http.StatusText(status))
 	}
-	tooMany, limited := said(http.StatusTooManyRequests, "HTTPTooManyRequests")
-	forbidden, refused := said(http.StatusForbidden, "HTTPForbidden")
+	tooMany, limited := errorResponse(http.StatusTooManyRequests, "HTTPTooManyRequests")
+	forbidden, refused := errorResponse(http.StatusForbidden, "HTTPForbidden")
 	return &cloud{
 		section: fmt.Sprintf("gandi:\n  endpoint: %s\n  personalAccessTokenFile: %q", server.URL, fileWith(t, "token", []byte(ganditest.Token))),
 		records: func() []backend.RRset {
 			var all []backend.RRset
 			for _, r := range fake.Records(cloudZone) {
 				name := strings.TrimPrefix(r.Name+"."+cloudZone, "@.")
-				all = append(all, held(t, name, r.Type, r.Values)...)
+				all = append(all, toRRsets(t, name, r.Type, r.Values)...)
 			}
 			return all
 		},
-		throttle:     g.all("/v5/", false, tooMany, limited),
-		refuseWrites: g.all("/v5/", true, forbidden, refused),
+		throttle:     g.toggle("/v5/", false, tooMany, limited),
+		refuseWrites: g.toggle("/v5/", true, forbidden, refused),
 		deny:         fake.Expire,
 	}
 }
 
-// held is an RRset as a service holds it, in our form; none for what belongs to the zone itself.
-func held(t *testing.T, name, typ string, values []string) []backend.RRset {
+// toRRsets converts a service's record set to canonical form. It returns nothing for SOA and NS records.
+func toRRsets(t *testing.T, name, typ string, values []string) []backend.RRset {
 	t.Helper()
 	if typ == "SOA" || typ == "NS" {
 		return nil
@@ -194,14 +193,14 @@ func held(t *testing.T, name, typ string, values []string) []backend.RRset {
 	return []backend.RRset{r}
 }
 
-// gate lets requests through to a service, or answers itself what the service would say.
-type gate struct {
+// faultInjector passes requests to a service, or responds with an injected error.
+type faultInjector struct {
 	http.Handler
-	closed atomic.Pointer[closed]
+	fault atomic.Pointer[fault]
 }
 
-// closed is how a gate answers requests to an API; only those that write, if writes.
-type closed struct {
+// fault is the error response for requests below the path api. If writes is set, GET requests are not affected.
+type fault struct {
 	api    string
 	writes bool
 	status int
@@ -209,8 +208,8 @@ type closed struct {
 }
 
 // ServeHTTP implements http.Handler.
-func (g *gate) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	c := g.closed.Load()
+func (g *faultInjector) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	c := g.fault.Load()
 	if c == nil || !strings.HasPrefix(r.URL.Path, c.api) || c.writes && r.Method == http.MethodGet {
 		g.Handler.ServeHTTP(w, r)
 		return
@@ -223,19 +222,19 @@ func (g *gate) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	_, _ = io.WriteString(w, c.body)
 }
 
-// all returns what closes the gate so, and opens it again.
-func (g *gate) all(api string, writes bool, status int, body string) func(on bool) {
+// toggle returns a function that turns this fault on or off.
+func (g *faultInjector) toggle(api string, writes bool, status int, body string) func(on bool) {
 	return func(on bool) {
 		if on {
-			g.closed.Store(&closed{api, writes, status, body})
+			g.fault.Store(&fault{api, writes, status, body})
 		} else {
-			g.closed.Store(nil)
+			g.fault.Store(nil)
 		}
 	}
 }
 
-// serve starts a server of the gate.
-func (g *gate) serve(t *testing.T, start func(*httptest.Server)) *httptest.Server {
+// serve starts an HTTP server that runs until the test ends.
+func (g *faultInjector) serve(t *testing.T, start func(*httptest.Server)) *httptest.Server {
 	t.Helper()
 	server := httptest.NewUnstartedServer(g)
 	start(server)

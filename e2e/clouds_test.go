@@ -15,20 +15,20 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 )
 
-// These tests run the real external-dns and our built program on the stand-ins of the cloud services: over
-// loopback, through the settings for other endpoints, with the SDKs' own code for credentials.
+// These tests run the real external-dns and the webhook binary against fakes of the cloud services on loopback. They use the settings for
+// custom endpoints, and the SDKs' real authentication code.
 
-// cloudZone is a zone in a cloud; homeZone is one on a BIND, in another view of the same webhook.
-const cloudZone, homeZone = "cloud.example.org", "home.example.net"
+// cloudZone is hosted in a cloud. bindZone is hosted on BIND, in another view of the same webhook.
+const cloudZone, bindZone = "cloud.example.org", "home.example.net"
 
 func TestClouds(t *testing.T) {
 	t.Parallel()
 	program := builtWebhook(t)
 	for name, open := range clouds() {
 		for what, test := range map[string]func(*cloudSite){
-			"second run changes nothing":         secondRunChangesNothing,
-			"trouble loses nothing":              troubleLosesNothing,
-			"refused writes hold up nobody else": refusedWritesHoldUpNobodyElse,
+			"second run changes nothing":    secondRunChangesNothing,
+			"an outage loses no records":    outageLosesNoRecords,
+			"refused writes block one view": refusedWritesBlockOneView,
 		} {
 			t.Run(name+"/"+what, func(t *testing.T) {
 				t.Parallel()
@@ -38,7 +38,7 @@ func TestClouds(t *testing.T) {
 	}
 }
 
-// cloudSite is an external-dns on a webhook with two views: one in the cloud, one at home.
+// cloudSite is an external-dns and a webhook with two views: one in a cloud, and one on BIND.
 type cloudSite struct {
 	*testing.T
 	*cloud
@@ -47,21 +47,21 @@ type cloudSite struct {
 	webhook *stack.Webhook
 	dns     *stack.ExternalDNS
 	config  stack.ExternalDNSConfig
-	wanted  *stack.Connector // what external-dns finds
+	wanted  *stack.Connector // the source of external-dns
 }
 
 func newCloudSite(t *testing.T, program string, c *cloud) *cloudSite {
 	t.Helper()
 	s := &cloudSite{T: t, cloud: c, own: stack.ForTest(t)}
 	var err error
-	s.bind, err = s.own.Named(t.Context(), stack.NamedConfig{Zones: []string{homeZone}})
+	s.bind, err = s.own.Named(t.Context(), stack.NamedConfig{Zones: []string{bindZone}})
 	s.must(err)
 	internet, err := stack.NewDivert(t.TempDir(), nil)
 	s.must(err)
 	t.Cleanup(func() {
 		internet.Close()
-		if asked := internet.Refused(); len(asked) > 0 {
-			t.Errorf("the webhook asked the Internet for %v", asked)
+		if requested := internet.Refused(); len(requested) > 0 {
+			t.Errorf("the webhook sent requests to the Internet hosts %v", requested)
 		}
 	})
 	s.webhook, err = s.own.Webhook(t.Context(), stack.WebhookConfig{Program: program, Env: append(internet.Env(),
@@ -75,7 +75,7 @@ func newCloudSite(t *testing.T, program string, c *cloud) *cloudSite {
   zones: [%s]
   backend: {rfc2136: {servers: [%q], tsig: {name: %s, algorithm: %s, secret: %q}}}
   rules: [{action: keep}]
-`, cloudZone, indented(c.section), homeZone, s.bind.Addr, s.bind.Key.Name, s.bind.Key.Algorithm, s.bind.Key.Secret)})
+`, cloudZone, indented(c.section), bindZone, s.bind.Addr, s.bind.Key.Name, s.bind.Key.Algorithm, s.bind.Key.Secret)})
 	s.must(err)
 	s.wanted = stack.NewConnector(t)
 	s.config = s.wanted.ExternalDNS()
@@ -100,8 +100,7 @@ func wantedRecord(name, typ string, targets ...string) *endpoint.Endpoint {
 	return &endpoint.Endpoint{DNSName: name, RecordType: typ, Targets: targets}
 }
 
-// published waits until the cloud holds exactly what is wanted of it, with an ownership text for each, and
-// until external-dns plans nothing.
+// published waits until the cloud has exactly the requested records and their ownership records, and external-dns plans no changes.
 func (s *cloudSite) published() {
 	s.Helper()
 	want := map[backend.Key][]string{}
@@ -110,19 +109,19 @@ func (s *cloudSite) published() {
 			want[backend.Key{Name: e.DNSName, Type: e.RecordType}] = slices.Sorted(slices.Values(e.Targets))
 		}
 	}
-	s.must(stack.Eventually(s.Context(), soon, func(context.Context) error {
-		s.alive()
-		got, texts := map[backend.Key][]string{}, 0
+	s.must(stack.Eventually(s.Context(), waitTimeout, func(context.Context) error {
+		s.checkRunning()
+		got, ownerRecords := map[backend.Key][]string{}, 0
 		for _, r := range s.records() {
 			if r.Type == "TXT" && strings.Contains(r.Values[0], "heritage=external-dns") {
-				texts++
+				ownerRecords++
 				continue
 			}
 			got[r.Key] = r.Values
 		}
-		if !maps.EqualFunc(got, want, slices.Equal) || texts != len(want) {
-			return fmt.Errorf("the service holds %v and %d ownership texts, want %v; the webhook's last words:\n%s",
-				got, texts, want, s.webhook.LogTail(5))
+		if !maps.EqualFunc(got, want, slices.Equal) || ownerRecords != len(want) {
+			return fmt.Errorf("the service holds %v and %d ownership records, want %v; the webhook's log:\n%s",
+				got, ownerRecords, want, s.webhook.LogTail(5))
 		}
 		return nil
 	}))
@@ -137,11 +136,11 @@ func (s *cloudSite) loops() stack.Loops {
 	return l
 }
 
-// idle waits until external-dns has planned nothing for so many loops after its last change or error.
+// idle waits until external-dns has planned nothing for so many synchronizations after its last change or error.
 func (s *cloudSite) idle(loops float64) error {
 	s.Helper()
 	base := s.loops()
-	return stack.Eventually(s.Context(), soon, func(ctx context.Context) error {
+	return stack.Eventually(s.Context(), waitTimeout, func(ctx context.Context) error {
 		l, err := s.dns.Loops(ctx)
 		if err != nil {
 			return err
@@ -150,41 +149,41 @@ func (s *cloudSite) idle(loops float64) error {
 			base = l
 		}
 		if l.Idle < base.Idle+loops {
-			return fmt.Errorf("external-dns is still busy: %+v, the webhook's last words:\n%s", l, s.webhook.LogTail(5))
+			return fmt.Errorf("external-dns is still busy: %+v, the webhook's log:\n%s", l, s.webhook.LogTail(5))
 		}
 		return nil
 	})
 }
 
-// troubled waits until external-dns has heard two more errors.
-func (s *cloudSite) troubled() {
+// awaitErrors waits until external-dns has received two more errors.
+func (s *cloudSite) awaitErrors() {
 	s.Helper()
 	base := s.loops()
-	s.must(stack.Eventually(s.Context(), soon, func(ctx context.Context) error {
-		s.alive()
+	s.must(stack.Eventually(s.Context(), waitTimeout, func(ctx context.Context) error {
+		s.checkRunning()
 		l, err := s.dns.Loops(ctx)
 		if err == nil && l.Errors < base.Errors+2 {
 			err = fmt.Errorf("%g errors so far", l.Errors-base.Errors)
 		}
 		return err
 	}))
-	s.alive()
+	s.checkRunning()
 }
 
-// alive checks that external-dns did not end: every answer of the webhook was one it survives.
-func (s *cloudSite) alive() {
+// checkRunning checks that no response of the webhook has made external-dns exit.
+func (s *cloudSite) checkRunning() {
 	s.Helper()
 	select {
 	case <-s.dns.Done():
-		s.Fatalf("external-dns ended:\n%s", s.dns.LogTail(20))
+		s.Fatalf("external-dns exited:\n%s", s.dns.LogTail(20))
 	default:
 	}
 }
 
-// atHome waits until the BIND answers with this address.
-func (s *cloudSite) atHome(host, address string) {
+// awaitOnBIND waits until the BIND answers with this address.
+func (s *cloudSite) awaitOnBIND(host, address string) {
 	s.Helper()
-	s.must(stack.EventuallyAnswers(s.Context(), s.bind.Addr, host+"."+homeZone, "A", address))
+	s.must(stack.EventuallyAnswers(s.Context(), s.bind.Addr, host+"."+bindZone, "A", address))
 }
 
 // failures is how many operations of a view failed with an error of this kind.
@@ -195,21 +194,20 @@ func (s *cloudSite) failures(view, kind string) float64 {
 	return m.Sum("spokedns_errors_total", "view="+view, "kind="+kind)
 }
 
-// The law that everything read back is what was written: once it is published nothing is planned, by this
-// external-dns nor by the next one.
+// Records must be read back as they were written. Then neither the running external-dns nor a new one plans any changes.
 func secondRunChangesNothing(s *cloudSite) {
 	www, www6 := wantedRecord("www."+cloudZone, "A", "192.0.2.2", "192.0.2.1"), wantedRecord("www."+cloudZone, "AAAA", "2001:db8::1")
 	alias := wantedRecord("alias."+cloudZone, "CNAME", "lb.example.net")
 	wildcard := wantedRecord("*.apps."+cloudZone, "A", "192.0.2.3")
 	apex := wantedRecord(cloudZone, "A", "192.0.2.4")
-	home := wantedRecord("www."+homeZone, "A", "192.0.2.9")
-	s.wanted.Serve(www, www6, alias, wildcard, apex, home)
+	onBIND := wantedRecord("www."+bindZone, "A", "192.0.2.9")
+	s.wanted.Serve(www, www6, alias, wildcard, apex, onBIND)
 	s.published()
-	s.atHome("www", "192.0.2.9")
+	s.awaitOnBIND("www", "192.0.2.9")
 	s.must(s.idle(3))
 
 	changed, swapped := wantedRecord("www."+cloudZone, "A", "192.0.2.5"), wantedRecord("alias."+cloudZone, "A", "192.0.2.6")
-	s.wanted.Serve(changed, www6, swapped, wildcard, apex, home)
+	s.wanted.Serve(changed, www6, swapped, wildcard, apex, onBIND)
 	s.published()
 
 	second := s.config
@@ -219,23 +217,23 @@ func secondRunChangesNothing(s *cloudSite) {
 	s.must(err)
 	s.must(s.idle(2))
 	if l := s.loops(); l.Applies != 0 {
-		s.Errorf("the second external-dns asked for %g changes:\n%s", l.Applies, s.dns.LogTail(30))
+		s.Errorf("the second external-dns requested %g changes:\n%s", l.Applies, s.dns.LogTail(30))
 	}
 
-	s.wanted.Serve(changed, home)
+	s.wanted.Serve(changed, onBIND)
 	s.published()
-	s.wanted.Serve(home)
+	s.wanted.Serve(onBIND)
 	s.published()
-	s.atHome("www", "192.0.2.9")
+	s.awaitOnBIND("www", "192.0.2.9")
 }
 
-// A service that throttles every request, and then denies every one, costs nothing that stands, in no view, and the other view continues;
-// when it is over the next loop carries on.
-func troubleLosesNothing(s *cloudSite) {
-	first, home := wantedRecord("first."+cloudZone, "A", "192.0.2.1"), wantedRecord("first."+homeZone, "A", "192.0.2.9")
-	s.wanted.Serve(first, home)
+// While a service throttles or denies all requests, no view loses records, and the other view is still updated. Pending changes are applied
+// when the service recovers.
+func outageLosesNoRecords(s *cloudSite) {
+	first, onBIND := wantedRecord("first."+cloudZone, "A", "192.0.2.1"), wantedRecord("first."+bindZone, "A", "192.0.2.9")
+	s.wanted.Serve(first, onBIND)
 	s.published()
-	s.atHome("first", "192.0.2.9")
+	s.awaitOnBIND("first", "192.0.2.9")
 
 	denied := alerttest.Watch(s.T, "webhook", "SpokednsDenied", s.webhook.Status)
 	for _, c := range []struct {
@@ -246,15 +244,15 @@ func troubleLosesNothing(s *cloudSite) {
 		before := s.failures("cloud", c.kind)
 		c.cause(true)
 		s.wanted.Serve(append(slices.Clone(s.wanted.Endpoints()), wantedRecord(c.next+"."+cloudZone, "A", "192.0.2.2"))...)
-		s.wanted.Serve(append(slices.Clone(s.wanted.Endpoints()), wantedRecord(c.next+"."+homeZone, "A", "192.0.2.9"))...)
-		s.atHome(c.next, "192.0.2.9") // the other view continues
-		s.must(stack.Eventually(s.Context(), soon, func(context.Context) error {
+		s.wanted.Serve(append(slices.Clone(s.wanted.Endpoints()), wantedRecord(c.next+"."+bindZone, "A", "192.0.2.9"))...)
+		s.awaitOnBIND(c.next, "192.0.2.9") // the other view continues
+		s.must(stack.Eventually(s.Context(), waitTimeout, func(context.Context) error {
 			if n := s.failures("cloud", c.kind); n < before+2 {
 				return fmt.Errorf("%g failures so far", n-before)
 			}
 			return nil
 		}))
-		s.atHome("first", "192.0.2.9")
+		s.awaitOnBIND("first", "192.0.2.9")
 		if c.kind == "denied" {
 			denied.Fires()
 		} else {
@@ -264,23 +262,22 @@ func troubleLosesNothing(s *cloudSite) {
 		s.published()
 	}
 	if n := s.failures("home", "temporary") + s.failures("home", "denied"); n != 0 {
-		s.Errorf("%g operations failed at home", n)
+		s.Errorf("%g operations failed in the BIND view", n)
 	}
 }
 
-// A service that can be read but not written holds up its own view only: what changes at home in the same
-// loop is published.
-func refusedWritesHoldUpNobodyElse(s *cloudSite) {
+// A read-only service blocks only its own view. Changes for BIND in the same synchronization are published.
+func refusedWritesBlockOneView(s *cloudSite) {
 	s.wanted.Serve(wantedRecord("first."+cloudZone, "A", "192.0.2.1"))
 	s.published()
 	s.refuseWrites(true)
-	s.wanted.Serve(wantedRecord("first."+cloudZone, "A", "192.0.2.2"), wantedRecord("later."+homeZone, "A", "192.0.2.9"))
-	s.troubled()
-	s.atHome("later", "192.0.2.9")
+	s.wanted.Serve(wantedRecord("first."+cloudZone, "A", "192.0.2.2"), wantedRecord("later."+bindZone, "A", "192.0.2.9"))
+	s.awaitErrors()
+	s.awaitOnBIND("later", "192.0.2.9")
 	if len(s.records()) != 2 {
 		s.Errorf("the service holds %v", s.records())
 	}
 	s.refuseWrites(false)
 	s.published()
-	s.atHome("later", "192.0.2.9")
+	s.awaitOnBIND("later", "192.0.2.9")
 }

@@ -27,9 +27,9 @@ import (
 
 // These tests run the built program: its flags and environment, its answers, its reloading.
 
-const soon = stack.Patience
+const waitTimeout = stack.Patience
 
-// program is our program publishing to BIND, as external-dns sees it.
+// program is the webhook binary with a BIND backend, and external-dns's client for it.
 type program struct {
 	*testing.T
 	bind    *stack.Named
@@ -47,7 +47,7 @@ func builtWebhook(t *testing.T) string {
 	return path
 }
 
-// startProgram starts BIND, then our program with what configure says of it, and dials it.
+// startProgram starts BIND and a webhook with the result of configure, and connects to the webhook.
 func startProgram(t *testing.T, configure func(bind *stack.Named) stack.WebhookConfig) *program {
 	t.Helper()
 	s := stack.ForTest(t)
@@ -69,7 +69,7 @@ func startProgram(t *testing.T, configure func(bind *stack.Named) stack.WebhookC
 	return p
 }
 
-// sync does what external-dns does in a loop, for one Ingress with the private address 10.0.0.1.
+// sync does what external-dns does in a synchronization, for one Ingress with the private address 10.0.0.1.
 func (p *program) sync(ctx context.Context) error {
 	current, err := p.client.Records(ctx)
 	if err != nil {
@@ -93,7 +93,7 @@ func (p *program) sync(ctx context.Context) error {
 // publishes syncs until BIND answers with the address.
 func (p *program) publishes(address string) {
 	p.Helper()
-	err := stack.Eventually(p.Context(), soon, func(ctx context.Context) error {
+	err := stack.Eventually(p.Context(), waitTimeout, func(ctx context.Context) error {
 		if err := p.sync(ctx); err != nil {
 			return err
 		}
@@ -111,7 +111,7 @@ func (p *program) publishes(address string) {
 // reloads waits until the metrics of reloading are as given.
 func (p *program) reloads(success, failure, last float64) {
 	p.Helper()
-	err := stack.Eventually(p.Context(), soon, func(ctx context.Context) error {
+	err := stack.Eventually(p.Context(), waitTimeout, func(ctx context.Context) error {
 		m, err := p.webhook.Metrics(ctx)
 		if err != nil {
 			return err
@@ -130,7 +130,7 @@ func (p *program) reloads(success, failure, last float64) {
 	}
 }
 
-func TestProgramWithTheEnvironmentOfTheHubAndSpokeOperator(t *testing.T) {
+func TestProgramAcceptsTheHubAndSpokeOperatorsEnvironment(t *testing.T) {
 	p := startProgram(t, func(bind *stack.Named) stack.WebhookConfig {
 		return stack.WebhookConfig{
 			Args: []string{"--zone=example.org", "--rfc2136-servers=" + bind.Addr, "--no-kubernetes"},
@@ -218,7 +218,7 @@ kubernetes: {enabled: false}
 	p.reloads(2, 1, 1)
 }
 
-// TestProgramReadsSecretsAgainOnHangup: the file did not change, what it names did.
+// Only the secret file changes, not the configuration file that refers to it.
 func TestProgramReadsSecretsAgainOnHangup(t *testing.T) {
 	secret := filepath.Join(t.TempDir(), "secret")
 	if err := os.WriteFile(secret, []byte("d3Jvbmcgd3Jvbmcgd3Jvbmcgd3Jvbmc="), 0o600); err != nil {
@@ -301,8 +301,7 @@ config.yaml:6:1: color: unknown setting; known are views, targets, overrides, na
 	}
 }
 
-// TestProgramWritesAnEvent: with the right to it, a refused configuration shows up beside the pod; without,
-// everything else goes on.
+// A rejected configuration causes an Event on the pod. Without permission to create Events, the webhook keeps working.
 func TestProgramWritesAnEvent(t *testing.T) {
 	s := stack.ForTest(t)
 	api, err := s.APIServer(t.Context(), stack.APIServerConfig{})
@@ -348,14 +347,14 @@ func TestProgramWritesAnEvent(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	err = stack.Eventually(t.Context(), soon, func(ctx context.Context) error {
+	err = stack.Eventually(t.Context(), waitTimeout, func(ctx context.Context) error {
 		events, err := client.CoreV1().Events("default").List(ctx,
 			metav1.ListOptions{FieldSelector: "involvedObject.name=with-right,reason=ConfigurationRefused,type=Warning"})
 		if err == nil && len(events.Items) == 0 {
 			err = errors.New("no event")
 		}
 		if err == nil && !strings.Contains(events.Items[0].Message, "colour: unknown setting") {
-			err = fmt.Errorf("the event says %q", events.Items[0].Message)
+			err = fmt.Errorf("the Event's message is %q", events.Items[0].Message)
 		}
 		return err
 	})
@@ -364,9 +363,9 @@ func TestProgramWritesAnEvent(t *testing.T) {
 	}
 
 	w := refused("without-right", without)
-	err = stack.Eventually(t.Context(), soon, func(context.Context) error {
+	err = stack.Eventually(t.Context(), waitTimeout, func(context.Context) error {
 		if !strings.Contains(w.LogTail(1000), "no Kubernetes Event could be written") {
-			return errors.New("the missing right is not noted")
+			return errors.New("the missing permission is not logged")
 		}
 		return nil
 	})
@@ -374,12 +373,11 @@ func TestProgramWritesAnEvent(t *testing.T) {
 		t.Error(err)
 	}
 	if err := w.Ready(t.Context()); err != nil {
-		t.Errorf("the missing right hurts: %v", err)
+		t.Errorf("not ready without the permission to create Events: %v", err)
 	}
 }
 
-// TestProgramEndsCleanly: SIGTERM is a normal end, with status 0.
-func TestProgramEndsCleanly(t *testing.T) {
+func TestProgramExitsWithZeroOnSIGTERM(t *testing.T) {
 	port, err := stack.FreePort()
 	if err != nil {
 		t.Fatal(err)
@@ -390,7 +388,7 @@ func TestProgramEndsCleanly(t *testing.T) {
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
-	err = stack.Eventually(t.Context(), soon, func(ctx context.Context) error {
+	err = stack.Eventually(t.Context(), waitTimeout, func(ctx context.Context) error {
 		_, err := stack.Scrape(ctx, fmt.Sprintf("http://127.0.0.1:%d/metrics", port))
 		return err
 	})

@@ -252,12 +252,12 @@ func doctorChecksClouds(t *testing.T) {
 			t.Fatal(err)
 		}
 		t.Cleanup(internet.Close)
-		before, right, wrong := len(c.holds()), doctorCommand(t), doctorCommand(t)
+		before, right, wrong := len(c.records()), doctorCommand(t), doctorCommand(t)
 		right.Env = slices.Concat(right.Env, internet.Env(), c.env)
 		wrong.Env = append(slices.Clone(right.Env), c.mistake)
 		wantDoctor(t, right, "ok access: "+c.identity, c.delegation, "ok write: deleted")
 		wantDoctor(t, wrong, "fail access: "+c.identity)
-		if after := c.holds(); len(after) != before {
+		if after := c.records(); len(after) != before {
 			t.Errorf("records are left: %v", after)
 		}
 	}

@@ -29,8 +29,8 @@ func startEtcd(t *testing.T, cfg stack.EtcdConfig) *stack.Etcd {
 	return e
 }
 
-// A watch that was cut off while the changes it missed were compacted away ends; the zone is read anew.
-func TestEtcdCompactedDuringTheWatch(t *testing.T) {
+// The watch is disconnected, and the revisions that it misses are compacted.
+func TestEtcdZoneIsReadAgainAfterCompaction(t *testing.T) {
 	e := startEtcd(t, stack.EtcdConfig{NoSync: true})
 	between := startProxy(t, strings.TrimPrefix(e.Endpoint, "http://"))
 	b := openEtcd(t, etcd.Config{Endpoints: []string{"http://" + between.addr}, Timeout: time.Second})
@@ -60,8 +60,8 @@ func TestEtcdCompactedDuringTheWatch(t *testing.T) {
 	requireZone(t, b, etcdZone, second)
 }
 
-// An etcd that dies in the middle of an apply leaves whole units behind, and the next apply finishes.
-func TestEtcdKilledDuringAnApply(t *testing.T) {
+// If etcd dies during an apply, each unit is written completely or not at all. The next apply writes the rest.
+func TestEtcdCrashLeavesOnlyCompleteUnits(t *testing.T) {
 	e := startEtcd(t, stack.EtcdConfig{})
 	b := openEtcd(t, etcd.Config{Endpoints: []string{e.Endpoint}, Timeout: time.Second})
 	requireZone(t, b, etcdZone)
@@ -74,7 +74,7 @@ func TestEtcdKilledDuringAnApply(t *testing.T) {
 	written := client.Watch(t.Context(), "/skydns/org/example/", clientv3.WithPrefix())
 	failed := make(chan error, 1)
 	go func() { failed <- b.Apply(t.Context(), etcdZone, changes) }()
-	<-written // the first transaction is through
+	<-written // the first transaction is committed
 	e.Kill()
 	err = <-failed
 	if err == nil || backend.KindOf(err) != backend.Temporary || !strings.Contains(err.Error(), e.Endpoint) {
@@ -87,7 +87,7 @@ func TestEtcdKilledDuringAnApply(t *testing.T) {
 	var left []backend.RRset
 	eventually(t, func(ctx context.Context) (err error) { left, err = b.List(ctx, etcdZone); return err })
 	if len(left)%2 != 0 || len(left) == 0 {
-		t.Errorf("%d RRsets survived; want some, and each name with its ownership text", len(left))
+		t.Errorf("%d RRsets survived; want some, and each name with its ownership record", len(left))
 	}
 	if err := b.Apply(t.Context(), etcdZone, changes); err != nil {
 		t.Fatalf("the same changes again: %.300v", err)
@@ -95,8 +95,8 @@ func TestEtcdKilledDuringAnApply(t *testing.T) {
 	requireZone(t, b, etcdZone, want...)
 }
 
-// An etcd that comes back empty is noticed, though its revisions begin again.
-func TestEtcdEmptied(t *testing.T) {
+// The revisions of the empty etcd start again from the beginning.
+func TestEtcdDataLossIsDetected(t *testing.T) {
 	s := stack.ForTest(t)
 	e, err := s.Etcd(t.Context(), stack.EtcdConfig{NoSync: true})
 	if err != nil {
@@ -119,7 +119,7 @@ func TestEtcdEmptied(t *testing.T) {
 	requireZone(t, b, etcdZone, want...)
 }
 
-func TestEtcdUsers(t *testing.T) {
+func TestEtcdNeedsValidCredentialsAndARoleForTheZone(t *testing.T) {
 	e := startEtcd(t, stack.EtcdConfig{NoSync: true, RootPassword: "root-secret"})
 	if err := e.AddUser(t.Context(), "spokedns", "right", "/skydns/org/example/"); err != nil {
 		t.Fatal(err)
@@ -150,7 +150,7 @@ func TestEtcdUsers(t *testing.T) {
 	denied(t, etcd.Config{}, etcdZone, "username")
 	denied(t, etcd.Config{Username: "spokedns", Password: "right"}, "example.net", `"spokedns"`, "example.net")
 
-	// A role on the zone's own prefix is enough for everything, and a corrected password file heals.
+	// A role for the zone's prefix is sufficient, and a corrected password file is used without a restart.
 	b := openEtcd(t, etcd.Config{Endpoints: []string{e.Endpoint}, Username: "spokedns", PasswordFile: file})
 	if _, err := b.List(t.Context(), etcdZone); backend.KindOf(err) != backend.Denied {
 		t.Errorf("list with the wrong password: %v, want denied", err)
@@ -203,8 +203,8 @@ func TestEtcdOverTLS(t *testing.T) {
 	}
 }
 
-// A full database refuses writes; the error says what to do, and reading goes on.
-func TestEtcdFull(t *testing.T) {
+// The error for a refused write must name the remedy.
+func TestEtcdStaysReadableWhenFull(t *testing.T) {
 	e := startEtcd(t, stack.EtcdConfig{NoSync: true, QuotaBytes: 1 << 20})
 	b := openEtcd(t, etcd.Config{Endpoints: []string{e.Endpoint}})
 	full := errors.New("never full")

@@ -19,9 +19,8 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 )
 
-// Upstream's provider writes keys with random ids, without a group, with quotes around texts, and with a
-// text and a host in one key where they share a name. All of it is read, and ours takes its place when
-// the records change or are only asked for again.
+// external-dns's coredns provider writes keys with random IDs and without a group. It quotes TXT values, and stores a TXT value and a host
+// of the same name in one key. The backend reads all of these, and converts them when the records are changed or requested again.
 func TestEtcdAdoptsUpstreamsRecords(t *testing.T) {
 	lab := newEtcdLab(t)
 	zone := lab.zone()
@@ -43,7 +42,7 @@ func TestEtcdAdoptsUpstreamsRecords(t *testing.T) {
 	below := recordSet("below.www."+zone, "A", 60, "192.0.2.4")
 	requireZone(t, b, zone, wwwA, textTXT, aliasC, sharedA, sharedTXT, below)
 
-	// One of two values changes, one RRset of a shared key changes, one is deleted, the rest is asked for again.
+	// Change one of two values and one RRset of a shared key, delete one RRset, and request the rest unchanged.
 	wwwNew, sharedNew := recordSet(www, "A", 120, "192.0.2.2", "192.0.2.9"), recordSet(shared, "A", 60, "192.0.2.5")
 	err := b.Apply(t.Context(), zone, []backend.Change{
 		{Old: &wwwA, New: &wwwNew, Unit: www}, {Old: &textTXT, New: &textTXT, Unit: www},
@@ -58,11 +57,11 @@ func TestEtcdAdoptsUpstreamsRecords(t *testing.T) {
 	lab.verify(t, zone, append(want, recordSet(alias, "CNAME", 0)))
 	for key, value := range lab.keys(t, zone) {
 		if !strings.Contains(key, "/$") || !strings.Contains(value, `"group":`) {
-			t.Errorf("a key of upstream's still stands: %s = %s", key, value)
+			t.Errorf("a key in upstream's format still exists: %s = %s", key, value)
 		}
 	}
 
-	// The way back: upstream's provider finds the same names and values.
+	// Migrating back must work: upstream's provider finds the same names and values.
 	records, err := upstream.Records(t.Context())
 	if err != nil {
 		t.Fatal(err)
@@ -82,9 +81,9 @@ func TestEtcdAdoptsUpstreamsRecords(t *testing.T) {
 	}
 }
 
-// CoreDNS answers the text of a key and not the alias beside it, and a record with a lease until that ends. Both are listed
-// without a TTL, so that external-dns asks for them again; and then they are answered for good.
-func TestEtcdMakesRecordsLast(t *testing.T) {
+// CoreDNS ignores a CNAME that shares its key with a TXT value, and a leased record expires. The backend lists both without a TTL, so that
+// external-dns requests them again. They are then rewritten and resolve permanently.
+func TestEtcdRewritesHiddenAndLeasedRecords(t *testing.T) {
 	lab := newEtcdLab(t)
 	zone := lab.zone()
 	client := lab.client(t)
@@ -103,7 +102,7 @@ func TestEtcdMakesRecordsLast(t *testing.T) {
 		"TXT", 60, "owner"), recordSet("leased."+zone, "A", 0, "192.0.2.1")
 	requireZone(t, b, zone, alias, text, leased)
 	if found := digAll(t, lab.coredns.Addr, alias.Name, "A"); len(found) > 0 {
-		t.Errorf("CoreDNS answers the alias before it is written anew: %v", found)
+		t.Errorf("CoreDNS answers the alias before it is rewritten: %v", found)
 	}
 	aliasNew, leasedNew := recordSet(alias.Name, "CNAME", 60, alias.Values...), recordSet(leased.Name, "A", 7200, leased.Values...)
 	if err := b.Apply(t.Context(), zone, []backend.Change{{Old: &alias, New: &aliasNew}, {Old: &leased, New: &leasedNew}}); err != nil {
@@ -116,7 +115,7 @@ func TestEtcdMakesRecordsLast(t *testing.T) {
 	lab.verify(t, zone, []backend.RRset{aliasNew, leasedNew})
 }
 
-// What nobody can read is reported and left as it is, and stops nothing else.
+// Malformed keys are reported, and do not block other records.
 func TestEtcdLeavesMalformedKeysAlone(t *testing.T) {
 	lab := newEtcdLab(t)
 	zone := lab.zone()
@@ -158,7 +157,7 @@ func TestEtcdLeavesMalformedKeysAlone(t *testing.T) {
 	requireZone(t, b, zone, fine, ours, beside, recordSet("x.broken."+zone, "A", 300, "192.0.2.6"))
 }
 
-// Records that people put by hand, as CoreDNS's documentation tells them to.
+// The keys follow the examples in CoreDNS's documentation.
 func TestEtcdReadsKeysMadeByHand(t *testing.T) {
 	lab := newEtcdLab(t)
 	zone := lab.zone()
@@ -217,7 +216,7 @@ func requireZone(t *testing.T, b backend.Backend, zone string, want ...backend.R
 	}
 	byKey := func(a, b backend.RRset) int { return strings.Compare(a.Key.String(), b.Key.String()) }
 	if diff := cmp.Diff(slices.SortedFunc(slices.Values(want), byKey), slices.SortedFunc(slices.Values(got), byKey)); diff != "" {
-		t.Fatalf("the list is not what stands (-want +got):\n%s", diff)
+		t.Fatalf("unexpected records in the zone (-want +got):\n%s", diff)
 	}
 }
 

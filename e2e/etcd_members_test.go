@@ -18,14 +18,13 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend/etcd"
 )
 
-// A member that is cut off from the others goes on talking to its clients. It is to be left alone, and
-// nothing waits for it.
-func TestEtcdMemberWithoutALeader(t *testing.T) {
+// A partitioned member still responds to clients. The backend must use another member without waiting for it.
+func TestEtcdMemberWithoutALeaderIsAvoided(t *testing.T) {
 	e := startEtcd(t, stack.EtcdConfig{NoSync: true})
 	direct := openEtcd(t, etcd.Config{Endpoints: []string{e.Endpoint}})
-	b := openEtcd(t, etcd.Config{Endpoints: []string{lonelyMember(t), e.Endpoint}, Timeout: 2 * time.Second})
+	b := openEtcd(t, etcd.Config{Endpoints: []string{leaderlessMember(t), e.Endpoint}, Timeout: 2 * time.Second})
 	for i := range 10 {
-		for _, zone := range []string{"example.org", "example.net"} { // they share what the client keeps open
+		for _, zone := range []string{"example.org", "example.net"} { // both zones share the client's connections
 			theirs, ours := recordSet(fmt.Sprintf("theirs%d.%s", i, zone), "A", 60,
 				"192.0.2.1"), recordSet(fmt.Sprintf("ours%d.%s", i, zone), "A", 60, "192.0.2.2")
 			if err := direct.Apply(t.Context(), zone, []backend.Change{{New: &theirs}}); err != nil {
@@ -42,8 +41,8 @@ func TestEtcdMemberWithoutALeader(t *testing.T) {
 	}
 }
 
-// lonelyMember is the endpoint of an etcd whose only peer is gone.
-func lonelyMember(t *testing.T) (endpoint string) {
+// leaderlessMember is the endpoint of an etcd whose only peer is gone.
+func leaderlessMember(t *testing.T) (endpoint string) {
 	t.Helper()
 	program, err := stack.Tool("etcd")
 	if err != nil {
@@ -94,8 +93,7 @@ func lonelyMember(t *testing.T) (endpoint string) {
 	return urls[0]
 }
 
-// A zone that takes longer to read than any caller waits is listed all the same.
-func TestEtcdZoneThatTakesLongerThanItsCallers(t *testing.T) {
+func TestEtcdSlowZoneIsListedDespiteCallerTimeouts(t *testing.T) {
 	e := startEtcd(t, stack.EtcdConfig{NoSync: true})
 	changes, _ := etcdHosts(2000)
 	write(t, openEtcd(t, etcd.Config{Endpoints: []string{e.Endpoint}}), changes...)

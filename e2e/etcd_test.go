@@ -68,8 +68,8 @@ func TestEtcdConformance(t *testing.T) {
 	}})
 }
 
-// verify asks CoreDNS. It gives a CNAME only while it follows one, in answer to a question for an
-// address, and only when it leads to one or out of the zone; and a weight of 0 as 1.
+// verify queries CoreDNS, which has two quirks. It returns a CNAME only for an address query, and only if the target has an address or is
+// outside the zone. It also returns an SRV weight of 0 as 1.
 func (l etcdLab) verify(t *testing.T, zone string, want []backend.RRset) {
 	t.Helper()
 	for _, set := range want {
@@ -133,13 +133,12 @@ func digAll(t *testing.T, addr, name, typ string) []dns.RR {
 	return in.Answer
 }
 
-// Names answer with their own records only: not with those of names below, whether they have records
-// themselves, only a text, or none at all.
-func TestEtcdNamesAnswerForThemselves(t *testing.T) {
+// This must be true whether the name itself has addresses, only a TXT record, or no records.
+func TestEtcdAnswersExcludeRecordsOfSubdomains(t *testing.T) {
 	lab := newEtcdLab(t)
 	zone := lab.zone()
 	b := lab.open(t)
-	stands := []backend.RRset{
+	existing := []backend.RRset{
 		recordSet("foo."+zone, "A", 60, "192.0.2.1"), recordSet("1bar.foo."+zone, "A", 60, "192.0.2.2"),
 		recordSet("note."+zone, "TXT", 60, "x"), recordSet("host.note."+zone, "AAAA", 60, "2001:db8::1"),
 		recordSet("leaf.two.one."+zone, "A", 60, "192.0.2.3"), recordSet("mail."+zone, "A", 60, "192.0.2.4"),
@@ -148,7 +147,7 @@ func TestEtcdNamesAnswerForThemselves(t *testing.T) {
 		recordSet("x."+zone, "TXT", 60, "below the zone"),
 	}
 	var changes []backend.Change
-	for _, set := range stands {
+	for _, set := range existing {
 		changes = append(changes, backend.Change{New: &set})
 	}
 	if err := b.Apply(t.Context(), zone, changes); err != nil {
@@ -159,11 +158,11 @@ func TestEtcdNamesAnswerForThemselves(t *testing.T) {
 		recordSet("shop."+zone, "A", 0), recordSet("shop."+zone, "SRV", 0), recordSet("foo."+zone, "SRV", 0), recordSet("foo."+zone, "TXT", 0),
 		recordSet(zone, "A", 0), recordSet(zone, "TXT", 0), recordSet(zone, "MX", 0),
 	}
-	lab.verify(t, zone, append(stands, silent...))
+	lab.verify(t, zone, append(existing, silent...))
 
-	// With the last name below gone, nothing of ours is left behind.
+	// Deleting all records must leave no keys behind.
 	changes = nil
-	for _, set := range stands {
+	for _, set := range existing {
 		changes = append(changes, backend.Change{Old: &set})
 	}
 	if err := b.Apply(t.Context(), zone, changes); err != nil {
@@ -174,7 +173,7 @@ func TestEtcdNamesAnswerForThemselves(t *testing.T) {
 	}
 }
 
-// The reverse tree has its records at exact keys, and a zone's longest texts still fit into an answer.
+// PTR records must be stored at exact keys, and the longest TXT values must still fit into a response.
 func TestEtcdAnswersReverseNamesAndLongTexts(t *testing.T) {
 	lab := newEtcdLab(t)
 	reverse, zone := "2.0.192.in-addr.arpa", lab.zone()

@@ -16,9 +16,9 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 )
 
-// CoreDNS answers with what our program writes into a zone file of somebody else, and still with what stood there.
+// The webhook edits a hand-written zone file. CoreDNS serves both the new and the existing records.
 func TestCoreDNSAnswersFromZoneFiles(t *testing.T) {
-	const people = `$TTL 1h
+	const zoneFile = `$TTL 1h
 @	SOA	ns1 hostmaster (
 		2024010100 ; serial
 		2h 1h 2w 1h )
@@ -29,7 +29,7 @@ www	A	192.0.2.1 ; the shop
 `
 	s := stack.ForTest(t)
 	zones := t.TempDir()
-	if err := os.WriteFile(filepath.Join(zones, "db.example.org"), []byte(people), 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(zones, "db.example.org"), []byte(zoneFile), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	coredns, err := s.CoreDNS(t.Context(), stack.CoreDNSConfig{Zones: []string{"example.org"}, Files: zones})
@@ -46,8 +46,9 @@ www	A	192.0.2.1 ; the shop
 	if err != nil {
 		t.Fatal(err)
 	}
-	client, err := upstream.New(t.Context(),
-		&externaldns.Config{WebhookProviderURL: webhook.API, WebhookProviderReadTimeout: soon, WebhookProviderWriteTimeout: soon}, nil)
+	client, err := upstream.New(t.Context(), &externaldns.Config{
+		WebhookProviderURL: webhook.API, WebhookProviderReadTimeout: waitTimeout, WebhookProviderWriteTimeout: waitTimeout,
+	}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

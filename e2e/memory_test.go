@@ -15,35 +15,35 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// capped returns what one of our programs says when it fails. It is told that it may have 256 MiB, and gets 320 at most.
-func capped(t *testing.T, name string, args ...string) string {
+// runWithMemoryLimit runs a program that must fail, and returns its output. GOMEMLIMIT is 256 MiB, and the hard limit is 320 MiB.
+func runWithMemoryLimit(t *testing.T, name string, args ...string) string {
 	t.Helper()
 	path, err := stack.Program(t.Context(), name)
 	if err != nil {
 		t.Fatal(err)
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), soon)
+	ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, "prlimit", append([]string{fmt.Sprintf("--data=%d", 320<<20), path}, args...)...)
 	cmd.Env = append(os.Environ(), "GOMEMLIMIT=256MiB")
-	said, err := cmd.CombinedOutput()
-	if err == nil || cmd.ProcessState.ExitCode() != 1 { // Go's runtime ends with 2
-		t.Errorf("%s: %v: %.2000s", name, err, said)
+	output, err := cmd.CombinedOutput()
+	if err == nil || cmd.ProcessState.ExitCode() != 1 { // out of memory, the Go runtime exits with 2
+		t.Errorf("%s: %v: %.2000s", name, err, output)
 	}
-	return string(said)
+	return string(output)
 }
 
-func TestAConfigurationOfBrackets(t *testing.T) {
+func TestDeeplyNestedConfigurationFailsWithinTheMemoryLimit(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "config.yaml")
 	if err := os.WriteFile(file, []byte(strings.Repeat("[", 50_000)), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if said := capped(t, "webhook", "--check", "--config="+file); !strings.Contains(said, file+": line 1: too complex") {
-		t.Errorf("it says %.2000s", said)
+	if output := runWithMemoryLimit(t, "webhook", "--check", "--config="+file); !strings.Contains(output, file+": line 1: too complex") {
+		t.Errorf("unexpected output: %.2000s", output)
 	}
 }
 
-func TestAZoneWithoutEnd(t *testing.T) {
+func TestEndlessZoneTransferFailsWithinTheMemoryLimit(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -51,13 +51,13 @@ func TestAZoneWithoutEnd(t *testing.T) {
 	served := &dns.Server{Listener: l, Handler: dns.HandlerFunc(endlessZone)}
 	go func() { _ = served.ActivateAndServe() }()
 	t.Cleanup(func() { _ = served.Shutdown() })
-	said := capped(t, "zonecontroller", "import", "--server="+l.Addr().String(), "--zone=example.org", "--selector=a=b")
-	if !strings.Contains(said, l.Addr().String()+" has sent ") || !strings.Contains(said, "a zone may use 85 MiB") {
-		t.Errorf("it says %.2000s", said)
+	output := runWithMemoryLimit(t, "zonecontroller", "import", "--server="+l.Addr().String(), "--zone=example.org", "--selector=a=b")
+	if !strings.Contains(output, l.Addr().String()+" has sent ") || !strings.Contains(output, "a zone may use 85 MiB") {
+		t.Errorf("unexpected output: %.2000s", output)
 	}
 }
 
-// endlessZone answers every question with an SOA record and names for as long as somebody listens.
+// endlessZone answers every query with an SOA record, and continues a zone transfer until the client disconnects.
 func endlessZone(w dns.ResponseWriter, q *dns.Msg) {
 	m := new(dns.Msg).SetReply(q)
 	m.Answer = []dns.RR{&dns.SOA{Hdr: header("example.org.", dns.TypeSOA), Ns: "ns.example.org.", Mbox: "hostmaster.example.org.", Serial: 1}}

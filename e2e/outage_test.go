@@ -16,17 +16,17 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// outage is a server, and how it goes away and comes back.
+// outage describes a server, and how to begin and end its outage.
 type outage struct {
 	address, backend string
 	begin            func()
 	end              func() error
-	interval         time.Duration // between two loops of external-dns
+	interval         time.Duration // between two synchronizations of external-dns
 }
 
-// A server that does not answer is one warning within seconds, however many views, zones and loops meet it, and the pages for
-// people say since when; they are as before once it is back.
-func TestAnOutageIsToldOnce(t *testing.T) {
+// An unreachable server causes one warning within seconds, regardless of the number of views, zones and synchronizations. The status pages
+// show when the outage began, and return to normal when it ends.
+func TestAnOutageIsLoggedOnce(t *testing.T) {
 	t.Parallel()
 	program := builtWebhook(t)
 	zones := []string{"one.example", "two.example", "three.example"}
@@ -42,12 +42,12 @@ func TestAnOutageIsToldOnce(t *testing.T) {
 		}
 	}
 	for name, start := range map[string]func(*testing.T, *stack.Stack) outage{
-		"BIND stopped, many loops": func(t *testing.T, s *stack.Stack) outage {
+		"BIND stopped, frequent syncs": func(t *testing.T, s *stack.Stack) outage {
 			_, o := named(t, s)
 			o.interval = 900 * time.Millisecond
 			return o
 		},
-		"BIND stopped, no loop": func(t *testing.T, s *stack.Stack) outage { _, o := named(t, s); return o },
+		"BIND stopped, no sync": func(t *testing.T, s *stack.Stack) outage { _, o := named(t, s); return o },
 		"BIND silent": func(t *testing.T, s *stack.Stack) outage {
 			n, o := named(t, s)
 			o.begin = func() {
@@ -94,11 +94,11 @@ func (o outage) watch(t *testing.T, s *stack.Stack, w *stack.Webhook) {
 	if _, err := s.ExternalDNS(t.Context(), config); err != nil {
 		t.Fatal(err)
 	}
-	says := func(within time.Duration, word string, times int, read func() string) {
+	awaitOccurrences := func(within time.Duration, word string, times int, read func() string) {
 		t.Helper()
 		if err := stack.Eventually(t.Context(), within, func(context.Context) error {
 			if got := read(); strings.Count(got, word) != times {
-				return fmt.Errorf("%q is not said %d times in:\n%s", word, times, got)
+				return fmt.Errorf("%q does not occur %d times in:\n%s", word, times, got)
 			}
 			return nil
 		}); err != nil {
@@ -120,17 +120,17 @@ func (o outage) watch(t *testing.T, s *stack.Stack, w *stack.Webhook) {
 		text, _ := os.ReadFile(w.Log)
 		return string(text)
 	}
-	says(20*time.Second, "msg=changed", 4, log)
+	awaitOccurrences(20*time.Second, "msg=changed", 4, log)
 	o.begin()
-	says(10*time.Second, "unreachable since", 3, page("/zones"))
-	says(time.Second, o.address+" is unreachable since", 1, page("/readyz"))
-	time.Sleep(3 * time.Second) // for more loops and checks
-	says(0, "level=WARN", 1, log)
-	says(0, "level=ERROR", 0, log)
+	awaitOccurrences(10*time.Second, "unreachable since", 3, page("/zones"))
+	awaitOccurrences(time.Second, o.address+" is unreachable since", 1, page("/readyz"))
+	time.Sleep(3 * time.Second) // for more synchronizations and checks
+	awaitOccurrences(0, "level=WARN", 1, log)
+	awaitOccurrences(0, "level=ERROR", 0, log)
 	if err := o.end(); err != nil {
 		t.Fatal(err)
 	}
-	says(10*time.Second, "published", 3, page("/zones"))
-	says(time.Second, "unreachable", 0, page("/readyz"))
-	says(time.Second, "server answers again", 1, log)
+	awaitOccurrences(10*time.Second, "published", 3, page("/zones"))
+	awaitOccurrences(time.Second, "unreachable", 0, page("/readyz"))
+	awaitOccurrences(time.Second, "server answers again", 1, log)
 }

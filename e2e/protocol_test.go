@@ -32,8 +32,8 @@ import (
 	webhookview "github.com/spokedns/spokedns/webhook/view"
 )
 
-// These tests speak to our handler with external-dns's own client, plan and TXT registry, in one
-// process: what the protocol promises is what that code makes of it.
+// These tests call our handler with external-dns's own client, planner and TXT registry in one process, because that code defines the
+// protocol.
 
 // dialWebhook is external-dns's client with the timeouts external-dns has.
 func dialWebhook(t *testing.T, h http.Handler) provider.Provider {
@@ -81,7 +81,7 @@ func inMemory(t *testing.T, wrap func(backend.Backend) backend.Backend, names ..
 	return p
 }
 
-// callAll makes the three calls that external-dns makes in every loop, all at once.
+// callAll makes the three calls that external-dns makes in every synchronization, all at once.
 func callAll(client provider.Provider) map[string]error {
 	ep := func() *endpoint.Endpoint { return endpoint.NewEndpoint("www.example.org", "A", "192.0.2.1") }
 	var records, adjust, apply error
@@ -96,7 +96,7 @@ func callAll(client provider.Provider) map[string]error {
 }
 
 // The premise of docs/design/README.md: which statuses external-dns survives.
-func TestStatusesExternalDNSSurvives(t *testing.T) {
+func TestExternalDNSSurvivesOnlyErrors500To510(t *testing.T) {
 	t.Parallel()
 	for status := 201; status < 600; status++ {
 		if status > 208 && status < 300 || status > 308 && status < 400 || status > 431 && status < 499 {
@@ -125,7 +125,7 @@ func TestStatusesExternalDNSSurvives(t *testing.T) {
 	}
 }
 
-func TestClientAndViewsUnderstandEachOther(t *testing.T) {
+func TestExternalDNSClientWorksWithTheHandler(t *testing.T) {
 	t.Parallel()
 	client := dialWebhook(t, protocolHandler(inMemory(t, nil, "public")))
 	filter := client.GetDomainFilter()
@@ -180,7 +180,7 @@ func TestExternalDNSSurvivesEveryFailure(t *testing.T) {
 			}, "public")))
 			for call, err := range callAll(client) {
 				if !errors.Is(err, provider.SoftError) {
-					t.Errorf("%s ends external-dns: %v", call, err)
+					t.Errorf("%s would make external-dns exit: %v", call, err)
 				}
 			}
 		})
@@ -190,7 +190,7 @@ func TestExternalDNSSurvivesEveryFailure(t *testing.T) {
 		var none webhookview.Switch
 		ready := inMemory(t, nil, "public")
 		server := protocolHandler(&none)
-		if w := ask(server, http.MethodGet, "/", "", ""); w.Code != http.StatusServiceUnavailable {
+		if w := sendRequest(server, http.MethodGet, "/", "", ""); w.Code != http.StatusServiceUnavailable {
 			t.Errorf("negotiation before the configuration is answered with %d", w.Code)
 		}
 		none.Replace(ready)
@@ -201,7 +201,7 @@ func TestExternalDNSSurvivesEveryFailure(t *testing.T) {
 	})
 }
 
-func ask(h http.Handler, method, path, contentType, body string) *httptest.ResponseRecorder {
+func sendRequest(h http.Handler, method, path, contentType, body string) *httptest.ResponseRecorder {
 	r := httptest.NewRequest(method, path, strings.NewReader(body))
 	if contentType != "" {
 		r.Header.Set("Content-Type", contentType)
@@ -211,8 +211,7 @@ func ask(h http.Handler, method, path, contentType, body string) *httptest.Respo
 	return w
 }
 
-// A client that is no external-dns, or a broken one, is told what is wrong.
-func TestOtherClientsAreToldWhatIsWrong(t *testing.T) {
+func TestInvalidRequestsGetAStatusAndAMessage(t *testing.T) {
 	t.Parallel()
 	h := protocolHandler(inMemory(t, nil, "public"))
 	for _, c := range []struct {
@@ -227,7 +226,7 @@ func TestOtherClientsAreToldWhatIsWrong(t *testing.T) {
 		{"PUT", "/records", extdns.MediaType, "{}", 405},
 		{"GET", "/applychanges", "", "", 404},
 	} {
-		w := ask(h, c.method, c.path, c.contentType, c.body)
+		w := sendRequest(h, c.method, c.path, c.contentType, c.body)
 		if w.Code != c.status || w.Body.Len() == 0 || w.Body.Len() > 2100 {
 			t.Errorf("%s %s %q as %q: %d %q, want %d", c.method, c.path, c.body, c.contentType, w.Code, w.Body, c.status)
 		}
@@ -239,10 +238,10 @@ func TestExternalDNSSurvivesItsOwnHugeBody(t *testing.T) {
 	client := dialWebhook(t, protocolHandler(inMemory(t, nil, "public")))
 	huge := []*endpoint.Endpoint{{DNSName: "www.example.org", RecordType: "TXT", Targets: []string{strings.Repeat("x", 100<<20)}}}
 	if _, err := client.AdjustEndpoints(huge); !errors.Is(err, provider.SoftError) {
-		t.Errorf("adjust ends external-dns: %v", err)
+		t.Errorf("adjust would make external-dns exit: %v", err)
 	}
 	if err := client.ApplyChanges(t.Context(), &plan.Changes{Create: huge}); !errors.Is(err, provider.SoftError) {
-		t.Errorf("apply ends external-dns: %v", err)
+		t.Errorf("apply would make external-dns exit: %v", err)
 	}
 	for call, err := range callAll(client) {
 		if err != nil {
@@ -251,9 +250,9 @@ func TestExternalDNSSurvivesItsOwnHugeBody(t *testing.T) {
 	}
 }
 
-// externalDNSLoop is what external-dns does at every interval (controller.RunOnce). It returns what it
+// syncAsOwner is what external-dns does at every interval (controller.RunOnce). It returns what it
 // changed.
-func externalDNSLoop(t *testing.T, r registry.Registry, owner string, desired ...*endpoint.Endpoint) *plan.Changes {
+func syncAsOwner(t *testing.T, r registry.Registry, owner string, desired ...*endpoint.Endpoint) *plan.Changes {
 	t.Helper()
 	current, err := r.Records(t.Context())
 	if err != nil {
@@ -280,11 +279,11 @@ func externalDNSLoop(t *testing.T, r registry.Registry, owner string, desired ..
 	return changes
 }
 
-// managedTypes has no TXT: the registry cannot own one, its names for them are not understood on return.
+// managedTypes omits TXT, because the registry cannot parse the names of the ownership records that it creates for TXT records.
 var managedTypes = []string{"A", "AAAA", "CNAME", "MX", "SRV"}
 
-// With the TXT registry, on one view and on two: a change is made once and the next loop plans nothing.
-func TestSecondLoopPlansNothing(t *testing.T) {
+// With the TXT registry, on one view and on two: a change is made once and the next synchronization plans nothing.
+func TestSecondSynchronizationPlansNothing(t *testing.T) {
 	t.Parallel()
 	for _, views := range [][]string{{"public"}, {"public", "internal"}} {
 		for _, key := range []string{"", "0123456789abcdef0123456789abcdef"} {
@@ -305,20 +304,20 @@ func TestSecondLoopPlansNothing(t *testing.T) {
 					resource(endpoint.NewEndpoint("example.org", "MX", "10 mail.example.org")),
 					resource(endpoint.NewEndpoint("_x._tcp.example.org", "SRV", "0 5 443 www.example.org.")),
 				}
-				if first := externalDNSLoop(t, r, "me", want...); len(first.Create) != len(want)*len(views) {
-					t.Errorf("the first loop creates %v", first.Create)
+				if first := syncAsOwner(t, r, "me", want...); len(first.Create) != len(want)*len(views) {
+					t.Errorf("the first synchronization creates %v", first.Create)
 				}
-				second := externalDNSLoop(t, r, "me", want...)
+				second := syncAsOwner(t, r, "me", want...)
 				if second.HasChanges() {
-					t.Errorf("the second loop plans %s", asJSON(t, second))
+					t.Errorf("the second synchronization plans %s", asJSON(t, second))
 				}
 				want[0].Targets = []string{"192.0.2.9"}
 				want[2] = resource(endpoint.NewEndpoint("alias.example.org", "A", "192.0.2.8"))
-				externalDNSLoop(t, r, "me", want...)
-				if fourth := externalDNSLoop(t, r, "me", want...); fourth.HasChanges() {
-					t.Errorf("the loop after a change plans %s", asJSON(t, fourth))
+				syncAsOwner(t, r, "me", want...)
+				if fourth := syncAsOwner(t, r, "me", want...); fourth.HasChanges() {
+					t.Errorf("the synchronization after a change plans %s", asJSON(t, fourth))
 				}
-				externalDNSLoop(t, r, "me")
+				syncAsOwner(t, r, "me")
 				left, err := p.Records(t.Context())
 				if err != nil || len(left) != 0 {
 					t.Errorf("after everything is gone there is %s, %v", asJSON(t, left), err)
@@ -351,10 +350,10 @@ func TestOwnersShareAZone(t *testing.T) {
 		owners[id] = r
 	}
 	for _, id := range slices.Sorted(maps.Keys(owners)) {
-		externalDNSLoop(t, owners[id], id, endpoint.NewEndpoint("shared.example.org", "A", "192.0.2."+fmt.Sprint(len(id))),
+		syncAsOwner(t, owners[id], id, endpoint.NewEndpoint("shared.example.org", "A", "192.0.2."+fmt.Sprint(len(id))),
 			endpoint.NewEndpoint(id+".example.org", "A", "192.0.2.7"))
 	}
-	externalDNSLoop(t, owners["two"], "two") // removes its own, and not the shared one, which it never had
+	syncAsOwner(t, owners["two"], "two") // removes its own, and not the shared one, which it never had
 	left, err := p.Records(t.Context())
 	if err != nil || len(left) != 4 || strings.Contains(asJSON(t, left), "two.example.org") {
 		t.Errorf("left is %s, %v", asJSON(t, left), err)

@@ -10,7 +10,7 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// documented is the code block of a language on the page about the rfc2136 backend, in a file.
+// documented writes the code block of a language from docs/backends/rfc2136.md to a file, and returns its path.
 func documented(t *testing.T, language string) string {
 	t.Helper()
 	page, err := os.ReadFile(filepath.Join(stack.Root(), "docs", "backends", "rfc2136.md"))
@@ -29,21 +29,21 @@ func documented(t *testing.T, language string) string {
 	return path
 }
 
-// What the documentation tells administrators to write is taken by the servers' own checkers.
+// The servers' own checkers must accept the documented configurations.
 func TestRFC2136DocumentedServersAreValid(t *testing.T) {
 	t.Parallel()
 	stack.OnEachBIND(t, func(t *testing.T, v stack.BINDVersion) {
 		program, err := v.Program("named-checkconf")
-		takes(t, err, program, documented(t, "named"))
+		runChecker(t, err, program, documented(t, "named"))
 	})
 	t.Run("Knot", func(t *testing.T) {
 		program, err := stack.System("knotc", "knot")
-		takes(t, err, program, "-c", documented(t, "knot"), "conf-check")
+		runChecker(t, err, program, "-c", documented(t, "knot"), "conf-check")
 	})
 }
 
-// takes runs a checker, unless it was not found.
-func takes(t *testing.T, missing error, program string, args ...string) {
+// runChecker runs a configuration checker. missing is the error from looking up the program.
+func runChecker(t *testing.T, missing error, program string, args ...string) {
 	t.Helper()
 	if missing != nil {
 		t.Fatal(missing)

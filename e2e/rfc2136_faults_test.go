@@ -22,7 +22,7 @@ import (
 
 const faultZone = "fault.example.org"
 
-// startBIND is a BIND with one zone, and what tests do to it.
+// startBIND starts a BIND that serves faultZone.
 func startBIND(t *testing.T, c stack.NamedConfig) (*stack.Named, *dnsServer) {
 	t.Helper()
 	c.Zones = []string{faultZone}
@@ -34,7 +34,7 @@ func addressOf(i int, ip string) backend.RRset {
 	return backend.RRset{Key: backend.Key{Name: fmt.Sprintf("host%05d.%s", i, faultZone), Type: "A"}, TTL: time.Minute, Values: []string{ip}}
 }
 
-// creations are n hosts with an ownership text each.
+// creations are n hosts with an ownership record each.
 func creations(n int, ip string) []backend.Change {
 	var changes []backend.Change
 	for i := range n {
@@ -79,12 +79,12 @@ func requireFailure(t *testing.T, err error, kind backend.Kind, words ...string)
 	}
 	for _, w := range words {
 		if !strings.Contains(err.Error(), w) {
-			t.Errorf("the error does not say %q: %v", w, err)
+			t.Errorf("the error does not contain %q: %v", w, err)
 		}
 	}
 }
 
-func TestRFC2136TransferCutHalfWay(t *testing.T) {
+func TestRFC2136InterruptedAXFRIsATemporaryError(t *testing.T) {
 	t.Parallel()
 	n, s := startBIND(t, stack.NamedConfig{})
 	mustApply(t, s.open(t, rfc2136.Config{}), creations(2000, "192.0.2.1")...)
@@ -102,7 +102,7 @@ func TestRFC2136TransferCutHalfWay(t *testing.T) {
 	mustList(t, b, 4000)
 }
 
-func TestRFC2136DifferenceCutHalfWay(t *testing.T) {
+func TestRFC2136InterruptedIXFRIsATemporaryError(t *testing.T) {
 	t.Parallel()
 	n, s := startBIND(t, stack.NamedConfig{})
 	writer := s.open(t, rfc2136.Config{})
@@ -118,7 +118,7 @@ func TestRFC2136DifferenceCutHalfWay(t *testing.T) {
 	mustList(t, b, 4000)
 }
 
-func TestRFC2136TransferRefused(t *testing.T) {
+func TestRFC2136RefusedTransferIsReportedAsDenied(t *testing.T) {
 	t.Parallel()
 	_, s := startBIND(t, stack.NamedConfig{ZoneOptions: "allow-update { any; }; allow-transfer { none; };"})
 	sets, err := s.open(t, rfc2136.Config{}).List(t.Context(), faultZone)
@@ -128,7 +128,7 @@ func TestRFC2136TransferRefused(t *testing.T) {
 	}
 }
 
-func TestRFC2136UpdateRefused(t *testing.T) {
+func TestRFC2136RefusedUpdateIsReportedOnce(t *testing.T) {
 	t.Parallel()
 	_, s := startBIND(t, stack.NamedConfig{ZoneOptions: "allow-update { none; }; allow-transfer { any; };"})
 	b := s.open(t, rfc2136.Config{})
@@ -140,7 +140,7 @@ func TestRFC2136UpdateRefused(t *testing.T) {
 	mustList(t, b, 0)
 }
 
-func TestRFC2136WrongKey(t *testing.T) {
+func TestRFC2136WrongKeyIsDenied(t *testing.T) {
 	t.Parallel()
 	_, s := startBIND(t, stack.NamedConfig{})
 	for name, tsig := range map[string]rfc2136.TSIG{
@@ -158,7 +158,7 @@ func TestRFC2136WrongKey(t *testing.T) {
 	mustList(t, s.open(t, rfc2136.Config{}), 0)
 }
 
-func TestRFC2136Algorithms(t *testing.T) {
+func TestRFC2136SupportsSHA2Algorithms(t *testing.T) {
 	t.Parallel()
 	var keys []stack.TSIGKey
 	for _, a := range []string{"hmac-sha256", "hmac-sha384", "hmac-sha512"} {
@@ -173,7 +173,7 @@ func TestRFC2136Algorithms(t *testing.T) {
 	}
 }
 
-func TestRFC2136ZoneMissing(t *testing.T) {
+func TestRFC2136MissingZoneIsRejected(t *testing.T) {
 	t.Parallel()
 	_, s := startBIND(t, stack.NamedConfig{})
 	b := s.open(t, rfc2136.Config{})
@@ -184,7 +184,7 @@ func TestRFC2136ZoneMissing(t *testing.T) {
 	requireFailure(t, err, backend.Rejected, "rfc2136: update missing.example", s.addr, "zone missing.example")
 }
 
-func TestRFC2136LostReply(t *testing.T) {
+func TestRFC2136RetrySucceedsAfterALostReply(t *testing.T) {
 	t.Parallel()
 	n, s := startBIND(t, stack.NamedConfig{})
 	p := startProxy(t, n.Addr)
@@ -197,8 +197,8 @@ func TestRFC2136LostReply(t *testing.T) {
 	mustList(t, b, 2000)
 }
 
-// BIND signs into a second copy of the zone, which it answers and transfers from, and which follows a little later.
-func TestRFC2136SignedCopyFollowsLater(t *testing.T) {
+// With inline signing, BIND serves queries and transfers from a signed copy of the zone, which lags behind updates.
+func TestRFC2136ReadsItsWritesWithInlineSigning(t *testing.T) {
 	t.Parallel()
 	stack.OnEachBIND(t, func(t *testing.T, v stack.BINDVersion) {
 		t.Parallel()
@@ -226,7 +226,7 @@ func TestRFC2136SignedCopyFollowsLater(t *testing.T) {
 	})
 }
 
-func TestRFC2136ServerHangsUpBetweenCalls(t *testing.T) {
+func TestRFC2136ReconnectsBetweenCalls(t *testing.T) {
 	t.Parallel()
 	n, s := startBIND(t, stack.NamedConfig{})
 	p := startProxy(t, n.Addr)
@@ -263,7 +263,7 @@ func TestRFC2136ReadsOnlyWhatChanged(t *testing.T) {
 	}
 }
 
-func TestRFC2136KilledInTheMiddle(t *testing.T) {
+func TestRFC2136ApplyResumesAfterAServerCrash(t *testing.T) {
 	t.Parallel()
 	n, s := startBIND(t, stack.NamedConfig{})
 	p := startProxy(t, n.Addr)
@@ -287,9 +287,9 @@ func TestRFC2136KilledInTheMiddle(t *testing.T) {
 	mustList(t, s.open(t, rfc2136.Config{}), 20_000)
 }
 
-func TestRFC2136OneRefusedAmongAHundred(t *testing.T) {
+func TestRFC2136RefusedRecordDoesNotBlockOthers(t *testing.T) {
 	t.Parallel()
-	// The key may write addresses of every name and texts of none but host00037's.
+	// The key may only write A records, so the TXT record of host00037 is refused.
 	_, s := startBIND(t, stack.NamedConfig{ZoneOptions: `update-policy { grant externaldns zonesub A; }; allow-transfer { any; };`})
 	b := s.open(t, rfc2136.Config{})
 	var changes []backend.Change
@@ -308,8 +308,8 @@ func TestRFC2136OneRefusedAmongAHundred(t *testing.T) {
 	mustList(t, b, 99)
 }
 
-// BIND refuses names that are none of hosts, as if the key had no right to them; the same records pass without that check.
-func TestRFC2136CheckedNames(t *testing.T) {
+// BIND refuses invalid host names with the same response code as for a missing permission. With check-names ignore, it accepts them.
+func TestRFC2136ExplainsCheckNamesRefusals(t *testing.T) {
 	t.Parallel()
 	record := func(name, typ, value string) backend.RRset {
 		return backend.RRset{Key: backend.Key{Name: name + "." + faultZone, Type: typ}, TTL: time.Minute, Values: []string{value}}
@@ -327,9 +327,9 @@ func TestRFC2136CheckedNames(t *testing.T) {
 	}
 	stack.OnEachBIND(t, func(t *testing.T, v stack.BINDVersion) {
 		t.Parallel()
-		const rights = "allow-update { any; }; allow-transfer { any; };"
-		_, strict := startBIND(t, stack.NamedConfig{Version: v, ZoneOptions: rights})
-		_, lenient := startBIND(t, stack.NamedConfig{Version: v, ZoneOptions: rights + " check-names ignore;"})
+		const permissions = "allow-update { any; }; allow-transfer { any; };"
+		_, strict := startBIND(t, stack.NamedConfig{Version: v, ZoneOptions: permissions})
+		_, lenient := startBIND(t, stack.NamedConfig{Version: v, ZoneOptions: permissions + " check-names ignore;"})
 		for _, set := range bad {
 			err := strict.open(t, rfc2136.Config{}).Apply(t.Context(), faultZone, []backend.Change{{New: &set}})
 			requireFailure(t, err, backend.Rejected, set.String(), "check-names ignore")
@@ -348,9 +348,8 @@ func TestRFC2136CheckedNames(t *testing.T) {
 	})
 }
 
-// A server refuses a message without saying for which record, so none of those that change together is
-// called the innocent one.
-func TestRFC2136RefusedForAnotherRecordOfTheUnit(t *testing.T) {
+// A server does not report which record made it refuse an update, so each error must name the unit's other records as possible causes.
+func TestRFC2136RefusalNamesAllRecordsOfTheUnit(t *testing.T) {
 	t.Parallel()
 	_, s := startBIND(t, stack.NamedConfig{ZoneOptions: `update-policy { grant externaldns zonesub A; }; allow-transfer { any; };`})
 	changes := creations(1, "192.0.2.1")
@@ -368,7 +367,7 @@ func TestRFC2136RefusedForAnotherRecordOfTheUnit(t *testing.T) {
 	}
 }
 
-func TestRFC2136TooLargeForAMessage(t *testing.T) {
+func TestRFC2136OversizedRRsetIsRejected(t *testing.T) {
 	t.Parallel()
 	_, s := startBIND(t, stack.NamedConfig{})
 	b := s.open(t, rfc2136.Config{})
@@ -400,7 +399,7 @@ func TestRFC2136HiddenRecordIsAConflict(t *testing.T) {
 	mustList(t, b, 1)
 }
 
-func TestRFC2136ForeignTextInSeveralStrings(t *testing.T) {
+func TestRFC2136HandlesTXTWithSeveralStrings(t *testing.T) {
 	t.Parallel()
 	_, s := startBIND(t, stack.NamedConfig{})
 	m := new(dns.Msg).SetUpdate(dns.Fqdn(faultZone))
@@ -444,7 +443,7 @@ func TestRFC2136OverTLS(t *testing.T) {
 	}
 }
 
-func TestRFC2136SilentServer(t *testing.T) {
+func TestRFC2136UnresponsiveServerTimesOut(t *testing.T) {
 	t.Parallel()
 	n, s := startBIND(t, stack.NamedConfig{})
 	p := startProxy(t, n.Addr)
@@ -467,8 +466,8 @@ func TestRFC2136SilentServer(t *testing.T) {
 	mustList(t, b, 2)
 }
 
-// TestACorrectedSecretIsUsed without a restart, as a Secret that is mounted anew has to be.
-func TestACorrectedSecretIsUsed(t *testing.T) {
+// A mounted Secret can change while the pod runs.
+func TestACorrectedSecretIsUsedWithoutARestart(t *testing.T) {
 	b, err := stack.ForTest(t).Named(t.Context(), stack.NamedConfig{Zones: []string{"example.org"}})
 	if err != nil {
 		t.Fatal(err)

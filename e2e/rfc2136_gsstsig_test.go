@@ -78,7 +78,7 @@ func TestRFC2136GSSTSIGUserIsRefused(t *testing.T) {
 			backend.Temporary,
 			[]string{"no KDC answers for svc-dns@EXAMPLE.ORG", "refused"},
 		},
-		"a user without rights": {as("nobody"), backend.Denied, []string{"REFUSED", "key nobody@EXAMPLE.ORG"}},
+		"a user without permission": {as("nobody"), backend.Denied, []string{"REFUSED", "key nobody@EXAMPLE.ORG"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			user := userOf(k)
@@ -120,7 +120,7 @@ func TestRFC2136GSSTSIGWrongPasswordIsTriedOnce(t *testing.T) {
 	mustList(t, b, 0)
 }
 
-func TestRFC2136GSSTSIGClocks(t *testing.T) {
+func TestRFC2136GSSTSIGReportsClockSkew(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		kdc  stack.KerberosConfig
@@ -158,7 +158,7 @@ func TestRFC2136GSSTSIGOnAServerWithoutKerberos(t *testing.T) {
 	requireFailure(t, err, backend.Denied, s.addr+" does not accept Kerberos tickets")
 }
 
-func TestRFC2136GSSTSIGKeytabs(t *testing.T) {
+func TestRFC2136GSSTSIGKeytabMustMatchTheRealm(t *testing.T) {
 	t.Parallel()
 	k, other := startKerberos(t, stack.KerberosConfig{}), startKerberos(t, stack.KerberosConfig{Realm: "OTHER.ORG"})
 	_, s := startBIND(t, stack.NamedConfig{Kerberos: k})
@@ -181,8 +181,8 @@ func TestRFC2136GSSTSIGKeytabs(t *testing.T) {
 	}
 }
 
-// Tickets end every few seconds, and nobody notices.
-func TestRFC2136GSSTSIGRenewal(t *testing.T) {
+// Tickets expire every three seconds, and no operation may fail.
+func TestRFC2136GSSTSIGRenewsTickets(t *testing.T) {
 	t.Parallel()
 	k := startKerberos(t, stack.KerberosConfig{Lifetime: 3 * time.Second})
 	_, s := startBIND(t, stack.NamedConfig{Kerberos: k})
@@ -198,8 +198,8 @@ func TestRFC2136GSSTSIGRenewal(t *testing.T) {
 	}
 }
 
-// A server that was started again knows no context any more, and may have another key.
-func TestRFC2136GSSTSIGServerStartsAgain(t *testing.T) {
+// A restarted server has lost all GSS contexts, and may have a new key.
+func TestRFC2136GSSTSIGSurvivesAServerRestart(t *testing.T) {
 	t.Parallel()
 	k := startKerberos(t, stack.KerberosConfig{})
 	n, s := startBIND(t, stack.NamedConfig{Kerberos: k})
@@ -223,7 +223,7 @@ func TestRFC2136GSSTSIGServerStartsAgain(t *testing.T) {
 	}
 }
 
-// The resolver of this process is a BIND for as long as the test lasts; it does not run beside others.
+// The test replaces the process's default resolver, so it must not run in parallel.
 func TestRFC2136GSSTSIGFindsTheKDC(t *testing.T) {
 	const zone = "example.org"
 	k := startKerberos(t, stack.KerberosConfig{})

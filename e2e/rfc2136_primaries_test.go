@@ -12,7 +12,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend/rfc2136"
 )
 
-// twoPrimaries are two BINDs that know nothing of each other, and a backend that writes both.
+// twoPrimaries starts two independent BIND servers, and a backend that writes to both.
 func twoPrimaries(t *testing.T) (first, second *stack.Named, b *rfc2136.Backend) {
 	t.Helper()
 	s := stack.ForTest(t)
@@ -55,12 +55,12 @@ func TestRFC2136PrimariesAreBothWritten(t *testing.T) {
 	mustList(t, b, 0)
 }
 
-// count waits until all servers count again.
-func count(t *testing.T, b *rfc2136.Backend) {
+// awaitAllPrimaries waits until the backend excludes no server.
+func awaitAllPrimaries(t *testing.T, b *rfc2136.Backend) {
 	t.Helper()
-	if err := stack.Eventually(t.Context(), patience, func(context.Context) error {
-		if away := b.Away(faultZone); len(away) > 0 {
-			return fmt.Errorf("%s is away: %w", away[0].Server, away[0].Err)
+	if err := stack.Eventually(t.Context(), backendTimeout, func(context.Context) error {
+		if excluded := b.Away(faultZone); len(excluded) > 0 {
+			return fmt.Errorf("%s is excluded: %w", excluded[0].Server, excluded[0].Err)
 		}
 		return nil
 	}); err != nil {
@@ -84,8 +84,8 @@ func TestRFC2136EmptiedPrimaryIsFilledAgain(t *testing.T) {
 	if err := second.Restart(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	mustList(t, b, 101) // by which it is noticed, if it was not before
-	count(t, b)
+	mustList(t, b, 101) // detects the empty zone, if that has not happened yet
+	awaitAllPrimaries(t, b)
 	for _, listed := range mustList(t, b, 101) {
 		if (listed.TTL == 0) != (listed.Key == byHand.Key) {
 			t.Errorf("%s is listed with TTL %s", listed.Key, listed.TTL)
@@ -97,7 +97,7 @@ func TestRFC2136EmptiedPrimaryIsFilledAgain(t *testing.T) {
 	requireAnswers(t, byHand, second)
 }
 
-func TestRFC2136OnePrimaryDown(t *testing.T) {
+func TestRFC2136PrimaryCatchesUpAfterAnOutage(t *testing.T) {
 	t.Parallel()
 	first, second, b := twoPrimaries(t)
 	changed, deleted := addressOf(1, "192.0.2.1"), addressOf(2, "192.0.2.1")
@@ -110,14 +110,14 @@ func TestRFC2136OnePrimaryDown(t *testing.T) {
 	if got := mustList(t, b, 1)[0]; !got.Same(&wanted) || got.TTL != wanted.TTL {
 		t.Errorf("%+v is listed while one primary is down, want %+v", got, wanted)
 	}
-	if away := b.Away(faultZone); len(away) != 1 || away[0].Server != second.Addr || away[0].Err == nil {
-		t.Errorf("%+v are away, want %s", away, second.Addr)
+	if excluded := b.Away(faultZone); len(excluded) != 1 || excluded[0].Server != second.Addr || excluded[0].Err == nil {
+		t.Errorf("%+v are excluded, want %s", excluded, second.Addr)
 	}
 
 	if err := second.Restart(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	count(t, b)
+	awaitAllPrimaries(t, b)
 	for _, n := range []*stack.Named{first, second} {
 		serverOf(n).verify(t, []backend.RRset{wanted, {Key: deleted.Key}})
 	}
@@ -126,8 +126,8 @@ func TestRFC2136OnePrimaryDown(t *testing.T) {
 	}
 }
 
-// When all are down nothing can be listed or written, and none is taken for the one that is away.
-func TestRFC2136AllPrimariesDown(t *testing.T) {
+// If all primaries are down, List and Apply fail, and no server is excluded.
+func TestRFC2136FailsWhileAllPrimariesAreDown(t *testing.T) {
 	t.Parallel()
 	first, second, b := twoPrimaries(t)
 	set := addressOf(1, "192.0.2.1")
@@ -137,8 +137,8 @@ func TestRFC2136AllPrimariesDown(t *testing.T) {
 	_, err := b.List(t.Context(), faultZone)
 	requireFailure(t, err, backend.Temporary, first.Addr, second.Addr)
 	requireFailure(t, b.Apply(t.Context(), faultZone, []backend.Change{{Old: &set}}), backend.Temporary, first.Addr, second.Addr)
-	if away := b.Away(faultZone); len(away) > 0 {
-		t.Errorf("%+v are away, though nobody is left to go on", away)
+	if excluded := b.Away(faultZone); len(excluded) > 0 {
+		t.Errorf("%+v are excluded, although no other server is available", excluded)
 	}
 	for _, n := range []*stack.Named{first, second} {
 		if err := n.Restart(t.Context()); err != nil {
@@ -149,9 +149,9 @@ func TestRFC2136AllPrimariesDown(t *testing.T) {
 	requireAnswers(t, set, first, second)
 }
 
-// A webhook that was started anew does not know who was away. What one of them holds alone is reported, and goes if nobody
-// wants it.
-func TestRFC2136PrimaryAwayBeforeTheStart(t *testing.T) {
+// A restarted webhook does not know which server has missed updates. It lists records that only one server has, so that they can be
+// deleted.
+func TestRFC2136ListsRecordsLeftOnOnePrimary(t *testing.T) {
 	t.Parallel()
 	first, second, before := twoPrimaries(t)
 	set := addressOf(1, "192.0.2.1")
@@ -172,7 +172,7 @@ func TestRFC2136PrimaryAwayBeforeTheStart(t *testing.T) {
 	serverOf(second).verify(t, []backend.RRset{{Key: set.Key}})
 }
 
-func TestRFC2136PrimariesWithOtherTTLs(t *testing.T) {
+func TestRFC2136RepairsDifferingTTLs(t *testing.T) {
 	t.Parallel()
 	first, second, b := twoPrimaries(t)
 	set := addressOf(1, "192.0.2.1")
@@ -191,7 +191,7 @@ func TestRFC2136PrimariesWithOtherTTLs(t *testing.T) {
 	}
 }
 
-func TestRFC2136ForeignRecordOnOnePrimary(t *testing.T) {
+func TestRFC2136UnmanagedRecordOnOnePrimaryIsAConflict(t *testing.T) {
 	t.Parallel()
 	first, second, b := twoPrimaries(t)
 	mustList(t, b, 0)

@@ -10,7 +10,7 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// proxy stands between a backend and a server and does to their connections what networks do.
+// proxy injects network faults between a backend and a server.
 type proxy struct {
 	addr string
 	down atomic.Int64     // bytes the server sent so far

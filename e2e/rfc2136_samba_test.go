@@ -32,7 +32,7 @@ func TestActiveDirectoryOnSamba(t *testing.T) {
 			backend.Denied, ours.String(), "REFUSED")
 		s.verify(t, []backend.RRset{ours, {Key: theirs.Key}})
 	})
-	// It answers a question for the whole zone as one for a type that nobody has.
+	// Samba's internal server treats AXFR like a query for a type without records.
 	t.Run("its own DNS server", func(t *testing.T) {
 		b := s.open(t, rfc2136.Config{Servers: []string{d.Internal}})
 		_, err := b.List(t.Context(), faultZone)

@@ -14,7 +14,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend/rfc2136"
 )
 
-// dnsServer is one real server under test, with empty zones to be taken one after the other.
+// dnsServer is a real server under test, with a pool of empty zones.
 type dnsServer struct {
 	addr  string
 	key   stack.TSIGKey
@@ -33,8 +33,8 @@ func zoneNames(n int) []string {
 // conformanceZones is enough for two zones in every test of the suite.
 const conformanceZones = 400
 
-// patience is for PowerDNS, which needs seconds for a thousand changes when the machine is busy.
-const patience = time.Minute
+// backendTimeout is for PowerDNS, which needs seconds for a thousand changes when the machine is busy.
+const backendTimeout = time.Minute
 
 func TestRFC2136ConformanceOnBIND(t *testing.T) {
 	t.Parallel()
@@ -78,7 +78,7 @@ func conform(t *testing.T, s *dnsServer, c rfc2136.Config) {
 }
 
 func (s *dnsServer) harness(c rfc2136.Config) backendtest.Harness {
-	c.Timeout = patience
+	c.Timeout = backendTimeout
 	return backendtest.Harness{
 		Unknown: "unknown.example",
 		Fresh: func(t *testing.T) backendtest.Subject {
@@ -102,7 +102,7 @@ func (s *dnsServer) harness(c rfc2136.Config) backendtest.Harness {
 	}
 }
 
-// open returns a backend on the server with its key, unless c says otherwise.
+// open returns a backend for c. The address and the key default to those of the server.
 func (s *dnsServer) open(t *testing.T, c rfc2136.Config) *rfc2136.Backend {
 	t.Helper()
 	if c.Servers == nil {
@@ -123,7 +123,7 @@ func (s *dnsServer) open(t *testing.T, c rfc2136.Config) *rfc2136.Backend {
 	return b
 }
 
-// put makes r the RRset of its key, or deletes it when it has no values, as somebody with nsupdate.
+// put replaces an RRset directly on the server, as nsupdate would. It deletes the RRset if r has no values.
 func (s *dnsServer) put(t *testing.T, zone string, r backend.RRset) {
 	t.Helper()
 	m := new(dns.Msg).SetUpdate(dns.Fqdn(zone))
@@ -166,7 +166,7 @@ func parseRecord(t *testing.T, r backend.RRset, value string) dns.RR {
 	return rr
 }
 
-// verify asks the server itself.
+// verify queries the server and compares the answers with want.
 func (s *dnsServer) verify(t *testing.T, want []backend.RRset) {
 	t.Helper()
 	for _, r := range want {

@@ -11,10 +11,9 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// TestRoutingPoliciesAndAliases takes Route 53's own properties through the real external-dns, whose
-// annotations reach the webhook as the properties here: nothing is planned once they are published, and a
-// change of one is published.
-func TestRoutingPoliciesAndAliases(t *testing.T) {
+// The real external-dns passes Route 53's annotations to the webhook as these properties. It must plan no further changes after they are
+// published, and after one of them has changed.
+func TestRoutingPoliciesAndAliasesConverge(t *testing.T) {
 	t.Parallel()
 	c := aws(t)
 	s := newCloudSite(t, builtWebhook(t), c)
@@ -47,27 +46,28 @@ func TestRoutingPoliciesAndAliases(t *testing.T) {
 			with(wantedRecord(name("fast"), "A", "192.0.2.8"), "here", "webhook/aws-region", "eu-west-1"),
 		}
 	}
-	holds := func(records int) {
+	awaitRecords := func(records int) {
 		t.Helper()
-		s.must(stack.Eventually(t.Context(), soon, func(context.Context) error {
-			s.alive()
-			got, texts := 0, 0
+		s.must(stack.Eventually(t.Context(), waitTimeout, func(context.Context) error {
+			s.checkRunning()
+			got, ownerRecords := 0, 0
 			for _, r := range s.records() {
 				if strings.Contains(strings.Join(r.Values, ""), "heritage=external-dns") {
-					texts++
+					ownerRecords++
 				} else {
 					got++
 				}
 			}
-			if got != records || texts != records {
-				return fmt.Errorf("%d records and %d ownership texts, want %d of each: %v\n%s", got, texts, records, s.records(), s.webhook.LogTail(5))
+			if got != records || ownerRecords != records {
+				return fmt.Errorf("%d records and %d ownership records, want %d of each: %v\n%s",
+					got, ownerRecords, records, s.records(), s.webhook.LogTail(5))
 			}
 			return nil
 		}))
 	}
 	for _, weight := range []string{"010", "20"} {
 		s.wanted.Serve(wanted(weight)...)
-		holds(19)
+		awaitRecords(19)
 		s.must(s.idle(3))
 	}
 	second := s.config
@@ -77,8 +77,8 @@ func TestRoutingPoliciesAndAliases(t *testing.T) {
 	s.must(err)
 	s.must(s.idle(2))
 	if l := s.loops(); l.Applies != 0 {
-		t.Errorf("the second external-dns asked for %g changes:\n%s", l.Applies, s.dns.LogTail(20))
+		t.Errorf("the second external-dns requested %g changes:\n%s", l.Applies, s.dns.LogTail(20))
 	}
 	s.wanted.Serve()
-	holds(0)
+	awaitRecords(0)
 }

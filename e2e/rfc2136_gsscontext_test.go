@@ -15,25 +15,25 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend/rfc2136"
 )
 
-// windows stands before a BIND and forgets GSS contexts as Windows does: an update that is signed by one of them is refused, with
-// the signature that it came with.
-type windows struct {
+// windowsProxy is a proxy for BIND that forgets GSS contexts as Windows does. It refuses an update that is signed with a forgotten context,
+// and copies the request's signature into the response.
+type windowsProxy struct {
 	addr string
 
-	mu        sync.Mutex
-	most      int            // updates that a context is known for
-	begun     map[string]int // the updates that each context has signed
-	forgotten int            // updates that were refused
+	mu         sync.Mutex
+	maxUpdates int            // number of updates after which a context is forgotten
+	updates    map[string]int // the updates that each context has signed
+	forgotten  int            // updates that were refused
 }
 
-func startWindows(t *testing.T, server string, most int) *windows {
+func startWindowsProxy(t *testing.T, server string, maxUpdates int) *windowsProxy {
 	t.Helper()
-	w := &windows{most: most, begun: map[string]int{}}
+	w := &windowsProxy{maxUpdates: maxUpdates, updates: map[string]int{}}
 	w.addr = stack.Accept(t, func(client net.Conn) { w.serve(client, server) })
 	return w
 }
 
-func (w *windows) serve(client net.Conn, server string) {
+func (w *windowsProxy) serve(client net.Conn, server string) {
 	defer client.Close()
 	upstream, err := net.Dial("tcp", server)
 	if err != nil {
@@ -60,8 +60,8 @@ func (w *windows) serve(client net.Conn, server string) {
 	}
 }
 
-// refuse returns the answer to an update whose context is forgotten, and nil for what the server answers.
-func (w *windows) refuse(msg []byte) []byte {
+// refuse returns the response to an update with a forgotten context, or nil if the message must be forwarded.
+func (w *windowsProxy) refuse(msg []byte) []byte {
 	var q dns.Msg
 	if q.Unpack(msg) != nil || q.Opcode != dns.OpcodeUpdate || q.IsTsig() == nil {
 		return nil
@@ -69,7 +69,7 @@ func (w *windows) refuse(msg []byte) []byte {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	name := q.IsTsig().Hdr.Name
-	if w.begun[name]++; w.begun[name] <= w.most {
+	if w.updates[name]++; w.updates[name] <= w.maxUpdates {
 		return nil
 	}
 	w.forgotten++
@@ -83,21 +83,21 @@ func (w *windows) refuse(msg []byte) []byte {
 }
 
 // counts are how many contexts signed updates, and how many updates were refused.
-func (w *windows) counts() (contexts, refused int) {
+func (w *windowsProxy) counts() (contexts, refused int) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return len(w.begun), w.forgotten
+	return len(w.updates), w.forgotten
 }
 
-func TestActiveDirectoryForgetsContexts(t *testing.T) {
+func TestActiveDirectoryForgottenContextIsReplaced(t *testing.T) {
 	t.Parallel()
 	k := startKerberos(t, stack.KerberosConfig{})
 	n, _ := startBIND(t, stack.NamedConfig{
 		Kerberos:    k,
 		ZoneOptions: fmt.Sprintf("update-policy { grant %s zonesub ANY; }; allow-transfer { any; };", k.Principal()),
 	})
-	open := func(most int) (*windows, *rfc2136.Backend) {
-		w := startWindows(t, n.Addr, most)
+	open := func(maxUpdates int) (*windowsProxy, *rfc2136.Backend) {
+		w := startWindowsProxy(t, n.Addr, maxUpdates)
 		s := &dnsServer{addr: w.addr}
 		return w, s.open(t, rfc2136.Config{ActiveDirectory: "windows", GSSTSIG: userOf(k)})
 	}
@@ -112,7 +112,7 @@ func TestActiveDirectoryForgetsContexts(t *testing.T) {
 		t.Errorf("%d contexts, and %d refused updates: want another context as soon as one is refused", contexts, refused)
 	}
 
-	// It may as well mean what it says.
+	// REFUSED can also be a real denial, so the backend tries only one new context.
 	w, b = open(0)
 	held := mustList(t, b, 2)
 	requireFailure(t, b.Apply(t.Context(), faultZone, []backend.Change{{Old: &held[0]}}), backend.Denied, "REFUSED", k.Principal())
