@@ -1,0 +1,119 @@
+package deletion
+
+import (
+	"errors"
+	"fmt"
+	"log/slog"
+	"testing"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/backend/memory"
+	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/internal/zones"
+	"github.com/spokedns/spokedns/webhook/ownership"
+	"github.com/spokedns/spokedns/webhook/policy"
+)
+
+const published = 10
+
+func host(i int) string { return fmt.Sprintf("h%d.example.org", i) }
+
+// inputWith returns the input for a zone whose names were all published for ingress/shop/web.
+func inputWith(t *testing.T, objects claim.Facts) Input {
+	t.Helper()
+	service, openErr := memory.New(memory.Config{Zones: []string{"example.org"}})
+	drop := policy.Rule{Match: policy.Match{IngressClasses: []string{"internal"}}, Action: policy.Drop}
+	rules, err := policy.New(policy.Config{Views: []policy.View{{Name: "public", Zones: []string{"example.org"}, Rules: []policy.Rule{drop}}}})
+	if err = errors.Join(openErr, err); err != nil {
+		t.Fatal(err)
+	}
+	const owner = "heritage=external-dns,external-dns/owner=me,external-dns/resource=ingress/shop/web"
+	for i := range published {
+		service.Put("example.org", backend.RRset{Key: backend.Key{Name: host(i), Type: "A"}, Values: []string{"10.0.0.1"}})
+		service.Put("example.org", backend.RRset{Key: backend.Key{Name: "a-" + host(i), Type: "TXT"}, Values: []string{owner}})
+	}
+	v := &zones.View{Name: "public", Zones: []string{"example.org"}, Backend: service}
+	in := Input{
+		Settings: Settings{Limit: Limit{Share: 0.5, Always: 2}, DeleteAfter: 30 * time.Second, KeepAddresses: time.Hour},
+		Registry: ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "me"}), Policy: rules, Facts: policy.Facts{Claims: objects},
+		Views: &zones.Views{All: []*zones.View{v}, Names: []string{v.Name}, ByName: map[string]*zones.View{v.Name: v}},
+	}
+	labels := []string{"a", "b", "c", "d", "e"}
+	gauge := func(n int) *prometheus.GaugeVec {
+		return prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "gauge"}, labels[:n])
+	}
+	lister := zones.New(zones.Config{
+		Views: *in.Views, Registry: in.Registry, Log: slog.New(slog.DiscardHandler), Seen: func(*zones.Snapshot) {},
+		Metrics: &zones.Metrics{
+			Operations: prometheus.NewCounterVec(prometheus.CounterOpts{Name: "counter"}, labels),
+			Duration:   prometheus.NewHistogramVec(prometheus.HistogramOpts{Name: "histogram"}, labels[:3]),
+			Records:    gauge(2), Zones: gauge(2), Degraded: gauge(2),
+		},
+	})
+	if in.Snapshot, err = lister.List(t.Context(), true); err != nil {
+		t.Fatal(err)
+	}
+	in.Zoning = lister.Zoning()
+	return in
+}
+
+func TestEachCauseHasItsDelayAndLimit(t *testing.T) {
+	ingress := func(class string, targets ...string) *claim.Claim {
+		ref := claim.Ref{Kind: "ingress", Namespace: "shop", Name: "web"}
+		return &claim.Claim{Ref: ref, Hosts: []string{host(0)}, IngressClass: class, Targets: targets, Pending: targets == nil}
+	}
+	for name, c := range map[string]struct {
+		object           *claim.Claim
+		unwatched        bool
+		whyUnwatched     string
+		foreign, newZone bool
+		others           int // how many more names are not requested
+
+		cause       Cause
+		delay       time.Duration
+		first, last Action // at once, and two hours later
+	}{
+		"a rule drops it":       {object: ingress("internal", "10.0.0.1"), cause: ExcludedByRule, first: Delete, last: Delete},
+		"its object is deleted": {cause: NoObjectLeft, delay: 30 * time.Second, first: Wait, last: Delete},
+		"half are deleted":      {others: 4, cause: NoObjectLeft, delay: 30 * time.Second, first: Wait, last: Delete},
+		"more are deleted":      {others: 5, cause: NoObjectLeft, delay: 30 * time.Second, first: Block, last: Block},
+		"the CRD is missing":    {unwatched: true, cause: KindMissing, delay: 30 * time.Second, first: Wait, last: Delete},
+		"it has no address":     {object: ingress("public"), cause: ObjectIncomplete, delay: time.Hour, first: Wait, last: Delete},
+		"it is filtered out":    {object: ingress("public", "10.0.0.1"), cause: FilteredOut, delay: 5 * time.Minute, first: Wait, last: Delete},
+		"none can be read":      {unwatched: true, whyUnwatched: "forbidden", others: 9, cause: ObjectUnreadable, first: Keep, last: Keep},
+		"another created them":  {foreign: true, others: 9, cause: OtherPublisher, first: Keep, last: Keep},
+		"the zone is new":       {newZone: true, cause: ZoneJustAdded, delay: 90 * time.Second, first: Wait, last: Wait},
+	} {
+		t.Run(name, func(t *testing.T) {
+			objects, tracker, start := claim.NewIndex(), NewTracker(), time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)
+			if c.object != nil {
+				objects.Put(c.object)
+			}
+			objects.Watch("ingress", !c.unwatched, c.whyUnwatched)
+			in, adjust := inputWith(t, objects.Snapshot()), Adjust{}
+			if !c.foreign {
+				tracker.NoteExisting(in.Snapshot)
+			}
+			if c.newZone {
+				in.Zoning.Of[in.Zoning.Places[0]] = zones.Membership{Since: start}
+			}
+			for i := 1 + c.others; i < published; i++ {
+				adjust.Requested = append(adjust.Requested, Key{View: "public", Name: host(i), Type: "A"})
+			}
+			verdictAt := func(now time.Time) Verdict {
+				in.Now = now
+				if _, _, err := tracker.ReviewUnrequested(in, adjust); err != nil || len(tracker.Pending(now)) != 1+c.others {
+					t.Fatalf("%v; pending: %v", err, tracker.Pending(now))
+				}
+				return tracker.Pending(now)[0]
+			}
+			first, last := verdictAt(start), verdictAt(start.Add(2*time.Hour))
+			if first.Cause != c.cause || max(first.Until.Sub(start), 0) != c.delay || first.Action != c.first || last.Action != c.last {
+				t.Errorf("first %+v\nlast %+v", first, last)
+			}
+		})
+	}
+}
