@@ -152,7 +152,7 @@ e2e: tools packages build ## Run the end-to-end tests: with real servers and ext
 	@cd e2e && go test -vet=off -ldflags="-s -w" -count=1 -timeout 45m $(PARALLEL) -skip $(UPGRADE) $(LONGEST) ./...
 
 OLDEST_DIRS  := charts fleet zones/objects journey
-OLDEST_TESTS := TestAPI TestTheAPIServerJudges TestProgramsLiveWithTheirRights TestEveryExternalDNS TestAnswersFollowReadiness \
+OLDEST_TESTS := TestAPI TestAPIServerAcceptsCharts TestChartPermissionsSuffice TestEveryExternalDNS TestAnswersFollowReadiness \
                 TestTwoReplicasOneWriter
 .PHONY: oldest
 oldest: tools packages build ## Test CRDs, charts, permissions, names, Leases and EndpointSlices on the oldest supported API server

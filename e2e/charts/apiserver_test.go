@@ -190,7 +190,7 @@ func (s server) admitsPods(r release) {
 }
 
 // These subtests only make dry runs, so they share one API server with all CRDs.
-func TestTheAPIServerJudges(t *testing.T) {
+func TestAPIServerAcceptsCharts(t *testing.T) {
 	s := startServer(t)
 	s.applyThirdPartyCRDs()
 	s.namespace(namespace)
@@ -266,7 +266,7 @@ func (s server) kubeconfig(account string) string {
 }
 
 // Each program runs with only the permissions of its release's service account.
-func TestProgramsLiveWithTheirRights(t *testing.T) {
+func TestChartPermissionsSuffice(t *testing.T) {
 	s := startServer(t)
 	s.namespace(namespace)
 	t.Run("webhook and external-dns", func(t *testing.T) { s.on(t).runsWebhookAndExternalDNS(t) })

@@ -94,7 +94,8 @@ func randomInstance(r *rand.Rand, name string) string {
 		}
 	}
 	return fmt.Sprintf("{apiVersion: apps/v1, kind: Deployment, metadata: {name: %s}, spec: {template: {spec: "+
-		"{containers: [{name: dns, image: 'external-dns:%s', args: ['%s']}]}}}}", name, oneOf(r, "v0.22.0", "v0.24.0"), strings.Join(args, "', '"))
+		"{containers: [{name: dns, image: 'external-dns:%s', args: ['%s']}]}}}}",
+		name, oneOf(r, "v0.22.0", "v0.24.0"), strings.Join(args, "', '"))
 }
 
 // randomObjects returns two Gateways, and objects of which some share a host with others of their kind.
