@@ -10,6 +10,7 @@ import (
 
 	"github.com/alecthomas/kong"
 
+	"github.com/spokedns/spokedns/program/secret"
 	"github.com/spokedns/spokedns/webhook/internal/spelling"
 )
 
@@ -34,7 +35,7 @@ func selectHelp(app *kong.Application, args []string, stdout io.Writer) ([]strin
 	for i, arg := range args {
 		if group, ok := strings.CutPrefix(arg, "--help="); ok && group != "true" && group != "1" {
 			if !slices.Contains(groups, group) {
-				return nil, fmt.Errorf("--help: %q: no such group%s", group, spelling.Suggest(group, groups))
+				return nil, fmt.Errorf("--help: %q: no such group%s", secret.Shown("--help", group), spelling.Suggest(group, groups))
 			}
 			selected, args[i], app.Help = group, "--help", ""
 		}
