@@ -101,7 +101,7 @@ func (p *Provider) write(ctx context.Context, entries []*entry, jobs []*job, sna
 		done := p.zones.Writing()
 		p.runInOrder(ctx, jobs, snapshot, out)
 		done()
-		if p.config.Registry.IgnoresZones() {
+		if p.config.Registry.IgnoresZones() && !out.merged {
 			p.noteAttempts(entries, out, snapshot)
 		}
 	}
@@ -259,14 +259,16 @@ func (x *entry) change(now time.Time, why string) history.Change {
 
 // report logs and counts the result of each change, and returns an error that names the failed ones.
 func (p *Provider) report(ctx context.Context, entries []*entry, out *outcome) error {
-	if !p.config.DryRun {
+	if !p.config.DryRun && len(entries) > 0 {
 		p.logMade(ctx, entries, out)
 	}
 	if !p.config.DryRun && !out.merged {
 		p.deletions.NoteChanges(recordChanges(entries, out))
 		p.repeats.note(ctx, p.log, p.config.Metrics, entries, out)
 	}
-	p.decisionLog.logFailures(ctx, p.log, entries, out)
+	if !out.merged { // it explains the changes of external-dns; the caller of UpdateSharedNames logs the error
+		p.decisionLog.logFailures(ctx, p.log, entries, out)
+	}
 	for x, miss := range out.entries {
 		p.config.Metrics.changed(x.view, x.zone, x.op(), miss.result, 1)
 	}

@@ -10,7 +10,8 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/share"
 )
 
-// lasting is the state that survives a reload: a Provider shares it with its successors. Each part has its own lock.
+// lasting is the state that survives a reload: a Provider shares it with its successors. Each part has its own lock. They
+// are taken in this order: externalDNS, deletions, crdRegistry.
 type lasting struct {
 	deletions   *deletion.Tracker
 	externalDNS externalDNSProcess

@@ -1,15 +1,15 @@
 // Package deletion decides whether external-dns may delete a record that it owns and no longer requests.
 //
-// The decision has three steps: findCause determines why the record is not requested, Settings.delay how long it is kept for that cause,
-// and applyLimit whether too many records would be deleted at once.
+// The decision has three steps: setCauseAndDelay determines why the record is not requested, Settings.delay how long it is kept for that
+// cause, and applyLimit whether too many records would be deleted at once.
 //
 //	cause             delay                                       limit (rails.maxDeleteShare)
 //	ExcludedByRule    none                                        applies
 //	NoObjectLeft      rails.deleteAfter                           applies
 //	KindMissing       rails.deleteAfter                           applies
 //	ObjectIncomplete  rails.keepAddresses, at least deleteAfter   applies after the delay, and counts these records separately
-//	FilteredOut       5 minutes (1)                               applies after a minute, even below rails.maxDeleteMin
-//	ZoneJustAdded     zones.Settled, and then rails.deleteAfter   does not apply
+//	FilteredOut       5 minutes (1)                               applies after a minute at most, even below rails.maxDeleteMin
+//	ZoneJustAdded     zones.Settled; then another cause follows   does not apply
 //	ObjectUnreadable  until the cause changes (2)                 does not apply
 //	OtherPublisher    until the cause changes                     does not apply
 //
@@ -17,10 +17,11 @@
 //	(2) None while the zones are emptied; see Settings.EmptiesZones.
 //
 // The delay begins again when the cause changes, and after a restart. A blocked deletion stays blocked until the record is requested again,
-// its cause changes, or the limit is raised, also after a restart.
+// its cause changes, or the limit is raised. A restart keeps the block for the records of the same namespace, even if their cause changes.
 //
 // The webhook calls [Tracker.ReviewUnrequested] in each Adjust, and adds the kept records to its response, so that external-dns plans no
 // deletion. In an Apply, [Tracker.CheckOrigin] and [Tracker.ReviewChanges] check the deletions that external-dns has planned all the same.
+// The first blocked deletions are left to the Apply, because only that shows whether external-dns deletes at all.
 //
 // A record never gets here while the response to Adjust has it for another reason: another object requests its name, package policy holds
 // the name or rewrites an object that has lost its address, or the view cannot store its replacement. Package share keeps the records of
