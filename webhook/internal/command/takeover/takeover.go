@@ -190,6 +190,8 @@ func (own *flags) ignoreFiltersOfOneView(settings *simulation.Settings, f *confi
 	case !settings.OtherProvider || len(f.Views) == 1:
 	case own.FromOwner == "":
 		fmt.Fprintf(to, "Only the objects that %s selects are considered. For the names of another instance, add --from-owner.\n", own.Object)
+	case own.Delete: // without its sources and domain filter, names that it requests or excludes would be deleted
+		fmt.Fprintf(to, "With --delete-unrequested, the filters of %s apply. For another instance's names, omit that flag.\n", own.Object)
 	default:
 		fmt.Fprintf(to, "The rules of the views apply instead of the filters of %s. Names without an owner are left.\n", own.Object)
 		settings.Flags, own.SkipUnowned = externaldns.MergeFlags(given, externaldns.WithoutFilters(settings.Flags)), true

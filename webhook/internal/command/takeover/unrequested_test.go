@@ -10,6 +10,9 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/spokedns/spokedns/webhook/config"
+	"github.com/spokedns/spokedns/webhook/internal/simulation"
 )
 
 func TestOnlyUnrequestedRecordsOfTheOwnerAreDeleted(t *testing.T) {
@@ -45,5 +48,16 @@ func TestOnlyUnrequestedRecordsOfTheOwnerAreDeleted(t *testing.T) {
 	command.from = command.ExternalDNS.OwnerID()
 	if _, err := command.findUnrequested(t.Context(), time.Now(), io.Discard); err == nil {
 		t.Error("the cluster's own names can be deleted")
+	}
+}
+
+func TestDeletionsKeepTheSourcesAndFiltersOfTheInstance(t *testing.T) {
+	const all = "--source=pod --domain-filter=a.example.org --txt-owner-id=green"
+	for deletes, want := range map[bool]string{true: all, false: "--txt-owner-id=green"} {
+		settings, own := &simulation.Settings{OtherProvider: true, Flags: strings.Fields(all)}, &flags{FromOwner: "blue", Delete: deletes}
+		own.ignoreFiltersOfOneView(settings, &config.File{Views: make([]config.View, 2)}, nil, io.Discard)
+		if got := strings.Join(settings.Flags, " "); got != want {
+			t.Errorf("--delete-unrequested=%t: the flags are %q, want %q", deletes, got, want)
+		}
 	}
 }
