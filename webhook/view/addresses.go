@@ -7,13 +7,10 @@ func (p *Provider) restrictAddresses(entries []*entry) {
 		if x.new == nil || x.refused != nil {
 			continue
 		}
-		switch values := p.config.Policy.Allowed(x.view.Name, x.new.Type, x.new.Values); len(values) {
-		case len(x.new.Values):
-		case 0:
+		if allowed := x.view.Allowed(p.config.Policy, x.new); allowed != nil {
+			x.new = allowed
+		} else {
 			x.refused = x.view.NotAllowed(x.new)
-		default:
-			allowed := *x.new
-			allowed.Values, x.new = values, &allowed
 		}
 	}
 }

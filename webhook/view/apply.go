@@ -94,6 +94,7 @@ func (p *Provider) carryOut(ctx context.Context, entries []*entry, snapshot *zon
 }
 
 // write is the only way in which a Provider changes DNS. It makes the changes in jobs, and reports the result of all entries.
+// It overwrites the slice entries.
 func (p *Provider) write(ctx context.Context, entries []*entry, jobs []*job, snapshot *zones.Snapshot, out *outcome) error {
 	if p.config.DryRun {
 		p.dryRun(ctx, jobs)
@@ -107,7 +108,7 @@ func (p *Provider) write(ctx context.Context, entries []*entry, jobs []*job, sna
 	}
 	// Heartbeats are not reported, because they would hide that no name changes.
 	unreported := func(x *entry) bool { return !out.failed(x) && (x.changesNothing() || out.merged && x.registry) }
-	return p.report(ctx, slices.DeleteFunc(slices.Clone(entries), unreported), out)
+	return p.report(ctx, slices.DeleteFunc(entries, unreported), out)
 }
 
 // jobsOf groups the valid entries by view and zone, and adds the others to out as failures.

@@ -44,7 +44,8 @@ func (g *progress) noteAdjust(facts claim.Facts, requested int, outdated []strin
 func (g *progress) synchronizationStarted() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if g.complete(); g.canComplete() {
+	if g.canComplete() {
+		g.published = g.adjusted
 		g.idle = g.requested == 0 && !g.hasChanges
 	}
 }
@@ -52,13 +53,6 @@ func (g *progress) synchronizationStarted() {
 // canComplete is false while changes are being made, or if it is unknown which were made.
 func (g *progress) canComplete() bool {
 	return g.applying == 0 && !g.adjustedAt.IsZero() && (g.adjusted != nil || !g.hasChanges)
-}
-
-// complete marks the last synchronization as complete, if it can be.
-func (g *progress) complete() {
-	if g.canComplete() {
-		g.published = g.adjusted
-	}
 }
 
 // noteApply is called at the start of an Apply, and done at its end. failuresKnown reports whether the names of all failed changes are
@@ -75,7 +69,9 @@ func (g *progress) noteApply() (done func(failuresKnown bool)) {
 		if !failuresKnown {
 			g.adjusted = nil
 		}
-		g.complete()
+		if g.canComplete() {
+			g.published = g.adjusted
+		}
 	}
 }
 

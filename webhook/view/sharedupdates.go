@@ -92,7 +92,7 @@ func (p *Provider) writeShared(
 			registry: r.Name != c.Group() || backend.Reserved(r.Name), why: "the answer follows from the records and the health of all clusters",
 		}
 	}
-	err := p.write(ctx, entries, p.jobsOf(entries, out), snapshot, out)
+	err := p.write(ctx, slices.Clone(entries), p.jobsOf(entries, out), snapshot, out)
 	return slices.ContainsFunc(entries, func(x *entry) bool { return x.kept }), err
 }
 

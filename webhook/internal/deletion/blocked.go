@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/spokedns/spokedns/webhook/internal/zones"
 	"github.com/spokedns/spokedns/webhook/ownership"
 )
 
@@ -54,14 +53,14 @@ func (t *Tracker) Restore(all []Blocked, now time.Time) {
 
 // shareBeforeRestart returns the Share that blocked a deletion before the webhook's restart, or 0. Deletions blocked since the zone is read
 // are ignored, because Tracker.pending has them. If a view was renamed, those of its former name are used.
-func (t *Tracker) shareBeforeRestart(views *zones.Views, d *candidate) (share float64) {
-	readSince := t.readSince[zoneKey{d.View, d.viewZone.Zone}]
-	for _, before := range t.blocked {
+func (r *review) shareBeforeRestart(d *candidate) (share float64) {
+	readSince := r.readSince[zoneKey{d.View, d.viewZone.Zone}]
+	for _, before := range r.blocked {
 		if !readSince.IsZero() && !before.Since.Before(readSince) {
 			continue
 		}
 		same := before.Zone == d.viewZone.Zone && before.Owner == d.owner && before.Namespace == ownership.Namespace(d.object)
-		if same && (before.View == d.View || views.ByName[before.View] == nil) {
+		if same && (before.View == d.View || r.Views.ByName[before.View] == nil) {
 			share = max(share, before.Share)
 		}
 	}
@@ -70,33 +69,30 @@ func (t *Tracker) shareBeforeRestart(views *zones.Views, d *candidate) (share fl
 
 // recentlyRead reports whether the webhook has read a zone for less than otherInstanceGrace. Until then, deletions blocked before its
 // restart stay blocked, because another external-dns may not have synchronized yet.
-func (t *Tracker) recentlyRead(zone zoneKey, now time.Time) bool {
-	since, read := t.readSince[zone]
-	return !read || now.Sub(since) < otherInstanceGrace
+func (r *review) recentlyRead(zone zoneKey) bool {
+	since, read := r.readSince[zone]
+	return !read || r.Now.Sub(since) < otherInstanceGrace
 }
 
-// updateBlocked stores which deletions are blocked now. complete reports whether candidates has all pending deletions in the zones of the
-// snapshot. Deletions in zones that cannot be read, or only recently, stay blocked.
-func (t *Tracker) updateBlocked(
-	views *zones.Views, candidates []*candidate, snapshot *zones.Snapshot, complete bool, now time.Time,
-) {
+// updateBlocked stores which deletions are blocked now. Deletions in zones that cannot be read, or only recently, stay blocked.
+func (r *review) updateBlocked(candidates []*candidate) {
 	next := map[blockedKey]Blocked{}
 	readSince, reviewed := map[zoneKey]time.Time{}, map[string]bool{}
-	for i := range snapshot.Contents {
-		content := &snapshot.Contents[i]
+	for i := range r.Snapshot.Contents {
+		content := &r.Snapshot.Contents[i]
 		zone := zoneKey{content.View.Name, content.Zone}
-		if readSince[zone] = now; !t.readSince[zone].IsZero() {
-			readSince[zone] = t.readSince[zone]
+		if readSince[zone] = r.Now; !r.readSince[zone].IsZero() {
+			readSince[zone] = r.readSince[zone]
 		}
-		if !t.recentlyRead(zone, now) {
+		if !r.recentlyRead(zone) {
 			reviewed[content.Zone] = true
 		}
 	}
-	for key, before := range t.blocked {
+	for key, before := range r.blocked {
 		zone := zoneKey{before.View, before.Zone}
-		current := !readSince[zone].IsZero() && !t.recentlyRead(zone, now)
-		renamed := views.ByName[before.View] == nil && reviewed[before.Zone]
-		if !complete || !current && !renamed {
+		current := !readSince[zone].IsZero() && !r.recentlyRead(zone)
+		renamed := r.Views.ByName[before.View] == nil && reviewed[before.Zone]
+		if !r.complete || !current && !renamed {
 			next[key] = before
 		}
 	}
@@ -105,13 +101,13 @@ func (t *Tracker) updateBlocked(
 		if share == 0 {
 			continue
 		}
-		blocked := Blocked{d.View, d.viewZone.Zone, d.owner, ownership.Namespace(d.object), share, now}
-		if before, known := t.blocked[blocked.key()]; known {
+		blocked := Blocked{d.View, d.viewZone.Zone, d.owner, ownership.Namespace(d.object), share, r.Now}
+		if before, known := r.blocked[blocked.key()]; known {
 			blocked.Since = before.Since
 		}
 		next[blocked.key()] = blocked
 	}
-	if t.blocked = next; complete {
-		t.readSince = readSince
+	if r.blocked = next; r.complete {
+		r.readSince = readSince
 	}
 }

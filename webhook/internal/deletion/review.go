@@ -44,7 +44,7 @@ func (r *review) decide(candidates []*candidate) (refusals []Refusal) {
 	for _, refusal := range refusals {
 		r.limitMessages[zoneKey{refusal.View, refusal.Zone}] = refusal.Message
 	}
-	r.updateBlocked(r.Views, candidates, r.Snapshot, r.complete, r.Now)
+	r.updateBlocked(candidates)
 	return refusals
 }
 
@@ -62,8 +62,8 @@ func (r *review) setCauseAndDelay(d *candidate, objects policy.Parts) {
 		d.since, d.blockedShare, d.announced = before.since, before.blockedShare, before.announced
 	}
 	d.restoredShare = before.restoredShare
-	if !known && r.recentlyRead(zoneKey{d.View, d.viewZone.Zone}, r.Now) {
-		d.restoredShare = r.shareBeforeRestart(r.Views, d)
+	if !known && r.recentlyRead(zoneKey{d.View, d.viewZone.Zone}) {
+		d.restoredShare = r.shareBeforeRestart(d)
 	}
 	if zone := r.Zoning.Of[d.viewZone]; r.Now.Sub(zone.Since) < zones.Settled {
 		d.cause, d.since, d.blockedShare, d.reason = ZoneJustAdded, zone.Since, 0, zone.Recently(d.viewZone)

@@ -68,9 +68,8 @@ func (t *Tracker) ReviewUnrequested(in Input, a Adjust) (kept []Kept, _ []Refusa
 // allowedOf returns the RRsets of a candidate without the addresses that its view does not allow.
 func (r *review) allowedOf(d *candidate) (rrsets []*backend.RRset) {
 	for _, set := range d.rrsets {
-		allowed := *set
-		if allowed.Values = r.Policy.Allowed(d.View, set.Type, set.Values); len(allowed.Values) > 0 || len(set.Values) == 0 {
-			rrsets = append(rrsets, &allowed)
+		if allowed := d.viewZone.View.Allowed(r.Policy, set); allowed != nil {
+			rrsets = append(rrsets, allowed)
 		}
 	}
 	return rrsets

@@ -63,6 +63,20 @@ func (vs *Views) ViewOf(id string) (v *View, own string, ok bool) {
 	return vs.ByName[name], own, ok
 }
 
+// Allowed returns an RRset without the addresses that the rules do not allow in the view, or nil if it has no others.
+func (v *View) Allowed(rules *policy.Policy, r *backend.RRset) *backend.RRset {
+	values := rules.Allowed(v.Name, r.Type, r.Values)
+	switch len(values) {
+	case len(r.Values):
+		return r
+	case 0:
+		return nil
+	}
+	rest := *r
+	rest.Values = values
+	return &rest
+}
+
 // NotAllowed returns the error for an RRset whose addresses are all outside those of the view.
 func (v *View) NotAllowed(r *backend.RRset) error {
 	return fmt.Errorf("addresses of view %s does not allow %s", v.Name, strings.Join(r.Values, ", "))
