@@ -17,7 +17,16 @@ import (
 )
 
 // Find returns the names and the changes. from is another owner ID whose names can be taken. With onlyFrom, other names are ignored.
-func Find(ctx context.Context, s *simulation.Simulation, from string, onlyFrom bool) (all []Name, _ *plan.Changes, _ error) {
+func Find(ctx context.Context, s *simulation.Simulation, from string, onlyFrom bool) ([]Name, *plan.Changes, error) {
+	zones, names, err := synchronized(ctx, s)
+	if err != nil {
+		return nil, nil, err
+	}
+	return find(ctx, s, zones, names, from, onlyFrom)
+}
+
+// synchronized returns the records, and the names of each view, when external-dns has nothing left to do.
+func synchronized(ctx context.Context, s *simulation.Simulation) (*Zones, map[string][]view.Name, error) {
 	if err := s.Synchronize(ctx); err != nil {
 		return nil, nil, err
 	}
@@ -25,9 +34,15 @@ func Find(ctx context.Context, s *simulation.Simulation, from string, onlyFrom b
 	if err != nil {
 		return nil, nil, err
 	}
-	names := s.Names(nil)
+	return zones, s.Names(nil), nil
+}
+
+func find(
+	ctx context.Context, s *simulation.Simulation, zones *Zones, names map[string][]view.Name, from string, onlyFrom bool,
+) (all []Name, _ *plan.Changes, _ error) {
+	unowned := s.ExternalDNS.Unowned()
 	for _, v := range viewsOf(s) {
-		all = append(all, zones.Names(names[v], s.ExternalDNS.Unowned(), s.ExternalDNS.OwnerID(), from)...)
+		all = append(all, zones.Names(names[v], unowned, s.ExternalDNS.OwnerID(), from)...)
 	}
 	all = slices.DeleteFunc(all, func(n Name) bool { return onlyFrom && !slices.Contains(zones.Owners(n.View, n.Host), from) })
 	var taken []*endpoint.Endpoint
@@ -66,15 +81,14 @@ func viewsOf(s *simulation.Simulation) (names []string) {
 
 // Simulate takes over the names of an owner in the copies of the zones. It returns warnings about those that would keep this owner.
 func Simulate(ctx context.Context, s *simulation.Simulation, from string) (warnings []string, _ error) {
-	_, changes, err := Find(ctx, s, from, true)
+	zones, names, err := synchronized(ctx, s)
 	if err != nil {
 		return nil, err
 	}
-	zones, err := ZonesOf(ctx, s)
+	_, changes, err := find(ctx, s, zones, names, from, true)
 	if err != nil {
 		return nil, err
 	}
-	names := s.Names(nil)
 	for _, v := range viewsOf(s) {
 		published := map[string]bool{}
 		for _, n := range names[v] {
