@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/util/version"
 	"k8s.io/client-go/rest"
 	"sigs.k8s.io/external-dns/endpoint"
 
@@ -22,7 +21,7 @@ type newerFlags struct {
 // parseNewerFlags removes these flags from args, unless release is older than v0.24. "" is the latest release.
 func parseNewerFlags(args []string, release string) (rest []string, newer newerFlags) {
 	const nets, excluded = "target-net-filter", "exclude-target-net"
-	if v, err := version.ParseGeneric(release); err == nil && v.LessThan(version.MajorMinor(0, 24)) {
+	if isBefore(release, 24) {
 		return args, newerFlags{}
 	}
 	newer.targets = endpoint.NewTargetNetFilterWithExclusions(FlagValues(args, nets), FlagValues(args, excluded))

@@ -31,8 +31,10 @@ type Running struct {
 }
 
 // Before reports whether its release is known to be older than v0.MINOR.
-func (r *Running) Before(minor uint) bool {
-	v, err := version.ParseGeneric(r.Release)
+func (r *Running) Before(minor uint) bool { return isBefore(r.Release, minor) }
+
+func isBefore(release string, minor uint) bool {
+	v, err := version.ParseGeneric(release)
 	return err == nil && v.LessThan(version.MajorMinor(0, minor))
 }
 

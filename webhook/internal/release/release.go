@@ -104,18 +104,24 @@ func (r *Release) webhookIn(file string, pod *corev1.PodSpec) *commandline.Pod {
 			config = env["CONFIG"]
 		}
 		for _, mount := range c.VolumeMounts {
-			below, isMounted := strings.CutPrefix(config+"/", path.Clean(mount.MountPath)+"/")
+			key, isMounted := PathInVolume(mount, config)
 			i := slices.IndexFunc(pod.Volumes, func(v corev1.Volume) bool { return v.Name == mount.Name && v.ConfigMap != nil })
 			if !isMounted || i < 0 {
 				continue
 			}
-			if found := r.configuration(file, pod.Volumes[i].ConfigMap.Name, path.Join(mount.SubPath, below)); found != nil {
+			if found := r.configuration(file, pod.Volumes[i].ConfigMap.Name, key); found != nil {
 				found.Args, found.Env = c.Args, env
 				return found
 			}
 		}
 	}
 	return nil
+}
+
+// PathInVolume returns where a file of a container is in the volume of a mount, and whether it is in that volume at all.
+func PathInVolume(mount corev1.VolumeMount, file string) (_ string, isMounted bool) {
+	below, isMounted := strings.CutPrefix(file+"/", path.Clean(mount.MountPath)+"/")
+	return path.Join(mount.SubPath, below), isMounted
 }
 
 // configuration returns a webhook with the configuration in a ConfigMap, or nil.

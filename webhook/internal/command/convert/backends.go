@@ -11,6 +11,8 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/yaml"
+
+	"github.com/spokedns/spokedns/webhook/internal/release"
 )
 
 // convertProvider sets the backend of a view.
@@ -85,7 +87,7 @@ func (in *instance) convertEnvironment() {
 func (in *instance) file(name string) string {
 	for _, earlier := range in.instances[:slices.Index(in.instances, in)] {
 		for _, mount := range earlier.Container.VolumeMounts {
-			if strings.HasPrefix(name+"/", path.Clean(mount.MountPath)+"/") {
+			if _, isMounted := release.PathInVolume(mount, name); isMounted {
 				return path.Join("/views", in.name, name)
 			}
 		}
@@ -219,9 +221,8 @@ func (in *instance) azureDNS() tree {
 func (in *instance) readAzureFile() (f azureFile) {
 	name := cmp.Or(in.value("azure-config-file"), "/etc/kubernetes/azure.json")
 	in.Container.VolumeMounts = slices.DeleteFunc(in.Container.VolumeMounts, func(mount corev1.VolumeMount) bool {
-		below, isMounted := strings.CutPrefix(name+"/", path.Clean(mount.MountPath)+"/")
+		key, isMounted := release.PathInVolume(mount, name)
 		if secret := in.volume(mount).Secret; isMounted && secret != nil {
-			key := path.Join(mount.SubPath, below)
 			if i := slices.IndexFunc(secret.Items, func(item corev1.KeyToPath) bool { return item.Path == key }); i >= 0 {
 				key = secret.Items[i].Key
 			}

@@ -9,10 +9,11 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
+
+	"github.com/spokedns/spokedns/program/secret"
 )
 
 var (
-	credentialFlag  = regexp.MustCompile(`(secret|password|token|api-?key|aes-key|external-id)$`)
 	credentialInURL = regexp.MustCompile(`//[^/\s]+@|[^/\s:@]+:[^/\s]+@|\?\w+=\S+`)
 	// Providers can give their credentials any name, so only settings of these forms are printed.
 	harmlessName = regexp.MustCompile(`(?i)(host|url|server|port|addr|address|endpoint|proxy|region|zones?|filter|domains?|site|view|ttl|` +
@@ -20,22 +21,27 @@ var (
 	harmlessValue = regexp.MustCompile(`^(|true|false|[01]|\$\(\w+\))$`)
 )
 
+// isCredential reports whether a flag of external-dns has a credential.
+func isCredential(flag string) bool {
+	return secret.Named(flag) || strings.HasSuffix(flag, "aes-key") || strings.HasSuffix(flag, "external-id")
+}
+
 func secretKey(name, key string) *corev1.EnvVarSource {
-	secret := corev1.LocalObjectReference{Name: name}
-	return &corev1.EnvVarSource{SecretKeyRef: &corev1.SecretKeySelector{LocalObjectReference: secret, Key: key}}
+	object := corev1.LocalObjectReference{Name: name}
+	return &corev1.EnvVarSource{SecretKeyRef: &corev1.SecretKeySelector{LocalObjectReference: object, Key: key}}
 }
 
 // secret returns the data of a Secret, unless it is missing or encrypted by SOPS.
 func (in *instance) secret(name string) (data map[string]string, found bool) {
-	var secret corev1.Secret
-	if !in.get("Secret", name, &secret) || strings.Contains(fmt.Sprint(secret.StringData), "ENC[") {
+	var object corev1.Secret
+	if !in.get("Secret", name, &object) || strings.Contains(fmt.Sprint(object.StringData), "ENC[") {
 		return nil, false
 	}
 	data = map[string]string{}
-	for key, value := range secret.Data {
+	for key, value := range object.Data {
 		data[key] = string(value)
 	}
-	maps.Copy(data, secret.StringData)
+	maps.Copy(data, object.StringData)
 	return data, true
 }
 

@@ -37,7 +37,7 @@ func (in *instance) providerOfExternalDNS() tree {
 		switch args := externaldns.FormatFlag(flag, values); {
 		case args == nil && values != nil:
 			in.problem("--%s is unknown here. If the chart's external-dns has it, add it to webhook.providers.%s.args.", flag, in.provider)
-		case credentialFlag.MatchString(flag) || slices.ContainsFunc(values, credentialInURL.MatchString):
+		case isCredential(flag) || slices.ContainsFunc(values, credentialInURL.MatchString):
 			p.add("env", corev1.EnvVar{Name: variableOf(flag), ValueFrom: in.inSecret("--"+flag, values[0])})
 		default:
 			for _, arg := range args {

@@ -127,7 +127,7 @@ func (c *conversion) convertRemainingFlags() {
 			switch other := c.differing(in, flag); {
 			case externaldns.FormatFlag(flag, in.flags[flag]) == nil:
 				in.problem("--%s is unknown here. If the chart's external-dns has it, add it to webhook.externalDNS.extraArgs.", flag)
-			case credentialFlag.MatchString(flag):
+			case isCredential(flag):
 				in.problem("--%s is a credential. Set %s in webhook.externalDNS.env, and give the flag to plan.", flag, variableOf(flag))
 			case slices.Contains([]string{"dry-run", "once", "kubeconfig", "server"}, flag):
 				in.problem("--%s is left out. The new release continuously publishes the objects of the cluster in which you install it.", flag)
