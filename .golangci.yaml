@@ -87,11 +87,13 @@ linters:
         wanip:
           files: ["**/ipcontroller/wanip/*.go", "!$test"]
           list-mode: lax
-          allow: [github.com/spokedns/spokedns/listwatch]
+          allow: [github.com/spokedns/spokedns/listwatch, github.com/spokedns/spokedns/internal/sleep]
           deny:
             - {pkg: github.com/spokedns/spokedns, desc: "a contract package must not depend on a program"}
         listwatch:
           files: ["**/listwatch/*.go", "!$test"]
+          list-mode: lax
+          allow: [github.com/spokedns/spokedns/internal/sleep]
           deny: [{pkg: github.com/spokedns/spokedns, desc: "several programs import listwatch, so it must not import them"}]
         programs:
           files: ["**/webhook/**/*.go", "!$test"]

@@ -1,0 +1,17 @@
+// Package sleep provides a sleep that a context can interrupt.
+package sleep
+
+import (
+	"context"
+	"time"
+)
+
+// For returns nil after d. If ctx ends earlier, it returns the cause.
+func For(ctx context.Context, d time.Duration) error {
+	select {
+	case <-time.After(d):
+		return nil
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
+}
