@@ -143,7 +143,9 @@ func (a *adjusting) decide(ctx context.Context, parts iter.Seq[requestPart], fac
 			return errors.Join(failed, err)
 		}
 	}
-	a.result.Store(&result{a.siteTargetsOf(a.special, a.snapshot), a.policies, a.unpublishedOf(a.special, a.refused)})
+	a.setResult(&result{
+		siteTargets: a.siteTargetsOf(a.special, a.snapshot), shares: a.policies, unpublished: a.unpublishedOf(a.special, a.refused),
+	})
 	a.round.end(ctx, a.log, a.config.Metrics)
 	if a.config.Refused != nil {
 		a.config.Refused(ctx, refusalsOf(a.special))

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"hash/maphash"
 	"slices"
+	"sync"
 
 	"github.com/spokedns/spokedns/webhook/internal/deletion"
 	"github.com/spokedns/spokedns/webhook/internal/history"
@@ -19,6 +20,7 @@ type lasting struct {
 	addresses   addresses
 	history     *history.History
 	watches     *share.HeartbeatMonitors
+	resultMu    sync.Mutex // for the writers of Provider.result and Provider.successor
 }
 
 func newLasting() *lasting {
@@ -33,12 +35,11 @@ var errViewsChanged = errors.New("the views have changed during this synchroniza
 
 // succeed takes over what survives a reload. What is known about the records of a view only does if it still has the same DNS service.
 func (p *Provider) succeed(old *Provider) {
-	old.replaced.Store(true)
 	p.lasting = old.lasting
 	moved := func(view string) bool {
 		return p.views.ByName[view] != nil && p.config.Places[view] != old.config.Places[view]
 	}
-	p.result.Store(old.result.Load().afterReload(&old.config, &p.config))
+	old.passResultTo(p)
 	p.zones.Succeed(old.zones, moved)
 	// With a single view, set identifiers do not contain its name.
 	single := len(p.views.Names) == 1 || len(old.views.Names) == 1

@@ -6,12 +6,33 @@ type result struct {
 	shares      policiesByView
 	// unpublished are the host names that external-dns requests and that are not published, if the webhook does not watch objects.
 	unpublished []string
+	inherited   bool // it was decided with an earlier configuration
+}
+
+// setResult stores the result of an Adjust. After a reload during that Adjust, external-dns sends its changes to a successor, which
+// therefore needs the result, too.
+func (p *Provider) setResult(r *result) {
+	p.resultMu.Lock()
+	defer p.resultMu.Unlock()
+	p.result.Store(r)
+	for next := p.successor.Load(); next != nil && next.result.Load().inherited; p, next = next, next.successor.Load() {
+		r = r.afterReload(&p.config, &next.config)
+		next.result.Store(r)
+	}
+}
+
+// passResultTo gives a successor the last result, and that of an Adjust that is still running.
+func (p *Provider) passResultTo(next *Provider) {
+	p.resultMu.Lock()
+	defer p.resultMu.Unlock()
+	p.successor.Store(next)
+	next.result.Store(p.result.Load().afterReload(&p.config, &next.config))
 }
 
 // afterReload returns the part of a result that applies until the first synchronization with a new configuration. Until then, the records
 // are still those of this result, so they must continue to follow their targets and the health of their clusters.
 func (r *result) afterReload(before, after *Config) *result {
-	next := &result{siteTargets: siteTargets{}, shares: policiesByView{}}
+	next := &result{siteTargets: siteTargets{}, shares: policiesByView{}, inherited: true}
 	for _, v := range after.Views {
 		if before.Places[v.Name] != after.Places[v.Name] || before.Registry.Owner() != after.Registry.Owner() {
 			continue

@@ -128,7 +128,7 @@ type Provider struct {
 	repeats             repeats
 	ownershipMismatches ownershipMismatches
 	inSyncVersion       atomic.Pointer[uint64]      // the version of the claims that is completely published; nil: none
-	replaced            atomic.Bool                 // another Provider has succeeded this one
+	successor           atomic.Pointer[Provider]    // after a reload
 	viewsChanged        atomic.Bool                 // the set identifiers in the last response to an Adjust have another meaning now
 	settled             atomic.Pointer[func() bool] // see Settled; nil: it is false
 	survey              work.Fresh[[][]listed]      // the states of all names
@@ -174,7 +174,7 @@ func New(c Config) (*Provider, error) {
 	p.zones = zones.New(zones.Config{
 		Views: p.views, Found: c.Found, Registry: c.Registry, Log: c.Log, Metrics: c.Metrics.zones,
 		Seen: func(s *zones.Snapshot) {
-			if !p.replaced.Load() { // in the next configuration, a view's name can stand for other zones
+			if p.successor.Load() == nil { // in the next configuration, a view's name can stand for other zones
 				p.deletions.NoteExisting(s)
 			}
 		},

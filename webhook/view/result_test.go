@@ -1,0 +1,55 @@
+package view_test
+
+import (
+	"sync"
+	"testing"
+	"testing/synctest"
+
+	"sigs.k8s.io/external-dns/endpoint"
+	"sigs.k8s.io/external-dns/pkg/apis/externaldns"
+
+	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/view"
+)
+
+func TestFailoverIncludesTheNamesOfAnAdjustDuringAReload(t *testing.T) {
+	for reloads := range 3 {
+		w := &wan{v4: []string{"203.0.113.1"}}
+		l := newExternalDNS(t, atSite(w), externaldns.Config{TXTOwnerID: "hub", ManagedDNSRecordTypes: []string{"A"}})
+		reload := sync.OnceFunc(func() {
+			for range reloads {
+				l.configure(t, atSite(w))
+			}
+		})
+		first := atSite(w)
+		first.change = func(c *view.Config) {
+			atSite(w).change(c)
+			site := c.Site // each Adjust calls it
+			c.Site = func(target string) policy.Site { reload(); return site(target) }
+		}
+		l.configure(t, first)
+		l.rig.loop(t, "hub", endpoint.NewEndpoint("www.example.org", "A", "10.0.0.1"))
+		w.v4 = append(w.v4, "203.0.113.2")
+		if moved := l.rig.failOver(t); moved.Records != 1 {
+			t.Errorf("after %d reloads, the failover changed %d records, want 1", reloads, moved.Records)
+		}
+	}
+}
+
+func TestANewAddressOfAnObjectIsPublishedDirectlyAfterAReload(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		in := prompt(t)
+		in.have([]object{in.ingress("www", "www.example.org", "203.0.113.1")})
+		in.synchronize(t)
+		s := one()
+		s.change = func(c *view.Config) {
+			c.Changes, c.Moves = in.index.Changes, func(string) view.Moves { return view.Moves{} }
+		}
+		in.configure(t, s)
+		in.replace([]object{in.ingress("www", "www.example.org", "203.0.113.2")})
+		in.readdress(t)
+		if got := in.answers(t, "www.example.org"); got != "203.0.113.2" {
+			t.Errorf("the answer is %q, want 203.0.113.2", got)
+		}
+	})
+}
