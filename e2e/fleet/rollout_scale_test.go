@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -143,7 +144,9 @@ func converge(t *testing.T, all map[string]*largeFleet) {
 				m.took = time.Since(started)
 				continue
 			}
-			return errors.Join(m.clusters[0].checkRequests(), fmt.Errorf("%s: %s, %+v", name, f.Status.Stage, f.Status.Summary))
+			unready := slices.DeleteFunc(f.Status.Clusters, func(c v1alpha1.ClusterStatus) bool { return c.State == v1alpha1.StateReady })
+			return errors.Join(m.clusters[0].checkRequests(),
+				fmt.Errorf("%s: %s, %+v\n%+v", name, f.Status.Stage, f.Status.Summary, unready[:min(len(unready), 3)]))
 		}
 		return nil
 	}); err != nil {

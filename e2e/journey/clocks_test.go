@@ -75,12 +75,18 @@ func TestAddressIsKeptWhileTheRouterHasNone(t *testing.T) {
 	s := newSite(t)
 	dns := bind(s)
 	const before, after = "8.8.4.4", "9.9.9.10"
-	internet, _ := s.startWithIPController(stack.SiteConfig{Router: true}, before, nil, nil)
+	internet, controller := s.startWithIPController(stack.SiteConfig{Router: true}, before, nil, nil)
 	dns.answers("shop", "A", before)
 	answered := dns.recordAnswers("shop")
 	internet.Router.Say(netip.IPv4Unspecified())
 	internet.Down()
-	time.Sleep(80 * time.Second)
+	s.must(stack.Eventually(s.ctx, 5*time.Minute, func(ctx context.Context) error {
+		metrics, err := controller.Metrics(ctx)
+		if failed := metrics.Sum("spokedns_wan_ip_rounds_total", "status=Holding"); err == nil && failed < 3 {
+			err = fmt.Errorf("%g rounds of detection have found no address, want 3", failed)
+		}
+		return err
+	}))
 	internet.Heal()
 	internet.Set(netip.MustParseAddr(after))
 	changed := time.Now()

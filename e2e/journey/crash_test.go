@@ -34,16 +34,19 @@ func (v server) countPublished(ctx context.Context, n int) (int, error) {
 	return arrived, nil
 }
 
-// awaitPublished waits until at least one of the sampled names resolves, or all of them if all is set.
+// awaitPublished waits until at least one of the sampled names resolves, or all of them if all is set. It fails if no further name is
+// published within the time. The total time is not limited, because it depends on the load of the machine.
 func (v server) awaitPublished(n int, all bool, within time.Duration) {
 	v.Helper()
-	v.must(stack.Eventually(v.ctx, within, func(ctx context.Context) error {
-		arrived, err := v.countPublished(ctx, n)
-		if err == nil && (arrived == 0 || all && arrived < 40) {
-			err = fmt.Errorf("%d of 40 samples have arrived", arrived)
-		}
-		return err
-	}))
+	for arrived := 0; arrived == 0 || all && arrived < 40; {
+		before := arrived
+		v.must(stack.Eventually(v.ctx, within, func(ctx context.Context) (err error) {
+			if arrived, err = v.countPublished(ctx, n); err == nil && arrived <= before {
+				err = fmt.Errorf("%d of 40 samples have arrived", arrived)
+			}
+			return err
+		}))
+	}
 }
 
 // checkIncomplete checks that some sampled names are still missing, which shows that the apply was interrupted.

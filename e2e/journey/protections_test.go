@@ -14,6 +14,7 @@ import (
 // or the view gets another name. No blocked name is deleted, and no name gets the dead address back.
 func TestProtectionsOutlastRestarts(t *testing.T) {
 	t.Parallel()
+	const deleteAfter = 5 * time.Second
 	for _, how := range []string{"restart", "another leader", "another name of the view"} {
 		t.Run(how, func(t *testing.T) {
 			t.Parallel()
@@ -26,7 +27,7 @@ func TestProtectionsOutlastRestarts(t *testing.T) {
 			c := setup{
 				views: []view{{name: "public", backend: s.bind(), rules: "- {action: rewrite, target: hub, ttl: 2s}"}},
 				hub:   []string{"127.0.0.2", "127.0.0.3"}, check: "{tcp: " + port + ", every: 1s, failures: 2}",
-				options: "externalDNS: {txtOwnerID: e2e, txtPrefix: '_owner-%{record_type}.'}\n",
+				options: "externalDNS: {txtOwnerID: e2e, txtPrefix: '_owner-%{record_type}.'}\nrails: {deleteAfter: " + deleteAfter.String() + "}\n",
 			}
 			named := func(from, to int) (all []testObject) {
 				for i := from; i < to; i++ {
@@ -69,7 +70,11 @@ func TestProtectionsOutlastRestarts(t *testing.T) {
 			}
 			s.apply(ingress{name: "new", class: "nginx", hosts: []string{"new"}, at: []string{"10.1.0.10"}})
 			dns.answers("new", "A", "127.0.0.2")
-			time.Sleep(45 * time.Second) // longer than rails.deleteAfter
+			time.Sleep(deleteAfter)
+			for _, host := range []string{"later", "last"} { // each needs a synchronization, which would also make the deletions that are due
+				s.apply(ingress{name: host, class: "nginx", hosts: []string{host}, at: []string{"10.1.0.10"}})
+				dns.answers(host, "A", "127.0.0.2")
+			}
 			for _, host := range []string{"h35", "h49"} {
 				dns.answersNow(host, "A", "127.0.0.2")
 			}
