@@ -7,6 +7,7 @@ package listwatch
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -74,10 +75,8 @@ type Decode func(into any) error
 // List calls each for every object of the collection at path, and returns the resource version from which to watch. query can filter the
 // objects, for example with a fieldSelector. If each returns an error, List stops and returns that.
 func (c *Client) List(ctx context.Context, path string, query url.Values, each func(Decode) error) (string, error) {
-	params := maps.Clone(query)
-	if params == nil {
-		params = url.Values{}
-	}
+	params := url.Values{}
+	maps.Copy(params, query)
 	params.Set("limit", pageSize)
 	for {
 		p, err := c.page(ctx, path, params, each)
@@ -116,8 +115,7 @@ func (c *Client) page(ctx context.Context, path string, query url.Values, each f
 		case "items":
 			return elements(d, each)
 		}
-		var other json.RawMessage
-		return d.Decode(&other)
+		return d.Decode(new(json.RawMessage))
 	})
 	if err != nil {
 		return page{}, fmt.Errorf("read %s: %w", path, err)
@@ -232,11 +230,6 @@ func refusal(code int, body []byte) error {
 	if err := json.Unmarshal(body, &status); err != nil || status.Message == "" {
 		status.Message = string(bytes.TrimSpace(body[:min(len(body), maxQuoted)]))
 	}
-	if code == 0 {
-		code = status.Code
-	}
-	if status.Message == "" {
-		status.Message = http.StatusText(code)
-	}
-	return &Refusal{code, status.Message}
+	code = cmp.Or(code, status.Code)
+	return &Refusal{code, cmp.Or(status.Message, http.StatusText(code))}
 }

@@ -5,6 +5,8 @@ import (
 	"math/rand/v2"
 	"net/http"
 	"time"
+
+	"github.com/spokedns/spokedns/internal/sleep"
 )
 
 const (
@@ -63,9 +65,4 @@ func Follow(ctx context.Context, f Following) {
 }
 
 // Wait sleeps for d, or until the context ends.
-func Wait(ctx context.Context, d time.Duration) {
-	select {
-	case <-ctx.Done():
-	case <-time.After(d):
-	}
-}
+func Wait(ctx context.Context, d time.Duration) { _ = sleep.For(ctx, d) }

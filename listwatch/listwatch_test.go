@@ -27,12 +27,12 @@ type thing struct {
 	Metadata struct{ Name string }
 }
 
-// answers returns a Client of a server that calls answer for every request. Responses are JSON unless answer sets another type.
-func answers(t *testing.T, answer func(w http.ResponseWriter, query url.Values)) *listwatch.Client {
+// newClient returns a Client of a server that calls answer for every request. Responses are JSON unless answer sets another type.
+func newClient(t *testing.T, answer func(w http.ResponseWriter, query url.Values)) *listwatch.Client {
 	t.Helper()
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path != path {
-			t.Errorf("asked for %s", r.URL.Path)
+			t.Errorf("unexpected path %s", r.URL.Path)
 		}
 		w.Header().Set("Content-Type", "application/json")
 		answer(w, r.URL.Query())
@@ -55,9 +55,9 @@ func names(into *[]string) func(listwatch.Decode) error {
 }
 
 func TestListReadsPageByPage(t *testing.T) {
-	c := answers(t, func(w http.ResponseWriter, query url.Values) {
+	c := newClient(t, func(w http.ResponseWriter, query url.Values) {
 		if query.Get("fieldSelector") != "a=b" || query.Get("limit") == "" {
-			t.Errorf("asked with %v", query)
+			t.Errorf("unexpected query %v", query)
 		}
 		if query.Get("continue") == "" {
 			fmt.Fprint(w, `{"kind":"List","metadata":{"resourceVersion":"7","continue":"more"},`+
@@ -73,21 +73,21 @@ func TestListReadsPageByPage(t *testing.T) {
 	}
 }
 
-func TestListIsWholeOrAnError(t *testing.T) {
+func TestIncompleteListIsAnError(t *testing.T) {
 	for label, row := range map[string]struct {
 		status           int
 		kind, body, want string
 	}{
-		"cut":            {200, "application/json", `{"metadata":{"resourceVersion":"7"},"items":[{"metadata":{"name":"a"}},`, "unexpected "},
+		"truncated":      {200, "application/json", `{"metadata":{"resourceVersion":"7"},"items":[{"metadata":{"name":"a"}},`, "unexpected "},
 		"no version":     {200, "application/json", `{"items":[]}`, "no resource version"},
 		"no list":        {200, "application/json", `{"items":{}}`, "where a list of objects should begin"},
 		"a portal":       {200, "text/html", `<html>log in</html>`, "answered with text/html: this is no API server"},
 		"a refusal":      {403, "application/json", `{"kind":"Status","message":"things is forbidden","code":403}`, "things is forbidden"},
 		"a bare refusal": {502, "text/plain", strings.Repeat("x", 1000), strings.Repeat("x", 200)},
-		"an empty one":   {404, "text/plain", ``, "Not Found"},
+		"an empty error": {404, "text/plain", ``, "Not Found"},
 	} {
 		t.Run(label, func(t *testing.T) {
-			c := answers(t, func(w http.ResponseWriter, _ url.Values) {
+			c := newClient(t, func(w http.ResponseWriter, _ url.Values) {
 				w.Header().Set("Content-Type", row.kind)
 				w.WriteHeader(row.status)
 				fmt.Fprint(w, row.body)
@@ -104,7 +104,7 @@ func TestListIsWholeOrAnError(t *testing.T) {
 	}
 }
 
-func TestWatchHandsOverChanges(t *testing.T) {
+func TestWatchDeliversChanges(t *testing.T) {
 	for label, row := range map[string]struct {
 		stream, version, want string
 		events                []string
@@ -116,16 +116,16 @@ func TestWatchHandsOverChanges(t *testing.T) {
 			`{"type":"ERROR","object":{"kind":"Status","code":410,"message":"too old resource version"}}`,
 			"7", "too old resource version", nil,
 		},
-		"cut": {
+		"truncated": {
 			`{"type":"ADDED","object":{"metadata":{"name":"a","resourceVersion":"8"}}}{"type":`,
 			"8", "read the stream of changes", []string{"ADDED a"},
 		},
 		"no object": {`{}`, "7", "read a change", nil},
 	} {
 		t.Run(label, func(t *testing.T) {
-			c := answers(t, func(w http.ResponseWriter, query url.Values) {
+			c := newClient(t, func(w http.ResponseWriter, query url.Values) {
 				if query.Get("watch") != "1" || query.Get("resourceVersion") != "7" {
-					t.Errorf("asked with %v", query)
+					t.Errorf("unexpected query %v", query)
 				}
 				fmt.Fprint(w, row.stream)
 			})
@@ -153,7 +153,7 @@ func TestWatchHandsOverChanges(t *testing.T) {
 }
 
 func TestGet(t *testing.T) {
-	c := answers(t, func(w http.ResponseWriter, _ url.Values) {
+	c := newClient(t, func(w http.ResponseWriter, _ url.Values) {
 		_ = json.NewEncoder(w).Encode(map[string]any{"metadata": map[string]string{"name": "a"}})
 	})
 	var one thing
@@ -210,24 +210,24 @@ func TestFollow(t *testing.T) {
 		calls []string
 		brief []bool
 	}{
-		"goes on from where it was": {
+		"resumes at the last version": {
 			[]step{listed, watched(time.Minute, "9", nil), watched(time.Minute, "12", cut), forever},
 			[]string{"list", "watch 7", "watch 9", "watch 12"}, []bool{true},
 		},
-		"lists anew what is too old": {
+		"lists again if the version is too old": {
 			[]step{listed, fails(&listwatch.Refusal{Code: 410}), listed, forever},
 			[]string{"list", "watch 7", "list", "watch 7"}, nil,
 		},
-		"lists anew after a refusal": {
+		"lists again after a refusal": {
 			[]step{listed, watched(time.Minute, "9", &listwatch.Refusal{Code: 403}), listed, forever},
 			[]string{"list", "watch 7", "list", "watch 7"}, []bool{true},
 		},
-		"was never heard of": {
+		"failures before the first watch are not brief": {
 			[]step{fails(cut), fails(cut), listed, forever},
 			[]string{"list", "list", "list", "watch 7"}, []bool{false, false},
 		},
 		"a watch that ends at once": {[]step{listed, watched(0, "7", nil), forever}, []string{"list", "watch 7", "watch 7"}, nil},
-		"is lost for longer than brief": {
+		"a long outage is not brief": {
 			[]step{listed, watched(time.Minute, "9", cut), watched(0, "9", nil), slow, forever},
 			[]string{"list", "watch 7", "watch 9", "watch 9", "watch 9"}, []bool{true, false},
 		},
@@ -250,10 +250,10 @@ func TestFollow(t *testing.T) {
 }
 
 // The delay between requests grows if the API server does not respond, or ends every watch immediately.
-func TestFollowIsPatient(t *testing.T) {
+func TestFollowBacksOff(t *testing.T) {
 	for label, answer := range map[string]step{
-		"gone": func(context.Context, func()) (string, error) { return "", errors.New("refused") },
-		"restless": func(_ context.Context, opened func()) (string, error) {
+		"unreachable": func(context.Context, func()) (string, error) { return "", errors.New("refused") },
+		"watches end at once": func(_ context.Context, opened func()) (string, error) {
 			opened()
 			return "7", nil
 		},
@@ -273,9 +273,9 @@ func TestFollowIsPatient(t *testing.T) {
 }
 
 // Get limits the size of a response that does not end.
-func TestAnObjectWithoutEnd(t *testing.T) {
+func TestGetLimitsTheResponseSize(t *testing.T) {
 	t.Parallel()
-	c := answers(t, func(w http.ResponseWriter, _ url.Values) {
+	c := newClient(t, func(w http.ResponseWriter, _ url.Values) {
 		_, err := io.WriteString(w, `{"metadata":{"name":"`)
 		for part := strings.Repeat("x", 1<<20); err == nil; {
 			_, err = io.WriteString(w, part)
