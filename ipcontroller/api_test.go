@@ -18,18 +18,18 @@ import (
 // write with an old one is a conflict.
 type apiServer struct {
 	*httptest.Server
-	mu      sync.Mutex
-	version int
-	objects map[string]map[string]any // by "configmaps/name"
-	events  []map[string]any
-	writers []string // holders in the ConfigMap, in the order of writes
-	changed chan struct{}
-	down    bool            // responds with 503 to all requests
-	deaf    map[string]bool // user agents that get no response
+	mu         sync.Mutex
+	version    int
+	objects    map[string]map[string]any // by "configmaps/name"
+	events     []map[string]any
+	writers    []string // holders in the ConfigMap, in the order of writes
+	changed    chan struct{}
+	down       bool            // responds with 503 to all requests
+	unanswered map[string]bool // user agents that get no response
 }
 
 func newAPIServer(t *testing.T) *apiServer {
-	a := &apiServer{objects: map[string]map[string]any{}, version: 100, changed: make(chan struct{}), deaf: map[string]bool{}}
+	a := &apiServer{objects: map[string]map[string]any{}, version: 100, changed: make(chan struct{}), unanswered: map[string]bool{}}
 	a.Server = httptest.NewServer(a)
 	t.Cleanup(func() { a.CloseClientConnections(); a.Close() })
 	return a
@@ -70,7 +70,7 @@ func (a *apiServer) store(key string, o map[string]any) {
 		meta["resourceVersion"], meta["uid"] = strconv.Itoa(a.version), "uid-of-"+key
 		a.objects[key] = o
 		if strings.HasPrefix(key, "configmaps/") {
-			a.writers = append(a.writers, fmt.Sprint(dig(o, "metadata", "annotations", "wan.spokedns.io/holder")))
+			a.writers = append(a.writers, fmt.Sprint(valueAt(o, "metadata", "annotations", "wan.spokedns.io/holder")))
 		}
 	}
 	close(a.changed)
@@ -83,8 +83,8 @@ func clone(o map[string]any) (out map[string]any) {
 	return out
 }
 
-// dig returns the value at a path of keys in an object, or nil if it does not exist.
-func dig(o any, names ...string) any {
+// valueAt returns the value at a path of keys in an object, or nil if it does not exist.
+func valueAt(o any, names ...string) any {
 	for _, n := range names {
 		m, _ := o.(map[string]any)
 		o = m[n]
@@ -95,7 +95,7 @@ func dig(o any, names ...string) any {
 func (a *apiServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if a.deaf[r.UserAgent()] {
+	if a.unanswered[r.UserAgent()] {
 		a.mu.Unlock()
 		_, _ = io.Copy(io.Discard, r.Body) // the server notices a closed connection only after it has read the body
 		<-r.Context().Done()
@@ -130,7 +130,7 @@ func (a *apiServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		}
 	}
 	if kind == "events" {
-		if wrong := validation.NameIsDNSSubdomain(fmt.Sprint(dig(in, "metadata", "generateName")), true); len(wrong) > 0 {
+		if wrong := validation.NameIsDNSSubdomain(fmt.Sprint(valueAt(in, "metadata", "generateName")), true); len(wrong) > 0 {
 			refuse(w, http.StatusUnprocessableEntity, "Invalid: "+wrong[0])
 			return
 		}
@@ -140,7 +140,7 @@ func (a *apiServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	key := kind + "/" + name
 	if r.Method == http.MethodPost {
-		key = kind + "/" + fmt.Sprint(dig(in, "metadata", "name"))
+		key = kind + "/" + fmt.Sprint(valueAt(in, "metadata", "name"))
 	}
 	old := a.objects[key]
 	switch {
@@ -150,7 +150,7 @@ func (a *apiServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		refuse(w, http.StatusNotFound, "NotFound")
 	case r.Method == http.MethodGet:
 		reply(w, http.StatusOK, old)
-	case r.Method == http.MethodPut && dig(in, "metadata", "resourceVersion") != dig(old, "metadata", "resourceVersion"):
+	case r.Method == http.MethodPut && valueAt(in, "metadata", "resourceVersion") != valueAt(old, "metadata", "resourceVersion"):
 		refuse(w, http.StatusConflict, "Conflict")
 	case r.Method == http.MethodPut || r.Method == http.MethodPost:
 		a.store(key, in)
@@ -168,8 +168,8 @@ func (a *apiServer) watch(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Content-Type", "application/json")
 	w.(http.Flusher).Flush()
 	for r.Context().Err() == nil && !a.down {
-		if o := a.objects[key]; o != nil && dig(o, "metadata", "resourceVersion") != sentVersion {
-			sentVersion = fmt.Sprint(dig(o, "metadata", "resourceVersion"))
+		if o := a.objects[key]; o != nil && valueAt(o, "metadata", "resourceVersion") != sentVersion {
+			sentVersion = fmt.Sprint(valueAt(o, "metadata", "resourceVersion"))
 			_ = json.NewEncoder(w).Encode(map[string]any{"type": "MODIFIED", "object": o})
 		} else if o == nil && sentVersion != "" {
 			sentVersion = ""

@@ -36,12 +36,12 @@ func TestEnvironmentAndDefaults(t *testing.T) {
 	t.Setenv("POD_NAMESPACE", "dns")
 	t.Setenv("POD_NAME", "ipcontroller-0")
 	t.Setenv("IPV4_MODE", "static")
-	t.Setenv("IPV4_ADDRESS", here)
+	t.Setenv("IPV4_ADDRESS", siteIP)
 	c, err := parse(nil, io.Discard, io.Discard)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if c.Namespace != "dns" || c.Identity != "ipcontroller-0" || c.Detect.IPv4.Address != here ||
+	if c.Namespace != "dns" || c.Identity != "ipcontroller-0" || c.Detect.IPv4.Address != siteIP ||
 		c.ConfigMap != "spokedns-wan-ip" || !c.Events {
 		t.Errorf("%+v", c)
 	}

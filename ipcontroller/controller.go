@@ -141,9 +141,3 @@ func (p *controller) handleReport(r detect.Report) {
 		p.log.Info("the address has changed", "family", r.Family, "from", r.Previous, "to", r.Addr, "why", r.Reason)
 	}
 }
-
-// addressChanged counts a change that was written to the ConfigMap, and creates an Event for it.
-func (p *controller) addressChanged(c wanip.Change, state wanip.State) {
-	p.metrics.changes.WithLabelValues(c.Family.String()).Inc()
-	p.events.addressChanged(c, state)
-}

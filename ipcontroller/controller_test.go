@@ -22,17 +22,17 @@ import (
 )
 
 const (
-	here  = "5.9.10.11"
-	there = "5.9.10.12"
-	cm    = "configmaps/spokedns-wan-ip"
-	lease = "leases/spokedns-ipcontroller"
+	siteIP  = "5.9.10.11"
+	otherIP = "5.9.10.12"
+	cm      = "configmaps/spokedns-wan-ip"
+	lease   = "leases/spokedns-ipcontroller"
 )
 
 // site simulates address providers on the Internet, and has an API server.
 type site struct {
 	t         *testing.T
 	api       *apiServer
-	operators []*detecttest.Operator
+	providers []*detecttest.Operator
 	args      []string
 }
 
@@ -56,17 +56,17 @@ func newSite(t *testing.T) *site {
 			t.Fatal(err)
 		}
 		t.Cleanup(o.Close)
-		o.Say(netip.MustParseAddr(here))
-		s.operators = append(s.operators, o)
+		o.Say(netip.MustParseAddr(siteIP))
+		s.providers = append(s.providers, o)
 		s.args = append(s.args, fmt.Sprintf("--ipv4-sources=op%d=%s/", i, o.URL()))
 	}
 	return s
 }
 
-// say changes the address that the address providers report.
-func (s *site) say(a string, operators ...int) {
-	for i, o := range s.operators {
-		if len(operators) == 0 || operators[0] <= i && i < operators[1] {
+// reportAddress changes the address that all providers report, or only those in the index range [from, to).
+func (s *site) reportAddress(a string, providers ...int) {
+	for i, o := range s.providers {
+		if len(providers) == 0 || providers[0] <= i && i < providers[1] {
 			o.Say(netip.MustParseAddr(a))
 		}
 	}
@@ -124,22 +124,22 @@ func (s *site) start(name string) *replica {
 	return r
 }
 
-// until waits for a condition. Its limit only stops a test that hangs.
-func (s *site) until(what string, condition func() bool) {
+// waitFor waits for a condition. Its limit only stops a test that hangs.
+func (s *site) waitFor(what string, condition func() bool) {
 	s.t.Helper()
 	for limit := time.Now().Add(20 * time.Second); !condition(); time.Sleep(10 * time.Millisecond) {
 		if time.Now().After(limit) {
-			s.t.Fatalf("never: %s\n%v\n%v", what, s.api.object(cm), s.api.object(lease))
+			s.t.Fatalf("timeout while waiting for: %s\n%v\n%v", what, s.api.object(cm), s.api.object(lease))
 		}
 	}
 }
 
 func (s *site) published(a string) func() bool {
-	return func() bool { return dig(s.api.object(cm), "data", "ipv4") == a }
+	return func() bool { return valueAt(s.api.object(cm), "data", "ipv4") == a }
 }
 
 func (s *site) holder() string {
-	h, _ := dig(s.api.object(lease), "spec", "holderIdentity").(string)
+	h, _ := valueAt(s.api.object(lease), "spec", "holderIdentity").(string)
 	return h
 }
 
@@ -153,31 +153,31 @@ func (r *replica) get(path string) (int, string) {
 func TestLeaderAndFollower(t *testing.T) {
 	s := newSite(t)
 	a := s.start("a")
-	s.until("published", s.published(here))
+	s.waitFor("published", s.published(siteIP))
 	b := s.start("b")
-	s.until("a knows", func() bool { return strings.Contains(a.body("/raw"), here) })
-	s.until("b knows", func() bool { return strings.Contains(b.body("/raw"), here) })
+	s.waitFor("a serves the address", func() bool { return strings.Contains(a.body("/raw"), siteIP) })
+	s.waitFor("b serves the address", func() bool { return strings.Contains(b.body("/raw"), siteIP) })
 	if !a.leading() || b.leading() {
 		t.Errorf("a leads: %t, b leads: %t", a.leading(), b.leading())
 	}
 	for _, r := range []*replica{a, b} {
 		// A follower can read the ConfigMap before it has read the Lease.
-		s.until("/readyz responds with 200", func() bool {
+		s.waitFor("/readyz responds with 200", func() bool {
 			code, _ := r.get("/readyz")
 			return code == http.StatusOK
 		})
 	}
-	s.say(there)
-	s.until("the change", s.published(there))
-	s.until("b knows the change", func() bool { return strings.Contains(b.body("/raw"), there) })
+	s.reportAddress(otherIP)
+	s.waitFor("the change", s.published(otherIP))
+	s.waitFor("b serves the new address", func() bool { return strings.Contains(b.body("/raw"), otherIP) })
 	for _, want := range []string{
 		`spokedns_wan_ip_changes_total{family="ipv4"} 2`, "spokedns_wan_ip_leader 1",
 		`spokedns_wan_ip_rounds_total{family="ipv4",status="Verified"}`,
 		`spokedns_wan_ip_discovery_duration_seconds_count{family="ipv4"}`,
 		`spokedns_wan_ip_source_healthy{family="ipv4",source="op0"} 1`,
-		`spokedns_wan_ip_info{address="` + there + `",family="ipv4"} 1`,
+		`spokedns_wan_ip_info{address="` + otherIP + `",family="ipv4"} 1`,
 	} {
-		s.until("metric "+want, func() bool { return strings.Contains(a.body("/metrics"), want) })
+		s.waitFor("metric "+want, func() bool { return strings.Contains(a.body("/metrics"), want) })
 	}
 	var raw struct {
 		WAN struct {
@@ -189,7 +189,7 @@ func TestLeaderAndFollower(t *testing.T) {
 		Poll   time.Time      `json:"poll_date"`
 	}
 	err := json.Unmarshal([]byte(b.body("/raw")), &raw)
-	if err != nil || !raw.WAN.Usable || raw.WAN.IP != there || raw.Record == nil || raw.Poll.IsZero() {
+	if err != nil || !raw.WAN.Usable || raw.WAN.IP != otherIP || raw.Record == nil || raw.Poll.IsZero() {
 		t.Errorf("%v: %+v", err, raw)
 	}
 }
@@ -199,31 +199,33 @@ func (r *replica) body(path string) string { _, b := r.get(path); return b }
 func TestShutdownReleasesTheLease(t *testing.T) {
 	s := newSite(t)
 	a := s.start("a")
-	s.until("published", s.published(here))
+	s.waitFor("published", s.published(siteIP))
 	a.end()
 	<-a.done
 	if h := s.holder(); h != "" {
-		t.Errorf("the lease is still %q's", h)
+		t.Errorf("%q still holds the Lease", h)
 	}
 	s.start("b")
-	s.until("b writes", func() bool { return dig(s.api.object(cm), "metadata", "annotations", "wan.spokedns.io/holder") == "b" })
+	s.waitFor("b writes", func() bool {
+		return valueAt(s.api.object(cm), "metadata", "annotations", "wan.spokedns.io/holder") == "b"
+	})
 }
 
 // A leader that cannot reach the API server stops, and the other replica becomes the leader. The former leader writes nothing after that.
 func TestDisconnectedLeaderIsReplaced(t *testing.T) {
 	s := newSite(t)
 	a := s.start("a")
-	s.until("published", s.published(here))
+	s.waitFor("published", s.published(siteIP))
 	b := s.start("b")
-	s.api.set(func() { s.api.deaf["a"] = true })
-	s.until("b leads", b.leading)
+	s.api.set(func() { s.api.unanswered["a"] = true })
+	s.waitFor("b leads", b.leading)
 	if a.leading() {
-		t.Error("two lead")
+		t.Error("both replicas lead")
 	}
-	s.say(there)
-	s.until("b writes the change", s.published(there))
-	s.api.set(func() { s.api.deaf["a"] = false })
-	s.until("a follows", func() bool { return strings.Contains(a.body("/raw"), there) })
+	s.reportAddress(otherIP)
+	s.waitFor("b writes the change", s.published(otherIP))
+	s.api.set(func() { s.api.unanswered["a"] = false })
+	s.waitFor("a follows", func() bool { return strings.Contains(a.body("/raw"), otherIP) })
 	if s.holder() != "b" {
 		t.Errorf("%q has the lease", s.holder())
 	}
@@ -237,13 +239,13 @@ func TestDisconnectedLeaderIsReplaced(t *testing.T) {
 func TestUnavailableAPIServer(t *testing.T) {
 	s := newSite(t)
 	a := s.start("a")
-	s.until("published", s.published(here))
+	s.waitFor("published", s.published(siteIP))
 	epoch := a.epoch.Load()
 	s.api.set(func() { s.api.down = true })
-	s.until("a stops leading", func() bool { return !a.leading() })
-	s.say(there)
+	s.waitFor("a stops leading", func() bool { return !a.leading() })
+	s.reportAddress(otherIP)
 	s.api.set(func() { s.api.down = false })
-	s.until("a leads again, and writes", s.published(there))
+	s.waitFor("a leads again, and writes", s.published(otherIP))
 	if a.epoch.Load() <= epoch {
 		t.Errorf("epoch %d after %d", a.epoch.Load(), epoch)
 	}
@@ -253,66 +255,66 @@ func TestUnavailableAPIServer(t *testing.T) {
 func TestLostLease(t *testing.T) {
 	s := newSite(t)
 	a := s.start("a")
-	s.until("published", s.published(here))
+	s.waitFor("published", s.published(siteIP))
 	stolen := s.api.object(lease)
 	spec := stolen["spec"].(map[string]any)
 	spec["holderIdentity"], spec["leaseTransitions"] = "other", 40
 	s.api.put(lease, stolen)
-	s.until("a stops leading", func() bool { return !a.leading() })
-	s.until("a leads again when the other holder does not renew the Lease", a.leading)
+	s.waitFor("a stops leading", func() bool { return !a.leading() })
+	s.waitFor("a leads again when the other holder does not renew the Lease", a.leading)
 	if e := a.epoch.Load() - 1; e <= 40 {
 		t.Errorf("epoch %d", e)
 	}
-	s.say(there)
-	s.until("a writes again", s.published(there))
+	s.reportAddress(otherIP)
+	s.waitFor("a writes again", s.published(otherIP))
 }
 
 // After the Lease was deleted, epochs start again at the beginning, and the ConfigMap has a higher epoch than the next leader.
 func TestDeletedLease(t *testing.T) {
 	s := newSite(t)
 	a := s.start("a")
-	s.until("published", s.published(here))
+	s.waitFor("published", s.published(siteIP))
 	high := s.api.object(lease)
 	high["spec"].(map[string]any)["leaseTransitions"] = 70
 	high["spec"].(map[string]any)["holderIdentity"] = ""
 	s.api.put(lease, high)
-	s.until("a has a high epoch", func() bool { return a.epoch.Load() > 70 })
-	s.until("and has written it", func() bool {
-		return dig(s.api.object(cm), "metadata", "annotations", "wan.spokedns.io/epoch") == fmt.Sprint(a.epoch.Load()-1)
+	s.waitFor("a has a high epoch", func() bool { return a.epoch.Load() > 70 })
+	s.waitFor("a has written the epoch", func() bool {
+		return valueAt(s.api.object(cm), "metadata", "annotations", "wan.spokedns.io/epoch") == fmt.Sprint(a.epoch.Load()-1)
 	})
 	a.end()
 	<-a.done
 	s.api.remove(lease)
 	b := s.start("b")
-	s.until("b leads above it", func() bool { return b.epoch.Load() > 72 })
-	s.say(there)
-	s.until("b writes", s.published(there))
+	s.waitFor("b leads with a higher epoch", func() bool { return b.epoch.Load() > 72 })
+	s.reportAddress(otherIP)
+	s.waitFor("b writes", s.published(otherIP))
 }
 
 func TestChangedConfigMapIsRestored(t *testing.T) {
 	s := newSite(t)
 	s.start("a")
-	s.until("published", s.published(here))
+	s.waitFor("published", s.published(siteIP))
 	s.api.remove(cm)
-	s.until("created again", s.published(here))
+	s.waitFor("created again", s.published(siteIP))
 	edited := s.api.object(cm)
 	edited["data"].(map[string]any)["ipv4"] = "9.9.9.9"
 	s.api.put(cm, edited)
-	s.until("restored", s.published(here))
+	s.waitFor("restored", s.published(siteIP))
 }
 
 // Without a quorum, the address is kept unchanged.
 func TestWithoutQuorum(t *testing.T) {
 	s := newSite(t)
 	a := s.start("a")
-	s.until("published", s.published(here))
-	s.say(there, 0, 2)
-	s.until("ambiguous", func() bool { return dig(s.api.object(cm), "data", "ipv4_status") == "Ambiguous" })
-	if !s.published(here)() {
+	s.waitFor("published", s.published(siteIP))
+	s.reportAddress(otherIP, 0, 2)
+	s.waitFor("ambiguous", func() bool { return valueAt(s.api.object(cm), "data", "ipv4_status") == "Ambiguous" })
+	if !s.published(siteIP)() {
 		t.Errorf("published %v", s.api.object(cm))
 	}
-	s.say(here)
-	s.until("verified again", func() bool { return dig(s.api.object(cm), "data", "ipv4_status") == "Verified" })
+	s.reportAddress(siteIP)
+	s.waitFor("verified again", func() bool { return valueAt(s.api.object(cm), "data", "ipv4_status") == "Verified" })
 	if !strings.Contains(a.body("/metrics"), `spokedns_wan_ip_rounds_total{family="ipv4",status="Ambiguous"}`) {
 		t.Error("no metric for the round")
 	}

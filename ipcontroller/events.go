@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -132,11 +133,7 @@ func (e *events) emit(kind, reason, subject, note string) {
 	now := time.Now()
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	for key, sentAt := range e.sent {
-		if now.Sub(sentAt) >= repeatAfter {
-			delete(e.sent, key)
-		}
-	}
+	maps.DeleteFunc(e.sent, func(_ string, at time.Time) bool { return now.Sub(at) >= repeatAfter })
 	key := reason + " " + subject
 	if _, repeated := e.sent[key]; repeated || !e.limit.AllowN(now, 1) {
 		return

@@ -12,7 +12,7 @@ func (s *site) eventCount(reason string) (n int) {
 	s.api.mu.Lock()
 	defer s.api.mu.Unlock()
 	for _, e := range s.api.events {
-		if e["reason"] == reason && dig(e, "regarding", "name") == "spokedns-wan-ip" && dig(e, "regarding", "uid") == "uid-of-"+cm {
+		if e["reason"] == reason && valueAt(e, "regarding", "name") == "spokedns-wan-ip" && valueAt(e, "regarding", "uid") == "uid-of-"+cm {
 			n++
 		}
 	}
@@ -21,16 +21,16 @@ func (s *site) eventCount(reason string) (n int) {
 
 func TestEventsAreNotRepeated(t *testing.T) {
 	s := newSite(t)
-	s.operators[4].Say(netip.MustParseAddr(there))
+	s.providers[4].Say(netip.MustParseAddr(otherIP))
 	a := s.start("a")
-	s.until("published", s.published(here))
-	s.until("an Event for the change", func() bool { return s.eventCount("WANIPChanged") == 1 })
-	s.until("an Event for the source with another address", func() bool { return s.eventCount("SourceDisagrees") == 1 })
-	for _, o := range s.operators[1:] {
+	s.waitFor("published", s.published(siteIP))
+	s.waitFor("an Event for the change", func() bool { return s.eventCount("WANIPChanged") == 1 })
+	s.waitFor("an Event for the source with another address", func() bool { return s.eventCount("SourceDisagrees") == 1 })
+	for _, o := range s.providers[1:] {
 		o.AnswerHTTP(func(w http.ResponseWriter, _ *http.Request) { http.Error(w, "", http.StatusInternalServerError) })
 	}
-	s.until("an Event for the lost quorum", func() bool { return s.eventCount("QuorumLost") == 1 })
-	s.until("more rounds without one", func() bool {
+	s.waitFor("an Event for the lost quorum", func() bool { return s.eventCount("QuorumLost") == 1 })
+	s.waitFor("the metric of that Event", func() bool {
 		return strings.Contains(a.body("/metrics"), `spokedns_wan_ip_events_total{reason="QuorumLost",result="success"} 1`)
 	})
 	if n := s.eventCount("QuorumLost") + s.eventCount("SourceDisagrees"); n != 2 {

@@ -2,16 +2,17 @@ package main
 
 import (
 	"context"
+	"maps"
 	"net/netip"
 	"slices"
 	"strings"
 	"sync"
 	"time"
 
+	"github.com/spokedns/spokedns/internal/sleep"
 	"github.com/spokedns/spokedns/ipcontroller/detect"
 	"github.com/spokedns/spokedns/ipcontroller/page"
 	"github.com/spokedns/spokedns/ipcontroller/wanip"
-	"github.com/spokedns/spokedns/listwatch"
 )
 
 const (
@@ -52,10 +53,10 @@ func markOf(reported, expected netip.Addr) page.Mark {
 	return page.Good
 }
 
-// reference returns the address with which the answers of a round are compared. If the providers agree on a new address, that is the one,
+// reference returns the address with which the answers of a round are compared. If the providers agree on a new address, it returns that,
 // although it is published only after another round.
 func reference(status wanip.Status, votes wanip.Votes, published netip.Addr) netip.Addr {
-	if status == wanip.Ambiguous || votes.Agree < min(3, votes.Asked/2+1) { // the least that --need can be
+	if status == wanip.Ambiguous || votes.Agree < min(3, votes.Asked/2+1) { // the lowest valid value of --need
 		return published
 	}
 	providers := map[netip.Addr]map[string]bool{}
@@ -71,63 +72,59 @@ func reference(status wanip.Status, votes wanip.Votes, published netip.Addr) net
 }
 
 // addReport stores the addresses that the sources have reported to the leader.
-func (j *history) addReport(r detect.Report) {
+func (h *history) addReport(r detect.Report) {
 	expected := reference(r.Status, r.WAN().Votes, r.Addr)
 	for _, a := range r.Answers {
 		if a.Err == nil {
-			j.addMark(r.Family, a.Source.Name, a.At, markOf(a.Addr, expected))
+			h.addMark(r.Family, a.Source.Name, a.At, markOf(a.Addr, expected))
 		}
 	}
 }
 
 // addFinding stores the results of the leader's last round in another replica.
-func (j *history) addFinding(family wanip.Family, f wanip.Finding) {
+func (h *history) addFinding(family wanip.Family, f wanip.Finding) {
 	expected := reference(f.Status, f.Votes, f.Addr)
 	for _, s := range f.Votes.Sources {
-		j.addMark(family, s.Name, f.VerifiedAt, markOf(s.Addr, expected))
+		h.addMark(family, s.Name, f.VerifiedAt, markOf(s.Addr, expected))
 	}
 }
 
 // addMark stores the result of a lookup. Each cell keeps the worst result of its 15 minutes.
-func (j *history) addMark(family wanip.Family, name string, at time.Time, mark page.Mark) {
-	j.mu.Lock()
-	defer j.mu.Unlock()
+func (h *history) addMark(family wanip.Family, name string, at time.Time, mark page.Mark) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
 	key, cell := sourceName{family, name}, at.Unix()/int64(cellTime/time.Second)
-	if j.marks[key] == nil {
-		j.marks[key] = map[int64]page.Mark{}
+	if h.marks[key] == nil {
+		h.marks[key] = map[int64]page.Mark{}
 	}
-	old := j.marks[key][cell]
+	old := h.marks[key][cell]
 	if old == "" || mark == page.Bad || mark == page.Other && old == page.Good {
-		j.marks[key][cell] = mark
+		h.marks[key][cell] = mark
 	}
-	for c := range j.marks[key] {
-		if c <= cell-cells {
-			delete(j.marks[key], c)
-		}
-	}
+	maps.DeleteFunc(h.marks[key], func(c int64, _ page.Mark) bool { return c <= cell-cells })
 }
 
 // day returns the results of a source in the last day, oldest first.
-func (j *history) day(family wanip.Family, name string, now time.Time) []page.Mark {
-	j.mu.Lock()
-	defer j.mu.Unlock()
+func (h *history) day(family wanip.Family, name string, now time.Time) []page.Mark {
+	h.mu.Lock()
+	defer h.mu.Unlock()
 	out := make([]page.Mark, cells)
 	last := now.Unix() / int64(cellTime/time.Second)
 	for i := range out {
-		out[i] = j.marks[sourceName{family, name}][last-cells+1+int64(i)]
+		out[i] = h.marks[sourceName{family, name}][last-cells+1+int64(i)]
 	}
 	return out
 }
 
 // setFindings replaces the findings of a family by those of a report.
-func (j *history) setFindings(r detect.Report) {
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	j.findings[r.Family] = r.Findings
+func (h *history) setFindings(r detect.Report) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.findings[r.Family] = r.Findings
 }
 
 // newProblem returns why a round confirmed no address, or "" if it did or the previous round had the same problem.
-func (j *history) newProblem(r detect.Report) string {
+func (h *history) newProblem(r detect.Report) string {
 	if !r.Round {
 		return ""
 	}
@@ -135,12 +132,12 @@ func (j *history) newProblem(r detect.Report) string {
 	if !confirmed(r) {
 		problem = reasonOf(r)
 	}
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	if problem == j.problems[r.Family] {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if problem == h.problems[r.Family] {
 		return ""
 	}
-	j.problems[r.Family] = problem
+	h.problems[r.Family] = problem
 	return problem
 }
 
@@ -167,11 +164,11 @@ func reasonOf(r detect.Report) string {
 }
 
 // notes returns the details of all findings.
-func (j *history) notes() (out []string) {
-	j.mu.Lock()
-	defer j.mu.Unlock()
+func (h *history) notes() (out []string) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
 	for _, family := range wanip.Families() {
-		for _, f := range j.findings[family] {
+		for _, f := range h.findings[family] {
 			out = append(out, f.Detail)
 		}
 	}
@@ -190,6 +187,6 @@ func (p *controller) follow(ctx context.Context) {
 				p.history.addFinding(family, f)
 			}
 		}
-		listwatch.Wait(ctx, pollInterval)
+		_ = sleep.For(ctx, pollInterval)
 	}
 }

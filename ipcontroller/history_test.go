@@ -14,7 +14,7 @@ import (
 
 // The reason why no address is confirmed is returned once, with the errors of the sources, and again only if it changes.
 func TestNewProblem(t *testing.T) {
-	j := newHistory()
+	h := newHistory()
 	round := func(text string) detect.Report {
 		r := detect.Report{Decision: detect.Decision{Status: detect.Holding, Need: 1, Reason: "nobody answers"}, Family: detect.IPv4, Round: true}
 		r.Answers = []detect.Answer{
@@ -24,7 +24,7 @@ func TestNewProblem(t *testing.T) {
 		return r
 	}
 	verified := detect.Decision{Status: detect.Verified, Addr: netip.MustParseAddr("8.8.8.8")}
-	well := detect.Report{Decision: verified, Family: detect.IPv4, Round: true}
+	healthy := detect.Report{Decision: verified, Family: detect.IPv4, Round: true}
 	for i, c := range []struct {
 		r    detect.Report
 		want string
@@ -33,27 +33,27 @@ func TestNewProblem(t *testing.T) {
 		{round("no such interface: eth9"), ""},
 		{detect.Report{Family: detect.IPv4}, ""}, // not a round
 		{round("timeout"), "nobody answers; interface: timeout"},
-		{well, ""},
+		{healthy, ""},
 		{round("timeout"), "nobody answers; interface: timeout"},
 	} {
-		if got := j.newProblem(c.r); got != c.want {
+		if got := h.newProblem(c.r); got != c.want {
 			t.Errorf("%d: %q, want %q", i, got, c.want)
 		}
 	}
 }
 
-// Providers that agree on a new address do not differ while the old one is still published, on the page of any replica.
+// If the providers agree on a new address, no replica marks them as differing, even while the old address is still published.
 func TestMarksOfARound(t *testing.T) {
-	now, published := time.Now(), netip.MustParseAddr(here)
-	addresses := map[rune]netip.Addr{'o': published, 'n': netip.MustParseAddr(there)}
+	now, published := time.Now(), netip.MustParseAddr(siteIP)
+	addresses := map[rune]netip.Addr{'o': published, 'n': netip.MustParseAddr(otherIP)}
 	letters := map[page.Mark]string{page.Good: "+", page.Other: "x", page.Bad: "-"}
-	for says, want := range map[string]string{ // o: the old address, n: a new one, -: none
+	for answers, want := range map[string]string{ // o: the old address, n: a new one, -: none
 		"ooooo": "+++++", "nnnnn": "+++++", "nnn--": "+++--", "n": "+",
 		"oooon": "++++x", "onnnn": "x++++", "n----": "x----", "nn---": "xx---", "nnnoo": "xxx++", "ooonn": "+++xx",
 	} {
 		r := detect.Report{Family: detect.IPv4, Round: true, At: now}
 		leader, other := newHistory(), newHistory()
-		for i, letter := range says {
+		for i, letter := range answers {
 			name := strconv.Itoa(i)
 			a := detect.Answer{Source: detect.Identity{Name: name, Operator: name}, Addr: addresses[letter], At: now}
 			if letter == '-' {
@@ -62,17 +62,17 @@ func TestMarksOfARound(t *testing.T) {
 			}
 			r.Answers = append(r.Answers, a)
 		}
-		decision := detect.Agree(r.Answers, published, detect.Rules{Family: detect.IPv4, Need: min(3, len(says))})
+		decision := detect.Agree(r.Answers, published, detect.Rules{Family: detect.IPv4, Need: min(3, len(answers))})
 		_, r.Decision = detect.Confirming{Current: published}.Next(decision, 2, netip.Addr{})
 		leader.addReport(r)
 		other.addFinding(detect.IPv4, wanip.Finding{Addr: published, Status: r.Status, Votes: r.WAN().Votes, VerifiedAt: now})
-		for replica, j := range map[string]*history{"leader": leader, "other replica": other} {
+		for replica, h := range map[string]*history{"leader": leader, "other replica": other} {
 			got := ""
-			for i := range says {
-				got += letters[j.day(detect.IPv4, strconv.Itoa(i), now)[cells-1]]
+			for i := range answers {
+				got += letters[h.day(detect.IPv4, strconv.Itoa(i), now)[cells-1]]
 			}
 			if got != want {
-				t.Errorf("%s: %s: %s, want %s", says, replica, got, want)
+				t.Errorf("%s: %s: %s, want %s", answers, replica, got, want)
 			}
 		}
 	}

@@ -6,9 +6,9 @@ import (
 	"sync"
 	"time"
 
+	"github.com/spokedns/spokedns/internal/sleep"
 	"github.com/spokedns/spokedns/ipcontroller/detect"
 	"github.com/spokedns/spokedns/ipcontroller/wanip"
-	"github.com/spokedns/spokedns/listwatch"
 )
 
 const (
@@ -59,7 +59,7 @@ func (p *controller) lead(ctx context.Context, epoch int64) error {
 	return p.write(ctx, writer, reports)
 }
 
-// claim repeats writer.Claim until it succeeds, ctx ends, or another replica has claimed the ConfigMap. It returns the state before.
+// claim repeats writer.Claim until it succeeds, ctx ends, or another replica has claimed the ConfigMap. It returns the previous state.
 func (p *controller) claim(ctx context.Context, writer *wanip.Writer) (wanip.State, error) {
 	for retry := firstRetry; ; retry = min(2*retry, lastRetry) {
 		previous, err := writer.Claim(ctx)
@@ -68,7 +68,7 @@ func (p *controller) claim(ctx context.Context, writer *wanip.Writer) (wanip.Sta
 		}
 		p.metrics.writes.WithLabelValues(result(err)).Inc()
 		p.log.Warn("claiming the ConfigMap", "error", err)
-		listwatch.Wait(ctx, retry)
+		_ = sleep.For(ctx, retry)
 	}
 }
 
@@ -102,7 +102,8 @@ func (p *controller) write(ctx context.Context, writer *wanip.Writer, reports <-
 		changes, lastErr = writer.Write(ctx, received...)
 		p.metrics.writes.WithLabelValues(result(lastErr)).Inc()
 		for _, c := range changes {
-			p.addressChanged(c, writer.State())
+			p.metrics.changes.WithLabelValues(c.Family.String()).Inc()
+			p.events.addressChanged(c, writer.State())
 		}
 		switch {
 		case final(ctx, lastErr):

@@ -25,8 +25,8 @@ const (
 func TestDocumentedMetrics(t *testing.T) {
 	s := newSite(t)
 	a := s.start("a")
-	s.until("published", s.published(here))
-	s.until("known", func() bool { return strings.Contains(a.body("/raw"), here) })
+	s.waitFor("published", s.published(siteIP))
+	s.waitFor("known", func() bool { return strings.Contains(a.body("/raw"), siteIP) })
 
 	registered := metricsdoc.Registered(func(r prometheus.Registerer) {
 		newMetrics(r)
@@ -117,6 +117,6 @@ func TestMetricsOfTheWebhook(t *testing.T) {
 		return err
 	})
 	if err != nil || len(labels) < 15 || len(missing) > 0 {
-		t.Errorf("%d names, of which no code has %q (%v)", len(labels), slices.Collect(maps.Keys(missing)), err)
+		t.Errorf("%d metrics are documented, and the code lacks %q (%v)", len(labels), slices.Collect(maps.Keys(missing)), err)
 	}
 }

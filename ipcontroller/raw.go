@@ -75,15 +75,14 @@ func rawOf(s wanip.Snapshot, family wanip.Family, now time.Time) rawFamily {
 	reading := s.Of(family)
 	out := rawFamily{Usable: reading.Kind == wanip.Known, Status: string(s.State.Of(family).Status), Problem: reading.Why}
 	if out.Usable {
-		ip, at, age := reading.Addr.String(), reading.At.UTC(), math.Round(now.Sub(reading.At).Seconds()*10)/10
-		out.IP, out.At, out.Age = &ip, &at, &age
+		out.IP, out.At = new(reading.Addr.String()), new(reading.At.UTC())
+		out.Age = new(math.Round(now.Sub(reading.At).Seconds()*10) / 10)
 	}
 	return out
 }
 
 func rawRecordsOf(records []page.Record) (out rawRecords) {
-	yes, no := true, false
-	marks := map[page.Mark]*bool{page.Good: &yes, page.Other: &no}
+	marks := map[page.Mark]*bool{page.Good: new(true), page.Other: new(false)}
 	for i, r := range records {
 		addrs := append([]netip.Addr{}, r.Addrs...) // [] in JSON if there are none, not null
 		out.Names = append(out.Names, rawRecord{Name: r.Name, Server: r.Server, InSync: marks[r.Mark], Addrs: addrs, Problem: r.Why})

@@ -15,9 +15,9 @@ import (
 	"github.com/miekg/dns"
 	"k8s.io/apimachinery/pkg/util/validation"
 
+	"github.com/spokedns/spokedns/internal/sleep"
 	"github.com/spokedns/spokedns/ipcontroller/page"
 	"github.com/spokedns/spokedns/ipcontroller/wanip"
-	"github.com/spokedns/spokedns/listwatch"
 )
 
 // recordFlags configures for which names, and at which name servers, the controller checks that DNS has the site's addresses.
@@ -95,7 +95,7 @@ func (r *records) follow(ctx context.Context, site func(time.Time) wanip.Snapsho
 		}
 		all.Wait()
 		r.latest.Store(&answers)
-		listwatch.Wait(ctx, pollInterval)
+		_ = sleep.For(ctx, pollInterval)
 	}
 }
 

@@ -59,15 +59,15 @@ func TestLookUp(t *testing.T) {
 		switch name, _, _ := strings.Cut(q.Name, "."); name {
 		case "home":
 			if q.Qtype == dns.TypeA {
-				add(m, q.Name+" 60 IN A "+here)
+				add(m, q.Name+" 60 IN A "+siteIP)
 			}
 		case "alias":
-			add(m, q.Name+" 60 IN CNAME home.example.org.", "home.example.org. 20 IN A "+here)
+			add(m, q.Name+" 60 IN CNAME home.example.org.", "home.example.org. 20 IN A "+siteIP)
 		case "elsewhere":
 			add(m, q.Name+" 60 IN CNAME home.example.net.")
 		case "long":
 			if m.Truncated = !tcp; tcp {
-				add(m, q.Name+" 60 IN A "+here)
+				add(m, q.Name+" 60 IN A "+siteIP)
 			}
 		case "child":
 			m.Authoritative = false
@@ -80,7 +80,7 @@ func TestLookUp(t *testing.T) {
 		}
 	})
 	for name, want := range map[string]string{
-		"home": here + " 1m0s", "alias": here + " 20s", "long": here + " 1m0s", "nobody": "",
+		"home": siteIP + " 1m0s", "alias": siteIP + " 20s", "long": siteIP + " 1m0s", "nobody": "",
 		"elsewhere": "the name server refers to another one", "child": "the name server refers to another one",
 		"broken": "the name server responds with SERVFAIL",
 		"empty":  "the name server sent a record without an address",
@@ -102,7 +102,7 @@ func TestLookUp(t *testing.T) {
 }
 
 func TestCompare(t *testing.T) {
-	site := wanip.Snapshot{IPv4: wanip.Reading{Kind: wanip.Known, Addr: netip.MustParseAddr(here)}, IPv6: wanip.Reading{Kind: wanip.Absent}}
+	site := wanip.Snapshot{IPv4: wanip.Reading{Kind: wanip.Known, Addr: netip.MustParseAddr(siteIP)}, IPv6: wanip.Reading{Kind: wanip.Absent}}
 	both := site
 	both.IPv6 = wanip.Reading{Kind: wanip.Known, Addr: netip.MustParseAddr("2001:7fd::1")}
 	addrs := func(texts ...string) (r lookup) {
@@ -118,18 +118,18 @@ func TestCompare(t *testing.T) {
 		want       page.Mark
 		why        string
 	}{
-		"the site's":                       {site, addrs(here), lookup{}, page.Good, ""},
-		"another":                          {site, addrs(there), lookup{}, page.Other, ""},
-		"another, too":                     {site, addrs(here, there), lookup{}, page.Other, ""},
-		"none":                             {site, lookup{}, lookup{}, page.Other, ""},
-		"no answer":                        {site, failed, lookup{}, "", "no answer"},
-		"a family that is not managed":     {site, addrs(here), failed, page.Good, ""},
-		"both":                             {both, addrs(here), addrs("2001:7fd::1"), page.Good, ""},
-		"one of both":                      {both, addrs(here), lookup{}, page.Good, ""},
-		"one is another":                   {both, addrs(here), addrs("2001:7fd::2"), page.Other, ""},
-		"one without an answer":            {both, addrs(here), failed, "", "no answer"},
-		"one wrong, one without an answer": {both, addrs(there), failed, page.Other, ""},
-		"before the site is known":         {wanip.Snapshot{}, addrs(here), lookup{}, "", ""},
+		"the site's address":             {site, addrs(siteIP), lookup{}, page.Good, ""},
+		"another address":                {site, addrs(otherIP), lookup{}, page.Other, ""},
+		"an additional address":          {site, addrs(siteIP, otherIP), lookup{}, page.Other, ""},
+		"no address":                     {site, lookup{}, lookup{}, page.Other, ""},
+		"no answer":                      {site, failed, lookup{}, "", "no answer"},
+		"a family that is not managed":   {site, addrs(siteIP), failed, page.Good, ""},
+		"both families":                  {both, addrs(siteIP), addrs("2001:7fd::1"), page.Good, ""},
+		"only IPv4":                      {both, addrs(siteIP), lookup{}, page.Good, ""},
+		"wrong IPv6 address":             {both, addrs(siteIP), addrs("2001:7fd::2"), page.Other, ""},
+		"no answer for IPv6":             {both, addrs(siteIP), failed, "", "no answer"},
+		"wrong IPv4, no answer for IPv6": {both, addrs(otherIP), failed, page.Other, ""},
+		"before the site is known":       {wanip.Snapshot{}, addrs(siteIP), lookup{}, "", ""},
 	} {
 		r := compare(page.Record{}, map[wanip.Family]lookup{wanip.IPv4: c.ipv4, wanip.IPv6: c.ipv6}, c.site)
 		if r.Mark != c.want || r.Why != c.why {
@@ -140,7 +140,7 @@ func TestCompare(t *testing.T) {
 
 // A record has page.Other only if a response shows a wrong address, and page.Good only if all information is available.
 func TestUnknownIsNotWrong(t *testing.T) {
-	addr := rapid.SampledFrom([]netip.Addr{netip.MustParseAddr(here), netip.MustParseAddr(there)})
+	addr := rapid.SampledFrom([]netip.Addr{netip.MustParseAddr(siteIP), netip.MustParseAddr(otherIP)})
 	kind := rapid.SampledFrom([]wanip.Kind{wanip.Unknown, wanip.Absent, wanip.Known})
 	rapid.Check(t, func(t *rapid.T) {
 		readings, responses := [2]wanip.Reading{}, map[wanip.Family]lookup{}
@@ -171,7 +171,7 @@ func TestUnknownIsNotWrong(t *testing.T) {
 // /raw, with the keys of ESDDNS, and the web page show the addresses of the configured names in DNS, and later changes.
 func TestRecordsAreShown(t *testing.T) {
 	var address atomic.Value
-	address.Store(there)
+	address.Store(otherIP)
 	server := nameServer(t, func(m *dns.Msg, q dns.Question, _ bool) {
 		if q.Qtype == dns.TypeA {
 			add(m, q.Name+" 300 IN A "+address.Load().(string))
@@ -180,25 +180,25 @@ func TestRecordsAreShown(t *testing.T) {
 	s := newSite(t)
 	s.args = append(s.args, "--names=Home.example.org.", "--name-servers="+server)
 	a := s.start("a")
-	s.until("published", s.published(here))
+	s.waitFor("published", s.published(siteIP))
 	url := s.listen(a)
 	state := func() any {
-		return dig(parsed(t, url+"/raw"), "record_state")
+		return valueAt(parsed(t, url+"/raw"), "record_state")
 	}
-	s.until("not in sync", func() bool { return dig(state(), "in_sync") == false })
+	s.waitFor("not in sync", func() bool { return valueAt(state(), "in_sync") == false })
 	want := map[string]any{
 		"in_sync":     false,
-		"record_data": map[string]any{"rrset_name": "home.example.org", "rrset_type": "A", "rrset_ttl": 300.0, "rrset_values": []any{there}},
-		"names":       []any{map[string]any{"name": "home.example.org", "name_server": server, "in_sync": false, "addresses": []any{there}}},
+		"record_data": map[string]any{"rrset_name": "home.example.org", "rrset_type": "A", "rrset_ttl": 300.0, "rrset_values": []any{otherIP}},
+		"names":       []any{map[string]any{"name": "home.example.org", "name_server": server, "in_sync": false, "addresses": []any{otherIP}}},
 	}
 	if diff := cmp.Diff(want, state()); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
 	if body := a.body("/"); !strings.Contains(body, "home.example.org") || !strings.Contains(body, "not in sync") {
-		t.Error("the page does not show it")
+		t.Error("the page does not show that the record is out of sync")
 	}
-	address.Store(here)
-	s.until("in sync", func() bool { return dig(state(), "in_sync") == true })
+	address.Store(siteIP)
+	s.waitFor("in sync", func() bool { return valueAt(state(), "in_sync") == true })
 }
 
 func TestWrongRecordSettings(t *testing.T) {

@@ -54,8 +54,8 @@ func sendRequest(t *testing.T, method, url string) (int, http.Header, string) {
 func TestEndpointsAndMethods(t *testing.T) {
 	s := newSite(t)
 	a := s.start("a")
-	s.until("published", s.published(here))
-	s.until("ready", func() bool { code, _ := a.get("/readyz"); return code == http.StatusOK })
+	s.waitFor("published", s.published(siteIP))
+	s.waitFor("ready", func() bool { code, _ := a.get("/readyz"); return code == http.StatusOK })
 	url := s.listen(a)
 	for path, content := range map[string]string{
 		"/": "text/html; charset=utf-8", "/raw": "application/json", "/metrics": "text/plain", "/healthz": "text/plain", "/readyz": "text/plain",
@@ -92,7 +92,7 @@ func TestEndpointsAndMethods(t *testing.T) {
 func TestLabelsOfRequests(t *testing.T) {
 	s := newSite(t)
 	a := s.start("a")
-	s.until("published", s.published(here))
+	s.waitFor("published", s.published(siteIP))
 	url := s.listen(a)
 	for _, request := range []string{
 		"GET /raw", "GET /raw", "HEAD /raw", "POST /raw", "BREW /", "GET /a", "GET /b/c?d", "GET //raw", "DELETE /healthzz",
@@ -131,13 +131,13 @@ func TestLabelsOfRequests(t *testing.T) {
 // Clients of ESDDNS's /raw find the same keys with the same types, before and after the first detection.
 func TestRawIsCompatibleWithESDDNS(t *testing.T) {
 	s := newSite(t)
-	for _, o := range s.operators {
+	for _, o := range s.providers {
 		o.AnswerHTTP(func(w http.ResponseWriter, _ *http.Request) { http.Error(w, "", http.StatusInternalServerError) })
 	}
 	a := s.start("a")
 	url := s.listen(a)
 	raw := func() map[string]any { return parsed(t, url+"/raw") }
-	s.until("claimed", func() bool { return dig(raw(), "wan_ip_state", "status") == "Holding" })
+	s.waitFor("claimed", func() bool { return valueAt(raw(), "wan_ip_state", "status") == "Holding" })
 	before := raw()
 	want := map[string]any{"usable": false, "IP": nil, "status": "Holding", "age_seconds": nil, "confirmed_at": nil,
 		"problem": "no IPv4 address has been agreed on yet (Holding)"}
@@ -150,15 +150,15 @@ func TestRawIsCompatibleWithESDDNS(t *testing.T) {
 	if date, has := before["poll_date"]; !has || date != nil {
 		t.Errorf("poll_date %v", date)
 	}
-	s.say(here)
-	s.until("known", func() bool { return dig(raw(), "wan_ip_state", "usable") == true })
+	s.reportAddress(siteIP)
+	s.waitFor("known", func() bool { return valueAt(raw(), "wan_ip_state", "usable") == true })
 	after := raw()
-	date := dig(after, "poll_date")
-	if dig(after, "wan_ip_state", "IP") != here || date == nil || date != dig(after, "wan_ip_state", "confirmed_at") {
+	date := valueAt(after, "poll_date")
+	if valueAt(after, "wan_ip_state", "IP") != siteIP || date == nil || date != valueAt(after, "wan_ip_state", "confirmed_at") {
 		t.Errorf("after: %v", after)
 	}
-	if age, ok := dig(after, "wan_ip_state", "age_seconds").(float64); !ok || age < 0 {
-		t.Errorf("age %v", dig(after, "wan_ip_state", "age_seconds"))
+	if age, ok := valueAt(after, "wan_ip_state", "age_seconds").(float64); !ok || age < 0 {
+		t.Errorf("age %v", valueAt(after, "wan_ip_state", "age_seconds"))
 	}
 	if v6, ok := after["ipv6_state"].(map[string]any); !ok || v6["usable"] != false || v6["status"] != "" {
 		t.Errorf("IPv6, which is not managed: %v", after["ipv6_state"])

@@ -10,16 +10,16 @@ import (
 func TestPageOfEveryReplica(t *testing.T) {
 	s := newSite(t)
 	a, b := s.start("a"), s.start("b")
-	s.until("published", s.published(here))
-	s.operators[2].AnswerHTTP(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, `<script>alert(1)</script>`) })
-	s.say(there, 4, 5)
+	s.waitFor("published", s.published(siteIP))
+	s.providers[2].AnswerHTTP(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, `<script>alert(1)</script>`) })
+	s.reportAddress(otherIP, 4, 5)
 	for _, r := range []*replica{a, b} {
-		s.until("the address", func() bool { return strings.Contains(r.body("/"), `<p class="addr">`+here) })
+		s.waitFor("the address", func() bool { return strings.Contains(r.body("/"), `<p class="addr">`+siteIP) })
 		code, body := r.get("/")
 		if code != http.StatusOK || strings.Contains(body, "<script") {
 			t.Errorf("%d:\n%s", code, body)
 		}
-		for i := range s.operators {
+		for i := range s.providers {
 			if !strings.Contains(body, fmt.Sprintf(`class="name">op%d</th>`, i)) {
 				t.Errorf("op%d is not shown", i)
 			}
@@ -29,6 +29,6 @@ func TestPageOfEveryReplica(t *testing.T) {
 	if b.leading() {
 		leader = b
 	}
-	s.until("the source with another address", func() bool { return strings.Contains(leader.body("/"), `<code class="c-other">`+there) })
-	s.until("the source without an address", func() bool { return strings.Contains(leader.body("/"), `<code class="c-bad">not-address`) })
+	s.waitFor("the source with another address", func() bool { return strings.Contains(leader.body("/"), `<code class="c-other">`+otherIP) })
+	s.waitFor("the source without an address", func() bool { return strings.Contains(leader.body("/"), `<code class="c-bad">not-address`) })
 }
