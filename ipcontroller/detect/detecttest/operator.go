@@ -11,6 +11,8 @@ import (
 	"net/netip"
 	"sync"
 	"time"
+
+	"github.com/spokedns/spokedns/internal/sleep"
 )
 
 // Operator is a fake address provider with one service of each kind. All of them report the address that Say has set, to every client:
@@ -34,7 +36,7 @@ type Operator struct {
 	server    *http.Server
 	serving   sync.WaitGroup
 	done      context.Context //nolint:containedctx // ends when the servers are closed
-	shut      context.CancelFunc
+	cancel    context.CancelFunc
 }
 
 // Start starts the services on free ports of host, which is an address of this machine.
@@ -48,7 +50,7 @@ func Start(ca *CA, host string) (*Operator, error) {
 		return nil, err
 	}
 	o := &Operator{}
-	o.done, o.shut = context.WithCancel(context.Background())
+	o.done, o.cancel = context.WithCancel(context.Background())
 	var lc net.ListenConfig
 	at := net.JoinHostPort(host, "0")
 	var errs [4]error
@@ -70,7 +72,7 @@ func Start(ca *CA, host string) (*Operator, error) {
 
 // Close stops the services.
 func (o *Operator) Close() {
-	o.shut()
+	o.cancel()
 	o.server.Close()
 	o.dot.Close()
 	o.dns.Close()
@@ -80,26 +82,26 @@ func (o *Operator) Close() {
 
 // Say sets the address that is reported, and removes all simulated errors.
 func (o *Operator) Say(a netip.Addr) {
-	o.set(func() { o.addr, o.http, o.packets, o.delay = a, nil, nil, 0 })
+	o.locked(func() { o.addr, o.http, o.packets, o.delay = a, nil, nil, 0 })
 }
 
 // Delay sets a delay before each response.
-func (o *Operator) Delay(d time.Duration) { o.set(func() { o.delay = d }) }
+func (o *Operator) Delay(d time.Duration) { o.locked(func() { o.delay = d }) }
 
 // AnswerHTTP replaces the responses to HTTPS requests.
-func (o *Operator) AnswerHTTP(h http.HandlerFunc) { o.set(func() { o.http = h }) }
+func (o *Operator) AnswerHTTP(h http.HandlerFunc) { o.locked(func() { o.http = h }) }
 
 // AnswerPackets replaces the responses over DNS (UDP and TLS) and STUN by any number of packets.
-func (o *Operator) AnswerPackets(f func(reply []byte) [][]byte) { o.set(func() { o.packets = f }) }
+func (o *Operator) AnswerPackets(f func(reply []byte) [][]byte) { o.locked(func() { o.packets = f }) }
 
 // Asked returns the number of received queries.
 func (o *Operator) Asked() (n int) {
-	o.set(func() { n = o.asked })
+	o.locked(func() { n = o.asked })
 	return n
 }
 
-// set changes what it does.
-func (o *Operator) set(change func()) {
+// locked calls change while it holds the mutex.
+func (o *Operator) locked(change func()) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	change()
@@ -120,11 +122,8 @@ func (o *Operator) STUN() string { return o.stun.LocalAddr().String() }
 // query counts a query, waits for the delay, and returns the current settings.
 func (o *Operator) query() (netip.Addr, http.HandlerFunc, func([]byte) [][]byte) {
 	var delay time.Duration
-	o.set(func() { o.asked++; delay = o.delay })
-	select {
-	case <-time.After(delay):
-	case <-o.done.Done():
-	}
+	o.locked(func() { o.asked++; delay = o.delay })
+	_ = sleep.For(o.done, delay)
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return o.addr, o.http, o.packets
@@ -148,7 +147,7 @@ func (o *Operator) serveHTTP(w http.ResponseWriter, r *http.Request) {
 			return
 		}
 		w.Header().Set("Content-Type", "application/dns-message")
-		w.Write(reply) //nolint:errcheck // a client that went away
+		w.Write(reply) //nolint:errcheck // the client has disconnected
 	default:
 		fmt.Fprintln(w, addr)
 	}

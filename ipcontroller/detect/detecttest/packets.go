@@ -56,7 +56,7 @@ func (o *Operator) serveDoT() {
 				return
 			}
 			for _, p := range o.replies(query, o.answerDNS) {
-				conn.Write(append(binary.BigEndian.AppendUint16(nil, uint16(len(p))), p...)) //nolint:errcheck // a client that went away
+				conn.Write(append(binary.BigEndian.AppendUint16(nil, uint16(len(p))), p...)) //nolint:errcheck // the client has disconnected
 			}
 		})
 	}

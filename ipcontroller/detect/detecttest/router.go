@@ -58,22 +58,22 @@ func (r *Router) Close() {
 }
 
 // Say sets the external address. 0.0.0.0 means none.
-func (r *Router) Say(a netip.Addr) { r.set(func() { r.addr, r.http, r.pcpCode = a, nil, 0 }) }
+func (r *Router) Say(a netip.Addr) { r.locked(func() { r.addr, r.http, r.pcpCode = a, nil, 0 }) }
 
 // PCPOnly makes the router respond to NAT-PMP like a server that supports only PCP (RFC 6887, appendix A), and to PCP with a result code.
-func (r *Router) PCPOnly(code byte) { r.set(func() { r.pcpOnly, r.pcpCode = true, code }) }
+func (r *Router) PCPOnly(code byte) { r.locked(func() { r.pcpOnly, r.pcpCode = true, code }) }
 
 // AnswerHTTP replaces the responses to UPnP requests.
-func (r *Router) AnswerHTTP(h http.HandlerFunc) { r.set(func() { r.http = h }) }
+func (r *Router) AnswerHTTP(h http.HandlerFunc) { r.locked(func() { r.http = h }) }
 
 // Mappings returns the number of different PCP mappings that were requested.
 func (r *Router) Mappings() (n int) {
-	r.set(func() { n = len(r.nonces) })
+	r.locked(func() { n = len(r.nonces) })
 	return n
 }
 
-// set changes what it does.
-func (r *Router) set(change func()) {
+// locked calls change while it holds the mutex.
+func (r *Router) locked(change func()) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	change()
