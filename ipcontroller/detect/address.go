@@ -35,15 +35,11 @@ func excerpt(text string) string {
 
 // quote puts a text in quotes for logs, and replaces special and non-ASCII characters by dots.
 func quote(text string) string {
-	var b strings.Builder
-	b.WriteByte('"')
-	for i := range len(text) {
-		if c := text[i]; c < ' ' || c > '~' || c == '"' || c == '\\' {
-			b.WriteByte('.')
-			continue
+	b := []byte(text)
+	for i, c := range b {
+		if c < ' ' || c > '~' || c == '"' || c == '\\' {
+			b[i] = '.'
 		}
-		b.WriteByte(text[i])
 	}
-	b.WriteByte('"')
-	return b.String()
+	return `"` + string(b) + `"`
 }

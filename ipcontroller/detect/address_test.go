@@ -65,7 +65,7 @@ func TestParse(t *testing.T) {
 			t.Errorf("%q as %s: %v %v, want %q", tt.text, tt.family, a, err, tt.want)
 		}
 		if (err == nil) != a.IsValid() {
-			t.Errorf("%q as %s: both or neither: %v, %v", tt.text, tt.family, a, err)
+			t.Errorf("%q as %s: want either an address or an error: %v, %v", tt.text, tt.family, a, err)
 		}
 	}
 }
@@ -149,7 +149,7 @@ func FuzzReaders(f *testing.F) {
 		}
 		for _, r := range router {
 			if r.err == nil && (!r.a.Is4() || r.a.IsUnspecified()) {
-				t.Errorf("a router's %v of %q", r.a, b)
+				t.Errorf("accepted the router address %v from %q", r.a, b)
 			}
 		}
 	})

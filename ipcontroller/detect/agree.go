@@ -28,8 +28,8 @@ type Rules struct {
 	Need   int // number of providers that must agree
 }
 
-// rival is how many providers must report another address for a result to be ambiguous. A single one may be wrong.
-const rival = 2
+// minDissenters is how many providers must report another address for a result to be ambiguous. A single one may be wrong.
+const minDissenters = 2
 
 // Decision is the result of a round.
 type Decision struct {
@@ -65,7 +65,7 @@ func Agree(answers []Answer, previous netip.Addr, rules Rules) Decision {
 	}
 	d.Asked = len(asked)
 	tallies := count(named)
-	var lead, other tally // the leading address, and of the others the one that most providers reported
+	var lead, other tally // the leading address, and the most reported other address
 	for i, t := range tallies {
 		if i == 0 {
 			lead = t
@@ -78,7 +78,7 @@ func Agree(answers []Answer, previous netip.Addr, rules Rules) Decision {
 	switch {
 	case len(tallies) == 0:
 		d.Reason = fmt.Sprintf("none of %d providers reported an address", d.Asked)
-	case other.named >= rival:
+	case other.named >= minDissenters:
 		d.Status = Ambiguous
 		d.Reason = fmt.Sprintf("%d of %d providers report %s, but %d report %s", lead.named, d.Asked, lead.addr, other.named, other.addr)
 	case lead.votes < rules.Need:

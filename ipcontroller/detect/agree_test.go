@@ -18,7 +18,7 @@ import (
 // answer returns the answer of a source in the form "provider/name=address". "-" means no address. A name that begins with "router" is a
 // router.
 func answer(text string) detect.Answer {
-	who, said, _ := strings.Cut(text, "=")
+	who, reported, _ := strings.Cut(text, "=")
 	op, name, named := strings.Cut(who, "/")
 	if !named {
 		name = op
@@ -27,11 +27,11 @@ func answer(text string) detect.Answer {
 	if strings.HasPrefix(name, "router") {
 		a.Source.Via = detect.ViaRouter
 	}
-	if said == "-" {
+	if reported == "-" {
 		a.Err = &detect.Error{Kind: detect.NoAnswer}
 		return a
 	}
-	a.Addr = addr(said)
+	a.Addr = addr(reported)
 	return a
 }
 
@@ -66,17 +66,17 @@ func TestAgree(t *testing.T) {
 		{"too few", "a=A b=A c=- d=- e=-", 3,
 			want{detect.Holding, old, []string{"a", "b"}, nil, []string{"c", "d", "e"}, 2, 5,
 				"2 of 5 providers agree on " + A + ", and 3 are needed"}},
-		{"none", "a=- b=- c=- d=- e=-", 3,
+		{"no answers", "a=- b=- c=- d=- e=-", 3,
 			want{detect.Holding, old, nil, nil, []string{"a", "b", "c", "d", "e"}, 0, 5, "none of 5 providers reported an address"}},
-		{"nobody asked", "", 3, want{detect.Holding, old, nil, nil, nil, 0, 0, "none of 0 providers reported an address"}},
+		{"no sources", "", 3, want{detect.Holding, old, nil, nil, nil, 0, 0, "none of 0 providers reported an address"}},
 		{"one dissents", "a=A b=A c=A d=A e=B", 3,
 			want{detect.Verified, A, []string{"a", "b", "c", "d"}, []string{"e"}, nil, 4, 5, "4 of 5 providers agree on " + A}},
-		{"two dissent, each in their way", "a=A b=A c=A d=B e=C", 3,
+		{"two dissent, with different addresses", "a=A b=A c=A d=B e=C", 3,
 			want{detect.Verified, A, []string{"a", "b", "c"}, []string{"d", "e"}, nil, 3, 5, "3 of 5 providers agree on " + A}},
-		{"a rival with two votes", "a=A b=A c=A d=B e=B", 3,
+		{"another address has two votes", "a=A b=A c=A d=B e=B", 3,
 			want{detect.Ambiguous, old, []string{"a", "b", "c"}, []string{"d", "e"}, nil, 3, 5,
 				"3 of 5 providers report " + A + ", but 2 report " + B}},
-		{"a rival, and nobody has enough", "a=A b=A c=B d=B e=-", 3,
+		{"two addresses without a quorum", "a=A b=A c=B d=B e=-", 3,
 			want{detect.Ambiguous, old, []string{"a", "b"}, []string{"c", "d"}, []string{"e"}, 2, 5,
 				"2 of 5 providers report " + A + ", but 2 report " + B}},
 		{"all differ", "a=A b=B c=C d=- e=-", 3,
@@ -87,19 +87,19 @@ func TestAgree(t *testing.T) {
 				"1 of 2 providers agree on " + A + ", and 3 are needed"}},
 		{"one source of a provider is enough for its vote", "a/a1=A a/a2=- b=A c=A", 3,
 			want{detect.Verified, A, []string{"a1", "b", "c"}, nil, []string{"a2"}, 3, 3, "3 of 3 providers agree on " + A}},
-		{"a provider that contradicts itself has none", "a/a1=A a/a2=B b=A c=A d=-", 3,
+		{"a provider that contradicts itself has no vote", "a/a1=A a/a2=B b=A c=A d=-", 3,
 			want{detect.Holding, old, []string{"b", "c"}, []string{"a1", "a2"}, []string{"d"}, 2, 4,
 				"2 of 4 providers agree on " + A + ", and 3 are needed"}},
-		{"but counts as an opponent", "a/a1=A a/a2=B b=A c=A d=A e=B", 3,
+		{"a provider that contradicts itself counts as a dissenter", "a/a1=A a/a2=B b=A c=A d=A e=B", 3,
 			want{detect.Ambiguous, old, []string{"b", "c", "d"}, []string{"a1", "a2", "e"}, nil, 3, 5,
 				"4 of 5 providers report " + A + ", but 2 report " + B}},
 		{"a router has no vote", "a=A b=A r/router=A", 3,
 			want{detect.Holding, old, []string{"a", "b"}, nil, nil, 2, 2, "2 of 2 providers agree on " + A + ", and 3 are needed"}},
-		{"nor a veto", "a=A b=A c=A r/router1=B s/router2=B", 3,
+		{"routers cannot prevent a quorum", "a=A b=A c=A r/router1=B s/router2=B", 3,
 			want{detect.Verified, A, []string{"a", "b", "c"}, nil, nil, 3, 3, "3 of 3 providers agree on " + A}},
 		{"two of three", "a=A b=A c=B", 2,
 			want{detect.Verified, A, []string{"a", "b"}, []string{"c"}, nil, 2, 3, "2 of 3 providers agree on " + A}},
-		{"addresses that cannot be", "a=10.0.0.1 b=10.0.0.1 c=10.0.0.1 d=2606:4700::1 e=2606:4700::1", 2,
+		{"invalid addresses", "a=10.0.0.1 b=10.0.0.1 c=10.0.0.1 d=2606:4700::1 e=2606:4700::1", 2,
 			want{detect.Holding, old, nil, nil, []string{"a", "b", "c", "d", "e"}, 0, 5, "none of 5 providers reported an address"}},
 	} {
 		var answers []detect.Answer
@@ -117,24 +117,24 @@ func TestAgree(t *testing.T) {
 		slices.Reverse(answers)
 		again := detect.Agree(answers, addr(old), detect.Rules{Family: detect.IPv4, Need: tt.need})
 		if diff := cmp.Diff(d, again, cmpopts.EquateComparable(netip.Addr{})); diff != "" {
-			t.Errorf("%s: the order counts:\n%s", tt.name, diff)
+			t.Errorf("%s: the result depends on the order:\n%s", tt.name, diff)
 		}
 	}
 }
 
 // The test covers all 3,125 combinations of five providers that report the right address, one of three wrong ones, or none. With up to
 // two wrong providers, no wrong address is verified. Two that report the same wrong address can only prevent a quorum.
-func TestNoLieOfTwoInFiveIsBelieved(t *testing.T) {
-	said := []string{here4, "8.26.56.26", "8.26.56.27", "10.0.0.1", "-"}
+func TestTwoOfFiveProvidersCannotVerifyAWrongAddress(t *testing.T) {
+	reported := []string{siteIPv4, "8.26.56.26", "8.26.56.27", "10.0.0.1", "-"}
 	rounds, verified := 0, 0
 	for code := range 3125 {
 		var answers []detect.Answer
 		count := map[string]int{}
 		for i, c := 0, code; i < 5; i, c = i+1, c/5 {
-			count[said[c%5]]++
-			answers = append(answers, answer(fmt.Sprintf("op%d=%s", i, said[c%5])))
+			count[reported[c%5]]++
+			answers = append(answers, answer(fmt.Sprintf("op%d=%s", i, reported[c%5])))
 		}
-		if liars := 5 - count[here4] - count["-"]; liars > 2 {
+		if wrongProviders := 5 - count[siteIPv4] - count["-"]; wrongProviders > 2 {
 			continue
 		}
 		rounds++
@@ -142,15 +142,15 @@ func TestNoLieOfTwoInFiveIsBelieved(t *testing.T) {
 		d := detect.Agree(answers, previous, detect.Rules{Family: detect.IPv4, Need: 3})
 		want := detect.Verified
 		switch {
-		case count[said[1]] == 2 || count[said[2]] == 2:
+		case count[reported[1]] == 2 || count[reported[2]] == 2:
 			want = detect.Holding
-			if count[here4] >= 2 {
+			if count[siteIPv4] >= 2 {
 				want = detect.Ambiguous
 			}
-		case count[here4] < 3:
+		case count[siteIPv4] < 3:
 			want = detect.Holding
 		}
-		if d.Status != want || (d.Status == detect.Verified && d.Addr != addr(here4)) || (d.Status != detect.Verified && d.Addr != previous) {
+		if d.Status != want || (d.Status == detect.Verified && d.Addr != addr(siteIPv4)) || (d.Status != detect.Verified && d.Addr != previous) {
 			t.Fatalf("%v: %s %v, want %s", count, d.Status, d.Addr, want)
 		}
 		if d.Status == detect.Verified {
@@ -165,18 +165,18 @@ func TestNoLieOfTwoInFiveIsBelieved(t *testing.T) {
 // With any number of providers and sources, a wrong address is not verified if fewer providers report it than must agree.
 func TestAgreeProperties(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		operators := rapid.IntRange(1, 9).Draw(t, "providers")
+		providers := rapid.IntRange(1, 9).Draw(t, "providers")
 		need := rapid.IntRange(1, 6).Draw(t, "need")
-		liars := rapid.IntRange(0, need-1).Draw(t, "liars")
-		lies := []string{"8.26.56.26", "8.26.56.27", "8.26.56.28", "127.0.0.1", "2606:4700::1111", "-"}
+		wrongProviders := rapid.IntRange(0, need-1).Draw(t, "liars")
+		wrongAnswers := []string{"8.26.56.26", "8.26.56.27", "8.26.56.28", "127.0.0.1", "2606:4700::1111", "-"}
 		var answers []detect.Answer
-		for i := range operators {
+		for i := range providers {
 			for j := range rapid.IntRange(1, 3).Draw(t, "sources") {
-				says := rapid.SampledFrom([]string{here4, "-"}).Draw(t, "honest")
-				if i < liars {
-					says = rapid.SampledFrom(append(lies, here4)).Draw(t, "lie")
+				reported := rapid.SampledFrom([]string{siteIPv4, "-"}).Draw(t, "honest")
+				if i < wrongProviders {
+					reported = rapid.SampledFrom(append(wrongAnswers, siteIPv4)).Draw(t, "answer wrongly")
 				}
-				answers = append(answers, answer(fmt.Sprintf("op%d/s%d.%d=%s", i, i, j, says)))
+				answers = append(answers, answer(fmt.Sprintf("op%d/s%d.%d=%s", i, i, j, reported)))
 			}
 		}
 		var previous netip.Addr
@@ -185,8 +185,8 @@ func TestAgreeProperties(t *testing.T) {
 		}
 		rules := detect.Rules{Family: detect.IPv4, Need: need}
 		d := detect.Agree(answers, previous, rules)
-		if d.Status == detect.Verified && d.Addr != addr(here4) {
-			t.Fatalf("believed %v", d.Addr)
+		if d.Status == detect.Verified && d.Addr != addr(siteIPv4) {
+			t.Fatalf("the wrong address %v was verified", d.Addr)
 		}
 		if d.Status != detect.Verified && d.Addr != previous {
 			t.Fatalf("%s with %v instead of %v", d.Status, d.Addr, previous)
@@ -199,12 +199,12 @@ func TestAgreeProperties(t *testing.T) {
 		}
 		shuffled := rapid.Permutation(answers).Draw(t, "order")
 		if again := detect.Agree(shuffled, previous, rules); !cmp.Equal(d, again, cmpopts.EquateComparable(netip.Addr{})) {
-			t.Fatalf("the order counts: %+v, %+v", d, again)
+			t.Fatalf("the result depends on the order: %+v, %+v", d, again)
 		}
 		// More answers from the same provider do not change the votes.
 		again := detect.Agree(append(answers, answers...), previous, rules)
 		if again.Status != d.Status || again.Agreed != d.Agreed || again.Addr != d.Addr {
-			t.Fatalf("repetition counts: %+v, %+v", d, again)
+			t.Fatalf("repeated answers change the result: %+v, %+v", d, again)
 		}
 	})
 }
@@ -212,7 +212,7 @@ func TestAgreeProperties(t *testing.T) {
 func TestAnErrorIsNoVoteEvenWithAnAddress(t *testing.T) {
 	var answers []detect.Answer
 	for i := range 5 {
-		a := answer(fmt.Sprintf("op%d=%s", i, here4))
+		a := answer(fmt.Sprintf("op%d=%s", i, siteIPv4))
 		a.Err = errors.New("of another type")
 		answers = append(answers, a)
 	}

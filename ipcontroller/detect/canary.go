@@ -5,12 +5,14 @@ import (
 	"errors"
 	"slices"
 	"time"
+
+	"github.com/spokedns/spokedns/internal/sleep"
 )
 
 const (
 	nextCanaryIn = time.Second // until another source is queried after a canary without an answer
-	mostMissed   = 5           // consecutive canaries without an answer, after which a round starts
-	lameAfter    = 3           // consecutive failed lookups, after which a source is no canary until it answers in a round
+	maxMissed    = 5           // consecutive canaries without an answer, after which a round starts
+	maxFailures  = 3           // consecutive failed lookups, after which a source is not used as a canary until it answers in a round
 )
 
 // nextCanaryTime returns when the next canary is due, or zero if the address is configured.
@@ -31,7 +33,7 @@ func (w *watch) nextCanaryTime(now time.Time) time.Time {
 func (s *source) fit(now time.Time) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.breaker.open(now) == 0 && !s.differs && s.failed < lameAfter
+	return s.breaker.open(now) == 0 && !s.differs && s.failed < maxFailures
 }
 
 // paused reports whether a source must not be queried now.
@@ -46,7 +48,7 @@ func (s *source) paused(now time.Time) bool {
 func (w *watch) sendCanary(ctx context.Context) {
 	now := time.Now()
 	verified := w.published.Status == Verified
-	if verified && w.routerVouches(now) {
+	if verified && w.routerConfirms(now) {
 		w.confirm(w.routerAnswer)
 		return
 	}
@@ -75,7 +77,7 @@ func (w *watch) sendCanary(ctx context.Context) {
 		w.budget.refund(now)
 		w.nextCanary = w.nextCanaryTime(a.At)
 	default:
-		if w.missed++; w.missed >= min(mostMissed, len(w.sources)) {
+		if w.missed++; w.missed >= min(maxMissed, len(w.sources)) {
 			w.missed = 0
 			w.roundNow()
 			return
@@ -121,8 +123,8 @@ func (w *watch) pick(now time.Time) *source {
 	return nil
 }
 
-// routerVouches reports whether the latest answer of the router is recent and has the published address.
-func (w *watch) routerVouches(now time.Time) bool {
+// routerConfirms reports whether the latest answer of the router is recent and has the published address.
+func (w *watch) routerConfirms(now time.Time) bool {
 	return w.routerAnswer.Addr == w.state.Current && now.Sub(w.routerAnswer.At) <= 3*w.plan.RouterEvery
 }
 
@@ -152,12 +154,7 @@ func (w *watch) interruptible(action func(context.Context)) func(context.Context
 		before, wait, moved := w.routerAddr, time.Until(w.nextRouter), make(chan Answer, 1)
 		go func() {
 			defer close(moved)
-			for ; ; wait = w.plan.RouterEvery {
-				select {
-				case <-ctx.Done():
-					return
-				case <-time.After(wait):
-				}
+			for ; sleep.For(ctx, wait) == nil; wait = w.plan.RouterEvery {
 				if a := w.lookUpRouter(ctx); a.Err == nil && a.Addr != before {
 					moved <- a
 					cancel()

@@ -53,18 +53,18 @@ func fetch(c *http.Client, req *http.Request, limit int64) (string, http.Header,
 	req.Header.Set("Cache-Control", "no-cache")
 	resp, err := c.Do(req)
 	if err != nil {
-		return "", nil, lateOr(req.Context(), err)
+		return "", nil, lookupError(req.Context(), err)
 	}
 	defer resp.Body.Close()
 	if err := req.Context().Err(); err != nil {
-		return "", nil, lateOr(req.Context(), err) // a response after the context has ended is not valid
+		return "", nil, lookupError(req.Context(), err) // a response after the context has ended is not valid
 	}
 	if resp.StatusCode != http.StatusOK {
 		return "", nil, refusal(resp, time.Now())
 	}
 	body, err := io.ReadAll(io.LimitReader(resp.Body, limit+1))
 	if err != nil {
-		return "", nil, lateOr(req.Context(), err)
+		return "", nil, lookupError(req.Context(), err)
 	}
 	if int64(len(body)) > limit {
 		return "", nil, fail(NotAddress, "the body is longer than %d bytes", limit)
@@ -90,10 +90,10 @@ func refusal(resp *http.Response, now time.Time) error {
 // retryAfter parses the Retry-After header (RFC 9110, section 10.2.3), which contains seconds or a date.
 func retryAfter(header string, now time.Time) (time.Duration, bool) {
 	if s, err := strconv.ParseInt(header, 10, 64); err == nil && s >= 0 {
-		return time.Duration(min(s, int64(longestBreak/time.Second))) * time.Second, true
+		return time.Duration(min(s, int64(longestPause/time.Second))) * time.Second, true
 	}
 	if at, err := http.ParseTime(header); err == nil {
-		return min(max(at.Sub(now), 0), longestBreak), true
+		return min(max(at.Sub(now), 0), longestPause), true
 	}
 	return 0, false
 }

@@ -55,11 +55,11 @@ type Cluster interface {
 	NodeAddresses(ctx context.Context) ([]netip.Addr, error)
 }
 
-// wrong collects invalid settings.
-type wrong []error
+// settingErrors collects invalid settings.
+type settingErrors []error
 
 // add adds an error with the field, its value and what would be valid.
-func (w *wrong) add(field, value, want string) {
+func (w *settingErrors) add(field, value, want string) {
 	if value == "" {
 		*w = append(*w, fmt.Errorf("%s: %s", field, want))
 		return

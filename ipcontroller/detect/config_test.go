@@ -25,14 +25,14 @@ func (cluster) ServiceAddresses(_ context.Context, namespace, name string) ([]ne
 	if namespace != "ingress" || name != "gateway" {
 		return nil, os.ErrNotExist
 	}
-	return []netip.Addr{addr(here4), addr(here6)}, nil
+	return []netip.Addr{addr(siteIPv4), addr(siteIPv6)}, nil
 }
 
 func (cluster) NodeAddresses(context.Context) ([]netip.Addr, error) {
-	return []netip.Addr{addr("10.0.0.1"), addr(there4)}, nil
+	return []netip.Addr{addr("10.0.0.1"), addr(otherIPv4)}, nil
 }
 
-func TestTheDefaultsAskFiveOperators(t *testing.T) {
+func TestDefaultsUseFiveProviders(t *testing.T) {
 	var c detect.Config
 	c.IPv6.Mode = detect.ModeEcho
 	plans, err := c.Plans(nil)
@@ -41,15 +41,15 @@ func TestTheDefaultsAskFiveOperators(t *testing.T) {
 	}
 	for i, family := range []detect.Family{detect.IPv4, detect.IPv6} {
 		p := plans[i]
-		operators := map[string]bool{}
+		providers := map[string]bool{}
 		vias := map[detect.Via]bool{}
 		for _, s := range p.Sources {
-			operators[s.Identity().Operator] = true
+			providers[s.Identity().Operator] = true
 			vias[s.Identity().Via] = true
 		}
 		want := map[string]bool{"cloudflare": true, "google": true, "cisco": true, "amazon": true, "ipify": true}
-		if p.Family != family || !cmp.Equal(operators, want) || len(p.Sources) != 5 || len(vias) != 3 {
-			t.Errorf("%s: %v", family, operators)
+		if p.Family != family || !cmp.Equal(providers, want) || len(p.Sources) != 5 || len(vias) != 3 {
+			t.Errorf("%s: %v", family, providers)
 		}
 		if p.Need != 3 || p.Rounds != 2 || p.Canary != 30*time.Second || p.Audit != 15*time.Minute ||
 			p.PerOperator != 28 || p.Router != nil || p.Static {
@@ -92,10 +92,10 @@ ipv6: {mode: %6}
 		v4, v6 string
 		want   []string // the addresses; "" for an error
 	}{
-		{"static, address: " + here4, "static, address: '" + here6 + "'", []string{here4, here6}},
-		{"service, service: ingress/gateway", "service, service: ingress/gateway", []string{here4, here6}},
+		{"static, address: " + siteIPv4, "static, address: '" + siteIPv6 + "'", []string{siteIPv4, siteIPv6}},
+		{"service, service: ingress/gateway", "service, service: ingress/gateway", []string{siteIPv4, siteIPv6}},
 		{"service, service: ingress/other", "off", []string{""}},
-		{"node", "off", []string{there4}},
+		{"node", "off", []string{otherIPv4}},
 		{"interface, interface: lo", "interface, interface: lo, within: '2000::/3'", []string{"", ""}},
 		{"off", "prefix, interface: lo, hostID: '::53'", []string{""}},
 	} {
@@ -119,7 +119,7 @@ ipv6: {mode: %6}
 	var c detect.Config
 	c.IPv4.Mode = detect.ModeNode
 	if _, err := c.Plans(nil); err == nil {
-		t.Error("a mode that asks the cluster came without one")
+		t.Error("mode node was accepted without a cluster")
 	}
 }
 
@@ -143,7 +143,7 @@ func TestValidate(t *testing.T) {
 		{`ipv4.mode: "prefix": must`, v4(detect.FamilyConfig{Mode: "prefix", HostID: "::1"})},
 		{`ipv4.address: must`, v4(detect.FamilyConfig{Mode: "static"})},
 		{`ipv4.address: "10.0.0.1": must`, v4(detect.FamilyConfig{Mode: "static", Address: "10.0.0.1"})},
-		{`ipv4.address: "` + here6 + `": must`, v4(detect.FamilyConfig{Mode: "static", Address: here6})},
+		{`ipv4.address: "` + siteIPv6 + `": must`, v4(detect.FamilyConfig{Mode: "static", Address: siteIPv6})},
 		{`ipv4.service: "gateway": must`, v4(detect.FamilyConfig{Mode: "service", Service: "gateway"})},
 		{`ipv4.interface: must`, v4(detect.FamilyConfig{Mode: "interface"})},
 		{`ipv4.within: "2000::/3": must`, v4(detect.FamilyConfig{Mode: "interface", Interface: "eth0", Within: "2000::/3"})},
@@ -153,10 +153,10 @@ func TestValidate(t *testing.T) {
 		{`ipv4.sources[0]: "https://x.example": must be PROVIDER=URL`, with("https://x.example")},
 		{`ipv4.sources[0]: "X=https://x.example": must have the name in lower case: x`, with("X=https://x.example")},
 		{`ipv4.sources[0]: "x=http://x.example": must be https`, with("x=http://x.example")},
-		{`ipv4.mode: must be static, because ipv4.address is set`, v4(detect.FamilyConfig{Address: here4})},
+		{`ipv4.mode: must be static, because ipv4.address is set`, v4(detect.FamilyConfig{Address: siteIPv4})},
 		{`ipv4.mode: must be service, because ipv4.service is set`, v4(detect.FamilyConfig{Service: "ingress/gateway"})},
 		{`ipv6.mode: must be echo, because ipv6.sources is set`, detect.Config{IPv6: detect.FamilyConfig{Sources: five}}},
-		{`ipv6.mode: must be static, because ipv6.address is set`, detect.Config{IPv6: detect.FamilyConfig{Address: here6}}},
+		{`ipv6.mode: must be static, because ipv6.address is set`, detect.Config{IPv6: detect.FamilyConfig{Address: siteIPv6}}},
 		{`ipv4.address: "8.8.8.8/24": must be the address alone, without /24`, v4(detect.FamilyConfig{Mode: "static", Address: "8.8.8.8/24"})},
 		{`router: "stun://stun.example": must be a router; a STUN server is a source`, detect.Config{Router: "stun://stun.example"}},
 		{`ipv4.sources[0]: "x=x.example": must have a URL`, with("x=x.example")},
@@ -198,7 +198,7 @@ func TestValidate(t *testing.T) {
 			t.Errorf("got %v, want %s…", err, tt.want)
 		}
 		if _, planned := tt.c.Plans(cluster{}); planned == nil {
-			t.Errorf("%s: a plan was made of it", tt.want)
+			t.Errorf("%s: Plans accepts the invalid configuration", tt.want)
 		}
 	}
 }
@@ -224,7 +224,7 @@ func TestEveryMistakeIsReported(t *testing.T) {
 	}
 }
 
-func TestTheFileOfAuthorities(t *testing.T) {
+func TestInvalidCAFileIsAnError(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "ca.pem")
 	c := detect.Config{CAFile: path}
 	if _, err := c.Plans(nil); err == nil || !strings.HasPrefix(err.Error(), "caFile: ") {
@@ -239,7 +239,7 @@ func TestTheFileOfAuthorities(t *testing.T) {
 }
 
 // Detection with real servers: a router and five providers of different kinds, of which any number report the same wrong address.
-func TestRealServersThatLie(t *testing.T) {
+func TestQuorumOfRealServersWithWrongAnswers(t *testing.T) {
 	ca, err := detecttest.NewCA()
 	if err != nil {
 		t.Fatal(err)
@@ -248,43 +248,45 @@ func TestRealServersThatLie(t *testing.T) {
 	if err := os.WriteFile(path, ca.PEM, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	r := router(t, here4)
-	var ops []*detecttest.Operator
+	r := router(t, siteIPv4)
+	var fakes []*detecttest.Operator
 	for range 5 {
 		o, err := detecttest.Start(ca, "127.0.0.1")
 		if err != nil {
 			t.Fatal(err)
 		}
 		t.Cleanup(o.Close)
-		ops = append(ops, o)
+		fakes = append(fakes, o)
 	}
 	c := detect.Config{CAFile: path, Confirm: 100 * time.Millisecond, Router: "natpmp://" + r.PortMap()}
 	c.IPv4.Sources = []string{
-		"a=" + strings.Replace(ops[0].URL(), "https", "trace+https", 1) + "/cdn-cgi/trace",
-		"b=" + ops[1].URL(),
-		"c=stun://" + ops[2].STUN(),
-		"d=dns+tls://" + ops[3].DoT() + "#myip.opendns.com",
-		"e=json+" + ops[4].URL() + "/json#client.address",
+		"a=" + strings.Replace(fakes[0].URL(), "https", "trace+https", 1) + "/cdn-cgi/trace",
+		"b=" + fakes[1].URL(),
+		"c=stun://" + fakes[2].STUN(),
+		"d=dns+tls://" + fakes[3].DoT() + "#myip.opendns.com",
+		"e=json+" + fakes[4].URL() + "/json#client.address",
 	}
 	plans, err := c.Plans(nil)
 	if err != nil {
 		t.Fatal(err)
 	}
-	for liars := range 6 {
+	for wrongProviders := range 6 {
 		for shift := range 5 {
-			for i, o := range ops {
-				o.Say(addr(here4))
-				if (i+shift)%5 < liars {
-					o.Say(addr(there4))
+			for i, o := range fakes {
+				o.Say(addr(siteIPv4))
+				if (i+shift)%5 < wrongProviders {
+					o.Say(addr(otherIPv4))
 				}
 			}
-			want := []detect.Status{detect.Verified, detect.Verified, detect.Ambiguous, detect.Ambiguous, detect.Verified, detect.Verified}[liars]
+			want := []detect.Status{
+				detect.Verified, detect.Verified, detect.Ambiguous, detect.Ambiguous, detect.Verified, detect.Verified,
+			}[wrongProviders]
 			got := detect.New(plans[0], nil).Settle(t.Context())
 			if got.Status != want {
-				t.Errorf("%d liars: %+v", liars, got)
+				t.Errorf("%d wrong providers: %+v", wrongProviders, got)
 			}
-			if liars <= 3 && got.Addr.IsValid() && got.Addr != addr(here4) {
-				t.Errorf("%d liars were believed: %v", liars, got.Addr)
+			if wrongProviders <= 3 && got.Addr.IsValid() && got.Addr != addr(siteIPv4) {
+				t.Errorf("the address of %d wrong providers was accepted: %v", wrongProviders, got.Addr)
 			}
 		}
 	}

@@ -12,21 +12,21 @@ import (
 )
 
 // Package wanip accepts every report of a day with many errors, and its State has the same address as the Detector.
-func TestReportsAreWhatTheContractTakes(t *testing.T) {
-	w, ops := newWorld(5)
+func TestPackageWanipAcceptsEveryReport(t *testing.T) {
+	w, fakes := newInternet(5)
 	w.failing = 0.05
-	ops[3].says = always(there4)
-	p := plan(ops)
+	fakes[3].respond = always(otherIPv4)
+	p := plan(fakes)
 	p.Router = w.router(always("100.64.1.1"))
 	run(t, w, p, detect.Start{}, func(*detect.Detector) {
 		time.Sleep(time.Hour)
-		w.cutOff(true)
+		w.setOffline(true)
 		time.Sleep(time.Hour)
-		w.cutOff(false)
+		w.setOffline(false)
 		w.set("5.9.10.11")
 		time.Sleep(30 * time.Minute)
 		w.mu.Lock()
-		w.failing = 0 // the last report is judged below
+		w.failing = 0 // the last report is checked below
 		w.mu.Unlock()
 		time.Sleep(30 * time.Minute)
 	})
@@ -40,7 +40,7 @@ func TestReportsAreWhatTheContractTakes(t *testing.T) {
 		}
 		f = next
 		if f.Addr != r.Addr || f.Status != r.Status {
-			t.Fatalf("%s: the contract keeps %v (%s), the report says %v (%s)", r.At, f.Addr, f.Status, r.Addr, r.Status)
+			t.Fatalf("%s: the Finding has %v (%s), but the report has %v (%s)", r.At, f.Addr, f.Status, r.Addr, r.Status)
 		}
 		if out.Quorum {
 			quorums++
@@ -54,21 +54,21 @@ func TestReportsAreWhatTheContractTakes(t *testing.T) {
 	}
 }
 
-func TestTheFallbackOfAReader(t *testing.T) {
+func TestFallbackRequiresAQuorum(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		_, ops := newWorld(5)
-		ask := detect.Fallback(detect.New(plan(ops), nil))
-		if a, err := ask(t.Context(), detect.IPv4); err != nil || a != addr(here4) {
+		_, fakes := newInternet(5)
+		ask := detect.Fallback(detect.New(plan(fakes), nil))
+		if a, err := ask(t.Context(), detect.IPv4); err != nil || a != addr(siteIPv4) {
 			t.Errorf("got %v, %v", a, err)
 		}
 		if a, err := ask(t.Context(), detect.IPv6); err == nil || a.IsValid() {
-			t.Errorf("a family nobody detects: %v, %v", a, err)
+			t.Errorf("a family without a Detector: %v, %v", a, err)
 		}
-		for _, f := range ops[:2] {
-			f.says = always(there4)
+		for _, f := range fakes[:2] {
+			f.respond = always(otherIPv4)
 		}
 		if a, err := ask(t.Context(), detect.IPv4); err == nil || a.IsValid() {
-			t.Errorf("two conspire: %v, %v", a, err)
+			t.Errorf("two providers report the same wrong address: %v, %v", a, err)
 		}
 	})
 }

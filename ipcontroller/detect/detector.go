@@ -7,6 +7,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/spokedns/spokedns/internal/sleep"
 )
 
 // Detector detects the address of one family. Only the leader calls Run, and only once. States and Settle are safe for concurrent use.
@@ -138,10 +140,10 @@ func (d *Detector) round(ctx context.Context, all []*source, known []Answer, hur
 	return answers
 }
 
-// settled reports whether the address is verified whatever the open answers are.
+// settled reports whether the address is verified regardless of the answers that are still outstanding.
 func (d *Detector) settled(answers []Answer, open int) bool {
 	decision := Agree(answers, netip.Addr{}, d.rules())
-	return decision.Status == Verified && len(decision.Dissenters)+open < rival
+	return decision.Status == Verified && len(decision.Dissenters)+open < minDissenters
 }
 
 func (d *Detector) rules() Rules { return Rules{Family: d.plan.Family, Need: d.plan.Need} }
@@ -170,13 +172,8 @@ func (d *Detector) Settle(ctx context.Context) (decision Decision) {
 			return d.fixed(answers)
 		}
 		c, decision = c.Next(Agree(answers, netip.Addr{}, d.rules()), d.plan.Rounds, routerAnswer(answers).Addr)
-		if !c.Waiting() {
-			return decision
-		}
-		select {
-		case <-time.After(d.plan.Confirm):
-		case <-ctx.Done():
-			return decision
+		if !c.Waiting() || sleep.For(ctx, d.plan.Confirm) != nil {
+			break
 		}
 	}
 	return decision

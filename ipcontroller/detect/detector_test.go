@@ -11,27 +11,27 @@ import (
 )
 
 func TestTheFirstAddressTakesTwoRounds(t *testing.T) {
-	w, ops := newWorld(5)
-	run(t, w, plan(ops), detect.Start{}, func(d *detect.Detector) {
+	w, fakes := newInternet(5)
+	run(t, w, plan(fakes), detect.Start{}, func(d *detect.Detector) {
 		time.Sleep(time.Second)
 		if r := w.last(); r.Status != detect.Holding || r.Addr.IsValid() || !r.Round || len(r.Answers) != 5 {
 			t.Errorf("after one round: %+v", r)
 		}
 		time.Sleep(5 * time.Second)
-		if r := w.last(); r.Status != detect.Verified || r.Addr != addr(here4) || !r.Changed || len(r.Voters) != 5 {
+		if r := w.last(); r.Status != detect.Verified || r.Addr != addr(siteIPv4) || !r.Changed || len(r.Voters) != 5 {
 			t.Errorf("after two rounds: %+v", r)
 		}
 		for _, s := range d.States() {
-			if s.Last.Addr != addr(here4) || s.Failed != 0 || s.Differs || !s.Suspended.IsZero() {
+			if s.Last.Addr != addr(siteIPv4) || s.Failed != 0 || s.Differs || !s.Suspended.IsZero() {
 				t.Errorf("state: %+v", s)
 			}
 		}
 	})
 }
 
-func TestWhatIsPublishedAlreadyIsConfirmedByOneRound(t *testing.T) {
-	w, ops := newWorld(5)
-	run(t, w, plan(ops), detect.Start{Addr: addr(here4), Inherited: true}, func(*detect.Detector) {
+func TestOneRoundConfirmsThePublishedAddress(t *testing.T) {
+	w, fakes := newInternet(5)
+	run(t, w, plan(fakes), detect.Start{Addr: addr(siteIPv4), Inherited: true}, func(*detect.Detector) {
 		time.Sleep(time.Second)
 		if r := w.last(); r.Status != detect.Verified || r.Changed {
 			t.Errorf("got %+v", r)
@@ -39,49 +39,49 @@ func TestWhatIsPublishedAlreadyIsConfirmedByOneRound(t *testing.T) {
 	})
 }
 
-func TestAnotherLeadersAddressTakesARoundMoreToChange(t *testing.T) {
-	w, ops := newWorld(5)
-	run(t, w, plan(ops), detect.Start{Addr: addr(there4), Inherited: true}, func(*detect.Detector) {
+func TestChangingAnInheritedAddressNeedsAnExtraRound(t *testing.T) {
+	w, fakes := newInternet(5)
+	run(t, w, plan(fakes), detect.Start{Addr: addr(otherIPv4), Inherited: true}, func(*detect.Detector) {
 		time.Sleep(7 * time.Second)
-		if r := w.last(); r.Addr != addr(there4) || r.Status != detect.Holding || len(w.since(time.Time{})) != 2 {
+		if r := w.last(); r.Addr != addr(otherIPv4) || r.Status != detect.Holding || len(w.since(time.Time{})) != 2 {
 			t.Errorf("after two rounds: %+v", r)
 		}
 		time.Sleep(3 * time.Second)
-		if r := w.last(); r.Addr != addr(here4) || r.Status != detect.Verified || r.Previous != addr(there4) {
+		if r := w.last(); r.Addr != addr(siteIPv4) || r.Status != detect.Verified || r.Previous != addr(otherIPv4) {
 			t.Errorf("after three rounds: %+v", r)
 		}
 	})
 }
 
-func TestAPublishedAddressThatCannotBeIsNotStartedWith(t *testing.T) {
-	w, ops := newWorld(5)
-	for _, f := range ops {
-		f.says = func() (netip.Addr, error) { return netip.Addr{}, &detect.Error{Kind: detect.NoAnswer} }
+func TestNoAddressIsReportedWithoutAnswers(t *testing.T) {
+	w, fakes := newInternet(5)
+	for _, f := range fakes {
+		f.respond = func() (netip.Addr, error) { return netip.Addr{}, &detect.Error{Kind: detect.NoAnswer} }
 	}
-	run(t, w, plan(ops), detect.Start{}, func(*detect.Detector) {
+	run(t, w, plan(fakes), detect.Start{}, func(*detect.Detector) {
 		time.Sleep(time.Minute)
 		if r := w.last(); r.Addr.IsValid() {
 			t.Errorf("got %+v", r)
 		}
 	})
-	d := detect.New(plan(ops), nil)
+	d := detect.New(plan(fakes), nil)
 	if got := d.Settle(t.Context()); got.Addr.IsValid() || got.Status != detect.Holding {
 		t.Errorf("settled on %+v", got)
 	}
 }
 
 // On a day without a change, on which every twentieth lookup fails, no hour exceeds the budget.
-func TestTheBudgetOfADay(t *testing.T) {
-	w, ops := newWorld(5)
+func TestQuietDayStaysWithinTheBudget(t *testing.T) {
+	w, fakes := newInternet(5)
 	w.everyNth = 20
-	run(t, w, plan(ops), detect.Start{Addr: addr(here4)}, func(*detect.Detector) { time.Sleep(24 * time.Hour) })
-	all := w.busiest("")
+	run(t, w, plan(fakes), detect.Start{Addr: addr(siteIPv4)}, func(*detect.Detector) { time.Sleep(24 * time.Hour) })
+	all := w.hourlyPeak("")
 	t.Logf("%d queries in a day, at most %d in an hour", w.asked("", time.Time{}), all)
 	if all > 140 {
 		t.Errorf("%d queries in an hour, want at most 140", all)
 	}
-	for _, f := range ops {
-		if n := w.busiest(f.id.Operator); n > 28 {
+	for _, f := range fakes {
+		if n := w.hourlyPeak(f.id.Operator); n > 28 {
 			t.Errorf("%d queries to %s in an hour, want at most 28", n, f.id.Operator)
 		}
 		if n := w.asked(f.id.Operator, time.Time{}); n < 24*22 {
@@ -99,7 +99,7 @@ func TestTheBudgetOfADay(t *testing.T) {
 	}
 	// The Detector must also use the budget: without queries, it would never be exceeded.
 	if n := w.asked("", time.Time{}); n < 24*110 {
-		t.Errorf("%d queries in a day: it hardly looks", n)
+		t.Errorf("%d queries in a day: too few to detect changes quickly", n)
 	}
 	fresh, longest := time.Time{}, time.Duration(0)
 	for _, r := range w.reports {
@@ -117,28 +117,28 @@ func TestTheBudgetOfADay(t *testing.T) {
 }
 
 func TestWithARouterAChangeIsSeenAtOnce(t *testing.T) {
-	w, ops := newWorld(5)
-	p := plan(ops)
+	w, fakes := newInternet(5)
+	p := plan(fakes)
 	p.Router = w.router(func() (netip.Addr, error) {
 		w.mu.Lock()
 		defer w.mu.Unlock()
 		return w.addr, nil
 	})
-	run(t, w, p, detect.Start{Addr: addr(here4)}, func(*detect.Detector) {
+	run(t, w, p, detect.Start{Addr: addr(siteIPv4)}, func(*detect.Detector) {
 		time.Sleep(3 * time.Hour)
 		from := time.Now()
 		time.Sleep(time.Hour)
 		if n := w.asked("", from) - w.asked("router", from); n > 25 {
-			t.Errorf("%d queries outside in an hour, want the audits only", n)
+			t.Errorf("%d external queries in an hour, want the audits only", n)
 		}
 		quiet := from
 		for _, r := range w.since(from) {
 			if r.At.Sub(quiet) > time.Minute {
-				t.Errorf("no word from %s to %s", quiet, r.At)
+				t.Errorf("no report from %s to %s", quiet, r.At)
 			}
 			quiet = r.At
 		}
-		for _, next := range []string{there4, here4, there4} {
+		for _, next := range []string{otherIPv4, siteIPv4, otherIPv4} {
 			time.Sleep(10*time.Minute + 300*time.Millisecond)
 			w.set(next)
 			time.Sleep(2 * time.Second)
@@ -150,7 +150,7 @@ func TestWithARouterAChangeIsSeenAtOnce(t *testing.T) {
 }
 
 // A router that has no address or restarts is queried as often as before, and queries to unreachable providers do not delay that.
-func TestTheNewAddressAfterAnOutageOfTheRouter(t *testing.T) {
+func TestNewAddressIsDetectedRightAfterARouterOutage(t *testing.T) {
 	disconnected := detect.Ask(t.Context(), routers(router(t, "0.0.0.0"))["port map"], detect.IPv4).Err
 	silent := &detect.Error{Kind: detect.NoAnswer, Err: context.DeadlineExceeded}
 	for name, c := range map[string]struct {
@@ -164,11 +164,11 @@ func TestTheNewAddressAfterAnOutageOfTheRouter(t *testing.T) {
 		"no response":                       {silent, time.Minute, false},
 	} {
 		for outage := 4 * time.Second; outage < 2*time.Minute; outage += 2300 * time.Millisecond {
-			w, ops := newWorld(5)
+			w, fakes := newInternet(5)
 			var down atomic.Bool
-			p := plan(ops)
-			// The router has its own world, because it responds while the providers do not.
-			p.Router = new(world).router(func() (netip.Addr, error) {
+			p := plan(fakes)
+			// The router has its own network, because it responds while the providers do not.
+			p.Router = new(internet).router(func() (netip.Addr, error) {
 				if down.Load() {
 					return netip.Addr{}, c.err
 				}
@@ -177,16 +177,16 @@ func TestTheNewAddressAfterAnOutageOfTheRouter(t *testing.T) {
 				return w.addr, nil
 			})
 			down.Store(c.before == 0)
-			run(t, w, p, detect.Start{Addr: addr(here4)}, func(*detect.Detector) {
+			run(t, w, p, detect.Start{Addr: addr(siteIPv4)}, func(*detect.Detector) {
 				time.Sleep(c.before)
 				down.Store(true)
-				w.cutOff(!c.reachable)
+				w.setOffline(!c.reachable)
 				time.Sleep(outage)
-				w.set(there4)
-				w.cutOff(false)
+				w.set(otherIPv4)
+				w.setOffline(false)
 				down.Store(false)
 				time.Sleep(2 * time.Second)
-				if r := w.last(); r.Addr != addr(there4) || r.Status != detect.Verified {
+				if r := w.last(); r.Addr != addr(otherIPv4) || r.Status != detect.Verified {
 					t.Errorf("%s for %s: two seconds later: %s %s, %s", name, outage, r.Status, r.Addr, r.Reason)
 				}
 			})
@@ -195,11 +195,11 @@ func TestTheNewAddressAfterAnOutageOfTheRouter(t *testing.T) {
 }
 
 // A router that has never reported an address may not support the protocol, and is queried less and less often.
-func TestARouterThatNeverResponds(t *testing.T) {
-	w, ops := newWorld(5)
-	p := plan(ops)
+func TestUnresponsiveRouterIsQueriedLessOften(t *testing.T) {
+	w, fakes := newInternet(5)
+	p := plan(fakes)
 	p.Router = w.router(func() (netip.Addr, error) { return netip.Addr{}, &detect.Error{Kind: detect.NoAnswer} })
-	run(t, w, p, detect.Start{Addr: addr(here4)}, func(*detect.Detector) {
+	run(t, w, p, detect.Start{Addr: addr(siteIPv4)}, func(*detect.Detector) {
 		from := time.Now()
 		time.Sleep(time.Hour)
 		if n := w.asked("router", from); n > 80 {
@@ -208,37 +208,37 @@ func TestARouterThatNeverResponds(t *testing.T) {
 	})
 }
 
-func TestCutOffAndBack(t *testing.T) {
-	w, ops := newWorld(5)
-	run(t, w, plan(ops), detect.Start{Addr: addr(here4)}, func(*detect.Detector) {
+func TestDetectionRecoversAfterAnOutage(t *testing.T) {
+	w, fakes := newInternet(5)
+	run(t, w, plan(fakes), detect.Start{Addr: addr(siteIPv4)}, func(*detect.Detector) {
 		time.Sleep(time.Hour)
-		w.cutOff(true)
+		w.setOffline(true)
 		time.Sleep(3 * time.Hour)
-		if r := w.last(); r.Status != detect.Holding || r.Addr != addr(here4) || len(r.Silent) != 5 {
+		if r := w.last(); r.Status != detect.Holding || r.Addr != addr(siteIPv4) || len(r.Silent) != 5 {
 			t.Errorf("cut off: %+v", r)
 		}
-		w.cutOff(false)
-		w.set(there4)
+		w.setOffline(false)
+		w.set(otherIPv4)
 		back := time.Now()
 		time.Sleep(time.Minute)
 		r := w.last()
-		if r.Status != detect.Verified || r.Addr != addr(there4) {
-			t.Fatalf("back for a minute: %+v", r)
+		if r.Status != detect.Verified || r.Addr != addr(otherIPv4) {
+			t.Fatalf("a minute after the outage: %+v", r)
 		}
 		for _, r := range w.since(back) {
 			if r.Changed && r.At.Sub(back) > 45*time.Second {
-				t.Errorf("it took %s to see it", r.At.Sub(back))
+				t.Errorf("the change was detected after %s", r.At.Sub(back))
 			}
 		}
 	})
 }
 
 // With too few responses, the address is kept, the delay between rounds grows, and detection recovers automatically.
-func TestTooFewAnswer(t *testing.T) {
-	w, ops := newWorld(5)
+func TestAddressIsKeptWithTooFewAnswers(t *testing.T) {
+	w, fakes := newInternet(5)
 	down := true
-	for _, f := range ops[:3] {
-		f.says = func() (netip.Addr, error) {
+	for _, f := range fakes[:3] {
+		f.respond = func() (netip.Addr, error) {
 			w.mu.Lock()
 			defer w.mu.Unlock()
 			if down {
@@ -247,66 +247,66 @@ func TestTooFewAnswer(t *testing.T) {
 			return w.addr, nil
 		}
 	}
-	run(t, w, plan(ops), detect.Start{Addr: addr(there4)}, func(*detect.Detector) {
+	run(t, w, plan(fakes), detect.Start{Addr: addr(otherIPv4)}, func(*detect.Detector) {
 		time.Sleep(2 * time.Hour)
-		if r := w.last(); r.Status != detect.Holding || r.Addr != addr(there4) || r.Agreed != 2 {
+		if r := w.last(); r.Status != detect.Holding || r.Addr != addr(otherIPv4) || r.Agreed != 2 {
 			t.Errorf("got %+v", r)
 		}
-		if n := w.busiest("op4"); n > 28 {
+		if n := w.hourlyPeak("op4"); n > 28 {
 			t.Errorf("%d queries to one provider in an hour", n)
 		}
 		w.mu.Lock()
 		down = false
 		w.mu.Unlock()
 		time.Sleep(6 * time.Minute)
-		if r := w.last(); r.Status != detect.Verified || r.Addr != addr(here4) {
+		if r := w.last(); r.Status != detect.Verified || r.Addr != addr(siteIPv4) {
 			t.Errorf("recovered: %+v", r)
 		}
 	})
 }
 
 // A provider that always reports a wrong address is outvoted and reported. It is no longer used as a canary, so it does not cause rounds.
-func TestALiar(t *testing.T) {
-	w, ops := newWorld(5)
-	ops[2].says = always(there4)
-	run(t, w, plan(ops), detect.Start{Addr: addr(here4)}, func(d *detect.Detector) {
+func TestOneWrongProviderIsOutvoted(t *testing.T) {
+	w, fakes := newInternet(5)
+	fakes[2].respond = always(otherIPv4)
+	run(t, w, plan(fakes), detect.Start{Addr: addr(siteIPv4)}, func(d *detect.Detector) {
 		time.Sleep(12 * time.Hour)
-		if r := w.last(); r.Status != detect.Verified || r.Addr != addr(here4) || len(r.Dissenters) != 1 || r.Dissenters[0].Name != "op2" {
+		if r := w.last(); r.Status != detect.Verified || r.Addr != addr(siteIPv4) || len(r.Dissenters) != 1 || r.Dissenters[0].Name != "op2" {
 			t.Errorf("got %+v", r)
 		}
-		if st := d.States()[2]; !st.Differs || st.Last.Addr != addr(there4) {
+		if st := d.States()[2]; !st.Differs || st.Last.Addr != addr(otherIPv4) {
 			t.Errorf("state: %+v", st)
 		}
 	})
-	if n := w.busiest("op2"); n > 6 {
-		t.Errorf("the liar was asked %d times in an hour", n)
+	if n := w.hourlyPeak("op2"); n > 6 {
+		t.Errorf("the wrong provider was queried %d times in an hour", n)
 	}
-	if n := w.busiest(""); n > 140 {
+	if n := w.hourlyPeak(""); n > 140 {
 		t.Errorf("%d queries in an hour", n)
 	}
 	for _, r := range w.reports {
-		if r.Addr != addr(here4) {
+		if r.Addr != addr(siteIPv4) {
 			t.Errorf("%s: published %v", r.At, r.Addr)
 		}
 	}
 }
 
 // Two providers that report the same wrong address can only prevent a quorum.
-func TestTwoWhoConspire(t *testing.T) {
-	w, ops := newWorld(5)
-	ops[1].says, ops[4].says = always(there4), always(there4)
-	run(t, w, plan(ops), detect.Start{Addr: addr(here4)}, func(*detect.Detector) {
+func TestTwoWrongProvidersOnlyPreventAQuorum(t *testing.T) {
+	w, fakes := newInternet(5)
+	fakes[1].respond, fakes[4].respond = always(otherIPv4), always(otherIPv4)
+	run(t, w, plan(fakes), detect.Start{Addr: addr(siteIPv4)}, func(*detect.Detector) {
 		time.Sleep(12 * time.Hour)
-		if r := w.last(); r.Status != detect.Ambiguous || r.Addr != addr(here4) {
+		if r := w.last(); r.Status != detect.Ambiguous || r.Addr != addr(siteIPv4) {
 			t.Errorf("got %+v", r)
 		}
 	})
 	for _, r := range w.reports {
-		if r.Addr != addr(here4) {
+		if r.Addr != addr(siteIPv4) {
 			t.Errorf("%s: published %v", r.At, r.Addr)
 		}
 	}
-	if n := w.busiest("op0"); n > 28 {
-		t.Errorf("%d queries to an honest provider in an hour", n)
+	if n := w.hourlyPeak("op0"); n > 28 {
+		t.Errorf("%d queries to a correct provider in an hour", n)
 	}
 }

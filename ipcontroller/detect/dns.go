@@ -1,6 +1,7 @@
 package detect
 
 import (
+	"bytes"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -46,7 +47,7 @@ func (s *DNS) Lookup(ctx context.Context, family Family) (netip.Addr, error) {
 	query := s.query(family)
 	packed, err := query.Pack()
 	if err != nil {
-		return netip.Addr{}, broken(err)
+		return netip.Addr{}, networkError(err)
 	}
 	var reply []byte
 	switch s.Carrier {
@@ -84,7 +85,7 @@ func (s *DNS) query(family Family) *dns.Msg {
 	}
 	m := &dns.Msg{MsgHdr: dns.MsgHdr{RecursionDesired: true}, Question: []dns.Question{q}}
 	if s.Carrier != HTTPS { // RFC 8484 recommends ID 0 for caches; otherwise a random ID protects against forged responses
-		m.Id = randomID()
+		m.Id = dns.Id()
 	}
 	return m
 }
@@ -92,31 +93,31 @@ func (s *DNS) query(family Family) *dns.Msg {
 func (s *DNS) overTLS(ctx context.Context, family Family, query []byte) ([]byte, error) {
 	host, _, err := net.SplitHostPort(s.Server)
 	if err != nil {
-		return nil, broken(err)
+		return nil, networkError(err)
 	}
 	d := tls.Dialer{NetDialer: dialer(), Config: tlsConfig(s.Trust, host)}
 	conn, err := d.DialContext(ctx, network("tcp", family), s.Server)
 	if err != nil {
-		return nil, lateOr(ctx, err)
+		return nil, lookupError(ctx, err)
 	}
 	defer conn.Close()
 	defer interrupt(ctx, conn)()
 	framed := dns.Conn{Conn: conn}
 	if _, err := framed.Write(query); err != nil {
-		return nil, lateOr(ctx, err)
+		return nil, lookupError(ctx, err)
 	}
 	reply := make([]byte, maxBody)
 	n, err := framed.Read(reply)
 	if err != nil {
-		return nil, lateOr(ctx, err)
+		return nil, lookupError(ctx, err)
 	}
 	return reply[:n], nil
 }
 
 func (s *DNS) overHTTPS(ctx context.Context, family Family, query []byte) ([]byte, error) {
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, s.Server, strings.NewReader(string(query)))
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, s.Server, bytes.NewReader(query))
 	if err != nil {
-		return nil, broken(err)
+		return nil, networkError(err)
 	}
 	const media = "application/dns-message"
 	req.Header.Set("Content-Type", media)
@@ -174,31 +175,31 @@ func readReply(m *dns.Msg, family Family) (netip.Addr, error) {
 	return parse(texts[0], family)
 }
 
-// overUDP sends a query, and repeats it after wait, twice wait and so on, until it receives a response for which ours returns true, or ctx
-// ends. It ignores other datagrams, because an attacker may know the port, but not the random ID of the query.
-func overUDP(ctx context.Context, family Family, server string, query []byte, wait time.Duration, ours func([]byte) bool) ([]byte, error) {
+// overUDP sends a query, and repeats it after wait, twice wait and so on, until it receives a response for which valid returns true, or
+// ctx ends. It ignores other datagrams, because an attacker may know the port, but not the random ID of the query.
+func overUDP(ctx context.Context, family Family, server string, query []byte, wait time.Duration, valid func([]byte) bool) ([]byte, error) {
 	conn, err := dialer().DialContext(ctx, network("udp", family), server)
 	if err != nil {
-		return nil, lateOr(ctx, err)
+		return nil, lookupError(ctx, err)
 	}
 	defer conn.Close()
 	buf := make([]byte, maxBody)
 	for ; ; wait *= 2 {
 		if _, err := conn.Write(query); err != nil {
-			return nil, lateOr(ctx, err)
+			return nil, lookupError(ctx, err)
 		}
 		until := time.Now().Add(wait)
 		if d, ok := ctx.Deadline(); ok && d.Before(until) {
 			until = d
 		}
 		if err := conn.SetReadDeadline(until); err != nil {
-			return nil, broken(err)
+			return nil, networkError(err)
 		}
 		// interrupt comes after SetReadDeadline, which would otherwise overwrite the deadline that interrupt sets.
 		done := interrupt(ctx, conn)
 		for {
 			n, err := conn.Read(buf)
-			if err == nil && ours(buf[:n]) {
+			if err == nil && valid(buf[:n]) {
 				done()
 				return buf[:n], nil
 			}
@@ -207,7 +208,7 @@ func overUDP(ctx context.Context, family Family, server string, query []byte, wa
 			}
 			if err != nil {
 				done()
-				return nil, lateOr(ctx, err)
+				return nil, lookupError(ctx, err)
 			}
 		}
 		done()

@@ -65,8 +65,8 @@ func fail(k Kind, format string, args ...any) error {
 	return &Error{Kind: k, Err: fmt.Errorf(format, args...)}
 }
 
-// broken converts a network error to an *Error: Untrusted for an invalid certificate, otherwise NoAnswer.
-func broken(err error) error {
+// networkError converts a network error to an *Error: Untrusted for an invalid certificate, otherwise NoAnswer.
+func networkError(err error) error {
 	if own, ok := errors.AsType[*Error](err); ok {
 		return own
 	}
@@ -76,10 +76,10 @@ func broken(err error) error {
 	return &Error{Kind: NoAnswer, Err: err}
 }
 
-// lateOr is like broken, but returns the cause of the context's end if the context has ended.
-func lateOr(ctx context.Context, err error) error {
+// lookupError is like networkError, but returns the cause of the context's end if the context has ended.
+func lookupError(ctx context.Context, err error) error {
 	if ctx.Err() != nil {
 		return fail(NoAnswer, "%w", context.Cause(ctx))
 	}
-	return broken(err)
+	return networkError(err)
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/spokedns/spokedns/ipcontroller/detect"
 )
 
-func TestErrorsAreForPeople(t *testing.T) {
+func TestErrorMessagesAreReadable(t *testing.T) {
 	for want, err := range map[string]*detect.Error{
 		"suspended, again in 29m59s":              {Kind: detect.Suspended, RetryAfter: 29*time.Minute + 59*time.Second + 6*time.Millisecond},
 		"throttled: status 429, again in 30s":     {Kind: detect.Throttled, Err: errors.New("status 429"), RetryAfter: 30 * time.Second},

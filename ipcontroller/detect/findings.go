@@ -2,6 +2,7 @@ package detect
 
 import (
 	"fmt"
+	"maps"
 	"net/netip"
 	"slices"
 	"time"
@@ -24,9 +25,6 @@ type Finding struct {
 	Detail string       // for users
 }
 
-// sharedSpace returns the address block for carrier-grade NAT (RFC 6598).
-func sharedSpace() netip.Prefix { return netip.MustParsePrefix("100.64.0.0/10") }
-
 // findNAT compares the verified address with the router's external one. If they differ, connections from the Internet to the verified
 // address do not reach the router.
 func findNAT(router, verified netip.Addr) []Finding {
@@ -34,7 +32,7 @@ func findNAT(router, verified netip.Addr) []Finding {
 		return nil
 	}
 	why := "another NAT is between them"
-	if sharedSpace().Contains(router) {
+	if netip.MustParsePrefix("100.64.0.0/10").Contains(router) {
 		why = "the carrier shares that one among its customers (RFC 6598)"
 	} else if router.IsPrivate() {
 		why = "another router is before it"
@@ -80,8 +78,8 @@ type sighting struct {
 	by map[netip.Addr][]string // providers that reported the address
 }
 
-// memory is how long sightings are kept.
-const memory = 30 * time.Minute
+// sightingRetention is how long sightings are kept.
+const sightingRetention = 30 * time.Minute
 
 // add adds the answers of a round or canary, and removes old sightings. It ignores older answers that an audit has reused, because they
 // were added before.
@@ -92,13 +90,13 @@ func (s sightings) add(at time.Time, answers []Answer) sightings {
 			n.by[a.Addr] = append(n.by[a.Addr], a.Source.Operator)
 		}
 	}
-	s = slices.DeleteFunc(s, func(o sighting) bool { return at.Sub(o.at) > memory })
+	s = slices.DeleteFunc(s, func(o sighting) bool { return at.Sub(o.at) > sightingRetention })
 	return append(s, n)
 }
 
 // divided reports whether, at the same time, at least two providers reported a and two others b.
 func (s sightings) divided(a, b netip.Addr) bool {
-	return slices.ContainsFunc(s, func(n sighting) bool { return len(n.by[a]) >= rival && len(n.by[b]) >= rival })
+	return slices.ContainsFunc(s, func(n sighting) bool { return len(n.by[a]) >= minDissenters && len(n.by[b]) >= minDissenters })
 }
 
 // settled is the number of consecutive answers with the same address after which the site has only one public address. A round and its
@@ -135,18 +133,16 @@ func (s sightings) findEgresses() []Finding {
 			if by[a] == nil {
 				by[a] = map[string]bool{}
 			}
-			for _, o := range providers {
-				by[a][o] = true
+			for _, provider := range providers {
+				by[a][provider] = true
 			}
 		}
 	}
+	maps.DeleteFunc(by, func(_ netip.Addr, providers map[string]bool) bool { return len(providers) < minDissenters })
 	var several []netip.Addr
 	for a := range by {
-		if len(by[a]) < rival {
-			continue
-		}
 		for b := range by {
-			if b != a && len(by[b]) >= rival && (s.returns(a, b) || s.returns(b, a)) {
+			if b != a && (s.alternates(a, b) || s.alternates(b, a)) {
 				several = append(several, a)
 				break
 			}
@@ -161,18 +157,14 @@ func (s sightings) findEgresses() []Finding {
 			": the site has several Internet connections, or providers report wrong addresses"}}
 }
 
-// returns reports whether a was reported, later b, and later a again.
-func (s sightings) returns(a, b netip.Addr) bool {
-	step := 0
+// alternates reports whether a was reported, later b, and later a again.
+func (s sightings) alternates(a, b netip.Addr) bool {
+	pattern := []netip.Addr{a, b, a}
 	for _, n := range s {
-		want := a
-		if step == 1 {
-			want = b
+		if _, seen := n.by[pattern[0]]; seen {
+			pattern = pattern[1:]
 		}
-		if _, seen := n.by[want]; seen {
-			step++
-		}
-		if step == 3 {
+		if len(pattern) == 0 {
 			return true
 		}
 	}

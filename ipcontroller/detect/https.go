@@ -121,7 +121,7 @@ func readTrace(body, host string, family Family) (netip.Addr, error) {
 func get(ctx context.Context, address string, trust Trust, family Family) (body, host string, err error) {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, address, nil)
 	if err != nil {
-		return "", "", broken(err)
+		return "", "", networkError(err)
 	}
 	body, _, err = fetch(newClient(trust, family), req, maxBody)
 	return body, req.URL.Hostname(), err

@@ -79,13 +79,9 @@ func (s *IGD) describe(ctx context.Context) ([]igdService, error) {
 		}
 		at = found
 	}
-	base, err := url.Parse(at)
-	if err != nil {
-		return nil, broken(err)
-	}
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, at, nil)
 	if err != nil {
-		return nil, broken(err)
+		return nil, networkError(err)
 	}
 	body, _, err := fetch(newClient(nil, IPv4), req, maxDescription)
 	if err != nil {
@@ -98,9 +94,10 @@ func (s *IGD) describe(ctx context.Context) ([]igdService, error) {
 	if err := xml.Unmarshal([]byte(body), &root); err != nil {
 		return nil, fail(NotAddress, "expected the description of a device, got %s", excerpt(body))
 	}
+	base := req.URL
 	if root.Base != "" {
 		if base, err = base.Parse(root.Base); err != nil {
-			return nil, broken(err)
+			return nil, networkError(err)
 		}
 	}
 	found := connections(root.Device, base, req.URL.Hostname())
@@ -140,7 +137,7 @@ func (s igdService) ask(ctx context.Context) (netip.Addr, error) {
 	call := open + s.kind + `"></u:GetExternalIPAddress></s:Body></s:Envelope>`
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, s.control, strings.NewReader(call))
 	if err != nil {
-		return netip.Addr{}, broken(err)
+		return netip.Addr{}, networkError(err)
 	}
 	req.Header.Set("Content-Type", `text/xml; charset="utf-8"`)
 	req.Header.Set("SOAPAction", `"`+s.kind+`#GetExternalIPAddress"`)
@@ -171,5 +168,5 @@ func readSOAP(body string) (netip.Addr, error) {
 	if err != nil {
 		return netip.Addr{}, fail(NotAddress, "expected one address, got %s", excerpt(text))
 	}
-	return outside(a)
+	return externalAddress(a)
 }

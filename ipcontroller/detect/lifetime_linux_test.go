@@ -12,7 +12,7 @@ import (
 
 // After a reconnect, the router announces a new prefix without withdrawing the old one. The test runs itself again in a new network
 // namespace, in which it can create interfaces.
-func TestTheAddressOfTheNewPrefix(t *testing.T) {
+func TestInterfacePrefersTheNewestPrefix(t *testing.T) {
 	if os.Getenv("SPOKEDNS_TEST_ALONE") == "" {
 		self := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^"+t.Name()+"$")
 		self.Env = append(os.Environ(), "SPOKEDNS_TEST_ALONE=1")

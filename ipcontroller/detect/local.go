@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"cmp"
 	"context"
+	"encoding/hex"
 	"net"
 	"net/netip"
 	"os"
@@ -40,7 +41,7 @@ func (s *Addresses) Identity() Identity { return s.ID }
 func (s *Addresses) Lookup(ctx context.Context, family Family) (netip.Addr, error) {
 	all, err := s.List(ctx)
 	if err != nil {
-		return netip.Addr{}, broken(err)
+		return netip.Addr{}, networkError(err)
 	}
 	var fit []netip.Addr
 	var refused error
@@ -58,8 +59,7 @@ func (s *Addresses) Lookup(ctx context.Context, family Family) (netip.Addr, erro
 	case len(fit) == 1:
 		return fit[0], nil
 	case len(fit) > 1:
-		slices.SortFunc(fit, netip.Addr.Compare)
-		return netip.Addr{}, fail(NotAddress, "expected one public address, got %s", join(fit))
+		return netip.Addr{}, fail(NotAddress, "expected one public address, got %s", join(sorted(fit...)))
 	case refused != nil:
 		return netip.Addr{}, refused
 	}
@@ -79,15 +79,13 @@ func (s *Interface) Identity() Identity { return s.ID }
 
 // Lookup returns the public address of the family. If there are several, it returns the stable one.
 func (s *Interface) Lookup(_ context.Context, family Family) (netip.Addr, error) {
-	var found []ifaddr
-	var err error
+	list := s.v4
 	if family == IPv6 {
-		found, err = s.v6()
-	} else {
-		found, err = s.v4()
+		list = s.v6
 	}
+	found, err := list()
 	if err != nil {
-		return netip.Addr{}, broken(err)
+		return netip.Addr{}, networkError(err)
 	}
 	found = slices.DeleteFunc(found, func(a ifaddr) bool {
 		return check(a.addr, family) != nil || s.Within.IsValid() && !s.Within.Contains(a.addr)
@@ -98,7 +96,7 @@ func (s *Interface) Lookup(_ context.Context, family Family) (netip.Addr, error)
 	if family == IPv6 && len(found) > 1 && s.InetSix == "" {
 		known, err := lifetimes()
 		if err != nil {
-			return netip.Addr{}, broken(err)
+			return netip.Addr{}, networkError(err)
 		}
 		for i := range found {
 			found[i].lifetime = known[found[i].addr]
@@ -202,11 +200,8 @@ func readInetSix(line, name string) (ifaddr, bool) {
 	if err != nil || flags&(temporary|optimistic|dadFailed|deprecated|tentative) != 0 {
 		return ifaddr{}, false
 	}
-	var text []string
-	for group := range slices.Chunk([]byte(f[0]), 4) {
-		text = append(text, string(group))
-	}
-	addr, err := netip.ParseAddr(strings.Join(text, ":"))
+	raw, err := hex.DecodeString(f[0])
+	addr, _ := netip.AddrFromSlice(raw)
 	return ifaddr{addr: addr, permanent: flags&permanent != 0}, err == nil
 }
 

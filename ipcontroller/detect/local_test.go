@@ -19,8 +19,8 @@ func TestStatic(t *testing.T) {
 		family detect.Family
 		want   detect.Kind
 	}{
-		{here4, detect.IPv4, ""}, {here6, detect.IPv6, ""},
-		{here4, detect.IPv6, detect.WrongFamily}, {"10.0.0.1", detect.IPv4, detect.NotPublic},
+		{siteIPv4, detect.IPv4, ""}, {siteIPv6, detect.IPv6, ""},
+		{siteIPv4, detect.IPv6, detect.WrongFamily}, {"10.0.0.1", detect.IPv4, detect.NotPublic},
 	} {
 		got := detect.Ask(t.Context(), &detect.Static{Addr: addr(tt.addr)}, tt.family)
 		if detect.KindOf(got.Err) != tt.want || (got.Err == nil && got.Addr != addr(tt.addr)) {
@@ -30,7 +30,7 @@ func TestStatic(t *testing.T) {
 }
 
 func TestAddressesOfTheCluster(t *testing.T) {
-	broken := errors.New("the API server is away")
+	unavailable := errors.New("the API server is unavailable")
 	for _, tt := range []struct {
 		name   string
 		list   []string
@@ -39,16 +39,16 @@ func TestAddressesOfTheCluster(t *testing.T) {
 		want   string
 		kind   detect.Kind
 	}{
-		{"one", []string{here4}, nil, detect.IPv4, here4, ""},
-		{"of both families", []string{here6, here4}, nil, detect.IPv6, here6, ""},
-		{"a private one beside it", []string{"10.0.0.7", here4}, nil, detect.IPv4, here4, ""},
-		{"the same from several nodes", []string{here4, here4}, nil, detect.IPv4, here4, ""},
-		{"mapped", []string{"::ffff:" + here4}, nil, detect.IPv4, here4, ""},
-		{"two", []string{here4, there4}, nil, detect.IPv4, "", detect.NotAddress},
+		{"one address", []string{siteIPv4}, nil, detect.IPv4, siteIPv4, ""},
+		{"of both families", []string{siteIPv6, siteIPv4}, nil, detect.IPv6, siteIPv6, ""},
+		{"a private and a public address", []string{"10.0.0.7", siteIPv4}, nil, detect.IPv4, siteIPv4, ""},
+		{"the same from several nodes", []string{siteIPv4, siteIPv4}, nil, detect.IPv4, siteIPv4, ""},
+		{"mapped", []string{"::ffff:" + siteIPv4}, nil, detect.IPv4, siteIPv4, ""},
+		{"two addresses", []string{siteIPv4, otherIPv4}, nil, detect.IPv4, "", detect.NotAddress},
 		{"private only", []string{"10.0.0.7"}, nil, detect.IPv4, "", detect.NotPublic},
-		{"of the other family only", []string{here6}, nil, detect.IPv4, "", detect.NoAnswer},
-		{"none", nil, nil, detect.IPv4, "", detect.NoAnswer},
-		{"unknown", nil, broken, detect.IPv4, "", detect.NoAnswer},
+		{"of the other family only", []string{siteIPv6}, nil, detect.IPv4, "", detect.NoAnswer},
+		{"no address", nil, nil, detect.IPv4, "", detect.NoAnswer},
+		{"unknown", nil, unavailable, detect.IPv4, "", detect.NoAnswer},
 	} {
 		s := &detect.Addresses{List: func(context.Context) ([]netip.Addr, error) {
 			var all []netip.Addr
@@ -61,7 +61,7 @@ func TestAddressesOfTheCluster(t *testing.T) {
 		if detect.KindOf(got.Err) != tt.kind || (tt.want != "" && got.Addr != addr(tt.want)) {
 			t.Errorf("%s: %v %v", tt.name, got.Addr, got.Err)
 		}
-		if tt.err != nil && !errors.Is(got.Err, broken) {
+		if tt.err != nil && !errors.Is(got.Err, unavailable) {
 			t.Errorf("%s: the cause got lost: %v", tt.name, got.Err)
 		}
 	}
@@ -89,12 +89,12 @@ func TestTheStableAddressOfAnInterface(t *testing.T) {
 		name, lines, within, want string
 	}{
 		{"learnt from the router", all + learnt, "", "2606:2800:220:1:211:22ff:fe33:4455"},
-		{"configured before learnt", all + learnt + configured, "", "2606:2800:220:1::53"},
+		{"a configured address is preferred", all + learnt + configured, "", "2606:2800:220:1::53"},
 		{"in any order", configured + learnt + all, "", "2606:2800:220:1::53"},
 		{"within a prefix", all + learnt + configured, "2606:2800:220:1:200::/72", "2606:2800:220:1:211:22ff:fe33:4455"},
 		{"outside the prefix", all + learnt, "2606:2800:220:2::/64", ""},
-		{"none that is stable", all, "", ""},
-		{"none", "", "", ""},
+		{"no stable address", all, "", ""},
+		{"no address", "", "", ""},
 	} {
 		path := filepath.Join(t.TempDir(), "if_inet6")
 		if err := os.WriteFile(path, []byte(tt.lines), 0o600); err != nil {
@@ -118,7 +118,7 @@ func TestTheStableAddressOfAnInterface(t *testing.T) {
 }
 
 // With the real interface and the kernel's list, the loopback interface has no public address.
-func TestTheRealInterface(t *testing.T) {
+func TestLoopbackHasNoPublicAddress(t *testing.T) {
 	for _, family := range []detect.Family{detect.IPv4, detect.IPv6} {
 		if got := detect.Ask(t.Context(), &detect.Interface{Name: "lo"}, family); detect.KindOf(got.Err) != detect.NoAnswer {
 			t.Errorf("%s: %v %v", family, got.Addr, got.Err)
@@ -135,12 +135,12 @@ func TestPrefixAndHostID(t *testing.T) {
 		bits             int
 		kind             detect.Kind
 	}{
-		{here6, "::53", "2606:2800:21f:cb07::53", 64, ""},
-		{here6, "::1:0:0:0:53", "2606:2800:21f:cb01::53", 60, ""},
-		{here6, "::8:0:0:0:1", "2606:2800:21f:cb08::1", 56, ""},
-		{here6, here6, here6, 128, ""},
+		{siteIPv6, "::53", "2606:2800:21f:cb07::53", 64, ""},
+		{siteIPv6, "::1:0:0:0:53", "2606:2800:21f:cb01::53", 60, ""},
+		{siteIPv6, "::8:0:0:0:1", "2606:2800:21f:cb08::1", 56, ""},
+		{siteIPv6, siteIPv6, siteIPv6, 128, ""},
 		{"fd00::1", "::53", "", 64, detect.NotPublic},
-		{here4, "::53", "", 64, detect.WrongFamily},
+		{siteIPv4, "::53", "", 64, detect.WrongFamily},
 	} {
 		s := &detect.HostID{Source: &detect.Static{Addr: addr(tt.seen)}, Bits: tt.bits, Host: addr(tt.host)}
 		got := detect.Ask(t.Context(), s, detect.IPv6)

@@ -38,8 +38,8 @@ func (p Plan) withDefaults() Plan {
 	return p
 }
 
-// changesAnHour is the number of address changes in an hour that the budget allows to confirm without delay.
-const changesAnHour = 2
+// changesPerHour is the number of address changes in an hour that the budget allows to confirm without delay.
+const changesPerHour = 2
 
 // pace returns the time between canaries, which are queries of a single source, if this many providers can be used for them. It is at least
 // Canary, and longer if the budget requires that. The budget reserves queries for rounds that confirm a change, and a tenth of the rest for
@@ -58,7 +58,7 @@ func (p Plan) pace(providers int) time.Duration {
 	if providers == 0 {
 		providers = len(operators) // if none is suitable, all are used
 	}
-	reserved := min(changesAnHour*p.Rounds*most, p.PerOperator/2)
+	reserved := min(changesPerHour*p.Rounds*most, p.PerOperator/2)
 	left := max(p.PerOperator-reserved, 1) * providers
 	return max(p.Canary, time.Hour*11/10/time.Duration(left))
 }

@@ -75,7 +75,7 @@ func (c Config) trust() (Trust, error) {
 
 // plans returns the plans, or an error with all invalid settings.
 func (c Config) plans(trust Trust, cluster Cluster) (plans []Plan, err error) {
-	var w wrong
+	var w settingErrors
 	p := Plan{Need: c.Need, Rounds: c.Rounds, Canary: c.Canary, Audit: c.Audit, Confirm: c.Confirm, RouterEvery: c.RouterEvery,
 		PerOperator: c.PerOperator}.withDefaults()
 	for _, s := range []struct {
@@ -102,7 +102,7 @@ func (c Config) plans(trust Trust, cluster Cluster) (plans []Plan, err error) {
 		w.add("ipv4.mode", c.IPv4.Mode, "must not be off for both families")
 	}
 	v4, v6 := p, p
-	v4.Family, v6.Family, v6.Mode = IPv4, IPv6, c.IPv6.written()
+	v4.Family, v6.Family, v6.Mode = IPv4, IPv6, c.IPv6.storedMode()
 	if c.IPv4.Mode == ModeEcho {
 		v4.Router = router
 	}
@@ -121,7 +121,7 @@ func (c Config) plans(trust Trust, cluster Cluster) (plans []Plan, err error) {
 }
 
 // needsMode reports a setting that requires a mode if no mode is set.
-func (c FamilyConfig) needsMode(w *wrong, f Family) {
+func (c FamilyConfig) needsMode(w *settingErrors, f Family) {
 	if c.Mode != "" {
 		return
 	}
@@ -139,8 +139,8 @@ func (c FamilyConfig) needsMode(w *wrong, f Family) {
 	}
 }
 
-// written returns the mode as it is written to the ConfigMap.
-func (c FamilyConfig) written() wanip.Mode {
+// storedMode returns the mode as it is written to the ConfigMap.
+func (c FamilyConfig) storedMode() wanip.Mode {
 	switch c.Mode {
 	case ModeService:
 		return wanip.ModeServiceStatus
@@ -153,7 +153,7 @@ func (c FamilyConfig) written() wanip.Mode {
 }
 
 // plan sets the sources of a family's plan, and reports its invalid settings.
-func (c FamilyConfig) plan(w *wrong, p *Plan, trust Trust, cluster Cluster) {
+func (c FamilyConfig) plan(w *settingErrors, p *Plan, trust Trust, cluster Cluster) {
 	at := p.Family.String() + "."
 	var within netip.Prefix
 	if c.Within != "" {
@@ -226,7 +226,7 @@ func (c FamilyConfig) plan(w *wrong, p *Plan, trust Trust, cluster Cluster) {
 }
 
 // providers returns the external sources, and reports too few providers, duplicate names and a budget that is too small.
-func (c FamilyConfig) providers(w *wrong, p Plan, trust Trust) (sources []Source) {
+func (c FamilyConfig) providers(w *settingErrors, p Plan, trust Trust) (sources []Source) {
 	at := p.Family.String() + "."
 	texts := c.Sources
 	if len(texts) == 0 {
@@ -260,7 +260,7 @@ func (c FamilyConfig) providers(w *wrong, p Plan, trust Trust) (sources []Source
 			fmt.Sprintf("must be from %d to %d with the %d providers of %s", least, len(providers), len(providers), p.Family))
 	}
 	audits := int(math.Ceil(float64(time.Hour) / float64(max(p.Audit, time.Second))))
-	if least := (audits+changesAnHour*p.Rounds)*most + 2; p.PerOperator < least {
+	if least := (audits+changesPerHour*p.Rounds)*most + 2; p.PerOperator < least {
 		w.add("perOperator", strconv.Itoa(p.PerOperator),
 			fmt.Sprintf("must be at least %d with an audit every %s, or audits must be less frequent", least, p.Audit))
 	}

@@ -75,7 +75,7 @@ func readNATPMP(b []byte) (netip.Addr, error) {
 	if len(b) != 12 {
 		return netip.Addr{}, fail(NotAddress, "expected a reply of 12 bytes, got %d", len(b))
 	}
-	return outside(netip.AddrFrom4([4]byte(b[8:12])))
+	return externalAddress(netip.AddrFrom4([4]byte(b[8:12])))
 }
 
 // mapping returns the request for a port mapping (RFC 6887, section 11.1). It must contain this machine's address.
@@ -83,11 +83,11 @@ func (s *PortMap) mapping(ctx context.Context) ([]byte, error) {
 	s.once.Do(func() { rand.Read(s.nonce[:]) })
 	conn, err := dialer().DialContext(ctx, "udp4", s.Server)
 	if err != nil {
-		return nil, lateOr(ctx, err)
+		return nil, lookupError(ctx, err)
 	}
 	own := conn.LocalAddr().(*net.UDPAddr).AddrPort().Addr()
 	if err := conn.Close(); err != nil {
-		return nil, broken(err)
+		return nil, networkError(err)
 	}
 	const discard, udp, lifetime = 9, 17, 120
 	b := make([]byte, 60)
@@ -115,11 +115,11 @@ func readPCP(b []byte) (netip.Addr, error) {
 	default:
 		return netip.Addr{}, fail(Refused, "the router answers PCP with error %d", code)
 	}
-	return outside(netip.AddrFrom16([16]byte(b[44:60])).Unmap())
+	return externalAddress(netip.AddrFrom16([16]byte(b[44:60])).Unmap())
 }
 
-// outside validates the external address of a router. All IPv4 addresses are valid, except 0.0.0.0, which means that the router has none.
-func outside(a netip.Addr) (netip.Addr, error) {
+// externalAddress validates the address that a router reports. Any IPv4 address is valid except 0.0.0.0, which means "disconnected".
+func externalAddress(a netip.Addr) (netip.Addr, error) {
 	switch {
 	case a.IsUnspecified():
 		return netip.Addr{}, fail(NoAnswer, "%w", errDisconnected)

@@ -32,9 +32,9 @@ func routers(r *detecttest.Router) map[string]detect.Source {
 	}
 }
 
-func TestRoutersSayTheirAddress(t *testing.T) {
+func TestRoutersReportTheirAddress(t *testing.T) {
 	// A router may report a private address or one of carrier-grade NAT.
-	for _, want := range []string{here4, "100.64.7.7", "192.168.178.20"} {
+	for _, want := range []string{siteIPv4, "100.64.7.7", "192.168.178.20"} {
 		for name, s := range routers(router(t, want)) {
 			for range 2 { // the second lookup uses the cached UPnP description
 				if got := detect.Ask(t.Context(), s, detect.IPv4); got.Err != nil || got.Addr != addr(want) {
@@ -48,27 +48,27 @@ func TestRoutersSayTheirAddress(t *testing.T) {
 	}
 }
 
-func TestARouterWithoutAnOutside(t *testing.T) {
+func TestDisconnectedRouterReportsNoAddress(t *testing.T) {
 	r := router(t, "0.0.0.0")
 	for name, s := range routers(r) {
 		if got := detect.Ask(t.Context(), s, detect.IPv4); detect.KindOf(got.Err) != detect.NoAnswer {
 			t.Errorf("%s: %v %v", name, got.Addr, got.Err)
 		}
 	}
-	r.Say(addr(here4))
+	r.Say(addr(siteIPv4))
 	for name, s := range routers(r) {
-		if got := detect.Ask(t.Context(), s, detect.IPv4); got.Addr != addr(here4) {
-			t.Errorf("%s: back: %v %v", name, got.Addr, got.Err)
+		if got := detect.Ask(t.Context(), s, detect.IPv4); got.Addr != addr(siteIPv4) {
+			t.Errorf("%s: after reconnecting: %v %v", name, got.Addr, got.Err)
 		}
 	}
 }
 
-func TestARouterOfPCPOnly(t *testing.T) {
-	r := router(t, here4)
+func TestPortMapFallsBackToPCP(t *testing.T) {
+	r := router(t, siteIPv4)
 	r.PCPOnly(0)
 	s := &detect.PortMap{Server: r.PortMap(), ID: detect.Identity{Name: "router", Operator: "router", Via: detect.ViaRouter}}
 	for range 3 {
-		if got := detect.Ask(t.Context(), s, detect.IPv4); got.Addr != addr(here4) {
+		if got := detect.Ask(t.Context(), s, detect.IPv4); got.Addr != addr(siteIPv4) {
 			t.Fatalf("got %v %v", got.Addr, got.Err)
 		}
 	}
@@ -83,17 +83,17 @@ func TestARouterOfPCPOnly(t *testing.T) {
 	}
 }
 
-func TestUPnPThatGoesWrong(t *testing.T) {
+func TestUPnPErrorsAreClassified(t *testing.T) {
 	soap := func(inner string) string {
 		return `<s:Envelope xmlns:s="http://schemas.xmlsoap.org/soap/envelope/"><s:Body>` + inner + `</s:Body></s:Envelope>`
 	}
-	said := func(a string) string {
+	withAddress := func(a string) string {
 		return soap(`<u:GetExternalIPAddressResponse xmlns:u="x"><NewExternalIPAddress>` + a +
 			`</NewExternalIPAddress></u:GetExternalIPAddressResponse>`)
 	}
-	elsewhere := `<root><device><serviceList><service><serviceType>urn:schemas-upnp-org:service:WANIPConnection:1</serviceType>` +
+	otherHost := `<root><device><serviceList><service><serviceType>urn:schemas-upnp-org:service:WANIPConnection:1</serviceType>` +
 		`<controlURL>http://192.0.2.1/ctl</controlURL></service></serviceList></device></root>`
-	here := `<root><device><serviceList><service><serviceType>urn:schemas-upnp-org:service:WANIPConnection:1</serviceType>` +
+	sameHost := `<root><device><serviceList><service><serviceType>urn:schemas-upnp-org:service:WANIPConnection:1</serviceType>` +
 		`<controlURL>/ctl</controlURL></service></serviceList></device></root>`
 	for _, tt := range []struct {
 		name, description, answer string
@@ -101,20 +101,20 @@ func TestUPnPThatGoesWrong(t *testing.T) {
 		want                      detect.Kind
 	}{
 		{"not XML", "<html><br>", "", 200, detect.NotAddress},
-		{"a device that sends us elsewhere", elsewhere, said(here4), 200, detect.Refused},
+		{"a control URL on another host", otherHost, withAddress(siteIPv4), 200, detect.Refused},
 		{"no connection", "<root><device/></root>", "", 200, detect.Refused},
-		{"a fault with 500", here, soap("<s:Fault/>"), 500, detect.Refused},
+		{"a fault with 500", sameHost, soap("<s:Fault/>"), 500, detect.Refused},
 		{
-			"a fault with 200", here,
+			"a fault with 200", sameHost,
 			soap("<s:Fault><detail><UPnPError><errorDescription>Invalid Action</errorDescription></UPnPError></detail></s:Fault>"), 200,
 			detect.Refused,
 		},
-		{"nothing", here, said(""), 200, detect.NoAnswer},
-		{"nonsense", here, said("unknown"), 200, detect.NotAddress},
-		{"IPv6", here, said(here6), 200, detect.WrongFamily},
-		{"not SOAP", here, here4, 200, detect.NotAddress},
+		{"nothing", sameHost, withAddress(""), 200, detect.NoAnswer},
+		{"nonsense", sameHost, withAddress("unknown"), 200, detect.NotAddress},
+		{"IPv6", sameHost, withAddress(siteIPv6), 200, detect.WrongFamily},
+		{"not SOAP", sameHost, siteIPv4, 200, detect.NotAddress},
 	} {
-		r := router(t, here4)
+		r := router(t, siteIPv4)
 		r.AnswerHTTP(func(w http.ResponseWriter, req *http.Request) {
 			if req.Method == http.MethodGet {
 				fmt.Fprint(w, tt.description)
@@ -127,14 +127,14 @@ func TestUPnPThatGoesWrong(t *testing.T) {
 		if got := detect.Ask(t.Context(), s, detect.IPv4); detect.KindOf(got.Err) != tt.want {
 			t.Errorf("%s: %v %v, want %s", tt.name, got.Addr, got.Err, tt.want)
 		}
-		r.Say(addr(here4))
-		if got := detect.Ask(t.Context(), s, detect.IPv4); got.Addr != addr(here4) {
+		r.Say(addr(siteIPv4))
+		if got := detect.Ask(t.Context(), s, detect.IPv4); got.Addr != addr(siteIPv4) {
 			t.Errorf("%s: it did not recover: %v %v", tt.name, got.Addr, got.Err)
 		}
 	}
 }
 
-func TestSTUNThatGoesWrong(t *testing.T) {
+func TestSTUNErrorsAreClassified(t *testing.T) {
 	build := func(t *testing.T, reply []byte, setters ...stun.Setter) [][]byte {
 		t.Helper()
 		m, err := stun.Build(append([]stun.Setter{stun.NewTransactionIDSetter([12]byte(reply[8:20]))}, setters...)...)
@@ -152,7 +152,7 @@ func TestSTUNThatGoesWrong(t *testing.T) {
 		{"an error without a code", []stun.Setter{stun.BindingError}, detect.Refused},
 		{"no address", []stun.Setter{stun.BindingSuccess}, detect.NotAddress},
 		{
-			"only the plain address", []stun.Setter{stun.BindingSuccess, &stun.MappedAddress{IP: addr(here4).AsSlice(), Port: 1}},
+			"only the plain address", []stun.Setter{stun.BindingSuccess, &stun.MappedAddress{IP: addr(siteIPv4).AsSlice(), Port: 1}},
 			detect.NotAddress,
 		},
 		{
@@ -160,13 +160,16 @@ func TestSTUNThatGoesWrong(t *testing.T) {
 			[]stun.Setter{stun.BindingSuccess, stun.RawAttribute{Type: stun.AttrXORMappedAddress, Value: []byte{0, 1, 0, 0, 1}}},
 			detect.NotAddress,
 		},
-		{"the other family", []stun.Setter{stun.BindingSuccess, &stun.XORMappedAddress{IP: addr(here6).AsSlice(), Port: 1}}, detect.WrongFamily},
+		{
+			"the other family", []stun.Setter{stun.BindingSuccess, &stun.XORMappedAddress{IP: addr(siteIPv6).AsSlice(), Port: 1}},
+			detect.WrongFamily,
+		},
 		{
 			"a private address", []stun.Setter{stun.BindingSuccess, &stun.XORMappedAddress{IP: addr("10.9.8.7").AsSlice(), Port: 1}},
 			detect.NotPublic,
 		},
 	} {
-		o, ca := operator(t, "127.0.0.1", here4)
+		o, ca := provider(t, "127.0.0.1", siteIPv4)
 		o.AnswerPackets(func(reply []byte) [][]byte { return build(t, reply, tt.setters...) })
 		if got := detect.Ask(t.Context(), sources(o, ca)["stun"], detect.IPv4); detect.KindOf(got.Err) != tt.want {
 			t.Errorf("%s: %v %v, want %s", tt.name, got.Addr, got.Err, tt.want)

@@ -19,15 +19,15 @@ import (
 
 // The tests use public addresses, because those for documentation are rejected. The tests do not connect to them.
 const (
-	here4  = "93.184.215.14"
-	there4 = "8.26.56.26"
-	here6  = "2606:2800:21f:cb07:6820:80da:af6b:8b2c"
+	siteIPv4  = "93.184.215.14"
+	otherIPv4 = "8.26.56.26"
+	siteIPv6  = "2606:2800:21f:cb07:6820:80da:af6b:8b2c"
 )
 
 func addr(s string) netip.Addr { return netip.MustParseAddr(s) }
 
-// operator starts a fake provider that reports a.
-func operator(t *testing.T, host, a string) (*detecttest.Operator, *detecttest.CA) {
+// provider starts a fake provider that reports a.
+func provider(t *testing.T, host, a string) (*detecttest.Operator, *detecttest.CA) {
 	t.Helper()
 	ca, err := detecttest.NewCA()
 	if err != nil {
@@ -68,8 +68,8 @@ func TestEverySourceFindsTheAddress(t *testing.T) {
 	for _, tt := range []struct {
 		host, want string
 		family     detect.Family
-	}{{"127.0.0.1", here4, detect.IPv4}, {"::1", here6, detect.IPv6}} {
-		o, ca := operator(t, tt.host, tt.want)
+	}{{"127.0.0.1", siteIPv4, detect.IPv4}, {"::1", siteIPv6, detect.IPv6}} {
+		o, ca := provider(t, tt.host, tt.want)
 		for name, s := range sources(o, ca) {
 			got := detect.Ask(t.Context(), s, tt.family)
 			if got.Err != nil || got.Addr != addr(tt.want) {
@@ -82,29 +82,29 @@ func TestEverySourceFindsTheAddress(t *testing.T) {
 	}
 }
 
-func TestSourcesThatSayWhatCannotBe(t *testing.T) {
+func TestInvalidAddressesOfSourcesAreRejected(t *testing.T) {
 	for _, tt := range []struct {
-		says string
-		want map[detect.Kind]bool
+		reported string
+		want     map[detect.Kind]bool
 	}{
 		{"10.1.1.1", map[detect.Kind]bool{detect.NotPublic: true}},
 		{"100.64.3.4", map[detect.Kind]bool{detect.NotPublic: true}},
 		{"203.0.113.9", map[detect.Kind]bool{detect.NotPublic: true}},
 		{"0.0.0.0", map[detect.Kind]bool{detect.NotPublic: true}},
 		// A query for A records has no AAAA record in its response. The other sources report the wrong family.
-		{here6, map[detect.Kind]bool{detect.WrongFamily: true, detect.NotAddress: true}},
+		{siteIPv6, map[detect.Kind]bool{detect.WrongFamily: true, detect.NotAddress: true}},
 	} {
-		o, ca := operator(t, "127.0.0.1", tt.says)
+		o, ca := provider(t, "127.0.0.1", tt.reported)
 		for name, s := range sources(o, ca) {
 			if got := detect.Ask(t.Context(), s, detect.IPv4); !tt.want[detect.KindOf(got.Err)] || got.Addr.IsValid() {
-				t.Errorf("%s says %s: %v %v, want %v", name, tt.says, got.Addr, got.Err, tt.want)
+				t.Errorf("%s reports %s: %v %v, want %v", name, tt.reported, got.Addr, got.Err, tt.want)
 			}
 		}
 	}
 }
 
-func TestTheDialIsOfTheFamily(t *testing.T) {
-	o, ca := operator(t, "127.0.0.1", here6)
+func TestSourcesConnectOnlyOverTheRequestedFamily(t *testing.T) {
+	o, ca := provider(t, "127.0.0.1", siteIPv6)
 	for name, s := range sources(o, ca) {
 		if got := detect.Ask(t.Context(), s, detect.IPv6); detect.KindOf(got.Err) != detect.NoAnswer {
 			t.Errorf("%s: asked for IPv6 over IPv4: %v %v", name, got.Addr, got.Err)
@@ -116,8 +116,8 @@ func TestTheDialIsOfTheFamily(t *testing.T) {
 }
 
 // The test covers all errors of HTTPS sources.
-func TestHTTPSThatGoesWrong(t *testing.T) {
-	say := func(status int, body string, headers ...string) http.HandlerFunc {
+func TestHTTPSErrorsAreClassified(t *testing.T) {
+	response := func(status int, body string, headers ...string) http.HandlerFunc {
 		return func(w http.ResponseWriter, _ *http.Request) {
 			for i := 0; i < len(headers); i += 2 {
 				w.Header().Set(headers[i], headers[i+1])
@@ -126,22 +126,22 @@ func TestHTTPSThatGoesWrong(t *testing.T) {
 			fmt.Fprint(w, body)
 		}
 	}
-	portal := "<html><body>Welcome to the airport! Your address is " + here4 + "</body></html>"
+	portal := "<html><body>Welcome to the airport! Your address is " + siteIPv4 + "</body></html>"
 	for _, tt := range []struct {
 		name  string
 		http  http.HandlerFunc
 		want  detect.Kind
 		after time.Duration
 	}{
-		{"a captive portal", say(200, portal), detect.NotAddress, 0},
-		{"a portal's redirect", say(302, here4, "Location", "/"), detect.Refused, 0},
-		{"a redirect to a liar", say(301, "", "Location", "https://127.0.0.1:1/"), detect.Refused, 0},
-		{"500 with an address in it", say(500, here4), detect.Refused, 0},
-		{"404 with an address in it", say(404, here4), detect.Refused, 0},
-		{"201 with an address in it", say(201, here4), detect.Refused, 0},
-		{"two addresses", say(200, here4+"\n"+there4+"\n"), detect.NotAddress, 0},
-		{"two addresses with a comma", say(200, here4+", "+there4), detect.NotAddress, 0},
-		{"an address and 4 KiB of spaces", say(200, here4+strings.Repeat(" ", 4096)), detect.NotAddress, 0},
+		{"a captive portal", response(200, portal), detect.NotAddress, 0},
+		{"a portal's redirect", response(302, siteIPv4, "Location", "/"), detect.Refused, 0},
+		{"a redirect to another server", response(301, "", "Location", "https://127.0.0.1:1/"), detect.Refused, 0},
+		{"500 with an address in it", response(500, siteIPv4), detect.Refused, 0},
+		{"404 with an address in it", response(404, siteIPv4), detect.Refused, 0},
+		{"201 with an address in it", response(201, siteIPv4), detect.Refused, 0},
+		{"two addresses", response(200, siteIPv4+"\n"+otherIPv4+"\n"), detect.NotAddress, 0},
+		{"two addresses with a comma", response(200, siteIPv4+", "+otherIPv4), detect.NotAddress, 0},
+		{"an address and 4 KiB of spaces", response(200, siteIPv4+strings.Repeat(" ", 4096)), detect.NotAddress, 0},
 		{"an endless body", func(w http.ResponseWriter, r *http.Request) {
 			for r.Context().Err() == nil {
 				if _, err := w.Write([]byte(strings.Repeat("1", 8<<10))); err != nil {
@@ -153,17 +153,17 @@ func TestHTTPSThatGoesWrong(t *testing.T) {
 			w.Header().Set("Content-Length", "100")
 			fmt.Fprint(w, "93.184.215.1")
 		}, detect.NoAnswer, 0},
-		{"an empty body", say(200, ""), detect.NotAddress, 0},
+		{"an empty body", response(200, ""), detect.NotAddress, 0},
 		{"a hang-up", func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }, detect.NoAnswer, 0},
-		{"429 with seconds", say(429, "", "Retry-After", "90"), detect.Throttled, 90 * time.Second},
-		{"429 without", say(429, here4), detect.Throttled, 0},
-		{"403", say(403, here4), detect.Throttled, 0},
-		{"429 for ever", say(429, "", "Retry-After", "99999999999"), detect.Throttled, time.Hour},
-		{"429 with nonsense", say(429, "", "Retry-After", "-5"), detect.Throttled, 0},
-		{"503 with seconds", say(503, "", "Retry-After", "7"), detect.Throttled, 7 * time.Second},
-		{"503 without", say(503, here4), detect.Refused, 0},
+		{"429 with seconds", response(429, "", "Retry-After", "90"), detect.Throttled, 90 * time.Second},
+		{"429 without Retry-After", response(429, siteIPv4), detect.Throttled, 0},
+		{"403", response(403, siteIPv4), detect.Throttled, 0},
+		{"429 with a huge delay", response(429, "", "Retry-After", "99999999999"), detect.Throttled, time.Hour},
+		{"429 with nonsense", response(429, "", "Retry-After", "-5"), detect.Throttled, 0},
+		{"503 with seconds", response(503, "", "Retry-After", "7"), detect.Throttled, 7 * time.Second},
+		{"503 without Retry-After", response(503, siteIPv4), detect.Refused, 0},
 	} {
-		o, ca := operator(t, "127.0.0.1", here4)
+		o, ca := provider(t, "127.0.0.1", siteIPv4)
 		o.AnswerHTTP(tt.http)
 		all := sources(o, ca)
 		for _, kind := range []string{"text", "json", "trace", "dns https"} {
@@ -180,7 +180,7 @@ func TestHTTPSThatGoesWrong(t *testing.T) {
 }
 
 func TestRetryAfterAsADate(t *testing.T) {
-	o, ca := operator(t, "127.0.0.1", here4)
+	o, ca := provider(t, "127.0.0.1", siteIPv4)
 	o.AnswerHTTP(func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Retry-After", time.Now().Add(20*time.Minute).UTC().Format(http.TimeFormat))
 		w.WriteHeader(http.StatusTooManyRequests)
@@ -193,13 +193,13 @@ func TestRetryAfterAsADate(t *testing.T) {
 }
 
 // With every protocol, the lookup of a source that does not respond ends with the context.
-func TestSilence(t *testing.T) {
-	o, ca := operator(t, "127.0.0.1", here4)
+func TestLookupEndsWithItsContext(t *testing.T) {
+	o, ca := provider(t, "127.0.0.1", siteIPv4)
 	o.AnswerHTTP(func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() })
 	o.AnswerPackets(func([]byte) [][]byte { return nil })
 	for name, s := range sources(o, ca) {
 		if name == "dns tls" || name == "dns whoami" {
-			continue // the server closes connections of DNS over TLS; see the next test
+			continue // the server closes connections of DNS over TLS; see below
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 		got := detect.Ask(ctx, s, detect.IPv4)
@@ -213,9 +213,9 @@ func TestSilence(t *testing.T) {
 	}
 }
 
-func TestUDPIsAskedAgain(t *testing.T) {
+func TestLostUDPQueryIsRepeated(t *testing.T) {
 	for _, kind := range []string{"dns udp", "stun"} {
-		o, ca := operator(t, "127.0.0.1", here4)
+		o, ca := provider(t, "127.0.0.1", siteIPv4)
 		var lost atomic.Bool
 		o.AnswerPackets(func(reply []byte) [][]byte {
 			if lost.CompareAndSwap(false, true) {
@@ -223,19 +223,19 @@ func TestUDPIsAskedAgain(t *testing.T) {
 			}
 			return [][]byte{reply}
 		})
-		if got := detect.Ask(t.Context(), sources(o, ca)[kind], detect.IPv4); got.Addr != addr(here4) {
+		if got := detect.Ask(t.Context(), sources(o, ca)[kind], detect.IPv4); got.Addr != addr(siteIPv4) {
 			t.Errorf("%s: %v %v", kind, got.Addr, got.Err)
 		}
 		if n := o.Asked(); n < 2 {
-			t.Errorf("%s: %d queries, want the second one that was answered", kind, n)
+			t.Errorf("%s: %d queries, want at least 2", kind, n)
 		}
 	}
 }
 
 // Certificates of another authority, or for another name, are rejected.
-func TestNobodyElseIsTrusted(t *testing.T) {
-	o, _ := operator(t, "127.0.0.1", here4)
-	_, other := operator(t, "127.0.0.1", here4)
+func TestUnknownAuthorityIsRejected(t *testing.T) {
+	o, _ := provider(t, "127.0.0.1", siteIPv4)
+	_, other := provider(t, "127.0.0.1", siteIPv4)
 	all := sources(o, other)
 	for _, kind := range []string{"text", "json", "trace", "dns tls", "dns https"} {
 		if got := detect.Ask(t.Context(), all[kind], detect.IPv4); detect.KindOf(got.Err) != detect.Untrusted {
@@ -243,25 +243,25 @@ func TestNobodyElseIsTrusted(t *testing.T) {
 		}
 	}
 	if n := o.Asked(); n != 0 {
-		t.Errorf("%d queries went to a stranger", n)
+		t.Errorf("%d queries were sent to an untrusted server", n)
 	}
 }
 
-func TestTracesThatAreNotOurs(t *testing.T) {
+func TestInvalidTracesAreRejected(t *testing.T) {
 	for _, tt := range []struct {
 		name, body string
 		want       detect.Kind
 	}{
-		{"of another host", "h=evil.example\nip=" + here4 + "\n", detect.Untrusted},
-		{"of no host", "ip=" + here4 + "\n", detect.Untrusted},
-		{"through WARP", "h=127.0.0.1\nip=" + here4 + "\nwarp=on\n", detect.Proxied},
-		{"through WARP plus", "h=127.0.0.1\nip=" + here4 + "\nwarp=plus\n", detect.Proxied},
-		{"through a gateway", "h=127.0.0.1\nip=" + here4 + "\nwarp=off\ngateway=on\n", detect.Proxied},
-		{"with two addresses", "h=127.0.0.1\nip=" + here4 + "\nip=" + there4 + "\n", detect.NotAddress},
+		{"of another host", "h=evil.example\nip=" + siteIPv4 + "\n", detect.Untrusted},
+		{"of no host", "ip=" + siteIPv4 + "\n", detect.Untrusted},
+		{"through WARP", "h=127.0.0.1\nip=" + siteIPv4 + "\nwarp=on\n", detect.Proxied},
+		{"through WARP plus", "h=127.0.0.1\nip=" + siteIPv4 + "\nwarp=plus\n", detect.Proxied},
+		{"through a gateway", "h=127.0.0.1\nip=" + siteIPv4 + "\nwarp=off\ngateway=on\n", detect.Proxied},
+		{"with two addresses", "h=127.0.0.1\nip=" + siteIPv4 + "\nip=" + otherIPv4 + "\n", detect.NotAddress},
 		{"without an address", "h=127.0.0.1\nwarp=off\n", detect.NotAddress},
-		{"no trace", here4, detect.NotAddress},
+		{"no trace", siteIPv4, detect.NotAddress},
 	} {
-		o, ca := operator(t, "127.0.0.1", here4)
+		o, ca := provider(t, "127.0.0.1", siteIPv4)
 		o.AnswerHTTP(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, tt.body) })
 		if got := detect.Ask(t.Context(), sources(o, ca)["trace"], detect.IPv4); detect.KindOf(got.Err) != tt.want {
 			t.Errorf("%s: %v %v, want %s", tt.name, got.Addr, got.Err, tt.want)
@@ -287,9 +287,9 @@ func altered(t *testing.T, change func(*dnsmessage.Message)) func([]byte) [][]by
 	}
 }
 
-func TestDNSThatGoesWrong(t *testing.T) {
+func TestDNSErrorsAreClassified(t *testing.T) {
 	second := func(m *dnsmessage.Message) {
-		m.Answers = append(m.Answers, dnsmessage.Resource{Header: m.Answers[0].Header, Body: &dnsmessage.AResource{A: addr(there4).As4()}})
+		m.Answers = append(m.Answers, dnsmessage.Resource{Header: m.Answers[0].Header, Body: &dnsmessage.AResource{A: addr(otherIPv4).As4()}})
 	}
 	for _, tt := range []struct {
 		name   string
@@ -308,7 +308,7 @@ func TestDNSThatGoesWrong(t *testing.T) {
 		{"another class", func(m *dnsmessage.Message) { m.Questions[0].Class = dnsmessage.ClassHESIOD }, detect.Untrusted},
 		{"no question", func(m *dnsmessage.Message) { m.Questions = nil }, detect.Untrusted},
 	} {
-		o, ca := operator(t, "127.0.0.1", here4)
+		o, ca := provider(t, "127.0.0.1", siteIPv4)
 		o.AnswerPackets(altered(t, tt.change))
 		if got := detect.Ask(t.Context(), sources(o, ca)["dns tls"], detect.IPv4); detect.KindOf(got.Err) != tt.want {
 			t.Errorf("%s: %v %v, want %s", tt.name, got.Addr, got.Err, tt.want)
@@ -317,29 +317,29 @@ func TestDNSThatGoesWrong(t *testing.T) {
 }
 
 // Over UDP, an attacker may respond faster than the server. The response is ignored without the random ID of the query.
-func TestForgedPacketsAreNotHeard(t *testing.T) {
-	o, ca := operator(t, "127.0.0.1", here4)
+func TestForgedPacketsAreIgnored(t *testing.T) {
+	o, ca := provider(t, "127.0.0.1", siteIPv4)
 	forged := altered(t, func(m *dnsmessage.Message) {
 		m.ID ^= 0x5555
-		m.Answers[0].Body = &dnsmessage.AResource{A: addr(there4).As4()}
+		m.Answers[0].Body = &dnsmessage.AResource{A: addr(otherIPv4).As4()}
 	})
 	o.AnswerPackets(func(reply []byte) [][]byte {
 		return [][]byte{{}, []byte("nonsense"), forged(reply)[0], reply}
 	})
-	if got := detect.Ask(t.Context(), sources(o, ca)["dns udp"], detect.IPv4); got.Addr != addr(here4) {
+	if got := detect.Ask(t.Context(), sources(o, ca)["dns udp"], detect.IPv4); got.Addr != addr(siteIPv4) {
 		t.Errorf("dns: %v %v", got.Addr, got.Err)
 	}
 	o.AnswerPackets(func(reply []byte) [][]byte {
 		id := [12]byte(reply[8:20])
 		id[11] ^= 1
-		return [][]byte{{}, []byte("nonsense"), detecttest.STUNReply(id, addr(there4)), reply}
+		return [][]byte{{}, []byte("nonsense"), detecttest.STUNReply(id, addr(otherIPv4)), reply}
 	})
-	if got := detect.Ask(t.Context(), sources(o, ca)["stun"], detect.IPv4); got.Addr != addr(here4) {
+	if got := detect.Ask(t.Context(), sources(o, ca)["stun"], detect.IPv4); got.Addr != addr(siteIPv4) {
 		t.Errorf("stun: %v %v", got.Addr, got.Err)
 	}
 	// Without a valid response, forged ones are ignored until the timeout.
 	o.AnswerPackets(func(reply []byte) [][]byte {
-		return [][]byte{detecttest.STUNReply([12]byte{1}, addr(there4))}
+		return [][]byte{detecttest.STUNReply([12]byte{1}, addr(otherIPv4))}
 	})
 	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 	defer cancel()

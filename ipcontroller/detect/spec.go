@@ -1,10 +1,12 @@
 package detect
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net"
 	"net/url"
+	"regexp"
 	"strings"
 
 	"github.com/miekg/dns"
@@ -13,7 +15,7 @@ import (
 // A source is configured as PROVIDER[/NAME]=URL. The scheme selects its type, and the fragment has additional parameters:
 //
 //	ipify=https://api.ipify.org/                                     the body is the address
-//	acme=json+https://ip.example/v1#client.ip                        a member of the body is
+//	acme=json+https://ip.example/v1#client.ip                        a member of the body is the address
 //	cloudflare=trace+https://www.cloudflare.com/cdn-cgi/trace        Cloudflare's trace
 //	cisco=dns+tls://dns.opendns.com#myip.opendns.com                 A or AAAA over TLS
 //	google=dns+udp://ns1.google.com#o-o.myaddr.l.google.com/TXT      TXT over UDP
@@ -27,17 +29,17 @@ func parseSource(text string, trust Trust) (Source, error) {
 	if !named {
 		name = provider
 	}
-	if lower := strings.ToLower(who); ok && lower != who && label(strings.ReplaceAll(lower, "/", "")) {
+	if lower := strings.ToLower(who); ok && lower != who && validName.MatchString(strings.ReplaceAll(lower, "/", "")) {
 		return nil, errors.New("must have the name in lower case: " + lower)
 	}
-	if !ok || !label(provider) || !label(name) {
+	if !ok || !validName.MatchString(provider) || !validName.MatchString(name) {
 		return nil, errors.New("must be PROVIDER=URL or PROVIDER/NAME=URL, for example ipify=https://api.ipify.org/")
 	}
 	u, err := url.Parse(where)
 	if err != nil || u.Hostname() == "" || u.User != nil {
 		return nil, errors.New("must have a URL after the =, for example https://api.ipify.org/")
 	}
-	if known := runBy(u.Hostname()); known != "" && known != provider {
+	if known := providerOf(u.Hostname()); known != "" && known != provider {
 		return nil, fmt.Errorf("must have %s as its provider, who runs %s: a provider has one vote", known, u.Hostname())
 	}
 	id := Identity{Name: name, Operator: provider, Via: ViaHTTPS}
@@ -57,10 +59,9 @@ func parseSource(text string, trust Trust) (Source, error) {
 		}
 		return &JSON{ID: id, URL: u.String(), Path: fragment, Trust: trust}, nil
 	case "trace":
-		if u.Scheme != "https" {
-			break
+		if u.Scheme == "https" {
+			return &Trace{ID: id, URL: u.String(), Trust: trust}, nil
 		}
-		return &Trace{ID: id, URL: u.String(), Trust: trust}, nil
 	case "dns":
 		id.Via = ViaDNS
 		s := &DNS{ID: id, Carrier: Carrier(carrier), Trust: trust}
@@ -111,16 +112,12 @@ func parseRouter(text string) (Source, error) {
 	u, err := url.Parse(text)
 	if err == nil && u.Hostname() != "" && u.User == nil && u.Fragment == "" {
 		bare := u.Path == "" && u.RawQuery == ""
-		switch u.Scheme {
-		case "natpmp":
-			if bare {
-				return &PortMap{ID: id, Server: withPort(u, "5351")}, nil
-			}
-		case "ssdp":
-			if bare {
-				return &IGD{ID: id, Search: withPort(u, "1900")}, nil
-			}
-		case "upnp+http":
+		switch {
+		case u.Scheme == "natpmp" && bare:
+			return &PortMap{ID: id, Server: withPort(u, "5351")}, nil
+		case u.Scheme == "ssdp" && bare:
+			return &IGD{ID: id, Search: withPort(u, "1900")}, nil
+		case u.Scheme == "upnp+http":
 			u.Scheme = "http"
 			return &IGD{ID: id, Description: u.String()}, nil
 		}
@@ -133,25 +130,15 @@ func parseRouter(text string) (Source, error) {
 
 // withPort returns host:port of a URL, with a default port.
 func withPort(u *url.URL, port string) string {
-	if p := u.Port(); p != "" {
-		port = p
-	}
-	return net.JoinHostPort(u.Hostname(), port)
+	return net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), port))
 }
 
-// label reports whether a name can be used in metrics and logs without quoting.
-func label(s string) bool {
-	for _, c := range s {
-		if (c < 'a' || c > 'z') && (c < '0' || c > '9') && c != '-' && c != '.' && c != '_' {
-			return false
-		}
-	}
-	return s != "" && len(s) <= 63
-}
+// validName matches the names that can be used in metrics and logs without quoting.
+var validName = regexp.MustCompile(`^[a-z0-9._-]{1,63}$`)
 
-// runBy returns the provider of a well-known host, or "", so that no provider votes twice under different names. icanhazip.com belongs to
-// Cloudflare.
-func runBy(host string) string {
+// providerOf returns the provider of a well-known host, or "", so that no provider votes twice under different names. icanhazip.com
+// belongs to Cloudflare.
+func providerOf(host string) string {
 	known := map[string]string{
 		"cloudflare.com": "cloudflare", "cloudflare-dns.com": "cloudflare", "one.one.one.one": "cloudflare", "icanhazip.com": "cloudflare",
 		"1.1.1.1": "cloudflare", "1.0.0.1": "cloudflare",

@@ -17,12 +17,12 @@ import (
 func search(ctx context.Context, address string) (string, error) {
 	to, err := net.ResolveUDPAddr("udp4", address)
 	if err != nil {
-		return "", broken(err)
+		return "", networkError(err)
 	}
 	// The socket is not connected, because responses do not come from the address of the multicast group.
 	conn, err := new(net.ListenConfig).ListenPacket(ctx, "udp4", ":0")
 	if err != nil {
-		return "", broken(err)
+		return "", networkError(err)
 	}
 	defer conn.Close()
 	deadline := time.Now().Add(Timeout / 2) // the rest of the time is for the description and the query
@@ -30,14 +30,14 @@ func search(ctx context.Context, address string) (string, error) {
 		deadline = d
 	}
 	if err := conn.SetReadDeadline(deadline); err != nil {
-		return "", broken(err)
+		return "", networkError(err)
 	}
 	defer interrupt(ctx, conn)()
 	for _, version := range []string{"2", "1"} {
 		ask := "M-SEARCH * HTTP/1.1\r\nHOST: " + address + "\r\nMAN: \"ssdp:discover\"\r\nMX: 1\r\n" +
 			"ST: urn:schemas-upnp-org:device:InternetGatewayDevice:" + version + "\r\n\r\n"
 		if _, err := conn.WriteTo([]byte(ask), to); err != nil {
-			return "", broken(err)
+			return "", networkError(err)
 		}
 	}
 	buf := make([]byte, maxBody)

@@ -59,7 +59,7 @@ const (
 	bindingError     = 0x0111
 	errorCode        = 0x0009
 	xorMappedAddress = 0x0020
-	xorMappedBefore  = 0x8020 // XOR-MAPPED-ADDRESS of servers that are older than RFC 5389
+	legacyXORMapped  = 0x8020 // XOR-MAPPED-ADDRESS of servers that are older than RFC 5389
 	stunHeader       = 20
 )
 
@@ -88,17 +88,10 @@ func attribute(message []byte, wanted uint16) (value []byte, ok bool) {
 		if rest = rest[4:]; length > len(rest) {
 			return nil, false
 		}
-		if typ == wanted || typ == xorMappedBefore && wanted == xorMappedAddress {
+		if typ == wanted || typ == legacyXORMapped && wanted == xorMappedAddress {
 			return rest[:length], true
 		}
 		rest = rest[min(len(rest), (length+3)&^3):]
 	}
 	return nil, false
-}
-
-// randomID returns an unpredictable ID for a DNS message.
-func randomID() uint16 {
-	var b [2]byte
-	rand.Read(b[:])
-	return binary.BigEndian.Uint16(b[:])
 }

@@ -13,7 +13,7 @@ func FuzzSTUN(f *testing.F) {
 	for _, setters := range [][]stun.Setter{
 		{stun.BindingSuccess, stun.NewSoftware("x"), &stun.XORMappedAddress{IP: []byte{203, 0, 113, 1}, Port: 1}},
 		{stun.BindingError, stun.CodeBadRequest},
-		{stun.BindingSuccess, stun.RawAttribute{Type: xorMappedBefore, Value: []byte{0, 1, 2, 3, 4, 5, 6, 7}}},
+		{stun.BindingSuccess, stun.RawAttribute{Type: legacyXORMapped, Value: []byte{0, 1, 2, 3, 4, 5, 6, 7}}},
 		{stun.BindingSuccess},
 	} {
 		m, err := stun.Build(append([]stun.Setter{stun.NewTransactionIDSetter([12]byte(request[8:]))}, setters...)...)

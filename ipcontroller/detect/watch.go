@@ -7,6 +7,8 @@ import (
 	"net/netip"
 	"slices"
 	"time"
+
+	"github.com/spokedns/spokedns/internal/sleep"
 )
 
 // Start is the initial state of Run.
@@ -27,8 +29,8 @@ type watch struct {
 	seen      sightings
 
 	nextRound, nextCanary, nextRouter time.Time     // zero if not scheduled
-	urgent                            bool          // the next round is not an audit, but has another reason
-	canaryAnswers                     []Answer      // of canaries, which are the reason for the next round
+	urgent                            bool          // the next round is not a periodic audit
+	canaryAnswers                     []Answer      // the answers that have triggered the next round
 	wait                              time.Duration // before the next round without a quorum
 	canaryIndex                       int           // index of the next canary
 	missed                            int           // consecutive canaries without an answer
@@ -52,10 +54,7 @@ func (d *Detector) Run(ctx context.Context, from Start, report func(Report)) {
 	}
 	for ctx.Err() == nil {
 		at, do := w.next()
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(time.Until(at)):
+		if sleep.For(ctx, time.Until(at)) == nil {
 			do(ctx)
 		}
 	}
@@ -84,7 +83,7 @@ func (w *watch) makeRound(ctx context.Context) {
 	start := time.Now()
 	known := w.reusable(start)
 	var ask []*source
-	providers, part := map[string]bool{}, map[string]bool{} // all providers, and those that take part
+	providers, participants := map[string]bool{}, map[string]bool{} // all providers, and those that take part
 	for _, s := range w.sources {
 		id := s.Identity()
 		providers[id.Operator] = true
@@ -95,9 +94,9 @@ func (w *watch) makeRound(ctx context.Context) {
 		default:
 			continue
 		}
-		part[id.Operator] = true
+		participants[id.Operator] = true
 	}
-	if len(part) < min(w.plan.Need+1, len(providers)) {
+	if len(participants) < min(w.plan.Need+1, len(providers)) {
 		w.budget.refund(start)
 		w.nextRound = start.Add(w.plan.Confirm) // checks the budget again, without any query
 		return
@@ -143,13 +142,13 @@ func (w *watch) decide(answers []Answer, start time.Time) {
 		}
 		w.published.Addr = w.state.Current
 	} else {
-		raw, rounds := w.stay(Agree(answers, before, w.rules()), answers, before)
+		raw, rounds := w.keepIfBothInUse(Agree(answers, before, w.rules()), answers, before)
 		if raw.Status == Verified {
 			w.markDissenters(raw)
 		}
 		w.state, w.published = w.state.Next(raw, rounds, router.Addr)
 	}
-	w.note(answers, router, now)
+	w.updateFindings(answers, router, now)
 	switch {
 	case w.published.Status == Verified || w.published.Status == Fixed:
 		if w.nextCanary.IsZero() { // otherwise it was an audit, which does not replace the next canary
@@ -172,10 +171,10 @@ func (w *watch) decide(answers []Answer, start time.Time) {
 		Changed: w.state.Current != before, Previous: before, plan: w.plan})
 }
 
-// stay keeps the old address if the site has both addresses: with two Internet connections, providers see one or the other, and neither
-// has replaced the other. A change during a round looks the same. So a change then needs more rounds, in which no provider reports the
-// old address.
-func (w *watch) stay(d Decision, answers []Answer, before netip.Addr) (_ Decision, rounds int) {
+// keepIfBothInUse keeps the old address if the site uses both addresses. With two Internet connections, providers see one or the other,
+// and neither has replaced the other. An address change during a round looks the same. In both cases, a change needs additional rounds in
+// which no provider reports the old address.
+func (w *watch) keepIfBothInUse(d Decision, answers []Answer, before netip.Addr) (_ Decision, rounds int) {
 	const more = 2
 	if d.Status != Verified || d.Addr == before || !w.seen.divided(before, d.Addr) {
 		return d, w.plan.Rounds
@@ -187,8 +186,8 @@ func (w *watch) stay(d Decision, answers []Answer, before netip.Addr) (_ Decisio
 	return d, w.plan.Rounds + more
 }
 
-// note updates the findings from the answers of a round.
-func (w *watch) note(answers []Answer, router Answer, now time.Time) {
+// updateFindings updates the findings from the answers of a round.
+func (w *watch) updateFindings(answers []Answer, router Answer, now time.Time) {
 	w.routerAnswer = router
 	if router.Addr.IsValid() {
 		w.routerAddr, w.triedAddr = router.Addr, router.Addr

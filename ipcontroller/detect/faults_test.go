@@ -30,10 +30,10 @@ func TestABreakerHonoursRetryAfter(t *testing.T) {
 		{"an hour and more", 100 * time.Hour, time.Hour, time.Hour + 90*time.Second},
 		{"nothing", 0, time.Minute, 5 * time.Minute},
 	} {
-		w, ops := newWorld(5)
+		w, fakes := newInternet(5)
 		throttling := true
 		var asked []time.Time
-		ops[1].says = func() (netip.Addr, error) {
+		fakes[1].respond = func() (netip.Addr, error) {
 			w.mu.Lock()
 			defer w.mu.Unlock()
 			asked = append(asked, time.Now())
@@ -43,13 +43,13 @@ func TestABreakerHonoursRetryAfter(t *testing.T) {
 			}
 			return w.addr, nil
 		}
-		run(t, w, plan(ops), detect.Start{Addr: addr(here4)}, func(d *detect.Detector) {
+		run(t, w, plan(fakes), detect.Start{Addr: addr(siteIPv4)}, func(d *detect.Detector) {
 			time.Sleep(30 * time.Second)
 			if st := d.States()[1]; st.Suspended.IsZero() || detect.KindOf(st.Last.Err) != detect.Throttled {
 				t.Errorf("%s: state %+v", tt.name, st)
 			}
 			time.Sleep(3 * time.Hour)
-			if st := d.States()[1]; !st.Suspended.IsZero() || st.Last.Addr != addr(here4) {
+			if st := d.States()[1]; !st.Suspended.IsZero() || st.Last.Addr != addr(siteIPv4) {
 				t.Errorf("%s: state %+v", tt.name, st)
 			}
 		})
@@ -64,21 +64,21 @@ func TestABreakerHonoursRetryAfter(t *testing.T) {
 }
 
 func TestABreakerWaitsLongerEachTime(t *testing.T) {
-	w, ops := newWorld(5)
+	w, fakes := newInternet(5)
 	var asked []time.Time
-	ops[0].says = func() (netip.Addr, error) {
+	fakes[0].respond = func() (netip.Addr, error) {
 		w.mu.Lock()
 		defer w.mu.Unlock()
 		asked = append(asked, time.Now())
 		return netip.Addr{}, &detect.Error{Kind: detect.Throttled}
 	}
-	run(t, w, plan(ops), detect.Start{Addr: addr(here4)}, func(*detect.Detector) { time.Sleep(24 * time.Hour) })
+	run(t, w, plan(fakes), detect.Start{Addr: addr(siteIPv4)}, func(*detect.Detector) { time.Sleep(24 * time.Hour) })
 	if n := len(asked); n < 20 || n > 40 {
 		t.Errorf("asked %d times in a day, want once an hour and a few times before that", n)
 	}
 	for i := 1; i < len(asked); i++ {
 		if gap := asked[i].Sub(asked[i-1]); gap < time.Minute || gap > 80*time.Minute || i > 7 && gap < time.Hour {
-			t.Errorf("asked again after %s, the %d. time", gap, i)
+			t.Errorf("asked again after %s at attempt %d", gap, i)
 		}
 	}
 	if r := w.last(); r.Status != detect.Verified {
@@ -86,18 +86,18 @@ func TestABreakerWaitsLongerEachTime(t *testing.T) {
 	}
 }
 
-func TestCarrierGradeNATShows(t *testing.T) {
+func TestCarrierGradeNATIsReported(t *testing.T) {
 	for _, tt := range []struct {
 		router string
 		want   bool
-	}{{"100.64.9.9", true}, {"192.168.178.2", true}, {there4, true}, {here4, false}} {
-		w, ops := newWorld(5)
-		p := plan(ops)
+	}{{"100.64.9.9", true}, {"192.168.178.2", true}, {otherIPv4, true}, {siteIPv4, false}} {
+		w, fakes := newInternet(5)
+		p := plan(fakes)
 		p.Router = w.router(always(tt.router))
 		run(t, w, p, detect.Start{}, func(*detect.Detector) {
 			time.Sleep(16 * time.Minute)
 			r := w.last()
-			if r.Addr != addr(here4) || r.Status != detect.Verified {
+			if r.Addr != addr(siteIPv4) || r.Status != detect.Verified {
 				t.Errorf("%s: %+v", tt.router, r)
 			}
 			if got := traits(r)[detect.BehindCGNAT]; got != tt.want {
@@ -114,41 +114,41 @@ func TestCarrierGradeNATShows(t *testing.T) {
 }
 
 // If the site alternates between two Internet connections, the findings report that.
-func TestSeveralEgressesShow(t *testing.T) {
-	w, ops := newWorld(5)
+func TestSeveralEgressesAreReported(t *testing.T) {
+	w, fakes := newInternet(5)
 	var mu sync.Mutex
 	n, one := 0, false
-	for _, f := range ops {
-		f.says = func() (netip.Addr, error) {
+	for _, f := range fakes {
+		f.respond = func() (netip.Addr, error) {
 			mu.Lock()
 			defer mu.Unlock()
 			n++
 			if one || n%2 == 0 {
-				return addr(there4), nil
+				return addr(otherIPv4), nil
 			}
-			return addr(here4), nil
+			return addr(siteIPv4), nil
 		}
 	}
-	run(t, w, plan(ops), detect.Start{Addr: addr(here4)}, func(*detect.Detector) {
+	run(t, w, plan(fakes), detect.Start{Addr: addr(siteIPv4)}, func(*detect.Detector) {
 		time.Sleep(20 * time.Minute)
-		if r := w.last(); !traits(r)[detect.SeveralEgresses] || r.Addr != addr(here4) {
+		if r := w.last(); !traits(r)[detect.SeveralEgresses] || r.Addr != addr(siteIPv4) {
 			t.Errorf("got %+v", r)
 		}
 		mu.Lock()
 		one = true
 		mu.Unlock()
 		time.Sleep(12 * time.Minute)
-		if r := w.last(); len(r.Findings) > 0 || r.Addr != addr(there4) {
-			t.Errorf("twelve minutes after one of them is gone: %+v", r)
+		if r := w.last(); len(r.Findings) > 0 || r.Addr != addr(otherIPv4) {
+			t.Errorf("twelve minutes after one connection was lost: %+v", r)
 		}
 	})
 }
 
 func TestACleanChangeIsNoSecondEgress(t *testing.T) {
-	w, ops := newWorld(5)
-	run(t, w, plan(ops), detect.Start{Addr: addr(here4)}, func(*detect.Detector) {
+	w, fakes := newInternet(5)
+	run(t, w, plan(fakes), detect.Start{Addr: addr(siteIPv4)}, func(*detect.Detector) {
 		time.Sleep(20 * time.Minute)
-		w.set(there4)
+		w.set(otherIPv4)
 		time.Sleep(time.Hour)
 	})
 	for _, r := range w.reports {
@@ -158,20 +158,20 @@ func TestACleanChangeIsNoSecondEgress(t *testing.T) {
 	}
 }
 
-func TestAProxyShows(t *testing.T) {
-	w, ops := newWorld(5)
-	for _, f := range ops[:3] {
-		f.says = always(there4)
+func TestProxyIsReported(t *testing.T) {
+	w, fakes := newInternet(5)
+	for _, f := range fakes[:3] {
+		f.respond = always(otherIPv4)
 	}
-	run(t, w, plan(ops), detect.Start{Addr: addr(here4)}, func(*detect.Detector) {
+	run(t, w, plan(fakes), detect.Start{Addr: addr(siteIPv4)}, func(*detect.Detector) {
 		time.Sleep(time.Minute)
-		if r := w.last(); !traits(r)[detect.BehindProxy] || r.Status != detect.Ambiguous || r.Addr != addr(here4) {
+		if r := w.last(); !traits(r)[detect.BehindProxy] || r.Status != detect.Ambiguous || r.Addr != addr(siteIPv4) {
 			t.Errorf("got %+v", r)
 		}
 	})
-	w, ops = newWorld(5)
-	ops[0].says = func() (netip.Addr, error) { return netip.Addr{}, &detect.Error{Kind: detect.Proxied} }
-	run(t, w, plan(ops), detect.Start{Addr: addr(here4)}, func(*detect.Detector) {
+	w, fakes = newInternet(5)
+	fakes[0].respond = func() (netip.Addr, error) { return netip.Addr{}, &detect.Error{Kind: detect.Proxied} }
+	run(t, w, plan(fakes), detect.Start{Addr: addr(siteIPv4)}, func(*detect.Detector) {
 		time.Sleep(time.Minute)
 		if r := w.last(); !traits(r)[detect.BehindProxy] || r.Status != detect.Verified {
 			t.Errorf("got %+v", r)
@@ -181,9 +181,9 @@ func TestAProxyShows(t *testing.T) {
 
 // A source that never responds does not delay a change on which the others agree.
 func TestASilentSourceIsNotWaitedFor(t *testing.T) {
-	w, ops := newWorld(5)
-	ops[4].rtt = time.Hour
-	run(t, w, plan(ops), detect.Start{}, func(*detect.Detector) {
+	w, fakes := newInternet(5)
+	fakes[4].rtt = time.Hour
+	run(t, w, plan(fakes), detect.Start{}, func(*detect.Detector) {
 		time.Sleep(6 * time.Second)
 		if r := w.last(); r.Status != detect.Verified || r.At.Sub(w.reports[0].At) > 5*time.Second+100*time.Millisecond {
 			t.Errorf("got %+v", r)
@@ -191,16 +191,16 @@ func TestASilentSourceIsNotWaitedFor(t *testing.T) {
 	})
 }
 
-func TestAStaticAddress(t *testing.T) {
-	w, _ := newWorld(0)
+func TestStaticAddressIsPublishedAtOnce(t *testing.T) {
+	w, _ := newInternet(0)
 	p := detect.Plan{Family: detect.IPv4, Static: true, Need: 1, Sources: []detect.Source{
-		&detect.Static{ID: detect.Identity{Name: "static", Operator: "site", Via: detect.ViaLocal}, Addr: addr(here4)}}}
-	run(t, w, p, detect.Start{Addr: addr(there4), Inherited: true}, func(d *detect.Detector) {
+		&detect.Static{ID: detect.Identity{Name: "static", Operator: "site", Via: detect.ViaLocal}, Addr: addr(siteIPv4)}}}
+	run(t, w, p, detect.Start{Addr: addr(otherIPv4), Inherited: true}, func(d *detect.Detector) {
 		synctest.Wait()
-		if r := w.last(); r.Status != detect.Fixed || r.Addr != addr(here4) || !r.Changed {
+		if r := w.last(); r.Status != detect.Fixed || r.Addr != addr(siteIPv4) || !r.Changed {
 			t.Errorf("got %+v", r)
 		}
-		if got := d.Settle(context.Background()); got.Status != detect.Fixed || got.Addr != addr(here4) {
+		if got := d.Settle(context.Background()); got.Status != detect.Fixed || got.Addr != addr(siteIPv4) {
 			t.Errorf("settled on %+v", got)
 		}
 		time.Sleep(time.Hour)
@@ -211,21 +211,21 @@ func TestAStaticAddress(t *testing.T) {
 }
 
 // Addresses from the cluster are read often and confirmed once. They are kept while the cluster does not respond.
-func TestTheClustersAddress(t *testing.T) {
-	w, ops := newWorld(1)
-	ops[0].id.Via = detect.ViaLocal
-	p := plan(ops)
+func TestAddressFromTheClusterIsFollowed(t *testing.T) {
+	w, fakes := newInternet(1)
+	fakes[0].id.Via = detect.ViaLocal
+	p := plan(fakes)
 	p.Need = 1
-	run(t, w, p, detect.Start{Addr: addr(here4)}, func(*detect.Detector) {
+	run(t, w, p, detect.Start{Addr: addr(siteIPv4)}, func(*detect.Detector) {
 		time.Sleep(time.Hour)
-		w.set(there4)
+		w.set(otherIPv4)
 		time.Sleep(45 * time.Second)
-		if r := w.last(); r.Status != detect.Verified || r.Addr != addr(there4) {
+		if r := w.last(); r.Status != detect.Verified || r.Addr != addr(otherIPv4) {
 			t.Errorf("got %+v", r)
 		}
-		w.cutOff(true)
+		w.setOffline(true)
 		time.Sleep(time.Hour)
-		if r := w.last(); r.Status != detect.Holding || r.Addr != addr(there4) {
+		if r := w.last(); r.Status != detect.Holding || r.Addr != addr(otherIPv4) {
 			t.Errorf("cut off: %+v", r)
 		}
 	})
@@ -233,18 +233,18 @@ func TestTheClustersAddress(t *testing.T) {
 
 func TestSettle(t *testing.T) {
 	for _, tt := range []struct {
-		name  string
-		liars int
-		want  detect.Status
-	}{{"honest", 0, detect.Verified}, {"a liar", 1, detect.Verified}, {"two that conspire", 2, detect.Ambiguous}} {
+		name           string
+		wrongProviders int
+		want           detect.Status
+	}{{"all correct", 0, detect.Verified}, {"one is wrong", 1, detect.Verified}, {"two are wrong", 2, detect.Ambiguous}} {
 		synctest.Test(t, func(t *testing.T) {
-			w, ops := newWorld(5)
-			for _, f := range ops[:tt.liars] {
-				f.says = always(there4)
+			w, fakes := newInternet(5)
+			for _, f := range fakes[:tt.wrongProviders] {
+				f.respond = always(otherIPv4)
 			}
 			var mu sync.Mutex
 			seen := 0
-			d := detect.New(plan(ops), func(family detect.Family, a detect.Answer) {
+			d := detect.New(plan(fakes), func(family detect.Family, a detect.Answer) {
 				mu.Lock()
 				defer mu.Unlock()
 				seen++
@@ -253,7 +253,7 @@ func TestSettle(t *testing.T) {
 				}
 			})
 			got := d.Settle(t.Context())
-			if got.Status != tt.want || got.Addr.IsValid() != (tt.want == detect.Verified) || got.Addr.IsValid() && got.Addr != addr(here4) {
+			if got.Status != tt.want || got.Addr.IsValid() != (tt.want == detect.Verified) || got.Addr.IsValid() && got.Addr != addr(siteIPv4) {
 				t.Errorf("%s: %+v", tt.name, got)
 			}
 			if n := w.asked("", time.Time{}); n != seen || n > 10 {
@@ -264,13 +264,13 @@ func TestSettle(t *testing.T) {
 }
 
 // Settle ends without an address if it is different in each round.
-func TestSettleOnSomethingThatKeepsChanging(t *testing.T) {
+func TestSettleGivesUpIfTheAddressKeepsChanging(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w, ops := newWorld(3)
-		p := plan(ops)
+		w, fakes := newInternet(3)
+		p := plan(fakes)
 		p.Need = 2
-		for _, f := range ops {
-			f.says = func() (netip.Addr, error) {
+		for _, f := range fakes {
+			f.respond = func() (netip.Addr, error) {
 				return netip.AddrFrom4([4]byte{8, 26, 56, byte(time.Now().Second())}), nil
 			}
 		}
@@ -284,12 +284,12 @@ func TestSettleOnSomethingThatKeepsChanging(t *testing.T) {
 }
 
 // A round waits for two slow providers that could change its result.
-func TestSlowDissentersAreHeard(t *testing.T) {
-	w, ops := newWorld(5)
-	for _, f := range ops[:2] {
-		f.says, f.rtt = always(there4), 2*time.Second
+func TestRoundWaitsForSlowDissenters(t *testing.T) {
+	w, fakes := newInternet(5)
+	for _, f := range fakes[:2] {
+		f.respond, f.rtt = always(otherIPv4), 2*time.Second
 	}
-	run(t, w, plan(ops), detect.Start{}, func(*detect.Detector) {
+	run(t, w, plan(fakes), detect.Start{}, func(*detect.Detector) {
 		time.Sleep(time.Minute)
 		if r := w.last(); r.Status != detect.Ambiguous || r.Addr.IsValid() {
 			t.Errorf("got %+v", r)
@@ -298,31 +298,31 @@ func TestSlowDissentersAreHeard(t *testing.T) {
 }
 
 // If the site is offline several times in an hour, the failed queries do not use up the budget, because they have reached no provider.
-func TestALinkThatFlaps(t *testing.T) {
-	w, ops := newWorld(5)
-	run(t, w, plan(ops), detect.Start{Addr: addr(here4)}, func(*detect.Detector) {
+func TestFlappingLinkDoesNotUseUpTheBudget(t *testing.T) {
+	w, fakes := newInternet(5)
+	run(t, w, plan(fakes), detect.Start{Addr: addr(siteIPv4)}, func(*detect.Detector) {
 		time.Sleep(2 * time.Hour)
 		for i := range 5 {
-			w.cutOff(true)
+			w.setOffline(true)
 			time.Sleep(6 * time.Minute)
-			if r := w.last(); r.Status != detect.Holding || r.Addr != addr(here4) {
-				t.Errorf("down, the %d. time: %+v", i, r)
+			if r := w.last(); r.Status != detect.Holding || r.Addr != addr(siteIPv4) {
+				t.Errorf("during outage %d: %+v", i, r)
 			}
-			w.cutOff(false)
+			w.setOffline(false)
 			time.Sleep(time.Minute)
 			if r := w.last(); r.Status != detect.Verified {
-				t.Errorf("up, the %d. time: %+v", i, r)
+				t.Errorf("after outage %d: %+v", i, r)
 			}
 		}
 	})
 }
 
 // Detection continues after several changes have used up the reserve of the budget.
-func TestAfterAChangeTheWatchGoesOn(t *testing.T) {
-	w, ops := newWorld(5)
-	run(t, w, plan(ops), detect.Start{Addr: addr(here4)}, func(*detect.Detector) {
+func TestDetectionContinuesAfterSeveralChanges(t *testing.T) {
+	w, fakes := newInternet(5)
+	run(t, w, plan(fakes), detect.Start{Addr: addr(siteIPv4)}, func(*detect.Detector) {
 		time.Sleep(2 * time.Hour)
-		for _, next := range []string{there4, here4, there4} {
+		for _, next := range []string{otherIPv4, siteIPv4, otherIPv4} {
 			w.set(next)
 			time.Sleep(time.Minute)
 		}
@@ -336,11 +336,11 @@ func TestAfterAChangeTheWatchGoesOn(t *testing.T) {
 
 // Canaries that always fail and are repeated do not use up the budget of the audits.
 func TestAuditsAreNotStarved(t *testing.T) {
-	w, ops := newWorld(5)
+	w, fakes := newInternet(5)
 	w.everyNth = 3
-	p := plan(ops)
+	p := plan(fakes)
 	p.PerOperator = 8
-	run(t, w, p, detect.Start{Addr: addr(here4)}, func(*detect.Detector) { time.Sleep(24 * time.Hour) })
+	run(t, w, p, detect.Start{Addr: addr(siteIPv4)}, func(*detect.Detector) { time.Sleep(24 * time.Hour) })
 	last, longest := w.reports[0].At, time.Duration(0)
 	for _, r := range w.reports {
 		if r.Round {

@@ -11,29 +11,29 @@ import (
 	"github.com/spokedns/spokedns/ipcontroller/detect"
 )
 
-// What the documentation promises for the default settings.
+// The limits that the documentation promises for the default settings.
 const (
-	hourOfAll = 140 // queries
-	hourOfOne = 28
-	half      = 22 * time.Second // time in which half of the changes are detected
-	nearlyAll = 40 * time.Second
+	maxQueries            = 140 // in an hour
+	maxQueriesPerProvider = 28
+	maxP50                = 22 * time.Second // time in which half of the changes are detected
+	maxP99                = 40 * time.Second
 )
 
 // The test measures the time from an address change to its report, and the number of queries, with two changes an hour and 5 % failed
 // lookups.
 func TestAChangeIsSeenSoon(t *testing.T) {
-	w, ops := newWorld(5)
+	w, fakes := newInternet(5)
 	w.failing = 0.05
 	const changes = 2000
 	var took []time.Duration
-	run(t, w, plan(ops), detect.Start{Addr: addr(here4)}, func(*detect.Detector) {
+	run(t, w, plan(fakes), detect.Start{Addr: addr(siteIPv4)}, func(*detect.Detector) {
 		time.Sleep(time.Hour)
 		for i := range changes {
 			// With this period, changes happen at all times between two canaries.
 			time.Sleep(20*time.Minute + time.Duration(i)*7919*time.Millisecond%(5*time.Minute))
-			now, next := time.Now(), there4
+			now, next := time.Now(), otherIPv4
 			if i%2 == 1 {
-				next = here4
+				next = siteIPv4
 			}
 			w.set(next)
 			time.Sleep(10 * time.Minute)
@@ -51,27 +51,27 @@ func TestAChangeIsSeenSoon(t *testing.T) {
 	slices.Sort(took)
 	p50, p99 := took[changes/2], took[changes*99/100]
 	t.Logf("p50 %s, p90 %s, p99 %s, max %s", p50, took[changes*9/10], p99, took[changes-1])
-	if p50 > half || p99 > nearlyAll {
-		t.Errorf("p50 %s, p99 %s: want at most %s and %s", p50, p99, half, nearlyAll)
+	if p50 > maxP50 || p99 > maxP99 {
+		t.Errorf("p50 %s, p99 %s: want at most %s and %s", p50, p99, maxP50, maxP99)
 	}
-	w.withinBudget(t, ops)
+	w.withinBudget(t, fakes)
 }
 
 // withinBudget fails the test if there are more queries in any hour than promised.
-func (w *world) withinBudget(t interface {
+func (w *internet) withinBudget(t interface {
 	Helper()
 	Logf(string, ...any)
 	Errorf(string, ...any)
-}, ops []*fake) {
+}, fakes []*fake) {
 	t.Helper()
-	all := w.busiest("")
+	all := w.hourlyPeak("")
 	t.Logf("at most %d queries in an hour", all)
-	if all > hourOfAll {
-		t.Errorf("%d queries in an hour, want at most %d", all, hourOfAll)
+	if all > maxQueries {
+		t.Errorf("%d queries in an hour, want at most %d", all, maxQueries)
 	}
-	for _, f := range ops {
-		if n := w.busiest(f.id.Operator); n > hourOfOne {
-			t.Errorf("%d queries to %s in an hour, want at most %d", n, f.id.Operator, hourOfOne)
+	for _, f := range fakes {
+		if n := w.hourlyPeak(f.id.Operator); n > maxQueriesPerProvider {
+			t.Errorf("%d queries to %s in an hour, want at most %d", n, f.id.Operator, maxQueriesPerProvider)
 		}
 	}
 }
@@ -79,54 +79,54 @@ func (w *world) withinBudget(t interface {
 // With any errors for hours, no provider gets more queries than promised, and afterwards the address is right.
 func TestNoHourExceedsTheBudget(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
-		w, ops := newWorld(5)
+		w, fakes := newInternet(5)
 		w.refusing = true // queries without any response do not count, so lookups must fail with an error
 		type event struct {
 			after time.Duration
 			kind  string
 			which int
 		}
-		kinds := []string{"move", "move back", "cut off", "connect", "lie", "be honest", "fail", "recover", "throttle"}
+		kinds := []string{"move", "move back", "cut off", "connect", "answer wrongly", "answer correctly", "fail", "recover", "throttle"}
 		script := rapid.SliceOfN(rapid.Custom(func(t *rapid.T) event {
 			return event{
 				time.Duration(rapid.Int64Range(int64(time.Second), int64(20*time.Minute)).Draw(t, "after")),
 				rapid.SampledFrom(kinds).Draw(t, "kind"), rapid.IntRange(0, 4).Draw(t, "which"),
 			}
 		}), 1, 40).Draw(rt, "script")
-		run(t, w, plan(ops), detect.Start{Addr: addr(here4)}, func(*detect.Detector) {
+		run(t, w, plan(fakes), detect.Start{Addr: addr(siteIPv4)}, func(*detect.Detector) {
 			for _, e := range script {
 				time.Sleep(e.after)
 				w.mu.Lock()
-				f := ops[e.which]
+				f := fakes[e.which]
 				switch e.kind {
 				case "move":
-					w.addr = addr(there4)
+					w.addr = addr(otherIPv4)
 				case "move back":
-					w.addr = addr(here4)
+					w.addr = addr(siteIPv4)
 				case "cut off", "connect":
-					w.away = e.kind == "cut off"
-				case "lie":
-					f.says = always("1.2.3.4")
+					w.offline = e.kind == "cut off"
+				case "answer wrongly":
+					f.respond = always("1.2.3.4")
 				case "throttle":
-					f.says = func() (a netip.Addr, err error) { return a, &detect.Error{Kind: detect.Throttled} }
-				case "be honest":
-					f.says = nil
+					f.respond = func() (a netip.Addr, err error) { return a, &detect.Error{Kind: detect.Throttled} }
+				case "answer correctly":
+					f.respond = nil
 				case "fail", "recover":
 					w.failing = map[string]float64{"fail": 0.3}[e.kind]
 				}
 				w.mu.Unlock()
 			}
 			w.mu.Lock()
-			w.away, w.failing, w.addr = false, 0, addr(there4)
-			for _, f := range ops {
-				f.says = nil
+			w.offline, w.failing, w.addr = false, 0, addr(otherIPv4)
+			for _, f := range fakes {
+				f.respond = nil
 			}
 			w.mu.Unlock()
 			time.Sleep(90 * time.Minute)
-			if r := w.last(); r.Addr != addr(there4) || r.Status != detect.Verified {
-				rt.Errorf("90 minutes after all is well: %+v", r.Decision)
+			if r := w.last(); r.Addr != addr(otherIPv4) || r.Status != detect.Verified {
+				rt.Errorf("90 minutes after the last fault: %+v", r.Decision)
 			}
 		})
-		w.withinBudget(rt, ops)
+		w.withinBudget(rt, fakes)
 	})
 }

@@ -14,44 +14,44 @@ import (
 	"github.com/spokedns/spokedns/ipcontroller/detect"
 )
 
-// world is the state of a test's fake providers, in a synctest bubble.
-type world struct {
+// internet is the state of a test's fake providers, in a synctest bubble.
+type internet struct {
 	mu       sync.Mutex
 	addr     netip.Addr // the right address
 	failing  float64    // fraction of lookups that fail, half of them with an error and half with a timeout
 	everyNth int        // if set, every n-th lookup fails
 	refusing bool       // all failures are errors, not timeouts
-	away     bool       // no provider responds
+	offline  bool       // no provider responds
 	queries  []query
 	reports  []detect.Report
 }
 
 type query struct {
 	at       time.Time
-	operator string
+	provider string
 	lost     bool // the site was offline, so the query has reached no provider
 }
 
 // fake is a source of one provider.
 type fake struct {
-	*world
-	id   detect.Identity
-	says func() (netip.Addr, error) // replaces the right address, if set
-	rtt  time.Duration
+	*internet
+	id      detect.Identity
+	respond func() (netip.Addr, error) // replaces the right address, if set
+	rtt     time.Duration
 }
 
 func (f *fake) Identity() detect.Identity { return f.id }
 
 func (f *fake) Lookup(ctx context.Context, _ detect.Family) (netip.Addr, error) {
 	f.mu.Lock()
-	f.queries = append(f.queries, query{time.Now(), f.id.Operator, f.away})
-	addr, says, away, luck, refusing := f.addr, f.says, f.away, rand.Float64() >= f.failing, f.refusing
+	f.queries = append(f.queries, query{time.Now(), f.id.Operator, f.offline})
+	addr, respond, offline, succeeds, refusing := f.addr, f.respond, f.offline, rand.Float64() >= f.failing, f.refusing
 	if f.everyNth > 0 && len(f.queries)%f.everyNth == 0 {
-		luck = false
+		succeeds = false
 	}
 	f.mu.Unlock()
 	wait := f.rtt
-	if away || !luck && !refusing && rand.N(2) == 0 {
+	if offline || !succeeds && !refusing && rand.N(2) == 0 {
 		wait = time.Hour
 	}
 	select {
@@ -59,36 +59,36 @@ func (f *fake) Lookup(ctx context.Context, _ detect.Family) (netip.Addr, error) 
 	case <-ctx.Done():
 		return netip.Addr{}, &detect.Error{Kind: detect.NoAnswer, Err: context.Cause(ctx)}
 	}
-	if says != nil {
-		return says()
+	if respond != nil {
+		return respond()
 	}
-	if !luck {
+	if !succeeds {
 		return netip.Addr{}, &detect.Error{Kind: detect.Refused}
 	}
 	return addr, nil
 }
 
 // set changes the address of the site.
-func (w *world) set(a string) {
+func (w *internet) set(a string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.addr = addr(a)
 }
 
-func (w *world) cutOff(away bool) {
+func (w *internet) setOffline(offline bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.away = away
+	w.offline = offline
 }
 
-func (w *world) tell(r detect.Report) {
+func (w *internet) addReport(r detect.Report) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.reports = append(w.reports, r)
 }
 
 // last returns the latest report.
-func (w *world) last() detect.Report {
+func (w *internet) last() detect.Report {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if len(w.reports) == 0 {
@@ -98,7 +98,7 @@ func (w *world) last() detect.Report {
 }
 
 // since returns the reports after a time.
-func (w *world) since(at time.Time) []detect.Report {
+func (w *internet) since(at time.Time) []detect.Report {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	i, _ := slices.BinarySearchFunc(w.reports, at, func(r detect.Report, at time.Time) int { return r.At.Compare(at) })
@@ -106,25 +106,25 @@ func (w *world) since(at time.Time) []detect.Report {
 }
 
 // asked returns the number of queries to a provider since a time. "" means all providers.
-func (w *world) asked(operator string, from time.Time) int {
+func (w *internet) asked(provider string, from time.Time) int {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	n := 0
 	for _, q := range w.queries {
-		if (operator == "" || q.operator == operator) && !q.at.Before(from) {
+		if (provider == "" || q.provider == provider) && !q.at.Before(from) {
 			n++
 		}
 	}
 	return n
 }
 
-// busiest returns the largest number of queries to a provider in any hour. "" means all providers.
-func (w *world) busiest(operator string) int {
+// hourlyPeak returns the largest number of queries to a provider in any hour. "" means all providers.
+func (w *internet) hourlyPeak(provider string) int {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	var times []time.Time
 	for _, q := range w.queries {
-		if (operator == "" || q.operator == operator) && !q.lost {
+		if (provider == "" || q.provider == provider) && !q.lost {
 			times = append(times, q.at)
 		}
 	}
@@ -138,24 +138,25 @@ func (w *world) busiest(operator string) int {
 	return most
 }
 
-// newWorld creates providers op0, op1, … that report here4 after 40 ms. The first three use HTTPS.
-func newWorld(operators int) (*world, []*fake) {
-	w := &world{addr: addr(here4)}
+// newInternet creates providers op0, op1, … that report siteIPv4 after 40 ms. The first three use HTTPS.
+func newInternet(providers int) (*internet, []*fake) {
+	w := &internet{addr: addr(siteIPv4)}
 	var all []*fake
-	for i := range operators {
+	for i := range providers {
 		via := detect.ViaHTTPS
 		if i >= 3 {
 			via = detect.ViaDNS
 		}
 		name := fmt.Sprintf("op%d", i)
-		all = append(all, &fake{world: w, id: detect.Identity{Name: name, Operator: name, Via: via}, rtt: 40 * time.Millisecond})
+		all = append(all, &fake{internet: w, id: detect.Identity{Name: name, Operator: name, Via: via}, rtt: 40 * time.Millisecond})
 	}
 	return w, all
 }
 
-// router returns a router that reports a.
-func (w *world) router(says func() (netip.Addr, error)) *fake {
-	return &fake{world: w, id: detect.Identity{Name: "router", Operator: "router", Via: detect.ViaRouter}, says: says, rtt: time.Millisecond}
+// router returns a router whose lookups call respond.
+func (w *internet) router(respond func() (netip.Addr, error)) *fake {
+	id := detect.Identity{Name: "router", Operator: "router", Via: detect.ViaRouter}
+	return &fake{internet: w, id: id, respond: respond, rtt: time.Millisecond}
 }
 
 func plan(fakes []*fake) detect.Plan {
@@ -172,7 +173,7 @@ func always(a string) func() (netip.Addr, error) {
 }
 
 // run runs a Detector in a synctest bubble until script returns.
-func run(t *testing.T, w *world, p detect.Plan, from detect.Start, script func(d *detect.Detector)) {
+func run(t *testing.T, w *internet, p detect.Plan, from detect.Start, script func(d *detect.Detector)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
@@ -180,7 +181,7 @@ func run(t *testing.T, w *world, p detect.Plan, from detect.Start, script func(d
 		done := make(chan struct{})
 		go func() {
 			defer close(done)
-			d.Run(ctx, from, w.tell)
+			d.Run(ctx, from, w.addReport)
 		}()
 		script(d)
 		cancel()
@@ -193,10 +194,10 @@ func run(t *testing.T, w *world, p detect.Plan, from detect.Start, script func(d
 	}
 	for _, r := range w.reports {
 		if known.IsValid() && !r.Addr.IsValid() {
-			t.Errorf("%s: the address was blanked", r.At)
+			t.Errorf("%s: the address was removed", r.At)
 		}
 		if r.Changed != (r.Addr != known) || r.Changed && r.Previous != known {
-			t.Errorf("%s: from %v to %v, and the report says %v from %v", r.At, known, r.Addr, r.Changed, r.Previous)
+			t.Errorf("%s: from %v to %v, but the report has Changed %v and Previous %v", r.At, known, r.Addr, r.Changed, r.Previous)
 		}
 		known = r.Addr
 	}

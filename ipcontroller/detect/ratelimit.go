@@ -3,13 +3,14 @@ package detect
 import (
 	"errors"
 	"math/rand/v2"
+	"slices"
 	"time"
 )
 
 // How long a source is not queried after it has rejected a query because of a rate limit.
 const (
-	firstBreak   = time.Minute // if the response has no Retry-After; doubles each time
-	longestBreak = time.Hour   // maximum, even if Retry-After is longer
+	firstPause   = time.Minute // if the response has no Retry-After; doubles each time
+	longestPause = time.Hour   // maximum, even if Retry-After is longer
 )
 
 // breaker pauses queries to a source that limits the rate. Other errors do not open the breaker, because the whole site may be offline, and
@@ -34,10 +35,10 @@ func (b *breaker) note(err error, now time.Time) {
 	}
 	wait := e.RetryAfter
 	if wait <= 0 {
-		wait = firstBreak << min(b.strikes, 6)
+		wait = firstPause << min(b.strikes, 6)
 	}
 	b.strikes++
-	b.until = now.Add(min(max(wait, time.Second), longestBreak))
+	b.until = now.Add(min(max(wait, time.Second), longestPause))
 }
 
 // jitter changes d randomly by up to 5 %, so that sites that started at the same time do not send their queries at the same time.
@@ -52,4 +53,31 @@ func jitter(d time.Duration) time.Duration {
 func backoff(last time.Duration) time.Duration {
 	const first, longest = 5 * time.Second, 300 * time.Second
 	return min(max(2*last, first), longest)
+}
+
+// budget limits the external queries to each provider in an hour.
+type budget struct {
+	limit int                    // maximum number of queries to a provider in an hour
+	spent map[string][]time.Time // times of the queries in the last hour, by provider
+}
+
+// spend counts a query, or returns false if the provider's budget is used up.
+func (b budget) spend(now time.Time, to Identity) bool {
+	if !to.Via.external() {
+		return true
+	}
+	spent := slices.DeleteFunc(b.spent[to.Operator], func(at time.Time) bool { return now.Sub(at) >= time.Hour })
+	allowed := len(spent) < b.limit
+	if allowed {
+		spent = append(spent, now)
+	}
+	b.spent[to.Operator] = spent
+	return allowed
+}
+
+// refund removes the queries that were counted at a given time, because they have not left the site.
+func (b budget) refund(at time.Time) {
+	for provider, spent := range b.spent {
+		b.spent[provider] = slices.DeleteFunc(spent, at.Equal)
+	}
 }
