@@ -18,7 +18,7 @@ type picture struct {
 	Bands        []band
 	Rows         []row
 	Moves        []float64 // positions of address changes
-	Told         string    // description of the chart for screen readers
+	Description  string    // for screen readers
 }
 
 // tick is a label of the time axis.
@@ -72,7 +72,7 @@ func draw(f Family, now time.Time) picture {
 		}
 	}
 	tints := map[string]int{}
-	var told []string
+	var description []string
 	for i, s := range f.Spans {
 		if _, seen := tints[s.Addr]; !seen {
 			tints[s.Addr] = len(tints) % 4
@@ -83,7 +83,7 @@ func draw(f Family, now time.Time) picture {
 		if i == len(f.Spans)-1 {
 			b.Title = fmt.Sprintf("%s since %s UTC", s.Addr, look.Clock(now, s.From))
 		}
-		told = append(told, b.Title)
+		description = append(description, b.Title)
 		pixels := charWidth*float64(len(s.Addr)) + 16
 		if b.W*wideScreen >= 100*pixels {
 			b.Label, b.Wide = s.Addr, b.W*narrowScreen < 100*pixels
@@ -94,15 +94,15 @@ func draw(f Family, now time.Time) picture {
 		}
 	}
 	if len(f.Spans) == 0 {
-		told = append(told, "No address yet")
+		description = append(description, "No address yet")
 	}
 	for i, s := range f.Sources {
 		top := bandHeight + rowHeight*i
 		r := row{Y: top + rowHeight/2 - 1, Bars: bars(s.Cells, top, now)}
 		p.Rows = append(p.Rows, r)
-		told = append(told, s.Name+": "+day(s.Cells))
+		description = append(description, s.Name+": "+day(s.Cells))
 	}
-	p.Told = strings.Join(told, ". ") + "."
+	p.Description = strings.Join(description, ". ") + "."
 	return p
 }
 
@@ -121,11 +121,14 @@ func bars(cells []Mark, top int, now time.Time) (out []bar) {
 		}
 		if mark := cells[i]; mark != "" {
 			from, to := first.Add(length*time.Duration(i)), first.Add(length*time.Duration(n))
+			if to.After(now) {
+				to = now
+			}
 			x, h := place(now, from), heights[mark]
 			out = append(out, bar{
 				X: x, W: max(round(place(now, to)-x), 0.3), Y: top + (rowHeight-h)/2, H: h, Mark: mark,
 				Title: fmt.Sprintf("%s, %s to %s UTC",
-					Source{Mark: mark}.word(), look.Minute(now, from), until(now, from, earlier(to, now))),
+					Source{Mark: mark}.word(), look.Minute(now, from), until(now, from, to)),
 			})
 		}
 		i = n
@@ -185,10 +188,3 @@ func place(now, at time.Time) float64 { return percent(1 - float64(now.Sub(at))/
 func percent(share float64) float64 { return round(100 * min(max(share, 0), 1)) }
 
 func round(x float64) float64 { return math.Round(x*100) / 100 }
-
-func earlier(a, b time.Time) time.Time {
-	if a.Before(b) {
-		return a
-	}
-	return b
-}

@@ -48,20 +48,20 @@ func TestDraw(t *testing.T) {
 			{X: 99.51, W: 0.49, Y: 41, H: 14, Mark: Other, Title: "differs, 12:00 to 12:07 UTC"},
 		}}},
 	}
-	told := got.Told
-	got.Told = ""
+	description := got.Description
+	got.Description = ""
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
 	for _, words := range []string{"5.9.10.12 from 00:07 to 12:06 UTC", "a: agreed 97 % of the time, differed 1 %, no address 1 %"} {
-		if !strings.Contains(told, words) {
-			t.Errorf("%q does not say %q", told, words)
+		if !strings.Contains(description, words) {
+			t.Errorf("%q does not contain %q", description, words)
 		}
 	}
 }
 
 // With any data, all elements are inside the chart, and later ones are further to the right.
-func TestThePictureStaysInItsFrame(t *testing.T) {
+func TestElementsStayInsideTheChart(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		now := time.Unix(rapid.Int64Range(1.7e9, 1.8e9).Draw(t, "now"), 0)
 		moment := now.Add(-time.Duration(rapid.Int64Range(0, int64(3*Day)).Draw(t, "first")))

@@ -31,7 +31,7 @@ func render(t *testing.T, v page.View) string {
 	return b.String()
 }
 
-func TestThePage(t *testing.T) {
+func TestPageMatchesTheGoldenFiles(t *testing.T) {
 	for name, v := range pagetest.Samples(moment()) {
 		got := regexp.MustCompile(`(?s)<style>.*</style>`).ReplaceAllString(render(t, v), "<style></style>")
 		golden := filepath.Join("testdata", name+".html")
@@ -51,23 +51,23 @@ func TestThePage(t *testing.T) {
 }
 
 // The Content-Security-Policy allows exactly the page's style sheet, and no element has a style attribute.
-func TestThePolicyAllowsTheStyleAlone(t *testing.T) {
+func TestPolicyAllowsOnlyTheStyleSheet(t *testing.T) {
 	for name, v := range pagetest.Samples(moment()) {
 		got := render(t, v)
 		_, rest, _ := strings.Cut(got, "<style>")
 		style, _, found := strings.Cut(rest, "</style>")
 		hash := sha256.Sum256([]byte(style))
 		if !found || !strings.Contains(page.Policy(), "'sha256-"+base64.StdEncoding.EncodeToString(hash[:])+"'") {
-			t.Errorf("%s: the policy %s is not that of the style", name, page.Policy())
+			t.Errorf("%s: the policy %s lacks the hash of the style sheet", name, page.Policy())
 		}
 		if strings.Contains(page.Policy(), "unsafe") || strings.Contains(got, "style=") || strings.Count(got, "<style") != 1 {
-			t.Errorf("%s: there is style the policy does not know", name)
+			t.Errorf("%s: the policy is unsafe, or does not cover all styles", name)
 		}
 	}
 }
 
 // Every state is also described in words, so that it does not depend on colors alone.
-func TestStatesAreWords(t *testing.T) {
+func TestStatesAreDescribedInWords(t *testing.T) {
 	samples := pagetest.Samples(moment())
 	for name, words := range map[string][]string{
 		"site": {
@@ -91,7 +91,7 @@ func TestStatesAreWords(t *testing.T) {
 	}
 }
 
-func TestNothingComesFromElsewhere(t *testing.T) {
+func TestPageLoadsNoExternalResources(t *testing.T) {
 	for name, v := range pagetest.Samples(moment()) {
 		got := strings.ReplaceAll(render(t, v), "xmlns='http://www.w3.org/2000/svg'", "") // an XML namespace, not a link
 		for _, not := range []string{"http:", "https:", "<script", "url(", "@import", "<img", "src=", "ZgotmplZ"} {
@@ -106,7 +106,7 @@ func TestNothingComesFromElsewhere(t *testing.T) {
 }
 
 // Responses of address providers are escaped.
-func TestWhatSourcesSayIsOnlyText(t *testing.T) {
+func TestResponsesOfSourcesAreEscaped(t *testing.T) {
 	const evil = `"><script>alert(1)</script><svg onload=x>`
 	v := pagetest.Site(moment())
 	v.Problem, v.Holder, v.Node, v.ConfigMap, v.Version = evil, evil, evil, evil, evil
@@ -117,7 +117,7 @@ func TestWhatSourcesSayIsOnlyText(t *testing.T) {
 	f.Sources[0].Name, f.Sources[0].Operator, f.Sources[0].Says = evil, evil, evil
 	got := render(t, v)
 	if strings.Contains(got, "<script") || strings.Contains(got, "<svg onload") {
-		t.Error("what was said became markup")
+		t.Error("untrusted text is not escaped")
 	}
 	if n := strings.Count(got, "alert(1)"); n < 10 {
 		t.Errorf("shown %d times", n)
