@@ -35,7 +35,7 @@ const (
 	refused        // the request does not reach the server
 	lost           // the server makes the change, but the response is lost
 	hangs          // there is no response until the context ends
-	overtook       // another writer changes the ConfigMap first
+	conflict       // another writer changes the ConfigMap first
 )
 
 // apiServer is a fake API server with the ConfigMaps of one namespace. As in Kubernetes, every write has a new resourceVersion, a write
@@ -47,15 +47,15 @@ type apiServer struct {
 	history []event       // all changes, for watches
 	changed chan struct{} // closed and replaced when something happens
 
-	faults  []fault // for the next requests of the Writer
-	calls   []string
-	writes  []*corev1.ConfigMap
-	meddler func(*corev1.ConfigMap) // the change of the other writer
+	faults      []fault // for the next requests of the Writer
+	calls       []string
+	writes      []*corev1.ConfigMap
+	foreignEdit func(*corev1.ConfigMap) // the change of the other writer
 
 	// For Readers, which use HTTP.
 	forbidden  bool
-	forgotten  int    // watches from before this version get status 410 Gone
-	mute       bool   // watches get no changes, and do not end
+	compacted  int    // watches from before this version get status 410 Gone
+	stalled    bool   // watches get no changes, and do not end
 	portal     string // response of a captive portal, which replaces all others
 	portalType string
 	slow       time.Duration // before every response
@@ -72,7 +72,7 @@ type event struct {
 func newAPIServer() *apiServer {
 	return &apiServer{
 		objects: map[string]*corev1.ConfigMap{}, version: 100, changed: make(chan struct{}), cut: make(chan struct{}),
-		meddler: func(cm *corev1.ConfigMap) {
+		foreignEdit: func(cm *corev1.ConfigMap) {
 			cm.Data = maps.Clone(cm.Data)
 			if cm.Data == nil {
 				cm.Data = map[string]string{}
@@ -84,8 +84,8 @@ func newAPIServer() *apiServer {
 
 func resource() schema.GroupResource { return schema.GroupResource{Resource: "configmaps"} }
 
-// happen stores a new version of an object, and sends it to the watches.
-func (a *apiServer) happen(kind string, cm *corev1.ConfigMap) *corev1.ConfigMap {
+// commit stores a new version of an object, and sends it to the watches.
+func (a *apiServer) commit(kind string, cm *corev1.ConfigMap) *corev1.ConfigMap {
 	a.version++
 	cm = cm.DeepCopy()
 	cm.ResourceVersion = strconv.Itoa(a.version)
@@ -120,13 +120,13 @@ func (a *apiServer) request(ctx context.Context, call, name string) (after error
 		<-ctx.Done()
 		a.mu.Lock()
 		return nil, ctx.Err()
-	case overtook:
+	case conflict:
 		if cm, ok := a.objects[name]; ok {
 			cm = cm.DeepCopy()
-			a.meddler(cm)
-			a.happen("MODIFIED", cm)
+			a.foreignEdit(cm)
+			a.commit("MODIFIED", cm)
 		} else {
-			a.happen("ADDED", &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: name, UID: "foreign"}})
+			a.commit("ADDED", &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: name, UID: "foreign"}})
 		}
 	}
 	return nil, nil
@@ -161,7 +161,7 @@ func (a *apiServer) Create(ctx context.Context, cm *corev1.ConfigMap, _ metav1.C
 	cm = cm.DeepCopy()
 	cm.UID = types.UID(fmt.Sprint("uid-", a.version))
 	a.writes = append(a.writes, cm)
-	cm = a.happen("ADDED", cm)
+	cm = a.commit("ADDED", cm)
 	if after != nil {
 		return nil, after
 	}
@@ -186,7 +186,7 @@ func (a *apiServer) Update(ctx context.Context, cm *corev1.ConfigMap, _ metav1.U
 	}
 	a.writes = append(a.writes, cm.DeepCopy())
 	if !maps.Equal(cm.Data, stored.Data) || !maps.Equal(cm.Annotations, stored.Annotations) {
-		stored = a.happen("MODIFIED", cm)
+		stored = a.commit("MODIFIED", cm)
 	}
 	if after != nil {
 		return nil, after
@@ -200,7 +200,7 @@ func (a *apiServer) edit(name string, f func(*corev1.ConfigMap)) {
 	defer a.mu.Unlock()
 	cm := a.objects[name].DeepCopy()
 	f(cm)
-	a.happen("MODIFIED", cm)
+	a.commit("MODIFIED", cm)
 }
 
 // put creates or replaces an object.
@@ -213,7 +213,7 @@ func (a *apiServer) put(name string, cm *corev1.ConfigMap) {
 	if _, ok := a.objects[name]; ok {
 		kind = "MODIFIED"
 	}
-	a.happen(kind, cm)
+	a.commit(kind, cm)
 }
 
 // remove deletes an object like kubectl delete.
@@ -221,7 +221,7 @@ func (a *apiServer) remove(name string) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if cm, ok := a.objects[name]; ok {
-		a.happen("DELETED", cm)
+		a.commit("DELETED", cm)
 	}
 }
 
@@ -300,7 +300,7 @@ func (a *apiServer) watch(w http.ResponseWriter, r *http.Request, name string) {
 		refuse(w, http.StatusBadRequest, fmt.Sprint(err, err2))
 		return
 	}
-	if from < a.forgotten {
+	if from < a.compacted {
 		refuse(w, http.StatusGone, "too old resource version")
 		return
 	}
@@ -312,17 +312,17 @@ func (a *apiServer) watch(w http.ResponseWriter, r *http.Request, name string) {
 	w.Header().Set("Content-Type", "application/json")
 	w.WriteHeader(http.StatusOK)
 	for {
-		if from < a.forgotten {
+		if from < a.compacted {
 			status := map[string]any{"kind": "Status", "code": 410, "message": "too old resource version"}
 			answer(w, map[string]any{"type": "ERROR", "object": status})
 			return
 		}
 		for _, e := range a.history {
-			if e.version > from && !a.mute && e.object.Name == name {
+			if e.version > from && !a.stalled && e.object.Name == name {
 				answer(w, map[string]any{"type": e.kind, "object": e.object})
 			}
 		}
-		if !a.mute {
+		if !a.stalled {
 			from = a.version
 		}
 		_ = flush.Flush()
@@ -343,7 +343,7 @@ func (a *apiServer) watch(w http.ResponseWriter, r *http.Request, name string) {
 			return
 		}
 		a.mu.Lock()
-		if a.mute {
+		if a.stalled {
 			continue
 		}
 		if mark && from == a.version { // otherwise the client would miss changes
@@ -363,13 +363,13 @@ func refuse(w http.ResponseWriter, code int, message string) {
 	answer(w, map[string]any{"kind": "Status", "message": message, "code": code})
 }
 
-// nowhere is a ConfigMaps of a namespace that does not exist.
-type nowhere struct {
+// missingNamespace is a ConfigMaps of a namespace that does not exist.
+type missingNamespace struct {
 	*apiServer
 	creates int
 }
 
-func (n *nowhere) Create(context.Context, *corev1.ConfigMap, metav1.CreateOptions) (*corev1.ConfigMap, error) {
+func (n *missingNamespace) Create(context.Context, *corev1.ConfigMap, metav1.CreateOptions) (*corev1.ConfigMap, error) {
 	n.creates++
 	return nil, apierrors.NewNotFound(schema.GroupResource{Resource: "namespaces"}, "dns")
 }

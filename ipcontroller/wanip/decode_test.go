@@ -16,8 +16,8 @@ import (
 	"github.com/spokedns/spokedns/ipcontroller/wanip"
 )
 
-// seal sets the checksum of a changed ConfigMap. It computes it according to the documentation, independently of the package.
-func seal(cm *corev1.ConfigMap) {
+// rehash sets the checksum of a changed ConfigMap. It computes it according to the documentation, independently of the package.
+func rehash(cm *corev1.ConfigMap) {
 	covered := map[string]string{}
 	for k, v := range cm.Data {
 		own := strings.HasPrefix(k, "ipv4_") || strings.HasPrefix(k, "ipv6_") || k == "ipv4" || k == "ipv6" ||
@@ -36,44 +36,44 @@ func seal(cm *corev1.ConfigMap) {
 	cm.Annotations["wan.spokedns.io/sha256"] = hex.EncodeToString(sum[:])
 }
 
-func TestDecodeRefusesWhatIsNotTheContract(t *testing.T) {
+func TestDecodeRejectsInvalidConfigMaps(t *testing.T) {
 	const note = "wan.spokedns.io/"
-	for want, spoil := range map[string]func(*corev1.ConfigMap){
+	for want, corrupt := range map[string]func(*corev1.ConfigMap){
 		"annotation wan.spokedns.io/schema is missing":        func(cm *corev1.ConfigMap) { delete(cm.Annotations, note+"schema") },
 		`schema: "2": must be "1"`:                            func(cm *corev1.ConfigMap) { cm.Annotations[note+"schema"] = "2" },
 		"annotation wan.spokedns.io/sha256 is missing":        func(cm *corev1.ConfigMap) { delete(cm.Annotations, note+"sha256") },
 		"edited by hand: it does not match its checksum":      func(cm *corev1.ConfigMap) { cm.Data["ipv4"] = "9.9.9.9" },
 		"edited by hand: it does not match its checksum in":   func(cm *corev1.ConfigMap) { delete(cm.Data, "ipv6_status") },
 		"edited by hand: it does not match its checksum in a": func(cm *corev1.ConfigMap) { cm.Data = nil },
-		`epoch: "x": must be a whole number`:                  func(cm *corev1.ConfigMap) { cm.Annotations[note+"epoch"] = "x"; seal(cm) },
-		`epoch: "-1": must be a whole number`:                 func(cm *corev1.ConfigMap) { cm.Annotations[note+"epoch"] = "-1"; seal(cm) },
+		`epoch: "x": must be a whole number`:                  func(cm *corev1.ConfigMap) { cm.Annotations[note+"epoch"] = "x"; rehash(cm) },
+		`epoch: "-1": must be a whole number`:                 func(cm *corev1.ConfigMap) { cm.Annotations[note+"epoch"] = "-1"; rehash(cm) },
 		`sequence: "9999999999999999999999": must be`: func(cm *corev1.ConfigMap) {
 			cm.Data["sequence"] = strings.Repeat("9", 22)
-			seal(cm)
+			rehash(cm)
 		},
-		"sequence: 0: must be 1 or more": func(cm *corev1.ConfigMap) { cm.Data["sequence"] = "0"; seal(cm) },
-		"timestamp is missing":           func(cm *corev1.ConfigMap) { delete(cm.Data, "timestamp"); seal(cm) },
+		"sequence: 0: must be 1 or more": func(cm *corev1.ConfigMap) { cm.Data["sequence"] = "0"; rehash(cm) },
+		"timestamp is missing":           func(cm *corev1.ConfigMap) { delete(cm.Data, "timestamp"); rehash(cm) },
 		`timestamp: "2026-11-21T12:00:01+01:00": must be a time`: func(cm *corev1.ConfigMap) {
 			cm.Data["timestamp"] = "2026-11-21T12:00:01+01:00"
-			seal(cm)
+			rehash(cm)
 		},
-		"history: invalid character": func(cm *corev1.ConfigMap) { cm.Data["history"] = "<html>"; seal(cm) },
+		"history: invalid character": func(cm *corev1.ConfigMap) { cm.Data["history"] = "<html>"; rehash(cm) },
 		"history: change 0: must have rising sequences and addresses of their families": func(cm *corev1.ConfigMap) {
 			cm.Data["history"] = `[{"sequence":1}]`
-			seal(cm)
+			rehash(cm)
 		},
 		"history: change 1: must have rising sequences and addresses of their families": func(cm *corev1.ConfigMap) {
 			cm.Data["history"] = `[{"sequence":2,"family":"ipv4","ip":"8.8.8.8"},{"sequence":1,"family":"ipv4","ip":"8.8.4.4"}]`
-			seal(cm)
+			rehash(cm)
 		},
-		`family "ipv5": must be ipv4 or ipv6`: func(cm *corev1.ConfigMap) { cm.Data["history"] = `[{"family":"ipv5"}]`; seal(cm) },
+		`family "ipv5": must be ipv4 or ipv6`: func(cm *corev1.ConfigMap) { cm.Data["history"] = `[{"family":"ipv5"}]`; rehash(cm) },
 		"33 changes: must be at most 32": func(cm *corev1.ConfigMap) {
 			cm.Data["history"] = "[" + strings.Repeat(`{"family":"ipv4","ip":"8.8.8.8"},`, 32) + `{"family":"ipv4","ip":"8.8.8.8"}]`
-			seal(cm)
+			rehash(cm)
 		},
 	} {
 		cm := encoded(t, example())
-		spoil(cm)
+		corrupt(cm)
 		s, err := wanip.Decode(cm)
 		if err == nil || !strings.HasPrefix(err.Error(), "wanip: decode: ") || !strings.Contains(err.Error(), want) {
 			t.Errorf("Decode = %v, want %q", err, want)
@@ -90,7 +90,7 @@ func TestDecodeRefusesWhatIsNotTheContract(t *testing.T) {
 		}
 	}
 	for name, cm := range map[string]*corev1.ConfigMap{
-		"nil": nil, "empty": {}, "the seed's": {Data: map[string]string{"current_ip": "8.8.8.8"}},
+		"nil": nil, "empty": {}, "from ESDDNS": {Data: map[string]string{"current_ip": "8.8.8.8"}},
 	} {
 		if s, err := wanip.Decode(cm); err == nil || s.IPv4.Problem == "" || s.IPv6.Problem == "" {
 			t.Errorf("%s: %v, %+v", name, err, s)
@@ -98,7 +98,7 @@ func TestDecodeRefusesWhatIsNotTheContract(t *testing.T) {
 	}
 }
 
-func TestGarbageInOneFamilyHarmsNoOther(t *testing.T) {
+func TestInvalidFamilyDoesNotAffectTheOther(t *testing.T) {
 	set := func(pairs ...string) func(map[string]string) {
 		return func(data map[string]string) {
 			for i := 0; i < len(pairs); i += 2 {
@@ -108,9 +108,9 @@ func TestGarbageInOneFamilyHarmsNoOther(t *testing.T) {
 	}
 	remove := func(key string) func(map[string]string) { return func(data map[string]string) { delete(data, key) } }
 	for _, row := range []struct {
-		family wanip.Family
-		spoil  func(map[string]string)
-		want   string
+		family  wanip.Family
+		corrupt func(map[string]string)
+		want    string
 	}{
 		{wanip.IPv4, set("ipv4", "10.1.2.3", "current_ip", "10.1.2.3"), "ipv4: 10.1.2.3 is private (RFC 1918)"},
 		{wanip.IPv4, set("ipv4", "100.64.3.4", "current_ip", "100.64.3.4"), "carrier-grade NAT"},
@@ -139,8 +139,8 @@ func TestGarbageInOneFamilyHarmsNoOther(t *testing.T) {
 		{wanip.IPv6, set("ipv6_prefix", "2a01::/64"), "does not contain"},
 	} {
 		cm := encoded(t, example())
-		row.spoil(cm.Data)
-		seal(cm)
+		row.corrupt(cm.Data)
+		rehash(cm)
 		s, err := wanip.Decode(cm)
 		if err != nil {
 			t.Errorf("%s: %v", row.want, err)
@@ -180,7 +180,7 @@ func FuzzDecode(f *testing.F) {
 			to[pair[0]] = pair[1]
 		}
 		if sealed {
-			seal(cm)
+			rehash(cm)
 		}
 		s, err := wanip.Decode(cm)
 		r4, r6 := s.At(noon)
@@ -214,7 +214,7 @@ func FuzzDecode(f *testing.F) {
 		}
 		if err == nil && s.IPv4.Problem == "" && s.IPv6.Problem == "" {
 			if again, err := wanip.Encode(s); err != nil {
-				t.Fatalf("what was read cannot be written: %v", err)
+				t.Fatalf("the decoded State cannot be encoded: %v", err)
 			} else if back, err := wanip.Decode(again); err != nil || cmp.Diff(s, back, equal()) != "" {
 				t.Fatalf("read, written and read: %v %s", err, cmp.Diff(s, back, equal()))
 			}

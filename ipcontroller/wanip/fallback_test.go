@@ -17,7 +17,7 @@ import (
 
 // detector is a fake for ReaderConfig.Fallback.
 type detector struct {
-	takes time.Duration
+	delay time.Duration
 	busy  atomic.Int32
 
 	mu      sync.Mutex
@@ -28,7 +28,7 @@ type detector struct {
 
 func (d *detector) detect(ctx context.Context, f wanip.Family) (netip.Addr, error) {
 	if d.busy.Add(1) > 1 {
-		panic("two at a time")
+		panic("concurrent calls of Fallback")
 	}
 	defer d.busy.Add(-1)
 	d.mu.Lock()
@@ -36,7 +36,7 @@ func (d *detector) detect(ctx context.Context, f wanip.Family) (netip.Addr, erro
 	answer := d.answers[f]
 	d.mu.Unlock()
 	select {
-	case <-time.After(d.takes):
+	case <-time.After(d.delay):
 	case <-ctx.Done():
 		return netip.Addr{}, ctx.Err()
 	}
@@ -62,15 +62,15 @@ func (d *detector) answer(f wanip.Family, address string) {
 	d.answers = map[wanip.Family]string{f: address}
 }
 
-func TestFallbackIsAskedOnlyWhileThereIsNothingToBelieve(t *testing.T) {
-	d := &detector{takes: 2 * time.Second, answers: map[wanip.Family]string{wanip.IPv4: v4.String()}}
-	atSite(t, func(c *wanip.ReaderConfig) { c.Fallback = d.detect }, func(s *site) {
+func TestFallbackIsCalledOnlyWithoutAValidAddress(t *testing.T) {
+	d := &detector{delay: 2 * time.Second, answers: map[wanip.Family]string{wanip.IPv4: v4.String()}}
+	withReader(t, func(c *wanip.ReaderConfig) { c.Fallback = d.detect }, func(s *site) {
 		d.since()
-		s.fresh(v4, wanip.Finding{})
+		s.publish(v4, wanip.Finding{})
 	}, func(t *testing.T, s *site) {
 		s.heartbeats(20 * time.Minute)
 		if asked := d.since(); len(asked) != 0 {
-			t.Errorf("asked %v, while there was no need", asked)
+			t.Errorf("Fallback was called while the address was valid: %v", asked)
 		}
 		s.remove(name)
 		time.Sleep(wanip.StaleAfter - wanip.Heartbeat)
@@ -81,13 +81,13 @@ func TestFallbackIsAskedOnlyWhileThereIsNothingToBelieve(t *testing.T) {
 		time.Sleep(20 * time.Minute)
 		asked := d.since()
 		if len(asked) != 3 || slices.ContainsFunc(asked, func(s string) bool { return !strings.HasPrefix(s, "ipv4 ") }) {
-			t.Errorf("in 20 minutes asked %v, want every five minutes, for IPv4", asked)
+			t.Errorf("calls in 20 minutes: %v, want every five minutes, for IPv4", asked)
 		}
 		s.expect(t, "20 minutes later", wanip.Known, wanip.FromFallback, "there is no ConfigMap")
 		d.answer(wanip.IPv4, "")
 		time.Sleep(20 * time.Minute)
 		s.expect(t, "without a quorum", wanip.Unknown, "", "; detecting it here failed: no quorum")
-		s.fresh(v4, wanip.Finding{})
+		s.publish(v4, wanip.Finding{})
 		s.expect(t, "with a ConfigMap again", wanip.Known, wanip.FromConfigMap, "")
 		s.expectUntouched(t)
 	})
@@ -101,14 +101,14 @@ func (s *site) expectUntouched(t *testing.T) {
 	}
 }
 
-func TestFallbackIsNotBelievedBlindly(t *testing.T) {
+func TestResultOfFallbackIsValidated(t *testing.T) {
 	for answer, why := range map[string]string{
 		"192.168.1.1":      "detecting it here failed: 192.168.1.1 is private (RFC 1918)",
 		"2a00::1":          "detecting it here failed: 2a00::1 is no IPv4 address",
 		"::ffff:8.9.10.11": "mapped into IPv6",
 	} {
 		d := &detector{answers: map[wanip.Family]string{wanip.IPv4: answer}}
-		atSite(t, func(c *wanip.ReaderConfig) { c.Fallback = d.detect }, nil, func(t *testing.T, s *site) {
+		withReader(t, func(c *wanip.ReaderConfig) { c.Fallback = d.detect }, nil, func(t *testing.T, s *site) {
 			time.Sleep(time.Minute)
 			s.expect(t, answer, wanip.Unknown, "", why)
 		})
@@ -116,17 +116,17 @@ func TestFallbackIsNotBelievedBlindly(t *testing.T) {
 }
 
 func TestFallbackHasATimeLimitAndWaitsForTheFirstAnswer(t *testing.T) {
-	d := &detector{takes: time.Hour}
+	d := &detector{delay: time.Hour}
 	families := func(c *wanip.ReaderConfig) { c.Fallback, c.FallbackFamilies = d.detect, wanip.Families() }
-	atSite(t, families, func(s *site) { d.since(); s.line.setDown(true) }, func(t *testing.T, s *site) {
+	withReader(t, families, func(s *site) { d.since(); s.transport.setDown(true) }, func(t *testing.T, s *site) {
 		time.Sleep(29 * time.Second)
 		if d.busy.Load() != 0 {
-			t.Error("asked before the server had its time")
+			t.Error("Fallback was called during the grace period for the API server")
 		}
 		time.Sleep(3 * time.Minute)
 		s.expect(t, "down", wanip.Unknown, "", "connection refused; detecting it here failed: context deadline exceeded")
 		if got := fmt.Sprint(d.since()); got != "[ipv4 at 30s ipv6 at 1m30s]" {
-			t.Errorf("asked %s", got)
+			t.Errorf("calls of Fallback: %s", got)
 		}
 	})
 }

@@ -1,6 +1,7 @@
 package wanip
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"net/netip"
@@ -32,13 +33,11 @@ func (s *Source) UnmarshalJSON(text []byte) error {
 		return err
 	}
 	*s = Source{Name: in.Name, Operator: in.Operator, Addr: in.Addr, Error: in.Error}
-	if in.RTT != "" {
-		rtt, err := time.ParseDuration(in.RTT)
-		if err != nil {
-			return fmt.Errorf("rtt: %w", err)
-		}
-		s.RTT = rtt
+	rtt, err := time.ParseDuration(cmp.Or(in.RTT, "0s"))
+	if err != nil {
+		return fmt.Errorf("rtt: %w", err)
 	}
+	s.RTT = rtt
 	return nil
 }
 

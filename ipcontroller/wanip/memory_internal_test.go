@@ -12,7 +12,7 @@ import (
 // After any sequence of events, a known address is the last valid one of a ConfigMap, or was detected by the Reader itself. Both its time
 // of detection and the time at which it was first read are at most StaleAfter ago. A family is only absent if a ConfigMap did not have
 // it.
-func TestMemoryNeverBelievesTooMuch(t *testing.T) {
+func TestMemoryReturnsOnlyValidReadings(t *testing.T) {
 	addresses := []netip.Addr{
 		netip.MustParseAddr("8.8.8.8"), netip.MustParseAddr("9.9.9.9"), netip.MustParseAddr("10.0.0.1"), netip.MustParseAddr("2a00::1"), {},
 	}
@@ -36,7 +36,7 @@ func TestMemoryNeverBelievesTooMuch(t *testing.T) {
 			"time": func(t *rapid.T) {
 				now = now.Add(time.Duration(rapid.IntRange(1, 700).Draw(t, "seconds")) * time.Second)
 			},
-			"stands": func(t *rapid.T) {
+			"read": func(t *rapid.T) {
 				f := Finding{
 					Status: rapid.SampledFrom([]Status{Verified, Holding, Ambiguous, Static}).Draw(t, "status"),
 					Addr:   rapid.SampledFrom(addresses).Draw(t, "address"),
@@ -89,7 +89,7 @@ func TestMemoryNeverBelievesTooMuch(t *testing.T) {
 					}
 				case Absent:
 					if !unmanaged && now.Sub(absent) > StaleAfter {
-						t.Fatalf("absent at %v, which was said at %v", now, absent)
+						t.Fatalf("absent at %v, but the family was last unmanaged at %v", now, absent)
 					}
 				case Unknown:
 					if r.Addr.IsValid() {
@@ -127,18 +127,18 @@ func TestAReplacedAddressNeverReturns(t *testing.T) {
 }
 
 // If the first ConfigMap that is read has a time in the future, its age is unknown.
-func TestATimeInTheFutureThatWasThereBefore(t *testing.T) {
+func TestFutureTimeInTheFirstConfigMapIsNotTrusted(t *testing.T) {
 	noon := time.Date(2026, 11, 21, 12, 0, 0, 0, time.UTC)
 	var m memory
 	m.configMapRead(State{IPv4: Finding{Status: Verified, Addr: netip.MustParseAddr("8.8.8.8"), DetectedAt: noon.Add(time.Hour)}}, nil, noon)
 	if r := m.reading(IPv4, noon); r.Kind != Unknown || m.clockProblem(noon) != clockAhead {
-		t.Errorf("%+v, want that nothing is known, and a warning", r)
+		t.Errorf("%+v, want an unknown address, and a warning", r)
 	}
 }
 
 // A new address is used even if the clock of its writer is behind, if the Reader has seen the change. Otherwise its time of detection
 // counts.
-func TestAClockIsBehind(t *testing.T) {
+func TestObservedChangeIsUsedIfTheWritersClockIsBehind(t *testing.T) {
 	noon := time.Date(2026, 11, 21, 12, 0, 0, 0, time.UTC)
 	first, second := netip.MustParseAddr("8.8.8.8"), netip.MustParseAddr("9.9.9.9")
 	for after, want := range map[time.Duration]Reading{

@@ -3,6 +3,7 @@ package wanip_test
 import (
 	"net/netip"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
@@ -11,19 +12,19 @@ import (
 	"github.com/spokedns/spokedns/ipcontroller/wanip"
 )
 
-// TestWhateverHappens simulates changes of the leader, errors of the server and manual edits. In all writes, sequences increase,
+// The test simulates changes of the leader, errors of the server and manual edits. In all writes, sequences increase,
 // histories only grow at their end, and no address is removed. At the end, the ConfigMap has the address that the last leader has
 // detected.
-func TestWhateverHappens(t *testing.T) {
+func TestWritesStayConsistentUnderRandomFaults(t *testing.T) {
 	found := []netip.Addr{v4, netip.MustParseAddr("9.9.9.9"), netip.MustParseAddr("1.1.1.1")}
-	clocked(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		// The wrapper hides the deadline of the test from rapid, because it is not in the time of the bubble.
 		rapid.Check(struct{ *testing.T }{t}, func(t *rapid.T) {
 			a := newAPIServer()
 			leaders := []*wanip.Writer{writer(a, 0, wanip.IPv4)}
 			one := func() *wanip.Writer { return rapid.SampledFrom(leaders).Draw(t, "leader") }
 			var last wanip.State
-			look := func() {
+			checkWrites := func() {
 				for _, cm := range a.writes {
 					s, err := wanip.Decode(cm)
 					if err != nil {
@@ -32,12 +33,12 @@ func TestWhateverHappens(t *testing.T) {
 					if s.Sequence <= last.Sequence {
 						t.Fatalf("sequence %d after %d", s.Sequence, last.Sequence)
 					}
-					kept := last.History[max(0, len(last.History)+len(grown(last, s))-wanip.HistoryLength):]
-					if diff := cmp.Diff(append(append([]wanip.Change{}, kept...), grown(last, s)...), s.History, equal()); diff != "" {
+					kept := last.History[max(0, len(last.History)+len(newChanges(last, s))-wanip.HistoryLength):]
+					if diff := cmp.Diff(append(append([]wanip.Change{}, kept...), newChanges(last, s)...), s.History, equal()); diff != "" {
 						t.Fatal("the history was rewritten:", diff)
 					}
 					if last.IPv4.Addr.IsValid() && !s.IPv4.Addr.IsValid() {
-						t.Fatalf("blanked: %+v", s.IPv4)
+						t.Fatalf("the address was removed: %+v", s.IPv4)
 					}
 					last = s
 				}
@@ -58,14 +59,14 @@ func TestWhateverHappens(t *testing.T) {
 				},
 				"check": func(t *rapid.T) { _ = one().Check(t.Context()) },
 				"fault": func(t *rapid.T) {
-					a.faults = rapid.SliceOfN(rapid.SampledFrom([]fault{none, refused, lost, hangs, overtook}), 1, 4).Draw(t, "faults")
+					a.faults = rapid.SliceOfN(rapid.SampledFrom([]fault{none, refused, lost, hangs, conflict}), 1, 4).Draw(t, "faults")
 				},
-				"meddle": func(*rapid.T) {
+				"foreign edit": func(*rapid.T) {
 					if a.stored(name) != nil {
-						a.edit(name, a.meddler)
+						a.edit(name, a.foreignEdit)
 					}
 				},
-				"": func(*rapid.T) { look() },
+				"": func(*rapid.T) { checkWrites() },
 			})
 			a.faults = nil
 			w := writer(a, 1000, wanip.IPv4)
@@ -75,9 +76,9 @@ func TestWhateverHappens(t *testing.T) {
 			if _, err := w.Write(t.Context(), quorum(v4)); err != nil {
 				t.Fatal(err)
 			}
-			look()
+			checkWrites()
 			if r4, _ := last.At(time.Now()); r4.Addr != v4 || last.Epoch != 1000 {
-				t.Fatalf("in the end there is %+v", last)
+				t.Fatalf("in the end the ConfigMap has %+v", last)
 			}
 			for _, deposed := range leaders {
 				_, _ = deposed.Write(t.Context(), quorum(found[1]))
@@ -89,8 +90,8 @@ func TestWhateverHappens(t *testing.T) {
 	})
 }
 
-// grown returns the changes that s has in addition to last.
-func grown(last, s wanip.State) (out []wanip.Change) {
+// newChanges returns the changes that s has in addition to last.
+func newChanges(last, s wanip.State) (out []wanip.Change) {
 	for _, c := range s.History {
 		if c.Sequence > last.Sequence {
 			out = append(out, c)

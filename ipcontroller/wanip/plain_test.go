@@ -44,14 +44,14 @@ func TestDecodePlain(t *testing.T) {
 		t.Errorf("edited by hand: %v", err)
 	}
 	if _, err := wanip.DecodePlain(nil); err == nil {
-		t.Error("none at all can be read")
+		t.Error("a nil ConfigMap was accepted")
 	}
 }
 
-// A Reader accepts it only if ReaderConfig.Plain is set.
+// A Reader accepts the ConfigMap of ESDDNS only if ReaderConfig.Plain is set.
 func TestReaderOfAPlainConfigMap(t *testing.T) {
 	for _, plain := range []bool{false, true} {
-		atSite(t, func(c *wanip.ReaderConfig) { c.Name, c.Plain = "esddns-wan-ip", plain }, nil, func(t *testing.T, s *site) {
+		withReader(t, func(c *wanip.ReaderConfig) { c.Name, c.Plain = "esddns-wan-ip", plain }, nil, func(t *testing.T, s *site) {
 			now := time.Now()
 			detectedAt := now.UTC().Format("2006-01-02T15:04:05.000000")
 			s.put("esddns-wan-ip", &corev1.ConfigMap{Data: map[string]string{"current_ip": "8.8.8.8", "detected_at": detectedAt}})

@@ -21,7 +21,7 @@ func Public(a netip.Addr) error {
 	narrowest := -1
 	for _, r := range specials() { // blocks overlap, and the smallest is the most specific
 		p := netip.MustParsePrefix(r.block)
-		if contains(p, a) && p.Bits() > narrowest {
+		if p.Contains(a) && p.Bits() > narrowest {
 			found, narrowest = r, p.Bits()
 		}
 	}
@@ -32,14 +32,6 @@ func Public(a netip.Addr) error {
 		return fmt.Errorf("%s is outside 2000::/3, the only global unicast addresses assigned (RFC 4291)", a)
 	}
 	return nil
-}
-
-// contains is like netip.Prefix.Contains, except that IPv4-mapped IPv6 addresses are in ::ffff:0:0/96 and in no other block.
-func contains(p netip.Prefix, a netip.Addr) bool {
-	if a.Is4In6() {
-		return p.Addr().Is4In6()
-	}
-	return p.Contains(a)
 }
 
 // special is a row of IANA's registries.

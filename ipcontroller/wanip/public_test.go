@@ -103,7 +103,7 @@ func TestPublicRefusesWhatIsNotGlobalUnicast(t *testing.T) {
 }
 
 // Addresses next to a block are public, so no block is too large.
-func TestPublicAcceptsWhatLiesBeside(t *testing.T) {
+func TestPublicAcceptsAddressesNextToSpecialBlocks(t *testing.T) {
 	for text := range strings.FieldsSeq(`
 		1.0.0.0 9.255.255.255 11.0.0.0 100.63.255.255 100.128.0.0 126.255.255.255 128.0.0.0
 		169.253.255.255 169.255.0.0 172.15.255.255 172.32.0.0 191.255.255.255 192.0.1.0 192.0.3.0

@@ -8,12 +8,14 @@ import (
 	"net/http"
 	"net/netip"
 	"net/url"
+	"slices"
 	"sync"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/client-go/rest"
 
+	"github.com/spokedns/spokedns/internal/sleep"
 	"github.com/spokedns/spokedns/listwatch"
 )
 
@@ -225,15 +227,11 @@ func (r *Reader) notify() {
 	r.notifyMu.Lock()
 	defer r.notifyMu.Unlock()
 	s := r.Snapshot(time.Now())
-	readings := [2]Reading{s.IPv4, s.IPv6}
-	changed := false
-	for i, last := range r.notified {
-		changed = changed || last.Kind != readings[i].Kind || last.Addr != readings[i].Addr
-	}
-	r.notified = readings
-	if !changed {
+	readings := []Reading{s.IPv4, s.IPv6}
+	if slices.EqualFunc(r.notified[:], readings, func(a, b Reading) bool { return a.Kind == b.Kind && a.Addr == b.Addr }) {
 		return
 	}
+	r.notified = [2]Reading(readings)
 	r.config.Logger.Info("the WAN address", "ipv4", s.IPv4.String(), "ipv6", s.IPv6.String())
 	if r.config.Changed != nil {
 		r.config.Changed()
@@ -251,7 +249,7 @@ func (r *Reader) fallBack(ctx context.Context) {
 				r.detect(ctx, f)
 			}
 		}
-		listwatch.Wait(ctx, wait)
+		_ = sleep.For(ctx, wait)
 	}
 }
 

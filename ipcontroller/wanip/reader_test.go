@@ -21,19 +21,19 @@ import (
 type site struct {
 	*apiServer
 	*wanip.Reader
-	line    *inProcess
-	changes atomic.Int32
-	noted   wanip.State // what put last stored
+	transport *inProcess
+	changes   atomic.Int32
+	published wanip.State // the State that store writes
 }
 
-// atSite runs a test with a running Reader.
-func atSite(t *testing.T, configure func(*wanip.ReaderConfig), before func(*site), test func(*testing.T, *site)) {
+// withReader runs a test with a running Reader.
+func withReader(t *testing.T, configure func(*wanip.ReaderConfig), before func(*site), test func(*testing.T, *site)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		a := newAPIServer()
-		s := &site{apiServer: a, line: &inProcess{handler: a}}
+		s := &site{apiServer: a, transport: &inProcess{handler: a}}
 		c := wanip.ReaderConfig{
-			Client:    &rest.Config{Host: "http://server", Transport: s.line},
+			Client:    &rest.Config{Host: "http://server", Transport: s.transport},
 			Namespace: "dns", Logger: slog.New(slog.DiscardHandler), Changed: func() { s.changes.Add(1) },
 		}
 		if configure != nil {
@@ -60,19 +60,19 @@ func atSite(t *testing.T, configure func(*wanip.ReaderConfig), before func(*site
 	})
 }
 
-// fresh stores an IPv4 address that was detected now, and the given state of IPv6.
-func (s *site) fresh(a netip.Addr, ipv6 wanip.Finding) {
-	s.noted.Sequence++
-	s.noted.WrittenAt = time.Now().UTC()
-	s.noted.IPv4 = wanip.Finding{
-		Status: wanip.Verified, Addr: a, DetectedAt: s.noted.WrittenAt, VerifiedAt: s.noted.WrittenAt, ChangedAt: s.noted.WrittenAt,
+// publish stores an IPv4 address that was detected now, and the given state of IPv6.
+func (s *site) publish(a netip.Addr, ipv6 wanip.Finding) {
+	s.published.Sequence++
+	s.published.WrittenAt = time.Now().UTC()
+	s.published.IPv4 = wanip.Finding{
+		Status: wanip.Verified, Addr: a, DetectedAt: s.published.WrittenAt, VerifiedAt: s.published.WrittenAt, ChangedAt: s.published.WrittenAt,
 	}
-	s.noted.IPv6 = ipv6
+	s.published.IPv6 = ipv6
 	s.store()
 }
 
 func (s *site) store() {
-	cm, err := wanip.Encode(s.noted)
+	cm, err := wanip.Encode(s.published)
 	if err != nil {
 		panic(err)
 	}
@@ -93,16 +93,16 @@ func (s *site) expect(t *testing.T, when string, kind wanip.Kind, origin wanip.O
 // heartbeats updates the ConfigMap like an ipcontroller, for a period.
 func (s *site) heartbeats(d time.Duration) {
 	for ; d > 0; d -= wanip.Heartbeat {
-		s.fresh(v4, wanip.Finding{})
+		s.publish(v4, wanip.Finding{})
 		time.Sleep(wanip.Heartbeat)
 	}
 }
 
-func TestReaderFollows(t *testing.T) {
-	atSite(t, nil, nil, func(t *testing.T, s *site) {
+func TestReaderFollowsTheConfigMap(t *testing.T) {
+	withReader(t, nil, nil, func(t *testing.T, s *site) {
 		s.expect(t, "without a ConfigMap", wanip.Unknown, "", "there is no ConfigMap dns/spokedns-wan-ip")
-		s.fresh(v4, wanip.Finding{})
-		s.expect(t, "with one", wanip.Known, wanip.FromConfigMap, "")
+		s.publish(v4, wanip.Finding{})
+		s.expect(t, "with a ConfigMap", wanip.Known, wanip.FromConfigMap, "")
 		snap := s.Snapshot(time.Now())
 		if snap.Of(wanip.IPv6).Kind != wanip.Absent || snap.Problem != "" || snap.State.Sequence != 1 || snap.Of(wanip.IPv4) != snap.IPv4 {
 			t.Errorf("the snapshot is %+v", snap)
@@ -115,13 +115,13 @@ func TestReaderFollows(t *testing.T) {
 		if got := s.changes.Load(); got != 1 {
 			t.Errorf("%d changes with heartbeats only, want 1", got)
 		}
-		s.fresh(netip.MustParseAddr("9.9.9.9"), wanip.Finding{})
+		s.publish(netip.MustParseAddr("9.9.9.9"), wanip.Finding{})
 		synctest.Wait()
 		if got := s.Snapshot(time.Now()).IPv4.Addr.String(); got != "9.9.9.9" || s.changes.Load() != 2 {
 			t.Errorf("after a change: %v with %d changes", got, s.changes.Load())
 		}
 		if lists := count(s.apiServer, "list"); lists != 1 {
-			t.Errorf("%d lists, want the watch to go on from the first", lists)
+			t.Errorf("%d lists, want the watch to resume without another list", lists)
 		}
 	})
 }
@@ -139,8 +139,8 @@ func count(a *apiServer, verb string) (n int) {
 
 func TestLastGoodAddressIsKeptUntilItIsStale(t *testing.T) {
 	for label, row := range map[string]struct {
-		harm func(*site)
-		why  string
+		disrupt func(*site)
+		why     string
 	}{
 		"deleted": {func(s *site) { s.remove(name) }, "there is no ConfigMap dns/spokedns-wan-ip"},
 		"edited": {func(s *site) {
@@ -152,56 +152,56 @@ func TestLastGoodAddressIsKeptUntilItIsStale(t *testing.T) {
 		"private": {func(s *site) {
 			s.edit(name, func(cm *corev1.ConfigMap) {
 				cm.Data["ipv4"], cm.Data["current_ip"] = "10.0.0.1", "10.0.0.1"
-				seal(cm)
+				rehash(cm)
 			})
 		}, "10.0.0.1 is private (RFC 1918)"},
 		"restored from a backup": {func(s *site) {
-			s.noted.IPv4.DetectedAt = time.Now().UTC().Add(-24 * time.Hour)
+			s.published.IPv4.DetectedAt = time.Now().UTC().Add(-24 * time.Hour)
 			s.store()
 		}, "is stale: last confirmed 24h"},
 		"without an address": {func(s *site) {
-			s.noted.IPv4 = wanip.Finding{Status: wanip.Holding}
+			s.published.IPv4 = wanip.Finding{Status: wanip.Holding}
 			s.store()
 		}, "no IPv4 address has been agreed on yet (Holding)"},
 	} {
 		t.Run(label, func(t *testing.T) {
-			atSite(t, nil, nil, func(t *testing.T, s *site) {
-				s.fresh(v4, wanip.Finding{})
+			withReader(t, nil, nil, func(t *testing.T, s *site) {
+				s.publish(v4, wanip.Finding{})
 				time.Sleep(time.Minute)
-				row.harm(s)
-				s.expect(t, "harmed", wanip.Known, wanip.FromMemory, row.why)
+				row.disrupt(s)
+				s.expect(t, "disrupted", wanip.Known, wanip.FromMemory, row.why)
 				time.Sleep(wanip.StaleAfter - time.Minute)
 				s.expect(t, "nearly stale", wanip.Known, wanip.FromMemory, row.why)
 				time.Sleep(time.Second)
 				s.expect(t, "stale", wanip.Unknown, "", row.why)
 				time.Sleep(10 * time.Second)
 				if got := s.changes.Load(); got != 2 {
-					t.Errorf("%d changes, want that it is known and that it is no more", got)
+					t.Errorf("%d changes, want 2: to known, and back to unknown", got)
 				}
-				s.fresh(v4, wanip.Finding{})
-				s.expect(t, "put right", wanip.Known, wanip.FromConfigMap, "")
+				s.publish(v4, wanip.Finding{})
+				s.expect(t, "repaired", wanip.Known, wanip.FromConfigMap, "")
 			})
 		})
 	}
 }
 
 func TestUnmanagedStaysAbsentForAWhile(t *testing.T) {
-	atSite(t, nil, nil, func(t *testing.T, s *site) {
+	withReader(t, nil, nil, func(t *testing.T, s *site) {
 		ipv6 := func() wanip.Reading {
 			synctest.Wait()
 			return s.Snapshot(time.Now()).IPv6
 		}
-		s.fresh(v4, wanip.Finding{})
+		s.publish(v4, wanip.Finding{})
 		if got := ipv6(); got.Kind != wanip.Absent || got.Origin != wanip.FromConfigMap {
-			t.Errorf("unmanaged it is %v", got)
+			t.Errorf("while IPv6 is unmanaged, it is %v", got)
 		}
-		time.Sleep(time.Hour) // no leader: the addresses are stale, but what is configured is
+		time.Sleep(time.Hour) // without a leader, addresses become stale, but an unmanaged family stays absent
 		if got := ipv6(); got.Kind != wanip.Absent {
 			t.Errorf("an hour later it is %v", got)
 		}
 		s.remove(name)
 		if got := ipv6(); got.Kind != wanip.Absent || got.Origin != wanip.FromMemory {
-			t.Errorf("deleted it is %v", got)
+			t.Errorf("after the ConfigMap was deleted, IPv6 is %v", got)
 		}
 		time.Sleep(wanip.StaleAfter + time.Second)
 		if got := ipv6(); got.Kind != wanip.Unknown {
@@ -210,42 +210,42 @@ func TestUnmanagedStaysAbsentForAWhile(t *testing.T) {
 	})
 }
 
-func TestAgeIsJudgedByTheLocalClockToo(t *testing.T) {
-	atSite(t, nil, nil, func(t *testing.T, s *site) {
-		s.fresh(v4, wanip.Finding{})
-		s.noted.IPv4.DetectedAt = time.Now().UTC().Add(50 * time.Second) // the writer's clock is ahead
+func TestAgeIsAlsoMeasuredWithTheLocalClock(t *testing.T) {
+	withReader(t, nil, nil, func(t *testing.T, s *site) {
+		s.publish(v4, wanip.Finding{})
+		s.published.IPv4.DetectedAt = time.Now().UTC().Add(50 * time.Second) // the writer's clock is ahead
 		s.store()
 		synctest.Wait()
 		time.Sleep(wanip.StaleAfter / 2)
-		s.remove(name) // and restored as it was: that is nothing new
+		s.remove(name) // deleting and restoring the ConfigMap does not confirm the address
 		s.store()
 		time.Sleep(wanip.StaleAfter / 2)
-		s.noted.IPv4.Status = wanip.Ambiguous // which is no sign of life of the address
+		s.published.IPv4.Status = wanip.Ambiguous // a new status does not confirm the address either
 		s.store()
 		s.expect(t, "10 minutes later", wanip.Known, wanip.FromConfigMap, "")
 		time.Sleep(time.Second)
-		s.expect(t, "and a second", wanip.Unknown, "", "8.9.10.11 is stale: it has not been confirmed for 10m1s")
+		s.expect(t, "another second later", wanip.Unknown, "", "8.9.10.11 is stale: it has not been confirmed for 10m1s")
 	})
 }
 
-func TestClockAheadIsWaitedFor(t *testing.T) {
-	atSite(t, nil, nil, func(t *testing.T, s *site) {
-		s.fresh(v4, wanip.Finding{})
-		s.noted.IPv4.DetectedAt = time.Now().UTC().Add(2 * time.Minute)
+func TestFutureTimeBecomesValidWithinTheSkew(t *testing.T) {
+	withReader(t, nil, nil, func(t *testing.T, s *site) {
+		s.publish(v4, wanip.Finding{})
+		s.published.IPv4.DetectedAt = time.Now().UTC().Add(2 * time.Minute)
 		s.store()
-		s.remove(name) // and nothing good before
+		s.remove(name) // the next ConfigMap is read as a new one
 		s.store()
 		time.Sleep(time.Minute)
-		s.expect(t, "when the clock comes near", wanip.Known, wanip.FromConfigMap, "")
+		s.expect(t, "once the time is within the skew", wanip.Known, wanip.FromConfigMap, "")
 	})
 }
 
-func TestReaderSurvivesTheServer(t *testing.T) {
+func TestReaderRecoversFromServerFailures(t *testing.T) {
 	for label, row := range map[string]struct {
-		harm, heal func(*site)
-		trouble    string
+		disrupt, restore func(*site)
+		trouble          string
 	}{
-		"down": {func(s *site) { s.line.setDown(true); s.disconnect() }, func(s *site) { s.line.setDown(false) }, "connection refused"},
+		"down": {func(s *site) { s.transport.setDown(true); s.disconnect() }, func(s *site) { s.transport.setDown(false) }, "connection refused"},
 		"forbidden": {
 			func(s *site) { s.do(func() { s.forbidden = true }); s.disconnect() },
 			func(s *site) { s.do(func() { s.forbidden = false }) },
@@ -258,7 +258,7 @@ func TestReaderSurvivesTheServer(t *testing.T) {
 			},
 			func(s *site) { s.do(func() { s.portal = "" }) }, "answered with text/html",
 		},
-		"a portal that knows better": {
+		"a portal that returns JSON": {
 			func(s *site) {
 				s.do(func() { s.portal, s.portalType = "{}", "application/json" })
 				s.disconnect()
@@ -271,12 +271,12 @@ func TestReaderSurvivesTheServer(t *testing.T) {
 		},
 	} {
 		t.Run(label, func(t *testing.T) {
-			atSite(t, nil, nil, func(t *testing.T, s *site) {
-				s.fresh(v4, wanip.Finding{})
+			withReader(t, nil, nil, func(t *testing.T, s *site) {
+				s.publish(v4, wanip.Finding{})
 				synctest.Wait()
-				row.harm(s)
+				row.disrupt(s)
 				time.Sleep(wanip.StaleAfter)
-				s.expect(t, "harmed", wanip.Known, wanip.FromConfigMap, "")
+				s.expect(t, "disrupted", wanip.Known, wanip.FromConfigMap, "")
 				problem := s.Snapshot(time.Now()).Problem
 				if !strings.Contains(problem, row.trouble) && !strings.Contains(problem, strings.Replace(row.trouble, "list", "watch", 1)) {
 					t.Errorf("the problem is %q, want %q", problem, row.trouble)
@@ -288,22 +288,22 @@ func TestReaderSurvivesTheServer(t *testing.T) {
 				if requests > 150 {
 					t.Errorf("%d requests in ten minutes", requests)
 				}
-				s.fresh(v4, wanip.Finding{})
-				row.heal(s)
+				s.publish(v4, wanip.Finding{})
+				row.restore(s)
 				time.Sleep(5 * time.Minute) // a slow request first has to end
-				s.expect(t, "healed", wanip.Known, wanip.FromConfigMap, "")
+				s.expect(t, "recovered", wanip.Known, wanip.FromConfigMap, "")
 				if got := s.Snapshot(time.Now()).Problem; got != "" {
-					t.Errorf("and yet there is a problem: %s", got)
+					t.Errorf("a problem remains after the recovery: %s", got)
 				}
 			})
 		})
 	}
 }
 
-func TestReaderStartsBeforeItMay(t *testing.T) {
-	atSite(t, nil, func(s *site) {
+func TestReaderRetriesUntilItHasPermission(t *testing.T) {
+	withReader(t, nil, func(s *site) {
 		s.forbidden = true
-		s.fresh(v4, wanip.Finding{})
+		s.publish(v4, wanip.Finding{})
 	}, func(t *testing.T, s *site) {
 		s.expect(t, "forbidden", wanip.Unknown, "", "has not been read yet; "+
 			"ConfigMap dns/spokedns-wan-ip cannot be followed: configmaps is forbidden")
@@ -313,24 +313,24 @@ func TestReaderStartsBeforeItMay(t *testing.T) {
 	})
 }
 
-func TestForgottenHistoryIsListedAgain(t *testing.T) {
-	atSite(t, nil, nil, func(t *testing.T, s *site) {
-		s.fresh(v4, wanip.Finding{})
+func TestReaderListsAgainAfterCompaction(t *testing.T) {
+	withReader(t, nil, nil, func(t *testing.T, s *site) {
+		s.publish(v4, wanip.Finding{})
 		synctest.Wait()
 		for round := range 2 {
-			s.do(func() { s.forgotten = s.version + 5 })
+			s.do(func() { s.compacted = s.version + 5 })
 			if round == 0 {
-				s.disconnect() // the next watch is refused; the second time one is told while it is open
+				s.disconnect() // the next watch is refused; in the second round, the open watch gets an error
 			}
 			s.remove(name)
 			for range 10 {
-				s.fresh(netip.MustParseAddr("9.9.9.9"), wanip.Finding{})
+				s.publish(netip.MustParseAddr("9.9.9.9"), wanip.Finding{})
 			}
-			s.fresh(v4, wanip.Finding{})
+			s.publish(v4, wanip.Finding{})
 			time.Sleep(10 * time.Second)
 			s.expect(t, "listed again", wanip.Known, wanip.FromConfigMap, "")
-			if got := s.Snapshot(time.Now()).State.Sequence; got != s.noted.Sequence {
-				t.Errorf("round %d: sequence %d, want %d", round, got, s.noted.Sequence)
+			if got := s.Snapshot(time.Now()).State.Sequence; got != s.published.Sequence {
+				t.Errorf("round %d: sequence %d, want %d", round, got, s.published.Sequence)
 			}
 		}
 		if got := count(s.apiServer, "list"); got < 2 {
@@ -339,11 +339,11 @@ func TestForgottenHistoryIsListedAgain(t *testing.T) {
 	})
 }
 
-func TestCutWatchGoesOnWhereItWas(t *testing.T) {
-	atSite(t, nil, nil, func(t *testing.T, s *site) {
+func TestInterruptedWatchResumesWithoutAList(t *testing.T) {
+	withReader(t, nil, nil, func(t *testing.T, s *site) {
 		for i := range 20 {
 			s.disconnect()
-			s.fresh(v4, wanip.Finding{})
+			s.publish(v4, wanip.Finding{})
 			time.Sleep(time.Minute)
 			if got := s.Snapshot(time.Now()).State.Sequence; got != int64(i+1) {
 				t.Errorf("sequence %d, want %d", got, i+1)
@@ -356,13 +356,13 @@ func TestCutWatchGoesOnWhereItWas(t *testing.T) {
 }
 
 func TestHangingWatchIsGivenUp(t *testing.T) {
-	atSite(t, nil, nil, func(t *testing.T, s *site) {
-		s.fresh(v4, wanip.Finding{})
+	withReader(t, nil, nil, func(t *testing.T, s *site) {
+		s.publish(v4, wanip.Finding{})
 		synctest.Wait()
-		s.do(func() { s.mute = true })
+		s.do(func() { s.stalled = true })
 		time.Sleep(time.Minute)
-		s.fresh(netip.MustParseAddr("9.9.9.9"), wanip.Finding{})
-		s.do(func() { s.mute = false; s.faults = nil; s.changed = make(chan struct{}) }) // of which the hanging one hears nothing
+		s.publish(netip.MustParseAddr("9.9.9.9"), wanip.Finding{})
+		s.do(func() { s.stalled = false; s.faults = nil; s.changed = make(chan struct{}) }) // does not wake the stalled watch
 		time.Sleep(3 * time.Minute)
 		if got := s.Snapshot(time.Now()).IPv4.Addr.String(); got != "9.9.9.9" {
 			t.Errorf("it is still %s", got)
@@ -388,7 +388,7 @@ func TestReaderOverARealConnection(t *testing.T) {
 	go func() { done <- r.Run(ctx) }()
 	s := &site{apiServer: a}
 	for _, address := range []string{"8.8.8.8", "9.9.9.9", "1.1.1.1"} {
-		s.fresh(netip.MustParseAddr(address), wanip.Finding{})
+		s.publish(netip.MustParseAddr(address), wanip.Finding{})
 		for r.Snapshot(time.Now()).IPv4.Addr.String() != address {
 			<-changed
 		}
@@ -399,6 +399,6 @@ func TestReaderOverARealConnection(t *testing.T) {
 		t.Error(err)
 	}
 	if _, err := wanip.NewReader(wanip.ReaderConfig{Client: &rest.Config{Host: ":bad:"}, Namespace: "dns"}); err == nil {
-		t.Error("a client that cannot be was made")
+		t.Error("NewReader accepts an invalid host")
 	}
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/spokedns/spokedns/ipcontroller/wanip"
 )
 
-func TestAfterKeepsWhatTheReportDoesNotSay(t *testing.T) {
+func TestAfterKeepsFieldsThatTheReportOmits(t *testing.T) {
 	old := example().IPv6
 	at := noon.Add(time.Minute + 123456789)
 	rounded := noon.Add(time.Minute + 123*time.Millisecond)
@@ -32,7 +32,7 @@ func TestAfterKeepsWhatTheReportDoesNotSay(t *testing.T) {
 		"another address": {report(func(r *wanip.Report) { r.Quorum, r.Addr = true, other }), func(f *wanip.Finding) {
 			f.Status, f.Addr, f.DetectedAt, f.VerifiedAt, f.ChangedAt, f.Prefix = wanip.Verified, other, rounded, rounded, rounded, netip.Prefix{}
 		}},
-		"a static one": {
+		"a static address": {
 			report(func(r *wanip.Report) { r.Status, r.Addr, r.Prefix, r.Mode = wanip.Static, other, net, wanip.ModeStatic }),
 			func(f *wanip.Finding) {
 				f.Status, f.Addr, f.DetectedAt, f.VerifiedAt, f.ChangedAt = wanip.Static, other, rounded, rounded, rounded
@@ -90,7 +90,7 @@ func TestNextLosesNothing(t *testing.T) {
 	}
 }
 
-func TestDueSaysWhy(t *testing.T) {
+func TestDueReturnsTheReason(t *testing.T) {
 	for want, change := range map[string]func(stored, next *wanip.State){
 		"": func(_, next *wanip.State) {
 			next.Sequence, next.WrittenAt = 8, noon.Add(time.Hour)
@@ -140,11 +140,11 @@ func TestVotesAreDueWithoutAQuorum(t *testing.T) {
 		stored, now wanip.Votes
 		want        string
 	}{
-		"the first":          {wanip.Holding, wanip.Votes{}, votes("", 0, "throttled"), "votes"},
+		"the first votes":    {wanip.Holding, wanip.Votes{}, votes("", 0, "throttled"), "votes"},
 		"another answer":     {wanip.Ambiguous, votes("1.2.3.4", 1, ""), votes("8.8.8.8", 1, ""), "votes"},
 		"no answer any more": {wanip.Holding, votes("1.2.3.4", 1, ""), votes("", 0, "timeout"), "votes"},
 		"just slower":        {wanip.Holding, votes("1.2.3.4", 1, ""), votes("1.2.3.4", 2, ""), ""},
-		"another excuse":     {wanip.Holding, votes("", 1, "port 1"), votes("", 2, "port 2"), ""},
+		"another error":      {wanip.Holding, votes("", 1, "port 1"), votes("", 2, "port 2"), ""},
 		"with a quorum":      {wanip.Verified, votes("1.2.3.4", 1, ""), votes("8.8.8.8", 1, ""), ""},
 	} {
 		stored, next := example(), example()

@@ -216,8 +216,8 @@ func TestDecodeIsTheInverseOfEncode(t *testing.T) {
 	})
 }
 
-func TestEncodeRefusesWhatMustNotBeWritten(t *testing.T) {
-	for want, spoil := range map[string]func(*wanip.State){
+func TestEncodeRejectsInvalidStates(t *testing.T) {
+	for want, corrupt := range map[string]func(*wanip.State){
 		"ipv4: 10.1.2.3 is private (RFC 1918)":        func(s *wanip.State) { s.IPv4.Addr = netip.MustParseAddr("10.1.2.3") },
 		"ipv4: 2a00:1450:1:2::53 is no IPv4":          func(s *wanip.State) { s.IPv4.Addr = v6 },
 		"ipv6: 8.9.10.11 is no IPv6":                  func(s *wanip.State) { s.IPv6 = s.IPv4 },
@@ -236,14 +236,14 @@ func TestEncodeRefusesWhatMustNotBeWritten(t *testing.T) {
 		"ipv6: unbelievable":                          func(s *wanip.State) { s.IPv6.Problem = "unbelievable" },
 	} {
 		s := example()
-		spoil(&s)
+		corrupt(&s)
 		if cm, err := wanip.Encode(s); err == nil || cm != nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("Encode = %v, want %q", err, want)
 		}
 	}
 }
 
-func TestAtBelievesOnlyWhatIsFresh(t *testing.T) {
+func TestAtReturnsOnlyRecentAddresses(t *testing.T) {
 	s := example()
 	for _, row := range []struct {
 		after time.Duration
@@ -264,7 +264,7 @@ func TestAtBelievesOnlyWhatIsFresh(t *testing.T) {
 	}
 }
 
-func TestAtBelievesNoImpossibleAddress(t *testing.T) {
+func TestAtRejectsInvalidAddresses(t *testing.T) {
 	for text, why := range map[string]string{
 		"192.168.1.1": "private (RFC 1918)", "2a00::1": "is no IPv4 address", "::ffff:8.8.8.8": "is no IPv4 address",
 	} {

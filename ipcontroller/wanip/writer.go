@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"log/slog"
 	"math/rand/v2"
-	"strconv"
 	"sync"
 	"time"
 
@@ -15,7 +14,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/spokedns/spokedns/listwatch"
+	"github.com/spokedns/spokedns/internal/sleep"
 )
 
 const (
@@ -101,8 +100,7 @@ func (w *Writer) Claim(ctx context.Context) (State, error) {
 // inherit starts with the Findings of the previous leader.
 func (w *Writer) inherit() {
 	if w.previous == nil || w.known.Leader != w.config.Leader { // if equal, an earlier Claim succeeded but its response was lost
-		previous := w.known
-		w.previous = &previous
+		w.previous = new(w.known)
 	}
 	w.reported = w.known.Sequence
 	for f := range w.found {
@@ -192,7 +190,7 @@ func (w *Writer) writeIfDue(ctx context.Context) error {
 			return fmt.Errorf("%w (%d times in a row)", err, conflicts+1)
 		}
 		pause := conflictPause << conflicts
-		listwatch.Wait(ctx, pause+rand.N(pause))
+		_ = sleep.For(ctx, pause+rand.N(pause))
 	}
 }
 
@@ -278,8 +276,8 @@ func (w *Writer) read(ctx context.Context) (*corev1.ConfigMap, State, error) {
 // sequenceOf returns the sequence of a ConfigMap even if the rest is invalid, because the next sequence must be higher. It returns 0 if the
 // sequence is invalid, too.
 func sequenceOf(cm *corev1.ConfigMap) int64 {
-	n, err := strconv.ParseInt(cm.Data[keySequence], 10, 64)
-	if err != nil || n < 0 || n >= maxSequence/2 {
+	n, err := parseCount(cm.Data, keySequence)
+	if err != nil || n >= maxSequence/2 {
 		return 0
 	}
 	return n

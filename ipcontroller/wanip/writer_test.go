@@ -58,8 +58,8 @@ func write(t *testing.T, w *wanip.Writer, reports ...wanip.Report) []wanip.Chang
 	return changes
 }
 
-// stands returns the stored State, which must be valid.
-func stands(t *testing.T, a *apiServer) wanip.State {
+// storedState returns the stored State, which must be valid.
+func storedState(t *testing.T, a *apiServer) wanip.State {
 	t.Helper()
 	s, err := wanip.Decode(a.stored(name))
 	if err != nil {
@@ -68,14 +68,8 @@ func stands(t *testing.T, a *apiServer) wanip.State {
 	return s
 }
 
-// clocked runs a test in a synctest bubble.
-func clocked(t *testing.T, test func(*testing.T)) {
-	t.Helper()
-	synctest.Test(t, test)
-}
-
 func TestFirstLeaderCreatesAndWrites(t *testing.T) {
-	clocked(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		a := newAPIServer()
 		w := writer(a, 0, wanip.IPv4)
 		if _, err := w.Write(t.Context(), quorum(v4)); err == nil || len(a.calls) != 0 {
@@ -85,15 +79,15 @@ func TestFirstLeaderCreatesAndWrites(t *testing.T) {
 		if err != nil || before.Sequence != 0 {
 			t.Fatalf("Claim = %+v, %v", before, err)
 		}
-		s := stands(t, a)
+		s := storedState(t, a)
 		if s.Holder != "a" || s.IPv4.Status != wanip.Holding || s.IPv6.Managed() || s.Sequence != 1 {
-			t.Errorf("after the claim there is %+v", s)
+			t.Errorf("after the claim the ConfigMap has %+v", s)
 		}
 		changes := write(t, w, quorum(v4))
 		if len(changes) != 1 || changes[0].Addr != v4 || changes[0].Sequence != 2 {
 			t.Errorf("the changes are %+v", changes)
 		}
-		if r4, r6 := stands(t, a).At(time.Now()); r4.Addr != v4 || r6.Kind != wanip.Absent {
+		if r4, r6 := storedState(t, a).At(time.Now()); r4.Addr != v4 || r6.Kind != wanip.Absent {
 			t.Errorf("IPv4 is %v, IPv6 %v", r4, r6)
 		}
 		if again := write(t, w, quorum(v4)); len(again) != 0 || len(a.writes) != 2 {
@@ -103,7 +97,7 @@ func TestFirstLeaderCreatesAndWrites(t *testing.T) {
 }
 
 func TestOnlyHeartbeatsAreWrittenWhileNothingChanges(t *testing.T) {
-	clocked(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		a := newAPIServer()
 		w := claimed(t, a, 0)
 		write(t, w, quorum(v4), quorum(v6))
@@ -111,29 +105,29 @@ func TestOnlyHeartbeatsAreWrittenWhileNothingChanges(t *testing.T) {
 		for range 120 { // an hour of canaries
 			time.Sleep(30 * time.Second)
 			write(t, w, canary(v4), canary(v6))
-			s := stands(t, a)
+			s := storedState(t, a)
 			if age := time.Since(s.IPv4.DetectedAt); age >= wanip.Heartbeat {
-				t.Fatalf("what stands there is %v old", age)
+				t.Fatalf("the stored time of detection is %v old", age)
 			}
 		}
 		if len(a.writes) != 24 {
 			t.Errorf("%d writes in an hour, want 24", len(a.writes))
 		}
-		if s := stands(t, a); s.Sequence != 26 || len(s.History) != 2 || time.Since(s.IPv4.VerifiedAt) != time.Hour {
-			t.Errorf("after an hour there is %+v", s)
+		if s := storedState(t, a); s.Sequence != 26 || len(s.History) != 2 || time.Since(s.IPv4.VerifiedAt) != time.Hour {
+			t.Errorf("after an hour the ConfigMap has %+v", s)
 		}
 	})
 }
 
-func TestNoReportBlanksAnAddress(t *testing.T) {
-	clocked(t, func(t *testing.T) {
+func TestNoReportRemovesAnAddress(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		a := newAPIServer()
 		w := claimed(t, a, 0, wanip.IPv4)
 		write(t, w, quorum(v4))
 		for _, status := range []wanip.Status{wanip.Holding, wanip.Ambiguous, wanip.Holding} {
 			time.Sleep(time.Minute)
 			write(t, w, wanip.Report{Family: wanip.IPv4, At: time.Now(), Status: status})
-			if s := stands(t, a); s.IPv4.Addr != v4 || s.IPv4.Status != status || time.Since(s.IPv4.DetectedAt) < time.Minute {
+			if s := storedState(t, a); s.IPv4.Addr != v4 || s.IPv4.Status != status || time.Since(s.IPv4.DetectedAt) < time.Minute {
 				t.Errorf("%s: %+v", status, s.IPv4)
 			}
 		}
@@ -155,14 +149,14 @@ func TestNoReportBlanksAnAddress(t *testing.T) {
 				}
 			}
 		}
-		if s := stands(t, a); s.IPv4.Addr != v4 || s.IPv4.Status != wanip.Holding || len(s.History) != 1 {
-			t.Errorf("after refused reports there is %+v", s)
+		if s := storedState(t, a); s.IPv4.Addr != v4 || s.IPv4.Status != wanip.Holding || len(s.History) != 1 {
+			t.Errorf("after refused reports the ConfigMap has %+v", s)
 		}
 	})
 }
 
-func TestLeaderGoesOnFromTheOneBefore(t *testing.T) {
-	clocked(t, func(t *testing.T) {
+func TestNewLeaderInheritsTheStateAndFencesTheOld(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		a := newAPIServer()
 		old := claimed(t, a, 3)
 		write(t, old, quorum(v4), quorum(v6))
@@ -175,17 +169,17 @@ func TestLeaderGoesOnFromTheOneBefore(t *testing.T) {
 		if err != nil || before.IPv4.Addr != v4 || before.Node != "node-d" {
 			t.Fatalf("Claim = %+v, %v", before, err)
 		}
-		s := stands(t, a)
+		s := storedState(t, a)
 		if s.Epoch != 4 || s.Node != "node-e" || s.IPv4.Addr != v4 || s.IPv6.Addr != v6 || !s.BehindCGNAT || len(s.History) != 2 {
-			t.Errorf("after the claim there is %+v", s)
+			t.Errorf("after the claim the ConfigMap has %+v", s)
 		}
 		if cm := a.stored(name); cm.Data["note"] != "foreign" || cm.Labels["x"] != "y" {
-			t.Errorf("what others had written is gone: %+v", cm)
+			t.Errorf("the keys or labels of other programs were removed: %+v", cm)
 		}
 		// The new leader detects no address, so the last one is kept.
 		write(t, w, wanip.Report{Family: wanip.IPv4, At: time.Now(), Status: wanip.Holding})
-		if s := stands(t, a); s.IPv4.Addr != v4 || s.IPv4.Status != wanip.Holding {
-			t.Errorf("held, it is %+v", s.IPv4)
+		if s := storedState(t, a); s.IPv4.Addr != v4 || s.IPv4.Status != wanip.Holding {
+			t.Errorf("without a quorum, IPv4 is %+v", s.IPv4)
 		}
 		// The old leader can reach the API server again.
 		writes := len(a.writes)
@@ -196,10 +190,10 @@ func TestLeaderGoesOnFromTheOneBefore(t *testing.T) {
 		}
 		calls := len(a.calls)
 		if _, err := old.Write(t.Context()); !errors.As(err, &fenced) || len(a.calls) != calls {
-			t.Errorf("and then %v, with %d more requests", err, len(a.calls)-calls)
+			t.Errorf("its next Write returns %v, with %d more requests", err, len(a.calls)-calls)
 		}
 		if err := old.Check(t.Context()); !errors.As(err, &fenced) {
-			t.Errorf("and its check %v", err)
+			t.Errorf("its Check returns %v", err)
 		}
 		if len(a.writes) != writes {
 			t.Error("the old leader has written")
@@ -213,8 +207,8 @@ func TestLeaderGoesOnFromTheOneBefore(t *testing.T) {
 	})
 }
 
-func TestTwoLeadersOfOneEpochBecomeOne(t *testing.T) {
-	clocked(t, func(t *testing.T) {
+func TestLaterClaimOfTheSameEpochWins(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		a := newAPIServer()
 		first := claimed(t, a, 1)
 		second := wanip.NewWriter(wanip.WriterConfig{
@@ -225,45 +219,45 @@ func TestTwoLeadersOfOneEpochBecomeOne(t *testing.T) {
 		}
 		var fenced *wanip.FencedError
 		if _, err := first.Write(t.Context(), quorum(v4)); !errors.As(err, &fenced) {
-			t.Errorf("the first gets %v", err)
+			t.Errorf("the first leader gets %v", err)
 		}
 		write(t, second, quorum(v4))
 	})
 }
 
 func TestFamilyNoLongerConfiguredBecomesUnmanaged(t *testing.T) {
-	clocked(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		a := newAPIServer()
 		write(t, claimed(t, a, 0), quorum(v4), quorum(v6))
 		claimed(t, a, 1, wanip.IPv4)
-		if s := stands(t, a); s.IPv6.Managed() || s.IPv4.Addr != v4 {
+		if s := storedState(t, a); s.IPv6.Managed() || s.IPv4.Addr != v4 {
 			t.Errorf("%+v", s)
 		}
 	})
 }
 
-func TestWriteSurvivesWhatTheServerDoes(t *testing.T) {
+func TestWriteRecoversFromServerFaults(t *testing.T) {
 	next := netip.MustParseAddr("9.9.9.9")
 	for label, row := range map[string]struct {
 		faults []fault
 		fails  bool // whether the call with the faults fails; the next one always succeeds
 		writes int  // number of writes that the server has received
 	}{
-		"nothing":                   {nil, false, 1},
-		"overtaken":                 {[]fault{none, overtook}, false, 1},
-		"overtaken again and again": {[]fault{none, overtook, none, overtook, none, overtook, none, overtook, none, overtook}, false, 1},
-		"overtaken once too often": {
-			[]fault{none, overtook, none, overtook, none, overtook, none, overtook, none, overtook, none, overtook}, true, 1,
+		"nothing":        {nil, false, 1},
+		"a conflict":     {[]fault{none, conflict}, false, 1},
+		"five conflicts": {[]fault{none, conflict, none, conflict, none, conflict, none, conflict, none, conflict}, false, 1},
+		"too many conflicts": {
+			[]fault{none, conflict, none, conflict, none, conflict, none, conflict, none, conflict, none, conflict}, true, 1,
 		},
-		"unreadable":                     {[]fault{refused}, true, 1},
-		"refused":                        {[]fault{none, refused}, true, 1},
-		"no reply":                       {[]fault{none, hangs}, true, 1},
-		"a lost reply":                   {[]fault{none, lost}, true, 1},
-		"overtaken, then unreadable":     {[]fault{none, overtook, refused}, true, 1},
-		"overtaken, then the reply lost": {[]fault{none, overtook, none, lost}, true, 1},
+		"unreadable":                    {[]fault{refused}, true, 1},
+		"refused":                       {[]fault{none, refused}, true, 1},
+		"no reply":                      {[]fault{none, hangs}, true, 1},
+		"a lost reply":                  {[]fault{none, lost}, true, 1},
+		"a conflict, then unreadable":   {[]fault{none, conflict, refused}, true, 1},
+		"a conflict, then a lost reply": {[]fault{none, conflict, none, lost}, true, 1},
 	} {
 		t.Run(label, func(t *testing.T) {
-			clocked(t, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
 				a := newAPIServer()
 				w := claimed(t, a, 0, wanip.IPv4)
 				write(t, w, quorum(v4))
@@ -278,9 +272,9 @@ func TestWriteSurvivesWhatTheServerDoes(t *testing.T) {
 				if len(changes) != 1 || changes[0].Addr != next {
 					t.Errorf("the changes are %+v", changes)
 				}
-				s := stands(t, a)
+				s := storedState(t, a)
 				if s.IPv4.Addr != next || s.Sequence != 3 || len(s.History) != 2 || len(a.writes) != row.writes {
-					t.Errorf("after %d writes there is %+v", len(a.writes), s)
+					t.Errorf("after %d writes the ConfigMap has %+v", len(a.writes), s)
 				}
 				if more := write(t, w); len(more) != 0 || len(a.writes) != row.writes {
 					t.Errorf("nothing is left to write, and yet %v and %d writes", more, len(a.writes))
@@ -291,7 +285,7 @@ func TestWriteSurvivesWhatTheServerDoes(t *testing.T) {
 }
 
 func TestClaimSurvivesALostReply(t *testing.T) {
-	clocked(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		a := newAPIServer()
 		write(t, claimed(t, a, 0), quorum(v4), quorum(v6))
 		w := writer(a, 1)
@@ -301,43 +295,43 @@ func TestClaimSurvivesALostReply(t *testing.T) {
 		}
 		before, err := w.Claim(t.Context())
 		if err != nil || before.Node != "node-a" || before.IPv4.Addr != v4 {
-			t.Errorf("Claim = %+v, %v; want what the leader before left", before, err)
+			t.Errorf("Claim = %+v, %v; want the State of the previous leader", before, err)
 		}
-		if s := stands(t, a); s.Sequence != 3 || s.Epoch != 1 {
-			t.Errorf("there is %+v", s)
+		if s := storedState(t, a); s.Sequence != 3 || s.Epoch != 1 {
+			t.Errorf("the ConfigMap has %+v", s)
 		}
 	})
 }
 
 func TestClaimOfAMissingConfigMapSurvivesALostReply(t *testing.T) {
-	clocked(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		a := newAPIServer()
 		w := writer(a, 1)
 		a.faults = []fault{none, lost}
 		_, first := w.Claim(t.Context())
 		before, err := w.Claim(t.Context())
-		if first == nil || err != nil || before.Sequence != 0 || stands(t, a).Sequence != 1 {
+		if first == nil || err != nil || before.Sequence != 0 || storedState(t, a).Sequence != 1 {
 			t.Errorf("Claim = %v, then %+v, %v", first, before, err)
 		}
 	})
 }
 
-func TestClaimOfWhatAnotherHasJustCreated(t *testing.T) {
-	clocked(t, func(t *testing.T) {
+func TestClaimUpdatesAConcurrentlyCreatedConfigMap(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		a := newAPIServer()
-		a.faults = []fault{none, overtook}
+		a.faults = []fault{none, conflict}
 		claimed(t, a, 1)
-		if cm := a.stored(name); cm.UID != "foreign" || stands(t, a).Holder != "b" {
-			t.Errorf("there is %+v", cm)
+		if cm := a.stored(name); cm.UID != "foreign" || storedState(t, a).Holder != "b" {
+			t.Errorf("the ConfigMap has %+v", cm)
 		}
 	})
 }
 
 func TestConflictsEndWithTheContext(t *testing.T) {
-	clocked(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		a := newAPIServer()
 		w := claimed(t, a, 0, wanip.IPv4)
-		a.faults = []fault{none, overtook, none, overtook, none, overtook}
+		a.faults = []fault{none, conflict, none, conflict, none, conflict}
 		ctx, cancel := context.WithTimeout(t.Context(), 60*time.Millisecond)
 		defer cancel()
 		if _, err := w.Write(ctx, quorum(v4)); !errors.Is(err, context.DeadlineExceeded) {
@@ -346,9 +340,9 @@ func TestConflictsEndWithTheContext(t *testing.T) {
 	})
 }
 
-func TestWriteWithoutANamespaceSaysSo(t *testing.T) {
-	clocked(t, func(t *testing.T) {
-		a := &nowhere{apiServer: newAPIServer()}
+func TestClaimFailsAtOnceWithoutTheNamespace(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a := &missingNamespace{apiServer: newAPIServer()}
 		w := wanip.NewWriter(wanip.WriterConfig{ConfigMaps: a, Leader: wanip.Leader{Holder: "a"}, Logger: slog.New(slog.DiscardHandler)})
 		if _, err := w.Claim(t.Context()); !apierrors.IsNotFound(err) || a.creates != 1 {
 			t.Errorf("Claim = %v after %d attempts", err, a.creates)
