@@ -54,7 +54,7 @@ func (k Kubernetes) load() (*rest.Config, error) {
 // podNamespace is the file with the pod's own namespace.
 const podNamespace = "/var/run/secrets/kubernetes.io/serviceaccount/namespace"
 
-// Namespace returns the given namespace, or the pod's own. Outside a pod, the error contains what the namespace is for.
+// Namespace returns the given namespace, or the pod's own. Outside a pod, it returns an error that mentions purpose.
 func Namespace(given, purpose string) (string, error) {
 	if given != "" {
 		return given, nil

@@ -10,11 +10,13 @@ import (
 	"github.com/spokedns/spokedns/program/grant"
 )
 
-// Frugal tunes the garbage collector to the container's memory limit. The heap may use three quarters of the limit, or
-// this number of bytes if there is none. While more memory is in use, the value is raised, so that the collector does
-// not run permanently. A burst of work leaves much unused memory, which the runtime would only collect after the next
-// burst. So Frugal returns it to the system after a few seconds without much work, because the next burst has to
-// request it page by page. It returns when ctx ends, and does nothing if GOMEMLIMIT is set.
+// Frugal tunes the garbage collector to the container's memory limit until ctx ends. It does nothing if GOMEMLIMIT is set.
+//
+// The heap may use three quarters of the limit, or the given number of bytes if there is no limit. While more memory is in use, Frugal
+// raises the heap limit, so that the collector does not run permanently.
+//
+// A burst of work leaves much unused memory, which the runtime would only collect after the next burst. Frugal returns that memory to the
+// system, but only after a few idle seconds, because the next burst has to request it again page by page.
 func Frugal(ctx context.Context, bytes uint64) {
 	if os.Getenv("GOMEMLIMIT") != "" {
 		return

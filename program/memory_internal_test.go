@@ -26,10 +26,10 @@ func TestHasIdleMemory(t *testing.T) {
 		now  memory
 		want bool
 	}{
-		"after a burst":      {memory{live: 20 * mb, held: 70 * mb, allocated: 501 * mb}, true},
-		"in a burst":         {memory{live: 20 * mb, held: 70 * mb, allocated: 510 * mb}, false},
-		"after collecting":   {memory{live: 20 * mb, held: 30 * mb, allocated: 500 * mb}, false},
-		"with holes in much": {memory{live: 400 * mb, held: 500 * mb, allocated: 500 * mb}, false},
+		"after a burst":          {memory{live: 20 * mb, held: 70 * mb, allocated: 501 * mb}, true},
+		"in a burst":             {memory{live: 20 * mb, held: 70 * mb, allocated: 510 * mb}, false},
+		"after collecting":       {memory{live: 20 * mb, held: 30 * mb, allocated: 500 * mb}, false},
+		"large, fragmented heap": {memory{live: 400 * mb, held: 500 * mb, allocated: 500 * mb}, false},
 	} {
 		if got := row.now.hasIdleMemory(memory{allocated: 500 * mb}); got != row.want {
 			t.Errorf("%s: %t, want %t", name, got, row.want)

@@ -1,12 +1,26 @@
 package program
 
 import (
+	"fmt"
+	"io"
 	"os"
 	"strconv"
 	"strings"
 
 	"github.com/spokedns/spokedns/program/secret"
 )
+
+// maxLine is the limit for a printed line, in bytes, because an error can quote a file with a single long line.
+const maxLine = 2000
+
+// PrintError prints the error with which a program exits.
+func PrintError(w io.Writer, name, message string) {
+	var b strings.Builder
+	for line := range strings.SplitSeq(name+": "+message, "\n") {
+		b.WriteString(secret.Clipped(line, maxLine) + "\n")
+	}
+	fmt.Fprint(w, b.String())
+}
 
 // hideSecrets hides secrets in an error about the command line: in URLs, and in passwords that start with a dash or have a
 // space, so that they were parsed as other arguments.
