@@ -2,6 +2,7 @@
 package election
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -16,7 +17,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	coordinationclient "k8s.io/client-go/kubernetes/typed/coordination/v1"
 
-	"github.com/spokedns/spokedns/listwatch"
+	"github.com/spokedns/spokedns/internal/sleep"
 	"github.com/spokedns/spokedns/program"
 )
 
@@ -34,7 +35,7 @@ type Config struct {
 	Leases   coordinationclient.LeaseInterface
 	Name     string // of the Lease
 	Identity string // of this replica
-	Address  string // at which the other replicas reach the leader; "": they do not
+	Address  string // at which the other replicas can reach this one while it leads; optional
 	Times    program.Election
 	Log      *slog.Logger
 	// Sole is set if there is normally no other replica. The leader then continues if it cannot renew the Lease, until another replica has
@@ -42,7 +43,7 @@ type Config struct {
 	Sole bool
 	// Hesitate returns how long this replica waits after a Lease has expired or was released by another one; nil: it does not wait.
 	Hesitate func() time.Duration
-	// Lead is the leader's work. It must return when its context ends, and only then the Lease is released. An error with a method Term
+	// Lead is the leader's work. It must return when its context ends, and only then is the Lease released. An error with a method Term
 	// reports that another leader had this epoch. The next epoch is then higher.
 	Lead func(ctx context.Context, epoch int64) error
 }
@@ -54,7 +55,7 @@ type Config struct {
 // without it use Election, which also gives each term an epoch, a higher leaseTransitions than all before.
 type Election struct {
 	c             Config
-	floor         int64                 // of the next epoch
+	floor         int64                 // the lowest possible next epoch
 	lease         *coordinationv1.Lease // in its last known version
 	seen          time.Time             // when this version was first read
 	mu            sync.Mutex
@@ -64,7 +65,7 @@ type Election struct {
 	leaderAddress string // the value of addressAnnotation
 }
 
-// New returns an Election that Run begins.
+// New returns an Election that does nothing until Run is called.
 func New(c Config) *Election { return &Election{c: c} }
 
 // Run takes part in the election until ctx ends. When it returns, this replica is not the leader, and has released the Lease.
@@ -79,7 +80,7 @@ func (e *Election) Run(ctx context.Context) {
 		if err == nil && epoch == 0 {
 			period /= 2 // no replica works from the leader's release of the Lease until the next attempt
 		}
-		listwatch.Wait(ctx, e.wait(time.Now(), period-rand.N(period/5+1)))
+		_ = sleep.For(ctx, e.wait(time.Now(), period-rand.N(period/5+1)))
 	}
 }
 
@@ -133,9 +134,9 @@ func transitionsOf(lease *coordinationv1.Lease) int64 {
 
 // setHolder writes this replica into the Lease as its holder.
 func (e *Election) setHolder(lease *coordinationv1.Lease, epoch int64, now time.Time) {
-	transitions, seconds, at := int32(epoch), int32(e.c.Times.LeaseDuration/time.Second), metav1.NewMicroTime(now)
-	lease.Spec.HolderIdentity, lease.Spec.LeaseDurationSeconds = &e.c.Identity, &seconds
-	lease.Spec.AcquireTime, lease.Spec.RenewTime, lease.Spec.LeaseTransitions = &at, &at, &transitions
+	at := metav1.NewMicroTime(now)
+	lease.Spec.HolderIdentity, lease.Spec.LeaseDurationSeconds = &e.c.Identity, new(int32(e.c.Times.LeaseDuration/time.Second))
+	lease.Spec.AcquireTime, lease.Spec.RenewTime, lease.Spec.LeaseTransitions = &at, &at, new(int32(epoch))
 	if e.c.Address != "" {
 		metav1.SetMetaDataAnnotation(&lease.ObjectMeta, addressAnnotation, e.c.Identity+" "+e.c.Address)
 	}
@@ -192,10 +193,7 @@ func (e *Election) leadTerm(ctx context.Context, epoch int64, began time.Time) {
 	if errors.As(err, &later) {
 		e.floor = max(e.floor, later.Term()+1)
 	}
-	if err == nil {
-		err = lost
-	}
-	e.c.Log.Info("leading no longer", "epoch", epoch, "why", err)
+	e.c.Log.Info("leading no longer", "epoch", epoch, "why", cmp.Or(err, lost))
 	e.release(context.WithoutCancel(ctx), epoch)
 }
 
@@ -224,7 +222,7 @@ func (e *Election) renewUntilLost(ctx context.Context, epoch int64, renewed time
 			return fmt.Errorf("the Lease now belongs to %q", value(e.lease.Spec.HolderIdentity)), nil
 		case err == nil:
 			renewed = now
-		case e.c.Sole: // note logs once that it cannot be renewed
+		case e.c.Sole: // recordResult logs once that the Lease cannot be renewed
 		case ctx.Err() == nil && !time.Now().Before(last):
 			return fmt.Errorf("the lease could not be renewed for %s: %w", e.c.Times.RenewDeadline, err), nil
 		}
@@ -236,10 +234,9 @@ func (e *Election) renewUntilLost(ctx context.Context, epoch int64, renewed time
 func (e *Election) renew(ctx context.Context, epoch int64, now time.Time) (ours bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, e.c.Times.RenewDeadline/2)
 	defer cancel()
-	at := metav1.NewMicroTime(now)
 	update := func() (*coordinationv1.Lease, error) {
 		lease := e.lease.DeepCopy()
-		lease.Spec.RenewTime = &at
+		lease.Spec.RenewTime = new(metav1.NewMicroTime(now))
 		return e.c.Leases.Update(ctx, lease, metav1.UpdateOptions{})
 	}
 	lease, err := update()
@@ -274,8 +271,8 @@ func (e *Election) release(ctx context.Context, epoch int64) {
 		if !e.holds(epoch) {
 			return
 		}
-		lease, second, noHolder := e.lease.DeepCopy(), int32(1), ""
-		lease.Spec.HolderIdentity, lease.Spec.LeaseDurationSeconds = &noHolder, &second
+		lease := e.lease.DeepCopy()
+		lease.Spec.HolderIdentity, lease.Spec.LeaseDurationSeconds = new(""), new(int32(1))
 		lease, err := e.c.Leases.Update(ctx, lease, metav1.UpdateOptions{})
 		if apierrors.IsConflict(err) {
 			lease, err = e.c.Leases.Get(ctx, e.c.Name, metav1.GetOptions{})
@@ -301,14 +298,14 @@ func (e *Election) recordResult(err error) {
 	e.accessed, e.lastErr = e.accessed || err == nil, err
 }
 
-// Leader returns the identity of the leader, as far as is known; "": there is none.
+// Leader returns the identity of the leader, as far as is known, or "" if there is no leader.
 func (e *Election) Leader() string {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	return e.leader
 }
 
-// LeaderAddress returns the address of the leader; "": it has none, there is no leader, or it is this replica.
+// LeaderAddress returns the leader's address. It returns "" if there is no leader, or if the leader has no address or is this replica.
 func (e *Election) LeaderAddress() string {
 	e.mu.Lock()
 	defer e.mu.Unlock()

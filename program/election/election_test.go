@@ -43,7 +43,7 @@ func TestWaitForExpiry(t *testing.T) {
 			t.Errorf("%s: wait %s, want %s", name, got, c.want)
 		}
 		if c.lease != nil && e.available(now) != c.available {
-			t.Errorf("%s: free is %t", name, e.available(now))
+			t.Errorf("%s: available is %t", name, e.available(now))
 		}
 	}
 }
