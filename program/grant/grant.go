@@ -2,8 +2,13 @@
 package grant
 
 import (
+	"io/fs"
 	"os"
+	"path"
 	"runtime/debug"
+	"slices"
+	"strconv"
+	"strings"
 )
 
 // Memory returns the memory limit of this process in bytes, from GOMEMLIMIT or its control groups, or 0 if there is none.
@@ -11,5 +16,38 @@ func Memory() uint64 {
 	if os.Getenv("GOMEMLIMIT") != "" {
 		return uint64(debug.SetMemoryLimit(-1))
 	}
-	return cgroupLimit()
+	return cgroupLimit(os.DirFS("/"))
+}
+
+// cgroupLimit returns the memory limit of this process's control groups in bytes, or 0 if there is none. Only Linux has control groups.
+func cgroupLimit(root fs.FS) (lowest uint64) {
+	groups, err := fs.ReadFile(root, "proc/self/cgroup")
+	if err != nil {
+		return 0
+	}
+	for line := range strings.Lines(string(groups)) { // "4:memory:/path" in version 1, "0::/path" in version 2
+		parts := strings.SplitN(strings.TrimSpace(line), ":", 3)
+		if len(parts) < 3 {
+			continue
+		}
+		dir, file := "sys/fs/cgroup", "memory.max"
+		if parts[1] != "" {
+			dir, file = "sys/fs/cgroup/memory", "memory.limit_in_bytes"
+			if !slices.Contains(strings.Split(parts[1], ","), "memory") {
+				continue
+			}
+		}
+		// The limits of parent groups apply, too. They are not visible in a container, whose own group may be the root.
+		for group := path.Join("/", parts[2]); ; group = path.Dir(group) {
+			text, _ := fs.ReadFile(root, path.Join(dir, group, file)) // without the file, there is no limit
+			limit, err := strconv.ParseUint(strings.TrimSpace(string(text)), 10, 64)
+			if err == nil && limit < 1<<60 && (lowest == 0 || limit < lowest) { // version 1 has a very high number for "none"
+				lowest = limit
+			}
+			if group == "/" {
+				break
+			}
+		}
+	}
+	return lowest
 }

@@ -30,7 +30,7 @@ func TestCgroupLimit(t *testing.T) {
 		for file, content := range row.files {
 			files[file] = &fstest.MapFile{Data: []byte(content)}
 		}
-		if got := cgroupLimitIn(files); got != row.want {
+		if got := cgroupLimit(files); got != row.want {
 			t.Errorf("%s: %d, want %d", name, got, row.want)
 		}
 	}
