@@ -14,7 +14,7 @@ func TestOneKey(t *testing.T) {
 	const printed = "key \"k.example.\" {\n\talgorithm hmac-sha512;\n\tsecret \"c2Vj//cmV0\";\n};\n"
 	for name, text := range map[string]string{
 		"as tsig-keygen prints it":    printed,
-		"lines of Windows":            strings.ReplaceAll(printed, "\n", "\r\n"),
+		"Windows line ends":           strings.ReplaceAll(printed, "\n", "\r\n"),
 		"on one line, without quotes": `key k.example. { algorithm hmac-sha512; secret c2Vj//cmV0; };`,
 		"the algorithm in quotes":     `KEY "k.example." { Algorithm "hmac-sha512" ; Secret "c2Vj//cmV0" ; };`,
 		"no semicolon at the end":     strings.TrimSuffix(printed, ";\n"),
@@ -31,7 +31,7 @@ func TestOneKey(t *testing.T) {
 		"nothing":                  {"", "0 keys"},
 		"two":                      {printed + printed, "2 keys"},
 		"without a name":           {`key { secret "c2Vj//cmV0"; };`, "names no key"},
-		"of Knot":                  {"key:\n  - id: k\n    secret: c2Vj//cmV0\n", "0 keys"},
+		"Knot's format":            {"key:\n  - id: k\n    secret: c2Vj//cmV0\n", "0 keys"},
 		"cut off":                  {printed[:len(printed)-4], "braces"},
 		"a brace too many":         {printed + "}", "braces"},
 		"a secret over two lines":  {strings.Replace(printed, "//", "\n", 1), "quote"},

@@ -3,7 +3,6 @@ package namedconf
 
 import (
 	"errors"
-	"fmt"
 	"strings"
 )
 
@@ -39,8 +38,7 @@ func (w *Words) next(comments ...string) (Kind, string, error) {
 	if w.rest == "" {
 		return End, "", nil
 	}
-	c := w.rest[0]
-	switch c {
+	switch c := w.rest[0]; c {
 	case '{', '}', ';':
 		w.rest = w.rest[1:]
 		return map[byte]Kind{'{': Open, '}': Shut, ';': Semicolon}[c], "", nil
@@ -50,9 +48,6 @@ func (w *Words) next(comments ...string) (Kind, string, error) {
 	i := strings.IndexAny(w.rest, " \t\r\n{};\"#")
 	if i < 0 {
 		i = len(w.rest)
-	}
-	if i == 0 {
-		return End, "", fmt.Errorf("byte %q does not begin a word", c)
 	}
 	for _, comment := range comments {
 		if j := strings.Index(w.rest[:i], comment); j > 0 {
