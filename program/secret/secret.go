@@ -1,7 +1,10 @@
 // Package secret hides secrets in messages, logs and printed configurations.
 package secret
 
-import "strings"
+import (
+	"slices"
+	"strings"
+)
 
 // Hidden replaces a secret.
 const Hidden = "(redacted)"
@@ -10,12 +13,8 @@ const Hidden = "(redacted)"
 // files, flags and environment variables: clientSecret, --client-secret, CLIENT_SECRET.
 func Named(name string) bool {
 	name = strings.ToLower(strings.NewReplacer("-", "", "_", "").Replace(name))
-	for _, word := range []string{"password", "secret", "token", "apikey", "secretkey", "privatekey"} {
-		if strings.HasSuffix(name, word) {
-			return true
-		}
-	}
-	return false
+	suffixes := []string{"password", "secret", "token", "apikey", "secretkey", "privatekey"}
+	return slices.ContainsFunc(suffixes, func(suffix string) bool { return strings.HasSuffix(name, suffix) })
 }
 
 // Shown returns the value of a setting without secrets. In a URL, or in a text with one, everything between the first
