@@ -7,6 +7,7 @@ package yamltext
 
 import (
 	"fmt"
+	"strings"
 
 	"github.com/goccy/go-yaml"
 	"github.com/goccy/go-yaml/ast"
@@ -45,10 +46,26 @@ type TooDeep struct {
 	Levels int // number of lists and mappings that are open there
 }
 
-// Error contains how to simplify the text.
+// Error explains how to simplify the text.
 func (e *TooDeep) Error() string {
 	return fmt.Sprintf(
 		"line %d: too complex, %d levels deep: there must be fewer lists and mappings within each other, shorter keys above "+
 			"them, at most 10,000 keys in one mapping, and fewer aliases (*name) of what has aliases itself",
 		e.Line, e.Levels)
+}
+
+// Explain adds to a parser's error what is usually wrong: a tab or the indentation.
+func Explain(message string) string {
+	for _, m := range []struct{ message, hint string }{
+		{"cannot start any token", "a line must be indented with spaces, not with tabs"},
+		{"found a tab character", "a line must be indented with spaces, not with tabs"},
+		{"not allowed in this context", "the settings of one mapping must begin in the same column"},
+		{"did not find expected", "the settings of one mapping must begin in the same column"},
+		{"could not find expected", "a colon or a quote may be missing"},
+	} {
+		if strings.Contains(message, m.message) {
+			return message + ": " + m.hint
+		}
+	}
+	return message
 }

@@ -37,15 +37,15 @@ func TestTooDeep(t *testing.T) {
 		text string
 		line int
 	}{
-		"brackets":                 {"a: 1\nb: " + strings.Repeat("[", 50_000), 2},
-		"brackets that are closed": {strings.Repeat("[", 50_000) + strings.Repeat("]", 50_000), 1},
-		"braces":                   {strings.Repeat("{a: ", 50_000), 1},
-		"dashes":                   {strings.Repeat("- ", 50_000) + "a", 1},
-		"a long key":               {strings.Repeat("k", 100_000) + ":\n" + strings.Repeat("- a\n", 10_000), 325},
-		"a long key in brackets":   {"{" + strings.Repeat("k", 100_000) + ": [" + strings.Repeat("a, ", 10_000) + "]}", 1},
-		"a long key with a name":   {"&a " + strings.Repeat("k", 100_000) + ":\n" + strings.Repeat(" - a\n", 10_000), 325},
-		"a hundred thousand keys":  {keys(100_000), 11_300},
-		"aliases of aliases":       {nestedAliases(9), 6},
+		"brackets":                  {"a: 1\nb: " + strings.Repeat("[", 50_000), 2},
+		"brackets that are closed":  {strings.Repeat("[", 50_000) + strings.Repeat("]", 50_000), 1},
+		"braces":                    {strings.Repeat("{a: ", 50_000), 1},
+		"dashes":                    {strings.Repeat("- ", 50_000) + "a", 1},
+		"a long key":                {strings.Repeat("k", 100_000) + ":\n" + strings.Repeat("- a\n", 10_000), 325},
+		"a long key in brackets":    {"{" + strings.Repeat("k", 100_000) + ": [" + strings.Repeat("a, ", 10_000) + "]}", 1},
+		"a long key with an anchor": {"&a " + strings.Repeat("k", 100_000) + ":\n" + strings.Repeat(" - a\n", 10_000), 325},
+		"a hundred thousand keys":   {keys(100_000), 11_300},
+		"aliases of aliases":        {nestedAliases(9), 6},
 	} {
 		var deep *TooDeep
 		if _, err := Parse([]byte(c.text)); !errors.As(err, &deep) || deep.Line < c.line*9/10 || deep.Line > c.line*11/10 ||
