@@ -42,7 +42,7 @@ func TestRequests(t *testing.T) {
 		"a page of another site, reading":               {loopback, "GET", "localhost:8080", "https://page.example.net", 403},
 		"a page from a file":                            {loopback, "POST", "localhost:8888", "null", 403},
 		"a page of another site, CORS preflight":        {loopback, "OPTIONS", "localhost:8888", "https://page.example.net", 403},
-		"a name that only begins as an address, and long names": {loopback, "GET", "127.0.0.1." + strings.Repeat("a.", 5000) + "example.net",
+		"a very long name that begins like an address": {loopback, "GET", "127.0.0.1." + strings.Repeat("a.", 5000) + "example.net",
 			"", 403},
 	} {
 		t.Run(name, func(t *testing.T) {
