@@ -50,7 +50,7 @@ func Any(patterns []Pattern, s string) bool {
 	return slices.ContainsFunc(patterns, func(p Pattern) bool { return p.Match(s) })
 }
 
-// In replaces {{namespace}}, which may contain blanks.
+// In replaces {{namespace}} and {{ namespace }} in a text by the namespace.
 func In(namespace, text string) string {
 	return strings.NewReplacer("{{namespace}}", namespace, "{{ namespace }}", namespace).Replace(text)
 }
