@@ -75,7 +75,7 @@ func (s *Server) Serve(ctx context.Context, cancel func()) (<-chan error, error)
 	return served, nil
 }
 
-// ready lists the objects.
+// ready returns an error if the objects of Kind cannot be listed.
 func (s *Server) ready(ctx context.Context, r client.Reader) error {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()
