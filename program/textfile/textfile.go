@@ -48,7 +48,7 @@ func isShellPipe(path string) bool {
 	return strings.HasPrefix(path, "/dev/") || strings.HasPrefix(path, "/proc/")
 }
 
-// Decode uses the byte-order mark. Text without one must be UTF-8.
+// Decode converts a text to UTF-8 with Unix line ends. A text without a byte-order mark must be UTF-8 already.
 func Decode(text []byte) []byte {
 	if rest, found := bytes.CutPrefix(text, []byte("\xEF\xBB\xBF")); found {
 		text = rest

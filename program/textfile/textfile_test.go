@@ -21,8 +21,8 @@ func TestRead(t *testing.T) {
 		"CRLF":                         windows,
 		"CR, as on an old Mac":         strings.ReplaceAll(text, "\n", "\r"),
 		"UTF-8 with a byte-order mark": "\uFEFF" + windows,
-		"UTF-16, little end first":     inUTF16(windows, binary.LittleEndian),
-		"UTF-16, big end first":        inUTF16(text, binary.BigEndian),
+		"UTF-16, little-endian":        inUTF16(windows, binary.LittleEndian),
+		"UTF-16, big-endian":           inUTF16(text, binary.BigEndian),
 	} {
 		path := filepath.Join(t.TempDir(), "file")
 		if err := os.WriteFile(path, []byte(saved), 0o600); err != nil {
