@@ -1,6 +1,7 @@
 package claim
 
 import (
+	"cmp"
 	"reflect"
 	"slices"
 	"time"
@@ -20,8 +21,8 @@ type Change struct {
 	At    time.Time
 }
 
-// mostRecent is the smallest number of changes that are kept after there have been so many.
-const mostRecent = 100
+// keptChanges is the number of changes that remain when older ones are discarded.
+const keptChanges = 100
 
 type changes struct {
 	version uint64
@@ -38,20 +39,16 @@ func (c *changes) record(old, current *Claim) {
 		return
 	}
 	var before []string
-	var ref Ref
 	if old != nil {
-		before, ref = old.Hosts, old.Ref
-	}
-	if current != nil {
-		ref = current.Ref
+		before = old.Hosts
 	}
 	if len(before) == 0 && (current == nil || len(current.Hosts) == 0) || reflect.DeepEqual(old, current) {
 		return
 	}
-	if len(c.recent) == 2*mostRecent { // callers may still read the old slice
-		c.recent = slices.Clone(c.recent[mostRecent:])
+	if len(c.recent) == 2*keptChanges { // callers may still read the old slice
+		c.recent = slices.Clone(c.recent[keptChanges:])
 	}
-	c.recent = append(c.recent, Change{ref, before, time.Now()})
+	c.recent = append(c.recent, Change{cmp.Or(current, old).Ref, before, time.Now()})
 	c.signal()
 }
 

@@ -61,7 +61,7 @@ func Source(kind string) string {
 	return ""
 }
 
-// mergedAs returns the same for kinds whose endpoints external-dns merges. It merges those of one source, and only Traefik's has several.
+// mergedAs returns one common name for all kinds of a source, because external-dns merges their endpoints. Only Traefik has several kinds.
 func mergedAs(kind string) string {
 	if Source(kind) == "traefik-proxy" {
 		return "ingressroute"
@@ -69,7 +69,7 @@ func mergedAs(kind string) string {
 	return kind
 }
 
-// MergedWith reports whether external-dns merges the endpoints of the object with those of a kind, which is then in their label.
+// MergedWith reports whether external-dns merges the endpoints of the object with those of a kind. Their label may then name that kind.
 func (r Ref) MergedWith(kind string) bool { return mergedAs(r.Kind) == mergedAs(kind) }
 
 // KindOf returns the kind, as in Ref, for a word that a user has written.

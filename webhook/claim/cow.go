@@ -2,7 +2,6 @@ package claim
 
 import (
 	"hash/maphash"
-	"iter"
 	"maps"
 )
 
@@ -53,13 +52,11 @@ func (t *table[K, V]) copy() *table[K, V] {
 }
 
 // all yields the entries in no order.
-func (t *table[K, V]) all() iter.Seq2[K, V] {
-	return func(yield func(K, V) bool) {
-		for i := range t.shards {
-			for k, v := range t.shards[i].entries {
-				if !yield(k, v) {
-					return
-				}
+func (t *table[K, V]) all(yield func(K, V) bool) {
+	for i := range t.shards {
+		for k, v := range t.shards[i].entries {
+			if !yield(k, v) {
+				return
 			}
 		}
 	}

@@ -2,7 +2,6 @@ package claim
 
 import (
 	"hash/maphash"
-	"iter"
 	"slices"
 	"strings"
 	"time"
@@ -35,19 +34,17 @@ func valueOf(record string) string {
 	return value
 }
 
-// reports yields all that the claim causes.
-func (c *Claim) reports() iter.Seq[Report] {
-	return func(yield func(Report) bool) {
-		for _, host := range c.Hosts {
-			values := append(slices.Clone(c.TargetsOf(host)), c.Ref.String())
-			for _, record := range c.Others[host] {
-				values = append(values, valueOf(record))
-			}
-			for _, id := range c.SetIDsOf(host) {
-				for _, value := range values {
-					if r := (Report{mergedAs(c.Kind), host, id, value}); c.Causes(r) && !yield(r) {
-						return
-					}
+// reports yields every Report that the claim causes.
+func (c *Claim) reports(yield func(Report) bool) {
+	for _, host := range c.Hosts {
+		values := append(slices.Clone(c.TargetsOf(host)), c.Ref.String())
+		for _, record := range c.Others[host] {
+			values = append(values, valueOf(record))
+		}
+		for _, id := range c.SetIDsOf(host) {
+			for _, value := range values {
+				if r := (Report{mergedAs(c.Kind), host, id, value}); c.Causes(r) && !yield(r) {
+					return
 				}
 			}
 		}
@@ -79,7 +76,7 @@ func (f *former) record(old, current *Claim, now time.Time) {
 	if len(old.Unserved) > 0 || slices.ContainsFunc(old.Hosts, withoutAddress) {
 		add(f, event{Ref: old.Ref}, now)
 	}
-	for r := range old.reports() {
+	for r := range old.reports {
 		if !current.Causes(r) {
 			add(f, r, now)
 		}
@@ -101,7 +98,7 @@ func (f *former) expire(now time.Time) bool {
 	}
 	before := f.table
 	f.table, f.nextExpiry = &table[uint64, int64]{seed: before.seed}, time.Time{}
-	for hash, at := range before.all() {
+	for hash, at := range before.all {
 		if now.Sub(time.Unix(0, at)) < formerRetention {
 			f.set(hash, at)
 			f.nextExpiry = now.Add(time.Minute)
@@ -117,14 +114,14 @@ func Formerly(f Facts, r Report) bool { return !CausedUntil(f, r).IsZero() }
 // Deselected reports whether Deselect was called for an object in the last minutes before a Snapshot.
 func Deselected(f Facts, object Ref) bool { return !formerUntil(f, event{object, true}).IsZero() }
 
-// CausedUntil returns when a claim has stopped causing r; zero: not in the last minutes before a Snapshot.
+// CausedUntil returns when a claim stopped causing r, or the zero time if that was not in the last minutes before a Snapshot.
 func CausedUntil(f Facts, r Report) time.Time {
 	r.Kind = mergedAs(r.Kind)
 	return formerUntil(f, r)
 }
 
-// IncompleteUntil returns until when an object had no address for a host, or no Gateway had accepted it; zero: not in the last minutes
-// before a Snapshot.
+// IncompleteUntil returns until when an object had no address for a host, or no Gateway had accepted it. It returns the zero time if
+// that was not in the last minutes before a Snapshot.
 func IncompleteUntil(f Facts, object Ref) time.Time { return formerUntil(f, event{Ref: object}) }
 
 func formerUntil[T comparable](f Facts, key T) (until time.Time) {

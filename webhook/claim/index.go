@@ -120,7 +120,7 @@ func (x *Index) Kind(kind string) []Ref {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	var refs []Ref
-	for _, c := range x.byRef.all() {
+	for _, c := range x.byRef.all {
 		if c.Kind == kind {
 			refs = append(refs, c.Ref)
 		}
@@ -205,7 +205,7 @@ func claims(f Facts, tableOf func(*snapshot) *table[Ref, *Claim]) iter.Seq[*Clai
 		if !ok {
 			return
 		}
-		for _, c := range tableOf(s).all() {
+		for _, c := range tableOf(s).all {
 			if !yield(c) {
 				return
 			}
@@ -220,12 +220,12 @@ func Hosts(f Facts) iter.Seq[string] {
 		if !ok {
 			return
 		}
-		for host := range s.hosts.all() {
+		for host := range s.hosts.all {
 			if !yield(host) {
 				return
 			}
 		}
-		for parent := range s.wildcards.all() {
+		for parent := range s.wildcards.all {
 			if !yield("*." + parent) {
 				return
 			}
@@ -263,11 +263,11 @@ func (s *snapshot) ByHost(host string) []*Claim {
 	}
 	merged := false
 	for {
-		dot := strings.IndexByte(name, '.')
-		if dot < 0 {
+		_, parent, ok := strings.Cut(name, ".")
+		if !ok {
 			return claims
 		}
-		name = name[dot+1:]
+		name = parent
 		for _, c := range s.wildcards.get(name) {
 			if !merged {
 				claims, merged = slices.Clone(claims), true

@@ -12,7 +12,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/claim"
 )
 
-func of(name string, hosts ...string) *claim.Claim {
+func ingress(name string, hosts ...string) *claim.Claim {
 	return &claim.Claim{Ref: claim.Ref{Kind: "ingress", Namespace: "a", Name: name}, Hosts: hosts}
 }
 
@@ -26,9 +26,9 @@ func names(claims []*claim.Claim) string {
 
 func TestByHostFindsExactNamesAndCoveringWildcards(t *testing.T) {
 	x := claim.NewIndex()
-	x.Put(of("exact", "www.example.org"))
-	x.Put(of("both", "www.example.org", "*.example.org"))
-	x.Put(of("deep", "*.apps.example.org"))
+	x.Put(ingress("exact", "www.example.org"))
+	x.Put(ingress("both", "www.example.org", "*.example.org"))
+	x.Put(ingress("deep", "*.apps.example.org"))
 	facts := x.Snapshot()
 	for host, want := range map[string]string{
 		"www.example.org":      "both exact",
@@ -51,16 +51,16 @@ func TestByHostFindsExactNamesAndCoveringWildcards(t *testing.T) {
 
 func TestSnapshotNeverChanges(t *testing.T) {
 	x := claim.NewIndex()
-	x.Put(of("one", "a.example.org", "*.example.org"))
+	x.Put(ingress("one", "a.example.org", "*.example.org"))
 	before := x.Snapshot()
-	x.Put(of("one", "b.example.org"))
-	x.Put(of("two", "a.example.org"))
+	x.Put(ingress("one", "b.example.org"))
+	x.Put(ingress("two", "a.example.org"))
 	x.Watch("ingress", true, "")
 	if got := names(before.ByHost("a.example.org")); got != "one" {
 		t.Errorf("the old snapshot finds %q, want one", got)
 	}
 	if complete, _ := before.Watched("ingress"); complete {
-		t.Error("the old snapshot calls ingress watched")
+		t.Error("the old snapshot reports ingress as watched")
 	}
 	x.Delete(claim.Ref{Kind: "ingress", Namespace: "a", Name: "one"})
 	after := x.Snapshot()
@@ -68,11 +68,11 @@ func TestSnapshotNeverChanges(t *testing.T) {
 		t.Errorf("the new snapshot finds %q, want two", got)
 	}
 	if complete, _ := after.Watched("ingress"); !complete {
-		t.Error("the new snapshot does not call ingress watched")
+		t.Error("the new snapshot does not report ingress as watched")
 	}
 }
 
-func TestWatchedTellsReasons(t *testing.T) {
+func TestWatchedReturnsTheReason(t *testing.T) {
 	x := claim.NewIndex()
 	x.Watch("service", false, "forbidden")
 	if complete, reason := x.Snapshot().Watched("service"); complete || reason != "forbidden" {
@@ -92,7 +92,7 @@ func TestIndexEqualsItsRebuild(t *testing.T) {
 		var past claim.Facts
 		var recorded string
 		for range rapid.IntRange(0, 40).Draw(t, "writes") {
-			c := of(fmt.Sprintf("i%d", rapid.IntRange(0, 5).Draw(t, "object")),
+			c := ingress(fmt.Sprintf("i%d", rapid.IntRange(0, 5).Draw(t, "object")),
 				slices.Compact(slices.Sorted(slices.Values(
 					rapid.SliceOfN(rapid.SampledFrom(hosts), 0, 3).Draw(t, "hosts"))))...)
 			c.Unserved = rapid.SliceOfN(rapid.SampledFrom(append(hosts, "")), 0, 1).Draw(t, "unserved")
@@ -139,9 +139,9 @@ func BenchmarkByHost(b *testing.B) {
 	hosts := make([]string, 100_000)
 	for i := range hosts {
 		hosts[i] = fmt.Sprintf("host-%d.apps.example.org", i)
-		x.Put(of(fmt.Sprintf("ingress-%d", i), hosts[i]))
+		x.Put(ingress(fmt.Sprintf("ingress-%d", i), hosts[i]))
 	}
-	x.Put(of("wild", "*.other.example.org"))
+	x.Put(ingress("wild", "*.other.example.org"))
 	facts := x.Snapshot()
 	b.ReportAllocs()
 	for i := 0; b.Loop(); i++ {
@@ -151,8 +151,8 @@ func BenchmarkByHost(b *testing.B) {
 	}
 }
 
-func TestWhatAClaimWantsInVain(t *testing.T) {
-	c := of("a")
+func TestWantsMatchesUnservedHosts(t *testing.T) {
+	c := ingress("a")
 	c.Unserved = []string{"", "*.example.org", "www.example.net"}
 	for host, want := range map[string]bool{
 		"www.example.net": true, "a.www.example.net": false, "a.example.org": true, "a.b.example.org": true,
@@ -165,14 +165,14 @@ func TestWhatAClaimWantsInVain(t *testing.T) {
 	x := claim.NewIndex()
 	x.Put(c)
 	if got := names(x.Snapshot().ByHost("a.example.org")); got != "a" {
-		t.Errorf("found is %q", got)
+		t.Errorf("ByHost finds %q, want a", got)
 	}
 }
 
-func TestWhatAClaimNames(t *testing.T) {
+func TestNamesAndOnlyBesideMatchExactly(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		hosts := rapid.SliceOfDistinct(rapid.SampledFrom([]string{"*.example.org", "a.example.org", "b.example.org", "c.example.org"}), rapid.ID)
-		c := of("a", slices.Sorted(slices.Values(hosts.Draw(t, "hosts")))...)
+		c := ingress("a", slices.Sorted(slices.Values(hosts.Draw(t, "hosts")))...)
 		c.Beside = slices.Sorted(slices.Values(hosts.Draw(t, "beside")))
 		for _, h := range []string{"*.example.org", "a.example.org", "b.example.org", "x.example.org"} {
 			if c.Names(h) != slices.Contains(c.Hosts, h) || c.OnlyBeside(h) != slices.Contains(c.Beside, h) {
@@ -193,12 +193,12 @@ func TestChanges(t *testing.T) {
 		wakes bool
 	}{
 		{"a new object waits for an address", func() { x.Put(&claim.Claim{Ref: ref, Hosts: hosts, Pending: true}) }, false},
-		{"it has one", func() { x.Put(&claim.Claim{Ref: ref, Hosts: hosts, Targets: []string{"192.0.2.1"}}) }, true},
+		{"it gets an address", func() { x.Put(&claim.Claim{Ref: ref, Hosts: hosts, Targets: []string{"192.0.2.1"}}) }, true},
 		{"nothing is new", func() { x.Put(&claim.Claim{Ref: ref, Hosts: hosts, Targets: []string{"192.0.2.1"}}) }, false},
 		{"the address is gone", func() { x.Put(&claim.Claim{Ref: ref, Hosts: hosts, Pending: true}) }, true},
 		{"the object is gone", func() { x.Delete(ref) }, true},
-		{"one that asks for nothing", func() { x.Put(&claim.Claim{Ref: ref}) }, false},
-		{"that is gone", func() { x.Delete(ref) }, false},
+		{"a new object without hosts", func() { x.Put(&claim.Claim{Ref: ref}) }, false},
+		{"the object without hosts is deleted", func() { x.Delete(ref) }, false},
 	} {
 		before := x.Changes()
 		step.do()
