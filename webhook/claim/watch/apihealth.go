@@ -1,7 +1,6 @@
 package watch
 
 import (
-	"context"
 	"log/slog"
 	"sync"
 )
@@ -27,7 +26,7 @@ func (c *apiHealth) failure(client string, err error) {
 		return
 	}
 	c.reported = true
-	c.log.WarnContext(context.Background(), "Kubernetes API unreachable: if this lasts, nothing is changed until it answers", "error", err)
+	c.log.Warn("Kubernetes API unreachable: if this lasts, nothing is changed until it answers", "error", err)
 }
 
 // success records that a client got a response.
@@ -37,6 +36,6 @@ func (c *apiHealth) success(client string) {
 	delete(c.failed, client)
 	if c.reported && len(c.failed) == 0 {
 		c.reported = false
-		c.log.InfoContext(context.Background(), "Kubernetes API answers again")
+		c.log.Info("Kubernetes API answers again")
 	}
 }

@@ -10,13 +10,13 @@ import (
 	"pgregory.net/rapid"
 )
 
-// TestAnOutageIsToldOnce checks that an outage is logged once when it starts, and once when all clients get responses again.
-func TestAnOutageIsToldOnce(t *testing.T) {
+// TestOutageIsLoggedOnce checks that an outage is logged once when it starts, and once when all clients get responses again.
+func TestOutageIsLoggedOnce(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var log bytes.Buffer
 		c := newAPIHealth(slog.New(slog.NewTextHandler(&log, nil)))
 		failed, down, begun, over := map[string]int{}, false, 0, 0
-		for range rapid.IntRange(0, 40).Draw(t, "questions") {
+		for range rapid.IntRange(0, 40).Draw(t, "requests") {
 			client := rapid.SampledFrom([]string{"ingresses", "services", "discovery"}).Draw(t, "client")
 			if rapid.Bool().Draw(t, "answered") {
 				c.success(client)
@@ -33,7 +33,7 @@ func TestAnOutageIsToldOnce(t *testing.T) {
 				}
 			}
 			if a, b := strings.Count(log.String(), "unreachable"), strings.Count(log.String(), "answers again"); a != begun || b != over {
-				t.Fatalf("told of %d that begin and %d that end, want %d and %d:\n%s", a, b, begun, over, &log)
+				t.Fatalf("logged %d outages and %d recoveries, want %d and %d:\n%s", a, b, begun, over, &log)
 			}
 		}
 	})

@@ -70,7 +70,7 @@ func TestServicesBehindHosts(t *testing.T) {
 			"kind":"ServiceImport","name":"web"}]}`), "www.example.org", ""},
 		"a Service": {services, `{"metadata":{"namespace":"shop","name":"web"},
 			"spec":{"type":"LoadBalancer"}}`, "www.example.org", "service/shop/web"},
-		"a Service that is a name alone": {services, `{"metadata":{"namespace":"shop","name":"web"},"spec":{"type":"ExternalName",
+		"an ExternalName Service": {services, `{"metadata":{"namespace":"shop","name":"web"},"spec":{"type":"ExternalName",
 			"externalName":"x.example.net"}}`, "www.example.org", ""},
 		"a router of Traefik": {
 			"ingressroutes.traefik.io", `{"metadata":{"namespace":"shop","name":"t"},
@@ -100,7 +100,7 @@ func TestServicesBehindHosts(t *testing.T) {
 					got = append(got, noBackend)
 				}
 				if wanted && strings.Join(got, " ") != tt.want || !wanted && got != nil {
-					t.Errorf("%v are behind it, want %s, if anybody asks: %v", got, tt.want, wanted)
+					t.Errorf("Services %v, want %s only with Keep.Services, which is %v", got, tt.want, wanted)
 				}
 			}
 		})

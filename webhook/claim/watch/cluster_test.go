@@ -25,9 +25,9 @@ type cluster struct {
 	history   []change
 	forbidden map[string]bool // collections
 	changed   chan struct{}   // closed and replaced at every change
-	gone      map[string]bool // collections whose next watch is refused: the history is forgotten
+	gone      map[string]bool // collections whose next watch gets status 410 Gone
 	requests  []string        // "GET path" of single objects
-	mute      bool            // watches hear of nothing
+	stalled   bool            // watches receive no events
 }
 
 type change struct {
@@ -75,7 +75,7 @@ func (c *cluster) apply(t *testing.T, manifests string) {
 	t.Helper()
 	for _, o := range parse(t, manifests) {
 		c.do(func() {
-			collection, name := place(o)
+			collection, name := locate(o)
 			kind := "MODIFIED"
 			if _, ok := c.objects[collection][name]; !ok {
 				kind = "ADDED"
@@ -93,7 +93,7 @@ func (c *cluster) remove(t *testing.T, manifests string) {
 	t.Helper()
 	for _, o := range parse(t, manifests) {
 		c.do(func() {
-			collection, name := place(o)
+			collection, name := locate(o)
 			delete(c.objects[collection], name)
 			c.record(collection, "DELETED", o)
 		})
@@ -117,8 +117,8 @@ func parse(t *testing.T, manifests string) (objects []map[string]any) {
 	return objects
 }
 
-// place is the collection of an object and its key there.
-func place(o map[string]any) (collection, name string) {
+// locate returns the collection of an object and its key there.
+func locate(o map[string]any) (collection, name string) {
 	version := o["apiVersion"].(string)
 	path := "/apis/" + version
 	if version == "v1" {
@@ -176,7 +176,7 @@ func (c *cluster) serve(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// split takes "/apis/g/v/namespaces/ns/plural/name" apart.
+// split splits "/apis/g/v/namespaces/ns/plural/name" into the collection and the object's key.
 func split(path string) (collection, object string) {
 	parts := strings.Split(strings.TrimPrefix(path, "/"), "/")
 	prefix := 3
@@ -207,7 +207,7 @@ func (c *cluster) get(w http.ResponseWriter, collection, object string) {
 	refuse(w, http.StatusNotFound, object+" not found")
 }
 
-// list pages by name, two objects at a time whatever the limit.
+// list responds with pages of two objects, sorted by name. It ignores the requested limit.
 func (c *cluster) list(w http.ResponseWriter, r *http.Request, collection string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -243,7 +243,7 @@ func (c *cluster) watch(w http.ResponseWriter, r *http.Request, collection strin
 		_ = flush.Flush()
 		c.mu.Lock()
 		var events []change
-		if !c.mute {
+		if !c.stalled {
 			events, next = c.history[next:], len(c.history)
 		}
 		changed := c.changed

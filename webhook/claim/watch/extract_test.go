@@ -11,8 +11,8 @@ import (
 	"github.com/spokedns/spokedns/webhook/claim/watch"
 )
 
-// everything serves all kinds.
-func everything(t *testing.T) *cluster {
+// clusterWithAllKinds serves all kinds.
+func clusterWithAllKinds(t *testing.T) *cluster {
 	c := newCluster(t)
 	c.serveKinds("/apis/gateway.networking.k8s.io/v1", "gateways", "listenersets", "httproutes", "grpcroutes", "tlsroutes")
 	c.serveKinds("/apis/gateway.networking.k8s.io/v1alpha2", "tlsroutes", "tcproutes", "udproutes")
@@ -64,7 +64,7 @@ status:
   listeners: [{name: a, conditions: [{type: Accepted, status: "True"}]}, {name: b, conditions: [{type: Accepted, status: "False"}]}]
 `
 
-// attached is a Route's status for its parents, all accepted.
+// References from a Route to the Gateways above.
 const (
 	toPublic   = `{name: public, namespace: infra}`
 	toInternal = `{name: internal, namespace: infra}`
@@ -92,7 +92,7 @@ func TestClaimsOfEveryKind(t *testing.T) {
 	for name, c := range map[string]struct {
 		objects string
 		label   string
-		want    claim.Claim // but for Ref and annotations
+		want    claim.Claim // except for Ref and annotations
 	}{
 		"ingress: rules, tls and annotations of both prefixes": {`
 apiVersion: networking.k8s.io/v1
@@ -142,7 +142,7 @@ metadata:
     external-dns.kubernetes.io/ingress-hostname-source: defined-hosts-only
 spec: {ingressClassName: new, rules: [{host: rule.example.org}]}`,
 			"ingress/a/i", claim.Claim{Pending: true, Hosts: []string{"rule.example.org"}, IngressClass: "new"}},
-		"ingress: another controller's, and names DNS cannot hold": {`
+		"ingress: assigned to another controller": {`
 apiVersion: networking.k8s.io/v1
 kind: Ingress
 metadata: {name: i, namespace: a, annotations: {external-dns.kubernetes.io/controller: other}}
@@ -176,13 +176,13 @@ kind: Service
 metadata: {name: s, namespace: a, annotations: {external-dns.kubernetes.io/hostname: s.example.org}}
 spec: {type: ExternalName, externalName: else.example.net}`,
 			"service/a/s", claim.Claim{Hosts: []string{"s.example.org"}, Targets: []string{"else.example.net"}}},
-		"service: headless ones publish pods": {`
+		"service: a headless Service has no targets": {`
 apiVersion: v1
 kind: Service
 metadata: {name: s, namespace: a, annotations: {external-dns.kubernetes.io/hostname: s.example.org}}
 spec: {type: ClusterIP, clusterIP: None}`,
 			"service/a/s", claim.Claim{Hosts: []string{"s.example.org"}}},
-		"service: names as people write them": {`
+		"service: internationalized names": {`
 apiVersion: v1
 kind: Service
 metadata: {name: s, namespace: a, annotations: {external-dns.kubernetes.io/hostname: "Öl.example.org",
@@ -216,7 +216,7 @@ spec:
 				Others:         map[string][]string{"mail.example.org": {"MX 10 mx.example.org"}},
 				HostProperties: map[string]map[string]string{"a.example.org": {"webhook/view": "public"}},
 			}},
-		"dnsendpoint: an impossible target": {`
+		"dnsendpoint: an invalid target": {`
 apiVersion: externaldns.k8s.io/v1alpha1
 kind: DNSEndpoint
 metadata: {name: d, namespace: a}
@@ -244,7 +244,7 @@ spec:
 		"httproute: one section, no names of its own": {
 			public + "---" + route("HTTPRoute", `rules: []`, ``, `{name: public, namespace: infra, sectionName: web}`),
 			"httproute/shop/r", claim.Claim{Hosts: []string{"*.example.org"}, GatewayClasses: []string{"hub"}, Targets: both}},
-		"httproute: two listeners that select namespaces, of which one takes it": {
+		"httproute: two listeners that select namespaces, and one allows the route": {
 			`apiVersion: gateway.networking.k8s.io/v1
 kind: Gateway
 metadata: {name: teams, namespace: infra}
@@ -272,7 +272,7 @@ metadata: {name: shop, labels: {team: web}}
 			public + "---" + route("HTTPRoute", `hostnames: [www.example.org]`,
 				`external-dns.kubernetes.io/hostname: x.example.org, external-dns.kubernetes.io/gateway-hostname-source: annotation-only`, toPublic),
 			"httproute/shop/r", claim.Claim{Hosts: []string{"x.example.org"}, GatewayClasses: []string{"hub"}, Targets: both}},
-		"httproute: an annotated name beside none": {
+		"httproute: an annotated name without hostnames": {
 			public + "---" + route("HTTPRoute", `rules: []`, `external-dns.kubernetes.io/hostname: x.example.org`, toPublic),
 			"httproute/shop/r", claim.Claim{Hosts: []string{"x.example.org"}, GatewayClasses: []string{"hub"}, Targets: both}},
 		"httproute: a gateway of another controller": {
@@ -288,7 +288,7 @@ metadata: {name: shop, labels: {team: web}}
 		"httproute: no such gateway, and a mesh's service": {
 			public + "---" + route("HTTPRoute", `hostnames: [www.example.org]`, ``, `{name: nowhere}`, `{group: "core", kind: Service, name: s}`),
 			"httproute/shop/r", claim.Claim{Unknown: "gateway shop/nowhere: not seen yet", Unserved: []string{"www.example.org"}}},
-		"httproute: names of listeners that are gone": {
+		"httproute: its listener does not exist": {
 			public + "---" + route("HTTPRoute", `hostnames: ["*.example.org"]`, ``, `{name: public, namespace: infra, sectionName: gone}`) +
 				"\n---" + strings.Replace(route("HTTPRoute", `rules: []`, ``, `{name: public, namespace: infra, sectionName: gone}`),
 				"name: r,", "name: other,", 1),
@@ -324,7 +324,7 @@ kind: Gateway
 metadata: {name: g, namespace: a, annotations: {external-dns.kubernetes.io/ingress: shop/front}}
 spec: {servers: [{hosts: [one.example.org]}]}`,
 			"gateway/a/g", claim.Claim{Hosts: []string{"one.example.org"}, Targets: []string{"10.0.0.1"}}},
-		"istio gateway: what the load balancer told an ingress, not what the ingress publishes": {
+		"istio gateway: the status of an ingress, not its target annotation": {
 			strings.Replace(front, "namespace: shop", "namespace: shop, annotations: {external-dns.kubernetes.io/target: 192.0.2.1}", 1) + `
 ---
 apiVersion: networking.istio.io/v1
@@ -332,7 +332,7 @@ kind: Gateway
 metadata: {name: g, namespace: a, annotations: {external-dns.kubernetes.io/ingress: shop/front}}
 spec: {servers: [{hosts: [one.example.org]}]}`,
 			"gateway/a/g", claim.Claim{Hosts: []string{"one.example.org"}, Targets: []string{"10.0.0.1"}}},
-		"virtualservice: only gateways that take the host in": {`
+		"virtualservice: only gateways that accept the host": {`
 apiVersion: networking.istio.io/v1
 kind: VirtualService
 metadata: {name: v, namespace: a}
@@ -363,7 +363,7 @@ spec:
 				Hosts:   []string{"four.example.org", "one.example.org", "three.example.org", "two.example.org"},
 				Targets: []string{"192.0.2.1"},
 			}},
-		"ingressroute: another controller's": {`
+		"ingressroute: assigned to another controller": {`
 apiVersion: traefik.io/v1alpha1
 kind: IngressRoute
 metadata: {name: t, namespace: a, annotations: {external-dns.kubernetes.io/controller: other,
@@ -384,12 +384,12 @@ spec: {routes: [{services: []}]}`,
 			"ingressrouteudp/a/t", claim.Claim{Hosts: []string{"udp.example.org"}}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			cluster := everything(t)
+			cluster := clusterWithAllKinds(t)
 			cluster.apply(t, strings.TrimSuffix(strings.ReplaceAll(c.objects, "\n\n---", "\n---"), "\n"))
 			w := start(t, cluster, watch.Keep{})
 			c.want.Ref, _ = claim.ParseRef(c.label)
 			eventually(t, "as wanted", func() string {
-				got := claimed(w, c.label)
+				got := claimOf(w, c.label)
 				if got == nil {
 					return "there is no claim"
 				}
@@ -399,7 +399,7 @@ spec: {routes: [{services: []}]}`,
 			})
 			for _, h := range c.want.Hosts {
 				found := func(other *claim.Claim) bool { return other.Ref == c.want.Ref }
-				if claims := w.Snapshot().ByHost(h); !slices.ContainsFunc(claims, found) || !claimed(w, c.label).Names(h) {
+				if claims := w.Snapshot().ByHost(h); !slices.ContainsFunc(claims, found) || !claimOf(w, c.label).Names(h) {
 					t.Errorf("ByHost(%s) does not find %s", h, c.want.Ref)
 				}
 			}
@@ -430,7 +430,7 @@ spec: {}`)
 		Label:      func(k string) bool { return k == "team" },
 		Annotation: func(k string) bool { return k == "example.org/zone" },
 	})
-	got := claimed(w, "ingress/a/i")
+	got := claimOf(w, "ingress/a/i")
 	want := &claim.Claim{Pending: true,
 		Ref:          claim.Ref{Kind: "ingress", Namespace: "a", Name: "i"},
 		IngressClass: "nginx",
@@ -449,8 +449,8 @@ spec: {}`)
 	}
 }
 
-func TestObjectNotOfItsFormStopsNoOther(t *testing.T) {
-	c := everything(t)
+func TestMalformedObjectDoesNotAffectOthers(t *testing.T) {
+	c := clusterWithAllKinds(t)
 	c.apply(t, front+`
 ---
 apiVersion: traefik.io/v1alpha1
@@ -463,9 +463,9 @@ kind: IngressRoute
 metadata: {name: whole, namespace: a}
 spec: {routes: [{match: "Host(`+"`x.example.org`"+`)"}]}`)
 	w := start(t, c, watch.Keep{})
-	if got := claimed(w, "ingressroute/a/broken"); got == nil || !strings.Contains(got.Unknown, "unreadable") {
-		t.Errorf("the broken object's claim is %+v, want one that says it is unreadable", got)
+	if got := claimOf(w, "ingressroute/a/broken"); got == nil || !strings.Contains(got.Unknown, "unreadable") {
+		t.Errorf("the broken object's claim is %+v, want it marked as unreadable", got)
 	}
-	hostsOf(t, w, "ingressroute/a/whole", "x.example.org")
-	hostsOf(t, w, "ingress/shop/front", "shop.example.org")
+	waitForHosts(t, w, "ingressroute/a/whole", "x.example.org")
+	waitForHosts(t, w, "ingress/shop/front", "shop.example.org")
 }

@@ -18,6 +18,8 @@ type feed struct {
 	store     *store
 	apiHealth *apiHealth
 	log       *slog.Logger
+
+	stop func() // ends run, and waits until it has returned
 }
 
 // run follows the resource until the context is canceled.
@@ -70,23 +72,19 @@ func (f *feed) failed(err error, brief bool) {
 	} else {
 		f.apiHealth.success(f.id())
 	}
-	if brief && state != Absent { // an API server that has just started has not loaded the RBAC rules yet, and rejects all requests
+	if state == Absent {
+		f.report(Absent, "") // without a reason, because there is nothing to fix
+		return
+	}
+	if brief { // an API server that has just started has not loaded the RBAC rules yet, and rejects all requests
 		f.store.interrupt(f.resource, err)
 		f.log.Debug("watch interrupted", "resource", f.id(), "error", err)
 		return
 	}
-	f.report(state, reasonOf(state, err))
+	f.report(state, err.Error())
 	if state == Forbidden {
 		f.store.replace(f.resource, nil) // the objects may have been deleted since
 	}
-}
-
-// reasonOf returns no reason for an absent resource, because there is nothing to fix.
-func reasonOf(state State, err error) string {
-	if state == Absent {
-		return ""
-	}
-	return err.Error()
 }
 
 func (f *feed) report(state State, reason string) {

@@ -18,8 +18,8 @@ import (
 	"github.com/spokedns/spokedns/webhook/claim"
 )
 
-// line is a connection to an API server without objects. The test can interrupt it.
-type line struct {
+// connection is a connection to an API server without objects. The test can interrupt it.
+type connection struct {
 	mu      sync.Mutex
 	cut     chan struct{} // closed while the connection is interrupted
 	refusal int           // the status of all responses on a new connection; 0 for successful ones
@@ -27,13 +27,13 @@ type line struct {
 }
 
 // repair allows new connections.
-func (l *line) repair() {
+func (l *connection) repair() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.cut = make(chan struct{})
 }
 
-func (l *line) RoundTrip(r *http.Request) (*http.Response, error) {
+func (l *connection) RoundTrip(r *http.Request) (*http.Response, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	cut := l.cut
@@ -63,8 +63,8 @@ func (l *line) RoundTrip(r *http.Request) (*http.Response, error) {
 	return &http.Response{StatusCode: http.StatusOK, Header: http.Header{"Content-Type": {"application/json"}}, Body: body}, nil
 }
 
-// follows runs a feed of Ingresses until the test ends, and returns a function that returns its state after a time.
-func (l *line) follows(t *testing.T) (*store, func(after time.Duration) State) {
+// startFeed runs a feed of Ingresses until the test ends, and returns a function that returns its state after a time.
+func (l *connection) startFeed(t *testing.T) (*store, func(after time.Duration) State) {
 	api, err := listwatch.New(&rest.Config{Host: "http://server", Transport: l})
 	if err != nil {
 		t.Fatal(err)
@@ -85,10 +85,10 @@ func (l *line) follows(t *testing.T) (*store, func(after time.Duration) State) {
 	}
 }
 
-// TestARefusalForgetsNothingAtOnce checks that objects remain known for a while after requests are rejected, because an API server that
+// TestObjectsOutliveBriefRefusals checks that objects remain known for a while after requests are rejected, because an API server that
 // restarts rejects all requests. After that, a missing permission makes the store forget them, but a rejected token does not, because it
 // says nothing about permissions.
-func TestARefusalForgetsNothingAtOnce(t *testing.T) {
+func TestObjectsOutliveBriefRefusals(t *testing.T) {
 	for status, want := range map[int]struct {
 		State
 		objects int
@@ -98,8 +98,8 @@ func TestARefusalForgetsNothingAtOnce(t *testing.T) {
 		http.StatusUnauthorized: {Unreachable, 1, "Unauthorized"},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			l := &line{cut: make(chan struct{})}
-			s, state := l.follows(t)
+			l := &connection{cut: make(chan struct{})}
+			s, state := l.startFeed(t)
 			state(time.Second)
 			s.put(s.byID[ingresses], key{"shop", "www"}, standalone{&claim.Claim{Ref: claim.Ref{Kind: "ingress", Namespace: "shop", Name: "www"}}})
 			l.mu.Lock()
@@ -120,10 +120,10 @@ func TestARefusalForgetsNothingAtOnce(t *testing.T) {
 	}
 }
 
-func TestLostConnectionCountsAsKnownForAWhile(t *testing.T) {
+func TestFeedStaysSyncedDuringABriefOutage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l := &line{cut: make(chan struct{})}
-		_, state := l.follows(t)
+		l := &connection{cut: make(chan struct{})}
+		_, state := l.startFeed(t)
 		if got := state(time.Second); got != Synced {
 			t.Fatalf("with a connection it is %s, want synced", got)
 		}
@@ -141,7 +141,7 @@ func TestLostConnectionCountsAsKnownForAWhile(t *testing.T) {
 		l.mu.Lock()
 		defer l.mu.Unlock()
 		if l.lists != 1 {
-			t.Errorf("%d lists, want the watch to go on from the first", l.lists)
+			t.Errorf("%d lists, want the watch to resume without another list", l.lists)
 		}
 	})
 }

@@ -26,11 +26,11 @@ metadata: {name: %s, creationTimestamp: "%s", annotations: {ingressclass.kuberne
 spec: {controller: x}`, name, created, isDefault)
 }
 
-// classOf waits until the Ingress has the class, or the reason why it is unknown.
-func classOf(t *testing.T, w *watch.Watcher, label, class, unknown string) {
+// waitForClass waits until the Ingress has the class, or the reason why it is unknown.
+func waitForClass(t *testing.T, w *watch.Watcher, label, class, unknown string) {
 	t.Helper()
 	eventually(t, label+" of class "+class, func() string {
-		c := claimed(w, label)
+		c := claimOf(w, label)
 		if c == nil {
 			return "there is no claim"
 		}
@@ -45,65 +45,65 @@ func TestClasslessIngressFollowsTheDefaultClass(t *testing.T) {
 	c := newCluster(t)
 	c.apply(t, classless)
 	w := start(t, c, watch.Keep{})
-	classOf(t, w, "ingress/shop/plain", "", "")
+	waitForClass(t, w, "ingress/shop/plain", "", "")
 	c.apply(t, class("old", "2020-01-01T00:00:00Z", true))
-	classOf(t, w, "ingress/shop/plain", "old", "")
+	waitForClass(t, w, "ingress/shop/plain", "old", "")
 	c.apply(t, class("new", "2021-01-01T00:00:00Z", true))
-	classOf(t, w, "ingress/shop/plain", "new", "")
+	waitForClass(t, w, "ingress/shop/plain", "new", "")
 	c.apply(t, class("also-new", "2021-01-01T00:00:00Z", true))
-	classOf(t, w, "ingress/shop/plain", "also-new", "")
+	waitForClass(t, w, "ingress/shop/plain", "also-new", "")
 	c.apply(t, class("also-new", "2021-01-01T00:00:00Z", false))
-	classOf(t, w, "ingress/shop/plain", "new", "")
+	waitForClass(t, w, "ingress/shop/plain", "new", "")
 	c.remove(t, class("new", "2021-01-01T00:00:00Z", true))
-	classOf(t, w, "ingress/shop/plain", "old", "")
+	waitForClass(t, w, "ingress/shop/plain", "old", "")
 	if diff := cmp.Diff([]string{"also-new", "old"}, w.IngressClasses()); diff != "" {
 		t.Error(diff)
 	}
 	c.apply(t, strings.Replace(classless, "spec: {", "spec: {ingressClassName: own, ", 1))
-	classOf(t, w, "ingress/shop/plain", "own", "")
+	waitForClass(t, w, "ingress/shop/plain", "own", "")
 }
 
-func TestDefaultClassIsUnknownWithoutTheRight(t *testing.T) {
+func TestDefaultClassIsUnknownWithoutPermission(t *testing.T) {
 	c := newCluster(t)
 	c.forbidden["/apis/networking.k8s.io/v1/ingressclasses"] = true
 	c.apply(t, classless)
 	c.apply(t, front)
 	c.apply(t, class("only", "2020-01-01T00:00:00Z", true))
 	w := start(t, c, watch.Keep{})
-	classOf(t, w, "ingress/shop/plain", "", "ingressclasses is forbidden")
+	waitForClass(t, w, "ingress/shop/plain", "", "ingressclasses is forbidden")
 	if known := w.IngressClasses(); known != nil {
-		t.Errorf("known are classes %q, which cannot be read", known)
+		t.Errorf("IngressClasses = %q, want nil without permission", known)
 	}
-	classOf(t, w, "ingress/shop/front", "nginx", "")
+	waitForClass(t, w, "ingress/shop/front", "nginx", "")
 	c.do(func() { c.forbidden = map[string]bool{} })
-	classOf(t, w, "ingress/shop/plain", "only", "")
+	waitForClass(t, w, "ingress/shop/plain", "only", "")
 }
 
 func TestRouteFollowsItsGateway(t *testing.T) {
-	c := everything(t)
+	c := clusterWithAllKinds(t)
 	c.apply(t, route("HTTPRoute", `hostnames: [www.example.org]`, ``, toPublic))
 	w := start(t, c, watch.Keep{})
-	hostsOf(t, w, "httproute/shop/r", "")
+	waitForHosts(t, w, "httproute/shop/r", "")
 	c.apply(t, strings.TrimSpace(public))
-	hostsOf(t, w, "httproute/shop/r", "www.example.org")
+	waitForHosts(t, w, "httproute/shop/r", "www.example.org")
 	c.apply(t, strings.TrimSpace(strings.Replace(public, "gatewayClassName: hub", "gatewayClassName: spoke", 1)))
 	eventually(t, "of the new class", func() string {
-		if got := claimed(w, "httproute/shop/r").GatewayClasses; len(got) != 1 || got[0] != "spoke" {
+		if got := claimOf(w, "httproute/shop/r").GatewayClasses; len(got) != 1 || got[0] != "spoke" {
 			return fmt.Sprint("the classes are ", got)
 		}
 		return ""
 	})
 	c.remove(t, strings.TrimSpace(public))
-	hostsOf(t, w, "httproute/shop/r", "")
+	waitForHosts(t, w, "httproute/shop/r", "")
 }
 
-func TestRouteIsUnknownWithoutTheRightToItsGateway(t *testing.T) {
-	c := everything(t)
+func TestRouteIsUnknownIfItsGatewayIsForbidden(t *testing.T) {
+	c := clusterWithAllKinds(t)
 	c.forbidden["/apis/gateway.networking.k8s.io/v1/gateways"] = true
 	c.apply(t, route("HTTPRoute", `hostnames: [www.example.org]`, ``, toPublic))
 	w := start(t, c, watch.Keep{})
 	eventually(t, "unknown", func() string {
-		got := claimed(w, "httproute/shop/r")
+		got := claimOf(w, "httproute/shop/r")
 		if got == nil || !strings.Contains(got.Unknown, "gateway infra/public: ") || !strings.Contains(got.Unknown, "is forbidden") {
 			return fmt.Sprintf("%+v", got)
 		}
@@ -112,9 +112,9 @@ func TestRouteIsUnknownWithoutTheRightToItsGateway(t *testing.T) {
 }
 
 func TestResolveFindsGatewaysOfRoutes(t *testing.T) {
-	c := everything(t)
+	c := clusterWithAllKinds(t)
 	w := start(t, c, watch.Keep{})
-	c.do(func() { c.mute = true })
+	c.do(func() { c.stalled = true })
 	c.apply(t, strings.TrimSpace(public))
 	c.apply(t, route("HTTPRoute", `hostnames: [set.example.org]`, ``, `{kind: ListenerSet, name: set}`))
 	ref := claim.Ref{Kind: "httproute", Namespace: "shop", Name: "r"}
@@ -127,21 +127,21 @@ func TestResolveFindsGatewaysOfRoutes(t *testing.T) {
 	}
 }
 
-func TestGatewayThatDoesNotExistIsNoReasonToDoubt(t *testing.T) {
-	c := everything(t)
+func TestMissingGatewayDoesNotMakeARouteUnknown(t *testing.T) {
+	c := clusterWithAllKinds(t)
 	c.apply(t, strings.TrimSpace(public))
 	w := start(t, c, watch.Keep{})
 	c.apply(t, route("HTTPRoute", `hostnames: [www.example.org]`, ``, toPublic, `{name: nowhere}`))
 	ref := claim.Ref{Kind: "httproute", Namespace: "shop", Name: "r"}
-	hostsOf(t, w, ref.String(), "www.example.org")
+	waitForHosts(t, w, ref.String(), "www.example.org")
 	if got := w.Snapshot().ByRef(ref).Unknown; got != "gateway shop/nowhere: not seen yet" {
-		t.Errorf("before it was looked for the class is unknown for %q", got)
+		t.Errorf("before Resolve, Unknown is %q", got)
 	}
 	if err := w.Resolve(t.Context(), []claim.Ref{ref}); err != nil {
 		t.Fatal(err)
 	}
 	if got := w.Snapshot().ByRef(ref); got.Unknown != "" || len(got.GatewayClasses) != 1 {
-		t.Errorf("the claim is %+v, want one of class hub and no doubt", got)
+		t.Errorf("the claim is %+v, want class hub and an empty Unknown", got)
 	}
 	c.apply(t, strings.NewReplacer("name: public", "name: nowhere", "infra", "shop", "hub", "late").Replace(
 		strings.TrimSpace(strings.Split(public, "\n---\n")[0])))
@@ -162,10 +162,10 @@ func TestEventsCountChangesOfOtherFields(t *testing.T) {
 	c.apply(t, ingress("a"))
 	w := start(t, c, watch.Keep{}, "ingress")
 	eventually(t, "the list is counted", func() string { return failsIf(w.Events() == 0, "no event") })
-	events, before := w.Events(), claimed(w, "ingress/b/a")
+	events, before := w.Events(), claimOf(w, "ingress/b/a")
 	c.apply(t, ingress("b"))
 	eventually(t, "the change is counted", func() string { return failsIf(w.Events() == events, "no event") })
-	if after := claimed(w, "ingress/b/a"); after == nil || !reflect.DeepEqual(after, before) {
+	if after := claimOf(w, "ingress/b/a"); after == nil || !reflect.DeepEqual(after, before) {
 		t.Errorf("the claim is %+v, want %+v", after, before)
 	}
 }

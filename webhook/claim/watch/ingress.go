@@ -85,8 +85,8 @@ func readIngress(r *reader, m *meta, spec *ingressSpec, status *loadBalancer) ob
 	return &ingress{c, published}
 }
 
-// ingress is an Ingress whose claim is not sufficient: it has no class, so that its class is the current default class, or its targets
-// differ from its status, which Istio Gateways that refer to it publish.
+// ingress is an Ingress for which the store keeps more than its claim. Either it has no class, and so uses the current default class, or
+// its targets differ from its status. Istio Gateways that refer to the Ingress publish the status.
 type ingress struct {
 	base   *claim.Claim
 	status []string

@@ -63,7 +63,7 @@ func (g *istioGateway) claim(s *store) *claim.Claim {
 	return &c
 }
 
-// with returns what a claim has of the Gateway, if it is served by these servers and has these targets.
+// with describes the Gateway for a claim, with the given servers and targets.
 func (g *istioGateway) with(servers []istioServer, targets []string) claim.Gateway {
 	out := claim.Gateway{Namespace: g.base.Namespace, Name: g.base.Name, Targets: targets}
 	for _, server := range servers {

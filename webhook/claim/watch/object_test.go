@@ -20,15 +20,15 @@ kind: Ingress
 metadata: {namespace: team-a, name: www, uid: 5f1c, creationTimestamp: "2026-01-02T03:04:05Z"}
 spec: {rules: [{host: www.example.org}]}`
 
-// TestWhatFencesAskFor checks that the age of objects and the labels of namespaces are known, whatever kinds are watched. The rules that
+// TestMetadataIsKnown checks that the age of objects and the labels of namespaces are known, whatever kinds are watched. The rules that
 // limit which namespaces may use a name need them.
-func TestWhatFencesAskFor(t *testing.T) {
+func TestMetadataIsKnown(t *testing.T) {
 	c := newCluster(t)
 	c.apply(t, team)
-	w := following(t, c, watch.Config{Kinds: []string{"ingress"}, Namespaces: true})
+	w := startWith(t, c, watch.Config{Kinds: []string{"ingress"}, Namespaces: true})
 	www := claim.Ref{Kind: "ingress", Namespace: "team-a", Name: "www"}
 	if got, want := w.Snapshot().ByRef(www).Created, time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC); !got.Equal(want) {
-		t.Errorf("made at %v, want %v", got, want)
+		t.Errorf("created at %v, want %v", got, want)
 	}
 	labels, _ := w.NamespaceLabels("team-a")
 	if diff := cmp.Diff(map[string]string{"dns": "public"}, labels); diff != "" {

@@ -94,15 +94,14 @@ func (r *reader) annotations(m *meta) map[string]string {
 }
 
 func (r *reader) keepsAnnotation(k string) bool {
-	for _, prefix := range r.prefixes {
-		if strings.HasPrefix(k, prefix) {
-			return true
-		}
+	hasPrefix := func(prefix string) bool { return strings.HasPrefix(k, prefix) }
+	if slices.ContainsFunc(r.prefixes, hasPrefix) {
+		return true
 	}
-	if !r.custom && (strings.HasPrefix(k, ownPrefix+"webhook-") || strings.HasPrefix(k, olderPrefix+"webhook-")) {
+	if !r.custom && (hasPrefix(ownPrefix+"webhook-") || hasPrefix(olderPrefix+"webhook-")) {
 		return true // an object that an override keeps out of a view must not appear there
 	}
-	return strings.HasPrefix(k, "hub-dns-operator.io/") || strings.HasPrefix(k, "bindy.firestoned.io/") || k == ingressClassAnnotation ||
+	return hasPrefix("hub-dns-operator.io/") || hasPrefix("bindy.firestoned.io/") || k == ingressClassAnnotation ||
 		r.keep.Annotation != nil && r.keep.Annotation(k)
 }
 
@@ -178,8 +177,7 @@ func hosts(names ...string) []string {
 			canonical = append(canonical, c)
 		}
 	}
-	slices.Sort(canonical)
-	return slices.Clip(slices.Compact(canonical))
+	return sortedSet(canonical)
 }
 
 func host(name string) (string, bool) {
@@ -201,8 +199,7 @@ func targets(values ...string) []string {
 			canonical = append(canonical, intern(name))
 		}
 	}
-	slices.Sort(canonical)
-	return slices.Clip(slices.Compact(canonical))
+	return sortedSet(canonical)
 }
 
 // setTargets sets the hosts of a claim, and the targets of each host.
@@ -231,16 +228,6 @@ func (r *reader) setWithoutAddress(c *claim.Claim) {
 	}
 }
 
-// anyWithoutTargets reports whether a host has no target.
-func anyWithoutTargets(perHost map[string][]string) bool {
-	for _, t := range perHost {
-		if len(t) == 0 {
-			return true
-		}
-	}
-	return false
-}
-
 // merge returns the sorted union of two sorted lists.
 func merge(a, b []string) []string {
 	if len(a) == 0 {
@@ -249,9 +236,13 @@ func merge(a, b []string) []string {
 	if len(b) == 0 {
 		return a
 	}
-	both := append(slices.Clone(a), b...)
-	slices.Sort(both)
-	return slices.Clip(slices.Compact(both))
+	return sortedSet(slices.Concat(a, b))
+}
+
+// sortedSet sorts a list in place, and removes duplicates.
+func sortedSet(list []string) []string {
+	slices.Sort(list)
+	return slices.Clip(slices.Compact(list))
 }
 
 // intern returns a shared copy of a string that many objects contain.

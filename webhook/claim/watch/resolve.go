@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"net/http"
 	"slices"
 	"sync"
@@ -12,6 +13,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/spokedns/spokedns/internal/sleep"
 	"github.com/spokedns/spokedns/listwatch"
 	"github.com/spokedns/spokedns/webhook/claim"
 )
@@ -73,11 +75,8 @@ func (w *Watcher) objects(refs []claim.Ref) []lookup {
 // unknownObjects returns lookups for those of refs that have no claim.
 func (w *Watcher) unknownObjects(ctx context.Context, refs []claim.Ref) []lookup {
 	wanted := w.objects(slices.DeleteFunc(slices.Clone(refs), func(ref claim.Ref) bool { return w.store.index.Get(ref) != nil }))
-	for _, l := range wanted {
-		if w.feed(l.id) == nil { // its CRD may have been created since the last discovery
-			w.rediscover(ctx)
-			break
-		}
+	if slices.ContainsFunc(wanted, func(l lookup) bool { return w.feed(l.id) == nil }) {
+		w.rediscover(ctx) // a CRD may have been created since the last discovery
 	}
 	return wanted
 }
@@ -110,12 +109,11 @@ func (s *store) notStored(all []lookup) []lookup {
 }
 
 func (w *Watcher) lookUp(ctx context.Context, wanted []lookup) error {
-	var mu sync.Mutex
-	var errs []error
+	errs := make([]error, len(wanted))
 	seen := map[lookup]bool{}
 	var group errgroup.Group
 	group.SetLimit(maxLookups)
-	for _, l := range wanted {
+	for i, l := range wanted {
 		f := w.feed(l.id)
 		if f == nil || seen[l] || w.missing.has(l, time.Now()) {
 			continue
@@ -123,9 +121,7 @@ func (w *Watcher) lookUp(ctx context.Context, wanted []lookup) error {
 		seen[l] = true
 		group.Go(func() error {
 			if err := w.fetch(ctx, f, l); err != nil {
-				mu.Lock()
-				defer mu.Unlock()
-				errs = append(errs, fmt.Errorf("look up %s %s: %w", l.id, l.key, err))
+				errs[i] = fmt.Errorf("look up %s %s: %w", l.id, l.key, err)
 			}
 			return nil
 		})
@@ -151,12 +147,8 @@ func (w *Watcher) fetch(ctx context.Context, f *feed, l lookup) error {
 	case err != nil:
 		return err
 	}
-	_, o, err := f.readObject(f.reader, func(into any) error { return json.Unmarshal(raw, into) })
-	if err != nil {
-		return err
-	}
-	found = o
-	return nil
+	_, found, err = f.readObject(f.reader, func(into any) error { return json.Unmarshal(raw, into) })
+	return err
 }
 
 // Object identifies the object of an Event.
@@ -194,10 +186,7 @@ func (w *Watcher) Object(ctx context.Context, ref claim.Ref) (Object, error) {
 func (w *Watcher) feed(id string) *feed {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if f := w.feeds[id]; f != nil {
-		return f.feed
-	}
-	return nil
+	return w.feeds[id]
 }
 
 // rediscover looks for new CRDs, and waits a moment until their objects are listed: a decision needs all objects with a host name.
@@ -215,7 +204,7 @@ func (w *Watcher) rediscover(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, notFoundTTL)
 	defer cancel()
 	for w.Synced() != nil && ctx.Err() == nil {
-		listwatch.Wait(ctx, notFoundTTL/100)
+		_ = sleep.For(ctx, notFoundTTL/100)
 	}
 }
 
@@ -243,11 +232,7 @@ func (m *notFoundCache) add(l lookup, now time.Time) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if len(m.until) > 1000 {
-		for l, until := range m.until {
-			if now.After(until) {
-				delete(m.until, l)
-			}
-		}
+		maps.DeleteFunc(m.until, func(_ lookup, until time.Time) bool { return now.After(until) })
 	}
 	m.until[l] = now.Add(notFoundTTL)
 }

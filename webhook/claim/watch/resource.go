@@ -58,10 +58,13 @@ const (
 func resources() []*resource {
 	const (
 		networking = "networking.k8s.io"
-		gatewayAPI = "gateway.networking.k8s.io"
 		istio      = "networking.istio.io"
-		traefik    = "traefik.io"
 	)
+	traefik := func(kind string) *resource {
+		return &resource{
+			kind: kind, group: "traefik.io", versions: []string{"v1alpha1"}, plural: kind + "s", read: decoder(readIngressRoute(kind)),
+		}
+	}
 	istioVersions := []string{"v1", "v1beta1", "v1alpha3"}
 	all := []*resource{
 		{group: networking, versions: []string{"v1"}, plural: "ingressclasses", read: decoder(readIngressClass), affects: []string{ingresses}},
@@ -79,25 +82,16 @@ func resources() []*resource {
 			read: decoder(readIstioGateway), affects: []string{istioVirtualServices},
 		},
 		{kind: "virtualservice", group: istio, versions: istioVersions, plural: "virtualservices", read: decoder(readVirtualService)},
-		{
-			kind: "ingressroute", group: traefik, versions: []string{"v1alpha1"}, plural: "ingressroutes",
-			read: decoder(readIngressRoute("ingressroute")),
-		},
-		{
-			kind: "ingressroutetcp", group: traefik, versions: []string{"v1alpha1"}, plural: "ingressroutetcps",
-			read: decoder(readIngressRoute("ingressroutetcp")),
-		},
-		{
-			kind: "ingressrouteudp", group: traefik, versions: []string{"v1alpha1"}, plural: "ingressrouteudps",
-			read: decoder(readIngressRoute("ingressrouteudp")),
-		},
+		traefik("ingressroute"),
+		traefik("ingressroutetcp"),
+		traefik("ingressrouteudp"),
 		{kind: "route", group: "route.openshift.io", versions: []string{"v1"}, plural: "routes", read: decoder(readOpenShiftRoute)},
 		{kind: "httpproxy", group: "projectcontour.io", versions: []string{"v1"}, plural: "httpproxies", read: decoder(readHTTPProxy)},
 	}
 	var routes []string
 	for _, p := range routeProtocols() {
 		r := &resource{
-			kind: p.kind, group: gatewayAPI, versions: []string{"v1", "v1beta1", "v1alpha3", "v1alpha2"},
+			kind: p.kind, group: gatewayGroup, versions: []string{"v1", "v1beta1", "v1alpha3", "v1alpha2"},
 			plural: p.kind + "s", read: decoder(p.read),
 		}
 		routes = append(routes, r.id())
@@ -105,8 +99,8 @@ func resources() []*resource {
 	}
 	return append(all,
 		&resource{versions: []string{"v1"}, plural: "namespaces", read: decoder(readNamespace), affects: routes},
-		&resource{group: gatewayAPI, versions: []string{"v1", "v1beta1"}, plural: "gateways", read: decoder(readGateway), affects: routes},
-		&resource{group: gatewayAPI, versions: []string{"v1"}, plural: "listenersets", read: decoder(readListenerSet), affects: routes},
+		&resource{group: gatewayGroup, versions: []string{"v1", "v1beta1"}, plural: "gateways", read: decoder(readGateway), affects: routes},
+		&resource{group: gatewayGroup, versions: []string{"v1"}, plural: "listenersets", read: decoder(readListenerSet), affects: routes},
 		&resource{
 			group: "gateway.networking.x-k8s.io", versions: []string{"v1alpha1"}, plural: "xlistenersets",
 			read: decoder(readListenerSet), affects: routes,

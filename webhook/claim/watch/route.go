@@ -28,7 +28,7 @@ func routeProtocols() []routeProtocol {
 
 // route is a Route of the Gateway API. Its claim has the hosts that both the Route and its listeners have.
 type route struct {
-	base      *claim.Claim // without what depends on the parents
+	base      *claim.Claim // without the fields that depend on the parents
 	protocols []string
 	hosts     []string // the requested hosts; "" stands for the host of the listener
 	parents   []parent
@@ -187,7 +187,8 @@ func (r *route) claim(s *store) *claim.Claim {
 	maps.Copy(perHost, selected)
 	slices.Sort(c.GatewayClasses)
 	setTargets(&c, perHost)
-	c.Pending, c.Unserved = anyWithoutTargets(perHost), r.unserved(&c)
+	c.Pending = slices.ContainsFunc(c.Hosts, func(host string) bool { return len(perHost[host]) == 0 })
+	c.Unserved = r.unserved(&c)
 	r.reader.setWithoutAddress(&c)
 	for _, hostClasses := range classes {
 		if !slices.Equal(hostClasses, c.GatewayClasses) {
@@ -211,7 +212,7 @@ func (r *route) awaitsSelected(s *store) bool {
 	})
 }
 
-// keepSelectedHosts removes the hosts that only Gateways serve which external-dns does not read. They become Claim.Unserved, so their
+// keepSelectedHosts removes the hosts that are served only by Gateways that external-dns ignores. They become Claim.Unserved, so their
 // records are kept like those of a Route that has no other Gateway, and not deleted like those of an object that is filtered out.
 func keepSelectedHosts(c *claim.Claim, selected, perHost, classes map[string][]string) {
 	for host := range perHost {
@@ -226,7 +227,7 @@ func keepSelectedHosts(c *claim.Claim, selected, perHost, classes map[string][]s
 	}
 }
 
-// listeners returns those of a parent that the Route is attached to.
+// listeners returns the listeners of a parent that the Route is attached to.
 func (r *route) listeners(s *store, p parent, a *attachment) []listener {
 	return slices.DeleteFunc(slices.Clone(a.listeners), func(l listener) bool { return r.mismatch(s, p, &l, a.namespace) != noMismatch })
 }
@@ -246,8 +247,7 @@ func (r *route) unserved(c *claim.Claim) (names []string) {
 			names = append(names, name)
 		}
 	}
-	slices.Sort(names)
-	return slices.Clip(slices.Compact(names))
+	return sortedSet(names)
 }
 
 // servedHosts returns the hosts that the Route serves through the listeners, each with its listeners.
@@ -263,7 +263,7 @@ func (r *route) servedHosts(listeners []listener) map[string][]listener {
 	return hosts
 }
 
-// gatewayOf returns what a claim has of a parent that serves the Route with these listeners.
+// gatewayOf describes, for a claim, a parent that serves the Route with these listeners.
 func (r *route) gatewayOf(a *attachment, listeners []listener) claim.Gateway {
 	g := a.gateway
 	if r.reader.keep.Gateways {
@@ -326,11 +326,8 @@ func isComparable(wanted, listener string) bool {
 
 // overlap returns the more specific of two host names if one covers the other. "" covers all names.
 func overlap(a, b string) (string, bool) {
-	if a == "" {
-		return host(b)
-	}
-	if b == "" {
-		return host(a)
+	if a == "" || b == "" {
+		return host(cmp.Or(a, b))
 	}
 	a, okA := host(a)
 	b, okB := host(b)

@@ -77,12 +77,7 @@ func (s *store) unknown(id string) string {
 func (s *store) statuses() []Status {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	all := make([]Status, 0, len(s.state))
-	for _, status := range s.state {
-		all = append(all, status)
-	}
-	slices.SortFunc(all, func(a, b Status) int { return strings.Compare(a.Resource, b.Resource) })
-	return all
+	return slices.SortedFunc(maps.Values(s.state), func(a, b Status) int { return strings.Compare(a.Resource, b.Resource) })
 }
 
 // synced returns an error that contains all resources whose objects should be known, but are not.
@@ -96,7 +91,7 @@ func (s *store) synced() error {
 	return errors.Join(errs...)
 }
 
-// interrupt stores why the watch of a resource has ended while its objects still count as known. err is nil when that is over.
+// interrupt stores why the watch of a resource has ended while its objects still count as known. A nil err ends the interruption.
 func (s *store) interrupt(r *resource, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

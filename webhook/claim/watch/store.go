@@ -1,6 +1,7 @@
 package watch
 
 import (
+	"maps"
 	"reflect"
 	"slices"
 	"sync"
@@ -77,11 +78,7 @@ func (s *store) replace(r *resource, objects map[key]object) {
 	for k, o := range objects {
 		changed = s.set(r, k, o) || changed
 	}
-	for l := range s.activeLookups {
-		if l.id == r.id() {
-			delete(s.activeLookups, l)
-		}
-	}
+	maps.DeleteFunc(s.activeLookups, func(l lookup, _ int) bool { return l.id == r.id() })
 	if changed {
 		s.deriveAffected(r)
 	}
@@ -179,7 +176,7 @@ func (s *store) derive(r *resource, o object) *claim.Claim {
 	if c == nil || r.kind == "" {
 		return nil
 	}
-	if old := s.index.Get(c.Ref); old == nil || !equal(old, c) {
+	if old := s.index.Get(c.Ref); old != c && !reflect.DeepEqual(old, c) {
 		deselected := func(host string) bool { return s.filtered(old, host) == "" && s.filtered(c, host) != "" }
 		if old != nil && s.filtered != nil && slices.ContainsFunc(old.Hosts, deselected) {
 			s.index.Deselect(c.Ref)
@@ -196,5 +193,3 @@ func (s *store) deriveAffected(r *resource) {
 		}
 	}
 }
-
-func equal(a, b *claim.Claim) bool { return a == b || reflect.DeepEqual(a, b) }

@@ -68,7 +68,7 @@ func TestClaimsDoNotDependOnTheOrderOfChanges(t *testing.T) {
 			case 0:
 				s.delete(r, k)
 				delete(left, i)
-			case 1: // a list with this object and the others of its resource but one
+			case 1: // a list with this object and some of the others of its resource
 				replacement := map[key]object{k: o}
 				for j := range related {
 					if j == i || related[j].id != related[i].id {
@@ -144,8 +144,8 @@ func claims(s *store) map[claim.Ref]*claim.Claim {
 	return all
 }
 
-// TestLiveLookupNeverBringsBackWhatIsGone checks that events of the watch during a lookup take precedence over its response.
-func TestLiveLookupNeverBringsBackWhatIsGone(t *testing.T) {
+// TestLookupNeverRestoresADeletedObject checks that events of the watch during a lookup take precedence over its response.
+func TestLookupNeverRestoresADeletedObject(t *testing.T) {
 	s := newStore(resources())
 	r := s.byID[ingresses]
 	k, o, err := readJSON(r, `{"metadata":{"namespace":"a","name":"i"},"spec":{"ingressClassName":"x"}}`)
@@ -195,11 +195,11 @@ func FuzzRead(f *testing.F) {
 		}
 		for _, c := range claims(s) {
 			if !slices.IsSorted(c.Hosts) || len(slices.Compact(slices.Clone(c.Hosts))) != len(c.Hosts) {
-				t.Errorf("%s asks for %q, want sorted and unique", c.Ref, c.Hosts)
+				t.Errorf("%s requests %q, want sorted and unique", c.Ref, c.Hosts)
 			}
 			for _, h := range c.Hosts {
 				if name, err := backend.Name(h); err != nil || name != h {
-					t.Errorf("%s asks for %q, whose canonical form is %q (%v)", c.Ref, h, name, err)
+					t.Errorf("%s requests %q, whose canonical form is %q (%v)", c.Ref, h, name, err)
 				}
 			}
 		}

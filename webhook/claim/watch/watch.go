@@ -5,6 +5,7 @@
 package watch
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 	"net/http"
@@ -47,16 +48,9 @@ type Watcher struct {
 
 	mu         sync.Mutex
 	reader     *reader
-	feeds      map[string]*runningFeed
+	feeds      map[string]*feed
 	run        context.Context // the context of Run; nil before Run is called
 	discovered time.Time       // when rediscover has last requested the resources
-}
-
-// runningFeed is a feed with its goroutine.
-type runningFeed struct {
-	*feed
-	stop context.CancelFunc
-	done chan struct{}
 }
 
 // New returns a Watcher that reads nothing until Run is called.
@@ -70,11 +64,8 @@ func New(cfg Config) (*Watcher, error) {
 		return slices.Contains(claim.OptionalKinds(), r.kind) && !slices.Contains(cfg.Kinds, r.kind)
 	})
 	w := &Watcher{
-		api: api, log: cfg.Logger, prefix: cfg.AnnotationPrefix, poll: cfg.Poll,
-		all: resourcesFor(known, cfg.Kinds, cfg.Namespaces), missing: newNotFoundCache(), feeds: map[string]*runningFeed{},
-	}
-	if w.poll == 0 {
-		w.poll = 5 * time.Second
+		api: api, log: cfg.Logger, prefix: cfg.AnnotationPrefix, poll: cmp.Or(cfg.Poll, 5*time.Second),
+		all: resourcesFor(known, cfg.Kinds, cfg.Namespaces), missing: newNotFoundCache(), feeds: map[string]*feed{},
 	}
 	w.reader, w.apiHealth = newReader(cfg.Keep, w.prefix), newAPIHealth(cfg.Logger)
 	w.store = newStore(known)
@@ -91,8 +82,6 @@ func New(cfg Config) (*Watcher, error) {
 
 // Run watches the API server until the context is canceled, then returns nil.
 func (w *Watcher) Run(ctx context.Context) error {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
 	w.mu.Lock()
 	w.run = ctx
 	w.mu.Unlock()
@@ -106,7 +95,7 @@ func (w *Watcher) Run(ctx context.Context) error {
 			w.mu.Lock()
 			defer w.mu.Unlock()
 			for _, f := range w.feeds {
-				<-f.done
+				f.stop()
 			}
 			return nil
 		}
@@ -160,7 +149,6 @@ func (w *Watcher) SetKeep(keep Keep) {
 	w.store.mu.Unlock()
 	for id, f := range w.feeds {
 		f.stop()
-		<-f.done
 		w.start(f.resource, f.version)
 		w.log.Info("reading again for changed rules", "resource", id)
 	}
@@ -188,7 +176,6 @@ func (w *Watcher) discover(ctx context.Context) {
 		case err != nil: // the feed detects the error itself
 		case f != nil:
 			f.stop()
-			<-f.done
 			delete(w.feeds, r.id())
 			w.store.replace(r, nil)
 			w.apiHealth.success(r.id()) // no client requests this resource any more
@@ -211,17 +198,16 @@ func (w *Watcher) recordDiscovery(served map[string]group) {
 }
 
 func (w *Watcher) start(r *resource, version string) {
-	ctx, stop := context.WithCancel(w.run)
-	f := &runningFeed{
-		&feed{resource: r, version: version, api: w.api, reader: w.reader, store: w.store, apiHealth: w.apiHealth, log: w.log},
-		stop, make(chan struct{}),
+	ctx, cancel := context.WithCancel(w.run)
+	var running sync.WaitGroup
+	f := &feed{resource: r, version: version, api: w.api, reader: w.reader, store: w.store, apiHealth: w.apiHealth, log: w.log}
+	f.stop = func() {
+		cancel()
+		running.Wait()
 	}
 	w.feeds[r.id()] = f
 	w.store.report(r, Listing, "not read yet")
-	go func() {
-		defer close(f.done)
-		f.run(ctx)
-	}()
+	running.Go(func() { f.run(ctx) })
 }
 
 // group is the part of an API group that the API server serves.

@@ -17,10 +17,10 @@ import (
 // start runs a Watcher of all kinds, or of the given ones, until the test ends. It waits until the Watcher is synced.
 func start(t *testing.T, c *cluster, keep watch.Keep, kinds ...string) *watch.Watcher {
 	t.Helper()
-	return following(t, c, watch.Config{Keep: keep, Kinds: kinds})
+	return startWith(t, c, watch.Config{Keep: keep, Kinds: kinds})
 }
 
-func following(t *testing.T, c *cluster, cfg watch.Config) *watch.Watcher {
+func startWith(t *testing.T, c *cluster, cfg watch.Config) *watch.Watcher {
 	t.Helper()
 	cfg.Client, cfg.Logger, cfg.Poll = c.config(), slog.New(slog.NewTextHandler(t.Output(), nil)), 20*time.Millisecond
 	w, err := watch.New(cfg)
@@ -57,21 +57,21 @@ func eventually(t *testing.T, what string, wrong func() string) {
 	t.Fatalf("not %s: %s", what, last)
 }
 
-func claimed(w *watch.Watcher, label string) *claim.Claim {
+func claimOf(w *watch.Watcher, label string) *claim.Claim {
 	ref, _ := claim.ParseRef(label)
 	return w.Snapshot().ByRef(ref)
 }
 
-// hostsOf waits until the object requests exactly these hosts.
-func hostsOf(t *testing.T, w *watch.Watcher, label, want string) {
+// waitForHosts waits until the object requests exactly these hosts.
+func waitForHosts(t *testing.T, w *watch.Watcher, label, want string) {
 	t.Helper()
-	eventually(t, label+" asking for "+want, func() string {
-		c := claimed(w, label)
+	eventually(t, label+" requesting "+want, func() string {
+		c := claimOf(w, label)
 		if c == nil {
 			return "there is no claim"
 		}
 		if got := strings.Join(c.Hosts, " "); got != want {
-			return "it asks for " + got
+			return "it requests " + got
 		}
 		return ""
 	})
@@ -88,15 +88,15 @@ func TestWatcherFollowsChanges(t *testing.T) {
 	c := newCluster(t)
 	c.apply(t, front)
 	w := start(t, c, watch.Keep{})
-	hostsOf(t, w, "ingress/shop/front", "shop.example.org")
+	waitForHosts(t, w, "ingress/shop/front", "shop.example.org")
 	c.apply(t, strings.ReplaceAll(front, "shop.example.org", "new.example.org"))
-	hostsOf(t, w, "ingress/shop/front", "new.example.org")
+	waitForHosts(t, w, "ingress/shop/front", "new.example.org")
 	if claims := w.Snapshot().ByHost("shop.example.org"); len(claims) != 0 {
 		t.Errorf("the old host is still claimed by %v", claims[0].Ref)
 	}
 	c.remove(t, front)
 	eventually(t, "gone", func() string {
-		if claimed(w, "ingress/shop/front") != nil {
+		if claimOf(w, "ingress/shop/front") != nil {
 			return "the claim is still there"
 		}
 		return ""
@@ -110,7 +110,7 @@ func TestWatcherReadsEveryPage(t *testing.T) {
 	}
 	w := start(t, c, watch.Keep{})
 	for _, name := range []string{"a", "b", "c", "d", "e"} {
-		if c := claimed(w, "ingress/shop/"+name); c == nil {
+		if c := claimOf(w, "ingress/shop/"+name); c == nil {
 			t.Errorf("ingress %s is missing", name)
 		}
 	}
@@ -120,37 +120,37 @@ func TestWatcherListsAgainWhenTheHistoryIsGone(t *testing.T) {
 	c := newCluster(t)
 	c.apply(t, front)
 	w := start(t, c, watch.Keep{})
-	c.do(func() { c.mute, c.gone["/apis/networking.k8s.io/v1/ingresses"] = true, true })
+	c.do(func() { c.stalled, c.gone["/apis/networking.k8s.io/v1/ingresses"] = true, true })
 	c.remove(t, front)
 	c.server.CloseClientConnections()
 	eventually(t, "listed again", func() string {
-		if claimed(w, "ingress/shop/front") != nil {
+		if claimOf(w, "ingress/shop/front") != nil {
 			return "the deleted object is still claimed"
 		}
 		return ""
 	})
 }
 
-func TestWatchGoesOnAfterAnInterruption(t *testing.T) {
+func TestWatchResumesAfterAnInterruption(t *testing.T) {
 	c := newCluster(t)
 	c.apply(t, front)
 	w := start(t, c, watch.Keep{})
 	for _, host := range []string{"one.example.org", "two.example.org"} {
 		c.server.CloseClientConnections()
 		c.apply(t, strings.ReplaceAll(front, "shop.example.org", host))
-		hostsOf(t, w, "ingress/shop/front", host)
+		waitForHosts(t, w, "ingress/shop/front", host)
 		if complete, reason := w.Snapshot().Watched("ingress"); !complete {
 			t.Errorf("a short interruption makes ingress unknown: %s", reason)
 		}
 	}
 }
 
-func TestMissingRightStopsNothingElse(t *testing.T) {
+func TestMissingPermissionAffectsOnlyItsResource(t *testing.T) {
 	c := newCluster(t)
 	c.forbidden["/api/v1/services"] = true
 	c.apply(t, front)
 	w := start(t, c, watch.Keep{})
-	hostsOf(t, w, "ingress/shop/front", "shop.example.org")
+	waitForHosts(t, w, "ingress/shop/front", "shop.example.org")
 	facts := w.Snapshot()
 	if complete, reason := facts.Watched("service"); complete || !strings.Contains(reason, "forbidden") {
 		t.Errorf("Watched(service) = %v, %q; want false and a reason", complete, reason)
@@ -195,7 +195,7 @@ func TestOnlyWantedKindsAreFollowed(t *testing.T) {
 		"virtualservice": append([]string{"gateways" + istio, "virtualservices" + istio, "services"}, ingress...),
 		"ingressroute":   {"ingressroutes.traefik.io"},
 	} {
-		w := start(t, everything(t), watch.Keep{}, kind)
+		w := start(t, clusterWithAllKinds(t), watch.Keep{}, kind)
 		var got []string
 		for _, s := range w.Status() {
 			if s.State != watch.Unlisted {
@@ -204,14 +204,14 @@ func TestOnlyWantedKindsAreFollowed(t *testing.T) {
 		}
 		slices.Sort(want)
 		if diff := cmp.Diff(want, got); diff != "" {
-			t.Errorf("%s: want -, followed +:\n%s", kind, diff)
+			t.Errorf("%s: watched resources (-want +got):\n%s", kind, diff)
 		}
 	}
 	c := newCluster(t)
 	c.forbidden["/api/v1/services"] = true
 	c.apply(t, front)
 	w := start(t, c, watch.Keep{}, "ingress")
-	hostsOf(t, w, "ingress/shop/front", "shop.example.org")
+	waitForHosts(t, w, "ingress/shop/front", "shop.example.org")
 	if complete, reason := w.Snapshot().Watched("service"); complete || reason != "kubernetes.kinds leaves it out" {
 		t.Errorf("Watched(service) = %v, %q; want false and that it is left out", complete, reason)
 	}
@@ -221,11 +221,11 @@ func TestOnlyWantedKindsAreFollowed(t *testing.T) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if len(c.requests) > 0 {
-		t.Errorf("asked for %q", c.requests)
+		t.Errorf("unexpected requests: %q", c.requests)
 	}
 }
 
-func TestTheKindsAreThoseThatAreRead(t *testing.T) {
+func TestAllKindsAreWatchedByDefault(t *testing.T) {
 	w, err := watch.New(watch.Config{Client: newCluster(t).config(), Logger: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		t.Fatal(err)
@@ -238,11 +238,11 @@ func TestTheKindsAreThoseThatAreRead(t *testing.T) {
 	}
 	slices.Sort(read)
 	if diff := cmp.Diff(slices.Sorted(slices.Values(claim.Kinds())), read); diff != "" {
-		t.Errorf("known -, read +:\n%s", diff)
+		t.Errorf("watched kinds (-want +got):\n%s", diff)
 	}
 }
 
-func TestDefinitionsComeAndGo(t *testing.T) {
+func TestCreatedAndDeletedCRDsAreNoticed(t *testing.T) {
 	const endpoint = `
 apiVersion: externaldns.k8s.io/v1alpha1
 kind: DNSEndpoint
@@ -252,10 +252,10 @@ spec: {endpoints: [{dnsName: mail.example.org, recordType: MX, targets: [10 mx.e
 	w := start(t, c, watch.Keep{})
 	c.apply(t, endpoint)
 	c.serveKinds("/apis/externaldns.k8s.io/v1alpha1", "dnsendpoints")
-	hostsOf(t, w, "crd/shop/mail", "mail.example.org")
+	waitForHosts(t, w, "crd/shop/mail", "mail.example.org")
 	c.do(func() { delete(c.served, "/apis/externaldns.k8s.io/v1alpha1") })
 	eventually(t, "gone", func() string {
-		if claimed(w, "crd/shop/mail") != nil {
+		if claimOf(w, "crd/shop/mail") != nil {
 			return "the claim is still there"
 		}
 		_, reason := w.Snapshot().Watched("crd")
@@ -292,7 +292,7 @@ func TestUnreachableServerIsNotSynced(t *testing.T) {
 func TestResolveFindsWhatTheWatchHasNotSeen(t *testing.T) {
 	c := newCluster(t)
 	w := start(t, c, watch.Keep{})
-	c.do(func() { c.mute = true })
+	c.do(func() { c.stalled = true })
 	c.apply(t, front)
 	ref := claim.Ref{Kind: "ingress", Namespace: "shop", Name: "front"}
 	ghost := claim.Ref{Kind: "ingress", Namespace: "shop", Name: "ghost"}
@@ -311,7 +311,7 @@ func TestResolveFindsWhatTheWatchHasNotSeen(t *testing.T) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if len(c.requests) != 2 {
-		t.Errorf("%d objects were asked for (%v), want each once", len(c.requests), c.requests)
+		t.Errorf("%d objects were requested (%v), want each once", len(c.requests), c.requests)
 	}
 }
 
@@ -320,8 +320,8 @@ func TestRefreshFindsWhatHasChanged(t *testing.T) {
 	c := newCluster(t)
 	w := start(t, c, watch.Keep{})
 	c.apply(t, front)
-	hostsOf(t, w, "ingress/shop/front", "shop.example.org")
-	c.do(func() { c.mute = true })
+	waitForHosts(t, w, "ingress/shop/front", "shop.example.org")
+	c.do(func() { c.stalled = true })
 	c.apply(t, strings.ReplaceAll(front, "shop.example.org", "new.example.org"))
 	ref := claim.Ref{Kind: "ingress", Namespace: "shop", Name: "front"}
 	refs := []claim.Ref{ref, {Kind: "ingress", Namespace: "shop", Name: "ghost"}, {Kind: "node", Name: "n1"}}
@@ -352,12 +352,12 @@ func TestSetKeepReadsAgain(t *testing.T) {
 	c := newCluster(t)
 	c.apply(t, strings.Replace(front, "namespace: shop", "namespace: shop, labels: {team: a, tier: b}", 1))
 	w := start(t, c, watch.Keep{})
-	if got := claimed(w, "ingress/shop/front"); got == nil || len(got.Labels) != 0 {
+	if got := claimOf(w, "ingress/shop/front"); got == nil || len(got.Labels) != 0 {
 		t.Fatalf("the claim is %+v, want one without labels", got)
 	}
 	w.SetKeep(watch.Keep{Label: func(k string) bool { return k == "team" }})
 	eventually(t, "read again", func() string {
-		if got := claimed(w, "ingress/shop/front"); len(got.Labels) != 1 || got.Labels["team"] != "a" {
+		if got := claimOf(w, "ingress/shop/front"); len(got.Labels) != 1 || got.Labels["team"] != "a" {
 			return "the label is missing"
 		}
 		return ""

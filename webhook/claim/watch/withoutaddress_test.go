@@ -80,7 +80,7 @@ status: {ingress: [{host: o.example.org, conditions: [{type: Admitted, status: "
 `
 
 func TestHostsWithoutAddress(t *testing.T) {
-	c := everything(t)
+	c := clusterWithAllKinds(t)
 	c.serveKinds("/apis/route.openshift.io/v1", "routes")
 	c.serveKinds("/apis/projectcontour.io/v1", "httpproxies")
 	c.apply(t, strings.ReplaceAll(withoutAddresses, "'", "`"))
@@ -93,11 +93,11 @@ func TestHostsWithoutAddress(t *testing.T) {
 		"gateway/a/g": "v.example.org", "virtualservice/a/v": "v.example.org",
 		"route/a/admitted": "o.example.org", "route/a/rejected": "", "httpproxy/a/p": "p.example.org",
 	} {
-		if got := strings.Join(claimed(w, object).WithoutAddress, " "); got != want {
+		if got := strings.Join(claimOf(w, object).WithoutAddress, " "); got != want {
 			t.Errorf("%s has no address for %q, want %q", object, got, want)
 		}
 	}
-	if g := claimed(w, "httproute/a/accepted").HostGateways["h.example.org"]; len(g) != 1 || g[0].Name != "g" || g[0].Labels["edge"] != "yes" {
+	if g := claimOf(w, "httproute/a/accepted").HostGateways["h.example.org"]; len(g) != 1 || g[0].Name != "g" || g[0].Labels["edge"] != "yes" {
 		t.Errorf("the Gateways of the route are %v", g)
 	}
 }
@@ -105,7 +105,7 @@ func TestHostsWithoutAddress(t *testing.T) {
 // Installations without permissions for these kinds must not hold their names.
 func TestOptionalKindsAreUnknownUnlessListed(t *testing.T) {
 	for _, kinds := range [][]string{nil, {"ingress"}} {
-		w := start(t, everything(t), watch.Keep{}, kinds...)
+		w := start(t, clusterWithAllKinds(t), watch.Keep{}, kinds...)
 		for _, kind := range claim.OptionalKinds() {
 			if watched, why := w.Snapshot().Watched(kind); watched || why != "" {
 				t.Errorf("with kinds %v, %s is watched: %v, %q", kinds, kind, watched, why)
