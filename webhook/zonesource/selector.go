@@ -13,13 +13,13 @@ import (
 	"github.com/spokedns/spokedns/webhook/setting"
 )
 
-// From says which DNSZones are zones of a view.
+// From selects the DNSZones of a view.
 type From struct {
 	Selector   Selector `yaml:"selector" help:"labels of the DNSZones; default: all DNSZones"`
 	Namespaces []string `yaml:"namespaces" help:"namespaces to read them from; default: all. Users who can create DNSZones there decide what is published"`
 }
 
-// Selector finds objects by their labels, as selectors of Kubernetes do: everything in it must hold.
+// Selector is a Kubernetes label selector. An object must meet all its conditions.
 type Selector struct {
 	MatchLabels      map[string]string `yaml:"matchLabels" help:"labels with the values they must have"`
 	MatchExpressions []Requirement     `yaml:"matchExpressions" help:"conditions on labels, all of them"`
@@ -32,22 +32,18 @@ type Requirement struct {
 	Values   []string `yaml:"values" help:"the values of In and NotIn"`
 }
 
-// operator is the operator as the labels package spells it.
-func (r Requirement) operator() (op selection.Operator, ok bool) {
-	switch r.Operator {
-	case "In":
-		return selection.In, true
-	case "NotIn":
-		return selection.NotIn, true
-	case "Exists":
-		return selection.Exists, true
-	case "DoesNotExist":
-		return selection.DoesNotExist, true
+// operator returns the operator of package labels, or "" if Operator is invalid.
+func (r Requirement) operator() selection.Operator {
+	operators := map[string]selection.Operator{
+		"In":           selection.In,
+		"NotIn":        selection.NotIn,
+		"Exists":       selection.Exists,
+		"DoesNotExist": selection.DoesNotExist,
 	}
-	return "", false
+	return operators[r.Operator]
 }
 
-// Validate reports everything that is wrong, as *setting.Error values.
+// Validate reports all invalid settings, as *setting.Error values.
 func (f From) Validate() error {
 	var errs setting.Errors
 	for i, ns := range f.Namespaces {
@@ -73,10 +69,10 @@ func (r Requirement) validate() error {
 	if wrong := validation.IsQualifiedName(r.Key); len(wrong) > 0 {
 		errs.Add("key", r.Key, "must be the key of a label, like team or example.org/team")
 	}
-	op, ok := r.operator()
+	op := r.operator()
 	listed := op == selection.In || op == selection.NotIn
 	switch {
-	case !ok:
+	case op == "":
 		errs.Add("operator", r.Operator, "must be In, NotIn, Exists or DoesNotExist")
 	case listed && len(r.Values) == 0:
 		errs.Add("values", "", "must have at least one value with operator "+r.Operator)
@@ -96,26 +92,24 @@ func labelValue(field, value string) error {
 	return &setting.Error{Field: field, Value: value, Want: "must be the value of a label: at most 63 letters, digits, -, _ and ."}
 }
 
-// Selects reports whether an object in that namespace with these labels is one of them. What Validate refuses
-// selects nothing.
-func (f *From) Selects(namespace string, of map[string]string) bool {
+// Selects reports whether f selects an object with the given namespace and labels. An invalid requirement selects nothing.
+func (f *From) Selects(namespace string, objectLabels map[string]string) bool {
 	if len(f.Namespaces) > 0 && !slices.Contains(f.Namespaces, namespace) {
 		return false
 	}
-	if !labels.SelectorFromSet(f.Selector.MatchLabels).Matches(labels.Set(of)) {
+	if !labels.SelectorFromSet(f.Selector.MatchLabels).Matches(labels.Set(objectLabels)) {
 		return false
 	}
 	for _, r := range f.Selector.MatchExpressions {
-		op, _ := r.operator()
-		requirement, err := labels.NewRequirement(r.Key, op, r.Values)
-		if err != nil || !requirement.Matches(labels.Set(of)) {
+		requirement, err := labels.NewRequirement(r.Key, r.operator(), r.Values)
+		if err != nil || !requirement.Matches(labels.Set(objectLabels)) {
 			return false
 		}
 	}
 	return true
 }
 
-// String reads "DNSZones with team=shop, tier In (a, b) in namespaces dns".
+// String returns, for example, "DNSZones with team=shop and tier In (a, b) in dns".
 func (f *From) String() string {
 	var parts []string
 	for key, value := range f.Selector.MatchLabels {

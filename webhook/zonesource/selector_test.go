@@ -7,7 +7,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/zonesource"
 )
 
-func expressing(requirements ...zonesource.Requirement) zonesource.From {
+func withExpressions(requirements ...zonesource.Requirement) zonesource.From {
 	return zonesource.From{Selector: zonesource.Selector{MatchExpressions: requirements}}
 }
 
@@ -20,18 +20,19 @@ func TestSelects(t *testing.T) {
 		"everything":           {zonesource.From{}, true},
 		"a namespace":          {zonesource.From{Namespaces: []string{"other", "dns"}}, true},
 		"another namespace":    {zonesource.From{Namespaces: []string{"other"}}, false},
-		"labels":               {*having("team=shop", "tier=a"), true},
-		"one label missing":    {*having("team=shop", "stage=a"), false},
-		"in":                   {expressing(zonesource.Requirement{Key: "tier", Operator: "In", Values: []string{"a", "b"}}), true},
-		"in without label":     {expressing(zonesource.Requirement{Key: "stage", Operator: "In", Values: []string{"a"}}), false},
-		"not in":               {expressing(zonesource.Requirement{Key: "tier", Operator: "NotIn", Values: []string{"a"}}), false},
-		"not in without label": {expressing(zonesource.Requirement{Key: "stage", Operator: "NotIn", Values: []string{"a"}}), true},
-		"exists":               {expressing(zonesource.Requirement{Key: "team", Operator: "Exists"}), true},
-		"does not exist":       {expressing(zonesource.Requirement{Key: "team", Operator: "DoesNotExist"}), false},
-		"all of them": {
-			expressing(zonesource.Requirement{Key: "team", Operator: "Exists"}, zonesource.Requirement{Key: "stage", Operator: "Exists"}), false,
+		"labels":               {*withLabels("team=shop", "tier=a"), true},
+		"one label missing":    {*withLabels("team=shop", "stage=a"), false},
+		"in":                   {withExpressions(zonesource.Requirement{Key: "tier", Operator: "In", Values: []string{"a", "b"}}), true},
+		"in without label":     {withExpressions(zonesource.Requirement{Key: "stage", Operator: "In", Values: []string{"a"}}), false},
+		"not in":               {withExpressions(zonesource.Requirement{Key: "tier", Operator: "NotIn", Values: []string{"a"}}), false},
+		"not in without label": {withExpressions(zonesource.Requirement{Key: "stage", Operator: "NotIn", Values: []string{"a"}}), true},
+		"exists":               {withExpressions(zonesource.Requirement{Key: "team", Operator: "Exists"}), true},
+		"does not exist":       {withExpressions(zonesource.Requirement{Key: "team", Operator: "DoesNotExist"}), false},
+		"only one of two expressions matches": {
+			withExpressions(zonesource.Requirement{Key: "team", Operator: "Exists"}, zonesource.Requirement{Key: "stage", Operator: "Exists"}),
+			false,
 		},
-		"what is refused": {expressing(zonesource.Requirement{Key: "team", Operator: "Matches"}), false},
+		"an invalid operator": {withExpressions(zonesource.Requirement{Key: "team", Operator: "Matches"}), false},
 	} {
 		if got := row.from.Selects("dns", labels); got != row.want {
 			t.Errorf("%s: selected %t, want %t", label, got, row.want)
@@ -41,25 +42,25 @@ func TestSelects(t *testing.T) {
 
 func TestFromValidate(t *testing.T) {
 	for want, from := range map[string]zonesource.From{
-		"": expressing(zonesource.Requirement{Key: "example.org/team", Operator: "In", Values: []string{"a", ""}}),
+		"": withExpressions(zonesource.Requirement{Key: "example.org/team", Operator: "In", Values: []string{"a", ""}}),
 		`namespaces[1]: "Not One": must be the name of a namespace`: {
 			Namespaces: []string{"dns", "Not One"},
 		},
-		`selector.matchLabels.a b: "a b": must be the key of a label`: *having("a b=c"),
-		`selector.matchLabels.a: "b c": must be the value of a label`: *having("a=b c"),
-		`selector.matchExpressions[0].operator: "in": must be In, NotIn, Exists or DoesNotExist`: expressing(
+		`selector.matchLabels.a b: "a b": must be the key of a label`: *withLabels("a b=c"),
+		`selector.matchLabels.a: "b c": must be the value of a label`: *withLabels("a=b c"),
+		`selector.matchExpressions[0].operator: "in": must be In, NotIn, Exists or DoesNotExist`: withExpressions(
 			zonesource.Requirement{Key: "a", Operator: "in"},
 		),
-		`selector.matchExpressions[0].key: must be the key of a label`: expressing(
+		`selector.matchExpressions[0].key: must be the key of a label`: withExpressions(
 			zonesource.Requirement{Operator: "Exists"},
 		),
-		`selector.matchExpressions[0].values: must have at least one value with operator NotIn`: expressing(
+		`selector.matchExpressions[0].values: must have at least one value with operator NotIn`: withExpressions(
 			zonesource.Requirement{Key: "a", Operator: "NotIn"},
 		),
-		`selector.matchExpressions[0].values: "x, y": must be empty with operator DoesNotExist`: expressing(
+		`selector.matchExpressions[0].values: "x, y": must be empty with operator DoesNotExist`: withExpressions(
 			zonesource.Requirement{Key: "a", Operator: "DoesNotExist", Values: []string{"x", "y"}},
 		),
-		`selector.matchExpressions[0].values[1]: "-": must be the value of a label: at most 63 letters, digits`: expressing(
+		`selector.matchExpressions[0].values[1]: "-": must be the value of a label: at most 63 letters, digits`: withExpressions(
 			zonesource.Requirement{Key: "a", Operator: "In", Values: []string{"x", "-"}},
 		),
 	} {
@@ -71,7 +72,7 @@ func TestFromValidate(t *testing.T) {
 }
 
 func TestFromReadsAsASentence(t *testing.T) {
-	from := having("team=shop", "a=b")
+	from := withLabels("team=shop", "a=b")
 	from.Selector.MatchExpressions = []zonesource.Requirement{
 		{Key: "tier", Operator: "In", Values: []string{"x", "y"}},
 		{Key: "z", Operator: "Exists"},

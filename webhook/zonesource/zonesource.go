@@ -1,5 +1,5 @@
-// Package zonesource owns which zones DNSZone objects bring to which view: the selector of a view, and what becomes
-// of objects that two views ask for. It is pure; zonesource/follow reads the objects.
+// Package zonesource assigns the zones of DNSZone objects to the views that select them, and resolves conflicts between views. It does no
+// I/O: package follow reads the objects.
 package zonesource
 
 import (
@@ -12,51 +12,48 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 )
 
-// Object is what is known of one DNSZone.
+// Object contains the fields of a DNSZone that the webhook needs.
 type Object struct {
 	Namespace, Name string
 	Labels          map[string]string
 	Created         time.Time
-	Zone            string // as the object spells it
-	Leaving         bool   // it is being deleted
-	Ready           bool   // it says that its servers serve it
-	Message         string // why not, as the object says
+	Zone            string // spec.zoneName, not canonical
+	Leaving         bool   // the object is being deleted
+	Ready           bool   // the Ready condition is true: the name servers serve the zone
+	Message         string // the message of the Ready condition
 }
-
-// ref names the object in messages.
-func (o *Object) ref() string { return o.Namespace + "/" + o.Name }
 
 // View is a view that zones are assigned to.
 type View struct {
 	Name    string
-	Zones   []string // those of its configuration, canonical
-	From    *From    // nil: it has no others
-	Backend int      // views with the same number write to the same place
+	Zones   []string // the zones in its configuration, canonical
+	From    *From    // nil if the view selects no DNSZones
+	Backend int      // views with the same number write to the same backend
 }
 
-// State is what a view makes of a zone.
+// State is the state of a zone in a view.
 type State string
 
-// The states. Names in a zone that is not Ready or Unready belong to no other zone: they wait.
+// The states. Names in a Leaving or Refused zone wait. They are not published in another zone instead.
 const (
-	Ready   State = "ready"   // to be published into
-	Unready State = "unready" // to be published into if it is served: its object does not say so
+	Ready   State = "ready"   // names are published in the zone
+	Unready State = "unready" // the object is not ready; names are published if the zone is served anyway
 	Leaving State = "leaving" // its object is being deleted
-	Refused State = "refused" // it cannot be the view's
+	Refused State = "refused" // the zone has an invalid name, or overlaps a zone of another view
 )
 
-// Zone is a zone that an object brings to a view.
+// Zone is a zone that a DNSZone adds to a view.
 type Zone struct {
-	Name   string // canonical, but for a name that DNS cannot hold
-	Object string // namespace/name; of several objects, the oldest in the best state
+	Name   string // canonical, unless the name is invalid
+	Object string // namespace/name; if several objects have this zone, the oldest of those in the best state
 	State  State
-	Why    string // of Unready and Refused
+	Why    string // the reason for Unready or Refused
 }
 
-// Assign says which zones the objects bring to each view, by the view's name and sorted. Zones of the
-// configuration always stay with their view. Of two views that write to the same place and would have overlapping
-// zones, the one that asks with the older object gets its zone, else the earlier view; each would take the other's
-// records for its own. The order of the objects does not matter.
+// Assign returns the sorted zones that the objects add to each view, by the name of the view. The order of the objects does not matter.
+//
+// Views with the same backend must not have overlapping zones, because each would treat the other's records as its own. In a conflict, a
+// zone in the configuration wins, then the older object, then the earlier view.
 func Assign(views []View, objects []Object) map[string][]Zone {
 	objects = slices.Clone(objects)
 	slices.SortFunc(objects, func(a, b Object) int {
@@ -66,7 +63,7 @@ func Assign(views []View, objects []Object) map[string][]Zone {
 	for i, v := range views {
 		a.found[i] = map[string]*Zone{}
 		for _, z := range v.Zones {
-			a.taken = append(a.taken, taken{i, z})
+			a.assigned = append(a.assigned, assigned{i, z})
 		}
 	}
 	for i := range objects {
@@ -79,22 +76,22 @@ func Assign(views []View, objects []Object) map[string][]Zone {
 	return a.byView()
 }
 
-// assignment is an Assign under way.
+// assignment is the state of one call of Assign.
 type assignment struct {
-	views []View
-	found []map[string]*Zone // by zone, for each view
-	taken []taken
+	views    []View
+	found    []map[string]*Zone // by zone, for each view
+	assigned []assigned
 }
 
-// taken is a zone that a view has.
-type taken struct {
+// assigned is a zone that belongs to a view.
+type assigned struct {
 	view int
 	zone string
 }
 
-// add gives the object's zone to the view, if it can be.
+// add assigns the object's zone to the view, or records why the zone is refused.
 func (a *assignment) add(view int, o *Object) {
-	z := Zone{Name: o.Zone, Object: o.ref()}
+	z := Zone{Name: o.Zone, Object: o.Namespace + "/" + o.Name}
 	name, err := backend.Name(o.Zone)
 	if err != nil {
 		z.State, z.Why = Refused, err.Error()
@@ -104,11 +101,11 @@ func (a *assignment) add(view int, o *Object) {
 	z.Name = name
 	z.State, z.Why = stateOf(o)
 	if slices.Contains(a.views[view].Zones, name) {
-		return // the configuration names it
+		return // the zone is in the view's configuration already
 	}
-	if had := a.found[view][name]; had != nil {
-		if had.State != Refused && rank(z.State) < rank(had.State) {
-			*had = z
+	if existing := a.found[view][name]; existing != nil {
+		if existing.State != Refused && rank(z.State) < rank(existing.State) {
+			*existing = z
 		}
 		return
 	}
@@ -118,19 +115,19 @@ func (a *assignment) add(view int, o *Object) {
 			other.zone, a.views[other.view].Name,
 		)
 	} else {
-		a.taken = append(a.taken, taken{view, name})
+		a.assigned = append(a.assigned, assigned{view, name})
 	}
 	a.found[view][name] = &z
 }
 
-// overlapping finds a zone of another view that writes to the same place.
-func (a *assignment) overlapping(view int, zone string) (taken, bool) {
-	for _, t := range a.taken {
+// overlapping finds a zone of another view with the same backend that overlaps zone.
+func (a *assignment) overlapping(view int, zone string) (assigned, bool) {
+	for _, t := range a.assigned {
 		if t.view != view && a.views[t.view].Backend == a.views[view].Backend && (backend.InZone(zone, t.zone) || backend.InZone(t.zone, zone)) {
 			return t, true
 		}
 	}
-	return taken{}, false
+	return assigned{}, false
 }
 
 func (a *assignment) byView() map[string][]Zone {
@@ -159,5 +156,5 @@ func stateOf(o *Object) (State, string) {
 	return Unready, cmp.Or(o.Message, "its DNSZone is not ready")
 }
 
-// rank orders states: of several objects of one zone the best counts.
+// rank orders the states from best to worst. If several objects have the same zone, the best state applies.
 func rank(s State) int { return slices.Index([]State{Ready, Unready, Leaving, Refused}, s) }

@@ -15,7 +15,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/zonesource"
 )
 
-// object is a DNSZone of that age in days.
+// object returns a DNSZone with the given age in days.
 func object(zone string, age int, labels string) zonesource.Object {
 	o := zonesource.Object{Namespace: "dns", Name: fmt.Sprintf("%s-%d", zone, age), Zone: zone, Ready: true,
 		Created: time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC).AddDate(0, 0, -age), Labels: map[string]string{}}
@@ -26,7 +26,7 @@ func object(zone string, age int, labels string) zonesource.Object {
 	return o
 }
 
-func having(labels ...string) *zonesource.From {
+func withLabels(labels ...string) *zonesource.From {
 	f := &zonesource.From{Selector: zonesource.Selector{MatchLabels: map[string]string{}}}
 	for _, l := range labels {
 		key, value, _ := strings.Cut(l, "=")
@@ -35,8 +35,8 @@ func having(labels ...string) *zonesource.From {
 	return f
 }
 
-// said is an assignment as text: view: zone state, ….
-func said(found map[string][]zonesource.Zone) map[string]string {
+// summarize returns the zones of each view as text, such as "one.test ready, two.test refused".
+func summarize(found map[string][]zonesource.Zone) map[string]string {
 	out := map[string]string{}
 	for view, zones := range found {
 		var parts []string
@@ -53,8 +53,8 @@ func TestAssign(t *testing.T) {
 	unready.Ready, unready.Message = false, "0 of 2 servers serve it"
 	leaving := object("one.test", 3, "to=public")
 	leaving.Leaving = true
-	public := zonesource.View{Name: "public", From: having("to=public")}
-	internal := zonesource.View{Name: "internal", From: having("to=internal")}
+	public := zonesource.View{Name: "public", From: withLabels("to=public")}
+	internal := zonesource.View{Name: "internal", From: withLabels("to=internal")}
 	static := zonesource.View{Name: "static", Zones: []string{"fixed.test"}}
 	everything := func(name string, backend int) zonesource.View {
 		return zonesource.View{Name: name, From: &zonesource.From{}, Backend: backend}
@@ -75,12 +75,12 @@ func TestAssign(t *testing.T) {
 		"being deleted": {
 			[]zonesource.View{public}, []zonesource.Object{leaving}, map[string]string{"public": "one.test leaving"},
 		},
-		"of several the best": {
+		"the best state of several objects applies": {
 			[]zonesource.View{public},
 			[]zonesource.Object{leaving, unready, object("one.test", 0, "to=public")},
 			map[string]string{"public": "one.test ready"},
 		},
-		"no name": {
+		"an invalid name": {
 			[]zonesource.View{public},
 			[]zonesource.Object{object("a..b", 1, "to=public"), object("one.test", 1, "to=public")},
 			map[string]string{"public": "a..b refused, one.test ready"},
@@ -90,12 +90,12 @@ func TestAssign(t *testing.T) {
 			[]zonesource.Object{object("one.test", 1, "to=public"), object("deep.one.test", 1, "to=public")},
 			map[string]string{"public": "deep.one.test ready, one.test ready"},
 		},
-		"named by the view itself": {
+		"configured in the same view": {
 			[]zonesource.View{{Name: "static", Zones: []string{"fixed.test"}, From: &zonesource.From{}}},
 			[]zonesource.Object{unready, object("fixed.test", 1, "")},
 			map[string]string{"static": "one.test unready"},
 		},
-		"named by another view": {
+		"configured in another view": {
 			[]zonesource.View{public, static},
 			[]zonesource.Object{
 				object("fixed.test", 1, "to=public"), object("deep.fixed.test", 1, "to=public"), object("test", 1, "to=public"),
@@ -103,7 +103,7 @@ func TestAssign(t *testing.T) {
 			},
 			map[string]string{"public": "deep.fixed.test refused, fixed.test refused, one.test ready, test refused"},
 		},
-		"the older object": {
+		"the older object wins": {
 			[]zonesource.View{public, internal},
 			[]zonesource.Object{object("one.test", 1, "to=public"), object("deep.one.test", 2, "to=internal")},
 			map[string]string{"public": "one.test refused", "internal": "deep.one.test ready"},
@@ -113,12 +113,12 @@ func TestAssign(t *testing.T) {
 			[]zonesource.Object{object("one.test", 1, "")},
 			map[string]string{"first": "one.test ready", "second": "one.test refused"},
 		},
-		"two backends are split horizon": {
+		"views with different backends can have the same zone": {
 			[]zonesource.View{everything("first", 0), everything("second", 1)},
 			[]zonesource.Object{object("one.test", 1, "")},
 			map[string]string{"first": "one.test ready", "second": "one.test ready"},
 		},
-		"a label border": {
+		"a common suffix inside a label is no overlap": {
 			[]zonesource.View{public, internal},
 			[]zonesource.Object{object("one.test", 1, "to=public"), object("done.test", 2, "to=internal")},
 			map[string]string{"public": "one.test ready", "internal": "done.test ready"},
@@ -126,13 +126,13 @@ func TestAssign(t *testing.T) {
 	} {
 		t.Run(label, func(t *testing.T) {
 			got := zonesource.Assign(row.views, row.objects)
-			if diff := cmp.Diff(row.want, said(got)); diff != "" {
+			if diff := cmp.Diff(row.want, summarize(got)); diff != "" {
 				t.Error(diff)
 			}
 			for view, zones := range got {
 				for _, z := range zones {
 					if (z.Why == "") == (z.State == zonesource.Refused || z.State == zonesource.Unready) {
-						t.Errorf("view %s: %s is %s for %q", view, z.Name, z.State, z.Why)
+						t.Errorf("view %s: %s is %s with the reason %q", view, z.Name, z.State, z.Why)
 					}
 				}
 			}
@@ -140,8 +140,8 @@ func TestAssign(t *testing.T) {
 	}
 }
 
-// Whatever objects there are and in whatever order: what two views publish to one place never overlaps, nothing
-// overlaps what a configuration names, and a zone is assigned whenever nothing stands against it.
+// For any objects in any order, the zones of two views with the same backend never overlap, including their configured zones. A valid
+// zone is refused only because of such an overlap.
 func TestAssignIsSafe(t *testing.T) {
 	names := rapid.SampledFrom([]string{"test", "a.test", "b.test", "x.a.test", "y.x.a.test", "A.test.", "xa.test", "..", ""})
 	rapid.Check(t, func(t *rapid.T) {
@@ -149,7 +149,7 @@ func TestAssignIsSafe(t *testing.T) {
 		for i := range rapid.IntRange(1, 4).Draw(t, "views") {
 			v := zonesource.View{Name: fmt.Sprint("v", i), Backend: rapid.IntRange(0, 1).Draw(t, "backend")}
 			if rapid.Bool().Draw(t, "found") {
-				v.From = having(rapid.SliceOfN(rapid.SampledFrom([]string{"a=1", "b=1"}), 0, 1).Draw(t, "selector")...)
+				v.From = withLabels(rapid.SliceOfN(rapid.SampledFrom([]string{"a=1", "b=1"}), 0, 1).Draw(t, "selector")...)
 			} else {
 				v.Zones = []string{fmt.Sprintf("z%d.test", i)}
 			}
@@ -169,7 +169,7 @@ func TestAssignIsSafe(t *testing.T) {
 		if diff := cmp.Diff(got, zonesource.Assign(views, shuffled)); diff != "" {
 			t.Fatalf("the order of objects matters: %s", diff)
 		}
-		has := func(v zonesource.View) (zones []string) {
+		zonesOf := func(v zonesource.View) (zones []string) {
 			zones = slices.Clone(v.Zones)
 			for _, z := range got[v.Name] {
 				if z.State != zonesource.Refused {
@@ -181,8 +181,8 @@ func TestAssignIsSafe(t *testing.T) {
 		overlap := func(a, b string) bool { return backend.InZone(a, b) || backend.InZone(b, a) }
 		for i, v := range views {
 			for j, w := range views {
-				for _, a := range has(v) {
-					for _, b := range has(w) {
+				for _, a := range zonesOf(v) {
+					for _, b := range zonesOf(w) {
 						if i != j && v.Backend == w.Backend && overlap(a, b) {
 							t.Fatalf("views %s and %s have %s and %s on one backend", v.Name, w.Name, a, b)
 						}
@@ -190,11 +190,11 @@ func TestAssignIsSafe(t *testing.T) {
 				}
 			}
 			for _, z := range got[v.Name] {
-				against := slices.ContainsFunc(views, func(w zonesource.View) bool {
-					return w.Name != v.Name && w.Backend == v.Backend && slices.ContainsFunc(has(w), func(o string) bool { return overlap(o, z.Name) })
+				conflicts := slices.ContainsFunc(views, func(w zonesource.View) bool {
+					return w.Name != v.Name && w.Backend == v.Backend && slices.ContainsFunc(zonesOf(w), func(o string) bool { return overlap(o, z.Name) })
 				})
-				if _, err := backend.Name(z.Name); err == nil && z.State == zonesource.Refused && !against {
-					t.Fatalf("%s is refused to %s for nothing: %s", z.Name, v.Name, z.Why)
+				if _, err := backend.Name(z.Name); err == nil && z.State == zonesource.Refused && !conflicts {
+					t.Fatalf("%s is refused in view %s without a conflict: %s", z.Name, v.Name, z.Why)
 				}
 			}
 		}
