@@ -1,4 +1,4 @@
-// Package follow owns the live copy of the DNSZones of an API server, of which it keeps what the webhook needs.
+// Package follow watches the DNSZones of an API server, and caches the fields that the webhook needs.
 package follow
 
 import (
@@ -18,25 +18,24 @@ import (
 	"github.com/spokedns/spokedns/webhook/zonesource"
 )
 
-// collection is where the API server has the DNSZones of all namespaces, in the one version there is
-// (zonecontroller/api/v1alpha1).
+// collection is the URL path of the DNSZones in all namespaces. v1alpha1 is their only version.
 const collection = "/apis/dns.spokedns.io/v1alpha1/dnszones"
 
-// Source follows the DNSZones. It is safe for concurrent use.
+// Source watches the DNSZones. It is safe for concurrent use.
 type Source struct {
 	api *listwatch.Client
 	log *slog.Logger
 
 	mu      sync.Mutex
-	kept    map[key]zonesource.Object
-	objects []zonesource.Object // of kept; nil when that has changed
-	unknown error               // why kept is not what stands now
+	zones   map[key]zonesource.Object
+	objects []zonesource.Object // the values of zones; nil after a change
+	unknown error               // why zones may be out of date
 }
 
-// key names a DNSZone.
+// key identifies a DNSZone.
 type key struct{ namespace, name string }
 
-// New returns a Source that knows nothing until Run is called.
+// New returns a Source that reads nothing until Run is called.
 func New(cfg *rest.Config, log *slog.Logger) (*Source, error) {
 	api, err := listwatch.New(cfg)
 	if err != nil {
@@ -45,8 +44,8 @@ func New(cfg *rest.Config, log *slog.Logger) (*Source, error) {
 	return &Source{api: api, log: log, unknown: errors.New("DNSZones have not been read yet")}, nil
 }
 
-// Objects returns the DNSZones of this moment, or why they are not known: not read yet, no right to, no definition of
-// them, or not heard of for listwatch.Patience. The slice is not to be modified.
+// Objects returns the current DNSZones. The caller must not modify the slice. It returns an error if they have not been read yet, if a
+// permission or the CRD is missing, or if the API server has not responded for listwatch.Patience.
 func (s *Source) Objects() ([]zonesource.Object, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -54,22 +53,22 @@ func (s *Source) Objects() ([]zonesource.Object, error) {
 		return nil, s.unknown
 	}
 	if s.objects == nil {
-		s.objects = slices.Collect(maps.Values(s.kept))
+		s.objects = slices.Collect(maps.Values(s.zones))
 	}
 	return s.objects, nil
 }
 
-// Run follows the API server until the context ends.
+// Run watches the API server until the context ends.
 func (s *Source) Run(ctx context.Context) {
 	listwatch.Follow(ctx, listwatch.Following{List: s.list, Watch: s.watch, Failed: s.failed})
 }
 
 func (s *Source) list(ctx context.Context) (string, error) {
-	kept := map[key]zonesource.Object{}
+	zones := map[key]zonesource.Object{}
 	version, err := s.api.List(ctx, collection, nil, func(read listwatch.Decode) error {
-		k, o, err := object(read)
+		k, o, err := readObject(read)
 		if err == nil {
-			kept[k] = o
+			zones[k] = o
 		}
 		return err
 	})
@@ -78,20 +77,20 @@ func (s *Source) list(ctx context.Context) (string, error) {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.kept, s.objects, s.unknown = kept, nil, nil
-	s.log.Info("reading DNSZones", "objects", len(kept))
+	s.zones, s.objects, s.unknown = zones, nil, nil
+	s.log.Info("reading DNSZones", "objects", len(zones))
 	return version, nil
 }
 
 func (s *Source) watch(ctx context.Context, version string, opened func()) (string, error) {
-	heard := func() {
+	connected := func() {
 		opened()
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		s.unknown = nil
 	}
-	return s.api.Watch(ctx, collection, nil, version, heard, func(kind string, read listwatch.Decode) {
-		k, o, err := object(read)
+	return s.api.Watch(ctx, collection, nil, version, connected, func(kind string, read listwatch.Decode) {
+		k, o, err := readObject(read)
 		if err != nil {
 			s.log.Warn("unreadable change of a DNSZone", "object", k.namespace+"/"+k.name, "error", err)
 			return
@@ -100,14 +99,14 @@ func (s *Source) watch(ctx context.Context, version string, opened func()) (stri
 		defer s.mu.Unlock()
 		s.objects = nil
 		if kind == "DELETED" {
-			delete(s.kept, k)
+			delete(s.zones, k)
 		} else {
-			s.kept[k] = o
+			s.zones[k] = o
 		}
 	})
 }
 
-// failed notes why the DNSZones cannot be followed.
+// failed stores and logs why the DNSZones cannot be watched.
 func (s *Source) failed(err error, brief bool) {
 	switch {
 	case listwatch.Refused(err, http.StatusNotFound):
@@ -130,8 +129,8 @@ func (s *Source) failed(err error, brief bool) {
 	s.unknown = err
 }
 
-// object reads what is kept of a DNSZone.
-func object(read listwatch.Decode) (key, zonesource.Object, error) {
+// readObject decodes a DNSZone.
+func readObject(read listwatch.Decode) (key, zonesource.Object, error) {
 	var z struct {
 		Metadata struct {
 			Name              string            `json:"name"`

@@ -23,14 +23,14 @@ import (
 	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
 )
 
-// server is an API server with DNSZones, as a transport.
+// server is an http.RoundTripper that simulates an API server with DNSZones.
 type server struct {
 	mu     sync.Mutex
-	code   int // of every answer; 0: 200
+	code   int // the status of every response; 0 means 200
 	down   bool
 	zones  []v1alpha1.DNSZone
 	events chan string   // lines of the watch
-	cut    chan struct{} // closed: the watch ends
+	cut    chan struct{} // closing it ends the watch
 }
 
 func newServer(zones ...v1alpha1.DNSZone) *server {
@@ -83,15 +83,15 @@ func (s *server) set(code int, down bool) {
 	s.code, s.down = code, down
 }
 
-// lose ends the watch, and later ones can be opened again.
-func (s *server) lose() {
+// disconnect ends the current watch. New watches can still be opened.
+func (s *server) disconnect() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	close(s.cut)
 	s.cut = make(chan struct{})
 }
 
-func (s *server) tell(t *testing.T, kind string, z v1alpha1.DNSZone) {
+func (s *server) sendEvent(t *testing.T, kind string, z v1alpha1.DNSZone) {
 	t.Helper()
 	z.ResourceVersion = "8"
 	line, err := json.Marshal(map[string]any{"type": kind, "object": z})
@@ -114,8 +114,8 @@ func zone(name string) v1alpha1.DNSZone {
 	}
 }
 
-// follows runs a Source on the server, inside a bubble.
-func follows(t *testing.T, s *server) *follow.Source {
+// startSource runs a Source until the test ends. It must be called in a synctest bubble.
+func startSource(t *testing.T, s *server) *follow.Source {
 	t.Helper()
 	source, err := follow.New(&rest.Config{Host: "http://server", Transport: s}, slog.New(slog.DiscardHandler))
 	if err != nil {
@@ -128,12 +128,12 @@ func follows(t *testing.T, s *server) *follow.Source {
 	return source
 }
 
-// TestObjects holds what is kept against the types of the objects' own program.
+// TestObjects checks that the Source decodes DNSZones that were encoded with the types of the zonecontroller.
 func TestObjects(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		one := zone("one")
 		s := newServer(one)
-		source := follows(t, s)
+		source := startSource(t, s)
 		if _, err := source.Objects(); err == nil || !strings.Contains(err.Error(), "not been read yet") {
 			t.Errorf("before anything was read: %v", err)
 		}
@@ -141,7 +141,7 @@ func TestObjects(t *testing.T) {
 			Namespace: "dns", Name: "one", Labels: map[string]string{"team": "shop"},
 			Created: time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC), Zone: "one.test",
 		}
-		is := func(label string, want ...zonesource.Object) {
+		expect := func(label string, want ...zonesource.Object) {
 			t.Helper()
 			synctest.Wait()
 			got, err := source.Objects()
@@ -152,48 +152,48 @@ func TestObjects(t *testing.T) {
 				t.Errorf("%s: %s", label, diff)
 			}
 		}
-		is("listed", want)
+		expect("listed", want)
 
 		one.Status.Conditions = []metav1.Condition{
 			{Type: "Accepted", Status: "True"},
 			{Type: "Ready", Status: "False", Message: "1 of 2 servers serve it"},
 		}
-		s.tell(t, "MODIFIED", one)
+		s.sendEvent(t, "MODIFIED", one)
 		want.Message = "1 of 2 servers serve it"
-		is("not ready", want)
+		expect("not ready", want)
 
 		one.Status.Conditions[1] = metav1.Condition{Type: "Ready", Status: "True", Message: "2 of 2"}
-		s.tell(t, "MODIFIED", one)
+		s.sendEvent(t, "MODIFIED", one)
 		want.Ready, want.Message = true, "2 of 2"
-		is("ready", want)
+		expect("ready", want)
 
 		one.DeletionTimestamp = &metav1.Time{Time: time.Now()}
-		s.tell(t, "MODIFIED", one)
+		s.sendEvent(t, "MODIFIED", one)
 		want.Leaving = true
-		is("being deleted", want)
+		expect("being deleted", want)
 
-		s.tell(t, "DELETED", one)
-		is("gone")
+		s.sendEvent(t, "DELETED", one)
+		expect("gone")
 	})
 }
 
-func TestWhyNothingIsKnown(t *testing.T) {
+func TestObjectsExplainsWhyZonesAreUnknown(t *testing.T) {
 	for label, row := range map[string]struct {
 		code int
 		down bool
 		want string
 	}{
-		"no definition": {http.StatusNotFound, false, "the API server has no CRD of DNSZones; install it with kubectl"},
-		"no right":      {http.StatusForbidden, false, "status 403 (needed: get, list and watch of dnszones.dns.spokedns.io)"},
-		"no login":      {http.StatusUnauthorized, false, "status 401 (needed"},
-		"broken":        {http.StatusInternalServerError, false, "cannot be read: status 500"},
-		"no answer":     {0, true, "connection refused"},
+		"no CRD":       {http.StatusNotFound, false, "the API server has no CRD of DNSZones; install it with kubectl"},
+		"forbidden":    {http.StatusForbidden, false, "status 403 (needed: get, list and watch of dnszones.dns.spokedns.io)"},
+		"unauthorized": {http.StatusUnauthorized, false, "status 401 (needed"},
+		"broken":       {http.StatusInternalServerError, false, "cannot be read: status 500"},
+		"no answer":    {0, true, "connection refused"},
 	} {
 		t.Run(label, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				s := newServer(zone("one"))
 				s.set(row.code, row.down)
-				source := follows(t, s)
+				source := startSource(t, s)
 				unknown := func(when string) {
 					t.Helper()
 					if _, err := source.Objects(); err == nil || !strings.Contains(err.Error(), row.want) {
@@ -210,18 +210,18 @@ func TestWhyNothingIsKnown(t *testing.T) {
 				unknown("at first")
 				s.set(0, false)
 				time.Sleep(2 * listwatch.LastRetry)
-				known("healed")
+				known("recovered")
 				s.set(row.code, row.down)
-				s.lose()
+				s.disconnect()
 				if row.down || row.code >= 500 {
 					time.Sleep(listwatch.Patience / 2)
-					known("a while after it was lost")
+					known("shortly after the connection was lost")
 				}
 				time.Sleep(listwatch.Patience + 2*listwatch.LastRetry)
 				unknown("lost")
 				s.set(0, false)
 				time.Sleep(2 * listwatch.LastRetry)
-				known("healed again")
+				known("recovered again")
 			})
 		})
 	}
