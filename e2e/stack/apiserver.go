@@ -44,9 +44,7 @@ type APIServer struct {
 // APIServer starts etcd and kube-apiserver and waits until it is ready to serve. The environment variable KUBE_APISERVER selects another
 // tool than "kube-apiserver".
 func (s *Stack) APIServer(ctx context.Context, cfg APIServerConfig) (*APIServer, error) {
-	if cfg.Name == "" {
-		cfg.Name = "kube-apiserver"
-	}
+	cfg.Name = cmp.Or(cfg.Name, "kube-apiserver")
 	a := &APIServer{dir: filepath.Join(s.Dir, cfg.Name)}
 	if err := os.MkdirAll(a.dir, 0o700); err != nil {
 		return nil, err
@@ -90,6 +88,17 @@ func (s *Stack) APIServer(ctx context.Context, cfg APIServerConfig) (*APIServer,
 	return a, err
 }
 
+// Restart starts the API server again, at the same address and with its existing data. The server must have exited.
+func (a *APIServer) Restart(ctx context.Context, s *Stack) error {
+	cmd := exec.Command(a.cmd.Path, a.cmd.Args[1:]...)
+	cmd.Dir = a.dir
+	part, err := s.Start(ctx, a.Name, a.ready(), cmd)
+	if err == nil {
+		a.Part = part
+	}
+	return err
+}
+
 // writeServerCredentials creates the server's certificate and the key that signs service account tokens,
 // and returns the flags naming them.
 func (a *APIServer) writeServerCredentials() ([]string, error) {
@@ -105,18 +114,13 @@ func (a *APIServer) writeServerCredentials() ([]string, error) {
 		"ca.crt": a.ca.PEM, "tls.crt": serving.Cert, "tls.key": serving.Key,
 		"sa.key": private, "sa.pub": public,
 	}
-	for name, content := range files {
-		if err := os.WriteFile(filepath.Join(a.dir, name), content, 0o600); err != nil {
-			return nil, err
-		}
-	}
 	path := func(name string) string { return filepath.Join(a.dir, name) }
 	return []string{
 		"--client-ca-file=" + path("ca.crt"),
 		"--tls-cert-file=" + path("tls.crt"), "--tls-private-key-file=" + path("tls.key"),
 		"--service-account-issuer=https://kubernetes.default.svc",
 		"--service-account-signing-key-file=" + path("sa.key"), "--service-account-key-file=" + path("sa.pub"),
-	}, nil
+	}, writeFiles(a.dir, files)
 }
 
 // ready requests /readyz, which also waits for the bootstrap roles of RBAC.

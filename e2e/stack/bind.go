@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 )
 
@@ -71,10 +72,7 @@ func (s *Stack) BIND(ctx context.Context, cfg BINDConfig) (*BIND, error) {
 // It raises BIND's limit of 20 SOA queries per second, because each new zone needs one.
 func (b *BIND) Configure(cfg BINDConfig) error {
 	var conf strings.Builder
-	keys := append([]TSIGKey{b.Key}, cfg.Keys...)
-	if b.ControlKey.Name != b.Key.Name {
-		keys = append(keys, b.ControlKey)
-	}
+	keys := slices.Concat([]TSIGKey{b.Key}, cfg.Keys, []TSIGKey{b.ControlKey})
 	seen := map[string]bool{}
 	for _, k := range keys {
 		if !seen[k.Name] {

@@ -19,8 +19,8 @@ func Program(ctx context.Context, name string) (string, error) {
 	return build(ctx, name, filepath.Join(Root(), "bin", "test", "spokedns-"+name), nil)
 }
 
-// build builds a program at path. The optional function with can change the command, for example to use another compiler.
-func build(ctx context.Context, name, path string, with func(*exec.Cmd) (done func(), err error)) (string, error) {
+// build builds a program at path. The optional function adjust can change the command, for example to use another compiler.
+func build(ctx context.Context, name, path string, adjust func(*exec.Cmd) (done func(), err error)) (string, error) {
 	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil { //nolint:gosec // programs are run by others, too
 		return "", err
 	}
@@ -38,8 +38,8 @@ func build(ctx context.Context, name, path string, with func(*exec.Cmd) (done fu
 	}
 	cmd := exec.CommandContext(ctx, "go", "build", "-ldflags=-s -w", "-o", path, "./"+name)
 	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
-	if with != nil {
-		done, err := with(cmd)
+	if adjust != nil {
+		done, err := adjust(cmd)
 		if done != nil {
 			defer done()
 		}
@@ -68,8 +68,8 @@ func upToDate(program, checkout string) bool {
 		if d.IsDir() && slices.Contains([]string{".git", ".tools", "bin", "dist", "docs", "e2e"}, d.Name()) {
 			return fs.SkipDir
 		}
-		at, err := d.Info()
-		if err == nil && at.ModTime().After(built.ModTime()) {
+		info, err := d.Info()
+		if err == nil && info.ModTime().After(built.ModTime()) {
 			err = errors.New("changed since")
 		}
 		return err

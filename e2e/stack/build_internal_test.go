@@ -20,28 +20,28 @@ func TestProgramIsRebuiltIfMissingOrOutdated(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	at := func(path string, retryTimer time.Duration) {
+	setModTime := func(path string, offset time.Duration) {
 		t.Helper()
-		if err := os.Chtimes(path, built.Add(retryTimer), built.Add(retryTimer)); err != nil {
+		if err := os.Chtimes(path, built.Add(offset), built.Add(offset)); err != nil {
 			t.Fatal(err)
 		}
 	}
-	old := func() {
+	resetTimes := func() {
 		for _, path := range []string{checkout, filepath.Dir(source), source} {
-			at(path, -time.Minute)
+			setModTime(path, -time.Minute)
 		}
-		at(program, 0)
+		setModTime(program, 0)
 	}
-	if old(); !upToDate(program, checkout) {
+	if resetTimes(); !upToDate(program, checkout) {
 		t.Error("the program is considered outdated, although only a test changed")
 	}
 	for _, path := range []string{source, filepath.Dir(source)} {
-		old()
-		if at(path, time.Second); upToDate(program, checkout) {
+		resetTimes()
+		if setModTime(path, time.Second); upToDate(program, checkout) {
 			t.Errorf("the program is considered up to date, although %s changed", path)
 		}
 	}
-	if old(); upToDate(program+"-other", checkout) {
+	if resetTimes(); upToDate(program+"-other", checkout) {
 		t.Error("a missing program is considered up to date")
 	}
 }

@@ -70,7 +70,7 @@ func follow(file string) {
 // of Go, because files of a toolchain cannot be overlaid.
 func ProgramWithClock(ctx context.Context, name string) (string, error) {
 	return build(ctx, name, filepath.Join(Root(), "bin", "test", "spokedns-"+name+"-clock"), func(cmd *exec.Cmd) (done func(), err error) {
-		own, err := exec.CommandContext(ctx, "go", "env", "GOROOT").Output()
+		original, err := exec.CommandContext(ctx, "go", "env", "GOROOT").Output()
 		if err != nil {
 			return nil, err
 		}
@@ -81,26 +81,26 @@ func ProgramWithClock(ctx context.Context, name string) (string, error) {
 		cmd.Path, cmd.Env = filepath.Join(goroot, "bin", "go"), append(cmd.Env, "GOROOT="+goroot, "GOTOOLCHAIN=local")
 		// Every package is compiled again, which takes much longer with optimizations.
 		cmd.Args, cmd.Env = slices.Insert(cmd.Args, 2, "-gcflags=all=-N -l -dwarf=false"), append(cmd.Env, "GOGC=400")
-		return func() { _ = os.RemoveAll(goroot) }, copyGo(strings.TrimSpace(string(own)), goroot)
+		return func() { _ = os.RemoveAll(goroot) }, copyGo(strings.TrimSpace(string(original)), goroot)
 	})
 }
 
 // copyGo copies the toolchain and adds wrongClock to its package time.
-func copyGo(own, to string) error {
-	source, err := os.ReadFile(filepath.Join(own, "src", "time", "time.go"))
+func copyGo(original, to string) error {
+	source, err := os.ReadFile(filepath.Join(original, "src", "time", "time.go"))
 	if err != nil {
 		return err
 	}
 	const reads = "sec, nsec, mono := runtimeNow()\n"
 	if bytes.Count(source, []byte(reads)) != 1 {
-		return errors.New("package time reads the clock in another way than this test knows")
+		return errors.New("cannot patch package time: this version of Go reads the clock differently")
 	}
 	for _, part := range []string{"bin", "pkg", "src"} {
-		if err := os.CopyFS(filepath.Join(to, part), os.DirFS(filepath.Join(own, part))); err != nil {
+		if err := os.CopyFS(filepath.Join(to, part), os.DirFS(filepath.Join(original, part))); err != nil {
 			return fmt.Errorf("copy Go: %w", err)
 		}
 	}
-	version, err := os.ReadFile(filepath.Join(own, "VERSION"))
+	version, err := os.ReadFile(filepath.Join(original, "VERSION"))
 	if err != nil {
 		return err
 	}
@@ -114,4 +114,45 @@ func copyGo(own, to string) error {
 		}
 	}
 	return nil
+}
+
+// clock returns the environment of a C program whose clock is ahead of the machine's. It compiles replacements for the time functions of
+// the C library, which LD_PRELOAD loads.
+func (s *Stack) clock(ctx context.Context, ahead time.Duration) ([]string, error) {
+	if ahead == 0 {
+		return nil, nil
+	}
+	const code = `#define _GNU_SOURCE
+#include <sys/syscall.h>
+#include <sys/time.h>
+#include <time.h>
+#include <unistd.h>
+int clock_gettime(clockid_t id, struct timespec *t) {
+	int failed = syscall(SYS_clock_gettime, id, t);
+	if (!failed && (id == CLOCK_REALTIME || id == CLOCK_REALTIME_COARSE)) t->tv_sec += %d;
+	return failed;
+}
+time_t time(time_t *out) {
+	struct timespec t;
+	clock_gettime(CLOCK_REALTIME, &t);
+	return out ? *out = t.tv_sec : t.tv_sec;
+}
+int gettimeofday(struct timeval *out, void *zone) {
+	struct timespec t;
+	clock_gettime(CLOCK_REALTIME, &t);
+	out->tv_sec = t.tv_sec;
+	out->tv_usec = t.tv_nsec / 1000;
+	return 0;
+}
+`
+	compiler, err := System("gcc", "gcc")
+	if err != nil {
+		return nil, err
+	}
+	path := filepath.Join(s.Dir, fmt.Sprintf("clock%+d", int(ahead.Seconds())))
+	source, library := path+".c", path+".so"
+	if err := os.WriteFile(source, fmt.Appendf(nil, code, int(ahead.Seconds())), 0o600); err != nil {
+		return nil, err
+	}
+	return []string{"LD_PRELOAD=" + library}, run(exec.CommandContext(ctx, compiler, "-shared", "-fPIC", "-O2", "-o", library, source))
 }

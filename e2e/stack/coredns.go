@@ -38,9 +38,7 @@ func (s *Stack) CoreDNS(ctx context.Context, cfg CoreDNSConfig) (*CoreDNS, error
 	if len(cfg.Zones) == 0 || (cfg.Etcd == nil) == (cfg.Files == "") {
 		return nil, errors.New("coredns: want at least one zone, and an etcd or files")
 	}
-	if cfg.Name == "" {
-		cfg.Name = "coredns"
-	}
+	cfg.Name = cmp.Or(cfg.Name, "coredns")
 	port, err := FreePort()
 	if err != nil {
 		return nil, err
@@ -73,7 +71,7 @@ func (s *Stack) RunCoreDNS(ctx context.Context, tool, name, text string, ready f
 	return s.Start(ctx, name, ready, cmd)
 }
 
-// corefile is the server block: one port, every zone, the plugin that has the records.
+// corefile returns a server block that serves all zones on one port.
 func (cfg CoreDNSConfig) corefile(port int) string {
 	var names []string
 	for _, zone := range cfg.Zones {

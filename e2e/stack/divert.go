@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"log/slog"
+	"maps"
 	"net"
 	"net/http"
 	"os"
@@ -42,11 +43,7 @@ func NewDivert(dir string, hosts map[string]http.Handler) (*Divert, error) {
 	if err := os.WriteFile(d.CAFile, ca.PEM, 0o600); err != nil {
 		return nil, err
 	}
-	var names []string
-	for host := range hosts {
-		names = append(names, host)
-	}
-	pair, err := ca.Issue(pki.Subject{Name: "diverted", Hosts: names})
+	pair, err := ca.Issue(pki.Subject{Name: "diverted", Hosts: slices.Collect(maps.Keys(hosts))})
 	if err != nil {
 		return nil, err
 	}

@@ -1,6 +1,7 @@
 package stack
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -15,11 +16,9 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"
-
-	"github.com/spokedns/spokedns/internal/pki"
 )
 
-// EtcdConfig describes an etcd server. The zero value is one with plain HTTP, without users, that syncs
+// EtcdConfig describes an etcd server. The zero value uses plain HTTP, has no users, and syncs
 // to disk as a production server does.
 type EtcdConfig struct {
 	Name         string // of the process, "etcd" when empty
@@ -45,9 +44,7 @@ type Etcd struct {
 
 // Etcd starts an etcd server and waits until it answers linearizable reads.
 func (s *Stack) Etcd(ctx context.Context, cfg EtcdConfig) (*Etcd, error) {
-	if cfg.Name == "" {
-		cfg.Name = "etcd"
-	}
+	cfg.Name = cmp.Or(cfg.Name, "etcd")
 	clientPort, peerPort, err := FreePorts()
 	if err != nil {
 		return nil, err
@@ -79,9 +76,12 @@ func (s *Stack) Etcd(ctx context.Context, cfg EtcdConfig) (*Etcd, error) {
 		e.args = append(e.args, "--quota-backend-bytes", fmt.Sprint(cfg.QuotaBytes))
 	}
 	if cfg.TLS {
-		if err := e.issueCertificates(dir); err != nil {
+		// The server and its clients use the same certificate.
+		if err := writeCertificates(dir, "etcd", "127.0.0.1", "localhost", "etcd.internal"); err != nil {
 			return nil, err
 		}
+		e.CAFile, e.CertFile, e.KeyFile = filepath.Join(dir, "ca.crt"), filepath.Join(dir, "tls.crt"), filepath.Join(dir, "tls.key")
+		e.args = append(e.args, "--cert-file", e.CertFile, "--key-file", e.KeyFile, "--trusted-ca-file", e.CAFile, "--client-cert-auth")
 	}
 	if err := e.Restart(ctx); err != nil {
 		return nil, err
@@ -177,24 +177,4 @@ func (e *Etcd) answers(ctx context.Context) error {
 	defer cancel()
 	_, err = client.Get(ctx, "health")
 	return err
-}
-
-// issueCertificates creates an authority and one certificate, for the server and its clients alike.
-func (e *Etcd) issueCertificates(dir string) error {
-	ca, err := pki.New("etcd authority", pki.PerTest)
-	if err != nil {
-		return err
-	}
-	pair, err := ca.Issue(pki.Subject{Name: "etcd", Hosts: []string{"127.0.0.1", "localhost", "etcd.internal"}})
-	if err != nil {
-		return err
-	}
-	e.CAFile, e.CertFile, e.KeyFile = filepath.Join(dir, "ca.crt"), filepath.Join(dir, "tls.crt"), filepath.Join(dir, "tls.key")
-	for path, content := range map[string][]byte{e.CAFile: ca.PEM, e.CertFile: pair.Cert, e.KeyFile: pair.Key} {
-		if err := os.WriteFile(path, content, 0o600); err != nil {
-			return err
-		}
-	}
-	e.args = append(e.args, "--cert-file", e.CertFile, "--key-file", e.KeyFile, "--trusted-ca-file", e.CAFile, "--client-cert-auth")
-	return nil
 }

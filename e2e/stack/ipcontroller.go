@@ -23,7 +23,7 @@ type IPControllerConfig struct {
 	Unready    bool     // return as soon as it listens, for tests in which it cannot become ready
 }
 
-// IPController is one replica of our ipcontroller, running. Kill ends it as a crash would, Stop as a rollout.
+// IPController is a running replica of the ipcontroller. Kill simulates a crash, and Stop a rollout.
 type IPController struct {
 	*Part
 	URL string // of the page, /raw, /metrics, /healthz and /readyz

@@ -47,7 +47,7 @@ func DocumentedRole(page, name string) (*rbacv1.Role, error) {
 }
 
 // Account creates a service account of the Role's name in a namespace, with that Role, and returns the path of a
-// kubeconfig file with a token of it. Called again it replaces the Role.
+// kubeconfig file with the account's token. A second call replaces the Role.
 func (a *APIServer) Account(ctx context.Context, namespace string, role *rbacv1.Role) (string, error) {
 	role = role.DeepCopy()
 	role.Namespace = namespace

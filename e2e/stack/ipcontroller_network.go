@@ -25,25 +25,25 @@ type Network struct {
 
 // Network makes a network namespace from which the API server can be reached.
 func (s *Stack) Network(ctx context.Context, api *APIServer) (*Network, error) {
+	server, err := url.Parse(api.Config.Host)
+	if err != nil {
+		return nil, err
+	}
 	space, err := s.namespace(ctx, "network")
 	if err != nil {
 		return nil, err
 	}
 	n := &Network{namespace: space}
-	if err := n.createLinks(api.Config.Host); err != nil {
+	if err := n.createLinks(server.Port()); err != nil {
 		n.holder.Stop()
 		return nil, fmt.Errorf("network namespace: %w", err)
 	}
-	go n.forward(api.Config.Host)
+	go n.forward(server.Host)
 	return n, nil
 }
 
 // createLinks creates both links, and listens for connections to the API server.
-func (n *Network) createLinks(server string) error {
-	u, err := url.Parse(server)
-	if err != nil {
-		return err
-	}
+func (n *Network) createLinks(apiPort string) (err error) {
 	if n.api, err = n.connect("api"); err != nil {
 		return err
 	}
@@ -52,23 +52,19 @@ func (n *Network) createLinks(server string) error {
 		return err
 	}
 	n.Outside, n.Inside = internet.outside, internet.inside
-	n.apiListener, err = net.Listen("tcp", net.JoinHostPort(n.api.outside, u.Port()))
+	n.apiListener, err = net.Listen("tcp", net.JoinHostPort(n.api.outside, apiPort))
 	return err
 }
 
 // forward relays connections from the namespace to the API server, until the namespace is removed.
 func (n *Network) forward(server string) {
-	u, err := url.Parse(server)
-	if err != nil {
-		return
-	}
 	go func() { <-n.holder.Done(); _ = n.apiListener.Close() }()
 	for {
 		client, err := n.apiListener.Accept()
 		if err != nil {
 			return
 		}
-		upstream, err := net.Dial("tcp", u.Host)
+		upstream, err := net.Dial("tcp", server)
 		if err != nil {
 			_ = client.Close()
 			continue

@@ -7,6 +7,7 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 	"time"
 
@@ -18,8 +19,8 @@ import (
 type SiteConfig struct {
 	Family wanip.Family // default IPv4
 	Host   string       // listen address of the providers; default 127.0.0.1, or ::1
-	Kinds  []string     // one per provider: text, json, trace, doh, dot, dns or stun; default: those of the ipcontroller's five
-	Router bool         // and a router, queried each second by NAT-PMP
+	Kinds  []string     // one per provider: text, json, trace, doh, dot, dns or stun; default: as in the ipcontroller
+	Router bool         // adds a router, which is queried every second with NAT-PMP
 }
 
 // Site simulates a site's Internet connection. Its address providers serve real HTTPS, DNS over TLS and STUN, and report the address that
@@ -39,7 +40,7 @@ type Site struct {
 // NewSite starts address providers that report addr, and writes their CA certificate to dir.
 func NewSite(dir string, c SiteConfig, addr netip.Addr) (*Site, error) {
 	host := "127.0.0.1"
-	if c.Family = wanip.Family(cmp.Or(uint8(c.Family), uint8(wanip.IPv4))); c.Family == wanip.IPv6 {
+	if c.Family = cmp.Or(c.Family, wanip.IPv4); c.Family == wanip.IPv6 {
 		host = "::1"
 	}
 	c.Host = cmp.Or(c.Host, host)
@@ -137,12 +138,18 @@ func (s *Site) each(which []int, do func(k int, o *detecttest.Operator)) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for k, o := range s.operators {
-		for i := range max(1, len(which)) {
-			if len(which) == 0 || which[i] == k {
-				do(k, o)
-			}
+		if len(which) == 0 || slices.Contains(which, k) {
+			do(k, o)
 		}
 	}
+}
+
+// inject applies a fault to the providers, and marks them as broken.
+func (s *Site) inject(which []int, fault func(*detecttest.Operator)) {
+	s.each(which, func(k int, o *detecttest.Operator) {
+		s.broken[k] = true
+		fault(o)
+	})
 }
 
 // Heal undoes all faults of the providers; of all providers if none are named.
@@ -155,24 +162,17 @@ func (s *Site) Heal(which ...int) {
 
 // Lie makes providers return this address instead of the site's, until they are healed.
 func (s *Site) Lie(addr netip.Addr, which ...int) {
-	s.each(which, func(k int, o *detecttest.Operator) {
-		s.broken[k] = true
-		o.Say(addr)
-	})
+	s.inject(which, func(o *detecttest.Operator) { o.Say(addr) })
 }
 
 // Slow delays the responses of providers, until they are healed.
 func (s *Site) Slow(d time.Duration, which ...int) {
-	s.each(which, func(k int, o *detecttest.Operator) {
-		s.broken[k] = true
-		o.Delay(d)
-	})
+	s.inject(which, func(o *detecttest.Operator) { o.Delay(d) })
 }
 
 // Down makes providers drop queries and abort HTTP requests, until they are healed.
 func (s *Site) Down(which ...int) {
-	s.each(which, func(k int, o *detecttest.Operator) {
-		s.broken[k] = true
+	s.inject(which, func(o *detecttest.Operator) {
 		o.AnswerHTTP(func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) })
 		o.AnswerPackets(func([]byte) [][]byte { return nil })
 	})
@@ -180,18 +180,12 @@ func (s *Site) Down(which ...int) {
 
 // Answer replaces the HTTPS handler of providers, until they are healed.
 func (s *Site) Answer(h http.HandlerFunc, which ...int) {
-	s.each(which, func(k int, o *detecttest.Operator) {
-		s.broken[k] = true
-		o.AnswerHTTP(h)
-	})
+	s.inject(which, func(o *detecttest.Operator) { o.AnswerHTTP(h) })
 }
 
 // AnswerPackets makes DNS and STUN providers send the result of f instead of their reply, until they are healed.
 func (s *Site) AnswerPackets(f func(reply []byte) [][]byte, which ...int) {
-	s.each(which, func(k int, o *detecttest.Operator) {
-		s.broken[k] = true
-		o.AnswerPackets(f)
-	})
+	s.inject(which, func(o *detecttest.Operator) { o.AnswerPackets(f) })
 }
 
 // Asked returns how many queries each provider has received.

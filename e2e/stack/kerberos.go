@@ -49,15 +49,12 @@ func (s *Stack) Kerberos(ctx context.Context, cfg KerberosConfig) (*Kerberos, er
 	}
 	name := "kdc-" + strings.ToLower(k.Realm)
 	k.dir = filepath.Join(s.Dir, name)
-	if err := os.MkdirAll(k.dir, 0o700); err != nil {
-		return nil, err
-	}
 	k.Conf = filepath.Join(k.dir, "krb5.conf")
 	profile := filepath.Join(k.dir, "kdc.conf")
 	k.env = []string{"KRB5_CONFIG=" + k.Conf, "KRB5_KDC_PROFILE=" + profile, "KRB5RCACHEDIR=" + k.dir}
-	for path, text := range map[string]string{
-		k.Conf: krb5Conf(k.Realm, k.KDC),
-		profile: fmt.Sprintf(`[logging]
+	err = writeFiles(k.dir, map[string]string{
+		"krb5.conf": krb5Conf(k.Realm, k.KDC),
+		"kdc.conf": fmt.Sprintf(`[logging]
 	kdc = STDERR
 [realms]
 	%[1]s = {
@@ -69,10 +66,9 @@ func (s *Stack) Kerberos(ctx context.Context, cfg KerberosConfig) (*Kerberos, er
 		supported_enctypes = aes256-cts:normal aes128-cts:normal
 	}
 `, k.Realm, k.KDC, k.dir, int(cmp.Or(cfg.Lifetime, 24*time.Hour).Seconds())),
-	} {
-		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
-			return nil, err
-		}
+	})
+	if err != nil {
+		return nil, err
 	}
 	if _, err := k.run(ctx, "", "kdb5_util", "krb5-kdc", "create", "-s", "-P", "master"); err != nil {
 		return nil, err

@@ -88,7 +88,7 @@ template:
 	return k, k.Restart(ctx)
 }
 
-// KnotFollower starts a Knot DNS server that follows a catalog zone, which it fetches, with the members, from
+// KnotFollower starts a Knot DNS server that transfers a catalog zone and its member zones from
 // the server at primary.
 func (s *Stack) KnotFollower(ctx context.Context, catalog, primary string) (*Knot, error) {
 	host, port, err := net.SplitHostPort(primary)
@@ -101,18 +101,18 @@ func (s *Stack) KnotFollower(ctx context.Context, catalog, primary string) (*Kno
     address: %[2]s@%[3]s
     key: %[4]s
 acl:
-  - id: told
+  - id: notifier
     address: %[2]s
     action: notify
 template:
   - id: member
     storage: %[1]q
     master: primary
-    acl: told
+    acl: notifier
 zone:
   - domain: %[5]s
     master: primary
-    acl: told
+    acl: notifier
     catalog-role: interpret
     catalog-template: member
 `, filepath.Join(s.Dir, name), host, port, defaultKey().Name, catalog)})

@@ -2,6 +2,7 @@ package stack
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -101,10 +102,7 @@ func (a *APIServer) resource(u *unstructured.Unstructured) (dynamic.ResourceInte
 	if mapping.Scope.Name() == meta.RESTScopeNameRoot {
 		return a.Dynamic.Resource(mapping.Resource), nil
 	}
-	namespace := u.GetNamespace()
-	if namespace == "" {
-		namespace = metav1.NamespaceDefault
-	}
+	namespace := cmp.Or(u.GetNamespace(), metav1.NamespaceDefault)
 	return a.Dynamic.Resource(mapping.Resource).Namespace(namespace), nil
 }
 

@@ -16,10 +16,11 @@ import (
 	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
 
 	"github.com/spokedns/spokedns/internal/pki"
+	"github.com/spokedns/spokedns/ipcontroller/wanip"
 )
 
-// Identity creates a user that may do what the rules allow, in every namespace, and nothing else; it
-// returns the path of its kubeconfig file. Called again with the same name it replaces the rules.
+// Identity creates a user with exactly these cluster-wide permissions, and returns the path of its kubeconfig file. A second call with
+// the same name replaces the permissions.
 func (a *APIServer) Identity(ctx context.Context, name string, rules []rbacv1.PolicyRule) (string, error) {
 	role := &rbacv1.ClusterRole{
 		TypeMeta:   metav1.TypeMeta{APIVersion: rbacv1.SchemeGroupVersion.String(), Kind: "ClusterRole"},
@@ -35,14 +36,19 @@ func (a *APIServer) Identity(ctx context.Context, name string, rules []rbacv1.Po
 	if err := a.Apply(ctx, role, binding); err != nil {
 		return "", fmt.Errorf("identity %s: %w", name, err)
 	}
-	cfg, err := a.clientConfig(a.Config.Host, pki.Subject{Name: name})
+	return a.userKubeconfig(name, name)
+}
+
+// userKubeconfig issues a certificate for the user, writes it to <name>.kubeconfig, and returns that file's path.
+func (a *APIServer) userKubeconfig(name, user string) (string, error) {
+	cfg, err := a.clientConfig(a.Config.Host, pki.Subject{Name: user})
 	if err != nil {
 		return "", err
 	}
 	return a.writeKubeconfig(name, cfg)
 }
 
-// ConfigFor reads a kubeconfig file, as a program given it would.
+// ConfigFor reads a kubeconfig file, and turns off client-side throttling.
 func ConfigFor(kubeconfig string) (*rest.Config, error) {
 	cfg, err := clientcmd.BuildConfigFromFlags("", kubeconfig)
 	if err != nil {
@@ -99,4 +105,55 @@ func WriteKubeconfig(path, name string, cluster clientcmdapi.Cluster, user clien
 		Contexts:       map[string]*clientcmdapi.Context{name: {Cluster: name, AuthInfo: name}},
 		CurrentContext: name,
 	}, path)
+}
+
+// ExternalDNSIdentity creates the user of external-dns, with the permissions from its documentation,
+// and returns the path of its kubeconfig file.
+func (a *APIServer) ExternalDNSIdentity(ctx context.Context) (string, error) {
+	read := []string{"get", "list", "watch"}
+	return a.Identity(ctx, "external-dns", []rbacv1.PolicyRule{
+		{APIGroups: []string{""}, Resources: []string{"services", "pods", "nodes", "namespaces"}, Verbs: read},
+		{APIGroups: []string{"discovery.k8s.io"}, Resources: []string{"endpointslices"}, Verbs: read},
+		{APIGroups: []string{"networking.k8s.io"}, Resources: []string{"ingresses"}, Verbs: read},
+		{APIGroups: []string{"gateway.networking.k8s.io"}, Resources: []string{"*"}, Verbs: read},
+		{APIGroups: []string{"externaldns.k8s.io"}, Resources: []string{"dnsendpoints"}, Verbs: read},
+		{APIGroups: []string{"externaldns.k8s.io"}, Resources: []string{"dnsendpoints/status"}, Verbs: []string{"*"}},
+		ReadTraefik(),
+	})
+}
+
+// ReadTraefik returns the permission to read Traefik's routers.
+func ReadTraefik() rbacv1.PolicyRule {
+	return rbacv1.PolicyRule{
+		APIGroups: []string{"traefik.io"}, Resources: []string{"ingressroutes", "ingressroutetcps", "ingressrouteudps"},
+		Verbs: []string{"get", "list", "watch"},
+	}
+}
+
+// ReadZones returns the permission that a webhook with zonesFrom needs.
+func ReadZones() rbacv1.PolicyRule {
+	return rbacv1.PolicyRule{APIGroups: []string{"dns.spokedns.io"}, Resources: []string{"dnszones"}, Verbs: []string{"get", "list", "watch"}}
+}
+
+// ReadWANAddress returns the permission that a webhook with a wanIP target needs.
+func ReadWANAddress() rbacv1.PolicyRule {
+	return rbacv1.PolicyRule{
+		APIGroups: []string{""}, Resources: []string{"configmaps"}, ResourceNames: []string{wanip.DefaultName},
+		Verbs: []string{"get", "list", "watch"},
+	}
+}
+
+// WebhookIdentity creates the user of our webhook, which may read the objects that can request a name, and has the
+// given permissions in addition. It returns the path of its kubeconfig file.
+func (a *APIServer) WebhookIdentity(ctx context.Context, extra ...rbacv1.PolicyRule) (string, error) {
+	read := []string{"get", "list", "watch"}
+	return a.Identity(ctx, "spokedns-webhook", append([]rbacv1.PolicyRule{
+		{APIGroups: []string{""}, Resources: []string{"services", "namespaces"}, Verbs: read},
+		{APIGroups: []string{""}, Resources: []string{"events"}, Verbs: []string{"create"}},
+		{APIGroups: []string{"networking.k8s.io"}, Resources: []string{"ingresses", "ingressclasses"}, Verbs: read},
+		{APIGroups: []string{"gateway.networking.k8s.io"}, Verbs: read, Resources: []string{
+			"gateways", "listenersets", "httproutes", "grpcroutes", "tlsroutes", "tcproutes", "udproutes",
+		}},
+		{APIGroups: []string{"externaldns.k8s.io"}, Resources: []string{"dnsendpoints"}, Verbs: read},
+	}, extra...))
 }

@@ -7,8 +7,6 @@ import (
 	"os"
 	"path/filepath"
 	"time"
-
-	"github.com/spokedns/spokedns/internal/pki"
 )
 
 // NamedConfig describes a BIND server. Zones are primary and empty at first; every key may transfer and
@@ -102,22 +100,9 @@ func (n *Named) listenTLS(dir string, c *BINDConfig) error {
 	if err != nil {
 		return err
 	}
-	ca, err := pki.New("dns authority", pki.PerTest)
-	if err != nil {
-		return err
-	}
-	pair, err := ca.Issue(pki.Subject{Name: "dns", Hosts: []string{c.Host, "dns.internal"}})
-	if err != nil {
-		return err
-	}
 	n.TLSAddr, n.CAFile = fmt.Sprintf("%s:%d", c.Host, port), filepath.Join(dir, "ca.crt")
 	cert, key := filepath.Join(dir, "tls.crt"), filepath.Join(dir, "tls.key")
-	for path, content := range map[string][]byte{n.CAFile: ca.PEM, cert: pair.Cert, key: pair.Key} {
-		if err := os.WriteFile(path, content, 0o600); err != nil {
-			return err
-		}
-	}
 	c.Options += fmt.Sprintf(" listen-on port %d tls ours { %s; };", port, c.Host)
 	c.Statements += fmt.Sprintf("tls ours { cert-file %q; key-file %q; };\n", cert, key)
-	return nil
+	return writeCertificates(dir, "dns", c.Host, "dns.internal")
 }

@@ -60,7 +60,7 @@ func (s *Stack) namespace(ctx context.Context, name string) (*namespace, error) 
 	}
 	if err != nil {
 		n.holder.Stop()
-		return nil, fmt.Errorf("network namespace (this takes root): %w", err)
+		return nil, fmt.Errorf("network namespace (needs root): %w", err)
 	}
 	return n, nil
 }

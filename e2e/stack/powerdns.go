@@ -1,7 +1,6 @@
 package stack
 
 import (
-	"bytes"
 	"context"
 	"fmt"
 	"net"
@@ -107,10 +106,8 @@ func createDatabase(ctx context.Context, p *Server, zones []string) error {
 	b.WriteString("COMMIT;\n")
 	cmd := exec.CommandContext(ctx, sqlite, filepath.Join(p.Dir, "pdns.sqlite3"))
 	cmd.Stdin = strings.NewReader(b.String())
-	var out bytes.Buffer
-	cmd.Stdout, cmd.Stderr = &out, &out
-	if err := cmd.Run(); err != nil {
-		return fmt.Errorf("create the database of PowerDNS: %w: %s", err, out.String())
+	if out, err := cmd.CombinedOutput(); err != nil {
+		return fmt.Errorf("create the database of PowerDNS: %w: %s", err, out)
 	}
 	return nil
 }

@@ -19,7 +19,7 @@ import (
 func Query(ctx context.Context, addr, name, typ string) ([]string, error) {
 	in, err := exchange(ctx, addr, name, typ)
 	if err != nil {
-		return nil, fmt.Errorf("ask %s for %s %s: %w", addr, name, typ, err)
+		return nil, fmt.Errorf("query %s for %s %s: %w", addr, name, typ, err)
 	}
 	var values []string
 	for _, rr := range records(in, name, typ) {
@@ -27,7 +27,7 @@ func Query(ctx context.Context, addr, name, typ string) ([]string, error) {
 	}
 	set, err := backend.Canonical(backend.RRset{Key: backend.Key{Name: name, Type: typ}, Values: values})
 	if err != nil {
-		return nil, fmt.Errorf("ask %s for %s %s: %w", addr, name, typ, err)
+		return nil, fmt.Errorf("query %s for %s %s: %w", addr, name, typ, err)
 	}
 	return set.Values, nil
 }
@@ -36,12 +36,12 @@ func Query(ctx context.Context, addr, name, typ string) ([]string, error) {
 func QueryTTL(ctx context.Context, addr, name, typ string) (time.Duration, error) {
 	in, err := exchange(ctx, addr, name, typ)
 	if err != nil {
-		return 0, fmt.Errorf("ask %s for %s %s: %w", addr, name, typ, err)
+		return 0, fmt.Errorf("query %s for %s %s: %w", addr, name, typ, err)
 	}
 	for _, rr := range records(in, name, typ) {
 		return time.Duration(rr.Header().Ttl) * time.Second, nil
 	}
-	return 0, fmt.Errorf("ask %s for %s %s: no records", addr, name, typ)
+	return 0, fmt.Errorf("query %s for %s %s: no records", addr, name, typ)
 }
 
 // Eventually calls check again and again until it returns nil. After the given time, or when ctx ends, it
@@ -62,7 +62,7 @@ func Await(ctx context.Context, within time.Duration, ended <-chan struct{}, che
 		}
 		select {
 		case <-ended:
-			return fmt.Errorf("it ended: %w", err)
+			return fmt.Errorf("the process exited: %w", err)
 		case <-ctx.Done():
 			return fmt.Errorf("not within %s: %w", within, err)
 		case <-retryTimer(began):
@@ -77,7 +77,7 @@ func retryTimer(began time.Time) <-chan time.Time {
 }
 
 // EventuallyAnswers waits until the server at addr answers name and type with exactly the values, which
-// are in canonical text; none means that there are no such records.
+// must be in canonical form. Without values, it waits until there are no such records.
 func EventuallyAnswers(ctx context.Context, addr, name, typ string, values ...string) error {
 	want := slices.Sorted(slices.Values(values))
 	return Eventually(ctx, Patience, func(ctx context.Context) error {

@@ -58,10 +58,8 @@ func (s *Stack) Samba(ctx context.Context, zones []string) (*Samba, error) {
 		"named.conf": d.namedConf(dir, module),
 		"krb5.conf":  krb5Conf(d.Realm, d.KDC),
 	}
-	for name, text := range configs {
-		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
-			return nil, err
-		}
+	if err := writeFiles(dir, configs); err != nil {
+		return nil, err
 	}
 	env := append(os.Environ(), "SMB_CONF_PATH="+filepath.Join(dir, "smb.conf"), "KRB5_CONFIG="+d.Conf, "KRB5RCACHEDIR="+dir)
 	inside := func(path string, args ...string) *exec.Cmd {

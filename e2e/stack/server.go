@@ -8,6 +8,8 @@ import (
 	"os"
 	"path/filepath"
 	"time"
+
+	"github.com/spokedns/spokedns/internal/pki"
 )
 
 // TSIGKey is a key a DNS server knows (RFC 8945).
@@ -67,6 +69,32 @@ func writeEmpty(dir string, zones []string) error {
 		}
 	}
 	return nil
+}
+
+// writeFiles creates dir if it is missing, and writes the files into it.
+func writeFiles[T string | []byte](dir string, files map[string]T) error {
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return err
+	}
+	for name, content := range files {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(content), 0o600); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// writeCertificates creates a CA and a certificate for the hosts, and writes ca.crt, tls.crt and tls.key to dir.
+func writeCertificates(dir, name string, hosts ...string) error {
+	ca, err := pki.New(name+" authority", pki.PerTest)
+	if err != nil {
+		return err
+	}
+	pair, err := ca.Issue(pki.Subject{Name: name, Hosts: hosts})
+	if err != nil {
+		return err
+	}
+	return writeFiles(dir, map[string][]byte{"ca.crt": ca.PEM, "tls.crt": pair.Cert, "tls.key": pair.Key})
 }
 
 // servesAll returns a readiness check that queries the first and the last zone.

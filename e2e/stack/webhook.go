@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 
 	rbacv1 "k8s.io/api/rbac/v1"
 )
@@ -15,7 +16,7 @@ import (
 // WebhookConfig describes how a webhook runs.
 type WebhookConfig struct {
 	Name        string              // of the process, its log and its configuration file; default "webhook"
-	Program     string              // path of another program than the one of this checkout
+	Program     string              // path of the program; default: built from this checkout
 	ConfigYAML  string              // its configuration file; empty runs it without one
 	Cluster     *APIServer          // the cluster whose objects it reads, with the permissions of the chart
 	Permissions []rbacv1.PolicyRule // more permissions in Cluster
@@ -23,7 +24,7 @@ type WebhookConfig struct {
 	Args, Env   []string            // added to the defaults
 	Patient     bool                // keep the default --max-wait; otherwise a second, so that tests see many synchronizations
 	Unready     bool                // return as soon as it listens, for tests in which it cannot become ready
-	APIPort     int                 // 0 chooses a free port; a restarted webhook takes its predecessor's
+	APIPort     int                 // 0 chooses a free port; a restarted webhook must reuse its previous port
 }
 
 // Webhook is a running spokedns webhook.
@@ -33,7 +34,7 @@ type Webhook struct {
 	ConfigFile string // rewriting it reloads the configuration
 	APIPort    int
 	API        string // URL of the external-dns protocol
-	Labelled   string // URL of the same with owners as labels, which the chart gives external-dns
+	Labelled   string // like API, but with owners as labels; the chart uses this URL
 	Status     string // URL of metrics, health and readiness
 }
 
@@ -50,12 +51,11 @@ func (s *Stack) Webhook(ctx context.Context, c WebhookConfig) (*Webhook, error) 
 			return nil, err
 		}
 	}
-	w := &Webhook{Program: c.Program, APIPort: c.APIPort}
 	apiPort, statusPort, err := FreePorts()
 	if err != nil {
 		return nil, err
 	}
-	w.APIPort = cmp.Or(w.APIPort, apiPort)
+	w := &Webhook{Program: c.Program, APIPort: cmp.Or(c.APIPort, apiPort)}
 	api, status := fmt.Sprintf("127.0.0.1:%d", w.APIPort), fmt.Sprintf("127.0.0.1:%d", statusPort)
 	w.API, w.Labelled, w.Status = "http://"+api, "http://"+api+"/labels", "http://"+status
 
@@ -64,10 +64,7 @@ func (s *Stack) Webhook(ctx context.Context, c WebhookConfig) (*Webhook, error) 
 	if c.ConfigYAML != "" {
 		dir := filepath.Join(s.Dir, name) // a separate directory, because the webhook watches all of it
 		w.ConfigFile = filepath.Join(dir, "config.yaml")
-		if err := os.MkdirAll(dir, 0o700); err != nil {
-			return nil, err
-		}
-		if err := os.WriteFile(w.ConfigFile, []byte(c.ConfigYAML), 0o600); err != nil {
+		if err := writeFiles(dir, map[string]string{"config.yaml": c.ConfigYAML}); err != nil {
 			return nil, err
 		}
 		args = append(args, "--config="+w.ConfigFile)
@@ -99,4 +96,19 @@ func (w *Webhook) Metrics(ctx context.Context) (Metrics, error) {
 // Ready returns nil if the webhook is ready, and otherwise an error with its response.
 func (w *Webhook) Ready(ctx context.Context) error {
 	return AnswersOK(http.DefaultClient, w.Status+"/readyz")(ctx)
+}
+
+// RFC2136Backend returns the backend of a view in the webhook's configuration, as one line of YAML.
+func RFC2136Backend(key TSIGKey, servers ...string) string {
+	var quoted []string
+	for _, server := range servers {
+		quoted = append(quoted, fmt.Sprintf("%q", server))
+	}
+	return fmt.Sprintf("rfc2136: {servers: [%s], tsig: {name: %s, algorithm: %s, secret: %q}}",
+		strings.Join(quoted, ", "), key.Name, key.Algorithm, key.Secret)
+}
+
+// EtcdBackend is like RFC2136Backend, for an etcd without TLS and users. It uses the default prefix of CoreDNSConfig.
+func EtcdBackend(e *Etcd) string {
+	return fmt.Sprintf("etcd: {endpoints: [%q], prefix: /skydns}", e.Endpoint)
 }

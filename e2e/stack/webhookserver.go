@@ -1,6 +1,7 @@
 package stack
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net"
@@ -10,6 +11,8 @@ import (
 	"path/filepath"
 	"syscall"
 	"time"
+
+	"github.com/spokedns/spokedns/internal/sleep"
 )
 
 // WebhookServerURL is where external-dns serves the webhook protocol; it has no setting for it.
@@ -39,11 +42,7 @@ func RFC2136Provider(n *Server, zones ...string) []string {
 // WebhookServer starts the real external-dns as a webhook server and waits until it responds at WebhookServerURL. The port is fixed, so the
 // process holds a lock until it exits, and other tests on the machine wait for that lock.
 func (s *Stack) WebhookServer(ctx context.Context, c WebhookServerConfig) (*Part, error) {
-	version := c.Version
-	if version == "" {
-		version = "v0.24"
-	}
-	program, err := Tool("external-dns-" + version)
+	program, err := Tool("external-dns-" + cmp.Or(c.Version, "v0.24"))
 	if err != nil {
 		return nil, err
 	}
@@ -54,7 +53,7 @@ func (s *Stack) WebhookServer(ctx context.Context, c WebhookServerConfig) (*Part
 	defer lock.Close() // the child process inherits the lock
 	l, err := net.Listen("tcp", webhookServerAddress)
 	if err != nil {
-		return nil, fmt.Errorf("external-dns --webhook-server has to listen on %s, which another program does: %w", webhookServerAddress, err)
+		return nil, fmt.Errorf("external-dns --webhook-server must listen on %s, which is in use: %w", webhookServerAddress, err)
 	}
 	_ = l.Close()
 	port, err := FreePort()
@@ -79,11 +78,9 @@ func lockWebhookPort(ctx context.Context) (*os.File, error) {
 		if err = syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err == nil {
 			return f, nil
 		}
-		select {
-		case <-ctx.Done():
+		if err := sleep.For(ctx, 100*time.Millisecond); err != nil {
 			_ = f.Close()
-			return nil, fmt.Errorf("wait for the webhook server of another test (%s): %w", path, ctx.Err())
-		case <-time.After(100 * time.Millisecond):
+			return nil, fmt.Errorf("wait for the webhook server of another test (%s): %w", path, err)
 		}
 	}
 }

@@ -9,21 +9,19 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
-
-	"github.com/spokedns/spokedns/internal/pki"
 )
 
 // ZoneControllerConfig describes how one replica of the zonecontroller runs.
 type ZoneControllerConfig struct {
 	Name       string     // of the process and its log; default "zonecontroller"
-	Program    string     // path of another program than the one of this checkout
+	Program    string     // path of the program; default: built from this checkout
 	Cluster    *APIServer // the cluster whose objects it reads, with the permissions of the chart
 	Kubeconfig string     // instead of Cluster
 	Namespace  string     // of the ledger and the Lease
 	Args, Env  []string
 }
 
-// ZoneController is one replica of our zonecontroller, running.
+// ZoneController is a running replica of the zonecontroller.
 type ZoneController struct {
 	*Part
 	URL string // of /metrics, /healthz and /readyz
@@ -81,7 +79,7 @@ func ZoneControllerCRDs() string {
 }
 
 // ZoneControllerAccount creates the zonecontroller's service account with exactly the permissions that its command `rights`
-// prints, and returns the path of a kubeconfig file for it. Called again it adds the namespaces of further servers.
+// prints, and returns the path of a kubeconfig file for it. Later calls add the namespaces of further servers.
 func (a *APIServer) ZoneControllerAccount(ctx context.Context, program, namespace string, servers ...string) (string, error) {
 	args := []string{"rights", "--namespace=" + namespace}
 	for _, s := range servers {
@@ -95,9 +93,43 @@ func (a *APIServer) ZoneControllerAccount(ctx context.Context, program, namespac
 		return "", err
 	}
 	user := "system:serviceaccount:" + namespace + ":spokedns-zonecontroller"
-	cfg, err := a.clientConfig(a.Config.Host, pki.Subject{Name: user})
-	if err != nil {
-		return "", err
+	return a.userKubeconfig("zonecontroller-"+namespace, user)
+}
+
+// Primary describes the DNSServer of a primary that the zonecontroller controls with rndc.
+type Primary struct {
+	Name, Namespace string  // of the DNSServer and of its Secret
+	Label           string  // by which DNSZones select it, as "key: value"
+	Key             TSIGKey // for updates, transfers and the control channel
+	Address         string  // host:port for DNS
+	TransferAddress string  // host:port for secondaries, if it differs
+	Control         string  // host:port of the control channel
+}
+
+// ApplyPrimary creates the DNSServer and the Secret with its key.
+func (a *APIServer) ApplyPrimary(ctx context.Context, p Primary) error {
+	manifest := p.Key.SecretYAML(p.Name, p.Namespace) + fmt.Sprintf(`---
+apiVersion: dns.spokedns.io/v1alpha1
+kind: DNSServer
+metadata: {name: %[1]s, namespace: %[2]s, labels: {%[3]s}}
+spec:
+  role: Primary
+  address: %[4]q
+  tsig: {name: %[1]s}
+  control: {rndc: {address: %[5]q, key: {name: %[1]s}}}
+`, p.Name, p.Namespace, p.Label, p.Address, p.Control)
+	if p.TransferAddress != "" {
+		manifest += fmt.Sprintf("  transferAddress: %q\n", p.TransferAddress)
 	}
-	return a.writeKubeconfig("zonecontroller-"+namespace, cfg)
+	return a.ApplyYAML(ctx, manifest)
+}
+
+// SecretYAML returns the manifest of a Secret from which the zonecontroller reads the key.
+func (k TSIGKey) SecretYAML(name, namespace string) string {
+	return fmt.Sprintf(`
+apiVersion: v1
+kind: Secret
+metadata: {name: %s, namespace: %s}
+stringData: {name: %s, algorithm: %s, secret: %q}
+`, name, namespace, k.Name, k.Algorithm, k.Secret)
 }
