@@ -14,6 +14,7 @@ import (
 	"github.com/spokedns/spokedns/corednsconfig/central"
 	"github.com/spokedns/spokedns/corednsconfig/corefile"
 	"github.com/spokedns/spokedns/e2e/stack"
+	"github.com/spokedns/spokedns/internal/sleep"
 	"github.com/spokedns/spokedns/webhook/backend/etcd"
 )
 
@@ -34,18 +35,14 @@ func (b *bench) central(ctx context.Context) ([]row, error) {
 		return nil, err
 	}
 	defer ours.Close()
-	if err := create(ctx, ours, centralZone, hosts(centralZone, b.n, 0)); err != nil {
+	if err := apply(ctx, ours, centralZone, nil, hosts(centralZone, b.n, 0)); err != nil {
 		return nil, err
 	}
-	hub, hubAddr, err := b.startHubDNS(ctx, store)
+	hub, spoke, err := b.startCentralDNS(ctx, store)
 	if err != nil {
 		return nil, err
 	}
-	spokeAddr, err := b.startSpokeDNS(ctx, hubAddr)
-	if err != nil {
-		return nil, err
-	}
-	slowest, err := b.propagation(ctx, ours, hubAddr, spokeAddr)
+	slowest, err := b.propagation(ctx, ours, hub.Addr, spoke.Addr)
 	if err != nil {
 		return nil, err
 	}
@@ -54,7 +51,7 @@ func (b *bench) central(ctx context.Context) ([]row, error) {
 		return nil, err
 	}
 	const seconds = 5
-	sent, answered, err := query(ctx, hubAddr, spokes*namesInUse, seconds*time.Second)
+	sent, answered, err := query(ctx, hub.Addr, spokes*namesInUse, seconds*time.Second)
 	if err != nil {
 		return nil, err
 	}
@@ -73,44 +70,37 @@ func (b *bench) central(ctx context.Context) ([]row, error) {
 	return []row{r}, nil
 }
 
-// startHubDNS starts CoreDNS as the central DNS, and returns its address.
-func (b *bench) startHubDNS(ctx context.Context, store *stack.Etcd) (*stack.Part, string, error) {
-	port, err := stack.FreePort()
+// startCentralDNS starts CoreDNS twice: as the central DNS, and as the DNS of a cluster that forwards queries to it.
+func (b *bench) startCentralDNS(ctx context.Context, store *stack.Etcd) (hub, spoke *stack.CoreDNS, err error) {
+	hubPort, spokePort, err := stack.FreePorts()
 	if err != nil {
-		return nil, "", err
+		return nil, nil, err
 	}
 	text, err := central.Corefile(central.Landscape{Path: "/skydns", Zones: []string{"lab.test"}, Clusters: []central.Cluster{{Name: "c1"}}},
-		central.Server{Port: port, Bind: []string{"127.0.0.1"}, Etcd: central.Etcd{Endpoints: []string{store.Endpoint}}})
+		central.Server{Port: hubPort, Bind: []string{"127.0.0.1"}, Etcd: central.Etcd{Endpoints: []string{store.Endpoint}}})
 	if err != nil {
-		return nil, "", err
+		return nil, nil, err
 	}
-	addr := fmt.Sprintf("127.0.0.1:%d", port)
-	part, err := b.startCoreDNS(ctx, "central", text, addr)
-	return part, addr, err
+	if hub, err = b.startCoreDNS(ctx, "central", text, hubPort); err != nil {
+		return nil, nil, err
+	}
+	edited, err := corefile.Edit(fmt.Appendf(nil, ".:%d {\n    bind 127.0.0.1\n    errors\n}\n", spokePort),
+		[]corefile.Forward{{Zones: []string{"lab.test"}, Upstreams: []netip.AddrPort{netip.MustParseAddrPort(hub.Addr)}}},
+		corefile.Site{Port: spokePort, Bind: []string{"127.0.0.1"}, Version: corefile.Version{Major: 1, Minor: 15}})
+	if err != nil {
+		return nil, nil, err
+	}
+	spoke, err = b.startCoreDNS(ctx, "spoke", string(edited), spokePort)
+	return hub, spoke, err
 }
 
-// startSpokeDNS starts the DNS of a cluster that forwards queries to the central DNS, and returns its address.
-func (b *bench) startSpokeDNS(ctx context.Context, hubAddr string) (string, error) {
-	port, err := stack.FreePort()
-	if err != nil {
-		return "", err
-	}
-	text, err := corefile.Edit(fmt.Appendf(nil, ".:%d {\n    bind 127.0.0.1\n    errors\n}\n", port),
-		[]corefile.Forward{{Zones: []string{"lab.test"}, Upstreams: []netip.AddrPort{netip.MustParseAddrPort(hubAddr)}}},
-		corefile.Site{Port: port, Bind: []string{"127.0.0.1"}, Version: corefile.Version{Major: 1, Minor: 15}})
-	if err != nil {
-		return "", err
-	}
+func (b *bench) startCoreDNS(ctx context.Context, name, text string, port int) (*stack.CoreDNS, error) {
 	addr := fmt.Sprintf("127.0.0.1:%d", port)
-	_, err = b.startCoreDNS(ctx, "spoke", string(text), addr)
-	return addr, err
-}
-
-func (b *bench) startCoreDNS(ctx context.Context, name, text, addr string) (*stack.Part, error) {
-	return b.stack.RunCoreDNS(ctx, "", name, text, func(ctx context.Context) error {
+	part, err := b.stack.RunCoreDNS(ctx, "", name, text, func(ctx context.Context) error {
 		_, err := stack.Query(ctx, addr, host(centralZone, 0, 0)[0].DNSName, "A")
 		return err
 	})
+	return &stack.CoreDNS{Part: part, Addr: addr}, err
 }
 
 // propagation changes a name ten times for each repeat, and returns the slowest time of each ten. Queries to both servers keep
@@ -126,7 +116,7 @@ func (b *bench) propagation(ctx context.Context, ours *etcd.Backend, hubAddr, sp
 	for repeat := range b.repeats {
 		var longest time.Duration
 		for i := range changes {
-			if err := sleep(ctx, time.Duration(i)*time.Second/changes); err != nil { // so that the cached answers have different ages
+			if err := sleep.For(ctx, time.Duration(i)*time.Second/changes); err != nil { // so that the cached answers have different ages
 				return nil, err
 			}
 			took, err := propagate(ctx, ours, spokeAddr, repeat*changes+i)

@@ -14,12 +14,13 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/spokedns/spokedns/e2e/stack"
+	"github.com/spokedns/spokedns/internal/sleep"
 )
 
 // appsZone is the zone of the Ingresses' hosts.
 const appsZone = "apps.test"
 
-// cluster is an API server with Ingresses, one host each, numbered from 0. No pods run in it.
+// cluster is an API server with Ingresses, one host each, numbered from 0. It has no nodes.
 type cluster struct {
 	api                   *stack.APIServer
 	webhook               string // path of the program
@@ -48,6 +49,46 @@ func (b *bench) startCluster(ctx context.Context, permissions ...rbacv1.PolicyRu
 	return c, err
 }
 
+// pod is a webhook and its external-dns, which the chart would run in one pod. Here they are local processes.
+type pod struct {
+	webhook    *stack.Webhook
+	dns        *stack.ExternalDNS
+	dnsStarted time.Time
+}
+
+// startPod starts both programs, and connects them to the cluster and to each other.
+func (b *bench) startPod(ctx context.Context, c *cluster, w stack.WebhookConfig, dns stack.ExternalDNSConfig) (*pod, error) {
+	w.Name, w.Program, w.Kubeconfig = b.partName("webhook"), c.webhook, c.webhookKubeconfig
+	webhook, err := b.stack.Webhook(ctx, w)
+	if err != nil {
+		return nil, err
+	}
+	p := &pod{webhook: webhook, dnsStarted: time.Now()}
+	dns.Name, dns.Kubeconfig, dns.WebhookURL = b.partName("external-dns"), c.externalDNSKubeconfig, webhook.Labelled
+	p.dns, err = b.stack.ExternalDNS(ctx, dns)
+	return p, err
+}
+
+func (p *pod) withLogs(err error) error {
+	return fmt.Errorf("%w\n%s\n%s", err, p.dns.LogTail(5), p.webhook.LogTail(5))
+}
+
+func (p *pod) stop() {
+	p.dns.Stop()
+	p.webhook.Stop()
+}
+
+// viewConfig returns a webhook configuration with one view. The rules are the items of a YAML flow sequence.
+func viewConfig(zone, backend, rules string) string {
+	return fmt.Sprintf(`views:
+  - name: public
+    zones: [%s]
+    backend:
+      %s
+    rules: [%s]
+`, zone, backend, rules)
+}
+
 func (c *cluster) host(k int) string { return fmt.Sprintf("app%06d.%s", k, appsZone) }
 
 // createIngresses creates Ingresses with addresses until the cluster has n.
@@ -68,12 +109,11 @@ func (b *bench) createIngresses(ctx context.Context, c *cluster, n int) error {
 }
 
 func (c *cluster) createIngress(ctx context.Context, k int) error {
-	class := "nginx"
 	service := &networkingv1.IngressServiceBackend{Name: "app", Port: networkingv1.ServiceBackendPort{Number: 80}}
 	_, err := c.api.Clientset.NetworkingV1().Ingresses("default").Create(ctx, &networkingv1.Ingress{
 		ObjectMeta: metav1.ObjectMeta{Name: fmt.Sprintf("app%06d", k)},
 		Spec: networkingv1.IngressSpec{
-			IngressClassName: &class,
+			IngressClassName: new("nginx"),
 			DefaultBackend:   &networkingv1.IngressBackend{Service: service},
 			Rules:            []networkingv1.IngressRule{{Host: c.host(k)}},
 		},
@@ -129,19 +169,14 @@ func (c *cluster) latency(
 			return nil, err
 		}
 		address := fmt.Sprintf("10.255.%d.%d", rand.IntN(256), rand.IntN(256))
-		if err := sleep(ctx, time.Duration(rand.Int64N(int64(maxPause)))); err != nil {
+		if err := sleep.For(ctx, rand.N(maxPause)); err != nil {
 			return nil, err
 		}
-		took, err := elapsed(func() error {
-			if err := c.setAddress(ctx, k, address); err != nil {
-				return err
-			}
-			return awaitAddress(ctx, addr, c.host(k), address)
-		})
-		if err != nil {
+		change := func() error { return c.setAddress(ctx, k, address) }
+		await := func() error { return awaitAddress(ctx, addr, c.host(k), address) }
+		if err := all.add(change, await); err != nil {
 			return nil, err
 		}
-		all = append(all, took)
 	}
 	return all, nil
 }

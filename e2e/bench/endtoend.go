@@ -16,15 +16,8 @@ import (
 
 // classConfig returns a configuration whose rules depend on the Ingress's class.
 func classConfig(addr string) string {
-	return fmt.Sprintf(`views:
-  - name: public
-    zones: [%s]
-    backend:
-      %s
-    rules:
-      - {match: {ingressClasses: [nginx-internal]}, action: drop}
-      - {action: keep}
-`, appsZone, stack.RFC2136Backend(benchKey(), addr))
+	const rules = "{match: {ingressClasses: [nginx-internal]}, action: drop}, {action: keep}"
+	return viewConfig(appsZone, stack.RFC2136Backend(benchKey(), addr), rules)
 }
 
 // ownershipConfig has the settings of the external-dns that the stack starts.
@@ -85,7 +78,7 @@ func (b *bench) endToEnd(ctx context.Context) ([]row, error) {
 	return []row{changed, added, first, plan}, err
 }
 
-// latencies are the times until DNS answers another address of an Ingress, and the address of a new one.
+// latencies are the times until DNS answers with the changed address of an Ingress, and with the address of a new Ingress.
 type latencies struct{ changed, added samples }
 
 // measureWebhook measures the latencies of a new installation.
@@ -221,7 +214,7 @@ func whileUpdating(
 	if err != nil {
 		return nil, err
 	}
-	defer raw.close()
+	defer raw.Close()
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	go func() {

@@ -76,7 +76,7 @@ func (b *bench) etcdCreate(ctx context.Context, server *stack.Etcd, raw rawEtcd)
 			return raw.create(ctx, "/skydns", eps)
 		})},
 		contender{name: "spokedns", run: inNewZone(func(ctx context.Context, zone string, eps []*endpoint.Endpoint) error {
-			return create(ctx, ours, zone, eps)
+			return apply(ctx, ours, zone, nil, eps)
 		})},
 	)
 	if err != nil {
@@ -147,7 +147,7 @@ func (b *bench) fillEtcd(ctx context.Context, server *stack.Etcd, zone string) e
 	}
 	defer ours.Close()
 	for part := range slices.Chunk(hosts(zone, b.large, 0), 20_000) {
-		if err := create(ctx, ours, zone, part); err != nil {
+		if err := apply(ctx, ours, zone, nil, part); err != nil {
 			return err
 		}
 	}

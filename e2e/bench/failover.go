@@ -10,6 +10,7 @@ import (
 	"sigs.k8s.io/external-dns/endpoint"
 
 	"github.com/spokedns/spokedns/e2e/stack"
+	"github.com/spokedns/spokedns/internal/sleep"
 	"github.com/spokedns/spokedns/ipcontroller/wanip"
 )
 
@@ -18,15 +19,8 @@ const wanChanges = 3
 
 // wanConfig returns a configuration that publishes the site's public address for every name.
 func wanConfig(backend string) string {
-	return fmt.Sprintf(`views:
-  - name: public
-    zones: [%s]
-    backend:
-      %s
-    rules: [{action: rewrite, target: site}]
-targets:
-  site: {wanIP: {namespace: default}}
-`, appsZone, backend) + ownershipConfig
+	const targets = "targets: {site: {wanIP: {namespace: default}}}\n"
+	return viewConfig(appsZone, backend, "{action: rewrite, target: site}") + targets + ownershipConfig
 }
 
 // dnsService is a DNS server for the names, and the webhook's backend for it.
@@ -99,23 +93,16 @@ func (b *bench) changeWANAddress(ctx context.Context, c *cluster, s dnsService) 
 	if err := c.writeWANAddress(ctx, address(0)); err != nil {
 		return nil, err
 	}
-	webhook, err := b.stack.Webhook(ctx, stack.WebhookConfig{
-		Name: "webhook-" + s.name[:4], Program: c.webhook, ConfigYAML: wanConfig(s.backend), Kubeconfig: c.webhookKubeconfig, Patient: true,
-	})
+	p, err := b.startPod(ctx, c,
+		stack.WebhookConfig{ConfigYAML: wanConfig(s.backend), Patient: true},
+		stack.ExternalDNSConfig{Sources: []string{"ingress"}})
 	if err != nil {
 		return nil, err
 	}
-	defer webhook.Stop()
-	dns, err := b.stack.ExternalDNS(ctx, stack.ExternalDNSConfig{
-		Name: "external-dns-" + s.name[:4], Kubeconfig: c.externalDNSKubeconfig, WebhookURL: webhook.Labelled, Sources: []string{"ingress"},
-	})
-	if err != nil {
-		return nil, err
-	}
-	defer dns.Stop()
+	defer p.stop()
 	all, err := c.changeAddress(ctx, s.addr, address, c.writeWANAddress)
 	if err != nil {
-		return nil, fmt.Errorf("%w\n%s\n%s", err, dns.LogTail(5), webhook.LogTail(5))
+		return nil, p.withLogs(err)
 	}
 	b.logf("  %s", timeCell(s.name, all))
 	return all, nil
@@ -130,19 +117,14 @@ func (c *cluster) changeAddress(
 	}
 	var all samples
 	for k := range wanChanges {
-		if err := sleep(ctx, 3*time.Second); err != nil { // until external-dns has nothing to do
+		if err := sleep.For(ctx, 3*time.Second); err != nil { // until external-dns has nothing to do
 			return nil, err
 		}
-		took, err := elapsed(func() error {
-			if err := write(ctx, address(k+1)); err != nil {
-				return err
-			}
-			return c.awaitSame(ctx, addr, address(k+1))
-		})
-		if err != nil {
+		change := func() error { return write(ctx, address(k+1)) }
+		await := func() error { return c.awaitSame(ctx, addr, address(k+1)) }
+		if err := all.add(change, await); err != nil {
 			return nil, err
 		}
-		all = append(all, took)
 	}
 	return all, nil
 }
@@ -153,7 +135,7 @@ func updateAll(ctx context.Context, c *cluster, addr string) (samples, error) {
 	if err != nil {
 		return nil, err
 	}
-	defer raw.close()
+	defer raw.Close()
 	var all samples
 	for k := range wanChanges {
 		address := fmt.Sprintf("81.2.69.%d", 200+k)
@@ -161,16 +143,11 @@ func updateAll(ctx context.Context, c *cluster, addr string) (samples, error) {
 		for i := range c.n {
 			eps = append(eps, endpoint.NewEndpointWithTTL(c.host(i), endpoint.RecordTypeA, 300, address))
 		}
-		took, err := elapsed(func() error {
-			if err := raw.update(appsZone, eps); err != nil {
-				return err
-			}
-			return c.awaitSame(ctx, addr, address)
-		})
-		if err != nil {
+		change := func() error { return raw.update(appsZone, eps) }
+		await := func() error { return c.awaitSame(ctx, addr, address) }
+		if err := all.add(change, await); err != nil {
 			return nil, err
 		}
-		all = append(all, took)
 	}
 	return all, nil
 }

@@ -52,7 +52,7 @@ func (b *bench) rawFirstSync(ctx context.Context, c *cluster) (time.Duration, er
 	if err != nil {
 		return 0, err
 	}
-	defer raw.close()
+	defer raw.Close()
 	var eps []*endpoint.Endpoint
 	for k := range c.n {
 		owner := fmt.Sprintf(`"heritage=external-dns,external-dns/owner=e2e,external-dns/resource=ingress/default/app%06d"`, k)
@@ -63,11 +63,10 @@ func (b *bench) rawFirstSync(ctx context.Context, c *cluster) (time.Duration, er
 	return took, errors.Join(err, requireCount(server.Addr, appsZone, len(eps)))
 }
 
-// installation is a webhook and its external-dns with the settings of the chart, and the BIND in which they have published all Ingresses.
+// installation is a pod with the settings of the chart, and the BIND in which it has published all Ingresses.
 type installation struct {
-	server  *stack.BIND
-	webhook *stack.Webhook
-	dns     *stack.ExternalDNS
+	*pod
+	server *stack.BIND
 
 	start     time.Duration // until external-dns has read the cluster, and requests the records
 	firstSync time.Duration // from then until all names are published
@@ -80,34 +79,25 @@ func (b *bench) install(ctx context.Context, c *cluster) (*installation, error) 
 		return nil, err
 	}
 	in := &installation{server: server}
-	in.webhook, err = b.stack.Webhook(ctx, stack.WebhookConfig{
-		Name: b.partName("webhook"), Program: c.webhook,
-		ConfigYAML: classConfig(server.Addr) + ownershipConfig + "externalDNSFilters: {sources: [ingress]}\n",
-		Kubeconfig: c.webhookKubeconfig, Patient: true, Args: []string{"--idle-wait=5m"},
-	})
-	if err != nil {
-		return nil, err
-	}
-	started := time.Now()
-	in.dns, err = b.stack.ExternalDNS(ctx, stack.ExternalDNSConfig{
-		Name: b.partName("external-dns"), Kubeconfig: c.externalDNSKubeconfig, WebhookURL: in.webhook.Labelled, Sources: []string{"ingress"},
-		ExtraArgs: []string{"--webhook-provider-read-timeout=25h"},
-	})
+	config := classConfig(server.Addr) + ownershipConfig + "externalDNSFilters: {sources: [ingress]}\n"
+	in.pod, err = b.startPod(ctx, c,
+		stack.WebhookConfig{ConfigYAML: config, Patient: true, Args: []string{"--idle-wait=5m"}},
+		stack.ExternalDNSConfig{Sources: []string{"ingress"}, ExtraArgs: []string{"--webhook-provider-read-timeout=25h"}})
 	if err != nil {
 		return nil, err
 	}
 	if err := poll(ctx, stack.AnswersOK(http.DefaultClient, in.webhook.Status+"/readyz?require=external-dns")); err != nil {
 		return nil, in.withLogs(err)
 	}
-	in.start = time.Since(started)
+	in.start = time.Since(in.dnsStarted)
 	if in.firstSync, err = elapsed(func() error { return in.awaitAll(ctx, c) }); err != nil {
 		return nil, in.withLogs(err)
 	}
 	return in, requireCount(server.Addr, appsZone, 2*c.n)
 }
 
-// awaitAll waits until DNS answers a sample of the hosts, and the webhook has made all changes. A zone transfer would take longer than a
-// large part of what is measured.
+// awaitAll waits until DNS answers a sample of the hosts, and the webhook has made all changes. A zone transfer would add too much
+// to the measured time.
 func (in *installation) awaitAll(ctx context.Context, c *cluster) error {
 	if err := c.awaitSample(ctx, in.server.Addr); err != nil {
 		return err
@@ -121,12 +111,7 @@ func (in *installation) awaitAll(ctx context.Context, c *cluster) error {
 	})
 }
 
-func (in *installation) withLogs(err error) error {
-	return fmt.Errorf("%w\n%s\n%s", err, in.dns.LogTail(5), in.webhook.LogTail(5))
-}
-
 func (in *installation) stop() {
-	in.dns.Stop()
-	in.webhook.Stop()
+	in.pod.stop()
 	in.server.Stop()
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -19,7 +20,7 @@ func hosts(zone string, n, generation int) []*endpoint.Endpoint {
 	return out
 }
 
-// host returns the i-th of them. Each generation has other addresses.
+// host returns the endpoints of the i-th name. The address differs in each generation.
 func host(zone string, i, generation int) []*endpoint.Endpoint {
 	name := fmt.Sprintf("host%06d.%s", i, zone)
 	address := endpoint.NewEndpointWithTTL(name, endpoint.RecordTypeA, 300, fmt.Sprintf("10.%d.%d.%d", i>>16, i>>8&255, i&255))
@@ -38,10 +39,7 @@ func host(zone string, i, generation int) []*endpoint.Endpoint {
 func changes(old, desired []*endpoint.Endpoint) ([]backend.Change, error) {
 	out := make([]backend.Change, len(desired))
 	for i, e := range desired {
-		out[i].Unit = e.DNSName
-		if owned := e.Labels["ownedRecord"]; owned != "" {
-			out[i].Unit = owned
-		}
+		out[i].Unit = cmp.Or(e.Labels["ownedRecord"], e.DNSName)
 		var err error
 		if out[i].New, err = rrset(e); err != nil {
 			return nil, err
@@ -70,16 +68,16 @@ func rrset(e *endpoint.Endpoint) (*backend.RRset, error) {
 // createFunc creates endpoints in an empty zone.
 type createFunc func(ctx context.Context, zone string, eps []*endpoint.Endpoint) error
 
-// create creates endpoints in a zone that has none of them.
-func create(ctx context.Context, to backend.Backend, zone string, eps []*endpoint.Endpoint) error {
-	cs, err := changes(nil, eps)
+// apply replaces the old endpoints of a zone by the desired ones. If old is nil, it creates the desired endpoints.
+func apply(ctx context.Context, to backend.Backend, zone string, old, desired []*endpoint.Endpoint) error {
+	cs, err := changes(old, desired)
 	if err != nil {
 		return err
 	}
 	return to.Apply(ctx, zone, cs)
 }
 
-// list lists the zone and requires at least as many RRsets.
+// list lists the zone and requires a minimum number of RRsets.
 func list(ctx context.Context, from backend.Backend, zone string, atLeast int) error {
 	sets, err := from.List(ctx, zone)
 	if err == nil && len(sets) < atLeast {

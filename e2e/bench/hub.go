@@ -26,15 +26,8 @@ const hubZone = "hub.test"
 
 // hubConfig returns a configuration that publishes the hub's address for every name. Each generation has another address.
 func hubConfig(addr string, generation int) string {
-	return fmt.Sprintf(`views:
-  - name: public
-    zones: [%s]
-    backend:
-      %s
-    rules: [{action: rewrite, target: hub}]
-targets:
-  hub: {static: ["203.0.113.%d"]}
-`, hubZone, stack.RFC2136Backend(benchKey(), addr), generation)
+	targets := fmt.Sprintf(`targets: {hub: {static: ["203.0.113.%d"]}}`, generation)
+	return viewConfig(hubZone, stack.RFC2136Backend(benchKey(), addr), "{action: rewrite, target: hub}") + targets
 }
 
 // hub measures a change of all names at once: the address of their hub changes. The webhook has the memory limit of the chart.
@@ -110,7 +103,7 @@ func (b *bench) hubLimits(ctx context.Context, addr string) ([]cell, error) {
 	if err != nil {
 		return nil, err
 	}
-	defer raw.close()
+	defer raw.Close()
 	generation := 100
 	s, err := b.interleave(ctx, "the hub address changes",
 		contender{name: "external-dns", run: func(ctx context.Context) (time.Duration, error) {
@@ -219,7 +212,7 @@ func newExternalDNS(ctx context.Context, url, zone string, n int) (*externalDNS,
 }
 
 // synchronize repeats synchronizations until nothing is left to change, and returns the time for the changes. Like external-dns, it
-// continues after soft errors, for example if the webhook needs more time, and ends with all others.
+// continues after soft errors, for example if the webhook needs more time, and returns all other errors.
 func (d *externalDNS) synchronize(ctx context.Context) (took time.Duration, err error) {
 	for range 20 {
 		changes, err := d.plan(ctx)

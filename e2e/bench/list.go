@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"fmt"
-	"io"
 	"net/http"
 	"net/http/httptest"
 	"time"
@@ -24,11 +23,11 @@ func (b *bench) list(ctx context.Context) ([]row, error) {
 	if err != nil {
 		return nil, err
 	}
-	body, err := responseBody(ctx, w.API+"/records")
+	body, err := stack.Get(ctx, http.DefaultClient, w.API+"/records")
 	if err != nil {
 		return nil, err
 	}
-	prepared := httptest.NewServer(&noopWebhook{body: body})
+	prepared := httptest.NewServer(&noopWebhook{body: []byte(body)})
 	defer prepared.Close()
 	var contenders []contender
 	for name, url := range map[string]string{"prepared": prepared.URL, "spokedns": w.API} {
@@ -59,17 +58,4 @@ func listRepeatedly(ctx context.Context, client provider.Provider, atLeast int) 
 		}
 	}
 	return time.Since(start) / times, nil
-}
-
-func responseBody(ctx context.Context, url string) ([]byte, error) {
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
-	if err != nil {
-		return nil, err
-	}
-	response, err := http.DefaultClient.Do(request)
-	if err != nil {
-		return nil, err
-	}
-	defer func() { _ = response.Body.Close() }()
-	return io.ReadAll(response.Body)
 }

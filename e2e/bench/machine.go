@@ -108,7 +108,7 @@ func fsyncTime() time.Duration {
 	block := make([]byte, 4096)
 	var all samples
 	for range 50 {
-		took, err := elapsed(func() error {
+		err := all.add(func() error {
 			if _, err := f.Write(block); err != nil {
 				return err
 			}
@@ -117,7 +117,6 @@ func fsyncTime() time.Duration {
 		if err != nil {
 			return 0
 		}
-		all = append(all, took)
 	}
 	return all.median()
 }

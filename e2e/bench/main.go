@@ -153,7 +153,7 @@ func choose(only string) ([]subject, error) {
 	}
 	var chosen []subject
 	for name := range strings.SplitSeq(only, ",") {
-		i := slices.IndexFunc(subjects(), func(s subject) bool { return s.name == name })
+		i := slices.Index(names(), name)
 		if i < 0 {
 			return nil, fmt.Errorf("-only: no subject %q; must be one of: %s", name, strings.Join(names(), ", "))
 		}

@@ -6,6 +6,8 @@ import (
 	"runtime"
 	"slices"
 	"time"
+
+	"github.com/spokedns/spokedns/internal/sleep"
 )
 
 // contender is one program that does a piece of work.
@@ -64,6 +66,18 @@ func elapsed(work func() error) (time.Duration, error) {
 	return time.Since(start), err
 }
 
+// add runs the steps in order, and appends their total time to the samples.
+func (s *samples) add(steps ...func() error) error {
+	start := time.Now()
+	for _, step := range steps {
+		if err := step(); err != nil {
+			return err
+		}
+	}
+	*s = append(*s, time.Since(start))
+	return nil
+}
+
 // formatDuration returns a duration with three significant digits.
 func formatDuration(d time.Duration) string {
 	switch {
@@ -87,18 +101,8 @@ func poll(ctx context.Context, check func(context.Context) error) error {
 	defer cancel()
 	for {
 		err := check(ctx)
-		if err == nil || sleep(ctx, 2*time.Millisecond) != nil {
+		if err == nil || sleep.For(ctx, 2*time.Millisecond) != nil {
 			return err
 		}
-	}
-}
-
-// sleep waits, unless ctx ends before.
-func sleep(ctx context.Context, d time.Duration) error {
-	select {
-	case <-time.After(d):
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/spokedns/spokedns/e2e/stack"
+	"github.com/spokedns/spokedns/internal/sleep"
 )
 
 // process measures the webhook's memory and time, without names and with many.
@@ -54,11 +55,11 @@ func (b *bench) process(ctx context.Context) ([]row, error) {
 	return []row{idle, memory, cpu, first, added}, nil
 }
 
-// atRest measures the memory after the synchronization of the last change and after each later one, and the CPU from one synchronization to
-// the next when they have become as rare as they get.
+// atRest measures the memory after each synchronization, beginning with that of the last change. It measures the CPU usage from one
+// synchronization to the next, once their interval has stopped growing.
 func (b *bench) atRest(ctx context.Context, in *installation) (memoryRow, cpuRow row, err error) {
 	const longWait, maxSynchronizations = 30 * time.Second, 7
-	if err := sleep(ctx, untilWaiting); err != nil {
+	if err := sleep.For(ctx, untilWaiting); err != nil {
 		return row{}, row{}, err
 	}
 	var largest, m memory
@@ -129,11 +130,11 @@ func (in *installation) untilSynchronized(ctx context.Context) (p period, err er
 	for current := before; err == nil && current.Idle == before.Idle; current, err = in.dns.Loops(ctx) {
 		share, _ := webhook.percent() // the last call reports errors
 		shares = append(shares, share)
-		if err := sleep(ctx, time.Second); err != nil {
+		if err := sleep.For(ctx, time.Second); err != nil {
 			return p, err
 		}
 	}
-	if err := errors.Join(err, sleep(ctx, untilWaiting)); err != nil {
+	if err := errors.Join(err, sleep.For(ctx, untilWaiting)); err != nil {
 		return p, err
 	}
 	p.waiting = shares[len(shares)*9/10]
@@ -154,7 +155,7 @@ func (b *bench) idleWebhook(ctx context.Context, c *cluster) (row, error) {
 	var largest memory
 	for i := range b.repeats {
 		var w *stack.Webhook
-		took, err := elapsed(func() (err error) {
+		err := starts.add(func() (err error) {
 			w, err = b.stack.Webhook(ctx, stack.WebhookConfig{
 				Name: fmt.Sprintf("idle-%d", i), Program: c.webhook, ConfigYAML: classConfig(addr), Kubeconfig: c.webhookKubeconfig,
 			})
@@ -163,8 +164,7 @@ func (b *bench) idleWebhook(ctx context.Context, c *cluster) (row, error) {
 		if err != nil {
 			return r, err
 		}
-		starts = append(starts, took)
-		if err := sleep(ctx, 3*time.Second); err != nil {
+		if err := sleep.For(ctx, 3*time.Second); err != nil {
 			return r, err
 		}
 		m, err := memoryOf(w.PID())

@@ -12,14 +12,12 @@ import (
 )
 
 // rawDNS is the shortest client for DNS UPDATE: one connection and full messages without prerequisites.
-type rawDNS struct{ conn net.Conn }
+type rawDNS struct{ net.Conn }
 
 func dialRaw(ctx context.Context, addr string) (*rawDNS, error) {
 	conn, err := new(net.Dialer).DialContext(ctx, "tcp", addr)
 	return &rawDNS{conn}, err
 }
-
-func (r *rawDNS) close() { _ = r.conn.Close() }
 
 // create adds the endpoints.
 func (r *rawDNS) create(zone string, eps []*endpoint.Endpoint) error {
@@ -69,7 +67,7 @@ func (r *rawDNS) send(zone string, rrs []dns.RR) error {
 		}
 		sign(m)
 		// A dns.Conn includes the previous signature in the next one, but servers sign each response on its own.
-		exchange := dns.Conn{Conn: r.conn, TsigSecret: tsigSecrets()}
+		exchange := dns.Conn{Conn: r.Conn, TsigSecret: tsigSecrets()}
 		if err := exchange.WriteMsg(m); err != nil {
 			return err
 		}

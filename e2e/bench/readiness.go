@@ -22,14 +22,8 @@ const (
 )
 
 func readyConfig(addr string) string {
-	return fmt.Sprintf(`views:
-  - name: public
-    zones: [%s]
-    backend:
-      %s
-    rules: [{action: keep, share: true, ready: true, ttl: %s}]
-externalDNS: {txtOwnerID: e2e}
-`, appsZone, stack.RFC2136Backend(benchKey(), addr), readyTTL)
+	rule := fmt.Sprintf("{action: keep, share: true, ready: true, ttl: %s}", readyTTL)
+	return viewConfig(appsZone, stack.RFC2136Backend(benchKey(), addr), rule) + "externalDNS: {txtOwnerID: e2e}\n"
 }
 
 // readiness measures from the EndpointSlice without a ready pod until the shared names are answered without the cluster's addresses.
@@ -53,23 +47,15 @@ func (b *bench) readiness(ctx context.Context) ([]row, error) {
 	if err := c.setReady(ctx, true); err != nil {
 		return nil, err
 	}
-	webhook, err := b.stack.Webhook(ctx, stack.WebhookConfig{
-		Name: "webhook-ready", Program: c.webhook, ConfigYAML: readyConfig(addr), Kubeconfig: c.webhookKubeconfig,
-	})
+	p, err := b.startPod(ctx, c,
+		stack.WebhookConfig{ConfigYAML: readyConfig(addr)},
+		stack.ExternalDNSConfig{Sources: []string{"ingress"}, Interval: time.Hour, NoPrefix: true})
 	if err != nil {
 		return nil, err
 	}
-	defer webhook.Stop()
-	dns, err := b.stack.ExternalDNS(ctx, stack.ExternalDNSConfig{
-		Name: "external-dns-ready", Kubeconfig: c.externalDNSKubeconfig, WebhookURL: webhook.Labelled, Sources: []string{"ingress"},
-		Interval: time.Hour, NoPrefix: true,
-	})
-	if err != nil {
-		return nil, err
-	}
-	defer dns.Stop()
+	defer p.stop()
 	if err := c.awaitAddresses(ctx, addr, 2); err != nil {
-		return nil, fmt.Errorf("%w\n%s\n%s", err, dns.LogTail(5), webhook.LogTail(5))
+		return nil, p.withLogs(err)
 	}
 	var removed, added samples
 	for k := range b.repeats {
@@ -85,7 +71,7 @@ func (b *bench) readiness(ctx context.Context) ([]row, error) {
 			})
 			switch {
 			case err != nil:
-				return nil, fmt.Errorf("%w\n%s", err, webhook.LogTail(5))
+				return nil, p.withLogs(err)
 			case ready:
 				added = append(added, max(0, took-readyTTL<<k)) // the delay doubles each time
 			default:

@@ -4,8 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
-	"strconv"
+	"net/netip"
 	"time"
 
 	"sigs.k8s.io/external-dns/endpoint"
@@ -83,11 +82,11 @@ func (b *bench) rfc2136Create(ctx context.Context) (row, error) {
 			if err != nil {
 				return err
 			}
-			defer raw.close()
+			defer raw.Close()
 			return raw.create(zone, eps)
 		})},
 		contender{name: "spokedns", run: inNewZone(func(ctx context.Context, zone string, eps []*endpoint.Endpoint) error {
-			return create(ctx, ours, zone, eps)
+			return apply(ctx, ours, zone, nil, eps)
 		})},
 	)
 	if err != nil {
@@ -157,7 +156,7 @@ func (b *bench) rfc2136Change(ctx context.Context, addr, zone string) (row, erro
 	if err != nil {
 		return r, err
 	}
-	defer raw.close()
+	defer raw.Close()
 	ours, err := ourBIND(addr)
 	if err != nil {
 		return r, err
@@ -178,13 +177,7 @@ func (b *bench) rfc2136Change(ctx context.Context, addr, zone string) (row, erro
 		}},
 		contender{name: "spokedns", run: func(ctx context.Context) (time.Duration, error) {
 			old, desired := ourChange()
-			return elapsed(func() error {
-				cs, err := changes(old, desired)
-				if err != nil {
-					return err
-				}
-				return ours.Apply(ctx, zone, cs)
-			})
+			return elapsed(func() error { return apply(ctx, ours, zone, old, desired) })
 		}},
 	)
 	if err != nil {
@@ -199,21 +192,18 @@ func (b *bench) rfc2136Change(ctx context.Context, addr, zone string) (row, erro
 
 // upstreamBIND returns external-dns's own provider.
 func upstreamBIND(ctx context.Context, addr string, batch int, zone string) (provider.Provider, error) {
-	host, portText, err := net.SplitHostPort(addr)
+	server, err := netip.ParseAddrPort(addr)
 	if err != nil {
 		return nil, err
 	}
-	port, err := strconv.Atoi(portText)
-	if err != nil {
-		return nil, err
-	}
+	host, port := server.Addr().String(), int(server.Port())
 	return upstreamrfc2136.New(ctx, &externaldns.Config{
 		RFC2136Host: []string{host}, RFC2136Port: port, RFC2136Zone: []string{zone}, RFC2136AXFR: true, RFC2136BatchChangeSize: batch,
 		RFC2136TSIGKeyName: tsigName, RFC2136TSIGSecret: tsigSecret, RFC2136TSIGSecretAlg: "hmac-sha256",
 	}, endpoint.NewDomainFilter([]string{zone}))
 }
 
-// listUpstream lists the provider's records and requires at least as many.
+// listUpstream lists the provider's records and requires a minimum number of them.
 func listUpstream(ctx context.Context, p provider.Provider, atLeast int) error {
 	eps, err := p.Records(ctx)
 	if err == nil && len(eps) < atLeast {

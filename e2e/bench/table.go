@@ -129,25 +129,20 @@ func (r report) text() string {
 	var b strings.Builder
 	for _, row := range r.rows {
 		fmt.Fprintf(&b, "\n%s\n", row.work)
-		for _, part := range []struct {
-			title string
-			cells []cell
-		}{{"peer", row.peers}, {"limit", row.limits}, {"ours", row.ours}} {
-			for _, c := range part.cells {
-				fmt.Fprintf(&b, "  %-6s %s\n", part.title, c)
-			}
-		}
-		for _, ratio := range row.ratios() {
-			fmt.Fprintf(&b, "  %-6s %s as fast as the peer\n", "ratio", ratio)
-		}
-		for _, t := range row.targets {
-			fmt.Fprintf(&b, "  %-6s %s\n", "target", t)
-		}
-		for _, note := range row.notes {
-			fmt.Fprintf(&b, "  %-6s %s\n", "note", note)
-		}
+		printEach(&b, "  peer   %s\n", row.peers)
+		printEach(&b, "  limit  %s\n", row.limits)
+		printEach(&b, "  ours   %s\n", row.ours)
+		printEach(&b, "  ratio  %s as fast as the peer\n", row.ratios())
+		printEach(&b, "  target %s\n", row.targets)
+		printEach(&b, "  note   %s\n", row.notes)
 	}
 	return b.String()
+}
+
+func printEach[T any](b *strings.Builder, format string, items []T) {
+	for _, item := range items {
+		fmt.Fprintf(b, format, item)
+	}
 }
 
 const (

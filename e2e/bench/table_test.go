@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-func TestMedian(t *testing.T) {
+func TestMedianIsTheMiddleSample(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		all  samples
@@ -113,7 +113,7 @@ func TestHostsHaveAnAddressAndAnOwnershipRecord(t *testing.T) {
 	}
 }
 
-func TestChoose(t *testing.T) {
+func TestSubjectsAreChosenByName(t *testing.T) {
 	t.Parallel()
 	if all, err := choose(""); err != nil || len(all) != len(subjects()) {
 		t.Errorf("without a choice: %d subjects, %v", len(all), err)

@@ -14,19 +14,14 @@ import (
 	"sigs.k8s.io/external-dns/endpoint"
 
 	"github.com/spokedns/spokedns/e2e/stack"
+	"github.com/spokedns/spokedns/internal/sleep"
 )
 
 // traefikConfig returns a configuration that publishes the address of Traefik's Service for every name.
 func traefikConfig(addr string) string {
-	return fmt.Sprintf(`views:
-  - name: public
-    zones: [%s]
-    backend:
-      %s
-    rules: [{action: rewrite, target: edge, evenWithoutAddress: true}]
-targets:
-  edge: {service: {namespace: default, name: traefik}}
-`, appsZone, stack.RFC2136Backend(benchKey(), addr)) + ownershipConfig
+	const rule = "{action: rewrite, target: edge, evenWithoutAddress: true}"
+	const targets = "targets: {edge: {service: {namespace: default, name: traefik}}}\n"
+	return viewConfig(appsZone, stack.RFC2136Backend(benchKey(), addr), rule) + targets + ownershipConfig
 }
 
 // loadBalancerAddress returns the address of Traefik's Service after k changes.
@@ -78,25 +73,18 @@ func (b *bench) measureTraefik(ctx context.Context, c *cluster, addr string) (cr
 	if err := c.setLoadBalancer(ctx, loadBalancerAddress(0)); err != nil {
 		return nil, nil, err
 	}
-	webhook, err := b.stack.Webhook(ctx, stack.WebhookConfig{
-		Program: c.webhook, ConfigYAML: traefikConfig(addr), Kubeconfig: c.webhookKubeconfig, Patient: true,
-	})
+	p, err := b.startPod(ctx, c,
+		stack.WebhookConfig{ConfigYAML: traefikConfig(addr), Patient: true},
+		stack.ExternalDNSConfig{Sources: []string{"traefik-proxy"}})
 	if err != nil {
 		return nil, nil, err
 	}
-	defer webhook.Stop()
-	dns, err := b.stack.ExternalDNS(ctx, stack.ExternalDNSConfig{
-		Kubeconfig: c.externalDNSKubeconfig, WebhookURL: webhook.Labelled, Sources: []string{"traefik-proxy"},
-	})
-	if err != nil {
-		return nil, nil, err
-	}
-	defer dns.Stop()
+	defer p.stop()
 	if followed, err = c.changeAddress(ctx, addr, loadBalancerAddress, c.setLoadBalancer); err == nil {
 		created, err = c.ingressRouteLatency(ctx, addr, max(5, 7*b.repeats), 3*time.Second)
 	}
 	if err != nil {
-		return nil, nil, fmt.Errorf("%w\n%s\n%s", err, dns.LogTail(5), webhook.LogTail(5))
+		return nil, nil, p.withLogs(err)
 	}
 	return created, followed, nil
 }
@@ -128,21 +116,16 @@ func (b *bench) rawIngressRoutes(ctx context.Context, c *cluster, addr string) (
 func (c *cluster) ingressRouteLatency(ctx context.Context, addr string, times int, maxPause time.Duration) (samples, error) {
 	var all samples
 	for range times {
-		if err := sleep(ctx, time.Duration(rand.Int64N(int64(maxPause)))); err != nil {
+		if err := sleep.For(ctx, rand.N(maxPause)); err != nil {
 			return nil, err
 		}
 		host := c.host(c.n)
 		c.n++
-		took, err := elapsed(func() error {
-			if err := c.createIngressRoute(ctx, host); err != nil {
-				return err
-			}
-			return awaitAddress(ctx, addr, host, loadBalancerAddress(wanChanges))
-		})
-		if err != nil {
+		change := func() error { return c.createIngressRoute(ctx, host) }
+		await := func() error { return awaitAddress(ctx, addr, host, loadBalancerAddress(wanChanges)) }
+		if err := all.add(change, await); err != nil {
 			return nil, err
 		}
-		all = append(all, took)
 	}
 	return all, nil
 }

@@ -12,6 +12,7 @@ import (
 	kube "sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/spokedns/spokedns/e2e/stack"
+	"github.com/spokedns/spokedns/internal/sleep"
 	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
 )
 
@@ -138,7 +139,7 @@ func (z *zonesBench) awaitAnswers(ctx context.Context, typ uint16, names ...stri
 		}
 		if response.Authoritative && len(response.Answer) > 0 {
 			names = names[1:]
-		} else if err := sleep(ctx, time.Millisecond); err != nil {
+		} else if err := sleep.For(ctx, time.Millisecond); err != nil {
 			return fmt.Errorf("%d names have no answer, the first is %s: %w", len(names), names[0], err)
 		}
 	}
@@ -153,16 +154,11 @@ func (z *zonesBench) oneRecord(ctx context.Context) (row, error) {
 	var all samples
 	objects, names := recordObjects("one", 40)
 	for i := range objects {
-		took, err := elapsed(func() error {
-			if err := z.create(ctx, objects[i]); err != nil {
-				return err
-			}
-			return z.awaitAnswers(ctx, dns.TypeA, names[i])
-		})
-		if err != nil {
+		change := func() error { return z.create(ctx, objects[i]) }
+		await := func() error { return z.awaitAnswers(ctx, dns.TypeA, names[i]) }
+		if err := all.add(change, await); err != nil {
 			return r, err
 		}
-		all = append(all, took)
 		time.Sleep(50 * time.Millisecond)
 	}
 	r.ours = []cell{timeCell("", all)}
@@ -218,7 +214,7 @@ func (z *zonesBench) process(ctx context.Context) (row, error) {
 	if err != nil {
 		return r, err
 	}
-	if err := sleep(ctx, time.Minute); err != nil { // until all statuses are written, 500 a second, and unused memory is released
+	if err := sleep.For(ctx, time.Minute); err != nil { // until all statuses are written, 500 a second, and unused memory is released
 		return r, err
 	}
 	idle, err := memoryOf(z.controller.PID())

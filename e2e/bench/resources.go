@@ -8,7 +8,58 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/prometheus/procfs"
 )
+
+// usage is the CPU time that a process has used since its start.
+type usage struct {
+	pid  int
+	time time.Time // of the measurement
+	cpu  time.Duration
+}
+
+func usageOf(pid int) (usage, error) {
+	p, err := procfs.NewProc(pid)
+	if err != nil {
+		return usage{}, err
+	}
+	stat, err := p.Stat()
+	return usage{pid, time.Now(), time.Duration(stat.CPUTime() * float64(time.Second))}, err
+}
+
+// share returns how much of one core the process has used since the measurement: "12 %".
+func (u usage) share() string {
+	percent, err := u.percent()
+	if err != nil {
+		return "unknown"
+	}
+	return fmt.Sprintf("%.0f %%", percent)
+}
+
+func (u usage) percent() (float64, error) {
+	current, err := usageOf(u.pid)
+	return 100 * (current.cpu - u.cpu).Seconds() / current.time.Sub(u.time).Seconds(), err
+}
+
+// memory is the resident memory of a process, in MB.
+type memory struct {
+	resident, peak float64
+	file           float64 // resident pages of the program file, which the kernel can drop
+}
+
+func memoryOf(pid int) (memory, error) {
+	p, err := procfs.NewProc(pid)
+	if err != nil {
+		return memory{}, err
+	}
+	status, err := p.NewStatus()
+	return memory{float64(status.VmRSS) / 1e6, float64(status.VmHWM) / 1e6, float64(status.RssFile) / 1e6}, err
+}
+
+func (m memory) String() string {
+	return fmt.Sprintf("%.0f MB (%.0f of them program file)", m.resident, m.file)
+}
 
 var errNoCgroup = errors.New("no control group with a memory limit can be created")
 
@@ -18,7 +69,7 @@ type cgroup struct {
 	program string // script that runs a program in the group
 }
 
-// newCgroup creates a control group for the program, which the kernel ends if it needs more than limit bytes.
+// newCgroup creates a control group for the program, which the kernel kills if it needs more than limit bytes.
 func newCgroup(dir, name, program string, limit int64) (*cgroup, error) {
 	parent, limitFile, err := cgroupParent()
 	if err != nil {
@@ -36,8 +87,8 @@ func newCgroup(dir, name, program string, limit int64) (*cgroup, error) {
 	return c, os.WriteFile(c.program, []byte(script), 0o700)
 }
 
-// cgroupParent returns the directory for new control groups, and the name of the file with the memory limit. Version 1 allows groups
-// below that of this process. Version 2 does not, because a group with processes has no others with limits, so they are in the root.
+// cgroupParent returns the directory for new control groups, and the name of the file with the memory limit. With cgroup v1, that is the
+// group of this process. With v2 it is the root, because a group that contains processes cannot have children with limits.
 func cgroupParent() (dir, limitFile string, err error) {
 	const root = "/sys/fs/cgroup"
 	own, err := os.ReadFile("/proc/self/cgroup")
