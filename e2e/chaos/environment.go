@@ -6,10 +6,13 @@ import (
 	"net"
 	"path/filepath"
 	"strings"
+	"syscall"
 
+	"k8s.io/apimachinery/pkg/runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/spokedns/spokedns/e2e/stack"
+	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
 )
 
 // namespace contains all objects, including the zonecontroller's ledger.
@@ -19,7 +22,7 @@ const namespace = "chaos"
 type group struct {
 	name      string
 	primaries []string
-	zones     []string // exist during the whole run; external-dns publishes into those called web
+	zones     []string // exist during the whole run; external-dns publishes into the zones named web.*
 }
 
 func groups() []group {
@@ -35,7 +38,7 @@ type environment struct {
 	api           *stack.APIServer
 	objects       client.Client
 	servers       map[string]*server
-	follower      *stack.BIND // a secondary of the pair, by a catalog zone
+	follower      *stack.BIND // a secondary of the group "pair", configured by a catalog zone
 	controller    *stack.ZoneController
 	webhook       *stack.Webhook
 	webhookConfig stack.WebhookConfig
@@ -47,11 +50,11 @@ type environment struct {
 }
 
 func newEnvironment(dir string) *environment {
-	of := map[string][]string{}
-	for _, h := range groups() {
-		of[h.name] = h.primaries
+	primaries := map[string][]string{}
+	for _, g := range groups() {
+		primaries[g.name] = g.primaries
 	}
-	w := &environment{Stack: stack.New(dir), servers: map[string]*server{}, model: newModel(of), killed: map[*stack.Part]bool{}}
+	w := &environment{Stack: stack.New(dir), servers: map[string]*server{}, model: newModel(primaries), killed: map[*stack.Part]bool{}}
 	w.otherWriter = &otherWriter{environment: w, pending: map[rrsetRef]string{}}
 	return w
 }
@@ -73,7 +76,11 @@ func (w *environment) startCluster(ctx context.Context) (err error) {
 	if w.api, err = w.APIServer(ctx, stack.APIServerConfig{CRDs: []string{stack.ZoneControllerCRDs()}}); err != nil {
 		return err
 	}
-	if w.objects, err = w.newClient(); err != nil {
+	scheme := runtime.NewScheme()
+	if err := v1alpha1.AddToScheme(scheme); err != nil {
+		return err
+	}
+	if w.objects, err = client.New(w.api.Config, client.Options{Scheme: scheme}); err != nil {
 		return err
 	}
 	return w.api.ApplyYAML(ctx, "{apiVersion: v1, kind: Namespace, metadata: {name: "+namespace+"}}")
@@ -85,15 +92,15 @@ func (w *environment) startServers(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	for _, h := range groups() {
-		for i, name := range h.primaries {
+	for _, g := range groups() {
+		for i, name := range g.primaries {
 			s, err := newServer(ctx, w.Stack, name, versions[min(i, len(versions)-1)])
 			if err != nil {
 				return err
 			}
 			w.servers[name] = s
 			err = w.api.ApplyPrimary(ctx, stack.Primary{
-				Name: name, Namespace: namespace, Label: "home: " + h.name,
+				Name: name, Namespace: namespace, Label: "home: " + g.name,
 				Key: s.Key, Address: s.dns.address(), TransferAddress: s.Addr, Control: s.control.address(),
 			})
 			if err != nil {
@@ -105,12 +112,12 @@ func (w *environment) startServers(ctx context.Context) error {
 }
 
 func (w *environment) startFollower(ctx context.Context) (err error) {
-	var of []string
+	var primaries []string
 	for _, p := range []string{"one", "two"} {
 		host, port, _ := net.SplitHostPort(w.servers[p].Addr)
-		of = append(of, fmt.Sprintf("%s port %s key %q;", host, port, w.servers[p].Key.Name))
+		primaries = append(primaries, fmt.Sprintf("%s port %s key %q;", host, port, w.servers[p].Key.Name))
 	}
-	from := strings.Join(of, " ")
+	from := strings.Join(primaries, " ")
 	w.follower, err = w.BIND(ctx, stack.BINDConfig{
 		Name:       "follower",
 		Options:    fmt.Sprintf(`catalog-zones { zone "catalog.pair" default-primaries { %s } min-update-interval 0; }; request-ixfr no;`, from),
@@ -141,22 +148,22 @@ func (w *environment) startController(ctx context.Context) (err error) {
 
 // startZones creates the permanent zones with records of other writers, and takes a first backup of each server.
 func (w *environment) startZones(ctx context.Context) error {
-	for _, h := range groups() {
-		for _, zone := range h.zones {
-			if err := w.makeZone(ctx, zone, h.name); err != nil {
+	for _, g := range groups() {
+		for _, zone := range g.zones {
+			if err := w.makeZone(ctx, zone, g.name); err != nil {
 				return err
 			}
 		}
 	}
-	for _, h := range groups() {
-		for _, name := range h.primaries {
-			for _, zone := range h.zones {
+	for _, g := range groups() {
+		for _, name := range g.primaries {
+			for _, zone := range g.zones {
 				err := stack.EventuallyAnswers(ctx, w.servers[name].Addr, "ns1."+zone, "A", "192.0.2.53")
 				if err != nil {
 					return fmt.Errorf("%w\n%s", err, w.controller.LogTail(20))
 				}
 			}
-			if err := w.otherWriter.populate(ctx, name, "big."+h.name+".example"); err != nil {
+			if err := w.otherWriter.populate(ctx, name, "big."+g.name+".example"); err != nil {
 				return err
 			}
 			if err := w.doOnServer(ctx, w.servers[name], "backup", ""); err != nil {
@@ -169,19 +176,19 @@ func (w *environment) startZones(ctx context.Context) error {
 
 func (w *environment) startWebhookAndExternalDNS(ctx context.Context) (err error) {
 	config := "views:\n"
-	for _, h := range groups() {
+	for _, g := range groups() {
 		var servers []string
-		for _, name := range h.primaries {
+		for _, name := range g.primaries {
 			servers = append(servers, w.servers[name].dns.address())
 		}
-		key := w.servers[h.primaries[0]].Key
+		key := w.servers[g.primaries[0]].Key
 		config += fmt.Sprintf(`- name: %s
   zones: [web.%[1]s.example]
   ttl: 1m
   rules: [{action: keep}]
   backend:
     %[2]s
-`, h.name, stack.RFC2136Backend(key, servers...))
+`, g.name, stack.RFC2136Backend(key, servers...))
 	}
 	w.webhookConfig = stack.WebhookConfig{Cluster: w.api, ConfigYAML: config}
 	if w.webhook, err = w.Webhook(ctx, w.webhookConfig); err != nil {
@@ -197,6 +204,6 @@ func (w *environment) startWebhookAndExternalDNS(ctx context.Context) (err error
 func (w *environment) stop() {
 	w.Close()
 	for name := range w.servers {
-		unmount(filepath.Join(w.Dir, name))
+		_ = syscall.Unmount(filepath.Join(w.Dir, name), syscall.MNT_DETACH)
 	}
 }

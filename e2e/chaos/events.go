@@ -31,15 +31,6 @@ func mistakes(zone, name string) map[string]func(*v1alpha1.DNSRecordSpec) {
 	return all
 }
 
-// newClient returns a client for the controller's objects.
-func (w *environment) newClient() (client.Client, error) {
-	scheme := runtime.NewScheme()
-	if err := v1alpha1.AddToScheme(scheme); err != nil {
-		return nil, err
-	}
-	return client.New(w.api.Config, client.Options{Scheme: scheme})
-}
-
 // edit changes an object of a zone.
 func edit[T client.Object](ctx context.Context, w *environment, zone, name string, o T, change func(T)) error {
 	if err := w.objects.Get(ctx, client.ObjectKey{Namespace: namespace, Name: objectOf(zone, name)}, o); err != nil {
@@ -60,13 +51,13 @@ func (w *environment) mistake(ctx context.Context, zone, name, kind string) erro
 	return edit(ctx, w, zone, name, &v1alpha1.DNSRecord{}, func(r *v1alpha1.DNSRecord) { change(&r.Spec) })
 }
 
-// typo misspells a field of a DNSZone, or corrects both if field is empty.
+// typo misspells a field of a DNSZone, "selector" or "policy". If field is empty, it corrects both.
 func (w *environment) typo(ctx context.Context, zone, field string) error {
 	e := w.model.zones[zone]
 	return edit(ctx, w, zone, "", &v1alpha1.DNSZone{}, func(z *v1alpha1.DNSZone) {
 		wrong := z.Spec.DNSSECPolicy != "" || z.Spec.ServerSelector.MatchLabels["home"] != e.group
 		if wrong && isTrue(z.Status.Conditions, v1alpha1.Ready, z) && !isTrue(z.Status.Conditions, v1alpha1.Degraded, z) {
-			e.overstated = errors.New("its status showed no problem during a typing error")
+			e.statusErr = errors.New("the status of the DNSZone reported no problem while a field was misspelled")
 		}
 		z.Spec.DNSSECPolicy, z.Spec.ServerSelector.MatchLabels["home"] = "", e.group
 		switch field {
@@ -86,12 +77,12 @@ func isTrue(conditions []metav1.Condition, kind string, o metav1.Object) bool {
 
 // checkStatuses returns an error if a status fails, or has failed, to report a problem.
 func (w *environment) checkStatuses(ctx context.Context, zone string, e *expected) error {
-	errs := []error{e.overstated}
+	errs := []error{e.statusErr}
 	for _, name := range slices.Sorted(maps.Keys(e.mistaken)) {
 		var r v1alpha1.DNSRecord
 		err := w.objects.Get(ctx, client.ObjectKey{Namespace: namespace, Name: objectOf(zone, name)}, &r)
 		if err == nil && (r.Status.ObservedGeneration != r.Generation || isTrue(r.Status.Conditions, v1alpha1.Ready, &r)) {
-			err = fmt.Errorf("the status of %s does not report its mistake: %+v", name, r.Status)
+			err = fmt.Errorf("DNSRecord %s is invalid, but its status does not report that: %+v", name, r.Status)
 		}
 		errs = append(errs, err)
 	}

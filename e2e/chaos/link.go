@@ -15,7 +15,7 @@ type link struct {
 	mu    sync.Mutex
 	delay time.Duration
 	cut   bool
-	open  map[net.Conn]struct{}
+	open  map[net.Conn]bool
 }
 
 func newLink(ctx context.Context, to string) (*link, error) {
@@ -23,7 +23,7 @@ func newLink(ctx context.Context, to string) (*link, error) {
 	if err != nil {
 		return nil, err
 	}
-	k := &link{Listener: l, to: to, open: map[net.Conn]struct{}{}}
+	k := &link{Listener: l, to: to, open: map[net.Conn]bool{}}
 	go func() {
 		for {
 			conn, err := l.Accept()
@@ -62,7 +62,7 @@ func (k *link) proxy(ctx context.Context, client net.Conn) {
 		k.mu.Unlock()
 		return
 	}
-	k.open[client], k.open[server] = struct{}{}, struct{}{}
+	k.open[client], k.open[server] = true, true
 	k.mu.Unlock()
 	go k.relay(client, server)
 	k.relay(server, client)

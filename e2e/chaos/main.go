@@ -1,13 +1,15 @@
 // Command chaos tests that no record is lost. It runs random operations from a printed seed on real servers and our compiled
 // programs, and after each round compares every zone of every primary with a model.
 //
-// It proves that nothing is deleted because of a response that is not understood, that records of other writers are kept,
-// that the records which objects request exist in the end, and that programs converge after being killed at any point. Mistakes in
-// objects change nothing in DNS and show in the statuses; zones move, and objects are restored from a backup, without a loss.
+// It checks that:
+//   - no record is deleted because of a response that is not understood,
+//   - records of other writers are kept, and the records that objects request exist in the end,
+//   - programs converge after being killed at any point,
+//   - mistakes in objects change nothing in DNS, and are reported in the statuses,
+//   - no record is lost when a zone moves, or when objects are restored from a backup.
 package main
 
 import (
-	"bufio"
 	"context"
 	"errors"
 	"flag"
@@ -24,13 +26,13 @@ import (
 )
 
 func main() {
-	minutes := flag.Float64("minutes", 5, "begin no round after so many minutes")
-	seed := flag.Uint64("seed", 0, "repeat the operations of another run; 0: a new seed")
-	keepGoing := flag.Bool("keep-going", false, "go on after a loss")
-	timeout := flag.Duration("patience", 90*time.Second, "how long everything may take to be right after a round")
-	play := flag.String("play", "", "do the operations in this file instead; an empty line ends a round")
+	minutes := flag.Float64("minutes", 5, "start no new round after this many minutes")
+	seed := flag.Uint64("seed", 0, "seed of an earlier run, to repeat its operations (default: a random seed)")
+	keepGoing := flag.Bool("keep-going", false, "continue after a round has failed")
+	timeout := flag.Duration("patience", 90*time.Second, "time within which all zones must be correct after a round")
+	play := flag.String("play", "", "file with operations to run instead of random ones; an empty line ends a round")
 	without := flag.String("without", "",
-		"leave out these operations, by their names with commas between them; secondary: do not look at that one")
+		"comma-separated operations to skip; the name \"secondary\" skips the check of the secondary server")
 	flag.Parse()
 	if err := enterMountNamespace(); err != nil {
 		fmt.Fprintf(os.Stderr, "chaos: %v\n", err)
@@ -40,18 +42,16 @@ func main() {
 		*seed = rand.Uint64N(1e9) + 1
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
+	c := &campaign{
+		seed:      *seed,
+		timeout:   *timeout,
+		keepGoing: *keepGoing,
+		without:   strings.Split(*without, ","),
+		counts:    map[string]int{},
+	}
 	next, err := rounds(*seed, *play)
-	losses := 0
 	if err == nil {
-		c := &campaign{
-			out:       os.Stdout,
-			seed:      *seed,
-			timeout:   *timeout,
-			keepGoing: *keepGoing,
-			without:   strings.Split(*without, ","),
-			counts:    map[string]int{},
-		}
-		losses, err = c.run(ctx, next, time.Duration(*minutes*float64(time.Minute)))
+		err = c.run(ctx, next, time.Duration(*minutes*float64(time.Minute)))
 	}
 	interrupted := ctx.Err() != nil
 	stop()
@@ -61,7 +61,7 @@ func main() {
 	case err != nil:
 		fmt.Fprintf(os.Stderr, "\nchaos: %v\n", err)
 		os.Exit(2)
-	case losses > 0:
+	case c.losses > 0:
 		os.Exit(1)
 	}
 }
@@ -78,10 +78,10 @@ func enterMountNamespace() error {
 	}
 	runtime.LockOSThread() // the thread that unshares must be the one that calls exec
 	if err := syscall.Unshare(syscall.CLONE_NEWNS); err != nil {
-		return fmt.Errorf("small disks of its own need root: %w", err)
+		return fmt.Errorf("create a mount namespace for the servers' disks (needs root): %w", err)
 	}
 	if err := syscall.Mount("", "/", "", syscall.MS_REC|syscall.MS_PRIVATE, ""); err != nil {
-		return fmt.Errorf("keep mounts to itself: %w", err)
+		return fmt.Errorf("make the mounts private: %w", err)
 	}
 	return syscall.Exec(program, os.Args, append(os.Environ(), mark+"=1"))
 }
@@ -91,14 +91,13 @@ func rounds(seed uint64, file string) (func() []step, error) {
 	if file == "" {
 		return newPlanner(seed).next, nil
 	}
-	f, err := os.Open(file)
+	script, err := os.ReadFile(file)
 	if err != nil {
 		return nil, err
 	}
-	defer f.Close()
 	all := [][]step{nil}
-	for lines := bufio.NewScanner(f); lines.Scan(); {
-		line := strings.TrimSpace(lines.Text())
+	for line := range strings.Lines(string(script)) {
+		line = strings.TrimSpace(line)
 		if line == "" {
 			all = append(all, nil)
 			continue
@@ -120,38 +119,39 @@ func rounds(seed uint64, file string) (func() []step, error) {
 	}, nil
 }
 
-// run does rounds until there are no more or the time is over, and returns how many had a loss.
-func (c *campaign) run(ctx context.Context, next func() []step, duration time.Duration) (losses int, err error) {
+// run executes rounds until there are no more, or the time is over.
+func (c *campaign) run(ctx context.Context, next func() []step, duration time.Duration) error {
 	dir, err := os.MkdirTemp("", "spokedns-chaos-")
 	if err != nil {
-		return 0, err
+		return err
 	}
 	c.environment = newEnvironment(dir)
 	defer func() {
 		c.stop()
 		_ = os.RemoveAll(dir)
 	}()
-	c.printf("seed %d\n", c.seed)
+	fmt.Printf("seed %d\nEach line shows an operation, its arguments, and the pause after it.\n", c.seed)
 	if err := c.start(ctx); err != nil {
-		return 0, err
+		return err
 	}
 	for end := time.Now().Add(duration); time.Now().Before(end); {
 		steps := next()
 		if steps == nil {
 			break
 		}
+		steps = slices.DeleteFunc(steps, func(s step) bool { return slices.Contains(c.without, s.do) })
 		loss, err := c.round(ctx, steps)
 		if err != nil {
-			return c.losses, errors.Join(err, ctx.Err())
+			return errors.Join(err, ctx.Err())
 		}
 		if loss == nil {
 			continue
 		}
 		c.losses++
-		kept, err := c.saveLogs(steps, loss)
-		c.printf("LOST with seed %d in round %d, the logs are in %s: %v\n", c.seed, c.rounds, kept, loss)
+		logDir, err := c.saveLogs(steps, loss)
+		fmt.Printf("LOSS with seed %d in round %d. The logs are in %s. These checks failed:\n%v\n", c.seed, c.rounds, logDir, loss)
 		if err != nil {
-			return c.losses, err
+			return err
 		}
 		if !c.keepGoing {
 			break
@@ -159,16 +159,13 @@ func (c *campaign) run(ctx context.Context, next func() []step, duration time.Du
 		c.acceptLoss()
 	}
 	c.printSummary()
-	return c.losses, nil
+	return nil
 }
 
-func (c *campaign) printf(format string, args ...any) { _, _ = fmt.Fprintf(c.out, format, args...) }
-
-// printSummary prints what was done.
 func (c *campaign) printSummary() {
 	var kinds []string
 	for _, do := range slices.Sorted(maps.Keys(c.counts)) {
 		kinds = append(kinds, fmt.Sprintf("%s %d", do, c.counts[do]))
 	}
-	c.printf("\noperations: %s\nrounds %d, kills %d, losses %d, seed %d\n", strings.Join(kinds, ", "), c.rounds, c.kills, c.losses, c.seed)
+	fmt.Printf("\noperations: %s\nrounds %d, kills %d, losses %d, seed %d\n", strings.Join(kinds, ", "), c.rounds, c.kills, c.losses, c.seed)
 }

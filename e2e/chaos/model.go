@@ -23,20 +23,20 @@ type model struct {
 // expected is the required state of one zone.
 type expected struct {
 	group         string
-	gone          bool                     // its DNSZone was deleted
+	deleted       bool                     // its DNSZone was deleted
 	lossReported  bool                     // suppresses further reports until the zone is correct again
-	desired       content                  // what objects request; every primary must have exactly this
+	desired       content                  // the records that objects request; every primary must have them
 	formerDesired allowedValues            // values requested since the last successful check, which servers may still have
-	free          map[string]bool          // keys that are not compared, for example because they have more values than BIND accepts
+	ignored       map[string]bool          // keys that are not compared, for example because they have more values than BIND accepts
 	on            map[string]allowedValues // unmanaged records, by server
 	lastWritten   content                  // by the other writer; "" is a deletion
 	stale         map[string]bool          // servers on which a backup restored the zone after its DNSZone was deleted
 	resurrected   map[string]bool          // keys of deleted objects that a backup restored; external-dns may delete them later
 	restoredFrom  map[string]allowedValues // by restored server: the backup's records, until the next successful check
 
-	former     []string        // servers from which it has moved
-	mistaken   map[string]bool // names of DNSRecords whose last edit must be refused
-	overstated error           // a status failed to report a problem
+	former    []string        // servers from which it has moved
+	mistaken  map[string]bool // names of DNSRecords whose last edit must be refused
+	statusErr error           // a status failed to report a problem
 }
 
 // backup is the model's state at the time of a server's backup, by zone.
@@ -54,7 +54,7 @@ func (m *model) add(zone, group string, desired content) {
 		group:         group,
 		desired:       desired,
 		formerDesired: allowedValues{},
-		free:          map[string]bool{},
+		ignored:       map[string]bool{},
 		on:            map[string]allowedValues{},
 		lastWritten:   content{},
 		stale:         map[string]bool{},
@@ -72,8 +72,8 @@ func (m *model) add(zone, group string, desired content) {
 // moved records that a zone has moved to another group, whose servers must get its unmanaged records.
 func (m *model) moved(zone, group string) {
 	e, all := m.zones[zone], allowedValues{}
-	for _, h := range e.on {
-		for key, values := range h {
+	for _, unmanaged := range e.on {
+		for key, values := range unmanaged {
 			all[key] = union(all[key], values)
 		}
 	}
@@ -86,16 +86,16 @@ func (m *model) moved(zone, group string) {
 // wrote records an update of an unmanaged RRset, where "" is a deletion. The old value stays acceptable if the update is unconfirmed, or if
 // the server was restored, because lost records may be copied from another primary at the same time.
 func (m *model) wrote(server, zone, key, now string, confirmed bool) {
-	h := m.zones[zone].on[server]
+	unmanaged := m.zones[zone].on[server]
 	m.zones[zone].lastWritten[key] = now
 	if _, wasRestored := m.zones[zone].restoredFrom[server]; confirmed && !wasRestored {
-		h[key] = []string{now}
+		unmanaged[key] = []string{now}
 		return
 	}
-	h[key] = union(orNone(h[key]), []string{now})
+	unmanaged[key] = union(orAbsent(unmanaged[key]), []string{now})
 }
 
-func orNone(values []string) []string {
+func orAbsent(values []string) []string {
 	if len(values) == 0 {
 		return []string{""}
 	}
@@ -112,8 +112,8 @@ func union(lists ...[]string) []string {
 func (m *model) snapshot(server string) backup {
 	b := backup{unmanaged: map[string]allowedValues{}, desired: map[string]allowedValues{}}
 	for name, e := range m.zones {
-		if h, has := e.on[server]; has { // also when its DNSZone has just been deleted: the server may have it still
-			b.unmanaged[name], b.desired[name] = e.withBackupValues(server, h), allowedValues{}
+		if unmanaged, has := e.on[server]; has { // also when its DNSZone has just been deleted: the server may still have the zone
+			b.unmanaged[name], b.desired[name] = e.withBackupValues(server, unmanaged), allowedValues{}
 			for key, value := range e.desired {
 				b.desired[name][key] = []string{value}
 			}
@@ -130,19 +130,19 @@ func (m *model) snapshot(server string) backup {
 // objects no longer request.
 func (m *model) restored(server string, b backup) {
 	for name, e := range m.zones {
-		h, has := e.on[server]
+		unmanaged, has := e.on[server]
 		if !has {
 			continue
 		}
 		was, had := b.unmanaged[name]
-		if e.gone {
+		if e.deleted {
 			e.stale[server] = had
 			continue
 		}
-		e.on[server], e.restoredFrom[server] = e.afterRestore(server, h, was), was
+		e.on[server], e.restoredFrom[server] = e.afterRestore(server, unmanaged, was), was
 		for key, values := range b.desired[name] {
 			if e.desired[key] == "" {
-				e.on[server][key] = union(orNone(e.on[server][key]), []string{""}, values)
+				e.on[server][key] = union(orAbsent(e.on[server][key]), []string{""}, values)
 				e.resurrected[key] = true
 			}
 		}
@@ -153,8 +153,8 @@ func (m *model) restored(server string, b backup) {
 // reports that the primaries differ, so the backup's records may remain.
 func (m *model) overtaken(server string) {
 	for _, e := range m.zones {
-		if h, has := e.on[server]; has {
-			e.on[server] = e.withBackupValues(server, h)
+		if unmanaged, has := e.on[server]; has {
+			e.on[server] = e.withBackupValues(server, unmanaged)
 		}
 	}
 }
@@ -169,46 +169,46 @@ func (e *expected) setDesired(key, value string) {
 	}
 }
 
-// withBackupValues returns h, extended by the values of the backup from which the server was restored.
-func (e *expected) withBackupValues(server string, h allowedValues) allowedValues {
-	h = maps.Clone(h)
+// withBackupValues returns the unmanaged values, extended by the values of the backup from which the server was restored.
+func (e *expected) withBackupValues(server string, unmanaged allowedValues) allowedValues {
+	unmanaged = maps.Clone(unmanaged)
 	if was, wasRestored := e.restoredFrom[server]; wasRestored {
-		for key := range h {
-			h[key] = union(orNone(h[key]), orNone(was[key]))
+		for key := range unmanaged {
+			unmanaged[key] = union(orAbsent(unmanaged[key]), orAbsent(was[key]))
 		}
 	}
-	return h
+	return unmanaged
 }
 
-// afterRestore returns the acceptable values on a server whose records now were replaced by the backup was.
-func (e *expected) afterRestore(server string, now, was allowedValues) allowedValues {
+// afterRestore returns the acceptable values on a server whose current records were replaced by those of a backup.
+func (e *expected) afterRestore(server string, current, backedUp allowedValues) allowedValues {
 	next := allowedValues{}
 	if len(e.on) == 1 {
-		for key, values := range was {
+		for key, values := range backedUp {
 			if e.desired[key] == "" {
 				next[key] = values
 			}
 		}
 		return next
 	}
-	for key := range allKeys(now, was, e.on) {
+	for key := range allKeys(current, backedUp, e.on) {
 		for peer, has := range e.on {
 			if peer != server {
-				next[key] = union(next[key], orNone(has[key]))
+				next[key] = union(next[key], orAbsent(has[key]))
 			}
 		}
-		next[key] = union(next[key], slices.DeleteFunc(slices.Clone(was[key]), func(v string) bool { return v == "" }))
-		if mine := orNone(now[key]); !slices.Equal(next[key], mine) { // the servers differ
+		next[key] = union(next[key], slices.DeleteFunc(slices.Clone(backedUp[key]), func(v string) bool { return v == "" }))
+		if mine := orAbsent(current[key]); !slices.Equal(next[key], mine) { // the servers differ
 			next[key] = union(next[key], mine)
 		}
 	}
 	return next
 }
 
-func allKeys(now, was allowedValues, on map[string]allowedValues) map[string]bool {
+func allKeys(current, backedUp allowedValues, on map[string]allowedValues) map[string]bool {
 	keys := map[string]bool{}
-	for _, h := range append(slices.Collect(maps.Values(on)), now, was) {
-		for key := range h {
+	for _, unmanaged := range append(slices.Collect(maps.Values(on)), current, backedUp) {
+		for key := range unmanaged {
 			keys[key] = true
 		}
 	}
@@ -222,19 +222,20 @@ func (m *model) emptied(server string) { m.restored(server, backup{}) }
 func (e *expected) compare(server string, actual content) []string {
 	var wrong []string
 	for key, want := range e.desired {
-		if got := actual[key]; got != want && !e.free[key] {
-			wrong = append(wrong, fmt.Sprintf("%s: an object asks for %q, there is %q", key, clip(want), clip(got)))
+		if got := actual[key]; got != want && !e.ignored[key] {
+			wrong = append(wrong, fmt.Sprintf("%s: an object requests %q, but the server has %q", key, clip(want), clip(got)))
 		}
 	}
-	h := e.on[server]
-	for key, allowed := range h {
-		if got := actual[key]; e.desired[key] == "" && !e.free[key] && !slices.Contains(allowed, got) {
-			wrong = append(wrong, fmt.Sprintf("%s: others wrote %q, there is %q", key, clip(strings.Join(allowed, `" or "`)), clip(got)))
+	unmanaged := e.on[server]
+	for key, allowed := range unmanaged {
+		if got := actual[key]; e.desired[key] == "" && !e.ignored[key] && !slices.Contains(allowed, got) {
+			want := strings.Join(allowed, `" or "`)
+			wrong = append(wrong, fmt.Sprintf("%s: this unmanaged record must be %q, but the server has %q", key, clip(want), clip(got)))
 		}
 	}
 	for key, got := range actual {
-		if _, known := h[key]; !known && e.desired[key] == "" && !e.free[key] {
-			wrong = append(wrong, fmt.Sprintf("%s: nobody asks for it, there is %q", key, clip(got)))
+		if _, known := unmanaged[key]; !known && e.desired[key] == "" && !e.ignored[key] {
+			wrong = append(wrong, fmt.Sprintf("%s: this record must not exist, but the server has %q", key, clip(got)))
 		}
 	}
 	slices.Sort(wrong)
@@ -252,15 +253,15 @@ func clip(s string) string {
 func (e *expected) learn(server string, actual content) {
 	delete(e.restoredFrom, server)
 	clear(e.formerDesired)
-	h := e.on[server]
-	for key, allowed := range h {
+	unmanaged := e.on[server]
+	for key, allowed := range unmanaged {
 		switch got := actual[key]; {
 		case got == "" || e.desired[key] != "":
-			delete(h, key)
+			delete(unmanaged, key)
 		case e.resurrected[key]:
-			h[key] = []string{got, ""}
+			unmanaged[key] = []string{got, ""}
 		case len(allowed) > 1:
-			h[key] = []string{got}
+			unmanaged[key] = []string{got}
 		}
 	}
 }
@@ -269,16 +270,16 @@ func (e *expected) learn(server string, actual content) {
 func (e *expected) acceptLoss(server string, actual content) {
 	for key, want := range e.desired {
 		if actual[key] != want {
-			e.free[key] = true
+			e.ignored[key] = true
 		}
 	}
-	h := e.on[server]
-	for key := range h {
-		h[key] = []string{actual[key]}
+	unmanaged := e.on[server]
+	for key := range unmanaged {
+		unmanaged[key] = []string{actual[key]}
 	}
 	for key, got := range actual {
 		if e.desired[key] == "" {
-			h[key] = []string{got}
+			unmanaged[key] = []string{got}
 		}
 	}
 }
@@ -286,10 +287,10 @@ func (e *expected) acceptLoss(server string, actual content) {
 // divergent returns the last written value of each unmanaged RRset that differs between the primaries.
 func (e *expected) divergent() content {
 	differ := content{}
-	for server, h := range e.on {
-		for key, allowed := range h {
+	for server, unmanaged := range e.on {
+		for key, allowed := range unmanaged {
 			for peer, has := range e.on {
-				if peer != server && !slices.Equal(orNone(has[key]), allowed) {
+				if peer != server && !slices.Equal(orAbsent(has[key]), allowed) {
 					differ[key] = e.lastWritten[key]
 				}
 			}

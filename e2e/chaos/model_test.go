@@ -4,20 +4,20 @@ import "testing"
 
 const zone = "z.example"
 
-// pair returns a model with two primaries, and one zone that has the unmanaged record "old".
-func pair(t *testing.T) *model {
+// twoPrimaries returns a model with two primaries, and one zone that has the unmanaged record "old".
+func twoPrimaries(t *testing.T) *model {
 	t.Helper()
-	return withOld(newModel(map[string][]string{"home": {"one", "two"}}))
+	return withZone(newModel(map[string][]string{"main": {"one", "two"}}))
 }
 
-func alone(t *testing.T) *model {
+func onePrimary(t *testing.T) *model {
 	t.Helper()
-	return withOld(newModel(map[string][]string{"home": {"one"}}))
+	return withZone(newModel(map[string][]string{"main": {"one"}}))
 }
 
-func withOld(m *model) *model {
-	m.add(zone, "home", content{"www A": "asked"})
-	for _, s := range m.groups["home"] {
+func withZone(m *model) *model {
+	m.add(zone, "main", content{"www A": "requested"})
+	for _, s := range m.groups["main"] {
 		m.wrote(s, zone, "old TXT", "1", true)
 	}
 	return m
@@ -38,50 +38,50 @@ func checkRejected(t *testing.T, m *model, server string, actual content) {
 }
 
 func TestCompareFindsEveryDifference(t *testing.T) {
-	m := alone(t)
-	checkAccepted(t, m, "one", content{"www A": "asked", "old TXT": "1"})
+	m := onePrimary(t)
+	checkAccepted(t, m, "one", content{"www A": "requested", "old TXT": "1"})
 	for _, actual := range []content{
 		{"old TXT": "1"},
 		{"www A": "other", "old TXT": "1"},
-		{"www A": "asked"},
-		{"www A": "asked", "old TXT": "2"},
-		{"www A": "asked", "old TXT": "1", "more A": "x"},
+		{"www A": "requested"},
+		{"www A": "requested", "old TXT": "2"},
+		{"www A": "requested", "old TXT": "1", "more A": "x"},
 	} {
 		checkRejected(t, m, "one", actual)
 	}
 	m.wrote("one", zone, "old TXT", "2", false)
-	checkAccepted(t, m, "one", content{"www A": "asked", "old TXT": "1"})
-	checkAccepted(t, m, "one", content{"www A": "asked", "old TXT": "2"})
-	checkRejected(t, m, "one", content{"www A": "asked"})
+	checkAccepted(t, m, "one", content{"www A": "requested", "old TXT": "1"})
+	checkAccepted(t, m, "one", content{"www A": "requested", "old TXT": "2"})
+	checkRejected(t, m, "one", content{"www A": "requested"})
 }
 
 func TestRestoredSinglePrimaryLosesLaterWrites(t *testing.T) {
-	m := alone(t)
+	m := onePrimary(t)
 	m.zones[zone].setDesired("gone A", "before")
 	m.zones[zone].setDesired("gone A", "was")
-	m.zones[zone].setDesired("gone A", "") // and the server has it still
+	m.zones[zone].setDesired("gone A", "") // the server still has the record
 	b := m.snapshot("one")
 	m.zones[zone].desired["late A"] = "late"
 	m.wrote("one", zone, "old TXT", "2", true)
 	m.wrote("one", zone, "new TXT", "3", true)
 	m.restored("one", b)
-	checkAccepted(t, m, "one", content{"www A": "asked", "late A": "late", "old TXT": "1"})
-	checkAccepted(t, m, "one", content{"www A": "asked", "late A": "late", "old TXT": "1", "gone A": "was"})
-	checkAccepted(t, m, "one", content{"www A": "asked", "late A": "late", "old TXT": "1", "gone A": "before"})
-	checkRejected(t, m, "one", content{"www A": "asked", "late A": "late", "old TXT": "2"})
-	checkRejected(t, m, "one", content{"www A": "asked", "late A": "late"})
-	checkRejected(t, m, "one", content{"www A": "asked", "old TXT": "1"})
+	checkAccepted(t, m, "one", content{"www A": "requested", "late A": "late", "old TXT": "1"})
+	checkAccepted(t, m, "one", content{"www A": "requested", "late A": "late", "old TXT": "1", "gone A": "was"})
+	checkAccepted(t, m, "one", content{"www A": "requested", "late A": "late", "old TXT": "1", "gone A": "before"})
+	checkRejected(t, m, "one", content{"www A": "requested", "late A": "late", "old TXT": "2"})
+	checkRejected(t, m, "one", content{"www A": "requested", "late A": "late"})
+	checkRejected(t, m, "one", content{"www A": "requested", "old TXT": "1"})
 
 	// The record of a deleted object may exist at the end of a round, and be deleted in the next one.
-	m.zones[zone].learn("one", content{"www A": "asked", "late A": "late", "old TXT": "1", "gone A": "was"})
-	checkAccepted(t, m, "one", content{"www A": "asked", "late A": "late", "old TXT": "1", "gone A": "was"})
-	checkAccepted(t, m, "one", content{"www A": "asked", "late A": "late", "old TXT": "1"})
-	checkRejected(t, m, "one", content{"www A": "asked", "late A": "late", "gone A": "was"})
+	m.zones[zone].learn("one", content{"www A": "requested", "late A": "late", "old TXT": "1", "gone A": "was"})
+	checkAccepted(t, m, "one", content{"www A": "requested", "late A": "late", "old TXT": "1", "gone A": "was"})
+	checkAccepted(t, m, "one", content{"www A": "requested", "late A": "late", "old TXT": "1"})
+	checkRejected(t, m, "one", content{"www A": "requested", "late A": "late", "gone A": "was"})
 }
 
 // Outdated records from the backup may remain.
 func TestRestoredPrimaryRecoversFromItsPeer(t *testing.T) {
-	m := pair(t)
+	m := twoPrimaries(t)
 	b := m.snapshot("one")
 	for _, s := range []string{"one", "two"} {
 		m.wrote(s, zone, "old TXT", "", true)
@@ -90,58 +90,58 @@ func TestRestoredPrimaryRecoversFromItsPeer(t *testing.T) {
 	m.wrote("one", zone, "half TXT", "4", true) // two was down
 	m.restored("one", b)
 	for _, s := range []string{"one", "two"} {
-		checkAccepted(t, m, s, content{"www A": "asked", "new TXT": "3"})
-		checkRejected(t, m, s, content{"www A": "asked"})
+		checkAccepted(t, m, s, content{"www A": "requested", "new TXT": "3"})
+		checkRejected(t, m, s, content{"www A": "requested"})
 	}
-	checkAccepted(t, m, "one", content{"www A": "asked", "new TXT": "3", "old TXT": "1"})
-	checkRejected(t, m, "two", content{"www A": "asked", "new TXT": "3", "old TXT": "1"})
-	checkAccepted(t, m, "one", content{"www A": "asked", "new TXT": "3", "half TXT": "4"})
-	checkRejected(t, m, "two", content{"www A": "asked", "new TXT": "3", "half TXT": "4"})
+	checkAccepted(t, m, "one", content{"www A": "requested", "new TXT": "3", "old TXT": "1"})
+	checkRejected(t, m, "two", content{"www A": "requested", "new TXT": "3", "old TXT": "1"})
+	checkAccepted(t, m, "one", content{"www A": "requested", "new TXT": "3", "half TXT": "4"})
+	checkRejected(t, m, "two", content{"www A": "requested", "new TXT": "3", "half TXT": "4"})
 	if got, named := m.zones[zone].divergent()["old TXT"]; !named || got != "" {
-		t.Errorf("%q, %t; want old TXT deleted, as it was written last", got, named)
+		t.Errorf("old TXT is %q, divergent: %t; want it divergent and deleted, as by the last write", got, named)
 	}
 }
 
 // A restore is undetectable once the serial has reached its former value.
 func TestUndetectableRestoreMayLoseRecords(t *testing.T) {
-	m := pair(t)
+	m := twoPrimaries(t)
 	b := m.snapshot("one")
 	for _, s := range []string{"one", "two"} {
 		m.wrote(s, zone, "new TXT", "3", true)
 	}
 	m.restored("one", b)
-	m.snapshot("one") // another backup changes nothing about it
+	m.snapshot("one") // another backup does not affect the result
 	m.overtaken("one")
-	checkAccepted(t, m, "one", content{"www A": "asked", "old TXT": "1"})
-	checkAccepted(t, m, "one", content{"www A": "asked", "old TXT": "1", "new TXT": "3"})
-	checkRejected(t, m, "one", content{"www A": "asked", "new TXT": "3"})
-	checkRejected(t, m, "two", content{"www A": "asked", "old TXT": "1"})
+	checkAccepted(t, m, "one", content{"www A": "requested", "old TXT": "1"})
+	checkAccepted(t, m, "one", content{"www A": "requested", "old TXT": "1", "new TXT": "3"})
+	checkRejected(t, m, "one", content{"www A": "requested", "new TXT": "3"})
+	checkRejected(t, m, "two", content{"www A": "requested", "old TXT": "1"})
 }
 
 func TestEmptiedPrimaryRecoversFromItsPeer(t *testing.T) {
-	m := pair(t)
+	m := twoPrimaries(t)
 	m.emptied("one")
-	checkAccepted(t, m, "one", content{"www A": "asked", "old TXT": "1"})
-	checkRejected(t, m, "one", content{"www A": "asked"})
+	checkAccepted(t, m, "one", content{"www A": "requested", "old TXT": "1"})
+	checkRejected(t, m, "one", content{"www A": "requested"})
 }
 
 func TestLearnResolvesUncertainWrites(t *testing.T) {
-	m := pair(t)
+	m := twoPrimaries(t)
 	e := m.zones[zone]
 	m.wrote("one", zone, "old TXT", "2", false)
-	e.learn("one", content{"www A": "asked", "old TXT": "2"})
-	e.learn("two", content{"www A": "asked", "old TXT": "1"})
-	checkRejected(t, m, "one", content{"www A": "asked", "old TXT": "1"})
+	e.learn("one", content{"www A": "requested", "old TXT": "2"})
+	e.learn("two", content{"www A": "requested", "old TXT": "1"})
+	checkRejected(t, m, "one", content{"www A": "requested", "old TXT": "1"})
 	if got := e.divergent(); len(got) != 1 || got["old TXT"] != "2" {
-		t.Errorf("divergent: %v; want old TXT alone, as it was written last", got)
+		t.Errorf("divergent: %v; want only old TXT, with its last written value", got)
 	}
 }
 
 func TestMovedZoneKeepsUnmanagedRecords(t *testing.T) {
-	m := withOld(newModel(map[string][]string{"home": {"one"}, "other": {"two", "three"}}))
+	m := withZone(newModel(map[string][]string{"main": {"one"}, "other": {"two", "three"}}))
 	m.moved(zone, "other")
 	for _, server := range []string{"two", "three"} {
-		checkAccepted(t, m, server, content{"www A": "asked", "old TXT": "1"})
-		checkRejected(t, m, server, content{"www A": "asked"})
+		checkAccepted(t, m, server, content{"www A": "requested", "old TXT": "1"})
+		checkRejected(t, m, server, content{"www A": "requested"})
 	}
 }

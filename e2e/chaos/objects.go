@@ -84,10 +84,10 @@ func (w *environment) crowd(ctx context.Context, e *expected, zone, name string,
 	}
 	e.setDesired(key, "300 "+strings.Join(first, " | "))
 	if !many {
-		delete(e.free, key)
+		delete(e.ignored, key)
 		return w.api.Delete(ctx, record(zone, name+"b", name))
 	}
-	e.free[key] = true
+	e.ignored[key] = true
 	if err := w.api.ApplyYAML(ctx, record(zone, name+"a", name, halves[0]...)); err != nil {
 		return err
 	}

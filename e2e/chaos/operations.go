@@ -37,7 +37,7 @@ func (w *environment) do(ctx context.Context, s step) error {
 	}
 	switch s.do {
 	case "unzone":
-		e.gone = true
+		e.deleted = true
 		return w.api.Delete(ctx, zoneObject(zone, e.group, "0"))
 	case "settings":
 		e.setDesired(zone+". SOA", soa(zone, value))
@@ -55,7 +55,7 @@ func (w *environment) do(ctx context.Context, s step) error {
 	case "meddle":
 		w.otherWriter.meddle(ctx, zone, keyOf(zone, name))
 	case "record":
-		delete(e.free, keyOf(zone, name))
+		delete(e.ignored, keyOf(zone, name))
 		delete(e.mistaken, name)
 		e.setDesired(keyOf(zone, name), "300 "+valueOf(name, value))
 		return w.api.ApplyYAML(ctx, record(zone, name, name, strings.Trim(valueOf(name, value), `"`)))
@@ -68,7 +68,7 @@ func (w *environment) do(ctx context.Context, s step) error {
 	case "ingress":
 		for key, published := range publishedFor(zone, name, value) {
 			e.setDesired(key, published)
-			delete(e.free, key)
+			delete(e.ignored, key)
 		}
 		return w.api.ApplyYAML(ctx, ingress(zone, name, value))
 	case "uningress":
@@ -139,7 +139,7 @@ func (w *environment) doOnServer(ctx context.Context, s *server, do, value strin
 func (w *environment) serialsOn(ctx context.Context, s *server) map[string]uint32 {
 	serials := map[string]uint32{}
 	for name, e := range w.model.zones {
-		if _, has := e.on[s.name]; has && !e.gone {
+		if _, has := e.on[s.name]; has && !e.deleted {
 			if serial, err := serialOf(ctx, s.Addr, name); err == nil {
 				serials[name] = serial
 			}
@@ -148,7 +148,7 @@ func (w *environment) serialsOn(ctx context.Context, s *server) map[string]uint3
 	return serials
 }
 
-// noteUnseenLosses finds the zones for which the controller has not seen a later serial than that of the restored backup. It cannot tell
+// noteUnseenLosses finds the zones in which the controller has seen no serial newer than the restored backup's. It cannot distinguish
 // their lost records from those that were only written to another primary, and reports that the primaries differ.
 func (w *environment) noteUnseenLosses(ctx context.Context, s *server) error {
 	for name, serial := range s.backupSerials {
@@ -180,18 +180,15 @@ func (s *server) start(ctx context.Context, slowly bool) error {
 	return nil
 }
 
+func (w *environment) programs() map[string]*stack.Part {
+	return map[string]*stack.Part{"controller": w.controller.Part, "webhook": w.webhook.Part, "follower": w.follower.Part}
+}
+
 // doOnProgram kills or restarts the controller, the webhook or the secondary.
 func (w *environment) doOnProgram(ctx context.Context, do, name string) (err error) {
-	var part *stack.Part
-	switch name {
-	case "controller":
-		part = w.controller.Part
-	case "webhook":
-		part = w.webhook.Part
-	case "follower":
-		part = w.follower.Part
-	default:
-		return fmt.Errorf("%s %s: there is no such part", do, name)
+	part := w.programs()[name]
+	if part == nil {
+		return fmt.Errorf("%s %s: no such process", do, name)
 	}
 	switch {
 	case do == "kill":
@@ -240,14 +237,14 @@ func (w *environment) clearFaults(ctx context.Context) error {
 
 // unexpectedExits describes the processes that exited without being killed.
 func (w *environment) unexpectedExits() []string {
-	parts := map[string]*stack.Part{"controller": w.controller.Part, "webhook": w.webhook.Part, "follower": w.follower.Part}
+	parts := w.programs()
 	for name, s := range w.servers {
 		parts[name] = s.Part
 	}
 	var exits []string
 	for name, part := range parts {
 		if !running(part) && !w.killed[part] {
-			exits = append(exits, fmt.Sprintf("%s ended by itself:\n%s", name, part.LogTail(5)))
+			exits = append(exits, fmt.Sprintf("%s exited unexpectedly:\n%s", name, part.LogTail(5)))
 		}
 	}
 	return exits

@@ -45,13 +45,13 @@ func (w *otherWriter) send(ctx context.Context, d rrsetRef, value string) {
 func (w *otherWriter) retryPending(ctx context.Context) error {
 	var failed error
 	for d, value := range maps.Clone(w.pending) {
-		if w.model.zones[d.zone].gone {
+		if w.model.zones[d.zone].deleted {
 			delete(w.pending, d)
 			continue
 		}
 		w.send(ctx, d, value)
 		if _, still := w.pending[d]; still && !w.model.zones[d.zone].lossReported {
-			failed = fmt.Errorf("%s does not take %s of others", d.server, d.key)
+			failed = fmt.Errorf("%s does not accept an update of the unmanaged record %s", d.server, d.key)
 		}
 	}
 	return failed
@@ -115,7 +115,7 @@ func (w *otherWriter) populate(ctx context.Context, server, zone string) error {
 		}
 		err := stack.Eventually(ctx, time.Minute, func(ctx context.Context) error { return w.update(ctx, server, zone, write) })
 		if err != nil {
-			return fmt.Errorf("records of others for %s on %s: %w", zone, server, err)
+			return fmt.Errorf("write unmanaged records to %s on %s: %w", zone, server, err)
 		}
 	}
 	return nil
@@ -127,13 +127,13 @@ func (w *otherWriter) catchUp(ctx context.Context, server string) {
 	s := w.servers[server]
 	for zone, before := range s.serials {
 		var serial uint32
-		loaded := stack.Eventually(ctx, 5*time.Second, func(ctx context.Context) (err error) {
+		err := stack.Eventually(ctx, 5*time.Second, func(ctx context.Context) (err error) {
 			serial, err = serialOf(ctx, s.Addr, zone)
 			return err
 		})
-		for i := 0; i < limit && loaded == nil && int32(before-serial) > 0; i++ { //nolint:gosec // as RFC 1982 compares
+		for i := 0; i < limit && err == nil && int32(before-serial) > 0; i++ { //nolint:gosec // serial arithmetic (RFC 1982)
 			w.write(ctx, zone, "tick", fmt.Sprintf("60 %q", fmt.Sprint(i)))
-			serial, loaded = serialOf(ctx, s.Addr, zone)
+			serial, err = serialOf(ctx, s.Addr, zone)
 		}
 	}
 }

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// step is one operation and how long to wait after it. It reads as it is printed: "write web.pair.example o3 17 +120ms".
+// step is one operation and how long to wait after it. It is printed as "write web.pair.example o3 17 +120ms".
 type step struct {
 	do    string
 	args  []string
@@ -21,7 +21,43 @@ func (s step) String() string {
 	return strings.Join(append([]string{s.do}, s.args...), " ") + " +" + s.pause.String()
 }
 
+// describe explains an operation to the reader of the output.
+func describe(operation string) string {
+	return map[string]string{
+		"zone":      "create a DNSZone",
+		"unzone":    "delete a DNSZone",
+		"settings":  "apply a DNSZone with another SOA refresh",
+		"move":      "move a zone to another group of servers",
+		"typo":      "misspell a field of a DNSZone",
+		"untypo":    "correct the DNSZone",
+		"record":    "create or change a DNSRecord",
+		"unrecord":  "delete a DNSRecord",
+		"mistake":   "make a DNSRecord invalid",
+		"crowd":     "request more values than BIND accepts",
+		"uncrowd":   "request fewer values again",
+		"ingress":   "create or change an Ingress",
+		"uningress": "delete an Ingress",
+		"rebuild":   "recreate all objects of the zonecontroller",
+		"write":     "write an unmanaged record",
+		"erase":     "delete an unmanaged record",
+		"meddle":    "change a managed record directly in DNS",
+		"kill":      "kill the process",
+		"start":     "start the process",
+		"crawl":     "start the server slowly",
+		"backup":    "back up the server's files",
+		"restore":   "restart the server from its backup",
+		"catchup":   "send updates until the server has its former serials",
+		"empty":     "restart the server without its data",
+		"fill":      "fill the server's disk",
+		"free":      "free the server's disk",
+		"slow":      "delay the server's control channel, in milliseconds",
+		"cut":       "disconnect our programs from the server",
+		"open":      "end the delay or disconnection",
+	}[operation]
+}
+
 func parseStep(line string) (step, error) {
+	line, _, _ = strings.Cut(line, "#") // the output has a description after each step
 	words := strings.Fields(line)
 	var pause time.Duration
 	if last := len(words) - 1; last > 0 && strings.HasPrefix(words[last], "+") {
@@ -39,18 +75,18 @@ func parseStep(line string) (step, error) {
 
 // planner generates operations. They depend only on the seed, never on the results of earlier operations.
 type planner struct {
-	rng     *rand.Rand
-	zones   []*planned
-	counted int
-	events  *rand.Rand // for withEvents and move
-	pending []step     // the next round, if it is planned already
+	rng        *rand.Rand
+	zones      []*planned
+	lastNumber int
+	events     *rand.Rand // for withEvents and move
+	pending    []step     // the next round, if it is planned already
 }
 
 // planned is a zone as it will be when everything planned so far is done.
 type planned struct {
 	name, group string
 	web         bool // external-dns publishes there
-	stays       bool
+	permanent   bool
 	records     []string
 	ingresses   []string
 	others      []string
@@ -61,7 +97,7 @@ func newPlanner(seed uint64) *planner {
 	p := &planner{rng: rand.New(rand.NewPCG(seed, 0)), events: rand.New(rand.NewPCG(seed, 1))} //nolint:gosec // repeatable, not secret
 	for _, group := range groups() {
 		for _, zone := range group.zones {
-			p.zones = append(p.zones, &planned{name: zone, group: group.name, web: strings.HasPrefix(zone, "web."), stays: true})
+			p.zones = append(p.zones, &planned{name: zone, group: group.name, web: strings.HasPrefix(zone, "web."), permanent: true})
 		}
 	}
 	return p
@@ -69,11 +105,11 @@ func newPlanner(seed uint64) *planner {
 
 // round returns routine changes mixed with one or two server faults. All processes run when it begins.
 func (p *planner) round() []step {
-	sequences := [][]step{p.work(4 + p.rng.IntN(10))}
-	hit := p.rng.Perm(len(groups()))[:1+p.rng.IntN(2)]
-	for _, i := range hit {
+	sequences := [][]step{p.routineSteps(4 + p.rng.IntN(10))}
+	affected := p.rng.Perm(len(groups()))[:1+p.rng.IntN(2)]
+	for _, i := range affected {
 		servers := groups()[i].primaries
-		sequences = append(sequences, p.serverFault(servers[p.rng.IntN(len(servers))], len(servers) > 1))
+		sequences = append(sequences, p.serverFault(pick(p.rng, servers), len(servers) > 1))
 	}
 	if p.rng.IntN(2) == 0 {
 		sequences = append(sequences, p.kills("controller"))
@@ -152,17 +188,17 @@ func (p *planner) serverFault(s string, peers bool) []step {
 }
 
 func (p *planner) name(letter string) string {
-	p.counted++
-	return letter + strconv.Itoa(p.counted)
+	p.lastNumber++
+	return letter + strconv.Itoa(p.lastNumber)
 }
 
 func (p *planner) value() string { return strconv.Itoa(p.rng.IntN(250)) }
 
-// work returns up to n routine changes by users and programs.
-func (p *planner) work(n int) []step {
+// routineSteps returns up to n routine changes by users and programs.
+func (p *planner) routineSteps(n int) []step {
 	var all []step
 	for range n {
-		z := p.zones[p.rng.IntN(len(p.zones))]
+		z := pick(p.rng, p.zones)
 		s := p.routineStep(z)
 		if s.do != "" {
 			all = append(all, s)
@@ -187,22 +223,22 @@ func (p *planner) routineStep(z *planned) step {
 	case n == 16 && z.web:
 		return p.drop(&z.ingresses, "uningress", z.name)
 	case n == 17 && len(z.records) > 0:
-		return p.step(short, "meddle", z.name, z.records[p.rng.IntN(len(z.records))])
+		return p.step(short, "meddle", z.name, pick(p.rng, z.records))
 	case n == 18:
 		return p.crowd(z)
 	case n == 19:
-		group := groups()[p.rng.IntN(len(groups()))]
+		group := pick(p.rng, groups())
 		z := &planned{name: p.name("z") + "." + group.name + ".example", group: group.name}
 		p.zones = append(p.zones, z)
 		return p.step(short, "zone", z.name)
-	case n == 20 && !z.stays:
+	case n == 20 && !z.permanent:
 		p.zones = slices.DeleteFunc(p.zones, func(o *planned) bool { return o == z })
 		return p.step(short, "unzone", z.name)
 	case n == 21:
 		return p.step(short, "settings", z.name, p.value())
 	case n == 22:
-		group := groups()[p.rng.IntN(len(groups()))]
-		return p.step(short, "backup", group.primaries[p.rng.IntN(len(group.primaries))])
+		group := pick(p.rng, groups())
+		return p.step(short, "backup", pick(p.rng, group.primaries))
 	}
 	return p.step(short, "record", z.name, p.pickName(&z.records, "r"), p.value())
 }
@@ -210,7 +246,7 @@ func (p *planner) routineStep(z *planned) step {
 // pickName returns one of the names, or a new one. Deleted names are not reused, because a backup may restore them without an owner.
 func (p *planner) pickName(names *[]string, letter string) string {
 	if len(*names) > 0 && p.rng.IntN(2) == 0 {
-		return (*names)[p.rng.IntN(len(*names))]
+		return pick(p.rng, *names)
 	}
 	name := p.name(letter)
 	*names = append(*names, name)

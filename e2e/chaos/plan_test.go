@@ -14,6 +14,10 @@ func TestSeedDeterminesOperations(t *testing.T) {
 		for range 200 {
 			for _, s := range p.next() {
 				all = append(all, s.String())
+				printed := s.String() + " # " + describe(s.do)
+				if again, err := parseStep(printed); err != nil || !reflect.DeepEqual(again, s) || describe(s.do) == "" {
+					t.Fatalf("%q is read as %+v, %v; want %+v, with a description", printed, again, err, s)
+				}
 				if again, err := parseStep(s.String()); err != nil || !reflect.DeepEqual(again, s) {
 					t.Fatalf("%q is read as %+v, %v; want %+v", s, again, err, s)
 				}

@@ -23,7 +23,7 @@ func (p *planner) withEvents(steps []step, settled [][2]string) []step {
 		if len(settled) == 0 {
 			break
 		}
-		// It is unknown whether a version from this round is published before the mistake.
+		// Skip records that this round changes, because the change may or may not be published before the mistake.
 		if r := settled[e.rng.IntN(len(settled))]; !named[r[0]+" "+r[1]] && !named[r[0]] {
 			kind := pick(e.rng, slices.Sorted(maps.Keys(mistakes(r[0], r[1]))))
 			sequences = append(sequences, []step{e.step(time.Second, "mistake", r[0], r[1], kind)})
@@ -45,9 +45,9 @@ func (p *planner) move(z *planned) (moving, after []step) {
 	e := &planner{rng: p.events}
 	var servers []string
 	to := z.group
-	for _, h := range groups() {
-		if servers = append(servers, h.primaries...); h.name != z.group {
-			to = h.name
+	for _, g := range groups() {
+		if servers = append(servers, g.primaries...); g.name != z.group {
+			to = g.name
 		}
 	}
 	z.group = to
@@ -69,7 +69,7 @@ func (p *planner) next() []step {
 		p.pending = nil
 		return steps
 	}
-	// The webhook does not follow a zone, and a primary that refuses an RRset does not replace one that has it.
+	// The webhook's zones cannot move, because its servers are fixed. A move also cannot finish while the new primary refuses an RRset.
 	if z := pick(p.events, p.zones); p.events.IntN(3) == 0 && !z.web && z.crowded == "" {
 		var steps []step
 		steps, p.pending = p.move(z)

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"maps"
 	"os"
 	"path/filepath"
@@ -13,12 +12,12 @@ import (
 	"time"
 
 	"github.com/spokedns/spokedns/e2e/stack"
+	"github.com/spokedns/spokedns/internal/sleep"
 )
 
 // campaign contains the settings and results of a run.
 type campaign struct {
 	*environment
-	out       io.Writer
 	seed      uint64
 	keepGoing bool          // continue after a loss
 	timeout   time.Duration // for converging after the last fault
@@ -32,12 +31,9 @@ type campaign struct {
 // round executes the steps and ends all faults. It returns a loss if the servers do not converge in time.
 func (c *campaign) round(ctx context.Context, steps []step) (loss error, err error) {
 	c.rounds++
-	c.printf("round %d\n", c.rounds)
+	fmt.Printf("round %d\n", c.rounds)
 	for _, s := range steps {
-		if slices.Contains(c.without, s.do) {
-			continue
-		}
-		c.printf("  %s\n", s)
+		fmt.Printf("  %-52s # %s\n", s, describe(s.do))
 		c.counts[s.do]++
 		if s.do == "kill" || s.do == "restore" || s.do == "empty" {
 			c.kills++
@@ -45,14 +41,12 @@ func (c *campaign) round(ctx context.Context, steps []step) (loss error, err err
 		if err := c.do(ctx, s); err != nil {
 			return nil, fmt.Errorf("%s: %w", s, err)
 		}
-		select {
-		case <-ctx.Done():
-			return nil, ctx.Err()
-		case <-time.After(s.pause):
+		if err := sleep.For(ctx, s.pause); err != nil {
+			return nil, err
 		}
 	}
 	for _, exit := range c.unexpectedExits() {
-		c.printf("  %s\n", exit)
+		fmt.Printf("  %s\n", exit)
 	}
 	if err := c.clearFaults(ctx); err != nil {
 		return nil, err
@@ -67,7 +61,7 @@ func (c *campaign) round(ctx context.Context, steps []step) (loss error, err err
 		}
 		time.Sleep(500 * time.Millisecond) // constant transfers would slow the servers down
 	}
-	c.printf("  right after %s\n", time.Since(start).Round(100*time.Millisecond))
+	fmt.Printf("  all zones are correct after %s\n", time.Since(start).Round(100*time.Millisecond))
 	return nil, nil
 }
 
@@ -81,7 +75,7 @@ func (c *campaign) verify(ctx context.Context) error {
 	}
 	for name, e := range c.model.zones {
 		for server := range e.on {
-			if actual, err := transfer(c.servers[server].BIND, name); err == nil && !e.gone {
+			if actual, err := transfer(c.servers[server].BIND, name); err == nil && !e.deleted {
 				e.learn(server, actual)
 			}
 		}
@@ -99,10 +93,10 @@ func (c *campaign) acceptLoss() {
 	for name, e := range c.model.zones {
 		for server := range e.on {
 			actual, err := transfer(c.servers[server].BIND, name)
-			if err == nil && !e.gone {
+			if err == nil && !e.deleted {
 				e.acceptLoss(server, actual)
 			}
-			e.lossReported, e.overstated = e.lossReported || err != nil, nil
+			e.lossReported, e.statusErr = e.lossReported || err != nil, nil
 		}
 	}
 }
@@ -112,7 +106,7 @@ func (c *campaign) compare(ctx context.Context) error {
 	var wrong []error
 	for _, name := range slices.Sorted(maps.Keys(c.model.zones)) {
 		e := c.model.zones[name]
-		err := c.compareOne(ctx, name, e)
+		err := c.compareZone(ctx, name, e)
 		if err != nil && !e.lossReported {
 			wrong = append(wrong, err)
 		}
@@ -122,21 +116,21 @@ func (c *campaign) compare(ctx context.Context) error {
 		for i := range staticZones {
 			zone := fmt.Sprintf("a%d.elsewhere.example", i)
 			if serial, err := serialOf(ctx, s.Addr, zone); err != nil || serial != 1 {
-				wrong = append(wrong, fmt.Errorf("%s, which nobody ever changes, on %s: serial %d, %w", zone, name, serial, err))
+				wrong = append(wrong, fmt.Errorf("the static zone %s on %s has serial %d, but must have serial 1 (error: %w)", zone, name, serial, err))
 			}
 		}
 	}
 	return errors.Join(wrong...)
 }
 
-func (c *campaign) compareOne(ctx context.Context, zone string, e *expected) error {
+func (c *campaign) compareZone(ctx context.Context, zone string, e *expected) error {
 	var wrong []error
-	if err := c.checkStatuses(ctx, zone, e); err != nil && !e.gone {
+	if err := c.checkStatuses(ctx, zone, e); err != nil && !e.deleted {
 		wrong = append(wrong, fmt.Errorf("%s: %w", zone, err))
 	}
 	for _, server := range e.former {
 		if _, err := serialOf(ctx, c.servers[server].Addr, zone); err == nil {
-			wrong = append(wrong, fmt.Errorf("%s has moved, and is still on %s", zone, server))
+			wrong = append(wrong, fmt.Errorf("%s has moved to other servers, but %s still serves it", zone, server))
 		}
 	}
 	primaries := slices.Sorted(maps.Keys(e.on))
@@ -148,18 +142,18 @@ func (c *campaign) compareOne(ctx context.Context, zone string, e *expected) err
 	if len(primaries) == 1 || len(wrong) > 0 || slices.Contains(c.without, "secondary") {
 		return errors.Join(wrong...)
 	}
-	var last error // the secondary may have it from any of them
+	var last error // the secondary may have transferred the zone from any primary
 	if slices.ContainsFunc(primaries, func(p string) bool { last = compare(ctx, c.follower, zone, e, p); return last == nil }) {
 		return nil
 	}
 	return fmt.Errorf("%s on its secondary: %w", zone, last)
 }
 
-// compare compares the zone on b with the model of the primary as.
-func compare(ctx context.Context, b *stack.BIND, zone string, e *expected, as string) error {
-	if e.gone {
-		if _, err := serialOf(ctx, b.Addr, zone); err == nil && !e.stale[as] {
-			return errors.New("its DNSZone is deleted, and it is still there")
+// compare compares the zone on b with the model of the named primary.
+func compare(ctx context.Context, b *stack.BIND, zone string, e *expected, primary string) error {
+	if e.deleted {
+		if _, err := serialOf(ctx, b.Addr, zone); err == nil && !e.stale[primary] {
+			return errors.New("the zone is still served, although its DNSZone was deleted")
 		}
 		return nil
 	}
@@ -167,13 +161,13 @@ func compare(ctx context.Context, b *stack.BIND, zone string, e *expected, as st
 	if err != nil {
 		return err
 	}
-	if differ := e.compare(as, actual); len(differ) > 0 {
-		return errors.New(list(differ))
+	if differ := e.compare(primary, actual); len(differ) > 0 {
+		return errors.New(indentedList(differ))
 	}
 	return nil
 }
 
-func list(lines []string) string {
+func indentedList(lines []string) string {
 	const limit = 12
 	more := ""
 	if len(lines) > limit {
@@ -191,9 +185,7 @@ func (c *campaign) saveLogs(steps []step, loss error) (string, error) {
 	}
 	var b strings.Builder
 	for _, s := range steps {
-		if !slices.Contains(c.without, s.do) {
-			fmt.Fprintln(&b, s)
-		}
+		fmt.Fprintln(&b, s)
 	}
 	errs := []error{
 		os.WriteFile(filepath.Join(dir, "operations"), []byte(b.String()), 0o600),

@@ -42,7 +42,7 @@ func newServer(ctx context.Context, st *stack.Stack, name string, version stack.
 		return nil, err
 	}
 	if err := syscall.Mount("tmpfs", dir, "tmpfs", 0, fmt.Sprintf("size=%d", diskSize)); err != nil {
-		return nil, fmt.Errorf("a disk for %s: %w", name, err)
+		return nil, fmt.Errorf("mount a disk for %s: %w", name, err)
 	}
 	var large strings.Builder
 	large.WriteString("$TTL 60\n@ SOA ns hostmaster 1 3600 600 604800 60\n@ NS ns\nns A 127.0.0.1\n")
@@ -67,8 +67,6 @@ func newServer(ctx context.Context, st *stack.Stack, name string, version stack.
 	s.control, err = newLink(ctx, b.Control)
 	return s, err
 }
-
-func unmount(dir string) { _ = syscall.Unmount(dir, syscall.MNT_DETACH) }
 
 // running reports whether the process has not exited.
 func running(p *stack.Part) bool {
@@ -112,7 +110,7 @@ func dropData(dir string) error {
 	return err
 }
 
-// backUp copies what the server has at one moment, as a snapshot of its disk would.
+// backUp copies the server's files at one moment, as a snapshot of its disk would.
 func (s *server) backUp(m *model) error {
 	s.freezing.Lock()
 	defer s.freezing.Unlock()
@@ -141,9 +139,10 @@ func (s *server) restore(m *model) error {
 	return nil
 }
 
+// ballast is the file that fills a disk.
 const ballast = "ballast"
 
-// fill leaves no room on the disk.
+// fill uses up all free space on the disk.
 func (s *server) fill() error {
 	f, err := os.OpenFile(filepath.Join(s.Dir, ballast), os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o600)
 	if err != nil {
@@ -161,11 +160,7 @@ func (s *server) fill() error {
 }
 
 func (s *server) free() error {
-	err := os.Remove(filepath.Join(s.Dir, ballast))
-	if errors.Is(err, os.ErrNotExist) {
-		return nil
-	}
-	return err
+	return os.RemoveAll(filepath.Join(s.Dir, ballast))
 }
 
 // startSlowly starts the server as on an overloaded machine: while it loads its zones and receives queries, the process is stopped
