@@ -9,6 +9,8 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/dynamic"
+
+	"github.com/spokedns/spokedns/internal/sleep"
 )
 
 // The cloud's addresses are private ones: those of the spoke's load balancers behind the hub.
@@ -30,26 +32,16 @@ type cloud struct{ objects dynamic.Interface }
 func (c cloud) run(ctx context.Context) {
 	for ctx.Err() == nil {
 		c.fillAll(ctx)
-		select {
-		case <-ctx.Done():
-		case <-time.After(200 * time.Millisecond):
-		}
+		_ = sleep.For(ctx, 200*time.Millisecond)
 	}
 }
 
 // fillAll fills in the statuses that are missing now.
 func (c cloud) fillAll(ctx context.Context) {
-	for _, kind := range []struct {
-		resource schema.GroupVersionResource
-		status   func(*unstructured.Unstructured) map[string]any
-	}{
-		{schema.GroupVersionResource{Group: "networking.k8s.io", Version: "v1", Resource: "ingresses"}, ingressStatus},
-		{schema.GroupVersionResource{Version: "v1", Resource: "services"}, serviceStatus},
-		{schema.GroupVersionResource{Group: "gateway.networking.k8s.io", Version: "v1", Resource: "gateways"}, gatewayStatus},
-		{schema.GroupVersionResource{Group: "gateway.networking.k8s.io", Version: "v1", Resource: "httproutes"}, routeStatus},
-	} {
-		c.fill(ctx, kind.resource, kind.status)
-	}
+	c.fill(ctx, schema.GroupVersionResource{Group: "networking.k8s.io", Version: "v1", Resource: "ingresses"}, ingressStatus)
+	c.fill(ctx, schema.GroupVersionResource{Version: "v1", Resource: "services"}, serviceStatus)
+	c.fill(ctx, schema.GroupVersionResource{Group: "gateway.networking.k8s.io", Version: "v1", Resource: "gateways"}, gatewayStatus)
+	c.fill(ctx, schema.GroupVersionResource{Group: "gateway.networking.k8s.io", Version: "v1", Resource: "httproutes"}, routeStatus)
 }
 
 // fill writes the status of the objects that lack it. The next poll retries failed writes.

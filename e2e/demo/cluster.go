@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"fmt"
+	"net"
 	"time"
 
 	"k8s.io/client-go/dynamic"
@@ -14,21 +15,15 @@ import (
 // clusterScene is the default scene in a cluster with running pods, installed by helm from the examples.
 type clusterScene struct {
 	*release.Environment
-	scenarios map[string]release.Scenario
-	internal  string // address of the central DNS, as reached from this machine
-	exits     chan error
+	internal string // address of the central DNS, as reached from this machine
 }
 
 // inCluster is the scene of the charts.
 func inCluster(dir string) (string, scene) {
-	return "one zone, two audiences, in a cluster", &clusterScene{
-		Environment: release.New(dir),
-		scenarios:   map[string]release.Scenario{},
-		exits:       make(chan error, 1),
-	}
+	return "one zone, two audiences, in a cluster", &clusterScene{Environment: release.New(dir)}
 }
 
-func (i *clusterScene) exited() <-chan error { return i.exits }
+func (i *clusterScene) exited() <-chan error { return nil }
 
 func (i *clusterScene) start(ctx context.Context, out *screen) error {
 	err := out.steps(ctx, []step{
@@ -40,15 +35,15 @@ func (i *clusterScene) start(ctx context.Context, out *screen) error {
 	if err != nil {
 		return err
 	}
+	scenarios := map[string]release.Scenario{}
 	for _, s := range i.Scenarios("", nil) {
-		i.scenarios[s.Namespace] = s
+		scenarios[s.Namespace] = s
 	}
-	spoke := i.scenarios[release.Spoke]
+	spoke := scenarios[release.Spoke]
 	spoke.Set = append(spoke.Set, `webhook.externalDNS.sources=["ingress","service","gateway-httproute"]`)
-	i.scenarios[release.Spoke] = spoke
 	err = out.steps(ctx, []step{
-		{"helm install: landscape-center, the internal DNS", i.install(release.Center)},
-		{"helm install: split-horizon, external-dns and our webhook", i.install(release.Spoke)},
+		{"helm install: landscape-center, the internal DNS", i.install(scenarios[release.Center])},
+		{"helm install: split-horizon, external-dns and our webhook", i.install(spoke)},
 	})
 	if err != nil {
 		return err
@@ -71,13 +66,13 @@ func (i *clusterScene) gatewayAPI(ctx context.Context) error {
 	return err
 }
 
-// install installs the scenario in the namespace and waits for its pods.
-func (i *clusterScene) install(namespace string) func(context.Context) error {
+// install installs the scenario and waits for its pods.
+func (i *clusterScene) install(s release.Scenario) func(context.Context) error {
 	return func(ctx context.Context) error {
-		if err := i.Install(ctx, i.scenarios[namespace]); err != nil {
+		if err := i.Install(ctx, s); err != nil {
 			return err
 		}
-		_, err := i.Kubectl(ctx, "wait", "--for=condition=Ready", "pod", "--namespace", namespace,
+		_, err := i.Kubectl(ctx, "wait", "--for=condition=Ready", "pod", "--namespace", s.Namespace,
 			"--selector=app.kubernetes.io/part-of=spokedns", "--timeout=2m")
 		return err
 	}
@@ -104,7 +99,7 @@ func (i *clusterScene) printNextSteps(out *screen) {
 	out.printf("  Everything runs until Ctrl-C. Publish a name of your own, and query the public DNS server for it:\n\n")
 	out.printf("    %s\n", out.bold(fmt.Sprintf("export KUBECONFIG=%s", i.Cluster.Kubeconfig)))
 	out.printf("    %s\n", out.bold("kubectl create ingress hello --class=public --rule='hello.example.org/*=hello:80'"))
-	host, port := split(i.Public.Addr)
+	host, port, _ := net.SplitHostPort(i.Public.Addr)
 	out.printf("    %s\n\n", out.bold(fmt.Sprintf("dig @%s -p %s +short hello.example.org", host, port)))
 	out.printf("  %s\n", out.dim(fmt.Sprintf("What was installed: helm list -A. Internal DNS: %s. Charts: %s", i.internal, i.Package.Dir)))
 }

@@ -2,7 +2,7 @@ package main
 
 import (
 	"context"
-	"strings"
+	"net"
 
 	"github.com/spokedns/spokedns/e2e/stack"
 )
@@ -13,16 +13,10 @@ type dnsService struct {
 	backend string // the backend section of the view, in YAML
 }
 
-// port is where to point dig.
+// port returns the server's port, for dig.
 func (d dnsService) port() string {
-	_, port := split(d.addr)
+	_, port, _ := net.SplitHostPort(d.addr)
 	return port
-}
-
-// split takes a host:port apart.
-func split(addr string) (host, port string) {
-	i := strings.LastIndex(addr, ":")
-	return addr[:i], addr[i+1:]
 }
 
 const zone = "example.org"

@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -35,58 +36,49 @@ func expectations() []expectation {
 	}
 }
 
-// answers converts an expected value to a list of records.
-func answers(value string) []string {
-	if value == "" {
-		return nil
-	}
-	return []string{value}
-}
-
 // decision is the result of the rules for one host: the targets per view.
 type decision map[string][]string
 
-// fetchDecisions sends the endpoints to the running webhook, as external-dns does in every synchronization, and
-// returns its decision for each host.
-func fetchDecisions(ctx context.Context, api string, expected []expectation) ([]decision, error) {
+// addDecisions sends the endpoints to the running webhook, as external-dns does in every synchronization, and
+// stores its decision in each row.
+func addDecisions(ctx context.Context, api string, rows []row) error {
 	var in []*endpoint.Endpoint
-	for _, l := range expected {
-		in = append(in, &endpoint.Endpoint{DNSName: l.host, RecordType: l.typ, Targets: endpoint.Targets{l.cluster},
-			Labels: endpoint.Labels{endpoint.ResourceLabelKey: l.resource}})
+	for _, r := range rows {
+		in = append(in, &endpoint.Endpoint{DNSName: r.host, RecordType: r.typ, Targets: endpoint.Targets{r.cluster},
+			Labels: endpoint.Labels{endpoint.ResourceLabelKey: r.resource}})
 	}
 	body, err := json.Marshal(in)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, api+"/adjustendpoints", bytes.NewReader(body))
 	if err != nil {
-		return nil, err
+		return err
 	}
 	const mediaType = "application/external.dns.webhook+json;version=1"
 	req.Header.Set("Content-Type", mediaType)
 	req.Header.Set("Accept", mediaType)
 	resp, err := http.DefaultClient.Do(req)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	defer resp.Body.Close()
 	if resp.StatusCode != http.StatusOK {
-		return nil, fmt.Errorf("the webhook answers %s", resp.Status)
+		return fmt.Errorf("the webhook answers %s", resp.Status)
 	}
 	var out []*endpoint.Endpoint
 	if err := json.NewDecoder(resp.Body).Decode(&out); err != nil {
-		return nil, err
+		return err
 	}
-	decisions := make([]decision, len(expected))
-	for i, l := range expected {
-		decisions[i] = decision{}
+	for i, r := range rows {
+		rows[i].decision = decision{}
 		for _, e := range out {
-			if e.DNSName == l.host && e.RecordType == l.typ {
-				decisions[i][e.SetIdentifier] = e.Targets
+			if e.DNSName == r.host && e.RecordType == r.typ {
+				rows[i].decision[e.SetIdentifier] = e.Targets
 			}
 		}
 	}
-	return decisions, nil
+	return nil
 }
 
 // summary describes a decision: "hub", "as is" or "nothing".
@@ -101,4 +93,37 @@ func (r decision) summary(view, cluster string) string {
 	default:
 		return strings.Join(targets, " ")
 	}
+}
+
+// show prints the table, with the rules' decisions if there are any, and reports whether every answer is correct.
+func show(out *screen, rows []row) bool {
+	var cells [][]cell
+	correct := 0
+	headings := []string{"HOST", "KUBERNETES SAYS", "", "PUBLIC DNS", "INTERNAL DNS"}
+	if rows[0].decision != nil {
+		headings = slices.Insert(headings, 3, "RULES: PUBLIC | INTERNAL")
+	}
+	for _, r := range rows {
+		line := []cell{
+			{text: r.host}, {text: r.object}, {text: r.cluster, paint: out.dim},
+			answerCell(out, r.public, r.expectation.public, &correct), answerCell(out, r.internal, r.expectation.internal, &correct),
+		}
+		if r.decision != nil {
+			line = slices.Insert(line, 3, cell{text: r.decision.summary("public", r.cluster) + " | " + r.decision.summary("internal", r.cluster)})
+		}
+		cells = append(cells, line)
+	}
+	out.table(headings, cells)
+	return out.verdict(correct == 2*len(rows),
+		"All answers are correct: public clients get the hub's address, internal clients the cluster's own, and no private address is public.")
+}
+
+// answerCell formats an answer, and increments the counter if the answer is correct.
+func answerCell(out *screen, got []string, want string, correct *int) cell {
+	text := cmp.Or(strings.Join(got, " "), "no answer")
+	if text == want || want == "" && len(got) == 0 {
+		*correct++
+		return cell{"✓ " + text, out.green}
+	}
+	return cell{"✗ " + text + ", must be " + cmp.Or(want, "no answer"), out.red}
 }

@@ -14,24 +14,21 @@ import (
 // rolloutTimeout is how long the roll-out to both clusters may take: the stock reload interval of CoreDNS, twice.
 const rolloutTimeout = 5 * time.Minute
 
-// fleet is a landscape of two clusters that come to resolve each other's names.
-type fleet struct {
-	*landscape.Landscape
-	exits chan error
-}
+// fleet is a landscape of two clusters that are configured to resolve each other's names.
+type fleet struct{ *landscape.Landscape }
 
 // twoClusters is the scene of a landscape.
 func twoClusters(dir string) (string, scene) {
-	return "two clusters that resolve each other's names", &fleet{landscape.New(dir), make(chan error, 1)}
+	return "two clusters that resolve each other's names", &fleet{landscape.New(dir)}
 }
 
-func (f *fleet) exited() <-chan error { return f.exits }
+func (f *fleet) exited() <-chan error { return nil }
 
 func (f *fleet) start(ctx context.Context, out *screen) error {
 	publish := func(name string) func(context.Context) error {
 		return func(ctx context.Context) error { return f.Publish(ctx, name) }
 	}
-	err := out.steps(ctx, []step{
+	return out.steps(ctx, []step{
 		{"build the webhook and corednsconfig from this checkout", f.Build},
 		{"two Kubernetes clusters with running pods, west and east", f.StartClusters},
 		{"the central DNS: etcd with a user for each cluster, CoreDNS", f.StartCentral},
@@ -39,7 +36,6 @@ func (f *fleet) start(ctx context.Context, out *screen) error {
 		{"east: the same, below " + landscape.Zone(landscape.East), publish(landscape.East)},
 		{"a LoadBalancer Service in each cluster, and one name that both have", f.expose},
 	})
-	return err
 }
 
 // names returns the hosts with the addresses of their Services.
@@ -111,8 +107,8 @@ func (f *fleet) play(ctx context.Context, out *screen) (bool, error) {
 		return false, err
 	}
 	err = out.steps(ctx, []step{
-		{"corednsconfig: east by a kubeconfig Secret, west itself", f.StartController},
-		{"a DNSForwarding: tried in a pod, written, seen on every replica", f.rollOut},
+		{"corednsconfig: manages west, and east through a kubeconfig Secret", f.StartController},
+		{"a DNSForwarding: tested in a pod, then loaded by every replica", f.rollOut},
 	})
 	if err != nil {
 		return false, err
@@ -123,7 +119,7 @@ func (f *fleet) play(ctx context.Context, out *screen) (bool, error) {
 	}
 	err = out.steps(ctx, []step{
 		{sharedName + " without a pod in west: answered with east alone", f.scaled(0, "10.30.0.11")},
-		{"with one again, for as long as resolvers kept the answer: both", f.scaled(1, "10.20.0.11", "10.30.0.11")},
+		{"west has a pod again: answered with both after the TTL", f.scaled(1, "10.20.0.11", "10.30.0.11")},
 		{"the DNSForwarding is deleted again", func(ctx context.Context) error { return f.Delete(ctx, rolloutTimeout) }},
 	})
 	if err != nil {
@@ -191,19 +187,13 @@ func (f *fleet) show(out *screen, before, after map[clusterQuery]string, same bo
 			answerCell(out, strings.Fields(after[q]), want, &correct),
 		})
 	}
-	out.printf("\n")
-	out.table([]string{"HOST", "ASKED IN", "BEFORE", "WITH THE DNSFORWARDING"}, cells)
-	switch {
-	case correct < 2*len(cells):
-		out.printf("\n  %s\n\n", out.red("Not every answer is right."))
-	case !same:
+	out.table([]string{"HOST", "QUERIED IN", "BEFORE", "WITH THE DNSFORWARDING"}, cells)
+	if correct == 2*len(cells) && !same {
 		out.printf("\n  %s\n\n", out.red("After the removal, a Corefile differs from the original."))
-	default:
-		summary := "All answers are correct, and after the removal both Corefiles are the same as before, byte for byte."
-		out.printf("\n  %s\n\n", out.green(summary))
-		return true
+		return false
 	}
-	return false
+	summary := "All answers are correct, and after the removal both Corefiles are the same as before, byte for byte."
+	return out.verdict(correct == 2*len(cells), summary)
 }
 
 // printNextSteps prints commands to try.

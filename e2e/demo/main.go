@@ -15,11 +15,11 @@ import (
 )
 
 func main() {
-	once := flag.Bool("once", os.Getenv("ONCE") != "", "end after the table; the exit status says whether every answer is right")
+	once := flag.Bool("once", os.Getenv("ONCE") != "", "exit after the table, with status 0 only if every answer is correct")
 	wan := flag.Bool("wan", os.Getenv("WAN") != "", "show a site whose address changes")
 	fleet := flag.Bool("fleet", os.Getenv("FLEET") != "", "show two clusters that resolve each other's names")
 	zones := flag.Bool("zones", os.Getenv("ZONES") != "", "show zones and records as objects on two servers, one of which is emptied")
-	inside := flag.Bool("cluster", os.Getenv("CLUSTER") != "", "show the main job with running pods, installed by helm")
+	inside := flag.Bool("cluster", os.Getenv("CLUSTER") != "", "show the default scene with running pods, installed by helm")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
 	begin := hubAndSpoke
@@ -59,7 +59,7 @@ type scene interface {
 	play(ctx context.Context, out *screen) (correct bool, err error)
 	// printNextSteps prints commands to try.
 	printNextSteps(out *screen)
-	// exited reports a process that exited unexpectedly.
+	// exited reports a process that exited unexpectedly. It returns nil if the scene watches no processes.
 	exited() <-chan error
 	Close()
 }
@@ -73,7 +73,7 @@ func run(ctx context.Context, out *screen, once bool, begin func(dir string) (ti
 	title, l := begin(dir)
 	out.printf("\n  %s  %s\n\n", out.bold("spokedns"), title)
 
-	// The cloud always stops before the processes do.
+	// The simulated cloud always stops before the processes do.
 	ctx, cancel := context.WithCancel(ctx)
 	defer l.Close()
 	defer cancel()
@@ -96,7 +96,7 @@ func run(ctx context.Context, out *screen, once bool, begin func(dir string) (ti
 	case <-ctx.Done():
 	case err = <-l.exited():
 	}
-	out.printf("\n  Ending everything …")
+	out.printf("\n  Stopping everything …")
 	cancel()
 	l.Close()
 	out.printf(" nothing is left running.\n")

@@ -78,16 +78,19 @@ type cell struct {
 
 // table prints rows under headings, each column as wide as its widest cell.
 func (s *screen) table(headings []string, rows [][]cell) {
-	widths := make([]int, len(headings))
+	head := make([]cell, len(headings))
 	for i, h := range headings {
-		widths[i] = utf8.RuneCountInString(h)
+		head[i] = cell{h, s.bold}
 	}
+	rows = append([][]cell{head}, rows...)
+	widths := make([]int, len(headings))
 	for _, row := range rows {
 		for i, c := range row {
 			widths[i] = max(widths[i], utf8.RuneCountInString(c.text))
 		}
 	}
-	line := func(cells []cell) {
+	s.printf("\n")
+	for _, cells := range rows {
 		var b strings.Builder
 		for i, c := range cells {
 			text := c.text
@@ -101,12 +104,14 @@ func (s *screen) table(headings []string, rows [][]cell) {
 		}
 		s.printf("%s\n", b.String())
 	}
-	head := make([]cell, len(headings))
-	for i, h := range headings {
-		head[i] = cell{h, s.bold}
+}
+
+// verdict prints the summary if all answers are correct, and an error otherwise. It returns correct.
+func (s *screen) verdict(correct bool, summary string) bool {
+	text := s.green(summary)
+	if !correct {
+		text = s.red("Not all answers are correct.")
 	}
-	line(head)
-	for _, row := range rows {
-		line(row)
-	}
+	s.printf("\n  %s\n\n", text)
+	return correct
 }

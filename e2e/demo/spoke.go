@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/spokedns/spokedns/e2e/stack"
@@ -43,7 +44,7 @@ func (l *spoke) start(ctx context.Context, out *screen) error {
 		{"BIND: the public DNS of example.org", l.startPublic},
 		{"etcd and CoreDNS: the internal DNS of example.org", l.startInternal},
 		{"spokedns webhook: two views, its own read-only identity", l.startWebhook},
-		{"external-dns v0.24", l.startExternalDNS},
+		{"external-dns v0.24", l.externalDNS(stack.ExternalDNSConfig{Sources: []string{"ingress", "service", "gateway-httproute"}})},
 	})
 	if err != nil {
 		return err
@@ -76,23 +77,25 @@ func (l *spoke) startWebhook(ctx context.Context) (err error) {
 	return err
 }
 
-func (l *spoke) startExternalDNS(ctx context.Context) (err error) {
-	l.dns, err = l.ExternalDNS(ctx, stack.ExternalDNSConfig{
-		Version: "small", Cluster: l.api, WebhookURL: l.webhook.Labelled, Owner: "demo",
-		Sources: []string{"ingress", "service", "gateway-httproute"},
-	})
-	return err
+// externalDNS returns a step that starts external-dns for the spoke's cluster and webhook.
+func (l *spoke) externalDNS(c stack.ExternalDNSConfig) func(context.Context) error {
+	return func(ctx context.Context) (err error) {
+		c.Version, c.Owner = "small", "demo"
+		c.Cluster, c.WebhookURL = l.api, l.webhook.Labelled
+		l.dns, err = l.ExternalDNS(ctx, c)
+		return err
+	}
 }
 
 // watch reports the first process that exits while the demo runs.
-func (l *spoke) watch(ctx context.Context) {
-	for _, p := range append(l.processes, l.api.Part, l.webhook.Part, l.dns.Part) {
+func (l *spoke) watch(ctx context.Context, controllers ...*stack.Part) {
+	for _, p := range slices.Concat(l.processes, controllers, []*stack.Part{l.api.Part, l.webhook.Part, l.dns.Part}) {
 		go func() {
 			select {
 			case <-ctx.Done():
 			case <-p.Done():
 				select {
-				case l.exits <- fmt.Errorf("%s ended:\n%s", p.Name, p.LogTail(10)):
+				case l.exits <- fmt.Errorf("%s exited:\n%s", p.Name, p.LogTail(10)):
 				default:
 				}
 			}
@@ -107,12 +110,8 @@ func (l *spoke) play(ctx context.Context, out *screen) (bool, error) {
 	if err != nil {
 		return false, fmt.Errorf("%w\n%s\n%s", err, l.webhook.LogTail(10), l.dns.LogTail(10))
 	}
-	decisions, err := fetchDecisions(ctx, l.webhook.API, expectations())
-	if err != nil {
-		return false, fmt.Errorf("ask the rules: %w", err)
-	}
-	for i := range rows {
-		rows[i].decision = decisions[i]
+	if err := addDecisions(ctx, l.webhook.API, rows); err != nil {
+		return false, fmt.Errorf("fetch the decisions of the rules: %w", err)
 	}
 	return show(out, rows), nil
 }
@@ -139,9 +138,9 @@ func deploySamples(
 	if err != nil {
 		return nil, err
 	}
-	err = out.step("from there to the last right answer", func() error {
+	err = out.step("wait until all answers are correct", func() error {
 		return stack.Eventually(ctx, within, func(ctx context.Context) (err error) {
-			rows, err = queryBoth(ctx, publicDNS, internalDNS, expectations())
+			rows, err = queryBoth(ctx, publicDNS, internalDNS)
 			if err == nil && slices.ContainsFunc(rows, func(r row) bool { return !r.correct }) {
 				err = errWrongAnswer
 			}
@@ -155,9 +154,9 @@ func deploySamples(
 }
 
 // queryBoth queries both servers for every host.
-func queryBoth(ctx context.Context, publicDNS, internalDNS string, expected []expectation) ([]row, error) {
+func queryBoth(ctx context.Context, publicDNS, internalDNS string) ([]row, error) {
 	var rows []row
-	for _, e := range expected {
+	for _, e := range expectations() {
 		public, err := stack.Query(ctx, publicDNS, e.host, e.typ)
 		if err != nil {
 			return nil, err
@@ -166,7 +165,7 @@ func queryBoth(ctx context.Context, publicDNS, internalDNS string, expected []ex
 		if err != nil {
 			return nil, err
 		}
-		correct := slices.Equal(public, answers(e.public)) && slices.Equal(internal, answers(e.internal))
+		correct := slices.Equal(public, strings.Fields(e.public)) && slices.Equal(internal, strings.Fields(e.internal))
 		rows = append(rows, row{expectation: e, public: public, internal: internal, correct: correct})
 	}
 	return rows, nil
@@ -183,7 +182,7 @@ func (l *spoke) printNextSteps(out *screen) {
 	out.printf("    %s\n\n", out.bold(fmt.Sprintf("%s explain hello.example.org --url=%s", l.program, l.webhook.Status)))
 	out.printf("  Change a rule in %s, and first preview the result:\n\n", l.webhook.ConfigFile)
 	out.printf("    %s\n\n", out.bold(fmt.Sprintf("%s plan --config=%s --kubeconfig=%s", l.program, l.webhook.ConfigFile, kubeconfig)))
-	details := fmt.Sprintf("Internal DNS: port %s. What the webhook counts: %s/metrics. Logs and settings: %s",
+	details := fmt.Sprintf("Internal DNS: port %s. Metrics of the webhook: %s/metrics. Logs and settings: %s",
 		l.internal.port(), l.webhook.Status, l.Dir)
 	out.printf("  %s\n", out.dim(details))
 }

@@ -69,7 +69,7 @@ type wanSite struct {
 
 // changingSite is the scene of a site whose address changes.
 func changingSite(dir string) (string, scene) {
-	return "a site whose address changes, found by quorum, in DNS at once", &wanSite{spoke: newSpoke(dir)}
+	return "a site's address changes, and DNS follows at once", &wanSite{spoke: newSpoke(dir)}
 }
 
 func (w *wanSite) Close() {
@@ -85,15 +85,17 @@ func (w *wanSite) start(ctx context.Context, out *screen) error {
 		{"kube-apiserver with RBAC: the site's cluster", w.startCluster},
 		{"BIND: the public DNS of example.org", w.startPublic},
 		{"etcd and CoreDNS: the internal DNS of example.org", w.startInternal},
-		{"five providers that say who is asking: HTTPS, DNS over TLS, STUN", w.startInternet},
-		{"spokedns ipcontroller: asks one each 5 s, keeps a ConfigMap", w.startController},
-		{"spokedns webhook: reads that ConfigMap, may read no other", w.startWebhook},
+		{"five address providers: HTTPS, DNS over TLS, STUN", w.startInternet},
+		{"spokedns ipcontroller: queries one every 5 s, writes a ConfigMap", w.startController},
+		{"spokedns webhook: may read only that ConfigMap", w.startWebhook},
 		{"2 Ingresses and a DNSEndpoint for the zone itself", w.deploy},
-		{"external-dns v0.24, which looks once a minute", w.startExternalDNS},
+		{"external-dns v0.24, which synchronizes once a minute", w.externalDNS(stack.ExternalDNSConfig{
+			Sources: []string{"ingress", "crd"}, Interval: wanInterval,
+			ExtraArgs: []string{"--crd-source-apiversion=externaldns.k8s.io/v1alpha1", "--crd-source-kind=DNSEndpoint"},
+		})},
 	})
 	if err == nil {
-		w.processes = append(w.processes, w.controller.Part)
-		w.watch(ctx)
+		w.watch(ctx, w.controller.Part)
 	}
 	return err
 }
@@ -148,15 +150,6 @@ func (w *wanSite) deploy(ctx context.Context) error {
 	return nil
 }
 
-func (w *wanSite) startExternalDNS(ctx context.Context) (err error) {
-	w.dns, err = w.ExternalDNS(ctx, stack.ExternalDNSConfig{
-		Version: "small", Cluster: w.api, WebhookURL: w.webhook.Labelled, Owner: "demo",
-		Sources: []string{"ingress", "crd"}, Interval: wanInterval,
-		ExtraArgs: []string{"--crd-source-apiversion=externaldns.k8s.io/v1alpha1", "--crd-source-kind=DNSEndpoint"},
-	})
-	return err
-}
-
 // wanQuery is a host to query at one server, with its expected answer.
 type wanQuery struct {
 	host   string
@@ -194,7 +187,7 @@ func (q wanQuery) query(ctx context.Context) (string, error) {
 // play shows the answers while address providers lie, and after the address changes.
 func (w *wanSite) play(ctx context.Context, out *screen) (bool, error) {
 	queries := w.queries()
-	err := out.step("from there to the last right answer", func() error { return w.await(ctx, queries, firstWAN) })
+	err := out.step("wait until all answers are correct", func() error { return awaitFirstAddress(ctx, queries) })
 	if err != nil {
 		return false, w.withLogs(err)
 	}
@@ -202,11 +195,11 @@ func (w *wanSite) play(ctx context.Context, out *screen) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	if err := out.step("two of the five providers lie: nothing moves", func() error { return w.lie(ctx, queries) }); err != nil {
+	if err := out.step("two providers report a wrong address: DNS does not change", func() error { return w.lie(ctx, queries) }); err != nil {
 		return false, w.withLogs(err)
 	}
 	change := change{before: before}
-	err = out.step("the provider gives the site another address", func() error { return w.changeAddress(ctx, queries, &change) })
+	err = out.step("the site gets another address", func() error { return w.changeAddress(ctx, queries, &change) })
 	if err != nil && !errors.Is(err, errWrongAnswer) { // wrong answers are shown, not hidden
 		return false, w.withLogs(err)
 	}
@@ -261,16 +254,16 @@ func (w *wanSite) changeAddress(ctx context.Context, queries []wanQuery, c *chan
 	return wrong
 }
 
-// await waits until every answer is right.
-func (w *wanSite) await(ctx context.Context, queries []wanQuery, addr string) error {
+// awaitFirstAddress waits until every answer is correct for the site's first address.
+func awaitFirstAddress(ctx context.Context, queries []wanQuery) error {
 	return stack.Eventually(ctx, 90*time.Second, func(ctx context.Context) error {
 		got, err := answersOf(ctx, queries)
 		if err != nil {
 			return err
 		}
 		for _, q := range queries {
-			if got[q] != q.correct(addr) {
-				return fmt.Errorf("%s at %s is %q, want %q", q.host, q.where, got[q], q.correct(addr))
+			if got[q] != q.correct(firstWAN) {
+				return fmt.Errorf("%s at %s is %q, want %q", q.host, q.where, got[q], q.correct(firstWAN))
 			}
 		}
 		return nil
@@ -298,7 +291,7 @@ func (w *wanSite) lie(ctx context.Context, queries []wanQuery) error {
 		current := w.internet.Asked()
 		for k := range current {
 			if current[k] == before[k] {
-				return fmt.Errorf("provider %s was not asked since", w.internet.Operator(k))
+				return fmt.Errorf("provider %s was not queried again", w.internet.Operator(k))
 			}
 		}
 		return nil
@@ -306,7 +299,7 @@ func (w *wanSite) lie(ctx context.Context, queries []wanQuery) error {
 	if err != nil {
 		return err
 	}
-	return w.await(ctx, queries, firstWAN)
+	return awaitFirstAddress(ctx, queries)
 }
 
 // quorum waits until the ConfigMap has the address, and returns the time of the change.
@@ -347,16 +340,13 @@ func (c *change) show(out *screen, queries []wanQuery) bool {
 			{text: when, paint: out.dim},
 		})
 	}
-	out.printf("\n")
-	out.table([]string{"HOST", "ASKED AT", "BEFORE", "NOW", "AFTER THE QUORUM"}, cells)
-	if correct < 2*len(queries) {
-		out.printf("\n  %s\n\n", out.red("Not every answer is right."))
+	out.table([]string{"HOST", "SERVER", "BEFORE", "NOW", "AFTER THE QUORUM"}, cells)
+	summary := fmt.Sprintf("All answers are correct: a quorum after %.0f s, in DNS %.2f s later.", c.found.Seconds(), slowest.Seconds())
+	if !out.verdict(correct == 2*len(queries), summary) {
 		return false
 	}
-	summary := fmt.Sprintf("All answers are correct: a quorum after %.0f s, in DNS %.2f s later.", c.found.Seconds(), slowest.Seconds())
-	out.printf("\n  %s\n", out.green(summary))
-	intervals := fmt.Sprintf("One provider is asked every 5 s here, every 30 s by default. "+
-		"external-dns looks every %s; meanwhile it looked %g times.", wanInterval, c.syncs)
+	intervals := fmt.Sprintf("One provider is queried every 5 s here, every 30 s by default. "+
+		"external-dns synchronizes every %s, and did so %g times during the change.", wanInterval, c.syncs)
 	out.printf("  %s\n\n", out.dim(intervals))
 	return true
 }
@@ -366,5 +356,5 @@ func (w *wanSite) printNextSteps(out *screen) {
 	out.printf("  Everything runs until Ctrl-C. The sources and the last day's changes:\n\n    %s\n\n", out.bold(w.controller.URL))
 	out.printf("    %s\n", out.bold(fmt.Sprintf("kubectl --kubeconfig=%s get configmap %s -o yaml", w.api.Kubeconfig, wanip.DefaultName)))
 	out.printf("    %s\n\n", out.bold(fmt.Sprintf("dig @127.0.0.1 -p %s +short shop.example.org", w.public.port())))
-	out.printf("  %s\n", out.dim(fmt.Sprintf("What the webhook counts: %s/metrics. Logs and settings: %s", w.webhook.Status, w.Dir)))
+	out.printf("  %s\n", out.dim(fmt.Sprintf("Metrics of the webhook: %s/metrics. Logs and settings: %s", w.webhook.Status, w.Dir)))
 }

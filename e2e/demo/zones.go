@@ -4,7 +4,6 @@ import (
 	"context"
 	_ "embed"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -40,12 +39,11 @@ func (z *zonesScene) start(ctx context.Context, out *screen) error {
 		{"kube-apiserver with RBAC", z.startCluster},
 		{"two BIND servers without any zone", z.startServers},
 		{"spokedns zonecontroller: may read these Secrets, and no other", z.startController},
-		{"spokedns webhook: publishes into the zones that DNSZones bring", z.startWebhook},
-		{"external-dns v0.24", z.startExternalDNS},
+		{"spokedns webhook: publishes into the zones of DNSZone objects", z.startWebhook},
+		{"external-dns v0.24", z.externalDNS(stack.ExternalDNSConfig{Sources: []string{"ingress"}})},
 	})
 	if err == nil {
-		z.processes = append(z.processes, z.controller.Part)
-		z.watch(ctx)
+		z.watch(ctx, z.controller.Part)
 	}
 	return err
 }
@@ -103,13 +101,6 @@ externalDNS: {txtOwnerID: demo, txtPrefix: "_owner-%%{record_type}.", txtWildcar
 	return err
 }
 
-func (z *zonesScene) startExternalDNS(ctx context.Context) (err error) {
-	z.dns, err = z.ExternalDNS(ctx, stack.ExternalDNSConfig{
-		Version: "small", Cluster: z.api, WebhookURL: z.webhook.Labelled, Owner: "demo", Sources: []string{"ingress"},
-	})
-	return err
-}
-
 // desiredRecord is a record and the object that specifies it.
 type desiredRecord struct{ name, typ, want, by string }
 
@@ -123,14 +114,14 @@ func (z *zonesScene) desiredRecords() []desiredRecord {
 	}
 }
 
-// play makes the zone, empties a server, and shows what both answer.
+// play creates the zone, empties a server, and shows the answers of both servers.
 func (z *zonesScene) play(ctx context.Context, out *screen) (bool, error) {
 	var healed time.Duration
 	err := out.steps(ctx, []step{
 		{"a DNSZone, two DNSRecords and an Ingress", func(ctx context.Context) error { return z.api.ApplyYAML(ctx, zonesSamples) }},
 		{"both servers answer for all of them", z.await},
-		{"the second server is killed, and everything it has is deleted", func(context.Context) error { return z.killAndErase(z.binds[1]) }},
-		{"it is started again, and heals", func(ctx context.Context) error {
+		{"the second server is killed, and its data is deleted", func(context.Context) error { return killAndErase(z.binds[1]) }},
+		{"it is started again, and its zone is restored", func(ctx context.Context) error {
 			if err := z.binds[1].Restart(ctx); err != nil {
 				return err
 			}
@@ -160,15 +151,9 @@ func (z *zonesScene) play(ctx context.Context, out *screen) (bool, error) {
 		}
 		cells = append(cells, row)
 	}
-	out.printf("\n")
-	out.table([]string{"NAME", "TYPE", "ASKED FOR BY", "FIRST SERVER", "SECOND SERVER, EMPTIED AND HEALED"}, cells)
-	if correct < 2*len(cells) {
-		out.printf("\n  %s\n\n", out.red("Not every answer is right."))
-		return false, nil
-	}
-	summary := fmt.Sprintf("All answers are correct. The emptied server had everything again %.1f s after it was back.", healed.Seconds())
-	out.printf("\n  %s\n\n", out.green(summary))
-	return true, nil
+	out.table([]string{"NAME", "TYPE", "REQUESTED BY", "FIRST SERVER", "SECOND SERVER, EMPTIED AND RESTORED"}, cells)
+	summary := fmt.Sprintf("All answers are correct. The emptied server had all records again %.1f s after its restart.", healed.Seconds())
+	return out.verdict(correct == 2*len(cells), summary), nil
 }
 
 // await waits until both servers answer with all desired records.
@@ -184,8 +169,7 @@ func (z *zonesScene) await(ctx context.Context) error {
 }
 
 // killAndErase simulates the loss of a server's disk.
-func (z *zonesScene) killAndErase(b *stack.BIND) error {
-	z.processes = slices.DeleteFunc(z.processes, func(p *stack.Part) bool { return p == b.Part })
+func killAndErase(b *stack.BIND) error {
 	b.Kill()
 	_, err := b.Erase()
 	return err
@@ -197,5 +181,5 @@ func (z *zonesScene) printNextSteps(out *screen) {
 	out.printf("  Everything runs until Ctrl-C:\n\n")
 	out.printf("    %s\n", out.bold(fmt.Sprintf("kubectl --kubeconfig=%s get dnsservers,dnszones,dnsrecords", z.api.Kubeconfig)))
 	out.printf("    %s\n\n", out.bold(fmt.Sprintf("dig @127.0.0.1 -p %s +short www.example.org", port)))
-	out.printf("  %s\n", out.dim(fmt.Sprintf("What the zonecontroller counts: %s/metrics. Logs and settings: %s", z.controller.URL, z.Dir)))
+	out.printf("  %s\n", out.dim(fmt.Sprintf("Metrics of the zonecontroller: %s/metrics. Logs and settings: %s", z.controller.URL, z.Dir)))
 }
