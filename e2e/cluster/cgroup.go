@@ -17,8 +17,8 @@ const (
 	cgroupPrefix = "spokedns-" // then the process id of the node's first process
 )
 
-// cgroups are the control groups of one node: its own directory in every hierarchy (version 1) or in the
-// only one (version 2), with a child "system" for the daemons; the kubelet puts the pods' beside it.
+// cgroups are the control groups of one node: a directory in each hierarchy, of which cgroup v2 has only one. The daemons run in the child
+// group "system", and the kubelet creates the groups of the pods next to it.
 type cgroups struct {
 	name string   // relative to the root of a hierarchy
 	dirs []string // one per hierarchy

@@ -11,16 +11,16 @@
 //	c := cluster.Start(t, cluster.Options{Images: []cluster.Image{image}})
 //	_, err = c.Kubectl(ctx, manifest, "apply", "--filename", "-")
 //
-// Kubernetes is configured as kubeadm would, but for three things: kube-proxy is in its nftables mode, the
-// kubelet brings a changed ConfigMap to a pod's files within ten seconds instead of sixty, and it deletes
-// nothing when the disk is full. A Service answers some moments after its pods are ready, as in any
-// cluster: retry until it does.
+// Kubernetes is configured as by kubeadm, with three exceptions: kube-proxy uses nftables, the kubelet updates mounted ConfigMaps within
+// ten seconds instead of sixty, and the kubelet deletes nothing when the disk is full. As in any cluster, a Service responds a moment
+// after its pods are ready, so clients must retry.
 //
-// Network policies are not enforced; there is no IPv6, no load balancer, no storage but the node's and
-// Options.Volumes of it, and no aggregated API.
+// Network policies are not enforced. There is no IPv6, no load balancer and no aggregated API. The only storage is the node's disk, see
+// Options.Volumes.
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -29,7 +29,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -78,8 +77,7 @@ type Step struct {
 	After time.Duration
 }
 
-// Start starts a cluster that ends with the test; it fails the test when it cannot. When the test
-// failed, the end of every component's log is shown.
+// Start starts a cluster that is closed when the test ends. If the test fails, it prints the end of every component's log.
 func Start(t testing.TB, opts Options) *Cluster {
 	t.Helper()
 	dir := t.TempDir()
@@ -103,14 +101,11 @@ func Start(t testing.TB, opts Options) *Cluster {
 	return c
 }
 
-// Up starts a cluster working in dir, an existing empty directory on a disk that can hold containers'
-// root filesystems (overlayfs), and waits until the node is ready and the cluster's DNS answers. The
-// caller closes it and removes the directory. When it fails nothing is left running; the logs are in
-// <dir>/log.
+// Up starts a cluster, and waits until the node is ready and the cluster DNS answers. dir must be an empty directory on a disk that
+// supports overlayfs. The caller must close the cluster and remove the directory. If Up fails, it leaves no process running, and the logs
+// are in <dir>/log.
 func Up(ctx context.Context, dir string, opts Options) (*Cluster, error) {
-	if opts.Name == "" {
-		opts.Name = "node"
-	}
+	opts.Name = cmp.Or(opts.Name, "node")
 	if !regexp.MustCompile(`^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$`).MatchString(opts.Name) {
 		return nil, fmt.Errorf("cluster name %q: want a DNS label: lower-case letters, digits and hyphens", opts.Name)
 	}
@@ -215,8 +210,8 @@ func (c *Cluster) Summary() string {
 	return strings.TrimSuffix(b.String(), ";")
 }
 
-// Close ends the cluster with everything in it and waits until no process, mount, network device or
-// control group of it is left. The files in Dir stay. Closing twice is fine.
+// Close stops the cluster, and waits until its processes, mounts, network devices and control groups are removed. It keeps the files in
+// Dir, and may be called twice.
 func (c *Cluster) Close() error {
 	if c.node == nil {
 		return nil
@@ -232,7 +227,7 @@ func (c *Cluster) Close() error {
 	return err
 }
 
-// Down ends the cluster that Up started in dir, with Detached, perhaps by another process.
+// Down stops the detached cluster in dir, which another process may have started.
 func Down(dir string) error {
 	n, err := recordedNode(dir)
 	if err != nil {
@@ -257,10 +252,10 @@ func (c *Cluster) Exec(ctx context.Context, argv ...string) (string, error) {
 	return out, nil
 }
 
-// PrintLogs writes the last n lines of every component of the cluster that works, or worked, in dir.
+// PrintLogs writes the last n log lines of every component of the cluster in dir, even if the cluster has stopped.
 func PrintLogs(w io.Writer, dir string, n int) {
 	files, _ := filepath.Glob(filepath.Join(dir, "log", "*.log"))
-	for _, file := range slices.Sorted(slices.Values(files)) {
+	for _, file := range files {
 		fmt.Fprintf(w, "--- %s\n%s\n", strings.TrimSuffix(filepath.Base(file), ".log"), stack.LastLines(file, n))
 	}
 }

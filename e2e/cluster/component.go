@@ -110,7 +110,7 @@ func (c *Cluster) run(ctx context.Context, name Component, d *daemon) error {
 	defer log.Close()
 	const enterGroups = `for file in $GROUPS_TO_ENTER; do echo $$ >"$file"; done; unset GROUPS_TO_ENTER; exec "$@"`
 	argv := append([]string{"-ec", enterGroups, string(name)}, c.node.enter(d.argv)...)
-	// It ends with the node, not with the context it was started under.
+	// The daemon must outlive ctx, and exits with the node.
 	d.cmd = exec.CommandContext(context.WithoutCancel(ctx), "/bin/sh", argv...)
 	// The cluster must not inherit the caller's environment, such as proxy settings.
 	d.cmd.Env = []string{"PATH=" + nodePath, "GROUPS_TO_ENTER=" + strings.Join(c.node.cg.procsFiles(), " ")}
@@ -127,8 +127,7 @@ func (c *Cluster) run(ctx context.Context, name Component, d *daemon) error {
 	return nil
 }
 
-// childOf is the only child of a process, 0 when it has none: nsenter stays outside the node and waits
-// for the daemon.
+// childOf returns the only child of a process, or 0. Each daemon is the child of an nsenter process, which stays outside the node.
 func childOf(pid int) (int, error) {
 	id := strconv.Itoa(pid)
 	children, err := os.ReadFile(filepath.Join("/proc", id, "task", id, "children"))

@@ -25,11 +25,7 @@ func systemImages(init string) ([]Image, error) {
 	if err != nil {
 		return nil, err
 	}
-	program, err := stack.Tool("coredns")
-	if err != nil {
-		return nil, err
-	}
-	coredns, err := Scratch(corednsRef, map[string]string{"/coredns": program}, []string{"/coredns"}, "65532:65532")
+	coredns, err := ToolImage(corednsRef, "coredns", "/coredns")
 	return []Image{pause, coredns}, err
 }
 

@@ -20,10 +20,12 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/static"
 	"github.com/google/go-containerregistry/pkg/v1/tarball"
 	"github.com/google/go-containerregistry/pkg/v1/types"
+
+	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// Image is a container image made of files of this machine and nothing else, as a Dockerfile FROM
-// scratch makes it. Scratch checks and makes one. The same files make the same image, byte for byte.
+// Image is a container image that contains only files of this machine, like a Dockerfile that begins with FROM scratch.
+// Use Scratch to create it. The same files result in the same image, byte for byte.
 type Image struct {
 	Ref        string            // full reference, "localhost/webhook:1"
 	Files      map[string]string // absolute path in the image → file on this machine, whose mode it keeps
@@ -58,6 +60,15 @@ func Scratch(ref string, files map[string]string, entrypoint []string, user stri
 	return image, nil
 }
 
+// ToolImage describes an image that runs a program of `make tools`, stored at the entrypoint, as an unprivileged user.
+func ToolImage(ref, tool, entrypoint string) (Image, error) {
+	program, err := stack.Tool(tool)
+	if err != nil {
+		return Image{}, err
+	}
+	return Scratch(ref, map[string]string{entrypoint: program}, []string{entrypoint}, "65532:65532")
+}
+
 // checkStatic refuses a program that needs a dynamic loader; any other file is fine.
 func checkStatic(file string) error {
 	f, err := os.Open(file)
@@ -66,8 +77,7 @@ func checkStatic(file string) error {
 	}
 	defer f.Close()
 	program, err := elf.NewFile(f)
-	var notELF *elf.FormatError
-	if errors.As(err, &notELF) || errors.Is(err, io.EOF) {
+	if _, notELF := errors.AsType[*elf.FormatError](err); notELF || errors.Is(err, io.EOF) {
 		return nil
 	}
 	if err != nil {
@@ -81,8 +91,8 @@ func checkStatic(file string) error {
 	return nil
 }
 
-// Write writes the image as a tar archive as `docker save` makes it, which `ctr images import` reads, too. Its files belong
-// to root and have no times.
+// Write writes the image in the format of `docker save`, which `ctr images import` also reads. Its files belong to root and have no
+// timestamps.
 func (i Image) Write(w io.Writer) error {
 	files := fstest.MapFS{}
 	for inside, outside := range i.Files {

@@ -119,18 +119,14 @@ func ChartImages(ctx context.Context, root string) ([]Image, error) {
 		externalDNS = "external-dns-v0.20"
 	}
 	for _, one := range []struct {
-		is         reference
+		ref        reference
 		tool, path string
 	}{
 		{values.ExternalDNS.Image, externalDNS, "/external-dns"},
 		{values.Coredns.Image, "coredns", "/coredns"},
 		{values.Etcd.Image, "etcd-v3.6", "/usr/local/bin/etcd"},
 	} {
-		program, err := stack.Tool(one.tool)
-		if err != nil {
-			return nil, err
-		}
-		image, err := Scratch(one.is.Repository+":"+one.is.Tag, map[string]string{one.path: program}, []string{one.path}, "65532:65532")
+		image, err := ToolImage(one.ref.Repository+":"+one.ref.Tag, one.tool, one.path)
 		if err != nil {
 			return nil, err
 		}

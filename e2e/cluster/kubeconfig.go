@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"k8s.io/client-go/rest"
-	"k8s.io/client-go/tools/clientcmd"
 	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
 
 	"github.com/spokedns/spokedns/e2e/stack"
@@ -31,11 +30,10 @@ func (c *Cluster) writeKubeconfigs(ca *pki.Authority, clients map[string]pki.Sub
 		}
 	}
 	c.Kubeconfig = c.kubeconfig("admin")
-	config, err := clientcmd.BuildConfigFromFlags("", c.Kubeconfig)
+	config, err := stack.ConfigFor(c.Kubeconfig)
 	if err != nil {
 		return err
 	}
-	config.QPS = -1
 	config.WarningHandler = rest.NoWarnings{}
 	c.Config = config
 	return nil
@@ -54,9 +52,8 @@ func (c *Cluster) apiServerReady(ctx context.Context) error {
 	return stack.AnswersOK(client, c.Config.Host+"/readyz")(ctx)
 }
 
-// Kubectl runs kubectl, of the cluster's own version, as the administrator and returns what it wrote to
-// standard output. The text given is its standard input, a manifest for `apply -f -`. An error holds
-// what it wrote to standard error.
+// Kubectl runs kubectl as the administrator, and returns its standard output. stdin can be a manifest for `apply -f -`. An error includes
+// the standard error output.
 func (c *Cluster) Kubectl(ctx context.Context, stdin string, args ...string) (string, error) {
 	program, err := stack.Tool("kubectl")
 	if err != nil {

@@ -38,7 +38,7 @@ func (n *node) connectToHost(ctx context.Context, services netip.Prefix) (host, 
 			ip(ctx, "link", "set", link, "up"),
 			n.ip(ctx, "addr", "add", inside.String()+"/30", "dev", "eth0"),
 			n.ip(ctx, "link", "set", "eth0", "up"),
-			// A route is looked up before kube-proxy's rules change the destination, and its gateway never used.
+			// The kernel needs a route before kube-proxy's rules change the destination. The gateway is never used.
 			n.ip(ctx, "route", "add", services.String(), "via", host.String()),
 			n.ip(ctx, "route", "add", "unreachable", "default"))
 		return host, inside, err

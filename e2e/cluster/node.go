@@ -22,9 +22,8 @@ import (
 //go:embed node.sh
 var nodeScript string
 
-// node is the sandbox of one cluster: network, mount, process, host name and IPC namespaces of its own,
-// owned by one process. When that process ends, however it ends, the kernel ends every process in the
-// node and takes its mounts, network devices and packet filter rules away.
+// node is the sandbox of one cluster: network, mount, PID, UTS and IPC namespaces that one process owns. When that process exits, the
+// kernel kills every process in the node, and removes its mounts, network devices and packet filter rules.
 type node struct {
 	PID     int    // of the owner
 	Started uint64 // the owner's start time in clock ticks since boot, to detect a reused PID
@@ -55,7 +54,6 @@ func newNode(ctx context.Context, dir, name, init string, detached bool) (_ *nod
 	if !detached {
 		n.cmd.SysProcAttr.Pdeathsig = syscall.SIGKILL
 	}
-	var errorOutput bytes.Buffer
 	stdout, err := n.cmd.StdoutPipe()
 	if err != nil {
 		return nil, err
@@ -75,9 +73,9 @@ func newNode(ctx context.Context, dir, name, init string, detached bool) (_ *nod
 	n.PID = n.cmd.Process.Pid
 	// Both pipes end when the script becomes the init, or fails.
 	ready, _ := io.ReadAll(stdout)
-	_, _ = errorOutput.ReadFrom(stderr)
+	errorOutput, _ := io.ReadAll(stderr)
 	if string(ready) != "ready\n" {
-		return nil, fmt.Errorf("prepare the node's mounts: %s", strings.TrimSpace(errorOutput.String()))
+		return nil, fmt.Errorf("prepare the node's mounts: %s", bytes.TrimSpace(errorOutput))
 	}
 	if n.Started, err = startTime(n.PID); err != nil {
 		return nil, err
@@ -196,13 +194,12 @@ func (n *node) enter(argv []string) []string {
 	return append([]string{"nsenter", "--target", strconv.Itoa(n.PID), "--net", "--mount", "--pid", "--uts", "--ipc", "--"}, argv...)
 }
 
-// command prepares a command to run in the node: in its network, seeing its processes and its mounts over
-// this machine's files.
+// command prepares a command that runs in the node's namespaces.
 func (n *node) command(ctx context.Context, argv ...string) *exec.Cmd {
 	entered := n.enter(argv)
 	cmd := exec.CommandContext(ctx, entered[0], entered[1:]...)
 	cmd.Env = []string{"PATH=" + nodePath}
-	// What runs in the node is a child of nsenter, and would outlive it.
+	// The command is a child of nsenter, and would outlive it.
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
 	return cmd

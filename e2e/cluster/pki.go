@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"os"
-	"path/filepath"
 	"time"
 
 	"github.com/spokedns/spokedns/internal/pki"
@@ -42,7 +41,7 @@ func (c *Cluster) writePKI() error {
 		"apiserver.crt": serving.Cert, "apiserver.key": serving.Key,
 		"kubelet-client.crt": toKubelet.Cert, "kubelet-client.key": toKubelet.Key,
 	} {
-		if err := os.WriteFile(filepath.Join(c.Dir, "pki", name), content, 0o600); err != nil {
+		if err := os.WriteFile(c.pki(name), content, 0o600); err != nil {
 			return err
 		}
 	}

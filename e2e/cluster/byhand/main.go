@@ -9,15 +9,17 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
+	"strings"
 	"syscall"
+	"text/template"
 
 	"github.com/spokedns/spokedns/e2e/cluster"
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
 func main() {
-	name := flag.String("name", "spokedns", "of the cluster; several may be up")
-	down := flag.Bool("down", false, "take it down instead of starting it")
+	name := flag.String("name", "spokedns", "name of the cluster; several can run at once")
+	down := flag.Bool("down", false, "stop the cluster instead of starting it")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	err := run(ctx, *name, *down)
@@ -62,7 +64,7 @@ func up(ctx context.Context, dir, name string) (*cluster.Cluster, error) {
 		return nil, err
 	}
 	if len(archives) == 0 {
-		fmt.Println("  no images of ours yet: `make images` before makes them")
+		fmt.Println("  the images of spokedns are missing: run `make images` first")
 	}
 	others, err := cluster.ChartImages(ctx, stack.Root())
 	if err != nil {
@@ -72,4 +74,27 @@ func up(ctx context.Context, dir, name string) (*cluster.Cluster, error) {
 		Name: name, Detached: true, Archives: archives, Images: others,
 		Volumes: 5, // enough for an etcd, or for the servers of nothing-yet.yaml and one replacement
 	})
+}
+
+// install contains the first commands of README.md.
+const install = `Install name servers and the programs that publish names, with the images of ` + "`make images`" + `:
+
+  helm dependency build charts/spokedns
+  helm install dns charts/spokedns --namespace dns --create-namespace --values charts/spokedns/examples/nothing-yet.yaml --wait
+
+`
+
+// instructions returns the commands to install into an empty cluster, followed by the chart's notes.
+func instructions() (string, error) {
+	notes, err := template.ParseFiles(filepath.Join(stack.Root(), "charts", "spokedns", "files", "first-name.txt"))
+	if err != nil {
+		return "", err
+	}
+	text := strings.Builder{}
+	text.WriteString(install)
+	err = notes.Option("missingkey=error").Execute(&text, map[string]any{
+		"namespace": "dns", "servers": []string{"internal-dns", "public-dns"}, "zone": "example.org",
+		"webhook": "deploy/dns-webhook", "annotations": "external-dns.kubernetes.io/",
+	})
+	return text.String(), err
 }
