@@ -3,7 +3,6 @@ package landscape
 import (
 	"context"
 	"fmt"
-	"net/url"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -13,7 +12,6 @@ import (
 	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
 
 	"github.com/spokedns/spokedns/e2e/cluster"
-	"github.com/spokedns/spokedns/e2e/stack"
 )
 
 // The images of the pods, made of the programs of this checkout.
@@ -31,8 +29,8 @@ func nameInController(name string) string {
 	return name
 }
 
-// installs is spec.externalDNS: in each cluster every LoadBalancer Service gets a name, written to the central etcd by
-// the cluster's own user, whose password is copied from the platform.
+// installs returns spec.externalDNS, which gives every LoadBalancer Service a name. Each cluster writes to the central etcd with its own
+// user, whose password is copied from the management cluster.
 func (l *Landscape) installs() string {
 	var b strings.Builder
 	b.WriteString("  externalDNS:\n    drainTimeout: 3m\n    installs:\n")
@@ -63,26 +61,16 @@ func (l *Landscape) installs() string {
 
 // etcdFrom is where the pods of a cluster reach the central etcd.
 func (l *Landscape) etcdFrom(name string) string {
-	at, err := url.Parse(l.etcd.Endpoint)
-	if err != nil {
-		return err.Error() // cannot happen: package stack built the URL
-	}
-	return "http://" + l.Clusters[name].HostIP.String() + ":" + at.Port()
+	return strings.Replace(l.etcd.Endpoint, "127.0.0.1", l.Clusters[name].HostIP.String(), 1)
 }
 
 // prepareInstalls imports the images into the clusters, and stores the passwords in the management cluster.
 func (l *Landscape) prepareInstalls(ctx context.Context) error {
-	program, err := stack.Tool("external-dns-v0.24")
+	webhook, err := cluster.Scratch(webhookImage+":"+imageTag, map[string]string{"/webhook": l.webhook}, []string{"/webhook"}, "65532:65532")
 	if err != nil {
 		return err
 	}
-	const nobody = "65532:65532"
-	webhook, err := cluster.Scratch(webhookImage+":"+imageTag, map[string]string{"/webhook": l.webhook}, []string{"/webhook"}, nobody)
-	if err != nil {
-		return err
-	}
-	externalDNS, err := cluster.Scratch(externalDNSImage+":"+imageTag,
-		map[string]string{"/external-dns": program}, []string{"/external-dns"}, nobody)
+	externalDNS, err := cluster.ToolImage(externalDNSImage+":"+imageTag, "external-dns-v0.24", "/external-dns")
 	if err != nil {
 		return err
 	}
@@ -99,8 +87,8 @@ func (l *Landscape) prepareInstalls(ctx context.Context) error {
 	return nil
 }
 
-// account makes the service account of the controller in a cluster, with what "corednsconfig rights" prints and no more,
-// and returns the path of its kubeconfig.
+// account creates the controller's service account in a cluster, with exactly the permissions that "corednsconfig rights" prints.
+// It returns the path of the account's kubeconfig.
 func (l *Landscape) account(ctx context.Context, name string) (string, error) {
 	c := l.Clusters[name]
 	args := []string{"rights"}

@@ -11,6 +11,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"sync"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -84,8 +85,8 @@ func (l *Landscape) Build(ctx context.Context) (err error) {
 // StartClusters starts both clusters concurrently.
 func (l *Landscape) StartClusters(ctx context.Context) error {
 	var g errgroup.Group
-	started := make([]*cluster.Cluster, len(Names()))
-	for i, name := range Names() {
+	var mu sync.Mutex
+	for _, name := range Names() {
 		g.Go(func() error {
 			dir := filepath.Join(l.Dir, "cluster-"+name)
 			if err := os.Mkdir(dir, 0o700); err != nil {
@@ -95,17 +96,13 @@ func (l *Landscape) StartClusters(ctx context.Context) error {
 			if err != nil {
 				return fmt.Errorf("cluster %s: %w", name, err)
 			}
-			started[i] = c
+			mu.Lock()
+			defer mu.Unlock()
+			l.Clusters[name] = c
 			return nil
 		})
 	}
-	err := g.Wait()
-	for i, name := range Names() {
-		if started[i] != nil {
-			l.Clusters[name] = started[i]
-		}
-	}
-	if err != nil {
+	if err := g.Wait(); err != nil {
 		return err
 	}
 	return l.connect(ctx)
@@ -295,20 +292,18 @@ func (l *Landscape) StartController(ctx context.Context) error {
 	if _, err := west.Kubectl(ctx, "", "apply", "--filename", crd); err != nil {
 		return err
 	}
-	if _, err := west.Kubectl(ctx, "", "create", "namespace", Platform); err != nil {
-		return err
-	}
 	kubeconfig, err := l.account(ctx, East)
 	if err != nil {
 		return err
 	}
-	if _, err := west.Kubectl(
-		ctx, "", "create", "secret", "generic", East, "--namespace="+Platform, "--from-file=kubeconfig="+kubeconfig,
-	); err != nil {
-		return err
-	}
-	if _, err := west.Kubectl(ctx, "", "label", "secret", East, "--namespace="+Platform, "dns.spokedns.io/kubeconfig=true"); err != nil {
-		return err
+	for _, args := range [][]string{
+		{"create", "namespace", Platform},
+		{"create", "secret", "generic", East, "--namespace=" + Platform, "--from-file=kubeconfig=" + kubeconfig},
+		{"label", "secret", East, "--namespace=" + Platform, "dns.spokedns.io/kubeconfig=true"},
+	} {
+		if _, err := west.Kubectl(ctx, "", args...); err != nil {
+			return err
+		}
 	}
 	if l.Installs {
 		if err := l.prepareInstalls(ctx); err != nil {
