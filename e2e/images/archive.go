@@ -20,11 +20,7 @@ import (
 
 // onlyImage is the image in an OCI layout that holds one.
 func onlyImage(dir string) (v1.Image, error) {
-	at, err := layout.FromPath(dir)
-	if err != nil {
-		return nil, err
-	}
-	index, err := at.ImageIndex()
+	index, err := layout.ImageIndexFromPath(dir)
 	if err != nil {
 		return nil, err
 	}
@@ -35,7 +31,7 @@ func onlyImage(dir string) (v1.Image, error) {
 	if len(manifest.Manifests) != 1 {
 		return nil, fmt.Errorf("buildah left %d images in %s, want 1", len(manifest.Manifests), dir)
 	}
-	return at.Image(manifest.Manifests[0].Digest)
+	return index.Image(manifest.Manifests[0].Digest)
 }
 
 // compressedSize returns the bytes that a node pulls: configuration and layers.

@@ -2,6 +2,7 @@ package images
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/sha256"
 	"debug/buildinfo"
 	"encoding/base64"
@@ -10,7 +11,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"runtime/debug"
 	"slices"
 	"strings"
 
@@ -87,7 +87,8 @@ func materials(source Source, executables ...string) (*cdx.BOM, error) {
 		module = info.Main.Path
 		list = append(list, library("stdlib", strings.TrimPrefix(info.GoVersion, "go"), ""))
 		for _, m := range info.Deps {
-			list = append(list, fromModule(m))
+			m = cmp.Or(m.Replace, m)
+			list = append(list, library(m.Path, m.Version, m.Sum))
 		}
 	}
 	pinned, err := authoritiesVersion()
@@ -115,14 +116,6 @@ func encoded(bom *cdx.BOM) ([]byte, error) {
 	var out bytes.Buffer
 	err := cdx.NewBOMEncoder(&out, cdx.BOMFileFormatJSON).SetPretty(true).Encode(bom)
 	return out.Bytes(), err
-}
-
-// fromModule returns the component for a module, or for its replacement if it has one.
-func fromModule(m *debug.Module) cdx.Component {
-	if m.Replace != nil {
-		m = m.Replace
-	}
-	return library(m.Path, m.Version, m.Sum)
 }
 
 // library is a component; sum is a line of go.sum, "h1:" and a SHA-256 in base64.

@@ -61,7 +61,7 @@ func Programs(root string) ([]string, error) {
 }
 
 // Build builds the images, one after the other: <Dir>/bin/images/PROGRAM.tar, and beside it PROGRAM-ARCHITECTURE.cdx.json,
-// which also lies in the image.
+// which the image also contains.
 func Build(ctx context.Context, o Options) ([]Image, error) {
 	known, err := Programs(o.Root)
 	if err != nil {

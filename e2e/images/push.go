@@ -96,7 +96,7 @@ func replaceable(ctx context.Context, tag name.Reference, digest v1.Hash) error 
 	return nil
 }
 
-// anyImage returns an image for any of the architectures that there are.
+// anyImage returns the image itself, or the first image of an index.
 func anyImage(existing *remote.Descriptor) (v1.Image, error) {
 	if !existing.MediaType.IsIndex() {
 		return existing.Image()

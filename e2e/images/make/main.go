@@ -5,7 +5,6 @@ import (
 	"context"
 	"flag"
 	"fmt"
-	"io"
 	"os"
 	"os/signal"
 	"runtime"
@@ -17,13 +16,13 @@ import (
 )
 
 func main() {
-	programs := flag.String("programs", "", "to build, with commas between; all when empty")
-	architectures := flag.String("arch", runtime.GOARCH, "GOARCH of each image, with commas between")
-	registry := flag.String("registry", images.Registry, "what stands before the program's name in its references")
-	push := flag.Bool("push", false, "push them to the registry, too")
+	programs := flag.String("programs", "", "comma-separated programs to build (default: all)")
+	architectures := flag.String("arch", runtime.GOARCH, "comma-separated architectures of the images, as in GOARCH")
+	registry := flag.String("registry", images.Registry, "host and path of the images")
+	push := flag.Bool("push", false, "push the images to the registry, too")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	err := run(ctx, os.Stdout, list(*programs), list(*architectures), *registry, *push)
+	err := run(ctx, list(*programs), list(*architectures), *registry, *push)
 	stop()
 	if err != nil {
 		fmt.Fprintf(os.Stderr, "images: %v\n", err)
@@ -35,7 +34,7 @@ func list(text string) []string {
 	return strings.FieldsFunc(text, func(r rune) bool { return r == ',' || r == ' ' })
 }
 
-func run(ctx context.Context, out io.Writer, programs, architectures []string, registry string, push bool) (err error) {
+func run(ctx context.Context, programs, architectures []string, registry string, push bool) (err error) {
 	registry = strings.TrimSuffix(registry, "/")
 	if err := images.CheckRegistry(registry, push); err != nil {
 		return err
@@ -58,21 +57,21 @@ func run(ctx context.Context, out io.Writer, programs, architectures []string, r
 		return err
 	}
 	for _, image := range built {
-		fmt.Fprintf(out, "%s\n", image.Refs[0])
-		fmt.Fprintf(out, "    also %s\n    %s\n", image.Refs[1], image.Digest)
+		fmt.Printf("%s\n", image.Refs[0])
+		fmt.Printf("    also %s\n    %s\n", image.Refs[1], image.Digest)
 		for _, arch := range architectures {
-			fmt.Fprintf(out, "    %-6s %5.1f MB compressed\n", arch, float64(image.Sizes[arch])/1e6)
+			fmt.Printf("    %-6s %5.1f MB compressed\n", arch, float64(image.Sizes[arch])/1e6)
 		}
 	}
 	if !push {
-		fmt.Fprintf(out, "archives and bills of materials are in bin/images; PUSH=1 REGISTRY=... pushes\n")
+		fmt.Printf("archives and bills of materials are in bin/images; PUSH=1 REGISTRY=... pushes\n")
 		return nil
 	}
 	for _, image := range built {
 		if err := image.Push(ctx); err != nil {
 			return err
 		}
-		fmt.Fprintf(out, "pushed %s and %s\n", image.Refs[0], image.Refs[1])
+		fmt.Printf("pushed %s and %s\n", image.Refs[0], image.Refs[1])
 	}
 	return nil
 }
