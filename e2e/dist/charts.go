@@ -79,13 +79,12 @@ func (o Options) charts(ctx context.Context, work string) error {
 	if err != nil {
 		return err
 	}
-	charts, err := filepath.Glob(filepath.Join(work, "charts", "*", "Chart.yaml"))
+	charts, err := chartdoc.Charts(work)
 	if err != nil {
 		return err
 	}
 	home := filepath.Join(work, "helm")
-	for _, chart := range charts {
-		dir := filepath.Dir(chart)
+	for _, dir := range charts {
 		name := o.withVersion(filepath.Base(dir)) + ".tgz"
 		packed, unpacked := filepath.Join(home, name), filepath.Join(home, "unpacked", name)
 		if err := os.MkdirAll(unpacked, 0o755); err != nil {
@@ -99,7 +98,7 @@ func (o Options) charts(ctx context.Context, work string) error {
 			cmd.Env = append(os.Environ(), "HELM_CACHE_HOME="+home, "HELM_CONFIG_HOME="+home, "HELM_DATA_HOME="+home,
 				"SOURCE_DATE_EPOCH="+strconv.FormatInt(o.Source.Time.Unix(), 10))
 			if out, err := cmd.CombinedOutput(); err != nil {
-				return fmt.Errorf("chart %s: %s: %w:\n%s", chart, args[0], err, out)
+				return fmt.Errorf("chart %s: %s: %w:\n%s", dir, args[0], err, out)
 			}
 		}
 		if err := o.archive(filepath.Join("charts", name), unpacked); err != nil {

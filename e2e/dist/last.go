@@ -17,8 +17,8 @@ import (
 // Last is the commit of the last release. The upgrade test starts from it, and the Makefile reads this line to compare the exported API.
 const Last = "857c088c87b28d8365adb3996c73e101e5cffda1"
 
-// Newer returns an error if a checkout cannot be released with a version, because programs or charts have changed since the release with
-// that version: nodes would continue to run its images.
+// Newer returns an error if programs or charts have changed since the last release, and the version is not higher than that release's.
+// Nodes would continue to run the old images.
 func Newer(ctx context.Context, root, version string) error {
 	if err := ensureCommit(ctx, root, Last); err != nil {
 		return err
