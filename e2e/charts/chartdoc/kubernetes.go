@@ -17,8 +17,8 @@ import (
 // definitions are the schemas of types of Kubernetes' API that the values of a chart use, by the type's name.
 type definitions map[string]any
 
-// named returns the Kubernetes type that a @schema line names, or nil if it is not supported.
-func named(name string) reflect.Type {
+// ref returns the schema of the Kubernetes type that a @schema line names.
+func (d definitions) ref(name string) (map[string]any, error) {
 	for _, example := range []any{
 		corev1.Affinity{}, corev1.Container{}, corev1.EnvFromSource{}, corev1.EnvVar{}, corev1.LocalObjectReference{},
 		corev1.PersistentVolumeClaimSpec{}, corev1.PodSecurityContext{}, corev1.ResourceRequirements{}, corev1.Toleration{},
@@ -27,18 +27,10 @@ func named(name string) reflect.Type {
 		networkingv1.NetworkPolicyPeer{}, networkingv1.NetworkPolicyEgressRule{}, networkingv1.NetworkPolicyIngressRule{},
 	} {
 		if t := reflect.TypeOf(example); t.Name() == name {
-			return t
+			return d.of(t), nil
 		}
 	}
-	return nil
-}
-
-func (d definitions) ref(name string) (map[string]any, error) {
-	t := named(name)
-	if t == nil {
-		return nil, fmt.Errorf("@schema: kubernetes: %q: is no type known here", name)
-	}
-	return d.of(t), nil
+	return nil, fmt.Errorf("@schema: kubernetes: %q: is no type known here", name)
 }
 
 // of is the schema of a type. Structs are defined once and referred to.
@@ -78,8 +70,7 @@ func (d definitions) of(t reflect.Type) map[string]any {
 }
 
 func (d definitions) fields(t reflect.Type, properties map[string]any) {
-	for i := range t.NumField() {
-		field := t.Field(i)
+	for field := range t.Fields() {
 		name, _, _ := strings.Cut(field.Tag.Get("json"), ",")
 		switch {
 		case field.Anonymous && name == "":

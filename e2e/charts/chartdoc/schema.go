@@ -10,8 +10,8 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// Schema is the values.schema.json of a chart: draft 7, which every Helm since 3.0 understands. No value may be given
-// that values.yaml does not have.
+// Schema returns the values.schema.json of a chart in draft 7, which Helm understands since 3.0. The schema rejects values that are not in
+// values.yaml.
 func Schema(values []Value) ([]byte, error) {
 	types := definitions{}
 	root, err := object(values, types)
@@ -71,9 +71,8 @@ func (v Value) schema(types definitions) (map[string]any, error) {
 	default:
 		schema["type"] = typeOf(v.Default)
 	}
-	keywords := maps.Clone(v.Keywords)
-	delete(keywords, "kubernetes")
-	maps.Copy(schema, keywords)
+	maps.Copy(schema, v.Keywords)
+	delete(schema, "kubernetes")
 	return schema, nil
 }
 

@@ -55,10 +55,8 @@ func table(values []Value) (string, error) {
 
 func choices(keywords map[string]any) string {
 	options, _ := keywords["enum"].([]any)
-	if len(options) == 0 {
-		if items, ok := keywords["items"].(map[string]any); ok {
-			options, _ = items["enum"].([]any)
-		}
+	if items, ok := keywords["items"].(map[string]any); ok && len(options) == 0 {
+		options, _ = items["enum"].([]any)
 	}
 	if len(options) == 0 {
 		return ""
