@@ -33,7 +33,7 @@ const (
 )
 
 func main() {
-	least := flag.Int("least", 0, "how often it asks at least")
+	least := flag.Int("least", 0, "minimum number of queries")
 	flag.Parse()
 	if flag.NArg() < 2 {
 		fmt.Fprintln(os.Stderr, "usage: lookups [-least=N] SERVER:PORT NAME...")
