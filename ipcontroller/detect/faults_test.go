@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/spokedns/spokedns/ipcontroller/detect"
+	"github.com/spokedns/spokedns/ipcontroller/wanip"
 )
 
 func traits(r detect.Report) map[detect.Trait]bool {
@@ -206,6 +207,11 @@ func TestStaticAddressIsPublishedAtOnce(t *testing.T) {
 		time.Sleep(time.Hour)
 		if n := len(w.since(time.Time{})); n < 3 {
 			t.Errorf("%d reports in an hour", n)
+		}
+		for range 60 {
+			if time.Sleep(time.Minute); time.Since(w.last().At) > wanip.Heartbeat {
+				t.Fatalf("the last confirmation is %s old, so the address becomes stale for its readers", time.Since(w.last().At))
+			}
 		}
 	})
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/spokedns/spokedns/internal/sleep"
+	"github.com/spokedns/spokedns/ipcontroller/wanip"
 )
 
 // Start is the initial state of Run.
@@ -156,6 +157,9 @@ func (w *watch) decide(answers []Answer, start time.Time) {
 		}
 		w.wait, w.missed, w.urgent = 0, 0, false
 		w.nextRound = now.Add(w.plan.Audit + rand.N(w.plan.Audit/10))
+		if w.plan.Static { // it has no canaries, which confirm other addresses before they become stale
+			w.nextRound = now.Add(min(w.plan.Audit, wanip.Heartbeat/2))
+		}
 	case w.state.Waiting():
 		w.wait, w.urgent = 0, true
 		w.nextRound, w.nextCanary = start.Add(w.plan.Confirm), time.Time{}
