@@ -45,6 +45,7 @@ local-address=%[2]s
 local-port=%[3]s
 socket-dir=%[1]s
 primary=no
+security-poll-suffix=
 dnsupdate=yes
 allow-dnsupdate-from=127.0.0.0/8
 allow-axfr-ips=
