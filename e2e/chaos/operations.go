@@ -40,8 +40,9 @@ func (w *environment) do(ctx context.Context, s step) error {
 		e.deleted = true
 		return w.api.Delete(ctx, zoneObject(zone, e.group, "0"))
 	case "settings":
-		e.setDesired(zone+". SOA", soa(zone, value))
-		return w.api.ApplyYAML(ctx, zoneObject(zone, e.group, value))
+		digit := name[max(0, len(name)-1):] // of the step's only value; more digits would make the refresh longer than the expiry
+		e.setDesired(zone+". SOA", soa(zone, digit))
+		return w.api.ApplyYAML(ctx, zoneObject(zone, e.group, digit))
 	case "typo", "untypo":
 		return w.typo(ctx, zone, name)
 	case "move":
