@@ -13,7 +13,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/write"
 )
 
-// Service is a DNS service. Z identifies one of its zones, and R is what it stores of a record set besides the meaning (see write.Record).
+// Service is a DNS service. Z identifies one of its zones, and R is what it stores of a record set besides the RRset (see write.Record).
 type Service[Z comparable, R any] interface {
 	// Find returns the zone of this name.
 	Find(ctx context.Context, name string) (Z, error)
@@ -173,3 +173,14 @@ func (z *Zone[Z, R]) Failure(ctx context.Context, err error) error {
 	}
 	return z.backend.failure(ctx, z.backend.ops.Apply, z.Name, err)
 }
+
+// Reword returns an error that wraps err, but has another text. The texts of SDKs are often too long for users.
+func Reword(err error, text string) error { return &rewordedError{text, err} }
+
+type rewordedError struct {
+	text string
+	err  error
+}
+
+func (e *rewordedError) Error() string { return e.text }
+func (e *rewordedError) Unwrap() error { return e.err }

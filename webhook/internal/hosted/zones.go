@@ -18,7 +18,7 @@ type Zones[Z, L any] struct {
 	lists  *listing.Cache[numbered[L]]
 
 	clock  atomic.Int64 // numbers events, because two can have the same time
-	oldest atomic.Int64 // lists that were requested before are not used
+	oldest atomic.Int64 // lists that were requested before this event are not used
 
 	mu    sync.Mutex
 	found map[string]Z
