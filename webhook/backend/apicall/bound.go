@@ -1,6 +1,7 @@
 package apicall
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"io"
@@ -79,4 +80,14 @@ func (b *bounded) Read(p []byte) (int, error) {
 			"if the zone is that large, give this program more memory", b.host, b.pages.most>>20)
 	}
 	return n, err
+}
+
+// Body returns up to limit bytes of a response's body, which can then be read again.
+func Body(resp *http.Response, limit int64) []byte {
+	read, _ := io.ReadAll(io.LimitReader(resp.Body, limit)) // the next reader gets the error, too
+	resp.Body = struct {
+		io.Reader
+		io.Closer
+	}{io.MultiReader(bytes.NewReader(read), resp.Body), resp.Body}
+	return read
 }

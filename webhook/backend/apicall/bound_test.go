@@ -27,15 +27,15 @@ func TestSizeLimits(t *testing.T) {
 	defer debug.SetMemoryLimit(debug.SetMemoryLimit(512 << 20))
 	const mb = 1 << 20
 	for name, c := range map[string]struct {
-		ctx   context.Context
-		each  int64
-		pages int // that are read
-		says  string
+		ctx     context.Context
+		each    int64
+		pages   int // that are read
+		message string
 	}{
 		"a long answer": {t.Context(), 1 << 40, 0, "the response of service.invalid is longer than 64 MiB: the URL must be"},
 		"pages without end": {apicall.Together(t.Context()), 60 * mb, 4,
 			"the pages of service.invalid are longer than 256 MiB together: the URL must be"},
-		"answers that stand alone": {t.Context(), 60 * mb, 10, ""},
+		"independent responses": {t.Context(), 60 * mb, 10, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			for page := range 10 {
@@ -50,14 +50,14 @@ func TestSizeLimits(t *testing.T) {
 				_, err = io.Copy(io.Discard, resp.Body)
 				_ = resp.Body.Close()
 				if err != nil {
-					if page != c.pages || c.says == "" || !strings.HasPrefix(err.Error(), c.says) {
+					if page != c.pages || c.message == "" || !strings.HasPrefix(err.Error(), c.message) {
 						t.Errorf("page %d: %v", page, err)
 					}
 					return
 				}
 			}
-			if c.says != "" {
-				t.Error("it is read to no end")
+			if c.message != "" {
+				t.Error("all pages were read without an error")
 			}
 		})
 	}

@@ -1,6 +1,7 @@
 package apicall
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -43,8 +44,8 @@ func Client(o Options) *http.Client {
 	if o.Base == nil {
 		o.Base = http.DefaultTransport
 	}
-	if o.Attempts == 0 {
-		o.Attempts = defaultAttempts
+	if o.Operation == nil {
+		o.Operation = func(r *http.Request) string { return r.Method }
 	}
 	if o.Result == nil {
 		o.Result = func(r *http.Response) Result { return ResultOf(r.StatusCode, nil) }
@@ -52,14 +53,14 @@ func Client(o Options) *http.Client {
 	r := retryablehttp.NewClient()
 	r.Logger = nil
 	r.HTTPClient = &http.Client{Transport: &attempt{o}}
-	r.RetryMax = o.Attempts - 1
+	r.RetryMax = cmp.Or(o.Attempts, defaultAttempts) - 1
 	r.ErrorHandler = retryablehttp.PassthroughErrorHandler
 	r.RequestLogHook = func(_ retryablehttp.Logger, req *http.Request, repeats int) {
 		if n, ok := req.Context().Value(repeatsKey{}).(*int); ok {
 			*n = repeats
 		}
 		if repeats > 0 && o.Log != nil {
-			o.Log.Debug("repeat a request", "operation", o.operation(req), "repeats", repeats)
+			o.Log.Debug("repeat a request", "operation", o.Operation(req), "repeats", repeats)
 		}
 	}
 	r.CheckRetry = func(ctx context.Context, resp *http.Response, err error) (bool, error) {
@@ -82,8 +83,8 @@ func Client(o Options) *http.Client {
 	r.Backoff = func(_, _ time.Duration, repeats int, resp *http.Response) time.Duration {
 		most := longest(resp, repeats)
 		least := most / 2
-		if asked := retryAfter(resp); asked > 0 {
-			least = asked
+		if requested := retryAfter(resp); requested > 0 {
+			least = requested
 		}
 		return least + rand.N(most-least)
 	}
@@ -92,8 +93,8 @@ func Client(o Options) *http.Client {
 
 // longest returns the longest wait before the next attempt: a little more than Retry-After, or twice the last wait.
 func longest(resp *http.Response, repeats int) time.Duration {
-	if asked := retryAfter(resp); asked > 0 {
-		return asked + asked/10 + 100*time.Millisecond
+	if requested := retryAfter(resp); requested > 0 {
+		return requested + requested/10 + 100*time.Millisecond
 	}
 	return min(firstWait<<min(repeats, 10), longestWait)
 }
@@ -168,13 +169,6 @@ func (a *attempt) RoundTrip(req *http.Request) (*http.Response, error) {
 		Bound(resp)
 		result = a.Result(resp)
 	}
-	a.Observe.Saw(a.operation(req), result, time.Since(began))
+	a.Observe.Saw(a.Operation(req), result, time.Since(began))
 	return resp, err
-}
-
-func (o Options) operation(req *http.Request) string {
-	if o.Operation == nil {
-		return req.Method
-	}
-	return o.Operation(req)
 }

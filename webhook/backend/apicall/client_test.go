@@ -122,7 +122,7 @@ func TestNoWaitBeyondTheDeadline(t *testing.T) {
 				defer cancel()
 				status, err := send(ctx, t, apicall.Options{Base: &service{statuses: []int{429}, header: header}})
 				if err != nil || status != http.StatusTooManyRequests {
-					t.Errorf("with %s left, asked to wait %q: got %d, %v; want the 429", left, header, status, err)
+					t.Errorf("with %s left, and header %q: got %d, %v; want the 429", left, header, status, err)
 				}
 			})
 		}
@@ -139,7 +139,7 @@ func TestErrorContainsTheCauseOfTheContext(t *testing.T) {
 	})
 }
 
-func TestPace(t *testing.T) {
+func TestRequestsStayWithinTheRateLimit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &service{statuses: []int{200}}
 		o := apicall.Options{Base: s, Limiter: rate.NewLimiter(5, 1)}
@@ -165,7 +165,7 @@ func TestRateLimitBeyondTheDeadline(t *testing.T) {
 		}
 		began := time.Now()
 		if _, err := send(ctx, t, o); !errors.Is(err, apicall.ErrNoTime) {
-			t.Errorf("got %v, want that there is no time", err)
+			t.Errorf("got %v, want ErrNoTime", err)
 		}
 		if waited := time.Since(began); waited > 0 || len(s.at) != 1 {
 			t.Errorf("%d requests, the last refused after %s; want one, and the other refused at once", len(s.at), waited)
