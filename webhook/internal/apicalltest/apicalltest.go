@@ -8,6 +8,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/spokedns/spokedns/internal/sleep"
 )
 
 // Requests counts the requests to a fake and contains the faults F of the next ones. The zero value is ready to use.
@@ -115,15 +117,7 @@ func (q *Quota) Exceeded() bool {
 	return q.Requests > 0 && q.used > q.Requests
 }
 
-// Wait waits, and reports whether that time has passed before the end of ctx.
+// Wait sleeps for d. It returns false if the end of ctx interrupts the sleep.
 func Wait(ctx context.Context, d time.Duration) bool {
-	if d <= 0 {
-		return true
-	}
-	select {
-	case <-time.After(d):
-		return true
-	case <-ctx.Done():
-		return false
-	}
+	return d <= 0 || sleep.For(ctx, d) == nil
 }
