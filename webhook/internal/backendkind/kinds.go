@@ -54,22 +54,31 @@ func (Memory) Validate() error { return nil }
 // Places implements config.Settings. It is empty, because each view has its own zones in memory.
 func (Memory) Places() []string { return nil }
 
-// All returns every kind of backend. A new kind also needs a line in Settings, in Open, and in TLSFiles if it has certificates.
-func All() config.Kinds {
-	return config.Kinds{
-		"azuredns": func() config.Settings { return new(azuredns.Config) },
-		"chain":    func() config.Settings { return new(chain.Config) },
-		"clouddns": func() config.Settings { return new(clouddns.Config) },
-		"etcd":     func() config.Settings { return new(etcd.Config) },
-		"file":     func() config.Settings { return new(zonefile.Config) },
-		"gandi":    func() config.Settings { return new(gandi.Config) },
-		"memory":   func() config.Settings { return new(Memory) },
-		"rfc2136":  func() config.Settings { return new(rfc2136.Config) },
-		"route53":  func() config.Settings { return new(route53.Config) },
+// byKind returns the settings of every kind of backend. A new kind also needs a case in Open, and in TLSFiles if it has certificates.
+func (s *Flags) byKind() map[string]config.Settings {
+	return map[string]config.Settings{
+		"azuredns": &s.AzureDNS,
+		"chain":    &s.Chain,
+		"clouddns": &s.CloudDNS,
+		"etcd":     &s.Etcd,
+		"file":     &s.File,
+		"gandi":    &s.Gandi,
+		"memory":   new(Memory),
+		"rfc2136":  &s.RFC2136,
+		"route53":  &s.Route53,
 	}
 }
 
-// Canonical returns the kind with a name, which can also be the name that the hub-and-spoke operator uses.
+// All returns every kind of backend.
+func All() config.Kinds {
+	kinds := config.Kinds{}
+	for kind := range new(Flags).byKind() {
+		kinds[kind] = func() config.Settings { return new(Flags).byKind()[kind] }
+	}
+	return kinds
+}
+
+// Canonical translates the hub-and-spoke operator's name of a kind into ours. It returns other names unchanged.
 func Canonical(name string) string {
 	switch name {
 	case "azure":
@@ -84,26 +93,10 @@ func Canonical(name string) string {
 
 // Settings returns the settings that were given for a kind.
 func (s *Flags) Settings(kind string) (config.Settings, error) {
-	switch kind {
-	case "azuredns":
-		return &s.AzureDNS, nil
-	case "chain":
-		return &s.Chain, nil
-	case "clouddns":
-		return &s.CloudDNS, nil
-	case "etcd":
-		return &s.Etcd, nil
-	case "file":
-		return &s.File, nil
-	case "gandi":
-		return &s.Gandi, nil
-	case "memory":
-		return new(Memory), nil
-	case "rfc2136":
-		return &s.RFC2136, nil
-	case "route53":
-		return &s.Route53, nil
-	case "":
+	if settings, ok := s.byKind()[kind]; ok {
+		return settings, nil
+	}
+	if kind == "" {
 		return nil, &setting.Error{Field: "--backend", Want: "is missing; must be one of " + All().String()}
 	}
 	return nil, &setting.Error{Field: "--backend", Value: kind, Want: "must be one of " + All().String()}

@@ -20,9 +20,9 @@ func TestNestedZonesOfTwoViews(t *testing.T) {
 	}
 }
 
-// Two views may not publish into one zone: each would delete the other's records. What only says how the zone is reached does
-// not make two zones of it.
-func TestViewsOnOneZone(t *testing.T) {
+// Two views may not publish into one zone: each would delete the other's records. Different connection settings do
+// not make the zones different.
+func TestTwoViewsCannotUseOneZone(t *testing.T) {
 	for _, c := range []struct {
 		name, a, b string
 		same       bool
@@ -46,15 +46,15 @@ func TestViewsOnOneZone(t *testing.T) {
 			"Gandi and its sandbox", `gandi: {personalAccessToken: a}`,
 			`gandi: {personalAccessToken: a, endpoint: "https://api.sandbox.gandi.net"}`, false,
 		},
-		{"a project by two keys", `clouddns: {projects: [p], credentialsFile: /a}`, `clouddns: {projects: [p], credentialsFile: /b}`, true},
+		{"one project, two keys", `clouddns: {projects: [p], credentialsFile: /a}`, `clouddns: {projects: [p], credentialsFile: /b}`, true},
 		{"the projects of two keys", `clouddns: {credentialsFile: /a}`, `clouddns: {credentialsFile: /b}`, false},
 		{
 			"public and private zones of Azure", `azuredns: {subscriptions: [s], type: public}`,
 			`azuredns: {subscriptions: [s], type: private}`, false,
 		},
-		{"a subscription by two rates", `azuredns: {subscriptions: [s]}`, `azuredns: {subscriptions: [s], burst: 5}`, true},
+		{"one subscription, two rates", `azuredns: {subscriptions: [s]}`, `azuredns: {subscriptions: [s], burst: 5}`, true},
 		{"public and private zones of AWS", `route53: {zoneType: public}`, `route53: {zoneType: private}`, false},
-		{"an account by two time limits", `route53: {}`, `route53: {timeout: 5s}`, true},
+		{"one account, two timeouts", `route53: {}`, `route53: {timeout: 5s}`, true},
 		{"another webhook", `chain: {url: "http://a:1"}`, `chain: {url: "http://a:1", types: [A]}`, true},
 		{"two other webhooks", `chain: {url: "http://a:1"}`, `chain: {url: "http://b:1"}`, false},
 		{"zone files", `file: {directory: /a}`, `file: {directory: /a/}`, true},
