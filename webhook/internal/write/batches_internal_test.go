@@ -154,7 +154,7 @@ func TestApplyWithRandomFaults(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		g := newRegistry()
-		g.names = rapid.Bool().Draw(t, "names the guilty")
+		g.names = rapid.Bool().Draw(t, "errors name the record sets")
 		g.unfit["unfit"] = true
 		const hosts = 12
 		values := rapid.SampledFrom([]string{"a.example", "b.example", "c.example"})
@@ -206,7 +206,7 @@ func TestApplyWithRandomFaults(t *testing.T) {
 		failed := map[backend.Key]bool{}
 		for _, e := range backend.Errors(b.Apply(t.Context(), listed, changes)) {
 			if failed[e.Key] = true; e.Key == (backend.Key{}) {
-				t.Fatalf("nothing here is about the zone as a whole: %v", e)
+				t.Fatalf("unexpected error about the whole zone: %v", e)
 			}
 		}
 		for _, c := range changes {
@@ -222,12 +222,12 @@ func TestApplyWithRandomFaults(t *testing.T) {
 			refused := slices.ContainsFunc(unit, func(c backend.Change) bool { return failed[c.Key()] })
 			changed := slices.ContainsFunc(unit, func(c backend.Change) bool { return !g.sets[c.Key()].Set.Same(before[c.Key()].Set) })
 			if bad == 0 && refused && changed {
-				t.Fatalf("%s is changed in part, and nothing failed that may heal", unit[0].Group())
+				t.Fatalf("%s is changed in part, although there was no temporary error", unit[0].Group())
 			}
 		}
 		for key, r := range theirs {
 			if got := g.sets[key]; !got.Set.Same(&r) {
-				t.Fatalf("%s is %v, but somebody else wrote it after we looked", key, got.Set)
+				t.Fatalf("%s is %v, but another client wrote it after the listing", key, got.Set)
 			}
 		}
 		g.fault = nil
@@ -237,7 +237,7 @@ func TestApplyWithRandomFaults(t *testing.T) {
 			t.Fatal(err)
 		}
 		if listed, _ = g.All(t.Context()); len(difference(listed, want)) > 0 {
-			t.Fatalf("%d changes are left when all is quiet", len(difference(listed, want)))
+			t.Fatalf("%d changes are left after an Apply without faults", len(difference(listed, want)))
 		}
 	})
 }

@@ -135,7 +135,7 @@ func TestNothingIsReadAfterTheServiceClosed(t *testing.T) {
 	g.requests = 0
 	_ = applied(t, &closing{g, 0}, listed, RRset, backend.Change{New: &ours}, backend.Change{New: &other})
 	if g.requests > 0 {
-		t.Errorf("looked %d times", g.requests)
+		t.Errorf("got %d reads, want 0", g.requests)
 	}
 }
 
@@ -178,8 +178,8 @@ func TestAGuardIsReadBeforeTheFirstRequest(t *testing.T) {
 	before, after, address := host(1, "TXT", "before"), host(1, "TXT", "after"), host(2, "A", "192.0.2.2")
 	former := host(2, "A", "192.0.2.1")
 	for name, changes := range map[string][]backend.Change{
-		"put back":   {{Old: &before, New: &before, Unit: former.Name, Guard: true}, {Old: &address, New: &former, Unit: former.Name}},
-		"taken away": {{Old: &before, Unit: former.Name, Guard: true}, {Old: &address, Unit: former.Name}},
+		"restored": {{Old: &before, New: &before, Unit: former.Name, Guard: true}, {Old: &address, New: &former, Unit: former.Name}},
+		"deleted":  {{Old: &before, Unit: former.Name, Guard: true}, {Old: &address, Unit: former.Name}},
 	} {
 		for _, scope := range []Scope{Zone, Name, RRset} {
 			g := newRegistry()

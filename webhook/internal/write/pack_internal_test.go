@@ -52,7 +52,7 @@ func TestPack(t *testing.T) {
 		rounds := Batches[int]{Room: room}.pack(units)
 		requests, least := slices.Concat(rounds[:]...), fewest(units, room)
 		if len(requests) > least+1 && len(requests)*100 > least*105 {
-			t.Fatalf("%d requests, %d could do", len(requests), least)
+			t.Fatalf("%d requests, the minimum is %d", len(requests), least)
 		}
 		seen := map[*unit[int]]bool{}
 		for _, request := range requests {
@@ -74,13 +74,13 @@ func TestPack(t *testing.T) {
 }
 
 // For typical records, there are at most 5 % more requests than the smallest possible number.
-func TestPackComesCloseToTheFewest(t *testing.T) {
+func TestPackNeedsAlmostTheFewestRequests(t *testing.T) {
 	t.Parallel()
 	random := rand.New(rand.NewPCG(1, 2))
 	for name, one := range map[string]func() Cost{
 		"names with their ownership":  func() Cost { return Cost{2, 0, 97} },
-		"names that go":               func() Cost { return Cost{0, 2, 97} },
-		"some come, some go":          func() Cost { n := random.IntN(2); return Cost{2 * n, 2 - 2*n, 97} },
+		"deletions":                   func() Cost { return Cost{0, 2, 97} },
+		"creations and deletions":     func() Cost { n := random.IntN(2); return Cost{2 * n, 2 - 2*n, 97} },
 		"updates":                     func() Cost { return Cost{1, 1, 14} },
 		"one, two or three of a name": func() Cost { n := random.IntN(3); return Cost{1 + n, 0, 7 + 90*n} },
 		"texts of any length":         func() Cost { return Cost{1, 0, random.IntN(4000)} },
@@ -92,13 +92,13 @@ func TestPackComesCloseToTheFewest(t *testing.T) {
 		}
 		room := Cost{1000, 1000, 100_000}
 		if got, least := len(fill(units, room)), fewest(units, room); float64(got) > 1.05*float64(least) {
-			t.Errorf("%s: %d requests, %d could do", name, got, least)
+			t.Errorf("%s: %d requests, the minimum is %d", name, got, least)
 		}
 	}
 }
 
 // An alias is created after its target, because services refuse an alias of a record that does not exist.
-func TestAliasesComeLater(t *testing.T) {
+func TestAliasesAreSentAfterTheirTargets(t *testing.T) {
 	t.Parallel()
 	unitOf := func(r backend.RRset) *unit[int] {
 		return &unit[int]{changes: []backend.Change{{New: &r}}, edits: []Edit[int]{{After: &Record[int]{Key: r.Key, Set: &r}}}}
@@ -138,7 +138,7 @@ func TestPartsFitAndKeepTheOrder(t *testing.T) {
 	}
 }
 
-func TestSplit(t *testing.T) {
+func TestDivideSeparatesTheNamedUnits(t *testing.T) {
 	t.Parallel()
 	var units []*unit[int]
 	for _, name := range []string{"a", "b", "c"} {

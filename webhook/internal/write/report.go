@@ -56,9 +56,9 @@ func (r *report) subtractDone(n int) {
 	r.done -= n
 }
 
-// refuse reports changes that belong together and are not made because one of them, the guilty one, is impossible. Without a guilty one,
-// all get the same error. It returns the error about the guilty one, which is reported first.
-func (r *report) refuse(changes []backend.Change, kind backend.Kind, guilty backend.Key, why error) *backend.Error {
+// refuse reports changes that belong together and are not made because one of them, the culprit, is impossible. Without a culprit, all get
+// the same error. It returns the culprit's error, which is reported first.
+func (r *report) refuse(changes []backend.Change, kind backend.Kind, culprit backend.Key, why error) *backend.Error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	about := func(key backend.Key, err error) *backend.Error {
@@ -67,21 +67,21 @@ func (r *report) refuse(changes []backend.Change, kind backend.Kind, guilty back
 		return e
 	}
 	var main *backend.Error
-	if slices.ContainsFunc(changes, func(c backend.Change) bool { return c.Key() == guilty }) {
-		main = about(guilty, why)
+	if slices.ContainsFunc(changes, func(c backend.Change) bool { return c.Key() == culprit }) {
+		main = about(culprit, why)
 	}
 	for _, c := range changes {
 		switch {
-		case guilty == (backend.Key{}):
+		case culprit == (backend.Key{}):
 			main = cmp.Or(main, about(c.Key(), why))
-		case c.Key() != guilty:
-			main = cmp.Or(main, about(c.Key(), fmt.Errorf("not changed, because %s is not: %w", guilty, why)))
+		case c.Key() != culprit:
+			main = cmp.Or(main, about(c.Key(), fmt.Errorf("not changed, because %s is not: %w", culprit, why)))
 		}
 	}
 	return main
 }
 
-// add appends another error to a reported one, or reports both if it was not reported yet.
+// add appends more to the error e, and reports e if that has not happened yet.
 func (r *report) add(e *backend.Error, more error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -159,7 +159,7 @@ func (a *apply[R]) ended(units []*unit[R]) bool {
 	return true
 }
 
-// notTried returns the error for units that ended reports as a whole.
+// notTried returns an error for units that were not sent. It does not report them, because the method ended has recorded them.
 func (a *apply[R]) notTried(units []*unit[R]) *backend.Error {
 	return &backend.Error{Kind: backend.Temporary, Op: a.op, Zone: a.zone, Key: units[0].changes[0].Key(), Err: errNotTried}
 }

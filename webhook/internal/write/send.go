@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/spokedns/spokedns/internal/sleep"
 	"github.com/spokedns/spokedns/webhook/backend"
 )
 
@@ -74,7 +75,7 @@ func (a *apply[R]) send(ctx context.Context, units []*unit[R]) *backend.Error {
 	return failed
 }
 
-// handleRefusal handles a request that the service has refused.
+// handleRefusal reports the units of a refused request, or divides them to find those that caused the refusal.
 func (a *apply[R]) handleRefusal(ctx context.Context, units []*unit[R], r Refusal) *backend.Error {
 	switch {
 	case len(units) == 1 && (r.Reason == Failed || r.Reason == Late): // this error has more details than one about the deadline
@@ -97,14 +98,13 @@ func (a *apply[R]) handleRefusal(ctx context.Context, units []*unit[R], r Refusa
 func (a *apply[R]) refreshAndPlan(
 	ctx context.Context, units []*unit[R], named []backend.Key, refreshes int,
 ) (next []*unit[R], refused *backend.Error, changed bool) {
-	keys := named
+	var keys []backend.Key
 	if len(units) == 1 {
-		keys = nil
 		for _, c := range units[0].changes {
 			keys = append(keys, c.Key())
 		}
-	} else if refreshes > 0 {
-		keys = nil
+	} else if refreshes == 0 {
+		keys = named
 	}
 	if err := a.refresh(ctx, keys); err != nil {
 		why := backend.Errors(err)[0]
@@ -207,8 +207,7 @@ func (a *apply[R]) revert(ctx context.Context, edits []Edit[R]) error {
 	for _, e := range slices.Backward(edits) {
 		opposite := Edit[R]{Before: e.After}
 		if e.Before != nil {
-			was := *e.Before // a copy, because Send may change it, and the original belongs to the listing
-			opposite.After = &was
+			opposite.After = new(*e.Before) // a copy, because Send may change it, and the original belongs to the listing
 		}
 		back = append(back, opposite)
 	}
@@ -227,7 +226,7 @@ func (a *apply[R]) revert(ctx context.Context, edits []Edit[R]) error {
 			switch {
 			case err != nil:
 				r = Refusal{Reason: Failed, Kind: backend.KindOf(err), Err: err}
-			case same(now, edits[0].Before):
+			case now.rrset().Same(edits[0].Before.rrset()):
 				return nil
 			default:
 				return mismatch(now, backend.ErrConflict)
@@ -236,20 +235,8 @@ func (a *apply[R]) revert(ctx context.Context, edits []Edit[R]) error {
 		if r.Kind != backend.Temporary || r.Reason == Late || r.Reason == Stale {
 			return r.Err
 		}
-		select {
-		case <-ctx.Done():
+		if sleep.For(ctx, undoPause) != nil {
 			return r.Err
-		case <-time.After(undoPause):
 		}
 	}
-}
-
-func same[R any](a, b *Record[R]) bool {
-	set := func(r *Record[R]) *backend.RRset {
-		if r == nil {
-			return nil
-		}
-		return r.Set
-	}
-	return set(a).Same(set(b))
 }

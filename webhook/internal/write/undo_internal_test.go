@@ -60,13 +60,13 @@ func TestUndoingIsRepeatedAfterTemporaryErrors(t *testing.T) {
 		took        time.Duration
 		message     string // in the error; "": no error
 	}{
-		{"at fault for long", append(slices.Repeat([]error{errBroken}, 40), nil), 0, "", 20 * time.Second, ""},
-		{"at fault for ever", []error{errBroken}, 0, "", undoTime, "out of order"},
-		{"not reached for long", append(slices.Repeat([]error{errClosed}, 40), nil), 0, "", 20 * time.Second, ""},
-		{"put back already, and not to be looked at for long", []error{&refused{errTaken, nil}}, 40, "a", 20 * time.Second, ""},
-		{"put back already, and the answer was lost", []error{&refused{errTaken, nil}}, 0, "a", 0, ""},
-		{"somebody else was there", []error{&refused{errTaken, nil}}, 0, "z", 0, `"z"`},
-		{"refused for good", []error{errUnfit}, 0, "", 0, "cannot be stored"},
+		{"fails for 20 seconds", append(slices.Repeat([]error{errBroken}, 40), nil), 0, "", 20 * time.Second, ""},
+		{"always fails", []error{errBroken}, 0, "", undoTime, "out of order"},
+		{"unreachable for 20 seconds", append(slices.Repeat([]error{errClosed}, 40), nil), 0, "", 20 * time.Second, ""},
+		{"already restored, but unreadable for 20 seconds", []error{&refused{errTaken, nil}}, 40, "a", 20 * time.Second, ""},
+		{"already restored, but the answer was lost", []error{&refused{errTaken, nil}}, 0, "a", 0, ""},
+		{"changed by another client", []error{&refused{errTaken, nil}}, 0, "z", 0, `"z"`},
+		{"rejected permanently", []error{errUnfit}, 0, "", 0, "cannot be stored"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -85,7 +85,7 @@ func TestUndoingIsRepeatedAfterTemporaryErrors(t *testing.T) {
 					t.Errorf("took %s, want %s", took, c.took)
 				}
 				if deleted.Before.Raw != 0 {
-					t.Error("what was listed was changed")
+					t.Error("the undo modified the listing")
 				}
 				switch existing := s.sets[was.Key].Set; {
 				case c.message == "" && (failed.Err.Error() != "it failed" || len(undone) != 1 || !existing.Same(&was)):

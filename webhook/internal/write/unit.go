@@ -88,14 +88,10 @@ func (u *unit[R]) notRead(s *ZoneState[R]) (keys []backend.Key) {
 
 // decide is backend.Decide for a record of a service.
 func decide[R any](before *Record[R], c backend.Change) (write bool, err error) {
-	switch {
-	case before == nil:
-		write, err = backend.Decide(nil, c)
-	case before.Foreign != nil:
+	if before != nil && before.Foreign != nil {
 		return false, before.Foreign
-	default:
-		write, err = backend.Decide(before.Set, c)
 	}
+	write, err = backend.Decide(before.rrset(), c)
 	if err != nil {
 		err = mismatch(before, err)
 	}

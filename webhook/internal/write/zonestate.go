@@ -19,6 +19,14 @@ type Record[R any] struct {
 	Raw     R
 }
 
+// rrset returns Set, or nil if r is nil.
+func (r *Record[R]) rrset() *backend.RRset {
+	if r == nil {
+		return nil
+	}
+	return r.Set
+}
+
 // Content is a listing of a zone. It is immutable.
 type Content[R any] struct {
 	Sets  []backend.RRset        // what List returns
@@ -110,12 +118,12 @@ func (s *ZoneState[R]) lookup(name string) (records []Record[R], fresh bool) {
 	return s.listed.Names[name], s.fresh
 }
 
-// replaceListing stores a new listing. Names that were read or written after it was requested, at asked facts, are kept.
-func (s *ZoneState[R]) replaceListing(all *Content[R], asked int) {
+// replaceListing stores a new listing. It keeps the names that were read or written after the listing was requested.
+func (s *ZoneState[R]) replaceListing(all *Content[R], factsAtRequest int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.listed, s.fresh = all, true
-	maps.DeleteFunc(s.names, func(_ string, k nameState[R]) bool { return k.learned <= asked })
+	maps.DeleteFunc(s.names, func(_ string, k nameState[R]) bool { return k.learned <= factsAtRequest })
 }
 
 func (s *ZoneState[R]) learn(name string, records []Record[R]) {
