@@ -82,21 +82,13 @@ func (w writer) Send(ctx context.Context, edits []edit) (err error) {
 		e.After.Raw.etag, err = w.service.client.put(ctx, w.ID, after, etag)
 	}
 	if err != nil {
-		return &refusal{explained(ctx, err), err}
+		return hosted.Reword(err, explained(ctx, err).Error())
 	}
 	return nil
 }
 
 // errUnguarded means that a write could overwrite changes of others.
 var errUnguarded = errors.New("the record set has no ETag that identifies its version, so it is not changed until it has one")
-
-// refusal is an error of the SDK with a text of one line.
-type refusal struct {
-	error
-	raw error
-}
-
-func (r *refusal) Unwrap() error { return r.raw }
 
 // Refusal implements write.Service.
 func (w writer) Refusal(err error, _ []edit) write.Refusal {
@@ -106,7 +98,7 @@ func (w writer) Refusal(err error, _ []edit) write.Refusal {
 	switch {
 	case errors.As(err, &throttled):
 		r.Reason = write.Late
-	case zoneGone(err):
+	case hasStatus(err, http.StatusNotFound): // the zone, its resource group or its subscription does not exist
 		w.service.Forget()
 		r.Reason = write.Closed
 	case hasStatus(err, http.StatusUnauthorized), errors.As(err, &identity):

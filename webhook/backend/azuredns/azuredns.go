@@ -1,8 +1,8 @@
 // Package azuredns implements a backend for zones in Azure DNS and Azure Private DNS.
 //
 // Both services change one record set in each request and have an ETag for it. A record set is written only if it still has the ETag that
-// was read, or still does not exist. Record sets are changed in parallel, but within a unit in the order of backend.Sequence. If one of a
-// unit fails, the others are undone.
+// was read, or still does not exist. Record sets are changed in parallel, but within a unit in the order of backend.Sequence. If one
+// change of a unit fails, the others are undone.
 package azuredns
 
 import (
@@ -112,7 +112,7 @@ func (s *service) read(ctx context.Context, zone string) (zoneID, []record, erro
 			return z, nil, err
 		}
 		records, err := s.client.list(ctx, z)
-		if err == nil || !zoneGone(err) || !again {
+		if !hasStatus(err, http.StatusNotFound) || !again {
 			return z, records, err
 		}
 		s.Forget()

@@ -41,16 +41,16 @@ func apiError(status int, body string, header ...string) error {
 	return runtime.NewResponseError(resp)
 }
 
-func TestKindsAndWordsOfErrors(t *testing.T) {
+func TestErrorsHaveAKindAndAShortMessage(t *testing.T) {
 	t.Parallel()
 	arm := func(code, message string) string {
 		return fmt.Sprintf(`{"error":{"code":%q,"message":%q}}`, code, message)
 	}
 	dns := func(code, message string) string { return fmt.Sprintf(`{"code":%q,"message":%q}`, code, message) }
 	for _, c := range []struct {
-		err  error
-		kind backend.Kind
-		says string
+		err     error
+		kind    backend.Kind
+		message string
 	}{
 		{apiError(400, dns("BadRequest", "The domain name 'x' is invalid.")), backend.Rejected,
 			"400 BadRequest: The domain name 'x' is invalid."},
@@ -81,8 +81,8 @@ func TestKindsAndWordsOfErrors(t *testing.T) {
 		if got := kindOf(c.err); got != c.kind {
 			t.Errorf("%.40v is %s, want %s", c.err, got, c.kind)
 		}
-		if got := explained(t.Context(), c.err).Error(); got != c.says {
-			t.Errorf("says %q, want %q", got, c.says)
+		if got := explained(t.Context(), c.err).Error(); got != c.message {
+			t.Errorf("the message is %q, want %q", got, c.message)
 		}
 	}
 }
@@ -117,7 +117,7 @@ func TestRetryAfter(t *testing.T) {
 	}
 }
 
-func TestPace(t *testing.T) {
+func TestRequestsStayWithinTheRateLimit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newPace(Config{ReadsPerSecond: 25, WritesPerSecond: 10, Burst: 200})
 		bucket := p.bucket("sub writes", "writes")
@@ -137,7 +137,7 @@ func TestPace(t *testing.T) {
 			t.Errorf("got %v, want throttled at once", err)
 		}
 
-		// The service says that others used most of what is left.
+		// The service reports that other clients have used most of the quota.
 		time.Sleep(time.Minute)
 		left := response(200, "", "x-ms-ratelimit-remaining-subscription-resource-requests", "5")
 		defer left.Body.Close()
@@ -194,7 +194,7 @@ func TestSubjects(t *testing.T) {
 	}
 }
 
-func TestTextIsUnchangedAfterParts(t *testing.T) {
+func TestSplitTextIsJoinedUnchanged(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		v := strings.Repeat(rapid.StringN(0, 40, -1).Draw(t, "text"), rapid.IntRange(1, 30).Draw(t, "times"))
@@ -304,12 +304,12 @@ func TestMethodsOfAuthentication(t *testing.T) {
 	}
 }
 
-func TestWhatAuthenticationLacksIsNamed(t *testing.T) {
+func TestMissingCredentialsAreNamed(t *testing.T) {
 	t.Parallel()
 	who := Auth{TenantID: "11111111-1111-1111-1111-111111111111", ClientID: "c"}
 	for _, c := range []struct {
-		change func(*Auth)
-		says   string
+		change  func(*Auth)
+		message string
 	}{
 		{func(a *Auth) { a.Method, a.TenantID = clientSecret, "" }, "auth.tenantID: is missing (or AZURE_TENANT_ID); clientSecret needs it"},
 		{func(a *Auth) { a.Method, a.ClientID = workloadIdentity, "" },
@@ -327,14 +327,14 @@ func TestWhatAuthenticationLacksIsNamed(t *testing.T) {
 		c.change(&auth)
 		_, err := open(Config{Subscriptions: []string{"s"}, Auth: auth}, nil, nil, func(string) string { return "" })
 		var e *setting.Error
-		if !errors.As(err, &e) || !strings.Contains(err.Error(), c.says) {
-			t.Errorf("got %v, want %q", err, c.says)
+		if !errors.As(err, &e) || !strings.Contains(err.Error(), c.message) {
+			t.Errorf("got %v, want %q", err, c.message)
 		}
 	}
-	for file, says := range map[string]string{"/no/such/file": "must be a readable file",
+	for file, message := range map[string]string{"/no/such/file": "must be a readable file",
 		"azuredns_internal_test.go": "must contain certificates in PEM"} {
 		if _, err := New(Config{Subscriptions: []string{"s"}, TLS: clienttls.Files{CAFile: file}}, nil,
-			nil); err == nil || !strings.Contains(err.Error(), says) {
+			nil); err == nil || !strings.Contains(err.Error(), message) {
 			t.Errorf("tls.caFile %s: %v", file, err)
 		}
 	}

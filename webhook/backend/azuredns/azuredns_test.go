@@ -27,7 +27,7 @@ const (
 type azure struct {
 	*azurednstest.Server
 	mu   sync.Mutex
-	seen map[string]int // requests that the observer was told of: "operation result"
+	seen map[string]int // observed requests, by "operation result"
 }
 
 func start(t *testing.T, o azurednstest.Options) *azure {
@@ -111,7 +111,7 @@ func harness(kind azurednstest.Kind, with func(*azuredns.Config), o azurednstest
 					}
 					for _, w := range want {
 						if w.Values != nil && w.TTL == 0 {
-							continue // the answer of a wildcard, which no record set is
+							continue // a wildcard answers this name, so it has no record set
 						}
 						if got := held[w.Key].Values; !slices.Equal(got, w.Values) {
 							t.Errorf("the service holds %s %q, want %q", w.Key, got, w.Values)

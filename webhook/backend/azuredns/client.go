@@ -24,7 +24,7 @@ const (
 	longestWait = 5 * time.Minute        // the longest Retry-After that is waited for
 
 	repeats      = 4 // of one request
-	tokenRepeats = 2 // of one for a token, which the SDK sends twice
+	tokenRepeats = 2 // of a request for a token, which the SDK sends twice
 )
 
 // client sends requests with the SDK.

@@ -48,15 +48,13 @@ type home struct {
 	ownAuthority  bool // the SDK does not know the authority, and must not look it up at one that it knows
 }
 
-// home returns the cloud: by its name, or by the authority for workload identity, or the public one.
+// home returns the configured cloud. The default is the cloud of the authority, which workload identity sets, or else the public cloud.
 func (c Config) home() (home, error) {
 	name, err := cloudName(c.Cloud)
 	if err != nil {
 		return home{}, err
 	}
-	if name == "" {
-		name = cloudOf(c.Authority)
-	}
+	name = cmp.Or(name, cloudOf(c.Authority))
 	var known cloud.Configuration
 	switch name {
 	case chinaCloud:

@@ -111,18 +111,18 @@ func TestLimitsFollowTheConfiguration(t *testing.T) {
 		t.Cleanup(func() { _ = b.Close() })
 		return b.Limits()
 	}
-	if l := limits(azuredns.Config{}); !slices.Contains(l.Types,
-		"NS") || l.MaxText != 4096 || l.MaxValues != 20 || l.DefaultTTL != 5*time.Minute {
+	if l := limits(azuredns.Config{}); !slices.Contains(l.Types, "NS") ||
+		l.MaxText != 4096 || l.MaxValues != 20 || l.DefaultTTL != 5*time.Minute {
 		t.Errorf("public: %+v", l)
 	}
-	if l := limits(azuredns.Config{Type: "private", MaxRecords: 100, DefaultTTL: time.Minute}); slices.Contains(l.Types,
-		"NS") || l.Missing["NS"] == "" || l.MaxValues != 100 || l.DefaultTTL != time.Minute {
+	if l := limits(azuredns.Config{Type: "private", MaxRecords: 100, DefaultTTL: time.Minute}); slices.Contains(l.Types, "NS") ||
+		l.Missing["NS"] == "" || l.MaxValues != 100 || l.DefaultTTL != time.Minute {
 		t.Errorf("private: %+v", l)
 	}
 	if l := limits(azuredns.Config{Cloud: "AzureUSGovernment"}); l.MaxText != 1024 {
 		t.Errorf("a national cloud: %+v", l)
 	}
-	for name, says := range map[string]string{
+	for name, message := range map[string]string{
 		"a-*.apps.zone.example":  "start external-dns with --txt-wildcard-replacement",
 		"apps.*.zone.example":    "only letters, digits, hyphens and underscores",
 		"0/25.zone.example":      "only letters",
@@ -131,23 +131,23 @@ func TestLimitsFollowTheConfiguration(t *testing.T) {
 		"zone.example":           "",
 	} {
 		err := limits(azuredns.Config{}).Check("zone.example", rrset(name, "TXT", "x"))
-		if (err != nil) != (says != "") || err != nil && !strings.Contains(err.Error(), says) {
-			t.Errorf("%s: %v, want %q", name, err, says)
+		if (err != nil) != (message != "") || err != nil && !strings.Contains(err.Error(), message) {
+			t.Errorf("%s: %v, want %q", name, err, message)
 		}
 	}
-	for text, says := range map[string]string{"": "empty", "\xff": "UTF-8", strings.Repeat("x", 4097): "4097 bytes"} {
+	for text, message := range map[string]string{"": "empty", "\xff": "UTF-8", strings.Repeat("x", 4097): "4097 bytes"} {
 		if err := limits(azuredns.Config{}).Check("zone.example",
-			rrset("www.zone.example", "TXT", text)); err == nil || !strings.Contains(err.Error(), says) {
+			rrset("www.zone.example", "TXT", text)); err == nil || !strings.Contains(err.Error(), message) {
 			t.Errorf("text %.10q: %v", text, err)
 		}
 	}
 	if err := limits(azuredns.Config{}).Check("zone.example",
-		rrset("www.zone.example", "TXT", strings.Repeat("x", 3000), strings.Repeat("y", 2000))); err == nil || !strings.Contains(err.Error(),
-		"5000 bytes together, at most 4096") {
+		rrset("www.zone.example", "TXT", strings.Repeat("x", 3000), strings.Repeat("y", 2000))); err == nil ||
+		!strings.Contains(err.Error(), "5000 bytes together, at most 4096") {
 		t.Errorf("two long texts: %v", err)
 	}
 	if err := limits(azuredns.Config{}).Check("zone.example", rrset("*.sub.zone.example", "NS", "ns.example.net")); err == nil {
-		t.Error("a wildcard NS is taken")
+		t.Error("a wildcard NS record is accepted")
 	}
 }
 

@@ -24,9 +24,7 @@ func (c Config) fromEnvironment(getenv func(string) string) Config {
 		"AZURE_FEDERATED_TOKEN_FILE":    &a.TokenFile,
 		"AZURE_AUTHORITY_HOST":          &c.Authority,
 	} {
-		if *field == "" {
-			*field = getenv(name)
-		}
+		*field = cmp.Or(*field, getenv(name))
 	}
 	if a.ClientSecret == "" && a.ClientSecretFile == "" {
 		a.ClientSecret = getenv("AZURE_CLIENT_SECRET")

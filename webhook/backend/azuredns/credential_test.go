@@ -107,7 +107,7 @@ func TestCorrectedFilesAreReadAgain(t *testing.T) {
 		path         func(*azuredns.Auth) *string
 		opened       string // the content when the backend is opened
 		wrong, right string
-		says         string
+		message      string
 	}{
 		{"secret", func(a *azuredns.Auth) *string { return &a.ClientSecretFile }, "former", "wrong", azurednstest.ClientSecret,
 			"no token: AADSTS7000215"},
@@ -129,10 +129,10 @@ func TestCorrectedFilesAreReadAgain(t *testing.T) {
 			}
 			_, err := b.List(t.Context(), "zone.example")
 			if content == c.right && err != nil {
-				t.Errorf("%s: corrected, and still %v", c.name, err)
+				t.Errorf("%s: error after the file was corrected: %v", c.name, err)
 			}
 			if content == c.wrong {
-				requireZoneError(t, err, backend.Denied, c.says)
+				requireZoneError(t, err, backend.Denied, c.message)
 			}
 		}
 	}
@@ -169,8 +169,8 @@ func TestWrongCredentialsAreDeniedInOneLine(t *testing.T) {
 		return auth
 	}
 	for _, c := range []struct {
-		auth azuredns.Auth
-		says string
+		auth    azuredns.Auth
+		message string
 	}{
 		{with(func(a *azuredns.Auth) { a.ClientSecret = "wrong" }), "no token: AADSTS7000215: Invalid client secret provided."},
 		{with(func(a *azuredns.Auth) { a.ClientID = "33333333-3333-3333-3333-333333333333" }), "no token: AADSTS700016"},
@@ -181,9 +181,9 @@ func TestWrongCredentialsAreDeniedInOneLine(t *testing.T) {
 		config.Auth = c.auth
 		b := a.open(t, config)
 		_, err := b.List(t.Context(), "zone.example")
-		requireZoneError(t, err, backend.Denied, c.says)
+		requireZoneError(t, err, backend.Denied, c.message)
 		www := rrset("www.zone.example", "A", "192.0.2.1")
-		requireZoneError(t, b.Apply(t.Context(), "zone.example", []backend.Change{{New: &www}}), backend.Denied, c.says)
+		requireZoneError(t, b.Apply(t.Context(), "zone.example", []backend.Change{{New: &www}}), backend.Denied, c.message)
 	}
 }
 
@@ -214,7 +214,7 @@ func TestExpiredTokensAreRenewed(t *testing.T) {
 		time.Sleep(time.Second)
 	}
 	if a.Counts()["Token"] < 2 {
-		t.Errorf("%d tokens were asked for, want one after the other", a.Counts()["Token"])
+		t.Errorf("%d tokens were requested, want at least 2", a.Counts()["Token"])
 	}
 }
 
@@ -233,7 +233,7 @@ func TestRevokedTokensAreDenied(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 	if n := a.Counts()["RecordSets_CreateOrUpdate"]; n > 50 {
-		t.Errorf("%d of 1000 changes were tried without a token that is taken", n)
+		t.Errorf("%d of 1000 changes were tried without a valid token", n)
 	}
 	a.requireRecords(t, id)
 }

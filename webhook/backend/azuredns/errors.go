@@ -83,10 +83,10 @@ func explained(ctx context.Context, err error) error {
 	var answer *azcore.ResponseError
 	var identity *azidentity.AuthenticationFailedError
 	switch {
-	case ctx.Err() != nil && !errors.As(err, &answer):
-		return fmt.Errorf("no response before the timeout: %w", context.Cause(ctx))
 	case errors.As(err, &answer):
 		return explainedAnswer(answer)
+	case ctx.Err() != nil:
+		return fmt.Errorf("no response before the timeout: %w", context.Cause(ctx))
 	case errors.As(err, &identity):
 		return fmt.Errorf("no token: %s", identityMessage(identity))
 	case errors.Is(err, context.DeadlineExceeded):
@@ -150,31 +150,12 @@ func hasStatus(err error, status int) bool {
 	return errors.As(err, &answer) && answer.StatusCode == status
 }
 
-// absentOr returns nil if err means that a record set does not exist. Other errors with status 404 are about the zone or from a proxy.
-func absentOr(err error) (*record, error) {
-	if answer := notFound(err); answer != nil && answer.ErrorCode == "NotFound" {
-		return nil, nil
-	}
-	return nil, err
-}
-
-// notFound returns the response if its status is 404.
-func notFound(err error) *azcore.ResponseError {
+// notFoundCode returns the error code of a response with status 404, or "". A proxy's 404 has no error code.
+func notFoundCode(err error) string {
 	if answer, ok := errors.AsType[*azcore.ResponseError](err); ok && answer.StatusCode == http.StatusNotFound {
-		return answer
+		return answer.ErrorCode
 	}
-	return nil
-}
-
-// placeGone reports whether a resource group or a subscription does not exist. A proxy's 404 has no error code.
-func placeGone(err error) bool {
-	answer := notFound(err)
-	return answer != nil && answer.ErrorCode != ""
-}
-
-// zoneGone reports whether the zone, its resource group or its subscription does not exist.
-func zoneGone(err error) bool {
-	return hasStatus(err, http.StatusNotFound)
+	return ""
 }
 
 // rejectsPageSize reports whether the service rejects the page size.

@@ -58,7 +58,7 @@ func requireErrors(t *testing.T, err error, kind backend.Kind, keys ...backend.K
 		delete(named, key)
 	}
 	if len(named) > 0 {
-		t.Errorf("named without reason: %v in: %v", named, err)
+		t.Errorf("unexpected errors about %v in: %v", named, err)
 	}
 }
 
@@ -115,7 +115,7 @@ func TestUnsupportedRecordSetsAreKept(t *testing.T) {
 			"it is an alias"},
 		{"an automatic registration", "A", `{"TTL":10,"isAutoRegistered":true,"ARecords":[{"ipv4Address":"192.0.2.1"}]}`, azurednstest.Private,
 			"it was registered automatically"},
-		{"what cannot be read", "MX", `{"TTL":10,"MXRecords":[{"preference":10,"exchange":"a b"}]}`, azurednstest.Public, "it cannot be read"},
+		{"an invalid value", "MX", `{"TTL":10,"MXRecords":[{"preference":10,"exchange":"a b"}]}`, azurednstest.Public, "it cannot be read"},
 	} {
 		a, b, id := startWithZone(t, c.kind)
 		a.PutRaw(id, "www", c.typ, c.raw)
@@ -129,7 +129,7 @@ func TestUnsupportedRecordSetsAreKept(t *testing.T) {
 			err := b.Apply(t.Context(), "zone.example", []backend.Change{change})
 			requireErrors(t, err, backend.Conflict, wanted.Key)
 			if !errors.Is(err, backend.ErrConflict) || !strings.Contains(err.Error(), c.why) {
-				t.Errorf("%s: the error does not say %q: %v", c.name, c.why, err)
+				t.Errorf("%s: the error does not contain %q: %v", c.name, c.why, err)
 			}
 		}
 		if after := a.Raw(id, "www", c.typ); after != before {
@@ -197,25 +197,25 @@ func TestConflictsWithOtherClients(t *testing.T) {
 	one, two, three := rrset("www.zone.example", "A", "192.0.2.1"), rrset("www.zone.example", "A", "192.0.2.2"),
 		rrset("www.zone.example", "A", "192.0.2.3")
 	for _, c := range []struct {
-		name          string
-		listed, stood *backend.RRset
-		change        backend.Change
-		conflict      bool
-		held          string
+		name           string
+		listed, actual *backend.RRset
+		change         backend.Change
+		conflict       bool
+		held           string
 	}{
-		{"they created ours", nil, &one, backend.Change{New: &one}, false, "www A 192.0.2.1"},
-		{"they created another", nil, &two, backend.Change{New: &one}, true, "www A 192.0.2.2"},
-		{"they wrote what we want", &one, &two, backend.Change{Old: &one, New: &two}, false, "www A 192.0.2.2"},
-		{"they wrote something else", &one, &three, backend.Change{Old: &one, New: &two}, true, "www A 192.0.2.3"},
-		{"they wrote the same again", &one, &one, backend.Change{Old: &one, New: &two}, false, "www A 192.0.2.2"},
-		{"they wrote it back", &two, &one, backend.Change{Old: &one, New: &two}, false, "www A 192.0.2.2"},
-		{"they deleted what we change", &one, nil, backend.Change{Old: &one, New: &two}, true, ""},
-		{"they deleted what we delete", &one, nil, backend.Change{Old: &one}, false, ""},
-		{"they changed what we delete", &one, &two, backend.Change{Old: &one}, true, "www A 192.0.2.2"},
-		{"they wrote again what we delete", &one, &one, backend.Change{Old: &one}, false, ""},
+		{"another client created the same record", nil, &one, backend.Change{New: &one}, false, "www A 192.0.2.1"},
+		{"another client created a different record", nil, &two, backend.Change{New: &one}, true, "www A 192.0.2.2"},
+		{"another client made the same update", &one, &two, backend.Change{Old: &one, New: &two}, false, "www A 192.0.2.2"},
+		{"another client made a different update", &one, &three, backend.Change{Old: &one, New: &two}, true, "www A 192.0.2.3"},
+		{"another client rewrote the old value", &one, &one, backend.Change{Old: &one, New: &two}, false, "www A 192.0.2.2"},
+		{"another client restored the old value", &two, &one, backend.Change{Old: &one, New: &two}, false, "www A 192.0.2.2"},
+		{"another client deleted the record before our update", &one, nil, backend.Change{Old: &one, New: &two}, true, ""},
+		{"another client deleted the record before our delete", &one, nil, backend.Change{Old: &one}, false, ""},
+		{"another client changed the record before our delete", &one, &two, backend.Change{Old: &one}, true, "www A 192.0.2.2"},
+		{"another client rewrote the record before our delete", &one, &one, backend.Change{Old: &one}, false, ""},
 	} {
 		a, b, id := startWithZone(t, azurednstest.Public)
-		for i, state := range []*backend.RRset{c.listed, c.stood} {
+		for i, state := range []*backend.RRset{c.listed, c.actual} {
 			if state == nil {
 				a.Remove(id, one.Key)
 			} else {
@@ -262,10 +262,10 @@ func TestFailedReplacementIsUndone(t *testing.T) {
 		name string
 		harm func(a *azure)
 		kind backend.Kind
-		held []string // ownership texts apart
+		held []string // the ownership records that remain
 	}{
 		{"refused", func(a *azure) { a.Refuse("CNAME/www", http.StatusBadRequest) }, backend.Rejected, []string{"a-www TXT owner"}},
-		{"at fault", func(a *azure) { a.Refuse("CNAME/www", http.StatusServiceUnavailable) }, backend.Temporary,
+		{"unavailable", func(a *azure) { a.Refuse("CNAME/www", http.StatusServiceUnavailable) }, backend.Temporary,
 			[]string{"a-www TXT owner", "cname-www TXT owner"}},
 	} {
 		a, b, id := startWithZone(t, azurednstest.Public)
@@ -287,7 +287,7 @@ func TestFailedReplacementIsUndone(t *testing.T) {
 		requireErrors(t, err, c.kind, wrong...)
 		a.requireRecords(t, id, append(c.held, "www A 192.0.2.1")...)
 		if raw := a.Raw(id, "www", "A"); !strings.Contains(raw, `"team":"shop"`) {
-			t.Errorf("%s: the record set put back is %s", c.name, raw)
+			t.Errorf("%s: the restored record set is %s", c.name, raw)
 		}
 		a.Refuse("", 0)
 		list(t, b, "zone.example")
@@ -308,7 +308,7 @@ func TestConflictLeavesNoOwnershipRecord(t *testing.T) {
 	err := b.Apply(t.Context(), "zone.example", []backend.Change{{New: &ours, Unit: ours.Name}, {New: &owner, Unit: ours.Name}})
 	requireErrors(t, err, backend.Conflict, ours.Key, owner.Key)
 	a.requireRecords(t, id, "www A 198.51.100.1")
-	a.requireRequests(t, map[string]int{"RecordSets_Get": 1}, func() { // now it is known, and nothing is written at all
+	a.requireRequests(t, map[string]int{"RecordSets_Get": 1}, func() { // the conflict is known now, so nothing is written
 		err = b.Apply(t.Context(), "zone.example", []backend.Change{{New: &ours, Unit: ours.Name}, {New: &owner, Unit: ours.Name}})
 	})
 	requireErrors(t, err, backend.Conflict, ours.Key, owner.Key)

@@ -11,6 +11,8 @@ import (
 
 	"github.com/Azure/azure-sdk-for-go/sdk/azcore/policy"
 	"golang.org/x/time/rate"
+
+	"github.com/spokedns/spokedns/internal/sleep"
 )
 
 // pace limits the rate of requests. Azure Resource Manager limits the reads, writes and deletes of a subscription with token buckets, and
@@ -66,11 +68,10 @@ func (p *pace) Do(req *policy.Request) (*http.Response, error) {
 
 // wait waits until a request is allowed. If that is after the deadline of ctx, it returns an error at once.
 func (p *pace) wait(ctx context.Context, bucket *rate.Limiter, zone string) error {
-	var turn time.Duration
 	if bucket != nil {
 		r := bucket.Reserve()
-		if turn = r.Delay(); turn > 0 {
-			if err := sleep(ctx, turn); err != nil {
+		if delay := r.Delay(); delay > 0 {
+			if err := waitInTime(ctx, delay); err != nil {
 				r.Cancel()
 				return err
 			}
@@ -83,23 +84,18 @@ func (p *pace) wait(ctx context.Context, bucket *rate.Limiter, zone string) erro
 		if closed <= 0 {
 			return nil
 		}
-		if err := sleep(ctx, closed); err != nil {
+		if err := waitInTime(ctx, closed); err != nil {
 			return err
 		}
 	}
 }
 
-// sleep waits, unless ctx would end before.
-func sleep(ctx context.Context, wait time.Duration) error {
+// waitInTime waits. If the wait would end after the deadline of ctx, it returns an error at once.
+func waitInTime(ctx context.Context, wait time.Duration) error {
 	if deadline, ok := ctx.Deadline(); ok && time.Until(deadline) < wait {
 		return &throttledError{wait}
 	}
-	select {
-	case <-time.After(wait):
-		return nil
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	}
+	return sleep.For(ctx, wait)
 }
 
 // learning adjusts pace to every response.

@@ -14,11 +14,11 @@ func TestWebPageIsNoResponseToADelete(t *testing.T) {
 	t.Parallel()
 	a, b, id := startWithZone(t, azurednstest.Public)
 	www := rrset("www.zone.example", "A", "192.0.2.1")
-	a.Put(id, www) // after we listed, so that the delete begins with a look
+	a.Put(id, www) // after we listed, so that the delete begins with a read
 	a.Page(1, http.StatusNotFound)
 	err := b.Apply(t.Context(), "zone.example", []backend.Change{{Old: &www}})
 	if err == nil || errors.Is(err, backend.ErrConflict) {
-		t.Errorf("got %v, want that the look failed", err)
+		t.Errorf("got %v, want the error of the read", err)
 	}
 	list(t, b, "zone.example")
 	a.Page(1, http.StatusOK)
@@ -26,7 +26,7 @@ func TestWebPageIsNoResponseToADelete(t *testing.T) {
 	a.requireRecords(t, id)
 }
 
-// Otherwise the private zone would be used instead of the public one.
+// If a proxy's 404 counted as an empty list, the private zone would be used instead of the public one.
 func TestWebPageIsNoListOfZones(t *testing.T) {
 	t.Parallel()
 	a := start(t, azurednstest.Options{})

@@ -26,7 +26,7 @@ func TestRecordSetsAreReadAsWritten(t *testing.T) {
 			private: armprivatedns.RecordSet{Properties: privateProperties(r)},
 		} {
 			if typ == "NS" && k == private {
-				continue // there are none
+				continue // private zones have no NS records
 			}
 			content, err := json.Marshal(written)
 			if err != nil {

@@ -25,7 +25,7 @@ const pageSize = 1000
 func pages[T any](ctx context.Context, c *client, k kind, operation, path string) ([]*T, error) {
 	first := runtime.JoinPaths(c.Endpoint(), path) + "?api-version=" + k.version()
 	all, err := pagesFrom[T](ctx, c, operation, first+"&$top="+strconv.Itoa(pageSize))
-	if err != nil && rejectsPageSize(err) {
+	if rejectsPageSize(err) {
 		return pagesFrom[T](ctx, c, operation, first)
 	}
 	return all, err
@@ -102,8 +102,11 @@ func (c *client) list(ctx context.Context, z zoneID) (records []record, err erro
 // get returns a record set, or nil if it does not exist.
 func (c *client) get(ctx context.Context, z zoneID, key backend.Key) (*record, error) {
 	s, err := c.recordSet(ctx, z, key)
+	if notFoundCode(err) == "NotFound" { // other errors with status 404 are about the zone, or from a proxy
+		return nil, nil
+	}
 	if err != nil {
-		return absentOr(err)
+		return nil, err
 	}
 	r, _ := z.record(s)
 	return &r, nil

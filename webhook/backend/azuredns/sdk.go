@@ -56,7 +56,7 @@ func (c Config) recordSetClients(credential azcore.TokenCredential, options *arm
 // precondition returns the headers If-Match and If-None-Match of a write.
 func precondition(etag string) (match, noneMatch *string) {
 	if etag == "" {
-		return nil, to.Ptr("*")
+		return nil, new("*")
 	}
 	return &etag, nil
 }
@@ -84,7 +84,7 @@ func (c publicClient) remove(ctx context.Context, z zoneID, key backend.Key, eta
 }
 
 func publicProperties(r record) *armdns.RecordSetProperties {
-	p := &armdns.RecordSetProperties{TTL: to.Ptr(int64(r.Set.TTL.Seconds())), Metadata: r.Raw.metadata}
+	p := &armdns.RecordSetProperties{TTL: new(int64(r.Set.TTL.Seconds())), Metadata: r.Raw.metadata}
 	for _, v := range r.Set.Values {
 		n, host := numbers(v)
 		switch r.Type {
@@ -134,7 +134,7 @@ func (c privateClient) remove(ctx context.Context, z zoneID, key backend.Key, et
 }
 
 func privateProperties(r record) *armprivatedns.RecordSetProperties {
-	p := &armprivatedns.RecordSetProperties{TTL: to.Ptr(int64(r.Set.TTL.Seconds())), Metadata: r.Raw.metadata}
+	p := &armprivatedns.RecordSetProperties{TTL: new(int64(r.Set.TTL.Seconds())), Metadata: r.Raw.metadata}
 	for _, v := range r.Set.Values {
 		n, host := numbers(v)
 		switch r.Type {

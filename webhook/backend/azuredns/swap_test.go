@@ -54,8 +54,8 @@ func TestUndoWaitsForABusyService(t *testing.T) {
 	defer cancel()
 	err := b.Apply(ctx, "zone.example", changes)
 	requireErrors(t, err, backend.Temporary, address.Key, alias.Key, backend.Key{Name: "a-www.zone.example", Type: "TXT"})
-	if !strings.Contains(err.Error(), "www.zone.example CNAME: 409 Conflict: Another operation is pending") || strings.Contains(err.Error(),
-		"put back") {
+	if !strings.Contains(err.Error(), "www.zone.example CNAME: 409 Conflict: Another operation is pending") ||
+		strings.Contains(err.Error(), "put back") {
 		t.Errorf("got %v", err)
 	}
 	a.requireRecords(t, id, "a-www TXT owner", "cname-www TXT owner", "www A 192.0.2.1")
@@ -94,8 +94,8 @@ func TestUndoWaitsForAThrottledZone(t *testing.T) {
 	_, _, changes := replaceWithCNAME(a, id)
 	list(t, b, "zone.example")
 	a.Refuse("CNAME/www", http.StatusBadRequest)
-	if err := b.Apply(t.Context(), "zone.example", changes[:2]); backend.KindOf(err) != backend.Rejected || strings.Contains(err.Error(),
-		"put back") {
+	if err := b.Apply(t.Context(), "zone.example", changes[:2]); backend.KindOf(err) != backend.Rejected ||
+		strings.Contains(err.Error(), "put back") {
 		t.Errorf("got %v", err)
 	}
 	a.requireRecords(t, id, "a-www TXT owner", "www A 192.0.2.1")

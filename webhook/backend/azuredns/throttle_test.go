@@ -31,13 +31,13 @@ func creates(sets []backend.RRset) []backend.Change {
 	return changes
 }
 
-func TestShortThrottling(t *testing.T) {
+func TestShortThrottlingOnlyDelaysChanges(t *testing.T) {
 	t.Parallel()
 	a, b, id := startWithZone(t, azurednstest.Public)
 	a.Throttle(3, time.Second)
 	apply(t.Context(), t, b, creates(hosts(20))...)
 	if got := len(a.Records(id)); got != 20 {
-		t.Errorf("%d record sets stand, want 20", got)
+		t.Errorf("%d record sets exist, want 20", got)
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -47,7 +47,7 @@ func TestShortThrottling(t *testing.T) {
 }
 
 // If the wait is longer than the timeout, the error is returned at once, and other zones are not affected.
-func TestLongThrottling(t *testing.T) {
+func TestLongThrottlingFailsBeforeTheDeadline(t *testing.T) {
 	t.Parallel()
 	a, b, id := startWithZone(t, azurednstest.Public)
 	other := a.AddZone(sub, group, "other.example", azurednstest.Public)
@@ -57,21 +57,21 @@ func TestLongThrottling(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 13*time.Second)
 	defer cancel()
 	err := b.Apply(ctx, "zone.example", creates(hosts(500)))
-	if err == nil || backend.KindOf(err) != backend.Temporary || !strings.Contains(err.Error(),
-		"throttled: 429 TooManyRequests: The request was throttled. (retry after 1m0s)") {
+	if err == nil || backend.KindOf(err) != backend.Temporary ||
+		!strings.Contains(err.Error(), "throttled: 429 TooManyRequests: The request was throttled. (retry after 1m0s)") {
 		t.Errorf("got %v", err)
 	}
 	if ctx.Err() != nil {
-		t.Error("all the time there was is gone")
+		t.Error("Apply waited until the deadline")
 	}
 	if !strings.Contains(err.Error(), " changes were made before the timeout; this one is the next: ") {
-		t.Errorf("the error does not say how far it came: %v", err)
+		t.Errorf("the error does not contain the number of changes that were made: %v", err)
 	}
 	if n := a.Counts()["RecordSets_CreateOrUpdate"]; n > 16 {
-		t.Errorf("%d requests to a service that asks us to wait, want no more than were under way", n)
+		t.Errorf("%d requests to a throttling service, want only those that had already begun", n)
 	}
 	if got := len(a.Records(id)); got != 0 {
-		t.Errorf("%d record sets stand", got)
+		t.Errorf("%d record sets exist", got)
 	}
 	a.Throttle(0, 0)
 	www := rrset("www.other.example", "A", "192.0.2.1")
@@ -116,7 +116,7 @@ func TestRateLimitOfResourceManager(t *testing.T) {
 	b := a.open(t, c)
 	apply(t.Context(), t, b, creates(hosts(60))...)
 	if got := len(a.Records(id)); got != 60 {
-		t.Errorf("%d record sets stand, want 60", got)
+		t.Errorf("%d record sets exist, want 60", got)
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -131,7 +131,7 @@ func TestFailedRequestsAreRepeated(t *testing.T) {
 	a.Fail(3, http.StatusInternalServerError)
 	apply(t.Context(), t, b, creates(hosts(20))...)
 	if got := len(a.Records(id)); got != 20 {
-		t.Errorf("%d record sets stand, want 20", got)
+		t.Errorf("%d record sets exist, want 20", got)
 	}
 	a.Fail(1, http.StatusBadGateway)
 	if got := list(t, b, "zone.example"); len(got) != 20 {

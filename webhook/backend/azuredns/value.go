@@ -1,6 +1,7 @@
 package azuredns
 
 import (
+	"cmp"
 	"strconv"
 	"strings"
 	"time"
@@ -18,10 +19,7 @@ func numbersAndHost(host string, numbers ...*int32) string {
 		}
 		b.WriteString(strconv.Itoa(int(*n)) + " ")
 	}
-	if host == "" {
-		host = "." // the root, RFC 7505 and RFC 2782
-	}
-	b.WriteString(host)
+	b.WriteString(cmp.Or(host, ".")) // the root, RFC 7505 and RFC 2782
 	return b.String()
 }
 
@@ -33,8 +31,7 @@ func numbers(v string) (numbers []*int32, host string) {
 		if err != nil || i == len(fields)-1 {
 			return numbers, fields[i]
 		}
-		number := int32(n)
-		numbers = append(numbers, &number)
+		numbers = append(numbers, new(int32(n)))
 	}
 	return numbers, ""
 }

@@ -64,10 +64,10 @@ func (s *service) list(ctx context.Context, id string) (all zoneList, err error)
 		for _, group := range groups {
 			found, err := s.client.zonesIn(ctx, kind(id), subscription, group)
 			switch {
-			case placeGone(err) && len(s.config.Subscriptions)*len(groups) > 1:
+			case notFoundCode(err) != "" && len(s.config.Subscriptions)*len(groups) > 1:
 				// Not every subscription has every resource group.
 			case err != nil:
-				text := fmt.Errorf("look for %s zones in %s: %w", id, place(subscription, group), &refusal{explained(ctx, err), err})
+				text := fmt.Errorf("look for %s zones in %s: %w", id, place(subscription, group), hosted.Reword(err, explained(ctx, err).Error()))
 				failure := &backend.Error{Kind: kindOf(err), Err: text}
 				if !hasStatus(err, http.StatusForbidden) {
 					return zoneList{}, failure

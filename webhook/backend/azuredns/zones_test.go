@@ -22,7 +22,7 @@ func requireZoneError(t *testing.T, err error, kind backend.Kind, texts ...strin
 	}
 	for _, text := range texts {
 		if !strings.Contains(err.Error(), text) {
-			t.Errorf("the error does not say %q: %v", text, err)
+			t.Errorf("the error does not contain %q: %v", text, err)
 		}
 	}
 	if strings.Contains(err.Error(), "\n") {
@@ -195,7 +195,7 @@ func TestUnknownSubscription(t *testing.T) {
 }
 
 // If the service rejects the page size, it chooses one itself.
-func TestSmallerLargestPages(t *testing.T) {
+func TestListingWorksIfThePageSizeIsRejected(t *testing.T) {
 	t.Parallel()
 	a := start(t, azurednstest.Options{LargestPage: 500})
 	id := a.AddZone(sub, group, "zone.example", azurednstest.Public)
@@ -219,12 +219,12 @@ func TestAnUnchangedZoneIsTheSameSlice(t *testing.T) {
 	}
 	second, err := b.List(t.Context(), "zone.example")
 	if err != nil || &second[0] != &first[0] {
-		t.Errorf("another slice, %v", err)
+		t.Errorf("an unchanged zone is listed in a new slice, error %v", err)
 	}
 	a.Put(id, rrset("www.zone.example", "A", "192.0.2.2"))
 	third, err := b.List(t.Context(), "zone.example")
 	if err != nil || &third[0] == &first[0] || third[0].Values[0] != "192.0.2.2" {
-		t.Errorf("the old slice, %v", err)
+		t.Errorf("a changed zone is listed in the old slice, error %v", err)
 	}
 }
 

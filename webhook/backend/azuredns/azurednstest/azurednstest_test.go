@@ -124,7 +124,7 @@ func TestETags(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err = a.records.Delete(ctx, group, "zone.example", "www", armdns.RecordTypeA, nil); err != nil {
-		t.Errorf("delete of nothing: %v", err)
+		t.Errorf("delete of a missing record: %v", err)
 	}
 	_, err = a.records.Get(ctx, group, "zone.example", "www", armdns.RecordTypeA, nil)
 	requireRejected(t, err, http.StatusNotFound, "NotFound")
@@ -310,7 +310,7 @@ func TestLostResponses(t *testing.T) {
 	a.LoseReplies(1)
 	if _, err := a.records.CreateOrUpdate(t.Context(), group, "zone.example", "www", armdns.RecordTypeA, aSet(60, "192.0.2.1"),
 		nil); err == nil {
-		t.Error("an answer came")
+		t.Error("the response was not lost")
 	}
 	got := a.Records(a.public)
 	if len(got) != 1 || got[0].Name != "www.zone.example" || got[0].TTL != time.Minute || got[0].Values[0] != "192.0.2.1" {

@@ -30,7 +30,7 @@ func badRequest(format string, a ...any) *refusal {
 
 func seconds(n int64) time.Duration { return time.Duration(n) * time.Second }
 
-// refuse returns why the service does not store a record set, or nil. mu is locked.
+// refuse returns why the service does not store a record set, or nil. Each check quotes the source of its rule. mu is locked.
 func (s *Server) refuse(z *zone, set *recordSet) error {
 	for _, check := range []func(*zone, *recordSet) *refusal{s.refuseType, s.refuseName, s.refuseTTL, s.refuseRecords, s.refuseText,
 		s.refuseNeighbours, s.refuseNumber} {
@@ -67,12 +67,9 @@ func (s *Server) refuseName(z *zone, set *recordSet) *refusal {
 	if set.name == "@" {
 		return nil
 	}
-	rest := set.name
-	if rest == "*" || strings.HasPrefix(rest, "*.") {
-		if set.typ == "NS" {
-			return badRequest("Wildcard record sets of type 'NS' are not supported.")
-		}
-		rest = strings.TrimPrefix(strings.TrimPrefix(rest, "*"), ".")
+	rest, wildcard := strings.CutPrefix(set.name, "*.")
+	if (wildcard || set.name == "*") && set.typ == "NS" {
+		return badRequest("Wildcard record sets of type 'NS' are not supported.")
 	}
 	if !plainName(rest) && set.name != "*" || len(z.absolute(set.name)) > 253 {
 		return badRequest("The domain name '%s' is invalid. The provided record set relative name '%s' is invalid.", z.absolute(set.name),
