@@ -79,13 +79,13 @@ func TestRequestsForTenThousandNames(t *testing.T) {
 		s.ResetCalls()
 		mustApply(t, b, step.changes)
 		if calls := s.Calls(); calls["changes.create"] != step.writes || len(calls) != 1 {
-			t.Errorf("%s: asked %v, want %d changes and nothing else", step.name, calls, step.writes)
+			t.Errorf("%s: got the requests %v, want %d changes and nothing else", step.name, calls, step.writes)
 		}
 		s.ResetCalls()
 		pages := 1 + len(s.Records(project, "main"))/1000
 		mustList(t, b)
 		if calls := s.Calls(); calls["resourceRecordSets.list"] != pages || len(calls) != 1 {
-			t.Errorf("list after %s: asked %v, want %d pages and nothing else", step.name, calls, pages)
+			t.Errorf("list after %s: got the requests %v, want %d pages and nothing else", step.name, calls, pages)
 		}
 	}
 	if got := mustList(t, b); len(got) != 0 {
@@ -106,28 +106,28 @@ func withAddress(changes []backend.Change, value string) []backend.Change {
 	return out
 }
 
-// This does not depend on which RRsets the message contains.
+// The backend finds the rejected records even if the error does not name them.
 func TestRejectedRecordsDoNotAffectOthers(t *testing.T) {
 	t.Parallel()
-	for name, say := range map[string]func(*clouddnstest.Limits){
-		"it names the guilty":     func(*clouddnstest.Limits) {},
-		"it numbers the guilty":   func(l *clouddnstest.Limits) { l.IndexedMessage = true },
-		"it does not say which":   func(l *clouddnstest.Limits) { l.VagueMessage = true },
-		"and its quota is lower":  func(l *clouddnstest.Limits) { l.VagueMessage, l.Additions = true, 90 },
-		"and takes less data too": func(l *clouddnstest.Limits) { l.VagueMessage, l.Bytes = true, 4000 },
+	for name, limit := range map[string]func(*clouddnstest.Limits){
+		"error with names":                       func(*clouddnstest.Limits) {},
+		"error with indexes":                     func(l *clouddnstest.Limits) { l.IndexedMessage = true },
+		"vague error":                            func(l *clouddnstest.Limits) { l.VagueMessage = true },
+		"vague error and low quota of additions": func(l *clouddnstest.Limits) { l.VagueMessage, l.Additions = true, 90 },
+		"vague error and low quota of bytes":     func(l *clouddnstest.Limits) { l.VagueMessage, l.Bytes = true, 4000 },
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			s, c := started(t)
-			s.Limit(say)
+			s.Limit(limit)
 			s.Limit(func(l *clouddnstest.Limits) { l.RecordsPerSet = 2 })
 			b := opened(t, c)
 			mustList(t, b)
 			changes := published(100, "192.0.2.1")
 			for _, i := range []int{37, 80} {
-				guilty := *changes[2*i].New
-				guilty.Values = []string{"192.0.2.1", "192.0.2.2", "192.0.2.3"}
-				changes[2*i].New = &guilty
+				invalid := *changes[2*i].New
+				invalid.Values = []string{"192.0.2.1", "192.0.2.2", "192.0.2.3"}
+				changes[2*i].New = &invalid
 			}
 			err := b.Apply(t.Context(), zone, changes)
 			requireErrors(t, err, backend.Rejected, "host00037.zone.example A", "a-host00037.zone.example TXT", "host00080.zone.example A",
@@ -142,7 +142,7 @@ func TestRejectedRecordsDoNotAffectOthers(t *testing.T) {
 	}
 }
 
-func TestAFullZone(t *testing.T) {
+func TestFullZoneStillAcceptsUpdates(t *testing.T) {
 	t.Parallel()
 	s, c := started(t)
 	old := published(50, "192.0.2.1")
@@ -161,10 +161,10 @@ func TestAFullZone(t *testing.T) {
 		t.Errorf("the zone holds %d RRsets, want it full with 120", got)
 	}
 	if got := find(s, "host00000", "A").Rrdatas[0]; got != "192.0.2.2" {
-		t.Errorf("an update did not come through: %s", got)
+		t.Errorf("an update was not made: %s", got)
 	}
 	if n := s.Calls()["changes.create"]; n > 30 {
-		t.Errorf("asked %d times", n)
+		t.Errorf("too many requests: %d", n)
 	}
 }
 
@@ -214,10 +214,10 @@ func TestManyChangesByOthers(t *testing.T) {
 	s.ResetCalls()
 	mustApply(t, b, updatesTo(all, "192.0.2.2"))
 	if r := find(s, "host02999", "A"); r.Rrdatas[0] != "192.0.2.2" || r.TTL != 300 {
-		t.Errorf("it holds %v", r)
+		t.Errorf("the service has %v", r)
 	}
 	if calls := s.Calls(); calls["resourceRecordSets.list"] > 4*7 || calls["changes.create"] > 12 {
-		t.Errorf("asked %v", calls)
+		t.Errorf("got the requests %v", calls)
 	}
 }
 
@@ -284,7 +284,7 @@ func TestATTLOfZeroIsReplaced(t *testing.T) {
 	s.ResetCalls()
 	mustApply(t, b, updatesTo(create(old), "192.0.2.2"))
 	if calls := s.Calls(); calls["changes.create"] != 1 || find(s, "www", "A").TTL != 300 {
-		t.Errorf("asked %v", calls)
+		t.Errorf("got the requests %v", calls)
 	}
 }
 
@@ -302,7 +302,7 @@ func TestTXTValuesOfOtherClients(t *testing.T) {
 	next := set("note", "TXT", "new")
 	mustApply(t, b, []backend.Change{{Old: &sets[0], New: &next}})
 	if got := find(s, "note", "TXT").Rrdatas; !slices.Equal(got, []string{`"new"`}) {
-		t.Errorf("it holds %q", got)
+		t.Errorf("the service has %q", got)
 	}
 }
 
@@ -323,7 +323,7 @@ func TestUnitLargerThanARequest(t *testing.T) {
 	if n := s.Calls()["changes.create"]; n != 4 {
 		t.Errorf("%d changes, want 4", n)
 	}
-	// Two long texts are replaced, and one of them in vain: the rest of the unit is not touched.
+	// A unit replaces two long TXT records. The first has a conflict, so the second is not changed.
 	long := func(label, c string) backend.RRset { return set(label, "TXT", strings.Repeat(c, 48_000)) }
 	one, two := long("one", "a"), long("two", "a")
 	mustApply(t, b, []backend.Change{{New: &one, Unit: "u"}, {New: &two, Unit: "u"}})
@@ -339,7 +339,7 @@ func TestUnitLargerThanARequest(t *testing.T) {
 	}
 }
 
-func TestTimeout(t *testing.T) {
+func TestNextApplyContinuesAfterATimeout(t *testing.T) {
 	t.Parallel()
 	s, c := started(t)
 	b := opened(t, c)
@@ -348,15 +348,15 @@ func TestTimeout(t *testing.T) {
 	s.Fail(clouddnstest.Fault{Operation: "changes.create", After: 4, Times: 1000, Delay: time.Minute})
 	ctx, cancel := context.WithCancelCause(t.Context())
 	defer cancel(nil)
-	go func() { // the time is over when four changes were made and four hang
+	go func() { // cancel when four requests have succeeded and four hang
 		for s.Calls()["changes.create"] < 8 && ctx.Err() == nil {
 			time.Sleep(time.Millisecond)
 		}
 		cancel(errors.New("out of time"))
 	}()
 	err := b.Apply(ctx, zone, all)
-	if err == nil || backend.KindOf(err) != backend.Temporary || len(backend.Errors(err)) != 1 || !strings.Contains(err.Error(),
-		"4000 of 10000 changes were made before the timeout") {
+	if err == nil || backend.KindOf(err) != backend.Temporary || len(backend.Errors(err)) != 1 ||
+		!strings.Contains(err.Error(), "4000 of 10000 changes were made before the timeout") {
 		t.Errorf("got %v", err)
 	}
 	s.Heal()
@@ -392,6 +392,6 @@ func TestMissingPermissions(t *testing.T) {
 	s.Fail(clouddnstest.Fault{Operation: "changes.create", Times: 1000, Status: 403, Reason: "forbidden", Message: "Forbidden"})
 	requireZoneError(t, b.Apply(t.Context(), zone, published(5000, "192.0.2.1")), backend.Denied, "Forbidden", "10000 were not tried")
 	if n := s.Calls()["changes.create"]; n > 4 {
-		t.Errorf("asked %d times", n)
+		t.Errorf("too many requests: %d", n)
 	}
 }

@@ -49,7 +49,7 @@ func (z *chaos) round(t *testing.T) {
 	want := z.intended()
 	mustApply(t, z.b, z.plan(mustList(t, z.b), want))
 	if left := z.plan(mustList(t, z.b), want); len(left) != 0 {
-		t.Fatalf("%d changes are left when all is quiet, the first is %s", len(left), left[0].Key())
+		t.Fatalf("%d changes are left after an Apply without faults, the first is %s", len(left), left[0].Key())
 	}
 }
 
@@ -105,7 +105,7 @@ func (z *chaos) changeAsOthers() map[backend.Key]backend.RRset {
 	for range z.random.IntN(4) {
 		label := fmt.Sprintf("n%d", z.random.IntN(20))
 		if find(z.server, label, "CNAME") != nil {
-			continue // the service would not let them
+			continue // the service rejects an address beside a CNAME
 		}
 		r := set(label, "A", fmt.Sprintf("198.51.100.%d", z.random.IntN(200)))
 		z.server.Put(project, "main", record(r))
@@ -127,7 +127,7 @@ func (z *chaos) fault() {
 	case 2:
 		f.Status, f.Reason = http.StatusNotImplemented, "notImplemented" // is not repeated
 	case 3:
-		f.Status, f.Reason, f.Message = http.StatusBadRequest, "invalid", "Bad Request" // about nothing in it
+		f.Status, f.Reason, f.Message = http.StatusBadRequest, "invalid", "Bad Request" // names no record set
 	default:
 		return
 	}
@@ -144,21 +144,21 @@ func (z *chaos) check(t *testing.T, changes []backend.Change, theirs map[backend
 		}
 	}
 	if failed[backend.Key{}] {
-		t.Fatalf("nothing here is about the zone as a whole: %v", err)
+		t.Fatalf("unexpected error about the whole zone: %v", err)
 	}
-	stands := map[backend.Key]backend.RRset{}
+	existing := map[backend.Key]backend.RRset{}
 	for _, r := range mustList(t, z.b) {
-		stands[r.Key] = r
+		existing[r.Key] = r
 	}
 	for _, c := range changes {
-		got, there := stands[c.Key()]
+		got, there := existing[c.Key()]
 		if made := there == (c.New != nil) && (!there || got.Same(c.New)); !made && !failed[c.Key()] {
 			t.Fatalf("%s was not made and not reported: it is %q; %v", c.Key(), got.Values, err)
 		}
 	}
 	for key, r := range theirs {
-		if got := stands[key]; !got.Same(&r) {
-			t.Fatalf("%s is %q, but somebody else wrote %q after we looked", key, got.Values, r.Values)
+		if got := existing[key]; !got.Same(&r) {
+			t.Fatalf("%s is %q, but another client wrote %q after the listing", key, got.Values, r.Values)
 		}
 	}
 }

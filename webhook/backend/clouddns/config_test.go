@@ -30,7 +30,7 @@ func TestValidate(t *testing.T) {
 		{"empty entries", clouddns.Config{Projects: []string{""}, ManagedZones: []string{""}}, []string{"projects[0]", "managedZones[0]"}},
 		{"half a certificate", clouddns.Config{TLS: clienttls.Files{CertFile: "tls.crt"}}, []string{"tls.keyFile"}},
 		{"another visibility", clouddns.Config{Visibility: "internal"}, []string{"visibility"}},
-		{"an endpoint that is none", clouddns.Config{Endpoint: "dns.googleapis.com"}, []string{"endpoint"}},
+		{"an endpoint without a scheme", clouddns.Config{Endpoint: "dns.googleapis.com"}, []string{"endpoint"}},
 		{"an endpoint with a password", clouddns.Config{Endpoint: "https://u:p@dns.example.com"}, []string{"endpoint"}},
 		{"numbers out of range", clouddns.Config{BatchSize: -1, Timeout: -1, Cache: -1, ZoneCache: -1, DefaultTTL: time.Millisecond},
 			[]string{"batchSize", "cache", "defaultTTL", "timeout", "zoneCache"}},
@@ -45,7 +45,7 @@ func TestValidate(t *testing.T) {
 			t.Errorf("%s: %d errors, want %d: %v", c.name, n, len(c.fields), err)
 		}
 		if _, again := clouddns.New(c.config, nil, nil); (again == nil) != (err == nil) {
-			t.Errorf("%s: New says %v", c.name, again)
+			t.Errorf("%s: New returns %v", c.name, again)
 		}
 	}
 }

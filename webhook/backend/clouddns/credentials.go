@@ -21,7 +21,8 @@ import (
 	"github.com/spokedns/spokedns/program/textfile"
 )
 
-// source returns the file with the credentials, and what names it, in the order of Google's tools. It is "" for the metadata server.
+// source returns the file with the credentials, and the setting that names it, in the order of Google's tools. Both are "" for
+// the metadata server.
 func (t *tokens) source() (setting, file string) {
 	const variable = "GOOGLE_APPLICATION_CREDENTIALS"
 	if t.file != "" {

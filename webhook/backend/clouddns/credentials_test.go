@@ -30,7 +30,7 @@ func TestWorkloadIdentity(t *testing.T) {
 	s.SubjectToken("from-the-cluster")
 	mustList(t, opened(t, c))
 
-	c.Projects = nil // such credentials do not say which
+	c.Projects = nil // these credentials contain no project
 	_, err = opened(t, c).List(t.Context(), zone)
 	requireZoneError(t, err, backend.Denied, "specify one in projects")
 }
@@ -133,8 +133,8 @@ func TestCredentialFilesThatAreWrong(t *testing.T) {
 		t.Fatal(err)
 	}
 	for name, bad := range map[string]struct {
-		file string
-		says string
+		file    string
+		message string
 	}{
 		"not there":     {filepath.Join(t.TempDir(), "none"), "no such file"},
 		"not JSON":      {file(t, []byte("key")), "must be a key file"},
@@ -144,8 +144,8 @@ func TestCredentialFilesThatAreWrong(t *testing.T) {
 		c.CredentialsFile = bad.file
 		b := opened(t, c)
 		_, err := b.List(t.Context(), zone)
-		requireZoneError(t, err, backend.Denied, bad.says)
-		requireZoneError(t, b.Apply(t.Context(), zone, create(set(name, "A", "192.0.2.1"))), backend.Denied, bad.says)
+		requireZoneError(t, err, backend.Denied, bad.message)
+		requireZoneError(t, b.Apply(t.Context(), zone, create(set(name, "A", "192.0.2.1"))), backend.Denied, bad.message)
 	}
 }
 
@@ -184,7 +184,7 @@ func TestAChangedKeyFileIsUsed(t *testing.T) {
 			}
 			_, err := b.List(t.Context(), zone)
 			if (err == nil) != key.good || err != nil && !strings.Contains(err.Error(), "invalid_grant") {
-				t.Errorf("named %s: got %v after the file changed to a key that is good: %t", where, err, key.good)
+				t.Errorf("file named %s: got %v after the key changed (new key is valid: %t)", where, err, key.good)
 			}
 		}
 		c.CredentialsFile = path

@@ -16,6 +16,7 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/backend/apicall"
+	"github.com/spokedns/spokedns/webhook/internal/hosted"
 )
 
 // meaning is the reason why a request failed.
@@ -126,19 +127,8 @@ func result(resp *http.Response) apicall.Result {
 	return apicall.Rejected
 }
 
-// explained is an error response with a short text. The original has a line for every part of a change.
-type explained struct {
-	text  string
-	cause error
-}
-
-// Error is the text.
-func (e *explained) Error() string { return e.text }
-
-// Unwrap returns the response.
-func (e *explained) Unwrap() error { return e.cause }
-
-// explain returns an error with a short text. If the response contains several reasons, it uses the first one about key.
+// explain returns an error with a short text. The original has a line for every part of a change. If there are several reasons, explain
+// uses the first one about key.
 func explain(err error, change *dns.Change, key backend.Key) error {
 	var answer *googleapi.Error
 	if !errors.As(err, &answer) {
@@ -165,7 +155,7 @@ func explain(err error, change *dns.Change, key backend.Key) error {
 	case denied:
 		text += " (see the permissions in docs/backends/clouddns.md)"
 	}
-	return &explained{text: fmt.Sprintf("%s (%d%s)", text, answer.Code, reason), cause: err}
+	return hosted.Reword(err, fmt.Sprintf("%s (%d%s)", text, answer.Code, reason))
 }
 
 // culpritsOf returns the record sets that an error response names.

@@ -39,7 +39,7 @@ func TestClassify(t *testing.T) {
 		{"a deletion that does not match", answer(412, "conditionNotMet", "Precondition not met for 'entity.change.deletions[76]'"), stale,
 			backend.Conflict},
 		{"an addition that exists", answer(409, "alreadyExists", "x"), stale, backend.Conflict},
-		{"a deletion of nothing", answer(404, "notFound", "The 'entity.change.deletions[0]' resource named 'x. (A)' does not exist."), stale,
+		{"no such RRset", answer(404, "notFound", "The 'entity.change.deletions[0]' resource named 'x. (A)' does not exist."), stale,
 			backend.Conflict},
 		{"no such zone", answer(404, "notFound", "The 'parameters.managedZone' resource named 'x' does not exist."), gone, backend.Temporary},
 		{"a CNAME beside others", answer(400, "cnameResourceRecordSetConflict", "x"), stale, backend.Conflict},
@@ -52,10 +52,10 @@ func TestClassify(t *testing.T) {
 		{"requests used up", answer(403, "quotaExceeded", "Quota exceeded for quota metric 'Write requests'"), throttled, backend.Temporary},
 		{"too fast", answer(403, "rateLimitExceeded", "Rate Limit Exceeded"), throttled, backend.Temporary},
 		{"too fast for a user", answer(403, "userRateLimitExceeded", "x"), throttled, backend.Temporary},
-		{"too fast, says the gateway", answer(429, "rateLimitExceeded", "x"), throttled, backend.Temporary},
-		{"no rights", answer(403, "forbidden", "Forbidden"), denied, backend.Denied},
+		{"rate limit of the gateway", answer(429, "rateLimitExceeded", "x"), throttled, backend.Temporary},
+		{"no permission", answer(403, "forbidden", "Forbidden"), denied, backend.Denied},
 		{"the API is off", answer(403, "accessNotConfigured", "x"), denied, backend.Denied},
-		{"no bill is paid", answer(403, "inactiveBillingState", "x"), denied, backend.Denied},
+		{"billing is inactive", answer(403, "inactiveBillingState", "x"), denied, backend.Denied},
 		{"a bad token", answer(401, "authError", "x"), denied, backend.Denied},
 		{"a fault", answer(500, "backendError", "x"), faulty, backend.Temporary},
 		{"out of service", &googleapi.Error{Code: 503}, faulty, backend.Temporary},
@@ -63,17 +63,17 @@ func TestClassify(t *testing.T) {
 		{"out of time", fmt.Errorf("x: %w", context.DeadlineExceeded), noResponse, backend.Temporary},
 		{"connection lost", io.ErrUnexpectedEOF, noResponse, backend.Temporary},
 		{"no token for that key", granting(400), denied, backend.Denied},
-		{"no token today", granting(503), faulty, backend.Temporary},
-		{"no token so fast", granting(429), faulty, backend.Temporary},
+		{"token endpoint unavailable", granting(503), faulty, backend.Temporary},
+		{"token endpoint throttles", granting(429), faulty, backend.Temporary},
 		{"no token without a network", &tokenError{&net.OpError{Op: "dial", Err: errors.New("refused")}}, noResponse, backend.Temporary},
-		{"no token by the security token service today", &tokenError{errors.New("oauth2/google: status code 503: x")}, noResponse,
+		{"security token service unavailable", &tokenError{errors.New("oauth2/google: status code 503: x")}, noResponse,
 			backend.Temporary},
-		{"no token by the security token service so fast", &tokenError{errors.New("oauth2/google: status code 429: x")}, throttled,
+		{"security token service throttles", &tokenError{errors.New("oauth2/google: status code 429: x")}, throttled,
 			backend.Temporary},
 		{"no subject token", &tokenError{errors.New("oauth2/google/externalaccount: failed to open credential file \"x\"")}, denied,
 			backend.Denied},
 		{"no credentials", &tokenError{&credentialsError{errors.New("x")}}, denied, backend.Denied},
-		{"no token by the security token service", &tokenError{errors.New("oauth2/google: status code 400: x")}, denied, backend.Denied},
+		{"security token service rejects", &tokenError{errors.New("oauth2/google: status code 400: x")}, denied, backend.Denied},
 		{"a certificate", &url.Error{Err: &tls.CertificateVerificationError{Err: errors.New("x")}}, denied, backend.Denied},
 	} {
 		if got := classify(c.err); got != c.want || got.kind() != c.kind {
@@ -135,7 +135,7 @@ func TestCulprits(t *testing.T) {
 	}
 }
 
-func TestExplainSaysWhatIsAboutTheRecord(t *testing.T) {
+func TestExplainChoosesTheReasonAboutTheRecord(t *testing.T) {
 	t.Parallel()
 	err := &googleapi.Error{Code: 400, Message: "first", Errors: []googleapi.ErrorItem{
 		{Reason: "invalid", Message: "about 'entity.change.additions[a.zone.example.][A]'"},

@@ -31,15 +31,15 @@ func keys(sets []backend.RRset) []string {
 }
 
 // requireZoneError checks that err is about the whole zone and contains these texts.
-func requireZoneError(t *testing.T, err error, kind backend.Kind, says ...string) {
+func requireZoneError(t *testing.T, err error, kind backend.Kind, message ...string) {
 	t.Helper()
 	var e *backend.Error
 	if !errors.As(err, &e) || e.Kind != kind || e.Zone != zone || e.Key != (backend.Key{}) {
 		t.Fatalf("got %v, want %s about zone %s", err, kind, zone)
 	}
-	for _, s := range says {
+	for _, s := range message {
 		if !strings.Contains(err.Error(), s) {
-			t.Errorf("%q does not say %q", err, s)
+			t.Errorf("%q does not contain %q", err, s)
 		}
 	}
 }
@@ -74,9 +74,9 @@ func TestListIsTheSameSliceUntilTheZoneChanges(t *testing.T) {
 		t.Error("an unchanged zone is another slice")
 	}
 	for name, change := range map[string]func(){
-		"a value":       func() { s.Put(project, "main", record(set("host00003", "A", "192.0.2.9"))) },
-		"a TTL":         func() { r := record(set("host00003", "A", "192.0.2.9")); r.TTL = 7; s.Put(project, "main", r) },
-		"one that goes": func() { s.Remove(project, "main", "host00004.zone.example.", "A") },
+		"a value":              func() { s.Put(project, "main", record(set("host00003", "A", "192.0.2.9"))) },
+		"a TTL":                func() { r := record(set("host00003", "A", "192.0.2.9")); r.TTL = 7; s.Put(project, "main", r) },
+		"the number of RRsets": func() { s.Remove(project, "main", "host00004.zone.example.", "A") },
 	} {
 		before := mustList(t, b)
 		change()
@@ -107,10 +107,10 @@ func TestCachedListing(t *testing.T) {
 func TestIncompleteListIsAnError(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
-		name  string
-		fault clouddnstest.Fault
-		kind  backend.Kind
-		says  string
+		name    string
+		fault   clouddnstest.Fault
+		kind    backend.Kind
+		message string
 	}{
 		{"an empty object", clouddnstest.Fault{Status: 200, Body: `{}`}, backend.Temporary, "no SOA record"},
 		{"a page without a next one", clouddnstest.Fault{Status: 200,
@@ -119,9 +119,9 @@ func TestIncompleteListIsAnError(t *testing.T) {
 		{"no content", clouddnstest.Fault{Status: 204, Body: ` `}, backend.Temporary, "the response is invalid: unexpected end of JSON"},
 		{"a login page", clouddnstest.Fault{Status: 200, Body: `<html>Welcome`}, backend.Temporary, "invalid character"},
 		{"a fault in the middle", clouddnstest.Fault{After: 2, Status: 501, Message: "not today"}, backend.Temporary, "not today"},
-		{"rights that go in the middle", clouddnstest.Fault{After: 2, Status: 403, Reason: "forbidden", Message: "Forbidden"}, backend.Denied,
+		{"permission revoked between pages", clouddnstest.Fault{After: 2, Status: 403, Reason: "forbidden", Message: "Forbidden"}, backend.Denied,
 			"Forbidden (see the permissions"},
-		{"the zone goes in the middle", clouddnstest.Fault{After: 2, Status: 404,
+		{"zone deleted between pages", clouddnstest.Fault{After: 2, Status: 404,
 			Message: "The 'parameters.managedZone' resource named 'main' does not exist."}, backend.Temporary, "does not exist"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -133,12 +133,12 @@ func TestIncompleteListIsAnError(t *testing.T) {
 			s.Fail(c.fault)
 			b := opened(t, config)
 			sets, err := b.List(t.Context(), zone)
-			requireZoneError(t, err, c.kind, c.says)
+			requireZoneError(t, err, c.kind, c.message)
 			if sets != nil {
 				t.Errorf("%d RRsets and an error", len(sets))
 			}
 			if got := mustList(t, b); len(got) != 20 {
-				t.Errorf("%d RRsets once it healed", len(got))
+				t.Errorf("%d RRsets after the fault ended", len(got))
 			}
 		})
 	}
@@ -157,12 +157,12 @@ func TestFailedRequestsAreRepeated(t *testing.T) {
 	}
 }
 
-func TestLongThrottling(t *testing.T) {
+func TestLongThrottlingFailsBeforeTheDeadline(t *testing.T) {
 	t.Parallel()
 	for name, fault := range map[string]clouddnstest.Fault{
-		"in the API's words":     {Status: 403, Reason: "rateLimitExceeded", Message: "Rate Limit Exceeded"},
-		"the quota of requests":  {Status: 403, Reason: "quotaExceeded", Message: "Quota exceeded for quota metric 'Write requests'"},
-		"in the gateway's words": {Status: 429, Reason: "rateLimitExceeded", Message: "Resource has been exhausted"},
+		"rate limit of the API":     {Status: 403, Reason: "rateLimitExceeded", Message: "Rate Limit Exceeded"},
+		"the quota of requests":     {Status: 403, Reason: "quotaExceeded", Message: "Quota exceeded for quota metric 'Write requests'"},
+		"rate limit of the gateway": {Status: 429, Reason: "rateLimitExceeded", Message: "Resource has been exhausted"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -174,10 +174,10 @@ func TestLongThrottling(t *testing.T) {
 			s.ResetCalls()
 			ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
 			defer cancel()
-			// It is told at once, as there is no time to wait as long as asked.
+			// Apply returns at once, because Retry-After ends after the deadline.
 			requireZoneError(t, b.Apply(ctx, zone, create(set("www", "A", "192.0.2.1"))), backend.Temporary, "throttled: ")
 			if n := s.Calls()["changes.create"]; n != 1 {
-				t.Errorf("asked %d times, want once", n)
+				t.Errorf("got %d requests, want 1", n)
 			}
 			s.Heal()
 			if err := b.Apply(t.Context(), zone, create(set("www", "A", "192.0.2.1"))); err != nil {
@@ -198,11 +198,11 @@ func TestServiceWithoutResponses(t *testing.T) {
 	_, err := b.List(ctx, zone)
 	requireZoneError(t, err, backend.Temporary, "out of time")
 	c.Timeout = time.Second
-	impatient := opened(t, c)
+	withTimeout := opened(t, c)
 	s.Heal()
 	s.Fail(clouddnstest.Fault{Times: 1, Delay: time.Minute})
-	if _, err := impatient.List(t.Context(), zone); err != nil {
-		t.Errorf("one answer did not come: %v, want it asked for again", err)
+	if _, err := withTimeout.List(t.Context(), zone); err != nil {
+		t.Errorf("after one request timed out: %v, want a successful retry", err)
 	}
 }
 

@@ -2,6 +2,7 @@ package clouddns
 
 import (
 	"fmt"
+	"strconv"
 	"strings"
 
 	"github.com/spokedns/spokedns/webhook/backend"
@@ -55,14 +56,8 @@ func escaped(s string) (c byte, width int) {
 	if len(s) < 3 {
 		return 0, 0
 	}
-	n := 0
-	for _, d := range []byte(s[:3]) {
-		if d < '0' || d > '9' {
-			return 0, 0
-		}
-		n = 10*n + int(d-'0')
-	}
-	if n > 255 {
+	n, err := strconv.ParseUint(s[:3], 10, 8)
+	if err != nil {
 		return 0, 0
 	}
 	return byte(n), 3

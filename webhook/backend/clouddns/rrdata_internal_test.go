@@ -13,7 +13,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 )
 
-func TestTextSurvives(t *testing.T) {
+func TestQuotedTextIsReadUnchanged(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		text := string(rapid.SliceOfN(rapid.Byte(), 0, 700).Draw(t, "text"))
@@ -101,7 +101,7 @@ func TestEncodeAndDecode(t *testing.T) {
 	}
 }
 
-func TestDecodeLeavesWhatIsNotOurs(t *testing.T) {
+func TestDecodeRejectsUnmanagedRecordSets(t *testing.T) {
 	t.Parallel()
 	for name, raw := range map[string]*recordSet{
 		"a routing policy":  {Name: "www.zone.example.", Type: "A", RoutingPolicy: &dns.RRSetRoutingPolicy{}},

@@ -39,19 +39,13 @@ type granted struct {
 // tokenError is an error about fetching a token.
 type tokenError struct{ err error }
 
-// Error implements error.
 func (e *tokenError) Error() string { return "no access token: " + e.err.Error() }
-
-// Unwrap returns the cause.
 func (e *tokenError) Unwrap() error { return e.err }
 
 // credentialsError is an error about missing or invalid credentials.
 type credentialsError struct{ err error }
 
-// Error implements error.
 func (e *credentialsError) Error() string { return e.err.Error() }
-
-// Unwrap returns the cause.
 func (e *credentialsError) Unwrap() error { return e.err }
 
 // meaning classifies the error. The libraries have a type for one kind of response, and only texts for the others.
@@ -110,7 +104,7 @@ func (t *tokens) version() clienttls.Version {
 
 func (t *tokens) fetch() (*granted, error) {
 	from := t.version()
-	// The client's timeout ends this, because the context is not used for that.
+	// Package oauth2 only reads the client from the context, so the client needs the timeout.
 	ctx := context.WithValue(context.Background(), oauth2.HTTPClient, &http.Client{Timeout: t.timeout})
 	creds, err := t.credentials(ctx)
 	if err != nil {

@@ -24,6 +24,6 @@ func TestUnchangedOwnershipRecordNeedsNoRequest(t *testing.T) {
 	s.ResetCalls()
 	mustApply(t, b, updates)
 	if calls := s.Calls(); calls["changes.create"] != 2 || len(calls) != 1 {
-		t.Errorf("asked %v, want 2 changes and nothing else", calls)
+		t.Errorf("got the requests %v, want 2 changes and nothing else", calls)
 	}
 }

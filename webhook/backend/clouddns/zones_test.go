@@ -81,7 +81,7 @@ func TestSeveralProjects(t *testing.T) {
 
 func TestZonesThatHoldNoRecords(t *testing.T) {
 	t.Parallel()
-	for config, says := range map[string]string{
+	for config, message := range map[string]string{
 		"forwardingConfig": "forwarding", "peeringConfig": "peering", "serviceDirectoryConfig": "service directory",
 		"reverseLookupConfig": "managed reverse lookup",
 	} {
@@ -92,7 +92,7 @@ func TestZonesThatHoldNoRecords(t *testing.T) {
 		}
 		s.DeleteZone(project, "main")
 		_, err := opened(t, c).List(t.Context(), zone)
-		requireZoneError(t, err, backend.Rejected, "platform/special ("+says, "holding records")
+		requireZoneError(t, err, backend.Rejected, "platform/special ("+message, "holding records")
 	}
 }
 
@@ -157,7 +157,7 @@ func TestUnsupportedDelegations(t *testing.T) {
 	for _, try := range []struct {
 		why, name, zone string
 		config          clouddns.Config
-		says            string
+		message         string
 	}{
 		{"public", "sub." + zone, zone, c, ""},
 		{"a wildcard", "*.sub." + zone, zone, c, "a wildcard cannot be of type NS"},
@@ -166,14 +166,14 @@ func TestUnsupportedDelegations(t *testing.T) {
 	} {
 		b := opened(t, try.config)
 		ns := backend.RRset{Key: backend.Key{Name: try.name, Type: "NS"}, Values: []string{"ns.example.net"}}
-		if try.config.Visibility == "" { // it is found
+		if try.config.Visibility == "" { // the visibility is only known after a listing
 			if _, err := b.List(t.Context(), try.zone); err != nil {
 				t.Fatal(err)
 			}
 		}
 		for _, err := range []error{b.Limits().Check(try.zone, ns), b.Apply(t.Context(), try.zone, create(ns))} {
-			if (err == nil) != (try.says == "") || err != nil && !strings.Contains(err.Error(), try.says) {
-				t.Errorf("%s: got %v, want %q", try.why, err, try.says)
+			if (err == nil) != (try.message == "") || err != nil && !strings.Contains(err.Error(), try.message) {
+				t.Errorf("%s: got %v, want %q", try.why, err, try.message)
 			}
 		}
 	}

@@ -20,6 +20,15 @@ type change struct {
 	Deletions []Record `json:"deletions,omitempty"`
 }
 
+func (c change) applyTo(z *zone) {
+	for _, d := range c.Deletions {
+		z.sets.Delete(d.key())
+	}
+	for _, a := range c.Additions {
+		z.sets.Put(a.key(), &a)
+	}
+}
+
 // createChange is changes.create: "atomically updates the ResourceRecordSet collection".
 func (s *Server) createChange(r *http.Request) (any, *refusal) {
 	z, why := s.zoneOf(r)
@@ -47,12 +56,7 @@ func (s *Server) createChange(r *http.Request) (any, *refusal) {
 			return nil, why
 		}
 	}
-	for _, d := range c.Deletions {
-		z.sets.Delete(d.key())
-	}
-	for _, a := range c.Additions {
-		z.sets.Put(a.key(), &a)
-	}
+	c.applyTo(z)
 	s.nextID++
 	return change{
 		Kind: "dns#change", ID: fmt.Sprint(s.nextID), Status: "pending", StartTime: time.Now().UTC().Format(time.RFC3339),
@@ -83,7 +87,6 @@ func (s *Server) checkSize(_ *zone, c change) (why *refusal) {
 	return why
 }
 
-// checkAdditions checks each addition.
 func (s *Server) checkAdditions(z *zone, c change) (why *refusal) {
 	seen := map[string]bool{}
 	for i, a := range c.Additions {
@@ -136,12 +139,7 @@ func (s *Server) checkExisting(z *zone, c change) (why *refusal) {
 // checkResult checks the zone after the change.
 func (s *Server) checkResult(z *zone, c change) (why *refusal) {
 	after := &zone{sets: z.sets.Clone()}
-	for _, d := range c.Deletions {
-		after.sets.Delete(d.key())
-	}
-	for _, a := range c.Additions {
-		after.sets.Put(a.key(), &a)
-	}
+	c.applyTo(after)
 	// A zone always has its SOA and NS (https://cloud.google.com/dns/docs/error-messages, invalidZoneApex).
 	if after.sets.Get(apicalltest.Key(z.DNSName, "SOA")) == nil || after.sets.Get(apicalltest.Key(z.DNSName, "NS")) == nil {
 		why = why.and(refuse(http.StatusBadRequest, "invalidZoneApex",

@@ -1,6 +1,7 @@
 package clouddnstest
 
 import (
+	"cmp"
 	"net/http"
 	"strconv"
 	"time"
@@ -40,12 +41,7 @@ func (f Fault) answer(w http.ResponseWriter) {
 		_, _ = w.Write([]byte(f.Body))
 		return
 	}
-	reason, message := f.Reason, f.Message
-	if reason == "" {
-		reason = "backendError"
-	}
-	if message == "" {
-		message = http.StatusText(f.Status)
-	}
+	reason := cmp.Or(f.Reason, "backendError")
+	message := cmp.Or(f.Message, http.StatusText(f.Status))
 	refuse(f.Status, reason, "%s", message).write(w)
 }

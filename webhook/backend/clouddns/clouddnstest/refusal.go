@@ -26,12 +26,10 @@ func refuse(status int, reason, format string, args ...any) *refusal {
 
 // and adds the items of another refusal; the status is that of the first.
 func (r *refusal) and(other *refusal) *refusal {
-	switch {
-	case r == nil:
+	if r == nil {
 		return other
-	case other != nil:
-		r.items = append(r.items, other.items...)
 	}
+	r.items = append(r.items, other.items...)
 	return r
 }
 

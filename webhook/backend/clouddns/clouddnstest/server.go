@@ -131,7 +131,7 @@ func (s *Server) handler() http.Handler {
 func (s *Server) operation(name string, do func(r *http.Request) (any, *refusal)) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		fault := s.Meet(name, "")
-		body, err := io.ReadAll(r.Body) // only then, the context ends when the client disconnects
+		body, err := io.ReadAll(r.Body) // net/http notices a disconnected client only after the body was read
 		if err != nil {
 			return
 		}

@@ -63,7 +63,7 @@ func values(n int) []string {
 	return out
 }
 
-// The code has a source for each error.
+// The fake's code cites the source of each error.
 func TestRejections(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
@@ -79,7 +79,7 @@ func TestRejections(t *testing.T) {
 		{"101 values", add(set("www", "A", 300, values(101)...)), 403, "quotaExceeded"},
 		{"9 name servers", add(set("sub", "NS", 300, "a.example.", "b.example.", "c.example.", "d.example.", "e.example.", "f.example.",
 			"g.example.", "h.example.", "i.example.")), 403, "quotaExceeded"},
-		{"a deletion of nothing", &dns.Change{Deletions: []*dns.ResourceRecordSet{set("no", "A", 300, "192.0.2.1")}}, 404, "notFound"},
+		{"a deletion of a missing RRset", &dns.Change{Deletions: []*dns.ResourceRecordSet{set("no", "A", 300, "192.0.2.1")}}, 404, "notFound"},
 		{"a deletion with another TTL", &dns.Change{Deletions: []*dns.ResourceRecordSet{set("there", "A", 301, "192.0.2.1")}}, 412,
 			"conditionNotMet"},
 		{"a deletion with another value", &dns.Change{Deletions: []*dns.ResourceRecordSet{set("there", "A", 300, "192.0.2.2")}}, 412,
@@ -106,7 +106,7 @@ func TestRejections(t *testing.T) {
 		{"an unknown type", add(set("www", "LOC", 300, "x")), 400, "invalid"},
 		{"no values", add(set("www", "A", 300)), 400, "invalid"},
 		{"a value twice", add(set("www", "A", 300, "192.0.2.1", "192.0.2.1")), 400, "invalid"},
-		{"an address that is none", add(set("www", "A", 300, "192.0.2.256")), 400, "invalid"},
+		{"an invalid address", add(set("www", "A", 300, "192.0.2.256")), 400, "invalid"},
 		{"an address of the other family", add(set("www", "AAAA", 300, "192.0.2.1")), 400, "invalid"},
 		{"a target without its dot", add(set("www", "CNAME", 300, "x.example")), 400, "invalid"},
 		{"an MX without preference", add(set("www", "MX", 300, "mail.example.")), 400, "invalid"},
@@ -410,8 +410,8 @@ func TestMetadataServer(t *testing.T) {
 	if status, _ := get("project/project-id", ""); status != http.StatusForbidden {
 		t.Errorf("without the header: %d", status)
 	}
-	if status, body := get("instance/service-accounts/default/token", "Google"); status != http.StatusOK || !strings.Contains(body,
-		"access_token") {
+	if status, body := get("instance/service-accounts/default/token", "Google"); status != http.StatusOK ||
+		!strings.Contains(body, "access_token") {
 		t.Errorf("the token is %d %s", status, body)
 	}
 	if status, _ := get("universe/universe-domain", "Google"); status != http.StatusNotFound {

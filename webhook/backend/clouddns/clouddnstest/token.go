@@ -120,7 +120,7 @@ func (s *Server) tokenForKey(w http.ResponseWriter, r *http.Request) {
 	slow := s.slow
 	s.mu.Unlock()
 	scope, err := "", errors.New("unsupported grant type")
-	_ = r.ParseForm() // only then, the context ends when the client disconnects
+	_ = r.ParseForm() // net/http notices a disconnected client only after the body was read
 	if !apicalltest.Wait(r.Context(), slow) {
 		return
 	}
