@@ -134,7 +134,7 @@ func (w *writer) Send(ctx context.Context, edits []edit) error {
 	}
 	spellings := w.spell(edits)
 	if before := edits[0].Before; len(edits) == 1 && (before == nil || contains(seen, before)) {
-		return w.one(ctx, edits[0])
+		return w.writeOne(ctx, edits[0])
 	}
 	existing, err := w.read(ctx, spellings)
 	if err != nil {
@@ -151,7 +151,7 @@ func (w *writer) Send(ctx context.Context, edits []edit) error {
 		}
 		err := w.account.traffic.in(w.ID).write(ctx, func() error {
 			if len(items) == 0 {
-				return w.account.client.removeName(ctx, w.ID, name)
+				return w.account.client.remove(ctx, w.ID, name)
 			}
 			return w.account.client.replaceName(ctx, w.ID, name, items)
 		})
@@ -160,23 +160,23 @@ func (w *writer) Send(ctx context.Context, edits []edit) error {
 			return err
 		}
 	}
-	return w.each(ctx, edits)
+	return w.writeEach(ctx, edits)
 }
 
 // undoTime is the timeout for undoing changes, whatever is left of the caller's time. LiveDNS throttles for as long.
 const undoTime = time.Minute
 
-// each writes record sets one after the other. If one fails, those before it are undone.
-func (w *writer) each(ctx context.Context, edits []edit) error {
+// writeEach writes record sets one after the other. If one fails, those before it are undone.
+func (w *writer) writeEach(ctx context.Context, edits []edit) error {
 	for i, e := range edits {
-		err := w.one(ctx, e)
+		err := w.writeOne(ctx, e)
 		if err == nil {
 			continue
 		}
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), undoTime)
 		defer cancel()
 		for _, made := range slices.Backward(edits[:i]) {
-			if left := w.one(ctx, edit{Before: made.After, After: made.Before}); left != nil {
+			if left := w.writeOne(ctx, edit{Before: made.After, After: made.Before}); left != nil {
 				err = fmt.Errorf("%w; %s could not be put back: %w", err, made.Key(), left)
 			}
 		}
@@ -201,8 +201,7 @@ func (w *writer) items(existing []entry, edits []edit) (items []record, theirs i
 	return items, theirs
 }
 
-// one writes one record set.
-func (w *writer) one(ctx context.Context, e edit) error {
+func (w *writer) writeOne(ctx context.Context, e edit) error {
 	return w.account.traffic.in(w.ID).write(ctx, func() error {
 		switch {
 		case e.After == nil:
@@ -219,7 +218,7 @@ func (w *writer) Refusal(err error, _ []edit) write.Refusal {
 	w.account.forget(w.Name, err)
 	r := write.Refusal{Reason: write.Failed, Kind: kindOf(err), Err: err}
 	switch {
-	case errors.Is(err, errChanged), errors.Is(err, errThere), refused(err):
+	case errors.Is(err, errChanged), errors.Is(err, errExists), refused(err):
 		r.Reason = write.Stale
 		if status(err) == http.StatusConflict {
 			r.Kind = backend.Temporary // the record was deleted since, or is not listed yet

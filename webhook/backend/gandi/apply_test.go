@@ -112,7 +112,7 @@ func TestNumberOfRequests(t *testing.T) {
 		before[i] = after[i]
 	}
 	apply(t, b, changes...)
-	requireRequests(t, s, map[string]int{"GET records": pages, "PUT rrset": n / 100}) // the texts stay
+	requireRequests(t, s, map[string]int{"GET records": pages, "PUT rrset": n / 100}) // the TXT records do not change
 	apply(t, b, update(before[1], before[1]))
 	requireRequests(t, s, map[string]int{})
 
@@ -136,7 +136,7 @@ func TestFewChangesReadTheirNamesOnly(t *testing.T) {
 	one := rr("h0001."+zone, "A", 5*time.Minute, "192.0.2.1")
 	apply(t, b, update(one, rr("h0001."+zone, "A", 5*time.Minute, "192.0.2.2")), remove(rr("h0002."+zone, "A", 0, "192.0.2.1"))[0])
 	requireRequests(t, s, map[string]int{"GET name": 2, "PUT rrset": 1, "DELETE rrset": 1})
-	apply(t, b, create(rr("h0003."+zone, "A", 5*time.Minute, "192.0.2.1"))...) // stands already
+	apply(t, b, create(rr("h0003."+zone, "A", 5*time.Minute, "192.0.2.1"))...) // exists already
 	requireRequests(t, s, map[string]int{"GET name": 1})
 }
 
@@ -180,7 +180,7 @@ func TestAllRRsetsOfANameAreReplacedTogether(t *testing.T) {
 	requireRecords(t, s, "www A 300 192.0.2.1", "www AAAA 300 2001:db8::1")
 	requireRequests(t, s, map[string]int{"GET name": 1, "PUT name": 1})
 
-	// What others have at the name goes along as it is.
+	// The request includes the records of other clients unchanged.
 	s.Put(zone, ganditest.Record{Name: "www", Type: "CAA", TTL: 77777, Values: []string{`0 issue "ca.example.net"`}})
 	s.Put(zone, ganditest.Record{Name: "www", Type: "TXT", TTL: 1234, Values: []string{`"a" "b\195\188"`}})
 	list(t, b, zone)
@@ -190,7 +190,7 @@ func TestAllRRsetsOfANameAreReplacedTogether(t *testing.T) {
 		`www TXT 1234 "a" "b\195\188"`)
 	requireRequests(t, s, map[string]int{"GET name": 1, "PUT name": 1})
 
-	// What LiveDNS would not take today stays as it is, too.
+	// An old record is kept even if LiveDNS would now reject its TTL.
 	s.Put(zone, ganditest.Record{Name: "www", Type: "CAA", TTL: 60, Values: []string{`0 issue "ca.example.net"`}})
 	s.Reset()
 	apply(t, b, update(rr(www, "A", 0, "192.0.2.2"), rr(www, "A", 10*time.Minute, "192.0.2.3")), remove(rr(www, "AAAA", 0, "2001:db8::2"))[0])
@@ -247,7 +247,7 @@ func TestConflictDeletesTheNewOwnershipRecord(t *testing.T) {
 }
 
 // The provider of external-dns loses values, adds dots, and uses the TTL of another record.
-func TestWholeRRsets(t *testing.T) {
+func TestRRsetsKeepTheirValuesAndTTLs(t *testing.T) {
 	t.Parallel()
 	s, b := example(t)
 	apply(t, b, create(
@@ -263,7 +263,7 @@ func TestWholeRRsets(t *testing.T) {
 		"d MX 2592000 10 one.example.net. 20 two.example.org.", `f NAPTR 3600 100 10 "U" "E2U+sip" "!^.*$!sip:info@example.org!" .`)
 }
 
-func TestReadsWhatOthersWrote(t *testing.T) {
+func TestRecordsOfOtherClientsAreRead(t *testing.T) {
 	t.Parallel()
 	_, b := example(t,
 		ganditest.Record{Name: "@", Type: "ALIAS", TTL: 300, Values: []string{"lb.example.net."}},
@@ -293,10 +293,10 @@ func TestReadsWhatOthersWrote(t *testing.T) {
 		t.Errorf("listed (-want +got):\n%s", diff)
 	}
 	for _, set := range []backend.RRset{
-		rr("odd."+zone, "A", 5*time.Minute, "192.0.2.1"),           // what stands cannot be read
-		rr("odd."+zone, "CNAME", 5*time.Minute, "lb.example.net"),  // nor is it alone
-		rr("text."+zone, "CNAME", 5*time.Minute, "lb.example.net"), // text stands there
-		rr("apex."+zone, "TXT", 5*time.Minute, "x"),                // an alias stands there
+		rr("odd."+zone, "A", 5*time.Minute, "192.0.2.1"),           // the existing record is invalid
+		rr("odd."+zone, "CNAME", 5*time.Minute, "lb.example.net"),  // the name has invalid records
+		rr("text."+zone, "CNAME", 5*time.Minute, "lb.example.net"), // the name has a TXT record
+		rr("apex."+zone, "TXT", 5*time.Minute, "x"),                // the name has a CNAME
 	} {
 		if err := b.Apply(t.Context(), zone, create(set)); backend.KindOf(err) != backend.Conflict || err == nil {
 			t.Errorf("create %s: %v, want a conflict", set.Key, err)
@@ -304,7 +304,7 @@ func TestReadsWhatOthersWrote(t *testing.T) {
 	}
 	odd := rr("odd."+zone, "A", 5*time.Minute, "192.0.2.1")
 	if err := b.Apply(t.Context(), zone, remove(odd)); backend.KindOf(err) != backend.Conflict || err == nil {
-		t.Errorf("delete what cannot be read: %v, want a conflict", err)
+		t.Errorf("delete of an invalid record: %v, want a conflict", err)
 	}
 }
 
@@ -334,7 +334,7 @@ func TestConcurrentUpdates(t *testing.T) {
 		}
 	}
 	if won != 1 {
-		t.Errorf("%d of %d were told that they changed the record", won, len(errs))
+		t.Errorf("%d of %d updates succeeded, want 1", won, len(errs))
 	}
 }
 
@@ -364,7 +364,7 @@ func TestOnlyRecordsOfTheZoneAreDeleted(t *testing.T) {
 }
 
 // Some changes are made before the timeout. The next call makes the others.
-func TestTimeout(t *testing.T) {
+func TestNextApplyContinuesAfterATimeout(t *testing.T) {
 	t.Parallel()
 	s := served(t, ganditest.Options{Domains: []string{zone}, Latency: 20 * time.Millisecond})
 	b := opened(t, s, gandi.Config{})
@@ -381,7 +381,7 @@ func TestTimeout(t *testing.T) {
 		t.Fatalf("%d of %d made, and %v; want a part, and a temporary error", made, len(hosts), err)
 	}
 	if want := fmt.Sprintf("%d of %d changes were made", made, len(hosts)); !strings.Contains(err.Error(), want) {
-		t.Errorf("the error is %q, want it to say %q", err, want)
+		t.Errorf("the error is %q, want it to contain %q", err, want)
 	}
 	apply(t, b, create(hosts...)...)
 	if made := len(s.Records(zone)); made != len(hosts) {

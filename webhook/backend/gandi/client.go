@@ -107,16 +107,16 @@ func (c *client) name(ctx context.Context, domain, name string) (records []recor
 	return records, err
 }
 
-// errThere means that nothing was created, because the record exists with the same values.
-var errThere = errors.New("the service says that the record exists already")
+// errExists means that nothing was created, because the record exists with the same values.
+var errExists = errors.New("the service says that the record exists already")
 
-// create creates an RRset. If it exists, the status is 409, or 200 with errThere if it has the same values. Only 201 means that this
+// create creates an RRset. If it exists, the status is 409, or 200 with errExists if it has the same values. Only 201 means that this
 // request created it. After a repeated request, a TXT record is also assumed to be ours: if it were kept after a failure, an ownership
 // record could take another program's record from its owner.
 func (c *client) create(ctx context.Context, domain string, r record) error {
 	reply, err := c.do(ctx, http.MethodPost, path(domain, "records"), nil, r, nil)
 	if err == nil && reply.status != http.StatusCreated && (!reply.repeated || r.Type != "TXT") {
-		return errThere
+		return errExists
 	}
 	return err
 }
@@ -127,11 +127,6 @@ func (c *client) replace(ctx context.Context, domain string, r record) error {
 	r.Name, r.Type = "", ""
 	_, err := c.do(ctx, http.MethodPut, path(domain, "records", name, typ), nil, r, nil)
 	return err
-}
-
-// remove deletes an RRset, which need not exist.
-func (c *client) remove(ctx context.Context, domain, name, typ string) error {
-	return c.gone(ctx, path(domain, "records", name, typ))
 }
 
 // replaceName replaces all records of a name in one step by others, at least one.
@@ -145,13 +140,10 @@ func (c *client) replaceName(ctx context.Context, domain, name string, records [
 	return err
 }
 
-// removeName deletes all records of a name in one step.
-func (c *client) removeName(ctx context.Context, domain, name string) error {
-	return c.gone(ctx, path(domain, "records", name))
-}
-
-func (c *client) gone(ctx context.Context, path string) error {
-	_, err := c.do(ctx, http.MethodDelete, path, nil, nil, nil)
+// remove deletes the RRset with a name and a type, or all records of a name in one step if there is no type. They need not exist.
+func (c *client) remove(ctx context.Context, domain string, nameAndType ...string) error {
+	below := append([]string{"records"}, nameAndType...)
+	_, err := c.do(ctx, http.MethodDelete, path(domain, below...), nil, nil, nil)
 	if notFound(err) {
 		return nil
 	}

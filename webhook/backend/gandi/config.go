@@ -13,7 +13,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/setting"
 )
 
-// Config says whose domains these are and how fast they may be written.
+// Config contains the credentials, and limits for requests.
 type Config struct {
 	PersonalAccessToken     string          `yaml:"personalAccessToken"     name:"personal-access-token"      env:"GANDI_PERSONAL_ACCESS_TOKEN,GANDI_PAT" help:"Personal access token of the organization that owns the domains." placeholder:"TOKEN"`
 	PersonalAccessTokenFile string          `yaml:"personalAccessTokenFile" name:"personal-access-token-file" help:"File with the personal access token, read for every request: a renewed token needs no restart." placeholder:"FILE"`
@@ -29,7 +29,7 @@ type Config struct {
 	ZoneCache               time.Duration   `yaml:"zoneCache"               name:"zone-cache"                 help:"How long it is remembered which domain holds a zone." default:"5m"`
 }
 
-// Places says where the zones are. Views whose settings share a place publish into the same zones.
+// Places identifies where the zones are. Views whose settings share a place publish into the same zones.
 func (c Config) Places() []string {
 	return []string{c.Endpoint}
 }

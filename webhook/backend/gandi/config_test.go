@@ -37,7 +37,7 @@ func TestValidate(t *testing.T) {
 		{"the sandbox", with(func(c *gandi.Config) { c.Endpoint = "https://api.sandbox.gandi.net/" }), nil},
 		{"loopback", with(func(c *gandi.Config) { c.Endpoint = "http://127.0.0.1:8080" }), nil},
 		{"loopback by name", with(func(c *gandi.Config) { c.Endpoint = "http://localhost:8080" }), nil},
-		{"in clear", with(func(c *gandi.Config) { c.Endpoint = "http://api.gandi.net" }),
+		{"plain HTTP", with(func(c *gandi.Config) { c.Endpoint = "http://api.gandi.net" }),
 			[]string{"endpoint: http://api.gandi.net: must be https://"}},
 		{"no URL", with(func(c *gandi.Config) { c.Endpoint = "api.gandi.net" }),
 			[]string{"endpoint: api.gandi.net: must be a URL without a path"}},
@@ -47,9 +47,9 @@ func TestValidate(t *testing.T) {
 			[]string{"endpoint: https://u:p@api.gandi.net: must be a URL"}},
 		{"half a certificate", with(func(c *gandi.Config) { c.TLS.CertFile = "x" }),
 			[]string{"tls.keyFile: : certFile and keyFile must be set together"}},
-		{"TLS in clear", with(func(c *gandi.Config) { c.Endpoint, c.TLS = "http://[::1]:1", clienttls.Files{CAFile: "x"} }),
+		{"TLS files with plain HTTP", with(func(c *gandi.Config) { c.Endpoint, c.TLS = "http://[::1]:1", clienttls.Files{CAFile: "x"} }),
 			[]string{"tls: : has no effect without an https:// endpoint"}},
-		{"a pace below zero", with(func(c *gandi.Config) { c.RequestsPerMinute = -1 }),
+		{"a negative rate", with(func(c *gandi.Config) { c.RequestsPerMinute = -1 }),
 			[]string{"requestsPerMinute: -1: must be a positive number"}},
 		{"a TTL too low", with(func(c *gandi.Config) { c.DefaultTTL = time.Minute }), []string{"defaultTTL: 1m0s: from 300s to 2592000s"}},
 		{"a TTL too high", with(func(c *gandi.Config) { c.DefaultTTL = 721 * time.Hour }),
@@ -86,7 +86,7 @@ func TestValidate(t *testing.T) {
 			}
 		}
 		if _, newErr := gandi.New(tt.config, nil, nil); (newErr == nil) != (err == nil) {
-			t.Errorf("%s: New says %v and Validate %v", tt.name, newErr, err)
+			t.Errorf("%s: New returns %v and Validate %v", tt.name, newErr, err)
 		}
 	}
 }
@@ -128,7 +128,7 @@ func TestLimits(t *testing.T) {
 		{zone, "NS", "ns1.example.net", "managed by the DNS service"},
 	} {
 		if err := l.Check(zone, rr(set.name, set.typ, time.Hour, set.value)); err == nil || !strings.Contains(err.Error(), set.want) {
-			t.Errorf("%s %s: %v, want a refusal that says %q", set.name, set.typ, err, set.want)
+			t.Errorf("%s %s: %v, want an error that contains %q", set.name, set.typ, err, set.want)
 		}
 	}
 }

@@ -46,9 +46,6 @@ func New(c Config, observe apicall.Observer, log *slog.Logger) (*Backend, error)
 		return nil, err
 	}
 	c = setting.WithDefaults(c)
-	if log == nil {
-		log = slog.New(slog.DiscardHandler)
-	}
 	client, err := newClient(c, observe, log)
 	if err != nil {
 		return nil, err

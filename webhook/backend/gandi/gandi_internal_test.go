@@ -38,7 +38,7 @@ func TestKindOf(t *testing.T) {
 		{noDomainError("example.org"), backend.Rejected},
 		{backend.ErrConflict, backend.Conflict},
 		{backend.ErrAlone, backend.Conflict},
-		{errTorn, backend.Temporary},
+		{errChangedBetweenPages, backend.Temporary},
 		{&secretError{errors.New("no file")}, backend.Denied},
 		{&tls.CertificateVerificationError{Err: x509.UnknownAuthorityError{}}, backend.Denied},
 		{context.DeadlineExceeded, backend.Temporary},
@@ -52,7 +52,7 @@ func TestKindOf(t *testing.T) {
 	}
 }
 
-func TestAPIErrorsSayWhatTheServiceSays(t *testing.T) {
+func TestAPIErrorsContainTheMessageOfTheService(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
 		status     int
@@ -76,7 +76,7 @@ func TestAPIErrorsSayWhatTheServiceSays(t *testing.T) {
 }
 
 // No minute has more requests than allowed, including those that are sent at once after a pause.
-func TestPace(t *testing.T) {
+func TestRequestsStayWithinTheRateLimit(t *testing.T) {
 	t.Parallel()
 	for _, perMinute := range []int{1, 10, 60, 900, 1000, 100000} {
 		c, err := newClient(setting.WithDefaults(Config{PersonalAccessToken: "x", RequestsPerMinute: perMinute}), nil, nil)
@@ -94,12 +94,12 @@ func TestTextRoundTrips(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		text := string(rapid.SliceOfN(rapid.Byte(), 0, 1200).Draw(t, "text"))
-		asOthersWrite := backend.ASCIIStrings(text)
-		got, err := readText(asOthersWrite)
+		quoted := backend.ASCIIStrings(text)
+		got, err := readText(quoted)
 		if err != nil || got != text {
-			t.Fatalf("%q is sent as %s and comes back as %q, %v", text, asOthersWrite, got, err)
+			t.Fatalf("%q is sent as %s and comes back as %q, %v", text, quoted, got, err)
 		}
-		for _, c := range []byte(asOthersWrite) {
+		for _, c := range []byte(quoted) {
 			if c < ' ' || c > '~' {
 				t.Fatalf("%q is sent with the byte %#x", text, c)
 			}
@@ -111,29 +111,29 @@ func FuzzReadText(f *testing.F) {
 	for _, seed := range []string{``, `plain`, `"a" "b"`, `"\"\\\065"`, `"open`, `"\999"`, `"a"b`, `"\`, `""`, ` "x" `, `"\06"`} {
 		f.Add(seed)
 	}
-	f.Fuzz(func(t *testing.T, asOthersWrite string) {
-		text, err := readText(asOthersWrite)
+	f.Fuzz(func(t *testing.T, quoted string) {
+		text, err := readText(quoted)
 		if err != nil {
 			return
 		}
 		if again, err := readText(backend.ASCIIStrings(text)); err != nil || again != text {
-			t.Errorf("%q is %q, and then %q, %v", asOthersWrite, text, again, err)
+			t.Errorf("%q is %q, and then %q, %v", quoted, text, again, err)
 		}
 	})
 }
 
 func TestReadText(t *testing.T) {
 	t.Parallel()
-	for asOthersWrite, want := range map[string]string{
+	for quoted, want := range map[string]string{
 		`"one" "two"`: "onetwo", `  "x"  `: "x", `""`: "", `plain "x"`: `plain "x"`, `"\103\"\\\;"`: `g"\;`, `"\06"`: "06",
 	} {
-		if got, err := readText(asOthersWrite); err != nil || got != want {
-			t.Errorf("%s is %q, %v; want %q", asOthersWrite, got, err, want)
+		if got, err := readText(quoted); err != nil || got != want {
+			t.Errorf("%s is %q, %v; want %q", quoted, got, err, want)
 		}
 	}
-	for _, asOthersWrite := range []string{`"open`, `"a"b`, `"\256"`, `"\`, `"a" b`} {
-		if got, err := readText(asOthersWrite); err == nil {
-			t.Errorf("%s is %q, want an error", asOthersWrite, got)
+	for _, quoted := range []string{`"open`, `"a"b`, `"\256"`, `"\`, `"a" b`} {
+		if got, err := readText(quoted); err == nil {
+			t.Errorf("%s is %q, want an error", quoted, got)
 		}
 	}
 }

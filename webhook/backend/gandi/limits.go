@@ -2,7 +2,6 @@ package gandi
 
 import (
 	"errors"
-	"slices"
 	"strings"
 	"time"
 
@@ -21,21 +20,18 @@ func types() []string {
 	return []string{"A", "AAAA", "CNAME", "MX", "NAPTR", "NS", "PTR", "SRV", "TXT"}
 }
 
-// ours reports whether a type is supported.
-func ours(typ string) bool { return slices.Contains(types(), typ) }
-
 // Limits returns what the service can store, as far as it is known without a connection.
 func (c Config) Limits() backend.Limits { return limits(setting.WithDefaults(c).DefaultTTL) }
 
 // limits returns what LiveDNS can store, from the enumeration of rrset_type in https://api.gandi.net/docs/livedns/. It documents no limits
 // for the number of values or the length of a TXT value, so those of DNS apply.
 func limits(defaultTTL time.Duration) backend.Limits {
-	const theirs = "this webhook does not support it; existing records of this type are kept unchanged"
+	const unsupported = "this webhook does not support it; existing records of this type are kept unchanged"
 	const unknown = "LiveDNS does not support the type"
 	return backend.Limits{
 		Types: types(),
 		Missing: map[string]string{
-			"ALIAS": theirs, "CAA": theirs, "DNAME": theirs, "DS": theirs, "SSHFP": theirs, "TLSA": theirs,
+			"ALIAS": unsupported, "CAA": unsupported, "DNAME": unsupported, "DS": unsupported, "SSHFP": unsupported, "TLSA": unsupported,
 			"HTTPS": unknown, "SVCB": unknown,
 		},
 		Wildcard:   true,

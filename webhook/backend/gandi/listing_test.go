@@ -36,9 +36,9 @@ func TestAListingIsKeptForItsLifetime(t *testing.T) {
 	list(t, b, zone)
 	s.Put(zone, ganditest.Record{Name: "www", Type: "A", TTL: 300, Values: []string{"192.0.2.1"}})
 	if got := list(t, b, zone); len(got) != 0 {
-		t.Errorf("%d RRsets, want the listing of before", len(got))
+		t.Errorf("%d RRsets, want the cached listing", len(got))
 	}
-	// What is believed is never written on: the guard looks.
+	// A write detects the conflict although the cached listing lacks the record.
 	err := b.Apply(t.Context(), zone, create(rr("www."+zone, "A", 0, "192.0.2.2")))
 	requireError(t, "a create on an old listing", err, backend.Conflict)
 	if got := list(t, b, zone); len(got) != 1 {
@@ -55,14 +55,14 @@ func TestChangesWhilePagesAreRead(t *testing.T) {
 			s.Put(zone, ganditest.Record{Name: fmt.Sprintf("h%02d", i), Type: "A", TTL: 300, Values: []string{"192.0.2.1"}})
 		}
 	}
-	meddled := func(t *testing.T, meddle func(s *ganditest.Server, page int)) (*gandi.Backend, *ganditest.Server) {
+	withPageHook := func(t *testing.T, beforePage func(s *ganditest.Server, page int)) (*gandi.Backend, *ganditest.Server) {
 		t.Helper()
 		s := served(t, ganditest.Options{Domains: []string{zone}, PerPage: 5, MaxPerPage: 5})
 		fill(s)
 		var page atomic.Int64
 		front := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if r.URL.Query().Get("page") != "" {
-				meddle(s, int(page.Add(1)))
+				beforePage(s, int(page.Add(1)))
 			}
 			s.ServeHTTP(w, r)
 		}))
@@ -70,7 +70,7 @@ func TestChangesWhilePagesAreRead(t *testing.T) {
 		return opened(t, s, gandi.Config{Endpoint: front.URL}), s
 	}
 
-	b, s := meddled(t, func(s *ganditest.Server, page int) {
+	b, s := withPageHook(t, func(s *ganditest.Server, page int) {
 		if page == 2 { // h05 moves to the first page, which was read already
 			s.Remove(zone, "h00", "A")
 		}
@@ -81,9 +81,9 @@ func TestChangesWhilePagesAreRead(t *testing.T) {
 	})
 	requireAll(t, b, s)
 
-	// Our own writes are known even where no number tells: h05 moves to the page that was read already, and
+	// The backend notices its own writes even if the total stays the same: h05 moves to the page that was read already, and
 	// another record takes its place in the count.
-	b, s = meddled(t, func(_ *ganditest.Server, page int) {
+	b, s = withPageHook(t, func(_ *ganditest.Server, page int) {
 		if page == all/5+2 { // the second page of the second reading
 			h00 := rr("h00."+zone, "A", 5*time.Minute, "192.0.2.1")
 			if err := b.Apply(context.Background(), zone,
@@ -95,7 +95,7 @@ func TestChangesWhilePagesAreRead(t *testing.T) {
 	requireAll(t, b, s)
 	requireAll(t, b, s)
 
-	b, _ = meddled(t, func(s *ganditest.Server, page int) {
+	b, _ = withPageHook(t, func(s *ganditest.Server, page int) {
 		if page%2 == 0 {
 			s.Remove(zone, fmt.Sprintf("h%02d", page%20), "A")
 		} else {
@@ -103,9 +103,9 @@ func TestChangesWhilePagesAreRead(t *testing.T) {
 		}
 	})
 	if sets, err := b.List(t.Context(), zone); err == nil || sets != nil {
-		t.Errorf("%d RRsets and %v of a zone that never holds still, want an error", len(sets), err)
+		t.Errorf("%d RRsets and %v of a zone that changes constantly, want an error", len(sets), err)
 	} else {
-		requireError(t, "a zone that never holds still", err, backend.Temporary, "changed while its pages were read")
+		requireError(t, "a zone that changes constantly", err, backend.Temporary, "changed while its pages were read")
 	}
 }
 

@@ -75,17 +75,17 @@ func TestWebPageIsNoResponseToADelete(t *testing.T) {
 	for _, status := range []int{http.StatusNotFound, http.StatusOK} {
 		s, b := example(t, ganditest.Record{Name: "www", Type: "A", TTL: 300, Values: []string{"192.0.2.1"}})
 		list(t, b, zone)
-		for what, page := range map[string]func(n, status int){"look": s.Page, "delete": s.PageWrites} {
+		for what, page := range map[string]func(n, status int){"read": s.Page, "delete": s.PageWrites} {
 			page(1, status)
 			if err := b.Apply(t.Context(), zone, remove(rr("www."+zone, "A", 0, "192.0.2.1"))); err == nil {
-				t.Errorf("a page with status %d in answer to the %s: the record is said to be deleted", status, what)
+				t.Errorf("a page with status %d in answer to the %s: the record is reported as deleted", status, what)
 			}
 			requireRecords(t, s, "www A 300 192.0.2.1")
 		}
 	}
 }
 
-// Otherwise the records would be read from the parent domain.
+// If a proxy's 404 counted as a missing domain, the records would be read from the parent domain.
 func TestWebPageIsNoResponseAboutADomain(t *testing.T) {
 	t.Parallel()
 	s := served(t, ganditest.Options{Domains: []string{zone, "home." + zone}})

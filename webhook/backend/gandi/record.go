@@ -2,6 +2,7 @@ package gandi
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -44,7 +45,7 @@ func read(r record, domain string) (e entry, ok bool) {
 	}
 	e = entry{Key: backend.Key{Name: name, Type: r.Type}, Raw: r}
 	e.Foreign = fmt.Errorf("%w: its values %.200q cannot be read", backend.ErrConflict, r.Values)
-	if !ours(r.Type) {
+	if !slices.Contains(types(), r.Type) {
 		return e, true
 	}
 	set := backend.RRset{Key: e.Key, TTL: time.Duration(r.TTL) * time.Second, Values: make([]string, len(r.Values))}

@@ -34,7 +34,7 @@ func requireError(t *testing.T, what string, err error, kind backend.Kind, want 
 	}
 	for _, w := range want {
 		if !strings.Contains(err.Error(), w) {
-			t.Errorf("%s: %q, want it to say %q", what, err, w)
+			t.Errorf("%s: %q, want it to contain %q", what, err, w)
 		}
 	}
 }
@@ -92,7 +92,7 @@ func TestTokenWithoutPermissionToWrite(t *testing.T) {
 		hosts = append(hosts, rr(string(rune('a'+i/26))+string(rune('a'+i%26))+"."+zone, "A", 5*time.Minute, "192.0.2.1"))
 	}
 	err := b.Apply(t.Context(), zone, create(hosts...))
-	requireError(t, "without the right to write", err, backend.Denied, "403")
+	requireError(t, "without permission to write", err, backend.Denied, "403")
 	if named := len(backend.Errors(err)); named != len(hosts) {
 		t.Errorf("%d RRsets are named, want all %d", named, len(hosts))
 	}
@@ -112,7 +112,7 @@ func TestZones(t *testing.T) {
 		t.Errorf("the longest domain holds the zone, and only what is in the zone is listed: %v", got)
 	}
 	_, err := b.List(t.Context(), "home.example.net")
-	requireError(t, "a zone nobody holds", err, backend.Rejected,
+	requireError(t, "an unknown zone", err, backend.Rejected,
 		"gandi: list home.example.net: the account has neither home.example.net nor a domain above it in LiveDNS")
 	s.AddDomain("example.net")
 	if got := list(t, b, "home.example.net"); len(got) != 0 {
@@ -120,14 +120,14 @@ func TestZones(t *testing.T) {
 	}
 	s.RemoveDomain("example.net")
 	_, err = b.List(t.Context(), "home.example.net")
-	requireError(t, "a domain that went", err, backend.Rejected, "404")
+	requireError(t, "a deleted domain", err, backend.Rejected, "404")
 	_, err = b.List(t.Context(), "home.example.net")
 	requireError(t, "the same, looked up again", err, backend.Rejected, "the account has neither")
 
 	_ = list(t, b, zone)
 	s.RemoveDomain(zone)
 	err = b.Apply(t.Context(), zone, create(rr("www."+zone, "A", 0, "192.0.2.1")))
-	requireError(t, "a write to a domain that went", err, backend.Rejected,
+	requireError(t, "a write to a deleted domain", err, backend.Rejected,
 		"gandi: apply example.org: www.example.org A: refused (404 Not Found)")
 }
 
@@ -191,7 +191,7 @@ func TestPersistentFailures(t *testing.T) {
 		err := b.Apply(soon(t), zone, create(rr("www."+zone, "A", 0, "192.0.2.1")))
 		requireError(t, "apply", err, backend.Temporary, "no response before the timeout", "deadline exceeded")
 	})
-	t.Run("nobody there", func(t *testing.T) {
+	t.Run("connection refused", func(t *testing.T) {
 		t.Parallel()
 		s, b := example(t)
 		if err := s.Close(); err != nil {
@@ -242,7 +242,7 @@ func TestTLS(t *testing.T) {
 	t.Parallel()
 	s := served(t, ganditest.Options{Domains: []string{zone}})
 	secure := httptest.NewUnstartedServer(s)
-	secure.Config.ErrorLog = log.New(io.Discard, "", 0) // a client that does not trust us says so itself
+	secure.Config.ErrorLog = log.New(io.Discard, "", 0) // the client reports the untrusted certificate
 	secure.StartTLS()
 	t.Cleanup(secure.Close)
 	b := opened(t, s, gandi.Config{Endpoint: secure.URL})
@@ -376,16 +376,16 @@ func TestNoWriteWithoutReading(t *testing.T) {
 	for i := range 5 {
 		all = append(all, rr(string(rune('a'+i))+"."+zone, "A", 5*time.Minute, "192.0.2.1"))
 	}
-	var blind atomic.Bool
+	var denyReads atomic.Bool
 	b := withResponses(t, s, func(r *http.Request) int {
-		if r.Method == http.MethodGet && blind.Load() {
+		if r.Method == http.MethodGet && denyReads.Load() {
 			return http.StatusForbidden
 		}
 		return 0
 	})
 	apply(t, b, create(all...)...)
 	list(t, b, zone)
-	blind.Store(true)
+	denyReads.Store(true)
 	err := b.Apply(t.Context(), zone, remove(all...))
 	requireError(t, "many deletes", err, backend.Denied, "gandi: apply example.org: the token")
 	err = b.Apply(t.Context(), zone, remove(all[0]))

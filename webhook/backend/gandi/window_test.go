@@ -97,7 +97,7 @@ func TestRRsetsOfANameAreAllChangedOrNone(t *testing.T) {
 func TestOwnershipRecordIsCheckedBeforeADelete(t *testing.T) {
 	t.Parallel()
 	s, b := example(t, append(addresses("www"), ganditest.Record{Name: "a-www", Type: "TXT", TTL: 300, Values: []string{`"owner=hub"`}})...)
-	for i := range 1000 { // so that it is not all read at once
+	for i := range 1000 { // in a large zone, names are read separately
 		s.Put(zone, addresses(fmt.Sprintf("h%04d", i))[0])
 	}
 	list(t, b, zone)
@@ -137,10 +137,10 @@ func TestUndoOfACNAMEInOneRequest(t *testing.T) {
 	s := served(t, ganditest.Options{Domains: []string{zone}})
 	s.Put(zone, addresses("www")[0])
 	s.Put(zone, ganditest.Record{Name: "a-www", Type: "TXT", TTL: 300, Values: []string{`"owner=hub"`}})
-	var away atomic.Bool
+	var wasEmpty atomic.Bool
 	b := withResponses(t, s, func(r *http.Request) int {
 		if !slices.ContainsFunc(s.Records(zone), func(r ganditest.Record) bool { return r.Name == "www" }) {
-			away.Store(true)
+			wasEmpty.Store(true)
 		}
 		if r.Method == http.MethodDelete && strings.Contains(r.URL.Path, "/a-www") {
 			return http.StatusBadRequest
@@ -153,7 +153,7 @@ func TestUndoOfACNAMEInOneRequest(t *testing.T) {
 		append(remove(rr(www, "A", 0, "192.0.2.1"), rr("a-"+www, "TXT", 0, "owner=hub")), create(rr(www, "CNAME", 0, "lb.example.net"))...)...))
 	requireError(t, "apply", err, backend.Rejected, "a-www.example.org TXT")
 	requireRecords(t, s, `a-www TXT 300 "owner=hub"`, "www A 300 192.0.2.1")
-	if away.Load() {
+	if wasEmpty.Load() {
 		t.Error("the name had no record for a while")
 	}
 }

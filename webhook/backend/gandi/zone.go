@@ -33,10 +33,7 @@ func (a *account) Find(ctx context.Context, zone string) (string, error) {
 				return name, err
 			}
 		}
-		if denied != nil {
-			return "", denied
-		}
-		return "", noDomainError(zone)
+		return "", cmp.Or[error](denied, noDomainError(zone))
 	})
 }
 
@@ -85,8 +82,7 @@ func (t *traffic) write(ctx context.Context, do func() error) error {
 // readings is the number of attempts to read a domain that changes in the meantime.
 const readings = 4
 
-// errTorn means that the domain changed between two pages.
-var errTorn = errors.New("the domain changed while its pages were read")
+var errChangedBetweenPages = errors.New("the domain changed while its pages were read")
 
 // errSamePage means that there is no last page.
 var errSamePage = errors.New("the service returns the same page again without the number of records. " +
@@ -121,13 +117,13 @@ func (a *account) readDomain(ctx context.Context, domain string) ([]record, erro
 		before := t.writes.Load()
 		all, pages, err := a.readPages(ctx, domain)
 		if err == nil && pages > 1 && t.writes.Load() != before {
-			err = errTorn
+			err = errChangedBetweenPages
 		}
 		switch {
 		case err == nil:
 			t.pages.Store(int64(pages))
 			return all, nil
-		case !errors.Is(err, errTorn) || try == readings:
+		case !errors.Is(err, errChangedBetweenPages) || try == readings:
 			return nil, err
 		}
 	}
@@ -150,7 +146,7 @@ func (a *account) readPages(ctx context.Context, domain string) (all []record, p
 		before = page
 		all = append(all, page...)
 		if pages > 1 && total != announced || total >= 0 && (len(all) > total || len(page) == 0 && len(all) < total) {
-			return nil, 0, errTorn
+			return nil, 0, errChangedBetweenPages
 		}
 		announced = total
 		more = len(all) < total || total < 0 && len(page) > 0
@@ -158,7 +154,7 @@ func (a *account) readPages(ctx context.Context, domain string) (all []record, p
 	slices.SortFunc(all, byNameAndType)
 	for i := range all[:max(0, len(all)-1)] {
 		if byNameAndType(all[i], all[i+1]) == 0 {
-			return nil, 0, errTorn
+			return nil, 0, errChangedBetweenPages
 		}
 	}
 	return all, pages, nil

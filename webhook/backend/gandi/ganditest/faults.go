@@ -19,8 +19,8 @@ type fault struct {
 
 type requests = apicalltest.Requests[fault]
 
-// soon plans a fault for n requests, or for n writes after some others.
-func (s *Server) soon(writes bool, after, n int, f fault) {
+// planFault plans a fault for n requests, or for n writes after some others.
+func (s *Server) planFault(writes bool, after, n int, f fault) {
 	s.Plan(apicalltest.When{After: after, Times: n, Hits: func(operation, _ string) bool {
 		return !writes || !strings.HasPrefix(operation, http.MethodGet)
 	}}, f)
@@ -28,31 +28,33 @@ func (s *Server) soon(writes bool, after, n int, f fault) {
 
 // Throttle responds to the next n requests with 429, and with Retry-After unless after is 0.
 func (s *Server) Throttle(n int, after time.Duration) {
-	s.soon(false, 0, n, fault{status: http.StatusTooManyRequests, after: after})
+	s.planFault(false, 0, n, fault{status: http.StatusTooManyRequests, after: after})
 }
 
 // Fail responds to the next n requests with an error, without making them.
-func (s *Server) Fail(n, status int) { s.soon(false, 0, n, fault{status: status}) }
+func (s *Server) Fail(n, status int) { s.planFault(false, 0, n, fault{status: status}) }
 
 // FailWrites makes some writes and responds to the next n ones with an error, without making them.
 func (s *Server) FailWrites(after, n, status int) {
-	s.soon(true, after, n, fault{status: status})
+	s.planFault(true, after, n, fault{status: status})
 }
 
 // Break responds to the next n requests with 502 and a web page, as a gateway does.
 func (s *Server) Break(n int) { s.Page(n, http.StatusBadGateway) }
 
 // Page responds to the next n requests with a status and a web page, as a proxy does.
-func (s *Server) Page(n, status int) { s.soon(false, 0, n, fault{status: status, html: true}) }
+func (s *Server) Page(n, status int) { s.planFault(false, 0, n, fault{status: status, html: true}) }
 
 // PageWrites is Page for the next n writes.
-func (s *Server) PageWrites(n, status int) { s.soon(true, 0, n, fault{status: status, html: true}) }
+func (s *Server) PageWrites(n, status int) {
+	s.planFault(true, 0, n, fault{status: status, html: true})
+}
 
 // LoseReply makes the next n writes and closes the connection instead of responding.
-func (s *Server) LoseReply(n int) { s.soon(true, 0, n, fault{lose: true}) }
+func (s *Server) LoseReply(n int) { s.planFault(true, 0, n, fault{lose: true}) }
 
 // Hang makes the next n requests and delays their responses.
-func (s *Server) Hang(n int, wait time.Duration) { s.soon(false, 0, n, fault{hang: wait}) }
+func (s *Server) Hang(n int, wait time.Duration) { s.planFault(false, 0, n, fault{hang: wait}) }
 
 // Expire makes personal access tokens expire, or valid again.
 func (s *Server) Expire(expired bool) {

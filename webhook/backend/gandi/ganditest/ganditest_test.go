@@ -60,7 +60,7 @@ func rrset(name, typ string, ttl int, values ...string) string {
 	return string(b)
 }
 
-// The code has a source for each error, if there is one.
+// The fake's code cites the source of each error, or marks it as a guess.
 func TestRejections(t *testing.T) {
 	t.Parallel()
 	s := started(t, ganditest.Options{ReadToken: "reader"})
@@ -82,7 +82,7 @@ func TestRejections(t *testing.T) {
 		{"a TTL above 30 days", "PUT", records + "/www/A", rrset("", "", 2592001, "192.0.2.1"), "", 400,
 			"2592001 is greater than maximum value 2592000"},
 		{"a record that is there", "POST", records, rrset("www", "A", 300, "192.0.2.9"), "", 409, "already exists"},
-		{"an address that is none", "PUT", records + "/www/A", rrset("", "", 300, "192.0.2.256"), "", 400, "'192.0.2.256': invalid IP address"},
+		{"an invalid address", "PUT", records + "/www/A", rrset("", "", 300, "192.0.2.256"), "", 400, "'192.0.2.256': invalid IP address"},
 		{"an IPv6 address as A", "PUT", records + "/www/A", rrset("", "", 300, "2001:db8::1"), "", 400, "invalid IP address"},
 		{"a host that is an address", "PUT", records + "/mail/MX", rrset("", "", 300, "10 192.0.2.1."), "", 400, "invalid hostname"},
 		{"an MX without a preference", "PUT", records + "/mail/MX", rrset("", "", 300, "mail"), "", 400, "invalid MX value"},
@@ -101,7 +101,7 @@ func TestRejections(t *testing.T) {
 		{"ALIAS below the domain", "PUT", records + "/x/ALIAS", rrset("", "", 300, "y.example.net."), "", 400, "only '@'"},
 		{"nothing at a name", "PUT", records + "/www", `{"items":[]}`, "", 400, "items"},
 		{"no JSON", "POST", records, "{", "", 400, "not valid JSON"},
-		{"a delete of nothing", "DELETE", records + "/nothing/A", "", "", 404, "could not be found"},
+		{"a delete of a missing record", "DELETE", records + "/nothing/A", "", "", 404, "could not be found"},
 		{"a page that is no number", "GET", records + "?page=x", "", "", 400, "querystring"},
 		{"another path", "GET", "livedns/zones", "", "", 404, "could not be found"},
 	} {
@@ -115,7 +115,7 @@ func TestRejections(t *testing.T) {
 		}
 	}
 	if diff := cmp.Diff(before, s.Records("example.org")); diff != "" {
-		t.Errorf("what was refused changed something (-before +after):\n%s", diff)
+		t.Errorf("a rejected request changed the records (-before +after):\n%s", diff)
 	}
 }
 

@@ -117,8 +117,7 @@ func origin(r *http.Request) string {
 // decode reads a JSON body.
 func decode(r *http.Request, into any) *response {
 	if err := json.NewDecoder(r.Body).Decode(into); err != nil {
-		a := failure(http.StatusBadRequest, "HTTPBadRequest", "Bad Request", "The body is not valid JSON: "+err.Error())
-		return &a
+		return new(failure(http.StatusBadRequest, "HTTPBadRequest", "Bad Request", "The body is not valid JSON: "+err.Error()))
 	}
 	return nil
 }

@@ -55,7 +55,7 @@ type Server struct {
 	mu      sync.Mutex
 	domains apicalltest.Sorted[*domain]
 	sharing string // of the last request
-	expired bool   // are personal access tokens
+	expired bool   // personal access tokens have expired
 }
 
 // New starts a service on the loopback interface.
@@ -152,7 +152,6 @@ func (s *Server) authorize(r *http.Request, writes bool) *response {
 	return &a
 }
 
-// response is a response.
 type response struct {
 	status int
 	header http.Header

@@ -30,31 +30,29 @@ func (d *domain) value(typ, v string) (string, error) {
 	if err != nil || rr == nil {
 		return "", errors.New("invalid " + typ + " value")
 	}
-	for _, host := range targets(rr) {
-		last := strings.TrimSuffix(host, ".")
-		last = last[strings.LastIndexByte(last, '.')+1:]
-		if last != "" && strings.Trim(last, "0123456789") == "" {
-			return "", errors.New("invalid hostname")
-		}
+	host := strings.TrimSuffix(target(rr), ".")
+	last := host[strings.LastIndexByte(host, '.')+1:]
+	if last != "" && strings.Trim(last, "0123456789") == "" {
+		return "", errors.New("invalid hostname")
 	}
 	return v, nil
 }
 
-// targets returns the host names in a record.
-func targets(rr dns.RR) []string {
+// target returns the host name in a record, or "".
+func target(rr dns.RR) string {
 	switch rr := rr.(type) {
 	case *dns.CNAME:
-		return []string{rr.Target}
+		return rr.Target
 	case *dns.NS:
-		return []string{rr.Ns}
+		return rr.Ns
 	case *dns.MX:
-		return []string{rr.Mx}
+		return rr.Mx
 	case *dns.SRV:
-		return []string{rr.Target}
+		return rr.Target
 	case *dns.PTR:
-		return []string{rr.Ptr}
+		return rr.Ptr
 	}
-	return nil
+	return ""
 }
 
 // text returns strings of at most 255 bytes (RFC 1035 §3.3) in quotes. Text without quotes is one string. Bytes other than printable ASCII
