@@ -16,15 +16,15 @@ import (
 // alias of a name in the zone gets the types that this name has in sets, or had when the zone was last listed, because Route 53 rejects an
 // alias of a missing record. Every alias gets the default TTL, as in List, because Route 53 stores no TTL for it.
 func (b *Backend) Adjust(_ context.Context, zone string, sets []backend.RRset) ([]backend.RRset, error) {
-	asked := make(map[backend.Key]bool, len(sets))
+	inSets := make(map[backend.Key]bool, len(sets))
 	for i := range sets {
-		asked[sets[i].Key] = true
+		inSets[sets[i].Key] = true
 	}
 	types := b.typesOf(zone, sets)
 	var errs []error
 	out := make([]backend.RRset, 0, len(sets))
 	for _, r := range sets {
-		formed, err := b.adjust(zone, r, asked, types)
+		formed, err := b.adjust(zone, r, inSets, types)
 		if err != nil {
 			errs = append(errs, &backend.Error{Kind: backend.Rejected, Op: "route53: adjust", Zone: zone, Key: r.Key, Err: err})
 			continue
@@ -35,7 +35,7 @@ func (b *Backend) Adjust(_ context.Context, zone string, sets []backend.RRset) (
 }
 
 // adjust is Adjust for one RRset.
-func (b *Backend) adjust(zone string, r backend.RRset, asked map[backend.Key]bool, types func(string) []string) ([]backend.RRset, error) {
+func (b *Backend) adjust(zone string, r backend.RRset, inSets map[backend.Key]bool, types func(string) []string) ([]backend.RRset, error) {
 	aliases, err := b.aliases(zone, r, types)
 	if err != nil {
 		return nil, err
@@ -45,7 +45,7 @@ func (b *Backend) adjust(zone string, r backend.RRset, asked map[backend.Key]boo
 		return []backend.RRset{formed}, err
 	}
 	for i, a := range aliases {
-		if asked[a.Key] {
+		if inSets[a.Key] {
 			return nil, errors.New("a CNAME that would become an alias, but " + a.Key.String() +
 				" is requested as well; publish only one of them, or set property alias=false")
 		}
@@ -95,7 +95,7 @@ func (b *Backend) becomesAlias(zone string, r backend.RRset) (bool, error) {
 	return isService(r.Name, r.Values[0]) && !b.forms.PreferCNAME, nil
 }
 
-// typesOf returns a function that returns which of the types A and AAAA a name has in sets, or if none, in the last listing.
+// typesOf returns a function that returns which of the types A and AAAA a name has in sets. If it has neither, the last listing counts.
 func (b *Backend) typesOf(zone string, sets []backend.RRset) func(name string) []string {
 	type address struct{ name, typ string }
 	known := func(sets []backend.RRset) map[address]bool {

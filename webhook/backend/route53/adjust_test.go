@@ -38,22 +38,22 @@ func TestAdjust(t *testing.T) {
 		{"address", set("www.zone.example", "A", "", nil, "192.0.2.1"), plain(set("www.zone.example", "A", "", nil, "192.0.2.1"))},
 		{"CNAME", set("www.zone.example", "CNAME", "", nil, "lb.example.net"),
 			plain(set("www.zone.example", "CNAME", "", nil, "lb.example.net"))},
-		{"CNAME that is said to be none", set("www.zone.example", "CNAME", "", attrs("alias", "false"), "lb.example.net"),
+		{"CNAME with alias=false", set("www.zone.example", "CNAME", "", attrs("alias", "false"), "lb.example.net"),
 			plain(set("www.zone.example", "CNAME", "", nil, "lb.example.net"))},
 		{"CNAME of a load balancer", set("www.zone.example", "CNAME", "", nil, elb), []backend.RRset{alias("A", elb), alias("AAAA", elb)}},
 		{"CNAME of a distribution", set("www.zone.example", "CNAME", "", nil, cloudfront), []backend.RRset{
 			alias("A", cloudfront, "evaluate-target-health", "false"), alias("AAAA", cloudfront, "evaluate-target-health", "false")}},
-		{"alias of a distribution that is to follow its health",
+		{"alias of a distribution with target health",
 			set("www.zone.example", "A", "", attrs("alias", "true", "evaluate-target-health", "true"), cloudfront),
 			plain(alias("A", cloudfront, "evaluate-target-health", "false"))},
-		{"CNAME of a load balancer that stays one", set("www.zone.example", "CNAME", "", attrs("alias", "false"), elb),
+		{"CNAME of a load balancer with alias=false", set("www.zone.example", "CNAME", "", attrs("alias", "false"), elb),
 			plain(set("www.zone.example", "CNAME", "", attrs("alias", "false"), elb))},
 		{"CNAME of a website", set("www.zone.example", "CNAME", "", nil, website), plain(alias("A", "s3-website-eu-west-1.amazonaws.com"))},
-		{"CNAME of another's website", set("other.zone.example", "CNAME", "", nil, website),
+		{"CNAME of another bucket's website", set("other.zone.example", "CNAME", "", nil, website),
 			plain(set("other.zone.example", "CNAME", "", nil, website))},
 		{"CNAME of the zone as an alias", set("www.zone.example", "CNAME", "", attrs("alias", "true"), "web.zone.example"),
 			[]backend.RRset{alias("A", "web.zone.example"), alias("AAAA", "web.zone.example")}},
-		{"alias of somewhere", set("www.zone.example", "A", "", attrs("alias", "true", "target-hosted-zone", "/hostedzone/z0privatelinkexample0"),
+		{"alias with zone ID", set("www.zone.example", "A", "", attrs("alias", "true", "target-hosted-zone", "/hostedzone/z0privatelinkexample0"),
 			"x.vpce.example-service.com"),
 			plain(alias("A", "x.vpce.example-service.com", "target-hosted-zone", "Z0PRIVATELINKEXAMPLE0"))},
 		{"alias with the zone that is known", set("www.zone.example", "A", "", attrs("alias", "true", "target-hosted-zone", "Z32O12XQLNTSW2"),
@@ -72,7 +72,7 @@ func TestAdjust(t *testing.T) {
 		{"canonical codes", set("www.zone.example", "A", "blue", attrs("geolocation-country-code", "us", "geolocation-subdivision-code", "wa"),
 			"192.0.2.1"),
 			plain(set("www.zone.example", "A", "blue", attrs("geolocation-country-code", "US", "geolocation-subdivision-code", "WA"), "192.0.2.1"))},
-		{"bias of nothing", set("www.zone.example", "A", "blue", attrs("geoproximity-coordinates", "49.220,-74.10"), "192.0.2.1"),
+		{"default bias", set("www.zone.example", "A", "blue", attrs("geoproximity-coordinates", "49.220,-74.10"), "192.0.2.1"),
 			plain(set("www.zone.example", "A", "blue", attrs("geoproximity-coordinates", "49.22,-74.1", "geoproximity-bias", "0"), "192.0.2.1"))},
 		{"no multivalue answer", set("www.zone.example", "A", "", attrs("multi-value-answer", "false"), "192.0.2.1"),
 			plain(set("www.zone.example", "A", "", nil, "192.0.2.1"))},
@@ -122,7 +122,7 @@ func TestAdjustRefuses(t *testing.T) {
 			attrs("geolocation-continent-code", "EU", "geolocation-country-code", "DE"), "192.0.2.1"), "either a continent or a country"},
 		{"bias", set("www.zone.example", "A", "blue", attrs("geoproximity-region", "eu-west-1", "geoproximity-bias", "100"), "192.0.2.1"),
 			"must be a number from -99 to 99"},
-		{"bias of nowhere", set("www.zone.example", "A", "blue", attrs("geoproximity-bias", "1"), "192.0.2.1"),
+		{"bias without location", set("www.zone.example", "A", "blue", attrs("geoproximity-bias", "1"), "192.0.2.1"),
 			"must have exactly one of webhook/aws-geoproximity-region"},
 		{"two places", set("www.zone.example", "A", "blue", attrs("geoproximity-region", "eu-west-1", "geoproximity-local-zone-group", "x"),
 			"192.0.2.1"), "geoproximity with 2 properties"},
@@ -144,9 +144,9 @@ func TestAdjustRefuses(t *testing.T) {
 			"must be unset for a CNAME"},
 		{"multivalue alias", set("www.zone.example", "CNAME", "blue", attrs("multi-value-answer", "true", "alias", "true"), elb),
 			"must be unset "},
-		{"alias that is neither", set("www.zone.example", "CNAME", "", attrs("alias", "perhaps"), elb),
+		{"alias that is not boolean", set("www.zone.example", "CNAME", "", attrs("alias", "perhaps"), elb),
 			`property alias is "perhaps": must be true or false`},
-		{"alias of nowhere", set("www.zone.example", "CNAME", "", attrs("alias", "true"), "lb.example.net"),
+		{"alias of an unknown target", set("www.zone.example", "CNAME", "", attrs("alias", "true"), "lb.example.net"),
 			"set property webhook/aws-target-hosted-zone"},
 		{"alias in the wrong zone", set("www.zone.example", "A", "", attrs("alias", "true", "target-hosted-zone", "Z1"), elb),
 			"must be Z32O12XQLNTSW2, the hosted zone that holds"},
@@ -237,7 +237,7 @@ func TestDistributionsInAPrivateZone(t *testing.T) {
 	}
 }
 
-func TestAddressesBesideACNAMEThatBecomesOne(t *testing.T) {
+func TestAliasIsRejectedBesideAnAddress(t *testing.T) {
 	t.Parallel()
 	b := open(t, route53.Config{})
 	address := set("www.zone.example", "A", "", nil, "192.0.2.1")

@@ -152,11 +152,11 @@ func (w writer) Refusal(err error, edits []edit) write.Refusal {
 // reasonOf returns why a batch was not made.
 func reasonOf(err error) write.Reason {
 	var api smithy.APIError
-	var asked, inner *smithy.OperationError
+	var outer, inner *smithy.OperationError
 	switch kind := kindOf(err); {
 	case isGone(err):
 		return write.Closed
-	case !errors.As(err, &api), errors.As(err, &asked) && errors.As(asked.Err, &inner): // an error of STS
+	case !errors.As(err, &api), errors.As(err, &outer) && errors.As(outer.Err, &inner): // an error of STS
 		return write.Failed
 	case api.ErrorCode() == "InvalidChangeBatch": // only its messages, if there are any, contain the reason
 		return write.Stale

@@ -110,7 +110,7 @@ func TestRequestsForTenThousandNames(t *testing.T) {
 	t.Parallel()
 	const names = 10_000
 	s, b, _, _ := start(t, route53test.Options{})
-	smallest := func(changes []backend.Change) int { // by what the limits allow for what is written and deleted
+	smallest := func(changes []backend.Change) int { // the fewest requests that the limits allow
 		records, characters := 0, 0
 		for _, c := range changes {
 			for _, r := range []*backend.RRset{c.Old, c.New} {
@@ -149,8 +149,8 @@ func TestRequestsForTenThousandNames(t *testing.T) {
 	requests("create", hosts(names, "192.0.2.1"))
 	s.Reset()
 	all := list(t, b)
-	if got, want := s.Counts(), map[string]int{"ListResourceRecordSets": (2*names + 2 + 299) / 300}; len(all) != 2*names || !cmp.Equal(got,
-		want) {
+	if got, want := s.Counts(), map[string]int{"ListResourceRecordSets": (2*names + 2 + 299) / 300}; len(all) != 2*names ||
+		!cmp.Equal(got, want) {
 		t.Errorf("listing %d record sets took %v, want %v", len(all), got, want)
 	}
 	requests("change 1 %", asUpdates(t, b, hosts(names/100, "192.0.2.2")))
@@ -164,7 +164,7 @@ func TestRequestsForTenThousandNames(t *testing.T) {
 	}
 }
 
-// This does not depend on whether the message contains the rejected records.
+// The backend finds the rejected records even if the error does not name them.
 func TestRejectedRecordsDoNotAffectOthers(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
@@ -215,7 +215,7 @@ func TestRejectedRecordsDoNotAffectOthers(t *testing.T) {
 				t.Errorf("%d requests, want at most %d", total, c.most)
 			}
 			if got := list(t, b); len(got) != 2*297 {
-				t.Errorf("%d record sets stand, want %d", len(got), 2*297)
+				t.Errorf("%d record sets exist, want %d", len(got), 2*297)
 			}
 		})
 	}
@@ -229,18 +229,18 @@ func TestPermissionsForSomeNames(t *testing.T) {
 	s.Deny("host00037.zone.example")
 	err := b.Apply(t.Context(), "zone.example", hosts(100, "192.0.2.1"))
 	errs := backend.Errors(err)
-	if len(errs) != 2 || errs[0].Kind != backend.Denied || errs[0].Key.Name != "host00037.zone.example" || !strings.Contains(err.Error(),
-		"AccessDenied") {
+	if len(errs) != 2 || errs[0].Kind != backend.Denied || errs[0].Key.Name != "host00037.zone.example" ||
+		!strings.Contains(err.Error(), "AccessDenied") {
 		t.Errorf("got %v", err)
 	}
 	if got := list(t, b); len(got) != 2*99 {
-		t.Errorf("%d record sets stand, want %d", len(got), 2*99)
+		t.Errorf("%d record sets exist, want %d", len(got), 2*99)
 	}
 	s.Deny("ChangeResourceRecordSets")
 	s.Reset()
 	err = b.Apply(t.Context(), "zone.example", hosts(2000, "192.0.2.1"))
 	if n := s.Counts()["ChangeResourceRecordSets"]; backend.KindOf(err) != backend.Denied || n > 40 {
-		t.Errorf("without any rights: %d requests, %.200v", n, err)
+		t.Errorf("without permissions: %d requests, %.200v", n, err)
 	}
 	if errs := backend.Errors(err); len(errs) != 2*2000-2*99 {
 		t.Errorf("%d record sets are named, want %d", len(errs), 2*2000-2*99)
@@ -288,7 +288,7 @@ func TestFailedRequests(t *testing.T) {
 	s.Inject(route53test.Busy(1))
 	s.Inject(route53test.Throttled("ListResourceRecordSets", 2))
 	if err := b.Apply(t.Context(), "zone.example", hosts(1000, "192.0.2.1")); err != nil {
-		t.Fatalf("faults that heal: %v", err)
+		t.Fatalf("after temporary faults: %v", err)
 	}
 	if got := list(t, b); len(got) != 2000 {
 		t.Errorf("%d record sets", len(got))
@@ -305,7 +305,7 @@ func TestFailedRequests(t *testing.T) {
 	err := b.Apply(t.Context(), "zone.example", asUpdates(t, b, hosts(1000, "192.0.2.2")))
 	failed := backend.Errors(err)
 	if len(failed) == 0 || len(failed) > 1000 || failed[0].Kind != backend.Temporary || failed[0].Key == (backend.Key{}) {
-		t.Fatalf("one batch failed for good: %d errors, %.300v", len(failed), err)
+		t.Fatalf("one batch failed in all attempts: %d errors, %.300v", len(failed), err)
 	}
 	if err := b.Apply(t.Context(), "zone.example", asUpdates(t, b, hosts(1000, "192.0.2.2"))); err != nil {
 		t.Errorf("the next call: %v", err)
@@ -313,7 +313,7 @@ func TestFailedRequests(t *testing.T) {
 }
 
 // The error is returned before the timeout.
-func TestLongThrottling(t *testing.T) {
+func TestLongThrottlingFailsBeforeTheDeadline(t *testing.T) {
 	t.Parallel()
 	s, b, _, _ := start(t, route53test.Options{}, func(c *route53.Config) { c.Attempts = 1000 })
 	list(t, b)
@@ -321,12 +321,12 @@ func TestLongThrottling(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
 	defer cancel()
 	err := b.Apply(ctx, "zone.example", hosts(2, "192.0.2.1"))
-	if errs := backend.Errors(err); len(errs) != 4 || errs[0].Kind != backend.Temporary || !strings.Contains(err.Error(),
-		"throttled: Throttling: injected") {
+	if errs := backend.Errors(err); len(errs) != 4 || errs[0].Kind != backend.Temporary ||
+		!strings.Contains(err.Error(), "throttled: Throttling: injected") {
 		t.Errorf("got %v", err)
 	}
 	if ctx.Err() != nil {
-		t.Error("it slept until there was no time left")
+		t.Error("Apply waited until the deadline")
 	}
 	s.Inject(route53test.Throttled("ListResourceRecordSets", 1000))
 	_, err = b.List(ctx, "zone.example")
@@ -346,7 +346,7 @@ func TestManyChangesByOthers(t *testing.T) {
 				t.Fatal(err)
 			}
 			update := asUpdates(t, b, hosts(200, "192.0.2.2"))
-			for i := range 50 { // another writer: half of them want what we want
+			for i := range 50 { // another client changes 50 records, half of them to our new value
 				s.Put(id, route53test.RecordSet{Name: fmt.Sprintf("host%05d.zone.example", i*4), Type: "A", TTL: aws.Int64(300),
 					Values: []string{fmt.Sprintf("192.0.2.%d", 2+i%2)}})
 			}

@@ -130,12 +130,7 @@ func number(name string, low, high int) property {
 }
 
 func letters(s string) bool {
-	for _, c := range []byte(s) {
-		if c < 'A' || c > 'Z' {
-			return false
-		}
-	}
-	return true
+	return !strings.ContainsFunc(s, func(c rune) bool { return c < 'A' || c > 'Z' })
 }
 
 // coordinates parses "latitude,longitude" in degrees. Route 53 stores two digits after the point.
@@ -179,7 +174,7 @@ func routing(r backend.RRset, out map[string]string) (chosen string, err error) 
 			chosen, out[property.name] = p.name, value
 		}
 	}
-	if err := places(out, chosen); err != nil {
+	if err := validateLocation(out, chosen); err != nil {
 		return "", err
 	}
 	switch {
@@ -196,8 +191,8 @@ func routing(r backend.RRset, out map[string]string) (chosen string, err error) 
 	return chosen, nil
 }
 
-// places validates a location (API reference, GeoLocation and GeoProximityLocation).
-func places(out map[string]string, chosen string) error {
+// validateLocation checks the properties of a location (API reference, GeoLocation and GeoProximityLocation).
+func validateLocation(out map[string]string, chosen string) error {
 	switch chosen {
 	case "geolocation":
 		country, continent, subdivision := out[attrCountry], out[attrContinent], out[attrSubdivision]

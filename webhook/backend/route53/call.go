@@ -1,6 +1,7 @@
 package route53
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -19,11 +20,6 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/backend/apicall"
 )
-
-// waiter limits the rate of requests, like *rate.Limiter. Wait returns when the next request is allowed, or an error if ctx ends before.
-type waiter interface {
-	Wait(ctx context.Context) error
-}
 
 // Budgets contains the allowed requests per second of AWS accounts. Backends that are opened from one Budgets share those of an account.
 // The zero value is ready to use.
@@ -63,7 +59,7 @@ func (b *Budgets) of(c Config) *rate.Limiter {
 var errBudget = errors.New("throttled: the account's requests per second are used up until the timeout")
 
 // observed returns middleware that calls the observer for every attempt, after waiting for the budget, which can be nil.
-func observed(observe apicall.Observer, budget waiter) func(*middleware.Stack) error {
+func observed(observe apicall.Observer, budget *rate.Limiter) func(*middleware.Stack) error {
 	type (
 		input    = middleware.DeserializeInput
 		output   = middleware.DeserializeOutput
@@ -72,15 +68,8 @@ func observed(observe apicall.Observer, budget waiter) func(*middleware.Stack) e
 	)
 	attempt := middleware.DeserializeMiddlewareFunc("spokedns:Attempt",
 		func(ctx context.Context, in input, next handler) (output, metadata, error) {
-			if budget != nil {
-				if err := budget.Wait(ctx); err != nil {
-					if ctx.Err() != nil {
-						err = context.Cause(ctx)
-					} else {
-						err = errBudget
-					}
-					return output{}, metadata{}, err
-				}
+			if budget != nil && budget.Wait(ctx) != nil {
+				return output{}, metadata{}, cmp.Or(context.Cause(ctx), errBudget)
 			}
 			began := time.Now()
 			out, more, err := next.HandleDeserialize(ctx, in)
@@ -131,11 +120,8 @@ func newRetryer(attempts int) aws.RetryerV2 {
 func inTime(ctx context.Context) func(*service.Options) {
 	return func(o *service.Options) {
 		deadline, ok := ctx.Deadline()
-		if !ok {
-			return
-		}
 		inner, isV2 := o.Retryer.(aws.RetryerV2)
-		if isV2 {
+		if ok && isV2 {
 			o.Retryer = inDeadline{inner, deadline}
 		}
 	}

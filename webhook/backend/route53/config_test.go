@@ -50,7 +50,7 @@ func TestValidate(t *testing.T) {
 		{"web identity's role", route53.Config{WebIdentity: route53.WebIdentity{Role: "dns", TokenFile: "/t"}},
 			`webIdentity.role: "dns": must be the ARN of a role`},
 		{"role", route53.Config{Roles: []string{role, "dns"}}, `roles[1]: "dns": must be the ARN of a role`},
-		{"external id of nobody", route53.Config{ExternalID: "x"}, `externalID: "x": must be used with roles, the last of which requires it`},
+		{"external ID without roles", route53.Config{ExternalID: "x"}, `externalID: "x": must be used with roles, the last of which requires it`},
 		{"session name", route53.Config{SessionName: "me & you"}, `sessionName: "me & you": must be 2 to 64 letters`},
 		{"TTL", route53.Config{DefaultTTL: time.Millisecond}, `defaultTTL: "1ms": must be from 1s to 2147483647s`},
 		{"cache", route53.Config{Cache: -1}, `cache: "-1ns": must be a duration that is not negative`},
@@ -73,7 +73,7 @@ func TestValidate(t *testing.T) {
 				t.Errorf("got %v, want %s", err, c.want)
 			}
 			if _, err := route53.New(c.config, nil, slog.New(slog.DiscardHandler)); err == nil {
-				t.Error("it was opened all the same")
+				t.Error("New accepted the invalid settings")
 			}
 		})
 	}

@@ -1,6 +1,7 @@
 package route53
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -67,12 +68,8 @@ func integer(s string) (int32, bool) {
 // another.
 func aliasTarget(zone hostedZone, r *backend.RRset) *types.AliasTarget {
 	target := r.Values[0]
-	id := r.Attrs[attrTargetZone]
-	if id == "" {
-		if id, _ = impliedZone(zone.name, r.Name, target); id == "" {
-			id = zone.id
-		}
-	}
+	implied, _ := impliedZone(zone.name, r.Name, target)
+	id := cmp.Or(r.Attrs[attrTargetZone], implied, zone.id)
 	return &types.AliasTarget{
 		DNSName: aws.String(wireName(target)), HostedZoneId: &id, EvaluateTargetHealth: r.Attrs[attrEvaluate] == yes,
 	}
@@ -104,7 +101,7 @@ func (f forms) fromService(zone hostedZone, s *types.ResourceRecordSet) (backend
 			}
 		}
 	}
-	r.Attrs = given(zone, r, s)
+	r.Attrs = attrsOf(zone, r, s)
 	r, err := backend.Canonical(r)
 	if err != nil || len(r.Values) == 0 {
 		return r, false
@@ -119,8 +116,8 @@ func listedTypes() []string {
 	return []string{"A", "AAAA", "CNAME", "MX", "NAPTR", "NS", "PTR", "SRV", "TXT"}
 }
 
-// given returns the attributes of a record set, nil if there are none.
-func given(zone hostedZone, r backend.RRset, s *types.ResourceRecordSet) map[string]string {
+// attrsOf returns the attributes of a record set, nil if there are none.
+func attrsOf(zone hostedZone, r backend.RRset, s *types.ResourceRecordSet) map[string]string {
 	if s.SetIdentifier == nil && s.AliasTarget == nil && s.HealthCheckId == nil {
 		return nil
 	}

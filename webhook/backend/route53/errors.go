@@ -16,6 +16,7 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/backend/apicall"
+	"github.com/spokedns/spokedns/webhook/internal/hosted"
 	"github.com/spokedns/spokedns/webhook/setting"
 )
 
@@ -107,18 +108,6 @@ func explained(err error) string {
 	return cmp.Or(api.ErrorMessage(), api.ErrorCode())
 }
 
-// readableError is an error of a call with a text for users.
-type readableError struct {
-	text string
-	err  error
-}
-
-// Error implements error.
-func (s *readableError) Error() string { return s.text }
-
-// Unwrap returns the original.
-func (s *readableError) Unwrap() error { return s.err }
-
 // plain returns an error with the text of the service instead of the SDK's, and with a solution if there is one.
 func plain(err error) error {
 	var api smithy.APIError
@@ -127,7 +116,7 @@ func plain(err error) error {
 	}
 	code, message := api.ErrorCode(), api.ErrorMessage()
 	if code == "InvalidChangeBatch" {
-		return &readableError{explained(err), err}
+		return hosted.Reword(err, explained(err))
 	}
 	text := fmt.Sprintf("%s: %s", code, message)
 	switch {
@@ -140,7 +129,7 @@ func plain(err error) error {
 	case code == "SignatureDoesNotMatch":
 		text += " (the secret is not that of the access key)"
 	}
-	return &readableError{text, err}
+	return hosted.Reword(err, text)
 }
 
 // resultOf returns the result of an attempt for metrics.

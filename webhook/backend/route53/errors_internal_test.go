@@ -29,10 +29,10 @@ func TestErrorsOfTheService(t *testing.T) {
 	}
 	batch := func(messages ...string) error { return &types.InvalidChangeBatch{Messages: messages} }
 	for _, c := range []struct {
-		err    error
-		kind   backend.Kind
-		result apicall.Result
-		says   string
+		err     error
+		kind    backend.Kind
+		result  apicall.Result
+		message string
 	}{
 		{code(400, "Throttling"), backend.Temporary, apicall.Throttled, "throttled: Throttling: m"},
 		{code(400, "ThrottlingException"), backend.Temporary, apicall.Throttled, "throttled: "},
@@ -71,8 +71,8 @@ func TestErrorsOfTheService(t *testing.T) {
 		if got := resultOf(c.err); got != c.result {
 			t.Errorf("%v is counted as %s, want %s", c.err, got, c.result)
 		}
-		if got := plain(c.err); !strings.Contains(got.Error(), c.says) || !errors.Is(got, c.err) {
-			t.Errorf("%v reads %q, want %q in it", c.err, got, c.says)
+		if got := plain(c.err); !strings.Contains(got.Error(), c.message) || !errors.Is(got, c.err) {
+			t.Errorf("%v reads %q, want %q in it", c.err, got, c.message)
 		}
 	}
 	if got := resultOf(nil); got != apicall.OK {

@@ -3,6 +3,7 @@ package route53
 import (
 	"fmt"
 	"net/netip"
+	"strconv"
 	"strings"
 
 	"github.com/spokedns/spokedns/webhook/backend"
@@ -40,7 +41,7 @@ func (f forms) attrs(zone string, r backend.RRset) (backend.RRset, error) {
 		}
 		out[attrHealthCheck] = id
 	}
-	alias, asked, err := aliasOf(r)
+	alias, hasProperty, err := aliasOf(r)
 	if err != nil {
 		return r, err
 	}
@@ -59,7 +60,7 @@ func (f forms) attrs(zone string, r backend.RRset) (backend.RRset, error) {
 		}
 	case r.Type == "CNAME" && len(r.Values) == 1 && isService(r.Name, r.Values[0]):
 		out[attrAlias] = no // otherwise Adjust would convert it into an alias
-	case asked && (r.Type == "A" || r.Type == "AAAA"):
+	case hasProperty && (r.Type == "A" || r.Type == "AAAA"):
 		if r, err = addresses(r); err != nil {
 			return r, err
 		}
@@ -72,7 +73,7 @@ func (f forms) attrs(zone string, r backend.RRset) (backend.RRset, error) {
 
 // aliasOf reports whether the RRset should be an alias, and whether the property is set. Addresses have no alias: an annotation applies to
 // all records of an object, which can include addresses.
-func aliasOf(r backend.RRset) (alias, asked bool, err error) {
+func aliasOf(r backend.RRset) (alias, hasProperty bool, err error) {
 	given, ok := r.Attrs[attrAlias]
 	if !ok || r.Type != "A" && r.Type != "AAAA" && r.Type != "CNAME" {
 		return false, false, nil
@@ -106,16 +107,13 @@ func (f forms) target(zone string, r backend.RRset, out map[string]string) (back
 	if len(r.Values) != 1 {
 		return r, fmt.Errorf("an alias has one target, not %d", len(r.Values))
 	}
-	out[attrEvaluate] = yes
-	if f.IgnoreTargetHealth {
-		out[attrEvaluate] = no
-	}
+	out[attrEvaluate] = strconv.FormatBool(!f.IgnoreTargetHealth)
 	if given, ok := r.Attrs[attrEvaluate]; ok {
 		b, err := parseBool(attrEvaluate, given)
 		if err != nil {
 			return r, err
 		}
-		out[attrEvaluate] = fmt.Sprint(b)
+		out[attrEvaluate] = strconv.FormatBool(b)
 	}
 	r.TTL = f.DefaultTTL
 	target := r.Values[0]

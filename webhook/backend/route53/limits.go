@@ -2,6 +2,7 @@ package route53
 
 import (
 	"fmt"
+	"strings"
 	"unicode/utf8"
 
 	"github.com/spokedns/spokedns/webhook/backend"
@@ -55,7 +56,7 @@ func refuse(r backend.RRset) error {
 	switch {
 	case len(r.SetID) > maxSetID:
 		return fmt.Errorf("a set identifier of %d bytes, at most %d can be stored", len(r.SetID), maxSetID)
-	case r.Type == "NS" && len(r.Name) > 1 && r.Name[:2] == "*.":
+	case r.Type == "NS" && strings.HasPrefix(r.Name, "*."):
 		return fmt.Errorf("a wildcard name cannot have NS records")
 	}
 	total := 0

@@ -15,6 +15,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/credentials/stscreds"
 	service "github.com/aws/aws-sdk-go-v2/service/route53"
 	"github.com/aws/aws-sdk-go-v2/service/sts"
+	"golang.org/x/time/rate"
 
 	"github.com/spokedns/spokedns/program/textfile"
 	"github.com/spokedns/spokedns/webhook/backend/apicall"
@@ -23,24 +24,18 @@ import (
 
 // newClient returns a client, which fetches credentials when they are first needed. It reads AWS's shared configuration files, but does no
 // network I/O.
-func newClient(c Config, budget waiter, observe apicall.Observer) (*service.Client, error) {
+func newClient(c Config, budget *rate.Limiter, observe apicall.Observer) (*service.Client, error) {
 	pod := &lateSTS{}
 	options := []func(*config.LoadOptions) error{
 		config.WithWebIdentityRoleCredentialOptions(func(o *stscreds.WebIdentityRoleOptions) {
 			o.Client = pod
-			if o.RoleSessionName == "" {
-				o.RoleSessionName = c.SessionName
-			}
+			o.RoleSessionName = cmp.Or(o.RoleSessionName, c.SessionName)
 		}),
 		config.WithHTTPClient(awshttp.NewBuildableClient().WithTimeout(c.Timeout)),
 		config.WithRetryer(func() aws.Retryer { return newRetryer(c.Attempts) }),
 		config.WithDefaultRegion("us-east-1"),
-	}
-	if c.Region != "" {
-		options = append(options, config.WithRegion(c.Region))
-	}
-	if c.Profile != "" {
-		options = append(options, config.WithSharedConfigProfile(c.Profile))
+		config.WithRegion(c.Region),
+		config.WithSharedConfigProfile(c.Profile),
 	}
 	if c.AccessKeyID != "" {
 		options = append(options, config.WithCredentialsProvider(accessKey{c}))
@@ -53,7 +48,7 @@ func newClient(c Config, budget waiter, observe apicall.Observer) (*service.Clie
 		}
 		return nil, fmt.Errorf("%w: %w", errConfiguration, err)
 	}
-	become := func(cfg aws.Config) *sts.Client {
+	newSTS := func(cfg aws.Config) *sts.Client {
 		return sts.NewFromConfig(cfg, func(o *sts.Options) {
 			if c.STSEndpoint != "" {
 				o.BaseEndpoint = &c.STSEndpoint
@@ -61,14 +56,14 @@ func newClient(c Config, budget waiter, observe apicall.Observer) (*service.Clie
 			o.APIOptions = append(o.APIOptions, observed(observe, nil))
 		})
 	}
-	pod.Client = become(base)
+	pod.Client = newSTS(base)
 	if w := c.WebIdentity; w.Role != "" {
 		base.Credentials = aws.NewCredentialsCache(stscreds.NewWebIdentityRoleProvider(
-			become(base), w.Role, stscreds.IdentityTokenFile(w.TokenFile),
+			newSTS(base), w.Role, stscreds.IdentityTokenFile(w.TokenFile),
 			func(o *stscreds.WebIdentityRoleOptions) { o.RoleSessionName = c.SessionName }))
 	}
 	for i, role := range c.Roles {
-		base.Credentials = aws.NewCredentialsCache(stscreds.NewAssumeRoleProvider(become(base.Copy()), role, func(o *stscreds.AssumeRoleOptions) {
+		base.Credentials = aws.NewCredentialsCache(stscreds.NewAssumeRoleProvider(newSTS(base.Copy()), role, func(o *stscreds.AssumeRoleOptions) {
 			o.RoleSessionName = c.SessionName
 			if c.ExternalID != "" && i == len(c.Roles)-1 {
 				o.ExternalID = &c.ExternalID
@@ -95,8 +90,8 @@ func (c Config) files() []string {
 // errConfiguration is an error about the environment, or files that it names.
 var errConfiguration = errors.New("read the configuration for AWS")
 
-// lateSTS is the client for a web identity from the environment. The SDK needs it before the configuration exists that creates it, and the
-// SDK's own client ignores AWS_ENDPOINT_URL.
+// lateSTS is the client for a web identity from the environment. It is set late, because it needs the configuration that refers to it.
+// The SDK's own client ignores AWS_ENDPOINT_URL.
 type lateSTS struct{ *sts.Client }
 
 // accessKey provides the configured access key.

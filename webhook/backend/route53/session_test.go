@@ -46,7 +46,7 @@ func TestWaysToAuthenticate(t *testing.T) {
 	for _, c := range []struct {
 		name   string
 		change func(*testing.T, *route53.Config)
-		want   string // kind and what the error says; empty: it works
+		want   string // the error's kind and a part of its message; empty: no error
 	}{
 		{"access key", func(*testing.T, *route53.Config) {}, ""},
 		{"secret in a file", func(t *testing.T, c *route53.Config) {
@@ -89,7 +89,7 @@ func TestWaysToAuthenticate(t *testing.T) {
 		{"wrong web identity", func(t *testing.T, c *route53.Config) {
 			c.AccessKeyID, c.SecretKey = "", ""
 			c.WebIdentity = route53.WebIdentity{Role: hub, TokenFile: written(t, "somebody else")}
-			c.Attempts = 1 // a token may be so new that it is not known yet, so the SDK asks again
+			c.Attempts = 1 // a token may be so new that it is not known yet, so the SDK would retry
 		}, "denied InvalidIdentityToken"},
 		{"no token file", func(t *testing.T, c *route53.Config) {
 			c.AccessKeyID, c.SecretKey = "", ""
@@ -102,7 +102,7 @@ func TestWaysToAuthenticate(t *testing.T) {
 			"denied InvalidClientTokenId: The security token included in the request is invalid. (no such access key)"},
 		{"wrong secret", func(_ *testing.T, c *route53.Config) { c.SecretKey = "wrong" }, "denied SignatureDoesNotMatch"},
 		{"no credentials", func(_ *testing.T, c *route53.Config) { c.AccessKeyID, c.SecretKey = "", "" }, "denied "},
-		{"nobody answers", func(t *testing.T, c *route53.Config) { c.Endpoint, c.Attempts = "http://"+apicalltest.ClosedPort(t), 1 },
+		{"connection refused", func(t *testing.T, c *route53.Config) { c.Endpoint, c.Attempts = "http://"+apicalltest.ClosedPort(t), 1 },
 			"temporary connection refused"},
 		{"not trusted", func(t *testing.T, c *route53.Config) {
 			s := httptest.NewTLSServer(http.NotFoundHandler())
@@ -153,7 +153,7 @@ func TestCorrectedFilesAreReadAgain(t *testing.T) {
 		name                 string
 		change               func(t *testing.T, c *route53.Config, path string)
 		opened, wrong, right string // contents of the file
-		says                 string
+		message              string
 	}{
 		{"secret", func(_ *testing.T, c *route53.Config, path string) { c.SecretKey, c.SecretFile = "", path },
 			route53test.SecretAccessKey, "former", route53test.SecretAccessKey, "SignatureDoesNotMatch"},
@@ -179,10 +179,10 @@ func TestCorrectedFilesAreReadAgain(t *testing.T) {
 				}
 				_, err := b.List(t.Context(), "zone.example")
 				if content == c.right && err != nil {
-					t.Errorf("corrected, and still %v", err)
+					t.Errorf("error after the file was corrected: %v", err)
 				}
-				if content == c.wrong && (backend.KindOf(err) != backend.Denied || !strings.Contains(err.Error(), c.says)) {
-					t.Errorf("got %v, want it denied: %s", err, c.says)
+				if content == c.wrong && (backend.KindOf(err) != backend.Denied || !strings.Contains(err.Error(), c.message)) {
+					t.Errorf("got %v, want it denied: %s", err, c.message)
 				}
 			}
 		})
@@ -196,8 +196,8 @@ func TestExpiredCredentials(t *testing.T) {
 	list(t, b)
 	s.Expire()
 	_, err := b.List(t.Context(), "zone.example")
-	if backend.KindOf(err) != backend.Denied || !strings.Contains(err.Error(),
-		"ExpiredToken: The security token included in the request is expired (the credentials have expired") {
+	if backend.KindOf(err) != backend.Denied ||
+		!strings.Contains(err.Error(), "ExpiredToken: The security token included in the request is expired (the credentials have expired") {
 		t.Errorf("list: %v", err)
 	}
 	err = b.Apply(t.Context(), "zone.example", hosts(2, "192.0.2.1"))

@@ -53,14 +53,8 @@ func octal(s string) (byte, bool) {
 	if len(s) < 4 || s[0] != '\\' {
 		return 0, false
 	}
-	n := 0
-	for _, c := range []byte(s[1:4]) {
-		if c < '0' || c > '7' {
-			return 0, false
-		}
-		n = n<<3 | int(c-'0')
-	}
-	return byte(n), n < 256
+	n, err := strconv.ParseUint(s[1:4], 8, 8)
+	return byte(n), err == nil
 }
 
 // maxString is the largest number of bytes in a string of a TXT record (RFC 1035 §3.3).
@@ -110,12 +104,7 @@ func wireValue(typ, v string) string {
 	return v
 }
 
-func absolute(v string) string {
-	if strings.HasSuffix(v, ".") {
-		return v
-	}
-	return v + "."
-}
+func absolute(v string) string { return strings.TrimSuffix(v, ".") + "." }
 
 // plainValue converts a value from Route 53 into one for backend.Canonical, or returns false if that is not possible.
 func plainValue(typ, v string) (string, bool) {

@@ -63,8 +63,8 @@ func TestRecordsOfOtherClients(t *testing.T) {
 			s.Remove(id, c.put.Name, c.put.Type, c.put.SetIdentifier)
 			continue
 		}
-		if again, err := b.Adjust(t.Context(), "zone.example", []backend.RRset{c.want}); err != nil || !cmp.Equal(again,
-			[]backend.RRset{c.want}) {
+		if again, err := b.Adjust(t.Context(), "zone.example", []backend.RRset{c.want}); err != nil ||
+			!cmp.Equal(again, []backend.RRset{c.want}) {
 			t.Errorf("%s is adjusted to %v (%v)", c.want.Key, again, err)
 		}
 		if err := b.Apply(t.Context(), "zone.example", []backend.Change{{Old: &c.want}}); err != nil {
@@ -118,7 +118,7 @@ func TestWebsitesOfRegions(t *testing.T) {
 	}
 }
 
-// They are not listed either.
+// Unsupported records are neither listed nor changed.
 func TestUnsupportedRecordsAreKept(t *testing.T) {
 	t.Parallel()
 	s, b, id, _ := start(t, route53test.Options{})
@@ -156,7 +156,7 @@ func TestUnsupportedRecordsAreKept(t *testing.T) {
 		t.Errorf("%d conflicts, want %d: %v", n, len(changes), err)
 	}
 	if diff := cmp.Diff(before, s.Records(id)); diff != "" {
-		t.Errorf("touched:\n%s", diff)
+		t.Errorf("the records were changed:\n%s", diff)
 	}
 }
 
@@ -301,7 +301,7 @@ func TestCacheOfListings(t *testing.T) {
 	list(t, b)
 	s.Put(id, raw("theirs", "A", "192.0.2.1"))
 	if got := list(t, b); len(got) != 0 || s.Counts()["ListResourceRecordSets"] != 1 {
-		t.Errorf("a listing that is good was not used: %v", got)
+		t.Errorf("the cached listing was not used: %v", got)
 	}
 	if err := b.Apply(t.Context(), "zone.example", hosts(1, "192.0.2.1")); err != nil {
 		t.Fatal(err)
@@ -312,7 +312,7 @@ func TestCacheOfListings(t *testing.T) {
 }
 
 // Two backends with one account together stay below its rate limit.
-func TestBudget(t *testing.T) {
+func TestBackendsShareTheRateLimitOfAnAccount(t *testing.T) {
 	t.Parallel()
 	s := route53test.New(route53test.Options{PerSecond: 6, PageSize: 1})
 	defer s.Close()

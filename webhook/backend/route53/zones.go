@@ -1,6 +1,7 @@
 package route53
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -120,7 +121,7 @@ func (a *account) zonesByID(ctx context.Context, client *service.Client) ([]host
 	for _, id := range a.config.ZoneIDs {
 		id = zoneID(id)
 		out, err := client.GetHostedZone(ctx, &service.GetHostedZoneInput{Id: &id}, inTime(ctx))
-		if _, ok := errors.AsType[*types.NoSuchHostedZone](err); ok {
+		if isGone(err) {
 			continue
 		}
 		if err != nil {
@@ -152,9 +153,7 @@ func zonesOfAccount(ctx context.Context, client *service.Client) ([]hostedZone, 
 
 func (a *account) zonesOfVPC(ctx context.Context, client *service.Client) ([]hostedZone, error) {
 	region, vpc := a.config.vpc()
-	if region == "" {
-		region = client.Options().Region
-	}
+	region = cmp.Or(region, client.Options().Region)
 	var all []hostedZone
 	in := &service.ListHostedZonesByVPCInput{VPCId: &vpc, VPCRegion: types.VPCRegion(region)}
 	for {

@@ -14,28 +14,28 @@ func TestZones(t *testing.T) {
 	for _, c := range []struct {
 		name   string
 		change func(*route53.Config)
-		want   string // address of www, or what the error says
+		want   string // address of www, or a part of the error
 		calls  string
 	}{
 		{"by name alone", func(*route53.Config) {},
 			`there are 3 hosted zones of this name: ZPRIVATE (private), ZPRIVATE2 (private, "another VPC"), ZPUBLIC (public, "the Internet"); ` +
 				"choose one by zoneIDs, zoneType, zoneTags or vpc", "ListHostedZones"},
 		{"by type", func(c *route53.Config) { c.ZoneType = "public" }, "192.0.2.1", "ListHostedZones"},
-		{"by type that two have", func(c *route53.Config) { c.ZoneType = "private" },
+		{"by ambiguous type", func(c *route53.Config) { c.ZoneType = "private" },
 			"there are 2 hosted zones of this name: ZPRIVATE (private), ZPRIVATE2", "ListHostedZones"},
 		{"by id", func(c *route53.Config) { c.ZoneIDs = []string{"/hostedzone/ZPRIVATE"} }, "10.0.0.1", "GetHostedZone"},
 		{"by ids", func(c *route53.Config) { c.ZoneIDs = []string{"ZOTHER", "ZPRIVATE2"} }, "10.0.0.2", "GetHostedZone"},
-		{"by id that is none", func(c *route53.Config) { c.ZoneIDs = []string{"ZNOWHERE"} }, "there is no such hosted zone with zoneIDs ZNOWHERE",
+		{"by unknown ID", func(c *route53.Config) { c.ZoneIDs = []string{"ZNOWHERE"} }, "there is no such hosted zone with zoneIDs ZNOWHERE",
 			"GetHostedZone"},
 		{"by tag", func(c *route53.Config) { c.ZoneTags = []string{"team=dns"} }, "10.0.0.2", "ListTagsForResources"},
 		{"by tags", func(c *route53.Config) { c.ZoneTags = []string{"team", "stage=prod"} }, "10.0.0.1", "ListTagsForResources"},
-		{"by tag that none has", func(c *route53.Config) { c.ZoneTags = []string{"team=none"} },
+		{"by unknown tag", func(c *route53.Config) { c.ZoneTags = []string{"team=none"} },
 			"there is no such hosted zone with zoneTags team=none", "ListTagsForResources"},
 		{"by VPC", func(c *route53.Config) { c.VPC = "eu-west-1/vpc-2" }, "10.0.0.2", "ListHostedZonesByVPC"},
 		{"by VPC in the configured region", func(c *route53.Config) { c.VPC, c.Region = "vpc-1", "eu-west-1" }, "10.0.0.1",
 			"ListHostedZonesByVPC"},
 		{"by VPC and id", func(c *route53.Config) { c.VPC, c.ZoneIDs = "vpc-2", []string{"ZPRIVATE", "ZPRIVATE2"} }, "10.0.0.2", "GetHostedZone"},
-		{"by VPC that has none", func(c *route53.Config) { c.VPC = "eu-west-1/vpc-3" }, "there is no such hosted zone with vpc eu-west-1/vpc-3",
+		{"by VPC without zones", func(c *route53.Config) { c.VPC = "eu-west-1/vpc-3" }, "there is no such hosted zone with vpc eu-west-1/vpc-3",
 			"ListHostedZonesByVPC"},
 	} {
 		t.Run(strings.ReplaceAll(c.name, " ", "-"), func(t *testing.T) {
@@ -82,7 +82,7 @@ func TestZones(t *testing.T) {
 	}
 }
 
-func TestZonesComeAndGo(t *testing.T) {
+func TestCreatedAndDeletedZonesAreNoticed(t *testing.T) {
 	t.Parallel()
 	s, b, id, _ := start(t, route53test.Options{})
 	list(t, b)
@@ -99,14 +99,14 @@ func TestZonesComeAndGo(t *testing.T) {
 	}
 
 	s.RemoveZone(id)
-	if _, err := b.List(t.Context(), "zone.example"); backend.KindOf(err) != backend.Rejected || !strings.Contains(err.Error(),
-		"NoSuchHostedZone") {
+	if _, err := b.List(t.Context(), "zone.example"); backend.KindOf(err) != backend.Rejected ||
+		!strings.Contains(err.Error(), "NoSuchHostedZone") {
 		t.Errorf("a zone that is gone: %v", err)
 	}
 	again := s.AddZone(route53test.Zone{Name: "zone.example"})
 	list(t, b)
 	if err := b.Apply(t.Context(), "zone.example", hosts(1, "192.0.2.1")); err != nil || len(s.Records(again)) != 4 {
-		t.Errorf("the zone made anew: %v, %d record sets", err, len(s.Records(again)))
+		t.Errorf("the recreated zone: %v, %d record sets", err, len(s.Records(again)))
 	}
 	s.RemoveZone(again)
 	err := b.Apply(t.Context(), "zone.example", hosts(3, "192.0.2.1"))

@@ -126,7 +126,7 @@ func TestFaults(t *testing.T) {
 	}
 	s.Inject(route53test.Lost("ChangeResourceRecordSets"))
 	if err := apply(t.Context(), api, zone, create(set("www.zone.example", "A", "192.0.2.1"))); err == nil {
-		t.Error("a lost reply came")
+		t.Error("the response was not lost")
 	}
 	if n := len(s.Records(zone)); n != 3 {
 		t.Errorf("%d record sets, want that of the lost reply as well", n)

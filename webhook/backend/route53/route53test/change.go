@@ -67,7 +67,7 @@ func (s *Server) change(z *zone, c changeRequest) (changeInfo, *refusal) {
 					" because no identity-based policy allows the action")
 		}
 		touched[name] = true
-		switch err := s.one(&d, change.Action, *r); {
+		switch err := s.changeOne(&d, change.Action, *r); {
 		case errors.Is(err, errNoHealthCheck):
 			return changeInfo{}, refused(http.StatusNotFound, "NoSuchHealthCheck", "No health check exists with the specified ID: "+r.HealthCheckID)
 		case errors.Is(err, errAction):
@@ -91,10 +91,10 @@ func (s *Server) change(z *zone, c changeRequest) (changeInfo, *refusal) {
 	return s.info(id), nil
 }
 
-var errAction = says("Action is CREATE, DELETE or UPSERT")
+var errAction = errf("Action is CREATE, DELETE or UPSERT")
 
-// one makes one change in a copy of the zone (ChangeResourceRecordSets, Create, Delete, and Upsert).
-func (s *Server) one(d *zone, action string, r RecordSet) error {
+// changeOne makes one change in a copy of the zone (ChangeResourceRecordSets, Create, Delete, and Upsert).
+func (s *Server) changeOne(d *zone, action string, r RecordSet) error {
 	existing := d.sets.Get(r.order())
 	which := fmt.Sprintf("[name='%s', type='%s']", r.Name, r.Type)
 	if r.SetIdentifier != "" {
@@ -107,17 +107,17 @@ func (s *Server) one(d *zone, action string, r RecordSet) error {
 		}
 		switch {
 		case r.Name == d.name && (r.Type == "SOA" || r.Type == "NS"): // Developer Guide, SOA and NS records
-			return says("A HostedZone must contain at least one NS record for the zone itself.")
+			return errf("A HostedZone must contain at least one NS record for the zone itself.")
 		case existing == nil:
-			return says("Tried to delete resource record set %s but it was not found", which)
+			return errf("Tried to delete resource record set %s but it was not found", which)
 		case !existing.same(r):
-			return says("Tried to delete resource record set %s but the values provided do not match the current values", which)
+			return errf("Tried to delete resource record set %s but the values provided do not match the current values", which)
 		}
 		d.sets.Delete(r.order())
 		return nil
 	case "CREATE":
 		if existing != nil {
-			return says("Tried to create resource record set %s but it already exists", which)
+			return errf("Tried to create resource record set %s but it already exists", which)
 		}
 	case "UPSERT":
 	default:

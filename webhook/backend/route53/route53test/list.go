@@ -36,9 +36,9 @@ func (s *Server) page(query url.Values, most int) (int, *refusal) {
 }
 
 func (s *Server) listRecords(z *zone, query url.Values) (any, *refusal) {
-	most, no := s.page(query, recordsPage)
-	if no != nil {
-		return nil, no
+	most, failure := s.page(query, recordsPage)
+	if failure != nil {
+		return nil, failure
 	}
 	name, typ, id := query.Get("name"), query.Get("type"), query.Get("identifier")
 	if name == "" && typ != "" || typ == "" && id != "" { // ListResourceRecordSets, StartRecordType
@@ -75,10 +75,10 @@ func (z *zone) xml() hostedZoneXML {
 
 // zonesPage returns a page of the zones that keep selects, in the order of their keys, and the first zone of the next page.
 func (s *Server) zonesPage(query url.Values, from string, key func(*zone) string, keep func(*zone) bool) (
-	page []*zone, next *zone, most int, no *refusal,
+	page []*zone, next *zone, most int, failure *refusal,
 ) {
-	if most, no = s.page(query, maxZones); no != nil {
-		return nil, nil, 0, no
+	if most, failure = s.page(query, maxZones); failure != nil {
+		return nil, nil, 0, failure
 	}
 	found := apicalltest.NewSorted[*zone]()
 	for _, z := range s.zones.From("") {
@@ -102,7 +102,7 @@ func zonesXML(zones []*zone) (out []hostedZoneXML) {
 
 func (s *Server) listZones(query url.Values) (any, *refusal) {
 	marker, privateOnly := query.Get("marker"), query.Get("hostedzonetype") == "PrivateHostedZone"
-	zones, next, most, no := s.zonesPage(query, marker, zoneID, func(z *zone) bool { return z.spec.Private || !privateOnly })
+	zones, next, most, failure := s.zonesPage(query, marker, zoneID, func(z *zone) bool { return z.spec.Private || !privateOnly })
 	out := struct {
 		HostedZones []hostedZoneXML `xml:"HostedZones>HostedZone"`
 		Marker      string          `xml:",omitempty"`
@@ -113,7 +113,7 @@ func (s *Server) listZones(query url.Values) (any, *refusal) {
 	if next != nil {
 		out.NextMarker = next.id
 	}
-	return out, no
+	return out, failure
 }
 
 func (s *Server) listZonesByName(query url.Values) (any, *refusal) {
@@ -126,7 +126,7 @@ func (s *Server) listZonesByName(query url.Values) (any, *refusal) {
 		from = order(canonical, "", query.Get("hostedzoneid"))
 	}
 	byName := func(z *zone) string { return order(z.name, "", z.id) }
-	zones, next, most, no := s.zonesPage(query, from, byName, func(*zone) bool { return true })
+	zones, next, most, failure := s.zonesPage(query, from, byName, func(*zone) bool { return true })
 	out := struct {
 		HostedZones      []hostedZoneXML `xml:"HostedZones>HostedZone"`
 		IsTruncated      bool
@@ -137,7 +137,7 @@ func (s *Server) listZonesByName(query url.Values) (any, *refusal) {
 	if next != nil {
 		out.NextDNSName, out.NextHostedZoneID = next.name, next.id
 	}
-	return out, no
+	return out, failure
 }
 
 func (s *Server) listZonesByVPC(query url.Values) (any, *refusal) {
@@ -146,7 +146,7 @@ func (s *Server) listZonesByVPC(query url.Values) (any, *refusal) {
 		return nil, refused(http.StatusBadRequest, "InvalidInput", "vpcid and vpcregion are required")
 	}
 	inVPC := func(z *zone) bool { return slices.Contains(z.spec.VPCs, vpc) }
-	zones, next, most, no := s.zonesPage(query, query.Get("nexttoken"), zoneID, inVPC)
+	zones, next, most, failure := s.zonesPage(query, query.Get("nexttoken"), zoneID, inVPC)
 	type summary struct {
 		HostedZoneID string `xml:"HostedZoneId"`
 		Name         string
@@ -163,7 +163,7 @@ func (s *Server) listZonesByVPC(query url.Values) (any, *refusal) {
 	if next != nil {
 		out.NextToken = next.id
 	}
-	return out, no
+	return out, failure
 }
 
 func (s *Server) getZone(z *zone) any {

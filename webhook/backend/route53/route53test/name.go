@@ -3,6 +3,7 @@ package route53test
 import (
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 )
 
@@ -76,14 +77,8 @@ func octal(s string) (byte, bool) {
 	if len(s) < 3 {
 		return 0, false
 	}
-	n := 0
-	for _, c := range []byte(s[:3]) {
-		if c < '0' || c > '7' {
-			return 0, false
-		}
-		n = n<<3 | int(c-'0')
-	}
-	return byte(n), n < 256
+	n, err := strconv.ParseUint(s[:3], 8, 8)
+	return byte(n), err == nil
 }
 
 // order returns the key by which record sets are sorted: the name with reversed labels and a dot at its end (ListResourceRecordSets, "How

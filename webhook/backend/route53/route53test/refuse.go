@@ -9,31 +9,31 @@ import (
 	"strings"
 )
 
-// words is a message of the service, which differs from the style of errors in Go.
-type words string
+// serviceError is a message of the service, which differs from the style of errors in Go.
+type serviceError string
 
 // Error implements error.
-func (w words) Error() string { return string(w) }
+func (e serviceError) Error() string { return string(e) }
 
-func says(format string, args ...any) error { return words(fmt.Sprintf(format, args...)) }
+func errf(format string, args ...any) error { return serviceError(fmt.Sprintf(format, args...)) }
 
 // refuse returns why the service does not store a record set, with the service's message, or nil.
 func (s *Server) refuse(z *zone, r RecordSet) error {
 	// Messages about malformed fields contain "FATAL problem".
 	fatal := func(field, value, why string) error {
-		return says("FATAL problem: %s (%s) encountered with '%s'", field, why, value)
+		return errf("FATAL problem: %s (%s) encountered with '%s'", field, why, value)
 	}
 	switch {
 	case !slices.Contains(recordTypes(), r.Type): // ResourceRecordSet, Type
 		return fatal("UnsupportedType", r.Type, "Type is not supported")
 	case !inZone(r.Name, z.name): // Developer Guide, Basic concepts: a zone holds its names
-		return says("RRSet with DNS name %s is not permitted in zone %s", r.Name, z.name)
+		return errf("RRSet with DNS name %s is not permitted in zone %s", r.Name, z.name)
 	case strings.HasPrefix(r.Name, `\052.`) && r.Type == "NS": // ResourceRecordSet, Name
 		return fatal("InvalidName", r.Name, "the * wildcard cannot be used for NS")
 	case r.Name == z.name && r.Type == "CNAME": // Developer Guide, Supported DNS Record Types, CNAME
-		return says("RRSet of type CNAME with DNS name %s is not permitted at apex in zone %s", r.Name, z.name)
+		return errf("RRSet of type CNAME with DNS name %s is not permitted at apex in zone %s", r.Name, z.name)
 	case r.TrafficPolicyInstanceID != "": // ResourceRecordSet, TrafficPolicyInstanceId
-		return says("record sets of traffic policy instances are changed with the instance")
+		return errf("record sets of traffic policy instances are changed with the instance")
 	}
 	if r.AliasTarget != nil {
 		return s.refuseAlias(z, r)
@@ -43,7 +43,7 @@ func (s *Server) refuse(z *zone, r RecordSet) error {
 	}
 	switch {
 	case len(r.Values) == 0:
-		return says("Invalid request: Expected exactly one of [AliasTarget, all of [TTL, and ResourceRecords], or TrafficPolicyInstanceId], "+
+		return errf("Invalid request: Expected exactly one of [AliasTarget, all of [TTL, and ResourceRecords], or TrafficPolicyInstanceId], "+
 			"but found none in Change with [Action=CREATE, Name=%s, Type=%s, SetIdentifier=%s]", r.Name, r.Type, r.SetIdentifier)
 	case len(r.Values) > 400: // Developer Guide, Quotas: records in a record set
 		return fatal("TooManyValues", r.Name, "400 at most")
@@ -52,7 +52,7 @@ func (s *Server) refuse(z *zone, r RecordSet) error {
 	}
 	for i, v := range r.Values {
 		if slices.Contains(r.Values[:i], v) {
-			return says("Duplicate Resource Record: '%s'", v)
+			return errf("Duplicate Resource Record: '%s'", v)
 		}
 		if len([]rune(v)) > 4000 { // ResourceRecord, Value: not to exceed 4,000 characters
 			return fatal("ValueTooLong", v[:40], "4000 characters at most")

@@ -11,15 +11,15 @@ import (
 // refuseAlias checks the target of an alias (AliasTarget; Developer Guide, Choosing between alias and non-alias records).
 func (s *Server) refuseAlias(z *zone, r RecordSet) error {
 	if r.TTL != nil || len(r.Values) > 0 { // ResourceRecordSet, TTL and ResourceRecords: omit them
-		return says("Invalid request: Expected exactly one of [AliasTarget, all of [TTL, and ResourceRecords], or TrafficPolicyInstanceId], "+
+		return errf("Invalid request: Expected exactly one of [AliasTarget, all of [TTL, and ResourceRecords], or TrafficPolicyInstanceId], "+
 			"but found more than one in Change with [Action=CREATE, Name=%s, Type=%s, SetIdentifier=%s]", r.Name, r.Type, r.SetIdentifier)
 	}
 	if r.Type == "NS" || r.Type == "SOA" { // ResourceRecordSet, Type
-		return says("an alias cannot have type %s", r.Type)
+		return errf("an alias cannot have type %s", r.Type)
 	}
 	target, err := canonicalName(r.AliasTarget.DNSName)
 	if err != nil {
-		return says("FATAL problem: DomainLabelEmpty (%v) encountered with '%s'", err, r.AliasTarget.DNSName)
+		return errf("FATAL problem: DomainLabelEmpty (%v) encountered with '%s'", err, r.AliasTarget.DNSName)
 	}
 	suffixes, known := awsZones()[r.AliasTarget.HostedZoneID]
 	within := func(suffix string) bool {
@@ -31,24 +31,24 @@ func (s *Server) refuseAlias(z *zone, r RecordSet) error {
 			return errOutside(target, r.AliasTarget.HostedZoneID)
 		}
 	case !known && s.zones.Get(r.AliasTarget.HostedZoneID) != nil: // AliasTarget, HostedZoneId: not in a different hosted zone
-		return says("Tried to create an alias that targets %s, type %s in zone %s, but the alias target is in another hosted zone", target,
+		return errf("Tried to create an alias that targets %s, type %s in zone %s, but the alias target is in another hosted zone", target,
 			r.Type, r.AliasTarget.HostedZoneID)
 	case !known:
-		return says("The specified hosted zone id '%s' for alias target is invalid", r.AliasTarget.HostedZoneID)
+		return errf("The specified hosted zone id '%s' for alias target is invalid", r.AliasTarget.HostedZoneID)
 	case !slices.ContainsFunc(suffixes, within):
 		return errOutside(target, r.AliasTarget.HostedZoneID)
 	case z.spec.Private && slices.Contains(suffixes, "cloudfront.net"): // AliasTarget, HostedZoneId
-		return says("alias records for CloudFront cannot be created in a private zone")
+		return errf("alias records for CloudFront cannot be created in a private zone")
 	case slices.Contains(suffixes, "cloudfront.net") && r.AliasTarget.EvaluateTargetHealth: // AliasTarget, EvaluateTargetHealth
-		return says("EvaluateTargetHealth cannot be true when the alias target is a CloudFront distribution")
+		return errf("EvaluateTargetHealth cannot be true when the alias target is a CloudFront distribution")
 	case strings.HasPrefix(target, "s3-website") && r.Type != "A": // ResourceRecordSet, Type: Amazon S3 buckets: A
-		return says("an alias for an S3 bucket has type A")
+		return errf("an alias for an S3 bucket has type A")
 	}
 	return nil
 }
 
 func errOutside(target, zone string) error {
-	return says("Tried to create an alias that targets %s, type A in zone %s, but the alias target name does not lie within the target zone",
+	return errf("Tried to create an alias that targets %s, type A in zone %s, but the alias target name does not lie within the target zone",
 		target, zone)
 }
 
@@ -83,19 +83,19 @@ func policy(r RecordSet) (name, place string, err error) {
 	if r.Weight != nil {
 		all = append(all, found{"weighted", ""})
 		if *r.Weight < 0 || *r.Weight > 255 { // ResourceRecordSet, Weight: 0 to 255
-			return "", "", says("Weight %d is not within 0 to 255", *r.Weight)
+			return "", "", errf("Weight %d is not within 0 to 255", *r.Weight)
 		}
 	}
 	if r.Region != "" {
 		all = append(all, found{"latency", r.Region})
 		if !strings.Contains(r.Region, "-") {
-			return "", "", says("Region %s is not valid", r.Region)
+			return "", "", errf("Region %s is not valid", r.Region)
 		}
 	}
 	if r.Failover != "" {
 		all = append(all, found{"failover", r.Failover})
 		if r.Failover != "PRIMARY" && r.Failover != "SECONDARY" {
-			return "", "", says("Failover %s is not PRIMARY or SECONDARY", r.Failover)
+			return "", "", errf("Failover %s is not PRIMARY or SECONDARY", r.Failover)
 		}
 	}
 	if g := r.GeoLocation; g != nil {
@@ -118,17 +118,17 @@ func policy(r RecordSet) (name, place string, err error) {
 	}
 	switch {
 	case len(all) > 1:
-		return "", "", says("Invalid request: Expected exactly one of [Weight, Region, Failover, GeoLocation, MultiValueAnswer, "+
+		return "", "", errf("Invalid request: Expected exactly one of [Weight, Region, Failover, GeoLocation, MultiValueAnswer, "+
 			"GeoProximityLocation, or CidrRoutingConfig], but found more than one in Change with [Action=CREATE, Name=%s, Type=%s, "+
 			"SetIdentifier=%s]", r.Name, r.Type, r.SetIdentifier)
 	case len(all) == 0 && r.SetIdentifier != "":
-		return "", "", says("Invalid request: Missing field 'Weight', 'Region', 'Failover' or another policy in Change with [Action=CREATE, "+
+		return "", "", errf("Invalid request: Missing field 'Weight', 'Region', 'Failover' or another policy in Change with [Action=CREATE, "+
 			"Name=%s, Type=%s, SetIdentifier=%s]", r.Name, r.Type, r.SetIdentifier)
 	case len(all) == 1 && r.SetIdentifier == "": // ResourceRecordSet, SetIdentifier
-		return "", "", says("Invalid request: Missing field 'SetIdentifier' in Change with [Action=CREATE, Name=%s, Type=%s, SetIdentifier=null]",
+		return "", "", errf("Invalid request: Missing field 'SetIdentifier' in Change with [Action=CREATE, Name=%s, Type=%s, SetIdentifier=null]",
 			r.Name, r.Type)
 	case len(r.SetIdentifier) > 128: // ResourceRecordSetIdentifier: 1 to 128
-		return "", "", says("SetIdentifier has more than 128 characters")
+		return "", "", errf("SetIdentifier has more than 128 characters")
 	case len(all) == 0:
 		return "simple", "", nil
 	}
@@ -140,13 +140,13 @@ func refuseLocation(g GeoLocation) error {
 	continents := []string{"AF", "AN", "AS", "EU", "OC", "NA", "SA"}
 	switch {
 	case g.ContinentCode != "" && (g.CountryCode != "" || g.SubdivisionCode != ""):
-		return says("ContinentCode with either CountryCode or SubdivisionCode")
+		return errf("ContinentCode with either CountryCode or SubdivisionCode")
 	case g.ContinentCode != "" && !slices.Contains(continents, g.ContinentCode):
-		return says("ContinentCode %s is not one of %v", g.ContinentCode, continents)
+		return errf("ContinentCode %s is not one of %v", g.ContinentCode, continents)
 	case g.ContinentCode == "" && g.CountryCode != "*" && (len(g.CountryCode) != 2 || strings.ToUpper(g.CountryCode) != g.CountryCode):
-		return says("CountryCode %q is not two capital letters or *", g.CountryCode)
+		return errf("CountryCode %q is not two capital letters or *", g.CountryCode)
 	case g.SubdivisionCode != "" && g.CountryCode != "US" && g.CountryCode != "UA":
-		return says("SubdivisionCode without US as CountryCode")
+		return errf("SubdivisionCode without US as CountryCode")
 	}
 	return nil
 }
@@ -160,15 +160,15 @@ func refuseProximity(g GeoProximity) error {
 		}
 	}
 	if n != 1 {
-		return says("GeoProximityLocation has one of AWSRegion, LocalZoneGroup and Coordinates")
+		return errf("GeoProximityLocation has one of AWSRegion, LocalZoneGroup and Coordinates")
 	}
 	if g.Bias != nil && (*g.Bias < -99 || *g.Bias > 99) {
-		return says("Bias %d is not within -99 to 99", *g.Bias)
+		return errf("Bias %d is not within -99 to 99", *g.Bias)
 	}
 	if c := g.Coordinates; c != nil {
 		for text, limit := range map[string]float64{c.Latitude: 90, c.Longitude: 180} {
 			if f, err := strconv.ParseFloat(text, 64); err != nil || f < -limit || f > limit {
-				return says("Coordinates %q out of range", text)
+				return errf("Coordinates %q out of range", text)
 			}
 		}
 	}
@@ -182,18 +182,18 @@ func (s *Server) refuseRouting(r RecordSet) error {
 	case err != nil:
 		return err
 	case name != "simple" && (r.Type == "NS" || r.Type == "SOA"): // ResourceRecordSet, Type, values for weighted … record sets
-		return says("record sets of type %s cannot have a %s routing policy", r.Type, name)
+		return errf("record sets of type %s cannot have a %s routing policy", r.Type, name)
 	case name == "multivalue answer" && r.Type == "CNAME": // ResourceRecordSet, Type, values for multivalue answer
-		return says("multivalue answer record sets cannot have type CNAME")
+		return errf("multivalue answer record sets cannot have type CNAME")
 	case name == "multivalue answer" && r.AliasTarget != nil: // ResourceRecordSet, MultiValueAnswer: no multivalue answer alias records
-		return says("multivalue answer record sets cannot be alias records")
+		return errf("multivalue answer record sets cannot be alias records")
 	case r.HealthCheckID != "" && !s.checks[r.HealthCheckID]: // ChangeResourceRecordSets, NoSuchHealthCheck
 		return errNoHealthCheck
 	}
 	return nil
 }
 
-var errNoHealthCheck = words("no such health check")
+var errNoHealthCheck = serviceError("no such health check")
 
 // refuseGroup checks the record sets of a name after a change.
 func (z *zone) refuseGroup(name string) []string {

@@ -56,25 +56,25 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request, operation string)
 	q := request{operation: operation, zone: r.PathValue("zone"), id: r.PathValue("id"), http: r, body: body}
 	f, tooMany := s.Meet(q.operation, ""), s.quota.Exceeded()
 	var out any
-	var no *refusal
+	var failure *refusal
 	switch {
 	case f.Delay > 0 && !s.wait(q, f.Delay):
-		no = refused(http.StatusBadRequest, "PriorRequestNotComplete",
+		failure = refused(http.StatusBadRequest, "PriorRequestNotComplete",
 			"The request was rejected because Route 53 was still processing a prior request.")
 	case tooMany:
-		no = refused(http.StatusBadRequest, "Throttling", "Rate exceeded")
+		failure = refused(http.StatusBadRequest, "Throttling", "Rate exceeded")
 	default:
 		if f.Done || !f.Cut && f.Status == 0 {
-			out, no = s.carryOut(q)
+			out, failure = s.carryOut(q)
 		}
 		if f.Cut {
 			panic(http.ErrAbortHandler) // closes the connection
 		}
 		if f.Status != 0 {
-			no = refused(f.Status, f.Code, "injected")
+			failure = refused(f.Status, f.Code, "injected")
 		}
 	}
-	respond(w, operation, out, no)
+	respond(w, operation, out, failure)
 }
 
 // wait delays a request. A change makes its zone busy for that time. ok is false if the zone was busy already (ChangeResourceRecordSets,
@@ -115,13 +115,13 @@ func (s *Server) carryOut(q request) (any, *refusal) {
 	case "AssumeRoleWithWebIdentity":
 		return s.assumeRoleWithWebIdentity(q)
 	}
-	who, no := s.caller(q, "route53")
-	if no != nil {
-		return nil, no
+	caller, failure := s.caller(q, "route53")
+	if failure != nil {
+		return nil, failure
 	}
 	if s.denied[q.operation] { // Developer Guide, Overview of managing access permissions
 		return nil, refused(http.StatusForbidden, "AccessDenied",
-			fmt.Sprintf("User: %s is not authorized to perform: route53:%s because no identity-based policy allows the route53:%s action", who,
+			fmt.Sprintf("User: %s is not authorized to perform: route53:%s because no identity-based policy allows the route53:%s action", caller,
 				q.operation, q.operation))
 	}
 	var z *zone
@@ -147,10 +147,10 @@ func (s *Server) carryOut(q request) (any, *refusal) {
 		if err := xml.Unmarshal(q.body, &c); err != nil { // Common Errors, MalformedInput
 			return nil, refused(http.StatusBadRequest, "MalformedInput", err.Error())
 		}
-		info, no := s.change(z, c)
+		info, failure := s.change(z, c)
 		return struct {
 			ChangeInfo changeInfo
-		}{ChangeInfo: info}, no
+		}{ChangeInfo: info}, failure
 	case "GetChange":
 		if _, ok := s.changes[q.id]; !ok {
 			return nil, refused(http.StatusNotFound, "NoSuchChange", "Could not find resource with ID: "+q.id)
@@ -169,25 +169,25 @@ func (s *Server) carryOut(q request) (any, *refusal) {
 }
 
 // respond writes the response of an operation, or an error.
-func respond(w http.ResponseWriter, operation string, out any, no *refusal) {
+func respond(w http.ResponseWriter, operation string, out any, failure *refusal) {
 	const id = "01234567-89ab-cdef-0123-456789abcdef"
 	status, name := http.StatusOK, xml.Name{Space: namespace, Local: operation + "Response"}
-	if no == nil {
+	if failure == nil {
 		if strings.HasPrefix(operation, "AssumeRole") || operation == "GetCallerIdentity" {
 			name.Space = "https://sts.amazonaws.com/doc/2011-06-15/"
 		}
 	} else {
 		kind := "Sender"
-		if no.status >= http.StatusInternalServerError {
+		if failure.status >= http.StatusInternalServerError {
 			kind = "Receiver"
 		}
-		status, name.Local = no.status, "ErrorResponse"
+		status, name.Local = failure.status, "ErrorResponse"
 		out = struct {
 			Type    string `xml:"Error>Type"`
 			Code    string `xml:"Error>Code"`
 			Message string `xml:"Error>Message"`
 			ID      string `xml:"RequestId"`
-		}{kind, no.code, no.message, id}
+		}{kind, failure.code, failure.message, id}
 	}
 	w.Header().Set("Content-Type", "text/xml")
 	w.Header().Set("X-Amzn-Requestid", id)

@@ -96,10 +96,10 @@ func TestRejections(t *testing.T) {
 	}
 	www := func() *types.ResourceRecordSet { return set("www.zone.example", "A", "192.0.2.1") }
 	for _, c := range []struct {
-		name    string
-		stands  []*types.ResourceRecordSet
-		changes []types.Change
-		want    string // in the error; empty: taken
+		name     string
+		existing []*types.ResourceRecordSet
+		changes  []types.Change
+		want     string // in the error; empty: the batch is accepted
 	}{
 		{"create", nil, []types.Change{create(www())}, ""},
 		{"create what exists", []*types.ResourceRecordSet{www()}, []types.Change{create(www())},
@@ -117,7 +117,7 @@ func TestRejections(t *testing.T) {
 			[]types.Change{remove(set("www.zone.example", "A", "192.0.2.2", "192.0.2.1"))}, ""},
 		{"replace", []*types.ResourceRecordSet{www()}, []types.Change{remove(www()), create(set("www.zone.example", "CNAME", "lb.example.net"))},
 			""},
-		{"one bad spoils the batch", nil, []types.Change{create(www()), create(set("bad.zone.example", "A", "nonsense"))},
+		{"one invalid change rejects the batch", nil, []types.Change{create(www()), create(set("bad.zone.example", "A", "nonsense"))},
 			"not a valid IP address"},
 		{"CNAME beside others", []*types.ResourceRecordSet{www()}, []types.Change{create(set("www.zone.example", "CNAME", "lb.example.net"))},
 			"RRSet of type CNAME with DNS name www.zone.example. is not permitted"},
@@ -235,9 +235,9 @@ func TestRejections(t *testing.T) {
 			"in another hosted zone"},
 		{"alias with values", nil, []types.Change{create(with(alias("www.zone.example", "A", "Z32O12XQLNTSW2",
 			"lb-1.eu-west-1.elb.amazonaws.com"), func(r *types.ResourceRecordSet) { r.TTL = aws.Int64(1) }))}, "but found more than one"},
-		{"alias of nothing", nil, []types.Change{create(alias("www.zone.example", "A", "ZONE", "web.zone.example"))},
+		{"alias of a missing record", nil, []types.Change{create(alias("www.zone.example", "A", "ZONE", "web.zone.example"))},
 			"that target was not found"},
-		{"alias of something", []*types.ResourceRecordSet{set("web.zone.example", "A", "192.0.2.1")},
+		{"alias of an existing record", []*types.ResourceRecordSet{set("web.zone.example", "A", "192.0.2.1")},
 			[]types.Change{create(alias("www.zone.example", "A", "ZONE", "web.zone.example"))}, ""},
 		{"alias of another type", []*types.ResourceRecordSet{set("web.zone.example", "A", "192.0.2.1")},
 			[]types.Change{create(alias("www.zone.example", "AAAA", "ZONE", "web.zone.example"))}, "that target was not found"},
@@ -265,7 +265,7 @@ func TestRejections(t *testing.T) {
 			zone := s.AddZone(route53test.Zone{Name: "zone.example", ID: "ZONE"})
 			s.AddZone(route53test.Zone{Name: "other.example", ID: "ZOTHER"})
 			api := client(s, credentials.NewStaticCredentialsProvider(route53test.AccessKeyID, route53test.SecretAccessKey, ""))
-			for _, r := range c.stands {
+			for _, r := range c.existing {
 				if err := apply(t.Context(), api, zone, create(r)); err != nil {
 					t.Fatal(text(err))
 				}
@@ -276,7 +276,7 @@ func TestRejections(t *testing.T) {
 				t.Errorf("got %s, want %q", text(err), c.want)
 			}
 			if diff := cmp.Diff(before, s.Records(zone)); (diff == "") != (c.want != "") {
-				t.Errorf("a refused batch changes nothing, another one does:\n%s", diff)
+				t.Errorf("the zone must change if and only if the batch is accepted:\n%s", diff)
 			}
 		})
 	}

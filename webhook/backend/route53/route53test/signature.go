@@ -19,10 +19,10 @@ type key struct {
 
 // caller checks the signature of a request (AWS Signature Version 4) and returns the principal. mu is locked.
 func (s *Server) caller(q request, service string) (string, *refusal) {
-	no := func(status int, code, message string) (string, *refusal) { return "", refused(status, code, message) }
+	fail := func(status int, code, message string) (string, *refusal) { return "", refused(status, code, message) }
 	scheme, rest, _ := strings.Cut(q.http.Header.Get("Authorization"), " ")
 	if scheme != "AWS4-HMAC-SHA256" { // Common Errors
-		return no(http.StatusForbidden, "MissingAuthenticationToken", "Missing Authentication Token")
+		return fail(http.StatusForbidden, "MissingAuthenticationToken", "Missing Authentication Token")
 	}
 	params := map[string]string{}
 	for part := range strings.SplitSeq(rest, ",") {
@@ -31,22 +31,22 @@ func (s *Server) caller(q request, service string) (string, *refusal) {
 	}
 	scope := strings.Split(params["Credential"], "/")
 	if len(scope) != 5 || scope[4] != "aws4_request" {
-		return no(http.StatusBadRequest, "IncompleteSignature", "Credential must have the form id/date/region/service/aws4_request")
+		return fail(http.StatusBadRequest, "IncompleteSignature", "Credential must have the form id/date/region/service/aws4_request")
 	}
 	k := s.keys[scope[0]]
 	switch {
 	case k == nil:
-		return no(http.StatusForbidden, "InvalidClientTokenId", "The security token included in the request is invalid.")
+		return fail(http.StatusForbidden, "InvalidClientTokenId", "The security token included in the request is invalid.")
 	case scope[3] != service:
-		return no(http.StatusForbidden, "SignatureDoesNotMatch", "Credential should be scoped to correct service: '"+service+"'.")
+		return fail(http.StatusForbidden, "SignatureDoesNotMatch", "Credential should be scoped to correct service: '"+service+"'.")
 	case k.token != q.http.Header.Get("X-Amz-Security-Token"):
-		return no(http.StatusForbidden, "InvalidClientTokenId", "The security token included in the request is invalid")
+		return fail(http.StatusForbidden, "InvalidClientTokenId", "The security token included in the request is invalid")
 	case !k.expires.IsZero() && time.Now().After(k.expires):
-		return no(http.StatusForbidden, "ExpiredToken", "The security token included in the request is expired")
+		return fail(http.StatusForbidden, "ExpiredToken", "The security token included in the request is expired")
 	}
 	want := sign(q, k.secret, scope, strings.Split(params["SignedHeaders"], ";"))
 	if subtle.ConstantTimeCompare([]byte(want), []byte(params["Signature"])) != 1 {
-		return no(http.StatusForbidden, "SignatureDoesNotMatch",
+		return fail(http.StatusForbidden, "SignatureDoesNotMatch",
 			"The request signature we calculated does not match the signature you provided. Check your AWS Secret Access Key and signing method.")
 	}
 	return k.principal, nil

@@ -58,16 +58,16 @@ func (s *Server) Revoke(id string) {
 
 // assumeRole is AssumeRole of STS. mu is locked.
 func (s *Server) assumeRole(q request) (any, *refusal) {
-	who, no := s.caller(q, "sts")
-	if no != nil {
-		return nil, no
+	caller, failure := s.caller(q, "sts")
+	if failure != nil {
+		return nil, failure
 	}
 	arn := q.http.Form.Get("RoleArn")
 	r, ok := s.roles[arn]
 	if !ok || r.externalID != "" && r.externalID != q.http.Form.Get("ExternalId") ||
-		!slices.ContainsFunc(r.trusts, func(t string) bool { return t == "*" || t == who }) {
+		!slices.ContainsFunc(r.trusts, func(t string) bool { return t == "*" || t == caller }) {
 		return nil, refused(http.StatusForbidden, "AccessDenied",
-			fmt.Sprintf("User: %s is not authorized to perform: sts:AssumeRole on resource: %s", who, arn))
+			fmt.Sprintf("User: %s is not authorized to perform: sts:AssumeRole on resource: %s", caller, arn))
 	}
 	return s.session("AssumeRole", arn, q), nil
 }
@@ -117,8 +117,8 @@ func (s *Server) session(action, arn string, q request) any {
 
 // callerIdentity is GetCallerIdentity of STS. mu is locked.
 func (s *Server) callerIdentity(q request) (any, *refusal) {
-	who, no := s.caller(q, "sts")
+	caller, failure := s.caller(q, "sts")
 	return struct {
 		ARN string `xml:"GetCallerIdentityResult>Arn"`
-	}{who}, no
+	}{caller}, failure
 }

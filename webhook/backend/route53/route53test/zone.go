@@ -30,10 +30,7 @@ type VPC struct{ Region, ID string }
 
 // AddZone creates a hosted zone with its SOA and NS records and returns its ID. It panics if the name is invalid.
 func (s *Server) AddZone(z Zone) string {
-	name, err := canonicalName(z.Name)
-	if err != nil {
-		panic(fmt.Sprintf("zone %q: %v", z.Name, err))
-	}
+	name := mustCanonical("zone", z.Name)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.ids++
@@ -63,11 +60,7 @@ func (s *Server) RemoveZone(id string) {
 func (s *Server) Put(id string, r RecordSet) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	name, err := canonicalName(r.Name)
-	if err != nil {
-		panic(fmt.Sprintf("record %q: %v", r.Name, err))
-	}
-	r.Name = name
+	r.Name = mustCanonical("record", r.Name)
 	s.zones.Get(id).put(r)
 }
 
@@ -75,11 +68,7 @@ func (s *Server) Put(id string, r RecordSet) {
 func (s *Server) Remove(id, name, typ, setID string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	name, err := canonicalName(name)
-	if err != nil {
-		panic(fmt.Sprintf("record %q: %v", name, err))
-	}
-	s.zones.Get(id).sets.Delete(order(name, typ, setID))
+	s.zones.Get(id).sets.Delete(order(mustCanonical("record", name), typ, setID))
 }
 
 // Records returns all record sets of a zone, including its SOA and NS records, in the order of the service.
@@ -114,4 +103,12 @@ func (s *Server) info(id string) changeInfo {
 		status = "PENDING"
 	}
 	return changeInfo{ID: "/change/" + id, Status: status, SubmittedAt: at.UTC().Format(time.RFC3339)}
+}
+
+func mustCanonical(kind, name string) string {
+	canonical, err := canonicalName(name)
+	if err != nil {
+		panic(fmt.Sprintf("%s %q: %v", kind, name, err))
+	}
+	return canonical
 }
