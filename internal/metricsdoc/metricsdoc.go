@@ -1,4 +1,4 @@
-// Package metricsdoc owns what docs/metrics.md says of metrics, for the tests that hold the programs against it.
+// Package metricsdoc reads docs/metrics.md, for tests that compare it with the metrics of the programs.
 package metricsdoc
 
 import (
@@ -11,42 +11,42 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// described is a Registerer that only asks what there is.
-type described struct {
+// recorder is a Registerer that only records the names and labels of metrics.
+type recorder struct {
 	prometheus.Registerer
 	labels map[string][]string
 }
 
 // MustRegister implements prometheus.Registerer.
-func (d described) MustRegister(all ...prometheus.Collector) {
-	said := regexp.MustCompile(`fqName: "(spokedns_\w+)".*variableLabels: \{([^}]*)\}`)
+func (r recorder) MustRegister(all ...prometheus.Collector) {
+	description := regexp.MustCompile(`fqName: "(spokedns_\w+)".*variableLabels: \{([^}]*)\}`)
 	for _, c := range all {
 		descs := make(chan *prometheus.Desc, 1000)
 		c.Describe(descs)
 		close(descs)
 		for desc := range descs {
-			if m := said.FindStringSubmatch(desc.String()); m != nil {
-				d.labels[m[1]] = Words(m[2])
+			if m := description.FindStringSubmatch(desc.String()); m != nil {
+				r.labels[m[1]] = Words(m[2])
 			}
 		}
 	}
 }
 
-// Registered are the labels of the metrics that a function registers, by name.
+// Registered returns the labels of each metric that a function registers.
 func Registered(register func(prometheus.Registerer)) map[string][]string {
-	d := described{labels: map[string][]string{}}
-	register(d)
-	return d.labels
+	r := recorder{labels: map[string][]string{}}
+	register(r)
+	return r.labels
 }
 
-// Words are those of a list with commas, sorted, without their quotes.
+// Words returns the sorted items of a comma-separated list, without backticks.
 func Words(list string) []string {
 	out := strings.FieldsFunc(list, func(r rune) bool { return strings.ContainsRune(", `", r) })
 	slices.Sort(out)
 	return out
 }
 
-// Section is what stands on the page under a heading, until the next one that is no deeper.
+// Section returns the text below a heading of a Markdown file, including its subsections.
 func Section(t testing.TB, page, heading string) string {
 	t.Helper()
 	doc, err := os.ReadFile(page)
@@ -58,14 +58,13 @@ func Section(t testing.TB, page, heading string) string {
 		t.Fatalf("%s has no %q", page, heading)
 	}
 	level, _, _ := strings.Cut(heading, " ")
-	for n := range len(level) - 1 {
-		out, _, _ = strings.Cut(out, "\n"+level[n+1:]+" ")
+	for n := range len(level) {
+		out, _, _ = strings.Cut(out, "\n"+level[n:]+" ")
 	}
-	out, _, _ = strings.Cut(out, "\n"+level+" ")
 	return out
 }
 
-// Explained are the metrics of the tables in a text, with their labels and types.
+// Explained returns the labels and the type of each metric in the Markdown tables of a text.
 func Explained(text string) (labels map[string][]string, types map[string]string) {
 	labels, types = map[string][]string{}, map[string]string{}
 	for _, row := range regexp.MustCompile("(?m)^\\| `(spokedns_\\w+)` \\| (\\w+) \\|([^|]*)\\|").FindAllStringSubmatch(text, -1) {
