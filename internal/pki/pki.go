@@ -16,19 +16,19 @@ import (
 	"time"
 )
 
-// Authority signs certificates, of servers and of clients. Keys are ECDSA because making one takes no time.
+// Authority signs the certificates of servers and clients. It uses ECDSA keys, because they are fast to generate.
 type Authority struct {
-	PEM  []byte // its certificate
-	cert *x509.Certificate
-	key  *ecdsa.PrivateKey
-	life time.Duration
+	PEM      []byte // its certificate
+	cert     *x509.Certificate
+	key      *ecdsa.PrivateKey
+	lifetime time.Duration
 }
 
-// Subject is who a certificate is for; Kubernetes reads the name as the user, the groups as its groups.
+// Subject is the holder of a certificate. Kubernetes uses Name as the user's name, and Groups as the user's groups.
 type Subject struct {
 	Name   string
 	Groups []string
-	Hosts  []string // names and addresses a server answers to
+	Hosts  []string // host names and IP addresses of a server
 }
 
 // Pair is a certificate with its private key, both PEM.
@@ -41,16 +41,16 @@ func (p Pair) Write(folder string) error {
 	)
 }
 
-// PerTest is how long a certificate is good that a test needs.
+// PerTest is a lifetime of certificates that is long enough for any test.
 const PerTest = 24 * time.Hour
 
-// New makes an authority whose certificates are good for so long.
-func New(name string, life time.Duration) (*Authority, error) {
+// New creates an authority whose certificates have the given lifetime.
+func New(name string, lifetime time.Duration) (*Authority, error) {
 	key, err := newKey()
 	if err != nil {
 		return nil, err
 	}
-	a := &Authority{key: key, life: life}
+	a := &Authority{key: key, lifetime: lifetime}
 	template := a.certificate(Subject{Name: name})
 	template.IsCA, template.BasicConstraintsValid = true, true
 	template.KeyUsage = x509.KeyUsageCertSign | x509.KeyUsageDigitalSignature
@@ -63,10 +63,10 @@ func New(name string, life time.Duration) (*Authority, error) {
 	return a, err
 }
 
-// Key is the authority's own private key, PEM.
-func (a *Authority) Key() ([]byte, error) { return private(a.key) }
+// Key returns the authority's private key in PEM format.
+func (a *Authority) Key() ([]byte, error) { return encodeKey(a.key) }
 
-// Issue signs a certificate that serves as a server's and as a client's.
+// Issue returns a new certificate that is valid for both server and client authentication.
 func (a *Authority) Issue(s Subject) (Pair, error) {
 	key, err := newKey()
 	if err != nil {
@@ -79,8 +79,8 @@ func (a *Authority) Issue(s Subject) (Pair, error) {
 	if err != nil {
 		return Pair{}, err
 	}
-	own, err := private(key)
-	return Pair{Cert: encode("CERTIFICATE", der), Key: own}, err
+	keyPEM, err := encodeKey(key)
+	return Pair{Cert: encode("CERTIFICATE", der), Key: keyPEM}, err
 }
 
 func (a *Authority) certificate(s Subject) *x509.Certificate {
@@ -89,7 +89,7 @@ func (a *Authority) certificate(s Subject) *x509.Certificate {
 		SerialNumber: big.NewInt(now.UnixNano()),
 		Subject:      pkix.Name{CommonName: s.Name, Organization: s.Groups},
 		NotBefore:    now.Add(-time.Minute),
-		NotAfter:     now.Add(a.life),
+		NotAfter:     now.Add(a.lifetime),
 	}
 	for _, host := range s.Hosts {
 		if ip := net.ParseIP(host); ip != nil {
@@ -101,7 +101,7 @@ func (a *Authority) certificate(s Subject) *x509.Certificate {
 	return c
 }
 
-// Keys makes a key that signs and its public half that checks, both PEM: those of Kubernetes' service accounts.
+// Keys generates a key pair in PEM format, with which Kubernetes signs and verifies the tokens of service accounts.
 func Keys() (signing, public []byte, err error) {
 	key, err := newKey()
 	if err != nil {
@@ -111,13 +111,13 @@ func Keys() (signing, public []byte, err error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	signing, err = private(key)
+	signing, err = encodeKey(key)
 	return signing, encode("PUBLIC KEY", der), err
 }
 
 func newKey() (*ecdsa.PrivateKey, error) { return ecdsa.GenerateKey(elliptic.P256(), rand.Reader) }
 
-func private(key *ecdsa.PrivateKey) ([]byte, error) {
+func encodeKey(key *ecdsa.PrivateKey) ([]byte, error) {
 	der, err := x509.MarshalPKCS8PrivateKey(key)
 	return encode("PRIVATE KEY", der), err
 }
