@@ -1,37 +1,37 @@
 package v1alpha1
 
-// Conditions. A reason is a word for machines, the message is for people.
+// Types of conditions.
 const (
-	// Ready is True of a DNSServer when zones can be put on it; of a DNSZone when every selected server serves it; of a
-	// DNSRecord when every selected primary answers it as wished.
+	// Ready is True for a DNSServer that can host zones, for a DNSZone that every selected server serves, and for a DNSRecord that every
+	// selected primary answers as specified.
 	Ready = "Ready"
-	// Accepted is True of a DNSZone when its spec can be used and no other DNSZone stands in its way.
+	// Accepted is True for a DNSZone whose spec is valid and does not conflict with another DNSZone.
 	Accepted = "Accepted"
-	// Degraded is True of a DNSZone when some server does not serve it, while others do.
+	// Degraded is True for a DNSZone that is served but has problems, for example on one of its servers.
 	Degraded = "Degraded"
-	// Reachable is True of a DNSServer when it answers.
+	// Reachable is True for a DNSServer that responds to queries.
 	Reachable = "Reachable"
-	// Controlled is True of a DNSServer when zones can be made on it, by its control channel.
+	// Controlled is True for a DNSServer on which the controller can create zones.
 	Controlled = "Controlled"
-	// KeyCurrent is True of a DNSServer when the key of its control channel is not older than rotateAfter.
+	// KeyCurrent is True for a DNSServer whose control key is not older than rotateAfter.
 	KeyCurrent = "KeyCurrent"
 )
 
-// Reasons of what is wrong with an object, or stands in its way.
+// Reasons why an object is invalid or in conflict with others.
 const (
-	ReasonInvalid             = "Invalid"             // a field holds what cannot be used
-	ReasonOutsideZone         = "OutsideZone"         // the name does not lie in the zone
+	ReasonInvalid             = "Invalid"             // a field has an invalid value
+	ReasonOutsideZone         = "OutsideZone"         // the name is not in the zone
 	ReasonNamespaceNotAllowed = "NamespaceNotAllowed" // the zone, or the server, does not list the namespace
-	ReasonNameNotAllowed      = "NameNotAllowed"      // a fence does not give the name to the namespace
-	ReasonZonesOwn            = "ZonesOwn"            // SOA, NS and glue of the zone stand in the DNSZone
+	ReasonNameNotAllowed      = "NameNotAllowed"      // the namespace may not use the name
+	ReasonZonesOwn            = "ZonesOwn"            // SOA, NS and glue of the zone must be specified in the DNSZone
 	ReasonNameTaken           = "NameTaken"           // a CNAME and something else at one name (RFC 1034 §3.6.2)
 	ReasonTargetIsAlias       = "TargetIsAlias"       // MX, NS or SRV to the name of a CNAME (RFC 2181 §10.3)
-	ReasonDelegated           = "Delegated"           // the name is delegated away (RFC 1034 §4.2.1)
+	ReasonDelegated           = "Delegated"           // the name is delegated to another zone (RFC 1034 §4.2.1)
 	ReasonNotDelegated        = "NotDelegated"        // DS records at a name without NS records (RFC 4035 §2.4)
 	ReasonHidden              = "HiddenByChildZone"   // the servers have a zone below, and answer the name from it
 	ReasonTooLarge            = "TooLarge"            // the RRset would not fit into a message
-	ReasonConflict            = "Conflict"            // something stands in DNS that is not ours
-	ReasonExternalDNS         = "OwnedByExternalDNS"  // the record is external-dns's
+	ReasonConflict            = "Conflict"            // another program has created a conflicting record
+	ReasonExternalDNS         = "OwnedByExternalDNS"  // external-dns owns the record
 	ReasonDuplicateZone       = "DuplicateZone"       // another DNSZone of the name has the same server, or a catalog zone
 	ReasonNoServers           = "NoServers"           // no DNSServer is selected, or none allows the namespace
 )

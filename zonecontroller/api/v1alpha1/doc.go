@@ -1,6 +1,5 @@
-// Package v1alpha1 owns the objects by which people declare DNS servers, zones and records: DNSServer, DNSZone and
-// DNSRecord, in the group dns.spokedns.io. What an object may hold is checked by the API server, by rules in its
-// definition; the definitions are made of the types here and lie beside them.
+// Package v1alpha1 defines DNSServer, DNSZone and DNSRecord in the API group dns.spokedns.io. The API server validates these objects
+// with the rules of the CRDs in this directory, which are generated from the Go types.
 //
 // +kubebuilder:object:generate=true
 // +groupName=dns.spokedns.io
@@ -15,20 +14,20 @@ import (
 const (
 	// Group is the API group.
 	Group = "dns.spokedns.io"
-	// Finalizer keeps a DNSZone until its servers have let go of it, and a DNSServer until its zones have.
+	// Finalizer keeps a DNSZone until it is removed from its servers, and a DNSServer until its zones are removed from it.
 	Finalizer = Group + "/zonecontroller"
 
-	// MaxValues is how many values a DNSRecord has at most, MaxValueLength how many characters one has.
+	// MaxValues limits the number of values in a DNSRecord, and MaxValueLength the characters of each value.
 	MaxValues      = 100
 	MaxValueLength = 4096
 )
 
-// GroupVersion is that of the objects here.
+// GroupVersion returns the API group and version of this package.
 func GroupVersion() schema.GroupVersion {
 	return schema.GroupVersion{Group: Group, Version: "v1alpha1"}
 }
 
-// AddToScheme makes a scheme know the objects.
+// AddToScheme registers the types of this package in a scheme.
 func AddToScheme(s *runtime.Scheme) error {
 	s.AddKnownTypes(GroupVersion(), &DNSServer{}, &DNSServerList{}, &DNSZone{}, &DNSZoneList{}, &DNSRecord{}, &DNSRecordList{})
 	metav1.AddToGroupVersion(s, GroupVersion())
