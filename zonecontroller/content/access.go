@@ -12,7 +12,7 @@ import (
 // Claim is a DNSZone that selects a server or exists on it.
 type Claim struct {
 	*v1alpha1.DNSZone
-	// There: the server may already have the zone.
+	// There is true if the server may already have the zone.
 	There bool
 }
 

@@ -31,9 +31,9 @@ func claim(namespace, zoneName string, second int, children ...string) content.C
 	}}
 }
 
-func there(c content.Claim) content.Claim { c.There = true; return c }
+func existing(c content.Claim) content.Claim { c.There = true; return c }
 
-func TestAdmit(t *testing.T) {
+func TestZonesAreAdmittedByRulesAndAge(t *testing.T) {
 	t.Parallel()
 	own := names("{{namespace}}.example.org", "*.{{namespace}}.example.org")
 	everything := names("*")
@@ -44,15 +44,15 @@ func TestAdmit(t *testing.T) {
 		want   string // the reason, and a part of the message
 	}{
 		"every name without rules": {server(), claim("a", "www.example.org", 2), []content.Claim{claim("dns", "example.org", 1)}, ""},
-		"an older one of the name": {server(), claim("a", "example.org", 2), []content.Claim{claim("b", "example.org", 1)},
+		"an older zone with the name": {server(), claim("a", "example.org", 2), []content.Claim{claim("b", "example.org", 1)},
 			`DuplicateZone DNSZone b/example.org has the name example.org`},
-		"the oldest of the name": {server(), claim("a", "example.org", 3),
+		"several older zones": {server(), claim("a", "example.org", 3),
 			[]content.Claim{claim("b", "example.org", 2), claim("c", "example.org", 1)}, `DuplicateZone DNSZone c/example.org`},
-		"a younger one of the name": {server(), claim("a", "example.org", 1), []content.Claim{claim("b", "example.org", 2)}, ""},
-		"an existing one of the name": {server(), claim("a", "example.org", 1), []content.Claim{there(claim("b", "example.org", 2))},
+		"a younger zone with the name": {server(), claim("a", "example.org", 1), []content.Claim{claim("b", "example.org", 2)}, ""},
+		"an existing zone with the name": {server(), claim("a", "example.org", 1), []content.Claim{existing(claim("b", "example.org", 2))},
 			`DuplicateZone DNSZone b/example.org has the name example.org`},
-		"the zone exists already": {server(), there(claim("a", "example.org", 2)), []content.Claim{claim("b", "example.org", 1)}, ""},
-		"both exist": {server(), there(claim("a", "example.org", 2)), []content.Claim{there(claim("b", "example.org", 1))},
+		"the zone exists already": {server(), existing(claim("a", "example.org", 2)), []content.Claim{claim("b", "example.org", 1)}, ""},
+		"both exist": {server(), existing(claim("a", "example.org", 2)), []content.Claim{existing(claim("b", "example.org", 1))},
 			"DuplicateZone"},
 
 		"the namespace's name":             {server(own), claim("a", "a.example.org", 1), nil, ""},
@@ -79,37 +79,37 @@ func TestAdmit(t *testing.T) {
 			"NameNotAllowed"},
 		"below a zone of the same namespace": {server(everything), claim("a", "www.example.org", 2),
 			[]content.Claim{claim("a", "example.org", 1)}, ""},
-		"below one that allows it": {server(everything), claim("a", "www.example.org", 2),
+		"below a zone that allows it": {server(everything), claim("a", "www.example.org", 2),
 			[]content.Claim{claim("dns", "example.org", 1, "b", "a")}, ""},
-		"below one that allows all": {server(everything), claim("a", "www.example.org", 2),
+		"below a zone that allows all": {server(everything), claim("a", "www.example.org", 2),
 			[]content.Claim{claim("dns", "example.org", 1, "*")}, ""},
-		"below one that allows others": {server(everything), claim("a", "www.example.org", 2),
+		"below a zone that allows others": {server(everything), claim("a", "www.example.org", 2),
 			[]content.Claim{claim("dns", "example.org", 1, "b")}, "NameNotAllowed"},
 		"childNamespaces without rules": {server(), claim("a", "www.example.org", 2),
 			[]content.Claim{claim("b", "example.org", 1, "b")}, ""},
-		"below a younger one": {server(everything), claim("a", "www.example.org", 1), []content.Claim{claim("dns", "example.org", 2)},
+		"below a younger zone": {server(everything), claim("a", "www.example.org", 1), []content.Claim{claim("dns", "example.org", 2)},
 			""},
-		"below an existing one": {server(everything), claim("a", "www.example.org", 1),
-			[]content.Claim{there(claim("dns", "example.org", 2))}, "NameNotAllowed"},
-		"beside one with the same end": {server(everything), claim("a", "myexample.org", 2), []content.Claim{claim("dns", "example.org", 1)},
+		"below an existing zone": {server(everything), claim("a", "www.example.org", 1),
+			[]content.Claim{existing(claim("dns", "example.org", 2))}, "NameNotAllowed"},
+		"a zone with the same suffix": {server(everything), claim("a", "myexample.org", 2), []content.Claim{claim("dns", "example.org", 1)},
 			""},
-		"the closest zone decides": {server(everything), claim("c", "x.b.org", 3),
+		"the closest zone allows it": {server(everything), claim("c", "x.b.org", 3),
 			[]content.Claim{claim("a", "org", 1, "b"), claim("b", "b.org", 2, "c")}, ""},
-		"the closest zone decides, too": {server(everything), claim("c", "x.b.org", 3),
+		"the closest zone forbids it": {server(everything), claim("c", "x.b.org", 3),
 			[]content.Claim{claim("a", "org", 1, "*"), claim("b", "b.org", 2)}, "NameNotAllowed DNSZone b/b.org"},
 
-		"a name that another may not use": {server(own), claim("a", "a.example.org", 2), []content.Claim{claim("b", "a.example.org", 1)},
+		"an older zone may not use the name": {server(own), claim("a", "a.example.org", 2), []content.Claim{claim("b", "a.example.org", 1)},
 			""},
 		"an existing zone that may not use the name": {server(own), claim("a", "a.example.org", 2),
-			[]content.Claim{there(claim("b", "a.example.org", 1))}, "DuplicateZone"},
+			[]content.Claim{existing(claim("b", "a.example.org", 1))}, "DuplicateZone"},
 		"below a zone that may not use its name": {server(own), claim("a", "a.example.org", 2),
 			[]content.Claim{claim("b", "example.org", 1)}, ""},
 		"below a zone that may not be below another": {server(everything), claim("c", "x.b.org", 3),
 			[]content.Claim{claim("a", "org", 1, "c"), claim("b", "b.org", 2)}, ""},
-		"a name that another may not have there": {server(everything), claim("c", "c.org", 3),
+		"the parent forbids an older duplicate": {server(everything), claim("c", "c.org", 3),
 			[]content.Claim{claim("a", "org", 1, "c"), claim("b", "c.org", 2)}, ""},
-		"a name that another already has there": {server(everything), claim("c", "c.org", 3),
-			[]content.Claim{claim("a", "org", 1, "c"), there(claim("b", "c.org", 2))}, "DuplicateZone"},
+		"the parent forbids an existing duplicate": {server(everything), claim("c", "c.org", 3),
+			[]content.Claim{claim("a", "org", 1, "c"), existing(claim("b", "c.org", 2))}, "DuplicateZone"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := content.Admit(c.server, c.zone, append(c.others, c.zone))
@@ -150,9 +150,9 @@ func drawRules(t *rapid.T) []v1alpha1.NameRule {
 	).Draw(t, "rules")
 }
 
-// TestAdmitProperties checks that the order of the claims does not matter, that a zone without permission does not
+// TestAdmissionIgnoresOrderAndForbiddenZones checks that the order of the claims does not matter, that a zone without permission does not
 // affect others unless it exists, and that the server's own namespace may use all names.
-func TestAdmitProperties(t *testing.T) {
+func TestAdmissionIgnoresOrderAndForbiddenZones(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		s, all := server(drawRules(t)...), drawClaims(t)
@@ -188,7 +188,7 @@ func TestOneZonePerName(t *testing.T) {
 			known := slices.Clone(all)
 			i := rapid.IntRange(0, len(all)-1).Draw(t, "zone")
 			for j := range known {
-				known[j].There = known[j].There && (i == j || rapid.Bool().Draw(t, "heard of"))
+				known[j].There = known[j].There && (i == j || rapid.Bool().Draw(t, "is known"))
 			}
 			all[i].There = all[i].There || content.Admit(s, all[i], known) == nil
 		}
@@ -215,7 +215,7 @@ func TestOneZonePerName(t *testing.T) {
 	})
 }
 
-func TestRecordNames(t *testing.T) {
+func TestRecordNamesRestrictOtherNamespaces(t *testing.T) {
 	t.Parallel()
 	own := []v1alpha1.NameRule{names("{{namespace}}", "*.{{namespace}}"), {Namespaces: []string{"team-mail"}, Names: []string{"@", "mail*"}}}
 	for _, c := range []struct {
@@ -249,8 +249,8 @@ func TestRecordNames(t *testing.T) {
 	}
 }
 
-// TestPatterns checks that a pattern matches if each star is replaced by any text.
-func TestPatterns(t *testing.T) {
+// TestStarMatchesAnyText checks that a pattern matches if each star is replaced by any text.
+func TestStarMatchesAnyText(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		pattern := rapid.StringMatching(`[ab.*]{1,8}`).Draw(t, "pattern")

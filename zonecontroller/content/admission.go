@@ -55,7 +55,7 @@ func newAdmission(own []backend.RRset, entries int) *admission {
 // admit accepts an entry, or returns why it is invalid.
 func (a *admission) admit(e *entry) *Fault {
 	for _, check := range []func(*entry) *Fault{
-		a.checkOwn, a.checkTolerated, a.checkAlone, a.checkTargets, a.checkDelegated, a.checkSigned, a.checkDelegation, a.checkSize,
+		a.checkOwn, a.checkTolerated, a.checkCNAME, a.checkTargets, a.checkDelegated, a.checkDS, a.checkDelegation, a.checkSize,
 	} {
 		if f := check(e); f != nil {
 			return f
@@ -119,7 +119,7 @@ func (a *admission) checkOwn(e *entry) *Fault {
 	return nil
 }
 
-// checkTolerated rejects values that would be added to the RRset of an object to which the zone's rules give the name.
+// checkTolerated rejects the published values of a namespace that has lost the name, once an allowed object has the same RRset.
 func (a *admission) checkTolerated(e *entry) *Fault {
 	if first := a.first[e.key.Name]; e.precedence == tolerated && a.sets[e.key] != nil && first.precedence != tolerated {
 		return fault(v1alpha1.ReasonNameNotAllowed, "spec.name", "spec.recordNames of the DNSZone give %s to %s", e.key.Name, first.id)
@@ -127,8 +127,8 @@ func (a *admission) checkTolerated(e *entry) *Fault {
 	return nil
 }
 
-// checkAlone rejects a CNAME and other records with the same name.
-func (a *admission) checkAlone(e *entry) *Fault {
+// checkCNAME rejects a CNAME and other records with the same name.
+func (a *admission) checkCNAME(e *entry) *Fault {
 	first := a.first[e.key.Name]
 	if first == nil {
 		return nil
@@ -166,8 +166,8 @@ func (a *admission) checkTargets(e *entry) *Fault {
 	return nil
 }
 
-// checkDelegated rejects records below a delegation, because no server would answer them. A published address is the glue of NS records
-// that come later if they are being edited.
+// checkDelegated rejects records below a delegation, because no server would answer them. Published addresses are exempt: they may be
+// the glue of edited NS records, which are admitted after them.
 func (a *admission) checkDelegated(e *entry) *Fault {
 	if e.precedence == published && isAddressType(e.key.Type) {
 		return nil
@@ -185,8 +185,8 @@ func (a *admission) checkDelegated(e *entry) *Fault {
 	return nil
 }
 
-// checkSigned rejects DS records without NS records.
-func (a *admission) checkSigned(e *entry) *Fault {
+// checkDS rejects DS records without NS records.
+func (a *admission) checkDS(e *entry) *Fault {
 	if e.key.Type != "DS" || a.delegated[e.key.Name] != nil {
 		return nil
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/spokedns/spokedns/zonecontroller/content"
 )
 
-func TestHidden(t *testing.T) {
+func TestChildZonesHideRecords(t *testing.T) {
 	t.Parallel()
 	a := func(name string) backend.RRset { return set(name, "A", 60, "192.0.2.1") }
 	ns := func(name string) backend.RRset { return set(name, "NS", 60, "ns.example.net") }
@@ -19,21 +19,21 @@ func TestHidden(t *testing.T) {
 		below []string
 		want  string
 	}{
-		"none": {[]backend.RRset{a("www.example.org")}, nil, ""},
-		"the name and what is below": {
+		"no child zones": {[]backend.RRset{a("www.example.org")}, nil, ""},
+		"names at and below the child zone": {
 			[]backend.RRset{a("example.org"), a("www.example.org"), a("a.b.www.example.org"), a("xwww.example.org"), a("*.example.org")},
 			[]string{"www.example.org"}, "a.b.www.example.org A by www.example.org; www.example.org A by www.example.org",
 		},
-		"by the closest": {[]backend.RRset{a("x.b.a.example.org")}, []string{"a.example.org", "b.a.example.org"},
+		"nested child zones": {[]backend.RRset{a("x.b.a.example.org")}, []string{"a.example.org", "b.a.example.org"},
 			"x.b.a.example.org A by b.a.example.org"},
 		"a delegation and its glue": {
 			[]backend.RRset{ns("example.org"), ns("a.example.org"), set("a.example.org", "DS", 60, "x"), a("ns.a.example.org")},
 			[]string{"a.example.org"}, "",
 		},
-		"a delegation around": {[]backend.RRset{ns("a.example.org"), a("ns.b.a.example.org")}, []string{"b.a.example.org"}, ""},
+		"a delegation above the child": {[]backend.RRset{ns("a.example.org"), a("ns.b.a.example.org")}, []string{"b.a.example.org"}, ""},
 		"a delegation below the zone": {[]backend.RRset{ns("x.a.example.org")}, []string{"a.example.org"},
 			"x.a.example.org NS by a.example.org"},
-		"the zone's name servers there": {[]backend.RRset{ns("example.org"), a("ns1.a.example.org")}, []string{"a.example.org"},
+		"the zone's glue in the child": {[]backend.RRset{ns("example.org"), a("ns1.a.example.org")}, []string{"a.example.org"},
 			"ns1.a.example.org A by a.example.org"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -53,7 +53,7 @@ func TestHidden(t *testing.T) {
 	}
 }
 
-func TestUndelegated(t *testing.T) {
+func TestMissingDelegationsAreFound(t *testing.T) {
 	t.Parallel()
 	ns := func(name string, values ...string) backend.RRset { return set(name, "NS", 60, values...) }
 	for name, c := range map[string]struct {
@@ -61,16 +61,16 @@ func TestUndelegated(t *testing.T) {
 		below []string
 		want  string
 	}{
-		"none": {nil, nil, ""},
+		"no child zones": {nil, nil, ""},
 		"missing": {[]backend.RRset{ns("example.org", "ns1.example.org", "ns2.example.net")},
 			[]string{"b.example.org", "a.example.org"}, "a.example.org b.example.org"},
 		"correct":       {[]backend.RRset{ns("a.example.org", "ns1.example.org", "ns2.example.net")}, []string{"a.example.org"}, ""},
 		"other servers": {[]backend.RRset{ns("a.example.org", "ns1.example.org")}, []string{"a.example.org"}, "a.example.org"},
-		"the last counts": {
+		"the last RRset is used": {
 			[]backend.RRset{ns("a.example.org", "ns1.example.org"), ns("a.example.org", "ns1.example.org", "ns2.example.net")},
 			[]string{"a.example.org"}, "",
 		},
-		"below a zone below":     {nil, []string{"x.y.a.example.org", "a.example.org"}, "a.example.org"},
+		"a grandchild zone":      {nil, []string{"x.y.a.example.org", "a.example.org"}, "a.example.org"},
 		"below a delegated name": {[]backend.RRset{ns("a.example.org", "ns.example.net")}, []string{"x.a.example.org"}, ""},
 		"with a name in between": {nil, []string{"x.a.example.org"}, "x.a.example.org"},
 	} {

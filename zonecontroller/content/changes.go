@@ -1,6 +1,7 @@
 package content
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -57,10 +58,7 @@ func Changes(wanted []backend.RRset, ours func(backend.Key) bool, live []backend
 		d.planWanted(&wanted[i])
 	}
 	slices.SortStableFunc(d.changes, func(a, b backend.Change) int {
-		if byRank := rank(a) - rank(b); byRank != 0 {
-			return byRank
-		}
-		return CompareKeys(a.Key(), b.Key())
+		return cmp.Or(rank(a)-rank(b), CompareKeys(a.Key(), b.Key()))
 	})
 	return Units(d.changes), d.conflicts
 }
@@ -124,7 +122,7 @@ func (d *difference) planWanted(set *backend.RRset) {
 	}
 	switch {
 	case existing == nil:
-		if hiddenSet := d.delegatedAway(set); hiddenSet != nil {
+		if hiddenSet := d.hiddenByDelegation(set); hiddenSet != nil {
 			d.conflicts[set.Key] = fmt.Errorf(
 				"NS records at %s would delegate %s, which exists in DNS (RFC 1034 §4.2.1): %w; delete it in DNS, or delete the DNSRecord",
 				set.Name, hiddenSet, ErrNotOurs,
@@ -143,9 +141,9 @@ func (d *difference) planWanted(set *backend.RRset) {
 	}
 }
 
-// delegatedAway returns the first foreign RRset that new NS records would hide, or nil. Addresses of the new name servers
+// hiddenByDelegation returns the first foreign RRset that new NS records would hide, or nil. Addresses of the new name servers
 // and DS records are part of the delegation.
-func (d *difference) delegatedAway(set *backend.RRset) *backend.Key {
+func (d *difference) hiddenByDelegation(set *backend.RRset) *backend.Key {
 	if set.Type != "NS" || d.ours(set.Key) {
 		return nil
 	}

@@ -40,7 +40,7 @@ func format(changes []backend.Change) []string {
 	return all
 }
 
-func TestChanges(t *testing.T) {
+func TestChangesKeepForeignRecords(t *testing.T) {
 	t.Parallel()
 	www := set("www.example.org", "A", 300, "192.0.2.1")
 	other := set("www.example.org", "A", 300, "192.0.2.2")
@@ -78,13 +78,13 @@ func TestChanges(t *testing.T) {
 			live:   sets(set("b.example.org", "A", 300, "192.0.2.9")), ours: "b.example.org A",
 			want: []string{`z.example.org A +300["192.0.2.1"]`, `a.example.org MX +300["10 z.example.org"]`, `b.example.org A -300["192.0.2.9"]`},
 		},
-		"external-dns's, with the wanted values": {wanted: sets(www), live: sets(www, mark),
+		"owned by external-dns, with the wanted values": {wanted: sets(www), live: sets(www, mark),
 			conflicts: map[string]string{"www.example.org A": `belongs to external-dns "hub" by the TXT record at a-www.example.org`}},
-		"external-dns's, not created yet": {wanted: sets(www), live: sets(mark),
+		"owned by external-dns, not created yet": {wanted: sets(www), live: sets(mark),
 			conflicts: map[string]string{"www.example.org A": "belongs to external-dns"}},
-		"external-dns's, previously ours": {wanted: sets(www), live: sets(other, mark), ours: "www.example.org A",
+		"owned by external-dns, previously ours": {wanted: sets(www), live: sets(other, mark), ours: "www.example.org A",
 			conflicts: map[string]string{"www.example.org A": "belongs to external-dns"}},
-		"external-dns's, not wanted": {live: sets(www, mark), ours: "www.example.org A",
+		"owned by external-dns, not wanted": {live: sets(www, mark), ours: "www.example.org A",
 			conflicts: map[string]string{"www.example.org A": "belongs to external-dns"}},
 		"of another type": {wanted: sets(set("www.example.org", "AAAA", 300, "2001:db8::1")), live: sets(www, mark),
 			want: []string{`www.example.org AAAA +300["2001:db8::1"]`}},
@@ -93,12 +93,12 @@ func TestChanges(t *testing.T) {
 		"a delegation of ours": {live: sets(set("child.example.org", "NS", 300, "ns.example.net")),
 			ours: "child.example.org NS", want: []string{`child.example.org NS -300["ns.example.net"]`}},
 		"a delegation, not ours": {live: sets(set("child.example.org", "NS", 300, "ns.example.net"))},
-		"a delegation that hides others' records": {
+		"a delegation that hides foreign records": {
 			wanted:    sets(set("child.example.org", "NS", 300, "ns.child.example.org")),
 			live:      sets(set("www.child.example.org", "A", 300, "192.0.2.1")),
 			conflicts: map[string]string{"child.example.org NS": "would delegate www.child.example.org A, which exists in DNS"},
 		},
-		"a delegation that hides others' records at its name": {
+		"a delegation that hides foreign records at its name": {
 			wanted: sets(set("child.example.org", "NS", 300, "ns.example.net")), live: sets(set("child.example.org", "TXT", 300, "x")),
 			conflicts: map[string]string{"child.example.org NS": "would delegate child.example.org TXT"},
 		},
@@ -110,7 +110,7 @@ func TestChanges(t *testing.T) {
 			),
 			want: []string{`child.example.org NS +300["ns.child.example.org"]`},
 		},
-		"a delegation of ours that others' records are below": {
+		"our delegation above foreign records": {
 			wanted: sets(set("child.example.org", "NS", 300, "ns.example.net")), live: sets(set("www.child.example.org", "A", 300, "192.0.2.1")),
 			ours: "child.example.org NS",
 			want: []string{`child.example.org NS +300["ns.example.net"]`},
@@ -139,9 +139,9 @@ func TestChanges(t *testing.T) {
 	}
 }
 
-// TestChangesOfTheApex checks that the NS records of the zone itself are always considered ours, and that its SOA
+// TestApexNSRecordsAreAlwaysOurs checks that the NS records of the zone itself are always considered ours, and that its SOA
 // record is not changed.
-func TestChangesOfTheApex(t *testing.T) {
+func TestApexNSRecordsAreAlwaysOurs(t *testing.T) {
 	t.Parallel()
 	notOurs := func(backend.Key) bool { return false }
 	live := []backend.RRset{set("example.org", "SOA", 60, soa(9, 1)), set("example.org", "NS", 60, "ns9.example.net")}
@@ -208,15 +208,15 @@ func apply(t *rapid.T, live []backend.RRset, changes []backend.Change) []backend
 	return sets
 }
 
-// TestChangesProperties checks with random RRsets that only our own RRsets are changed, that all others are in conflict, and that a second
+// TestChangesConverge checks with random RRsets that only our own RRsets are changed, that all others are in conflict, and that a second
 // call returns no changes.
-func TestChangesProperties(t *testing.T) {
+func TestChangesConverge(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		wanted, live := drawSets(t, "wanted"), drawSets(t, "live")
 		published := map[backend.Key]bool{}
 		for _, s := range append(slices.Clone(wanted), live...) {
-			if rapid.Bool().Draw(t, "noted "+s.Key.String()) {
+			if rapid.Bool().Draw(t, "published "+s.Key.String()) {
 				published[s.Key] = true
 			}
 		}

@@ -37,7 +37,7 @@ func (h History) Records(z *v1alpha1.DNSZone, recs []v1alpha1.DNSRecord) (Wanted
 		return Wanted{}, faults // there is no valid zone
 	}
 	entries := h.entries(z, newAdmission(own, 0), recs, faults)
-	// A published version that replaces a refused one can be in conflict with entries that were accepted before it.
+	// Repeat after an object falls back to its published version, because that can conflict with entries that are already accepted.
 	for {
 		slices.SortFunc(entries, compareEntries)
 		a, refused, repeat := newAdmission(own, len(entries)), map[types.NamespacedName]Fault{}, false

@@ -22,7 +22,7 @@ func published(records []v1alpha1.DNSRecord) content.History {
 	return content.History{Published: wanted.Parts}
 }
 
-func TestEdits(t *testing.T) {
+func TestRefusedEditsKeepThePublishedVersion(t *testing.T) {
 	t.Parallel()
 	type records = []v1alpha1.DNSRecord
 	for name, tt := range map[string]struct {
@@ -139,7 +139,7 @@ func TestEditsLoseNothing(t *testing.T) {
 	})
 }
 
-func TestTogether(t *testing.T) {
+func TestPairsOfChangesShareAUnit(t *testing.T) {
 	t.Parallel()
 	a, b, c, d := set("a", "A", 1), set("b", "A", 1), set("c", "A", 1), set("d", "A", 1)
 	changes := content.Units([]backend.Change{{Old: &a}, {Old: &b, New: &b}, {New: &c}, {New: &d}})

@@ -30,7 +30,7 @@ func fqdn(zone, name string) (string, error) {
 	}
 	switch absolute := strings.HasSuffix(name, "."); {
 	case absolute && !backend.InZone(n, zone):
-		return "", &outside{name: name, zone: zone}
+		return "", &outsideError{name: name, zone: zone}
 	case !absolute && backend.InZone(n, zone):
 		return "", fmt.Errorf("%q is relative and would be %s.%s: use %q, or %q with a dot at the end", name, n, zone, relative(n, zone), n+".")
 	case !absolute:
@@ -62,10 +62,10 @@ func checkSpelling(original, name string) error {
 	return nil
 }
 
-// outside is the error for a name outside the zone.
-type outside struct{ name, zone string }
+// outsideError is the error for a name outside the zone.
+type outsideError struct{ name, zone string }
 
-func (o *outside) Error() string {
+func (o *outsideError) Error() string {
 	return fmt.Sprintf("%q is outside the zone %s: must be a name in it, or in the DNSZone that contains it", o.name, o.zone)
 }
 

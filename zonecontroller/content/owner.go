@@ -65,8 +65,7 @@ func readOwners(live []backend.RRset, known func(backend.Key) bool) *owners {
 		return o
 	}
 	existing := byKey(live)
-	for i := range texts {
-		t := texts[i]
+	for _, t := range texts {
 		o.byName[t.Text] = &t
 		plain, isPlain := withoutAffixes(t.Text)
 		if isPlain {

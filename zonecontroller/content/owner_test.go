@@ -8,9 +8,9 @@ import (
 	"github.com/spokedns/spokedns/zonecontroller/content"
 )
 
-// TestOwnershipRecords checks how names of ownership records are interpreted, which depend on external-dns's flags.
+// TestOwnershipRecordsAreRecognized checks how names of ownership records are interpreted, which depend on external-dns's flags.
 // Each case has the types of www.example.org that external-dns owns.
-func TestOwnershipRecords(t *testing.T) {
+func TestOwnershipRecordsAreRecognized(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		mark  string

@@ -46,7 +46,7 @@ func drawRecords(t *rapid.T) []v1alpha1.DNSRecord {
 	return all
 }
 
-func TestOrderOfObjects(t *testing.T) {
+func TestOrderOfObjectsDoesNotMatter(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		records := drawRecords(t)
@@ -89,9 +89,9 @@ func TestInvalidObjectsAffectNoOthers(t *testing.T) {
 	})
 }
 
-// TestNamesOfObjects checks that the names of objects with the same age do not matter, unless they have the same DNS
+// TestNamesOfObjectsDoNotMatter checks that the names of objects with the same age do not matter, unless they have the same DNS
 // name.
-func TestNamesOfObjects(t *testing.T) {
+func TestNamesOfObjectsDoNotMatter(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		records := drawRecords(t)

@@ -98,10 +98,10 @@ func (a *admission) read(z *v1alpha1.DNSZone, r *v1alpha1.DNSRecord) (*entry, *F
 	}
 	typ := strings.ToUpper(r.Spec.Type)
 	name, err := fqdn(a.zone, r.Spec.Name)
+	if errors.As(err, new(*outsideError)) {
+		return nil, fault(v1alpha1.ReasonOutsideZone, "spec.name", "%v", err)
+	}
 	if err != nil {
-		if o := (*outside)(nil); errors.As(err, &o) {
-			return nil, fault(v1alpha1.ReasonOutsideZone, "spec.name", "%v", err)
-		}
 		return invalid("spec.name", err)
 	}
 	if backend.Reserved(name) {
@@ -121,9 +121,8 @@ func (a *admission) read(z *v1alpha1.DNSZone, r *v1alpha1.DNSRecord) (*entry, *F
 		e.answered = in.Ready && in.ObservedGeneration == r.Generation
 	}
 	if r.Spec.TTL != nil {
-		var faults []Fault
-		if e.ttl = checkTTL("spec.ttl", *r.Spec.TTL, &faults); len(faults) > 0 {
-			return nil, &faults[0]
+		if e.ttl, err = parseTTL(*r.Spec.TTL); err != nil {
+			return invalid("spec.ttl", err)
 		}
 	}
 	if len(r.Spec.Values) == 0 {
@@ -156,8 +155,7 @@ func allowsName(z *v1alpha1.DNSZone, namespace, name string) (want string, ok bo
 	return want, ok || namespace == z.Namespace
 }
 
-// Allows reports whether an object in the namespace own, which lists other namespaces, may be used from the namespace
-// other.
+// Allows reports whether the namespace other may use an object in the namespace own that allows the listed namespaces.
 func Allows(own string, listed []string, other string) bool {
 	return own == other || slices.Contains(listed, other) || slices.Contains(listed, "*")
 }

@@ -21,7 +21,7 @@ func answered(r v1alpha1.DNSRecord) v1alpha1.DNSRecord {
 	return r
 }
 
-func TestRecords(t *testing.T) {
+func TestRecordsBecomeCanonicalRRsets(t *testing.T) {
 	t.Parallel()
 	tlsa := strings.Repeat("0a", 32)
 	for name, c := range map[string]struct {
@@ -47,7 +47,7 @@ func TestRecords(t *testing.T) {
 			[]v1alpha1.DNSRecord{record("a", 1, "@", "TXT", "v=spf1 -all", `"quoted \"x\" \200"`, `"in" "two"`, "")},
 			[]string{`example.org TXT 300 ["" "intwo" "quoted \"x\" \xc8" "v=spf1 -all"]`},
 		},
-		"all the others": {
+		"all other types": {
 			[]v1alpha1.DNSRecord{
 				record("a", 1, "_sip._tcp", "SRV", "0 5 05060 Sip.example.net."), record("b", 1, "@", "CAA", `0 issue "ca.example"`),
 				record("c", 1, "4", "PTR", "Host.example.org."), record("d", 1, "@", "HTTPS", "1 . alpn=h2"),
@@ -120,7 +120,7 @@ func TestRecords(t *testing.T) {
 	}
 }
 
-func TestObjectsOfRRsets(t *testing.T) {
+func TestRRsetsListTheirObjects(t *testing.T) {
 	t.Parallel()
 	z := zone()
 	z.Spec.NameServers[0].Hostname = "ns1.child.example.org"
@@ -145,7 +145,7 @@ func TestObjectsOfRRsets(t *testing.T) {
 	}
 }
 
-func TestNamespaces(t *testing.T) {
+func TestOnlyListedNamespacesMayAddRecords(t *testing.T) {
 	t.Parallel()
 	r := record("guest", 1, "www", "A", "192.0.2.1")
 	r.Namespace, r.Spec.Zone.Namespace = "team", "dns"
@@ -168,8 +168,8 @@ func TestNamespaces(t *testing.T) {
 	}
 }
 
-// TestInvalidRecords has one invalid object in each case, with the name "bad". The others must not be affected.
-func TestInvalidRecords(t *testing.T) {
+// TestInvalidRecordsAreRefused has one invalid object in each case, with the name "bad". The others must not be affected.
+func TestInvalidRecordsAreRefused(t *testing.T) {
 	t.Parallel()
 	one := func(owner, typ string, values ...string) []v1alpha1.DNSRecord {
 		return []v1alpha1.DNSRecord{record("bad", 5, owner, typ, values...)}
@@ -177,7 +177,7 @@ func TestInvalidRecords(t *testing.T) {
 	with := func(bad []v1alpha1.DNSRecord, others ...v1alpha1.DNSRecord) []v1alpha1.DNSRecord {
 		return append(bad, others...)
 	}
-	const invalid, taken, alias, own, gone = v1alpha1.ReasonInvalid, v1alpha1.ReasonNameTaken, v1alpha1.ReasonTargetIsAlias,
+	const invalid, taken, alias, own, delegated = v1alpha1.ReasonInvalid, v1alpha1.ReasonNameTaken, v1alpha1.ReasonTargetIsAlias,
 		v1alpha1.ReasonZonesOwn, v1alpha1.ReasonDelegated
 	for name, c := range map[string]struct {
 		records       []v1alpha1.DNSRecord
@@ -229,7 +229,7 @@ func TestInvalidRecords(t *testing.T) {
 			"spec.name", []string{"child.example.org has no NS records", "DNSRecord"},
 		},
 		"DS below a delegation": {
-			with(one("x.child", "DS", "1 13 2 "+strings.Repeat("0a", 32)), record("a", 1, "child", "NS", "ns.example.net")), gone, "spec.name",
+			with(one("x.child", "DS", "1 13 2 "+strings.Repeat("0a", 32)), record("a", 1, "child", "NS", "ns.example.net")), delegated, "spec.name",
 			[]string{"child.example.org is delegated"},
 		},
 		"NAPTR to an address": {one("@", "NAPTR", `1 1 "a" "x" "" 192.0.2.1`), invalid, "spec.values[0]",
@@ -244,7 +244,7 @@ func TestInvalidRecords(t *testing.T) {
 			[]string{"ns1.example.org A", "spec.nameServers of the DNSZone"}},
 		"CNAME at glue": {one("ns1", "CNAME", "a.example.net"), own, "spec.name",
 			[]string{"ns1.example.org is a name server"}},
-		"CNAME beside older": {with(one("www", "CNAME", "a.example.net"), record("a", 1, "www", "A", "192.0.2.1")), taken,
+		"CNAME beside an older record": {with(one("www", "CNAME", "a.example.net"), record("a", 1, "www", "A", "192.0.2.1")), taken,
 			"spec.name", []string{"www.example.org CNAME of dns/bad", "older www.example.org A of dns/a"}},
 		"beside older CNAME": {with(one("www", "TXT", "x"), record("a", 1, "www", "CNAME", "a.example.net")), taken,
 			"spec.name", []string{"www.example.org TXT of dns/bad", "older www.example.org CNAME of dns/a"}},
@@ -262,39 +262,39 @@ func TestInvalidRecords(t *testing.T) {
 			with(one("_s._tcp", "SRV", "0 0 1 mail.example.org"), record("a", 1, "mail", "CNAME", "host.example.net")), alias, "spec.values",
 			[]string{"SRV may not point to one"},
 		},
-		"CNAME under an MX": {
+		"CNAME at the target of an MX": {
 			with(one("mail", "CNAME", "host.example.net"), record("a", 1, "@", "MX", "10 mail.example.org")), alias, "spec.name",
 			[]string{"older example.org MX of dns/a points to mail.example.org"},
 		},
-		"below a delegation": {with(one("www.child", "A", "192.0.2.1"), record("a", 1, "child", "NS", "ns.example.net")), gone,
+		"below a delegation": {with(one("www.child", "A", "192.0.2.1"), record("a", 1, "child", "NS", "ns.example.net")), delegated,
 			"spec.name", []string{"child.example.org is delegated by the NS records of dns/a", "into the zone child.example.org"}},
-		"far below": {with(one("a.b.c.child", "TXT", "x"), record("a", 1, "child", "NS", "ns.example.net")), gone,
+		"far below": {with(one("a.b.c.child", "TXT", "x"), record("a", 1, "child", "NS", "ns.example.net")), delegated,
 			"spec.name", []string{"child.example.org is delegated"}},
-		"at a delegation": {with(one("child", "TXT", "x"), record("a", 1, "child", "NS", "ns.example.net")), gone,
+		"at a delegation": {with(one("child", "TXT", "x"), record("a", 1, "child", "NS", "ns.example.net")), delegated,
 			"spec.name", []string{"child.example.org is delegated"}},
 		"NS below a delegation": {with(one("x.child", "NS", "ns.example.net"), record("a", 1, "child", "NS", "ns.example.net")),
-			gone, "spec.name", []string{"child.example.org is delegated"}},
-		"NS above older": {with(one("child", "NS", "ns.example.net"), record("a", 1, "www.child", "A", "192.0.2.1")), gone,
+			delegated, "spec.name", []string{"child.example.org is delegated"}},
+		"NS above an older record": {with(one("child", "NS", "ns.example.net"), record("a", 1, "www.child", "A", "192.0.2.1")), delegated,
 			"spec.name", []string{"would delegate the older www.child.example.org A of dns/a"}},
-		"NS above what is answered already": {
+		"NS above a published record": {
 			[]v1alpha1.DNSRecord{record("bad", 1, "child", "NS", "ns.example.net"), answered(record("a", 1, "www.child", "A", "192.0.2.1"))},
-			gone, "spec.name", []string{"would delegate the older www.child.example.org A of dns/a"},
+			delegated, "spec.name", []string{"would delegate the older www.child.example.org A of dns/a"},
 		},
-		"NS beside older": {with(one("child", "NS", "ns.example.net"), record("a", 1, "child", "MX", "10 a.example.net")),
-			gone, "spec.name", []string{"would delegate the older child.example.org MX of dns/a"}},
-		"of one age, below a delegation": {
-			[]v1alpha1.DNSRecord{record("bad", 1, "www.child", "A", "192.0.2.1"), record("x", 1, "child", "NS", "ns.example.net")}, gone,
+		"NS beside an older record": {with(one("child", "NS", "ns.example.net"), record("a", 1, "child", "MX", "10 a.example.net")),
+			delegated, "spec.name", []string{"would delegate the older child.example.org MX of dns/a"}},
+		"same age, below a delegation": {
+			[]v1alpha1.DNSRecord{record("bad", 1, "www.child", "A", "192.0.2.1"), record("x", 1, "child", "NS", "ns.example.net")}, delegated,
 			"spec.name", []string{"child.example.org is delegated by the NS records of dns/x"},
 		},
-		"of one age, NS below a delegation": {
-			[]v1alpha1.DNSRecord{record("bad", 1, "x.child", "NS", "ns.example.net"), record("x", 1, "child", "NS", "ns.example.net")}, gone,
+		"same age, NS below a delegation": {
+			[]v1alpha1.DNSRecord{record("bad", 1, "x.child", "NS", "ns.example.net"), record("x", 1, "child", "NS", "ns.example.net")}, delegated,
 			"spec.name", []string{"child.example.org is delegated by the NS records of dns/x"},
 		},
-		"of one age, MX to a CNAME": {
+		"same age, MX to a CNAME": {
 			[]v1alpha1.DNSRecord{record("bad", 1, "@", "MX", "10 mail.example.org"), record("x", 1, "mail", "CNAME", "host.example.net")}, alias,
 			"spec.values", []string{`use its target, "host.example.net"`},
 		},
-		"too much": {
+		"an RRset that is too large": {
 			with(
 				one("@", "TXT", strings.Repeat("x", 20<<10)), record("a", 1, "@", "TXT", strings.Repeat("y", 20<<10)),
 				record("b", 2, "@", "TXT", strings.Repeat("z", 8<<10)),
@@ -318,7 +318,7 @@ func TestInvalidRecords(t *testing.T) {
 	}
 }
 
-func TestRecordsOfInvalidZones(t *testing.T) {
+func TestInvalidZoneHasNoRecords(t *testing.T) {
 	t.Parallel()
 	z := zone()
 	z.Spec.NameServers = nil

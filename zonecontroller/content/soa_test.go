@@ -14,24 +14,24 @@ func soa(serial uint32, refresh int) string {
 	return fmt.Sprintf("ns1.example.org. hostmaster.example.org. %d %d 600 604800 60", serial, refresh)
 }
 
-func TestSOA(t *testing.T) {
+func TestSerialRisesOnlyWhenNecessary(t *testing.T) {
 	t.Parallel()
-	const top = 1<<32 - 1
+	const maxSerial = 1<<32 - 1
 	for _, c := range []struct {
 		name          string
 		desired, live string
 		floor         uint32
 		want          string
 	}{
-		{"of a new zone", soa(0, 3600), "", 0, soa(1, 3600)},
-		{"of a new zone, desired", soa(7, 3600), "", 0, soa(7, 3600)},
-		{"of a new zone that existed before", soa(0, 3600), "", 2026112100, soa(2026112100, 3600)},
+		{"a new zone", soa(0, 3600), "", 0, soa(1, 3600)},
+		{"a new zone with a serial", soa(7, 3600), "", 0, soa(7, 3600)},
+		{"a new zone that existed before", soa(0, 3600), "", 2026112100, soa(2026112100, 3600)},
 		{"unchanged", soa(0, 3600), soa(5, 3600), 0, soa(5, 3600)},
 		{"unchanged, above the floor", soa(4, 3600), soa(5, 3600), 5, soa(5, 3600)},
 		{"in other case", soa(0, 3600), "NS1.Example.org. Hostmaster.example.org. 5 3600 600 604800 60", 0,
 			"NS1.Example.org. Hostmaster.example.org. 5 3600 600 604800 60"},
 		{"changed", soa(0, 7200), soa(5, 3600), 0, soa(6, 7200)},
-		{"changed at the top", soa(0, 7200), soa(top, 3600), 0, soa(1, 7200)},
+		{"changed at the highest serial", soa(0, 7200), soa(maxSerial, 3600), 0, soa(1, 7200)},
 		{"desired higher", soa(10, 3600), soa(5, 3600), 0, soa(10, 3600)},
 		{"desired higher and changed", soa(10, 7200), soa(5, 3600), 0, soa(10, 7200)},
 		{"desired lower", soa(3, 3600), soa(5, 3600), 0, soa(5, 3600)},
@@ -39,8 +39,8 @@ func TestSOA(t *testing.T) {
 		{"below the floor", soa(0, 3600), soa(5, 3600), 9, soa(9, 3600)},
 		{"floor above the desired serial", soa(7, 3600), soa(5, 3600), 9, soa(9, 3600)},
 		{"floor below the desired serial", soa(12, 3600), soa(5, 3600), 9, soa(12, 3600)},
-		{"over the top", soa(5, 3600), soa(top-3, 3600), 0, soa(5, 3600)},
-		{"before the top", soa(top-3, 3600), soa(5, 3600), 0, soa(5, 3600)},
+		{"desired serial has wrapped around", soa(5, 3600), soa(maxSerial-3, 3600), 0, soa(5, 3600)},
+		{"live serial has wrapped around", soa(maxSerial-3, 3600), soa(5, 3600), 0, soa(5, 3600)},
 	} {
 		got, err := content.SOA(c.desired, c.live, c.floor)
 		if err != nil || got != c.want {
@@ -57,27 +57,27 @@ func TestSOA(t *testing.T) {
 	}
 }
 
-// TestSOAProperties checks that servers accept the new SOA, that secondaries transfer it, and that a second call
+// TestNewSOAIsAcceptedAndStable checks that servers accept the new SOA, that secondaries transfer it, and that a second call
 // returns the same.
-func TestSOAProperties(t *testing.T) {
+func TestNewSOAIsAcceptedAndStable(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		serial := rapid.Uint32()
 		refresh := rapid.IntRange(1, 3)
-		wish, live := soa(serial.Draw(t, "wish"), refresh.Draw(t, "desired")), soa(serial.Draw(t, "live"), refresh.Draw(t, "lives"))
+		desired, live := soa(serial.Draw(t, "desired"), refresh.Draw(t, "refresh")), soa(serial.Draw(t, "live"), refresh.Draw(t, "live refresh"))
 		floor := serial.Draw(t, "floor")
-		got, err := content.SOA(wish, live, floor)
+		got, err := content.SOA(desired, live, floor)
 		if err != nil {
 			t.Fatal(err)
 		}
-		w, l, g := parse(t, wish), parse(t, live), parse(t, got)
+		w, l, g := parse(t, desired), parse(t, live), parse(t, got)
 		if got != live && (!rfc2136.Newer(g.Serial, l.Serial) || g.Serial == 0) {
 			t.Errorf("%q after %q: servers would not accept it", got, live)
 		}
 		if !g.Same(w) {
-			t.Errorf("%q is not what is desired, %q", got, wish)
+			t.Errorf("%q is not what is desired, %q", got, desired)
 		}
-		if again, err := content.SOA(wish, got, floor); err != nil || again != got {
+		if again, err := content.SOA(desired, got, floor); err != nil || again != got {
 			t.Errorf("%q becomes %q, and that %q (%v)", live, got, again, err)
 		}
 	})

@@ -29,7 +29,7 @@ func parseChanges(text ...string) []backend.Change {
 	return changes
 }
 
-func TestUnits(t *testing.T) {
+func TestDependentChangesShareAUnit(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct{ changes, together string }{
 		"an address beside an MX":             {"+www A,+www MX,-www TXT", "www A|www MX|www TXT"},
@@ -55,8 +55,8 @@ func TestUnits(t *testing.T) {
 	}
 }
 
-// TestUnitsProperties checks that Units does not change the changes, and joins only changes of one name.
-func TestUnitsProperties(t *testing.T) {
+// TestEachUnitHasOneName checks that Units does not change the changes, and joins only changes of one name.
+func TestEachUnitHasOneName(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		changes := parseChanges(

@@ -30,7 +30,7 @@ func FuzzValue(f *testing.F) {
 		if typ == "TXT" {
 			again = backend.QuoteText(once)
 		}
-		if pointing := typ == "CNAME" || typ == "NS" || typ == "PTR" || typ == "MX" || typ == "SRV" || typ == "NAPTR"; pointing {
+		if hasTarget := typ == "CNAME" || typ == "NS" || typ == "PTR" || typ == "MX" || typ == "SRV" || typ == "NAPTR"; hasTarget {
 			again = once + "." // a name of one label needs a trailing dot
 			if (target == "") || target != "." && !backend.InZone(target, target) {
 				t.Errorf("%s %q points to %q", typ, value, target)
@@ -40,7 +40,7 @@ func FuzzValue(f *testing.F) {
 			}
 		}
 		if twice, _, err := content.Value(typ, again); err != nil || twice != once {
-			t.Errorf("%s %q is %q, and that is %q (%v)", typ, value, once, twice, err)
+			t.Errorf("%s %q has the canonical form %q, which changes again to %q (%v)", typ, value, once, twice, err)
 		}
 	})
 }
@@ -62,10 +62,10 @@ func FuzzFQDN(f *testing.F) {
 		}
 		apex, err := backend.Name(zone)
 		if err != nil || !backend.InZone(n, apex) {
-			t.Errorf("FQDN(%q, %q) = %q, which does not lie in it (%v)", zone, name, n, err)
+			t.Errorf("FQDN(%q, %q) = %q, which is outside the zone (%v)", zone, name, n, err)
 		}
 		if again, err := content.FQDN(zone, n+"."); n != apex && (err != nil || again != n) {
-			t.Errorf("FQDN(%q, %q) = %q, and of that %q, %v", zone, name, n, again, err)
+			t.Errorf("FQDN(%q, %q) = %q, but its absolute form results in %q, %v", zone, name, n, again, err)
 		}
 	})
 }

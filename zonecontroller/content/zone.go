@@ -15,7 +15,7 @@ import (
 // and their glue. After an error, there are no RRsets.
 func Zone(z *v1alpha1.DNSZone) ([]backend.RRset, []Fault) {
 	var faults []Fault
-	wrong := func(field, format string, args ...any) {
+	addFault := func(field, format string, args ...any) {
 		faults = append(faults, *fault(v1alpha1.ReasonInvalid, field, format, args...))
 	}
 	zone, err := backend.Name(z.Spec.ZoneName)
@@ -23,54 +23,58 @@ func Zone(z *v1alpha1.DNSZone) ([]backend.RRset, []Fault) {
 		err = checkSpelling(z.Spec.ZoneName, zone)
 	}
 	if err != nil {
-		wrong("spec.zoneName", "%v, for example example.org", err)
+		addFault("spec.zoneName", "%v, for example example.org", err)
 		return nil, faults
 	}
-	ttl := checkTTL("spec.ttl", z.Spec.TTL, &faults)
-	soaTTL := ttl
-	if z.Spec.SOA.TTL != nil {
-		soaTTL = checkTTL("spec.soa.ttl", *z.Spec.SOA.TTL, &faults)
+	ttlOf := func(field string, seconds *int64, fallback time.Duration) time.Duration {
+		if seconds == nil {
+			return fallback
+		}
+		ttl, err := parseTTL(*seconds)
+		if err != nil {
+			addFault(field, "%v", err)
+		}
+		return ttl
 	}
-	soa := backend.RRset{Key: backend.Key{Name: zone, Type: "SOA"}, TTL: soaTTL, Values: []string{soaValue(&z.Spec.SOA, wrong)}}
+	ttl := ttlOf("spec.ttl", &z.Spec.TTL, 0)
+	soaTTL := ttlOf("spec.soa.ttl", z.Spec.SOA.TTL, ttl)
+	soa := backend.RRset{Key: backend.Key{Name: zone, Type: "SOA"}, TTL: soaTTL, Values: []string{soaValue(&z.Spec.SOA, addFault)}}
 	ns := backend.RRset{Key: backend.Key{Name: zone, Type: "NS"}, TTL: ttl}
 	sets := []backend.RRset{soa}
 	for i, server := range z.Spec.NameServers {
 		field := fmt.Sprintf("spec.nameServers[%d]", i)
 		host, err := hostname(server.Hostname)
 		if err != nil {
-			wrong(field+".hostname", "%v", err)
+			addFault(field+".hostname", "%v", err)
 			continue
 		}
 		if slices.Contains(ns.Values, host) {
-			wrong(field+".hostname", "%q is given twice: must be specified once, with all its addresses", server.Hostname)
+			addFault(field+".hostname", "%q is given twice: must be specified once, with all its addresses", server.Hostname)
 			continue
 		}
 		ns.Values = append(ns.Values, host)
-		glue := glueOf(&server, field, &faults)
+		glue := glueOf(&server, field, addFault)
 		switch inside := backend.InZone(host, zone); {
 		case inside && len(glue) == 0:
-			wrong(
+			addFault(
 				field,
 				"%q is in the zone: its addresses must be in ipv4Addresses or ipv6Addresses, otherwise resolvers cannot find it",
 				server.Hostname,
 			)
 		case !inside && len(glue) > 0:
-			wrong(field, "%q is outside the zone %s: must have no addresses, which belong into the zone of the name", server.Hostname, zone)
+			addFault(field, "%q is outside the zone %s: must have no addresses, which belong into the zone of the name", server.Hostname, zone)
 		}
-		glueTTL := ttl
-		if server.TTL != nil {
-			glueTTL = checkTTL(field+".ttl", *server.TTL, &faults)
-		}
+		glueTTL := ttlOf(field+".ttl", server.TTL, ttl)
 		for _, set := range glue {
 			set.Name, set.TTL = host, glueTTL
 			sets = append(sets, set)
 		}
 	}
 	if len(z.Spec.NameServers) == 0 {
-		wrong("spec.nameServers", "must have at least one name server")
+		addFault("spec.nameServers", "must have at least one name server")
 	}
 	if _, err := Members(z); err != nil {
-		wrong("", "%v", err)
+		addFault("", "%v", err)
 	}
 	if len(faults) > 0 {
 		return nil, faults
@@ -79,14 +83,11 @@ func Zone(z *v1alpha1.DNSZone) ([]backend.RRset, []Fault) {
 	return append(sets, ns), nil
 }
 
-// checkTTL returns a TTL, or adds a fault.
-func checkTTL(field string, seconds int64, faults *[]Fault) time.Duration {
-	ttl := time.Duration(seconds) * time.Second
+func parseTTL(seconds int64) (time.Duration, error) {
 	if seconds < 1 || seconds > int64(backend.MaxTTL/time.Second) {
-		*faults = append(*faults, *fault(v1alpha1.ReasonInvalid, field, "%d: must be a TTL from 1 to 2147483647 seconds (RFC 2181 §8)", seconds))
-		return 0
+		return 0, fmt.Errorf("%d: must be a TTL from 1 to 2147483647 seconds (RFC 2181 §8)", seconds)
 	}
-	return ttl
+	return time.Duration(seconds) * time.Second, nil
 }
 
 // hostname parses a name for NS records.
@@ -105,7 +106,7 @@ func hostname(s string) (string, error) {
 }
 
 // glueOf returns the addresses of a name server, without name and TTL.
-func glueOf(server *v1alpha1.NameServer, field string, faults *[]Fault) []backend.RRset {
+func glueOf(server *v1alpha1.NameServer, field string, addFault func(field, format string, args ...any)) []backend.RRset {
 	var sets []backend.RRset
 	for _, family := range []struct {
 		typ, field string
@@ -116,7 +117,7 @@ func glueOf(server *v1alpha1.NameServer, field string, faults *[]Fault) []backen
 		}
 		set, err := backend.Canonical(backend.RRset{Key: backend.Key{Name: "x", Type: family.typ}, Values: family.addresses})
 		if err != nil {
-			*faults = append(*faults, *fault(v1alpha1.ReasonInvalid, field+"."+family.field, "%v", err))
+			addFault(field+"."+family.field, "%v", err)
 			continue
 		}
 		sets = append(sets, set)
@@ -125,14 +126,14 @@ func glueOf(server *v1alpha1.NameServer, field string, faults *[]Fault) []backen
 }
 
 // soaValue returns the SOA as text, with serial 0 if none is specified.
-func soaValue(s *v1alpha1.SOA, wrong func(field, format string, args ...any)) string {
+func soaValue(s *v1alpha1.SOA, addFault func(field, format string, args ...any)) string {
 	mname, err := hostname(s.PrimaryNS)
 	if err != nil {
-		wrong("spec.soa.primaryNS", "%v", err)
+		addFault("spec.soa.primaryNS", "%v", err)
 	}
 	rname, err := mailbox(s.AdminEmail)
 	if err != nil {
-		wrong("spec.soa.adminEmail", "%v", err)
+		addFault("spec.soa.adminEmail", "%v", err)
 	}
 	serial := int64(0)
 	if s.Serial != nil {
@@ -147,7 +148,7 @@ func soaValue(s *v1alpha1.SOA, wrong func(field, format string, args ...any)) st
 		{"expire", s.Expire, 1<<31 - 1}, {"negativeTTL", s.NegativeTTL, 1<<31 - 1},
 	} {
 		if n.value < 0 || n.value > n.maxValue {
-			wrong("spec.soa."+n.field, "%d: must be a number from 0 to %d", n.value, n.maxValue)
+			addFault("spec.soa."+n.field, "%d: must be a number from 0 to %d", n.value, n.maxValue)
 		}
 	}
 	return rfc2136.SOA{

@@ -21,7 +21,7 @@ func contains(t *testing.T, text string, parts ...string) {
 
 func seconds(n int64) *int64 { return &n }
 
-func TestZone(t *testing.T) {
+func TestZoneHasSOAAndNSAndGlue(t *testing.T) {
 	t.Parallel()
 	full := zone()
 	full.Spec.ZoneName = "Example.ORG."
@@ -67,7 +67,7 @@ func TestZone(t *testing.T) {
 	}
 }
 
-func TestInvalidZones(t *testing.T) {
+func TestInvalidZonesAreRefused(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		change func(*v1alpha1.DNSZoneSpec)
@@ -124,7 +124,7 @@ func TestInvalidZones(t *testing.T) {
 	}
 }
 
-func TestFQDN(t *testing.T) {
+func TestNamesAreQualifiedAsInZoneFiles(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ zone, name, want, fault string }{
 		{"example.org", "@", "example.org", ""},
