@@ -101,12 +101,12 @@ func (r *reconciliation) addToCatalogs(ctx context.Context, primaries []*primary
 // removeFromCatalogs removes the zone from catalog zones that its secondaries no longer use, and deletes catalog zones
 // from primaries that have none of their members.
 func (r *reconciliation) removeFromCatalogs(ctx context.Context, leaving []*leavingServer, secondaries []*zoneServer) {
-	stays := catalogsOf(secondaries)
+	inUse := catalogsOf(secondaries)
 	leaving = slices.DeleteFunc(slices.Clone(leaving), func(l *leavingServer) bool { return l.err != nil || l.successor != "" })
 	for _, l := range leaving {
 		switch name := catalogOf(l.object); {
 		case name == "":
-		case slices.Contains(stays, name):
+		case slices.Contains(inUse, name):
 			l.catalog = name
 		default:
 			l.err = r.catalog(name).change(ctx, r.state.membership(false), r.servers)

@@ -77,8 +77,8 @@ func (r *reconciliation) readKeys(ctx context.Context, primaries []*primary) []s
 	return all
 }
 
-// announce returns the state after the status lists these DS records. A new one counts as known to the parent zone if it was listed by the
-// deadline, or at once if no announced key remains and no primary is leaving.
+// announce returns the state after the status lists these DS records. The parent zone is assumed to have a new DS record once the status
+// has listed it since the deadline. There is no such wait if all announced keys are gone and no primary is leaving.
 func (s signing) announce(all []string, now, deadline time.Time, leaving bool) signing {
 	next := signing{s.Signing, map[string]time.Time{}}
 	next.Announced = nil

@@ -41,8 +41,7 @@ func (e *Events) zone(z *v1alpha1.DNSZone, reason, format string, args ...any) {
 		return
 	}
 	note := clip(fmt.Sprintf(format, args...))
-	now := time.Now()
-	if repeats(reason) && !e.isNew(string(z.UID)+"\n"+reason+"\n"+note, now) {
+	if repeats(reason) && !e.isNew(string(z.UID)+"\n"+reason+"\n"+note, time.Now()) {
 		return
 	}
 	e.write(z, reason, note)

@@ -76,7 +76,7 @@ func withForeign(primaries []*primary) []*primary {
 // waitForForeign is how long a primary that has lost foreign RRsets waits for a secondary that may have them.
 const waitForForeign = 5 * time.Minute
 
-// waitsUntil returns the end of that time. It starts with the first call.
+// waitsUntil returns when the wait for foreign RRsets ends. The first call starts the wait.
 func (z *zoneState) waitsUntil(now time.Time) time.Time {
 	if z.waitingSince.IsZero() {
 		z.waitingSince = now
@@ -107,8 +107,8 @@ func (r *reconciliation) copyForEmpty(
 // findCopy returns the content of another primary, or else the latest copy on one of the other servers. A secondary keeps lost
 // RRsets until its next transfer.
 func (r *reconciliation) findCopy(ctx context.Context, primaries []*primary, others []*zoneServer) peerCopy {
-	for _, p := range withForeign(primaries) {
-		return p.verbatim(ctx, p.live)
+	if peers := withForeign(primaries); len(peers) > 0 {
+		return peers[0].verbatim(ctx, peers[0].live)
 	}
 	latest := func(a, b *zoneServer) int {
 		switch {

@@ -85,7 +85,7 @@ func (l *leavingServer) isSelected(primaries []*primary, secondaries []*zoneServ
 		slices.ContainsFunc(primaries, func(p *primary) bool { return isSameServer(l.object, p.object) })
 }
 
-// read returns the content of a leaving server together with the error unreplaced, or nil and no error if it has nothing to keep.
+// read returns the content of a leaving server, and passes on unreplaced. Both results are nil if the server has nothing to keep.
 func (l *leavingServer) read(ctx context.Context, unreplaced error) ([]backend.RRset, error) {
 	live, soa, err := l.copyOf(ctx)
 	gone := (*rfc2136.NotServed)(nil)

@@ -15,18 +15,18 @@ import (
 // Metrics are the controller's metrics.
 type Metrics struct {
 	reconciles *prometheus.CounterVec // result
-	duration   prometheus.Histogram   //
+	duration   prometheus.Histogram
 	changes    *prometheus.CounterVec // operation, result
-	heals      prometheus.Counter     //
-	orphans    prometheus.Counter     //
+	heals      prometheus.Counter
+	orphans    prometheus.Counter
 	polls      *prometheus.CounterVec // answer
 	statuses   *prometheus.CounterVec // object, result
 	servers    *prometheus.Desc       // state
-	zones      *prometheus.Desc       //
-	degraded   *prometheus.Desc       // reason
-	records    *prometheus.Desc       // ready
-	ledger     *prometheus.Desc       //
-	memory     *memory                // source of the gauges; nil: there is no controller yet
+	zones      *prometheus.Desc
+	degraded   *prometheus.Desc // reason
+	records    *prometheus.Desc // ready
+	ledger     *prometheus.Desc
+	memory     *memory // source of the gauges; nil: there is no controller yet
 }
 
 // NewMetrics registers the metrics.
@@ -85,22 +85,22 @@ func (m *Metrics) Collect(metrics chan<- prometheus.Metric) {
 	gauge := func(d *prometheus.Desc, value int, labels ...string) {
 		metrics <- prometheus.MustNewConstMetric(d, prometheus.GaugeValue, float64(value), labels...)
 	}
-	f := m.memory.totals()
+	sum := m.memory.totals()
 	for _, state := range []v1alpha1.ZoneState{
 		v1alpha1.Pending, v1alpha1.Provisioned, v1alpha1.Serving, v1alpha1.Behind, v1alpha1.Failed, v1alpha1.Leaving,
 	} {
-		gauge(m.servers, f.servers[state], string(state))
+		gauge(m.servers, sum.servers[state], string(state))
 	}
-	gauge(m.zones, f.zones)
+	gauge(m.zones, sum.zones)
 	for _, reason := range []string{
 		ReasonServersFailing, ReasonPrimariesDiffer, ReasonZoneRefused, ReasonLedger, v1alpha1.ReasonHidden,
 		v1alpha1.ReasonDuplicateZone, ReasonRestoring,
 	} {
-		gauge(m.degraded, f.degraded[reason], reason)
+		gauge(m.degraded, sum.degraded[reason], reason)
 	}
-	gauge(m.records, f.ready, "true")
-	gauge(m.records, f.records-f.ready, "false")
-	gauge(m.ledger, f.published)
+	gauge(m.records, sum.ready, "true")
+	gauge(m.records, sum.records-sum.ready, "false")
+	gauge(m.ledger, sum.published)
 }
 
 // totals are sums over all zones.
@@ -113,19 +113,19 @@ type totals struct {
 func (m *memory) totals() totals {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	f := totals{zones: len(m.zones), servers: map[v1alpha1.ZoneState]int{}, degraded: map[string]int{}}
+	sum := totals{zones: len(m.zones), servers: map[v1alpha1.ZoneState]int{}, degraded: map[string]int{}}
 	for _, k := range m.zones {
-		f.ready += k.ready
-		f.records += k.records
-		f.published += k.published
+		sum.ready += k.ready
+		sum.records += k.records
+		sum.published += k.published
 		if c := meta.FindStatusCondition(k.status.Conditions, v1alpha1.Degraded); c != nil && c.Status == metav1.ConditionTrue {
-			f.degraded[c.Reason]++
+			sum.degraded[c.Reason]++
 		}
 		for _, s := range k.servers {
-			f.servers[s.state]++
+			sum.servers[s.state]++
 		}
 	}
-	return f
+	return sum
 }
 
 func (m *Metrics) reconciled(took time.Duration, failed, incomplete bool) {

@@ -48,7 +48,6 @@ func (c *Controller) addFinalizer(ctx context.Context, o client.Object) error {
 	return c.patchFinalizers(ctx, o, append(slices.Clone(o.GetFinalizers()), v1alpha1.Finalizer))
 }
 
-// removeFinalizer removes our finalizer.
 func (c *Controller) removeFinalizer(ctx context.Context, o client.Object) error {
 	if !controllerutil.ContainsFinalizer(o, v1alpha1.Finalizer) {
 		return nil

@@ -8,6 +8,7 @@ import (
 	"golang.org/x/sync/errgroup"
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/spokedns/spokedns/internal/sleep"
 	"github.com/spokedns/spokedns/webhook/backend/rfc2136"
 	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
 )
@@ -54,10 +55,7 @@ func (c *Controller) pollServer(ctx context.Context, server types.NamespacedName
 	queries.SetLimit(maxQueries)
 	for i, zone := range c.memory.on(server) {
 		if i > 0 && i%maxZonesPerSecond == 0 {
-			select {
-			case <-pollCtx.Done():
-			case <-time.After(time.Second):
-			}
+			_ = sleep.For(pollCtx, time.Second)
 		}
 		if pollCtx.Err() != nil {
 			break
@@ -96,9 +94,9 @@ func (c *Controller) pollZone(ctx context.Context, server types.NamespacedName, 
 		c.reconcileAll(ctx, server)
 		return nil
 	}
-	other := false
-	c.memory.update(zone, func() { other = zone.updateFromPoll(zone.servers[server], is, soa.Serial, time.Now()) })
-	if other {
+	changed := false
+	c.memory.update(zone, func() { changed = zone.updateFromPoll(zone.servers[server], is, soa.Serial, time.Now()) })
+	if changed {
 		c.opts.Log.Debug("a zone has changed on a server", "zone", zone.name, "server", server, "answer", is, "serial", soa.Serial)
 		c.reconcileSoon(ctx, zone.key)
 	}

@@ -130,10 +130,7 @@ func (p *primary) verify(ctx context.Context, plan *plan) {
 		return
 	}
 	live, _, err := p.conn.DNS.Transfer(ctx, p.zone.Spec.ZoneName)
-	has := make(map[backend.Key]*backend.RRset, len(live))
-	for i := range live {
-		has[live[i].Key] = &live[i]
-	}
+	has := allSets(live)
 	for i := range referred {
 		key := referred[i].Key
 		if set := has[key]; err != nil {

@@ -65,11 +65,8 @@ func (c *Controller) reportNoZone(ctx context.Context, zone types.NamespacedName
 	message := fmt.Sprintf("there is no DNSZone %s: create it, or specify another one in spec.zone", zone)
 	for i := range records {
 		if r := &records[i]; r.DeletionTimestamp == nil {
-			c.reportRecord(
-				r, statusOf(r),
-				v1alpha1.RecordZone{ObservedGeneration: r.Generation, Reason: ReasonZoneNotFound, Message: message}, "",
-				time.Now(),
-			)
+			next := v1alpha1.RecordZone{ObservedGeneration: r.Generation, Reason: ReasonZoneNotFound, Message: message}
+			c.reportRecord(r, statusOf(r), next, "", time.Now())
 		}
 	}
 	return nil
@@ -93,7 +90,7 @@ func (r *reconciliation) reportRecords(plan *plan, primaries []*primary) {
 	})
 }
 
-// reportAllRecords sets the same status for all records, except for those whose current version is published while the zone is answered.
+// reportAllRecords sets the same status for all records. If the zone is still answered, records that are ready keep their status.
 func (r *reconciliation) reportAllRecords(answered bool, is readiness) {
 	r.reportWith(func(record *v1alpha1.DNSRecord, before v1alpha1.RecordZone) (readiness, string) {
 		if before.Ready && before.ObservedGeneration == record.Generation && answered {
@@ -103,7 +100,7 @@ func (r *reconciliation) reportAllRecords(answered bool, is readiness) {
 	})
 }
 
-// reportWith updates the statuses of all records with the readiness and name that become returns. Results that are not
+// reportWith updates the statuses of all records with the readiness and name that evaluate returns. Results that are not
 // part of the status yet are stored.
 func (r *reconciliation) reportWith(evaluate func(record *v1alpha1.DNSRecord, before v1alpha1.RecordZone) (is readiness, fqdn string)) {
 	reported := map[types.UID]v1alpha1.RecordZone{}
@@ -183,19 +180,15 @@ func (z *zoneState) lastStatus(record *v1alpha1.DNSRecord) v1alpha1.RecordZone {
 
 // unready returns the RRsets of records whose current version is not ready.
 func (z *zoneState) unready(records []v1alpha1.DNSRecord, want *desired) map[backend.Key]bool {
-	unready := map[types.NamespacedName]bool{}
+	keys := map[backend.Key]bool{}
 	for i := range records {
-		if _, refused := want.faults[keyOf(&records[i])]; refused {
+		id := keyOf(&records[i])
+		part, wanted := want.parts[id]
+		if _, refused := want.faults[id]; refused || !wanted {
 			continue
 		}
 		if s := z.lastStatus(&records[i]); !s.Ready || s.ObservedGeneration != records[i].Generation {
-			unready[keyOf(&records[i])] = true
-		}
-	}
-	keys := map[backend.Key]bool{}
-	for key, of := range want.records {
-		if slices.ContainsFunc(of, func(id types.NamespacedName) bool { return unready[id] }) {
-			keys[key] = true
+			keys[part.Key] = true
 		}
 	}
 	return keys

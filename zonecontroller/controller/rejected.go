@@ -13,7 +13,7 @@ import (
 
 // reject reports why the zone is not accepted. Published records are kept unchanged.
 func (r *reconciliation) reject(ctx context.Context, fault *content.Fault) result {
-	holds := r.releaseDeleted(ctx)
+	serversRemain := r.releaseDeleted(ctx)
 	answered := r.observe(ctx)
 	message := fault.Error()
 	ofRecords := fmt.Sprintf("DNSZone %s is not accepted: %s", r.state.key, message)
@@ -30,7 +30,7 @@ func (r *reconciliation) reject(ctx context.Context, fault *content.Fault) resul
 	}
 	r.state.refused = true
 	r.writeStatus(status)
-	return result{incomplete: holds} // otherwise, it is reconciled again after an event
+	return result{incomplete: serversRemain} // otherwise, it is reconciled again after an event
 }
 
 // observe updates the states of the servers of a zone that is not accepted, and reports whether all primaries still answer.

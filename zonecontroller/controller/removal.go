@@ -107,7 +107,7 @@ func (r *reconciliation) release(ctx context.Context, leaving []*leavingServer, 
 
 // releaseDeleted removes servers that are being deleted from a zone that is not accepted, and reports whether any remain.
 // It deletes nothing in DNS: a server that still has the zone is given up like one that cannot be reached.
-func (r *reconciliation) releaseDeleted(ctx context.Context) (holds bool) {
+func (r *reconciliation) releaseDeleted(ctx context.Context) (remain bool) {
 	for _, s := range r.state.sorted() {
 		if !slices.ContainsFunc(r.servers, func(o v1alpha1.DNSServer) bool { return keyOf(&o) == s.name && o.DeletionTimestamp != nil }) {
 			continue
@@ -120,10 +120,10 @@ func (r *reconciliation) releaseDeleted(ctx context.Context) (holds bool) {
 		if l.finishLeaving() {
 			delete(r.state.servers, s.name)
 		} else {
-			holds = true
+			remain = true
 		}
 	}
-	return holds
+	return remain
 }
 
 // unserved returns nil if the server does not serve the zone. It deletes a zone that was created there but never served.

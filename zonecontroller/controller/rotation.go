@@ -9,6 +9,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -49,9 +50,8 @@ func (c *Controller) rotate(ctx context.Context, s *v1alpha1.DNSServer, now time
 	defer cancel()
 	after := s.Spec.Control.RNDC.RotateAfter.Duration
 	err := c.rotateKey(ctx, types.NamespacedName{Namespace: s.Namespace, Name: s.Spec.Control.RNDC.Key.Name}, after, now)
-	f := (*content.Fault)(nil)
-	switch {
-	case errors.As(err, &f):
+	switch f, isFault := errors.AsType[*content.Fault](err); {
+	case isFault:
 		return readiness{reason: f.Reason, message: f.Message}
 	case apierrors.IsForbidden(err):
 		return readiness{
@@ -86,15 +86,12 @@ func (c *Controller) rotateKey(ctx context.Context, name types.NamespacedName, a
 		return nil
 	}
 	if next.Await != (keyfile.Key{}) {
-		if err := c.await(ctx, channels, next.Used, next); err != nil {
+		if err := c.await(ctx, channels, next); err != nil {
 			return err
 		}
 	}
 	if next.Changes {
-		if secret.Annotations == nil {
-			secret.Annotations = map[string]string{}
-		}
-		secret.Annotations[keySince] = now.UTC().Format(time.RFC3339)
+		metav1.SetMetaDataAnnotation(&secret.ObjectMeta, keySince, now.UTC().Format(time.RFC3339))
 	}
 	secret.Data = next.Data
 	err = c.client.Update(ctx, &secret)
@@ -140,10 +137,10 @@ func (c *Controller) channelsWithKey(ctx context.Context, secret *corev1.Secret)
 // accepts the previous one. Otherwise it tells them to reload their configuration, because the kubelet updates the Secret
 // in their pods with a delay. A rejected key is only meaningful if the server accepts the current one, because it returns
 // no reason.
-func (c *Controller) await(ctx context.Context, channels []nameserver.RNDC, used keyfile.Key, t *keyfile.Turn) error {
+func (c *Controller) await(ctx context.Context, channels []nameserver.RNDC, t *keyfile.Turn) error {
 	var waits error
 	for _, to := range channels {
-		to.Key = used
+		to.Key = t.Used
 		control, err := c.opts.Channel(to)
 		if err == nil {
 			_, err = control.Status(ctx)

@@ -1,6 +1,7 @@
 package controller
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -94,53 +95,37 @@ func describe(s *v1alpha1.DNSServer, h nameserver.Health, err error, zones int, 
 	status.ObservedGeneration = s.Generation
 	status.Zones = int32(zones) //nolint:gosec // a cluster holds fewer
 	status.ClockSkew = nil
-	if h.Version != "" {
-		status.Version = h.Version
-	}
+	status.Version = cmp.Or(h.Version, status.Version)
 	keepSkew(s, &h)
 	if h.Skew.Abs() >= noticedSkew {
 		status.ClockSkew = &metav1.Duration{Duration: h.Skew.Round(time.Second)}
 	}
 	var problems []readiness // the first one is the reason of Ready
+	addProblem := func(reason, format string, args ...any) {
+		problems = append(problems, readiness{reason: reason, message: fmt.Sprintf(format, args...)})
+	}
 	reachable := readiness{ready: true, reason: ReasonAnswers, message: "it answers"}
-	f := (*content.Fault)(nil)
-	switch {
-	case errors.As(err, &f):
-		problems = append(problems, readiness{reason: f.Reason, message: f.Error()})
+	switch f, isFault := errors.AsType[*content.Fault](err); {
+	case isFault:
+		addProblem(f.Reason, "%v", f)
 		reachable = readiness{reason: f.Reason, message: "it was not queried"}
-	case err != nil && classify(err) == denied:
-		problems = append(
-			problems,
-			readiness{
-				reason: ReasonDenied,
-				message: fmt.Sprintf(
-					"it does not accept the controller's key: %v; the Secret of spec.tsig must hold a key that the server has by the same name",
-					err,
-				),
-			},
-		)
+	case classify(err) == denied:
+		addProblem(ReasonDenied,
+			"it does not accept the controller's key: %v; the Secret of spec.tsig must hold a key that the server has by the same name", err)
 	case err != nil:
 		reachable = readiness{reason: ReasonUnreachable, message: err.Error()}
 		problems = append(problems, reachable)
 	}
 	if h.Skew.Abs() >= fatalSkew {
-		problems = append(
-			problems,
-			readiness{
-				reason: ReasonClockSkewed,
-				message: fmt.Sprintf(
-					"its clock differs by %s from the controller's, and signatures are valid for %s: synchronize both clocks",
-					h.Skew.Round(time.Second), fatalSkew,
-				),
-			},
-		)
+		addProblem(ReasonClockSkewed, "its clock differs by %s from the controller's, and signatures are valid for %s: synchronize both clocks",
+			h.Skew.Round(time.Second), fatalSkew)
 	}
 	controlled := controlOf(s.Spec.Control, h)
 	if h.Control != nil {
 		problems = append(problems, controlled)
 	}
 	if s.DeletionTimestamp != nil {
-		problems = append(problems, readiness{reason: ReasonInUse, message: fmt.Sprintf("it is being deleted, and still has %d zones", zones)})
+		addProblem(ReasonInUse, "it is being deleted, and still has %d zones", zones)
 	}
 	ready := readiness{ready: true, reason: ReasonUsable, message: "zones can be on it"}
 	if len(problems) > 0 {
@@ -159,7 +144,7 @@ func keepSkew(s *v1alpha1.DNSServer, h *nameserver.Health) {
 		return
 	}
 	h.Skew = was.Duration
-	if skewErr := (*nameserver.ClockSkew)(nil); errors.As(h.Control, &skewErr) {
+	if skewErr, ok := errors.AsType[*nameserver.ClockSkew](h.Control); ok {
 		h.Control = &nameserver.ClockSkew{Server: skewErr.Server, Skew: h.Skew}
 	}
 }

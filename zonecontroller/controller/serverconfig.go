@@ -37,7 +37,7 @@ func readConfig(ctx context.Context, secrets client.Reader, s *v1alpha1.DNSServe
 		}
 		k, secret, wrong := readKey(ctx, secrets, s.Namespace, ref.Name)
 		version += secret + ";"
-		if f := (*content.Fault)(nil); errors.As(wrong, &f) {
+		if f, ok := errors.AsType[*content.Fault](wrong); ok {
 			f.Field = field
 		}
 		err = wrong

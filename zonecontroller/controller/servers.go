@@ -112,17 +112,12 @@ func (f *failure) Unwrap() error { return f.error }
 
 // classify returns what a DNS error means for the zones of a server.
 func classify(err error) answer {
-	var (
-		gone    *rfc2136.NotServed
-		refused *nameserver.Denied
-		other   *failure
-	)
 	switch {
 	case err == nil:
 		return served
-	case errors.As(err, &gone):
+	case errors.As(err, new(*rfc2136.NotServed)):
 		return notServed
-	case errors.As(err, &refused), errors.As(err, &other), backend.KindOf(err) != backend.Temporary:
+	case errors.As(err, new(*nameserver.Denied)), errors.As(err, new(*failure)), backend.KindOf(err) != backend.Temporary:
 		return denied
 	}
 	return unreachable
@@ -211,13 +206,13 @@ func noContent(context.Context) ([]backend.RRset, error) {
 // ensure configures the zone on a server. first is the content for a new zone. It does nothing if the server has the
 // settings, and nothing is known to be missing.
 func (s *zoneServer) ensure(ctx context.Context, want *settings, first nameserver.Content) error {
-	given := s.hasSettings(want)
+	configured := s.hasSettings(want)
 	frozen := want.frozen && s.role == v1alpha1.Secondary && s.serial != 0 && s.answer != notServed
-	if frozen || given && s.settingsAreFresh(want, s.now) {
+	if frozen || configured && s.settingsAreFresh(want, s.now) {
 		return nil
 	}
 	if !s.conn.controlDue(s.now) {
-		if given {
+		if configured {
 			return nil
 		}
 		return errControlPaused
@@ -229,7 +224,7 @@ func (s *zoneServer) ensure(ctx context.Context, want *settings, first nameserve
 		if !errors.As(err, new(*nameserver.Unsupported)) && classify(err) == unreachable {
 			s.conn.controlFailed(s.now)
 		}
-		if given && isControlError(err) {
+		if configured && isControlError(err) {
 			return nil // the DNSServer's status reports it, and the zone lacks nothing
 		}
 		s.settings = nil // it may have a part of them

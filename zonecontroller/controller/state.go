@@ -11,6 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/spokedns/spokedns/internal/sleep"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
 	"github.com/spokedns/spokedns/zonecontroller/internal/checkpoint"
@@ -80,7 +81,6 @@ type serverState struct {
 type answer string
 
 const (
-	unknown     answer = ""
 	served      answer = "served"
 	notServed   answer = "notServed"
 	denied      answer = "denied"
@@ -187,8 +187,7 @@ func (m *memory) begin(zone *v1alpha1.DNSZone) *zoneState {
 	next.busy, next.refused = false, false
 	next.servers = make(map[types.NamespacedName]*serverState, len(last.servers))
 	for name, s := range last.servers {
-		state := *s
-		next.servers[name] = &state
+		next.servers[name] = new(*s)
 	}
 	return &next
 }
@@ -223,7 +222,6 @@ func (m *memory) waitForZone(key types.NamespacedName, now time.Time) time.Durat
 	return missingGrace - now.Sub(since)
 }
 
-// maxPause is the longest pause.
 const maxPause = 150 * time.Millisecond
 
 // pause delays the next reconciliation of a zone after one with many changes. So when many records are created, each
@@ -236,10 +234,7 @@ func (m *memory) pause(ctx context.Context, zone types.NamespacedName) {
 		return
 	}
 	if rest := time.Until(z.pauseUntil); rest > 0 {
-		select {
-		case <-ctx.Done():
-		case <-time.After(rest):
-		}
+		_ = sleep.For(ctx, rest)
 	}
 }
 

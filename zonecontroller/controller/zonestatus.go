@@ -192,7 +192,6 @@ func urgency(c metav1.Condition) int {
 	return 3
 }
 
-// condition sets a condition.
 func (r *reconciliation) condition(status *v1alpha1.DNSZoneStatus, kind string, good bool, reason, message string) {
 	setCondition(&status.Conditions, r.zone.Generation, r.now, kind, readiness{good, reason, message})
 }
