@@ -14,7 +14,7 @@ import (
 // key.
 type Controls string
 
-// With returns the file with an additional key, which named accepts wherever it accepts the key named beside.
+// With returns the file with the key k added to every list that contains the key with the name beside.
 func (c Controls) With(k Key, beside string) (Controls, error) {
 	found, err := c.read()
 	if err != nil {
@@ -23,17 +23,17 @@ func (c Controls) With(k Key, beside string) (Controls, error) {
 	var edits []edit
 	accepted := false
 	for _, l := range found.lists {
-		if l.find(beside) < 0 {
+		if !hasKey(l.names, beside) {
 			continue
 		}
-		if accepted = true; l.find(k.Name) < 0 {
+		if accepted = true; !hasKey(l.names, k.Name) {
 			edits = append(edits, edit{l.begin, l.begin, fmt.Sprintf(" %q;", k.Name)})
 		}
 	}
 	if !accepted {
 		return c, fmt.Errorf("no controls statement has the key %q in its keys", beside)
 	}
-	if !slices.ContainsFunc(found.keys, func(n name) bool { return n.matches(k.Name) }) {
+	if !hasKey(found.keys, k.Name) {
 		edits = append(edits, edit{text: k.Statement()})
 	}
 	return c.apply(edits), nil
@@ -88,8 +88,8 @@ type list struct {
 	names []name
 }
 
-func (l list) find(key string) int {
-	return slices.IndexFunc(l.names, func(n name) bool { return n.matches(key) })
+func hasKey(names []name, key string) bool {
+	return slices.ContainsFunc(names, func(n name) bool { return n.matches(key) })
 }
 
 type foundKeys struct {

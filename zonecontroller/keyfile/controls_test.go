@@ -21,7 +21,7 @@ controls {
 };
 `
 
-func TestControls(t *testing.T) {
+func TestKeysAreAddedAndRemoved(t *testing.T) {
 	next := keyfile.Key{Name: "next", Algorithm: "hmac-sha512", Secret: "bmV4dA=="}
 	both, err := keyfile.Controls(controlsFile).With(next, "RNDC.")
 	want := next.Statement() + strings.Replace(controlsFile, `{ "rndc";`, `{ "next"; "rndc";`, 1)

@@ -3,6 +3,7 @@
 package keyfile
 
 import (
+	"cmp"
 	"encoding/base64"
 	"fmt"
 	"slices"
@@ -70,9 +71,7 @@ func Parse(data map[string][]byte) (Key, error) {
 		}
 	}
 	k.Name = name
-	if k.Algorithm == "" {
-		k.Algorithm = defaultAlgorithm
-	}
+	k.Algorithm = cmp.Or(k.Algorithm, defaultAlgorithm)
 	k.Algorithm = strings.ToLower(strings.TrimSuffix(k.Algorithm, "."))
 	if !slices.Contains(Algorithms(), k.Algorithm) {
 		return Key{}, &setting.Error{Field: field(entryAlgorithm), Value: k.Algorithm, Want: "must be one of " + strings.Join(Algorithms(), ", ")}

@@ -45,7 +45,7 @@ func TestParse(t *testing.T) {
 	}
 }
 
-func TestParseInvalid(t *testing.T) {
+func TestInvalidKeysAreRejected(t *testing.T) {
 	for _, tt := range []struct {
 		name  string
 		data  map[string][]byte

@@ -8,8 +8,8 @@ import (
 	"github.com/spokedns/spokedns/zonecontroller/keyfile"
 )
 
-// TestRotate checks all steps of a rotation.
-func TestRotate(t *testing.T) {
+// TestRotationReplacesTheKeyInSteps checks all steps of a rotation.
+func TestRotationReplacesTheKeyInSteps(t *testing.T) {
 	now := time.Date(2026, 12, 20, 18, 0, 0, 0, time.UTC)
 	ages := keyfile.Ages{Since: now, Now: now, Longest: time.Hour, Heard: time.Minute}
 	data := map[string][]byte{"name": []byte("rndc"), "secret": []byte("c2VjcmV0"), "control.conf": []byte(controlsFile)}
@@ -56,8 +56,8 @@ func TestRotate(t *testing.T) {
 	}
 }
 
-// TestRotateInvalid checks that invalid data causes an error without secrets.
-func TestRotateInvalid(t *testing.T) {
+// TestRotationRejectsInvalidSecrets checks that invalid data causes an error without secrets.
+func TestRotationRejectsInvalidSecrets(t *testing.T) {
 	const key = `key "rndc" { algorithm hmac-sha256; secret "c2VjcmV0"; };`
 	for want, data := range map[string]map[string]string{
 		"must be one key statement":                                                   {"key": "key"},
