@@ -111,13 +111,10 @@ func word(b *strings.Builder, w string, quoted bool) error {
 			return fmt.Errorf("%q cannot be in a server's configuration: byte %q", w, c)
 		}
 	}
-	if Plain(w) && !quoted {
-		b.WriteString(w)
-		return nil
+	if quoted || !Plain(w) {
+		w = `"` + w + `"`
 	}
-	b.WriteByte('"')
 	b.WriteString(w)
-	b.WriteByte('"')
 	return nil
 }
 

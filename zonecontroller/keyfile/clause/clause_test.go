@@ -65,8 +65,8 @@ func TestRender(t *testing.T) {
 	}
 }
 
-// TestSame compares statements in named's order with the configured ones.
-func TestSame(t *testing.T) {
+// TestSameIgnoresTheOrderOfOptions compares statements in named's order with the configured ones.
+func TestSameIgnoresTheOrderOfOptions(t *testing.T) {
 	parse := func(s string) []clause.Statement {
 		all, err := clause.Parse(s)
 		if err != nil {
