@@ -25,12 +25,12 @@ type cluster struct {
 	maxSeen int // highest value of active
 	// fault returns whether the next write fails, either before it takes effect, or because its response is lost.
 	fault func() (refused, lost bool)
-	// meet is called at the start of each request, and can delay it.
-	meet func()
+	// onRequest is called at the start of each request, and can delay it.
+	onRequest func()
 }
 
 func newCluster() *cluster {
-	return &cluster{objects: map[string]*corev1.ConfigMap{}, meet: func() {}, fault: func() (bool, bool) { return false, false }}
+	return &cluster{objects: map[string]*corev1.ConfigMap{}, onRequest: func() {}, fault: func() (bool, bool) { return false, false }}
 }
 
 var (
@@ -44,23 +44,23 @@ func (c *cluster) begin() (end func()) {
 	c.active++
 	c.maxSeen = max(c.maxSeen, c.active)
 	c.mu.Unlock()
-	c.meet()
+	c.onRequest()
 	c.mu.Lock()
 	return func() { c.active--; c.mu.Unlock() }
 }
 
 func (c *cluster) Get(_ context.Context, key client.ObjectKey, obj client.Object, _ ...client.GetOption) error {
 	defer c.begin()()
-	held, ok := c.objects[key.String()]
+	existing, ok := c.objects[key.String()]
 	if !ok {
 		return apierrors.NewNotFound(resource, key.Name)
 	}
-	held.DeepCopyInto(obj.(*corev1.ConfigMap))
+	existing.DeepCopyInto(obj.(*corev1.ConfigMap))
 	return nil
 }
 
 // write stores obj if check returns no error.
-func (c *cluster) write(obj client.Object, check func(held *corev1.ConfigMap) error) error {
+func (c *cluster) write(obj client.Object, check func(existing *corev1.ConfigMap) error) error {
 	defer c.begin()()
 	key := client.ObjectKeyFromObject(obj).String()
 	if err := check(c.objects[key]); err != nil {
@@ -83,8 +83,8 @@ func (c *cluster) write(obj client.Object, check func(held *corev1.ConfigMap) er
 }
 
 func (c *cluster) Create(_ context.Context, obj client.Object, _ ...client.CreateOption) error {
-	return c.write(obj, func(held *corev1.ConfigMap) error {
-		if held != nil {
+	return c.write(obj, func(existing *corev1.ConfigMap) error {
+		if existing != nil {
 			return apierrors.NewAlreadyExists(resource, obj.GetName())
 		}
 		return nil
@@ -92,11 +92,11 @@ func (c *cluster) Create(_ context.Context, obj client.Object, _ ...client.Creat
 }
 
 func (c *cluster) Update(_ context.Context, obj client.Object, _ ...client.UpdateOption) error {
-	return c.write(obj, func(held *corev1.ConfigMap) error {
+	return c.write(obj, func(existing *corev1.ConfigMap) error {
 		switch {
-		case held == nil:
+		case existing == nil:
 			return apierrors.NewNotFound(resource, obj.GetName())
-		case held.ResourceVersion != obj.GetResourceVersion():
+		case existing.ResourceVersion != obj.GetResourceVersion():
 			return apierrors.NewConflict(resource, obj.GetName(), errors.New("another version"))
 		}
 		return nil

@@ -115,9 +115,7 @@ func (l *Ledger) Keys(uid types.UID) []backend.Key {
 	defer z.mu.RUnlock()
 	var keys []backend.Key
 	for _, s := range z.shards {
-		for k := range s.keys {
-			keys = append(keys, k)
-		}
+		keys = slices.AppendSeq(keys, maps.Keys(s.keys))
 	}
 	slices.SortFunc(keys, compare)
 	return keys

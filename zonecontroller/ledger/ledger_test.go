@@ -114,7 +114,7 @@ func TestBeginMakesNoRequest(t *testing.T) {
 	}
 }
 
-func TestDrop(t *testing.T) {
+func TestDropDeletesOnlyOneZone(t *testing.T) {
 	t.Parallel()
 	for _, how := range []string{"loaded", "not loaded"} {
 		c := newCluster()
@@ -134,7 +134,7 @@ func TestDrop(t *testing.T) {
 	}
 }
 
-func TestAddInvalidKeys(t *testing.T) {
+func TestAddRejectsInvalidKeys(t *testing.T) {
 	t.Parallel()
 	c := newCluster()
 	for _, k := range []backend.Key{
@@ -174,19 +174,19 @@ func TestErrorsNameInvalidConfigMaps(t *testing.T) {
 	}
 	first, rest, _ := strings.Cut(string(text), "\n")
 	for what, bad := range map[string][]byte{
-		"nothing":         {},
-		"no gzip":         []byte("host00001.example.org A\n"),
-		"cut":             good[:len(good)-5],
-		"longer":          append(slices.Clone(good), 0),
-		"another bit":     slices.Replace(slices.Clone(good), 20, 21, good[20]^1),
-		"no heading":      zip(rest),
-		"another version": zip(strings.Replace(string(text), "ledger 1", "ledger 2", 1)),
-		"another part":    zip(strings.Replace(string(text), first, first[:len(first)-1]+"8", 1)),
-		"another's name":  zip(first + "\nwww.example.org A\nxxx.example.org A\nyyy.example.org A\n"),
-		"half a line":     zip(strings.TrimSuffix(string(text), "\n")),
-		"a line twice":    zip(first + "\n" + rest + rest),
-		"no type":         zip(first + "\nwww.example.org\n"),
-		"missing":         nil,
+		"nothing":               {},
+		"no gzip":               []byte("host00001.example.org A\n"),
+		"truncated":             good[:len(good)-5],
+		"longer":                append(slices.Clone(good), 0),
+		"a flipped bit":         slices.Replace(slices.Clone(good), 20, 21, good[20]^1),
+		"no header":             zip(rest),
+		"another version":       zip(strings.Replace(string(text), "ledger 1", "ledger 2", 1)),
+		"another shard":         zip(strings.Replace(string(text), first, first[:len(first)-1]+"8", 1)),
+		"names of other shards": zip(first + "\nwww.example.org A\nxxx.example.org A\nyyy.example.org A\n"),
+		"half a line":           zip(strings.TrimSuffix(string(text), "\n")),
+		"a line twice":          zip(first + "\n" + rest + rest),
+		"no type":               zip(first + "\nwww.example.org\n"),
+		"missing":               nil,
 	} {
 		cm.BinaryData["rrsets.gz"] = bad
 		if bad == nil {
@@ -208,7 +208,7 @@ func TestErrorsNameInvalidConfigMaps(t *testing.T) {
 	}
 }
 
-func TestConcurrentLeaders(t *testing.T) {
+func TestConcurrentLeadersLoseNoRRsets(t *testing.T) {
 	t.Parallel()
 	c := newCluster()
 	a, b := loaded(t, c), loaded(t, c)
@@ -222,7 +222,7 @@ func TestConcurrentLeaders(t *testing.T) {
 	err := a.Strike(t.Context(), uid, keys[:200])
 	var changed *ledger.Changed
 	if !errors.As(err, &changed) || changed.Zone != uid || len(changed.Shards) != 16 {
-		t.Fatalf("want all parts reported as changed by the other, got %v", err)
+		t.Fatalf("want all shards reported as changed by the other leader, got %v", err)
 	}
 	if n := len(a.Keys(uid)); n != 400 || len(loaded(t, c).Keys(uid)) != 400 {
 		t.Errorf("%d are known after a conflict", n)
@@ -247,7 +247,7 @@ func TestDeletedConfigMapsAreCreatedAgain(t *testing.T) {
 	if n := len(l.Keys(uid)); n != 100 {
 		t.Errorf("%d of 100 are known", n)
 	}
-	var struck []backend.Key
+	var removed []backend.Key
 	for _, k := range keys {
 		if err := l.Strike(t.Context(), uid, []backend.Key{k}); errors.As(err, new(*ledger.Changed)) {
 			err = l.Strike(t.Context(), uid, []backend.Key{k})
@@ -255,18 +255,18 @@ func TestDeletedConfigMapsAreCreatedAgain(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		struck = append(struck, k)
+		removed = append(removed, k)
 	}
-	if left := l.Keys(uid); len(left) != 0 || len(struck) != 100 {
+	if left := l.Keys(uid); len(left) != 0 || len(removed) != 100 {
 		t.Errorf("%d are left", len(left))
 	}
 }
 
-func TestLimitOfRequests(t *testing.T) {
+func TestConcurrentRequestsAreLimited(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster()
-		c.meet = func() { time.Sleep(time.Millisecond) }
+		c.onRequest = func() { time.Sleep(time.Millisecond) }
 		l := ledger.New(c, "dns")
 		done := make(chan error)
 		for i := range 20 {
@@ -327,7 +327,7 @@ func TestNoPublishedRRsetIsLost(t *testing.T) {
 					}
 				}
 			default:
-				keys := someKeys.Draw(rt, "struck")
+				keys := someKeys.Draw(rt, "removed")
 				// A leader removes only what it has just read.
 				if err := l.Load(t.Context(), uid); err != nil {
 					rt.Fatal(err)
@@ -367,9 +367,9 @@ func FuzzLoad(f *testing.F) {
 	f.Add([]byte{})
 	f.Fuzz(func(t *testing.T, stored []byte) {
 		c := newCluster()
-		held := cm.DeepCopy()
-		held.BinaryData["rrsets.gz"] = stored
-		c.objects["dns/"+cm.Name] = held
+		configMap := cm.DeepCopy()
+		configMap.BinaryData["rrsets.gz"] = stored
+		c.objects["dns/"+cm.Name] = configMap
 		l := ledger.New(c, "dns")
 		if l.Load(t.Context(), uid) != nil {
 			if len(l.Keys(uid)) > 0 {
