@@ -30,7 +30,7 @@ func (b *bind) status(ctx context.Context) (string, error) {
 // maxSteps is more than the longest sequence of steps, with a repetition of each.
 const maxSteps = 12
 
-// ensure checks the zone and takes one step, until no more are necessary.
+// ensure inspects the zone and performs the next step, until the zone is as specified.
 func (b *bind) ensure(ctx context.Context, z ZoneConfig, content Content) (changed bool, err error) {
 	p, err := b.s.resolve(ctx, z)
 	if err != nil {
@@ -188,8 +188,7 @@ func (b *bind) serves(ctx context.Context, zone string) bool {
 // reload tells the server to load the zone again, and returns the server's error, or "" if the zone is loaded.
 func (b *bind) reload(ctx context.Context, zone string) (string, error) {
 	err := b.rndc.Reload(ctx, b.zone(zone))
-	var rejected *rndc.Error
-	if errors.As(err, &rejected) {
+	if rejected, ok := errors.AsType[*rndc.Error](err); ok {
 		return rejected.Result, nil
 	}
 	return "", err

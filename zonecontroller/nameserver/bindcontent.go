@@ -7,8 +7,8 @@ import (
 	"net/netip"
 	"path"
 	"strings"
-	"time"
 
+	"github.com/spokedns/spokedns/internal/sleep"
 	"github.com/spokedns/spokedns/zonecontroller/keyfile/clause"
 	"github.com/spokedns/spokedns/zonecontroller/nameserver/rndc"
 	"github.com/spokedns/spokedns/zonecontroller/nameserver/seed"
@@ -61,10 +61,10 @@ func (f *contentTransfer) fill(ctx context.Context) error {
 	defer cancel()
 	select {
 	case <-f.offered.Fetched():
+		err = f.s.awaitZone(ctx, f.z.Zone, f.s.cfg.Timeout)
 	case <-wait.Done():
-		return &Unfetched{f.s.cfg.Name, f.z.Zone, []string{f.s.cfg.Seed.Address()}, context.Cause(wait)}
+		err = context.Cause(wait)
 	}
-	err = f.s.awaitZone(ctx, f.z.Zone, f.s.cfg.Timeout)
 	if err != nil {
 		return &Unfetched{f.s.cfg.Name, f.z.Zone, []string{f.s.cfg.Seed.Address()}, err}
 	}
@@ -112,10 +112,8 @@ func (f *contentTransfer) awaitFile(ctx context.Context, file string) error {
 		if exists, err := f.hasFile(ctx, f.z.Zone, file); exists || err != nil {
 			return err
 		}
-		select {
-		case <-ctx.Done():
-			return fmt.Errorf("%s does not write zone %s into its file %s: %w", f.s.cfg.Name, f.z.Zone, file, context.Cause(ctx))
-		case <-time.After(pause):
+		if err := sleep.For(ctx, pause); err != nil {
+			return fmt.Errorf("%s does not write zone %s into its file %s: %w", f.s.cfg.Name, f.z.Zone, file, err)
 		}
 		if pause == longestPause {
 			if err := f.rndc.Sync(ctx, f.bind.zone(f.z.Zone)); err != nil {
@@ -133,14 +131,13 @@ func (b *bind) hasFile(ctx context.Context, zone, file string) (bool, error) {
 		ctx, probe,
 		[]clause.Statement{clause.Of("type", "primary"), clause.Text("file", file), clause.Of("masterfile-format", "raw")},
 	)
-	var refused *rndc.Error
-	switch {
-	case err == nil:
-		return true, b.rndc.DelZone(ctx, probe, false)
-	case !errors.As(err, &refused):
+	if refused, ok := errors.AsType[*rndc.Error](err); ok {
+		return refused.Result != rndc.FileNotFound, nil
+	}
+	if err != nil {
 		return false, err
 	}
-	return refused.Result != rndc.FileNotFound, nil
+	return true, b.rndc.DelZone(ctx, probe, false)
 }
 
 // removeFile deletes a file that belongs to no zone, so that failed attempts do not fill the disk.

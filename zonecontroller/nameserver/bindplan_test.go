@@ -28,7 +28,7 @@ func parseConf(t testing.TB, text string) []clause.Statement {
 	return all
 }
 
-func TestPlan(t *testing.T) {
+func TestNextStepDependsOnTheZoneState(t *testing.T) {
 	const p, s = v1alpha1.Primary, v1alpha1.Secondary
 	file := newFile(zone, "")
 	z := ZoneConfig{Zone: zone}
@@ -64,9 +64,9 @@ func TestPlan(t *testing.T) {
 		{"a secondary as specified", bindZone{conf: secondary, serving: true}, s, nothing},
 		{"a secondary without data", bindZone{conf: secondary}, s, fetch},
 		{"a secondary that was a primary", bindZone{conf: primary, serving: true}, s, discard},
-		{"a zone of the user's", bindZone{conf: users, serving: true}, p, keep},
-		{"a broken zone of the user's", bindZone{conf: users, loadError: rndc.FileNotFound}, p, keep},
-		{"a zone of the user's on a secondary", bindZone{conf: users, serving: true}, s, keep},
+		{"a zone in named.conf", bindZone{conf: users, serving: true}, p, keep},
+		{"a broken zone in named.conf", bindZone{conf: users, loadError: rndc.FileNotFound}, p, keep},
+		{"a zone in named.conf on a secondary", bindZone{conf: users, serving: true}, s, keep},
 		{"a file of another zone", bindZone{conf: elsewhere, serving: true}, p, keep},
 		{"a file of another view", bindZone{conf: anotherView, serving: true}, p, keep},
 	} {
@@ -98,8 +98,8 @@ func TestPlanChangesOnlyOwnZones(t *testing.T) {
 	})
 }
 
-// TestFileNames checks that file names are unique for each zone and view, and safe.
-func TestFileNames(t *testing.T) {
+// TestFileNamesAreUniqueAndSafe checks that file names are unique for each zone and view, and safe.
+func TestFileNamesAreUniqueAndSafe(t *testing.T) {
 	rapid.Check(t, func(r *rapid.T) {
 		names := rapid.StringMatching(`[a-z0-9_./-]{1,250}`)
 		a, b := names.Draw(r, "a"), names.Draw(r, "b")
@@ -128,8 +128,8 @@ func TestWithExistingState(t *testing.T) {
 		z    ZoneConfig
 		want string
 	}{
-		"a signed zone that should not be": {`dnssec-policy default;`, z, `dnssec-policy insecure; inline-signing no;`},
-		"one that is losing its signatures": {`dnssec-policy insecure; inline-signing no;`, z,
+		"a signed zone without a policy": {`dnssec-policy default;`, z, `dnssec-policy insecure; inline-signing no;`},
+		"a zone that is losing its signatures": {`dnssec-policy insecure; inline-signing no;`, z,
 			`dnssec-policy insecure; inline-signing no;`},
 		"an unsigned zone":         {``, z, ``},
 		"a signed zone":            {`dnssec-policy default;`, ZoneConfig{Zone: zone, DNSSECPolicy: "default"}, `dnssec-policy default;`},

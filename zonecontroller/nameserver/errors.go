@@ -93,20 +93,16 @@ const maxSkew = 5 * time.Minute
 // explain converts an error of a control channel to a type of this package. The control channel does not report a wrong
 // clock, but DNS does.
 func (s *Server) explain(ctx context.Context, err error) error {
-	var (
-		denied  *rndc.Denied
-		channel *rndc.Unreachable
-		socket  *knot.Unreachable
-	)
-	switch {
-	case errors.As(err, &denied):
+	if denied, ok := errors.AsType[*rndc.Denied](err); ok {
 		if id, probed := s.probe(ctx); probed == nil && id.Skew.Abs() >= maxSkew {
 			return &ClockSkew{s.cfg.Name, id.Skew}
 		}
 		return &Denied{s.cfg.Name, denied}
-	case errors.As(err, &channel):
+	}
+	if channel, ok := errors.AsType[*rndc.Unreachable](err); ok {
 		return &Unreachable{s.cfg.Name, channel}
-	case errors.As(err, &socket):
+	}
+	if socket, ok := errors.AsType[*knot.Unreachable](err); ok {
 		return &Unreachable{s.cfg.Name, socket}
 	}
 	return err
@@ -115,9 +111,8 @@ func (s *Server) explain(ctx context.Context, err error) error {
 // dnsError converts a DNS error to a type of this package. If the server has responded without data of the zone, there
 // is no error.
 func (s *Server) dnsError(err error) error {
-	var notServed *rfc2136.NotServed
 	switch {
-	case err == nil, errors.As(err, &notServed):
+	case err == nil, errors.As(err, new(*rfc2136.NotServed)):
 		return nil
 	case backend.KindOf(err) == backend.Denied:
 		return &Denied{s.cfg.Name, err}

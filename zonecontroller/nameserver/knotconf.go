@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
+	"maps"
 	"net/netip"
 	"slices"
 	"strings"
@@ -13,7 +14,7 @@ import (
 )
 
 // knotConf is the configuration of a zone in Knot, in the order of the commands. The identifiers of all other sections
-// begin with the zone's own one.
+// begin with id.
 type knotConf struct {
 	id    string      // prefix of the identifiers
 	zone  string      // "zone[example.org]"
@@ -133,10 +134,9 @@ func (c knotConf) commands(section map[string][]string, remotes, acls []string) 
 // knotUnset returns the commands that remove a zone's items, and the sections to which they refer.
 func knotUnset(section map[string][]string, zone string, remotes, acls []string) [][]string {
 	var out [][]string
-	for item := range section {
+	for _, item := range slices.Sorted(maps.Keys(section)) {
 		out = append(out, []string{"conf-unset", zone + "." + item})
 	}
-	slices.SortFunc(out, func(a, b []string) int { return strings.Compare(a[1], b[1]) })
 	for _, id := range acls {
 		out = append(out, []string{"conf-unset", "acl[" + id + "]"})
 	}

@@ -75,7 +75,7 @@ type ZoneConfig struct {
 	DNSSECPolicy  string     // in the server's configuration; empty: not signed
 	// Floor is ignored.
 	//
-	// Deprecated: what a primary serves is kept, whatever its serial. Raise the serial by an update.
+	// Deprecated: the content of a primary is kept, whatever its serial. Raise the serial by an update.
 	Floor uint32
 }
 
@@ -129,9 +129,7 @@ type Server struct {
 
 // New returns a server, without a connection. An error in the configuration is a *setting.Error.
 func New(cfg Config) (*Server, error) {
-	if cfg.Timeout == 0 {
-		cfg.Timeout = defaultTimeout
-	}
+	cfg.Timeout = cmp.Or(cfg.Timeout, defaultTimeout)
 	if cfg.Log == nil {
 		cfg.Log = slog.New(slog.DiscardHandler)
 	}
@@ -199,7 +197,7 @@ func (s *Server) Ensure(ctx context.Context, z ZoneConfig, content Content) (cha
 		z.DNSSECPolicy = ""
 	}
 	changed, err = s.control.ensure(ctx, z, content)
-	if refused := (*policyRefused)(nil); errors.As(err, &refused) {
+	if refused, ok := errors.AsType[*policyRefused](err); ok {
 		z.DNSSECPolicy = refused.inForce
 		var other error
 		changed, other = s.control.ensure(ctx, z, content)
@@ -211,30 +209,27 @@ func (s *Server) Ensure(ctx context.Context, z ZoneConfig, content Content) (cha
 // Refresh tells a secondary to check its primaries for a new serial, or a primary to notify its secondaries again. It has
 // no effect on servers without a Control.
 func (s *Server) Refresh(ctx context.Context, zone string) error {
-	zone, err := backend.Name(zone)
-	if err != nil {
-		return err
-	}
-	return s.explain(ctx, s.control.refresh(ctx, zone))
+	return s.runForZone(ctx, zone, s.control.refresh)
 }
 
 // Retransfer tells a secondary to replace its copy of a zone, whatever its serial. It has no effect on servers without a Control.
 func (s *Server) Retransfer(ctx context.Context, zone string) error {
-	zone, err := backend.Name(zone)
-	if err != nil {
-		return err
-	}
-	return s.explain(ctx, s.control.retransfer(ctx, zone))
+	return s.runForZone(ctx, zone, s.control.retransfer)
 }
 
 // Remove deletes a zone and its files from the server. A zone that does not exist, or that this package has not created,
 // is kept unchanged without an error.
 func (s *Server) Remove(ctx context.Context, zone string) error {
+	return s.runForZone(ctx, zone, s.control.remove)
+}
+
+// runForZone calls a command with the canonical name of a zone, and converts its error.
+func (s *Server) runForZone(ctx context.Context, zone string, command func(context.Context, string) error) error {
 	zone, err := backend.Name(zone)
 	if err != nil {
 		return err
 	}
-	return s.explain(ctx, s.control.remove(ctx, zone))
+	return s.explain(ctx, command(ctx, zone))
 }
 
 // Probe returns the state of the server. An error means that it does not respond to DNS queries.

@@ -23,11 +23,11 @@ import (
 	"github.com/spokedns/spokedns/zonecontroller/nameserver/rndc"
 )
 
-func TestNewInvalid(t *testing.T) {
+func TestNewRejectsInvalidConfigs(t *testing.T) {
 	for name, cfg := range map[string]Config{
 		"no address":         {Role: v1alpha1.Primary},
-		"an address":         {Address: "dns"},
-		"a channel's secret": {Address: "192.0.2.1:53", Control: Control{RNDC: &RNDC{Address: "192.0.2.1:953"}}},
+		"an invalid address": {Address: "dns"},
+		"no control key":     {Address: "192.0.2.1:53", Control: Control{RNDC: &RNDC{Address: "192.0.2.1:953"}}},
 	} {
 		_, err := New(cfg)
 		var wrong *setting.Error
@@ -37,8 +37,8 @@ func TestNewInvalid(t *testing.T) {
 	}
 }
 
-// TestResolve checks that host names are resolved, and that equal lists have the same configuration.
-func TestResolve(t *testing.T) {
+// TestHostNamesAreResolved checks that host names are resolved, and that equal lists have the same configuration.
+func TestHostNamesAreResolved(t *testing.T) {
 	s := &Server{lookup: func(_ context.Context, host string) ([]netip.Addr, error) {
 		switch host {
 		case "later.example.org":
@@ -93,8 +93,8 @@ func TestPolicyNamesAreOneWord(t *testing.T) {
 	})
 }
 
-// TestClockSkew checks that a different clock is reported as the reason if a server rejects a command.
-func TestClockSkew(t *testing.T) {
+// TestClockSkewExplainsRejections checks that a different clock is reported as the reason if a server rejects a command.
+func TestClockSkewExplainsRejections(t *testing.T) {
 	denied := fmt.Errorf("ensure: %w", &rndc.Denied{Addr: "192.0.2.1:953", Key: "k"})
 	for _, tt := range []struct {
 		name  string
@@ -104,7 +104,7 @@ func TestClockSkew(t *testing.T) {
 	}{
 		{"ahead", time.Hour, nil, "1h0m0s ahead of the controller's"},
 		{"behind", -6 * time.Minute, nil, "6m0s behind the controller's"},
-		{"right", time.Minute, nil, "does not accept key k"},
+		{"within the limit", time.Minute, nil, "does not accept key k"},
 		{"not known", 0, errors.New("no answer"), "does not accept key k"},
 	} {
 		probe := func(context.Context) (rfc2136.Identity, error) { return rfc2136.Identity{Skew: tt.skew}, tt.probe }
@@ -117,8 +117,8 @@ func TestClockSkew(t *testing.T) {
 	}
 }
 
-// TestCatalogMembers checks that the names of members are unique and never change.
-func TestCatalogMembers(t *testing.T) {
+// TestCatalogMembersHaveStableNames checks that the names of members are unique and never change.
+func TestCatalogMembersHaveStableNames(t *testing.T) {
 	const catalog = "catalog.invalid"
 	if got := CatalogMember(catalog, zone); got.Name != "bfabc37432958b063360d3ad6461c9c4.zones.catalog.invalid" ||
 		!slices.Equal(got.Values, []string{zone}) || got.Type != "PTR" {
@@ -133,7 +133,7 @@ func TestCatalogMembers(t *testing.T) {
 	})
 	for _, set := range append(CatalogZone(catalog, 7), CatalogMember(catalog, zone)) {
 		if !backend.InZone(set.Name, catalog) || len(set.Values) != 1 {
-			t.Errorf("%+v does not belong into the catalog", set)
+			t.Errorf("%+v is not a valid RRset of the catalog", set)
 		}
 	}
 }

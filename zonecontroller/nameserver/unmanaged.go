@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"time"
+
+	"github.com/spokedns/spokedns/internal/sleep"
 )
 
 // unmanaged is a server on which zones are created by its administrator or by a catalog zone. This package only waits for
@@ -82,10 +84,8 @@ func (s *Server) awaitZone(ctx context.Context, zone string, within time.Duratio
 // await calls done at growing intervals until it reports true, or ctx ends.
 func await(ctx context.Context, done func() bool) bool {
 	for pause := firstPause; !done(); pause = min(pause*2, longestPause) {
-		select {
-		case <-ctx.Done():
+		if sleep.For(ctx, pause) != nil {
 			return false
-		case <-time.After(pause):
 		}
 	}
 	return true
