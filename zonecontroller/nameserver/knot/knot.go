@@ -3,6 +3,7 @@ package knot
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,6 +12,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/spokedns/spokedns/internal/sleep"
 )
 
 // Tool runs knotc for one control socket. It is safe for concurrent use.
@@ -22,10 +25,7 @@ type Tool struct {
 
 // New returns a tool. Without a program, it is knotc. No command is executed.
 func New(program, socket string) *Tool {
-	if program == "" {
-		program = "knotc"
-	}
-	return &Tool{program: program, socket: socket}
+	return &Tool{program: cmp.Or(program, "knotc"), socket: socket}
 }
 
 // Error is the error of a failed command.
@@ -59,11 +59,10 @@ func (t *Tool) Run(ctx context.Context, args ...string) (string, error) {
 	err := cmd.Run()
 	// knotc writes the reason of a failure to its standard output.
 	text := strings.TrimSpace(errOut.String() + out.String())
-	var exit *exec.ExitError
 	switch {
 	case ctx.Err() != nil:
 		return "", &Unreachable{t.socket, context.Cause(ctx)}
-	case err != nil && !errors.As(err, &exit):
+	case err != nil && !errors.As(err, new(*exec.ExitError)):
 		return "", &Unreachable{t.socket, err}
 	case strings.Contains(text, "failed to connect") || strings.Contains(text, "failed to control"):
 		return "", &Unreachable{t.socket, errors.New(text)}
@@ -134,15 +133,12 @@ func (t *Tool) begin(ctx context.Context) error {
 			if err == nil && (strings.TrimSpace(diff) == "" || strings.Contains(diff, ownMark)) {
 				_, err = t.Run(ctx, "conf-abort")
 			}
-			var rejected *Error
-			if err != nil && !errors.As(err, &rejected) {
+			if err != nil && !errors.As(err, new(*Error)) {
 				return err
 			}
 		}
-		select {
-		case <-ctx.Done():
+		if sleep.For(ctx, pause) != nil {
 			return err
-		case <-time.After(pause):
 		}
 	}
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-func TestItems(t *testing.T) {
+func TestItemsAreParsed(t *testing.T) {
 	got := items("zone.domain = z1.test.\nzone[z1.test.].acl = a b\nzone[z1.test.].comment = \"spokedns:12\"\nnonsense\n")
 	want := map[string][]string{"acl": {"a", "b"}, "comment": {"spokedns:12"}}
 	if diff := cmp.Diff(want, got); diff != "" {
@@ -38,7 +38,7 @@ func tool(t *testing.T, script string) (*Tool, func() string) {
 	}
 }
 
-func TestTransactionsEnd(t *testing.T) {
+func TestTransactionsAreCommittedOrAborted(t *testing.T) {
 	commands := [][]string{{"conf-set", "zone[a.test]"}, {"conf-set", "zone[a.test].file", "x; rm"}}
 	for _, tt := range []struct{ name, script, log, fails string }{
 		{"done", "conf-begin) echo OK;;", "conf-begin\nconf-set zone[a.test]\nconf-set zone[a.test].file x; rm\nconf-commit\n", ""},
@@ -59,8 +59,8 @@ func TestTransactionsEnd(t *testing.T) {
 	}
 }
 
-// TestTransactionsOfOthers checks that Change waits for an open transaction, and aborts it only if it is empty or ours.
-func TestTransactionsOfOthers(t *testing.T) {
+// TestForeignTransactionsAreKept checks that Change waits for an open transaction, and aborts it only if it is empty or ours.
+func TestForeignTransactionsAreKept(t *testing.T) {
 	for diff, aborted := range map[string]bool{"+zone[own.test.].file = own.db": false, "+acl.id = spokedns-1-key": true, "": true} {
 		lockFile := filepath.Join(t.TempDir(), "held")
 		if err := os.WriteFile(lockFile, nil, 0o600); err != nil {
