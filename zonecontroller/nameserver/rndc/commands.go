@@ -85,15 +85,14 @@ func configCommand(verb string, z Zone, conf []clause.Statement) (string, error)
 	return verb + " " + args + " " + block, nil
 }
 
-// DelZone deletes a zone. One of named.conf exists again after the next Reconfig. With files, the zone's file and
+// DelZone deletes a zone. A zone of named.conf exists again after the next Reconfig. With files, the zone's file and
 // journal are deleted, too, some time after the response. Without it, the zone can be created again from its file.
 func (c *Client) DelZone(ctx context.Context, z Zone, files bool) error {
 	verb := "delzone"
 	if files {
 		verb += " -clean"
 	}
-	_, err := c.queryZone(ctx, verb, z)
-	return err
+	return c.runForZone(ctx, verb, z)
 }
 
 // ShowZone returns the statements of a zone's configuration.

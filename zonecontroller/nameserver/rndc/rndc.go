@@ -8,6 +8,7 @@
 package rndc
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -54,9 +55,7 @@ func New(cfg Config) (*Client, error) {
 	if err != nil {
 		return nil, fmt.Errorf("key %s: %w", cfg.Key.Name, err)
 	}
-	if cfg.Timeout == 0 {
-		cfg.Timeout = defaultTimeout
-	}
+	cfg.Timeout = cmp.Or(cfg.Timeout, defaultTimeout)
 	if cfg.Dial == nil {
 		cfg.Dial = (&net.Dialer{}).DialContext
 	}
@@ -143,9 +142,7 @@ func (c *Client) Do(ctx context.Context, command string) (string, error) {
 	result, text := response.text("_data", "result"), response.text("_data", "text")
 	if failure := response.text("_data", "err"); failure != "" || result != "0" && result != "" {
 		verb, _, _ := strings.Cut(command, " ")
-		if failure == "" {
-			failure = "result " + result
-		}
+		failure = cmp.Or(failure, "result "+result)
 		return "", &Error{verb, failure, text}
 	}
 	return text, nil

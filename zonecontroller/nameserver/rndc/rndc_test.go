@@ -69,16 +69,16 @@ func client(t *testing.T, dial func(context.Context, string, string) (net.Conn, 
 	return c
 }
 
-func TestDo(t *testing.T) {
+func TestDoAcceptsOnlyValidResponses(t *testing.T) {
 	s := signers(t)[2]
-	fine := table{{"result", "0"}, {"text", "all is well"}}
+	success := table{{"result", "0"}, {"text", "all is well"}}
 	for _, tt := range []struct {
 		name   string
 		answer func(n int, request table) []byte
 		text   string
 		fails  string // expected error; empty: none
 	}{
-		{name: "done", answer: func(_ int, request table) []byte { return reply(s, request, fine, nil) }, text: "all is well"},
+		{name: "done", answer: func(_ int, request table) []byte { return reply(s, request, success, nil) }, text: "all is well"},
 		{name: "failed", fails: "rndc: showzone: not found: no matching zone", answer: func(_ int, request table) []byte {
 			return reply(s, request, table{{"result", "23"}, {"err", "not found"}, {"text", "no matching\nzone"}}, nil)
 		}},
@@ -86,24 +86,26 @@ func TestDo(t *testing.T) {
 			return reply(s, request, table{{"result", "5"}}, nil)
 		}},
 		{name: "no nonce", fails: "no nonce",
-			answer: func(_ int, request table) []byte { return reply(s, request, fine, map[string]string{"_nonce": ""}) }},
+			answer: func(_ int, request table) []byte { return reply(s, request, success, map[string]string{"_nonce": ""}) }},
 		{name: "a response to another message", fails: "something else",
-			answer: func(_ int, request table) []byte { return reply(s, request, fine, map[string]string{"_ser": "1"}) }},
+			answer: func(_ int, request table) []byte { return reply(s, request, success, map[string]string{"_ser": "1"}) }},
 		{name: "our own message", fails: "something else",
-			answer: func(_ int, request table) []byte { return reply(s, request, fine, map[string]string{"_rpl": ""}) }},
+			answer: func(_ int, request table) []byte { return reply(s, request, success, map[string]string{"_rpl": ""}) }},
 		{name: "an answer of another connection", fails: "another connection", answer: func(n int, request table) []byte {
-			return reply(s, request, fine, map[string]string{"_nonce": []string{"77", "78"}[n]})
+			return reply(s, request, success, map[string]string{"_nonce": []string{"77", "78"}[n]})
 		}},
 		{name: "an old answer", fails: "expired",
-			answer: func(_ int, request table) []byte { return reply(s, request, fine, map[string]string{"_exp": "1000"}) }},
+			answer: func(_ int, request table) []byte {
+				return reply(s, request, success, map[string]string{"_exp": "1000"})
+			}},
 		{name: "an answer of another key", fails: "does not accept key k", answer: func(_ int, request table) []byte {
 			other, err := newSigner("hmac-sha256", "YW5vdGhlcg==")
 			if err != nil {
 				t.Error(err)
 			}
-			return reply(other, request, fine, nil)
+			return reply(other, request, success, nil)
 		}},
-		{name: "no answer of a control channel", fails: "not one of a control channel",
+		{name: "an answer in another protocol", fails: "not one of a control channel",
 			answer: func(int, table) []byte { return []byte{0, 0, 0, 4, 'H', 'T', 'T', 'P'} }},
 		{name: "a huge answer", fails: "too long", answer: func(int, table) []byte { return binary.BigEndian.AppendUint32(nil, maxMessage+1) }},
 	} {
@@ -177,7 +179,7 @@ func TestCommandsShareAConnection(t *testing.T) {
 
 func TestFailuresHaveTypes(t *testing.T) {
 	s := signers(t)[2]
-	fine := func(_ int, request table) []byte { return reply(s, request, table{{"result", "0"}}, nil) }
+	success := func(_ int, request table) []byte { return reply(s, request, table{{"result", "0"}}, nil) }
 	other, err := newSigner("hmac-sha256", "YW5vdGhlcg==")
 	if err != nil {
 		t.Fatal(err)
@@ -189,12 +191,12 @@ func TestFailuresHaveTypes(t *testing.T) {
 		dial func(context.Context, string, string) (net.Conn, error)
 		want any
 	}{
-		{"it hangs up on the greeting", (&channel{other, fine}).dial, &denied},
+		{"the server rejects the greeting", (&channel{other, success}).dial, &denied},
 		{"no server", func(context.Context, string, string) (net.Conn, error) { return nil, errors.New("refused") }, &unreachable},
-		{"it never answers", (&channel{s, func(int, table) []byte { return nil }}).dial, &unreachable},
-		{"it never answers the command", (&channel{s, func(n int, request table) []byte {
+		{"the server never answers", (&channel{s, func(int, table) []byte { return nil }}).dial, &unreachable},
+		{"the server never answers the command", (&channel{s, func(n int, request table) []byte {
 			if n == 0 {
-				return fine(n, request)
+				return success(n, request)
 			}
 			return nil
 		}}).dial, &unreachable},

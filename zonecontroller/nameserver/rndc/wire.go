@@ -1,6 +1,7 @@
 package rndc
 
 import (
+	"bytes"
 	"crypto/hmac"
 	"crypto/sha1"
 	"crypto/sha256"
@@ -184,13 +185,8 @@ func (s *signer) verify(b []byte) (table, error) {
 	if len(b) < 4 || binary.BigEndian.Uint32(b) != version {
 		return nil, errors.New("the answer is not one of a control channel")
 	}
-	b = b[4:]
-	head := authHead()
-	if len(b) < len(head)+authLength || string(b[:len(head)]) != string(head) {
-		return nil, errSignature
-	}
-	b = b[len(head):]
-	if !hmac.Equal(b[:authLength], s.signature(b[authLength:])) {
+	b, signed := bytes.CutPrefix(b[4:], authHead())
+	if !signed || len(b) < authLength || !hmac.Equal(b[:authLength], s.signature(b[authLength:])) {
 		return nil, errSignature
 	}
 	return readTable(b[authLength:], 0)

@@ -43,8 +43,8 @@ func tables(depth int) *rapid.Generator[table] {
 	})
 }
 
-// TestOpen checks that signed messages are accepted only with the same key and algorithm, and only unchanged.
-func TestOpen(t *testing.T) {
+// TestSignaturesAreVerified checks that signed messages are accepted only with the same key and algorithm, and only unchanged.
+func TestSignaturesAreVerified(t *testing.T) {
 	all := signers(t)
 	rapid.Check(t, func(r *rapid.T) {
 		s := rapid.SampledFrom(all).Draw(r, "algorithm")
@@ -59,18 +59,18 @@ func TestOpen(t *testing.T) {
 		}
 		for _, other := range all {
 			if _, err := other.verify(msg[4:]); (err == nil) != (other == s) {
-				r.Fatalf("opened by another algorithm: %v", err)
+				r.Fatalf("want only the signing algorithm to verify the message: %v", err)
 			}
 		}
 		changed := bytes.Clone(msg[4:])
 		changed[rapid.IntRange(0, len(changed)-1).Draw(r, "at")] ^= byte(rapid.IntRange(1, 255).Draw(r, "bits"))
 		if _, err := s.verify(changed); err == nil {
-			r.Fatal("a changed message opens")
+			r.Fatal("a changed message was accepted")
 		}
 	})
 }
 
-func TestInvalidKeys(t *testing.T) {
+func TestInvalidKeysAreRejected(t *testing.T) {
 	for _, tt := range [][2]string{{"hmac-md5", secret}, {"", secret}, {"hmac-sha256", "?"}, {"hmac-sha256", ""}} {
 		if _, err := newSigner(tt[0], tt[1]); err == nil {
 			t.Errorf("%q: no error", tt)
@@ -101,12 +101,12 @@ func TestReadInvalidTables(t *testing.T) {
 		deep = append(binary.BigEndian.AppendUint32([]byte{1, 'a', kindTable}, uint32(len(deep))), deep...)
 	}
 	for name, b := range map[string][]byte{
-		"a key that is cut":      {5, 'a'},
-		"no value":               {1, 'a'},
-		"a value that is cut":    {1, 'a', kindBytes, 0, 0, 0, 2, 'x'},
-		"an unknown kind":        {1, 'a', 9, 0, 0, 0, 0},
-		"an element that is cut": {1, 'a', kindList, 0, 0, 0, 1, 0},
-		"too deep":               deep,
+		"a key that is truncated":      {5, 'a'},
+		"no value":                     {1, 'a'},
+		"a value that is truncated":    {1, 'a', kindBytes, 0, 0, 0, 2, 'x'},
+		"an unknown kind":              {1, 'a', 9, 0, 0, 0, 0},
+		"an element that is truncated": {1, 'a', kindList, 0, 0, 0, 1, 0},
+		"too deep":                     deep,
 	} {
 		if got, err := readTable(b, 0); err == nil {
 			t.Errorf("%s: %v; want an error", name, got)
