@@ -4,6 +4,7 @@
 package seed
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -16,6 +17,7 @@ import (
 	"github.com/miekg/dns"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/spokedns/spokedns/internal/sleep"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/zonecontroller/keyfile"
 )
@@ -60,11 +62,8 @@ func New(ctx context.Context, cfg Config) (*Server, error) {
 		_ = tcp.Close()
 		return nil, fmt.Errorf("seed: %w", err)
 	}
-	s := &Server{tcp: tcp, udp: udp, advertise: cfg.Advertise, log: cfg.Log}
-	if s.advertise == "" {
-		s.advertise = tcp.Addr().String()
-	}
-	return s, nil
+	advertise := cmp.Or(cfg.Advertise, tcp.Addr().String())
+	return &Server{tcp: tcp, udp: udp, advertise: advertise, log: cfg.Log}, nil
 }
 
 // Address returns the address (host:port) at which DNS servers reach this server.
@@ -89,10 +88,7 @@ func (s *Server) Serve(ctx context.Context) error {
 		}
 		if err != nil { // the client has closed the connection, or there are too many open files
 			s.log.Warn("seed: a connection cannot be taken", "err", err)
-			select {
-			case <-ctx.Done():
-			case <-time.After(retryDelay):
-			}
+			_ = sleep.For(ctx, retryDelay)
 			continue
 		}
 		if !all.TryGo(func() error { s.serveConn(ctx, conn); return nil }) {

@@ -88,7 +88,7 @@ func transfer(addr, secret string) (records []dns.RR, messages int, err error) {
 	return records, messages, err
 }
 
-func TestTransfer(t *testing.T) {
+func TestOfferedZoneIsTransferred(t *testing.T) {
 	for _, hosts := range []int{0, 1, 12_000} {
 		t.Run(fmt.Sprint(hosts), func(t *testing.T) {
 			s := start(t)
@@ -118,11 +118,11 @@ func TestTransfer(t *testing.T) {
 // filled at the same time.
 func TestTwoOffersOfOneZone(t *testing.T) {
 	s := start(t)
-	older, younger := offer(t, s, content(1)), offer(t, s, content(2))
+	older, newer := offer(t, s, content(1)), offer(t, s, content(2))
 	if _, _, err := transfer(s.Address(), secret); err != nil {
 		t.Fatal(err)
 	}
-	for name, o := range map[string]*seed.Offer{"older": older, "younger": younger} {
+	for name, o := range map[string]*seed.Offer{"older": older, "newer": newer} {
 		select {
 		case <-o.Fetched():
 		case <-time.After(30 * time.Second):
@@ -131,7 +131,7 @@ func TestTwoOffersOfOneZone(t *testing.T) {
 	}
 }
 
-func TestSOA(t *testing.T) {
+func TestSOAIsServedOverUDPAndTCP(t *testing.T) {
 	s := start(t)
 	offer(t, s, content(1))
 	for _, network := range []string{"udp", "tcp"} {
@@ -145,7 +145,7 @@ func TestSOA(t *testing.T) {
 	}
 }
 
-func TestRefused(t *testing.T) {
+func TestOtherRequestsAreRefused(t *testing.T) {
 	s := start(t)
 	offer(t, s, content(1))
 	for name, secret := range map[string]string{"unsigned": "", "another secret": other} {
@@ -153,7 +153,7 @@ func TestRefused(t *testing.T) {
 			t.Errorf("%s: %d records, %v; want none", name, len(records), err)
 		}
 	}
-	ask := func(name string, typ uint16, edit func(*dns.Msg)) int {
+	query := func(name string, typ uint16, edit func(*dns.Msg)) int {
 		t.Helper()
 		m := new(dns.Msg).SetQuestion(name, typ)
 		edit(m)
@@ -165,13 +165,13 @@ func TestRefused(t *testing.T) {
 		}
 		return in.Rcode
 	}
-	as := func(*dns.Msg) {}
+	unchanged := func(*dns.Msg) {}
 	for name, rcode := range map[string]int{
-		"another zone":   ask("example.net.", dns.TypeSOA, as),
-		"a name of it":   ask("h0.example.org.", dns.TypeSOA, as),
-		"another type":   ask("example.org.", dns.TypeNS, as),
-		"an update":      ask("example.org.", dns.TypeSOA, func(m *dns.Msg) { m.Opcode = dns.OpcodeUpdate }),
-		"a notification": ask("example.org.", dns.TypeSOA, func(m *dns.Msg) { m.Opcode = dns.OpcodeNotify }),
+		"another zone":       query("example.net.", dns.TypeSOA, unchanged),
+		"a name in the zone": query("h0.example.org.", dns.TypeSOA, unchanged),
+		"another type":       query("example.org.", dns.TypeNS, unchanged),
+		"an update":          query("example.org.", dns.TypeSOA, func(m *dns.Msg) { m.Opcode = dns.OpcodeUpdate }),
+		"a notification":     query("example.org.", dns.TypeSOA, func(m *dns.Msg) { m.Opcode = dns.OpcodeNotify }),
 		"an old signature": func() int {
 			m := new(dns.Msg).SetQuestion(zone+".", dns.TypeSOA)
 			m.SetTsig("k.", dns.HmacSHA256, 300, time.Now().Add(-time.Hour).Unix())
@@ -188,7 +188,7 @@ func TestRefused(t *testing.T) {
 	}
 }
 
-func TestRelease(t *testing.T) {
+func TestOnlyTheNewestOpenOfferIsServed(t *testing.T) {
 	s := start(t)
 	o := offer(t, s, content(1))
 	o.Release()
@@ -196,12 +196,12 @@ func TestRelease(t *testing.T) {
 	if records, _, err := transfer(s.Address(), secret); err == nil {
 		t.Errorf("%d records after the release", len(records))
 	}
-	young := content(0)
-	young[1].Values = []string{"ns.example.net. hostmaster.example.org. 43 3600 600 604800 60"}
+	newer := content(0)
+	newer[1].Values = []string{"ns.example.net. hostmaster.example.org. 43 3600 600 604800 60"}
 	older := offer(t, s, content(0))
-	offer(t, s, young)
+	offer(t, s, newer)
 	if records, _, err := transfer(s.Address(), secret); err != nil || records[0].(*dns.SOA).Serial != 43 {
-		t.Errorf("offered twice: %v, %v; want the younger", records, err)
+		t.Errorf("offered twice: %v, %v; want the newer", records, err)
 	}
 	select {
 	case <-older.Fetched():
@@ -210,7 +210,7 @@ func TestRelease(t *testing.T) {
 	}
 }
 
-func TestInvalidOffers(t *testing.T) {
+func TestInvalidOffersAreRejected(t *testing.T) {
 	s := start(t)
 	soa := content(0)[1]
 	for name, sets := range map[string][]backend.RRset{

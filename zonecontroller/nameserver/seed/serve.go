@@ -3,6 +3,7 @@ package seed
 import (
 	"context"
 	"net"
+	"slices"
 	"strings"
 	"time"
 
@@ -80,7 +81,7 @@ func (s *Server) respond(raw []byte, peer net.Addr, stream bool, send func([]byt
 		// Over UDP, an incremental transfer gets only the SOA record, so that the client uses TCP.
 		return offer.send(&q, t, offer.records[:1], send) == nil
 	case stream && (typ == dns.TypeAXFR || typ == dns.TypeIXFR):
-		if err := offer.send(&q, t, append(offer.records[:len(offer.records):len(offer.records)], offer.records[0]), send); err != nil {
+		if err := offer.send(&q, t, slices.Concat(offer.records, offer.records[:1]), send); err != nil {
 			s.log.Warn("seed: transfer broke", "peer", peer.String(), "zone", offer.zone, "err", err)
 			return false
 		}
