@@ -18,7 +18,7 @@ import (
 const smallZone = "$TTL 1h\n@ SOA ns1.example.net. root 7 2h 15m 2w 5m\n NS ns1.example.net.\n"
 
 // A file that is no zone in text form is described and not quoted, also if it is included. e2e/zones/zonefile has the files of BIND.
-func TestFilesOfOtherFormats(t *testing.T) {
+func TestOtherFileFormatsAreRecognized(t *testing.T) {
 	var gzipped, zipped, tarred bytes.Buffer
 	g, z, a := gzip.NewWriter(&gzipped), zip.NewWriter(&zipped), tar.NewWriter(&tarred)
 	member, err := z.Create("db")

@@ -1,6 +1,7 @@
 package zonefile
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"strconv"
@@ -44,10 +45,7 @@ func safeName(name string) string {
 			}
 			return '-'
 		}, label), "-")
-		if label == "" {
-			label = "x"
-		}
-		labels = append(labels, label)
+		labels = append(labels, cmp.Or(label, "x"))
 	}
 	return strings.Join(labels, ".")
 }

@@ -222,6 +222,5 @@ func optionalTTL(ttl, defaultTTL time.Duration) *int64 {
 	if ttl == defaultTTL {
 		return nil
 	}
-	s := seconds(ttl)
-	return &s
+	return new(seconds(ttl))
 }

@@ -75,13 +75,13 @@ type reader struct {
 	zone string // with a trailing dot; empty if it is still unknown
 	size file.Size
 
-	usual, last *uint32 // TTL of $TTL, and of the previous record
-	records     []record
-	sets        map[setKey]group
-	group       int // number of the current group
-	groups      int // number of all groups
-	left        []Left
-	warnings    []string
+	defaultTTL, lastTTL *uint32 // TTL of $TTL, and of the previous record
+	records             []record
+	sets                map[setKey]group
+	group               int // number of the current group
+	groups              int // number of all groups
+	left                []Left
+	warnings            []string
 }
 
 type record struct {
@@ -89,6 +89,8 @@ type record struct {
 	file string
 	line int
 }
+
+func (r record) isSOA() bool { return r.Header().Rrtype == dns.TypeSOA }
 
 type setKey struct {
 	name string
@@ -119,7 +121,6 @@ type fileError struct {
 // Error returns for example "example.org.db:12: …".
 func (m *fileError) Error() string { return fmt.Sprintf("%s:%d: %v", m.file, m.line, m.err) }
 
-// read reads a file.
 func (r *reader) read(p *position, text string, depth int) error {
 	s := scanner{rest: text, line: 1}
 	err := r.size.Add(0, uint64(len(text)))
@@ -149,7 +150,7 @@ func (r *reader) entry(p *position, e entry, depth int) error {
 		if !ok {
 			return fmt.Errorf("$TTL %s: must be a time in seconds or with units, for example 1h30m", clipped(args[0].text))
 		}
-		r.usual = &ttl
+		r.defaultTTL = &ttl
 		return nil
 	case directive == "$ORIGIN" && len(args) == 1:
 		return r.setOrigin(p, args[0])
@@ -201,7 +202,6 @@ func (r *reader) include(p *position, args []word, depth int) error {
 	return cmp.Or(otherFormat(inner.file, string(text), len(r.records)-before, err), err)
 }
 
-// beginGroup starts a new group.
 func (r *reader) beginGroup() {
 	r.groups++
 	r.group = r.groups
@@ -252,7 +252,7 @@ var errGenerate = errors.New(
 // replaceUnset replaces the placeholders that dnscontrol writes into an SOA record whose server and mailbox are not set.
 func (r *reader) replaceUnset() {
 	const unset = "DEFAULT_NOT_SET."
-	i := slices.IndexFunc(r.records, func(r record) bool { return r.Header().Rrtype == dns.TypeSOA })
+	i := slices.IndexFunc(r.records, record.isSOA)
 	if i < 0 {
 		return
 	}

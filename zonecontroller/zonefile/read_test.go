@@ -65,8 +65,8 @@ func TestRead(t *testing.T) {
 	}
 }
 
-// TestFilesOfOthers checks files of services and tools that BIND would reject.
-func TestFilesOfOthers(t *testing.T) {
+// TestExportsOfOtherProgramsAreRead checks files of services and tools that BIND would reject.
+func TestExportsOfOtherProgramsAreRead(t *testing.T) {
 	t.Parallel()
 	const soa = "example.org. 3600 IN SOA ada.ns.example.net. dns.example.net. 7 3600 900 604800 300\n"
 	for name, c := range map[string]struct{ text, want, left, warnings string }{
@@ -119,8 +119,8 @@ func TestFilesOfOthers(t *testing.T) {
 	}
 }
 
-// TestInvalidFiles checks that errors have the file, the line, the invalid text and what is valid.
-func TestInvalidFiles(t *testing.T) {
+// TestInvalidFilesAreExplained checks that errors have the file, the line, the invalid text and what is valid.
+func TestInvalidFilesAreExplained(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{
 		"": "db: there is no SOA record: must be a zone file",

@@ -32,12 +32,9 @@ func (r *reader) record(p *position, e entry) error {
 		return errors.New("must have a name at the beginning of the line, because there is none before it")
 	}
 	h, values, err := readHead(words)
-	if unknown := (*unknownType)(nil); errors.As(err, &unknown) && unknown.alone {
-		r.left = append(r.left, Left{
-			Key: backend.Key{
-				Name: strings.TrimSuffix(p.owner, "."), Type: unknown.text,
-			}, Why: fmt.Sprintf("%s:%d: %v that DNS servers hand out", p.file, p.line, err),
-		})
+	if unknown, ok := errors.AsType[*unknownType](err); ok && unknown.alone {
+		key := backend.Key{Name: strings.TrimSuffix(p.owner, "."), Type: unknown.text}
+		r.left = append(r.left, Left{key, fmt.Sprintf("%s:%d: %v that DNS servers hand out", p.file, p.line, err)})
 		return nil
 	}
 	if err := cmp.Or(err, r.size.Add(1, 0)); err != nil {
@@ -45,8 +42,8 @@ func (r *reader) record(p *position, e entry) error {
 	}
 	var value strings.Builder
 	for i, v := range values {
-		if parameter := (h.typ == dns.TypeSVCB || h.typ == dns.TypeHTTPS) && v.quoted &&
-			strings.HasSuffix(values[max(0, i-1)].text, "="); i > 0 && !parameter {
+		parameter := (h.typ == dns.TypeSVCB || h.typ == dns.TypeHTTPS) && v.quoted && strings.HasSuffix(values[max(0, i-1)].text, "=")
+		if i > 0 && !parameter {
 			value.WriteByte(' ')
 		}
 		value.WriteString(v.String())
@@ -161,41 +158,35 @@ func (r *reader) add(p *position, owner string, h head, value string, groupNumbe
 		}
 		return fmt.Errorf("%s is not a value of type %s: %s", clipped(value), dns.Type(h.typ), reason(err))
 	}
+	rr.Header().Name = owner
 	soa, isSOA := rr.(*dns.SOA)
 	switch {
 	case h.ttl != nil:
-		r.last = h.ttl
-	case r.usual != nil:
-		r.last = r.usual
-	case r.last == nil && isSOA:
-		r.usual, r.last = &soa.Minttl, &soa.Minttl
-	case r.last == nil:
+		r.lastTTL = h.ttl
+	case r.defaultTTL != nil:
+		r.lastTTL = r.defaultTTL
+	case r.lastTTL == nil && isSOA:
+		r.defaultTTL, r.lastTTL = &soa.Minttl, &soa.Minttl
+	case r.lastTTL == nil:
 		return errors.New("must have a TTL, or a $TTL before it")
 	}
 	key := setKey{owner, h.typ}
 	set, exists := r.sets[key]
 	if exists && isSOA {
-		if first := r.records[slices.IndexFunc(r.records, func(r record) bool {
-			return r.Header().Rrtype == dns.TypeSOA
-		})]; dns.IsDuplicate(first, withName(rr, owner)) {
+		if first := r.records[slices.IndexFunc(r.records, record.isSOA)]; dns.IsDuplicate(first, rr) {
 			return nil // the last record of a zone transfer
 		}
 		return errors.New("the zone has an SOA record already: must have only one")
 	}
 	if !exists || set.number != groupNumber && set.number != r.group {
-		set = group{groupNumber, *r.last}
+		set = group{groupNumber, *r.lastTTL}
 		r.sets[key] = set
 	}
 	if groupNumber == r.group && dns.IsSubDomain(r.zone, owner) {
-		r.last = &set.ttl
+		r.lastTTL = &set.ttl
 	}
-	r.records = append(r.records, record{withName(rr, owner), p.file, p.line})
+	r.records = append(r.records, record{rr, p.file, p.line})
 	return nil
-}
-
-func withName(rr dns.RR, name string) dns.RR {
-	rr.Header().Name = name
-	return rr
 }
 
 // clipped shortens and quotes text of the file for an error. The file may contain anything, even secrets.

@@ -88,7 +88,7 @@ func sorted(sets []backend.RRset) []backend.RRset {
 	return sets
 }
 
-func TestObjects(t *testing.T) {
+func TestZoneIsConvertedToObjects(t *testing.T) {
 	t.Parallel()
 	sets := append(ownRecords(), set("www.example.org", "A", 86400, "192.0.2.1"), set("example.org", "MX", 300, "10 mail.example.org"),
 		set("*.apps.example.org", "CNAME", 300, "www.example.org"), set("_s._tcp.example.org", "SRV", 300, "0 0 1 x"),
@@ -148,8 +148,8 @@ spec:
 	}
 }
 
-// TestObjectsLeft checks which RRsets have no object, and why.
-func TestObjectsLeft(t *testing.T) {
+// TestSkippedRRsetsAreReported checks which RRsets have no object, and why.
+func TestSkippedRRsetsAreReported(t *testing.T) {
 	t.Parallel()
 	const heritage = "heritage=external-dns,external-dns/owner=hub,external-dns/resource=x"
 	sets := append(ownRecords(),
@@ -187,9 +187,9 @@ func TestObjectsLeft(t *testing.T) {
 	}
 }
 
-// TestHiddenRecords checks that records below a delegation are left, and that the delegation itself gets an object, in
+// TestHiddenRecordsAreSkipped checks that records below a delegation are left, and that the delegation itself gets an object, in
 // any order.
-func TestHiddenRecords(t *testing.T) {
+func TestHiddenRecordsAreSkipped(t *testing.T) {
 	t.Parallel()
 	for _, hidden := range []string{"archive", "old"} {
 		sets := append(ownRecords(), set("dept.example.org", "NS", 300, "ns.dept.example.org"),
