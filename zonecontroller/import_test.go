@@ -86,7 +86,7 @@ func TestImportOfAFile(t *testing.T) {
 	}
 }
 
-func TestPorts(t *testing.T) {
+func TestDefaultPortIsAdded(t *testing.T) {
 	for in, want := range map[string]string{
 		"10.0.0.53": "10.0.0.53:53", "10.0.0.53:5353": "10.0.0.53:5353", "2001:db8::53": "[2001:db8::53]:53",
 		"[2001:db8::53]:5353": "[2001:db8::53]:5353", "ns1.example.org": "ns1.example.org:53",

@@ -14,6 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
 
 	"github.com/spokedns/spokedns/internal/process"
+	"github.com/spokedns/spokedns/internal/sleep"
 	"github.com/spokedns/spokedns/program"
 	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
 )
@@ -55,10 +56,8 @@ func (r retireCommand) retire(ctx context.Context, api client.Client, s process.
 	}
 	if wait > 0 {
 		s.Log.Info("waiting for the leader to stop", "longest", wait)
-		select {
-		case <-ctx.Done():
+		if sleep.For(ctx, wait) != nil {
 			return ctx.Err()
-		case <-time.After(wait):
 		}
 	}
 	var zones v1alpha1.DNSZoneList
@@ -89,10 +88,10 @@ func (r retireCommand) takeLease(ctx context.Context, api client.Client, duratio
 		if client.IgnoreNotFound(err) != nil {
 			return 0, fmt.Errorf("read Lease %s/%s: %w", r.Namespace, r.Lease, err)
 		}
-		var led time.Duration
+		var previousDuration time.Duration
 		if spec := l.Spec; spec.HolderIdentity != nil && *spec.HolderIdentity != "" && *spec.HolderIdentity != leaseHolder &&
 			spec.LeaseDurationSeconds != nil {
-			led = time.Duration(*spec.LeaseDurationSeconds) * time.Second
+			previousDuration = time.Duration(*spec.LeaseDurationSeconds) * time.Second
 		}
 		holder, seconds, now := leaseHolder, int32(duration/time.Second), metav1.NowMicro()
 		l.Spec.HolderIdentity, l.Spec.LeaseDurationSeconds, l.Spec.AcquireTime, l.Spec.RenewTime = &holder, &seconds, &now, &now
@@ -103,7 +102,7 @@ func (r retireCommand) takeLease(ctx context.Context, api client.Client, duratio
 		}
 		switch {
 		case err == nil:
-			return led, nil
+			return previousDuration, nil
 		case apierrors.HasStatusCause(err, corev1.NamespaceTerminatingCause): // in this namespace, no Lease can be created any more
 			return shutdownTimeout, nil
 		case !apierrors.IsConflict(err) && !apierrors.IsAlreadyExists(err): // after a conflict, try again

@@ -18,9 +18,9 @@ import (
 	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
 )
 
-// TestRetire checks that finalizers are removed only after the leader has stopped, that those of others are kept, and
+// TestRetireWaitsForTheLeader checks that finalizers are removed only after the leader has stopped, that those of others are kept, and
 // that no new leader is elected until the replicas are stopped.
-func TestRetire(t *testing.T) {
+func TestRetireWaitsForTheLeader(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		scheme := runtime.NewScheme()
 		if err := v1alpha1.AddToScheme(scheme); err != nil {

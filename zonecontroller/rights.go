@@ -20,36 +20,36 @@ type rightsCommand struct {
 	Namespaces []string `name:"server-namespace" placeholder:"NAME" help:"Namespace of DNSServers, where the Secrets with their keys are. Repeat it for several. Default: --namespace."`
 }
 
+func allow(group string, resources []string, verbs ...string) rbacv1.PolicyRule {
+	return rbacv1.PolicyRule{APIGroups: []string{group}, Resources: resources, Verbs: verbs}
+}
+
 // clusterRules are for our objects in all namespaces.
 func clusterRules() []rbacv1.PolicyRule {
 	return []rbacv1.PolicyRule{
-		{APIGroups: []string{v1alpha1.Group}, Resources: []string{"dnszones", "dnsservers"}, Verbs: []string{"get", "list", "watch", "patch"}},
-		{APIGroups: []string{v1alpha1.Group}, Resources: []string{"dnsrecords"}, Verbs: []string{"get", "list", "watch"}},
-		{
-			APIGroups: []string{v1alpha1.Group},
-			Resources: []string{"dnszones/status", "dnsservers/status", "dnsrecords/status"}, Verbs: []string{"patch"},
-		},
-		{APIGroups: []string{"events.k8s.io"}, Resources: []string{"events"}, Verbs: []string{"create", "patch"}},
+		allow(v1alpha1.Group, []string{"dnszones", "dnsservers"}, "get", "list", "watch", "patch"),
+		allow(v1alpha1.Group, []string{"dnsrecords"}, "get", "list", "watch"),
+		allow(v1alpha1.Group, []string{"dnszones/status", "dnsservers/status", "dnsrecords/status"}, "patch"),
+		allow("events.k8s.io", []string{"events"}, "create", "patch"),
 	}
 }
 
 // ownRules are for the ledger and the Lease.
 func ownRules() []rbacv1.PolicyRule {
 	return []rbacv1.PolicyRule{
-		{APIGroups: []string{""}, Resources: []string{"configmaps"}, Verbs: []string{"get", "create", "update", "delete"}},
-		{APIGroups: []string{"coordination.k8s.io"}, Resources: []string{"leases"}, Verbs: []string{"get", "create", "update"}},
-		{APIGroups: []string{""}, Resources: []string{"events"}, Verbs: []string{"create", "patch"}}, // of the leader election
+		allow("", []string{"configmaps"}, "get", "create", "update", "delete"),
+		allow("coordination.k8s.io", []string{"leases"}, "get", "create", "update"),
+		allow("", []string{"events"}, "create", "patch"), // of the leader election
 	}
 }
 
 // keyRules are for the keys of servers. The Secrets are read by name and never listed. Only rotated ones may be updated.
 func keyRules(rotated ...string) []rbacv1.PolicyRule {
-	rules := []rbacv1.PolicyRule{{APIGroups: []string{""}, Resources: []string{"secrets"}, Verbs: []string{"get"}}}
+	rules := []rbacv1.PolicyRule{allow("", []string{"secrets"}, "get")}
 	if len(rotated) > 0 {
-		rules = append(
-			rules,
-			rbacv1.PolicyRule{APIGroups: []string{""}, Resources: []string{"secrets"}, ResourceNames: rotated, Verbs: []string{"update"}},
-		)
+		update := allow("", []string{"secrets"}, "update")
+		update.ResourceNames = rotated
+		rules = append(rules, update)
 	}
 	return rules
 }

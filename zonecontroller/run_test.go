@@ -8,8 +8,8 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// TestInvalidFlags checks that errors have the flag, its value and what is valid.
-func TestInvalidFlags(t *testing.T) {
+// TestInvalidFlagsAreExplained checks that errors have the flag, its value and what is valid.
+func TestInvalidFlagsAreExplained(t *testing.T) {
 	for _, name := range []string{"NAMESPACE", "POD_NAMESPACE", "KUBECONFIG", "KUBE_CONTEXT", "HOME", "POD_IP"} {
 		t.Setenv(name, "")
 	}
@@ -38,8 +38,8 @@ func TestInvalidFlags(t *testing.T) {
 	}
 }
 
-// TestAdvertise checks that the advertised address always has a port.
-func TestAdvertise(t *testing.T) {
+// TestAdvertisedAddressHasAPort checks that the advertised address always has a port.
+func TestAdvertisedAddressHasAPort(t *testing.T) {
 	for given, want := range map[string]string{
 		"": "", "10.1.2.3": "10.1.2.3:8053", "10.1.2.3:53": "10.1.2.3:53", "fd00::1": "[fd00::1]:8053",
 	} {
@@ -51,8 +51,8 @@ func TestAdvertise(t *testing.T) {
 	}
 }
 
-// TestRights checks that permissions are limited, and that Secrets are only read by name in the namespaces of servers.
-func TestRights(t *testing.T) {
+// TestPermissionsAreMinimal checks that permissions are limited, and that Secrets are only read by name in the namespaces of servers.
+func TestPermissionsAreMinimal(t *testing.T) {
 	out, err := runProgram(t, "rights", "--namespace=dns", "--server-namespace=b", "--server-namespace=a", "--server-namespace=a")
 	if err != nil {
 		t.Fatal(err)
