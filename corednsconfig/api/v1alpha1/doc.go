@@ -1,6 +1,5 @@
-// Package v1alpha1 owns the objects by which people tell corednsconfig what they wish: DNSForwarding, in the group
-// dns.spokedns.io. What an object may hold is checked by the API server, by rules in its definition; the definition is
-// made of the types here and lies beside them.
+// Package v1alpha1 defines DNSForwarding in the group dns.spokedns.io, with which users configure corednsconfig. The API
+// server validates these objects with the rules of the CRD, which is generated from the types into this directory.
 //
 // +kubebuilder:object:generate=true
 // +groupName=dns.spokedns.io
@@ -16,25 +15,25 @@ import (
 const (
 	// Group is the API group.
 	Group = "dns.spokedns.io"
-	// Finalizer keeps a DNSForwarding until what was written for it is taken out.
+	// Finalizer keeps a DNSForwarding until its changes are removed from the clusters.
 	Finalizer = Group + "/corednsconfig"
-	// RetryAnnotation on a DNSForwarding, with any new text, has tried again what was rolled back or given up.
+	// RetryAnnotation is an annotation of a DNSForwarding. Any new value retries changes that were rolled back or abandoned.
 	RetryAnnotation = Group + "/retry"
 	// KubeconfigLabel with the value "true" marks a Secret that holds the kubeconfig of a cluster.
 	KubeconfigLabel = Group + "/kubeconfig"
-	// SourceLabel and ClusterLabel are labels every cluster has for selectors: its source in lower case, its name.
+	// SourceLabel and ClusterLabel let selectors match any cluster by its source, in lower case, and by its name.
 	SourceLabel  = Group + "/source"
 	ClusterLabel = Group + "/cluster"
-	// PurposeLabelPrefix and a purpose of an openMCP Cluster make a label with the value "true".
+	// PurposeLabelPrefix is the prefix of the labels for the purposes of an openMCP Cluster. Their value is "true".
 	PurposeLabelPrefix = "purpose." + Group + "/"
 )
 
-// GroupVersion is that of the objects here.
+// GroupVersion returns the API group and version of this package's types.
 func GroupVersion() schema.GroupVersion {
 	return schema.GroupVersion{Group: Group, Version: "v1alpha1"}
 }
 
-// AddToScheme makes a scheme know the objects.
+// AddToScheme registers this package's types in a scheme.
 func AddToScheme(s *runtime.Scheme) error {
 	s.AddKnownTypes(GroupVersion(), &DNSForwarding{}, &DNSForwardingList{})
 	metav1.AddToGroupVersion(s, GroupVersion())

@@ -144,38 +144,38 @@ type State string
 // The states.
 const (
 	StatePending     State = "Pending"     // waits for its turn
-	StateUnderWay    State = "UnderWay"    // is being written to, or loads
+	StateUnderWay    State = "UnderWay"    // the rules are being written or loaded
 	StateReady       State = "Ready"       // resolves the zones
 	StatePlanned     State = "Planned"     // mode Plan: see diff
-	StateRefused     State = "Refused"     // the configuration would not do, or the zone is taken; nothing was written
-	StateUnsupported State = "Unsupported" // has no place for zones of ours; nothing was written
-	StateUnreachable State = "Unreachable" // its API server, or the way to it, does not do
+	StateRefused     State = "Refused"     // the configuration was rejected, or the zone is in use; nothing was written
+	StateUnsupported State = "Unsupported" // its DNS does not support additional zones; nothing was written
+	StateUnreachable State = "Unreachable" // its API server cannot be reached, or returns errors
 	StateUnresolved  State = "Unresolved"  // written, but not loaded by every replica or not answered
-	StateConflict    State = "Conflict"    // somebody else keeps undoing what is written
+	StateConflict    State = "Conflict"    // another program keeps reverting the change
 	StateRolledBack  State = "RolledBack"  // cluster names stopped resolving; the last good configuration is back
-	StateLeaving     State = "Leaving"     // what was written is being taken out
-	StateOrphaned    State = "Orphaned"    // could not be reached to take it out
+	StateLeaving     State = "Leaving"     // the changes are being removed
+	StateOrphaned    State = "Orphaned"    // could not be reached to remove the changes
 )
 
-// Conditions of the whole.
+// Conditions of the DNSForwarding.
 const (
 	// Accepted is True when the spec can be used.
 	Accepted = "Accepted"
-	// Ready is True when the mode is carried out in every selected cluster: Apply, and it resolves the zones; Plan, and the
-	// status shows what would be written there.
+	// Ready is True when every selected cluster resolves the zones (mode Apply), or has its planned changes in the
+	// status (mode Plan).
 	Ready = "Ready"
 	// Halted is True when a rollback has stopped the roll-out.
 	Halted = "Halted"
-	// Stalled is True while nothing goes on before somebody has changed the object, and not there otherwise. Whoever waits
-	// for Ready by kstatus, as helm does, gives up then.
+	// Stalled is True if the rollout cannot continue until a user changes the object, and absent otherwise. Tools that
+	// wait for Ready with kstatus, such as Helm, then stop waiting.
 	Stalled = "Stalled"
 )
 
 // Conditions of a cluster besides those of package rollout.
 const (
-	// Reachable is True when the cluster's credentials do and its API server answers.
+	// Reachable is True when the cluster's credentials are valid and its API server responds.
 	Reachable = "Reachable"
-	// Orphaned is True when something of ours was left in a cluster that could not be reached in time.
+	// Orphaned is True when our changes remain in a cluster that could not be reached in time.
 	Orphaned = "Orphaned"
 	// Warning is True when the rules have a side effect, or do not apply to all queries. It is absent otherwise.
 	Warning = "Warning"
