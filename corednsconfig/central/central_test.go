@@ -88,7 +88,7 @@ func parse(text string) ([]caddyfile.ServerBlock, error) {
 	return caddyfile.Parse("Corefile", strings.NewReader(regexp.MustCompile(`(?m)^ *import /\S+$`).ReplaceAllString(text, "")), nil)
 }
 
-func TestRolesSeeTheirOwnPrefixOnly(t *testing.T) {
+func TestRolesAreLimitedToTheirPrefixes(t *testing.T) {
 	want := []central.Role{
 		{Name: "live.coredns", Grants: []central.Grant{{Prefix: "/live/"}}},
 		{Name: "live.cluster.workload01", Grants: []central.Grant{{Prefix: "/live/cluster/openmcp/workload01/", Write: true}}},
@@ -192,7 +192,7 @@ func TestInvalidSettings(t *testing.T) {
 		{"certificate without its key", func(_ *central.Landscape, s *central.Server) { s.TLS.CertFile = "/tls.crt" }, `tls.keyFile is ""`},
 		{"certificate with a directive", func(_ *central.Landscape, s *central.Server) { s.TLS = central.TLS{CertFile: "/a {", KeyFile: "/b"} },
 			`tls.certFile is "/a {"`},
-		{"one port for two", func(_ *central.Landscape, s *central.Server) {
+		{"same port for DNS and TLS", func(_ *central.Landscape, s *central.Server) {
 			s.TLS = central.TLS{CertFile: "/a", KeyFile: "/b", Port: 53}
 		}, `tls.port is "53"`},
 		{"ACME domain with a directive", func(_ *central.Landscape, s *central.Server) { s.ACMEDomain = "a\"\n" }, `acmeDomain is`},

@@ -48,10 +48,8 @@ func (l Landscape) ZonesOf(c Cluster) []string {
 		return c.Zones
 	}
 	var zones []string
-	for _, zone := range l.Zones {
-		if !dnsname.Reverse(zone) {
-			zones = append(zones, c.Name+"."+zone)
-		}
+	for _, zone := range forwardZones(l.Zones) {
+		zones = append(zones, c.Name+"."+zone)
 	}
 	return zones
 }
