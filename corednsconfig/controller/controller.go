@@ -236,9 +236,8 @@ func (c *Controller) writeOne(ctx context.Context, fwd *forwarding) error {
 		return nil
 	}
 	f := fwd.object.DeepCopy()
-	before := f.DeepCopy()
 	controllerutil.RemoveFinalizer(f, v1alpha1.Finalizer)
-	err := c.client.Patch(ctx, f, client.MergeFromWithOptions(before, client.MergeFromWithOptimisticLock{}))
+	err := c.client.Patch(ctx, f, client.MergeFromWithOptions(fwd.object, client.MergeFromWithOptimisticLock{}))
 	return client.IgnoreNotFound(err)
 }
 

@@ -199,8 +199,8 @@ func (fwd *forwarding) finished() bool {
 // job returns the job for a cluster's forwarding rules, or nil.
 func (s *clusterState) job(oldestFirst []*forwarding) *job {
 	j := &job{cluster: s.Cluster, revisions: map[string]string{}, toPlan: map[string]plannedWish{}, stable: true}
-	var parts []contribution
-	var holders []*forwarding
+	var contributions []contribution
+	var contributors []*forwarding
 	for _, fwd := range oldestFirst {
 		rec := fwd.clusters[s.ID]
 		switch {
@@ -208,7 +208,8 @@ func (s *clusterState) job(oldestFirst []*forwarding) *job {
 		case rec.LeavingSince != nil:
 			j.withdrawn = append(j.withdrawn, fwd.name())
 		default:
-			parts, holders = append(parts, fwd.contribution(fwd.revisions[rec.Revision])), append(holders, fwd)
+			contributions = append(contributions, fwd.contribution(fwd.revisions[rec.Revision]))
+			contributors = append(contributors, fwd)
 			j.revisions[fwd.name()] = rec.Revision
 			j.stable = j.stable && (rec.State == v1alpha1.StateReady || rec.State == v1alpha1.StateUnresolved)
 			j.justStarted = j.justStarted || rec.State == v1alpha1.StateUnderWay || rec.State == v1alpha1.StatePending &&
@@ -218,7 +219,7 @@ func (s *clusterState) job(oldestFirst []*forwarding) *job {
 			}
 		}
 	}
-	j.wish = wish(parts)
+	j.wish = wish(contributions)
 	j.wishDigest = digest(j.wish)
 	planned := map[string]string{}
 	for _, fwd := range oldestFirst { // plan the newest rules if they are not in the cluster
@@ -227,13 +228,13 @@ func (s *clusterState) job(oldestFirst []*forwarding) *job {
 			rec.Revision == fwd.newest.Name && !fwd.planning() {
 			continue
 		}
-		mine, ours := fwd.contribution(fwd.newest), slices.Clone(parts)
-		if i := slices.Index(holders, fwd); i >= 0 {
-			ours[i] = mine
+		newest, withNewest := fwd.contribution(fwd.newest), slices.Clone(contributions)
+		if i := slices.Index(contributors, fwd); i >= 0 {
+			withNewest[i] = newest
 		} else {
-			ours = append(ours, mine)
+			withNewest = append(withNewest, newest)
 		}
-		w := wish(ours)
+		w := wish(withNewest)
 		planned[fwd.name()] = digest(w)
 		j.toPlan[fwd.name()] = plannedWish{w, planned[fwd.name()], fwd.newest.Name}
 	}

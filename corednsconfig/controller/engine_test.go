@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/spokedns/spokedns/corednsconfig/rollout"
+	"github.com/spokedns/spokedns/internal/sleep"
 )
 
 // callTime is chosen so that calls never end at the same instant as a reconciliation, which would see only some of their results.
@@ -42,7 +43,7 @@ func (w *fixture) beginCall(ctx context.Context, what string, c rollout.Cluster)
 	switch {
 	case behavior == "hang":
 		defer endCall()
-		nap(ctx, 10*time.Second)
+		_ = sleep.For(ctx, 10*time.Second)
 		return nil, nil, context.DeadlineExceeded
 	case behavior == "error":
 		defer endCall()
@@ -54,11 +55,11 @@ func (w *fixture) beginCall(ctx context.Context, what string, c rollout.Cluster)
 		defer endCall()
 		panic("a fault of ours")
 	case what == "apply":
-		nap(ctx, applyTime)
+		_ = sleep.For(ctx, applyTime)
 	case what == "plan":
-		nap(ctx, planTime)
+		_ = sleep.For(ctx, planTime)
 	default:
-		nap(ctx, callTime)
+		_ = sleep.For(ctx, callTime)
 	}
 	if err := ctx.Err(); err != nil {
 		endCall()

@@ -1,6 +1,7 @@
 package controller
 
 import (
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -53,17 +54,13 @@ const (
 )
 
 // isNew reports whether an Event was not created within the last hour, and remembers it.
-func (e *Events) isNew(what string, now time.Time) bool {
+func (e *Events) isNew(key string, now time.Time) bool {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	for key, at := range e.emitted {
-		if now.Sub(at) >= repeatAfter {
-			delete(e.emitted, key)
-		}
-	}
-	if _, duplicate := e.emitted[what]; duplicate {
+	maps.DeleteFunc(e.emitted, func(_ string, at time.Time) bool { return now.Sub(at) >= repeatAfter })
+	if _, duplicate := e.emitted[key]; duplicate {
 		return false
 	}
-	e.emitted[what] = now
+	e.emitted[key] = now
 	return true
 }

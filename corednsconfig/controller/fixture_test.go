@@ -25,6 +25,7 @@ import (
 	"github.com/spokedns/spokedns/corednsconfig/api/v1alpha1"
 	"github.com/spokedns/spokedns/corednsconfig/controller"
 	"github.com/spokedns/spokedns/corednsconfig/fleet"
+	"github.com/spokedns/spokedns/internal/sleep"
 )
 
 // fixture simulates a management cluster and its fleet. Changes succeed unless a test sets another behavior for a cluster.
@@ -149,17 +150,10 @@ func (w *fixture) manage(ctx context.Context, c *controller.Controller) {
 		case <-ctx.Done():
 		case <-time.After(r.RequeueAfter):
 		case <-c.Triggers():
-			nap(ctx, 500*time.Millisecond)
+			_ = sleep.For(ctx, 500*time.Millisecond)
 		case <-w.changed:
-			nap(ctx, 500*time.Millisecond)
+			_ = sleep.For(ctx, 500*time.Millisecond)
 		}
-	}
-}
-
-func nap(ctx context.Context, d time.Duration) {
-	select {
-	case <-ctx.Done():
-	case <-time.After(d):
 	}
 }
 

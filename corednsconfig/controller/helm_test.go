@@ -13,6 +13,7 @@ import (
 	rbacv1 "k8s.io/api/rbac/v1"
 
 	"github.com/spokedns/spokedns/corednsconfig/install"
+	"github.com/spokedns/spokedns/internal/sleep"
 )
 
 // helm is a fake controller.Installer. It succeeds unless a test sets another behavior for a cluster.
@@ -41,7 +42,7 @@ func (h *helm) Step(ctx context.Context, c install.Cluster, w install.Wish) (ins
 	h.mu.Unlock()
 	switch behavior {
 	case "hang":
-		nap(ctx, 14*time.Minute)
+		_ = sleep.For(ctx, 14*time.Minute)
 		return install.Report{}, context.DeadlineExceeded
 	case "panic":
 		panic("a fault of Helm's")
@@ -50,7 +51,7 @@ func (h *helm) Step(ctx context.Context, c install.Cluster, w install.Wish) (ins
 	case "fail":
 		return install.Report{State: install.Failed, Reason: install.HelmFailed, Message: "attempting to grant"}, nil
 	}
-	nap(ctx, 5*time.Second)
+	_ = sleep.For(ctx, 5*time.Second)
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	name, had := short(c.Name), h.has[short(c.Name)]

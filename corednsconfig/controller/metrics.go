@@ -15,10 +15,10 @@ import (
 
 // Metrics are the controller's metrics. Series with the label cluster are deleted together with the cluster.
 type Metrics struct {
-	clusters  *prometheus.GaugeVec     // state
-	applies   *prometheus.CounterVec   // result
-	rollbacks prometheus.Counter       //
-	drifts    prometheus.Counter       //
+	clusters  *prometheus.GaugeVec   // state
+	applies   *prometheus.CounterVec // result
+	rollbacks prometheus.Counter
+	drifts    prometheus.Counter
 	events    *prometheus.CounterVec   // reason
 	jobs      *prometheus.HistogramVec // kind
 	probe     *prometheus.GaugeVec     // cluster

@@ -127,19 +127,18 @@ func reasonOf(err error) string {
 
 // stateOf returns the state of a cluster after a report.
 func stateOf(r rollout.Report) v1alpha1.State {
-	no := func(condition string) bool { return r.Condition(condition).Status == metav1.ConditionFalse }
 	switch {
 	case r.RolledBack != "":
 		return v1alpha1.StateRolledBack
-	case no(rollout.Detected) || no(rollout.Supported):
+	case isFalse(r, rollout.Detected) || isFalse(r, rollout.Supported):
 		return v1alpha1.StateUnsupported
 	case r.Is(rollout.Conflict):
 		return v1alpha1.StateConflict
-	case no(rollout.Validated):
+	case isFalse(r, rollout.Validated):
 		return v1alpha1.StateRefused
 	case r.Is(rollout.Applied) && r.Is(rollout.Loaded) && r.Is(rollout.Resolving) && !r.Is(rollout.Degraded):
 		return v1alpha1.StateReady
-	case no(rollout.Applied) && !r.Changed:
+	case isFalse(r, rollout.Applied) && !r.Changed:
 		return v1alpha1.StateRefused
 	}
 	return v1alpha1.StateUnresolved
@@ -147,14 +146,15 @@ func stateOf(r rollout.Report) v1alpha1.State {
 
 // gone reports whether all rules that should be removed are gone. Text that others have changed is no longer ours.
 func gone(r rollout.Report) bool {
-	applied := r.Condition(rollout.Applied)
-	for _, condition := range []string{rollout.Detected, rollout.Supported} {
-		if r.Condition(condition).Status == metav1.ConditionFalse {
-			return false // the cluster was not checked
-		}
+	if isFalse(r, rollout.Detected) || isFalse(r, rollout.Supported) {
+		return false // the cluster was not checked
 	}
-	return r.RolledBack == "" && r.Condition(rollout.Validated).Status != metav1.ConditionFalse && !r.Is(rollout.Conflict) &&
-		(applied.Status != metav1.ConditionFalse || applied.Reason == rollout.Removed)
+	return r.RolledBack == "" && !isFalse(r, rollout.Validated) && !r.Is(rollout.Conflict) &&
+		(!isFalse(r, rollout.Applied) || r.Condition(rollout.Applied).Reason == rollout.Removed)
+}
+
+func isFalse(r rollout.Report, condition string) bool {
+	return r.Condition(condition).Status == metav1.ConditionFalse
 }
 
 // report copies a report to the status of a cluster.
@@ -184,11 +184,10 @@ func (fwd *forwarding) report(rec *v1alpha1.ClusterStatus, r rollout.Report) {
 func (fwd *forwarding) planned(rec *v1alpha1.ClusterStatus, p rollout.Plan) {
 	fwd.report(rec, p.Report)
 	meta.RemoveStatusCondition(&rec.Conditions, v1alpha1.Orphaned)
-	no := func(condition string) bool { return p.Condition(condition).Status == metav1.ConditionFalse }
 	switch {
-	case no(rollout.Detected) || no(rollout.Supported):
+	case isFalse(p.Report, rollout.Detected) || isFalse(p.Report, rollout.Supported):
 		rec.State = v1alpha1.StateUnsupported
-	case no(rollout.Validated):
+	case isFalse(p.Report, rollout.Validated):
 		rec.State = v1alpha1.StateRefused
 	case fwd.planning():
 		text := p.Diff

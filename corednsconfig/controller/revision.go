@@ -57,12 +57,12 @@ type contribution struct {
 }
 
 // wish merges all contributions. If several have the same zone, the first one is used.
-func wish(parts []contribution) rollout.Wish {
+func wish(contributions []contribution) rollout.Wish {
 	var w rollout.Wish
 	seenZones := map[string]bool{}
 	var attempts []string
-	for _, p := range parts {
-		for _, rule := range p.revision.Rules {
+	for _, c := range contributions {
+		for _, rule := range c.revision.Rules {
 			f := corefile.Forward{Log: rule.Log}
 			for _, zone := range rule.Zones {
 				if !seenZones[zone] {
@@ -79,41 +79,33 @@ func wish(parts []contribution) rollout.Wish {
 				w.Forwards = append(w.Forwards, f)
 			}
 		}
-		attempts = append(attempts, p.revision.Attempt)
+		attempts = append(attempts, c.revision.Attempt)
 	}
-	for _, p := range parts {
-		for _, probe := range p.probes {
-			if !slices.Contains(w.Probe, string(probe)) && within(string(probe), seenZones) {
+	for _, c := range contributions {
+		for _, probe := range c.probes {
+			if !slices.Contains(w.Probe, string(probe)) && inAnyZone(string(probe), seenZones) {
 				w.Probe = append(w.Probe, string(probe))
 			}
 		}
 	}
 	w.Attempt = strings.Trim(strings.Join(attempts, "\n"), "\n")
-	w.Gate = strictest(parts)
+	w.Gate = strictest(contributions)
 	return w
 }
 
-func within(name string, zones map[string]bool) bool {
-	for {
-		if zones[name] {
-			return true
-		}
-		_, rest, ok := strings.Cut(name, ".")
-		if !ok {
-			return false
-		}
-		name = rest
-	}
+func inAnyZone(name string, zones map[string]bool) bool {
+	_, parent, hasParent := strings.Cut(name, ".")
+	return zones[name] || hasParent && inAnyZone(parent, zones)
 }
 
 // strictest returns the strictest of the load gates.
-func strictest(parts []contribution) rollout.GateMode {
-	off := len(parts) > 0
-	for _, p := range parts {
-		if p.gate == string(rollout.GateRequire) {
+func strictest(contributions []contribution) rollout.GateMode {
+	off := len(contributions) > 0
+	for _, c := range contributions {
+		if c.gate == string(rollout.GateRequire) {
 			return rollout.GateRequire
 		}
-		off = off && p.gate == string(rollout.GateOff)
+		off = off && c.gate == string(rollout.GateOff)
 	}
 	if off {
 		return rollout.GateOff

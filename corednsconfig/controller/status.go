@@ -20,7 +20,7 @@ const (
 	maxMessage = 512       // bytes of a condition's message
 	maxDiff    = 8 << 10   // bytes of the diff of one cluster
 	maxDiffs   = 256 << 10 // bytes of all diffs
-	maxStatus  = 1 << 20   // bytes of all
+	maxStatus  = 1 << 20   // bytes of the whole status
 )
 
 // status returns the status of the object.
@@ -208,20 +208,20 @@ func truncate(s *v1alpha1.DNSForwardingStatus) {
 			c.Diff, c.InstallDiff = "", ""
 		}
 	}
-	for _, most := range []int{maxMessage, 128, 16, 0} {
+	for _, limit := range []int{maxMessage, 128, 16, 0} {
 		if text, _ := json.Marshal(s); len(text) <= maxStatus { // texts, numbers and times cannot fail
 			return
 		}
 		for i := range s.Clusters {
 			for k := range s.Clusters[i].Conditions {
 				c := &s.Clusters[i].Conditions[k]
-				if most == maxMessage && isHealthy(*c) || most == 0 {
+				if limit == maxMessage && isHealthy(*c) || limit == 0 {
 					c.Message = ""
 				} else {
-					c.Message = secret.Clipped(c.Message, max(most, 16))
+					c.Message = secret.Clipped(c.Message, max(limit, 16))
 				}
 			}
-			s.Clusters[i].RolledBack = secret.Clipped(s.Clusters[i].RolledBack, max(most, 128))
+			s.Clusters[i].RolledBack = secret.Clipped(s.Clusters[i].RolledBack, max(limit, 128))
 		}
 	}
 }

@@ -17,14 +17,14 @@ const (
 	UnderWay                  // was started, and is not finished
 	Good                      // resolves the zones
 	Unproven                  // was written, and does not resolve them
-	RolledBack                // cluster names stopped resolving, and the last good state was brought back
+	RolledBack                // cluster names stopped resolving, and the last good state was restored
 )
 
 // Steps configure a rollout.
 type Steps struct {
 	Canary  int // clusters in the first step, at least 1
-	Percent int // of all clusters in the second, at least one cluster
-	// LastAlone: the last cluster is changed after all others, and none at the same time.
+	Percent int // share of all clusters in the second step, at least one cluster
+	// LastAlone: the last cluster is changed alone, after all others.
 	LastAlone bool
 }
 
