@@ -30,14 +30,14 @@ func Edit(src []byte, want []Forward, site Site) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := before.refuse(want, site); err != nil {
+	if err := before.checkEditable(want, site); err != nil {
 		return nil, err
 	}
 	var blocks []rendered
 	for _, f := range want {
 		blocks = append(blocks, render(f, site))
 	}
-	if before.says(blocks) {
+	if before.hasExactly(blocks) {
 		return bytes.Clone(src), nil
 	}
 	var failed error
@@ -78,9 +78,9 @@ func isReference(word string) bool {
 	return (strings.Contains(word, "{$") || strings.Contains(word, "{%")) && !strings.ContainsAny(word, "\"\\#\r\n \t")
 }
 
-// refuse returns a fault for each reason not to edit the file: a zone that another block serves, a zone that overlaps
+// checkEditable returns a fault for each reason not to edit the file: a zone that another block serves, a zone that overlaps
 // with the cluster's domain, and a changed block of ours whose zones are no longer specified.
-func (f *File) refuse(want []Forward, site Site) error {
+func (f *File) checkEditable(want []Forward, site Site) error {
 	var faults []error
 	for _, b := range f.blocks {
 		add := func(r Reason, format string, args ...any) {
@@ -118,21 +118,21 @@ func zonesOf(want []Forward) []string {
 	return all
 }
 
-// says reports whether the file has exactly these blocks of ours, in any order.
-func (f *File) says(blocks []rendered) bool {
-	var there, wanted []string
+// hasExactly reports whether the file has exactly these blocks of ours, in any order.
+func (f *File) hasExactly(blocks []rendered) bool {
+	var existing, wanted []string
 	for _, b := range f.mine() {
 		if b.Altered {
 			return false
 		}
-		there = append(there, b.sum)
+		existing = append(existing, b.sum)
 	}
 	for _, b := range blocks {
 		wanted = append(wanted, b.sum)
 	}
-	slices.Sort(there)
+	slices.Sort(existing)
 	slices.Sort(wanted)
-	return slices.Equal(there, wanted)
+	return slices.Equal(existing, wanted)
 }
 
 // mine returns our blocks, including changed ones.
@@ -147,7 +147,7 @@ func (f *File) prove(after []byte, blocks []rendered, site Site) error {
 	switch {
 	case err != nil:
 		return err
-	case !next.says(blocks):
+	case !next.hasExactly(blocks):
 		return errors.New("the new blocks would not be parsed as they are written")
 	case !slices.Equal(f.othersWords(), next.othersWords()):
 		return errors.New("other parts of the file would change")
@@ -200,11 +200,11 @@ func (f *File) candidates(blocks []rendered) [][]byte {
 	body := bytes.TrimPrefix(f.src, []byte(byteOrderMark))
 	mark := f.src[:len(f.src)-len(body)]
 	ours := lines(blocks, eol)
-	behind := slices.Concat(f.src, []byte(eol+ours))
+	atEnd := slices.Concat(f.src, []byte(eol+ours))
 	if len(body) == 0 || body[len(body)-1] == '\n' {
-		behind = slices.Concat(f.src, []byte(ours+eol))
+		atEnd = slices.Concat(f.src, []byte(ours+eol))
 	}
-	return [][]byte{behind, slices.Concat(mark, []byte(ours+eol), body)}
+	return [][]byte{atEnd, slices.Concat(mark, []byte(ours+eol), body)}
 }
 
 // replace replaces the first of the old blocks by the new ones, and removes the others. A block is removed with the

@@ -1,6 +1,7 @@
 package corefile
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 )
@@ -77,9 +78,7 @@ func (f *Fault) Error() string { return position(f.File, f.Line) + ": " + f.Text
 
 // position returns for example "Corefile:12", or "Corefile" without a line.
 func position(file string, line int) string {
-	if file == "" {
-		file = "Corefile"
-	}
+	file = cmp.Or(file, "Corefile")
 	if line == 0 {
 		return file
 	}
@@ -88,7 +87,6 @@ func position(file string, line int) string {
 
 // Faults returns all faults that are joined in err. Other errors are ignored.
 func Faults(err error) []*Fault {
-	var fault *Fault
 	if joined, ok := err.(interface{ Unwrap() []error }); ok {
 		var all []*Fault
 		for _, e := range joined.Unwrap() {
@@ -96,7 +94,7 @@ func Faults(err error) []*Fault {
 		}
 		return all
 	}
-	if errors.As(err, &fault) {
+	if fault, ok := errors.AsType[*Fault](err); ok {
 		return []*Fault{fault}
 	}
 	return nil

@@ -53,7 +53,7 @@ type ImportPattern struct {
 
 // Parse parses a Corefile in the same way as CoreDNS. The error is a *Fault with the reason Syntax, Import or Address.
 func Parse(src []byte, p Process) (*File, error) {
-	ps := parser{process: p, rest: lex("", src), known: true}
+	ps := parser{process: p, rest: lex("", src), known: true, snippets: map[string]snippet{}}
 	if err := ps.parse(); err != nil {
 		return nil, err
 	}
@@ -116,7 +116,7 @@ func (f *File) Imports() []ImportPattern { return slices.Clone(f.imports) }
 func (f *File) Site() (Site, error) {
 	best, rank := -1, 0
 	for i, b := range f.blocks {
-		if r := b.defaultRank(); r > rank && !b.Ours && !b.Altered {
+		if r := b.defaultRank(); r > rank && !b.mine() {
 			best, rank = i, r
 		}
 	}
@@ -143,7 +143,10 @@ func (f *File) Site() (Site, error) {
 				Text: "the bind of the default block excludes addresses (except), which is not supported"}
 		case d.name == "prometheus" && len(d.line().Inner) == 0:
 			// If prometheus has options, such as TLS, only one block may have the plugin.
-			site.Prometheus = strings.Join(append(d.args(), "localhost:9153")[:1], "")
+			site.Prometheus = "localhost:9153" // the plugin's default
+			if args := d.args(); len(args) > 0 {
+				site.Prometheus = args[0]
+			}
 		}
 	}
 	return site, nil

@@ -1,6 +1,7 @@
 package corefile
 
 import (
+	"cmp"
 	"fmt"
 	"path"
 	"slices"
@@ -170,9 +171,6 @@ func (p *parser) snippet(name string) error {
 			return faultAt(body[i], Import, "snippet %q imports itself", name)
 		}
 	}
-	if p.snippets == nil {
-		p.snippets = map[string]snippet{}
-	}
 	p.snippets[name] = snippet{p.block.first, body}
 	p.block.keys = nil
 	return nil
@@ -304,10 +302,7 @@ func (p *parser) doImport(topLevel bool) error {
 // files returns the tokens of the files that match the pattern.
 func (p *parser) files(arg token, pattern string, topLevel bool) ([]token, error) {
 	if !path.IsAbs(pattern) {
-		from := arg.file
-		if from == "" {
-			from = p.process.path()
-		}
+		from := cmp.Or(arg.file, p.process.path())
 		pattern = path.Join(path.Dir(from), pattern)
 	}
 	if strings.Count(pattern, "*") > 1 || strings.Count(pattern, "?") > 1 || strings.Contains(pattern, "[") && strings.Contains(pattern, "]") {
@@ -335,11 +330,8 @@ func (p *parser) files(arg token, pattern string, topLevel bool) ([]token, error
 // matching returns the names of the files that match the pattern, sorted by directory like the results of a glob.
 func matching(files map[string][]byte, pattern string) []string {
 	var names []string
-	hasWildcard := strings.ContainsAny(pattern, `*?[\`)
 	for name := range files {
-		if name == pattern && !hasWildcard {
-			names = append(names, name)
-		} else if ok, err := path.Match(pattern, name); ok && err == nil {
+		if ok, err := path.Match(pattern, name); ok && err == nil {
 			names = append(names, name)
 		}
 	}

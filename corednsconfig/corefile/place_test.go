@@ -6,10 +6,10 @@ import (
 	"github.com/spokedns/spokedns/corednsconfig/corefile"
 )
 
-func TestPlaces(t *testing.T) {
+func TestLineNumbersReferToExistingFile(t *testing.T) {
 	now := []byte("a\nb\nc\n")
 	for name, c := range map[string]struct{ next, message, want string }{
-		"behind":         {"a\nb\nc\nours\nours\n", "Corefile:2: x, as at Corefile:5", "Corefile:2: x, as at the block that is to be added"},
+		"at the end":     {"a\nb\nc\nours\nours\n", "Corefile:2: x, as at Corefile:5", "Corefile:2: x, as at the block that is to be added"},
 		"in the middle":  {"a\nours\nb\nc\n", "/etc/coredns/Corefile:3 - Error", "/etc/coredns/Corefile:2 - Error"},
 		"shorter":        {"a\nc\n", "Corefile:2 Corefile:1", "Corefile:3 Corefile:1"},
 		"the same":       {"a\nb\nc\n", "Corefile:3", "Corefile:3"},
@@ -21,6 +21,6 @@ func TestPlaces(t *testing.T) {
 	}
 	fault := &corefile.Fault{Line: 3, Text: "see Corefile:3"}
 	if got := corefile.PlacesOf(now, []byte("a\nours\nb\nc\n")).Faults(fault).Error(); got != "Corefile:2: see Corefile:2" {
-		t.Errorf("%q, want the line that is there now", got)
+		t.Errorf("%q, want the line number in the existing file", got)
 	}
 }

@@ -9,9 +9,9 @@ import (
 	"github.com/coredns/caddy/caddyfile"
 )
 
-// TestProve checks that edits are rejected if they change other parts of the file, or if our blocks are not parsed as
-// written.
-func TestProve(t *testing.T) {
+// TestEditsWithSideEffectsAreRejected checks that edits are rejected if they change other parts of the file,
+// or if our blocks are not parsed as written.
+func TestEditsWithSideEffectsAreRejected(t *testing.T) {
 	const src = "(s) {\n    errors\n}\n.:53 { # the default\n    import s\n    cache 30 {\n        success 1000\n    }\n" +
 		"    forward . 9.9.9.9\n}\nimport custom/*.server\n"
 	site := Site{Port: 53, Version: Version{1, 15, 0}}
