@@ -1,8 +1,13 @@
 package dialect
 
 import (
+	"context"
+	"fmt"
+	"slices"
+
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/spokedns/spokedns/corednsconfig/corefile"
 )
@@ -26,12 +31,7 @@ type Change struct {
 // Writable reports whether this program can write every edit. If it returns false, write the others, and report those of
 // How Report.
 func (c Change) Writable() bool {
-	for _, e := range c.Edits {
-		if e.How == Report {
-			return false
-		}
-	}
-	return true
+	return !slices.ContainsFunc(c.Edits, func(e Edit) bool { return e.How == Report })
 }
 
 // Candidate is a future configuration, for the load gate and for the hash that the pods will report:
@@ -63,6 +63,28 @@ type Edit struct {
 	How             How
 	// Object is sent to the API server: the whole object for Update, and only our own fields for Apply.
 	Object *unstructured.Unstructured
+}
+
+// Write sends the edit to the cluster. If the object has changed since the plan, apierrors.IsConflict is true for the
+// error, or apierrors.IsNotFound if it was deleted: repeat Read, Detect and Plan. An edit of How Report is an error.
+func (e Edit) Write(ctx context.Context, w client.Writer) error {
+	switch e.How {
+	case Update:
+		return e.wrap(w.Update(ctx, e.Object.DeepCopy(), client.FieldOwner(FieldOwner)))
+	case Apply:
+		return e.wrap(w.Apply(ctx, client.ApplyConfigurationFromUnstructured(e.Object.DeepCopy()), client.FieldOwner(FieldOwner)))
+	case Delete:
+		return e.wrap(w.Delete(ctx, e.Ref.emptyObject(), client.Preconditions{ResourceVersion: &e.ResourceVersion}))
+	case Report:
+	}
+	return fmt.Errorf("%s %s: only its owner can change it, so it is not written (%q)", e.Ref, e.Key, e.How)
+}
+
+func (e Edit) wrap(err error) error {
+	if err == nil {
+		return nil
+	}
+	return fmt.Errorf("write %s %s: %w", e.Ref, e.Key, err)
 }
 
 // How specifies the way in which an edit is written.

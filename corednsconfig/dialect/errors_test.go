@@ -45,9 +45,9 @@ func TestInvalidForwards(t *testing.T) {
 			"no upstream":           {[]corefile.Forward{{Zones: []string{"a.example"}}}, corefile.Upstream},
 			"unspecified address":   {[]corefile.Forward{{Zones: []string{"a.example"}, Upstreams: to("0.0.0.0")}}, corefile.Upstream},
 			"the cluster's own DNS": {[]corefile.Forward{{Zones: []string{"a.example"}, Upstreams: to(service[name])}}, corefile.Loop},
-			"a pod of the own DNS": {[]corefile.Forward{{Zones: []string{"a.example"}, Upstreams: to(d.Cluster.Pods[0].Status.PodIP)}},
+			"a pod of cluster DNS": {[]corefile.Forward{{Zones: []string{"a.example"}, Upstreams: to(d.Cluster.Pods[0].Status.PodIP)}},
 				corefile.Loop},
-			"the reverse of the net": {[]corefile.Forward{{Zones: []string{"in-addr.arpa"}, Upstreams: to("10.200.0.53")}}, corefile.Zone},
+			"all reverse zones": {[]corefile.Forward{{Zones: []string{"in-addr.arpa"}, Upstreams: to("10.200.0.53")}}, corefile.Zone},
 		} {
 			change, err := d.Plan(c.want)
 			if err == nil || len(change.Edits) > 0 {
@@ -70,8 +70,8 @@ func hasReason(err error, reason corefile.Reason) bool {
 	return false
 }
 
-// TestZonesOfOthers checks that a zone is not changed if a user or another program has configured it.
-func TestZonesOfOthers(t *testing.T) {
+// TestForeignZonesAreNotChanged checks that a zone is not changed if a user or another program has configured it.
+func TestForeignZonesAreNotChanged(t *testing.T) {
 	for name, zone := range map[string]string{
 		"aks":           "contoso.example",
 		"openshift":     "corp.example.com",
@@ -118,8 +118,8 @@ func setValues(t *testing.T, c client.Client, edit func(string) string) {
 	}
 }
 
-// TestInvalidTextOfOthers checks that errors in existing text have its position.
-func TestInvalidTextOfOthers(t *testing.T) {
+// TestErrorsInExistingTextHavePositions checks that errors in existing text have its position.
+func TestErrorsInExistingTextHavePositions(t *testing.T) {
 	stub := func(text string) func(*testing.T, client.Client) {
 		return func(t *testing.T, c client.Client) {
 			m := configMap(t, c, "kube-system", "kube-dns")
@@ -183,7 +183,7 @@ func TestUnknownPlugins(t *testing.T) {
 	})
 	change := mustPlan(t, mustDetect(t, c), openmcp())
 	if len(change.Edits) != 1 || len(change.Doubts) > 0 {
-		t.Errorf("edits %d, doubts %q: want one edit and none", len(change.Edits), change.Doubts)
+		t.Errorf("edits %d, doubts %q: want one edit and no doubts", len(change.Edits), change.Doubts)
 	}
 }
 
@@ -268,8 +268,8 @@ func TestStubDomainsWithoutConfigMap(t *testing.T) {
 	}
 }
 
-// TestStubDomainsThatKubeDNSIgnores checks invalid entries, for which kube-dns ignores its whole ConfigMap: ours are
-// errors, and existing ones doubts.
+// TestStubDomainsThatKubeDNSIgnores checks invalid entries, for which kube-dns ignores its whole ConfigMap: our own
+// entries cause errors, and existing entries are reported in Doubts.
 func TestStubDomainsThatKubeDNSIgnores(t *testing.T) {
 	c := cluster(t, "gke-standard")
 	change, err := mustDetect(t, c).Plan([]corefile.Forward{forward("openmcp.cluster", "_sites.example")})

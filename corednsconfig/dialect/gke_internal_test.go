@@ -21,9 +21,9 @@ func TestGKEMark(t *testing.T) {
 			"coredns", nil, "image us-central1-"},
 		"annotated Corefile": {upstream, "coredns", marked,
 			"annotation components.gke.io/component-name of ConfigMap kube-system/coredns"},
-		"the users' CoreDNS on GKE":      {upstream, "coredns", map[string]string{"mine": "yes"}, ""},
-		"the users' from their registry": {"europe-docker.pkg.dev/gke-release-tools/dns/coredns:v1.13.1", "coredns", nil, ""},
-		"the users' that reads stubs":    {upstream, "kube-dns", marked, ""},
+		"self-managed CoreDNS on GKE":     {upstream, "coredns", map[string]string{"mine": "yes"}, ""},
+		"self-managed, private registry":  {"europe-docker.pkg.dev/gke-release-tools/dns/coredns:v1.13.1", "coredns", nil, ""},
+		"self-managed, with stub domains": {upstream, "kube-dns", marked, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			pod := corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "kube-system"}, Spec: corev1.PodSpec{

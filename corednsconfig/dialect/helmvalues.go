@@ -49,7 +49,7 @@ func chartServers(text []byte, useTCP bool) ([]chartServer, error) {
 	}
 	lines, blocks := blocksOf(text), file.Blocks()
 	if len(blocks) != len(lines) {
-		return nil, fmt.Errorf("%d server blocks are read, %d stand in the text", len(blocks), len(lines))
+		return nil, fmt.Errorf("%d server blocks were parsed, but the text contains %d", len(blocks), len(lines))
 	}
 	var servers []chartServer
 	for i, block := range lines {
@@ -69,7 +69,7 @@ func chartServers(text []byte, useTCP bool) ([]chartServer, error) {
 		for _, line := range block.Inner {
 			plugin, err := newChartPlugin(line)
 			if err != nil {
-				return nil, fmt.Errorf("%w in block %s does not survive as values", err, name)
+				return nil, fmt.Errorf("%w in block %s cannot be converted to values", err, name)
 			}
 			server.Plugins = append(server.Plugins, plugin)
 		}

@@ -65,7 +65,7 @@ func (d *Dialect) chooseNodeLocal() {
 	for _, o := range reconcilers(ref, cm) {
 		// The addon manager's label is part of the upstream manifest, so other clusters have it, too.
 		if !strings.Contains(o.Evidence, addonModeLabel) {
-			report("put back by "+o.Name, itsOwner)
+			report("restored by "+o.Name, itsOwner)
 			break
 		}
 	}

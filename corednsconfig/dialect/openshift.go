@@ -177,7 +177,7 @@ func (t *openshiftTarget) candidate(servers []any, want []corefile.Forward) (*Ca
 	text := s.Corefile
 	for _, b := range slices.Backward(s.file.Blocks()) {
 		if len(b.Keys) > 0 && zones[b.Keys[0].Zone] && b.End > 0 {
-			text = bytes.Join([][]byte{text[:b.Start], text[b.End:]}, nil)
+			text = slices.Concat(text[:b.Start], text[b.End:])
 		}
 	}
 	text, err := corefile.Edit(text, want, s.Site)

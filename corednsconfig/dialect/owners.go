@@ -2,6 +2,7 @@ package dialect
 
 import (
 	"encoding/json"
+	"slices"
 	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -105,10 +106,7 @@ func onlyWrittenByUs(o metav1.Object) bool {
 
 // isEKSAddon reports whether the EKS add-on manager applies the Corefile.
 func isEKSAddon(o metav1.Object, key string) bool {
-	for _, m := range o.GetManagedFields() {
-		if m.Manager == eksManager && m.Operation == metav1.ManagedFieldsOperationApply && owns(m, []string{"f:data", "f:" + key}) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(o.GetManagedFields(), func(m metav1.ManagedFieldsEntry) bool {
+		return m.Manager == eksManager && m.Operation == metav1.ManagedFieldsOperationApply && owns(m, []string{"f:data", "f:" + key})
+	})
 }

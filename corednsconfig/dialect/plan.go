@@ -2,6 +2,7 @@ package dialect
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"net/netip"
@@ -169,9 +170,6 @@ func withoutLog(want []corefile.Forward, ref Ref) (plain []corefile.Forward, war
 
 // inFile adds the file's name to faults that have none.
 func inFile(err error, name string) error {
-	if err == nil {
-		return nil
-	}
 	faults := corefile.Faults(err)
 	if len(faults) == 0 {
 		return fmt.Errorf("%s: %w", name, err)
@@ -179,9 +177,7 @@ func inFile(err error, name string) error {
 	named := make([]error, len(faults))
 	for i, f := range faults {
 		f := *f
-		if f.File == "" {
-			f.File = name
-		}
+		f.File = cmp.Or(f.File, name)
 		named[i] = &f
 	}
 	return errors.Join(named...)

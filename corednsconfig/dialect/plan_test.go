@@ -224,8 +224,8 @@ func configMap(t *testing.T, c client.Client, namespace, name string) *corev1.Co
 	return &m
 }
 
-// TestAddonThatHasTheValue checks that nothing is reported once the add-on has our value.
-func TestAddonThatHasTheValue(t *testing.T) {
+// TestConfiguredAddonNeedsNoEdit checks that nothing is reported once the add-on has our value.
+func TestConfiguredAddonNeedsNoEdit(t *testing.T) {
 	c := cluster(t, "eks-addon")
 	change := mustPlan(t, mustDetect(t, c), openmcp())
 	if len(change.Edits) != 1 || change.Writable() || !strings.Contains(string(change.Edits[0].Values), "openmcp.cluster:53 {") {

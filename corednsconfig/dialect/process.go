@@ -21,9 +21,9 @@ type process struct {
 // dnsProcess returns the container of a pod that serves DNS: CoreDNS, its node-local form, or kube-dns.
 func dnsProcess(spec corev1.PodSpec) (process, bool) {
 	for _, serves := range []func(process) bool{
-		func(p process) bool { return p.isNodeCache() },
+		process.isNodeCache,
 		func(p process) bool { _, ok := p.flag("conf"); return ok },
-		func(p process) bool { return p.isKubeDNS() },
+		process.isKubeDNS,
 		// CoreDNS without -conf reads the file Corefile in its working directory.
 		func(p process) bool { name, _ := imageOf(p.container.Image); return strings.Contains(name, "coredns") },
 	} {
@@ -182,10 +182,8 @@ func (m mount) files(cm *corev1.ConfigMap) map[string][]byte {
 	if cm == nil {
 		return nil
 	}
-	contents := maps.Clone(cm.BinaryData)
-	if contents == nil {
-		contents = map[string][]byte{}
-	}
+	contents := map[string][]byte{}
+	maps.Copy(contents, cm.BinaryData)
 	for key, text := range cm.Data {
 		contents[key] = []byte(text)
 	}
@@ -224,11 +222,9 @@ func mountedConfigMaps(p corev1.Pod) []string {
 		return names
 	}
 	for _, m := range proc.mounts() {
-		if !slices.Contains(names, m.configMap) {
-			names = append(names, m.configMap)
-		}
+		names = append(names, m.configMap)
 	}
-	return names
+	return unique(names)
 }
 
 // imageOf returns the last part of an image's repository, such as "hardened-coredns", and its tag, which may be empty.

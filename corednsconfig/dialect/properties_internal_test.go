@@ -210,9 +210,9 @@ func TestUsersChangeCopiedServers(t *testing.T) {
 	}
 }
 
-// TestChartServersSurvive checks that a Corefile is not changed by the conversion to values and back, if values support
+// TestChartServersRoundTrip checks that a Corefile is not changed by the conversion to values and back, if values support
 // it.
-func TestChartServersSurvive(t *testing.T) {
+func TestChartServersRoundTrip(t *testing.T) {
 	for _, text := range []string{
 		stockCorefile,
 		". {\n errors\n}\n",

@@ -144,8 +144,8 @@ func (r *reader) configMaps(f *Facts, pods []corev1.Pod, nodeLocal bool) {
 			if r.get(&m, p.Namespace, name, "", "configmaps") {
 				f.ConfigMaps = append(f.ConfigMaps, m)
 			}
-			var forbidden *Forbidden
-			if nodeLocal && errors.As(r.err, &forbidden) && !slices.Contains(knownConfigMaps(), name) {
+			_, forbidden := errors.AsType[*Forbidden](r.err)
+			if nodeLocal && forbidden && !slices.Contains(knownConfigMaps(), name) {
 				f.Hidden, r.err = append(f.Hidden, full), nil
 			}
 		}

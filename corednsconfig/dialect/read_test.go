@@ -179,8 +179,8 @@ func TestFactsSurviveJSON(t *testing.T) {
 	}
 }
 
-// TestManyNodes checks that the pods of a cache on many nodes are read in pages.
-func TestManyNodes(t *testing.T) {
+// TestPodsAreReadInPages checks that the pods of a cache on many nodes are read in pages.
+func TestPodsAreReadInPages(t *testing.T) {
 	c := cluster(t, "kubeadm-nodelocal")
 	var one corev1.Pod
 	if err := c.Get(context.Background(), client.ObjectKey{Namespace: "kube-system", Name: "node-local-dns-aaaaa"}, &one); err != nil {

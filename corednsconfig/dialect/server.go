@@ -153,7 +153,7 @@ func (s *Server) readCorefile(f Facts, proc process) error {
 }
 
 func badCorefile(source Source, err error) error {
-	return unsupported(BadCorefile, "ConfigMap %s/%s key %s, as it is without us: %v", source.Namespace, source.Name, source.Key, err)
+	return unsupported(BadCorefile, "ConfigMap %s/%s key %s is invalid before any change: %v", source.Namespace, source.Name, source.Key, err)
 }
 
 // imports returns the files from ConfigMaps that the Corefile may import, or nil if it imports others.

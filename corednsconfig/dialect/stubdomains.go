@@ -10,6 +10,7 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"github.com/spokedns/spokedns/corednsconfig/corefile"
@@ -47,11 +48,7 @@ func (t *stubTarget) rights() []Right {
 }
 
 func (t *stubTarget) serves(zone string) bool {
-	cm := t.configMap()
-	if cm == nil {
-		return false
-	}
-	m, err := parseStubs([]byte(cm.Data[t.source.Key]))
+	m, err := parseStubs(textOf(t.configMap(), t.source.Key))
 	_, ok := m.find(zone)
 	return ok && err == nil
 }
@@ -146,8 +143,7 @@ func mergeStubs(text []byte, managed managedStubs, want []corefile.Forward) (
 	if len(managed.Zones) == 0 {
 		nextManaged.Original, nextManaged.Absent = nil, text == nil
 		if text != nil && m.open < 0 {
-			original := string(text)
-			nextManaged.Original = &original
+			nextManaged.Original = new(string(text))
 		}
 	}
 	for _, f := range want {
@@ -161,11 +157,11 @@ func mergeStubs(text []byte, managed managedStubs, want []corefile.Forward) (
 	// Each new entry becomes the first one.
 	for _, zone := range slices.Backward(slices.Sorted(maps.Keys(nextManaged.Zones))) {
 		servers := nextManaged.Zones[zone]
-		existing, taken := m.find(zone)
+		existing, exists := m.find(zone)
 		_, ours := managed.Zones[zone]
 		switch {
-		case taken && slices.Equal(existing.servers, servers):
-		case taken && !ours:
+		case exists && slices.Equal(existing.servers, servers):
+		case exists && !ours:
 			return nil, managed, nil, &corefile.Fault{Reason: corefile.UserZone, Ours: true, Line: m.line(existing),
 				Text: fmt.Sprintf(
 					"zone %q already has servers that corednsconfig did not create: delete the entry, or remove the zone from the DNSForwarding",
@@ -181,8 +177,8 @@ func mergeStubs(text []byte, managed managedStubs, want []corefile.Forward) (
 		}
 	}
 	for zone, servers := range managed.Zones {
-		existing, taken := m.find(zone)
-		if _, wanted := nextManaged.Zones[zone]; wanted || !taken {
+		existing, exists := m.find(zone)
+		if _, wanted := nextManaged.Zones[zone]; wanted || !exists {
 			continue
 		}
 		if !slices.Equal(existing.servers, servers) {
@@ -252,10 +248,7 @@ func (t *stubTarget) completeEdit(e *Edit, cm *corev1.ConfigMap, record managedS
 		return nil
 	}
 	next := cm.DeepCopy()
-	if next.Annotations == nil {
-		next.Annotations = map[string]string{}
-	}
-	next.Annotations[stubAnnotation] = annotation
+	metav1.SetMetaDataAnnotation(&next.ObjectMeta, stubAnnotation, annotation)
 	if annotation == "" {
 		delete(next.Annotations, stubAnnotation)
 		delete(next.Annotations, createdAnnotation)

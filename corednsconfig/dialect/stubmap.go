@@ -82,7 +82,7 @@ func (m stubMap) fault(offset int64, text string, err error) error {
 	return &corefile.Fault{Reason: corefile.Syntax, Line: 1 + bytes.Count(m.text[:min(int(offset), len(m.text))], []byte("\n")), Text: text}
 }
 
-// without removes an entry and its comma. It restores the text before with exactly.
+// without removes an entry and its comma. It is the exact inverse of the method with.
 func (m stubMap) without(zone string) (stubMap, error) {
 	i := slices.IndexFunc(m.entries, func(s stub) bool { return s.zone == zone })
 	if i < 0 {
