@@ -1,8 +1,10 @@
-// Package etcdclient owns how commands of this program reach etcd: from their options to a client.
+// Package etcdclient creates the etcd client of a command from its options.
 package etcdclient
 
 import (
 	"context"
+	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"strings"
@@ -15,8 +17,8 @@ import (
 	"github.com/spokedns/spokedns/program/textfile"
 )
 
-// Options say where etcd is, whom to trust and who asks. None is taken from the environment, where PATH and
-// USERNAME mean something else.
+// Options are etcd's addresses, the TLS settings and the credentials. They are not read from environment variables,
+// because names such as USERNAME have another meaning there.
 type Options struct {
 	Endpoints    []string `name:"endpoints" env:"-" help:"URLs of the etcd servers, http:// or https://." placeholder:"URL" required:""`
 	Username     string   `name:"username" env:"-" help:"User of etcd, where its authentication is on." placeholder:"USER"`
@@ -27,7 +29,7 @@ type Options struct {
 	ServerName   string   `name:"tls-server-name" env:"-" help:"Name in etcd's certificate, when it is not the host it is reached by." placeholder:"NAME"`
 }
 
-// Validate reports every mistake, each with the option, its value and what would be right. It reads no file.
+// Validate returns one error for each invalid option, with its value and what would be valid. It reads no file.
 func (o Options) Validate() error {
 	var errs []error
 	wrong := func(option, value, want string) {
@@ -45,27 +47,25 @@ func (o Options) Validate() error {
 	return errors.Join(errs...)
 }
 
-// Servers are the endpoints as messages name them.
+// Servers returns the endpoints for messages, without credentials.
 func (o Options) Servers() string { return secret.Shown("", strings.Join(o.Endpoints, ", ")) }
 
-// Connect returns a client, which the caller closes. It reads the files; with a user it also logs in, for which
-// it waits no longer than the timeout.
+// Connect returns a client, which the caller closes. It reads the files in the options. If a user is set, it also
+// authenticates, within the timeout.
 func Connect(ctx context.Context, o Options, timeout time.Duration) (*clientv3.Client, error) {
-	trust, err := o.tls()
+	tlsConfig, err := o.tls()
 	if err != nil {
 		return nil, err
 	}
-	const maxAnswer = 256 << 20 // bytes: 25 kB for each key of a page
+	const maxResponse = 256 << 20 // bytes: 25 kB for each key of a page
 	cfg := clientv3.Config{
-		Endpoints: o.Endpoints, Username: o.Username, TLS: trust, Context: ctx, DialTimeout: timeout, Logger: zap.NewNop(),
-		MaxCallRecvMsgSize: maxAnswer,
+		Endpoints: o.Endpoints, Username: o.Username, TLS: tlsConfig, Context: ctx, DialTimeout: timeout, Logger: zap.NewNop(),
+		MaxCallRecvMsgSize: maxResponse,
 	}
 	if o.PasswordFile != "" {
-		password, err := Password(o.PasswordFile)
-		if err != nil {
+		if cfg.Password, err = Password(o.PasswordFile); err != nil {
 			return nil, err
 		}
-		cfg.Password = password
 	}
 	client, err := clientv3.New(cfg)
 	if err != nil {
@@ -74,8 +74,42 @@ func Connect(ctx context.Context, o Options, timeout time.Duration) (*clientv3.C
 	return client, nil
 }
 
-// Password is what a file holds, without the line end.
+// Password returns the content of a password file, without the line end.
 func Password(file string) (string, error) {
 	b, err := textfile.Read(file)
 	return strings.TrimRight(string(b), "\r\n"), err
+}
+
+// tls returns the TLS configuration, or nil if no TLS option is set.
+func (o Options) tls() (*tls.Config, error) {
+	if o.CAFile == "" && o.CertFile == "" && o.ServerName == "" {
+		return nil, nil
+	}
+	config := &tls.Config{MinVersion: tls.VersionTLS12, ServerName: o.ServerName}
+	if o.CAFile != "" {
+		authority, err := textfile.Read(o.CAFile)
+		if err != nil {
+			return nil, fmt.Errorf("tls-ca-file: %w", err)
+		}
+		config.RootCAs = x509.NewCertPool()
+		if !config.RootCAs.AppendCertsFromPEM(authority) {
+			return nil, fmt.Errorf("tls-ca-file is %q: must be a file with certificates in PEM form", o.CAFile)
+		}
+	}
+	if o.CertFile != "" {
+		certificate, err := textfile.Read(o.CertFile)
+		if err != nil {
+			return nil, fmt.Errorf("tls-cert-file: %w", err)
+		}
+		key, err := textfile.Read(o.KeyFile)
+		if err != nil {
+			return nil, fmt.Errorf("tls-key-file: %w", err)
+		}
+		pair, err := tls.X509KeyPair(certificate, key)
+		if err != nil {
+			return nil, fmt.Errorf("tls-cert-file is %q, tls-key-file %q: %w", o.CertFile, o.KeyFile, err)
+		}
+		config.Certificates = []tls.Certificate{pair}
+	}
+	return config, nil
 }
