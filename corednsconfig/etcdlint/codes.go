@@ -87,8 +87,8 @@ func meanings() map[Code]meaning {
 			"write the key in lower case",
 		},
 		Wildcard: {
-			Error, "it takes * and any in a question for all names below, and never answers a name with a key that has such a label",
-			"write a wildcard as the central DNS keeps it, under the label _wildcard; give the name another label",
+			Error, "it interprets * and any in a query as all names below, and never answers a name with a key that has such a label",
+			"write a wildcard with the label _wildcard, as the central DNS does; or give the name another label",
 		},
 		NoName: {
 			Error, "this key cannot be queried, because its labels are no valid domain name",
@@ -107,24 +107,24 @@ func meanings() map[Code]meaning {
 			"move the record to the path of the address itself, without anything after it",
 		},
 		NameServer: {
-			Error, "it answers SERVFAIL to questions for the zone's name servers: their hosts have to be addresses",
+			Error, "it answers SERVFAIL to queries for the zone's name servers: their hosts have to be addresses",
 			"write an address as host",
 		},
 		Host: {
-			Error, "it takes a host that is no address for a name, and answers with an alias that leads nowhere",
+			Error, "it interprets a host that is not an address as a name, and answers with an alias that does not resolve",
 			"write an address without port or scheme, or a host name",
 		},
 		HostAndText: {
-			Warning, "it answers with the address; the text is in no answer",
+			Warning, "it answers with the address; the text is never returned",
 			"give the text a key of its own; external-dns's CoreDNS provider writes its ownership so, which is harmless beside an address",
 		},
 		NameAndText: {
-			Error, "it answers with the text; the host, which is a name, is in no answer: the alias, mail or service record is missing",
+			Error, "it answers with the text; the host, which is a name, is never returned: the alias, mail or service record is missing",
 			"give the text a key of its own; external-dns's CoreDNS provider writes aliases so, and the webhook corrects those that it takes over",
 		},
 		NoApex: {
-			Error, "it answers a question for an address of the zone's own name with those of all names in it",
-			"write the zone's addresses below this path; when it has none, a key that answers nothing, as the central DNS does",
+			Error, "it answers a query for an address of the zone's own name with those of all names in it",
+			"write the zone's addresses below this path; when it has none, write a placeholder key, as the central DNS does",
 		},
 		Below: {
 			Warning, "it answers the name with the records of names below it too, unless they are of another group",
@@ -140,15 +140,15 @@ func meanings() map[Code]meaning {
 			"write the key without a lease, unless its writer renews it",
 		},
 		NoNameServer: {
-			Warning, "it answers NXDOMAIN to questions for the zone's name servers, and some resolvers then take the whole zone for missing",
+			Warning, "it answers NXDOMAIN to queries for the zone's name servers, and some resolvers then treat the whole zone as missing",
 			"write the addresses of the name servers below this path",
 		},
 		SlowApex: {
 			Note, "it answers queries for an address of the zone's own name correctly, but reads the whole zone for each",
-			"write a key below this path that answers nothing, as the central DNS does",
+			"write a placeholder key below this path, as the central DNS does",
 		},
 		Empty: {
-			Note, "it answers nothing: there is neither host nor text; the name exists all the same",
+			Note, "it returns no record, because the value has neither host nor text, but the name exists",
 			"delete the key unless the name should exist",
 		},
 		NoTTL: {

@@ -42,8 +42,8 @@ func Lint(l Layout, keys []Key) []Finding {
 	r := linter{
 		Layout: l, parents: make(map[string]struct{}, len(keys)), names: make(map[string]*name, len(keys)), zones: map[string]*zone{},
 	}
-	for _, zone := range l.Zones {
-		r.zone(zone)
+	for _, origin := range l.Zones {
+		r.zones[origin] = &zone{}
 	}
 	for _, k := range keys {
 		for slash := strings.LastIndexByte(k.Name, '/'); slash > 0; slash = strings.LastIndexByte(k.Name[:slash], '/') {
@@ -88,15 +88,6 @@ type zone struct {
 	nameServer bool // a key below dns/ns
 }
 
-func (r *linter) zone(name string) *zone {
-	z := r.zones[name]
-	if z == nil {
-		z = &zone{}
-		r.zones[name] = z
-	}
-	return z
-}
-
 func (r *linter) addFinding(key string, code Code, detail string) {
 	m := meanings()[code]
 	r.findings = append(r.findings, Finding{Key: key, Code: code, Severity: m.severity, Detail: detail, Effect: m.effect, Remedy: m.remedy})
@@ -109,7 +100,8 @@ func (r *linter) key(k Key) {
 		r.addFinding(k.Name, Outside, "it is not below "+r.Path)
 		return
 	}
-	s, err := decode(k.Value)
+	var s service
+	err := json.Unmarshal(k.Value, &s)
 	if err != nil {
 		r.addFinding(k.Name, Malformed, err.Error())
 	}
@@ -167,7 +159,7 @@ func (r *linter) path(key string, labels []string) bool {
 // value checks the value of a key. pathName is the name in the key's path, without the identifier that the webhook
 // appends.
 func (r *linter) value(key, pathName, origin string, s service, fromWebhook bool) {
-	z := r.zone(origin)
+	z := r.zones[origin]
 	z.keys = true
 	owner := pathName
 	if !fromWebhook {
@@ -291,11 +283,6 @@ type service struct {
 	TTL         uint32 `json:"ttl"`
 	TargetStrip int    `json:"targetstrip"`
 	Group       string `json:"group"`
-}
-
-func decode(value []byte) (s service, err error) {
-	err = json.Unmarshal(value, &s)
-	return s, err
 }
 
 // belowAddress reports whether the name is below the reverse name of a single address.

@@ -25,7 +25,7 @@ func TestRunInvalidOptions(t *testing.T) {
 		{"no endpoint", func(o *etcdlint.Options) { o.Endpoints = nil }, `endpoints is ""`},
 		{"no zone", func(o *etcdlint.Options) { o.Zones = nil }, `zone is ""`},
 		{"zone with a dot", func(o *etcdlint.Options) { o.Zones = []string{"example.org."} }, `zone is "example.org."`},
-		{"path of two", func(o *etcdlint.Options) { o.Path = "/a/b" }, `path is "/a/b"`},
+		{"path of two segments", func(o *etcdlint.Options) { o.Path = "/a/b" }, `path is "/a/b"`},
 		{"user alone", func(o *etcdlint.Options) { o.Username = "u" }, `password-file is ""`},
 		{"certificate alone", func(o *etcdlint.Options) { o.CertFile = "c" }, `tls-key-file is ""`},
 		{"output", func(o *etcdlint.Options) { o.Output = "yaml" }, `output is "yaml"`},
