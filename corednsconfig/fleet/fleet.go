@@ -172,10 +172,8 @@ func (f *Fleet) list(ctx context.Context, source v1alpha1.Source, wanted func(Cl
 
 // cluster returns a Cluster without Config.
 func (f *Fleet) cluster(source v1alpha1.Source, namespace, name string, labels map[string]string) Cluster {
-	c := Cluster{ID: id(source, namespace, name), Source: source, Namespace: namespace, Name: name, Labels: maps.Clone(labels)}
-	if c.Labels == nil {
-		c.Labels = map[string]string{}
-	}
+	c := Cluster{ID: id(source, namespace, name), Source: source, Namespace: namespace, Name: name, Labels: map[string]string{}}
+	maps.Copy(c.Labels, labels)
 	c.Labels[v1alpha1.SourceLabel] = strings.ToLower(string(source))
 	c.Labels[v1alpha1.ClusterLabel] = name
 	return c

@@ -39,8 +39,8 @@ func access() schema.GroupVersionKind {
 	return schema.GroupVersionKind{Group: "clusters.openmcp.cloud", Version: "v1alpha1", Kind: "AccessRequest"}
 }
 
-// platform returns a client of a fake API server that has these kinds.
-func platform(kinds []schema.GroupVersionKind, funcs interceptor.Funcs, objects ...client.Object) client.WithWatch {
+// fakeClient returns a client of a fake API server that has these kinds.
+func fakeClient(kinds []schema.GroupVersionKind, funcs interceptor.Funcs, objects ...client.Object) client.WithWatch {
 	mapper := meta.NewDefaultRESTMapper([]schema.GroupVersion{capi().GroupVersion(), mcp().GroupVersion()})
 	mapper.Add(corev1.SchemeGroupVersion.WithKind("Secret"), meta.RESTScopeNamespace)
 	s := runtime.NewScheme()
@@ -86,8 +86,8 @@ func options(c client.Client) fleet.Options {
 func all(fleet.Cluster) bool  { return true }
 func none(fleet.Cluster) bool { return false }
 
-// short formats a listing, each cluster as "id host" or "id Reason".
-func short(l fleet.Listing) []string {
+// summarize formats a listing, each cluster as "id host" or "id Reason".
+func summarize(l fleet.Listing) []string {
 	var out []string
 	for _, id := range slices.Sorted(maps.Keys(l.Clusters)) {
 		c := l.Clusters[id]
@@ -107,7 +107,7 @@ func labelled() map[string]string {
 // TestList checks that each source lists its clusters, and that an invalid one does not affect the others.
 func TestList(t *testing.T) {
 	good := func(host string) string { return kubeconfig("https://"+host, "", "token: abc") }
-	c := platform([]schema.GroupVersionKind{capi(), mcp(), access()}, interceptor.Funcs{},
+	c := fakeClient([]schema.GroupVersionKind{capi(), mcp(), access()}, interceptor.Funcs{},
 		secret("dns", "a", "kubeconfig", good("a"), labelled()),
 		secret("dns", "b", "value", good("b"), labelled()),
 		secret("dns", "broken", "kubeconfig", "{{", labelled()),
@@ -127,7 +127,7 @@ func TestList(t *testing.T) {
 		"kubeconfig/dns/keyless NoKubeconfig", "kubeconfig/dns/old Expired", "kubeconfig/dns/twin SameCluster",
 		"local https://local", "openmcp/landscape/m NotRequested",
 	}
-	if diff := cmp.Diff(want, short(l)); diff != "" || len(l.Failed) > 0 {
+	if diff := cmp.Diff(want, summarize(l)); diff != "" || len(l.Failed) > 0 {
 		t.Errorf("failed %v, -want +got\n%s", l.Failed, diff)
 	}
 	labels := map[string]map[string]string{
@@ -146,9 +146,9 @@ func TestList(t *testing.T) {
 	}
 }
 
-// TestListFails checks that a source that cannot be listed is reported, and does not affect the others.
-func TestListFails(t *testing.T) {
-	c := platform([]schema.GroupVersionKind{capi()}, interceptor.Funcs{
+// TestFailedSourceIsReported checks that a source that cannot be listed is reported, and does not affect the others.
+func TestFailedSourceIsReported(t *testing.T) {
+	c := fakeClient([]schema.GroupVersionKind{capi()}, interceptor.Funcs{
 		List: func(ctx context.Context, c client.WithWatch, list client.ObjectList, opts ...client.ListOption) error {
 			if _, ok := list.(*corev1.SecretList); ok {
 				return errors.New("etcdserver: no leader")
@@ -157,7 +157,7 @@ func TestListFails(t *testing.T) {
 		},
 	}, object(capi(), "tenant", "one", nil), secret("tenant", "one-kubeconfig", "value", kubeconfig("https://one", "", "token: abc"), nil))
 	l := fleet.New(options(c)).List(t.Context(), all)
-	if diff := cmp.Diff([]string{"clusterapi/tenant/one https://one", "local https://local"}, short(l)); diff != "" {
+	if diff := cmp.Diff([]string{"clusterapi/tenant/one https://one", "local https://local"}, summarize(l)); diff != "" {
 		t.Errorf("-want +got\n%s", diff)
 	}
 	if err := l.Failed[v1alpha1.Kubeconfig]; len(l.Failed) != 1 || err == nil || !strings.Contains(err.Error(), "no leader") {
@@ -168,13 +168,13 @@ func TestListFails(t *testing.T) {
 // TestAccess checks an AccessRequest from its creation to its deletion.
 func TestAccess(t *testing.T) {
 	ctx := t.Context()
-	c := platform([]schema.GroupVersionKind{mcp(), access()}, interceptor.Funcs{}, object(mcp(), "landscape", "m", nil))
+	c := fakeClient([]schema.GroupVersionKind{mcp(), access()}, interceptor.Funcs{}, object(mcp(), "landscape", "m", nil))
 	f := fleet.New(options(c))
 	expect := func(wanted func(fleet.Cluster) bool, want string, texts ...string) {
 		t.Helper()
 		got := f.List(ctx, wanted)
 		m := got.Clusters["openmcp/landscape/m"]
-		if got := short(got)[1]; got != "openmcp/landscape/m "+want {
+		if got := summarize(got)[1]; got != "openmcp/landscape/m "+want {
 			t.Fatalf("%s (%v), want %s", got, m.Err, want)
 		}
 		for _, s := range texts {
@@ -262,7 +262,7 @@ func TestAccess(t *testing.T) {
 	}
 }
 
-func TestIgnored(t *testing.T) {
+func TestAnnotationExcludesCluster(t *testing.T) {
 	for name, c := range map[string]struct {
 		annotations map[string]string
 		ignored     bool
@@ -274,7 +274,7 @@ func TestIgnored(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			m := object(mcp(), "landscape", "m", nil)
 			m.SetAnnotations(c.annotations)
-			l := fleet.New(options(platform([]schema.GroupVersionKind{mcp(), access()}, interceptor.Funcs{}, m))).List(t.Context(), all)
+			l := fleet.New(options(fakeClient([]schema.GroupVersionKind{mcp(), access()}, interceptor.Funcs{}, m))).List(t.Context(), all)
 			if err := l.Clusters["openmcp/landscape/m"].Err; (err.Reason == fleet.Ignored) != c.ignored {
 				t.Errorf("%v", err)
 			}
@@ -287,7 +287,7 @@ func TestAnnotate(t *testing.T) {
 	ctx := t.Context()
 	m := object(mcp(), "landscape", "m", nil)
 	m.SetAnnotations(map[string]string{"mine": "stays"})
-	c := platform([]schema.GroupVersionKind{mcp(), access()}, interceptor.Funcs{}, m)
+	c := fakeClient([]schema.GroupVersionKind{mcp(), access()}, interceptor.Funcs{}, m)
 	f := fleet.New(options(c))
 	cluster := func() fleet.Cluster { return f.List(ctx, none).Clusters["openmcp/landscape/m"] }
 	annotations := func() string {

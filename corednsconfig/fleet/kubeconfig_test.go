@@ -96,7 +96,7 @@ func TestParse(t *testing.T) {
 			`"http://(redacted)@spoke.example": must be the URL`},
 		"socket":         {kubeconfig("unix:///run/x", ca, "token: abc"), fleet.BadKubeconfig, `https://host:port`},
 		"no credentials": {kubeconfig(server, ca, ""), fleet.BadKubeconfig, "must have a token or a client certificate"},
-		"half a pair":    {kubeconfig(server, ca, "client-certificate-data: "+cert), fleet.BadKubeconfig, "must be set together"},
+		"no private key": {kubeconfig(server, ca, "client-certificate-data: "+cert), fleet.BadKubeconfig, "must be set together"},
 		"foreign key": {kubeconfig(server, ca, "client-certificate-data: "+cert+", client-key-data: "+other), fleet.BadKubeconfig,
 			"client-certificate-data"},
 		"bad authority": {kubeconfig(server, ", certificate-authority-data: aGVsbG8=", "token: abc"), fleet.BadKubeconfig, "kubeconfig: "},
@@ -114,7 +114,7 @@ func TestParse(t *testing.T) {
 			"users[u].tokenFile is set: use the token itself"},
 		"certificate files": {kubeconfig(server, ca, "client-certificate: /a, client-key: /b"), fleet.Unsafe, "client-certificate is set"},
 		"authority file":    {kubeconfig(server, ", certificate-authority: /a", "token: abc"), fleet.Unsafe, "certificate-authority is set"},
-		"trusts anybody": {kubeconfig(server, ", insecure-skip-tls-verify: true", "token: abc"), fleet.Unsafe,
+		"no TLS verification": {kubeconfig(server, ", insecure-skip-tls-verify: true", "token: abc"), fleet.Unsafe,
 			"insecure-skip-tls-verify is set"},
 	} {
 		t.Run(name, func(t *testing.T) {

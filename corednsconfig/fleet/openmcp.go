@@ -1,6 +1,7 @@
 package fleet
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -128,9 +129,7 @@ func (f *Fleet) granted(ctx context.Context, c Cluster, request *unstructured.Un
 	if name == "" {
 		return fail(AccessPending, errors.New("phase Granted, but status.secretRef.name is empty"))
 	}
-	if namespace == "" {
-		namespace = request.GetNamespace()
-	}
+	namespace = cmp.Or(namespace, request.GetNamespace())
 	return c.withConfig(f.secret(ctx, namespace, name, "kubeconfig"))
 }
 

@@ -13,10 +13,10 @@ import (
 	"github.com/spokedns/spokedns/corednsconfig/fleet"
 )
 
-// TestMoreRights checks that a cluster's additional permissions are requested, follow Options.More, and are kept while
-// they are unknown.
-func TestMoreRights(t *testing.T) {
-	c := platform([]schema.GroupVersionKind{mcp(), access()}, interceptor.Funcs{}, object(mcp(), "landscape", "m", nil))
+// TestAdditionalPermissionsAreRequested checks that a cluster's additional permissions are requested, follow Options.More,
+// and are kept while they are unknown.
+func TestAdditionalPermissionsAreRequested(t *testing.T) {
+	c := fakeClient([]schema.GroupVersionKind{mcp(), access()}, interceptor.Funcs{}, object(mcp(), "landscape", "m", nil))
 	more, known := []fleet.Right(nil), true
 	o := options(c)
 	o.More = func(fleet.Cluster) ([]fleet.Right, bool) { return more, known }
@@ -37,21 +37,21 @@ func TestMoreRights(t *testing.T) {
 		return fmt.Sprint(out)
 	}
 	if got := namespaces(); got != "[kube-system]" {
-		t.Errorf("without more: %s", got)
+		t.Errorf("without additional permissions: %s", got)
 	}
 	more = []fleet.Right{
 		{Namespace: "external-dns",
 			Rules: []rbacv1.PolicyRule{{APIGroups: []string{""}, Resources: []string{"secrets"}, Verbs: []string{"get"}}}},
 	}
 	if got := namespaces(); got != "[kube-system external-dns]" {
-		t.Errorf("with more: %s", got)
+		t.Errorf("with additional permissions: %s", got)
 	}
 	more, known = nil, false
 	if got := namespaces(); got != "[kube-system external-dns]" {
-		t.Errorf("unknown: %s", got)
+		t.Errorf("while the additional permissions are unknown: %s", got)
 	}
 	known = true
 	if got := namespaces(); got != "[kube-system]" {
-		t.Errorf("without more again: %s", got)
+		t.Errorf("after the additional permissions were removed: %s", got)
 	}
 }
