@@ -167,10 +167,8 @@ func keepsRecords(chart *helmchart.Chart, values map[string]any) bool {
 
 // clone copies nested values, because Helm modifies them.
 func clone(values map[string]any) map[string]any {
-	out := maps.Clone(values)
-	if out == nil {
-		out = map[string]any{}
-	}
+	out := map[string]any{}
+	maps.Copy(out, values)
 	for key, v := range out {
 		if m, ok := v.(map[string]any); ok {
 			out[key] = clone(m)

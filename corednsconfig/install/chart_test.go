@@ -73,7 +73,7 @@ func TestRender(t *testing.T) {
 	}
 }
 
-func TestRenderRefuses(t *testing.T) {
+func TestRenderRejectsInvalidValues(t *testing.T) {
 	c := chart(t)
 	for name, x := range map[string]struct {
 		change func(map[string]any)
@@ -81,7 +81,7 @@ func TestRenderRefuses(t *testing.T) {
 	}{
 		"of another type":      {set("externalDNS.sources", "service"), "sources"},
 		"no such value":        {set("externalDNS.polcy", "sync"), "polcy"},
-		"not of the list":      {set("externalDNS.policy", "all"), "policy"},
+		"not in the enum":      {set("externalDNS.policy", "all"), "policy"},
 		"missing":              {set("config", map[string]any{}), "config: must be the webhook's configuration"},
 		"without external-dns": {set("companionOnly", true), "values.companionOnly: true"},
 		"no YAML":              {set("extraObjects", []any{map[string]any{"a": "{{ fail \"x\" }}"}}), "x"},
@@ -94,7 +94,7 @@ func TestRenderRefuses(t *testing.T) {
 	}
 }
 
-func TestOpenChartRefuses(t *testing.T) {
+func TestOpenChartRejectsMissingFiles(t *testing.T) {
 	if _, err := install.OpenChart(fstest.MapFS{"x/values.yaml": {}}, "x"); err == nil {
 		t.Error("a chart without Chart.yaml was accepted")
 	}

@@ -105,7 +105,7 @@ func Decide(wanted string, f Found, drain time.Duration) (Step, string) {
 func decideRemoval(f Found, drain time.Duration) (Step, string) {
 	switch {
 	case f.Keeps:
-		return Uninstall, "records stay: external-dns deletes none by its policy, cannot tell its own by its registry, or " +
+		return Uninstall, "records stay: the policy of external-dns forbids deletions, its registry does not track ownership, or " +
 			"its chart has no value drain"
 	case !f.Drains:
 		return Drain, "its records are withdrawn first"
@@ -114,7 +114,7 @@ func decideRemoval(f Found, drain time.Duration) (Step, string) {
 	case f.DrainingFor >= drain:
 		return Uninstall, fmt.Sprintf("external-dns did not withdraw all its records within %s: some may be left", drain)
 	case f.Status == Broken:
-		return Drain, "the withdrawal of its records could not be begun, and is tried again"
+		return Drain, "the withdrawal of its records could not be started, and is tried again"
 	}
 	return Wait, fmt.Sprintf("external-dns has been withdrawing its records for %s, and may take %s", f.DrainingFor.Round(time.Second), drain)
 }

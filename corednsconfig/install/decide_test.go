@@ -72,10 +72,10 @@ func found(t *rapid.T) install.Found {
 	}
 }
 
-// TestDecideIsCareful checks for random states that releases of other programs are not changed, that no specified
+// TestDecideTakesNoUnsafeStep checks for random states that releases of other programs are not changed, that no specified
 // release is drained, and that a release is only uninstalled after its records are withdrawn, after the timeout, or if
 // records are kept.
-func TestDecideIsCareful(t *testing.T) {
+func TestDecideTakesNoUnsafeStep(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		wanted := rapid.SampledFrom([]string{"", "a", "b"}).Draw(t, "wanted")
 		f := found(t)

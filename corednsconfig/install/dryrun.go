@@ -15,12 +15,12 @@ import (
 
 // rejection is the error for an object that the API server rejects before anything is written.
 type rejection struct {
-	what string
-	err  error
+	object string
+	err    error
 }
 
 func (r *rejection) Error() string {
-	return fmt.Sprintf("nothing was written, because of %s: %v", r.what, r.err)
+	return fmt.Sprintf("nothing was written, because of %s: %v", r.object, r.err)
 }
 func (r *rejection) Unwrap() error { return r.err }
 

@@ -58,17 +58,16 @@ type managedRelease interface {
 	Release(ctx context.Context) error
 	Uninstall(ctx context.Context) error
 
-	// Namespace reports whether the namespace exists. If it is being deleted, why contains that.
-	Namespace(ctx context.Context) (there bool, why string, err error)
-	// MakeNamespace creates the namespace.
-	MakeNamespace(ctx context.Context) error
+	// Namespace reports whether the namespace exists. If it is being deleted, the result is false, with that as the reason.
+	Namespace(ctx context.Context) (exists bool, reason string, err error)
+	CreateNamespace(ctx context.Context) error
 	// RemoveNamespace deletes the namespace if we created it and it has no other objects. Otherwise it returns why the
 	// namespace is kept.
 	RemoveNamespace(ctx context.Context) (string, error)
 	// Copy creates and updates copies of Secrets. A problem that users must solve is returned as a reason.
 	Copy(ctx context.Context, secrets []v1alpha1.SecretCopy) (Reason, string, error)
-	// Forget deletes all other copies.
-	Forget(ctx context.Context, secrets []v1alpha1.SecretCopy) error
+	// DeleteOtherCopies deletes the copies of Secrets that are not in the list.
+	DeleteOtherCopies(ctx context.Context, secrets []v1alpha1.SecretCopy) error
 }
 
 // Delays before the next step.
@@ -107,7 +106,7 @@ func (e *Engine) step(ctx context.Context, release managedRelease, w Wish) (Repo
 	case !exists && w.Values == nil:
 		return Report{State: Gone, Message: "there is no namespace " + w.Namespace}, nil
 	case !exists:
-		if err := release.MakeNamespace(ctx); err != nil {
+		if err := release.CreateNamespace(ctx); err != nil {
 			return Report{}, err
 		}
 		// Permissions in the new namespace may have to be requested first, so the installation is a separate step.
@@ -158,7 +157,6 @@ func (e *Engine) stepInNamespace(ctx context.Context, release managedRelease, w 
 	)
 }
 
-// runStep runs a step.
 func runStep(ctx context.Context, release managedRelease, step Step, digest string, found Found) error {
 	switch step {
 	case Install:
@@ -204,7 +202,7 @@ func (e *Engine) resultOf(ctx context.Context, release managedRelease, w Wish, r
 		return Report{}, err
 	case up:
 		r.State = Installed
-		return r, release.Forget(ctx, w.Secrets)
+		return r, release.DeleteOtherCopies(ctx, w.Secrets)
 	case found.Age >= startTimeout:
 		r = failed(Unhealthy, why)
 		r.Again = retryInterval
@@ -216,7 +214,7 @@ func (e *Engine) resultOf(ctx context.Context, release managedRelease, w Wish, r
 
 // cleanUp removes the copied Secrets and the namespace after the release was uninstalled.
 func (e *Engine) cleanUp(ctx context.Context, release managedRelease, r Report) (Report, error) {
-	if err := release.Forget(ctx, nil); err != nil {
+	if err := release.DeleteOtherCopies(ctx, nil); err != nil {
 		return Report{}, err
 	}
 	whyKept, err := release.RemoveNamespace(ctx)
@@ -232,7 +230,7 @@ func (e *Engine) cleanUp(ctx context.Context, release managedRelease, r Report) 
 	return r, nil
 }
 
-// visibleStep returns the step for a report, which does not contain waiting.
+// visibleStep returns the step for Report.Did, which omits steps that change nothing.
 func visibleStep(s Step) Step {
 	if s == Wait || s == Refuse {
 		return DoNothing

@@ -17,16 +17,16 @@ import (
 
 // cluster is a fake managedRelease, which logs the calls that change it.
 type cluster struct {
-	found      Found
-	drift      string
-	undrained  string
-	down       string
-	namespace  bool
-	terminates string
-	stays      string
-	reason     Reason // why a Secret cannot be copied
-	fails      map[string]error
-	log        []string
+	found     Found
+	drift     string
+	undrained string
+	down      string
+	namespace bool
+	deleting  string
+	whyKept   string
+	reason    Reason // why a Secret cannot be copied
+	fails     map[string]error
+	log       []string
 }
 
 func (c *cluster) do(what string) error {
@@ -43,7 +43,7 @@ func (c *cluster) Rollback(context.Context, int) error   { return c.do("rollback
 func (c *cluster) Release(context.Context) error         { return c.do("release") }
 func (c *cluster) Drain(context.Context) error           { return c.do("drain") }
 func (c *cluster) Uninstall(context.Context) error       { return c.do("uninstall") }
-func (c *cluster) MakeNamespace(context.Context) error   { return c.do("make namespace") }
+func (c *cluster) CreateNamespace(context.Context) error { return c.do("make namespace") }
 func (c *cluster) Install(context.Context, string) error { return c.do("install") }
 func (c *cluster) Upgrade(context.Context, string) error { return c.do("upgrade") }
 func (c *cluster) Drained(context.Context) (bool, string, error) {
@@ -51,18 +51,18 @@ func (c *cluster) Drained(context.Context) (bool, string, error) {
 }
 
 func (c *cluster) Namespace(context.Context) (bool, string, error) {
-	return c.namespace, c.terminates, c.fails["namespace"]
+	return c.namespace, c.deleting, c.fails["namespace"]
 }
 
 func (c *cluster) RemoveNamespace(context.Context) (string, error) {
-	return c.stays, c.do("remove namespace")
+	return c.whyKept, c.do("remove namespace")
 }
 
 func (c *cluster) Copy(_ context.Context, s []v1alpha1.SecretCopy) (Reason, string, error) {
 	return c.reason, string(c.reason), c.do(strings.TrimSpace("copy " + names(s)))
 }
 
-func (c *cluster) Forget(_ context.Context, s []v1alpha1.SecretCopy) error {
+func (c *cluster) DeleteOtherCopies(_ context.Context, s []v1alpha1.SecretCopy) error {
 	return c.do(strings.TrimSpace("forget all but " + names(s)))
 }
 
@@ -107,8 +107,8 @@ func TestStep(t *testing.T) {
 	}{
 		"no namespace":                            {cluster{}, wish, Installing, "", []string{"make namespace"}, "was made", nil},
 		"no namespace, none specified":            {cluster{}, gone, Gone, "", nil, "no namespace", nil},
-		"namespace being deleted":                 {cluster{terminates: "it is being deleted"}, wish, Installing, "", nil, "being deleted", nil},
-		"namespace being deleted, none specified": {cluster{terminates: "it is being deleted"}, gone, Removing, "", nil, "being deleted", nil},
+		"namespace being deleted":                 {cluster{deleting: "it is being deleted"}, wish, Installing, "", nil, "being deleted", nil},
+		"namespace being deleted, none specified": {cluster{deleting: "it is being deleted"}, gone, Removing, "", nil, "being deleted", nil},
 		"install":           {cluster{namespace: true}, wish, Installing, "", []string{"copy b", "install"}, "no release yet", nil},
 		"Secret not copied": {cluster{namespace: true, reason: SecretTaken}, wish, Failed, SecretTaken, []string{"copy b"}, "", nil},
 		"as specified": {cluster{namespace: true, found: installed}, wish, Installed, "",
@@ -140,7 +140,7 @@ func TestStep(t *testing.T) {
 		"drained": {cluster{namespace: true, found: Found{Status: Stands, Ours: true, Drains: true}}, gone, Removing, "",
 			[]string{"uninstall", "forget all but", "remove namespace"}, "withdrawn all", nil},
 		"drained, namespace in use": {
-			cluster{namespace: true, stays: "Pod x is in it", found: Found{Status: Stands, Ours: true, Drains: true}}, gone, Gone, "",
+			cluster{namespace: true, whyKept: "Pod x is in it", found: Found{Status: Stands, Ours: true, Drains: true}}, gone, Gone, "",
 			[]string{"uninstall", "forget all but", "remove namespace"}, "the namespace stays: Pod x is in it", nil,
 		},
 		"only the namespace left": {cluster{namespace: true}, gone, Removing, "", []string{"forget all but", "remove namespace"}, "", nil},

@@ -92,7 +92,6 @@ func (r *helmRelease) config() *action.Configuration {
 	return c
 }
 
-// Find implements managedRelease.
 func (r *helmRelease) Find(context.Context) (Found, error) {
 	stored, err := r.config().Releases.History(r.wish.Release)
 	if errors.Is(err, driver.ErrReleaseNotFound) {
@@ -103,8 +102,8 @@ func (r *helmRelease) Find(context.Context) (Found, error) {
 	}
 	var all []*release.Release
 	for _, s := range stored {
-		if one, ok := s.(*release.Release); ok {
-			all = append(all, one)
+		if revision, ok := s.(*release.Release); ok {
+			all = append(all, revision)
 		}
 	}
 	if len(all) == 0 {
@@ -132,9 +131,9 @@ func found(all []*release.Release, now time.Time) Found {
 	default:
 		f.Status = Broken
 	}
-	for _, one := range all[:len(all)-1] {
-		if one.Info.Status == common.StatusDeployed || one.Info.Status == common.StatusSuperseded {
-			f.Good = one.Version
+	for _, revision := range all[:len(all)-1] {
+		if revision.Info.Status == common.StatusDeployed || revision.Info.Status == common.StatusSuperseded {
+			f.Good = revision.Version
 		}
 	}
 	if since, err := strconv.ParseInt(last.Labels[drainLabel], 10, 64); err == nil {
@@ -143,7 +142,6 @@ func found(all []*release.Release, now time.Time) Found {
 	return f
 }
 
-// Install implements managedRelease.
 func (r *helmRelease) Install(ctx context.Context, digest string) error {
 	chart, err := r.opts.Chart.load()
 	if err != nil {
@@ -157,7 +155,6 @@ func (r *helmRelease) Install(ctx context.Context, digest string) error {
 	return err
 }
 
-// Upgrade implements managedRelease.
 func (r *helmRelease) Upgrade(ctx context.Context, digest string) error {
 	chart, err := r.opts.Chart.load()
 	if err != nil {
@@ -193,7 +190,6 @@ func (r *helmRelease) upgrade(ctx context.Context, drains bool) *action.Upgrade 
 	return u
 }
 
-// Rollback implements managedRelease.
 func (r *helmRelease) Rollback(_ context.Context, revision int) error {
 	b := action.NewRollback(r.config())
 	b.Version, b.MaxHistory, b.ServerSideApply, b.ForceConflicts = revision, maxHistory, "true", true
@@ -201,13 +197,11 @@ func (r *helmRelease) Rollback(_ context.Context, revision int) error {
 	return b.Run(r.wish.Release)
 }
 
-// Release implements managedRelease.
 func (r *helmRelease) Release(context.Context) error {
 	r.last.SetStatus(common.StatusFailed, "It was not completed; "+manager+" continues from here")
 	return r.config().Releases.Update(r.last)
 }
 
-// Uninstall implements managedRelease.
 func (r *helmRelease) Uninstall(context.Context) error {
 	u := action.NewUninstall(r.config())
 	u.WaitStrategy, u.Timeout, u.DisableHooks, u.DeletionPropagation = kube.HookOnlyStrategy, actionTimeout, true, "background"

@@ -15,6 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/client-go/dynamic"
 
 	"github.com/spokedns/spokedns/corednsconfig/api/v1alpha1"
@@ -56,17 +57,9 @@ func (r *helmRelease) Drifted(ctx context.Context) (string, error) {
 
 // addHelmMetadata adds the labels and annotations by which Helm recognizes its objects.
 func addHelmMetadata(u *unstructured.Unstructured, name, namespace string) {
-	labels, annotations := u.GetLabels(), u.GetAnnotations()
-	if labels == nil {
-		labels = map[string]string{}
-	}
-	if annotations == nil {
-		annotations = map[string]string{}
-	}
-	labels[managedBy] = "Helm"
-	annotations["meta.helm.sh/release-name"], annotations["meta.helm.sh/release-namespace"] = name, namespace
-	u.SetLabels(labels)
-	u.SetAnnotations(annotations)
+	annotations := labels.Set{"meta.helm.sh/release-name": name, "meta.helm.sh/release-namespace": namespace}
+	u.SetAnnotations(labels.Merge(u.GetAnnotations(), annotations))
+	u.SetLabels(labels.Merge(u.GetLabels(), labels.Set{managedBy: "Helm"}))
 }
 
 // equalObjects compares two versions of an object without the API server's own metadata.
@@ -94,7 +87,6 @@ func (r *helmRelease) resource(u *unstructured.Unstructured) (dynamic.ResourceIn
 	return r.dynamic.Resource(mapping.Resource).Namespace(u.GetNamespace()), nil
 }
 
-// Up implements managedRelease.
 func (r *helmRelease) Up(ctx context.Context) (bool, string, error) {
 	resources, err := objects(r.last.Manifest, r.wish.Namespace)
 	if err != nil {
@@ -194,7 +186,7 @@ func (r *helmRelease) Drained(ctx context.Context) (bool, string, error) {
 		}
 		return false, "external-dns still finds records of its own, or cannot read them", nil
 	}
-	return false, "the pod that withdraws does not run yet" + podProblem(pods), nil
+	return false, "the pod that withdraws the records does not run yet" + podProblem(pods), nil
 }
 
 // metricValue returns the value of a metric without labels in Prometheus's text format, or 0.

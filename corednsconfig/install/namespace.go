@@ -19,7 +19,6 @@ import (
 	"github.com/spokedns/spokedns/corednsconfig/api/v1alpha1"
 )
 
-// Namespace implements managedRelease.
 func (r *helmRelease) Namespace(ctx context.Context) (bool, string, error) {
 	ns, err := r.kube.CoreV1().Namespaces().Get(ctx, r.wish.Namespace, metav1.GetOptions{})
 	switch {
@@ -33,14 +32,13 @@ func (r *helmRelease) Namespace(ctx context.Context) (bool, string, error) {
 	return true, "", nil
 }
 
-// MakeNamespace implements managedRelease. It uses apply, because a role can restrict the permission for that to a name.
-func (r *helmRelease) MakeNamespace(ctx context.Context) error {
+// CreateNamespace implements managedRelease. It uses apply, because a role can restrict the permission for that to a name.
+func (r *helmRelease) CreateNamespace(ctx context.Context) error {
 	ns := corev1apply.Namespace(r.wish.Namespace).WithLabels(map[string]string{managedBy: manager})
 	_, err := r.kube.CoreV1().Namespaces().Apply(ctx, ns, metav1.ApplyOptions{FieldManager: manager})
 	return err
 }
 
-// RemoveNamespace implements managedRelease.
 func (r *helmRelease) RemoveNamespace(ctx context.Context) (string, error) {
 	ns, err := r.kube.CoreV1().Namespaces().Get(ctx, r.wish.Namespace, metav1.GetOptions{})
 	if err != nil {
@@ -107,7 +105,6 @@ func (r *helmRelease) expectedObject(u *unstructured.Unstructured) bool {
 	return false
 }
 
-// Copy implements managedRelease.
 func (r *helmRelease) Copy(ctx context.Context, secrets []v1alpha1.SecretCopy) (Reason, string, error) {
 	for _, s := range secrets {
 		source := &corev1.Secret{}
@@ -180,8 +177,7 @@ func (r *helmRelease) copy(ctx context.Context, source *corev1.Secret, target st
 	return "", "", err
 }
 
-// Forget implements managedRelease.
-func (r *helmRelease) Forget(ctx context.Context, secrets []v1alpha1.SecretCopy) error {
+func (r *helmRelease) DeleteOtherCopies(ctx context.Context, secrets []v1alpha1.SecretCopy) error {
 	secretClient := r.kube.CoreV1().Secrets(r.wish.Namespace)
 	copies, err := secretClient.List(
 		ctx,

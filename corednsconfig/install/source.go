@@ -2,6 +2,7 @@ package install
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/sha256"
 	"crypto/tls"
 	"crypto/x509"
@@ -124,10 +125,7 @@ func (s Source) download() ([]byte, error) {
 		}
 		return pulled.Chart.Data, nil
 	}
-	credentialsURL := s.Repository
-	if credentialsURL == "" {
-		credentialsURL = s.Chart
-	}
+	credentialsURL := cmp.Or(s.Repository, s.Chart)
 	server, err := download.NewHTTPGetter( // it sends the credentials only to the server of this URL
 		download.WithURL(credentialsURL), download.WithBasicAuth(username, password),
 		download.WithTransport(transport), download.WithTimeout(fetchTimeout),

@@ -13,20 +13,20 @@ func TestValidateSource(t *testing.T) {
 		source install.Source
 		want   string
 	}{
-		"none":                   {install.Source{}, ""},
-		"an archive":             {install.Source{Chart: repository + "/a-1.2.3.tgz"}, ""},
-		"a name without a place": {install.Source{Chart: "external-dns", Version: "1.2.3"}, "--external-dns-chart: must be oci://"},
-		"a version alone":        {install.Source{Version: "1.2.3"}, "--external-dns-chart: must be oci://"},
+		"none":                        {install.Source{}, ""},
+		"an archive":                  {install.Source{Chart: repository + "/a-1.2.3.tgz"}, ""},
+		"a name without a repository": {install.Source{Chart: "external-dns", Version: "1.2.3"}, "--external-dns-chart: must be oci://"},
+		"a version alone":             {install.Source{Version: "1.2.3"}, "--external-dns-chart: must be oci://"},
 		"a password in the address": {install.Source{Chart: "oci://a:secret@example.org/a", Version: "1.2.3"},
 			"--external-dns-chart: must be oci://"},
 		"no TLS": {install.Source{Chart: "a", Repository: "http://charts.example.org", Version: "1.2.3"},
 			"--external-dns-repository: "},
 		"an address in a repository": {install.Source{Chart: "oci://example.org/a", Repository: repository, Version: "1.2.3"},
 			"--external-dns-repository: "},
-		"a directory":              {install.Source{Chart: repository + "/main.tar.gz", Path: "charts/a"}, ""},
-		"a directory elsewhere":    {install.Source{Chart: repository + "/main.tar.gz", Path: "../a"}, "--external-dns-path: "},
-		"a directory of a package": {install.Source{Chart: "oci://example.org/a", Version: "1.2.3", Path: "a"}, "--external-dns-path: "},
-		"any version":              {install.Source{Chart: "a", Repository: repository}, "--external-dns-version: must be"},
+		"a directory":                     {install.Source{Chart: repository + "/main.tar.gz", Path: "charts/a"}, ""},
+		"a directory outside the archive": {install.Source{Chart: repository + "/main.tar.gz", Path: "../a"}, "--external-dns-path: "},
+		"a directory in an OCI chart":     {install.Source{Chart: "oci://example.org/a", Version: "1.2.3", Path: "a"}, "--external-dns-path: "},
+		"no version":                      {install.Source{Chart: "a", Repository: repository}, "--external-dns-version: must be"},
 	} {
 		err := c.source.Validate()
 		if (err == nil) != (c.want == "") || err != nil && (!strings.Contains(err.Error(), c.want) || strings.Contains(err.Error(), "secret")) {
@@ -35,9 +35,9 @@ func TestValidateSource(t *testing.T) {
 	}
 }
 
-// TestNamedDigest checks that the digest depends only on the source, so that it is known while the server is
+// TestDigestOfNamedChartDependsOnSource checks that the digest depends only on the source, so that it is known while the server is
 // unavailable.
-func TestNamedDigest(t *testing.T) {
+func TestDigestOfNamedChartDependsOnSource(t *testing.T) {
 	one := install.Source{Chart: "a", Repository: "https://charts.example.org", Version: "1.2.3", Credentials: "/x"}
 	other := one
 	other.Version = "1.2.4"

@@ -62,9 +62,6 @@ func Values(raw []byte, place Place) (map[string]any, error) {
 	if len(s.errs) > 0 {
 		return nil, errors.Join(s.errs...)
 	}
-	if out == nil {
-		out = map[string]any{}
-	}
 	return out, nil
 }
 

@@ -34,9 +34,9 @@ func TestValues(t *testing.T) {
 		"in lists":      {`{"a": ["x", "<cluster.name>", ["<environment>"]]}`, `{"a": ["x", "spoke-1", ["live"]]}`},
 		"in objects":    {`{"a": {"b": {"c": "<cluster.name>"}}}`, `{"a": {"b": {"c": "spoke-1"}}}`},
 		"keys stay":     {`{"<cluster.name>": "x"}`, `{"<cluster.name>": "x"}`},
-		"no text":       {`{"a": 1, "b": true, "c": null, "d": 0.5}`, `{"a": 1, "b": true, "c": null, "d": 0.5}`},
+		"not strings":   {`{"a": 1, "b": true, "c": null, "d": 0.5}`, `{"a": 1, "b": true, "c": null, "d": 0.5}`},
 		"whole numbers": {`{"a": 9007199254740993}`, `{"a": 9007199254740993}`},
-		"no word": {`{"a": "1 < 2 > 1", "b": "<>", "c": "<1>", "d": "< cluster.name >"}`,
+		"not placeholders": {`{"a": "1 < 2 > 1", "b": "<>", "c": "<1>", "d": "< cluster.name >"}`,
 			`{"a": "1 < 2 > 1", "b": "<>", "c": "<1>", "d": "< cluster.name >"}`},
 		"templates": {`{"a": "{{.Name}}.<cluster.name>"}`, `{"a": "{{.Name}}.spoke-1"}`},
 	} {
