@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/spokedns/spokedns/corednsconfig/corefile"
+	"github.com/spokedns/spokedns/internal/sleep"
 )
 
 // Apply configures the cluster, or leaves it unchanged. It runs the static check and the load test, writes the change,
@@ -92,8 +93,8 @@ func (r *rollout) baseline(ctx context.Context) (round, error) {
 	var seen round
 	for try := range failures {
 		if try > 0 {
-			if err := pause(ctx, time.Second); err != nil {
-				return seen, err
+			if sleep.For(ctx, time.Second) != nil {
+				return seen, ctx.Err()
 			}
 		}
 		var err error

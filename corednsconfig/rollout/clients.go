@@ -29,7 +29,7 @@ func (r *rollout) checkClients(ctx context.Context) error {
 	defer cancel()
 	addrs := r.dns.Cluster.Addresses
 	if r.dns.NodeLocal != nil {
-		addrs = append(addrs[:len(addrs):len(addrs)], r.dns.NodeLocal.Addresses...)
+		addrs = slices.Concat(addrs, r.dns.NodeLocal.Addresses)
 	}
 	why := make([]string, len(addrs))
 	var all sync.WaitGroup

@@ -142,10 +142,10 @@ func (r *rollout) unknownZones() (warnings []string) {
 }
 
 // mergeForwards adds forwarding rules to the existing ones, and replaces those for the same zones.
-func mergeForwards(there, wanted []corefile.Forward) []corefile.Forward {
+func mergeForwards(existing, wanted []corefile.Forward) []corefile.Forward {
 	zones := zonesOf(wanted)
 	var all []corefile.Forward
-	for _, f := range there {
+	for _, f := range existing {
 		f.Zones = slices.DeleteFunc(slices.Clone(f.Zones), func(zone string) bool { return slices.Contains(zones, canonicalZone(zone)) })
 		if len(f.Zones) > 0 {
 			all = append(all, f)
@@ -175,9 +175,7 @@ func (e *Engine) open(c Cluster) (*access, error) {
 	if cfg.QPS == 0 {
 		cfg.QPS, cfg.Burst = 50, 100 // enough to query every replica
 	}
-	if cfg.UserAgent == "" {
-		cfg.UserAgent = dialect.FieldOwner
-	}
+	cfg.UserAgent = cmp.Or(cfg.UserAgent, dialect.FieldOwner)
 	api, err := e.client(cfg)
 	if err != nil {
 		return nil, fmt.Errorf("cluster %s: %w", c.Name, err)
@@ -228,13 +226,4 @@ func (a *access) Apply(ctx context.Context, object runtime.ApplyConfiguration, o
 
 func (a *access) Delete(ctx context.Context, object client.Object, opts ...client.DeleteOption) error {
 	return a.withTimeout(ctx, func(ctx context.Context) error { return a.Client.Delete(ctx, object, opts...) })
-}
-
-func pause(ctx context.Context, d time.Duration) error {
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-time.After(d):
-		return nil
-	}
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/spokedns/spokedns/corednsconfig/corefile"
 	"github.com/spokedns/spokedns/corednsconfig/dialect"
+	"github.com/spokedns/spokedns/internal/sleep"
 )
 
 // gate runs the load test: it starts a separate CoreDNS with a configuration.
@@ -157,7 +158,7 @@ func examineTrial(ctx context.Context, t trial, dial dialer, ended func(context.
 		if output, over := ended(ctx); over {
 			return trialResult{Output: output}
 		}
-		if time.Since(start) > settling || pause(ctx, between) != nil {
+		if time.Since(start) > settling || sleep.For(ctx, between) != nil {
 			break
 		}
 	}

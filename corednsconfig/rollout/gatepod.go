@@ -15,6 +15,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/spokedns/spokedns/corednsconfig/dialect"
+	"github.com/spokedns/spokedns/internal/sleep"
 )
 
 // trialLabel marks our pods, so that they can be distinguished from those of the cluster DNS Service.
@@ -94,12 +95,12 @@ func trialPod(
 		}
 		volumes = append(volumes, v)
 	}
-	seconds, grace := max(int64(lifetime.Seconds()), 1), int64(0)
+	seconds := max(int64(lifetime.Seconds()), 1)
 	return &corev1.Pod{
 		ObjectMeta: meta,
 		Spec: corev1.PodSpec{
 			Containers: []corev1.Container{*c}, Volumes: volumes,
-			RestartPolicy: corev1.RestartPolicyNever, ActiveDeadlineSeconds: &seconds, TerminationGracePeriodSeconds: &grace,
+			RestartPolicy: corev1.RestartPolicyNever, ActiveDeadlineSeconds: &seconds, TerminationGracePeriodSeconds: new(int64(0)),
 			ServiceAccountName:           s.Template.ServiceAccountName,
 			AutomountServiceAccountToken: s.Template.AutomountServiceAccountToken,
 			DNSPolicy:                    s.Template.DNSPolicy, DNSConfig: s.Template.DNSConfig,
@@ -182,7 +183,7 @@ func awaitStart(ctx context.Context, a *access, pod *corev1.Pod) error {
 		if pod.Status.Phase == corev1.PodFailed {
 			return fmt.Errorf("pod %s: %s: %s", pod.Name, pod.Status.Reason, pod.Status.Message)
 		}
-		if err := pause(ctx, 200*time.Millisecond); err != nil {
+		if err := sleep.For(ctx, 200*time.Millisecond); err != nil {
 			return errors.New("pod " + pod.Name + " did not start in time: " + whyPending(pod))
 		}
 	}

@@ -144,11 +144,11 @@ func standaloneKeys(keys []string, t trial, site, port int) []string {
 		if !plain && strings.Contains(key, "://") {
 			continue
 		}
-		zone, its := key, strconv.Itoa(cmp.Or(t.Process.Port, 53))
+		zone, keyPort := key, strconv.Itoa(cmp.Or(t.Process.Port, 53))
 		if i := strings.LastIndex(key, ":"); i >= 0 {
-			zone, its = key[:i], key[i+1:]
+			zone, keyPort = key[:i], key[i+1:]
 		}
-		if its == strconv.Itoa(site) {
+		if keyPort == strconv.Itoa(site) {
 			out = append(out, zone+":"+strconv.Itoa(port))
 		}
 	}

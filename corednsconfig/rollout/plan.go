@@ -33,7 +33,7 @@ func (r *rollout) inspect(ctx context.Context) error {
 		r.report.setFalse(Supported, reason, "%s", text)
 		return errReported
 	case errors.As(err, &forbidden):
-		r.report.setFalse(Detected, "Forbidden", "a right is missing: %v", err)
+		r.report.setFalse(Detected, "Forbidden", "a permission is missing: %v", err)
 		return err
 	case err != nil:
 		r.report.setUnknown(Detected, "Unreachable", "%v", err)

@@ -1,6 +1,7 @@
 package rollout
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -42,7 +43,7 @@ func (f forwarder) dial(ctx context.Context, c Cluster, pod *corev1.Pod, port in
 	case <-ctx.Done():
 		return failed(fmt.Errorf("wait for others to end: %w", ctx.Err()))
 	}
-	conn, line, err := upgrade(ctx, c.Config, pod)
+	conn, raw, err := upgrade(ctx, c.Config, pod)
 	if err != nil {
 		<-f
 		return failed(err)
@@ -50,7 +51,7 @@ func (f forwarder) dial(ctx context.Context, c Cluster, pod *corev1.Pod, port in
 	over, end := context.WithCancelCause(context.WithoutCancel(ctx))
 	context.AfterFunc(over, func() {
 		_ = conn.Close() // sends a message, and blocks if the server does not respond
-		_ = line.Close()
+		_ = raw.Close()
 		<-f
 	})
 	message, data, err := openStreams(ctx, conn, port)
@@ -71,8 +72,8 @@ func (f forwarder) dial(ctx context.Context, c Cluster, pod *corev1.Pod, port in
 	return p, nil
 }
 
-// upgrade asks the API server for a connection to the pod's node. line is the underlying connection.
-func upgrade(ctx context.Context, cfg *rest.Config, pod *corev1.Pod) (conn httpstream.Connection, line io.Closer, err error) {
+// upgrade asks the API server for a connection to the pod's node. raw is the underlying connection.
+func upgrade(ctx context.Context, cfg *rest.Config, pod *corev1.Pod) (conn httpstream.Connection, raw io.Closer, err error) {
 	cfg = rest.CopyConfig(cfg)
 	cfg.NextProtos = []string{"http/1.1"} // HTTP/2 has no upgrade
 	cfg.Timeout = 0                       // a timeout would close the connection
@@ -173,10 +174,7 @@ func (p *podConn) withReason(err error) error {
 	case <-p.portReported:
 	case <-time.After(time.Second):
 	}
-	if reason := p.reason(); reason != nil {
-		return reason
-	}
-	return err
+	return cmp.Or(p.reason(), err)
 }
 
 func (p *podConn) Close() error {

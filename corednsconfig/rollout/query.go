@@ -27,17 +27,15 @@ const (
 
 // kubernetesService returns a query for a name that exists in every cluster.
 func kubernetesService(domain string) question {
-	return question{Name: dns.Fqdn(
-		"kubernetes.default.svc." + domain,
-	), Type: dns.TypeA, Timeout: clusterTimeout, Accept: func(m *dns.Msg) bool {
+	name := dns.Fqdn("kubernetes.default.svc." + domain)
+	return question{Name: name, Type: dns.TypeA, Timeout: clusterTimeout, Accept: func(m *dns.Msg) bool {
 		return m.Rcode == dns.RcodeSuccess && len(m.Answer) > 0
 	}}
 }
 
 func noSuchService(domain string) question {
-	return question{Name: dns.Fqdn(
-		"spokedns-no-such-service.default.svc." + domain,
-	), Type: dns.TypeA, Timeout: clusterTimeout, Accept: func(m *dns.Msg) bool {
+	name := dns.Fqdn("spokedns-no-such-service.default.svc." + domain)
+	return question{Name: name, Type: dns.TypeA, Timeout: clusterTimeout, Accept: func(m *dns.Msg) bool {
 		return m.Rcode == dns.RcodeNameError
 	}}
 }

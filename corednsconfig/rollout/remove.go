@@ -27,7 +27,7 @@ func (r *rollout) remove(ctx context.Context) error {
 		return r.state.delete(ctx, r.cluster)
 	}
 	r.report.setFalse(Applied, Removed, "the forwarding rules are removed")
-	r.notify(EventWritten, "forwards taken out")
+	r.notify(EventWritten, "the forwarding rules are removed")
 	r.state.Written = time.Now()
 	if err := r.verify(ctx, old, assumedHealthy()); err != nil {
 		return err

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/spokedns/spokedns/corednsconfig/dialect"
@@ -29,10 +30,8 @@ func newReport() Report {
 
 // Condition returns the condition of a type, or an empty one for unknown types.
 func (r Report) Condition(conditionType string) metav1.Condition {
-	for _, c := range r.Conditions {
-		if c.Type == conditionType {
-			return c
-		}
+	if c := meta.FindStatusCondition(r.Conditions, conditionType); c != nil {
+		return *c
 	}
 	return metav1.Condition{}
 }
@@ -43,10 +42,8 @@ func (r Report) Is(conditionType string) bool {
 }
 
 func (r *Report) set(conditionType string, status metav1.ConditionStatus, reason, format string, args ...any) {
-	for i := range r.Conditions {
-		if c := &r.Conditions[i]; c.Type == conditionType {
-			c.Status, c.Reason, c.Message = status, reason, clip(fmt.Sprintf(format, args...))
-		}
+	if c := meta.FindStatusCondition(r.Conditions, conditionType); c != nil {
+		c.Status, c.Reason, c.Message = status, reason, clip(fmt.Sprintf(format, args...))
 	}
 }
 
@@ -183,24 +180,24 @@ func (r *Report) setLoaded(seen round) {
 
 // setProgress sets Loaded and Degraded according to all rounds of a verification. watched: the replicas load changes
 // automatically.
-func (r *Report) setProgress(v verification, seen round, watched bool, what outcome, why string) {
+func (r *Report) setProgress(v verification, seen round, watched bool, result outcome, why string) {
 	counts := v.Counts
 	r.Replicas, r.LoadedReplicas = len(seen.Replicas), counts[loaded]
 	switch {
-	case what == finished:
+	case result == finished:
 		r.setRunning("Loaded", "%d of %d replicas have loaded it", counts[loaded], len(seen.Replicas))
-	case what == stopWaiting && !watched:
+	case result == stopWaiting && !watched:
 		r.setFalse(Loaded, "RestartNeeded", "%s", why)
 	case counts[waiting] == 0 && counts[unseen] > 0:
 		r.setUnknown(Loaded, unobservable, "%d of %d replicas are known to have loaded it", counts[loaded], len(seen.Replicas))
-	case what == stopWaiting:
+	case result == stopWaiting:
 		r.setFalse(Loaded, "Timeout", "%s", why)
-	case what == mustRollBack:
+	case result == mustRollBack:
 		r.setFalse(Loaded, "Rejected", "%s", why)
 	}
 	r.setFalse(Degraded, "None", "the cluster's own names resolve")
-	if who, reason, yes := v.Health.broken(); yes {
-		r.setTrue(Degraded, "ClusterDNSBroken", "%s: %s", who, reason)
+	if name, reason, broken := v.Health.broken(); broken {
+		r.setTrue(Degraded, "ClusterDNSBroken", "%s: %s", name, reason)
 	}
 }
 

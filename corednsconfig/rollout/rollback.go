@@ -10,6 +10,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/spokedns/spokedns/corednsconfig/dialect"
+	"github.com/spokedns/spokedns/internal/sleep"
 )
 
 // recoveryTimeout limits the wait for the cluster's names after a rollback.
@@ -79,8 +80,8 @@ func (r *rollout) awaitRecovery(ctx context.Context, names health, detected time
 		next := nextToRestart(seen, stale, failing)
 		stale = slices.DeleteFunc(stale, func(name string) bool { return slices.Contains(next, name) })
 		restart(ctx, r.cluster, seen, next)
-		if err := pause(ctx, roundEvery/4); err != nil {
-			return err
+		if sleep.For(ctx, roundEvery/4) != nil {
+			return ctx.Err()
 		}
 	}
 }
@@ -112,9 +113,9 @@ func restart(ctx context.Context, a *access, seen round, names []string) {
 		if !slices.Contains(names, r.pod.Name) || len(r.pod.OwnerReferences) == 0 {
 			continue
 		}
-		a.log.Warn("starting a replica again", "pod", r.pod.Name)
+		a.log.Warn("restarting a replica", "pod", r.pod.Name)
 		if err := a.Delete(ctx, &r.pod, client.Preconditions{UID: &r.pod.UID}); err != nil {
-			a.log.Warn("cannot start it again", "pod", r.pod.Name, "err", err)
+			a.log.Warn("cannot restart the replica", "pod", r.pod.Name, "err", err)
 		}
 	}
 }

@@ -243,7 +243,7 @@ func (s *state) delete(ctx context.Context, a *access) error {
 		*s = state{Secret: s.Secret}
 		return s.save(ctx, a)
 	}
-	if err != nil && !apierrors.IsNotFound(err) {
+	if client.IgnoreNotFound(err) != nil {
 		return secretError(a, s.Secret.Namespace, err)
 	}
 	return nil

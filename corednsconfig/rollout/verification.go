@@ -53,23 +53,23 @@ func (v verification) step(seen round, l limits) (verification, outcome, string)
 	refused, confirming := "", false
 	var missing []string
 	for _, r := range seen.Replicas {
-		one, known := v.Replicas[r.pod.Name]
+		current, known := v.Replicas[r.pod.Name]
 		if n, counted := v.Rejections[r.process()]; !known && counted {
-			one.failed, one.counted = n, true
+			current.failed, current.counted = n, true
 		}
-		one = one.add(r.sample, r.server.expect)
-		next.Replicas[r.pod.Name] = one
-		next.Counts[one.State]++
-		if one.State == rejected {
+		current = current.add(r.sample, r.server.expect)
+		next.Replicas[r.pod.Name] = current
+		next.Counts[current.State]++
+		if current.State == rejected {
 			refused = r.pod.Name
 		}
-		if one.State != loaded {
+		if current.State != loaded {
 			missing = append(missing, r.pod.Name)
 		}
-		confirming = confirming || one.State == waiting && one.hits > 0
+		confirming = confirming || current.State == waiting && current.hits > 0
 	}
-	if who, why, yes := next.Health.broken(); yes {
-		return next, mustRollBack, fmt.Sprintf("%s fails to answer the cluster's own names: %s", who, why)
+	if name, why, broken := next.Health.broken(); broken {
+		return next, mustRollBack, fmt.Sprintf("%s fails to answer the cluster's own names: %s", name, why)
 	}
 	if refused != "" {
 		return next, mustRollBack, fmt.Sprintf("pod %s does not load it", refused)
@@ -156,7 +156,7 @@ func (h health) add(seen round) health {
 	return next
 }
 
-func (h health) broken() (who, why string, yes bool) {
+func (h health) broken() (name, why string, broken bool) {
 	for _, name := range slices.Sorted(maps.Keys(h.failed)) {
 		if f := h.failed[name]; len(f) >= failures {
 			return name, f[len(f)-1].Why, true

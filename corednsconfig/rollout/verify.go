@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/spokedns/spokedns/corednsconfig/dialect"
+	"github.com/spokedns/spokedns/internal/sleep"
 )
 
 // verify checks the replicas until they have loaded the change, and rolls it back after failures, except for removals. old
@@ -30,28 +31,28 @@ func (r *rollout) verify(ctx context.Context, old *dialect.Dialect, names health
 		}
 		pending := r.pendingZones(ctx)
 		watched := r.dns.Cluster.Reload.Watched
-		var what outcome
+		var result outcome
 		var why string
-		v, what, why = v.step(seen, limits{
+		v, result, why = v.step(seen, limits{
 			Converge: r.opts.Converge, Tested: r.state.Tested, Watched: watched, Pending: pending,
 		})
-		if what == mustRollBack && removal {
-			what = stopWaiting
+		if result == mustRollBack && removal {
+			result = stopWaiting
 		}
-		r.report.setProgress(v, seen, watched, what, why)
+		r.report.setProgress(v, seen, watched, result, why)
 		undecided := v.undecided() && !removal && len(pending) == 0
 		switch {
-		case what == finished, what == stopWaiting && undecided: // further rounds would not show more
+		case result == finished, result == stopWaiting && undecided: // further rounds would not show more
 			return r.finish(ctx, v, seen)
-		case what == mustRollBack:
+		case result == mustRollBack:
 			return r.rollBack(ctx, v.Health, why)
-		case what == stopWaiting:
+		case result == stopWaiting:
 			return r.reportResolving(ctx, seen)
 		case undecided && resolve(ctx, r.cluster, seen, questions(r.wish)).complete():
 			v.LoadedAt = seen.At
 			return r.finish(ctx, v, seen)
 		}
-		if pause(ctx, roundEvery) != nil {
+		if sleep.For(ctx, roundEvery) != nil {
 			return r.interrupted(ctx)
 		}
 	}

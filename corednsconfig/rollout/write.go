@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/wait"
 
 	"github.com/spokedns/spokedns/corednsconfig/dialect"
+	"github.com/spokedns/spokedns/internal/sleep"
 )
 
 // maxAttempts is how often a write is planned again after conflicts.
@@ -21,8 +22,8 @@ const maxAttempts = 5
 func retry(ctx context.Context, write func(again bool) error) (err error) {
 	for try := range maxAttempts {
 		if try > 0 {
-			if err := pause(ctx, wait.Jitter(50*time.Millisecond<<(try-1), 1)); err != nil {
-				return err
+			if sleep.For(ctx, wait.Jitter(50*time.Millisecond<<(try-1), 1)) != nil {
+				return ctx.Err()
 			}
 		}
 		if err = write(try > 0); !outdated(err) {
