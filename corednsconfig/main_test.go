@@ -137,8 +137,8 @@ func TestRights(t *testing.T) {
 	}
 }
 
-// TestNoClouds checks that no SDK of a cloud is linked, because the program can write to kube-system.
-func TestNoClouds(t *testing.T) {
+// TestNoCloudSDKIsLinked checks that no SDK of a cloud is linked, because the program can write to kube-system.
+func TestNoCloudSDKIsLinked(t *testing.T) {
 	info, ok := debug.ReadBuildInfo()
 	if !ok || len(info.Deps) == 0 {
 		t.Fatal("no build information")
@@ -155,7 +155,7 @@ func TestNoClouds(t *testing.T) {
 	}
 }
 
-func TestShow(t *testing.T) {
+func TestPlanIsPrintedAsDiff(t *testing.T) {
 	condition := func(kind string, status metav1.ConditionStatus, reason, message string) metav1.Condition {
 		return metav1.Condition{Type: kind, Status: status, Reason: reason, Message: message}
 	}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/spokedns/spokedns/corednsconfig/api/v1alpha1"
 	"github.com/spokedns/spokedns/internal/process"
+	"github.com/spokedns/spokedns/internal/sleep"
 	"github.com/spokedns/spokedns/program"
 )
 
@@ -58,7 +59,7 @@ func (r removeCommand) remove(ctx context.Context, api client.Client, s process.
 	for {
 		left, err := r.remaining(ctx, api)
 		if err != nil && ctx.Err() == nil {
-			s.Log.Warn("cannot look", "error", err)
+			s.Log.Warn("cannot check the DNSForwardings", "error", err)
 		}
 		if err == nil && len(left) == 0 {
 			return nil
@@ -67,18 +68,17 @@ func (r removeCommand) remove(ctx context.Context, api client.Client, s process.
 			s.Log.Info("waiting until the forwarding rules are removed", "left", text)
 			lastMessage = text
 		}
-		select {
-		case <-ctx.Done():
-			if errors.Is(ctx.Err(), context.DeadlineExceeded) {
-				return fmt.Errorf(
-					"not removed within %s: %s. Check that the controller runs. It gives up an unreachable cluster after orphanAfter of the DNSForwarding",
-					r.Patience, lastMessage,
-				)
-			}
-			return ctx.Err()
-		case <-time.After(pollInterval):
+		if sleep.For(ctx, pollInterval) != nil {
+			break
 		}
 	}
+	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
+		return fmt.Errorf(
+			"not removed within %s: %s. Check that the controller runs. It gives up an unreachable cluster after orphanAfter of the DNSForwarding",
+			r.Patience, lastMessage,
+		)
+	}
+	return ctx.Err()
 }
 
 // remaining returns the DNSForwardings that still exist, with the number of their clusters.

@@ -60,7 +60,7 @@ func TestRemoveWaitsForFinalizers(t *testing.T) {
 		}
 		var other v1alpha1.DNSForwarding
 		if err := api.Get(t.Context(), client.ObjectKey{Name: "other"}, &other); err != nil || other.DeletionTimestamp != nil {
-			t.Errorf("another one: %v, deleted %v", err, other.DeletionTimestamp)
+			t.Errorf("the DNSForwarding that was not named: %v, deleted %v", err, other.DeletionTimestamp)
 		}
 	})
 }

@@ -38,8 +38,8 @@ func allowed(rules []rbacv1.PolicyRule, verb, resource string, unnamed bool) boo
 	})
 }
 
-// TestPlanReads checks that the permissions for the mode Plan are read-only, also those to install external-dns.
-func TestPlanReads(t *testing.T) {
+// TestPlanPermissionsAreReadOnly checks that the permissions for the mode Plan are read-only, also those to install external-dns.
+func TestPlanPermissionsAreReadOnly(t *testing.T) {
 	forwarding := filepath.Join(t.TempDir(), "forwarding.yaml")
 	text := "apiVersion: dns.spokedns.io/v1alpha1\nkind: DNSForwarding\nmetadata: {name: a}\nspec:\n  externalDNS:\n    installs:\n" +
 		"      - {values: {image: {repository: r/w}, externalDNS: {txtOwnerId: a}, config: {views: [{name: a}]}}}\n"

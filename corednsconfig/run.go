@@ -103,9 +103,7 @@ func (c *runCommand) setup(m manager.Manager, cfg *rest.Config, metrics promethe
 	}
 	var sources []v1alpha1.Source
 	for _, source := range c.Sources {
-		if !slices.Contains(sources, v1alpha1.Source(source)) {
-			sources = append(sources, v1alpha1.Source(source))
-		}
+		sources = append(sources, v1alpha1.Source(source))
 	}
 	var reconciler *controller.Controller
 	clusters := fleet.New(fleet.Options{
