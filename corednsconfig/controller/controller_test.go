@@ -285,6 +285,21 @@ func TestRolloutWaitsUntilTheCanaryResolves(t *testing.T) {
 	})
 }
 
+func TestAFailedTestOfClientsIsRepeated(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newFixture(t, numbered(1)...)
+		w.clusters["kubeconfig/dns/c000"].behavior = "clients fail"
+		w.start(forwarding("landscape", zone))
+		time.Sleep(time.Hour)
+		w.want("landscape", "c000=Unresolved")
+		w.mu.Lock()
+		w.clusters["kubeconfig/dns/c000"].behavior = ""
+		w.mu.Unlock()
+		time.Sleep(10 * time.Minute)
+		w.want("landscape", "c000=Ready")
+	})
+}
+
 func TestExpiredCredentialsAreReportedUntilRenewed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newFixture(t, numbered(2)...)

@@ -138,7 +138,16 @@ func (w *fixture) Check(ctx context.Context, c rollout.Cluster, wish rollout.Wis
 	if behavior == "unresolved" {
 		return report("+++++---", "upstreams do not answer"), nil
 	}
+	if s.clientsFailed.Load() {
+		return clientsFailing(), nil
+	}
 	return warned(report("++++++--", ""), behavior), nil
+}
+
+func clientsFailing() rollout.Report {
+	r := report("+++++---", "clients get no responses")
+	r.Conditions[5].Reason = rollout.ClientsFailing
+	return r
 }
 
 func warned(r rollout.Report, behavior string) rollout.Report {
@@ -176,6 +185,9 @@ func (w *fixture) Apply(ctx context.Context, c rollout.Cluster, wish rollout.Wis
 	w.mu.Unlock()
 	if behavior == "unresolved" {
 		return report("+++++---", "upstreams do not answer"), nil
+	}
+	if s.clientsFailed.Store(behavior == "clients fail"); s.clientsFailed.Load() {
+		return clientsFailing(), nil
 	}
 	r := report("++++++--", "")
 	r.Changed = changed

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -50,6 +51,7 @@ type fixture struct {
 
 // spoke is one cluster.
 type spoke struct {
+	clientsFailed atomic.Bool // in the last Apply
 	fleet.Cluster
 	behavior  string // "", refuse, unsupported, rollback, unresolved, hang, error, forbidden, conflict, warn, panic
 	applyTime time.Duration

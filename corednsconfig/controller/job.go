@@ -254,7 +254,8 @@ func (j *job) engine(ctx context.Context, e Engine) (*rollout.Report, error) {
 		}
 	case fullCheck:
 		report, err = e.Check(ctx, j.target(), j.wish)
-		if err != nil || !report.Drifted || report.RolledBack != "" {
+		needsApply := report.Drifted || report.Condition(rollout.Resolving).Reason == rollout.ClientsFailing
+		if err != nil || !needsApply || report.RolledBack != "" {
 			return &report, err
 		}
 	}

@@ -11,7 +11,7 @@ import (
 )
 
 // Check reports whether the desired rules are written, loaded and resolving, and whether there is a conflict. It changes
-// nothing. If its Report is Drifted, call Apply.
+// nothing. If its Report is Drifted or has the reason ClientsFailing, call Apply.
 func (e *Engine) Check(ctx context.Context, c Cluster, w Wish) (Report, error) {
 	return e.withCluster(ctx, c, w, func(r *rollout) error {
 		if err := r.plan(); err != nil {

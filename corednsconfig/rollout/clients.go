@@ -16,12 +16,13 @@ import (
 // network between them can fail. So a rollout ends with a test from a client's point of view: a CoreDNS in a pod forwards our
 // queries to those addresses.
 
-const clientsFailing = "ClientsFailing"
+// ClientsFailing is the reason of the condition Resolving after that test has failed. Only Apply repeats it, because it creates a pod.
+const ClientsFailing = "ClientsFailing"
 
 // checkClients queries every address that clients use, stores the failures, and updates the condition Resolving. If no pod
 // can run, the result remains unknown. Failures never lead to a rollback, because the replicas respond.
 func (r *rollout) checkClients(ctx context.Context) error {
-	if r.wish.Gate == GateOff || !r.report.Is(Resolving) && r.report.Condition(Resolving).Reason != clientsFailing {
+	if r.wish.Gate == GateOff || !r.report.Is(Resolving) && r.report.Condition(Resolving).Reason != ClientsFailing {
 		return nil
 	}
 	parent := ctx
@@ -59,8 +60,8 @@ func (r *rollout) checkClients(ctx context.Context) error {
 func (r *rollout) reportClients() {
 	switch {
 	case r.state.Unanswered != "" && r.wish.Gate != GateOff:
-		r.report.setFalse(Resolving, clientsFailing, "the replicas respond, but their clients get no responses: %s", r.state.Unanswered)
-	case r.report.Condition(Resolving).Reason == clientsFailing:
+		r.report.setFalse(Resolving, ClientsFailing, "the replicas respond, but their clients get no responses: %s", r.state.Unanswered)
+	case r.report.Condition(Resolving).Reason == ClientsFailing:
 		r.report.setTrue(Resolving, "Resolving", "clients get responses again")
 	}
 }

@@ -46,7 +46,7 @@ func TestClientFailuresAreReportedAndCleared(t *testing.T) {
 	v := &rollout{report: newReport(), state: &state{Unanswered: "10.96.0.10 does not answer"}}
 	v.report.setTrue(Resolving, "Resolving", "answered")
 	v.reportClients()
-	if c := v.report.Condition(Resolving); c.Reason != clientsFailing || v.report.Is(Resolving) {
+	if c := v.report.Condition(Resolving); c.Reason != ClientsFailing || v.report.Is(Resolving) {
 		t.Fatalf("%+v", c)
 	}
 	v.state.Unanswered = ""

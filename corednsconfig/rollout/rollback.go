@@ -20,7 +20,7 @@ const recoveryTimeout = 60 * time.Second
 func (r *rollout) rollBack(ctx context.Context, names health, why string) error {
 	detected := time.Now()
 	r.report.RolledBack = why
-	r.cluster.log.Warn("taking it back", "why", why)
+	r.cluster.log.Warn("rolling back the DNS configuration of the cluster", "why", why)
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*recoveryTimeout) // an incomplete rollback is worse than a late one
 	defer cancel()
 	if err := retry(ctx, func(bool) error { return r.restore(ctx) }); err != nil {

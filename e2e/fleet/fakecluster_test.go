@@ -33,6 +33,7 @@ type fakeCluster struct {
 	api         client.WithWatch // stores the objects, and checks resource versions as an API server does
 	reload      time.Duration    // from a change of the Corefile until the replicas read it
 	writes      atomic.Int64     // mutating requests so far
+	failOnce    atomic.Bool      // the next query of a client for a forwarded zone fails
 
 	mu       sync.Mutex
 	unknown  []string // unsupported requests

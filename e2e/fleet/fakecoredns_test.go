@@ -93,6 +93,9 @@ func (c *fakeCluster) answer(blocks []caddyfile.ServerBlock, question dns.Questi
 	case blocks[at].Tokens["forward"] == nil:
 		return dns.RcodeServerFailure, nil
 	case blocks[at].Tokens["forward"][2].Text == clusterDNSAddress: // a pod that queries the DNS Service, as clients do
+		if !dns.IsSubDomain("cluster.local.", name) && c.failOnce.Swap(false) {
+			return dns.RcodeServerFailure, nil
+		}
 		replica := c.replicas["coredns-0"]
 		c.reloadIfDue(replica)
 		return c.answer(replica.loaded, question)

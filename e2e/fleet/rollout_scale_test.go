@@ -94,13 +94,15 @@ func clusterStatus(f *v1alpha1.DNSForwarding, i int) v1alpha1.ClusterStatus {
 
 func idOf(i int) string { return fmt.Sprintf("kubeconfig/dns/c%03d", i) }
 
-// Two fleets are rolled out at the same time. In one, all clusters are healthy. In the other, one cluster hangs and one refuses
-// connections. A later change halts at a cluster that does not load it, and continues after the retry annotation is set.
+// Two fleets are rolled out at the same time. In one, all clusters are healthy. In the other, one cluster hangs, one refuses
+// connections, and one fails a query. A later change halts at a cluster that does not load it, and continues after the retry annotation is
+// set.
 func TestRolloutReaches200Clusters(t *testing.T) {
 	s, program := stack.ForTest(t), build(t)
 	healthy := newLargeFleet(t, s, "healthy", program, nil)
 	degraded := newLargeFleet(t, s, "degraded", program,
 		map[int]string{hungAt: "https://" + hangingServer(t), refusedAt: "https://127.0.0.1:9"})
+	degraded.clusters[secondStep].failOnce.Store(true)
 	converge(t, map[string]*largeFleet{"healthy": healthy, "degraded": degraded})
 	t.Logf("%d clusters in three steps, 50 at a time: all healthy, converged within %s; "+
 		"one hung and one refusing, the other %d converged within %s",
