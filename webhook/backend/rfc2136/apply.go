@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/spokedns/spokedns/internal/sleep"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/backend/rfc2136/internal/wire"
 )
@@ -18,9 +19,9 @@ const maxTries = 3
 // unitsPerMessage limits the units in a message. BIND compares each change with all others in the message, so it needs longer for one
 // message with a thousand changes than for three smaller ones. With a high latency, fewer and larger messages are faster.
 func (s *session) unitsPerMessage() int {
-	const near, few = 2 * time.Millisecond, 400
-	if s.roundTrip > 0 && s.roundTrip < near {
-		return few
+	const lowLatency, smallMessage = 2 * time.Millisecond, 400
+	if s.roundTrip > 0 && s.roundTrip < lowLatency {
+		return smallMessage
 	}
 	return wire.MaxMessage
 }
@@ -46,7 +47,7 @@ func (s *session) apply(ctx context.Context, units []*unit) error {
 	r := &run{session: s, pending: units, limit: cmp.Or(s.maxUnits, len(units)), message: message}
 	for len(r.pending) > 0 {
 		if ctx.Err() != nil {
-			r.errs = append(r.errs, backend.Unfinished(ctx, opUpdate, s.zone, r.rest(), r.made))
+			r.errs = append(r.errs, backend.Unfinished(ctx, opUpdate, s.zone, changesOf(r.pending), r.made))
 			break
 		}
 		if err := r.step(ctx); err != nil {
@@ -77,10 +78,10 @@ func (r *run) step(ctx context.Context) error {
 		return err
 	case code == wire.NoError:
 		r.lastChange.note(r.pending[:n], time.Now())
-		for range n {
-			r.made += len(r.pending[0].changes)
-			r.pending = r.pending[1:]
+		for _, u := range r.pending[:n] {
+			r.made += len(u.changes)
 		}
+		r.pending = r.pending[n:]
 		r.limit = max(1, min(2*r.limit, len(r.pending)))
 		if r.maxUnits *= 2; r.maxUnits > wire.MaxMessage {
 			r.maxUnits = 0
@@ -104,17 +105,17 @@ func (r *run) step(ctx context.Context) error {
 
 // fill adds the first pending units to the message and returns their number. Units that are too large for any message are rejected.
 func (r *run) fill() int {
-	room := wire.MaxMessage - r.key.Overhead()
+	capacity := wire.MaxMessage - r.key.Overhead()
 	r.message.Reset()
 	n := 0
 	for n < min(len(r.pending), r.limit, r.unitsPerMessage()) {
 		start := r.message.Mark()
 		err := r.pending[n].encode(r.message, r.copy, r.scope)
-		if err == nil && r.message.Len() <= room {
+		if err == nil && r.message.Len() <= capacity {
 			n++
 			continue
 		}
-		size := r.message.Len() - room
+		size := r.message.Len() - capacity
 		r.message.Rollback(start)
 		if n > 0 {
 			break
@@ -158,7 +159,7 @@ func (r *run) resolve(ctx context.Context, n int) error {
 		r.limit = max(1, n/2)
 		if !r.waited { // a change whose response was lost may not be visible yet
 			r.waited = true
-			if err := sleep(ctx, visibilityDelay/8); err != nil {
+			if err := sleep.For(ctx, visibilityDelay/8); err != nil {
 				return err
 			}
 		}
@@ -246,8 +247,7 @@ func (a *aborted) Unwrap() error { return a.error }
 
 // abortCause returns why an Apply was aborted, or nil if each unit was decided or the context ended.
 func abortCause(err error) error {
-	var a *aborted
-	if errors.As(err, &a) {
+	if a, ok := errors.AsType[*aborted](err); ok {
 		return a.cause
 	}
 	return nil
@@ -255,9 +255,8 @@ func abortCause(err error) error {
 
 // abort reports all pending changes as failed.
 func (r *run) abort(err error) {
-	kind, cause, rest := kindOf(err), r.server.explain(err), r.rest()
-	var refused *responseError
-	if errors.As(err, &refused) || kind != backend.Temporary {
+	kind, cause, rest := kindOf(err), r.server.explain(err), changesOf(r.pending)
+	if errors.As(err, new(*responseError)) || kind != backend.Temporary {
 		r.errs = append(r.errs, &aborted{&backend.Error{Kind: kind, Op: opUpdate, Zone: r.zone, Err: cause}, err})
 		return
 	}
@@ -265,9 +264,9 @@ func (r *run) abort(err error) {
 		fmt.Errorf("%d of %d changes made, this one is the next: %w", r.made, r.made+len(rest), cause)), err})
 }
 
-func (r *run) rest() []backend.Change {
+func changesOf(units []*unit) []backend.Change {
 	var all []backend.Change
-	for _, u := range r.pending {
+	for _, u := range units {
 		all = append(all, u.changes...)
 	}
 	return all

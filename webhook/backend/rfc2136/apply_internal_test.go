@@ -10,7 +10,7 @@ import (
 )
 
 // With a low latency, smaller messages need less time in total.
-func TestFillByDistance(t *testing.T) {
+func TestMessagesAreSmallerWithLowLatency(t *testing.T) {
 	t.Parallel()
 	for distance, want := range map[time.Duration]int{0: 1000, 100 * time.Microsecond: 400, 20 * time.Millisecond: 1000} {
 		message, err := wire.NewUpdate("example.org")

@@ -12,7 +12,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 )
 
-func TestAskSaysWhatTheServerAnswersNow(t *testing.T) {
+func TestAskReturnsCurrentAnswersOverOneConnection(t *testing.T) {
 	f := startFake(t, func(q *dns.Msg) []*dns.Msg {
 		m := new(dns.Msg)
 		switch asked := q.Question[0]; {
@@ -40,14 +40,14 @@ func TestAskSaysWhatTheServerAnswersNow(t *testing.T) {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
 	if got := b.Ask(t.Context(), zone, "gone.example.org", []string{"A"}); got[0].Err == nil || got[0].Err.Error() != "answers NXDOMAIN" {
-		t.Errorf("%+v, want that there is no such name", got)
+		t.Errorf("%+v, want NXDOMAIN", got)
 	}
 	if n := f.most.Load(); n != 1 {
-		t.Errorf("%d connections at once, want one for everybody", n)
+		t.Errorf("%d connections at once, want one shared connection", n)
 	}
 	ended, end := context.WithCancel(t.Context())
 	end()
 	if got := b.Ask(ended, zone, "www.example.org", []string{"A"}); got[0].Err == nil {
-		t.Errorf("%+v, want an error: nobody waits any more", got)
+		t.Errorf("%+v, want an error because the context has ended", got)
 	}
 }

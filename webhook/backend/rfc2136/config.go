@@ -1,6 +1,7 @@
 package rfc2136
 
 import (
+	"cmp"
 	"crypto/tls"
 	"errors"
 	"fmt"
@@ -128,10 +129,7 @@ func (t TSIG) Validate() error {
 }
 
 func (t TSIG) algorithm() string {
-	if t.Algorithm == "" {
-		return defaultAlgorithm
-	}
-	return strings.TrimSuffix(strings.ToLower(t.Algorithm), ".")
+	return strings.TrimSuffix(strings.ToLower(cmp.Or(t.Algorithm, defaultAlgorithm)), ".")
 }
 
 // key reads the secret and returns the key, or nil if none is configured.

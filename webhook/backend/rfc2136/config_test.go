@@ -166,7 +166,7 @@ func TestDocumentedConfigurationIsValid(t *testing.T) {
 }
 
 // A file may be read while another program writes it.
-func TestHalfAFileOfKerberos(t *testing.T) {
+func TestIncompleteKerberosFilesAreRejected(t *testing.T) {
 	t.Parallel()
 	keys := keytab.New()
 	if err := keys.AddEntry("svc-dns", "EXAMPLE.ORG", "password", time.Unix(0, 0), 1, etypeID.AES256_CTS_HMAC_SHA1_96); err != nil {

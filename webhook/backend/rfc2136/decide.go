@@ -5,7 +5,6 @@ import (
 	"fmt"
 
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/backend/rfc2136/internal/wire"
 )
 
 var errHidden = errors.New("the existing record is not in the zone transfer, or changes all the time; it is not changed")
@@ -69,8 +68,7 @@ func decide(u *unit, existing *zoneCopy) ([]backend.Change, *rejection) {
 	var todo []backend.Change
 	for _, c := range u.changes {
 		k := c.Key()
-		t, _ := wire.TypeOf(k.Type)
-		current := existing.find(k.Name, t)
+		current := existing.get(k)
 		write, err := backend.Decide(current, c)
 		if err != nil {
 			return nil, &rejection{k, backend.Conflict, err}

@@ -15,9 +15,9 @@ const (
 	samba   = "samba"
 )
 
-// directoryContexts is how long a GSS context with a domain controller is used. Windows reports a lifetime of hours, but deletes the
+// directoryContextAge is how long a GSS context with a domain controller is used. Windows reports a lifetime of hours, but deletes the
 // context after five minutes.
-const directoryContexts = 4 * time.Minute
+const directoryContextAge = 4 * time.Minute
 
 func validateDirectory(name string) error {
 	if name == "" || name == windows || name == samba {
@@ -26,8 +26,8 @@ func validateDirectory(name string) error {
 	return &setting.Error{Field: "activeDirectory", Value: name, Want: "must be windows or samba, or empty for other servers"}
 }
 
-// ofDirectory removes from the limits what the DNS servers of Active Directory reject, or accept and do not store.
-func ofDirectory(name string, l *backend.Limits) {
+// limitForDirectory removes from the limits what the DNS servers of Active Directory reject, or accept and do not store.
+func limitForDirectory(name string, l *backend.Limits) {
 	if name == "" {
 		return
 	}

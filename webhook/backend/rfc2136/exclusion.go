@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/spokedns/spokedns/internal/sleep"
 	"github.com/spokedns/spokedns/webhook/backend"
 )
 
@@ -42,16 +43,11 @@ func (p *primaries) activeServers() []int {
 	defer p.mu.Unlock()
 	servers := make([]int, 0, len(p.excluded))
 	for i := range p.excluded {
-		if p.isActive(i) {
+		if p.excluded[i] == nil && (p.backend.replicas == 0 || i == p.activeReplica) {
 			servers = append(servers, i)
 		}
 	}
 	return servers
-}
-
-// isActive reports whether a server is read and written. The caller holds p.mu.
-func (p *primaries) isActive(i int) bool {
-	return p.excluded[i] == nil && (p.backend.replicas == 0 || i == p.activeReplica)
 }
 
 // excludeFailed excludes the servers that failed while others succeeded, and returns those that stay active. If all have failed, or if
@@ -59,13 +55,9 @@ func (p *primaries) isActive(i int) bool {
 // these stay active. The caller holds p.mu.
 func (p *primaries) excludeFailed(ctx context.Context, asked []int, errs []error) (active []int) {
 	asked = slices.DeleteFunc(slices.Clone(asked), func(i int) bool { return p.excluded[i] != nil }) // excluded by another call
-	for _, usable := range []func(error) bool{
-		func(err error) bool { return err == nil },
-		func(err error) bool { return errors.Is(err, errRolledBack) },
-	} {
-		if len(active) == 0 {
-			active = slices.DeleteFunc(slices.Clone(asked), func(i int) bool { return !usable(errs[i]) })
-		}
+	active = slices.DeleteFunc(slices.Clone(asked), func(i int) bool { return errs[i] != nil })
+	if len(active) == 0 {
+		active = slices.DeleteFunc(slices.Clone(asked), func(i int) bool { return !errors.Is(errs[i], errRolledBack) })
 	}
 	if len(active) < len(asked) && ctx.Err() != nil {
 		return nil
@@ -126,7 +118,7 @@ func (p *primaries) restore(ctx context.Context, i int) {
 			err = panicked
 		}
 		if isTransport(err) {
-			_ = sleep(ctx, server.retryInterval) // the loop checks ctx
+			_ = sleep.For(ctx, server.retryInterval) // the loop checks ctx
 		}
 		server.restoring.Unlock()
 		if err == nil {
@@ -136,7 +128,7 @@ func (p *primaries) restore(ctx context.Context, i int) {
 		p.excluded[i].cause = p.sessions[i].server.explain(err)
 		p.mu.Unlock()
 		if !isTransport(err) { // the server has a problem with this zone, which may be permanent
-			_ = sleep(ctx, pause)
+			_ = sleep.For(ctx, pause)
 		}
 	}
 }

@@ -107,8 +107,8 @@ func invalidHostName(r *backend.RRset) string {
 // isHost reports whether the labels are letters, digits and inner hyphens (RFC 952, RFC 1123 §2.1).
 func isHost(name string) bool {
 	for label := range strings.SplitSeq(name, ".") {
-		odd := func(c rune) bool { return c != '-' && (c < '0' || c > '9') && (c < 'a' || c > 'z') }
-		if label == "" || strings.ContainsFunc(label, odd) || label[0] == '-' || label[len(label)-1] == '-' {
+		invalid := func(c rune) bool { return c != '-' && (c < '0' || c > '9') && (c < 'a' || c > 'z') }
+		if label == "" || strings.ContainsFunc(label, invalid) || label[0] == '-' || label[len(label)-1] == '-' {
 			return false
 		}
 	}
@@ -122,19 +122,12 @@ func concernsZone(code wire.Rcode) bool {
 
 // kindOf classifies the error of a server.
 func kindOf(err error) backend.Kind {
-	var (
-		refused   *responseError
-		signature *wire.SignatureError
-		user      *gss.Refused
-		unknown   x509.UnknownAuthorityError
-		other     x509.HostnameError
-		invalid   x509.CertificateInvalidError
-		alert     tls.AlertError
-	)
+	var refused *responseError
 	switch {
-	case errors.As(err, &signature), errors.As(err, &user), errors.Is(err, wire.ErrEchoed):
+	case isSignatureError(err), errors.As(err, new(*gss.Refused)), errors.Is(err, wire.ErrEchoed):
 		return backend.Denied
-	case errors.As(err, &unknown), errors.As(err, &other), errors.As(err, &invalid), errors.As(err, &alert):
+	case errors.As(err, new(x509.UnknownAuthorityError)), errors.As(err, new(x509.HostnameError)),
+		errors.As(err, new(x509.CertificateInvalidError)), errors.As(err, new(tls.AlertError)):
 		return backend.Denied
 	case errors.As(err, &refused):
 		return refused.kind
@@ -142,10 +135,11 @@ func kindOf(err error) backend.Kind {
 	return backend.Temporary
 }
 
+func isSignatureError(err error) bool { return errors.As(err, new(*wire.SignatureError)) }
+
 // explain adds the key and the server to an error about a signature, and the server's address if it is unreachable.
 func (s *server) explain(err error) error {
-	var signature *wire.SignatureError
-	if errors.As(err, &signature) {
+	if isSignatureError(err) {
 		return fmt.Errorf("%s does not accept TSIG key %s: %w", s.addr, s.signer, err)
 	}
 	if isTransport(err) && kindOf(err) == backend.Temporary && !errors.Is(err, context.Canceled) {

@@ -61,7 +61,7 @@ func pieces(rt *rapid.T, lines []string) transfers {
 	return out
 }
 
-func TestListIsTheZoneWhateverItsHistory(t *testing.T) {
+func TestListReturnsTheCurrentZoneAfterAnyChanges(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		// All records of a name and type have the same TTL, as on real servers.
 		record := rapid.Custom(func(rt *rapid.T) string {

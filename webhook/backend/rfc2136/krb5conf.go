@@ -81,10 +81,10 @@ func readIncludes(directive, path string) []string {
 
 // isPartOfConf reports whether a file of an included directory is used, in contrast to backups of editors and packages.
 func isPartOfConf(name string) bool {
-	odd := func(c rune) bool {
+	invalid := func(c rune) bool {
 		return c != '-' && c != '_' && (c < '0' || c > '9') && (c < 'a' || c > 'z') && (c < 'A' || c > 'Z')
 	}
-	return !strings.ContainsFunc(name, odd) || strings.HasSuffix(name, ".conf") && name[0] != '.'
+	return !strings.ContainsFunc(name, invalid) || strings.HasSuffix(name, ".conf") && name[0] != '.'
 }
 
 // krb5Conf contains the settings of a krb5.conf that are needed for a login. Its other settings differ between implementations and are

@@ -12,7 +12,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-func said(realm string, kdcs ...string) krb5Conf {
+func confWith(realm string, kdcs ...string) krb5Conf {
 	k := krb5Conf{realm: realm, kdcs: map[string][]string{}}
 	if len(kdcs) > 0 {
 		k.kdcs["AD.TEST"] = kdcs
@@ -20,23 +20,23 @@ func said(realm string, kdcs ...string) krb5Conf {
 	return k
 }
 
-func TestWhatMattersOfKrb5Conf(t *testing.T) {
+func TestRealmAndKDCsAreReadFromKrb5Conf(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]krb5Conf{
-		"": said(""),
-		"[libdefaults]\n default_realm = AD.TEST # ours\n default_realm = OTHER.TEST\n":                       said("AD.TEST"),
-		"[libdefaults]\n dns_canonicalize_hostname = fallback\n rdns = perhaps\n ticket_lifetime = forever\n": said(""),
-		"module /usr/lib/krb5/plugins.so:x\n[libdefaults]\n a line without a meaning\n":                       said(""),
+		"": confWith(""),
+		"[libdefaults]\n default_realm = AD.TEST # ours\n default_realm = OTHER.TEST\n":                       confWith("AD.TEST"),
+		"[libdefaults]\n dns_canonicalize_hostname = fallback\n rdns = perhaps\n ticket_lifetime = forever\n": confWith(""),
+		"module /usr/lib/krb5/plugins.so:x\n[libdefaults]\n a line without a meaning\n":                       confWith(""),
 		"[realms]\nAD.TEST = {\n" +
-			" kdc = dc1.ad.test\n kdc = [2001:db8::1]:750\n}\n": said("", "dc1.ad.test:88", "[2001:db8::1]:750"),
+			" kdc = dc1.ad.test\n kdc = [2001:db8::1]:750\n}\n": confWith("", "dc1.ad.test:88", "[2001:db8::1]:750"),
 		"[realms]\nAD.TEST =\n{\n kdc = \"dc1.ad.test\"\n}\n" +
-			"[realms]\nAD.TEST = {\n kdc = dc2.ad.test\n}\n": said("", "dc1.ad.test:88", "dc2.ad.test:88"),
-		"[realms]\nAD.TEST = {\n v4_name_convert = {\n  kdc = x\n }\n kdc = dc1.ad.test\n}\n": said("", "dc1.ad.test:88"),
-		"[appdefaults]\npam = {\n default_realm = X\n AD.TEST = {\n  kdc = x\n }\n}\n":        said(""),
+			"[realms]\nAD.TEST = {\n kdc = dc2.ad.test\n}\n": confWith("", "dc1.ad.test:88", "dc2.ad.test:88"),
+		"[realms]\nAD.TEST = {\n v4_name_convert = {\n  kdc = x\n }\n kdc = dc1.ad.test\n}\n": confWith("", "dc1.ad.test:88"),
+		"[appdefaults]\npam = {\n default_realm = X\n AD.TEST = {\n  kdc = x\n }\n}\n":        confWith(""),
 		"[libdefaults]\n include one\n default_realm = X\n" +
-			"[realms]\nincludedir two\n": said("AD.TEST", "include-one:88", "includedir-two:88"),
+			"[realms]\nincludedir two\n": confWith("AD.TEST", "include-one:88", "includedir-two:88"),
 	} {
-		got := said("")
+		got := confWith("")
 		err := got.read(text, func(directive, path string) []string {
 			return []string{
 				"[libdefaults]\ndefault_realm = AD.TEST\ninclude again\n",
@@ -44,21 +44,21 @@ func TestWhatMattersOfKrb5Conf(t *testing.T) {
 			}
 		})
 		if err != nil || !reflect.DeepEqual(got, want) {
-			t.Errorf("%q says %+v, want %+v: %v", text, got, want, err)
+			t.Errorf("%q is parsed as %+v, want %+v: %v", text, got, want, err)
 		}
 	}
 	for _, text := range []string{
 		"}", "[realms]\n}\n", "[realms]\nAD.TEST = {\n kdc = dc1.ad.test\n",
 		"[realms]\nAD.TEST = {\n[libdefaults]\n",
 	} {
-		if got := said(""); got.read(text, nil) == nil {
+		if got := confWith(""); got.read(text, nil) == nil {
 			t.Errorf("%q is read as %+v", text, got)
 		}
 	}
 }
 
 // The krb5.conf of Red Hat and Fedora has settings that other implementations do not support, and includes a directory.
-func TestKrb5ConfOfAnotherMachine(t *testing.T) {
+func TestKrb5ConfOfRedHatIsAccepted(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	parts := filepath.Join(dir, "parts")
@@ -99,9 +99,9 @@ func TestOtherSettingsOfKrb5ConfDoNotMatter(t *testing.T) {
 			other := rapid.StringMatching(`[a-z_]{1,10}_x( = [ -:<-z|~]{0,20})?`).Draw(t, "line")
 			lines = slices.Insert(lines, rapid.IntRange(0, len(lines)).Draw(t, "place"), other)
 		}
-		got, want := said(""), said("AD.TEST", "dc1.ad.test:88")
+		got, want := confWith(""), confWith("AD.TEST", "dc1.ad.test:88")
 		if err := got.read(strings.Join(lines, "\n"), nil); err != nil || !reflect.DeepEqual(got, want) {
-			t.Fatalf("%q says %+v: %v", lines, got, err)
+			t.Fatalf("%q is parsed as %+v: %v", lines, got, err)
 		}
 	})
 }
@@ -110,7 +110,7 @@ func FuzzKrb5Conf(f *testing.F) {
 	f.Add("[libdefaults]\ndefault_realm = X\n[realms]\nX = {\nkdc = x\n}\n")
 	f.Add("include x\n} = {\n{\n}")
 	f.Fuzz(func(_ *testing.T, text string) {
-		k := said("")
+		k := confWith("")
 		_ = k.read(text, func(string, string) []string { return []string{text} })
 	})
 }

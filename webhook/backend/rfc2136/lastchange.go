@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/spokedns/spokedns/internal/sleep"
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/backend/rfc2136/internal/wire"
 )
 
 // lastChange is the last change that a server has accepted since the zone was read. With BIND's inline-signing, transfers are read from
@@ -37,15 +37,15 @@ func (w *lastChange) note(units []*unit, now time.Time) {
 // request in memory.
 func (w *lastChange) change(c backend.Change, now time.Time) {
 	if k := c.Key(); k.Name != w.key.Name || k.Type != w.key.Type {
-		w.key, w.before = backend.Key{Name: strings.Clone(k.Name), Type: k.Type}, cloned(c.Old)
+		w.key, w.before = backend.Key{Name: strings.Clone(k.Name), Type: k.Type}, clonedValues(c.Old)
 	}
 	w.at = now
-	if slices.Equal(w.before, cloned(c.New)) {
+	if slices.Equal(w.before, clonedValues(c.New)) {
 		*w = lastChange{} // the original values were restored
 	}
 }
 
-func cloned(r *backend.RRset) []string {
+func clonedValues(r *backend.RRset) []string {
 	if r == nil {
 		return nil
 	}
@@ -61,8 +61,7 @@ func (w *lastChange) missingFrom(existing *zoneCopy) bool {
 	if w.at.IsZero() {
 		return false
 	}
-	t, _ := wire.TypeOf(w.key.Type)
-	found := existing.find(w.key.Name, t)
+	found := existing.get(w.key)
 	if found == nil {
 		return w.before == nil
 	}
@@ -79,17 +78,8 @@ func (s *session) refresh(ctx context.Context) error {
 			s.lastChange = lastChange{}
 			return nil
 		}
-		if err := sleep(ctx, pause); err != nil {
+		if err := sleep.For(ctx, pause); err != nil {
 			return err
 		}
-	}
-}
-
-func sleep(ctx context.Context, d time.Duration) error {
-	select {
-	case <-time.After(d):
-		return nil
-	case <-ctx.Done():
-		return context.Cause(ctx)
 	}
 }

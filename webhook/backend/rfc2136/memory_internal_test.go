@@ -11,7 +11,7 @@ import (
 	"github.com/miekg/dns"
 )
 
-func TestRoomIn(t *testing.T) {
+func TestAZoneMayUseAThirdOfTheMemory(t *testing.T) {
 	for granted, want := range map[uint64]int{0: 2 << 30, 512 << 20: (512 << 20) / 3, 1 << 40: 2 << 30, 1<<63 - 1: 2 << 30} {
 		if got := zoneMemoryLimit(granted); got != want {
 			t.Errorf("of %d bytes one zone may take %d, want %d", granted, got, want)
@@ -20,7 +20,7 @@ func TestRoomIn(t *testing.T) {
 }
 
 // An endless transfer is stopped, and the copy of the zone is kept.
-func TestATransferWithoutEnd(t *testing.T) {
+func TestAnEndlessTransferIsStopped(t *testing.T) {
 	record := func(text string) dns.RR {
 		rr, err := dns.NewRR(text)
 		if err != nil {
@@ -35,10 +35,10 @@ func TestATransferWithoutEnd(t *testing.T) {
 		differences bool
 		record      func(i int) dns.RR
 	}{
-		"of names":            {false, func(i int) dns.RR { return record(fmt.Sprintf("h%d.example.org. 60 A 192.0.2.1", i)) }},
-		"of one name":         {false, func(i int) dns.RR { return record(fmt.Sprintf("h.example.org. 60 TXT t%d", i)) }},
-		"of what is not kept": {false, func(i int) dns.RR { return record("h.example.org. 60 HINFO a b") }},
-		"of differences":      {true, func(i int) dns.RR { return record(fmt.Sprintf("h%d.example.org. 60 A 192.0.2.1", i)) }},
+		"of names":           {false, func(i int) dns.RR { return record(fmt.Sprintf("h%d.example.org. 60 A 192.0.2.1", i)) }},
+		"of one name":        {false, func(i int) dns.RR { return record(fmt.Sprintf("h.example.org. 60 TXT t%d", i)) }},
+		"of skipped records": {false, func(i int) dns.RR { return record("h.example.org. 60 HINFO a b") }},
+		"of differences":     {true, func(i int) dns.RR { return record(fmt.Sprintf("h%d.example.org. 60 A 192.0.2.1", i)) }},
 	} {
 		t.Run(name, func(t *testing.T) {
 			l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -64,8 +64,8 @@ func TestATransferWithoutEnd(t *testing.T) {
 				t.Fatal(err)
 			}
 			before := s.copy
-			var without *tooLarge
-			if err := s.refresh(t.Context()); !errors.As(err, &without) ||
+			var limitErr *tooLarge
+			if err := s.refresh(t.Context()); !errors.As(err, &limitErr) ||
 				!strings.HasPrefix(err.Error(), s.server.addr+" has sent ") || s.copy != before {
 				t.Errorf("%v; want the transfer ended and the copy kept", err)
 			}

@@ -87,7 +87,7 @@ func successfulChanges(units []*unit, err error) []backend.Change {
 			if failed[k] {
 				continue
 			}
-			kept := &backend.RRset{Key: backend.Key{Name: strings.Clone(k.Name), Type: k.Type}, Values: cloned(c.New)}
+			kept := &backend.RRset{Key: backend.Key{Name: strings.Clone(k.Name), Type: k.Type}, Values: clonedValues(c.New)}
 			change := backend.Change{Old: kept, Unit: strings.Clone(c.Unit)}
 			if c.New != nil {
 				kept.TTL = c.New.TTL

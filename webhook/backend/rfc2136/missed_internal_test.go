@@ -20,48 +20,48 @@ func sets(text string) []backend.RRset {
 		f := strings.Fields(part)
 		switch {
 		case len(f) == 2:
-			out = append(out, *rrset(f[0]+"."+lawZone, "TXT", mark))
+			out = append(out, *rrset(f[0]+"."+testZone, "TXT", ownerText))
 		case len(f) == 3:
-			out = append(out, *rrset(f[0]+"."+lawZone, f[1], f[2]))
+			out = append(out, *rrset(f[0]+"."+testZone, f[1], f[2]))
 		}
 	}
 	return out
 }
 
-func TestWhatAServerIsGivenThatWasAway(t *testing.T) {
+func TestAnExcludedServerGetsMissedChangesAndOwnedRecords(t *testing.T) {
 	for name, c := range map[string]struct {
-		held, others  string
-		missedChanges string // "www A -" is a deletion
-		want          []string
+		existing, others string
+		missedChanges    string // "www A -" is a deletion
+		want             []string
 	}{
-		"nothing":              {held: "www A 1, a-www own", others: "www A 1, a-www own"},
+		"nothing":              {existing: "www A 1, a-www own", others: "www A 1, a-www own"},
 		"emptied":              {others: "www A 1, a-www own", want: []string{"a-www TXT: - > own in www", "www A: - > 1 in www"}},
-		"by hand elsewhere":    {others: "www A 1, mail A 2"},
-		"older":                {held: "www A 1, a-www own", others: "www A 2, a-www own", want: []string{"www A: 1 > 2 in www"}},
-		"by hand here":         {held: "www A 1", others: "www A 2, a-www own", want: []string{"a-www TXT: - > own in www"}},
-		"more than the others": {held: "www A 1, a-www own", others: "mail A 2"},
-		"changed meanwhile":    {held: "www A 1", others: "www A 1", missedChanges: "www A 2", want: []string{"www A: 1 > 2 in www"}},
+		"manual elsewhere":     {others: "www A 1, mail A 2"},
+		"older":                {existing: "www A 1, a-www own", others: "www A 2, a-www own", want: []string{"www A: 1 > 2 in www"}},
+		"manual here":          {existing: "www A 1", others: "www A 2, a-www own", want: []string{"a-www TXT: - > own in www"}},
+		"more than the others": {existing: "www A 1, a-www own", others: "mail A 2"},
+		"changed meanwhile":    {existing: "www A 1", others: "www A 1", missedChanges: "www A 2", want: []string{"www A: 1 > 2 in www"}},
 		"deleted meanwhile": {
-			held:          "www A 1, a-www own",
+			existing:      "www A 1, a-www own",
 			missedChanges: "www A -, a-www TXT -",
 			want:          []string{"a-www TXT: own > - in a-www", "www A: 1 > - in www"},
 		},
 		"deleted after the others were read": {others: "www A 1, a-www own", missedChanges: "www A -, a-www TXT -"},
-		"an address beside another meanwhile": {others: "www A 1, a-www own, www AAAA ::1, aaaa-www own", missedChanges: "www A 2, a-www TXT own",
+		"one of two address types changed": {others: "www A 1, a-www own, www AAAA ::1, aaaa-www own", missedChanges: "www A 2, a-www TXT own",
 			want: []string{"a-www TXT: - > own in a-www", "aaaa-www TXT: - > own in www", "www A: - > 2 in www", "www AAAA: - > ::1 in www"}},
-		"made already": {held: "www A 2", missedChanges: "www A 2"},
+		"made already": {existing: "www A 2", missedChanges: "www A 2"},
 		"a prefix with the type in it": {
 			others: "www A 1, own-a.www own",
 			want:   []string{"own-a.www TXT: - > own in www", "www A: - > 1 in www"},
 		},
-		"the text of another type": {others: "www A 1, aaaa-www own", want: []string{"aaaa-www TXT: - > own in www"}},
+		"an ownership record of another type": {others: "www A 1, aaaa-www own", want: []string{"aaaa-www TXT: - > own in www"}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			held := newZoneCopy(lawZone, recordScope(), 0)
-			for i, r := range sets(c.held) {
+			existing := newZoneCopy(testZone, recordScope(), 0)
+			for i, r := range sets(c.existing) {
 				typ, _ := wire.TypeOf(r.Type)
-				held.sets = append(held.sets, r)
-				held.index[key{r.Name, typ}] = int32(i)
+				existing.sets = append(existing.sets, r)
+				existing.index[key{r.Name, typ}] = int32(i)
 			}
 			missedChanges := map[backend.Key]backend.Change{}
 			for _, r := range sets(c.missedChanges) {
@@ -81,10 +81,12 @@ func TestWhatAServerIsGivenThatWasAway(t *testing.T) {
 				}
 				return r.Values[0]
 			}
-			for _, change := range catchUpChanges(held, sets(c.others), missedChanges) {
+			for _, change := range catchUpChanges(existing, sets(c.others), missedChanges) {
 				got = append(
 					got,
-					strings.ReplaceAll(fmt.Sprintf("%s: %s > %s in %s", change.Key(), short(change.Old), short(change.New), change.Unit), "."+lawZone, ""),
+					strings.ReplaceAll(
+						fmt.Sprintf("%s: %s > %s in %s", change.Key(), short(change.Old), short(change.New), change.Unit), "."+testZone, "",
+					),
 				)
 			}
 			slices.Sort(got)
@@ -96,7 +98,7 @@ func TestWhatAServerIsGivenThatWasAway(t *testing.T) {
 }
 
 // successfulChanges returns the changes without an error.
-func TestWhatWasMade(t *testing.T) {
+func TestSuccessfulChangesOmitFailedChanges(t *testing.T) {
 	a, b, c := rrset("a", "A", "1"), rrset("b", "A", "1"), rrset("c", "A", "1")
 	units := []*unit{{changes: []backend.Change{{New: a}, {Old: b}}}, {changes: []backend.Change{{Old: c, New: c}}}}
 	for name, x := range map[string]struct {

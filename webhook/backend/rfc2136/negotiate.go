@@ -24,17 +24,16 @@ func (g GSSTSIG) negotiatedKey(s *server, login *gss.Login) newKey {
 	tickets := gss.NewTickets(service, login)
 	return func(ctx context.Context, conn net.Conn) (*wire.Key, error) {
 		for {
-			ticket, kept, err := tickets.Get(ctx)
+			ticket, cached, err := tickets.Get(ctx)
 			if err != nil {
 				return nil, err
 			}
 			key, err := s.negotiate(ctx, conn, service, ticket)
-			var refused *responseError
-			if !errors.As(err, &refused) {
+			if !errors.As(err, new(*responseError)) {
 				return key, err
 			}
 			ticket.Refuse()
-			if !kept {
+			if !cached {
 				return nil, err
 			}
 		}
@@ -43,7 +42,7 @@ func (g GSSTSIG) negotiatedKey(s *server, login *gss.Login) newKey {
 
 // negotiate establishes a GSS context (RFC 3645 §3).
 func (s *server) negotiate(ctx context.Context, conn net.Conn, service string, ticket *gss.Ticket) (*wire.Key, error) {
-	begun, token, err := ticket.Begin()
+	gssContext, token, err := ticket.Begin()
 	if err != nil {
 		return nil, err
 	}
@@ -67,10 +66,10 @@ func (s *server) negotiate(ctx context.Context, conn net.Conn, service string, t
 		return nil, &responseError{backend.Denied, fmt.Sprintf("%s does not accept the ticket for %s (%s): "+
 			"it has no such key or an older one, or its clock differs by more than 5 minutes", s.addr, service, answer.Refused)}
 	}
-	if err := begun.Finish(answer.Data); err != nil {
+	if err := gssContext.Finish(answer.Data); err != nil {
 		return nil, &responseError{backend.Denied, fmt.Sprintf("%s does not prove that it is %s: %v", s.addr, service, err)}
 	}
-	return wire.NewContextKey(name, begun, contextEnd(now, begun.Until(), answer.Lifetime, s.contexts))
+	return wire.NewContextKey(name, gssContext, contextEnd(now, gssContext.Until(), answer.Lifetime, s.maxContextAge))
 }
 
 // contextEnd returns until when a new context is used: not longer than its ticket, the lifetime that the server reports (0: unknown) and

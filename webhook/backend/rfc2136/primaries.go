@@ -78,7 +78,7 @@ func (p *primaries) queryOnce(ctx context.Context, query func(i int, s *session)
 // probe reads the version of the zone.
 func (p *primaries) probe(ctx context.Context) error {
 	_, err := p.query(ctx, func(_ int, s *session) error {
-		v, err := s.version(ctx)
+		v, _, err := s.querySOA(ctx)
 		if err == nil && s.copy != nil && Newer(s.copy.version.Serial, v.Serial) {
 			err = errRolledBack
 		}
@@ -130,8 +130,7 @@ func (p *primaries) apply(ctx context.Context, units []*unit) error {
 		p.each(servers, func(i int, s *session) {
 			done[i] = true
 			if err := s.acquire(ctx); err != nil {
-				r := run{session: s, pending: units}
-				errs[i] = backend.Unfinished(ctx, opUpdate, p.zone, r.rest(), 0)
+				errs[i] = backend.Unfinished(ctx, opUpdate, p.zone, changesOf(units), 0)
 				return
 			}
 			defer s.release()

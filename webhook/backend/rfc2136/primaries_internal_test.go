@@ -16,7 +16,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 )
 
-const lawZone = "example.org"
+const testZone = "example.org"
 
 // primary is a DNS server with one zone in memory. It implements updates as in RFC 2136.
 type primary struct {
@@ -81,7 +81,7 @@ func (p *primary) transfer(whole bool) []dns.RR {
 		}
 		return rr
 	}
-	soa := record(fmt.Sprintf("%s. 60 SOA ns.%[1]s. hostmaster.%[1]s. %d 60 60 60 60", lawZone, p.serial))
+	soa := record(fmt.Sprintf("%s. 60 SOA ns.%[1]s. hostmaster.%[1]s. %d 60 60 60 60", testZone, p.serial))
 	if !whole {
 		return []dns.RR{soa}
 	}
@@ -164,9 +164,9 @@ func (p *primary) set(change func()) {
 	change()
 }
 
-// A server is excluded from a failure until it has the missed changes, without delaying the others. A server that only rejects one
+// A server is excluded after a failure until it has the missed changes, without delaying the others. A server that only rejects one
 // record stays active.
-func TestWhoIsAway(t *testing.T) {
+func TestAFailingServerIsExcludedUntilItCatchesUp(t *testing.T) {
 	always := func(code int) func(*dns.Msg) int { return func(*dns.Msg) int { return code } }
 	updates := func(code int) func(*dns.Msg) int {
 		return func(q *dns.Msg) int {
@@ -177,15 +177,15 @@ func TestWhoIsAway(t *testing.T) {
 		}
 	}
 	for name, c := range map[string]struct {
-		refuse func(*dns.Msg) int
-		says   string // "": the server stays active
+		refuse  func(*dns.Msg) int
+		wantErr string // "": the server stays active
 	}{
 		"loading, or broken":      {always(dns.RcodeServerFailure), "SERVFAIL"},
 		"without the zone":        {always(dns.RcodeRefused), "REFUSED"},
 		"a secondary by now":      {updates(dns.RcodeNotAuth), "NOTAUTH"},
-		"lets us read only":       {updates(dns.RcodeRefused), "REFUSED"},
+		"permits only reading":    {updates(dns.RcodeRefused), "REFUSED"},
 		"with an unwritable disk": {updates(dns.RcodeServerFailure), "SERVFAIL"},
-		"will not have a record": {func(q *dns.Msg) int {
+		"rejects one record": {func(q *dns.Msg) int {
 			if len(q.Ns) > 0 {
 				return dns.RcodeRefused
 			}
@@ -193,46 +193,46 @@ func TestWhoIsAway(t *testing.T) {
 		}, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := &world{fatal: t.Fatal, servers: []*primary{startPrimary(t), startPrimary(t)}}
+			w := &fixture{fatal: t.Fatal, servers: []*primary{startPrimary(t), startPrimary(t)}}
 			w.restart()
 			defer w.backend.Close()
-			well, ill := w.servers[0], w.servers[1]
-			if _, err := w.backend.List(t.Context(), lawZone); err != nil {
+			healthy, failing := w.servers[0], w.servers[1]
+			if _, err := w.backend.List(t.Context(), testZone); err != nil {
 				t.Fatal(err)
 			}
-			ill.set(func() { ill.refuse = c.refuse })
+			failing.set(func() { failing.refuse = c.refuse })
 			a := rrset("a.example.org", "A", "192.0.2.1")
-			err := w.backend.Apply(t.Context(), lawZone, []backend.Change{{New: a}})
-			if (err == nil) != (c.says != "") {
+			err := w.backend.Apply(t.Context(), testZone, []backend.Change{{New: a}})
+			if (err == nil) != (c.wantErr != "") {
 				t.Errorf("the error is %v", err)
 			}
-			away := w.backend.Away(lawZone)
-			if c.says == "" {
-				if len(away) > 0 {
-					t.Errorf("%+v are away", away)
+			excluded := w.backend.Away(testZone)
+			if c.wantErr == "" {
+				if len(excluded) > 0 {
+					t.Errorf("%+v are excluded", excluded)
 				}
 				return
 			}
-			if len(away) != 1 || away[0].Server != ill.addr || !strings.Contains(away[0].Err.Error(), c.says) {
-				t.Errorf("%+v are away, want %s for %s", away, ill.addr, c.says)
+			if len(excluded) != 1 || excluded[0].Server != failing.addr || !strings.Contains(excluded[0].Err.Error(), c.wantErr) {
+				t.Errorf("%+v are excluded, want %s for %s", excluded, failing.addr, c.wantErr)
 			}
-			if listed, err := w.backend.List(t.Context(), lawZone); err != nil || len(listed) != 1 || listed[0].TTL == 0 {
+			if listed, err := w.backend.List(t.Context(), testZone); err != nil || len(listed) != 1 || listed[0].TTL == 0 {
 				t.Errorf("%+v are listed (%v)", listed, err)
 			}
-			ill.set(func() { ill.refuse = nil })
-			for end := time.Now().Add(time.Minute); len(w.backend.Away(lawZone)) > 0 && time.Now().Before(end); {
+			failing.set(func() { failing.refuse = nil })
+			for end := time.Now().Add(time.Minute); len(w.backend.Away(testZone)) > 0 && time.Now().Before(end); {
 				time.Sleep(time.Millisecond)
 			}
 			// A record may be rejected just before the server works again. The next synchronization detects the missing record and
 			// writes it.
-			listed, err := w.backend.List(t.Context(), lawZone)
+			listed, err := w.backend.List(t.Context(), testZone)
 			if err != nil || len(listed) != 1 {
 				t.Fatalf("%+v are listed in the end (%v)", listed, err)
 			}
-			if err := w.backend.Apply(t.Context(), lawZone, []backend.Change{{Old: &listed[0], New: a}}); err != nil {
+			if err := w.backend.Apply(t.Context(), testZone, []backend.Change{{Old: &listed[0], New: a}}); err != nil {
 				t.Error(err)
 			}
-			for _, s := range []*primary{well, ill} {
+			for _, s := range []*primary{healthy, failing} {
 				if sets, _ := s.state(); sets[a.Key] == nil {
 					t.Errorf("%s holds %v in the end", s.addr, sets)
 				}
@@ -241,8 +241,8 @@ func TestWhoIsAway(t *testing.T) {
 	}
 }
 
-// world contains some primaries, and an external-dns with its webhook.
-type world struct {
+// fixture contains some primaries, and an external-dns with its webhook.
+type fixture struct {
 	fatal   func(...any)
 	servers []*primary
 	saved   []content
@@ -250,7 +250,7 @@ type world struct {
 	wanted  map[string]string // addresses by name
 }
 
-func (w *world) restart() {
+func (w *fixture) restart() {
 	if w.backend != nil {
 		_ = w.backend.Close()
 	}
@@ -268,15 +268,15 @@ func (w *world) restart() {
 	w.backend = b
 }
 
-const mark = `"heritage=external-dns,external-dns/owner=hub"`
+const ownerText = `"heritage=external-dns,external-dns/owner=hub"`
 
 func rrset(name, typ, value string) *backend.RRset {
 	return &backend.RRset{Key: backend.Key{Name: name, Type: typ}, TTL: time.Minute, Values: []string{strings.Trim(value, `"`)}}
 }
 
 // loop is one synchronization of external-dns: it compares addresses, and writes each together with its ownership record.
-func (w *world) loop(t *testing.T) error {
-	sets, err := w.backend.List(t.Context(), lawZone)
+func (w *fixture) loop(t *testing.T) error {
+	sets, err := w.backend.List(t.Context(), testZone)
 	if err != nil {
 		return err
 	}
@@ -288,7 +288,7 @@ func (w *world) loop(t *testing.T) error {
 	for _, name := range names() {
 		for _, typ := range []string{"A", "CNAME"} {
 			wanted, value := typeOf(w.wanted[name]) == typ, w.wanted[name]
-			r, text := rrset(name, typ, value), rrset(strings.ToLower(typ)+"-"+name, "TXT", mark)
+			r, text := rrset(name, typ, value), rrset(strings.ToLower(typ)+"-"+name, "TXT", ownerText)
 			is, isText := listed[r.Key], listed[text.Key]
 			switch {
 			case !wanted && is != nil && isText != nil:
@@ -300,7 +300,7 @@ func (w *world) loop(t *testing.T) error {
 			}
 		}
 	}
-	return w.backend.Apply(t.Context(), lawZone, changes)
+	return w.backend.Apply(t.Context(), testZone, changes)
 }
 
 // typeOf returns the type of a record with the value, or "" if there must be none.
@@ -320,32 +320,32 @@ func names() []string { return []string{"a.example.org", "b.example.org", "c.exa
 
 // Servers are stopped, emptied, restored and restarted in any order. Published names that are still desired must not disappear from a
 // running server. At the end, all servers must have the desired records, and manually created records must be unchanged.
-func TestPrimariesComeAndGo(t *testing.T) {
+func TestPrimariesConvergeAfterOutages(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
-		w := &world{fatal: rt.Fatal, wanted: map[string]string{}}
+		w := &fixture{fatal: rt.Fatal, wanted: map[string]string{}}
 		for range rapid.IntRange(2, 3).Draw(rt, "servers") {
 			w.servers, w.saved = append(w.servers, startPrimary(t)), append(w.saved, content{})
 		}
-		byHand := backend.Key{Name: "hand.example.org", Type: "A"}
-		w.servers[0].sets[byHand] = []string{"192.0.2.9"}
+		manual := backend.Key{Name: "hand.example.org", Type: "A"}
+		w.servers[0].sets[manual] = []string{"192.0.2.9"}
 		w.restart()
 		defer func() { _ = w.backend.Close() }()
-		stood := make([]content, len(w.servers)) // records that must not disappear
-		look := func() {
-			away := w.backend.Away(lawZone)
+		published := make([]content, len(w.servers)) // records that must not disappear
+		checkServers := func() {
+			excluded := w.backend.Away(testZone)
 			for i, s := range w.servers {
 				sets, up := s.state()
-				for k := range stood[i] {
-					if up && (k == byHand || typeOf(w.wanted[k.Name]) == k.Type) && sets[k] == nil {
+				for k := range published[i] {
+					if up && (k == manual || typeOf(w.wanted[k.Name]) == k.Type) && sets[k] == nil {
 						rt.Fatalf("%s has vanished from server %d", k, i)
 					}
 				}
-				if i > 0 && sets[byHand] != nil {
-					rt.Fatalf("%s was copied to server %d", byHand, i)
+				if i > 0 && sets[manual] != nil {
+					rt.Fatalf("%s was copied to server %d", manual, i)
 				}
-				stood[i] = sets
-				if slices.ContainsFunc(away, func(a backend.Absence) bool { return a.Server == s.addr }) {
-					stood[i] = nil // an earlier deletion may still be in progress
+				published[i] = sets
+				if slices.ContainsFunc(excluded, func(a backend.Absence) bool { return a.Server == s.addr }) {
+					published[i] = nil // an earlier deletion may still be in progress
 				}
 			}
 		}
@@ -361,9 +361,9 @@ func TestPrimariesComeAndGo(t *testing.T) {
 			case "save":
 				w.saved[i], _ = s.state()
 			case "empty":
-				s.set(func() { s.sets, s.serial, stood[i] = content{}, 1, nil })
+				s.set(func() { s.sets, s.serial, published[i] = content{}, 1, nil })
 			case "put back":
-				s.set(func() { s.sets, s.serial, stood[i] = maps.Clone(w.saved[i]), 1, nil })
+				s.set(func() { s.sets, s.serial, published[i] = maps.Clone(w.saved[i]), 1, nil })
 			case "want":
 				name := rapid.SampledFrom(names()).Draw(rt, "name")
 				w.wanted[name] = rapid.SampledFrom([]string{"", "192.0.2.1", "192.0.2.2", hub}).Draw(rt, "address")
@@ -374,11 +374,11 @@ func TestPrimariesComeAndGo(t *testing.T) {
 				time.Sleep(5 * time.Millisecond)
 			case "restart":
 				w.restart()
-				clear(stood) // the last message of the previous process may still be in progress
+				clear(published) // the last message of the previous process may still be in progress
 				time.Sleep(2 * time.Millisecond)
 				continue
 			}
-			look()
+			checkServers()
 		}
 		for _, s := range w.servers {
 			s.set(func() { s.down = false })
@@ -387,27 +387,27 @@ func TestPrimariesComeAndGo(t *testing.T) {
 		for name, value := range w.wanted {
 			if typ := typeOf(value); typ != "" {
 				want[backend.Key{Name: name, Type: typ}] = []string{strings.Replace(value, hub, hub+".", 1)}
-				want[backend.Key{Name: strings.ToLower(typ) + "-" + name, Type: "TXT"}] = []string{mark}
+				want[backend.Key{Name: strings.ToLower(typ) + "-" + name, Type: "TXT"}] = []string{ownerText}
 			}
 		}
 		var wrong string
 		for end := time.Now().Add(3 * visibilityDelay); time.Now().Before(end); {
 			err := w.loop(t)
-			look()
+			checkServers()
 			wrong = ""
 			for i, s := range w.servers {
 				sets, _ := s.state()
 				// An ownership record may remain after the type of its record has changed, if the server missed the deletion. It says
 				// nothing about the existing records.
-				maps.DeleteFunc(sets, func(k backend.Key, _ []string) bool { return k == byHand || k.Type == "TXT" && want[k] == nil })
+				maps.DeleteFunc(sets, func(k backend.Key, _ []string) bool { return k == manual || k.Type == "TXT" && want[k] == nil })
 				if !maps.EqualFunc(sets, want, slices.Equal) {
 					wrong += fmt.Sprintf("server %d holds %v; ", i, sets)
 				}
 			}
-			if away := w.backend.Away(lawZone); wrong == "" && len(away) == 0 {
+			if excluded := w.backend.Away(testZone); wrong == "" && len(excluded) == 0 {
 				return
-			} else if len(away) > 0 {
-				wrong += fmt.Sprint(away)
+			} else if len(excluded) > 0 {
+				wrong += fmt.Sprint(excluded)
 			}
 			wrong += fmt.Sprint(err)
 			time.Sleep(time.Millisecond)

@@ -21,13 +21,13 @@ func TestDomainControllersAreUsedOneAtATime(t *testing.T) {
 	a, other := rrset("a.example.org", "A", "192.0.2.1"), rrset("b.example.org", "A", "192.0.2.2")
 	write := func(r *backend.RRset) {
 		t.Helper()
-		if err := b.Apply(t.Context(), lawZone, []backend.Change{{New: r}}); err != nil {
+		if err := b.Apply(t.Context(), testZone, []backend.Change{{New: r}}); err != nil {
 			t.Fatal(err)
 		}
 	}
 	listed := func(want ...*backend.RRset) {
 		t.Helper()
-		sets, err := b.List(t.Context(), lawZone)
+		sets, err := b.List(t.Context(), testZone)
 		if err != nil || len(sets) != len(want) {
 			t.Fatalf("%v are listed (%v), want %d", sets, err, len(want))
 		}
@@ -61,17 +61,17 @@ func TestDomainControllersAreUsedOneAtATime(t *testing.T) {
 	for _, p := range []*primary{first, second} {
 		p.set(func() { p.down = true })
 	}
-	if _, err := b.List(t.Context(), lawZone); err == nil || !strings.Contains(err.Error(), first.addr) ||
+	if _, err := b.List(t.Context(), testZone); err == nil || !strings.Contains(err.Error(), first.addr) ||
 		!strings.Contains(err.Error(), second.addr) {
 		t.Errorf("the error is %v, want it to name both", err)
 	}
-	if away := b.Away(lawZone); len(away) > 0 {
-		t.Errorf("%+v are away", away)
+	if away := b.Away(testZone); len(away) > 0 {
+		t.Errorf("%+v are excluded", away)
 	}
 }
 
 // If a query finds a failed domain controller during a write, the changes must not be sent to the next one, too.
-func TestAChangeGoesToOneDomainController(t *testing.T) {
+func TestAChangeIsSentToOneDomainController(t *testing.T) {
 	t.Parallel()
 	first, second := startPrimary(t), startPrimary(t)
 	b, err := New(Config{Servers: []string{first.addr, second.addr}, ActiveDirectory: windows})
@@ -79,14 +79,14 @@ func TestAChangeGoesToOneDomainController(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer b.Close()
-	p := b.primaries(lawZone)
+	p := b.primaries(testZone)
 	busy := p.sessions[0]
 	if err := busy.acquire(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	done := make(chan error)
 	go func() {
-		done <- b.Apply(t.Context(), lawZone, []backend.Change{{New: rrset("a.example.org", "A", "192.0.2.1")}})
+		done <- b.Apply(t.Context(), testZone, []backend.Change{{New: rrset("a.example.org", "A", "192.0.2.1")}})
 	}()
 	for !b.applied.Load() { // the changes are sent to the first one
 		time.Sleep(time.Millisecond)

@@ -45,7 +45,7 @@ func New(c Config) (*Backend, error) {
 	if err != nil {
 		return nil, err
 	}
-	b := &Backend{servers: servers, limits: limits(c), listings: listing.New[[]backend.RRset](0), zones: map[string]*primaries{}}
+	b := &Backend{servers: servers, limits: c.Limits(), listings: listing.New[[]backend.RRset](0), zones: map[string]*primaries{}}
 	if c.ActiveDirectory != "" {
 		b.replicas = len(servers) - 1
 	}
@@ -79,7 +79,7 @@ func (c Config) open() ([]*server, error) {
 			retryInterval: 3 * time.Second,
 		}
 		if c.ActiveDirectory != "" {
-			s.unsignedQueries, s.contexts = true, directoryContexts
+			s.unsignedQueries, s.maxContextAge = true, directoryContextAge
 		}
 		s.newKey = keys(s)
 		if c.TLS.Enabled {
@@ -91,9 +91,7 @@ func (c Config) open() ([]*server, error) {
 }
 
 // Limits returns what the service can store, as far as it is known without a connection.
-func (c Config) Limits() backend.Limits { return limits(c) }
-
-func limits(c Config) backend.Limits {
+func (c Config) Limits() backend.Limits {
 	l := backend.Limits{
 		Missing: map[string]string{
 			"DNAME": "names below it would have to be guarded too",
@@ -106,7 +104,7 @@ func limits(c Config) backend.Limits {
 		MaxText:    31_000, // a message must have space for the old and the new text
 		Atomic:     backend.AtomicUnit,
 	}
-	ofDirectory(c.ActiveDirectory, &l)
+	limitForDirectory(c.ActiveDirectory, &l)
 	for _, t := range recordScope().types {
 		name := t.String()
 		if l.Missing[name] != "" {
@@ -135,8 +133,7 @@ func (b *Backend) List(ctx context.Context, zone string) ([]backend.RRset, error
 	sets, err := b.listings.Get(ctx, zone, func(ctx context.Context, _ []backend.RRset) ([]backend.RRset, error) {
 		return b.primaries(zone).list(ctx)
 	})
-	var known *backend.Error
-	if err != nil && !errors.As(err, &known) { // the error is from waiting for the listing
+	if err != nil && !errors.As(err, new(*backend.Error)) { // the error is from waiting for the listing
 		err = fail(err)
 	}
 	return sets, err

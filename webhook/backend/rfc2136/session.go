@@ -19,7 +19,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend/rfc2136/internal/wire"
 )
 
-// server contains how one primary is reached.
+// server contains the connection settings of one primary.
 type server struct {
 	addr            string
 	signer          string // name of the key or user that signs messages, for error texts; empty: unsigned
@@ -29,7 +29,7 @@ type server struct {
 	memoryLimit     int  // limit in bytes for the records of one zone; 0: none
 	unsignedQueries bool // queries are not signed: the server does not sign its responses to them, and may reject signed ones
 
-	contexts time.Duration // how long a GSS context is used at most; 0: as long as the server reports
+	maxContextAge time.Duration // how long a GSS context is used at most; 0: as long as the server reports
 
 	restoring     sync.Mutex    // serializes the attempts to restore its zones
 	retryInterval time.Duration // delay after a failed attempt
@@ -200,8 +200,7 @@ func (a *answer) next(ctx context.Context) error {
 	}
 	s.answered = true
 	err = a.verifier.Verify(a.Message, time.Now())
-	var refused *wire.SignatureError
-	if err != nil && (a.Header.Rcode == wire.NoError || errors.As(err, &refused)) {
+	if err != nil && (a.Header.Rcode == wire.NoError || isSignatureError(err)) {
 		s.close()
 		return err
 	}
@@ -325,14 +324,12 @@ func (e *transportError) Error() string { return fmt.Sprintf("%s %s: %v", e.doin
 func (e *transportError) Unwrap() error { return e.err }
 
 func isTransport(err error) bool {
-	var t *transportError
-	return errors.As(err, &t)
+	return errors.As(err, new(*transportError))
 }
 
 // isStale reports whether an old connection or key may be the cause of the error.
 func isStale(err error) bool {
-	var refused *wire.SignatureError
-	return errors.As(err, &refused) || isTransport(err) && !errors.Is(err, os.ErrDeadlineExceeded)
+	return isSignatureError(err) || isTransport(err) && !errors.Is(err, os.ErrDeadlineExceeded)
 }
 
 // isSlow reports whether a server received a message but did not respond in time.

@@ -80,7 +80,7 @@ func TestAChangedSecretIsUsedAtOnce(t *testing.T) {
 
 // For zones that accept unsecure updates, too, Active Directory repeats the signature of the request. Such a response proves nothing, so
 // the zone is read instead.
-func TestAnEchoedSignatureIsNotBelieved(t *testing.T) {
+func TestAnEchoedSignatureIsNotTrusted(t *testing.T) {
 	t.Parallel()
 	for _, lies := range []bool{false, true} {
 		f := startFake(t, nil)
@@ -161,7 +161,7 @@ func TestManyMessagesWithEchoedSignatures(t *testing.T) {
 
 // Windows rejects messages if it has deleted their GSS context, without a signature. With a new key, it accepts the same message, unless
 // it really rejects the change.
-func TestARefusalWithoutASignatureIsAskedForTwice(t *testing.T) {
+func TestAnUnsignedRejectionIsRetriedOnce(t *testing.T) {
 	t.Parallel()
 	for _, code := range []int{dns.RcodeRefused, dns.RcodeNotAuth} {
 		for _, echoes := range []bool{false, true} {

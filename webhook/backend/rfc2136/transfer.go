@@ -22,7 +22,7 @@ func (s *session) read(ctx context.Context) error {
 	if s.copy == nil {
 		return s.transfer(ctx, nil)
 	}
-	current, err := s.version(ctx)
+	current, _, err := s.querySOA(ctx)
 	if err != nil {
 		return err
 	}
@@ -35,7 +35,7 @@ func (s *session) read(ctx context.Context) error {
 	if current.Serial != s.copy.version.Serial {
 		forward := Newer(current.Serial, s.copy.version.Serial)
 		err = s.transfer(ctx, s.copy)
-		if err != nil && isTransport(err) {
+		if isTransport(err) {
 			return err
 		}
 		if err == nil && (s.copy.version == current || forward && Newer(s.copy.version.Serial, current.Serial)) {
@@ -43,12 +43,6 @@ func (s *session) read(ctx context.Context) error {
 		}
 	}
 	return s.transfer(ctx, nil)
-}
-
-// version queries the version of the zone.
-func (s *session) version(ctx context.Context) (wire.Version, error) {
-	v, _, err := s.querySOA(ctx)
-	return v, err
 }
 
 // querySOA queries the zone's SOA record and its TTL.
@@ -163,7 +157,7 @@ const (
 	filling               // full transfer: all records up to the same SOA
 	removing              // difference: deleted records, up to the SOA of its new version
 	adding                // difference: added records, up to the SOA of the next difference or the target
-	over
+	finished
 )
 
 var (
@@ -177,9 +171,9 @@ var (
 // differences.
 func (t *transfer) complete() bool {
 	if t.phase == choosing {
-		return int32(t.target.Serial-t.base.version.Serial) <= 0 // RFC 1982 §3.2
+		return !Newer(t.target.Serial, t.base.version.Serial)
 	}
-	return t.phase == over
+	return t.phase == finished
 }
 
 // result returns the new copy after a complete transfer. The base must not be used afterwards.
@@ -187,7 +181,7 @@ func (t *transfer) result() *zoneCopy {
 	switch {
 	case t.full != nil:
 		return t.full.finish(t.target, t.soa)
-	case t.phase == over:
+	case t.phase == finished:
 		t.patch.put(t.soa)
 		return t.patch.commit(t.target)
 	}
@@ -242,19 +236,19 @@ func (t *transfer) boundary(v wire.Version) error {
 		if v != t.target {
 			return errChanged
 		}
-		t.phase = over
+		t.phase = finished
 	case removing:
 		t.stepTarget, t.phase = v, adding
 	case adding:
 		switch {
 		case t.stepTarget == t.target && v == t.target:
-			t.phase = over
+			t.phase = finished
 		case v.Serial == t.stepTarget.Serial:
 			t.phase = removing
 		default:
 			return errNoChain
 		}
-	case over:
+	case finished:
 		return errTrailing
 	}
 	return nil
@@ -263,12 +257,12 @@ func (t *transfer) boundary(v wire.Version) error {
 // memory estimates the memory of the records read so far. Skipped records count a few bytes each, so that every transfer reaches the
 // limit at some point.
 func (t *transfer) memory() int {
-	const unkept = 16
+	const perRecord = 16
 	if t.full != nil {
-		return t.full.memory + unkept*t.count
+		return t.full.memory + perRecord*t.count
 	}
 	if t.patch != nil {
-		return t.patch.memory + unkept*t.count
+		return t.patch.memory + perRecord*t.count
 	}
 	return 0
 }

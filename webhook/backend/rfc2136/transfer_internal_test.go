@@ -10,7 +10,7 @@ import (
 )
 
 // An equal serial on the same connection is only valid for a limited time, because a zone can be frozen, replaced and thawed.
-func TestAZoneIsReadWholeNowAndThen(t *testing.T) {
+func TestFullTransfersAreRepeatedPeriodically(t *testing.T) {
 	var text atomic.Value
 	text.Store("one")
 	soa, err := dns.NewRR("example.org. 60 SOA ns.example.org. hostmaster.example.org. 7 60 60 60 60")
@@ -51,7 +51,7 @@ func TestAZoneIsReadWholeNowAndThen(t *testing.T) {
 		return s.copy.sets[0].Values[0]
 	}
 	if got := list(); got != "one" {
-		t.Fatalf("the zone says %q", got)
+		t.Fatalf("the zone has %q", got)
 	}
 	text.Store("two")
 	if got := list(); got != "one" {
@@ -59,6 +59,6 @@ func TestAZoneIsReadWholeNowAndThen(t *testing.T) {
 	}
 	s.lastFullTransfer = s.lastFullTransfer.Add(-fullTransferInterval)
 	if got := list(); got != "two" {
-		t.Errorf("%s later the copy still says %q", fullTransferInterval, got)
+		t.Errorf("%s later the copy still has %q", fullTransferInterval, got)
 	}
 }

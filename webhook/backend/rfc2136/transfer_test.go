@@ -81,12 +81,12 @@ func requireRows(t *testing.T, sets []backend.RRset, want []string) {
 	}
 }
 
-func TestListIsNeverAPart(t *testing.T) {
+func TestListNeverReturnsAPartialZone(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
-		answer func(t *testing.T, q *dns.Msg) []*dns.Msg
-		kind   backend.Kind
-		says   string
+		answer  func(t *testing.T, q *dns.Msg) []*dns.Msg
+		kind    backend.Kind
+		wantErr string
 	}{
 		"nothing": {func(*testing.T, *dns.Msg) []*dns.Msg { return nil }, backend.Temporary, "closed"},
 		"no SOA at the start": {func(t *testing.T, q *dns.Msg) []*dns.Msg {
@@ -130,9 +130,9 @@ func TestListIsNeverAPart(t *testing.T) {
 			if sets != nil || err == nil {
 				t.Fatalf("%d RRsets are listed, error %v; want an error alone", len(sets), err)
 			}
-			if backend.KindOf(err) != c.kind || !strings.Contains(err.Error(), c.says) ||
+			if backend.KindOf(err) != c.kind || !strings.Contains(err.Error(), c.wantErr) ||
 				!strings.HasPrefix(err.Error(), "rfc2136: list example.org: ") {
-				t.Errorf("the error is %s: %v; want %s and %q", backend.KindOf(err), err, c.kind, c.says)
+				t.Errorf("the error is %s: %v; want %s and %q", backend.KindOf(err), err, c.kind, c.wantErr)
 			}
 		})
 	}
@@ -143,16 +143,16 @@ func base() []string {
 	return []string{"SOA 10", "one 60 A 192.0.2.1", "two 60 A 192.0.2.2", "two 60 A 192.0.2.3", "three 60 TXT t", "SOA 10"}
 }
 
-func TestListFollowsDifferences(t *testing.T) {
+func TestListAppliesIncrementalTransfers(t *testing.T) {
 	t.Parallel()
 	one, two, three := "one.example.org A 1m0s 192.0.2.1", "two.example.org A 1m0s 192.0.2.2 192.0.2.3", "three.example.org TXT 1m0s t"
 	full := []string{"SOA 13", "full 60 A 192.0.2.9", "SOA 13"}
 	afterFull := []string{"full.example.org A 1m0s 192.0.2.9"}
 	for name, c := range map[string]struct {
-		serial string // serial in the response to the SOA query
-		ixfr   transfers
-		want   []string
-		asks   []string // queries after the first listing
+		serial  string // serial in the response to the SOA query
+		ixfr    transfers
+		want    []string
+		queries []string // queries after the first listing
 	}{
 		"the same serial": {"10", nil, []string{one, two, three}, []string{"SOA"}},
 		"one difference": {"11", transfers{{
@@ -164,7 +164,7 @@ func TestListFollowsDifferences(t *testing.T) {
 			"SOA 12", "SOA 10", "SOA 11", "new 60 A 192.0.2.8", "SOA 11", "three 60 TXT t", "SOA 12", "SOA 12",
 		}},
 			[]string{"new.example.org A 1m0s 192.0.2.8", one, two}, []string{"SOA", "IXFR"}},
-		"set back, and written meanwhile": {
+		"rolled back and changed again": {
 			"3", transfers{{"SOA 12", "SOA 10", "SOA 12", "new 60 A 192.0.2.8", "SOA 12"}}, afterFull,
 			[]string{"SOA", "IXFR", "AXFR"},
 		},
@@ -173,7 +173,7 @@ func TestListFollowsDifferences(t *testing.T) {
 			{"SOA 11", "three 60 TXT t", "SOA 12", "two 60 A 192.0.2.4"}, {"SOA 12"},
 		},
 			[]string{one, "two.example.org A 1m0s 192.0.2.3 192.0.2.4"}, []string{"SOA", "IXFR"}},
-		"everything goes": {"11", transfers{{
+		"all records are deleted": {"11", transfers{{
 			"SOA 11", "SOA 10", "one 60 A 192.0.2.1", "two 60 A 192.0.2.2", "two 60 A 192.0.2.3", "three 60 TXT t",
 			"SOA 11", "SOA 11",
 		}},
@@ -182,14 +182,14 @@ func TestListFollowsDifferences(t *testing.T) {
 			[]string{one, two, three}, []string{"SOA", "IXFR"}},
 		"a full answer":           {"13", transfers{full}, afterFull, []string{"SOA", "IXFR"}},
 		"a full answer in pieces": {"13", transfers{full[:1], full[1:]}, afterFull, []string{"SOA", "IXFR"}},
-		"a lone SOA as of before": {"13", transfers{{"SOA 10"}}, afterFull, []string{"SOA", "IXFR", "AXFR"}},
+		"only the old SOA":        {"13", transfers{{"SOA 10"}}, afterFull, []string{"SOA", "IXFR", "AXFR"}},
 		"an emptied server":       {"3", transfers{{"SOA 3"}}, afterFull, []string{"SOA", "IXFR", "AXFR"}},
 		"differences not known":   {"13", nil, afterFull, []string{"SOA", "IXFR", "AXFR"}},
-		"what goes does not stand": {
+		"a deleted record is not in the copy": {
 			"13", transfers{{"SOA 13", "SOA 10", "nobody 60 A 192.0.2.1", "SOA 13", "SOA 13"}}, afterFull,
 			[]string{"SOA", "IXFR", "AXFR"},
 		},
-		"what comes stands already": {
+		"an added record is already in the copy": {
 			"13", transfers{{"SOA 13", "SOA 10", "SOA 13", "one 60 A 192.0.2.1", "SOA 13"}}, afterFull,
 			[]string{"SOA", "IXFR", "AXFR"},
 		},
@@ -211,7 +211,7 @@ func TestListFollowsDifferences(t *testing.T) {
 					return []*dns.Msg{message(t, q, "SOA "+c.serial)}
 				case dns.TypeIXFR:
 					if held := q.Ns[0].(*dns.SOA); held.Serial != 10 || held.Hdr.Name != zone+"." {
-						t.Errorf("asked what changed since %v", held)
+						t.Errorf("the IXFR query has the SOA %v", held)
 					}
 					if c.ixfr == nil {
 						return rcode(q, dns.RcodeNotImplemented)
@@ -235,8 +235,8 @@ func TestListFollowsDifferences(t *testing.T) {
 			}
 			requireRows(t, sets, c.want)
 			requireRows(t, before, []string{one, two, three}) // the returned slice did not change
-			if asks := f.questions()[1:]; !slices.Equal(asks, c.asks) {
-				t.Errorf("asked %v, want %v", asks, c.asks)
+			if queries := f.questions()[1:]; !slices.Equal(queries, c.queries) {
+				t.Errorf("asked %v, want %v", queries, c.queries)
 			}
 		})
 	}
@@ -296,7 +296,7 @@ func TestListReadsAllAfterAConnectionEnded(t *testing.T) {
 	}
 }
 
-func TestListAcrossTheEndOfSerialNumbers(t *testing.T) {
+func TestListHandlesSerialWraparound(t *testing.T) {
 	t.Parallel()
 	f := startFake(t, func(q *dns.Msg) []*dns.Msg {
 		switch q.Question[0].Qtype {
@@ -324,7 +324,7 @@ func TestListAcrossTheEndOfSerialNumbers(t *testing.T) {
 }
 
 // Records that differ between servers are reported in a form that never equals the desired one.
-func TestListOfSeveralServers(t *testing.T) {
+func TestListMergesTheRecordsOfSeveralServers(t *testing.T) {
 	t.Parallel()
 	var servers []string
 	for _, zone := range [][]string{
@@ -350,7 +350,7 @@ func TestListOfSeveralServers(t *testing.T) {
 }
 
 // If a transfer takes longer than any caller waits, it continues, and a later call gets its result.
-func TestListOfAZoneThatTakesLongerThanItsCallers(t *testing.T) {
+func TestASlowTransferContinuesForALaterCall(t *testing.T) {
 	t.Parallel()
 	var transferred atomic.Int32
 	f := startFake(t, func(q *dns.Msg) []*dns.Msg {

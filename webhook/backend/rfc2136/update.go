@@ -140,13 +140,13 @@ func deleteRecords(m *wire.Update, name string, t wire.Type, values []string) er
 func replaceOwnNS(m *wire.Update, c backend.Change) error {
 	values := without(c.Old.Values, c.New.Values)
 	if c.Old.TTL != c.New.TTL {
-		const passing = "spokedns.invalid"
-		data, err := wire.AppendData(nil, wire.NS, passing)
+		const temporary = "spokedns.invalid"
+		data, err := wire.AppendData(nil, wire.NS, temporary)
 		if err != nil {
 			return err
 		}
 		m.Add(c.New.Name, wire.NS, uint32(c.New.TTL.Seconds()), data)
-		values = append(values, passing)
+		values = append(values, temporary)
 	}
 	return deleteRecords(m, c.Old.Name, wire.NS, values)
 }

@@ -63,7 +63,7 @@ func data(rr dns.RR) string {
 	return strings.TrimPrefix(rr.String(), rr.Header().String())
 }
 
-func TestApplyGuardsEveryChange(t *testing.T) {
+func TestEveryChangeHasPrerequisites(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		changes []backend.Change
@@ -79,7 +79,7 @@ func TestApplyGuardsEveryChange(t *testing.T) {
 		"create beside a change": {[]backend.Change{create("www AAAA 60 2001:db8::1"), replace("www A 60 192.0.2.1", "www A 60 192.0.2.2")},
 			[]string{"none www.example.org. AAAA", "none www.example.org. CNAME", "is www.example.org. A 192.0.2.1",
 				"delete www.example.org. A", "add www.example.org. AAAA 2001:db8::1", "add www.example.org. A 192.0.2.2"}},
-		"change an address whose text stays": {[]backend.Change{
+		"change an address but not its ownership record": {[]backend.Change{
 			in("www", replace("www A 60 192.0.2.1", "www A 60 192.0.2.2")),
 			in("www", replace("a-www TXT 60 mine", "a-www TXT 60 mine")),
 		},
@@ -128,7 +128,7 @@ func TestApplyGuardsEveryChange(t *testing.T) {
 	}
 }
 
-func TestApplyDecidesWhenTheNameIsInUse(t *testing.T) {
+func TestApplyReadsTheZoneIfANameIsInUse(t *testing.T) {
 	t.Parallel()
 	updates := 0
 	f := startFake(t, func(q *dns.Msg) []*dns.Msg {
@@ -163,7 +163,7 @@ func adds(m *dns.Msg, part string) bool {
 	return slices.ContainsFunc(m.Ns, func(rr dns.RR) bool { return strings.Contains(rr.Header().Name, part) })
 }
 
-func TestApplyFindsTheGuilty(t *testing.T) {
+func TestApplyIsolatesRejectedRecords(t *testing.T) {
 	t.Parallel()
 	for _, code := range []int{dns.RcodeRefused, dns.RcodeFormatError, dns.RcodeServerFailure, dns.RcodeNotZone} {
 		t.Run(dns.RcodeToString[code], func(t *testing.T) {
@@ -194,7 +194,7 @@ func TestApplyFindsTheGuilty(t *testing.T) {
 	}
 }
 
-func TestApplyRefusedAltogetherAsksOnce(t *testing.T) {
+func TestApplyStopsIfAllUpdatesAreRejected(t *testing.T) {
 	t.Parallel()
 	for code, kind := range map[int]backend.Kind{
 		dns.RcodeRefused: backend.Denied, dns.RcodeNotAuth: backend.Rejected, dns.RcodeNotZone: backend.Rejected,
@@ -209,7 +209,7 @@ func TestApplyRefusedAltogetherAsksOnce(t *testing.T) {
 				t.Errorf("want one %s error about the zone, got: %v", kind, err)
 			}
 			if n := len(f.seen()); n > 2 {
-				t.Errorf("%d messages to learn that nothing is taken", n)
+				t.Errorf("%d messages to learn that nothing is accepted", n)
 			}
 		})
 	}
@@ -249,7 +249,7 @@ func TestApplyStopsBetweenMessages(t *testing.T) {
 }
 
 // Domain controllers only sign responses to updates. How all versions handle signed queries is unknown.
-func TestDomainControllersGetSignedUpdatesAndPlainQuestions(t *testing.T) {
+func TestDomainControllersGetSignedUpdatesAndUnsignedQueries(t *testing.T) {
 	t.Parallel()
 	f := startFake(t, func(q *dns.Msg) []*dns.Msg {
 		if signed := q.IsTsig() != nil; signed != (q.Opcode == dns.OpcodeUpdate) {
@@ -278,23 +278,23 @@ func TestDomainControllersGetSignedUpdatesAndPlainQuestions(t *testing.T) {
 	}
 }
 
-func TestApplyGivesASlowServerLess(t *testing.T) {
+func TestApplySendsSmallerMessagesToASlowServer(t *testing.T) {
 	t.Parallel()
-	const bearable = 20
-	zoneEnds := make(chan struct{})
+	const maxRecords = 20
+	testEnded := make(chan struct{})
 	var held atomic.Int64
 	f := startFake(t, func(q *dns.Msg) []*dns.Msg {
 		if q.Opcode != dns.OpcodeUpdate {
 			return []*dns.Msg{message(t, q, "SOA 1", "SOA 1")}
 		}
-		if len(q.Ns) > bearable {
-			<-zoneEnds
+		if len(q.Ns) > maxRecords {
+			<-testEnded
 			return nil
 		}
 		held.Add(int64(len(q.Ns)))
 		return rcode(q, dns.RcodeSuccess)
 	})
-	defer close(zoneEnds)
+	defer close(testEnded)
 	b, err := rfc2136.New(rfc2136.Config{Servers: []string{f.addr}, Timeout: 500 * time.Millisecond})
 	if err != nil {
 		t.Fatal(err)
@@ -312,7 +312,7 @@ func TestApplyGivesASlowServerLess(t *testing.T) {
 	}
 }
 
-func TestApplyGivesUpOnWhatKeepsChanging(t *testing.T) {
+func TestApplyReportsAConflictIfPrerequisitesKeepFailing(t *testing.T) {
 	t.Parallel()
 	serial := 0
 	f := startFake(t, func(q *dns.Msg) []*dns.Msg {
@@ -332,20 +332,20 @@ func TestApplyGivesUpOnWhatKeepsChanging(t *testing.T) {
 	}
 }
 
-func TestApplyRefusesWhatCannotBe(t *testing.T) {
+func TestApplyRejectsInvalidChanges(t *testing.T) {
 	t.Parallel()
 	f := startFake(t, func(q *dns.Msg) []*dns.Msg { return rcode(q, dns.RcodeSuccess) })
 	b := f.open()
 	for name, changes := range map[string][]backend.Change{
-		"outside the zone":  {{New: &backend.RRset{Key: backend.Key{Name: "www.example.net", Type: "A"}, Values: []string{"192.0.2.1"}}}},
-		"the zone's NS":     {{Old: set("@ NS 60 ns.example.net")}},
-		"an unknown type":   {create("www HINFO 60 x")},
-		"no address":        {create("www A 60 nonsense")},
-		"an alias at apex":  {create("@ CNAME 60 lb.example.net")},
-		"an empty label":    {create("a..b A 60 192.0.2.1")},
-		"a label too long":  {create(strings.Repeat("l", 64) + " A 60 192.0.2.1")},
-		"no values":         {create("www A 60")},
-		"a unit in company": {in("u", create("good A 60 192.0.2.1")), in("u", create("bad A 60 nonsense"))},
+		"outside the zone":    {{New: &backend.RRset{Key: backend.Key{Name: "www.example.net", Type: "A"}, Values: []string{"192.0.2.1"}}}},
+		"the zone's NS":       {{Old: set("@ NS 60 ns.example.net")}},
+		"an unknown type":     {create("www HINFO 60 x")},
+		"no address":          {create("www A 60 nonsense")},
+		"an alias at apex":    {create("@ CNAME 60 lb.example.net")},
+		"an empty label":      {create("a..b A 60 192.0.2.1")},
+		"a label too long":    {create(strings.Repeat("l", 64) + " A 60 192.0.2.1")},
+		"no values":           {create("www A 60")},
+		"a partly valid unit": {in("u", create("good A 60 192.0.2.1")), in("u", create("bad A 60 nonsense"))},
 	} {
 		err := b.Apply(t.Context(), zone, append(changes, create("fine A 60 192.0.2.9")))
 		if backend.KindOf(err) != backend.Rejected || len(backend.Errors(err)) != len(changes) {
@@ -359,19 +359,19 @@ func TestApplyRefusesWhatCannotBe(t *testing.T) {
 
 // If several clusters have records at one name, a change of one record does not send the others again, unless a server could confuse two
 // of them.
-func TestUpdateOfSomeRecords(t *testing.T) {
+func TestUpdateOmitsUnchangedRecords(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		from, to string
 		want     []string
 	}{
-		"one comes": {"www A 60 192.0.2.1 192.0.2.2", "www A 60 192.0.2.1 192.0.2.2 192.0.2.3", []string{"add www.example.org. A 192.0.2.3"}},
-		"one goes":  {"www A 60 192.0.2.1 192.0.2.2", "www A 60 192.0.2.2", []string{"remove www.example.org. A 192.0.2.1"}},
-		"one for one": {
+		"add one":    {"www A 60 192.0.2.1 192.0.2.2", "www A 60 192.0.2.1 192.0.2.2 192.0.2.3", []string{"add www.example.org. A 192.0.2.3"}},
+		"remove one": {"www A 60 192.0.2.1 192.0.2.2", "www A 60 192.0.2.2", []string{"remove www.example.org. A 192.0.2.1"}},
+		"replace one": {
 			"www A 60 192.0.2.1 192.0.2.2", "www A 60 192.0.2.2 192.0.2.3",
 			[]string{"remove www.example.org. A 192.0.2.1", "add www.example.org. A 192.0.2.3"},
 		},
-		"all others": {
+		"replace all": {
 			"www A 60 192.0.2.1 192.0.2.2", "www A 60 192.0.2.3",
 			[]string{"delete www.example.org. A", "add www.example.org. A 192.0.2.3"},
 		},
@@ -379,7 +379,7 @@ func TestUpdateOfSomeRecords(t *testing.T) {
 			"www A 60 192.0.2.1 192.0.2.2", "www A 90 192.0.2.1",
 			[]string{"delete www.example.org. A", "add www.example.org. A 192.0.2.1"},
 		},
-		"texts alike": {
+		"TXT values that differ in case": {
 			"www TXT 60 a b", "www TXT 60 b A",
 			[]string{"delete www.example.org. TXT", `add www.example.org. TXT "b"`, `add www.example.org. TXT "A"`},
 		},
@@ -387,7 +387,7 @@ func TestUpdateOfSomeRecords(t *testing.T) {
 			"sub NS 60 a.example.net b.example.net", "sub NS 60 b.example.net",
 			[]string{"delete sub.example.org. NS", "add sub.example.org. NS b.example.net."},
 		},
-		"texts that are": {"www TXT 60 a b", "www TXT 60 b c", []string{`remove www.example.org. TXT "a"`, `add www.example.org. TXT "c"`}},
+		"distinct TXT": {"www TXT 60 a b", "www TXT 60 b c", []string{`remove www.example.org. TXT "a"`, `add www.example.org. TXT "c"`}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -404,13 +404,13 @@ func TestUpdateOfSomeRecords(t *testing.T) {
 }
 
 // TXT records with an unusual split into strings are required in their exact form, together with the usual ones.
-func TestUpdateOfTextsCutInDifferentWays(t *testing.T) {
+func TestPrerequisitesKeepTheSplitOfTXTRecords(t *testing.T) {
 	t.Parallel()
 	for name, texts := range map[string][]string{
-		"the unusual one last":           {`"usual"`, `"also usual"`, `"un" "usual"`},
-		"the unusual one first":          {`"un" "usual"`, `"usual"`, `"also usual"`},
-		"the same text cut in two ways":  {`"unusual"`, `"un" "usual"`},
-		"the same text cut in both ways": {`"un" "usual"`, `"unusu" "al"`},
+		"the unusual one last":                {`"usual"`, `"also usual"`, `"un" "usual"`},
+		"the unusual one first":               {`"un" "usual"`, `"usual"`, `"also usual"`},
+		"the same text cut in two ways":       {`"unusual"`, `"un" "usual"`},
+		"the same text in two unusual splits": {`"un" "usual"`, `"unusu" "al"`},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

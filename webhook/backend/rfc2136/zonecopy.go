@@ -132,8 +132,7 @@ func (c *zoneCopy) reuse(earlier *zoneCopy) {
 	}
 	for i := range earlier.sets {
 		old := &earlier.sets[i]
-		t, _ := wire.TypeOf(old.Type)
-		if current := c.find(old.Name, t); current == nil || current.TTL != old.TTL || !slices.Equal(current.Values, old.Values) {
+		if current := c.get(old.Key); current == nil || current.TTL != old.TTL || !slices.Equal(current.Values, old.Values) {
 			return
 		}
 	}

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"sync"
 
 	"github.com/miekg/dns"
@@ -53,7 +55,7 @@ func NewZones(c Config) (*Zones, error) {
 
 // zoneLimits returns the limits for managing whole zones.
 func zoneLimits(c Config, sc *scope) backend.Limits {
-	l := limits(c)
+	l := c.Limits()
 	l.Types, l.ApexTypes, l.Missing = nil, nil, map[string]string{}
 	l.Attrs = []string{AttrData}
 	for t := range dns.TypeToString {
@@ -189,10 +191,7 @@ func (z *Zones) Forget(zone string) {
 // Close closes the connections. Zones can still be used afterwards and connects again.
 func (z *Zones) Close() error {
 	z.mu.Lock()
-	sessions := make([]*session, 0, len(z.sessions))
-	for _, s := range z.sessions {
-		sessions = append(sessions, s)
-	}
+	sessions := slices.Collect(maps.Values(z.sessions))
 	z.mu.Unlock()
 	for _, s := range sessions {
 		z.disconnect(s)

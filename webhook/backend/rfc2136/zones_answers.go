@@ -40,7 +40,7 @@ func (z *Zones) Answers(ctx context.Context, zone string, want []backend.RRset) 
 		questions[i] = question{queryName(r.Name), t, wire.ClassIN}
 	}
 	replies := z.querier.query(ctx, questions)
-	var unexpected []int
+	var unexpected []unexpectedAnswer
 	for i, r := range want {
 		if errs[i] != nil {
 			continue
@@ -51,40 +51,34 @@ func (z *Zones) Answers(ctx context.Context, zone string, want []backend.RRset) 
 			errs[i] = fmt.Errorf("%s: %w", r.Key, err)
 		case !got.matches(r):
 			errs[i] = &Mismatch{r.Key, z.server.addr, got.mismatch(r)}
-			if len(r.Values) == 0 && len(got.values) > 0 {
-				unexpected = append(unexpected, i)
+			if name, ok := sibling(r.Name, zone); ok && len(r.Values) == 0 && len(got.values) > 0 {
+				unexpected = append(unexpected, unexpectedAnswer{i, got, question{name, questions[i].typ, wire.ClassIN}})
 			}
 		}
 	}
-	z.ignoreWildcardAnswers(ctx, zone, want, questions, replies, unexpected, errs)
+	z.ignoreWildcardAnswers(ctx, zone, unexpected, errs)
 	return errs
+}
+
+// unexpectedAnswer contains the records of a name that should not exist.
+type unexpectedAnswer struct {
+	index   int
+	got     rrsetAnswer
+	sibling question
 }
 
 // ignoreWildcardAnswers removes the errors about names that should not exist if a wildcard answers for them: an unused name beside them
 // then has the same answer.
-func (z *Zones) ignoreWildcardAnswers(
-	ctx context.Context,
-	zone string,
-	want []backend.RRset,
-	original []question,
-	replies []reply,
-	unexpected []int,
-	errs []error,
-) {
-	var indexes []int
+func (z *Zones) ignoreWildcardAnswers(ctx context.Context, zone string, unexpected []unexpectedAnswer, errs []error) {
 	var questions []question
-	for _, i := range unexpected {
-		if name, ok := sibling(want[i].Name, zone); ok {
-			indexes = append(indexes, i)
-			questions = append(questions, question{name, original[i].typ, wire.ClassIN})
-		}
+	for _, u := range unexpected {
+		questions = append(questions, u.sibling)
 	}
-	for n, reply := range z.querier.query(ctx, questions) {
-		i := indexes[n]
-		got, err := z.readReply(zone, original[i], replies[i])
-		control, controlErr := z.readReply(zone, questions[n], reply)
-		if err == nil && controlErr == nil && got.ttl == control.ttl && slices.Equal(got.values, control.values) {
-			errs[i] = nil
+	for i, reply := range z.querier.query(ctx, questions) {
+		u := unexpected[i]
+		control, err := z.readReply(zone, u.sibling, reply)
+		if err == nil && u.got.ttl == control.ttl && slices.Equal(u.got.values, control.values) {
+			errs[u.index] = nil
 		}
 	}
 }
@@ -200,7 +194,6 @@ func (a rrsetAnswer) mismatch(want backend.RRset) string {
 	return fmt.Sprintf("answers %s with TTL %d instead of %s", firstValues(a.values), int(a.ttl.Seconds()), wanted)
 }
 
-// firstValues formats the first values.
 func firstValues(values []string) string {
 	const most = 4
 	if len(values) > most {

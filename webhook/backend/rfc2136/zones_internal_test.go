@@ -36,13 +36,13 @@ func TestOnlyNamesInTheZoneHaveSiblings(t *testing.T) {
 	}
 }
 
-func TestServersMakeTheseThemselves(t *testing.T) {
+func TestZoneScopeOmitsTypesThatServersCreate(t *testing.T) {
 	sc := zoneScope()
 	types := map[string]bool{}
 	for i, typ := range sc.types {
 		types[typ.String()] = true
 		if i > 0 && sc.types[i-1].String() >= typ.String() {
-			t.Errorf("%s stands behind %s", typ, sc.types[i-1])
+			t.Errorf("%s is sorted after %s", typ, sc.types[i-1])
 		}
 	}
 	for _, typ := range []string{
@@ -50,7 +50,7 @@ func TestServersMakeTheseThemselves(t *testing.T) {
 		"NAPTR", "DNAME", "URI",
 	} {
 		if !types[typ] {
-			t.Errorf("%s is not spoken", typ)
+			t.Errorf("%s is not supported", typ)
 		}
 	}
 	for _, typ := range []string{
@@ -101,7 +101,7 @@ func FuzzAnswer(f *testing.F) {
 			return // the library is stricter about the remaining sections
 		}
 		if m.Rcode != dns.RcodeSuccess {
-			t.Fatalf("%v is taken for the RRset", &m)
+			t.Fatalf("%v is accepted as the RRset", &m)
 		}
 		if m.Authoritative {
 			return

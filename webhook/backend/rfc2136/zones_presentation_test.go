@@ -43,7 +43,7 @@ func TestPresentation(t *testing.T) {
 	}
 }
 
-func TestPresentationRefuses(t *testing.T) {
+func TestPresentationRejectsInvalidValues(t *testing.T) {
 	t.Parallel()
 	for typ, values := range map[string][]string{
 		"A": {"", "www.example.org"}, "MX": {"mail.example.org"}, "NONSENSE": {"x"}, "TYPE1": {"192.0.2.1"}, "": {"x"},
@@ -55,14 +55,14 @@ func TestPresentationRefuses(t *testing.T) {
 	} {
 		for _, v := range values {
 			if got, err := rfc2136.Presentation(typ, v); err == nil {
-				t.Errorf("%s %q is taken as %q", typ, v, got)
+				t.Errorf("%s %q is accepted as %q", typ, v, got)
 			}
 		}
 	}
 }
 
-// drawFurther draws a value of a type that backend.Canonical does not support, in any notation.
-func drawFurther(t *rapid.T) (typ, value string) {
+// drawOtherType draws a value of a type that backend.Canonical does not support, in any notation.
+func drawOtherType(t *rapid.T) (typ, value string) {
 	name := rapid.StringMatching(`([a-zA-Z0-9_-]{1,10}\.){0,4}[a-zA-Z0-9_-]{1,10}\.?`)
 	number := func(most int) string { return fmt.Sprint(rapid.IntRange(0, most).Draw(t, "number")) }
 	hexa := rapid.StringMatching(`([0-9a-fA-F]{2}){1,40}`)
@@ -145,7 +145,7 @@ func packed(t *rapid.T, typ, value string) []byte {
 func TestPresentationIsTheSameRecord(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
-		typ, value := drawFurther(t)
+		typ, value := drawOtherType(t)
 		p, err := rfc2136.Presentation(typ, value)
 		if err != nil {
 			t.Fatalf("%s %q is refused: %v", typ, value, err)
@@ -159,7 +159,7 @@ func TestPresentationIsTheSameRecord(t *testing.T) {
 	})
 }
 
-func TestASOAIsItsValue(t *testing.T) {
+func TestSOARoundTripsThroughItsValue(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		name := rapid.StringMatching(`([a-z0-9_-]{1,10}\.){0,4}[a-z0-9_-]{1,10}|\.`)

@@ -4,11 +4,11 @@ import (
 	"bufio"
 	"context"
 	"encoding/binary"
-	"errors"
 	"fmt"
 	"math/rand/v2"
 	"net"
 	"os"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -75,10 +75,7 @@ func (q *querier) queryBatch(ctx context.Context, questions []question, replies 
 			c.query(ctx, questions[:1], replies[:1])
 		}
 		c.query(ctx, questions, replies)
-		retry := false
-		for i := range replies {
-			retry = retry || isStale(replies[i].err)
-		}
+		retry := slices.ContainsFunc(replies, func(r reply) bool { return isStale(r.err) })
 		if !kept || !retry || ctx.Err() != nil {
 			return
 		}
@@ -179,14 +176,12 @@ func (c *queryConn) query(ctx context.Context, questions []question, replies []r
 	if err != nil {
 		c.close(err)
 	}
-	timeout := time.NewTimer(c.server.timeout)
-	defer timeout.Stop()
 	select {
 	case <-b.done:
 		return
 	case <-ctx.Done():
 	case <-c.closed:
-	case <-timeout.C:
+	case <-time.After(c.server.timeout):
 		err = os.ErrDeadlineExceeded
 		defer c.close(net.ErrClosed) // other callers repeat their queries on a new connection
 	}
@@ -276,7 +271,6 @@ func (c *queryConn) deliver(msg []byte) error {
 		return nil
 	}
 	*a.reply = reply{message: msg, header: h, sent: a.reply.sent, received: now}
-	var refused *wire.SignatureError
 	if err = a.verify(msg, h, now); err != nil {
 		*a.reply = reply{err: err, sent: a.reply.sent, received: now}
 	}
@@ -284,7 +278,7 @@ func (c *queryConn) deliver(msg []byte) error {
 	if a.batch.left--; a.batch.left == 0 {
 		close(a.batch.done)
 	}
-	if errors.As(err, &refused) { // the server would also reject the next query
+	if isSignatureError(err) { // the server would also reject the next query
 		c.closeLocked(err)
 	}
 	return nil
@@ -303,9 +297,8 @@ func (a *pendingQuery) answers(msg []byte, h wire.Header) bool {
 // always means that the signature was rejected (RFC 8945 §5.2).
 func (a *pendingQuery) verify(msg []byte, h wire.Header, now time.Time) error {
 	err := a.verifier.Verify(msg, now)
-	var refused *wire.SignatureError
 	switch {
-	case errors.As(err, &refused):
+	case isSignatureError(err):
 		return err
 	case h.Rcode == wire.NotAuth:
 		return &wire.SignatureError{Code: h.Rcode}

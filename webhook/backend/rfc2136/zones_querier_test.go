@@ -37,7 +37,7 @@ func numbered(n int) []backend.RRset {
 	return sets
 }
 
-func TestAnswersComeInAnyOrder(t *testing.T) {
+func TestResponsesMayArriveInAnyOrder(t *testing.T) {
 	t.Parallel()
 	var held []*dns.Msg
 	f := startFake(t, func(q *dns.Msg) []*dns.Msg {
@@ -60,7 +60,7 @@ func TestAnswersComeInAnyOrder(t *testing.T) {
 	}
 }
 
-func TestAKeptConnectionThatIsGoneIsReplaced(t *testing.T) {
+func TestAClosedConnectionIsReplaced(t *testing.T) {
 	t.Parallel()
 	answered := 0
 	f := startFake(t, func(q *dns.Msg) []*dns.Msg {
@@ -92,14 +92,14 @@ func TestAServerThatAlwaysHangsUpIsAnError(t *testing.T) {
 	}
 }
 
-func TestAnAnswerToAnotherQuestionIsNone(t *testing.T) {
+func TestAResponseToAnotherQueryIsRejected(t *testing.T) {
 	t.Parallel()
 	for name, spoil := range map[string]func(m *dns.Msg){
-		"another number": func(m *dns.Msg) { m.Id++ },
-		"another name":   func(m *dns.Msg) { m.Question[0].Name = "other.example.org." },
-		"another type":   func(m *dns.Msg) { m.Question[0].Qtype = dns.TypeAAAA },
-		"no question":    func(m *dns.Msg) { m.Question = nil },
-		"a question":     func(m *dns.Msg) { m.Response = false },
+		"another ID":   func(m *dns.Msg) { m.Id++ },
+		"another name": func(m *dns.Msg) { m.Question[0].Name = "other.example.org." },
+		"another type": func(m *dns.Msg) { m.Question[0].Qtype = dns.TypeAAAA },
+		"no question":  func(m *dns.Msg) { m.Question = nil },
+		"a question":   func(m *dns.Msg) { m.Response = false },
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -112,13 +112,13 @@ func TestAnAnswerToAnotherQuestionIsNone(t *testing.T) {
 			err := f.zones().Answers(t.Context(), zone, numbered(1))[0]
 			var mismatch *rfc2136.Mismatch
 			if err == nil || errors.As(err, &mismatch) || !strings.Contains(err.Error(), "something else") {
-				t.Errorf("it is taken: %v", err)
+				t.Errorf("it is accepted: %v", err)
 			}
 		})
 	}
 }
 
-func TestASilentServerIsNotWaitedForLong(t *testing.T) {
+func TestOnlyTheUnansweredQueryTimesOut(t *testing.T) {
 	t.Parallel()
 	f := startFake(t, func(q *dns.Msg) []*dns.Msg {
 		if strings.HasPrefix(q.Question[0].Name, "host0.") {
@@ -137,14 +137,14 @@ func TestASilentServerIsNotWaitedForLong(t *testing.T) {
 			t.Errorf("round %d: want the missing answer reported, got %v", round, errs[0])
 		}
 		if err := errors.Join(errs[1:]...); err != nil {
-			t.Errorf("round %d: the others are lost with it: %v", round, err)
+			t.Errorf("round %d: the other queries failed, too: %v", round, err)
 		}
 	}
 }
 
 const secret = "c3Bva2VkbnMgc3Bva2VkbnMgc3Bva2VkbnMgc3Bva2U="
 
-func TestTheClockOfAServer(t *testing.T) {
+func TestProbeMeasuresClockSkew(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ ahead, least, most time.Duration }{
 		{0, 0, 0}, {30 * time.Second, 28 * time.Second, 31 * time.Second}, {-100 * time.Second, -101 * time.Second, -98 * time.Second},
@@ -184,9 +184,9 @@ func TestTheClockOfAServer(t *testing.T) {
 	}
 }
 
-func TestAnUnsignedAnswerIsNotBelieved(t *testing.T) {
+func TestAnUnsignedAnswerIsNotTrusted(t *testing.T) {
 	t.Parallel()
-	for code, believed := range map[int]bool{
+	for code, trusted := range map[int]bool{
 		dns.RcodeSuccess: false, dns.RcodeNameError: false, dns.RcodeRefused: true, dns.RcodeServerFailure: true,
 	} {
 		f := startFake(t, func(q *dns.Msg) []*dns.Msg {
@@ -201,7 +201,7 @@ func TestAnUnsignedAnswerIsNotBelieved(t *testing.T) {
 		defer z.Close()
 		_, err = z.SOA(t.Context(), zone)
 		var not *rfc2136.NotServed
-		if errors.As(err, &not) != believed || err == nil {
+		if errors.As(err, &not) != trusted || err == nil {
 			t.Errorf("%s: %v", dns.RcodeToString[code], err)
 		}
 	}
@@ -210,13 +210,13 @@ func TestAnUnsignedAnswerIsNotBelieved(t *testing.T) {
 func TestSOANeedsAuthority(t *testing.T) {
 	t.Parallel()
 	for name, spoil := range map[string]func(m *dns.Msg){
-		"no authority":     func(m *dns.Msg) { m.Authoritative = false },
-		"no data":          func(m *dns.Msg) { m.Answer = nil },
-		"another's":        func(m *dns.Msg) { m.Answer[0].Header().Name = "org." },
-		"refused":          func(m *dns.Msg) { m.Rcode = dns.RcodeRefused },
-		"no name":          func(m *dns.Msg) { m.Rcode = dns.RcodeNameError },
-		"an expired zone":  func(m *dns.Msg) { m.Rcode = dns.RcodeServerFailure },
-		"behind the scene": func(m *dns.Msg) { m.Ns, m.Answer = m.Answer, nil },
+		"no authority":             func(m *dns.Msg) { m.Authoritative = false },
+		"no data":                  func(m *dns.Msg) { m.Answer = nil },
+		"another zone":             func(m *dns.Msg) { m.Answer[0].Header().Name = "org." },
+		"refused":                  func(m *dns.Msg) { m.Rcode = dns.RcodeRefused },
+		"no name":                  func(m *dns.Msg) { m.Rcode = dns.RcodeNameError },
+		"an expired zone":          func(m *dns.Msg) { m.Rcode = dns.RcodeServerFailure },
+		"in the authority section": func(m *dns.Msg) { m.Ns, m.Answer = m.Answer, nil },
 	} {
 		f := startFake(t, func(q *dns.Msg) []*dns.Msg {
 			m := authoritative(t, q, "SOA 1")

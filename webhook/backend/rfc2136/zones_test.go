@@ -32,7 +32,7 @@ func (f *fake) zones() *rfc2136.Zones {
 	return z
 }
 
-func TestZonesAreOneServer(t *testing.T) {
+func TestNewZonesRequiresExactlyOneServer(t *testing.T) {
 	t.Parallel()
 	for _, servers := range [][]string{nil, {"192.0.2.1:53", "192.0.2.2:53"}, {"nonsense"}} {
 		z, err := rfc2136.NewZones(rfc2136.Config{Servers: servers})
@@ -43,7 +43,7 @@ func TestZonesAreOneServer(t *testing.T) {
 	}
 }
 
-func TestTransferIsTheWholeZone(t *testing.T) {
+func TestTransferReturnsTheWholeZone(t *testing.T) {
 	t.Parallel()
 	f := startFake(t, func(q *dns.Msg) []*dns.Msg {
 		if q.Question[0].Qtype == dns.TypeIXFR {
@@ -93,7 +93,7 @@ func TestTransferIsTheWholeZone(t *testing.T) {
 	}
 }
 
-func TestOwnNameServersAreNeverWithout(t *testing.T) {
+func TestApexNSRecordsAreAddedBeforeOthersAreDeleted(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		from, to string
@@ -126,13 +126,13 @@ type soaServer struct {
 	serial atomic.Uint32
 	retry  atomic.Uint32
 	steps  uint32
-	obeys  bool
+	writes bool
 }
 
 func (s *soaServer) answer(q *dns.Msg) []*dns.Msg {
 	if q.Opcode == dns.OpcodeUpdate {
 		for _, rr := range q.Ns {
-			if soa, ok := rr.(*dns.SOA); ok && s.obeys && rfc2136.Newer(soa.Serial, s.serial.Load()) {
+			if soa, ok := rr.(*dns.SOA); ok && s.writes && rfc2136.Newer(soa.Serial, s.serial.Load()) {
 				s.serial.Store(soa.Serial)
 				s.retry.Store(soa.Retry)
 			}
@@ -160,7 +160,7 @@ func soaChange(from, to rfc2136.SOA) backend.Change {
 	return backend.Change{Old: rrset(from), New: rrset(to)}
 }
 
-func TestTheSOAWinsOrIsReported(t *testing.T) {
+func TestAnSOAChangeIsAppliedOrReported(t *testing.T) {
 	t.Parallel()
 	live := rfc2136.SOA{
 		MName:   "ns.example.org",
@@ -171,24 +171,24 @@ func TestTheSOAWinsOrIsReported(t *testing.T) {
 		Expire:  604800,
 		Minimum: 60,
 	}
-	wish := live
-	wish.Retry = 77
+	wanted := live
+	wanted.Retry = 77
 	for name, c := range map[string]struct {
 		server  *soaServer
 		from    rfc2136.SOA
 		to      rfc2136.SOA
 		kind    backend.Kind
-		says    string // part of the error, "" for none
+		wantErr string // part of the error, "" for none
 		updates int
 	}{
-		"as it is":             {&soaServer{obeys: true}, live, live, 0, "", 0},
-		"as it is but later":   {&soaServer{obeys: true, steps: 3}, live, live, 0, "", 0},
-		"at rest":              {&soaServer{obeys: true}, live, wish, 0, "", 1},
-		"over the end of 32 b": {&soaServer{obeys: true, steps: 0}, live, func() rfc2136.SOA { s := wish; s.Serial = 3; return s }(), 0, "", 1},
-		"obeys nobody":         {&soaServer{}, live, wish, backend.Temporary, "another one", 4},
-		"runs away":            {&soaServer{obeys: true, steps: 5}, live, wish, backend.Temporary, "another one", 4},
-		"another stands": {
-			&soaServer{obeys: true}, wish, func() rfc2136.SOA { s := wish; s.Retry = 78; return s }(),
+		"unchanged":           {&soaServer{writes: true}, live, live, 0, "", 0},
+		"only a later serial": {&soaServer{writes: true, steps: 3}, live, live, 0, "", 0},
+		"changed":             {&soaServer{writes: true}, live, wanted, 0, "", 1},
+		"serial wraparound":   {&soaServer{writes: true, steps: 0}, live, func() rfc2136.SOA { s := wanted; s.Serial = 3; return s }(), 0, "", 1},
+		"update is ignored":   {&soaServer{}, live, wanted, backend.Temporary, "another one", 4},
+		"serial keeps rising": {&soaServer{writes: true, steps: 5}, live, wanted, backend.Temporary, "another one", 4},
+		"another SOA exists": {
+			&soaServer{writes: true}, wanted, func() rfc2136.SOA { s := wanted; s.Retry = 78; return s }(),
 			backend.Conflict, "differ from those that were expected", 0,
 		},
 	} {
@@ -198,8 +198,8 @@ func TestTheSOAWinsOrIsReported(t *testing.T) {
 			c.server.retry.Store(live.Retry)
 			f := startFake(t, c.server.answer)
 			err := f.zones().Apply(t.Context(), zone, []backend.Change{soaChange(c.from, c.to)})
-			if (err == nil) != (c.says == "") || err != nil && (backend.KindOf(err) != c.kind || !strings.Contains(err.Error(), c.says)) {
-				t.Errorf("want a %s error that says %q, got %v", c.kind, c.says, err)
+			if (err == nil) != (c.wantErr == "") || err != nil && (backend.KindOf(err) != c.kind || !strings.Contains(err.Error(), c.wantErr)) {
+				t.Errorf("want a %s error that contains %q, got %v", c.kind, c.wantErr, err)
 			}
 			updates := 0
 			for _, q := range f.questions() {
@@ -210,19 +210,19 @@ func TestTheSOAWinsOrIsReported(t *testing.T) {
 			if updates != c.updates {
 				t.Errorf("%d updates, want %d", updates, c.updates)
 			}
-			if c.says == "" && c.to.Retry != c.server.retry.Load() {
+			if c.wantErr == "" && c.to.Retry != c.server.retry.Load() {
 				t.Errorf("the server has %d", c.server.retry.Load())
 			}
-			if c.says == "" && rfc2136.Newer(c.to.Serial, c.server.serial.Load()) {
+			if c.wantErr == "" && rfc2136.Newer(c.to.Serial, c.server.serial.Load()) {
 				t.Errorf("the server is at serial %d, want at least %d", c.server.serial.Load(), c.to.Serial)
 			}
 		})
 	}
 }
 
-func TestTheSOAStandsByItself(t *testing.T) {
+func TestAnSOAChangeIsIndependentOfItsUnit(t *testing.T) {
 	t.Parallel()
-	s := &soaServer{obeys: true}
+	s := &soaServer{writes: true}
 	s.serial.Store(1)
 	s.retry.Store(600)
 	f := startFake(t, func(q *dns.Msg) []*dns.Msg {
@@ -231,13 +231,13 @@ func TestTheSOAStandsByItself(t *testing.T) {
 		}
 		return s.answer(q)
 	})
-	wish := rfc2136.SOA{MName: "ns.example.org", RName: "hostmaster.example.org", Refresh: 3600, Retry: 77, Expire: 604800, Minimum: 60}
-	live := wish
+	wanted := rfc2136.SOA{MName: "ns.example.org", RName: "hostmaster.example.org", Refresh: 3600, Retry: 77, Expire: 604800, Minimum: 60}
+	live := wanted
 	live.Retry = 600
-	broken := soaChange(live, wish)
+	broken := soaChange(live, wanted)
 	broken.New = &backend.RRset{Key: broken.New.Key, Values: []string{"nonsense"}}
 	err := f.zones().Apply(t.Context(), zone, []backend.Change{
-		in("u", create("bad A 60 192.0.2.1")), in("u", soaChange(live, wish)), broken, create("@ A 60 192.0.2.1"),
+		in("u", create("bad A 60 192.0.2.1")), in("u", soaChange(live, wanted)), broken, create("@ A 60 192.0.2.1"),
 	})
 	var named []string
 	for _, e := range backend.Errors(err) {
@@ -245,7 +245,7 @@ func TestTheSOAStandsByItself(t *testing.T) {
 	}
 	slices.Sort(named)
 	if diff := cmp.Diff([]string{"denied bad.example.org A", "rejected example.org SOA"}, named); diff != "" || s.retry.Load() != 77 {
-		t.Errorf("the SOA has %d, refused are (-want +got):\n%s\n%v", s.retry.Load(), diff, err)
+		t.Errorf("the SOA has %d, the rejected changes are (-want +got):\n%s\n%v", s.retry.Load(), diff, err)
 	}
 }
 
@@ -271,7 +271,7 @@ func TestFewConnectionsAreKept(t *testing.T) {
 	}
 }
 
-func TestZonesEndWithTheirContext(t *testing.T) {
+func TestQueriesEndWithTheirContext(t *testing.T) {
 	t.Parallel()
 	f := startFake(t, func(*dns.Msg) []*dns.Msg { return []*dns.Msg{} })
 	z := f.zones()

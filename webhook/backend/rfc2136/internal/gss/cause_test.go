@@ -11,7 +11,7 @@ import (
 	"github.com/jcmturner/gokrb5/v8/credentials"
 )
 
-func TestCausesInWords(t *testing.T) {
+func TestKDCErrorsAreExplained(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]struct {
 		words   string
@@ -32,7 +32,7 @@ func TestCausesInWords(t *testing.T) {
 	}
 }
 
-func TestARefusedPasswordWaits(t *testing.T) {
+func TestARejectedPasswordIsRetriedAfterADelay(t *testing.T) {
 	t.Parallel()
 	now := time.Now()
 	wrong, other := credentials.New("u", "R").WithPassword("wrong"), credentials.New("u", "R").WithPassword("other")
@@ -54,7 +54,7 @@ func TestARefusedPasswordWaits(t *testing.T) {
 }
 
 // A directory counts wrong passwords, whichever server the ticket is for.
-func TestARefusedPasswordWaitsForAllServers(t *testing.T) {
+func TestARejectedPasswordIsNotTriedForOtherServers(t *testing.T) {
 	t.Parallel()
 	login := NewLogin(func() (*client.Client, error) { return client.NewWithPassword("u", "R", "wrong", config.New()), nil })
 	_ = login.refused.note(

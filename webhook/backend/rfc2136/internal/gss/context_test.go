@@ -11,7 +11,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// established returns the two sides of a context with a common key.
+// established returns an established context with the given key.
 func established(t rapid.TB, key types.EncryptionKey, sequence uint64) *Context {
 	c := &Context{sequence: sequence, flags: gssapi.MICTokenFlagAcceptorSubkey}
 	if err := c.derive(key); err != nil {
@@ -44,7 +44,7 @@ func TestTokensAreThoseOfAnotherImplementation(t *testing.T) {
 		digest.Write(message[cut:])
 		ours := c.Sign(digest)
 		if len(ours) != c.Size() {
-			t.Fatalf("a token has %d bytes, Size says %d", len(ours), c.Size())
+			t.Fatalf("a token has %d bytes, Size returns %d", len(ours), c.Size())
 		}
 		var token gssapi.MICToken
 		if err := token.Unmarshal(ours, false); err != nil {
@@ -52,7 +52,7 @@ func TestTokensAreThoseOfAnotherImplementation(t *testing.T) {
 		}
 		token.Payload = message
 		if ok, err := token.Verify(key, keyusage.GSSAPI_INITIATOR_SIGN); !ok || token.SndSeqNum != number {
-			t.Fatalf("our token is not taken: %v", err)
+			t.Fatalf("our token is not accepted: %v", err)
 		}
 
 		theirs := gssapi.MICToken{Flags: gssapi.MICTokenFlagSentByAcceptor, SndSeqNum: number, Payload: message}
@@ -63,21 +63,21 @@ func TestTokensAreThoseOfAnotherImplementation(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		believed := func(message, token []byte) bool {
+		trusted := func(message, token []byte) bool {
 			digest := c.Digest(false)
 			digest.Write(message)
 			return c.Verify(digest, token)
 		}
-		if !believed(message, b) {
-			t.Fatal("the server's token is not believed")
+		if !trusted(message, b) {
+			t.Fatal("the server's token is not trusted")
 		}
-		if believed(message, ours) {
-			t.Fatal("our own token is believed to be the server's")
+		if trusted(message, ours) {
+			t.Fatal("our own token is accepted as the server's")
 		}
 		forged := bytes.Clone(b)
 		forged[rapid.IntRange(0, len(b)-1).Draw(t, "place")] ^= 1 << rapid.IntRange(0, 7).Draw(t, "bit")
-		if believed(message, forged) || believed(append(message, 0), b) || believed(message, b[:len(b)-1]) || believed(message, nil) {
-			t.Fatal("a forged token is believed")
+		if trusted(message, forged) || trusted(append(message, 0), b) || trusted(message, b[:len(b)-1]) || trusted(message, nil) {
+			t.Fatal("a forged token is trusted")
 		}
 	})
 }
@@ -86,7 +86,7 @@ func TestOnlyAESSigns(t *testing.T) {
 	t.Parallel()
 	const rc4 = 23
 	if err := new(Context).derive(types.EncryptionKey{KeyType: rc4, KeyValue: make([]byte, 16)}); err == nil {
-		t.Error("RC4 is taken")
+		t.Error("RC4 is accepted")
 	}
 }
 

@@ -56,7 +56,6 @@ func appendNumbersAndName(b []byte, t Type, value string, numbers int) ([]byte, 
 // appendDataText appends the canonical text of the record data msg[off:end].
 func appendDataText(b, msg []byte, off, end int, t Type) ([]byte, error) {
 	data := msg[off:end]
-	var err error
 	switch t {
 	case A:
 		if len(data) != 4 {
@@ -71,17 +70,11 @@ func appendDataText(b, msg []byte, off, end int, t Type) ([]byte, error) {
 	case TXT:
 		return appendText(b, data)
 	case CNAME, NS, PTR:
-		return appendLastName(b, msg, off, end, t)
+		return appendNumbersAndNameText(b, msg[:end], off, t, 0)
 	case MX:
-		if b, off, err = appendNumbers(b, msg, off, end, 1); err != nil {
-			return nil, errData(t)
-		}
-		return appendLastName(b, msg, off, end, t)
+		return appendNumbersAndNameText(b, msg[:end], off, t, 1)
 	case SRV:
-		if b, off, err = appendNumbers(b, msg, off, end, 3); err != nil {
-			return nil, errData(t)
-		}
-		return appendLastName(b, msg, off, end, t)
+		return appendNumbersAndNameText(b, msg[:end], off, t, 3)
 	case NAPTR:
 		r, ok := unpack(t, msg, off, end).(*dns.NAPTR)
 		if !ok || r.Replacement == "" {
@@ -99,25 +92,20 @@ func appendDataText(b, msg []byte, off, end int, t Type) ([]byte, error) {
 
 func errData(t Type) error { return fmt.Errorf("malformed data of a record of type %s", t) }
 
-// appendNumbers appends n 16-bit numbers, each followed by a space.
-func appendNumbers(b, msg []byte, off, end, n int) (text []byte, next int, err error) {
-	if off+2*n > end {
-		return nil, 0, errCut
+// appendNumbersAndNameText appends the text of the data msg[off:], which consists of 16-bit numbers and a name.
+func appendNumbersAndNameText(b, msg []byte, off int, t Type, numbers int) ([]byte, error) {
+	if off+2*numbers > len(msg) {
+		return nil, errData(t)
 	}
-	for range n {
+	for range numbers {
 		b = append(strconv.AppendUint(b, uint64(binary.BigEndian.Uint16(msg[off:])), 10), ' ')
 		off += 2
 	}
-	return b, off, nil
-}
-
-// appendLastName appends the name at the end of the data.
-func appendLastName(b, msg []byte, off, end int, t Type) ([]byte, error) {
-	b, next, _, err := appendNameText(b, msg[:end], off)
+	b, next, _, err := appendNameText(b, msg, off)
 	if err != nil {
 		return nil, err
 	}
-	if next != end {
+	if next != len(msg) {
 		return nil, errData(t)
 	}
 	return b, nil

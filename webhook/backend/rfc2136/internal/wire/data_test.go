@@ -73,7 +73,7 @@ func TestDataIsReadBackAsWritten(t *testing.T) {
 	}
 }
 
-func TestDataRefusesWhatIsNoValue(t *testing.T) {
+func TestAppendDataRejectsInvalidValues(t *testing.T) {
 	for typ, values := range map[wire.Type][]string{
 		wire.A:     {"", "x", "2001:db8::1", "192.0.2.1.5", "::ffff:192.0.2.1"},
 		wire.AAAA:  {"192.0.2.1", "fe80::1%eth0"},
@@ -91,7 +91,7 @@ func TestDataRefusesWhatIsNoValue(t *testing.T) {
 	}
 }
 
-func TestTextCutInAnotherWayIsUnusual(t *testing.T) {
+func TestTXTWithAnotherSplitIsUnusual(t *testing.T) {
 	for _, strs := range [][]string{
 		{"a", "b"}, {"", ""}, {"a", ""}, {strings.Repeat("x", 255), ""}, {strings.Repeat("x", 254), "y"},
 		{strings.Repeat("x", 255), "y", "z"},
@@ -160,7 +160,7 @@ func TestMalformedMessagesAreErrors(t *testing.T) {
 	}
 }
 
-// values draws a record type and a value in the format of miekg/dns.
+// drawValue draws a record type and a value in the format of miekg/dns.
 func drawValue(t *rapid.T) (wire.Type, string) {
 	name := rapid.StringMatching(`([a-z0-9_-]{1,12}\.){0,4}[a-z0-9_-]{1,12}`)
 	number := rapid.Uint16()
@@ -179,7 +179,7 @@ func drawValue(t *rapid.T) (wire.Type, string) {
 		`"`+text.Draw(t, "flags")+`"`, `"`+text.Draw(t, "services")+`"`, `"`+text.Draw(t, "regexp")+`"`, name.Draw(t, "replacement"))
 }
 
-func TestAnyValueSurvivesTheWire(t *testing.T) {
+func TestAnyValueRoundTrips(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		typ, value := drawValue(t)
 		set, err := backend.Canonical(backend.RRset{Key: backend.Key{Name: "x", Type: typ.String()}, Values: []string{value}})

@@ -131,7 +131,7 @@ func readOther(t Type, msg []byte, off, end int) otherData {
 
 // unpack parses the record data msg[off:end] with the library. It returns nil if the data is invalid for the type.
 func unpack(t Type, msg []byte, off, end int) dns.RR {
-	head := dns.RR_Header{Name: ".", Rrtype: uint16(t), Class: classIN, Rdlength: uint16(end - off)}
+	head := dns.RR_Header{Name: ".", Rrtype: uint16(t), Class: ClassIN, Rdlength: uint16(end - off)}
 	rr, next, err := dns.UnpackRRWithHeader(head, msg[:end], off)
 	if err != nil || next != end || end == off {
 		return nil

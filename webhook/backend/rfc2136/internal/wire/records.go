@@ -140,7 +140,7 @@ func (r *Records) read() error {
 		return errCut
 	}
 	r.next = r.end
-	if class := binary.BigEndian.Uint16(head[2:]); class != classIN {
+	if class := binary.BigEndian.Uint16(head[2:]); class != ClassIN {
 		return errClass
 	}
 	return nil
@@ -159,4 +159,31 @@ func ReadQuestion(msg []byte) (name string, t Type, class uint16, err error) {
 		return "", 0, 0, errCut
 	}
 	return string(text), Type(binary.BigEndian.Uint16(msg[off:])), binary.BigEndian.Uint16(msg[off+2:]), nil
+}
+
+// Version is the data of a zone's SOA record (RFC 1035 §3.3.13). If two versions are equal, the zone has not changed.
+type Version struct {
+	MName, RName                            string
+	Serial, Refresh, Retry, Expire, Minimum uint32
+}
+
+// ReadVersion parses the data of an SOA record.
+func ReadVersion(data []byte) (Version, error) { return readVersion(data, 0, len(data)) }
+
+// readVersion parses the SOA data msg[off:end].
+func readVersion(msg []byte, off, end int) (v Version, err error) {
+	for _, name := range []*string{&v.MName, &v.RName} {
+		var text []byte
+		if text, off, _, err = appendNameText(nil, msg[:end], off); err != nil {
+			return v, err
+		}
+		*name = string(text)
+	}
+	if end-off != 20 {
+		return v, errData(SOA)
+	}
+	for i, n := range []*uint32{&v.Serial, &v.Refresh, &v.Retry, &v.Expire, &v.Minimum} {
+		*n = binary.BigEndian.Uint32(msg[off+4*i:])
+	}
+	return v, nil
 }

@@ -41,7 +41,7 @@ func offered(t testing.TB, change func(*dns.Msg, *dns.TKEY)) wire.Token {
 	return token
 }
 
-func TestTokens(t *testing.T) {
+func TestReadTokenParsesTKEYResponses(t *testing.T) {
 	if got := offered(t, func(*dns.Msg, *dns.TKEY) {}); string(got.Data) != "theirs" ||
 		got.Lifetime != time.Minute || got.Refused != wire.NoError {
 		t.Errorf("%+v", got)
@@ -53,7 +53,7 @@ func TestTokens(t *testing.T) {
 		t.Errorf("a server without GSS contexts: %+v", got)
 	}
 	if got := offered(t, func(_ *dns.Msg, k *dns.TKEY) { k.Expiration = 0 }); got.Lifetime != 0 {
-		t.Errorf("a server that does not say how long: %+v", got)
+		t.Errorf("a server that reports no lifetime: %+v", got)
 	}
 }
 

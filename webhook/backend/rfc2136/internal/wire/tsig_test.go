@@ -74,7 +74,7 @@ func signedAnswers(t testing.TB, request []byte, n int) [][]byte {
 	return out
 }
 
-func TestAnswersOfManyMessages(t *testing.T) {
+func TestResponsesWithSeveralMessagesAreVerified(t *testing.T) {
 	signed, v := newKey(t, "hmac-sha256").Sign(query(t), time.Now())
 	for i, msg := range signedAnswers(t, signed, 5) {
 		if err := v.Verify(msg, time.Now()); err != nil {
@@ -86,7 +86,7 @@ func TestAnswersOfManyMessages(t *testing.T) {
 	}
 }
 
-func TestAnswersThatAreNotBelieved(t *testing.T) {
+func TestTamperedResponsesAreRejected(t *testing.T) {
 	now := time.Now()
 	unsigned := []byte{0x12, 0x67, 0x80, 0, 0, 0, 0, 0, 0, 0, 0, 0}
 	for what, c := range map[string]struct {
@@ -117,7 +117,7 @@ func TestAnswersThatAreNotBelieved(t *testing.T) {
 			err = v.Complete()
 		}
 		if err == nil {
-			t.Errorf("%s is believed", what)
+			t.Errorf("%s is trusted", what)
 		}
 	}
 }
@@ -163,7 +163,7 @@ func TestServerRefusesTheSignature(t *testing.T) {
 	}
 }
 
-func TestWithoutAKeyEverythingIsBelieved(t *testing.T) {
+func TestANilKeyNeitherSignsNorVerifies(t *testing.T) {
 	var k *wire.Key
 	msg, v := k.Sign(query(t), time.Now())
 	if string(msg) != string(query(t)) || k.Overhead() != 0 {
@@ -183,7 +183,7 @@ func FuzzVerify(f *testing.F) {
 	f.Fuzz(func(t *testing.T, msg []byte) {
 		_, v := newKey(t, "hmac-sha512").Sign(query(t), time.Now())
 		if v.Verify(msg, time.Now()) == nil {
-			t.Fatalf("% x is believed", msg)
+			t.Fatalf("% x is trusted", msg)
 		}
 	})
 }

@@ -38,7 +38,7 @@ func NewUpdate(zone string) (*Update, error) {
 		return nil, err
 	}
 	head = binary.BigEndian.AppendUint16(head, uint16(SOA))
-	head = binary.BigEndian.AppendUint16(head, classIN)
+	head = binary.BigEndian.AppendUint16(head, ClassIN)
 	return &Update{zone: zone, head: head}, nil
 }
 
@@ -46,11 +46,7 @@ func NewUpdate(zone string) (*Update, error) {
 func (u *Update) Zone() string { return u.zone }
 
 // Reset removes all prerequisites and changes, and keeps the allocated memory.
-func (u *Update) Reset() {
-	u.pre = section{b: u.pre.b[:0]}
-	u.changes = section{b: u.changes.b[:0]}
-	u.owners, u.err = u.owners[:0], nil
-}
+func (u *Update) Reset() { u.Rollback(Mark{}) }
 
 // Err returns the first error since the last Reset or Rollback.
 func (u *Update) Err() error { return u.err }
@@ -75,7 +71,7 @@ func (u *Update) Rollback(m Mark) {
 func (u *Update) Message(b []byte, id uint16) []byte {
 	start := len(b)
 	b = append(b, u.head...)
-	copy(b[start:], appendHeader(nil, id, OpUpdate, 1, uint16(u.pre.n), uint16(u.changes.n)))
+	copy(b[start:], appendHeader(nil, id, OpUpdate, [4]uint16{1, uint16(u.pre.n), uint16(u.changes.n)}))
 	b = append(b, u.pre.b...)
 	return append(b, u.changes.b...)
 }
@@ -93,7 +89,7 @@ func (u *Update) RequireNone(name string, t Type) {
 // RequireRecord adds the prerequisite that the RRset consists of this record and those of other calls for the same RRset (RFC 2136
 // §2.4.2).
 func (u *Update) RequireRecord(name string, t Type, data []byte) {
-	u.add(&u.pre, name, t, classIN, 0, data)
+	u.add(&u.pre, name, t, ClassIN, 0, data)
 }
 
 // RequireSome adds the prerequisite that the name has any records of the type (RFC 2136 §2.4.1).
@@ -113,7 +109,7 @@ func (u *Update) DeleteRecord(name string, t Type, data []byte) {
 
 // Add adds a record (RFC 2136 §2.5.1).
 func (u *Update) Add(name string, t Type, ttl uint32, data []byte) {
-	u.add(&u.changes, name, t, classIN, ttl, data)
+	u.add(&u.changes, name, t, ClassIN, ttl, data)
 }
 
 func (u *Update) add(s *section, name string, t Type, class uint16, ttl uint32, data []byte) {

@@ -20,7 +20,7 @@ func newUpdate(t *testing.T) *wire.Update {
 	return u
 }
 
-func TestUpdateIsWhatAnotherImplementationReads(t *testing.T) {
+func TestAnotherImplementationParsesOurUpdate(t *testing.T) {
 	u := newUpdate(t)
 	u.RequireUnused("alias.example.org")
 	u.RequireNone("www.example.org", wire.A)
@@ -100,7 +100,7 @@ func TestUpdateRollsBack(t *testing.T) {
 	u.Add("x.example.org", wire.A, 60, []byte{192, 0, 2, 1})
 	u.Add("a..b.example.org", wire.A, 60, nil)
 	if u.Err() == nil {
-		t.Error("an impossible name was taken")
+		t.Error("an invalid name was accepted")
 	}
 	u.Rollback(mark)
 	if after := string(u.Message(nil, 1)); after != before || u.Err() != nil {

@@ -79,7 +79,6 @@ const (
 )
 
 const (
-	classIN   = ClassIN
 	classNone = 254
 	classAny  = 255
 )
@@ -126,14 +125,10 @@ func ReadHeader(msg []byte) (Header, error) {
 	return h, nil
 }
 
-func appendHeader(b []byte, id uint16, opcode byte, counts ...uint16) []byte {
+func appendHeader(b []byte, id uint16, opcode byte, counts [4]uint16) []byte {
 	b = binary.BigEndian.AppendUint16(b, id)
 	b = append(b, opcode<<3, 0)
-	for i := range 4 {
-		n := uint16(0)
-		if i < len(counts) {
-			n = counts[i]
-		}
+	for _, n := range counts {
 		b = binary.BigEndian.AppendUint16(b, n)
 	}
 	return b
@@ -141,7 +136,7 @@ func appendHeader(b []byte, id uint16, opcode byte, counts ...uint16) []byte {
 
 // AppendQuestion appends a query with one question.
 func AppendQuestion(b []byte, id uint16, name string, t Type, class uint16) ([]byte, error) {
-	b, err := AppendName(appendHeader(b, id, OpQuery, 1), name)
+	b, err := AppendName(appendHeader(b, id, OpQuery, [4]uint16{1}), name)
 	if err != nil {
 		return nil, err
 	}
@@ -158,4 +153,39 @@ func AppendQuery(b []byte, id uint16, zone string, t Type, held *Version) ([]byt
 	m.Id = id
 	msg, err := m.Pack()
 	return append(b, msg...), err
+}
+
+// Rcode is a response code: the four bits in a header, or the larger error field of a TSIG record.
+type Rcode uint16
+
+// Response codes (RFC 1035 §4.1.1, RFC 2136 §2.2, RFC 8945 §3).
+const (
+	NoError  Rcode = 0
+	FormErr  Rcode = 1
+	ServFail Rcode = 2
+	NXDomain Rcode = 3
+	NotImp   Rcode = 4
+	Refused  Rcode = 5
+	YXDomain Rcode = 6
+	YXRRSet  Rcode = 7
+	NXRRSet  Rcode = 8
+	NotAuth  Rcode = 9
+	NotZone  Rcode = 10
+	BadSig   Rcode = 16
+	BadKey   Rcode = 17
+	BadTime  Rcode = 18
+	BadTrunc Rcode = 22
+)
+
+// String returns the code's mnemonic.
+func (r Rcode) String() string {
+	if mnemonic, ok := dns.RcodeToString[int(r)]; ok {
+		return mnemonic
+	}
+	return fmt.Sprintf("RCODE%d", uint16(r))
+}
+
+// Prerequisite reports whether the code means that a prerequisite of an UPDATE failed.
+func (r Rcode) Prerequisite() bool {
+	return r == NXDomain || r == YXDomain || r == YXRRSet || r == NXRRSet
 }
