@@ -70,7 +70,7 @@ func (q *adjustRequest) checkComplete(d *delivery) error {
 		return &backend.Error{Kind: kindOf(err), Op: opAdjust, Zone: q.zone, Err: err}
 	}
 	untried := slices.ContainsFunc(d.queue, func(g group) bool { return len(g.units) > 0 })
-	if d.end != nil && !errors.Is(d.end, errTakesNothing) {
+	if d.end != nil && !errors.Is(d.end, errRejectsAll) {
 		return zone(d.end)
 	}
 	for _, err := range d.rejected {

@@ -14,9 +14,9 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend/chain/chaintest"
 )
 
-// opinionated is a peer that changes records: the minimum TTL is a minute, which is also the default; aliases to its load balancers
+// adjustingPeer is a peer that changes records: the minimum TTL is a minute, which is also the default; aliases to its load balancers
 // become addresses; PTR records are not supported; and every record gets a property.
-func opinionated() *chaintest.Peer {
+func adjustingPeer() *chaintest.Peer {
 	p := chaintest.New()
 	p.Adjust = func(e chaintest.Endpoint) []chaintest.Endpoint {
 		e.RecordTTL = max(e.RecordTTL, 60)
@@ -37,9 +37,9 @@ func opinionated() *chaintest.Peer {
 
 func byKey(a, b backend.RRset) bool { return a.String() < b.String() }
 
-func TestThePeersFormIsRespected(t *testing.T) {
+func TestAdjustReturnsRecordsAsThePeerStoresThem(t *testing.T) {
 	t.Parallel()
-	p := opinionated()
+	p := adjustingPeer()
 	b := open(t, chain.Config{URL: serve(t, p)})
 	blue := rrset("www.zone.example", "A", 10*time.Second, "192.0.2.3")
 	blue.SetID = "blue"
@@ -52,7 +52,7 @@ func TestThePeersFormIsRespected(t *testing.T) {
 	got, err := b.Adjust(t.Context(), zone, wanted)
 	names, kind := failed(err)
 	if !slices.Equal(names, []string{"ptr.zone.example"}) || kind != backend.Rejected {
-		t.Errorf("refused are %v", err)
+		t.Errorf("the rejected changes are %v", err)
 	}
 	proxied := map[string]string{"proxied": "false"}
 	want := []backend.RRset{
@@ -73,7 +73,7 @@ func TestThePeersFormIsRespected(t *testing.T) {
 	}
 }
 
-func TestNothingIsAskedAboutNothing(t *testing.T) {
+func TestAdjustWithoutRecordsSendsNoRequest(t *testing.T) {
 	t.Parallel()
 	p := chaintest.New()
 	b := open(t, chain.Config{URL: serve(t, p)})
@@ -83,7 +83,7 @@ func TestNothingIsAskedAboutNothing(t *testing.T) {
 }
 
 // A record that a peer does not support is rejected individually, whatever the response is.
-func TestARefusedRecordDoesNotSpoilTheQuestion(t *testing.T) {
+func TestAdjustIsolatesAnUnsupportedRecord(t *testing.T) {
 	t.Parallel()
 	for name, style := range map[string]func(p *chaintest.Peer){
 		"400":         func(p *chaintest.Peer) { p.Refuse = refusing(400, "h0003.zone.example").Refuse },
@@ -144,7 +144,7 @@ func renamed(name string) func(chaintest.Endpoint) []chaintest.Endpoint {
 }
 
 // If the peer accepts nothing, the error is not about the records.
-func TestAPeerThatAdjustsNothing(t *testing.T) {
+func TestAdjustFailsForTheZoneIfAllRecordsAreRejected(t *testing.T) {
 	t.Parallel()
 	for status, kind := range map[int]backend.Kind{
 		400: backend.Rejected, 401: backend.Denied, 404: backend.Rejected, 429: backend.Temporary,

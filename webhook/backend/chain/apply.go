@@ -38,7 +38,7 @@ func (b *Backend) Apply(ctx context.Context, zone string, changes []backend.Chan
 			began := time.Now()
 			listing, err := b.content(ctx, began)
 			if err != nil {
-				a.progress.Store(&progress{untried: changes, end: err, nothing: true})
+				a.progress.Store(&progress{untried: changes, end: err, noResults: true})
 				return
 			}
 			a.run(ctx, background, listing.in(zone))
@@ -82,10 +82,10 @@ type applyCall struct {
 
 // progress is what the caller reports if it returns now.
 type progress struct {
-	errs    []error
-	untried []backend.Change
-	end     error // why they were not sent, unless the caller's context has ended
-	nothing bool  // the other webhook has neither accepted nor rejected a change
+	errs      []error
+	untried   []backend.Change
+	end       error // why they were not sent, unless the caller's context has ended
+	noResults bool  // the other webhook has neither accepted nor rejected a change
 }
 
 func (b *Backend) newApplyCall(zone string, f *filter, all []backend.Change, earlier *attempts, stop context.CancelCauseFunc) *applyCall {
@@ -99,7 +99,7 @@ func (b *Backend) newApplyCall(zone string, f *filter, all []backend.Change, ear
 	return a
 }
 
-// run sends the changes until ctx ends. What has begun continues until background ends.
+// run sends the changes until ctx ends. A running request continues until background ends.
 func (a *applyCall) run(ctx, background context.Context, existing existingRecords) {
 	a.decideUnits(existing)
 	last, postponed := a.attempts.search, a.postpone(time.Now())
@@ -159,7 +159,7 @@ func (a *applyCall) fit(units []string) int {
 // publish stores the progress for the caller. Units that the other webhook has accepted count as made.
 func (a *applyCall) publish(accepted map[string]bool) {
 	d := &a.delivery
-	p := &progress{errs: slices.Clone(a.errs), end: d.end, nothing: !d.delivered && len(d.rejected) == 0}
+	p := &progress{errs: slices.Clone(a.errs), end: d.end, noResults: !d.delivered && len(d.rejected) == 0}
 	for _, name := range a.remaining(a.order) {
 		switch u := a.pending[name]; {
 		case d.rejected[name] != nil:
@@ -180,7 +180,7 @@ func (a *applyCall) result(ctx context.Context) error {
 	case ctx.Err() != nil:
 		untried = []error{backend.Unfinished(ctx, opApply, a.zone, p.untried, len(a.all)-len(p.untried))}
 	case p.end == nil: // after a panic, which Apply reports
-	case p.nothing:
+	case p.noResults:
 		untried = []error{&backend.Error{Kind: kindOf(p.end), Op: opApply, Zone: a.zone, Err: p.end}}
 	default:
 		untried = a.errorsOf(p.untried, p.end)

@@ -71,31 +71,31 @@ func TestARefusedRecordIsIsolated(t *testing.T) {
 			}
 			slices.Sort(want)
 			if !slices.Equal(names, want) || kind != c.kind {
-				t.Errorf("failed are %q as %s, want %q as %s", names, kind, want, c.kind)
+				t.Errorf("the failed names are %q as %s, want %q as %s", names, kind, want, c.kind)
 			}
 			if n := len(p.Held()); n != 2*497 {
 				t.Errorf("%d records were made, want %d", n, 2*497)
 			}
 			if got := p.Requests(); got["POST /records"] > 64 || got["GET /records"] > got["POST /records"]+6 {
-				t.Errorf("it took %v", got)
+				t.Errorf("the requests were %v", got)
 			}
 			// The next call sends the invalid ones individually.
 			if names, _ := failed(b.Apply(t.Context(), zone, hosts(510))); !slices.Equal(names, want) {
-				t.Errorf("the second time failed are %q", names)
+				t.Errorf("in the second call, the failed names are %q", names)
 			}
 			if got := p.Requests(); got["POST /records"] > 4 || len(p.Held()) != 2*507 {
-				t.Errorf("the second time it took %v, and there are %d records", got, len(p.Held()))
+				t.Errorf("the second time the requests were %v, and there are %d records", got, len(p.Held()))
 			}
 			p.Do(func() { p.Refuse = nil })
 			if err := b.Apply(t.Context(), zone, hosts(510)); err != nil || len(p.Held()) != 2*510 {
-				t.Errorf("once all are taken: %v, and there are %d records", err, len(p.Held()))
+				t.Errorf("once all are accepted: %v, and there are %d records", err, len(p.Held()))
 			}
 		})
 	}
 }
 
 // If a peer accepts nothing, the records are not all sent individually.
-func TestAPeerThatTakesNothingIsLeftInPeace(t *testing.T) {
+func TestAPeerThatRejectsEverythingGetsFewRequests(t *testing.T) {
 	t.Parallel()
 	for _, status := range []int{400, 401, 403, 404, 405, 415, 422, 429, 500, 501, 502, 503} {
 		p := chaintest.New()
@@ -106,14 +106,14 @@ func TestAPeerThatTakesNothingIsLeftInPeace(t *testing.T) {
 				t.Errorf("status %d: no error", status)
 			}
 			if got := p.Requests(); got["POST /records"] > 4 || got["GET /records"] > 5 {
-				t.Errorf("status %d: it took %v", status, got)
+				t.Errorf("status %d: the requests were %v", status, got)
 			}
 		}
 	}
 }
 
 // Many invalid records do not prevent the valid ones forever, and the number of requests is limited.
-func TestManyRefusedRecords(t *testing.T) {
+func TestManyRejectedRecordsDoNotBlockValidRecords(t *testing.T) {
 	t.Parallel()
 	p := chaintest.New()
 	p.AllOrNothing = true
@@ -140,11 +140,11 @@ func TestManyRefusedRecords(t *testing.T) {
 		t.Error("no error")
 	}
 	if got := p.Requests(); got["POST /records"] > 9 {
-		t.Errorf("when the bad ones are known, it takes %v", got)
+		t.Errorf("when the bad ones are known, the requests are %v", got)
 	}
 }
 
-func TestARecordThatIsTakenAfterAllIsNotReported(t *testing.T) {
+func TestAChangeAppliedDespiteAnErrorResponseSucceeds(t *testing.T) {
 	t.Parallel()
 	p := chaintest.New()
 	p.ForgetsReply = true
@@ -153,12 +153,12 @@ func TestARecordThatIsTakenAfterAllIsNotReported(t *testing.T) {
 		t.Errorf("everything was made, and the answer was 500: %v", err)
 	}
 	if got := p.Requests(); got["POST /records"] != 1 {
-		t.Errorf("it took %v", got)
+		t.Errorf("the requests were %v", got)
 	}
 }
 
 // Another client changes a record between our listing and our request. The peer detects this and rejects the request.
-func TestAConflictThatThePeerFound(t *testing.T) {
+func TestAConcurrentChangeIsReportedAsAConflict(t *testing.T) {
 	t.Parallel()
 	p := chaintest.New()
 	foreign := wire(rrset("h0000.zone.example", "A", 0, "198.51.100.1"))
@@ -179,12 +179,12 @@ func TestAConflictThatThePeerFound(t *testing.T) {
 
 // In a request, existing records are unchanged, TXT values are quoted, updates correspond by index, and ownership records have the name
 // of their record.
-func TestTheRequest(t *testing.T) {
+func TestRequestsHaveTheFormatOfExternalDNS(t *testing.T) {
 	t.Parallel()
 	p := chaintest.New()
-	standing := wire(rrset("up.zone.example", "A", time.Hour, "192.0.2.1"))
-	standing.ProviderSpecific = []chaintest.Property{{Name: "id", Value: "7"}}
-	p.Put(standing)
+	existing := wire(rrset("up.zone.example", "A", time.Hour, "192.0.2.1"))
+	existing.ProviderSpecific = []chaintest.Property{{Name: "id", Value: "7"}}
+	p.Put(existing)
 	gone := wire(rrset("gone.zone.example", "SRV", time.Minute, "0 5 443 host.example.net."))
 	p.Put(gone)
 	old, wanted := rrset("up.zone.example", "A", time.Minute, "192.0.2.1"), rrset("up.zone.example", "A", 0, "192.0.2.2")
@@ -204,7 +204,7 @@ func TestTheRequest(t *testing.T) {
 			Targets:    []string{`"say \"hi\""`},
 			Labels:     map[string]string{"ownedRecord": "up.zone.example"},
 		}},
-		UpdateOld: []chaintest.Endpoint{standing},
+		UpdateOld: []chaintest.Endpoint{existing},
 		UpdateNew: []chaintest.Endpoint{{DNSName: "up.zone.example", RecordType: "A", Targets: []string{"192.0.2.2"},
 			ProviderSpecific: []chaintest.Property{{Name: "alias", Value: "false"}, {Name: "webhook/b", Value: "2"}}}},
 		Delete: []chaintest.Endpoint{gone},
@@ -215,7 +215,7 @@ func TestTheRequest(t *testing.T) {
 }
 
 // With a TTL of 0, the peer chooses the TTL, and any reported value is accepted.
-func TestNoTTLIsThePeersBusiness(t *testing.T) {
+func TestZeroTTLAcceptsThePeersTTL(t *testing.T) {
 	t.Parallel()
 	p := chaintest.New()
 	p.Put(wire(rrset("www.zone.example", "A", 5*time.Minute, "192.0.2.1")))
@@ -233,7 +233,7 @@ func TestNoTTLIsThePeersBusiness(t *testing.T) {
 	}
 }
 
-func TestNamesTheFilterLeavesOut(t *testing.T) {
+func TestNamesOutsideTheFilterAreRejected(t *testing.T) {
 	t.Parallel()
 	for filter, out := range map[string]string{
 		`{"include":["zone.example"],"exclude":["h0001.zone.example"]}`:                       "h0001",
@@ -268,12 +268,12 @@ func TestAcceptedChangesThatAreNotListedAreReported(t *testing.T) {
 		}
 	}
 	if got := list(t, b, zone); len(got) != 0 {
-		t.Errorf("what was never made is listed: %v", got)
+		t.Errorf("records that were never created are listed: %v", got)
 	}
 }
 
 // Between our requests, another client creates a record that was rejected before. It must not be sent again.
-func TestASuspectedRecordThatSomebodyElseMakes(t *testing.T) {
+func TestARecordCreatedByAnotherClientIsNotSentAgain(t *testing.T) {
 	t.Parallel()
 	p := refusing(400, "h0000.zone.example")
 	b := open(t, chain.Config{URL: serve(t, p)})
@@ -293,13 +293,13 @@ func TestASuspectedRecordThatSomebodyElseMakes(t *testing.T) {
 	})
 	names, kind := failed(b.Apply(t.Context(), zone, hosts(6)))
 	if !slices.Equal(names, []string{"a-h0004.zone.example", "h0004.zone.example"}) || kind != backend.Rejected || len(p.Held()) != 10 {
-		t.Errorf("failed are %q as %s; %d records are held", names, kind, len(p.Held()))
+		t.Errorf("the failed names are %q as %s; %d records are held", names, kind, len(p.Held()))
 	}
 }
 
 // A provider deletes everything that it replaces, and then stops at an invalid record. Valid records must get their new values, and
 // invalid ones their old values.
-func TestWhatAProviderDeletedFirstIsPutBack(t *testing.T) {
+func TestRecordsDeletedByAFailedUpdateAreRestored(t *testing.T) {
 	t.Parallel()
 	p := chaintest.New()
 	p.DeletesFirst = true
@@ -320,7 +320,7 @@ func TestWhatAProviderDeletedFirstIsPutBack(t *testing.T) {
 	for range 2 {
 		names, kind := failed(b.Apply(t.Context(), zone, changes))
 		if !slices.Equal(names, []string{"h0007.zone.example"}) || kind != backend.Temporary {
-			t.Errorf("failed are %q as %s", names, kind)
+			t.Errorf("the failed names are %q as %s", names, kind)
 		}
 		for _, r := range list(t, b, zone) {
 			if want := "192.0.2.2"; (r.Values[0] == want) == (r.Name == "h0007.zone.example") {

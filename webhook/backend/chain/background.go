@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/spokedns/spokedns/internal/sleep"
 	"github.com/spokedns/spokedns/webhook/internal/term"
 )
 
@@ -39,7 +40,7 @@ func (b *background) start(caller context.Context, do func(context.Context)) (st
 			ctx, cancel := context.WithCancelCause(b.ctx)
 			defer cancel(nil)
 			defer context.AfterFunc(term.Of(caller), func() {
-				sleep(ctx, finishTime)
+				_ = sleep.For(ctx, finishTime) // ends early if the work has finished
 				cancel(errors.New("another replica is the leader"))
 			})()
 			do(ctx)
@@ -56,14 +57,4 @@ func (b *background) close() {
 	defer time.AfterFunc(finishTime, func() { b.cancel(errClosed) }).Stop()
 	b.running.Wait()
 	b.cancel(errClosed)
-}
-
-// sleep waits, and reports whether ctx has not ended.
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-ctx.Done():
-		return false
-	case <-time.After(d):
-		return true
-	}
 }

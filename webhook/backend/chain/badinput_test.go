@@ -69,7 +69,7 @@ func text(status int, body string) http.HandlerFunc {
 }
 
 // All unexpected statuses for all calls: the error has the correct kind, and there is no result.
-func TestStatusesOfThePeer(t *testing.T) {
+func TestUnexpectedStatusesAreClassified(t *testing.T) {
 	t.Parallel()
 	for status := 200; status < 600; status++ {
 		if http.StatusText(status) == "" {
@@ -101,19 +101,19 @@ func TestStatusesOfThePeer(t *testing.T) {
 }
 
 // Successful responses with invalid bodies.
-func TestGarbage(t *testing.T) {
+func TestInvalidBodiesAreTemporaryErrors(t *testing.T) {
 	t.Parallel()
 	for name, body := range map[string]string{
-		"nothing":           "",
-		"a page":            "<!DOCTYPE html><html>Sign in</html>",
-		"a cut list":        `[{"dnsName":"www.zone.example","recordType":"A","targets":["192.0.2.1"]},{"dnsN`,
-		"a list and more":   `[]{"error":"late"}`,
-		"another kind":      `"zone.example"`,
-		"a number":          `5`,
-		"bytes":             "\x00\xff\xfe",
-		"TTL of letters":    `[{"dnsName":"www.zone.example","recordTTL":"soon"}]`,
-		"targets of things": `[{"dnsName":"www.zone.example","targets":[{}]}]`,
-		"deep":              strings.Repeat("[", 100_000),
+		"nothing":            "",
+		"a page":             "<!DOCTYPE html><html>Sign in</html>",
+		"a cut list":         `[{"dnsName":"www.zone.example","recordType":"A","targets":["192.0.2.1"]},{"dnsN`,
+		"a list and more":    `[]{"error":"late"}`,
+		"another kind":       `"zone.example"`,
+		"a number":           `5`,
+		"bytes":              "\x00\xff\xfe",
+		"TTL of letters":     `[{"dnsName":"www.zone.example","recordTTL":"soon"}]`,
+		"objects as targets": `[{"dnsName":"www.zone.example","targets":[{}]}]`,
+		"deep":               strings.Repeat("[", 100_000),
 	} {
 		for call, do := range calls() {
 			if call == "POST /records" {
@@ -132,7 +132,7 @@ func TestGarbage(t *testing.T) {
 	}
 }
 
-func TestSomethingElseAnswers(t *testing.T) {
+func TestAServerWithAnotherMediaTypeIsRejected(t *testing.T) {
 	t.Parallel()
 	for _, answered := range []string{"", "text/html; charset=utf-8", "application/json", "application/external.dns.webhook+json",
 		"application/external.dns.webhook+json;version=2", "nonsense/"} {
@@ -165,7 +165,7 @@ func TestAMediaTypeMayBeSpelledFreely(t *testing.T) {
 	list(t, open(t, chain.Config{URL: serve(t, p)}), zone)
 }
 
-func TestOversizedAnswers(t *testing.T) {
+func TestResponsesAreReadUpToALimit(t *testing.T) {
 	t.Parallel()
 	endless := func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", chaintest.MediaType)
@@ -201,7 +201,7 @@ func hang(_ http.ResponseWriter, r *http.Request) {
 	<-r.Context().Done()
 }
 
-func TestNobodyAnswers(t *testing.T) {
+func TestConnectionErrorsAreClassified(t *testing.T) {
 	t.Parallel()
 	hanging := misbehaving("", nil)
 	hanging.Replace = func(w http.ResponseWriter, r *http.Request) bool { hang(w, r); return true }
@@ -213,14 +213,14 @@ func TestNobodyAnswers(t *testing.T) {
 	secure.StartTLS()
 	t.Cleanup(secure.Close)
 	for name, c := range map[string]chain.Config{
-		"connection refused":      {URL: "http://127.0.0.1:1"},
-		"no such socket":          {URL: "unix://" + t.TempDir() + "/none.sock"},
-		"hanging":                 {URL: serve(t, hanging), Timeout: 50 * time.Millisecond},
-		"closing":                 {URL: serve(t, resetting)},
-		"TLS to a plain server":   {URL: strings.Replace(plain, "http:", "https:", 1)},
-		"plain to a TLS server":   {URL: strings.Replace(secure.URL, "https:", "http:", 1)},
-		"a certificate of nobody": {URL: secure.URL},
-		"password file is gone":   {URL: plain, Username: "u", PasswordFile: "/no/such/file"},
+		"connection refused":    {URL: "http://127.0.0.1:1"},
+		"no such socket":        {URL: "unix://" + t.TempDir() + "/none.sock"},
+		"hanging":               {URL: serve(t, hanging), Timeout: 50 * time.Millisecond},
+		"closing":               {URL: serve(t, resetting)},
+		"TLS to a plain server": {URL: strings.Replace(plain, "http:", "https:", 1)},
+		"plain to a TLS server": {URL: strings.Replace(secure.URL, "https:", "http:", 1)},
+		"untrusted certificate": {URL: secure.URL},
+		"password file is gone": {URL: plain, Username: "u", PasswordFile: "/no/such/file"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -228,7 +228,7 @@ func TestNobodyAnswers(t *testing.T) {
 			switch name {
 			case "plain to a TLS server":
 				want = backend.Rejected // Go's servers respond with 400 to this
-			case "a certificate of nobody":
+			case "untrusted certificate":
 				want = backend.Denied
 			}
 			var all sync.WaitGroup // each one negotiates several times, with delays
@@ -245,7 +245,7 @@ func TestNobodyAnswers(t *testing.T) {
 	}
 }
 
-func TestAHangingPeerHoldsNobodyLongerThanTheyWait(t *testing.T) {
+func TestCallsToAHangingPeerEndWithTheirContext(t *testing.T) {
 	t.Parallel()
 	for call, do := range calls() {
 		b := open(t, chain.Config{URL: serve(t, misbehaving(call, hang)), Timeout: time.Hour})
@@ -257,7 +257,7 @@ func TestAHangingPeerHoldsNobodyLongerThanTheyWait(t *testing.T) {
 	}
 }
 
-func TestZonesOutsideTheFilter(t *testing.T) {
+func TestZonesOutsideTheFilterAreRejected(t *testing.T) {
 	t.Parallel()
 	www := rrset("www.example.org", "A", 0, "192.0.2.1")
 	for filter, served := range map[string]bool{
@@ -300,7 +300,7 @@ func TestZonesOutsideTheFilter(t *testing.T) {
 	}
 }
 
-func TestAZoneThatCameLaterIsFoundAtOnce(t *testing.T) {
+func TestAZoneAddedToTheFilterIsFoundAtOnce(t *testing.T) {
 	t.Parallel()
 	p := chaintest.New()
 	p.Filter = `{"include":["old.example"]}`

@@ -42,7 +42,7 @@ type Backend struct {
 	// The following are protected by peer.applying.
 	pace     pace
 	lag      time.Duration // the longest time that an accepted change has needed to appear in a listing
-	spelling spelling      // that earlier requests have shown
+	spelling spelling      // of TXT values, learned from earlier requests
 
 	mu    sync.Mutex
 	zones map[string]*zone
@@ -64,22 +64,23 @@ var (
 
 // New returns a backend. It reads the TLS files and does no network I/O.
 func New(c Config, observe apicall.Observer, log *slog.Logger) (*Backend, error) {
-	return newBackend(c, new(Peers), observe, log)
+	return new(Peers).New(c, observe, log)
 }
 
-func newBackend(c Config, peers *Peers, observe apicall.Observer, log *slog.Logger) (*Backend, error) {
+// New is like the function New, but the backend does not send a request while another backend of p writes to the same webhook.
+func (p *Peers) New(c Config, observe apicall.Observer, log *slog.Logger) (*Backend, error) {
 	if err := c.Validate(); err != nil {
 		return nil, fmt.Errorf("chain: %w", err)
 	}
 	c = c.withDefaults()
-	client, err := newClient(c, peers, observe)
+	client, err := newClient(c, p, observe)
 	if err != nil {
 		return nil, fmt.Errorf("chain: %w", err)
 	}
 	return &Backend{
 		config: c, limits: limits(c), client: client, log: log,
 		filters: listing.New[*filter](filterLifetime), records: listing.New[content](0), zones: map[string]*zone{},
-		peer: peers.get(c.URL), background: newBackground(), pace: newPace(c.Timeout),
+		peer: p.get(c.URL), background: newBackground(), pace: newPace(c.Timeout),
 	}, nil
 }
 
@@ -115,7 +116,7 @@ func (b *Backend) Close() error {
 	b.background.close()
 	_ = b.filters.Close() // both always return nil
 	_ = b.records.Close()
-	b.client.Close()
+	b.client.http.CloseIdleConnections()
 	return nil
 }
 

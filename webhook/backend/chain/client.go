@@ -15,6 +15,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/spokedns/spokedns/internal/sleep"
 	"github.com/spokedns/spokedns/webhook/backend/apicall"
 	"github.com/spokedns/spokedns/webhook/setting"
 )
@@ -223,9 +224,8 @@ func decodeEach(body []byte, each func(*endpoint)) error {
 // excerpt returns the beginning of a text in one line.
 func excerpt(b []byte) string {
 	const most = 200
-	cut := len(b) > most
 	text := strings.Join(strings.Fields(strings.ToValidUTF8(string(b[:min(len(b), most)]), "?")), " ")
-	if cut {
+	if len(b) > most {
 		text += "…"
 	}
 	return text
@@ -239,7 +239,7 @@ func (c *client) negotiate(ctx context.Context) (*filter, error) {
 		if err == nil {
 			return readFilter(header, body)
 		}
-		if i == tries-1 || !isTransient(err) || !sleep(ctx, firstWait<<i) {
+		if i == tries-1 || !isTransient(err) || sleep.For(ctx, firstWait<<i) != nil {
 			return nil, err
 		}
 	}
@@ -287,14 +287,10 @@ func (c *client) apply(ctx context.Context, wanted changes) error {
 	return err
 }
 
-// Close closes the idle connections.
-func (c *client) Close() { c.http.CloseIdleConnections() }
-
 // isTransient reports whether the same request may succeed a moment later: there was no response, or a server error.
 func isTransient(err error) bool {
 	if answered, ok := errors.AsType[*statusError](err); ok {
 		return answered.status >= 500
 	}
-	var protocol *protocolError
-	return !errors.As(err, &protocol) && !apicall.Ended(err)
+	return !errors.As(err, new(*protocolError)) && !apicall.Ended(err)
 }

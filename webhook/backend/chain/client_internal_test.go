@@ -14,6 +14,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/spokedns/spokedns/internal/sleep"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/backend/apicall"
 	"github.com/spokedns/spokedns/webhook/backend/chain/chaintest"
@@ -125,7 +126,7 @@ func TestNegotiationIsRepeated(t *testing.T) {
 	}
 }
 
-func TestAHangingAnswerIsGivenUp(t *testing.T) {
+func TestAHangingRequestTimesOut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b, s := openOn(t, Config{}, toPeer(chaintest.New(), func(string) time.Duration { return time.Hour }))
 		began := time.Now()
@@ -141,7 +142,7 @@ func TestAHangingAnswerIsGivenUp(t *testing.T) {
 }
 
 // If a listing takes longer than its caller waits, it continues, and later calls use it. Otherwise, nothing could be listed or written.
-func TestASlowListingIsForTheNextCall(t *testing.T) {
+func TestASlowListingIsUsedByTheNextCall(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := chaintest.New()
 		b, s := openOn(t, Config{Timeout: time.Minute}, toPeer(p, func(call string) time.Duration {
@@ -183,7 +184,7 @@ func TestASlowListingIsForTheNextCall(t *testing.T) {
 }
 
 // An old cached listing may be returned, but must not be used for overwriting records, however long the next one takes.
-func TestASlowPeerIsNotWrittenToByAnOldListing(t *testing.T) {
+func TestApplyDoesNotRelyOnAnOldListing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := chaintest.New()
 		b, _ := openOn(t, Config{Timeout: time.Minute, Cache: time.Hour}, toPeer(p, func(call string) time.Duration {
@@ -205,13 +206,13 @@ func TestASlowPeerIsNotWrittenToByAnOldListing(t *testing.T) {
 		defer cancel()
 		err := b.Apply(ctx, "zone.example", []backend.Change{{Old: www("192.0.2.1"), New: www("192.0.2.2")}})
 		if held := p.Held(); backend.KindOf(err) != backend.Conflict || held[0].Targets[0] != "198.51.100.1" {
-			t.Errorf("got %v, and %v is held; want a conflict, and what others wrote", err, held)
+			t.Errorf("got %v, and %v is held; want a conflict, and the other client's record", err, held)
 		}
 	})
 }
 
 // If the context ends during Apply, the completed changes are kept, and the others are reported.
-func TestTheTimeEndsOnTheWay(t *testing.T) {
+func TestApplyReportsUnfinishedChangesAtTheDeadline(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b, _ := openOn(t, Config{Timeout: time.Minute}, toPeer(chaintest.New(), func(call string) time.Duration {
 			if call == "POST/records" {
@@ -231,7 +232,7 @@ func TestTheTimeEndsOnTheWay(t *testing.T) {
 }
 
 // Changes of one zone are made one after the other, and a waiting caller's context is respected.
-func TestChangesTakeTurns(t *testing.T) {
+func TestApplyCallsAreSerialized(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b, _ := openOn(t, Config{Timeout: time.Minute}, toPeer(chaintest.New(), func(call string) time.Duration {
 			if call == "POST/records" {
@@ -380,7 +381,7 @@ func TestErrorsNameTheProvidersTimeout(t *testing.T) {
 				if r.URL.Path != "/records" {
 					return handled(chaintest.New(), r), nil
 				}
-				sleep(r.Context(), 20*time.Second)
+				_ = sleep.For(r.Context(), 20*time.Second)
 				return nil, io.EOF
 			}))
 			var err error

@@ -44,8 +44,8 @@ func TestValidate(t *testing.T) {
 		{"unix socket", chain.Config{URL: "unix:///run/webhook/provider.sock"}, nil},
 		{"everything", chain.Config{URL: "https://dns.example.org", Timeout: time.Second, Cache: time.Minute, Username: "u", PasswordFile: "/p",
 			TLS: clienttls.Files{CAFile: "ca", CertFile: "c", KeyFile: "k"}, Types: []string{"TXT", "A", "AAAA", "CNAME"}}, nil},
-		{"a provider beside", chain.Config{Provider: "cloudflare"}, nil},
-		{"a provider elsewhere", chain.Config{Provider: "cloudflare", URL: good}, []string{"provider"}},
+		{"a provider", chain.Config{Provider: "cloudflare"}, nil},
+		{"a provider and a URL", chain.Config{Provider: "cloudflare", URL: good}, []string{"provider"}},
 		{"a provider over TLS", chain.Config{Provider: "cloudflare", TLS: clienttls.Files{CAFile: "ca"}}, []string{"tls"}},
 		{"nothing", chain.Config{}, []string{"url"}},
 		{"no scheme", chain.Config{URL: "127.0.0.1:8888"}, []string{"url"}},
@@ -57,7 +57,7 @@ func TestValidate(t *testing.T) {
 		{"secret in the URL", chain.Config{URL: "http://user:hush@host"}, []string{"url"}},
 		{"negative times", chain.Config{URL: good, Timeout: -1, Cache: -1}, []string{"cache", "timeout"}},
 		{"password twice", chain.Config{URL: good, Username: "u", Password: "p", PasswordFile: "f"}, []string{"passwordFile"}},
-		{"password of nobody", chain.Config{URL: good, Password: "p"}, []string{"username"}},
+		{"password without user", chain.Config{URL: good, Password: "p"}, []string{"username"}},
 		{"user without password", chain.Config{URL: good, Username: "u"}, []string{"password"}},
 		{"half a certificate", chain.Config{URL: "https://host", TLS: clienttls.Files{CertFile: "c"}}, []string{"tls.keyFile"}},
 		{"TLS without https", chain.Config{URL: good, TLS: clienttls.Files{CAFile: "ca"}}, []string{"tls"}},
@@ -74,7 +74,7 @@ func TestValidate(t *testing.T) {
 	}
 }
 
-func TestNewRefusesWhatCannotWork(t *testing.T) {
+func TestNewRejectsInvalidSettings(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		config chain.Config

@@ -45,7 +45,7 @@ func TestUnixSocket(t *testing.T) {
 	})
 	b := open(t, chain.Config{URL: "unix://" + path})
 	if err := b.Apply(t.Context(), zone, hosts(1)); err != nil || len(list(t, b, zone)) != 2 {
-		t.Errorf("%v; listed is %v", err, list(t, b, zone))
+		t.Errorf("%v; List returned %v", err, list(t, b, zone))
 	}
 }
 
@@ -108,7 +108,7 @@ func TestRedirectsAreNotFollowed(t *testing.T) {
 	url := serve(t, http.RedirectHandler(elsewhere, http.StatusMovedPermanently))
 	_, err := open(t, chain.Config{URL: url}).List(t.Context(), zone)
 	if backend.KindOf(err) != backend.Rejected || !strings.Contains(err.Error(), elsewhere) || len(p.Requests()) != 0 {
-		t.Errorf("got %v, want an error that says where it leads", err)
+		t.Errorf("got %v, want an error that names the target", err)
 	}
 }
 
@@ -137,14 +137,14 @@ func TestTLS(t *testing.T) {
 		kind  backend.Kind
 		text  string // empty: it works
 	}{
-		"all is well": {clienttls.Files{CAFile: cert, CertFile: cert, KeyFile: key, ServerName: "webhook.internal"}, 0, ""},
+		"valid files": {clienttls.Files{CAFile: cert, CertFile: cert, KeyFile: key, ServerName: "webhook.internal"}, 0, ""},
 		"unknown authority": {
 			clienttls.Files{CertFile: cert, KeyFile: key, ServerName: "webhook.internal"},
 			backend.Denied, "unknown authority",
 		},
-		"other name":         {clienttls.Files{CAFile: cert, CertFile: cert, KeyFile: key}, backend.Denied, "IP SANs"},
-		"no certificate":     {clienttls.Files{CAFile: cert, ServerName: "webhook.internal"}, backend.Denied, "certificate required"},
-		"a name of no match": {clienttls.Files{CAFile: cert, ServerName: "other.internal"}, backend.Denied, "other.internal"},
+		"other name":        {clienttls.Files{CAFile: cert, CertFile: cert, KeyFile: key}, backend.Denied, "IP SANs"},
+		"no certificate":    {clienttls.Files{CAFile: cert, ServerName: "webhook.internal"}, backend.Denied, "certificate required"},
+		"wrong server name": {clienttls.Files{CAFile: cert, ServerName: "other.internal"}, backend.Denied, "other.internal"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -50,9 +50,9 @@ const (
 )
 
 var (
-	errLater        = errors.New("the other webhook rejected this change when it was sent alone; a later call tries again")
-	errTakesNothing = errors.New("not tried alone, because the other webhook rejects every request")
-	errSearchEnded  = fmt.Errorf("rejected together with other changes; "+
+	errLater       = errors.New("the other webhook rejected this change when it was sent alone; a later call tries again")
+	errRejectsAll  = errors.New("not tried alone, because the other webhook rejects every request")
+	errSearchEnded = fmt.Errorf("rejected together with other changes; "+
 		"%d rejected requests did not show which one is invalid, and the next call continues", maxRejections)
 )
 
@@ -80,7 +80,7 @@ func (d *delivery) run(units []string, last search) (next search) {
 	next.suspects = d.sendSuspects(suspects)
 	next.suspects = append(next.suspects, d.suspects...)
 	for _, g := range d.queue {
-		if g.suspected && !errors.Is(d.end, errTakesNothing) { // the rejections of an outage say nothing about the units
+		if g.suspected && !errors.Is(d.end, errRejectsAll) { // the rejections of an outage say nothing about the units
 			next.groups = append(next.groups, g.units)
 		}
 	}
@@ -158,7 +158,7 @@ func (d *delivery) sendGroup(g group) {
 		d.rejected[left[0]], d.suspects = err, append(d.suspects, left[0])
 		// A service that has accepted changes may have reached its rate limit. Only a search that can be continued ends then.
 		if d.alone++; d.alone >= sampleSize && (!d.delivered || d.remaining != nil && d.fruitless > sampleSize) {
-			d.end = errTakesNothing
+			d.end = errRejectsAll
 		}
 	case !g.suspected || d.fruitless > sampleSize:
 		d.queue = slices.Insert(d.queue, 0, sample(left)...)

@@ -10,8 +10,9 @@ import (
 	"pgregory.net/rapid"
 )
 
-// picky accepts a request as a whole, unless one of its units is invalid. Then it applies nothing, or the units before the invalid one.
-type picky struct {
+// fakeService accepts a request as a whole, unless one of its units is invalid. Then it applies nothing,
+// or the units before the invalid one.
+type fakeService struct {
 	bad       map[string]bool
 	stops     bool // applies the units before the invalid one
 	after     int  // number of requests until it fails; 0: never
@@ -21,7 +22,7 @@ type picky struct {
 	refusedAs error
 }
 
-func (p *picky) send(units []string) error {
+func (p *fakeService) send(units []string) error {
 	p.requests, p.largest = p.requests+1, max(p.largest, len(units))
 	if p.after > 0 && p.requests > p.after {
 		return errors.New("connection refused")
@@ -38,26 +39,26 @@ func (p *picky) send(units []string) error {
 	return nil
 }
 
-func (p *picky) make(units []string) {
+func (p *fakeService) make(units []string) {
 	for _, u := range units {
 		p.made[u] = true
 	}
 }
 
-func (p *picky) left(units []string) []string {
+func (p *fakeService) left(units []string) []string {
 	return slices.DeleteFunc(slices.Clone(units), func(u string) bool { return p.made[u] })
 }
 
 // With any invalid units and failures, each unit is applied, rejected or not tried. Only invalid ones are rejected, and the number of
 // requests is limited.
-func TestEveryUnitHasItsFate(t *testing.T) {
+func TestEveryUnitIsAppliedRejectedOrUntried(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		var units []string
 		for i := range rapid.IntRange(1, 400).Draw(t, "units") {
 			units = append(units, fmt.Sprint("u", i))
 		}
-		p := &picky{
+		p := &fakeService{
 			bad: map[string]bool{}, made: map[string]bool{}, stops: rapid.Bool().Draw(t, "stops"),
 			after:     rapid.IntRange(0, 30).Draw(t, "after"),
 			refusedAs: &statusError{status: rapid.SampledFrom([]int{http.StatusBadRequest, http.StatusInternalServerError}).Draw(t, "status")}}
@@ -94,7 +95,7 @@ func TestRepeatedDeliveriesConverge(t *testing.T) {
 		for i := range rapid.IntRange(1, 300).Draw(t, "units") {
 			units = append(units, fmt.Sprint("u", i))
 		}
-		p := &picky{
+		p := &fakeService{
 			bad:       map[string]bool{},
 			made:      map[string]bool{},
 			stops:     rapid.Bool().Draw(t, "stops"),

@@ -134,8 +134,7 @@ func rejectsClientCertificate(err error) bool {
 	if op, ok := errors.AsType[*net.OpError](err); ok && op.Op == "remote error" {
 		return strings.Contains(op.Err.Error(), "certificate")
 	}
-	var alert tls.AlertError
-	return errors.As(err, &alert)
+	return errors.As(err, new(tls.AlertError))
 }
 
 // concernsRecord reports whether a request may have been rejected because of a single record, so that the others could be accepted

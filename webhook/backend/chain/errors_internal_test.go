@@ -57,7 +57,7 @@ func TestKindOf(t *testing.T) {
 }
 
 // external-dns's own providers only log the reason.
-func TestAProviderWithoutAReasonIsNamed(t *testing.T) {
+func TestAnErrorWithoutAReasonPointsToTheProvidersLog(t *testing.T) {
 	for want, e := range map[string]statusError{
 		"the other webhook answers 500 Internal Server Error: the reason is in the log of its container, provider-pdns": {
 			status: 500, provider: "pdns",

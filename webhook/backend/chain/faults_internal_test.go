@@ -19,7 +19,7 @@ func record(name, typ string, values ...string) *backend.RRset {
 	return &backend.RRset{Key: backend.Key{Name: name + "." + testZone, Type: typ}, TTL: time.Minute, Values: values}
 }
 
-// failFor rejects the records of a type, or all for "", during the next time.
+// failFor rejects the records of a type, or all for "", for the duration d.
 func failFor(d time.Duration, typ string) func(chaintest.Endpoint) int {
 	end := time.Now().Add(d)
 	return func(e chaintest.Endpoint) int {

@@ -1,6 +1,7 @@
 package chain
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"regexp"
@@ -40,17 +41,15 @@ func (w wireFilter) read() (*filter, error) {
 	if len(w.Include)+len(w.Exclude)+len(w.Filters) > 0 {
 		return nil, errors.New("its domain filter has both names and regular expressions")
 	}
-	for _, r := range []struct {
-		text string
-		to   **regexp.Regexp
-	}{{w.RegexInclude, &f.regexInclude}, {w.RegexExclude, &f.regexExclude}} {
-		if r.text == "" {
-			continue
-		}
-		var err error
-		if *r.to, err = regexp.Compile(r.text); err != nil {
-			return nil, fmt.Errorf("its domain filter is no regular expression: %w", err)
-		}
+	var includeErr, excludeErr error
+	if w.RegexInclude != "" {
+		f.regexInclude, includeErr = regexp.Compile(w.RegexInclude)
+	}
+	if w.RegexExclude != "" {
+		f.regexExclude, excludeErr = regexp.Compile(w.RegexExclude)
+	}
+	if err := cmp.Or(includeErr, excludeErr); err != nil {
+		return nil, fmt.Errorf("its domain filter is no regular expression: %w", err)
 	}
 	return f, nil
 }
@@ -117,10 +116,7 @@ func (f *filter) zones() ([]string, error) {
 	case len(f.include) == 0:
 		return nil, errors.New("it has no domain filter, so it does not say which zones it serves; set zones")
 	}
-	zones := make([]string, len(f.include))
-	for i, name := range f.include {
-		zones[i] = strings.TrimPrefix(name, ".")
-	}
+	zones := mapValues(f.include, func(name string) string { return strings.TrimPrefix(name, ".") })
 	slices.Sort(zones)
 	return slices.Compact(zones), nil
 }

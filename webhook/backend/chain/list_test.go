@@ -73,7 +73,7 @@ func TestListReadsWhatProvidersWrite(t *testing.T) {
 		"an alias": {`[{"dnsName":"a.zone.example","recordType":"A","targets":["lb.example.net"],
 			"providerSpecific":[{"name":"alias","value":"true"}]}]`,
 			[]backend.RRset{attrs(rrset("a.zone.example", "A", 0, "lb.example.net"), map[string]string{"alias": "true"})}},
-		"what belongs to the zone or to others": {`[{"dnsName":"zone.example","recordType":"NS","targets":["ns.example"]},
+		"apex NS, unsupported types and other zones": {`[{"dnsName":"zone.example","recordType":"NS","targets":["ns.example"]},
 			{"dnsName":"sub.zone.example","recordType":"NS","targets":["ns.example"]},{"dnsName":"zone.example","recordType":"SOA","targets":["x"]},
 			{"dnsName":"c.zone.example","recordType":"CAA","targets":["0 issue ca"]},
 			{"dnsName":"myzone.example","recordType":"A","targets":["192.0.2.1"]},null]`,
@@ -99,7 +99,7 @@ const unreadable = `[{"dnsName":"good.zone.example","recordType":"A","targets":[
 	{"dnsName":"half.zone.example","recordType":"A","targets":["?"]},
 	{"dnsName":"empty.zone.example","recordType":"A"}]`
 
-func TestWhatCannotBeReadIsLeftOutAndLeftAlone(t *testing.T) {
+func TestUnreadableRecordsAreNeitherListedNorChanged(t *testing.T) {
 	t.Parallel()
 	var log bytes.Buffer
 	p := answering(unreadable)
@@ -160,7 +160,7 @@ func TestAListingIsKeptForItsLifetime(t *testing.T) {
 	ours, theirs := rrset("www.zone.example", "A", 0, "192.0.2.1"), rrset("www.zone.example", "A", 0, "198.51.100.1")
 	p.Put(wire(theirs))
 	if err := b.Apply(t.Context(), zone, []backend.Change{{New: &ours}}); backend.KindOf(err) != backend.Conflict {
-		t.Errorf("a change is judged by an old listing: %v", err)
+		t.Errorf("the change was compared with an old listing: %v", err)
 	}
 	if got := list(t, b, zone); len(got) != 1 || got[0].Values[0] != "198.51.100.1" {
 		t.Errorf("after a conflict the list is still %v", got)

@@ -3,15 +3,12 @@ package chain
 import (
 	"context"
 	"errors"
-	"log/slog"
 	"net"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/semaphore"
-
-	"github.com/spokedns/spokedns/webhook/backend/apicall"
 )
 
 // Peers contains what the backends of a process share if they use the same webhook. The zero value is ready for use.
@@ -21,11 +18,6 @@ type Peers struct {
 
 	mu    sync.Mutex
 	byURL map[string]*peer
-}
-
-// New is like the function New, but the backend does not send a request while another backend of p writes to the same webhook.
-func (p *Peers) New(c Config, observe apicall.Observer, log *slog.Logger) (*Backend, error) {
-	return newBackend(c, p, observe, log)
 }
 
 // get returns the peer at a URL.

@@ -24,8 +24,8 @@ func (t *listedTexts) add(key backend.Key, targets []string) {
 	}
 }
 
-// spelling is how a provider expects existing TXT values. Cloudflare's and OVH's find a record by its listed content. That for rfc2136
-// lists values without quotes, but only finds one with spaces if it has them.
+// spelling is how a provider expects existing TXT values. The providers for Cloudflare and OVH find a record by its listed content.
+// The provider for rfc2136 lists values without quotes, but only finds a value with spaces if it is quoted.
 type spelling int
 
 const (
@@ -45,7 +45,8 @@ func (t *listedTexts) spelling(learned spelling) spelling {
 	return cmp.Or(learned, asListed)
 }
 
-// keep gives the values that an update keeps their listed spelling. A provider that removes quotes could split them at their spaces.
+// keep restores the listed spelling of the values that an update does not change. It does nothing if the provider may remove quotes,
+// because such a provider could split the values at their spaces.
 func (t *listedTexts) keep(key backend.Key, e endpoint) endpoint {
 	for _, listed := range t.byKey[key] {
 		if i := slices.Index(e.Targets, backend.QuoteText(backend.Text(listed))); i >= 0 && t.anyQuoted {

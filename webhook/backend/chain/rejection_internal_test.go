@@ -6,11 +6,11 @@ import (
 )
 
 // If an alias is always rejected because of an invisible record, the attempts, which leave the name without an answer, become rarer.
-func TestARefusedAliasIsTriedEverMoreSeldom(t *testing.T) {
+func TestARejectedAliasIsRetriedWithBackoff(t *testing.T) {
 	start := time.Unix(1e9, 0)
 	var r rejection
 	if r.isPostponed("", start) { // a unit with only deletions has no desired records
-		t.Error("what was never refused is not tried")
+		t.Error("a unit that was never rejected is postponed")
 	}
 	tries := 0
 	for now := start; now.Before(start.Add(24 * time.Hour)); now = now.Add(time.Minute) {
@@ -23,9 +23,9 @@ func TestARefusedAliasIsTriedEverMoreSeldom(t *testing.T) {
 		t.Errorf("it is tried %d times in a day, want 8", tries)
 	}
 	if r.isPostponed("other", start.Add(24*time.Hour)) {
-		t.Error("something else is not tried")
+		t.Error("another target is postponed")
 	}
 	if r = r.next("other", start); r.isPostponed("other", start.Add(firstDelay)) || !r.isPostponed("other", start.Add(firstDelay-1)) {
-		t.Errorf("something else is put off for another time than %v", firstDelay)
+		t.Errorf("the delay for another target is not %v", firstDelay)
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/spokedns/spokedns/internal/sleep"
 	"github.com/spokedns/spokedns/webhook/backend"
 )
 
@@ -141,7 +142,7 @@ func (r *repair) try(background context.Context, since time.Time) {
 	a := b.newApplyCall(zone, r.call.filter, changes, &r.attempts, stop)
 	a.run(ctx, background, existing)
 	r.err = a.result(ctx)
-	again := map[backend.Key]bool{} // the zero key stands for all
+	again := map[backend.Key]bool{} // the zero key means all changes
 	for _, e := range backend.Errors(r.err) {
 		for _, key := range append(e.Rest, e.Key) {
 			again[key] = e.Kind == backend.Temporary
@@ -166,7 +167,7 @@ func (r *repair) repeat(ctx context.Context) {
 	defer r.ended.Store(true)
 	b, began, timeout := r.call.backend, time.Now(), r.call.backend.config.Timeout
 	for pause := timeout / checksPerTimeout; len(r.units) > 0 && time.Since(began) < repairTime; pause = min(2*pause, timeout) {
-		if !sleep(ctx, pause) || b.peer.applying.Acquire(ctx, 1) != nil {
+		if sleep.For(ctx, pause) != nil || b.peer.applying.Acquire(ctx, 1) != nil {
 			break
 		}
 		if err := backend.Caught(func() { r.try(ctx, time.Now()) }); err != nil {

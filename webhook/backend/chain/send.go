@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/spokedns/spokedns/internal/sleep"
 	"github.com/spokedns/spokedns/webhook/backend"
 )
 
@@ -196,8 +197,8 @@ func (r *sentRequest) awaitResult(ctx context.Context) error {
 				a.stop(fmt.Errorf("%w; the request may still be running, and no other is sent until it has ended", r.err))
 			}
 		}
-		if !sleep(ctx, pause) {
-			return context.Cause(ctx)
+		if err := sleep.For(ctx, pause); err != nil {
+			return err
 		}
 	}
 }

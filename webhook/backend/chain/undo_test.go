@@ -41,7 +41,7 @@ func swap(p *chaintest.Peer) []backend.Change {
 }
 
 // A provider deletes the address and then rejects the alias. The address and its ownership record must be restored.
-func TestASwapThatIsRefusedPutsTheOldOneBack(t *testing.T) {
+func TestAnAddressIsRestoredIfTheAliasIsRejected(t *testing.T) {
 	t.Parallel()
 	for _, status := range []int{http.StatusBadRequest, http.StatusInternalServerError, http.StatusBadGateway, http.StatusTooManyRequests} {
 		for name, order := range map[string]func(*chaintest.Peer){
@@ -63,11 +63,11 @@ func TestASwapThatIsRefusedPutsTheOldOneBack(t *testing.T) {
 			held := p.Held()
 			if !slices.ContainsFunc(held, func(e chaintest.Endpoint) bool { return e.RecordType == "A" }) ||
 				!slices.ContainsFunc(held, func(e chaintest.Endpoint) bool { return e.DNSName == "a-www.zone.example" }) {
-				t.Errorf("%s, %d: the peer holds %v, want the address and its ownership text among it", name, status, held)
+				t.Errorf("%s, %d: the peer holds %v, want the address and its ownership record", name, status, held)
 			}
 			p.Do(func() { p.Refuse = nil })
 			if err := b.Apply(t.Context(), zone, changes); err != nil {
-				t.Errorf("%s, %d: once it is taken: %v", name, status, err)
+				t.Errorf("%s, %d: once it is accepted: %v", name, status, err)
 			}
 			requireHeld(t, p, `cname-www TXT "owner"`, "www CNAME lb.example.net")
 		}
@@ -76,9 +76,9 @@ func TestASwapThatIsRefusedPutsTheOldOneBack(t *testing.T) {
 
 // If a service does not accept an alias beside an address, the address is deleted first. If the alias is rejected even then, the address
 // is restored, and not deleted again in every synchronization.
-func TestASwapIsMadeInTwoWhereItMustBe(t *testing.T) {
+func TestAnAddressIsDeletedFirstIfItBlocksTheAlias(t *testing.T) {
 	t.Parallel()
-	for _, taken := range []bool{true, false} {
+	for _, accepted := range []bool{true, false} {
 		p := chaintest.New()
 		p.Jealous, p.CreatesFirst, p.AllOrNothing = true, true, true
 		changes := swap(p)
@@ -88,16 +88,16 @@ func TestASwapIsMadeInTwoWhereItMustBe(t *testing.T) {
 			others = append(others, backend.Change{New: &r, Unit: r.Name})
 		}
 		b := open(t, chain.Config{URL: serve(t, p)})
-		if !taken {
+		if !accepted {
 			p.Do(func() { p.Refuse = refusing(http.StatusBadRequest, "cname-www.zone.example").Refuse })
 		}
-		if err := b.Apply(t.Context(), zone, others); (err == nil) != taken {
-			t.Errorf("taken %v: %v", taken, err)
+		if err := b.Apply(t.Context(), zone, others); (err == nil) != accepted {
+			t.Errorf("accepted %v: %v", accepted, err)
 		}
 		if held := len(p.Held()); held != 42 {
-			t.Errorf("taken %v: the peer holds %d records, want 42", taken, held)
+			t.Errorf("accepted %v: the peer holds %d records, want 42", accepted, held)
 		}
-		if taken {
+		if accepted {
 			continue
 		}
 		p.Applied()
@@ -106,19 +106,19 @@ func TestASwapIsMadeInTwoWhereItMustBe(t *testing.T) {
 		}
 		for _, c := range p.Applied() {
 			if len(c.Delete) > 0 && len(c.Create) == 0 {
-				t.Errorf("the address is deleted again for what is refused: %v", c.Delete)
+				t.Errorf("the address is deleted again for the rejected alias: %v", c.Delete)
 			}
 		}
 		p.Do(func() { p.Refuse = nil })
 		changes[1].New.Values = []string{"other.example.net"}
 		if err := b.Apply(t.Context(), zone, changes); err != nil {
-			t.Errorf("something else: %v", err)
+			t.Errorf("another target: %v", err)
 		}
-		requireHeld(t, p, append([]string{`cname-www TXT "owner"`}, append(standing(40), "www CNAME other.example.net")...)...)
+		requireHeld(t, p, append([]string{`cname-www TXT "owner"`}, append(hostLines(40), "www CNAME other.example.net")...)...)
 	}
 }
 
-func standing(n int) (out []string) {
+func hostLines(n int) (out []string) {
 	for i := range n {
 		out = append(out, fmt.Sprintf("h%02d A 192.0.2.1", i))
 	}
