@@ -85,9 +85,7 @@ func (a *apply) run(ctx context.Context, units [][]backend.Change) {
 		a.round(ctx, units, attempt)
 		if units = a.retries; len(units) > 0 && ctx.Err() == nil {
 			if err := a.zone.refresh(ctx, a.conn); err != nil {
-				for _, unit := range units {
-					a.fail(unit, err)
-				}
+				a.fail(slices.Concat(units...), err)
 				break
 			}
 		}

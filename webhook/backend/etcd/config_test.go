@@ -19,7 +19,7 @@ func TestValidateNamesEveryWrongSetting(t *testing.T) {
 		cfg  etcd.Config
 		want []string
 	}{
-		"least": {etcd.Config{Endpoints: ok}, nil},
+		"minimal": {etcd.Config{Endpoints: ok}, nil},
 		"everything": {
 			etcd.Config{
 				Endpoints:  []string{"https://a:1", "https://[::1]:2"},
@@ -39,15 +39,15 @@ func TestValidateNamesEveryWrongSetting(t *testing.T) {
 		"both schemes":           {etcd.Config{Endpoints: []string{"http://a:1", "https://b:1"}}, []string{"endpoints[1]"}},
 		"prefix of two segments": {etcd.Config{Endpoints: ok, Prefix: "/a/b"}, []string{"prefix"}},
 		"prefix without slash":   {etcd.Config{Endpoints: ok, Prefix: "skydns"}, []string{"prefix"}},
-		"prefix of nothing":      {etcd.Config{Endpoints: ok, Prefix: "/"}, []string{"prefix"}},
+		"empty prefix segment":   {etcd.Config{Endpoints: ok, Prefix: "/"}, []string{"prefix"}},
 		"two passwords":          {etcd.Config{Endpoints: ok, Username: "u", Password: "p", PasswordFile: "f"}, []string{"passwordFile"}},
-		"password of nobody":     {etcd.Config{Endpoints: ok, Password: "p"}, []string{"username"}},
+		"password without user":  {etcd.Config{Endpoints: ok, Password: "p"}, []string{"username"}},
 		"user without password":  {etcd.Config{Endpoints: ok, Username: "u"}, []string{"password"}},
 		"half a certificate":     {etcd.Config{Endpoints: []string{"https://a:1"}, TLS: clienttls.Files{CertFile: "c"}}, []string{"tls.keyFile"}},
 		"TLS for http":           {etcd.Config{Endpoints: ok, TLS: clienttls.Files{CAFile: "ca"}}, []string{"tls"}},
 		"wildcards":              {etcd.Config{Endpoints: ok, WildcardLabel: "_wildcard"}, nil},
-		"wildcards at a host":    {etcd.Config{Endpoints: ok, WildcardLabel: "wildcard"}, []string{"wildcardLabel"}},
-		"wildcards at two":       {etcd.Config{Endpoints: ok, WildcardLabel: "_a.b"}, []string{"wildcardLabel"}},
+		"label without _":        {etcd.Config{Endpoints: ok, WildcardLabel: "wildcard"}, []string{"wildcardLabel"}},
+		"label with a dot":       {etcd.Config{Endpoints: ok, WildcardLabel: "_a.b"}, []string{"wildcardLabel"}},
 		"all at once": {
 			etcd.Config{Prefix: "x", Timeout: -1, DefaultTTL: 1},
 			[]string{"endpoints", "prefix", "timeout", "defaultTTL"},
@@ -55,13 +55,13 @@ func TestValidateNamesEveryWrongSetting(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			if got := fields(tt.cfg.Validate()); !slices.Equal(got, tt.want) {
-				t.Errorf("wrong are %q, want %q", got, tt.want)
+				t.Errorf("the invalid settings are %q, want %q", got, tt.want)
 			}
 		})
 	}
 }
 
-func TestNewReadsFilesAndAsksNobody(t *testing.T) {
+func TestNewReadsFilesWithoutConnecting(t *testing.T) {
 	discard := slog.New(slog.DiscardHandler)
 	b, err := etcd.New(etcd.Config{Endpoints: []string{"http://192.0.2.1:1"}, Username: "u", Password: "p"}, discard)
 	if err != nil {

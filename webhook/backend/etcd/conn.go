@@ -1,6 +1,7 @@
 package etcd
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net"
@@ -16,6 +17,8 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/backoff"
 	"google.golang.org/grpc/credentials"
+
+	"github.com/spokedns/spokedns/internal/sleep"
 )
 
 // dialer opens the connection that all zones share. It connects at the first request, because etcd's client logs in immediately and New
@@ -47,10 +50,7 @@ func (d *dialer) get(ctx context.Context) (*conn, error) {
 	}
 	select {
 	case done := <-d.dialing.DoChan("", func() (any, error) { return d.dial() }):
-		if done.Err != nil {
-			return nil, done.Err
-		}
-		return done.Val.(*conn), nil
+		return done.Val.(*conn), done.Err
 	case <-ctx.Done():
 		return nil, context.Cause(ctx)
 	}
@@ -144,7 +144,7 @@ func (c *conn) commit(ctx context.Context, cmps []*pb.Compare, ops []*pb.Request
 	for {
 		resp, err := clientv3.RetryKVClient(c.Client).Txn(ctx, &pb.TxnRequest{Compare: cmps, Success: ops},
 			grpc.WaitForReady(true), grpc.MaxCallSendMsgSize(maxRequest))
-		if err = clientv3.ContextError(ctx, err); !lacksLeader(err) || !sleep(ctx, leaderRetryDelay) {
+		if err = clientv3.ContextError(ctx, err); !lacksLeader(err) || sleep.For(ctx, leaderRetryDelay) != nil {
 			return resp, err
 		}
 	}
@@ -155,16 +155,6 @@ const leaderRetryDelay = 20 * time.Millisecond
 
 // lacksLeader reports whether a member rejected a request because it has no leader.
 func lacksLeader(err error) bool { return isAny(err, rpctypes.ErrNoLeader) }
-
-// sleep waits and returns true, or false if ctx ended before.
-func sleep(ctx context.Context, wait time.Duration) bool {
-	select {
-	case <-time.After(wait):
-		return true
-	case <-ctx.Done():
-		return false
-	}
-}
 
 // handshake provides TLS credentials with three additions: it reads the files before every handshake, because gRPC reconnects by itself.
 // It stores the last error, which gRPC only returns after a request has timed out. And it supports certificates for another name than
@@ -189,10 +179,7 @@ func (h handshake) connect(ctx context.Context, authority string, raw net.Conn) 
 	if err != nil {
 		return nil, nil, err
 	}
-	if h.cfg.TLS.ServerName != "" {
-		authority = h.cfg.TLS.ServerName
-	}
-	return credentials.NewTLS(tls).ClientHandshake(ctx, authority, raw)
+	return credentials.NewTLS(tls).ClientHandshake(ctx, cmp.Or(h.cfg.TLS.ServerName, authority), raw)
 }
 
 // Clone implements credentials.TransportCredentials.

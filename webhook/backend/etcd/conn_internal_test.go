@@ -17,7 +17,7 @@ import (
 )
 
 // gRPC reconnects by itself and must use the current CA file.
-func TestHandshakesFollowTheFiles(t *testing.T) {
+func TestHandshakesUseTheCurrentCAFile(t *testing.T) {
 	t.Parallel()
 	server := httptest.NewUnstartedServer(nil)
 	server.EnableHTTP2 = true

@@ -86,16 +86,13 @@ func (f *fields) number(name string) int64 {
 	if !f.next(name) {
 		return 0
 	}
-	end := bytes.IndexByte(f.rest, ',')
-	if end < 0 {
-		end = len(f.rest)
-	}
-	digits := string(f.rest[:end])
+	field, _, _ := bytes.Cut(f.rest, []byte(","))
+	digits := string(field)
 	n, err := strconv.ParseInt(digits, 10, 32)
 	if err != nil || strconv.FormatInt(n, 10) != digits {
 		f.unusual = true
 	}
-	f.rest = f.rest[end:]
+	f.rest = f.rest[len(field):]
 	return n
 }
 

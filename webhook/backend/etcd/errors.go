@@ -15,8 +15,7 @@ import (
 
 // wrap classifies an etcd error and adds how to fix it.
 func (b *Backend) wrap(op, zone string, err error) error {
-	var done *backend.Error
-	if err == nil || errors.As(err, &done) {
+	if err == nil || errors.As(err, new(*backend.Error)) {
 		return err
 	}
 	kind, err := b.classify(err)

@@ -51,7 +51,7 @@ func (l layout) appendPath(dst []byte, name string) []byte {
 	return dst
 }
 
-// span is a range of keys, without end.
+// span is a range of keys that includes first and excludes end.
 type span struct{ first, end string }
 
 // zoneSpan returns the range of all keys below the zone's name.
@@ -151,7 +151,7 @@ func (l layout) parseKey(key string) (name, id string, ok bool) {
 	return name, id, backend.InZone(name, l.zone)
 }
 
-// pathName returns the name as in its path, with the wildcard label instead of an asterisk.
+// recordName is the inverse of pathName: it replaces the wildcard label by an asterisk.
 func (l layout) recordName(pathName string) string {
 	if rest, found := strings.CutPrefix(pathName, l.wildcard+"."); found && l.wildcard != "" && backend.InZone(rest, l.zone) {
 		return "*." + rest

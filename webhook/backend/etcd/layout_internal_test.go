@@ -105,7 +105,7 @@ func TestKeysAreReadAsTheyWereWritten(t *testing.T) {
 }
 
 // Different records have different keys, and the keys of different names differ.
-func TestKeysAreApart(t *testing.T) {
+func TestDifferentRecordsHaveDifferentKeys(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		a, b := sets().Draw(t, "one"), sets().Draw(t, "other")
 		ka := testLayout.keyOf(a.Name, typeOf(a.Type), hash(typeOf(a.Type), a.Values[0]))
@@ -120,7 +120,7 @@ func TestKeysAreApart(t *testing.T) {
 	})
 }
 
-func TestKeys(t *testing.T) {
+func TestKeysAndValuesHaveTheSkyDNSLayout(t *testing.T) {
 	for _, tt := range []struct{ name, typ, value, key, json string }{
 		{
 			"www.example.org", "A", "192.0.2.1", "/skydns/org/example/www/$a-",
@@ -176,7 +176,7 @@ func TestKeys(t *testing.T) {
 }
 
 // CoreDNS splits stored texts into strings of 255 bytes and packs them with this library. The result must equal the original text.
-func TestTextsAreAnsweredAsTheyAre(t *testing.T) {
+func TestCoreDNSReturnsTXTValuesUnchanged(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		text := rapid.OneOf(texts(), rapid.Map(rapid.SliceOfN(rapid.Byte(), 0, 200), func(b []byte) string { return string(b) })).Draw(t, "text")
 		stored, err := escapeText(text)
@@ -217,7 +217,7 @@ func packed(t interface{ Fatal(...any) }, stored string) string {
 	return b.String()
 }
 
-func TestTextsOfTheCoreDNSProvider(t *testing.T) {
+func TestTXTValuesOfTheCoreDNSProviderAreUnquoted(t *testing.T) {
 	for text, want := range map[string]string{
 		`"heritage=external-dns"`: "heritage=external-dns", `plain`: "plain", ``: "", `"`: `"`, `""`: "", `"a" "b"`: "ab",
 		`"a\"b"`: `a"b`, `"a"b"c"`: `"a"b"c"`, `say "hi"`: `say "hi"`, `"open \"`: `"open \"`,

@@ -105,12 +105,7 @@ func values(set *backend.RRset) []string {
 }
 
 func allExact(items []item) bool {
-	for i := range items {
-		if items[i].form != exact || items[i].ttl != items[0].ttl {
-			return false
-		}
-	}
-	return true
+	return !slices.ContainsFunc(items, func(it item) bool { return it.form != exact || it.ttl != items[0].ttl })
 }
 
 // isEmpty reports whether no change is necessary.

@@ -1,6 +1,7 @@
 package etcd
 
 import (
+	"cmp"
 	"errors"
 	"strings"
 
@@ -71,10 +72,7 @@ func (l layout) read(key string, value []byte, mod int64, leased bool) (parsedKe
 	if err != nil {
 		return parsedKey{}, err
 	}
-	ttl := s.TTL
-	if ttl == 0 {
-		ttl = serverTTL
-	}
+	ttl := cmp.Or(s.TTL, serverTTL)
 	r.n = n
 	for i, rec := range records[:n] {
 		it := item{value: rec.value, key: key, mod: mod, ttl: ttl, typ: rec.typ}
@@ -121,7 +119,7 @@ func (l layout) markOwn(it *item, name, pathName, id string, s *service) {
 }
 
 // owner returns the name of the record, or "" if it is not in the zone. It removes the ID from the path, or as many labels as
-// targetstrip says. Addresses below apex.dns belong to the zone's own name.
+// targetstrip specifies. Addresses below apex.dns belong to the zone's own name.
 func (l layout) owner(name, id string, s *service) string {
 	if id == "" {
 		for range s.TargetStrip {

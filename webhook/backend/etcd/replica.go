@@ -50,12 +50,13 @@ func (r *replica) put(key string, value []byte, mod int64, leased bool) {
 // add adds a new key.
 func (r *replica) add(key string, value []byte, mod int64, leased bool) {
 	got, err := r.read(key, value, mod, leased)
-	if err == nil && got.guard {
-		r.guards[got.name] = struct{}{}
+	if err != nil { // CoreDNS logs the same error for every affected query
+		r.invalid[key] = err
+		r.log.Warn("a key in etcd is not a record, so it is not changed", "zone", r.zone, "key", key, "error", err)
 		return
 	}
-	if err != nil {
-		r.report(key, err)
+	if got.guard {
+		r.guards[got.name] = struct{}{}
 		return
 	}
 	e := r.names[got.name]
@@ -154,19 +155,12 @@ func (r *replica) needsGuard(name string) bool {
 	return slices.ContainsFunc(e.items, func(it item) bool { return it.typ == typeA || it.typ == typeAAAA })
 }
 
-// report logs that a key cannot be read. CoreDNS logs the same for every affected query.
-func (r *replica) report(key string, err error) {
-	r.invalid[key] = err
-	r.log.Warn("a key in etcd is not a record, so it is not changed", "zone", r.zone, "key", key, "error", err)
-}
-
 // currentSet returns the RRset of items of one type, or nil without items.
 func currentSet(name string, t rrType, items []item) *backend.RRset {
 	if len(items) == 0 {
 		return nil
 	}
-	set := rrset(name, t, items)
-	return &set
+	return new(rrset(name, t, items))
 }
 
 func rrset(name string, t rrType, items []item) backend.RRset {

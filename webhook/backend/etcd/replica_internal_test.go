@@ -46,7 +46,7 @@ func sorted(sets []backend.RRset) []backend.RRset {
 }
 
 // An updated replica has the same list as a new one. Returned lists never change. Without a change, the same list is returned.
-func TestReplicaFollows(t *testing.T) {
+func TestAnUpdatedReplicaEqualsAFreshReplica(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		keys := rapid.SliceOfN(rapid.Custom(func(t *rapid.T) string {
 			tail := rapid.SampledFrom([]string{"/0badcafe", "/1badcafe", "/$a-0123456789", "/$txt-0123456789", "/$", ""}).Draw(t, "tail")
@@ -72,7 +72,7 @@ func TestReplicaFollows(t *testing.T) {
 			}
 			after := r.rrsets()
 			if diff := cmp.Diff(sorted(s.replica().rrsets()), sorted(after)); diff != "" {
-				t.Fatalf("after %s = %s (-anew +followed):\n%s", key, s[key], diff)
+				t.Fatalf("after %s = %s (-fresh +updated):\n%s", key, s[key], diff)
 			}
 			if diff := cmp.Diff(remembered, before); diff != "" {
 				t.Fatalf("an older list changed (-was +is):\n%s", diff)
@@ -80,9 +80,9 @@ func TestReplicaFollows(t *testing.T) {
 			if again := r.rrsets(); len(again) > 0 && &again[0] != &after[0] {
 				t.Fatal("nothing changed, but the list is another one")
 			}
-			if anew := s.replica(); !maps.Equal(anew.below, r.below) || len(anew.invalid) != len(r.invalid) ||
-				len(anew.foreignKeys) != len(r.foreignKeys) {
-				t.Fatalf("counts drifted: %v, %v; anew %v, %v", r.below, r.foreignKeys, anew.below, anew.foreignKeys)
+			if fresh := s.replica(); !maps.Equal(fresh.below, r.below) || len(fresh.invalid) != len(r.invalid) ||
+				len(fresh.foreignKeys) != len(r.foreignKeys) {
+				t.Fatalf("counts drifted: %v, %v; fresh %v, %v", r.below, r.foreignKeys, fresh.below, fresh.foreignKeys)
 			}
 		}
 	})
@@ -90,7 +90,7 @@ func TestReplicaFollows(t *testing.T) {
 
 // After a plan is applied, the store contains the desired records in our own keys, and planning the same change again returns an empty
 // plan.
-func TestPlanReachesItsGoal(t *testing.T) {
+func TestPlanProducesTheDesiredRecords(t *testing.T) {
 	limits := limitsOf(testConfig())
 	rapid.Check(t, func(t *rapid.T) {
 		s := store{}
@@ -141,7 +141,7 @@ func aliasBeside(existing map[backend.Key]backend.RRset, set backend.RRset) bool
 	return false
 }
 
-func TestPlanHealsKeysOfOthers(t *testing.T) {
+func TestPlanReplacesKeysOfOtherPrograms(t *testing.T) {
 	s := store{
 		"/skydns/org/example/www/0badcafe": `{"host":"192.0.2.1","text":"\"note\"","ttl":60,"targetstrip":1}`,
 		"/skydns/org/example/www/1badcafe": `{"host":"192.0.2.2","ttl":60,"targetstrip":1}`,
@@ -156,20 +156,20 @@ func TestPlanHealsKeysOfOthers(t *testing.T) {
 	note := backend.RRset{Key: backend.Key{Name: "www.example.org", Type: "TXT"}, TTL: time.Minute, Values: []string{"note"}}
 	api := backend.RRset{Key: backend.Key{Name: "api.example.org", Type: "A"}, TTL: time.Minute, Values: []string{"192.0.2.3"}}
 	if diff := cmp.Diff([]backend.RRset{api, www, note}, sorted(s.replica().rrsets())); diff != "" {
-		t.Errorf("healing changed what is listed (-want +got):\n%s", diff)
+		t.Errorf("replacing the keys changed the records (-want +got):\n%s", diff)
 	}
 	for key := range s {
 		if strings.Contains(key, "/www/") && !strings.Contains(key, "/$") {
-			t.Errorf("%s still stands", key)
+			t.Errorf("%s still exists", key)
 		}
 	}
 	if _, untouched := s["/skydns/org/example/api/2badcafe"]; !untouched {
-		t.Error("a key of another name went away")
+		t.Error("a key of another name was deleted")
 	}
 }
 
 // Records that CoreDNS does not return, or only until a lease ends, are listed without a TTL, and written again when they are requested.
-func TestWhatDoesNotLastIsWrittenAnew(t *testing.T) {
+func TestUnreliableRecordsAreWrittenAgain(t *testing.T) {
 	lease := `{"host":"192.0.2.1","port":-1,"priority":-1,"ttl":60,"targetstrip":1,"group":"x.example.org"}`
 	for _, tt := range []struct {
 		name, key, value string
@@ -204,7 +204,7 @@ func TestWhatDoesNotLastIsWrittenAnew(t *testing.T) {
 				wanted.TTL = time.Minute
 				p, rejected := r.plan([]backend.Change{{Old: &set, New: &wanted}}, 1, limitsOf(testConfig()))
 				if rejected != nil || set.TTL == 0 && len(p.puts) == 0 {
-					t.Errorf("%s is not written anew: %+v %+v", set.Key, p, rejected)
+					t.Errorf("%s is not written again: %+v %+v", set.Key, p, rejected)
 				}
 			}
 			if diff := cmp.Diff(tt.lasting, got); diff != "" {
@@ -220,7 +220,7 @@ func hashOf(address string) string {
 }
 
 // An interrupted large unit continues. A small unit with other existing values is a conflict.
-func TestPlanOfAnInterruptedUnit(t *testing.T) {
+func TestOnlyALargeInterruptedUnitContinues(t *testing.T) {
 	limits := limitsOf(testConfig())
 	for _, tt := range []struct {
 		values int
@@ -244,7 +244,7 @@ func TestPlanOfAnInterruptedUnit(t *testing.T) {
 			t.Errorf("%d values, half made: planned %v, want %v", tt.values, got, tt.want)
 		}
 		if rejected == nil && !p.large() {
-			t.Errorf("%d values are said to fit into one transaction", tt.values)
+			t.Errorf("%d values are planned as one transaction", tt.values)
 		}
 	}
 }

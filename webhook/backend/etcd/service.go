@@ -1,6 +1,7 @@
 package etcd
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -89,12 +90,7 @@ func (s *service) setTarget(label, host string) {
 }
 
 // storedNumber returns the stored form of a number.
-func storedNumber(n int) int {
-	if n == 0 {
-		return explicitZero
-	}
-	return n
-}
+func storedNumber(n int) int { return cmp.Or(n, explicitZero) }
 
 // splitNumbers splits "<number> … <name>" into n numbers and the name.
 func splitNumbers(value string, n int) (out [3]int, host string, err error) {
@@ -185,18 +181,12 @@ func (s *service) hostRecord(name string, hint rrType) (record, error) {
 			return record{}, fmt.Errorf("its host is no address and no name: %w", err)
 		}
 	}
-	priority := s.Priority
-	if priority == 0 {
-		priority = serverPriority
-	}
+	priority := cmp.Or(s.Priority, serverPriority)
 	switch t {
 	case typeMX:
 		return record{t, answerNumber(priority) + " " + host}, nil
 	case typeSRV:
-		weight := s.Weight
-		if weight == 0 {
-			weight = serverWeight
-		}
+		weight := cmp.Or(s.Weight, serverWeight)
 		return record{t, answerNumber(priority) + " " + answerNumber(weight) + " " + answerNumber(s.Port) + " " + host}, nil
 	}
 	return record{t, host}, nil

@@ -1,6 +1,7 @@
 package etcd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,10 +10,10 @@ import (
 	"sync"
 	"time"
 
-	"go.etcd.io/etcd/api/v3/mvccpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"golang.org/x/sync/singleflight"
 
+	"github.com/spokedns/spokedns/internal/sleep"
 	"github.com/spokedns/spokedns/webhook/backend"
 )
 
@@ -98,15 +99,12 @@ func (z *zone) waitFor(ctx context.Context, c *conn, rev int64) error {
 		if err := c.RequestProgress(waitCtx); err != nil && waitCtx.Err() == nil {
 			return err
 		}
-		retry := time.NewTimer(progressInterval)
 		select {
 		case <-changed:
-		case <-retry.C:
+		case <-time.After(progressInterval):
 		case <-waitCtx.Done():
-			retry.Stop()
 			return context.Cause(waitCtx)
 		}
-		retry.Stop()
 	}
 }
 
@@ -143,19 +141,9 @@ func (z *zone) read(c *conn) (rev int64, err error) {
 	var r *replica
 	var cluster uint64
 	panicked := backend.Caught(func() {
-		rev, cluster, err = readPages(z.lifetime, c, z.zoneSpan(), func(total int64, kvs []*mvccpb.KeyValue) {
-			if r == nil {
-				r = newReplica(z.layout, z.log, int(total))
-			}
-			for _, kv := range kvs {
-				r.add(string(kv.Key), kv.Value, kv.ModRevision, kv.Lease != 0)
-			}
-		})
+		r, rev, cluster, err = z.readPages(c)
 	})
-	if panicked != nil {
-		err = panicked
-	}
-	if err != nil {
+	if err := cmp.Or(panicked, err); err != nil {
 		return 0, err
 	}
 	z.log.Debug("read the zone from etcd", "zone", z.zone, "names", len(r.names), "revision", rev, "took", time.Since(start))
@@ -169,13 +157,9 @@ func (z *zone) read(c *conn) (rev int64, err error) {
 	return rev, nil
 }
 
-// readPages reads all keys of the span at one revision. It requests the next page while take processes the current one.
-func readPages(
-	ctx context.Context,
-	c *conn,
-	s span,
-	take func(total int64, kvs []*mvccpb.KeyValue),
-) (rev int64, cluster uint64, err error) {
+// readPages reads all keys of the zone at one revision. It requests the next page while it parses the current one.
+func (z *zone) readPages(c *conn) (r *replica, rev int64, cluster uint64, err error) {
+	s := z.zoneSpan()
 	type page struct {
 		*clientv3.GetResponse
 		err error
@@ -183,7 +167,7 @@ func readPages(
 	fetch := func(from string, rev int64) <-chan page {
 		out := make(chan page, 1)
 		go func() {
-			resp, err := c.Get(ctx, from, clientv3.WithRange(s.end), clientv3.WithRev(rev), clientv3.WithLimit(pageSize))
+			resp, err := c.Get(z.lifetime, from, clientv3.WithRange(s.end), clientv3.WithRev(rev), clientv3.WithLimit(pageSize))
 			out <- page{resp, err}
 		}()
 		return out
@@ -191,7 +175,7 @@ func readPages(
 	for next := fetch(s.first, 0); next != nil; {
 		p := <-next
 		if p.err != nil {
-			return 0, 0, p.err
+			return nil, 0, 0, p.err
 		}
 		if rev == 0 {
 			rev, cluster = p.Header.Revision, p.Header.ClusterId
@@ -200,16 +184,21 @@ func readPages(
 		if p.More && len(p.Kvs) > 0 {
 			next = fetch(string(p.Kvs[len(p.Kvs)-1].Key)+"\x00", rev)
 		}
-		take(p.Count, p.Kvs)
+		if r == nil {
+			r = newReplica(z.layout, z.log, int(p.Count))
+		}
+		for _, kv := range p.Kvs {
+			r.add(string(kv.Key), kv.Value, kv.ModRevision, kv.Lease != 0)
+		}
 	}
-	return rev, cluster, nil
+	return r, rev, cluster, nil
 }
 
 // follow updates a replica until its watch ends. If a member has lost its leader, the watch continues at another one without missing
 // events.
 func (z *zone) follow(ctx context.Context, c *conn, r *replica) {
 	err := z.applyEvents(ctx, c, r)
-	for lacksLeader(err) && sleep(ctx, leaderRetryDelay) {
+	for lacksLeader(err) && sleep.For(ctx, leaderRetryDelay) == nil {
 		err = z.applyEvents(ctx, c, r)
 	}
 	if err != nil && ctx.Err() == nil {

@@ -36,7 +36,7 @@ func (w *writer) replace(name string, t rrType, set *backend.RRset) error {
 		w.plan.spans = append(w.plan.spans, s)
 	}
 	if set != nil {
-		w.forEachParent(name, t, w.plan.requireGuard(w.guards))
+		w.forEachParent(name, t, w.requireGuard)
 	}
 	e := w.names[name]
 	if err := w.write(name, dir, t, e.ofType(t), values(set), set); err != nil || t != typeSRV {
@@ -45,13 +45,11 @@ func (w *writer) replace(name string, t rrType, set *backend.RRset) error {
 	return w.write(name, dir, typeFill, e.ofType(typeFill), weightFills(set), set)
 }
 
-// requireGuard returns a function that adds a parent name to the plan.
-func (p *plan) requireGuard(guards map[string]struct{}) func(string) {
-	return func(name string) {
-		if !slices.ContainsFunc(p.parents, func(a parent) bool { return a.name == name }) {
-			_, exists := guards[name]
-			p.parents = append(p.parents, parent{name, exists})
-		}
+// requireGuard adds a parent name to the plan.
+func (w *writer) requireGuard(name string) {
+	if !slices.ContainsFunc(w.plan.parents, func(a parent) bool { return a.name == name }) {
+		_, exists := w.guards[name]
+		w.plan.parents = append(w.plan.parents, parent{name, exists})
 	}
 }
 
