@@ -1,6 +1,7 @@
 package zonefile
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -139,9 +140,7 @@ func (z *zone) sets(records []record) *write.Content[raw] {
 		if err == nil {
 			err = z.limits.Check(z.name, set)
 		}
-		if e.Foreign == nil {
-			e.Foreign = err
-		}
+		e.Foreign = cmp.Or(e.Foreign, err)
 		if e.Set = &set; e.Foreign != nil {
 			e.Set = nil
 		}

@@ -20,19 +20,19 @@ func TestSerialAfter(t *testing.T) {
 		20240101:   20240102,
 	} {
 		if got := serialAfter(serial, now); got != want {
-			t.Errorf("after %d comes %d, want %d", serial, got, want)
+			t.Errorf("the serial after %d is %d, want %d", serial, got, want)
 		}
 	}
 	rapid.Check(t, func(t *rapid.T) {
 		serial := rapid.Uint32().Draw(t, "serial")
 		if step := serialAfter(serial, now) - serial; step == 0 || step >= 1<<31 {
-			t.Errorf("what comes after %d is not greater by RFC 1982", serial)
+			t.Errorf("the serial after %d is not greater by RFC 1982", serial)
 		}
 	})
 }
 
 // Manually written files accept every change.
-func TestEditedIsNotRefused(t *testing.T) {
+func TestHandwrittenFilesAcceptEveryEdit(t *testing.T) {
 	t.Parallel()
 	b, err := New(Config{Directory: "none"})
 	if err != nil {

@@ -10,6 +10,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/spokedns/spokedns/internal/sleep"
 	"github.com/spokedns/spokedns/program/textfile"
 )
 
@@ -101,10 +102,8 @@ func lock(ctx context.Context, path string) (*os.File, error) {
 		if err != nil && !errors.Is(err, syscall.EWOULDBLOCK) {
 			return nil, fmt.Errorf("lock %s: %w", path, err)
 		}
-		select {
-		case <-ctx.Done():
-			return nil, context.Cause(ctx)
-		case <-time.After(5 * time.Millisecond):
+		if err := sleep.For(ctx, 5*time.Millisecond); err != nil {
+			return nil, err
 		}
 	}
 }

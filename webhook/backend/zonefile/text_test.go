@@ -18,7 +18,7 @@ func set(name, typ string, values ...string) *backend.RRset {
 }
 
 // Other records keep their text. If they depended on a deleted record, they keep their meaning.
-func TestTextOfOthersStays(t *testing.T) {
+func TestUnchangedRecordsKeepTheirText(t *testing.T) {
 	t.Parallel()
 	const soa = "@ 3600 IN SOA ns1.example.net. hostmaster.example.net. 7 7200 3600 1209600 3600\n"
 	for name, c := range map[string]struct {
@@ -26,7 +26,7 @@ func TestTextOfOthersStays(t *testing.T) {
 		changes []backend.Change
 		after   string
 	}{
-		"from before $TTL": {
+		"without $TTL": {
 			"@ SOA ns1 hostmaster ( 7 3600 900 604800 300 )\n@ NS ns1\nwww A 192.0.2.1\n",
 			[]backend.Change{{New: set("new.example.org", "A", "192.0.2.2")}},
 			"@ SOA ns1 hostmaster ( 8 3600 900 604800 300 )\n@ NS ns1\nwww A 192.0.2.1\nnew.example.org. 60 IN A 192.0.2.2\n",
@@ -77,7 +77,7 @@ new.example.org. 60 IN TXT "a \"quoted\"; text"
 			[]backend.Change{{Old: set("www.example.org", "A", "192.0.2.1"), New: set("www.example.org", "A", "192.0.2.2")}},
 			strings.Replace(soa, " 7 ", " 8 ", 1) + "www.example.org. 60 IN A 192.0.2.2\n",
 		},
-		"a TTL of the record before": {
+		"a TTL inherited from a deleted record": {
 			soa + "a 60 A 192.0.2.1\nb IN A 192.0.2.2 ; b\nc A 192.0.2.3\n",
 			[]backend.Change{{Old: set("a.example.org", "A", "192.0.2.1")}},
 			strings.Replace(soa, " 7 ", " 8 ", 1) + "b.example.org. 60 IN A 192.0.2.2 ; b\nc A 192.0.2.3\n",
@@ -118,7 +118,7 @@ new.example.org. 60 IN TXT "a \"quoted\"; text"
 }
 
 // An invalid file is neither listed nor written, and the error contains the position and the cause.
-func TestRefused(t *testing.T) {
+func TestInvalidFilesAreRejected(t *testing.T) {
 	t.Parallel()
 	secret := filepath.Join(t.TempDir(), "secret")
 	save(t, secret, "@ 60 TXT secret\n")
@@ -131,10 +131,10 @@ func TestRefused(t *testing.T) {
 		"YAML":           {"---\nwww:\n  type: A\n  value: 192.0.2.1\n", "db.example.org is YAML, not a zone file"},
 		"half a record":  {smallest + "www 60 TXT (\"a\"", "db.example.org: dns: "},
 		"$INCLUDE":       {smallest + "$INCLUDE " + secret + "\n", "the whole zone must be in one file, because no other is read or written"},
-		"$INCLUDE made":  {smallest + "$GENERATE 1-1 \\$INCLUDE " + secret + "\n", "db.example.org: dns: "},
+		"via $GENERATE":  {smallest + "$GENERATE 1-1 \\$INCLUDE " + secret + "\n", "db.example.org: dns: "},
 		"two zones":      {smallest + "$ORIGIN sub.example.org.\n" + smallest, "has 2 SOA records"},
 		"another zone":   {"$ORIGIN example.net.\n" + smallest, "has 1 SOA records, and not just that of example.org"},
-		"more records than anybody has": {
+		"too many records": {
 			smallest + strings.Repeat("$GENERATE 0-65535 a-rather-long-name-$ 60 A 192.0.2.1\n", 130),
 			"db.example.org: the zone has more than 262144 records",
 		},
@@ -197,7 +197,7 @@ func TestNoFileBecomesTooLong(t *testing.T) {
 }
 
 // Records created by $GENERATE do not prevent other changes, and cannot be changed.
-func TestGenerated(t *testing.T) {
+func TestGeneratedRecordsAreNotChanged(t *testing.T) {
 	t.Parallel()
 	directory := t.TempDir()
 	save(t, filepath.Join(directory, "db.example.org"), smallest+"www 60 A 192.0.2.9\n$GENERATE 1-3 host$ 60 A 192.0.2.$\n\tTXT www\n")
@@ -207,9 +207,9 @@ func TestGenerated(t *testing.T) {
 		{New: set("host2.example.org", "TXT", "ours")},
 	})
 	if err == nil || !strings.Contains(err.Error(), "host2.example.org A: $GENERATE creates it") {
-		t.Errorf("%v, want a conflict with what is generated", err)
+		t.Errorf("%v, want a conflict with the generated record", err)
 	}
 	if sets, err := b.List(t.Context(), "example.org"); err != nil || len(sets) != 1 || !sets[0].Same(set("www.example.org", "TXT", "www")) {
-		t.Errorf("listed are %v, %v; want the text that leaned on the address", sets, err)
+		t.Errorf("List returned %v, %v; want the TXT record that inherited its name from the address", sets, err)
 	}
 }

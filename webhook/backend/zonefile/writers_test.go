@@ -15,7 +15,7 @@ import (
 )
 
 // Several webhooks and an editor write one file, and no change is lost.
-func TestWritersAtOnce(t *testing.T) {
+func TestConcurrentWritersLoseNoChange(t *testing.T) {
 	t.Parallel()
 	const writers, each = 4, 10
 	directory := t.TempDir()
@@ -68,7 +68,7 @@ func TestWritersAtOnce(t *testing.T) {
 }
 
 // A file that another program is writing is not read before it is complete.
-func TestHalfAFile(t *testing.T) {
+func TestAPartlyWrittenFileIsNotParsed(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		directory := t.TempDir()
@@ -79,12 +79,12 @@ func TestHalfAFile(t *testing.T) {
 			save(t, path, smallest+"a 60 A 192.0.2.1\nb 60 A 192.0.2.2\n")
 		}()
 		if sets, err := open(t, directory).List(t.Context(), "example.org"); err != nil || len(sets) != 2 {
-			t.Errorf("listed are %v, %v", sets, err)
+			t.Errorf("List returned %v, %v", sets, err)
 		}
 	})
 }
 
-func TestModeAndLinkStay(t *testing.T) {
+func TestModeAndSymlinkAreKept(t *testing.T) {
 	t.Parallel()
 	directory, elsewhere := t.TempDir(), t.TempDir()
 	path := filepath.Join(elsewhere, "example")

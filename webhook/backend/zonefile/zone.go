@@ -12,6 +12,7 @@ import (
 
 	"github.com/miekg/dns"
 
+	"github.com/spokedns/spokedns/internal/sleep"
 	"github.com/spokedns/spokedns/program/textfile"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/internal/write"
@@ -55,10 +56,8 @@ func (z *zone) read(ctx context.Context) (*content, error) {
 			return c, err
 		}
 		last = file
-		select {
-		case <-ctx.Done():
-			return nil, context.Cause(ctx)
-		case <-time.After(settleTime):
+		if err := sleep.For(ctx, settleTime); err != nil {
+			return nil, err
 		}
 	}
 }
