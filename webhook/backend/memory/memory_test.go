@@ -59,7 +59,7 @@ func refuseEmptyText(_ string, r backend.RRset) error {
 	return nil
 }
 
-func TestNewRefusesWhatIsNoZoneName(t *testing.T) {
+func TestNewRejectsAnInvalidZoneName(t *testing.T) {
 	t.Parallel()
 	if _, err := memory.New(memory.Config{Zones: []string{"fine.example", "not fine"}}); err == nil ||
 		!strings.Contains(err.Error(), `"not fine"`) {
@@ -97,7 +97,7 @@ func TestListIsTheSameSliceUntilTheZoneChanges(t *testing.T) {
 }
 
 // Two units can conflict at one name, although each of them is valid.
-func TestTwoUnitsAtOneName(t *testing.T) {
+func TestUnitsAtOneNameCanConflict(t *testing.T) {
 	t.Parallel()
 	b, err := memory.New(memory.Config{Zones: []string{"zone.example"}})
 	if err != nil {
@@ -108,7 +108,7 @@ func TestTwoUnitsAtOneName(t *testing.T) {
 	text.Type = "TXT"
 	err = b.Apply(t.Context(), "zone.example", []backend.Change{{New: &alias, Unit: "one"}, {New: &text, Unit: "two"}})
 	if !errors.Is(err, backend.ErrAlone) {
-		t.Errorf("got %v, want it to say that a CNAME stands alone", err)
+		t.Errorf("got %v, want backend.ErrAlone", err)
 	}
 	if sets, err := b.List(t.Context(), "zone.example"); len(sets) != 1 {
 		t.Errorf("the zone holds %v, and %v", sets, err)
