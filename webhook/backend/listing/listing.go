@@ -16,10 +16,10 @@ import (
 )
 
 const (
-	// budget is the timeout of a listing.
-	budget = 10 * time.Minute
-	// late is how long the result of a listing is kept for the next caller if all others have timed out.
-	late = 2 * time.Minute
+	// timeout limits the duration of a listing.
+	timeout = 10 * time.Minute
+	// resultRetention is how long the result of a listing is kept for the next caller if all others have timed out.
+	resultRetention = 2 * time.Minute
 )
 
 // Cache contains the last listing of each zone. T is the backend's type for it. Callers share it and must not modify it.
@@ -81,7 +81,7 @@ func (c *Cache[T]) Get(ctx context.Context, name string, list func(ctx context.C
 		f = &flight[T]{done: make(chan struct{})}
 		z.flight = f
 		last := z.last
-		c.flights.Go(func() { c.fly(z, f, last, list) })
+		c.flights.Go(func() { c.run(z, f, last, list) })
 	}
 	f.waiting++
 	c.mu.Unlock()
@@ -98,9 +98,9 @@ func (c *Cache[T]) Get(ctx context.Context, name string, list func(ctx context.C
 	}
 }
 
-// fly lists a zone, and returns the result to all callers.
-func (c *Cache[T]) fly(z *zone[T], f *flight[T], last T, list func(context.Context, T) (T, error)) {
-	ctx, cancel := context.WithTimeoutCause(c.ctx, budget, fmt.Errorf("no complete listing within %s", budget))
+// run lists a zone, and returns the result to all callers.
+func (c *Cache[T]) run(z *zone[T], f *flight[T], last T, list func(context.Context, T) (T, error)) {
+	ctx, cancel := context.WithTimeoutCause(c.ctx, timeout, fmt.Errorf("no complete listing within %s", timeout))
 	defer cancel()
 	ctx = apicall.Together(ctx)
 	began := time.Now()
@@ -124,7 +124,7 @@ func (c *Cache[T]) fly(z *zone[T], f *flight[T], last T, list func(context.Conte
 	z.last, z.listed = content, true
 	z.until, z.once = began.Add(c.lifetime), false
 	if f.waiting == 0 && time.Until(z.until) <= 0 {
-		z.until, z.once = time.Now().Add(late), true
+		z.until, z.once = time.Now().Add(resultRetention), true
 	}
 }
 

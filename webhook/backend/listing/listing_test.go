@@ -12,7 +12,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend/listing"
 )
 
-// service counts how often it is asked, and takes its time.
+// service returns the number of each listing after a delay.
 type service struct {
 	mu    sync.Mutex
 	asked int
@@ -72,31 +72,31 @@ func TestAListingIsGoodForItsLifetime(t *testing.T) {
 	})
 }
 
-// A listing that begins while something is written may miss it, and a belief that misses it leaves out a deletion.
-func TestAListingDuringAWriteIsNeverTheLast(t *testing.T) {
+// A listing that begins during a write may lack the written record. A backend that relied on it would skip the record's deletion.
+func TestLastIgnoresListingsDuringAWrite(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, s := opened(t, time.Minute), &service{took: time.Second}
 		get(t, c, s, 1)
 		done := c.Writing("z")
-		get(t, c, s, 2) // for who asks now
+		get(t, c, s, 2) // only this caller gets the listing
 		if last, ok := c.Last("z"); !ok || last != 1 {
-			t.Errorf("during the write the last is %d, %v; want that from before", last, ok)
+			t.Errorf("during the write Last returns %d, %v; want the listing from before the write", last, ok)
 		}
 		s.took = 20 * time.Second
-		leave(t, c, s) // it ends after the write
+		abandon(t, c, s) // it ends after the write
 		done()
 		time.Sleep(time.Minute)
 		if last, ok := c.Last("z"); !ok || last != 1 {
-			t.Errorf("after the write the last is %d, %v; want that from before", last, ok)
+			t.Errorf("after the write Last returns %d, %v; want the listing from before the write", last, ok)
 		}
 		get(t, c, s, 4)
 		if last, ok := c.Last("z"); !ok || last != 4 {
-			t.Errorf("the last is %d, %v; want the one that began after the write", last, ok)
+			t.Errorf("Last returns %d, %v; want the one that began after the write", last, ok)
 		}
 	})
 }
 
-func TestOneListingForAllWhoWait(t *testing.T) {
+func TestConcurrentCallersShareOneListing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, s := opened(t, 0), &service{took: time.Second}
 		var all sync.WaitGroup
@@ -114,23 +114,23 @@ func TestAListingOutlivesItsCaller(t *testing.T) {
 		defer cancel()
 		if _, err := c.Get(ctx, "z", s.list); err == nil || !strings.Contains(err.Error(), "continues") || !strings.Contains(err.Error(),
 			"out of time") {
-			t.Fatalf("got %v, want that it goes on and why the caller left", err)
+			t.Fatalf("got %v, want an error with the cause, and that the listing continues", err)
 		}
 		time.Sleep(47 * time.Second)
-		get(t, c, s, 1) // the next loop takes what became of it
-		get(t, c, s, 2) // and only that one
+		get(t, c, s, 1) // the next call gets the result
+		get(t, c, s, 2) // a later call lists again
 
-		leave(t, c, s)
-		time.Sleep(5 * time.Minute) // but not when it is old
+		abandon(t, c, s)
+		time.Sleep(5 * time.Minute) // an old result is discarded
 		get(t, c, s, 4)
-		leave(t, c, s)
-		c.Changed("z") // nor when we have written since
+		abandon(t, c, s)
+		c.Changed("z") // a result from before a write is discarded
 		get(t, c, s, 6)
 	})
 }
 
-// leave begins a listing and does not wait for it.
-func leave(t *testing.T, c *listing.Cache[int], s *service) {
+// abandon begins a listing and does not wait for it.
+func abandon(t *testing.T, c *listing.Cache[int], s *service) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 	defer cancel()
@@ -139,11 +139,11 @@ func leave(t *testing.T, c *listing.Cache[int], s *service) {
 	}
 }
 
-func TestAChangeDetachesTheListingUnderWay(t *testing.T) {
+func TestAChangeInvalidatesTheRunningListing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, s := opened(t, time.Minute), &service{took: 10 * time.Second}
 		var before sync.WaitGroup
-		before.Go(func() { get(t, c, s, 1) }) // asked before the change, may see it or not
+		before.Go(func() { get(t, c, s, 1) }) // this call began before the change, so it may miss it
 		time.Sleep(time.Second)
 		c.Changed("z")
 		get(t, c, s, 2)
@@ -187,7 +187,7 @@ func TestCloseEndsListings(t *testing.T) {
 	})
 }
 
-func TestListGetsWhatWasListedLast(t *testing.T) {
+func TestListReceivesThePreviousListing(t *testing.T) {
 	c, s := opened(t, 0), &service{}
 	get(t, c, s, 1)
 	got, err := c.Get(t.Context(), "z", func(_ context.Context, last int) (int, error) { return last + 100, nil })
