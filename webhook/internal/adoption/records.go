@@ -65,7 +65,7 @@ func Read(records []*endpoint.Endpoint, viewOf func(setID string) string) *Zones
 	}
 	for e, o := range owners {
 		v := viewOf(e.SetIdentifier)
-		for host := range z.hostsOf(v, e.DNSName) {
+		for _, host := range z.hostsOf(v, e.DNSName) {
 			z.owners[viewHost{v, host}] = append(z.owners[viewHost{v, host}], o)
 		}
 	}
@@ -89,25 +89,22 @@ func ownerOf(e *endpoint.Endpoint) (o owner, ok bool) {
 	return o, ok
 }
 
-// hostsOf yields the host names that an ownership record may describe: those that follow from its name, and the longest existing one that
+// hostsOf returns the host names that an ownership record may describe: those that follow from its name, and the longest existing one that
 // external-dns would store under this name with a suffix, another wildcard replacement, or before v0.12.
-func (z *Zones) hostsOf(v, text string) iter.Seq[string] {
-	return func(yield func(string) bool) {
-		for host := range ownership.Records(text) {
-			if !yield(host) {
-				return
-			}
-		}
-		longest := ""
-		for host := range possibleHosts(text) {
-			if len(strings.TrimPrefix(host, "*")) > len(strings.TrimPrefix(longest, "*")) && z.exists[viewHost{v, host}] != nil {
-				longest = host
-			}
-		}
-		if longest != "" {
-			yield(longest)
+func (z *Zones) hostsOf(v, text string) (hosts []string) {
+	for host := range ownership.Records(text) {
+		hosts = append(hosts, host)
+	}
+	longest := ""
+	for host := range possibleHosts(text) {
+		if len(strings.TrimPrefix(host, "*")) > len(strings.TrimPrefix(longest, "*")) && z.exists[viewHost{v, host}] != nil {
+			longest = host
 		}
 	}
+	if longest != "" {
+		hosts = append(hosts, longest)
+	}
+	return hosts
 }
 
 // possibleHosts yields the host names that an ownership record describes if its name has a prefix, has a suffix after the first label, or
@@ -137,7 +134,7 @@ func possibleHosts(text string) iter.Seq[string] {
 	}
 }
 
-// Names returns the names that objects request and that have unowned records, which external-dns does not own. from is another owner ID
+// Names returns the names that objects request and that have records that external-dns does not own. from is another owner ID
 // whose records may be taken, because its cluster no longer exists.
 func (z *Zones) Names(names []view.Name, unowned []*endpoint.Endpoint, own, from string) (all []Name) {
 	records := map[viewHost][]*endpoint.Endpoint{}
@@ -227,7 +224,7 @@ func (z *Zones) superseded(taken, ownershipRecords []*endpoint.Endpoint, from st
 // describedBy returns the existing records that an ownership record may describe: those of the type in its name, or else all of the host.
 func (z *Zones) describedBy(text *endpoint.Endpoint) (keys []endpoint.EndpointKey) {
 	v, named := z.viewOf(text.SetIdentifier), maps.Collect(ownership.Records(text.DNSName))
-	for host := range z.hostsOf(v, text.DNSName) {
+	for _, host := range z.hostsOf(v, text.DNSName) {
 		for _, typ := range z.exists[viewHost{v, host}] {
 			if cmp.Or(named[host], typ) == typ {
 				keys = append(keys, endpoint.EndpointKey{DNSName: host, RecordType: typ, SetIdentifier: text.SetIdentifier})

@@ -63,9 +63,9 @@ func TestWhoseNamesAreTaken(t *testing.T) {
 			[]string{"www A 192.0.2.1", "x-a-www" + strings.Replace(ownedBy("me"), "far/away", "shop/www", 1)},
 			"", "A",
 		},
-		{"one that has gone", "www", view.LeftAlone, []string{"www A 192.0.2.1", "a-www" + ownedBy("blue")}, "blue", "A"},
+		{"a removed owner", "www", view.LeftAlone, []string{"www A 192.0.2.1", "a-www" + ownedBy("blue")}, "blue", "A"},
 		{
-			"one that has gone, and another", "www", view.LeftAlone,
+			"a removed owner and another owner", "www", view.LeftAlone,
 			[]string{"www A 192.0.2.1", "a-www" + ownedBy("blue"), "x-a-www" + ownedBy("green")},
 			"blue", "external-dns does not own it: its owner ID is green",
 		},
