@@ -1,4 +1,4 @@
-// Package answer owns a small authoritative DNS server for zones in memory: what a client would get if they were published so.
+// Package answer provides a small authoritative DNS server for zones in memory, so that users can query planned records.
 package answer
 
 import (
@@ -16,21 +16,21 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 )
 
-// Server answers for some zones.
+// Server answers queries for a set of zones.
 type Server struct {
-	now atomic.Pointer[content]
-	ctx context.Context //nolint:containedctx // it ends the server
-	udp net.PacketConn
-	tcp net.Listener
+	current atomic.Pointer[content]
+	ctx     context.Context //nolint:containedctx // it ends the server
+	udp     net.PacketConn
+	tcp     net.Listener
 }
 
-// content is what is answered at one time.
+// content is an immutable snapshot of the zones.
 type content struct {
 	zones []string
 	names map[string]map[string]backend.RRset // by name and type; a name without records has an entry when there are names below it
 }
 
-// Listen takes an address, over UDP and TCP. The server has no zones yet, and ends with ctx.
+// Listen listens on an address with UDP and TCP. The server has no zones yet, and ends with ctx.
 func Listen(ctx context.Context, address string) (*Server, error) {
 	s := &Server{ctx: ctx}
 	s.Replace(nil, nil)
@@ -46,10 +46,10 @@ func Listen(ctx context.Context, address string) (*Server, error) {
 	return s, nil
 }
 
-// Addr is where it answers.
+// Addr returns the address on which the server listens.
 func (s *Server) Addr() netip.AddrPort { return s.tcp.Addr().(*net.TCPAddr).AddrPort() }
 
-// Replace has these zones answered from now on.
+// Replace replaces all zones and records.
 func (s *Server) Replace(zones []string, records []backend.RRset) {
 	c := &content{zones: zones, names: map[string]map[string]backend.RRset{}}
 	for _, r := range records {
@@ -60,7 +60,7 @@ func (s *Server) Replace(zones []string, records []backend.RRset) {
 		}
 		c.names[r.Name][r.Type] = r
 	}
-	s.now.Store(c)
+	s.current.Store(c)
 }
 
 // Serve answers until the context ends.
@@ -75,12 +75,12 @@ func (s *Server) Serve() error {
 		return err
 	case <-s.ctx.Done():
 	}
-	_, _ = s.udp.Close(), s.tcp.Close() // both end
+	_, _ = s.udp.Close(), s.tcp.Close() // this stops both servers
 	_, _ = <-failed, <-failed
 	return nil
 }
 
-// Ask returns what the server at an address answers for a name: its records of the type, or the alias that leads elsewhere.
+// Ask returns the values with which a server answers a query, or the target of a CNAME that it cannot resolve.
 func Ask(ctx context.Context, at netip.AddrPort, name, typ string) (values []string, err error) {
 	q := new(dns.Msg).SetQuestion(dns.Fqdn(name), dns.StringToType[typ]).SetEdns0(math.MaxUint16, false)
 	r, _, err := (&dns.Client{}).ExchangeContext(ctx, q, at.String())
@@ -103,7 +103,7 @@ func Ask(ctx context.Context, at netip.AddrPort, name, typ string) (values []str
 	return values, nil
 }
 
-// zone is the longest one that holds the name, "" when none does.
+// zone returns the longest zone that contains the name, or "".
 func (c *content) zone(name string) (zone string) {
 	for _, z := range c.zones {
 		if len(z) > len(zone) && backend.InZone(name, z) {
@@ -115,48 +115,45 @@ func (c *content) zone(name string) (zone string) {
 
 // ServeDNS implements dns.Handler.
 func (s *Server) ServeDNS(w dns.ResponseWriter, q *dns.Msg) {
-	m := new(dns.Msg)
-	m.SetReply(q)
+	m := new(dns.Msg).SetReply(q)
 	m.Authoritative = true
 	name, err := backend.Name(strings.TrimSuffix(q.Question[0].Name, "."))
-	now := s.now.Load()
-	zone := now.zone(name)
+	current := s.current.Load()
+	zone := current.zone(name)
 	if err != nil || zone == "" {
 		m.Rcode, m.Authoritative = dns.RcodeRefused, false
 	} else {
-		now.follow(m, name, q.Question[0])
+		current.follow(m, name, q.Question[0])
 		if len(m.Answer) == 0 {
 			m.Ns = append(m.Ns, soa(zone))
 		}
 	}
+	size := dns.MinMsgSize
 	if opt := q.IsEdns0(); opt != nil {
+		size = int(opt.UDPSize())
 		m.SetEdns0(dns.DefaultMsgSize, false)
 	}
 	if _, overUDP := w.RemoteAddr().(*net.UDPAddr); overUDP {
-		size := dns.MinMsgSize
-		if opt := q.IsEdns0(); opt != nil {
-			size = int(opt.UDPSize())
-		}
 		m.Truncate(size)
 	}
-	_ = w.WriteMsg(m) // who asked has gone
+	_ = w.WriteMsg(m) // an error means that the client has disconnected
 }
 
-const mostAliases = 8
+const maxCNAMEs = 8
 
-// follow answers a question, through aliases inside of the zones.
+// follow answers a question, and follows CNAMEs within the zones.
 func (c *content) follow(m *dns.Msg, name string, q dns.Question) {
 	owner := q.Name
-	for range mostAliases {
-		records := c.at(name)
+	for range maxCNAMEs {
+		records := c.lookup(name)
 		if records == nil {
 			if len(m.Answer) == 0 {
 				m.Rcode = dns.RcodeNameError
 			}
 			return
 		}
-		alias, is := records[dns.TypeToString[dns.TypeCNAME]]
-		if !is || q.Qtype == dns.TypeCNAME || q.Qtype == dns.TypeANY {
+		alias, ok := records["CNAME"]
+		if !ok || q.Qtype == dns.TypeCNAME || q.Qtype == dns.TypeANY {
 			for typ, r := range records {
 				if q.Qtype == dns.TypeANY || typ == dns.TypeToString[q.Qtype] {
 					m.Answer = append(m.Answer, rrs(owner, r)...)
@@ -172,17 +169,17 @@ func (c *content) follow(m *dns.Msg, name string, q dns.Question) {
 	}
 }
 
-// at is what a name has, or the wildcard that stands for it; nil when there is no such name.
-func (c *content) at(name string) map[string]backend.RRset {
-	if records, is := c.names[name]; is {
+// lookup returns the records of a name or of the wildcard that covers it, or nil if the name does not exist.
+func (c *content) lookup(name string) map[string]backend.RRset {
+	if records, ok := c.names[name]; ok {
 		return records
 	}
 	for _, parent, _ := strings.Cut(name, "."); parent != ""; _, parent, _ = strings.Cut(parent, ".") {
-		if records, is := c.names["*."+parent]; is {
+		if records, ok := c.names["*."+parent]; ok {
 			return records
 		}
-		if _, is := c.names[parent]; is {
-			return nil // the closest name there is has no wildcard
+		if _, ok := c.names[parent]; ok {
+			return nil // the closest existing ancestor has no wildcard
 		}
 	}
 	return nil
@@ -195,7 +192,7 @@ func soa(zone string) dns.RR {
 	}
 }
 
-// rrs are the records of an RRset under the name that was asked for.
+// rrs returns the records of an RRset with the given owner name.
 func rrs(owner string, r backend.RRset) (all []dns.RR) {
 	for _, value := range r.Values {
 		if r.Type == "TXT" {
@@ -203,7 +200,7 @@ func rrs(owner string, r backend.RRset) (all []dns.RR) {
 		}
 		rr, err := dns.NewRR(". IN " + r.Type + " " + value)
 		if err != nil || rr == nil {
-			continue // a form of the service's own, as an alias of Route 53
+			continue // a value that only its service understands, such as an alias of Route 53
 		}
 		*rr.Header() = dns.RR_Header{Name: owner, Rrtype: dns.StringToType[r.Type], Class: dns.ClassINET, Ttl: uint32(r.TTL / time.Second)}
 		all = append(all, rr)
