@@ -51,7 +51,7 @@ dryRun: true
 log: {level: warn}
 `
 
-func TestCheckSaysWhatTheRulesMean(t *testing.T) {
+func TestCheckDescribesTheRules(t *testing.T) {
 	got, err := checked(t, strings.Replace(minimal, "internal\n    zones: [example.org]", "internal\n    zones: [internal.example.net]", 1))
 	if err != nil {
 		t.Fatal(err)
@@ -73,7 +73,7 @@ dry run: nothing is written
 }
 
 // An editor or a redirection on Windows saves UTF-16, a byte-order mark, and carriage returns.
-func TestAConfigurationSavedOnWindowsIsTaken(t *testing.T) {
+func TestAConfigurationSavedOnWindowsIsAccepted(t *testing.T) {
 	text := strings.ReplaceAll("views: [{name: public, zones: [example.org], backend: {memory: {}}}]\n", "\n", "\r\n")
 	wide := "\xFF\xFE"
 	for _, c := range []byte(text) {
@@ -100,7 +100,7 @@ func TestCheckOfAViewThatLearnsItsZones(t *testing.T) {
 	}
 }
 
-// What can hardly be meant is said, and refused by no check: an upgrade goes on.
+// Probable mistakes only cause warnings, so that they do not block an upgrade.
 func TestCheckWarns(t *testing.T) {
 	said, err := checked(t, `views: [{name: public, zones: [example.org], backend: {memory: {}}, `+
 		`rules: [{match: {kinds: [services]}, action: drop}, {action: rewrite, target: hub}]}]
@@ -117,7 +117,7 @@ targets: {hub: {static: ["203.0.113.10:443"]}}
 	}
 }
 
-// The check refuses what the webhook would end for at its start.
+// The check rejects a configuration with which the webhook would fail to start.
 func TestCheckOfSharing(t *testing.T) {
 	_, err := checked(t,
 		`views: [{name: public, zones: [example.org], backend: {chain: {url: "http://127.0.0.1:1"}}, rules: [{action: keep, share: true}]}]
@@ -128,16 +128,16 @@ externalDNS: {txtOwnerID: blue}
 	}
 }
 
-// The check reads the files that the webhook will start with. Those that are yet to come are not missed.
+// The check reads the files that the webhook needs. Files that may be created later are not an error.
 func TestCheckReadsFiles(t *testing.T) {
 	const key = "key \"externaldns\" {\n algorithm hmac-sha256;\n secret \"c2VjcmV0IHNlY3JldCBzZWNyZXQgc2VjcmV0IHNlY3JldA==\";\n};\n"
 	for what, c := range map[string]struct{ file, text, want string }{
-		"right":               {"key", key, ""},
-		"another key":         {"key", strings.Replace(key, "externaldns", "other", 1), `it holds the key "other"`},
-		"no key":              {"key", "not base64", "must be the secret in base64"},
-		"another file":        {"secret", key, "no such file"},
-		"not there yet":       {"", "", ""},
-		"an empty Secret yet": {"..data", "", ""},
+		"right":                        {"key", key, ""},
+		"another key":                  {"key", strings.Replace(key, "externaldns", "other", 1), `it holds the key "other"`},
+		"no key":                       {"key", "not base64", "must be the secret in base64"},
+		"another file":                 {"secret", key, "no such file"},
+		"not there yet":                {"", "", ""},
+		"a Secret that is still empty": {"..data", "", ""},
 	} {
 		dir := filepath.Join(t.TempDir(), "tsig")
 		if c.file != "" {
