@@ -28,7 +28,7 @@ type conversion struct {
 	problems, notes, preparations []string
 }
 
-// instance is one external-dns. Whoever converts a flag or variable removes it, so that the remaining ones can be reported.
+// instance is one external-dns. Flags and variables are removed when they are converted, so that the rest can be reported.
 type instance struct {
 	*conversion
 	*externaldns.Running
@@ -96,7 +96,7 @@ func (in *instance) prepare(format string, args ...any) {
 	in.preparations = append(in.preparations, fmt.Sprintf(format, args...))
 }
 
-// convertPod converts where the pod runs.
+// convertPod converts the scheduling settings and pull secrets of the pod.
 func (in *instance) convertPod() {
 	first := in.instances[0]
 	if in == first {

@@ -33,7 +33,7 @@ func (in *instance) convertFilters(view tree) {
 	view.add("rules", tree{"action": "drop"})
 }
 
-// matchesByKind returns a match for the kinds of each filter that only applies to some, and one for the other kinds of the sources.
+// matchesByKind returns one match for each kind-specific filter, such as --ingress-class, and one for all remaining kinds.
 func (in *instance) matchesByKind() []tree {
 	ingresses, services, routes, others := tree{}, tree{}, tree{}, tree{}
 	ingresses.set("ingressClasses", in.list("ingress-class"))

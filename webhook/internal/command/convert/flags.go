@@ -15,7 +15,7 @@ import (
 // reference is a variable in a flag whose value is in another object.
 var reference = regexp.MustCompile(`\$\(([\w.-]+)\)`)
 
-// readFlags sets flags and env. The variables of envFrom become single ones if their objects can be read, because they may be flags.
+// readFlags sets flags and env. It expands each readable envFrom into its variables, because they may set flags.
 func (in *instance) readFlags() {
 	c := in.Container
 	c.EnvFrom = slices.DeleteFunc(c.EnvFrom, func(from corev1.EnvFromSource) bool {

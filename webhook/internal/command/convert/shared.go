@@ -101,7 +101,7 @@ func (c *conversion) convertAnnotationPrefixes(dns tree) {
 	}
 }
 
-// differing returns an instance for which the value that another one has for a flag would be a change, or nil.
+// differing returns another instance that the flag applies to and that has a different value for it, or nil.
 func (c *conversion) differing(in *instance, flag string) *instance {
 	source := regexp.MustCompile(`ingress|service|traefik|crd|gateway|pod|openshift|gloo`).FindString(flag)
 	for _, other := range c.instances {
