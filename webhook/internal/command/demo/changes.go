@@ -27,20 +27,15 @@ func (t *Table) answers() map[rowKey]map[string]Answer {
 // ChangesSince returns a line for each name whose answer, or the reason for it, has changed.
 func (t *Table) ChangesSince(before *Table) (lines []string) {
 	oldAnswers, newAnswers := before.answers(), t.answers()
-	rows := slices.Collect(maps.Keys(newAnswers))
-	for row := range oldAnswers {
-		if newAnswers[row] == nil {
-			rows = append(rows, row)
-		}
-	}
-	slices.SortFunc(rows, rowKey.compare)
+	allAnswers := maps.Clone(oldAnswers)
+	maps.Copy(allAnswers, newAnswers)
 	views := slices.Clone(t.Views)
 	for _, view := range before.Views {
 		if !slices.Contains(views, view) {
 			views = append(views, view)
 		}
 	}
-	for _, row := range rows {
+	for _, row := range slices.SortedFunc(maps.Keys(allAnswers), rowKey.compare) {
 		line, reason := "", ""
 		for _, view := range views {
 			answer, ok := newAnswers[row][view]

@@ -41,7 +41,7 @@ func (a Answer) cell() string {
 	return a.text() + " (" + strings.NewReplacer("rewrite to ", "", "deletion pending", "pending").Replace(a.Rule) + ")"
 }
 
-// unpublished reports whether no rule explains the answer, but a reason.
+// unpublished reports whether the answer has another cause than a rule, such as a pending deletion.
 func (a Answer) unpublished() bool {
 	return a.Rule != string(policy.Keep) && a.Rule != string(policy.Drop) && !strings.HasPrefix(a.Rule, string(policy.Rewrite))
 }
@@ -51,7 +51,7 @@ const (
 	maxReasons = 10
 )
 
-// Text formats the table for a screen with so many columns; 0 if that is unknown. On a narrow one, the requesting objects are omitted, and
+// Text formats the table for a screen of the given width (0: unknown). On a narrow screen, the requesting objects are omitted, and
 // then their addresses. If the table is long, it only contains the first rows.
 func (t *Table) Text(columns int) string {
 	if len(t.Rows) == 0 {
