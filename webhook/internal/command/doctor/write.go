@@ -41,7 +41,7 @@ func (z *zone) checkWrite(ctx context.Context) {
 	} else {
 		z.add(failed, "write", err.Error(), fixFor(err, z.View.Backend.Kind)+". If only a subdomain may be changed, add --below")
 	}
-	// A failed request may have been made, so only a new listing shows what is to be deleted.
+	// A failed request may have taken effect, so only a new listing shows what is to be deleted.
 	left := z.retry(context.WithoutCancel(ctx), func(ctx context.Context) error {
 		records, err := z.List(ctx, z.zone)
 		if current = ownRecord(records, key); current == nil {
@@ -69,7 +69,7 @@ func ownRecord(records []backend.RRset, key backend.Key) *backend.RRset {
 	return nil
 }
 
-// put creates the record, or replaces it, with a new value. An interruption waits for the response, or the deletion could come first.
+// put creates the record, or replaces it, with a new value. A sent request is never canceled, or the cleanup could overtake it.
 func (z *zone) put(ctx context.Context, key backend.Key, old *backend.RRset) (*backend.RRset, error) {
 	sets := []backend.RRset{{Key: key, TTL: z.Limits().Clamp(0), Values: []string{marker + rand.Text()}}}
 	if ctx.Err() != nil {
