@@ -18,6 +18,7 @@ import (
 	"github.com/alecthomas/kong"
 	"k8s.io/client-go/rest"
 
+	"github.com/spokedns/spokedns/internal/sleep"
 	"github.com/spokedns/spokedns/program"
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/internal/pod"
@@ -84,17 +85,16 @@ func Run(ctx context.Context, version string, args []string, stdout, stderr io.W
 			e.Name,
 		)
 	}
-	if found, _ := e.findPod(ctx); found != nil && !found.ServesPagesAt(e.Port) { // ask reports an error
+	if found, _ := e.findPod(ctx); found != nil && !found.ServesPagesAt(e.Port) { // e.ask reports the error
 		return found.Exec(ctx, []string{"explain", e.Name, "--output=" + e.Output, "--wait=" + e.Wait.String()}, stdout, stderr)
 	}
 	began := time.Now()
 	known, err := e.ask(ctx, object)
-	for (err != nil || len(known.missing) > 0) && !known.final && time.Since(began) < e.Wait && ctx.Err() == nil {
-		select {
-		case <-ctx.Done():
-		case <-time.After(retryInterval):
-			known, err = e.ask(ctx, object)
+	for (err != nil || len(known.missing) > 0) && !known.final && time.Since(began) < e.Wait {
+		if sleep.For(ctx, retryInterval) != nil {
+			break
 		}
+		known, err = e.ask(ctx, object)
 	}
 	if err != nil {
 		return err
@@ -120,7 +120,7 @@ type knownNames struct {
 func (e *explanation) ask(ctx context.Context, object claim.Ref) (knownNames, error) {
 	ctx, cancel := context.WithTimeout(ctx, responseTimeout)
 	defer cancel()
-	client, base, err := e.way(ctx)
+	client, base, err := e.connect(ctx)
 	if err != nil {
 		return knownNames{}, err
 	}
@@ -162,8 +162,8 @@ func (e *explanation) throughAPI() bool {
 		(e.Plugin || e.Kubeconfig != "" || !inPod && (e.Context != "" || e.Namespace != "" || e.Pod != "" || e.Service != ""))
 }
 
-// way returns a client for the webhook's pages, and their URL.
-func (e *explanation) way(ctx context.Context) (*http.Client, *url.URL, error) {
+// connect returns a client for the webhook's pages, and their URL.
+func (e *explanation) connect(ctx context.Context) (*http.Client, *url.URL, error) {
 	if !e.throughAPI() {
 		given := cmp.Or(e.URL, "http://"+cmp.Or(e.Listen, "127.0.0.1:8080"))
 		base, err := url.Parse(given)
@@ -231,8 +231,8 @@ func fetch(ctx context.Context, client *http.Client, from *url.URL) ([]byte, err
 		return nil, fmt.Errorf("%w; check --url, or the API server in the kubeconfig", err)
 	}
 	defer resp.Body.Close()
-	const most = 16 << 20
-	body, err := io.ReadAll(io.LimitReader(resp.Body, most))
+	const maxSize = 16 << 20
+	body, err := io.ReadAll(io.LimitReader(resp.Body, maxSize))
 	if err != nil || resp.StatusCode == http.StatusOK {
 		return body, err
 	}

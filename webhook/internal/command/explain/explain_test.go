@@ -23,7 +23,7 @@ func explained(t *testing.T, args ...string) (string, error) {
 	return stdout.String(), err
 }
 
-// The API server hands the question on to a pod, which is found by its label, or to a Service.
+// The API server proxies the request to a Service, or to a pod that is found by its label.
 func TestExplainThroughTheAPIServer(t *testing.T) {
 	pages := http.NewServeMux()
 	pages.HandleFunc("GET /names/{name}", func(w http.ResponseWriter, q *http.Request) {
@@ -74,7 +74,7 @@ func TestExplainThroughTheAPIServer(t *testing.T) {
 		}
 	}
 	if _, err := ask("-n", "secret"); err == nil || !strings.Contains(err.Error(), "pods is forbidden") {
-		t.Errorf("%v, want what the API server says", err)
+		t.Errorf("%v, want the API server's message", err)
 	}
 	for want, are := range map[string][]string{"no running pod": nil, "one of dns/a, dns/b": {"a", "b"}} {
 		pods = are
@@ -84,7 +84,7 @@ func TestExplainThroughTheAPIServer(t *testing.T) {
 	}
 }
 
-// With --wait the answer comes when all names are published, by host name and by the object that asks for them.
+// With --wait, the command returns when the host name, or all names of the object, are published.
 func TestExplainWaits(t *testing.T) {
 	published, excluded, denied := false, false, false
 	front := claim.Ref{Kind: "crd", Namespace: "shop", Name: "front"}
