@@ -44,8 +44,8 @@ func (p *oldPath) read(in manifest.Input) (*manifest.Objects, []manifest.Problem
 
 var manifestField = regexp.MustCompile(`\bapiVersion"?\s*:`)
 
-// sortOld sorts the paths of --diff by their content. current is the release of --like, or nil.
-func (own *flags) sortOld(current *release.Release) (*base, error) {
+// classifyDiff classifies the paths of --diff by their content. current is the release of --like, or nil.
+func (own *flags) classifyDiff(current *release.Release) (*base, error) {
 	var paths []*oldPath
 	old := &base{}
 	for _, name := range own.Diff {
@@ -59,7 +59,7 @@ func (own *flags) sortOld(current *release.Release) (*base, error) {
 			old.config = p
 		}
 	}
-	// An empty file is whatever the other path is not.
+	// An empty file comes last, and gets the role that is still free.
 	slices.SortStableFunc(paths, func(a, b *oldPath) int { return len(b.content) - len(a.content) })
 	for _, p := range paths {
 		isEmpty := p.err == nil && len(bytes.TrimSpace(p.content)) == 0
@@ -87,7 +87,7 @@ func (own *flags) hasManifests(old, current *release.Release) bool {
 
 // readOld reads what --diff names. For the rest, the base has the current settings and configuration.
 func (own *flags) readOld(settings *simulation.Settings, f *config.File) (*base, error) {
-	old, err := own.sortOld(settings.Release)
+	old, err := own.classifyDiff(settings.Release)
 	if err != nil {
 		return nil, err
 	}
