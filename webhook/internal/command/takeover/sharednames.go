@@ -47,9 +47,7 @@ func (t *takeover) findShared(ctx context.Context, now time.Time) (found []share
 			if len(s.removals) == 0 {
 				continue
 			}
-			if err := stopped(
-				t.from, s.zone.Heartbeat(t.from), now, cmp.Or(t.Configuration().Rails.LeaveOutAfter, share.DefaultTimeout),
-			); err != nil {
+			if err := t.checkStopped(s.zone, now); err != nil {
 				return nil, fmt.Errorf("view %s, zone %s: %w", v.Name, zone, err)
 			}
 			found = append(found, s)
@@ -58,16 +56,17 @@ func (t *takeover) findShared(ctx context.Context, now time.Time) (found []share
 	return found, nil
 }
 
-// requested reports whether external-dns requests a name, as far as its state says so.
+// requested reports whether the state of a name means that external-dns requests it.
 func requested(s view.State) bool {
 	return !slices.Contains([]view.State{view.Dropped, view.Foreign, view.Unasked, view.Leaving}, s)
 }
 
-// stopped reports an error if a cluster wrote a heartbeat less than after ago.
-func stopped(cluster string, last, now time.Time, after time.Duration) error {
-	if wait := last.Add(after).Sub(now); wait > 0 {
+// checkStopped returns an error if the other owner has a recent heartbeat in the zone.
+func (t *takeover) checkStopped(zone *share.Zone, now time.Time) error {
+	last, timeout := zone.Heartbeat(t.from), cmp.Or(t.Configuration().Rails.LeaveOutAfter, share.DefaultTimeout)
+	if now.Before(last.Add(timeout)) {
 		return fmt.Errorf("cluster %s is still running, or has stopped only recently: its last heartbeat is of %s. Stop its webhook, "+
-			"or give it its new owner ID, and run this command again %s after the last heartbeat", cluster, last.UTC().Format(time.RFC3339), after)
+			"or give it its new owner ID, and run this command again %s after the last heartbeat", t.from, last.UTC().Format(time.RFC3339), timeout)
 	}
 	return nil
 }

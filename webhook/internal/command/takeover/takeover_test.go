@@ -17,8 +17,8 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/simulation"
 )
 
-// What is written for names that stand already, beside what is in the zone.
-func TestTakeoverWritesTextsAndNothingElse(t *testing.T) {
+// A takeover adds ownership records for existing names, and keeps all other records.
+func TestTakeoverWritesOnlyOwnershipRecords(t *testing.T) {
 	const note = `"heritage=external-dns,external-dns/owner=default,external-dns/resource=ingress/shop/shop,external-dns/taken-over=true"`
 	for _, c := range []struct {
 		name, records string
@@ -29,7 +29,7 @@ func TestTakeoverWritesTextsAndNothingElse(t *testing.T) {
 		{"by hand", "www A 192.0.2.1\n", nil, "a-www", ""},
 		{"already its own", "www A 203.0.113.10\n_owner-a.www TXT " + note + "\n", []string{"--txt-prefix=_owner-%{record_type}."}, "", ""},
 		{"of other types", "www TXT \"by hand\"\n", nil, "", ""},
-		{"where another text stands", "www A 192.0.2.1\na-www TXT \"v=spf1 -all\"\n", nil, "", "a-www.example.org"},
+		{"beside another TXT record", "www A 192.0.2.1\na-www TXT \"v=spf1 -all\"\n", nil, "", "a-www.example.org"},
 		{"and one that cannot be", "www A 192.0.2.1\n@ A 192.0.2.1\n", nil, "a-www", "outside the zone"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -45,7 +45,7 @@ func TestTakeoverWritesTextsAndNothingElse(t *testing.T) {
 			}
 			var said bytes.Buffer
 			if err := command.showTaken(t.Context(), names, changes, &said); err != nil || !strings.Contains(said.String(), c.refused) {
-				t.Errorf("got %v, and want %q said in\n%s", err, c.refused, &said)
+				t.Errorf("got %v, and want %q in\n%s", err, c.refused, &said)
 			}
 			if err := command.write(t.Context(), names, changes); (err != nil) != (c.refused != "") {
 				t.Errorf("got %v, want an error with %q", err, c.refused)
@@ -65,8 +65,8 @@ func TestTakeoverWritesTextsAndNothingElse(t *testing.T) {
 	}
 }
 
-// Between the question and the answer somebody else may have published the name.
-func TestTakeoverLooksAgain(t *testing.T) {
+// Another owner may publish the name while the command waits for the confirmation.
+func TestTakeoverRechecksOwnersBeforeWriting(t *testing.T) {
 	const gone, blue = `a-www TXT "heritage=external-dns,external-dns/owner=gone"`, `a-www TXT "heritage=external-dns,external-dns/owner=blue"`
 	dir := t.TempDir()
 	path := filepath.Join(dir, "db.example.org")

@@ -49,8 +49,7 @@ func (t *takeover) findUnrequested(ctx context.Context, now time.Time, to io.Wri
 			if err = cmp.Or(err, t.allServersRespond(i, zone)); err != nil {
 				return nil, err
 			}
-			heartbeat := share.ReadZone(zone, listed, registry, nil).Heartbeat(t.from)
-			if err := stopped(t.from, heartbeat, now, cmp.Or(f.Rails.LeaveOutAfter, share.DefaultTimeout)); err != nil {
+			if err := t.checkStopped(share.ReadZone(zone, listed, registry, nil), now); err != nil {
 				return nil, fmt.Errorf("view %s, zone %s: %w", v.Name, zone, err)
 			}
 			d, deleted := deletion{view: i, zone: zone}, map[backend.Key]bool{}
