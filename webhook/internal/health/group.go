@@ -43,11 +43,7 @@ func (g *Group) Record(answers map[netip.Addr]error, now time.Time) (changed boo
 		}
 	}
 	for addr, err := range answers {
-		m := g.members[addr]
-		if m == nil {
-			m = &member{}
-			g.members[addr] = m
-		}
+		m := g.member(addr)
 		before := g.failing(m) != nil
 		if m.err = err; err == nil {
 			m.answered, m.missedChecks, m.failures = true, 0, 0
@@ -63,6 +59,14 @@ func (g *Group) Record(answers map[netip.Addr]error, now time.Time) (changed boo
 		changed = changed || !before && g.failing(m) != nil
 	}
 	return changed
+}
+
+// member returns the state of an address, and adds it if it is new.
+func (g *Group) member(addr netip.Addr) *member {
+	if g.members[addr] == nil {
+		g.members[addr] = &member{}
+	}
+	return g.members[addr]
 }
 
 func (g *Group) start(now time.Time) {
@@ -89,8 +93,7 @@ func (g *Group) Reconfigured(addresses []netip.Addr, failures int, sameCheck boo
 		case m == nil:
 			continue
 		case sameCheck:
-			kept := *m
-			next.members[addr] = &kept
+			next.members[addr] = new(*m)
 		case m.state == Down:
 			next.members[addr] = &member{Tracker: m.Tracker}
 		}
@@ -142,11 +145,7 @@ func (g *Group) Resume(trackers map[netip.Addr]Tracker, now time.Time) {
 		if tracker.since.After(now) { // the clock was wrong
 			tracker.since = now
 		}
-		m := g.members[addr]
-		if m == nil {
-			m = &member{}
-			g.members[addr] = m
-		}
+		m := g.member(addr)
 		if m.state != Unknown {
 			tracker.Record(m.state == Up, m.since)
 		}

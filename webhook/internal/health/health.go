@@ -1,5 +1,5 @@
-// Package health decides when an address or object that can fail is in the answer for a name: no longer after it fails, and again only
-// after it has been healthy for a while, which gets longer each time. It is pure: callers pass what they have seen, and when.
+// Package health decides whether an address or object is in the answer for a name. It is removed when it fails, and returns after a
+// delay that grows with each failure. The package does no I/O: callers pass the results of checks and their times.
 package health
 
 import (
@@ -114,7 +114,7 @@ func cacheTime(ttl time.Duration) time.Duration {
 	return ttl
 }
 
-// Choose returns those of all that are in the answer, at least one, in their order. published are the current ones.
+// Choose returns the addresses for the answer in the order of all, and at least one. published is the current answer.
 func Choose(all, published []string, stateOf func(string) State) []string {
 	isPublished := func(s string) bool { return slices.Contains(published, s) }
 	anyPublished := slices.ContainsFunc(all, isPublished)
