@@ -170,24 +170,9 @@ func (o *Objects) Specifies(ref Ref) bool { return o.Find(ref) != nil && !o.assu
 
 // Addresses returns the IP addresses that occur in objects for DNS.
 func (o *Objects) Addresses() (all []string) {
-	var visit func(value any)
-	visit = func(value any) {
-		switch value := value.(type) {
-		case string:
-			all = append(all, addressesIn(value)...)
-		case []any:
-			for _, element := range value {
-				visit(element)
-			}
-		case map[string]any:
-			for _, element := range value {
-				visit(element)
-			}
-		}
-	}
 	for _, u := range o.all {
 		if affectsDNS(u) {
-			visit(u.Object)
+			visitTexts("", u.Object, nil, func(_, text string) { all = append(all, addressesIn(text)...) })
 		}
 	}
 	return all

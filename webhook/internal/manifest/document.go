@@ -179,7 +179,7 @@ func (r *reader) readValue(pos position, value any) {
 // readObject reads an object. It returns an error if an API server would reject it. Only an object that matters gets warnings.
 func (r *reader) readObject(pos position, u *unstructured.Unstructured, matters bool) error {
 	for _, field := range [][]string{{"apiVersion"}, {"kind"}, {"metadata", "name"}} {
-		if text, _, _ := unstructured.NestedString(u.Object, field...); text == "" {
+		if textOf(u.Object, field...) == "" {
 			return fmt.Errorf("no %s: must have apiVersion, kind and metadata.name", strings.Join(field, "."))
 		}
 	}

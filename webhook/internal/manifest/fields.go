@@ -1,6 +1,7 @@
 package manifest
 
 import (
+	"maps"
 	"slices"
 	"strings"
 
@@ -40,17 +41,35 @@ func elementsOf(u *unstructured.Unstructured, field ...string) (all []map[string
 	return all
 }
 
-// textOf returns a field, or "" if it is no text.
+// textOf returns a field, or "" if it is not a string.
 func textOf(fields map[string]any, field ...string) string {
 	text, _, _ := unstructured.NestedString(fields, field...)
 	return text
 }
 
-// mappingOf returns a field, or nil if it is no mapping.
+// mappingOf returns a field, or nil if it is not a mapping.
 func mappingOf(fields map[string]any, field ...string) map[string]any {
 	value, _, _ := unstructured.NestedFieldNoCopy(fields, field...)
 	mapping, _ := value.(map[string]any)
 	return mapping
+}
+
+// visitTexts calls visit for each string in a value, with the key of its field. It does not enter mappings with a skipped key.
+func visitTexts(key string, value any, skipped []string, visit func(key, text string)) {
+	switch value := value.(type) {
+	case string:
+		visit(key, value)
+	case []any:
+		for _, element := range value {
+			visitTexts(key, element, skipped, visit)
+		}
+	case map[string]any:
+		if !slices.Contains(skipped, key) {
+			for _, name := range slices.Sorted(maps.Keys(value)) {
+				visitTexts(name, value[name], skipped, visit)
+			}
+		}
+	}
 }
 
 // annotated reports whether an object has one of these annotations of external-dns, with any prefix.

@@ -96,13 +96,12 @@ func addListeners(gateway *unstructured.Unstructured, routeKind string, refs []m
 	protocol := map[string]string{"TLSRoute": "TLS", "TCPRoute": "TCP", "UDPRoute": "UDP"}[routeKind]
 	listeners, _, _ := unstructured.NestedSlice(gateway.Object, "spec", "listeners")
 	for _, ref := range refs {
-		name, _ := ref["sectionName"].(string)
 		port, ok := ref["port"].(int64)
 		if !ok {
 			port = 80
 		}
 		listeners = append(listeners, map[string]any{
-			"name": cmp.Or(name, "any"), "protocol": cmp.Or(protocol, "HTTP"), "port": port,
+			"name": cmp.Or(textOf(ref, "sectionName"), "any"), "protocol": cmp.Or(protocol, "HTTP"), "port": port,
 			"allowedRoutes": map[string]any{"namespaces": map[string]any{"from": "All"}},
 		})
 	}
@@ -118,14 +117,10 @@ func parentsOf(gk schema.GroupKind, u *unstructured.Unstructured) (all []identit
 			refs = append(refs, ref)
 		}
 		for _, ref := range refs {
-			text := func(field, defaultValue string) string {
-				value, _ := ref[field].(string)
-				return cmp.Or(value, defaultValue)
-			}
 			parent := identity{
-				GroupKind: schema.GroupKind{Group: text("group", gatewayAPI), Kind: text("kind", "Gateway")},
-				namespace: text("namespace", u.GetNamespace()),
-				name:      text("name", ""),
+				GroupKind: schema.GroupKind{Group: cmp.Or(textOf(ref, "group"), gatewayAPI), Kind: cmp.Or(textOf(ref, "kind"), "Gateway")},
+				namespace: cmp.Or(textOf(ref, "namespace"), u.GetNamespace()),
+				name:      textOf(ref, "name"),
 			}
 			if parent.Kind == "Gateway" || strings.HasSuffix(parent.Kind, "ListenerSet") { // a Route in a service mesh has other parents
 				all = append(all, parent)

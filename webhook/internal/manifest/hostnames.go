@@ -39,12 +39,8 @@ func checkHostNames(u *unstructured.Unstructured) error {
 			errs = append(errs, checkGatewayHost(spec.Child("hostnames").Index(i), name)...)
 		}
 		for i, listener := range elementsOf(u, "spec", "listeners") {
-			name, _ := listener["hostname"].(string)
-			errs = append(errs, checkGatewayHost(spec.Child("listeners").Index(i).Child("hostname"), name)...)
+			errs = append(errs, checkGatewayHost(spec.Child("listeners").Index(i).Child("hostname"), textOf(listener, "hostname"))...)
 		}
-	}
-	if len(errs) == 0 {
-		return nil
 	}
 	return errs.ToAggregate()
 }

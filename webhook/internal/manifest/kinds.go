@@ -67,7 +67,8 @@ func RefOf(object claim.Ref) Ref {
 	return Ref(object)
 }
 
-func newObjects() *Objects {
+// None returns an empty set of objects that supports all kinds that clients read.
+func None() *Objects {
 	o := &Objects{
 		files: map[identity]string{}, assumed: map[Ref]bool{}, versions: map[string][]string{}, kinds: map[schema.GroupResource]string{},
 	}
@@ -117,16 +118,14 @@ func newScheme() *runtime.Scheme {
 // validate returns an error for objects that an API server would reject. A single invalid object would make the list that contains it
 // unreadable.
 func validate(scheme *runtime.Scheme, gvk schema.GroupVersionKind, text []byte) error {
-	for _, s := range knownGroups() {
-		for _, kind := range s.kinds {
-			if s.group == gvk.Group && kind != gvk.Kind && strings.EqualFold(kind, gvk.Kind) {
-				return fmt.Errorf("kind: %q: must be %s", gvk.Kind, kind)
-			}
-		}
-	}
 	supported := false
 	var valid []string // values of apiVersion
 	for _, known := range knownGroups() {
+		for _, kind := range known.kinds {
+			if known.group == gvk.Group && kind != gvk.Kind && strings.EqualFold(kind, gvk.Kind) {
+				return fmt.Errorf("kind: %q: must be %s", gvk.Kind, kind)
+			}
+		}
 		if slices.Contains(known.kinds, gvk.Kind) {
 			supported = supported || known.group == gvk.Group && slices.Contains(known.versions, gvk.Version)
 			valid = append(valid, schema.GroupVersion{Group: known.group, Version: known.versions[0]}.String())

@@ -132,9 +132,6 @@ func (o *Objects) WithHosts() (all []Ref) {
 	return all
 }
 
-// None returns no objects, but all kinds that clients read.
-func None() *Objects { return newObjects() }
-
 // With returns other objects of the same kinds. They are served unchanged: nothing is added that a cluster would add.
 func (o *Objects) With(objects []*unstructured.Unstructured) *Objects {
 	return &Objects{all: objects, versions: o.versions, kinds: o.kinds}
@@ -144,7 +141,7 @@ func (o *Objects) With(objects []*unstructured.Unstructured) *Objects {
 func Read(in Input) (*Objects, []Problem) {
 	in.Namespace = cmp.Or(in.Namespace, "default")
 	r := &reader{
-		Input: in, objects: newObjects(), scheme: newScheme(),
+		Input: in, objects: None(), scheme: newScheme(),
 		positions: map[identity]position{}, dnsObjects: map[string][]*unstructured.Unstructured{},
 	}
 	for _, path := range in.Paths {

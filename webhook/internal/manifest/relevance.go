@@ -1,7 +1,6 @@
 package manifest
 
 import (
-	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -61,27 +60,13 @@ func (r *reader) mayAffectDNS(pos position, text string) bool {
 
 // dnsTexts returns the host names and targets in an object, or in the values of a chart.
 func dnsTexts(value any) (all []string) {
-	var visit func(key string, value any)
-	visit = func(key string, value any) {
-		switch value := value.(type) {
-		case string:
-			if isDNSField(key) {
-				all = append(all, value)
-			}
-		case []any:
-			for _, element := range value {
-				visit(key, element)
-			}
-		case map[string]any:
-			if slices.Contains([]string{"filters", "http", "tcp", "env", "labels", "services", "status"}, key) {
-				return // host names there are those of backends and redirects
-			}
-			for _, name := range slices.Sorted(maps.Keys(value)) {
-				visit(name, value[name])
-			}
+	// Host names in these fields are those of backends and redirects.
+	skipped := []string{"filters", "http", "tcp", "env", "labels", "services", "status"}
+	visitTexts("", value, skipped, func(key, text string) {
+		if isDNSField(key) {
+			all = append(all, text)
 		}
-	}
-	visit("", value)
+	})
 	return all
 }
 

@@ -31,7 +31,7 @@ type kustomization struct {
 	*unstructured.Unstructured
 }
 
-// checkKustomizations warns about those whose result has other objects for DNS than the files.
+// checkKustomizations warns about kustomizations that add, change or omit objects that affect DNS.
 func (r *reader) checkKustomizations() {
 	const shown = 3
 	count := 0

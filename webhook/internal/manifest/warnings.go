@@ -35,7 +35,7 @@ func warnings(scheme *runtime.Scheme, gvk schema.GroupVersionKind, text []byte) 
 	if err != nil {
 		return nil
 	}
-	unknown, _ := json.UnmarshalStrict(text, typed, json.DisallowUnknownFields) // check has already rejected invalid objects
+	unknown, _ := json.UnmarshalStrict(text, typed, json.DisallowUnknownFields) // validate has already rejected invalid objects
 	for _, field := range unknown {
 		all = append(all, field.Error()+": it is ignored")
 	}

@@ -133,7 +133,7 @@ func (s *Server) watch(ctx context.Context, selected selection, query url.Values
 			return nil, apierrors.NewBadRequest("resourceVersion: " + strconv.Quote(text) + ": must be a number")
 		}
 	}
-	cancel := context.CancelFunc(func() {})
+	var cancel context.CancelFunc
 	if seconds, err := strconv.Atoi(query.Get("timeoutSeconds")); err == nil && seconds > 0 {
 		ctx, cancel = context.WithTimeout(ctx, time.Duration(seconds)*time.Second)
 	} else {

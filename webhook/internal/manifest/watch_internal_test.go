@@ -25,7 +25,7 @@ func TestListAndWatchAreConsistent(t *testing.T) {
 			return all
 		}
 		drawObjects := func() *Objects {
-			o := newObjects()
+			o := None()
 			for name := range 4 {
 				if tier := rapid.SampledFrom([]string{"", "front", "back"}).Draw(t, "tier"); tier != "" {
 					u := &unstructured.Unstructured{Object: map[string]any{"apiVersion": "v1", "kind": "Service"}}
