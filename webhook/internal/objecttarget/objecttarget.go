@@ -2,6 +2,7 @@
 package objecttarget
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"log/slog"
@@ -48,9 +49,7 @@ func (t *Targets) Use(ctx context.Context, targets map[string]policy.Target) err
 			return &setting.Error{Field: "targets." + name + "." + kind, Want: "requires kubernetes.enabled"}
 		}
 		ref := claim.Ref{Kind: kind, Namespace: object.Namespace, Name: object.Name}
-		if readers[ref] == nil {
-			readers[ref] = t.readers[ref]
-		}
+		readers[ref] = cmp.Or(readers[ref], t.readers[ref])
 		if readers[ref] == nil {
 			api, err := listwatch.New(t.cluster)
 			if err != nil {

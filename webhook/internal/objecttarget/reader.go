@@ -1,6 +1,7 @@
 package objecttarget
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 	"net/netip"
@@ -144,9 +145,7 @@ func (r *reader) store(ctx context.Context, o *object) {
 func (r *reader) report(ctx context.Context, problem string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if problem == "" {
-		problem = r.missing
-	}
+	problem = cmp.Or(problem, r.missing)
 	if problem != "" {
 		problem = r.ref.String() + " " + problem
 	}
