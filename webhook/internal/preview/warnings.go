@@ -9,7 +9,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
-// maxDroppedWarnings is for how many names of a view that are published despite a dropped object a plan has a warning each.
+// maxDroppedWarnings limits the warnings of publishedDespiteDrop for each view.
 const maxDroppedWarnings = 20
 
 // warnings returns what a reviewer must check, about names and about the configuration.
