@@ -232,13 +232,11 @@ func (s *Services) failed(err error, brief bool) {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if listwatch.Refused(err, http.StatusForbidden) {
-		if s.deniedSince.IsZero() {
-			s.deniedSince = time.Now()
-			time.AfterFunc(deniedGrace, s.onChange)
-		}
-	} else {
+	if !listwatch.Refused(err, http.StatusForbidden) {
 		s.deniedSince = time.Time{}
+	} else if s.deniedSince.IsZero() {
+		s.deniedSince = time.Now()
+		time.AfterFunc(deniedGrace, s.onChange)
 	}
 	if s.knownSince = (time.Time{}); s.err == nil {
 		s.log.Warn("EndpointSlices cannot be read: rules with ready: true keep the published records", "error", err,
