@@ -97,7 +97,7 @@ func TestAdjustStripsWhatTheBackendCannotStore(t *testing.T) {
 		"set.example.org A 5m0s 192.0.2.1,192.0.2.2", "www.example.org A 5m0s 192.0.2.1 weight=5")
 }
 
-// Names that no DNS can hold stop nothing else, and are not published under another name.
+// Invalid names do not block other names, and are not published under another name.
 func TestAdjustWithImpossibleNames(t *testing.T) {
 	r := start(t, one())
 	long := strings.Repeat("x", 64) + ".example.org"
@@ -202,7 +202,7 @@ func TestAdjustClonesIntoViews(t *testing.T) {
 		"www.example.org A 5m0s 10.0.0.1 (internal)", "www.example.org A 5m0s 203.0.113.10 (public)")
 }
 
-// The strings of a request share its memory: what outlives the call is a copy.
+// The strings of a request share its memory, so records that outlive the request must be copies.
 func TestAppliedRecordsShareNothingWithTheRequest(t *testing.T) {
 	r := start(t, one())
 	body := []byte(`{"create":[{"dnsName":"www.example.org","targets":["some text"],"recordType":"TXT"}]}`)
@@ -217,7 +217,7 @@ func TestAppliedRecordsShareNothingWithTheRequest(t *testing.T) {
 	check(t, "records", lines(r.records(t)), "www.example.org TXT 5m0s some text")
 }
 
-// One endpoint that makes some code panic is an error of the call and not the end of the process.
+// A panic fails the request, and does not end the process.
 func TestPanicInABackendIsAnError(t *testing.T) {
 	s := one()
 	s.wrap = func(b backend.Backend) backend.Backend { return panicking{b} }
@@ -234,7 +234,7 @@ type panicking struct{ backend.Backend }
 
 func (panicking) List(context.Context, string) ([]backend.RRset, error) { panic("ouch") }
 
-// A view whose name begins with another's must not come between the records of that one.
+// The records of two views stay separate if one view's name is a prefix of the other's.
 func TestSetIdentifiersJoinInEachView(t *testing.T) {
 	r := start(t, setup{
 		views: []policy.View{{Name: "hub", Zones: []string{"example.org"}}, {Name: "hub-test", Zones: []string{"example.org"}}},

@@ -36,7 +36,7 @@ func TestApplyCreatesUpdatesAndDeletes(t *testing.T) {
 		"www.example.org A 5m0s 192.0.2.9")
 }
 
-// external-dns names the ownership of a wildcard after the star, unless it is told to replace it.
+// The ownership record of a wildcard has the asterisk in its name, unless a replacement is configured.
 func TestWildcardKeepsItsOwnership(t *testing.T) {
 	r := start(t, one())
 	r.apply(t, plan.Changes{Create: eps{a("*.example.org", "192.0.2.1"), owner("me", "a", "*.example.org")}})
@@ -66,7 +66,7 @@ func TestApplyGoesToTheLongestZone(t *testing.T) {
 	}
 }
 
-// What cannot be published is named, takes its ownership text with it, and stops nothing else.
+// A refused record is reported and skipped together with its ownership record. Other records are written.
 func TestApplyIsolatesWhatItRefuses(t *testing.T) {
 	r := start(t, one())
 	err := r.Apply(t.Context(), &plan.Changes{Create: eps{
@@ -87,7 +87,7 @@ func TestApplyIsolatesWhatItRefuses(t *testing.T) {
 		"good.example.org A 5m0s 192.0.2.1")
 }
 
-func TestApplyTellsConflicts(t *testing.T) {
+func TestApplyReportsConflicts(t *testing.T) {
 	r := start(t, one())
 	r.backends[0].Put("example.org",
 		backend.RRset{Key: backend.Key{Name: "www.example.org", Type: "A"}, TTL: 300e9, Values: []string{"203.0.113.1"}})
@@ -106,8 +106,8 @@ func TestApplyTellsConflicts(t *testing.T) {
 	}
 }
 
-// An Apply that ended after the ownership text and before the record leaves a text whose labels may
-// differ next time. It belongs to the same owner and is taken over; a stranger's is a conflict.
+// An interrupted Apply can leave an ownership record without its record, and the next attempt may have other labels. The ownership record
+// is reused if it has the same owner. Otherwise, it is a conflict.
 func TestOwnershipTextsAreAdopted(t *testing.T) {
 	r := start(t, one())
 	text := func(value string) {
@@ -127,14 +127,13 @@ func TestOwnershipTextsAreAdopted(t *testing.T) {
 		UpdateNew: eps{a("www.example.org", "192.0.2.2"), owner("me", "a", "www.example.org")},
 	}
 	if err := r.Apply(t.Context(), &change); err == nil || !strings.Contains(err.Error(), "conflict") {
-		t.Errorf("a stranger's text was overwritten: %v", err)
+		t.Errorf("another owner's ownership record was overwritten: %v", err)
 	}
 	check(t, "records", lines(r.records(t)),
 		"a-www.example.org TXT 5m0s heritage=external-dns,external-dns/owner=stranger", "www.example.org A 5m0s 192.0.2.1")
 }
 
-// An update of a text that is not there, which the registry sends when it changes the format of names,
-// creates it.
+// An update creates a missing ownership record. The registry sends such updates when it changes the format of names.
 func TestOwnershipTextsThatAreMissingAreCreated(t *testing.T) {
 	r := start(t, one())
 	r.apply(t, plan.Changes{Create: eps{a("www.example.org", "192.0.2.1")}})
@@ -145,7 +144,7 @@ func TestOwnershipTextsThatAreMissingAreCreated(t *testing.T) {
 	}
 }
 
-func TestViewsAreApart(t *testing.T) {
+func TestViewsAreIndependent(t *testing.T) {
 	r := start(t, two())
 	r.apply(t, plan.Changes{Create: eps{
 		in("public", a("www.example.org", "192.0.2.1")), in("internal", a("www.example.org", "10.0.0.1"))}})
@@ -182,10 +181,10 @@ func TestDryRunChangesNothing(t *testing.T) {
 	if got := r.records(t); len(got) != 0 {
 		t.Errorf("records: %s", lines(got))
 	}
-	r.apply(t, plan.Changes{Create: eps{a("www.example.org", "192.0.2.1")}}) // external-dns asks in every loop
+	r.apply(t, plan.Changes{Create: eps{a("www.example.org", "192.0.2.1")}}) // external-dns repeats it in every synchronization
 	n := strings.Count(r.log.String(), `level=INFO msg="dry run: would change"`)
 	if n != 1 || r.counter(t, "spokedns_changes_total", "result", "dry_run") != 2 {
-		t.Errorf("said %d times:\n%s", n, r.log)
+		t.Errorf("logged %d times:\n%s", n, r.log)
 	}
 }
 
@@ -270,7 +269,7 @@ func TestTheSameFailureIsLoggedOnce(t *testing.T) {
 		!strings.Contains(notes[0], "6 changes failed in the last synchronization, such as to create h0.example.org A") {
 		t.Errorf("notes: %q", notes)
 	}
-	for range 2 { // nothing is asked for any more
+	for range 2 { // nothing is requested any more
 		r.records(t)
 	}
 	if notes := r.Notes(); len(notes) != 0 {
@@ -278,8 +277,8 @@ func TestTheSameFailureIsLoggedOnce(t *testing.T) {
 	}
 }
 
-// One operation that took too long says nothing about the others.
-func TestOneTimeoutIsNotTheEnd(t *testing.T) {
+// The timeout of one operation does not stop the others.
+func TestApplyContinuesAfterOneTimeout(t *testing.T) {
 	s := one()
 	s.wrap = func(b backend.Backend) backend.Backend { return timingOut{b} }
 	r := start(t, s)
@@ -299,7 +298,7 @@ func (b timingOut) Apply(ctx context.Context, zone string, changes []backend.Cha
 	return errors.Join(err, &backend.Error{Kind: backend.Temporary, Op: "test: update", Key: changes[0].Key(), Err: context.DeadlineExceeded})
 }
 
-// slow sees the time end after a number of changes.
+// slow is a backend that times out after a number of changes.
 type slow struct {
 	backend.Backend
 	room int
@@ -317,7 +316,7 @@ func (s *slow) Apply(ctx context.Context, zone string, changes []backend.Change)
 	return errors.Join(err, backend.Unfinished(ctx, "slow: update", zone, changes[n:], n))
 }
 
-func TestLargeApplyTellsItsProgress(t *testing.T) {
+func TestLargeApplyReportsItsProgress(t *testing.T) {
 	ctx, end := context.WithCancel(t.Context())
 	defer end()
 	s := one()
@@ -336,9 +335,9 @@ func TestLargeApplyTellsItsProgress(t *testing.T) {
 	}
 }
 
-// A backend that stops before the time ends, because a server died or too little time is left to begin
-// something, has not made what it did not reach.
-func TestWhatABackendDoesNotReachIsNotMade(t *testing.T) {
+// A backend can stop before the deadline, because a server has failed or too little time is left. The remaining changes must not count as
+// applied.
+func TestUnattemptedChangesDoNotCountAsApplied(t *testing.T) {
 	s := one()
 	s.wrap = func(b backend.Backend) backend.Backend { return &slow{b, 2, func() {}} }
 	r := start(t, s)
@@ -351,7 +350,7 @@ func TestWhatABackendDoesNotReachIsNotMade(t *testing.T) {
 	}
 }
 
-func TestApplyAfterTheTimeChangesNothing(t *testing.T) {
+func TestApplyAfterTheDeadlineChangesNothing(t *testing.T) {
 	r := start(t, one())
 	r.records(t)
 	ctx, cancel := context.WithCancel(t.Context())

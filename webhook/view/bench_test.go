@@ -108,7 +108,7 @@ func BenchmarkRecords(b *testing.B) {
 	})
 }
 
-// BenchmarkApply is what the view adds to a backend for a first sync.
+// BenchmarkApply measures the overhead of the view in a first synchronization.
 func BenchmarkApply(b *testing.B) {
 	all := many(100_000, "h%d.example.org")
 	b.ReportAllocs()

@@ -11,8 +11,8 @@ import (
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
-// 100 of 120 objects are deleted by mistake, which is blocked. While they are restored, the webhook is restarted, its view renamed, or the
-// DNS server away for a while: the rest would be few enough to be deleted, and stays blocked all the same.
+// 100 of 120 objects are deleted by mistake, and the deletion limit keeps their names. While they are restored, the webhook restarts, its
+// view is renamed, or the DNS server is down. The remaining deletions stay blocked, although they are below the limit.
 func TestBlockedDeletionsStayBlocked(t *testing.T) {
 	restart := func(t *testing.T, l *externalDNS, s setup) {
 		state, err := json.Marshal(l.webhook.Provider().BlockedDeletions())
@@ -46,7 +46,7 @@ func TestBlockedDeletionsStayBlocked(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				var s setup
-				l, _ := patient(t, func(c *setup) { s = *c })
+				l, _ := withDefaultDelays(t, func(c *setup) { s = *c })
 				if strings.Contains(name, "owner") { // the webhook is not told which one external-dns has
 					l.own = ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "default"})
 					l.configure(t, s)
@@ -83,11 +83,10 @@ func TestBlockedDeletionsStayBlocked(t *testing.T) {
 	}
 }
 
-// In its first minute a webhook blocks deletions, and their objects are restored. A name of the same namespace that is deleted after that
-// goes.
+// A webhook blocks deletions in its first minute, and the objects are restored. A later deletion in that namespace is not blocked.
 func TestRestoredObjectsBlockNoLaterDeletion(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l, _ := patient(t, nil)
+		l, _ := withDefaultDelays(t, nil)
 		all := fleet("a", 120)
 		l.have(all)
 		l.settle(t)
@@ -100,12 +99,12 @@ func TestRestoredObjectsBlockNoLaterDeletion(t *testing.T) {
 		l.synchronize(t)
 		l.have(all[1:])
 		if got := l.publishedFor(t, "h0.a.example.org"); got > 2*time.Minute {
-			t.Errorf("it stays for %v", got)
+			t.Errorf("the name is kept for %v", got)
 		}
 	})
 }
 
-// away has the server of the zones not answer for some loops.
+// away makes the DNS server unavailable for some synchronizations.
 func (l *externalDNS) away(t *testing.T) {
 	server := &flaky{Backend: l.zones["public"]}
 	l.zones["public"] = server

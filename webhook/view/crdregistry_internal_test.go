@@ -21,16 +21,16 @@ func TestOldStateWithCRDRegistry(t *testing.T) {
 		want          *backend.RRset // the old state
 		err           string
 	}{
-		{name: "a create where nothing stands", new: one},
-		{name: "a create again, its answer was lost", new: one, standing: one, ours: true, want: one},
+		{name: "create without an existing record", new: one},
+		{name: "repeated create after a lost response", new: one, standing: one, ours: true, want: one},
 		{name: "a create for an update that failed", new: two, standing: one, ours: true, want: one},
-		{name: "a create of what somebody wrote with the same values", new: one, standing: one, err: "192.0.2.1 already exists"},
-		{name: "a create of what somebody wrote otherwise", new: one, standing: two, err: "192.0.2.2 already exists"},
-		{name: "a create that was refused, and nothing stands any more", new: one, refused: true},
+		{name: "create over an equal manual record", new: one, standing: one, err: "192.0.2.1 already exists"},
+		{name: "create over a different manual record", new: one, standing: two, err: "192.0.2.2 already exists"},
+		{name: "refused create whose conflict is gone", new: one, refused: true},
 		{name: "an update", old: one, new: two, standing: one, want: one},
-		{name: "an update of what somebody changed", old: one, new: two, standing: two, want: one},
+		{name: "update of a manually changed record", old: one, new: two, standing: two, want: one},
 		{name: "a delete", old: one, standing: one, want: one},
-		{name: "a delete of what was not to be published", old: one, standing: one, refused: true, err: errAfterAll.Error()},
+		{name: "delete of an unpublished record", old: one, standing: one, refused: true, err: errAfterAll.Error()},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			old, err := (&entry{old: c.old, new: c.new}).oldState(c.standing, c.ours, c.refused)

@@ -19,12 +19,11 @@ import (
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
-// crd does what external-dns's registry of that name does: what it has is what a call that succeeded as a whole has left, and
-// it never looks at the zones.
+// crd imitates external-dns's CRD registry: it stores the changes of successful requests only, and never reads the zones.
 type crd struct {
 	*externalDNS
 	has  map[endpoint.EndpointKey]*endpoint.Endpoint
-	lost bool // the next answer
+	lost bool // whether the next response is lost
 }
 
 func (c *crd) OwnerID() string { return c.config.TXTOwnerID }
@@ -72,7 +71,7 @@ func newCRD(t *testing.T) (instance, *crd) {
 	return in, keeps
 }
 
-// byHand makes a person's change of the zone.
+// byHand changes the zone manually.
 func (in *instance) byHand(t rapid.TB, c backend.Change) {
 	if err := in.zones["public"].Apply(context.Background(), "example.org", []backend.Change{c}); err != nil {
 		t.Fatal(err)
@@ -105,7 +104,7 @@ func TestCRDRegistryDoesNotTakeOwnership(t *testing.T) {
 			case "restarts":
 				in.restart(t)
 			}
-			// What a call that failed had asked for, this registry forgets when its object goes before the next: nobody could know.
+			// The registry forgets the records of a failed request if their object is deleted before the next request.
 			for range 3 {
 				in.synchronize(rt)
 			}
@@ -121,7 +120,7 @@ func TestCRDRegistryDoesNotTakeOwnership(t *testing.T) {
 		}
 		in.settle(rt)
 		if got := in.existingHosts(rt); !maps.Equal(got, want) {
-			rt.Errorf("published is %v, want %v; log:\n%s", got, want, in.rig.log)
+			rt.Errorf("the published records are %v, want %v; log:\n%s", got, want, in.rig.log)
 		}
 	})
 }
@@ -139,7 +138,7 @@ func TestCRDRegistryForgetsRemovedZones(t *testing.T) {
 		Create: eps{in("public", "www.example.org")},
 	})
 	if got := lines(r.records(t)); !strings.Contains(got, "www.example.org A") {
-		t.Errorf("published is\n%s", got)
+		t.Errorf("the published records are\n%s", got)
 	}
 }
 
@@ -163,18 +162,18 @@ func TestManualRecordIsHandedOver(t *testing.T) {
 			const say = `10.0.0.1 already exists, and its owner is unknown (--registry=crd). Delete it, or hand it over to external-dns with ` +
 				`TXT _owner-a.x.example.org \"heritage=external-dns,external-dns/owner=spoke-1\"`
 			if n := strings.Count(in.rig.log.String(), say); n != 1 {
-				t.Errorf("it is said %d times:\n%s", n, in.rig.log)
+				t.Errorf("the message is logged %d times:\n%s", n, in.rig.log)
 			}
 			in.byHand(t, mend)
 			in.synchronize(t)
 			in.synchronize(t)
 			if got := in.existingHosts(t)["x.example.org"]; got != "10.0.0.2" {
-				t.Errorf("published is %q; log:\n%s", got, in.rig.log)
+				t.Errorf("the published records are %q; log:\n%s", got, in.rig.log)
 			}
 			in.have(nil)
 			in.synchronize(t)
 			if got := in.existingHosts(t); len(got) > 0 {
-				t.Errorf("left behind is %v", got)
+				t.Errorf("the remaining records are %v", got)
 			}
 		})
 	}

@@ -25,8 +25,9 @@ const (
 	keepAddresses = time.Hour
 )
 
-// patient starts an external-dns that synchronizes every second, and a webhook with the default delays. warnings are those of Config.Warn.
-func patient(t *testing.T, change func(*setup)) (l *externalDNS, warnings *[]string) {
+// withDefaultDelays starts an external-dns that synchronizes every second, and a webhook with the default delays. warnings are those of
+// Config.Warn.
+func withDefaultDelays(t *testing.T, change func(*setup)) (l *externalDNS, warnings *[]string) {
 	warnings = &[]string{}
 	s := one()
 	s.change = func(c *view.Config) {
@@ -102,7 +103,7 @@ func TestHowLongUnrequestedNamesAreKept(t *testing.T) {
 		}
 	}
 	for name, c := range map[string]struct {
-		of     func(object) object // what asks for it at first; nil: an Ingress
+		of     func(object) object // what requests it at first; nil: an Ingress
 		change func(object) []object
 		watch  func(*claim.Index)
 		want   time.Duration
@@ -115,7 +116,7 @@ func TestHowLongUnrequestedNamesAreKept(t *testing.T) {
 		"it names another host": {nil, func(o object) []object {
 			return []object{o.withClaim(func(c *claim.Claim) { c.Hosts = []string{"x.example.org"} })}
 		}, nil, deleteAfter, "nor a known object requests it"},
-		"it names it no more": {
+		"its host is removed": {
 			nil, func(o object) []object { return []object{o.withClaim(func(c *claim.Claim) { c.Hosts = nil })} },
 			nil, deleteAfter, "nor a known object requests it",
 		},
@@ -146,7 +147,7 @@ func TestHowLongUnrequestedNamesAreKept(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				l, _ := patient(t, func(s *setup) {
+				l, _ := withDefaultDelays(t, func(s *setup) {
 					s.views[0].Rules = []policy.Rule{{Match: policy.Match{IngressClasses: []string{"hidden"}}, Action: policy.Drop}}
 				})
 				www, others := ingressFor("", "www.example.org"), fleet("a", 5)
@@ -160,7 +161,7 @@ func TestHowLongUnrequestedNamesAreKept(t *testing.T) {
 				l.have(slices.Concat(others, []object{www}))
 				l.settle(t)
 				if !l.isPublished(t, "www.example.org") {
-					t.Fatal("it is not published")
+					t.Fatal("the name is not published")
 				}
 				l.have(slices.Concat(others, c.change(www)))
 				begun := time.Now()
@@ -170,17 +171,17 @@ func TestHowLongUnrequestedNamesAreKept(t *testing.T) {
 				l.synchronize(t)
 				time.Sleep(5 * time.Second) // until then external-dns may still apply changes
 				if c.want == 5*time.Minute {
-					time.Sleep(time.Minute) // until then another external-dns may ask for it
+					time.Sleep(time.Minute) // until then another external-dns may request it
 				}
 				if n := l.rig.Explain("www.example.org")[0]; !strings.Contains(n.Why, c.why) {
-					t.Errorf("it is %s: %q, want that it says %q", n.State, n.Why, c.why)
+					t.Errorf("it is %s: %q, want a reason with %q", n.State, n.Why, c.why)
 				}
 				if changes := l.synchronize(t); changes != nil && c.want > time.Second {
 					t.Errorf("external-dns plans\n%s", describe(changes))
 				}
 				waited := time.Since(begun)
 				if got := min(waited+l.publishedFor(t, "www.example.org"), maxWait); got.Round(time.Minute/2) != c.want.Round(time.Minute/2) {
-					t.Errorf("it is published for %v, want %v; log:\n%s", got, c.want, l.rig.log)
+					t.Errorf("the name is published for %v, want %v; log:\n%s", got, c.want, l.rig.log)
 				}
 			})
 		})
@@ -190,7 +191,7 @@ func TestHowLongUnrequestedNamesAreKept(t *testing.T) {
 // A record that an object requests beside the address of another object is deleted after the same delay.
 func TestOtherRecordTypesAreKept(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l, _ := patient(t, nil)
+		l, _ := withDefaultDelays(t, nil)
 		www, spf := ingressFor("", "www.example.org"), object{claim: &claim.Claim{
 			Ref: claim.Ref{Kind: "crd", Namespace: "shop", Name: "spf"}, Hosts: []string{"www.example.org"}, Beside: []string{"www.example.org"},
 			Others: map[string][]string{"www.example.org": {"TXT v=spf1 -all"}},
@@ -229,12 +230,12 @@ func TestOtherRecordTypesAreKept(t *testing.T) {
 // in one namespace do not block those in another.
 func TestMassDeletionIsBlocked(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l, warnings := patient(t, nil)
+		l, warnings := withDefaultDelays(t, nil)
 		a, b := fleet("a", 30), fleet("b", 100)
 		count := func(when string, want int) {
 			t.Helper()
 			if l.synchronize(t); strings.Count(l.published(t), "\n")+1 != want {
-				t.Errorf("%s: %d names stand, want %d; log:\n%s", when, strings.Count(l.published(t), "\n")+1, want, l.rig.log)
+				t.Errorf("%s: %d names exist, want %d; log:\n%s", when, strings.Count(l.published(t), "\n")+1, want, l.rig.log)
 			}
 		}
 		l.have(slices.Concat(a, b))
@@ -255,7 +256,7 @@ func TestMassDeletionIsBlocked(t *testing.T) {
 			t.Errorf("%v refused deletions are counted", n)
 		}
 		if n := l.rig.Explain("h7.b.example.org")[0]; n.State != view.Failed || !strings.Contains(n.Why, "rails.maxDeleteShare") {
-			t.Errorf("%+v, want that it says what to do", n)
+			t.Errorf("%+v, want advice in the reason", n)
 		}
 		more := fleet("c", 40)
 		l.have(slices.Concat(a[2:], more))
@@ -285,7 +286,7 @@ func TestNamesOfAMissingSource(t *testing.T) {
 	}{"less than half": {4, 5, false}, "most": {6, 5, true}, "the only one": {1, 0, true}} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				l, _ := patient(t, nil)
+				l, _ := withDefaultDelays(t, nil)
 				a, b := fleet("a", c.missing), fleet("b", c.others)
 				l.have(slices.Concat(a, b))
 				l.settle(t)
@@ -295,18 +296,18 @@ func TestNamesOfAMissingSource(t *testing.T) {
 				l.have(slices.Concat(a, b))
 				lasted := l.publishedFor(t, "h0.a.example.org")
 				if (lasted == maxWait) != c.stay || !c.stay && lasted.Round(time.Minute) != 5*time.Minute {
-					t.Errorf("the names stand for %v; log:\n%s", lasted, l.rig.log)
+					t.Errorf("the names are kept for %v; log:\n%s", lasted, l.rig.log)
 				}
 				if log := l.rig.log.String(); strings.Count(log, "external-dns no longer requests it") > c.missing ||
 					!strings.Contains(log, "Probable cause: ") {
-					t.Errorf("it is not said, or too often:\n%s", log)
+					t.Errorf("the message is missing or repeated:\n%s", log)
 				}
 			})
 		})
 	}
 }
 
-// unsure is an index that may lack something.
+// unsure is an index that may be incomplete.
 type unsure struct {
 	complete
 	lacks error
@@ -339,7 +340,7 @@ func TestRequestedNamesAreNeverDeleted(t *testing.T) {
 				first := s.change
 				s.change = func(c *view.Config) { first(c); facts.Index = c.Claims.(complete).Index; c.Claims = facts }
 			}
-			l, _ := patient(t, change)
+			l, _ := withDefaultDelays(t, change)
 			states, named, stood, blind := map[string]string{}, map[string]time.Time{}, map[string]bool{}, time.Now()
 			filteredSince := map[string]time.Time{}
 			for i, now := range steps {
@@ -389,7 +390,7 @@ func TestRequestedNamesAreNeverDeleted(t *testing.T) {
 					if watched, _ := l.index.Snapshot().Watched("ingress"); !watched || facts.lacks != nil {
 						blind = time.Now()
 					}
-					_, _ = l.trySynchronize(t) // while the API server is away, it fails
+					_, _ = l.trySynchronize(t) // while the API server is down, it fails
 					for host, last := range named {
 						exists := l.isPublished(t, host+".example.org")
 						mayExpire := states[host] == "unseen" && time.Since(filteredSince[host]) >= 5*time.Minute
@@ -431,7 +432,7 @@ func TestANewAddressIsOnlyAwaitedUntilExternalDNSIsCurrent(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				l, _ := patient(t, nil)
+				l, _ := withDefaultDelays(t, nil)
 				for i, objects := range slices.Concat(c.before, c.after) {
 					l.have(objects)
 					if time.Sleep(time.Second); i < len(c.before) {

@@ -189,7 +189,7 @@ func (l *externalDNS) Records(ctx context.Context) ([]*endpoint.Endpoint, error)
 		out, err := l.webhook.Records(ctx)
 		return answered(out), err
 	}
-	labelled, err := l.webhook.Labelled(ctx) // as the chart has it ask
+	labelled, err := l.webhook.Labelled(ctx) // as the chart configures it
 	var out eps
 	for e := range labelled.All() {
 		out = append(out, e.DeepCopy())
@@ -267,7 +267,7 @@ func (l *externalDNS) trySynchronize(t rapid.TB) (*plan.Changes, error) {
 		return nil, nil
 	}
 	if err := registry.ApplyChanges(context.Background(), changes); err != nil {
-		t.Logf("apply: %v", err) // the next loop plans what is missing
+		t.Logf("apply: %v", err) // the next synchronization plans what is missing
 	}
 	return changes, nil
 }
@@ -277,7 +277,7 @@ func (l *externalDNS) settle(t rapid.TB) {
 	const few, more = 3, 4
 	for i := range few + more {
 		if changes := l.synchronize(t); changes != nil && i >= few {
-			t.Fatalf("loop %d still plans\n%s\nlog:\n%s", i+1, describe(changes), l.rig.log)
+			t.Fatalf("synchronization %d still plans\n%s\nlog:\n%s", i+1, describe(changes), l.rig.log)
 		}
 	}
 }
@@ -314,14 +314,14 @@ func drawSetup(t *rapid.T) setup {
 
 // Whatever objects share names, are created and deleted, and whenever the configuration changes: after a few synchronizations, external-dns
 // plans nothing more, the records depend only on the current objects and configuration, and no others are left.
-func TestExternalDNSComesToRest(t *testing.T) {
+func TestExternalDNSConverges(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		rapid.Check(struct{ rapid.TB }{t}, func(rt *rapid.T) { comesToRest(t, rt) }) // it would ask a *testing.T for its deadline
 	})
 }
 
-// uncontested leaves out of what is published the names of which one object wants to have mail, and another one an address: where that is
-// an alias, only one can stand, and the first one stays.
+// uncontested omits the names for which one object requests an MX record and another one an address. If the address is a CNAME, only the
+// record that was published first can exist.
 func uncontested(objects []object, published string) string {
 	mail, address := map[string]bool{}, map[string]bool{}
 	for _, o := range objects {
@@ -378,7 +378,7 @@ func comesToRest(t *testing.T, rt *rapid.T) {
 	fresh.have(objects)
 	fresh.settle(rt)
 	if got, want := uncontested(objects, l.published(t)), uncontested(objects, fresh.published(t)); got != want {
-		rt.Errorf("published is\n%s\nwhere without a past there would be\n%s\nlog:\n%s", got, want, l.rig.log)
+		rt.Errorf("the published records are\n%s\nwhere without a past there would be\n%s\nlog:\n%s", got, want, l.rig.log)
 	}
 	l.have(nil)
 	l.settle(rt)

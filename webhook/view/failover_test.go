@@ -23,8 +23,8 @@ import (
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
-// wan is a site's IPv4 and IPv6 address, which move.
-type wan struct{ v4, v6 []string } // the last is the one now; none: not looked after; "": not known
+// wan has the changing IPv4 and IPv6 addresses of a site.
+type wan struct{ v4, v6 []string } // current address last; empty: unmanaged; "": unknown
 
 func latest(addrs []string) string { return addrs[len(addrs)-1] }
 
@@ -57,7 +57,7 @@ func (w *wan) moves(string) view.Moves {
 	return view.Moves{V4: move(w.v4), V6: move(w.v6)}
 }
 
-// atSite is a setup whose names have the site's address, but for what is below internal.example.org.
+// atSite returns a setup that publishes the site's address for all names except those below internal.example.org.
 func atSite(w *wan) setup {
 	s := one()
 	s.views[0].Rules = []policy.Rule{
@@ -72,7 +72,7 @@ func atSite(w *wan) setup {
 	return s
 }
 
-// loop is one of external-dns: it owns what it makes under its id, and changes nothing of others.
+// loop runs one synchronization of external-dns, which changes only records with its owner ID.
 func (r *rig) loop(t testing.TB, id string, sources ...*endpoint.Endpoint) {
 	t.Helper()
 	if c := r.plan(t, sources...); len(c.Create)+len(c.UpdateNew) > 0 {
@@ -83,7 +83,7 @@ func (r *rig) loop(t testing.TB, id string, sources ...*endpoint.Endpoint) {
 	}
 }
 
-// plan is what external-dns would have changed for these sources.
+// plan returns the changes that external-dns would plan for these sources.
 func (r *rig) plan(t testing.TB, sources ...*endpoint.Endpoint) (c plan.Changes) {
 	t.Helper()
 	have := map[string]*endpoint.Endpoint{}
@@ -111,7 +111,7 @@ func (r *rig) failOver(t testing.TB) view.Moved {
 	return moved
 }
 
-// addresses are the records that are no TXT, without TTL.
+// addresses returns all records except TXT records, without TTLs.
 func (r *rig) addresses(t testing.TB) string {
 	t.Helper()
 	var out []string
@@ -141,7 +141,7 @@ func TestNamesMoveWithTheSite(t *testing.T) {
 		"www.example.org A 9.9.9.9",
 		"www.example.org AAAA 2620:fe::1")
 	if c := r.plan(t, sources...); len(c.Create)+len(c.UpdateNew)+len(c.Delete) > 0 {
-		t.Errorf("the next loop has something to do: %+v", c)
+		t.Errorf("the next synchronization plans changes: %+v", c)
 	}
 	if moved := r.failOver(t); moved != (view.Moved{}) {
 		t.Errorf("the second time, %+v", moved)
@@ -154,7 +154,7 @@ func TestNamesMoveWithTheSite(t *testing.T) {
 	}
 }
 
-// What a site had long ago is still its own, and what it never had is not.
+// A failover replaces any former address of the site, and no other address.
 func TestOnlyFormerAddressesMove(t *testing.T) {
 	w := &wan{v4: []string{"8.8.8.8"}}
 	r := start(t, atSite(w))
@@ -165,7 +165,7 @@ func TestOnlyFormerAddressesMove(t *testing.T) {
 		a("hand.example.org", "1.1.1.1"), owner("hub", "A", "hand.example.org"),
 		a("two.example.org", "8.8.4.4", "8.8.8.8"), owner("hub", "A", "two.example.org"),
 	}})
-	// All are external-dns's and asked for, but what stands for two of them is not the site's alone.
+	// external-dns owns and requests all names, but two of them have addresses that are not the site's.
 	r.adjust(t, a("old.example.org", "10.0.0.1"), a("new.example.org", "10.0.0.1"),
 		a("hand.example.org", "10.0.0.1"), a("two.example.org", "10.0.0.1"))
 	w.v4 = append(w.v4, "9.9.9.9")
@@ -176,7 +176,7 @@ func TestOnlyFormerAddressesMove(t *testing.T) {
 		"hand.example.org A 1.1.1.1", "new.example.org A 9.9.9.9", "old.example.org A 9.9.9.9", "two.example.org A 8.8.4.4,8.8.8.8")
 }
 
-func TestWhatIsNotOursStays(t *testing.T) {
+func TestFailoverKeepsForeignRecords(t *testing.T) {
 	w := &wan{v4: []string{"8.8.8.8"}}
 	r := start(t, atSite(w))
 	r.loop(t, "hub", a("ours.example.org", "10.0.0.1"))
@@ -196,11 +196,11 @@ func TestWhatIsNotOursStays(t *testing.T) {
 		t.Errorf("%v records are counted as left, want 2", got)
 	}
 	if !strings.Contains(r.log.String(), "externalDNS.txtOwnerID differs") {
-		t.Error("nothing was said about the other owner id")
+		t.Error("no warning about the other owner ID")
 	}
 }
 
-// Who has no name at the site, or none in this change, need not care about owner ids.
+// Owner IDs only matter if the failover affects a name with the site's address.
 func TestOwnersMatterOnlyToNamesAtTheSite(t *testing.T) {
 	w := &wan{v4: []string{"8.8.8.8"}}
 	r := start(t, atSite(w))
@@ -221,7 +221,7 @@ func TestOwnersMatterOnlyToNamesAtTheSite(t *testing.T) {
 	}
 }
 
-// An outage ends with another address: the names were held all the while.
+// The names are held during an outage, after which the site has a new address.
 func TestHeldNamesMoveWhenTheSiteIsBack(t *testing.T) {
 	w := &wan{v4: []string{"8.8.8.8"}, v6: []string{"2620:fe::1"}}
 	r := start(t, atSite(w))
@@ -254,7 +254,7 @@ func TestNothingMovesBeforeItIsDecided(t *testing.T) {
 	check(t, "the loop has moved it", again.addresses(t), "www.example.org A 9.9.9.9")
 	w.v4 = append(w.v4, "9.9.9.10")
 	if moved := again.failOver(t); moved != (view.Moved{Records: 1}) {
-		t.Errorf("moved %+v, want what the zone says to be external-dns's", moved)
+		t.Errorf("moved %+v, want the records that external-dns owns", moved)
 	}
 }
 
@@ -270,11 +270,11 @@ func TestAFlappingSiteWaitsForTheLoop(t *testing.T) {
 	w.v4 = append(w.v4, "9.9.9.9")
 	moved, err := r.FailOver(t.Context(), refuse)
 	if err != nil || moved != (view.Moved{Records: 1, Put: true}) {
-		t.Errorf("got %+v, %v; want it put off", moved, err)
+		t.Errorf("got %+v, %v; want it postponed", moved, err)
 	}
 	check(t, "what stands", r.addresses(t), "www.example.org A 8.8.8.8")
 	if got := r.counter(t, "spokedns_failovers_total", "result", "put_off"); got != 1 {
-		t.Errorf("%v were counted as put off, want 1", got)
+		t.Errorf("%v were counted as postponed, want 1", got)
 	}
 }
 
@@ -285,7 +285,7 @@ func (refusing) Apply(_ context.Context, zone string, changes []backend.Change) 
 	return &backend.Error{Kind: backend.Temporary, Op: "memory: update", Zone: zone, Key: changes[0].New.Key, Err: errors.New("busy")}
 }
 
-func TestAFailedFailoverSaysSo(t *testing.T) {
+func TestAFailedFailoverIsReported(t *testing.T) {
 	w := &wan{v4: []string{"8.8.8.8"}}
 	first := start(t, atSite(w))
 	first.loop(t, "hub", a("www.example.org", "10.0.0.1"))
@@ -326,8 +326,8 @@ func TestADryRunMovesNothing(t *testing.T) {
 	}
 }
 
-// Whatever stands in the zone, a failover touches nothing but records that carry a former address, are decided
-// to have the site's, and are external-dns's own; and what it touches, the next loop leaves alone.
+// In any zone, a failover changes only records that have a former address, that the rules rewrite to the site, and that external-dns owns.
+// The next synchronization does not change them again.
 func TestFailoverTouchesNothingElse(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		w := &wan{v4: []string{"8.8.8.8", "8.8.4.4"}}
@@ -367,7 +367,7 @@ func TestFailoverTouchesNothingElse(t *testing.T) {
 	})
 }
 
-// hanging is a backend whose service does not answer at all once its line is down.
+// hanging is a backend that never responds while its connection is down.
 type hanging struct {
 	backend.Backend
 	down *atomic.Bool
@@ -389,7 +389,7 @@ func (h hanging) Apply(ctx context.Context, zone string, changes []backend.Chang
 	return h.Backend.Apply(ctx, zone, changes)
 }
 
-// The line that broke with the address leads to one service: the others' names move all the same.
+// One DNS service becomes unreachable when the address changes. The names in the other services are still updated.
 func TestAServiceThatHangsStopsNoOther(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := &wan{v4: []string{"8.8.8.8"}}
@@ -416,7 +416,7 @@ func TestAServiceThatHangsStopsNoOther(t *testing.T) {
 		if _, err := r.FailOver(ctx, func() bool { return true }); err == nil || !strings.Contains(err.Error(), "1 of 2 changes made") {
 			t.Errorf("got %v, want that one of two was moved", err)
 		}
-		// What is done is not done again.
+		// Completed changes are not repeated.
 		ctx, cancel = context.WithTimeout(t.Context(), 15*time.Second)
 		defer cancel()
 		if _, err := r.FailOver(ctx, func() bool { return true }); err == nil || !strings.Contains(err.Error(), "0 of 1 changes made") {
@@ -430,9 +430,8 @@ func TestAServiceThatHangsStopsNoOther(t *testing.T) {
 	})
 }
 
-// The line breaks, and with it the way to the DNS server of the public view; that of the internal one is still there, so external-dns goes
-// on. When the line is back, the site has another address, and names are moved at once: with --policy=create-only nothing else would move
-// them.
+// During a WAN outage, only the internal view's DNS server is reachable, so external-dns continues. Afterwards the site has a new address,
+// and the webhook updates the names at once: with --policy=create-only, external-dns never would.
 func TestNamesMoveInAZoneThatCouldNotBeRead(t *testing.T) {
 	w := &wan{v4: []string{"203.0.113.1"}}
 	var all []*flaky
@@ -453,14 +452,14 @@ func TestNamesMoveInAZoneThatCouldNotBeRead(t *testing.T) {
 	r.adjust(t, www())
 	w.v4 = append(w.v4, "203.0.113.2")
 	if moved, err := r.FailOver(t.Context(), func() bool { return true }); err == nil {
-		t.Errorf("%+v while the server is away: it is not tried again", moved)
+		t.Errorf("%+v while the server is down: it is not tried again", moved)
 	}
 	all[0].set(nil, nil)
 	if moved := r.failOver(t); moved.Records != 1 {
 		t.Errorf("%+v, want the record of the public view", moved)
 	}
 	if got := lines(r.records(t)); !strings.Contains(got, "203.0.113.2") || strings.Contains(got, "203.0.113.1 ") {
-		t.Errorf("published is\n%s", got)
+		t.Errorf("the published records are\n%s", got)
 	}
 }
 

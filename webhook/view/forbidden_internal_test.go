@@ -70,7 +70,7 @@ func TestRelatedChangesAreKeptBack(t *testing.T) {
 				made = append(made, map[string]string{"create": "+", "delete": "-", "update": "~"}[x.op()]+x.key.String())
 			}
 			if got := strings.Join(made, ", "); got != c.made {
-				t.Errorf("made is %q, want %q", got, c.made)
+				t.Errorf("the applied changes are %q, want %q", got, c.made)
 			}
 		})
 	}
@@ -102,9 +102,9 @@ func TestOnlyForbiddenDeletionsAreKeptBack(t *testing.T) {
 			case made && deletes(others...)(x) != nil:
 				t.Errorf("%s is deleted", x.key)
 			case !made && !held[x.unit]:
-				t.Errorf("%s is held up", x.key)
+				t.Errorf("%s is blocked", x.key)
 			case made != slices.Contains(j.entries, all[i^1]):
-				t.Errorf("%s is parted from its ownership text", x.key)
+				t.Errorf("%s is separated from its ownership record", x.key)
 			}
 		}
 	})
@@ -140,7 +140,7 @@ func TestOwnershipRecordOfAnAlias(t *testing.T) {
 	for target, alias := range map[string]string{"lb.example.net": "true", "192.0.2.1": "false"} {
 		d := difference{view: p.views.All[0], existing: endpoint.NewEndpoint("www.example.org", "A", target).WithProviderSpecific("alias", alias)}
 		if text, its, _ := d.ownershipRecord(snapshot, ownership.Registry{}); text == nil || its != (alias == "true") {
-			t.Errorf("alias %s: the text is %v, and about what stands: %t", alias, text, its)
+			t.Errorf("alias %s: the ownership record is %v, and describes the existing record: %t", alias, text, its)
 		}
 	}
 }

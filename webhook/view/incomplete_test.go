@@ -51,7 +51,7 @@ func TestReaddressWhileAnotherViewIsDown(t *testing.T) {
 		down.set(errDown, errDown)
 		for _, address := range []string{"203.0.113.2", "203.0.113.3"} {
 			in.replace([]object{in.ingress("www", "www.example.org", address)})
-			_, _ = in.webhook.Readdress(t.Context()) // the other view is told of
+			_, _ = in.webhook.Readdress(t.Context()) // the error is about the other view
 		}
 		down.set(nil, nil)
 		if got := lines(in.rig.records(t)); !strings.Contains(got, "203.0.113.3 (public)") {

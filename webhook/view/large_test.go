@@ -17,13 +17,13 @@ import (
 	"github.com/spokedns/spokedns/webhook/extdns"
 )
 
-// weighing notes how much memory is in use when changes reach the backend.
-type weighing struct {
+// memoryMeter is a backend that measures the memory in use when it receives changes.
+type memoryMeter struct {
 	backend.Backend
 	inUse uint64
 }
 
-func (w *weighing) Apply(ctx context.Context, zone string, changes []backend.Change) error {
+func (w *memoryMeter) Apply(ctx context.Context, zone string, changes []backend.Change) error {
 	w.inUse = max(w.inUse, inUse())
 	return w.Backend.Apply(ctx, zone, changes)
 }
@@ -39,9 +39,9 @@ func inUse() uint64 {
 // webhook keeps only a small part of that while the backend works.
 func TestMemoryOfALargeApply(t *testing.T) {
 	const names, most = 10_000, 1500 // bytes for a name, of the 7000 that its changes have in the request
-	var w *weighing
+	var w *memoryMeter
 	s := one()
-	s.wrap = func(b backend.Backend) backend.Backend { w = &weighing{Backend: b}; return w }
+	s.wrap = func(b backend.Backend) backend.Backend { w = &memoryMeter{Backend: b}; return w }
 	r := start(t, s)
 	h := extdns.Handler(r, extdns.Options{Budget: time.Hour}, slog.New(slog.DiscardHandler))
 	labels := `"labels":{"owner":"me","resource":"` + strings.Repeat("x", 1600) + `","ownedRecord":"`

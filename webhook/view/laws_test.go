@@ -13,7 +13,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/policy"
 )
 
-// desired draws what a source could ask for: every type, untidy in all ways that are allowed.
+// desired draws endpoints of every type, in all valid non-canonical spellings.
 func desired() *rapid.Generator[eps] {
 	one := rapid.Custom(func(t *rapid.T) *endpoint.Endpoint {
 		name := rapid.SampledFrom([]string{"a", "B", "c.d", "*.w", "_x._tcp", "münchen", "xn--mnchen-3ya", "deep.er.st"}).Draw(t, "name") +
@@ -55,7 +55,7 @@ func clone(in eps) eps {
 
 var everyType = []string{"A", "AAAA", "CNAME", "TXT", "MX", "SRV"}
 
-// planned is what external-dns's own plan makes of it.
+// planned returns the changes that external-dns plans.
 func planned(current, want eps) *plan.Changes {
 	p := &plan.Plan{Current: clone(current), Desired: clone(want), Policies: []plan.Policy{&plan.SyncPolicy{}}, ManagedRecords: everyType}
 	return p.Calculate().Changes
@@ -65,7 +65,7 @@ func describe(c *plan.Changes) string {
 	return fmt.Sprintf("create\n%s\nold\n%s\nnew\n%s\ndelete\n%s", lines(c.Create), lines(c.UpdateOld), lines(c.UpdateNew), lines(c.Delete))
 }
 
-// After Apply, Records is what Adjust answered, and external-dns's plan finds nothing left to do.
+// After Apply, Records returns the result of Adjust, and external-dns plans no more changes.
 func TestSecondRunPlansNothing(t *testing.T) {
 	for name, s := range map[string]func() setup{"one view": one, "two views": two, "two zones": func() setup {
 		return setup{views: []policy.View{{Name: "a", Zones: []string{"example.org"}}, {Name: "b", Zones: []string{"sub.example.org"}}}}

@@ -23,12 +23,12 @@ func (r *rig) pages(t interface{ Fatalf(string, ...any) }, q view.Query) (names 
 	for {
 		page := r.Names(q)
 		if page.Before != len(names) {
-			t.Fatalf("%+v: %d names were on the pages before, it says %d", q, len(names), page.Before)
+			t.Fatalf("%+v: %d names were on the pages before, but the listing reports %d", q, len(names), page.Before)
 		}
 		names = append(names, page.Names...)
 		if page.Next == "" {
 			if page.Found != len(names) {
-				t.Fatalf("%+v: %d names on all pages, it says %d", q, len(names), page.Found)
+				t.Fatalf("%+v: %d names on all pages, but the listing reports %d", q, len(names), page.Found)
 			}
 			return names
 		}
@@ -39,8 +39,8 @@ func (r *rig) pages(t interface{ Fatalf(string, ...any) }, q view.Query) (names 
 	}
 }
 
-// Whatever the filter and the size of a page, every name is on one of them, and on one only.
-func TestPagesLoseAndDoubleNoName(t *testing.T) {
+// With any filter and page size, every name is on exactly one page.
+func TestEveryNameIsOnExactlyOnePage(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		draw := func(what string, from ...string) string { return rapid.SampledFrom(from).Draw(rt, what) }
 		x := claim.NewIndex()
@@ -127,7 +127,7 @@ func TestPagesLoseAndDoubleNoName(t *testing.T) {
 	})
 }
 
-// Where nobody watches objects, what external-dns asks for in vain is listed all the same.
+// Requested names that are not published are listed even if the webhook watches no objects.
 func TestNamesAreListedWithoutKubernetes(t *testing.T) {
 	s := one()
 	s.views[0].Rules = []policy.Rule{{Match: policy.Match{Hosts: []string{"admin.*"}}, Action: policy.Drop}}
@@ -152,7 +152,7 @@ func TestHealthSaysWhetherAnythingWorks(t *testing.T) {
 		s.wrap = func(b backend.Backend) backend.Backend { down = &flaky{Backend: b}; return down }
 		r := start(t, s)
 		if h := r.Health(); len(h.Calls) != 0 || h.Backends[0].Broken != "" || h.Backends[0].Zones != 1 {
-			t.Errorf("%+v, want that nobody was heard of", h)
+			t.Errorf("%+v, want no recorded requests", h)
 		}
 		down.set(errDown, nil)
 		_, _ = r.Records(t.Context())
@@ -162,7 +162,7 @@ func TestHealthSaysWhetherAnythingWorks(t *testing.T) {
 	})
 }
 
-// BenchmarkNames is a page of 100,000 names that external-dns has published, and what is done for all pages every other second.
+// BenchmarkNames measures one page of 100,000 published names, and the refresh that all pages share.
 func BenchmarkNames(b *testing.B) {
 	in, x := crowd(100_000)
 	s := hub()

@@ -63,10 +63,10 @@ func (l *externalDNS) restartWebhook(t *testing.T, change func(*view.Config)) {
 	l.configure(t, s)
 }
 
-// patientWithFlags is patient with other flags of external-dns.
-func patientWithFlags(t *testing.T, flags ownership.Config) *externalDNS {
+// withDefaultDelaysAndFlags is withDefaultDelays with other flags of external-dns.
+func withDefaultDelaysAndFlags(t *testing.T, flags ownership.Config) *externalDNS {
 	flags.Registry, flags.TXTOwnerID = "txt", "me"
-	l, _ := patient(t, nil)
+	l, _ := withDefaultDelays(t, nil)
 	l.own = ownership.New(flags)
 	l.config.TXTPrefix, l.config.TXTSuffix, l.config.TXTWildcardReplacement = flags.TXTPrefix, flags.TXTSuffix, flags.TXTWildcardReplacement
 	l.restartWebhook(t, nil)
@@ -109,7 +109,7 @@ func emptyZones(c *view.Config) { c.DeleteAfter, c.KeepAddresses, c.MaxDeleteSha
 // be none while records exist, even if their zones have just joined the view.
 func TestDrainedOnlyAfterAllRecordsAreDeleted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l, _ := patient(t, nil)
+		l, _ := withDefaultDelays(t, nil)
 		found := func(c *view.Config) {
 			c.Views[0].Zones, c.Found = nil, func() (map[string][]zonesource.Zone, error) {
 				return map[string][]zonesource.Zone{"public": {{Name: "example.org", Object: "dns/example", State: zonesource.Ready}}}, nil
@@ -138,7 +138,7 @@ func TestDrainDeletesAtOnce(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				l, _ := patient(t, nil)
+				l, _ := withDefaultDelays(t, nil)
 				all := withKind("httproute", fleet("a", 3))
 				l.have(all)
 				l.settle(t)
@@ -155,7 +155,7 @@ func TestDrainDeletesAtOnce(t *testing.T) {
 // A Gateway controller accepts no Route for longer than names keep their addresses. The deletion limit blocks the deletion of all of them.
 func TestMassDeletionOfRoutesThatNoGatewayAccepts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l, _ := patient(t, nil)
+		l, _ := withDefaultDelays(t, nil)
 		all := withKind("httproute", fleet("a", 100))
 		l.have(all)
 		l.settle(t)
@@ -170,7 +170,7 @@ func TestMassDeletionOfRoutesThatNoGatewayAccepts(t *testing.T) {
 // With --txt-suffix, deletions are compared with the records that external-dns owns, too, not with all records in the zone.
 func TestMassDeletionIsBlockedWithTXTSuffix(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l := patientWithFlags(t, ownership.Config{TXTSuffix: "-owner"})
+		l := withDefaultDelaysAndFlags(t, ownership.Config{TXTSuffix: "-owner"})
 		for i := range 100 {
 			l.putManually(fmt.Sprintf("hand%d.example.org", i), "A", "10.9.9.9")
 		}
@@ -188,7 +188,7 @@ func TestMassDeletionIsBlockedWithTXTSuffix(t *testing.T) {
 // objects.
 func TestNamesOfARemovedSourceAreKept(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l, _ := patient(t, nil)
+		l, _ := withDefaultDelays(t, nil)
 		services, ingresses := withKind("service", fleet("a", 12)), fleet("b", 30)
 		l.have(slices.Concat(services, ingresses))
 		l.settle(t)
@@ -204,7 +204,7 @@ func TestNamesOfARemovedSourceAreKept(t *testing.T) {
 // Records with set identifiers are kept like all others, even if another record exists at their names.
 func TestMassDeletionOfRecordsWithSetIdentifiers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l, _ := patient(t, nil)
+		l, _ := withDefaultDelays(t, nil)
 		limits := memory.Everything()
 		limits.SetIDs = true
 		zone, err := memory.New(memory.Config{Zones: []string{"example.org"}, Limits: limits})
@@ -239,14 +239,14 @@ func TestMassDeletionOfRecordsWithSetIdentifiers(t *testing.T) {
 // With --txt-wildcard-replacement, the owner of a wildcard is found in its ownership record, too.
 func TestWildcardWithReplacementIsDeleted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l := patientWithFlags(t, ownership.Config{TXTPrefix: "_owner-%{record_type}.", TXTWildcardReplacement: "any"})
+		l := withDefaultDelaysAndFlags(t, ownership.Config{TXTPrefix: "_owner-%{record_type}.", TXTWildcardReplacement: "any"})
 		wild := withKind("httproute", []object{ingressFor("", "*.apps.example.org")})
 		l.have(slices.Concat(fleet("a", 5), wild))
 		l.settle(t)
 		l.have(fleet("a", 5))
 		l.index.Watch("httproute", false, "")
 		if got := l.publishedFor(t, "*.apps.example.org"); got > 2*time.Minute {
-			t.Errorf("it is deleted after %v", got)
+			t.Errorf("the name is deleted after %v", got)
 		}
 	})
 }
@@ -254,7 +254,7 @@ func TestWildcardWithReplacementIsDeleted(t *testing.T) {
 // With --registry=noop, external-dns treats all records as its own. Records of types that it does not manage are not pending deletion.
 func TestUnmanagedTypesAreNotPendingDeletion(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l, _ := patient(t, nil)
+		l, _ := withDefaultDelays(t, nil)
 		l.removeRegistry(t)
 		for i := range 25 {
 			l.putManually(fmt.Sprintf("hand%d.example.org", i), "TXT", "v=spf1 -all")
@@ -263,7 +263,7 @@ func TestUnmanagedTypesAreNotPendingDeletion(t *testing.T) {
 		l.settle(t)
 		l.have(fleet("a", 4))
 		if got := l.publishedFor(t, "h4.a.example.org"); got == maxWait {
-			t.Error("it is never deleted")
+			t.Error("the name is never deleted")
 		}
 	})
 }
@@ -271,7 +271,7 @@ func TestUnmanagedTypesAreNotPendingDeletion(t *testing.T) {
 // Two external-dns instances with different owner IDs use one webhook. Each one's deletions are compared with its own records.
 func TestDeletionLimitForEachOwner(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l, _ := patient(t, nil)
+		l, _ := withDefaultDelays(t, nil)
 		both := func(a, b []object) {
 			l.have(slices.Concat(a, b))
 			all := l.objects
@@ -314,7 +314,7 @@ func TestOtherOwnersAreRespectedWhileAServerIsDown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := one()
 		s.views = append(s.views, policy.View{Name: "second", Zones: []string{"example.org"}})
-		l, _ := patient(t, func(first *setup) { first.views = s.views })
+		l, _ := withDefaultDelays(t, func(first *setup) { first.views = s.views })
 		second := &shaky{Backend: l.zones["second"]}
 		l.zones["second"] = second
 		l.configure(t, s)
@@ -336,7 +336,7 @@ func TestOtherOwnersAreRespectedWhileAServerIsDown(t *testing.T) {
 			t.Fatal(err)
 		}
 		if slices.ContainsFunc(set, func(r backend.RRset) bool { return r.Name == "www.example.org" }) {
-			t.Error("it is published")
+			t.Error("the name is published")
 		}
 	})
 }
@@ -344,7 +344,7 @@ func TestOtherOwnersAreRespectedWhileAServerIsDown(t *testing.T) {
 // With --policy=upsert-only, the names of deleted objects remain in the zone, and external-dns never requests their deletion.
 func TestNoWarningsWithUpsertOnly(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l, warnings := patient(t, nil)
+		l, warnings := withDefaultDelays(t, nil)
 		l.have(fleet("a", 60))
 		l.settle(t)
 		l.have(fleet("a", 5))
@@ -364,7 +364,7 @@ func TestNoWarningsWithUpsertOnly(t *testing.T) {
 	})
 }
 
-// looks is a loop that ends without a change.
+// looks runs a synchronization that changes nothing.
 func looks(ctx context.Context, r registry.Registry, found eps) error {
 	_, err := r.Records(ctx)
 	_, wrong := r.AdjustEndpoints(found)
@@ -378,7 +378,7 @@ func TestDeletionIsDelayedInEachView(t *testing.T) {
 		without := func(class string) []policy.Rule {
 			return []policy.Rule{{Match: policy.Match{IngressClasses: []string{class}}, Action: policy.Drop}}
 		}
-		l, _ := patient(t, func(s *setup) {
+		l, _ := withDefaultDelays(t, func(s *setup) {
 			s.views = []policy.View{
 				{Name: "public", Zones: []string{"example.org"}, Rules: without("internal")},
 				{Name: "inside", Zones: []string{"example.org"}, Rules: without("public")},
@@ -390,7 +390,7 @@ func TestDeletionIsDelayedInEachView(t *testing.T) {
 		l.have([]object{public, inside})
 		l.settle(t)
 		if n := l.count(t, "(public)"); n != 1 {
-			t.Fatalf("published is\n%s", l.published(t))
+			t.Fatalf("the published records are\n%s", l.published(t))
 		}
 		l.have([]object{inside})
 		if l.synchronize(t); l.count(t, "(public)") != 1 {
@@ -408,14 +408,14 @@ func TestManualRecordsAreKept(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				l, _ := patient(t, nil)
+				l, _ := withDefaultDelays(t, nil)
 				l.putManually("example.org", c.typ, c.value)
 				l.have(append(fleet("b", 5), ingressFor("", c.host)))
 				l.synchronizeFor(t, 2*time.Minute, time.Second)
 				l.have(fleet("b", 5))
 				l.synchronizeFor(t, 2*time.Minute, time.Second)
 				if !strings.Contains(lines(l.rig.records(t)), "example.org "+c.typ+" 5m0s "+c.value) {
-					t.Error("it is gone")
+					t.Error("the record was deleted")
 				}
 			})
 		})
@@ -441,7 +441,7 @@ func TestDrainDeletesNamesOfObjectsWithoutAddress(t *testing.T) {
 			s.views[0].Rules = []policy.Rule{{Action: policy.Rewrite, Target: "hub"}}
 			s.targets = map[string]policy.Target{"hub": {Static: []string{"203.0.113.10"}}}
 		}
-		l, _ := patient(t, hub)
+		l, _ := withDefaultDelays(t, hub)
 		www := ingressFor("", "www.example.org")
 		l.have([]object{www})
 		l.settle(t)
@@ -452,10 +452,10 @@ func TestDrainDeletesNamesOfObjectsWithoutAddress(t *testing.T) {
 		l.webhook = view.Switch{}
 		l.configure(t, s)
 		if changes := l.synchronize(t); changes == nil && l.isPublished(t, "www.example.org") {
-			t.Errorf("external-dns finds nothing to do, and it stands:\n%s", l.published(t))
+			t.Errorf("external-dns finds nothing to do, but the record exists:\n%s", l.published(t))
 		}
 		if got := l.publishedFor(t, "www.example.org"); got > time.Minute {
-			t.Errorf("it is deleted after %v", got)
+			t.Errorf("the name is deleted after %v", got)
 		}
 	})
 }
@@ -479,7 +479,7 @@ func TestAddressIsKeptInEachView(t *testing.T) {
 		"another Ingress without an address takes its place": func(o object) object {
 			return o.withoutAddress().withClaim(func(c *claim.Claim) { c.Name = "new" })
 		},
-		"a Route that no Gateway takes in takes its place": func(o object) object {
+		"an unaccepted Route replaces it": func(o object) object {
 			return o.withClaim(func(c *claim.Claim) {
 				c.Kind, c.IngressClass, c.Hosts, c.Targets, c.Unserved = "httproute", "", nil, nil, c.Hosts
 			})
@@ -487,14 +487,14 @@ func TestAddressIsKeptInEachView(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				l, _ := patient(t, inViews)
+				l, _ := withDefaultDelays(t, inViews)
 				public, inside := ingressFor("public", "www.example.org"), ingressFor("internal", "www.example.org")
 				inside.claim.Name = "inside"
 				inside = inside.withAddress("A", "10.0.0.2")
 				l.have([]object{public, inside})
 				l.settle(t)
 				if n := l.count(t, "(public)"); n != 1 {
-					t.Fatalf("published is\n%s", l.published(t))
+					t.Fatalf("the published records are\n%s", l.published(t))
 				}
 				l.have([]object{change(public), inside})
 				l.synchronizeFor(t, 10*time.Minute, 10*time.Second)
@@ -515,7 +515,7 @@ func TestNamesOfFailedLoadBalancersAreKept(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				l, _ := patient(t, nil)
+				l, _ := withDefaultDelays(t, nil)
 				all := fleet("a", 100)
 				if name == "Routes" {
 					all = withKind("httproute", all)
@@ -548,7 +548,7 @@ func TestExistingLongNameIsUpdated(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				l := patientWithFlags(t, ownership.Config{})
+				l := withDefaultDelaysAndFlags(t, ownership.Config{})
 				l.config.TXTPrefix = c.prefix
 				www := ingressFor("", host)
 				l.putManually(host, "A", "10.0.0.1")
@@ -558,7 +558,7 @@ func TestExistingLongNameIsUpdated(t *testing.T) {
 				l.have([]object{www.withAddress("A", "10.0.0.2")})
 				l.synchronizeFor(t, time.Minute, time.Second)
 				if l.count(t, "10.0.0.2") != 1 {
-					t.Errorf("published is\n%s\nlog:\n%s", l.published(t), l.rig.log)
+					t.Errorf("the published records are\n%s\nlog:\n%s", l.published(t), l.rig.log)
 				}
 			})
 		})
@@ -568,19 +568,19 @@ func TestExistingLongNameIsUpdated(t *testing.T) {
 // The load balancer of a name with a long label gets an address of the other family, whose ownership record would be too long.
 func TestLongNameIsKeptWithAnotherAddressFamily(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l := patientWithFlags(t, ownership.Config{})
+		l := withDefaultDelaysAndFlags(t, ownership.Config{})
 		l.config.ManagedDNSRecordTypes = []string{"A", "AAAA", "CNAME"}
 		host := strings.Repeat("x", 60) + ".example.org"
 		www := ingressFor("", host)
 		l.have([]object{www})
 		l.settle(t)
 		if !l.isPublished(t, host) {
-			t.Fatal("it is not published")
+			t.Fatal("the name is not published")
 		}
 		l.have([]object{www.withAddress("AAAA", "fd00::1")})
 		l.synchronizeFor(t, 2*time.Minute, time.Second)
 		if !l.isPublished(t, host) {
-			t.Errorf("it is gone; log:\n%s", l.rig.log)
+			t.Errorf("the record was deleted; log:\n%s", l.rig.log)
 		}
 	})
 }
@@ -598,13 +598,13 @@ func TestManualRecordsAreKeptWithOldOwnershipRecords(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				l := patientWithFlags(t, c.flags)
+				l := withDefaultDelaysAndFlags(t, c.flags)
 				l.putManually("mail.example.org", "TXT", "v=spf1 -all")
 				l.putManually(c.text, "TXT", textOf("txt"))
 				l.have(fleet("b", 5))
 				l.synchronizeFor(t, 2*time.Minute, time.Second)
 				if !strings.Contains(lines(l.rig.records(t)), "mail.example.org TXT 5m0s v=spf1 -all") {
-					t.Errorf("it is gone; log:\n%s", l.rig.log)
+					t.Errorf("the record was deleted; log:\n%s", l.rig.log)
 				}
 			})
 		})
@@ -614,7 +614,7 @@ func TestManualRecordsAreKeptWithOldOwnershipRecords(t *testing.T) {
 // Only external-dns can read its encrypted ownership records. Its source is removed.
 func TestMassDeletionIsBlockedWithEncryption(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l, _ := patient(t, nil)
+		l, _ := withDefaultDelays(t, nil)
 		l.config.TXTEncryptEnabled, l.config.TXTEncryptAESKey = true, "01234567890123456789012345678901"
 		l.have(fleet("a", 60))
 		l.settle(t)
@@ -629,7 +629,7 @@ func TestMassDeletionIsBlockedWithEncryption(t *testing.T) {
 // Records of types that external-dns does not manage do not raise the deletion limit for the others.
 func TestMassDeletionIsBlockedWithoutRegistry(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l, _ := patient(t, nil)
+		l, _ := withDefaultDelays(t, nil)
 		l.removeRegistry(t)
 		for i := range 100 {
 			l.putManually(fmt.Sprintf("hand%d.example.org", i), "TXT", "v=spf1 -all")
@@ -647,18 +647,18 @@ func TestMassDeletionIsBlockedWithoutRegistry(t *testing.T) {
 // A name results from --fqdn-template, and the load balancer of its Service has no address for a while.
 func TestNameFromTemplateIsKeptWithoutAddress(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l, _ := patient(t, nil)
+		l, _ := withDefaultDelays(t, nil)
 		shop := withKind("service", []object{ingressFor("", "shop.example.org")})[0]
 		shop.claim.Hosts = nil
 		l.have(append(fleet("a", 5), shop))
 		l.settle(t)
 		if !l.isPublished(t, "shop.example.org") {
-			t.Fatal("it is not published")
+			t.Fatal("the name is not published")
 		}
 		l.have(append(fleet("a", 5), shop.withoutAddress()))
 		l.synchronizeFor(t, 10*time.Minute, time.Second)
 		if !l.isPublished(t, "shop.example.org") {
-			t.Errorf("it is gone; log:\n%s", l.rig.log)
+			t.Errorf("the record was deleted; log:\n%s", l.rig.log)
 		}
 	})
 }
@@ -667,7 +667,7 @@ func TestNameFromTemplateIsKeptWithoutAddress(t *testing.T) {
 func TestUnknownClassIsHeldWhileClassesCannotBeRead(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		classes := []string{"nginx", "internal"}
-		l, _ := patient(t, func(s *setup) {
+		l, _ := withDefaultDelays(t, func(s *setup) {
 			s.names.KnownClasses = true
 			s.views[0].Rules = []policy.Rule{{Match: policy.Match{IngressClasses: []string{"internal"}}, Action: policy.Drop}}
 			first := s.change
@@ -679,11 +679,11 @@ func TestUnknownClassIsHeldWhileClassesCannotBeRead(t *testing.T) {
 		l.have([]object{ingressFor("nginx", "www.example.org"), ingressFor("internl", "secret.example.org")})
 		l.settle(t)
 		if l.isPublished(t, "secret.example.org") || !l.isPublished(t, "www.example.org") {
-			t.Fatalf("published is\n%s", l.published(t))
+			t.Fatalf("the published records are\n%s", l.published(t))
 		}
 		classes = nil
 		if l.synchronize(t); l.isPublished(t, "secret.example.org") {
-			t.Error("it is published")
+			t.Error("the name is published")
 		}
 	})
 }
@@ -697,7 +697,7 @@ func TestDeletionIsDelayedInEachViewWithoutClaims(t *testing.T) {
 				without := func(namespace string) []policy.Rule {
 					return []policy.Rule{{Match: policy.Match{Namespaces: []string{namespace}}, Action: policy.Drop}}
 				}
-				l, _ := patient(t, func(s *setup) {
+				l, _ := withDefaultDelays(t, func(s *setup) {
 					s.views = []policy.View{
 						{Name: "public", Zones: []string{"example.org"}, Rules: without("internal")},
 						{Name: "inside", Zones: []string{"example.org"}, Rules: without("public")},
@@ -720,7 +720,7 @@ func TestDeletionIsDelayedInEachViewWithoutClaims(t *testing.T) {
 // A CNAME cannot exist beside a TXT record. Another object requests a TXT record at the name of an Ingress.
 func TestAliasIsKeptBesideARequestedTXT(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l, _ := patient(t, nil)
+		l, _ := withDefaultDelays(t, nil)
 		l.config.ManagedDNSRecordTypes = []string{"A", "AAAA", "CNAME", "TXT"}
 		www, spf := ingressFor("", "www.example.org").withAddress("CNAME", "lb.example.net"), object{claim: &claim.Claim{
 			Ref: claim.Ref{Kind: "crd", Namespace: "mail", Name: "spf"}, Hosts: []string{"www.example.org"}, Beside: []string{"www.example.org"},
@@ -732,7 +732,7 @@ func TestAliasIsKeptBesideARequestedTXT(t *testing.T) {
 		l.have([]object{www, spf})
 		l.synchronizeFor(t, time.Minute, time.Second)
 		if !l.isPublished(t, "www.example.org") {
-			t.Errorf("it is gone; log:\n%s", l.rig.log)
+			t.Errorf("the record was deleted; log:\n%s", l.rig.log)
 		}
 	})
 }
@@ -768,7 +768,7 @@ func TestRestartBetweenAdjustAndApply(t *testing.T) {
 	for _, n := range []int{1, 60} {
 		for after := 1; after <= 2; after++ {
 			synctest.Test(t, func(t *testing.T) {
-				l, _ := patient(t, nil)
+				l, _ := withDefaultDelays(t, nil)
 				all := fleet("a", 100)
 				l.have(all)
 				l.settle(t)
@@ -797,7 +797,7 @@ func TestTheNameOfAZoneIsKeptLikeOtherNames(t *testing.T) {
 	for _, host := range []string{"www.sub.example.org", "sub.example.org"} {
 		t.Run(host, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				l := patientWithFlags(t, ownership.Config{TXTPrefix: "txt-"})
+				l := withDefaultDelaysAndFlags(t, ownership.Config{TXTPrefix: "txt-"})
 				s := one()
 				s.views[0].Zones = []string{"example.org", "sub.example.org"}
 				s.change = func(c *view.Config) { c.DeleteAfter = deleteAfter }
@@ -812,7 +812,7 @@ func TestTheNameOfAZoneIsKeptLikeOtherNames(t *testing.T) {
 				}
 				l.synchronize(t)
 				if n := l.count(t, host); n != 0 {
-					t.Errorf("it is not deleted:\n%s", l.published(t))
+					t.Errorf("the name is not deleted:\n%s", l.published(t))
 				}
 			})
 		})

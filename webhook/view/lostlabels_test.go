@@ -24,7 +24,7 @@ func TestManualRecordsAreKeptWithAnotherPrefix(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				l := patientWithFlags(t, ownership.Config{TXTPrefix: c.configured})
+				l := withDefaultDelaysAndFlags(t, ownership.Config{TXTPrefix: c.configured})
 				l.config.TXTPrefix = c.prefix
 				l.putManually(c.manual, "A", "10.9.9.9")
 				l.have(append(fleet("b", 5), ingressFor("", c.host)))
@@ -45,7 +45,7 @@ func TestManualRecordsAreKeptWithAnotherPrefix(t *testing.T) {
 // An ownership record without its host remains from an external-dns with another prefix, and is deleted manually.
 func TestManualRecordsAreKeptWithoutAnOldOwnershipRecord(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l := patientWithFlags(t, ownership.Config{TXTPrefix: "_owner-%{record_type}."})
+		l := withDefaultDelaysAndFlags(t, ownership.Config{TXTPrefix: "_owner-%{record_type}."})
 		l.putManually("shop.example.org", "A", "10.9.9.9")
 		l.putManually("edns-a-a-shop.example.org", "TXT", textOf("a"))
 		l.have(fleet("b", 5))

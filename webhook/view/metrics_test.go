@@ -82,12 +82,12 @@ func TestRecordsOfFormerZonesAreForgotten(t *testing.T) {
 	}
 	for _, f := range families {
 		if f.GetName() == "spokedns_records" && len(f.GetMetric()) != 1 {
-			t.Errorf("shown are %v, want those of the view internal", f.GetMetric())
+			t.Errorf("the metrics have %v, want those of the view internal", f.GetMetric())
 		}
 	}
 }
 
-// A replica that wrote and now stands by does not go on to say what waits and what is refused.
+// A former leader stops reporting waiting and refused names.
 func TestAReplicaThatStandsByForgetsItsDecisions(t *testing.T) {
 	var metrics *view.Metrics
 	s := one()
@@ -104,7 +104,7 @@ func TestAReplicaThatStandsByForgetsItsDecisions(t *testing.T) {
 	}
 }
 
-// Two external-dns on one webhook take turns: what the one asks for is no news after the other.
+// Two external-dns instances alternate on one webhook. Their unchanged decisions are not logged again.
 func TestDecisionsOfTwoExternalDNSAreLoggedOnce(t *testing.T) {
 	r := start(t, one())
 	for range 3 {

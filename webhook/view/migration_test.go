@@ -56,7 +56,7 @@ func TestExternalDNSMigratesFromAnotherOwnerID(t *testing.T) {
 						names = 5
 					}
 					unlimited := func(c *view.Config) { c.MinDeletes = 2 * names }
-					l, _ := patient(t, nil)
+					l, _ := withDefaultDelays(t, nil)
 					l.plain = path != "/labels"
 					if strings.HasSuffix(path, "encryption") {
 						l.config.TXTEncryptEnabled, l.config.TXTEncryptAESKey = true, strings.Repeat("k", 32)
@@ -103,7 +103,7 @@ func TestAnUpdateToTheSameStateIsNotLogged(t *testing.T) {
 func TestDoubtfulOwnerIDsAreReported(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for owner, want := range map[string]string{`"me"`: "--txt-owner-id=me without quotes", "me,too": "without a comma", "me": ""} {
-			l, _ := patient(t, nil)
+			l, _ := withDefaultDelays(t, nil)
 			l.config.TXTOwnerID = owner
 			l.have(fleet("a", 5))
 			l.synchronize(t)
@@ -143,7 +143,7 @@ func TestExternalDNSWithOtherFlagsThanConfigured(t *testing.T) {
 		for _, plain := range []bool{true, false} {
 			t.Run(fmt.Sprintf("%s, path /records: %t", name, plain), func(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
-					l, _ := patient(t, nil)
+					l, _ := withDefaultDelays(t, nil)
 					l.plain = plain
 					own := ownership.Config{Registry: "txt", TXTOwnerID: "me", TXTPrefix: l.config.TXTPrefix}
 					change(l, &own)

@@ -21,7 +21,7 @@ func host(team, typ, name, target string) object {
 	}
 }
 
-// teams is an external-dns and a webhook that know each other's names of ownership texts.
+// teams starts an external-dns and a webhook that use the same names for ownership records.
 func teams(t *testing.T, names ownership.Config) *externalDNS {
 	t.Helper()
 	l := newExternalDNS(t, one(), externaldns.Config{
@@ -41,14 +41,14 @@ func TestNamesOfOwnershipRecordsAreReserved(t *testing.T) {
 	for _, c := range []struct {
 		name    string
 		names   ownership.Config
-		in      object // what b asks for
-		of      object // what a asks for
+		in      object // what b requests
+		of      object // what a requests
 		refused bool
 	}{
 		{"an alias", template, host("b", "CNAME", "_owner-a.later.example.org", "b.example.net"), later, true},
 		{"another case", template, host("b", "CNAME", "_Owner-A.Later.example.org", "b.example.net"), later, true},
 		{"a text", template, host("b", "TXT", "_owner-a.later.example.org", "b"), later, true},
-		{"a forged text", template, host("b", "TXT", "_owner-a.later.example.org", `"heritage=external-dns,external-dns/owner=b"`), later, true},
+		{"forged owner", template, host("b", "TXT", "_owner-a.later.example.org", `"heritage=external-dns,external-dns/owner=b"`), later, true},
 		{"an address, which may become an alias", template, host("b", "A", "_owner-a.later.example.org", "192.0.2.2"), later, true},
 		{"a name with an underscore", template, host("b", "CNAME", "_owner.later.example.org", "b.example.net"), later, false},
 		{
@@ -63,7 +63,7 @@ func TestNamesOfOwnershipRecordsAreReserved(t *testing.T) {
 		{"a text without a prefix", ownership.Config{}, host("b", "TXT", "a-later.example.org", "b"), later, true},
 		{"an address without a prefix", ownership.Config{}, host("b", "A", "a-later.example.org", "192.0.2.2"), later, false},
 		{"about a name that nobody has", ownership.Config{}, host("b", "CNAME", "a-team.example.org", "b.example.net"), later, false},
-		{"where clusters note what they share", template, host("b", "TXT", "_shared.later.example.org", "b"), later, true},
+		{"the TXT record of a shared name", template, host("b", "TXT", "_shared.later.example.org", "b"), later, true},
 		{
 			"what would make that look like an object's", ownership.Config{},
 			host("b", "TXT", "txt-_shared.later.example.org", `"heritage=external-dns,external-dns/owner=b"`),
@@ -71,9 +71,9 @@ func TestNamesOfOwnershipRecordsAreReserved(t *testing.T) {
 		},
 		{"the same, as an address", template, host("b", "A", "_Shared.later.example.org", "192.0.2.2"), later, true},
 		{"the same, below a wildcard", template, host("b", "CNAME", "_shared-any.apps.example.org", "b.example.net"), wild, true},
-		{"where clusters give their signs", template, host("b", "CNAME", "_clusters.example.org", "b.example.net"), later, true},
+		{"the name of the heartbeats", template, host("b", "CNAME", "_clusters.example.org", "b.example.net"), later, true},
 		{
-			"a word for the star", ownership.Config{TXTWildcardReplacement: "any"}, host("b", "CNAME", "a-any.apps.example.org", "b.example.net"),
+			"a wildcard replacement", ownership.Config{TXTWildcardReplacement: "any"}, host("b", "CNAME", "a-any.apps.example.org", "b.example.net"),
 			wild, true,
 		},
 	} {
@@ -115,7 +115,7 @@ func TestExistingRecordsWithReservedNamesAreUpdated(t *testing.T) {
 			want = name + " CNAME 5m0s b.example.net"
 		}
 		if got := lines(l.rig.records(t)); !strings.Contains(got, want) {
-			t.Errorf("published is\n%s\nwant %s", got, want)
+			t.Errorf("the published records are\n%s\nwant %s", got, want)
 		}
 	}
 }

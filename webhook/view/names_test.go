@@ -29,13 +29,13 @@ func ingressFor(class, host string) object {
 	}
 }
 
-// stubborn is a backend that rejects changes of a name.
-type stubborn struct {
+// rejectingName is a backend that rejects changes of a name.
+type rejectingName struct {
 	backend.Backend
 	name string
 }
 
-func (s stubborn) Apply(ctx context.Context, zone string, changes []backend.Change) error {
+func (s rejectingName) Apply(ctx context.Context, zone string, changes []backend.Change) error {
 	var err error
 	others := slices.DeleteFunc(slices.Clone(changes), func(c backend.Change) bool {
 		if c.Group() == s.name {
@@ -59,7 +59,7 @@ func TestStatesOfNames(t *testing.T) {
 	}
 	l := newExternalDNS(t, s, externaldns.Config{TXTOwnerID: "me", ManagedDNSRecordTypes: []string{"A"}})
 	l.own = ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "me"})
-	l.zones["public"] = stubborn{l.zones["public"], "stuck.example.org"}
+	l.zones["public"] = rejectingName{l.zones["public"], "stuck.example.org"}
 	put := func(typ, name, value string) {
 		r := backend.RRset{Key: backend.Key{Name: name, Type: typ}, TTL: time.Minute, Values: []string{value}}
 		if err := l.zones["public"].Apply(t.Context(), "example.org", []backend.Change{{New: &r}}); err != nil {
@@ -78,7 +78,7 @@ func TestStatesOfNames(t *testing.T) {
 		ingressFor("", "byhand.example.org"), ingressFor("", "stuck.example.org"), idle,
 	})
 	if n := l.rig.Explain("www.example.org"); len(n) != 1 || n[0].State != view.Waiting {
-		t.Errorf("before external-dns came: %+v, want that the name waits", n)
+		t.Errorf("before the first synchronization: %+v, want that the name waits", n)
 	}
 	for range 3 {
 		l.synchronize(t)

@@ -124,7 +124,7 @@ func TestTwoInstancesWithOneOwnerID(t *testing.T) {
 					}
 				}
 				if got := both[0].existingHosts(rt); !maps.Equal(got, want) {
-					rt.Errorf("published is %v, want %v", got, want)
+					rt.Errorf("the published records are %v, want %v", got, want)
 				}
 			})
 		})
@@ -170,7 +170,7 @@ func TestRecordsOfAnotherInstanceAreReported(t *testing.T) {
 		}
 	}
 	if got := lines(r.records(t)); !strings.Contains(got, "b.example.org A 5m0s 192.0.2.1") || strings.Contains(got, "a.example.org A") {
-		t.Errorf("published is\n%s", got)
+		t.Errorf("the published records are\n%s", got)
 	}
 	if n := strings.Count(r.log.String(), `record="b.example.org A" kind=conflict`); n != 1 {
 		t.Errorf("it is logged %d times:\n%s", n, r.log)
@@ -216,7 +216,7 @@ func TestNamesOfARemovedInstance(t *testing.T) {
 		gone.synchronize(rt)
 		left.synchronize(rt)
 		if got := left.existingHosts(rt); len(got) != 1 {
-			rt.Fatalf("published is %v", got)
+			rt.Fatalf("the published records are %v", got)
 		}
 		left.restart(t)
 		left.synchronize(rt)

@@ -238,7 +238,7 @@ func TestAnotherPrefixIsReported(t *testing.T) {
 		t.Fatal(err)
 	}
 	if notes := l.rig.Notes(); len(notes) > 0 {
-		t.Errorf("put right, and still noted: %q", notes)
+		t.Errorf("the notes remain after the correction: %q", notes)
 	}
 }
 
@@ -289,7 +289,7 @@ func TestUnreadableServerIsInTheNotes(t *testing.T) {
 	}
 }
 
-// replace puts a record of another type in a name's place, as somebody would by hand.
+// replace manually replaces a record with one of another type.
 func (l *externalDNS) replace(t *testing.T, name, typ, with, value string) {
 	t.Helper()
 	sets, err := l.zones["public"].List(t.Context(), "example.org")
@@ -333,7 +333,7 @@ func TestManuallyReplacedTypeIsRestored(t *testing.T) {
 			t.Errorf("two names are named %d times:\n%s", n, l.rig.log)
 		}
 		if notes := l.rig.Notes(); len(notes) > 0 {
-			t.Errorf("put right, and still noted: %q", notes)
+			t.Errorf("the notes remain after the correction: %q", notes)
 		}
 	}
 }
@@ -350,7 +350,7 @@ func TestManualRecordIsKeptWithoutObject(t *testing.T) {
 	l.wants(t)
 	l.want(t, "made by hand", "host.example.org", "CNAME", "elsewhere.example.net")
 	if changes := l.synchronize(t); changes != nil {
-		t.Errorf("external-dns does not come to rest: %v", changes)
+		t.Errorf("external-dns does not converge: %v", changes)
 	}
 }
 

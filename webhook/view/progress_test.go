@@ -66,7 +66,7 @@ func TestDrained(t *testing.T) {
 	}
 	expect("not deleted all its records yet")
 	l.synchronize(t)
-	l.synchronize(t) // the next loop begins
+	l.synchronize(t) // the next synchronization begins
 	expect("")
 }
 
@@ -79,7 +79,7 @@ func TestDrainedReportsFailedDeletions(t *testing.T) {
 	for range 3 {
 		l.synchronize(t)
 	}
-	l.zones["public"] = stubborn{l.zones["public"], "stuck.example.org"}
+	l.zones["public"] = rejectingName{l.zones["public"], "stuck.example.org"}
 	drain := one()
 	drain.change = func(c *view.Config) { c.MaxDeleteShare = 1 }
 	l.configure(t, drain)

@@ -83,7 +83,7 @@ func TestNewAddressesOfObjects(t *testing.T) {
 				in.replace(after)
 				in.readdress(t)
 				if got := in.answers(t, "www.example.org"); got != tt.want {
-					t.Errorf("%q is answered, want %q", got, tt.want)
+					t.Errorf("the answer is %q, want %q", got, tt.want)
 				}
 				if changes := in.synchronize(t); tt.name == "one has moved" && changes != nil {
 					t.Errorf("external-dns still plans\n%s", describe(changes))
@@ -93,7 +93,7 @@ func TestNewAddressesOfObjects(t *testing.T) {
 	}
 }
 
-// The class of an object decides which external-dns publishes it: with another one its address is not for this one to write.
+// The class of an object selects its external-dns. After the class has changed, this webhook must not publish the new address.
 func TestNewAddressesOfAnotherClass(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		in := prompt(t)
@@ -112,12 +112,12 @@ func TestNewAddressesOfAnotherClass(t *testing.T) {
 			in.readdress(t)
 		}
 		if got := in.answers(t, "www.example.org"); got != "203.0.113.1" {
-			t.Errorf("%q is answered, want what external-dns has asked for", got)
+			t.Errorf("the answer is %q, want the address that external-dns requested", got)
 		}
 	})
 }
 
-// After a start or a reload the first loop of external-dns is all that it takes.
+// After a start or a reload, one synchronization is enough for new addresses to be published at once.
 func TestTheFirstNewAddress(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		in := prompt(t)
@@ -126,13 +126,13 @@ func TestTheFirstNewAddress(t *testing.T) {
 		in.replace([]object{in.ingress("www", "www.example.org", "203.0.113.2")})
 		in.readdress(t)
 		if got := in.answers(t, "www.example.org"); got != "203.0.113.2" {
-			t.Errorf("%q is answered, want 203.0.113.2", got)
+			t.Errorf("the answer is %q, want 203.0.113.2", got)
 		}
 	})
 }
 
-// Two controllers that both write the status of an Ingress do not have the service of the zone written all the time.
-func TestAnAddressThatIsFoughtAbout(t *testing.T) {
+// Two controllers that keep overwriting the status of an Ingress do not cause constant writes to DNS.
+func TestAFlappingAddressIsRateLimited(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		in := prompt(t)
 		in.have([]object{in.ingress("www", "www.example.org", "203.0.113.1")})
@@ -149,7 +149,7 @@ func TestAnAddressThatIsFoughtAbout(t *testing.T) {
 	})
 }
 
-// replace has the objects change in place, as an API server tells it.
+// replace updates the objects in place, like a watch event.
 func (in *instance) replace(objects []object) {
 	for _, o := range in.objects {
 		if !slices.ContainsFunc(objects, func(n object) bool { return n.claim.Ref == o.claim.Ref }) {
@@ -162,8 +162,8 @@ func (in *instance) replace(objects []object) {
 	in.objects = objects
 }
 
-// Whatever happens to addresses, with or without a look in between: what is written at once is what external-dns would have asked for, so
-// that its next loop changes only what was left to it, and the one after that nothing.
+// For any changes of addresses, the webhook writes only records that external-dns would request. The next synchronization makes the
+// remaining changes, and the one after it makes none.
 func TestReaddressAgreesWithExternalDNS(t *testing.T) {
 	addresses := []string{"203.0.113.1", "203.0.113.2", "203.0.113.200", "10.0.0.1", "10.0.0.2"}
 	rapid.Check(t, func(rt *rapid.T) {
@@ -208,7 +208,7 @@ func TestReaddressAgreesWithExternalDNS(t *testing.T) {
 	})
 }
 
-// An object may ask for a name in no zone beside one that is published.
+// An object may request a name in no zone beside one that is published.
 func TestANewAddressOutsideOfAllZones(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := one()

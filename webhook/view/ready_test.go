@@ -19,9 +19,9 @@ import (
 // site is a cluster that shares a name as long as its pods are ready.
 type site struct {
 	*instance
-	course health.Tracker
-	begun  time.Time
-	sees   bool // the API server answers
+	tracker health.Tracker
+	begun   time.Time
+	sees    bool // the API server answers
 }
 
 const kept = time.Minute // by resolvers
@@ -38,11 +38,11 @@ func sites(t *testing.T, names ...string) []*site {
 	return sites
 }
 
-// start begins anew: what was seen before is forgotten.
+// start restarts the webhook without its earlier state.
 func (s *site) start(t *testing.T) {
-	ready := s.course.State(time.Now(), time.Time{}, kept) != health.Down
-	s.course, s.begun = health.Tracker{}, time.Now()
-	s.course.Record(ready, time.Now())
+	ready := s.tracker.State(time.Now(), time.Time{}, kept) != health.Down
+	s.tracker, s.begun = health.Tracker{}, time.Now()
+	s.tracker.Record(ready, time.Now())
 	rules := one()
 	rules.views[0].Rules = []policy.Rule{{Action: policy.Keep, Share: &policy.Share{Mode: policy.ShareAll}, Ready: true, TTL: kept}}
 	rules.change = func(c *view.Config) {
@@ -51,13 +51,13 @@ func (s *site) start(t *testing.T) {
 			if !s.sees {
 				return health.Unknown
 			}
-			return s.course.State(time.Now(), s.begun, ttl)
+			return s.tracker.State(time.Now(), s.begun, ttl)
 		}
 	}
 	s.configure(t, rules)
 }
 
-// tend is what the webhook does by itself, without external-dns.
+// tend runs the webhook's periodic work, without external-dns.
 func (s *site) tend(t *testing.T) {
 	t.Helper()
 	if err := s.webhook.UpdateSharedNames(t.Context()); err != nil {
@@ -77,7 +77,7 @@ func TestAClusterWithoutReadyPodsLeavesTheAnswer(t *testing.T) {
 		want := func(when, addresses string) {
 			t.Helper()
 			if got := blue.answers(t, "www.example.org"); got != addresses {
-				t.Errorf("%s: %q is answered, want %q", when, got, addresses)
+				t.Errorf("%s: the answer is %q, want %q", when, got, addresses)
 			}
 			for _, s := range all {
 				if changes := s.synchronize(t); changes != nil {
@@ -86,24 +86,24 @@ func TestAClusterWithoutReadyPodsLeavesTheAnswer(t *testing.T) {
 			}
 		}
 		want("all is well", "203.0.113.1 203.0.113.2")
-		green.course.Record(false, time.Now())
+		green.tracker.Record(false, time.Now())
 		green.tend(t)
 		want("its pods are gone", "203.0.113.1")
 		if names := green.rig.Explain("www.example.org"); !strings.Contains(names[0].Why, "no ready endpoints: ingress/green/www") {
-			t.Errorf("people are told %q", names[0].Why)
+			t.Errorf("the webhook reports %q", names[0].Why)
 		}
-		green.course.Record(true, time.Now())
+		green.tracker.Record(true, time.Now())
 		green.tend(t)
 		want("they are back, and may go again", "203.0.113.1")
 		time.Sleep(kept)
 		green.tend(t)
 		want("they have stayed", "203.0.113.1 203.0.113.2")
-		green.course.Record(false, time.Now())
+		green.tracker.Record(false, time.Now())
 		green.tend(t)
-		blue.course.Record(false, time.Now())
+		blue.tracker.Record(false, time.Now())
 		blue.tend(t)
 		want("nobody has any, and the last answer stays", "203.0.113.1")
-		green.course.Record(true, time.Now())
+		green.tracker.Record(true, time.Now())
 		green.tend(t)
 		want("one has, and no time to wait", "203.0.113.2")
 		green.sees = false
@@ -112,7 +112,7 @@ func TestAClusterWithoutReadyPodsLeavesTheAnswer(t *testing.T) {
 	})
 }
 
-// The address of an object stays for a moment after the object, and not in the answer where its pods went first.
+// A deleted object keeps its address for a moment. That address must not return to the answer if the pods were deleted first.
 func TestAClusterThatIsUninstalledDoesNotComeBack(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		all := sites(t, "blue", "green")
@@ -122,24 +122,24 @@ func TestAClusterThatIsUninstalledDoesNotComeBack(t *testing.T) {
 			green.turn(t)
 			time.Sleep(10 * time.Second)
 		}
-		green.course.Record(false, time.Now())
+		green.tracker.Record(false, time.Now())
 		green.tend(t)
 		green.have(nil)
 		for range 10 {
 			green.turn(t)
 			if got := blue.answers(t, "www.example.org"); got != "203.0.113.1" {
-				t.Fatalf("%q is answered, want 203.0.113.1", got)
+				t.Fatalf("the answer is %q, want 203.0.113.1", got)
 			}
 			time.Sleep(5 * time.Second)
 		}
 		if own, err := green.webhook.Records(t.Context()); err != nil || len(own) > 0 {
-			t.Errorf("its part has not gone: %v, %v", own, err)
+			t.Errorf("the cluster's records remain: %v, %v", own, err)
 		}
 	})
 }
 
-// While a cluster is away as a whole, the other one has the name alone, also when its pods start again.
-func TestAClusterThatIsAwayDoesNotAnswerForPodsThatStartAgain(t *testing.T) {
+// While a whole cluster is down, only the other cluster is in the answer, even while its pods restart.
+func TestAFailedClusterStaysExcludedWhileOtherPodsRestart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		all := sites(t, "blue", "green")
 		blue, green := all[0], all[1]
@@ -151,18 +151,18 @@ func TestAClusterThatIsAwayDoesNotAnswerForPodsThatStartAgain(t *testing.T) {
 			time.Sleep(10 * time.Second)
 		}
 		for _, ready := range []bool{true, false, true} {
-			green.course.Record(ready, time.Now())
+			green.tracker.Record(ready, time.Now())
 			green.tend(t)
 			green.turn(t)
 			if got := green.answers(t, "www.example.org"); got != "203.0.113.2" {
-				t.Errorf("ready %t: %q is answered, want 203.0.113.2", ready, got)
+				t.Errorf("ready %t: the answer is %q, want 203.0.113.2", ready, got)
 			}
 		}
 	})
 }
 
-// Whatever befalls three clusters, their pods and their API servers: the name has an answer; a part that was left out for its pods does not
-// come back beside one that is well before resolvers have forgotten it; and in the end the clusters are answered that have ready pods.
+// With any failures of three clusters, their pods and their API servers, the name has an answer. A cluster that was excluded for unready
+// pods does not rejoin a healthy one before the TTL has passed. In the end, the answer has the clusters with ready pods.
 func TestLawsOfReadyNames(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		steps := rapid.SliceOfN(rapid.Custom(func(t *rapid.T) [3]int {
@@ -186,7 +186,7 @@ func TestLawsOfReadyNames(t *testing.T) {
 				if len(now) == 0 {
 					t.Fatalf("the name has no answer after %v", steps)
 				}
-				state := func(i int) health.State { return all[i].course.State(time.Now(), all[i].begun, kept) }
+				state := func(i int) health.State { return all[i].tracker.State(time.Now(), all[i].begun, kept) }
 				answered := func(i int, in []string) bool { return slices.Contains(in, fmt.Sprintf("203.0.113.%d", i+1)) }
 				for i := range all {
 					for j := range all {
@@ -202,7 +202,7 @@ func TestLawsOfReadyNames(t *testing.T) {
 				s := all[step[0]]
 				switch step[1] {
 				case 0, 1:
-					s.course.Record(step[1] == 0, time.Now())
+					s.tracker.Record(step[1] == 0, time.Now())
 				case 2:
 					s.sees = !s.sees
 				case 3:
@@ -219,7 +219,7 @@ func TestLawsOfReadyNames(t *testing.T) {
 			var want []string
 			for i, s := range all {
 				s.sees = true
-				if s.course.State(time.Now(), time.Time{}, kept) != health.Down {
+				if s.tracker.State(time.Now(), time.Time{}, kept) != health.Down {
 					want = append(want, fmt.Sprintf("203.0.113.%d", i+1))
 				}
 			}
@@ -230,7 +230,7 @@ func TestLawsOfReadyNames(t *testing.T) {
 				}
 			}
 			if got := all[0].answers(t, "www.example.org"); len(want) > 0 && got != strings.Join(want, " ") {
-				t.Errorf("%q is answered in the end, want %v after %v", got, want, steps)
+				t.Errorf("the final answer is %q, want %v after %v", got, want, steps)
 			}
 		})
 	})

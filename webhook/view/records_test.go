@@ -50,11 +50,11 @@ func TestRecordsUnchangedAreTheSame(t *testing.T) {
 	r.apply(t, plan.Changes{Create: []*endpoint.Endpoint{in("public", a("www.example.org", "192.0.2.1"))}})
 	first := labelled()
 	if again := labelled(); !again.Same(first) {
-		t.Error("the records are said to be others")
+		t.Error("unchanged records are reported as changed")
 	}
 	r.apply(t, plan.Changes{Create: []*endpoint.Endpoint{in("internal", a("www.example.org", "10.0.0.1"))}})
 	if third := labelled(); third.Same(first) || third.Len() != 2 {
-		t.Errorf("after a change %d records are said to be the same", third.Len())
+		t.Errorf("after a change %d records are reported as unchanged", third.Len())
 	}
 }
 
@@ -72,7 +72,7 @@ func TestNestedZonesListEachNameOnce(t *testing.T) {
 	}
 }
 
-// The DNS server of one view is away. The other view continues, and names of the first one are neither changed nor deleted.
+// The DNS server of one view is down. The other view continues, and names of the first one are neither changed nor deleted.
 func TestAViewThatCannotBeReadStopsNoOther(t *testing.T) {
 	var all []*flaky
 	s := two()
@@ -87,7 +87,7 @@ func TestAViewThatCannotBeReadStopsNoOther(t *testing.T) {
 	}
 	got := lines(r.adjust(t, append(www, a("new.example.org", "192.0.2.2"))...))
 	if strings.Contains(got, "internal") || !strings.Contains(got, "new.example.org") {
-		t.Errorf("it is to publish\n%s", got)
+		t.Errorf("Adjust returns\n%s", got)
 	}
 	if got := r.counter(t, "spokedns_errors_total", "view", "internal", "backend", "memory", "kind", "temporary"); got != 1 {
 		t.Errorf("spokedns_errors_total is %v", got)
@@ -112,7 +112,7 @@ func TestAViewThatCannotBeReadStopsNoOther(t *testing.T) {
 }
 
 // While a DNS server is unavailable, an ownership record is deleted there. external-dns can still change the record.
-func TestAnOwnershipTextThatIsDeletedWhileItsZoneIsAway(t *testing.T) {
+func TestRecordStaysOwnedIfItsOwnershipRecordIsDeletedInAnOutage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := two()
 		s.change = func(c *view.Config) { c.DeleteAfter = time.Second }
@@ -143,13 +143,13 @@ func TestAnOwnershipTextThatIsDeletedWhileItsZoneIsAway(t *testing.T) {
 		time.Sleep(time.Hour)
 		l.have(fleet("a", 5)[1:])
 		if got := l.publishedFor(t, "h0.a.example.org"); got > time.Minute {
-			t.Errorf("the record without a text stays for %v", got)
+			t.Errorf("the record without an ownership record is kept for %v", got)
 		}
 	})
 }
 
 // With --registry=dynamodb, external-dns deletes the owners of all records that it does not receive from its table.
-func TestAZoneThatCannotBeReadIsNotLeftOutWhereOwnersWouldBeForgotten(t *testing.T) {
+func TestUnreadableZoneIsNotOmittedWithDynamoDBRegistry(t *testing.T) {
 	var all []*flaky
 	s := two()
 	s.wrap = func(b backend.Backend) backend.Backend { all = append(all, &flaky{Backend: b}); return all[len(all)-1] }
@@ -169,7 +169,7 @@ func TestAZoneThatCannotBeReadIsNotLeftOutWhereOwnersWouldBeForgotten(t *testing
 }
 
 // external-dns may exit while it waits for a response.
-func TestWhoHangsUpMakesNoZoneUnreadable(t *testing.T) {
+func TestCanceledRequestMarksNoZoneUnreadable(t *testing.T) {
 	var last *flaky
 	s := one()
 	s.wrap = func(b backend.Backend) backend.Backend { last = &flaky{Backend: b}; return last }
@@ -184,7 +184,7 @@ func TestWhoHangsUpMakesNoZoneUnreadable(t *testing.T) {
 			t.Error("there are records")
 		}
 		if blamed := strings.Contains(strings.Join(r.Notes(), "\n"), "a zone cannot be read"); blamed == hungUp {
-			t.Errorf("hung up: %t, and the notes are %q", hungUp, r.Notes())
+			t.Errorf("canceled: %t, and the notes are %q", hungUp, r.Notes())
 		}
 		cancel()
 	}
@@ -208,7 +208,7 @@ func TestFilterNamesAllZones(t *testing.T) {
 	}
 }
 
-// two is a public and an internal view of one zone that keep everything.
+// two returns a setup with a public and an internal view of one zone, whose rules keep everything.
 func two() setup {
 	return setup{views: []policy.View{
 		{Name: "public", Zones: []string{"example.org"}}, {Name: "internal", Zones: []string{"example.org"}}}}

@@ -14,7 +14,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/policy"
 )
 
-// aliasing is a service that turns CNAMEs to its own load balancers into aliases, and takes no PTR.
+// aliasing is a service that turns CNAMEs to its own load balancers into aliases, and rejects PTR records.
 type aliasing struct {
 	backend.Backend
 	err error
@@ -45,7 +45,7 @@ func (s *aliasing) Adjust(_ context.Context, zone string, sets []backend.RRset) 
 	return out, errors.Join(errs...)
 }
 
-// withAliases is two views, of which only the first has such a service.
+// withAliases sets up two views. Only the first one has a service with aliases.
 func withAliases() (setup, *aliasing) {
 	service := &aliasing{}
 	s := setup{views: []policy.View{
@@ -64,7 +64,7 @@ func withAliases() (setup, *aliasing) {
 	return s, service
 }
 
-func TestAdjustAsksTheServiceForItsForm(t *testing.T) {
+func TestAdjustUsesTheBackendsAdjustments(t *testing.T) {
 	s, _ := withAliases()
 	r := start(t, s)
 	e := labelled(record("CNAME", "www.example.org", "lb.elb.example"), "ingress/shop/front")
@@ -120,7 +120,7 @@ func TestAdjustHoldsWhatTheServiceRefuses(t *testing.T) {
 	}
 }
 
-func TestAdjustFailsWhenTheServiceCannotSay(t *testing.T) {
+func TestAdjustFailsIfTheBackendCannotAdjust(t *testing.T) {
 	for _, err := range []error{
 		errors.New("unreachable"),
 		&backend.Error{Kind: backend.Temporary, Op: "x", Key: backend.Key{Name: "www.example.org", Type: "A"}, Err: errors.New("timeout")},

@@ -19,7 +19,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
-// sharers are clusters that write one zone, each with an external-dns and an owner id of its own.
+// sharers are clusters that write one zone, each with an external-dns and an owner ID of its own.
 func sharers(t *testing.T, names ...string) []instance {
 	var all []instance
 	for _, name := range names {
@@ -41,7 +41,7 @@ func (in *instance) shares(t *testing.T, how *policy.Share) {
 	in.configure(t, s)
 }
 
-// turn is a loop of external-dns, and what the webhook does beside it.
+// turn runs one synchronization, and the webhook's periodic work.
 func (in *instance) turn(t *testing.T) {
 	t.Helper()
 	in.synchronize(t)
@@ -50,7 +50,7 @@ func (in *instance) turn(t *testing.T) {
 	}
 }
 
-// answers are the addresses of a host.
+// answers returns the addresses of a host.
 func (in *instance) answers(t *testing.T, host string) string {
 	t.Helper()
 	listed, err := in.zones["public"].List(context.Background(), "example.org")
@@ -78,7 +78,7 @@ func TestClustersShareAName(t *testing.T) {
 				time.Sleep(10 * time.Second)
 			}
 			if got := blue.answers(t, "www.example.org"); got != addresses {
-				t.Errorf("%s: %q is answered, want %q", when, got, addresses)
+				t.Errorf("%s: the answer is %q, want %q", when, got, addresses)
 			}
 			for i := range all {
 				if changes := all[i].synchronize(t); changes != nil {
@@ -104,7 +104,7 @@ func TestClustersShareAName(t *testing.T) {
 		have(red, "203.0.113.3")
 		want("a third one does not share", "203.0.113.1 203.0.113.2")
 		if why := red.rig.Explain("www.example.org")[0].Why; !strings.Contains(why, "clusters blue, green already share") {
-			t.Errorf("the third one is told %q", why)
+			t.Errorf("the third cluster reports %q", why)
 		}
 		red.shares(t, &policy.Share{Mode: policy.ShareAll})
 		want("it does", "203.0.113.1 203.0.113.2 203.0.113.3")
@@ -125,7 +125,7 @@ func TestClustersShareAName(t *testing.T) {
 		}
 		want("the other one takes over", "203.0.113.9")
 		if notes := strings.Join(blue.rig.Notes(), "\n"); !strings.Contains(notes, "no heartbeat from cluster red") {
-			t.Errorf("nothing tells that a cluster is left out: %q", notes)
+			t.Errorf("the excluded cluster is not reported: %q", notes)
 		}
 		all = all[:3]
 		want("it is back", "203.0.113.3")
@@ -136,14 +136,14 @@ func TestClustersShareAName(t *testing.T) {
 		have(blue)
 		want("the last one leaves", "")
 		if listed, _ := blue.zones["public"].List(t.Context(), "example.org"); len(listed) > 0 {
-			t.Errorf("something stays: %v", listed)
+			t.Errorf("records remain: %v", listed)
 		}
 	})
 }
 
-// Whoever goes back to the first release, which knows nothing of shared names, takes the rule away first: one cluster after the other
-// hands the name on, the last one has it alone, and no text of the sharing stays.
-func TestTheWayBackFromSharing(t *testing.T) {
+// Before a downgrade to a release without shared names, the clusters stop sharing one after the other. The last cluster then owns the name
+// alone, and no TXT record for sharing remains.
+func TestClustersCanStopSharingAName(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		all := sharers(t, "blue", "green")
 		turns := func() {
@@ -153,7 +153,7 @@ func TestTheWayBackFromSharing(t *testing.T) {
 				}
 				time.Sleep(10 * time.Second)
 				if all[0].answers(t, "www.example.org") == "" {
-					t.Error("the name is away")
+					t.Error("the name has no answer")
 				}
 			}
 		}
@@ -163,7 +163,7 @@ func TestTheWayBackFromSharing(t *testing.T) {
 		all[0].synchronize(t)
 		turns()
 		if got := all[0].answers(t, "www.example.org"); got != "203.0.113.1 203.0.113.2" {
-			t.Fatalf("%q is answered, want both", got)
+			t.Fatalf("the answer is %q, want both", got)
 		}
 		for i := range all {
 			all[i].shares(t, nil)
@@ -188,9 +188,8 @@ func TestTheWayBackFromSharing(t *testing.T) {
 	})
 }
 
-// Blue shares no longer, and still wants the name. Green, to which it left the name, deletes its object: before, blue's part went on
-// answering.
-func TestANameLeftToOthersStaysWhenTheyGo(t *testing.T) {
+// Blue stops sharing and leaves the name to green, but still requests it. Then green deletes its object.
+func TestARequestedNameOutlivesItsLastSharingCluster(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		all := sharers(t, "blue", "green")
 		blue, green := &all[0], &all[1]
@@ -210,7 +209,7 @@ func TestANameLeftToOthersStaysWhenTheyGo(t *testing.T) {
 		for range 3 {
 			green.turn(t)
 			if got := blue.answers(t, "www.example.org"); got == "" {
-				t.Error("the name is away, and blue wants it")
+				t.Error("the name has no answer, and blue wants it")
 			}
 			blue.turn(t)
 			time.Sleep(10 * time.Second)
@@ -218,8 +217,8 @@ func TestANameLeftToOthersStaysWhenTheyGo(t *testing.T) {
 	})
 }
 
-// Green dies, and a minute later blue takes share out of its rule.
-func TestANameIsNotLeftToTheDead(t *testing.T) {
+// Green fails, and a minute later blue removes share from its rule.
+func TestANameIsNotLeftToAFailedCluster(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		all := sharers(t, "blue", "green")
 		blue, green := &all[0], &all[1]
@@ -236,20 +235,20 @@ func TestANameIsNotLeftToTheDead(t *testing.T) {
 			time.Sleep(30 * time.Second)
 		}
 		if got := blue.answers(t, "www.example.org"); got != "203.0.113.1" {
-			t.Errorf("%q is answered for ever, of a cluster that is dead; blue is told %q", got, blue.rig.Explain("www.example.org")[0].Why)
+			t.Errorf("the answer %q of a failed cluster remains; blue reports %q", got, blue.rig.Explain("www.example.org")[0].Why)
 		}
 	})
 }
 
-// A cluster whose webhook runs is counted in, whatever else does not work there.
-func TestAClusterThatIsThereGivesItsSign(t *testing.T) {
-	for name, befalls := range map[string]func(t *testing.T, blue *instance, internal *flaky){
+// A cluster stays in the answer while its webhook runs, even if other components there fail.
+func TestARunningWebhookWritesHeartbeats(t *testing.T) {
+	for name, disrupt := range map[string]func(t *testing.T, blue *instance, internal *flaky){
 		"another view is down": func(_ *testing.T, _ *instance, internal *flaky) { internal.set(errors.New("down"), nil) },
 		"a restart, and external-dns calls rarely": func(t *testing.T, blue *instance, _ *flaky) {
 			blue.webhook = view.Switch{}
 			blue.shares(t, &policy.Share{Mode: policy.ShareAll})
 		},
-		"a reload that takes share away": func(t *testing.T, blue *instance, _ *flaky) { blue.shares(t, nil) },
+		"a reload that removes share": func(t *testing.T, blue *instance, _ *flaky) { blue.shares(t, nil) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -268,13 +267,13 @@ func TestAClusterThatIsThereGivesItsSign(t *testing.T) {
 					blue.turn(t)
 					green.turn(t)
 				}
-				befalls(t, blue, internal)
+				disrupt(t, blue, internal)
 				for range 240 {
 					time.Sleep(5 * time.Second)
 					_ = blue.webhook.UpdateSharedNames(t.Context())
 					green.turn(t)
 					if got := green.answers(t, "www.example.org"); got != "203.0.113.1 203.0.113.2" {
-						t.Fatalf("%q is answered", got)
+						t.Fatalf("the answer is %q", got)
 					}
 				}
 			})
@@ -293,8 +292,8 @@ func (c *counted) List(ctx context.Context, zone string) ([]backend.RRset, error
 	return c.Backend.List(ctx, zone)
 }
 
-// Somebody's record in the place of a shared one stays, and is no reason to read the zone all the time.
-func TestWhatCannotBePutRightIsTriedRarely(t *testing.T) {
+// A foreign record that has replaced a shared one is kept, and does not cause constant listings of the zone.
+func TestImpossibleRepairIsRarelyRetried(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		blue := &sharers(t, "blue")[0]
 		zone := blue.zones["public"].(*memory.Backend)
@@ -323,28 +322,28 @@ func TestWhatCannotBePutRightIsTriedRarely(t *testing.T) {
 		}
 		listed, _ := zone.List(t.Context(), "example.org")
 		if !slices.ContainsFunc(listed, func(r backend.RRset) bool { return r.Type == "CNAME" }) {
-			t.Error("it is gone")
+			t.Error("the record was deleted")
 		}
 	})
 }
 
-// uncut is a service without zone cuts, as etcd is: what stands in a zone stands in those around it, too.
-type uncut struct{ backend.Backend }
+// withoutZoneCuts is a service without zone cuts, like etcd: it also lists the records of a zone in its parent zones.
+type withoutZoneCuts struct{ backend.Backend }
 
-func (u uncut) List(ctx context.Context, zone string) ([]backend.RRset, error) {
+func (u withoutZoneCuts) List(ctx context.Context, zone string) ([]backend.RRset, error) {
 	all, err := u.Backend.List(ctx, "example.org")
 	return slices.DeleteFunc(slices.Clone(all), func(r backend.RRset) bool { return !backend.InZone(r.Name, zone) }), err
 }
 
-func (u uncut) Apply(ctx context.Context, _ string, changes []backend.Change) error {
+func (u withoutZoneCuts) Apply(ctx context.Context, _ string, changes []backend.Change) error {
 	return u.Backend.Apply(ctx, "example.org", changes)
 }
 
-// A cluster gives its sign in the zones that it has. Who has the zone around one of them, too, does not miss it there.
+// A cluster writes heartbeats only to its own zones. A cluster that also has the parent zone must not expect a heartbeat there.
 func TestClustersWithDifferentZonesShareAName(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		all := sharers(t, "blue", "green")
-		all[0].zones["public"] = uncut{all[0].zones["public"]}
+		all[0].zones["public"] = withoutZoneCuts{all[0].zones["public"]}
 		for i, zones := range [][]string{{"example.org", "sub.example.org"}, {"sub.example.org"}} {
 			s := one()
 			s.views[0].Zones, s.views[0].Rules = zones, []policy.Rule{{Action: policy.Keep, Share: &policy.Share{Mode: policy.ShareAll}}}
@@ -355,7 +354,7 @@ func TestClustersWithDifferentZonesShareAName(t *testing.T) {
 			for i := range all {
 				all[i].turn(t)
 				if got := all[0].answers(t, "www.sub.example.org"); round > 3 && got != "203.0.113.0 203.0.113.1" {
-					t.Fatalf("round %d: %q is answered", round, got)
+					t.Fatalf("round %d: the answer is %q", round, got)
 				}
 			}
 			time.Sleep(30 * time.Second)
@@ -363,7 +362,7 @@ func TestClustersWithDifferentZonesShareAName(t *testing.T) {
 	})
 }
 
-// Each takes the part of the name for its own and replaces the other's.
+// Each cluster treats the other's records as its own, and replaces them.
 func TestTwoClustersWithOneOwnerIDAreReported(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		all := sharers(t, "blue", "blue")
@@ -378,7 +377,7 @@ func TestTwoClustersWithOneOwnerIDAreReported(t *testing.T) {
 		}
 		for i := range all {
 			if !strings.Contains(all[i].rig.log.String(), "two sources request different values") {
-				t.Errorf("cluster %d does not tell that another one undoes its changes", i)
+				t.Errorf("cluster %d does not report that another one undoes its changes", i)
 			}
 		}
 	})

@@ -32,7 +32,7 @@ func TestSwitchFailsUntilThereIsAProvider(t *testing.T) {
 	}
 }
 
-// gate lets List wait.
+// gate is a backend whose List blocks.
 type gate struct {
 	backend.Backend
 	entered, open chan struct{}
@@ -44,7 +44,7 @@ func (g *gate) List(ctx context.Context, zone string) ([]backend.RRset, error) {
 	return g.Backend.List(ctx, zone)
 }
 
-func TestSwitchTellsWhenTheOldOneIsIdle(t *testing.T) {
+func TestSwitchReportsWhenTheOldProviderIsIdle(t *testing.T) {
 	g := &gate{entered: make(chan struct{}), open: make(chan struct{})}
 	slowly := one()
 	slowly.wrap = func(b backend.Backend) backend.Backend { g.Backend = b; return g }
@@ -60,7 +60,7 @@ func TestSwitchTellsWhenTheOldOneIsIdle(t *testing.T) {
 	idle := s.Replace(next.Provider)
 	select {
 	case <-idle:
-		t.Fatal("idle while a call is under way")
+		t.Fatal("idle while a request is running")
 	default:
 	}
 	if _, err := s.Records(t.Context()); err != nil || s.Provider() != next.Provider {
@@ -68,7 +68,7 @@ func TestSwitchTellsWhenTheOldOneIsIdle(t *testing.T) {
 	}
 	close(g.open)
 	if err := <-answered; err != nil {
-		t.Errorf("the call under way failed: %v", err)
+		t.Errorf("the running request failed: %v", err)
 	}
 	<-idle
 }

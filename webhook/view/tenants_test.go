@@ -18,8 +18,8 @@ import (
 	"github.com/spokedns/spokedns/webhook/policy"
 )
 
-// drawGrab draws an object by which a team may try to get at names of others.
-func drawGrab(t *rapid.T, number int) object {
+// drawHostileObject draws an object with which a team may try to take over the names of others.
+func drawHostileObject(t *rapid.T, number int) object {
 	draw := func(name string, from ...string) string { return rapid.SampledFrom(from).Draw(t, name) }
 	part := `spokedns-share/1 {"cluster":"` + draw("as", "aaa", "blue", "green") + `","records":[` +
 		`{"type":"A","ttl":60,"values":["198.51.100.66"]},{"type":"MX","ttl":60,"values":["10 b.example.net"]},` +
@@ -51,11 +51,10 @@ func drawGrab(t *rapid.T, number int) object {
 	return o
 }
 
-// Whatever objects a team makes, no answer of another team's name changes, and none of what somebody wrote by hand: not where clusters
-// share names, nor where they do not.
+// No object of a team changes the answers for another team's names or for manual records, with or without shared names.
 func TestATeamCannotChangeTheAnswersOfAnother(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
-		grabs := rapid.SliceOfN(rapid.Custom(func(t *rapid.T) object { return drawGrab(t, rapid.IntRange(0, 1e6).Draw(t, "number")) }),
+		grabs := rapid.SliceOfN(rapid.Custom(func(t *rapid.T) object { return drawHostileObject(t, rapid.IntRange(0, 1e6).Draw(t, "number")) }),
 			1, 4).Draw(rt, "grabs")
 		before, shares := rapid.Bool().Draw(rt, "before the others"), rapid.Bool().Draw(rt, "with a rule that shares all")
 		var got string
@@ -68,7 +67,7 @@ func TestATeamCannotChangeTheAnswersOfAnother(t *testing.T) {
 	})
 }
 
-// answersBeside is what a zone answers where one team has www, two clusters share shop, and another team makes objects.
+// answersBeside returns the answers of a zone in which one team has www, two clusters share shop, and another team creates objects.
 func answersBeside(t *testing.T, grabs []object, before, sharesAll bool) string {
 	all := sharers(t, "blue", "green")
 	blue, green := &all[0], &all[1]

@@ -239,7 +239,7 @@ func TestLostAddressIsKeptBesideADroppedObjectWithTheSame(t *testing.T) {
 	}
 	for first, want := range map[string]time.Duration{"prod": keepAddresses, "canary": 0} {
 		synctest.Test(t, func(t *testing.T) {
-			l, _ := patient(t, nil)
+			l, _ := withDefaultDelays(t, nil)
 			l.have([]object{ingress(first)})
 			l.settle(t)
 			s := one()

@@ -23,16 +23,16 @@ import (
 	"github.com/spokedns/spokedns/webhook/zonesource"
 )
 
-// landscape is what DNSZones bring to one view, and what its server serves.
-type landscape struct {
+// dynamicZones has the zones that DNSZones add to a view, and the zones that its server serves.
+type dynamicZones struct {
 	backend.Backend
 	mu      sync.Mutex
 	found   map[string]zonesource.State
-	unknown error            // which zones there are
+	unknown error            // why the zones are unknown
 	failing map[string]error // lists of a zone
 }
 
-func (l *landscape) Found() (map[string][]zonesource.Zone, error) {
+func (l *dynamicZones) Found() (map[string][]zonesource.Zone, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	var zones []zonesource.Zone
@@ -46,7 +46,7 @@ func (l *landscape) Found() (map[string][]zonesource.Zone, error) {
 	return map[string][]zonesource.Zone{"public": zones}, l.unknown
 }
 
-func (l *landscape) List(ctx context.Context, zone string) ([]backend.RRset, error) {
+func (l *dynamicZones) List(ctx context.Context, zone string) ([]backend.RRset, error) {
 	l.mu.Lock()
 	err := l.failing[zone]
 	l.mu.Unlock()
@@ -56,7 +56,7 @@ func (l *landscape) List(ctx context.Context, zone string) ([]backend.RRset, err
 	return l.Backend.List(ctx, zone)
 }
 
-func (l *landscape) set(zone string, state zonesource.State) {
+func (l *dynamicZones) set(zone string, state zonesource.State) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if state == "" {
@@ -66,16 +66,16 @@ func (l *landscape) set(zone string, state zonesource.State) {
 	}
 }
 
-func (l *landscape) fail(zone string, err error) {
+func (l *dynamicZones) fail(zone string, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.failing[zone] = err
 }
 
-// landscaped is a Provider of one view that the configuration gives static.test, over a server with more zones.
-func landscaped(t testing.TB) (*rig, *landscape) {
+// withDynamicZones returns a Provider with one view. Its only configured zone is static.test, but its server has more zones.
+func withDynamicZones(t testing.TB) (*rig, *dynamicZones) {
 	t.Helper()
-	l := &landscape{found: map[string]zonesource.State{}, failing: map[string]error{}}
+	l := &dynamicZones{found: map[string]zonesource.State{}, failing: map[string]error{}}
 	r := start(t, setup{
 		views: []policy.View{{Name: "public", Zones: []string{"static.test", "x.test", "sub.x.test", "y.test"}}},
 		wrap:  func(b backend.Backend) backend.Backend { l.Backend = b; return l },
@@ -103,9 +103,9 @@ func names(eps []*endpoint.Endpoint) string {
 func inZone(zone string) *endpoint.Endpoint { return endpoint.NewEndpoint("a."+zone, "A", "192.0.2.1") }
 
 func TestZonesComeAndGoWithRecords(t *testing.T) {
-	r, l := landscaped(t)
+	r, l := withDynamicZones(t)
 	if f, err := r.Filter(); err != nil || f.IsConfigured() {
-		t.Errorf("external-dns is told to look at %v alone: %v", f, err)
+		t.Errorf("the domain filter is limited to %v: %v", f, err)
 	}
 	adjusted := func(want string) {
 		t.Helper()
@@ -121,7 +121,7 @@ func TestZonesComeAndGoWithRecords(t *testing.T) {
 	l.set("sub.x.test", zonesource.Leaving)
 	l.set("y.test", zonesource.Refused)
 	r.records(t)
-	adjusted("a.static.test a.x.test") // what waits does not fall to the zone around it
+	adjusted("a.static.test a.x.test") // names of a waiting zone are not written to its parent
 	if got := r.counter(t, "spokedns_zones", "state", "published"); got != 2 {
 		t.Errorf("%v zones are published, want 2", got)
 	}
@@ -144,12 +144,12 @@ func TestZonesComeAndGoWithRecords(t *testing.T) {
 	}
 	r.records(t)
 	if got := strings.Count(r.log.String(), "zone not in use"); got != 2 {
-		t.Errorf("told %d times, want once for each zone:\n%s", got, r.log)
+		t.Errorf("logged %d times, want once for each zone:\n%s", got, r.log)
 	}
 }
 
 func TestUnknownZonesAreAnError(t *testing.T) {
-	r, l := landscaped(t)
+	r, l := withDynamicZones(t)
 	l.unknown = errors.New("forbidden")
 	if _, err := r.Records(t.Context()); err == nil || !strings.Contains(err.Error(), "list of zones: forbidden") {
 		t.Errorf("listed: %v", err)
@@ -158,7 +158,7 @@ func TestUnknownZonesAreAnError(t *testing.T) {
 		t.Error("adjusted without knowing any zone")
 	}
 	if err := r.Ready(); err == nil {
-		t.Error("said to be ready")
+		t.Error("the webhook reports that it is ready")
 	}
 	l.unknown = nil
 	r.records(t)
@@ -184,7 +184,7 @@ func TestZoneThatCannotBeListed(t *testing.T) {
 		"ready, another reason": {zonesource.Ready, errors.New("broken"), true},
 	} {
 		t.Run(label, func(t *testing.T) {
-			r, l := landscaped(t)
+			r, l := withDynamicZones(t)
 			l.set("x.test", row.state)
 			l.fail("x.test", row.err)
 			_, err := r.Records(t.Context())
@@ -210,7 +210,7 @@ func TestZoneThatCannotBeListed(t *testing.T) {
 }
 
 func TestChangesOfAZoneThatLeftAreNotMade(t *testing.T) {
-	r, l := landscaped(t)
+	r, l := withDynamicZones(t)
 	l.set("x.test", zonesource.Ready)
 	r.records(t)
 	for label, state := range map[string]zonesource.State{"gone": "", "being deleted": zonesource.Leaving, "refused": zonesource.Refused} {
@@ -228,7 +228,7 @@ func TestChangesOfAZoneThatLeftAreNotMade(t *testing.T) {
 // An external-dns may have adjusted without the zone just before it joined, and delete what it did not see any more.
 func TestNothingIsDeletedInAZoneThatHasJustJoined(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r, l := landscaped(t)
+		r, l := withDynamicZones(t)
 		l.set("x.test", zonesource.Ready)
 		r.records(t)
 		create := &plan.Changes{Create: []*endpoint.Endpoint{inZone("static.test"), inZone("x.test")}}
@@ -277,7 +277,7 @@ func TestReloadDoesNotDelayDeletionsInAZoneThatStays(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				l := &landscape{found: map[string]zonesource.State{"x.test": zonesource.Ready}}
+				l := &dynamicZones{found: map[string]zonesource.State{"x.test": zonesource.Ready}}
 				var current view.Switch
 				load := func(place string) *rig {
 					r := start(t, setup{
@@ -313,8 +313,8 @@ func TestReloadDoesNotDelayDeletionsInAZoneThatStays(t *testing.T) {
 	}
 }
 
-// Two external-dns share a webhook. While one is between two calls, the other one finds that a zone of the configuration cannot be read,
-// and then that it can again: the first one has adjusted without the zone, and asks to delete all that is in it.
+// Two external-dns instances share a webhook. The first one calls Adjust while a zone is unreadable. The second one then finds the zone
+// readable again, before the first one requests the deletion of all its records.
 func TestNothingIsDeletedInAZoneThatCanJustBeReadAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var all []*flaky
@@ -342,13 +342,12 @@ func TestNothingIsDeletedInAZoneThatCanJustBeReadAgain(t *testing.T) {
 			t.Errorf("deleted: %v", err)
 		}
 		if left := r.records(t); len(left) != len(current) {
-			t.Errorf("left is\n%s\nof\n%s", lines(left), lines(current))
+			t.Errorf("the remaining records are\n%s\nof\n%s", lines(left), lines(current))
 		}
 	})
 }
 
-// loop is an external-dns between the calls of its loop. It wants the same names always, and takes all it finds for
-// its own.
+// loop is the state of an external-dns during a synchronization. It always requests the same names, and owns all records.
 type loop struct {
 	stage    int
 	current  []*endpoint.Endpoint
@@ -373,7 +372,7 @@ func (l *loop) step(ctx context.Context, r *rig, want []*endpoint.Endpoint) {
 	}
 }
 
-// without is what of those has no namesake among the others.
+// without returns the endpoints whose names are not among the others.
 func without(those, others []*endpoint.Endpoint) []*endpoint.Endpoint {
 	var out []*endpoint.Endpoint
 	for _, e := range those {
@@ -384,7 +383,7 @@ func without(those, others []*endpoint.Endpoint) []*endpoint.Endpoint {
 	return out
 }
 
-// event is one thing that happens in a play.
+// event is one step of a scenario.
 type event struct {
 	what, loop, seconds int
 	zone                string
@@ -412,11 +411,11 @@ func events(t *rapid.T) []event {
 	}), 10, 100).Draw(t, "events")
 }
 
-// play lets two external-dns with policy sync live through the events, and says what went wrong.
+// play runs the events with two external-dns instances with policy sync, and reports any violation.
 func play(t *testing.T, events []event) error {
 	zones := []string{"static.test", "x.test", "sub.x.test", "y.test"}
 	var want []*endpoint.Endpoint
-	r, l := landscaped(t)
+	r, l := withDynamicZones(t)
 	var loops [2]loop
 	published := map[string]bool{}
 	for i, e := range events {
@@ -453,9 +452,8 @@ func play(t *testing.T, events []event) error {
 	return nil
 }
 
-// However zones come, go, break and heal between the calls of two external-dns: a name that is wanted is never deleted
-// from its zone.
-func TestNoLoopDeletesWhatAComingOrGoingZoneHas(t *testing.T) {
+// A requested name is never deleted, even if zones are added, removed, fail or recover between the calls of two external-dns instances.
+func TestRequestedNamesSurviveChangesOfZones(t *testing.T) {
 	rapid.Check(t, func(check *rapid.T) {
 		script := events(check)
 		var wrong error
