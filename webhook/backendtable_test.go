@@ -30,7 +30,7 @@ import (
 
 const featureTable = "../docs/backends.md"
 
-// TestReferenceOfBackends keeps the feature table in step with what the backends say of themselves.
+// The feature table in the docs must match the limits that the backends declare.
 func TestReferenceOfBackends(t *testing.T) {
 	old, err := os.ReadFile(featureTable)
 	if err != nil {
@@ -44,13 +44,13 @@ func TestReferenceOfBackends(t *testing.T) {
 		return
 	}
 	if d := diff.Diff(string(old), text); d != "" {
-		t.Errorf("%s does not say what the code does; run go generate ./webhook (-written +generated):\n%s", featureTable, d)
+		t.Errorf("%s is outdated; run go generate ./webhook (-written +generated):\n%s", featureTable, d)
 	}
 }
 
-// What external-dns may ask for, a backend stores, or it says why not.
-func TestBackendsSpeakOfEveryType(t *testing.T) {
-	asked := append(slices.Clone(endpoint.KnownRecordTypes), "TLSA") // younger than the library
+// For each record type of external-dns, a backend either supports it or gives a reason.
+func TestBackendsDeclareEveryRecordType(t *testing.T) {
+	asked := append(slices.Clone(endpoint.KnownRecordTypes), "TLSA") // this type is newer than the library
 	for _, l := range allLimits(t) {
 		for _, typ := range asked {
 			if !slices.Contains(l.Types, typ) && l.Missing[typ] == "" {
@@ -60,8 +60,8 @@ func TestBackendsSpeakOfEveryType(t *testing.T) {
 	}
 }
 
-// openable are the fewest settings with which each kind opens.
-func openable() map[string]config.Settings {
+// minimalSettings returns the required settings for each kind of backend.
+func minimalSettings() map[string]config.Settings {
 	return map[string]config.Settings{
 		"azuredns": &azuredns.Config{Subscriptions: []string{"00000000-0000-0000-0000-000000000000"}},
 		"clouddns": &clouddns.Config{Projects: []string{"platform-prod"}},
@@ -75,7 +75,7 @@ func openable() map[string]config.Settings {
 	}
 }
 
-// limitsOf is a kind and what it says of itself.
+// limitsOf is a kind of backend with its declared limits.
 type limitsOf struct {
 	kind string
 	backend.Limits
@@ -85,9 +85,9 @@ func allLimits(t *testing.T) []limitsOf {
 	t.Helper()
 	var all []limitsOf
 	for _, kind := range slices.Sorted(maps.Keys(backendkind.All())) {
-		settings := openable()[kind]
+		settings := minimalSettings()[kind]
 		if settings == nil {
-			t.Fatalf("openable lacks %s", kind)
+			t.Fatalf("minimalSettings lacks %s", kind)
 		}
 		v := config.View{View: policy.View{Name: "v", Zones: []string{"example.org"}}, Backend: config.Section{Kind: kind, Settings: settings}}
 		b, err := new(backendkind.Opener).Open(v, nil, slog.New(slog.DiscardHandler))
@@ -104,7 +104,7 @@ func allLimits(t *testing.T) []limitsOf {
 	return all
 }
 
-// features is the table, and below it why something cannot be stored.
+// features returns the feature table, followed by the reasons for unsupported record types.
 func features(all []limitsOf) string {
 	var b strings.Builder
 	line := func(what string, cell func(l limitsOf) string) {
@@ -166,7 +166,7 @@ func features(all []limitsOf) string {
 	return b.String() + "\n"
 }
 
-// storing are the backends that store a type.
+// storing returns the backends that support a record type.
 func storing(all []limitsOf, typ string) []string {
 	var kinds []string
 	for _, l := range all {
@@ -177,7 +177,7 @@ func storing(all []limitsOf, typ string) []string {
 	return kinds
 }
 
-// typesOf are all types that some backend stores.
+// typesOf returns the record types that at least one backend supports.
 func typesOf(all []limitsOf) []string {
 	var types []string
 	for _, l := range all {
@@ -229,7 +229,7 @@ func step(l backend.Limits) string {
 }
 
 // Each view has a memory of its own, so two of them may have the same zone.
-func TestViewsInMemoryAreApart(t *testing.T) {
+func TestViewsInMemoryAreIndependent(t *testing.T) {
 	const two = "views:\n- {name: a, zones: [example.org], backend: {memory: {}}, rules: [{action: keep}]}\n" +
 		"- {name: b, zones: [example.org], backend: {memory: {}}, rules: [{action: keep}]}\n"
 	if _, err := config.Decode("two.yaml", []byte(two), backendkind.All()); err != nil {

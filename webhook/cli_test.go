@@ -12,7 +12,7 @@ import (
 	"github.com/spokedns/spokedns/program"
 )
 
-// ask runs the program for an answer on standard output; it must end by itself.
+// ask runs a command that exits by itself, and returns its standard output.
 func ask(t *testing.T, args ...string) (answer string, err error) {
 	t.Helper()
 	var stdout, stderr bytes.Buffer

@@ -14,7 +14,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/answer"
 )
 
-// shown is a demo at work in this process.
+// shown is a demo that runs in this process.
 type shown struct {
 	folder string
 	screen *logBuffer
@@ -30,7 +30,7 @@ func begin(t *testing.T, args ...string) *shown {
 	t.Cleanup(func() {
 		cancel()
 		if err := <-d.ended; err != nil {
-			t.Errorf("ended with %v", err)
+			t.Errorf("the program exited with %v", err)
 		}
 		if t.Failed() {
 			t.Logf("screen:\n%s", d.screen)
@@ -46,19 +46,19 @@ func (d *shown) sees(t *testing.T, text string) {
 		select {
 		case err := <-d.ended:
 			d.ended <- nil
-			t.Fatalf("ended with %v:\n%s", err, d.screen)
+			t.Fatalf("the program exited with %v:\n%s", err, d.screen)
 		default:
 		}
 		return strings.Contains(d.screen.String(), text)
 	})
 }
 
-// answers asks the DNS server of a view until it says what is wanted: "" stands for nothing.
+// answers queries the DNS server of a view until it returns the expected values. "" means an empty answer.
 func (d *shown) answers(t *testing.T, view, host, want string) {
 	t.Helper()
 	port := regexp.MustCompile(`-p (\d+) .*# ` + view).FindStringSubmatch(d.screen.String())
 	if port == nil {
-		t.Fatalf("the screen does not say how to ask view %s:\n%s", view, d.screen)
+		t.Fatalf("the screen does not show how to query view %s:\n%s", view, d.screen)
 	}
 	at := netip.MustParseAddrPort("127.0.0.1:" + port[1])
 	eventually(t, view+" answers "+host+" with "+want, func() bool {
@@ -70,7 +70,7 @@ func (d *shown) answers(t *testing.T, view, host, want string) {
 	})
 }
 
-// edit puts a file with another text in the place of the one there is, as editors do.
+// edit replaces a file with a changed copy, as editors do.
 func (d *shown) edit(t *testing.T, name, old, now string) {
 	t.Helper()
 	path := filepath.Join(d.folder, name)
@@ -84,7 +84,7 @@ func (d *shown) edit(t *testing.T, name, old, now string) {
 	replace(t, path, strings.ReplaceAll(string(text), old, now))
 }
 
-func TestDemoFollows(t *testing.T) {
+func TestDemoFollowsChangedFiles(t *testing.T) {
 	d := begin(t)
 	d.sees(t, "All answers are correct")
 	d.sees(t, "Ctrl-C\n  Why?       "+os.Args[0]+" explain shop.example.org ")
@@ -138,9 +138,9 @@ func TestDemoFollows(t *testing.T) {
 	})
 }
 
-// What somebody has edited is shown as it is, and never overwritten.
-func TestDemoLeavesWhatIsThere(t *testing.T) {
-	own := begin(t, "--file=-", "--", "--annotation-prefix=external-dns.kubernetes.io/") // of which a process has one
+// The demo uses edited files, and never overwrites them.
+func TestDemoKeepsEditedFiles(t *testing.T) {
+	own := begin(t, "--file=-", "--", "--annotation-prefix=external-dns.kubernetes.io/") // the prefix is global to the process
 	own.sees(t, "www.example.org")
 	own.answers(t, "internal", "admin.example.org", "10.1.2.3")
 	d := begin(t)
@@ -155,7 +155,7 @@ func TestDemoLeavesWhatIsThere(t *testing.T) {
 	eventually(t, "the edited address is shown", func() bool { return strings.Contains(again.String(), "10.20.0.99") })
 	cancel()
 	if err := <-ended; err != nil || strings.Contains(again.String(), "All answers are correct") {
-		t.Errorf("ended with %v after\n%s", err, again)
+		t.Errorf("the program exited with %v after\n%s", err, again)
 	}
 	var once logBuffer
 	err := run(t.Context(), []string{"demo", "--once", "--folder=" + d.folder, "--answer=127.0.0.1:0"}, nil, &once, &once)

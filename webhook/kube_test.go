@@ -14,7 +14,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// apiServer answers like an API server that has nothing but what handle adds.
+// apiServer starts a fake API server that has only the routes that handle adds.
 func apiServer(t *testing.T, handle func(mux *http.ServeMux)) (kubeconfig string) {
 	t.Helper()
 	mux := http.NewServeMux()
@@ -63,7 +63,7 @@ func TestRefusedConfigurationIsAnEvent(t *testing.T) {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
 	if err := r.stop(t); err != nil {
-		t.Errorf("ended with %v", err)
+		t.Errorf("the program exited with %v", err)
 	}
 }
 
@@ -78,17 +78,16 @@ func TestEventsAreNotNeeded(t *testing.T) {
 	path := configFile(t, strings.Replace(hub("203.0.113.10"), "kubernetes: {enabled: false}\n", "log: {level: debug}\n", 1))
 	r := start(t, "--config="+path, "--kubeconfig="+kubeconfig)
 	replace(t, path, "views: []\n")
-	eventually(t, "the missing right is noted", func() bool { return strings.Contains(r.log.String(), "events is forbidden") })
+	eventually(t, "the missing permission is logged", func() bool { return strings.Contains(r.log.String(), "events is forbidden") })
 	if strings.Contains(r.log.String(), "panic") {
-		t.Error("it hurt")
+		t.Error("the webhook panicked")
 	}
 	if err := r.stop(t); err != nil {
-		t.Errorf("ended with %v", err)
+		t.Errorf("the program exited with %v", err)
 	}
 }
 
-// TestListensBeforeItIsReady: while the API server does not say what exists, the program answers, says
-// why it is not ready, and publishes nothing.
+// Until the API server has listed the objects, the webhook responds, reports why it is not ready, and publishes nothing.
 func TestListensBeforeItIsReady(t *testing.T) {
 	release := make(chan struct{})
 	kubeconfig := apiServer(t, func(mux *http.ServeMux) {
@@ -120,6 +119,6 @@ func TestListensBeforeItIsReady(t *testing.T) {
 		return status == http.StatusOK
 	})
 	if err := r.stop(t); err != nil {
-		t.Errorf("ended with %v", err)
+		t.Errorf("the program exited with %v", err)
 	}
 }

@@ -26,7 +26,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/ownership"
 )
 
-// Whoever comes from another operator brings its environment and its records, which have no owner. The hub has moved since.
+// A user migrates from another operator, with its environment variables and its unowned records. The hub's address has changed since.
 func TestMovingInFromOtherOperators(t *testing.T) {
 	others := []string{"example.org 3600 MX 10 mail.example.net", "example.org 300 TXT \"v=spf1 -all\"", "byhand.example.org 300 A 192.0.2.7"}
 	hub := []string{
@@ -36,7 +36,7 @@ func TestMovingInFromOtherOperators(t *testing.T) {
 	for _, c := range []struct {
 		name    string
 		service func(t *testing.T) map[string]string // the operator's environment, and where the service is
-		others  []string                             // records that no object asks for
+		others  []string                             // records that no object requests
 		stands  []string
 	}{
 		{"hub and spoke on Azure", onAzure, others, hub},
@@ -57,7 +57,7 @@ func TestMovingInFromOtherOperators(t *testing.T) {
 				owned = append(owned, "_owner-"+strings.ToLower(f[2])+"."+text)
 				moved = append(moved, f[0]+" 300 A 203.0.113.20", "_owner-a."+text)
 			}
-			cluster := clusterAsking(t, hosts...)
+			cluster := clusterRequesting(t, hosts...)
 			asked := publishing(t, cluster)
 			asked.put(t, slices.Concat(c.others, c.stands))
 
@@ -73,22 +73,22 @@ func TestMovingInFromOtherOperators(t *testing.T) {
 			asked.require(t, "names have the address of now", c.others, moved)
 
 			t.Setenv("DELETE_AFTER", "0s")
-			publishing(t, clusterAsking(t)).loops(t)
+			publishing(t, clusterRequesting(t)).loops(t)
 			asked.require(t, "names go with their objects", c.others)
 		})
 	}
 }
 
-// With external-dns's own prefix, which is none, the text of a zone's own name would be outside of the zone.
-func TestTakeoverDoesNotAskInVain(t *testing.T) {
+// With external-dns's default empty prefix, the ownership record of the apex would be outside the zone.
+func TestImpossibleTakeoverFailsWithoutAsking(t *testing.T) {
 	for name, value := range onGandi(t) {
 		t.Setenv(name, value)
 	}
-	cluster := clusterAsking(t, "home.example.org")
+	cluster := clusterRequesting(t, "home.example.org")
 	publishing(t, cluster).put(t, []string{"home.example.org 300 A 203.0.113.10"})
 	if said, err := taken(t, cluster); err == nil || !strings.Contains(said, "set external-dns's --txt-prefix") ||
 		strings.Contains(said, "Take them over?") {
-		t.Errorf("got %v, want no question and what is wrong:\n%s", err, said)
+		t.Errorf("got %v, want an error without a question:\n%s", err, said)
 	}
 }
 
@@ -102,7 +102,7 @@ func TestTakeoverRefusesAClusterWithoutHostNames(t *testing.T) {
 	}
 }
 
-// taken runs the command and says yes.
+// taken runs takeover and confirms its question.
 func taken(t *testing.T, kubeconfig string, flags ...string) (said string, err error) {
 	t.Helper()
 	var out bytes.Buffer
@@ -180,8 +180,8 @@ func ownFlags() []string {
 	return []string{"--source=ingress", "--txt-prefix=_owner-%{record_type}.", "--txt-wildcard-replacement=any"}
 }
 
-// clusterAsking is the way to an API server with an Ingress for each host, and for one in none of the zones.
-func clusterAsking(t *testing.T, hosts ...string) (kubeconfig string) {
+// clusterRequesting returns a cluster with an Ingress for each host, and another Ingress outside all zones.
+func clusterRequesting(t *testing.T, hosts ...string) (kubeconfig string) {
 	t.Helper()
 	return clusterWith(t, append(hosts, "www.example.net"))
 }
@@ -240,7 +240,7 @@ func publishing(t *testing.T, kubeconfig string) publisher {
 	return publisher{b}
 }
 
-// put makes records as somebody else would.
+// put writes records like another client of the zone.
 func (p publisher) put(t *testing.T, records []string) {
 	t.Helper()
 	var changes []backend.Change
@@ -259,7 +259,7 @@ func (p publisher) put(t *testing.T, records []string) {
 	}
 }
 
-// loops lets external-dns loop until it comes to rest.
+// loops synchronizes until external-dns plans no more changes.
 func (p publisher) loops(t *testing.T) {
 	t.Helper()
 	if err := p.Synchronize(t.Context()); err != nil {
@@ -267,7 +267,7 @@ func (p publisher) loops(t *testing.T) {
 	}
 }
 
-// require compares what stands in the zone. Of ownership texts it is whose they are.
+// require checks the records in the zone. For ownership records, it compares only the owner.
 func (p publisher) require(t *testing.T, what string, want ...[]string) {
 	t.Helper()
 	zone, err := p.Backend(0).List(t.Context(), p.Configuration().Views[0].CanonicalZones()[0])

@@ -18,7 +18,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/preview"
 )
 
-// shop is what a team deploys: a name for everybody, one for the inside, and one in another zone.
+// shop has manifests with a public name, an internal name, and a name in another zone.
 const shop = `
 apiVersion: networking.k8s.io/v1
 kind: Ingress
@@ -110,7 +110,7 @@ func TestPlanTakesFlagsOfExternalDNS(t *testing.T) {
 	}
 }
 
-// hubAlone has everything published with the address of a hub.
+// hubAlone publishes all names with the address of a hub.
 const hubAlone = `
 views:
   - name: public
@@ -238,7 +238,7 @@ func TestStrictPlan(t *testing.T) {
 	}
 }
 
-func TestPlanSaysWhatIsWrong(t *testing.T) {
+func TestPlanReportsInvalidInput(t *testing.T) {
 	t.Setenv("CUSTOM_IP", "203.0.113.10")
 	for _, c := range []struct {
 		manifests string
@@ -262,7 +262,7 @@ func TestPlanSaysWhatIsWrong(t *testing.T) {
 			t.Errorf("%q: %v, want an error with %q", c.args, err, c.want)
 		}
 		if !strings.Contains(out, c.planned) {
-			t.Errorf("%q: want %s planned all the same:\n%s", c.args, c.planned, out)
+			t.Errorf("%q: want %s planned despite the error:\n%s", c.args, c.planned, out)
 		}
 	}
 }
@@ -275,7 +275,7 @@ func TestPlanOfADryRun(t *testing.T) {
 	}
 }
 
-// Whose the names are is nothing to guess: what a Secret or a ConfigMap says is not in the Deployment.
+// The owner ID must not be guessed if the Deployment reads it from a Secret or a ConfigMap.
 func TestPlanLikeADeploymentWithHiddenValues(t *testing.T) {
 	t.Setenv("CUSTOM_IP", "203.0.113.10")
 	for _, c := range []struct {

@@ -60,11 +60,11 @@ func TestReference(t *testing.T) {
 		return
 	}
 	if d := diff.Diff(string(old), text); d != "" {
-		t.Errorf("%s does not say what the code does; run go generate ./webhook (-written +generated):\n%s", reference, d)
+		t.Errorf("%s is outdated; run go generate ./webhook (-written +generated):\n%s", reference, d)
 	}
 }
 
-// between replaces what stands between the marks of a generated part.
+// between replaces the text between the markers of a generated section.
 func between(t *testing.T, text, name, part string) string {
 	t.Helper()
 	begin, end := "<!-- generated: "+name+" -->\n", "<!-- end of "+name+" -->\n"
@@ -184,7 +184,7 @@ func flagReference(flags []*kong.Flag, groups ...string) string {
 	return b.String() + "\n"
 }
 
-// row is a setting: what each column says of it.
+// row has the cells that describe one setting.
 type row [5]string
 
 const (
@@ -197,7 +197,7 @@ const (
 
 var columns = row{"key", "flag", "variable", "default", "meaning"}
 
-// section is a heading and a table, without the columns that say nothing.
+// section formats a heading and a table, without empty columns.
 func section(title string, rows []row) string {
 	var b strings.Builder
 	b.WriteString("\n### " + title + "\n\n")
@@ -213,7 +213,7 @@ func section(title string, rows []row) string {
 	return b.String()
 }
 
-// rowsBelow describes the settings of a struct, which stand below path.
+// rowsBelow describes the settings of the struct at path.
 func rowsBelow(path string, v reflect.Value, flags map[any]*kong.Flag) []row {
 	var out []row
 	for _, f := range config.Fields(v.Type()) {
@@ -222,7 +222,7 @@ func rowsBelow(path string, v reflect.Value, flags map[any]*kong.Flag) []row {
 	return out
 }
 
-// rowsOf describes a setting and what is inside of it.
+// rowsOf describes a setting and its nested settings.
 func rowsOf(f config.Field, key string, v reflect.Value, flags map[any]*kong.Flag) []row {
 	var out []row
 	kind, inner, suffix := describe(f.Type)
@@ -243,7 +243,7 @@ func rowsOf(f config.Field, key string, v reflect.Value, flags map[any]*kong.Fla
 	return out
 }
 
-// describe says how values of a type are written, and what is inside of them.
+// describe returns the notation for values of a type, and their nested settings.
 func describe(t reflect.Type) (kind string, inner reflect.Type, suffix string) {
 	switch {
 	case t == reflect.TypeFor[config.Section]():
@@ -269,7 +269,7 @@ func describe(t reflect.Type) (kind string, inner reflect.Type, suffix string) {
 	case reflect.Bool:
 		return "boolean", nil, ""
 	case reflect.String:
-		return "", nil, "" // what most are
+		return "", nil, "" // the most common type
 	}
 	return "number", nil, ""
 }
@@ -297,7 +297,7 @@ func code(s string) string {
 	return "`" + s + "`"
 }
 
-// sentence gives a help text a capital, unless it begins with values, a full stop, and no table marks.
+// sentence formats a help text as a sentence for a table cell. Values at its beginning are not capitalized.
 func sentence(s string) string {
 	if s == "" {
 		return ""
@@ -308,7 +308,7 @@ func sentence(s string) string {
 	return strings.ReplaceAll(strings.TrimSuffix(strings.TrimSuffix(s, "."), ", …"), "|", "\\|") + "."
 }
 
-// TestEverySettingIsExplained: a setting without help cannot be looked up anywhere.
+// A setting without a help text would be undocumented.
 func TestEverySettingIsExplained(t *testing.T) {
 	types := []reflect.Type{reflect.TypeFor[config.File]()}
 	for _, fresh := range backendkind.All() {
@@ -332,8 +332,8 @@ func TestEverySettingIsExplained(t *testing.T) {
 	}
 }
 
-// TestEverySettingHasTheFlagThatMistakesName: a mistake in file-less mode names a flag that there is.
-func TestEverySettingHasTheFlagThatMistakesName(t *testing.T) {
+// Without a configuration file, an error names the flag of a setting, so that flag must exist.
+func TestFlagsInErrorMessagesExist(t *testing.T) {
 	_, k, err := commandline.NewParser(serving(&serveFlags{}), io.Discard, io.Discard)
 	if err != nil {
 		t.Fatal(err)
@@ -357,8 +357,7 @@ func TestEverySettingHasTheFlagThatMistakesName(t *testing.T) {
 	}
 }
 
-// TestExamplesInTheDocumentation decodes every YAML example: a whole configuration as it is, a part of
-// one inside a configuration that is right.
+// Every YAML example must be valid. Fragments are embedded in a valid configuration first.
 func TestExamplesInTheDocumentation(t *testing.T) {
 	fence := regexp.MustCompile("(?ms)^[ \t]*```ya?ml[^\n]*\n(.*?)^[ \t]*```")
 	examples := 0

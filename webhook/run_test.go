@@ -21,7 +21,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/extdns"
 )
 
-// running is the program at work in this process.
+// running is a webhook that runs in this process.
 type running struct {
 	protocol, operations string // host:port
 	log                  *logBuffer
@@ -92,7 +92,7 @@ func eventually(t *testing.T, what string, ok func() bool) {
 	t.Helper()
 	for end := time.Now().Add(time.Minute); !ok(); time.Sleep(2 * time.Millisecond) {
 		if time.Now().After(end) {
-			t.Fatalf("it never happened that %s", what)
+			t.Fatalf("timed out waiting until %s", what)
 		}
 	}
 }
@@ -111,7 +111,7 @@ func get(t *testing.T, url string) (status int, body string) {
 	return resp.StatusCode, string(b)
 }
 
-// adjust asks what would be published for an Ingress's address.
+// adjust posts the endpoint of an Ingress to /adjustendpoints, and returns the response.
 func (r *running) adjust(t *testing.T) (status int, body string) {
 	t.Helper()
 	const in = `[{"dnsName":"www.example.org","recordType":"A","targets":["10.0.0.1"],"labels":{"resource":"ingress/shop/front"}}]`
@@ -144,7 +144,7 @@ func hub(address string) string {
 		"targets: {hub: {static: [" + address + "]}}\nkubernetes: {enabled: false}\n"
 }
 
-// replace puts a new content in a file's place in one step.
+// replace replaces the content of a file atomically.
 func replace(t *testing.T, path, content string) {
 	t.Helper()
 	next := filepath.Join(filepath.Dir(path), "next")
@@ -182,11 +182,11 @@ func TestServesAndEnds(t *testing.T) {
 		}
 	}
 	if err := r.stop(t); err != nil {
-		t.Errorf("ended with %v", err)
+		t.Errorf("the program exited with %v", err)
 	}
 }
 
-// TestPages: what people read is beside the metrics, or where its own address says and nowhere else.
+// The web pages share the port of the metrics. If they have their own address, they are served only there.
 func TestPages(t *testing.T) {
 	classic := []string{"--zone=example.org", "--backend=memory", "--no-kubernetes"}
 	together := start(t, classic...)
@@ -210,8 +210,8 @@ func TestPages(t *testing.T) {
 	}
 }
 
-// TestAWebPageGetsNothing has a page in somebody's browser ask on loopback, under a host name of its own that leads there.
-func TestAWebPageGetsNothing(t *testing.T) {
+// DNS rebinding: a web page sends requests to its own host name, which resolves to the loopback address.
+func TestDNSRebindingIsRejected(t *testing.T) {
 	r := start(t, "--zone=example.org", "--backend=memory", "--no-kubernetes")
 	ask := func(method, url, host, body string) (status int, answer string) {
 		t.Helper()
@@ -275,11 +275,11 @@ func TestReloads(t *testing.T) {
 		return strings.Contains(r.log.String(), "level=DEBUG")
 	})
 	if err := r.stop(t); err != nil {
-		t.Errorf("ended with %v", err)
+		t.Errorf("the program exited with %v", err)
 	}
 }
 
-func TestNamesWhatNeedsARestart(t *testing.T) {
+func TestSettingsThatNeedARestartAreLogged(t *testing.T) {
 	path := configFile(t, hub("203.0.113.10"))
 	r := start(t, "--config="+path)
 	negotiate, err := http.NewRequest(http.MethodGet, "http://"+r.protocol+"/", nil)
@@ -288,7 +288,7 @@ func TestNamesWhatNeedsARestart(t *testing.T) {
 	}
 	negotiate.Header.Set("Accept", extdns.MediaType)
 	if status, body := send(t, negotiate); status != http.StatusOK || !strings.Contains(body, "example.org") {
-		t.Fatalf("external-dns is told %d %s", status, body)
+		t.Fatalf("external-dns receives %d %s", status, body)
 	}
 	replace(t, path, strings.Replace(hub("203.0.113.10"), "example.org", "example.net",
 		1)+"log: {format: json}\nserver: {basicAuth: {username: u, passwordFile: f}}\n")
@@ -297,8 +297,8 @@ func TestNamesWhatNeedsARestart(t *testing.T) {
 	}
 }
 
-// TestCallsUnderWayEnd ends the program while a request is half sent: it is still answered.
-func TestCallsUnderWayEnd(t *testing.T) {
+// A request that is half sent when the shutdown begins still gets its response.
+func TestShutdownCompletesRunningRequests(t *testing.T) {
 	r := start(t, "--zone=example.org", "--backend=memory", "--no-kubernetes")
 	conn, err := net.Dial("tcp", r.protocol)
 	if err != nil {
@@ -330,14 +330,14 @@ func TestCallsUnderWayEnd(t *testing.T) {
 	}
 	n, err = conn.Read(answer)
 	if err != nil || !strings.Contains(string(answer[:n]), "200 OK") {
-		t.Errorf("the call under way got %q, %v", answer[:n], err)
+		t.Errorf("the running request got %q, %v", answer[:n], err)
 	}
 	if err := r.stop(t); err != nil {
-		t.Errorf("ended with %v", err)
+		t.Errorf("the program exited with %v", err)
 	}
 }
 
-// TestServesAnotherPod: the protocol over TLS, with a password.
+// For another pod, the webhook serves the protocol with TLS and a password.
 func TestServesAnotherPod(t *testing.T) {
 	dir := t.TempDir()
 	authority, err := pki.New("test", time.Hour)
@@ -378,7 +378,7 @@ func TestServesAnotherPod(t *testing.T) {
 		}
 	}
 	if err := r.stop(t); err != nil {
-		t.Errorf("ended with %v", err)
+		t.Errorf("the program exited with %v", err)
 	}
 	if strings.Contains(r.log.String(), "hush") {
 		t.Error("the log shows the password")

@@ -29,7 +29,7 @@ type textSetting struct {
 	secret bool
 }
 
-// textSettings lists all there are, those of every backend included.
+// textSettings returns all text settings, including those of the backends.
 func textSettings(t reflect.Type, path ...string) []textSetting {
 	switch {
 	case t == reflect.TypeFor[config.Section]():
@@ -56,7 +56,7 @@ func textSettings(t reflect.Type, path ...string) []textSetting {
 	return out
 }
 
-// file is a configuration in which path holds value, between two settings that nobody knows.
+// file returns a configuration with value at path, between two unknown settings.
 func file(t *testing.T, path []string, value any) string {
 	t.Helper()
 	for i, key := range slices.Backward(path) {
@@ -76,8 +76,8 @@ func file(t *testing.T, path []string, value any) string {
 	return string(text)
 }
 
-// hushes fails when an answer or a mistake, as a terminal or a log has it, shows the secret.
-func hushes(t *testing.T, what string, args ...string) {
+// wantNoSecret fails the test if the output or the error contains the secret.
+func wantNoSecret(t *testing.T, what string, args ...string) {
 	t.Helper()
 	answer, err := ask(t, args...)
 	if err != nil {
@@ -108,7 +108,7 @@ func TestNoSecretOfAFileIsShown(t *testing.T) {
 			}
 		}
 		for how, text := range texts {
-			hushes(t, what+", "+how+",", "--check", "--config="+configFile(t, text))
+			wantNoSecret(t, what+", "+how+",", "--check", "--config="+configFile(t, text))
 		}
 	}
 	if secrets < 9 {
@@ -133,12 +133,12 @@ func TestNoSecretOfAFlagOrVariableIsShown(t *testing.T) {
 		kind, _, _ := strings.Cut(flag.Name, "-")
 		args := []string{"--print-config", "--zone=example.org", "--backend=" + kind}
 		for _, given := range ways {
-			hushes(t, fmt.Sprint(given), append(slices.Clone(args), given...)...)
+			wantNoSecret(t, fmt.Sprint(given), append(slices.Clone(args), given...)...)
 		}
 		for _, variable := range variables(flag) {
 			t.Run(variable, func(t *testing.T) {
 				t.Setenv(variable, value)
-				hushes(t, variable, args...)
+				wantNoSecret(t, variable, args...)
 			})
 		}
 	}
@@ -167,6 +167,6 @@ func TestNoSecretIsLogged(t *testing.T) {
 		t.Error(err)
 	}
 	if strings.Contains(r.log.String(), hushed) {
-		t.Errorf("it is shown:\n%s", r.log)
+		t.Errorf("the secret is shown:\n%s", r.log)
 	}
 }

@@ -10,8 +10,8 @@ import (
 	"testing"
 )
 
-// A view that names no zones publishes into those of the webhook behind it, which may come up later.
-func TestZonesOfTheWebhookBehind(t *testing.T) {
+// A view without zones uses those of the chained webhook, which may start later.
+func TestViewUsesTheZonesOfAChainedWebhook(t *testing.T) {
 	var behind atomic.Pointer[httputil.ReverseProxy]
 	way := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if behind.Load() == nil {
@@ -44,7 +44,7 @@ func TestZonesOfTheWebhookBehind(t *testing.T) {
 	}
 }
 
-// What ends before anything was published ends like everything else.
+// The webhook also shuts down cleanly while it waits for its zones.
 func TestEndWhileWaitingForZones(t *testing.T) {
 	front := start(
 		t, "--config="+configFile(t, "views: [{name: public, backend: {chain: {url: \"http://127.0.0.1:1\"}}}]\nkubernetes: {enabled: false}\n"),
