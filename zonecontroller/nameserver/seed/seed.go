@@ -164,7 +164,8 @@ func (s *Server) find(zone string, raw []byte, t *dns.TSIG) (*Offer, error) {
 			err = fmt.Errorf("the key is %s (%s)", t.Hdr.Name, t.Algorithm)
 			continue
 		}
-		if err = dns.TsigVerify(raw, o.key.Secret, "", false); err == nil {
+		// TsigVerify modifies the message, which the next offer needs unchanged.
+		if err = dns.TsigVerify(slices.Clone(raw), o.key.Secret, "", false); err == nil {
 			return o, nil
 		}
 	}

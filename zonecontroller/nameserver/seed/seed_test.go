@@ -131,6 +131,21 @@ func TestTwoOffersOfOneZone(t *testing.T) {
 	}
 }
 
+func TestKeysWithTheSameNameGetTheirOwnOffers(t *testing.T) {
+	s := start(t)
+	offer(t, s, content(1))
+	otherKey := key()
+	otherKey.Secret = other
+	if _, err := s.Offer(zone, content(2), otherKey); err != nil {
+		t.Fatal(err)
+	}
+	for secret, want := range map[string]int{secret: 4, other: 5} {
+		if records, _, err := transfer(s.Address(), secret); err != nil || len(records) != want {
+			t.Errorf("secret %s: %d records, %v; want %d", secret, len(records), err, want)
+		}
+	}
+}
+
 func TestSOAIsServedOverUDPAndTCP(t *testing.T) {
 	s := start(t)
 	offer(t, s, content(1))
