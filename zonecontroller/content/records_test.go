@@ -208,7 +208,7 @@ func TestInvalidRecordsAreRefused(t *testing.T) {
 		"SRV to an address": {one("_a._tcp", "SRV", "0 0 80 192.0.2.1"), invalid, "spec.values[0]",
 			[]string{"never to an address", "0 5 5060"}},
 		"a short target": {one("@", "MX", "10 mail"), invalid, "spec.values[0]",
-			[]string{`names in values must be complete: use "mail"`}},
+			[]string{`names in values must be complete: add the domain to "mail", as in "10 mail.example.org."`}},
 		"no preference": {one("@", "MX", "mail.example.org"), invalid, "spec.values[0]",
 			[]string{`"mail.example.org" is not an MX value`, `as in "10 mail.example.org."`}},
 		"CAA": {one("@", "CAA", "issue"), invalid, "spec.values[0]", []string{`"issue"`}},

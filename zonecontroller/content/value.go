@@ -77,7 +77,7 @@ func targetValue(typ, value string) (canonical, target string, err error) {
 			)
 		}
 		if !strings.Contains(last, ".") {
-			return "", "", fmt.Errorf("%q: names in values must be complete: use %q, as in %q", value, last, example(typ))
+			return "", "", fmt.Errorf("%q: names in values must be complete: add the domain to %q, as in %q", value, last, example(typ))
 		}
 	}
 	if canonical, err = canonicalValue(typ, value); err != nil {
