@@ -56,7 +56,7 @@ func (c importCommand) read(ctx context.Context, log *slog.Logger) (zone string,
 	}
 	switch {
 	case c.File != "" && c.Server != "":
-		return "", nil, errors.New("--file and --server: one of them must be set, because it specifies where the zone is")
+		return "", nil, errors.New("--file and --server: only one of them may be set")
 	case c.File != "":
 		zone, sets, err = c.readFile(zone, log)
 	case c.Server == "":

@@ -46,7 +46,7 @@ func TestInvalidImportAndExport(t *testing.T) {
 	for _, c := range []struct{ args, want string }{
 		{"import", "--selector"},
 		{"import --selector=a=b --server=127.0.0.1", "--zone: must be the name of the zone"},
-		{"import --selector=a=b --server=127.0.0.1 --file=db", "--file and --server: one of them must be set"},
+		{"import --selector=a=b --server=127.0.0.1 --file=db", "--file and --server: only one of them may be set"},
 		{"import --selector=a=b --file=/nowhere", "import: open /nowhere"},
 		{"import --zone=example.org", "--selector"},
 		{"import --zone=example.org --selector=a=b", "--server: must be the DNS server that has the zone"},
