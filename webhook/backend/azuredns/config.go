@@ -107,7 +107,7 @@ func (c Config) validateZones() error {
 		case c.Type != "" && string(z.kind) != c.Type:
 			errs.Add(field, id, "is a "+string(z.kind)+" zone, but type says "+c.Type)
 		case seen[z.name]:
-			errs.Add(field, id, "must be the only zone with its name; another one has the name "+z.name+" was named before")
+			errs.Add(field, id, "must be the only zone with its name; an earlier zone is also named "+z.name)
 		default:
 			seen[z.name] = true
 		}

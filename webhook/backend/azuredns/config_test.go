@@ -42,7 +42,7 @@ func TestErrorsAboutSettings(t *testing.T) {
 			[]string{`zones[0]: "` + zoneID + `": is a public zone, but type says private`}},
 		{func(c *azuredns.Config) { c.Zones = []string{zoneID, strings.ToUpper(zoneID)} },
 			[]string{`zones[1]: "` + strings.ToUpper(zoneID) +
-				`": must be the only zone with its name; another one has the name example.org was named before`}},
+				`": must be the only zone with its name; an earlier zone is also named example.org`}},
 		{func(c *azuredns.Config) { c.Cloud = "AzureGermany" },
 			[]string{`cloud: "AzureGermany": must be AzurePublic, AzureChina, AzureUSGovernment or Custom`}},
 		{func(c *azuredns.Config) { c.Cloud = "Custom" },
