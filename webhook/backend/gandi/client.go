@@ -75,7 +75,11 @@ func newClient(c Config, observe apicall.Observer, log *slog.Logger) (*client, e
 func operation(r *http.Request) string {
 	parameters := []string{"domains", "{fqdn}", "records", "{rrset_name}", "{rrset_type}"}
 	_, path, _ := strings.Cut(r.URL.EscapedPath(), root+"/")
-	n := min(strings.Count(path, "/")+1, len(parameters))
+	segments := strings.Split(path, "/")
+	if len(segments) > 2 {
+		parameters[2] = segments[2] // "records" or "nameservers"
+	}
+	n := min(len(segments), len(parameters))
 	return r.Method + " /" + strings.Join(parameters[:n], "/")
 }
 

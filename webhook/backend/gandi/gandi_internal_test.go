@@ -6,6 +6,8 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
+	"net/http"
+	"net/http/httptest"
 	"net/url"
 	"strings"
 	"testing"
@@ -186,4 +188,18 @@ func TestRecordsRoundTrip(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestOperationNamesTheRequestedResource(t *testing.T) {
+	for path, want := range map[string]string{
+		"/domains":                                 "GET /domains",
+		"/domains/example.org":                     "GET /domains/{fqdn}",
+		"/domains/example.org/nameservers":         "GET /domains/{fqdn}/nameservers",
+		"/domains/example.org/records":             "GET /domains/{fqdn}/records",
+		"/domains/example.org/records/nameservers": "GET /domains/{fqdn}/records/{rrset_name}",
+	} {
+		if got := operation(httptest.NewRequestWithContext(t.Context(), http.MethodGet, root+path, nil)); got != want {
+			t.Errorf("%s: got %q, want %q", path, got, want)
+		}
+	}
 }
