@@ -50,8 +50,8 @@ spec:
     name: v1alpha1
     schema:
       openAPIV3Schema:
-        description: DNSServer is a DNS server that can hold zones. Zones find it
-          by its labels.
+        description: DNSServer is a DNS server that hosts zones. DNSZones select it
+          by label.
         properties:
           apiVersion:
             description: |-
@@ -71,11 +71,10 @@ spec:
           metadata:
             type: object
           spec:
-            description: DNSServerSpec says where a server is and how it is spoken
-              to.
+            description: DNSServerSpec specifies how to reach and control a server.
             properties:
               address:
-                description: 'Address is where the server answers DNS, over TCP: "10.0.0.53",
+                description: 'Address is the server''s TCP address for DNS: "10.0.0.53",
                   "10.0.0.53:5353" or a host name with a port.'
                 maxLength: 262
                 minLength: 1
@@ -90,8 +89,8 @@ spec:
                     && int(self.split(']:')[1]) <= 65535) || (self.matches('^[A-Za-z0-9_]([-A-Za-z0-9_/]{0,61}[A-Za-z0-9_])?([.][A-Za-z0-9_]([-A-Za-z0-9_/]{0,61}[A-Za-z0-9_])?)*[.]?:[1-9][0-9]{0,4}$')
                     && !self.matches('^[0-9.]+:') && int(self.split(':')[1]) <= 65535)
               allowedNamespaces:
-                description: AllowedNamespaces are those whose DNSZones may use the
-                  server beside its own; "*" is all.
+                description: AllowedNamespaces lists other namespaces whose DNSZones
+                  may use the server; "*" allows all.
                 items:
                   maxLength: 63
                   type: string
@@ -103,15 +102,15 @@ spec:
                     + ''": must be the name of a namespace, or "*" for all'''
                   rule: self.all(n, n == '*' || n.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$'))
               control:
-                description: Control is how zones are made on the server. Without
-                  it they are made elsewhere and only checked.
+                description: Control specifies how the controller creates zones. If
+                  omitted, the controller only checks that they exist.
                 properties:
                   catalog:
                     description: Catalog is a catalog zone (RFC 9432) that the server
-                      is configured to follow. Primaries of the zone carry it.
+                      is configured to consume. The primaries host it.
                     properties:
                       zone:
-                        description: Zone is its name.
+                        description: Zone is the catalog zone's name.
                         maxLength: 253
                         minLength: 1
                         type: string
@@ -128,11 +127,11 @@ spec:
                     - zone
                     type: object
                   knot:
-                    description: Knot is Knot DNS's control socket, reached from where
-                      the controller runs.
+                    description: Knot is Knot DNS's control socket, which the controller
+                      must have access to.
                     properties:
                       socket:
-                        description: Socket is its path.
+                        description: Socket is the socket's path.
                         maxLength: 107
                         type: string
                         x-kubernetes-validations:
@@ -146,8 +145,7 @@ spec:
                     description: RNDC is BIND's control channel.
                     properties:
                       address:
-                        description: Address of the channel, with or without a port;
-                          953 is the default.
+                        description: Address of the channel. The default port is 953.
                         maxLength: 262
                         minLength: 1
                         type: string
@@ -163,8 +161,8 @@ spec:
                             && !self.matches('^[0-9.]+:') && int(self.split(':')[1])
                             <= 65535)
                       key:
-                        description: Key is the Secret with its key, in the same form
-                          as TSIG.
+                        description: Key references the Secret with the control key,
+                          in the same format as TSIG.
                         properties:
                           name:
                             description: Name of the Secret.
@@ -181,8 +179,8 @@ spec:
                         type: object
                       rotateAfter:
                         description: |-
-                          RotateAfter is how old the key may get. Then another one takes its place, which the server reads in control.conf of the Secret; until
-                          it takes that the old one stays. Without it the key is nobody's to change.
+                          RotateAfter is the age at which the controller replaces the key. The server must read the Secret's control.conf. The old key
+                          remains until the server accepts the new key. Default: no rotation.
                         maxLength: 32
                         type: string
                         x-kubernetes-validations:
@@ -191,8 +189,8 @@ spec:
                           rule: duration(self) >= duration('1h') && duration(self)
                             <= duration('8760h')
                       view:
-                        description: View of the server in which zones are made; without
-                          it the only one.
+                        description: 'View in which zones are created. Default: the
+                          server''s only view.'
                         maxLength: 63
                         type: string
                         x-kubernetes-validations:
@@ -212,8 +210,8 @@ spec:
                   rule: '(has(self.rndc) ? 1 : 0) + (has(self.knot) ? 1 : 0) + (has(self.catalog)
                     ? 1 : 0) == 1'
               role:
-                description: Role says whether the server takes updates, or gets its
-                  zones by transfer.
+                description: Role specifies whether the server accepts updates or
+                  receives its zones by transfer.
                 enum:
                 - Primary
                 - Secondary
@@ -223,8 +221,8 @@ spec:
                     + ''": create another DNSServer'''
                   rule: self == oldSelf
               transferAddress:
-                description: 'TransferAddress is where other servers reach it for
-                  transfers and notifications. Without it: Address.'
+                description: 'TransferAddress is the address that other servers use
+                  for transfers and notifications. Default: Address.'
                 maxLength: 262
                 minLength: 1
                 type: string
@@ -239,8 +237,8 @@ spec:
                     && !self.matches('^[0-9.]+:') && int(self.split(':')[1]) <= 65535)
               tsig:
                 description: |-
-                  TSIG is the Secret with the key that signs updates and transfers. Its keys: name, algorithm (default
-                  hmac-sha256) and secret in base64; or "key" with a key statement as tsig-keygen prints it.
+                  TSIG references the Secret whose key signs updates and transfers. It contains either "name", "algorithm" (default hmac-sha256) and
+                  "secret" (base64), or "key" with the output of tsig-keygen.
                 properties:
                   name:
                     description: Name of the Secret.
@@ -256,14 +254,15 @@ spec:
                 type: object
               zoneNames:
                 description: |-
-                  ZoneNames are the names that DNSZones of other namespaces may have on the server, by namespace; without them every name. With
-                  them no DNSZone may lie below one of another namespace that came first and does not list its own in childNamespaces.
+                  ZoneNames restricts the zone names that other namespaces may use on the server. Default: all names. If set, a DNSZone below an
+                  older DNSZone of another namespace also needs permission from that zone's childNamespaces.
                 items:
-                  description: NameRule gives names to namespaces.
+                  description: NameRule allows namespaces to use names.
                   properties:
                     names:
-                      description: 'Names are patterns: {{namespace}} stands for the
-                        namespace, and * for any run of characters, dots included.'
+                      description: 'Names are patterns: {{namespace}} is replaced
+                        by the namespace, and * matches any characters, including
+                        dots.'
                       items:
                         maxLength: 253
                         type: string
@@ -282,8 +281,8 @@ spec:
                           namespace )[}][}])+([.]([-a-z0-9_/*]|[{][{](namespace| namespace
                           )[}][}])+)*)$'))
                     namespaces:
-                      description: 'Namespaces are those that may have the names;
-                        * stands for any run of characters. Without them: all.'
+                      description: 'Namespaces that may use the names; * matches any
+                        characters. Default: all.'
                       items:
                         maxLength: 63
                         type: string
@@ -314,16 +313,16 @@ spec:
           status:
             default:
               observedGeneration: 0
-            description: Status is what became of it. Until anybody has looked it
-              speaks of a generation that is none.
+            description: Status is the observed state. Its observedGeneration is 0
+              until the first reconciliation.
             properties:
               clockSkew:
-                description: ClockSkew is how far its clock is ahead of ours, in whole
-                  seconds; only told from 2 s on.
+                description: ClockSkew is how far the server's clock is ahead of the
+                  controller's, in whole seconds. Differences below 2 s are omitted.
                 type: string
               conditions:
-                description: 'Conditions: Ready, Reachable, Controlled, and with rotateAfter
-                  KeyCurrent.'
+                description: 'Conditions: Ready, Reachable, Controlled, and KeyCurrent
+                  if rotateAfter is set.'
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.
@@ -386,10 +385,10 @@ spec:
                 format: int64
                 type: integer
               version:
-                description: Version is what the server says of itself.
+                description: Version as reported by the server.
                 type: string
               zones:
-                description: Zones is how many DNSZones use it.
+                description: Zones counts the DNSZones that use the server.
                 format: int32
                 type: integer
             type: object

@@ -50,7 +50,7 @@ spec:
     name: v1alpha1
     schema:
       openAPIV3Schema:
-        description: DNSZone is a zone on the servers that its selector finds.
+        description: DNSZone is a zone hosted on the selected DNSServers.
         properties:
           apiVersion:
             description: |-
@@ -70,11 +70,11 @@ spec:
           metadata:
             type: object
           spec:
-            description: DNSZoneSpec is the zone.
+            description: DNSZoneSpec is the desired zone.
             properties:
               allowTransfer:
-                description: AllowTransfer are addresses and networks that may transfer
-                  the zone beside its secondaries.
+                description: AllowTransfer lists addresses and networks, besides the
+                  secondaries, that may transfer the zone.
                 items:
                   maxLength: 64
                   type: string
@@ -87,8 +87,8 @@ spec:
                     or 10.0.0.0/24'''
                   rule: self.all(a, isIP(a) || isCIDR(a))
               alsoNotify:
-                description: AlsoNotify are addresses that are told of changes beside
-                  the zone's secondaries.
+                description: AlsoNotify lists addresses, besides the secondaries,
+                  that are notified of changes.
                 items:
                   maxLength: 64
                   type: string
@@ -108,8 +108,8 @@ spec:
                     && int(a.split(']:')[1]) <= 65535))
               childNamespaces:
                 description: |-
-                  ChildNamespaces are those whose DNSZones may lie below the zone on its servers beside its own; "*" is all. They count on
-                  servers that have zoneNames; on others everybody's may.
+                  ChildNamespaces lists other namespaces that may create child zones on this zone's servers; "*" allows all. Only servers with
+                  zoneNames enforce this restriction.
                 items:
                   maxLength: 63
                   type: string
@@ -121,8 +121,8 @@ spec:
                     + ''": must be the name of a namespace, or "*" for all'''
                   rule: self.all(n, n == '*' || n.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$'))
               dnssecPolicy:
-                description: 'DNSSECPolicy is a dnssec-policy the primaries know;
-                  "default" is BIND''s own. Empty: not signed.'
+                description: DNSSECPolicy names a dnssec-policy on the primaries;
+                  "default" is built into BIND. If empty, the zone is unsigned.
                 maxLength: 63
                 type: string
                 x-kubernetes-validations:
@@ -131,12 +131,12 @@ spec:
                   rule: self.matches('^[A-Za-z0-9_][-A-Za-z0-9_.]*$')
               nameServers:
                 description: NameServers are the zone's NS records, with glue for
-                  those that lie in it.
+                  names inside the zone.
                 items:
                   description: NameServer is one NS record, with its glue.
                   properties:
                     hostname:
-                      description: Hostname is its whole name.
+                      description: Hostname is the server's fully qualified name.
                       maxLength: 254
                       minLength: 1
                       type: string
@@ -148,8 +148,8 @@ spec:
                           be the name of a server, for example ns1.example.org'''
                         rule: '!self.matches(''(^| )[0-9]+[.][0-9]+[.][0-9]+[.][0-9]+[.]?$'')'
                     ipv4Addresses:
-                      description: IPv4Addresses and IPv6Addresses are its glue; only
-                        for a name in the zone.
+                      description: IPv4Addresses and IPv6Addresses are glue, allowed
+                        only for names inside the zone.
                       items:
                         maxLength: 45
                         type: string
@@ -172,7 +172,8 @@ spec:
                           != 6)[0] + ''": must be an IPv6 address, for example 2001:db8::53'''
                         rule: self.all(a, isIP(a) && ip(a).family() == 6)
                     ttl:
-                      description: TTL of the glue, in seconds; without it the zone's.
+                      description: 'TTL of the glue, in seconds. Default: the zone''s
+                        TTL.'
                       format: int64
                       maximum: 2147483647
                       minimum: 1
@@ -188,8 +189,8 @@ spec:
                 x-kubernetes-list-type: map
               orphanAfter:
                 default: 1h
-                description: OrphanAfter is how long a removal waits for a server
-                  that cannot be reached before it leaves it as it is.
+                description: OrphanAfter is how long a removal waits for an unreachable
+                  server before leaving the zone on it.
                 maxLength: 32
                 type: string
                 x-kubernetes-validations:
@@ -198,14 +199,15 @@ spec:
                   rule: duration(self) >= duration('0s') && duration(self) <= duration('168h')
               recordNames:
                 description: |-
-                  RecordNames are the names in the zone that DNSRecords of other namespaces may have, by namespace, relative to the zone and "@" for
-                  its own; without them every name.
+                  RecordNames restricts the names that DNSRecords of other namespaces may use. Names are relative to the zone; "@" is the apex.
+                  Default: all names.
                 items:
-                  description: NameRule gives names to namespaces.
+                  description: NameRule allows namespaces to use names.
                   properties:
                     names:
-                      description: 'Names are patterns: {{namespace}} stands for the
-                        namespace, and * for any run of characters, dots included.'
+                      description: 'Names are patterns: {{namespace}} is replaced
+                        by the namespace, and * matches any characters, including
+                        dots.'
                       items:
                         maxLength: 253
                         type: string
@@ -224,8 +226,8 @@ spec:
                           namespace )[}][}])+([.]([-a-z0-9_/*]|[{][{](namespace| namespace
                           )[}][}])+)*)$'))
                     namespaces:
-                      description: 'Namespaces are those that may have the names;
-                        * stands for any run of characters. Without them: all.'
+                      description: 'Namespaces that may use the names; * matches any
+                        characters. Default: all.'
                       items:
                         maxLength: 63
                         type: string
@@ -244,8 +246,8 @@ spec:
                 type: array
                 x-kubernetes-list-type: atomic
               recordNamespaces:
-                description: RecordNamespaces are those whose DNSRecords may be in
-                  the zone beside its own; "*" is all.
+                description: RecordNamespaces lists other namespaces whose DNSRecords
+                  may use the zone; "*" allows all.
                 items:
                   maxLength: 63
                   type: string
@@ -257,14 +259,13 @@ spec:
                     + ''": must be the name of a namespace, or "*" for all'''
                   rule: self.all(n, n == '*' || n.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$'))
               recordsFrom:
-                description: 'RecordsFrom choose DNSRecords that name no zone: those
-                  that one of them finds, in all namespaces whose records may be in
-                  the zone.'
+                description: RecordsFrom selects DNSRecords without spec.zone from
+                  all allowed namespaces. A record must match at least one selector.
                 items:
-                  description: RecordSource chooses DNSRecords.
+                  description: RecordSource selects DNSRecords.
                   properties:
                     selector:
-                      description: Selector finds them by their labels.
+                      description: Selector matches the labels of DNSRecords.
                       properties:
                         matchExpressions:
                           items:
@@ -328,8 +329,8 @@ spec:
                 type: array
                 x-kubernetes-list-type: atomic
               serverSelector:
-                description: ServerSelector finds the DNSServers by their labels,
-                  in all namespaces that allow this one.
+                description: ServerSelector selects DNSServers in any namespace by
+                  label. They must allow this zone's namespace.
                 properties:
                   matchExpressions:
                     description: matchExpressions is a list of label selector requirements.
@@ -395,7 +396,8 @@ spec:
                 description: SOA is the start of authority (RFC 1035 §3.3.13).
                 properties:
                   adminEmail:
-                    description: 'AdminEmail is who looks after the zone: hostmaster@example.org.'
+                    description: 'AdminEmail is the zone administrator''s address:
+                      hostmaster@example.org.'
                     maxLength: 254
                     minLength: 1
                     type: string
@@ -405,16 +407,16 @@ spec:
                       rule: self.matches(r'^[A-Za-z0-9_+=-][A-Za-z0-9._+=\\-]*(@[A-Za-z0-9_]([-A-Za-z0-9_/]{0,61}[A-Za-z0-9_])?([.][A-Za-z0-9_]([-A-Za-z0-9_/]{0,61}[A-Za-z0-9_])?)*|([.][A-Za-z0-9_]([-A-Za-z0-9_/]{0,61}[A-Za-z0-9_])?)+)[.]?$')
                   expire:
                     default: 604800
-                    description: Expire is how long they serve the zone without having
-                      reached a primary.
+                    description: Expire is how long secondaries serve the zone without
+                      reaching a primary.
                     format: int64
                     maximum: 2147483647
                     minimum: 1
                     type: integer
                   negativeTTL:
                     default: 300
-                    description: NegativeTTL is how long resolvers keep that a name
-                      does not exist (RFC 2308).
+                    description: NegativeTTL is how long resolvers cache negative
+                      answers (RFC 2308).
                     format: int64
                     maximum: 2147483647
                     minimum: 0
@@ -433,29 +435,29 @@ spec:
                       rule: '!self.matches(''(^| )[0-9]+[.][0-9]+[.][0-9]+[.][0-9]+[.]?$'')'
                   refresh:
                     default: 3600
-                    description: Refresh is how often secondaries ask for changes,
-                      when they are not told.
+                    description: Refresh is how often secondaries poll for changes.
                     format: int64
                     maximum: 2147483647
                     minimum: 1
                     type: integer
                   retry:
                     default: 600
-                    description: Retry is how soon they ask again after a failure.
+                    description: Retry is how long secondaries wait after a failed
+                      refresh.
                     format: int64
                     maximum: 2147483647
                     minimum: 1
                     type: integer
                   serial:
-                    description: Serial, when given, is the lowest the zone has; without
-                      it serials are managed. They only go up.
+                    description: Serial is the zone's minimum serial. If omitted,
+                      serials are chosen automatically. They never decrease.
                     format: int64
                     maximum: 4294967295
                     minimum: 1
                     type: integer
                   ttl:
-                    description: TTL of the SOA record itself, in seconds; without
-                      it the zone's.
+                    description: 'TTL of the SOA record, in seconds. Default: the
+                      zone''s TTL.'
                     format: int64
                     maximum: 2147483647
                     minimum: 1
@@ -472,8 +474,8 @@ spec:
                   rule: self.expire > self.refresh
               ttl:
                 default: 300
-                description: TTL of the SOA, the NS records and the glue, and of DNSRecords
-                  without one of their own, in seconds.
+                description: TTL in seconds of the NS records, and the default for
+                  the SOA, glue and DNSRecords.
                 format: int64
                 maximum: 2147483647
                 minimum: 1
@@ -529,12 +531,12 @@ spec:
           status:
             default:
               observedGeneration: 0
-            description: Status is what became of it. Until anybody has looked it
-              speaks of a generation that is none.
+            description: Status is the observed state. Its observedGeneration is 0
+              until the first reconciliation.
             properties:
               conditions:
-                description: 'Conditions: Ready, Accepted, Degraded; what is to be
-                  looked at first comes first.'
+                description: 'Conditions: Ready, Accepted and Degraded, with the most
+                  relevant first.'
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.
@@ -594,8 +596,8 @@ spec:
                 - type
                 x-kubernetes-list-type: map
               dsRecords:
-                description: DSRecords belong into the parent zone, where the zone
-                  is signed.
+                description: DSRecords are a signed zone's DS records. Publish them
+                  in the parent zone.
                 items:
                   type: string
                 type: array
@@ -603,47 +605,46 @@ spec:
                 format: int64
                 type: integer
               ready:
-                description: 'Ready is how many servers serve it, of those selected:
-                  "3/4".'
+                description: 'Ready is how many selected servers serve the zone: "3/4".'
                 type: string
               records:
-                description: Records is how many DNSRecords are in the zone.
+                description: Records counts the zone's DNSRecords.
                 format: int32
                 type: integer
               serial:
-                description: Serial is the highest that was seen.
+                description: Serial is the highest observed serial.
                 format: int64
                 type: integer
               servers:
-                description: Servers are those selected, and those that have still
-                  to let go.
+                description: Servers lists the selected servers, and servers from
+                  which the zone is being removed.
                 items:
-                  description: ZoneServer is the zone on one server.
+                  description: ZoneServer is a zone's status on one server.
                   properties:
                     message:
-                      description: Message is why, when it is not Serving.
+                      description: Message explains why the state is not Serving.
                       type: string
                     name:
                       description: Name is the DNSServer, as namespace/name.
                       type: string
                     role:
-                      description: Role is what a server is to its zones.
+                      description: Role distinguishes primary and secondary servers.
                       enum:
                       - Primary
                       - Secondary
                       type: string
                     serial:
-                      description: Serial is what it serves.
+                      description: Serial that the server serves.
                       format: int64
                       type: integer
                     since:
-                      description: Since is when State became what it is.
+                      description: Since is when State last changed.
                       format: date-time
                       type: string
                     state:
                       description: |-
-                        State is Pending, Provisioned (there, without data yet), Serving, Behind (it serves an old serial and does not get
-                        the new one), Failed, or Leaving.
+                        State is Pending, Provisioned (created, but still empty), Serving, Behind (stuck at an old serial), Failed, or Leaving (being
+                        removed).
                       enum:
                       - Pending
                       - Provisioned

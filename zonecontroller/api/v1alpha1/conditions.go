@@ -3,7 +3,7 @@ package v1alpha1
 // Types of conditions.
 const (
 	// Ready is True for a DNSServer that can host zones, for a DNSZone that every selected server serves, and for a DNSRecord that every
-	// selected primary answers as specified.
+	// selected primary serves as specified.
 	Ready = "Ready"
 	// Accepted is True for a DNSZone whose spec is valid and does not conflict with another DNSZone.
 	Accepted = "Accepted"
@@ -24,14 +24,14 @@ const (
 	ReasonNamespaceNotAllowed = "NamespaceNotAllowed" // the zone, or the server, does not list the namespace
 	ReasonNameNotAllowed      = "NameNotAllowed"      // the namespace may not use the name
 	ReasonZonesOwn            = "ZonesOwn"            // SOA, NS and glue of the zone must be specified in the DNSZone
-	ReasonNameTaken           = "NameTaken"           // a CNAME and something else at one name (RFC 1034 §3.6.2)
-	ReasonTargetIsAlias       = "TargetIsAlias"       // MX, NS or SRV to the name of a CNAME (RFC 2181 §10.3)
+	ReasonNameTaken           = "NameTaken"           // a CNAME and another record share a name (RFC 1034 §3.6.2)
+	ReasonTargetIsAlias       = "TargetIsAlias"       // an MX, NS or SRV target is a CNAME (RFC 2181 §10.3)
 	ReasonDelegated           = "Delegated"           // the name is delegated to another zone (RFC 1034 §4.2.1)
 	ReasonNotDelegated        = "NotDelegated"        // DS records at a name without NS records (RFC 4035 §2.4)
-	ReasonHidden              = "HiddenByChildZone"   // the servers have a zone below, and answer the name from it
+	ReasonHidden              = "HiddenByChildZone"   // the servers answer the name from a child zone
 	ReasonTooLarge            = "TooLarge"            // the RRset would not fit into a message
 	ReasonConflict            = "Conflict"            // another program has created a conflicting record
 	ReasonExternalDNS         = "OwnedByExternalDNS"  // external-dns owns the record
-	ReasonDuplicateZone       = "DuplicateZone"       // another DNSZone of the name has the same server, or a catalog zone
+	ReasonDuplicateZone       = "DuplicateZone"       // another DNSZone on the server, or a catalog zone, has this name
 	ReasonNoServers           = "NoServers"           // no DNSServer is selected, or none allows the namespace
 )

@@ -48,8 +48,8 @@ spec:
     name: v1alpha1
     schema:
       openAPIV3Schema:
-        description: DNSRecord is values of one name and type in a zone. All objects
-          of one name and type make one RRset together.
+        description: DNSRecord specifies values for one name and type. All DNSRecords
+          with that name and type form one RRset.
         properties:
           apiVersion:
             description: |-
@@ -69,11 +69,11 @@ spec:
           metadata:
             type: object
           spec:
-            description: DNSRecordSpec is the record.
+            description: DNSRecordSpec is the desired record.
             properties:
               name:
-                description: 'Name is relative to the zone: "www", "*.apps", "@" for
-                  the zone''s own name; or whole, with a dot at the end.'
+                description: Name is relative to the zone ("www", "*.apps", "@" for
+                  the apex), or fully qualified with a trailing dot.
                 maxLength: 254
                 minLength: 1
                 type: string
@@ -83,8 +83,8 @@ spec:
                     end; a star only as the first label'''
                   rule: self.matches('^(@|([*]|[A-Za-z0-9_]([-A-Za-z0-9_/]{0,61}[A-Za-z0-9_])?)([.][A-Za-z0-9_]([-A-Za-z0-9_/]{0,61}[A-Za-z0-9_])?)*[.]?)$')
               ttl:
-                description: TTL in seconds; without it the zone's. The lowest of
-                  all objects of an RRset counts.
+                description: 'TTL in seconds. Default: the zone''s TTL. An RRset uses
+                  the lowest TTL of its DNSRecords.'
                 format: int64
                 maximum: 2147483647
                 minimum: 1
@@ -110,8 +110,8 @@ spec:
                 type: string
               values:
                 description: |-
-                  Values are the records' data as in a zone file: "192.0.2.1", "10 mail.example.org.", `0 issue "ca.example"`. Names
-                  in them are whole, with or without a dot at the end. The values of TXT are texts as they are, without quotes.
+                  Values use zone file syntax: "192.0.2.1", "10 mail.example.org.", `0 issue "ca.example"`. Names must be fully qualified; the
+                  trailing dot is optional. TXT values are plain text without quotes.
                 items:
                   maxLength: 4096
                   type: string
@@ -120,8 +120,8 @@ spec:
                 type: array
                 x-kubernetes-list-type: atomic
               zone:
-                description: Zone is the DNSZone. Without it the record is in every
-                  zone whose recordsFrom choose it.
+                description: Zone references the DNSZone. If omitted, the record belongs
+                  to every zone whose recordsFrom selects it.
                 properties:
                   name:
                     description: Name of the DNSZone.
@@ -133,8 +133,8 @@ spec:
                         an object: lower case letters, digits, dots and dashes'''
                       rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
                   namespace:
-                    description: Namespace of the DNSZone; without it the object's
-                      own.
+                    description: 'Namespace of the DNSZone. Default: this object''s
+                      namespace.'
                     maxLength: 63
                     type: string
                     x-kubernetes-validations:
@@ -273,8 +273,8 @@ spec:
           status:
             default:
               observedGeneration: 0
-            description: Status is what became of it. Until anybody has looked it
-              speaks of a generation that is none.
+            description: Status is the observed state. Its observedGeneration is 0
+              until the first reconciliation.
             properties:
               conditions:
                 description: 'Conditions: Ready.'
@@ -337,23 +337,23 @@ spec:
                 - type
                 x-kubernetes-list-type: map
               fqdn:
-                description: FQDN is the name in DNS, without a dot at the end; of
-                  a record in several zones that in the first one.
+                description: FQDN is the full name without a trailing dot. If several
+                  zones select the record, the first is used.
                 type: string
               observedGeneration:
                 format: int64
                 type: integer
               zone:
-                description: Zone is the name of its zone in DNS.
+                description: Zone is the zone's DNS name.
                 type: string
               zones:
-                description: Zones are those that chose it, with what became of it
-                  in each.
+                description: Zones lists the record's status in each zone that selects
+                  it.
                 items:
-                  description: RecordZone is a record in a zone that chose it.
+                  description: RecordZone is a record's status in one zone.
                   properties:
                     fqdn:
-                      description: FQDN is the name in DNS.
+                      description: FQDN is the record's full name.
                       type: string
                     message:
                       type: string
@@ -364,8 +364,8 @@ spec:
                       format: int64
                       type: integer
                     ready:
-                      description: Ready, Reason and Message are as in the condition
-                        Ready.
+                      description: Ready, Reason and Message correspond to the Ready
+                        condition.
                       type: boolean
                     reason:
                       type: string

@@ -2,7 +2,7 @@ package v1alpha1
 
 import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-// DNSRecord is values of one name and type in a zone. All objects of one name and type make one RRset together.
+// DNSRecord specifies values for one name and type. All DNSRecords with that name and type form one RRset.
 //
 // +kubebuilder:object:root=true
 // +kubebuilder:subresource:status
@@ -22,7 +22,7 @@ type DNSRecord struct {
 	metav1.ObjectMeta `json:"metadata,omitempty"`
 
 	Spec DNSRecordSpec `json:"spec"`
-	// Status is what became of it. Until anybody has looked it speaks of a generation that is none.
+	// Status is the observed state. Its observedGeneration is 0 until the first reconciliation.
 	//
 	// +optional
 	// +kubebuilder:default={observedGeneration: 0}
@@ -38,7 +38,7 @@ type DNSRecordList struct {
 	Items           []DNSRecord `json:"items"`
 }
 
-// DNSRecordSpec is the record.
+// DNSRecordSpec is the desired record.
 //
 // +kubebuilder:validation:XValidation:rule="!(self.type == 'A') || self.values.all(v, isIP(v) && ip(v).family() == 4)",messageExpression="'\"' + self.values.filter(v, !(isIP(v) && ip(v).family() == 4))[0] + '\": must be an IPv4 address, for example 192.0.2.1'",fieldPath=".values"
 // +kubebuilder:validation:XValidation:rule="!(self.type == 'AAAA') || self.values.all(v, isIP(v) && ip(v).family() == 6)",messageExpression="'\"' + self.values.filter(v, !(isIP(v) && ip(v).family() == 6))[0] + '\": must be an IPv6 address, for example 2001:db8::1'",fieldPath=".values"
@@ -59,11 +59,11 @@ type DNSRecordList struct {
 // +kubebuilder:validation:XValidation:rule="!(self.type == 'NAPTR') || self.values.all(v, v.matches('^[0-9]{1,5} [0-9]{1,5} (\"[^\"]*\" ){2}\".*\" [^ ]*[.][^ ]*$'))",messageExpression="'\"' + self.values.filter(v, !v.matches('^[0-9]{1,5} [0-9]{1,5} (\"[^\"]*\" ){2}\".*\" [^ ]*[.][^ ]*$'))[0] + '\": must be order and preference as numbers, flags, services and expression in quotes, and a complete name or a dot, for example 100 10 \"u\" \"E2U+sip\" \"!^.*$!sip:info@example.org!\" .'",fieldPath=".values"
 // +kubebuilder:validation:XValidation:rule="!(self.type == 'TXT') || self.values.all(v, !v.startsWith('heritage=external-dns,') && !v.startsWith('\"heritage=external-dns,'))",messageExpression="'\"' + self.values.filter(v, !(!v.startsWith('heritage=external-dns,') && !v.startsWith('\"heritage=external-dns,')))[0] + '\": must not be specified, because external-dns marks its own records like this'",fieldPath=".values"
 type DNSRecordSpec struct {
-	// Zone is the DNSZone. Without it the record is in every zone whose recordsFrom choose it.
+	// Zone references the DNSZone. If omitted, the record belongs to every zone whose recordsFrom selects it.
 	//
 	// +optional
 	Zone ZoneReference `json:"zone,omitzero"`
-	// Name is relative to the zone: "www", "*.apps", "@" for the zone's own name; or whole, with a dot at the end.
+	// Name is relative to the zone ("www", "*.apps", "@" for the apex), or fully qualified with a trailing dot.
 	//
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=254
@@ -73,15 +73,15 @@ type DNSRecordSpec struct {
 	//
 	// +kubebuilder:validation:Enum=A;AAAA;CNAME;TXT;MX;NS;DS;SRV;NAPTR;CAA;PTR;SVCB;HTTPS;TLSA;SSHFP
 	Type string `json:"type"`
-	// Values are the records' data as in a zone file: "192.0.2.1", "10 mail.example.org.", `0 issue "ca.example"`. Names
-	// in them are whole, with or without a dot at the end. The values of TXT are texts as they are, without quotes.
+	// Values use zone file syntax: "192.0.2.1", "10 mail.example.org.", `0 issue "ca.example"`. Names must be fully qualified; the
+	// trailing dot is optional. TXT values are plain text without quotes.
 	//
 	// +listType=atomic
 	// +kubebuilder:validation:MinItems=1
 	// +kubebuilder:validation:MaxItems=100
 	// +kubebuilder:validation:items:MaxLength=4096
 	Values []string `json:"values"`
-	// TTL in seconds; without it the zone's. The lowest of all objects of an RRset counts.
+	// TTL in seconds. Default: the zone's TTL. An RRset uses the lowest TTL of its DNSRecords.
 	//
 	// +optional
 	// +kubebuilder:validation:Minimum=1
@@ -97,7 +97,7 @@ type ZoneReference struct {
 	// +kubebuilder:validation:MaxLength=253
 	// +kubebuilder:validation:XValidation:rule="self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')",messageExpression="'\"' + self + '\": must be the name of an object: lower case letters, digits, dots and dashes'"
 	Name string `json:"name"`
-	// Namespace of the DNSZone; without it the object's own.
+	// Namespace of the DNSZone. Default: this object's namespace.
 	//
 	// +optional
 	// +kubebuilder:validation:MaxLength=63
@@ -105,7 +105,7 @@ type ZoneReference struct {
 	Namespace string `json:"namespace,omitempty"`
 }
 
-// DNSRecordStatus is what became of it.
+// DNSRecordStatus is the observed state.
 type DNSRecordStatus struct {
 	// +optional
 	ObservedGeneration int64 `json:"observedGeneration,omitempty"`
@@ -115,13 +115,13 @@ type DNSRecordStatus struct {
 	// +listType=map
 	// +listMapKey=type
 	Conditions []metav1.Condition `json:"conditions,omitempty"`
-	// FQDN is the name in DNS, without a dot at the end; of a record in several zones that in the first one.
+	// FQDN is the full name without a trailing dot. If several zones select the record, the first is used.
 	// +optional
 	FQDN string `json:"fqdn,omitempty"`
-	// Zone is the name of its zone in DNS.
+	// Zone is the zone's DNS name.
 	// +optional
 	Zone string `json:"zone,omitempty"`
-	// Zones are those that chose it, with what became of it in each.
+	// Zones lists the record's status in each zone that selects it.
 	//
 	// +optional
 	// +listType=map
@@ -129,16 +129,16 @@ type DNSRecordStatus struct {
 	Zones []RecordZone `json:"zones,omitempty"`
 }
 
-// RecordZone is a record in a zone that chose it.
+// RecordZone is a record's status in one zone.
 type RecordZone struct {
 	// Name is the DNSZone, as namespace/name.
 	Name string `json:"name"`
 	// +optional
 	ObservedGeneration int64 `json:"observedGeneration,omitempty"`
-	// FQDN is the name in DNS.
+	// FQDN is the record's full name.
 	// +optional
 	FQDN string `json:"fqdn,omitempty"`
-	// Ready, Reason and Message are as in the condition Ready.
+	// Ready, Reason and Message correspond to the Ready condition.
 	Ready bool `json:"ready"`
 	// +optional
 	Reason string `json:"reason,omitempty"`

@@ -2,7 +2,7 @@ package v1alpha1
 
 import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-// DNSServer is a DNS server that can hold zones. Zones find it by its labels.
+// DNSServer is a DNS server that hosts zones. DNSZones select it by label.
 //
 // +kubebuilder:object:root=true
 // +kubebuilder:subresource:status
@@ -20,7 +20,7 @@ type DNSServer struct {
 	metav1.ObjectMeta `json:"metadata,omitempty"`
 
 	Spec DNSServerSpec `json:"spec"`
-	// Status is what became of it. Until anybody has looked it speaks of a generation that is none.
+	// Status is the observed state. Its observedGeneration is 0 until the first reconciliation.
 	//
 	// +optional
 	// +kubebuilder:default={observedGeneration: 0}
@@ -36,18 +36,18 @@ type DNSServerList struct {
 	Items           []DNSServer `json:"items"`
 }
 
-// DNSServerSpec says where a server is and how it is spoken to.
+// DNSServerSpec specifies how to reach and control a server.
 //
 // +kubebuilder:validation:XValidation:rule="self.role == 'Secondary' || !has(self.control) || !has(self.control.catalog)",messageExpression="'catalog on a primary: must be on secondaries, which create the zones of a catalog themselves (RFC 9432); a primary must have rndc, knot or no control'",fieldPath=".control"
 type DNSServerSpec struct {
-	// Address is where the server answers DNS, over TCP: "10.0.0.53", "10.0.0.53:5353" or a host name with a port.
+	// Address is the server's TCP address for DNS: "10.0.0.53", "10.0.0.53:5353" or a host name with a port.
 	//
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=262
 	// +kubebuilder:validation:XValidation:rule="isIP(self) || (self.matches('^[0-9.]+:[1-9][0-9]{0,4}$') && isIP(self.split(':')[0]) && int(self.split(':')[1]) <= 65535) || (self.matches('^[[][0-9A-Fa-f:]+[]]:[1-9][0-9]{0,4}$') && isIP(self.split(']')[0].substring(1)) && int(self.split(']:')[1]) <= 65535) || (self.matches('^[A-Za-z0-9_]([-A-Za-z0-9_/]{0,61}[A-Za-z0-9_])?([.][A-Za-z0-9_]([-A-Za-z0-9_/]{0,61}[A-Za-z0-9_])?)*[.]?:[1-9][0-9]{0,4}$') && !self.matches('^[0-9.]+:') && int(self.split(':')[1]) <= 65535)",messageExpression="'\"' + self + '\": must be an IP address, with or without a port, or a host name with one: 10.0.0.53, 10.0.0.53:5353, [2001:db8::53]:5353 or ns1.example.org:53'"
 	Address string `json:"address"`
 
-	// TransferAddress is where other servers reach it for transfers and notifications. Without it: Address.
+	// TransferAddress is the address that other servers use for transfers and notifications. Default: Address.
 	//
 	// +optional
 	// +kubebuilder:validation:MinLength=1
@@ -55,21 +55,21 @@ type DNSServerSpec struct {
 	// +kubebuilder:validation:XValidation:rule="isIP(self) || (self.matches('^[0-9.]+:[1-9][0-9]{0,4}$') && isIP(self.split(':')[0]) && int(self.split(':')[1]) <= 65535) || (self.matches('^[[][0-9A-Fa-f:]+[]]:[1-9][0-9]{0,4}$') && isIP(self.split(']')[0].substring(1)) && int(self.split(']:')[1]) <= 65535) || (self.matches('^[A-Za-z0-9_]([-A-Za-z0-9_/]{0,61}[A-Za-z0-9_])?([.][A-Za-z0-9_]([-A-Za-z0-9_/]{0,61}[A-Za-z0-9_])?)*[.]?:[1-9][0-9]{0,4}$') && !self.matches('^[0-9.]+:') && int(self.split(':')[1]) <= 65535)",messageExpression="'\"' + self + '\": must be an IP address, with or without a port, or a host name with one: 10.0.0.53, 10.0.0.53:5353, [2001:db8::53]:5353 or ns1.example.org:53'"
 	TransferAddress string `json:"transferAddress,omitempty"`
 
-	// Role says whether the server takes updates, or gets its zones by transfer.
+	// Role specifies whether the server accepts updates or receives its zones by transfer.
 	//
 	// +kubebuilder:validation:XValidation:rule="self == oldSelf",messageExpression="'\"' + oldSelf + '\" cannot become \"' + self + '\": create another DNSServer'"
 	Role Role `json:"role"`
 
-	// TSIG is the Secret with the key that signs updates and transfers. Its keys: name, algorithm (default
-	// hmac-sha256) and secret in base64; or "key" with a key statement as tsig-keygen prints it.
+	// TSIG references the Secret whose key signs updates and transfers. It contains either "name", "algorithm" (default hmac-sha256) and
+	// "secret" (base64), or "key" with the output of tsig-keygen.
 	// +optional
 	TSIG *SecretReference `json:"tsig,omitempty"`
 
-	// Control is how zones are made on the server. Without it they are made elsewhere and only checked.
+	// Control specifies how the controller creates zones. If omitted, the controller only checks that they exist.
 	// +optional
 	Control *Control `json:"control,omitempty"`
 
-	// AllowedNamespaces are those whose DNSZones may use the server beside its own; "*" is all.
+	// AllowedNamespaces lists other namespaces whose DNSZones may use the server; "*" allows all.
 	//
 	// +optional
 	// +listType=set
@@ -78,8 +78,8 @@ type DNSServerSpec struct {
 	// +kubebuilder:validation:XValidation:rule="self.all(n, n == '*' || n.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$'))",messageExpression="'\"' + self.filter(n, n != '*' && !n.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$'))[0] + '\": must be the name of a namespace, or \"*\" for all'"
 	AllowedNamespaces []string `json:"allowedNamespaces,omitempty"`
 
-	// ZoneNames are the names that DNSZones of other namespaces may have on the server, by namespace; without them every name. With
-	// them no DNSZone may lie below one of another namespace that came first and does not list its own in childNamespaces.
+	// ZoneNames restricts the zone names that other namespaces may use on the server. Default: all names. If set, a DNSZone below an
+	// older DNSZone of another namespace also needs permission from that zone's childNamespaces.
 	//
 	// +optional
 	// +listType=atomic
@@ -87,9 +87,9 @@ type DNSServerSpec struct {
 	ZoneNames []NameRule `json:"zoneNames,omitempty"`
 }
 
-// NameRule gives names to namespaces.
+// NameRule allows namespaces to use names.
 type NameRule struct {
-	// Namespaces are those that may have the names; * stands for any run of characters. Without them: all.
+	// Namespaces that may use the names; * matches any characters. Default: all.
 	//
 	// +optional
 	// +listType=set
@@ -97,7 +97,7 @@ type NameRule struct {
 	// +kubebuilder:validation:items:MaxLength=63
 	// +kubebuilder:validation:XValidation:rule="self.all(n, n.matches('^[-a-z0-9*]+$'))",messageExpression="'\"' + self.filter(n, !n.matches('^[-a-z0-9*]+$'))[0] + '\": must be the name of a namespace, in which * matches any characters: team-a or team-*'"
 	Namespaces []string `json:"namespaces,omitempty"`
-	// Names are patterns: {{namespace}} stands for the namespace, and * for any run of characters, dots included.
+	// Names are patterns: {{namespace}} is replaced by the namespace, and * matches any characters, including dots.
 	//
 	// +listType=set
 	// +kubebuilder:validation:MinItems=1
@@ -107,7 +107,7 @@ type NameRule struct {
 	Names []string `json:"names"`
 }
 
-// Role is what a server is to its zones.
+// Role distinguishes primary and secondary servers.
 //
 // +kubebuilder:validation:Enum=Primary;Secondary
 type Role string
@@ -128,40 +128,40 @@ type SecretReference struct {
 	Name string `json:"name"`
 }
 
-// Control is how zones are made on a server; exactly one is set.
+// Control specifies how zones are created. Exactly one field must be set.
 //
 // +kubebuilder:validation:XValidation:rule="(has(self.rndc) ? 1 : 0) + (has(self.knot) ? 1 : 0) + (has(self.catalog) ? 1 : 0) == 1",messageExpression="((has(self.rndc) ? 1 : 0) + (has(self.knot) ? 1 : 0) + (has(self.catalog) ? 1 : 0) == 0 ? 'none' : 'more than one') + ' of rndc, knot and catalog: must be exactly one, or no control if zones are created outside the controller'"
 type Control struct {
 	// RNDC is BIND's control channel.
 	// +optional
 	RNDC *RNDC `json:"rndc,omitempty"`
-	// Knot is Knot DNS's control socket, reached from where the controller runs.
+	// Knot is Knot DNS's control socket, which the controller must have access to.
 	// +optional
 	Knot *Knot `json:"knot,omitempty"`
-	// Catalog is a catalog zone (RFC 9432) that the server is configured to follow. Primaries of the zone carry it.
+	// Catalog is a catalog zone (RFC 9432) that the server is configured to consume. The primaries host it.
 	// +optional
 	Catalog *Catalog `json:"catalog,omitempty"`
 }
 
-// RNDC is a control channel.
+// RNDC is BIND's control channel.
 type RNDC struct {
-	// Address of the channel, with or without a port; 953 is the default.
+	// Address of the channel. The default port is 953.
 	//
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=262
 	// +kubebuilder:validation:XValidation:rule="isIP(self) || (self.matches('^[0-9.]+:[1-9][0-9]{0,4}$') && isIP(self.split(':')[0]) && int(self.split(':')[1]) <= 65535) || (self.matches('^[[][0-9A-Fa-f:]+[]]:[1-9][0-9]{0,4}$') && isIP(self.split(']')[0].substring(1)) && int(self.split(']:')[1]) <= 65535) || (self.matches('^[A-Za-z0-9_]([-A-Za-z0-9_/]{0,61}[A-Za-z0-9_])?([.][A-Za-z0-9_]([-A-Za-z0-9_/]{0,61}[A-Za-z0-9_])?)*[.]?:[1-9][0-9]{0,4}$') && !self.matches('^[0-9.]+:') && int(self.split(':')[1]) <= 65535)",messageExpression="'\"' + self + '\": must be an IP address, with or without a port, or a host name with one: 10.0.0.53, 10.0.0.53:953, [2001:db8::53]:953 or ns1.example.org:953'"
 	Address string `json:"address"`
-	// Key is the Secret with its key, in the same form as TSIG.
+	// Key references the Secret with the control key, in the same format as TSIG.
 	Key SecretReference `json:"key"`
-	// RotateAfter is how old the key may get. Then another one takes its place, which the server reads in control.conf of the Secret; until
-	// it takes that the old one stays. Without it the key is nobody's to change.
+	// RotateAfter is the age at which the controller replaces the key. The server must read the Secret's control.conf. The old key
+	// remains until the server accepts the new key. Default: no rotation.
 	//
 	// +optional
 	// +kubebuilder:validation:Type=string
 	// +kubebuilder:validation:MaxLength=32
 	// +kubebuilder:validation:XValidation:rule="duration(self) >= duration('1h') && duration(self) <= duration('8760h')",messageExpression="'\"' + self + '\": must be a time from 1h to 8760h, for example 720h'"
 	RotateAfter *metav1.Duration `json:"rotateAfter,omitempty"`
-	// View of the server in which zones are made; without it the only one.
+	// View in which zones are created. Default: the server's only view.
 	//
 	// +optional
 	// +kubebuilder:validation:MaxLength=63
@@ -171,7 +171,7 @@ type RNDC struct {
 
 // Knot is a control socket.
 type Knot struct {
-	// Socket is its path.
+	// Socket is the socket's path.
 	//
 	// +kubebuilder:validation:MaxLength=107
 	// +kubebuilder:validation:XValidation:rule="self.matches('^/[-A-Za-z0-9_./+@]+$')",messageExpression="'\"' + self + '\": must be the absolute path of a socket, for example /run/knot/knot.sock'"
@@ -180,7 +180,7 @@ type Knot struct {
 
 // Catalog is a catalog zone.
 type Catalog struct {
-	// Zone is its name.
+	// Zone is the catalog zone's name.
 	//
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=253
@@ -189,23 +189,23 @@ type Catalog struct {
 	Zone string `json:"zone"`
 }
 
-// DNSServerStatus is what was found.
+// DNSServerStatus is the observed state.
 type DNSServerStatus struct {
 	// +optional
 	ObservedGeneration int64 `json:"observedGeneration,omitempty"`
-	// Conditions: Ready, Reachable, Controlled, and with rotateAfter KeyCurrent.
+	// Conditions: Ready, Reachable, Controlled, and KeyCurrent if rotateAfter is set.
 	//
 	// +optional
 	// +listType=map
 	// +listMapKey=type
 	Conditions []metav1.Condition `json:"conditions,omitempty"`
-	// Version is what the server says of itself.
+	// Version as reported by the server.
 	// +optional
 	Version string `json:"version,omitempty"`
-	// Zones is how many DNSZones use it.
+	// Zones counts the DNSZones that use the server.
 	// +optional
 	Zones int32 `json:"zones,omitempty"`
-	// ClockSkew is how far its clock is ahead of ours, in whole seconds; only told from 2 s on.
+	// ClockSkew is how far the server's clock is ahead of the controller's, in whole seconds. Differences below 2 s are omitted.
 	// +optional
 	ClockSkew *metav1.Duration `json:"clockSkew,omitempty"`
 }

@@ -2,7 +2,7 @@ package v1alpha1
 
 import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-// DNSZone is a zone on the servers that its selector finds.
+// DNSZone is a zone hosted on the selected DNSServers.
 //
 // +kubebuilder:object:root=true
 // +kubebuilder:subresource:status
@@ -21,7 +21,7 @@ type DNSZone struct {
 	metav1.ObjectMeta `json:"metadata,omitempty"`
 
 	Spec DNSZoneSpec `json:"spec"`
-	// Status is what became of it. Until anybody has looked it speaks of a generation that is none.
+	// Status is the observed state. Its observedGeneration is 0 until the first reconciliation.
 	//
 	// +optional
 	// +kubebuilder:default={observedGeneration: 0}
@@ -37,7 +37,7 @@ type DNSZoneList struct {
 	Items           []DNSZone `json:"items"`
 }
 
-// DNSZoneSpec is the zone.
+// DNSZoneSpec is the desired zone.
 //
 // +kubebuilder:validation:XValidation:rule="self.nameServers.filter(n, (('.' + n.hostname.lowerAscii()).endsWith('.' + self.zoneName) || ('.' + n.hostname.lowerAscii()).endsWith('.' + self.zoneName + '.')) && !(has(n.ipv4Addresses) && n.ipv4Addresses.size() > 0 || has(n.ipv6Addresses) && n.ipv6Addresses.size() > 0)).size() == 0",messageExpression="'\"' + self.nameServers.map(n, (('.' + n.hostname.lowerAscii()).endsWith('.' + self.zoneName) || ('.' + n.hostname.lowerAscii()).endsWith('.' + self.zoneName + '.')) && !(has(n.ipv4Addresses) && n.ipv4Addresses.size() > 0 || has(n.ipv6Addresses) && n.ipv6Addresses.size() > 0), n.hostname)[0] + '\" is in the zone: its addresses must be in ipv4Addresses or ipv6Addresses, otherwise resolvers cannot find it'",fieldPath=".nameServers"
 // +kubebuilder:validation:XValidation:rule="self.nameServers.filter(n, !(('.' + n.hostname.lowerAscii()).endsWith('.' + self.zoneName) || ('.' + n.hostname.lowerAscii()).endsWith('.' + self.zoneName + '.')) && (has(n.ipv4Addresses) && n.ipv4Addresses.size() > 0 || has(n.ipv6Addresses) && n.ipv6Addresses.size() > 0)).size() == 0",messageExpression="'\"' + self.nameServers.map(n, !(('.' + n.hostname.lowerAscii()).endsWith('.' + self.zoneName) || ('.' + n.hostname.lowerAscii()).endsWith('.' + self.zoneName + '.')) && (has(n.ipv4Addresses) && n.ipv4Addresses.size() > 0 || has(n.ipv6Addresses) && n.ipv6Addresses.size() > 0), n.hostname)[0] + '\" is outside the zone ' + self.zoneName + ': must have no addresses, which belong into the zone of the name'",fieldPath=".nameServers"
@@ -54,7 +54,7 @@ type DNSZoneSpec struct {
 	// SOA is the start of authority (RFC 1035 §3.3.13).
 	SOA SOA `json:"soa"`
 
-	// TTL of the SOA, the NS records and the glue, and of DNSRecords without one of their own, in seconds.
+	// TTL in seconds of the NS records, and the default for the SOA, glue and DNSRecords.
 	//
 	// +optional
 	// +kubebuilder:default=300
@@ -62,7 +62,7 @@ type DNSZoneSpec struct {
 	// +kubebuilder:validation:Maximum=2147483647
 	TTL int64 `json:"ttl,omitempty"`
 
-	// NameServers are the zone's NS records, with glue for those that lie in it.
+	// NameServers are the zone's NS records, with glue for names inside the zone.
 	//
 	// +listType=map
 	// +listMapKey=hostname
@@ -70,21 +70,21 @@ type DNSZoneSpec struct {
 	// +kubebuilder:validation:MaxItems=16
 	NameServers []NameServer `json:"nameServers"`
 
-	// ServerSelector finds the DNSServers by their labels, in all namespaces that allow this one.
+	// ServerSelector selects DNSServers in any namespace by label. They must allow this zone's namespace.
 	//
 	// +kubebuilder:validation:XValidation:rule="(has(self.matchLabels) && self.matchLabels.size() > 0) || (has(self.matchExpressions) && self.matchExpressions.size() > 0)",messageExpression="'selects nothing: must have matchLabels or matchExpressions; to select all DNSServers, use an expression with operator Exists'"
 	// +kubebuilder:validation:XValidation:rule="!has(self.matchExpressions) || self.matchExpressions.all(e, e.operator in ['In', 'NotIn', 'Exists', 'DoesNotExist'])",message="every operator must be In, NotIn, Exists or DoesNotExist",fieldPath=".matchExpressions"
 	// +kubebuilder:validation:XValidation:rule="!has(self.matchExpressions) || self.matchExpressions.all(e, (e.operator in ['In', 'NotIn']) == (has(e.values) && e.values.size() > 0))",message="must have values with the operators In and NotIn, and none with Exists and DoesNotExist",fieldPath=".matchExpressions"
 	ServerSelector metav1.LabelSelector `json:"serverSelector"`
 
-	// DNSSECPolicy is a dnssec-policy the primaries know; "default" is BIND's own. Empty: not signed.
+	// DNSSECPolicy names a dnssec-policy on the primaries; "default" is built into BIND. If empty, the zone is unsigned.
 	//
 	// +optional
 	// +kubebuilder:validation:MaxLength=63
 	// +kubebuilder:validation:XValidation:rule="self.matches('^[A-Za-z0-9_][-A-Za-z0-9_.]*$')",messageExpression="'\"' + self + '\": must be the name of a dnssec-policy in named.conf, or default'"
 	DNSSECPolicy string `json:"dnssecPolicy,omitempty"`
 
-	// AllowTransfer are addresses and networks that may transfer the zone beside its secondaries.
+	// AllowTransfer lists addresses and networks, besides the secondaries, that may transfer the zone.
 	//
 	// +optional
 	// +listType=set
@@ -92,7 +92,7 @@ type DNSZoneSpec struct {
 	// +kubebuilder:validation:items:MaxLength=64
 	// +kubebuilder:validation:XValidation:rule="self.all(a, isIP(a) || isCIDR(a))",messageExpression="'\"' + self.filter(a, !isIP(a) && !isCIDR(a))[0] + '\": must be an address or a network, for example 10.0.0.54 or 10.0.0.0/24'"
 	AllowTransfer []string `json:"allowTransfer,omitempty"`
-	// AlsoNotify are addresses that are told of changes beside the zone's secondaries.
+	// AlsoNotify lists addresses, besides the secondaries, that are notified of changes.
 	//
 	// +optional
 	// +listType=set
@@ -101,13 +101,13 @@ type DNSZoneSpec struct {
 	// +kubebuilder:validation:XValidation:rule="self.all(a, isIP(a) || (a.matches('^[0-9.]+:[1-9][0-9]{0,4}$') && isIP(a.split(':')[0]) && int(a.split(':')[1]) <= 65535) || (a.matches('^[[][0-9A-Fa-f:]+[]]:[1-9][0-9]{0,4}$') && isIP(a.split(']')[0].substring(1)) && int(a.split(']:')[1]) <= 65535))",messageExpression="'\"' + self.filter(a, !(isIP(a) || (a.matches('^[0-9.]+:[1-9][0-9]{0,4}$') && isIP(a.split(':')[0]) && int(a.split(':')[1]) <= 65535) || (a.matches('^[[][0-9A-Fa-f:]+[]]:[1-9][0-9]{0,4}$') && isIP(a.split(']')[0].substring(1)) && int(a.split(']:')[1]) <= 65535)))[0] + '\": must be an IP address, with or without a port: 10.0.0.54, 10.0.0.54:5353 or [2001:db8::54]:5353'"
 	AlsoNotify []string `json:"alsoNotify,omitempty"`
 
-	// RecordsFrom choose DNSRecords that name no zone: those that one of them finds, in all namespaces whose records may be in the zone.
+	// RecordsFrom selects DNSRecords without spec.zone from all allowed namespaces. A record must match at least one selector.
 	//
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=16
 	RecordsFrom []RecordSource `json:"recordsFrom,omitempty"`
-	// RecordNamespaces are those whose DNSRecords may be in the zone beside its own; "*" is all.
+	// RecordNamespaces lists other namespaces whose DNSRecords may use the zone; "*" allows all.
 	//
 	// +optional
 	// +listType=set
@@ -115,15 +115,15 @@ type DNSZoneSpec struct {
 	// +kubebuilder:validation:items:MaxLength=63
 	// +kubebuilder:validation:XValidation:rule="self.all(n, n == '*' || n.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$'))",messageExpression="'\"' + self.filter(n, n != '*' && !n.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$'))[0] + '\": must be the name of a namespace, or \"*\" for all'"
 	RecordNamespaces []string `json:"recordNamespaces,omitempty"`
-	// RecordNames are the names in the zone that DNSRecords of other namespaces may have, by namespace, relative to the zone and "@" for
-	// its own; without them every name.
+	// RecordNames restricts the names that DNSRecords of other namespaces may use. Names are relative to the zone; "@" is the apex.
+	// Default: all names.
 	//
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=32
 	RecordNames []NameRule `json:"recordNames,omitempty"`
-	// ChildNamespaces are those whose DNSZones may lie below the zone on its servers beside its own; "*" is all. They count on
-	// servers that have zoneNames; on others everybody's may.
+	// ChildNamespaces lists other namespaces that may create child zones on this zone's servers; "*" allows all. Only servers with
+	// zoneNames enforce this restriction.
 	//
 	// +optional
 	// +listType=set
@@ -132,7 +132,7 @@ type DNSZoneSpec struct {
 	// +kubebuilder:validation:XValidation:rule="self.all(n, n == '*' || n.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$'))",messageExpression="'\"' + self.filter(n, n != '*' && !n.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$'))[0] + '\": must be the name of a namespace, or \"*\" for all'"
 	ChildNamespaces []string `json:"childNamespaces,omitempty"`
 
-	// OrphanAfter is how long a removal waits for a server that cannot be reached before it leaves it as it is.
+	// OrphanAfter is how long a removal waits for an unreachable server before leaving the zone on it.
 	//
 	// +optional
 	// +kubebuilder:default="1h"
@@ -142,13 +142,13 @@ type DNSZoneSpec struct {
 	OrphanAfter *metav1.Duration `json:"orphanAfter,omitempty"`
 }
 
-// RecordSource chooses DNSRecords.
+// RecordSource selects DNSRecords.
 type RecordSource struct {
-	// Selector finds them by their labels.
+	// Selector matches the labels of DNSRecords.
 	Selector RecordSelector `json:"selector"`
 }
 
-// RecordSelector is a metav1.LabelSelector with bounds.
+// RecordSelector is a metav1.LabelSelector with size limits.
 //
 // +kubebuilder:validation:XValidation:rule="(has(self.matchLabels) && self.matchLabels.size() > 0) || (has(self.matchExpressions) && self.matchExpressions.size() > 0)",messageExpression="'selects nothing: must have matchLabels or matchExpressions; to select all DNSRecords, use an expression with operator Exists'"
 // +kubebuilder:validation:XValidation:rule="!has(self.matchExpressions) || self.matchExpressions.all(e, e.operator in ['In', 'NotIn', 'Exists', 'DoesNotExist'])",message="every operator must be In, NotIn, Exists or DoesNotExist",fieldPath=".matchExpressions"
@@ -174,47 +174,47 @@ type SOA struct {
 	// +kubebuilder:validation:XValidation:rule="self.matches('^([A-Za-z0-9_]([-A-Za-z0-9_/]{0,61}[A-Za-z0-9_])?[.])+([A-Za-z0-9_]([-A-Za-z0-9_/]{0,61}[A-Za-z0-9_])?)?$')",messageExpression="'\"' + self + '\": must be the complete name of a server, for example ns1.example.org'"
 	// +kubebuilder:validation:XValidation:rule="!self.matches('(^| )[0-9]+[.][0-9]+[.][0-9]+[.][0-9]+[.]?$')",messageExpression="'\"' + self + '\" is an address: must be the name of a server, for example ns1.example.org'"
 	PrimaryNS string `json:"primaryNS"`
-	// AdminEmail is who looks after the zone: hostmaster@example.org.
+	// AdminEmail is the zone administrator's address: hostmaster@example.org.
 	//
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=254
 	// +kubebuilder:validation:XValidation:rule="self.matches(r'^[A-Za-z0-9_+=-][A-Za-z0-9._+=\\\\-]*(@[A-Za-z0-9_]([-A-Za-z0-9_/]{0,61}[A-Za-z0-9_])?([.][A-Za-z0-9_]([-A-Za-z0-9_/]{0,61}[A-Za-z0-9_])?)*|([.][A-Za-z0-9_]([-A-Za-z0-9_/]{0,61}[A-Za-z0-9_])?)+)[.]?$')",messageExpression="'\"' + self + '\": must be an e-mail address like hostmaster@example.org'"
 	AdminEmail string `json:"adminEmail"`
-	// Serial, when given, is the lowest the zone has; without it serials are managed. They only go up.
+	// Serial is the zone's minimum serial. If omitted, serials are chosen automatically. They never decrease.
 	//
 	// +optional
 	// +kubebuilder:validation:Minimum=1
 	// +kubebuilder:validation:Maximum=4294967295
 	Serial *int64 `json:"serial,omitempty"`
-	// Refresh is how often secondaries ask for changes, when they are not told.
+	// Refresh is how often secondaries poll for changes.
 	//
 	// +optional
 	// +kubebuilder:default=3600
 	// +kubebuilder:validation:Minimum=1
 	// +kubebuilder:validation:Maximum=2147483647
 	Refresh int64 `json:"refresh,omitempty"`
-	// Retry is how soon they ask again after a failure.
+	// Retry is how long secondaries wait after a failed refresh.
 	//
 	// +optional
 	// +kubebuilder:default=600
 	// +kubebuilder:validation:Minimum=1
 	// +kubebuilder:validation:Maximum=2147483647
 	Retry int64 `json:"retry,omitempty"`
-	// Expire is how long they serve the zone without having reached a primary.
+	// Expire is how long secondaries serve the zone without reaching a primary.
 	//
 	// +optional
 	// +kubebuilder:default=604800
 	// +kubebuilder:validation:Minimum=1
 	// +kubebuilder:validation:Maximum=2147483647
 	Expire int64 `json:"expire,omitempty"`
-	// NegativeTTL is how long resolvers keep that a name does not exist (RFC 2308).
+	// NegativeTTL is how long resolvers cache negative answers (RFC 2308).
 	//
 	// +optional
 	// +kubebuilder:default=300
 	// +kubebuilder:validation:Minimum=0
 	// +kubebuilder:validation:Maximum=2147483647
 	NegativeTTL int64 `json:"negativeTTL"`
-	// TTL of the SOA record itself, in seconds; without it the zone's.
+	// TTL of the SOA record, in seconds. Default: the zone's TTL.
 	//
 	// +optional
 	// +kubebuilder:validation:Minimum=1
@@ -224,14 +224,14 @@ type SOA struct {
 
 // NameServer is one NS record, with its glue.
 type NameServer struct {
-	// Hostname is its whole name.
+	// Hostname is the server's fully qualified name.
 	//
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=254
 	// +kubebuilder:validation:XValidation:rule="self.matches('^([A-Za-z0-9_]([-A-Za-z0-9_/]{0,61}[A-Za-z0-9_])?[.])+([A-Za-z0-9_]([-A-Za-z0-9_/]{0,61}[A-Za-z0-9_])?)?$')",messageExpression="'\"' + self + '\": must be the complete name of a server, for example ns1.example.org'"
 	// +kubebuilder:validation:XValidation:rule="!self.matches('(^| )[0-9]+[.][0-9]+[.][0-9]+[.][0-9]+[.]?$')",messageExpression="'\"' + self + '\" is an address: must be the name of a server, for example ns1.example.org'"
 	Hostname string `json:"hostname"`
-	// IPv4Addresses and IPv6Addresses are its glue; only for a name in the zone.
+	// IPv4Addresses and IPv6Addresses are glue, allowed only for names inside the zone.
 	//
 	// +optional
 	// +listType=set
@@ -245,7 +245,7 @@ type NameServer struct {
 	// +kubebuilder:validation:items:MaxLength=45
 	// +kubebuilder:validation:XValidation:rule="self.all(a, isIP(a) && ip(a).family() == 6)",messageExpression="'\"' + self.filter(a, !isIP(a) || ip(a).family() != 6)[0] + '\": must be an IPv6 address, for example 2001:db8::53'"
 	IPv6Addresses []string `json:"ipv6Addresses,omitempty"`
-	// TTL of the glue, in seconds; without it the zone's.
+	// TTL of the glue, in seconds. Default: the zone's TTL.
 	//
 	// +optional
 	// +kubebuilder:validation:Minimum=1
@@ -253,56 +253,56 @@ type NameServer struct {
 	TTL *int64 `json:"ttl,omitempty"`
 }
 
-// DNSZoneStatus is what was found and done.
+// DNSZoneStatus is the observed state.
 type DNSZoneStatus struct {
 	// +optional
 	ObservedGeneration int64 `json:"observedGeneration,omitempty"`
-	// Conditions: Ready, Accepted, Degraded; what is to be looked at first comes first.
+	// Conditions: Ready, Accepted and Degraded, with the most relevant first.
 	//
 	// +optional
 	// +listType=map
 	// +listMapKey=type
 	Conditions []metav1.Condition `json:"conditions,omitempty"`
-	// Servers are those selected, and those that have still to let go.
+	// Servers lists the selected servers, and servers from which the zone is being removed.
 	//
 	// +optional
 	// +listType=map
 	// +listMapKey=name
 	Servers []ZoneServer `json:"servers,omitempty"`
-	// Ready is how many servers serve it, of those selected: "3/4".
+	// Ready is how many selected servers serve the zone: "3/4".
 	// +optional
 	Ready string `json:"ready,omitempty"`
-	// Records is how many DNSRecords are in the zone.
+	// Records counts the zone's DNSRecords.
 	// +optional
 	Records int32 `json:"records,omitempty"`
-	// Serial is the highest that was seen.
+	// Serial is the highest observed serial.
 	// +optional
 	Serial int64 `json:"serial,omitempty"`
-	// DSRecords belong into the parent zone, where the zone is signed.
+	// DSRecords are a signed zone's DS records. Publish them in the parent zone.
 	// +optional
 	DSRecords []string `json:"dsRecords,omitempty"`
 }
 
-// ZoneServer is the zone on one server.
+// ZoneServer is a zone's status on one server.
 type ZoneServer struct {
 	// Name is the DNSServer, as namespace/name.
 	Name string `json:"name"`
 	Role Role   `json:"role"`
-	// State is Pending, Provisioned (there, without data yet), Serving, Behind (it serves an old serial and does not get
-	// the new one), Failed, or Leaving.
+	// State is Pending, Provisioned (created, but still empty), Serving, Behind (stuck at an old serial), Failed, or Leaving (being
+	// removed).
 	State ZoneState `json:"state"`
-	// Serial is what it serves.
+	// Serial that the server serves.
 	// +optional
 	Serial int64 `json:"serial,omitempty"`
-	// Message is why, when it is not Serving.
+	// Message explains why the state is not Serving.
 	// +optional
 	Message string `json:"message,omitempty"`
-	// Since is when State became what it is.
+	// Since is when State last changed.
 	// +optional
 	Since metav1.Time `json:"since,omitempty"`
 }
 
-// ZoneState is how far a server is with a zone.
+// ZoneState is a zone's state on one server.
 //
 // +kubebuilder:validation:Enum=Pending;Provisioned;Serving;Behind;Failed;Leaving
 type ZoneState string
