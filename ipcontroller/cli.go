@@ -24,11 +24,11 @@ A flag wins over its environment variable, in brackets below.`
 // commandLine contains all flags. The environment variable of a
 // flag is its name in upper case: --log-level is LOG_LEVEL.
 type commandLine struct {
-	Namespace string `placeholder:"NAME" group:"Kubernetes" env:"NAMESPACE,POD_NAMESPACE" help:"Namespace of the ConfigMap and the Lease. Default: the pod's own."`
-	ConfigMap string `name:"config-map" default:"spokedns-wan-ip" group:"Kubernetes" help:"ConfigMap the addresses are kept in."`
-	Lease     string `default:"spokedns-ipcontroller" group:"Kubernetes" help:"Lease that says who leads."`
-	Identity  string `placeholder:"NAME" group:"Kubernetes" env:"IDENTITY,POD_NAME" help:"Name of this replica in the election. Default: the host's, with something random."`
-	Node      string `name:"node-name" placeholder:"NAME" group:"Kubernetes" help:"Node this replica runs on. Another node may have another way out, so an address seen from there is confirmed once more."`
+	Namespace string `placeholder:"NAME" group:"Kubernetes" env:"NAMESPACE,POD_NAMESPACE" help:"Namespace of the ConfigMap and the Lease. Default: the pod's namespace."`
+	ConfigMap string `name:"config-map" default:"spokedns-wan-ip" group:"Kubernetes" help:"ConfigMap that stores the addresses."`
+	Lease     string `default:"spokedns-ipcontroller" group:"Kubernetes" help:"Lease for leader election."`
+	Identity  string `placeholder:"NAME" group:"Kubernetes" env:"IDENTITY,POD_NAME" help:"Name of this replica in the election. Default: the host name with a random suffix."`
+	Node      string `name:"node-name" placeholder:"NAME" group:"Kubernetes" help:"Node of this replica. Nodes can have different uplinks, so an address detected on another node needs one more confirmation."`
 	Events    bool   `default:"true" negatable:"" group:"Kubernetes" help:"Write Events on the ConfigMap."`
 
 	program.Kubernetes `embed:""`

@@ -22,8 +22,8 @@ import (
 
 // recordFlags configures for which names, and at which name servers, the controller checks that DNS has the site's addresses.
 type recordFlags struct {
-	Names       []string `placeholder:"NAME" help:"Names that should have the site's addresses, such as home.example.org: the page and /raw say whether DNS answers so."`
-	NameServers []string `name:"name-servers" placeholder:"ADDRESS[:PORT]" help:"Name servers to query for them; each is queried for all. Default: the pod's own."`
+	Names       []string `placeholder:"NAME" help:"Names that should resolve to the site's addresses, such as home.example.org. The page and /raw show whether they do."`
+	NameServers []string `name:"name-servers" placeholder:"ADDRESS[:PORT]" help:"Name servers on which every name is checked. Default: the pod's resolvers."`
 }
 
 // Validate is called by kong after parsing.

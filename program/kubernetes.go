@@ -17,8 +17,8 @@ var ErrNoCluster = errors.New("this process does not run in a pod, and has no ku
 
 // Kubernetes contains the flags for the access to the API server.
 type Kubernetes struct {
-	Kubeconfig string `placeholder:"FILE" group:"Kubernetes" help:"Kubeconfig file. Default: the pod's service account, outside of a pod ~/.kube/config."`
-	Context    string `name:"kube-context" placeholder:"NAME" group:"Kubernetes" help:"Context of the kubeconfig. Default: its current one."`
+	Kubeconfig string `placeholder:"FILE" group:"Kubernetes" help:"Kubeconfig file. Default: the pod's service account, or ~/.kube/config outside a pod."`
+	Context    string `name:"kube-context" placeholder:"NAME" group:"Kubernetes" help:"Kubeconfig context. Default: the current context."`
 }
 
 // Config returns the configuration of a client. Outside a pod and without a kubeconfig, the error is ErrNoCluster.
@@ -73,7 +73,7 @@ func Namespace(given, purpose string) (string, error) {
 type Election struct {
 	LeaseDuration time.Duration `default:"15s" group:"Election" help:"Time after which another replica takes over from a leader that does not renew the Lease."`
 	RenewDeadline time.Duration `default:"10s" group:"Election" help:"How long the leader tries to renew the Lease before it stops."`
-	RetryPeriod   time.Duration `default:"2s" group:"Election" help:"Interval between two attempts. A standby reads the Lease twice as often."`
+	RetryPeriod   time.Duration `default:"2s" group:"Election" help:"Interval between election attempts. A standby reads the Lease twice as often."`
 }
 
 // Check rejects values with which two replicas could lead at the same time.

@@ -19,7 +19,7 @@ type commandLine struct {
 	Run    runCommand    `cmd:"" help:"Create and update zones and records on DNS servers, as DNSZones and DNSRecords specify."`
 	Retire retireCommand `cmd:"" help:"Remove the finalizers of DNSZones and DNSServers before the controller is uninstalled. Published records are kept."`
 	Rights rightsCommand `cmd:"" help:"Print the RBAC objects that a cluster needs."`
-	Import importCommand `cmd:"" help:"Print the zone of a server or a zone file as DNSZone and DNSRecord objects."`
+	Import importCommand `cmd:"" help:"Print a zone from a server or file as DNSZone and DNSRecord objects."`
 	Export exportCommand `cmd:"" help:"Print a zone as a zone file, from a server or from the objects in a cluster."`
 
 	program.Log `embed:""`

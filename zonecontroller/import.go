@@ -20,11 +20,11 @@ import (
 type importCommand struct {
 	source    `embed:""`
 	File      string `placeholder:"FILE" help:"Zone file to read instead of a server."`
-	Directory string `placeholder:"DIRECTORY" default:"." help:"Where $INCLUDE finds files: the directory that named.conf names in its options."`
+	Directory string `placeholder:"DIRECTORY" default:"." help:"Base directory for $INCLUDE: the directory option of named.conf."`
 
-	Zone      string            `placeholder:"ZONE" help:"Name of the zone. Default: that of the file's SOA record, where the file says it."`
+	Zone      string            `placeholder:"ZONE" help:"Name of the zone. Default: the name of the file's SOA record, if specified."`
 	Namespace string            `placeholder:"NAME" default:"default" help:"Namespace of the objects."`
-	Selector  map[string]string `required:"" placeholder:"KEY=VALUE" mapsep:"," help:"Label of the DNSServers that should have the zone; repeat it for several."`
+	Selector  map[string]string `required:"" placeholder:"KEY=VALUE" mapsep:"," help:"Label of the DNSServers that should host the zone. Can be repeated."`
 }
 
 // Run prints the objects. Records that objects do not support are omitted, and logged.

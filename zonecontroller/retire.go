@@ -23,8 +23,8 @@ import (
 // not be deleted afterwards. Published records are kept.
 type retireCommand struct {
 	program.Kubernetes `embed:""`
-	Namespace          string `placeholder:"NAME" group:"Kubernetes" env:"NAMESPACE,POD_NAMESPACE" help:"Namespace of the Lease. Default: the pod's own."`
-	Lease              string `default:"spokedns-zonecontroller" group:"Kubernetes" help:"Lease that says who leads."`
+	Namespace          string `placeholder:"NAME" group:"Kubernetes" env:"NAMESPACE,POD_NAMESPACE" help:"Namespace of the Lease. Default: the pod's namespace."`
+	Lease              string `default:"spokedns-zonecontroller" group:"Kubernetes" help:"Lease for leader election."`
 }
 
 func (r retireCommand) Run(ctx context.Context, s process.Streams) error {

@@ -15,9 +15,9 @@ const programName = "spokedns-zonecontroller"
 
 // rightsCommand prints RBAC objects for kubectl apply.
 type rightsCommand struct {
-	Namespace  string   `default:"spokedns" help:"Namespace of the program: of its ServiceAccount, its ledger and its Lease."`
-	Rotated    []string `name:"rotated-secret" placeholder:"NAME" help:"Secret with a control key that is rotated (rotateAfter of a DNSServer), and must be updated. Repeat it for several."`
-	Namespaces []string `name:"server-namespace" placeholder:"NAME" help:"Namespace of DNSServers, where the Secrets with their keys are. Repeat it for several. Default: --namespace."`
+	Namespace  string   `default:"spokedns" help:"Namespace of the controller's ServiceAccount, ledger and Lease."`
+	Rotated    []string `name:"rotated-secret" placeholder:"NAME" help:"Secret that the controller updates to rotate a control key (rotateAfter of a DNSServer). Can be repeated."`
+	Namespaces []string `name:"server-namespace" placeholder:"NAME" help:"Namespace of DNSServers and their Secrets. Can be repeated. Default: --namespace."`
 }
 
 func allow(group string, resources []string, verbs ...string) rbacv1.PolicyRule {

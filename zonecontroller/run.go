@@ -28,19 +28,19 @@ import (
 // runCommand runs the controller.
 type runCommand struct {
 	program.Kubernetes `embed:""`
-	Namespace          string  `placeholder:"NAME" group:"Kubernetes" env:"NAMESPACE,POD_NAMESPACE" help:"Namespace of the ledger and the Lease. Default: the pod's own."`
-	Lease              string  `default:"spokedns-zonecontroller" group:"Kubernetes" help:"Lease that says who leads."`
-	QPS                float32 `name:"kube-qps" default:"500" group:"Kubernetes" help:"Most requests to the API server in a second. Statuses of a thousand new records are a thousand requests."`
+	Namespace          string  `placeholder:"NAME" group:"Kubernetes" env:"NAMESPACE,POD_NAMESPACE" help:"Namespace of the ledger and the Lease. Default: the pod's namespace."`
+	Lease              string  `default:"spokedns-zonecontroller" group:"Kubernetes" help:"Lease for leader election."`
+	QPS                float32 `name:"kube-qps" default:"500" group:"Kubernetes" help:"Maximum requests per second to the API server. Each new record's status needs one request."`
 
 	program.Election `embed:""`
 
-	Zones     int           `default:"16" group:"Servers" help:"Zones synchronized at the same time."`
-	Writers   int           `default:"4" group:"Servers" help:"Statuses written at the same time. DNS changes do not wait for them."`
-	Poll      time.Duration `default:"2s" group:"Servers" help:"Interval between two queries for the serial of a zone. A lost zone is detected within it."`
-	Probe     time.Duration `default:"10s" group:"Servers" help:"Interval between two checks of a server and its Secrets. A new key is used within it."`
-	Call      time.Duration `default:"30s" group:"Servers" help:"Longest time for one step with one server."`
-	Listen    string        `name:"transfer-listen" default:":8053" group:"Servers" help:"Address, over TCP and UDP, at which servers fetch the first content of zones."`
-	Advertise string        `name:"transfer-advertise" placeholder:"HOST[:PORT]" env:"TRANSFER_ADVERTISE,POD_IP" group:"Servers" help:"Address at which servers reach it. Default: the listening address."`
+	Zones     int           `default:"16" group:"Servers" help:"Number of zones synchronized concurrently."`
+	Writers   int           `default:"4" group:"Servers" help:"Number of concurrent status updates. DNS changes do not wait for them."`
+	Poll      time.Duration `default:"2s" group:"Servers" help:"Interval between queries for a zone's serial, which also detect a lost zone."`
+	Probe     time.Duration `default:"10s" group:"Servers" help:"Interval between checks of a server and its Secrets, which also detect new keys."`
+	Call      time.Duration `default:"30s" group:"Servers" help:"Timeout for one operation on one server."`
+	Listen    string        `name:"transfer-listen" default:":8053" group:"Servers" help:"TCP and UDP address from which servers transfer the initial content of zones."`
+	Advertise string        `name:"transfer-advertise" placeholder:"HOST[:PORT]" env:"TRANSFER_ADVERTISE,POD_IP" group:"Servers" help:"Transfer address advertised to servers. Default: the listening address."`
 
 	Operations string `name:"listen" default:":8080" group:"Operations" help:"Address of /metrics, /healthz and /readyz."`
 }

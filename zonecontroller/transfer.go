@@ -18,7 +18,7 @@ import (
 
 // source is a DNS server from which a zone is transferred.
 type source struct {
-	Server   string `placeholder:"ADDRESS" help:"DNS server that has the zone and allows its transfer, with or without a port."`
+	Server   string `placeholder:"ADDRESS" help:"DNS server to transfer the zone from. The port is optional."`
 	TSIGFile string `name:"tsig-file" placeholder:"FILE" help:"File with the key that signs the transfer, as tsig-keygen prints it."`
 }
 
