@@ -22,7 +22,7 @@ A flag wins over its environment variable, in brackets below.`
 // commandLine contains all commands and flags. The environment variable of a flag is its name in upper case: --log-level is
 // LOG_LEVEL.
 type commandLine struct {
-	Run             runCommand      `cmd:"" help:"Configure all clusters as the DNSForwardings specify, and keep them so."`
+	Run             runCommand      `cmd:"" help:"Keep all clusters configured as the DNSForwardings specify."`
 	Plan            planCommand     `cmd:"" help:"Print the changes to one cluster as a unified diff, without making them."`
 	Remove          removeCommand   `cmd:"" help:"Delete DNSForwardings and wait until their forwarding rules are removed. Run it before you remove the controller."`
 	Rights          rightsCommand   `cmd:"" help:"Print the RBAC objects that a cluster needs."`

@@ -20,8 +20,8 @@ import (
 type planCommand struct {
 	program.Kubernetes `embed:""`
 
-	Zones     []string `name:"zone" required:"" placeholder:"ZONE" help:"Zone that is to be forwarded; repeat it for several."`
-	Upstreams []string `name:"upstream" required:"" placeholder:"ADDRESS" help:"Address of a central DNS server, with or without a port; repeat it for several."`
+	Zones     []string `name:"zone" required:"" placeholder:"ZONE" help:"Zone to forward. Can be repeated."`
+	Upstreams []string `name:"upstream" required:"" placeholder:"ADDRESS" help:"Address of a central DNS server, with an optional port. Can be repeated."`
 }
 
 func (p planCommand) Run(ctx context.Context, s process.Streams) error {

@@ -22,7 +22,7 @@ import (
 type removeCommand struct {
 	program.Kubernetes `embed:""`
 
-	Names    []string      `arg:"" name:"name" help:"DNSForwardings."`
+	Names    []string      `arg:"" name:"name" help:"DNSForwardings to delete."`
 	Patience time.Duration `default:"10m" help:"Timeout for the controller to remove the forwarding rules."`
 }
 

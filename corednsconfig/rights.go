@@ -23,7 +23,7 @@ const (
 // need specifies what the permissions are for, with the settings of a DNSForwarding.
 type need struct {
 	Mode     string `default:"Apply" enum:"Plan,Apply" env:"-" help:"Mode of the DNSForwardings that the permissions are for: Plan reads, Apply writes."`
-	LoadGate string `default:"Auto" enum:"Auto,Require,Off" env:"-" help:"Their rollout.loadGate. With Off, the permission to create pods is omitted, which includes using every ServiceAccount of the namespace."`
+	LoadGate string `default:"Auto" enum:"Auto,Require,Off" env:"-" help:"The DNSForwardings' rollout.loadGate. Off omits the permission to create pods, which would allow using any ServiceAccount in the namespace."`
 }
 
 // withoutTrials reports whether changes are written without a test in a trial pod.
@@ -63,10 +63,10 @@ type rightsCommand struct {
 	need `embed:""`
 
 	Namespace     string   `default:"kube-system" help:"Namespace of the ServiceAccount."`
-	DNSNamespaces []string `name:"dns-namespace" default:"kube-system" help:"Namespace of the cluster's DNS; openshift-dns on OpenShift. Repeat it for several."`
-	Forwardings   []string `name:"forwarding" placeholder:"FILE" help:"DNSForwarding in YAML, for the permissions to install external-dns as it specifies, with its namespaces. Repeat it for several."`
+	DNSNamespaces []string `name:"dns-namespace" default:"kube-system" help:"Namespace of the cluster's DNS; openshift-dns on OpenShift. Can be repeated."`
+	Forwardings   []string `name:"forwarding" placeholder:"FILE" help:"YAML file with a DNSForwarding. Adds the permissions and namespaces needed to install its external-dns. Can be repeated."`
 	ChartValues   bool     `help:"Print only the permissions to install external-dns, as values of the chart corednsconfig."`
-	Cluster       string   `placeholder:"NAME" default:"cluster" help:"Value of the placeholders <cluster.name> and <cluster.namespace> in its values."`
+	Cluster       string   `placeholder:"NAME" default:"cluster" help:"Replaces <cluster.name> and <cluster.namespace> in the DNSForwarding's chart values."`
 
 	ExternalDNS install.Source `embed:"" prefix:"external-dns-" group:"external-dns"`
 }

@@ -34,20 +34,20 @@ import (
 type runCommand struct {
 	program.Kubernetes `embed:""`
 	Namespace          string `placeholder:"NAME" group:"Kubernetes" env:"NAMESPACE,POD_NAMESPACE" help:"Namespace of the kubeconfig Secrets and the Lease. Default: the pod's own."`
-	SecretsNamespace   string `placeholder:"NAME" group:"Kubernetes" help:"Another one for the kubeconfig Secrets, and for those that are copied into clusters. Default: that of the Lease."`
-	Lease              string `default:"spokedns-corednsconfig" group:"Kubernetes" help:"Lease that says who leads."`
+	SecretsNamespace   string `placeholder:"NAME" group:"Kubernetes" help:"Separate namespace for kubeconfig Secrets and Secrets to copy into clusters. Default: the Lease's namespace."`
+	Lease              string `default:"spokedns-corednsconfig" group:"Kubernetes" help:"Lease used for leader election."`
 
 	program.Election `embed:""`
 
 	Sources    []string      `name:"source" placeholder:"SOURCE" default:"Local,Kubeconfig,ClusterAPI,OpenMCP" enum:"Local,Kubeconfig,ClusterAPI,OpenMCP" group:"Clusters" help:"Sources of clusters: Local, Kubeconfig, ClusterAPI, OpenMCP."`
-	Annotation string        `default:"dns.openmcp.cloud/base-domain" group:"Clusters" help:"Annotation that a Cluster object gets with the base domain, once its cluster resolves it."`
-	Discover   time.Duration `default:"30s" group:"Clusters" help:"Interval between two listings of the clusters."`
-	Resync     time.Duration `default:"10m" group:"Clusters" help:"Interval between two checks of a cluster that has not changed."`
-	Drift      time.Duration `default:"1m" group:"Clusters" help:"Interval between two quick checks of the forwarding rules in a cluster."`
-	Parallel   int           `default:"50" group:"Clusters" help:"Clusters configured at the same time."`
-	Call       time.Duration `default:"10s" group:"Clusters" help:"Longest time for one request to a cluster."`
-	Converge   time.Duration `default:"150s" group:"Clusters" help:"Longest time for the replicas of a cluster's DNS to load what was written."`
-	CoreDNS    []string      `name:"load-gate-command" placeholder:"COMMAND" group:"Clusters" help:"CoreDNS on this machine, with arguments, to try a configuration where a cluster cannot run a pod for it. -conf FILE is appended."`
+	Annotation string        `default:"dns.openmcp.cloud/base-domain" group:"Clusters" help:"Annotation set to the base domain on each Cluster object once its cluster resolves that domain."`
+	Discover   time.Duration `default:"30s" group:"Clusters" help:"Interval between cluster discovery runs."`
+	Resync     time.Duration `default:"10m" group:"Clusters" help:"Interval between checks of an unchanged cluster."`
+	Drift      time.Duration `default:"1m" group:"Clusters" help:"Interval between quick checks of a cluster's forwarding rules."`
+	Parallel   int           `default:"50" group:"Clusters" help:"Number of clusters configured concurrently."`
+	Call       time.Duration `default:"10s" group:"Clusters" help:"Timeout for one request to a cluster."`
+	Converge   time.Duration `default:"150s" group:"Clusters" help:"Timeout for a cluster's DNS replicas to load a new configuration."`
+	CoreDNS    []string      `name:"load-gate-command" placeholder:"COMMAND" group:"Clusters" help:"Local CoreDNS command, with arguments, that tests a configuration if a cluster cannot run the test pod. -conf FILE is appended."`
 
 	ExternalDNS install.Source `embed:"" prefix:"external-dns-" group:"external-dns"`
 

@@ -18,8 +18,8 @@ type SetupOptions struct {
 	etcdclient.Options `embed:""` // of etcd's user root
 
 	Config    string        `name:"config" env:"-" help:"File that describes the central DNS." placeholder:"FILE" required:""`
-	Passwords string        `name:"passwords" env:"-" help:"Directory with a file for each user, of the user's name, that holds the password; a user without one authenticates with a certificate of its name." placeholder:"DIRECTORY"`
-	Timeout   time.Duration `name:"timeout" env:"-" help:"Longest time for everything. Each password takes etcd about 0.1 s." default:"10m"`
+	Passwords string        `name:"passwords" env:"-" help:"Directory of password files, each named after its user. Users without a file authenticate with a certificate issued to their name." placeholder:"DIRECTORY"`
+	Timeout   time.Duration `name:"timeout" env:"-" help:"Overall timeout. etcd needs about 0.1 s per password." default:"10m"`
 }
 
 // Setup configures etcd as the file describes: users and roles, the keys of the zones, and finally authentication. It

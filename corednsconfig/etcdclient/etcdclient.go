@@ -21,12 +21,12 @@ import (
 // because names such as USERNAME have another meaning there.
 type Options struct {
 	Endpoints    []string `name:"endpoints" env:"-" help:"URLs of the etcd servers, http:// or https://." placeholder:"URL" required:""`
-	Username     string   `name:"username" env:"-" help:"User of etcd, where its authentication is on." placeholder:"USER"`
-	PasswordFile string   `name:"password-file" env:"-" help:"File that holds the password of the user." placeholder:"FILE"`
-	CAFile       string   `name:"tls-ca-file" env:"-" help:"Authority of etcd's certificates. Default: the system's." placeholder:"FILE"`
+	Username     string   `name:"username" env:"-" help:"User name, if etcd requires authentication." placeholder:"USER"`
+	PasswordFile string   `name:"password-file" env:"-" help:"File with the user's password." placeholder:"FILE"`
+	CAFile       string   `name:"tls-ca-file" env:"-" help:"CA certificates for verifying etcd. Default: the system's." placeholder:"FILE"`
 	CertFile     string   `name:"tls-cert-file" env:"-" help:"Client certificate." placeholder:"FILE"`
 	KeyFile      string   `name:"tls-key-file" env:"-" help:"Key of the client certificate." placeholder:"FILE"`
-	ServerName   string   `name:"tls-server-name" env:"-" help:"Name in etcd's certificate, when it is not the host it is reached by." placeholder:"NAME"`
+	ServerName   string   `name:"tls-server-name" env:"-" help:"Name in etcd's certificate, if it differs from the endpoint's host." placeholder:"NAME"`
 }
 
 // Validate returns one error for each invalid option, with its value and what would be valid. It reads no file.

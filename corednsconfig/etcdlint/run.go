@@ -18,10 +18,10 @@ type Options struct {
 	etcdclient.Options `embed:""` // CoreDNS's own user has sufficient permissions
 
 	Path    string        `name:"path" env:"-" help:"Path of the keys, as in the Corefile." default:"/skydns"`
-	Zones   []string      `name:"zone" env:"-" help:"Zone CoreDNS answers for; repeat it for several." placeholder:"ZONE" required:""`
-	Output  string        `name:"output" env:"-" help:"text or json." enum:"text,json" default:"text"`
-	Fail    string        `name:"fail" env:"-" help:"Least severity that makes the command fail: note, warning or error." enum:"note,warning,error" default:"error"`
-	Timeout time.Duration `name:"timeout" env:"-" help:"Longest time for everything." default:"30s"`
+	Zones   []string      `name:"zone" env:"-" help:"Zone that CoreDNS serves. Can be repeated." placeholder:"ZONE" required:""`
+	Output  string        `name:"output" env:"-" help:"Output format: text or json." enum:"text,json" default:"text"`
+	Fail    string        `name:"fail" env:"-" help:"Lowest severity that makes the command fail: note, warning or error." enum:"note,warning,error" default:"error"`
+	Timeout time.Duration `name:"timeout" env:"-" help:"Overall timeout." default:"30s"`
 }
 
 // Found is the error of a run with findings of at least the severity Options.Fail. The report already describes them.

@@ -27,11 +27,11 @@ import (
 
 // Source specifies where the chart of external-dns is, with the same settings as "helm install".
 type Source struct {
-	Chart       string `placeholder:"CHART" help:"Chart to install instead of the one in this program: oci://HOST/PATH/NAME, the https:// address of an archive, or a name in --external-dns-repository."`
+	Chart       string `placeholder:"CHART" help:"Chart to install instead of the embedded one: oci://HOST/PATH/NAME, the https:// URL of an archive, or a name in --external-dns-repository."`
 	Repository  string `placeholder:"URL" help:"Helm repository that has the chart: https://HOST/PATH."`
-	Version     string `placeholder:"VERSION" help:"Version of the chart, such as 1.2.3; an archive needs none."`
-	Path        string `placeholder:"DIRECTORY" help:"Directory of the chart in the archive, such as charts/external-dns: for that of a Git repository."`
-	Credentials string `placeholder:"DIRECTORY" help:"Credentials for the chart's server, in files as Secrets have them: username and password, or .dockerconfigjson; ca.crt is the authority of its certificate."`
+	Version     string `placeholder:"VERSION" help:"Chart version, such as 1.2.3. Not needed for an archive."`
+	Path        string `placeholder:"DIRECTORY" help:"Directory of the chart in a Git repository's archive, such as charts/external-dns."`
+	Credentials string `placeholder:"DIRECTORY" help:"Directory with credentials for the chart's server: the files username and password, or .dockerconfigjson. ca.crt contains the server's CA certificate."`
 }
 
 // Validate implements kong's check of flags.

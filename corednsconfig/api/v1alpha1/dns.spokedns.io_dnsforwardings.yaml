@@ -67,12 +67,12 @@ spec:
           metadata:
             type: object
           spec:
-            description: DNSForwardingSpec is what is wished.
+            description: DNSForwardingSpec is the desired state.
             properties:
               baseDomain:
                 description: |-
-                  BaseDomain is the value of the annotation that Cluster objects get once their cluster resolves the zones. The
-                  placeholders <cluster.name> and <cluster.namespace> stand for the Cluster's. Without it: the first zone.
+                  BaseDomain is set as an annotation on each Cluster object once its cluster resolves the zones. It may contain the
+                  placeholders <cluster.name> and <cluster.namespace>. Defaults to the first zone.
                 maxLength: 253
                 type: string
                 x-kubernetes-validations:
@@ -80,8 +80,8 @@ spec:
                     lower case, optionally with <cluster.name> and <cluster.namespace>'''
                   rule: self.matches('^([-a-z0-9.]|<cluster[.]name>|<cluster[.]namespace>)+$')
               clusterSelector:
-                description: ClusterSelector selects by labels and by source. Without
-                  it all clusters are selected.
+                description: ClusterSelector selects clusters by labels and source.
+                  Defaults to all clusters.
                 properties:
                   matchExpressions:
                     description: matchExpressions is a list of label selector requirements.
@@ -125,10 +125,10 @@ spec:
                       operator is "In", and the values array contains only "value". The requirements are ANDed.
                     type: object
                   sources:
-                    description: 'Sources are where the cluster comes from; none:
-                      from anywhere.'
+                    description: Sources selects clusters by how they are discovered.
+                      Defaults to all sources.
                     items:
-                      description: Source is where a cluster is known from.
+                      description: Source is how a cluster is discovered.
                       enum:
                       - Local
                       - Kubeconfig
@@ -141,14 +141,14 @@ spec:
                 type: object
                 x-kubernetes-map-type: atomic
               externalDNS:
-                description: ExternalDNS installs external-dns in clusters. Without
-                  it nothing is installed, for those who do it by GitOps.
+                description: ExternalDNS installs external-dns in clusters. Omit it
+                  if you install external-dns yourself, for example with GitOps.
                 properties:
                   drainTimeout:
                     default: 10m
                     description: |-
-                      DrainTimeout is how long a removal waits for external-dns to withdraw its records. After that it is taken out
-                      with what records there are.
+                      DrainTimeout is how long a removal waits for external-dns to withdraw its records. It is then uninstalled even if records
+                      remain.
                     maxLength: 32
                     type: string
                     x-kubernetes-validations:
@@ -157,7 +157,7 @@ spec:
                       rule: duration(self) >= duration('0s') && duration(self) <=
                         duration('24h')
                   environment:
-                    description: Environment stands for the placeholder <environment>
+                    description: Environment replaces the placeholder <environment>
                       in values.
                     maxLength: 63
                     type: string
@@ -168,16 +168,14 @@ spec:
                       rule: self.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?)?$')
                   installs:
                     description: |-
-                      Installs are looked through in this order: the first that selects a cluster is installed there. A cluster that
-                      none selects has what was installed taken out again, once its records are withdrawn. No label says "or" over
-                      several keys: that is two installs with the same values.
+                      Installs are evaluated in order, and each cluster gets the first that selects it. If no entry selects a cluster, external-dns
+                      withdraws its records and is uninstalled. To match either of two label keys, use two entries with the same values.
                     items:
-                      description: Install is one way to install external-dns.
+                      description: Install configures external-dns for a set of clusters.
                       properties:
                         clusterSelector:
-                          description: ClusterSelector selects by labels and by source,
-                            among the clusters of the DNSForwarding. Without it all
-                            of those.
+                          description: ClusterSelector selects among the DNSForwarding's
+                            clusters by labels and source. Defaults to all of them.
                           properties:
                             matchExpressions:
                               description: matchExpressions is a list of label selector
@@ -221,10 +219,10 @@ spec:
                                 operator is "In", and the values array contains only "value". The requirements are ANDed.
                               type: object
                             sources:
-                              description: 'Sources are where the cluster comes from;
-                                none: from anywhere.'
+                              description: Sources selects clusters by how they are
+                                discovered. Defaults to all sources.
                               items:
-                                description: Source is where a cluster is known from.
+                                description: Source is how a cluster is discovered.
                                 enum:
                                 - Local
                                 - Kubeconfig
@@ -238,9 +236,9 @@ spec:
                           x-kubernetes-map-type: atomic
                         namespace:
                           default: external-dns
-                          description: Namespace it is installed in. One that is not
-                            there is made, and goes again when nothing else is left
-                            in it.
+                          description: Namespace is the release's namespace. A missing
+                            namespace is created, and is deleted after uninstalling
+                            if it is empty.
                           maxLength: 63
                           type: string
                           x-kubernetes-validations:
@@ -254,7 +252,7 @@ spec:
                               ''kube-node-lease''])'
                         releaseName:
                           default: external-dns
-                          description: ReleaseName is what Helm calls it.
+                          description: ReleaseName is the Helm release name.
                           maxLength: 42
                           type: string
                           x-kubernetes-validations:
@@ -263,20 +261,20 @@ spec:
                             rule: self.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
                         secrets:
                           description: |-
-                            Secrets are copied from corednsconfig's namespace into the one it is installed in, and kept up to date: those that
-                            values name, pull secrets too.
+                            Secrets are copied from corednsconfig's namespace into the release's namespace, and kept up to date. List every Secret that
+                            the values reference, including pull secrets.
                           items:
                             description: SecretCopy is a Secret that is copied into
                               a cluster.
                             properties:
                               source:
-                                description: Source is its name in corednsconfig's
+                                description: Source is the Secret's name in corednsconfig's
                                   namespace.
                                 maxLength: 253
                                 minLength: 1
                                 type: string
                               target:
-                                description: Target is its name in the cluster.
+                                description: Target is the name of the copy.
                                 maxLength: 253
                                 type: string
                                 x-kubernetes-validations:
@@ -296,8 +294,8 @@ spec:
                           x-kubernetes-list-type: map
                         values:
                           description: |-
-                            Values are those of the chart. In texts the placeholders <cluster.name>, <cluster.namespace>,
-                            <environment>, <provider.name> (the DNSForwarding's name) and <provider.namespace> (corednsconfig's) may stand.
+                            Values are the chart values. Strings may contain the placeholders <cluster.name>, <cluster.namespace>, <environment>,
+                            <provider.name> (the DNSForwarding's name) and <provider.namespace> (corednsconfig's namespace).
                           type: object
                           x-kubernetes-preserve-unknown-fields: true
                       type: object
@@ -310,16 +308,16 @@ spec:
                 type: object
               mode:
                 default: Plan
-                description: Mode Plan shows what would be written and touches nothing;
-                  Apply writes.
+                description: Mode is Plan, which only shows the changes, or Apply,
+                  which makes them.
                 enum:
                 - Plan
                 - Apply
                 type: string
               orphanAfter:
                 default: 1h
-                description: OrphanAfter is how long a removal waits for a cluster
-                  that cannot be reached before it leaves it as it is.
+                description: OrphanAfter is how long a removal waits for an unreachable
+                  cluster before leaving it unchanged.
                 maxLength: 32
                 type: string
                 x-kubernetes-validations:
@@ -328,8 +326,8 @@ spec:
                   rule: duration(self) >= duration('0s') && duration(self) <= duration('168h')
               probes:
                 description: |-
-                  Probes are names in the zones that exist. Asked in a cluster they must be answered, with records or with none,
-                  before the cluster counts as resolving. Without any the zones' own names are asked.
+                  Probes are existing names in the zones. A cluster is ready only if it resolves them; an empty answer is sufficient. Defaults
+                  to the zone names.
                 items:
                   description: Domain is a domain name.
                   maxLength: 253
@@ -344,11 +342,11 @@ spec:
                 x-kubernetes-list-type: set
               rollout:
                 default: {}
-                description: Rollout says in which steps clusters follow a change.
+                description: Rollout defines the stages in which clusters are updated.
                 properties:
                   canary:
                     default: 1
-                    description: Canary is the number of clusters in the first step.
+                    description: Canary is the number of clusters in the first stage.
                     format: int32
                     maximum: 1000
                     minimum: 1
@@ -356,8 +354,8 @@ spec:
                   loadGate:
                     default: Auto
                     description: |-
-                      LoadGate says what to do in a cluster where the new configuration cannot be tried in a pod before it is written:
-                      Auto goes on without the trial, Require refuses, Off does not try anywhere.
+                      LoadGate tests a new configuration in a pod before writing it. If the test cannot run, Auto continues and Require leaves the
+                      cluster unchanged. Off disables the test.
                     enum:
                     - Auto
                     - Require
@@ -365,29 +363,29 @@ spec:
                     type: string
                   percent:
                     default: 10
-                    description: Percent of the selected clusters is the second step,
-                      at least one.
+                    description: Percent is the percentage of selected clusters in
+                      the second stage, which has at least one cluster.
                     format: int32
                     maximum: 100
                     minimum: 1
                     type: integer
                 type: object
               rules:
-                description: Rules say which zones go where. A zone stands in one
-                  of them only; of nested zones the longer one wins.
+                description: Rules map zones to upstreams. A zone may appear in only
+                  one rule. If zones are nested, the longest match wins.
                 items:
                   description: Rule is a set of zones with the servers that answer
                     for them.
                   properties:
                     log:
-                      description: |-
-                        Log has the DNS of the clusters log each question for these zones, where it can tell them from others: a CoreDNS whose
-                        server blocks are written.
+                      description: Log enables query logging for these zones. It only
+                        affects clusters in which corednsconfig writes CoreDNS server
+                        blocks.
                       type: boolean
                     upstreams:
                       description: |-
-                        Upstreams are the addresses of the central DNS, asked in this order: "10.0.0.53", "10.0.0.53:5353" or
-                        "[2001:db8::53]:5353". They have to be reached from the pods of every selected cluster, and stay the same.
+                        Upstreams are the addresses of the central DNS, queried in order: "10.0.0.53", "10.0.0.53:5353" or "[2001:db8::53]:5353".
+                        They must be stable, and reachable from the pods of every selected cluster.
                       items:
                         description: Upstream is the address of a DNS server, with
                           or without a port.
@@ -417,11 +415,11 @@ spec:
                         rule: self.all(u, !((u + ':53') in self) && !(('[' + u + ']:53')
                           in self))
                     zones:
-                      description: Zones are domain names, the base domain of a landscape
-                        for example.
+                      description: Zones are the domains to forward, such as a landscape's
+                        base domain.
                       items:
-                        description: Zone is a domain name below which everything
-                          is forwarded.
+                        description: Zone is a domain that is forwarded, including
+                          its subdomains.
                         maxLength: 253
                         minLength: 1
                         type: string
@@ -469,20 +467,19 @@ spec:
           status:
             default:
               observedGeneration: 0
-            description: |-
-              Status is what was found and done. Until anybody has looked it speaks of a generation that is none, so that a new
-              object does not pass for one that is carried out.
+            description: Status is the observed state. Its observedGeneration defaults
+              to 0, so that a new object does not appear to be reconciled.
             properties:
               clusters:
-                description: Clusters are those selected, and those that have something
-                  of this DNSForwarding to be taken back.
+                description: Clusters lists the selected clusters, and those that
+                  still need to be cleaned up.
                 items:
-                  description: ClusterStatus is one cluster.
+                  description: ClusterStatus describes one cluster.
                   properties:
                     conditions:
                       description: |-
-                        Conditions: Detected, Supported, Validated, Applied, Loaded, Resolving, Conflict, Degraded; Reachable besides, and
-                        Orphaned for a cluster that could not be cleaned, and Warning if there is one.
+                        Conditions are Reachable, Detected, Supported, Validated, Applied, Loaded, Resolving, Conflict and Degraded. Orphaned is
+                        added if cleanup failed, and Warning if there are warnings.
                       items:
                         description: Condition contains details for one aspect of
                           the current state of this API Resource.
@@ -543,29 +540,28 @@ spec:
                       - type
                       x-kubernetes-list-type: map
                     dialect:
-                      description: 'Dialect is how the cluster takes zones: corefile,
-                        custom-configmap, openshift, …'
+                      description: 'Dialect is how the cluster''s DNS is configured:
+                        corefile, custom-configmap, openshift, …'
                       type: string
                     diff:
-                      description: Diff is what would be written, in mode Plan. A
-                        long one is cut; corednsconfig plan prints all of it.
+                      description: Diff shows the planned changes in mode Plan. Long
+                        diffs are truncated; "corednsconfig plan" prints them in full.
                       type: string
                     externalDNS:
-                      description: ExternalDNS is what of external-dns is in the cluster,
-                        or is being put there.
+                      description: ExternalDNS describes the cluster's existing or
+                        pending external-dns release.
                       properties:
                         digest:
-                          description: 'Digest names the chart, the values and the
-                            rest that were handed to the cluster last. Empty: it is
-                            to go.'
+                          description: Digest identifies the chart, values and other
+                            settings last assigned to the cluster. It is empty during
+                            removal.
                           type: string
                         namespace:
-                          description: Namespace and Release are where it is and what
-                            Helm calls it.
+                          description: Namespace and Release identify the Helm release.
                           type: string
                         namespaceReady:
-                          description: 'NamespaceReady is true once the namespace
-                            was seen: rights in it can be asked for from then on.'
+                          description: NamespaceReady is true once the namespace exists,
+                            so that permissions in it can be requested.
                           type: boolean
                         release:
                           type: string
@@ -574,43 +570,43 @@ spec:
                       - release
                       type: object
                     hash:
-                      description: Hash is what CoreDNS reports for the configuration.
+                      description: Hash is the configuration hash that CoreDNS reports.
                       type: string
                     installDiff:
-                      description: InstallDiff is what would change of external-dns,
+                      description: InstallDiff shows the planned changes to external-dns
                         in mode Plan.
                       type: string
                     leavingSince:
-                      description: LeavingSince is when the cluster was no longer
-                        selected, or the DNSForwarding deleted.
+                      description: LeavingSince is when the cluster was deselected
+                        or the DNSForwarding was deleted.
                       format: date-time
                       type: string
                     loadedReplicas:
                       format: int32
                       type: integer
                     name:
-                      description: 'Name is unique: "local", or the source in lower
-                        case with namespace and name, "kubeconfig/dns/spoke-1".'
+                      description: 'Name identifies the cluster: "local", or its lower-case
+                        source, namespace and name, as in "kubeconfig/dns/spoke-1".'
                       type: string
                     probeMilliseconds:
-                      description: ProbeMilliseconds is the time of the last answered
-                        question for a zone, rounded up.
+                      description: ProbeMilliseconds is the latency of the last answered
+                        probe query, rounded up.
                       format: int32
                       type: integer
                     replicas:
-                      description: Replicas are the DNS pods, LoadedReplicas those
-                        that run what is wished.
+                      description: Replicas counts the DNS pods. LoadedReplicas counts
+                        those running the desired configuration.
                       format: int32
                       type: integer
                     revision:
-                      description: 'Revision is what was handed to the cluster last.
-                        Empty: nothing was.'
+                      description: Revision is the revision last assigned to the cluster,
+                        if any.
                       type: string
                     rolledBack:
-                      description: RolledBack says why Revision was taken back.
+                      description: RolledBack explains why Revision was rolled back.
                       type: string
                     state:
-                      description: State in a word.
+                      description: State summarizes the cluster's status.
                       type: string
                   required:
                   - name
@@ -622,8 +618,8 @@ spec:
                 x-kubernetes-list-type: map
               conditions:
                 description: |-
-                  Conditions of the whole: Accepted, Ready, Halted; ExternalDNS where it is wished, and Stalled where somebody has to
-                  do something before anything goes on.
+                  Conditions are Accepted, Ready and Halted. ExternalDNS is added if spec.externalDNS is set, and Stalled if a user must
+                  intervene.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.
@@ -684,32 +680,32 @@ spec:
                 x-kubernetes-list-type: map
               observedGeneration:
                 description: ObservedGeneration is the generation of the spec that
-                  the rest speaks of.
+                  this status describes.
                 format: int64
                 type: integer
               ready:
-                description: 'Ready is how many clusters are, of those selected: "3/5".'
+                description: Ready shows how many selected clusters are ready, such
+                  as "3/5".
                 type: string
               revision:
-                description: Revision names the newest rules. A new one begins a new
-                  roll-out.
+                description: Revision identifies the newest rules. Each new revision
+                  starts a rollout.
                 type: string
               revisions:
-                description: Revisions are the rules that clusters have, the newest
-                  and those before it.
+                description: Revisions are the newest rules and earlier ones that
+                  clusters still use.
                 items:
-                  description: Revision is a set of rules that was rolled out, or
-                    is.
+                  description: Revision is a current or earlier version of the rules.
                   properties:
                     attempt:
-                      description: Attempt is the text of the annotation dns.spokedns.io/retry.
+                      description: Attempt is the value of the annotation dns.spokedns.io/retry.
                       type: string
                     name:
-                      description: Name is a digest of the rest.
+                      description: Name is a digest of the other fields.
                       type: string
                     rules:
                       items:
-                        description: RevisionRule is a Rule as it was.
+                        description: RevisionRule is a snapshot of a Rule.
                         properties:
                           log:
                             type: boolean
@@ -738,7 +734,7 @@ spec:
                 - name
                 x-kubernetes-list-type: map
               stage:
-                description: Stage is how far the roll-out is.
+                description: Stage is the rollout's current stage.
                 type: string
               summary:
                 description: Summary counts the clusters by their state.
@@ -762,7 +758,7 @@ spec:
                 - selected
                 type: object
               zones:
-                description: Zones are those of the rules, for people.
+                description: Zones lists the forwarded zones for display.
                 type: string
             type: object
         required:

@@ -20,8 +20,7 @@ type DNSForwarding struct {
 	metav1.ObjectMeta `json:"metadata,omitempty"`
 
 	Spec DNSForwardingSpec `json:"spec"`
-	// Status is what was found and done. Until anybody has looked it speaks of a generation that is none, so that a new
-	// object does not pass for one that is carried out.
+	// Status is the observed state. Its observedGeneration defaults to 0, so that a new object does not appear to be reconciled.
 	//
 	// +optional
 	// +kubebuilder:default={observedGeneration: 0}
@@ -37,50 +36,50 @@ type DNSForwardingList struct {
 	Items           []DNSForwarding `json:"items"`
 }
 
-// DNSForwardingSpec is what is wished.
+// DNSForwardingSpec is the desired state.
 //
 // +kubebuilder:validation:XValidation:rule="!has(self.probes) || self.probes.all(p, self.rules.exists(r, r.zones.exists(z, p == z || p.endsWith('.' + z))))",messageExpression="'\"' + self.probes.filter(p, !self.rules.exists(r, r.zones.exists(z, p == z || p.endsWith('.' + z))))[0] + '\": must be a name in one of the zones under rules'",fieldPath=".probes"
 type DNSForwardingSpec struct {
-	// Rules say which zones go where. A zone stands in one of them only; of nested zones the longer one wins.
+	// Rules map zones to upstreams. A zone may appear in only one rule. If zones are nested, the longest match wins.
 	//
 	// +kubebuilder:validation:MinItems=1
 	// +kubebuilder:validation:MaxItems=8
 	// +kubebuilder:validation:XValidation:rule="self.all(r, r.zones.all(z, self.filter(o, z in o.zones).size() == 1))",messageExpression="'zone \"' + self.map(r, r.zones.filter(z, self.filter(o, z in o.zones).size() != 1)).filter(l, l.size() > 0)[0][0] + '\" stands in more than one rule: must be in one rule, with all of its upstreams'"
 	Rules []Rule `json:"rules"`
 
-	// ClusterSelector selects by labels and by source. Without it all clusters are selected.
+	// ClusterSelector selects clusters by labels and source. Defaults to all clusters.
 	// +optional
 	ClusterSelector *ClusterSelector `json:"clusterSelector,omitempty"`
 
-	// Mode Plan shows what would be written and touches nothing; Apply writes.
+	// Mode is Plan, which only shows the changes, or Apply, which makes them.
 	//
 	// +optional
 	// +kubebuilder:default=Plan
 	Mode Mode `json:"mode,omitempty"`
 
-	// Rollout says in which steps clusters follow a change.
+	// Rollout defines the stages in which clusters are updated.
 	//
 	// +optional
 	// +kubebuilder:default={}
 	Rollout Rollout `json:"rollout,omitempty"`
 
-	// Probes are names in the zones that exist. Asked in a cluster they must be answered, with records or with none,
-	// before the cluster counts as resolving. Without any the zones' own names are asked.
+	// Probes are existing names in the zones. A cluster is ready only if it resolves them; an empty answer is sufficient. Defaults
+	// to the zone names.
 	//
 	// +optional
 	// +listType=set
 	// +kubebuilder:validation:MaxItems=8
 	Probes []Domain `json:"probes,omitempty"`
 
-	// BaseDomain is the value of the annotation that Cluster objects get once their cluster resolves the zones. The
-	// placeholders <cluster.name> and <cluster.namespace> stand for the Cluster's. Without it: the first zone.
+	// BaseDomain is set as an annotation on each Cluster object once its cluster resolves the zones. It may contain the
+	// placeholders <cluster.name> and <cluster.namespace>. Defaults to the first zone.
 	//
 	// +optional
 	// +kubebuilder:validation:MaxLength=253
 	// +kubebuilder:validation:XValidation:rule="self.matches('^([-a-z0-9.]|<cluster[.]name>|<cluster[.]namespace>)+$')",messageExpression="'\"' + self + '\": must be a domain name in lower case, optionally with <cluster.name> and <cluster.namespace>'"
 	BaseDomain string `json:"baseDomain,omitempty"`
 
-	// OrphanAfter is how long a removal waits for a cluster that cannot be reached before it leaves it as it is.
+	// OrphanAfter is how long a removal waits for an unreachable cluster before leaving it unchanged.
 	//
 	// +optional
 	// +kubebuilder:default="1h"
@@ -89,22 +88,22 @@ type DNSForwardingSpec struct {
 	// +kubebuilder:validation:XValidation:rule="duration(self) >= duration('0s') && duration(self) <= duration('168h')",messageExpression="'\"' + self + '\": must be a time from 0s to 168h, for example 1h'"
 	OrphanAfter *metav1.Duration `json:"orphanAfter,omitempty"`
 
-	// ExternalDNS installs external-dns in clusters. Without it nothing is installed, for those who do it by GitOps.
+	// ExternalDNS installs external-dns in clusters. Omit it if you install external-dns yourself, for example with GitOps.
 	// +optional
 	ExternalDNS *ExternalDNS `json:"externalDNS,omitempty"`
 }
 
 // Rule is a set of zones with the servers that answer for them.
 type Rule struct {
-	// Zones are domain names, the base domain of a landscape for example.
+	// Zones are the domains to forward, such as a landscape's base domain.
 	//
 	// +listType=set
 	// +kubebuilder:validation:MinItems=1
 	// +kubebuilder:validation:MaxItems=16
 	Zones []Zone `json:"zones"`
 
-	// Upstreams are the addresses of the central DNS, asked in this order: "10.0.0.53", "10.0.0.53:5353" or
-	// "[2001:db8::53]:5353". They have to be reached from the pods of every selected cluster, and stay the same.
+	// Upstreams are the addresses of the central DNS, queried in order: "10.0.0.53", "10.0.0.53:5353" or "[2001:db8::53]:5353".
+	// They must be stable, and reachable from the pods of every selected cluster.
 	//
 	// +listType=set
 	// +kubebuilder:validation:MinItems=1
@@ -112,8 +111,7 @@ type Rule struct {
 	// +kubebuilder:validation:XValidation:rule="self.all(u, !((u + ':53') in self) && !(('[' + u + ']:53') in self))",message="must have every upstream once; without a port, it is port 53"
 	Upstreams []Upstream `json:"upstreams"`
 
-	// Log has the DNS of the clusters log each question for these zones, where it can tell them from others: a CoreDNS whose
-	// server blocks are written.
+	// Log enables query logging for these zones. It only affects clusters in which corednsconfig writes CoreDNS server blocks.
 	//
 	// +optional
 	Log bool `json:"log,omitempty"`
@@ -126,7 +124,7 @@ type Rule struct {
 // +kubebuilder:validation:XValidation:rule="self.matches('^[a-z0-9_]([-a-z0-9_]{0,61}[a-z0-9_])?([.][a-z0-9_]([-a-z0-9_]{0,61}[a-z0-9_])?)*$')",messageExpression="'\"' + self + '\": must be a domain name in lower case without a dot at the end, for example openmcp.cluster'"
 type Domain string
 
-// Zone is a domain name below which everything is forwarded.
+// Zone is a domain that is forwarded, including its subdomains.
 //
 // +kubebuilder:validation:MinLength=1
 // +kubebuilder:validation:MaxLength=253
@@ -143,21 +141,21 @@ type Zone string
 // +kubebuilder:validation:XValidation:rule="!self.matches('^(127[.]|0[.]|169[.]254[.]|22[4-9][.]|23[0-9][.]|24[0-9][.]|25[0-5][.]|[[]?::1?$|[[]::1?[]]|[[]?fe80:|[[]?ff)')",messageExpression="'\"' + self + '\" means a server on the same host, or no single one: must be an address that every selected cluster reaches'"
 type Upstream string
 
-// ClusterSelector selects clusters. What is given has to hold, all of it.
+// ClusterSelector selects the clusters that match all of its fields.
 type ClusterSelector struct {
-	// Sources are where the cluster comes from; none: from anywhere.
+	// Sources selects clusters by how they are discovered. Defaults to all sources.
 	//
 	// +optional
 	// +listType=set
 	// +kubebuilder:validation:MaxItems=8
 	Sources []Source `json:"sources,omitempty"`
 
-	// The labels are those of the object that stands for the cluster: the kubeconfig Secret, or the Cluster. Besides
-	// every cluster has dns.spokedns.io/source and dns.spokedns.io/cluster, its source in lower case and its name.
+	// LabelSelector matches the labels of the cluster's kubeconfig Secret or Cluster object. Every cluster also has the labels
+	// dns.spokedns.io/source (its source in lower case) and dns.spokedns.io/cluster (its name).
 	metav1.LabelSelector `json:",inline"`
 }
 
-// Source is where a cluster is known from.
+// Source is how a cluster is discovered.
 //
 // +kubebuilder:validation:Enum=Local;Kubeconfig;ClusterAPI;OpenMCP
 type Source string
@@ -174,7 +172,7 @@ const (
 	OpenMCP Source = "OpenMCP"
 )
 
-// Mode says whether anything is written.
+// Mode determines whether clusters are changed.
 //
 // +kubebuilder:validation:Enum=Plan;Apply
 type Mode string
@@ -185,10 +183,10 @@ const (
 	Apply Mode = "Apply"
 )
 
-// Rollout says in which steps clusters follow a change: first some canaries, then a part, then the rest. A step begins
-// when of the steps before it nothing is under way and more clusters are well than not. A rollback halts all.
+// Rollout updates clusters in stages: the canaries, a percentage, then the rest. A stage begins when the earlier stages have
+// finished and most of their clusters are healthy. A rollback halts the rollout.
 type Rollout struct {
-	// Canary is the number of clusters in the first step.
+	// Canary is the number of clusters in the first stage.
 	//
 	// +optional
 	// +kubebuilder:default=1
@@ -196,7 +194,7 @@ type Rollout struct {
 	// +kubebuilder:validation:Maximum=1000
 	Canary int32 `json:"canary,omitempty"`
 
-	// Percent of the selected clusters is the second step, at least one.
+	// Percent is the percentage of selected clusters in the second stage, which has at least one cluster.
 	//
 	// +optional
 	// +kubebuilder:default=10
@@ -204,8 +202,8 @@ type Rollout struct {
 	// +kubebuilder:validation:Maximum=100
 	Percent int32 `json:"percent,omitempty"`
 
-	// LoadGate says what to do in a cluster where the new configuration cannot be tried in a pod before it is written:
-	// Auto goes on without the trial, Require refuses, Off does not try anywhere.
+	// LoadGate tests a new configuration in a pod before writing it. If the test cannot run, Auto continues and Require leaves the
+	// cluster unchanged. Off disables the test.
 	//
 	// +optional
 	// +kubebuilder:default=Auto

@@ -5,27 +5,26 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 )
 
-// ExternalDNS says in which clusters external-dns is installed with the webhook beside it, and how. What is installed is
-// the chart "webhook" that corednsconfig carries, of its own version, or the one that the platform has it take.
+// ExternalDNS specifies where and how external-dns and its webhook sidecar are installed. corednsconfig uses its embedded chart
+// "webhook", of the same version, unless it is configured with another chart.
 type ExternalDNS struct {
-	// Installs are looked through in this order: the first that selects a cluster is installed there. A cluster that
-	// none selects has what was installed taken out again, once its records are withdrawn. No label says "or" over
-	// several keys: that is two installs with the same values.
+	// Installs are evaluated in order, and each cluster gets the first that selects it. If no entry selects a cluster, external-dns
+	// withdraws its records and is uninstalled. To match either of two label keys, use two entries with the same values.
 	//
 	// +listType=atomic
 	// +kubebuilder:validation:MinItems=1
 	// +kubebuilder:validation:MaxItems=16
 	Installs []Install `json:"installs"`
 
-	// Environment stands for the placeholder <environment> in values.
+	// Environment replaces the placeholder <environment> in values.
 	//
 	// +optional
 	// +kubebuilder:validation:MaxLength=63
 	// +kubebuilder:validation:XValidation:rule="self.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?)?$')",messageExpression="'\"' + self + '\": must be lower-case letters, digits and hyphens, for example live, because it can become part of a name'"
 	Environment string `json:"environment,omitempty"`
 
-	// DrainTimeout is how long a removal waits for external-dns to withdraw its records. After that it is taken out
-	// with what records there are.
+	// DrainTimeout is how long a removal waits for external-dns to withdraw its records. It is then uninstalled even if records
+	// remain.
 	//
 	// +optional
 	// +kubebuilder:default="10m"
@@ -35,13 +34,13 @@ type ExternalDNS struct {
 	DrainTimeout *metav1.Duration `json:"drainTimeout,omitempty"`
 }
 
-// Install is one way to install external-dns.
+// Install configures external-dns for a set of clusters.
 type Install struct {
-	// ClusterSelector selects by labels and by source, among the clusters of the DNSForwarding. Without it all of those.
+	// ClusterSelector selects among the DNSForwarding's clusters by labels and source. Defaults to all of them.
 	// +optional
 	ClusterSelector *ClusterSelector `json:"clusterSelector,omitempty"`
 
-	// Namespace it is installed in. One that is not there is made, and goes again when nothing else is left in it.
+	// Namespace is the release's namespace. A missing namespace is created, and is deleted after uninstalling if it is empty.
 	//
 	// +optional
 	// +kubebuilder:default=external-dns
@@ -50,7 +49,7 @@ type Install struct {
 	// +kubebuilder:validation:XValidation:rule="!(self in ['default', 'kube-system', 'kube-public', 'kube-node-lease'])",messageExpression="'\"' + self + '\": must be a separate namespace, for example external-dns, because corednsconfig reads the Secrets in it'"
 	Namespace string `json:"namespace,omitempty"`
 
-	// ReleaseName is what Helm calls it.
+	// ReleaseName is the Helm release name.
 	//
 	// +optional
 	// +kubebuilder:default=external-dns
@@ -58,15 +57,15 @@ type Install struct {
 	// +kubebuilder:validation:XValidation:rule="self.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')",messageExpression="'\"' + self + '\": must be lower-case letters, digits and hyphens, for example external-dns'"
 	ReleaseName string `json:"releaseName,omitempty"`
 
-	// Values are those of the chart. In texts the placeholders <cluster.name>, <cluster.namespace>,
-	// <environment>, <provider.name> (the DNSForwarding's name) and <provider.namespace> (corednsconfig's) may stand.
+	// Values are the chart values. Strings may contain the placeholders <cluster.name>, <cluster.namespace>, <environment>,
+	// <provider.name> (the DNSForwarding's name) and <provider.namespace> (corednsconfig's namespace).
 	//
 	// +optional
 	// +kubebuilder:pruning:PreserveUnknownFields
 	Values *runtime.RawExtension `json:"values,omitempty"`
 
-	// Secrets are copied from corednsconfig's namespace into the one it is installed in, and kept up to date: those that
-	// values name, pull secrets too.
+	// Secrets are copied from corednsconfig's namespace into the release's namespace, and kept up to date. List every Secret that
+	// the values reference, including pull secrets.
 	//
 	// +optional
 	// +listType=map
@@ -77,28 +76,28 @@ type Install struct {
 
 // SecretCopy is a Secret that is copied into a cluster.
 type SecretCopy struct {
-	// Source is its name in corednsconfig's namespace.
+	// Source is the Secret's name in corednsconfig's namespace.
 	//
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=253
 	Source string `json:"source"`
 
-	// Target is its name in the cluster.
+	// Target is the name of the copy.
 	//
 	// +kubebuilder:validation:MaxLength=253
 	// +kubebuilder:validation:XValidation:rule="self.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$') && !self.startsWith('sh.helm.')",messageExpression="'\"' + self + '\": must be the name of a Secret, which does not start with sh.helm, for example etcd-credentials'"
 	Target string `json:"target"`
 }
 
-// InstallStatus is what of external-dns is in a cluster, or is being put there.
+// InstallStatus describes a cluster's existing or pending external-dns release.
 type InstallStatus struct {
-	// Namespace and Release are where it is and what Helm calls it.
+	// Namespace and Release identify the Helm release.
 	Namespace string `json:"namespace"`
 	Release   string `json:"release"`
-	// Digest names the chart, the values and the rest that were handed to the cluster last. Empty: it is to go.
+	// Digest identifies the chart, values and other settings last assigned to the cluster. It is empty during removal.
 	// +optional
 	Digest string `json:"digest,omitempty"`
-	// NamespaceReady is true once the namespace was seen: rights in it can be asked for from then on.
+	// NamespaceReady is true once the namespace exists, so that permissions in it can be requested.
 	// +optional
 	NamespaceReady bool `json:"namespaceReady,omitempty"`
 }

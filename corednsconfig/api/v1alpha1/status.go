@@ -2,44 +2,44 @@ package v1alpha1
 
 import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-// DNSForwardingStatus is what was found and done.
+// DNSForwardingStatus is the observed state.
 type DNSForwardingStatus struct {
-	// ObservedGeneration is the generation of the spec that the rest speaks of.
+	// ObservedGeneration is the generation of the spec that this status describes.
 	// +optional
 	ObservedGeneration int64 `json:"observedGeneration,omitempty"`
 
-	// Conditions of the whole: Accepted, Ready, Halted; ExternalDNS where it is wished, and Stalled where somebody has to
-	// do something before anything goes on.
+	// Conditions are Accepted, Ready and Halted. ExternalDNS is added if spec.externalDNS is set, and Stalled if a user must
+	// intervene.
 	//
 	// +optional
 	// +listType=map
 	// +listMapKey=type
 	Conditions []metav1.Condition `json:"conditions,omitempty"`
 
-	// Zones are those of the rules, for people.
+	// Zones lists the forwarded zones for display.
 	// +optional
 	Zones string `json:"zones,omitempty"`
-	// Ready is how many clusters are, of those selected: "3/5".
+	// Ready shows how many selected clusters are ready, such as "3/5".
 	// +optional
 	Ready string `json:"ready,omitempty"`
-	// Stage is how far the roll-out is.
+	// Stage is the rollout's current stage.
 	// +optional
 	Stage Stage `json:"stage,omitempty"`
 	// Summary counts the clusters by their state.
 	// +optional
 	Summary Summary `json:"summary,omitempty"`
 
-	// Revision names the newest rules. A new one begins a new roll-out.
+	// Revision identifies the newest rules. Each new revision starts a rollout.
 	// +optional
 	Revision string `json:"revision,omitempty"`
-	// Revisions are the rules that clusters have, the newest and those before it.
+	// Revisions are the newest rules and earlier ones that clusters still use.
 	//
 	// +optional
 	// +listType=map
 	// +listMapKey=name
 	Revisions []Revision `json:"revisions,omitempty"`
 
-	// Clusters are those selected, and those that have something of this DNSForwarding to be taken back.
+	// Clusters lists the selected clusters, and those that still need to be cleaned up.
 	//
 	// +optional
 	// +listType=map
@@ -47,41 +47,41 @@ type DNSForwardingStatus struct {
 	Clusters []ClusterStatus `json:"clusters,omitempty"`
 }
 
-// Stage is how far a roll-out is.
+// Stage is a phase of a rollout.
 type Stage string
 
 // The stages.
 const (
 	StagePlan     Stage = "Plan"     // nothing is written
-	StageCanary   Stage = "Canary"   // the first step
-	StagePart     Stage = "Part"     // the second
-	StageRest     Stage = "Rest"     // the last
-	StageDone     Stage = "Done"     // all that can be done is done
+	StageCanary   Stage = "Canary"   // updating the canaries
+	StagePart     Stage = "Part"     // updating rollout.percent of the clusters
+	StageRest     Stage = "Rest"     // updating the remaining clusters
+	StageDone     Stage = "Done"     // no more clusters can be updated
 	StageHalted   Stage = "Halted"   // a cluster had to be rolled back
 	StageRefused  Stage = "Refused"  // the DNSForwarding cannot be used
-	StageRemoving Stage = "Removing" // it is being deleted
+	StageRemoving Stage = "Removing" // the DNSForwarding is being deleted
 )
 
-// Summary counts clusters. The states add up to Selected, but for clusters that are being left.
+// Summary counts clusters by state. The counts add up to Selected, except while clusters are being removed.
 type Summary struct {
 	Selected    int32 `json:"selected"`    // clusters
 	Ready       int32 `json:"ready"`       // resolve the zones
-	Progressing int32 `json:"progressing"` // wait for their turn or are under way
-	Failed      int32 `json:"failed"`      // need somebody to look: refused, not supported, not reached, not resolving, rolled back
+	Progressing int32 `json:"progressing"` // are pending or being updated
+	Failed      int32 `json:"failed"`      // need attention: refused, unsupported, unreachable, not resolving or rolled back
 }
 
-// Revision is a set of rules that was rolled out, or is.
+// Revision is a current or earlier version of the rules.
 type Revision struct {
-	// Name is a digest of the rest.
+	// Name is a digest of the other fields.
 	Name string `json:"name"`
-	// Attempt is the text of the annotation dns.spokedns.io/retry.
+	// Attempt is the value of the annotation dns.spokedns.io/retry.
 	// +optional
 	Attempt string `json:"attempt,omitempty"`
 	// +listType=atomic
 	Rules []RevisionRule `json:"rules"`
 }
 
-// RevisionRule is a Rule as it was.
+// RevisionRule is a snapshot of a Rule.
 type RevisionRule struct {
 	// +listType=atomic
 	Zones []string `json:"zones"`
@@ -91,59 +91,59 @@ type RevisionRule struct {
 	Log bool `json:"log,omitempty"`
 }
 
-// ClusterStatus is one cluster.
+// ClusterStatus describes one cluster.
 type ClusterStatus struct {
-	// Name is unique: "local", or the source in lower case with namespace and name, "kubeconfig/dns/spoke-1".
+	// Name identifies the cluster: "local", or its lower-case source, namespace and name, as in "kubeconfig/dns/spoke-1".
 	Name string `json:"name"`
-	// State in a word.
+	// State summarizes the cluster's status.
 	State State `json:"state"`
-	// Revision is what was handed to the cluster last. Empty: nothing was.
+	// Revision is the revision last assigned to the cluster, if any.
 	// +optional
 	Revision string `json:"revision,omitempty"`
-	// Dialect is how the cluster takes zones: corefile, custom-configmap, openshift, …
+	// Dialect is how the cluster's DNS is configured: corefile, custom-configmap, openshift, …
 	// +optional
 	Dialect string `json:"dialect,omitempty"`
-	// Hash is what CoreDNS reports for the configuration.
+	// Hash is the configuration hash that CoreDNS reports.
 	// +optional
 	Hash string `json:"hash,omitempty"`
-	// Replicas are the DNS pods, LoadedReplicas those that run what is wished.
+	// Replicas counts the DNS pods. LoadedReplicas counts those running the desired configuration.
 	// +optional
 	Replicas int32 `json:"replicas,omitempty"`
 	// +optional
 	LoadedReplicas int32 `json:"loadedReplicas,omitempty"`
-	// ProbeMilliseconds is the time of the last answered question for a zone, rounded up.
+	// ProbeMilliseconds is the latency of the last answered probe query, rounded up.
 	// +optional
 	ProbeMilliseconds int32 `json:"probeMilliseconds,omitempty"`
-	// RolledBack says why Revision was taken back.
+	// RolledBack explains why Revision was rolled back.
 	// +optional
 	RolledBack string `json:"rolledBack,omitempty"`
-	// Conditions: Detected, Supported, Validated, Applied, Loaded, Resolving, Conflict, Degraded; Reachable besides, and
-	// Orphaned for a cluster that could not be cleaned, and Warning if there is one.
+	// Conditions are Reachable, Detected, Supported, Validated, Applied, Loaded, Resolving, Conflict and Degraded. Orphaned is
+	// added if cleanup failed, and Warning if there are warnings.
 	//
 	// +optional
 	// +listType=map
 	// +listMapKey=type
 	Conditions []metav1.Condition `json:"conditions,omitempty"`
-	// Diff is what would be written, in mode Plan. A long one is cut; corednsconfig plan prints all of it.
+	// Diff shows the planned changes in mode Plan. Long diffs are truncated; "corednsconfig plan" prints them in full.
 	// +optional
 	Diff string `json:"diff,omitempty"`
-	// ExternalDNS is what of external-dns is in the cluster, or is being put there.
+	// ExternalDNS describes the cluster's existing or pending external-dns release.
 	// +optional
 	ExternalDNS *InstallStatus `json:"externalDNS,omitempty"`
-	// InstallDiff is what would change of external-dns, in mode Plan.
+	// InstallDiff shows the planned changes to external-dns in mode Plan.
 	// +optional
 	InstallDiff string `json:"installDiff,omitempty"`
-	// LeavingSince is when the cluster was no longer selected, or the DNSForwarding deleted.
+	// LeavingSince is when the cluster was deselected or the DNSForwarding was deleted.
 	// +optional
 	LeavingSince *metav1.Time `json:"leavingSince,omitempty"`
 }
 
-// State is a cluster's state in a word.
+// State summarizes a cluster's status.
 type State string
 
 // The states.
 const (
-	StatePending     State = "Pending"     // waits for its turn
+	StatePending     State = "Pending"     // waits for its rollout stage
 	StateUnderWay    State = "UnderWay"    // the rules are being written or loaded
 	StateReady       State = "Ready"       // resolves the zones
 	StatePlanned     State = "Planned"     // mode Plan: see diff
@@ -152,7 +152,7 @@ const (
 	StateUnreachable State = "Unreachable" // its API server cannot be reached, or returns errors
 	StateUnresolved  State = "Unresolved"  // written, but not loaded by every replica or not answered
 	StateConflict    State = "Conflict"    // another program keeps reverting the change
-	StateRolledBack  State = "RolledBack"  // cluster names stopped resolving; the last good configuration is back
+	StateRolledBack  State = "RolledBack"  // cluster names stopped resolving; the last good configuration was restored
 	StateLeaving     State = "Leaving"     // the changes are being removed
 	StateOrphaned    State = "Orphaned"    // could not be reached to remove the changes
 )
@@ -164,7 +164,7 @@ const (
 	// Ready is True when every selected cluster resolves the zones (mode Apply), or has its planned changes in the
 	// status (mode Plan).
 	Ready = "Ready"
-	// Halted is True when a rollback has stopped the roll-out.
+	// Halted is True when a rollback has stopped the rollout.
 	Halted = "Halted"
 	// Stalled is True if the rollout cannot continue until a user changes the object, and absent otherwise. Tools that
 	// wait for Ready with kstatus, such as Helm, then stop waiting.
