@@ -56,7 +56,7 @@ func (c *Controller) rotate(ctx context.Context, s *v1alpha1.DNSServer, now time
 	case apierrors.IsForbidden(err):
 		return readiness{
 			reason:  ReasonDenied,
-			message: fmt.Sprintf("%v: the controller needs permission to update it, as `zonecontroller rights --rotated-secret` prints it", err),
+			message: fmt.Sprintf("%v: to let the controller update the Secret, see `zonecontroller rights --rotated-secret`", err),
 		}
 	case err != nil:
 		return readiness{reason: ReasonKeyNotTaken, message: err.Error()}
@@ -116,7 +116,7 @@ func (c *Controller) channelsWithKey(ctx context.Context, secret *corev1.Secret)
 			return nil, &content.Fault{
 				Reason: ReasonSecretMalformed,
 				Message: fmt.Sprintf(
-					"Secret %s has the key of spec.tsig of DNSServer %s, too: use a separate one for the control channel",
+					"Secret %s is also used in spec.tsig of DNSServer %s: use a separate Secret for the control channel",
 					keyOf(secret), servers.Items[i].Name,
 				),
 			}
@@ -164,12 +164,12 @@ func (c *Controller) await(ctx context.Context, channels []nameserver.RNDC, t *k
 		if err := control.Reconfig(ctx); err != nil {
 			return err
 		}
-		what := "does not accept the next key yet, and the previous one is kept"
+		what := "does not accept the next key yet, so the current key is kept"
 		if t.Refused {
-			what = "still has the previous key"
+			what = "still accepts the previous key"
 		}
 		waits = fmt.Errorf(
-			"%s %s: a Secret comes to a pod within two minutes; later, see that named.conf includes control.conf of the Secret",
+			"%s %s: the Secret can take two minutes to reach the pod; if this persists, check that named.conf includes its control.conf",
 			to.Address, what,
 		)
 	}
