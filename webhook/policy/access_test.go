@@ -15,8 +15,8 @@ import (
 
 const acme = "_acme-challenge."
 
-// beside is a DNSEndpoint with a TXT record.
-func beside(minute int, namespace, name string) *claim.Claim {
+// txtClaim returns a DNSEndpoint with a TXT record.
+func txtClaim(minute int, namespace, name string) *claim.Claim {
 	return made(minute, object("crd/"+namespace+"/txt", name, func(c *claim.Claim) {
 		c.Beside, c.Others = []string{name}, map[string][]string{name: {"TXT " + namespace}}
 	}))
@@ -35,7 +35,7 @@ func refusedAt(r policy.Result, name string) (namespaces []string) {
 	return slices.Compact(namespaces)
 }
 
-func txtOf(claims []*claim.Claim) (in []*endpoint.Endpoint) {
+func reportedFor(claims []*claim.Claim) (in []*endpoint.Endpoint) {
 	for _, c := range claims {
 		for _, host := range c.Beside {
 			in = append(in, ep(host+" TXT "+c.Namespace, from(c.Ref.String())))
@@ -56,39 +56,39 @@ func TestNamesWithAnUnderscoreFollowTheirHost(t *testing.T) {
 		return policy.Grant{Namespaces: strings.Split(namespace, " "), Hosts: []string{hosts}, Shared: shared}
 	}
 	for _, tt := range []struct {
-		name   string
-		config policy.Config
-		has    *claim.Claim
-		asks   *claim.Claim
-		says   string // "": it may have the name
+		name      string
+		config    policy.Config
+		owner     *claim.Claim
+		applicant *claim.Claim
+		message   string // "": the applicant may use the name
 	}{
-		{"a certificate for another's host", keep, host(2, "a", shop), beside(1, "b", acme+shop),
+		{"a certificate for a foreign host", keep, host(2, "a", shop), txtClaim(1, "b", acme+shop),
 			"_acme-challenge.www.example.org belongs to the owner of www.example.org, namespace a, by ingress/a/www"},
-		{"several labels", keep, host(2, "a", shop), beside(1, "b", "_443._tcp."+shop), "belongs to"},
-		{"a key for mail", keep, host(2, "a", shop), beside(1, "b", "key._domainkey."+shop), "belongs to"},
-		{"its own host", keep, host(2, "a", shop), beside(3, "a", acme+shop), ""},
-		{"the zone's own name", keep, host(2, "a", "example.org"), beside(1, "b", "_dmarc.example.org"), "belongs to"},
-		{"a wildcard", keep, host(2, "a", "*.example.org"), beside(1, "b", "_acme-challenge.example.org"), "belongs to"},
-		{"below a wildcard, where nobody has the host", keep, host(2, "a", "*.example.org"), beside(1, "b", acme+shop), ""},
-		{"nobody has the host", keep, host(2, "a", "other.example.org"), beside(1, "b", acme+shop), ""},
-		{"an underscore within a host name", keep, host(2, "a", "example.org"), beside(1, "b", "my_app.example.org"), ""},
-		{"not exclusive", oneView(), host(2, "a", shop), beside(1, "b", acme+shop), ""},
-		{"a grant for the host", allowing(keep, grant(false, "a", shop)), host(2, "a", shop), beside(3, "a", acme+shop), ""},
-		{"no grant for the host", allowing(keep, grant(false, "a", shop)), host(2, "a", shop), beside(3, "b", acme+shop),
+		{"several labels", keep, host(2, "a", shop), txtClaim(1, "b", "_443._tcp."+shop), "belongs to"},
+		{"a key for mail", keep, host(2, "a", shop), txtClaim(1, "b", "key._domainkey."+shop), "belongs to"},
+		{"its own host", keep, host(2, "a", shop), txtClaim(3, "a", acme+shop), ""},
+		{"the zone's own name", keep, host(2, "a", "example.org"), txtClaim(1, "b", "_dmarc.example.org"), "belongs to"},
+		{"a wildcard", keep, host(2, "a", "*.example.org"), txtClaim(1, "b", "_acme-challenge.example.org"), "belongs to"},
+		{"below a wildcard, if no object has the host", keep, host(2, "a", "*.example.org"), txtClaim(1, "b", acme+shop), ""},
+		{"no object has the host", keep, host(2, "a", "other.example.org"), txtClaim(1, "b", acme+shop), ""},
+		{"an underscore within a host name", keep, host(2, "a", "example.org"), txtClaim(1, "b", "my_app.example.org"), ""},
+		{"not exclusive", oneView(), host(2, "a", shop), txtClaim(1, "b", acme+shop), ""},
+		{"a grant for the host", allowing(keep, grant(false, "a", shop)), host(2, "a", shop), txtClaim(3, "a", acme+shop), ""},
+		{"no grant for the host", allowing(keep, grant(false, "a", shop)), host(2, "a", shop), txtClaim(3, "b", acme+shop),
 			"namespace b is not allowed to publish"},
-		{"a grant for all hosts", allowing(keep, grant(false, "a b", "*")), host(2, "a", shop), beside(1, "b", acme+shop), "belongs to"},
-		{"a host that is shared", allowing(keep, grant(true, "a b", shop)), host(2, "a", shop), beside(1, "b", acme+shop), ""},
+		{"a grant for all hosts", allowing(keep, grant(false, "a b", "*")), host(2, "a", shop), txtClaim(1, "b", acme+shop), "belongs to"},
+		{"a host that is shared", allowing(keep, grant(true, "a b", shop)), host(2, "a", shop), txtClaim(1, "b", acme+shop), ""},
 		{"a grant for keys of mail", allowing(keep, grant(false, "a", "*"), grant(false, "b", "*._domainkey.*")), host(2, "a", shop),
-			beside(1, "b", "key._domainkey."+shop), ""},
+			txtClaim(1, "b", "key._domainkey."+shop), ""},
 		{"a grant for such names", allowing(keep, grant(false, "a", "*"), grant(false, "b", acme+"*")), host(2, "a", shop),
-			beside(1, "b", acme+shop), ""},
+			txtClaim(1, "b", acme+shop), ""},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			claims := []*claim.Claim{tt.has, tt.asks}
-			r := adjust(t, tt.config, policy.Facts{Claims: objects(claims...), Published: records()}, txtOf(claims)...)
-			refused := len(refusedAt(r, tt.asks.Hosts[0])) > 0
-			if text := fmt.Sprint(r.Decisions); !strings.Contains(text, tt.says) || refused != (tt.says != "") {
-				t.Errorf("decided %s, want %q", text, tt.says)
+			claims := []*claim.Claim{tt.owner, tt.applicant}
+			r := adjust(t, tt.config, policy.Facts{Claims: objects(claims...), Published: records()}, reportedFor(claims)...)
+			refused := len(refusedAt(r, tt.applicant.Hosts[0])) > 0
+			if text := fmt.Sprint(r.Decisions); !strings.Contains(text, tt.message) || refused != (tt.message != "") {
+				t.Errorf("decided %s, want %q", text, tt.message)
 			}
 		})
 	}
@@ -97,16 +97,16 @@ func TestNamesWithAnUnderscoreFollowTheirHost(t *testing.T) {
 // If a new restriction refuses a name, its existing records are kept.
 func TestAnExistingRecordOfARefusedNamespaceStays(t *testing.T) {
 	name := acme + shop
-	claims := []*claim.Claim{made(2, ingress("a/www", "nginx", shop, "10.0.0.1")), beside(1, "b", name)}
+	claims := []*claim.Claim{made(2, ingress("a/www", "nginx", shop, "10.0.0.1")), txtClaim(1, "b", name)}
 	r := adjust(t, exclusive(oneView()), policy.Facts{
 		Claims: objects(claims...), Published: records(ep(name + " TXT before")),
 		Object: func(_, host, _ string) (string, bool) { return "crd/b/txt", host == name },
-	}, txtOf(claims)...)
+	}, reportedFor(claims)...)
 	if got := refusedAt(r, name); !slices.Equal(got, []string{"b"}) {
-		t.Errorf("refused are %q", got)
+		t.Errorf("the refused namespaces are %q, want b", got)
 	}
 	if !slices.ContainsFunc(r.Endpoints, func(e *endpoint.Endpoint) bool { return e.DNSName == name && e.Targets[0] == "before" }) {
-		t.Errorf("published are %v", r.Endpoints)
+		t.Errorf("published %v, want the existing record", r.Endpoints)
 	}
 }
 
@@ -129,13 +129,13 @@ func TestNamesWithAnUnderscoreNeedPermissionForTheirHost(t *testing.T) {
 			}
 		}
 		asking := rapid.SampledFrom(namespaces).Draw(t, "asking")
-		about, late := beside(age.Draw(t, "age"), asking, name), made(99, ingress(asking+"/late", "nginx", shop, "10.0.0.2"))
+		about, late := txtClaim(age.Draw(t, "age"), asking, name), made(99, ingress(asking+"/late", "nginx", shop, "10.0.0.2"))
 		adjusted := func(claims []*claim.Claim) policy.Result {
 			p, err := policy.New(config)
 			if err != nil {
 				t.Fatal(err)
 			}
-			r, err := p.Adjust(txtOf(claims), policy.Facts{Claims: objects(claims...), Published: records()})
+			r, err := p.Adjust(reportedFor(claims), policy.Facts{Claims: objects(claims...), Published: records()})
 			if err != nil {
 				t.Fatal(err)
 			}

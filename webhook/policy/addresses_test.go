@@ -36,7 +36,7 @@ func TestWhichAddressesArePrivate(t *testing.T) {
 	}
 }
 
-func TestInvalidAddresses(t *testing.T) {
+func TestInvalidAddressesAreRejected(t *testing.T) {
 	for value, want := range map[string]string{
 		"pubilc": "must be public, private, or", "": "must be public, private, or", "10.0.0.0/8,fd00::/8": "one address range",
 		"10.0.0.1/8": "must be 10.0.0.0/8", "::ffff:10.0.0.0/104": "must be an address range",
@@ -54,7 +54,7 @@ func TestInvalidAddresses(t *testing.T) {
 	}
 }
 
-func TestATargetOutsideTheAddressesIsADoubt(t *testing.T) {
+func TestATargetOutsideTheAddressesCausesAWarning(t *testing.T) {
 	found := mistakes(errors.Join(only("private", policy.Rule{Action: policy.Rewrite, Target: "hub"}).Doubts()...))
 	if len(found) != 1 || found[0].Field != "views[0].rules[0].target" {
 		t.Errorf("the warnings are %v", found)

@@ -14,11 +14,11 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/private"
 )
 
-// answer is where a host can point to: IPv4 and IPv6 addresses, or one host name. Lists are canonical, sorted and without duplicates.
+// answer contains the values of a name: IPv4 and IPv6 addresses, or one host name. Lists are canonical, sorted and without duplicates.
 type answer struct {
 	name    string // in decisions: the target's name, or the values
 	v4, v6  []string
-	host    []string // has at most one element. A slice, because record targets are one
+	host    []string // has at most one element. It is a slice, like the targets of a record
 	invalid string   // why the values of a target are invalid. The lists are then empty
 	wan     wan      // set if the addresses are those of a site, which can change
 	private bool     // at least one address is private

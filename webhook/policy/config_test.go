@@ -12,7 +12,7 @@ import (
 )
 
 // All mistakes are reported together, with the field, the value and what is valid.
-func TestMistakes(t *testing.T) {
+func TestInvalidSettingsAreReported(t *testing.T) {
 	valid := func() policy.Config {
 		return policy.Config{
 			Views: []policy.View{{Name: "public", Zones: []string{"example.org"}, Rules: []policy.Rule{
@@ -117,7 +117,7 @@ func mistakes(err error) (out []*setting.Error) {
 	return out
 }
 
-func TestViewsAndWhatRulesRead(t *testing.T) {
+func TestPolicyReportsItsViewsAndTheKeysThatRulesRead(t *testing.T) {
 	c := splitHorizon()
 	c.Views[1].Rules = []policy.Rule{{Match: policy.Match{
 		Labels: map[string]string{"team": "*"}, Annotations: map[string]string{"example.org/zone": "dmz"}}, Action: policy.Keep}}

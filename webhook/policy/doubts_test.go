@@ -15,7 +15,7 @@ import (
 )
 
 // The first release accepted all of these settings. Later ones return warnings, and still publish the names.
-func TestDoubtsAreNoErrors(t *testing.T) {
+func TestWarningsDoNotPreventPublishing(t *testing.T) {
 	t.Parallel()
 	for value, field := range map[string]string{
 		"https://example.org": "views[0].zones[1]", "example.org/": "views[0].zones[1]", "10.0.0.1": "views[0].zones[1]",
@@ -50,7 +50,7 @@ func TestDoubtsAreNoErrors(t *testing.T) {
 		}
 		want := "203.0.113.10"
 		if strings.HasPrefix(field, "targets") {
-			want = "203.0.113.9" // what is published
+			want = "203.0.113.9" // the existing address
 		}
 		r, err := p.Adjust(eps(ep("www.example.org A 10.0.0.1")), policy.Facts{Published: records(ep("www.example.org A 203.0.113.9"))})
 		if err != nil || len(r.Endpoints) != 1 || r.Endpoints[0].Targets[0] != want {
@@ -60,7 +60,7 @@ func TestDoubtsAreNoErrors(t *testing.T) {
 }
 
 // Rules can have the kinds that external-dns's sources write without a warning.
-func TestTheKindsOfExternalDNS(t *testing.T) {
+func TestTheKindsOfExternalDNSCauseNoWarning(t *testing.T) {
 	t.Parallel()
 	dir, err := exec.CommandContext(t.Context(), "go", "list", "-m", "-f", "{{.Dir}}", "sigs.k8s.io/external-dns").Output()
 	if err != nil {
@@ -92,7 +92,7 @@ func TestTheKindsOfExternalDNS(t *testing.T) {
 	}
 }
 
-func TestNamesThatNeverMatchAreDoubts(t *testing.T) {
+func TestNamesThatNeverMatchCauseWarnings(t *testing.T) {
 	t.Parallel()
 	for value, want := range map[string]string{"a,b": "[a, b]", "!a": "does not negate"} {
 		names := []string{value}
@@ -105,7 +105,7 @@ func TestNamesThatNeverMatchAreDoubts(t *testing.T) {
 	}
 }
 
-func TestAViewThatOnlyDropsAnIngressClassIsADoubt(t *testing.T) {
+func TestDroppingOnlyAnIngressClassCausesAWarning(t *testing.T) {
 	t.Parallel()
 	drop, toHub := policy.Rule{Action: policy.Drop}, policy.Rule{Action: policy.Rewrite, Target: "hub"}
 	of := func(r policy.Rule, m policy.Match) policy.Rule { r.Match = m; return r }
@@ -114,7 +114,7 @@ func TestAViewThatOnlyDropsAnIngressClassIsADoubt(t *testing.T) {
 	for name, c := range map[string]struct {
 		rules              []policy.Rule
 		addresses, sources string
-		want               string // what the warning says is published
+		want               string // the objects that the warning lists
 	}{
 		"the rest is kept":          {want: "all Services and all routes"},
 		"the rest is rewritten":     {rules: []policy.Rule{toHub}, addresses: "public", want: "all Services and all routes"},

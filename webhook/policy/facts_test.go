@@ -29,7 +29,7 @@ func objects(claims ...*claim.Claim) *cluster {
 	return c
 }
 
-func (c *cluster) blind(kind, why string) *cluster {
+func (c *cluster) deny(kind, why string) *cluster {
 	c.watched[kind] = why
 	return c
 }

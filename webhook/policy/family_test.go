@@ -28,7 +28,7 @@ func TestAddressesOfANameAreDecidedTogether(t *testing.T) {
 		{"a dual-stack hub publishes both", both,
 			eps(ep("www.example.org A 10.0.0.1")),
 			eps(ep("www.example.org A 203.0.113.10"), ep("www.example.org AAAA 2001:db8::10"))},
-		{"a load balancer's name becomes addresses, alias goes", both,
+		{"a load balancer's name becomes addresses without alias", both,
 			eps(ep("www.example.org CNAME lb.example.net", prop("alias", "true"), prop("webhook/weight", "5"))),
 			eps(ep("www.example.org A 203.0.113.10", prop("webhook/weight", "5")),
 				ep("www.example.org AAAA 2001:db8::10", prop("webhook/weight", "5")))},
@@ -56,7 +56,7 @@ func TestAddressesOfANameAreDecidedTogether(t *testing.T) {
 }
 
 // Kept targets are published in canonical form, as far as DNS allows them together.
-func TestKeep(t *testing.T) {
+func TestKeptTargetsAreCanonical(t *testing.T) {
 	for _, tt := range []struct {
 		name     string
 		in, want []*endpoint.Endpoint
@@ -70,10 +70,10 @@ func TestKeep(t *testing.T) {
 		{"a CNAME has one target",
 			eps(ep("www.example.org CNAME b.example.net"), ep("www.example.org CNAME a.example.net")),
 			eps(ep("www.example.org CNAME a.example.net"))},
-		{"a CNAME does not stand beside addresses",
+		{"a CNAME is not published beside addresses",
 			eps(ep("www.example.org CNAME b.example.net"), ep("www.example.org A 10.0.0.1")),
 			eps(ep("www.example.org A 10.0.0.1"))},
-		{"outside the zones nothing is touched but our properties",
+		{"outside the zones only overrides are removed",
 			eps(ep("www.badexample.org A 10.0.0.1", prop("webhook/target", "hub"), prop("webhook/x", "y"))),
 			eps(ep("www.badexample.org A 10.0.0.1", prop("webhook/x", "y")))},
 	} {
@@ -84,7 +84,7 @@ func TestKeep(t *testing.T) {
 }
 
 // The TTL of a rule replaces the record's own. That of the view is for records without one.
-func TestTTL(t *testing.T) {
+func TestTTLOfARuleHasPriority(t *testing.T) {
 	view := func(rule policy.Rule) policy.Config {
 		c := oneView(rule)
 		c.Views[0].TTL = 300e9

@@ -23,7 +23,7 @@ func FuzzGlob(f *testing.F) {
 		}
 		r, err := p.Adjust(eps(&endpoint.Endpoint{DNSName: host, RecordType: "TXT", Targets: []string{"x"}}), policy.Facts{})
 		if err != nil || len(r.Decisions) == 0 || r.Decisions[0].Action == policy.Hold {
-			return // not a name, or not one of ours
+			return // the name is invalid, or outside the zone
 		}
 		name := r.Decisions[0].Host
 		if strings.Contains(name, "/") {
@@ -44,8 +44,8 @@ func FuzzOverride(f *testing.F) {
 	for _, s := range []string{"keep", "hub", "192.0.2.1,2001:db8::1", "lb.example.net", "0x7f.1", "public", "5m", "99999999999", " , "} {
 		f.Add(s, s, s, s, s)
 	}
-	f.Fuzz(func(t *testing.T, to, view, ttl, seedTo, seedType string) {
-		c := www(newer+"webhook-target", to, newer+"webhook-view", view, newer+"webhook-ttl", ttl, target, seedTo, typ, seedType)
+	f.Fuzz(func(t *testing.T, to, view, ttl, hubTo, hubType string) {
+		c := www(newer+"webhook-target", to, newer+"webhook-view", view, newer+"webhook-ttl", ttl, target, hubTo, typ, hubType)
 		in := ep("www.example.org A 10.0.0.1", from("ingress/a/www"))
 		facts := policy.Facts{Claims: objects(c), Published: records(ep("www.example.org A 203.0.113.10"))}
 		r := adjust(t, hubAndSpoke(), facts, in)

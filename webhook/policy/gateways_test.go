@@ -23,7 +23,7 @@ func keepExternal() policy.Rule {
 	return policy.Rule{Match: policy.Match{Gateways: []string{"network/external"}}, Action: policy.Keep}
 }
 
-func TestInvalidGateways(t *testing.T) {
+func TestInvalidGatewaysAreRejected(t *testing.T) {
 	for value, want := range map[string]string{
 		"external": "or */external", "a/b,c/d": "must be one Gateway", "!a/b": "must be one Gateway", "a/": "must be one Gateway",
 		"a/b/c/d": "must be one Gateway", "a/b:https": "NAMESPACE/NAME/LISTENER", "": "must be one Gateway",

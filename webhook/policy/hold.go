@@ -16,8 +16,8 @@ func (p *publisher) holdAddresses(recs []rec, reason string) error {
 
 func isAddressType(typ string) bool { return rank(typ) < rankOther }
 
-// hold keeps the records of these types and of the record's set identifier that are published now, and creates none. Addresses are removed
-// if only objects have them that the view drops, unless the record is published for another object.
+// hold keeps the records of these types and of the record's set identifier that are published now, and creates none. An address is removed
+// if the view drops all objects that have it, unless the record is published for another object.
 func (p *publisher) hold(rc *rec, ofType func(string) bool) error {
 	p.held = true
 	existing, err := p.existing(rc, ofType)
@@ -116,12 +116,6 @@ func (p *publisher) existing(rc *rec, ofType func(string) bool) (eps []*endpoint
 		return with(""), nil
 	}
 	return eps, nil
-}
-
-// exists reports whether a record of the type is published now, with the set identifier of rc.
-func (p *publisher) exists(rc *rec, typ string) (bool, error) {
-	existing, err := p.existing(rc, onlyType(typ))
-	return len(existing) > 0, err
 }
 
 // onlyType returns a function that matches one record type.

@@ -19,7 +19,7 @@ func gatewayRule() policy.Config {
 }
 
 // If required information is unavailable, the name is held. Other names are not affected.
-func TestHold(t *testing.T) {
+func TestNameIsHeldIfInformationIsMissing(t *testing.T) {
 	unknown := func(c *claim.Claim) { c.Unknown = "gateway infra/public: forbidden" }
 	partly := func(c *claim.Claim) {
 		c.Unknown, c.GatewayClasses = "gateway infra/public: forbidden", []string{"internal"}
@@ -39,18 +39,18 @@ func TestHold(t *testing.T) {
 	}{
 		{"a class that cannot be read", gatewayRule(), objects(object("httproute/a/x", "www.example.org", unknown)), held,
 			"infra/public: forbidden"},
-		{"a class that is not asked for", hubAndSpoke(), objects(object("httproute/a/x", "www.example.org", unknown)), rewritten, ""},
+		{"a class that no rule needs", hubAndSpoke(), objects(object("httproute/a/x", "www.example.org", unknown)), rewritten, ""},
 		{"a class that matches whatever the other is", gatewayRule(), objects(object("httproute/a/x", "www.example.org", partly)),
 			eps(in), ""},
-		{"a kind that cannot be watched", gatewayRule(), objects().blind("httproute", "httproutes: forbidden"), held, "httproutes: forbidden"},
+		{"a kind that cannot be watched", gatewayRule(), objects().deny("httproute", "httproutes: forbidden"), held, "httproutes: forbidden"},
 		{"labels of a kind that cannot be watched", oneView(
 			policy.Rule{Match: policy.Match{Labels: map[string]string{"team": "shop"}}, Action: policy.Drop}),
-			objects().blind("httproute", "httproutes: forbidden"), held, "httproutes: forbidden"},
-		{"rules that do not ask", oneView(policy.Rule{Match: policy.Match{Namespaces: []string{"a"}}, Action: policy.Rewrite, Target: "hub"}),
-			objects().blind("httproute", "httproutes: forbidden"), rewritten, ""},
+			objects().deny("httproute", "httproutes: forbidden"), held, "httproutes: forbidden"},
+		{"a rule by namespace", oneView(policy.Rule{Match: policy.Match{Namespaces: []string{"a"}}, Action: policy.Rewrite, Target: "hub"}),
+			objects().deny("httproute", "httproutes: forbidden"), rewritten, ""},
 		{"an object that is not there, or not yet", hubAndSpoke(), objects(object("httproute/b/y", "other.example.org", partly)), held,
 			"httproute/a/x does not exist"},
-		{"a kind that nobody watches", gatewayRule(), objects(), rewritten, ""},
+		{"a kind that is not watched", gatewayRule(), objects(), rewritten, ""},
 		{"another claim decides anyway", gatewayRule(), objects(object("httproute/a/x", "www.example.org", unknown),
 			ingress("b/y", "nginx", "www.example.org", "10.0.0.2")), rewritten, ""},
 	} {
@@ -66,7 +66,7 @@ func TestHold(t *testing.T) {
 
 			r = adjust(t, tt.config, policy.Facts{Claims: tt.claims, Published: records()}, in)
 			if tt.reason != "" && len(r.Endpoints) != 0 {
-				t.Errorf("%v is published; a held name that is not published waits", r.Endpoints)
+				t.Errorf("%v is published; a held name must get no new records", r.Endpoints)
 			}
 
 			_, err := compiled(t, tt.config).Adjust(eps(in), policy.Facts{Claims: tt.claims})
@@ -82,10 +82,10 @@ func TestHold(t *testing.T) {
 }
 
 // Each view keeps its own published records, with its own set identifiers.
-func TestHoldInViews(t *testing.T) {
+func TestEachViewHoldsItsOwnRecords(t *testing.T) {
 	config := splitHorizon()
 	facts := policy.Facts{
-		Claims: objects().blind("ingress", "ingresses: forbidden"),
+		Claims: objects().deny("ingress", "ingresses: forbidden"),
 		Published: func(view, name string) []*endpoint.Endpoint {
 			return map[string][]*endpoint.Endpoint{
 				"public":   eps(ep(name+" A 203.0.113.10", id("public")), ep(name+" A 203.0.113.11", id("public/blue"))),
@@ -100,7 +100,7 @@ func TestHoldInViews(t *testing.T) {
 }
 
 // An invalid endpoint is reported and held. The others are published.
-func TestInvalidEndpoints(t *testing.T) {
+func TestInvalidEndpointsAreHeld(t *testing.T) {
 	published := policy.Facts{Published: records(ep("bad.example.org A 198.51.100.9"))}
 	in := eps(
 		ep("a..b.example.org A 10.0.0.1"),

@@ -52,7 +52,7 @@ func TestSharedHost(t *testing.T) {
 		want   []*endpoint.Endpoint
 	}{
 		{"rewrite beats keep", hubAndSpoke(), eps(ep("www.example.org A 203.0.113.10", from("ingress/a/int")))},
-		{"what is dropped leaves with its address", oneView(drop, keep), eps(ep("www.example.org A 10.0.0.2", from("ingress/b/pub")))},
+		{"a dropped address is not published", oneView(drop, keep), eps(ep("www.example.org A 10.0.0.2", from("ingress/b/pub")))},
 		{"all dropped", oneView(policy.Rule{Action: policy.Drop}), nil},
 		{"all kept", oneView(), eps(ep(merged, from("ingress/a/int")))},
 		{"rewrite beats drop", oneView(drop, policy.Rule{Action: policy.Rewrite, Target: "hub"}),

@@ -15,8 +15,8 @@ import (
 	"github.com/spokedns/spokedns/webhook/policy"
 )
 
-// world is a drawn state: objects, what external-dns makes of them, and what is published.
-type world struct {
+// scenario is a random configuration, with objects and published records.
+type scenario struct {
 	config    policy.Config
 	claims    *cluster
 	published []*endpoint.Endpoint // in every view, without set identifier
@@ -61,8 +61,8 @@ func drawRules(t *rapid.T) []policy.Rule {
 	return rules
 }
 
-func drawWorld(t *rapid.T) world {
-	w := world{config: policy.Config{Targets: map[string]policy.Target{
+func drawScenario(t *rapid.T) scenario {
+	w := scenario{config: policy.Config{Targets: map[string]policy.Target{
 		"v4": {Static: []string{"203.0.113.10"}}, "dual": {Static: []string{"203.0.113.10", "2001:db8::10"}},
 		"name": {Static: []string{"hub.example.net"}},
 	}}}
@@ -108,14 +108,14 @@ func drawWorld(t *rapid.T) world {
 	return w
 }
 
-func (w world) facts() policy.Facts {
+func (w scenario) facts() policy.Facts {
 	return policy.Facts{Claims: w.claims, Published: records(w.published...)}
 }
 
 // endpoints returns what external-dns would send: endpoints merged from several claims, in any order, each with the label and the
 // properties of one of them.
-func (w world) endpoints(seed uint64) []*endpoint.Endpoint {
-	chance := rand.New(rand.NewPCG(seed, 1))
+func (w scenario) endpoints(seed uint64) []*endpoint.Endpoint {
+	random := rand.New(rand.NewPCG(seed, 1))
 	type key struct{ host, typ string }
 	behind := map[key][]*claim.Claim{}
 	targets := map[key][]string{}
@@ -132,16 +132,16 @@ func (w world) endpoints(seed uint64) []*endpoint.Endpoint {
 	var out []*endpoint.Endpoint
 	keys := slices.SortedFunc(maps.Keys(targets), func(a, b key) int { return strings.Compare(a.host+a.typ, b.host+b.typ) })
 	for _, k := range keys {
-		if chance.IntN(2) == 0 { // not merged, as before v0.21 and across sources
+		if random.IntN(2) == 0 { // not merged, as before v0.21 and across sources
 			for i, c := range behind[k] {
 				out = append(out, of(c, k.host, k.typ, targets[k][min(i, len(targets[k])-1)]))
 			}
 			continue
 		}
-		c := behind[k][chance.IntN(len(behind[k]))]
+		c := behind[k][random.IntN(len(behind[k]))]
 		out = append(out, of(c, k.host, k.typ, slices.Compact(slices.Sorted(slices.Values(targets[k])))...))
 	}
-	chance.Shuffle(len(out), func(i, j int) { out[i], out[j] = out[j], out[i] })
+	random.Shuffle(len(out), func(i, j int) { out[i], out[j] = out[j], out[i] })
 	return out
 }
 
@@ -168,9 +168,9 @@ func clones(in []*endpoint.Endpoint) (out []*endpoint.Endpoint) {
 	return out
 }
 
-func TestLaws(t *testing.T) {
+func TestAdjustKeepsItsInvariants(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		w := drawWorld(t)
+		w := drawScenario(t)
 		p, err := policy.New(w.config)
 		if err != nil {
 			t.Fatal(err)
@@ -191,7 +191,7 @@ func TestLaws(t *testing.T) {
 			t.Fatal(err)
 		}
 		if d := diff(again.Endpoints, r.Endpoints); d != "" {
-			t.Errorf("adjusted twice is not adjusted once (-once +twice):\n%s", d)
+			t.Errorf("a second Adjust changes the result (-once +twice):\n%s", d)
 		}
 
 		other, err := p.Adjust(w.endpoints(seed+1), w.facts())
@@ -199,17 +199,17 @@ func TestLaws(t *testing.T) {
 			t.Fatal(err)
 		}
 		if d := diff(other.Endpoints, r.Endpoints); d != "" {
-			t.Errorf("order, and whose label a merged endpoint carries, matter:\n%s", d)
+			t.Errorf("the result depends on the order or the labels of the endpoints:\n%s", d)
 		}
 
-		w.holdsAreWhole(t, r)
-		w.viewsAreIsolated(t, in, r)
-		onlyOurs(t, r)
+		w.checkHolds(t, r)
+		w.checkIsolation(t, in, r)
+		checkEndpoints(t, r)
 	})
 }
 
-// holdsAreWhole checks that a held host keeps exactly its published records.
-func (w world) holdsAreWhole(t *rapid.T, r policy.Result) {
+// checkHolds checks that a held host keeps exactly its published records.
+func (w scenario) checkHolds(t *rapid.T, r policy.Result) {
 	for _, d := range r.Decisions {
 		if d.Action != policy.Hold {
 			continue
@@ -232,8 +232,8 @@ func (w world) holdsAreWhole(t *rapid.T, r policy.Result) {
 	}
 }
 
-// viewsAreIsolated checks that the decisions of a view do not depend on other views.
-func (w world) viewsAreIsolated(t *rapid.T, in []*endpoint.Endpoint, r policy.Result) {
+// checkIsolation checks that the decisions of a view do not depend on other views.
+func (w scenario) checkIsolation(t *rapid.T, in []*endpoint.Endpoint, r policy.Result) {
 	if len(w.config.Views) == 1 {
 		return
 	}
@@ -268,8 +268,8 @@ func (w world) viewsAreIsolated(t *rapid.T, in []*endpoint.Endpoint, r policy.Re
 	}
 }
 
-// onlyOurs checks that overrides are never published, and that no record is published twice.
-func onlyOurs(t *rapid.T, r policy.Result) {
+// checkEndpoints checks that overrides are never published, and that no record is published twice.
+func checkEndpoints(t *rapid.T, r policy.Result) {
 	seen := map[endpoint.EndpointKey]bool{}
 	for _, e := range r.Endpoints {
 		for _, name := range []string{"webhook/target", "webhook/view", "webhook/ttl"} {
@@ -292,9 +292,9 @@ func names(c policy.Config) (out []string) {
 }
 
 // If everything is rewritten, only the addresses of targets are published.
-func TestNothingLeaks(t *testing.T) {
+func TestRewritesHideAllOwnAddresses(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		w := drawWorld(t)
+		w := drawScenario(t)
 		off := false
 		w.config.Overrides.Target = &off
 		for i := range w.config.Views {

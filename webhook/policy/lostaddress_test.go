@@ -7,7 +7,7 @@ import (
 )
 
 // The published record shows which rule the lost address has matched. Only a rewritten name is returned: the view keeps all others.
-func TestALostAddressUnderRulesByAddress(t *testing.T) {
+func TestPublishedRecordSelectsTheRuleForALostAddress(t *testing.T) {
 	byAddress := func(cidr string, r policy.Rule) policy.Rule { r.Match.TargetCIDRs = []string{cidr}; return r }
 	keep, drop, toHub := policy.Rule{Action: policy.Keep}, policy.Rule{Action: policy.Drop}, policy.Rule{Action: policy.Rewrite, Target: "hub"}
 	const hubAddress, own = "203.0.113.10", "198.51.100.1"

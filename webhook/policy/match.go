@@ -95,12 +95,7 @@ func classes(kind string) (ingress, gateway bool) {
 }
 
 func matchAnyOf(globs []pattern.Pattern, values []string) bool {
-	for _, v := range values {
-		if pattern.Any(globs, v) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(values, func(v string) bool { return pattern.Any(globs, v) })
 }
 
 func matchSelector(selector labels.Selector, have map[string]string, req *request) tri {

@@ -71,7 +71,7 @@ func TestMatch(t *testing.T) {
 	}
 }
 
-func TestNameIsInNoRange(t *testing.T) {
+func TestHostNameMatchesNoAddressRange(t *testing.T) {
 	rt := object("httproute/shop/www", "www.example.org", func(c *claim.Claim) { c.Targets = []string{"lb.example.net"} })
 	r := adjust(t, oneView(policy.Rule{Match: policy.Match{TargetCIDRs: []string{"0.0.0.0/0"}}, Action: policy.Drop}),
 		policy.Facts{Claims: objects(rt)}, ep("www.example.org CNAME lb.example.net", from(rt.Ref.String())))

@@ -17,7 +17,7 @@ func withoutInternal() policy.Config {
 }
 
 // The records of a dropped claim are not published, including those with its own set identifier, and its MX records.
-func TestRecordsOfADroppedClaim(t *testing.T) {
+func TestRecordsOfADroppedClaimAreNotPublished(t *testing.T) {
 	facts := policy.Facts{Claims: objects(
 		ingress("a/int", "nginx-internal", "www.example.org", "10.0.0.1"),
 		ingress("b/pub", "nginx", "www.example.org", "10.0.0.2"),
@@ -37,7 +37,7 @@ func TestRecordsOfADroppedClaim(t *testing.T) {
 
 // external-dns only merges endpoints with the same set identifier, so a kept claim does not contribute to the records of another one. If it
 // may contribute, but its targets are unknown, the published records are kept.
-func TestDroppedBesideAnotherSetIdentifier(t *testing.T) {
+func TestDropKeepsOtherSetIdentifiers(t *testing.T) {
 	with := func(annotation string, c *claim.Claim) *claim.Claim {
 		return annotated(c, newer+"set-identifier", annotation)
 	}
@@ -59,18 +59,18 @@ func TestDroppedBesideAnotherSetIdentifier(t *testing.T) {
 		{"addresses that are not known", with("blue", ingress("b/pub", "nginx", shop)),
 			eps(dropped, ep(shop+" A 10.0.0.9", id("blue"), from("ingress/b/pub"))),
 			eps(ep(shop+" A 10.0.0.9", id("blue"), from("ingress/b/pub")))},
-		{"one object under two", object("crd/b/pub", shop,
+		{"one object with two set identifiers", object("crd/b/pub", shop,
 			func(c *claim.Claim) { c.Targets, c.SetIDs = []string{"10.0.0.2", "10.0.0.3"}, []string{"blue"} }),
 			eps(ep(shop+" A 10.0.0.1 10.0.0.3", from("crd/b/pub")), ep(shop+" A 10.0.0.2", id("blue"), from("crd/b/pub"))),
 			eps(ep(shop+" A 10.0.0.3", from("crd/b/pub")), ep(shop+" A 10.0.0.2", id("blue"), from("crd/b/pub")))},
-		{"only the label says whose it is", ingress("b/pub", "nginx", shop, "10.0.0.2"),
+		{"only the label identifies the object", ingress("b/pub", "nginx", shop, "10.0.0.2"),
 			eps(ep(shop+" A 10.0.0.2", from("ingress/b/pub")), ep(shop+" A 10.0.0.7", id("blue"), from("ingress/a/int"))),
 			eps(ep(shop+" A 10.0.0.2", from("ingress/b/pub")))},
-		{"addresses that are not known, under none", ingress("b/pub", "nginx", shop), eps(dropped), eps(old)},
+		{"unknown addresses without a set identifier", ingress("b/pub", "nginx", shop), eps(dropped), eps(old)},
 		{"the same address", with("blue", ingress("b/pub", "nginx", shop, "10.0.0.1")),
 			eps(dropped, ep(shop+" A 10.0.0.1", id("blue"), from("ingress/b/pub"))),
 			eps(ep(shop+" A 10.0.0.1", id("blue"), from("ingress/b/pub")))},
-		{"addresses that are not known, under the same", with("blue", ingress("b/pub", "nginx", shop)),
+		{"unknown addresses with the same set identifier", with("blue", ingress("b/pub", "nginx", shop)),
 			eps(ep(shop+" A 10.0.0.1", id("blue"), from("ingress/a/int"))),
 			eps(ep(shop+" A 198.51.100.8", id("blue"), from("ingress/b/pub")))},
 		{"an address that external-dns has not seen yet", with("blue", ingress("b/pub", "nginx", shop, "10.0.0.3")),
@@ -88,9 +88,9 @@ func TestDroppedBesideAnotherSetIdentifier(t *testing.T) {
 }
 
 // The decision about a claim does not affect records with another set identifier, or for another view.
-func TestDroppedBesideARewrite(t *testing.T) {
+func TestDropDoesNotAffectOtherRewrites(t *testing.T) {
 	for name, tt := range map[string]struct {
-		own  string // set identifier of what stays
+		own  string // set identifier of the published object
 		want []*endpoint.Endpoint
 	}{
 		"a set identifier": {"blue", eps(
@@ -151,7 +151,7 @@ func TestSetIdentifierOfAnotherZonesView(t *testing.T) {
 
 // A DNSEndpoint with only a TXT record does not affect the address of the name, and the claim with the address does not affect the TXT
 // record.
-func TestATXTRecordAndAnAddress(t *testing.T) {
+func TestATXTRecordAndAnAddressAreIndependent(t *testing.T) {
 	text := object("crd/ops/site-verification", "www.example.org", func(c *claim.Claim) { c.Beside = c.Hosts })
 	address, txt := ep("www.example.org A 10.0.0.1", from("ingress/a/int")), ep("www.example.org TXT x", from("crd/ops/site-verification"))
 	dropText := oneView(policy.Rule{Match: policy.Match{Kinds: []string{"dnsendpoint"}}, Action: policy.Drop},
@@ -174,7 +174,7 @@ func TestATXTRecordAndAnAddress(t *testing.T) {
 }
 
 // For two Ingresses with one load balancer, external-dns sends the endpoint of either one, with or without the TTL.
-func TestOneAddressTwoTTLs(t *testing.T) {
+func TestTTLDoesNotDependOnTheReportedObject(t *testing.T) {
 	facts := policy.Facts{Claims: objects(
 		annotated(ingress("a/api", "nginx", "www.example.org", "10.0.0.1"), older+"ttl", "1m"),
 		ingress("a/web", "nginx", "www.example.org", "10.0.0.1"),
@@ -183,13 +183,13 @@ func TestOneAddressTwoTTLs(t *testing.T) {
 		with := adjust(t, config, facts, ep("www.example.org A 10.0.0.1", ttl(60), from("ingress/a/api"))).Endpoints
 		same(t, adjust(t, config, facts, ep("www.example.org A 10.0.0.1", from("ingress/a/web"))).Endpoints, with)
 		if with[0].RecordTTL != 60 {
-			t.Errorf("TTL %d, want the one that is asked for", with[0].RecordTTL)
+			t.Errorf("TTL %d, want 60", with[0].RecordTTL)
 		}
 	}
 }
 
 // For two DNSEndpoints with one name, external-dns sends the properties of either one.
-func TestTwoDNSEndpointsOneOverride(t *testing.T) {
+func TestOverrideDoesNotDependOnTheReportedDNSEndpoint(t *testing.T) {
 	plain := object("crd/a/x", "www.example.org", func(c *claim.Claim) { c.Targets = []string{"10.0.0.1"} })
 	special := object("crd/b/x", "www.example.org", func(c *claim.Claim) {
 		c.Targets = []string{"10.0.0.2"}
@@ -207,7 +207,7 @@ func TestTwoDNSEndpointsOneOverride(t *testing.T) {
 }
 
 // In a migration from Ingresses to HTTPRoutes, the name gets the new address when the Ingress is deleted.
-func TestObjectsOfSeveralKinds(t *testing.T) {
+func TestOnlyTheKindOfTheOldestObjectIsPublished(t *testing.T) {
 	at := func(day int, c *claim.Claim) *claim.Claim {
 		c.Created = time.Date(2026, 1, day, 0, 0, 0, 0, time.UTC)
 		return c
@@ -219,7 +219,7 @@ func TestObjectsOfSeveralKinds(t *testing.T) {
 	same(t, r.Endpoints, eps(ep(shop+" A 10.0.0.1 10.0.0.3", from("ingress/a/old"))))
 	if d := r.Decisions[0]; d.Detail == nil || !strings.Contains(d.Detail.Conflict,
 		"the name has the address of ingress/a/old until that object is deleted, so those of httproute/a/new are not published") {
-		t.Errorf("%v, want that it says so", d)
+		t.Errorf("%v, want a conflict that names both objects", d)
 	}
 	same(t, adjust(t, oneView(), policy.Facts{Claims: objects(route)}, in[1]).Endpoints, eps(ep(shop+" A 10.0.0.2", from("httproute/a/new"))))
 }

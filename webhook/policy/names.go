@@ -3,6 +3,7 @@ package policy
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spokedns/spokedns/program/pattern"
@@ -29,12 +30,7 @@ func (n Names) Fenced() bool { return n.Exclusive || n.Allow != nil }
 
 // ReadsLabels reports whether a grant depends on the labels of namespaces.
 func (n Names) ReadsLabels() bool {
-	for _, g := range n.Allow {
-		if len(g.NamespaceLabels) > 0 {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(n.Allow, func(g Grant) bool { return len(g.NamespaceLabels) > 0 })
 }
 
 func (n Names) validate(path string, errs *setting.Errors) {

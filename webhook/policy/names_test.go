@@ -37,7 +37,7 @@ const (
 	ours = "ingress/team-a/www"
 )
 
-func TestNamesOfTeams(t *testing.T) {
+func TestNamespacesPublishOnlyAllowedNames(t *testing.T) {
 	a := func(with ...string) *claim.Claim {
 		return annotated(made(1, ingress("team-a/www", "nginx", shop, "10.0.0.1")), with...)
 	}
@@ -53,39 +53,39 @@ func TestNamesOfTeams(t *testing.T) {
 		}))
 	}
 	keep := oneView()
-	hubbed := ep("www.example.org A 203.0.113.10", from(ours))
+	atHub := ep("www.example.org A 203.0.113.10", from(ours))
 	for _, tt := range []struct {
-		name   string
-		config policy.Config
-		claims []*claim.Claim
-		labels map[string]map[string]string // of namespaces
-		blind  string                       // why Ingresses cannot be read
-		in     []*endpoint.Endpoint
-		want   []*endpoint.Endpoint
-		says   string // in the decision
-		behind string // the object for which something stands; one of another namespace
+		name       string
+		config     policy.Config
+		claims     []*claim.Claim
+		labels     map[string]map[string]string // of namespaces
+		unreadable string                       // why Ingresses cannot be read
+		in         []*endpoint.Endpoint
+		want       []*endpoint.Endpoint
+		message    string // in the decision
+		owner      string // the object of the existing records; by default, it is in a third namespace
 	}{
-		{"a target that a stranger names", exclusive(hubAndSpoke()), []*claim.Claim{a(), b(newer+"webhook-target", "198.51.100.66")}, nil, "",
-			eps(ep("www.example.org A 10.0.0.1 10.0.0.2", from("ingress/team-b/www"))), eps(hubbed),
+		{"a foreign target override", exclusive(hubAndSpoke()), []*claim.Claim{a(), b(newer+"webhook-target", "198.51.100.66")}, nil, "",
+			eps(ep("www.example.org A 10.0.0.1 10.0.0.2", from("ingress/team-b/www"))), eps(atHub),
 			"not allowed for ingress/team-b/www: www.example.org belongs to namespace team-a, by ingress/team-a/www", ""},
-		{"an old object that asks for it now", exclusive(keep), []*claim.Claim{made(9, ingress("team-a/www", "nginx", shop, "10.0.0.1")), b()},
+		{"an older object adds the name", exclusive(keep), []*claim.Claim{made(9, ingress("team-a/www", "nginx", shop, "10.0.0.1")), b()},
 			nil, "",
 			eps(ep("www.example.org A 10.0.0.1 10.0.0.2", from(ours))), eps(ep("www.example.org A 10.0.0.1", from(ours))),
 			"not allowed for ingress/team-b/www", "ingress/team-a/before"},
 		{"an empty list", allowing(keep, []policy.Grant{}...), []*claim.Claim{a()}, nil, "",
 			eps(ep("www.example.org A 10.0.0.1", from(ours))), nil, "namespace team-a is not allowed to publish", ""},
-		{"a stranger's address", exclusive(keep), []*claim.Claim{a(), b()}, nil, "",
+		{"a foreign address", exclusive(keep), []*claim.Claim{a(), b()}, nil, "",
 			eps(ep("www.example.org A 10.0.0.1 10.0.0.2", from(ours))), eps(ep("www.example.org A 10.0.0.1", from(ours))),
 			"not allowed for ingress/team-b/www", ""},
-		{"as it was without a fence", keep, []*claim.Claim{a(), b()}, nil, "",
+		{"without restrictions", keep, []*claim.Claim{a(), b()}, nil, "",
 			eps(ep("www.example.org A 10.0.0.1 10.0.0.2", from(ours))), eps(ep("www.example.org A 10.0.0.1 10.0.0.2", from(ours))), "", ""},
 		{"the older one has no address yet", exclusive(hubAndSpoke()), []*claim.Claim{made(1, ingress("team-a/www", "nginx", shop)), b()}, nil,
 			"",
-			eps(ep("www.example.org A 10.0.0.2", from("ingress/team-b/www"))), eps(hubbed), "not allowed for ingress/team-b/www", ""},
+			eps(ep("www.example.org A 10.0.0.2", from("ingress/team-b/www"))), eps(atHub), "not allowed for ingress/team-b/www", ""},
 		{"two objects of one namespace", exclusive(keep), []*claim.Claim{a(), made(3, ingress("team-a/www2", "nginx", shop, "10.0.0.3"))}, nil,
 			"",
 			eps(ep("www.example.org A 10.0.0.1 10.0.0.3", from(ours))), eps(ep("www.example.org A 10.0.0.1 10.0.0.3", from(ours))), "", ""},
-		{"of one second", exclusive(keep), []*claim.Claim{made(1, ingress("team-b/www", "nginx", shop, "10.0.0.2")), a()}, nil, "",
+		{"the same age", exclusive(keep), []*claim.Claim{made(1, ingress("team-b/www", "nginx", shop, "10.0.0.2")), a()}, nil, "",
 			eps(ep("www.example.org A 10.0.0.1 10.0.0.2", from(ours))), eps(ep("www.example.org A 10.0.0.1", from(ours))),
 			"not allowed for ingress/team-b/www", ""},
 		{"an object of unknown age", exclusive(keep), []*claim.Claim{a(), ingress("team-b/www", "nginx", shop, "10.0.0.2")}, nil, "",
@@ -94,35 +94,35 @@ func TestNamesOfTeams(t *testing.T) {
 		{"shared by name", allowing(exclusive(keep), policy.Grant{Namespaces: []string{"team-a", "team-b"}, Hosts: []string{shop}, Shared: true}),
 			[]*claim.Claim{a(), b()}, nil, "",
 			eps(ep("www.example.org A 10.0.0.1 10.0.0.2", from(ours))), eps(ep("www.example.org A 10.0.0.1 10.0.0.2", from(ours))), "", ""},
-		{"a stranger's text", exclusive(keep), []*claim.Claim{a(), text("team-b", 2, "TXT stolen")}, nil, "",
+		{"a foreign TXT record", exclusive(keep), []*claim.Claim{a(), text("team-b", 2, "TXT stolen")}, nil, "",
 			eps(ep("www.example.org A 10.0.0.1", from(ours)), ep("www.example.org TXT stolen", from("crd/team-b/txt"))),
 			eps(ep("www.example.org A 10.0.0.1", from(ours))), "not allowed for crd/team-b/txt", ""},
-		{"a stranger's text among ours", exclusive(keep), []*claim.Claim{text("team-a", 1, "TXT ours"), text("team-b", 2, "TXT stolen")}, nil, "",
+		{"own and foreign TXT values", exclusive(keep), []*claim.Claim{text("team-a", 1, "TXT ours"), text("team-b", 2, "TXT stolen")}, nil, "",
 			eps(ep("www.example.org TXT ours stolen", from("crd/team-b/txt"))), eps(ep("www.example.org TXT ours", from("crd/team-a/txt"))),
 			"not allowed for crd/team-b/txt", ""},
-		{"a text of nobody among ours", exclusive(keep), []*claim.Claim{text("team-a", 1, "TXT ours"), text("team-b", 2, "TXT stolen")}, nil, "",
+		{"a TXT value of no object", exclusive(keep), []*claim.Claim{text("team-a", 1, "TXT ours"), text("team-b", 2, "TXT stolen")}, nil, "",
 			eps(ep("www.example.org TXT ours other", from("crd/team-b/txt"))), eps(ep("www.example.org TXT before", from("crd/team-a/txt"))),
 			"the owner of the values is unknown", ""},
-		{"an address beside our text", exclusive(hubAndSpoke()), []*claim.Claim{text("team-a", 1, "TXT ours"), b()}, nil, "",
+		{"an address beside our TXT record", exclusive(hubAndSpoke()), []*claim.Claim{text("team-a", 1, "TXT ours"), b()}, nil, "",
 			eps(ep("www.example.org A 10.0.0.2", from("ingress/team-b/www")), ep("www.example.org TXT ours", from("crd/team-a/txt"))),
 			eps(ep("www.example.org TXT ours", from("crd/team-a/txt"))), "not allowed for ingress/team-b/www", ""},
-		{"a stranger's set identifier", exclusive(keep), []*claim.Claim{a(), b(newer+"set-identifier", "b")}, nil, "",
+		{"a foreign set identifier", exclusive(keep), []*claim.Claim{a(), b(newer+"set-identifier", "b")}, nil, "",
 			eps(ep("www.example.org A 10.0.0.1", from(ours)), ep("www.example.org A 10.0.0.2", id("b"), from("ingress/team-b/www"))),
 			eps(ep("www.example.org A 10.0.0.1", from(ours))), "not allowed for ingress/team-b/www", ""},
 
 		{"a name of its own", allowing(hubAndSpoke(), own("*.{{namespace}}.example.org", "www.example.org")...), []*claim.Claim{a()}, nil, "",
-			eps(ep("www.example.org A 10.0.0.1", from(ours))), eps(hubbed), "", ""},
-		{"a free name that is nobody's", allowing(hubAndSpoke(), own("*.{{namespace}}.example.org")...),
+			eps(ep("www.example.org A 10.0.0.1", from(ours))), eps(atHub), "", ""},
+		{"a new name without a grant", allowing(hubAndSpoke(), own("*.{{namespace}}.example.org")...),
 			[]*claim.Claim{made(1, ingress("team-a/new", "nginx", "new.example.org", "10.0.0.1"))}, nil, "",
 			eps(ep("new.example.org A 10.0.0.1", from("ingress/team-a/new"))), nil,
 			"drop, not allowed, for ingress/team-a/new; not allowed for ingress/team-a/new: " +
 				"namespace team-a is not allowed to publish new.example.org", ""},
-		{"what stands under it stays", allowing(hubAndSpoke(), own("*.{{namespace}}.example.org")...), []*claim.Claim{a()}, nil, "",
+		{"its own records are kept", allowing(hubAndSpoke(), own("*.{{namespace}}.example.org")...), []*claim.Claim{a()}, nil, "",
 			eps(ep("www.example.org A 10.0.0.1", from(ours))), eps(ep("www.example.org A 198.51.100.9", from(ours))), "hold",
 			"ingress/team-a/before"},
-		{"what stood for others goes", allowing(hubAndSpoke(), own("*.{{namespace}}.example.org")...), []*claim.Claim{a()}, nil, "",
+		{"foreign records are dropped", allowing(hubAndSpoke(), own("*.{{namespace}}.example.org")...), []*claim.Claim{a()}, nil, "",
 			eps(ep("www.example.org A 10.0.0.1", from(ours))), nil, "drop", "ingress/team-b/www"},
-		{"a text that stands beside another's address", exclusive(keep), []*claim.Claim{text("team-a", 1, "TXT ours"), b()}, nil, "",
+		{"a TXT record beside a foreign address", exclusive(keep), []*claim.Claim{text("team-a", 1, "TXT ours"), b()}, nil, "",
 			eps(ep("www.example.org A 10.0.0.2", from("ingress/team-b/www")), ep("www.example.org TXT ours", from("crd/team-a/txt"))),
 			eps(ep("www.example.org A 10.0.0.2", from("ingress/team-b/www")), ep("www.example.org TXT before", from("crd/team-a/txt"))),
 			"not allowed for crd/team-a/txt", "ingress/team-b/www; TXT for crd/team-a/txt"},
@@ -130,23 +130,23 @@ func TestNamesOfTeams(t *testing.T) {
 			nil, "",
 			eps(ep("www.example.org A 10.0.0.2 10.0.0.9", from(ours))), eps(ep("www.example.org A 10.0.0.9", from(ours))),
 			"not allowed for ingress/team-b/www", ""},
-		{"a stranger whose addresses are not known", exclusive(keep),
+		{"a foreign object whose addresses are not known", exclusive(keep),
 			[]*claim.Claim{made(1, ingress("team-a/www", "nginx", shop)), made(2, object("service/team-b/pods", shop, func(*claim.Claim) {}))}, nil,
 			"",
 			eps(ep("www.example.org A 10.0.0.66", from("service/team-b/pods"))), eps(ep("www.example.org A 198.51.100.9", from(ours))),
 			"not allowed for service/team-b/pods", ""},
-		{"a stranger with our set identifier", exclusive(keep), []*claim.Claim{
+		{"a foreign object with our set identifier", exclusive(keep), []*claim.Claim{
 			made(1, object("crd/team-a/blue", shop, func(c *claim.Claim) { c.Targets, c.SetIDs = []string{"10.0.0.1"}, []string{"blue"} })),
 			made(2, object("crd/team-b/blue", shop, func(c *claim.Claim) { c.Targets, c.SetIDs = []string{"10.0.0.2"}, []string{"blue"} }))}, nil,
 			"",
 			eps(ep("www.example.org A 10.0.0.1 10.0.0.2", id("blue"), from("crd/team-b/blue"))),
 			eps(ep("www.example.org A 10.0.0.1", id("blue"), from("crd/team-a/blue"))), "not allowed for crd/team-b/blue", ""},
-		{"the right goes before the age", allowing(exclusive(hubAndSpoke()), policy.Grant{Namespaces: []string{"team-a"}, Hosts: []string{"*"}}),
+		{"a grant outranks age", allowing(exclusive(hubAndSpoke()), policy.Grant{Namespaces: []string{"team-a"}, Hosts: []string{"*"}}),
 			[]*claim.Claim{made(9, ingress("team-a/www", "nginx", shop, "10.0.0.1")), b()}, nil, "",
-			eps(ep("www.example.org A 10.0.0.1 10.0.0.2", from(ours))), eps(hubbed), "namespace team-b is not allowed to publish", ""},
+			eps(ep("www.example.org A 10.0.0.1 10.0.0.2", from(ours))), eps(atHub), "namespace team-b is not allowed to publish", ""},
 		{"by a namespace's label", allowing(hubAndSpoke(), policy.Grant{NamespaceLabels: map[string]string{"dns": "*"}, Hosts: []string{shop}}),
 			[]*claim.Claim{a()},
-			map[string]map[string]string{"team-a": {"dns": "yes"}}, "", eps(ep("www.example.org A 10.0.0.1", from(ours))), eps(hubbed), "", ""},
+			map[string]map[string]string{"team-a": {"dns": "yes"}}, "", eps(ep("www.example.org A 10.0.0.1", from(ours))), eps(atHub), "", ""},
 		{"a namespace without the label", allowing(hubAndSpoke(),
 			policy.Grant{NamespaceLabels: map[string]string{"dns": "yes"}, Hosts: []string{"*"}}),
 			[]*claim.Claim{made(1, ingress("team-a/new", "nginx", "new.example.org", "10.0.0.1"))},
@@ -162,24 +162,24 @@ func TestNamesOfTeams(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			seen := objects(tt.claims...)
-			if tt.blind != "" {
-				seen.blind("ingress", tt.blind)
+			if tt.unreadable != "" {
+				seen.deny("ingress", tt.unreadable)
 			}
 			r := adjust(t, tt.config, policy.Facts{
 				Claims: seen, Published: records(ep("www.example.org A 198.51.100.9"), ep("www.example.org TXT before")),
 				Object: func(_, _, typ string) (string, bool) {
-					if _, text, ok := strings.Cut(tt.behind, "; TXT for "); ok && typ == "TXT" {
+					if _, text, ok := strings.Cut(tt.owner, "; TXT for "); ok && typ == "TXT" {
 						return text, true
 					}
-					address, _, _ := strings.Cut(tt.behind, "; ")
+					address, _, _ := strings.Cut(tt.owner, "; ")
 					return cmp.Or(address, "ingress/gone/www"), true
 				},
 				NamespaceLabels: func(name string) (map[string]string, bool) { l, ok := tt.labels[name]; return l, ok },
 			}, tt.in...)
 			same(t, r.Endpoints, tt.want)
 			text := fmt.Sprint(r.Decisions)
-			if !strings.Contains(text, tt.says) || tt.says == "" && strings.Contains(text, "refused") {
-				t.Errorf("decided %s, want %q", text, tt.says)
+			if !strings.Contains(text, tt.message) || tt.message == "" && strings.Contains(text, "refused") {
+				t.Errorf("decided %s, want %q", text, tt.message)
 			}
 		})
 	}
@@ -188,10 +188,10 @@ func TestNamesOfTeams(t *testing.T) {
 // If a namespace owns a name, requests of other namespaces do not change its records.
 func TestOtherNamespacesChangeNothing(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		w := drawWorld(t)
+		w := drawScenario(t)
 		w.config.Names.Exclusive = true
 		// No record is published for any of them.
-		got := w.adjusted(t, rapid.Uint64().Draw(t, "chance"))
+		got := w.adjusted(t, rapid.Uint64().Draw(t, "random"))
 		refused := map[string][]claim.Ref{}
 		for _, d := range got.Decisions {
 			if d.Detail == nil {
@@ -219,12 +219,12 @@ func TestOtherNamespacesChangeNothing(t *testing.T) {
 			return slices.DeleteFunc(slices.Clone(eps), func(e *endpoint.Endpoint) bool { return !held[e.DNSName] })
 		}
 		if d := diff(of(got.Endpoints), of(want.Endpoints)); d != "" {
-			t.Errorf("refused %v (-alone +beside strangers):\n%s", refused, d)
+			t.Errorf("refused %v (-alone +with other namespaces):\n%s", refused, d)
 		}
 	})
 }
 
-func (w world) adjusted(t *rapid.T, seed uint64) policy.Result {
+func (w scenario) adjusted(t *rapid.T, seed uint64) policy.Result {
 	p, err := policy.New(w.config)
 	if err != nil {
 		t.Fatal(err)

@@ -47,22 +47,22 @@ func TestOverrides(t *testing.T) {
 		{"an address with a port", www(newer+"webhook-target", "192.0.2.1:443"), wants(rewritten),
 			`"192.0.2.1:443" is neither "keep" nor a configured target, so it must be 192.0.2.1 alone`},
 		{"a URL", www(newer+"webhook-target", "https://lb.example.net"), wants(rewritten), "must be lb.example.net alone"},
-		{"the seed's URL", www(target, "https://lb.example.net"), wants(rewritten), "must be lb.example.net alone"},
+		{"the hub operator's URL", www(target, "https://lb.example.net"), wants(rewritten), "must be lb.example.net alone"},
 		{"address and name", www(newer+"webhook-target", "192.0.2.1 lb.example.net"), wants(rewritten), "webhook-target"},
 		{"nothing but commas", www(newer+"webhook-target", " , "), wants(rewritten), "names nothing"},
 		{"a view", www(newer+"webhook-view", "public"), wants(rewritten), ""},
 		{"one of two views is unknown", www(newer+"webhook-view", "pubic, public"), wants(rewritten), "no such view: pubic"},
 		{"a wrong TTL", www(newer+"webhook-ttl", "soon"), wants(rewritten), "webhook-ttl"},
-		{"a TTL of nothing", www(newer+"webhook-ttl", "0"), wants(rewritten), "webhook-ttl"},
-		{"the seed's host name is not rewritten", www(target, "lb.example.net"), wants("CNAME lb.example.net"), ""},
-		{"the seed's address counts as the object's and is rewritten", www(target, "10.0.0.7"), wants(rewritten), ""},
-		{"the seed's type", www(typ, "cname"), wants(rewritten), "record-type"},
-		{"the seed's type with an address", www(typ, "CNAME", target, "10.0.0.7"), wants(rewritten), "record-type"},
+		{"a TTL of 0", www(newer+"webhook-ttl", "0"), wants(rewritten), "webhook-ttl"},
+		{"the hub operator's host name is not rewritten", www(target, "lb.example.net"), wants("CNAME lb.example.net"), ""},
+		{"the hub operator's address is rewritten", www(target, "10.0.0.7"), wants(rewritten), ""},
+		{"the hub operator's type", www(typ, "cname"), wants(rewritten), "record-type"},
+		{"the hub operator's type with an address", www(typ, "CNAME", target, "10.0.0.7"), wants(rewritten), "record-type"},
 		{"scout's addresses", www("bindy.firestoned.io/ip", "192.0.2.1,192.0.2.2"), wants("A 192.0.2.1 192.0.2.2"), ""},
 		{"scout's address is wrong", www("bindy.firestoned.io/ip", "192.0.2.300"), wants(rewritten), `bindy.firestoned.io/ip "192.0.2.300"`},
 		{"our override before scout's", www(newer+"webhook-target", "other", "bindy.firestoned.io/ip", "192.0.2.1"), wants("A 198.51.100.7"), ""},
 		{"scout's TTL is wrong", www("bindy.firestoned.io/ttl", "soon"), wants(rewritten), "bindy.firestoned.io/ttl"},
-		{"our override before the seed's", www(newer+"webhook-target", "other", target, "lb.example.net"), wants("A 198.51.100.7"), ""},
+		{"ours overrides the hub operator's", www(newer+"webhook-target", "other", target, "lb.example.net"), wants("A 198.51.100.7"), ""},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			config := hubAndSpoke()
@@ -70,9 +70,9 @@ func TestOverrides(t *testing.T) {
 			config.Overrides.Scout = new(true)
 			r := adjust(t, config, policy.Facts{Claims: objects(tt.claim)}, ep("www.example.org A 10.0.0.1", from("ingress/a/www")))
 			same(t, r.Endpoints, tt.want)
-			said := r.Decisions[0].String()
-			if strings.Contains(said, "ignored") != (tt.ignored != "") || !strings.Contains(said, tt.ignored) {
-				t.Errorf("decision %q, want ignored: %q", said, tt.ignored)
+			got := r.Decisions[0].String()
+			if strings.Contains(got, "ignored") != (tt.ignored != "") || !strings.Contains(got, tt.ignored) {
+				t.Errorf("decision %q, want ignored: %q", got, tt.ignored)
 			}
 
 			off := false
@@ -84,7 +84,7 @@ func TestOverrides(t *testing.T) {
 }
 
 // Misspelt annotations and classes are ignored and reported.
-func TestMisspeltWords(t *testing.T) {
+func TestMisspellingsAreReported(t *testing.T) {
 	classes := []string{"nginx", "nginx-internal"}
 	hidden := policy.Rule{Match: policy.Match{IngressClasses: []string{"nginx-internal"}}, Action: policy.Drop}
 	for _, c := range []struct {
@@ -94,7 +94,7 @@ func TestMisspeltWords(t *testing.T) {
 		there       []string
 		known       bool // names.knownClasses
 		action      policy.Action
-		says        string
+		message     string
 	}{
 		{"an annotation", []string{"external-dns.alpha.kubernetes.io/webhook-traget", "hub"}, "nginx", classes, false, policy.Keep,
 			"webhook-traget: no such annotation is known; did you mean webhook-target?"},
@@ -102,12 +102,12 @@ func TestMisspeltWords(t *testing.T) {
 			""},
 		{"a class", nil, "nginx-internl", classes, false, policy.Keep,
 			`class "nginx-internl": the cluster has no IngressClass of this name; did you mean nginx-internal?`},
-		{"a class that may hide it", nil, "nginx-internl", classes, true, policy.Hold,
+		{"a class with knownClasses", nil, "nginx-internl", classes, true, policy.Hold,
 			`class "nginx-internl": the cluster has no IngressClass of this name`},
-		{"a class where there are no objects", nil, "haproxy", []string{}, true, policy.Keep, ""},
-		{"one that a rule has otherwise", nil, "nginx-internl", []string{}, false, policy.Keep, "did you mean nginx-internal?"},
-		{"one that a rule has", nil, "nginx-internal", []string{"haproxy"}, true, policy.Drop, ""},
-		{"a class while nobody can read them", nil, "haproxy", nil, true, policy.Hold, "the cluster's IngressClasses cannot be read"},
+		{"no IngressClasses", nil, "haproxy", []string{}, true, policy.Keep, ""},
+		{"similar to a rule's class", nil, "nginx-internl", []string{}, false, policy.Keep, "did you mean nginx-internal?"},
+		{"a rule's class", nil, "nginx-internal", []string{"haproxy"}, true, policy.Drop, ""},
+		{"unreadable IngressClasses", nil, "haproxy", nil, true, policy.Hold, "the cluster's IngressClasses cannot be read"},
 		{"a class that is right", nil, "nginx-internal", classes, true, policy.Drop, ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -118,12 +118,12 @@ func TestMisspeltWords(t *testing.T) {
 			r := adjust(t, config, policy.Facts{Claims: objects(of), IngressClasses: c.there, Published: records()},
 				ep("www.example.org A 192.0.2.1", from(of.Ref.String())))
 			d := r.Decisions[0]
-			said := ""
+			got := ""
 			if d.Detail != nil {
-				said = d.Detail.String()
+				got = d.Detail.String()
 			}
-			if d.Action != c.action || !strings.Contains(said, c.says) || c.says == "" && said != "" {
-				t.Errorf("%s, %q, want %s, %q", d.Action, said, c.action, c.says)
+			if d.Action != c.action || !strings.Contains(got, c.message) || c.message == "" && got != "" {
+				t.Errorf("%s, %q, want %s, %q", d.Action, got, c.action, c.message)
 			}
 		})
 	}
@@ -172,7 +172,7 @@ func TestViewOverride(t *testing.T) {
 		want  []*endpoint.Endpoint
 	}{
 		{"one of two", www(newer+"webhook-view", "internal"), eps(ep("www.example.org A 10.0.0.1", id("internal"), from("ingress/a/www")))},
-		{"never past a rule's drop", annotated(ingress("a/www", "nginx-internal", "www.example.org", "10.0.0.1"),
+		{"a rule's drop has priority", annotated(ingress("a/www", "nginx-internal", "www.example.org", "10.0.0.1"),
 			newer+"webhook-view", "public", newer+"webhook-target", "keep"), nil},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -181,7 +181,7 @@ func TestViewOverride(t *testing.T) {
 	}
 }
 
-// external-dns ignores the annotation target of a Route, and tells nobody.
+// external-dns ignores the annotation target of a Route without a warning.
 func TestTargetAnnotationOfRoutes(t *testing.T) {
 	for kind, ignored := range map[string]bool{"httproute": true, "ingress": false, "ingressroute": false} {
 		c := www(newer+"target", "other.example.net")
@@ -245,7 +245,7 @@ func TestUnknownViewHoldsRecordsBesideAnAddress(t *testing.T) {
 }
 
 // Conflicts between claims are reported, and the result does not depend on their order.
-func TestDisagreement(t *testing.T) {
+func TestConflictsAreReported(t *testing.T) {
 	a := annotated(ingress("a/x", "nginx", "www.example.org", "10.0.0.1"), newer+"webhook-target", "other", newer+"webhook-ttl", "60")
 	b := annotated(ingress("b/x", "nginx", "www.example.org", "10.0.0.1"), newer+"webhook-ttl", "30s", newer+"webhook-weight", "1")
 	config := hubAndSpoke()

@@ -25,7 +25,7 @@ func (r *run) contributes(req *request, recs []rec) bool {
 	several, requests := req.claim.Kind == "crd", req.hasSetID(&recs[0])
 	unseen := func(t string) bool { return !hasTarget(r.recs, t) }
 	switch {
-	case req.standsIn && req.absent:
+	case req.placeholder && req.absent:
 		return requests || recs[0].id == "" && req.claim.SetIDsOf("")[0] == ""
 	case req.withoutAddress || req.addressless || req.absent:
 		return false
@@ -163,16 +163,16 @@ func (r *run) keptValues(host string, rc *rec) (values []string, ok bool) {
 		return rc.targets, true
 	}
 	for _, value := range rc.targets {
-		stays, goes := false, false
+		kept, dropped := false, false
 		for i := range r.requests {
 			if requests(i, value) {
-				stays, goes = stays || !r.dropped(i), goes || r.dropped(i)
+				kept, dropped = kept || !r.dropped(i), dropped || r.dropped(i)
 			}
 		}
 		switch {
-		case stays:
+		case kept:
 			values = append(values, value)
-		case !goes:
+		case !dropped:
 			return nil, false
 		}
 	}

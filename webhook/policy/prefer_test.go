@@ -24,7 +24,7 @@ func route(targets ...string) *claim.Claim {
 	return object("httproute/shop/front", shop, func(c *claim.Claim) { c.Targets, c.Created = targets, time.Unix(2, 0) })
 }
 
-func TestPrefer(t *testing.T) {
+func TestPreferredKindIsPublished(t *testing.T) {
 	old, both := ep(shop+" A 10.0.0.1", from("ingress/shop/front")),
 		eps(ep(shop+" A 10.0.0.1", from("ingress/shop/front")), ep(shop+" A 10.0.0.2", from("httproute/shop/front")))
 	moved := ep(shop+" A 10.0.0.2", from("httproute/shop/front"))
@@ -36,12 +36,12 @@ func TestPrefer(t *testing.T) {
 	asking := func(c *claim.Claim, kinds string) *claim.Claim { return annotated(c, newer+"webhook-prefer", kinds) }
 	allowed := func(c policy.Config) policy.Config { on := true; c.Overrides.Prefer = &on; return c }
 	for _, tt := range []struct {
-		name   string
-		config policy.Config
-		claims []*claim.Claim
-		in     []*endpoint.Endpoint
-		want   *endpoint.Endpoint
-		says   string
+		name    string
+		config  policy.Config
+		claims  []*claim.Claim
+		in      []*endpoint.Endpoint
+		want    *endpoint.Endpoint
+		message string
 	}{
 		{"both are ready", routeFirst(), []*claim.Claim{in(), route("10.0.0.2")}, both, moved,
 			"httproute/shop/front is ready and comes first, so ingress/shop/front is not published"},
@@ -50,20 +50,20 @@ func TestPrefer(t *testing.T) {
 		{"a rule keeps the route out", routeFirst(policy.Rule{Match: policy.Match{Kinds: []string{"httproute"}}, Action: policy.Drop}),
 			[]*claim.Claim{in(), route("10.0.0.2")}, both, old, ""},
 		{"the Ingress is gone", routeFirst(), []*claim.Claim{route("10.0.0.2")}, eps(moved), moved, ""},
-		{"an object asks for it, and may", allowed(oneView()), []*claim.Claim{asking(in(), "httproute"), route("10.0.0.2")}, both, moved,
+		{"an enabled override", allowed(oneView()), []*claim.Claim{asking(in(), "httproute"), route("10.0.0.2")}, both, moved,
 			"comes first"},
-		{"an object asks for the other way round", allowed(routeFirst()), []*claim.Claim{in(), asking(route("10.0.0.2"), "ingress, httproute")},
+		{"an override reverses the order", allowed(routeFirst()), []*claim.Claim{in(), asking(route("10.0.0.2"), "ingress, httproute")},
 			both, old, "comes first"},
-		{"an object asks for it, and may not", routeFirst(), []*claim.Claim{asking(in(), "ingress"), route("10.0.0.2")}, both, moved,
+		{"a disabled override", routeFirst(), []*claim.Claim{asking(in(), "ingress"), route("10.0.0.2")}, both, moved,
 			"switched off"},
-		{"an object asks for nonsense", allowed(routeFirst()), []*claim.Claim{asking(in(), "route"), route("10.0.0.2")}, both, moved,
+		{"an invalid override", allowed(routeFirst()), []*claim.Claim{asking(in(), "route"), route("10.0.0.2")}, both, moved,
 			`"route": must be kinds of objects`},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			r := adjust(t, tt.config, policy.Facts{Claims: objects(tt.claims...)}, tt.in...)
 			same(t, r.Endpoints, eps(tt.want))
-			if got := r.Decisions[0].String(); !strings.Contains(got, tt.says) || tt.says == "" && strings.Contains(got, "comes first") {
-				t.Errorf("it says %q, want %q", got, tt.says)
+			if got := r.Decisions[0].String(); !strings.Contains(got, tt.message) || tt.message == "" && strings.Contains(got, "comes first") {
+				t.Errorf("the decision is %q, want %q", got, tt.message)
 			}
 		})
 	}
@@ -85,7 +85,7 @@ func TestPreferIsValidated(t *testing.T) {
 }
 
 // The answer always has the addresses of exactly one kind: the preferred one of those with ready endpoints.
-func TestPreferNeverMixesAndNeverEmpties(t *testing.T) {
+func TestPreferPublishesExactlyOneKind(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		order := rapid.Permutation([]string{"httproute", "grpcroute", "ingress", "service"}).Draw(t, "order")
 		var claims []*claim.Claim

@@ -36,12 +36,12 @@ func TestTheAddressOfAnInternalObjectIsNotPublished(t *testing.T) {
 		}
 	}
 	for _, tt := range []struct {
-		name   string
-		claims []*claim.Claim
-		ready  func(*claim.Claim, string, time.Duration) health.State
-		prefer []string
-		want   string
-		says   string
+		name    string
+		claims  []*claim.Claim
+		ready   func(*claim.Claim, string, time.Duration) health.State
+		prefer  []string
+		want    string
+		message string
 	}{
 		{"its pods fail", []*claim.Claim{public, internal}, ready(public), nil, "203.0.113.10", "no ready endpoints: ingress/shop/front"},
 		{"its load balancer is replaced", []*claim.Claim{waiting, internal}, ready(), nil, "203.0.113.10", ""},
@@ -77,8 +77,8 @@ func TestTheAddressOfAnInternalObjectIsNotPublished(t *testing.T) {
 			if len(r.Endpoints) != 1 || strings.Join(r.Endpoints[0].Targets, " ") != tt.want {
 				t.Errorf("%v is published, want %s", r.Endpoints, tt.want)
 			}
-			if got := r.Decisions[0].String(); !strings.Contains(got, tt.says) {
-				t.Errorf("it says %q, want %q", got, tt.says)
+			if got := r.Decisions[0].String(); !strings.Contains(got, tt.message) {
+				t.Errorf("the decision is %q, want %q", got, tt.message)
 			}
 		})
 	}
@@ -120,7 +120,7 @@ func drawObjects(t *rapid.T) (all []drawnObject) {
 		default:
 			annotated(o.Claim, newer+"webhook-target", value)
 			if o.action = policy.Rewrite; value == "keep" || value == "10.9.9.9" {
-				o.action = policy.Keep // it asks for a private address itself
+				o.action = policy.Keep // its annotation requests a private address
 			}
 		}
 		all = append(all, o)
@@ -151,7 +151,7 @@ func endpointsOf(t *rapid.T, all []drawnObject) (in []*endpoint.Endpoint) {
 // While a rule rewrites one of a host's objects in a view, the view publishes no private address for the host, and it never publishes one
 // of an object that it drops: whatever the other objects are, which of them are ready, preferred, shared or seen by external-dns, and
 // whatever was published before. Run it with -rapid.checks=100000 after a change to decisions.
-func TestNoPrivateAddressGetsOut(t *testing.T) {
+func TestRewrittenNamesHaveNoPrivateAddress(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		on := true
 		c := policy.Config{

@@ -24,7 +24,7 @@ func (p *publisher) properties(rc *rec, targets []string) endpoint.ProviderSpeci
 		return withoutOverrides(rc.props, rewritten)
 	}
 	hasRecord := func(i int) bool {
-		return !p.run.dropped(i) && (!rc.address() || requests[i].standsIn || p.run.sharesRecord(&requests[i], targets, rewritten))
+		return !p.run.dropped(i) && (!rc.address() || requests[i].placeholder || p.run.sharesRecord(&requests[i], targets, rewritten))
 	}
 	var all endpoint.ProviderSpecific
 	for i := range requests {

@@ -233,7 +233,7 @@ func (p *publisher) emitAnswer(recs []rec, a *answer) {
 	}
 }
 
-// ttl returns the TTL of a record that requests own.
+// ttl returns the TTL of a record whose object requests the TTL own.
 func (p *publisher) ttl(own endpoint.TTL) endpoint.TTL {
 	switch {
 	case p.verdict.ttl > 0:
@@ -257,9 +257,6 @@ func (p *publisher) emit(rc *rec, typ string, targets []string, ttl endpoint.TTL
 func (p *publisher) setID(own string) string {
 	if len(p.run.policy.views) == 1 {
 		return own
-	}
-	if own == "" {
-		return p.view.name // the result of SetID, without an allocation
 	}
 	return SetID(p.view.name, own)
 }
@@ -298,7 +295,7 @@ func (p *publisher) representative(rc *rec) *claim.Ref {
 	for i := range p.run.requests {
 		ref := &p.run.requests[i].claim.Ref
 		req := &p.run.requests[i]
-		if ref.Name == "" || req.refused || p.verdict.action != Hold && (p.run.dropped(i) || req.absent && !req.standsIn) {
+		if ref.Name == "" || req.refused || p.verdict.action != Hold && (p.run.dropped(i) || req.absent && !req.placeholder) {
 			continue
 		}
 		if p.verdict.action == Keep && rc.address() && p.run.lacksUsableTarget(p.view, i) {

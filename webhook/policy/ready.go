@@ -207,3 +207,15 @@ func (p *publisher) reportFailing(target string, failing map[string]string, all 
 func (p *publisher) addHealthNote(text string) {
 	p.verdict.failing = strings.TrimPrefix(p.verdict.failing+"; "+text, "; ")
 }
+
+// Health is the result of Facts.Check and Facts.Ready.
+type Health = health.State
+
+// The values of Health.
+const (
+	HealthUnknown    = health.Unknown    // there is no result, so the published records are kept
+	HealthUp         = health.Up         // the address is in the answer
+	HealthDown       = health.Down       // it is only in the answer if no other one can be
+	HealthRecovering = health.Recovering // it works again, but returns to the answer later, unless no other one works
+	HealthUnchecked  = health.Unchecked  // the object needs no endpoints, such as a redirect
+)

@@ -15,27 +15,27 @@ import (
 )
 
 // If two objects have one name, the address of the one with ready endpoints is published.
-func TestReady(t *testing.T) {
+func TestReadyObjectIsPublished(t *testing.T) {
 	blue, green := ingress("blue/front", "nginx", shop, "10.0.0.1"), ingress("green/front", "nginx", shop, "10.0.0.2")
 	both := ep(shop+" A 10.0.0.1 10.0.0.2", from("ingress/blue/front"))
 	for _, tt := range []struct {
 		name        string
 		blue, green health.State
 		want        *endpoint.Endpoint
-		says        string
+		message     string
 	}{
-		{"both are", health.Up, health.Up, both, ""},
-		{"nobody knows", health.Unknown, health.Unknown, both, ""},
-		{"one is not", health.Up, health.Down, ep(shop+" A 10.0.0.1", from("ingress/blue/front")), "no ready endpoints: ingress/green/front"},
-		{"neither is", health.Down, health.Down, both, "no ready endpoints: ingress/blue/front, ingress/green/front"},
-		{"one is back", health.Recovering, health.Up, ep(shop+" A 10.0.0.2", from("ingress/green/front")), ""},
-		{"one is back, and the other one away", health.Recovering, health.Down, ep(shop+" A 10.0.0.1", from("ingress/blue/front")),
+		{"both are ready", health.Up, health.Up, both, ""},
+		{"both are unknown", health.Unknown, health.Unknown, both, ""},
+		{"one is down", health.Up, health.Down, ep(shop+" A 10.0.0.1", from("ingress/blue/front")), "no ready endpoints: ingress/green/front"},
+		{"both are down", health.Down, health.Down, both, "no ready endpoints: ingress/blue/front, ingress/green/front"},
+		{"one recovers", health.Recovering, health.Up, ep(shop+" A 10.0.0.2", from("ingress/green/front")), ""},
+		{"one recovers, the other is down", health.Recovering, health.Down, ep(shop+" A 10.0.0.1", from("ingress/blue/front")),
 			"no ready endpoints: ingress/green/front"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			ready := func(c *claim.Claim, host string, ttl time.Duration) health.State {
 				if host != shop || ttl != 90*time.Second {
-					t.Errorf("asked for %s, kept for %v", host, ttl)
+					t.Errorf("Ready was called for %s with the TTL %v", host, ttl)
 				}
 				if c.Namespace == "blue" {
 					return tt.blue
@@ -46,8 +46,8 @@ func TestReady(t *testing.T) {
 				policy.Facts{Claims: objects(blue, green), Ready: ready}, both)
 			tt.want.RecordTTL = 90
 			same(t, r.Endpoints, eps(tt.want))
-			if got := r.Decisions[0].String(); !strings.Contains(got, tt.says) || tt.says == "" && strings.Contains(got, "nothing is ready") {
-				t.Errorf("it says %q, want %q", got, tt.says)
+			if got := r.Decisions[0].String(); !strings.Contains(got, tt.message) || tt.message == "" && strings.Contains(got, "nothing is ready") {
+				t.Errorf("the decision is %q, want %q", got, tt.message)
 			}
 			tt.want.RecordTTL = 0
 		})
@@ -58,62 +58,62 @@ func TestReady(t *testing.T) {
 func TestUnknownReadinessChangesNothing(t *testing.T) {
 	blue, green := ingress("blue/front", "nginx", shop, "10.0.0.1"), ingress("green/front", "nginx", shop, "10.0.0.2")
 	both := ep(shop+" A 10.0.0.1 10.0.0.2", from("ingress/blue/front"))
-	for stands, want := range map[string]string{
+	for existing, want := range map[string]string{
 		"10.0.0.1": "10.0.0.1", "10.0.0.2": "10.0.0.2", "10.0.0.1 10.0.0.2": "10.0.0.1 10.0.0.2",
-		"10.0.0.9": "10.0.0.1 10.0.0.2", // it was somewhere else
+		"10.0.0.9": "10.0.0.1 10.0.0.2", // another address is published
 	} {
 		r := adjust(t, oneView(policy.Rule{Action: policy.Keep, Ready: true}), policy.Facts{
-			Claims: objects(blue, green), Published: records(ep(shop + " A " + stands)),
+			Claims: objects(blue, green), Published: records(ep(shop + " A " + existing)),
 			Ready: func(*claim.Claim, string, time.Duration) health.State { return health.Unknown },
 		}, both)
 		if got := strings.Join(r.Endpoints[0].Targets, " "); got != want {
-			t.Errorf("%s stands: %q is published, want %q", stands, got, want)
+			t.Errorf("with %s in the zone, %q is published, want %q", existing, got, want)
 		}
 	}
 }
 
 // A name has the addresses of its target that respond. Addresses of unknown health are kept unchanged.
-func TestCheckedTarget(t *testing.T) {
+func TestOnlyHealthyAddressesArePublished(t *testing.T) {
 	config := oneView(policy.Rule{Action: policy.Rewrite, Target: "hub"})
 	config.Targets = map[string]policy.Target{"hub": {
 		Static: []string{"203.0.113.2", "203.0.113.1", "2001:db8::1"}, Check: &policy.Check{TCP: 443, Every: time.Second, Failures: 3},
 	}}
 	for _, tt := range []struct {
-		name   string
-		states []health.State // of .1 and .2
-		stands string
-		want   string
-		says   string
+		name     string
+		states   []health.State // of .1 and .2
+		existing string
+		want     string
+		message  string
 	}{
 		{"both answer", []health.State{health.Up, health.Up}, "203.0.113.1", "203.0.113.1 203.0.113.2", ""},
-		{"one does not", []health.State{health.Up, health.Down}, "203.0.113.1 203.0.113.2", "203.0.113.1",
+		{"one fails", []health.State{health.Up, health.Down}, "203.0.113.1 203.0.113.2", "203.0.113.1",
 			"the health check of target hub fails for 203.0.113.2 (refused). Such an address is published only"},
-		{"neither does", []health.State{health.Down, health.Down}, "203.0.113.2", "203.0.113.2",
+		{"both fail", []health.State{health.Down, health.Down}, "203.0.113.2", "203.0.113.2",
 			"fails for 203.0.113.1 (refused), 203.0.113.2 (refused): no address responds, so the published addresses are kept"},
 		{"just started", []health.State{health.Unknown, health.Unknown}, "203.0.113.2", "203.0.113.2", ""},
 		{"it never answered", []health.State{health.Up, health.Unknown}, "203.0.113.2", "203.0.113.1 203.0.113.2",
 			"203.0.113.2 (refused; the check has never succeeded"},
 		{"a new name", []health.State{health.Unknown, health.Unknown}, "", "203.0.113.1 203.0.113.2", ""},
-		{"it was somewhere else", []health.State{health.Unknown, health.Up}, "10.0.0.1", "203.0.113.1 203.0.113.2", ""},
+		{"another address is published", []health.State{health.Unknown, health.Up}, "10.0.0.1", "203.0.113.1 203.0.113.2", ""},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			facts := policy.Facts{Published: records(), Check: func(target, address string, ttl time.Duration) (health.State, error) {
 				if i := slices.Index([]string{"203.0.113.1", "203.0.113.2"}, address); i >= 0 && target == "hub" {
-					if tt.states[i] == health.Down || tt.says != "" && tt.states[i] == health.Unknown {
+					if tt.states[i] == health.Down || tt.message != "" && tt.states[i] == health.Unknown {
 						return tt.states[i], errors.New("refused")
 					}
 					return tt.states[i], nil
 				}
-				t.Errorf("asked for %s of %s", address, target)
+				t.Errorf("Check was called for %s of %s", address, target)
 				return health.Up, nil
 			}}
-			if tt.stands != "" {
-				facts.Published = records(ep(shop + " A " + tt.stands))
+			if tt.existing != "" {
+				facts.Published = records(ep(shop + " A " + tt.existing))
 			}
 			r := adjust(t, config, facts, ep(shop+" A 10.0.0.9"))
 			same(t, r.Endpoints, eps(ep(shop+" A "+tt.want), ep(shop+" AAAA 2001:db8::1")))
-			if got := r.Decisions[0]; !strings.Contains(got.String(), tt.says) || got.Site != "hub" {
-				t.Errorf("it says %q, want %q, of target %q", got, tt.says, got.Site)
+			if got := r.Decisions[0]; !strings.Contains(got.String(), tt.message) || got.Site != "hub" {
+				t.Errorf("the decision is %q, want %q, of target %q", got, tt.message, got.Site)
 			}
 		})
 	}
@@ -148,7 +148,7 @@ func TestChecksAreValidated(t *testing.T) {
 }
 
 // An object that external-dns omits, or that has no address yet, does not replace another one.
-func TestReadyAmongWhatExternalDNSFinds(t *testing.T) {
+func TestUnreportedObjectDoesNotReplaceAnUnreadyOne(t *testing.T) {
 	public := ingress("front/www", "nginx", shop, "203.0.113.1")
 	found := ep(shop+" A 203.0.113.1", from("ingress/front/www"))
 	pending := ingress("inside/www", "internal", shop)

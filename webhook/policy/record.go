@@ -57,7 +57,7 @@ func (r *rec) compare(o *rec) int {
 
 // newRec converts an endpoint of the host. It shares the slice of targets if they are canonical.
 func (r *run) newRec(name string, ep *endpoint.Endpoint) rec {
-	out := rec{typ: ep.RecordType, id: ep.SetIdentifier, ttl: ep.RecordTTL, labels: ep.Labels, props: ep.ProviderSpecific, ep: ep}
+	out := rec{typ: ep.RecordType, ttl: ep.RecordTTL, labels: ep.Labels, props: ep.ProviderSpecific, ep: ep}
 	out.view, out.id = r.splitSetID(name, ep.SetIdentifier)
 	out.targets, out.bad = canonicalTargets(ep.RecordType, ep.Targets)
 	return out
@@ -243,4 +243,26 @@ func canonicalName(s string) (string, error) {
 func isAddress(s string) bool {
 	_, err := netip.ParseAddr(s)
 	return err == nil
+}
+
+// SetID returns the set identifier with which external-dns distinguishes the records of several views: the view's name, or "<view>/<orig>"
+// if the endpoint has its own set identifier. If there is only one view, set identifiers are not changed.
+func SetID(view, orig string) string {
+	if orig == "" {
+		return view
+	}
+	return view + "/" + orig
+}
+
+// SplitSetID is the inverse of SetID: it returns the view of an endpoint, and its own set identifier. ok is false if id belongs to no view.
+// If there is only one view, every id belongs to it.
+func SplitSetID(views []string, id string) (view, orig string, ok bool) {
+	if len(views) == 1 {
+		return views[0], id, true
+	}
+	view, orig, cut := strings.Cut(id, "/")
+	if !slices.Contains(views, view) || cut && orig == "" {
+		return "", id, false
+	}
+	return view, orig, true
 }

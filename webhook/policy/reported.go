@@ -83,7 +83,7 @@ func (r *run) attribute(host string) {
 }
 
 // hasReplacedTargets reports whether a record has none of the addresses of the claim in its label, as with --force-default-targets. It can
-// then also stand for claims of other kinds.
+// then also represent claims of other kinds.
 func (r *run) hasReplacedTargets(rc *rec) bool {
 	return slices.ContainsFunc(r.requests, func(req request) bool {
 		return refIs(&req.claim.Ref, rc.labels[endpoint.ResourceLabelKey]) && slices.ContainsFunc(req.targets, isAddress) &&

@@ -66,7 +66,7 @@ func TestAnObjectCountsIfExternalDNSReportsItDespiteTheFilters(t *testing.T) {
 }
 
 // With --force-default-targets, external-dns reports the equal endpoints of both objects once.
-func TestReplacedTargetsStandForObjectsOfAllKinds(t *testing.T) {
+func TestReplacedTargetsApplyToObjectsOfAllKinds(t *testing.T) {
 	c := oneView(policy.Rule{Match: policy.Match{Kinds: []string{"service"}}, Action: policy.Drop}, including())
 	service := object("service/a/www", shop, func(c *claim.Claim) { c.Targets = []string{"10.0.0.2"} })
 	facts := policy.Facts{Claims: objects(service, ingress("a/www", "nginx", shop, "10.0.0.1"))}

@@ -32,7 +32,7 @@ type request struct {
 	published     []string // the values that are published for it in the current view while it is lost
 	deselected    bool     // the filters have only just begun to exclude it, and external-dns still reports it
 	bySetID       bool     // its set identifiers limit it to some views
-	standsIn      bool     // it is absent, but has a record in the current view all the same; see run.withoutAddress
+	placeholder   bool     // it is absent, but has a record in the current view all the same; see run.withoutAddress
 	missing       missingInfo
 	missingReason string // why information is missing
 	texts         overrideTexts

@@ -138,13 +138,3 @@ func hasKey(pairs []pair, key string) bool {
 }
 
 func seconds(d time.Duration) endpoint.TTL { return endpoint.TTL(d / time.Second) }
-
-// covers is run.covers for the zones of the configuration.
-func (v *view) covers(name string) bool {
-	for _, z := range v.zones {
-		if backend.InZone(name, z) {
-			return true
-		}
-	}
-	return false
-}

@@ -8,6 +8,7 @@ import (
 
 	"sigs.k8s.io/external-dns/endpoint"
 
+	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
 )
 
@@ -106,7 +107,7 @@ func (r *run) covers(v *view, name string) bool {
 	if r.facts.Covers != nil {
 		return r.facts.Covers(v.name, name)
 	}
-	return v.covers(name)
+	return slices.ContainsFunc(v.zones, func(zone string) bool { return backend.InZone(name, zone) })
 }
 
 // isUnreadable reports whether the view's zone for the canonical name cannot be read now.

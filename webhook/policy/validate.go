@@ -245,13 +245,11 @@ func (t Match) validate(path string, errs *setting.Errors) {
 			errs.Add(fmt.Sprintf("%s.targetCIDRs[%d]", path, i), s, err.Error())
 		}
 	}
-	for _, pairs := range []struct {
-		field string
-		pairs map[string]string
-	}{{"labels", t.Labels}, {"annotations", t.Annotations}} {
-		if _, ok := pairs.pairs[""]; ok {
-			errs.Add(path+"."+pairs.field, "", "must have a key before the colon")
-		}
+	if _, ok := t.Labels[""]; ok {
+		errs.Add(path+".labels", "", "must have a key before the colon")
+	}
+	if _, ok := t.Annotations[""]; ok {
+		errs.Add(path+".annotations", "", "must have a key before the colon")
 	}
 }
 
@@ -291,7 +289,7 @@ func validateTTL(field string, ttl time.Duration, errs *setting.Errors) {
 // isWord reports whether s is valid as the name of a view or target. Such a name can be distinguished from set identifiers ("view/own"),
 // lists with commas, and host names, which have dots.
 func isWord(s string) bool {
-	return s != "" && len(s) <= 63 && strings.Trim(s, "abcdefghijklmnopqrstuvwxyz0123456789-_") == ""
+	return s != "" && len(s) <= 63 && strings.Trim(s, hostBytes) == ""
 }
 
 func oneOf(targets map[string]Target) string {

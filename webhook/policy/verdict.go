@@ -136,7 +136,7 @@ func (v *view) withOverrides(req *request, o outcome) outcome {
 // Afterwards, r.outcomesOf(i) is the decision about request i.
 func (r *run) decide(v *view, host string, recs []rec) verdict {
 	for i := range r.requests {
-		r.requests[i].superseded, r.requests[i].standsIn = false, false
+		r.requests[i].superseded, r.requests[i].placeholder = false, false
 	}
 	r.evaluate(v, host, recs)
 	dropped, ready := r.droppedBesideOthers(), r.readiness(v, host, recs)
@@ -153,10 +153,7 @@ func (r *run) decide(v *view, host string, recs []rec) verdict {
 	if differ {
 		out.conflict = r.disagreement()
 	}
-	out.ttl = winner.ttl
-	if requested := r.requestedTTL(); requested > 0 {
-		out.ttl = requested
-	}
+	out.ttl = cmp.Or(r.requestedTTL(), winner.ttl)
 	if share := r.requestedShare(); share != nil {
 		out.by.share = share.orNil()
 	}
@@ -234,8 +231,8 @@ func (o *outcome) precedes(b *outcome) bool {
 	return o.rank < b.rank
 }
 
-func strength(req Action) int {
-	switch req {
+func strength(action Action) int {
+	switch action {
 	case Rewrite:
 		return 2
 	case Keep:

@@ -1,6 +1,7 @@
 package policy
 
 import (
+	"cmp"
 	"net/netip"
 	"slices"
 	"strings"
@@ -14,9 +15,6 @@ type Reading struct {
 	Absent bool       // the site has no address of this family, or it is not managed
 	Why    string     // why the address is unknown
 }
-
-// unknown reports whether names must be held because of it.
-func (r Reading) unknown() bool { return !r.Addr.IsValid() && !r.Absent }
 
 // Site contains the public addresses of a site.
 type Site struct{ V4, V6 Reading }
@@ -34,9 +32,9 @@ func (p *publisher) site(a *answer) (values *answer, waiting []string, why strin
 	take := func(wanted bool, r Reading, typ string, into *[]string) {
 		switch {
 		case !wanted || r.Absent:
-		case r.unknown():
+		case !r.Addr.IsValid():
 			waiting = append(waiting, typ)
-			whys = append(whys, typ+": "+reasonOrDefault(r.Why))
+			whys = append(whys, typ+": "+cmp.Or(r.Why, "nothing has been read yet"))
 		default:
 			*into = []string{r.Addr.String()}
 		}
@@ -52,13 +50,6 @@ func (p *publisher) site(a *answer) (values *answer, waiting []string, why strin
 	return values, waiting, why
 }
 
-func reasonOrDefault(why string) string {
-	if why == "" {
-		return "nothing has been read yet"
-	}
-	return why
-}
-
 // rewriteToSite publishes the site's addresses instead of the records. If the address of one family is unknown, its existing records are
 // kept, and the other one is updated. If the name is a CNAME now, it is kept until all addresses are known.
 func (p *publisher) rewriteToSite(recs []rec, a *answer) error {
@@ -71,11 +62,11 @@ func (p *publisher) rewriteToSite(recs []rec, a *answer) error {
 		return nil
 	}
 	p.verdict.reason = why
-	alias, err := p.exists(&recs[0], endpoint.RecordTypeCNAME)
+	cnames, err := p.existing(&recs[0], onlyType(endpoint.RecordTypeCNAME))
 	if err != nil {
 		return err
 	}
-	if alias || len(values.v4)+len(values.v6) == 0 {
+	if len(cnames) > 0 || len(values.v4)+len(values.v6) == 0 {
 		return p.holdAddresses(recs, why)
 	}
 	p.emitAnswer(recs, values)

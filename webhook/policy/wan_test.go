@@ -52,22 +52,22 @@ func TestRewriteToTheSite(t *testing.T) {
 		reason    string // part of it; empty: not held
 	}{
 		{"both known", atSite(), v4, v6, eps(oldA), eps(a("8.8.8.8"), aaaa("2606:4700::1")), ""},
-		{"one known, the other not looked after", atSite(), v4, absent, eps(oldA, oldAAAA), eps(a("8.8.8.8")), ""},
+		{"one known, the other absent", atSite(), v4, absent, eps(oldA, oldAAAA), eps(a("8.8.8.8")), ""},
 		{"both unknown", atSite(), unknown, unknown, eps(oldA, oldAAAA), eps(a("9.9.9.9"), aaaa("2620:fe::9")),
 			"A: stale since noon; AAAA: stale since noon"},
 		{"both unknown and nothing published", atSite(), unknown, unknown, nil, nil, "stale"},
 		{"IPv6 unknown", atSite(), v4, unknown, eps(oldA, oldAAAA), eps(a("8.8.8.8"), aaaa("2620:fe::9")), "AAAA: stale since noon"},
 		{"IPv6 unknown and not published", atSite(), v4, unknown, eps(oldA), eps(a("8.8.8.8")), "AAAA"},
 		{"IPv4 unknown", atSite(), unknown, v6, eps(oldA), eps(a("9.9.9.9"), aaaa("2606:4700::1")), "A: stale"},
-		{"IPv4 unknown, IPv6 not looked after", atSite(), unknown, absent, eps(oldA), eps(a("9.9.9.9")), "stale"},
-		{"nothing looked after", atSite(), absent, absent, eps(oldA), eps(a("9.9.9.9")), "no address family"},
+		{"IPv4 unknown, IPv6 absent", atSite(), unknown, absent, eps(oldA), eps(a("9.9.9.9")), "stale"},
+		{"both absent", atSite(), absent, absent, eps(oldA), eps(a("9.9.9.9")), "no address family"},
 		{"nothing read yet", atSite(), policy.Reading{}, policy.Reading{}, eps(oldA), eps(a("9.9.9.9")), "nothing has been read yet"},
-		{"a CNAME stays one until all is known", atSite(), v4, unknown, eps(ep("www.example.org CNAME lb.example.net")),
+		{"a CNAME is kept until both are known", atSite(), v4, unknown, eps(ep("www.example.org CNAME lb.example.net")),
 			eps(ep("www.example.org CNAME lb.example.net", from("ingress/a/x"))), "AAAA"},
-		{"a CNAME goes when all is known", atSite(), v4, absent, eps(ep("www.example.org CNAME lb.example.net")), eps(a("8.8.8.8")), ""},
-		{"only IPv4 is asked for", atSite("ipv4"), v4, unknown, eps(oldA), eps(a("8.8.8.8")), ""},
-		{"only IPv6 is asked for", atSite("ipv6"), unknown, v6, eps(oldA), eps(aaaa("2606:4700::1")), ""},
-		{"what is asked for is not looked after", atSite("ipv6"), v4, absent, eps(oldA), eps(a("9.9.9.9")), "no address family"},
+		{"a CNAME is replaced", atSite(), v4, absent, eps(ep("www.example.org CNAME lb.example.net")), eps(a("8.8.8.8")), ""},
+		{"only IPv4 is selected", atSite("ipv4"), v4, unknown, eps(oldA), eps(a("8.8.8.8")), ""},
+		{"only IPv6 is selected", atSite("ipv6"), unknown, v6, eps(oldA), eps(aaaa("2606:4700::1")), ""},
+		{"the selected family is absent", atSite("ipv6"), v4, absent, eps(oldA), eps(a("9.9.9.9")), "no address family"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			r := adjust(t, c.config, policy.Facts{Site: sites(c.v4, c.v6), Published: records(c.published...)}, in(), ep("free.example.org TXT x"))
@@ -90,7 +90,7 @@ func TestTheSiteIsUnknownWithoutAReader(t *testing.T) {
 	same(t, r.Endpoints, eps(old))
 	_, err := compiled(t, atSite()).Adjust(eps(in), policy.Facts{})
 	if unpublished := (*policy.UnpublishedError)(nil); !errors.As(err, &unpublished) || !strings.Contains(err.Error(), "unknown") {
-		t.Errorf("got %v, want that it must be held and nothing is known of what is published", err)
+		t.Errorf("got %v, want an UnpublishedError", err)
 	}
 }
 
@@ -176,7 +176,7 @@ func TestAnUnknownSiteRemovesNoRecords(t *testing.T) {
 		facts.Published = records(once.Endpoints...)
 		again, err := p.Adjust(eps(ep("www.example.org A 10.0.0.1")), facts)
 		if err != nil || diff(again.Endpoints, once.Endpoints) != "" {
-			t.Fatalf("published what was decided, the same facts decide otherwise: %v %s", err, diff(again.Endpoints, once.Endpoints))
+			t.Fatalf("the decision changes after it is published: %v %s", err, diff(again.Endpoints, once.Endpoints))
 		}
 	})
 }

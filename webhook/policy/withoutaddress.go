@@ -31,13 +31,13 @@ func (r *run) withoutAddress(v *view, host string, recs []rec, d *verdict) []rec
 		rewritten := r.included(i) || req.lost && certain && r.outcomesOf(i)[0].action == Rewrite
 		switch d.action {
 		case Rewrite:
-			req.standsIn = rewritten
+			req.placeholder = rewritten
 		case Hold:
-			req.standsIn = rewritten || !certain && (req.unreported || req.lost)
+			req.placeholder = rewritten || !certain && (req.unreported || req.lost)
 		default:
-			req.standsIn = (req.unreported || req.lost) && d.action == Drop
+			req.placeholder = (req.unreported || req.lost) && d.action == Drop
 		}
-		if !req.standsIn {
+		if !req.placeholder {
 			continue
 		}
 		own := r.unreportedRec(req.claim, host)
