@@ -8,7 +8,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/backendkind"
 )
 
-func TestOwnerIDInTheChartsSpelling(t *testing.T) {
+func TestOwnerIDMayBeSpeltAsInTheChart(t *testing.T) {
 	const views = "views: [{name: a, zones: [example.org], backend: {memory: {}}}]\nexternalDNS: "
 	for _, section := range []string{"{txtOwnerId: blue}", "{txtOwnerID: blue}", "{txtOwnerId: blue, <<: {txtOwnerID: green}}"} {
 		if f, err := config.Decode("f", []byte(views+section), backendkind.All()); err != nil || f.ExternalDNS.TXTOwnerID != "blue" {

@@ -91,7 +91,7 @@ targets:
 		},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			got, err := c.classic.File(new(nothing))
+			got, err := c.classic.File(new(noSettings))
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -153,10 +153,7 @@ func (c *concealer) below(t reflect.Type, key string) reflect.Type {
 		return t.Elem()
 	case t.Kind() == reflect.Struct:
 		fields := Fields(t)
-		var names []string
-		for _, f := range fields {
-			names = append(names, f.Name)
-		}
+		names := fieldNames(fields)
 		key = harmless(key, names)
 		if i := slices.Index(names, key); i >= 0 {
 			return fields[i].Type

@@ -16,7 +16,7 @@ func TestOnlyMisspellingsOfHarmlessSettingsAreShown(t *testing.T) {
 		"pasword":         "",
 	} {
 		if got := harmless(key, known); got != want {
-			t.Errorf("%s is taken for %q, want %q", key, got, want)
+			t.Errorf("%s is recognized as %q, want %q", key, got, want)
 		}
 	}
 }

@@ -15,7 +15,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/setting"
 )
 
-// shelf contains settings of a backend with a field of each type.
+// shelf contains the settings of a fictitious backend, with a field of each type.
 type shelf struct {
 	Servers  []string      `yaml:"servers"`
 	Timeout  time.Duration `yaml:"timeout" default:"10s"`
@@ -38,19 +38,19 @@ func (s *shelf) Validate() error {
 
 var kinds = config.Kinds{
 	"shelf":  func() config.Settings { return new(shelf) },
-	"memory": func() config.Settings { return new(nothing) },
+	"memory": func() config.Settings { return new(noSettings) },
 }
 
-type nothing struct{}
+type noSettings struct{}
 
-func (nothing) Validate() error { return nil }
+func (noSettings) Validate() error { return nil }
 
 // decode calls Decode with the file name config.yaml.
 func decode(src string) (*config.File, error) {
 	return config.Decode("config.yaml", []byte(src), kinds)
 }
 
-const whole = `
+const completeFile = `
 views:
   - name: public
     zones: [example.org]
@@ -83,7 +83,7 @@ log: {level: debug}
 `
 
 func TestDecodeReadsEverySetting(t *testing.T) {
-	got, err := decode(whole)
+	got, err := decode(completeFile)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -102,7 +102,7 @@ func TestDecodeReadsEverySetting(t *testing.T) {
 			Backend: config.Section{Kind: "shelf", Settings: &shelf{Servers: []string{"192.0.2.53:53"}, Timeout: 3 * time.Second}},
 		}, {
 			View:    policy.View{Name: "internal", Zones: []string{"example.org"}, Rules: []policy.Rule{{Action: policy.Keep}}},
-			Backend: config.Section{Kind: "memory", Settings: new(nothing)},
+			Backend: config.Section{Kind: "memory", Settings: new(noSettings)},
 		}},
 		Targets:   map[string]policy.Target{"hub": {Static: []string{"203.0.113.10", "2001:db8::10"}}},
 		Overrides: policy.Overrides{Target: &yes, View: &no},
@@ -124,7 +124,7 @@ func TestDecodeReadsEverySetting(t *testing.T) {
 	}
 }
 
-func TestKindsThatAreWatched(t *testing.T) {
+func TestKindsSelectWhichObjectsAreWatched(t *testing.T) {
 	for given, want := range map[string][]string{
 		"":                        claim.Kinds(),
 		"{kinds: [all]}":          claim.Kinds(),
@@ -171,7 +171,7 @@ targets:
 	}
 }
 
-func TestAnchorsAndMergeKeys(t *testing.T) {
+func TestAnchorsAndMergeKeysAreResolved(t *testing.T) {
 	got, err := decode(`
 views:
   - &public

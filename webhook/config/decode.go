@@ -6,11 +6,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/spokedns/spokedns/webhook/internal/spelling"
-
 	"github.com/goccy/go-yaml/ast"
 	"github.com/goccy/go-yaml/token"
 
+	"github.com/spokedns/spokedns/webhook/internal/spelling"
 	"github.com/spokedns/spokedns/webhook/setting"
 )
 
@@ -69,10 +68,7 @@ func (d *decoder) mapping(path string, node ast.Node, dst reflect.Value) {
 	for _, e := range d.entries(path, node) {
 		i := slices.IndexFunc(fields, func(f Field) bool { return f.Name == e.key })
 		if i < 0 {
-			names := make([]string, len(fields))
-			for i, f := range fields {
-				names[i] = f.Name
-			}
+			names := fieldNames(fields)
 			d.fail(e.pos, join(path, e.key), "", "unknown setting"+spelling.Suggest(e.key, names))
 			d.meant = append(d.meant, join(path, spelling.Nearest(e.key, names)))
 			continue
@@ -255,3 +251,37 @@ func (d *decoder) fail(pos *token.Position, path, value, want string) {
 }
 
 func join(path, key string) string { return strings.TrimPrefix(path+"."+key, ".") }
+
+// scalar decodes a single value, which is not a list or mapping.
+func (d *decoder) scalar(path string, node ast.Node, dst reflect.Value) {
+	if !isScalar(node) {
+		d.fail(start(node), path, "", "must be a single value, not a list or mapping")
+		return
+	}
+	if err := setting.SetText(dst, text(node)); err != nil {
+		d.fail(start(node), path, text(node), err.Error())
+	}
+}
+
+func isScalar(node ast.Node) bool { _, ok := node.(ast.ScalarNode); return ok }
+
+// text returns the value of a scalar without quotes. It returns "" for lists and mappings.
+func text(node ast.Node) string {
+	switch n := node.(type) {
+	case *ast.StringNode:
+		return n.Value
+	case *ast.LiteralNode:
+		return n.Value.Value
+	case ast.ScalarNode:
+		return n.GetToken().Value
+	}
+	return ""
+}
+
+// start returns the position of a node in the file.
+func start(node ast.Node) *token.Position {
+	if node == nil || node.GetToken() == nil {
+		return &token.Position{Line: 1, Column: 1}
+	}
+	return node.GetToken().Position
+}

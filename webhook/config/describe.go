@@ -24,23 +24,15 @@ func (f *File) Describe() string {
 			zones = "the zones its backend names"
 		}
 		fmt.Fprintf(&b, "view %s publishes %s to %s\n", v.Name, zones, v.Backend.Kind)
-		open := true // whether an object can match none of the rules
+		unmatched := true // whether an object can match none of the rules
+		rest := "everything"
 		for i, r := range v.Rules {
-			who := matches(r.Match)
-			if open = who != ""; !open {
-				who = "everything"
-				if i > 0 {
-					who = "everything else"
-				}
-			}
-			fmt.Fprintf(&b, "  %d. %s: %s%s\n", i+1, who, f.outcome(r), named(r))
+			objects := matches(r.Match)
+			fmt.Fprintf(&b, "  %d. %s: %s%s\n", i+1, cmp.Or(objects, rest), f.outcome(r), named(r))
+			unmatched, rest = objects != "", "everything else"
 		}
-		if open {
-			who := "everything"
-			if len(v.Rules) > 0 {
-				who = "everything else"
-			}
-			fmt.Fprintf(&b, "  -  %s: keep the object's own targets\n", who)
+		if unmatched {
+			fmt.Fprintf(&b, "  -  %s: keep the object's own targets\n", rest)
 		}
 		if len(v.Addresses) > 0 {
 			fmt.Fprintf(&b, "  only these addresses are published: %s\n", strings.Join(v.Addresses, ", "))
@@ -66,10 +58,7 @@ func accessRules(n policy.Names) string {
 		b.WriteString("a name belongs to the namespace that published it, or else to that of the oldest object that requests it\n")
 	}
 	for _, g := range n.Allow {
-		who := matches(policy.Match{Namespaces: g.Namespaces, Labels: g.NamespaceLabels})
-		if who == "" {
-			who = "every namespace"
-		}
+		who := cmp.Or(matches(policy.Match{Namespaces: g.Namespaces, Labels: g.NamespaceLabels}), "every namespace")
 		if g.Shared {
 			who += ", together,"
 		}

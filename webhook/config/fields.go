@@ -40,3 +40,10 @@ func Fields(t reflect.Type) []Field {
 	}
 	return out
 }
+
+func fieldNames(fields []Field) (names []string) {
+	for _, f := range fields {
+		names = append(names, f.Name)
+	}
+	return names
+}

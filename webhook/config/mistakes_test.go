@@ -23,7 +23,7 @@ func inBackend(backend string) string {
 	return "views:\n- name: public\n  zones: [example.org]\n  backend: " + backend + "\n"
 }
 
-func TestMistakes(t *testing.T) {
+func TestInvalidConfigurationsAreExplained(t *testing.T) {
 	for _, c := range []struct {
 		name, src string
 		want      []string // each mistake in order, with position, field, value and what would be valid
@@ -33,13 +33,13 @@ func TestMistakes(t *testing.T) {
 		{"a list", "- a\n", []string{"config.yaml: must be a mapping that begins with the key views"}},
 		{"unknown setting at the top", good + "dryrun: true\n", []string{"config.yaml:2:1: dryrun: unknown setting; did you mean dryRun?"}},
 		{
-			"unknown setting, nothing like it", good + "colour: red\n",
+			"unknown setting without a suggestion", good + "colour: red\n",
 			[]string{
 				"config.yaml:2:1: colour: unknown setting; known are views, targets, overrides, names, externalDNSFilters, dryRun, rails, " +
 					"failover, externalDNS, server, kubernetes, log",
 			},
 		},
-		{"unknown setting below", good + "server: {tls: {cert: a}}\n", []string{"config.yaml:2:16: server.tls.cert: unknown setting"}},
+		{"unknown nested setting", good + "server: {tls: {cert: a}}\n", []string{"config.yaml:2:16: server.tls.cert: unknown setting"}},
 		{
 			"unknown setting in a rule", inRule("{action: keep, matches: {}}"),
 			[]string{"views[0].rules[0].matches: unknown setting; did you mean match?"},
@@ -70,26 +70,26 @@ func TestMistakes(t *testing.T) {
 			},
 		},
 		{
-			"a reference to nothing", good + "rails: *strict\n",
+			"an undefined alias", good + "rails: *strict\n",
 			[]string{`config.yaml:2:8: rails: "*strict": a star at the beginning refers to an anchor`},
 		},
-		{"a merge of nothing", good + "rails: {<<: *strict}\n", []string{`rails: "*strict": a star at the beginning refers to an anchor`}},
-		{"a word for yes", good + "dryRun: yes\n", []string{`config.yaml:2:9: dryRun: "yes": must be true or false`}},
+		{"an undefined merge", good + "rails: {<<: *strict}\n", []string{`rails: "*strict": a star at the beginning refers to an anchor`}},
+		{"yes instead of true", good + "dryRun: yes\n", []string{`config.yaml:2:9: dryRun: "yes": must be true or false`}},
 		{
 			"a number without unit", good[:len(good)-3] + ", ttl: 300}]\n",
 			[]string{`views[0].ttl: "300": must be a duration with its unit, like 30s or 5m`},
 		},
 		{"no number", good + "rails: {maxDeleteMin: many}\n", []string{`rails.maxDeleteMin: "many": must be a whole number`}},
-		{"half a number", good + "rails: {maxDeleteMin: 2.5}\n", []string{`rails.maxDeleteMin: "2.5": must be a whole number`}},
+		{"a fraction", good + "rails: {maxDeleteMin: 2.5}\n", []string{`rails.maxDeleteMin: "2.5": must be a whole number`}},
 		{
-			"no kind", good + "kubernetes: {kinds: [ingress, Service]}\n",
+			"an invalid kind", good + "kubernetes: {kinds: [ingress, Service]}\n",
 			[]string{`kubernetes.kinds[1]: "Service": must be all, or one of ingress, service, httproute`},
 		},
 		{
-			"not a share", good + "rails: {maxDeleteShare: 50}\n",
+			"a share above 1", good + "rails: {maxDeleteShare: 50}\n",
 			[]string{`rails.maxDeleteShare: "50": must be a fraction above 0 and up to 1, like 0.5 for half of the names`},
 		},
-		{"not even a number", good + "rails: {maxDeleteShare: .nan}\n", []string{`rails.maxDeleteShare: ".nan": must be a number, like 0.5`}},
+		{"NaN as a share", good + "rails: {maxDeleteShare: .nan}\n", []string{`rails.maxDeleteShare: ".nan": must be a number, like 0.5`}},
 		{"no views", "views: []\n", []string{"config.yaml:1:1: views: must contain at least one view"}},
 		{
 			"no zones", "views: [{name: a, backend: {memory: {}}}]\n",
@@ -165,7 +165,7 @@ func TestMistakes(t *testing.T) {
 			[]string{`views[0].rules[0].match.targetCIDRs[1]: "10.0.0.0/33": must be an address range like 10.0.0.0/8 or fd00::/8`},
 		},
 		{
-			"a rule behind the last", inRule("{action: keep}\n  - {action: drop}"),
+			"an unreachable rule", inRule("{action: keep}\n  - {action: drop}"),
 			[]string{"config.yaml:7:5: views[0].rules[1]: is never reached, because rules[0] matches everything"},
 		},
 		{
@@ -185,7 +185,7 @@ func TestMistakes(t *testing.T) {
 			"a Lease without a cluster", good + "server: {lease: external-dns}\nkubernetes: {enabled: false}\n",
 			[]string{`server.lease: "external-dns": requires kubernetes.enabled, because the Lease is in the cluster`},
 		},
-		{"no name of a Lease", good + "server: {lease: External DNS}\n", []string{`server.lease: "External DNS": must be the name of a Lease`}},
+		{"invalid Lease name", good + "server: {lease: External DNS}\n", []string{`server.lease: "External DNS": must be the name of a Lease`}},
 		{
 			"one address for both", good + "server: {metricsListen: \"127.0.0.1:8888\"}\n",
 			[]string{`server.metricsListen: "127.0.0.1:8888": is also the address of the webhook protocol; must be another one`},
@@ -200,17 +200,17 @@ func TestMistakes(t *testing.T) {
 			[]string{`server.pagesListen: ":8080": is also the address of /metrics; must be another one, or empty to have both there`},
 		},
 		{
-			"half of TLS", good + "server: {tls: {certFile: a}}\n",
+			"a certificate without a key", good + "server: {tls: {certFile: a}}\n",
 			[]string{"config.yaml:2:10: server.tls: certFile and keyFile come together; give both or none"},
 		},
 		{
-			"half of basic auth", good + "server: {basicAuth: {username: a}}\n",
+			"a username without a password", good + "server: {basicAuth: {username: a}}\n",
 			[]string{"server.basicAuth: username and passwordFile come together; give both or none"},
 		},
 		{"an unknown level", good + "log: {level: loud}\n", []string{`log.level: "loud": must be debug, info, warn or error`}},
 		{"an unknown format", good + "log: {format: xml}\n", []string{`log.format: "xml": must be text or json`}},
 		{"a setting twice", good + good, []string{`mapping key "views" already defined`}},
-		{"no YAML", "views: [\n", []string{": not valid YAML: "}},
+		{"invalid YAML", "views: [\n", []string{": not valid YAML: "}},
 		{
 			"a wrong indentation",
 			"views:\n- name: a\n zones: [b]\n",
@@ -225,11 +225,11 @@ func TestMistakes(t *testing.T) {
 		},
 		{"a reserved character", good + "log: {level: @}\n", []string{`config.yaml:2:14: not valid YAML: '@' is a reserved character`}},
 		{"two documents", good + "---\n" + good, []string{"config.yaml: line 3: a second document begins; there must be only one"}},
-		{"an alias to nothing", "views: *none\n", []string{"views"}},
-		{"an alias in a circle", "views: &a\n- *a\n", []string{"views"}},
-		{"a merge in a circle", "views:\n- &a\n  name: x\n  <<: *a\n", []string{"views[0]: merges too much, or itself; write the keys out"}},
+		{"an undefined alias as views", "views: *none\n", []string{"views"}},
+		{"a circular alias", "views: &a\n- *a\n", []string{"views"}},
+		{"a circular merge", "views:\n- &a\n  name: x\n  <<: *a\n", []string{"views[0]: merges too much, or itself; write the keys out"}},
 		{
-			"a merge in many circles", "views:\n- &a\n  name: x\n  <<: [*a, *a, *a]\n",
+			"several circular merges", "views:\n- &a\n  name: x\n  <<: [*a, *a, *a]\n",
 			[]string{"views[0]: merges too much, or itself; write the keys out"},
 		},
 		{
@@ -287,7 +287,7 @@ func TestALongLineIsShownInPart(t *testing.T) {
 		"a long value":             "log: {level: " + strings.Repeat("x", 50_000) + "}\n" + good,
 		"a mistake at its end":     "log: {format: " + strings.Repeat(" ", 50_000) + "loud}\n" + good,
 		"a long key":               "log: {" + strings.Repeat("x", 50_000) + ": loud}\n" + good,
-		"no YAML":                  good + "log: [" + strings.Repeat("x ", 25_000) + "}\n",
+		"invalid YAML":             good + "log: [" + strings.Repeat("x ", 25_000) + "}\n",
 		"a mistake before its end": "log: {level: loud, format: text} # " + strings.Repeat("ö", 50_000) + "\n" + good,
 	} {
 		_, err := decode(src)
@@ -333,7 +333,7 @@ config.yaml:8:7: views[0].backend.shelf.key: unknown setting; known are servers,
 	}
 }
 
-func TestWronglyIndentedSettings(t *testing.T) {
+func TestWronglyIndentedSettingsAreShownWithoutSecrets(t *testing.T) {
 	for src, want := range map[string]string{
 		"views:\n  - name: a\n    zones: [example.org]\n     ttl: 1m\n":        "ttl: 1m",
 		"views:\n  - name: a\n    zones: [example.org]\n   ttl: 1m\n":          "ttl: 1m",
@@ -366,7 +366,7 @@ func TestSecretsAreNeverShown(t *testing.T) {
 		"on the mistake's line":  inBackend(`{shelf: {password: "` + secret + `", timeout: soon}}`),
 		"in a block":             inBackend("\n    shelf:\n      password: |\n        " + secret + "\n      colour: red\n"),
 		"below":                  inBackend("\n    shelf:\n      tls:\n        secretKey: x\n        secret_key: " + secret + "\n"),
-		"in what is no YAML":     "views:\n- password: " + secret + "\n  zones: [\n",
+		"in invalid YAML":        "views:\n- password: " + secret + "\n  zones: [\n",
 		"an unknown secret":      good + "log: {level: 1, clientSecret: " + secret + "}\n",
 		"a secret of wrong kind": inBackend("\n    shelf: {password: [" + secret + "]}\n"),
 	} {

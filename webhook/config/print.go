@@ -83,8 +83,7 @@ func encode(v reflect.Value) any {
 			out = append(out, yaml.MapItem{Key: k.String(), Value: encode(v.MapIndex(k))})
 		}
 		return out
-	}
-	if v.Kind() == reflect.String {
+	case reflect.String:
 		return secret.Shown("", v.String())
 	}
 	return v.Interface()

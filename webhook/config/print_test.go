@@ -14,8 +14,8 @@ import (
 	"github.com/spokedns/spokedns/webhook/policy"
 )
 
-func TestPrintedConfigurationSaysTheSame(t *testing.T) {
-	f, err := decode(whole)
+func TestPrintedConfigurationIsEquivalent(t *testing.T) {
+	f, err := decode(completeFile)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -139,7 +139,7 @@ func anyFile(t *rapid.T) *config.File {
 
 func FuzzDecode(f *testing.F) {
 	for _, seed := range []string{
-		"", "a", whole, good, inRule("{action: keep}"), inBackend("{shelf: {servers: [s], password: p}}"),
+		"", "a", completeFile, good, inRule("{action: keep}"), inBackend("{shelf: {servers: [s], password: p}}"),
 		"views: &a\n- *a\n", "x: &a {<<: *a}\n", "? {a: b}\n: c\n", "views: !!str [a]\n", "- - -\n", "views:\n\t", "%YAML 1.2\n---\na: b\n",
 		"log: {level: \"\\x00\"}", "targets: {? [a] : {static: []}}", "kubernetes: {<<: [{enabled: false}]}",
 	} {
@@ -159,7 +159,7 @@ func FuzzDecode(f *testing.F) {
 		}
 		again, err := config.Decode("config.yaml", []byte(first), kinds)
 		if err != nil {
-			t.Fatalf("accepted, but not what is printed of it: %v\n%s", err, first)
+			t.Fatalf("the printed form of a valid configuration is invalid: %v\n%s", err, first)
 		}
 		second, err := again.YAML()
 		if err != nil || first != second {

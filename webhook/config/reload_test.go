@@ -19,8 +19,8 @@ import (
 	"github.com/spokedns/spokedns/webhook/config"
 )
 
-// following is a running Reloader with a file in a temporary directory. Its Apply fails for contents with "wrong".
-type following struct {
+// runningReloader is a running Reloader with a file in a temporary directory. Its Apply fails for contents with "wrong".
+type runningReloader struct {
 	path    string
 	applied chan string // applied contents, with "!" before those that were forced
 	failed  chan error
@@ -47,9 +47,9 @@ func (s *safeBuffer) String() string {
 }
 
 // follow starts a Reloader for an existing file, whose content is active.
-func follow(t *testing.T, path string) *following {
+func follow(t *testing.T, path string) *runningReloader {
 	t.Helper()
-	f := &following{
+	f := &runningReloader{
 		path: path, applied: make(chan string, 10), failed: make(chan error, 10),
 		hangup: make(chan os.Signal, 1), reg: prometheus.NewRegistry(), log: &safeBuffer{},
 	}
@@ -116,7 +116,7 @@ func write(t *testing.T, path, content string) {
 }
 
 // expectMetrics waits until the reload metrics have the given values.
-func (f *following) expectMetrics(t *testing.T, success, failure, last float64) {
+func (f *runningReloader) expectMetrics(t *testing.T, success, failure, last float64) {
 	t.Helper()
 	want := map[string]float64{
 		"spokedns_config_reload_total success": success,
@@ -133,7 +133,7 @@ func (f *following) expectMetrics(t *testing.T, success, failure, last float64) 
 }
 
 // metrics returns all metrics except the time of the last success.
-func (f *following) metrics(t *testing.T) map[string]float64 {
+func (f *runningReloader) metrics(t *testing.T) map[string]float64 {
 	t.Helper()
 	families, err := f.reg.Gather()
 	if err != nil {
@@ -197,7 +197,7 @@ func TestReloadFollowsAConfigMap(t *testing.T) {
 	}
 }
 
-func TestReloadRefusesAndHeals(t *testing.T) {
+func TestReloadRecoversFromAnInvalidFile(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "config.yaml")
 	write(t, path, "one")
 	f := follow(t, path)
@@ -224,7 +224,7 @@ func TestReloadRefusesAndHeals(t *testing.T) {
 }
 
 // A file to which the configuration refers, such as a mounted Secret, may be created later.
-func TestReloadTriesAgainWhatItRefused(t *testing.T) {
+func TestFailedReloadIsRetried(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "config.yaml")
 	write(t, path, "first")
 	f := follow(t, path)
@@ -238,10 +238,10 @@ func TestReloadTriesAgainWhatItRefused(t *testing.T) {
 		t.Errorf("applied %q", got)
 	}
 	if n := strings.Count(f.log.String(), "is invalid"); n != 1 {
-		t.Errorf("told %d times, want once:\n%s", n, f.log)
+		t.Errorf("the error was logged %d times, want once:\n%s", n, f.log)
 	}
 	if len(f.failed) != 0 {
-		t.Error("the same refusal is told again")
+		t.Error("the same error was reported again")
 	}
 }
 
@@ -271,7 +271,7 @@ func TestReloadIgnoresNeighbours(t *testing.T) {
 	f.expectMetrics(t, 1, 1, 1)
 }
 
-func TestReloadInADirectoryThatIsNeverQuiet(t *testing.T) {
+func TestReloadWorksInABusyDirectory(t *testing.T) {
 	dir := t.TempDir()
 	path := filepath.Join(dir, "config.yaml")
 	write(t, path, "one")
@@ -282,7 +282,7 @@ func TestReloadInADirectoryThatIsNeverQuiet(t *testing.T) {
 		defer close(stopped)
 		for ctx.Err() == nil {
 			_ = os.WriteFile(filepath.Join(dir, "program.log"), []byte("x"), 0o600)
-			time.Sleep(settleFraction)
+			time.Sleep(writeInterval)
 		}
 	}()
 	write(t, path, "two")
@@ -293,8 +293,8 @@ func TestReloadInADirectoryThatIsNeverQuiet(t *testing.T) {
 	<-stopped
 }
 
-// settleFraction is much shorter than quietTime.
-const settleFraction = 10 * time.Millisecond
+// writeInterval is much shorter than quietTime.
+const writeInterval = 10 * time.Millisecond
 
 func TestReloadNamesTheDirectoryItCannotFollow(t *testing.T) {
 	r := &config.Reloader{Path: filepath.Join(t.TempDir(), "none", "config.yaml"), Log: slog.New(slog.DiscardHandler)}

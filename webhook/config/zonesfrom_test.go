@@ -10,7 +10,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/zonesource"
 )
 
-const selecting = `views:
+const fileWithZonesFrom = `views:
 - name: public
   zonesFrom:
     selector:
@@ -28,8 +28,8 @@ const selecting = `views:
   backend: {shelf: {servers: [s]}}
 `
 
-func TestZonesFromObjects(t *testing.T) {
-	f, err := decode(selecting)
+func TestZonesFromIsDecodedAndDescribed(t *testing.T) {
+	f, err := decode(fileWithZonesFrom)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -47,7 +47,7 @@ func TestZonesFromObjects(t *testing.T) {
 		t.Error(diff)
 	}
 	if !f.FindsZones() {
-		t.Error("no view is said to find zones")
+		t.Error("FindsZones is false, want true")
 	}
 	text, err := f.YAML()
 	if err != nil {
@@ -73,7 +73,7 @@ func TestZonesFromObjects(t *testing.T) {
 	}
 }
 
-func TestWrongZonesFrom(t *testing.T) {
+func TestInvalidZonesFromIsRejected(t *testing.T) {
 	for given, want := range map[string]string{
 		"{selektor: {}}": "config.yaml:3:15: views[0].zonesFrom.selektor: unknown setting; did you mean selector?",
 		"{selector: {matchExpressions: [{key: a, operator: in}]}}": `config.yaml:3:64: ` +
@@ -88,6 +88,6 @@ func TestWrongZonesFrom(t *testing.T) {
 	}
 	var none *config.File
 	if none, _ = decode("views: [{name: a, zonesFrom: , backend: {memory: {}}}]\n"); none != nil {
-		t.Error("zonesFrom without a value stands for zones")
+		t.Error("a view with an empty zonesFrom and no zones was accepted")
 	}
 }
