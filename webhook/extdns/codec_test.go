@@ -73,7 +73,7 @@ func checkDecoding(t interface{ Fatalf(string, ...any) }, body []byte) {
 	wantErr := json.Unmarshal(body, &want)
 	got, err := extdns.DecodeEndpoints(bytes.Clone(body))
 	if (err == nil) != (wantErr == nil) {
-		t.Fatalf("endpoints %q: error %v, encoding/json says %v", body, err, wantErr)
+		t.Fatalf("endpoints %q: error %v, encoding/json returns %v", body, err, wantErr)
 	}
 	if err == nil && !cmp.Equal(got, want, sameEndpoints) {
 		t.Fatalf("endpoints %q: %s", body, cmp.Diff(want, got, sameEndpoints))
@@ -82,7 +82,7 @@ func checkDecoding(t interface{ Fatalf(string, ...any) }, body []byte) {
 	wantErr = json.Unmarshal(body, &wantChanges)
 	changes, err := extdns.DecodeChanges(bytes.Clone(body))
 	if (err == nil) != (wantErr == nil) {
-		t.Fatalf("changes %q: error %v, encoding/json says %v", body, err, wantErr)
+		t.Fatalf("changes %q: error %v, encoding/json returns %v", body, err, wantErr)
 	}
 	if err == nil && !cmp.Equal(changes, &wantChanges, sameEndpoints) {
 		t.Fatalf("changes %q: %s", body, cmp.Diff(&wantChanges, changes, sameEndpoints))
@@ -108,8 +108,8 @@ func TestDecodeEqualsStandardLibrary(t *testing.T) {
 	})
 }
 
-// odd contains unusual bodies, for which a decoder could be stricter or less strict than encoding/json.
-var odd = []string{
+// unusualBodies contains unusual bodies, for which a decoder could be stricter or less strict than encoding/json.
+var unusualBodies = []string{
 	``, ` `, `null`, `[]`, `{}`, `[] x`, `[]]`, `[,]`, `[{}]`, `[{},]`, `[null]`, `[[]]`, `["x"]`, `[1]`, `true`,
 	`[{"dnsName":"a"}]`, ` [ { "dnsName" : "a" } ] `, `[{"dnsName":null}]`, `[{"DNSNAME":"a"}]`, `[{"dnſName":"a"}]`,
 	`[{"dnsName":"a","dnsName":"b"}]`, `[{"dnsName":"a","unknown":{"x":[1,2,{"y":null}]}}]`, `[{"dnsName":1}]`,
@@ -125,14 +125,14 @@ var odd = []string{
 	`{"create":[{"dnsName":"a"}],"Create":[]}`, `{"create":null,"updateOld":[],"x":1}`, `{"create":[],"create":[]}`, `{"create":{}}`,
 }
 
-func TestDecodeOdd(t *testing.T) {
-	for _, body := range odd {
+func TestUnusualBodiesAreDecodedAsByStandardLibrary(t *testing.T) {
+	for _, body := range unusualBodies {
 		t.Run(body, func(t *testing.T) { checkDecoding(t, []byte(body)) })
 	}
 }
 
 func FuzzDecode(f *testing.F) {
-	for _, body := range odd {
+	for _, body := range unusualBodies {
 		f.Add([]byte(body))
 	}
 	f.Add(sample(2))
@@ -140,7 +140,7 @@ func FuzzDecode(f *testing.F) {
 }
 
 // Appending to the targets of an endpoint does not change those of the next one.
-func TestDecodedTargetsAreApart(t *testing.T) {
+func TestDecodedTargetsDoNotOverlap(t *testing.T) {
 	eps, err := extdns.DecodeEndpoints([]byte(`[{"targets":["a"]},{"targets":["b"]}]`))
 	if err != nil {
 		t.Fatal(err)

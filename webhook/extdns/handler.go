@@ -1,6 +1,7 @@
 package extdns
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"crypto/subtle"
@@ -17,16 +18,14 @@ import (
 
 	"github.com/go-chi/chi/v5"
 	"sigs.k8s.io/external-dns/endpoint"
+
+	"github.com/spokedns/spokedns/program/secret"
 )
 
 // Handler returns an HTTP handler that serves the webhook protocol for a provider.
 func Handler(p Provider, o Options, log *slog.Logger) http.Handler {
-	if o.Budget == 0 {
-		o.Budget = defaultBudget
-	}
-	if o.MaxBody == 0 {
-		o.MaxBody = defaultMaxBody
-	}
+	o.Budget = cmp.Or(o.Budget, defaultBudget)
+	o.MaxBody = cmp.Or(o.MaxBody, defaultMaxBody)
 	h := &handler{provider: p, options: o, log: log}
 	records := map[string]func(context.Context) ([]byte, error){"/": h.records}
 	if o.Records != nil {
@@ -150,7 +149,7 @@ func (h *handler) serve(name string, do call) http.HandlerFunc {
 			if status == http.StatusUnauthorized {
 				w.Header().Set("WWW-Authenticate", `Basic realm="spokedns"`)
 			}
-			http.Error(w, brief(err), status)
+			http.Error(w, secret.Clipped(err.Error(), 2000), status) // external-dns ignores the body
 		case answer == nil:
 			status = http.StatusNoContent
 			w.WriteHeader(status)

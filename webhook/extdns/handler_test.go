@@ -80,9 +80,9 @@ func do(h http.Handler, r *http.Request) *httptest.ResponseRecorder {
 	return w
 }
 
-func TestAnswers(t *testing.T) {
+func TestRequestsGetTheirStatusAndBody(t *testing.T) {
 	failing := errors.New("the server 192.0.2.53:53 is unreachable")
-	sick := &fake{
+	broken := &fake{
 		filter:  func() (*endpoint.DomainFilter, error) { return nil, failing },
 		records: func(context.Context) ([]*endpoint.Endpoint, error) { return nil, failing },
 		adjust:  func(context.Context, []*endpoint.Endpoint) ([]*endpoint.Endpoint, error) { return nil, failing },
@@ -106,19 +106,19 @@ func TestAnswers(t *testing.T) {
 			"negotiate several versions", &fake{},
 			request("GET", "/", "", "Accept", "application/external.dns.webhook+json;version=2, "+extdns.MediaType), 200, "include",
 		},
-		{"negotiate too early", sick, request("GET", "/", ""), 503, failing.Error()},
+		{"negotiate too early", broken, request("GET", "/", ""), 503, failing.Error()},
 		{
 			"records", &fake{}, request("GET", "/records", "", "Accept", extdns.MediaType), 200,
 			`[{"dnsName":"www.example.org","targets":["192.0.2.1"],"recordType":"A"}]`,
 		},
-		{"records fail", sick, request("GET", "/records", ""), 503, failing.Error()},
+		{"records fail", broken, request("GET", "/records", ""), 503, failing.Error()},
 		{"adjust", &fake{}, request("POST", "/adjustendpoints", `[{"dnsName":"a"}]`), 200, `[{"dnsName":"a"}]`},
 		{"adjust nothing", &fake{}, request("POST", "/adjustendpoints", `[]`), 200, `[]`},
 		{
-			"adjust with a member of the future", &fake{}, request("POST", "/adjustendpoints", `[{"dnsName":"a","new":{"x":[1]}}]`), 200,
+			"adjust with an unknown member", &fake{}, request("POST", "/adjustendpoints", `[{"dnsName":"a","new":{"x":[1]}}]`), 200,
 			`[{"dnsName":"a"}]`,
 		},
-		{"adjust fails", sick, request("POST", "/adjustendpoints", `[]`), 503, failing.Error()},
+		{"adjust fails", broken, request("POST", "/adjustendpoints", `[]`), 503, failing.Error()},
 		{"adjust malformed", &fake{}, request("POST", "/adjustendpoints", `[{"dnsName":`), 400, "malformed"},
 		{"adjust without body", &fake{}, request("POST", "/adjustendpoints", ``), 400, "malformed"},
 		{"adjust of another type", &fake{}, request("POST", "/adjustendpoints", `[]`, "Content-Type", "text/plain"), 415, extdns.MediaType},
@@ -129,7 +129,7 @@ func TestAnswers(t *testing.T) {
 		},
 		{"apply", &fake{}, request("POST", "/records", `{"create":[{"dnsName":"a"}]}`), 204, ""},
 		{"apply nothing", &fake{}, request("POST", "/records", `{}`), 204, ""},
-		{"apply fails", sick, request("POST", "/records", `{}`), 503, failing.Error()},
+		{"apply fails", broken, request("POST", "/records", `{}`), 503, failing.Error()},
 		{"apply malformed", &fake{}, request("POST", "/records", `[]`), 400, "malformed"},
 		{"too large", &fake{}, request("POST", "/records", strings.Repeat(" ", 2000)), 503, "2000 bytes, more than the 1000 allowed"},
 		{"unknown path", &fake{}, request("GET", "/healthz", ""), 404, "GET /records"},
@@ -150,7 +150,7 @@ func TestAnswers(t *testing.T) {
 	}
 }
 
-func TestFilterForms(t *testing.T) {
+func TestDomainFilterIsEncoded(t *testing.T) {
 	for want, filter := range map[string]*endpoint.DomainFilter{
 		`{"include":["a.org"],"exclude":["x.a.org"]}`: endpoint.NewDomainFilterWithExclusions([]string{"a.org"}, []string{"x.a.org"}),
 		`{}`: endpoint.NewDomainFilter(nil),
@@ -162,7 +162,7 @@ func TestFilterForms(t *testing.T) {
 	}
 }
 
-func TestPanicIsAFailureLikeOthers(t *testing.T) {
+func TestPanicIsATemporaryError(t *testing.T) {
 	p := &fake{adjust: func(context.Context, []*endpoint.Endpoint) ([]*endpoint.Endpoint, error) { panic("ouch") }}
 	w := do(handler(p, extdns.Options{}), request("POST", "/adjustendpoints", `[]`))
 	if w.Code != 503 || !strings.Contains(w.Body.String(), "ouch") {
@@ -170,13 +170,13 @@ func TestPanicIsAFailureLikeOthers(t *testing.T) {
 	}
 }
 
-func TestAnswerLeavesInTime(t *testing.T) {
-	for _, watches := range []bool{true, false} {
-		t.Run(fmt.Sprintf("provider watches the time: %v", watches), func(t *testing.T) {
+func TestResponseIsSentBeforeExternalDNSTimesOut(t *testing.T) {
+	for _, usesContext := range []bool{true, false} {
+		t.Run(fmt.Sprintf("provider uses its context: %v", usesContext), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				release := make(chan struct{})
 				p := &fake{records: func(ctx context.Context) ([]*endpoint.Endpoint, error) {
-					if watches {
+					if usesContext {
 						<-ctx.Done()
 						return nil, context.Cause(ctx)
 					}
@@ -189,7 +189,7 @@ func TestAnswerLeavesInTime(t *testing.T) {
 					t.Errorf("got %d after %v", w.Code, took)
 				}
 				if !strings.Contains(w.Body.String(), "13s") {
-					t.Errorf("the body %q does not tell the limit", w.Body.String())
+					t.Errorf("the body %q does not mention the limit", w.Body.String())
 				}
 				close(release)
 				synctest.Wait()
@@ -198,7 +198,7 @@ func TestAnswerLeavesInTime(t *testing.T) {
 	}
 }
 
-func TestBasicAuth(t *testing.T) {
+func TestBasicAuthRejectsWrongCredentials(t *testing.T) {
 	h := handler(&fake{}, extdns.Options{User: "ed", Password: "secret"})
 	for _, c := range []struct {
 		user, password string
@@ -216,7 +216,7 @@ func TestBasicAuth(t *testing.T) {
 }
 
 // Below /labels, GET /records returns the result of Options.Labelled if that is set. All other calls are the same.
-func TestLabelled(t *testing.T) {
+func TestLabelledRecordsHaveTheirOwnPath(t *testing.T) {
 	eps := []*endpoint.Endpoint{endpoint.NewEndpoint("a.example.org", "A", "192.0.2.1")}
 	h := handler(&fake{
 		records: func(context.Context) ([]*endpoint.Endpoint, error) { return eps, nil },
@@ -238,12 +238,12 @@ func TestLabelled(t *testing.T) {
 		t.Errorf("applied with %d", w.Code)
 	}
 	if w := do(handler(&fake{}, extdns.Options{}), request("GET", "/labels/records", "")); w.Code != http.StatusNotFound {
-		t.Errorf("without such a form: %d", w.Code)
+		t.Errorf("without Options.Labelled: %d", w.Code)
 	}
 }
 
 // The log has a warning before a response is too large for external-dns, which would exit.
-func TestALargeAnswerIsToldOfOnce(t *testing.T) {
+func TestLargeResponseIsLoggedOnce(t *testing.T) {
 	for size, want := range map[int]int{24<<20 - 1000: 0, 24 << 20: 1} {
 		records := []*endpoint.Endpoint{{DNSName: strings.Repeat("a", size)}}
 		var log bytes.Buffer
@@ -253,12 +253,12 @@ func TestALargeAnswerIsToldOfOnce(t *testing.T) {
 			do(h, request("GET", "/records", ""))
 		}
 		if got := strings.Count(log.String(), "--webhook-provider-max-body-size"); got != want {
-			t.Errorf("%d bytes are told of %d times, want %d:\n%s", size, got, want, log.String())
+			t.Errorf("%d bytes cause %d warnings, want %d:\n%s", size, got, want, log.String())
 		}
 	}
 }
 
-func TestObserve(t *testing.T) {
+func TestEveryCallIsObserved(t *testing.T) {
 	var seen []string
 	o := extdns.Options{Observe: func(call string, status int, took time.Duration) {
 		if took < 0 {
@@ -277,7 +277,7 @@ func TestObserve(t *testing.T) {
 }
 
 // A body that is shorter than its Content-Length is a temporary error, because the connection was interrupted.
-func TestCutBodyMayHeal(t *testing.T) {
+func TestTruncatedBodyIsATemporaryError(t *testing.T) {
 	var called atomic.Bool
 	p := &fake{adjust: func(_ context.Context, in []*endpoint.Endpoint) ([]*endpoint.Endpoint, error) {
 		called.Store(true)

@@ -87,7 +87,7 @@ func TestPartsEqualStandardLibrary(t *testing.T) {
 }
 
 // In a large body, parts and windows end at any position.
-func TestManyParts(t *testing.T) {
+func TestLargeChangesAreDecodedInParts(t *testing.T) {
 	for i := range 3 {
 		var many []*endpoint.Endpoint
 		for j := range 3000 {
@@ -99,7 +99,7 @@ func TestManyParts(t *testing.T) {
 	}
 }
 
-func TestOddParts(t *testing.T) {
+func TestOnlyMalformedChangesAreRejected(t *testing.T) {
 	for body, want := range map[string]int{
 		`{}`:    204,
 		` { } `: 204,
@@ -120,7 +120,7 @@ func TestOddParts(t *testing.T) {
 }
 
 // The client gets a response if the provider fails before it has read all changes, whatever their size, and if the body is above the limit.
-func TestPartsNobodyReads(t *testing.T) {
+func TestUnreadRequestGetsAResponse(t *testing.T) {
 	failing := &refusing{}
 	server := httptest.NewServer(handler(failing, extdns.Options{MaxBody: 1 << 20}))
 	defer server.Close()
@@ -175,14 +175,14 @@ func checkAdjustParts(t *testing.T, body []byte) {
 	}
 }
 
-func TestManyAdjustParts(t *testing.T) {
+func TestAdjustingInPartsGivesTheSameResponse(t *testing.T) {
 	body := sample(10_000)
 	checkAdjustParts(t, body)
 	checkAdjustParts(t, body[:len(body)-2]) // many parts were already added to the response
 }
 
 func FuzzAdjustParts(f *testing.F) {
-	for _, body := range odd {
+	for _, body := range unusualBodies {
 		f.Add([]byte(body))
 	}
 	f.Add(sample(2))

@@ -10,8 +10,6 @@ import (
 	"net/http"
 	"strings"
 	"time"
-
-	"github.com/spokedns/spokedns/program/secret"
 )
 
 // statusError is a permanent error: the same request would always fail.
@@ -42,11 +40,6 @@ func refuse(status int) call {
 		return nil, &statusError{status, errors.New(
 			"the calls are GET /, GET /records, POST /records and POST /adjustendpoints")}
 	}
-}
-
-// brief returns a shortened error for the body of a response, which external-dns ignores.
-func brief(err error) string {
-	return secret.Clipped(err.Error(), 2000)
 }
 
 // checkMedia returns an error if a request's body does not have the media type of the protocol, or if the client accepts only other
