@@ -8,8 +8,8 @@ import (
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
-func TestMissing(t *testing.T) {
-	there := view.Name{View: "public", State: view.Published, Answers: []view.Answer{{Server: "ns1", Records: []view.Record{{Type: "A"}}}}}
+func TestMissingExplainsWhyANameIsNotAnswered(t *testing.T) {
+	answered := view.Name{View: "public", State: view.Published, Answers: []view.Answer{{Server: "ns1", Records: []view.Record{{Type: "A"}}}}}
 	silent := view.Name{View: "public", State: view.Published, Answers: []view.Answer{{Server: "ns1"}, {Server: "ns2", Problem: "timeout"}}}
 	waiting := view.Name{View: "internal", State: view.Waiting, Why: "for external-dns"}
 	dropped := view.Name{View: "internal", State: view.Dropped, Decision: "drop by rule 1"}
@@ -24,16 +24,16 @@ func TestMissing(t *testing.T) {
 		views []view.Name
 		want  string
 	}{
-		"answered":             {[]view.Name{there}, ""},
-		"kept out of one view": {[]view.Name{there, dropped}, ""},
-		"kept out of all":      {[]view.Name{dropped}, "view internal: excluded by rule 1"},
-		"in one view only":     {[]view.Name{there, waiting}, "view internal: pending: for external-dns"},
+		"answered":                {[]view.Name{answered}, ""},
+		"excluded from one view":  {[]view.Name{answered, dropped}, ""},
+		"excluded from all views": {[]view.Name{dropped}, "view internal: excluded by rule 1"},
+		"in one view only":        {[]view.Name{answered, waiting}, "view internal: pending: for external-dns"},
 		"written, and not yet answered": {
 			[]view.Name{silent}, "view public: ns1 does not answer it; view public: ns2 does not answer it: timeout",
 		},
-		"answered as it was before":      {[]view.Name{old}, "view public: ns1 does not answer A 203.0.113.2 yet"},
-		"written where nobody is asked":  {[]view.Name{{View: "public", State: view.Published}}, ""},
-		"kept out of one, not in others": {[]view.Name{dropped, waiting}, "view internal: pending: for external-dns"},
+		"answered with the old address":       {[]view.Name{old}, "view public: ns1 does not answer A 203.0.113.2 yet"},
+		"no DNS server is queried":            {[]view.Name{{View: "public", State: view.Published}}, ""},
+		"excluded from one view, and pending": {[]view.Name{dropped, waiting}, "view internal: pending: for external-dns"},
 	} {
 		if got := strings.Join(page.Explanation{Views: c.views}.Missing(), "; "); got != c.want {
 			t.Errorf("%s: %q, want %q", name, got, c.want)
@@ -41,8 +41,8 @@ func TestMissing(t *testing.T) {
 	}
 }
 
-// It is permanent if rules exclude a name from all views, but not if the objects cannot be read now.
-func TestExcluded(t *testing.T) {
+// A name that the rules exclude from all views is excluded permanently, unless the objects cannot be read now.
+func TestExcludedRequiresReadableObjects(t *testing.T) {
 	dropped := view.Name{View: "public", State: view.Dropped, Decision: "drop by rule 1"}
 	for want, e := range map[string]page.Explanation{
 		"view public: excluded by rule 1": {Views: []view.Name{dropped}},

@@ -19,8 +19,8 @@ import (
 
 func moment() time.Time { return time.Date(2026, 11, 21, 3, 0, 39, 0, time.UTC) }
 
-// ask sends a request to the Handler of a source, which can be nil.
-func ask(s *pagetest.Source, method, path string) *httptest.ResponseRecorder {
+// send sends a request to the Handler of a source, which can be nil.
+func send(s *pagetest.Source, method, path string) *httptest.ResponseRecorder {
 	h := page.Handler(func() page.Source {
 		if s == nil {
 			return nil
@@ -44,21 +44,21 @@ func TestEveryAnswerHasItsStatus(t *testing.T) {
 		"GET /names/a..b": 404, "GET /names/%00": 404, "GET /name/%3Cscript%3E": 404,
 	} {
 		method, path, _ := strings.Cut(request, " ")
-		if got := ask(pagetest.Site(moment()), method, path); got.Code != want {
+		if got := send(pagetest.Site(moment()), method, path); got.Code != want {
 			t.Errorf("%s: %d, want %d\n%s", request, got.Code, want, got.Body)
 		}
 	}
 	for _, path := range []string{"/", "/names", "/names/www.example.org", "/zones"} {
-		if got := ask(nil, "GET", path); got.Code != http.StatusServiceUnavailable || !strings.Contains(got.Body.String(), "no configuration") {
+		if got := send(nil, "GET", path); got.Code != http.StatusServiceUnavailable || !strings.Contains(got.Body.String(), "no configuration") {
 			t.Errorf("%s without a configuration: %d %s", path, got.Code, got.Body)
 		}
 	}
 }
 
-func TestJSONIsWhatIsKnown(t *testing.T) {
+func TestJSONContainsAllDataOfTheSource(t *testing.T) {
 	s := pagetest.Site(moment())
 	var names page.Names
-	if err := json.Unmarshal(ask(s, "GET", "/names").Body.Bytes(), &names); err != nil {
+	if err := json.Unmarshal(send(s, "GET", "/names").Body.Bytes(), &names); err != nil {
 		t.Fatal(err)
 	}
 	want := page.Names{Health: s.Health(), Listing: s.Names(view.Query{})}
@@ -66,7 +66,7 @@ func TestJSONIsWhatIsKnown(t *testing.T) {
 		t.Errorf("/names (-want +got):\n%s", diff)
 	}
 	var e page.Explanation
-	if err := json.Unmarshal(ask(s, "GET", "/names/"+pagetest.Host).Body.Bytes(), &e); err != nil {
+	if err := json.Unmarshal(send(s, "GET", "/names/"+pagetest.Host).Body.Bytes(), &e); err != nil {
 		t.Fatal(err)
 	}
 	if diff := cmp.Diff(s.Explain(pagetest.Host), e.Views, cmp.AllowUnexported(view.Change{})); diff != "" {
@@ -75,7 +75,7 @@ func TestJSONIsWhatIsKnown(t *testing.T) {
 }
 
 // Texts from objects and records are escaped for browsers and terminals.
-func TestWhatOthersWroteIsOnlyText(t *testing.T) {
+func TestUntrustedTextIsEscaped(t *testing.T) {
 	const evil = `"><script>alert(1)</script><svg onload=x>` + "\x1b[2J\u009b2J"
 	s := pagetest.Site(moment())
 	n := view.Name{
@@ -92,10 +92,10 @@ func TestWhatOthersWroteIsOnlyText(t *testing.T) {
 	}
 	s.Served = []string{evil}
 	for path, least := range map[string]int{"/": 10, "/name/www.example.org": 18, "/name/%3Cscript%3Ealert(1)": 1} {
-		got := ask(s, "GET", path)
+		got := send(s, "GET", path)
 		body := got.Body.String()
 		if strings.Contains(body, "<script") || strings.Contains(body, "<svg onload") || strings.Contains(body, "ZgotmplZ") {
-			t.Errorf("%s: what was written became markup:\n%s", path, body)
+			t.Errorf("%s: untrusted text was not escaped:\n%s", path, body)
 		}
 		if shown := strings.Count(body, "alert(1)"); shown < least {
 			t.Errorf("%s: shown %d times", path, shown)
@@ -111,14 +111,14 @@ func TestWhatOthersWroteIsOnlyText(t *testing.T) {
 }
 
 // Links are relative, so that the pages work behind the API server's proxy, and all their targets exist.
-func TestLinksLeadSomewhere(t *testing.T) {
+func TestLinksAreRelativeAndValid(t *testing.T) {
 	s := pagetest.Site(moment())
 	s.Known[0].Host = "*.0/25.example.org" // RFC 2317
-	body := ask(s, "GET", "/").Body.String()
+	body := send(s, "GET", "/").Body.String()
 	if !strings.Contains(body, `href="name/%2A.0%2F25.example.org"`) {
 		t.Errorf("no link to %s in\n%s", s.Known[0].Host, body)
 	}
-	if got := ask(s, "GET", "/name/%2A.0%2F25.example.org"); got.Code != http.StatusOK {
+	if got := send(s, "GET", "/name/%2A.0%2F25.example.org"); got.Code != http.StatusOK {
 		t.Errorf("%d %s", got.Code, got.Body)
 	}
 	for _, not := range []string{`href="/`, "http:", "https:", "<img", "src="} {
@@ -128,7 +128,7 @@ func TestLinksLeadSomewhere(t *testing.T) {
 	}
 }
 
-func TestTheNextPageIsOfTheSameNames(t *testing.T) {
+func TestLinksToOtherPagesKeepTheFilters(t *testing.T) {
 	all := pagetest.Site(moment()).All()
 	all.Query = view.Query{Text: "a&b", State: view.Refused, After: "a.example.org", Limit: 10}
 	all.Before, all.Found, all.Next = 10, 30, "m.example.org"
@@ -200,7 +200,7 @@ func TestHostNamesBreakAtDots(t *testing.T) {
 		"/": "www.<wbr>example.<wbr>org", "/name/a-b.example.org": `<span class="whole">a-b.</span><wbr>example`,
 		"/name/%3Cb%3E.org": "&lt;b&gt;.<wbr>org",
 	} {
-		if got := ask(pagetest.Site(moment()), "GET", path).Body.String(); !strings.Contains(got, want) {
+		if got := send(pagetest.Site(moment()), "GET", path).Body.String(); !strings.Contains(got, want) {
 			t.Errorf("%s lacks %s:\n%s", path, want, got)
 		}
 	}
