@@ -25,13 +25,10 @@ type Config struct {
 	Namespace              string `yaml:"namespace" placeholder:"NAME" help:"The --namespace of external-dns. Records for objects in other namespaces are then not deleted, unless external-dns has requested them: another external-dns with the same owner ID may own them."`
 }
 
-// registries returns the valid values of external-dns's --registry.
-func registries() []string { return []string{"txt", "noop", "dynamodb", "aws-sd", "crd"} }
-
 // Validate reports each invalid setting as a *setting.Error.
 func (c Config) Validate() error {
 	var errs setting.Errors
-	if !slices.Contains(registries(), c.Registry) {
+	if !slices.Contains([]string{"txt", "noop", "dynamodb", "aws-sd", "crd"}, c.Registry) {
 		errs.Add("registry", c.Registry, "must be txt, noop, dynamodb, aws-sd or crd, as in external-dns")
 	}
 	if (c.Registry == "txt" || c.Registry == "crd") && c.TXTOwnerID == "" {
@@ -53,7 +50,7 @@ type Registry struct {
 	names       mapper.AffixNameMapper
 	affixes     unique.Handle[affixes] // only for the kind "txt"
 	wildcard    string                 // replaces the * of a wildcard in the names of ownership records; "" if nothing does
-	apart       bool                   // the names of the ownership records are not valid host names
+	underscore  bool                   // the names of the ownership records are not valid host names
 	longest     int                    // maximum length that is added to a record's name to get that of its ownership record
 }
 
@@ -62,9 +59,9 @@ func New(c Config) Registry {
 	affix := strings.ReplaceAll(strings.ToLower(c.TXTPrefix+c.TXTSuffix), "%{record_type}", "")
 	r := Registry{
 		kind: c.Registry, owner: c.TXTOwnerID, namespace: c.Namespace, wildcard: strings.ToLower(c.TXTWildcardReplacement),
-		names:   mapper.NewAffixNameMapper(c.TXTPrefix, c.TXTSuffix, c.TXTWildcardReplacement),
-		apart:   strings.Contains(affix, "_"),
-		longest: len(c.TXTPrefix+c.TXTSuffix) + len("-naptr") + len(c.TXTWildcardReplacement),
+		names:      mapper.NewAffixNameMapper(c.TXTPrefix, c.TXTSuffix, c.TXTWildcardReplacement),
+		underscore: strings.Contains(affix, "_"),
+		longest:    len(c.TXTPrefix+c.TXTSuffix) + len("-naptr") + len(c.TXTWildcardReplacement),
 	}
 	if r.kind == "txt" {
 		r.affixes = unique.Make(affixesOf(r.names))
@@ -81,13 +78,7 @@ func (r Registry) Owner() string { return r.owner }
 // It returns false if the owner is unknown: the ownership record is encrypted, has the format from before external-dns v0.12, or the
 // registry is not in the zone.
 func (r Registry) Owns(name, typ string, texts func(name string) []string) bool {
-	switch r.kind {
-	case "noop":
-		return true // such a registry treats all records as its own
-	case "txt":
-		return r.Marks(name, typ, texts)
-	}
-	return false
+	return r.OwnsAllRecords() || r.Written() && r.Marks(name, typ, texts)
 }
 
 // Marks reports whether an ownership record says that the external-dns owns a record. It does not depend on the kind of registry.

@@ -22,7 +22,7 @@ const (
 	theirs = "heritage=external-dns,external-dns/owner=spoke,external-dns/resource=ingress/shop/www"
 )
 
-func TestWhoOwnsARecord(t *testing.T) {
+func TestOwnershipRecordDeterminesTheOwner(t *testing.T) {
 	txt := ownership.Config{Registry: "txt", TXTOwnerID: "hub"}
 	with := func(change func(*ownership.Config)) ownership.Config {
 		c := txt
@@ -37,14 +37,14 @@ func TestWhoOwnsARecord(t *testing.T) {
 		want   bool
 	}{
 		{"ours", txt, "www.example.org A", zone{"a-www.example.org": {ours}}, true},
-		{"another's", txt, "www.example.org A", zone{"a-www.example.org": {theirs}}, false},
+		{"another owner", txt, "www.example.org A", zone{"a-www.example.org": {theirs}}, false},
 		{"of another type", txt, "www.example.org AAAA", zone{"a-www.example.org": {ours}}, false},
 		{"IPv6", txt, "www.example.org AAAA", zone{"aaaa-www.example.org": {ours}}, true},
-		{"nobody's", txt, "www.example.org A", zone{}, false},
+		{"no owner", txt, "www.example.org A", zone{}, false},
 		{"some text", txt, "www.example.org A", zone{"a-www.example.org": {"v=spf1 -all"}}, false},
 		{"encrypted", txt, "www.example.org A", zone{"a-www.example.org": {"dGhlIHF1aWNrIGJyb3duIGZveA=="}}, false},
 		{"without a type, as before v0.12", txt, "www.example.org A", zone{"www.example.org": {ours}}, false},
-		{"an owner that begins alike", txt, "www.example.org A", zone{"a-www.example.org": {strings.Replace(ours, "hub", "hub2", 1)}}, false},
+		{"a longer, similar owner ID", txt, "www.example.org A", zone{"a-www.example.org": {strings.Replace(ours, "hub", "hub2", 1)}}, false},
 		{"among other texts", txt, "www.example.org A", zone{"a-www.example.org": {"v=spf1 -all", ours}}, true},
 		{
 			"a prefix", with(func(c *ownership.Config) { c.TXTPrefix = "edns." }), "www.example.org A",
@@ -63,7 +63,7 @@ func TestWhoOwnsARecord(t *testing.T) {
 		},
 		{"no registry", ownership.Config{Registry: "noop"}, "www.example.org A", zone{}, true},
 		{
-			"a registry out of sight", ownership.Config{Registry: "dynamodb", TXTOwnerID: "hub"}, "www.example.org A",
+			"a registry in DynamoDB", ownership.Config{Registry: "dynamodb", TXTOwnerID: "hub"}, "www.example.org A",
 			zone{"a-www.example.org": {ours}}, false,
 		},
 		{
@@ -84,7 +84,7 @@ func TestWhoOwnsARecord(t *testing.T) {
 	}
 }
 
-func TestWhichObjectsAreElsewhere(t *testing.T) {
+func TestObjectsOfOtherNamespacesAreRecognized(t *testing.T) {
 	for _, c := range []struct {
 		namespace, object string
 		want              bool
@@ -122,13 +122,13 @@ func TestTheOwnerIsReadAsExternalDNSDoes(t *testing.T) {
 	})
 }
 
-func TestOwnersThatDoNotFit(t *testing.T) {
+func TestDifferentOwnerIDIsDetected(t *testing.T) {
 	r := ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "hub"})
 	if r.Doubts("hub") || !r.Doubts("spoke") {
-		t.Error("the owner id is not told from another one")
+		t.Error("Doubts must be true only for another owner ID")
 	}
 	if ownership.New(ownership.Config{Registry: "noop"}).Doubts("spoke") {
-		t.Error("without a registry there are no owners to doubt")
+		t.Error("Doubts is true without a registry")
 	}
 }
 

@@ -167,7 +167,7 @@ func (r Registry) Notes(text, host, typ string) bool {
 
 // HasUnderscoreNames reports whether the names of ownership records contain an underscore, as in _owner-a.www, so that no host can have the
 // same name.
-func (r Registry) HasUnderscoreNames() bool { return r.apart }
+func (r Registry) HasUnderscoreNames() bool { return r.underscore }
 
 // NotedAt yields the name and type of all records whose ownership record has this name. It is the inverse of TextName.
 func (r Registry) NotedAt(text string) iter.Seq2[string, string] {
@@ -176,7 +176,7 @@ func (r Registry) NotedAt(text string) iter.Seq2[string, string] {
 			return
 		}
 		for _, a := range r.affixes.Value() {
-			name, ok := a.off(text)
+			name, ok := a.cut(text)
 			if !ok {
 				continue
 			}
@@ -205,8 +205,8 @@ func affixesOf(names mapper.AffixNameMapper) (all affixes) {
 	return all
 }
 
-// off removes the affix from the name of an ownership record.
-func (a affix) off(text string) (name string, ok bool) {
+// cut removes the affix from the name of an ownership record.
+func (a affix) cut(text string) (name string, ok bool) {
 	name, ok = strings.CutPrefix(text, a.before)
 	if !ok || a.after == "" {
 		return name, ok && name != ""

@@ -16,7 +16,7 @@ import (
 )
 
 // Records finds the record of an ownership record, and Prefix its prefix.
-func TestTextsLeadToTheirRecords(t *testing.T) {
+func TestRecordIsFoundByItsOwnershipRecord(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		prefix := rapid.SampledFrom([]string{
 			"", "edns.", "edns-", "_owner-%{record_type}.", "%{record_type}.", "x-%{record_type}-",
@@ -36,13 +36,13 @@ func TestTextsLeadToTheirRecords(t *testing.T) {
 		prefix = ownership.Prefix(text, name, typ)
 		again := ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "hub", TXTPrefix: prefix}).TextName(name, typ)
 		if again != text {
-			t.Errorf("%s is named with %q: that makes %s", text, prefix, again)
+			t.Errorf("the prefix found for %s is %q, which results in %s", text, prefix, again)
 		}
 	})
 }
 
 // WithAnyAffix finds the record of an ownership record without external-dns's flags.
-func TestTextsWithAnyAffixLeadToTheirRecords(t *testing.T) {
+func TestRecordIsFoundWithUnknownAffixes(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		c := ownership.Config{Registry: "txt", TXTOwnerID: "hub", TXTWildcardReplacement: rapid.SampledFrom([]string{"", "any"}).Draw(t, "star")}
 		c.TXTSuffix = rapid.SampledFrom([]string{"", "-own", "_own", "-own-%{record_type}"}).Draw(t, "suffix")
@@ -73,12 +73,12 @@ func TestNotedAtIsTheInverseOfTextName(t *testing.T) {
 		r, found := ownership.New(c), false
 		want := mapper.NewAffixNameMapper(c.TXTPrefix, c.TXTSuffix, c.TXTWildcardReplacement).ToTXTName(name, typ)
 		if got := r.TextName(name, typ); got != want {
-			t.Errorf("the text of %s %s is %s, and external-dns writes %s", name, typ, got, want)
+			t.Errorf("the ownership record of %s %s is %s, and external-dns writes %s", name, typ, got, want)
 		}
 		for n, of := range r.NotedAt(r.TextName(name, typ)) {
 			found = found || n == name && of == typ
 			if r.TextName(n, of) != r.TextName(name, typ) {
-				t.Errorf("%s %s has another text than %s %s", n, of, name, typ)
+				t.Errorf("%s %s has another ownership record than %s %s", n, of, name, typ)
 			}
 		}
 		if !found {
@@ -92,7 +92,7 @@ func TestLabels(t *testing.T) {
 		t.Errorf("%v", got)
 	}
 	if got := ownership.Labels("v=spf1 -all"); got != nil {
-		t.Errorf("%v of a text of somebody else", got)
+		t.Errorf("got the labels %v for an SPF record, want nil", got)
 	}
 }
 
@@ -122,8 +122,8 @@ func FuzzRecords(f *testing.F) {
 }
 
 // Clusters with a common zone can have different prefixes and suffixes.
-func TestWhatATextIsAboutIsKnownWhateverTheAffixes(t *testing.T) {
-	here := ownership.New(ownership.Config{Registry: "txt"})
+func TestOwnershipRecordsAreRecognizedWithAnyAffix(t *testing.T) {
+	registry := ownership.New(ownership.Config{Registry: "txt"})
 	for _, c := range []ownership.Config{
 		{}, {TXTPrefix: "edns."}, {TXTPrefix: "edns-"}, {TXTPrefix: "extdns"},
 		{TXTPrefix: "_owner-%{record_type}.", TXTWildcardReplacement: "any"},
@@ -133,30 +133,30 @@ func TestWhatATextIsAboutIsKnownWhateverTheAffixes(t *testing.T) {
 		for _, host := range []string{"www.example.org", "a-b.example.org", "example.org", "*.apps.example.org"} {
 			for _, typ := range []string{"A", "AAAA", "CNAME", "MX"} {
 				text := ownership.New(c).TextName(host, typ)
-				if !here.Notes(text, host, typ) || !here.Notes(text, host, "") {
-					t.Errorf("%s is not known to be about %s %s", text, host, typ)
+				if !registry.Notes(text, host, typ) || !registry.Notes(text, host, "") {
+					t.Errorf("%s is not recognized as the ownership record of %s %s", text, host, typ)
 				}
 				for _, other := range []string{"w.example.org", "ww.example.org", "other.example.org", "www.apps.example.org", "org"} {
-					if here.Notes(text, other, "") {
-						t.Errorf("%s is taken to be about %s", text, other)
+					if registry.Notes(text, other, "") {
+						t.Errorf("%s is mistaken for the ownership record of %s", text, other)
 					}
 				}
 			}
 		}
 	}
 	for _, text := range []string{"_dmarc.example.org", "www.example.org", "example.org", "", "a", "-.example.org"} {
-		if here.Notes(text, "www.example.org", "") {
-			t.Errorf("%q is taken for an ownership text", text)
+		if registry.Notes(text, "www.example.org", "") {
+			t.Errorf("%q is mistaken for an ownership record", text)
 		}
 	}
 }
 
 // CheckNameLength returns an error exactly if the name of the ownership record is not valid in DNS.
-func TestRoomForTexts(t *testing.T) {
+func TestTooLongOwnershipNamesAreRejected(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		affix := rapid.SampledFrom([]string{"", "x-", "_owner.", "_owner-%{record_type}.", "%{record_type}-by-"}).Draw(t, "affix")
 		c := ownership.Config{Registry: "txt", TXTPrefix: affix}
-		if rapid.Bool().Draw(t, "behind") {
+		if rapid.Bool().Draw(t, "suffix") {
 			c = ownership.Config{Registry: "txt", TXTSuffix: strings.TrimSuffix(affix, ".")}
 		}
 		r := ownership.New(c)
@@ -164,11 +164,11 @@ func TestRoomForTexts(t *testing.T) {
 		name := label + strings.Repeat("."+strings.Repeat("y", 61), rapid.IntRange(0, 3).Draw(t, "more"))
 		typ := rapid.SampledFrom(ownership.Types()).Draw(t, "type")
 		_, err := backend.Name(r.TextName(name, typ))
-		if room := r.CheckNameLength(name, typ); (room == nil) != (err == nil) {
-			t.Errorf("%s %s, noted at %s: %v, want %v", name, typ, r.TextName(name, typ), room, err)
+		if got := r.CheckNameLength(name, typ); (got == nil) != (err == nil) {
+			t.Errorf("%s %s, with the ownership record %s: %v, want %v", name, typ, r.TextName(name, typ), got, err)
 		}
 		if err := ownership.New(ownership.Config{Registry: "noop"}).CheckNameLength(name, typ); err != nil {
-			t.Errorf("without texts: %v", err)
+			t.Errorf("without a registry: %v", err)
 		}
 	})
 }
