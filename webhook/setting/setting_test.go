@@ -20,7 +20,7 @@ func TestUnderPutsThePathInFront(t *testing.T) {
 		{"a field", setting.Under("backend.rfc2136", server), `backend.rfc2136.server: "dns": must be host:port`},
 		{"twice", setting.Under("views[0]", setting.Under("backend", server)),
 			`views[0].backend.server: "dns": must be host:port`},
-		{"the thing itself", setting.Under("backend", missing), `backend: must be one of etcd, rfc2136`},
+		{"no field", setting.Under("backend", missing), `backend: must be one of etcd, rfc2136`},
 		{"an element", setting.Under("hosts", item), `hosts[2]: "x": must be a host name`},
 		{"several", setting.Under("v", errors.Join(server, missing)),
 			"v.server: \"dns\": must be host:port\nv: must be one of etcd, rfc2136"},
@@ -31,7 +31,7 @@ func TestUnderPutsThePathInFront(t *testing.T) {
 		}
 	}
 	if err := setting.Under("v", nil); err != nil {
-		t.Errorf("no error became %v", err)
+		t.Errorf("got %v for nil, want nil", err)
 	}
 }
 

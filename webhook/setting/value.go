@@ -25,8 +25,7 @@ func setDefaults(v reflect.Value) {
 	if v.Kind() != reflect.Struct || IsText(v.Type()) {
 		return
 	}
-	for i := range v.NumField() {
-		field, structField := v.Field(i), v.Type().Field(i)
+	for structField, field := range v.Fields() {
 		switch text := structField.Tag.Get("default"); {
 		case !structField.IsExported():
 		case text == "":
