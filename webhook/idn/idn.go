@@ -1,4 +1,4 @@
-// Package idn owns host names as people write them in objects, in every language.
+// Package idn converts internationalized domain names to ASCII.
 package idn
 
 import (
@@ -9,12 +9,12 @@ import (
 	"golang.org/x/net/idna"
 )
 
-// ASCII returns a domain name with its labels in ASCII (RFC 5891), as DNS has them; only names that need it change.
+// ASCII returns a domain name with its labels in ASCII (RFC 5891). It does not change a name that is already ASCII.
 func ASCII(s string) (string, error) {
 	if !NotASCII(s) {
 		return s, nil
 	}
-	if strings.ContainsRune(s, utf8.RuneError) { // bytes that were no UTF-8 are some other name by now
+	if strings.ContainsRune(s, utf8.RuneError) { // invalid UTF-8 would be converted to a different name
 		return s, fmt.Errorf("%q is not a domain name: not UTF-8", s)
 	}
 	name, err := idna.New(idna.MapForLookup(), idna.Transitional(false), idna.StrictDomainName(false)).ToASCII(s)
@@ -24,7 +24,7 @@ func ASCII(s string) (string, error) {
 	return name, nil
 }
 
-// NotASCII reports whether s has other characters than those of ASCII.
+// NotASCII reports whether s has a character that is not ASCII.
 func NotASCII(s string) bool {
 	for i := range len(s) {
 		if s[i] >= utf8.RuneSelf {
