@@ -41,10 +41,7 @@ func (s *Server) updateHealthChecks(f *config.File) error {
 
 // signalReadiness updates shared names at once, and starts a synchronization of external-dns.
 func (s *Server) signalReadiness() {
-	select {
-	case s.readinessChanged <- struct{}{}:
-	default: // the last signal has not been received yet
-	}
+	notify(s.readinessChanged)
 	s.watcher.Stir()
 }
 

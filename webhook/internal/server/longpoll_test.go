@@ -95,7 +95,7 @@ func TestSynchronizationsBeginAfterChanges(t *testing.T) {
 }
 
 // With 20,000 records, the wait takes 30 s after three synchronizations without a change. Each change ends it, and the next are short.
-func TestIdleWait(t *testing.T) {
+func TestWaitIsLongerWhileNothingChanges(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		claims, zone, external := claim.NewIndex(), memoryZone(t), &externalDNS{addresses: map[string]string{}}
 		claims.Watch("ingress", true, "")

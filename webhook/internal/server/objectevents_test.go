@@ -152,7 +152,7 @@ func TestObjectWithManyNamesGetsOneEvent(t *testing.T) {
 }
 
 // Events beyond the limit are created later only if the next synchronization does not report their names again.
-func TestDelayedEvents(t *testing.T) {
+func TestOnlyEventsAboutDroppedNamesAreDelayed(t *testing.T) {
 	events := newObjectEvents(slog.New(slog.DiscardHandler), nil)
 	var held, dropped []view.Notice
 	for i := range maxEventsPerCall + 5 {

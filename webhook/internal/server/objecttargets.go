@@ -7,17 +7,10 @@ import (
 	"slices"
 	"time"
 
+	"github.com/spokedns/spokedns/internal/sleep"
 	"github.com/spokedns/spokedns/webhook/policy"
 	"github.com/spokedns/spokedns/webhook/view"
 )
-
-// signalObjectTarget reports that the object of a target has new addresses.
-func (s *Server) signalObjectTarget() {
-	select {
-	case s.objectTargetChanged <- struct{}{}:
-	default: // the last signal has not been received yet
-	}
-}
 
 // followObjectTargets publishes the new addresses of the objects that targets follow, until ctx ends.
 func (s *Server) followObjectTargets(ctx context.Context) {
@@ -44,12 +37,7 @@ func (s *Server) followObjectTargets(ctx context.Context) {
 func (s *Server) reportObjectTargets(ctx context.Context) {
 	const interval = 3 * time.Second
 	var reported []string
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(interval):
-		}
+	for sleep.For(ctx, interval) == nil {
 		var problems []string
 		if s.leadership.standby() == nil {
 			problems, _ = s.objectTargets.Status() // an object that is still being read needs no Event

@@ -41,13 +41,13 @@ type Server struct {
 	registry            *prometheus.Registry
 	metrics             *view.Metrics
 	cluster             *rest.Config   // nil: objects are not watched
-	watcher             *watch.Watcher // nil if cluster is
-	objectEvents        *objectEvents  // nil in a simulation, and if cluster is
+	watcher             *watch.Watcher // nil without a cluster
+	objectEvents        *objectEvents  // nil in a simulation, and without a cluster
 	sites               *sites
 	targets             *probe.Targets
 	objectTargets       *objecttarget.Targets
 	readyServices       atomic.Pointer[ready.Services] // nil: no rule has ready: true
-	readinessChanged    chan struct{}                  // has an element after a Service has become ready, or is no longer
+	readinessChanged    chan struct{}                  // has an element after the readiness of a Service has changed
 	objectTargetChanged chan struct{}                  // has an element after the object of a target has got new addresses
 	background          context.Context                // for work that continues after a call; it ends with the program
 	opener              backendkind.Opener
@@ -61,11 +61,11 @@ type Server struct {
 	idleWaitPerRecord   time.Duration // see longPoll.perRecord
 
 	mu                sync.Mutex         // held while a configuration is applied
-	stopReadyServices context.CancelFunc // nil if readyServices is
+	stopReadyServices context.CancelFunc // nil without readyServices
 	zoneSource        *follow.Source     // nil until a configuration takes zones from DNSZones
 	restored          savedState         // the state from before a restart
 	backends          []backendkind.Opened
-	retired           <-chan struct{} // closed when the unused backends of all previous configurations are
+	retired           <-chan struct{} // closed when the unused backends of all previous configurations have been closed
 }
 
 // Run serves external-dns until ctx ends. content is the configuration file that f was read from. Later changes of the file are applied.
@@ -103,7 +103,7 @@ func New(in *commandline.Invocation, f *config.File, api *rest.Config, log *slog
 		readinessChanged:    make(chan struct{}, 1),
 		objectTargetChanged: make(chan struct{}, 1),
 	}
-	s.objectTargets = objecttarget.New(api, log, s.signalObjectTarget)
+	s.objectTargets = objecttarget.New(api, log, func() { notify(s.objectTargetChanged) })
 	s.views.Store(new(view.Switch))
 	s.targets = probe.New(log, s.sites.signal)
 	registry.MustRegister(

@@ -13,7 +13,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/zonecopy"
 )
 
-// Originals are the zones that a simulation copies. The zero value stands for the zones of the backends.
+// Originals are the zones that a simulation copies. The zero value selects the zones of the backends.
 type Originals struct {
 	Delays  bool    // keep names as long as the configuration says; otherwise the final result is reached at once
 	Empty   bool    // assume empty zones, and do not read those of the backends

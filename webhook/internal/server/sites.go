@@ -236,9 +236,12 @@ func (s *sites) newReader(t siteTarget) (*siteReader, error) {
 }
 
 // signal reports that an address has changed.
-func (s *sites) signal() {
+func (s *sites) signal() { notify(s.addressChanged) }
+
+// notify sends a signal without blocking.
+func notify(changed chan<- struct{}) {
 	select {
-	case s.addressChanged <- struct{}{}:
+	case changed <- struct{}{}:
 	default: // the last signal has not been received yet
 	}
 }

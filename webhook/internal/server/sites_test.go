@@ -74,7 +74,7 @@ func apiServer(t *testing.T, list string) *rest.Config {
 }
 
 // Targets with the same ConfigMap share a reader, which runs until no target needs it.
-func TestReadersOfSites(t *testing.T) {
+func TestTargetsShareTheReaderOfAConfigMap(t *testing.T) {
 	registry := prometheus.NewRegistry()
 	noConfigMaps := `{"kind":"ConfigMapList","apiVersion":"v1","metadata":{"resourceVersion":"1"},"items":[]}`
 	s := newSites(apiServer(t, noConfigMaps), slog.New(slog.DiscardHandler))

@@ -49,7 +49,7 @@ func expectStored(t *testing.T, s *Server, want int) {
 }
 
 // The API server accepts 256 KiB of annotations. The state is larger if thousands of namespaces are deleted.
-func TestLargeState(t *testing.T) {
+func TestLargeStateFitsIntoTheLease(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		leases := &leaseServer{}
 		serverWithBlockedDeletions(t, leases, 10_000).saveState(t.Context())
@@ -95,7 +95,7 @@ func TestStandbyKnowsStateOfDeletedLease(t *testing.T) {
 }
 
 // The state can be partly invalid, because a user has edited the Lease or a later release has written it.
-func TestPartlyInvalidState(t *testing.T) {
+func TestValidPartOfStateIsUsed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		leases := &leaseServer{}
 		s := serverWithBlockedDeletions(t, leases, 1)
@@ -111,7 +111,7 @@ func TestPartlyInvalidState(t *testing.T) {
 }
 
 // The charts always set STATE_LEASE, even if the configuration disables Kubernetes.
-func TestStateLeaseWithoutKubernetes(t *testing.T) {
+func TestStateLeaseIsIgnoredWithoutKubernetes(t *testing.T) {
 	f := config.Defaults()
 	f.Kubernetes.Enabled, f.Server.StateLease = false, "webhook"
 	if err := f.Validate(); err != nil {

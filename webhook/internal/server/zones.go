@@ -83,8 +83,7 @@ func (s *Server) zonesFromObjects(f *config.File) (func() (map[string][]zonesour
 // starts later, useFirst repeats this in the background. Until then, external-dns gets the status 503.
 func (s *Server) useFirst(ctx context.Context, f *config.File) error {
 	err := s.Use(ctx, f, false)
-	var backendErr *backend.Error
-	if err == nil || !errors.As(err, &backendErr) || backendErr.Kind != backend.Temporary {
+	if backendErr, ok := errors.AsType[*backend.Error](err); !ok || backendErr.Kind != backend.Temporary {
 		return err
 	}
 	s.log.Warn("waiting for a service before anything is published", "error", err)
