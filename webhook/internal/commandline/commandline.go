@@ -136,8 +136,15 @@ func (in *Invocation) Configuration() (*config.File, error) {
 
 // Read returns the content of the configuration file; nil in file-less mode.
 func (in *Invocation) Read() ([]byte, error) {
-	if err := in.consistent(); err != nil || in.Config == "" {
-		return nil, err
+	if in.Config == "" {
+		return nil, nil
+	}
+	if given := in.filelessGiven(); len(given) > 0 {
+		return nil, fmt.Errorf(
+			"%s and %s cannot be combined: a configuration file has its own views and backends; move the settings there, or give no file",
+			in.given[&in.Config],
+			strings.Join(given, ", "),
+		)
 	}
 	content, err := textfile.Read(in.Config)
 	if err != nil {
@@ -146,8 +153,7 @@ func (in *Invocation) Read() ([]byte, error) {
 	return content, nil
 }
 
-// File returns the configuration in effect: content, that of the file, or what stands for a file, with
-// flags and environment on top.
+// File returns the configuration in effect. Flags and environment variables override the content of the file, if there is one.
 func (in *Invocation) File(content []byte) (*config.File, error) {
 	var f *config.File
 	var err error
@@ -177,7 +183,7 @@ func (in *Invocation) overlay(f *config.File) {
 	f.Overlay(&in.Options, func(field any) bool { return in.given[field] != "" })
 }
 
-// fileless builds the configuration from the settings that stand for a file.
+// fileless builds the configuration from the flags and variables that replace a file.
 func (in *Invocation) fileless() (*config.File, error) {
 	given := in.filelessGiven()
 	if len(given) == 0 {
@@ -189,7 +195,7 @@ func (in *Invocation) fileless() (*config.File, error) {
 		return nil, err
 	}
 	for kind := range backendkind.All() {
-		for _, by := range given { // variables may be there for other programs; flags are meant
+		for _, by := range given { // only flags are checked, because variables may be set for other programs
 			if kind != in.Classic.Backend && strings.HasPrefix(by, "--"+kind+"-") {
 				return nil, fmt.Errorf("%s has no effect with backend %s; remove it, or choose backend %s", by, in.Classic.Backend, kind)
 			}
@@ -198,7 +204,7 @@ func (in *Invocation) fileless() (*config.File, error) {
 	return in.Classic.File(settings)
 }
 
-// filelessGiven lists what was given of the settings that stand for a file. Variables that a backend
+// filelessGiven lists the flags and variables that are set instead of a file. Variables that a backend
 // shares with the tools of its cloud do not count: AWS_REGION is in every pod of some clusters.
 func (in *Invocation) filelessGiven() []string {
 	var out []string
@@ -208,9 +214,9 @@ func (in *Invocation) filelessGiven() []string {
 		if by := in.given[v.Addr().Interface()]; by != "" && meant(by) {
 			out = append(out, by)
 		} else if v.Kind() == reflect.Struct {
-			for i := range v.NumField() {
-				if v.Type().Field(i).IsExported() {
-					visit(v.Field(i))
+			for field, value := range v.Fields() {
+				if field.IsExported() {
+					visit(value)
 				}
 			}
 		}
@@ -234,18 +240,6 @@ func ours(by string) bool {
 	return false
 }
 
-// consistent reports settings that contradict each other.
-func (in *Invocation) consistent() error {
-	if given := in.filelessGiven(); in.Config != "" && len(given) > 0 {
-		return fmt.Errorf(
-			"%s and %s cannot be combined: a configuration file has its own views and backends; move the settings there, or give no file",
-			in.given[&in.Config],
-			strings.Join(given, ", "),
-		)
-	}
-	return nil
-}
-
 // APIServer returns how to reach the API server; nil if the configuration does not use it.
 func (in *Invocation) APIServer(k config.Kubernetes) (*rest.Config, error) {
 	if !k.Enabled {
@@ -266,8 +260,8 @@ func CutFlags(args []string) (own, others []string) {
 	return args, nil
 }
 
-// ForgetVariables leaves out what the environment says in place of a configuration file, which may be meant for another webhook,
-// unless there are such flags, too. It reports whether nothing is left.
+// ForgetVariables ignores the environment variables that replace a configuration file, because they may be set for another webhook.
+// If flags replace the file, too, it changes nothing and returns false.
 func (in *Invocation) ForgetVariables() bool {
 	given := in.filelessGiven()
 	if slices.ContainsFunc(given, func(by string) bool { return strings.HasPrefix(by, "--") }) {
@@ -277,8 +271,8 @@ func (in *Invocation) ForgetVariables() bool {
 	return true
 }
 
-// InMemory is the configuration in effect, with zones in memory: what stands at a DNS service is none of a playground's business, and its
-// keys may be elsewhere.
+// InMemory returns the configuration in effect, with all backends replaced by zones in memory. A playground must not use the real DNS
+// services, and may not have their credentials.
 func (in *Invocation) InMemory() (*config.File, error) {
 	f, err := in.Configuration()
 	if err != nil {

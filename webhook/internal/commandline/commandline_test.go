@@ -35,7 +35,7 @@ func configFile(t *testing.T, content string) string {
 	return path
 }
 
-func TestPrecedence(t *testing.T) {
+func TestFlagsOverrideVariablesAndVariablesOverrideTheFile(t *testing.T) {
 	path := configFile(
 		t, "views: [{name: public, zones: [example.org], backend: {memory: {}}}]\nlog: {level: warn}\nrails: {maxDeleteMin: 7}\n",
 	)
@@ -77,7 +77,7 @@ func TestPrecedence(t *testing.T) {
 	}
 }
 
-func TestFalseAndEmptyWinToo(t *testing.T) {
+func TestFalseAndEmptyFlagsOverrideTheFile(t *testing.T) {
 	path := configFile(t, "views: [{name: public, zones: [example.org], backend: {memory: {}}}]\ndryRun: true\n")
 	got, err := configured(t, "--config="+path, "--no-dry-run", "--no-kubernetes")
 	if err != nil {
@@ -159,7 +159,7 @@ log:
 	}
 }
 
-func TestCommandLineMistakes(t *testing.T) {
+func TestCommandLineMistakesAreExplained(t *testing.T) {
 	path := configFile(t, "views: [{name: public, zones: [example.org], backend: {memory: {}}}]\n")
 	for _, c := range []struct {
 		name string
@@ -224,8 +224,8 @@ func TestCommandLineMistakes(t *testing.T) {
 	}
 }
 
-// What is read from the API server cannot be had without it: the configuration is wrong, and says where.
-func TestWhatNeedsTheCluster(t *testing.T) {
+// If Kubernetes is disabled, the error names each setting that needs the API server.
+func TestSomeSettingsRequireKubernetes(t *testing.T) {
 	in := &Invocation{Flags: Flags{Config: "test.yaml"}}
 	_, err := in.File([]byte("views:\n- {name: a, zones: [example.org], backend: {memory: {}}}\n- {name: b, zonesFrom: {}, " +
 		"backend: {etcd: {endpoints: ['http://127.0.0.1:1']}}}\nnames: {exclusive: true}\nkubernetes: {enabled: false}\n"))

@@ -5,9 +5,8 @@ import (
 	"testing"
 )
 
-// TestEnvironmentOfTheOperatorsBefore sets what the deployments of the hub-and-spoke operator and of
-// ESDDNS set, and looks at the configuration it stands for.
-func TestEnvironmentOfTheOperatorsBefore(t *testing.T) {
+// The environment variables of the hub-and-spoke operator and of ESDDNS result in an equivalent configuration.
+func TestVariablesOfReplacedOperatorsWork(t *testing.T) {
 	for _, c := range []struct {
 		name string
 		env  map[string]string
@@ -69,7 +68,7 @@ func TestEnvironmentOfTheOperatorsBefore(t *testing.T) {
 }
 
 // Clusters put the variables of their cloud into every pod; they do not contradict a file.
-func TestVariablesOfACloudBesideAFile(t *testing.T) {
+func TestCloudVariablesDoNotConflictWithAFile(t *testing.T) {
 	t.Setenv("AWS_REGION", "eu-central-1")
 	t.Setenv("AZURE_CLIENT_ID", "66666666-7777-8888-9999-000000000000")
 	t.Setenv("AZURE_FEDERATED_TOKEN_FILE", "/var/run/secrets/azure/tokens/azure-identity-token")
@@ -79,12 +78,12 @@ func TestVariablesOfACloudBesideAFile(t *testing.T) {
 	}
 	t.Setenv("ROUTE53_REGION", "eu-central-1")
 	if _, err := configured(t, "--config="+path); err == nil || !strings.Contains(err.Error(), "ROUTE53_REGION") {
-		t.Errorf("got %v, want that a setting of ours has no effect beside a file", err)
+		t.Errorf("got %v, want an error that ROUTE53_REGION cannot be combined with a file", err)
 	}
 }
 
-// The flags and variables of external-dns's own provider for DNS servers, about Kerberos.
-func TestKerberosAsExternalDNSTakesIt(t *testing.T) {
+// The Kerberos flags and variables have the same names as in external-dns's provider rfc2136.
+func TestKerberosSettingsOfExternalDNSWork(t *testing.T) {
 	given := map[string]string{
 		"gss-tsig":          "true",
 		"kerberos-realm":    "example.org",
