@@ -186,7 +186,8 @@ func (s *Services) watch(ctx context.Context, version string, opened func()) (st
 			s.slices[k] = slice
 			s.count(slice, 1)
 		}
-		if s.updateHealth(slice.service) || existed && s.updateHealth(old.service) {
+		oldChanged := existed && s.updateHealth(old.service)
+		if s.updateHealth(slice.service) || oldChanged {
 			s.onChange()
 		}
 	})

@@ -191,3 +191,25 @@ func TestUnreadableEndpointSlices(t *testing.T) {
 		}
 	})
 }
+
+func TestAMovedEndpointSliceChangesBothServices(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		api := &apiServer{events: make(chan string), slices: []string{
+			endpointSlice("moving", "blue", isReady), endpointSlice("blue", "blue", notReady), endpointSlice("green", "green", notReady),
+		}}
+		s, err := ready.New(&rest.Config{Host: "http://api.test", Transport: api}, slog.New(slog.DiscardHandler), func() {})
+		if err != nil {
+			t.Fatal(err)
+		}
+		go s.Run(t.Context())
+		time.Sleep(ttl)
+		api.events <- `{"type":"MODIFIED","object":` + endpointSlice("moving", "green", isReady) + `}`
+		synctest.Wait()
+		for name, want := range map[string]health.State{"blue": health.Down, "green": health.Up} {
+			c := &claim.Claim{Services: []claim.Ref{{Kind: "service", Namespace: "shop", Name: name}}}
+			if got := s.State(c, "www.example.org", ttl); got != want {
+				t.Errorf("Service %s is %v, want %v", name, got, want)
+			}
+		}
+	})
+}
