@@ -178,7 +178,7 @@ func TestNamespacesPublishOnlyAllowedNames(t *testing.T) {
 			}, tt.in...)
 			same(t, r.Endpoints, tt.want)
 			text := fmt.Sprint(r.Decisions)
-			if !strings.Contains(text, tt.message) || tt.message == "" && strings.Contains(text, "refused") {
+			if !strings.Contains(text, tt.message) || tt.message == "" && strings.Contains(text, "not allowed") {
 				t.Errorf("decided %s, want %q", text, tt.message)
 			}
 		})

@@ -46,7 +46,8 @@ func TestReadyObjectIsPublished(t *testing.T) {
 				policy.Facts{Claims: objects(blue, green), Ready: ready}, both)
 			tt.want.RecordTTL = 90
 			same(t, r.Endpoints, eps(tt.want))
-			if got := r.Decisions[0].String(); !strings.Contains(got, tt.message) || tt.message == "" && strings.Contains(got, "nothing is ready") {
+			got := r.Decisions[0].String()
+			if !strings.Contains(got, tt.message) || tt.message == "" && strings.Contains(got, "no ready endpoints") {
 				t.Errorf("the decision is %q, want %q", got, tt.message)
 			}
 			tt.want.RecordTTL = 0
