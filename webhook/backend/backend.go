@@ -31,7 +31,7 @@ func (k Key) String() string {
 type RRset struct {
 	Key
 	TTL    time.Duration     // whole seconds
-	Values []string          // canonical (see Canonical), sorted, no duplicates, never empty
+	Values []string          // canonical (see Canonical), sorted, no duplicates, never empty; TXT need not be valid UTF-8
 	Attrs  map[string]string // service-specific properties named in Limits.Attrs; nil when there are none
 }
 
@@ -101,11 +101,12 @@ type Backend interface {
 	List(ctx context.Context, zone string) ([]RRset, error)
 
 	// Apply makes the changes, unit by unit (see Units and Sequence). The next List must show them. An empty list of changes succeeds.
-	//   - An RRset in New that fails Limits.Check is Rejected.
+	//   - An RRset in New that fails Limits.Check is Rejected. The others are stored with the TTL that Limits.Clamp returns.
 	//   - Decide determines from the zone's current RRset, not from an earlier List, whether to write. Repeating a call therefore succeeds and
 	//     changes nothing. An RRset that matches neither Old nor New is a Conflict and stays untouched, also in concurrent calls.
 	//   - A change that would leave a CNAME and another type at one name is a Conflict (ErrAlone). One unit may replace one with the other.
 	//   - A name that has records before and after the call must never be without records in between.
+	//   - If a unit is not atomic, its changes with Guard are decided before the first write, and it stops at its first failure.
 	//   - A failed unit does not stop other units. The result joins (errors.Join) one *Error for each failed RRset, including the other RRsets
 	//     of a failed atomic unit. If the whole zone cannot be changed, the result is one *Error with a zero Key.
 	//   - If ctx has ended, Apply starts no further unit. Completed units are durable, and the others are Temporary (see Unfinished).

@@ -2,7 +2,7 @@ package backend
 
 import "errors"
 
-// ErrConflict is the cause inside a Conflict error made by Decide.
+// ErrConflict is the error of Decide. The backend wraps it in an *Error of the kind Conflict.
 var ErrConflict = errors.New("the zone's records differ from those that were expected; not changed")
 
 // ErrAlone is the cause of a Conflict between a CNAME and another record of the same name.

@@ -133,7 +133,7 @@ func KindOf(err error) Kind {
 }
 
 // Unfinished returns one Temporary error for the changes that were not attempted before ctx ended, or nil if there are none. The error
-// wraps the cause of ctx. done is the number of completed changes.
+// wraps the cause of ctx. changes must not include the completed ones, whose number is done.
 func Unfinished(ctx context.Context, op, zone string, changes []Change, done int) error {
 	if len(changes) == 0 {
 		return nil

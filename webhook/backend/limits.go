@@ -68,7 +68,8 @@ func (l Limits) Clamp(ttl time.Duration) time.Duration {
 	return max(l.MinTTL, min(ttl, high))
 }
 
-// Check returns an error if the service cannot store the RRset in the zone. It does not read the zone.
+// Check returns an error if the service cannot store the RRset in the zone. The backend wraps it in an *Error of the kind Rejected. Check
+// does not read the zone, and expects canonical values.
 func (l Limits) Check(zone string, r RRset) error {
 	switch {
 	case !InZone(r.Name, zone):

@@ -21,7 +21,7 @@ func Units(changes []Change) [][]Change {
 
 // Sequence orders the changes of one unit for a service that applies them one at a time. After an interruption at any point, every record
 // still has its ownership record, and a name is without records as briefly as possible. The sort is stable:
-//  1. Create and update ownership records, which are the TXT records whose name differs from Unit.
+//  1. Create and update ownership records, which are the TXT records whose name differs from Change.Group.
 //  2. Delete records at names where a CNAME is created or deleted, because it cannot coexist with other types (RFC 1034 §3.6.2).
 //  3. Create and update records.
 //  4. Delete the other records.

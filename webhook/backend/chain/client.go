@@ -278,7 +278,8 @@ func (c *client) adjust(ctx context.Context, asked []endpoint) ([]endpoint, erro
 		return nil, err
 	}
 	var answer []endpoint
-	return answer, decodeEach(body, func(e *endpoint) { answer = append(answer, *e) })
+	err = decodeEach(body, func(e *endpoint) { answer = append(answer, *e) })
+	return answer, err
 }
 
 // apply requests changes.

@@ -43,7 +43,7 @@ const (
 	ObjectIncomplete              // an object requests it, but has no usable address, or no Gateway accepts the route
 	FilteredOut                   // a complete object requests it, but external-dns does not report that object
 	ObjectUnreadable              // the webhook cannot read the objects that may request it
-	OtherPublisher                // another program has created it with the same owner ID; see origin
+	OtherPublisher                // another program has created it with the same owner ID, or has replaced it; see origin
 	ZoneJustAdded                 // its zone joined the view less than zones.Settled ago
 )
 

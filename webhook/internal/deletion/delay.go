@@ -37,7 +37,7 @@ func (s Settings) delay(why Cause) (wait time.Duration, expires bool) {
 	case ObjectUnreadable:
 		return 0, s.EmptiesZones()
 	case ZoneJustAdded:
-		return zones.Settled + s.DeleteAfter, true
+		return zones.Settled + s.DeleteAfter, true // a forecast for users, because NoObjectLeft usually follows
 	}
 	return 0, false
 }

@@ -9,15 +9,16 @@
 //	KindMissing       rails.deleteAfter                           applies
 //	ObjectIncomplete  rails.keepAddresses, at least deleteAfter   applies after the delay, and counts these records separately
 //	FilteredOut       5 minutes (1)                               applies after a minute at most, even below rails.maxDeleteMin
-//	ZoneJustAdded     zones.Settled; then another cause follows   does not apply
+//	ZoneJustAdded     1 minute; then another cause follows        does not apply
 //	ObjectUnreadable  until the cause changes (2)                 does not apply
-//	OtherPublisher    until the cause changes                     does not apply
+//	OtherPublisher    until the cause changes, or a restart       does not apply
 //
-//	(1) At most rails.deleteAfter, if that is 0 or there is no limit.
+//	(1) None if rails.deleteAfter is 0. At most rails.deleteAfter if rails.maxDeleteShare is 1 or more.
 //	(2) None while the zones are emptied; see Settings.EmptiesZones.
 //
 // The delay begins again when the cause changes, and after a restart. A blocked deletion stays blocked until the record is requested again,
-// its cause changes, or the limit is raised. A restart keeps the block for the records of the same namespace, even if their cause changes.
+// its cause changes, or a higher limit allows it. The limit counts the RRsets of one owner in one zone of a view. A restart keeps the block
+// for the records of the same namespace, with any cause to which the limit applies.
 //
 // The webhook calls [Tracker.ReviewUnrequested] in each Adjust, and adds the kept records to its response, so that external-dns plans no
 // deletion. In an Apply, [Tracker.CheckOrigin] and [Tracker.ReviewChanges] check the deletions that external-dns has planned all the same.
