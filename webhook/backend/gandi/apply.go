@@ -140,7 +140,7 @@ func (w *writer) Send(ctx context.Context, edits []edit) error {
 	if err != nil {
 		return err
 	}
-	if slices.ContainsFunc(edits, func(e edit) bool { return !e.IsMadeIn(existing) }) {
+	if slices.ContainsFunc(edits, func(e edit) bool { return !e.AppliesTo(existing) }) {
 		return errChanged
 	}
 	// At the domain's own name there can be records that LiveDNS does not list.

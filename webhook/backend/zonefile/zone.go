@@ -98,7 +98,7 @@ func (z *zone) Send(ctx context.Context, edits []edit) error {
 		if err != nil {
 			return nil, nil, err
 		}
-		if slices.ContainsFunc(edits, func(e edit) bool { return !e.IsMadeIn(current.Names[e.Key().Name]) }) {
+		if slices.ContainsFunc(edits, func(e edit) bool { return !e.AppliesTo(current.Names[e.Key().Name]) }) {
 			return nil, nil, errChanged
 		}
 		next, err := z.applyEdits(current, edits, serialAfter(current.serial, time.Now()))

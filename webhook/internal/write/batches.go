@@ -74,9 +74,9 @@ func (e Edit[R]) Key() backend.Key {
 	return e.Before.Key
 }
 
-// IsMadeIn reports whether the record that the edit replaces still exists unchanged, among the records of its name. It is for services that
-// do not check this themselves.
-func (e Edit[R]) IsMadeIn(records []Record[R]) bool {
+// AppliesTo reports whether the record that the edit replaces still exists unchanged, among the records of its name. It is for services
+// that do not check this themselves.
+func (e Edit[R]) AppliesTo(records []Record[R]) bool {
 	now := find(records, e.Key())
 	if now == nil || e.Before == nil {
 		return now == nil && e.Before == nil
