@@ -44,8 +44,14 @@ type clients struct{ cluster *rest.Config }
 func (c clients) RESTConfig() (*rest.Config, error) { return c.cluster, nil }
 
 func (c clients) KubeClient() (kubernetes.Interface, error) {
-	return kubernetes.NewForConfig(c.cluster)
+	client, err := kubernetes.NewForConfig(c.cluster)
+	return listingClient{client}, err
 }
+
+// listingClient makes informers begin with a list instead of a stream of events, each of which client-go would parse five times.
+type listingClient struct{ kubernetes.Interface }
+
+func (listingClient) IsWatchListSemanticsUnSupported() bool { return true }
 
 func (c clients) GatewayClient() (gateway.Interface, error) { return gateway.NewForConfig(c.cluster) }
 

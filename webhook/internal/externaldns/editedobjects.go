@@ -7,7 +7,9 @@ import (
 	"net/http"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
 	utiljson "k8s.io/apimachinery/pkg/util/json"
+	"k8s.io/client-go/kubernetes/scheme"
 	"k8s.io/client-go/rest"
 )
 
@@ -27,14 +29,41 @@ type editingTransport struct {
 
 // RoundTrip implements http.RoundTripper.
 func (t editingTransport) RoundTrip(request *http.Request) (*http.Response, error) {
-	request = request.Clone(request.Context())
-	request.Header.Set("Accept", "application/json")
-	response, err := t.next.RoundTrip(request)
-	if err == nil && response.StatusCode == http.StatusOK {
-		response.Body = &editedBody{Closer: response.Body, values: json.NewDecoder(response.Body), transport: t}
-		response.ContentLength = -1
+	if request.URL.Query().Has("watch") { // editedBody can only find the end of an event in JSON
+		request = request.Clone(request.Context())
+		request.Header.Set("Accept", runtime.ContentTypeJSON)
 	}
-	return response, err
+	response, err := t.next.RoundTrip(request)
+	if err != nil || response.StatusCode != http.StatusOK {
+		return response, err
+	}
+	if response.Header.Get("Content-Type") == runtime.ContentTypeProtobuf {
+		converted, err := t.toJSONIfMarked(response)
+		if err != nil {
+			return nil, err
+		}
+		if !converted {
+			return response, nil
+		}
+	}
+	response.Body = &editedBody{Closer: response.Body, values: json.NewDecoder(response.Body), transport: t}
+	response.ContentLength = -1
+	return response, nil
+}
+
+// toJSONIfMarked converts a protobuf response to JSON if it has to be edited.
+func (t editingTransport) toJSONIfMarked(response *http.Response) (converted bool, err error) {
+	defer response.Body.Close()
+	body, err := io.ReadAll(response.Body)
+	if converted = err == nil && bytes.Contains(body, t.marker); converted {
+		var object runtime.Object
+		if object, err = runtime.Decode(scheme.Codecs.UniversalDeserializer(), body); err == nil {
+			body, err = json.Marshal(object)
+		}
+		response.Header.Set("Content-Type", runtime.ContentTypeJSON)
+	}
+	response.Body = io.NopCloser(bytes.NewReader(body))
+	return converted, err
 }
 
 // editedBody is a response with an object, a list, or the events of a watch.

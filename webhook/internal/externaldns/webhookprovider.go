@@ -23,16 +23,12 @@ func (p *webhookProvider) Records(ctx context.Context) ([]*endpoint.Endpoint, er
 	if err != nil {
 		return nil, err
 	}
-	return decodeResponse(records)
+	return throughJSON(records)
 }
 
 // AdjustEndpoints implements provider.Provider.
 func (p *webhookProvider) AdjustEndpoints(found []*endpoint.Endpoint) ([]*endpoint.Endpoint, error) {
-	body, err := json.Marshal(found)
-	if err != nil {
-		return nil, err
-	}
-	sent, err := extdns.DecodeEndpoints(body)
+	sent, err := throughJSON(found)
 	if err != nil {
 		return nil, err
 	}
@@ -40,7 +36,7 @@ func (p *webhookProvider) AdjustEndpoints(found []*endpoint.Endpoint) ([]*endpoi
 	if err != nil {
 		return nil, err
 	}
-	return decodeResponse(adjusted)
+	return throughJSON(adjusted)
 }
 
 // ApplyChanges implements provider.Provider.
@@ -65,7 +61,8 @@ func (p *webhookProvider) GetDomainFilter() endpoint.DomainFilterInterface {
 	return filter
 }
 
-// decodeResponse returns what external-dns decodes from the response with these endpoints.
-func decodeResponse(endpoints []*endpoint.Endpoint) (out []*endpoint.Endpoint, err error) {
-	return out, json.Unmarshal(extdns.AppendEndpoints(nil, endpoints), &out)
+// throughJSON returns what the other side decodes from a message with these endpoints.
+func throughJSON(endpoints []*endpoint.Endpoint) ([]*endpoint.Endpoint, error) {
+	const endpointSize = 160 // approximately, in bytes
+	return extdns.DecodeEndpoints(extdns.AppendEndpoints(make([]byte, 0, endpointSize*len(endpoints)), endpoints))
 }

@@ -195,11 +195,15 @@ func (s *Simulation) UpdateExternalDNS() (err error) {
 
 // Synchronize lets external-dns synchronize until nothing changes any more.
 func (s *Simulation) Synchronize(ctx context.Context) error {
+	succeeded := false // the previous synchronization
 	for count, unchanged := 0, 0; unchanged < settledSynchronizations; count++ {
 		changes, err := s.ExternalDNS.Synchronize(ctx)
 		switch {
 		case changes == nil:
 			return err
+		case !changes.HasChanges() && succeeded && s.Current().Provider().Settled():
+			s.Current().Provider().EndSynchronization()
+			return nil
 		case !changes.HasChanges():
 			unchanged++
 		case count == maxSynchronizations:
@@ -208,6 +212,7 @@ func (s *Simulation) Synchronize(ctx context.Context) error {
 		default:
 			unchanged = 0 // an error is ignored: the names that could not be changed have a reason of their own
 		}
+		succeeded = err == nil
 	}
 	return nil
 }
