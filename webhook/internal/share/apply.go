@@ -23,8 +23,8 @@ func (z *Zone) Apply(ctx context.Context, log *slog.Logger, b backend.Backend, c
 	var failed []error
 	conflicts := map[string]conflict{} // the last one of each host
 	units := z.rotated(backend.Units(changes))
-	for size := len(units); ; size = min(batchAfterConflict, len(units)) {
-		retry, errs := z.apply(ctx, log, b, units[:size], policies)
+	for current, size := z, len(units); ; {
+		retry, errs := current.apply(ctx, log, b, units[:size], policies)
 		failed, units = append(failed, errs...), units[size:]
 		for _, c := range retry {
 			host := c.unit[0].Group()
@@ -41,7 +41,12 @@ func (z *Zone) Apply(ctx context.Context, log *slog.Logger, b backend.Backend, c
 		if err != nil {
 			return errors.Join(append(failed, errorFor(slices.Concat(units...), backend.Errors(err)[0]))...)
 		}
-		z = parseZone(z.name, listed, z.registry, z, z.subzones).WithPresence(z.presence)
+		size = min(batchAfterConflict, len(units))
+		hosts := make(map[string]bool, size) // the others will have changed again when their batch is written
+		for _, unit := range units[:size] {
+			hosts[unit[0].Group()] = true
+		}
+		current = parseZone(z.name, listed, z.registry, z, z.subzones, hosts).WithPresence(z.presence)
 	}
 }
 
@@ -220,7 +225,7 @@ func (n *Name) replacing(own ClusterRecords) []ClusterRecords {
 // replaceClusters returns the changes of a shared name that gets other records of clusters. The precondition of them all is that the TXT
 // record with these records is unchanged.
 func (z *Zone) replaceClusters(n *Name, clusters []ClusterRecords) ([]backend.Change, error) {
-	txt, err := encodeClusters(n.Host, clusters)
+	txt, err := encodeClusters(n.Host, clusters, n.Clusters...)
 	if err != nil {
 		return nil, err
 	}

@@ -64,7 +64,9 @@ func merge(host string, answer, records []backend.RRset) (merged []backend.RRset
 		case r.Type == "CNAME" || r.Attrs != nil || merged[i].Attrs != nil:
 			return nil, false
 		default:
-			merged[i].Values = slices.Compact(slices.Sorted(slices.Values(slices.Concat(merged[i].Values, r.Values))))
+			values := slices.Concat(merged[i].Values, r.Values)
+			slices.Sort(values)
+			merged[i].Values = slices.Compact(values)
 		}
 		if r.TTL != 0 && (merged[i].TTL == 0 || r.TTL < merged[i].TTL) {
 			merged[i].TTL = r.TTL

@@ -68,13 +68,21 @@ type recordJSON struct {
 	Attrs  map[string]string `json:"attrs,omitempty"`
 }
 
-// encodeClusters returns the TXT record with the records of all clusters for a host; nil if there are none.
-func encodeClusters(host string, clusters []ClusterRecords) (*backend.RRset, error) {
+// encodeClusters returns the TXT record with the records of all clusters for a host; nil if there are none. Those that are unchanged
+// since they were read keep their text.
+func encodeClusters(host string, clusters []ClusterRecords, read ...ClusterRecords) (*backend.RRset, error) {
 	if len(clusters) == 0 {
 		return nil, nil
 	}
 	txt := &backend.RRset{Key: backend.Key{Name: recordsName(host), Type: "TXT"}}
 	for _, p := range clusters {
+		unchanged := func(r ClusterRecords) bool {
+			return sameSlice(r.Records, p.Records) && r.txt == p.txt && r.Priority == p.Priority && r.Excluded == p.Excluded
+		}
+		if p.txt != "" && slices.ContainsFunc(read, unchanged) {
+			txt.Values = append(txt.Values, p.txt)
+			continue
+		}
 		stored := clusterJSON{Cluster: p.Cluster, Priority: p.Priority, Away: p.Excluded}
 		for _, r := range p.Records {
 			if slices.ContainsFunc(r.Values, func(v string) bool { return !utf8.ValidString(v) }) {
@@ -115,6 +123,7 @@ func decodeClusters(host string, txt *backend.RRset, registry ownership.Registry
 			return nil, err
 		}
 		p := ClusterRecords{Cluster: stored.Cluster, Priority: stored.Priority, Excluded: stored.Away, txt: value}
+		p.Records = make([]backend.RRset, 0, len(stored.Records))
 		for _, r := range stored.Records {
 			p.Records = append(p.Records, backend.RRset{
 				Key: backend.Key{Name: cmp.Or(r.Name, host), Type: r.Type, SetID: r.SetID},

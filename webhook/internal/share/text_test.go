@@ -87,3 +87,30 @@ func TestInvalidTXTValuesDoNotChangeTheName(t *testing.T) {
 		})
 	}
 }
+
+func TestOnlyUnchangedClustersKeepTheirText(t *testing.T) {
+	const host = "www.example.org"
+	address := func(value string) []backend.RRset {
+		return []backend.RRset{{Key: backend.Key{Name: host, Type: "A"}, Values: []string{value}}}
+	}
+	txt, _ := encodeClusters(host, []ClusterRecords{
+		{Cluster: "blue", Records: address("203.0.113.1")}, {Cluster: "green", Records: address("203.0.113.2")},
+	})
+	read, err := decodeClusters(host, txt, registryOf("blue"), nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for name, change := range map[string]func(*ClusterRecords){
+		"nothing":  func(*ClusterRecords) {},
+		"priority": func(c *ClusterRecords) { c.Priority++ },
+		"excluded": func(c *ClusterRecords) { c.Excluded = true },
+		"records":  func(c *ClusterRecords) { c.Records = address("203.0.113.3") },
+	} {
+		changed := slices.Clone(read)
+		change(&changed[1])
+		want, _ := encodeClusters(host, changed)
+		if got, err := encodeClusters(host, changed, read...); err != nil || !got.Same(want) {
+			t.Errorf("after a change of %s: %v, %v, want %v", name, got, err, want)
+		}
+	}
+}

@@ -56,7 +56,7 @@ type Zone struct {
 // ReadZone reads the listing of a backend. last is the previous result, or nil. If only other clusters have changed something, Own is the
 // same slice as before. Names in subzones are skipped, even if the service lists them here.
 func ReadZone(name string, listed []backend.RRset, registry ownership.Registry, last *Zone, subzones ...string) *Zone {
-	z := parseZone(name, listed, registry, last, subzones)
+	z := parseZone(name, listed, registry, last, subzones, nil)
 	if z != last && z.Shared() {
 		z.Own = z.withoutOthers()
 		if last != nil && slices.EqualFunc(z.Own, last.Own, func(a, b backend.RRset) bool { return a.TTL == b.TTL && a.Same(&b) }) {
@@ -66,8 +66,8 @@ func ReadZone(name string, listed []backend.RRset, registry ownership.Registry, 
 	return z
 }
 
-// parseZone is ReadZone with all records in Own.
-func parseZone(name string, listed []backend.RRset, registry ownership.Registry, last *Zone, subzones []string) *Zone {
+// parseZone is ReadZone with all records in Own. Unless only is nil, the result is valid only for these hosts.
+func parseZone(name string, listed []backend.RRset, registry ownership.Registry, last *Zone, subzones []string, only map[string]bool) *Zone {
 	if last != nil && slices.Equal(subzones, last.subzones) && sameSlice(listed, last.listed) {
 		return last
 	}
@@ -84,7 +84,7 @@ func parseZone(name string, listed []backend.RRset, registry ownership.Registry,
 	})
 	for i := range listed {
 		if r := &listed[i]; r.Type == "TXT" && r.Name[0] == '_' && backend.Reserved(r.Name) {
-			z.readTXT(r, last)
+			z.readTXT(r, last, only)
 		}
 	}
 	return z
@@ -93,10 +93,11 @@ func parseZone(name string, listed []backend.RRset, registry ownership.Registry,
 func sameSlice(a, b []backend.RRset) bool { return len(a) == len(b) && (len(a) == 0 || &a[0] == &b[0]) }
 
 // readTXT reads a TXT record with heartbeats or with the records of clusters. One with an ownership record was requested by an object.
-func (z *Zone) readTXT(txt *backend.RRset, last *Zone) {
+func (z *Zone) readTXT(txt *backend.RRset, last *Zone, only map[string]bool) {
 	host, ok := hostOf(txt.Name)
 	inSubzone := func(zone string) bool { return backend.InZone(host, zone) }
 	switch {
+	case ok && only != nil && !only[host]:
 	case z.ownerIn(backend.Key{Name: z.registry.TextName(txt.Name, txt.Type), Type: "TXT"}) != "":
 	case txt.Name == heartbeatsLabel+"."+z.name && hasKind(txt, heartbeatKind):
 		z.heartbeats = decodeHeartbeats(txt)
