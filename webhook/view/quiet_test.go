@@ -1,6 +1,7 @@
 package view_test
 
 import (
+	"context"
 	"errors"
 	"testing"
 	"time"
@@ -79,5 +80,34 @@ func TestUnsettledByWhatExternalDNSHasNotSeen(t *testing.T) {
 	fails := func(yield func([]*endpoint.Endpoint, error) bool) { yield(nil, errors.New("interrupted")) }
 	if err := l.rig.AdjustParts(t.Context(), fails, nil); err == nil || l.rig.Settled() {
 		t.Errorf("settled after an Adjust with the error %v", err)
+	}
+}
+
+// observedBackend calls a function after it has made changes, before its Apply returns.
+type observedBackend struct {
+	backend.Backend
+	applied func()
+}
+
+func (b *observedBackend) Apply(ctx context.Context, zone string, changes []backend.Change) error {
+	defer b.applied()
+	return b.Backend.Apply(ctx, zone, changes)
+}
+
+func TestAFailoverStartsNoSynchronizationBeforeItEnds(t *testing.T) {
+	w, observed := &wan{v4: []string{"203.0.113.1"}}, &observedBackend{applied: func() {}}
+	s := atSite(w)
+	s.wrap = func(b backend.Backend) backend.Backend {
+		observed.Backend = b
+		return observed
+	}
+	r := start(t, s)
+	r.loop(t, "hub", endpoint.NewEndpoint("www.example.org", "A", "10.0.0.1"))
+	var during bool
+	observed.applied = func() { during, _ = r.CheckZones(t.Context()) }
+	w.v4 = append(w.v4, "203.0.113.2")
+	r.failOver(t)
+	if after, _ := r.CheckZones(t.Context()); during || !after {
+		t.Errorf("a change is reported during the failover: %t, and after it: %t, want only after it", during, after)
 	}
 }

@@ -62,6 +62,7 @@ type Lister struct {
 	last        atomic.Pointer[Snapshot] // nil before the first listing
 	unread      map[ViewZone]*Content    // the last listings of zones that cannot be read now
 	writes      atomic.Uint64            // the number of started and finished writes: earlier listings are outdated
+	running     atomic.Int32             // writes that are not done
 	outages     outages
 	degraded    degradedServers
 	listFailure listFailure
@@ -85,8 +86,15 @@ func (z *Lister) Zoning() *Zoning { return z.zoning.Load() }
 // Writing marks all snapshots as outdated, now and again when done is called after the last write.
 func (z *Lister) Writing() (done func()) {
 	z.writes.Add(1)
-	return func() { z.writes.Add(1) }
+	z.running.Add(1)
+	return func() {
+		z.writes.Add(1)
+		z.running.Add(-1)
+	}
 }
+
+// IsWriting reports whether a write has begun and is not done yet.
+func (z *Lister) IsWriting() bool { return z.running.Load() > 0 }
 
 // Changed reports whether a write may have changed zones since the snapshot was taken.
 func (z *Lister) Changed(since *Snapshot) bool { return since.writes != z.writes.Load() }
