@@ -19,6 +19,8 @@ type Change struct {
 	Ref
 	Hosts []string // the host names that it requested before
 	At    time.Time
+	// Unreported means that the object is new and has no address, so that external-dns reports no endpoint for it.
+	Unreported bool
 }
 
 // keptChanges is the number of changes that remain when older ones are discarded.
@@ -48,7 +50,8 @@ func (c *changes) record(old, current *Claim) {
 	if len(c.recent) == 2*keptChanges { // callers may still read the old slice
 		c.recent = slices.Clone(c.recent[keptChanges:])
 	}
-	c.recent = append(c.recent, Change{cmp.Or(current, old).Ref, before, time.Now()})
+	unreported := old == nil && slices.Equal(current.Hosts, current.WithoutAddress) && len(current.Others) == 0
+	c.recent = append(c.recent, Change{cmp.Or(current, old).Ref, before, time.Now(), unreported})
 	c.signal()
 }
 

@@ -127,7 +127,9 @@ func (l *longPoll) awaitChange(ctx context.Context, p *view.Provider, changes cl
 		case <-ctx.Done():
 			return false
 		case <-changes.Next:
-			time.Sleep(informerLag - time.Duration(records.Len())*readTimePerRecord)
+			if !onlyUnreported(changes, l.changes()) {
+				time.Sleep(informerLag - time.Duration(records.Len())*readTimePerRecord)
+			}
 			return true
 		case <-time.After(max(zoneCheckInterval, pollCostFactor*took)):
 		}
@@ -137,6 +139,12 @@ func (l *longPoll) awaitChange(ctx context.Context, p *view.Provider, changes cl
 			return changed
 		}
 	}
+}
+
+// onlyUnreported reports whether the only change is one that external-dns does not have to receive.
+func onlyUnreported(before, now claim.Changes) bool {
+	n := len(now.Recent)
+	return now.Version == before.Version+1 && n > len(before.Recent) && now.Recent[n-1].Unreported
 }
 
 // waitOnStandby returns when this replica may write, or after standbyWait.

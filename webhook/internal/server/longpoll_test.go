@@ -217,3 +217,31 @@ func publishedAddress(t *testing.T, zone *memory.Backend, host string) string {
 	}
 	return "no address"
 }
+
+func TestOnlyANewObjectWithoutAnAddressNeedsNoDelay(t *testing.T) {
+	claims, hosts := claim.NewIndex(), []string{"www.example.org"}
+	put := func(name string, c claim.Claim) func() {
+		c.Ref, c.Hosts = claim.Ref{Kind: "ingressroute", Name: name}, hosts
+		return func() { claims.Put(&c) }
+	}
+	without, with := claim.Claim{WithoutAddress: hosts}, claim.Claim{Targets: []string{"10.0.0.1"}}
+	for _, tt := range []struct {
+		name    string
+		changes []func()
+		want    bool
+	}{
+		{"a new object without an address", []func(){put("a", without)}, true},
+		{"a change that is not about an object", []func(){claims.Stir}, false},
+		{"a new object with an address", []func(){put("b", with)}, false},
+		{"an object loses its address", []func(){put("b", without)}, false},
+		{"two changes", []func(){put("c", with), put("d", without)}, false},
+	} {
+		before := claims.Changes()
+		for _, change := range tt.changes {
+			change()
+		}
+		if got := onlyUnreported(before, claims.Changes()); got != tt.want {
+			t.Errorf("%s: %t, want %t", tt.name, got, tt.want)
+		}
+	}
+}
