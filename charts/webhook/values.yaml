@@ -64,10 +64,10 @@ webhook:
   # Secrets and ConfigMaps whose keys become environment variables of the webhook.
   # @schema {kubernetes: "[]EnvFromSource"}
   envFrom: []
-  # CPU and memory of the webhook. The limit is sufficient for 100,000 names (docs/performance.md).
+  # CPU and memory of the webhook. The request is sufficient for 10,000 names, and the limit for 100,000 (docs/performance.md).
   # @schema {kubernetes: ResourceRequirements}
   resources:
-    requests: {cpu: 50m, memory: 64Mi}
+    requests: {cpu: 50m, memory: 160Mi}
     limits: {memory: 512Mi}
 
 # Secrets to mount, with files that the configuration names. Renewed files are read without a restart.
@@ -183,7 +183,7 @@ externalDNS:
   # CPU and memory of external-dns. A change of 100,000 names takes 800 MB, without the objects that it reads.
   # @schema {kubernetes: ResourceRequirements}
   resources:
-    requests: {cpu: 20m, memory: 64Mi}
+    requests: {cpu: 20m, memory: 192Mi}
     limits: {memory: 1536Mi}
 
 # Delete all records that external-dns owns. Set this before you uninstall the release, or the records are kept. helm upgrade

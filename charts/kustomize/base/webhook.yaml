@@ -320,7 +320,7 @@ spec:
               memory: 512Mi
             requests:
               cpu: 50m
-              memory: 64Mi
+              memory: 160Mi
           volumeMounts:
             # The directory, because files mounted with subPath are never updated.
             - {name: config, mountPath: /etc/spokedns, readOnly: true}
@@ -377,7 +377,7 @@ spec:
               memory: 1536Mi
             requests:
               cpu: 20m
-              memory: 64Mi
+              memory: 192Mi
       volumes:
         - name: config
           configMap:
