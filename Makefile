@@ -6,13 +6,14 @@ SHELL         := /bin/bash
 MAKEFLAGS     += --no-print-directory
 
 # All targets use the same compiler and flags, so that they share the build cache. Go's images and CI actions set GOTOOLCHAIN=local, which
-# can select a compiler that is too old. Without cgo, the programs need no base image.
+# can select a compiler that is too old. Without cgo, the programs need no base image. The linker omits debugging information, so the
+# compiler does not generate it.
 ifeq ($(GOTOOLCHAIN),local)
 undefine GOTOOLCHAIN
 endif
 export GOTOOLCHAIN ?= go1.27.5
 export CGO_ENABLED := 0
-export GOFLAGS     += -trimpath
+export GOFLAGS     += -trimpath -gcflags=all=-dwarf=false
 
 VERSION ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo dev)
 LDFLAGS := -s -w -X main.version=$(VERSION)
@@ -77,7 +78,8 @@ endif
 endif
 
 .PHONY: test test-all test-more
-test: server-packages build unit conformance ## Run the unit tests, the conformance tests and the demo (takes minutes)
+test: server-packages build ## Run the unit tests, the conformance tests and the demo (takes minutes)
+	@$(MAKE) -j 2 -o server-packages unit conformance
 	@$(MAKE) demo ONCE=1
 	$(call elapsed,tests have passed)
 
@@ -119,16 +121,17 @@ dist: .tools/helm image-packages ## Build the programs, images and charts of a r
 	$(call heading,release)
 	@cd e2e && go run ./dist/make -version '$(VERSION)' -platforms '$(PLATFORMS)' -registry '$(REGISTRY)' $(if $(PUSH),-push)
 
-# Tests spend some time waiting, so the number of packages that run in parallel is the number of cores plus one.
+# Tests spend some time waiting, so more packages run in parallel than there are cores.
 PARALLEL := -p $$(($$(nproc) + 1))
 
 # The slowest packages come first, so that no core is idle at the end.
-UNITS := ./webhook/view ./zonecontroller/controller ./corednsconfig/controller ./webhook/backend/route53 ./...
+UNITS := ./webhook/view ./zonecontroller/controller ./corednsconfig/controller ./webhook/backend/route53 ./ipcontroller ./webhook \
+         ./webhook/backend/... ./webhook/internal/robustness ./webhook/internal/server ./...
 
 .PHONY: unit race race-build
 unit: ## Run the unit, property and fuzz-corpus tests
 	$(call heading,unit tests)
-	@GOGC=400 go test -vet=off $(PARALLEL) $(UNITS)
+	@GOGC=400 go test -vet=off -p $$(($$(nproc) + 3)) $(UNITS)
 
 race: ## Run the unit tests with the race detector, and a fifth of the random cases
 	$(call heading,unit tests with the race detector)
@@ -141,7 +144,7 @@ CONFORMANCE := TestRFC2136ConformanceOnBIND TestRFC2136ConformanceOnKnot TestRFC
 .PHONY: conformance
 conformance: server-packages ## Run the backend conformance tests on Debian's BIND, Knot and PowerDNS
 	$(call heading,conformance tests)
-	@cd e2e && go test -vet=off -count=1 -run $(call select,$(CONFORMANCE),e2e) .
+	@cd e2e && GOGC=400 go test -vet=off -count=1 -run $(call select,$(CONFORMANCE),e2e) .
 
 # The slowest packages come first here, too. The upgrade test needs the whole machine, so test-all runs it separately.
 LONGEST := ./rollout ./release . ./fleet ./charts ./journey ./zones/... ./landscape ./page ./nameserver

@@ -1,7 +1,9 @@
 package chain_test
 
 import (
+	"context"
 	"log/slog"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"testing"
@@ -67,7 +69,9 @@ func wire(r backend.RRset) chaintest.Endpoint {
 
 func serve(t testing.TB, h http.Handler) (url string) {
 	t.Helper()
-	s := httptest.NewServer(h)
+	s := httptest.NewUnstartedServer(h)
+	s.Config.BaseContext = func(net.Listener) context.Context { return t.Context() } // the backend's Close waits for hanging requests
+	s.Start()
 	t.Cleanup(func() {
 		s.CloseClientConnections() // otherwise Close would wait for a hanging request
 		s.Close()
