@@ -3,13 +3,8 @@ package main
 import (
 	"context"
 	"fmt"
-	"net"
 	"net/netip"
-	"sync/atomic"
 	"time"
-
-	"github.com/miekg/dns"
-	"golang.org/x/sync/errgroup"
 
 	"github.com/spokedns/spokedns/corednsconfig/central"
 	"github.com/spokedns/spokedns/corednsconfig/corefile"
@@ -18,11 +13,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend/etcd"
 )
 
-const (
-	centralZone = "c1.lab.test"
-	spokes      = 200 // clusters that forward queries to the central DNS
-	namesInUse  = 100 // names that each of them queries all the time
-)
+const centralZone = "c1.lab.test"
 
 // central measures how soon another cluster's DNS answers a changed name, and the load that the short TTL causes.
 func (b *bench) central(ctx context.Context) ([]row, error) {
@@ -46,28 +37,15 @@ func (b *bench) central(ctx context.Context) ([]row, error) {
 	if err != nil {
 		return nil, err
 	}
-	before, err := usageOf(hub.PID())
-	if err != nil {
-		return nil, err
-	}
-	const seconds = 5
-	sent, answered, err := query(ctx, hub.Addr, spokes*namesInUse, seconds*time.Second)
-	if err != nil {
-		return nil, err
-	}
-	percent := 100 * float64(answered) / float64(sent)
 	r := row{
-		work:  fmt.Sprintf("a cluster's name changes → another cluster's DNS answers it, %d names in the central DNS", b.n),
-		peers: []cell{textCell("answers kept for 30 s", "up to 30 s")},
-		ours: []cell{
-			timeCell("slowest of 10", slowest),
-			textCell(fmt.Sprintf("%d clusters use %d names each", spokes, namesInUse),
-				"%d queries a second, %.4g %% answered, CoreDNS uses %s of a core", sent/seconds, percent, before.share()),
-		},
+		section: mainFigures,
+		work:    fmt.Sprintf("a cluster's name changes → another cluster's DNS answers it, %d names in the central DNS", b.n),
+		peers:   []cell{textCell("answers kept for 30 s", "up to 30 s")},
+		ours:    []cell{timeCell("slowest of 10", slowest)},
 	}
 	r.targetWithin(2*time.Second, r.ours[0])
-	r.addTarget(percent > 99.9, fmt.Sprintf("%.4g %%", percent), "all queries answered")
-	return []row{r}, nil
+	rate, err := b.queryRate(ctx, hub)
+	return []row{r, rate}, err
 }
 
 // startCentralDNS starts CoreDNS twice: as the central DNS, and as the DNS of a cluster that forwards queries to it.
@@ -143,54 +121,4 @@ func propagate(ctx context.Context, ours *etcd.Backend, spokeAddr string, genera
 		}
 		return stack.EventuallyAnswers(ctx, spokeAddr, desired[0].DNSName, "A", desired[0].Targets[0])
 	})
-}
-
-// query sends this number of queries a second to a DNS server, for one name after the other, and counts the answers.
-func query(ctx context.Context, addr string, perSecond int, duration time.Duration) (sent, answered int64, err error) {
-	const connections, names, pause = 4, 1000, time.Millisecond
-	queries := make([][]byte, names)
-	for i := range queries {
-		m := new(dns.Msg).SetQuestion(dns.Fqdn(host(centralZone, i, 0)[0].DNSName), dns.TypeA)
-		if queries[i], err = m.Pack(); err != nil {
-			return 0, 0, err
-		}
-	}
-	var sentCount, answerCount atomic.Int64
-	g, ctx := errgroup.WithContext(ctx)
-	start := time.Now()
-	for range connections {
-		conn, err := (&net.Dialer{}).DialContext(ctx, "udp", addr)
-		if err != nil {
-			return 0, 0, err
-		}
-		defer conn.Close()
-		if err := conn.SetReadDeadline(start.Add(duration + time.Second)); err != nil {
-			return 0, 0, err
-		}
-		g.Go(func() error {
-			response := make([]byte, dns.MinMsgSize)
-			for {
-				n, err := conn.Read(response)
-				if err != nil {
-					return nil //nolint:nilerr // the deadline has passed
-				}
-				if n > 7 && response[3]&15 == dns.RcodeSuccess && response[7] == 1 {
-					answerCount.Add(1)
-				}
-			}
-		})
-		g.Go(func() error {
-			for n := 0; ctx.Err() == nil && time.Since(start) < duration; time.Sleep(pause) {
-				for due := int(time.Since(start).Seconds() * float64(perSecond) / connections); n < due; n++ {
-					if _, err := conn.Write(queries[n%names]); err != nil {
-						return err
-					}
-					sentCount.Add(1)
-				}
-			}
-			return nil
-		})
-	}
-	err = g.Wait()
-	return sentCount.Load(), answerCount.Load(), err
 }

@@ -26,7 +26,8 @@ type cluster struct {
 	webhook               string // path of the program
 	webhookKubeconfig     string
 	externalDNSKubeconfig string
-	n                     int // Ingresses
+	n                     int            // Ingresses
+	routeAnnotations      map[string]any // of new IngressRoutes
 
 	mu        sync.Mutex
 	addresses map[int]string // in the status of each Ingress

@@ -1,14 +1,15 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os/exec"
+	"slices"
 	"time"
 
 	networkingv1 "k8s.io/api/networking/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/watch"
 	"sigs.k8s.io/external-dns/endpoint"
 
 	"github.com/spokedns/spokedns/e2e/stack"
@@ -41,7 +42,7 @@ func (b *bench) endToEnd(ctx context.Context) ([]row, error) {
 	if err != nil {
 		return nil, err
 	}
-	small, err := b.measureWebhook(ctx, c)
+	small, err := b.measureWebhook(ctx, c, few)
 	if err != nil {
 		return nil, err
 	}
@@ -52,7 +53,7 @@ func (b *bench) endToEnd(ctx context.Context) ([]row, error) {
 	if err != nil {
 		return nil, err
 	}
-	large, err := b.measureWebhook(ctx, c)
+	large, err := b.measureWebhook(ctx, c, many)
 	if err != nil {
 		return nil, err
 	}
@@ -64,9 +65,10 @@ func (b *bench) endToEnd(ctx context.Context) ([]row, error) {
 		work:   fmt.Sprintf("an Ingress's address changes → DNS answers it, %d names", few),
 		peers:  []cell{timeCell("", peer)},
 		limits: []cell{timeCell("a watch and one update", limit)},
-		ours:   []cell{timeCell("", small.changed), timeCell(fmt.Sprintf("%d names", many), large.changed)},
+		ours:   []cell{timeCell("", small.changed)},
+		notes:  []string{timeCell(fmt.Sprintf("%d names", many), large.changed).String()},
 	}
-	changed.targetWithin(40*time.Millisecond, changed.ours[1])
+	changed.targetWithin(40*time.Millisecond, timeCell("", large.changed))
 	added := row{
 		work:   fmt.Sprintf("a new Ingress has an address → DNS answers it, %d names", many),
 		limits: []cell{timeCell("external-dns's own part", one)},
@@ -75,32 +77,39 @@ func (b *bench) endToEnd(ctx context.Context) ([]row, error) {
 	}
 	added.targetNear(1.3, added.limits[0], added.ours[0])
 	plan, err := b.plan(ctx, c)
-	return []row{changed, added, first, plan}, err
+	changed.section, added.section, first.section = mainFigures, mainFigures, mainFigures
+	return slices.Concat([]row{changed, added, first, plan}, small.resources, large.resources), err
 }
 
-// latencies are the times until DNS answers with the changed address of an Ingress, and with the address of a new Ingress.
-type latencies struct{ changed, added samples }
+// measurement has the times until DNS answers the changed address of an Ingress and the address of a new one, and the resources for that.
+type measurement struct {
+	changed, added samples
+	resources      []row
+}
 
-// measureWebhook measures the latencies of a new installation.
-func (b *bench) measureWebhook(ctx context.Context, c *cluster) (latencies, error) {
+// measureWebhook measures a new installation in a cluster with about this number of names.
+func (b *bench) measureWebhook(ctx context.Context, c *cluster, names int) (m measurement, err error) {
 	in, err := b.install(ctx, c)
 	if err != nil {
-		return latencies{}, err
+		return m, err
 	}
 	defer in.stop()
-	return b.latenciesOf(ctx, c, in)
-}
-
-func (b *bench) latenciesOf(ctx context.Context, c *cluster, in *installation) (l latencies, err error) {
 	times := max(5, 7*b.repeats)
-	if l.changed, err = c.latency(ctx, in.server.Addr, times, 3*time.Second, c.existingIngress); err != nil {
-		return l, in.withLogs(err)
+	if m.changed, err = c.latency(ctx, in.server.Addr, times, 3*time.Second, c.existingIngress); err != nil {
+		return m, in.withLogs(err)
 	}
-	if l.added, err = c.latency(ctx, in.server.Addr, times, 3*time.Second, c.newIngress); err != nil {
-		return l, in.withLogs(err)
+	cpu, _, err := in.cpuDuring(func() (err error) {
+		m.added, err = c.latency(ctx, in.server.Addr, times, 3*time.Second, c.newIngress)
+		return err
+	})
+	if err == nil {
+		b.logf("  %d names: another address %s, a new name %s", c.n, formatDuration(m.changed.median()), formatDuration(m.added.median()))
+		m.resources, err = b.atRest(ctx, in, names, [2]time.Duration{cpu[0] / time.Duration(times), cpu[1] / time.Duration(times)})
 	}
-	b.logf("  %d names: another address %s, a new name %s", c.n, formatDuration(l.changed.median()), formatDuration(l.added.median()))
-	return l, nil
+	if err != nil {
+		return m, in.withLogs(err)
+	}
+	return m, nil
 }
 
 // plan compares `webhook plan` for an empty zone with one synchronization of external-dns, through a webhook that writes nothing.
@@ -110,13 +119,6 @@ func (b *bench) plan(ctx context.Context, c *cluster) (row, error) {
 	if err != nil {
 		return r, err
 	}
-	webhook, err := b.stack.Webhook(ctx, stack.WebhookConfig{
-		Name: "webhook-plan", Program: c.webhook, ConfigYAML: classConfig(addr), Kubeconfig: c.webhookKubeconfig, Args: []string{"--dry-run"},
-	})
-	if err != nil {
-		return r, err
-	}
-	defer webhook.Stop()
 	program, err := stack.Tool("external-dns-v0.24")
 	if err != nil {
 		return r, err
@@ -126,24 +128,39 @@ func (b *bench) plan(ctx context.Context, c *cluster) (row, error) {
 		return r, err
 	}
 	flags := []string{"--source=ingress", "--policy=sync", "--txt-owner-id=bench", "--txt-prefix=_owner-%{record_type}."}
-	once := append([]string{
-		"--once", "--provider=webhook", "--webhook-provider-url=" + webhook.API, "--kubeconfig=" + c.externalDNSKubeconfig,
-		fmt.Sprintf("--metrics-address=127.0.0.1:%d", port),
-	}, flags...)
-	plan := append([]string{"plan", "--config=" + webhook.ConfigFile, "--kubeconfig=" + c.externalDNSKubeconfig, "--"}, flags...)
 	const changesFound = 2 // exit status of a plan
+	var configFile string
+	var withStart samples
 	s, err := b.interleave(ctx, r.work,
 		contender{name: "external-dns --once", run: func(ctx context.Context) (time.Duration, error) {
-			return runProgram(exec.CommandContext(ctx, program, once...), 0)
+			// Each run has its own webhook, which would delay the response to a second run until something changes.
+			start := time.Now()
+			webhook, err := b.stack.Webhook(ctx, stack.WebhookConfig{
+				Name: b.partName("webhook"), Program: c.webhook, ConfigYAML: classConfig(addr), Kubeconfig: c.webhookKubeconfig,
+				Args: []string{"--dry-run"},
+			})
+			if err != nil {
+				return 0, err
+			}
+			defer webhook.Stop()
+			took, err := runProgram(exec.CommandContext(ctx, program, append([]string{
+				"--once", "--provider=webhook", "--webhook-provider-url=" + webhook.API, "--kubeconfig=" + c.externalDNSKubeconfig,
+				fmt.Sprintf("--metrics-address=127.0.0.1:%d", port),
+			}, flags...)...), 0)
+			configFile, withStart = webhook.ConfigFile, append(withStart, time.Since(start))
+			return took, err
 		}},
 		contender{name: "spokedns", run: func(ctx context.Context) (time.Duration, error) {
+			plan := append([]string{"plan", "--config=" + configFile, "--kubeconfig=" + c.externalDNSKubeconfig, "--"}, flags...)
 			return runProgram(exec.CommandContext(ctx, c.webhook, plan...), changesFound)
 		}})
 	if err != nil {
 		return r, err
 	}
-	r.peers, r.ours = []cell{timeCell("external-dns --once", s["external-dns --once"])}, []cell{timeCell("", s["spokedns"])}
-	r.targetWithin(3*time.Second, r.ours[0])
+	r.peers = []cell{timeCell("external-dns --once", s["external-dns --once"]), timeCell("with the start of its webhook", withStart)}
+	r.ours = []cell{timeCell("", s["spokedns"])}
+	r.reason = "A plan runs both programs, checks its result in a second sync, and explains each name."
+	r.targetFaster(1, r.peers[0], r.ours[0])
 	return r, nil
 }
 
@@ -193,23 +210,6 @@ func (b *bench) rawLatency(ctx context.Context, c *cluster) (samples, error) {
 		return nil, err
 	}
 	defer events.Stop()
-	record := func(object any) *endpoint.Endpoint {
-		i, ok := object.(*networkingv1.Ingress)
-		if !ok || len(i.Status.LoadBalancer.Ingress) == 0 {
-			return nil
-		}
-		return endpoint.NewEndpointWithTTL(i.Spec.Rules[0].Host, endpoint.RecordTypeA, 300, i.Status.LoadBalancer.Ingress[0].IP)
-	}
-	return whileUpdating(ctx, addr, events, record, func(ctx context.Context) (samples, error) {
-		return c.latency(ctx, addr, max(5, 3*b.repeats), 100*time.Millisecond, c.existingIngress)
-	})
-}
-
-// whileUpdating runs measure, and meanwhile writes the record of each event's object to the zone, unless it is nil.
-func whileUpdating(
-	ctx context.Context, addr string, events watch.Interface,
-	record func(object any) *endpoint.Endpoint, measure func(context.Context) (samples, error),
-) (samples, error) {
 	raw, err := dialRaw(ctx, addr)
 	if err != nil {
 		return nil, err
@@ -219,19 +219,17 @@ func whileUpdating(
 	defer cancel(nil)
 	go func() {
 		for event := range events.ResultChan() {
-			e := record(event.Object)
-			if e == nil {
+			i, ok := event.Object.(*networkingv1.Ingress)
+			if !ok || len(i.Status.LoadBalancer.Ingress) == 0 {
 				continue
 			}
+			e := endpoint.NewEndpointWithTTL(i.Spec.Rules[0].Host, endpoint.RecordTypeA, 300, i.Status.LoadBalancer.Ingress[0].IP)
 			if err := raw.update(appsZone, []*endpoint.Endpoint{e}); err != nil {
 				cancel(err)
 				return
 			}
 		}
 	}()
-	all, err := measure(ctx)
-	if err != nil && ctx.Err() != nil {
-		err = context.Cause(ctx)
-	}
-	return all, err
+	all, err := c.latency(ctx, addr, max(5, 3*b.repeats), 100*time.Millisecond, c.existingIngress)
+	return all, cmp.Or(context.Cause(ctx), err)
 }

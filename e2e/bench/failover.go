@@ -42,16 +42,17 @@ func (b *bench) failover(ctx context.Context) ([]row, error) {
 	if err := b.createIngresses(ctx, c, b.n); err != nil {
 		return nil, err
 	}
-	r := row{
-		work:  fmt.Sprintf("WAN address changes → DNS answers it, %d names", b.n),
-		peers: []cell{textCell("", "its interval, 60 s by default")},
-	}
+	var rows []row
 	for _, s := range services {
 		times, err := b.changeWANAddress(ctx, c, s)
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", s.name, err)
 		}
-		r.ours = append(r.ours, timeCell(s.name, times))
+		rows = append(rows, row{
+			work:  fmt.Sprintf("WAN address changes → DNS answers it, %d names, %s", b.n, s.name),
+			peers: []cell{textCell("", "its interval, 60 s by default")},
+			ours:  []cell{timeCell("", times)},
+		})
 	}
 	limit, err := updateAll(ctx, c, services[0].addr)
 	if err != nil {
@@ -61,11 +62,13 @@ func (b *bench) failover(ctx context.Context) ([]row, error) {
 	if err != nil {
 		return nil, err
 	}
-	r.limits = []cell{timeCell(services[0].name, limit), timeCell(services[1].name, etcdLimit)}
-	r.reason = "In etcd, an address is part of its key: each change checks, creates and deletes a key."
-	r.targetNear(1.3, r.limits[0], r.ours[0])
-	r.targetWithin(300*time.Millisecond, r.ours[1])
-	return []row{r}, nil
+	bind, etcd := &rows[0], &rows[1]
+	bind.section, bind.limits = mainFigures, []cell{timeCell("a plain update", limit)}
+	bind.targetNear(1.3, bind.limits[0], bind.ours[0])
+	etcd.limits = []cell{timeCell("overwriting the keys", etcdLimit)}
+	etcd.reason = "An address is part of its key, so each change creates a key and deletes another. The limit overwrites one."
+	etcd.targetNear(2, etcd.limits[0], etcd.ours[0])
+	return rows, nil
 }
 
 func (b *bench) startDNSServices(ctx context.Context) ([]dnsService, error) {

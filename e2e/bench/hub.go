@@ -76,10 +76,10 @@ func (b *bench) hub(ctx context.Context) ([]row, error) {
 	if r.limits, err = b.hubLimits(ctx, addr); err != nil {
 		return nil, err
 	}
-	r.ours = []cell{timeCell("", times), textCell("resident at most", "%.0f MB", m.peak), timeCell("CPU", cpu)}
+	r.ours = []cell{timeCell("", times), textCell("resident at most", "%.0f MB", m.peak)}
 	r.notes = []string{
 		fmt.Sprintf("the webhook has the %d MiB of the chart", limit>>20),
-		"the CPU time includes listing, adjusting, and the last synchronization, which finds nothing to do",
+		timeCell("CPU", cpu).String() + "; it includes listing, adjusting, and the last synchronization, which finds nothing to do",
 	}
 	r.reason = "The webhook reads all changes before it writes, and BIND checks each old address and ownership record."
 	r.targetNear(1.3, timeCell("a plain update", r.limits[1].samples), r.ours[0])

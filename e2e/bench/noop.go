@@ -40,6 +40,7 @@ func (n *noopWebhook) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		n.listed = time.Now()
 		_, _ = w.Write(n.body)
 	case "POST/adjustendpoints":
+		_ = http.NewResponseController(w).EnableFullDuplex() // otherwise the first write discards the rest of a small request
 		_, _ = io.Copy(w, r.Body)
 	case "POST/records":
 		if n.discards {
@@ -81,11 +82,24 @@ func (n *noopWebhook) next(ctx context.Context) (time.Duration, error) {
 // externalDNSPart measures how long external-dns itself takes from the existing records to its request for changes: first for all
 // names, then several times for one new name.
 func (b *bench) externalDNSPart(ctx context.Context, c *cluster, times int) (first time.Duration, added samples, err error) {
+	return b.externalDNSPartOf(ctx, c, "ingress", times, func() error {
+		k, err := c.newIngress(ctx)
+		if err != nil {
+			return err
+		}
+		return c.setAddress(ctx, k, "10.254.0.1")
+	})
+}
+
+// externalDNSPartOf is externalDNSPart for any source. add creates an object with a new name.
+func (b *bench) externalDNSPartOf(
+	ctx context.Context, c *cluster, source string, times int, add func() error,
+) (first time.Duration, added samples, err error) {
 	webhook := &noopWebhook{changed: make(chan time.Duration, 100), body: []byte("[]")}
 	server := httptest.NewServer(webhook)
 	defer server.Close()
 	dns, err := b.stack.ExternalDNS(ctx, stack.ExternalDNSConfig{
-		Name: b.partName("external-dns"), Kubeconfig: c.externalDNSKubeconfig, WebhookURL: server.URL, Sources: []string{"ingress"},
+		Name: b.partName("external-dns"), Kubeconfig: c.externalDNSKubeconfig, WebhookURL: server.URL, Sources: []string{source},
 		ExtraArgs: []string{"--webhook-provider-max-body-size=0"}, // as in the chart
 	})
 	if err != nil {
@@ -97,11 +111,7 @@ func (b *bench) externalDNSPart(ctx context.Context, c *cluster, times int) (fir
 		return 0, nil, fmt.Errorf("%w\n%s", err, dns.LogTail(5))
 	}
 	for range times {
-		k, err := c.newIngress(ctx)
-		if err != nil {
-			return 0, nil, err
-		}
-		if err := c.setAddress(ctx, k, "10.254.0.1"); err != nil {
+		if err := add(); err != nil {
 			return 0, nil, err
 		}
 		one, err := webhook.next(ctx)

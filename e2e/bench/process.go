@@ -27,20 +27,10 @@ func (b *bench) process(ctx context.Context) ([]row, error) {
 	if err != nil {
 		return nil, err
 	}
-	in, err := b.install(ctx, c)
+	m, err := b.measureWebhook(ctx, c, b.large)
 	if err != nil {
 		return nil, err
 	}
-	defer in.stop()
-	l, err := b.latenciesOf(ctx, c, in)
-	if err != nil {
-		return nil, err
-	}
-	memory, cpu, err := b.atRest(ctx, in)
-	if err != nil {
-		return nil, in.withLogs(err)
-	}
-	in.stop()
 	_, own, err := b.externalDNSPart(ctx, c, max(5, 3*b.repeats))
 	if err != nil {
 		return nil, err
@@ -48,100 +38,80 @@ func (b *bench) process(ctx context.Context) ([]row, error) {
 	added := row{
 		work:   fmt.Sprintf("a new Ingress has an address → DNS answers it, %d names", b.large),
 		limits: []cell{timeCell("external-dns's own part", own)},
-		ours:   []cell{timeCell("", l.added), timeCell("an Ingress's address changes", l.changed)},
+		ours:   []cell{timeCell("", m.added), timeCell("an Ingress's address changes", m.changed)},
 	}
 	added.reason = "The webhook decides all names again in each sync."
-	added.targetNear(1.3, added.limits[0], added.ours[0])
-	return []row{idle, memory, cpu, first, added}, nil
+	added.targetNear(1.2, added.limits[0], added.ours[0])
+	return append(m.resources, idle, first, added), nil
 }
 
-// atRest measures the memory after each synchronization, beginning with that of the last change. It measures the CPU usage from one
-// synchronization to the next, once their interval has stopped growing.
-func (b *bench) atRest(ctx context.Context, in *installation) (memoryRow, cpuRow row, err error) {
+// atRest returns the rows about the resources of both containers. It measures the memory after each synchronization, beginning with that of
+// the last change, and the CPU usage from one synchronization to the next, once their interval has stopped growing.
+func (b *bench) atRest(ctx context.Context, in *installation, names int, perName [2]time.Duration) ([]row, error) {
 	const longWait, maxSynchronizations = 30 * time.Second, 7
 	if err := sleep.For(ctx, untilWaiting); err != nil {
-		return row{}, row{}, err
+		return nil, err
 	}
-	var largest, m memory
-	var last period
+	var largest [2]memory
+	var cpu [2]time.Duration
+	var interval time.Duration
 	for n := 0; ; n++ {
-		if m, err = memoryOf(in.webhook.PID()); err != nil {
-			return row{}, row{}, err
+		for i, pid := range in.pids() {
+			m, err := memoryOf(pid)
+			if err != nil {
+				return nil, err
+			}
+			largest[i] = memory{max(m.resident, largest[i].resident), m.peak, m.file}
 		}
-		b.logf("  after a synchronization: %s", m)
-		if m.resident > largest.resident {
-			largest = m
-		}
-		if last.took > longWait || n == maxSynchronizations {
+		if interval > longWait || n == maxSynchronizations {
 			break
 		}
-		if last, err = in.untilSynchronized(ctx); err != nil {
-			return row{}, row{}, err
+		var err error
+		if cpu, interval, err = in.cpuDuring(func() error { return in.awaitIdleSynchronization(ctx) }); err != nil {
+			return nil, err
 		}
 	}
-	metrics, err := in.webhook.Metrics(ctx)
-	if err != nil {
-		return row{}, row{}, err
+	var rows []row
+	for i, container := range []string{"webhook", "external-dns"} {
+		rows = append(rows, row{section: resources, work: fmt.Sprintf("%s, %d names", container, names), ours: []cell{
+			textCell("after a sync", "%s", largest[i]),
+			textCell("peak, with the first sync", "%.0f MB", largest[i].peak),
+			textCell("at rest", "%.1f %% of a core (a sync every %.0f s)", 100*cpu[i].Seconds()/interval.Seconds(), interval.Seconds()),
+			textCell("CPU for a new name", "%s", formatDuration(perName[i])),
+		}})
 	}
-	dns, err := memoryOf(in.dns.PID())
-	if err != nil {
-		return row{}, row{}, err
-	}
-	memoryRow = row{
-		limits: []cell{
-			textCell("objects, zone and history", "%.0f MB", metrics.Sum("go_memstats_heap_alloc_bytes")/1e6),
-			textCell("plus the program file", "%.0f MB", largest.file),
-		},
-		work: fmt.Sprintf("webhook's memory, %d names and as many Ingresses", b.large),
-		ours: []cell{
-			textCell("after a sync", "%s", largest), textCell("peak, with the first sync", "%.0f MB", m.peak),
-			textCell("external-dns's peak", "%.0f MB", dns.peak),
-		},
-	}
-	memoryRow.reason = "The rest is Go's bookkeeping, and unused parts of its pages."
-	memoryRow.addTarget(largest.resident <= 220, largest.String(), "≤ 220 MB after a sync")
-	cpuRow = row{work: fmt.Sprintf("CPU while nothing changes, %d names", b.large), ours: []cell{
-		textCell("webhook", "%.2f %% of a core", last.webhook), textCell("external-dns", "%.2f %%", last.dns),
-		textCell("", "a sync every %.0f s", last.took.Seconds()),
-	}}
-	cpuRow.limits = []cell{textCell("", "between the syncs: %.2f %%", last.waiting)}
-	cpuRow.reason = "Each sync decides all names again. In between, the webhook polls the zone, and Go collects garbage every two minutes."
-	cpuRow.addTarget(last.webhook <= 0.5, cpuRow.ours[0].text, "≤ 0.5 %%")
-	return memoryRow, cpuRow, nil
+	rows[0].addTarget(largest[0].resident <= 220, largest[0].String(), "≤ 220 MB after a sync")
+	rows[0].addTarget(200*cpu[0] <= interval, rows[0].ours[2].text, "≤ 0.5 %%")
+	return rows, nil
 }
 
 // untilWaiting is the time after a synchronization in which external-dns requests the records again, and the webhook begins to wait.
 const untilWaiting = 2 * time.Second
 
-// period is the time from one synchronization to the next, with the percentages of a core that were used in it.
-type period struct {
-	took         time.Duration
-	dns, webhook float64
-	waiting      float64 // by the webhook in the first nine tenths of the time, before the synchronization
+// pids returns the process IDs of the webhook and of external-dns.
+func (p *pod) pids() [2]int { return [2]int{p.webhook.PID(), p.dns.PID()} }
+
+// cpuDuring returns the CPU times of the webhook and of external-dns during the work, and its duration.
+func (p *pod) cpuDuring(work func() error) (cpu [2]time.Duration, took time.Duration, err error) {
+	webhook, webhookErr := usageOf(p.webhook.PID())
+	dns, dnsErr := usageOf(p.dns.PID())
+	took, err = elapsed(work)
+	for i, before := range []usage{webhook, dns} {
+		after, afterErr := usageOf(before.pid)
+		cpu[i], err = after.cpu-before.cpu, errors.Join(err, afterErr)
+	}
+	return cpu, took, errors.Join(err, webhookErr, dnsErr)
 }
 
-// untilSynchronized waits until external-dns has completed a synchronization without changes, and waits for the records again.
-func (in *installation) untilSynchronized(ctx context.Context) (p period, err error) {
-	dns, dnsErr := usageOf(in.dns.PID())
-	webhook, webhookErr := usageOf(in.webhook.PID())
-	before, err := in.dns.Loops(ctx)
-	err = errors.Join(err, dnsErr, webhookErr)
-	var shares []float64 // of the webhook, until each second
-	for current := before; err == nil && current.Idle == before.Idle; current, err = in.dns.Loops(ctx) {
-		share, _ := webhook.percent() // the last call reports errors
-		shares = append(shares, share)
+// awaitIdleSynchronization waits until external-dns has completed a synchronization without changes, and waits for the records again.
+func (p *pod) awaitIdleSynchronization(ctx context.Context) error {
+	before, err := p.dns.Loops(ctx)
+	for current := before; err == nil && current.Idle == before.Idle; current, err = p.dns.Loops(ctx) {
 		if err := sleep.For(ctx, time.Second); err != nil {
-			return p, err
+			return err
 		}
 	}
-	if err := errors.Join(err, sleep.For(ctx, untilWaiting)); err != nil {
-		return p, err
-	}
-	p.waiting = shares[len(shares)*9/10]
-	p.took = time.Since(webhook.time)
-	p.dns, dnsErr = dns.percent()
-	p.webhook, webhookErr = webhook.percent()
-	return p, errors.Join(dnsErr, webhookErr)
+	return errors.Join(err, sleep.For(ctx, untilWaiting))
 }
 
 // idleWebhook starts the webhook in a cluster without Ingresses.

@@ -14,9 +14,8 @@ import (
 
 // usage is the CPU time that a process has used since its start.
 type usage struct {
-	pid  int
-	time time.Time // of the measurement
-	cpu  time.Duration
+	pid int
+	cpu time.Duration
 }
 
 func usageOf(pid int) (usage, error) {
@@ -25,21 +24,7 @@ func usageOf(pid int) (usage, error) {
 		return usage{}, err
 	}
 	stat, err := p.Stat()
-	return usage{pid, time.Now(), time.Duration(stat.CPUTime() * float64(time.Second))}, err
-}
-
-// share returns how much of one core the process has used since the measurement: "12 %".
-func (u usage) share() string {
-	percent, err := u.percent()
-	if err != nil {
-		return "unknown"
-	}
-	return fmt.Sprintf("%.0f %%", percent)
-}
-
-func (u usage) percent() (float64, error) {
-	current, err := usageOf(u.pid)
-	return 100 * (current.cpu - u.cpu).Seconds() / current.time.Sub(u.time).Seconds(), err
+	return usage{pid, time.Duration(stat.CPUTime() * float64(time.Second))}, err
 }
 
 // memory is the resident memory of a process, in MB.

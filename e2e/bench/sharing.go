@@ -123,6 +123,7 @@ func (b *bench) sharing(ctx context.Context) ([]row, error) {
 		return nil, err
 	}
 	r.limits, r.ours = []cell{timeCell("different names", s["own names"])}, []cell{timeCell("", s["the same names"])}
-	r.targetWithin(10*time.Second, r.ours[0])
+	r.reason = "Each cluster reads the records of all others, and repeats the changes that conflict with theirs."
+	r.targetNear(2, r.limits[0], r.ours[0])
 	return []row{r}, nil
 }

@@ -2,7 +2,6 @@ package main
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -10,6 +9,7 @@ import (
 
 // row has the times for one piece of work.
 type row struct {
+	section section
 	work    string
 	peers   []cell // external-dns's own provider
 	limits  []cell // the shortest program that does the same
@@ -18,6 +18,15 @@ type row struct {
 	notes   []string
 	reason  string // why ours takes more than the limit; the page shows it if a target is missed
 }
+
+// section is a table of the page.
+type section int
+
+const (
+	otherWork section = iota
+	mainFigures
+	resources // each cell of row.ours is a column
+)
 
 // cell is one measured value: a time or a text.
 type cell struct {
@@ -143,68 +152,4 @@ func printEach[T any](b *strings.Builder, format string, items []T) {
 	for _, item := range items {
 		fmt.Fprintf(b, format, item)
 	}
-}
-
-const (
-	pageHead = `# Performance
-
-The same work done by external-dns's own providers (peer), by the shortest program that can do it (limit), and by spokedns
-(ours). The ratio says how many times as fast ours is as the peer. A sentence in italics explains a distance from the limit.
-
-| work | peer | limit | ours | ratio |
-|---|---|---|---|---|
-`
-	pageMethod = `
-## How it was measured
-
-` + "`make bench`" + ` writes this page, and also prints ranges, targets and notes.
-
-- Peer and ours take turns; times are medians.
-- For an Ingress's address, external-dns runs with ` + "`--interval=900ms` and without `--events`" + ` in both cases. With its default
-  settings and ` + "`--events`" + `, external-dns alone waits up to 5 seconds longer.
-- A name has an address and an ownership record, which are two records.
-- The peer lists fewer names if 100,000 would take it minutes. The ratio then understates the difference.
-- The limit does the same work without any safety checks. It is not tuned, so ours can be slightly faster. For a new Ingress, it is
-  external-dns's own part: the time between the existing records and its requests, with a webhook that does nothing.
-- For the first synchronization and the hub's address, the two limits add up: external-dns encodes all changes before it sends the first.
-- The CPU while nothing changes is measured from one synchronization to the next, with the chart's ` + "`--idle-wait`" + `.
-- Memory is resident memory, two seconds after a synchronization. The kernel can drop the pages of the program file.
-- The page of each [backend](backends.md) has the number of requests to its service.
-
-`
-)
-
-// markdown returns the report as a page of the documentation.
-func (r report) markdown() string {
-	var b strings.Builder
-	b.WriteString(pageHead)
-	for _, row := range r.rows {
-		ours := figures(row.ours, true)
-		if row.reason != "" && slices.ContainsFunc(row.targets, func(t target) bool { return !t.met }) {
-			ours += "<br>*" + row.reason + "*"
-		}
-		b.WriteString(groupDigits(fmt.Sprintf("| %s | %s | %s | %s | %s |\n",
-			row.work, figures(row.peers, true), figures(row.limits, len(row.limits) > 1), ours, strings.Join(row.ratios(), "<br>"))))
-	}
-	b.WriteString(pageMethod)
-	fmt.Fprintf(&b, "Measured on %s by `%s`: %s.\n",
-		r.date.UTC().Format(time.DateOnly), strings.TrimSpace(r.command), strings.Join(r.machine, "; "))
-	return b.String()
-}
-
-// figures returns cells without ranges and details.
-func figures(cells []cell, labels bool) string {
-	all := make([]string, len(cells))
-	for i, c := range cells {
-		if !labels {
-			c.label = ""
-		}
-		all[i], _, _ = strings.Cut(c.String(), " (")
-	}
-	return strings.Join(all, "<br>")
-}
-
-// groupDigits writes 100000 as 100,000.
-func groupDigits(text string) string {
-	return regexp.MustCompile(`\b(\d{1,3})(\d{3})\b`).ReplaceAllString(text, "$1,$2")
 }

@@ -125,3 +125,19 @@ func TestSubjectsAreChosenByName(t *testing.T) {
 		t.Errorf("a misspelt subject: %v", err)
 	}
 }
+
+func TestPageBeginsWithMainFiguresAndResources(t *testing.T) {
+	t.Parallel()
+	page := report{rows: []row{
+		{work: "rare work"},
+		{section: resources, work: "webhook, 1000 names", ours: []cell{textCell("after", "60 MB (a detail)"), textCell("peak", "70 MB")}},
+		{section: mainFigures, work: "daily work"},
+	}}.markdown()
+	rest := page
+	for _, want := range []string{"| daily work |", "## CPU and memory", "| webhook, 1,000 names | 60 MB | 70 MB |\n", "| rare work |"} {
+		var found bool
+		if _, rest, found = strings.Cut(rest, want); !found {
+			t.Fatalf("%q is missing or out of order in:\n%s", want, page)
+		}
+	}
+}

@@ -11,7 +11,6 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/dynamic"
-	"sigs.k8s.io/external-dns/endpoint"
 
 	"github.com/spokedns/spokedns/e2e/stack"
 	"github.com/spokedns/spokedns/internal/sleep"
@@ -52,7 +51,7 @@ func (b *bench) traefik(ctx context.Context) ([]row, error) {
 	if err != nil {
 		return nil, err
 	}
-	watched, err := b.rawIngressRoutes(ctx, c, addr)
+	own, err := b.externalDNSPartOfRoutes(ctx, c)
 	if err != nil {
 		return nil, err
 	}
@@ -61,9 +60,10 @@ func (b *bench) traefik(ctx context.Context) ([]row, error) {
 	if err != nil {
 		return nil, err
 	}
-	created.limits, created.ours = []cell{timeCell("a watch and one update", watched)}, []cell{timeCell("", oneName)}
+	created.limits, created.ours = []cell{timeCell("external-dns's own part", own)}, []cell{timeCell("", oneName)}
 	followed.limits, followed.ours = []cell{timeCell("a plain update", update)}, []cell{timeCell("", allNames)}
-	created.targetWithin(time.Second, created.ours[0])
+	created.reason = "The limit does not include the requests to the API server and to BIND."
+	created.targetNear(1.3, created.limits[0], created.ours[0])
 	followed.targetWithin(time.Second, followed.ours[0])
 	return []row{created, followed}, nil
 }
@@ -81,7 +81,7 @@ func (b *bench) measureTraefik(ctx context.Context, c *cluster, addr string) (cr
 	}
 	defer p.stop()
 	if followed, err = c.changeAddress(ctx, addr, loadBalancerAddress, c.setLoadBalancer); err == nil {
-		created, err = c.ingressRouteLatency(ctx, addr, max(5, 7*b.repeats), 3*time.Second)
+		created, err = c.ingressRouteLatency(ctx, addr, max(5, 7*b.repeats))
 	}
 	if err != nil {
 		return nil, nil, p.withLogs(err)
@@ -89,34 +89,27 @@ func (b *bench) measureTraefik(ctx context.Context, c *cluster, addr string) (cr
 	return created, followed, nil
 }
 
-// rawIngressRoutes measures a program that only watches the IngressRoutes and updates the zone.
-func (b *bench) rawIngressRoutes(ctx context.Context, c *cluster, addr string) (samples, error) {
-	list, err := c.ingressRoutes().List(ctx, metav1.ListOptions{Limit: 1})
-	if err != nil {
+// externalDNSPartOfRoutes is externalDNSPart for IngressRoutes. It creates them again with a target, without which external-dns skips them.
+func (b *bench) externalDNSPartOfRoutes(ctx context.Context, c *cluster) (samples, error) {
+	if err := c.ingressRoutes().DeleteCollection(ctx, metav1.DeleteOptions{}, metav1.ListOptions{}); err != nil {
 		return nil, err
 	}
-	events, err := c.ingressRoutes().Watch(ctx, metav1.ListOptions{ResourceVersion: list.GetResourceVersion()})
-	if err != nil {
+	c.n, c.routeAnnotations = 0, map[string]any{"external-dns.kubernetes.io/target": loadBalancerAddress(0)}
+	if err := b.createIngressRoutes(ctx, c, b.n/10); err != nil {
 		return nil, err
 	}
-	defer events.Stop()
-	record := func(object any) *endpoint.Endpoint {
-		route, ok := object.(*unstructured.Unstructured)
-		if !ok {
-			return nil
-		}
-		return endpoint.NewEndpointWithTTL(route.GetName(), endpoint.RecordTypeA, 300, loadBalancerAddress(wanChanges))
-	}
-	return whileUpdating(ctx, addr, events, record, func(ctx context.Context) (samples, error) {
-		return c.ingressRouteLatency(ctx, addr, max(5, 3*b.repeats), 100*time.Millisecond)
+	_, added, err := b.externalDNSPartOf(ctx, c, "traefik-proxy", max(5, 7*b.repeats), func() error {
+		c.n++
+		return c.createIngressRoute(ctx, c.host(c.n-1))
 	})
+	return added, err
 }
 
 // ingressRouteLatency creates one IngressRoute after the other, and measures the time until DNS answers it. It pauses as latency does.
-func (c *cluster) ingressRouteLatency(ctx context.Context, addr string, times int, maxPause time.Duration) (samples, error) {
+func (c *cluster) ingressRouteLatency(ctx context.Context, addr string, times int) (samples, error) {
 	var all samples
 	for range times {
-		if err := sleep.For(ctx, rand.N(maxPause)); err != nil {
+		if err := sleep.For(ctx, rand.N(3*time.Second)); err != nil {
 			return nil, err
 		}
 		host := c.host(c.n)
@@ -154,10 +147,10 @@ func (b *bench) createIngressRoutes(ctx context.Context, c *cluster, n int) erro
 	return g.Wait()
 }
 
-// createIngressRoute creates an IngressRoute without annotations. Its name is its host.
+// createIngressRoute creates an IngressRoute. Its name is its host.
 func (c *cluster) createIngressRoute(ctx context.Context, host string) error {
 	_, err := c.ingressRoutes().Create(ctx, &unstructured.Unstructured{Object: map[string]any{
-		"apiVersion": "traefik.io/v1alpha1", "kind": "IngressRoute", "metadata": map[string]any{"name": host},
+		"apiVersion": "traefik.io/v1alpha1", "kind": "IngressRoute", "metadata": map[string]any{"name": host, "annotations": c.routeAnnotations},
 		"spec": map[string]any{"routes": []any{map[string]any{"kind": "Rule", "match": "Host(`" + host + "`)"}}},
 	}}, metav1.CreateOptions{})
 	return err

@@ -218,8 +218,8 @@ func (z *zonesBench) process(ctx context.Context) (row, error) {
 		return r, err
 	}
 	idle, err := memoryOf(z.controller.PID())
-	r.ours = []cell{textCell("resident", "%s", busy), textCell("at rest", "%s", idle), timeCell("start to ready", samples{z.start})}
+	r.ours = []cell{textCell("resident", "%s", busy), textCell("at rest", "%s", idle)}
 	r.addTarget(idle.resident-idle.file <= 40, idle.String(), "≤ 40 MB resident at rest without the program file")
-	r.targetWithin(time.Second, r.ours[2])
+	r.targetWithin(time.Second, timeCell("start to ready", samples{z.start}))
 	return r, err
 }

@@ -1,0 +1,94 @@
+package main
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+)
+
+const (
+	pageHead = `# Performance
+
+The same work is done by external-dns's own providers (peer), by the shortest program that can do it (limit), and by spokedns
+(ours). The ratio says how many times as fast ours is as the peer. A sentence in italics explains a distance from the limit.
+`
+	workColumns = `
+| work | peer | limit | ours | ratio |
+|---|---|---|---|---|
+`
+	pageResources = `
+## CPU and memory
+
+Each name has its own Ingress. In the chart's ` + "`webhook.resources` and `externalDNS.resources`" + `, request the memory after a sync, and
+allow twice the peak. Set no CPU limit, because it delays new names.
+
+| container | memory after a sync | peak memory | CPU while nothing changes | CPU time for a new name |
+|---|---|---|---|---|
+`
+	pageMethod = `
+## How it was measured
+
+` + "`make bench`" + ` writes this page, and also prints ranges, targets and notes.
+
+- Peer and ours take turns; times are medians.
+- For an Ingress's address, external-dns runs with ` + "`--interval=900ms` and without `--events`" + ` in both cases. With its default
+  settings and ` + "`--events`" + `, external-dns alone waits up to 5 seconds longer.
+- A name has an address and an ownership record, which are two records.
+- The peer lists fewer names if 100,000 would take it minutes. The ratio then understates the difference.
+- The limit does the same work without any safety checks. It is not tuned, so ours can be slightly faster. For a new object, it is
+  external-dns's own part: the time between the existing records and its requests, with a webhook that does nothing.
+- For the first synchronization and the hub's address, the two limits add up: external-dns encodes all changes before it sends the first.
+- The CPU while nothing changes is measured from one synchronization to the next, with the chart's ` + "`--idle-wait`" + `.
+  Each one decides all names again. In between, the webhook polls the zone, and Go collects garbage every two minutes.
+- The central DNS gets queries for 1,000 names, for five seconds at each rate, from the same machine. A cluster sends about one query a
+  second for each name in use.
+- Memory is resident memory, two seconds after a synchronization. The kernel can drop the pages of the program file.
+- The page of each [backend](backends.md) has the number of requests to its service.
+
+`
+)
+
+// markdown returns the report as a page of the documentation.
+func (r report) markdown() string {
+	tables := map[section]string{}
+	for _, row := range r.rows {
+		tables[row.section] += groupDigits(row.markdown())
+	}
+	return pageHead + workColumns + tables[mainFigures] +
+		pageResources + tables[resources] +
+		"\n## Other work\n" + workColumns + tables[otherWork] +
+		pageMethod + fmt.Sprintf("Measured on %s by `%s`: %s.\n",
+		r.date.UTC().Format(time.DateOnly), strings.TrimSpace(r.command), strings.Join(r.machine, "; "))
+}
+
+// markdown returns the row as a line of its table.
+func (r row) markdown() string {
+	if r.section == resources {
+		return fmt.Sprintf("| %s | %s |\n", r.work, strings.ReplaceAll(figures(r.ours, false), "<br>", " | "))
+	}
+	ours := figures(r.ours, true)
+	if r.reason != "" && slices.ContainsFunc(r.targets, func(t target) bool { return !t.met }) {
+		ours += "<br>*" + r.reason + "*"
+	}
+	return fmt.Sprintf("| %s | %s | %s | %s | %s |\n",
+		r.work, figures(r.peers, true), figures(r.limits, len(r.limits) > 1), ours, strings.Join(r.ratios(), "<br>"))
+}
+
+// figures returns cells without ranges and details.
+func figures(cells []cell, labels bool) string {
+	all := make([]string, len(cells))
+	for i, c := range cells {
+		if !labels {
+			c.label = ""
+		}
+		all[i], _, _ = strings.Cut(c.String(), " (")
+	}
+	return strings.Join(all, "<br>")
+}
+
+// groupDigits writes 100000 as 100,000.
+func groupDigits(text string) string {
+	return regexp.MustCompile(`\b(\d{1,3})(\d{3})\b`).ReplaceAllString(text, "$1,$2")
+}

@@ -1,0 +1,119 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/netip"
+	"path/filepath"
+	"sync/atomic"
+	"time"
+
+	"github.com/miekg/dns"
+	"github.com/prometheus/procfs"
+	"golang.org/x/sync/errgroup"
+
+	"github.com/spokedns/spokedns/e2e/stack"
+)
+
+// queryRate compares the central DNS with a CoreDNS that serves the same names from a zone file.
+func (b *bench) queryRate(ctx context.Context, central *stack.CoreDNS) (row, error) {
+	r := row{work: "the central DNS: the highest rate at which one replica answers all queries"}
+	path := filepath.Join(b.stack.Dir, "zone.db")
+	port, err := stack.FreePort()
+	if err := errors.Join(err, zoneFile{name: centralZone, hosts: b.n}.write(path)); err != nil {
+		return r, err
+	}
+	plain, err := b.startCoreDNS(ctx, "file", fmt.Sprintf("%s:%d {\nbind 127.0.0.1\nfile %s\n}\n", centralZone, port, path), port)
+	if err != nil {
+		return r, err
+	}
+	limit, limitErr := b.highestRate(ctx, plain)
+	ours, err := b.highestRate(ctx, central)
+	r.limits, r.ours = []cell{textCell("", "CoreDNS with a zone file: %d a second", limit)}, []cell{textCell("", "%d a second", ours)}
+	r.reason = "Both lose queries when the socket's receive buffer is full. Ours also reads each name from etcd once a second."
+	r.addTarget(ours >= limit, r.ours[0].text, "as high as with a zone file")
+	return r, errors.Join(limitErr, err)
+}
+
+// highestRate returns the highest of some rates, in queries a second, at which the server answers all queries. It logs where the queries
+// of higher rates are lost.
+func (b *bench) highestRate(ctx context.Context, server *stack.CoreDNS) (int, error) {
+	for _, rate := range []int{40_000, 30_000, 20_000, 15_000, 12_000, 10_000, 8000, 6000, 4000, 2000, 1000} {
+		before, beforeErr := droppedAt(server.Addr)
+		sent, answered, err := query(ctx, server.Addr, rate, 5*time.Second)
+		after, afterErr := droppedAt(server.Addr)
+		if err := errors.Join(beforeErr, err, afterErr, ctx.Err()); err != nil || answered == sent {
+			return rate, err
+		}
+		b.logf("  %s, %d queries a second: %d unanswered, %d dropped at its socket", server.Name, rate, sent-answered, after-before)
+	}
+	return 0, nil
+}
+
+// droppedAt returns how many datagrams the kernel has dropped at a UDP port, because the receive buffer was full.
+func droppedAt(addr string) (dropped uint64, err error) {
+	fs, err := procfs.NewDefaultFS()
+	if err != nil {
+		return 0, err
+	}
+	sockets, err := fs.NetUDP()
+	for _, s := range sockets {
+		if s.LocalPort == uint64(netip.MustParseAddrPort(addr).Port()) && s.Drops != nil {
+			dropped += *s.Drops
+		}
+	}
+	return dropped, err
+}
+
+// query sends this number of queries a second to a DNS server, for one name after the other, and counts the answers.
+func query(ctx context.Context, addr string, perSecond int, duration time.Duration) (sent, answered int64, err error) {
+	const connections, names, pause = 4, 1000, time.Millisecond
+	queries := make([][]byte, names)
+	for i := range queries {
+		m := new(dns.Msg).SetQuestion(dns.Fqdn(host(centralZone, i, 0)[0].DNSName), dns.TypeA)
+		if queries[i], err = m.Pack(); err != nil {
+			return 0, 0, err
+		}
+	}
+	var sentCount, answerCount atomic.Int64
+	g, ctx := errgroup.WithContext(ctx)
+	start := time.Now()
+	for range connections {
+		conn, err := net.DialUDP("udp", nil, net.UDPAddrFromAddrPort(netip.MustParseAddrPort(addr)))
+		if err != nil {
+			return 0, 0, err
+		}
+		defer conn.Close()
+		// With a large buffer, this client loses no responses.
+		if err := errors.Join(conn.SetReadBuffer(4<<20), conn.SetReadDeadline(start.Add(duration+time.Second))); err != nil {
+			return 0, 0, err
+		}
+		g.Go(func() error {
+			response := make([]byte, dns.MinMsgSize)
+			for {
+				n, err := conn.Read(response)
+				if err != nil {
+					return nil //nolint:nilerr // the deadline has passed
+				}
+				if n > 7 && response[3]&15 == dns.RcodeSuccess && response[7] == 1 {
+					answerCount.Add(1)
+				}
+			}
+		})
+		g.Go(func() error {
+			for n := 0; ctx.Err() == nil && time.Since(start) < duration; time.Sleep(pause) {
+				for due := int(time.Since(start).Seconds() * float64(perSecond) / connections); n < due; n++ {
+					if _, err := conn.Write(queries[n%names]); err != nil {
+						return err
+					}
+					sentCount.Add(1)
+				}
+			}
+			return nil
+		})
+	}
+	err = g.Wait()
+	return sentCount.Load(), answerCount.Load(), err
+}
