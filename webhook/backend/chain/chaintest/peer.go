@@ -9,6 +9,7 @@ import (
 	"maps"
 	"net/http"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 )
@@ -172,9 +173,14 @@ func (p *Peer) Applied() []Changes {
 }
 
 func (p *Peer) sorted() []Endpoint {
-	return slices.SortedFunc(maps.Values(p.held), func(a, b Endpoint) int {
-		return cmp.Or(cmp.Compare(a.DNSName, b.DNSName), cmp.Compare(a.RecordType, b.RecordType), cmp.Compare(a.SetIdentifier, b.SetIdentifier))
+	all := slices.AppendSeq(slices.Grow([]Endpoint(nil), len(p.held)), maps.Values(p.held))
+	slices.SortFunc(all, func(a, b Endpoint) int {
+		if order := strings.Compare(a.DNSName, b.DNSName); order != 0 {
+			return order
+		}
+		return cmp.Or(cmp.Compare(a.RecordType, b.RecordType), cmp.Compare(a.SetIdentifier, b.SetIdentifier))
 	})
+	return all
 }
 
 // ServeHTTP implements http.Handler.
