@@ -50,9 +50,9 @@ func TestReferenceOfBackends(t *testing.T) {
 
 // For each record type of external-dns, a backend either supports it or gives a reason.
 func TestBackendsDeclareEveryRecordType(t *testing.T) {
-	asked := append(slices.Clone(endpoint.KnownRecordTypes), "TLSA") // this type is newer than the library
+	recordTypes := append(slices.Clone(endpoint.KnownRecordTypes), "TLSA") // this type is newer than the library
 	for _, l := range allLimits(t) {
-		for _, typ := range asked {
+		for _, typ := range recordTypes {
 			if !slices.Contains(l.Types, typ) && l.Missing[typ] == "" {
 				t.Errorf("%s does not say whether it stores %s", l.kind, typ)
 			}
@@ -75,15 +75,15 @@ func minimalSettings() map[string]config.Settings {
 	}
 }
 
-// limitsOf is a kind of backend with its declared limits.
-type limitsOf struct {
+// backendLimits is a kind of backend with its declared limits.
+type backendLimits struct {
 	kind string
 	backend.Limits
 }
 
-func allLimits(t *testing.T) []limitsOf {
+func allLimits(t *testing.T) []backendLimits {
 	t.Helper()
-	var all []limitsOf
+	var all []backendLimits
 	for _, kind := range slices.Sorted(maps.Keys(backendkind.All())) {
 		settings := minimalSettings()[kind]
 		if settings == nil {
@@ -94,7 +94,7 @@ func allLimits(t *testing.T) []limitsOf {
 		if err != nil {
 			t.Fatal(err)
 		}
-		all = append(all, limitsOf{kind, b.Limits()})
+		all = append(all, backendLimits{kind, b.Limits()})
 		if c, ok := b.(backend.Closer); ok {
 			if err := c.Close(); err != nil {
 				t.Error(err)
@@ -105,9 +105,9 @@ func allLimits(t *testing.T) []limitsOf {
 }
 
 // features returns the feature table, followed by the reasons for unsupported record types.
-func features(all []limitsOf) string {
+func features(all []backendLimits) string {
 	var b strings.Builder
-	line := func(what string, cell func(l limitsOf) string) {
+	line := func(what string, cell func(l backendLimits) string) {
 		b.WriteString("| " + what + " |")
 		for _, l := range all {
 			b.WriteString(" " + cell(l) + " |")
@@ -115,37 +115,37 @@ func features(all []limitsOf) string {
 		b.WriteByte('\n')
 	}
 	b.WriteByte('\n')
-	line("", func(l limitsOf) string {
+	line("", func(l backendLimits) string {
 		if l.kind == "memory" {
 			return l.kind
 		}
 		return "[" + l.kind + "](backends/" + l.kind + ".md)"
 	})
-	line("---", func(limitsOf) string { return "---" })
+	line("---", func(backendLimits) string { return "---" })
 	for types := typesOf(all); len(types) > 0; {
-		first := storing(all, types[0])
-		alike := func(typ string) bool { return slices.Equal(storing(all, typ), first) }
+		first := backendsSupporting(all, types[0])
+		alike := func(typ string) bool { return slices.Equal(backendsSupporting(all, typ), first) }
 		line(strings.Join(slices.DeleteFunc(slices.Clone(types), func(typ string) bool { return !alike(typ) }), ", "),
-			func(l limitsOf) string { return mark(slices.Contains(first, l.kind)) })
+			func(l backendLimits) string { return mark(slices.Contains(first, l.kind)) })
 		types = slices.DeleteFunc(types, alike)
 	}
-	line("at the zone's own name", func(l limitsOf) string { return apex(l.Limits) })
-	line("wildcards", func(l limitsOf) string { return mark(l.Wildcard) })
-	line("set identifiers", func(l limitsOf) string { return mark(l.SetIDs) })
-	line("properties", func(l limitsOf) string { return properties(l.Attrs) })
-	line("names that clusters share", func(l limitsOf) string { return mark(l.Unshared == "") })
-	line("TTL", func(l limitsOf) string {
+	line("at the zone's own name", func(l backendLimits) string { return apex(l.Limits) })
+	line("wildcards", func(l backendLimits) string { return mark(l.Wildcard) })
+	line("set identifiers", func(l backendLimits) string { return mark(l.SetIDs) })
+	line("properties", func(l backendLimits) string { return properties(l.Attrs) })
+	line("names that clusters share", func(l backendLimits) string { return mark(l.Unshared == "") })
+	line("TTL", func(l backendLimits) string {
 		return fmt.Sprintf("%d–%d s", max(l.MinTTL, time.Second)/time.Second, cmp.Or(l.MaxTTL, backend.MaxTTL)/time.Second)
 	})
-	line("TTL if none is specified", func(l limitsOf) string {
+	line("TTL if none is specified", func(l backendLimits) string {
 		if l.DefaultTTL == 0 {
 			return "the service's"
 		}
 		return fmt.Sprintf("%d s", l.DefaultTTL/time.Second)
 	})
-	line("values in one RRset", func(l limitsOf) string { return atMost(l.MaxValues) })
-	line("bytes in one text", func(l limitsOf) string { return atMost(cmp.Or(l.MaxText, 65000)) })
-	line("changes in one step", func(l limitsOf) string { return step(l.Limits) })
+	line("values in one RRset", func(l backendLimits) string { return atMost(l.MaxValues) })
+	line("bytes in one text", func(l backendLimits) string { return atMost(cmp.Or(l.MaxText, 65000)) })
+	line("changes in one step", func(l backendLimits) string { return atomicity(l.Limits) })
 
 	b.WriteString("\nWhy a type cannot be stored:\n\n| types | why |\n| --- | --- |\n")
 	types := map[string][]string{} // by reason
@@ -154,8 +154,8 @@ func features(all []limitsOf) string {
 		for _, typ := range slices.Sorted(maps.Keys(l.Missing)) {
 			missing[l.Missing[typ]] = append(missing[l.Missing[typ]], typ)
 		}
-		for why, which := range missing {
-			types[why] = append(types[why], "**"+l.kind+"** "+strings.Join(which, ", "))
+		for why, unsupported := range missing {
+			types[why] = append(types[why], "**"+l.kind+"** "+strings.Join(unsupported, ", "))
 		}
 	}
 	for _, why := range slices.SortedFunc(maps.Keys(types), func(a, b string) int {
@@ -166,8 +166,8 @@ func features(all []limitsOf) string {
 	return b.String() + "\n"
 }
 
-// storing returns the backends that support a record type.
-func storing(all []limitsOf, typ string) []string {
+// backendsSupporting returns the backends that support a record type.
+func backendsSupporting(all []backendLimits, typ string) []string {
 	var kinds []string
 	for _, l := range all {
 		if slices.Contains(l.Types, typ) {
@@ -178,7 +178,7 @@ func storing(all []limitsOf, typ string) []string {
 }
 
 // typesOf returns the record types that at least one backend supports.
-func typesOf(all []limitsOf) []string {
+func typesOf(all []backendLimits) []string {
 	var types []string
 	for _, l := range all {
 		types = append(types, l.Types...)
@@ -218,7 +218,7 @@ func atMost(n int) string {
 	return fmt.Sprint(n)
 }
 
-func step(l backend.Limits) string {
+func atomicity(l backend.Limits) string {
 	what := map[backend.Atomicity]string{
 		backend.AtomicRRset: "one RRset", backend.AtomicUnit: "a name with its ownership", backend.AtomicBatch: "a whole batch",
 	}[l.Atomic]

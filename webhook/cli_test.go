@@ -12,8 +12,8 @@ import (
 	"github.com/spokedns/spokedns/program"
 )
 
-// ask runs a command that exits by itself, and returns its standard output.
-func ask(t *testing.T, args ...string) (answer string, err error) {
+// runCommand runs a command that exits by itself, and returns its standard output.
+func runCommand(t *testing.T, args ...string) (answer string, err error) {
 	t.Helper()
 	var stdout, stderr bytes.Buffer
 	err = run(context.Background(), args, nil, &stdout, &stderr)
@@ -31,7 +31,7 @@ func configFile(t *testing.T, content string) string {
 }
 
 func TestCheck(t *testing.T) {
-	got, err := ask(t, "--check", "--config="+configFile(t, hub("203.0.113.10")))
+	got, err := runCommand(t, "--check", "--config="+configFile(t, hub("203.0.113.10")))
 	if err != nil || !strings.Contains(got, "view public publishes example.org to memory") {
 		t.Errorf("%v\n%s", err, got)
 	}
@@ -40,7 +40,7 @@ func TestCheck(t *testing.T) {
 func TestHelpAndVersion(t *testing.T) {
 	for _, c := range []struct {
 		args []string
-		want string // flags and groups in the help, and after ! those that it lacks
+		want string // words that the help must contain; a word with the prefix ! must be absent
 	}{
 		{[]string{"--help"}, "--config=FILE [CUSTOM_IP] (default [METRICS_LISTEN] [BACKEND, [ETCD_ENDPOINTS]"},
 		{[]string{"help"}, "--config=FILE --etcd-endpoints"},
@@ -49,7 +49,7 @@ func TestHelpAndVersion(t *testing.T) {
 		{[]string{"help", "takeover"}, "--from-owner !--custom-ip"},
 		{[]string{"help", "explain"}, "--wait"},
 	} {
-		help, err := ask(t, c.args...)
+		help, err := runCommand(t, c.args...)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -66,12 +66,12 @@ func TestHelpAndVersion(t *testing.T) {
 		}
 	}
 	for _, command := range []string{"--version", "version"} {
-		printed, err := ask(t, command)
+		printed, err := runCommand(t, command)
 		if err != nil || strings.TrimSpace(printed) != program.Version(version) {
 			t.Errorf("%s: %q, %v; want %q", command, printed, err, program.Version(version))
 		}
 	}
-	if _, err := ask(t, "plna"); err == nil || err.Error() != `"plna" is not a command; did you mean plan?` {
+	if _, err := runCommand(t, "plna"); err == nil || err.Error() != `"plna" is not a command; did you mean plan?` {
 		t.Errorf("plna: %v", err)
 	}
 }

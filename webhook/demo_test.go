@@ -14,17 +14,17 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/answer"
 )
 
-// shown is a demo that runs in this process.
-type shown struct {
+// runningDemo is a demo that runs in this process.
+type runningDemo struct {
 	folder string
 	screen *logBuffer
 	ended  chan error
 }
 
-func begin(t *testing.T, args ...string) *shown {
+func startDemo(t *testing.T, args ...string) *runningDemo {
 	t.Helper()
 	ctx, cancel := context.WithCancel(context.Background())
-	d := &shown{folder: filepath.Join(t.TempDir(), "samples"), screen: &logBuffer{}, ended: make(chan error, 1)}
+	d := &runningDemo{folder: filepath.Join(t.TempDir(), "samples"), screen: &logBuffer{}, ended: make(chan error, 1)}
 	args = append([]string{"demo", "--folder=" + d.folder, "--answer=127.0.0.1:0", "--pages=127.0.0.1:0"}, args...)
 	go func() { d.ended <- run(ctx, args, strings.NewReader(shop), d.screen, d.screen) }()
 	t.Cleanup(func() {
@@ -36,13 +36,13 @@ func begin(t *testing.T, args ...string) *shown {
 			t.Logf("screen:\n%s", d.screen)
 		}
 	})
-	d.sees(t, "Ctrl-C")
+	d.waitForText(t, "Ctrl-C")
 	return d
 }
 
-func (d *shown) sees(t *testing.T, text string) {
+func (d *runningDemo) waitForText(t *testing.T, text string) {
 	t.Helper()
-	eventually(t, "the screen says "+text, func() bool {
+	eventually(t, "the screen shows "+text, func() bool {
 		select {
 		case err := <-d.ended:
 			d.ended <- nil
@@ -53,16 +53,16 @@ func (d *shown) sees(t *testing.T, text string) {
 	})
 }
 
-// answers queries the DNS server of a view until it returns the expected values. "" means an empty answer.
-func (d *shown) answers(t *testing.T, view, host, want string) {
+// waitForAnswer queries the DNS server of a view until it returns the expected values. "" means an empty answer.
+func (d *runningDemo) waitForAnswer(t *testing.T, view, host, want string) {
 	t.Helper()
 	port := regexp.MustCompile(`-p (\d+) .*# ` + view).FindStringSubmatch(d.screen.String())
 	if port == nil {
 		t.Fatalf("the screen does not show how to query view %s:\n%s", view, d.screen)
 	}
-	at := netip.MustParseAddrPort("127.0.0.1:" + port[1])
+	server := netip.MustParseAddrPort("127.0.0.1:" + port[1])
 	eventually(t, view+" answers "+host+" with "+want, func() bool {
-		got, err := answer.Ask(t.Context(), at, host, "A")
+		got, err := answer.Ask(t.Context(), server, host, "A")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -71,7 +71,7 @@ func (d *shown) answers(t *testing.T, view, host, want string) {
 }
 
 // edit replaces a file with a changed copy, as editors do.
-func (d *shown) edit(t *testing.T, name, old, now string) {
+func (d *runningDemo) edit(t *testing.T, name, old, replacement string) {
 	t.Helper()
 	path := filepath.Join(d.folder, name)
 	text, err := os.ReadFile(path)
@@ -81,55 +81,56 @@ func (d *shown) edit(t *testing.T, name, old, now string) {
 	if !strings.Contains(string(text), old) {
 		t.Fatalf("%s has no %q", name, old)
 	}
-	replace(t, path, strings.ReplaceAll(string(text), old, now))
+	replace(t, path, strings.ReplaceAll(string(text), old, replacement))
 }
 
 func TestDemoFollowsChangedFiles(t *testing.T) {
-	d := begin(t)
-	d.sees(t, "All answers are correct")
-	d.sees(t, "Ctrl-C\n  Why?       "+os.Args[0]+" explain shop.example.org ")
-	d.answers(t, "public", "shop.example.org", "203.0.113.10")
-	d.answers(t, "internal", "shop.example.org", "10.20.0.10")
+	d := startDemo(t)
+	d.waitForText(t, "All answers are correct")
+	d.waitForText(t, "Ctrl-C\n  Why?       "+os.Args[0]+" explain shop.example.org ")
+	d.waitForAnswer(t, "public", "shop.example.org", "203.0.113.10")
+	d.waitForAnswer(t, "internal", "shop.example.org", "10.20.0.10")
 
-	d.sees(t, "httproute network/external\n")
-	d.sees(t, "httproute network/internal\n")
-	d.answers(t, "public", "wiki.example.org", "")
+	d.waitForText(t, "httproute network/external\n")
+	d.waitForText(t, "httproute network/internal\n")
+	d.waitForAnswer(t, "public", "wiki.example.org", "")
 	d.edit(t, "wiki.yaml", "name: internal", "name: external")
-	d.answers(t, "public", "wiki.example.org", "203.0.113.10")
-	d.answers(t, "internal", "wiki.example.org", "10.20.0.20")
+	d.waitForAnswer(t, "public", "wiki.example.org", "203.0.113.10")
+	d.waitForAnswer(t, "internal", "wiki.example.org", "10.20.0.20")
 
 	d.edit(t, "shop.yaml", "10.20.0.10", "10.20.0.99")
-	d.answers(t, "internal", "shop.example.org", "10.20.0.99")
-	d.sees(t, "shop.example.org A: internal 10.20.0.10 → 10.20.0.99, keep by rule 2\n")
+	d.waitForAnswer(t, "internal", "shop.example.org", "10.20.0.99")
+	d.waitForText(t, "shop.example.org A: internal 10.20.0.10 → 10.20.0.99, keep by rule 2\n")
 
 	d.edit(t, "rules.yaml", "[public]", "[internal]")
-	d.answers(t, "public", "shop.example.org", "")
-	d.answers(t, "public", "admin.example.org", "203.0.113.10")
-	d.sees(t, "shop.example.org A: public 203.0.113.10 → no answer, drop by rule 4\n")
+	d.waitForAnswer(t, "public", "shop.example.org", "")
+	d.waitForAnswer(t, "public", "admin.example.org", "203.0.113.10")
+	d.waitForText(t, "shop.example.org A: public 203.0.113.10 → no answer, drop by rule 4\n")
 
 	d.edit(t, "rules.yaml", "name: internal", "name: inside")
-	d.sees(t, "# inside")
-	d.answers(t, "inside", "shop.example.org", "10.20.0.99")
+	d.waitForText(t, "# inside")
+	d.waitForAnswer(t, "inside", "shop.example.org", "10.20.0.99")
 	d.edit(t, "rules.yaml", "name: inside", "name: internal")
 	d.edit(t, "shop.yaml", "metadata:", "metadata")
-	d.sees(t, "! "+filepath.Join(d.folder, "shop.yaml")+":4: ")
+	d.waitForText(t, "! "+filepath.Join(d.folder, "shop.yaml")+":4: ")
 	d.edit(t, "rules.yaml", "action: keep", "action: keeep")
-	d.sees(t, `rules.yaml:32:17: views[1].rules[1].action: "keeep": must be rewrite, keep or drop`)
-	d.answers(t, "internal", "shop.example.org", "10.20.0.99")
+	d.waitForText(t, `rules.yaml:32:17: views[1].rules[1].action: "keeep": must be rewrite, keep or drop`)
+	d.waitForAnswer(t, "internal", "shop.example.org", "10.20.0.99")
 
 	if err := os.Remove(filepath.Join(d.folder, "mqtt.yaml")); err != nil {
 		t.Fatal(err)
 	}
-	d.answers(t, "internal", "mqtt.example.org", "")
-	d.answers(t, "internal", "shop.example.org", "10.20.0.99")
+	d.waitForAnswer(t, "internal", "mqtt.example.org", "")
+	d.waitForAnswer(t, "internal", "shop.example.org", "10.20.0.99")
 	d.edit(t, "admin.yaml", "ingressClassName", "ingresClassName")
-	d.sees(t, `admin.yaml:2: Ingress default/admin: unknown field "spec.ingresClassName": it is ignored`)
+	d.waitForText(t, `admin.yaml:2: Ingress default/admin: unknown field "spec.ingresClassName": it is ignored`)
 	d.edit(t, "admin.yaml", "admin.example.org", "admin.example.net")
-	d.sees(t, "1 name is in none of the zones, such as admin.example.net: must be under zones in "+filepath.Join(d.folder, "rules.yaml"))
+	d.waitForText(t,
+		"1 name is in none of the zones, such as admin.example.net: must be under zones in "+filepath.Join(d.folder, "rules.yaml"))
 	d.edit(t, "admin.yaml", "ingresClassName", "ingressClassName")
 	d.edit(t, "admin.yaml", "admin.example.net", "admin.example.org")
 	d.edit(t, "shop.yaml", "metadata", "metadata:")
-	d.sees(t, "manifests: no errors any more")
+	d.waitForText(t, "manifests: no errors any more")
 
 	page := regexp.MustCompile(`http://\S+/`).FindString(d.screen.String())
 	eventually(t, "the page has admin.example.org again, and every backend works", func() bool {
@@ -140,10 +141,10 @@ func TestDemoFollowsChangedFiles(t *testing.T) {
 
 // The demo uses edited files, and never overwrites them.
 func TestDemoKeepsEditedFiles(t *testing.T) {
-	own := begin(t, "--file=-", "--", "--annotation-prefix=external-dns.kubernetes.io/") // the prefix is global to the process
-	own.sees(t, "www.example.org")
-	own.answers(t, "internal", "admin.example.org", "10.1.2.3")
-	d := begin(t)
+	fromStdin := startDemo(t, "--file=-", "--", "--annotation-prefix=external-dns.kubernetes.io/") // the prefix is global to the process
+	fromStdin.waitForText(t, "www.example.org")
+	fromStdin.waitForAnswer(t, "internal", "admin.example.org", "10.1.2.3")
+	d := startDemo(t)
 	d.edit(t, "shop.yaml", "10.20.0.10", "10.20.0.99")
 	again := &logBuffer{}
 	ctx, cancel := context.WithCancel(t.Context())
@@ -178,7 +179,7 @@ func TestDemoOnce(t *testing.T) {
 			t.Errorf("%s: %v, want an error with %s", args, err, want)
 		}
 	}
-	t.Setenv("CUSTOM_IP", "203.0.113.99") // it is for another webhook
+	t.Setenv("CUSTOM_IP", "203.0.113.99") // the demo must ignore this variable
 	err := run(t.Context(), []string{"demo", "--once", "--answer=127.0.0.1:0"}, nil, &screen, &screen)
 	if err != nil || !strings.Contains(screen.String(), "All answers are correct") {
 		t.Errorf("%v\n%s", err, &screen)

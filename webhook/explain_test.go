@@ -14,7 +14,7 @@ func TestExplain(t *testing.T) {
 	r.adjust(t)
 	pages := "--url=http://" + r.operations
 	for _, typed := range []string{"www.example.org", "WWW.Example.ORG."} {
-		text, err := ask(t, "explain", typed, pages)
+		text, err := runCommand(t, "explain", typed, pages)
 		for _, want := range []string{
 			"www.example.org\n", "view public, zone example.org: pending", "rewrite to hub by rule 1", "    action: rewrite\n", "    target: hub\n",
 		} {
@@ -24,7 +24,7 @@ func TestExplain(t *testing.T) {
 		}
 	}
 	var e page.Explanation
-	text, err := ask(t, "explain", "www.example.org", pages, "-o", "json")
+	text, err := runCommand(t, "explain", "www.example.org", pages, "-o", "json")
 	if err != nil || json.Unmarshal([]byte(text), &e) != nil || e.Views[0].RuleText != "action: rewrite\ntarget: hub" {
 		t.Errorf("%v: %s", err, text)
 	}
@@ -36,7 +36,7 @@ func TestExplain(t *testing.T) {
 		"server.pagesListen":                            {"www.example.org", "--url=http://" + r.protocol},
 		"expected \"<name>\"":                           {pages},
 	} {
-		if text, err := ask(t, append([]string{"explain"}, args...)...); err == nil || !strings.Contains(err.Error(), want) || text != "" {
+		if text, err := runCommand(t, append([]string{"explain"}, args...)...); err == nil || !strings.Contains(err.Error(), want) || text != "" {
 			t.Errorf("%q: %v, want %q; printed %q", args, err, want, text)
 		}
 	}

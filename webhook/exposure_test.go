@@ -89,7 +89,7 @@ func planOf(t *testing.T, manifests, view string, args ...string) string {
 	t.Helper()
 	config := fmt.Sprintf("views: [{name: public, zones: [example.org], backend: {memory: {}}, %s}]\n"+
 		"targets: {hub: {static: [203.0.113.10]}, pair: {static: [203.0.113.10, 10.9.9.9]}}", view)
-	out, err := planned(t, manifests, append([]string{"--config=" + saved(t, "views.yaml", config)}, args...)...)
+	out, err := runPlan(t, manifests, append([]string{"--config=" + tempFile(t, "views.yaml", config)}, args...)...)
 	if err != nil && !errors.Is(err, plan.Changes) {
 		t.Fatalf("%v\n%s", err, out)
 	}
@@ -222,7 +222,8 @@ func TestPlanSaysWhatBecomesPublic(t *testing.T) {
 			}
 		}
 	}
-	if got := planOf(t, mixedAddresses, "addresses: public", "--diff="+saved(t, "old.yaml", mixedAddresses)); strings.Contains(got, "PUBLIC") {
+	got := planOf(t, mixedAddresses, "addresses: public", "--diff="+tempFile(t, "old.yaml", mixedAddresses))
+	if strings.Contains(got, "PUBLIC") {
 		t.Errorf("no name is new:\n%s", got)
 	}
 }

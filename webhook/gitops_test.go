@@ -59,9 +59,9 @@ func checkPullRequests(t *testing.T, cases map[string]pullRequest) {
 			if !strings.Contains(c.config, "views:") {
 				c.config = viewWith("") + c.config
 			}
-			args := []string{"--strict", "-f", "-", "--config=" + saved(t, "views.yaml", c.config)}
+			args := []string{"--strict", "-f", "-", "--config=" + tempFile(t, "views.yaml", c.config)}
 			if c.old != "" {
-				args = append(args, "--diff="+saved(t, "old.yaml", c.old))
+				args = append(args, "--diff="+tempFile(t, "old.yaml", c.old))
 			}
 			wantPlan(t, c.changed, append(args, strings.Fields(c.flags)...), c.status, strings.Split(c.want+"|!10.0.255.", "|")...)
 		})
@@ -248,25 +248,25 @@ spec:
 `
 
 func TestPlanLikeARelease(t *testing.T) {
-	old, manifests := saved(t, "old.yaml", renderedRelease), saved(t, "shop.yaml", shop)
+	old, manifests := tempFile(t, "old.yaml", renderedRelease), tempFile(t, "shop.yaml", shop)
 	like := func(from, to string, more ...string) []string {
-		return append(more, "-f", manifests, "--strict", "--like="+saved(t, "release.yaml", strings.Replace(renderedRelease, from, to, 1)))
+		return append(more, "-f", manifests, "--strict", "--like="+tempFile(t, "release.yaml", strings.Replace(renderedRelease, from, to, 1)))
 	}
 	wantPlan(t, "", like("", ""), 2, "taken to be empty", "2 to create.")
 	wantPlan(t, "", like("=one", "=one, --registry=crd"), 2, "2 to create.")
 	wantPlan(t, "", like("", "", "--no-empty-zones"), 1, "/none")
 	wantPlan(t, "", like("", "", "--diff="+manifests, "--diff="+old), 0, "Nothing to do")
-	wantPlan(t, "", like("", "", "--diff="+saved(t, "empty.yaml", ""), "--diff="+manifests), 2, "all names are planned as new")
+	wantPlan(t, "", like("", "", "--diff="+tempFile(t, "empty.yaml", ""), "--diff="+manifests), 2, "all names are planned as new")
 	wantPlan(t, "", like("=one", "=one, --ingress-class=nginx", "--diff="+old), 2,
 		"--ingress-class excludes Ingress shop/admin", "1 to delete")
 	wantPlan(t, "", like("=one", "=two", "--diff="+old), 3, "exec -it deployment/dns", "--from-owner=one")
 	wantPlan(t, "", like("=one", "=one, --txt-prefix=x-", "--diff="+old), 3, "takeover")
 	wantPlan(t, "", like("--source=ingress, ", ""), 1, "no Deployment there runs external-dns")
 
-	all := saved(t, "all.yaml", renderedRelease+"---"+strings.ReplaceAll(shop, "www.", "web."))
-	wantPlan(t, "", []string{"-f", all, "--like", all, "--diff", saved(t, "a.yaml", renderedRelease+"---"+shop)}, 2,
+	all := tempFile(t, "all.yaml", renderedRelease+"---"+strings.ReplaceAll(shop, "www.", "web."))
+	wantPlan(t, "", []string{"-f", all, "--like", all, "--diff", tempFile(t, "a.yaml", renderedRelease+"---"+shop)}, 2,
 		"1 to create, 1 to delete")
-	values := saved(t, "my-values.yaml", "webhook: {config: {views: []}}\n")
+	values := tempFile(t, "my-values.yaml", "webhook: {config: {views: []}}\n")
 	for _, flag := range []string{"--config=", "--like="} {
 		wantPlan(t, "", []string{"-f", manifests, flag + values}, 1, "these are Helm values", "helm template dns charts/spokedns")
 	}
@@ -274,16 +274,16 @@ func TestPlanLikeARelease(t *testing.T) {
 }
 
 func TestDemoAssumesTheAddressOfASite(t *testing.T) {
-	d := begin(t, "--file=-", "--config="+saved(t, "views.yaml", strings.Replace(hubAlone, "static: [203.0.113.10]", "wanIP: {}", 1)))
-	d.answers(t, "public", "www.example.org", "198.51.100.1")
-	d.sees(t, "the WAN address is in no manifest")
-	d.sees(t, " --url=http://127.0.0.1:")
+	d := startDemo(t, "--file=-", "--config="+tempFile(t, "views.yaml", strings.Replace(hubConfig, "static: [203.0.113.10]", "wanIP: {}", 1)))
+	d.waitForAnswer(t, "public", "www.example.org", "198.51.100.1")
+	d.waitForText(t, "the WAN address is in no manifest")
+	d.waitForText(t, " --url=http://127.0.0.1:")
 }
 
 func TestExplainWaitsForARouteThatIsNotAccepted(t *testing.T) {
-	d := begin(t, "--file="+saved(t, "route.yaml", gatewayOf("", "")+routeOf("net/www", "name: edge, sectionName: x")))
-	d.sees(t, " --url=")
-	_, err := ask(t, "explain", "httproute/net/www", "--wait=1ms", regexp.MustCompile(`--url=\S+`).FindString(d.screen.String()))
+	d := startDemo(t, "--file="+tempFile(t, "route.yaml", gatewayOf("", "")+routeOf("net/www", "name: edge, sectionName: x")))
+	d.waitForText(t, " --url=")
+	_, err := runCommand(t, "explain", "httproute/net/www", "--wait=1ms", regexp.MustCompile(`--url=\S+`).FindString(d.screen.String()))
 	if err == nil || errors.As(err, new(page.NotFound)) || !strings.Contains(err.Error(), `has no listener "x"`) {
 		t.Errorf("got %#v, want a temporary error with the cause", err)
 	}
@@ -332,11 +332,11 @@ func TestPlanSaysWhyRecordsStay(t *testing.T) {
 		},
 		"other zone": {
 			config: strings.Replace(viewWith(""), ".org", ".net", 1), old: www, changed: www,
-			flags: "--diff=" + saved(t, "views.yaml", viewWith("")), want: "WARNING: this change removes the zone",
+			flags: "--diff=" + tempFile(t, "views.yaml", viewWith("")), want: "WARNING: this change removes the zone",
 		},
 		"other registry": {
 			config: "externalDNS: {registry: noop}", old: www, changed: www,
-			flags: "--diff=" + saved(t, "views.yaml", viewWith("")), want: "WARNING: with --registry=noop",
+			flags: "--diff=" + tempFile(t, "views.yaml", viewWith("")), want: "WARNING: with --registry=noop",
 		},
 	})
 }

@@ -34,10 +34,10 @@ func TestMovingInFromOtherOperators(t *testing.T) {
 		"old.example.org 300 CNAME hub.example.net",
 	}
 	for _, c := range []struct {
-		name    string
-		service func(t *testing.T) map[string]string // the operator's environment, and where the service is
-		others  []string                             // records that no object requests
-		stands  []string
+		name     string
+		service  func(t *testing.T) map[string]string // starts a fake service, and returns the operator's environment
+		others   []string                             // records that no object requests
+		existing []string
 	}{
 		{"hub and spoke on Azure", onAzure, others, hub},
 		{"hub and spoke on Google", onGoogle, others, hub},
@@ -50,7 +50,7 @@ func TestMovingInFromOtherOperators(t *testing.T) {
 			}
 			t.Setenv("CUSTOM_IP", "203.0.113.20")
 			var hosts, owned, moved []string
-			for _, r := range c.stands {
+			for _, r := range c.existing {
 				f := strings.Fields(r)
 				text := strings.Replace(f[0], "*", "any", 1) + " of default"
 				hosts = append(hosts, f[0])
@@ -58,23 +58,23 @@ func TestMovingInFromOtherOperators(t *testing.T) {
 				moved = append(moved, f[0]+" 300 A 203.0.113.20", "_owner-a."+text)
 			}
 			cluster := clusterRequesting(t, hosts...)
-			asked := publishing(t, cluster)
-			asked.put(t, slices.Concat(c.others, c.stands))
+			webhook := startPublisher(t, cluster)
+			webhook.put(t, slices.Concat(c.others, c.existing))
 
-			asked.loops(t)
-			asked.require(t, "external-dns leaves alone what is not its own", c.others, c.stands)
+			webhook.synchronize(t)
+			webhook.require(t, "external-dns does not change unowned records", c.others, c.existing)
 
-			if said, err := taken(t, cluster, ownFlags()...); err != nil {
-				t.Fatalf("%v\n%s", err, said)
+			if output, err := runTakeover(t, cluster, chartFlags()...); err != nil {
+				t.Fatalf("%v\n%s", err, output)
 			}
-			asked.require(t, "takeover writes texts alone", c.others, c.stands, owned)
+			webhook.require(t, "takeover writes only ownership records", c.others, c.existing, owned)
 
-			asked.loops(t)
-			asked.require(t, "names have the address of now", c.others, moved)
+			webhook.synchronize(t)
+			webhook.require(t, "names have the current address", c.others, moved)
 
 			t.Setenv("DELETE_AFTER", "0s")
-			publishing(t, clusterRequesting(t)).loops(t)
-			asked.require(t, "names go with their objects", c.others)
+			startPublisher(t, clusterRequesting(t)).synchronize(t)
+			webhook.require(t, "names are deleted with their objects", c.others)
 		})
 	}
 }
@@ -85,10 +85,10 @@ func TestImpossibleTakeoverFailsWithoutAsking(t *testing.T) {
 		t.Setenv(name, value)
 	}
 	cluster := clusterRequesting(t, "home.example.org")
-	publishing(t, cluster).put(t, []string{"home.example.org 300 A 203.0.113.10"})
-	if said, err := taken(t, cluster); err == nil || !strings.Contains(said, "set external-dns's --txt-prefix") ||
-		strings.Contains(said, "Take them over?") {
-		t.Errorf("got %v, want an error without a question:\n%s", err, said)
+	startPublisher(t, cluster).put(t, []string{"home.example.org 300 A 203.0.113.10"})
+	if output, err := runTakeover(t, cluster); err == nil || !strings.Contains(output, "set external-dns's --txt-prefix") ||
+		strings.Contains(output, "Take them over?") {
+		t.Errorf("got %v, want an error without a question:\n%s", err, output)
 	}
 }
 
@@ -97,13 +97,13 @@ func TestTakeoverRefusesAClusterWithoutHostNames(t *testing.T) {
 	for name, value := range onGandi(t) {
 		t.Setenv(name, value)
 	}
-	if out, err := taken(t, clusterWith(t, nil)); err == nil || !strings.Contains(err.Error(), "no object requests a host name") {
+	if out, err := runTakeover(t, clusterWith(t, nil)); err == nil || !strings.Contains(err.Error(), "no object requests a host name") {
 		t.Errorf("got %v, want an error about the missing objects:\n%s", err, out)
 	}
 }
 
-// taken runs takeover and confirms its question.
-func taken(t *testing.T, kubeconfig string, flags ...string) (said string, err error) {
+// runTakeover runs takeover and confirms its question.
+func runTakeover(t *testing.T, kubeconfig string, flags ...string) (output string, err error) {
 	t.Helper()
 	var out bytes.Buffer
 	err = run(t.Context(), append([]string{"takeover", "--kubeconfig=" + kubeconfig, "--"}, flags...),
@@ -124,7 +124,7 @@ func onAzure(t *testing.T) map[string]string {
 		"CLOUD_PROVIDER": "azure", "AZURE_SUBSCRIPTION_ID": subscription, "AZURE_DNS_ZONE": "example.org", "AZURE_DNS_RESOURCE_GROUP": "dns",
 		"MANAGED_IDENTITY_CLIENT_ID": azurednstest.ClientID,
 		"AZUREDNS_ENDPOINT":          s.URL(), "AZUREDNS_TLS_CA_FILE": s.CAFile(),
-		"AZUREDNS_AUDIENCE": s.URL(), // the SDK keeps one token for each in the whole process
+		"AZUREDNS_AUDIENCE": s.URL(), // the SDK keeps one token per audience for the whole process
 	}
 	for _, identity := range s.IdentityEnvironment() {
 		name, value, _ := strings.Cut(identity, "=")
@@ -143,7 +143,7 @@ func onGoogle(t *testing.T) map[string]string {
 	s.AddZone(clouddnstest.Zone{Project: "platform-prod", Name: "example-org", DNSName: "example.org"})
 	return map[string]string{
 		"CLOUD_PROVIDER": "gcp", "GCP_PROJECT_ID": "platform-prod", "GCP_MANAGED_ZONE": "example-org", "GCP_DNS_ZONE": "example.org.",
-		"GOOGLE_APPLICATION_CREDENTIALS": saved(t, "key.json", string(s.KeyFile("platform-prod"))),
+		"GOOGLE_APPLICATION_CREDENTIALS": tempFile(t, "key.json", string(s.KeyFile("platform-prod"))),
 		"CLOUDDNS_ENDPOINT":              s.URL(), "GCE_METADATA_HOST": s.Host(),
 	}
 }
@@ -175,8 +175,8 @@ func onGandi(t *testing.T) map[string]string {
 	}
 }
 
-// ownFlags are those that the chart gives external-dns.
-func ownFlags() []string {
+// chartFlags returns the flags that the chart passes to external-dns.
+func chartFlags() []string {
 	return []string{"--source=ingress", "--txt-prefix=_owner-%{record_type}.", "--txt-wildcard-replacement=any"}
 }
 
@@ -212,10 +212,10 @@ func clusterWith(t *testing.T, hosts []string) (kubeconfig string) {
 	})
 }
 
-// publisher is a webhook that writes to the zones themselves, with its external-dns.
+// publisher is a webhook that writes to the backend's zones, with its external-dns.
 type publisher struct{ *simulation.Simulation }
 
-func publishing(t *testing.T, kubeconfig string) publisher {
+func startPublisher(t *testing.T, kubeconfig string) publisher {
 	t.Helper()
 	in, err := commandline.Parse(serving(&serveFlags{}), []string{"--kubeconfig=" + kubeconfig}, io.Discard, io.Discard)
 	if err != nil {
@@ -225,7 +225,7 @@ func publishing(t *testing.T, kubeconfig string) publisher {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r := simulation.Settings{Invocation: in, Flags: ownFlags(), Log: slog.New(slog.DiscardHandler)}
+	r := simulation.Settings{Invocation: in, Flags: chartFlags(), Log: slog.New(slog.DiscardHandler)}
 	if err := r.UseCluster(f); err != nil {
 		t.Fatal(err)
 	}
@@ -259,8 +259,8 @@ func (p publisher) put(t *testing.T, records []string) {
 	}
 }
 
-// loops synchronizes until external-dns plans no more changes.
-func (p publisher) loops(t *testing.T) {
+// synchronize synchronizes until external-dns plans no more changes.
+func (p publisher) synchronize(t *testing.T) {
 	t.Helper()
 	if err := p.Synchronize(t.Context()); err != nil {
 		t.Fatal(err)

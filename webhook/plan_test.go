@@ -36,8 +36,8 @@ spec:
 status: {loadBalancer: {ingress: [{ip: 10.1.2.3}]}}
 `
 
-// planned runs the command plan with manifests on standard input.
-func planned(t *testing.T, manifests string, args ...string) (stdout string, err error) {
+// runPlan runs the command plan with manifests on standard input.
+func runPlan(t *testing.T, manifests string, args ...string) (stdout string, err error) {
 	t.Helper()
 	var out, log bytes.Buffer
 	err = run(t.Context(), append([]string{"plan", "--file=-"}, args...), strings.NewReader(manifests), &out, &log)
@@ -47,7 +47,7 @@ func planned(t *testing.T, manifests string, args ...string) (stdout string, err
 	return out.String(), err
 }
 
-func saved(t *testing.T, name, content string) string {
+func tempFile(t *testing.T, name, content string) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), name)
 	if err := os.WriteFile(path, []byte(content), 0o600); err != nil {
@@ -58,7 +58,7 @@ func saved(t *testing.T, name, content string) string {
 
 func TestPlanWithoutClusterAndDNS(t *testing.T) {
 	t.Setenv("CUSTOM_IP", "203.0.113.10")
-	got, err := planned(t, shop, "--zone=example.org")
+	got, err := runPlan(t, shop, "--zone=example.org")
 	if !errors.Is(err, plan.Changes) {
 		t.Errorf("got %v, want the exit status of a plan that changes something", err)
 	}
@@ -89,7 +89,7 @@ func TestPlanTakesFlagsOfExternalDNS(t *testing.T) {
 			"admin.example.org admin.tmpl.example.org shop.tmpl.example.org www.example.org",
 		},
 	} {
-		out, err := planned(t, shop, append([]string{"--zone=example.org", "-o=json", "--"}, c.flags...)...)
+		out, err := runPlan(t, shop, append([]string{"--zone=example.org", "-o=json", "--"}, c.flags...)...)
 		if status := commandline.ExitStatus(0); err != nil && !errors.As(err, &status) {
 			t.Errorf("%q: %v", c.flags, err)
 			continue
@@ -110,8 +110,8 @@ func TestPlanTakesFlagsOfExternalDNS(t *testing.T) {
 	}
 }
 
-// hubAlone publishes all names with the address of a hub.
-const hubAlone = `
+// hubConfig publishes all names with the address of a hub.
+const hubConfig = `
 views:
   - name: public
     zones: [example.org]
@@ -121,13 +121,13 @@ targets: {hub: {static: [203.0.113.10]}}
 `
 
 func TestPlanOfAChangedConfiguration(t *testing.T) {
-	old := saved(t, "old.yaml", hubAlone)
-	now := saved(t, "now.yaml", strings.Replace(hubAlone, "203.0.113.10", "203.0.113.20", 1))
-	got, err := planned(t, shop, "--config="+now, "--diff="+old)
+	old := tempFile(t, "old.yaml", hubConfig)
+	now := tempFile(t, "now.yaml", strings.Replace(hubConfig, "203.0.113.10", "203.0.113.20", 1))
+	got, err := runPlan(t, shop, "--config="+now, "--diff="+old)
 	if !errors.Is(err, plan.Changes) || !strings.Contains(got, "~ www.example.org    203.0.113.10 → 203.0.113.20") {
 		t.Errorf("got %v and\n%s", err, got)
 	}
-	if got, err := planned(t, shop, "--config="+now, "--diff="+now); err != nil || !strings.HasSuffix(got, "Nothing to do; 2 unchanged.\n") {
+	if got, err := runPlan(t, shop, "--config="+now, "--diff="+now); err != nil || !strings.HasSuffix(got, "Nothing to do; 2 unchanged.\n") {
 		t.Errorf("against itself: %v and\n%s", err, got)
 	}
 }
@@ -135,8 +135,8 @@ func TestPlanOfAChangedConfiguration(t *testing.T) {
 // Two versions of the manifests are compared without the zones, and without the keys of the DNS service.
 func TestPlanOfChangedManifests(t *testing.T) {
 	const settings = "{rfc2136: {servers: [\"127.0.0.1:1\"], tsig: {name: key, secretFile: /nowhere}}}"
-	config := saved(t, "views.yaml", strings.Replace(hubAlone, "{memory: {}}", settings, 1))
-	old := saved(t, "old.yaml", shop)
+	config := tempFile(t, "views.yaml", strings.Replace(hubConfig, "{memory: {}}", settings, 1))
+	old := tempFile(t, "old.yaml", shop)
 	for _, c := range []struct {
 		manifests string
 		status    error
@@ -146,7 +146,7 @@ func TestPlanOfChangedManifests(t *testing.T) {
 		{strings.ReplaceAll(shop, "www.", "web."), plan.Changes, "1 to create, 1 to delete; 1 unchanged.\n"},
 		{"apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\n", plan.Changes, "2 to delete.\n"},
 	} {
-		got, err := planned(t, c.manifests, "--config="+config, "--diff="+old)
+		got, err := runPlan(t, c.manifests, "--config="+config, "--diff="+old)
 		if !errors.Is(err, c.status) || !strings.HasSuffix(got, c.want) {
 			t.Errorf("got %v and\n%s\nwant %v and %s", err, got, c.status, c.want)
 		}
@@ -157,7 +157,7 @@ func TestPlanOfChangedManifests(t *testing.T) {
 func TestPlanHasWarningsOfExternalDNS(t *testing.T) {
 	manifests := strings.Replace(shop, "metadata: {name: shop, ",
 		"metadata: {name: shop, annotations: {external-dns.kubernetes.io/ttl: soon}, ", 1)
-	got, err := planned(t, manifests, "--config="+saved(t, "views.yaml", hubAlone))
+	got, err := runPlan(t, manifests, "--config="+tempFile(t, "views.yaml", hubConfig))
 	if !errors.Is(err, plan.Changes) || strings.Count(got, `Note: external-dns: ingress/shop/shop: "soon" is not a valid TTL value`) != 1 {
 		t.Errorf("%v\n%s", err, got)
 	}
@@ -176,7 +176,7 @@ kind: IngressRoute
 metadata: {name: blog}
 spec: {routes: [{match: "Host(` + "`blog.example.org`" + `)"}]}
 `
-	got, err := planned(t, route, "--config="+saved(t, "views.yaml", config))
+	got, err := runPlan(t, route, "--config="+tempFile(t, "views.yaml", config))
 	if err != nil || !strings.Contains(got, "objects of kind IngressRoute are ignored") || !strings.Contains(got, "traefik-proxy") {
 		t.Errorf("%v\n%s", err, got)
 	}
@@ -184,7 +184,7 @@ spec: {routes: [{match: "Host(` + "`blog.example.org`" + `)"}]}
 
 // If a file is invalid, its objects are kept as they were, and the comment on the pull request has the error.
 func TestPlanOfChangedManifestsWithAnInvalidFile(t *testing.T) {
-	config, old, changed := saved(t, "views.yaml", hubAlone), t.TempDir(), t.TempDir()
+	config, old, changed := tempFile(t, "views.yaml", hubConfig), t.TempDir(), t.TempDir()
 	_, admin, _ := strings.Cut(shop, "---")
 	other := strings.NewReplacer("name: admin", "name: other", "admin.example.org", "other.example.org").Replace(admin)
 	for path, text := range map[string]string{
@@ -231,7 +231,7 @@ func TestStrictPlan(t *testing.T) {
 			"1 to create; 1 with a setting that is ignored.\n",
 		},
 	} {
-		got, err := planned(t, c.manifests, append([]string{"--config=" + saved(t, "views.yaml", hubAlone)}, c.flags...)...)
+		got, err := runPlan(t, c.manifests, append([]string{"--config=" + tempFile(t, "views.yaml", hubConfig)}, c.flags...)...)
 		if !errors.Is(err, c.status) || !strings.HasSuffix(got, c.summary) {
 			t.Errorf("%v: got %v and\n%s", c.flags, err, got)
 		}
@@ -243,8 +243,8 @@ func TestPlanReportsInvalidInput(t *testing.T) {
 	for _, c := range []struct {
 		manifests string
 		args      []string
-		want      string // of the error
-		planned   string // and yet
+		want      string // a part of the error
+		planned   string // a name that is planned despite the error
 	}{
 		{shop, nil, "--zone", ""},
 		{shop, []string{"--zone=example.org", "--", "--rfc2136-create-ptr"}, "is called --create-ptr", ""},
@@ -257,7 +257,7 @@ func TestPlanReportsInvalidInput(t *testing.T) {
 		{shop, []string{"--zone=example.org", "--diff=/nowhere.yaml"}, "--diff", ""},
 		{shop, []string{"--zone=example.org", "--file=/nowhere"}, "/nowhere", "www.example.org"},
 	} {
-		out, err := planned(t, c.manifests, c.args...)
+		out, err := runPlan(t, c.manifests, c.args...)
 		if status := commandline.ExitStatus(0); err == nil || errors.As(err, &status) || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%q: %v, want an error with %q", c.args, err, c.want)
 		}
@@ -269,7 +269,7 @@ func TestPlanReportsInvalidInput(t *testing.T) {
 
 func TestPlanOfADryRun(t *testing.T) {
 	t.Setenv("CUSTOM_IP", "203.0.113.10")
-	got, err := planned(t, shop, "--zone=example.org", "--dry-run")
+	got, err := runPlan(t, shop, "--zone=example.org", "--dry-run")
 	if !errors.Is(err, plan.Changes) || !strings.HasSuffix(got, "2 to create.\n") {
 		t.Errorf("got %v and\n%s", err, got)
 	}
@@ -281,7 +281,7 @@ func TestPlanLikeADeploymentWithHiddenValues(t *testing.T) {
 	for _, c := range []struct {
 		container string
 		flags     []string
-		want      string // of the error
+		want      string // a part of the error
 	}{
 		{"args: [--source=ingress, --txt-owner-id=one]", nil, ""},
 		{"args: [--source=ingress, --txt-owner-id=$(ID)], env: [{name: ID, value: one}]", nil, ""},
@@ -301,7 +301,7 @@ func TestPlanLikeADeploymentWithHiddenValues(t *testing.T) {
 	} {
 		deployment := "---\napiVersion: apps/v1\nkind: Deployment\nmetadata: {name: external-dns}\n" +
 			"spec: {template: {spec: {containers: [{name: x, " + c.container + "}]}}}\n"
-		_, err := planned(t, shop+deployment, append([]string{"--zone=example.org", "--like=deployment/external-dns"}, c.flags...)...)
+		_, err := runPlan(t, shop+deployment, append([]string{"--zone=example.org", "--like=deployment/external-dns"}, c.flags...)...)
 		if status := commandline.ExitStatus(0); errors.As(err, &status) {
 			err = nil
 		}
@@ -311,7 +311,7 @@ func TestPlanLikeADeploymentWithHiddenValues(t *testing.T) {
 	}
 }
 
-// documentedFlag is a flag for a shell on a page, without its quotes.
+// documentedFlag returns the flag that begins with start on a page of the docs, without its shell quotes.
 func documentedFlag(t *testing.T, page, start string) string {
 	t.Helper()
 	text, err := os.ReadFile("../docs/" + page)
@@ -357,7 +357,7 @@ metadata: {name: hidden, namespace: shop}
 spec: {type: LoadBalancer, ports: [{port: 80}]}
 status: {loadBalancer: {ingress: [{ip: 10.1.2.6}]}}
 `
-	got, err := planned(t, services, "--zone=example.org,example.net", "-o=json",
+	got, err := runPlan(t, services, "--zone=example.org,example.net", "-o=json",
 		"--", "--source=service", "--txt-prefix=_owner-%{record_type}.",
 		"--annotation-filter=bindy.firestoned.io/scout-enabled=true", documentedFlag(t, "moving.md", "--fqdn-template='{{$name := or"))
 	if !errors.Is(err, plan.Changes) {
@@ -379,7 +379,7 @@ status: {loadBalancer: {ingress: [{ip: 10.1.2.6}]}}
 	}
 }
 
-// The flag of docs/central-dns.md by which a Node is published with its internal address.
+// With the flag from docs/central-dns.md, a Node is published with its internal address.
 func TestNodesWithTheirInternalAddress(t *testing.T) {
 	flag := documentedFlag(t, "central-dns.md", "--fqdn-target-template='{{if eq .Kind \"Node\"}}")
 	const node = "apiVersion: v1\nkind: Node\nmetadata: {name: n1}\n" +
@@ -388,7 +388,7 @@ func TestNodesWithTheirInternalAddress(t *testing.T) {
 		"198.51.100.1": {"--fqdn-template={{.Name}}.workload01.openmcp.cluster"},
 		"10.0.0.1":     {flag},
 	} {
-		got, err := planned(t, node, append([]string{"--zone=workload01.openmcp.cluster", "--", "--source=node"}, flags...)...)
+		got, err := runPlan(t, node, append([]string{"--zone=workload01.openmcp.cluster", "--", "--source=node"}, flags...)...)
 		if !errors.Is(err, plan.Changes) || !strings.Contains(got, "n1.workload01.openmcp.cluster") || !strings.Contains(got, address) {
 			t.Errorf("%s: %v, want %s\n%s", flags, err, address, got)
 		}

@@ -33,7 +33,7 @@ func wantPlan(t *testing.T, stdin string, args []string, status commandline.Exit
 }
 
 func TestPlanOfChangedManifestsAndConfiguration(t *testing.T) {
-	changed := func(pairs ...string) string { return strings.NewReplacer(pairs...).Replace(hubAlone) }
+	changed := func(pairs ...string) string { return strings.NewReplacer(pairs...).Replace(hubConfig) }
 	onlyPublic := strings.Replace(shop, "{name: shop, ", "{name: shop, annotations: {external-dns.kubernetes.io/webhook-view: public}, ", 1)
 	const inside = "views:\n  - {name: inside, zones: [example.org], backend: {memory: {}}}\n"
 	for name, c := range map[string]struct {
@@ -41,47 +41,47 @@ func TestPlanOfChangedManifestsAndConfiguration(t *testing.T) {
 		status                            commandline.ExitStatus
 		want                              []string
 	}{
-		"nothing":         {hubAlone, hubAlone, shop, shop, 0, []string{"Nothing to do; 2 unchanged."}},
-		"the hub":         {hubAlone, changed(".10", ".20"), shop, shop, 2, []string{"203.0.113.10 → 203.0.113.20", "2 to change."}},
-		"a view in front": {hubAlone, changed("views:\n", inside), shop, shop, 2, []string{"2 to create; 2 unchanged."}},
-		"a view less":     {changed("views:\n", inside), hubAlone, shop, shop, 0, []string{"view inside: its records there are not"}},
-		"one more zone":   {hubAlone, changed(".org]", ".org, example.net]"), shop, shop, 2, []string{"1 to create; 2 unchanged."}},
-		"the first one":   {"", hubAlone, shop, shop, 2, []string{"all names are planned as new", "2 to create."}},
-		"an invalid one":  {hubAlone, changed("rewrite", "rewrit"), shop, shop, 1, []string{"**Error:** ", "!Nothing to do"}},
-		"both": {
-			hubAlone, changed(".10", ".20"), shop, strings.ReplaceAll(shop, "www.", "web."), 2,
+		"no change":       {hubConfig, hubConfig, shop, shop, 0, []string{"Nothing to do; 2 unchanged."}},
+		"new hub address": {hubConfig, changed(".10", ".20"), shop, shop, 2, []string{"203.0.113.10 → 203.0.113.20", "2 to change."}},
+		"added view":      {hubConfig, changed("views:\n", inside), shop, shop, 2, []string{"2 to create; 2 unchanged."}},
+		"removed view":    {changed("views:\n", inside), hubConfig, shop, shop, 0, []string{"view inside: its records there are not"}},
+		"one more zone":   {hubConfig, changed(".org]", ".org, example.net]"), shop, shop, 2, []string{"1 to create; 2 unchanged."}},
+		"first config":    {"", hubConfig, shop, shop, 2, []string{"all names are planned as new", "2 to create."}},
+		"invalid config":  {hubConfig, changed("rewrite", "rewrit"), shop, shop, 1, []string{"**Error:** ", "!Nothing to do"}},
+		"configuration and manifests": {
+			hubConfig, changed(".10", ".20"), shop, strings.ReplaceAll(shop, "www.", "web."), 2,
 			[]string{"1 to create, 1 to change, 1 to delete."},
 		},
 		"a held name": {
-			hubAlone, changed("name: public", "name: outside"), onlyPublic, onlyPublic, 2, []string{"1 held", "!to delete"},
+			hubConfig, changed("name: public", "name: outside"), onlyPublic, onlyPublic, 2, []string{"1 held", "!to delete"},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			wantPlan(t, c.manifests, []string{
-				"-f", "-", "-o=markdown", "--config=" + saved(t, "views.yaml", c.config),
-				"--diff=" + saved(t, "old,views.yaml", c.oldConfig), "--diff=" + saved(t, "old.yaml", c.old),
+				"-f", "-", "-o=markdown", "--config=" + tempFile(t, "views.yaml", c.config),
+				"--diff=" + tempFile(t, "old,views.yaml", c.oldConfig), "--diff=" + tempFile(t, "old.yaml", c.old),
 			}, c.status, c.want...)
 		})
 	}
 }
 
 func TestPlanOfEmptyAndInvalidInput(t *testing.T) {
-	config, old := "--config="+saved(t, "views.yaml", hubAlone), filepath.Dir(saved(t, "shop.yaml", shop))
-	invalid := saved(t, "renamed.yaml", strings.Replace(shop, "www.example.org", "WWW.example.org", 1))
+	config, old := "--config="+tempFile(t, "views.yaml", hubConfig), filepath.Dir(tempFile(t, "shop.yaml", shop))
+	invalid := tempFile(t, "renamed.yaml", strings.Replace(shop, "www.example.org", "WWW.example.org", 1))
 	const note = "failed helm template"
 	wantPlan(t, "", []string{config, "-f", t.TempDir()}, 0, note)
-	wantPlan(t, "", []string{config, "-f", saved(t, "a.yaml", "# kind: Ingress\n")}, 0, note)
+	wantPlan(t, "", []string{config, "-f", tempFile(t, "a.yaml", "# kind: Ingress\n")}, 0, note)
 	wantPlan(t, "", []string{config, "-f", "-", "--diff", old}, plan.Changes, note, "2 to delete.")
-	wantPlan(t, "", []string{config, "-f", filepath.Dir(saved(t, "values.yaml", "a: b\n"))}, 1, "only other files", "!Nothing to do")
+	wantPlan(t, "", []string{config, "-f", filepath.Dir(tempFile(t, "values.yaml", "a: b\n"))}, 1, "only other files", "!Nothing to do")
 	wantPlan(t, "", []string{config, "-f", "/nowhere", "--diff", old}, 1, "incomplete", "!Nothing to do", "!to delete")
 	wantPlan(t, "", []string{config, "-f", filepath.Dir(invalid), "--diff", old}, 1, "incomplete", "1 held", "!to delete")
 	wantPlan(t, "", []string{config, "-f", invalid, "-o=json"}, 1, `"errors": [`, `"notes": [`)
 	wantPlan(t, "kind: Ingress\n", []string{config, "-f", "-"}, 1, "no apiVersion", "!no Kubernetes object")
-	wantPlan(t, "", []string{config, "-f", t.TempDir(), "--diff", filepath.Dir(saved(t, "a.yaml", "kind: Ingress\n"))}, 0, "!Nothing to do")
+	wantPlan(t, "", []string{config, "-f", t.TempDir(), "--diff", filepath.Dir(tempFile(t, "a.yaml", "kind: Ingress\n"))}, 0, "!Nothing to do")
 }
 
 func TestReasonsInAPlan(t *testing.T) {
-	args := []string{"--config=" + saved(t, "views.yaml", hubAlone), "-f", "-", "--strict"}
+	args := []string{"--config=" + tempFile(t, "views.yaml", hubConfig), "-f", "-", "--strict"}
 	annotated := func(annotation string) string {
 		return strings.Replace(shop, "{name: shop, ", "{name: shop, annotations: {external-dns.kubernetes.io/"+annotation+"}, ", 1)
 	}
@@ -97,5 +97,5 @@ func TestReasonsInAPlan(t *testing.T) {
 		fmt.Fprintf(&many, "---\n{apiVersion: networking.k8s.io/v1, kind: Ingress, metadata: {name: m%d}, "+
 			"spec: {rules: [{host: m%[1]d.example.org}]}}\n", i)
 	}
-	wantPlan(t, shop, append(args, "--diff="+saved(t, "old.yaml", shop+many.String())), plan.Unpublished, "60 would fail", "!level=ERROR")
+	wantPlan(t, shop, append(args, "--diff="+tempFile(t, "old.yaml", shop+many.String())), plan.Unpublished, "60 would fail", "!level=ERROR")
 }

@@ -76,7 +76,7 @@ func between(t *testing.T, text, name, part string) string {
 	return before + begin + part + end + after
 }
 
-// settingsReference is one table for each key of the file that is policy, and one for each group of the others.
+// settingsReference returns a table for each top-level policy key, and a table for each group of the other settings.
 func settingsReference(t *testing.T, options *config.Options, flags map[any]*kong.Flag) string {
 	t.Helper()
 	var b strings.Builder
@@ -103,7 +103,7 @@ func settingsReference(t *testing.T, options *config.Options, flags map[any]*kon
 	return b.String() + "\n"
 }
 
-// backendReference is one table of the settings that at least three backends have in common, and one for each backend.
+// backendReference returns one table of the settings that at least three backends have in common, and one for each backend.
 func backendReference(t *testing.T, backends *backendkind.Flags, flags map[any]*kong.Flag) string {
 	t.Helper()
 	kinds := slices.Sorted(maps.Keys(backendkind.All()))
@@ -169,7 +169,7 @@ func withoutDerived(t *testing.T, r row, column int, derived string) row {
 	return r
 }
 
-// flagReference is one table for each of the groups whose flags are no settings of the file.
+// flagReference returns one table for each of the groups whose flags have no equivalent in the configuration file.
 func flagReference(flags []*kong.Flag, groups ...string) string {
 	var b strings.Builder
 	for _, group := range groups {
@@ -201,10 +201,10 @@ var columns = row{"key", "flag", "variable", "default", "meaning"}
 func section(title string, rows []row) string {
 	var b strings.Builder
 	b.WriteString("\n### " + title + "\n\n")
-	said := func(i int) bool { return slices.ContainsFunc(rows, func(r row) bool { return r[i] != "" }) }
+	hasContent := func(i int) bool { return slices.ContainsFunc(rows, func(r row) bool { return r[i] != "" }) }
 	for _, r := range append([]row{columns, {"---", "---", "---", "---", "---"}}, rows...) {
 		for i, cell := range r {
-			if said(i) {
+			if hasContent(i) {
 				b.WriteString("| " + cell + " ")
 			}
 		}
@@ -226,7 +226,7 @@ func rowsBelow(path string, v reflect.Value, flags map[any]*kong.Flag) []row {
 func rowsOf(f config.Field, key string, v reflect.Value, flags map[any]*kong.Flag) []row {
 	var out []row
 	kind, inner, suffix := describe(f.Type)
-	if f.Help != "" { // a mapping without help only holds what follows it
+	if f.Help != "" { // a mapping without help only groups its nested settings
 		r := row{code(key), "", "", cmp.Or(code(f.Default), kind), sentence(f.Help)}
 		if flag := flags[v.Addr().Interface()]; flag != nil {
 			r[flagColumn], r[variableColumn] = flagRow(flag)[flagColumn], flagRow(flag)[variableColumn]
@@ -311,8 +311,8 @@ func sentence(s string) string {
 // A setting without a help text would be undocumented.
 func TestEverySettingIsExplained(t *testing.T) {
 	types := []reflect.Type{reflect.TypeFor[config.File]()}
-	for _, fresh := range backendkind.All() {
-		types = append(types, reflect.TypeOf(fresh()).Elem())
+	for _, newSettings := range backendkind.All() {
+		types = append(types, reflect.TypeOf(newSettings()).Elem())
 	}
 	var visit func(path string, t reflect.Type)
 	visit = func(path string, in reflect.Type) {
@@ -352,8 +352,8 @@ func TestFlagsInErrorMessagesExist(t *testing.T) {
 			}
 		}
 	}
-	for kind, fresh := range backendkind.All() {
-		visit(kind, "", reflect.TypeOf(fresh()).Elem())
+	for kind, newSettings := range backendkind.All() {
+		visit(kind, "", reflect.TypeOf(newSettings()).Elem())
 	}
 }
 
@@ -368,7 +368,7 @@ func TestExamplesInTheDocumentation(t *testing.T) {
 		}
 		for i, m := range fence.FindAllSubmatch(text, -1) {
 			if bytes.Contains(m[1], []byte("dns-plan.sh")) || bytes.Contains(m[0], []byte("yaml chart ")) {
-				continue // a CI pipeline or the values of a chart, which e2e tests
+				continue // a CI pipeline or the values of a chart, which the e2e tests cover
 			}
 			name := fmt.Sprintf("%s, example %d", path, i+1)
 			if err := checkExample(string(m[1])); err != nil {
@@ -382,7 +382,7 @@ func TestExamplesInTheDocumentation(t *testing.T) {
 	}
 }
 
-// documents are the pages about the webhook. Those about other programs and their charts are tested beside them.
+// documents returns the pages about the webhook. Those about other programs and their charts are tested beside them.
 func documents(t *testing.T) []string {
 	t.Helper()
 	paths := []string{"../README.md"}

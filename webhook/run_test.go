@@ -188,12 +188,12 @@ func TestServesAndEnds(t *testing.T) {
 
 // The web pages share the port of the metrics. If they have their own address, they are served only there.
 func TestPages(t *testing.T) {
-	classic := []string{"--zone=example.org", "--backend=memory", "--no-kubernetes"}
-	together := start(t, classic...)
+	baseFlags := []string{"--zone=example.org", "--backend=memory", "--no-kubernetes"}
+	together := start(t, baseFlags...)
 	if status, body := get(t, "http://"+together.operations+"/zones"); status != http.StatusOK || !strings.Contains(body, "example.org") {
 		t.Errorf("beside the metrics: %d %q", status, body)
 	}
-	apart := start(t, append(classic, "--pages-listen=[::1]:0")...)
+	apart := start(t, append(baseFlags, "--pages-listen=[::1]:0")...)
 	own := regexp.MustCompile(`msg=listening .*pages=(\S+)`).FindStringSubmatch(apart.log.String())
 	if own == nil {
 		t.Fatal("the log does not say where the pages are")
@@ -213,7 +213,7 @@ func TestPages(t *testing.T) {
 // DNS rebinding: a web page sends requests to its own host name, which resolves to the loopback address.
 func TestDNSRebindingIsRejected(t *testing.T) {
 	r := start(t, "--zone=example.org", "--backend=memory", "--no-kubernetes")
-	ask := func(method, url, host, body string) (status int, answer string) {
+	request := func(method, url, host, body string) (status int, response string) {
 		t.Helper()
 		req, err := http.NewRequest(method, url, strings.NewReader(body))
 		if err != nil {
@@ -226,18 +226,19 @@ func TestDNSRebindingIsRejected(t *testing.T) {
 		return send(t, req)
 	}
 	const record = `{"create":[{"dnsName":"www.example.org","recordType":"A","targets":["203.0.113.66"]}]}`
-	status, answer := ask(http.MethodPost, "http://"+r.protocol+"/records", "page.example.net:8888", record)
+	status, response := request(http.MethodPost, "http://"+r.protocol+"/records", "page.example.net:8888", record)
 	if status != http.StatusForbidden {
-		t.Errorf("a page may write: %d %s", status, answer)
+		t.Errorf("a page may write: %d %s", status, response)
 	}
 	for _, url := range []string{
 		"http://" + r.protocol + "/records", "http://" + r.operations + "/names", "http://" + r.operations + "/metrics",
 	} {
-		if status, answer := ask(http.MethodGet, url, "page.example.net:8080", ""); status != http.StatusForbidden {
-			t.Errorf("a page may read %s: %d %s", url, status, answer)
+		if status, response := request(http.MethodGet, url, "page.example.net:8080", ""); status != http.StatusForbidden {
+			t.Errorf("a page may read %s: %d %s", url, status, response)
 		}
-		if status, answer := ask(http.MethodGet, url, "localhost:8080", ""); status != http.StatusOK || strings.Contains(answer, "203.0.113.66") {
-			t.Errorf("through a forwarded port %s has %d %s", url, status, answer)
+		status, response := request(http.MethodGet, url, "localhost:8080", "")
+		if status != http.StatusOK || strings.Contains(response, "203.0.113.66") {
+			t.Errorf("through a forwarded port %s has %d %s", url, status, response)
 		}
 	}
 }
@@ -309,10 +310,10 @@ func TestShutdownCompletesRunningRequests(t *testing.T) {
 	fmt.Fprintf(conn, "POST /adjustendpoints HTTP/1.1\r\nHost: localhost\r\nContent-Type: %s\r\n"+
 		"Accept: %s\r\nContent-Length: %d\r\nExpect: 100-continue\r\n\r\n",
 		extdns.MediaType, extdns.MediaType, len(body))
-	answer := make([]byte, 1024)
-	n, err := conn.Read(answer) // the handler has begun to read
-	if err != nil || !strings.Contains(string(answer[:n]), "100 Continue") {
-		t.Fatalf("got %q, %v", answer[:n], err)
+	response := make([]byte, 1024)
+	n, err := conn.Read(response) // the handler has begun to read
+	if err != nil || !strings.Contains(string(response[:n]), "100 Continue") {
+		t.Fatalf("got %q, %v", response[:n], err)
 	}
 	r.end()
 	eventually(t, "no new requests are accepted", func() bool {
@@ -328,9 +329,9 @@ func TestShutdownCompletesRunningRequests(t *testing.T) {
 	if _, err := io.WriteString(conn, body); err != nil {
 		t.Fatal(err)
 	}
-	n, err = conn.Read(answer)
-	if err != nil || !strings.Contains(string(answer[:n]), "200 OK") {
-		t.Errorf("the running request got %q, %v", answer[:n], err)
+	n, err = conn.Read(response)
+	if err != nil || !strings.Contains(string(response[:n]), "200 OK") {
+		t.Errorf("the running request got %q, %v", response[:n], err)
 	}
 	if err := r.stop(t); err != nil {
 		t.Errorf("the program exited with %v", err)
@@ -398,42 +399,42 @@ func TestWarnsWhenAnybodyMayWrite(t *testing.T) {
 }
 
 func TestStartFails(t *testing.T) {
-	taken, err := net.Listen("tcp", "127.0.0.1:0")
+	occupied, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer taken.Close()
-	classic := []string{"--zone=example.org", "--backend=memory"}
+	defer occupied.Close()
+	baseFlags := []string{"--zone=example.org", "--backend=memory"}
 	for _, c := range []struct {
 		name string
 		args []string
 		want string
 	}{
-		{"the address is taken", append(classic, "--no-kubernetes", "--listen="+taken.Addr().String()), "listen for external-dns: "},
+		{"the address is taken", append(baseFlags, "--no-kubernetes", "--listen="+occupied.Addr().String()), "listen for external-dns: "},
 		{
 			"the address for metrics is taken",
-			append(classic, "--no-kubernetes", "--listen=127.0.0.1:0", "--metrics-listen="+taken.Addr().String()),
+			append(baseFlags, "--no-kubernetes", "--listen=127.0.0.1:0", "--metrics-listen="+occupied.Addr().String()),
 			"listen for metrics and probes: ",
 		},
 		{
 			"the address for pages is taken",
-			append(classic, "--no-kubernetes", "--listen=127.0.0.1:0", "--metrics-listen=localhost:0", "--pages-listen="+taken.Addr().String()),
+			append(baseFlags, "--no-kubernetes", "--listen=127.0.0.1:0", "--metrics-listen=localhost:0", "--pages-listen="+occupied.Addr().String()),
 			"listen for pages: ",
 		},
 		{
 			"no cluster",
-			append(classic, "--kubeconfig="),
+			append(baseFlags, "--kubeconfig="),
 			"this process does not run in a pod, and has no kubeconfig; set --kubeconfig, or --no-kubernetes",
 		},
-		{"no kubeconfig", append(classic, "--kubeconfig=/nowhere"), "kubeconfig: "},
+		{"no kubeconfig", append(baseFlags, "--kubeconfig=/nowhere"), "kubeconfig: "},
 		{
 			"no certificate",
-			append(classic, "--no-kubernetes", "--listen=127.0.0.1:0", "--tls-cert-file=/nowhere", "--tls-key-file=/nowhere"),
+			append(baseFlags, "--no-kubernetes", "--listen=127.0.0.1:0", "--tls-cert-file=/nowhere", "--tls-key-file=/nowhere"),
 			"server.tls: open /nowhere",
 		},
 		{
 			"no password",
-			append(classic, "--no-kubernetes", "--basic-auth-username=u", "--basic-auth-password-file=/nowhere"),
+			append(baseFlags, "--no-kubernetes", "--basic-auth-username=u", "--basic-auth-password-file=/nowhere"),
 			"server.basicAuth.passwordFile: open /nowhere",
 		},
 		{

@@ -19,8 +19,8 @@ import (
 )
 
 const (
-	hushed    = "hush-hush"
-	hushedURL = "https://user:" + hushed + "@dns.example.org"
+	secretValue = "hush-hush"
+	secretURL   = "https://user:" + secretValue + "@dns.example.org"
 )
 
 // textSetting is a setting of the file that is given as text.
@@ -34,8 +34,8 @@ func textSettings(t reflect.Type, path ...string) []textSetting {
 	switch {
 	case t == reflect.TypeFor[config.Section]():
 		var out []textSetting
-		for kind, fresh := range backendkind.All() {
-			out = append(out, textSettings(reflect.TypeOf(fresh()).Elem(), append(slices.Clone(path), kind)...)...)
+		for kind, newSettings := range backendkind.All() {
+			out = append(out, textSettings(reflect.TypeOf(newSettings()).Elem(), append(slices.Clone(path), kind)...)...)
 		}
 		return out
 	case t.Kind() == reflect.Pointer:
@@ -79,36 +79,36 @@ func file(t *testing.T, path []string, value any) string {
 // wantNoSecret fails the test if the output or the error contains the secret.
 func wantNoSecret(t *testing.T, what string, args ...string) {
 	t.Helper()
-	answer, err := ask(t, args...)
+	output, err := runCommand(t, args...)
 	if err != nil {
-		answer += config.Explain(err) + err.Error()
+		output += config.Explain(err) + err.Error()
 	}
-	if strings.Contains(answer, hushed) {
-		t.Errorf("%s is shown:\n%s", what, answer)
+	if strings.Contains(output, secretValue) {
+		t.Errorf("%s is shown:\n%s", what, output)
 	}
 }
 
 func TestNoSecretOfAFileIsShown(t *testing.T) {
 	secrets := 0
 	for _, s := range textSettings(reflect.TypeFor[config.File]()) {
-		what, above, name := strings.Join(s.path, "."), s.path[:len(s.path)-1], s.path[len(s.path)-1]
-		texts := map[string]string{"URL": file(t, s.path, hushedURL)}
+		what, parent, name := strings.Join(s.path, "."), s.path[:len(s.path)-1], s.path[len(s.path)-1]
+		texts := map[string]string{"URL": file(t, s.path, secretURL)}
 		if s.secret {
 			secrets++
-			texts["right"] = file(t, s.path, hushed)
-			texts["list"] = file(t, s.path, []string{hushed})
-			texts["mapping"] = file(t, s.path, map[string]string{"name": hushed})
-			texts["section"] = file(t, above, hushed)
-			texts["block"] = file(t, s.path, "one\n"+hushed+"\n")
-			texts["no YAML"] = texts["right"] + "\t}"
-			texts["two colons"] = strings.Replace(texts["right"], hushed, hushed+": x", 1)
-			texts["taken out"] = strings.Replace(texts["right"], name+":", "#"+name+":", 1)
+			texts["valid"] = file(t, s.path, secretValue)
+			texts["list"] = file(t, s.path, []string{secretValue})
+			texts["mapping"] = file(t, s.path, map[string]string{"name": secretValue})
+			texts["section"] = file(t, parent, secretValue)
+			texts["block"] = file(t, s.path, "one\n"+secretValue+"\n")
+			texts["no YAML"] = texts["valid"] + "\t}"
+			texts["two colons"] = strings.Replace(texts["valid"], secretValue, secretValue+": x", 1)
+			texts["commented out"] = strings.Replace(texts["valid"], name+":", "#"+name+":", 1)
 			for _, misspelt := range []string{name[1:], name[:len(name)-1], strings.ToUpper(name), "pw"} {
-				texts[misspelt] = file(t, append(slices.Clone(above), misspelt), hushed)
+				texts[misspelt] = file(t, append(slices.Clone(parent), misspelt), secretValue)
 			}
 		}
-		for how, text := range texts {
-			wantNoSecret(t, what+", "+how+",", "--check", "--config="+configFile(t, text))
+		for variant, text := range texts {
+			wantNoSecret(t, what+", "+variant+",", "--check", "--config="+configFile(t, text))
 		}
 	}
 	if secrets < 9 {
@@ -123,16 +123,18 @@ func TestNoSecretOfAFlagOrVariableIsShown(t *testing.T) {
 	}
 	secrets := 0
 	for _, flag := range p.Model.Flags {
-		name, value := "--"+flag.Name, hushedURL
-		ways := [][]string{{name + "=" + value}}
+		name, value := "--"+flag.Name, secretURL
+		spellings := [][]string{{name + "=" + value}}
 		if secret.Named(name) {
 			secrets++
-			value = hushed
-			ways = [][]string{{name + "=" + value}, {name, value}, {name, "-" + value}, {name, "two", value}, {name[:len(name)-1] + "=" + value}}
+			value = secretValue
+			spellings = [][]string{
+				{name + "=" + value}, {name, value}, {name, "-" + value}, {name, "two", value}, {name[:len(name)-1] + "=" + value},
+			}
 		}
 		kind, _, _ := strings.Cut(flag.Name, "-")
 		args := []string{"--print-config", "--zone=example.org", "--backend=" + kind}
-		for _, given := range ways {
+		for _, given := range spellings {
 			wantNoSecret(t, fmt.Sprint(given), append(slices.Clone(args), given...)...)
 		}
 		for _, variable := range variables(flag) {
@@ -154,19 +156,19 @@ func variables(flag *kong.Flag) []string {
 func TestNoSecretIsLogged(t *testing.T) {
 	other := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusUnauthorized) }))
 	defer other.Close()
-	const text = "views: [{name: a, zones: [example.org], backend: {chain: {url: %s, username: u, password: " + hushed + "}}}]\n"
+	const text = "views: [{name: a, zones: [example.org], backend: {chain: {url: %s, username: u, password: " + secretValue + "}}}]\n"
 	path := configFile(t, fmt.Sprintf(text, other.URL))
 	r := start(t, "--config="+path, "--no-kubernetes", "--log-level=debug")
 	replace(t, path, strings.Replace(fmt.Sprintf(text, other.URL), "password", "pasword", 1))
 	eventually(t, "the misspelt key is refused", func() bool {
 		return strings.Contains(r.log.String(), "pasword: unknown setting; did you mean password?")
 	})
-	replace(t, path, fmt.Sprintf(text, hushedURL))
+	replace(t, path, fmt.Sprintf(text, secretURL))
 	eventually(t, "the URL is refused", func() bool { return strings.Contains(r.log.String(), "must not contain a user or password") })
 	if err := r.stop(t); err != nil {
 		t.Error(err)
 	}
-	if strings.Contains(r.log.String(), hushed) {
+	if strings.Contains(r.log.String(), secretValue) {
 		t.Errorf("the secret is shown:\n%s", r.log)
 	}
 }

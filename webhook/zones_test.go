@@ -12,26 +12,26 @@ import (
 
 // A view without zones uses those of the chained webhook, which may start later.
 func TestViewUsesTheZonesOfAChainedWebhook(t *testing.T) {
-	var behind atomic.Pointer[httputil.ReverseProxy]
-	way := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if behind.Load() == nil {
+	var proxy atomic.Pointer[httputil.ReverseProxy]
+	gateway := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if proxy.Load() == nil {
 			panic(http.ErrAbortHandler)
 		}
-		behind.Load().ServeHTTP(w, r)
+		proxy.Load().ServeHTTP(w, r)
 	}))
-	t.Cleanup(way.Close)
+	t.Cleanup(gateway.Close)
 	front := start(
-		t, "--config="+configFile(t, "views: [{name: public, backend: {chain: {url: \""+way.URL+"\"}}}]\nkubernetes: {enabled: false}\n"),
+		t, "--config="+configFile(t, "views: [{name: public, backend: {chain: {url: \""+gateway.URL+"\"}}}]\nkubernetes: {enabled: false}\n"),
 	)
 	status, body := get(t, "http://"+front.operations+"/readyz")
 	if status != http.StatusServiceUnavailable || !strings.Contains(body, "which zones") {
-		t.Errorf("ready is %d %s before the webhook behind it is up", status, body)
+		t.Errorf("/readyz returns %d %s before the chained webhook has started", status, body)
 	}
 	if status, _ := get(t, "http://"+front.protocol+"/"); status != http.StatusServiceUnavailable {
 		t.Errorf("negotiation is answered with %d before the zones are known", status)
 	}
-	back := start(t, "--backend=memory", "--zone=example.org,example.net", "--no-kubernetes")
-	behind.Store(httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: back.protocol}))
+	chained := start(t, "--backend=memory", "--zone=example.org,example.net", "--no-kubernetes")
+	proxy.Store(httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: chained.protocol}))
 	eventually(t, "it is ready", func() bool {
 		status, _ := get(t, "http://"+front.operations+"/readyz")
 		return status == http.StatusOK

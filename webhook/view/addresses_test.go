@@ -14,7 +14,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
-// external-dns can have planned changes before addresses was set.
+// external-dns may have planned its changes before the setting addresses was added.
 func TestApplyWritesOnlyAllowedAddresses(t *testing.T) {
 	s := one()
 	s.views[0].Addresses = policy.Addresses{"public"}
@@ -35,7 +35,7 @@ func TestNoFailoverToAnAddressThatIsNotAllowed(t *testing.T) {
 	s := atSite(w)
 	s.views[0].Addresses = policy.Addresses{"8.0.0.0/8"}
 	r := start(t, s)
-	r.loop(t, "hub", a("www.example.org", "10.0.0.1"))
+	r.synchronizeAs(t, "hub", a("www.example.org", "10.0.0.1"))
 	for _, step := range []struct{ site, want string }{{"9.9.9.9", "8.8.8.8"}, {"8.8.4.4", "8.8.4.4"}} {
 		w.v4 = append(w.v4, step.site)
 		r.failOver(t)
@@ -62,7 +62,7 @@ func TestARecordThatWaitsForItsDeletionOnlyKeepsAllowedAddresses(t *testing.T) {
 	}
 	r.records(t)
 	if got := r.adjust(t); len(got) != 1 || got[0].DNSName != "www.example.org" || got[0].Targets.String() != "198.51.100.1" {
-		t.Errorf("external-dns is told to keep %v", got)
+		t.Errorf("Adjust returns %v", got)
 	}
 	if why := r.Explain("db.example.org")[0].Why; !strings.Contains(why, "does not allow 10.0.0.1") {
 		t.Errorf("the reason for the deletion is %q", why)

@@ -40,7 +40,7 @@ func labelled(e *endpoint.Endpoint, resource string) *endpoint.Endpoint {
 	return e.WithLabel("resource", resource)
 }
 
-func TestAdjustBringsEndpointsIntoTheFormRecordsReturn(t *testing.T) {
+func TestAdjustNormalizesEndpoints(t *testing.T) {
 	r := start(t, one())
 	got := r.adjust(t,
 		a("WWW.Example.org.", "192.0.2.2", "192.0.2.1"),
@@ -98,7 +98,7 @@ func TestAdjustStripsWhatTheBackendCannotStore(t *testing.T) {
 }
 
 // Invalid names do not block other names, and are not published under another name.
-func TestAdjustWithImpossibleNames(t *testing.T) {
+func TestAdjustSkipsInvalidNames(t *testing.T) {
 	r := start(t, one())
 	long := strings.Repeat("x", 64) + ".example.org"
 	check(t, "adjusted", lines(r.adjust(t,
@@ -156,8 +156,8 @@ func TestAdjustRewritesByClaim(t *testing.T) {
 		labelled(a("back.example.org", "10.0.0.1"), "ingress/shop/back"),
 		labelled(a("late.example.org", "10.0.0.1"), "ingress/shop/late"))),
 		"back.example.org A 1m0s 10.0.0.1", "late.example.org A 1m0s 203.0.113.10", "www.example.org A 1m0s 203.0.113.10")
-	if len(x.asked) != 1 || x.asked[0].Name != "late" {
-		t.Errorf("looked up: %v", x.asked)
+	if len(x.lookedUp) != 1 || x.lookedUp[0].Name != "late" {
+		t.Errorf("looked up: %v", x.lookedUp)
 	}
 	if n := r.counter(t, "spokedns_decisions", "view", "public", "action", "rewrite"); n != 2 {
 		t.Errorf("%v rewrites are counted", n)
@@ -189,7 +189,7 @@ func TestAdjustWithoutFactsFails(t *testing.T) {
 	down.set(errDown, nil)
 	out, err := r2.Adjust(t.Context(), eps{a("www.example.org", "10.0.0.1")})
 	if err == nil || !strings.Contains(err.Error(), "connection refused") {
-		t.Errorf("nothing known of what is published: got %s, %v", lines(out), err)
+		t.Errorf("with an unreadable zone: got %s, %v", lines(out), err)
 	}
 }
 
@@ -245,7 +245,7 @@ func TestSetIdentifiersJoinInEachView(t *testing.T) {
 		"www.example.org A 5m0s 192.0.2.1,192.0.2.2 (hub)", "www.example.org A 5m0s 192.0.2.1,192.0.2.2 (hub-test)")
 }
 
-func TestHostNamesOfTargetsInEveryLanguage(t *testing.T) {
+func TestInternationalTargetsBecomePunycode(t *testing.T) {
 	r := start(t, one())
 	check(t, "adjusted", lines(r.adjust(t, record("CNAME", "www.example.org", "Öl.example.net"))),
 		"www.example.org CNAME 5m0s xn--l-0ga.example.net")

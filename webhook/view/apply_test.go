@@ -57,7 +57,7 @@ func TestSwapOfTypesIsOneStep(t *testing.T) {
 		"www.example.org CNAME 5m0s lb.example.com")
 }
 
-func TestApplyGoesToTheLongestZone(t *testing.T) {
+func TestApplyWritesToTheLongestMatchingZone(t *testing.T) {
 	r := start(t, setup{views: []policy.View{{Name: "public", Zones: []string{"example.org", "test"}}}})
 	r.apply(t, plan.Changes{Create: eps{a("a.example.org", "192.0.2.1"), a("b.test", "192.0.2.2")}})
 	zone, err := r.backends[0].List(t.Context(), "test")
@@ -73,7 +73,7 @@ func TestApplyIsolatesWhatItRefuses(t *testing.T) {
 		a("good.example.org", "192.0.2.1"), owner("me", "a", "good.example.org"),
 		a("other.example.com", "192.0.2.1"), owner("me", "a", "other.example.com"),
 		a("bad.example.org", "not an address"), owner("me", "a", "bad.example.org"),
-		a("example.org", "192.0.2.1"), owner("me", "a", "example.org"), // its TXT is a-example.org, outside
+		a("example.org", "192.0.2.1"), owner("me", "a", "example.org"), // its TXT record, a-example.org, is outside the zone
 		in("nowhere/x", a("fine.example.org", "192.0.2.7")),
 	}})
 	for _, part := range []string{"2 of 9 changes made", "other.example.com A: the name is in no zone of view public (example.org)",
@@ -108,7 +108,7 @@ func TestApplyReportsConflicts(t *testing.T) {
 
 // An interrupted Apply can leave an ownership record without its record, and the next attempt may have other labels. The ownership record
 // is reused if it has the same owner. Otherwise, it is a conflict.
-func TestOwnershipTextsAreAdopted(t *testing.T) {
+func TestOrphanedOwnershipRecordIsReused(t *testing.T) {
 	r := start(t, one())
 	text := func(value string) {
 		r.backends[0].Put("example.org",
@@ -134,7 +134,7 @@ func TestOwnershipTextsAreAdopted(t *testing.T) {
 }
 
 // An update creates a missing ownership record. The registry sends such updates when it changes the format of names.
-func TestOwnershipTextsThatAreMissingAreCreated(t *testing.T) {
+func TestMissingOwnershipRecordIsCreated(t *testing.T) {
 	r := start(t, one())
 	r.apply(t, plan.Changes{Create: eps{a("www.example.org", "192.0.2.1")}})
 	both := eps{a("www.example.org", "192.0.2.1"), owner("me", "a", "www.example.org")}
@@ -188,7 +188,7 @@ func TestDryRunChangesNothing(t *testing.T) {
 	}
 }
 
-func many(n int, format string) eps {
+func ownedRecords(n int, format string) eps {
 	var out eps
 	for i := range n {
 		name := fmt.Sprintf(format, i)
@@ -199,10 +199,10 @@ func many(n int, format string) eps {
 	return out
 }
 
-// External-dns before v0.18 wrote a second ownership TXT for each record, and nobody removes those.
+// External-dns before v0.18 wrote a second ownership TXT for each record, and never removes it.
 func TestMassDeletionWithOldOwnershipTexts(t *testing.T) {
 	r := start(t, one())
-	all := many(30, "h%d.example.org")
+	all := ownedRecords(30, "h%d.example.org")
 	r.apply(t, plan.Changes{Create: all})
 	for i := range 30 {
 		r.apply(t, plan.Changes{
@@ -214,7 +214,7 @@ func TestMassDeletionWithOldOwnershipTexts(t *testing.T) {
 	}
 }
 
-func TestRepeatedChangeIsNamed(t *testing.T) {
+func TestRepeatedChangeIsLogged(t *testing.T) {
 	r := start(t, one())
 	for range 3 {
 		r.apply(t, plan.Changes{Create: eps{a("www.example.org", "192.0.2.1")}})
@@ -226,7 +226,7 @@ func TestRepeatedChangeIsNamed(t *testing.T) {
 	}
 }
 
-// Changes of other names do not hide a repeated change, and a record whose values alternate has none.
+// Changes of other names do not hide a repeated change, and alternating values do not count as a repeated change.
 func TestRepeatsAreCountedForEachRecord(t *testing.T) {
 	r := start(t, one())
 	update := func(name, from, to string) {
@@ -255,7 +255,7 @@ func TestTheSameFailureIsLoggedOnce(t *testing.T) {
 	r := start(t, s)
 	f.set(nil, errDown)
 	for range 3 {
-		if err := r.Apply(t.Context(), &plan.Changes{Create: many(3, "h%d.example.org")}); err == nil {
+		if err := r.Apply(t.Context(), &plan.Changes{Create: ownedRecords(3, "h%d.example.org")}); err == nil {
 			t.Fatal("apply succeeds")
 		}
 	}
@@ -301,13 +301,13 @@ func (b timingOut) Apply(ctx context.Context, zone string, changes []backend.Cha
 // slow is a backend that times out after a number of changes.
 type slow struct {
 	backend.Backend
-	room int
-	end  context.CancelFunc
+	remaining int
+	end       context.CancelFunc
 }
 
 func (s *slow) Apply(ctx context.Context, zone string, changes []backend.Change) error {
-	n := min(s.room, len(changes))
-	s.room -= n
+	n := min(s.remaining, len(changes))
+	s.remaining -= n
 	err := s.Backend.Apply(ctx, zone, changes[:n])
 	if n == len(changes) {
 		return err
@@ -322,7 +322,7 @@ func TestLargeApplyReportsItsProgress(t *testing.T) {
 	s := one()
 	s.wrap = func(b backend.Backend) backend.Backend { return &slow{b, 24_000, end} }
 	r := start(t, s)
-	err := r.Apply(ctx, &plan.Changes{Create: many(30_000, "h%d.example.org")})
+	err := r.Apply(ctx, &plan.Changes{Create: ownedRecords(30_000, "h%d.example.org")})
 	if err == nil || !strings.HasPrefix(err.Error(), "24000 of 60000 changes made; the next call continues") {
 		t.Errorf("error %v", err)
 	}
@@ -341,7 +341,7 @@ func TestUnattemptedChangesDoNotCountAsApplied(t *testing.T) {
 	s := one()
 	s.wrap = func(b backend.Backend) backend.Backend { return &slow{b, 2, func() {}} }
 	r := start(t, s)
-	err := r.Apply(t.Context(), &plan.Changes{Create: many(3, "h%d.example.org")})
+	err := r.Apply(t.Context(), &plan.Changes{Create: ownedRecords(3, "h%d.example.org")})
 	if err == nil || !strings.HasPrefix(err.Error(), "2 of 6 changes made; view public: slow: update") {
 		t.Errorf("error %v", err)
 	}
@@ -361,7 +361,7 @@ func TestApplyAfterTheDeadlineChangesNothing(t *testing.T) {
 	}
 }
 
-func TestOddChanges(t *testing.T) {
+func TestApplyToleratesIrregularChanges(t *testing.T) {
 	r := start(t, one())
 	r.apply(t, plan.Changes{})
 	r.apply(t, plan.Changes{Create: eps{nil, a("WWW.Example.ORG.", "192.0.2.1"), a("www.example.org", "192.0.2.2", "192.0.2.1")}})

@@ -19,8 +19,8 @@ import (
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
-// crowd returns the endpoints of n Ingresses, and an index with their claims.
-func crowd(n int) (eps, *claim.Index) {
+// manyIngresses returns the endpoints of n Ingresses, and an index with their claims.
+func manyIngresses(n int) (eps, *claim.Index) {
 	x := claim.NewIndex()
 	x.Watch("ingress", true, "")
 	out := make(eps, n)
@@ -33,21 +33,21 @@ func crowd(n int) (eps, *claim.Index) {
 	return out, x
 }
 
-// known is an index with all objects.
-type known struct {
+// fullIndex is an index with all objects.
+type fullIndex struct {
 	index
 	facts *claim.Index
 }
 
-func (k *known) Snapshot() claim.Facts { return k.facts.Snapshot() }
+func (k *fullIndex) Snapshot() claim.Facts { return k.facts.Snapshot() }
 
 // BenchmarkAdjust is a POST /adjustendpoints without HTTP: decode, decide by claims, fit, encode.
 func BenchmarkAdjust(b *testing.B) {
 	const n = 100_000
-	in, x := crowd(n)
+	in, x := manyIngresses(n)
 	body := extdns.AppendEndpoints(nil, in)
 	s := hub()
-	s.change = func(c *view.Config) { c.Claims = &known{facts: x} }
+	s.change = func(c *view.Config) { c.Claims = &fullIndex{facts: x} }
 	r := start(b, s)
 	var decoded eps
 	step := func(name string, do func(b *testing.B)) {
@@ -87,7 +87,7 @@ func BenchmarkAdjust(b *testing.B) {
 // BenchmarkRecords is GET /records without HTTP and without encoding: unchanged, and after one change.
 func BenchmarkRecords(b *testing.B) {
 	r := start(b, one())
-	in, _ := crowd(100_000)
+	in, _ := manyIngresses(100_000)
 	r.apply(b, plan.Changes{Create: in})
 	r.records(b)
 	b.Run("unchanged", func(b *testing.B) {
@@ -110,7 +110,7 @@ func BenchmarkRecords(b *testing.B) {
 
 // BenchmarkApply measures the overhead of the view in a first synchronization.
 func BenchmarkApply(b *testing.B) {
-	all := many(100_000, "h%d.example.org")
+	all := ownedRecords(100_000, "h%d.example.org")
 	b.ReportAllocs()
 	for b.Loop() {
 		b.StopTimer()
@@ -120,16 +120,16 @@ func BenchmarkApply(b *testing.B) {
 	}
 }
 
-// copied is a backend that changes a copy of the zone, as rfc2136 does. Only the view needs more time for a larger zone.
-type copied struct {
+// copyOnWrite is a backend that changes a copy of the zone, as rfc2136 does. Only the view needs more time for a larger zone.
+type copyOnWrite struct {
 	backend.Backend
 	sets  []backend.RRset
 	index map[backend.Key]int
 }
 
-func (c *copied) List(context.Context, string) ([]backend.RRset, error) { return c.sets, nil }
+func (c *copyOnWrite) List(context.Context, string) ([]backend.RRset, error) { return c.sets, nil }
 
-func (c *copied) Apply(_ context.Context, _ string, changes []backend.Change) error {
+func (c *copyOnWrite) Apply(_ context.Context, _ string, changes []backend.Change) error {
 	c.sets = slices.Clone(c.sets)
 	for _, change := range changes {
 		i, exists := c.index[change.Key()]
@@ -139,7 +139,7 @@ func (c *copied) Apply(_ context.Context, _ string, changes []backend.Change) er
 			c.sets = append(c.sets, *change.New)
 		case change.New != nil:
 			c.sets[i] = *change.New
-		default: // the last one takes its place
+		default: // a deletion moves the last RRset into the gap
 			last := len(c.sets) - 1
 			c.sets[i], c.sets = c.sets[last], c.sets[:last]
 			if i < last {
@@ -154,16 +154,16 @@ func (c *copied) Apply(_ context.Context, _ string, changes []backend.Change) er
 // BenchmarkSynchronization measures each call of a synchronization after a single change, and the publication of an object's new address.
 func BenchmarkSynchronization(b *testing.B) {
 	const n = 100_000
-	in, x := crowd(n)
+	in, x := manyIngresses(n)
 	registry := ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "me", TXTPrefix: "_owner-%{record_type}."})
 	s := one()
-	s.wrap = func(m backend.Backend) backend.Backend { return &copied{Backend: m, index: map[backend.Key]int{}} }
+	s.wrap = func(m backend.Backend) backend.Backend { return &copyOnWrite{Backend: m, index: map[backend.Key]int{}} }
 	s.change = func(c *view.Config) {
-		c.Claims, c.Changes, c.Registry = &known{facts: x}, x.Changes, registry
+		c.Claims, c.Changes, c.Registry = &fullIndex{facts: x}, x.Changes, registry
 		c.Moves = func(string) view.Moves { return view.Moves{} }
 	}
 	r := start(b, s)
-	owned := func(e *endpoint.Endpoint) eps { // with its ownership record
+	owned := func(e *endpoint.Endpoint) eps { // returns e and its ownership record
 		value := `"heritage=external-dns,external-dns/owner=me,external-dns/resource=` + e.Labels["resource"] + `"`
 		text := endpoint.NewEndpoint(registry.TextName(e.DNSName, e.RecordType), "TXT", value)
 		return eps{e.DeepCopy().WithLabel("owner", "me"), text.WithLabel("ownedRecord", e.DNSName)}
@@ -208,7 +208,7 @@ func BenchmarkSynchronization(b *testing.B) {
 			}
 		})
 		measure("adjust", adjust)
-		for _, what := range []string{"new-address", "next-address"} { // before the second one, the zone has changed
+		for _, what := range []string{"new-address", "next-address"} { // the second step starts with a changed zone
 			e := in[i%n]
 			ref, _ := claim.ParseRef(e.Labels["resource"])
 			x.Put(&claim.Claim{Ref: ref, Hosts: []string{e.DNSName}, IngressClass: "nginx", Targets: []string{"10.0.0.2"}})

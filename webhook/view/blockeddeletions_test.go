@@ -35,31 +35,31 @@ func TestBlockedDeletionsStayBlocked(t *testing.T) {
 	for name, change := range map[string]func(*testing.T, *externalDNS, setup){
 		"restarted":                restart,
 		"restarted twice":          func(t *testing.T, l *externalDNS, s setup) { restart(t, l, s); l.synchronize(t); restart(t, l, s) },
-		"restarted, and at once":   func(t *testing.T, l *externalDNS, s setup) { restart(t, l, s); restart(t, l, s) },
+		"restarted twice in a row": func(t *testing.T, l *externalDNS, s setup) { restart(t, l, s); restart(t, l, s) },
 		"renamed":                  func(t *testing.T, l *externalDNS, s setup) { l.configure(t, renamed(l, s)) },
 		"restarted, owner unknown": restart,
 		"renamed, owner unknown":   func(t *testing.T, l *externalDNS, s setup) { l.configure(t, renamed(l, s)) },
-		"restarted under a name":   func(t *testing.T, l *externalDNS, s setup) { restart(t, l, renamed(l, s)) },
+		"restarted and renamed":    func(t *testing.T, l *externalDNS, s setup) { restart(t, l, renamed(l, s)) },
 		"reloaded":                 func(t *testing.T, l *externalDNS, s setup) { l.configure(t, s) },
-		"without its DNS server":   func(t *testing.T, l *externalDNS, _ setup) { l.away(t) },
+		"without its DNS server":   func(t *testing.T, l *externalDNS, _ setup) { l.simulateOutage(t) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				var s setup
 				l, _ := withDefaultDelays(t, func(c *setup) { s = *c })
-				if strings.Contains(name, "owner") { // the webhook is not told which one external-dns has
+				if strings.Contains(name, "owner") { // the webhook is configured with a different owner ID than external-dns
 					l.own = ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "default"})
 					l.configure(t, s)
 				}
-				stay, gone := fleet("a", 20), fleet("b", 100)
-				l.have(append(stay, gone...))
+				kept, deleted := ingressesIn("a", 20), ingressesIn("b", 100)
+				l.setObjects(append(kept, deleted...))
 				l.settle(t)
-				l.have(stay)
+				l.setObjects(kept)
 				for range 40 {
 					l.synchronize(t)
 					time.Sleep(time.Second)
 				}
-				l.have(append(stay, gone[:60]...))
+				l.setObjects(append(kept, deleted[:60]...))
 				l.synchronize(t)
 				change(t, l, s)
 				for range 10 {
@@ -69,12 +69,12 @@ func TestBlockedDeletionsStayBlocked(t *testing.T) {
 				if got := strings.Count(l.published(t), "\n") + 1; got != 120 {
 					t.Errorf("%d names are left, want 120", got)
 				}
-				l.have(append(stay, gone...))
+				l.setObjects(append(kept, deleted...))
 				l.synchronize(t)
 				if left := l.webhook.Provider().BlockedDeletions(); len(left) > 0 {
 					t.Errorf("all are restored, and %v is blocked", left)
 				}
-				l.have(append(stay, gone[1:]...))
+				l.setObjects(append(kept, deleted[1:]...))
 				if got := l.publishedFor(t, "h0.b.example.org"); got > 2*time.Minute {
 					t.Errorf("a name that is deleted later stays for %v", got)
 				}
@@ -87,25 +87,25 @@ func TestBlockedDeletionsStayBlocked(t *testing.T) {
 func TestRestoredObjectsBlockNoLaterDeletion(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l, _ := withDefaultDelays(t, nil)
-		all := fleet("a", 120)
-		l.have(all)
+		all := ingressesIn("a", 120)
+		l.setObjects(all)
 		l.settle(t)
-		l.have(all[:20])
+		l.setObjects(all[:20])
 		l.synchronize(t)
 		if len(l.webhook.Provider().BlockedDeletions()) == 0 {
 			t.Fatal("100 of 120 deletions are not blocked")
 		}
-		l.have(all)
+		l.setObjects(all)
 		l.synchronize(t)
-		l.have(all[1:])
+		l.setObjects(all[1:])
 		if got := l.publishedFor(t, "h0.a.example.org"); got > 2*time.Minute {
 			t.Errorf("the name is kept for %v", got)
 		}
 	})
 }
 
-// away makes the DNS server unavailable for some synchronizations.
-func (l *externalDNS) away(t *testing.T) {
+// simulateOutage makes the DNS server unavailable for some synchronizations.
+func (l *externalDNS) simulateOutage(t *testing.T) {
 	server := &flaky{Backend: l.zones["public"]}
 	l.zones["public"] = server
 	s := one()

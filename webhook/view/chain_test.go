@@ -51,7 +51,7 @@ type chained struct {
 
 func startChained(t *testing.T, peer *chaintest.Peer, timeout time.Duration, views ...policy.View) *chained {
 	listener, server := make(pipes), &http.Server{Handler: peer, ReadHeaderTimeout: time.Minute}
-	go func() { _ = server.Serve(listener) }() // it ends with Close
+	go func() { _ = server.Serve(listener) }() // Close ends Serve
 	t.Cleanup(func() {
 		_ = server.Close()
 		time.Sleep(time.Hour) // the provider finishes its requests
@@ -72,7 +72,7 @@ func startChained(t *testing.T, peer *chaintest.Peer, timeout time.Duration, vie
 // requestTime is how long the webhook works on a request of external-dns.
 const requestTime = 13 * time.Second
 
-// Records and the following make it a provider for external-dns's registry.
+// Records and the next three methods implement the provider for external-dns's registry.
 func (c *chained) Records(ctx context.Context) ([]*endpoint.Endpoint, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTime)
 	defer cancel()
@@ -120,7 +120,7 @@ func (c *chained) synchronize(wanted eps) (planned []string, _ error) {
 	return planned, registry.ApplyChanges(c.t.Context(), changes)
 }
 
-// settle synchronizes until nothing is planned but the names that are invalid, at most 50 times, and requires that this stays so.
+// settle synchronizes until two plans in a row contain only invalid names. It gives up after 50 synchronizations.
 func (c *chained) settle(step string, wanted eps, invalid ...string) {
 	c.t.Helper()
 	const most, quiet, interval = 50, 2, 10 * time.Second
@@ -165,7 +165,7 @@ func twoZones() policy.View {
 	return policy.View{Name: "public", Zones: []string{"example.net", "example.org"}, TTL: time.Minute}
 }
 
-// Two views with the same provider do not write at the same time either.
+// Two views with the same provider do not write at the same time.
 func TestViewsShareAProvider(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

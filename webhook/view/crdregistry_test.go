@@ -22,14 +22,14 @@ import (
 // crd imitates external-dns's CRD registry: it stores the changes of successful requests only, and never reads the zones.
 type crd struct {
 	*externalDNS
-	has  map[endpoint.EndpointKey]*endpoint.Endpoint
-	lost bool // whether the next response is lost
+	stored map[endpoint.EndpointKey]*endpoint.Endpoint
+	lost   bool // whether the next response is lost
 }
 
 func (c *crd) OwnerID() string { return c.config.TXTOwnerID }
 
 func (c *crd) Records(context.Context) (all []*endpoint.Endpoint, _ error) {
-	for _, e := range c.has {
+	for _, e := range c.stored {
 		all = append(all, e)
 	}
 	return clone(all), nil
@@ -40,7 +40,7 @@ func (c *crd) ApplyChanges(ctx context.Context, changes *plan.Changes) error {
 		e.WithLabel(endpoint.OwnerLabelKey, c.OwnerID())
 	}
 	for _, e := range slices.Concat(changes.Create, changes.UpdateNew) {
-		delete(c.has, e.Key())
+		delete(c.stored, e.Key())
 	}
 	err := c.externalDNS.ApplyChanges(ctx, changes)
 	if c.lost {
@@ -50,29 +50,29 @@ func (c *crd) ApplyChanges(ctx context.Context, changes *plan.Changes) error {
 		return err
 	}
 	for _, e := range slices.Concat(changes.Create, changes.UpdateNew) {
-		c.has[e.Key()] = e
+		c.stored[e.Key()] = e
 	}
 	for _, e := range changes.Delete {
-		delete(c.has, e.Key())
+		delete(c.stored, e.Key())
 	}
 	_, err = c.externalDNS.Records(ctx)
 	return err
 }
 
-// newCRD is an external-dns with that registry, and its webhook.
+// newCRD starts an external-dns with the CRD registry, and its webhook.
 func newCRD(t *testing.T) (instance, *crd) {
 	config := externaldns.Config{TXTOwnerID: "spoke-1", ManagedDNSRecordTypes: []string{"A", "AAAA", "CNAME"}}
 	l := newExternalDNS(t, one(), config)
 	l.own = ownership.New(ownership.Config{Registry: "crd", TXTOwnerID: config.TXTOwnerID, TXTPrefix: "_owner-%{record_type}."})
-	keeps := &crd{externalDNS: l, has: map[endpoint.EndpointKey]*endpoint.Endpoint{}}
-	l.keeps = keeps
+	customRegistry := &crd{externalDNS: l, stored: map[endpoint.EndpointKey]*endpoint.Endpoint{}}
+	l.customRegistry = customRegistry
 	in := instance{l, "shop"}
 	in.restart(t)
-	return in, keeps
+	return in, customRegistry
 }
 
-// byHand changes the zone manually.
-func (in *instance) byHand(t rapid.TB, c backend.Change) {
+// changeManually changes the zone manually.
+func (in *instance) changeManually(t rapid.TB, c backend.Change) {
 	if err := in.zones["public"].Apply(context.Background(), "example.org", []backend.Change{c}); err != nil {
 		t.Fatal(err)
 	}
@@ -86,22 +86,23 @@ func address(name, address string) *backend.RRset {
 // meanwhile, even if responses are lost.
 func TestCRDRegistryDoesNotTakeOwnership(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
-		in, keeps := newCRD(t)
-		in.byHand(rt, backend.Change{New: address("x.example.org", "10.0.0.1")})
-		steps := []string{"comes", "goes", "loses", "reloads", "restarts"}
+		in, customRegistry := newCRD(t)
+		in.changeManually(rt, backend.Change{New: address("x.example.org", "10.0.0.1")})
+		steps := []string{"create", "delete", "lose a response", "reload", "restart"}
 		for range rapid.IntRange(1, 30).Draw(rt, "steps") {
 			name := rapid.SampledFrom([]string{"x", "y", "z"}).Draw(rt, "name")
 			rest := slices.DeleteFunc(slices.Clone(in.objects), func(o object) bool { return o.claim.Name == name })
 			switch rapid.SampledFrom(steps).Draw(rt, "step") {
-			case "comes":
-				in.have(append(rest, in.ingress(name, name+".example.org", rapid.SampledFrom([]string{"10.0.0.1", "10.0.0.2"}).Draw(rt, "address"))))
-			case "goes":
-				in.have(rest)
-			case "loses":
-				keeps.lost = true
-			case "reloads":
+			case "create":
+				target := rapid.SampledFrom([]string{"10.0.0.1", "10.0.0.2"}).Draw(rt, "address")
+				in.setObjects(append(rest, in.ingress(name, name+".example.org", target)))
+			case "delete":
+				in.setObjects(rest)
+			case "lose a response":
+				customRegistry.lost = true
+			case "reload":
 				in.configure(t, one())
-			case "restarts":
+			case "restart":
 				in.restart(t)
 			}
 			// The registry forgets the records of a failed request if their object is deleted before the next request.
@@ -144,7 +145,7 @@ func TestCRDRegistryForgetsRemovedZones(t *testing.T) {
 
 // The log says once how to delete a manual record or to hand it over to external-dns, and both work.
 func TestManualRecordIsHandedOver(t *testing.T) {
-	for name, mend := range map[string]backend.Change{
+	for name, correction := range map[string]backend.Change{
 		"deleted": {Old: address("x.example.org", "10.0.0.1")},
 		"handed over": {New: &backend.RRset{
 			Key:    backend.Key{Name: "_owner-a.x.example.org", Type: "TXT"},
@@ -154,23 +155,23 @@ func TestManualRecordIsHandedOver(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			in, _ := newCRD(t)
-			in.byHand(t, backend.Change{New: address("x.example.org", "10.0.0.1")})
-			in.have([]object{in.ingress("x", "x.example.org", "10.0.0.2")})
+			in.changeManually(t, backend.Change{New: address("x.example.org", "10.0.0.1")})
+			in.setObjects([]object{in.ingress("x", "x.example.org", "10.0.0.2")})
 			for range 5 {
 				in.synchronize(t)
 			}
-			const say = `10.0.0.1 already exists, and its owner is unknown (--registry=crd). Delete it, or hand it over to external-dns with ` +
+			const message = `10.0.0.1 already exists, and its owner is unknown (--registry=crd). Delete it, or hand it over to external-dns with ` +
 				`TXT _owner-a.x.example.org \"heritage=external-dns,external-dns/owner=spoke-1\"`
-			if n := strings.Count(in.rig.log.String(), say); n != 1 {
+			if n := strings.Count(in.rig.log.String(), message); n != 1 {
 				t.Errorf("the message is logged %d times:\n%s", n, in.rig.log)
 			}
-			in.byHand(t, mend)
+			in.changeManually(t, correction)
 			in.synchronize(t)
 			in.synchronize(t)
 			if got := in.existingHosts(t)["x.example.org"]; got != "10.0.0.2" {
 				t.Errorf("the published records are %q; log:\n%s", got, in.rig.log)
 			}
-			in.have(nil)
+			in.setObjects(nil)
 			in.synchronize(t)
 			if got := in.existingHosts(t); len(got) > 0 {
 				t.Errorf("the remaining records are %v", got)

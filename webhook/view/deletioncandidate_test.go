@@ -25,7 +25,7 @@ const (
 	keepAddresses = time.Hour
 )
 
-// withDefaultDelays starts an external-dns that synchronizes every second, and a webhook with the default delays. warnings are those of
+// withDefaultDelays starts an external-dns that synchronizes every second, and a webhook with the default delays. warnings records calls of
 // Config.Warn.
 func withDefaultDelays(t *testing.T, change func(*setup)) (l *externalDNS, warnings *[]string) {
 	warnings = &[]string{}
@@ -70,8 +70,8 @@ func (l *externalDNS) publishedFor(t *testing.T, host string) time.Duration {
 	return maxWait
 }
 
-// fleet returns n Ingresses of a namespace, with a host each.
-func fleet(namespace string, n int) (all []object) {
+// ingressesIn returns n Ingresses of a namespace, with a host each.
+func ingressesIn(namespace string, n int) (all []object) {
 	for i := range n {
 		in := instance{namespace: namespace}
 		all = append(all, in.ingress(fmt.Sprint("i", i), fmt.Sprintf("h%d.%s.example.org", i, namespace), "10.0.0.1"))
@@ -103,11 +103,11 @@ func TestHowLongUnrequestedNamesAreKept(t *testing.T) {
 		}
 	}
 	for name, c := range map[string]struct {
-		of     func(object) object // what requests it at first; nil: an Ingress
-		change func(object) []object
-		watch  func(*claim.Index)
-		want   time.Duration
-		why    string
+		initial func(object) object // returns the object that first requests the name; nil means an Ingress
+		change  func(object) []object
+		watch   func(*claim.Index)
+		want    time.Duration
+		why     string
 	}{
 		"its object is deleted": {
 			nil, func(object) []object { return nil }, nil, deleteAfter,
@@ -140,7 +140,7 @@ func TestHowLongUnrequestedNamesAreKept(t *testing.T) {
 		},
 		"its listener is gone":      {route, unserved(""), nil, keepAddresses, "no Gateway accepts the route"},
 		"it is swapped for a Route": {nil, unserved("*.example.org"), nil, keepAddresses, "no Gateway accepts the route"},
-		"its target is impossible": {nil, func(o object) []object {
+		"its target is invalid": {nil, func(o object) []object {
 			return []object{o.withClaim(func(c *claim.Claim) { c.Kind, c.Targets = "crd", nil })}
 		}, nil, keepAddresses, "no usable address"},
 		"a rule keeps it out of DNS": {nil, func(o object) []object { o.claim.IngressClass = "hidden"; return []object{o} }, nil, 0, ""},
@@ -150,20 +150,20 @@ func TestHowLongUnrequestedNamesAreKept(t *testing.T) {
 				l, _ := withDefaultDelays(t, func(s *setup) {
 					s.views[0].Rules = []policy.Rule{{Match: policy.Match{IngressClasses: []string{"hidden"}}, Action: policy.Drop}}
 				})
-				www, others := ingressFor("", "www.example.org"), fleet("a", 5)
-				if c.of != nil {
-					www = c.of(www)
+				www, others := ingressFor("", "www.example.org"), ingressesIn("a", 5)
+				if c.initial != nil {
+					www = c.initial(www)
 				}
 				for i := range others {
 					others[i].claim.Kind = "service"
 					others[i].endpoints[0].Labels[endpoint.ResourceLabelKey] = others[i].claim.Ref.String()
 				}
-				l.have(slices.Concat(others, []object{www}))
+				l.setObjects(slices.Concat(others, []object{www}))
 				l.settle(t)
 				if !l.isPublished(t, "www.example.org") {
 					t.Fatal("the name is not published")
 				}
-				l.have(slices.Concat(others, c.change(www)))
+				l.setObjects(slices.Concat(others, c.change(www)))
 				begun := time.Now()
 				if c.watch != nil {
 					c.watch(l.index)
@@ -197,32 +197,32 @@ func TestOtherRecordTypesAreKept(t *testing.T) {
 			Others: map[string][]string{"www.example.org": {"TXT v=spf1 -all"}},
 		}}
 		spf.endpoints = eps{record("TXT", "www.example.org", "v=spf1 -all").WithLabel(endpoint.ResourceLabelKey, "crd/shop/spf")}
-		l.have([]object{www, spf})
+		l.setObjects([]object{www, spf})
 		l.settle(t)
-		text := func(when string, want bool) {
+		wantTXT := func(when string, want bool) {
 			t.Helper()
 			l.synchronize(t)
 			if got := strings.Contains(lines(l.rig.records(t)), "www.example.org TXT 5m0s v=spf1 -all"); got != want {
 				t.Errorf("%s: the TXT record exists: %t", when, got)
 			}
 		}
-		l.have([]object{www})
-		text("its object is deleted", true)
+		l.setObjects([]object{www})
+		wantTXT("its object is deleted", true)
 		time.Sleep(deleteAfter - time.Second)
-		text("for less than half a minute", true)
-		l.have([]object{www, spf})
-		text("its object is back", true)
-		l.have([]object{spf})
+		wantTXT("just before the delay ends", true)
+		l.setObjects([]object{www, spf})
+		wantTXT("its object is back", true)
+		l.setObjects([]object{spf})
 		time.Sleep(deleteAfter)
-		text("the address goes", true)
+		wantTXT("the Ingress is deleted", true)
 		time.Sleep(deleteAfter)
-		if text("the address has gone", true); l.isPublished(t, "www.example.org") {
-			t.Error("the address stays")
+		if wantTXT("the A record is deleted", true); l.isPublished(t, "www.example.org") {
+			t.Error("the A record still exists")
 		}
-		l.have(nil)
-		text("nothing asks for anything", true)
+		l.setObjects(nil)
+		wantTXT("all objects are deleted", true)
 		time.Sleep(deleteAfter)
-		text("for half a minute", false)
+		wantTXT("after the delay", false)
 	})
 }
 
@@ -231,22 +231,22 @@ func TestOtherRecordTypesAreKept(t *testing.T) {
 func TestMassDeletionIsBlocked(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l, warnings := withDefaultDelays(t, nil)
-		a, b := fleet("a", 30), fleet("b", 100)
+		a, b := ingressesIn("a", 30), ingressesIn("b", 100)
 		count := func(when string, want int) {
 			t.Helper()
 			if l.synchronize(t); strings.Count(l.published(t), "\n")+1 != want {
 				t.Errorf("%s: %d names exist, want %d; log:\n%s", when, strings.Count(l.published(t), "\n")+1, want, l.rig.log)
 			}
 		}
-		l.have(slices.Concat(a, b))
+		l.setObjects(slices.Concat(a, b))
 		l.settle(t)
-		l.have(a[2:])
+		l.setObjects(a[2:])
 		count("deleted", 130)
 		if len(*warnings) > 0 || len(l.rig.Health().Stopped) > 0 {
 			t.Errorf("warned at once: %q", *warnings)
 		}
 		time.Sleep(deleteAfter)
-		count("for half a minute", 128)
+		count("after the delay", 128)
 		const why = `refused to delete 100 records in view public, ` +
 			`zone example.org: that is more than 50% of the records of owner "me", for namespace b. `
 		if len(*warnings) != 1 || !strings.HasPrefix((*warnings)[0], "DeletionsRefused: "+why) || len(l.rig.Health().Stopped) != 1 {
@@ -258,12 +258,12 @@ func TestMassDeletionIsBlocked(t *testing.T) {
 		if n := l.rig.Explain("h7.b.example.org")[0]; n.State != view.Failed || !strings.Contains(n.Why, "rails.maxDeleteShare") {
 			t.Errorf("%+v, want advice in the reason", n)
 		}
-		more := fleet("c", 40)
-		l.have(slices.Concat(a[2:], more))
+		more := ingressesIn("c", 40)
+		l.setObjects(slices.Concat(a[2:], more))
 		time.Sleep(time.Minute)
-		count("others publish", 168)
+		count("another namespace adds names", 168)
 		for i := range 90 {
-			l.have(slices.Concat(a[2:], more, b[:i+1]))
+			l.setObjects(slices.Concat(a[2:], more, b[:i+1]))
 			l.synchronize(t)
 			time.Sleep(5 * time.Second)
 		}
@@ -282,20 +282,20 @@ func TestMassDeletionIsBlocked(t *testing.T) {
 func TestNamesOfAMissingSource(t *testing.T) {
 	for name, c := range map[string]struct {
 		missing, others int
-		stay            bool
+		kept            bool
 	}{"less than half": {4, 5, false}, "most": {6, 5, true}, "the only one": {1, 0, true}} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				l, _ := withDefaultDelays(t, nil)
-				a, b := fleet("a", c.missing), fleet("b", c.others)
-				l.have(slices.Concat(a, b))
+				a, b := ingressesIn("a", c.missing), ingressesIn("b", c.others)
+				l.setObjects(slices.Concat(a, b))
 				l.settle(t)
 				for i := range a {
 					a[i] = a[i].filteredOut()
 				}
-				l.have(slices.Concat(a, b))
+				l.setObjects(slices.Concat(a, b))
 				lasted := l.publishedFor(t, "h0.a.example.org")
-				if (lasted == maxWait) != c.stay || !c.stay && lasted.Round(time.Minute) != 5*time.Minute {
+				if (lasted == maxWait) != c.kept || !c.kept && lasted.Round(time.Minute) != 5*time.Minute {
 					t.Errorf("the names are kept for %v; log:\n%s", lasted, l.rig.log)
 				}
 				if log := l.rig.log.String(); strings.Count(log, "external-dns no longer requests it") > c.missing ||
@@ -307,13 +307,13 @@ func TestNamesOfAMissingSource(t *testing.T) {
 	}
 }
 
-// unsure is an index that may be incomplete.
-type unsure struct {
+// partialIndex is an index that may be incomplete.
+type partialIndex struct {
 	complete
-	lacks error
+	syncErr error
 }
 
-func (u *unsure) Synced() error { return u.lacks }
+func (u *partialIndex) Synced() error { return u.syncErr }
 
 // Whatever happens to objects, Gateways, permissions, filters, the API server and the webhook: every name exists that an object has
 // requested in the last half minute, and names that were not requested for longer are deleted. If external-dns filters out an object, its
@@ -321,49 +321,49 @@ func (u *unsure) Synced() error { return u.lacks }
 func TestRequestedNamesAreNeverDeleted(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		type step struct {
-			host, what string
-			seconds    int
+			host, action string
+			seconds      int
 		}
 		steps := rapid.SliceOfN(rapid.Custom(func(t *rapid.T) step {
 			return step{
 				rapid.SampledFrom([]string{"x", "y", "z"}).Draw(t, "host"),
 				rapid.SampledFrom([]string{
-					"served", "served", "gone", "gone", "pending", "unserved", "unseen", "closed", "open", "away", "back", "restart",
+					"served", "served", "gone", "gone", "pending", "unserved", "unseen", "forbid", "allow", "API down", "API up", "restart",
 				}).Draw(t, "what"),
 				rapid.SampledFrom([]int{1, 2, 10, 29, 31, 70}).Draw(t, "seconds"),
 			}
 		}), 1, 25).Draw(rt, "steps")
-		var wrong string
+		var violation string
 		synctest.Test(t, func(t *testing.T) {
-			facts := &unsure{}
+			facts := &partialIndex{}
 			change := func(s *setup) {
 				first := s.change
 				s.change = func(c *view.Config) { first(c); facts.Index = c.Claims.(complete).Index; c.Claims = facts }
 			}
 			l, _ := withDefaultDelays(t, change)
-			states, named, stood, blind := map[string]string{}, map[string]time.Time{}, map[string]bool{}, time.Now()
+			states, lastRequested, existed, lastUnreadable := map[string]string{}, map[string]time.Time{}, map[string]bool{}, time.Now()
 			filteredSince := map[string]time.Time{}
 			for i, now := range steps {
-				switch now.what {
-				case "closed":
+				switch now.action {
+				case "forbid":
 					l.index.Watch("ingress", false, "forbidden")
-				case "open":
+				case "allow":
 					l.index.Watch("ingress", true, "")
-				case "away":
-					facts.lacks = errors.New("no answer")
-				case "back":
-					facts.lacks = nil
+				case "API down":
+					facts.syncErr = errors.New("no answer")
+				case "API up":
+					facts.syncErr = nil
 				case "restart":
-					l.webhook, blind = view.Switch{}, time.Now()
+					l.webhook, lastUnreadable = view.Switch{}, time.Now()
 					s := one()
 					s.change = func(c *view.Config) { c.DeleteAfter, c.KeepAddresses = deleteAfter, keepAddresses }
 					change(&s)
 					l.configure(t, s)
 				default:
-					if now.what == "unseen" && states[now.host] != "unseen" {
+					if now.action == "unseen" && states[now.host] != "unseen" {
 						filteredSince[now.host] = time.Now()
 					}
-					states[now.host] = now.what
+					states[now.host] = now.action
 				}
 				var objects []object
 				for host, state := range states {
@@ -380,28 +380,28 @@ func TestRequestedNamesAreNeverDeleted(t *testing.T) {
 					}
 					objects = append(objects, o)
 				}
-				l.have(objects)
+				l.setObjects(objects)
 				for range now.seconds {
 					for host, state := range states {
 						if state != "gone" {
-							named[host] = time.Now()
+							lastRequested[host] = time.Now()
 						}
 					}
-					if watched, _ := l.index.Snapshot().Watched("ingress"); !watched || facts.lacks != nil {
-						blind = time.Now()
+					if watched, _ := l.index.Snapshot().Watched("ingress"); !watched || facts.syncErr != nil {
+						lastUnreadable = time.Now()
 					}
 					_, _ = l.trySynchronize(t) // while the API server is down, it fails
-					for host, last := range named {
+					for host, last := range lastRequested {
 						exists := l.isPublished(t, host+".example.org")
 						mayExpire := states[host] == "unseen" && time.Since(filteredSince[host]) >= 5*time.Minute
 						switch {
-						case stood[host] && !exists && time.Since(last) < deleteAfter && !mayExpire:
-							wrong = fmt.Sprintf("step %d: %s is missing, which was named %v ago", i, host, time.Since(last))
-						case exists && time.Since(last) > deleteAfter+time.Second && time.Since(blind) > deleteAfter+time.Second:
-							wrong = fmt.Sprintf("step %d: %s stands, which nobody has named for %v", i, host, time.Since(last))
+						case existed[host] && !exists && time.Since(last) < deleteAfter && !mayExpire:
+							violation = fmt.Sprintf("step %d: %s is missing, although it was requested %v ago", i, host, time.Since(last))
+						case exists && time.Since(last) > deleteAfter+time.Second && time.Since(lastUnreadable) > deleteAfter+time.Second:
+							violation = fmt.Sprintf("step %d: %s exists, although no object has requested it for %v", i, host, time.Since(last))
 						}
-						if stood[host] = exists; wrong != "" {
-							wrong += "\n" + l.rig.log.String()
+						if existed[host] = exists; violation != "" {
+							violation += "\n" + l.rig.log.String()
 							return
 						}
 					}
@@ -409,18 +409,18 @@ func TestRequestedNamesAreNeverDeleted(t *testing.T) {
 				}
 			}
 		})
-		if wrong != "" {
-			rt.Fatal(wrong)
+		if violation != "" {
+			rt.Fatal(violation)
 		}
 	})
 }
 
-// Every object is without an address at first. That only explains why external-dns omits it until external-dns shows that it is current.
+// external-dns may omit an object because it has not seen its new address yet. The webhook assumes so only until external-dns catches up.
 func TestANewAddressIsOnlyAwaitedUntilExternalDNSIsCurrent(t *testing.T) {
 	shop := ingressFor("nginx", "www.example.org")
 	other := shop.withClaim(func(c *claim.Claim) { c.Name = "other" }).filteredOut()
 	for name, c := range map[string]struct {
-		before, after [][]object // with a synchronization after each state of before
+		before, after [][]object // successive states of the cluster; only those in before are synchronized
 		awaited       bool
 	}{
 		"it was reported since":                {[][]object{{shop.withoutAddress()}, {shop}}, [][]object{{shop.filteredOut()}}, false},
@@ -434,7 +434,7 @@ func TestANewAddressIsOnlyAwaitedUntilExternalDNSIsCurrent(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				l, _ := withDefaultDelays(t, nil)
 				for i, objects := range slices.Concat(c.before, c.after) {
-					l.have(objects)
+					l.setObjects(objects)
 					if time.Sleep(time.Second); i < len(c.before) {
 						l.settle(t)
 						time.Sleep(time.Second)

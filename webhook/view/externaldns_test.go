@@ -90,17 +90,17 @@ func union(a, b []string) []string { return slices.Sorted(slices.Values(slices.C
 
 // externalDNS is an external-dns with its own registry and plan, and a webhook whose configuration can change.
 type externalDNS struct {
-	webhook view.Switch
-	rig     *rig // of the configuration in use
-	index   *claim.Index
-	zones   map[string]backend.Backend // by view; they outlive configurations
-	objects []object
-	own     ownership.Registry // as configured in the webhook
-	chance  *rand.Rand
-	config  externaldns.Config
-	keeps   registry.Registry // nil: its registry txt
-	plain   bool              // it reads ownership records itself
-	between func()            // happens before each call but the first
+	webhook        view.Switch
+	rig            *rig // belongs to the current configuration
+	index          *claim.Index
+	zones          map[string]backend.Backend // by view; they outlive configurations
+	objects        []object
+	own            ownership.Registry // as configured in the webhook
+	random         *rand.Rand
+	config         externaldns.Config
+	customRegistry registry.Registry // nil means the TXT registry
+	plain          bool              // whether external-dns reads the ownership records itself
+	between        func()            // runs before AdjustEndpoints and ApplyChanges
 }
 
 // complete is an index that has read all objects.
@@ -111,7 +111,7 @@ func (complete) Synced() error                              { return nil }
 
 func newExternalDNS(t *testing.T, s setup, config externaldns.Config) *externalDNS {
 	l := &externalDNS{
-		index: claim.NewIndex(), zones: map[string]backend.Backend{}, chance: rand.New(rand.NewPCG(1, 2)), config: config, between: func() {},
+		index: claim.NewIndex(), zones: map[string]backend.Backend{}, random: rand.New(rand.NewPCG(1, 2)), config: config, between: func() {},
 	}
 	for _, kind := range claim.Kinds() {
 		l.index.Watch(kind, true, "")
@@ -144,7 +144,7 @@ func (l *externalDNS) configure(t *testing.T, s setup) {
 	l.webhook.Replace(l.rig.Provider)
 }
 
-func (l *externalDNS) have(objects []object) {
+func (l *externalDNS) setObjects(objects []object) {
 	for _, o := range l.objects {
 		l.index.Delete(o.claim.Ref)
 	}
@@ -154,14 +154,14 @@ func (l *externalDNS) have(objects []object) {
 	l.objects = objects
 }
 
-// found returns the endpoints from all sources. external-dns merges endpoints of one kind with the same name, type, set identifier and TTL,
-// and removes those with the same targets. Which labels, properties and TTL remain is random.
-func (l *externalDNS) found() eps {
+// sourceEndpoints returns the endpoints from all sources. external-dns merges endpoints of one kind with the same name, type, set
+// identifier and TTL, and removes those with the same targets. Which labels, properties and TTL remain is random.
+func (l *externalDNS) sourceEndpoints() eps {
 	var out eps
 	seen := map[string]bool{}
 	for _, kind := range []string{"service", "ingress", "crd", "httproute"} {
 		merged := map[endpoint.EndpointKey]*endpoint.Endpoint{}
-		for _, i := range l.chance.Perm(len(l.objects)) {
+		for _, i := range l.random.Perm(len(l.objects)) {
 			if l.objects[i].claim.Kind != kind {
 				continue
 			}
@@ -183,18 +183,18 @@ func (l *externalDNS) found() eps {
 	return out
 }
 
-// Records and the following make it a provider for external-dns's registry, over the protocol's JSON.
+// Records and the next three methods implement the provider for external-dns's registry, over the protocol's JSON.
 func (l *externalDNS) Records(ctx context.Context) ([]*endpoint.Endpoint, error) {
 	if l.plain {
 		out, err := l.webhook.Records(ctx)
-		return answered(out), err
+		return throughJSON(out), err
 	}
 	labelled, err := l.webhook.Labelled(ctx) // as the chart configures it
 	var out eps
 	for e := range labelled.All() {
 		out = append(out, e.DeepCopy())
 	}
-	return answered(out), err
+	return throughJSON(out), err
 }
 
 func (l *externalDNS) AdjustEndpoints(in []*endpoint.Endpoint) ([]*endpoint.Endpoint, error) {
@@ -207,7 +207,7 @@ func (l *externalDNS) AdjustEndpoints(in []*endpoint.Endpoint) ([]*endpoint.Endp
 		return nil, err
 	}
 	out, err := l.webhook.Adjust(context.Background(), in)
-	return answered(out), err
+	return throughJSON(out), err
 }
 
 func (l *externalDNS) ApplyChanges(ctx context.Context, changes *plan.Changes) error {
@@ -226,14 +226,14 @@ func (l *externalDNS) GetDomainFilter() endpoint.DomainFilterInterface {
 	return &endpoint.DomainFilter{}
 }
 
-func answered(in eps) (out eps) {
+func throughJSON(in eps) (out eps) {
 	if err := json.Unmarshal(extdns.AppendEndpoints(nil, in), &out); err != nil {
 		panic(err)
 	}
 	return out
 }
 
-// synchronize runs one synchronization, and returns the planned changes; nil: there are none.
+// synchronize runs one synchronization, and returns the planned changes, or nil if there are none.
 func (l *externalDNS) synchronize(t rapid.TB) *plan.Changes {
 	changes, err := l.trySynchronize(t)
 	if err != nil {
@@ -244,7 +244,7 @@ func (l *externalDNS) synchronize(t rapid.TB) *plan.Changes {
 
 // trySynchronize is synchronize, and returns the error if the synchronization failed before the plan.
 func (l *externalDNS) trySynchronize(t rapid.TB) (*plan.Changes, error) {
-	registry := l.keeps
+	registry := l.customRegistry
 	if registry == nil {
 		var err error
 		if registry, err = txt.New(&l.config, l); err != nil {
@@ -255,7 +255,7 @@ func (l *externalDNS) trySynchronize(t rapid.TB) (*plan.Changes, error) {
 	if err != nil {
 		return nil, err
 	}
-	desired, err := registry.AdjustEndpoints(l.found())
+	desired, err := registry.AdjustEndpoints(l.sourceEndpoints())
 	if err != nil {
 		return nil, err
 	}
@@ -272,7 +272,7 @@ func (l *externalDNS) trySynchronize(t rapid.TB) (*plan.Changes, error) {
 	return changes, nil
 }
 
-// settle synchronizes until nothing is planned. That must happen soon, and stay so.
+// settle synchronizes until nothing is planned. The plans must be empty from the fourth synchronization on.
 func (l *externalDNS) settle(t rapid.TB) {
 	const few, more = 3, 4
 	for i := range few + more {
@@ -312,11 +312,11 @@ func drawSetup(t *rapid.T) setup {
 	return s
 }
 
-// Whatever objects share names, are created and deleted, and whenever the configuration changes: after a few synchronizations, external-dns
+// Objects that share names are created and deleted at random, and the configuration changes. After a few synchronizations, external-dns
 // plans nothing more, the records depend only on the current objects and configuration, and no others are left.
 func TestExternalDNSConverges(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		rapid.Check(struct{ rapid.TB }{t}, func(rt *rapid.T) { comesToRest(t, rt) }) // it would ask a *testing.T for its deadline
+		rapid.Check(struct{ rapid.TB }{t}, func(rt *rapid.T) { checkConvergence(t, rt) }) // hides T.Deadline, which synctest forbids
 	})
 }
 
@@ -337,7 +337,7 @@ func uncontested(objects []object, published string) string {
 	}), "\n")
 }
 
-func comesToRest(t *testing.T, rt *rapid.T) {
+func checkConvergence(t *testing.T, rt *rapid.T) {
 	config := externaldns.Config{
 		TXTOwnerID: "me", ManagedDNSRecordTypes: []string{"A", "AAAA", "CNAME", "MX"},
 		TXTPrefix: rapid.SampledFrom([]string{"", "%{record_type}-own."}).Draw(rt, "prefix"),
@@ -352,11 +352,11 @@ func comesToRest(t *testing.T, rt *rapid.T) {
 	l := newExternalDNS(t, s, config)
 	var objects []object
 	for step := range rapid.IntRange(1, 4).Draw(rt, "steps") {
-		objects = slices.DeleteFunc(slices.Clone(objects), func(object) bool { return rapid.Bool().Draw(rt, "goes") })
-		for i := range rapid.IntRange(0, 4).Draw(rt, "come") {
+		objects = slices.DeleteFunc(slices.Clone(objects), func(object) bool { return rapid.Bool().Draw(rt, "delete") })
+		for i := range rapid.IntRange(0, 4).Draw(rt, "new objects") {
 			objects = append(objects, drawObject(rt, 10*step+i))
 		}
-		l.have(objects)
+		l.setObjects(objects)
 		if rapid.Bool().Draw(rt, "reload") {
 			s = draw()
 			calls := rapid.IntRange(0, 3).Draw(rt, "after calls")
@@ -368,19 +368,19 @@ func comesToRest(t *testing.T, rt *rapid.T) {
 			l.synchronize(rt)
 			l.synchronize(rt)
 			l.between = func() {}
-			l.configure(t, s) // if it has not been
+			l.configure(t, s) // in case between has not reloaded it
 		}
 		l.settle(rt)
 		time.Sleep(wait)
 		l.settle(rt)
 	}
 	fresh := newExternalDNS(t, s, config)
-	fresh.have(objects)
+	fresh.setObjects(objects)
 	fresh.settle(rt)
 	if got, want := uncontested(objects, l.published(t)), uncontested(objects, fresh.published(t)); got != want {
-		rt.Errorf("the published records are\n%s\nwhere without a past there would be\n%s\nlog:\n%s", got, want, l.rig.log)
+		rt.Errorf("the published records are\n%s\nbut a fresh installation publishes\n%s\nlog:\n%s", got, want, l.rig.log)
 	}
-	l.have(nil)
+	l.setObjects(nil)
 	l.settle(rt)
 	time.Sleep(wait)
 	l.settle(rt)

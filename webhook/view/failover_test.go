@@ -24,7 +24,7 @@ import (
 )
 
 // wan has the changing IPv4 and IPv6 addresses of a site.
-type wan struct{ v4, v6 []string } // current address last; empty: unmanaged; "": unknown
+type wan struct{ v4, v6 []string } // the last address is current, or "" if unknown; an empty list means unmanaged
 
 func latest(addrs []string) string { return addrs[len(addrs)-1] }
 
@@ -72,8 +72,8 @@ func atSite(w *wan) setup {
 	return s
 }
 
-// loop runs one synchronization of external-dns, which changes only records with its owner ID.
-func (r *rig) loop(t testing.TB, id string, sources ...*endpoint.Endpoint) {
+// synchronizeAs runs one synchronization of external-dns, which changes only records with its owner ID.
+func (r *rig) synchronizeAs(t testing.TB, id string, sources ...*endpoint.Endpoint) {
 	t.Helper()
 	if c := r.plan(t, sources...); len(c.Create)+len(c.UpdateNew) > 0 {
 		for _, e := range c.Create {
@@ -128,7 +128,7 @@ func TestNamesMoveWithTheSite(t *testing.T) {
 	w := &wan{v4: []string{"8.8.8.8"}, v6: []string{"2620:fe::1"}}
 	r := start(t, atSite(w))
 	sources := []*endpoint.Endpoint{a("www.example.org", "10.0.0.1"), a("db.internal.example.org", "8.8.8.8")}
-	r.loop(t, "hub", sources...)
+	r.synchronizeAs(t, "hub", sources...)
 	if moved := r.failOver(t); moved != (view.Moved{}) {
 		t.Errorf("without a new address, %+v", moved)
 	}
@@ -137,7 +137,7 @@ func TestNamesMoveWithTheSite(t *testing.T) {
 		t.Errorf("moved %+v, want the one record", moved)
 	}
 	check(t, "after the IPv4 address changed", r.addresses(t),
-		"db.internal.example.org A 8.8.8.8", // the same address, but not by the rule
+		"db.internal.example.org A 8.8.8.8", // it has the site's former address, but no rule rewrites it
 		"www.example.org A 9.9.9.9",
 		"www.example.org AAAA 2620:fe::1")
 	if c := r.plan(t, sources...); len(c.Create)+len(c.UpdateNew)+len(c.Delete) > 0 {
@@ -158,9 +158,9 @@ func TestNamesMoveWithTheSite(t *testing.T) {
 func TestOnlyFormerAddressesMove(t *testing.T) {
 	w := &wan{v4: []string{"8.8.8.8"}}
 	r := start(t, atSite(w))
-	r.loop(t, "hub", a("old.example.org", "10.0.0.1"))
+	r.synchronizeAs(t, "hub", a("old.example.org", "10.0.0.1"))
 	w.v4 = append(w.v4, "8.8.4.4")
-	r.loop(t, "hub", a("new.example.org", "10.0.0.1"))
+	r.synchronizeAs(t, "hub", a("new.example.org", "10.0.0.1"))
 	r.apply(t, plan.Changes{Create: []*endpoint.Endpoint{
 		a("hand.example.org", "1.1.1.1"), owner("hub", "A", "hand.example.org"),
 		a("two.example.org", "8.8.4.4", "8.8.8.8"), owner("hub", "A", "two.example.org"),
@@ -172,14 +172,14 @@ func TestOnlyFormerAddressesMove(t *testing.T) {
 	if moved := r.failOver(t); moved != (view.Moved{Records: 2}) {
 		t.Errorf("moved %+v, want two", moved)
 	}
-	check(t, "what stands", r.addresses(t),
+	check(t, "published records", r.addresses(t),
 		"hand.example.org A 1.1.1.1", "new.example.org A 9.9.9.9", "old.example.org A 9.9.9.9", "two.example.org A 8.8.4.4,8.8.8.8")
 }
 
 func TestFailoverKeepsForeignRecords(t *testing.T) {
 	w := &wan{v4: []string{"8.8.8.8"}}
 	r := start(t, atSite(w))
-	r.loop(t, "hub", a("ours.example.org", "10.0.0.1"))
+	r.synchronizeAs(t, "hub", a("ours.example.org", "10.0.0.1"))
 	theirs := a("theirs.example.org", "8.8.8.8")
 	theirs.Labels = endpoint.Labels{endpoint.OwnerLabelKey: "spoke"}
 	r.adjust(t, a("ours.example.org", "10.0.0.1"), a("theirs.example.org", "10.0.0.1"), a("nobodys.example.org", "10.0.0.1"))
@@ -191,7 +191,8 @@ func TestFailoverKeepsForeignRecords(t *testing.T) {
 	if moved := r.failOver(t); moved != (view.Moved{Records: 1, Left: 2}) {
 		t.Errorf("moved %+v, want one, and two left", moved)
 	}
-	check(t, "what stands", r.addresses(t), "nobodys.example.org A 8.8.8.8", "ours.example.org A 9.9.9.9", "theirs.example.org A 8.8.8.8")
+	check(t, "published records", r.addresses(t),
+		"nobodys.example.org A 8.8.8.8", "ours.example.org A 9.9.9.9", "theirs.example.org A 8.8.8.8")
 	if got := r.counter(t, "spokedns_failover_records_left"); got != 2 {
 		t.Errorf("%v records are counted as left, want 2", got)
 	}
@@ -207,7 +208,7 @@ func TestOwnersMatterOnlyToNamesAtTheSite(t *testing.T) {
 	create := func(name string) {
 		t.Helper()
 		eps := r.adjust(t, a(name, "10.0.0.1"))
-		eps[0].Labels = endpoint.Labels{endpoint.OwnerLabelKey: "spoke"} // the test's Registry looks for another
+		eps[0].Labels = endpoint.Labels{endpoint.OwnerLabelKey: "spoke"} // the webhook expects the owner hub
 		r.apply(t, plan.Changes{Create: eps})
 	}
 	create("db.internal.example.org")
@@ -226,9 +227,9 @@ func TestHeldNamesMoveWhenTheSiteIsBack(t *testing.T) {
 	w := &wan{v4: []string{"8.8.8.8"}, v6: []string{"2620:fe::1"}}
 	r := start(t, atSite(w))
 	www := a("www.example.org", "10.0.0.1")
-	r.loop(t, "hub", www)
+	r.synchronizeAs(t, "hub", www)
 	w.v4, w.v6 = append(w.v4, ""), append(w.v6, "")
-	r.loop(t, "hub", www)
+	r.synchronizeAs(t, "hub", www)
 	if moved := r.failOver(t); moved != (view.Moved{}) {
 		t.Errorf("moved %+v while no address is known", moved)
 	}
@@ -236,13 +237,13 @@ func TestHeldNamesMoveWhenTheSiteIsBack(t *testing.T) {
 	if moved := r.failOver(t); moved != (view.Moved{Records: 1}) {
 		t.Errorf("moved %+v, want the IPv4 record", moved)
 	}
-	check(t, "what stands", r.addresses(t), "www.example.org A 9.9.9.9", "www.example.org AAAA 2620:fe::1")
+	check(t, "published records", r.addresses(t), "www.example.org A 9.9.9.9", "www.example.org AAAA 2620:fe::1")
 }
 
-func TestNothingMovesBeforeItIsDecided(t *testing.T) {
+func TestNoFailoverBeforeTheFirstAdjust(t *testing.T) {
 	w := &wan{v4: []string{"8.8.8.8"}}
 	first := start(t, atSite(w))
-	first.loop(t, "hub", a("www.example.org", "10.0.0.1"))
+	first.synchronizeAs(t, "hub", a("www.example.org", "10.0.0.1"))
 	w.v4 = append(w.v4, "9.9.9.9")
 	s := atSite(w)
 	s.wrap = func(backend.Backend) backend.Backend { return first.backends[0] }
@@ -250,18 +251,18 @@ func TestNothingMovesBeforeItIsDecided(t *testing.T) {
 	if moved := again.failOver(t); moved != (view.Moved{}) {
 		t.Errorf("moved %+v before anything was decided", moved)
 	}
-	again.loop(t, "hub", a("www.example.org", "10.0.0.1"))
-	check(t, "the loop has moved it", again.addresses(t), "www.example.org A 9.9.9.9")
+	again.synchronizeAs(t, "hub", a("www.example.org", "10.0.0.1"))
+	check(t, "after a synchronization", again.addresses(t), "www.example.org A 9.9.9.9")
 	w.v4 = append(w.v4, "9.9.9.10")
 	if moved := again.failOver(t); moved != (view.Moved{Records: 1}) {
 		t.Errorf("moved %+v, want the records that external-dns owns", moved)
 	}
 }
 
-func TestAFlappingSiteWaitsForTheLoop(t *testing.T) {
+func TestFailoverOfAFlappingSiteIsPostponed(t *testing.T) {
 	w := &wan{v4: []string{"8.8.8.8"}}
 	r := start(t, atSite(w))
-	r.loop(t, "hub", a("www.example.org", "10.0.0.1"))
+	r.synchronizeAs(t, "hub", a("www.example.org", "10.0.0.1"))
 	asked := 0
 	refuse := func() bool { asked++; return false }
 	if moved, err := r.FailOver(t.Context(), refuse); err != nil || moved != (view.Moved{}) || asked > 0 {
@@ -272,7 +273,7 @@ func TestAFlappingSiteWaitsForTheLoop(t *testing.T) {
 	if err != nil || moved != (view.Moved{Records: 1, Put: true}) {
 		t.Errorf("got %+v, %v; want it postponed", moved, err)
 	}
-	check(t, "what stands", r.addresses(t), "www.example.org A 8.8.8.8")
+	check(t, "published records", r.addresses(t), "www.example.org A 8.8.8.8")
 	if got := r.counter(t, "spokedns_failovers_total", "result", "put_off"); got != 1 {
 		t.Errorf("%v were counted as postponed, want 1", got)
 	}
@@ -288,7 +289,7 @@ func (refusing) Apply(_ context.Context, zone string, changes []backend.Change) 
 func TestAFailedFailoverIsReported(t *testing.T) {
 	w := &wan{v4: []string{"8.8.8.8"}}
 	first := start(t, atSite(w))
-	first.loop(t, "hub", a("www.example.org", "10.0.0.1"))
+	first.synchronizeAs(t, "hub", a("www.example.org", "10.0.0.1"))
 	s := atSite(w)
 	s.wrap = func(backend.Backend) backend.Backend { return refusing{first.backends[0]} }
 	r := start(t, s)
@@ -306,7 +307,7 @@ func TestAFailedFailoverIsReported(t *testing.T) {
 func TestADryRunMovesNothing(t *testing.T) {
 	w := &wan{v4: []string{"8.8.8.8"}}
 	first := start(t, atSite(w))
-	first.loop(t, "hub", a("www.example.org", "10.0.0.1"))
+	first.synchronizeAs(t, "hub", a("www.example.org", "10.0.0.1"))
 	s := atSite(w)
 	s.wrap = func(backend.Backend) backend.Backend { return first.backends[0] }
 	change := s.change
@@ -317,7 +318,7 @@ func TestADryRunMovesNothing(t *testing.T) {
 	if moved := r.failOver(t); moved != (view.Moved{}) {
 		t.Errorf("a dry run moved %+v", moved)
 	}
-	check(t, "what stands", r.addresses(t), "www.example.org A 8.8.8.8")
+	check(t, "published records", r.addresses(t), "www.example.org A 8.8.8.8")
 	if got := r.counter(t, "spokedns_failovers_total"); got != 0 {
 		t.Errorf("%v failovers were counted", got)
 	}
@@ -334,7 +335,7 @@ func TestFailoverTouchesNothingElse(t *testing.T) {
 		r := start(t, atSite(w))
 		var in []*endpoint.Endpoint
 		var changes plan.Changes
-		want := map[string]string{} // name → address after
+		want := map[string]string{} // the address of each name after the failover
 		for i := range rapid.IntRange(1, 12).Draw(rt, "names") {
 			name := fmt.Sprintf("n%d.example.org", i)
 			if rapid.Bool().Draw(rt, "internal") {
@@ -342,7 +343,7 @@ func TestFailoverTouchesNothingElse(t *testing.T) {
 			}
 			addr := rapid.SampledFrom([]string{"8.8.8.8", "8.8.4.4", "9.9.9.9", "1.1.1.1"}).Draw(rt, "address")
 			id := rapid.SampledFrom([]string{"hub", "spoke", ""}).Draw(rt, "owner")
-			asked := rapid.Bool().Draw(rt, "asked for")
+			asked := rapid.Bool().Draw(rt, "requested")
 			changes.Create = append(changes.Create, a(name, addr))
 			if id != "" {
 				changes.Create = append(changes.Create, owner(id, "A", name))
@@ -407,25 +408,26 @@ func TestAServiceThatHangsStopsNoOther(t *testing.T) {
 		r := start(t, s)
 		r.apply(t, plan.Changes{Create: r.adjust(t, a("www.example.org", "10.0.0.1"))})
 		r.records(t)
-		// so that it has to be listed
+		// the next write outdates this listing
 		r.apply(t, plan.Changes{Create: []*endpoint.Endpoint{in("public", a("other.internal.example.org", "10.0.0.2"))}})
 		w.v4 = append(w.v4, "9.9.9.9")
 		down.Store(true)
 		ctx, cancel := context.WithTimeout(t.Context(), 15*time.Second)
 		defer cancel()
 		if _, err := r.FailOver(ctx, func() bool { return true }); err == nil || !strings.Contains(err.Error(), "1 of 2 changes made") {
-			t.Errorf("got %v, want that one of two was moved", err)
+			t.Errorf("got %v, want one of two records to be updated", err)
 		}
 		// Completed changes are not repeated.
 		ctx, cancel = context.WithTimeout(t.Context(), 15*time.Second)
 		defer cancel()
 		if _, err := r.FailOver(ctx, func() bool { return true }); err == nil || !strings.Contains(err.Error(), "0 of 1 changes made") {
-			t.Errorf("got %v, want that the other is tried alone", err)
+			t.Errorf("got %v, want only the failed change to be retried", err)
 		}
 		down.Store(false)
-		check(t, "what stands", r.addresses(t), "other.internal.example.org A 10.0.0.2", "www.example.org A 8.8.8.8", "www.example.org A 9.9.9.9")
+		check(t, "published records", r.addresses(t),
+			"other.internal.example.org A 10.0.0.2", "www.example.org A 8.8.8.8", "www.example.org A 9.9.9.9")
 		if moved := r.failOver(t); moved != (view.Moved{Records: 1}) {
-			t.Errorf("moved %+v once the service is back, want what was left", moved)
+			t.Errorf("moved %+v once the service is back, want the remaining record", moved)
 		}
 	})
 }
@@ -452,7 +454,7 @@ func TestNamesMoveInAZoneThatCouldNotBeRead(t *testing.T) {
 	r.adjust(t, www())
 	w.v4 = append(w.v4, "203.0.113.2")
 	if moved, err := r.FailOver(t.Context(), func() bool { return true }); err == nil {
-		t.Errorf("%+v while the server is down: it is not tried again", moved)
+		t.Errorf("got %+v while the server is down, want an error that causes a retry", moved)
 	}
 	all[0].set(nil, nil)
 	if moved := r.failOver(t); moved.Records != 1 {
@@ -464,19 +466,19 @@ func TestNamesMoveInAZoneThatCouldNotBeRead(t *testing.T) {
 }
 
 func TestFailoverContinuesAfterAReload(t *testing.T) {
-	for place, want := range map[string]int{"": 1, "another server": 0} {
+	for server, want := range map[string]int{"": 1, "another server": 0} {
 		w := &wan{v4: []string{"203.0.113.1"}}
 		s := atSite(w)
 		l := newExternalDNS(t, s, externaldns.Config{TXTOwnerID: "hub", ManagedDNSRecordTypes: []string{"A"}})
-		l.rig.loop(t, "hub", endpoint.NewEndpoint("www.example.org", "A", "10.0.0.1"))
+		l.rig.synchronizeAs(t, "hub", endpoint.NewEndpoint("www.example.org", "A", "10.0.0.1"))
 		s.views[0].TTL, s.change = time.Hour, func(c *view.Config) {
 			atSite(w).change(c)
-			c.Places = map[string]string{"public": place}
+			c.Places = map[string]string{"public": server}
 		}
 		l.configure(t, s)
 		w.v4 = append(w.v4, "203.0.113.2")
 		if moved := l.rig.failOver(t); moved.Records != want {
-			t.Errorf("place %q: %+v, want %d records", place, moved, want)
+			t.Errorf("server %q: %+v, want %d records", server, moved, want)
 		}
 	}
 }

@@ -39,11 +39,11 @@ func jobOf(lines ...string) *job {
 	return j
 }
 
-// deletes returns a check that forbids to delete some records.
-func deletes(others ...string) func(*entry) error {
+// forbidDeleting returns a check that forbids the deletion of these records.
+func forbidDeleting(forbidden ...string) func(*entry) error {
 	return func(x *entry) error {
-		if x.new == nil && slices.Contains(others, x.key.String()) {
-			return errors.New("another's")
+		if x.new == nil && slices.Contains(forbidden, x.key.String()) {
+			return errors.New("foreign record")
 		}
 		return nil
 	}
@@ -51,26 +51,26 @@ func deletes(others ...string) func(*entry) error {
 
 func TestRelatedChangesAreKeptBack(t *testing.T) {
 	for _, c := range []struct {
-		name    string
-		changes []string
-		others  string
-		made    string
+		name      string
+		changes   []string
+		forbidden string
+		applied   string
 	}{
-		{"nothing", []string{"-www A", "-a.www TXT www"}, "", "-www A, -a.www TXT"},
-		{"its text", []string{"-www A", "-a.www TXT www", "-shop A", "-a.shop TXT shop"}, "www A", "-shop A, -a.shop TXT"},
-		{"another type in its place", []string{"-www CNAME", "-cname.www TXT www", "+www A", "+a.www TXT www"}, "www CNAME", ""},
-		{"not our address beside it", []string{"-www AAAA", "-aaaa.www TXT www", "~www A", "~a.www TXT www"}, "www AAAA", "~www A, ~a.www TXT"},
-		{"not another set", []string{"-www A (blue)", "-a.www TXT www (blue)", "+www A (green)"}, "www A (blue)", "+www A (green)"},
+		{"nothing is forbidden", []string{"-www A", "-a.www TXT www"}, "", "-www A, -a.www TXT"},
+		{"ownership record is kept", []string{"-www A", "-a.www TXT www", "-shop A", "-a.shop TXT shop"}, "www A", "-shop A, -a.shop TXT"},
+		{"replacement is blocked", []string{"-www CNAME", "-cname.www TXT www", "+www A", "+a.www TXT www"}, "www CNAME", ""},
+		{"other type is updated", []string{"-www AAAA", "-aaaa.www TXT www", "~www A", "~a.www TXT www"}, "www AAAA", "~www A, ~a.www TXT"},
+		{"other set is created", []string{"-www A (blue)", "-a.www TXT www (blue)", "+www A (green)"}, "www A (blue)", "+www A (green)"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			j := jobOf(c.changes...)
-			keepForbidden([]*job{j}, backend.Conflict, &outcome{}, func(*job) check { return deletes(c.others) })
-			var made []string
+			keepForbidden([]*job{j}, backend.Conflict, &outcome{}, func(*job) check { return forbidDeleting(c.forbidden) })
+			var applied []string
 			for _, x := range j.entries {
-				made = append(made, map[string]string{"create": "+", "delete": "-", "update": "~"}[x.op()]+x.key.String())
+				applied = append(applied, map[string]string{"create": "+", "delete": "-", "update": "~"}[x.op()]+x.key.String())
 			}
-			if got := strings.Join(made, ", "); got != c.made {
-				t.Errorf("the applied changes are %q, want %q", got, c.made)
+			if got := strings.Join(applied, ", "); got != c.applied {
+				t.Errorf("the applied changes are %q, want %q", got, c.applied)
 			}
 		})
 	}
@@ -80,30 +80,30 @@ func TestRelatedChangesAreKeptBack(t *testing.T) {
 // each change is either made or reported.
 func TestOnlyForbiddenDeletionsAreKeptBack(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		var lines, others []string
+		var lines, forbidden []string
 		held := map[string]bool{}
 		for _, record := range rapid.SliceOfDistinct(rapid.StringMatching(`[abc] (A|AAAA|CNAME)`), rapid.ID).Draw(t, "records") {
 			name, typ, _ := strings.Cut(record, " ")
 			op := rapid.SampledFrom([]string{"-", "+", "~"}).Draw(t, "op")
 			lines = append(lines, op+record, op+strings.ToLower(typ)+"."+name+" TXT "+name)
-			if rapid.Bool().Draw(t, "another's") {
-				others = append(others, record)
+			if rapid.Bool().Draw(t, "foreign record") {
+				forbidden = append(forbidden, record)
 				held[name] = held[name] || op == "-"
 			}
 		}
 		j, out := jobOf(lines...), &outcome{}
 		all := slices.Clone(j.entries)
-		keepForbidden([]*job{j}, backend.Conflict, out, func(*job) check { return deletes(others...) })
+		keepForbidden([]*job{j}, backend.Conflict, out, func(*job) check { return forbidDeleting(forbidden...) })
 		for i, x := range all {
-			made := slices.Contains(j.entries, x)
+			applied := slices.Contains(j.entries, x)
 			switch {
-			case made == out.failed(x):
-				t.Errorf("%s is made: %t, and reported: %t", x.key, made, out.failed(x))
-			case made && deletes(others...)(x) != nil:
+			case applied == out.failed(x):
+				t.Errorf("%s is made: %t, and reported: %t", x.key, applied, out.failed(x))
+			case applied && forbidDeleting(forbidden...)(x) != nil:
 				t.Errorf("%s is deleted", x.key)
-			case !made && !held[x.unit]:
+			case !applied && !held[x.unit]:
 				t.Errorf("%s is blocked", x.key)
-			case made != slices.Contains(j.entries, all[i^1]):
+			case applied != slices.Contains(j.entries, all[i^1]):
 				t.Errorf("%s is separated from its ownership record", x.key)
 			}
 		}
@@ -139,8 +139,8 @@ func TestOwnershipRecordOfAnAlias(t *testing.T) {
 	}
 	for target, alias := range map[string]string{"lb.example.net": "true", "192.0.2.1": "false"} {
 		d := difference{view: p.views.All[0], existing: endpoint.NewEndpoint("www.example.org", "A", target).WithProviderSpecific("alias", alias)}
-		if text, its, _ := d.ownershipRecord(snapshot, ownership.Registry{}); text == nil || its != (alias == "true") {
-			t.Errorf("alias %s: the ownership record is %v, and describes the existing record: %t", alias, text, its)
+		if text, describesRecord, _ := d.ownershipRecord(snapshot, ownership.Registry{}); text == nil || describesRecord != (alias == "true") {
+			t.Errorf("alias %s: the ownership record is %v, and describes the existing record: %t", alias, text, describesRecord)
 		}
 	}
 }

@@ -27,7 +27,7 @@ func TestApplyWhileAnotherViewIsDown(t *testing.T) {
 		Create:    []*endpoint.Endpoint{in("public", a("new.example.org", "192.0.2.9"))},
 		UpdateOld: []*endpoint.Endpoint{in("public", owner("us", "A", "www.example.org"))},
 		UpdateNew: []*endpoint.Endpoint{in("public", owner("us", "A", "www.example.org"))},
-	}) // the text is a conflict
+	}) // the ownership record causes a conflict
 	all[1].set(nil, nil)
 	if got := lines(r.records(t)); !strings.Contains(got, "new.example.org") {
 		t.Errorf("the other changes were not made:\n%s", got)
@@ -37,14 +37,14 @@ func TestApplyWhileAnotherViewIsDown(t *testing.T) {
 // Addresses change twice while one view cannot be reached.
 func TestReaddressWhileAnotherViewIsDown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		in, s := promptOn(t, two()), two()
+		in, s := withReaddressingSetup(t, two()), two()
 		down := &flaky{Backend: in.zones["internal"]}
 		in.zones["internal"] = down
 		s.change = func(c *view.Config) {
 			c.Changes, c.Moves = in.index.Changes, func(string) view.Moves { return view.Moves{} }
 		}
 		in.configure(t, s)
-		in.have([]object{in.ingress("www", "www.example.org", "203.0.113.1")})
+		in.setObjects([]object{in.ingress("www", "www.example.org", "203.0.113.1")})
 		in.readdress(t)
 		in.synchronize(t)
 		in.rig.records(t)
@@ -55,7 +55,7 @@ func TestReaddressWhileAnotherViewIsDown(t *testing.T) {
 		}
 		down.set(nil, nil)
 		if got := lines(in.rig.records(t)); !strings.Contains(got, "203.0.113.3 (public)") {
-			t.Errorf("the view that answers has\n%s", got)
+			t.Errorf("the reachable view has\n%s", got)
 		}
 	})
 }

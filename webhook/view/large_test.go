@@ -35,10 +35,10 @@ func inUse() uint64 {
 	return m.HeapAlloc
 }
 
-// The address of the hub changes, which all names have. external-dns sends each record twice, with labels that need most of the memory. The
+// All names point to the hub, whose address changes. external-dns sends each record twice, with labels that need most of the memory. The
 // webhook keeps only a small part of that while the backend works.
 func TestMemoryOfALargeApply(t *testing.T) {
-	const names, most = 10_000, 1500 // bytes for a name, of the 7000 that its changes have in the request
+	const names, maxBytes = 10_000, 1500 // the limit is per name; the request has 7000 bytes per name
 	var w *memoryMeter
 	s := one()
 	s.wrap = func(b backend.Backend) backend.Backend { w = &memoryMeter{Backend: b}; return w }
@@ -66,12 +66,12 @@ func TestMemoryOfALargeApply(t *testing.T) {
 			write(buffered)
 			_ = to.CloseWithError(buffered.Flush())
 		}()
-		counted := &counting{Reader: from}
+		counted := &countingReader{Reader: from}
 		request := httptest.NewRequestWithContext(t.Context(), http.MethodPost, "/records", counted)
 		request.Header.Set("Content-Type", extdns.MediaType)
-		answer := httptest.NewRecorder()
-		if h.ServeHTTP(answer, request); answer.Code != http.StatusNoContent {
-			t.Fatalf("status %d: %s", answer.Code, answer.Body)
+		response := httptest.NewRecorder()
+		if h.ServeHTTP(response, request); response.Code != http.StatusNoContent {
+			t.Fatalf("status %d: %s", response.Code, response.Body)
 		}
 		return counted.n
 	}
@@ -93,8 +93,8 @@ func TestMemoryOfALargeApply(t *testing.T) {
 	if size <= 64<<20 {
 		t.Errorf("the request has %d bytes only", size)
 	}
-	if got := (w.inUse - before) / names; w.inUse < before || got > most {
-		t.Errorf("%d bytes are in use for each name, want at most %d", got, most)
+	if got := (w.inUse - before) / names; w.inUse < before || got > maxBytes {
+		t.Errorf("%d bytes are in use for each name, want at most %d", got, maxBytes)
 	}
 	moved := 0
 	for _, e := range r.records(t) {
@@ -107,13 +107,13 @@ func TestMemoryOfALargeApply(t *testing.T) {
 	}
 }
 
-// counting counts what is read.
-type counting struct {
+// countingReader counts the bytes that are read.
+type countingReader struct {
 	io.Reader
 	n int64
 }
 
-func (c *counting) Read(p []byte) (int, error) {
+func (c *countingReader) Read(p []byte) (int, error) {
 	n, err := c.Reader.Read(p)
 	c.n += int64(n)
 	return n, err

@@ -34,7 +34,7 @@ func desired() *rapid.Generator[eps] {
 		return e
 	})
 	return rapid.Map(rapid.SliceOfN(one, 0, 8), func(all eps) eps {
-		seen := map[string]bool{} // external-dns hands over each key once
+		seen := map[string]bool{} // external-dns sends each key once
 		return slices.DeleteFunc(all, func(e *endpoint.Endpoint) bool {
 			key := e.RecordType + " " + e.DNSName
 			defer func() { seen[key] = true }()

@@ -18,7 +18,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
-// pages goes through all pages of a query.
+// pages returns the names on all pages of a query.
 func (r *rig) pages(t interface{ Fatalf(string, ...any) }, q view.Query) (names []view.Name) {
 	for {
 		page := r.Names(q)
@@ -33,7 +33,7 @@ func (r *rig) pages(t interface{ Fatalf(string, ...any) }, q view.Query) (names 
 			return names
 		}
 		if page.Next <= q.After {
-			t.Fatalf("after %q comes %q", q.After, page.Next)
+			t.Fatalf("the cursor does not advance: %q is followed by %q", q.After, page.Next)
 		}
 		q.After = page.Next
 	}
@@ -64,21 +64,21 @@ func TestEveryNameIsOnExactlyOnePage(t *testing.T) {
 			}
 		}
 		both := []string{"public", "internal"}
-		var asked eps
+		var requested eps
 		for i := range rapid.IntRange(0, 40).Draw(rt, "objects") {
 			host := draw("host", "w", "www", "*.apps", "x.apps", "a.sub", "b.sub",
 				"h"+fmt.Sprint(i)) + draw("zone", ".example.org", ".example.org", ".example.net")
 			ref := claim.Ref{Kind: "ingress", Namespace: draw("namespace", "a", "b"), Name: fmt.Sprint(i)}
 			x.Put(&claim.Claim{Ref: ref, Hosts: []string{host}, Targets: []string{"10.0.0.1"}})
 			if rapid.Bool().Draw(rt, "asked") {
-				asked = append(asked, a(host, "10.0.0.1").WithLabel(endpoint.ResourceLabelKey, ref.String()))
+				requested = append(requested, a(host, "10.0.0.1").WithLabel(endpoint.ResourceLabelKey, ref.String()))
 			}
 			if !strings.HasSuffix(host, ".net") {
 				add(both, host)
 			}
 		}
 		r.records(t)
-		changes := plan.Changes{Create: r.adjust(t, asked...)}
+		changes := plan.Changes{Create: r.adjust(t, requested...)}
 		for i := range rapid.IntRange(0, 20).Draw(rt, "records of others") {
 			e := record(draw("type", "A", "AAAA"), fmt.Sprintf("s%d.example.org", i%10), "192.0.2.1")
 			if e.RecordType == "AAAA" {
@@ -94,13 +94,13 @@ func TestEveryNameIsOnExactlyOnePage(t *testing.T) {
 
 		all := r.pages(rt, view.Query{Limit: rapid.IntRange(1, 12).Draw(rt, "limit")})
 		for i, n := range all {
-			at := name{n.View, n.Host}
-			if _, there := want[at]; !there || want[at].Host != "" {
-				rt.Fatalf("%v is not there, or twice", at)
+			key := name{n.View, n.Host}
+			if _, expected := want[key]; !expected || want[key].Host != "" {
+				rt.Fatalf("%v is unexpected, or listed twice", key)
 			}
-			want[at] = n
+			want[key] = n
 			if i > 0 && (n.Host < all[i-1].Host || n.Host == all[i-1].Host && n.View == "public") {
-				rt.Fatalf("%v is behind %s", at, all[i-1].Host)
+				rt.Fatalf("%v is listed after %s", key, all[i-1].Host)
 			}
 		}
 		if len(all) != len(want) {
@@ -116,9 +116,9 @@ func TestEveryNameIsOnExactlyOnePage(t *testing.T) {
 		}
 		found := r.pages(rt, q)
 		chosen := slices.DeleteFunc(all, func(n view.Name) bool {
-			of := func(r claim.Ref) bool { return r.Namespace == q.Namespace && slices.Contains(x.Get(r).Hosts, n.Host) }
+			inNamespace := func(r claim.Ref) bool { return r.Namespace == q.Namespace && slices.Contains(x.Get(r).Hosts, n.Host) }
 			return !strings.Contains(n.Host, q.Text) || q.View != "" && n.View != q.View || q.Zone != "" && n.Zone != q.Zone ||
-				q.State != "" && n.State != q.State || q.Namespace != "" && !slices.ContainsFunc(n.Claims, of)
+				q.State != "" && n.State != q.State || q.Namespace != "" && !slices.ContainsFunc(n.Claims, inNamespace)
 		})
 		same := func(a, b view.Name) bool { return a.View == b.View && a.Host == b.Host }
 		if !slices.EqualFunc(found, chosen, same) {
@@ -145,7 +145,7 @@ func TestNamesAreListedWithoutKubernetes(t *testing.T) {
 	}
 }
 
-func TestHealthSaysWhetherAnythingWorks(t *testing.T) {
+func TestHealthReportsAnUnreachableBackend(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var down *flaky
 		s := one()
@@ -157,16 +157,16 @@ func TestHealthSaysWhetherAnythingWorks(t *testing.T) {
 		down.set(errDown, nil)
 		_, _ = r.Records(t.Context())
 		if h := r.Health(); !strings.HasPrefix(h.Backends[0].Broken, "un") || !strings.Contains(h.Backends[0].Why, "connection refused") {
-			t.Errorf("%+v, want that the backend does not answer", h)
+			t.Errorf("%+v, want an unreachable backend", h)
 		}
 	})
 }
 
 // BenchmarkNames measures one page of 100,000 published names, and the refresh that all pages share.
 func BenchmarkNames(b *testing.B) {
-	in, x := crowd(100_000)
+	in, x := manyIngresses(100_000)
 	s := hub()
-	s.change = func(c *view.Config) { c.Claims = &known{facts: x} }
+	s.change = func(c *view.Config) { c.Claims = &fullIndex{facts: x} }
 	r := start(b, s)
 	rand.Shuffle(len(in), func(i, j int) { in[i], in[j] = in[j], in[i] })
 	create := slices.Clone(in)

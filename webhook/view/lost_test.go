@@ -43,9 +43,9 @@ func (l *externalDNS) count(t *testing.T, text string) (n int) {
 }
 
 // synchronizeFor synchronizes repeatedly for some time.
-func (l *externalDNS) synchronizeFor(t *testing.T, long, step time.Duration) {
+func (l *externalDNS) synchronizeFor(t *testing.T, duration, step time.Duration) {
 	t.Helper()
-	for begun := time.Now(); time.Since(begun) < long; time.Sleep(step) {
+	for begun := time.Now(); time.Since(begun) < duration; time.Sleep(step) {
 		l.synchronize(t)
 	}
 }
@@ -80,7 +80,7 @@ func (l *externalDNS) removeRegistry(t *testing.T) {
 	l.own = ownership.New(ownership.Config{Registry: "noop"})
 	l.restartWebhook(t, nil)
 	var err error
-	if l.keeps, err = noop.New(&l.config, l); err != nil {
+	if l.customRegistry, err = noop.New(&l.config, l); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -105,8 +105,8 @@ func notAccepted(all []object) (out []object) {
 // emptyZones sets what the chart configures before a cluster is removed.
 func emptyZones(c *view.Config) { c.DeleteAfter, c.KeepAddresses, c.MaxDeleteShare = 0, 0, 1 }
 
-// Before a cluster is removed, external-dns deletes all its records, and is uninstalled after a synchronization without changes. There must
-// be none while records exist, even if their zones have just joined the view.
+// Before a cluster is removed, external-dns deletes all its records, and is uninstalled after a synchronization without changes. That must
+// not happen while records exist, even if their zones have just joined the view.
 func TestDrainedOnlyAfterAllRecordsAreDeleted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l, _ := withDefaultDelays(t, nil)
@@ -116,10 +116,10 @@ func TestDrainedOnlyAfterAllRecordsAreDeleted(t *testing.T) {
 			}
 		}
 		l.restartWebhook(t, found)
-		l.have(fleet("a", 5))
+		l.setObjects(ingressesIn("a", 5))
 		l.settle(t)
 		time.Sleep(time.Hour)
-		l.have(nil)
+		l.setObjects(nil)
 		l.restartWebhook(t, func(c *view.Config) { found(c); emptyZones(c) })
 		if changes := l.synchronize(t); changes == nil && l.count(t, "example.org") > 0 {
 			t.Errorf("external-dns finds nothing to do, and %d names exist", l.count(t, "example.org"))
@@ -139,10 +139,10 @@ func TestDrainDeletesAtOnce(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				l, _ := withDefaultDelays(t, nil)
-				all := withKind("httproute", fleet("a", 3))
-				l.have(all)
+				all := withKind("httproute", ingressesIn("a", 3))
+				l.setObjects(all)
 				l.settle(t)
-				l.have(before(l, all))
+				l.setObjects(before(l, all))
 				l.restartWebhook(t, emptyZones)
 				if got := l.publishedFor(t, "h0.a.example.org"); got > time.Minute {
 					t.Errorf("a name is deleted after %v", got)
@@ -156,10 +156,10 @@ func TestDrainDeletesAtOnce(t *testing.T) {
 func TestMassDeletionOfRoutesThatNoGatewayAccepts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l, _ := withDefaultDelays(t, nil)
-		all := withKind("httproute", fleet("a", 100))
-		l.have(all)
+		all := withKind("httproute", ingressesIn("a", 100))
+		l.setObjects(all)
 		l.settle(t)
-		l.have(notAccepted(all))
+		l.setObjects(notAccepted(all))
 		l.synchronizeFor(t, 70*time.Minute, time.Minute)
 		if n := l.count(t, ".a.example.org"); n != 100 {
 			t.Errorf("%d names are left of 100", n)
@@ -174,9 +174,9 @@ func TestMassDeletionIsBlockedWithTXTSuffix(t *testing.T) {
 		for i := range 100 {
 			l.putManually(fmt.Sprintf("hand%d.example.org", i), "A", "10.9.9.9")
 		}
-		l.have(fleet("a", 60))
+		l.setObjects(ingressesIn("a", 60))
 		l.settle(t)
-		l.have(nil)
+		l.setObjects(nil)
 		l.synchronizeFor(t, 2*time.Minute, time.Second)
 		if n := l.count(t, ".a.example.org"); n != 60 {
 			t.Errorf("%d names are left of 60", n)
@@ -189,10 +189,10 @@ func TestMassDeletionIsBlockedWithTXTSuffix(t *testing.T) {
 func TestNamesOfARemovedSourceAreKept(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l, _ := withDefaultDelays(t, nil)
-		services, ingresses := withKind("service", fleet("a", 12)), fleet("b", 30)
-		l.have(slices.Concat(services, ingresses))
+		services, ingresses := withKind("service", ingressesIn("a", 12)), ingressesIn("b", 30)
+		l.setObjects(slices.Concat(services, ingresses))
 		l.settle(t)
-		l.have(ingresses)
+		l.setObjects(ingresses)
 		l.index.Watch("service", false, claim.NotWanted)
 		l.synchronizeFor(t, 2*time.Minute, time.Second)
 		if n := l.count(t, ".a.example.org"); n != 12 {
@@ -213,22 +213,22 @@ func TestMassDeletionOfRecordsWithSetIdentifiers(t *testing.T) {
 		}
 		l.zones["public"] = zone
 		l.restartWebhook(t, nil)
-		var stay, gone []object
+		var kept, deleted []object
 		for i := range 60 {
 			for _, id := range []string{"blue", "green", "grey"} {
 				o := (&instance{namespace: id}).ingress(fmt.Sprint("i", i), fmt.Sprintf("h%d.example.org", i), "10.0.0.1")
 				o.claim.Annotations = map[string]string{"external-dns.alpha.kubernetes.io/set-identifier": id}
 				o.endpoints[0].SetIdentifier = id
 				if id == "blue" {
-					stay = append(stay, o)
+					kept = append(kept, o)
 				} else {
-					gone = append(gone, o)
+					deleted = append(deleted, o)
 				}
 			}
 		}
-		l.have(slices.Concat(stay, gone))
+		l.setObjects(slices.Concat(kept, deleted))
 		l.settle(t)
-		l.have(stay)
+		l.setObjects(kept)
 		l.synchronize(t)
 		if n := l.count(t, "10.0.0.1"); n != 180 {
 			t.Errorf("%d records are left of 180", n)
@@ -241,9 +241,9 @@ func TestWildcardWithReplacementIsDeleted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := withDefaultDelaysAndFlags(t, ownership.Config{TXTPrefix: "_owner-%{record_type}.", TXTWildcardReplacement: "any"})
 		wild := withKind("httproute", []object{ingressFor("", "*.apps.example.org")})
-		l.have(slices.Concat(fleet("a", 5), wild))
+		l.setObjects(slices.Concat(ingressesIn("a", 5), wild))
 		l.settle(t)
-		l.have(fleet("a", 5))
+		l.setObjects(ingressesIn("a", 5))
 		l.index.Watch("httproute", false, "")
 		if got := l.publishedFor(t, "*.apps.example.org"); got > 2*time.Minute {
 			t.Errorf("the name is deleted after %v", got)
@@ -259,9 +259,9 @@ func TestUnmanagedTypesAreNotPendingDeletion(t *testing.T) {
 		for i := range 25 {
 			l.putManually(fmt.Sprintf("hand%d.example.org", i), "TXT", "v=spf1 -all")
 		}
-		l.have(fleet("a", 5))
+		l.setObjects(ingressesIn("a", 5))
 		l.settle(t)
-		l.have(fleet("a", 4))
+		l.setObjects(ingressesIn("a", 4))
 		if got := l.publishedFor(t, "h4.a.example.org"); got == maxWait {
 			t.Error("the name is never deleted")
 		}
@@ -273,7 +273,7 @@ func TestDeletionLimitForEachOwner(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l, _ := withDefaultDelays(t, nil)
 		both := func(a, b []object) {
-			l.have(slices.Concat(a, b))
+			l.setObjects(slices.Concat(a, b))
 			all := l.objects
 			l.config.TXTOwnerID, l.objects = "other", b
 			l.synchronize(t)
@@ -281,7 +281,7 @@ func TestDeletionLimitForEachOwner(t *testing.T) {
 			l.synchronize(t)
 			l.objects = all
 		}
-		a, b := fleet("a", 100), fleet("z", 5)
+		a, b := ingressesIn("a", 100), ingressesIn("z", 5)
 		for range 4 {
 			both(a, b)
 		}
@@ -295,13 +295,13 @@ func TestDeletionLimitForEachOwner(t *testing.T) {
 	})
 }
 
-// shaky is a backend that can be unavailable.
-type shaky struct {
+// interruptible is a backend that can be unavailable.
+type interruptible struct {
 	backend.Backend
 	down bool
 }
 
-func (s *shaky) List(ctx context.Context, zone string) ([]backend.RRset, error) {
+func (s *interruptible) List(ctx context.Context, zone string) ([]backend.RRset, error) {
 	if s.down {
 		return nil, errors.New("no answer")
 	}
@@ -315,11 +315,11 @@ func TestOtherOwnersAreRespectedWhileAServerIsDown(t *testing.T) {
 		s := one()
 		s.views = append(s.views, policy.View{Name: "second", Zones: []string{"example.org"}})
 		l, _ := withDefaultDelays(t, func(first *setup) { first.views = s.views })
-		second := &shaky{Backend: l.zones["second"]}
+		second := &interruptible{Backend: l.zones["second"]}
 		l.zones["second"] = second
 		l.configure(t, s)
 		l.putManually("_owner-a.www.example.org", "TXT", "heritage=external-dns,external-dns/owner=old,external-dns/resource=ingress/shop/www")
-		l.have([]object{ingressFor("", "www.example.org")})
+		l.setObjects([]object{ingressFor("", "www.example.org")})
 		calls := 0
 		l.between = func() {
 			if calls++; calls == 2 { // before Apply
@@ -345,15 +345,15 @@ func TestOtherOwnersAreRespectedWhileAServerIsDown(t *testing.T) {
 func TestNoWarningsWithUpsertOnly(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l, warnings := withDefaultDelays(t, nil)
-		l.have(fleet("a", 60))
+		l.setObjects(ingressesIn("a", 60))
 		l.settle(t)
-		l.have(fleet("a", 5))
+		l.setObjects(ingressesIn("a", 5))
 		upserts, err := txt.New(&l.config, l)
 		if err != nil {
 			t.Fatal(err)
 		}
 		for range 40 {
-			if err := looks(t.Context(), upserts, l.found()); err != nil {
+			if err := readAndAdjust(t.Context(), upserts, l.sourceEndpoints()); err != nil {
 				t.Fatal(err)
 			}
 			time.Sleep(time.Second)
@@ -364,11 +364,11 @@ func TestNoWarningsWithUpsertOnly(t *testing.T) {
 	})
 }
 
-// looks runs a synchronization that changes nothing.
-func looks(ctx context.Context, r registry.Registry, found eps) error {
+// readAndAdjust runs a synchronization that changes nothing.
+func readAndAdjust(ctx context.Context, r registry.Registry, found eps) error {
 	_, err := r.Records(ctx)
-	_, wrong := r.AdjustEndpoints(found)
-	return errors.Join(err, wrong)
+	_, adjustErr := r.AdjustEndpoints(found)
+	return errors.Join(err, adjustErr)
 }
 
 // The public and the internal Ingress of a host are each published in their own view. While the public one is replaced, external-dns still
@@ -387,20 +387,20 @@ func TestDeletionIsDelayedInEachView(t *testing.T) {
 		public, inside := ingressFor("public", "www.example.org"), ingressFor("internal", "www.example.org")
 		inside.claim.Name = "inside"
 		inside.endpoints[0].Labels[endpoint.ResourceLabelKey] = inside.claim.Ref.String()
-		l.have([]object{public, inside})
+		l.setObjects([]object{public, inside})
 		l.settle(t)
 		if n := l.count(t, "(public)"); n != 1 {
 			t.Fatalf("the published records are\n%s", l.published(t))
 		}
-		l.have([]object{inside})
+		l.setObjects([]object{inside})
 		if l.synchronize(t); l.count(t, "(public)") != 1 {
 			t.Error("the public name is gone at once")
 		}
 	})
 }
 
-// The ownership record of txt.example.org, _owner-a.txt.example.org, could also describe the TXT record of example.org, and that of
-// a.example.org its address.
+// The name _owner-a.txt.example.org is ambiguous: it could describe the A record of txt.example.org or the TXT record of example.org.
+// Likewise, the ownership record of a.example.org could describe the A record of example.org.
 func TestManualRecordsAreKept(t *testing.T) {
 	for name, c := range map[string]struct{ typ, value, host string }{
 		"the TXT record of the zone": {"TXT", "v=spf1 -all", "txt.example.org"},
@@ -410,9 +410,9 @@ func TestManualRecordsAreKept(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				l, _ := withDefaultDelays(t, nil)
 				l.putManually("example.org", c.typ, c.value)
-				l.have(append(fleet("b", 5), ingressFor("", c.host)))
+				l.setObjects(append(ingressesIn("b", 5), ingressFor("", c.host)))
 				l.synchronizeFor(t, 2*time.Minute, time.Second)
-				l.have(fleet("b", 5))
+				l.setObjects(ingressesIn("b", 5))
 				l.synchronizeFor(t, 2*time.Minute, time.Second)
 				if !strings.Contains(lines(l.rig.records(t)), "example.org "+c.typ+" 5m0s "+c.value) {
 					t.Error("the record was deleted")
@@ -429,8 +429,8 @@ func (o object) withAddress(typ, address string) object {
 	return object{&c, eps{endpoint.NewEndpoint(c.Hosts[0], typ, address).WithLabel(endpoint.ResourceLabelKey, c.Ref.String())}}
 }
 
-// textOf returns the value of an ownership record for an Ingress.
-func textOf(ingress string) string {
+// ownershipValue returns the value of an ownership record for an Ingress.
+func ownershipValue(ingress string) string {
 	return "heritage=external-dns,external-dns/owner=me,external-dns/resource=ingress/shop/" + ingress
 }
 
@@ -443,9 +443,9 @@ func TestDrainDeletesNamesOfObjectsWithoutAddress(t *testing.T) {
 		}
 		l, _ := withDefaultDelays(t, hub)
 		www := ingressFor("", "www.example.org")
-		l.have([]object{www})
+		l.setObjects([]object{www})
 		l.settle(t)
-		l.have([]object{www.withoutAddress()})
+		l.setObjects([]object{www.withoutAddress()})
 		s := one()
 		hub(&s)
 		s.change = emptyZones
@@ -491,12 +491,12 @@ func TestAddressIsKeptInEachView(t *testing.T) {
 				public, inside := ingressFor("public", "www.example.org"), ingressFor("internal", "www.example.org")
 				inside.claim.Name = "inside"
 				inside = inside.withAddress("A", "10.0.0.2")
-				l.have([]object{public, inside})
+				l.setObjects([]object{public, inside})
 				l.settle(t)
 				if n := l.count(t, "(public)"); n != 1 {
 					t.Fatalf("the published records are\n%s", l.published(t))
 				}
-				l.have([]object{change(public), inside})
+				l.setObjects([]object{change(public), inside})
 				l.synchronizeFor(t, 10*time.Minute, 10*time.Second)
 				if l.count(t, "(public)") != 1 {
 					t.Errorf("the public name is gone; log:\n%s", l.rig.log)
@@ -516,16 +516,16 @@ func TestNamesOfFailedLoadBalancersAreKept(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				l, _ := withDefaultDelays(t, nil)
-				all := fleet("a", 100)
+				all := ingressesIn("a", 100)
 				if name == "Routes" {
 					all = withKind("httproute", all)
 				}
-				l.have(all)
+				l.setObjects(all)
 				l.settle(t)
 				for i := range all {
 					all[i] = lose(all[i])
 					if i%10 == 9 {
-						l.have(slices.Clone(all))
+						l.setObjects(slices.Clone(all))
 						l.synchronizeFor(t, time.Minute, 10*time.Second)
 					}
 				}
@@ -552,10 +552,10 @@ func TestExistingLongNameIsUpdated(t *testing.T) {
 				l.config.TXTPrefix = c.prefix
 				www := ingressFor("", host)
 				l.putManually(host, "A", "10.0.0.1")
-				l.putManually(c.text, "TXT", textOf(www.claim.Name))
-				l.have([]object{www})
+				l.putManually(c.text, "TXT", ownershipValue(www.claim.Name))
+				l.setObjects([]object{www})
 				l.settle(t)
-				l.have([]object{www.withAddress("A", "10.0.0.2")})
+				l.setObjects([]object{www.withAddress("A", "10.0.0.2")})
 				l.synchronizeFor(t, time.Minute, time.Second)
 				if l.count(t, "10.0.0.2") != 1 {
 					t.Errorf("the published records are\n%s\nlog:\n%s", l.published(t), l.rig.log)
@@ -572,12 +572,12 @@ func TestLongNameIsKeptWithAnotherAddressFamily(t *testing.T) {
 		l.config.ManagedDNSRecordTypes = []string{"A", "AAAA", "CNAME"}
 		host := strings.Repeat("x", 60) + ".example.org"
 		www := ingressFor("", host)
-		l.have([]object{www})
+		l.setObjects([]object{www})
 		l.settle(t)
 		if !l.isPublished(t, host) {
 			t.Fatal("the name is not published")
 		}
-		l.have([]object{www.withAddress("AAAA", "fd00::1")})
+		l.setObjects([]object{www.withAddress("AAAA", "fd00::1")})
 		l.synchronizeFor(t, 2*time.Minute, time.Second)
 		if !l.isPublished(t, host) {
 			t.Errorf("the record was deleted; log:\n%s", l.rig.log)
@@ -594,14 +594,14 @@ func TestManualRecordsAreKeptWithOldOwnershipRecords(t *testing.T) {
 	}{
 		"of another prefix": {"_old-a.txt.mail.example.org", ownership.Config{TXTPrefix: "_owner-%{record_type}."}},
 		"without a prefix":  {"a-txt.mail.example.org", ownership.Config{}},
-		"of before v0.12":   {"txt.mail.example.org", ownership.Config{}},
+		"from before v0.12": {"txt.mail.example.org", ownership.Config{}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				l := withDefaultDelaysAndFlags(t, c.flags)
 				l.putManually("mail.example.org", "TXT", "v=spf1 -all")
-				l.putManually(c.text, "TXT", textOf("txt"))
-				l.have(fleet("b", 5))
+				l.putManually(c.text, "TXT", ownershipValue("txt"))
+				l.setObjects(ingressesIn("b", 5))
 				l.synchronizeFor(t, 2*time.Minute, time.Second)
 				if !strings.Contains(lines(l.rig.records(t)), "mail.example.org TXT 5m0s v=spf1 -all") {
 					t.Errorf("the record was deleted; log:\n%s", l.rig.log)
@@ -616,9 +616,9 @@ func TestMassDeletionIsBlockedWithEncryption(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l, _ := withDefaultDelays(t, nil)
 		l.config.TXTEncryptEnabled, l.config.TXTEncryptAESKey = true, "01234567890123456789012345678901"
-		l.have(fleet("a", 60))
+		l.setObjects(ingressesIn("a", 60))
 		l.settle(t)
-		l.have(nil)
+		l.setObjects(nil)
 		l.synchronizeFor(t, 2*time.Minute, 10*time.Second)
 		if n := l.count(t, ".a.example.org"); n != 60 {
 			t.Errorf("%d names are left of 60", n)
@@ -634,9 +634,9 @@ func TestMassDeletionIsBlockedWithoutRegistry(t *testing.T) {
 		for i := range 100 {
 			l.putManually(fmt.Sprintf("hand%d.example.org", i), "TXT", "v=spf1 -all")
 		}
-		l.have(fleet("a", 60))
+		l.setObjects(ingressesIn("a", 60))
 		l.settle(t)
-		l.have(nil)
+		l.setObjects(nil)
 		l.synchronizeFor(t, 2*time.Minute, time.Second)
 		if n := l.count(t, ".a.example.org"); n != 60 {
 			t.Errorf("%d names are left of 60", n)
@@ -650,12 +650,12 @@ func TestNameFromTemplateIsKeptWithoutAddress(t *testing.T) {
 		l, _ := withDefaultDelays(t, nil)
 		shop := withKind("service", []object{ingressFor("", "shop.example.org")})[0]
 		shop.claim.Hosts = nil
-		l.have(append(fleet("a", 5), shop))
+		l.setObjects(append(ingressesIn("a", 5), shop))
 		l.settle(t)
 		if !l.isPublished(t, "shop.example.org") {
 			t.Fatal("the name is not published")
 		}
-		l.have(append(fleet("a", 5), shop.withoutAddress()))
+		l.setObjects(append(ingressesIn("a", 5), shop.withoutAddress()))
 		l.synchronizeFor(t, 10*time.Minute, time.Second)
 		if !l.isPublished(t, "shop.example.org") {
 			t.Errorf("the record was deleted; log:\n%s", l.rig.log)
@@ -676,7 +676,7 @@ func TestUnknownClassIsHeldWhileClassesCannotBeRead(t *testing.T) {
 				c.IngressClasses = func() []string { return classes }
 			}
 		})
-		l.have([]object{ingressFor("nginx", "www.example.org"), ingressFor("internl", "secret.example.org")})
+		l.setObjects([]object{ingressFor("nginx", "www.example.org"), ingressFor("internl", "secret.example.org")})
 		l.settle(t)
 		if l.isPublished(t, "secret.example.org") || !l.isPublished(t, "www.example.org") {
 			t.Fatalf("the published records are\n%s", l.published(t))
@@ -688,10 +688,10 @@ func TestUnknownClassIsHeldWhileClassesCannotBeRead(t *testing.T) {
 	})
 }
 
-// The webhook does not watch this kind of objects. The public one is replaced, and external-dns finds the host only for the other view for
-// a moment.
+// The webhook does not watch this kind of objects. While the public Ingress is replaced, external-dns finds the host only for the
+// other view.
 func TestDeletionIsDelayedInEachViewWithoutClaims(t *testing.T) {
-	for name, closed := range map[string]string{"the kind cannot be read": "forbidden", "the kind is left out": claim.NotWanted} {
+	for name, reason := range map[string]string{"the kind cannot be read": "forbidden", "the kind is left out": claim.NotWanted} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				without := func(namespace string) []policy.Rule {
@@ -703,7 +703,7 @@ func TestDeletionIsDelayedInEachViewWithoutClaims(t *testing.T) {
 						{Name: "inside", Zones: []string{"example.org"}, Rules: without("public")},
 					}
 				})
-				l.index.Watch("ingress", false, closed)
+				l.index.Watch("ingress", false, reason)
 				public := (&instance{namespace: "public"}).ingress("www", "www.example.org", "10.0.0.1")
 				inside := (&instance{namespace: "internal"}).ingress("www", "www.example.org", "10.0.0.1")
 				l.objects = []object{public}
@@ -727,9 +727,9 @@ func TestAliasIsKeptBesideARequestedTXT(t *testing.T) {
 			Others: map[string][]string{"www.example.org": {"TXT v=spf1 -all"}},
 		}}
 		spf.endpoints = eps{record("TXT", "www.example.org", "v=spf1 -all").WithLabel(endpoint.ResourceLabelKey, "crd/mail/spf")}
-		l.have([]object{www})
+		l.setObjects([]object{www})
 		l.settle(t)
-		l.have([]object{www, spf})
+		l.setObjects([]object{www, spf})
 		l.synchronizeFor(t, time.Minute, time.Second)
 		if !l.isPublished(t, "www.example.org") {
 			t.Errorf("the record was deleted; log:\n%s", l.rig.log)
@@ -743,10 +743,10 @@ func TestDeletionsWithCRDRegistry(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			in, _ := newCRD(t)
 			in.restartWebhook(t, nil)
-			all := fleet("a", 100)
-			in.have(all)
+			all := ingressesIn("a", 100)
+			in.setObjects(all)
 			in.settle(t)
-			in.have(all[n:])
+			in.setObjects(all[n:])
 			in.synchronizeFor(t, 20*time.Second, time.Second)
 			if got := in.count(t, ".a.example.org"); got != 100 {
 				t.Errorf("%d names are left of 100 after 20 seconds", got)
@@ -769,10 +769,10 @@ func TestRestartBetweenAdjustAndApply(t *testing.T) {
 		for after := 1; after <= 2; after++ {
 			synctest.Test(t, func(t *testing.T) {
 				l, _ := withDefaultDelays(t, nil)
-				all := fleet("a", 100)
-				l.have(all)
+				all := ingressesIn("a", 100)
+				l.setObjects(all)
 				l.settle(t)
-				l.have(all[n:])
+				l.setObjects(all[n:])
 				calls := 0
 				l.between = func() {
 					if calls++; calls%2 == after%2 && calls < 8 {
@@ -802,9 +802,9 @@ func TestTheNameOfAZoneIsKeptLikeOtherNames(t *testing.T) {
 				s.views[0].Zones = []string{"example.org", "sub.example.org"}
 				s.change = func(c *view.Config) { c.DeleteAfter = deleteAfter }
 				l.configure(t, s)
-				l.have([]object{ingressFor("", host), ingressFor("", "other.example.org")})
+				l.setObjects([]object{ingressFor("", host), ingressFor("", "other.example.org")})
 				l.settle(t)
-				l.have([]object{ingressFor("", "other.example.org")})
+				l.setObjects([]object{ingressFor("", "other.example.org")})
 				for begun := time.Now(); time.Since(begun) < deleteAfter; time.Sleep(time.Second) {
 					if changes := l.synchronize(t); changes != nil {
 						t.Fatalf("external-dns plans after %s:\n%s", time.Since(begun), describe(changes))

@@ -27,12 +27,12 @@ func TestManualRecordsAreKeptWithAnotherPrefix(t *testing.T) {
 				l := withDefaultDelaysAndFlags(t, ownership.Config{TXTPrefix: c.configured})
 				l.config.TXTPrefix = c.prefix
 				l.putManually(c.manual, "A", "10.9.9.9")
-				l.have(append(fleet("b", 5), ingressFor("", c.host)))
+				l.setObjects(append(ingressesIn("b", 5), ingressFor("", c.host)))
 				l.synchronizeFor(t, 2*time.Minute, time.Second)
 				if !l.isPublished(t, c.host) {
 					t.Fatalf("%s was never published:\n%s", c.host, l.published(t))
 				}
-				l.have(fleet("b", 5))
+				l.setObjects(ingressesIn("b", 5))
 				l.synchronizeFor(t, 5*time.Minute, time.Second)
 				if !strings.Contains(lines(l.rig.records(t)), c.manual+" A 5m0s 10.9.9.9") {
 					t.Error("the manual record was deleted")
@@ -47,8 +47,8 @@ func TestManualRecordsAreKeptWithoutAnOldOwnershipRecord(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := withDefaultDelaysAndFlags(t, ownership.Config{TXTPrefix: "_owner-%{record_type}."})
 		l.putManually("shop.example.org", "A", "10.9.9.9")
-		l.putManually("edns-a-a-shop.example.org", "TXT", textOf("a"))
-		l.have(fleet("b", 5))
+		l.putManually("edns-a-a-shop.example.org", "TXT", ownershipValue("a"))
+		l.setObjects(ingressesIn("b", 5))
 		l.synchronizeFor(t, 2*time.Minute, time.Second)
 		l.zones["public"].(*memory.Backend).Remove("example.org", backend.Key{Name: "edns-a-a-shop.example.org", Type: "TXT"})
 		l.synchronizeFor(t, 5*time.Minute, time.Second)

@@ -34,7 +34,7 @@ func TestMetricsAreDocumented(t *testing.T) {
 	}
 	f.set(errDown, nil)
 	if _, err := r.Records(t.Context()); err == nil {
-		t.Error("records of a backend that is down")
+		t.Error("Records succeeds although the backend is down")
 	}
 	metrics.Request("records", 200, 0)
 	metrics.API("public", "route53")("ListResourceRecordSets", apicall.Throttled, 0)

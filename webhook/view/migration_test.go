@@ -26,11 +26,11 @@ func (l *externalDNS) owners(t *testing.T) map[string]int {
 	return all
 }
 
-// deletesAll deletes all objects, and checks that their records follow after the usual time, without an error.
-func (l *externalDNS) deletesAll(t *testing.T) {
+// checkDeletionOfAll deletes all objects, and checks that their records are deleted after the delay, without an error.
+func (l *externalDNS) checkDeletionOfAll(t *testing.T) {
 	t.Helper()
 	before := len(l.rig.log.String())
-	l.have(nil)
+	l.setObjects(nil)
 	l.synchronizeFor(t, deleteAfter-time.Second, time.Second)
 	if l.published(t) == "" {
 		t.Error("the records were deleted too early")
@@ -62,7 +62,7 @@ func TestExternalDNSMigratesFromAnotherOwnerID(t *testing.T) {
 						l.config.TXTEncryptEnabled, l.config.TXTEncryptAESKey = true, strings.Repeat("k", 32)
 					}
 					l.restartWebhook(t, unlimited)
-					l.have(fleet("a", names))
+					l.setObjects(ingressesIn("a", names))
 					l.settle(t)
 					l.config.TXTOwnerID, l.config.TXTOwnerOld = "later", "me"
 					if configured {
@@ -73,14 +73,14 @@ func TestExternalDNSMigratesFromAnotherOwnerID(t *testing.T) {
 						t.Fatal(err)
 					}
 					l.synchronizeFor(t, 4*time.Second, time.Second)
-					if !l.config.TXTEncryptEnabled { // else the labels always differ
+					if !l.config.TXTEncryptEnabled { // with encryption, the labels always differ
 						l.settle(t)
 					}
 					if got := l.owners(t); !l.config.TXTEncryptEnabled && (got["later"] != names || len(got) != 1) {
 						t.Errorf("owners are %v", got)
 					}
 					l.config.TXTOwnerOld = ""
-					l.deletesAll(t)
+					l.checkDeletionOfAll(t)
 				})
 			})
 		}
@@ -99,13 +99,13 @@ func TestAnUpdateToTheSameStateIsNotLogged(t *testing.T) {
 	}
 }
 
-// With quotes external-dns still recognizes its records (see below). With a comma it never does.
+// external-dns still recognizes its records if its owner ID has quotes, but not if it has a comma. Both cause a warning.
 func TestDoubtfulOwnerIDsAreReported(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for owner, want := range map[string]string{`"me"`: "--txt-owner-id=me without quotes", "me,too": "without a comma", "me": ""} {
 			l, _ := withDefaultDelays(t, nil)
 			l.config.TXTOwnerID = owner
-			l.have(fleet("a", 5))
+			l.setObjects(ingressesIn("a", 5))
 			l.synchronize(t)
 			notes := strings.Join(l.rig.Notes(), "\n")
 			if !strings.Contains(notes, want) || (notes == "") != (want == "") {
@@ -131,7 +131,7 @@ func TestExternalDNSWithOtherFlagsThanConfigured(t *testing.T) {
 			l.config.TXTPrefix, l.config.TXTSuffix = "", "-own-%{record_type}"
 		},
 		"wildcard replacement": func(l *externalDNS, _ *ownership.Config) { l.config.TXTWildcardReplacement = "any" },
-		"the same without prefix": func(l *externalDNS, c *ownership.Config) {
+		"wildcard replacement without a prefix": func(l *externalDNS, c *ownership.Config) {
 			c.TXTPrefix, l.config.TXTPrefix, l.config.TXTWildcardReplacement = "", "", "any"
 		},
 		"owner ID":           func(l *externalDNS, _ *ownership.Config) { l.config.TXTOwnerID = "another" },
@@ -150,14 +150,14 @@ func TestExternalDNSWithOtherFlagsThanConfigured(t *testing.T) {
 					l.own = ownership.New(own)
 					l.restartWebhook(t, func(c *view.Config) { c.MinDeletes = 100 })
 					in := instance{namespace: "a"}
-					l.have(append(fleet("a", 5), in.ingress("star", "*.example.org", "10.0.0.1")))
+					l.setObjects(append(ingressesIn("a", 5), in.ingress("star", "*.example.org", "10.0.0.1")))
 					l.settle(t)
-					l.have(append(fleet("a", 5), in.ingress("star", "*.example.org", "10.0.0.2")))
+					l.setObjects(append(ingressesIn("a", 5), in.ingress("star", "*.example.org", "10.0.0.2")))
 					l.settle(t)
 					if l.count(t, "10.0.0.2") != 1 {
 						t.Error("an update is missing")
 					}
-					l.deletesAll(t)
+					l.checkDeletionOfAll(t)
 				})
 			})
 		}

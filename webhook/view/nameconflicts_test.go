@@ -21,8 +21,8 @@ func host(team, typ, name, target string) object {
 	}
 }
 
-// teams starts an external-dns and a webhook that use the same names for ownership records.
-func teams(t *testing.T, names ownership.Config) *externalDNS {
+// withOwnershipNames starts an external-dns and a webhook that use the same names for ownership records.
+func withOwnershipNames(t *testing.T, names ownership.Config) *externalDNS {
 	t.Helper()
 	l := newExternalDNS(t, one(), externaldns.Config{
 		TXTOwnerID: "me", ManagedDNSRecordTypes: []string{"A", "AAAA", "CNAME", "TXT"},
@@ -41,13 +41,13 @@ func TestNamesOfOwnershipRecordsAreReserved(t *testing.T) {
 	for _, c := range []struct {
 		name    string
 		names   ownership.Config
-		in      object // what b requests
-		of      object // what a requests
+		teamB   object
+		teamA   object
 		refused bool
 	}{
 		{"an alias", template, host("b", "CNAME", "_owner-a.later.example.org", "b.example.net"), later, true},
 		{"another case", template, host("b", "CNAME", "_Owner-A.Later.example.org", "b.example.net"), later, true},
-		{"a text", template, host("b", "TXT", "_owner-a.later.example.org", "b"), later, true},
+		{"a TXT record", template, host("b", "TXT", "_owner-a.later.example.org", "b"), later, true},
 		{"forged owner", template, host("b", "TXT", "_owner-a.later.example.org", `"heritage=external-dns,external-dns/owner=b"`), later, true},
 		{"an address, which may become an alias", template, host("b", "A", "_owner-a.later.example.org", "192.0.2.2"), later, true},
 		{"a name with an underscore", template, host("b", "CNAME", "_owner.later.example.org", "b.example.net"), later, false},
@@ -60,17 +60,17 @@ func TestNamesOfOwnershipRecordsAreReserved(t *testing.T) {
 		},
 		{"a suffix", ownership.Config{TXTSuffix: "-owner"}, host("b", "CNAME", "a-later-owner.example.org", "b.example.net"), later, true},
 		{"an alias without a prefix", ownership.Config{}, host("b", "CNAME", "a-later.example.org", "b.example.net"), later, true},
-		{"a text without a prefix", ownership.Config{}, host("b", "TXT", "a-later.example.org", "b"), later, true},
+		{"a TXT record without a prefix", ownership.Config{}, host("b", "TXT", "a-later.example.org", "b"), later, true},
 		{"an address without a prefix", ownership.Config{}, host("b", "A", "a-later.example.org", "192.0.2.2"), later, false},
-		{"about a name that nobody has", ownership.Config{}, host("b", "CNAME", "a-team.example.org", "b.example.net"), later, false},
+		{"no host needs the name", ownership.Config{}, host("b", "CNAME", "a-team.example.org", "b.example.net"), later, false},
 		{"the TXT record of a shared name", template, host("b", "TXT", "_shared.later.example.org", "b"), later, true},
 		{
-			"what would make that look like an object's", ownership.Config{},
+			"a forged owner for the TXT record of a shared name", ownership.Config{},
 			host("b", "TXT", "txt-_shared.later.example.org", `"heritage=external-dns,external-dns/owner=b"`),
 			later, true,
 		},
-		{"the same, as an address", template, host("b", "A", "_Shared.later.example.org", "192.0.2.2"), later, true},
-		{"the same, below a wildcard", template, host("b", "CNAME", "_shared-any.apps.example.org", "b.example.net"), wild, true},
+		{"an address at _shared", template, host("b", "A", "_Shared.later.example.org", "192.0.2.2"), later, true},
+		{"an alias at _shared-any", template, host("b", "CNAME", "_shared-any.apps.example.org", "b.example.net"), wild, true},
 		{"the name of the heartbeats", template, host("b", "CNAME", "_clusters.example.org", "b.example.net"), later, true},
 		{
 			"a wildcard replacement", ownership.Config{TXTWildcardReplacement: "any"}, host("b", "CNAME", "a-any.apps.example.org", "b.example.net"),
@@ -78,17 +78,17 @@ func TestNamesOfOwnershipRecordsAreReserved(t *testing.T) {
 		},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			for _, before := range [][]object{nil, {c.of}} {
-				l := teams(t, c.names)
-				l.have(before)
+			for _, before := range [][]object{nil, {c.teamA}} {
+				l := withOwnershipNames(t, c.names)
+				l.setObjects(before)
 				l.settle(t)
-				l.have([]object{c.in, c.of})
+				l.setObjects([]object{c.teamB, c.teamA})
 				l.settle(t)
 				got := lines(l.rig.records(t))
-				if !strings.Contains(got, c.of.endpoints[0].DNSName+" A ") {
+				if !strings.Contains(got, c.teamA.endpoints[0].DNSName+" A ") {
 					t.Errorf("a's name is not published:\n%s", got)
 				}
-				e := c.in.endpoints[0]
+				e := c.teamB.endpoints[0]
 				if published := strings.Contains(got, strings.ToLower(e.DNSName)+" "+e.RecordType+" 5m0s "+e.Targets[0]); published == c.refused {
 					t.Errorf("b's name is published: %t\n%s\n%s", published, got, l.rig.log)
 				}
@@ -104,11 +104,11 @@ func TestNamesOfOwnershipRecordsAreReserved(t *testing.T) {
 func TestExistingRecordsWithReservedNamesAreUpdated(t *testing.T) {
 	for prefix, name := range map[string]string{"": "a-later.example.org", "_owner-%{record_type}.": "_owner-a.later.example.org"} {
 		l := newExternalDNS(t, one(), externaldns.Config{TXTOwnerID: "me", TXTPrefix: prefix, ManagedDNSRecordTypes: []string{"A", "CNAME"}})
-		l.have([]object{host("b", "CNAME", name, "b.example.net")})
+		l.setObjects([]object{host("b", "CNAME", name, "b.example.net")})
 		l.synchronize(t)
 		l.own = ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "me", TXTPrefix: prefix})
 		l.configure(t, one())
-		l.have([]object{host("b", "CNAME", name, "new.example.net"), host("a", "A", "later.example.org", "192.0.2.1")})
+		l.setObjects([]object{host("b", "CNAME", name, "new.example.net"), host("a", "A", "later.example.org", "192.0.2.1")})
 		l.synchronize(t)
 		want := name + " CNAME 5m0s new.example.net"
 		if prefix != "" {
@@ -122,17 +122,17 @@ func TestExistingRecordsWithReservedNamesAreUpdated(t *testing.T) {
 
 // A name whose ownership record would be too long could never be deleted.
 func TestNamesTooLongForTheirOwnershipRecord(t *testing.T) {
-	for typ, most := range map[string]int{"A": 61, "AAAA": 58, "CNAME": 57} {
+	for typ, maxLength := range map[string]int{"A": 61, "AAAA": 58, "CNAME": 57} {
 		target := map[string]string{"A": "192.0.2.1", "AAAA": "2001:db8::1", "CNAME": "a.example.net"}[typ]
-		fits, long := strings.Repeat("x", most)+".example.org", strings.Repeat("x", most+1)+".example.org"
-		l := teams(t, ownership.Config{})
-		l.have([]object{host("a", typ, fits, target), host("a", typ, long, target)})
+		fits, long := strings.Repeat("x", maxLength)+".example.org", strings.Repeat("x", maxLength+1)+".example.org"
+		l := withOwnershipNames(t, ownership.Config{})
+		l.setObjects([]object{host("a", typ, fits, target), host("a", typ, long, target)})
 		l.settle(t)
 		if got := lines(l.rig.records(t)); !strings.Contains(got, "\n"+fits+" "+typ) && !strings.HasPrefix(got, fits+" "+typ) ||
 			strings.Contains(got, long) {
-			t.Errorf("%s: want %d characters alone, not\n%s", typ, most, got)
+			t.Errorf("%s: want only the label with %d characters, got\n%s", typ, maxLength, got)
 		}
-		if log := l.rig.log.String(); !strings.Contains(log, "must have at most "+strconv.Itoa(most)+" characters") {
+		if log := l.rig.log.String(); !strings.Contains(log, "must have at most "+strconv.Itoa(maxLength)+" characters") {
 			t.Errorf("%s: the log is\n%s", typ, log)
 		}
 	}

@@ -73,12 +73,12 @@ func TestStatesOfNames(t *testing.T) {
 	l.configure(t, s)
 	idle := ingressFor("", "idle.example.org")
 	idle.endpoints = nil
-	l.have([]object{
+	l.setObjects([]object{
 		ingressFor("", "www.example.org"), ingressFor("internal", "admin.example.org"), ingressFor("site", "site.example.org"),
 		ingressFor("", "byhand.example.org"), ingressFor("", "stuck.example.org"), idle,
 	})
 	if n := l.rig.Explain("www.example.org"); len(n) != 1 || n[0].State != view.Waiting {
-		t.Errorf("before the first synchronization: %+v, want that the name waits", n)
+		t.Errorf("before the first synchronization: %+v, want the state Waiting", n)
 	}
 	for range 3 {
 		l.synchronize(t)
@@ -105,14 +105,14 @@ func TestStatesOfNames(t *testing.T) {
 		t.Errorf("%+v, want the rule, the owner and the object", www)
 	}
 	if len(www.History) != 1 || www.History[0].Op != "create" || www.History[0].New[0] != "203.0.113.10" {
-		t.Errorf("%+v, want that it was created", www.History)
+		t.Errorf("%+v, want one creation", www.History)
 	}
 	gone := l.rig.Explain("gone.example.org")[0]
 	if len(gone.History) != 1 || gone.History[0].Op != "delete" || !strings.Contains(gone.History[0].Why, "nor a known object requests it") {
-		t.Errorf("%+v, want that it was deleted, and why", gone)
+		t.Errorf("%+v, want one deletion with its reason", gone)
 	}
 	if outside := l.rig.Explain("www.example.net"); outside != nil {
-		t.Errorf("%+v, want nothing of a name that is in no zone", outside)
+		t.Errorf("%+v, want no result for a name that is in no zone", outside)
 	}
 }
 
@@ -125,7 +125,9 @@ func TestNoticesAboutIgnoredSettings(t *testing.T) {
 		c.Tell = func(_ context.Context, notices []view.Notice) { all = notices }
 	}
 	l := newExternalDNS(t, s, externaldns.Config{TXTOwnerID: "me", ManagedDNSRecordTypes: []string{"A"}})
-	l.have([]object{ingressFor("nginx", "www.example.org"), ingressFor("nginks", "typo.example.org"), ingressFor("nginx", "else.example.net")})
+	l.setObjects([]object{
+		ingressFor("nginx", "www.example.org"), ingressFor("nginks", "typo.example.org"), ingressFor("nginx", "else.example.net"),
+	})
 	l.synchronize(t)
 	l.synchronize(t)
 	got := map[string]view.State{}
@@ -137,6 +139,6 @@ func TestNoticesAboutIgnoredSettings(t *testing.T) {
 	}
 	n := l.rig.Explain("typo.example.org")[0]
 	if n.State != view.Published || len(n.Doubts) != 1 || !strings.Contains(n.Doubts[0], "did you mean nginx?") {
-		t.Errorf("%+v, want that it is published, with a doubt", n)
+		t.Errorf("%+v, want a published name with a warning", n)
 	}
 }

@@ -87,30 +87,30 @@ func TestTwoInstancesWithOneOwnerID(t *testing.T) {
 					both[i].synchronize(rt)
 				}
 				before := map[string]string{}
-				steps := []string{"comes", "goes", "loops", "loops", "loops", "reloads"}
+				steps := []string{"create", "delete", "synchronize", "synchronize", "synchronize", "reload"}
 				if namespaceSet {
-					steps = append(steps, "restarts")
+					steps = append(steps, "restart")
 				}
 				for range rapid.IntRange(1, 30).Draw(rt, "steps") {
 					in := &both[rapid.IntRange(0, 1).Draw(rt, "install")]
 					name := rapid.SampledFrom([]string{"x", "y", "z"}).Draw(rt, "name")
 					rest := slices.DeleteFunc(slices.Clone(in.objects), func(o object) bool { return o.claim.Name == name })
 					switch rapid.SampledFrom(steps).Draw(rt, "step") {
-					case "comes":
-						in.have(append(rest, in.ingress(name, name+"."+in.namespace+".example.org", "10.0.0.1")))
-					case "goes":
-						in.have(rest)
-					case "loops":
+					case "create":
+						in.setObjects(append(rest, in.ingress(name, name+"."+in.namespace+".example.org", "10.0.0.1")))
+					case "delete":
+						in.setObjects(rest)
+					case "synchronize":
 						in.synchronize(rt)
-					case "reloads":
+					case "reload":
 						in.configure(t, one())
-					case "restarts":
+					case "restart":
 						in.restart(t)
 					}
 					now := in.existingHosts(rt)
 					for _, o := range slices.Concat(both[0].objects, both[1].objects) {
 						if host := o.claim.Hosts[0]; before[host] != "" && now[host] == "" {
-							rt.Fatalf("%s is gone, and %s is there; log:\n%s", host, o.claim, in.rig.log)
+							rt.Fatalf("%s was deleted, although %s exists; log:\n%s", host, o.claim, in.rig.log)
 						}
 					}
 					before = now
@@ -191,15 +191,15 @@ func TestReplicasShareTheirRecords(t *testing.T) {
 			}
 			first := rapid.IntRange(0, 1).Draw(rt, "first")
 			for _, i := range []int{first, 1 - first} {
-				both[i].have(objects)
+				both[i].setObjects(objects)
 				both[i].synchronize(rt)
 			}
 		}
-		left := &both[rapid.IntRange(0, 1).Draw(rt, "left")]
-		left.have(nil)
-		left.settle(rt)
-		if got := left.existingHosts(rt); len(got) > 0 {
-			rt.Errorf("these names are left: %v; log:\n%s", got, left.rig.log)
+		remaining := &both[rapid.IntRange(0, 1).Draw(rt, "left")]
+		remaining.setObjects(nil)
+		remaining.settle(rt)
+		if got := remaining.existingHosts(rt); len(got) > 0 {
+			rt.Errorf("these names are left: %v; log:\n%s", got, remaining.rig.log)
 		}
 	})
 }
@@ -210,18 +210,18 @@ func TestNamesOfARemovedInstance(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		namespaceSet := rapid.Bool().Draw(rt, "namespaceSet")
 		both := twoInstances(t, namespaceSet)
-		left, gone := &both[0], &both[1]
-		left.synchronize(rt)
-		gone.have([]object{gone.ingress("www", "www.example.org", "10.0.0.1")})
-		gone.synchronize(rt)
-		left.synchronize(rt)
-		if got := left.existingHosts(rt); len(got) != 1 {
+		remaining, removed := &both[0], &both[1]
+		remaining.synchronize(rt)
+		removed.setObjects([]object{removed.ingress("www", "www.example.org", "10.0.0.1")})
+		removed.synchronize(rt)
+		remaining.synchronize(rt)
+		if got := remaining.existingHosts(rt); len(got) != 1 {
 			rt.Fatalf("the published records are %v", got)
 		}
-		left.restart(t)
-		left.synchronize(rt)
-		if got := left.existingHosts(rt); (len(got) == 1) != namespaceSet {
-			rt.Errorf("namespaces configured %t, after a restart published is %v", namespaceSet, got)
+		remaining.restart(t)
+		remaining.synchronize(rt)
+		if got := remaining.existingHosts(rt); (len(got) == 1) != namespaceSet {
+			rt.Errorf("namespaces configured %t, the records after a restart are %v", namespaceSet, got)
 		}
 	})
 }

@@ -17,8 +17,8 @@ import (
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
-// written starts external-dns with a zone that has some records of other programs.
-func written(t *testing.T, config externaldns.Config, records ...*endpoint.Endpoint) *externalDNS {
+// withExistingRecords starts external-dns with a zone that has some records of other programs.
+func withExistingRecords(t *testing.T, config externaldns.Config, records ...*endpoint.Endpoint) *externalDNS {
 	t.Helper()
 	if config.TXTOwnerID == "" {
 		config.TXTOwnerID = "hub"
@@ -35,8 +35,8 @@ func (l *externalDNS) put(name, typ string, values ...string) {
 	l.zones["public"].(*memory.Backend).Put("example.org", backend.RRset{Key: backend.Key{Name: name, Type: typ}, TTL: 300e9, Values: values})
 }
 
-// wants changes what the objects request, and synchronizes several times.
-func (l *externalDNS) wants(t *testing.T, records ...*endpoint.Endpoint) {
+// request changes what the objects request, and synchronizes several times.
+func (l *externalDNS) request(t *testing.T, records ...*endpoint.Endpoint) {
 	t.Helper()
 	var objects []object
 	for _, r := range records {
@@ -46,13 +46,13 @@ func (l *externalDNS) wants(t *testing.T, records ...*endpoint.Endpoint) {
 			endpoints: eps{r.WithLabel(endpoint.ResourceLabelKey, ref.String())},
 		})
 	}
-	l.have(objects)
+	l.setObjects(objects)
 	for range 4 {
 		l.synchronize(t)
 	}
 }
 
-func (l *externalDNS) want(t *testing.T, why, name, typ string, values ...string) {
+func (l *externalDNS) wantRecord(t *testing.T, why, name, typ string, values ...string) {
 	t.Helper()
 	sets, err := l.zones["public"].List(t.Context(), "example.org")
 	if err != nil {
@@ -75,31 +75,31 @@ func heritage(owner, resource string) string {
 
 // external-dns does not find the ownership records of TXT records by their names.
 func TestPublishedTXTRecordIsUpdated(t *testing.T) {
-	l := written(t, externaldns.Config{TXTPrefix: "_owner-%{record_type}."})
-	l.wants(t, record("TXT", "_spf.example.org", "v=spf1 ip4:192.0.2.1 -all"))
-	l.want(t, "published", "_spf.example.org", "TXT", "v=spf1 ip4:192.0.2.1 -all")
-	l.wants(t, record("TXT", "_spf.example.org", "v=spf1 ip4:192.0.2.2 -all"))
-	l.want(t, "changed", "_spf.example.org", "TXT", "v=spf1 ip4:192.0.2.2 -all")
-	l.wants(t)
-	l.want(t, "removed", "_spf.example.org", "TXT")
-	l.want(t, "removed", "_owner-txt._spf.example.org", "TXT")
+	l := withExistingRecords(t, externaldns.Config{TXTPrefix: "_owner-%{record_type}."})
+	l.request(t, record("TXT", "_spf.example.org", "v=spf1 ip4:192.0.2.1 -all"))
+	l.wantRecord(t, "published", "_spf.example.org", "TXT", "v=spf1 ip4:192.0.2.1 -all")
+	l.request(t, record("TXT", "_spf.example.org", "v=spf1 ip4:192.0.2.2 -all"))
+	l.wantRecord(t, "changed", "_spf.example.org", "TXT", "v=spf1 ip4:192.0.2.2 -all")
+	l.request(t)
+	l.wantRecord(t, "removed", "_spf.example.org", "TXT")
+	l.wantRecord(t, "removed", "_owner-txt._spf.example.org", "TXT")
 }
 
 func TestOwnershipRecordWithOtherValues(t *testing.T) {
-	l := written(t, externaldns.Config{}, a("www.example.org", "192.0.2.1"),
+	l := withExistingRecords(t, externaldns.Config{}, a("www.example.org", "192.0.2.1"),
 		record("TXT", "www.example.org", "google-site-verification=abc", heritage("hub", "crd/shop/www")))
-	l.wants(t, a("www.example.org", "192.0.2.2"))
-	l.want(t, "changed", "www.example.org", "A", "192.0.2.2")
-	l.want(t, "of others", "www.example.org", "TXT", "google-site-verification=abc", heritage("hub", "crd/shop/www"))
+	l.request(t, a("www.example.org", "192.0.2.2"))
+	l.wantRecord(t, "changed", "www.example.org", "A", "192.0.2.2")
+	l.wantRecord(t, "unrelated value", "www.example.org", "TXT", "google-site-verification=abc", heritage("hub", "crd/shop/www"))
 }
 
 // No record is published if the ownership record of another owner exists: external-dns could never change the record.
 func TestNothingIsPublishedBesideAnotherOwner(t *testing.T) {
-	l := written(t, externaldns.Config{TXTPrefix: "_owner-%{record_type}."},
+	l := withExistingRecords(t, externaldns.Config{TXTPrefix: "_owner-%{record_type}."},
 		record("TXT", "_owner-a.svc.example.org", heritage("cluster-a", "ingress/x/y")))
-	l.wants(t, a("good.example.org", "192.0.2.5"), a("svc.example.org", "192.0.2.4"))
-	l.want(t, "beside it", "good.example.org", "A", "192.0.2.5")
-	l.want(t, "refused", "svc.example.org", "A")
+	l.request(t, a("good.example.org", "192.0.2.5"), a("svc.example.org", "192.0.2.4"))
+	l.wantRecord(t, "unrelated name", "good.example.org", "A", "192.0.2.5")
+	l.wantRecord(t, "refused", "svc.example.org", "A")
 	if log := l.rig.log.String(); !strings.Contains(log, `_owner-a.svc.example.org already exists and names owner \"cluster-a\"`) {
 		t.Errorf("the log does not say why:\n%s", log)
 	}
@@ -107,28 +107,28 @@ func TestNothingIsPublishedBesideAnotherOwner(t *testing.T) {
 
 // With the default prefix, the ownership record of a zone's own name is outside the zone.
 func TestZoneNameNeedsAPrefixWithADot(t *testing.T) {
-	l := written(t, externaldns.Config{})
-	l.wants(t, a("example.org", "192.0.2.1"))
+	l := withExistingRecords(t, externaldns.Config{})
+	l.request(t, a("example.org", "192.0.2.1"))
 	if log := l.rig.log.String(); !strings.Contains(log, "set external-dns's --txt-prefix to a value that ends with a dot") {
 		t.Errorf("the log does not say what to do:\n%s", log)
 	}
 	l.config.TXTPrefix = "_owner-%{record_type}."
-	l.wants(t, a("example.org", "192.0.2.1"))
-	l.want(t, "with a dot", "example.org", "A", "192.0.2.1")
+	l.request(t, a("example.org", "192.0.2.1"))
+	l.wantRecord(t, "with a dot", "example.org", "A", "192.0.2.1")
 }
 
-func TestAnOwnerIDIsLeft(t *testing.T) {
-	l := written(t, externaldns.Config{TXTOwnerID: "old"})
-	l.wants(t, a("www.example.org", "192.0.2.1"))
+func TestRecordsMigrateToANewOwnerID(t *testing.T) {
+	l := withExistingRecords(t, externaldns.Config{TXTOwnerID: "old"})
+	l.request(t, a("www.example.org", "192.0.2.1"))
 	l.config.TXTOwnerID, l.config.TXTOwnerOld = "new", "old"
-	l.wants(t, a("www.example.org", "192.0.2.2"))
-	l.want(t, "changed", "www.example.org", "A", "192.0.2.2")
-	l.want(t, "taken over", "a-www.example.org", "TXT", heritage("new", "crd/shop/www.example.org"))
+	l.request(t, a("www.example.org", "192.0.2.2"))
+	l.wantRecord(t, "changed", "www.example.org", "A", "192.0.2.2")
+	l.wantRecord(t, "taken over", "a-www.example.org", "TXT", heritage("new", "crd/shop/www.example.org"))
 }
 
 // A deleted ownership record is created again, and the record is deleted with its object.
 func TestDeletedOwnershipRecordIsRestored(t *testing.T) {
-	l := written(t, externaldns.Config{})
+	l := withExistingRecords(t, externaldns.Config{})
 	remove := func(name string) {
 		sets, err := l.zones["public"].List(t.Context(), "example.org")
 		if err != nil {
@@ -143,37 +143,37 @@ func TestDeletedOwnershipRecordIsRestored(t *testing.T) {
 		}
 	}
 	both := eps{a("www.example.org", "192.0.2.1"), a("api.example.org", "192.0.2.1")}
-	l.wants(t, both...)
+	l.request(t, both...)
 	remove("a-www.example.org")
 	remove("a-api.example.org")
 	l.synchronize(t)
-	l.wants(t, a("www.example.org", "192.0.2.2"))
-	l.want(t, "changed", "www.example.org", "A", "192.0.2.2")
-	l.want(t, "written anew", "a-www.example.org", "TXT", heritage("hub", "crd/shop/www.example.org"))
-	l.want(t, "removed", "api.example.org", "A")
+	l.request(t, a("www.example.org", "192.0.2.2"))
+	l.wantRecord(t, "changed", "www.example.org", "A", "192.0.2.2")
+	l.wantRecord(t, "written anew", "a-www.example.org", "TXT", heritage("hub", "crd/shop/www.example.org"))
+	l.wantRecord(t, "removed", "api.example.org", "A")
 }
 
 // A restored backup of the zone has names whose objects were deleted. They are deleted again.
 func TestNameRestoredFromBackupIsDeleted(t *testing.T) {
-	l := written(t, externaldns.Config{})
-	l.wants(t, a("www.example.org", "192.0.2.1"))
-	l.wants(t)
-	l.want(t, "deleted", "www.example.org", "A")
+	l := withExistingRecords(t, externaldns.Config{})
+	l.request(t, a("www.example.org", "192.0.2.1"))
+	l.request(t)
+	l.wantRecord(t, "deleted", "www.example.org", "A")
 	l.put("www.example.org", "A", "192.0.2.1")
 	l.put("a-www.example.org", "TXT", heritage("hub", "crd/shop/www.example.org"))
-	l.wants(t)
-	l.want(t, "deleted again", "www.example.org", "A")
+	l.request(t)
+	l.wantRecord(t, "deleted again", "www.example.org", "A")
 }
 
 // Names that external-dns skips silently are logged once, counted, and added to the notes.
 func TestNamesOfOtherOwnersAreReported(t *testing.T) {
-	l := written(t, externaldns.Config{TXTPrefix: "_owner-%{record_type}."},
+	l := withExistingRecords(t, externaldns.Config{TXTPrefix: "_owner-%{record_type}."},
 		a("nobodys.example.org", "192.0.2.1"),
 		a("moved.example.org", "192.0.2.1"), record("TXT", "a-moved.example.org", heritage("hub", "crd/shop/moved.example.org")),
 		record("CNAME", "alias.example.org", "elsewhere.example.net"))
-	l.wants(t, a("nobodys.example.org", "192.0.2.2"), a("moved.example.org", "192.0.2.2"),
+	l.request(t, a("nobodys.example.org", "192.0.2.2"), a("moved.example.org", "192.0.2.2"),
 		a("alias.example.org", "192.0.2.2"), a("good.example.org", "192.0.2.2"))
-	l.want(t, "left alone", "nobodys.example.org", "A", "192.0.2.1")
+	l.wantRecord(t, "left alone", "nobodys.example.org", "A", "192.0.2.1")
 	log := l.rig.log.String()
 	for _, want := range []string{
 		"run `webhook takeover`\" view=public record=\"nobodys.example.org A\"", `record="alias.example.org CNAME"`,
@@ -191,9 +191,9 @@ func TestNamesOfOtherOwnersAreReported(t *testing.T) {
 		"`webhook explain NAME` says how to correct each one") {
 		t.Errorf("notes: %s", got)
 	}
-	l.wants(t, a("nobodys.example.org", "192.0.2.1"), a("good.example.org", "192.0.2.2"))
+	l.request(t, a("nobodys.example.org", "192.0.2.1"), a("good.example.org", "192.0.2.2"))
 	if got := l.rig.Notes(); len(got) > 0 {
-		t.Errorf("nothing is left alone any more: %q", got)
+		t.Errorf("the notes remain although no record is outdated: %q", got)
 	}
 }
 
@@ -207,7 +207,7 @@ func TestThoroughComparesInEveryAdjust(t *testing.T) {
 	for i := range 10_000 {
 		all = append(all, a(fmt.Sprintf("n%d.example.org", i), "192.0.2.2"))
 	}
-	l.wants(t, all...)
+	l.request(t, all...)
 	if got := l.rig.Explain("nobodys.example.org"); len(got) != 1 || got[0].State != view.LeftAlone {
 		t.Errorf("got %+v, want it left alone", got)
 	}
@@ -215,10 +215,10 @@ func TestThoroughComparesInEveryAdjust(t *testing.T) {
 
 // Names with ownership records of another prefix are reported at once, because external-dns would never find them.
 func TestAnotherPrefixIsReported(t *testing.T) {
-	l := written(t, externaldns.Config{})
+	l := withExistingRecords(t, externaldns.Config{})
 	l.own = ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "hub", TXTPrefix: "_owner-%{record_type}."})
 	l.configure(t, one())
-	l.wants(t, a("www.example.org", "192.0.2.1"), a("api.example.org", "192.0.2.1"))
+	l.request(t, a("www.example.org", "192.0.2.1"), a("api.example.org", "192.0.2.1"))
 	l.webhook = view.Switch{}
 	l.configure(t, one())
 	if _, err := l.webhook.Records(t.Context()); err != nil {
@@ -242,7 +242,7 @@ func TestAnotherPrefixIsReported(t *testing.T) {
 	}
 }
 
-// unreadable is a backend that returns an error from List while it has one.
+// unreadable is a backend that fails in List while err is set.
 type unreadable struct {
 	backend.Backend
 	err error
@@ -310,12 +310,12 @@ func (l *externalDNS) replace(t *testing.T, name, typ, with, value string) {
 // ownership record names its object. If no object requests the name any more, the new record is kept.
 func TestManuallyReplacedTypeIsRestored(t *testing.T) {
 	for _, restarted := range []bool{false, true} {
-		l := written(t, externaldns.Config{TXTPrefix: "_owner-%{record_type}."})
+		l := withExistingRecords(t, externaldns.Config{TXTPrefix: "_owner-%{record_type}."})
 		l.own = ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "hub", TXTPrefix: "_owner-%{record_type}."})
 		l.configure(t, one())
 		host, alias, gone := a("host.example.org", "192.0.2.1"), record("CNAME",
 			"alias.example.org", "lb.example.net"), a("gone.example.org", "192.0.2.1")
-		l.wants(t, host, alias, gone)
+		l.request(t, host, alias, gone)
 		l.replace(t, "host.example.org", "A", "CNAME", "elsewhere.example.net")
 		l.replace(t, "alias.example.org", "CNAME", "A", "192.0.2.9")
 		l.replace(t, "gone.example.org", "A", "CNAME", "elsewhere.example.net")
@@ -323,14 +323,14 @@ func TestManuallyReplacedTypeIsRestored(t *testing.T) {
 			l.webhook = view.Switch{}
 			l.configure(t, one())
 		}
-		l.wants(t, host, alias)
-		l.want(t, "put back", "host.example.org", "A", "192.0.2.1")
-		l.want(t, "taken away", "host.example.org", "CNAME")
-		l.want(t, "put back", "alias.example.org", "CNAME", "lb.example.net")
-		l.want(t, "taken away", "alias.example.org", "A")
-		l.want(t, "not asked for", "gone.example.org", "CNAME", "elsewhere.example.net")
+		l.request(t, host, alias)
+		l.wantRecord(t, "restored", "host.example.org", "A", "192.0.2.1")
+		l.wantRecord(t, "deleted", "host.example.org", "CNAME")
+		l.wantRecord(t, "restored", "alias.example.org", "CNAME", "lb.example.net")
+		l.wantRecord(t, "deleted", "alias.example.org", "A")
+		l.wantRecord(t, "not requested", "gone.example.org", "CNAME", "elsewhere.example.net")
 		if n := strings.Count(l.rig.log.String(), "the record was replaced manually"); n != 2 {
-			t.Errorf("two names are named %d times:\n%s", n, l.rig.log)
+			t.Errorf("two replacements are logged %d times:\n%s", n, l.rig.log)
 		}
 		if notes := l.rig.Notes(); len(notes) > 0 {
 			t.Errorf("the notes remain after the correction: %q", notes)
@@ -340,40 +340,40 @@ func TestManuallyReplacedTypeIsRestored(t *testing.T) {
 
 // An object is deleted while external-dns takes ownership of a manual record. The record is not deleted.
 func TestManualRecordIsKeptWithoutObject(t *testing.T) {
-	l := written(t, externaldns.Config{TXTPrefix: "_owner-%{record_type}."})
+	l := withExistingRecords(t, externaldns.Config{TXTPrefix: "_owner-%{record_type}."})
 	l.own = ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "hub", TXTPrefix: "_owner-%{record_type}."})
 	l.configure(t, one())
-	l.wants(t, a("host.example.org", "192.0.2.1"))
+	l.request(t, a("host.example.org", "192.0.2.1"))
 	l.replace(t, "host.example.org", "A", "CNAME", "elsewhere.example.net")
 	l.synchronize(t)
 	l.synchronize(t)
-	l.wants(t)
-	l.want(t, "made by hand", "host.example.org", "CNAME", "elsewhere.example.net")
+	l.request(t)
+	l.wantRecord(t, "made by hand", "host.example.org", "CNAME", "elsewhere.example.net")
 	if changes := l.synchronize(t); changes != nil {
 		t.Errorf("external-dns does not converge: %v", changes)
 	}
 }
 
-// An old ownership record does not allow to replace a manual record if another object requests the name now.
+// An old ownership record does not allow replacing a manual record if another object requests the name now.
 func TestOldOwnershipRecordOfAnotherObject(t *testing.T) {
-	l := written(t, externaldns.Config{}, record("CNAME", "www.example.org", "elsewhere.example.net"),
+	l := withExistingRecords(t, externaldns.Config{}, record("CNAME", "www.example.org", "elsewhere.example.net"),
 		record("TXT", "a-www.example.org", heritage("hub", "ingress/shop/gone")))
 	l.own = ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "hub"})
 	l.configure(t, one())
-	l.wants(t, a("www.example.org", "192.0.2.1"))
-	l.want(t, "made by hand", "www.example.org", "CNAME", "elsewhere.example.net")
+	l.request(t, a("www.example.org", "192.0.2.1"))
+	l.wantRecord(t, "made by hand", "www.example.org", "CNAME", "elsewhere.example.net")
 }
 
-// An old ownership record does not allow to replace a record that another external-dns owns.
+// An old ownership record does not allow replacing a record that another external-dns owns.
 func TestRecordOfAnotherInstanceIsNotReplaced(t *testing.T) {
-	l := written(t, externaldns.Config{},
+	l := withExistingRecords(t, externaldns.Config{},
 		record("CNAME", "www.example.org", "lb.example.net"),
 		record("TXT", "cname-www.example.org", heritage("spoke", "crd/x/y")),
 		record("TXT", "a-www.example.org", heritage("hub", "crd/shop/www")))
 	l.own = ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "hub"})
 	l.configure(t, one())
-	l.wants(t, a("www.example.org", "192.0.2.1"))
-	l.want(t, "another's", "www.example.org", "CNAME", "lb.example.net")
+	l.request(t, a("www.example.org", "192.0.2.1"))
+	l.wantRecord(t, "foreign record", "www.example.org", "CNAME", "lb.example.net")
 	if log := l.rig.log.String(); !strings.Contains(log, `cname-www.example.org names owner \"spoke\"`) {
 		t.Errorf("the log does not name the owner:\n%s", log)
 	}

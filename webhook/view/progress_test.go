@@ -21,7 +21,7 @@ func TestANameWaitsAfterItsObjectHasChanged(t *testing.T) {
 			t.Errorf("%s: %+v, want it %s, because %q", host, n, state, why)
 		}
 	}
-	l.have([]object{www, other})
+	l.setObjects([]object{www, other})
 	for range 3 {
 		l.synchronize(t)
 	}
@@ -32,7 +32,7 @@ func TestANameWaitsAfterItsObjectHasChanged(t *testing.T) {
 	moved.endpoints = eps{
 		endpoint.NewEndpoint("www.example.org", "A", "10.0.0.2").WithLabel(endpoint.ResourceLabelKey, moved.claim.Ref.String()),
 	}
-	l.have([]object{moved, other})
+	l.setObjects([]object{moved, other})
 	expect("www.example.org", view.Waiting, "an object that requests the name has changed")
 	expect("other.example.org", view.Published, "")
 	l.synchronize(t)
@@ -40,8 +40,8 @@ func TestANameWaitsAfterItsObjectHasChanged(t *testing.T) {
 
 	pending := ingressFor("", "www.example.org")
 	pending.claim.Targets, pending.endpoints = nil, nil
-	l.have([]object{moved, other, {claim: pending.claim}})
-	l.have([]object{moved}) // the other object is deleted, and external-dns has not deleted its name yet
+	l.setObjects([]object{moved, other, {claim: pending.claim}})
+	l.setObjects([]object{moved}) // the other object is deleted, and external-dns has not deleted its name yet
 	expect("www.example.org", view.Published, "")
 }
 
@@ -55,12 +55,12 @@ func TestDrained(t *testing.T) {
 		}
 	}
 	expect("not deleted all its records yet")
-	l.have([]object{ingressFor("", "www.example.org")})
+	l.setObjects([]object{ingressFor("", "www.example.org")})
 	for range 3 {
 		l.synchronize(t)
 	}
 	expect("not deleted all its records yet")
-	l.have(nil)
+	l.setObjects(nil)
 	if changes := l.synchronize(t); changes == nil || len(changes.Delete) == 0 {
 		t.Fatalf("external-dns plans %v", changes)
 	}
@@ -70,12 +70,12 @@ func TestDrained(t *testing.T) {
 	expect("")
 }
 
-// While all records are being deleted, the error contains why a deletion fails.
+// While all records are being deleted, the error explains why a deletion fails.
 func TestDrainedReportsFailedDeletions(t *testing.T) {
 	l := newExternalDNS(t, one(), externaldns.Config{TXTOwnerID: "me", ManagedDNSRecordTypes: []string{"A"}})
 	l.own = ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "me"})
 	www, stuck := ingressFor("", "www.example.org"), ingressFor("", "stuck.example.org")
-	l.have([]object{www, stuck})
+	l.setObjects([]object{www, stuck})
 	for range 3 {
 		l.synchronize(t)
 	}
@@ -83,7 +83,7 @@ func TestDrainedReportsFailedDeletions(t *testing.T) {
 	drain := one()
 	drain.change = func(c *view.Config) { c.MaxDeleteShare = 1 }
 	l.configure(t, drain)
-	l.have([]object{www.filteredOut(), stuck.filteredOut()})
+	l.setObjects([]object{www.filteredOut(), stuck.filteredOut()})
 	for range 3 {
 		_, _ = l.trySynchronize(t)
 	}

@@ -25,7 +25,7 @@ func TestSettled(t *testing.T) {
 		}}
 	}
 	ordinary := service("10.0.0.1", "10.0.0.1")
-	unreported := []object{fleet("b", 1)[0].filteredOut()}
+	unreported := []object{ingressesIn("b", 1)[0].filteredOut()}
 	headless := []object{{claim: &claim.Claim{Ref: claim.Ref{Kind: "service", Namespace: "a", Name: "db"}, Hosts: []string{"db.example.org"}}}}
 	for name, c := range map[string]struct {
 		rule    policy.Rule
@@ -50,7 +50,7 @@ func TestSettled(t *testing.T) {
 		}
 		l := newExternalDNS(t, s, externaldns.Config{TXTOwnerID: "me", ManagedDNSRecordTypes: everyType})
 		for _, objects := range [][]object{ordinary, c.later} {
-			l.have(objects)
+			l.setObjects(objects)
 			l.settle(t)
 		}
 		if got := l.rig.Settled(); got != c.settled {
@@ -59,12 +59,12 @@ func TestSettled(t *testing.T) {
 	}
 }
 
-// external-dns has not seen a change that another program makes during its synchronization, and none if its Adjust fails.
+// The webhook is not settled after another program has changed the zone, or after Adjust has failed.
 func TestUnsettledByWhatExternalDNSHasNotSeen(t *testing.T) {
-	l := teams(t, ownership.Config{})
+	l := withOwnershipNames(t, ownership.Config{})
 	www := host("a", "A", "www.example.org", "192.0.2.1")
 	www.claim.Targets = []string{"192.0.2.1"}
-	l.have([]object{www})
+	l.setObjects([]object{www})
 	l.settle(t)
 	if !l.rig.Settled() {
 		t.Fatal("not settled after several synchronizations")
@@ -102,7 +102,7 @@ func TestAFailoverStartsNoSynchronizationBeforeItEnds(t *testing.T) {
 		return observed
 	}
 	r := start(t, s)
-	r.loop(t, "hub", endpoint.NewEndpoint("www.example.org", "A", "10.0.0.1"))
+	r.synchronizeAs(t, "hub", endpoint.NewEndpoint("www.example.org", "A", "10.0.0.1"))
 	var during bool
 	observed.applied = func() { during, _ = r.CheckZones(t.Context()) }
 	w.v4 = append(w.v4, "203.0.113.2")

@@ -15,14 +15,14 @@ import (
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
-// prompt starts an instance whose webhook publishes new addresses of objects at once.
-func prompt(t *testing.T, rules ...policy.Rule) *instance {
+// withReaddressing starts an instance whose webhook publishes new addresses of objects at once.
+func withReaddressing(t *testing.T, rules ...policy.Rule) *instance {
 	s := one()
 	s.views[0].Rules = rules
-	return promptOn(t, s)
+	return withReaddressingSetup(t, s)
 }
 
-func promptOn(t *testing.T, s setup) *instance {
+func withReaddressingSetup(t *testing.T, s setup) *instance {
 	l := newExternalDNS(t, s, externaldns.Config{TXTOwnerID: "default", ManagedDNSRecordTypes: []string{"A", "AAAA", "CNAME"}})
 	l.own = ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "default"})
 	in := &instance{l, "shop"}
@@ -48,35 +48,36 @@ func TestNewAddressesOfObjects(t *testing.T) {
 		name   string
 		before []object
 		after  func(in *instance) []object
-		want   string // before external-dns looks
+		want   string // the answer before the next synchronization
 	}{
 		{
-			"one has moved", nil, func(in *instance) []object { return []object{in.ingress("www", "www.example.org", "203.0.113.2")} },
+			"a new public address", nil, func(in *instance) []object { return []object{in.ingress("www", "www.example.org", "203.0.113.2")} },
 			"203.0.113.2",
 		},
 		{
-			"to where a rule hides it", nil, func(in *instance) []object { return []object{in.ingress("www", "www.example.org", "203.0.113.200")} },
+			"an address that a rule drops", nil,
+			func(in *instance) []object { return []object{in.ingress("www", "www.example.org", "203.0.113.200")} },
 			"203.0.113.1",
 		},
 		{
-			"to a private address", nil, func(in *instance) []object { return []object{in.ingress("www", "www.example.org", "10.0.0.2")} },
+			"a private address", nil, func(in *instance) []object { return []object{in.ingress("www", "www.example.org", "10.0.0.2")} },
 			"203.0.113.1",
 		},
-		{"into a VPN", nil, func(in *instance) []object { return []object{in.ingress("www", "www.example.org", "100.64.0.2")} }, "203.0.113.1"},
-		{"it has none", nil, func(in *instance) []object { return []object{in.ingress("www", "www.example.org", "")} }, "203.0.113.1"},
-		{"by a new annotation, whose prefix external-dns may not read", nil, func(in *instance) []object {
+		{"VPN address", nil, func(in *instance) []object { return []object{in.ingress("www", "www.example.org", "100.64.0.2")} }, "203.0.113.1"},
+		{"no address", nil, func(in *instance) []object { return []object{in.ingress("www", "www.example.org", "")} }, "203.0.113.1"},
+		{"a new annotation, whose prefix external-dns may not read", nil, func(in *instance) []object {
 			o := in.ingress("www", "www.example.org", "203.0.113.2")
 			o.claim.Annotations = map[string]string{"external-dns.kubernetes.io/target": "203.0.113.2"}
 			return []object{o}
 		}, "203.0.113.1"},
-		{"another one has the name, too", nil, func(in *instance) []object {
+		{"two objects request the name", nil, func(in *instance) []object {
 			return []object{in.ingress("www", "www.example.org", "203.0.113.2"), in.ingress("www-b", "www.example.org", "203.0.113.3")}
 		}, "203.0.113.1"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				in := prompt(t, hidden)
-				in.have([]object{in.ingress("www", "www.example.org", "203.0.113.1")})
+				in := withReaddressing(t, hidden)
+				in.setObjects([]object{in.ingress("www", "www.example.org", "203.0.113.1")})
 				in.readdress(t)
 				in.synchronize(t)
 				after := tt.after(in)
@@ -85,7 +86,7 @@ func TestNewAddressesOfObjects(t *testing.T) {
 				if got := in.answers(t, "www.example.org"); got != tt.want {
 					t.Errorf("the answer is %q, want %q", got, tt.want)
 				}
-				if changes := in.synchronize(t); tt.name == "one has moved" && changes != nil {
+				if changes := in.synchronize(t); tt.name == "a new public address" && changes != nil {
 					t.Errorf("external-dns still plans\n%s", describe(changes))
 				}
 			})
@@ -96,19 +97,19 @@ func TestNewAddressesOfObjects(t *testing.T) {
 // The class of an object selects its external-dns. After the class has changed, this webhook must not publish the new address.
 func TestNewAddressesOfAnotherClass(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		in := prompt(t)
-		of := func(class, address string) object {
+		in := withReaddressing(t)
+		ingressWith := func(class, address string) object {
 			o := in.ingress("www", "www.example.org", address)
 			o.claim.IngressClass = class
 			return o
 		}
-		in.have([]object{of("public", "203.0.113.1")})
+		in.setObjects([]object{ingressWith("public", "203.0.113.1")})
 		in.readdress(t)
 		in.synchronize(t)
-		for _, address := range []string{"203.0.113.1", "203.0.113.2"} { // its former controller has left the address there
-			left := of("partners", address)
-			left.endpoints = nil
-			in.replace([]object{left})
+		for _, address := range []string{"203.0.113.1", "203.0.113.2"} { // at first, the status still has the old address
+			reclassified := ingressWith("partners", address)
+			reclassified.endpoints = nil
+			in.replace([]object{reclassified})
 			in.readdress(t)
 		}
 		if got := in.answers(t, "www.example.org"); got != "203.0.113.1" {
@@ -120,8 +121,8 @@ func TestNewAddressesOfAnotherClass(t *testing.T) {
 // After a start or a reload, one synchronization is enough for new addresses to be published at once.
 func TestTheFirstNewAddress(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		in := prompt(t)
-		in.have([]object{in.ingress("www", "www.example.org", "203.0.113.1")})
+		in := withReaddressing(t)
+		in.setObjects([]object{in.ingress("www", "www.example.org", "203.0.113.1")})
 		in.synchronize(t)
 		in.replace([]object{in.ingress("www", "www.example.org", "203.0.113.2")})
 		in.readdress(t)
@@ -134,8 +135,8 @@ func TestTheFirstNewAddress(t *testing.T) {
 // Two controllers that keep overwriting the status of an Ingress do not cause constant writes to DNS.
 func TestAFlappingAddressIsRateLimited(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		in := prompt(t)
-		in.have([]object{in.ingress("www", "www.example.org", "203.0.113.1")})
+		in := withReaddressing(t)
+		in.setObjects([]object{in.ingress("www", "www.example.org", "203.0.113.1")})
 		in.synchronize(t)
 		writes := 0
 		for i := range 600 {
@@ -168,18 +169,18 @@ func TestReaddressAgreesWithExternalDNS(t *testing.T) {
 	addresses := []string{"203.0.113.1", "203.0.113.2", "203.0.113.200", "10.0.0.1", "10.0.0.2"}
 	rapid.Check(t, func(rt *rapid.T) {
 		type step struct {
-			names [3]int
-			looks bool
+			names        [3]int
+			synchronizes bool
 		}
 		steps := rapid.SliceOfN(rapid.Custom(func(t *rapid.T) (s step) {
 			for i := range s.names {
 				s.names[i] = rapid.IntRange(0, len(addresses)-1).Draw(t, "address")
 			}
-			s.looks = rapid.Bool().Draw(t, "looks")
+			s.synchronizes = rapid.Bool().Draw(t, "synchronizes")
 			return s
 		}), 1, 10).Draw(rt, "steps")
 		synctest.Test(t, func(t *testing.T) {
-			in := prompt(t,
+			in := withReaddressing(t,
 				policy.Rule{Match: policy.Match{TargetCIDRs: []string{"203.0.113.128/25"}}, Action: policy.Drop},
 				policy.Rule{Match: policy.Match{TargetCIDRs: []string{"10.0.0.2"}}, Action: policy.Keep, Share: &policy.Share{Mode: policy.ShareAll}})
 			for _, s := range steps {
@@ -190,7 +191,7 @@ func TestReaddressAgreesWithExternalDNS(t *testing.T) {
 				in.replace(objects)
 				in.readdress(t)
 				written := in.existingHosts(t)
-				if !s.looks {
+				if !s.synchronizes {
 					continue
 				}
 				in.synchronize(t)
@@ -213,8 +214,8 @@ func TestANewAddressOutsideOfAllZones(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := one()
 		s.views = append(s.views, policy.View{Name: "internal", Zones: []string{"example.org"}})
-		in := promptOn(t, s)
-		in.have([]object{in.ingress("www", "www.elsewhere.net", "203.0.113.1")})
+		in := withReaddressingSetup(t, s)
+		in.setObjects([]object{in.ingress("www", "www.elsewhere.net", "203.0.113.1")})
 		in.readdress(t)
 		in.synchronize(t)
 		in.replace([]object{in.ingress("www", "www.elsewhere.net", "203.0.113.2")})

@@ -19,20 +19,20 @@ import (
 // site is a cluster that shares a name as long as its pods are ready.
 type site struct {
 	*instance
-	tracker health.Tracker
-	begun   time.Time
-	sees    bool // the API server answers
+	tracker      health.Tracker
+	begun        time.Time
+	apiReachable bool
 }
 
-const kept = time.Minute // by resolvers
+const resolverTTL = time.Minute
 
 func sites(t *testing.T, names ...string) []*site {
-	all := sharers(t, names...)
+	all := sharingClusters(t, names...)
 	var sites []*site
 	for i := range all {
-		s := &site{instance: &all[i], begun: time.Now(), sees: true}
+		s := &site{instance: &all[i], begun: time.Now(), apiReachable: true}
 		s.start(t)
-		s.have([]object{s.ingress("www", "www.example.org", fmt.Sprintf("203.0.113.%d", i+1))})
+		s.setObjects([]object{s.ingress("www", "www.example.org", fmt.Sprintf("203.0.113.%d", i+1))})
 		sites = append(sites, s)
 	}
 	return sites
@@ -40,15 +40,15 @@ func sites(t *testing.T, names ...string) []*site {
 
 // start restarts the webhook without its earlier state.
 func (s *site) start(t *testing.T) {
-	ready := s.tracker.State(time.Now(), time.Time{}, kept) != health.Down
+	ready := s.tracker.State(time.Now(), time.Time{}, resolverTTL) != health.Down
 	s.tracker, s.begun = health.Tracker{}, time.Now()
 	s.tracker.Record(ready, time.Now())
 	rules := one()
-	rules.views[0].Rules = []policy.Rule{{Action: policy.Keep, Share: &policy.Share{Mode: policy.ShareAll}, Ready: true, TTL: kept}}
+	rules.views[0].Rules = []policy.Rule{{Action: policy.Keep, Share: &policy.Share{Mode: policy.ShareAll}, Ready: true, TTL: resolverTTL}}
 	rules.change = func(c *view.Config) {
 		c.DeleteAfter = 30 * time.Second
 		c.Ready = func(_ *claim.Claim, _ string, ttl time.Duration) health.State {
-			if !s.sees {
+			if !s.apiReachable {
 				return health.Unknown
 			}
 			return s.tracker.State(time.Now(), s.begun, ttl)
@@ -57,8 +57,8 @@ func (s *site) start(t *testing.T) {
 	s.configure(t, rules)
 }
 
-// tend runs the webhook's periodic work, without external-dns.
-func (s *site) tend(t *testing.T) {
+// updateSharedNames runs the webhook's periodic work, without external-dns.
+func (s *site) updateSharedNames(t *testing.T) {
 	t.Helper()
 	if err := s.webhook.UpdateSharedNames(t.Context()); err != nil {
 		t.Error(err)
@@ -70,8 +70,8 @@ func TestAClusterWithoutReadyPodsLeavesTheAnswer(t *testing.T) {
 		all := sites(t, "blue", "green")
 		blue, green := all[0], all[1]
 		for range 12 {
-			blue.turn(t)
-			green.turn(t)
+			blue.runCycle(t)
+			green.runCycle(t)
 			time.Sleep(10 * time.Second)
 		}
 		want := func(when, addresses string) {
@@ -85,30 +85,30 @@ func TestAClusterWithoutReadyPodsLeavesTheAnswer(t *testing.T) {
 				}
 			}
 		}
-		want("all is well", "203.0.113.1 203.0.113.2")
+		want("all pods are ready", "203.0.113.1 203.0.113.2")
 		green.tracker.Record(false, time.Now())
-		green.tend(t)
-		want("its pods are gone", "203.0.113.1")
+		green.updateSharedNames(t)
+		want("green has no ready pods", "203.0.113.1")
 		if names := green.rig.Explain("www.example.org"); !strings.Contains(names[0].Why, "no ready endpoints: ingress/green/www") {
 			t.Errorf("the webhook reports %q", names[0].Why)
 		}
 		green.tracker.Record(true, time.Now())
-		green.tend(t)
-		want("they are back, and may go again", "203.0.113.1")
-		time.Sleep(kept)
-		green.tend(t)
-		want("they have stayed", "203.0.113.1 203.0.113.2")
+		green.updateSharedNames(t)
+		want("green's pods have just recovered", "203.0.113.1")
+		time.Sleep(resolverTTL)
+		green.updateSharedNames(t)
+		want("green's pods have been ready for one TTL", "203.0.113.1 203.0.113.2")
 		green.tracker.Record(false, time.Now())
-		green.tend(t)
+		green.updateSharedNames(t)
 		blue.tracker.Record(false, time.Now())
-		blue.tend(t)
-		want("nobody has any, and the last answer stays", "203.0.113.1")
+		blue.updateSharedNames(t)
+		want("no cluster has ready pods, so the last answer is kept", "203.0.113.1")
 		green.tracker.Record(true, time.Now())
-		green.tend(t)
-		want("one has, and no time to wait", "203.0.113.2")
-		green.sees = false
-		green.tend(t)
-		want("its API server is away", "203.0.113.2")
+		green.updateSharedNames(t)
+		want("only green has ready pods, so it rejoins at once", "203.0.113.2")
+		green.apiReachable = false
+		green.updateSharedNames(t)
+		want("green's API server is unreachable", "203.0.113.2")
 	})
 }
 
@@ -118,15 +118,15 @@ func TestAClusterThatIsUninstalledDoesNotComeBack(t *testing.T) {
 		all := sites(t, "blue", "green")
 		blue, green := all[0], all[1]
 		for range 12 {
-			blue.turn(t)
-			green.turn(t)
+			blue.runCycle(t)
+			green.runCycle(t)
 			time.Sleep(10 * time.Second)
 		}
 		green.tracker.Record(false, time.Now())
-		green.tend(t)
-		green.have(nil)
+		green.updateSharedNames(t)
+		green.setObjects(nil)
 		for range 10 {
-			green.turn(t)
+			green.runCycle(t)
 			if got := blue.answers(t, "www.example.org"); got != "203.0.113.1" {
 				t.Fatalf("the answer is %q, want 203.0.113.1", got)
 			}
@@ -145,15 +145,15 @@ func TestAFailedClusterStaysExcludedWhileOtherPodsRestart(t *testing.T) {
 		blue, green := all[0], all[1]
 		for i := range 120 {
 			if i < 12 {
-				blue.turn(t)
+				blue.runCycle(t)
 			}
-			green.turn(t)
+			green.runCycle(t)
 			time.Sleep(10 * time.Second)
 		}
 		for _, ready := range []bool{true, false, true} {
 			green.tracker.Record(ready, time.Now())
-			green.tend(t)
-			green.turn(t)
+			green.updateSharedNames(t)
+			green.runCycle(t)
 			if got := green.answers(t, "www.example.org"); got != "203.0.113.2" {
 				t.Errorf("ready %t: the answer is %q, want 203.0.113.2", ready, got)
 			}
@@ -176,17 +176,17 @@ func TestLawsOfReadyNames(t *testing.T) {
 			all := sites(t, "blue", "green", "red")
 			for range 10 {
 				for _, s := range all {
-					s.turn(t)
+					s.runCycle(t)
 				}
 				time.Sleep(10 * time.Second)
 			}
 			before := strings.Fields(all[0].answers(t, "www.example.org"))
-			look := func() {
+			checkAnswer := func() {
 				now := strings.Fields(all[0].answers(t, "www.example.org"))
 				if len(now) == 0 {
 					t.Fatalf("the name has no answer after %v", steps)
 				}
-				state := func(i int) health.State { return all[i].tracker.State(time.Now(), all[i].begun, kept) }
+				state := func(i int) health.State { return all[i].tracker.State(time.Now(), all[i].begun, resolverTTL) }
 				answered := func(i int, in []string) bool { return slices.Contains(in, fmt.Sprintf("203.0.113.%d", i+1)) }
 				for i := range all {
 					for j := range all {
@@ -204,29 +204,29 @@ func TestLawsOfReadyNames(t *testing.T) {
 				case 0, 1:
 					s.tracker.Record(step[1] == 0, time.Now())
 				case 2:
-					s.sees = !s.sees
+					s.apiReachable = !s.apiReachable
 				case 3:
 					s.start(t)
 				}
 				time.Sleep(time.Duration(step[2]) * time.Second)
 				for _, s := range all {
-					s.tend(t)
-					look()
+					s.updateSharedNames(t)
+					checkAnswer()
 				}
-				s.turn(t)
-				look()
+				s.runCycle(t)
+				checkAnswer()
 			}
 			var want []string
 			for i, s := range all {
-				s.sees = true
-				if s.tracker.State(time.Now(), time.Time{}, kept) != health.Down {
+				s.apiReachable = true
+				if s.tracker.State(time.Now(), time.Time{}, resolverTTL) != health.Down {
 					want = append(want, fmt.Sprintf("203.0.113.%d", i+1))
 				}
 			}
 			for range 60 {
 				time.Sleep(30 * time.Second)
 				for _, s := range all {
-					s.turn(t)
+					s.runCycle(t)
 				}
 			}
 			if got := all[0].answers(t, "www.example.org"); len(want) > 0 && got != strings.Join(want, " ") {

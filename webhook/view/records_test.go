@@ -121,7 +121,7 @@ func TestRecordStaysOwnedIfItsOwnershipRecordIsDeletedInAnOutage(t *testing.T) {
 		zone, server := l.zones["internal"], &flaky{Backend: l.zones["internal"]}
 		l.zones["internal"] = server
 		l.configure(t, s)
-		l.have(fleet("a", 5))
+		l.setObjects(ingressesIn("a", 5))
 		l.settle(t)
 		time.Sleep(time.Hour)
 		server.set(errDown, errDown)
@@ -141,14 +141,14 @@ func TestRecordStaysOwnedIfItsOwnershipRecordIsDeletedInAnOutage(t *testing.T) {
 		server.set(nil, nil)
 		l.settle(t)
 		time.Sleep(time.Hour)
-		l.have(fleet("a", 5)[1:])
+		l.setObjects(ingressesIn("a", 5)[1:])
 		if got := l.publishedFor(t, "h0.a.example.org"); got > time.Minute {
 			t.Errorf("the record without an ownership record is kept for %v", got)
 		}
 	})
 }
 
-// With --registry=dynamodb, external-dns deletes the owners of all records that it does not receive from its table.
+// With --registry=dynamodb, external-dns deletes a record's owner from its table if the webhook does not list the record.
 func TestUnreadableZoneIsNotOmittedWithDynamoDBRegistry(t *testing.T) {
 	var all []*flaky
 	s := two()
@@ -174,17 +174,17 @@ func TestCanceledRequestMarksNoZoneUnreadable(t *testing.T) {
 	s := one()
 	s.wrap = func(b backend.Backend) backend.Backend { last = &flaky{Backend: b}; return last }
 	r := start(t, s)
-	for _, hungUp := range []bool{true, false} {
+	for _, canceled := range []bool{true, false} {
 		ctx, cancel := context.WithCancel(t.Context())
-		if hungUp {
+		if canceled {
 			cancel()
 		}
 		last.set(errors.New("no answer"), nil)
 		if _, err := r.Records(ctx); err == nil {
-			t.Error("there are records")
+			t.Error("Records succeeds")
 		}
-		if blamed := strings.Contains(strings.Join(r.Notes(), "\n"), "a zone cannot be read"); blamed == hungUp {
-			t.Errorf("canceled: %t, and the notes are %q", hungUp, r.Notes())
+		if reported := strings.Contains(strings.Join(r.Notes(), "\n"), "a zone cannot be read"); reported == canceled {
+			t.Errorf("canceled: %t, and the notes are %q", canceled, r.Notes())
 		}
 		cancel()
 	}

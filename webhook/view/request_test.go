@@ -35,7 +35,7 @@ func encoded[T any](t rapid.TB, all []T) string {
 	return strings.Join(texts, "\n")
 }
 
-// Whatever the size of the parts is, a webhook responds, publishes, explains and notifies the same.
+// Adjust processes a request in parts. Their size does not affect the response, the records, the explanations or the notices.
 func TestPartsChangeNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		rapid.Check(struct{ rapid.TB }{t}, func(rt *rapid.T) {
@@ -45,7 +45,7 @@ func TestPartsChangeNothing(t *testing.T) {
 			for i, size := range []int{math.MaxInt, rapid.IntRange(1, 4).Draw(rt, "size")} {
 				s.change = func(c *view.Config) {
 					c.Registry = ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "me"})
-					c.Tell = func(_ context.Context, told []view.Notice) { notices[i] = told }
+					c.Tell = func(_ context.Context, sent []view.Notice) { notices[i] = sent }
 				}
 				both[i] = newExternalDNS(t, s, externaldns.Config{TXTOwnerID: "me", ManagedDNSRecordTypes: everyType})
 				both[i].rig.SetPartSize(size)
@@ -54,9 +54,9 @@ func TestPartsChangeNothing(t *testing.T) {
 				objects := drawObjectsForParts(rt)
 				var results [2]string
 				for i, l := range both {
-					l.have(objects)
+					l.setObjects(objects)
 					l.synchronize(rt)
-					response := l.rig.adjust(t, l.found()...)
+					response := l.rig.adjust(t, l.sourceEndpoints()...)
 					results[i] = strings.Join([]string{encoded(rt, response), encoded(rt, notices[i]), lines(l.rig.records(t))}, "\n")
 					for _, name := range l.rig.Names(view.Query{}).Names {
 						results[i] += fmt.Sprintf("\n%s %s: %s, %s", name.View, name.Host, name.State, name.Decision)
@@ -119,9 +119,9 @@ func TestIncompleteAdjustChangesNothing(t *testing.T) {
 	}
 }
 
-// While it decides, the webhook has a small part of the memory that the decoded endpoints and their decisions would need: 1,100 bytes each.
+// While it decides, the webhook uses a fraction of the memory that the decoded endpoints and their decisions would need: 1,100 bytes each.
 func TestMemoryOfALargeAdjust(t *testing.T) {
-	const names, most = 50_000, 600 // bytes for a name, with what is stored about it for later synchronizations
+	const names, maxBytes = 50_000, 600 // the limit is per name, and includes the state for later synchronizations
 	r := start(t, one())
 	r.SetPartSize(1000)
 	before, largest, responses := inUse(), uint64(0), 0
@@ -141,7 +141,7 @@ func TestMemoryOfALargeAdjust(t *testing.T) {
 			largest = max(largest, inUse())
 		}
 	})
-	if got := (largest - before) / names; err != nil || responses != names || got > most {
-		t.Errorf("%d endpoints, %v; %d bytes are in use for each, want at most %d", responses, err, got, most)
+	if got := (largest - before) / names; err != nil || responses != names || got > maxBytes {
+		t.Errorf("%d endpoints, %v; %d bytes are in use for each, want at most %d", responses, err, got, maxBytes)
 	}
 }

@@ -28,7 +28,7 @@ func TestFailoverIncludesTheNamesOfAnAdjustDuringAReload(t *testing.T) {
 			c.Site = func(target string) policy.Site { reload(); return site(target) }
 		}
 		l.configure(t, first)
-		l.rig.loop(t, "hub", endpoint.NewEndpoint("www.example.org", "A", "10.0.0.1"))
+		l.rig.synchronizeAs(t, "hub", endpoint.NewEndpoint("www.example.org", "A", "10.0.0.1"))
 		w.v4 = append(w.v4, "203.0.113.2")
 		if moved := l.rig.failOver(t); moved.Records != 1 {
 			t.Errorf("after %d reloads, the failover changed %d records, want 1", reloads, moved.Records)
@@ -38,8 +38,8 @@ func TestFailoverIncludesTheNamesOfAnAdjustDuringAReload(t *testing.T) {
 
 func TestANewAddressOfAnObjectIsPublishedDirectlyAfterAReload(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		in := prompt(t)
-		in.have([]object{in.ingress("www", "www.example.org", "203.0.113.1")})
+		in := withReaddressing(t)
+		in.setObjects([]object{in.ingress("www", "www.example.org", "203.0.113.1")})
 		in.synchronize(t)
 		s := one()
 		s.change = func(c *view.Config) {

@@ -91,10 +91,10 @@ func TestAdjustUsesTheBackendsAdjustments(t *testing.T) {
 	}
 	alias := find(got, "www.example.org", "AAAA", "public")
 	if alias == nil || alias.Labels["resource"] != "ingress/shop/front" || alias.Targets[0] != "lb.elb.example" {
-		t.Errorf("the alias is %v, want the labels of what it was made from", alias)
+		t.Errorf("the alias is %v, want the labels of the original CNAME", alias)
 	}
 	r.apply(t, plan.Changes{Create: got})
-	check(t, "what is listed after apply", lines(r.records(t)), lines(got))
+	check(t, "records after Apply", lines(r.records(t)), lines(got))
 }
 
 func find(eps []*endpoint.Endpoint, name, typ, id string) *endpoint.Endpoint {
@@ -125,13 +125,13 @@ func TestAdjustFailsIfTheBackendCannotAdjust(t *testing.T) {
 		errors.New("unreachable"),
 		&backend.Error{Kind: backend.Temporary, Op: "x", Key: backend.Key{Name: "www.example.org", Type: "A"}, Err: errors.New("timeout")},
 		&backend.Error{Kind: backend.Rejected, Op: "x", Zone: "example.org", Err: errors.New("no such zone")},
-		&backend.Error{Kind: backend.Rejected, Op: "x", Key: backend.Key{Name: "other.example.org", Type: "A"}, Err: errors.New("nobody asked")},
+		&backend.Error{Kind: backend.Rejected, Op: "x", Key: backend.Key{Name: "other.example.org", Type: "A"}, Err: errors.New("not requested")},
 	} {
 		s, service := withAliases()
 		r := start(t, s)
 		service.err = err
 		if got, failed := r.Adjust(t.Context(), []*endpoint.Endpoint{a("www.example.org", "192.0.2.1")}); failed == nil {
-			t.Errorf("%v: got %s, want an error: a shorter list deletes", err, lines(got))
+			t.Errorf("%v: got %s, want an error, because external-dns deletes omitted records", err, lines(got))
 		}
 	}
 }

@@ -19,8 +19,8 @@ import (
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
-// sharers are clusters that write one zone, each with an external-dns and an owner ID of its own.
-func sharers(t *testing.T, names ...string) []instance {
+// sharingClusters starts clusters that write one zone, each with an external-dns and an owner ID of its own.
+func sharingClusters(t *testing.T, names ...string) []instance {
 	var all []instance
 	for _, name := range names {
 		l := newExternalDNS(t, one(), externaldns.Config{TXTOwnerID: name, ManagedDNSRecordTypes: []string{"A", "AAAA", "CNAME"}})
@@ -29,20 +29,20 @@ func sharers(t *testing.T, names ...string) []instance {
 			l.zones = all[0].zones
 		}
 		all = append(all, instance{l, name})
-		all[len(all)-1].shares(t, &policy.Share{Mode: policy.ShareAll})
+		all[len(all)-1].setShare(t, &policy.Share{Mode: policy.ShareAll})
 	}
 	return all
 }
 
-// shares gives the cluster a rule.
-func (in *instance) shares(t *testing.T, how *policy.Share) {
+// setShare configures the cluster with one rule that has this share setting.
+func (in *instance) setShare(t *testing.T, share *policy.Share) {
 	s := one()
-	s.views[0].Rules = []policy.Rule{{Action: policy.Keep, Share: how}}
+	s.views[0].Rules = []policy.Rule{{Action: policy.Keep, Share: share}}
 	in.configure(t, s)
 }
 
-// turn runs one synchronization, and the webhook's periodic work.
-func (in *instance) turn(t *testing.T) {
+// runCycle runs one synchronization, and the webhook's periodic work.
+func (in *instance) runCycle(t *testing.T) {
 	t.Helper()
 	in.synchronize(t)
 	if err := in.webhook.UpdateSharedNames(t.Context()); err != nil {
@@ -67,13 +67,13 @@ func (in *instance) answers(t *testing.T, host string) string {
 
 func TestClustersShareAName(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		all := sharers(t, "blue", "green", "red")
+		all := sharingClusters(t, "blue", "green", "red")
 		blue, green, red := &all[0], &all[1], &all[2]
 		want := func(when, addresses string) {
 			t.Helper()
 			for range 3 {
 				for i := range all {
-					all[i].turn(t)
+					all[i].runCycle(t)
 				}
 				time.Sleep(10 * time.Second)
 			}
@@ -86,55 +86,55 @@ func TestClustersShareAName(t *testing.T) {
 				}
 			}
 		}
-		have := func(in *instance, addresses ...string) {
+		request := func(in *instance, addresses ...string) {
 			var objects []object
 			for _, address := range addresses {
 				objects = append(objects, in.ingress("www", "www.example.org", address))
 			}
-			in.have(objects)
+			in.setObjects(objects)
 		}
-		blue.shares(t, nil)
-		red.shares(t, nil)
-		have(blue, "203.0.113.1")
-		want("published by one", "203.0.113.1")
-		have(green, "203.0.113.2")
-		want("the first one does not share yet", "203.0.113.1")
-		blue.shares(t, &policy.Share{Mode: policy.ShareAll})
-		want("now it does", "203.0.113.1 203.0.113.2")
-		have(red, "203.0.113.3")
-		want("a third one does not share", "203.0.113.1 203.0.113.2")
+		blue.setShare(t, nil)
+		red.setShare(t, nil)
+		request(blue, "203.0.113.1")
+		want("only blue requests the name", "203.0.113.1")
+		request(green, "203.0.113.2")
+		want("blue does not share yet", "203.0.113.1")
+		blue.setShare(t, &policy.Share{Mode: policy.ShareAll})
+		want("blue shares", "203.0.113.1 203.0.113.2")
+		request(red, "203.0.113.3")
+		want("red does not share", "203.0.113.1 203.0.113.2")
 		if why := red.rig.Explain("www.example.org")[0].Why; !strings.Contains(why, "clusters blue, green already share") {
 			t.Errorf("the third cluster reports %q", why)
 		}
-		red.shares(t, &policy.Share{Mode: policy.ShareAll})
-		want("it does", "203.0.113.1 203.0.113.2 203.0.113.3")
-		have(blue, "203.0.113.9")
-		want("one moves", "203.0.113.2 203.0.113.3 203.0.113.9")
-		have(green)
-		want("one leaves", "203.0.113.3 203.0.113.9")
-		red.shares(t, &policy.Share{Mode: policy.ShareFirst, Priority: 10})
-		blue.shares(t, &policy.Share{Mode: policy.ShareFirst, Priority: 20})
-		want("the better one alone", "203.0.113.3")
+		red.setShare(t, &policy.Share{Mode: policy.ShareAll})
+		want("red shares", "203.0.113.1 203.0.113.2 203.0.113.3")
+		request(blue, "203.0.113.9")
+		want("blue's address changes", "203.0.113.2 203.0.113.3 203.0.113.9")
+		request(green)
+		want("green deletes its object", "203.0.113.3 203.0.113.9")
+		red.setShare(t, &policy.Share{Mode: policy.ShareFirst, Priority: 10})
+		blue.setShare(t, &policy.Share{Mode: policy.ShareFirst, Priority: 20})
+		want("red has priority", "203.0.113.3")
 		all = all[:2]
 		time.Sleep(time.Minute)
-		want("it is dead, and nobody knows yet", "203.0.113.3")
+		want("red's failure is not detected yet", "203.0.113.3")
 		for range 20 {
 			time.Sleep(30 * time.Second)
-			blue.turn(t)
-			green.turn(t)
+			blue.runCycle(t)
+			green.runCycle(t)
 		}
-		want("the other one takes over", "203.0.113.9")
+		want("blue takes over", "203.0.113.9")
 		if notes := strings.Join(blue.rig.Notes(), "\n"); !strings.Contains(notes, "no heartbeat from cluster red") {
 			t.Errorf("the excluded cluster is not reported: %q", notes)
 		}
 		all = all[:3]
-		want("it is back", "203.0.113.3")
-		have(red)
-		want("it leaves", "203.0.113.9")
-		blue.shares(t, nil)
-		want("alone again", "203.0.113.9")
-		have(blue)
-		want("the last one leaves", "")
+		want("red recovers", "203.0.113.3")
+		request(red)
+		want("red deletes its object", "203.0.113.9")
+		blue.setShare(t, nil)
+		want("blue stops sharing", "203.0.113.9")
+		request(blue)
+		want("blue deletes the last object", "")
 		if listed, _ := blue.zones["public"].List(t.Context(), "example.org"); len(listed) > 0 {
 			t.Errorf("records remain: %v", listed)
 		}
@@ -145,11 +145,11 @@ func TestClustersShareAName(t *testing.T) {
 // alone, and no TXT record for sharing remains.
 func TestClustersCanStopSharingAName(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		all := sharers(t, "blue", "green")
-		turns := func() {
+		all := sharingClusters(t, "blue", "green")
+		runCycles := func() {
 			for range 8 {
 				for i := range all {
-					all[i].turn(t)
+					all[i].runCycle(t)
 				}
 				time.Sleep(10 * time.Second)
 				if all[0].answers(t, "www.example.org") == "" {
@@ -158,17 +158,17 @@ func TestClustersCanStopSharingAName(t *testing.T) {
 			}
 		}
 		for i := range all {
-			all[i].have([]object{all[i].ingress("www", "www.example.org", fmt.Sprintf("203.0.113.%d", i+1))})
+			all[i].setObjects([]object{all[i].ingress("www", "www.example.org", fmt.Sprintf("203.0.113.%d", i+1))})
 		}
 		all[0].synchronize(t)
-		turns()
+		runCycles()
 		if got := all[0].answers(t, "www.example.org"); got != "203.0.113.1 203.0.113.2" {
 			t.Fatalf("the answer is %q, want both", got)
 		}
 		for i := range all {
-			all[i].shares(t, nil)
+			all[i].setShare(t, nil)
 		}
-		turns()
+		runCycles()
 		listed, err := all[0].zones["public"].List(t.Context(), "example.org")
 		if err != nil {
 			t.Fatal(err)
@@ -191,27 +191,27 @@ func TestClustersCanStopSharingAName(t *testing.T) {
 // Blue stops sharing and leaves the name to green, but still requests it. Then green deletes its object.
 func TestARequestedNameOutlivesItsLastSharingCluster(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		all := sharers(t, "blue", "green")
+		all := sharingClusters(t, "blue", "green")
 		blue, green := &all[0], &all[1]
-		blue.have([]object{blue.ingress("www", "www.example.org", "203.0.113.1")})
-		green.have([]object{green.ingress("www", "www.example.org", "203.0.113.2")})
-		turns := func() {
+		blue.setObjects([]object{blue.ingress("www", "www.example.org", "203.0.113.1")})
+		green.setObjects([]object{green.ingress("www", "www.example.org", "203.0.113.2")})
+		runCycles := func() {
 			for range 6 {
-				blue.turn(t)
-				green.turn(t)
+				blue.runCycle(t)
+				green.runCycle(t)
 				time.Sleep(10 * time.Second)
 			}
 		}
-		turns()
-		blue.shares(t, nil)
-		turns()
-		green.have(nil)
+		runCycles()
+		blue.setShare(t, nil)
+		runCycles()
+		green.setObjects(nil)
 		for range 3 {
-			green.turn(t)
+			green.runCycle(t)
 			if got := blue.answers(t, "www.example.org"); got == "" {
-				t.Error("the name has no answer, and blue wants it")
+				t.Error("the name has no answer, although blue requests it")
 			}
-			blue.turn(t)
+			blue.runCycle(t)
 			time.Sleep(10 * time.Second)
 		}
 	})
@@ -220,18 +220,18 @@ func TestARequestedNameOutlivesItsLastSharingCluster(t *testing.T) {
 // Green fails, and a minute later blue removes share from its rule.
 func TestANameIsNotLeftToAFailedCluster(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		all := sharers(t, "blue", "green")
+		all := sharingClusters(t, "blue", "green")
 		blue, green := &all[0], &all[1]
-		blue.have([]object{blue.ingress("www", "www.example.org", "203.0.113.1")})
-		green.have([]object{green.ingress("www", "www.example.org", "203.0.113.2")})
+		blue.setObjects([]object{blue.ingress("www", "www.example.org", "203.0.113.1")})
+		green.setObjects([]object{green.ingress("www", "www.example.org", "203.0.113.2")})
 		for range 6 {
-			blue.turn(t)
-			green.turn(t)
+			blue.runCycle(t)
+			green.runCycle(t)
 			time.Sleep(10 * time.Second)
 		}
-		blue.shares(t, nil)
+		blue.setShare(t, nil)
 		for range 200 {
-			blue.turn(t)
+			blue.runCycle(t)
 			time.Sleep(30 * time.Second)
 		}
 		if got := blue.answers(t, "www.example.org"); got != "203.0.113.1" {
@@ -246,13 +246,13 @@ func TestARunningWebhookWritesHeartbeats(t *testing.T) {
 		"another view is down": func(_ *testing.T, _ *instance, internal *flaky) { internal.set(errors.New("down"), nil) },
 		"a restart, and external-dns calls rarely": func(t *testing.T, blue *instance, _ *flaky) {
 			blue.webhook = view.Switch{}
-			blue.shares(t, &policy.Share{Mode: policy.ShareAll})
+			blue.setShare(t, &policy.Share{Mode: policy.ShareAll})
 		},
-		"a reload that removes share": func(t *testing.T, blue *instance, _ *flaky) { blue.shares(t, nil) },
+		"a reload that removes share": func(t *testing.T, blue *instance, _ *flaky) { blue.setShare(t, nil) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				all := sharers(t, "blue", "green")
+				all := sharingClusters(t, "blue", "green")
 				blue, green := &all[0], &all[1]
 				internal := &flaky{}
 				s := one()
@@ -261,17 +261,17 @@ func TestARunningWebhookWritesHeartbeats(t *testing.T) {
 				blue.configure(t, s) // makes the zone
 				internal.Backend, blue.zones["internal"] = blue.zones["internal"], internal
 				blue.configure(t, s)
-				blue.have([]object{blue.ingress("www", "www.example.org", "203.0.113.1")})
-				green.have([]object{green.ingress("www", "www.example.org", "203.0.113.2")})
+				blue.setObjects([]object{blue.ingress("www", "www.example.org", "203.0.113.1")})
+				green.setObjects([]object{green.ingress("www", "www.example.org", "203.0.113.2")})
 				for range 3 {
-					blue.turn(t)
-					green.turn(t)
+					blue.runCycle(t)
+					green.runCycle(t)
 				}
 				disrupt(t, blue, internal)
 				for range 240 {
 					time.Sleep(5 * time.Second)
 					_ = blue.webhook.UpdateSharedNames(t.Context())
-					green.turn(t)
+					green.runCycle(t)
 					if got := green.answers(t, "www.example.org"); got != "203.0.113.1 203.0.113.2" {
 						t.Fatalf("the answer is %q", got)
 					}
@@ -295,14 +295,14 @@ func (c *counted) List(ctx context.Context, zone string) ([]backend.RRset, error
 // A foreign record that has replaced a shared one is kept, and does not cause constant listings of the zone.
 func TestImpossibleRepairIsRarelyRetried(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		blue := &sharers(t, "blue")[0]
+		blue := &sharingClusters(t, "blue")[0]
 		zone := blue.zones["public"].(*memory.Backend)
 		service := &counted{Backend: zone}
 		blue.zones["public"] = service
-		blue.shares(t, &policy.Share{Mode: policy.ShareAll})
-		blue.have([]object{blue.ingress("www", "www.example.org", "203.0.113.1")})
+		blue.setShare(t, &policy.Share{Mode: policy.ShareAll})
+		blue.setObjects([]object{blue.ingress("www", "www.example.org", "203.0.113.1")})
 		for range 3 {
-			blue.turn(t)
+			blue.runCycle(t)
 		}
 		zone.Remove("example.org", backend.Key{Name: "www.example.org", Type: "A"})
 		zone.Put("example.org", backend.RRset{
@@ -342,17 +342,17 @@ func (u withoutZoneCuts) Apply(ctx context.Context, _ string, changes []backend.
 // A cluster writes heartbeats only to its own zones. A cluster that also has the parent zone must not expect a heartbeat there.
 func TestClustersWithDifferentZonesShareAName(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		all := sharers(t, "blue", "green")
+		all := sharingClusters(t, "blue", "green")
 		all[0].zones["public"] = withoutZoneCuts{all[0].zones["public"]}
 		for i, zones := range [][]string{{"example.org", "sub.example.org"}, {"sub.example.org"}} {
 			s := one()
 			s.views[0].Zones, s.views[0].Rules = zones, []policy.Rule{{Action: policy.Keep, Share: &policy.Share{Mode: policy.ShareAll}}}
 			all[i].configure(t, s)
-			all[i].have([]object{all[i].ingress("www", "www.sub.example.org", fmt.Sprintf("203.0.113.%d", i))})
+			all[i].setObjects([]object{all[i].ingress("www", "www.sub.example.org", fmt.Sprintf("203.0.113.%d", i))})
 		}
 		for round := range 40 {
 			for i := range all {
-				all[i].turn(t)
+				all[i].runCycle(t)
 				if got := all[0].answers(t, "www.sub.example.org"); round > 3 && got != "203.0.113.0 203.0.113.1" {
 					t.Fatalf("round %d: the answer is %q", round, got)
 				}
@@ -365,13 +365,13 @@ func TestClustersWithDifferentZonesShareAName(t *testing.T) {
 // Each cluster treats the other's records as its own, and replaces them.
 func TestTwoClustersWithOneOwnerIDAreReported(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		all := sharers(t, "blue", "blue")
+		all := sharingClusters(t, "blue", "blue")
 		for i := range all {
-			all[i].have([]object{all[i].ingress("www", "www.example.org", fmt.Sprintf("203.0.113.%d", i+1))})
+			all[i].setObjects([]object{all[i].ingress("www", "www.example.org", fmt.Sprintf("203.0.113.%d", i+1))})
 		}
 		for range 5 {
 			for i := range all {
-				all[i].turn(t)
+				all[i].runCycle(t)
 			}
 			time.Sleep(10 * time.Second)
 		}
@@ -386,15 +386,15 @@ func TestTwoClustersWithOneOwnerIDAreReported(t *testing.T) {
 // A cluster joins a shared name in its first synchronization, even if the last Adjust of its webhook came from another external-dns.
 func TestJoiningNeedsOneSynchronization(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		all := sharers(t, "blue", "green")
+		all := sharingClusters(t, "blue", "green")
 		blue, green := &all[0], &all[1]
-		blue.have([]object{blue.ingress("www", "www.example.org", "203.0.113.1")})
-		blue.turn(t)
-		blue.turn(t)
-		green.turn(t)
-		green.have([]object{green.ingress("www", "www.example.org", "203.0.113.2")})
+		blue.setObjects([]object{blue.ingress("www", "www.example.org", "203.0.113.1")})
+		blue.runCycle(t)
+		blue.runCycle(t)
+		green.runCycle(t)
+		green.setObjects([]object{green.ingress("www", "www.example.org", "203.0.113.2")})
 		green.rig.adjust(t)
-		green.turn(t)
+		green.runCycle(t)
 		if got := green.answers(t, "www.example.org"); got != "203.0.113.1 203.0.113.2" {
 			t.Errorf("the answer is %q\n%s", got, green.rig.log)
 		}
@@ -403,15 +403,15 @@ func TestJoiningNeedsOneSynchronization(t *testing.T) {
 
 func TestTheExclusionOfAClusterIsInTheHistory(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		all := sharers(t, "blue", "green")
+		all := sharingClusters(t, "blue", "green")
 		for i := range all {
-			all[i].have([]object{all[i].ingress("www", "www.example.org", fmt.Sprint("203.0.113.", i+1))})
-			all[i].turn(t)
+			all[i].setObjects([]object{all[i].ingress("www", "www.example.org", fmt.Sprint("203.0.113.", i+1))})
+			all[i].runCycle(t)
 		}
 		blue := &all[0]
 		for range 20 {
 			time.Sleep(30 * time.Second)
-			blue.turn(t)
+			blue.runCycle(t)
 		}
 		history := blue.rig.Explain("www.example.org")[0].History
 		if len(history) != 2 || fmt.Sprint(history[0].Old, history[0].New) != "[203.0.113.1 203.0.113.2] [203.0.113.1]" {

@@ -50,7 +50,7 @@ func TestSwitchReportsWhenTheOldProviderIsIdle(t *testing.T) {
 	slowly.wrap = func(b backend.Backend) backend.Backend { g.Backend = b; return g }
 	old, next := start(t, slowly), start(t, one())
 	var s view.Switch
-	<-s.Replace(old.Provider) // there was none: idle at once
+	<-s.Replace(old.Provider) // does not block, because there is no previous provider
 	answered := make(chan error)
 	go func() {
 		_, err := s.Records(context.Background())
@@ -64,7 +64,7 @@ func TestSwitchReportsWhenTheOldProviderIsIdle(t *testing.T) {
 	default:
 	}
 	if _, err := s.Records(t.Context()); err != nil || s.Provider() != next.Provider {
-		t.Errorf("the next one does not serve: %v", err)
+		t.Errorf("the new provider does not serve: %v", err)
 	}
 	close(g.open)
 	if err := <-answered; err != nil {

@@ -54,11 +54,11 @@ func drawHostileObject(t *rapid.T, number int) object {
 // No object of a team changes the answers for another team's names or for manual records, with or without shared names.
 func TestATeamCannotChangeTheAnswersOfAnother(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
-		grabs := rapid.SliceOfN(rapid.Custom(func(t *rapid.T) object { return drawHostileObject(t, rapid.IntRange(0, 1e6).Draw(t, "number")) }),
-			1, 4).Draw(rt, "grabs")
+		hostile := rapid.SliceOfN(rapid.Custom(func(t *rapid.T) object { return drawHostileObject(t, rapid.IntRange(0, 1e6).Draw(t, "number")) }),
+			1, 4).Draw(rt, "hostile objects")
 		before, shares := rapid.Bool().Draw(rt, "before the others"), rapid.Bool().Draw(rt, "with a rule that shares all")
 		var got string
-		synctest.Test(t, func(t *testing.T) { got = answersBeside(t, grabs, before, shares) })
+		synctest.Test(t, func(t *testing.T) { got = answersDespite(t, hostile, before, shares) })
 		const want = "example.org MX 10 mx.example.org; example.org TXT v=spf1 -all; _dmarc.example.org TXT v=DMARC1; " +
 			"www.example.org A 203.0.113.1; shop.example.org A 203.0.113.2 203.0.113.3"
 		if got != want {
@@ -67,9 +67,9 @@ func TestATeamCannotChangeTheAnswersOfAnother(t *testing.T) {
 	})
 }
 
-// answersBeside returns the answers of a zone in which one team has www, two clusters share shop, and another team creates objects.
-func answersBeside(t *testing.T, grabs []object, before, sharesAll bool) string {
-	all := sharers(t, "blue", "green")
+// answersDespite returns the answers of a zone in which one team has www, two clusters share shop, and another team creates objects.
+func answersDespite(t *testing.T, hostile []object, before, sharesAll bool) string {
+	all := sharingClusters(t, "blue", "green")
 	blue, green := &all[0], &all[1]
 	zone := blue.zones["public"].(*memory.Backend)
 	byHand := []backend.RRset{
@@ -93,16 +93,16 @@ func answersBeside(t *testing.T, grabs []object, before, sharesAll bool) string 
 		all[i].configure(t, s)
 	}
 	theirs := []object{blue.ingress("www", "www.example.org", "203.0.113.1"), blue.ingress("shop", "shop.example.org", "203.0.113.2")}
-	steps := [][]object{theirs, append(grabs, theirs...)}
+	steps := [][]object{theirs, append(hostile, theirs...)}
 	if before {
-		steps[0] = grabs
+		steps[0] = hostile
 	}
-	green.have([]object{green.ingress("shop", "shop.example.org", "203.0.113.3")})
+	green.setObjects([]object{green.ingress("shop", "shop.example.org", "203.0.113.3")})
 	for _, objects := range steps {
-		blue.have(objects)
+		blue.setObjects(objects)
 		for range 4 {
 			for i := range all {
-				all[i].turn(t)
+				all[i].runCycle(t)
 			}
 			time.Sleep(10 * time.Second)
 		}

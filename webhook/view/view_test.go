@@ -151,7 +151,7 @@ func (r *rig) apply(t testing.TB, c plan.Changes) {
 	}
 }
 
-// lines formats endpoints as "www.example.org A 300 [192.0.2.1] (public)", sorted.
+// lines formats endpoints as "www.example.org A 5m0s 192.0.2.1 (public)", sorted.
 func lines(eps []*endpoint.Endpoint) string {
 	var out []string
 	for _, e := range eps {
@@ -190,7 +190,7 @@ func owner(id, typ, name string) *endpoint.Endpoint {
 	return e
 }
 
-// facts is a hand-made index.
+// facts implements claim.Facts with a fixed list of claims.
 type facts struct{ claims []*claim.Claim }
 
 func (f facts) ByHost(host string) []*claim.Claim {
@@ -214,13 +214,13 @@ func (f facts) ByRef(r claim.Ref) *claim.Claim {
 
 func (facts) Watched(string) (bool, string) { return true, "" }
 
-// index is an index whose lookups find what late holds.
+// index is a fake index. It finds the claims in late only after a call of Resolve.
 type index struct {
-	mu     sync.Mutex
-	now    facts
-	late   []*claim.Claim
-	asked  []claim.Ref
-	synced error
+	mu       sync.Mutex
+	now      facts
+	late     []*claim.Claim
+	lookedUp []claim.Ref
+	synced   error
 }
 
 func (x *index) Snapshot() claim.Facts {
@@ -234,7 +234,7 @@ func (x *index) Synced() error { return x.synced }
 func (x *index) Resolve(_ context.Context, refs []claim.Ref) error {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	x.asked = append(x.asked, refs...)
+	x.lookedUp = append(x.lookedUp, refs...)
 	x.now.claims = append(slices.Clone(x.now.claims), x.late...)
 	return nil
 }

@@ -37,36 +37,36 @@ func TestNameIsKeptWithoutAddress(t *testing.T) {
 		l.own = ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "me"})
 		l.configure(t, s)
 		www, gone, fresh := ingressFor("", "www.example.org"), ingressFor("", "gone.example.org"), ingressFor("", "fresh.example.org")
-		l.have([]object{www, gone})
+		l.setObjects([]object{www, gone})
 		l.settle(t)
-		hold := func(when string, want ...string) {
+		expect := func(when string, want ...string) {
 			t.Helper()
 			l.settle(t)
 			check(t, when, l.published(t), want...)
 		}
-		hub, setID := "www.example.org A 5m0s 203.0.113.10 (public)", "www.example.org A 5m0s 10.0.0.1 (inside)"
+		hub, inside := "www.example.org A 5m0s 203.0.113.10 (public)", "www.example.org A 5m0s 10.0.0.1 (inside)"
 
-		l.have([]object{www.withoutAddress(), fresh.withoutAddress()}) // the one is upgraded, the other has never had an address
-		hold("without an address", setID, hub)
+		l.setObjects([]object{www.withoutAddress(), fresh.withoutAddress()}) // www loses its address, and fresh never had an address
+		expect("without an address", inside, hub)
 		n := l.rig.Explain("www.example.org")
 		if n[0].State != view.Published || n[1].State != view.Held || !strings.Contains(n[1].Why, "no usable address") {
-			t.Errorf("%+v, want that one is held, and why", n)
+			t.Errorf("%+v, want the name to be held in view inside, with a reason", n)
 		}
 		s.targets = map[string]policy.Target{"hub": {Static: []string{"203.0.113.20"}}}
 		l.configure(t, s)
 		hub = strings.Replace(hub, ".10", ".20", 1)
-		hold("when the hub moves", setID, hub)
+		expect("when the hub moves", inside, hub)
 
 		time.Sleep(61 * time.Minute)
-		hold("after an hour", hub)
-		l.have([]object{www})
-		hold("with its address again", setID, hub)
+		expect("after an hour", hub)
+		l.setObjects([]object{www})
+		expect("with its address again", inside, hub)
 
 		internal := ingressFor("internal", "www.example.org")
-		l.have([]object{internal.withoutAddress()})
-		hold("dropped by a rule", setID)
-		l.have(nil)
-		hold("without the object")
+		l.setObjects([]object{internal.withoutAddress()})
+		expect("dropped by a rule", inside)
+		l.setObjects(nil)
+		expect("without the object")
 	})
 }
 
@@ -102,26 +102,26 @@ func TestNameIsPublishedWithoutAddress(t *testing.T) {
 		}
 		const a, b, c = "a.example.org A 5m0s 203.0.113.10 (public)", "b.example.org A 5m0s 203.0.113.10 (public)",
 			"c.example.org A 5m0s 203.0.113.10 (public)"
-		l.have([]object{route("a", nil), route("b", nil), route("c", nil)})
+		l.setObjects([]object{route("a", nil), route("b", nil), route("c", nil)})
 		after(24*time.Hour, "created", a, b, c)
 		n := l.rig.Explain("a.example.org")
 		if n[0].State != view.Published || n[0].Object != "ingressroute/shop/a" || !strings.Contains(n[1].Why, "evenWithoutAddress") {
-			t.Errorf("%+v, want that it is published in one view, and why not in the other", n)
+			t.Errorf("%+v, want the name published in view public, and a reason in view inside", n)
 		}
 		if l.rig.Drained() == nil {
 			t.Error("the zone counts as emptied")
 		}
 
-		l.have([]object{route("a", nil), route("b", nil), route("c", map[string]string{"private": "yes"})})
+		l.setObjects([]object{route("a", nil), route("b", nil), route("c", map[string]string{"private": "yes"})})
 		after(time.Minute, "just filtered", a, b, c)
 		if why := l.rig.Explain("c.example.org")[0].Why; !strings.Contains(why, "externalDNSFilters.labelFilter excludes it") {
 			t.Errorf("the reason is %q", why)
 		}
 		after(5*time.Minute, "filtered", a, b)
 		if n := l.rig.Explain("c.example.org")[0]; n.State != view.Dropped {
-			t.Errorf("%+v, want that it is excluded: it waits for nothing", n)
+			t.Errorf("%+v, want the state Dropped", n)
 		}
-		l.have([]object{route("a", nil)})
+		l.setObjects([]object{route("a", nil)})
 		after(20*time.Second, "just deleted", a, b)
 		after(11*time.Second, "deleted", a)
 	})
@@ -155,7 +155,7 @@ func hubForAll(t *testing.T, names policy.Names, change func(*view.Config), firs
 	return l
 }
 
-// awaitingAddress is withoutAddress, if a rule has evenWithoutAddress.
+// awaitingAddress is like withoutAddress, for a configuration in which a rule has evenWithoutAddress.
 func (o object) awaitingAddress() object {
 	o = o.withoutAddress()
 	o.claim.WithoutAddress = o.claim.Hosts
@@ -165,7 +165,7 @@ func (o object) awaitingAddress() object {
 // publishes synchronizes the objects, and compares the published records.
 func (l *externalDNS) publishes(t *testing.T, when string, objects []object, want ...string) {
 	t.Helper()
-	l.have(objects)
+	l.setObjects(objects)
 	l.settle(t)
 	check(t, when, l.published(t), want...)
 }
@@ -224,7 +224,7 @@ func TestNoOtherTeamGetsTheNameOfAnUnreadableObject(t *testing.T) {
 		l.index.Watch("ingressroute", false, "forbidden")
 		l.publishes(t, "unreadable", []object{other}, wwwAtHub)
 		if n := l.rig.Explain("www.example.org")[0]; n.State != view.Held || !strings.Contains(n.Why, "ingressroute/a/www") {
-			t.Errorf("%+v, want that it is held for the IngressRoute", n)
+			t.Errorf("%+v, want the name to be held for the IngressRoute", n)
 		}
 		l.index.Watch("ingressroute", true, "")
 		l.publishes(t, "readable again", []object{route, other}, wwwAtHub)
@@ -232,21 +232,21 @@ func TestNoOtherTeamGetsTheNameOfAnUnreadableObject(t *testing.T) {
 }
 
 // Objects of two namespaces have the same host and load balancer. The view drops one of them, and the other one loses its address. Its
-// record is kept for as long as without the dropped object, unless it was published for that one.
-func TestLostAddressIsKeptBesideADroppedObjectWithTheSame(t *testing.T) {
+// record is kept for the usual time, unless it was published for the dropped object.
+func TestDroppedObjectDoesNotAffectHowLongALostAddressIsKept(t *testing.T) {
 	ingress := func(namespace string) object {
 		return (&instance{namespace: namespace}).ingress("front", "www.example.org", "10.0.0.1")
 	}
 	for first, want := range map[string]time.Duration{"prod": keepAddresses, "canary": 0} {
 		synctest.Test(t, func(t *testing.T) {
 			l, _ := withDefaultDelays(t, nil)
-			l.have([]object{ingress(first)})
+			l.setObjects([]object{ingress(first)})
 			l.settle(t)
 			s := one()
 			s.views[0].Rules = []policy.Rule{{Match: policy.Match{Namespaces: []string{"canary"}}, Action: policy.Drop}}
 			s.change = func(c *view.Config) { c.DeleteAfter, c.KeepAddresses = deleteAfter, keepAddresses }
 			l.configure(t, s)
-			l.have([]object{ingress("canary"), ingress("prod").withoutAddress()})
+			l.setObjects([]object{ingress("canary"), ingress("prod").withoutAddress()})
 			if got := l.publishedFor(t, "www.example.org"); got < want || got > want+time.Minute {
 				t.Errorf("published for %s: the record is kept for %v, want %v", first, got, want)
 			}

@@ -29,7 +29,7 @@ type dynamicZones struct {
 	mu      sync.Mutex
 	found   map[string]zonesource.State
 	unknown error            // why the zones are unknown
-	failing map[string]error // lists of a zone
+	failing map[string]error // the error of List, by zone
 }
 
 func (l *dynamicZones) Found() (map[string][]zonesource.Zone, error) {
@@ -39,7 +39,7 @@ func (l *dynamicZones) Found() (map[string][]zonesource.Zone, error) {
 	for _, name := range slices.Sorted(maps.Keys(l.found)) {
 		z := zonesource.Zone{Name: name, Object: "dns/" + name, State: l.found[name]}
 		if z.State == zonesource.Unready || z.State == zonesource.Refused {
-			z.Why = "as it says"
+			z.Why = "some reason"
 		}
 		zones = append(zones, z)
 	}
@@ -86,11 +86,11 @@ func withDynamicZones(t testing.TB) (*rig, *dynamicZones) {
 	return r, l
 }
 
-func refusedBy(kind backend.Kind, zone string) error {
+func listError(kind backend.Kind, zone string) error {
 	return &backend.Error{Kind: kind, Op: "list", Zone: zone, Err: errors.New("not a primary of it")}
 }
 
-// names lists what was answered.
+// names returns the sorted names of the endpoints.
 func names(eps []*endpoint.Endpoint) string {
 	var out []string
 	for _, e := range eps {
@@ -102,7 +102,7 @@ func names(eps []*endpoint.Endpoint) string {
 
 func inZone(zone string) *endpoint.Endpoint { return endpoint.NewEndpoint("a."+zone, "A", "192.0.2.1") }
 
-func TestZonesComeAndGoWithRecords(t *testing.T) {
+func TestRecordsUpdatesTheListOfZones(t *testing.T) {
 	r, l := withDynamicZones(t)
 	if f, err := r.Filter(); err != nil || f.IsConfigured() {
 		t.Errorf("the domain filter is limited to %v: %v", f, err)
@@ -115,7 +115,7 @@ func TestZonesComeAndGoWithRecords(t *testing.T) {
 	}
 	adjusted("a.static.test")
 	l.set("x.test", zonesource.Ready)
-	adjusted("a.static.test") // the records external-dns has are without it
+	adjusted("a.static.test") // the new zone is only used after the next call of Records
 	r.records(t)
 	adjusted("a.static.test a.sub.x.test a.x.test")
 	l.set("sub.x.test", zonesource.Leaving)
@@ -136,7 +136,7 @@ func TestZonesComeAndGoWithRecords(t *testing.T) {
 	for _, line := range []string{
 		"public  static.test  published  configuration", "public  x.test       published  DNSZone dns/x.test",
 		"public  sub.x.test   waiting    DNSZone dns/sub.x.test  its DNSZone is being deleted",
-		"public  y.test       refused    DNSZone dns/y.test      as it says",
+		"public  y.test       refused    DNSZone dns/y.test      some reason",
 	} {
 		if !strings.Contains(page.String(), line) {
 			t.Errorf("the page is\n%s\nwant %s", page.String(), line)
@@ -152,7 +152,7 @@ func TestUnknownZonesAreAnError(t *testing.T) {
 	r, l := withDynamicZones(t)
 	l.unknown = errors.New("forbidden")
 	if _, err := r.Records(t.Context()); err == nil || !strings.Contains(err.Error(), "list of zones: forbidden") {
-		t.Errorf("listed: %v", err)
+		t.Errorf("Records returned %v", err)
 	}
 	if _, err := r.Adjust(t.Context(), []*endpoint.Endpoint{inZone("static.test")}); err == nil {
 		t.Error("adjusted without knowing any zone")
@@ -166,7 +166,7 @@ func TestUnknownZonesAreAnError(t *testing.T) {
 	if _, err := r.Records(t.Context()); err == nil {
 		t.Error("listed without knowing which zones there are")
 	}
-	r.adjust(t, inZone("static.test")) // rests on the records that were listed
+	r.adjust(t, inZone("static.test")) // Adjust uses the last successful listing
 }
 
 func TestZoneThatCannotBeListed(t *testing.T) {
@@ -175,12 +175,12 @@ func TestZoneThatCannotBeListed(t *testing.T) {
 		err   error
 		waits bool
 	}{
-		"unready, unreachable":  {zonesource.Unready, refusedBy(backend.Temporary, "x.test"), true},
-		"unready, not served":   {zonesource.Unready, refusedBy(backend.Denied, "x.test"), true},
+		"unready, unreachable":  {zonesource.Unready, listError(backend.Temporary, "x.test"), true},
+		"unready, not served":   {zonesource.Unready, listError(backend.Denied, "x.test"), true},
 		"unready, served":       {zonesource.Unready, nil, false},
-		"ready, unreachable":    {zonesource.Ready, refusedBy(backend.Temporary, "x.test"), true},
-		"ready, not served":     {zonesource.Ready, refusedBy(backend.Denied, "x.test"), true},
-		"ready, not a primary":  {zonesource.Ready, refusedBy(backend.Rejected, "x.test"), true},
+		"ready, unreachable":    {zonesource.Ready, listError(backend.Temporary, "x.test"), true},
+		"ready, not served":     {zonesource.Ready, listError(backend.Denied, "x.test"), true},
+		"ready, not a primary":  {zonesource.Ready, listError(backend.Rejected, "x.test"), true},
 		"ready, another reason": {zonesource.Ready, errors.New("broken"), true},
 	} {
 		t.Run(label, func(t *testing.T) {
@@ -189,7 +189,7 @@ func TestZoneThatCannotBeListed(t *testing.T) {
 			l.fail("x.test", row.err)
 			_, err := r.Records(t.Context())
 			if err != nil {
-				t.Fatalf("listed: %v", err)
+				t.Fatalf("Records returned %v", err)
 			}
 			want := "a.static.test a.x.test"
 			if row.waits {
@@ -200,7 +200,7 @@ func TestZoneThatCannotBeListed(t *testing.T) {
 			}
 			err = r.Apply(t.Context(), &plan.Changes{Create: []*endpoint.Endpoint{inZone("static.test"), inZone("x.test")}})
 			if row.waits != (err != nil) || err != nil && !strings.Contains(err.Error(), "zone x.test of view public is not in use") {
-				t.Errorf("applied: %v", err)
+				t.Errorf("Apply returned %v", err)
 			}
 			if got, err := l.Backend.List(t.Context(), "static.test"); err != nil || len(got) != 1 {
 				t.Errorf("the other zone has %v: %v", got, err)
@@ -217,7 +217,7 @@ func TestChangesOfAZoneThatLeftAreNotMade(t *testing.T) {
 		l.set("x.test", state)
 		err := r.Apply(t.Context(), &plan.Changes{Create: []*endpoint.Endpoint{inZone("static.test"), inZone("x.test")}})
 		if err == nil || !strings.Contains(err.Error(), "zone x.test has left view public") {
-			t.Errorf("%s: applied: %v", label, err)
+			t.Errorf("%s: Apply returned %v", label, err)
 		}
 		if got, err := l.Backend.List(t.Context(), "x.test"); err != nil || len(got) > 0 {
 			t.Errorf("%s: it has %v: %v", label, got, err)
@@ -225,7 +225,7 @@ func TestChangesOfAZoneThatLeftAreNotMade(t *testing.T) {
 	}
 }
 
-// An external-dns may have adjusted without the zone just before it joined, and delete what it did not see any more.
+// If external-dns called Adjust just before a zone joined, the response lacked that zone's names, so external-dns may try to delete them.
 func TestNothingIsDeletedInAZoneThatHasJustJoined(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r, l := withDynamicZones(t)
@@ -265,7 +265,7 @@ func TestReloadDoesNotDelayDeletionsInAZoneThatStays(t *testing.T) {
 	for _, c := range []struct {
 		name    string
 		age     time.Duration
-		places  []string // of the view, after each reload
+		servers []string // the view's DNS server after each reload
 		leaves  bool     // the zone is missing in the first listing after the reloads
 		deleted bool
 	}{
@@ -279,12 +279,12 @@ func TestReloadDoesNotDelayDeletionsInAZoneThatStays(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				l := &dynamicZones{found: map[string]zonesource.State{"x.test": zonesource.Ready}}
 				var current view.Switch
-				load := func(place string) *rig {
+				load := func(server string) *rig {
 					r := start(t, setup{
 						views: []policy.View{{Name: "public", Zones: []string{"static.test", "x.test"}}},
 						wrap:  func(b backend.Backend) backend.Backend { l.Backend = cmp.Or(l.Backend, b); return l },
 						change: func(c *view.Config) {
-							c.Views[0].Zones, c.Found, c.Places = []string{"static.test"}, l.Found, map[string]string{"public": place}
+							c.Views[0].Zones, c.Found, c.Places = []string{"static.test"}, l.Found, map[string]string{"public": server}
 						},
 					})
 					current.Replace(r.Provider)
@@ -294,8 +294,8 @@ func TestReloadDoesNotDelayDeletionsInAZoneThatStays(t *testing.T) {
 				r.records(t)
 				r.apply(t, plan.Changes{Create: eps{inZone("x.test")}})
 				time.Sleep(c.age)
-				for _, place := range c.places {
-					r = load(place)
+				for _, server := range c.servers {
+					r = load(server)
 				}
 				if c.leaves {
 					l.set("x.test", "")
@@ -327,10 +327,10 @@ func TestNothingIsDeletedInAZoneThatCanJustBeReadAgain(t *testing.T) {
 		time.Sleep(time.Hour)
 		current := r.records(t)
 		all[1].set(errDown, nil)
-		r.records(t) // of the other one
+		r.records(t) // called by the second instance
 		wanted := r.adjust(t, www)
 		all[1].set(nil, nil)
-		r.records(t) // of the other one
+		r.records(t) // called by the second instance
 		gone := slices.DeleteFunc(slices.Clone(current), func(e *endpoint.Endpoint) bool {
 			return slices.ContainsFunc(wanted, func(w *endpoint.Endpoint) bool { return w.Key() == e.Key() })
 		})
@@ -339,7 +339,7 @@ func TestNothingIsDeletedInAZoneThatCanJustBeReadAgain(t *testing.T) {
 		}
 		err := r.Apply(t.Context(), &plan.Changes{Delete: gone})
 		if err == nil || !strings.Contains(err.Error(), "of view internal can be read again only since") {
-			t.Errorf("deleted: %v", err)
+			t.Errorf("the deletion returned %v", err)
 		}
 		if left := r.records(t); len(left) != len(current) {
 			t.Errorf("the remaining records are\n%s\nof\n%s", lines(left), lines(current))
@@ -347,15 +347,15 @@ func TestNothingIsDeletedInAZoneThatCanJustBeReadAgain(t *testing.T) {
 	})
 }
 
-// loop is the state of an external-dns during a synchronization. It always requests the same names, and owns all records.
-type loop struct {
+// syncLoop is the state of an external-dns during a synchronization. It always requests the same names, and owns all records.
+type syncLoop struct {
 	stage    int
 	current  []*endpoint.Endpoint
 	wanted   []*endpoint.Endpoint
 	adjusted time.Time
 }
 
-func (l *loop) step(ctx context.Context, r *rig, want []*endpoint.Endpoint) {
+func (l *syncLoop) step(ctx context.Context, r *rig, want []*endpoint.Endpoint) {
 	var err error
 	switch l.stage {
 	case 0:
@@ -373,9 +373,9 @@ func (l *loop) step(ctx context.Context, r *rig, want []*endpoint.Endpoint) {
 }
 
 // without returns the endpoints whose names are not among the others.
-func without(those, others []*endpoint.Endpoint) []*endpoint.Endpoint {
+func without(all, others []*endpoint.Endpoint) []*endpoint.Endpoint {
 	var out []*endpoint.Endpoint
-	for _, e := range those {
+	for _, e := range all {
 		if !slices.ContainsFunc(others, func(o *endpoint.Endpoint) bool { return o.DNSName == e.DNSName }) {
 			out = append(out, e)
 		}
@@ -385,10 +385,10 @@ func without(those, others []*endpoint.Endpoint) []*endpoint.Endpoint {
 
 // event is one step of a scenario.
 type event struct {
-	what, loop, seconds int
-	zone                string
-	state               zonesource.State
-	err                 error
+	action, syncLoop, seconds int
+	zone                      string
+	state                     zonesource.State
+	err                       error
 }
 
 func events(t *rapid.T) []event {
@@ -399,13 +399,13 @@ func events(t *rapid.T) []event {
 	kind := rapid.SampledFrom([]backend.Kind{-1, -1, backend.Temporary, backend.Denied})
 	return rapid.SliceOfN(rapid.Custom(func(t *rapid.T) event {
 		e := event{
-			what:    rapid.SampledFrom([]int{0, 0, 0, 1, 2, 3, 3, 3, 3, 3, 3, 3}).Draw(t, "what"),
-			loop:    rapid.IntRange(0, 1).Draw(t, "loop"),
-			seconds: rapid.SampledFrom([]int{1, 5, 30, 90}).Draw(t, "seconds"),
-			zone:    zone.Draw(t, "zone"), state: state.Draw(t, "state"),
+			action:   rapid.SampledFrom([]int{0, 0, 0, 1, 2, 3, 3, 3, 3, 3, 3, 3}).Draw(t, "what"),
+			syncLoop: rapid.IntRange(0, 1).Draw(t, "loop"),
+			seconds:  rapid.SampledFrom([]int{1, 5, 30, 90}).Draw(t, "seconds"),
+			zone:     zone.Draw(t, "zone"), state: state.Draw(t, "state"),
 		}
 		if k := kind.Draw(t, "kind"); k >= 0 {
-			e.err = refusedBy(k, e.zone)
+			e.err = listError(k, e.zone)
 		}
 		return e
 	}), 10, 100).Draw(t, "events")
@@ -416,10 +416,10 @@ func play(t *testing.T, events []event) error {
 	zones := []string{"static.test", "x.test", "sub.x.test", "y.test"}
 	var want []*endpoint.Endpoint
 	r, l := withDynamicZones(t)
-	var loops [2]loop
+	var loops [2]syncLoop
 	published := map[string]bool{}
 	for i, e := range events {
-		switch e.what {
+		switch e.action {
 		case 0:
 			l.set(e.zone, e.state)
 		case 1:
@@ -427,15 +427,15 @@ func play(t *testing.T, events []event) error {
 		case 2:
 			time.Sleep(time.Duration(e.seconds) * time.Second)
 		default:
-			at := &loops[e.loop]
-			if at.stage == 2 && time.Since(at.adjusted) >= time.Minute {
-				at.stage = 0 // none takes that long
+			active := &loops[e.syncLoop]
+			if active.stage == 2 && time.Since(active.adjusted) >= time.Minute {
+				active.stage = 0 // no real synchronization lasts that long
 			}
 			want = want[:0]
 			for _, z := range zones {
 				want = append(want, inZone(z))
 			}
-			at.step(t.Context(), r, want)
+			active.step(t.Context(), r, want)
 		}
 		for _, z := range zones {
 			sets, err := l.Backend.List(t.Context(), z)
@@ -456,10 +456,10 @@ func play(t *testing.T, events []event) error {
 func TestRequestedNamesSurviveChangesOfZones(t *testing.T) {
 	rapid.Check(t, func(check *rapid.T) {
 		script := events(check)
-		var wrong error
-		synctest.Test(t, func(t *testing.T) { wrong = play(t, script) })
-		if wrong != nil {
-			check.Fatal(wrong)
+		var violation error
+		synctest.Test(t, func(t *testing.T) { violation = play(t, script) })
+		if violation != nil {
+			check.Fatal(violation)
 		}
 	})
 }
