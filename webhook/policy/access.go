@@ -35,7 +35,7 @@ type permission struct {
 	shared      bool
 	certain     bool // the namespace's labels are known
 	hosts       []pattern.Pattern
-	underscored []pattern.Pattern // those of hosts that have a label such as _acme-challenge
+	underscored []pattern.Pattern // the patterns in hosts that have a label such as _acme-challenge
 }
 
 // permissionsOf returns what the namespace may publish. The result is cached for the run.
@@ -168,9 +168,9 @@ func (r *run) checkAccess(host string) {
 	}
 }
 
-// checkBaseHost refuses a name such as _acme-challenge.www.example.org to all namespaces except the owner of www.example.org, because
-// others could get a certificate for that host with it. If no object requests the host, the owner of *.www.example.org is used. A grant for
-// such names, as for _acme-challenge.*, is an exception.
+// checkBaseHost refuses a name such as _acme-challenge.www.example.org to all namespaces except the owner of www.example.org, because other
+// namespaces could use the name to get a certificate for that host. If no object requests the host, the owner of *.www.example.org is used.
+// A namespace with an explicit grant, such as _acme-challenge.*, is not refused.
 func (r *run) checkBaseHost(name string) {
 	host := baseHost(name)
 	if host == "" || r.facts.Claims == nil {
@@ -196,8 +196,8 @@ func (r *run) checkBaseHost(name string) {
 	}
 }
 
-// ownerOf returns the oldest object in the namespace that owns a host, which need not be the current one of the run; nil: no object is
-// allowed to use it.
+// ownerOf returns the oldest object in the namespace that owns a host, or nil if no object may use the host. The host can differ from
+// r.name.
 func (r *run) ownerOf(host string) *request {
 	requests, refused := r.requests, r.refused
 	defer func() { r.requests, r.refused = requests, refused }()
@@ -216,8 +216,9 @@ func (r *run) refuse(req *request, owner *claim.Claim, host string) {
 	r.refused = append(r.refused, Refusal{Claim: req.claim, Holder: owner, Host: host})
 }
 
-// checkExclusive refuses the host to all namespaces except its current owner. Without one, the namespace of the oldest allowed object
-// becomes the owner. If the age or permission of an object is unknown, it may be that one, so the decision is uncertain.
+// checkExclusive refuses the host to all namespaces except its current owner. If the host has no owner yet, the namespace of the oldest
+// allowed object becomes the owner. An object whose age or permission is unknown may be that oldest object, so the decision is then
+// uncertain.
 func (r *run) checkExclusive(host string) {
 	if i := slices.IndexFunc(r.requests, func(req request) bool { return req.missing == objectMissing }); i >= 0 {
 		r.markUncertain("other objects may request the name, too: " + r.requests[i].missingReason)
@@ -252,7 +253,7 @@ func (r *run) checkExclusive(host string) {
 	}
 }
 
-// oldest returns the oldest object that is not refused, of those that match.
+// oldest returns the oldest request that is not refused and for which among returns true.
 func (r *run) oldest(among func(*request) bool) (first *request) {
 	for i := range r.requests {
 		if req := &r.requests[i]; !req.refused && among(req) && (first == nil || older(req.claim, first.claim)) {

@@ -68,7 +68,7 @@ func (s *addressSet) add(text string) error {
 	return nil
 }
 
-// allows reports whether a target is in the set. Host names are, because their addresses are unknown.
+// allows reports whether a target is in the set. Host names are always allowed, because their addresses are unknown.
 func (s *addressSet) allows(target string) bool {
 	if s.text == "" {
 		return true
@@ -85,7 +85,7 @@ func (s *addressSet) allows(target string) bool {
 
 func (s *addressSet) allowsAny(targets []string) bool { return slices.ContainsFunc(targets, s.allows) }
 
-// filter returns the values of a record without the addresses outside the set. If there are none, it returns the same slice.
+// filter returns the values of a record without the addresses outside the set. If it removes nothing, it returns the same slice.
 func (s *addressSet) filter(typ string, values []string) []string {
 	outside := func(value string) bool { return !s.allows(value) }
 	if typ != endpoint.RecordTypeA && typ != endpoint.RecordTypeAAAA || !slices.ContainsFunc(values, outside) {
@@ -102,7 +102,7 @@ func (p *Policy) Allowed(view, typ string, values []string) []string {
 	return values
 }
 
-// lacksUsableTarget reports whether the view keeps the addresses of request i, and may publish none of them.
+// lacksUsableTarget reports whether the action for request i is Keep, but the view may publish none of the request's addresses.
 func (r *run) lacksUsableTarget(v *view, i int) bool {
 	return len(r.requests[i].targets) > 0 && r.outcomesOf(i)[0].action == Keep && !v.addresses.allowsAny(r.targetsOf(i))
 }
@@ -144,7 +144,7 @@ func (p *publisher) restrict(first int) {
 	}
 }
 
-// awaitedAddress returns which object or Gateway may get an address that the view can publish; "" if there is none.
+// awaitedAddress returns a message that names an object or Gateway for whose address the view waits, or "" if the view does not wait.
 func (r *run) awaitedAddress(v *view) (why string) {
 	published := func() bool {
 		isAddress := func(e *endpoint.Endpoint) bool { return e != nil && isAddressType(e.RecordType) }
@@ -152,7 +152,7 @@ func (r *run) awaitedAddress(v *view) (why string) {
 	}
 	for i := range r.requests {
 		req := &r.requests[i]
-		// A router of Traefik is never lost, because it does not wait for an address.
+		// req.lost only covers objects that wait for an address. A router of Traefik never waits, so it needs a separate condition.
 		keptWithout := req.absent && req.targets == nil && !req.addressless && r.outcomesOf(i)[0].action == Keep
 		if req.lost && !r.dropped(i) || keptWithout && len(r.recs) > 0 && published() {
 			return refText(req.claim) + " has no address now"

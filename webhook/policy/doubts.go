@@ -70,7 +70,7 @@ func (t Match) warnings(path string, errs *setting.Errors) {
 	}
 }
 
-// kinds returns the values that external-dns's sources write into the label "resource", and the name "crd" for one of them.
+// kinds returns the kinds that external-dns's sources write into the label "resource", and "dnsendpoint", which is another name for "crd".
 func kinds() []string {
 	return append(claim.Kinds(), "dnsendpoint", "node", "pod", "host", "httpproxy", "proxy", "route", "routegroup", "tcpingress",
 		"f5-virtualserver", "f5-transportserver")

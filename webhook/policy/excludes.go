@@ -18,8 +18,8 @@ const (
 	AwaitsGateway              // the Gateway through which the view would publish it has no address, or does not serve it now
 )
 
-// Excludes returns why an object does not count for a host in a view. Except for AwaitsGateway, that is certain, whatever address or
-// Gateway the object may still get.
+// Excludes returns why a view ignores an object when it decides about a host. Every exclusion except AwaitsGateway is final: it does not
+// depend on an address or Gateway that the object may get later.
 func (p Parts) Excludes(view string, c *claim.Claim, host string) Exclusion {
 	r := p.run
 	switch {

@@ -101,8 +101,8 @@ func (p *Policy) FilteredBy(c *claim.Claim, host string) string {
 	return filtersField + "." + field
 }
 
-// gatewayFilter returns the settings that exclude the Gateways, or "" if one of them is selected, or there is none. listenerSets only
-// applies to hosts without an address: if it is not set, the filters may not be repeated at all.
+// gatewayFilter returns the settings that exclude the Gateways, or "" if a Gateway passes the filters or the list is empty. The setting
+// listenerSets only excludes hosts without an address, because it is also false if the user has not configured the filters at all.
 func (f *filters) gatewayFilter(gateways []claim.Gateway, withoutAddress bool) string {
 	var fields []string
 	for _, g := range gateways {

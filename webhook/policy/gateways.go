@@ -22,7 +22,7 @@ func (c Config) ReadsGateways() bool {
 // gatewayPattern is a compiled element of Match.Gateways.
 type gatewayPattern struct{ namespace, name, listener pattern.Pattern }
 
-// parseGatewayPattern parses NAMESPACE/NAME, NAMESPACE/NAME/LISTENER or "*". Upper case is accepted, because such names have none.
+// parseGatewayPattern parses NAMESPACE/NAME, NAMESPACE/NAME/LISTENER or "*". Upper case is accepted, and converted to lower case.
 func parseGatewayPattern(text string) (gatewayPattern, error) {
 	parts := strings.Split(strings.ToLower(strings.TrimSpace(text)), "/")
 	invalid := func(part string) bool { return part == "" || strings.Trim(part, hostBytes+".*") != "" }
@@ -46,7 +46,7 @@ func (r *rule) selectsGateways() bool {
 	return len(r.gateways)+len(r.gateway) > 0 || !r.selectors.gatewayLabels.Empty()
 }
 
-// matchGateway reports whether a Gateway has the rule's labels and one of its classes, and is one of its Gateways.
+// matchGateway reports whether a Gateway satisfies the rule's gatewayClasses, gatewayLabelFilter and gateways.
 func (r *rule) matchGateway(g claim.Gateway) bool {
 	return (len(r.gateway) == 0 || g.Class != "" && pattern.Any(r.gateway, g.Class)) &&
 		r.selectors.gatewayLabels.Matches(labels.Set(g.Labels)) &&
@@ -58,8 +58,8 @@ func (o *outcome) selects(g claim.Gateway) bool {
 	return o.byGateway == nil || o.byGateway.matchGateway(g)
 }
 
-// targetsOf returns those of a request's own targets that the outcome may publish: if its rule matches by Gateway, only those of the
-// matching Gateways.
+// targetsOf returns the request's targets that the outcome may publish. If the outcome's rule matches by Gateway, these are only the
+// addresses of the matching Gateways.
 func (o *outcome) targetsOf(req *request, host string) []string {
 	gateways := req.claim.GatewaysOf(host)
 	if o.byGateway == nil || req.annotated || len(gateways) < 2 {
@@ -70,11 +70,12 @@ func (o *outcome) targetsOf(req *request, host string) []string {
 	})
 }
 
-// targetsOf returns those of the own targets of request i that its rule may publish.
+// targetsOf returns the targets of request i that its rule may publish.
 func (r *run) targetsOf(i int) []string { return r.outcomesOf(i)[0].targetsOf(&r.requests[i], r.name) }
 
-// narrowed reports whether external-dns may report the address of a Gateway for request i that its rule does not match. That includes an
-// unknown address beside its own: external-dns may have read a further Gateway first.
+// narrowed reports whether the rule of request i matches only some of the object's Gateways, so that external-dns may report addresses that
+// must not be published. This is also assumed if external-dns reports an unknown address beside the object's known addresses: external-dns
+// may have read a new Gateway before the webhook did.
 func (r *run) narrowed(i int) bool {
 	req := &r.requests[i]
 	reported := func(target string) bool { return hasTarget(r.recs, target) }
@@ -82,9 +83,9 @@ func (r *run) narrowed(i int) bool {
 		(len(r.targetsOf(i)) < len(req.targets) || len(req.unclaimed) > 0 && slices.ContainsFunc(req.targets, reported))
 }
 
-// awaitedGateway returns why a request has no address in the view, although it has one through other Gateways, if that may be temporary:
-// the Gateway that the view would publish has no address, or does not serve the host. Otherwise it returns "". The second case only counts
-// for a published name, because a Gateway can reject a route for good.
+// awaitedGateway returns a message if the view has to wait for a Gateway before it can publish a request, and "" otherwise. The request
+// then has addresses only from other Gateways, because the Gateway that the view would publish has no address or does not serve the host.
+// The view waits for a Gateway to serve the host only if the name is already published, because a Gateway can reject a route permanently.
 func (v *view) awaitedGateway(req *request, host string, o *outcome, published bool) (why string) {
 	unusable := o.action == Keep && !req.annotated && !v.addresses.allowsAny(o.targetsOf(req, host))
 	dropped := o.action == Drop

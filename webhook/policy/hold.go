@@ -16,8 +16,8 @@ func (p *publisher) holdAddresses(recs []rec, reason string) error {
 
 func isAddressType(typ string) bool { return rank(typ) < rankOther }
 
-// hold keeps the records of these types and of the record's set identifier that are published now, and creates none. An address is removed
-// if the view drops all objects that have it, unless the record is published for another object.
+// hold keeps the published records that have these types and the set identifier of rc, and creates no records. It removes addresses that
+// belong only to dropped objects, unless this would delete a record that is published for an object that is not dropped.
 func (p *publisher) hold(rc *rec, ofType func(string) bool) error {
 	p.held = true
 	existing, err := p.existing(rc, ofType)
@@ -97,8 +97,8 @@ func (p *publisher) fetch() error {
 	return nil
 }
 
-// existing returns the published endpoints of these types, with the set identifier of rc. If there are none, it returns those without a set
-// identifier, because many DNS services store none, unless such records are requested, too.
+// existing returns the published endpoints that have these types and the set identifier of rc. Many DNS services store no set identifiers,
+// so it falls back to the endpoints without a set identifier, unless an object requests such endpoints, too.
 func (p *publisher) existing(rc *rec, ofType func(string) bool) (eps []*endpoint.Endpoint, err error) {
 	if err := p.fetch(); err != nil {
 		return nil, err
@@ -121,7 +121,7 @@ func (p *publisher) existing(rc *rec, ofType func(string) bool) (eps []*endpoint
 // onlyType returns a function that matches one record type.
 func onlyType(typ string) func(string) bool { return func(t string) bool { return t == typ } }
 
-// sameSetID reports whether a published set identifier is own, or own with the name of the view.
+// sameSetID reports whether a published set identifier equals an object's own identifier, with or without the view's name as a prefix.
 func (p *publisher) sameSetID(published, own string) bool {
 	if view, orig, ok := SplitSetID(p.run.policy.names, published); ok {
 		return view == p.view.name && orig == own

@@ -6,7 +6,8 @@ import (
 	"sigs.k8s.io/external-dns/endpoint"
 )
 
-// markLost sets request.lost and request.published for a view.
+// markLost sets request.lost for each object that waits for an address while the view still publishes the host. It stores the values that
+// are published for such an object in request.published.
 func (r *run) markLost(v *view, host string) {
 	alone := !slices.ContainsFunc(r.requests, func(req request) bool { return req.targets != nil && !req.refused })
 	for i := range r.requests {
@@ -49,8 +50,8 @@ func (v *view) byAnyAddress(req *request, host string) (all []outcome) {
 	return all
 }
 
-// byLostAddress returns the outcome that a request had with its lost address, as far as its published records show that. without is its
-// outcome without an address.
+// byLostAddress returns the outcome that a request had before its object lost its address. It infers that outcome from the published
+// records. The parameter without is the outcome that the rules give the request now.
 func (r *run) byLostAddress(v *view, req *request, host string, without outcome) outcome {
 	possible := v.byAnyAddress(req, host)
 	if len(possible) == 0 || without.evenWithoutAddress {

@@ -20,8 +20,8 @@ const (
 	yes
 )
 
-// match reports whether the rule applies to a request for the host. If the claim's own targets are unknown, those of the host's records are
-// used.
+// match reports whether the rule applies to a request for the host. If the claim's own targets are unknown, targetCIDRs is compared with
+// the targets of the host's records.
 func (r *rule) match(req *request, host string, recs []rec) tri {
 	if len(r.cidrs) > 0 && !r.matchTargets(req, recs) {
 		return no

@@ -45,9 +45,9 @@ const (
 type overrideTexts struct {
 	target, view, ttl, share, prefer                     string
 	hubTarget, hubType, scoutTarget, scoutTTL, recordTTL string
-	misspelt                                             string // an unknown annotation that resembles one of ours, without "webhook-"
-	misspeltView                                         string // the value of one that resembles webhook-view
-	routeTarget                                          string // of a Route of the Gateway API; external-dns ignores it
+	misspelt                                             string // an unknown annotation that resembles an override, without "webhook-"
+	misspeltView                                         string // the value of an annotation that resembles webhook-view
+	routeTarget                                          string // the annotation target of a Gateway API route; external-dns ignores it
 }
 
 // overrideValues contains the parsed override annotations of a claim.
@@ -181,7 +181,7 @@ func (r *run) readOverrides(req *request) {
 	case req.texts.hubType != "":
 		r.ignore(req, hubType, req.texts.hubType, switchedOff)
 	}
-	if on.scout { // first, so that ours replace them
+	if on.scout { // first, so that webhook-target and webhook-ttl take precedence
 		r.applyOverride(req, scoutTarget, req.texts.scoutTarget, on.target, r.policy.parseTarget)
 		r.applyOverride(req, scoutTTL, req.texts.scoutTTL, on.ttl, parseTTL)
 	}
@@ -250,8 +250,8 @@ func (p *Policy) parseTarget(w *overrideValues, text string) (why string) {
 	return ""
 }
 
-// parseView parses a list of views in which the claim is published. Unknown names are reported. If it has no known one, the name is held: a
-// misspelt view neither deletes records nor publishes an internal name on the Internet.
+// parseView parses a list of views in which the claim is published, and reports unknown views. If the list has no known view, the host is
+// held, so that a misspelt view neither deletes records nor publishes an internal name on the Internet.
 func (p *Policy) parseView(w *overrideValues, text string) (why string) {
 	var unknown []string
 	for _, name := range words(text) {

@@ -9,7 +9,8 @@ import (
 	"github.com/spokedns/spokedns/webhook/claim"
 )
 
-// fromAny reports whether recs, which have one set identifier, can come from any of the selected requests. external-dns merges no others.
+// fromAny reports whether recs, which have one set identifier, can come from any of the selected requests. external-dns does not merge
+// records with different set identifiers.
 func (r *run) fromAny(recs []rec, those func(i int) bool) bool {
 	for i := range r.requests {
 		if those(i) && r.contributes(&r.requests[i], recs) {
@@ -24,6 +25,8 @@ func (r *run) fromAny(recs []rec, those func(i int) bool) bool {
 func (r *run) contributes(req *request, recs []rec) bool {
 	several, requests := req.claim.Kind == "crd", req.hasSetID(&recs[0])
 	unseen := func(t string) bool { return !hasTarget(r.recs, t) }
+	// A placeholder is a record that the webhook adds for an object without an address. absent means that external-dns reports no address
+	// of the object.
 	switch {
 	case req.placeholder && req.absent:
 		return requests || recs[0].id == "" && req.claim.SetIDsOf("")[0] == ""
@@ -57,8 +60,9 @@ func (req *request) hasSetID(rc *rec) bool {
 	return requests(rc.id) || rc.view != allViews && requests(SetID(rc.view, rc.id))
 }
 
-// oldestPublished returns the oldest claim that is kept and contributes to recs. others are claims of another kind with other targets:
-// external-dns publishes only the addresses of one kind, so a name moves from Ingresses to HTTPRoutes when the Ingresses are deleted.
+// oldestPublished returns the oldest claim that is kept and contributes to recs. others names the claims that differ from it in kind and
+// targets. Their addresses are not published, because external-dns publishes the addresses of only one kind. So a name moves from Ingresses
+// to HTTPRoutes when the Ingresses are deleted.
 func (r *run) oldestPublished(v *view, recs []rec) (first *request, others []string) {
 	if len(r.requests) < 2 {
 		return nil, nil
@@ -82,8 +86,8 @@ func (r *run) oldestPublished(v *view, recs []rec) (first *request, others []str
 	return first, others
 }
 
-// unreadableRival returns why it is unknown which kind's addresses are published, if claims of several kinds contribute to recs, and one of
-// them cannot be read.
+// unreadableRival returns why the host must be held if objects of several kinds contribute to recs, and one object cannot be read. The
+// oldest object decides which kind is published, and the age of the unreadable object is unknown.
 func (r *run) unreadableRival(recs []rec) (why string) {
 	for i := range r.requests {
 		req := &r.requests[i]
@@ -103,6 +107,7 @@ func (r *run) unreadableRival(recs []rec) (why string) {
 // remain.
 func (r *run) ownTargets(recs []rec, kind string) (targets []string) {
 	var excluded []string
+	// complete means that the targets of all kept claims are known. hidden means that the targets of a refused claim are unknown.
 	complete, hidden := true, false
 	for i := range r.requests {
 		req := &r.requests[i]
@@ -118,7 +123,7 @@ func (r *run) ownTargets(recs []rec, kind string) (targets []string) {
 			complete = false
 		default:
 			excluded = append(excluded, req.statusTargets...)
-			// external-dns may filter some of them, and a DNSEndpoint may have some in records with another set identifier.
+			// external-dns may filter out some targets, and a DNSEndpoint may have targets in records with another set identifier.
 			reported := slices.ContainsFunc(req.targets, func(t string) bool { return hasTarget(r.recs, t) })
 			selected := r.targetsOf(i)
 			for _, t := range req.targets {
@@ -131,7 +136,7 @@ func (r *run) ownTargets(recs []rec, kind string) (targets []string) {
 		}
 	}
 	if complete || hidden {
-		return targets // if the addresses of a refused claim are unknown, all the others may be its own
+		return targets // if the addresses of a refused claim are unknown, any other address in recs may belong to that claim
 	}
 	for i := range recs {
 		for _, t := range recs[i].targets {

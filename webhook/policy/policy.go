@@ -87,7 +87,7 @@ type Facts struct {
 	Claims claim.Facts
 	// Site returns the site's public addresses for a target with wanIP, by the target's name. nil: all are unknown.
 	Site func(target string) Site
-	// Addresses returns those of the object that a target follows, by the target's name. nil: all are unknown.
+	// Addresses returns the addresses of the object that a target follows, by the target's name. nil: all are unknown.
 	Addresses func(target string) ObjectAddresses
 	// WithoutAddress are the hosts that objects without an address request, sorted. They are decided even if they have no endpoint.
 	// A name that is published and rewritten stays so while its object waits for an address.
@@ -115,15 +115,14 @@ type Facts struct {
 	Check func(target, address string, ttl time.Duration) (Health, error)
 	// Ready returns the health of the Services behind a host of a claim. nil: they are not watched.
 	Ready func(c *claim.Claim, host string, ttl time.Duration) Health
-	// ReadyUnknown is why Ready has no information, and the consequences; "": it has.
+	// ReadyUnknown is a message about why Ready has no information, and about the consequences. It is "" if Ready works.
 	ReadyUnknown string
-	// Covers reports whether the canonical name is in a zone of the view, if views have more zones than those of the configuration. nil:
-	// they have not.
+	// Covers reports whether the canonical name is in a zone of the view. nil: views have only the zones of the configuration.
 	Covers func(view, name string) bool
-	// Unreadable reports whether the zone of a view for the name cannot be read now. The view then has no decision and no endpoints for
-	// it, and all others have the same as otherwise. nil: all can be read.
+	// Unreadable reports whether the view's zone for the name cannot be read now. That view then gets no decision and no endpoints for the
+	// name, and other views are not affected. nil: all zones can be read.
 	Unreadable func(view, name string) bool
-	// Interrupted is why Claims may lack the latest changes; "": it has them.
+	// Interrupted is why Claims may lack the latest changes; "": Claims is up to date.
 	Interrupted string
 }
 

@@ -11,8 +11,8 @@ import (
 // kindOrder contains kinds of objects, the preferred one first.
 type kindOrder []string
 
-// parseKindOrder parses kinds as external-dns writes them in labels. If there is only one, it comes before all others. wrong is an invalid
-// kind, and why the reason.
+// parseKindOrder parses kinds as external-dns writes them in labels. A single kind is preferred to all other kinds. If the list is invalid,
+// wrong is the offending kind, and why is the reason.
 func parseKindOrder(kinds []string) (o kindOrder, wrong, why string) {
 	for _, k := range kinds {
 		kind := claim.KindOf(strings.TrimSpace(k))
@@ -30,13 +30,13 @@ func parseKindOrder(kinds []string) (o kindOrder, wrong, why string) {
 	return o, "", ""
 }
 
-// before reports whether the order has both kinds, and that of the first request comes earlier.
+// before reports whether the order contains the kinds of both requests, and prefers the kind of first.
 func (o kindOrder) before(first, other *request) bool {
 	a, b := slices.Index(o, first.claim.Kind), slices.Index(o, other.claim.Kind)
 	return a >= 0 && a < b
 }
 
-// kindOrderFor returns the order of kinds for the current host: that of an object, or the view's.
+// kindOrderFor returns the order of kinds for the current host: the annotation webhook-prefer of an object, or else the view's order.
 func (r *run) kindOrderFor(v *view) kindOrder {
 	for i := range r.requests {
 		if req := &r.requests[i]; req.overrides.order != nil && !r.dropped(i) {
@@ -46,8 +46,9 @@ func (r *run) kindOrderFor(v *view) kindOrder {
 	return v.prefer
 }
 
-// preferred returns the request whose kind comes first, of those that can serve the name: they have an address that external-dns has also
-// found and the view allows, or need none; the view does not drop them; and no other is healthier.
+// preferred returns the request of the most preferred kind that can serve the name. A request can serve it if the view does not drop the
+// request, and no other request is healthier. Unless its rule has evenWithoutAddress, the request also needs an address that external-dns
+// reports and the view allows.
 func (r *run) preferred(v *view, o kindOrder, recs []rec, ready readiness) (first *request) {
 	best := ready.best()
 	for i := range r.requests {

@@ -16,8 +16,9 @@ const (
 	propRecordType = endpoint.ProviderSpecificRecordType
 )
 
-// properties returns the properties of a published record. They are computed from all published claims with its set identifier, because
-// external-dns reports none for an object without an address, only those of any one of several objects, and since v0.22 only a part.
+// properties returns the properties of a published record. They are computed from all published claims with the record's set identifier,
+// because the properties from external-dns are incomplete. It reports nothing for an object without an address, picks an arbitrary object
+// if several share a record, and omits some properties since v0.22.
 func (p *publisher) properties(rc *rec, targets []string) endpoint.ProviderSpecific {
 	rewritten, requests := p.verdict.action == Rewrite && rc.address(), p.run.requests
 	if len(requests) == 0 || len(requests) == 1 && len(requests[0].claim.Annotations) == 0 {
@@ -41,15 +42,15 @@ func (p *publisher) properties(rc *rec, targets []string) endpoint.ProviderSpeci
 		}
 	}
 	slices.SortFunc(reported, func(a, b endpoint.ProviderSpecificProperty) int { return cmp.Compare(a.Value, b.Value) })
-	// The sort is stable, so of several properties with one name, that of the first claim is kept.
+	// The sort is stable, so if several claims set the same property, the value of the first claim is kept.
 	all = append(all, reported...)
 	slices.SortStableFunc(all, func(a, b endpoint.ProviderSpecificProperty) int { return cmp.Compare(a.Name, b.Name) })
 	all = slices.CompactFunc(all, func(a, b endpoint.ProviderSpecificProperty) bool { return a.Name == b.Name })
 	return withoutOverrides(all, rewritten)
 }
 
-// sharesRecord reports whether a published address record is also the request's. It is not if the record has the targets of other claims
-// only, such as addresses beside the request's CNAME target.
+// sharesRecord reports whether a published address record also belongs to the request. That is false if the record only has targets of
+// other claims, for example if their addresses are published instead of the request's CNAME.
 func (r *run) sharesRecord(req *request, published []string, rewritten bool) bool {
 	isPublished := func(some request) bool {
 		return slices.ContainsFunc(some.targets, func(target string) bool { return slices.Contains(published, target) })
@@ -60,8 +61,8 @@ func (r *run) sharesRecord(req *request, published []string, rewritten bool) boo
 	return !req.absent
 }
 
-// propertiesOf returns the properties that a claim has for a record. Those of a DNSEndpoint are only known by host, so they are only used
-// if other objects request the host, too, and it has no other set identifier.
+// propertiesOf returns the properties that a claim has for a record. The properties of a DNSEndpoint are known by host, not by record. So
+// they are only used if other objects request the host, too, and the DNSEndpoint has no other set identifier.
 func (p *publisher) propertiesOf(c *claim.Claim, rc *rec) (all endpoint.ProviderSpecific) {
 	ids := c.SetIDsOf(p.name)
 	if len(ids) != 1 {
@@ -86,8 +87,8 @@ func (p *publisher) labeledRequest(rc *rec) int {
 	return slices.IndexFunc(p.run.requests, func(req request) bool { return refIs(&req.claim.Ref, rc.labels[endpoint.ResourceLabelKey]) })
 }
 
-// fromAnnotations returns the properties that external-dns creates from an object's annotations, sorted by name. Of two with one name, that
-// of the newer prefix comes first.
+// fromAnnotations returns the properties that external-dns creates from an object's annotations, sorted by name. If both annotation
+// prefixes set a property, the value with the newer prefix comes first.
 func fromAnnotations(annotations map[string]string) endpoint.ProviderSpecific {
 	var out endpoint.ProviderSpecific
 	for _, prefix := range [...]string{newerPrefix, olderPrefix} {
@@ -110,7 +111,7 @@ func propertyNames(key, name, value string) []string {
 		return []string{name}
 	case !found:
 	case provider == "cloudflare":
-		return []string{key, provider + "/" + attribute} // its provider reads the second one since v0.24
+		return []string{key, provider + "/" + attribute} // the Cloudflare provider reads the second name since v0.24
 	case provider == "webhook", provider == "aws", provider == "scw", provider == "coredns", name == "azure-tags":
 		return []string{provider + "/" + attribute}
 	}
@@ -143,7 +144,7 @@ func withoutOverrides(props endpoint.ProviderSpecific, rewritten bool) endpoint.
 
 func isOverride(name string, rewritten bool) bool {
 	switch name {
-	case "": // external-dns sends one for each that it has removed from an object with several records
+	case "": // external-dns sends an empty property in place of each property that it has removed from an object with several records
 		return true
 	case propTarget, propView, propTTL, propShare, propPrefer:
 		return true

@@ -70,8 +70,8 @@ func (p *publisher) other(rc *rec) error {
 	return nil
 }
 
-// dropped reports whether all claims that the record can come from are dropped. These are the claims of the kind in its label, because
-// external-dns only merges endpoints of one kind, or all claims if there is none of that kind.
+// dropped reports whether the view drops every claim that the record can come from. external-dns only merges endpoints of one kind, so only
+// claims of the kind in the record's label are considered. If no claim has that kind, all claims are considered.
 func (p *publisher) dropped(rc *rec) bool {
 	ofKind, all := false, true
 	kind := kindOf(rc.labels[endpoint.ResourceLabelKey])
@@ -92,7 +92,9 @@ func (p *publisher) dropped(rc *rec) bool {
 // addresses publishes the A, AAAA and CNAME records of one set identifier.
 func (p *publisher) addresses(recs []rec) (err error) {
 	action := p.verdict.action
+	// narrowed means that the records may contain addresses of Gateways that the rule does not match.
 	narrowed := action == Keep && p.run.fromAny(recs, p.run.narrowed)
+	// mixed means that the records may contain addresses that must not be published, so the addresses are taken from the objects instead.
 	mixed := narrowed || action != Hold && p.run.fromAny(recs, func(i int) bool { return p.run.dropped(i) || p.run.requests[i].annotated })
 	if mixed && !p.run.fromAny(recs, func(i int) bool { return !p.run.dropped(i) }) {
 		action = Drop // even if claims with other set identifiers are published
@@ -233,7 +235,7 @@ func (p *publisher) emitAnswer(recs []rec, a *answer) {
 	}
 }
 
-// ttl returns the TTL of a record whose object requests the TTL own.
+// ttl returns the TTL of a published record: the TTL of the verdict, or else the object's own TTL, or else the TTL of the view.
 func (p *publisher) ttl(own endpoint.TTL) endpoint.TTL {
 	switch {
 	case p.verdict.ttl > 0:
@@ -261,13 +263,15 @@ func (p *publisher) setID(own string) string {
 	return SetID(p.view.name, own)
 }
 
-// labels returns the record's labels with one claim for all of its kind: the first one, because external-dns writes any of them.
+// labels returns the labels with which a record is published. If several objects of one kind request the record, external-dns names an
+// arbitrary object in the label "resource". To keep that label stable, it is set to the object that representative selects.
 func (p *publisher) labels(rc *rec) map[string]string {
 	if ref := p.representative(rc); ref != nil || p.verdict.action == Hold {
 		return rc.withResource(ref)
 	}
 	for i := range p.run.requests {
-		// The record is that of an object without a label, such as a pod. It must not be deleted as that of the dropped object.
+		// The label names an object that the view drops, but the record is published for an unlabelled object, such as a pod. The label is
+		// removed, because the record would otherwise be deleted as a record of the dropped object.
 		if p.run.dropped(i) && refIs(&p.run.requests[i].claim.Ref, rc.labels[endpoint.ResourceLabelKey]) {
 			labels := maps.Clone(rc.labels)
 			delete(labels, endpoint.ResourceLabelKey)
@@ -288,7 +292,8 @@ func (r *rec) withResource(ref *claim.Ref) map[string]string {
 	return labels
 }
 
-// representative returns the first published claim of the kind in the record's label, or of any kind if there is none.
+// representative returns the object to name in the record's label "resource": the first published object of the kind that the label has
+// now, or else the first published object of any kind. It returns nil if no published object has a name.
 func (p *publisher) representative(rc *rec) *claim.Ref {
 	var lowest *claim.Ref
 	kind := kindOf(rc.labels[endpoint.ResourceLabelKey])

@@ -45,14 +45,15 @@ func (r *run) readiness(v *view, host string, recs []rec) readiness {
 
 func (s readiness) best() health.State { return health.Best(slices.Collect(maps.Values(s))) }
 
-// passes reports whether a request is published if the best health of all is best: no other is healthier, or its health is not checked.
+// passes reports whether a request in this state is published: no other request is healthier, or its health is not checked. best is the
+// state of the healthiest request.
 func passes(state, best health.State) bool {
 	return state == best || state == health.Unchecked || best == health.Down || best == health.Up && state == health.Unknown
 }
 
-// excludeUnready excludes requests without ready endpoints if another one with the same decision has some. The address of an object that a
-// rule rewrites is never replaced by an address that another object keeps. It returns the remaining claims of which one must have ready
-// endpoints, and a message about those without.
+// excludeUnready excludes requests without ready endpoints if another request with the same action has ready endpoints. So a rewritten
+// address is never replaced by another object's own address. needReady are the remaining claims, of which at least one must be ready.
+// message names the claims without ready endpoints.
 func (r *run) excludeUnready(v *view, host string, recs []rec, all readiness) (needReady []claim.Ref, message string) {
 	winner, _ := r.winner()
 	if all == nil || winner == nil {
@@ -69,7 +70,8 @@ func (r *run) excludeUnready(v *view, host string, recs []rec, all readiness) (n
 		}
 	}
 	var failing []string
-	var others []*request // includes those that external-dns has not found: their address must not replace an excluded one
+	var others []*request // the requests to exclude; also objects that external-dns omits, which must not replace an unready object
+	// leaves means that at least one request is excluded because of its health.
 	leaves, best := false, states.best()
 	for i := range r.requests {
 		req := &r.requests[i]
@@ -98,8 +100,8 @@ func (r *run) excludeUnready(v *view, host string, recs []rec, all readiness) (n
 		". The address is used only if no other object or cluster serves the name"
 }
 
-// delayUnseen delays requests of unknown health whose address is not published while that of another one is: either they were excluded
-// before, or they are new.
+// delayUnseen delays a request of unknown health, by marking it as recovering, if another request's address is published and its own
+// address is not. Such a request is new, or was excluded before.
 func (r *run) delayUnseen(v *view, host string, recs []rec, states readiness) {
 	if r.facts.Published == nil || len(states) < 2 {
 		return
@@ -152,7 +154,7 @@ func (p *publisher) healthyAddresses(rc *rec, a *answer) (*answer, error) {
 		typ       string
 		addresses *[]string
 	}{{endpoint.RecordTypeA, &healthy.v4}, {endpoint.RecordTypeAAAA, &healthy.v6}} {
-		// An address that the view does not allow must not replace the last one that it does.
+		// An address that the view does not allow must not replace the last allowed address.
 		addresses, all := family.addresses, p.view.addresses.filter(family.typ, *family.addresses)
 		if len(all) < 2 {
 			continue

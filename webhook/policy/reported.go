@@ -8,9 +8,9 @@ import (
 	"github.com/spokedns/spokedns/webhook/claim"
 )
 
-// outdated returns why the host must be held, if the endpoints of external-dns and the claims are from different states of its objects.
-// Rules would otherwise treat the former address of one object as that of another. A difference alone does not show this, because flags of
-// external-dns can change names and targets.
+// outdated returns why the host must be held if external-dns and the webhook have read different versions of its objects. Rules would
+// otherwise attribute the former address of one object to another object. A difference between endpoints and claims is not enough evidence,
+// because flags of external-dns can change names and targets.
 func (r *run) outdated(host string) (why string) {
 	if r.facts.Interrupted == "" && !claim.AnyChangedRecently(r.facts.Claims) {
 		return ""
@@ -36,7 +36,8 @@ func (r *run) outdated(host string) (why string) {
 	return ""
 }
 
-// unexplained returns one of the values that no claim causes any more, and one that no claim has caused recently; "" if there is none.
+// unexplained returns two examples of reported values that no current claim accounts for. former is a value that a claim had until
+// recently, and unknown is a value that no claim had recently. Each is "" if there is no such value.
 func (r *run) unexplained(report claim.Report, values []string) (former, unknown string) {
 	explains := func(req request) bool {
 		return req.claim.Causes(report) || req.claim.Kind == report.Kind && req.claim.Names(report.Host) && req.mayHaveAnyAddress(report.Host)
@@ -58,8 +59,9 @@ func (req *request) mayHaveAnyAddress(host string) bool {
 	return req.claim.Kind == "service" && req.targets == nil && !req.claim.Awaits(host)
 }
 
-// attribute sets which of the addresses that external-dns reports can belong to each request, besides its known targets. external-dns only
-// merges the endpoints of one kind, but reports equal ones of several kinds once.
+// attribute sets request.unclaimed and request.absent: which further reported addresses may belong to each request, and whether
+// external-dns reports no address of the request at all. external-dns only merges endpoints of one kind, but if endpoints of several kinds
+// are equal, it reports only one endpoint.
 func (r *run) attribute(host string) {
 	anonymous := slices.ContainsFunc(r.requests, func(req request) bool { return req.claim.Kind == "" })
 	for i := range r.requests {
@@ -76,14 +78,14 @@ func (r *run) attribute(host string) {
 				req.unclaimed = append(req.unclaimed, r.unclaimedIn(rc, kindOf(label))...)
 			}
 		}
-		// Any address can be that of a claim whose targets are unknown, such as a headless Service.
+		// If the targets of a claim are unknown, as with a headless Service, any reported address may belong to that claim.
 		known := req.targets != nil || req.claim.Awaits(host) || req.claim.LacksAddress(host) || claim.Source(req.claim.Kind) == "traefik-proxy"
 		req.absent = known && !req.labelOnly && !seen && len(req.unclaimed) == 0
 	}
 }
 
-// hasReplacedTargets reports whether a record has none of the addresses of the claim in its label, as with --force-default-targets. It can
-// then also represent claims of other kinds.
+// hasReplacedTargets reports whether a record has no address of the object that its label names, as with --force-default-targets. Such a
+// record can also represent objects of other kinds.
 func (r *run) hasReplacedTargets(rc *rec) bool {
 	return slices.ContainsFunc(r.requests, func(req request) bool {
 		return refIs(&req.claim.Ref, rc.labels[endpoint.ResourceLabelKey]) && slices.ContainsFunc(req.targets, isAddress) &&
@@ -131,7 +133,8 @@ func (r *run) removeFiltered(host string) {
 	r.requests = append(r.requests, evident...)
 }
 
-// isEvidentIn reports whether a record has the label of the request, or one of its values that none of r.requests has.
+// isEvidentIn reports whether a record proves that external-dns reports the request's object: the record's label names the object, or the
+// record has a value of the object that no request in r.requests accounts for.
 func (r *run) isEvidentIn(req *request, host string, rc *rec) bool {
 	return refIs(&req.claim.Ref, rc.labels[endpoint.ResourceLabelKey]) || slices.ContainsFunc(rc.targets, func(value string) bool {
 		report := claim.Report{Kind: kindOf(rc.labels[endpoint.ResourceLabelKey]), Host: host, SetID: rc.ep.SetIdentifier, Value: value}

@@ -28,11 +28,11 @@ type request struct {
 	unreported bool
 	// absent means that none of the addresses that external-dns reports is the claim's: it has none, or external-dns omits it.
 	absent        bool
-	lost          bool     // it waits for an address, and the current view has published the name
-	published     []string // the values that are published for it in the current view while it is lost
-	deselected    bool     // the filters have only just begun to exclude it, and external-dns still reports it
+	lost          bool     // the object waits for an address, and the current view has published the name
+	published     []string // the values that are published for the object in the current view, if lost is set
+	deselected    bool     // the filters have only just begun to exclude the object, and external-dns still reports it
 	bySetID       bool     // its set identifiers limit it to some views
-	placeholder   bool     // it is absent, but has a record in the current view all the same; see run.withoutAddress
+	placeholder   bool     // the object has no address, so run.withoutAddress gives it a record in the current view
 	missing       missingInfo
 	missingReason string // why information is missing
 	texts         overrideTexts
@@ -52,9 +52,9 @@ const (
 	objectMissing              // only the object's name is known
 )
 
-// byProperty reports whether the claim's overrides are read from the properties of its endpoints. A DNSEndpoint has them in its spec, and
-// of unwatched objects, nothing else is known. For all others, the annotations are used, because merged endpoints only have the properties
-// of one claim.
+// byProperty reports whether the claim's overrides are read from the properties of its endpoints. This applies to DNSEndpoints, which have
+// properties in their spec, and to unwatched objects, whose annotations are unknown. For all other objects, the annotations are used,
+// because merged endpoints only have the properties of one claim.
 func (req *request) byProperty() bool {
 	return req.labelOnly || req.claim.Kind == "crd"
 }
@@ -118,7 +118,7 @@ func (r *run) limitToViewsOfSetIDs(req *request, host string) {
 		views = append(views, view)
 	}
 	if !req.absent && !slices.ContainsFunc(r.found, func(rc rec) bool { return req.hasSetID(&rc) }) && len(r.found) > 0 {
-		return // external-dns reads another prefix than that of the annotation
+		return // the annotation set-identifier has a prefix that external-dns does not read
 	}
 	if views != nil && req.overrides.views != nil {
 		views = slices.DeleteFunc(views, func(view string) bool { return !slices.Contains(req.overrides.views, view) })
@@ -161,8 +161,8 @@ func (r *run) checkClass(req *request) {
 	r.ignore(req, "class", class, why)
 }
 
-// markWithoutAddress sets withoutAddress. A claim that is only known from a label has no address if none of the host's addresses comes from
-// its kind, because external-dns only merges endpoints of one kind.
+// markWithoutAddress sets request.withoutAddress for the claims that have no address while another claim has an address. A claim that is
+// only known from a label has no address if no address record comes from its kind, because external-dns only merges endpoints of one kind.
 func (r *run) markWithoutAddress(group []entry) {
 	if len(r.requests) < 2 {
 		return

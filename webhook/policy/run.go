@@ -119,6 +119,8 @@ func (r *run) isUnreadable(v *view, name string) bool {
 func (r *run) hostIn(v *view, name string, claims []*claim.Claim, missing string) error {
 	recs := r.recsOf(v.name)
 	r.markLost(v, name)
+	// An object without an address has no records. It still needs a decision if a rule may publish it anyway (unreported), or if its name
+	// is still published (lost).
 	requested := len(r.recs) > 0 || slices.ContainsFunc(r.requests, func(req request) bool { return req.unreported || req.lost })
 	var d verdict
 	switch {

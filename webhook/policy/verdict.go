@@ -49,7 +49,7 @@ func (o *outcome) toPublic() bool {
 type verdict struct {
 	action    Action
 	by        outcome      // the outcome that decided
-	ttl       endpoint.TTL // 0: that of the records
+	ttl       endpoint.TTL // 0: the records keep their TTL
 	reason    string       // why the host is held
 	conflict  string       // see Detail.Conflict
 	chosen    string       // see Detail.Chosen
@@ -160,7 +160,7 @@ func (r *run) decide(v *view, host string, recs []rec) verdict {
 	return out
 }
 
-// evaluate finds the possible outcomes of every request. Superseded ones are dropped.
+// evaluate finds the possible outcomes of every request. A request is dropped if it is superseded by a preferred or healthier request.
 func (r *run) evaluate(v *view, host string, recs []rec) {
 	r.outcomes, r.spans = r.outcomes[:0], append(r.spans[:0], 0)
 	for i := range r.requests {
@@ -202,8 +202,8 @@ func (r *run) droppedBesideOthers() (dropped []claim.Ref) {
 	return dropped
 }
 
-// winner returns the outcome that decides for the host, of the requests with a certain outcome; nil if there is none. differ reports
-// whether they contradict each other.
+// winner returns the outcome that decides for the host. It only considers requests that certainly affect the address, and returns nil if
+// there is no such request. differ reports whether their outcomes contradict each other.
 func (r *run) winner() (best *outcome, differ bool) {
 	for i := range r.requests {
 		if !r.affectsAddress(i) {
@@ -280,8 +280,9 @@ func (r *run) requestedShare() *Share {
 	return nil
 }
 
-// recordTTL returns the lowest TTL in the annotations of published claims. Without annotations, it returns read, the TTL from external-dns,
-// unless that can be the TTL of a dropped claim. For objects with the same addresses and different TTLs, external-dns uses any of them.
+// recordTTL returns the lowest TTL in the annotations of published claims. Without annotations, it returns read, which is the TTL that
+// external-dns reports, unless that TTL may come from a dropped claim: if objects have the same addresses, external-dns reports the TTL of
+// an arbitrary object.
 func (r *run) recordTTL(view string, read endpoint.TTL) (ttl endpoint.TTL) {
 	annotated, anyDropped := false, false
 	for i := range r.requests {

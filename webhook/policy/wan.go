@@ -50,8 +50,8 @@ func (p *publisher) site(a *answer) (values *answer, waiting []string, why strin
 	return values, waiting, why
 }
 
-// rewriteToSite publishes the site's addresses instead of the records. If the address of one family is unknown, its existing records are
-// kept, and the other one is updated. If the name is a CNAME now, it is kept until all addresses are known.
+// rewriteToSite publishes the site's addresses instead of the records. If the address of one family is unknown, the existing records of
+// that family are kept, and the other family is updated. An existing CNAME is kept until all addresses are known.
 func (p *publisher) rewriteToSite(recs []rec, a *answer) error {
 	values, waiting, why := p.site(a)
 	if own := p.ownIPv6(recs); len(own) > 0 {
@@ -70,5 +70,5 @@ func (p *publisher) rewriteToSite(recs []rec, a *answer) error {
 		return p.holdAddresses(recs, why)
 	}
 	p.emitAnswer(recs, values)
-	return p.hold(&recs[0], func(typ string) bool { return typ == waiting[0] }) // only one is unknown
+	return p.hold(&recs[0], func(typ string) bool { return typ == waiting[0] }) // only one family is unknown
 }

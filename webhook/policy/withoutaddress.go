@@ -15,19 +15,20 @@ func (c Config) IncludesWithoutAddress() bool {
 	})
 }
 
-// included reports whether request i has no address, and is published all the same.
+// included reports whether request i has no address, but is published because its rule has evenWithoutAddress.
 func (r *run) included(i int) bool {
 	outcomes := r.outcomesOf(i)
 	return r.requests[i].unreported && len(outcomes) == 1 && outcomes[0].evenWithoutAddress
 }
 
-// withoutAddress returns the records with one more for each object that external-dns does not report, because it has no address. Such a
-// record has no targets. So it is only added if it is rewritten, or if the decision says what happens to the existing records.
+// withoutAddress returns recs with a placeholder record for each object that external-dns omits because the object has no address. A
+// placeholder has no targets, so it is only added if the verdict rewrites it, or holds or drops the existing records.
 func (r *run) withoutAddress(v *view, host string, recs []rec, d *verdict) []rec {
 	added := false
 	for i := range r.requests {
 		req := &r.requests[i]
 		certain := len(r.outcomesOf(i)) == 1
+		// lost means that the name is published, but the object now waits for an address.
 		rewritten := r.included(i) || req.lost && certain && r.outcomesOf(i)[0].action == Rewrite
 		switch d.action {
 		case Rewrite:
@@ -70,7 +71,7 @@ func (r *rule) mayDropLater(req *request, host string) bool {
 	return r.action == Drop && len(r.cidrs) > 0 && req.unreported && req.claim.Pending && r.matchObject(req, host) != no
 }
 
-// unreadableKinds returns run.unreadable.
+// unreadableKinds returns why objects cannot be read, by kind. It returns nil unless a rule publishes objects without an address.
 func (p *Policy) unreadableKinds(facts claim.Facts) map[string]string {
 	if !p.includesWithoutAddress || facts == nil {
 		return nil

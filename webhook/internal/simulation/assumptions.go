@@ -87,8 +87,8 @@ func (s *Settings) unknownTargets(f *config.File) map[string]placeholder.Unknown
 	return all
 }
 
-// allowedAddress returns an address for a target that all views allow which rewrite to it, because that is what its users intend. It
-// prefers the candidates, and returns the first one if there is no such address.
+// allowedAddress returns an address to assume for a target. Every view that rewrites to the target should allow the address, as it would
+// allow the real address. The candidates are tried first. If no address suits all these views, it returns the first candidate.
 func allowedAddress(f *config.File, target string, candidates ...netip.Addr) netip.Addr {
 	rules, err := policy.New(f.Policy())
 	if err != nil { // the simulation reports it

@@ -59,7 +59,7 @@ func continues(next, old config.View, zone string) bool {
 	return samePlace && (slices.Contains(next.CanonicalZones(), zone) || next.ZonesFrom != nil || len(next.Zones) == 0)
 }
 
-// deletes reports whether an object is only in the manifests of the base.
+// deletes reports whether the planned change deletes an object: the object is in the old manifests, but not in the new manifests.
 func (s *Settings) deletes(ref manifest.Ref) bool {
 	return s.base != nil && s.base.settings.Manifests().Find(ref) != nil && s.Manifests().Find(ref) == nil
 }

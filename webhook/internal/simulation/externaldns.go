@@ -56,7 +56,7 @@ func (s *Settings) withFlags(f *config.File) *config.File {
 		copied.Filters.AnnotationPrefixes = []string{prefix}
 	}
 	copied.Filters.ListenerSets = copied.Filters.ListenerSets || externaldns.IsOn(s.Flags, "gateway-listener-sets")
-	if copied.ExternalDNS.Registry == "crd" && s.EmptyZones { // all records are then its own, so it does not matter where owners are stored
+	if copied.ExternalDNS.Registry == "crd" && s.EmptyZones { // external-dns then owns all records, so the registry does not matter
 		copied.ExternalDNS.Registry = "txt"
 	}
 	if policy, given := externaldns.FlagValue(s.Flags, "policy"); given && policy != "sync" {
@@ -65,8 +65,8 @@ func (s *Settings) withFlags(f *config.File) *config.File {
 	return &copied
 }
 
-// externalDNSFlags returns the given flags of external-dns. Missing ones follow from the result of withFlags, and missing sources from the
-// kinds of the objects.
+// externalDNSFlags returns the flags for the simulated external-dns. Flags that the user has not given are derived from f, which must be a
+// result of withFlags. If f has no sources either, they are derived from the kinds of the objects.
 func (s *Settings) externalDNSFlags(f *config.File, objects claim.Facts) []string {
 	flags := externaldns.MergeFlags([]string{"--registry=" + f.ExternalDNS.Registry}, s.Flags)
 	add := func(name string, values ...string) {

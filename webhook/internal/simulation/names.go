@@ -71,6 +71,7 @@ func (s *Simulation) ExplainName(host string) []view.Name {
 // explainObjects adds why the objects of a name are not published as they request. If flags and rules exclude all of them, and nothing is
 // left to delete, the name is dropped.
 func (s *Simulation) explainObjects(n *view.Name, objects []*claim.Claim) {
+	// unreported means that external-dns reports no endpoint for the name.
 	unreported := n.Decision == "" || n.State == view.Unasked || n.State == view.Leaving
 	var exclusions, obstacles, ignored []string
 	decision := preview.Excluded
@@ -88,7 +89,7 @@ func (s *Simulation) explainObjects(n *view.Name, objects []*claim.Claim) {
 		}
 		if why := s.obstacle(c, n.Host, attachment); why != "" {
 			why = manifest.RefOf(c.Ref).String() + ": " + why
-			if obstacles = append(obstacles, why); !c.Names(n.Host) { // it is also reported if another object has the name
+			if obstacles = append(obstacles, why); !c.Names(n.Host) { // reported even if another object publishes the name
 				ignored = append(ignored, why)
 			}
 		}
@@ -120,7 +121,7 @@ func (s *Simulation) explainObjects(n *view.Name, objects []*claim.Claim) {
 
 // exclusion returns why external-dns is not meant to publish a host of an object; "" if it is.
 func (s *Simulation) exclusion(c *claim.Claim, host string, attachment watch.Attachment, unreported bool) string {
-	if !c.Names(host) { // the filters apply to the Gateways that it names, too
+	if !c.Names(host) { // the filters apply to the Gateways that the route refers to, too
 		named := *c
 		named.HostGateways, c = map[string][]claim.Gateway{host: attachment.Named}, &named
 	}

@@ -12,7 +12,8 @@ import (
 	"github.com/spokedns/spokedns/webhook/ownership"
 )
 
-// OtherOwner describes the owner of most names if external-dns owns none, and the user has not set its owner ID. It is "" otherwise.
+// OtherOwner describes the owner ID that has the most names, if the simulated external-dns owns no name and the user has not set an owner
+// ID. Otherwise it returns "".
 func (s *Simulation) OtherOwner(zones map[string]Zones) string {
 	count, example := map[string]int{}, map[string]string{} // by owner ID
 	for _, z := range zones {

@@ -69,7 +69,7 @@ func (s *Simulation) Preview(ctx context.Context, other map[string]Zones) (*prev
 	for _, doubt := range s.Configuration().Policy().Doubts() {
 		p.Warnings = append(p.Warnings, doubt.Error())
 	}
-	if p.Count(preview.Delete) > 0 { // the names may have moved to such a kind
+	if p.Count(preview.Delete) > 0 { // the names may have moved to objects of an ignored kind
 		p.Warnings = append(p.Warnings, s.ignoredKinds()...)
 	} else {
 		p.Notes = append(p.Notes, s.ignoredKinds()...)
@@ -78,7 +78,8 @@ func (s *Simulation) Preview(ctx context.Context, other map[string]Zones) (*prev
 	return p, nil
 }
 
-// explainDeletion names the objects that no longer request a name. If the policy of external-dns keeps the records, nothing waits.
+// explainDeletion names the objects that no longer request a name. If the --policy of external-dns forbids deletions, the name is shown as
+// kept, not as waiting for its deletion.
 func (s *Simulation) explainDeletion(n *preview.Name) {
 	kept := n.State == view.Leaving && s.ExternalDNS.Policy() != "sync"
 	if n.Action != preview.Delete && !kept && !n.DeletionBlocked {
@@ -170,7 +171,8 @@ func (s *Simulation) describeOwner(owner string) string {
 	return fmt.Sprintf("the owner ID %q", owner)
 }
 
-// takeoverCommand returns the command that takes the names of an owner. That of a release runs in its pod, which has the keys.
+// takeoverCommand returns the command that takes over the names of an owner. For a Helm release, the command runs in the webhook's pod,
+// which has the credentials of the backend.
 func (s *Simulation) takeoverCommand(owner string) string {
 	command, settings := "webhook takeover", s.settings
 	if r := settings.Release; settings.ConfiguredByRelease() && r.ExternalDNS != nil {

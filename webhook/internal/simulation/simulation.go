@@ -54,7 +54,7 @@ type Settings struct {
 	// The sources of all kinds that ever had host names. external-dns keeps the sources of kinds whose last object was deleted, and then
 	// deletes their names.
 	sources map[string]bool
-	// base has published the zones of Earlier, or is nil.
+	// base is the simulation of the state before the planned change, which has filled the zones of Earlier. It can be nil.
 	base *Simulation
 }
 

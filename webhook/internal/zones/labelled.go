@@ -52,8 +52,8 @@ func firstOwnershipValue(owner *backend.RRset) string {
 	return owner.Values[slices.IndexFunc(owner.Values, func(v string) bool { return ownership.Of(v) != "" })]
 }
 
-// findOwners returns the ownership record of each record, in the order of each; an ownership record has itself. ok is false if the record
-// that an ownership record describes cannot be determined from its name.
+// findOwners returns the ownership record of every record, in the order of Records.each. The entry for an ownership record is that record
+// itself. ok is false if the ownership records must be left to the registry of external-dns; see Labelled.
 func (r *Records) findOwners() (owners []*backend.RRset, ok bool) {
 	if !r.registry.Written() {
 		return nil, false
@@ -70,7 +70,7 @@ func (r *Records) findOwners() (owners []*backend.RRset, ok bool) {
 		if set.Type == endpoint.RecordTypeTXT && slices.ContainsFunc(set.Values, func(v string) bool {
 			return ownership.Sealed(v) || ownership.ReadLabels(endpoint.Labels{}, v)
 		}) {
-			return nil, false // the registry may take it for an ownership record, and ignore the real one
+			return nil, false // the registry may mistake this TXT record for an ownership record, and ignore the real ownership record
 		}
 		owner := r.ownershipRecordAt(l.View, r.registry.TextName(set.Name, set.Type), set.SetID)
 		if owner == nil && len(l.LostLabels[set.Key]) > 0 {
@@ -99,8 +99,8 @@ func (r *Records) resolved(v *View, owner *backend.RRset) bool {
 	return named && !exists && !r.otherAffix(v, owner)
 }
 
-// otherAffix reports whether an ownership record may be about an existing record that has none by the configured flags: external-dns may
-// have other ones.
+// otherAffix reports whether an ownership record would, with another prefix or suffix, describe an existing record that seems to have no
+// owner. external-dns may run with flags that differ from the configuration.
 func (r *Records) otherAffix(v *View, owner *backend.RRset) bool {
 	for name, typ := range ownership.WithAnyAffix(owner.Name) {
 		for _, set := range r.RRsets(v, name) {

@@ -40,17 +40,17 @@ func indexByName(contents []Content) map[*View]*nameIndex {
 		}
 		for j := range l.RRsets {
 			if l.Holds(l.RRsets[j].Name) {
-				x.records = append(x.records, indexedRecord{content: int32(i), rrset: int32(j)}) //nolint:gosec // a zone has fewer
+				x.records = append(x.records, indexedRecord{content: int32(i), rrset: int32(j)}) //nolint:gosec // a zone has fewer than 2^31 records
 			}
 		}
 	}
 	for _, x := range views {
-		x.slots = make([]slot, len(x.records)*3/2+1) // find ends at an empty one
+		x.slots = make([]slot, len(x.records)*3/2+1) // find needs an empty slot to end its search
 		for i := range slices.Backward(x.records) {
-			_, set := x.record(int32(i) + 1) //nolint:gosec // a zone has fewer
+			_, set := x.record(int32(i) + 1) //nolint:gosec // a zone has fewer than 2^31 records
 			s, hash := x.find(set.Name)
 			x.records[i].next = s.first
-			s.hash, s.first = hash, int32(i)+1 //nolint:gosec // a zone has fewer
+			s.hash, s.first = hash, int32(i)+1 //nolint:gosec // a zone has fewer than 2^31 records
 		}
 	}
 	return views

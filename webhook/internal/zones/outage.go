@@ -139,8 +139,8 @@ func (o *outages) only(has func(ViewZone) bool) {
 	maps.DeleteFunc(o.unread, func(zone ViewZone, _ outage) bool { return !has(zone) })
 }
 
-// stillDown returns why a zone still cannot be read, without another attempt that may take long, or "" if the zone has to be tried.
-// CheckServers notices when its servers respond again.
+// stillDown returns why a zone cannot be read if its servers are known to be unreachable, which saves a slow attempt to list it. It returns
+// "" if the zone has to be tried. CheckServers notices when the servers respond again.
 func (o *outages) stillDown(zone ViewZone) string {
 	if _, probes := zone.View.Backend.(backend.Prober); !probes {
 		return ""
@@ -155,7 +155,7 @@ func (o *outages) stillDown(zone ViewZone) string {
 	return why
 }
 
-// unreadable is how the state of a zone begins whose servers respond, but do not allow to read it.
+// unreadable is the prefix of a zone's state if its servers respond, but the zone cannot be listed.
 const unreadable = "unreadable since "
 
 // reasonFor returns since when and why a zone cannot be read, for messages.
@@ -180,8 +180,8 @@ func (o *outages) reasonFor(zone ViewZone) (since, why string) {
 	return first.String(), strings.Join(reasons, "; ")
 }
 
-// unreachableFor returns the servers that did not respond for a zone, and those whose outage another zone of the same view has shown since
-// the last request for this zone.
+// unreachableFor returns the servers that did not respond to the last request for a zone. It adds the servers that have become unreachable
+// for another zone of the same view since that request.
 func (o *outages) unreachableFor(zone ViewZone) map[string]bool {
 	unreachable := map[string]bool{}
 	for other, a := range o.results {

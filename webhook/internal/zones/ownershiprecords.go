@@ -57,7 +57,7 @@ func (r *Records) unresolvedOwnership() map[viewKey]*backend.RRset {
 	return unresolved
 }
 
-// isResolved reports whether the settings of external-dns result in this name of an ownership record.
+// isResolved reports whether the name of an ownership record matches the configured prefix or suffix of external-dns.
 func (r *Records) isResolved(name string) bool {
 	for range r.registry.NotedAt(name) {
 		return true
@@ -65,8 +65,8 @@ func (r *Records) isResolved(name string) bool {
 	return false
 }
 
-// OwnershipRecord returns the ownership record of a record, even if that record does not exist, or nil if there is none. It can be in
-// another zone of the view: that of a zone's own name is in the zone above, unless the prefix of external-dns ends with a dot.
+// OwnershipRecord returns the ownership record for a key, or nil. The described record need not exist. The ownership record can be in
+// another zone of the view: for a zone's apex, it is in the parent zone, unless the prefix of external-dns ends with a dot.
 func (r *Records) OwnershipRecord(v *View, k backend.Key) *backend.RRset {
 	if r.registry.Written() {
 		if record := r.ownershipRecordAt(v, r.registry.TextName(k.Name, k.Type), k.SetID); record != nil {

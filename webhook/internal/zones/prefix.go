@@ -19,7 +19,7 @@ func (m misnamed) String() string {
 		"Set --txt-prefix and externalDNS.txtPrefix to %q", m.records, m.example, m.prefix)
 }
 
-// findMisnamed finds such records in a zone, using the configured settings of external-dns.
+// findMisnamed finds the records of a zone whose ownership records do not have the names that the settings of external-dns produce.
 func (r *Records) findMisnamed(l *Content) (found misnamed) {
 	for i := range l.RRsets {
 		k := l.RRsets[i].Key

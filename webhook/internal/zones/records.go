@@ -22,7 +22,8 @@ type Records struct {
 	registry ownership.Registry
 	byName   atomic.Pointer[map[*View]*nameIndex] // nil: not built yet, see index
 	build    sync.Once                            // of byName
-	// unresolved are ownership records by the records that they describe, if that does not follow from their names; built at the first call.
+	// unresolved are the ownership records whose names do not match the settings of external-dns, keyed by the records that they describe.
+	// The map is built at the first call.
 	unresolved func() map[viewKey]*backend.RRset
 	owners     func() ([]*backend.RRset, bool) // the result of findOwners
 }
@@ -43,8 +44,8 @@ func (r *Records) index() map[*View]*nameIndex {
 	return *r.byName.Load()
 }
 
-// reuseIndex takes the index of the last records if all names have the same positions. After the change of an address, they have, and then
-// the next change is published sooner.
+// reuseIndex takes over the index of the last records if all names have the same positions, as they do when only an address has changed.
+// Without rebuilding the index, the next change is published sooner.
 func (r *Records) reuseIndex(last *Records) {
 	built := last.byName.Load()
 	if built == nil || !slices.EqualFunc(r.contents, last.contents, sameNames) {

@@ -33,8 +33,8 @@ func (v *View) Clamp(ttl time.Duration) time.Duration {
 	return v.Backend.Limits().Clamp(ttl)
 }
 
-// ClampAdjusted is Clamp for a record that has passed the backend's Adjust, if it has one. That has received the view's TTL already, so 0
-// means that the service has no TTL for the record.
+// ClampAdjusted is Clamp for a record that the backend may have adjusted. The backend's Adjust has already received the view's TTL, so a
+// TTL of 0 in its result means that the DNS service stores no TTL for the record.
 func (v *View) ClampAdjusted(ttl time.Duration) time.Duration {
 	if _, adjusts := v.Backend.(backend.Adjuster); adjusts && v.Backend.Limits().DefaultTTL == 0 {
 		return v.Backend.Limits().Clamp(ttl)
@@ -63,7 +63,7 @@ func (vs *Views) ViewOf(id string) (v *View, own string, ok bool) {
 	return vs.ByName[name], own, ok
 }
 
-// Allowed returns an RRset without the addresses that the rules do not allow in the view, or nil if it has no others.
+// Allowed returns an RRset without the addresses that the rules do not allow in the view, or nil if no value remains.
 func (v *View) Allowed(rules *policy.Policy, r *backend.RRset) *backend.RRset {
 	values := rules.Allowed(v.Name, r.Type, r.Values)
 	switch len(values) {

@@ -181,8 +181,8 @@ func (t *joinTimes) of(p ViewZone) (since time.Time, ok bool) {
 	return since, ok
 }
 
-// Succeed takes over since when the zones from DNSZones belong to their views, so that a reload does not delay deletions. moved reports
-// whether a view has another DNS service than in old. It must be called before the first listing.
+// Succeed takes over from old the times at which zones from DNSZones joined their views, so that a reload does not delay deletions. moved
+// reports whether the DNS service of a view has changed. Succeed must be called before the first listing.
 func (z *Lister) Succeed(old *Lister, moved func(view string) bool) {
 	times := joinTimes{}
 	if unused := old.beforeReload.Load(); unused != nil {
@@ -250,7 +250,7 @@ func (z *Lister) activate(ctx context.Context, next *Zoning) {
 	for zone, m := range next.Of {
 		switch before, had := last.Of[zone]; {
 		case m.Found == nil && m.Waits != "" && before.Waits == "":
-			if since, _ := z.Trouble(zone); strings.HasPrefix(since, unreadable) { // the log has a server that does not respond
+			if since, _ := z.Trouble(zone); strings.HasPrefix(since, unreadable) { // unreachable servers are logged elsewhere
 				z.Log.WarnContext(ctx, "zone cannot be read: its records stay as they are, and the other zones continue", "view", zone.View.Name,
 					"zone", zone.Zone, "error", m.Waits)
 			}
