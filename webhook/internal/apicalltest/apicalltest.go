@@ -12,23 +12,23 @@ import (
 	"github.com/spokedns/spokedns/internal/sleep"
 )
 
-// Requests counts the requests to a fake and contains the faults F of the next ones. The zero value is ready to use.
+// Requests counts the requests to a fake and injects faults of type F into them. The zero value is ready to use.
 type Requests[F any] struct {
 	mu     sync.Mutex
 	counts map[string]int
 	faults []*planned[F]
 }
 
-// When selects the requests with a fault.
+// When selects the requests into which a fault is injected.
 type When struct {
 	Name  string                               // a new fault replaces one with the same name, unless it is ""
-	Hits  func(operation, subject string) bool // nil: all requests
-	After int                                  // number of these requests before the first fault
-	Times int                                  // number of faults; below 1: none
+	Hits  func(operation, subject string) bool // reports whether a request matches; nil matches all requests
+	After int                                  // number of matching requests before the first fault
+	Times int                                  // number of matching requests that get the fault
 }
 
-// Of selects requests of an operation, or of all operations if it is "".
-func Of(operation string, after, times int) When {
+// ForOperation selects requests of an operation, or of all operations if it is "". The fault is injected at least once.
+func ForOperation(operation string, after, times int) When {
 	return When{After: after, Times: max(times, 1), Hits: func(o, _ string) bool { return operation == "" || o == operation }}
 }
 
@@ -56,7 +56,7 @@ func (r *Requests[F]) Heal() {
 	r.faults = nil
 }
 
-// Meet counts a request and returns its fault, or the zero value. subject is the object of the request, if faults depend on it.
+// Meet counts a request and returns the fault to inject, or the zero value. subject names the requested resource for When.Hits.
 func (r *Requests[F]) Meet(operation, subject string) (fault F) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

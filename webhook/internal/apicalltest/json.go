@@ -12,7 +12,7 @@ func WriteJSON(w http.ResponseWriter, status int, v any) {
 	_ = json.NewEncoder(w).Encode(v)
 }
 
-// JSON returns a value in JSON. It panics if that is impossible, because the value is a fake's own.
+// JSON returns a value in JSON. It panics if the value cannot be encoded, which is a bug in the fake.
 func JSON(v any) json.RawMessage {
 	b, err := json.Marshal(v)
 	if err != nil {

@@ -41,7 +41,7 @@ func (s Sorted[V]) Len() int { return s.tree.Len() }
 // Clone returns a copy. It takes constant time.
 func (s Sorted[V]) Clone() Sorted[V] { return Sorted[V]{s.tree.Clone()} }
 
-// From returns the values from a key on, with their keys.
+// From returns the keys and values in ascending order, starting at key.
 func (s Sorted[V]) From(key string) iter.Seq2[string, V] {
 	return func(yield func(string, V) bool) {
 		s.tree.AscendGreaterOrEqual(entry[V]{key: key}, func(e entry[V]) bool { return yield(e.key, e.value) })

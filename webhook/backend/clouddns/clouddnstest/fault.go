@@ -30,7 +30,7 @@ func Throttled(times int) Fault {
 }
 
 // Fail adds a fault. Faults happen in the order in which they were added.
-func (s *Server) Fail(f Fault) { s.Plan(apicalltest.Of(f.Operation, f.After, f.Times), f) }
+func (s *Server) Fail(f Fault) { s.Plan(apicalltest.ForOperation(f.Operation, f.After, f.Times), f) }
 
 func (f Fault) answer(w http.ResponseWriter) {
 	if f.RetryAfter > 0 {

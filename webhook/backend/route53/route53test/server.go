@@ -129,4 +129,4 @@ func Lost(operation string) Fault {
 }
 
 // Inject adds a fault. Faults happen in the order in which they were added.
-func (s *Server) Inject(f Fault) { s.Plan(apicalltest.Of(f.Operation, f.After, f.Times), f) }
+func (s *Server) Inject(f Fault) { s.Plan(apicalltest.ForOperation(f.Operation, f.After, f.Times), f) }
