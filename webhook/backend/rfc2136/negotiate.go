@@ -59,7 +59,7 @@ func (s *server) negotiate(ctx context.Context, conn net.Conn, service string, t
 	switch {
 	case err != nil:
 		return nil, fmt.Errorf("%s sent %w", s.addr, err)
-	case answer.Refused != wire.NoError && !answer.Known:
+	case answer.Refused != wire.NoError && !answer.HasTKEY:
 		return nil, &responseError{backend.Denied, fmt.Sprintf("%s does not accept Kerberos tickets (%s): "+
 			"it is not configured for GSS-TSIG, or only allows updates without it", s.addr, answer.Refused)}
 	case answer.Refused != wire.NoError:

@@ -34,7 +34,7 @@ func AppendData(b []byte, t Type, value string) ([]byte, error) {
 		}
 		return append(append(b, byte(len(value))), value...), nil
 	case NAPTR:
-		return appendOtherData(b, t, dns.Fqdn(value)) // the name at the end is complete
+		return appendOtherData(b, t, dns.Fqdn(value)) // the replacement name is absolute
 	}
 	return appendOtherData(b, t, value)
 }
@@ -127,7 +127,7 @@ func appendText(b, data []byte) ([]byte, error) {
 	return b, nil
 }
 
-// isUsualSplit reports whether a TXT record is split into strings like in AppendData.
+// isUsualSplit reports whether a TXT record is split into strings as AppendData would split it.
 func isUsualSplit(data []byte) bool {
 	first := true
 	for len(data) > 256 && data[0] == 255 {

@@ -11,9 +11,9 @@ import (
 const maxName = 255
 
 var (
-	errCut     = errors.New("the message ends in the middle of a record")
-	errPointer = errors.New("a compressed name has an invalid pointer")
-	errName    = errors.New("a name has more than 255 bytes")
+	errTruncated   = errors.New("the message ends in the middle of a record")
+	errPointer     = errors.New("a compressed name has an invalid pointer")
+	errNameTooLong = errors.New("a name has more than 255 bytes")
 )
 
 // AppendName appends a name in wire format. The canonical text has labels without a final dot, "." for the root, and \DDD for bytes that
@@ -29,7 +29,7 @@ func AppendName(b []byte, name string) ([]byte, error) {
 	}
 	b = append(b, 0)
 	if len(b)-start > maxName {
-		return nil, fmt.Errorf("%q: %w", name, errName)
+		return nil, fmt.Errorf("%q: %w", name, errNameTooLong)
 	}
 	return b, nil
 }
@@ -85,7 +85,7 @@ func appendNameText(b, msg []byte, off int) (text []byte, next int, plain bool, 
 	plain = true
 	for next = -1; ; {
 		if off >= len(msg) {
-			return nil, 0, false, errCut
+			return nil, 0, false, errTruncated
 		}
 		c := int(msg[off])
 		switch {
@@ -99,7 +99,7 @@ func appendNameText(b, msg []byte, off int) (text []byte, next int, plain bool, 
 			return b, next, plain, nil
 		case c >= 0xc0:
 			if off+1 >= len(msg) {
-				return nil, 0, false, errCut
+				return nil, 0, false, errTruncated
 			}
 			if next < 0 {
 				next = off + 2
@@ -115,10 +115,10 @@ func appendNameText(b, msg []byte, off int) (text []byte, next int, plain bool, 
 		default:
 			end := off + 1 + c
 			if end > len(msg) {
-				return nil, 0, false, errCut
+				return nil, 0, false, errTruncated
 			}
 			if length += 1 + c; length >= maxName {
-				return nil, 0, false, errName
+				return nil, 0, false, errNameTooLong
 			}
 			label := msg[off+1 : end]
 			off = end
@@ -170,5 +170,5 @@ func skipName(msg []byte, off int) (int, error) {
 			off += 1 + c
 		}
 	}
-	return 0, errCut
+	return 0, errTruncated
 }

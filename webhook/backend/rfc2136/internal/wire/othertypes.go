@@ -12,8 +12,8 @@ import (
 )
 
 // Types without our own text format are parsed and formatted by github.com/miekg/dns, because zones have few of them. If the library's
-// text would not result in the same data again, the format of RFC 3597 §5 is used. So all data has a text, and each text has only one
-// form of data.
+// text would not result in the same data again, the format of RFC 3597 §5 is used. So all record data can be written as text and
+// parsed again without loss.
 
 // genericPrefix is the prefix of the text format for any type (RFC 3597 §5).
 const genericPrefix = `\#`
@@ -54,7 +54,7 @@ func parseOther(t Type, value string) (dns.RR, error) {
 	}
 	line := ". 0 IN " + t.String() + " " + value
 	rr, err := parseLine(line, "")
-	if err != nil { // names without a final dot are complete, too
+	if err != nil { // names without a final dot are absolute, too
 		if strings.Contains(" "+value+" ", " @ ") {
 			return nil, fmt.Errorf("%q is not a value of type %s: must have complete names instead of @", value, t)
 		}
@@ -105,7 +105,7 @@ func appendGenericData(b []byte, t Type, value string) ([]byte, error) {
 // otherData is the data of a record whose type has no text format of our own.
 type otherData struct {
 	text      string
-	data      []byte // the data for text, with names in lower case
+	data      []byte // the wire format of text, with names in lower case
 	raw       []byte // the received data, uncompressed
 	malformed bool   // invalid for the type
 }
@@ -164,8 +164,8 @@ func pack(rr dns.RR) ([]byte, error) {
 	return b[head:end], nil
 }
 
-// lowerNames converts the domain names in a record's data to lower case. Servers ignore case, and may return a name in another case than
-// it was written.
+// lowerNames converts the domain names in a record's data to lower case. Servers ignore case, and may return a name in a different case
+// from the one that was sent.
 func lowerNames(rr reflect.Value) {
 	for i := range rr.NumField() {
 		f, v := rr.Type().Field(i), rr.Field(i)

@@ -24,7 +24,7 @@ func (r *Record) AppendValue(b []byte) ([]byte, error) {
 }
 
 // Unusual returns a copy of the data if AppendData would not return the same data for the text, otherwise nil. This is the case for TXT
-// records with another split into strings, and for names in upper case in types without our own text format.
+// records that are split into strings differently, and for upper-case names in types without our own text format.
 func (r *Record) Unusual() []byte {
 	if !r.Type.HasText() {
 		if f := readOther(r.Type, r.msg, r.off, r.end); !bytes.Equal(f.raw, f.data) {
@@ -130,14 +130,14 @@ func (r *Records) read() error {
 		r.Name = string(text)
 	}
 	if off+10 > len(r.msg) {
-		return errCut
+		return errTruncated
 	}
 	head := r.msg[off : off+10]
 	r.Plain, r.Type, r.TTL = plain, Type(binary.BigEndian.Uint16(head)), binary.BigEndian.Uint32(head[4:])
 	r.Record.msg, r.off = r.msg, off+10
 	r.end = r.off + int(binary.BigEndian.Uint16(head[8:]))
 	if r.end > len(r.msg) {
-		return errCut
+		return errTruncated
 	}
 	r.next = r.end
 	if class := binary.BigEndian.Uint16(head[2:]); class != ClassIN {
@@ -149,14 +149,14 @@ func (r *Records) read() error {
 // ReadQuestion returns the first question of a message, with the name in canonical text.
 func ReadQuestion(msg []byte) (name string, t Type, class uint16, err error) {
 	if len(msg) < headerLen {
-		return "", 0, 0, errCut
+		return "", 0, 0, errTruncated
 	}
 	text, off, _, err := appendNameText(nil, msg, headerLen)
 	if err != nil {
 		return "", 0, 0, err
 	}
 	if off+4 > len(msg) {
-		return "", 0, 0, errCut
+		return "", 0, 0, errTruncated
 	}
 	return string(text), Type(binary.BigEndian.Uint16(msg[off:])), binary.BigEndian.Uint16(msg[off+2:]), nil
 }

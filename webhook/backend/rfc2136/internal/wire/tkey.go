@@ -12,7 +12,7 @@ import (
 // modeGSS is the mode of a TKEY record that contains a token of a GSS context (RFC 2930 §2.5).
 const modeGSS = 3
 
-// AppendToken appends a message that initiates a GSS context with this key name (RFC 3645 §3.1.2).
+// AppendToken appends a TKEY query that initiates a GSS context with this key name (RFC 3645 §3.1.2).
 func AppendToken(b []byte, id uint16, name string, token []byte, now time.Time) ([]byte, error) {
 	name = dns.Fqdn(name)
 	m := &dns.Msg{MsgHdr: dns.MsgHdr{Id: id}, Question: []dns.Question{{Name: name, Qtype: dns.TypeTKEY, Qclass: dns.ClassANY}}}
@@ -28,19 +28,19 @@ func AppendToken(b []byte, id uint16, name string, token []byte, now time.Time) 
 // Token is a server's response to AppendToken.
 type Token struct {
 	Refused  Rcode // why the context was rejected; NoError: it was accepted
-	Known    bool  // the server supports GSS contexts, and Refused is about the token
+	HasTKEY  bool  // the response has a TKEY record, so the server supports GSS contexts and Refused applies to the token
 	Data     []byte
 	Lifetime time.Duration // lifetime of the context; 0: unknown
 }
 
-// ReadToken parses the response to the message with this identifier and key name.
+// ReadToken parses the response to the TKEY query with this identifier and key name.
 func ReadToken(msg []byte, id uint16, name string) (Token, error) {
 	var m dns.Msg
 	if err := m.Unpack(msg); err != nil {
-		return Token{}, fmt.Errorf("the answer about a GSS context cannot be read: %w", err)
+		return Token{}, fmt.Errorf("the TKEY response cannot be parsed: %w", err)
 	}
 	if m.Id != id || !m.Response {
-		return Token{}, errors.New("something else than the answer about a GSS context")
+		return Token{}, errors.New("the message is not the response to the TKEY query")
 	}
 	if m.Rcode != dns.RcodeSuccess {
 		return Token{Refused: Rcode(m.Rcode)}, nil
@@ -49,8 +49,8 @@ func ReadToken(msg []byte, id uint16, name string) (Token, error) {
 		if key, ok := rr.(*dns.TKEY); ok && dns.CanonicalName(key.Hdr.Name) == dns.CanonicalName(name) {
 			data, err := hex.DecodeString(key.Key)
 			lifetime := time.Duration(int32(key.Expiration-key.Inception)) * time.Second
-			return Token{Refused: Rcode(key.Error), Known: true, Data: data, Lifetime: max(0, lifetime)}, err
+			return Token{Refused: Rcode(key.Error), HasTKEY: true, Data: data, Lifetime: max(0, lifetime)}, err
 		}
 	}
-	return Token{}, errors.New("the answer about a GSS context has no key")
+	return Token{}, errors.New("the response has no TKEY record for the key name")
 }

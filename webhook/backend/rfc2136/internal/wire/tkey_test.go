@@ -46,10 +46,10 @@ func TestReadTokenParsesTKEYResponses(t *testing.T) {
 		got.Lifetime != time.Minute || got.Refused != wire.NoError {
 		t.Errorf("%+v", got)
 	}
-	if got := offered(t, func(_ *dns.Msg, k *dns.TKEY) { k.Error = dns.RcodeBadKey }); got.Refused != wire.BadKey || !got.Known {
+	if got := offered(t, func(_ *dns.Msg, k *dns.TKEY) { k.Error = dns.RcodeBadKey }); got.Refused != wire.BadKey || !got.HasTKEY {
 		t.Errorf("a refused token: %+v", got)
 	}
-	if got := offered(t, func(m *dns.Msg, _ *dns.TKEY) { m.Rcode = dns.RcodeRefused }); got.Refused != wire.Refused || got.Known {
+	if got := offered(t, func(m *dns.Msg, _ *dns.TKEY) { m.Rcode = dns.RcodeRefused }); got.Refused != wire.Refused || got.HasTKEY {
 		t.Errorf("a server without GSS contexts: %+v", got)
 	}
 	if got := offered(t, func(_ *dns.Msg, k *dns.TKEY) { k.Expiration = 0 }); got.Lifetime != 0 {

@@ -166,7 +166,7 @@ var (
 	errForged   = errors.New("the signature of the response is wrong: the response was changed on the way, or is from another server")
 )
 
-// ErrEchoed is about a response that does not prove which server has sent it.
+// ErrEchoed reports that a response repeats the signature of the request, so it does not authenticate the server.
 var ErrEchoed = errors.New("the response has the signature of the request instead of the server's, " +
 	"as Active Directory does for zones that also accept nonsecure updates")
 
@@ -298,11 +298,11 @@ func skipRecord(msg []byte, off int) (int, error) {
 		return 0, err
 	}
 	if off+10 > len(msg) {
-		return 0, errCut
+		return 0, errTruncated
 	}
 	off += 10 + int(binary.BigEndian.Uint16(msg[off+8:]))
 	if off > len(msg) {
-		return 0, errCut
+		return 0, errTruncated
 	}
 	return off, nil
 }

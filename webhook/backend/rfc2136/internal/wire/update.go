@@ -15,7 +15,7 @@ type Update struct {
 	err     error
 }
 
-// owner is a name for compression pointers.
+// owner is an owner name in the message to which compression pointers can refer.
 type owner struct {
 	name   string
 	offset int
@@ -149,7 +149,7 @@ func (u *Update) appendOwner(s *section, name string) ([]byte, error) {
 		return nil, err
 	}
 	if len(b)-start+len(u.head)-headerLen-4 > maxName {
-		return nil, errName
+		return nil, errNameTooLong
 	}
 	if offset := len(u.head) + start; s == &u.pre && offset < maxPointer {
 		u.owners = append(u.owners, owner{name, offset})

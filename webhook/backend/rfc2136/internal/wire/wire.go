@@ -144,12 +144,12 @@ func AppendQuestion(b []byte, id uint16, name string, t Type, class uint16) ([]b
 	return binary.BigEndian.AppendUint16(b, class), nil
 }
 
-// AppendQuery appends a query for a zone's records of one type. For IXFR, held is the version of the existing copy (RFC 1995 §3).
-func AppendQuery(b []byte, id uint16, zone string, t Type, held *Version) ([]byte, error) {
+// AppendQuery appends a query for a zone's records of one type. For IXFR, cached is the version of the existing copy (RFC 1995 §3).
+func AppendQuery(b []byte, id uint16, zone string, t Type, cached *Version) ([]byte, error) {
 	if t != IXFR {
 		return AppendQuestion(b, id, zone, t, ClassIN)
 	}
-	m := new(dns.Msg).SetIxfr(dns.Fqdn(zone), held.Serial, dns.Fqdn(held.MName), dns.Fqdn(held.RName))
+	m := new(dns.Msg).SetIxfr(dns.Fqdn(zone), cached.Serial, dns.Fqdn(cached.MName), dns.Fqdn(cached.RName))
 	m.Id = id
 	msg, err := m.Pack()
 	return append(b, msg...), err
