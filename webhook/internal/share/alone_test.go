@@ -10,7 +10,7 @@ import (
 )
 
 // The address of a name changes while the name becomes shared: the new one stays.
-func TestAnAddressThatMovesWhileItBecomesSharedDoesNotComeBack(t *testing.T) {
+func TestAnAddressChangeIsKeptWhileTheNameBecomesShared(t *testing.T) {
 	for _, maintainFirst := range []bool{true, false} {
 		moveAndShare(t, maintainFirst)
 	}
@@ -37,7 +37,7 @@ func moveAndShare(t *testing.T, maintainFirst bool) {
 	if !maintainFirst {
 		first, second = move, blue.maintain
 	}
-	w.between = second
+	w.beforeWrite = second
 	first()
 	for range 3 {
 		blue.maintain()
@@ -46,7 +46,7 @@ func moveAndShare(t *testing.T, maintainFirst bool) {
 		}
 	}
 	if w.zone(blue.registry).Names["www.example.org"] == nil {
-		t.Errorf("it is not shared:\n%s", w)
+		t.Errorf("the name is not shared:\n%s", w)
 	}
 }
 
@@ -76,7 +76,7 @@ func TestExistingRecordsAreSharedCompletely(t *testing.T) {
 		existing []backend.RRset
 		requests []backend.RRset // before the name is shared
 	}{
-		{"its own", []backend.RRset{address, text("A")}, nil},
+		{"owned by the cluster", []backend.RRset{address, text("A")}, nil},
 		{"of several types", []backend.RRset{address, mail, text("A"), text("MX")}, nil},
 		{"written by hand, and taken over", []backend.RRset{address}, []backend.RRset{text("A")}},
 	} {
@@ -100,15 +100,15 @@ func TestExistingRecordsAreSharedCompletely(t *testing.T) {
 			}
 			blue.maintain()
 			if w.zone(registry).Names[host] == nil {
-				t.Fatalf("it is not shared:\n%s", w)
+				t.Fatalf("the name is not shared:\n%s", w)
 			}
 			moved := set(host, "A", "203.0.113.9")
 			apply(backend.Change{Old: &address, New: &moved})
-			var gone []backend.Change
+			var deletions []backend.Change
 			for _, r := range w.zone(registry).Own {
-				gone = append(gone, backend.Change{Old: &r})
+				deletions = append(deletions, backend.Change{Old: &r})
 			}
-			apply(gone...)
+			apply(deletions...)
 			blue.maintain()
 			if left := w.listed(); len(left) > 0 {
 				t.Errorf("left behind:\n%s", w)

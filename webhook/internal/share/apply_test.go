@@ -12,7 +12,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/ownership"
 )
 
-// unreachable is a service that makes no change.
+// unreachable is a backend that fails before it applies any change.
 type unreachable struct{ backend.Backend }
 
 func (unreachable) Apply(_ context.Context, zone string, changes []backend.Change) error {
@@ -73,9 +73,9 @@ func TestRecordsOfALaterVersionAreKept(t *testing.T) {
 // A cluster with a longer timeout writes its heartbeats often enough for the others.
 func TestClustersMayHaveDifferentTimeouts(t *testing.T) {
 	w := newZone(t)
-	for i, after := range []time.Duration{DefaultTimeout, time.Hour} {
+	for i, timeout := range []time.Duration{DefaultTimeout, time.Hour} {
 		w.clusters = append(w.clusters, &cluster{
-			world: w, registry: registryOf(string(rune('a' + i))), monitor: HeartbeatMonitor{Timeout: after},
+			world: w, registry: registryOf(string(rune('a' + i))), monitor: HeartbeatMonitor{Timeout: timeout},
 			wants: map[string]string{"www.example.org": "203.0.113.1"}, running: true,
 		})
 	}
@@ -84,7 +84,7 @@ func TestClustersMayHaveDifferentTimeouts(t *testing.T) {
 			c.run()
 			for _, p := range w.zone(ownership.Registry{}).Names["www.example.org"].Clusters {
 				if p.Excluded {
-					t.Fatalf("%s is left out", p.Cluster)
+					t.Fatalf("%s is excluded", p.Cluster)
 				}
 			}
 		}

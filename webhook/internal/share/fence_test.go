@@ -50,7 +50,7 @@ func TestATXTRecordDoesNotAffectExistingRecords(t *testing.T) {
 				wants: map[string]string{"www.example.org": "203.0.113.1", "example.org": "203.0.113.1", "x.b.example.org": "203.0.113.1"},
 			}
 			w.clusters = []*cluster{blue}
-			w.pass(10 * time.Minute)
+			w.runFor(10 * time.Minute)
 			after := w.zone(blue.registry)
 			for _, r := range c.existing {
 				if got := after.existing(r.Key); got == nil || !got.Same(&r) {
@@ -68,9 +68,9 @@ func TestTheAnswerIsRestored(t *testing.T) {
 		`{"type":"A","ttl":60,"values":["203.0.113.1"]},`+
 		`{"name":"a-www.example.org","type":"TXT","ttl":60,"values":["heritage=external-dns,external-dns/owner=blue"]}]}`)
 	for name, existing := range map[string][]backend.RRset{
-		"its ownership text was deleted":            {set(host, "A", "203.0.113.1")},
-		"all but the parts was deleted":             nil,
-		"while an address of the other family went": {set(host, "AAAA", "2001:db8::1"), set("aaaa-www.example.org", "TXT", mark)},
+		"the ownership record was deleted":                 {set(host, "A", "203.0.113.1")},
+		"everything except the _shared record was deleted": nil,
+		"only an outdated AAAA record exists":              {set(host, "AAAA", "2001:db8::1"), set("aaaa-www.example.org", "TXT", mark)},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newZone(t, append(existing, txt)...)
@@ -78,9 +78,9 @@ func TestTheAnswerIsRestored(t *testing.T) {
 				world: w, registry: registryOf("blue"), monitor: HeartbeatMonitor{Timeout: DefaultTimeout},
 				wants: map[string]string{host: "203.0.113.1"}, running: true,
 			}}
-			w.pass(2 * time.Minute)
+			w.runFor(2 * time.Minute)
 			w.clusters[0].wants[host] = "203.0.113.9"
-			w.pass(2 * time.Minute)
+			w.runFor(2 * time.Minute)
 			z := w.zone(ownership.Registry{})
 			owner := z.ownerIn(backend.Key{Name: "a-www.example.org", Type: "TXT"})
 			if r := w.existing(host, "A"); r == nil || r.Values[0] != "203.0.113.9" || owner != Owner {
@@ -90,7 +90,7 @@ func TestTheAnswerIsRestored(t *testing.T) {
 	}
 }
 
-// If another record prevents the heartbeats, no cluster is lost.
+// If another record prevents the heartbeats, no cluster is excluded from the answer.
 func TestNoClusterIsLostWhereHeartbeatsCannotBeWritten(t *testing.T) {
 	w := newZone(t, set("_clusters.example.org", "CNAME", "b.example.net"))
 	for i, name := range []string{"blue", "green"} {
@@ -99,23 +99,23 @@ func TestNoClusterIsLostWhereHeartbeatsCannotBeWritten(t *testing.T) {
 			wants: map[string]string{"www.example.org": []string{"203.0.113.1", "203.0.113.2"}[i]}, running: true,
 		})
 	}
-	both := func(when string) {
+	expectBoth := func(when string) {
 		t.Helper()
 		for range 20 {
-			w.pass(time.Minute)
+			w.runFor(time.Minute)
 			if r := w.existing("www.example.org", "A"); r == nil || len(r.Values) != 2 {
-				t.Fatalf("%s: %v is answered", when, r)
+				t.Fatalf("%s: the answer is %v, want both addresses", when, r)
 			}
 		}
 	}
-	w.pass(time.Minute)
-	both("with another record in place of the heartbeats")
+	w.runFor(time.Minute)
+	expectBoth("with another record in place of the heartbeats")
 	w.Remove(zoneName, backend.Key{Name: "_clusters.example.org", Type: "CNAME"})
-	both("after that record is deleted")
+	expectBoth("after that record is deleted")
 	w.clusters = w.clusters[:1]
-	w.pass(20 * time.Minute)
+	w.runFor(20 * time.Minute)
 	if r := w.existing("www.example.org", "A"); !slices.Equal(r.Values, []string{"203.0.113.1"}) {
-		t.Errorf("the other one is dead, and %q is answered", r.Values)
+		t.Errorf("the answer is %q after green has stopped, want only blue's address", r.Values)
 	}
 }
 
@@ -133,6 +133,6 @@ func TestAnswersWithRecordsOfOthersAreLogged(t *testing.T) {
 		t.Fatal(err)
 	}
 	if !strings.Contains(log.String(), `name=www.example.org clusters=[green] answer="[A 203.0.113.1 203.0.113.2]"`) {
-		t.Errorf("logged is %q", log.String())
+		t.Errorf("the log is %q, want the other cluster and the answer", log.String())
 	}
 }

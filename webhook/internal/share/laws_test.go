@@ -23,24 +23,24 @@ const zoneName = "example.org"
 // world is a zone and the clusters that write it.
 type world struct {
 	*memory.Backend
-	now      time.Time
-	clusters []*cluster
-	between  func() // runs once before the next write, to simulate a faster cluster
-	lost     bool   // the response to the next write
+	now          time.Time
+	clusters     []*cluster
+	beforeWrite  func() // runs once before the next write, to simulate a faster cluster
+	loseResponse bool   // the next write is applied, but returns an error
 }
 
 // Apply implements backend.Backend.
 func (w *world) Apply(ctx context.Context, zone string, changes []backend.Change) error {
-	if between := w.between; between != nil {
-		w.between = nil
-		between()
+	if hook := w.beforeWrite; hook != nil {
+		w.beforeWrite = nil
+		hook()
 	}
 	before := w.listed()
 	err := w.Backend.Apply(ctx, zone, changes)
-	w.noGap(before)
-	w.lastAnswerStays(before)
-	if w.lost {
-		w.lost = false
+	w.checkNoGap(before)
+	w.checkExcludedStayExcluded(before)
+	if w.loseResponse {
+		w.loseResponse = false
 		return errors.New("the connection was closed")
 	}
 	return err
@@ -58,9 +58,9 @@ type cluster struct {
 	priority int
 	unshared bool // its rules do not share names
 
-	checks  bool           // its rules say ready: true
-	pods    health.Tracker // as its webhook has seen them
-	started time.Time      // when the webhook started
+	checksReadiness bool           // its rules have ready: true
+	pods            health.Tracker // as its webhook has seen them
+	started         time.Time      // when the webhook started
 }
 
 // cacheTime is how long resolvers cache the answers of these tests.
@@ -77,7 +77,7 @@ func (c *cluster) restart(ready bool) {
 
 // ready reports whether the cluster has ready pods behind its hosts.
 func (c *cluster) ready() bool {
-	return !c.checks || c.pods.State(c.now, time.Time{}, cacheTime) != health.Down
+	return !c.checksReadiness || c.pods.State(c.now, time.Time{}, cacheTime) != health.Down
 }
 
 // registryOf returns the registry of an external-dns with this owner ID.
@@ -103,8 +103,8 @@ func (w *world) listed() []backend.RRset {
 	return listed
 }
 
-// noGap checks that a write removes no records of a cluster that still shares the name unchanged.
-func (w *world) noGap(before []backend.RRset) {
+// checkNoGap checks that a write removes no records of a cluster that still shares the name unchanged.
+func (w *world) checkNoGap(before []backend.RRset) {
 	zoneBefore, zoneAfter := ReadZone(zoneName, before, ownership.Registry{}, nil), w.zone(ownership.Registry{})
 	same := func(a, b backend.RRset) bool { return a.Same(&b) }
 	for host, n := range zoneBefore.Names {
@@ -117,15 +117,15 @@ func (w *world) noGap(before []backend.RRset) {
 				return o.Cluster == p.Cluster && o.Excluded == p.Excluded && slices.EqualFunc(o.Records, p.Records, same)
 			})
 			if stays && after.InAnswer(p.Cluster) && !w.answers(zoneAfter, p) {
-				panic(fmt.Sprintf("%s: the records of %s are not answered after a write: %v", host, p.Cluster, w.listed()))
+				panic(fmt.Sprintf("%s: the records of %s are missing from the answer after a write: %v", host, p.Cluster, w.listed()))
 			}
 		}
 	}
 }
 
-// lastAnswerStays checks that the records of a cluster without ready pods, or without a running webhook, do not return to the answer while
-// another cluster in the answer has a running webhook and keeps its records.
-func (w *world) lastAnswerStays(before []backend.RRset) {
+// checkExcludedStayExcluded checks that the records of a cluster without ready pods, or without a running webhook, do not return
+// to the answer while another cluster in the answer has a running webhook and keeps its records.
+func (w *world) checkExcludedStayExcluded(before []backend.RRset) {
 	zoneBefore, zoneAfter := ReadZone(zoneName, before, ownership.Registry{}, nil), w.zone(ownership.Registry{})
 	for host, n := range zoneBefore.Names {
 		after := zoneAfter.Names[host]
@@ -145,14 +145,14 @@ func (w *world) lastAnswerStays(before []backend.RRset) {
 			_, together := c.monitor.failedHosts[host]
 			returns := n.recordsOf(owner).Excluded && !answered(n, c) && answered(after, c)
 			if stays && returns && !together && (!c.running || !c.ready()) {
-				panic(fmt.Sprintf("%s: the records of %s return, which has no ready pods. The clusters' records were\n%s\nand are\n%s",
+				panic(fmt.Sprintf("%s: %s has no ready pods, but is in the answer again. The clusters' records were\n%s\nand are\n%s",
 					host, owner, strings.Join(n.txt.Values, "\n"), strings.Join(after.txt.Values, "\n")))
 			}
 		}
 	}
 }
 
-// distinct reports whether each cluster has another address at a name.
+// distinct reports whether all clusters have different addresses for the name.
 func (n *Name) distinct() bool {
 	seen := map[string]bool{}
 	for _, p := range n.Clusters {
@@ -182,7 +182,7 @@ func (c *cluster) policies() map[string]Policy {
 	for host, address := range c.wants {
 		if address != "" {
 			policy := Policy{Share: !c.unshared, Priority: c.priority}
-			if c.checks {
+			if c.checksReadiness {
 				policy.Ready = func(ttl time.Duration) health.State { return c.pods.State(c.now, c.started, ttl) }
 			}
 			policies[host] = policy
@@ -251,18 +251,18 @@ func newWorld(t *rapid.T) *world {
 	for i := range rapid.IntRange(2, 5).Draw(t, "clusters") {
 		w.clusters = append(w.clusters, &cluster{
 			world: w, running: true, wants: map[string]string{}, monitor: HeartbeatMonitor{Timeout: DefaultTimeout},
-			registry: registryOf(fmt.Sprintf("c%d", i)),
-			skew:     time.Duration(rapid.IntRange(-9, 9).Draw(t, "skew")) * time.Minute,
-			priority: rapid.IntRange(0, 1).Draw(t, "priority"),
-			checks:   rapid.Bool().Draw(t, "ready"),
+			registry:        registryOf(fmt.Sprintf("c%d", i)),
+			skew:            time.Duration(rapid.IntRange(-9, 9).Draw(t, "skew")) * time.Minute,
+			priority:        rapid.IntRange(0, 1).Draw(t, "priority"),
+			checksReadiness: rapid.Bool().Draw(t, "ready"),
 		})
 		w.clusters[i].restart(true)
 	}
 	return w
 }
 
-// pass lets time pass, in which all running clusters work.
-func (w *world) pass(d time.Duration) {
+// runFor advances the clock by d and runs the clusters every 30 seconds.
+func (w *world) runFor(d time.Duration) {
 	for end := w.now.Add(d); w.now.Before(end); w.now = w.now.Add(30 * time.Second) {
 		for _, c := range w.clusters {
 			c.run()
@@ -271,7 +271,7 @@ func (w *world) pass(d time.Duration) {
 }
 
 // After any concurrent changes and failures, the zone finally answers what the running clusters request.
-func TestSharedNamesAnswerWhatTheLiveClustersWant(t *testing.T) {
+func TestSharedNamesConvergeToTheAddressesOfRunningClusters(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		w := newWorld(t)
 		hosts := []string{"www.example.org", "*.apps.example.org"}
@@ -281,7 +281,7 @@ func TestSharedNamesAnswerWhatTheLiveClustersWant(t *testing.T) {
 				addresses := []string{"", "203.0.113.1", "203.0.113.2", "203.0.113.3"}
 				c.wants[rapid.SampledFrom(hosts).Draw(t, "host")] = rapid.SampledFrom(addresses).Draw(t, "address")
 			},
-			"stop or return": func(t *rapid.T) {
+			"stop or start": func(t *rapid.T) {
 				c := rapid.SampledFrom(w.clusters).Draw(t, "cluster")
 				c.running = !c.running
 			},
@@ -289,7 +289,7 @@ func TestSharedNamesAnswerWhatTheLiveClustersWant(t *testing.T) {
 				c := rapid.SampledFrom(w.clusters).Draw(t, "cluster")
 				c.unshared = !c.unshared
 			},
-			"pods fail or return": func(t *rapid.T) {
+			"pods fail or recover": func(t *rapid.T) {
 				c := rapid.SampledFrom(w.clusters).Draw(t, "cluster")
 				c.pods.Record(!c.ready(), c.now)
 			},
@@ -297,23 +297,23 @@ func TestSharedNamesAnswerWhatTheLiveClustersWant(t *testing.T) {
 				c := rapid.SampledFrom(w.clusters).Draw(t, "cluster")
 				c.restart(c.ready())
 			},
-			"turn": func(t *rapid.T) { rapid.SampledFrom(w.clusters).Draw(t, "cluster").run() },
+			"run once": func(t *rapid.T) { rapid.SampledFrom(w.clusters).Draw(t, "cluster").run() },
 			"race": func(t *rapid.T) {
 				other := rapid.SampledFrom(w.clusters).Draw(t, "other")
-				w.between = other.run
+				w.beforeWrite = other.run
 				rapid.SampledFrom(w.clusters).Draw(t, "cluster").run()
 			},
 			"lose a reply": func(t *rapid.T) {
-				w.lost = true
+				w.loseResponse = true
 				rapid.SampledFrom(w.clusters).Draw(t, "cluster").run()
 			},
-			"time": func(t *rapid.T) { w.pass(time.Duration(rapid.IntRange(1, 20).Draw(t, "minutes")) * time.Minute) },
+			"time": func(t *rapid.T) { w.runFor(time.Duration(rapid.IntRange(1, 20).Draw(t, "minutes")) * time.Minute) },
 		})
-		w.between, w.lost = nil, false
+		w.beforeWrite, w.loseResponse = nil, false
 		for _, c := range w.clusters {
 			c.unshared = false
 		}
-		w.pass(30 * time.Minute) // longer than the delay after which ready pods are used again
+		w.runFor(30 * time.Minute) // longer than the delay after which ready pods are used again
 		for _, host := range hosts {
 			w.check(t, host)
 		}
@@ -327,14 +327,15 @@ func TestSharedNamesAnswerWhatTheLiveClustersWant(t *testing.T) {
 		}
 		for _, foreign := range []backend.Key{{Name: "theirs.example.org", Type: "A"}, {Name: "www.example.org", Type: "TXT"}} {
 			if w.zone(ownership.Registry{}).existing(foreign) == nil {
-				t.Errorf("%s is gone, which was nobody's to change", foreign)
+				t.Errorf("%s was deleted, although no cluster owns it", foreign)
 			}
 		}
 	})
 }
 
 // check compares the answer with the addresses that clusters with ready pods request at the lowest priority. If no cluster has ready pods,
-// the answer is that of one cluster, or of those that failed together. If a stopped cluster had the name for itself, it is kept unchanged.
+// the answer is that of one cluster, or of those that failed together. If a stopped cluster owns the name without sharing it,
+// any answer passes.
 func (w *world) check(t *rapid.T, host string) {
 	for _, c := range w.clusters {
 		if z := w.zone(c.registry); !c.running && z.Names[host] == nil && len(z.unshared(host)) > 0 {

@@ -8,31 +8,31 @@ import (
 )
 
 func TestOtherClustersAfterAClusterDeletesItsRecords(t *testing.T) {
-	counted, away := ClusterRecords{Cluster: "blue"}, ClusterRecords{Cluster: "blue", Excluded: true}
+	included, excluded := ClusterRecords{Cluster: "blue"}, ClusterRecords{Cluster: "blue", Excluded: true}
 	red := ClusterRecords{Cluster: "red", Excluded: true}
 	for _, c := range []struct {
 		name     string
-		parts    []ClusterRecords
+		clusters []ClusterRecords
 		presence map[string]Presence
-		want     int // parts
+		want     int // number of remaining clusters
 		err      error
 	}{
-		{"nobody else has the name", nil, map[string]Presence{}, 0, nil},
-		{"heartbeats are not monitored", []ClusterRecords{away}, nil, 1, nil},
-		{"the other cluster is running", []ClusterRecords{counted}, map[string]Presence{"blue": Running}, 1, nil},
-		{"it has no ready pods", []ClusterRecords{away}, map[string]Presence{"blue": Running}, 1, nil},
-		{"the webhook has just started", []ClusterRecords{counted}, map[string]Presence{}, 1, nil},
-		{"the webhook has just started, and it has no ready pods or is gone", []ClusterRecords{away}, map[string]Presence{}, 0, errUndecided},
-		{"its heartbeat is late", []ClusterRecords{counted}, map[string]Presence{"blue": Late}, 0, errUndecided},
-		{"it is gone", []ClusterRecords{away}, map[string]Presence{"blue": Gone}, 0, nil},
-		{"it is gone, and its records are not marked yet", []ClusterRecords{counted}, map[string]Presence{"blue": Gone}, 0, nil},
-		{"one is gone, one is running", []ClusterRecords{away, red}, map[string]Presence{"blue": Gone, "red": Running}, 2, nil},
-		{"one is gone, one is late", []ClusterRecords{away, red}, map[string]Presence{"blue": Gone, "red": Late}, 0, errUndecided},
+		{"no other cluster has the name", nil, map[string]Presence{}, 0, nil},
+		{"heartbeats are not monitored", []ClusterRecords{excluded}, nil, 1, nil},
+		{"the other cluster is running", []ClusterRecords{included}, map[string]Presence{"blue": Running}, 1, nil},
+		{"it has no ready pods", []ClusterRecords{excluded}, map[string]Presence{"blue": Running}, 1, nil},
+		{"the webhook has just started", []ClusterRecords{included}, map[string]Presence{}, 1, nil},
+		{"the webhook has just started, and it has no ready pods or is gone", []ClusterRecords{excluded}, map[string]Presence{}, 0, errUndecided},
+		{"its heartbeat is late", []ClusterRecords{included}, map[string]Presence{"blue": Late}, 0, errUndecided},
+		{"it is gone", []ClusterRecords{excluded}, map[string]Presence{"blue": Gone}, 0, nil},
+		{"it is gone, and its records are not marked yet", []ClusterRecords{included}, map[string]Presence{"blue": Gone}, 0, nil},
+		{"one is gone, one is running", []ClusterRecords{excluded, red}, map[string]Presence{"blue": Gone, "red": Running}, 2, nil},
+		{"one is gone, one is late", []ClusterRecords{excluded, red}, map[string]Presence{"blue": Gone, "red": Late}, 0, errUndecided},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			got, err := new(Zone).WithPresence(c.presence).remaining(c.parts)
+			got, err := new(Zone).WithPresence(c.presence).remaining(c.clusters)
 			if len(got) != c.want || !errors.Is(err, c.err) {
-				t.Errorf("got %d parts and %v, want %d and %v", len(got), err, c.want, c.err)
+				t.Errorf("got %d clusters and %v, want %d and %v", len(got), err, c.want, c.err)
 			}
 		})
 	}
@@ -63,27 +63,27 @@ func TestANameIsDeletedWithItsLastRunningCluster(t *testing.T) {
 				}
 				return nil
 			}
-			w.pass(10 * time.Minute)
+			w.runFor(10 * time.Minute)
 			blue.running = false
-			w.pass(c.stopped)
+			w.runFor(c.stopped)
 			if c.restart {
 				green.monitor = HeartbeatMonitor{Timeout: DefaultTimeout}
 				green.maintain()
 			}
 			green.wants[host] = ""
 			for range 20 {
-				w.pass(time.Minute)
+				w.runFor(time.Minute)
 				if slices.Equal(answer(), []string{"203.0.113.1"}) {
-					t.Fatalf("only the stopped cluster is answered:\n%s", w)
+					t.Fatalf("the answer has only the stopped cluster's address:\n%s", w)
 				}
 			}
 			if left := w.listed(); len(left) > 0 {
 				t.Errorf("left behind:\n%s", w)
 			}
 			blue.running = true
-			w.pass(time.Minute)
+			w.runFor(time.Minute)
 			if got := answer(); !slices.Equal(got, []string{"203.0.113.1"}) {
-				t.Errorf("the cluster is back, and %q is answered", got)
+				t.Errorf("the answer is %q after blue has restarted, want its address", got)
 			}
 		})
 	}

@@ -33,7 +33,7 @@ func TestRemovingAClusterKeepsTheOthers(t *testing.T) {
 			}
 			w.clusters = append(w.clusters, c)
 		}
-		w.pass(5 * time.Minute)
+		w.runFor(5 * time.Minute)
 		blue, green := w.clusters[0], w.clusters[1]
 		blue.running = false
 		requested := func(host string) bool { return green.wants[host] != "" }
@@ -56,7 +56,7 @@ func TestRemovingAClusterKeepsTheOthers(t *testing.T) {
 				rt.Fatalf("%s: blue shares it: %t, and it is in %v; the zone is\n%s", host, shares, removals, w)
 			}
 			if i >= 0 && (now == nil) != (len(removals[i].Others) == 0 && !requested(host)) {
-				rt.Errorf("%s: %v is shown, and it is shared by %v", host, removals[i], now)
+				rt.Errorf("%s: the removal is %v, but the name is now %v", host, removals[i], now)
 			}
 			for _, p := range old.Clusters {
 				if p.Cluster != "blue" && now.recordsOf(p.Cluster).txt != p.txt {
@@ -72,7 +72,7 @@ func TestRemovingAClusterKeepsTheOthers(t *testing.T) {
 				rt.Errorf("%s: green has %v, want %v and its ownership record", r.Host, own, r.Records)
 			}
 		}
-		w.pass(5 * time.Minute)
+		w.runFor(5 * time.Minute)
 		for host, address := range green.wants {
 			r := w.existing(host, "A")
 			if r == nil || !slices.Contains(r.Values, address) || slices.Contains(r.Values, "203.0.113.1") {

@@ -13,7 +13,7 @@ import (
 func TestRecordsOfClustersAreStoredUnchanged(t *testing.T) {
 	registry := registryOf("blue")
 	for _, host := range []string{"www.example.org", "*.apps.example.org", "example.org"} {
-		parts := []ClusterRecords{
+		clusters := []ClusterRecords{
 			{Cluster: "blue", Records: []backend.RRset{
 				{Key: backend.Key{Name: host, Type: "A"}, TTL: time.Minute, Values: []string{"203.0.113.1"}},
 				{Key: backend.Key{Name: "_owner-a." + host, Type: "TXT"}, Values: []string{`heritage=external-dns,external-dns/owner="blue"`}},
@@ -25,27 +25,27 @@ func TestRecordsOfClustersAreStoredUnchanged(t *testing.T) {
 				},
 			}},
 		}
-		text, err := encodeClusters(host, parts)
+		text, err := encodeClusters(host, clusters)
 		if err != nil {
 			t.Fatal(err)
 		}
 		if back, ok := hostOf(text.Name); !ok || back != host {
-			t.Errorf("%s leads to %q", text.Name, back)
+			t.Errorf("hostOf(%s) = %q", text.Name, back)
 		}
 		var read []ClusterRecords
-		for _, when := range []string{"at first", "after green has changed its part"} {
+		for _, when := range []string{"at first", "after green has changed its priority"} {
 			if read, err = decodeClusters(host, text, registry, read); err != nil {
 				t.Fatal(err)
 			}
-			said := slices.Clone(read)
-			for i := range said {
-				said[i].txt = ""
+			got := slices.Clone(read)
+			for i := range got {
+				got[i].txt = ""
 			}
-			if !reflect.DeepEqual(said, parts) {
-				t.Errorf("%s %s: read %v\nwant %v", host, when, said, parts)
+			if !reflect.DeepEqual(got, clusters) {
+				t.Errorf("%s %s: read %v\nwant %v", host, when, got, clusters)
 			}
-			parts[1].Priority++
-			if text, err = encodeClusters(host, parts); err != nil {
+			clusters[1].Priority++
+			if text, err = encodeClusters(host, clusters); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -75,14 +75,14 @@ func TestInvalidTXTValuesDoNotChangeTheName(t *testing.T) {
 			}
 			z := ReadZone("example.org", listed, registryOf("green"), nil)
 			if len(z.Own) != len(listed) {
-				t.Errorf("external-dns is told %v", z.Own)
+				t.Errorf("external-dns sees %v, want all records", z.Own)
 			}
 			policy := Policy{Share: true}
 			if err := z.CanPublish("www.example.org", policy); err == nil || !strings.Contains(err.Error(), "cannot read") {
-				t.Errorf("it may be published: %v", err)
+				t.Errorf("CanPublish returns %v, want an error about the unreadable record", err)
 			}
 			if changes := z.sharedNameChanges(nil, map[string]Policy{"www.example.org": policy}, nil, time.Time{}); len(changes) > 0 {
-				t.Errorf("changed all the same: %v", changes)
+				t.Errorf("got the changes %v, want no changes", changes)
 			}
 		})
 	}
