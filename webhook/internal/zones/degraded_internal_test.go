@@ -13,13 +13,13 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 )
 
-// partial is a backend that has excluded one of its servers.
-type partial struct {
-	half
+// degradedBackend is a backend that has excluded one of its servers.
+type degradedBackend struct {
+	flakyBackend
 	without []string // zones from which the server is excluded
 }
 
-func (p *partial) Away(zone string) []backend.Absence {
+func (p *degradedBackend) Away(zone string) []backend.Absence {
 	for i, z := range p.without {
 		if z == zone {
 			return []backend.Absence{{Server: "s1", Since: time.Date(2026, 1, 1, 12-i, 0, 0, 0, time.UTC), Err: errors.New("no answer")}}
@@ -28,16 +28,16 @@ func (p *partial) Away(zone string) []backend.Absence {
 	return nil
 }
 
-// TestDegradedIsTold checks that an excluded server is reported once, with the number of zones, and once more when it is in use again.
-func TestDegradedIsTold(t *testing.T) {
+// An excluded server is reported once, with the number of zones, and once more when it is in use again.
+func TestDegradedViewIsLogged(t *testing.T) {
 	zones := []string{"example.org", "example.net"}
 	var log bytes.Buffer
-	server := &partial{without: zones}
+	server := &degradedBackend{without: zones}
 	p := lister(&log, server, zones...)
 	contains := func(text string, times int, output string) {
 		t.Helper()
 		if strings.Count(output, text) != times {
-			t.Errorf("%q is not %d times in %q", text, times, output)
+			t.Errorf("%q does not occur %d times in %q", text, times, output)
 		}
 	}
 	page := func() string {
@@ -56,7 +56,7 @@ func TestDegradedIsTold(t *testing.T) {
 	contains("degraded since 2026-01-01 12:00:00 UTC", 1, page())
 	contains("without s1: no answer", 2, page())
 	if got := testutil.ToFloat64(p.Metrics.Degraded.WithLabelValues("public", "s1")); got != 2 {
-		t.Errorf("%g zones go on without a server, want 2", got)
+		t.Errorf("the server is excluded from %g zones, want 2", got)
 	}
 
 	server.without = nil
@@ -64,6 +64,6 @@ func TestDegradedIsTold(t *testing.T) {
 	contains("in use again", 1, log.String())
 	contains("degraded", 0, strings.Join(p.Notes(), "\n")+page())
 	if n := testutil.CollectAndCount(p.Metrics.Degraded); n != 0 {
-		t.Errorf("%d servers are counted as away, want none", n)
+		t.Errorf("%d servers are counted as excluded, want 0", n)
 	}
 }

@@ -35,7 +35,7 @@ func (t *fixed) Records(context.Context) ([]*endpoint.Endpoint, error) {
 
 func (t *fixed) ApplyChanges(context.Context, *plan.Changes) error { return nil }
 
-// read returns the records as external-dns's own registry reads them. The registry changes the owner ID old to its own.
+// read returns the records as external-dns's own registry reads them. old is the owner ID from which the registry migrates.
 func read(t *rapid.T, c ownership.Config, old string, records []*endpoint.Endpoint) []*endpoint.Endpoint {
 	cfg := externaldns.NewConfig()
 	cfg.TXTOwnerID, cfg.TXTPrefix, cfg.TXTSuffix, cfg.TXTWildcardReplacement = c.TXTOwnerID, c.TXTPrefix, c.TXTSuffix, c.TXTWildcardReplacement
@@ -69,9 +69,9 @@ func recordsWith(endpoints []*endpoint.Endpoint, registry ownership.Registry) *R
 	return recordsOf([]Content{l}, &Views{All: []*View{v}, ByName: map[string]*View{v.Name: v}}, registry)
 }
 
-// TestLabelledSaysWhatTheTextsSay checks that external-dns's own registry reads the same from labels as from ownership records, whatever
+// TestLabelsMatchOwnershipRecords checks that external-dns's own registry reads the same from labels as from ownership records, whatever
 // their format.
-func TestLabelledSaysWhatTheTextsSay(t *testing.T) {
+func TestLabelsMatchOwnershipRecords(t *testing.T) {
 	t.Parallel()
 	configs := []ownership.Config{
 		{TXTPrefix: "_owner-%{record_type}."}, {TXTPrefix: "txt-"}, {TXTSuffix: "-txt"}, {TXTSuffix: "-%{record_type}-txt"}, {},
@@ -137,7 +137,7 @@ func TestLabelledSaysWhatTheTextsSay(t *testing.T) {
 		old := rapid.SampledFrom([]string{"", "them"}).Draw(t, "migrated from")
 		want, got := read(t, c, old, zone.Endpoints()), read(t, c, old, labelledRecords)
 		if diff := cmp.Diff(want, got, cmpopts.EquateEmpty(), cmpopts.IgnoreUnexported(endpoint.Endpoint{})); diff != "" {
-			t.Fatalf("flags %+v, external-dns reads otherwise (-texts +labels):\n%s\nof %v", c, diff, records)
+			t.Fatalf("flags %+v, external-dns reads different endpoints (-ownership records +labels):\n%s\nof %v", c, diff, records)
 		}
 	})
 	if checked == 0 {

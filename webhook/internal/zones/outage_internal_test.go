@@ -17,15 +17,15 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 )
 
-// TestOutagesAreToldOnce checks that each outage is logged once when it starts and once when it is over, for any sequence of requests, and
-// that the notes contain the servers that did not respond last.
-func TestOutagesAreToldOnce(t *testing.T) {
+// TestOutagesAreLoggedOnce checks that each outage is logged once when it starts and once when it ends, for any sequence of requests, and
+// that the notes contain the servers that are currently unreachable.
+func TestOutagesAreLoggedOnce(t *testing.T) {
 	answers := map[string]error{
-		"all is well": nil,
-		"denied":      &backend.Error{Kind: backend.Denied, Err: errors.New("refused")},
-		"timed out":   &backend.Error{Kind: backend.Temporary, Err: errors.New("the listing continues")},
-		"s1":          &backend.Error{Kind: backend.Temporary, Err: &backend.Unreachable{Server: "s1", Err: errors.New("refused")}},
-		"s2":          &backend.Error{Kind: backend.Temporary, Err: &backend.Unreachable{Server: "s2", Err: errors.New("refused")}},
+		"success":   nil,
+		"denied":    &backend.Error{Kind: backend.Denied, Err: errors.New("refused")},
+		"timed out": &backend.Error{Kind: backend.Temporary, Err: errors.New("the listing continues")},
+		"s1":        &backend.Error{Kind: backend.Temporary, Err: &backend.Unreachable{Server: "s1", Err: errors.New("refused")}},
+		"s2":        &backend.Error{Kind: backend.Temporary, Err: &backend.Unreachable{Server: "s2", Err: errors.New("refused")}},
 	}
 	views := map[string]*View{"a": {Name: "public"}, "b": {Name: "internal"}}
 	answers["both"] = errors.Join(answers["s1"], answers["s2"], answers["s1"])
@@ -33,18 +33,18 @@ func TestOutagesAreToldOnce(t *testing.T) {
 		var log bytes.Buffer
 		var o outages
 		down, started, over := map[string]map[string]bool{}, 0, 0
-		missed := func(server string) bool { return down["a"][server] || down["b"][server] }
-		for i := range rapid.IntRange(1, 20).Draw(t, "questions") {
+		isDown := func(server string) bool { return down["a"][server] || down["b"][server] }
+		for i := range rapid.IntRange(1, 20).Draw(t, "requests") {
 			zone := rapid.SampledFrom([]string{"a", "b"}).Draw(t, "zone")
-			answer := rapid.SampledFrom([]string{"all is well", "denied", "timed out", "s1", "s2", "both"}).Draw(t, "answer")
-			before := [2]bool{missed("s1"), missed("s2")}
+			answer := rapid.SampledFrom([]string{"success", "denied", "timed out", "s1", "s2", "both"}).Draw(t, "answer")
+			before := [2]bool{isDown("s1"), isDown("s2")}
 			if answer != "timed out" {
 				down[zone] = map[string]bool{"s1": answer == "s1" || answer == "both", "s2": answer == "s2" || answer == "both"}
 			}
 			for i, server := range []string{"s1", "s2"} {
-				if !before[i] && missed(server) {
+				if !before[i] && isDown(server) {
 					started++
-				} else if before[i] && !missed(server) {
+				} else if before[i] && !isDown(server) {
 					over++
 				}
 			}
@@ -65,22 +65,22 @@ func TestOutagesAreToldOnce(t *testing.T) {
 	})
 }
 
-// half is a backend that responds for one of its zones only, and counts requests.
-type half struct {
+// flakyBackend is a backend that counts requests, and is unreachable for example.net while fails is set.
+type flakyBackend struct {
 	backend.Backend
 	requests atomic.Int32
 	fails    bool
 }
 
-func (h *half) Limits() backend.Limits { return backend.Limits{} }
+func (b *flakyBackend) Limits() backend.Limits { return backend.Limits{} }
 
-func (h *half) List(ctx context.Context, zone string) ([]backend.RRset, error) {
-	return nil, h.Probe(ctx, zone)
+func (b *flakyBackend) List(ctx context.Context, zone string) ([]backend.RRset, error) {
+	return nil, b.Probe(ctx, zone)
 }
 
-func (h *half) Probe(_ context.Context, zone string) error {
-	h.requests.Add(1)
-	if h.fails && zone == "example.net" {
+func (b *flakyBackend) Probe(_ context.Context, zone string) error {
+	b.requests.Add(1)
+	if b.fails && zone == "example.net" {
 		return &backend.Error{Kind: backend.Temporary, Err: &backend.Unreachable{Server: "s1", Err: errors.New("no answer")}}
 	}
 	return nil
@@ -110,7 +110,7 @@ func lister(log io.Writer, b backend.Backend, zones ...string) *Lister {
 // the server responds for every zone.
 func TestServersAreChecked(t *testing.T) {
 	var log bytes.Buffer
-	server := &half{}
+	server := &flakyBackend{}
 	p := lister(&log, server, "example.org", "example.net")
 	p.CheckServers(t.Context())
 	if server.requests.Load() != 0 {
@@ -131,11 +131,11 @@ func TestServersAreChecked(t *testing.T) {
 		p.CheckServers(t.Context())
 	}
 	if strings.Contains(log.String(), "answers again") || len(p.outages.notes()) != 1 {
-		t.Errorf("the outage is over for one zone alone:\n%s", &log)
+		t.Errorf("the outage has ended although one zone still fails:\n%s", &log)
 	}
 	server.fails = false
 	p.CheckServers(t.Context())
 	if !strings.Contains(log.String(), "answers again") || len(p.outages.notes()) != 0 {
-		t.Errorf("the outage goes on:\n%s", &log)
+		t.Errorf("the outage has not ended:\n%s", &log)
 	}
 }

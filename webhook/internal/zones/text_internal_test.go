@@ -18,7 +18,7 @@ func FuzzText(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, text string) {
 		if ownership.Of(text) != "" {
-			return // see below
+			return // TestOwnerIDsAreReadAsWritten covers ownership records
 		}
 		target := targetOf(text)
 		if got := textOf(target); got != text {

@@ -8,7 +8,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/zonesource"
 )
 
-// FuzzZoneOf compares ZoneOf with its definition: the longest zone of the view that contains the name, which is not ok if that zone is not
+// FuzzZoneOf compares ZoneOf with its definition: the longest zone of the view that contains the name. ok is false if that zone is not
 // updated.
 func FuzzZoneOf(f *testing.F) {
 	f.Add("www.sub.example.org", "example.org sub.example.org", "org")
@@ -49,13 +49,13 @@ func FuzzZoneOf(f *testing.F) {
 		}
 		for _, at := range z.Places {
 			if waits[at.Zone] {
-				t.Errorf("%s is listed and waits", at.Zone)
+				t.Errorf("%s is listed although it is not ready", at.Zone)
 			}
 		}
 		for at, inside := range z.inside {
 			for _, zone := range inside {
 				if zone == at.Zone || !backend.InZone(zone, at.Zone) {
-					t.Errorf("%s is said to be inside %s", zone, at.Zone)
+					t.Errorf("%s is wrongly recorded as a subzone of %s", zone, at.Zone)
 				}
 			}
 		}
