@@ -158,7 +158,7 @@ func TestObjectsKeepTheirAge(t *testing.T) {
 	current, _, _ := readServices(t, dir, previous)
 	oldB, a, b := createdAt(previous, "b"), createdAt(current, "a"), createdAt(current, "b")
 	if b != oldB || a <= b {
-		t.Errorf("b was created at %s, and then at %s, and the newer a at %s", oldB, b, a)
+		t.Errorf("the creation time of b was %s and is %s, want it unchanged and before that of a, %s", oldB, b, a)
 	}
 }
 

@@ -34,7 +34,7 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
-// read reads a text or paths, which must not have problems.
+// read parses the manifests in paths, or in text if there are no paths. Any problem fails the test.
 func read(t *testing.T, text string, paths ...string) *manifest.Objects {
 	t.Helper()
 	if paths == nil {
@@ -106,8 +106,8 @@ func TestSamplesOfDemo(t *testing.T) {
 	text = regexp.MustCompile(`(?m)^status: .*\n`).ReplaceAllString(text, "") // like manifests in git
 	for name, objects := range map[string]*manifest.Objects{
 		"unchanged":           read(t, text),
-		"as from kubectl get": read(t, listed(t, text)),
-		"several JSON values": read(t, strings.ReplaceAll(listed(t, text), "\n", "")+listed(t, "kind: None")),
+		"as from kubectl get": read(t, asList(t, text)),
+		"several JSON values": read(t, strings.ReplaceAll(asList(t, text), "\n", "")+asList(t, "kind: None")),
 		"a file from Windows": read(t, "", folder(t, map[string]string{"a/samples.yml": "\uFEFF" + strings.ReplaceAll(text, "\n", "\r\n")})),
 	} {
 		if objects.Count != 8 || len(objects.WithAssumedAddress) != 5 {
@@ -135,8 +135,8 @@ func TestSamplesOfDemo(t *testing.T) {
 	}
 }
 
-// listed returns the documents as one List, like kubectl get -o json.
-func listed(t *testing.T, text string) string {
+// asList returns the documents as one List, like kubectl get -o json.
+func asList(t *testing.T, text string) string {
 	t.Helper()
 	items := []any{}
 	for part := range strings.SplitSeq(text, "\n---\n") {

@@ -36,12 +36,12 @@ func TestProblems(t *testing.T) {
 			"# for the shop\n\nspec:\n\ta: b\n",
 			"stdin:4: found character that cannot start any token: a line must be indented with spaces, not with tabs",
 		},
-		"text":                  {"\nhello\n", "stdin:2: no Kubernetes manifest: must have apiVersion, kind and metadata.name"},
-		"values of a chart":     {"replicas: 2\n", "stdin:1: no Kubernetes manifest: must have apiVersion, kind and metadata.name"},
-		"an object within none": {"kind: List\nitems: [5]\n", "stdin:1: no Kubernetes manifest: must have apiVersion, kind and metadata.name"},
-		"no kind":               {"# c\napiVersion: v1\nmetadata: {name: a}\n", "stdin:2: no kind: must have apiVersion, kind and metadata.name"},
-		"no apiVersion":         {"kind: Service\nmetadata: {name: a}\n", "stdin:1: no apiVersion: must have apiVersion, kind and metadata.name"},
-		"a wrong apiVersion":    {"apiVersion: a/b/c\nkind: A\nmetadata: {name: a}\n", `stdin:1: apiVersion: "a/b/c": must be GROUP/VERSION`},
+		"text":               {"\nhello\n", "stdin:2: no Kubernetes manifest: must have apiVersion, kind and metadata.name"},
+		"values of a chart":  {"replicas: 2\n", "stdin:1: no Kubernetes manifest: must have apiVersion, kind and metadata.name"},
+		"a number in a List": {"kind: List\nitems: [5]\n", "stdin:1: no Kubernetes manifest: must have apiVersion, kind and metadata.name"},
+		"no kind":            {"# c\napiVersion: v1\nmetadata: {name: a}\n", "stdin:2: no kind: must have apiVersion, kind and metadata.name"},
+		"no apiVersion":      {"kind: Service\nmetadata: {name: a}\n", "stdin:1: no apiVersion: must have apiVersion, kind and metadata.name"},
+		"a wrong apiVersion": {"apiVersion: a/b/c\nkind: A\nmetadata: {name: a}\n", `stdin:1: apiVersion: "a/b/c": must be GROUP/VERSION`},
 		"a kustomization": {
 			"apiVersion: kustomize.config.k8s.io/v1beta1\nkind: Kustomization\n",
 			"stdin:1: a kustomization: use its built manifests: kustomize build … | webhook plan --file=-",
@@ -54,7 +54,7 @@ func TestProblems(t *testing.T) {
 			"apiVersion: extensions/v1beta1\nkind: Ingress\nmetadata: {name: a}\n",
 			`stdin:1: Ingress default/a: apiVersion: "extensions/v1beta1": must be networking.k8s.io/v1`,
 		},
-		"a wrong form": {
+		"a mapping instead of a list": {
 			"apiVersion: networking.k8s.io/v1\nkind: Ingress\nmetadata: {name: a}\nspec: {rules: {host: a}}\n",
 			"stdin:4: Ingress default/a: spec.rules: is a mapping, but must be a list",
 		},
@@ -159,7 +159,7 @@ func TestFolders(t *testing.T) {
 	}
 }
 
-// endless is a text without end.
+// endless is a reader that never returns io.EOF.
 type endless struct{}
 
 func (endless) Read(p []byte) (int, error) {
