@@ -26,7 +26,7 @@ func zone(texts ...string) (rrsets []backend.RRset) {
 	return rrsets
 }
 
-const note = "heritage=external-dns,external-dns/owner="
+const ownedBy = "heritage=external-dns,external-dns/owner="
 
 func TestActions(t *testing.T) {
 	for _, c := range []struct {
@@ -38,12 +38,12 @@ func TestActions(t *testing.T) {
 		{"created", view.Published, nil, zone("www A 192.0.2.1"), preview.Create},
 		{"deleted", view.Unasked, zone("www A 192.0.2.1"), nil, preview.Delete},
 		{"deleted, but the object's host names are unknown", view.Unasked,
-			zone("www A 192.0.2.1", "a-www TXT "+note+"old,external-dns/resource=ingress/shop/www"), nil, preview.Hold},
+			zone("www A 192.0.2.1", "a-www TXT "+ownedBy+"old,external-dns/resource=ingress/shop/www"), nil, preview.Hold},
 		{"another address", view.Published, zone("www A 192.0.2.1"), zone("www A 192.0.2.2"), preview.Change},
 		{"one more address", view.Published, zone("www A 192.0.2.1"), zone("www A 192.0.2.1", "www AAAA 2001:db8::1"), preview.Change},
 		{"an alias instead of an address", view.Published, zone("www A 192.0.2.1"), zone("www CNAME lb.example.net"), preview.Change},
-		{"another ownership record", view.Published, zone("www A 192.0.2.1", "a-www TXT "+note+"old"),
-			zone("www A 192.0.2.1", "a-www TXT "+note+"new"), preview.Note},
+		{"another ownership record", view.Published, zone("www A 192.0.2.1", "a-www TXT "+ownedBy+"old"),
+			zone("www A 192.0.2.1", "a-www TXT "+ownedBy+"new"), preview.Note},
 		{"unchanged", view.Published, zone("www A 192.0.2.1"), zone("www A 192.0.2.1"), preview.Keep},
 		{"held", view.Held, zone("www A 192.0.2.1"), zone("www A 192.0.2.1"), preview.Hold},
 		{"refused", view.Refused, nil, nil, preview.Refuse},
