@@ -14,7 +14,7 @@ import (
 
 const ttl = time.Minute
 
-var errAway = errors.New("no answer")
+var errNoAnswer = errors.New("no answer")
 
 // With any results and restarts, a name always keeps an address, and nothing changes if no address responds. An address that has recovered
 // returns after the time for which resolvers cache answers, unless no other is healthy. One that has never responded is kept.
@@ -36,7 +36,7 @@ func TestGroupWithRandomResults(t *testing.T) {
 			}
 			answers, anyAnswer := map[netip.Addr]error{}, false
 			for _, address := range all {
-				if answers[netip.MustParseAddr(address)] = errAway; healthy[address] {
+				if answers[netip.MustParseAddr(address)] = errNoAnswer; healthy[address] {
 					answers[netip.MustParseAddr(address)], anyAnswer, answered[address] = nil, true, true
 				}
 			}
@@ -103,19 +103,19 @@ func TestAddressFamiliesAreIndependent(t *testing.T) {
 	group, now := health.Group{Failures: 1}, time.Unix(1e9, 0)
 	v4, v6 := netip.MustParseAddr("203.0.113.1"), netip.MustParseAddr("2001:db8::1")
 	group.Record(map[netip.Addr]error{v4: nil, v6: nil}, now)
-	group.Record(map[netip.Addr]error{v4: nil, v6: errAway}, now.Add(time.Second))
-	group.Record(map[netip.Addr]error{v4: nil, v6: errAway}, now.Add(time.Hour))
-	if state, why := group.State(v6, ttl); state == health.Down || !errors.Is(why, errAway) {
+	group.Record(map[netip.Addr]error{v4: nil, v6: errNoAnswer}, now.Add(time.Second))
+	group.Record(map[netip.Addr]error{v4: nil, v6: errNoAnswer}, now.Add(time.Hour))
+	if state, why := group.State(v6, ttl); state == health.Down || !errors.Is(why, errNoAnswer) {
 		t.Errorf("the IPv6 address is %v (%v), want that it is not down", state, why)
 	}
 }
 
-// An address that has not responded for long enough to be added still replaces one that fails.
+// An address that has only just begun to respond replaces a failed address without the usual delay.
 func TestRespondingAddressReplacesFailedOne(t *testing.T) {
 	group, now := health.Group{Failures: 1}, time.Unix(1e9, 0)
 	one, other, unanswered := netip.MustParseAddr("203.0.113.1"), netip.MustParseAddr("203.0.113.2"), netip.MustParseAddr("203.0.113.3")
-	group.Record(map[netip.Addr]error{one: nil, other: nil, unanswered: errAway}, now)
-	group.Record(map[netip.Addr]error{one: errAway, other: nil, unanswered: errAway}, now.Add(time.Second))
+	group.Record(map[netip.Addr]error{one: nil, other: nil, unanswered: errNoAnswer}, now)
+	group.Record(map[netip.Addr]error{one: errNoAnswer, other: nil, unanswered: errNoAnswer}, now.Add(time.Second))
 	chosen := health.Choose([]string{one.String(), other.String(), unanswered.String()}, []string{one.String()},
 		func(address string) health.State {
 			state, _ := group.State(netip.MustParseAddr(address), ttl)
