@@ -71,7 +71,7 @@ func TestFailingAddress(t *testing.T) {
 		t.Fatal(err)
 	}
 	if !targets.Has("hub") || targets.Has("other") {
-		t.Error("want that only the target with a check is checked")
+		t.Error("want Has to be true only for the target with a health check")
 	}
 	state := func(address string) health.State { s, _ := targets.Health("hub", address, time.Nanosecond); return s }
 	waitUntil(t, "both addresses are up", func() bool { return state("127.0.0.2") == health.Up && state("127.0.0.3") == health.Up })
