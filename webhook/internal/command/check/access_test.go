@@ -26,9 +26,9 @@ func TestOnlyARefusalFailsTheAccessCheck(t *testing.T) {
 		{"fail", untrusted.URL, "personalAccessToken: right", "were not checked"},
 	} {
 		t.Setenv("CHECK_ACCESS", c.mode)
-		said, err := checked(t,
+		output, err := checked(t,
 			fmt.Sprintf("views: [{name: public, zones: [example.org], backend: {gandi: {endpoint: %q, %s}}}]", c.endpoint, c.token))
-		if got := fmt.Sprint(said, "error: ", err); !strings.Contains(got, c.want) || (err != nil) != strings.HasPrefix(c.want, "error") {
+		if got := fmt.Sprint(output, "error: ", err); !strings.Contains(got, c.want) || (err != nil) != strings.HasPrefix(c.want, "error") {
 			t.Errorf("%+v: got\n%s", c, got)
 		}
 	}

@@ -93,7 +93,7 @@ func TestCheckReportsMistakes(t *testing.T) {
 	}
 }
 
-func TestCheckOfAViewThatLearnsItsZones(t *testing.T) {
+func TestCheckAcceptsAViewThatDiscoversItsZones(t *testing.T) {
 	got, err := checked(t, "views: [{name: public, backend: {chain: {url: \"http://127.0.0.1:1\"}}}]\n")
 	if err != nil || !strings.Contains(got, "view public publishes the zones its backend names to chain") {
 		t.Errorf("got %v\n%s", err, got)
@@ -102,7 +102,7 @@ func TestCheckOfAViewThatLearnsItsZones(t *testing.T) {
 
 // Probable mistakes only cause warnings, so that they do not block an upgrade.
 func TestCheckWarns(t *testing.T) {
-	said, err := checked(t, `views: [{name: public, zones: [example.org], backend: {memory: {}}, `+
+	output, err := checked(t, `views: [{name: public, zones: [example.org], backend: {memory: {}}, `+
 		`rules: [{match: {kinds: [services]}, action: drop}, {action: rewrite, target: hub}]}]
 targets: {hub: {static: ["203.0.113.10:443"]}}
 `)
@@ -111,27 +111,27 @@ targets: {hub: {static: ["203.0.113.10:443"]}}
 			`except unstructured; did you mean service?`,
 		`WARNING: targets.hub.static[0]: "203.0.113.10:443": must be 203.0.113.10 alone`, "view public publishes example.org",
 	} {
-		if err != nil || !strings.Contains(said, want) {
-			t.Errorf("%v, want %s in\n%s", err, want, said)
+		if err != nil || !strings.Contains(output, want) {
+			t.Errorf("%v, want %s in\n%s", err, want, output)
 		}
 	}
 }
 
 // The check rejects a configuration with which the webhook would fail to start.
-func TestCheckOfSharing(t *testing.T) {
+func TestCheckRejectsSharingWithTheChainBackend(t *testing.T) {
 	_, err := checked(t,
 		`views: [{name: public, zones: [example.org], backend: {chain: {url: "http://127.0.0.1:1"}}, rules: [{action: keep, share: true}]}]
 externalDNS: {txtOwnerID: blue}
 `)
 	if err == nil || !strings.Contains(err.Error(), "views[0].rules[0].share: cannot share names with backend chain") {
-		t.Errorf("%v", err)
+		t.Errorf("got %v, want an error that the backend cannot share names", err)
 	}
 }
 
 // The check reads the files that the webhook needs. Files that may be created later are not an error.
 func TestCheckReadsFiles(t *testing.T) {
 	const key = "key \"externaldns\" {\n algorithm hmac-sha256;\n secret \"c2VjcmV0IHNlY3JldCBzZWNyZXQgc2VjcmV0IHNlY3JldA==\";\n};\n"
-	for what, c := range map[string]struct{ file, text, want string }{
+	for name, c := range map[string]struct{ file, text, want string }{
 		"right":                        {"key", key, ""},
 		"another key":                  {"key", strings.Replace(key, "externaldns", "other", 1), `it holds the key "other"`},
 		"no key":                       {"key", "not base64", "must be the secret in base64"},
@@ -155,12 +155,12 @@ func TestCheckReadsFiles(t *testing.T) {
 				"tsig: {name: externaldns, secretFile: "+path+"}}}}]\n",
 		)
 		if (err == nil) != (c.want == "") || err != nil && (!strings.Contains(err.Error(), c.want) || !strings.Contains(err.Error(), path)) {
-			t.Errorf("%s: %v, want %q and the file", what, err, c.want)
+			t.Errorf("%s: %v, want %q and the file", name, err, c.want)
 		}
 	}
 }
 
-// The chart says which Secrets it mounts, so that the check can name one that is missing.
+// The chart lists the Secrets that it mounts, so that the check can name one that is missing.
 func TestCheckNamesAMissingSecret(t *testing.T) {
 	t.Setenv("SECRET_MOUNTS", "ca=/etc/ca tsig=/etc/tsig/ tsig-old=/etc/tsig-old")
 	const rest = " create it, unless this release does. The webhook starts only when it can read "
@@ -169,18 +169,18 @@ func TestCheckNamesAMissingSecret(t *testing.T) {
 		"/etc/tsig-old/key": "WARNING: Secret tsig-old does not exist:" + rest + "/etc/tsig-old/key",
 		"/etc/other/key":    "/etc/other/key was not checked, because it does not exist here",
 	} {
-		said, err := checked(
+		output, err := checked(
 			t,
 			"views: [{name: public, zones: [example.org], rules: [{action: keep}], backend: {rfc2136: {servers: ['ns.example.org:53'], "+
 				"tsig: {name: externaldns, secretFile: "+file+"}}}}]\n",
 		)
-		if err != nil || !strings.Contains(said, want+"\n") {
-			t.Errorf("%v, want %q in\n%s", err, want, said)
+		if err != nil || !strings.Contains(output, want+"\n") {
+			t.Errorf("%v, want %q in\n%s", err, want, output)
 		}
 	}
 }
 
-func TestCheckSaysWhatPiholeNeeds(t *testing.T) {
+func TestCheckWarnsAboutPiholeWithTheTXTRegistry(t *testing.T) {
 	const views = "views: [{name: lan, zones: [example.org], backend: {chain: {provider: pihole}}}]\n"
 	for registry, warns := range map[string]bool{"txt": true, "noop": false} {
 		got, err := checked(t, views+"externalDNS: {registry: "+registry+"}")

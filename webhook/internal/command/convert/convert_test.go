@@ -65,12 +65,12 @@ func TestConversions(t *testing.T) {
 		"flags in a Secret": {deployment("a", bind, "envFrom: [{secretRef: {name: s}}]", "", "") +
 			object("Secret", "name: s", "stringData: {EXTERNAL_DNS_RFC2136_TSIG_SECRET: HIDDEN, EXTERNAL_DNS_INGRESS_CLASS: inside}"),
 			"secretFile:/etc/credentials/s/EXTERNAL_DNS_RFC2136_TSIG_SECRET|ingressClasses:[inside]"},
-		"a value that contains the program's name": {plain("a", memory+"--txt-owner-id external-dns-a"), "txtOwnerId:external-dns-a"},
-		"a text that YAML could take for a switch": {plain("a", memory+"--ingress-class=on"), "ingressClasses:[on]"},
-		"the same owner with another prefix":       {plain("a", memory) + plain("b", memory+"--txt-prefix=b-"), "--from-owner=default --skip"},
-		"a flag of both": {plain("a", memory+"--fqdn-template={{.Name}}") + plain("b", memory+"--fqdn-template={{.Name}}"),
+		"a value that contains the program's name":    {plain("a", memory+"--txt-owner-id external-dns-a"), "txtOwnerId:external-dns-a"},
+		"a string that YAML could parse as a boolean": {plain("a", memory+"--ingress-class=on"), "ingressClasses:[on]"},
+		"the same owner with another prefix":          {plain("a", memory) + plain("b", memory+"--txt-prefix=b-"), "--from-owner=default --skip"},
+		"a flag of both instances": {plain("a", memory+"--fqdn-template={{.Name}}") + plain("b", memory+"--fqdn-template={{.Name}}"),
 			"extraArgs:[--fqdn-template={{.Name}}]|'--fqdn-template={{.Name}}'"},
-		"a flag for a source of one": {plain("a", memory) + plain("b", memory+"--source=service --publish-internal-services"),
+		"a flag for a source of one instance": {plain("a", memory) + plain("b", memory+"--source=service --publish-internal-services"),
 			"extraArgs:[--publish-internal-services]"},
 		"a token in a URL": {deployment("a", "--provider=pdns", "env: [{name: HTTPS_PROXY, value: 'http://HIDDEN@proxy'}]", "", ""),
 			"https-proxy"},
@@ -98,29 +98,31 @@ func TestConversions(t *testing.T) {
 			"--provider=webhook", "", "{name: webhook, image: unifi, args: [--pw, HIDDEN], env: [{name: SK, value: HIDDEN}]}", ""),
 			"name:EXTERNAL_DNS_PDNS_API_KEY|{name:SERVER_PORT,value:8890}|port:8890|--pw=$(pw0)"},
 
-		"a flag of one":       {plain("a", memory) + plain("b", memory+"--ignore-ingress-tls-spec"), "NOT CONVERTED|tls-spec differs"},
-		"an unknown flag":     {plain("a", memory+"--future=HIDDEN"), "NOT CONVERTED|--future is unknown"},
-		"two policies":        {plain("a", memory) + plain("b", memory+"--policy=upsert-only"), "NOT CONVERTED|policy:upsert-only"},
-		"two prefixes":        {plain("a", memory) + plain("b", memory+"--annotation-prefix=b.example/"), "NOT CONVERTED: --annotation-prefix"},
+		"a flag of one instance": {plain("a", memory) + plain("b", memory+"--ignore-ingress-tls-spec"), "NOT CONVERTED|tls-spec differs"},
+		"an unknown flag":        {plain("a", memory+"--future=HIDDEN"), "NOT CONVERTED|--future is unknown"},
+		"two policies":           {plain("a", memory) + plain("b", memory+"--policy=upsert-only"), "NOT CONVERTED|policy:upsert-only"},
+		"two prefixes": {plain("a", memory) + plain("b", memory+"--annotation-prefix=b.example/"),
+			"NOT CONVERTED: --annotation-prefix"},
 		"a missing setting":   {plain("a", "--provider=aws --aws-zone-match-parent"), "NOT CONVERTED|no setting for --aws-zone-match-parent"},
 		"a missing file":      {plain("a", "--provider=azure"), "NOT CONVERTED|azure.json cannot be read"},
 		"an unreadable value": {plain("a", memory+"--txt-owner-id=$(ID)"), "NOT CONVERTED|Replace $(ID)"},
-		"an old algorithm":    {plain("a", bind+"--rfc2136-tsig-secret=HIDDEN --rfc2136-tsig-secret-alg=hmac-md5"), "NOT CONVERTED|hmac-sha256"},
-		"one zone twice":      {plain("a", bind+"--rfc2136-insecure") + plain("b", bind+"--rfc2136-insecure"), "NOT CONVERTED|views[1]"},
+		"an old algorithm": {plain("a", bind+"--rfc2136-tsig-secret=HIDDEN --rfc2136-tsig-secret-alg=hmac-md5"),
+			"NOT CONVERTED|hmac-sha256"},
+		"one zone twice": {plain("a", bind+"--rfc2136-insecure") + plain("b", bind+"--rfc2136-insecure"), "NOT CONVERTED|views[1]"},
 		"Pi-hole": {plain("a", "--provider=cloudflare") + plain("b", "--provider=pihole --registry=noop --pihole-password=HIDDEN"),
 			"NOT CONVERTED|only one of external-dns's providers"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			got, err := converted(t, c.manifests)
-			lacks := slices.DeleteFunc(strings.Split(c.want, "|"), func(want string) bool { return strings.Contains(got, want) })
-			if len(lacks) > 0 || strings.Contains(got, "HIDDEN") || errors.Is(err, Incomplete) != strings.HasPrefix(c.want, "NOT") {
-				t.Errorf("error %v, missing %q:\n%s", err, lacks, got)
+			missing := slices.DeleteFunc(strings.Split(c.want, "|"), func(want string) bool { return strings.Contains(got, want) })
+			if len(missing) > 0 || strings.Contains(got, "HIDDEN") || errors.Is(err, Incomplete) != strings.HasPrefix(c.want, "NOT") {
+				t.Errorf("error %v, missing %q:\n%s", err, missing, got)
 			}
 		})
 	}
 }
 
-func TestRangesWithoutOthers(t *testing.T) {
+func TestWithoutSubtractsAddressRanges(t *testing.T) {
 	address := rapid.Map(rapid.Byte(), func(b byte) netip.Addr { return netip.AddrFrom4([4]byte{10, 0, b >> 4, b << 4}) })
 	prefix := rapid.Custom(func(t *rapid.T) netip.Prefix {
 		return netip.PrefixFrom(address.Draw(t, "address"), rapid.IntRange(19, 32).Draw(t, "bits")).Masked()

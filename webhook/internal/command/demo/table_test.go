@@ -43,7 +43,7 @@ func TestChanges(t *testing.T) {
 		{"a rule", table(row("a", hub, keep)), table(row("a", drop, keep)), []string{"a A: public 203.0.113.10 → no answer, drop by rule 1"}},
 		{"another rule with the same result", table(row("a", hub, keep)), table(row("a", hub, answer("rewrite to site by rule 7", "10.0.0.1"))),
 			[]string{"a A: internal still 10.0.0.1, rewrite to site by rule 7"}},
-		{"a rule above", table(row("a", hub, keep)), table(row("a", hub, answer("keep by rule 2", "10.0.0.1"))), nil},
+		{"a renumbered rule", table(row("a", hub, keep)), table(row("a", hub, answer("keep by rule 2", "10.0.0.1"))), nil},
 		{"a new name", table(), table(row("a", hub, keep), row("b", drop, keep)), []string{
 			"a A: public 203.0.113.10, rewrite to hub by rule 2; internal 10.0.0.1, keep by rule 1",
 			"b A: public no answer, drop by rule 1; internal 10.0.0.1, keep by rule 1",
@@ -175,7 +175,7 @@ func TestWriteKeepsExistingFiles(t *testing.T) {
 		}
 		fresh, err := demo.Write(folder, c.manifests)
 		if err != nil || fresh != c.fresh {
-			t.Errorf("beside %q: fresh %t, %v", c.existing, fresh, err)
+			t.Errorf("with the files %q: fresh %t, %v", c.existing, fresh, err)
 		}
 		files, err := os.ReadDir(folder)
 		if err != nil {
@@ -186,11 +186,11 @@ func TestWriteKeepsExistingFiles(t *testing.T) {
 			got = append(got, file.Name())
 			text, err := os.ReadFile(filepath.Join(folder, file.Name()))
 			if mine := slices.Contains(strings.Fields(c.existing), file.Name()); err != nil || mine != (string(text) == "mine") {
-				t.Errorf("beside %q: %s holds %q, %v", c.existing, file.Name(), text, err)
+				t.Errorf("with the files %q: %s contains %q, %v", c.existing, file.Name(), text, err)
 			}
 		}
 		if strings.Join(got, " ") != c.want {
-			t.Errorf("beside %q: %q, want %s", c.existing, got, c.want)
+			t.Errorf("with the files %q: %q, want %s", c.existing, got, c.want)
 		}
 	}
 }

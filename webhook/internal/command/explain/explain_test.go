@@ -50,8 +50,8 @@ func TestExplainThroughTheAPIServer(t *testing.T) {
 	}
 	mux.HandleFunc("GET /api/v1/pods", list)
 	mux.HandleFunc("GET /api/v1/namespaces/{namespace}/pods", list)
-	for _, way := range []string{"/api/v1/namespaces/dns/pods/dns-webhook-x:8080/proxy", "/api/v1/namespaces/dns/services/hook:80/proxy"} {
-		mux.Handle(way+"/", http.StripPrefix(way, pages))
+	for _, path := range []string{"/api/v1/namespaces/dns/pods/dns-webhook-x:8080/proxy", "/api/v1/namespaces/dns/services/hook:80/proxy"} {
+		mux.Handle(path+"/", http.StripPrefix(path, pages))
 	}
 	api := httptest.NewServer(mux)
 	t.Cleanup(api.Close)
@@ -65,20 +65,20 @@ func TestExplainThroughTheAPIServer(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	ask := func(args ...string) (string, error) {
+	run := func(args ...string) (string, error) {
 		return explained(t, append([]string{"www.example.org", "--kubeconfig=" + kubeconfig}, args...)...)
 	}
-	for _, way := range [][]string{nil, {"-n", "dns"}, {"-n", "dns", "--pod=dns-webhook-x"}, {"-n", "dns", "--service=hook", "--port=80"}} {
-		if text, err := ask(way...); err != nil || !strings.Contains(text, "view public") {
-			t.Errorf("%q: %v\n%s", way, err, text)
+	for _, args := range [][]string{nil, {"-n", "dns"}, {"-n", "dns", "--pod=dns-webhook-x"}, {"-n", "dns", "--service=hook", "--port=80"}} {
+		if text, err := run(args...); err != nil || !strings.Contains(text, "view public") {
+			t.Errorf("%q: %v\n%s", args, err, text)
 		}
 	}
-	if _, err := ask("-n", "secret"); err == nil || !strings.Contains(err.Error(), "pods is forbidden") {
+	if _, err := run("-n", "secret"); err == nil || !strings.Contains(err.Error(), "pods is forbidden") {
 		t.Errorf("%v, want the API server's message", err)
 	}
-	for want, are := range map[string][]string{"no running pod": nil, "one of dns/a, dns/b": {"a", "b"}} {
-		pods = are
-		if _, err := ask("-n", "dns"); err == nil || !strings.Contains(err.Error(), want) {
+	for want, running := range map[string][]string{"no running pod": nil, "one of dns/a, dns/b": {"a", "b"}} {
+		pods = running
+		if _, err := run("-n", "dns"); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v, want %q", err, want)
 		}
 	}
@@ -116,23 +116,23 @@ func TestExplainWaits(t *testing.T) {
 	})
 	hook := httptest.NewServer(mux)
 	t.Cleanup(hook.Close)
-	for _, what := range []string{hosts[0], "dnsendpoint/shop/front"} {
+	for _, subject := range []string{hosts[0], "dnsendpoint/shop/front"} {
 		published = false
-		text, err := explained(t, what, "--url="+hook.URL, "--wait=10ms")
+		text, err := explained(t, subject, "--url="+hook.URL, "--wait=10ms")
 		if err == nil || !strings.Contains(err.Error(), "not published within 10ms: view public: pending: for external-dns") ||
 			!strings.Contains(text, hosts[0]) {
-			t.Errorf("%s: %v, want the reason\n%s", what, err, text)
+			t.Errorf("%s: %v, want the reason\n%s", subject, err, text)
 		}
 		published = true
-		text, err = explained(t, what, "--url="+hook.URL, "--wait=1m")
-		if err != nil || !strings.Contains(text, hosts[0]) || strings.Contains(text, hosts[1]) != (what != hosts[0]) ||
-			strings.Contains(text, "www.example.com is in no zone of the views") != (what != hosts[0]) {
-			t.Errorf("%s: %v\n%s", what, err, text)
+		text, err = explained(t, subject, "--url="+hook.URL, "--wait=1m")
+		if err != nil || !strings.Contains(text, hosts[0]) || strings.Contains(text, hosts[1]) != (subject != hosts[0]) ||
+			strings.Contains(text, "www.example.com is in no zone of the views") != (subject != hosts[0]) {
+			t.Errorf("%s: %v\n%s", subject, err, text)
 		}
 	}
 	denied = true
 	if _, err := explained(t, hosts[0], "--url="+hook.URL, "--wait=10ms"); err != nil {
-		t.Errorf("%v, and the name is published", err)
+		t.Errorf("%v, want no error because the name is published", err)
 	}
 	_, err := explained(t, "dnsendpoints/shop/front", "--url="+hook.URL, "--wait=10ms")
 	if want := "view public: not allowed: a.example.org belongs to namespace bank"; err == nil || !strings.Contains(err.Error(), want) {

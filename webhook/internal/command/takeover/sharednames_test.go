@@ -17,7 +17,7 @@ func TestTakeoverRemovesAClusterFromSharedNames(t *testing.T) {
 	put := func(name, typ string, values ...string) {
 		zone.Put("example.org", backend.RRset{Key: backend.Key{Name: name, Type: typ}, TTL: time.Minute, Values: values})
 	}
-	part := func(cluster, host, address string) string {
+	recordsOf := func(cluster, host, address string) string {
 		return `spokedns-share/1 {"cluster":"` + cluster + `","records":[{"type":"A","ttl":60,"values":["` + address + `"]},` +
 			`{"name":"a-` + host + `","type":"TXT","ttl":60,"values":["heritage=external-dns,external-dns/owner=` + cluster + `"]}]}`
 	}
@@ -25,10 +25,11 @@ func TestTakeoverRemovesAClusterFromSharedNames(t *testing.T) {
 	for _, host := range []string{"www.example.org", "old.example.org", "api.example.org"} {
 		put(host, "A", "203.0.113.1")
 		put("a-"+host, "TXT", shared)
-		put("_shared."+host, "TXT", part("blue", host, "203.0.113.1"))
+		put("_shared."+host, "TXT", recordsOf("blue", host, "203.0.113.1"))
 	}
 	put("api.example.org", "A", "203.0.113.1", "203.0.113.2")
-	put("_shared.api.example.org", "TXT", part("blue", "api.example.org", "203.0.113.1"), part("red", "api.example.org", "203.0.113.2"))
+	put("_shared.api.example.org", "TXT",
+		recordsOf("blue", "api.example.org", "203.0.113.1"), recordsOf("red", "api.example.org", "203.0.113.2"))
 	last := time.Now().Truncate(time.Second)
 	put("_clusters.example.org", "TXT", `spokedns-cluster/1 {"cluster":"blue","at":"`+last.UTC().Format(time.RFC3339)+`"}`)
 

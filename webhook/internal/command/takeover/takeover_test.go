@@ -19,18 +19,18 @@ import (
 
 // A takeover adds ownership records for existing names, and keeps all other records.
 func TestTakeoverWritesOnlyOwnershipRecords(t *testing.T) {
-	const note = `"heritage=external-dns,external-dns/owner=default,external-dns/resource=ingress/shop/shop,external-dns/taken-over=true"`
+	const ownerText = `"heritage=external-dns,external-dns/owner=default,external-dns/resource=ingress/shop/shop,external-dns/taken-over=true"`
 	for _, c := range []struct {
 		name, records string
 		flags         []string // of external-dns
-		taken         string   // names of the new texts
+		taken         string   // names of the new ownership records
 		refused       string
 	}{
-		{"by hand", "www A 192.0.2.1\n", nil, "a-www", ""},
-		{"already its own", "www A 203.0.113.10\n_owner-a.www TXT " + note + "\n", []string{"--txt-prefix=_owner-%{record_type}."}, "", ""},
-		{"of other types", "www TXT \"by hand\"\n", nil, "", ""},
+		{"created by hand", "www A 192.0.2.1\n", nil, "a-www", ""},
+		{"already owned", "www A 203.0.113.10\n_owner-a.www TXT " + ownerText + "\n", []string{"--txt-prefix=_owner-%{record_type}."}, "", ""},
+		{"a record of another type", "www TXT \"by hand\"\n", nil, "", ""},
 		{"beside another TXT record", "www A 192.0.2.1\na-www TXT \"v=spf1 -all\"\n", nil, "", "a-www.example.org"},
-		{"and one that cannot be", "www A 192.0.2.1\n@ A 192.0.2.1\n", nil, "a-www", "outside the zone"},
+		{"the apex cannot be taken over", "www A 192.0.2.1\n@ A 192.0.2.1\n", nil, "a-www", "outside the zone"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			dir := t.TempDir()
@@ -43,9 +43,9 @@ func TestTakeoverWritesOnlyOwnershipRecords(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			var said bytes.Buffer
-			if err := command.showTaken(t.Context(), names, changes, &said); err != nil || !strings.Contains(said.String(), c.refused) {
-				t.Errorf("got %v, and want %q in\n%s", err, c.refused, &said)
+			var output bytes.Buffer
+			if err := command.showTaken(t.Context(), names, changes, &output); err != nil || !strings.Contains(output.String(), c.refused) {
+				t.Errorf("got %v, and want %q in\n%s", err, c.refused, &output)
 			}
 			if err := command.write(t.Context(), names, changes); (err != nil) != (c.refused != "") {
 				t.Errorf("got %v, want an error with %q", err, c.refused)
@@ -56,7 +56,7 @@ func TestTakeoverWritesOnlyOwnershipRecords(t *testing.T) {
 			}
 			want := c.records
 			for name := range strings.FieldsSeq(c.taken) {
-				want += name + ".example.org. 300 IN TXT " + note + "\n"
+				want += name + ".example.org. 300 IN TXT " + ownerText + "\n"
 			}
 			if _, records, _ := strings.Cut(string(after), "@ NS ns\n"); records != want {
 				t.Errorf("the zone has\n%swant\n%s", records, want)
