@@ -21,8 +21,8 @@ The same work is done by external-dns's own providers (peer), by the shortest pr
 	pageResources = `
 ## CPU and memory
 
-Each name has its own Ingress. In the chart's ` + "`webhook.resources` and `externalDNS.resources`" + `, request the memory after a sync, and
-allow twice the peak. Set no CPU limit, because it delays new names.
+Each name has its own Ingress. In the chart's ` + "`webhook.resources` and `externalDNS.resources`" + `, request the memory after a sync,
+and allow twice the peak. Set no CPU limit, because it delays new names.
 
 | container | memory after a sync | peak memory | CPU while nothing changes | CPU time for a new name |
 |---|---|---|---|---|

@@ -116,7 +116,7 @@ func (c *campaign) compare(ctx context.Context) error {
 		for i := range staticZones {
 			zone := fmt.Sprintf("a%d.elsewhere.example", i)
 			if serial, err := serialOf(ctx, s.Addr, zone); err != nil || serial != 1 {
-				wrong = append(wrong, errors.Join(err, fmt.Errorf("the static zone %s on %s has serial %d, but must have serial 1", zone, name, serial)))
+				wrong = append(wrong, errors.Join(err, fmt.Errorf("the static zone %s on %s has serial %d, but must have 1", zone, name, serial)))
 			}
 		}
 	}

@@ -196,7 +196,7 @@ func (a *answer) next(ctx context.Context) error {
 	}
 	if h := a.Header; h.ID != a.id || !h.Response || h.Opcode != a.opcode || h.Truncated {
 		s.close()
-		return fmt.Errorf("%s sent something else than the answer", s.server.addr)
+		return fmt.Errorf("%s sent something else instead of the response", s.server.addr)
 	}
 	s.answered = true
 	err = a.verifier.Verify(a.Message, time.Now())

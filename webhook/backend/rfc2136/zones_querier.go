@@ -263,7 +263,7 @@ func (c *queryConn) deliver(msg []byte) error {
 	defer c.mu.Unlock()
 	a := c.pending[h.ID]
 	if a == nil || !h.Response || h.Opcode != wire.OpQuery || !a.answers(msg, h) {
-		return fmt.Errorf("%s sent something else than an answer", c.server.addr)
+		return fmt.Errorf("%s sent something else instead of the response", c.server.addr)
 	}
 	delete(c.pending, h.ID)
 	c.answered = true

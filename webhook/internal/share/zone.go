@@ -67,7 +67,9 @@ func ReadZone(name string, listed []backend.RRset, registry ownership.Registry, 
 }
 
 // parseZone is ReadZone with all records in Own. Unless only is nil, the result is valid only for these hosts.
-func parseZone(name string, listed []backend.RRset, registry ownership.Registry, last *Zone, subzones []string, only map[string]bool) *Zone {
+func parseZone(
+	name string, listed []backend.RRset, registry ownership.Registry, last *Zone, subzones []string, only map[string]bool,
+) *Zone {
 	if last != nil && slices.Equal(subzones, last.subzones) && sameSlice(listed, last.listed) {
 		return last
 	}

@@ -107,7 +107,7 @@ func read(r io.Reader) ([]byte, error) {
 // expired.
 func checkResponse(response table, serial, nonce string, now time.Time) error {
 	if response.text("_ctrl", "_rpl") != "1" || response.text("_ctrl", "_ser") != serial {
-		return errors.New("it sent something else than the answer")
+		return errors.New("it sent something else instead of the response")
 	}
 	if nonce != "" && response.text("_ctrl", "_nonce") != nonce {
 		return errors.New("the answer belongs to another connection")
