@@ -3,8 +3,8 @@
 // Most tests are groups of steps (groups_*.go), and each step lists the desired records of the whole zone. The suite applies the difference
 // from List. It then requires that List returns the desired records, and that repeating the Apply changes nothing.
 //
-// The other tests (promises_*.go) cover conflicts, lost responses, concurrent writers and canceled contexts. Attributes are specific to a
-// service, so the harness provides samples of them (see Policy).
+// The other tests are scenarios (scenarios_*.go), which cover conflicts, lost responses, concurrent writers and canceled contexts.
+// Attributes are specific to a service, so the harness provides samples of them (see Policy).
 //
 // No test is skipped. If Limits excludes a record, the backend must reject it, and the suite logs the reason.
 package backendtest
@@ -28,7 +28,7 @@ type Harness struct {
 	// Names is the number of names in the largest test zone. The default is 2,000.
 	Names int
 
-	// Policies are samples of the attributes that the service stores, for backends whose Limits name some.
+	// Policies are samples of the attributes that the service stores, for backends whose Limits.Attrs is not empty.
 	Policies []Policy
 }
 
@@ -56,27 +56,27 @@ type Subject struct {
 // Run tests that a backend fulfills the contract of backend.Backend.
 func Run(t *testing.T, h Harness) {
 	t.Helper()
-	t.Run("limits", func(t *testing.T) { limits(t, h.Fresh(t).Backend.Limits()) })
+	t.Run("limits", func(t *testing.T) { requireConsistentLimits(t, h.Fresh(t).Backend.Limits()) })
 	for _, g := range groups() {
 		t.Run(strings.ReplaceAll(g.name, " ", "-"), func(t *testing.T) { runGroup(t, h.Fresh(t), g) })
 	}
-	for _, p := range promises() {
-		t.Run(strings.ReplaceAll(p.name, " ", "-"), func(t *testing.T) { p.check(t, h, open(t, h)) })
+	for _, s := range scenarios() {
+		t.Run(strings.ReplaceAll(s.name, " ", "-"), func(t *testing.T) { s.check(t, h, open(t, h)) })
 	}
 	t.Run("policies", func(t *testing.T) { runPolicies(t, h) })
 }
 
-// promise tests one guarantee of the contract that a group cannot express.
-type promise struct {
+// scenario is a conformance test that cannot be written as a group of steps.
+type scenario struct {
 	name  string
 	check func(t *testing.T, h Harness, z *zone)
 }
 
-func promises() []promise {
-	var all []promise
-	all = append(all, writerPromises()...)
-	all = append(all, failurePromises()...)
-	all = append(all, zonePromises()...)
-	all = append(all, sharingPromises()...)
-	return append(all, scalePromises()...)
+func scenarios() []scenario {
+	var all []scenario
+	all = append(all, writerScenarios()...)
+	all = append(all, failureScenarios()...)
+	all = append(all, zoneScenarios()...)
+	all = append(all, sharingScenarios()...)
+	return append(all, scaleScenarios()...)
 }

@@ -19,7 +19,7 @@ import (
 func faults() map[string]func(*faulty) {
 	return map[string]func(*faulty){
 		"none": func(*faulty) {},
-		"overwrites what others wrote": func(f *faulty) {
+		"overwrites the records of other writers": func(f *faulty) {
 			f.apply = func(ctx context.Context, zone string, changes []backend.Change) error {
 				listed, err := f.Backend.List(ctx, zone)
 				for i, c := range changes {
@@ -39,7 +39,7 @@ func faults() map[string]func(*faulty) {
 				}))
 			}
 		},
-		"fails on the delete of nothing": func(f *faulty) {
+		"fails to delete a nonexistent RRset": func(f *faulty) {
 			f.apply = func(ctx context.Context, zone string, changes []backend.Change) error {
 				listed, err := f.Backend.List(ctx, zone)
 				for _, c := range changes {
@@ -68,7 +68,7 @@ func faults() map[string]func(*faulty) {
 				return errors.Join(errs...)
 			}
 		},
-		"names one failure only": func(f *faulty) {
+		"reports only the first failure": func(f *faulty) {
 			f.apply = func(ctx context.Context, zone string, changes []backend.Change) error {
 				if err := f.Backend.Apply(ctx, zone, changes); err != nil {
 					return backend.Errors(err)[0]
@@ -128,11 +128,11 @@ func faults() map[string]func(*faulty) {
 				return f.Backend.List(ctx, zone)
 			}
 		},
-		"trims texts":             listing("TXT", strings.TrimSpace),
-		"lower-cases texts":       listing("TXT", strings.ToLower),
-		"cuts texts at 255 bytes": listing("TXT", func(v string) string { return v[:min(len(v), 255)] }),
-		"drops quotes of texts":   listing("TXT", func(v string) string { return strings.Trim(v, `"`) }),
-		"loses the dot of a null MX": listing("MX", func(v string) string {
+		"trims TXT values":             distortedList("TXT", strings.TrimSpace),
+		"lower-cases TXT values":       distortedList("TXT", strings.ToLower),
+		"cuts TXT values at 255 bytes": distortedList("TXT", func(v string) string { return v[:min(len(v), 255)] }),
+		"drops quotes of TXT values":   distortedList("TXT", func(v string) string { return strings.Trim(v, `"`) }),
+		"loses the dot of a null MX": distortedList("MX", func(v string) string {
 			return strings.TrimSuffix(v, " .")
 		}),
 		"lists no more than a hundred values": func(f *faulty) {
@@ -148,8 +148,8 @@ func faults() map[string]func(*faulty) {
 	}
 }
 
-// listing distorts listed values of a type.
-func listing(typ string, distort func(string) string) func(*faulty) {
+// distortedList returns a fault that makes List distort the values of a record type.
+func distortedList(typ string, distort func(string) string) func(*faulty) {
 	return func(f *faulty) {
 		f.list = func(ctx context.Context, zone string) ([]backend.RRset, error) {
 			sets, err := f.Backend.List(ctx, zone)
@@ -229,10 +229,10 @@ func TestSuiteNoticesEveryFault(t *testing.T) {
 			run.Env = append(os.Environ(), faultVariable+"="+fault)
 			out, err := run.CombinedOutput()
 			if exit := new(exec.ExitError); !errors.As(err, &exit) {
-				t.Fatalf("the suite did not notice (%v)", err)
+				t.Fatalf("the suite did not notice the fault (%v)", err)
 			}
 			if !strings.Contains(string(out), "--- FAIL: TestSuite/") {
-				t.Errorf("the suite ended without naming a case:\n%s", out)
+				t.Errorf("the suite failed, but no subtest did:\n%s", out)
 			}
 		})
 	}

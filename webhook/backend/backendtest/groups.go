@@ -18,10 +18,10 @@ type step struct {
 	answers []record // expected answers for other names, to test wildcards; without values, no answer is expected
 }
 
-// holds is a step without further answers.
-func holds(records ...record) step { return step{zone: records} }
+// zoneWith returns a step after which the zone must contain exactly these records.
+func zoneWith(records ...record) step { return step{zone: records} }
 
-// answering adds answers the service has to give that are not records of the zone.
+// answering adds the expected answers to queries that match no record exactly.
 func (s step) answering(records ...record) step { s.answers = records; return s }
 
 func newGroup(name string, steps ...step) group { return group{name: name, steps: steps} }

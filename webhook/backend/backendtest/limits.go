@@ -8,8 +8,8 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 )
 
-// limits requires that Limits is consistent.
-func limits(t *testing.T, l backend.Limits) {
+// requireConsistentLimits requires that the fields of Limits do not contradict each other.
+func requireConsistentLimits(t *testing.T, l backend.Limits) {
 	t.Helper()
 	if !slices.IsSorted(l.Types) {
 		t.Errorf("Types %v is not sorted", l.Types)
@@ -21,7 +21,7 @@ func limits(t *testing.T, l backend.Limits) {
 	}
 	for typ, why := range l.Missing {
 		if slices.Contains(l.Types, typ) || why == "" {
-			t.Errorf("Missing says %s: %q; it names types that are not in Types, with the reason", typ, why)
+			t.Errorf("Missing[%s] is %q, want only types that are not in Types, each with a reason", typ, why)
 		}
 	}
 	for _, typ := range l.ApexTypes {

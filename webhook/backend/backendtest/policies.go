@@ -13,7 +13,7 @@ import (
 type Policy struct {
 	Name string // the name of the subtest
 
-	// One and Two are valid attributes of an RRset, and different.
+	// One and Two are two different, valid sets of attributes for an RRset.
 	One, Two map[string]string
 
 	// SetIDs means that the attributes need a set identifier, and that One and Two can coexist at one name and type.
@@ -27,40 +27,40 @@ type Policy struct {
 func runPolicies(t *testing.T, h Harness) {
 	t.Helper()
 	limits := h.Fresh(t).Backend.Limits()
-	anything := slices.Contains(limits.Attrs, backend.AnyAttr)
+	anyAttr := slices.Contains(limits.Attrs, backend.AnyAttr)
 	policies := h.Policies
-	if len(policies) == 0 && len(limits.Attrs) > 0 && !anything {
+	if len(policies) == 0 && len(limits.Attrs) > 0 && !anyAttr {
 		t.Errorf("attributes %v can be stored, but the harness has no Policies to try them with", limits.Attrs)
 	}
 	withSetIDs := slices.ContainsFunc(policies, func(p Policy) bool { return p.SetIDs })
 	switch {
 	case limits.SetIDs && !withSetIDs && len(limits.Attrs) == 0:
-		policies = append(policies, Policy{Name: "set identifiers alone", SetIDs: true})
-	case limits.SetIDs && !withSetIDs && !anything:
+		policies = append(policies, Policy{Name: "set identifiers without attributes", SetIDs: true})
+	case limits.SetIDs && !withSetIDs && !anyAttr:
 		t.Error("set identifiers can be stored, but the harness has no Policies to try them with")
 	}
 	for _, p := range policies {
 		t.Run(strings.ReplaceAll(p.Name, " ", "-"), func(t *testing.T) {
-			for _, promise := range policyPromises(p) {
-				t.Run(strings.ReplaceAll(promise.name, " ", "-"), func(t *testing.T) { promise.check(t, h, open(t, h)) })
+			for _, s := range policyScenarios(p) {
+				t.Run(strings.ReplaceAll(s.name, " ", "-"), func(t *testing.T) { s.check(t, h, open(t, h)) })
 			}
 		})
 	}
 }
 
-// policyPromises are the tests of one sample.
-func policyPromises(p Policy) []promise {
+// policyScenarios are the tests of one sample.
+func policyScenarios(p Policy) []scenario {
 	one, two, plain := p.record("www", 1, 1), p.record("www", 1, 2), a("www", "192.0.2.7")
-	var all []promise
+	var all []scenario
 	add := func(name string, steps ...[]record) {
-		all = append(all, promise{name, func(t *testing.T, _ Harness, z *zone) { z.syncSteps(t, p, steps...) }})
+		all = append(all, scenario{name, func(t *testing.T, _ Harness, z *zone) { z.syncSteps(t, p, steps...) }})
 	}
 	if p.One != nil {
-		add("attributes change alone", []record{one}, []record{two}, []record{one})
+		add("only the attributes change", []record{one}, []record{two}, []record{one})
 		add("attributes are added and removed", []record{plain}, []record{one}, []record{plain}, []record{two})
 		all = append(all,
-			promise{"attributes are listed", func(t *testing.T, _ Harness, z *zone) { z.listsAttributes(t, p, one) }},
-			promise{"attributes are part of a conflict", func(t *testing.T, _ Harness, z *zone) { z.attributesConflict(t, p, one, two) }})
+			scenario{"attributes are listed", func(t *testing.T, _ Harness, z *zone) { z.requireAttrsListed(t, p, one) }},
+			scenario{"outdated attributes cause a conflict", func(t *testing.T, _ Harness, z *zone) { z.requireAttrsConflict(t, p, one, two) }})
 	}
 	if !p.SetIDs {
 		return all
@@ -70,7 +70,7 @@ func policyPromises(p Policy) []promise {
 	add("sets are created and deleted independently", both, []record{other}, both, []record{one}, []record{plain}, both)
 	add("sets change together", both, []record{one.seconds(90), other.seconds(90)}, both)
 	beside := []record{txt("www", "beside"), a("elsewhere", "192.0.2.9"), mx("www", "10 mail")}
-	add("sets beside others", slices.Concat(both, beside), beside, append(slices.Clone(beside), other))
+	add("sets coexist with other records", slices.Concat(both, beside), beside, append(slices.Clone(beside), other))
 	owned := func(r record) []record {
 		text := owner("www", "A").set(r.setID)
 		text.attrs = r.attrs
@@ -82,10 +82,10 @@ func policyPromises(p Policy) []promise {
 		add("sets change values", both, []record{changed, other}, both)
 		add("sets with ownership records", slices.Concat(owned(one), owned(other)), owned(other), slices.Concat(owned(changed), owned(other)))
 	}
-	return append(all, promise{"sets seen by another backend", func(t *testing.T, _ Harness, z *zone) {
+	return append(all, scenario{"a second backend lists and deletes sets", func(t *testing.T, _ Harness, z *zone) {
 		z.syncSteps(t, p, both)
 		z.Backend = z.reopen(t)
-		z.requireListed(t, "by the second backend")
+		z.requireListed(t, "in the second backend")
 		z.syncSteps(t, p, []record{other})
 	}})
 }
@@ -103,7 +103,7 @@ func (p Policy) record(label string, set, attrs int) record {
 	return r
 }
 
-// aliasTarget is what aliases point to.
+// aliasTarget is the relative name that alias records point to.
 const aliasTarget = "target"
 
 // syncSteps sets the zone to each list of records in turn, after the backend has adjusted it.
@@ -141,7 +141,7 @@ func (z *zone) adjusted(t *testing.T, records ...record) map[backend.Key]backend
 		}
 		twice, err := adjuster.Adjust(t.Context(), z.Zone, once)
 		if err != nil {
-			t.Fatalf("adjust what was adjusted: %v", err)
+			t.Fatalf("adjust a second time: %v", err)
 		}
 		requireEqual(t, "adjusted twice", byKey(once), byKey(twice))
 		sets = once
@@ -150,7 +150,7 @@ func (z *zone) adjusted(t *testing.T, records ...record) map[backend.Key]backend
 	for _, set := range sets {
 		set.TTL = z.limits.Clamp(set.TTL)
 		if err := z.limits.Check(z.Zone, set); err != nil {
-			t.Fatalf("%s with %v is a sample of what can be stored, but: %v", set.Key, set.Attrs, err)
+			t.Fatalf("%s with %v is a sample from Policies, but Limits excludes it: %v", set.Key, set.Attrs, err)
 		}
 		out[set.Key], z.units[set.Key] = set, unitOf[set.Name]
 	}
@@ -165,8 +165,8 @@ func byKey(sets []backend.RRset) map[backend.Key]backend.RRset {
 	return out
 }
 
-// listsAttributes requires that a sample is listed with attributes, whatever form the backend gives them.
-func (z *zone) listsAttributes(t *testing.T, p Policy, r record) {
+// requireAttrsListed requires that a sample is listed with attributes, whatever form the backend gives them.
+func (z *zone) requireAttrsListed(t *testing.T, p Policy, r record) {
 	t.Helper()
 	z.syncSteps(t, p, []record{r})
 	for key, set := range z.list(t) {
@@ -176,8 +176,8 @@ func (z *zone) listsAttributes(t *testing.T, p Policy, r record) {
 	}
 }
 
-// attributesConflict requires that a change whose Old has outdated attributes is a conflict and changes nothing.
-func (z *zone) attributesConflict(t *testing.T, p Policy, one, two record) {
+// requireAttrsConflict requires that a change whose Old has outdated attributes is a conflict and changes nothing.
+func (z *zone) requireAttrsConflict(t *testing.T, p Policy, one, two record) {
 	t.Helper()
 	z.syncSteps(t, p, []record{one})
 	var stale []backend.Change

@@ -170,7 +170,7 @@ func requireNoticed(t *testing.T, test, fault, want string) {
 	run.Env = append(os.Environ(), policyFaultVariable+"="+fault)
 	out, err := run.CombinedOutput()
 	if exit := new(exec.ExitError); !errors.As(err, &exit) {
-		t.Fatalf("the suite did not notice (%v)", err)
+		t.Fatalf("the suite did not notice the fault (%v)", err)
 	}
 	if !strings.Contains(string(out), want) {
 		t.Errorf("want %q in:\n%s", want, out)

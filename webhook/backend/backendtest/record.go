@@ -8,7 +8,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 )
 
-// record is one RRset as a case writes it: names are relative to the zone as in a zone file, "@" is the
+// record is an RRset in the notation of the tests: names are relative to the zone as in a zone file, "@" is the
 // zone itself, and a trailing dot makes a name absolute.
 type record struct {
 	label  string
@@ -33,7 +33,7 @@ func ns(label string, v ...string) record    { return record{label: label, typ: 
 func ptr(label string, v ...string) record   { return record{label: label, typ: "PTR", values: v} }
 func naptr(label string, v ...string) record { return record{label: label, typ: "NAPTR", values: v} }
 
-// owner is the ownership record external-dns writes beside a record: "a-www" for the A of "www".
+// owner returns the ownership record that external-dns writes beside a record: "a-www" for the A of "www".
 func owner(label, typ string) record {
 	return txt(strings.ToLower(typ)+"-"+label,
 		`"heritage=external-dns,external-dns/owner=hub,external-dns/resource=ingress/shop/`+strings.ReplaceAll(label, "*", "any")+`"`).in(label)
@@ -46,7 +46,7 @@ func (r record) set(id string) record             { r.setID = id; return r }
 func (r record) attr(name, value string) record   { r.attrs = map[string]string{name: value}; return r }
 func (r record) withTTL(ttl time.Duration) record { r.ttl = ttl; return r }
 
-// absolute is the canonical name that a relative one means in the zone.
+// absolute resolves a name that is relative to the zone.
 func absolute(name, zone string) string {
 	switch {
 	case name == ".":
@@ -63,7 +63,7 @@ func absolute(name, zone string) string {
 func (r record) rrset(zone string, l backend.Limits) (set backend.RRset, unit string, err error) {
 	name := absolute(r.label, zone)
 	for missing := r.long - len(name); missing > 0; missing = r.long - len(name) {
-		// A label of one byte and its dot are the least that can be added, so never leave one byte over.
+		// A label and its dot need at least two bytes, so a remainder of one byte could not be filled.
 		n := min(missing-1, 63)
 		if missing-1-n == 1 {
 			n--
@@ -83,7 +83,7 @@ func (r record) rrset(zone string, l backend.Limits) (set backend.RRset, unit st
 		Key: backend.Key{Name: name, Type: r.typ, SetID: r.setID}, TTL: l.Clamp(r.ttl), Values: values, Attrs: r.attrs,
 	})
 	if err != nil {
-		return set, "", fmt.Errorf("a case of the suite is wrong: %w", err)
+		return set, "", fmt.Errorf("the suite has an invalid record: %w", err)
 	}
 	unit = set.Name
 	if r.unit != "" {
@@ -92,7 +92,7 @@ func (r record) rrset(zone string, l backend.Limits) (set backend.RRset, unit st
 	return set, unit, nil
 }
 
-// addresses are n distinct IPv4 addresses out of 10.0.0.0/8.
+// addresses returns n distinct IPv4 addresses out of 10.0.0.0/8.
 func addresses(n int) []string {
 	out := make([]string, n)
 	for i := range out {

@@ -22,12 +22,12 @@ func open(t *testing.T, h Harness) *zone {
 	t.Helper()
 	s := h.Fresh(t)
 	z := &zone{Subject: s, limits: s.Backend.Limits(), want: map[backend.Key]backend.RRset{}, units: map[backend.Key]string{}}
-	z.requireListed(t, "a fresh zone")
+	z.requireListed(t, "in a fresh zone")
 	return z
 }
 
-// sets converts records to RRsets. It omits those that Limits excludes, and requires that the backend rejects them.
-func (z *zone) sets(t *testing.T, records ...record) map[backend.Key]backend.RRset {
+// rrsets converts records to RRsets. It omits those that Limits excludes, and requires that the backend rejects them.
+func (z *zone) rrsets(t *testing.T, records ...record) map[backend.Key]backend.RRset {
 	t.Helper()
 	out := make(map[backend.Key]backend.RRset, len(records))
 	for _, r := range records {
@@ -36,7 +36,7 @@ func (z *zone) sets(t *testing.T, records ...record) map[backend.Key]backend.RRs
 			t.Fatal(err)
 		}
 		if why := z.limits.Check(z.Zone, set); why != nil {
-			z.requireRefused(t, set, why)
+			z.requireRejected(t, set, why)
 			continue
 		}
 		out[set.Key], z.units[set.Key] = set, unit
@@ -44,26 +44,26 @@ func (z *zone) sets(t *testing.T, records ...record) map[backend.Key]backend.RRs
 	return out
 }
 
-// one is the RRset of a record that every backend can store.
-func (z *zone) one(t *testing.T, r record) backend.RRset {
+// rrset returns the RRset of a record that every backend can store.
+func (z *zone) rrset(t *testing.T, r record) backend.RRset {
 	t.Helper()
-	for _, set := range z.sets(t, r) {
+	for _, set := range z.rrsets(t, r) {
 		return set
 	}
-	t.Fatalf("%s %s is refused, but every backend has to store it", r.label, r.typ)
+	t.Fatalf("%s %s is rejected, but every backend has to store it", r.label, r.typ)
 	return backend.RRset{}
 }
 
-// requireRefused applies what Limits excludes and requires that the backend rejects it and nothing else happens.
-func (z *zone) requireRefused(t *testing.T, set backend.RRset, why error) {
+// requireRejected creates an RRset that Limits excludes, and requires that the backend rejects it and changes nothing.
+func (z *zone) requireRejected(t *testing.T, set backend.RRset, why error) {
 	t.Helper()
-	t.Logf("not storable here, so it has to be refused: %s: %v", set.Key, why)
+	t.Logf("Limits excludes %s, so the backend must reject it: %v", set.Key, why)
 	err := z.Backend.Apply(t.Context(), z.Zone, []backend.Change{{New: &set}})
 	requireErrors(t, err, backend.Rejected, set.Key)
-	z.requireListed(t, "after a refused change")
+	z.requireListed(t, "after a rejected change")
 }
 
-// plan returns the changes from what is listed to want, each with its unit, in the order of their keys.
+// plan returns the changes that turn have into want, each with its unit, in the order of their keys.
 func (z *zone) plan(have, want map[backend.Key]backend.RRset) []backend.Change {
 	var changes []backend.Change
 	for key, old := range have {
@@ -90,38 +90,38 @@ func (z *zone) syncRRsets(t *testing.T, want map[backend.Key]backend.RRset) {
 	if err := z.Backend.Apply(t.Context(), z.Zone, changes); err != nil {
 		t.Fatalf("apply %d changes: %v", len(changes), err)
 	}
-	gone := z.want
+	previous := z.want
 	z.want = want
 	z.requireListed(t, "after apply")
 	if err := z.Backend.Apply(t.Context(), z.Zone, changes); err != nil {
-		t.Fatalf("apply the same again: %v", err)
+		t.Fatalf("apply the same changes again: %v", err)
 	}
-	if again := z.plan(z.requireListed(t, "after the same apply again"), want); len(again) != 0 {
+	if again := z.plan(z.requireListed(t, "after repeating the apply"), want); len(again) != 0 {
 		t.Fatalf("a second plan has %d changes, the first is %s", len(again), again[0].Key())
 	}
-	z.verify(t, gone)
+	z.verify(t, previous)
 }
 
 // syncTo converts the records to RRsets and calls syncRRsets.
 func (z *zone) syncTo(t *testing.T, records ...record) {
 	t.Helper()
-	z.syncRRsets(t, z.sets(t, records...))
+	z.syncRRsets(t, z.rrsets(t, records...))
 }
 
 // verify checks over DNS that the expected RRsets are served and the deleted ones are not.
-func (z *zone) verify(t *testing.T, gone map[backend.Key]backend.RRset) {
+func (z *zone) verify(t *testing.T, previous map[backend.Key]backend.RRset) {
 	t.Helper()
 	if z.Verify == nil {
 		return
 	}
-	ask := slices.Collect(maps.Values(z.want))
-	for key := range gone {
+	expected := slices.Collect(maps.Values(z.want))
+	for key := range previous {
 		if _, still := z.want[key]; !still && !z.wildcardAbove(key.Name) {
-			ask = append(ask, backend.RRset{Key: key})
+			expected = append(expected, backend.RRset{Key: key})
 		}
 	}
-	slices.SortFunc(ask, func(a, b backend.RRset) int { return compare(a.Key, b.Key) })
-	z.Verify(t, z.Zone, ask)
+	slices.SortFunc(expected, func(a, b backend.RRset) int { return compare(a.Key, b.Key) })
+	z.Verify(t, z.Zone, expected)
 }
 
 func (z *zone) wildcardAbove(name string) bool {
@@ -182,7 +182,7 @@ func requireEqual(t *testing.T, when string, want, got map[backend.Key]backend.R
 	}
 }
 
-// requireErrors requires that err names exactly the keys, and the first one with this kind.
+// requireErrors requires that err reports exactly these keys, and that the error for the first key has this kind.
 func requireErrors(t *testing.T, err error, kind backend.Kind, keys ...backend.Key) {
 	t.Helper()
 	if err == nil {

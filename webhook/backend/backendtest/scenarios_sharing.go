@@ -15,11 +15,11 @@ import (
 	"github.com/spokedns/spokedns/webhook/ownership"
 )
 
-// cluster is a writer that shares names with others.
+// cluster is a writer that shares names with other clusters.
 type cluster struct {
 	backend.Backend
-	registry ownership.Registry
-	has      *backend.RRset // what it publishes
+	registry  ownership.Registry
+	published *backend.RRset
 }
 
 // publish sets the cluster's RRset, or withdraws it if want is nil. It retries after a conflict, as external-dns does.
@@ -29,7 +29,7 @@ func (c *cluster) publish(t *testing.T, zone string, want *backend.RRset) (err e
 			break
 		}
 	}
-	c.has = want
+	c.published = want
 	return err
 }
 
@@ -38,14 +38,14 @@ func (c *cluster) try(t *testing.T, zone string, want *backend.RRset) error {
 	if err != nil {
 		return err
 	}
-	name := backend.Change{Old: c.has, New: want}.Key().Name
+	name := backend.Change{Old: c.published, New: want}.Key().Name
 	text := backend.RRset{
 		Key: backend.Key{Name: c.registry.TextName(name, "A"), Type: "TXT"}, TTL: c.Limits().Clamp(0),
 		Values: []string{"heritage=external-dns,external-dns/owner=" + c.registry.Owner()},
 	}
-	changes := []backend.Change{{Old: c.has, New: want, Unit: name}}
+	changes := []backend.Change{{Old: c.published, New: want, Unit: name}}
 	switch {
-	case c.has == nil:
+	case c.published == nil:
 		changes = append(changes, backend.Change{New: &text, Unit: name})
 	case want == nil:
 		changes = append(changes, backend.Change{Old: &text, Unit: name})
@@ -54,9 +54,9 @@ func (c *cluster) try(t *testing.T, zone string, want *backend.RRset) error {
 	return share.ReadZone(zone, listed, c.registry, nil).Apply(t.Context(), slog.New(slog.DiscardHandler), c, changes, sharing)
 }
 
-// sharingPromises are about names that several clusters publish.
-func sharingPromises() []promise {
-	return []promise{{"clusters that share a name lose nothing", func(t *testing.T, _ Harness, z *zone) {
+// sharingScenarios test names that several clusters publish.
+func sharingScenarios() []scenario {
+	return []scenario{{"clusters that share a name keep each other's addresses", func(t *testing.T, _ Harness, z *zone) {
 		if why := z.limits.Unshared; why != "" {
 			t.Logf("clusters cannot share names here: %s", why)
 			return
@@ -76,10 +76,10 @@ func sharingPromises() []promise {
 			for i, c := range clusters {
 				var mine *backend.RRset
 				if publish[i] {
-					set := z.one(t, a("www", fmt.Sprintf("192.0.2.%d", 10*round+i)).seconds(3600))
+					set := z.rrset(t, a("www", fmt.Sprintf("192.0.2.%d", 10*round+i)).seconds(3600))
 					mine, want.Values = &set, append(want.Values, set.Values...)
 				}
-				if mine != nil || c.has != nil {
+				if mine != nil || c.published != nil {
 					all.Go(func() error { return c.publish(t, z.Zone, mine) })
 				}
 			}
@@ -88,14 +88,14 @@ func sharingPromises() []promise {
 			}
 			slices.Sort(want.Values)
 			if got := z.list(t)[want.Key]; !slices.Equal(got.Values, want.Values) {
-				t.Fatalf("round %d: %q is answered, want what all clusters have: %q", round, got.Values, want.Values)
+				t.Fatalf("round %d: the name has %q, want the addresses of all clusters: %q", round, got.Values, want.Values)
 			}
 			if z.Verify != nil {
 				z.Verify(t, z.Zone, []backend.RRset{want})
 			}
 		}
 		z.requireListed(t, "after the last cluster has left")
-	}}, {"a cluster without ready pods leaves the answer to others", func(t *testing.T, _ Harness, z *zone) {
+	}}, {"a cluster without ready pods withdraws its address", func(t *testing.T, _ Harness, z *zone) {
 		if why := z.limits.Unshared; why != "" {
 			t.Logf("clusters cannot share names here: %s", why)
 			return
@@ -105,7 +105,7 @@ func sharingPromises() []promise {
 		clusters := []*cluster{{Backend: z.Backend}, {Backend: z.reopen(t)}}
 		for i, c := range clusters {
 			c.registry = ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: fmt.Sprint("cluster-", i)})
-			set := z.one(t, a("www", fmt.Sprintf("192.0.2.%d", i)).seconds(3600))
+			set := z.rrset(t, a("www", fmt.Sprintf("192.0.2.%d", i)).seconds(3600))
 			if err := c.publish(t, z.Zone, &set); err != nil {
 				t.Fatal(err)
 			}
@@ -122,11 +122,11 @@ func sharingPromises() []promise {
 			}
 			seen := share.ReadZone(z.Zone, listed, clusters[1].registry, nil)
 			changes := (&share.HeartbeatMonitor{Timeout: share.DefaultTimeout}).Due(seen, sharing, time.Now())
-			if overtaken, err := seen.Write(t.Context(), slog.New(slog.DiscardHandler), clusters[1], changes); overtaken || err != nil {
-				t.Fatalf("overtaken: %v, %v", overtaken, err)
+			if conflict, err := seen.Write(t.Context(), slog.New(slog.DiscardHandler), clusters[1], changes); conflict || err != nil {
+				t.Fatalf("write: conflict %v, error %v", conflict, err)
 			}
 			if got := z.list(t)[key]; !slices.Equal(got.Values, now.want) {
-				t.Errorf("its pods are %v, and %q is answered, want %q", state, got.Values, now.want)
+				t.Errorf("the second cluster's pods are %v, and the name has %q, want %q", state, got.Values, now.want)
 			}
 		}
 	}}}

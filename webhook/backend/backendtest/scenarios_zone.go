@@ -8,9 +8,9 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 )
 
-// zonePromises test unknown and separate zones, calls that change nothing, and the results of List.
-func zonePromises() []promise {
-	return []promise{
+// zoneScenarios test unknown and separate zones, calls that change nothing, and the results of List.
+func zoneScenarios() []scenario {
+	return []scenario{
 		{"unknown zone", func(t *testing.T, h Harness, z *zone) {
 			if h.Unknown == "" {
 				if got := list(t, z.Backend, "no-such-zone.example"); len(got) != 0 {
@@ -19,31 +19,31 @@ func zonePromises() []promise {
 				return
 			}
 			if sets, err := z.Backend.List(t.Context(), h.Unknown); err == nil || sets != nil {
-				t.Errorf("list of unknown zone %s: %d RRsets and error %v, want an error alone", h.Unknown, len(sets), err)
+				t.Errorf("list of unknown zone %s: %d RRsets and error %v, want an error and no RRsets", h.Unknown, len(sets), err)
 			} else {
-				requireAboutZone(t, err, h.Unknown)
+				requireZoneError(t, err, h.Unknown)
 			}
 			set := backend.RRset{Key: backend.Key{Name: "www." + h.Unknown, Type: "A"}, TTL: z.limits.Clamp(0), Values: []string{"192.0.2.1"}}
 			err := z.Backend.Apply(t.Context(), h.Unknown, []backend.Change{{New: &set}})
 			if err == nil {
 				t.Fatalf("apply to unknown zone %s succeeded", h.Unknown)
 			}
-			requireAboutZone(t, err, h.Unknown)
+			requireZoneError(t, err, h.Unknown)
 		}},
 		{"no changes", func(t *testing.T, _ Harness, z *zone) {
 			z.syncTo(t, a("www", "192.0.2.1"))
-			z.requireListed(t, "again")
+			z.requireListed(t, "in a second listing")
 			if err := z.Backend.Apply(t.Context(), z.Zone, nil); err != nil {
-				t.Errorf("apply of nothing: %v", err)
+				t.Errorf("apply without changes: %v", err)
 			}
-			z.requireListed(t, "after an apply of nothing")
+			z.requireListed(t, "after an apply without changes")
 		}},
 		{"delete of a nonexistent RRset", func(t *testing.T, _ Harness, z *zone) {
-			never := z.one(t, a("never", "192.0.2.1"))
+			never := z.rrset(t, a("never", "192.0.2.1"))
 			if err := z.Backend.Apply(t.Context(), z.Zone, []backend.Change{{Old: &never}}); err != nil {
 				t.Errorf("delete of a nonexistent RRset: %v", err)
 			}
-			z.requireListed(t, "after a delete of nothing")
+			z.requireListed(t, "after deleting a nonexistent RRset")
 		}},
 		{"zones are independent", func(t *testing.T, _ Harness, z *zone) {
 			if z.Other == "" {
@@ -90,8 +90,8 @@ func zonePromises() []promise {
 	}
 }
 
-// requireAboutZone requires an error that says which zone it is about and is no conflict.
-func requireAboutZone(t *testing.T, err error, zone string) {
+// requireZoneError requires that every error in err names the zone and is not a conflict.
+func requireZoneError(t *testing.T, err error, zone string) {
 	t.Helper()
 	for _, e := range backend.Errors(err) {
 		if e.Zone != zone || e.Kind == backend.Conflict {

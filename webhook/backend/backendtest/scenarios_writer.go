@@ -6,83 +6,83 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 )
 
-// writerPromises are about zones that others write too.
-func writerPromises() []promise {
-	return []promise{
+// writerScenarios test zones that have more than one writer.
+func writerScenarios() []scenario {
+	return []scenario{
 		{"conflict on create", func(t *testing.T, _ Harness, z *zone) {
-			foreign, ours := z.one(t, a("www", "198.51.100.1")), z.one(t, a("www", "192.0.2.1"))
+			foreign, ours := z.rrset(t, a("www", "198.51.100.1")), z.rrset(t, a("www", "192.0.2.1"))
 			z.put(t, foreign)
 			z.requireConflict(t, backend.Change{New: &ours})
 		}},
 		{"conflict on update", func(t *testing.T, _ Harness, z *zone) {
 			z.syncTo(t, a("www", "192.0.2.1"))
-			old, wanted := z.one(t, a("www", "192.0.2.1")), z.one(t, a("www", "192.0.2.2"))
-			z.put(t, z.one(t, a("www", "198.51.100.1")))
+			old, wanted := z.rrset(t, a("www", "192.0.2.1")), z.rrset(t, a("www", "192.0.2.2"))
+			z.put(t, z.rrset(t, a("www", "198.51.100.1")))
 			z.requireConflict(t, backend.Change{Old: &old, New: &wanted})
 		}},
-		{"conflict on update of one that grew", func(t *testing.T, _ Harness, z *zone) {
+		{"conflict on update after another writer added a value", func(t *testing.T, _ Harness, z *zone) {
 			z.syncTo(t, a("www", "192.0.2.1"))
-			old, wanted := z.one(t, a("www", "192.0.2.1")), z.one(t, a("www", "192.0.2.2"))
-			z.put(t, z.one(t, a("www", "192.0.2.1", "198.51.100.1")))
+			old, wanted := z.rrset(t, a("www", "192.0.2.1")), z.rrset(t, a("www", "192.0.2.2"))
+			z.put(t, z.rrset(t, a("www", "192.0.2.1", "198.51.100.1")))
 			z.requireConflict(t, backend.Change{Old: &old, New: &wanted})
 		}},
-		{"conflict on update of one that is gone", func(t *testing.T, _ Harness, z *zone) {
+		{"conflict on update after another writer deleted the RRset", func(t *testing.T, _ Harness, z *zone) {
 			z.syncTo(t, a("www", "192.0.2.1"))
-			old, wanted := z.one(t, a("www", "192.0.2.1")), z.one(t, a("www", "192.0.2.2"))
+			old, wanted := z.rrset(t, a("www", "192.0.2.1")), z.rrset(t, a("www", "192.0.2.2"))
 			z.remove(t, old.Key)
 			z.requireConflict(t, backend.Change{Old: &old, New: &wanted})
 		}},
 		{"conflict on delete", func(t *testing.T, _ Harness, z *zone) {
 			z.syncTo(t, a("www", "192.0.2.1"))
-			old := z.one(t, a("www", "192.0.2.1"))
-			z.put(t, z.one(t, a("www", "198.51.100.1")))
+			old := z.rrset(t, a("www", "192.0.2.1"))
+			z.put(t, z.rrset(t, a("www", "198.51.100.1")))
 			z.requireConflict(t, backend.Change{Old: &old})
 		}},
-		{"conflict of text", func(t *testing.T, _ Harness, z *zone) {
-			z.put(t, z.one(t, txt("a-www", "owner=other")))
-			ours := z.one(t, txt("a-www", "owner=hub"))
+		{"conflict on create of a TXT record", func(t *testing.T, _ Harness, z *zone) {
+			z.put(t, z.rrset(t, txt("a-www", "owner=other")))
+			ours := z.rrset(t, txt("a-www", "owner=hub"))
 			z.requireConflict(t, backend.Change{New: &ours})
 		}},
 		{"conflict of a CNAME with an existing address", func(t *testing.T, _ Harness, z *zone) {
-			z.put(t, z.one(t, a("www", "198.51.100.1")))
-			ours := z.one(t, cname("www", "lb.example.net."))
+			z.put(t, z.rrset(t, a("www", "198.51.100.1")))
+			ours := z.rrset(t, cname("www", "lb.example.net."))
 			z.requireConflict(t, backend.Change{New: &ours})
 		}},
 		{"conflict of an address with an existing CNAME", func(t *testing.T, _ Harness, z *zone) {
-			z.put(t, z.one(t, cname("www", "lb.example.net.")))
-			ours := z.one(t, a("www", "192.0.2.1"))
+			z.put(t, z.rrset(t, cname("www", "lb.example.net.")))
+			ours := z.rrset(t, a("www", "192.0.2.1"))
 			z.requireConflict(t, backend.Change{New: &ours})
 		}},
-		{"another writer got there first", func(t *testing.T, _ Harness, z *zone) {
-			same := z.one(t, a("www", "192.0.2.1"))
+		{"create succeeds if an identical RRset exists", func(t *testing.T, _ Harness, z *zone) {
+			same := z.rrset(t, a("www", "192.0.2.1"))
 			z.put(t, same)
 			if err := z.Backend.Apply(t.Context(), z.Zone, []backend.Change{{New: &same}}); err != nil {
 				t.Fatalf("create an existing RRset: %v", err)
 			}
 			z.requireListed(t, "after creating an existing RRset")
 		}},
-		{"another writer deleted it first", func(t *testing.T, _ Harness, z *zone) {
+		{"delete succeeds if another writer deleted the RRset", func(t *testing.T, _ Harness, z *zone) {
 			z.syncTo(t, a("www", "192.0.2.1"), a("stays", "192.0.2.2"))
-			old := z.one(t, a("www", "192.0.2.1"))
+			old := z.rrset(t, a("www", "192.0.2.1"))
 			z.remove(t, old.Key)
 			if err := z.Backend.Apply(t.Context(), z.Zone, []backend.Change{{Old: &old}}); err != nil {
-				t.Fatalf("delete what is gone already: %v", err)
+				t.Fatalf("delete an RRset that no longer exists: %v", err)
 			}
-			z.requireListed(t, "after deleting what was gone")
+			z.requireListed(t, "after deleting an RRset that no longer exists")
 		}},
-		{"another writer's TTL is no conflict", func(t *testing.T, _ Harness, z *zone) {
+		{"a TTL change by another writer is not a conflict", func(t *testing.T, _ Harness, z *zone) {
 			z.syncTo(t, a("www", "192.0.2.1").seconds(300))
-			old := z.one(t, a("www", "192.0.2.1").seconds(300))
-			z.put(t, z.one(t, a("www", "192.0.2.1").seconds(600)))
-			wanted := z.one(t, a("www", "192.0.2.2").seconds(300))
+			old := z.rrset(t, a("www", "192.0.2.1").seconds(300))
+			z.put(t, z.rrset(t, a("www", "192.0.2.1").seconds(600)))
+			wanted := z.rrset(t, a("www", "192.0.2.2").seconds(300))
 			if err := z.Backend.Apply(t.Context(), z.Zone, []backend.Change{{Old: &old, New: &wanted}}); err != nil {
 				t.Fatalf("update while the record has another TTL: %v", err)
 			}
 			z.want[wanted.Key] = wanted
 			z.requireListed(t, "after the update")
 		}},
-		{"another writer reverts our TTL before the next listing", func(t *testing.T, _ Harness, z *zone) {
-			old, wanted := z.one(t, a("www", "192.0.2.1").seconds(600)), z.one(t, a("www", "192.0.2.1").seconds(300))
+		{"a TTL that another writer reverted can be changed again", func(t *testing.T, _ Harness, z *zone) {
+			old, wanted := z.rrset(t, a("www", "192.0.2.1").seconds(600)), z.rrset(t, a("www", "192.0.2.1").seconds(300))
 			for range 2 {
 				z.put(t, old)
 				if err := z.Backend.Apply(t.Context(), z.Zone, []backend.Change{{Old: &old, New: &wanted}}); err != nil {
@@ -93,24 +93,24 @@ func writerPromises() []promise {
 			z.requireListed(t, "after the second change")
 		}},
 		{"another writer's records are listed and left alone", func(t *testing.T, _ Harness, z *zone) {
-			foreign := z.one(t, a("theirs", "198.51.100.1", "198.51.100.2"))
+			foreign := z.rrset(t, a("theirs", "198.51.100.1", "198.51.100.2"))
 			z.put(t, foreign)
 			z.syncTo(t, a("theirs", "198.51.100.1", "198.51.100.2"), a("ours", "192.0.2.1"), txt("theirs", "ours beside theirs"))
 			z.syncTo(t, a("theirs", "198.51.100.1", "198.51.100.2"))
 		}},
-		{"another backend sees and continues", func(t *testing.T, _ Harness, z *zone) {
+		{"two backends list and update each other's records", func(t *testing.T, _ Harness, z *zone) {
 			z.syncTo(t, a("www", "192.0.2.1"), owner("www", "A"))
 			first := z.Backend
 			z.Backend = z.reopen(t)
-			z.requireListed(t, "by the second backend")
+			z.requireListed(t, "in the second backend")
 			z.syncTo(t, a("www", "192.0.2.2"), owner("www", "A"), a("new", "192.0.2.3"))
 			z.Backend = first
-			z.requireListed(t, "by the first backend, after the second one wrote,")
+			z.requireListed(t, "in the first backend, after the second one wrote,")
 			z.syncTo(t, a("new", "192.0.2.4"))
 		}},
-		{"a stale writer does no harm", func(t *testing.T, _ Harness, z *zone) {
+		{"a change based on an outdated listing is a conflict", func(t *testing.T, _ Harness, z *zone) {
 			z.syncTo(t, a("www", "192.0.2.1"))
-			stale := z.plan(z.list(t), z.sets(t, a("www", "192.0.2.2")))
+			stale := z.plan(z.list(t), z.rrsets(t, a("www", "192.0.2.2")))
 			second := *z
 			second.Backend = z.reopen(t)
 			second.syncTo(t, a("www", "192.0.2.3"))
@@ -141,7 +141,7 @@ func (z *zone) put(t *testing.T, r backend.RRset) {
 	z.requireListed(t, "after another writer's change")
 }
 
-// remove deletes from the zone as another writer.
+// remove deletes an RRset as another writer.
 func (z *zone) remove(t *testing.T, key backend.Key) {
 	t.Helper()
 	if z.Remove != nil {

@@ -11,9 +11,9 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 )
 
-// scalePromises are about many records and many callers.
-func scalePromises() []promise {
-	return []promise{
+// scaleScenarios test large zones and concurrent calls.
+func scaleScenarios() []scenario {
+	return []scenario{
 		{"random zone contents", func(t *testing.T, _ Harness, z *zone) {
 			random := rand.New(rand.NewPCG(1, 1)) //nolint:gosec // the same zones in every run
 			for range 12 {
@@ -33,7 +33,7 @@ func scalePromises() []promise {
 			parts := make([][]backend.Change, writers)
 			for w := range writers {
 				for i := range 25 {
-					set := z.one(t, a(fmt.Sprintf("w%d-h%d", w, i), "192.0.2.1"))
+					set := z.rrset(t, a(fmt.Sprintf("w%d-h%d", w, i), "192.0.2.1"))
 					want[set.Key] = set
 					parts[w] = append(parts[w], backend.Change{New: &set})
 				}
@@ -55,36 +55,36 @@ func scalePromises() []promise {
 		{"concurrent writers of one name", func(t *testing.T, _ Harness, z *zone) {
 			const writers = 8
 			errs := make([]error, writers)
-			tries := make([]backend.RRset, writers)
+			attempts := make([]backend.RRset, writers)
 			for w := range writers {
-				tries[w] = z.one(t, a("prize", fmt.Sprintf("192.0.2.%d", w)))
+				attempts[w] = z.rrset(t, a("contested", fmt.Sprintf("192.0.2.%d", w)))
 			}
 			var wg sync.WaitGroup
 			for w := range writers {
-				wg.Go(func() { errs[w] = z.Backend.Apply(t.Context(), z.Zone, []backend.Change{{New: &tries[w]}}) })
+				wg.Go(func() { errs[w] = z.Backend.Apply(t.Context(), z.Zone, []backend.Change{{New: &attempts[w]}}) })
 			}
 			wg.Wait()
 			won := map[backend.Key]backend.RRset{}
 			for w, err := range errs {
 				if err == nil {
 					if len(won) > 0 {
-						t.Fatalf("two writers succeeded in creating %s", tries[w].Key)
+						t.Fatalf("two writers succeeded in creating %s", attempts[w].Key)
 					}
-					won[tries[w].Key] = tries[w]
+					won[attempts[w].Key] = attempts[w]
 				} else {
-					requireErrors(t, err, backend.Conflict, tries[w].Key)
+					requireErrors(t, err, backend.Conflict, attempts[w].Key)
 				}
 			}
 			requireEqual(t, "after a race for one name", won, z.list(t))
 		}},
-		{"list while others write", func(t *testing.T, _ Harness, z *zone) {
-			stable := z.sets(t, hosts(100, 1)...)
+		{"list is complete during concurrent writes", func(t *testing.T, _ Harness, z *zone) {
+			stable := z.rrsets(t, hosts(100, 1)...)
 			z.syncRRsets(t, stable)
-			moving := z.one(t, a("moving", "192.0.2.1"))
+			changing := z.rrset(t, a("changing", "192.0.2.1"))
 			done := make(chan error, 1)
 			go func() {
 				for range 10 {
-					for _, c := range []backend.Change{{New: &moving}, {Old: &moving}} {
+					for _, c := range []backend.Change{{New: &changing}, {Old: &changing}} {
 						if err := z.Backend.Apply(t.Context(), z.Zone, []backend.Change{c}); err != nil {
 							done <- err
 							return
@@ -103,7 +103,7 @@ func scalePromises() []promise {
 				default:
 				}
 				got := z.list(t)
-				delete(got, moving.Key)
+				delete(got, changing.Key)
 				requireEqual(t, "while another name changes", stable, got)
 			}
 			z.requireListed(t, "at the end")
@@ -114,7 +114,7 @@ func scalePromises() []promise {
 	}
 }
 
-// hosts are n records, half of them addresses and half of them their ownership records.
+// hosts returns n records, half of them addresses and half of them their ownership records.
 func hosts(n, generation int) []record {
 	out := make([]record, 0, n)
 	for i := range n / 2 {
