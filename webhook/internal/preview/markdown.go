@@ -40,7 +40,7 @@ func paragraphs(format string, messages []string) string {
 type row struct {
 	*Name
 	view int
-	rank int // rows with a lower one are more important for a reviewer
+	rank int // rows with a lower rank are more important for a reviewer
 }
 
 // rows returns the names to show, the most important first.
@@ -62,7 +62,7 @@ func (p *Plan) rows(all bool) (rows []row) {
 	return rows
 }
 
-// tables returns a table for each view, of about this size together, and counts the names that do not fit.
+// tables returns a table for each view, with about size bytes in total, and counts the names that do not fit.
 func (p *Plan) tables(all bool, size int) string {
 	tables, omitted := make([]string, len(p.Views)), map[Action]int{}
 	for _, r := range p.rows(all) {
@@ -88,7 +88,7 @@ func (p *Plan) tables(all bool, size int) string {
 	return strings.Join(tables, "")
 }
 
-// line returns the row of a name. The first one has the heading of the table, too.
+// line returns the row of a name. The first row is preceded by the heading of the table.
 func (v *View) line(n *Name, first bool) (text string) {
 	if first {
 		text = fmt.Sprintf("\n%s (%s)\n\n| | name | publishes | why |\n|---|---|---|---|\n", cell(v.Name), cell(strings.Join(v.Zones, ", ")))
@@ -100,7 +100,7 @@ func (v *View) line(n *Name, first bool) (text string) {
 	return text + fmt.Sprintf("| %s | %s | %s | %s |\n", action, cell(n.Host), cell(n.change()), cell(n.reason()))
 }
 
-// cell shortens and escapes text for a cell of a table. A space without width after @ and # prevents notifications and references to
+// cell shortens and escapes text for a cell of a table. A zero-width space after @ and # prevents notifications and references to
 // issues, for which a backslash is not sufficient.
 func cell(text string) string {
 	if len(text) > maxText {

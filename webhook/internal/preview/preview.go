@@ -21,19 +21,19 @@ import (
 // Action is what would happen to a name.
 type Action string
 
-// The actions. First those that change records, then the reasons for no change.
+// The first four actions change records. The other actions say why a name does not change.
 const (
-	Create Action = "create"
-	Change Action = "change"
-	Delete Action = "delete"
-	Note   Action = "note" // only the ownership record changes
-	Fail   Action = "fail"
-	Refuse Action = "refuse"
-	Hold   Action = "hold"
-	Leave  Action = "leave" // external-dns does not own it
-	Wait   Action = "wait"  // its Why is what it waits for
-	Drop   Action = "drop"
-	Keep   Action = "keep"
+	Create          Action = "create"
+	Change          Action = "change"
+	Delete          Action = "delete"
+	ChangeOwnership Action = "note" // only the ownership record changes
+	Fail            Action = "fail"
+	Refuse          Action = "refuse"
+	Hold            Action = "hold"
+	LeaveUnowned    Action = "leave" // external-dns does not own the records
+	Wait            Action = "wait"  // Name.Why says what the name waits for
+	Drop            Action = "drop"
+	Keep            Action = "keep"
 )
 
 // Excluded is the decision for a dropped name that external-dns is not meant to publish.
@@ -41,22 +41,24 @@ const Excluded = "excluded"
 
 // Actions returns all actions in the order in which they are shown.
 func Actions() []Action {
-	return []Action{Create, Change, Delete, Note, Fail, Refuse, Hold, Leave, Wait, Drop, Keep}
+	return []Action{Create, Change, Delete, ChangeOwnership, Fail, Refuse, Hold, LeaveUnowned, Wait, Drop, Keep}
 }
 
 // Changes reports whether the action changes records.
-func (a Action) Changes() bool { return a == Create || a == Change || a == Delete || a == Note }
+func (a Action) Changes() bool {
+	return a == Create || a == Change || a == Delete || a == ChangeOwnership
+}
 
 // Plan contains everything that a synchronization would do.
 type Plan struct {
 	Views []View   `json:"views"`
 	Notes []string `json:"notes,omitempty"` // general messages
-	// Warnings are about the configuration. Write adds those about names.
+	// Warnings are about the configuration. Write adds the warnings about names.
 	Warnings []string `json:"warnings,omitempty"`
 
-	Errors       []string         `json:"errors,omitempty"` // about input that was not understood, so that the plan is incomplete
-	Assumed      string           `json:"-"`                // the address that objects without one have got
-	Placeholders *placeholder.Set `json:"-"`                // in values and messages; Write replaces them
+	Errors       []string         `json:"errors,omitempty"` // errors in the input, which make the plan incomplete
+	Assumed      string           `json:"-"`                // the address that is assumed for objects without an address
+	Placeholders *placeholder.Set `json:"-"`                // unknown addresses in values and messages; Write replaces them
 	InvalidBase  bool             `json:"-"`                // the files with which the plan is compared have errors
 }
 
@@ -81,7 +83,7 @@ type View struct {
 	Zones   []string `json:"zones"`
 	Backend string   `json:"backend"`
 	Empty   bool     `json:"empty,omitempty"`  // the zones were not read, but assumed to be empty
-	Public  bool     `json:"public,omitempty"` // it has addresses: public
+	Public  bool     `json:"public,omitempty"` // the view has the setting "addresses: public"
 	Names   []Name   `json:"names"`
 	Others  int      `json:"others"` // number of existing names that no object requests
 }
@@ -98,21 +100,21 @@ type Name struct {
 	Owner    string        `json:"owner,omitempty"`
 	Parts    []view.Part   `json:"parts,omitempty"`   // the records of the clusters that share the name
 	Ignored  []string      `json:"ignored,omitempty"` // settings of its objects that have no effect
-	Dropped  []string      `json:"dropped,omitempty"` // objects that the view drops, although it publishes the name for another one
+	Dropped  []string      `json:"dropped,omitempty"` // objects that the view drops, while it publishes the name for another object
 	Denied   []string      `json:"denied,omitempty"`  // objects that are not allowed to use the name
 	Unknown  []string      `json:"unknown,omitempty"` // the addresses in After that are only assumed; Write sets it
 
-	State     view.State `json:"-"` // after the synchronization
-	OldObject string     `json:"-"` // in the ownership record before it
-	Object    string     `json:"-"` // in the ownership record after it
-	Notable   bool       `json:"-"` // it is shown even if it is unchanged
+	State     view.State `json:"-"` // the state after the synchronization
+	OldObject string     `json:"-"` // the object in the ownership record before the synchronization
+	Object    string     `json:"-"` // the object in the ownership record after the synchronization
+	Notable   bool       `json:"-"` // the name is shown even if it is unchanged
 
 	DeletionBlocked bool `json:"-"`
 }
 
 // Of returns what would happen to the names of one view. before and after are its zones, and names the state of each name after the
-// synchronization. unfilled are objects, as in ownership records, with host names that are only filled in when they are applied. others is
-// the number of names that no object requests.
+// synchronization. unfilled lists the objects, such as ingress/shop/www, whose host names are only filled in when they are applied.
+// others is the number of names that no object requests.
 func Of(names []view.Name, before, after []backend.RRset, unfilled []string) (all []Name, others int) {
 	oldHosts, newHosts := recordsByHost(before), recordsByHost(after)
 	for _, n := range names {
@@ -146,13 +148,13 @@ func Of(names []view.Name, before, after []backend.RRset, unfilled []string) (al
 			name.Dropped = append(name.Dropped, c.String())
 		}
 		switch {
-		case !slices.EqualFunc(old.records, current.records, same):
+		case !slices.EqualFunc(old.records, current.records, sameRecord):
 			name.Action = changeOf(old.records, current.records)
 			if name.Action == Delete && slices.Contains(unfilled, old.object) {
 				name.Action, name.After, name.Why = Hold, old.records, old.object+" has host names that are filled in when it is applied"
 			}
 		case !slices.Equal(old.ownership, current.ownership):
-			name.Action, name.Why = Note, strings.TrimSuffix("only external-dns's ownership record changes; "+n.Why, "; ")
+			name.Action, name.Why = ChangeOwnership, strings.TrimSuffix("only external-dns's ownership record changes; "+n.Why, "; ")
 		case n.State == view.Foreign:
 			others++
 			continue
@@ -202,7 +204,7 @@ func recordsByHost(zone []backend.RRset) map[string]hostRecords {
 	return names
 }
 
-func same(a, b view.Record) bool {
+func sameRecord(a, b view.Record) bool {
 	return a.Type == b.Type && a.SetID == b.SetID && a.TTL == b.TTL && slices.Equal(a.Values, b.Values)
 }
 
@@ -225,7 +227,7 @@ func actionOf(s view.State) Action {
 	case view.Held:
 		return Hold
 	case view.LeftAlone:
-		return Leave
+		return LeaveUnowned
 	case view.Waiting, view.Unasked, view.Leaving:
 		return Wait
 	case view.Dropped:

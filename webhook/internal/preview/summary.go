@@ -27,15 +27,16 @@ func (p *Plan) Changes() bool {
 func (p *Plan) Unpublished() int { return p.count((*Name).isUnpublished) }
 
 func (n *Name) isUnpublished() bool {
-	return slices.Contains([]Action{Fail, Refuse, Hold, Leave, Wait}, n.Action) || n.hasIgnored() || n.changesDespiteDenial()
+	return slices.Contains([]Action{Fail, Refuse, Hold, LeaveUnowned, Wait}, n.Action) || n.hasIgnoredSettings() || n.changesWithDeniedObject()
 }
 
-// hasIgnored reports whether the objects of a published name have settings that are ignored, such as misspelt annotations.
-func (n *Name) hasIgnored() bool {
+// hasIgnoredSettings reports whether the objects of a published name have settings that are ignored, such as misspelt annotations.
+func (n *Name) hasIgnoredSettings() bool {
 	return len(n.Ignored) > 0 && (n.Action.Changes() || n.Action == Keep)
 }
 
-func (n *Name) changesDespiteDenial() bool { return len(n.Denied) > 0 && n.Action.Changes() }
+// changesWithDeniedObject reports whether the records of a name change, while one of its objects is not allowed to use the name.
+func (n *Name) changesWithDeniedObject() bool { return len(n.Denied) > 0 && n.Action.Changes() }
 
 func (n *Name) isExcluded() bool { return n.Action == Drop && n.Decision == Excluded }
 
@@ -43,7 +44,7 @@ func (n *Name) isExcluded() bool { return n.Action == Drop && n.Decision == Excl
 func (p *Plan) Summary() string {
 	var changes []string
 	for _, a := range Actions() {
-		if n := p.Count(a); a == Note && n > 0 {
+		if n := p.Count(a); a == ChangeOwnership && n > 0 {
 			changes = append(changes, fmt.Sprintf("%d with a new ownership record", n))
 		} else if a.Changes() && n > 0 {
 			changes = append(changes, fmt.Sprintf("%d to %s", n, a))
@@ -67,13 +68,13 @@ func (p *Plan) Summary() string {
 // unchanged returns the numbers of names that are not changed.
 func (p *Plan) unchanged() string {
 	words := map[Action]string{
-		Fail:   "would fail",
-		Refuse: "refused",
-		Hold:   "held",
-		Leave:  "not changed, because external-dns does not own them",
-		Wait:   "waiting",
-		Drop:   "dropped by rules",
-		Keep:   "unchanged",
+		Fail:         "would fail",
+		Refuse:       "refused",
+		Hold:         "held",
+		LeaveUnowned: "not changed, because external-dns does not own them",
+		Wait:         "waiting",
+		Drop:         "dropped by rules",
+		Keep:         "unchanged",
 	}
 	var parts []string
 	for _, a := range Actions() {
@@ -84,10 +85,10 @@ func (p *Plan) unchanged() string {
 	if n := p.count((*Name).isExcluded); n > 0 {
 		parts = append(parts, fmt.Sprintf("%d excluded by external-dns", n))
 	}
-	if n := p.count((*Name).changesDespiteDenial); n > 0 {
+	if n := p.count((*Name).changesWithDeniedObject); n > 0 {
 		parts = append(parts, fmt.Sprintf("%d refused for another object", n))
 	}
-	if n := p.count((*Name).hasIgnored); n > 0 {
+	if n := p.count((*Name).hasIgnoredSettings); n > 0 {
 		parts = append(parts, fmt.Sprintf("%d with a setting that is ignored", n))
 	}
 	if len(parts) == 0 {

@@ -26,7 +26,7 @@ func (p *Plan) text(to io.Writer, all bool) error {
 			n := &v.Names[j]
 			switch {
 			case n.isExcluded() && !all:
-			case n.Action == Keep && !all && !n.hasIgnored() && !n.Notable:
+			case n.Action == Keep && !all && !n.hasIgnoredSettings() && !n.Notable:
 				unchanged++
 			case n.Action.followsDecision():
 				fmt.Fprintf(table, "  %s %s\t%s\t%s\n", n.Action.symbol(), n.Host, n.change(), n.reason())
@@ -67,7 +67,7 @@ func (a Action) symbol() string {
 	switch a {
 	case Create:
 		return "+"
-	case Change, Note:
+	case Change, ChangeOwnership:
 		return "~"
 	case Delete:
 		return "-"
@@ -93,7 +93,7 @@ func (n *Name) change() string {
 	return after
 }
 
-// values returns, for example, "203.0.113.10, 2001:db8::10". Other types than A and AAAA are included.
+// values returns, for example, "203.0.113.10, 2001:db8::10". Values of types other than A and AAAA are preceded by their type.
 func values(records []view.Record) string {
 	var parts []string
 	for _, r := range records {
@@ -110,7 +110,9 @@ func values(records []view.Record) string {
 }
 
 // followsDecision reports whether the action is what the rules have decided.
-func (a Action) followsDecision() bool { return a == Keep || a == Drop || a.Changes() && a != Note }
+func (a Action) followsDecision() bool {
+	return a == Keep || a == Drop || a.Changes() && a != ChangeOwnership
+}
 
 // reason returns the reason for the action in one line.
 func (n *Name) reason() string {

@@ -20,7 +20,7 @@ func (p *Plan) IgnoreAssumedChanges(realZones bool) {
 			if realZones && p.keepExistingAddresses(n) {
 				kept++
 			}
-			if slices.EqualFunc(p.described(n.Before), p.described(n.After), same) {
+			if slices.EqualFunc(p.described(n.Before), p.described(n.After), sameRecord) {
 				if n.Action = Keep; len(n.Denied) > 0 {
 					n.Action = Refuse
 				}
@@ -34,7 +34,7 @@ func (p *Plan) IgnoreAssumedChanges(realZones bool) {
 }
 
 // keepExistingAddresses replaces the unknown addresses of a name with those in DNS, unless the name now has another object, or the input
-// shows that these belong to something else.
+// shows that the addresses in DNS belong to something else.
 func (p *Plan) keepExistingAddresses(n *Name) bool {
 	isKnown := func(value string) bool { _, unknown := p.Placeholders.Lookup(value); return !unknown }
 	isOther := func(r view.Record) bool { return !isAddress(r) }
@@ -73,7 +73,8 @@ func withValues(records []view.Record, replace func([]string) []string) []view.R
 	return records
 }
 
-// withoutPlaceholders returns a copy of the plan for output. Programs get the assumed addresses as values, and people their descriptions.
+// withoutPlaceholders returns a copy of the plan for output. It replaces placeholders with the assumed addresses if forPrograms is set,
+// and otherwise with their descriptions.
 func (p *Plan) withoutPlaceholders(forPrograms bool) *Plan {
 	replace := p.described
 	if forPrograms {
@@ -93,7 +94,7 @@ func (p *Plan) withoutPlaceholders(forPrograms bool) *Plan {
 					}
 				}
 			}
-			if p.dropsUnknown(n) {
+			if p.isDroppedForUnknownAddress(n) {
 				n.Why += ", if it is like the assumed " + p.Assumed
 			}
 			n.Before, n.After, n.Why, n.Parts = replace(n.Before), replace(n.After), p.Placeholders.Describe(n.Why), slices.Clone(n.Parts)
@@ -105,7 +106,7 @@ func (p *Plan) withoutPlaceholders(forPrograms bool) *Plan {
 	return &out
 }
 
-// dropsUnknown reports whether a name is not published because of an unknown address.
-func (p *Plan) dropsUnknown(n *Name) bool {
+// isDroppedForUnknownAddress reports whether a name is not published because of an unknown address.
+func (p *Plan) isDroppedForUnknownAddress(n *Name) bool {
 	return n.State == view.Dropped && p.Placeholders.Describe(n.Why) != n.Why
 }

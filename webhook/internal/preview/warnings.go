@@ -12,7 +12,7 @@ import (
 // maxDroppedWarnings limits the warnings of publishedDespiteDrop for each view.
 const maxDroppedWarnings = 20
 
-// warnings returns what a reviewer must check, about names and about the configuration.
+// warnings returns the warnings about names, followed by the warnings about the configuration.
 func (p *Plan) warnings() (all []string) {
 	for i := range p.Views {
 		v := &p.Views[i]
@@ -20,7 +20,7 @@ func (p *Plan) warnings() (all []string) {
 			all = append(all, fmt.Sprintf("%s PUBLIC in view %s: %s",
 				Counted(len(hosts), "name becomes", "names become"), v.Name, strings.Join(hosts, ", ")))
 		}
-		if hosts := v.hosts(p.dropsUnknown); v.Public && len(hosts) > 0 {
+		if hosts := v.hosts(p.isDroppedForUnknownAddress); v.Public && len(hosts) > 0 {
 			all = append(all, fmt.Sprintf("%s PUBLIC in view %s with another address than the assumed %s; plan with a public --address: %s",
 				Counted(len(hosts), "name may be", "names may be"), v.Name, p.Assumed, strings.Join(hosts, ", ")))
 		}

@@ -144,11 +144,11 @@ func (s *Simulation) markUnowned(p *preview.Plan) (warnings []string) {
 	for _, v := range p.Views {
 		for i := range v.Names {
 			n := &v.Names[i]
-			if !unowned[[2]string{v.Name, n.Host}] || n.Action != preview.Keep && n.Action != preview.Leave {
+			if !unowned[[2]string{v.Name, n.Host}] || n.Action != preview.Keep && n.Action != preview.LeaveUnowned {
 				continue
 			}
 			if hosts[n.Owner] = append(hosts[n.Owner], n.Host); n.Action == preview.Keep {
-				n.Action, n.Why = preview.Leave, "the records have the requested values, but "+s.describeOwner(n.Owner)
+				n.Action, n.Why = preview.LeaveUnowned, "the records have the requested values, but "+s.describeOwner(n.Owner)
 			}
 		}
 	}

@@ -160,7 +160,7 @@ func (own *flags) preview(ctx context.Context, planned *simulation.Simulation, o
 	}
 	for _, v := range p.Views {
 		for i := range v.Names {
-			if n := &v.Names[i]; n.Action == preview.Note { // the takeover has changed its ownership record
+			if n := &v.Names[i]; n.Action == preview.ChangeOwnership { // the takeover has changed its ownership record
 				n.Action = preview.Keep
 			}
 		}
