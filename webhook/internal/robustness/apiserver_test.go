@@ -68,7 +68,7 @@ func (s *apiServer) deleteLeases() {
 	clear(s.leases)
 }
 
-// resourceOf returns the API group of a kind as a part of paths, and its name in the plural.
+// resourceOf returns the path prefix of a kind's API group, and the kind's plural name.
 func resourceOf(kind string) (group, plural string) {
 	apiVersion, name := apiKind(kind)
 	group, plural = "/api/v1", strings.ToLower(name)+"s"
@@ -128,7 +128,7 @@ func (s *apiServer) discover(r *http.Request) *http.Response {
 		defer response.Body.Close()
 		var all metav1.APIResourceList
 		_ = json.NewDecoder(response.Body).Decode(&all) // the response to an unknown group has no resources
-		names := each(all.APIResources, func(r metav1.APIResource) any { return fields{"name": r.Name} })
+		names := listOf(all.APIResources, func(r metav1.APIResource) any { return fields{"name": r.Name} })
 		cached = cachedResponse{response.StatusCode, must(json.Marshal(fields{"resources": names}))}
 		s.discovery[r.URL.Path] = cached
 	}

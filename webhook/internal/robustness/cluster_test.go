@@ -32,11 +32,11 @@ type cluster struct {
 	externalDNS *externaldns.ExternalDNS
 
 	mu       sync.Mutex
-	failures []failed
+	failures []violation
 }
 
-// failed is the violation of a property.
-type failed struct {
+// violation describes how a history has violated a property.
+type violation struct {
 	property property
 	message  string
 }
@@ -44,7 +44,7 @@ type failed struct {
 func (c *cluster) fail(p property, format string, args ...any) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.failures = append(c.failures, failed{p, fmt.Sprintf(format, args...)})
+	c.failures = append(c.failures, violation{p, fmt.Sprintf(format, args...)})
 }
 
 func (c *cluster) hasFailed() bool {
@@ -61,13 +61,13 @@ func newCluster(ctx context.Context, h *history, log *slog.Logger) *cluster {
 	return c
 }
 
-// show lets the webhook and external-dns see a world, as far as its faults allow.
-func (c *cluster) show(w world) {
+// setWorld lets the webhook and external-dns see a world, as far as its faults allow.
+func (c *cluster) setWorld(w world) {
 	c.api.setFaults(w.faults)
 	synctest.Wait()
 	objects := c.manifests(w)
 	c.api.Replace(c.noObjects.With(objects))
-	if !w.has(late, apiDown) {
+	if !w.has(externalDNSLags, apiDown) {
 		c.sources.Replace(c.noObjects.With(c.forExternalDNS(objects)))
 	}
 	synctest.Wait()
@@ -94,7 +94,7 @@ func (c *cluster) startWebhook(ctx context.Context, n *network, f *config.File, 
 	r := &replica{Server: must(server.New(&commandline.Invocation{}, f, c.api.config(), log, new(slog.LevelVar)))}
 	handler, stop, err := r.StartOn(ctx, n.forWebhook(), f)
 	r.handler, r.stop = must(handler, err), func() { cancel(); stop() }
-	if f.Server.Lease != "" { // a replica whose own external-dns has never called hesitates to become the leader
+	if f.Server.Lease != "" { // a replica whose own external-dns has never called waits longer before it becomes the leader
 		handler.ServeHTTP(httptest.NewRecorder(), httptest.NewRequestWithContext(ctx, http.MethodHead, "/records", nil))
 	}
 	return r

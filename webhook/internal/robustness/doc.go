@@ -2,12 +2,12 @@
 // tests.
 //
 // Each history runs the real server and the sources, registry and planner of external-dns, with an API server and zones in memory, in
-// simulated time. The rules are not implemented a second time: what is right follows from the settled state, which is what a new webhook
-// publishes in empty zones.
+// simulated time. The rules are not implemented a second time: the expected records follow from the settled state, which is what a new
+// webhook publishes in empty zones.
 //
 //	go test ./webhook/internal/robustness                              the histories of make test
-//	go test ./webhook/internal/robustness -first=5000 -histories=100   those of other seeds
-//	go test ./webhook/internal/robustness -first=5042 -histories=1 -trace   one, with the webhook's log and all changes of zones
+//	go test ./webhook/internal/robustness -first=5000 -histories=100   the histories of other seeds
+//	go test ./webhook/internal/robustness -first=5042 -histories=1 -trace   one history, with the webhook's log and all changes of zones
 //
 // A seed determines the history, but not the order of goroutines or of maps, so a failure may need several attempts.
 package robustness

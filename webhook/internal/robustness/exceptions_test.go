@@ -35,7 +35,7 @@ func exceptions() []exception {
 		{"one of several Gateways loses its address", []property{noGap}, (*run).hasRemainingGateway},
 		{"record that was just filtered out", []property{truthful}, (*run).mayBeJustFiltered},
 		{"contested name", []property{noGap, noLeak, noMemory, truthful, noEffect, independence}, (*run).isContested},
-		{"record of another program", []property{noMemory, truthful, noEffect, independence}, (*run).isTaken},
+		{"record of another program", []property{noMemory, truthful, noEffect, independence}, (*run).hasForeignRecord},
 		{"record of another program", []property{noGap}, (*run).changesFamilyBesideText},
 		{"dropped while external-dns is behind", []property{noGap}, (*run).isDroppedBeforeItsSuccessor},
 		{"alias beside other records", []property{noMemory, truthful}, (*run).hasAliasConflict},
@@ -63,12 +63,12 @@ func (m moment) requesting(host string) []object {
 	return slices.DeleteFunc(slices.Clone(m.objects), func(o object) bool { return !slices.Contains(o.hosts(), host) })
 }
 
-// lostGateways returns the Gateways of a route that have no address, or that alone reject it.
+// lostGateways returns the Gateways of a route that have no address, or that reject the route individually.
 func (m moment) lostGateways(o object) []string {
 	return slices.DeleteFunc(slices.Clone(o.Gateways), func(name string) bool { return !m.lost(name) && !m.lost(o.Name+"/"+name) })
 }
 
-// isHeld reports whether a new webhook holds or refuses the name, too. It has no records to keep.
+// isHeld reports whether a new webhook holds or refuses the name, too. Unlike the running webhook, it has no records to keep.
 func (r *run) isHeld(at name) bool {
 	state := r.moments[r.now].actual.states[at]
 	return state.State == view.Held || state.State == view.Refused
@@ -82,7 +82,7 @@ func (r *run) isBlocked(at name) bool {
 	})
 }
 
-// waitsForAddress reports whether an object without an address requests a name that was published: it keeps the name.
+// waitsForAddress reports whether an object without an address requests a name that was published. Such an object keeps the name.
 func (r *run) waitsForAddress(at name) bool {
 	m := r.moments[r.now]
 	return len(r.timelines[at]) > 0 && slices.ContainsFunc(m.requesting(at.host), func(o object) bool {
@@ -91,7 +91,7 @@ func (r *run) waitsForAddress(at name) bool {
 	})
 }
 
-// followsTarget reports whether a name that is only kept has the address of a target: it has only values that no object has.
+// followsTarget reports whether a kept name has the address of a target, which is the case if none of its values belongs to an object.
 func (r *run) followsTarget(at name) bool {
 	timeline := r.timelines[at]
 	existed := len(timeline) > 1 && timeline[len(timeline)-2].records.hasAddress()
@@ -118,7 +118,7 @@ func (r *run) lostForLong(at name) bool {
 	}
 	changes := func(m moment) bool { return m.Reload != nil || m.Put != nil || m.Delete != "" || m.Move != nil }
 	return slices.ContainsFunc(r.moments[first:r.now+1], changes) ||
-		r.elapsed()-r.moments[first].start >= r.file(r.Config).Rails.KeepAddresses-r.reaction()
+		r.elapsed()-r.moments[first].start >= r.file(r.Config).Rails.KeepAddresses-r.reactionTime()
 }
 
 // hasRemainingGateway reports whether a rule matches by address, and a Route has lost the address of only some of its Gateways.
@@ -143,7 +143,7 @@ func (r *run) mayBeJustFiltered(at name) bool {
 			same := maps.Equal(o.Labels, m.Put.Labels) && maps.Equal(o.Annotations, m.Put.Annotations) && o.Class == m.Put.Class
 			return o.Name == m.Put.Name && !same
 		}
-		recently := m.Put != nil && r.elapsed()-m.start < time.Minute+r.reaction()+recovery
+		recently := m.Put != nil && r.elapsed()-m.start < time.Minute+r.reactionTime()+recoveryTime
 		if recently && len(m.requesting(at.host)) > 1 && slices.ContainsFunc(r.moments[i-1].requesting(at.host), changed) {
 			return true
 		}
@@ -162,8 +162,8 @@ func (r *run) isContested(at name) bool {
 	})
 }
 
-// isTaken reports whether another program has a record at a name that is still wanted: external-dns creates no records there.
-func (r *run) isTaken(at name) bool {
+// hasForeignRecord reports whether another program has a record at a name that is still wanted: external-dns creates no records there.
+func (r *run) hasForeignRecord(at name) bool {
 	return len(r.moments[r.now].actual.records[at]) > 0 &&
 		slices.ContainsFunc(r.foreign, func(f foreignRecord) bool { return f.Server == at.server && f.Host == at.host })
 }
@@ -179,13 +179,15 @@ func (r *run) changesFamilyBesideText(at name) bool {
 		slices.ContainsFunc(r.foreign, func(f foreignRecord) bool { return f.Server == at.server && f.Host == at.host && f.Type == "TXT" })
 }
 
-// isDroppedBeforeItsSuccessor reports whether the view drops an object of a name, and external-dns has not read another one that it keeps.
+// isDroppedBeforeItsSuccessor reports whether the view drops an object of a name, before external-dns has read its replacement.
 func (r *run) isDroppedBeforeItsSuccessor(at name) bool {
-	unread := func(m moment) bool { return m.has(late) && m.Put != nil && slices.Contains(m.Put.hosts(), at.host) }
+	unread := func(m moment) bool {
+		return m.has(externalDNSLags) && m.Put != nil && slices.Contains(m.Put.hosts(), at.host)
+	}
 	return len(r.moments[r.now].wanted.states[at].Dropped) > 0 && slices.ContainsFunc(r.recent(), unread)
 }
 
-// isRecovering reports whether health decides about the addresses of the name. An address returns after a delay.
+// isRecovering reports whether the addresses of a name depend on health. A recovered address only returns after a delay.
 func (r *run) isRecovering(at name) bool {
 	disturbed := false
 	for _, m := range r.moments[:r.now+1] {
@@ -198,7 +200,7 @@ func (r *run) isRecovering(at name) bool {
 	return false
 }
 
-// hasAliasConflict reports whether a CNAME and a TXT record are requested for a name: the one that exists stays.
+// hasAliasConflict reports whether a CNAME and a TXT record are requested for a name. The existing record then stays.
 func (r *run) hasAliasConflict(at name) bool {
 	m := r.moments[r.now]
 	refused := func(webhook *replica) bool {
@@ -220,7 +222,7 @@ func (h *history) mixesSetIDs(w world, host string) bool {
 	})
 }
 
-// hasUnreadableObjects reports whether an object of an unreadable kind requests a name, and the label of its records names another one.
+// hasUnreadableObjects reports whether an object of an unreadable kind requests a name, whose records are labeled with another object.
 func (r *run) hasUnreadableObjects(at name) bool {
 	return slices.ContainsFunc(r.moments[:r.now+1], func(m moment) bool {
 		unreadable := func(o object) bool {
@@ -237,10 +239,10 @@ func (r *run) hasUnreadableObjects(at name) bool {
 
 // restartedWhileBehind reports whether the webhook has started while external-dns was behind, or the default class was missing.
 func (r *run) restartedWhileBehind(name) bool {
-	return slices.ContainsFunc(r.moments[:r.now+1], func(m moment) bool { return m.Restart && m.has(late, classMissing) })
+	return slices.ContainsFunc(r.moments[:r.now+1], func(m moment) bool { return m.Restart && m.has(externalDNSLags, classMissing) })
 }
 
-// reloadedWithFormerObjects reports whether the configuration was reloaded while the API server was away and had other objects for a name.
+// reloadedWithFormerObjects reports whether a reload happened during an API server outage in which the objects of a name had changed.
 func (r *run) reloadedWithFormerObjects(at name) bool {
 	known := r.moments[0]
 	for _, m := range r.moments[:r.now+1] {
@@ -255,7 +257,8 @@ func (r *run) reloadedWithFormerObjects(at name) bool {
 	return false
 }
 
-// hasUnreadyObjects reports whether one of several objects of a name was not ready. Any other can have the name until the delays end.
+// hasUnreadyObjects reports whether one of several objects of a name was not ready. Until the delays end, any other object
+// can have the name.
 func (r *run) hasUnreadyObjects(at name) bool {
 	return slices.ContainsFunc(r.moments[:r.now+1], func(m moment) bool {
 		all := m.requesting(at.host)

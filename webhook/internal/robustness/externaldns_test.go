@@ -17,11 +17,11 @@ import (
 
 // protocolClient passes the calls of external-dns to a webhook as HTTP requests, without a socket. It implements extdns.Provider.
 type protocolClient struct {
-	handler  func() http.Handler // of the webhook that runs now
+	handler  func() http.Handler // returns the handler of the current webhook
 	base     string              // "" or "/labels"
-	latency  time.Duration       // before the requests that follow the one for the records
+	latency  time.Duration       // the delay before each POST request
 	filter   *endpoint.DomainFilter
-	reported []*endpoint.Endpoint // what the sources found last
+	reported []*endpoint.Endpoint // the endpoints of the last Adjust
 }
 
 func (c *protocolClient) call(ctx context.Context, method, path string, in, out any) error {

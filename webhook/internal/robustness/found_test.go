@@ -28,7 +28,7 @@ func withRules(rules ...policy.Rule) *history {
 
 func toHub() policy.Rule { return policy.Rule{Action: policy.Rewrite, Target: "hub"} }
 
-func evenToHub() policy.Rule {
+func toHubEvenWithoutAddress() policy.Rule {
 	return policy.Rule{Action: policy.Rewrite, Target: "hub", EvenWithoutAddress: true}
 }
 
@@ -40,7 +40,7 @@ func ingress(name, host string, addresses ...string) object {
 	return object{Name: name, Kind: "ingress", Namespace: "a", Class: "nginx", Hosts: []string{host}, Addresses: addresses}
 }
 
-func (o object) as(kind string) object { o.Kind, o.Class = kind, ""; return o }
+func (o object) ofKind(kind string) object { o.Kind, o.Class = kind, ""; return o }
 
 func (o object) ofClass(class string) object { o.Class = class; return o }
 
@@ -54,19 +54,19 @@ func (o object) excluded() object {
 	return o
 }
 
-// and adds a second view, and returns the history.
-func (h *history) and(name string, rules ...policy.Rule) *history {
+// withView adds a second view, and returns the history.
+func (h *history) withView(name string, rules ...policy.Rule) *history {
 	h.Config.Views = append(h.Config.Views, viewSettings{Name: name, Server: 1, TTL: 10 * time.Second, Rules: rules})
 	return h
 }
 
 func (h *history) where(change func(*history)) *history { change(h); return h }
 
-func (h *history) reading(sources ...string) *history { h.Installation.Sources = sources; return h }
+func (h *history) withSources(sources ...string) *history { h.Installation.Sources = sources; return h }
 
-func (h *history) has(objects ...object) *history { h.Objects = objects; return h }
+func (h *history) withObjects(objects ...object) *history { h.Objects = objects; return h }
 
-// then adds steps. Those without a Wait get ten seconds.
+// then adds steps. The default for Wait is ten seconds.
 func (h *history) then(steps ...step) *history {
 	for _, s := range steps {
 		if s.Wait == 0 {
@@ -88,71 +88,76 @@ func begin(kind faultKind, subject string) step { return step{Begin: &fault{kind
 
 func swapViews(c *configuration) { c.Views[0].Name, c.Views[1].Name = c.Views[1].Name, c.Views[0].Name }
 
-// viewHistories have each broken a property in the way that their names deny, where views, zones or reloads meet other features.
+// viewHistories returns regression cases that combine views, zones or reloads with other features. Each name says what must be true.
 func viewHistories() map[string]*history {
-	follows := func(name string, check *policy.Check) func(*history) {
+	hubFollows := func(name string, check *policy.Check) func(*history) {
 		return func(h *history) {
 			h.Config.Targets["hub"] = policy.Target{Service: &policy.Object{Namespace: "infra", Name: name}, Check: check}
 		}
 	}
-	slow := func(h *history) { h.Installation.Latency = 900 * time.Millisecond }
+	highLatency := func(h *history) { h.Installation.Latency = 900 * time.Millisecond }
 	foreign := func(host, typ, value string) step { return step{Foreign: &foreignRecord{0, host, typ, value}} }
 	return map[string]*history{
-		"a name for one view stays out of the other during an outage": withRules().and("internal").
-			has(ingress("o1", www, "10.1.0.1").annotated("set-identifier", "internal")).then(begin(serverDown, "1")),
-		"a name leaves a view when its set identifier names another": withRules().and("internal").has(ingress("o1", www, "10.1.0.1")).
+		"a name for one view stays out of the other during an outage": withRules().withView("internal").
+			withObjects(ingress("o1", www, "10.1.0.1").annotated("set-identifier", "internal")).then(begin(serverDown, "1")),
+		"a name leaves a view when its set identifier names another view": withRules().withView("internal").
+			withObjects(ingress("o1", www, "10.1.0.1")).
 			then(step{Put: new(ingress("o1", www, "10.1.0.1").annotated("set-identifier", "internal")), Wait: time.Minute}),
-		"a new address stays out of the view that its record leaves": withRules().and("internal").
-			where(func(h *history) { h.Installation.Sources = []string{"crd"} }).has(ingress("o1", www, "10.1.0.1").as("crd")).
-			then(step{Put: new(ingress("o1", www, "10.1.0.2").as("crd").annotated("set-identifier", "public")), Wait: time.Minute}),
-		"changes that were planned before views were swapped are not made": withRules(toHub()).and("internal").where(slow).
+		"a new address stays out of the view that its record leaves": withRules().withView("internal").
+			where(func(h *history) { h.Installation.Sources = []string{"crd"} }).withObjects(ingress("o1", www, "10.1.0.1").ofKind("crd")).
+			then(step{Put: new(ingress("o1", www, "10.1.0.2").ofKind("crd").annotated("set-identifier", "public")), Wait: time.Minute}),
+		"changes that were planned before views were swapped are not made": withRules(toHub()).withView("internal").where(highLatency).
 			then(step{Put: new(ingress("o1", www, "10.1.0.1")), Wait: 2 * time.Second}).reloads(0, swapViews),
-		"a name is deleted after views were swapped": withRules(dropInternal()).and("internal").
-			has(ingress("o1", www, "10.1.0.1").ofClass("nginx-internal")).then(step{Delete: "o1"}).reloads(0, swapViews),
-		"a reload can add evenWithoutAddress to filters": withRules().where(func(h *history) { h.Installation.LabelFilter = "tier!=back" }).
-			has(ingress("o1", www)).reloads(0, func(c *configuration) { c.Views[0].Rules = []policy.Rule{evenToHub()} }),
-		"a renamed target is still checked": withRules(toHub()).where(follows("pair", &policy.Check{TCP: 80, Every: time.Second, Failures: 1})).
-			has(ingress("o1", www, "10.1.0.1")).reloads(0, func(c *configuration) { swapTargets(c, "hub", "edge") }).
+		"a name is deleted after views were swapped": withRules(dropInternal()).withView("internal").
+			withObjects(ingress("o1", www, "10.1.0.1").ofClass("nginx-internal")).then(step{Delete: "o1"}).reloads(0, swapViews),
+		"a reload can add evenWithoutAddress while a label filter is set": withRules().
+			where(func(h *history) { h.Installation.LabelFilter = "tier!=back" }).
+			withObjects(ingress("o1", www)).reloads(0, func(c *configuration) { c.Views[0].Rules = []policy.Rule{toHubEvenWithoutAddress()} }),
+		"a renamed target is still checked": withRules(toHub()).
+			where(hubFollows("pair", &policy.Check{TCP: 80, Every: time.Second, Failures: 1})).
+			withObjects(ingress("o1", www, "10.1.0.1")).reloads(0, func(c *configuration) { swapTargets(c, "hub", "edge") }).
 			then(step{Begin: &fault{addressDown, "203.0.113.41"}, Wait: time.Minute}),
-		"an address stays if no CNAME can replace it": withRules(toHub()).where(follows("edge", nil)).has(ingress("o1", www, "10.1.0.1")).
+		"an address stays if no CNAME can replace it": withRules(toHub()).where(hubFollows("edge", nil)).
+			withObjects(ingress("o1", www, "10.1.0.1")).
 			then(foreign(www, "TXT", "site-verification=1"), step{Move: &move{"edge", []string{"edge.example.net"}}}),
-		"an address stays if external-dns cannot create its replacement": withRules().has(ingress("o1", www, "10.1.0.1")).
+		"an address stays if external-dns cannot create its replacement": withRules().withObjects(ingress("o1", www, "10.1.0.1")).
 			then(foreign(www, "AAAA", "2001:db8:f::1"), step{Put: new(ingress("o1", www, "lb1.example.net"))}),
-		"an address stays if another program has the record of its new family": withRules().has(ingress("o1", www, "2001:db8:1::1")).
+		"an address stays if another program has the record of its new family": withRules().withObjects(ingress("o1", www, "2001:db8:1::1")).
 			then(foreign(www, "A", "198.18.0.1"), step{Put: new(ingress("o1", www, "198.51.100.1"))}),
-		"a record is deleted beside that of another program": withRules().has(ingress("o1", www, "10.1.0.1")).
+		"a record is deleted beside that of another program": withRules().withObjects(ingress("o1", www, "10.1.0.1")).
 			then(foreign(www, "AAAA", "2001:db8:f::1"), step{Delete: "o1"}),
 		"a record that replaces a deleted one is not deleted": withRules().where(func(h *history) {
 			h.Installation.SlowInterval, h.Config.Rails = true, &config.Rails{MaxDeleteShare: 1, MaxDeleteMin: 1, LeaveOutAfter: time.Minute}
-		}).has(ingress("o1", www, "10.1.0.1")).then(step{Delete: "o1", Wait: 20 * time.Second}, foreign(www, "A", "198.18.0.1")),
-		"a hold does not take a record that external-dns has not seen": withRules().where(slow).
-			has(ingress("o1", www, "10.1.0.1").annotated("webhook-view", "lab")).
+		}).withObjects(ingress("o1", www, "10.1.0.1")).then(step{Delete: "o1", Wait: 20 * time.Second}, foreign(www, "A", "198.18.0.1")),
+		"a held name does not adopt a record that external-dns has not seen": withRules().where(highLatency).
+			withObjects(ingress("o1", www, "10.1.0.1").annotated("webhook-view", "lab")).
 			then(step{Restart: true, Wait: 1100 * time.Millisecond}, step{Restart: true, Foreign: &foreignRecord{0, www, "A", "198.18.0.1"}}),
-		"an ownership record in the parent zone stays with its record": withRules().has(ingress("o1", childZone, "10.1.0.1")).
+		"an ownership record in the parent zone stays with its record": withRules().withObjects(ingress("o1", childZone, "10.1.0.1")).
 			then(begin(updatesRejected, "zone "+childZone), step{Delete: "o1", Wait: time.Minute}),
 		"no record is created without its ownership record in the parent zone": withRules().
 			then(begin(updatesRejected, "zone "+parentZone), step{Put: new(ingress("o1", childZone, "10.1.0.1"))}),
 		"no ownership record is left in the parent zone": withRules().
 			then(begin(updatesRejected, "zone "+childZone), step{Put: new(ingress("o1", childZone, "10.1.0.1"))}),
 		"the name of a child zone can get a set identifier": withRules().where(func(h *history) { h.Installation.SetIDs = true }).
-			has(ingress("o1", childZone, "10.1.0.1")).then(step{Put: new(ingress("o1", childZone, "10.1.0.1").annotated("set-identifier", "blue"))}),
+			withObjects(ingress("o1", childZone, "10.1.0.1")).
+			then(step{Put: new(ingress("o1", childZone, "10.1.0.1").annotated("set-identifier", "blue"))}),
 		"a new TTL of a child zone's shared name is not reverted": withRules(policy.Rule{
 			Action: policy.Rewrite, Target: "hub", Share: &policy.Share{Mode: policy.ShareAll},
-		}).where(func(h *history) { h.Installation.SlowInterval = true }).where(slow).has(ingress("o1", childZone, "10.1.0.1")).
+		}).where(func(h *history) { h.Installation.SlowInterval = true }).where(highLatency).withObjects(ingress("o1", childZone, "10.1.0.1")).
 			then(step{Wait: 25 * time.Second}, step{Put: new(ingress("o1", childZone, "10.1.0.1").annotated("ttl", "20")), Wait: time.Millisecond}),
 		"a failed update is not forgotten when another name changes": withRules().where(func(h *history) { h.Installation.SlowInterval = true }).
-			has(ingress("o1", www, "10.1.0.1"), ingress("o2", shop, "10.1.0.2")).
+			withObjects(ingress("o1", www, "10.1.0.1"), ingress("o2", shop, "10.1.0.2")).
 			then(begin(updatesRejected, www), step{Put: new(ingress("o1", www, "198.51.100.1")), Wait: 50 * time.Second},
 				step{Put: new(ingress("o2", shop, "10.1.1.2")), Wait: time.Second}),
 	}
 }
 
-// objectHistories are like viewHistories, for several objects with one host, and objects that the webhook and external-dns see differently.
+// objectHistories returns regression cases in which objects share a host, or the webhook and external-dns see an object differently.
 func objectHistories() map[string]*history {
 	public, internal := ingress("o1", www, "198.51.100.1"), ingress("o2", www, "10.1.0.2").ofClass("nginx-internal")
 	route := object{Name: "o3", Kind: "httproute", Namespace: "a", Hosts: []string{www}, Gateways: []string{"inner", "outer"}}
 	exclude := func(by exclusion) func(*history) { return func(h *history) { h.Exclusion = by } }
-	idle := func(h *history) { h.Installation.MaxWait, h.Installation.IdleWait = 2*time.Second, 5*time.Minute }
+	longIdleWait := func(h *history) { h.Installation.MaxWait, h.Installation.IdleWait = 2*time.Second, 5*time.Minute }
 	deletesSoon := func(h *history) {
 		h.Config.Rails = &config.Rails{
 			MaxDeleteShare: 1, MaxDeleteMin: 20, DeleteAfter: 10 * time.Second, KeepAddresses: 3 * time.Minute, LeaveOutAfter: time.Minute,
@@ -160,128 +165,141 @@ func objectHistories() map[string]*history {
 	}
 	byAddress := policy.Rule{Match: policy.Match{TargetCIDRs: []string{"10.1.0.0/16"}}, Action: policy.Rewrite, Target: "hub"}
 	return map[string]*history{
-		"the address of a deleted object is not taken for that of another": withRules(dropInternal()).has(public, internal).
-			then(begin(late, ""), step{Delete: "o2"}),
-		"the former address of an object does not get its new class": withRules(dropInternal()).has(internal).
-			then(begin(late, ""), step{Put: new(ingress("o2", www, "198.51.100.2"))}),
+		"the address of a deleted object is not attributed to another object": withRules(dropInternal()).withObjects(public, internal).
+			then(begin(externalDNSLags, ""), step{Delete: "o2"}),
+		"the former address of an object does not get its new class": withRules(dropInternal()).withObjects(internal).
+			then(begin(externalDNSLags, ""), step{Put: new(ingress("o2", www, "198.51.100.2"))}),
 		"an object that the filters exclude now does not get its new class": withRules(dropInternal()).
-			where(func(h *history) { h.Installation.LabelFilter = "!" + excludedLabel }).has(internal).
-			then(begin(late, ""), step{Put: &object{
+			where(func(h *history) { h.Installation.LabelFilter = "!" + excludedLabel }).withObjects(internal).
+			then(begin(externalDNSLags, ""), step{Put: &object{
 				Name: "o2", Kind: "ingress", Namespace: "a", Class: "nginx", Hosts: internal.Hosts, Addresses: internal.Addresses,
 				Labels: map[string]string{excludedLabel: "true"},
 			}}),
 		"objects whose CRD is missing are not published together": withRules(policy.Rule{Match: policy.Match{TargetCIDRs: []string{"10.0.0.0/8"}},
-			Action: policy.Drop}).reading("crd").has(public.as("crd"), internal.as("crd")).then(begin(late, ""), begin(crdMissing, "crd")),
-		"all objects of a new CRD are read before one is published": withRules(toHub()).reading("traefik-proxy").
-			has(ingress("o2", www).as("ingressroute")).
+			Action: policy.Drop}).withSources("crd").withObjects(public.ofKind("crd"), internal.ofKind("crd")).
+			then(begin(externalDNSLags, ""), begin(crdMissing, "crd")),
+		"all objects of a new CRD are read before one is published": withRules(toHub()).withSources("traefik-proxy").
+			withObjects(ingress("o2", www).ofKind("ingressroute")).
 			then(step{Wait: 6 * time.Second}, step{Begin: &fault{crdMissing, "ingressroute"}, Wait: 6 * time.Second},
-				step{Put: new(public.as("ingressroute").annotated("webhook-target", "keep")), Wait: time.Millisecond}),
-		"a name stays until external-dns notices the address again": withRules().has(public).where(func(h *history) {
+				step{Put: new(public.ofKind("ingressroute").annotated("webhook-target", "keep")), Wait: time.Millisecond}),
+		"a name stays until external-dns notices the address again": withRules().withObjects(public).where(func(h *history) {
 			h.Config.Rails = &config.Rails{MaxDeleteShare: 1, MaxDeleteMin: 1, KeepAddresses: time.Hour, LeaveOutAfter: time.Minute}
-		}).then(begin(addressLost, "o1"), begin(late, ""), step{End: &fault{addressLost, "o1"}}),
+		}).then(begin(addressLost, "o1"), begin(externalDNSLags, ""), step{End: &fault{addressLost, "o1"}}),
 		"a name stays under a rule by address while the address is lost": withRules(byAddress, policy.Rule{Action: policy.Drop}).
-			has(ingress("o1", www, "10.1.0.1")).then(begin(addressLost, "o1")),
-		"an object that cannot be read does not change the kind that is published": withRules().reading("ingress", "service").
-			has(public, internal.as("service")).then(step{Begin: &fault{forbidden, "ingress"}, Wait: time.Minute}),
-		"an older object that a filter excludes does not give its address": withRules().reading("ingress", "crd").where(exclude(byLabelFilter)).
-			has(internal.excluded(), public.as("crd")),
-		"a dropped object without an address does not keep a name": withRules(evenToHub()).where(exclude(byLabelRule)).
-			has(public, ingress("o2", www).excluded()).then(step{Delete: "o1"}),
-		"a dropped object does not hide the address of a pod": withRules().reading("ingress", "pod").where(exclude(byLabelRule)).
-			has(public.as("pod"), internal.excluded()),
-		"a dropped address does not drop the TXT record of another object": withRules().reading("ingress", "crd").where(exclude(byAddressRule)).
-			has(object{Name: "o1", Kind: "crd", Namespace: "a", Hosts: []string{www}, Text: "v=spf1 -all"},
+			withObjects(ingress("o1", www, "10.1.0.1")).then(begin(addressLost, "o1")),
+		"an object that cannot be read does not change the kind that is published": withRules().withSources("ingress", "service").
+			withObjects(public, internal.ofKind("service")).then(step{Begin: &fault{forbidden, "ingress"}, Wait: time.Minute}),
+		"an older object that a filter excludes does not contribute its address": withRules().withSources("ingress", "crd").
+			where(exclude(byLabelFilter)).
+			withObjects(internal.excluded(), public.ofKind("crd")),
+		"a dropped object without an address does not keep a name": withRules(toHubEvenWithoutAddress()).where(exclude(byLabelRule)).
+			withObjects(public, ingress("o2", www).excluded()).then(step{Delete: "o1"}),
+		"a dropped object does not hide the address of a pod": withRules().withSources("ingress", "pod").where(exclude(byLabelRule)).
+			withObjects(public.ofKind("pod"), internal.excluded()),
+		"a dropped address does not drop the TXT record of another object": withRules().withSources("ingress", "crd").
+			where(exclude(byAddressRule)).
+			withObjects(object{Name: "o1", Kind: "crd", Namespace: "a", Hosts: []string{www}, Text: "v=spf1 -all"},
 				ingress("o2", www, "10.66.0.2").excluded()),
-		"a new object does not match by the address that another one has published": withRules(byAddress).has(public, ingress("o2", www)),
-		"a dropped address does not drop a router": withRules(evenToHub()).reading("ingress", "traefik-proxy").where(exclude(byAddressRule)).
-			has(ingress("o1", www).as("ingressroute"), ingress("o2", www, "10.66.0.2").excluded()),
-		"a Route has no address of a Gateway that a filter excludes": withRules().reading("gateway-httproute").has(route).
+		"a new object does not match by the address that another object has published": withRules(byAddress).
+			withObjects(public, ingress("o2", www)),
+		"a dropped address does not drop a router": withRules(toHubEvenWithoutAddress()).withSources("ingress", "traefik-proxy").
+			where(exclude(byAddressRule)).
+			withObjects(ingress("o1", www).ofKind("ingressroute"), ingress("o2", www, "10.66.0.2").excluded()),
+		"a Route has no address of a Gateway that a filter excludes": withRules().withSources("gateway-httproute").withObjects(route).
 			where(func(h *history) { h.Installation.GatewayName = "outer" }).then(begin(addressLost, "outer")),
-		"a Service of a type that a filter excludes has no names": withRules().reading("service").has(public.as("service")).
+		"a Service of a type that a filter excludes has no names": withRules().withSources("service").withObjects(public.ofKind("service")).
 			where(func(h *history) { h.Installation.ServiceTypes = []string{"ClusterIP"} }),
-		"a Route's annotation with a trailing dot matches no listener's host": withRules(evenToHub()).reading("gateway-httproute").
-			has(object{Name: "o1", Kind: "httproute", Namespace: "a", Hosts: []string{www}, Gateways: []string{"outer"}}.
+		"a Route's annotation with a trailing dot matches no listener's host": withRules(toHubEvenWithoutAddress()).
+			withSources("gateway-httproute").
+			withObjects(object{Name: "o1", Kind: "httproute", Namespace: "a", Hosts: []string{www}, Gateways: []string{"outer"}}.
 				annotated("hostname", shop+".")),
-		"an annotation with a prefix that external-dns does not read has no names": withRules(evenToHub()).
-			has(public.annotated("hostname", shop)).where(func(h *history) { h.Installation.Prefix = olderPrefix }),
-		"an Ingress without a class stays internal while the default class is missing": withRules(dropInternal(), evenToHub()).
-			where(func(h *history) { h.Config.Names.KnownClasses = true }).has(internal.ofClass("")).then(begin(classMissing, "")),
+		"an annotation with a prefix that external-dns does not read has no names": withRules(toHubEvenWithoutAddress()).
+			withObjects(public.annotated("hostname", shop)).where(func(h *history) { h.Installation.Prefix = olderPrefix }),
+		"an Ingress without a class stays internal while the default class is missing": withRules(dropInternal(), toHubEvenWithoutAddress()).
+			where(func(h *history) { h.Config.Names.KnownClasses = true }).withObjects(internal.ofClass("")).then(begin(classMissing, "")),
 		"properties that external-dns has removed cause no updates": withRules().
-			has(object{Name: "o1", Kind: "ingress", Namespace: "a", Hosts: []string{www, shop}, Addresses: public.Addresses}.
+			withObjects(object{Name: "o1", Kind: "ingress", Namespace: "a", Hosts: []string{www, shop}, Addresses: public.Addresses}.
 				annotated("aws-weight", "5")),
-		"a refused object does not hasten a deletion beside the record of another program": withRules(evenToHub()).where(exclude(byRefusal)).
-			has(ingress("o1", www), object{Name: "o2", Kind: "ingress", Namespace: excludedSpace, Class: "nginx", Hosts: []string{www}}.excluded()).
+		"a refused object does not hasten a deletion beside the record of another program": withRules(toHubEvenWithoutAddress()).
+			where(exclude(byRefusal)).
+			withObjects(ingress("o1", www),
+				object{Name: "o2", Kind: "ingress", Namespace: excludedNamespace, Class: "nginx", Hosts: []string{www}}.excluded()).
 			then(step{Delete: "o1", Foreign: &foreignRecord{0, www, "AAAA", "2001:db8:f::1"}}),
-		"a dropped router does not drop one of another kind": withRules().reading("traefik-proxy").where(exclude(byAddressRule)).
-			has(ingress("o1", www, "10.66.0.1").as("ingressrouteudp").excluded(), ingress("o2", www, "10.2.0.2").as("ingressroute")),
-		"a dropped DNSEndpoint adds no properties to a rewritten record": withRules().reading("crd", "traefik-proxy").
+		"a dropped router does not drop a router of another kind": withRules().withSources("traefik-proxy").where(exclude(byAddressRule)).
+			withObjects(ingress("o1", www, "10.66.0.1").ofKind("ingressrouteudp").excluded(), ingress("o2", www, "10.2.0.2").ofKind("ingressroute")),
+		"a dropped DNSEndpoint adds no properties to a rewritten record": withRules().withSources("crd", "traefik-proxy").
 			where(exclude(byAddressRule)).where(func(h *history) {
 			h.Config.Targets["hub"] = policy.Target{Static: []string{"203.0.113.20", "2001:db8::20"}}
-		}).has(object{
+		}).withObjects(object{
 			Name: "o1", Kind: "crd", Namespace: "a", Hosts: []string{www}, Addresses: []string{"10.2.0.1"},
 			Annotations: map[string]string{prefix + "webhook-colour": "green", prefix + "webhook-target": "hub"},
-		}, ingress("o2", www, "10.66.0.2").as("crd").excluded(), ingress("o3", www, "2001:db8:1::3").as("ingressroute")),
-		"a hold keeps a record whose set identifier the server does not store": withRules().where(deletesSoon).
-			has(public.annotated("set-identifier", "blue")).then(begin(late, ""), step{Put: new(ingress("o1", www, "10.1.0.2")), Wait: time.Minute}),
+		}, ingress("o2", www, "10.66.0.2").ofKind("crd").excluded(), ingress("o3", www, "2001:db8:1::3").ofKind("ingressroute")),
+		"a held name keeps a record whose set identifier the server does not store": withRules().where(deletesSoon).
+			withObjects(public.annotated("set-identifier", "blue")).
+			then(begin(externalDNSLags, ""), step{Put: new(ingress("o1", www, "10.1.0.2")), Wait: time.Minute}),
 		"the record of a former set identifier is not kept like a filtered one": withRules().
-			where(func(h *history) { h.Installation.SetIDs = true }).has(public.annotated("set-identifier", "blue")).
+			where(func(h *history) { h.Installation.SetIDs = true }).withObjects(public.annotated("set-identifier", "blue")).
 			then(step{Put: new(ingress("o1", www, "10.1.0.2").annotated("set-identifier", "green")), Wait: 25 * time.Second}),
 		"an unpublished CNAME does not give the name to another kind at the start": withRules(policy.Rule{Action: policy.Keep, Ready: true}).
-			reading("ingress", "istio-virtualservice").
-			has(ingress("o1", www, "lb1.example.net"), ingress("o2", www, "10.1.1.2").as("virtualservice"), ingress("o3", www, "10.1.0.3")),
-		"an address that is lost while the watch is interrupted is kept": withRules().where(deletesSoon).has(public).
+			withSources("ingress", "istio-virtualservice").
+			withObjects(ingress("o1", www, "lb1.example.net"), ingress("o2", www, "10.1.1.2").ofKind("virtualservice"),
+				ingress("o3", www, "10.1.0.3")),
+		"an address that is lost while the watch is interrupted is kept": withRules().where(deletesSoon).withObjects(public).
 			then(step{Begin: &fault{forbidden, "ingress"}, Wait: time.Millisecond}, step{Begin: &fault{addressLost, "o1"}, Wait: time.Minute}),
-		"a filtered object does not keep the record of a pod": withRules().reading("ingress", "pod").where(exclude(byLabelFilter)).
-			has(public.excluded(), ingress("o2", www).as("pod")).then(step{Delete: "o2", Wait: time.Minute}),
-		"a dropped object does not shorten the delay for the record of a pod": withRules().reading("crd", "pod").where(exclude(byLabelRule)).
-			has(public.as("crd").excluded(), ingress("o2", www).as("pod")).then(step{Delete: "o2"}),
+		"a filtered object does not keep the record of a pod": withRules().withSources("ingress", "pod").where(exclude(byLabelFilter)).
+			withObjects(public.excluded(), ingress("o2", www).ofKind("pod")).then(step{Delete: "o2", Wait: time.Minute}),
+		"a dropped object does not shorten the delay for the record of a pod": withRules().withSources("crd", "pod").where(exclude(byLabelRule)).
+			withObjects(public.ofKind("crd").excluded(), ingress("o2", www).ofKind("pod")).then(step{Delete: "o2"}),
 		"a dropped pod is not published for an unreadable object": withRules(
 			policy.Rule{Match: policy.Match{Namespaces: []string{"a"}}, Action: policy.Keep}, policy.Rule{Action: policy.Drop},
-		).reading("ingress", "pod").has(public, ingress("o2", www).as("pod")).then(step{Begin: &fault{forbidden, "ingress"}, Wait: time.Minute}),
-		"the first pod does not wait for the long wait to end": withRules().reading("ingress", "pod").where(idle).has(public).
-			then(step{Wait: 30 * time.Second}, step{Put: new(ingress("o2", shop).as("pod"))}),
-		"a new object does not wait for the long wait after external-dns was behind": withRules().where(idle).has(public).
-			then(begin(late, ""), step{Put: new(ingress("o2", shop, "10.1.0.2")), Wait: 40 * time.Second}),
+		).withSources("ingress", "pod").withObjects(public, ingress("o2", www).ofKind("pod")).
+			then(step{Begin: &fault{forbidden, "ingress"}, Wait: time.Minute}),
+		"the first pod is not delayed by idleWait": withRules().withSources("ingress", "pod").where(longIdleWait).withObjects(public).
+			then(step{Wait: 30 * time.Second}, step{Put: new(ingress("o2", shop).ofKind("pod"))}),
+		"a new object is not delayed by idleWait after external-dns was behind": withRules().where(longIdleWait).withObjects(public).
+			then(begin(externalDNSLags, ""), step{Put: new(ingress("o2", shop, "10.1.0.2")), Wait: 40 * time.Second}),
 	}
 }
 
-// exposureHistories have addresses of views, or rules by Gateway.
+// exposureHistories returns regression cases with views that restrict their addresses, or with rules that match by Gateway.
 func exposureHistories() map[string]*history {
 	onlyPublic := func(c *configuration) { c.Views[0].Addresses = policy.Addresses{"public"} }
 	public := func(h *history) { onlyPublic(&h.Config) }
-	route := ingress("o1", www).as("httproute")
+	route := ingress("o1", www).ofKind("httproute")
 	route.Gateways = []string{"inner", "outer"}
-	loses := func(subject string) step { return step{Begin: &fault{addressLost, subject}, Wait: time.Minute} }
+	loseAddress := func(subject string) step { return step{Begin: &fault{addressLost, subject}, Wait: time.Minute} }
 	return map[string]*history{
 		"a name stays while the Gateway of its rule has no address": withRules(
 			policy.Rule{Match: policy.Match{Gateways: []string{"infra/outer"}}, Action: policy.Keep},
-		).reading("gateway-httproute").has(route).then(loses("outer")),
+		).withSources("gateway-httproute").withObjects(route).then(loseAddress("outer")),
 		"a name stays while only its internal Gateway accepts the route": withRules(
 			policy.Rule{Match: policy.Match{Gateways: []string{"infra/outer"}}, Action: policy.Rewrite, Target: "hub"},
 			policy.Rule{Action: policy.Drop},
-		).reading("gateway-httproute").has(route).then(loses("o1/outer")),
+		).withSources("gateway-httproute").withObjects(route).then(loseAddress("o1/outer")),
 		"a name stays while only a Gateway with a forbidden target accepts the route": withRules(
 			policy.Rule{Match: policy.Match{Gateways: []string{"infra/inner"}}, Action: policy.Keep}, toHub(),
 		).where(func(h *history) { h.Config.Views[0].Addresses = policy.Addresses{"private"} }).
-			reading("gateway-httproute").has(route).then(loses("o1/inner")),
+			withSources("gateway-httproute").withObjects(route).then(loseAddress("o1/inner")),
 		"a name stays while only a Gateway that external-dns does not read accepts the route": withRules().where(func(h *history) {
 			h.Installation.GatewayName = "outer"
 			h.Config.Rails = &config.Rails{
 				MaxDeleteShare: 1, MaxDeleteMin: 20, DeleteAfter: 30 * time.Second, KeepAddresses: 100 * time.Second, LeaveOutAfter: time.Minute,
 			}
-		}).reading("gateway-httproute").has(route).then(loses("o1/outer")),
-		"a name stays while its public Gateway has no address": withRules().where(public).reading("gateway-httproute").has(route).
-			then(loses("outer")),
+		}).withSources("gateway-httproute").withObjects(route).then(loseAddress("o1/outer")),
+		"a name stays while its public Gateway has no address": withRules().where(public).withSources("gateway-httproute").withObjects(route).
+			then(loseAddress("outer")),
 		"a name stays while its public object has no address": withRules().where(public).
-			has(ingress("o1", www, "198.51.100.1"), ingress("o2", www, "10.1.0.2")).then(loses("o1")),
-		"a name stays while its public router has no target": withRules().where(public).reading("traefik-proxy").
-			has(ingress("o1", www, "198.51.100.1").as("ingressroute"), ingress("o2", www, "10.1.0.2").as("ingressroute")).then(loses("o1")),
-		"a name without an address loses a private one": withRules().has(ingress("o1", www, "10.1.0.1")).then(loses("o1")).reloads(0, onlyPublic),
+			withObjects(ingress("o1", www, "198.51.100.1"), ingress("o2", www, "10.1.0.2")).then(loseAddress("o1")),
+		"a name stays while its public router has no target": withRules().where(public).withSources("traefik-proxy").
+			withObjects(ingress("o1", www, "198.51.100.1").ofKind("ingressroute"), ingress("o2", www, "10.1.0.2").ofKind("ingressroute")).
+			then(loseAddress("o1")),
+		"a kept private address is removed when the view becomes public": withRules().withObjects(ingress("o1", www, "10.1.0.1")).
+			then(loseAddress("o1")).reloads(0, onlyPublic),
 	}
 }
 
-// Random histories rarely meet some of these cases, so make test runs the smallest history for each.
-func TestHistoriesThatHaveFailed(t *testing.T) {
+// Random histories rarely produce some of these cases, so make test runs the smallest history for each.
+func TestRegressionHistoriesKeepAllProperties(t *testing.T) {
 	t.Setenv("POD_NAMESPACE", "dns")
 	for _, all := range []map[string]*history{viewHistories(), objectHistories(), exposureHistories()} {
 		for name, h := range all {

@@ -64,12 +64,12 @@ func (g *generator) object() *object {
 	return o
 }
 
-// exclude gives an object with Excluded what excludes it.
+// exclude sets the namespace, address or label that the Exclusion matches, if the object is marked as Excluded.
 func (g *generator) exclude(o *object) {
 	switch {
 	case !o.Excluded:
 	case g.Exclusion == byRefusal:
-		o.Namespace = excludedSpace
+		o.Namespace = excludedNamespace
 	case g.Exclusion == byAddressRule:
 		o.Addresses, o.Text = []string{"10.66.0." + o.Name[1:]}, ""
 	default:
@@ -193,7 +193,7 @@ func (g *generator) fault(w world) *fault {
 	server := fault{serverDown, strconv.Itoa(pick(g, w.config.Views...).Server)}
 	o := pick(g, w.objects...)
 	faults := []fault{
-		server, server, server, {Kind: late}, {Kind: late}, {Kind: late}, {Kind: apiDown},
+		server, server, server, {Kind: externalDNSLags}, {Kind: externalDNSLags}, {Kind: externalDNSLags}, {Kind: apiDown},
 		{updatesRejected, pick(g, append(slices.Clip(g.hosts), "zone "+pick(g, parentZone, childZone))...)},
 		{forbidden, pick(g, o.Kind, o.Kind, "ingressclass", "namespace", "parent", "endpointslice")},
 		{addressLost, o.Name}, {addressLost, o.Name}, {addressLost, pick(g, append(infrastructure(w), o.Name)...)},

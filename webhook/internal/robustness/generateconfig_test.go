@@ -16,10 +16,10 @@ import (
 type generator struct {
 	*rand.Rand
 	*history
-	kinds, hosts []string // that the objects of this history have
-	count        int      // of the objects so far
-	// exposure chooses addresses of views and rules by Gateway. It has its own random numbers, so that the rest of a seed's history is the
-	// same with and without them.
+	kinds, hosts []string // the kinds and host names from which objects are generated
+	count        int      // the number of objects generated so far
+	// exposure generates the allowed addresses of views, and rules that match by Gateway. It has its own random numbers, so that the rest
+	// of a seed's history is the same with and without them.
 	exposure *generator
 }
 
@@ -166,7 +166,7 @@ func (g *generator) rules(c *configuration) (rules []policy.Rule) {
 	return rules
 }
 
-// allowedAddresses returns the addresses of a view with a probability in percent.
+// allowedAddresses returns a view's addresses setting with a probability in percent, and otherwise nil.
 func (g *generator) allowedAddresses(percent int) policy.Addresses {
 	return maybe(g, percent, policy.Addresses{"public"}, policy.Addresses{"public"}, policy.Addresses{"private"},
 		policy.Addresses{"10.1.0.0/16", "198.51.100.0/24", "203.0.113.32/29", "203.0.113.20/32", "93.184.216.0/31"})

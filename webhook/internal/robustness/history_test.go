@@ -16,12 +16,12 @@ import (
 type history struct {
 	Installation installation
 	Config       configuration
-	Objects      []object // that exist at the start
+	Objects      []object // the objects that exist at the start
 	Exclusion    exclusion
 	Steps        []step
 }
 
-// installation is what does not change during a history.
+// installation contains the settings that do not change during a history.
 type installation struct {
 	Sources                           []string
 	Prefix                            prefixMode
@@ -35,8 +35,8 @@ type installation struct {
 	Owner, TXTPrefix, TXTSuffix       string
 	WildcardReplacement               string
 	Labelled                          bool          // external-dns requests the records below /labels
-	SlowInterval                      bool          // its --interval is 20 s instead of 4 s
-	Latency                           time.Duration // between its requests
+	SlowInterval                      bool          // external-dns's --interval is 20 s instead of 4 s
+	Latency                           time.Duration // the delay between external-dns's requests
 	MaxWait, IdleWait                 time.Duration
 	AllKinds, StateLease, TwoReplicas bool
 	SetIDs                            bool // the DNS services store set identifiers
@@ -50,7 +50,7 @@ func (in installation) interval() time.Duration {
 	return 4 * time.Second
 }
 
-// prefixMode is which annotations external-dns reads.
+// prefixMode selects the annotation prefixes that external-dns reads.
 type prefixMode string
 
 const (
@@ -60,7 +60,7 @@ const (
 	customPrefix prefixMode = "dns.example.org/"
 )
 
-// configuration is what a reload can change.
+// configuration contains the settings that a reload can change.
 type configuration struct {
 	Views      []viewSettings
 	Targets    map[string]policy.Target
@@ -81,17 +81,17 @@ type viewSettings struct {
 	ZonesFrom *zonesource.From `shrink:"whole"`
 }
 
-// exclusion is why the objects with Excluded do not count.
+// exclusion is the mechanism that excludes the objects that are marked as Excluded.
 type exclusion string
 
 const (
-	byLabelFilter exclusion = "--label-filter"
-	byRefusal     exclusion = "names.allow"
-	byLabelRule   exclusion = "a rule for their label, in the view of server 0"
-	byAddressRule exclusion = "a rule for their address, in the view of server 0"
-	excludedSpace           = "excluded"
-	excludedLabel           = "excluded"
-	excludedRange           = "10.66.0.0/16"
+	byLabelFilter     exclusion = "--label-filter"
+	byRefusal         exclusion = "names.allow"
+	byLabelRule       exclusion = "a rule for their label, in the view of server 0"
+	byAddressRule     exclusion = "a rule for their address, in the view of server 0"
+	excludedNamespace           = "excluded"
+	excludedLabel               = "excluded"
+	excludedRange               = "10.66.0.0/16"
 )
 
 // object is a Kubernetes object that requests host names.
@@ -117,7 +117,7 @@ type step struct {
 	Reload  *configuration
 	Move    *move          `shrink:"whole"`
 	Foreign *foreignRecord `shrink:"whole"`
-	Restart bool           // of the leader
+	Restart bool           // the leader restarts
 	Begin   *fault         `shrink:"whole"`
 	End     *fault         `shrink:"whole"`
 	Wait    time.Duration
@@ -148,9 +148,9 @@ const (
 	updatesRejected faultKind = "DNS servers reject the updates of"
 	apiDown         faultKind = "API server is unreachable"
 	forbidden       faultKind = "the webhook may not read"
-	crdMissing      faultKind = "the CRD is missing of"
-	late            faultKind = "external-dns receives no changes"
-	addressLost     faultKind = "the address is lost of"
+	crdMissing      faultKind = "the CRD is missing for"
+	externalDNSLags faultKind = "external-dns receives no changes"
+	addressLost     faultKind = "the address is lost for"
 	addressDown     faultKind = "health checks fail for"
 	classMissing    faultKind = "the default IngressClass is missing"
 )
@@ -162,7 +162,7 @@ type world struct {
 	config    configuration
 	objects   []object // the oldest first
 	created   map[string]int
-	addresses map[string][]string // of Gateways, load balancers and the site
+	addresses map[string][]string // by the name of a Gateway, a load balancer or the site
 	faults    map[fault]bool
 }
 
@@ -181,7 +181,7 @@ func (h *history) worlds() []world {
 	return append(all, w)
 }
 
-// after returns the world after a step, which has this number.
+// after returns the world after a step. number determines the creation time of a new object.
 func (w world) after(s step, number int) world {
 	w.objects, w.created, w.addresses, w.faults = slices.Clone(w.objects), maps.Clone(w.created), maps.Clone(w.addresses), maps.Clone(w.faults)
 	if s.Put != nil {
@@ -217,8 +217,8 @@ func (w world) has(kinds ...faultKind) bool {
 	return false
 }
 
-// only returns the world with the faults of these kinds.
-func (w world) only(kinds ...faultKind) world {
+// withOnlyFaults returns the world with only the faults of these kinds.
+func (w world) withOnlyFaults(kinds ...faultKind) world {
 	w.faults = maps.Clone(w.faults)
 	maps.DeleteFunc(w.faults, func(f fault, _ bool) bool { return !slices.Contains(kinds, f.Kind) })
 	return w
@@ -231,12 +231,12 @@ func (w world) lost(name string) bool { return w.faults[fault{addressLost, name}
 // String returns the history as steps that a person can follow.
 func (h *history) String() string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "installation: %s\nconfiguration: %s\n", brief(h.Installation), brief(h.Config))
+	fmt.Fprintf(&b, "installation: %s\nconfiguration: %s\n", compact(h.Installation), compact(h.Config))
 	if h.Exclusion != "" {
 		fmt.Fprintf(&b, "objects are excluded by %s\n", h.Exclusion)
 	}
 	for _, o := range h.Objects {
-		fmt.Fprintf(&b, "at the start: %s\n", brief(o))
+		fmt.Fprintf(&b, "at the start: %s\n", compact(o))
 	}
 	for i, s := range h.Steps {
 		fmt.Fprintf(&b, "step %d: %s\n", i+1, s)
@@ -248,7 +248,7 @@ func (s step) String() string {
 	var parts []string
 	add := func(happens bool, verb string, what any) {
 		if happens {
-			parts = append(parts, strings.TrimSpace(verb+" "+brief(what)))
+			parts = append(parts, strings.TrimSpace(verb+" "+compact(what)))
 		}
 	}
 	add(s.Put != nil, "apply", s.Put)

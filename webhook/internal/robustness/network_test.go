@@ -20,7 +20,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/ownership"
 )
 
-// network is what the webhook reaches besides the API server: the DNS servers, and the addresses that it checks.
+// network simulates everything that the webhook reaches besides the API server: the DNS servers, and the addresses that it checks.
 type network struct {
 	servers [servers]*dnsServer
 	faults  atomic.Pointer[map[fault]bool]
@@ -58,7 +58,7 @@ func (n *network) forWebhook() server.Network {
 	}
 }
 
-// connection is what a TCP health check opens and closes.
+// connection is a fake connection for TCP health checks, which only close it.
 type connection struct{ net.Conn }
 
 func (connection) Close() error { return nil }
@@ -68,7 +68,7 @@ type dnsServer struct {
 	*memory.Backend
 	number  int
 	network *network
-	mu      sync.Mutex // makes a change and its check one step
+	mu      sync.Mutex // makes a change and its check atomic
 }
 
 // Probe implements backend.Prober.

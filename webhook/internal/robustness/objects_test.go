@@ -50,7 +50,7 @@ func apiKind(kind string) (apiVersion, name string) {
 
 func requiresReady(r policy.Rule) bool { return r.Ready }
 
-func each[T any](values []T, convert func(T) any) list {
+func listOf[T any](values []T, convert func(T) any) list {
 	all := list{}
 	for _, v := range values {
 		all = append(all, convert(v))
@@ -58,7 +58,7 @@ func each[T any](values []T, convert func(T) any) list {
 	return all
 }
 
-func texts(values []string) list { return each(values, func(s string) any { return s }) }
+func stringList(values []string) list { return listOf(values, func(s string) any { return s }) }
 
 func recordType(address string) string {
 	switch addr, err := netip.ParseAddr(address); {
@@ -71,7 +71,7 @@ func recordType(address string) string {
 }
 
 func loadBalancer(addresses []string) fields {
-	return fields{"loadBalancer": fields{"ingress": each(addresses, func(a string) any {
+	return fields{"loadBalancer": fields{"ingress": listOf(addresses, func(a string) any {
 		if recordType(a) == "CNAME" {
 			return fields{"hostname": a}
 		}
@@ -86,12 +86,12 @@ func condition(typ string, holds bool) list {
 // manifests collects the Kubernetes objects of a world.
 type manifests struct {
 	world
-	prefix string // of the annotations that objects need for their hosts and addresses
+	prefix string // the prefix of the hostname and target annotations
 	all    []*unstructured.Unstructured
 }
 
 // forExternalDNS returns objects as external-dns reads them. The linked release lacks --enable-legacy-annotation-prefix, with which later
-// ones copy each annotation with the older prefix to the newer one, unless the object has that.
+// releases copy each annotation from the older prefix to the newer prefix, unless the object already has both.
 func (h *history) forExternalDNS(objects []*unstructured.Unstructured) (read []*unstructured.Unstructured) {
 	for _, u := range objects {
 		if kind := u.GetKind(); slices.Contains([]string{"EndpointSlice", "IngressClass", "DNSZone", "ConfigMap"}, kind) {
@@ -146,7 +146,7 @@ func (m *manifests) add(kind, namespace, name string, spec, status fields) *unst
 	return u
 }
 
-// current returns the addresses, or none if they are lost.
+// current returns the addresses, or nil if they are lost.
 func (m *manifests) current(name string, addresses []string) []string {
 	if m.lost(name) {
 		return nil
@@ -158,7 +158,7 @@ func (m *manifests) addInfrastructure() {
 	for _, name := range namespaces() {
 		m.add("namespace", "", name, nil, nil).SetLabels(map[string]string{"tenant": name})
 	}
-	m.add("namespace", "", excludedSpace, nil, nil)
+	m.add("namespace", "", excludedNamespace, nil, nil)
 	m.add("ingressclass", "", "nginx", nil, nil)
 	if !m.has(classMissing) {
 		m.add("ingressclass", "", "nginx-internal", nil, nil).SetAnnotations(
@@ -176,14 +176,14 @@ func (m *manifests) addInfrastructure() {
 		case "edge", "pair":
 			m.add("service", "infra", name, fields{"type": "LoadBalancer", "selector": fields{"app": name}}, loadBalancer(addresses))
 		default:
-			listeners := each([]string{"HTTP", "TLS", "TCP", "UDP"}, func(protocol string) any {
+			listeners := listOf([]string{"HTTP", "TLS", "TCP", "UDP"}, func(protocol string) any {
 				l := fields{"name": protocol, "protocol": protocol, "port": 443, "allowedRoutes": fields{"namespaces": fields{"from": "All"}}}
 				if protocol == "HTTP" && name == "outer" {
 					l["hostname"] = "*." + parentZone
 				}
 				return l
 			})
-			status := fields{"addresses": each(addresses, func(a string) any { return fields{"value": a} })}
+			status := fields{"addresses": listOf(addresses, func(a string) any { return fields{"value": a} })}
 			m.add("parent", "infra", name, fields{"gatewayClassName": name, "listeners": listeners}, status).SetLabels(
 				map[string]string{"gateway": name})
 		}
@@ -227,18 +227,18 @@ func (m *manifests) addObject(o object) {
 	u.SetAnnotations(annotations)
 }
 
-// specOf returns the spec and the status of an object, and calls annotate for what its kind has in annotations of external-dns.
+// specOf returns the spec and the status of an object. It calls annotate for hosts and addresses that the kind has no field for.
 func (m *manifests) specOf(o object, addresses []string, annotate func(name string, values []string)) (spec, status fields) {
 	switch {
 	case isRoute(o.Kind):
 		parent := func(name string) any { return fields{"namespace": "infra", "name": name} }
 		rules := list{fields{"backendRefs": list{fields{"name": o.Name}}}}
-		spec = fields{"parentRefs": each(o.Gateways, parent), "hostnames": texts(o.Hosts), "rules": rules}
+		spec = fields{"parentRefs": listOf(o.Gateways, parent), "hostnames": stringList(o.Hosts), "rules": rules}
 		if o.Kind == "tcproute" || o.Kind == "udproute" {
 			delete(spec, "hostnames")
 			annotate("hostname", o.Hosts)
 		}
-		return spec, fields{"parents": each(o.Gateways, func(name string) any {
+		return spec, fields{"parents": listOf(o.Gateways, func(name string) any {
 			return fields{"parentRef": parent(name), "conditions": condition("Accepted", !m.lost(o.Name) && !m.lost(o.Name+"/"+name))}
 		})}
 	case isRouter(o.Kind):
@@ -248,24 +248,24 @@ func (m *manifests) specOf(o object, addresses []string, annotate func(name stri
 			annotate("hostname", o.Hosts)
 			return fields{}, nil
 		}
-		return fields{"routes": each(o.Hosts, func(host string) any {
+		return fields{"routes": listOf(o.Hosts, func(host string) any {
 			return fields{"match": matcher + "(`" + host + "`)", "services": list{fields{"name": o.Name}}}
 		})}, nil
 	case isIstio(o.Kind):
 		selector := fields{"app": o.Name}
 		m.add("service", o.Namespace, o.Name+"-proxy", fields{"type": "LoadBalancer", "selector": selector}, loadBalancer(addresses))
 		if o.Kind == "gateway" {
-			return fields{"selector": selector, "servers": list{fields{"hosts": texts(o.Hosts)}}}, nil
+			return fields{"selector": selector, "servers": list{fields{"hosts": stringList(o.Hosts)}}}, nil
 		}
 		if !m.faults[fault{crdMissing, "gateway"}] {
 			m.add("gateway", o.Namespace, o.Name+"-gateway", fields{"selector": selector, "servers": list{fields{"hosts": list{"*"}}}}, nil)
 		}
-		return fields{"hosts": texts(o.Hosts), "gateways": list{o.Name + "-gateway"}}, nil
+		return fields{"hosts": stringList(o.Hosts), "gateways": list{o.Name + "-gateway"}}, nil
 	}
 	switch o.Kind {
 	case "ingress":
 		paths := fields{"paths": list{fields{"path": "/", "backend": fields{"service": fields{"name": o.Name}}}}}
-		spec = fields{"rules": each(o.Hosts, func(host string) any { return fields{"host": host, "http": paths} })}
+		spec = fields{"rules": listOf(o.Hosts, func(host string) any { return fields{"host": host, "http": paths} })}
 		if o.Class != "" {
 			spec["ingressClassName"] = o.Class
 		}
@@ -276,7 +276,7 @@ func (m *manifests) specOf(o object, addresses []string, annotate func(name stri
 		annotate("internal-hostname", o.Hosts)
 		return fields{"hostNetwork": true}, fields{"podIP": "10.9.0." + o.Name[1:]}
 	case "route":
-		return fields{"to": fields{"name": o.Name}}, fields{"ingress": each(o.Hosts[:min(1, len(o.Hosts))], func(host string) any {
+		return fields{"to": fields{"name": o.Name}}, fields{"ingress": listOf(o.Hosts[:min(1, len(o.Hosts))], func(host string) any {
 			router := fields{"host": host, "conditions": condition("Admitted", true)}
 			if len(addresses) > 0 {
 				router["routerCanonicalHostname"] = "router-" + o.Name + ".example.net"

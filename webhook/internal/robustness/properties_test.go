@@ -41,7 +41,7 @@ func (r *run) violated(p property, at name, format string, args ...any) {
 	}
 }
 
-// recent returns the moments that the webhook or external-dns may still take for the current one.
+// recent returns the moments that the webhook or external-dns may still treat as current.
 func (r *run) recent() []moment { return r.moments[r.seen : r.now+1] }
 
 // allows reports whether a name has a value in a settled state of the moment.
@@ -71,7 +71,7 @@ func (r *run) checkChange(at name, before, after records) {
 	}
 }
 
-// allows reports whether the addresses of the view on a server include a value. It only knows the values that histories have.
+// allows reports whether the view on a server allows a value. It only supports the values that occur in histories.
 func (c configuration) allows(server int, value string) bool {
 	i := slices.IndexFunc(c.Views, func(v viewSettings) bool { return v.Server == server })
 	addr, err := netip.ParseAddr(value)
@@ -133,12 +133,12 @@ func (r *run) checkOwnership(server int, all records) {
 		if f.Server == server && !slices.ContainsFunc(all, func(record backend.RRset) bool {
 			return record.Key == backend.Key{Name: f.Host, Type: f.Type} && slices.Equal(record.Values, []string{f.Value})
 		}) {
-			r.fail(ownershipIntact, "after step %d, the record %s of another program was changed", r.now, brief(f))
+			r.fail(ownershipIntact, "after step %d, the record %s of another program was changed", r.now, compact(f))
 		}
 	}
 }
 
-// checkPublished checks a name that explain calls published.
+// checkPublished checks a name that explain reports as published.
 func (r *run) checkPublished(at name, explained view.Name) {
 	actual := r.network.servers[at.server].records().at(at.host)
 	var shown records
@@ -146,9 +146,9 @@ func (r *run) checkPublished(at name, explained view.Name) {
 		shown = append(shown, backend.RRset{Key: backend.Key{Name: at.host, Type: record.Type}, Values: record.Values})
 	}
 	// explain shows the last listing, which follows a change within a synchronization.
-	listed := r.elapsed()-r.changedAt > r.reaction() && r.seen == r.now
+	listed := r.elapsed()-r.changedAt > r.reactionTime() && r.seen == r.now
 	if listed && !slices.Equal(shown.at(at.host).values(), actual.values()) {
-		r.violated(truthful, at, "is called published with %v, but has %v", shown.values(), actual)
+		r.violated(truthful, at, "is reported as published with %v, but has %v", shown.values(), actual)
 	}
 	outdated := func(value string) bool {
 		return !slices.ContainsFunc(r.recent(), func(m moment) bool { return m.allows(at, value) })
@@ -156,13 +156,13 @@ func (r *run) checkPublished(at name, explained view.Name) {
 	current := r.moments[r.now]
 	complete := r.seen < r.now || current.actual != current.wanted || slices.Equal(current.actual.records[at].values(), actual.values())
 	if !complete || slices.ContainsFunc(actual.values(), outdated) {
-		r.violated(truthful, at, "is called published, but has %v instead of %v", actual, r.moments[r.now].actual.records[at])
+		r.violated(truthful, at, "is reported as published, but has %v instead of %v", actual, r.moments[r.now].actual.records[at])
 	}
 	r.checkDeadAddresses(at, actual)
 }
 
-// detection is the time in which the health checks of all generated targets notice a failure.
-const detection = 8 * time.Second
+// detectionTime is the time in which the health checks of all generated targets notice a failure.
+const detectionTime = 8 * time.Second
 
 // checkDeadAddresses checks that a name has no address that has passed its health check, and has since failed for long enough.
 func (r *run) checkDeadAddresses(at name, actual records) {
@@ -175,7 +175,7 @@ func (r *run) checkDeadAddresses(at name, actual records) {
 			return len(later.faults) != 1 || !later.faults[*m.Begin] || later.Restart || later.Reload != nil || later.Move != nil
 		}
 		passed := !slices.ContainsFunc(r.moments[:i], func(earlier moment) bool { return len(earlier.faults) > 0 })
-		if passed && !slices.ContainsFunc(r.moments[i:r.now+1], disturbed) && r.elapsed()-m.start > detection+r.reaction() {
+		if passed && !slices.ContainsFunc(r.moments[i:r.now+1], disturbed) && r.elapsed()-m.start > detectionTime+r.reactionTime() {
 			r.violated(deadRemoved, at, "still has %s", m.Begin.Subject)
 		}
 	}
@@ -198,7 +198,7 @@ func (r *run) checkFinalState() {
 		for _, at := range namesIn(final.config, r.hosts) {
 			actual, want := r.network.servers[at.server].records().at(at.host), final.actual.records[at]
 			if outside := r.outsideAddresses(at); outside != "" && r.exception(inAddresses, at) == "" {
-				if differing++; waited > 2*r.reaction()+recovery+newZoneDelay {
+				if differing++; waited > 2*r.reactionTime()+recoveryTime+newZoneDelay {
 					r.violated(inAddresses, at, "still has %s", outside)
 				}
 			}
@@ -206,7 +206,7 @@ func (r *run) checkFinalState() {
 				continue
 			}
 			differing++
-			if missing := len(actual) == 0; waited > longestDelay || missing && waited > 2*r.reaction()+recovery {
+			if missing := len(actual) == 0; waited > longestDelay || missing && waited > 2*r.reactionTime()+recoveryTime {
 				explained := r.replicas[0].explain(final.config, at.server, at.host)
 				r.violated(noMemory, at, "has %v instead of %v (%s: %s)", actual, want, explained.State, cmp.Or(explained.Why, explained.Decision))
 			}

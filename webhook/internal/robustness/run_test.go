@@ -14,16 +14,16 @@ import (
 	"github.com/spokedns/spokedns/webhook/config"
 )
 
-// moment is the time after a step.
+// moment is the period between a step and the next step.
 type moment struct {
 	world
 	step
 	start  time.Duration // since the start of the run
-	actual *settled      // for the objects as the API server has them
-	wanted *settled      // for the objects with the addresses that they have lost
+	actual *settled      // the settled state for the objects as the API server has them
+	wanted *settled      // the settled state if no object had lost its address
 }
 
-// change is the state of a name from a time on.
+// change contains the new records of a name, and the time at which they were written.
 type change struct {
 	at      time.Duration
 	records records
@@ -50,15 +50,15 @@ type run struct {
 
 func (r *run) elapsed() time.Duration { return time.Since(r.started) }
 
-// reaction is the time in which a change has certainly been synchronized twice, unless a fault prevents that.
-func (r *run) reaction() time.Duration {
+// reactionTime is the time in which a change has certainly been synchronized twice, unless a fault prevents that.
+func (r *run) reactionTime() time.Duration {
 	return 2*(r.Installation.interval()+2*r.Installation.Latency) + 2*time.Second
 }
 
-// recovery is the time that the webhook needs at most to notice the end of a fault.
-const recovery = listwatch.LastRetry*3/2 + 5*time.Second
+// recoveryTime is the time that the webhook needs at most to notice the end of a fault.
+const recoveryTime = listwatch.LastRetry*3/2 + 5*time.Second
 
-// leader returns the replica that writes, or any if none does.
+// leader returns the replica that writes, or any replica if there is no leader.
 func (r *run) leader() *replica {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -68,12 +68,12 @@ func (r *run) leader() *replica {
 	return r.replicas[0]
 }
 
-// execute takes all steps, and then calls conclude while the webhook and external-dns still run.
+// execute runs all steps, and then calls conclude while the webhook and external-dns still run.
 func (r *run) execute(ctx context.Context, conclude func()) {
 	r.network, r.started, r.timelines = newNetwork(r.Installation.SetIDs), time.Now(), map[name][]change{}
 	r.network.changed = r.noteChange
 	r.api.deleteLeases()
-	r.show(r.moments[0].world)
+	r.setWorld(r.moments[0].world)
 	r.replicas = []*replica{r.startWebhook(ctx, r.network, r.file(r.Config), r.log)}
 	if r.Installation.TwoReplicas {
 		r.replicas = append(r.replicas, r.startWebhook(ctx, r.network, r.file(r.Config), r.log))
@@ -86,7 +86,7 @@ func (r *run) execute(ctx context.Context, conclude func()) {
 	externalDNS.Go(func() { r.synchronize(synchronizing) })
 	for i := range r.moments {
 		if !r.hasFailed() {
-			r.take(ctx, i)
+			r.executeStep(ctx, i)
 		}
 	}
 	if !r.hasFailed() {
@@ -111,15 +111,15 @@ func (r *run) synchronize(ctx context.Context) {
 	}
 }
 
-// take takes the step of a moment, waits, and checks what is checked after each step.
-func (r *run) take(ctx context.Context, i int) {
+// executeStep executes the step of a moment, waits, and calls checkAfterStep.
+func (r *run) executeStep(ctx context.Context, i int) {
 	m := &r.moments[i]
 	r.log.Info("STEP", "number", i, "step", m.step)
 	r.mu.Lock()
 	r.now, m.start = i, r.elapsed()
 	r.mu.Unlock()
 	r.network.faults.Store(&m.faults)
-	r.show(m.world)
+	r.setWorld(m.world)
 	if m.Reload != nil {
 		for _, webhook := range r.replicas {
 			must(0, webhook.Use(ctx, r.file(m.config), false))
@@ -149,18 +149,18 @@ func (r *run) restart(ctx context.Context, f *config.File) {
 	r.replicas[slices.Index(r.replicas, leader)] = next
 }
 
-// wait lets time pass. The extra moment keeps steps from coinciding with the timers of the webhook.
+// wait lets time pass. The extra 37 ms keep steps from coinciding with the timers of the webhook.
 func (r *run) wait(d time.Duration) {
 	beat := time.Now().Truncate(wanip.Heartbeat)
 	time.Sleep(d + 37*time.Millisecond)
 	synctest.Wait()
 	if !beat.Equal(time.Now().Truncate(wanip.Heartbeat)) {
-		r.show(r.moments[r.now].world) // ipcontroller confirms the site's address
+		r.setWorld(r.moments[r.now].world) // ipcontroller confirms the site's address
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for i := r.now; i > r.seen; i-- {
-		if r.undisturbedSince(i) && r.elapsed()-r.moments[i].start >= r.reaction()+r.recoveryAt(i) {
+		if r.undisturbedSince(i) && r.elapsed()-r.moments[i].start >= r.reactionTime()+r.recoveryAt(i) {
 			r.seen = i
 		}
 	}
@@ -170,7 +170,7 @@ func (r *run) wait(d time.Duration) {
 func (r *run) undisturbedSince(i int) bool {
 	return !slices.ContainsFunc(r.moments[i:r.now+1], func(m moment) bool {
 		responds := func(v viewSettings) bool { return !m.faults[fault{serverDown, strconv.Itoa(v.Server)}] }
-		return m.has(late, apiDown, forbidden) || !slices.ContainsFunc(m.config.Views, responds)
+		return m.has(externalDNSLags, apiDown, forbidden) || !slices.ContainsFunc(m.config.Views, responds)
 	})
 }
 
@@ -178,7 +178,7 @@ func (r *run) undisturbedSince(i int) bool {
 func (r *run) recoveryAt(i int) time.Duration {
 	affects := func(m moment) bool { return m.has(apiDown, forbidden, crdMissing, serverDown) || m.Restart }
 	if slices.ContainsFunc(r.moments[:i+1], affects) {
-		return recovery
+		return recoveryTime
 	}
 	return 0
 }

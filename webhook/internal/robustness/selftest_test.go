@@ -105,7 +105,7 @@ func TestShrinkKeepsOnlyWhatFails(t *testing.T) {
 
 // A simulation that notices nothing would pass, too. Here a wrong setting makes the webhook publish what external-dns filters out.
 func TestAWrongFilterIsNoticed(t *testing.T) {
-	h := withRules(evenToHub())
+	h := withRules(toHubEvenWithoutAddress())
 	h.Installation.LabelFilter, h.Installation.FiltersUnknown = "dns=public", true
 	h.Objects = []object{ingress("o1", www, "10.1.0.1")}
 	found := simulate(t, h, slog.New(slog.DiscardHandler))

@@ -185,7 +185,7 @@ func (h *history) valid() bool {
 func (h *history) excludes(o object) bool {
 	switch h.Exclusion {
 	case byRefusal:
-		return o.Namespace == excludedSpace
+		return o.Namespace == excludedNamespace
 	case byAddressRule:
 		return len(o.Addresses) == 1 && strings.HasPrefix(o.Addresses[0], "10.66.")
 	}

@@ -69,7 +69,7 @@ type settler struct {
 	known []*settled
 }
 
-// longestTTL is the longest one that views and objects request.
+// longestTTL is the longest TTL that views and objects request.
 const longestTTL = 20 * time.Second
 
 // maxSynchronizations is how many synchronizations a new webhook may need.
@@ -82,7 +82,7 @@ func (s *settler) settle(ctx context.Context, w world) *settled {
 	if i := slices.IndexFunc(s.known, func(known *settled) bool { return reflect.DeepEqual(known.world, w) }); i >= 0 {
 		return s.known[i]
 	}
-	s.show(w)
+	s.setWorld(w)
 	f, n := s.file(w.config), newNetwork(s.Installation.SetIDs)
 	f.Server.MaxWait, f.Server.Lease, f.Server.StateLease = 0, "", ""
 	webhook := s.startWebhook(ctx, n, f, slog.New(slog.DiscardHandler))
@@ -101,7 +101,7 @@ func (s *settler) settle(ctx context.Context, w world) *settled {
 			break
 		}
 		if count == maxSynchronizations {
-			s.fail(settles, "external-dns still requests changes: %v, error: %v; objects: %s", changes, err, brief(w.objects))
+			s.fail(settles, "external-dns still requests changes: %v, error: %v; objects: %s", changes, err, compact(w.objects))
 			break
 		}
 	}

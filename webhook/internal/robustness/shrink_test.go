@@ -38,7 +38,7 @@ func clone[T any](v *T) *T {
 }
 
 // removePart skips as many parts of v as skip says, and removes the next one. It reports whether there was one. A part is an element of a
-// list or map, or a field with a value. tag is that of the field: "never" and "whole" keep it from being divided.
+// list or map, or a field with a value. tag is the field's shrink tag: "never" keeps the field, and "whole" only removes all of it.
 func removePart(v reflect.Value, tag string, skip *int) bool {
 	chosen := func() bool { *skip--; return *skip < 0 }
 	switch {
@@ -54,7 +54,7 @@ func removePart(v reflect.Value, tag string, skip *int) bool {
 		for i := range v.Len() {
 			if chosen() {
 				if v.Set(reflect.AppendSlice(v.Slice(0, i), v.Slice(i+1, v.Len()))); v.Len() == 0 {
-					v.SetZero() // an empty list can mean something else than none
+					v.SetZero() // an empty list can mean something other than nil
 				}
 				return true
 			}
@@ -84,8 +84,8 @@ func sortedKeys(v reflect.Value) []reflect.Value {
 	return slices.SortedFunc(slices.Values(v.MapKeys()), func(a, b reflect.Value) int { return strings.Compare(a.String(), b.String()) })
 }
 
-// brief formats a value like a flow of YAML, without its empty fields.
-func brief(value any) string {
+// compact formats a value in the flow style of YAML, without its empty fields.
+func compact(value any) string {
 	v := reflect.Indirect(reflect.ValueOf(value))
 	if text, ok := v.Interface().(fmt.Stringer); ok {
 		return text.String()
@@ -96,16 +96,16 @@ func brief(value any) string {
 		for field, value := range v.Fields() {
 			empty := value.IsZero() || (value.Kind() == reflect.Slice || value.Kind() == reflect.Map) && value.Len() == 0
 			if !empty || field.Name == "Server" {
-				parts = append(parts, field.Name+": "+brief(value.Interface()))
+				parts = append(parts, field.Name+": "+compact(value.Interface()))
 			}
 		}
 	case reflect.Map:
 		for _, key := range sortedKeys(v) {
-			parts = append(parts, key.String()+": "+brief(v.MapIndex(key).Interface()))
+			parts = append(parts, key.String()+": "+compact(v.MapIndex(key).Interface()))
 		}
 	case reflect.Slice:
 		for i := range v.Len() {
-			parts = append(parts, brief(v.Index(i).Interface()))
+			parts = append(parts, compact(v.Index(i).Interface()))
 		}
 		return "[" + strings.Join(parts, ", ") + "]"
 	default:

@@ -55,7 +55,7 @@ func TestRandomHistoriesKeepAllProperties(t *testing.T) {
 }
 
 // simulate runs a history, and returns the violations of properties.
-func simulate(t *testing.T, h *history, log *slog.Logger) (found []failed) {
+func simulate(t *testing.T, h *history, log *slog.Logger) (found []violation) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
@@ -71,7 +71,8 @@ func simulate(t *testing.T, h *history, log *slog.Logger) (found []failed) {
 			}
 			r.moments = append(r.moments, moment{
 				world: w, step: steps[i],
-				wanted: s.settle(ctx, w.only(changesObjects...)), actual: s.settle(ctx, w.only(append(changesObjects, addressLost)...)),
+				wanted: s.settle(ctx, w.withOnlyFaults(changesObjects...)),
+				actual: s.settle(ctx, w.withOnlyFaults(append(changesObjects, addressLost)...)),
 			})
 		}
 		if len(h.Steps) <= 2 {

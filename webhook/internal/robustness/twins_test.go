@@ -11,7 +11,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
-// checkTwins repeats a run without what must not matter, and compares both.
+// checkTwins repeats a run without its excluded objects, and without a DNS server's outage, and compares the results.
 func (r *run) checkTwins(ctx context.Context) {
 	hasExcluded := func(m moment) bool { return slices.ContainsFunc(m.objects, func(o object) bool { return o.Excluded }) }
 	if slices.ContainsFunc(r.moments, hasExcluded) {
@@ -51,14 +51,14 @@ func (r *run) compare(ctx context.Context, p property, without string, concerned
 			if with == other || r.isDisturbed(now) || !r.hasView(at.server, now) {
 				since = now
 			}
-			if now-since > r.reaction()+r.Installation.MaxWait && r.exception(p, at) == "" {
+			if now-since > r.reactionTime()+r.Installation.MaxWait && r.exception(p, at) == "" {
 				r.fail(p, "from %v to %v, %s on server %d has %s, but without %s %s", since, now, at.host, at.server, with, without, other)
 			}
 		}
 	}
 }
 
-// hasView reports whether a view is on a server at a time. Without one, its records stay as the last synchronization has left them.
+// hasView reports whether a view is on a server at a time. Without a view, the records stay as the last synchronization has left them.
 func (r *run) hasView(server int, when time.Duration) (has bool) {
 	for _, m := range r.moments {
 		if m.start <= when {
@@ -78,10 +78,10 @@ func (r *run) recordsAt(at name, when time.Duration) (then records) {
 	return then
 }
 
-// isDisturbed reports whether a fault stops changes at a time. Two runs then differ if one has made a change just before.
+// isDisturbed reports whether a fault stops changes at a time. Two runs then differ if only one made a change before the fault.
 func (r *run) isDisturbed(when time.Duration) bool {
 	for i, m := range r.moments[:len(r.moments)-1] {
-		if m.has(apiDown, forbidden, late, updatesRejected) && m.start <= when && when < r.moments[i+1].start+recovery {
+		if m.has(apiDown, forbidden, externalDNSLags, updatesRejected) && m.start <= when && when < r.moments[i+1].start+recoveryTime {
 			return true
 		}
 	}
