@@ -17,7 +17,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/policy"
 )
 
-const published = 10
+const publishedNames = 10
 
 func host(i int) string { return fmt.Sprintf("h%d.example.org", i) }
 
@@ -31,7 +31,7 @@ func inputWith(t *testing.T, objects claim.Facts) Input {
 		t.Fatal(err)
 	}
 	const owner = "heritage=external-dns,external-dns/owner=me,external-dns/resource=ingress/shop/web"
-	for i := range published {
+	for i := range publishedNames {
 		service.Put("example.org", backend.RRset{Key: backend.Key{Name: host(i), Type: "A"}, Values: []string{"10.0.0.1"}})
 		service.Put("example.org", backend.RRset{Key: backend.Key{Name: "a-" + host(i), Type: "TXT"}, Values: []string{owner}})
 	}
@@ -74,18 +74,38 @@ func TestEachCauseHasItsDelayAndLimit(t *testing.T) {
 
 		cause       Cause
 		delay       time.Duration
-		first, last Action // at once, and two hours later
+		first, last Action // the action at the start, and two hours later
 	}{
-		"a rule drops it":       {object: ingress("internal", "10.0.0.1"), cause: ExcludedByRule, first: Delete, last: Delete},
-		"its object is deleted": {cause: NoObjectLeft, delay: 30 * time.Second, first: Wait, last: Delete},
-		"half are deleted":      {others: 4, cause: NoObjectLeft, delay: 30 * time.Second, first: Wait, last: Delete},
-		"more are deleted":      {others: 5, cause: NoObjectLeft, delay: 30 * time.Second, first: Block, last: Block},
-		"the CRD is missing":    {unwatched: true, cause: KindMissing, delay: 30 * time.Second, first: Wait, last: Delete},
-		"it has no address":     {object: ingress("public"), cause: ObjectIncomplete, delay: time.Hour, first: Wait, last: Delete},
-		"it is filtered out":    {object: ingress("public", "10.0.0.1"), cause: FilteredOut, delay: 5 * time.Minute, first: Wait, last: Delete},
-		"none can be read":      {unwatched: true, whyUnwatched: "forbidden", others: 9, cause: ObjectUnreadable, first: Keep, last: Keep},
-		"another created them":  {foreign: true, others: 9, cause: OtherPublisher, first: Keep, last: Keep},
-		"the zone is new":       {newZone: true, cause: ZoneJustAdded, delay: 90 * time.Second, first: Wait, last: Wait},
+		"a rule drops the name": {
+			object: ingress("internal", "10.0.0.1"), cause: ExcludedByRule, first: Delete, last: Delete,
+		},
+		"the object is deleted": {
+			cause: NoObjectLeft, delay: 30 * time.Second, first: Wait, last: Delete,
+		},
+		"half of the names are deleted": {
+			others: 4, cause: NoObjectLeft, delay: 30 * time.Second, first: Wait, last: Delete,
+		},
+		"most names are deleted": {
+			others: 5, cause: NoObjectLeft, delay: 30 * time.Second, first: Block, last: Block,
+		},
+		"the CRD is missing": {
+			unwatched: true, cause: KindMissing, delay: 30 * time.Second, first: Wait, last: Delete,
+		},
+		"the object has no address": {
+			object: ingress("public"), cause: ObjectIncomplete, delay: time.Hour, first: Wait, last: Delete,
+		},
+		"the object is filtered out": {
+			object: ingress("public", "10.0.0.1"), cause: FilteredOut, delay: 5 * time.Minute, first: Wait, last: Delete,
+		},
+		"no object can be read": {
+			unwatched: true, whyUnwatched: "forbidden", others: 9, cause: ObjectUnreadable, first: Keep, last: Keep,
+		},
+		"another program created the records": {
+			foreign: true, others: 9, cause: OtherPublisher, first: Keep, last: Keep,
+		},
+		"the zone is new": {
+			newZone: true, cause: ZoneJustAdded, delay: 90 * time.Second, first: Wait, last: Wait,
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			objects, tracker, start := claim.NewIndex(), NewTracker(), time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)
@@ -100,7 +120,7 @@ func TestEachCauseHasItsDelayAndLimit(t *testing.T) {
 			if c.newZone {
 				in.Zoning.Of[in.Zoning.Places[0]] = zones.Membership{Since: start}
 			}
-			for i := 1 + c.others; i < published; i++ {
+			for i := 1 + c.others; i < publishedNames; i++ {
 				adjust.Requested = append(adjust.Requested, Key{View: "public", Name: host(i), Type: "A"})
 			}
 			verdictAt := func(now time.Time) Verdict {
@@ -112,7 +132,7 @@ func TestEachCauseHasItsDelayAndLimit(t *testing.T) {
 			}
 			first, last := verdictAt(start), verdictAt(start.Add(2*time.Hour))
 			if first.Cause != c.cause || max(first.Until.Sub(start), 0) != c.delay || first.Action != c.first || last.Action != c.last {
-				t.Errorf("first %+v\nlast %+v", first, last)
+				t.Errorf("got the verdicts\n%+v\n%+v\nwant cause %v, delay %v, and actions %v and %v", first, last, c.cause, c.delay, c.first, c.last)
 			}
 		})
 	}

@@ -7,7 +7,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-func TestBlocked(t *testing.T) {
+func TestExcessiveDeletionsAreBlockedByNamespace(t *testing.T) {
 	half := Limit{Share: 0.5, Always: 20}
 	type count = map[string]int
 	for _, c := range []struct {
@@ -16,15 +16,15 @@ func TestBlocked(t *testing.T) {
 		total              int
 		want               []string
 	}{
-		{"few", count{"a": 10, "b": 10}, count{"a": 10, "b": 10}, 20, nil},
-		{"less than half", count{"a": 100}, count{"a": 100, "b": 100}, 200, nil},
-		{"one namespace", count{"a": 1000, "b": 2}, count{"a": 1005, "b": 10, "c": 90}, 1105, []string{"a"}},
-		{"two namespaces", count{"a": 100, "b": 200, "c": 1}, count{"a": 100, "b": 200, "c": 5}, 305, []string{"b", "a"}},
-		{"everything", count{"a": 1000, "b": 2}, count{"a": 1000, "b": 2}, 1002, []string{"a", "b"}},
-		{"a few of all namespaces", count{"a": 12, "b": 12, "c": 12}, count{"a": 20, "b": 20, "c": 20}, 60, []string{"a", "b", "c"}},
-		{"all of one, and more than half of the others", count{"a": 100, "b": 8, "c": 8}, count{"a": 100, "b": 10, "c": 10}, 120,
+		{"few deletions", count{"a": 10, "b": 10}, count{"a": 10, "b": 10}, 20, nil},
+		{"half of the records", count{"a": 100}, count{"a": 100, "b": 100}, 200, nil},
+		{"mass deletion in one namespace", count{"a": 1000, "b": 2}, count{"a": 1005, "b": 10, "c": 90}, 1105, []string{"a"}},
+		{"mass deletion in two namespaces", count{"a": 100, "b": 200, "c": 1}, count{"a": 100, "b": 200, "c": 5}, 305, []string{"b", "a"}},
+		{"all records", count{"a": 1000, "b": 2}, count{"a": 1000, "b": 2}, 1002, []string{"a", "b"}},
+		{"most records of each namespace", count{"a": 12, "b": 12, "c": 12}, count{"a": 20, "b": 20, "c": 20}, 60, []string{"a", "b", "c"}},
+		{"all records of one namespace, and most of the rest", count{"a": 100, "b": 8, "c": 8}, count{"a": 100, "b": 10, "c": 10}, 120,
 			[]string{"a", "b", "c"}},
-		{"unknown namespaces", count{"a": 100, "b": 1}, nil, 110, []string{"a", "b"}},
+		{"unknown record counts", count{"a": 100, "b": 1}, nil, 110, []string{"a", "b"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			if got := half.blocked(c.deletions, c.records, c.total); !slices.Equal(got, c.want) {
@@ -67,7 +67,7 @@ func TestLimitIsNeverExceeded(t *testing.T) {
 		case exceeded && float64(allowed) > limit.Share*float64(otherRecords):
 			t.Errorf("%d deletions are allowed of %d records in namespaces that are not blocked", allowed, otherRecords)
 		case exceeded && sourceFailed && allowed > 0:
-			t.Errorf("a source that lost %v of everything can delete %d names", lost, allowed)
+			t.Errorf("a source that lost the fraction %v of its records can delete %d names", lost, allowed)
 		}
 		for _, namespace := range blocked {
 			if deletions[namespace] == 0 {
