@@ -30,10 +30,10 @@ import (
 // a name without a claim, the rules that limit which namespaces may use it would not apply.
 func TestClaimsMatchExternalDNS(t *testing.T) {
 	annotations.SetAnnotationPrefix(annotations.DefaultAnnotationPrefix)
-	written, items := map[string]map[string]any{}, gateways()
+	generated, items := map[string]map[string]any{}, gateways()
 	for i := range 1000 {
 		o := object(i).Example(i)
-		written[resourceOf(o)], items = o, append(items, o)
+		generated[resourceOf(o)], items = o, append(items, o)
 	}
 	list, err := json.Marshal(map[string]any{"apiVersion": "v1", "kind": "List", "items": items})
 	if err != nil {
@@ -43,9 +43,9 @@ func TestClaimsMatchExternalDNS(t *testing.T) {
 	for _, p := range problems {
 		t.Fatal(p)
 	}
-	found, facts := publishedFor(t, objects), claimsOn(t, objects)
+	found, facts := publishedFor(t, objects), claimsOf(t, objects)
 	names := 0
-	for resource, o := range written {
+	for resource, o := range generated {
 		ref, _ := claim.ParseRef(resource)
 		c := facts.ByRef(ref)
 		if c == nil {
@@ -67,8 +67,8 @@ func TestClaimsMatchExternalDNS(t *testing.T) {
 		}
 		names += len(claimed)
 	}
-	if names < len(written) {
-		t.Errorf("the %d objects have only %d names, want at least one for each", len(written), names)
+	if names < len(generated) {
+		t.Errorf("the %d objects have only %d names, want at least one name per object", len(generated), names)
 	}
 }
 
@@ -125,7 +125,7 @@ func canonical(name string) (string, error) {
 	return backend.Name(ascii)
 }
 
-func claimsOn(t *testing.T, objects *manifest.Objects) claim.Facts {
+func claimsOf(t *testing.T, objects *manifest.Objects) claim.Facts {
 	t.Helper()
 	watcher, err := watch.New(watch.Config{
 		Client: objects.Config(), Logger: slog.New(slog.DiscardHandler), AnnotationPrefix: annotations.DefaultAnnotationPrefix,
@@ -174,14 +174,14 @@ func gateways() []any {
 }
 
 // object generates the i-th object, of any kind and in any spelling that users may choose. No other object has its host names, because
-// external-dns reports only one of several objects.
+// external-dns reports only one of several objects with the same name.
 func object(i int) *rapid.Generator[map[string]any] {
 	return rapid.Custom(func(t *rapid.T) map[string]any {
-		list := func(name, of string, more ...string) string { // "a, b\n"
+		list := func(name, label string, more ...string) string { // returns a list with random white space, such as "a, b\n"
 			space := rapid.SampledFrom([]string{"", "", "", " ", "\n", "\r\n", "\t", "\u00a0"})
 			var text strings.Builder
 			for k := range rapid.IntRange(0, 3).Draw(t, name) {
-				item := fmt.Sprintf("%s%d.n%d.example.org", of, k, i)
+				item := fmt.Sprintf("%s%d.n%d.example.org", label, k, i)
 				spellings := []string{item, item, strings.ToUpper(item), item + ".", "*." + item, "ö" + item, "_" + item, ""}
 				item = rapid.SampledFrom(append(spellings, more...)).Draw(t, "item")
 				if k > 0 {
@@ -191,7 +191,7 @@ func object(i int) *rapid.Generator[map[string]any] {
 			}
 			return text.String() + space.Draw(t, "end")
 		}
-		own := func(of string) string { return fmt.Sprintf("%s.n%d.example.org", of, i) }
+		host := func(label string) string { return fmt.Sprintf("%s.n%d.example.org", label, i) }
 		annotated := map[string]any{}
 		annotate := func(name string, value string) {
 			if rapid.Bool().Draw(t, name+" given") {
@@ -201,18 +201,18 @@ func object(i int) *rapid.Generator[map[string]any] {
 		annotate("hostname", list("hosts", "h"))
 		annotate("internal-hostname", list("internal hosts", "i"))
 		annotate("target", list("targets", "t", "192.0.2.1", "192.0.2.2", "2001:db8::1"))
-		if rapid.IntRange(0, 4).Draw(t, "set aside") == 0 {
+		if rapid.IntRange(0, 4).Draw(t, "has controller annotation") == 0 {
 			controllers := []string{"dns-controller", "dns-controller\n", "DNS-Controller", "", "other"}
 			annotate("controller", rapid.SampledFrom(controllers).Draw(t, "controller"))
 		}
 		sources := rapid.SampledFrom([]string{
 			"annotation-only", "defined-hosts-only", "Annotation-Only", "defined-hosts-only\n", " annotation-only", "", "both",
 		})
-		if rapid.IntRange(0, 2).Draw(t, "restricted") == 0 {
+		if rapid.IntRange(0, 2).Draw(t, "has hostname source") == 0 {
 			annotate("ingress-hostname-source", sources.Draw(t, "source"))
 			annotate("gateway-hostname-source", sources.Draw(t, "source"))
 		}
-		balanced := map[string]any{"loadBalancer": map[string]any{
+		loadBalancerStatus := map[string]any{"loadBalancer": map[string]any{
 			"ingress": []any{map[string]any{"ip": "192.0.2.9", "hostname": "lb.example.net"}},
 		}}
 		o := map[string]any{"metadata": map[string]any{"name": fmt.Sprint("o", i), "namespace": "team", "annotations": annotated}}
@@ -224,39 +224,39 @@ func object(i int) *rapid.Generator[map[string]any] {
 		}
 		match := func(matcher string) []any {
 			return []any{map[string]any{"kind": "Rule", "match": rapid.SampledFrom([]string{
-				matcher + "(`" + own("a") + "`)",
-				matcher + " ( `" + own("a") + "` )",
-				matcher + "(`" + own("a") + "`, `" + own("b") + "`) && Path(`/x`)",
-				matcher + "(`" + own("a") + "`,\n`" + own("b") + "`)",
-				matcher + "(`" + own("a") + ", " + own("b") + "`)",
-				matcher + "(`" + own("a") + "` ,`*`) || " + matcher + "(\t`" + own("B") + "`\n)",
-				"Path(`/Host(`) && " + matcher + "(`" + own("a") + "`)",
-				"!" + matcher + "(`" + own("a") + "`) || " + matcher + "Regexp(`" + own("b") + "`)",
+				matcher + "(`" + host("a") + "`)",
+				matcher + " ( `" + host("a") + "` )",
+				matcher + "(`" + host("a") + "`, `" + host("b") + "`) && Path(`/x`)",
+				matcher + "(`" + host("a") + "`,\n`" + host("b") + "`)",
+				matcher + "(`" + host("a") + ", " + host("b") + "`)",
+				matcher + "(`" + host("a") + "` ,`*`) || " + matcher + "(\t`" + host("B") + "`\n)",
+				"Path(`/Host(`) && " + matcher + "(`" + host("a") + "`)",
+				"!" + matcher + "(`" + host("a") + "`) || " + matcher + "Regexp(`" + host("b") + "`)",
 			}).Draw(t, "match")}}
 		}
 		switch rapid.IntRange(0, 7).Draw(t, "kind") {
 		case 0:
 			add("networking.k8s.io/v1", "Ingress", map[string]any{
-				"rules": []any{map[string]any{"host": own("rule")}}, "tls": []any{map[string]any{"hosts": []any{"*." + own("tls"), own("rule")}}},
-			}, balanced)
+				"rules": []any{map[string]any{"host": host("rule")}}, "tls": []any{map[string]any{"hosts": []any{"*." + host("tls"), host("rule")}}},
+			}, loadBalancerStatus)
 		case 1:
 			add("v1", "Service", map[string]any{
 				"type":      rapid.SampledFrom([]string{"LoadBalancer", "ClusterIP", "ExternalName"}).Draw(t, "type"),
 				"clusterIP": "10.96.0.9", "externalName": "Else.example.net.",
-			}, balanced)
+			}, loadBalancerStatus)
 		case 2:
 			add("gateway.networking.k8s.io/v1", "HTTPRoute", map[string]any{
-				"hostnames": []any{own("route"), "route.example.net"}, "parentRefs": []any{map[string]any{"name": "edge", "namespace": "infra"}},
+				"hostnames": []any{host("route"), "route.example.net"}, "parentRefs": []any{map[string]any{"name": "edge", "namespace": "infra"}},
 			}, nil)
 		case 3:
 			add("networking.istio.io/v1", "Gateway", map[string]any{
 				"selector": map[string]any{"app": "none"}, "servers": []any{map[string]any{
-					"port": map[string]any{"number": 80, "name": "web", "protocol": "HTTP"}, "hosts": []any{"*", "./" + own("server"), own("Server2")},
+					"port": map[string]any{"number": 80, "name": "web", "protocol": "HTTP"}, "hosts": []any{"*", "./" + host("server"), host("Server2")},
 				}},
 			}, nil)
 		case 4:
 			add("networking.istio.io/v1", "VirtualService", map[string]any{
-				"hosts": []any{own("virtual"), own("Virtual2")}, "gateways": []any{"mesh", "infra/mesh-edge"},
+				"hosts": []any{host("virtual"), host("Virtual2")}, "gateways": []any{"mesh", "infra/mesh-edge"},
 			}, nil)
 		case 5:
 			add("traefik.io/v1alpha1", "IngressRoute", map[string]any{"routes": match("Host")}, nil)
@@ -265,11 +265,11 @@ func object(i int) *rapid.Generator[map[string]any] {
 		case 7:
 			add("externaldns.k8s.io/v1alpha1", "DNSEndpoint", map[string]any{"endpoints": []any{
 				map[string]any{
-					"dnsName":    rapid.SampledFrom([]string{own("crd"), own("CRD") + ".", own("crd") + "\n"}).Draw(t, "name"),
+					"dnsName":    rapid.SampledFrom([]string{host("crd"), host("CRD") + ".", host("crd") + "\n"}).Draw(t, "name"),
 					"recordType": "A", "targets": []any{"192.0.2.1"},
 				},
-				map[string]any{"dnsName": own("crd"), "recordType": "AAAA", "targets": []any{"2001:db8::1"}},
-				map[string]any{"dnsName": own("crd2"), "recordType": "CNAME", "targets": []any{"Else.example.net."}},
+				map[string]any{"dnsName": host("crd"), "recordType": "AAAA", "targets": []any{"2001:db8::1"}},
+				map[string]any{"dnsName": host("crd2"), "recordType": "CNAME", "targets": []any{"Else.example.net."}},
 			}}, nil)
 		}
 		return o

@@ -9,7 +9,7 @@ import (
 	"sigs.k8s.io/external-dns/endpoint"
 )
 
-func TestFlagsOfContainer(t *testing.T) {
+func TestFlagsAndReleaseAreReadFromTheContainer(t *testing.T) {
 	c := corev1.Container{
 		Command: []string{"/ko-app/external-dns"},
 		Args:    []string{"--source=ingress", "--txt-owner-id=$(OWNER)", "--interval", "1m"},
@@ -20,20 +20,20 @@ func TestFlagsOfContainer(t *testing.T) {
 			{Name: "EXTERNAL_DNS_EXCLUDE_UNSCHEDULABLE", Value: "false"},
 			{Name: "EXTERNAL_DNS_DOMAIN_FILTER", Value: "example.org\nexample.net\n"},
 			{Name: "EXTERNAL_DNS_TXT_ENCRYPT_AES_KEY", ValueFrom: &corev1.EnvVarSource{}},
-			{Name: "EXTERNAL_DNS_OF_TOMORROW", Value: "true"},
+			{Name: "EXTERNAL_DNS_FUTURE_FLAG", Value: "true"},
 		},
 	}
 	want := []string{
 		"--source=ingress", "--txt-owner-id=hub", "--interval", "1m", "--events", "--no-exclude-unschedulable",
 		"--domain-filter=example.org", "--domain-filter=example.net",
-		"--txt-encrypt-aes-key=$(EXTERNAL_DNS_TXT_ENCRYPT_AES_KEY)", "--of-tomorrow=true",
+		"--txt-encrypt-aes-key=$(EXTERNAL_DNS_TXT_ENCRYPT_AES_KEY)", "--future-flag=true",
 	}
 	got := flagsOf(c)
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Error(diff)
 	}
-	if _, unknown := splitKnown(got); !cmp.Equal(unknown, []string{"--of-tomorrow=true"}) {
-		t.Errorf("the unknown flags are %q, want only --of-tomorrow", unknown)
+	if _, unknown := splitKnown(got); !cmp.Equal(unknown, []string{"--future-flag=true"}) {
+		t.Errorf("the unknown flags are %q, want only --future-flag", unknown)
 	}
 	for image, want := range map[string]string{
 		"registry.k8s.io/external-dns/external-dns:v0.22.0": "v0.22.0",
@@ -46,12 +46,12 @@ func TestFlagsOfContainer(t *testing.T) {
 	}
 }
 
-// TestFlagsOfLaterRelease tests the flags that work differently in v0.24 than in the linked version.
-func TestFlagsOfLaterRelease(t *testing.T) {
+// These flags work differently in v0.24 than in the linked version.
+func TestFlagsBehaveAsInTheGivenRelease(t *testing.T) {
 	for _, c := range []struct{ release, args, parsed, found string }{
 		{"", "--namespace=a,b --source=service", "--source=service", "a b"},
 		{"v0.24.1", "--namespace=a --namespace=b", "", "a b"},
-		{"", "--namespace=a --source=service", "--namespace=a --source=service", "a b c alias"}, // its sources only read this namespace
+		{"", "--namespace=a --source=service", "--namespace=a --source=service", "a b c alias"}, // the sources only read this namespace
 		{"", "--target-net-filter=192.0.2.2/32", "", "b alias"},
 		{"latest", "--exclude-target-net=192.0.2.2/32", "", "a c alias"},
 		{"v0.23.0", "--target-net-filter=192.0.2.2/32", "--target-net-filter=192.0.2.2/32", "a b c alias"},

@@ -13,7 +13,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/externaldns"
 )
 
-// New returns why the cluster cannot be read, for each ExternalDNS in the same process. plan --diff creates several.
+// Every call of New in a process must return its own error, because plan --diff calls New several times.
 func TestErrorOfAPIServerIsReturned(t *testing.T) {
 	for _, c := range []struct {
 		status int
