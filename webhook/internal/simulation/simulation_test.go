@@ -14,13 +14,13 @@ import (
 	"github.com/spokedns/spokedns/webhook/policy"
 )
 
-// ofASite returns a configuration that publishes a site's address, and allows the webhook to detect it.
-func ofASite(t *testing.T) string {
+// configWithDetection returns a configuration that publishes a site's address, and allows the webhook to detect it.
+func configWithDetection(t *testing.T) string {
 	t.Helper()
-	others := httptest.NewTLSServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {
-		t.Error("somebody was asked for the address")
+	source := httptest.NewTLSServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {
+		t.Error("the simulation queried a source for the WAN address")
 	}))
-	t.Cleanup(others.Close)
+	t.Cleanup(source.Close)
 	return strings.ReplaceAll(`
 views:
   - name: public
@@ -28,17 +28,17 @@ views:
     backend: {memory: {}}
     rules: [{action: rewrite, target: site}]
 targets: {site: {wanIP: {namespace: dns, detect: {sources: ["a=URL", "b=URL", "c=URL"]}}}}
-`, "URL", others.URL)
+`, "URL", source.URL)
 }
 
-// The address that is detected here is the one of this desk, not of the site.
+// A simulation runs on the user's machine, so it would detect that machine's address instead of the site's.
 func TestASimulationDetectsNoAddress(t *testing.T) {
 	const manifests = "apiVersion: networking.k8s.io/v1\nkind: Ingress\nmetadata: {name: web}\nspec: {rules: [{host: www.example.org}]}\n"
 	objects, problems := manifest.Read(manifest.Input{Paths: []string{"-"}, Stdin: strings.NewReader(manifests)})
 	if len(problems) > 0 {
 		t.Fatal(problems)
 	}
-	f, err := config.Decode("config.yaml", []byte(ofASite(t)), backendkind.All())
+	f, err := config.Decode("config.yaml", []byte(configWithDetection(t)), backendkind.All())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -50,10 +50,10 @@ func TestASimulationDetectsNoAddress(t *testing.T) {
 	s.Stop()
 }
 
-// At a desk there is no namespace of one's own: the address is in the namespace of external-dns, unless the configuration has another one.
-func TestASimulationReadsASiteWhereExternalDNSRuns(t *testing.T) {
-	for pod, want := range map[string]string{"": "edge", "dns": ""} {
-		t.Setenv("POD_NAMESPACE", pod)
+// Outside a pod, a simulation reads the WAN address in external-dns's namespace, unless the target has a namespace.
+func TestWANIPNamespaceDefaultsToThatOfExternalDNS(t *testing.T) {
+	for podNamespace, want := range map[string]string{"": "edge", "dns": ""} {
+		t.Setenv("POD_NAMESPACE", podNamespace)
 		settings := Settings{}
 		if err := settings.UseFlagsOf(t.Context(), Like{Namespace: "edge"}); err != nil {
 			t.Fatal(err)
@@ -63,7 +63,7 @@ func TestASimulationReadsASiteWhereExternalDNSRuns(t *testing.T) {
 		}})
 		site, named := f.Targets["site"].WANIP, f.Targets["named"].WANIP
 		if site.Namespace != want || site.Detect != nil || named.Namespace != "wan" {
-			t.Errorf("in namespace %q: %+v and %+v, want namespaces %q and wan, and no detection", pod, site, named, want)
+			t.Errorf("in namespace %q: %+v and %+v, want namespaces %q and wan, and no detection", podNamespace, site, named, want)
 		}
 	}
 }
