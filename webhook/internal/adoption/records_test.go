@@ -11,9 +11,9 @@ import (
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
-func TestWhoseNamesAreTaken(t *testing.T) {
+func TestOnlyRecordsWithoutAnotherActiveOwnerAreAdopted(t *testing.T) {
 	ownedBy := func(owner string) string {
-		return " TXT heritage=external-dns,external-dns/owner=" + owner + ",external-dns/resource=ingress/far/away"
+		return " TXT heritage=external-dns,external-dns/owner=" + owner + ",external-dns/resource=ingress/other/app"
 	}
 	const blue = "external-dns does not own it: its owner ID is blue"
 	encrypted := " TXT " + strings.Repeat("c2VhbGVk", 12)
@@ -21,46 +21,46 @@ func TestWhoseNamesAreTaken(t *testing.T) {
 		name    string
 		host    string
 		state   view.State
-		records []string // name, type and value; external-dns does not own the first one
+		records []string // name, type and value; external-dns does not own the first record
 		from    string
-		want    string // types of the records to take, or why there are none
+		want    string // the types of the adopted records, or why no record is adopted
 	}{
-		{"by hand", "www", view.LeftAlone, []string{"www A 192.0.2.1", "www TXT v=spf1"}, "", "A"},
-		{"by hand, as wanted", "www", view.Published, []string{"www CNAME lb.example.net"}, "", "CNAME"},
+		{"created manually", "www", view.LeftAlone, []string{"www A 192.0.2.1", "www TXT v=spf1"}, "", "A"},
+		{"created manually, with the requested value", "www", view.Published, []string{"www CNAME lb.example.net"}, "", "CNAME"},
 		{"held", "www", view.Held, []string{"www A 192.0.2.1"}, "", ""},
-		{"another's", "www", view.LeftAlone, []string{"www A 192.0.2.1", "x-a-www" + ownedBy("blue")}, "", blue},
-		{"another's, with a suffix", "www", view.LeftAlone, []string{"www A 192.0.2.1", "a-www-blue" + ownedBy("blue")}, "", blue},
+		{"other owner", "www", view.LeftAlone, []string{"www A 192.0.2.1", "x-a-www" + ownedBy("blue")}, "", blue},
+		{"other owner, with a suffix", "www", view.LeftAlone, []string{"www A 192.0.2.1", "a-www-blue" + ownedBy("blue")}, "", blue},
 		{
-			"another's, with dots in its suffix", "www", view.LeftAlone,
+			"other owner, with dots in its suffix", "www", view.LeftAlone,
 			[]string{"www A 192.0.2.1", "a-www.of.blue" + ownedBy("blue")},
 			"", blue,
 		},
-		{"another's, with the type in its suffix", "www", view.LeftAlone, []string{"www A 192.0.2.1", "www-a" + ownedBy("blue")}, "", blue},
-		{"another's, from before v0.12", "www", view.LeftAlone, []string{"www A 192.0.2.1", "x-www" + ownedBy("blue")}, "", blue},
+		{"other owner, with the type in its suffix", "www", view.LeftAlone, []string{"www A 192.0.2.1", "www-a" + ownedBy("blue")}, "", blue},
+		{"other owner, from before v0.12", "www", view.LeftAlone, []string{"www A 192.0.2.1", "x-www" + ownedBy("blue")}, "", blue},
 		{
-			"another's of a longer name", "www", view.LeftAlone,
+			"other owner of a longer name", "www", view.LeftAlone,
 			[]string{"www A 192.0.2.1", "www-api A 192.0.2.2", "a-www-api" + ownedBy("blue")},
 			"", "A",
 		},
-		{"another's wildcard", "*.apps", view.LeftAlone, []string{"*.apps A 192.0.2.1", "a-any.apps" + ownedBy("blue")}, "", blue},
+		{"other owner of a wildcard", "*.apps", view.LeftAlone, []string{"*.apps A 192.0.2.1", "a-any.apps" + ownedBy("blue")}, "", blue},
 		{
-			"another's below a wildcard", "*.apps", view.LeftAlone,
+			"other owner of a name below a wildcard", "*.apps", view.LeftAlone,
 			[]string{"*.apps A 192.0.2.1", "x.apps A 192.0.2.2", "a-x.apps" + ownedBy("blue")},
 			"", "A",
 		},
 		{
-			"encrypted", "www", view.LeftAlone,
+			"encrypted ownership record", "www", view.LeftAlone,
 			[]string{"www A 192.0.2.1", "x-a-www" + encrypted},
 			"", "its ownership record x-a-www.example.org is encrypted",
 		},
 		{
-			"of the same owner id", "www", view.LeftAlone,
+			"other instance with the same owner ID", "www", view.LeftAlone,
 			[]string{"www A 192.0.2.1", "x-a-www" + ownedBy("me")},
-			"", "another external-dns instance with the same owner ID created the record for ingress/far/away",
+			"", "another external-dns instance with the same owner ID created the record for ingress/other/app",
 		},
 		{
-			"its own, under another prefix", "www", view.LeftAlone,
-			[]string{"www A 192.0.2.1", "x-a-www" + strings.Replace(ownedBy("me"), "far/away", "shop/www", 1)},
+			"own ownership record with another prefix", "www", view.LeftAlone,
+			[]string{"www A 192.0.2.1", "x-a-www" + strings.Replace(ownedBy("me"), "other/app", "shop/www", 1)},
 			"", "A",
 		},
 		{"a removed owner", "www", view.LeftAlone, []string{"www A 192.0.2.1", "a-www" + ownedBy("blue")}, "blue", "A"},
@@ -94,12 +94,12 @@ func TestWhoseNamesAreTaken(t *testing.T) {
 	}
 }
 
-func TestOnlyOwnershipRecordsOfTakenRecordsAreSuperseded(t *testing.T) {
+func TestOnlyOwnershipRecordsOfAdoptedRecordsAreSuperseded(t *testing.T) {
 	const blue = "heritage=external-dns,external-dns/owner=blue"
 	text := func(name string, values ...string) *endpoint.Endpoint {
 		return endpoint.NewEndpoint(name+".example.org", "TXT", values...)
 	}
-	taken := []*endpoint.Endpoint{
+	adopted := []*endpoint.Endpoint{
 		endpoint.NewEndpoint("www.example.org", "A", "10.0.0.1"), endpoint.NewEndpoint("example.org", "A", "10.0.0.1"),
 	}
 	others := []*endpoint.Endpoint{
@@ -110,9 +110,9 @@ func TestOnlyOwnershipRecordsOfTakenRecordsAreSuperseded(t *testing.T) {
 		text("new-a.www", blue): 0, text("mx-www", blue): 0, text("a-shop", blue): 0, text("a-www", blue, "v=spf1"): 0,
 		text("a-www", "heritage=external-dns,external-dns/owner=green"): 0,
 	} {
-		zones := Read(append(slices.Concat(taken, others), e), func(string) string { return "public" })
-		if got := zones.superseded(taken, []*endpoint.Endpoint{text("new-a.www")}, "blue"); len(got) != want {
-			t.Errorf("%v: %d are deleted, want %d", e, len(got), want)
+		zones := Read(append(slices.Concat(adopted, others), e), func(string) string { return "public" })
+		if got := zones.superseded(adopted, []*endpoint.Endpoint{text("new-a.www")}, "blue"); len(got) != want {
+			t.Errorf("%v: %d records are superseded, want %d", e, len(got), want)
 		}
 	}
 }
