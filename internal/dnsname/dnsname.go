@@ -3,7 +3,7 @@ package dnsname
 
 import "strings"
 
-// InZone reports whether a name is that of the zone, or below it.
+// InZone reports whether a name is the zone's apex, or below the apex.
 func InZone(name, zone string) bool { return name == zone || strings.HasSuffix(name, "."+zone) }
 
 // Reverse reports whether a name is for reverse lookups, which return PTR records.
