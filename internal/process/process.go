@@ -65,10 +65,10 @@ func AtLeast[T cmp.Ordered](flag string, value, minimum T) error {
 
 // Controller describes a process that reconciles objects while it is the leader.
 type Controller struct {
-	Status   status.Server // without Registry and Manager
+	Status   status.Server // Run sets its fields Registry and Manager
 	Election program.Election
-	Memory   uint64          // in bytes, see [program.Frugal]
-	Manager  manager.Options // the Lease, and what differs between controllers
+	Memory   uint64          // passed to [program.Frugal], in bytes
+	Manager  manager.Options // the Lease and other options of this controller; Run adds the common options
 	Types    []func(*runtime.Scheme) error
 }
 
