@@ -18,7 +18,7 @@ type Right struct {
 	Rules     []rbacv1.PolicyRule
 }
 
-// likeRight is Right and the types with its fields that other packages export.
+// likeRight matches Right, and the types of other packages that have the same fields.
 type likeRight interface {
 	~struct {
 		Namespace string
@@ -26,7 +26,7 @@ type likeRight interface {
 	}
 }
 
-// As converts the elements of a list.
+// As converts a list of permissions to another type with the same fields.
 func As[To, From likeRight](rights []From) []To {
 	var converted []To
 	for _, r := range rights {
