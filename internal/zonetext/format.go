@@ -9,9 +9,8 @@ import (
 // JournalMagic is the start of the file in which BIND stores the changes to a zone.
 const JournalMagic = ";BIND LOG V9"
 
-// CheckFormat returns an error that says what a file is, if it is known to be something other than a zone in text form. The error has
-// nothing of the file's content, which may be binary or secret. It is meant for files that could not be parsed, or that have no
-// records.
+// CheckFormat returns an error that names a file's format, if the file is known not to be a zone in text form. The error does not quote the
+// content, which may be binary or secret. Call it for files that could not be parsed, or that have no records.
 func CheckFormat(name, text string) error {
 	if what, remedy := format(text); what != "" {
 		return fmt.Errorf("%s is %s, not a zone file in text form: %s", name, what, remedy)
@@ -63,5 +62,5 @@ var (
 	bindConfig = regexp.MustCompile(`(?m)^\s*(options|(zone|view|key|acl)\s+"[^"\n]*"(\s+\w+)?)\s*\{`)
 )
 
-// isControl reports whether a character is not used in text files. Those of MS-DOS can end with 0x1a.
+// isControl reports whether a character does not occur in text files. 0x1a is allowed, because MS-DOS files can end with it.
 func isControl(r rune) bool { return r < ' ' && !strings.ContainsRune("\t\n\v\f\r\x1a", r) }

@@ -33,5 +33,6 @@ func LacksDot(name, zone string) bool {
 	return !dns.IsFqdn(name) && dns.IsSubDomain(dns.Fqdn(zone), dns.CanonicalName(name))
 }
 
-// EndsWithAt reports whether the last label of a name is @. Exports of Azure and GoDaddy mean the origin, and DNS servers read a character.
+// EndsWithAt reports whether the last label of a name is @. In exports of Azure and GoDaddy, this label means the origin, but DNS servers
+// read it as a literal @.
 func EndsWithAt(name string) bool { return strings.HasSuffix(name, ".@") }
