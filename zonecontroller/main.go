@@ -32,7 +32,7 @@ func main() {
 	}
 }
 
-// run runs the program without its process, until ctx ends.
+// run is main without signal handling and os.Exit. It runs the command until ctx ends.
 func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 	return process.Run(ctx, &commandLine{}, program.Flags{
 		Name: "zonecontroller", About: about, Version: program.Version(version), Stdout: stdout, Stderr: stderr,

@@ -111,7 +111,6 @@ func (r retireCommand) takeLease(ctx context.Context, api client.Client, duratio
 	}
 }
 
-// removeFinalizer removes our finalizer from an object.
 func removeFinalizer(ctx context.Context, api client.Client, o client.Object) error {
 	original, ok := o.DeepCopyObject().(client.Object)
 	if !ok || !controllerutil.RemoveFinalizer(o, v1alpha1.Finalizer) {

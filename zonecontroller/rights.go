@@ -34,7 +34,7 @@ func clusterRules() []rbacv1.PolicyRule {
 	}
 }
 
-// ownRules are for the ledger and the Lease.
+// ownRules apply in the controller's namespace: to the ConfigMaps with the zones' state, and to the Lease.
 func ownRules() []rbacv1.PolicyRule {
 	return []rbacv1.PolicyRule{
 		allow("", []string{"configmaps"}, "get", "create", "update", "delete"),

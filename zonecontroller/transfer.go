@@ -22,7 +22,7 @@ type source struct {
 	TSIGFile string `name:"tsig-file" placeholder:"FILE" help:"File with the key that signs the transfer, as tsig-keygen prints it."`
 }
 
-// transfer reads a zone, and logs warnings about what the RRsets lack: keys, and the strings of TXT records.
+// transfer reads a zone, and warns about what the result lacks: DNSSEC keys, and the boundaries between the strings of TXT records.
 func (s source) transfer(ctx context.Context, zone string, log *slog.Logger) ([]backend.RRset, error) {
 	cfg := rfc2136.Config{Servers: []string{withPort(s.Server)}}
 	if s.TSIGFile != "" {
