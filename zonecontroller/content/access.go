@@ -28,8 +28,8 @@ func earlier(a, b Claim) int {
 	return Older(a, b)
 }
 
-// Admit returns why a DNSZone may not be on a server, or nil. others are the claims for the server with the same name, or
-// with a name above.
+// Admit returns why a DNSZone may not be on a server, or nil. others are the server's claims for the same zone name, or for its parent
+// domains.
 //
 //   - First, its namespace must be allowed to use the name, see Fenced.
 //   - If several zones have the same name, the earliest one gets the server.
@@ -53,15 +53,14 @@ func Admit(s *v1alpha1.DNSServer, z Claim, others []Claim) *Fault {
 		idOf(first), z.Spec.ZoneName)
 }
 
-// Fenced returns why the namespace of a DNSZone may not use its name on a server, or nil. The server's own namespace may
-// use all names. Others may use those in zoneNames, except for names below an earlier zone of another namespace whose
-// childNamespaces do not include theirs. Without zoneNames, all names are allowed, because otherwise the first user could
-// block all others.
+// Fenced returns why the namespace of a DNSZone may not use the zone's name on a server, or nil. The server's own namespace may use all
+// names. Other namespaces may use the names in the server's zoneNames. Below an earlier zone of another namespace, they must also be in
+// that zone's childNamespaces. Without zoneNames, all names are allowed, because otherwise the first user could block all other users.
 func Fenced(s *v1alpha1.DNSServer, z Claim, others []Claim) *Fault {
 	return checkAccess(s, z, allowedClaims(s, others))
 }
 
-// checkAccess is Fenced for claims of which all are allowed to use their names.
+// checkAccess implements Fenced. above must be filtered by allowedClaims.
 func checkAccess(s *v1alpha1.DNSServer, z Claim, above []Claim) *Fault {
 	if z.Namespace == s.Namespace || len(s.Spec.ZoneNames) == 0 {
 		return nil

@@ -12,7 +12,7 @@ import (
 	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
 )
 
-// admission accepts DNSRecords one by one. Each of them must be compatible with all that were accepted before.
+// admission accepts entries (parsed DNSRecords) one by one. Each entry must be compatible with the entries accepted before it.
 type admission struct {
 	zone string
 	ttl  time.Duration
@@ -21,7 +21,7 @@ type admission struct {
 	// parts contains the accepted entries.
 	parts map[types.NamespacedName]backend.RRset
 
-	atOrBelow map[string][]*entry // entries at a name or below it, without the zone's own name
+	atOrBelow map[string][]*entry // entries at or below each name, except for the apex
 	first     map[string]*entry   // the first entry at a name, which determines whether the name has a CNAME or other records
 	pointedTo map[string]*entry   // the first MX, NS or SRV record with this target
 	delegated map[string][]string // names with NS records, and their name servers
@@ -35,7 +35,7 @@ type rrset struct {
 	of     []types.NamespacedName
 }
 
-// newAdmission starts with the result of Zone, and expects this number of entries.
+// newAdmission returns an admission with the DNSZone's own RRsets (see Zone), and with capacity for the given number of entries.
 func newAdmission(own []backend.RRset, entries int) *admission {
 	a := &admission{
 		own: map[backend.Key]bool{}, sets: make(map[backend.Key]*rrset, entries),
@@ -119,7 +119,7 @@ func (a *admission) checkOwn(e *entry) *Fault {
 	return nil
 }
 
-// checkTolerated rejects the published values of a namespace that has lost the name, once an allowed object has the same RRset.
+// checkTolerated rejects published values whose namespace may no longer use the name, once an allowed object has the same RRset.
 func (a *admission) checkTolerated(e *entry) *Fault {
 	if first := a.first[e.key.Name]; e.precedence == tolerated && a.sets[e.key] != nil && first.precedence != tolerated {
 		return fault(v1alpha1.ReasonNameNotAllowed, "spec.name", "spec.recordNames of the DNSZone give %s to %s", e.key.Name, first.id)

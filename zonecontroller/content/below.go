@@ -8,7 +8,7 @@ import (
 	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
 )
 
-// Below contains the zones below another one that are on the same server, by name. A server answers from the closest zone.
+// Below contains the child zones that are on the same server as their parent zone, by name. A server answers from the closest zone.
 type Below map[string]*v1alpha1.DNSZone
 
 // Hide returns the RRsets of the parent zone that are never answered, with the zone that hides them. The records of a

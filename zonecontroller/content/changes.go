@@ -29,9 +29,9 @@ func (o *Owned) Error() string {
 	)
 }
 
-// Changes returns the changes after which a server with the RRsets in live has those in wanted, which are the results of Zone and
-// Records. Both lists must have canonical values. ours reports which RRsets were published by us; the NS records of the zone itself
-// always are. For the SOA, see the function SOA.
+// Changes returns the changes that turn a server's RRsets (live) into the desired RRsets (wanted, the results of Zone and Records). Both
+// lists must have canonical values. ours reports which RRsets the controller has published; the NS records at the apex always count as
+// ours. For the SOA, see the function SOA.
 //
 //   - Missing RRsets are created. Existing ones with other values are changed if they are ours, and otherwise are a conflict. RRsets
 //     that already have the specified values are kept unchanged, and are no conflict.
@@ -40,7 +40,7 @@ func (o *Owned) Error() string {
 //   - RRsets that external-dns owns are always a conflict. Ownership records that are ours, or wanted, are ignored.
 //   - Other RRsets are kept unchanged.
 //
-// A conflict about an RRset that is not wanted means that it is no longer ours.
+// A conflict for an RRset that is not in wanted means that external-dns has taken ownership of the RRset.
 //
 // The order of the changes is valid for servers that check each name: addresses come before the records that point to them, and
 // deletions come last. Changes that must be made together have the same unit, see Units.
@@ -70,13 +70,13 @@ type difference struct {
 	ours         func(backend.Key) bool
 	owners       *owners
 	kept         map[string][]backend.Key // by name: existing RRsets that are kept although they are not wanted
-	below        map[string][]backend.Key // the same by its own name and all names above; computed when needed
+	below        map[string][]backend.Key // the RRsets in kept, by their name and each parent name; computed when needed
 
 	changes   []backend.Change
 	conflicts map[backend.Key]error
 }
 
-// isApex reports whether a key is of the zone's own SOA or NS records.
+// isApex reports whether a key identifies the SOA or the NS records at the apex.
 func (d *difference) isApex(k backend.Key) bool {
 	return k.Type == "SOA" || k.Type == "NS" && k.Name == d.apex
 }
@@ -98,7 +98,6 @@ func (d *difference) keepOrDelete(set *backend.RRset) {
 	d.changes = append(d.changes, backend.Change{Old: set})
 }
 
-// planWanted handles a wanted RRset.
 func (d *difference) planWanted(set *backend.RRset) {
 	if set.Type == "SOA" {
 		return
@@ -185,7 +184,7 @@ func byKey(sets []backend.RRset) map[backend.Key]*backend.RRset {
 	return m
 }
 
-// apexOf returns the name of the zone: that of its SOA, or else of the highest NS records.
+// apexOf returns the zone's apex: the name of the SOA record or, without an SOA, the shortest name with NS records.
 func apexOf(lists ...[]backend.RRset) string {
 	apex := ""
 	for _, sets := range lists {

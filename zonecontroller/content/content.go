@@ -15,7 +15,7 @@ import (
 
 // Fault is an error in an object.
 type Fault struct {
-	Reason  string // of the condition: one of the reasons in v1alpha1
+	Reason  string // reason for the status condition, from package v1alpha1
 	Field   string // path in the object: "spec.values[1]"; empty when it is about the whole object
 	Message string // names the value and what would be right
 }

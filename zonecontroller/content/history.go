@@ -18,7 +18,7 @@ type History struct {
 	Refused map[types.NamespacedName]Fault
 }
 
-// precedence decides conflicts between entries. The lower one is used.
+// precedence decides conflicts between entries (parsed DNSRecords). The entry with the lower value wins.
 type precedence int
 
 const (
@@ -28,8 +28,8 @@ const (
 	tolerated                       // published, but the zone's rules no longer give the name to the object's namespace
 )
 
-// Records returns the RRsets of a zone's DNSRecords, and the errors of those that are refused. An object keeps its published version
-// while its current one is refused or not in recs, unless the zone does not allow its namespace.
+// Records returns the RRsets of a zone's DNSRecords, and the errors of the rejected DNSRecords. If the current version of an object is
+// rejected or not in recs, its published version is kept, unless the zone does not allow the object's namespace.
 func (h History) Records(z *v1alpha1.DNSZone, recs []v1alpha1.DNSRecord) (Wanted, map[types.NamespacedName]Fault) {
 	faults := map[types.NamespacedName]Fault{}
 	own, zoneFaults := Zone(z)
@@ -96,7 +96,7 @@ func (h History) entries(z *v1alpha1.DNSZone, a *admission, recs []v1alpha1.DNSR
 	return entries
 }
 
-// entry returns the published version of an object, or nil if it has none that it may keep.
+// entry returns the published version of an object, or nil if nothing is published or the zone does not allow the namespace.
 func (h History) entry(z *v1alpha1.DNSZone, id types.NamespacedName) *entry {
 	last, known := h.Published[id]
 	if !known || !Allows(z.Namespace, z.Spec.RecordNamespaces, id.Namespace) {

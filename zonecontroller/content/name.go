@@ -77,7 +77,7 @@ func relative(name, zone string) string {
 	return strings.TrimSuffix(name, "."+zone)
 }
 
-// nameAndParents yields a name and those above it, up to the zone's own name, which is not included.
+// nameAndParents yields a name and its parent names, up to but not including the zone's apex.
 func nameAndParents(name, zone string) iter.Seq[string] {
 	return func(yield func(string) bool) {
 		for len(name) > len(zone) && yield(name) {

@@ -19,8 +19,8 @@ import (
 // The last four are only considered if the record according to the first format does not exist. Not supported are replacements of
 // wildcards, prefixes that end neither in a dot nor in a dash, encrypted records, and registries outside DNS.
 type owners struct {
-	byKey  map[backend.Key]*Owned // records
-	byName map[string]*Owned      // names with all their records but TXT
+	byKey  map[backend.Key]*Owned // owners of single RRsets
+	byName map[string]*Owned      // owners of all RRsets at a name, except for TXT
 }
 
 // of returns the owner of a record, or nil.
@@ -34,8 +34,8 @@ func (o *owners) of(k backend.Key) *Owned {
 	return nil
 }
 
-// ExternalDNS returns a function that reports which RRsets of a zone external-dns owns, and which are its ownership
-// records. It returns nil for others. live must contain all RRsets of the zone.
+// ExternalDNS returns a function that looks up the owner of an RRset. That function returns nil unless external-dns owns the RRset, or the
+// RRset is an ownership record. live must contain all RRsets of the zone.
 func ExternalDNS(live []backend.RRset) func(backend.Key) *Owned {
 	o := readOwners(live, func(backend.Key) bool { return false })
 	return func(k backend.Key) *Owned {
@@ -46,7 +46,7 @@ func ExternalDNS(live []backend.RRset) func(backend.Key) *Owned {
 	}
 }
 
-// readOwners reads the ownership records of a zone, except for those that are known to belong to others.
+// readOwners reads the ownership records of a zone. It skips the TXT RRsets for which known is true, which are not from external-dns.
 func readOwners(live []backend.RRset, known func(backend.Key) bool) *owners {
 	o := &owners{byKey: map[backend.Key]*Owned{}, byName: map[string]*Owned{}}
 	var texts []Owned

@@ -17,7 +17,7 @@ import (
 
 // Wanted contains the records that DNSRecords specify for a zone.
 type Wanted struct {
-	// Sets are the RRsets, sorted by name and type. They do not include those of Zone.
+	// Sets are the RRsets, sorted by name and type, without the SOA, NS records and glue that Zone returns.
 	Sets []backend.RRset
 	// Of contains the DNSRecords of each RRset, in the order of their precedence.
 	Of map[backend.Key][]types.NamespacedName
@@ -28,23 +28,22 @@ type Wanted struct {
 	Parts map[types.NamespacedName]backend.RRset
 }
 
-// Records returns the RRsets of all valid DNSRecords in a zone that has no published records, and the errors of the others. Records of
-// other zones, and those that are being deleted, are ignored.
+// Records returns the RRsets of a zone's valid DNSRecords, and the errors of the invalid DNSRecords. It assumes that nothing is published
+// yet. DNSRecords that belong to other zones or are being deleted are ignored.
 func Records(z *v1alpha1.DNSZone, recs []v1alpha1.DNSRecord) (Wanted, map[types.NamespacedName]Fault) {
 	return History{}.Records(z, recs)
 }
 
-// compareEntries orders entries in the sequence in which they are accepted: by their precedence, then the oldest first, and with the
-// same age those that are already answered. Many records with the same age were probably created from one file. Then delegations
-// come before the records below them, and CNAMEs before MX and SRV records that point to them, so that the result does
-// not depend on the names of the objects.
+// compareEntries defines the order in which entries are accepted: by precedence, then the oldest first, then entries that servers already
+// answer. Many records with the same age were probably created from one file. Among them, delegations come before the records below them,
+// and CNAMEs before the MX and SRV records that point to them, so that the result does not depend on the names of the objects.
 func compareEntries(a, b *entry) int {
 	byAge := cmp.Or(a.created.Compare(b.created), boolRank(!a.answered)-boolRank(!b.answered))
-	if a.precedence == published { // a restore changes their age
+	if a.precedence == published { // a restore from a backup changes the creation times
 		byAge = 0
 	}
 	return cmp.Or(
-		// DS records need NS records, which may be younger, and are in conflict with no others.
+		// DS records come last: they need NS records, which may be younger, and they never conflict with other records.
 		boolRank(a.key.Type == "DS")-boolRank(b.key.Type == "DS"),
 		int(a.precedence-b.precedence), byAge, a.rank()-b.rank(), len(a.key.Name)-len(b.key.Name),
 		strings.Compare(a.id.Namespace, b.id.Namespace), strings.Compare(a.id.Name, b.id.Name),
@@ -155,7 +154,7 @@ func allowsName(z *v1alpha1.DNSZone, namespace, name string) (want string, ok bo
 	return want, ok || namespace == z.Namespace
 }
 
-// Allows reports whether the namespace other may use an object in the namespace own that allows the listed namespaces.
+// Allows reports whether the namespace other may use an object. own is the object's namespace, and listed are the namespaces it allows.
 func Allows(own string, listed []string, other string) bool {
 	return own == other || slices.Contains(listed, other) || slices.Contains(listed, "*")
 }

@@ -38,8 +38,8 @@ func Units(changes []backend.Change) []backend.Change {
 	return changes
 }
 
-// Together puts the changes of both RRsets of each pair into one unit, such as those of a renamed record: the old one is only deleted
-// if the server accepts the new one.
+// Together merges the units of the two RRsets in each pair. For a renamed record, this means that the old RRset is only deleted if the
+// server accepts the new RRset.
 func Together(changes []backend.Change, pairs [][2]backend.Key) {
 	if len(pairs) == 0 {
 		return

@@ -170,10 +170,9 @@ func mailbox(email string) (string, error) {
 	if !ok || err != nil || local == "" || len(local) > 63 || strings.Trim(local, localPart) != "" || strings.Contains(host, "*") {
 		return "", fmt.Errorf("%q is not an e-mail address: must be one like hostmaster@example.org", email)
 	}
-	return strings.ReplaceAll(local, ".", `\046`) + "." + host, nil // as rfc2136.SOA has it
+	return strings.ReplaceAll(local, ".", `\046`) + "." + host, nil // rfc2136.SOA escapes dots in this way
 }
 
-// unescapedDots replaces escaped dots in a label.
 func unescapedDots(label string) string {
 	return strings.NewReplacer(`\.`, ".", `\046`, ".").Replace(label)
 }
