@@ -19,9 +19,9 @@ import (
 	"github.com/spokedns/spokedns/zonecontroller/nameserver"
 )
 
-// catalog is a catalog zone (RFC 9432), from which secondaries learn which zones exist. A secondary does not distinguish
-// the primaries that have it, and deletes zones that are missing from it. So all these primaries, its producers, must have
-// all members, and none may have a lower serial than another.
+// catalog is a catalog zone (RFC 9432), from which secondaries learn which zones exist. Its producers are the primaries that serve it. A
+// secondary transfers the catalog from any producer, and deletes the zones that are not listed. So every producer must list all member
+// zones, and have the same serial.
 type catalog struct {
 	*Controller
 	name string
@@ -29,8 +29,8 @@ type catalog struct {
 	queueing sync.Mutex
 	queue    []*membership
 
-	writing  sync.Mutex                                      // for the fields below
-	serial   uint32                                          // the highest of all primaries
+	writing  sync.Mutex                                      // guards the fields below
+	serial   uint32                                          // the highest serial of all producers
 	isAhead  bool                                            // the serial is higher than that of any secondary
 	settings map[types.NamespacedName]*nameserver.ZoneConfig // last written to each primary
 	notified time.Time                                       // when the primaries last repeated their notifications
@@ -40,8 +40,8 @@ type catalog struct {
 type membership struct {
 	zone      string
 	in        bool
-	primaries []types.NamespacedName // of the zone, including those from which it is being removed
-	err       error                  // of the write
+	primaries []types.NamespacedName // the zone's primaries, including those from which it is being removed
+	err       error                  // result of the write
 }
 
 // producer is a primary that has the catalog zone.
@@ -211,7 +211,7 @@ func (z *zoneState) membership(in bool) *membership {
 	return m
 }
 
-// change adds or removes a zone. The first caller also writes the changes of all others that wait.
+// change adds or removes a member zone. The caller that gets the lock writes the requests of all waiting callers in one batch.
 func (c *catalog) change(ctx context.Context, m *membership, servers []v1alpha1.DNSServer) error {
 	c.queueing.Lock()
 	c.queue = append(c.queue, m)
@@ -295,7 +295,7 @@ func (c *catalog) write(ctx context.Context, batch []*membership, servers []v1al
 	}
 	var errs []error
 	var producers []*producer
-	// An unknown or lower serial can be that of a backup, which lacks members, while secondaries have a higher serial.
+	// A producer with an unknown or lower serial may be restored from a backup that lacks members, while secondaries have a higher serial.
 	known, unread := c.serial, !c.isAhead
 	for i := range servers {
 		p := &producer{name: keyOf(&servers[i])}
@@ -350,9 +350,8 @@ func (c *catalog) write(ctx context.Context, batch []*membership, servers []v1al
 	return errors.Join(errs...)
 }
 
-// members returns the future members: the existing ones that are still allowed, with the requested changes. If no primary
-// has the catalog zone, or one could not be read, all allowed zones are members, because secondaries would delete missing
-// ones.
+// members returns the new set of member zones: the existing members that are still allowed, with the requested changes. If no primary has
+// the catalog zone, or a primary could not be read, all allowed zones are members, because secondaries delete unlisted zones.
 func (c *catalog) members(allowed map[string]bool, producers []*producer, unread bool, batch []*membership) map[string]bool {
 	members, found := map[string]bool{}, false
 	for _, p := range producers {
@@ -401,7 +400,7 @@ func (c *catalog) updatePrimary(
 			return err
 		}
 	}
-	entries := map[backend.Key]bool{} // whether it is ours; entries of others are kept
+	entries := map[backend.Key]bool{} // true for entries that we created; other entries are kept
 	for i := range p.live {
 		_, entries[p.live[i].Key] = memberOf(c.name, &p.live[i])
 	}
@@ -417,7 +416,7 @@ func (c *catalog) updatePrimary(
 	return err
 }
 
-// raiseSerial sets the serial of a primary to the highest one.
+// raiseSerial raises a producer's serial to the highest serial of all producers.
 func (c *catalog) raiseSerial(ctx context.Context, p *producer) error {
 	live, _, err := p.conn.DNS.Transfer(ctx, c.name)
 	if err != nil {

@@ -15,7 +15,7 @@ import (
 	"github.com/spokedns/spokedns/zonecontroller/internal/checkpoint"
 )
 
-// openCheckpoint reads the checkpoint and the ledger of the zone, once in each process.
+// openCheckpoint reads the zone's checkpoint (state that survives a restore) and ledger (list of published RRsets), once per process.
 func (r *reconciliation) openCheckpoint(ctx context.Context) error {
 	if r.state.checkpoint != nil {
 		return nil
@@ -80,16 +80,16 @@ func serversOf(saved checkpoint.Zone) []v1alpha1.ZoneServer {
 	return all
 }
 
-// saveCheckpoint writes what has changed, and returns the problem if it cannot.
+// saveCheckpoint writes the changed parts of the checkpoint. A failure is returned as a problem for the zone's status.
 func (r *reconciliation) saveCheckpoint(ctx context.Context) []readiness {
 	before := r.state.checkpoint.Zone()
 	next := checkpoint.Zone{UID: r.zone.UID, Ledger: before.Ledger, Signing: r.state.signing.Signing}
 	if len(r.state.awaited.objects) > 0 {
-		next.UID = before.UID // the next process must wait for them, too
+		next.UID = before.UID // the old UID makes the next process wait for the missing DNSRecords, too
 	}
 	for _, s := range r.state.sorted() {
 		server := checkpoint.Server{Name: s.name.String(), Role: s.role, Serial: s.serial}
-		// The first serial stays, or every update of another program would cause a write.
+		// Keep the serial that was saved first. Otherwise every DNS update by another program would cause a write.
 		if i := slices.IndexFunc(before.Servers, func(o checkpoint.Server) bool { return o.Name == server.Name && o.Serial != 0 }); i >= 0 {
 			server.Serial = before.Servers[i].Serial
 		}
@@ -105,17 +105,17 @@ func (r *reconciliation) saveCheckpoint(ctx context.Context) []readiness {
 // be restored later than their zone.
 type awaited struct {
 	objects []types.NamespacedName
-	arrival time.Time // of the last DNSRecord, or of the zone
+	arrival time.Time // when the zone or the latest of its DNSRecords was restored
 }
 
-// How long a missing DNSRecord is awaited after the last one arrived. Restores and GitOps tools create the objects of a namespace
-// together, so a namespace without any is probably still to come.
+// How long to wait for a missing DNSRecord after the latest arrival. Restores and GitOps tools create the objects of a namespace together,
+// so a namespace without any DNSRecord is probably not restored yet, and gets more time.
 const (
 	awaitObject    = 5 * time.Second
 	awaitNamespace = time.Hour
 )
 
-// remaining returns the objects that are still awaited, and when the first of them no longer is.
+// remaining returns the objects that are still awaited, and the earliest of their deadlines.
 func (a awaited) remaining(present map[types.NamespacedName]bool, now time.Time) (rest awaited, until time.Time) {
 	if len(a.objects) == 0 {
 		return a, until

@@ -25,8 +25,8 @@ func childZones(below []v1alpha1.DNSZone, selected selection) content.Below {
 	return children
 }
 
-// hiddenText returns which records are hidden by a zone below, or "". If a zone hides records of its own namespace, only
-// the status of these records reports it.
+// hiddenText describes the records that a child zone hides, or returns "". It omits DNSRecords in the child zone's namespace, unless the
+// parent zone is in that namespace, too. Only their own statuses report them.
 func (d *desired) hiddenText() string {
 	keys := slices.SortedFunc(maps.Keys(d.hidden), content.CompareKeys)
 	keys = slices.DeleteFunc(keys, func(key backend.Key) bool {
@@ -51,14 +51,14 @@ func hiddenBy(key backend.Key, z *v1alpha1.DNSZone) string {
 	)
 }
 
-// undelegated returns which NS records are missing or wrong for zones below on the same servers, or "". Servers with both
-// zones do not need them, but others do.
+// undelegated describes missing or wrong NS records for child zones on the same servers, or returns "". A server with both zones does not
+// need the delegation, but other servers do.
 func (d *desired) undelegated(zone string, primaries []*primary) string {
 	if len(d.children) == 0 {
 		return ""
 	}
 	var sets []backend.RRset
-	for _, p := range primaries { // other programs may have created them
+	for _, p := range primaries { // other programs may have created the NS records
 		sets = append(sets, p.live...)
 	}
 	zones := d.children.Undelegated(zone, append(sets, d.sets...))

@@ -9,9 +9,9 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 )
 
-// A primary that was restored from a backup can reach its former serial before the controller queries it. Then only its secondaries
-// have what was lost, and incremental transfers never correct their copies. So these are compared with the primary after it may have
-// restarted. Several primaries are compared with each other instead.
+// A primary that was restored from a backup can reach its former serial before the controller queries it. Then only its secondaries have
+// the lost records, and incremental transfers never correct their copies. So the copies are compared with the primary whenever the primary
+// may have restarted. If a zone has several primaries, the primaries are compared with each other instead.
 
 // toCompare returns the secondaries whose copies have not been compared since the only primary may have restarted.
 func toCompare(primaries []*primary, secondaries []*zoneServer) []*zoneServer {

@@ -27,7 +27,6 @@ type connections struct {
 	byServer map[types.NamespacedName]*connection
 }
 
-// connection is a connection to one server.
 type connection struct {
 	Server
 	uid     types.UID
@@ -37,11 +36,11 @@ type connection struct {
 	polling sync.Mutex
 
 	mu              sync.Mutex
-	down            error     // why it could not be reached; the poll resets it
-	recovered       time.Time // when it could last be reached again, or may have restarted
+	down            error     // why the server is unreachable; a successful poll resets it
+	recovered       time.Time // when the server last became reachable again, or may have restarted
 	controlAfter    time.Time // time of the next attempt with its control channel
 	controlFailures int
-	// polled is the result of opened after the last poll, and handled is its result when the zones were last read again.
+	// Connection counts (see opened): polled at the last poll, and handled when the server's zones were last read again.
 	polled, handled uint64
 }
 

@@ -67,7 +67,7 @@ type Server struct {
 	DNS DNS
 }
 
-// Dial returns a server, without a connection.
+// Dial returns the clients for a server. It does not connect yet.
 type Dial func(nameserver.Config) (Server, error)
 
 // Ledger stores which RRsets we have published. It is implemented by *ledger.Ledger.
@@ -89,21 +89,20 @@ type Options struct {
 	// ConfigMaps is an uncached client that stores the zones' checkpoints in Namespace; nil: they are only kept in memory.
 	ConfigMaps client.Client
 	Namespace  string
-	// Channel opens a control channel to rotate its key; nil: with rndc.
+	// Channel opens a control channel to rotate its key. The default is an rndc client.
 	Channel func(nameserver.RNDC) (Channel, error)
 	Log     *slog.Logger
-	Metrics *Metrics // nil: none
-	Events  *Events  // nil: none
-	// Zones is the number of zones that are reconciled at the same time. Most of the time is spent waiting for servers. 0:
-	// 16.
+	Metrics *Metrics // optional
+	Events  *Events  // optional
+	// Zones is the number of zones that are reconciled concurrently, mostly waiting for servers. The default is 16.
 	Zones int
-	// Writers is the number of statuses that are written at the same time. 0: 4.
+	// Writers is the number of statuses that are written at the same time. The default is 4.
 	Writers int
-	// Poll is the interval between two queries for a zone's serial. 0: 2 s.
+	// Poll is the interval between two queries for a zone's serial. The default is 2 s.
 	Poll time.Duration
-	// Probe is the interval between two checks of a server and its Secrets. 0: 10 s.
+	// Probe is the interval between two checks of a server and its Secrets. The default is 10 s.
 	Probe time.Duration
-	// Call is the timeout for one step with one server. 0: 30 s.
+	// Call is the timeout for one step with one server. The default is 30 s.
 	Call time.Duration
 }
 
@@ -116,8 +115,8 @@ type Controller struct {
 	checkpoints  *checkpoint.Store
 	catalogs     sync.Map                                           // name → *catalog
 	filling      sync.Map                                           // name of a zone → *sync.Mutex
-	statuses     *statusWriter                                      // of DNSRecords and DNSServers
-	zoneStatuses *statusWriter                                      // separate, because reconciliations wait for some of them
+	statuses     *statusWriter                                      // writes statuses of DNSRecords and DNSServers
+	zoneStatuses *statusWriter                                      // separate, because reconciliations wait for some writes
 	triggers     chan event.TypedGenericEvent[types.NamespacedName] // zones to reconcile
 }
 
@@ -147,7 +146,7 @@ const (
 	byZone      = "zone"      // DNSRecords by spec.zone
 	bySelecting = "choosing"  // DNSZones with recordsFrom
 	byZoneName  = "zoneName"  // DNSZones by their name in DNS
-	byZoneAbove = "zoneAbove" // DNSZones by the names above theirs
+	byZoneAbove = "zoneAbove" // DNSZones by each of their parent domains
 )
 
 // Index adds the required indexes to a cache.
@@ -230,8 +229,8 @@ func (placementChanged) Update(e event.UpdateEvent) bool {
 		!slices.Equal(servedOn(old), servedOn(now))
 }
 
-// relatedZones returns the zones that may be affected by a change of this one: those of the same name, those below in
-// other namespaces, and those above, whose records it can hide.
+// relatedZones returns the zones that a change of a DNSZone may affect: zones with the same name, child zones in other namespaces, and
+// parent zones, whose records the DNSZone can hide.
 func (c *Controller) relatedZones(ctx context.Context, o client.Object) []reconcile.Request {
 	z := o.(*v1alpha1.DNSZone)
 	zones, err := c.listUpward(ctx, z.Spec.ZoneName)
@@ -240,7 +239,7 @@ func (c *Controller) relatedZones(ctx context.Context, o client.Object) []reconc
 	return c.requests(z, append(zones, below...), errors.Join(err, err2))
 }
 
-// requests returns requests for all zones but one.
+// requests returns a reconcile request for each zone, except for the zone in but. It logs err, the error from listing the zones.
 func (c *Controller) requests(but *v1alpha1.DNSZone, zones []v1alpha1.DNSZone, err error) []reconcile.Request {
 	if err != nil {
 		c.opts.Log.Error("DNSZones cannot be listed", "error", err)
@@ -254,7 +253,7 @@ func (c *Controller) requests(but *v1alpha1.DNSZone, zones []v1alpha1.DNSZone, e
 	return requests
 }
 
-// listUpward lists the zones with a name, and with the names above it.
+// listUpward lists the DNSZones for a name and for its parent domains.
 func (c *Controller) listUpward(ctx context.Context, name string) ([]v1alpha1.DNSZone, error) {
 	var all []v1alpha1.DNSZone
 	for more := true; more; _, name, more = strings.Cut(name, ".") {

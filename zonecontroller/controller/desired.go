@@ -13,14 +13,14 @@ type desired struct {
 	zone      types.NamespacedName
 	soa       backend.RRset
 	sets      []backend.RRset                        // without the SOA
-	index     map[backend.Key]int                    // in sets
+	index     map[backend.Key]int                    // position of each RRset in sets
 	own       []backend.Key                          // specified by the DNSZone: SOA, NS and glue
 	records   map[backend.Key][]types.NamespacedName // the DNSRecords of an RRset
 	referrals map[backend.Key]bool                   // only part of referrals, so never authoritative
 	parts     map[types.NamespacedName]backend.RRset // what each DNSRecord contributes
-	faults    map[types.NamespacedName]content.Fault // refused DNSRecords; their parts are those of an earlier version
-	children  content.Below                          // zones below that are on servers of this one
-	hidden    map[backend.Key]*v1alpha1.DNSZone      // RRsets that are answered from one of these zones
+	faults    map[types.NamespacedName]content.Fault // rejected DNSRecords; parts has their last published version, if any
+	children  content.Below                          // child zones that share a server with this zone
+	hidden    map[backend.Key]*v1alpha1.DNSZone      // RRsets that are answered from a child zone instead
 }
 
 // newDesired combines the RRsets of a zone and of its records.

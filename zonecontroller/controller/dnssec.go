@@ -18,7 +18,7 @@ var errUnsigned = errors.New("it does not sign the zone: its log says why; a zon
 // signing is what the controller knows about the DNSSEC keys of a zone.
 type signing struct {
 	checkpoint.Signing
-	listed map[string]time.Time // since when the status lists the DS records that are not in Announced
+	listed map[string]time.Time // for each DS record that is not in Announced: since when the status lists it
 }
 
 // notePolicy stores a policy that all primaries have accepted.
@@ -29,7 +29,7 @@ func (z *zoneState) notePolicy(policy string, primaries []*primary) {
 	}
 }
 
-// readKeys returns the DS records that the parent zone needs: those of all primaries, because each signs with its own keys.
+// readKeys returns the DS records that the parent zone needs. They cover all primaries, because each primary signs with its own keys.
 func (r *reconciliation) readKeys(ctx context.Context, primaries []*primary) []string {
 	known := &r.state.signing
 	if policy := r.zone.Spec.DNSSECPolicy; !nameserver.Signs(policy) {
@@ -77,8 +77,8 @@ func (r *reconciliation) readKeys(ctx context.Context, primaries []*primary) []s
 	return all
 }
 
-// announce returns the state after the status lists these DS records. The parent zone is assumed to have a new DS record once the status
-// has listed it since the deadline. There is no such wait if all announced keys are gone and no primary is leaving.
+// announce returns the state after the status lists the DS records in all. A DS record is announced (assumed to be in the parent zone) once
+// the status has listed it since the deadline. There is no such wait if all announced keys are gone and no primary is being removed.
 func (s signing) announce(all []string, now, deadline time.Time, leaving bool) signing {
 	next := signing{s.Signing, map[string]time.Time{}}
 	next.Announced = nil
@@ -89,21 +89,21 @@ func (s signing) announce(all []string, now, deadline time.Time, leaving bool) s
 			next.Announced = append(next.Announced, ds)
 		case isListed && !leaving:
 			next.listed[ds] = since
-		case !leaving: // time does not count while a move is blocked, or the move would resume without user action
+		case !leaving: // while a move to other primaries is blocked, time does not count, or the move would resume without user action
 			next.listed[ds] = now
 		}
 	}
 	return next
 }
 
-// trusts reports whether the parent zone can have the DS records for all keys of a primary.
+// trusts reports whether the parent zone is assumed to have the DS records for all keys of a primary, or needs no DS records.
 func (r *reconciliation) trusts(p *primary) bool {
 	announced := r.state.signing.Announced
 	return len(announced) == 0 || !nameserver.Signs(r.zone.Spec.DNSSECPolicy) || len(p.ds) > 0 && subset(p.ds, announced)
 }
 
-// followSigner returns the settings for secondaries. Those of a signed zone keep following primaries with the same keys, because
-// resolvers reject signatures of keys that they have not cached, or that the parent zone does not know yet.
+// followSigner returns the settings for secondaries. Secondaries of a signed zone keep transferring from primaries with the same keys,
+// because resolvers reject signatures of keys that they have not cached, or that the parent zone does not know yet.
 func (r *reconciliation) followSigner(want *settings, all []string, primaries []*primary) *settings {
 	followed, known := *want, &r.state.signing
 	if !nameserver.Signs(r.zone.Spec.DNSSECPolicy) {

@@ -19,8 +19,7 @@ const repeatEventsAfter = time.Hour
 // records.
 const maxRecordEvents = 60
 
-// Events creates Kubernetes Events, the same one at most once an hour. It is safe for concurrent use. A nil value creates
-// none.
+// Events creates Kubernetes Events, and suppresses duplicates for an hour. It is safe for concurrent use. A nil *Events does nothing.
 type Events struct {
 	recorder events.EventRecorder
 
@@ -60,7 +59,7 @@ func (e *Events) record(r *v1alpha1.DNSRecord, note string) {
 	e.write(r, EventRecord, note)
 }
 
-// write creates an Event. The note must be short enough.
+// write creates an Event. The caller must shorten the note with clip.
 func (e *Events) write(o runtime.Object, reason, note string) {
 	kind := corev1.EventTypeNormal
 	switch reason {

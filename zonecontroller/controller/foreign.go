@@ -14,8 +14,8 @@ import (
 	"github.com/spokedns/spokedns/zonecontroller/content"
 )
 
-// Foreign RRsets were created by other programs. They only exist on the zone's servers, so a lost one is restored from
-// another server.
+// Foreign RRsets are RRsets that other programs have created. They only exist on the zone's servers, so if a server loses them, they are
+// restored from another server.
 
 // foreignSets returns the RRsets of a server that are neither specified nor published by us, without the SOA.
 func foreignSets(live []backend.RRset, ours func(backend.Key) bool) map[backend.Key]*backend.RRset {
@@ -86,11 +86,11 @@ func (z *zoneState) waitsUntil(now time.Time) time.Time {
 
 // peerCopy is the content of a server that has the foreign RRsets.
 type peerCopy struct {
-	live []backend.RRset // nil: no server has them
+	live []backend.RRset // nil if no server has the foreign RRsets
 	err  error           // a secondary that may have them cannot be reached
 }
 
-// copyForEmpty returns the copy for primaries without the zone, if there are any.
+// copyForEmpty returns the zone content from which empty primaries get the foreign RRsets. It reads nothing if no primary is empty.
 func (r *reconciliation) copyForEmpty(
 	ctx context.Context, primaries []*primary, secondaries []*zoneServer, leaving []*leavingServer,
 ) peerCopy {
@@ -120,7 +120,7 @@ func (r *reconciliation) findCopy(ctx context.Context, primaries []*primary, oth
 		return 1
 	}
 	if i := slices.IndexFunc(others, func(s *zoneServer) bool { return s.diverged }); i >= 0 {
-		others = slices.Concat(others[i:], others[:i]) // others with its serial have already transferred the loss
+		others = slices.Concat(others[i:], others[:i]) // prefer it: other secondaries with its serial have lost the RRsets, too
 	}
 	var unavailable error
 	for _, s := range slices.SortedStableFunc(slices.Values(others), latest) {
@@ -132,7 +132,7 @@ func (r *reconciliation) findCopy(ctx context.Context, primaries []*primary, oth
 			r.state.noteSerial(soa.Serial)
 			return s.verbatim(ctx, live)
 		}
-		// A leaving primary hands over its RRsets when it returns.
+		// Do not wait for a deselected primary: handOver copies its RRsets when it is reachable again.
 		if unavailable == nil && s.state != v1alpha1.Leaving && (classify(err) == unreachable || errors.As(err, new(*failure))) {
 			unavailable = fmt.Errorf("%s: %w", s.name, err)
 		}

@@ -21,8 +21,9 @@ type keepError struct{ error }
 // errSameServer means that a selected DNSServer is the same server, for example after the object was renamed.
 var errSameServer = errors.New("it is selected under another name")
 
-// handOver copies the RRsets that only leaving primaries have to the selected ones, and returns the servers that can be released. The
-// others keep the zone until a selected primary serves all its records with keys that the parent zone can know.
+// handOver copies the RRsets that only leaving (deselected) primaries have to the selected primaries. It returns the servers from which the
+// zone can be removed. The other leaving servers keep the zone until a selected primary serves all records, with keys whose DS records can
+// be in the parent zone.
 func (r *reconciliation) handOver(
 	ctx context.Context, plan *plan, want *settings, primaries []*primary, secondaries []*zoneServer, leaving []*leavingServer,
 ) (released []*leavingServer) {
@@ -85,7 +86,7 @@ func (l *leavingServer) isSelected(primaries []*primary, secondaries []*zoneServ
 		slices.ContainsFunc(primaries, func(p *primary) bool { return isSameServer(l.object, p.object) })
 }
 
-// read returns the content of a leaving server, and passes on unreplaced. Both results are nil if the server has nothing to keep.
+// read returns the content of a leaving server, with unreplaced as the error. Both results are nil if the server has nothing to keep.
 func (l *leavingServer) read(ctx context.Context, unreplaced error) ([]backend.RRset, error) {
 	live, soa, err := l.copyOf(ctx)
 	gone := (*rfc2136.NotServed)(nil)
@@ -100,8 +101,8 @@ func (l *leavingServer) read(ctx context.Context, unreplaced error) ([]backend.R
 	return live, unreplaced
 }
 
-// handOver copies the RRsets of other programs from a leaving primary to those that serve the zone. It returns nil if these have all
-// its records, and can replace it.
+// handOver copies the RRsets of other programs from a leaving primary to the serving primaries. It returns nil if the serving primaries
+// have all records, and can replace the leaving primary.
 func (l *leavingServer) handOver(ctx context.Context, plan *plan, serving []*primary, unreplaced error) error {
 	if i := slices.IndexFunc(serving, func(p *primary) bool { return p.filled }); i >= 0 && l.handedOver == nil {
 		l.handedOver = foreignSets(serving[i].live, plan.ours)
@@ -157,8 +158,8 @@ func (p *primary) has(key backend.Key) bool {
 	return slices.ContainsFunc(p.live, func(s backend.RRset) bool { return s.Key == key })
 }
 
-// takeOver writes RRsets of a leaving primary, and returns those that the primary lacks afterwards, and whether it has written any. It
-// only replaces values that came from there.
+// takeOver copies RRsets from a leaving primary to p. It returns the RRsets that p still lacks, and whether it has sent any changes.
+// Existing values are only replaced if they were copied from the leaving primary before.
 func (p *primary) takeOver(
 	ctx context.Context, from *leavingServer, sets map[backend.Key]*backend.RRset,
 ) (lacking []backend.Key, copied bool, err error) {
@@ -193,8 +194,9 @@ func (p *primary) takeOver(
 	return lacking, true, nil
 }
 
-// distinguish returns errSameServer if a leaving primary with the same serial is this server. Addresses do not show that, because a
-// server can have several. So it raises the serial here, by more than other programs do in a moment, and queries it there.
+// distinguish returns errSameServer if p and a leaving primary with the same serial are one server. Comparing addresses is not enough,
+// because a server can have several addresses. So distinguish raises the serial on p, by more than other programs do in a moment, and then
+// queries the serial of the leaving primary.
 func (p *primary) distinguish(ctx context.Context, other *leavingServer, live []backend.RRset, serial uint32) error {
 	const step = 16
 	raised := nextSerial(serial + step)

@@ -14,17 +14,17 @@ import (
 
 // Metrics are the controller's metrics.
 type Metrics struct {
-	reconciles *prometheus.CounterVec // result
+	reconciles *prometheus.CounterVec // by result
 	duration   prometheus.Histogram
-	changes    *prometheus.CounterVec // operation, result
+	changes    *prometheus.CounterVec // by operation and result
 	heals      prometheus.Counter
 	orphans    prometheus.Counter
-	polls      *prometheus.CounterVec // answer
-	statuses   *prometheus.CounterVec // object, result
-	servers    *prometheus.Desc       // state
+	polls      *prometheus.CounterVec // by answer
+	statuses   *prometheus.CounterVec // by object and result
+	servers    *prometheus.Desc       // by state
 	zones      *prometheus.Desc
-	degraded   *prometheus.Desc // reason
-	records    *prometheus.Desc // ready
+	degraded   *prometheus.Desc // by reason
+	records    *prometheus.Desc // by readiness
 	ledger     *prometheus.Desc
 	memory     *memory // source of the gauges; nil: there is no controller yet
 }

@@ -18,8 +18,8 @@ type plan struct {
 	*desired
 	inLedger  func(backend.Key) bool
 	withheld  map[backend.Key]error // not published, because another program has created the RRset on a primary
-	takenOver []backend.Key         // in the ledger, but managed by another program
-	compared  bool                  // with the content of at least one server
+	takenOver []backend.Key         // in the ledger (the list of our published RRsets), but now managed by another program
+	compared  bool                  // the plan was compared with the content of at least one server
 }
 
 // ours reports whether we publish an RRset, or have published it.
@@ -76,7 +76,7 @@ func (r *reconciliation) plan(ctx context.Context, selected selection, primaries
 	return p, r.claim(ctx, p, p.sets)
 }
 
-// claim adds those of the RRsets to the ledger that we publish for the first time.
+// claim adds RRsets to the ledger if we publish them for the first time.
 func (r *reconciliation) claim(ctx context.Context, p *plan, sets []backend.RRset) error {
 	var fresh []backend.Key
 	for i := range sets {

@@ -19,7 +19,7 @@ const maxQueries = 8
 // maxZonesPerSecond is how many zones of a server are queried in a second. If it has more, a round takes longer.
 const maxZonesPerSecond = 500
 
-// downFactor is how much more often a server is queried that could not be reached, because zones may be waiting for it.
+// downFactor is how many times more often an unreachable server is polled, because zones may be waiting for it.
 const downFactor = 8
 
 // poll queries all servers for the serials of their zones, until ctx ends.
@@ -108,12 +108,12 @@ func (z *zoneState) updateFromPoll(s *serverState, is answer, serial uint32, now
 	switch {
 	case s.state == v1alpha1.Leaving:
 		return false
-	case z.refused: // only its status is updated
+	case z.refused: // the DNSZone is not accepted, so only its status is updated
 		return s.serial != 0 && s.state != v1alpha1.Pending && s.serves() != (is == served)
 	}
 	same := is == s.answer && (is != served || serial == s.serial && !s.unread)
 	if is != served && s.role == v1alpha1.Secondary {
-		s.settings = nil // it has lost them with the zone
+		s.settings = nil // the server has lost the settings together with the zone
 	}
 	if is != served || s.answer != served || s.role != v1alpha1.Secondary {
 		return !same

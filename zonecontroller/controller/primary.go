@@ -23,9 +23,9 @@ type primary struct {
 	rolledBack   bool            // it has an older version of the zone than before
 	filled       bool            // its content was created in this reconciliation
 	changes      []backend.Change
-	updated      bool                  // it has all changes but those in failed
+	updated      bool                  // all changes were applied, except for the RRsets in failed
 	toRestore    []backend.Change      // lost RRsets of other programs
-	restoreFirst bool                  // write toRestore before the serial exceeds those of secondaries, which may have more of them
+	restoreFirst bool                  // write toRestore before raising the serial, because secondaries may have more lost RRsets
 	toVerify     map[backend.Key]bool  // RRsets that are changed in this reconciliation, or whose records are not ready
 	failed       map[backend.Key]error // rejected RRsets
 	unsigned     error                 // it has no keys, although the zone is signed
@@ -147,8 +147,8 @@ func (r *reconciliation) fill(
 	return filled
 }
 
-// create creates the zone on a primary. If that fails for a zone that was served with another DNSSEC policy, it uses that one, so that a
-// misspelled policy does not keep a lost zone from being restored.
+// create creates the zone on a primary. If that fails for a zone that was served with another DNSSEC policy, it retries with the former
+// policy, so that a misspelled policy does not keep a lost zone from being restored.
 func (p *primary) create(ctx context.Context, want *settings, zone *zoneState, first nameserver.Content) error {
 	err := p.ensure(ctx, want, first)
 	former := *want
@@ -161,7 +161,8 @@ func (p *primary) create(ctx context.Context, want *settings, zone *zoneState, f
 }
 
 // firstContent returns the initial content of a zone: our RRsets, those of other programs, and an SOA whose serial is at least floor.
-// If the zone has published records, later versions follow as updates, because one that the server refuses would fail the whole zone.
+// If the zone has published records, only their published versions are included. Newer versions follow as updates, because one record that
+// the server rejects would fail the whole zone.
 func (r *reconciliation) firstContent(p *plan, foreign map[backend.Key]*backend.RRset, floor uint32) ([]backend.RRset, error) {
 	sets := p.sets
 	if len(r.state.versions) > 0 {
@@ -197,8 +198,8 @@ func (c *Controller) lockFilling(zone string) (unlock func()) {
 	return lock.(*sync.Mutex).Unlock
 }
 
-// setStates updates the states of the primaries, and reports whether one was restored. Then the zone is reconciled again
-// to compare its content with the others.
+// setStates updates the states of the primaries, and reports whether a lost zone was restored on a primary. The zone is then reconciled
+// again, to compare that primary with the other primaries.
 func (r *reconciliation) setStates(primaries []*primary) (healed bool) {
 	for _, p := range primaries {
 		r.state.noteSerial(p.serial)

@@ -10,7 +10,7 @@ import (
 	"github.com/spokedns/spokedns/zonecontroller/content"
 )
 
-// publish writes the changes to one primary, with a serial that is at least the highest one, and verifies the answers.
+// publish writes the changes to one primary, raises its serial to at least highest, and verifies the answers.
 func (p *primary) publish(ctx context.Context, plan *plan, want *settings, highest uint32) {
 	if p.err != nil {
 		return
@@ -81,8 +81,8 @@ func soaChange(live []backend.RRset, want *backend.RRset, floor uint32) ([]backe
 	return []backend.Change{{Old: &live[i], New: &next}}, nil
 }
 
-// apply writes changes to one primary, unless it has failed before. A rejected change only affects its own RRset. It reports whether
-// all changes are made but those in failed.
+// apply writes changes to one primary, unless the primary has already failed. A rejected change only affects its own RRset, and is stored
+// in p.failed. apply reports whether all other changes were made.
 func (p *primary) apply(ctx context.Context, plan *plan, changes []backend.Change) bool {
 	if p.err != nil || len(changes) == 0 {
 		return p.err == nil
@@ -141,7 +141,7 @@ func (p *primary) verify(ctx context.Context, plan *plan) {
 	}
 }
 
-// pruneLedger removes RRsets from the ledger that no longer exist on any server, or that other programs manage now.
+// pruneLedger removes RRsets from the ledger (the list of our published RRsets) if no server has them, or other programs manage them.
 func (r *reconciliation) pruneLedger(ctx context.Context, plan *plan, primaries []*primary) {
 	mayHave := func(p *primary) bool { return p.err != nil || len(p.failed) > 0 }
 	if len(primaries) == 0 || slices.ContainsFunc(primaries, mayHave) || r.state.hasLeavingPrimary() {

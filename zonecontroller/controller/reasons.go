@@ -22,7 +22,7 @@ const (
 	ReasonRestoring       = "Restoring"       // Degraded: DNSRecords are missing after a restore, and their records are still kept
 )
 
-// Reasons of a DNSRecord's condition Ready, besides those of package content for invalid records.
+// Reasons of a DNSRecord's condition Ready. Package content returns further reasons for invalid records.
 const (
 	ReasonAnswered          = "Answered"          // every selected primary answers it
 	ReasonZoneNotFound      = "ZoneNotFound"      // there is no such DNSZone
@@ -34,7 +34,7 @@ const (
 
 // Reasons of a DNSServer's conditions.
 const (
-	ReasonUsable             = "Usable"             // Ready: zones can be on it
+	ReasonUsable             = "Usable"             // Ready: the server can host zones
 	ReasonAnswers            = "Answers"            // Reachable: the server responds
 	ReasonUnreachable        = "Unreachable"        // Reachable: the server does not respond
 	ReasonClockSkewed        = "ClockSkewed"        // Ready: the difference between the clocks is too large for signed messages

@@ -24,7 +24,7 @@ type reconciliation struct {
 	task
 	records []v1alpha1.DNSRecord
 	servers []v1alpha1.DNSServer // all DNSServers
-	above   []v1alpha1.DNSZone   // including those with the same name
+	above   []v1alpha1.DNSZone   // parent zones, and zones with the same name
 	below   []v1alpha1.DNSZone
 	state   *zoneState
 }
@@ -36,13 +36,12 @@ type task struct {
 	now  time.Time
 }
 
-// result is the result of a reconciliation.
 type result struct {
 	gone        bool // the zone was removed from all servers
 	again       bool // reconcile again at once
 	incomplete  bool // there are problems, and another attempt may help
 	manyChanges bool // see memory.pause
-	// due is when it must be reconciled at the latest; zero: at no particular time.
+	// due is the deadline for the next reconciliation, or zero if there is no deadline.
 	due time.Time
 }
 
@@ -224,7 +223,7 @@ func (r *reconciliation) accept(ctx context.Context) (selection, *content.Fault)
 	return selected, nil
 }
 
-// register stores that the zone may exist on its servers, by our finalizer and status.servers.
+// register adds our finalizer and writes status.servers, to record that the zone may exist on these servers.
 func (r *reconciliation) register(ctx context.Context) error {
 	var steps errgroup.Group
 	steps.Go(func() error { return r.addFinalizer(ctx, r.zone) })

@@ -15,9 +15,8 @@ import (
 	"github.com/spokedns/spokedns/zonecontroller/content"
 )
 
-// A DNSRecord without a zone is in every zone whose recordsFrom selects it. Each of these zones publishes it independently,
-// and stores the result. The record's status combines all results, so it is written in one place, with a reconciliation of
-// its own: that of noZone.
+// A DNSRecord without spec.zone is in every zone whose recordsFrom selects it. Each of these zones publishes it independently, and stores
+// the result. The record's status combines all results, so it is written in one place: a separate reconciliation with the key noZone.
 
 // noZone is the zone of DNSRecords without spec.zone.
 var noZone types.NamespacedName //nolint:gochecknoglobals // the zero name, never written

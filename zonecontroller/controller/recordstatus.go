@@ -15,7 +15,7 @@ import (
 	"github.com/spokedns/spokedns/zonecontroller/content"
 )
 
-// readiness is the content of a condition, or a problem. A problem that is ready does not affect the condition Ready.
+// readiness is the content of a condition, or a problem of a zone. A problem with ready set does not affect the condition Ready.
 type readiness struct {
 	ready           bool
 	reason, message string

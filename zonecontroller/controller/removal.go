@@ -23,7 +23,7 @@ const orphanAfter = time.Hour
 type leavingServer struct {
 	zoneServer
 	ledger    types.UID
-	successor types.UID // the ledger of another DNSZone with this name, for which the zone is kept; empty: none
+	successor types.UID // ledger ID of another DNSZone with this name, for which the zone is kept; may be empty
 	catalog   string    // catalog zone because of which the server keeps the zone
 }
 
@@ -62,11 +62,11 @@ func (r *reconciliation) openLeaving(ctx context.Context) (leaving []*leavingSer
 	return leaving
 }
 
-// release removes the zone from servers that are no longer selected. If the zone is being deleted everywhere, our records
-// are deleted first, so that servers that still transfer it do not keep them; then the zone is removed from the
-// secondaries, and last from the primaries. A zone that we did not create remains without our records. On a primary of a
-// zone that continues elsewhere, these records are deleted last, because secondaries may still transfer them. release
-// returns true if the other servers need a higher serial than a removed one.
+// release removes the zone from servers that are no longer selected. If the DNSZone is being deleted, our records are deleted first, so
+// that servers that still transfer the zone do not keep them. Then the zone is removed from the secondaries, and last from the primaries. A
+// zone that we did not create remains without our records. If the zone continues on other servers, our records are deleted last, because
+// secondaries may still transfer from the removed primary. release returns true if the remaining servers must raise their serial above the
+// serial of a removed primary.
 func (r *reconciliation) release(ctx context.Context, leaving []*leavingServer, secondaries []*zoneServer) (overtake bool) {
 	of := func(role v1alpha1.Role) []*leavingServer {
 		return slices.DeleteFunc(slices.Clone(leaving), func(l *leavingServer) bool { return l.role != role || l.err != nil })
@@ -91,7 +91,7 @@ func (r *reconciliation) release(ctx context.Context, leaving []*leavingServer, 
 	forEach(of(v1alpha1.Primary), removeZone)
 	if r.zone.DeletionTimestamp == nil {
 		forEach(of(v1alpha1.Primary), deleteOurs)
-		for _, l := range of(v1alpha1.Primary) { // its secondaries must accept the serials of the others
+		for _, l := range of(v1alpha1.Primary) { // its secondaries must accept the serials of the remaining primaries
 			if rfc2136.Newer(l.serial, r.state.serial) {
 				r.state.serial, overtake = nextSerial(l.serial), true
 			}
@@ -169,7 +169,7 @@ func (r *reconciliation) newLeavingServer(ctx context.Context, s *serverState) *
 	return l
 }
 
-// successor returns the ledger of another accepted DNSZone with this name on the server, or "". The zone is then kept for it.
+// successor returns the ledger ID of another accepted DNSZone with this name on the server, or "". The zone is kept for that DNSZone.
 func (r *reconciliation) successor(ctx context.Context, server *v1alpha1.DNSServer) (types.UID, error) {
 	others := claimsOn(server, r.above)
 	for _, o := range others {
@@ -219,8 +219,8 @@ func (l *leavingServer) deleteOwnRecords(ctx context.Context) error {
 	return err
 }
 
-// glue returns the addresses of the zone's own name servers. Servers do not delete them while the NS records exist, and
-// those belong to the zone.
+// glue returns the keys of the address records of the zone's name servers. Servers do not delete these records while the NS records at the
+// apex exist, which are never deleted.
 func glue(zone string, live []backend.RRset) map[backend.Key]bool {
 	keys := map[backend.Key]bool{}
 	for i := range live {

@@ -20,7 +20,7 @@ import (
 	"github.com/spokedns/spokedns/zonecontroller/nameserver/rndc"
 )
 
-// keySince is the annotation with the time since which a Secret has its key.
+// keySince is the annotation that records when a Secret got its current key.
 const keySince = v1alpha1.Group + "/key-since"
 
 // Channel is BIND's control channel with one key. It is implemented by *rndc.Client.
@@ -95,7 +95,7 @@ func (c *Controller) rotateKey(ctx context.Context, name types.NamespacedName, a
 	}
 	secret.Data = next.Data
 	err = c.client.Update(ctx, &secret)
-	if apierrors.IsConflict(err) { // another server with this key has changed it first
+	if apierrors.IsConflict(err) { // the Secret was already updated for another DNSServer with this key
 		return nil
 	}
 	if err == nil && next.Changes {
@@ -112,7 +112,7 @@ func (c *Controller) channelsWithKey(ctx context.Context, secret *corev1.Secret)
 	}
 	for i := range servers.Items {
 		spec := &servers.Items[i].Spec
-		if spec.TSIG != nil && spec.TSIG.Name == secret.Name { // the settings of zones contain the name of that key
+		if spec.TSIG != nil && spec.TSIG.Name == secret.Name { // zone settings refer to the TSIG key by name, which a rotation changes
 			return nil, &content.Fault{
 				Reason: ReasonSecretMalformed,
 				Message: fmt.Sprintf(
@@ -133,10 +133,9 @@ func (c *Controller) channelsWithKey(ctx context.Context, secret *corev1.Secret)
 	return channels, nil
 }
 
-// await returns nil if all servers accept the next key besides the current one, or, at the end of the rotation, if none
-// accepts the previous one. Otherwise it tells them to reload their configuration, because the kubelet updates the Secret
-// in their pods with a delay. A rejected key is only meaningful if the server accepts the current one, because it returns
-// no reason.
+// await returns nil if all servers accept the next key or, at the end of the rotation, if all servers reject the previous key. Otherwise it
+// sends rndc reconfig, because the kubelet updates the Secret in the servers' pods with a delay. The current key is tested first: a server
+// gives no reason for a rejection, so a rejection is only meaningful if the current key works.
 func (c *Controller) await(ctx context.Context, channels []nameserver.RNDC, t *keyfile.Turn) error {
 	var waits error
 	for _, to := range channels {

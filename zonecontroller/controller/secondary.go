@@ -12,11 +12,10 @@ import (
 )
 
 const (
-	// refreshAfter is how long a secondary may lack the latest serial before it is told to transfer it. By default, BIND
-	// notifies secondaries up to five seconds after a change. One that missed the notification would wait for the SOA's
-	// refresh or retry time.
+	// refreshAfter is how long a secondary may lack the latest serial before the controller triggers a refresh. By default, BIND notifies
+	// secondaries up to five seconds after a change. A secondary that missed the notification would wait for the SOA's refresh or retry time.
 	refreshAfter = 10 * time.Second
-	// maxRefreshInterval is the longest interval between these commands.
+	// maxRefreshInterval is the maximum backoff between refreshes.
 	maxRefreshInterval = time.Minute
 	// behindAfter is how long a secondary may lack the latest serial before its status is Behind.
 	behindAfter = 2 * refreshAfter
@@ -73,7 +72,7 @@ func (s *zoneServer) controlled() bool {
 	return control != nil && control.Catalog == nil
 }
 
-// noteAnswer stores the serial of a secondary, and since when it lacks the latest one without any transfer.
+// noteAnswer stores the serial of a secondary, and since when the secondary has been behind the latest serial without progress.
 func (s *serverState) noteAnswer(serial, latest uint32, now time.Time) {
 	fetched := !s.behind.IsZero() && serial != s.serial
 	s.serial = serial
@@ -90,8 +89,8 @@ func (s *serverState) refreshDue(now time.Time) bool {
 	return !s.behind.IsZero() && !now.Before(s.refreshAt)
 }
 
-// refresh tells a secondary to transfer the latest serial, and sets the time of the next attempt. If we do not control it,
-// the primaries notify it.
+// refresh makes a secondary transfer the latest serial, and schedules the retry. If the secondary has no control channel, the primaries
+// send a NOTIFY instead.
 func (s *zoneServer) refresh(ctx context.Context, primaries []*primary) {
 	s.refreshAt = s.now.Add(min(max(s.now.Sub(s.behind), time.Second), maxRefreshInterval))
 	if s.controlled() {

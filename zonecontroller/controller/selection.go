@@ -50,8 +50,8 @@ func (c *selection) has(server types.NamespacedName) bool {
 	return slices.ContainsFunc(c.servers, func(s *v1alpha1.DNSServer) bool { return keyOf(s) == server })
 }
 
-// admit returns why a zone may not be published, or nil. If an existing zone only selects additional servers, those on
-// which another DNSZone has the name are omitted. Otherwise, that DNSZone could block the updates of this one.
+// admit returns why a zone may not be published, or nil. If an existing zone only adds servers to its selection, admit omits the new
+// servers on which another DNSZone has the name. Otherwise, that DNSZone could block all updates of the existing zone.
 func (c *selection) admit(z *v1alpha1.DNSZone, on map[types.NamespacedName]*serverState, above []v1alpha1.DNSZone) *content.Fault {
 	grows := len(on) > 0
 	for name := range on {
@@ -110,7 +110,6 @@ func claimsOn(s *v1alpha1.DNSServer, zones []v1alpha1.DNSZone) []content.Claim {
 	return all
 }
 
-// keyOf returns the namespace and name of an object.
 func keyOf(o metav1.Object) types.NamespacedName {
 	return types.NamespacedName{Namespace: o.GetNamespace(), Name: o.GetName()}
 }

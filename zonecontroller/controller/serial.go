@@ -13,13 +13,13 @@ func laterSerial(a, b uint32) uint32 {
 // nextSerial increments a serial, and skips 0.
 func nextSerial(serial uint32) uint32 { return max(serial+1, 1) }
 
-// noteSerial updates the zone's highest serial with that of a server.
+// noteSerial raises the zone's highest known serial to a server's serial.
 func (z *zoneState) noteSerial(serial uint32) { z.serial = laterSerial(z.serial, serial) }
 
 // maxOvertakes limits how often overtake raises the serial, because a secondary that signs the zone itself keeps raising its own.
 const maxOvertakes = 3
 
-// overtake raises the zone's serial above that of a secondary that is ahead of all primaries, which would otherwise ignore their changes.
+// overtake raises the zone's serial above any secondary that is ahead of all primaries. Such a secondary would ignore their changes.
 func (z *zoneState) overtake(secondaries []*zoneServer) {
 	ahead := false
 	for _, s := range secondaries {

@@ -19,7 +19,7 @@ import (
 	"github.com/spokedns/spokedns/zonecontroller/nameserver"
 )
 
-// Larger differences between the clocks are reported. From five minutes, servers reject signed messages (RFC 8945 §5.2.3).
+// Clock skew is reported from noticedSkew. From fatalSkew, servers reject signed messages (RFC 8945 §5.2.3).
 const (
 	noticedSkew = 2 * time.Second
 	fatalSkew   = 5 * time.Minute

@@ -66,7 +66,6 @@ func readConfig(ctx context.Context, secrets client.Reader, s *v1alpha1.DNSServe
 	return c, version, err
 }
 
-// readKey reads a key from its Secret.
 func readKey(ctx context.Context, secrets client.Reader, namespace, name string) (k keyfile.Key, version string, err error) {
 	var s corev1.Secret
 	err = secrets.Get(ctx, types.NamespacedName{Namespace: namespace, Name: name}, &s)

@@ -32,7 +32,7 @@ func (r *reconciliation) server(ctx context.Context, state *serverState, object 
 	return zoneServer{task: r.task, serverState: state, object: object, conn: conn, err: conn.available()}
 }
 
-// openServers returns the selected servers. From all others, the zone is removed.
+// openServers returns the selected servers, and starts the removal of the zone from its other servers.
 func (r *reconciliation) openServers(ctx context.Context, selected selection) (primaries []*primary, secondaries []*zoneServer) {
 	for _, object := range selected.servers {
 		state := r.state.servers[keyOf(object)]
@@ -130,13 +130,13 @@ func refuses(err error) bool { return classify(err) == denied && !errors.As(err,
 // it.
 type settings struct {
 	nameserver.ZoneConfig
-	// frozen: secondaries with the zone keep their primaries, because the key of one cannot be read, or because the selected ones cannot
-	// replace the leaving ones yet.
+	// frozen means that secondaries with the zone keep their current primaries, because a primary's key cannot be read, or because the
+	// selected primaries cannot replace the deselected primaries yet.
 	frozen bool
-	// keys are the DS records of the primaries that secondaries follow, and anyKeys those of all.
+	// keys are the DS records of the primaries that secondaries transfer from. anyKeys are the DS records of all primaries.
 	keys, anyKeys []string
-	// invalidatedAt is when a server could last be reached again, or a secondary lacked changes: host names may have other
-	// addresses since.
+	// invalidatedAt is when a server last became reachable again, or a secondary was behind. Older settings are written again, because their
+	// host names may resolve to other addresses now.
 	invalidatedAt time.Time
 }
 
@@ -173,7 +173,7 @@ func newSettings(z *v1alpha1.DNSZone, primaries []*primary, secondaries []*zoneS
 func allowSecondary(z *nameserver.ZoneConfig, secondary *connection) {
 	address := secondary.config.TransferAddress
 	if address == "" {
-		return // it is unknown
+		return // the address is unknown
 	}
 	if host, _, err := net.SplitHostPort(address); err == nil && !slices.Contains(z.AllowTransfer, host) {
 		z.AllowTransfer = append(z.AllowTransfer, host)
@@ -227,7 +227,7 @@ func (s *zoneServer) ensure(ctx context.Context, want *settings, first nameserve
 		if configured && isControlError(err) {
 			return nil // the DNSServer's status reports it, and the zone lacks nothing
 		}
-		s.settings = nil // it may have a part of them
+		s.settings = nil // the settings may be partly applied
 		return err
 	}
 	s.settings, s.settingsAt = &want.ZoneConfig, s.now

@@ -18,8 +18,8 @@ import (
 	"github.com/spokedns/spokedns/zonecontroller/nameserver"
 )
 
-// zoneState is what this process knows about a DNSZone besides the object. There is one reconciliation at a time, which
-// changes a copy. Others read the result of the last one.
+// zoneState is what this process knows about a DNSZone besides the object. One reconciliation runs at a time, and changes a copy of the
+// state. Other goroutines read the state that the last reconciliation has stored.
 type zoneState struct {
 	uid     types.UID
 	key     types.NamespacedName
@@ -29,21 +29,21 @@ type zoneState struct {
 	status  v1alpha1.DNSZoneStatus
 	servers map[types.NamespacedName]*serverState
 
-	serial       uint32                            // the highest of all servers; 0: none yet
+	serial       uint32                            // the highest serial of all servers; 0 if unknown
 	overtakes    int                               // how often the primaries' serials were raised above that of a secondary
 	reported     map[types.UID]v1alpha1.RecordZone // results that are not part of the records' statuses yet
-	chosen       bool                              // some of them are for reportSelectedRecords
+	chosen       bool                              // reported has results for DNSRecords without spec.zone; see reportSelectedRecords
 	waitingSince time.Time                         // since when a primary waits for lost RRsets of other programs
 	catalogs     map[string]bool                   // catalog zones that contain it
 	tries        int                               // consecutive reconciliations with problems
 	pauseUntil   time.Time                         // see memory.pause
 
-	checkpoint *checkpoint.Checkpoint // nil: it and the ledger are not read yet
+	checkpoint *checkpoint.Checkpoint // nil until openCheckpoint has succeeded
 	versions   checkpoint.Records     // the last published version of each DNSRecord
 	awaited    awaited
 	signing    signing
 
-	records, ready, published int // for metrics: DNSRecords, those that are answered, RRsets
+	records, ready, published int // counts for metrics: all DNSRecords, ready DNSRecords, published RRsets
 }
 
 // serverState is the state of a zone on one server.
@@ -52,16 +52,15 @@ type serverState struct {
 	role    v1alpha1.Role
 	state   v1alpha1.ZoneState
 	answer  answer
-	serial  uint32 // the last known one; 0: unknown
+	serial  uint32 // the last known serial; 0 if unknown
 	message string
 	since   time.Time
-	// behind is since when a secondary lacks the zone's latest serial without any transfer; zero: it has it, or is
-	// transferring.
+	// behind is since when a secondary lacks the zone's latest serial. It is zero if the secondary is up to date or making progress.
 	behind    time.Time
-	refreshAt time.Time // when it is next told to transfer it
+	refreshAt time.Time // when to trigger the secondary's next refresh
 	// settings were last written to the server by this process.
 	settings   *nameserver.ZoneConfig
-	settingsAt time.Time // when that was
+	settingsAt time.Time // when the settings were written
 	// incomplete: the zone was created while no server with the RRsets of other programs could be read.
 	incomplete bool
 	// lost: the server has served the zone, and does not any more.
@@ -71,7 +70,7 @@ type serverState struct {
 	// comparedAt is when the copy of a secondary was last compared with the primary, and diverged whether it was different.
 	comparedAt time.Time
 	diverged   bool
-	// handedOver are the RRsets of other programs on a leaving primary that its successors have had.
+	// handedOver are the RRsets of other programs that were already copied from this deselected primary to the selected primaries.
 	handedOver map[backend.Key]*backend.RRset
 	ds         []string  // the last known keys of a primary, as DS records
 	keptAt     time.Time // when a leaving server last had to keep the zone
@@ -207,8 +206,8 @@ func (m *memory) forget(key types.NamespacedName) {
 	delete(m.missing, key)
 }
 
-// missingGrace is how long a zone may be created after its records before they are reported as invalid. There may be
-// thousands of them.
+// missingGrace is how long DNSRecords may exist without their zone before they are reported as invalid. The delay can save thousands of
+// status writes.
 const missingGrace = time.Second
 
 // waitForZone returns how long to wait for a missing zone before its records are reported as invalid.
@@ -224,8 +223,8 @@ func (m *memory) waitForZone(key types.NamespacedName, now time.Time) time.Durat
 
 const maxPause = 150 * time.Millisecond
 
-// pause delays the next reconciliation of a zone after one with many changes. So when many records are created, each
-// reconciliation handles many of them, and writes the ledger only once. Single changes are not delayed.
+// pause delays a zone's reconciliation if the previous reconciliation had many changes. So records that are created in bulk are handled in
+// batches, with one write of the ledger per batch. Single changes are not delayed.
 func (m *memory) pause(ctx context.Context, zone types.NamespacedName) {
 	m.mu.Lock()
 	z := m.zones[zone]
@@ -262,7 +261,7 @@ func (m *memory) has(zone *v1alpha1.DNSZone, server types.NamespacedName) bool {
 	return isOn(zone, server)
 }
 
-// update changes the state of a zone, unless there is a newer one, or a reconciliation is running.
+// update calls change under the lock, unless z is outdated or the zone is being reconciled.
 func (m *memory) update(z *zoneState, change func()) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

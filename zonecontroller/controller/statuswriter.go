@@ -16,7 +16,6 @@ import (
 	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
 )
 
-// kind is the kind of an object.
 type kind string
 
 const (
@@ -59,7 +58,7 @@ func newStatusWriter(c client.Client, workers int, log *slog.Logger, m *Metrics)
 	}
 }
 
-// write writes a status later. It must not be changed afterwards.
+// write queues a status. The caller must not change the status afterwards.
 func (w *statusWriter) write(k kind, o metav1.Object, status any) {
 	w.enqueue(statusKey{k, keyOf(o)}, &pendingStatus{uid: o.GetUID(), status: status})
 }

@@ -64,7 +64,7 @@ func (a absence) problems(missing []types.NamespacedName) []readiness {
 	)}}
 }
 
-// correct adds to the history what the content of the servers shows, and reports whether the plan must be made again.
+// correct updates the history with conflicts and published RRsets found on the servers, and reports whether to plan again.
 func (r *reconciliation) correct(history content.History, p *plan, zones [][]backend.RRset) (corrected bool) {
 	for id, last := range history.Published {
 		key := p.parts[id].Key

@@ -27,7 +27,7 @@ func (p *plan) problems(selected selection, primaries []*primary) []readiness {
 				add(ReasonZoneRefused, fmt.Sprintf("%s: %v", s.name, err))
 			}
 		}
-		// No DNSRecord's status reports a deletion, or a restored RRset of another program.
+		// Report rejected deletions, and rejected restores of other programs' RRsets, here: they have no DNSRecord with a status.
 		if keys := slices.DeleteFunc(slices.SortedFunc(maps.Keys(s.failed), content.CompareKeys), func(key backend.Key) bool {
 			return p.has(key) || key.Type == "SOA" || backend.KindOf(s.failed[key]) != backend.Rejected
 		}); len(keys) > 0 {
@@ -179,7 +179,7 @@ func (r *reconciliation) writeStatus(status *v1alpha1.DNSZoneStatus) {
 	r.zoneStatuses.write(zoneKind, r.zone, status.DeepCopy())
 }
 
-// urgency is the position of a condition. kubectl shows the message of the first one.
+// urgency is the sort key of a condition. kubectl shows the message of the first condition.
 func urgency(c metav1.Condition) int {
 	switch {
 	case c.Type == v1alpha1.Accepted && c.Status == metav1.ConditionFalse:
