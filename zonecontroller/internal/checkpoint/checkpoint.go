@@ -26,16 +26,16 @@ import (
 
 // Zone is the part of a checkpoint that is about the whole zone.
 type Zone struct {
-	UID     types.UID `json:"uid"`    // of the DNSZone for which it was written
-	Ledger  types.UID `json:"ledger"` // identifies the ledger: the first UID that the DNSZone had
+	UID     types.UID `json:"uid"`    // UID of the DNSZone for which the checkpoint was written
+	Ledger  types.UID `json:"ledger"` // identifies the ledger (the list of published RRsets): the DNSZone's first UID
 	Servers []Server  `json:"servers,omitempty"`
 	Signing
 }
 
 // Signing is the state of a zone's DNSSEC.
 type Signing struct {
-	Policy    string   `json:"dnssecPolicy,omitempty"` // the last one that all primaries have accepted
-	Announced []string `json:"dsRecords,omitempty"`    // the DS records that the parent zone can have
+	Policy    string   `json:"dnssecPolicy,omitempty"` // the last policy that all primaries have accepted
+	Announced []string `json:"dsRecords,omitempty"`    // the DS records that the parent zone is assumed to have
 	Signer    string   `json:"signer,omitempty"`       // the primary whose signatures the secondaries have
 }
 
@@ -43,7 +43,7 @@ type Signing struct {
 type Server struct {
 	Name   string        `json:"name"`
 	Role   v1alpha1.Role `json:"role"`
-	Serial uint32        `json:"serial,omitempty"` // one that it has served; 0: none
+	Serial uint32        `json:"serial,omitempty"` // a serial that the server has served; 0 if it has never served the zone
 }
 
 // Records contains the last published version of each DNSRecord.
@@ -69,8 +69,8 @@ type Checkpoint struct {
 // part is one ConfigMap. The first one also contains the Zone.
 type part struct {
 	records Records
-	size    int  // about the bytes of the records
-	changed bool // since it was read or written
+	size    int  // approximate size of the records in bytes
+	changed bool // the part has unsaved changes
 }
 
 // partSize is the size up to which a part gets more records. A changed record causes a write of its part.
@@ -204,7 +204,7 @@ func (c *Checkpoint) write(ctx context.Context, i int) error {
 	return err
 }
 
-// Drop deletes the checkpoint, the first part last, so that the next process finds the rest after an interruption.
+// Drop deletes the checkpoint. The first part is deleted last, so that the next process finds the remaining parts after an interruption.
 func (c *Checkpoint) Drop(ctx context.Context) error {
 	for i := len(c.parts) - 1; i >= 0 && c.store.client != nil; i-- {
 		if err := c.store.client.Delete(ctx, c.object(i)); client.IgnoreNotFound(err) != nil {
