@@ -14,7 +14,7 @@ import (
 // key.
 type Controls string
 
-// With returns the file with the key k added to every list that contains the key with the name beside.
+// With returns the file with the key k added to every list of keys that contains an existing key. beside is the existing key's name.
 func (c Controls) With(k Key, beside string) (Controls, error) {
 	found, err := c.read()
 	if err != nil {

@@ -40,10 +40,10 @@ const (
 	entryKey                               = "key"
 )
 
-// Parse reads a key from the data of a Secret. It has either the keys name, algorithm (default hmac-sha256) and secret
-// in base64, or "key" with one statement, as printed by tsig-keygen and rndc-confgen. Others are ignored. An error is a
-// *setting.Error without the secret. Its Field is the invalid key of the data. For errors in a statement, which can
-// come from a file, Field is empty.
+// Parse reads a key from the data of a Secret. The data has either the entries name, algorithm (default hmac-sha256) and secret in base64,
+// or the entry "key" with one statement, as printed by tsig-keygen and rndc-confgen. Other entries are ignored. An error is a
+// *setting.Error without the secret, whose Field names the invalid entry. For errors in a statement, which can come from a file, Field is
+// empty.
 func Parse(data map[string][]byte) (Key, error) {
 	k := Key{Name: text(data[entryName]), Algorithm: text(data[entryAlgorithm]), Secret: text(data[entrySecret])}
 	field := func(entry string) string { return entry }

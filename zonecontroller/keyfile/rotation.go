@@ -83,7 +83,7 @@ func Rotate(data map[string][]byte, ages Ages) (*Turn, error) {
 	return t, nil
 }
 
-// successor returns a new key. Its name consists of that of the current key, and the time.
+// successor returns a new key. Its name is the current key's name with a new timestamp.
 func successor(key Key, now time.Time) Key {
 	const stamp = "20060102150405"
 	if i := strings.LastIndexByte(key.Name, '-'); i > 0 {
