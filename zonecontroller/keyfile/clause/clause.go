@@ -11,8 +11,8 @@ import (
 	"strings"
 )
 
-// Statement has words, and optionally a block of statements: `type primary;` or `zone "a" { type primary; };`. Words
-// has those after the block, too.
+// Statement has words, and optionally a block of statements: `type primary;` or `zone "a" { type primary; };`. Words also contains any
+// words that follow the block.
 type Statement struct {
 	Words []string
 	Block []Statement // nil without a block; empty for `{ }`
