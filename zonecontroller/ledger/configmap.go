@@ -21,7 +21,7 @@ const (
 	dataKey = "rrsets.gz"
 )
 
-// name returns the name of a shard's ConfigMap.
+// name returns the name of the ConfigMap for shard i, which stores a part of the zone's RRsets.
 func name(zone types.UID, i int) string { return fmt.Sprintf("spokedns-ledger-%s-%x", zone, i) }
 
 func (l *Ledger) object(zone types.UID, i int) *corev1.ConfigMap {

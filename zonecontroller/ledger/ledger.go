@@ -58,8 +58,8 @@ func New(c client.Client, namespace string) *Ledger {
 	return &Ledger{client: c, namespace: namespace, requests: make(chan struct{}, parallel), zones: map[types.UID]*zone{}}
 }
 
-// Changed is the error of Strike if another program, for example another leader, has changed the ledger. No RRset was
-// removed from these parts. The ledger now has their current content, so the caller has to decide again what to remove.
+// Changed is the error of Strike if another program, for example another leader, has changed ConfigMaps of the ledger. No RRset was removed
+// from these ConfigMaps. The ledger now has their current content, so the caller has to decide again what to remove.
 type Changed struct {
 	Zone   types.UID
 	Shards []string // names of the ConfigMaps
