@@ -27,7 +27,7 @@ func (b *bind) status(ctx context.Context) (string, error) {
 	return st.Version, err
 }
 
-// maxSteps is more than the longest sequence of steps, with a repetition of each.
+// maxSteps is enough for the longest sequence of steps, even if each step is retried once.
 const maxSteps = 12
 
 // ensure inspects the zone and performs the next step, until the zone is as specified.
@@ -121,10 +121,9 @@ func ignore(err error, results ...string) error {
 	return err
 }
 
-// configuration returns the server's configuration of the zone, or nil if there is none. If a zone is created soon after
-// another one with its name was deleted, BIND 9.20 may lose the stored configuration. It serves the zone until its next
-// restart, and the zone's status still contains the file. Then an incomplete configuration is returned, so that it is
-// written again.
+// configuration returns the server's configuration of the zone, or nil if the zone does not exist. If a zone is deleted and soon created
+// again, BIND 9.20 may lose the stored configuration. BIND still serves the zone until the next restart, and the zone's status still names
+// the file. In that case the result is an incomplete configuration, so that ensure writes the configuration again.
 func (b *bind) configuration(ctx context.Context, zone string) ([]clause.Statement, error) {
 	conf, err := b.rndc.ShowZone(ctx, b.zone(zone))
 	switch {
@@ -232,7 +231,7 @@ func (b *bind) stuck(zone string, current bindZone) error {
 		b.s.cfg.Name, zone, fileOf(current.conf), current.loadError, zone)
 }
 
-// checkSupported returns what is missing to create the zone.
+// checkSupported returns an error if the zone cannot be created without a missing TSIG key, seed server or primary.
 func checkSupported(c Config, z ZoneConfig) error {
 	switch {
 	case c.Role == v1alpha1.Primary && c.TSIG == (keyfile.Key{}):

@@ -61,7 +61,7 @@ type peers struct {
 
 type peer struct {
 	addr netip.AddrPort
-	key  string // name
+	key  string // name of the TSIG key
 }
 
 // resolve resolves the host names in a zone's settings. Unknown names are ignored for notifications and permissions,
@@ -144,9 +144,9 @@ func fetchingZone(file string, from peer) []clause.Statement {
 	}
 }
 
-// zoneStatements returns the final configuration of a zone. Only the specified servers are notified, because the zone's NS
-// records can contain any server, and without the default delay of 5 seconds. Owner names are not checked, because an
-// invalid one would prevent named from loading the zone.
+// zoneStatements returns the final configuration of a zone. Only the specified servers are notified, because the zone's NS records can
+// contain any server. Notifications are sent without the default delay of 5 seconds. Owner names are not checked, because an invalid name
+// would prevent named from loading the zone.
 func zoneStatements(file string, z ZoneConfig, role v1alpha1.Role, key keyfile.Key, p peers) []clause.Statement {
 	transfer := []clause.Statement{}
 	if key.Name != "" {
@@ -200,8 +200,8 @@ func withExistingState(desired, conf []clause.Statement, z ZoneConfig) []clause.
 	return desired
 }
 
-// signing returns the statements that sign a zone in its own file, like BIND 9.18. By default, 9.20 has a separate signed
-// copy, which can be lost alone.
+// signing returns the statements that sign a zone in its own file, like BIND 9.18. By default, 9.20 keeps a separate signed copy, which can
+// be lost while the zone file remains.
 func signing(policy string) []clause.Statement {
 	return []clause.Statement{clause.Of("dnssec-policy", policy), clause.Of("inline-signing", "no")}
 }

@@ -39,8 +39,8 @@ func (f *contentTransfer) offer(ctx context.Context) error {
 	return err
 }
 
-// fill creates the zone as a secondary of the seed, and waits until its transfer is complete. Until then, the server
-// answers SERVFAIL.
+// fill creates the zone as a secondary of the seed, the controller's server for initial content, and waits until the transfer is complete.
+// Until then, BIND answers SERVFAIL.
 func (f *contentTransfer) fill(ctx context.Context) error {
 	// A server without the TSIG key would only report that in its log.
 	if _, err := f.s.dns.SOA(ctx, f.z.Zone); f.s.dnsError(err) != nil {
@@ -104,7 +104,6 @@ func (f *contentTransfer) reopen(ctx context.Context, conf []clause.Statement) e
 	return f.rndc.Reconfig(ctx)
 }
 
-// awaitFile waits until a file exists.
 func (f *contentTransfer) awaitFile(ctx context.Context, file string) error {
 	ctx, cancel := context.WithTimeout(ctx, f.s.cfg.Timeout)
 	defer cancel()
@@ -123,8 +122,8 @@ func (f *contentTransfer) awaitFile(ctx context.Context, file string) error {
 	}
 }
 
-// hasFile reports whether a zone file exists. The control channel has no command for that, so it creates another zone with
-// the file, which fails in any case, because the file has text format.
+// hasFile reports whether a zone file exists. The control channel has no command for that, so hasFile adds a probe zone that loads the file
+// in raw format. That always fails, because the file has text format, but the error shows whether the file was found.
 func (b *bind) hasFile(ctx context.Context, zone, file string) (bool, error) {
 	probe := b.zone(strings.TrimSuffix(strings.TrimPrefix(path.Base(file), filePrefix(zone, b.view)), ".db") + ".is-written.invalid")
 	err := b.rndc.AddZone(

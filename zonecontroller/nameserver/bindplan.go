@@ -8,7 +8,7 @@ import (
 
 // bindZone is the state of a zone on a BIND server.
 type bindZone struct {
-	conf      []clause.Statement // of the zone; nil: it does not exist
+	conf      []clause.Statement // the zone's configuration; nil if the zone does not exist
 	serving   bool
 	fetched   bool   // a secondary that does not answer has a file with its content
 	loadError string // the server's error if one of our primary zones is not loaded
@@ -21,7 +21,7 @@ type step string
 const (
 	nothing step = "nothing" // the zone is configured as specified
 	keep    step = "keep"    // the zone is not ours, and is kept unchanged
-	fill    step = "fill"    // create it as a secondary of the seed
+	fill    step = "fill"    // create it as a secondary of the seed, the controller's server for initial content
 	promote step = "promote" // it has the content from the seed; change it to a primary
 	discard step = "discard" // delete the zone, but keep its files
 	reopen  step = "reopen"  // create it again from the existing file
@@ -29,7 +29,7 @@ const (
 	modify  step = "modify"  // change its configuration
 	add     step = "add"     // create it as a secondary of its primaries
 	fetch   step = "fetch"   // tell a secondary without content to transfer it
-	stuck   step = "stuck"   // it exists and is not answered, but its content may not be lost
+	stuck   step = "stuck"   // the zone is not served, but is kept because its content may be recoverable
 )
 
 // plan returns the next step. It only changes zones that we have created, and only discards the content of a primary if
@@ -72,9 +72,8 @@ func isPrimary(conf []clause.Statement) bool {
 	return typ.Value() == "primary" || typ.Value() == "master"
 }
 
-// repairStep returns the step for a primary that the server does not load, by the error. Unknown errors need an
-// administrator, or disappear: a limit, a missing permission, a full disk, an unknown record type, or a mistake in a
-// manually edited file.
+// repairStep returns the step for a primary zone that fails to load with the given error. Other errors than the listed ones are temporary
+// or need an administrator: a limit, a missing permission, a full disk, an unknown record type, or a mistake in a manually edited file.
 func repairStep(result string) step {
 	switch result {
 	case rndc.FileNotFound, "unexpected end of input", "unbalanced parentheses": // the file is incomplete

@@ -19,13 +19,13 @@ type policyRefused struct {
 
 func (e *policyRefused) Unwrap() error { return e.error }
 
-// isNewPolicy reports whether a server may not know a policy.
+// isNewPolicy reports whether a policy is neither the default nor in use by the zone, so that the server may not know it.
 func isNewPolicy(policy, inForce string) bool {
 	return policy != "" && policy != "default" && policy != inForce
 }
 
-// refusePolicy returns the error for a policy that the server does not know. A zone that does not exist as a primary is not created
-// without it, because it may have been signed before it was lost.
+// refusePolicy returns the error for a DNSSEC policy that the server does not know. An existing primary zone keeps its current policy. A
+// missing zone is not created unsigned instead, because it may be a signed zone that the server has lost.
 func refusePolicy(server string, z ZoneConfig, exists bool, inForce string, cause error) error {
 	err := &Unsupported{
 		server, z.Zone, fmt.Sprintf("dnssecPolicy %q is not applied: %v", z.DNSSECPolicy, cause),
@@ -37,14 +37,15 @@ func refusePolicy(server string, z ZoneConfig, exists bool, inForce string, caus
 	return &policyRefused{err, inForce}
 }
 
-// Reminders to sign a zone: how many, and how long the server gets before each.
+// The number of retries to sign a zone, and the wait before each retry.
 const (
 	keyReminders   = 4
 	keyReminderGap = 250 * time.Millisecond
 )
 
-// awaitKeys waits a moment until a primary has signed a zone, and reminds it. BIND's first attempt fails for a few of a thousand new
-// zones, and its next one would be ten minutes later. A zone that stays unsigned is no error here, because callers read its keys.
+// awaitKeys waits briefly until a primary has signed a zone, and calls remind (for BIND, rndc loadkeys) to retry the signing. BIND's first
+// attempt fails for a few of a thousand new zones, and BIND itself would only retry after ten minutes. A zone that stays unsigned is no
+// error here, because callers read its keys.
 func (s *Server) awaitKeys(ctx context.Context, z ZoneConfig, remind func() error) (err error) {
 	if s.cfg.Role != v1alpha1.Primary || !Signs(z.DNSSECPolicy) {
 		return nil

@@ -65,8 +65,8 @@ func (k *knotd) inspect(ctx context.Context, zone string) (knotZone, error) {
 	return o, fmt.Errorf("%s: zone %s is not loaded, and is kept unchanged; see the server's log: %w", k.s.cfg.Name, zone, err)
 }
 
-// signs reports whether Knot signs a zone, because then it also needs the keys. Our zones specify no template, so missing
-// items are those of the template default.
+// signs reports whether Knot signs a zone, because then it also needs the keys to load the zone. Our zones specify no template, so they
+// inherit missing items from the template "default".
 func (k *knotd) signs(ctx context.Context, o knotZone) (bool, error) {
 	template, err := k.tool.Section(ctx, "template[default]")
 	return o.policy() != "" || slices.Equal(template["dnssec-signing"], []string{"on"}), err
@@ -132,10 +132,10 @@ func (k *knotd) ensure(ctx context.Context, z ZoneConfig, content Content) (bool
 	if err := k.s.awaitZone(ctx, z.Zone, k.s.cfg.Timeout); err != nil {
 		return true, &Unfetched{k.s.cfg.Name, z.Zone, addresses(z.Primaries), err}
 	}
-	return true, k.s.awaitKeys(ctx, z, func() error { return nil }) // Knot needs no reminder
+	return true, k.s.awaitKeys(ctx, z, func() error { return nil }) // Knot needs no retry of the signing
 }
 
-// checkPolicy returns an error if a primary does not have a new DNSSEC policy.
+// checkPolicy returns an error if the zone's new DNSSEC policy is not defined on a primary.
 func (k *knotd) checkPolicy(ctx context.Context, z ZoneConfig, current knotZone) error {
 	if k.s.cfg.Role != v1alpha1.Primary || !isNewPolicy(z.DNSSECPolicy, current.policy()) {
 		return nil
@@ -153,7 +153,7 @@ func (o knotZone) empty(zone string) bool {
 	return o.section == nil || o.lost || o.state.Is != Serving && slices.Contains(o.section["master"], knotSeed(knotID(zone)))
 }
 
-// fill lets the zone transfer its content from the seed, and then changes it to a primary.
+// fill transfers the zone from the seed, the controller's server for initial content, and then changes the zone to a primary.
 func (k *knotd) fill(ctx context.Context, z ZoneConfig, current knotZone, desired knotConf, content Content) error {
 	offer, err := k.s.offer(ctx, z.Zone, content)
 	if err != nil {
@@ -240,7 +240,7 @@ func (k *knotd) remove(ctx context.Context, zone string) error {
 	if err != nil || !(knotZone{section: section}).ours() {
 		return err
 	}
-	// The files must be deleted first, because Knot does not know those of a deleted zone.
+	// The files must be deleted first, because Knot no longer knows them after the zone is deleted.
 	if err := k.purge(ctx, zone, true); err != nil {
 		return err
 	}

@@ -18,7 +18,7 @@ import (
 type knotConf struct {
 	id    string      // prefix of the identifiers
 	zone  string      // "zone[example.org]"
-	items [][2]string // of the zone: item and values, separated by blanks
+	items [][2]string // the zone's items: the name, and the values separated by blanks
 	other [][]string  // commands that create the sections to which the items refer
 }
 
@@ -83,7 +83,7 @@ func newKnotConf(file string, z ZoneConfig, role v1alpha1.Role, key keyfile.Key,
 	var signing, policy string
 	switch {
 	case z.DNSSECPolicy == "":
-	case role == v1alpha1.Secondary: // it would replace the primary's signatures, also if its default template signs
+	case role == v1alpha1.Secondary: // a secondary must not replace the primary's signatures, even if its default template signs
 		signing = "off"
 	case z.DNSSECPolicy == "default": // Knot uses it if no policy is specified
 		signing = "on"

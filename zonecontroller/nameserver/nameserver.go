@@ -28,15 +28,15 @@ const defaultTimeout = 20 * time.Second
 
 // Config specifies a server, and how to access it.
 type Config struct {
-	Name            string // for messages
+	Name            string // name of the server in messages
 	Role            v1alpha1.Role
 	Address         string      // host:port for DNS
-	TransferAddress string      // host:port for other servers; empty: Address
-	TSIG            keyfile.Key // signs updates and transfers; zero: none
+	TransferAddress string      // host:port for other servers; the default is Address
+	TSIG            keyfile.Key // signs updates and transfers; optional
 	Control         Control
-	Timeout         time.Duration // of each step, such as a command or a transfer; 0: 20 s
+	Timeout         time.Duration // timeout of each step, such as a command or a transfer; the default is 20 s
 	Seed            *seed.Server  // provides the initial content of zones; only needed for primaries with a Control
-	Log             *slog.Logger  // for content that a server cannot read; nil: none
+	Log             *slog.Logger  // gets warnings about zone content that the server cannot read; optional
 }
 
 // Control specifies how zones are created on the server. At most one field is set. Without any, they are created outside
@@ -51,19 +51,19 @@ type Control struct {
 type RNDC struct {
 	Address string // host:port
 	Key     keyfile.Key
-	View    string // view for new zones; empty: the only one
+	View    string // view for new zones; may be empty if the server has only one view
 }
 
 // Knot is Knot's control socket.
 type Knot struct {
 	Socket  string // path
-	Program string // of the control tool; empty: knotc
+	Program string // the control tool; the default is knotc
 }
 
 // Endpoint is a server from which zones are transferred.
 type Endpoint struct {
 	Addr string      // host:port
-	Key  keyfile.Key // that signs the transfer; zero: none
+	Key  keyfile.Key // TSIG key that signs the transfer; optional
 }
 
 // ZoneConfig specifies a zone on a server.
@@ -105,7 +105,7 @@ type Health struct {
 	Version    string        // as reported by the server, or empty
 	Skew       time.Duration // how far its clock is ahead of ours, to a second; 0 without TSIG
 	Controlled bool          // zones can be created on it
-	Control    error         // why not, if it has a Control: *Denied, *ClockSkew, *Unreachable, …
+	Control    error         // why the control channel cannot be used: *Denied, *ClockSkew, *Unreachable, …
 }
 
 // controller creates zones on one type of server.
@@ -127,7 +127,7 @@ type Server struct {
 	lookup  func(ctx context.Context, host string) ([]netip.Addr, error)
 }
 
-// New returns a server, without a connection. An error in the configuration is a *setting.Error.
+// New returns a Server, which does not connect yet. An error in the configuration is a *setting.Error.
 func New(cfg Config) (*Server, error) {
 	cfg.Timeout = cmp.Or(cfg.Timeout, defaultTimeout)
 	if cfg.Log == nil {

@@ -43,7 +43,7 @@ func (e *unmanaged) refresh(context.Context, string) error { return nil }
 
 func (e *unmanaged) retransfer(context.Context, string) error { return nil }
 
-// remove returns an error until a catalog zone has deleted the zone. Other zones are kept.
+// remove returns an error until a server that uses a catalog zone has deleted the zone. A server without a catalog zone keeps the zone.
 func (e *unmanaged) remove(ctx context.Context, zone string) error {
 	if e.s.cfg.Control.Catalog == "" {
 		return nil
@@ -91,7 +91,7 @@ func await(ctx context.Context, done func() bool) bool {
 	return true
 }
 
-// Intervals between queries while waiting.
+// Initial and maximum backoff between queries while waiting.
 const (
 	firstPause   = time.Millisecond
 	longestPause = 50 * time.Millisecond
