@@ -23,7 +23,7 @@ type Tool struct {
 	mu sync.Mutex // Knot supports one transaction at a time
 }
 
-// New returns a tool. Without a program, it is knotc. No command is executed.
+// New returns a Tool without running any command. The default program is knotc.
 func New(program, socket string) *Tool {
 	return &Tool{program: cmp.Or(program, "knotc"), socket: socket}
 }
@@ -86,10 +86,9 @@ const (
 	// ownMark is a part of all identifiers that we create. Knot has a single transaction for all clients, which stays
 	// open until it is committed or aborted.
 	ownMark = "spokedns"
-	// abandonedAfter is the time after which an open transaction of ours is considered to be that of a terminated
-	// process.
+	// abandonedAfter is the wait after which an open transaction of ours is assumed to be left over from a terminated process.
 	abandonedAfter = 500 * time.Millisecond
-	// maxWait is the maximum time to wait for a transaction of others.
+	// maxWait is the maximum time to wait for another client's transaction.
 	maxWait = 20 * time.Second
 )
 
@@ -114,7 +113,6 @@ func (t *Tool) Change(ctx context.Context, commands [][]string) error {
 	return nil
 }
 
-// begin starts a transaction.
 func (t *Tool) begin(ctx context.Context) error {
 	const pause = 20 * time.Millisecond
 	for waited := time.Duration(0); ; waited += pause {
