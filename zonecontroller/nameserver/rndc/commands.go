@@ -85,8 +85,8 @@ func configCommand(verb string, z Zone, conf []clause.Statement) (string, error)
 	return verb + " " + args + " " + block, nil
 }
 
-// DelZone deletes a zone. A zone of named.conf exists again after the next Reconfig. With files, the zone's file and
-// journal are deleted, too, some time after the response. Without it, the zone can be created again from its file.
+// DelZone deletes a zone. A zone of named.conf exists again after the next Reconfig. If files is true, the zone's file and journal are
+// deleted, too, some time after the response. Otherwise the zone can be created again from its file.
 func (c *Client) DelZone(ctx context.Context, z Zone, files bool) error {
 	verb := "delzone"
 	if files {
@@ -123,7 +123,7 @@ func (c *Client) Freeze(ctx context.Context, z Zone) error { return c.runForZone
 // Thaw reads the file of a frozen zone, and enables updates again.
 func (c *Client) Thaw(ctx context.Context, z Zone) error { return c.runForZone(ctx, "thaw", z) }
 
-// Sync tells the server to write a zone to its file. The response comes before that.
+// Sync tells the server to write a zone to its file. The server responds before the file is written.
 func (c *Client) Sync(ctx context.Context, z Zone) error { return c.runForZone(ctx, "sync", z) }
 
 // Notify notifies the secondaries of a zone.
@@ -178,7 +178,7 @@ const (
 	NotPermitted = "permission denied"
 	NotLoaded    = "zone not loaded"
 	Dynamic      = "dynamic zone"
-	Failure      = "failure" // of showzone: new zones are not allowed, or the zone is a built-in one
+	Failure      = "failure" // from showzone, this means that new zones are not allowed, or that the zone is built in
 )
 
 // Status is the status of a server.

@@ -35,10 +35,10 @@ const maxClockSkew = 5 * time.Minute
 type Config struct {
 	Addr    string        // host:port
 	Key     keyfile.Key   // key of the channel
-	Timeout time.Duration // of each command, including the connection; 0: 10 s
-	// Dial opens connections. Nil: those of a net.Dialer.
+	Timeout time.Duration // timeout of each command, including the time to connect; the default is 10 s
+	// Dial opens connections. The default is net.Dialer.DialContext.
 	Dial func(ctx context.Context, network, addr string) (net.Conn, error)
-	// Now returns the time for messages. Nil: time.Now.
+	// Now returns the time for messages. The default is time.Now.
 	Now func() time.Time
 }
 
@@ -49,7 +49,7 @@ type Client struct {
 	sessions chan *session // semaphore of size 1; its element is the open connection, or nil
 }
 
-// New returns a client, without a connection.
+// New returns a Client, which does not connect yet.
 func New(cfg Config) (*Client, error) {
 	s, err := newSigner(cfg.Key.Algorithm, cfg.Key.Secret)
 	if err != nil {

@@ -103,8 +103,7 @@ func read(r io.Reader) ([]byte, error) {
 	return b, err
 }
 
-// checkResponse returns an error unless the message is a response to the one with this serial and nonce, and has not
-// expired.
+// checkResponse returns an error unless the response matches the serial and nonce of the request, and has not expired.
 func checkResponse(response table, serial, nonce string, now time.Time) error {
 	if response.text("_ctrl", "_rpl") != "1" || response.text("_ctrl", "_ser") != serial {
 		return errors.New("it sent something else instead of the response")
