@@ -34,7 +34,7 @@ const (
 // Config specifies where the server listens.
 type Config struct {
 	Listen string // host:port for UDP and TCP; port 0: any
-	// Advertise is the address (host:port) at which DNS servers reach this server. Empty: the address it listens on.
+	// Advertise is the address (host:port) at which DNS servers reach this server. The default is the listening address.
 	Advertise string
 	Log       *slog.Logger
 }
@@ -128,8 +128,8 @@ func (s *Server) Offer(zone string, content []backend.RRset, key keyfile.Key) (*
 	return o, nil
 }
 
-// Fetched returns a channel that is closed when a client with the key has received the whole zone, also from another
-// offer. If several DNS servers have the key, only they know which of them has the zone.
+// Fetched returns a channel that is closed when a client has received the whole zone, from any offer with this zone and key. If several DNS
+// servers share the key, the caller must query them to find out which server has the zone.
 func (o *Offer) Fetched() <-chan struct{} { return o.fetched }
 
 // Release ends the offer. It can be called several times.

@@ -16,7 +16,6 @@ const maxMessageSize = 60_000
 
 const fudge = 300 // seconds, RFC 8945 §10
 
-// serveUDP responds to messages over UDP.
 func (s *Server) serveUDP(ctx context.Context) {
 	buf := make([]byte, dns.MaxMsgSize)
 	for {
