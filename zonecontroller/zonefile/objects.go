@@ -31,9 +31,9 @@ type Left struct {
 	Why string
 }
 
-// Objects returns the objects for the RRsets of a zone: a DNSZone with the SOA record, NS records and glue, and one
-// DNSRecord for each other RRset, or several if it has too many values. They specify exactly these RRsets, without
-// those in the list of Left. It returns an error if the zone's own records cannot be those of a DNSZone.
+// Objects returns the objects for the RRsets of a zone: a DNSZone with the SOA record, NS records and glue, and one DNSRecord for each
+// other RRset, or several if the RRset has too many values. RRsets that objects cannot reproduce exactly, or that external-dns owns, are
+// returned as Left. It is an error if the SOA record, NS records and glue do not form a valid DNSZone.
 func Objects(zone string, sets []backend.RRset, o Options) (*v1alpha1.DNSZone, []v1alpha1.DNSRecord, []Left, error) {
 	rest := make(map[backend.Key]backend.RRset, len(sets))
 	for _, set := range sets {
@@ -159,7 +159,6 @@ func parseSOA(value string) (v1alpha1.SOA, error) {
 	return s, err
 }
 
-// dnsRecords returns the DNSRecords for an RRset.
 func dnsRecords(z *v1alpha1.DNSZone, set *backend.RRset) []v1alpha1.DNSRecord {
 	name := "@"
 	if set.Name != z.Spec.ZoneName {

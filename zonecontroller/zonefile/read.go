@@ -22,7 +22,7 @@ const maxDepth = 16
 type Source struct {
 	Name string // name of the file in errors
 	Text string
-	Zone string // name of the zone. Empty: that of the SOA record
+	Zone string // name of the zone; the default is the name of the SOA record
 	// Include returns the text of a file that is included by $INCLUDE.
 	Include func(name string) ([]byte, error)
 }
@@ -34,7 +34,7 @@ type Content struct {
 	Keys []*dns.DNSKEY   // if the zone is signed
 	Left []Left          // records that DNS servers would not load
 
-	Warnings []string // parts that BIND reads differently or not at all, and that have a clear meaning
+	Warnings []string // about input that has a clear meaning, but that BIND reads differently or rejects
 }
 
 // Read parses a zone file (RFC 1035 §5) like BIND, including $TTL, $GENERATE and units of time. Errors have the file
@@ -97,8 +97,7 @@ type setKey struct {
 	typ  uint16
 }
 
-// group is a sequence of records of one RRset. The first record defines the TTL of its group, and the last group that
-// of the RRset.
+// group is a run of consecutive records of one RRset. A group has the TTL of its first record, and an RRset has the TTL of its last group.
 type group struct {
 	number int
 	ttl    uint32

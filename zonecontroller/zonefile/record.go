@@ -15,7 +15,6 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 )
 
-// record reads an entry with a record.
 func (r *reader) record(p *position, e entry) error {
 	words := e.words
 	if !e.blank {
@@ -135,8 +134,8 @@ func typeOf(text string) (typ uint16, known bool) {
 	return typ, known
 }
 
-// add adds a record. Its TTL is its own, or that of $TTL, or that of the previous record, or for an SOA record its last
-// number.
+// add adds a record. A record without a TTL gets the value of $TTL, or else the TTL of the previous record. If both are missing, an SOA
+// record uses its MINIMUM field.
 func (r *reader) add(p *position, owner string, h head, value string, groupNumber int) error {
 	if h.typ == dns.TypeSOA {
 		if r.zone == "" {
