@@ -51,7 +51,7 @@ type adjustRequest struct {
 	results   []endpoint
 }
 
-// send requests the form of the records with these names.
+// send asks the other webhook how it will store the records with these names.
 func (q *adjustRequest) send(ctx context.Context, names []string) error {
 	var requested []endpoint
 	for _, n := range names {
@@ -88,7 +88,7 @@ func (q *adjustRequest) result(d *delivery) ([]backend.RRset, error) {
 	var out []backend.RRset
 	causes := map[nameKey]error{}
 	got := map[backend.Key]bool{}
-	converted := map[nameKey]bool{} // has a result of a type that was not requested
+	converted := map[nameKey]bool{} // the name has a result of a type that was not requested
 	var existing existingRecords
 	if last, listed := q.backend.records.Last(allZones); listed {
 		existing = last.in(q.zone)

@@ -72,10 +72,10 @@ type applyCall struct {
 	// stop ends the caller's context: the caller returns, and no further changes are sent.
 	stop context.CancelCauseFunc
 
-	order    []string         // names of the units
+	order    []string         // names of the units, which are groups of changes that are made together or not at all
 	pending  map[string]*unit // units with writes that are not made yet
-	existing existingRecords  // from which the writes were determined
-	errs     []error          // about units that must not be applied
+	existing existingRecords  // the listing from which the writes were determined
+	errs     []error          // errors about units that must not be applied
 	delivery delivery
 	progress atomic.Pointer[progress]
 }
@@ -84,7 +84,7 @@ type applyCall struct {
 type progress struct {
 	errs      []error
 	untried   []backend.Change
-	end       error // why they were not sent, unless the caller's context has ended
+	end       error // why the untried changes were not sent, unless the caller's context has ended
 	noResults bool  // the other webhook has neither accepted nor rejected a change
 }
 
@@ -188,7 +188,6 @@ func (a *applyCall) result(ctx context.Context) error {
 	return errors.Join(slices.Concat(p.errs, untried)...)
 }
 
-// errorsOf returns an error for each change.
 func (a *applyCall) errorsOf(changes []backend.Change, cause error) []error {
 	errs := make([]error, len(changes))
 	for i, c := range changes {

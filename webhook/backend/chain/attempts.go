@@ -17,22 +17,22 @@ const (
 	unlistedDelay = 24 * time.Hour
 )
 
-// attempts contains what the next call of Apply must know about failed units. It is protected by peer.applying.
+// attempts contains what the next Apply must know about failed units (changes that are made together). It is protected by peer.applying.
 type attempts struct {
 	search   search
 	failures map[string]failure // by unit
 }
 
-// failure is why a unit is not sent again before a time, unless other records are requested for it.
+// failure is the last error of a unit. The unit is not retried before until, unless other records are requested for it.
 type failure struct {
-	missing string // see unit.missing
+	missing string // the desired records that did not exist; see unit.missing
 	err     error
 	times   int
 	until   time.Time
 }
 
-// noteFailures postpones the units of a request that are still pending, if the listing does not show them, or if the only one was rejected
-// slowly.
+// noteFailures postpones the units that are still pending after a request, in two cases: the request was accepted but the listing does not
+// show their changes, or only one unit is left and the rejection took more than half of the timeout.
 func (a *applyCall) noteFailures(sent []string, err error, took time.Duration) {
 	left, notListed := a.remaining(sent), errors.Is(err, errNotListed)
 	slowlyRejected := concernsRecord(err) && len(left) == 1 && took > a.backend.config.Timeout/2
@@ -46,7 +46,7 @@ func (a *applyCall) noteFailures(sent []string, err error, took time.Duration) {
 	}
 	for _, name := range left {
 		u, f := a.pending[name], a.attempts.failures[name]
-		// If many units fail, the cause is probably a rate limit. So their delay only grows if each attempt interrupts the name.
+		// If many units fail, the cause is probably a rate limit. So a unit's delay then only grows if each attempt deletes records of it.
 		if f.missing != u.missing() || !notListed || len(left) > minChanges && !u.hasLostRecords(a.existing) {
 			f.times = 0
 		}
@@ -76,7 +76,7 @@ func (a *applyCall) postpone(now time.Time) map[string]bool {
 	return names
 }
 
-// listsType reports whether the provider is known to list records of a type. All list A, CNAME and TXT, unless they cannot store them.
+// listsType reports whether the provider is known to list records of a type. Every provider lists A, CNAME and TXT if it stores them.
 func (b *Backend) listsType(typ string) bool {
 	_, listed := b.listedTypes.Load(typ)
 	return listed || typ == "A" || typ == "CNAME" || typ == "TXT"

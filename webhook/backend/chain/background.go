@@ -31,7 +31,8 @@ func newBackground() *background {
 	return &background{ctx: ctx, cancel: cancel}
 }
 
-// start calls do in a new goroutine, unless close was called. Its context ends finishTime after close, or after the term of the caller.
+// start calls do in a new goroutine, unless close was called. The context of do ends finishTime after close, or finishTime after this
+// replica has stopped being the leader.
 func (b *background) start(caller context.Context, do func(context.Context)) (started bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

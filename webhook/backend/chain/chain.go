@@ -1,4 +1,4 @@
-// Package chain provides a backend for zones of another external-dns webhook provider, over HTTP or a Unix socket. The other one can be
+// Package chain provides a backend for zones of another external-dns webhook provider, over HTTP or a Unix socket. The other webhook can be
 // a provider's sidecar, external-dns itself with --webhook-server and any in-tree provider, or another spokedns webhook.
 //
 // The protocol has no conditional writes, and a request is accepted or rejected as a whole. So this package lists the records before
@@ -42,7 +42,7 @@ type Backend struct {
 	// The following are protected by peer.applying.
 	pace     pace
 	lag      time.Duration // the longest time that an accepted change has needed to appear in a listing
-	spelling spelling      // of TXT values, learned from earlier requests
+	spelling spelling      // how the provider expects existing TXT values to be quoted, learned from earlier requests
 
 	mu    sync.Mutex
 	zones map[string]*zone
@@ -51,7 +51,7 @@ type Backend struct {
 // zone is the state of one zone.
 type zone struct {
 	attempts   attempts
-	repairing  map[string]*repair // by unit; protected by peer.applying
+	repairing  map[string]*repair // by unit (changes that are made together); protected by peer.applying
 	rejections *rejectionStore    // units that were rejected even after deleteFirst
 }
 
@@ -163,7 +163,6 @@ func (b *Backend) filterFor(ctx context.Context, op, zone string) (*filter, erro
 	}
 }
 
-// zoneState returns the state of a zone.
 func (b *Backend) zoneState(name string) *zone {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -45,7 +45,6 @@ func application() call {
 	return call{"apply", http.MethodPost, "/records", http.StatusNoContent, maxError}
 }
 
-// client is a client of the protocol.
 type client struct {
 	config  Config
 	base    string // base URL without a final slash
@@ -231,7 +230,7 @@ func excerpt(b []byte) string {
 	return text
 }
 
-// negotiate requests the domain filter. It is repeated after errors, because a sidecar may start at the same time.
+// negotiate requests the domain filter. It retries after transient errors, because a sidecar may start at the same time.
 func (c *client) negotiate(ctx context.Context) (*filter, error) {
 	const tries, firstWait = 4, 200 * time.Millisecond
 	for i := 0; ; i++ {
@@ -282,7 +281,6 @@ func (c *client) adjust(ctx context.Context, asked []endpoint) ([]endpoint, erro
 	return answer, err
 }
 
-// apply requests changes.
 func (c *client) apply(ctx context.Context, wanted changes) error {
 	_, _, err := c.do(ctx, application(), wanted)
 	return err

@@ -97,7 +97,6 @@ func wantURL(s string) string {
 	return ""
 }
 
-// withDefaults sets the defaults of empty settings.
 func (c Config) withDefaults() Config {
 	c = setting.WithDefaults(c)
 	if len(c.Types) == 0 {

@@ -91,7 +91,7 @@ func (b *Backend) warn(ctx context.Context, unreadable map[backend.Key]string, l
 	}
 }
 
-// reuse replaces the slices of unchanged zones by those of the last listing.
+// reuse keeps the last listing's slice for each unchanged zone, so that callers recognize that the zone has not changed.
 func (r *records) reuse(last *records) {
 	if last == nil {
 		return
@@ -119,7 +119,7 @@ func (r *records) zone(name string) []backend.RRset {
 	return sets
 }
 
-// setsOf returns the RRsets of a zone, without the zone's own NS records.
+// setsOf returns the RRsets of a zone, without the NS records at its apex.
 func setsOf(sets []backend.RRset, zone string) []backend.RRset {
 	out := make([]backend.RRset, 0, len(sets))
 	for i := range sets {

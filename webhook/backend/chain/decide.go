@@ -43,8 +43,8 @@ func (e existingRecords) find(key backend.Key) *backend.RRset {
 // identical reports whether two RRsets have the same values, properties and TTL, or are both nil.
 func identical(x, y *backend.RRset) bool { return x.Same(y) && (x == nil || x.TTL == y.TTL) }
 
-// decideUnit determines the necessary writes of a unit. If one of the changes is not allowed, it returns an error for each change, and
-// none is made.
+// decideUnit determines the necessary writes of a unit, whose changes are made together or not at all. If one change is not allowed, it
+// returns an error for every change, and the unit has no writes.
 func (a *applyCall) decideUnit(u *unit) []*backend.Error {
 	u.writes = nil
 	var refused []*backend.Error
@@ -82,7 +82,7 @@ func (a *applyCall) decideUnit(u *unit) []*backend.Error {
 	return refused
 }
 
-// decideChange decides a single change.
+// decideChange reports whether a change needs a write, and clamps its TTL. kind classifies err, and has no meaning if err is nil.
 func (a *applyCall) decideChange(c *backend.Change, current *backend.RRset) (needed bool, kind backend.Kind, err error) {
 	if c.New != nil {
 		wanted := *c.New

@@ -6,31 +6,30 @@ import (
 	"slices"
 )
 
-// delivery sends units to a service that accepts or rejects a request as a whole. It identifies the invalid units with a limited number
-// of requests.
+// delivery sends units (named groups of changes or records that belong together) to a service that accepts or rejects a request as a whole.
+// It identifies the invalid units with a limited number of requests.
 type delivery struct {
-	// send sends one request.
 	send func(units []string) error
-	// remaining returns the units that must still be sent, because services may apply a part of a rejected request. Nil: all.
+	// remaining returns the units that must still be sent, because services may apply a part of a rejected request. If nil, all remain.
 	remaining func(units []string) []string
-	// fit returns how many of the units fit into one request, at least one. Nil: all.
+	// fit returns how many of the units fit into one request, at least one. If nil, all units fit.
 	fit func(units []string) int
 
 	queue      []group
 	rejections int  // the number of rejected requests
 	fruitless  int  // the number of rejected requests since the last change that was made
-	alone      int  // how many of those had a single unit
+	alone      int  // how many of the fruitless requests had a single unit
 	delivered  bool // the service has accepted a change
 
 	rejected map[string]error // by unit: the error that concerns only this unit
 	suspects []string         // the units that were rejected alone
-	end      error            // why the other units were not sent; nil: all were
+	end      error            // why the delivery stopped early; nil if all units were sent
 }
 
 // group contains units that are sent together, as far as they fit into a request.
 type group struct {
 	units     []string
-	suspected bool // they are a part of a rejected request
+	suspected bool // the units were part of a rejected request
 }
 
 // search is the state of the search for invalid units. The next delivery continues with it, because a slow service may only get one
@@ -56,7 +55,7 @@ var (
 		"%d rejected requests did not show which one is invalid, and the next call continues", maxRejections)
 )
 
-// run sends all units: first the new ones, then the groups of the last search, and then its suspects individually.
+// run sends all units: first the new units, then the groups of the last search, and then each suspect of that search alone.
 func (d *delivery) run(units []string, last search) (next search) {
 	d.rejected = map[string]error{}
 	unassigned := make(map[string]bool, len(units))
@@ -95,11 +94,11 @@ func (d *delivery) sendSuspects(suspects []string) (rest []string) {
 			break
 		}
 		if d.delivered {
-			d.fruitless = 0 // their rejections are expected
+			d.fruitless = 0 // rejections of suspects are expected
 		}
 		n, first := 1, suspects[0]
 		if accepted == sampleSize {
-			n = len(suspects) // the cause was probably an outage
+			n = len(suspects) // the earlier rejections were probably caused by an outage
 		}
 		d.queue, suspects = []group{{suspects[:n], true}}, suspects[n:]
 		if d.sendQueue(); d.rejected[first] == nil {
@@ -156,7 +155,7 @@ func (d *delivery) sendGroup(g group) {
 	case len(left) == 0:
 	case len(left) == 1:
 		d.rejected[left[0]], d.suspects = err, append(d.suspects, left[0])
-		// A service that has accepted changes may have reached its rate limit. Only a search that can be continued ends then.
+		// A service that has accepted changes may have reached its rate limit. Then only Apply stops, because its next call continues the search.
 		if d.alone++; d.alone >= sampleSize && (!d.delivered || d.remaining != nil && d.fruitless > sampleSize) {
 			d.end = errRejectsAll
 		}
@@ -174,7 +173,7 @@ func (d *delivery) stillOpen(units []string) []string {
 	return d.remaining(units)
 }
 
-// sample returns groups with only the first, the middle and the last of at least two units, and one with the rest.
+// sample splits two or more units into groups: the first, the middle and the last unit each alone, and then all other units together.
 func sample(units []string) []group {
 	middle, last := len(units)/2, len(units)-1
 	groups := []group{{units[:1], true}}

@@ -20,7 +20,7 @@ type statusError struct {
 	status, want int
 	location     string // target of a redirect
 	text         string // beginning of the body
-	provider     string // provider of external-dns, which only logs the reason
+	provider     string // name of external-dns's provider, if any; it reports the reason only in its log
 }
 
 func (e *statusError) Error() string {
@@ -70,7 +70,7 @@ func (e *noResponse) Error() string { return "ask the other webhook: " + e.err.E
 
 func (e *noResponse) Unwrap() error { return e.err }
 
-// writeTimeoutFlag is the flag after whose time external-dns's server closes the connection instead of responding.
+// writeTimeoutFlag is the external-dns flag that sets how long a request may take. After that, the connection is closed without a response.
 const writeTimeoutFlag = "--webhook-provider-write-timeout"
 
 // adviceAfter returns what users can do about a request without a response.

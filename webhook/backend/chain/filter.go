@@ -21,7 +21,7 @@ type filter struct {
 	regexInclude, regexExclude *regexp.Regexp
 }
 
-// wireFilter is the response to GET /. Some providers use filters, from an old API description.
+// wireFilter is the response to GET /. Some providers send "filters" instead of "include", following an old API description.
 type wireFilter struct {
 	Include      []string `json:"include"`
 	Exclude      []string `json:"exclude"`

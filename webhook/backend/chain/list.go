@@ -18,7 +18,7 @@ type content struct {
 	*records
 	began  time.Time
 	took   time.Duration
-	writes uint64 // peer.writes at that time
+	writes uint64 // the value of peer.writes when the listing began
 }
 
 func (c *content) ended() time.Time { return c.began.Add(c.took) }
@@ -45,8 +45,8 @@ func (b *Backend) List(ctx context.Context, zone string) ([]backend.RRset, error
 	return c.zone(zone), nil
 }
 
-// content returns all records of the other webhook, from a listing after the last write. It is no older than since, unless a new one takes
-// longer than ctx permits: otherwise nothing could ever be read or written.
+// content returns all records of the other webhook, from a listing after the last write. The listing is no older than since, unless a new
+// listing would take longer than ctx permits. Without this exception, a slow provider could never be read or written.
 func (b *Backend) content(ctx context.Context, since time.Time) (content, error) {
 	now, last := time.Now(), b.lastListing.Load()
 	if last != nil && last.err == nil && last.writes == b.peer.writes.Load() {
@@ -64,7 +64,7 @@ func (b *Backend) content(ctx context.Context, since time.Time) (content, error)
 	for {
 		c, err := b.records.Get(ctx, allZones, b.list)
 		switch {
-		case err != nil && ctx.Err() != nil && last != nil && last.err != nil: // no caller may wait long enough to get that error
+		case err != nil && ctx.Err() != nil && last != nil && last.err != nil: // all callers may time out before they see last.err
 			return content{}, fmt.Errorf("%w; the previous listing failed: %w", err, last.err)
 		case err != nil || !c.ended().Before(now) && c.writes == b.peer.writes.Load():
 			return c, err

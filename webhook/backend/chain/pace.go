@@ -5,7 +5,8 @@ import "time"
 const (
 	// minChanges is the size of the first request, and the lowest limit for later ones.
 	minChanges = 10
-	// maxGrowth limits the size of a request to a multiple of one that was fast enough, because rate limits often permit a burst.
+	// maxGrowth limits a request to a multiple of the size of an earlier request that was fast enough, because rate limits often permit
+	// bursts.
 	maxGrowth = 16
 )
 
@@ -23,7 +24,7 @@ func newPace(timeout time.Duration) pace { return pace{timeout: timeout, changes
 // own, and requests must still be able to grow.
 func (p pace) goal() time.Duration { return max(p.timeout/2, p.smallest*3/2) }
 
-// after returns the pace after a request with a number of changes. If not all were made, the time only shows whether it was too large.
+// after returns the pace after a request with that many changes. If not all changes were made, the request size can only shrink.
 func (p pace) after(changes int, took time.Duration, made bool) pace {
 	if made && changes <= minChanges {
 		p.smallest = took

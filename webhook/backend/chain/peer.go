@@ -13,14 +13,13 @@ import (
 
 // Peers contains what the backends of a process share if they use the same webhook. The zero value is ready for use.
 type Peers struct {
-	// Dial connects to the host and port of a URL; nil: by TCP.
+	// Dial connects to the host and port of a URL. The default is a TCP connection.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
 
 	mu    sync.Mutex
 	byURL map[string]*peer
 }
 
-// get returns the peer at a URL.
 func (p *Peers) get(url string) *peer {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -42,7 +41,7 @@ type peer struct {
 	overdue  atomic.Pointer[overdue]
 }
 
-// overdue is when a listing stops waiting for the running write, and its error.
+// overdue contains the time at which a listing stops waiting for the running write, and the error that the listing then returns.
 type overdue struct {
 	at  time.Time
 	err error

@@ -12,7 +12,8 @@ import (
 // listedTexts are the TXT values of a listing, as the provider spells them.
 type listedTexts struct {
 	byKey map[backend.Key][]string
-	// anyQuoted proves that the provider keeps quotes. unquotedOwner suggests that it removes them, because external-dns writes them.
+	// anyQuoted reports that a listed value has quotes, which proves that the provider keeps them. unquotedOwner reports that an ownership
+	// record has no quotes. This suggests that the provider removes quotes, because external-dns always writes them there.
 	anyQuoted, unquotedOwner bool
 }
 
@@ -65,7 +66,8 @@ func (r *sentRequest) learnSpelling(texts *listedTexts) {
 	}
 }
 
-// tryOtherSpelling repeats the units whose old TXT values an accepted request has left, if their spelling may be the cause.
+// tryOtherSpelling retries units (changes that are made together) with the other quoting of their old TXT values, if an accepted request
+// has left these values in the zone and the quoting may be the cause.
 func (a *applyCall) tryOtherSpelling(ctx context.Context, names []string, used spelling) error {
 	left := slices.DeleteFunc(a.remaining(names), func(name string) bool {
 		return slices.ContainsFunc(a.pending[name].writes, func(w write) bool { return w.Key().Type != "TXT" || w.current == nil })

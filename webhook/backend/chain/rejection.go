@@ -7,7 +7,8 @@ import (
 	"time"
 )
 
-// rejection stores the desired records of a rejected unit, the time of the last rejection, and how often it was rejected in a row.
+// rejection records that a unit (changes that are made together) was rejected: its desired records, the time of the last rejection, and the
+// number of consecutive rejections.
 type rejection struct {
 	Wants string    `json:"wants"`
 	At    time.Time `json:"at"`
@@ -31,7 +32,6 @@ func (r rejection) next(wants string, now time.Time) rejection {
 	return rejection{wants, now, r.Times + 1}
 }
 
-// rejectionStore contains the rejections of a zone's units.
 type rejectionStore struct {
 	mu    sync.Mutex
 	units map[string]rejection
@@ -54,7 +54,7 @@ func (r *rejectionStore) set(unit string, latest rejection) {
 	}
 }
 
-// retention is how long a rejection is stored: twice the longest delay.
+// retention is how long a rejection is stored: twice the maximum backoff.
 const retention = 2 * firstDelay << 10
 
 // State implements backend.Resumer. It returns the rejections by zone and unit.
@@ -75,7 +75,7 @@ func (b *Backend) State() json.RawMessage {
 		return nil
 	}
 	text, err := json.Marshal(state)
-	if err != nil { // JSON does not support the time
+	if err != nil { // a time is outside the range that JSON can encode
 		return nil
 	}
 	return text

@@ -11,7 +11,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 )
 
-// repairTime is how long a repair is repeated. It is longer than the periods of the services' rate limits.
+// repairTime is how long a repair is retried. It is longer than the periods of the services' rate limits.
 const repairTime = 10 * time.Minute
 
 // repair contains the changes that failed requests have made necessary, and that external-dns would never request.
@@ -23,7 +23,7 @@ type repair struct {
 	ended    atomic.Bool
 }
 
-// unitRepair is the repair of one unit. It is only correct while the other records of the unit are unchanged.
+// unitRepair is the repair of one unit (changes that are made together). It is only correct while the unit's other records are unchanged.
 type unitRepair struct {
 	name    string
 	changes []backend.Change
@@ -61,7 +61,7 @@ func (a *applyCall) cancelRepairs() {
 	})
 }
 
-// repairs returns the changes after which the name of a partly applied unit has records again, and all of them have an owner.
+// repairs returns the changes after which the name of a partly applied unit has records again, each with an ownership record.
 func (u *unit) repairs(existing existingRecords) (changes []backend.Change) {
 	isRecord := func(c backend.Change) bool { return !isOwnership(c) }
 	if u.replaced == nil || !slices.ContainsFunc(u.changes, isRecord) {
@@ -109,8 +109,8 @@ func (u *unit) repairs(existing existingRecords) (changes []backend.Change) {
 	return changes
 }
 
-// hasLostText reports whether an update has deleted TXT values, and created none of their replacements. Unlike with addresses, the
-// remaining values have other purposes.
+// hasLostText reports whether an update has deleted TXT values without creating any of their replacements. A remaining address can serve in
+// place of a deleted address, but the remaining TXT values have other purposes.
 func hasLostText(before, now, wanted *backend.RRset) bool {
 	hasMore := func(x, y *backend.RRset) bool {
 		return slices.ContainsFunc(x.Values, func(value string) bool { return !slices.Contains(y.Values, value) })
@@ -162,7 +162,7 @@ func (u unitRepair) isOutdated(existing existingRecords) bool {
 	return false
 }
 
-// repeat tries again after temporary errors. Other changes can be made between the attempts.
+// repeat retries the repair after temporary errors. Other changes can be made between the attempts.
 func (r *repair) repeat(ctx context.Context) {
 	defer r.ended.Store(true)
 	b, began, timeout := r.call.backend, time.Now(), r.call.backend.config.Timeout

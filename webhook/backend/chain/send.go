@@ -22,14 +22,15 @@ const (
 	// lostTimeouts is how long a record must be missing after an accepted update until it is restored. If the listing were only late, the
 	// name would get both values.
 	lostTimeouts = 3
-	// checksPerTimeout is how often the result of a request is listed at first.
+	// checksPerTimeout divides the timeout to give the first interval between the listings that check a request's result.
 	checksPerTimeout = 20
 )
 
 var errNotListed = errors.New("the other webhook has accepted the change, but its records do not show it. See its log. " +
 	"If it does not support the record type, set types")
 
-// send sends the writes of units, and decides all pending units again. It does not begin after ctx has ended.
+// send sends the writes of the named units (changes that are made together), and compares all pending units with the new listing. It does
+// not begin after ctx has ended.
 func (a *applyCall) send(ctx, background context.Context, names []string) (err error) {
 	a.publish(nil)
 	began := time.Now()
@@ -124,11 +125,11 @@ func (a *applyCall) write(ctx, background context.Context, names []string, selec
 type sentRequest struct {
 	call    *applyCall
 	writes  []write
-	awaited map[string]bool // by unit: its records are expected to exist if the request is accepted, because it replaces no other type
+	awaited map[string]bool // by unit: whether its records must exist once the request is accepted; false if it replaces another type
 
 	began time.Time
 	took  time.Duration
-	err   error // the response
+	err   error // nil if the request was accepted
 }
 
 // post sends the request and waits for the response until background ends. It returns an error if ctx ends before the request is sent.
@@ -216,7 +217,7 @@ func (r *sentRequest) differ(x, y existingRecords) bool {
 	return slices.ContainsFunc(r.writes, func(w write) bool { return !identical(x.find(w.Key()), y.find(w.Key())) })
 }
 
-// noteStored stores the form in which the service has stored the written records, and logs if that is another one.
+// noteStored remembers the form in which the service has stored the written records, and logs if it differs from the requested form.
 func (r *sentRequest) noteStored(ctx context.Context, existing existingRecords) {
 	b := r.call.backend
 	var others []write

@@ -14,14 +14,14 @@ import (
 type storedForms struct {
 	mu    sync.Mutex
 	byKey map[backend.Key]storedForm
-	// allValues reports that the service has stored a record with several values. So missing values are failures, and not its form.
+	// allValues reports that the service has stored a record with several values. From then on, a missing value counts as a failed write.
 	allValues bool
 }
 
 // storedForm is a record as it was written, and as it was listed afterwards.
 type storedForm struct {
 	written, listed backend.RRset
-	// A write without any effect may also have failed silently. So its form is only accepted until a time, unless that is zero.
+	// until is when the form stops being accepted, or zero for never. It is set after a write without effect, which may have failed silently.
 	until    time.Time
 	attempts int
 }
@@ -41,9 +41,9 @@ func (s *storedForms) hasValues(r, wanted *backend.RRset) bool {
 	return slices.Equal(r.Values, wanted.Values) || !s.allValues && slices.Equal(r.Values, wanted.Values[:1])
 }
 
-// note stores the result of a write, and reports whether it is another form of the written record. accepted reports whether the other
-// webhook has confirmed the write. Otherwise, missing values may not have been written yet. unchanged reports that the record
-// was the same before.
+// note stores the result of a write, and reports whether listed is another form of the written record. accepted means that the other
+// webhook has confirmed the write; without that, missing values may still be written later. unchanged means that the listed record is the
+// same as before the write.
 func (s *storedForms) note(written, listed *backend.RRset, accepted, unchanged bool) (differs bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -77,7 +77,8 @@ func (s *storedForms) accepts(existing, wanted *backend.RRset) bool {
 	if !known || existing == nil || !hasSettings(&form.written, wanted) || !hasSettings(existing, &form.listed) {
 		return false
 	}
-	// The TTL and the properties also apply to other values, which a failover writes. Missing values are only accepted for the same ones.
+	// The stored TTL and properties are also accepted with other values, such as a failover writes. Missing values are only accepted if the
+	// wanted values are the same as the written values.
 	return slices.Equal(existing.Values, wanted.Values) || slices.Equal(form.written.Values, wanted.Values) && s.hasValues(existing, wanted) &&
 		slices.Equal(existing.Values, form.listed.Values)
 }
@@ -89,7 +90,7 @@ func (s *storedForms) forget(key backend.Key) {
 	delete(s.byKey, key)
 }
 
-// formOf returns the existing record if it is the service's form of the wanted one, and otherwise the wanted one.
+// formOf returns existing if it is the form in which the service stores wanted. Otherwise it returns wanted.
 func (s *storedForms) formOf(existing *backend.RRset, wanted backend.RRset) backend.RRset {
 	if !s.accepts(existing, &wanted) {
 		return wanted

@@ -48,7 +48,7 @@ func (u *unit) desired() string {
 	return strings.Join(out, " ")
 }
 
-// missing describes the desired records that do not exist yet, without ownership records. A repair does not change it.
+// missing describes the desired records that do not exist yet, without ownership records. A repair does not change the description.
 func (u *unit) missing() string {
 	var out []string
 	for _, w := range u.writes {
@@ -82,14 +82,14 @@ func (u *unit) saveReplaced(w write) {
 	}
 }
 
-// isHalfMade reports whether an earlier request can have caused an RRset that is neither the old nor the new one: it has no other values.
+// isHalfMade reports whether current may result from a partly applied request: the change was sent, and each value is an old or new value.
 func (u *unit) isHalfMade(c *backend.Change, current *backend.RRset) bool {
 	before, sent := u.replaced[c.Key()]
 	has := func(r *backend.RRset, value string) bool { return r != nil && slices.Contains(r.Values, value) }
 	return sent && (current == nil || !slices.ContainsFunc(current.Values, func(v string) bool { return !has(before, v) && !has(c.New, v) }))
 }
 
-// hasLostRecords reports whether a request has deleted an RRset of the unit, and desired ones are missing.
+// hasLostRecords reports whether a request has deleted an RRset of the unit while desired records are still missing.
 func (u *unit) hasLostRecords(existing existingRecords) bool {
 	for key, before := range u.replaced {
 		if before != nil && existing.find(key) == nil && u.missing() != "" {

@@ -25,7 +25,7 @@ type endpoint struct {
 
 // labels contains the labels that an RRset can have. external-dns stores its other labels in ownership records.
 type labels struct {
-	OwnedRecord string `json:"ownedRecord,omitempty"` // for an ownership record: the name of its record
+	OwnedRecord string `json:"ownedRecord,omitempty"` // for an ownership record: the name of the owned record
 }
 
 type property struct {
@@ -65,7 +65,7 @@ func changesOf(writes []write, texts *listedTexts, learned spelling) changes {
 	return out
 }
 
-// endpoint converts an RRset. Like external-dns, it adds to an ownership record which record it is for.
+// endpoint converts an RRset. Like external-dns, it labels an ownership record with the name of the owned record.
 func (w *write) endpoint(r *backend.RRset) endpoint {
 	e := endpointOf(r)
 	if isOwnership(w.Change) {
@@ -101,7 +101,7 @@ func mapValues(values []string, f func(string) string) []string {
 
 var errNoTargets = errors.New("it has no targets")
 
-// rrset converts an endpoint. After an error, the key contains what could be read of it.
+// rrset converts an endpoint. After an error, the result still has a key, as far as the key could be read.
 func (e *endpoint) rrset() (backend.RRset, error) {
 	r := backend.RRset{
 		Key: backend.Key{Name: e.DNSName, Type: strings.ToUpper(e.RecordType), SetID: e.SetIdentifier},

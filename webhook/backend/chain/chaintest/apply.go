@@ -38,7 +38,7 @@ func (p *Peer) respondToApply(ctx context.Context, c Changes) int {
 	respond := func(status int) {
 		select {
 		case response <- status:
-		default: // it has responded already
+		default: // the peer has responded already
 		}
 	}
 	go p.Do(func() {
@@ -139,7 +139,6 @@ func (p *Peer) rejects(s step) int {
 	return status
 }
 
-// execute makes a change.
 func (p *Peer) execute(s step) {
 	k := keyOf(s.Endpoint)
 	_, exists := p.held[k]

@@ -44,8 +44,8 @@ type Changes struct {
 
 // Peer is the provider, an http.Handler. Its fields may be changed between requests, within Do.
 type Peer struct {
-	Filter  string                                            // response to the negotiation; empty: {}
-	Replace func(w http.ResponseWriter, r *http.Request) bool // returns true if it has sent the response
+	Filter  string                                            // response to the negotiation; the default is {}
+	Replace func(w http.ResponseWriter, r *http.Request) bool // runs before the peer's handler; true means that it has responded
 	Refuse  func(e Endpoint) (status int)                     // status for a created, changed or deleted record; 0: accepted
 	Adjust  func(e Endpoint) []Endpoint                       // how it stores a requested record; nil: unchanged
 
@@ -59,29 +59,29 @@ type Peer struct {
 
 	NeedsListing      bool // rejects an apply unless it has listed the records since the last one, like OVH
 	ContinuesOnError  bool // makes the other changes of a request after a failed one, like Cloudflare
-	HidesErrors       bool // the same, and reports success, like Alibaba Cloud, Civo and Linode
+	HidesErrors       bool // continues after a failed change and reports success, like Alibaba Cloud, Civo and Linode
 	RespondsOnError   bool // responds at the first failed change, and makes the others afterwards, like STACKIT
 	Unordered         bool // makes the changes in reverse order, as OVH may, which makes them in parallel
 	StopsOnDisconnect bool // stops when the client disconnects, like DigitalOcean; otherwise it continues, like external-dns
 
 	// RefuseWrite is like Refuse, but the record passes Adjust, because only the service rejects it.
 	RefuseWrite func(e Endpoint) (status int)
-	// Store returns what the service stores for a written record, without announcing it in Adjust; nil: the record.
+	// Store returns what the service stores for a written record, without announcing it in Adjust. If nil, records are stored unchanged.
 	Store func(e Endpoint) Endpoint
 	// Unlisted is a record type that is written but never listed, like MX in most providers.
 	Unlisted string
 	// ListsAfter is the time until a written record is listed, as in IONOS Cloud.
 	ListsAfter time.Duration
 
-	ListTime    time.Duration // for each listing
-	RequestTime time.Duration // for each apply, in addition to ChangeTime
-	ChangeTime  time.Duration // for each changed record
-	// WriteTimeout is the time after which it closes the connection instead of responding, when the request has ended, like external-dns
-	// with --webhook-provider-write-timeout; 0: never.
+	ListTime    time.Duration // duration of each listing
+	RequestTime time.Duration // duration of each apply, in addition to ChangeTime
+	ChangeTime  time.Duration // duration of each change of a record
+	// WriteTimeout imitates --webhook-provider-write-timeout of external-dns: if a request takes longer, the peer completes it and then closes
+	// the connection without a response. 0 means no timeout.
 	WriteTimeout time.Duration
 	// GatewayTimeout is the time after which a proxy responds with 504, while the apply continues; 0: never.
 	GatewayTimeout time.Duration
-	// ChangesPerMinute is the service's rate limit. Further changes in the same minute fail; 0: none.
+	// ChangesPerMinute is the service's rate limit. Further changes in the same minute fail. 0 means no limit.
 	ChangesPerMinute int
 
 	mu       sync.Mutex
@@ -90,11 +90,11 @@ type Peer struct {
 	applied  []Changes
 	turn     int
 
-	listed   bool              // since the last apply
-	written  map[key]lastWrite // of the existing records
+	listed   bool              // the records were listed since the last apply
+	written  map[key]lastWrite // the last write of each existing record
 	applying int
 	minute   time.Time // when the current minute of the rate limit began
-	changes  int       // in that minute
+	changes  int       // number of changes in that minute
 	faults   Faults
 }
 
@@ -189,7 +189,7 @@ func (p *Peer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	var replace func(http.ResponseWriter, *http.Request) bool
 	p.Do(func() { p.requests[asked]++; replace = p.Replace })
 	if replace != nil && replace(w, r) {
-		return // it may hang and must not block other requests
+		return // Replace runs without the lock, because it may hang and must not block other requests
 	}
 	body, err := io.ReadAll(r.Body)
 	if err != nil {
