@@ -49,7 +49,7 @@ type apply struct {
 	mu           sync.Mutex
 	errs         []error
 	made         int                // number of changes made
-	retries      [][]backend.Change // units whose keys were changed by another writer
+	retries      [][]backend.Change // units (changes that are made together) whose keys another writer has changed
 	unreached    []backend.Change   // changes that were not tried
 	rev          int64              // revision of the last transaction
 	stopped      bool               // an error would also affect the other changes
@@ -182,8 +182,8 @@ func (a *apply) commit(ctx context.Context, b *batch) {
 	}
 }
 
-// commitLarge writes a unit that needs several transactions. Additions are first and deletions last, so that names always have an
-// answer. Each transaction checks that nothing has changed since the one before.
+// commitLarge writes a unit that needs several transactions. Additions are first and deletions last, so that names always have an answer.
+// Each transaction checks that nothing has changed since the previous transaction.
 func (a *apply) commitLarge(ctx context.Context, p *plan) {
 	var guards []*pb.RequestOp
 	for _, parent := range p.parents {

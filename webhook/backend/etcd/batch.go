@@ -2,10 +2,10 @@ package etcd
 
 import pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
-// batch is one transaction with complete units, within etcd's limits.
+// batch is one transaction within etcd's limits. It contains only complete units (changes that are made together).
 type batch struct {
 	plans                []*plan
-	guards               map[string]bool     // parent names, and whether their guard exists
+	guards               map[string]bool     // parent names, and whether their guard key exists; see guard
 	spans                map[string]struct{} // first keys of the spans that its plans write
 	compares, ops, bytes int                 // size of the transaction
 }

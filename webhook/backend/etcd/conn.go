@@ -21,8 +21,8 @@ import (
 	"github.com/spokedns/spokedns/internal/sleep"
 )
 
-// dialer opens the connection that all zones share. It connects at the first request, because etcd's client logs in immediately and New
-// must not use the network, and again after a failed login.
+// dialer opens the connection that all zones share. It does not connect before the first request, because etcd's client logs in immediately
+// and New must not use the network. After a failed login, it connects again.
 type dialer struct {
 	cfg      Config
 	lifetime context.Context
@@ -100,7 +100,7 @@ func (d *dialer) dial() (*conn, error) {
 	return d.conn, nil
 }
 
-// drop closes the connection if it is still the current one. The next call opens another one with the current password and certificates.
+// drop closes c if it is still the current connection. The next get connects again, with the current password and certificates.
 func (d *dialer) drop(c *conn) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -129,7 +129,7 @@ func (c *conn) Watch(ctx context.Context, key string, opts ...clientv3.OpOption)
 func (c *conn) RequestProgress(ctx context.Context) error {
 	err := c.Client.RequestProgress(clientv3.WithRequireLeader(ctx))
 	if lacksLeader(err) {
-		return nil // the watches continue at another member, where the request is repeated
+		return nil // the watches continue at another member, where the request is retried
 	}
 	return err
 }
@@ -150,7 +150,7 @@ func (c *conn) commit(ctx context.Context, cmps []*pb.Compare, ops []*pb.Request
 	}
 }
 
-// leaderRetryDelay is the delay before a request is sent to another member if one has no leader.
+// leaderRetryDelay is the delay before a request is retried after an etcd member has reported that it has no leader.
 const leaderRetryDelay = 20 * time.Millisecond
 
 // lacksLeader reports whether a member rejected a request because it has no leader.

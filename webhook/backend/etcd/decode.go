@@ -14,7 +14,7 @@ func decode(value []byte) (service, error) {
 	if ours.scan(value) {
 		return ours, nil
 	}
-	var s service // separate from ours, which does not escape to the heap because encoding/json does not use it
+	var s service // a second variable, so that passing it to encoding/json does not move the variable ours to the heap
 	if err := json.Unmarshal(value, &s); err != nil {
 		return service{}, fmt.Errorf("CoreDNS cannot read it: %w", err)
 	}

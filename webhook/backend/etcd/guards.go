@@ -8,8 +8,9 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 )
 
-// removeGuards deletes the guards of names that have no more records below them, beginning with the longest names. The guards do no
-// harm, so after an error they remain until the next attempt.
+// removeGuards deletes the guards of names that have no more records below them, beginning with the longest names. A guard is a key that
+// keeps CoreDNS from answering for a name with the records below it. Unnecessary guards do no harm, so after an error they remain until the
+// next attempt.
 func (a *apply) removeGuards(ctx context.Context) {
 	if len(a.deletedNames) == 0 || a.zone.waitFor(ctx, a.conn, a.rev) != nil {
 		return

@@ -10,7 +10,7 @@ import (
 // Each record has one key. The path consists of the labels of its name in reverse order, followed by an ID:
 //
 //	/skydns/org/example/www/$a-4jq2m0c8vt       www.example.org A
-//	/skydns/org/example/dns/apex/$a-0f8k2m1s7a  example.org A, where CoreDNS expects a zone's own addresses
+//	/skydns/org/example/dns/apex/$a-0f8k2m1s7a  example.org A, where CoreDNS expects the apex addresses
 //	/skydns/org/example/apps/$                  the guard of apps.example.org
 //	/skydns/org/example/apps/_wildcard/$a-…     *.apps.example.org A, if wildcardLabel is _wildcard
 //	/skydns/arpa/in-addr/192/0/2/1              1.2.0.192.in-addr.arpa PTR, which CoreDNS only finds at the exact key
@@ -63,7 +63,7 @@ func (l layout) zoneSpan() span {
 // idSpan returns the range of our keys directly below a path, without the guard.
 func idSpan(path string) span { return span{path + "/" + idMark + "a", path + "/" + idEnd} }
 
-// dir returns the path that contains the IDs of a name's records of that type.
+// dir returns the path below which the keys of a name's records of type t are stored.
 func (l layout) dir(name string, t rrType) string {
 	if name == l.zone && (t == typeA || t == typeAAAA) {
 		return l.path(name) + apexPath
@@ -79,7 +79,7 @@ func (l layout) keyOf(name string, t rrType, h valueHash) string {
 	return l.dir(name, t) + "/" + idMark + t.idPrefix() + string(h[:])
 }
 
-// guardKey returns the key of the name's guard, see guard.
+// guardKey returns the key of the name's guard, which keeps CoreDNS from answering for the name with the records below it.
 func (l layout) guardKey(name string) string { return l.path(name) + "/" + idMark }
 
 // valueHash is the hash in an ID: 50 bits, as digits and letters.
@@ -107,7 +107,7 @@ func (l layout) stripCount(name string, t rrType) int {
 	return 1
 }
 
-// forEachParent calls f with every name above the record, up to the zone's name. Each of them needs a guard.
+// forEachParent calls f with every name above the record, up to the zone's apex. Each of these names needs a guard.
 func (l layout) forEachParent(name string, t rrType, f func(above string)) {
 	if name == l.zone {
 		if t == typeA || t == typeAAAA {

@@ -31,7 +31,7 @@ func limitsOf(cfg Config) backend.Limits {
 		MinTTL:     time.Second,
 		DefaultTTL: cfg.DefaultTTL,
 		MaxText:    maxText,
-		// A unit of up to 128 keys is changed in one transaction. Larger ones need several: additions first, then deletions.
+		// Changes that belong together are one transaction for up to 128 keys. More keys need several transactions, with the deletions last.
 		Atomic:   backend.AtomicUnit,
 		Wildcard: cfg.WildcardLabel != "",
 		Refuse:   cfg.validateRRset,

@@ -8,20 +8,19 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 )
 
-// plan contains the changes to keys that one unit requires.
+// plan contains the changes to keys that one unit requires. A unit is a group of RRset changes that are made together.
 type plan struct {
 	layout
 	unit    []backend.Change
-	rev     int64         // revision of the copy that it is based on
+	rev     int64         // revision of the zone's copy that the plan is based on
 	puts    []keyValue    // keys to write
 	dels    []keyRevision // keys to delete
 	keeps   []keyRevision // unchanged keys of changed RRsets
 	absent  []string      // keys outside of spans that must not exist yet
 	spans   []span        // keys that must not have changed since rev
-	parents []parent      // names above the records, which need a guard
+	parents []parent      // names above the records, which need a guard key; see guard
 }
 
-// keyValue is a key and its new value.
 type keyValue struct{ key, value string }
 
 // keyRevision is a key and its expected revision.

@@ -19,7 +19,7 @@ type item struct {
 	form  form
 }
 
-// form compares an item's key with the one that we would write.
+// form describes how an item's key differs from the key that this backend would write for the record.
 type form uint8
 
 const (
@@ -28,7 +28,6 @@ const (
 	unreliable             // CoreDNS does not return the record, or only until a lease ends
 )
 
-// keyOfItem returns the item's key.
 func (l layout) keyOfItem(name string, it *item) string {
 	if it.key != "" {
 		return it.key
@@ -39,7 +38,7 @@ func (l layout) keyOfItem(name string, it *item) string {
 // parsedKey is the content of one key.
 type parsedKey struct {
 	name  string
-	guard bool    // the key is the guard of the name
+	guard bool    // the key is not a record but the name's guard; see the function guard
 	items [2]item // two if the key has a host and a text
 	n     int
 }
@@ -118,8 +117,8 @@ func (l layout) markOwn(it *item, name, pathName, id string, s *service) {
 	}
 }
 
-// owner returns the name of the record, or "" if it is not in the zone. It removes the ID from the path, or as many labels as
-// targetstrip specifies. Addresses below apex.dns belong to the zone's own name.
+// owner returns the name of the record, or "" if it is not in the zone. It removes the ID from the path, or as many labels as targetstrip
+// specifies. Addresses below apex.dns belong to the zone's apex.
 func (l layout) owner(name, id string, s *service) string {
 	if id == "" {
 		for range s.TargetStrip {

@@ -17,7 +17,7 @@ type replica struct {
 
 	names       map[string]*entry
 	foreignKeys map[string]string   // keys of other programs → the name of their records
-	guards      map[string]struct{} // names with a guard
+	guards      map[string]struct{} // names with a guard key, which hides the records below the name from its answers
 	below       map[string]int      // number of names with records below the name
 	invalid     map[string]error    // keys that cannot be read → reason
 	unanswered  []string            // keys whose host CoreDNS does not return, not logged yet
@@ -29,7 +29,7 @@ type replica struct {
 // entry contains the records of one name.
 type entry struct {
 	items   []item  // sorted by type
-	indexes []int32 // indexes of its RRsets in the list
+	indexes []int32 // indexes of the name's RRsets in replica.list
 }
 
 // newReplica returns an empty replica with capacity for the number of keys.
@@ -90,7 +90,6 @@ func (r *replica) logUnanswered() {
 	}
 }
 
-// remove removes a key.
 func (r *replica) remove(key string) {
 	delete(r.invalid, key)
 	if name, foreign := r.foreignKeys[key]; foreign {
@@ -133,7 +132,7 @@ func (r *replica) markDirty(name string) {
 	}
 }
 
-// countBelow updates the parents of a name that got its first record or lost its last one.
+// countBelow adds n to the count of each parent of a name: 1 if the name got its first record, -1 if it lost its last record.
 func (r *replica) countBelow(name string, n int) {
 	for name != r.zone {
 		name = name[strings.IndexByte(name, '.')+1:]
@@ -210,7 +209,7 @@ func (r *replica) rrsets() []backend.RRset {
 	return r.list
 }
 
-// update creates a new list from the last one, which callers still use.
+// update builds a new list of RRsets without modifying the previous list, which callers still use.
 type update struct {
 	*replica
 	list        []backend.RRset

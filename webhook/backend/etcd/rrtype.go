@@ -33,12 +33,12 @@ func (t rrType) String() string {
 	return [...]string{"", "A", "AAAA", "CNAME", "MX", "PTR", "SRV", "TXT", "fill"}[t]
 }
 
-// idPrefix returns the type's prefix in IDs, after the mark.
+// idPrefix returns the type's prefix in an ID (the last segment of a key), after idMark.
 func (t rrType) idPrefix() string {
 	return [...]string{"-", "a-", "aaaa-", "cname-", "mx-", "ptr-", "srv-", "txt-", "fill-"}[t]
 }
 
-// typeOfID returns the type of one of our IDs, which includes the mark.
+// typeOfID returns the type in an ID that this backend has written, or typeNone. id must begin with idMark.
 func typeOfID(id string) rrType {
 	for t := typeA; t <= typeFill; t++ {
 		if strings.HasPrefix(id[len(idMark):], t.idPrefix()) {

@@ -89,7 +89,7 @@ func (s *service) setTarget(label, host string) {
 	}
 }
 
-// storedNumber returns the stored form of a number.
+// storedNumber returns n, or explicitZero if n is 0.
 func storedNumber(n int) int { return cmp.Or(n, explicitZero) }
 
 // splitNumbers splits "<number> … <name>" into n numbers and the name.
@@ -195,7 +195,7 @@ func (s *service) hostRecord(name string, hint rrType) (record, error) {
 // answerNumber formats a number like CoreDNS in an answer.
 func answerNumber(n int) string { return strconv.Itoa(n & 0xffff) }
 
-// stripLabels removes the first n labels of a host, or none if it has no more than n.
+// stripLabels removes the first n labels of a host. A host with n labels or fewer is returned unchanged.
 func stripLabels(host string, n int) string {
 	rest := host
 	for range n {

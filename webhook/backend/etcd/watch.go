@@ -108,8 +108,8 @@ func (z *zone) waitFor(ctx context.Context, c *conn, rev int64) error {
 	}
 }
 
-// load reads the copy if there is none and returns its revision. Concurrent callers share one read. It continues when they stop waiting,
-// because reading a large zone may take longer than each of them waits.
+// load reads the zone if there is no copy yet, and returns the copy's revision. Concurrent callers share one read. The read continues when
+// they stop waiting, because a large zone may take longer than any caller waits.
 func (z *zone) load(ctx context.Context, c *conn) (int64, error) {
 	if rev, loaded := z.revision(); loaded {
 		return rev, nil
@@ -194,8 +194,8 @@ func (z *zone) readPages(c *conn) (r *replica, rev int64, cluster uint64, err er
 	return r, rev, cluster, nil
 }
 
-// follow updates a replica until its watch ends. If a member has lost its leader, the watch continues at another one without missing
-// events.
+// follow updates a replica until its watch ends. If an etcd member has lost its leader, the watch continues at another member without
+// missing events.
 func (z *zone) follow(ctx context.Context, c *conn, r *replica) {
 	err := z.applyEvents(ctx, c, r)
 	for lacksLeader(err) && sleep.For(ctx, leaderRetryDelay) == nil {
@@ -280,7 +280,7 @@ func (z *zone) rrsets() ([]backend.RRset, error) {
 	return z.replica.rrsets(), nil
 }
 
-// plan plans a unit with the copy. Both results are nil if the copy was discarded.
+// plan compares a unit (changes that are made together) with the copy. Both results are nil if the copy was discarded.
 func (z *zone) plan(unit []backend.Change, limits backend.Limits) (*plan, *rejection) {
 	z.mu.Lock()
 	defer z.mu.Unlock()

@@ -17,7 +17,7 @@ type writer struct {
 	changed []changedSet
 }
 
-// changedSet is the new content of an RRset; nil: deleted.
+// changedSet is the new content of an RRset. set is nil if the RRset is deleted.
 type changedSet struct {
 	name string
 	typ  rrType
@@ -45,7 +45,7 @@ func (w *writer) replace(name string, t rrType, set *backend.RRset) error {
 	return w.write(name, dir, typeFill, e.ofType(typeFill), weightFills(set), set)
 }
 
-// requireGuard adds a parent name to the plan.
+// requireGuard adds to the plan that a parent name needs a guard key; see guard.
 func (w *writer) requireGuard(name string) {
 	if !slices.ContainsFunc(w.plan.parents, func(a parent) bool { return a.name == name }) {
 		_, exists := w.guards[name]
@@ -90,7 +90,6 @@ func (w *writer) write(name, dir string, t rrType, items []item, values []string
 	return nil
 }
 
-// keyFor returns the key for a value.
 func (w *writer) keyFor(name, dir string, t rrType, v string) string {
 	switch t {
 	case typePTR:
@@ -128,8 +127,8 @@ func (w *writer) inUnit(name string, t rrType) bool {
 	return slices.ContainsFunc(w.plan.unit, func(c backend.Change) bool { return c.Key().Name == name && typeOf(c.Key().Type) == t })
 }
 
-// weightFills returns the values that complete the weights of each priority to a sum of 100, and are negative if the sum is larger.
-// Their keys have no answer. CoreDNS returns each weight as a percentage, which then equals the weight itself.
+// weightFills returns a filler value for each SRV priority whose weights do not add up to 100. The filler has the missing weight, which may
+// be negative, and its key has no answer. CoreDNS returns each weight as a percentage, which then equals the weight itself.
 func weightFills(set *backend.RRset) []string {
 	sums := map[int]int{}
 	for _, v := range values(set) {
