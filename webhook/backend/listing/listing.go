@@ -1,4 +1,4 @@
-// Package listing provides a cache for the content of zones. Each zone is listed once at a time, for all callers together.
+// Package listing provides a cache for the content of zones. Concurrent callers share one listing of a zone.
 //
 // A listing continues after its callers have timed out, because external-dns waits only 15 seconds. In Route 53, for example, 20,000
 // records are 67 pages at 5 requests per second.
@@ -18,14 +18,14 @@ import (
 const (
 	// timeout limits the duration of a listing.
 	timeout = 10 * time.Minute
-	// resultRetention is how long the result of a listing is kept for the next caller if all others have timed out.
+	// resultRetention is how long the result of a listing is kept for the next caller if all waiting callers have timed out.
 	resultRetention = 2 * time.Minute
 )
 
 // Cache contains the last listing of each zone. T is the backend's type for it. Callers share it and must not modify it.
 type Cache[T any] struct {
 	lifetime time.Duration
-	ctx      context.Context // of the listings, which continue after their callers have timed out
+	ctx      context.Context // context of the listings, which continue after their callers have timed out
 	cancel   context.CancelFunc
 	flights  sync.WaitGroup
 
@@ -33,13 +33,12 @@ type Cache[T any] struct {
 	zones map[string]*zone[T]
 }
 
-// zone is the state of a zone.
 type zone[T any] struct {
 	last   T    // the last listing, of any age
-	listed bool // whether there is one
+	listed bool // last is set
 	until  time.Time
-	once   bool       // last is only for the next call
-	writes int        // in progress
+	once   bool       // Get returns last only one more time
+	writes int        // number of writes in progress
 	flight *flight[T] // the listing in progress, or nil
 }
 
@@ -51,15 +50,15 @@ type flight[T any] struct {
 	waiting int
 }
 
-// New returns an empty cache. Get uses a listing again for lifetime; 0: never.
+// New returns an empty cache. Get reuses a listing for lifetime; 0 disables this.
 func New[T any](lifetime time.Duration) *Cache[T] {
 	ctx, cancel := context.WithCancel(context.Background())
 	return &Cache[T]{lifetime: lifetime, ctx: ctx, cancel: cancel, zones: map[string]*zone[T]{}}
 }
 
-// Get returns the content of a zone: from the cache, from a listing in progress, or from list. list gets the last listing, at first the
-// zero value, and can return it again if nothing has changed. Its context does not end with ctx. If ctx ends first, Get returns an error,
-// and the result is kept for the next call.
+// Get returns the content of a zone: from the cache, from a listing in progress, or by calling list. list receives the last listing (at
+// first the zero value), and can return it again if nothing has changed. The context of list does not end with ctx. If ctx ends first, Get
+// returns an error, and the result is kept for the next call.
 func (c *Cache[T]) Get(ctx context.Context, name string, list func(ctx context.Context, last T) (T, error)) (T, error) {
 	c.mu.Lock()
 	z := c.zone(name)
@@ -115,7 +114,7 @@ func (c *Cache[T]) run(z *zone[T], f *flight[T], last T, list func(context.Conte
 	defer close(f.done)
 	f.content, f.err = content, err
 	if z.flight != f {
-		return // the zone has changed since, so the result is only for callers from before
+		return // the zone changed during the listing, so only callers that were already waiting get the result
 	}
 	z.flight = nil
 	if err != nil || z.writes > 0 { // the result can contain a part of the changes
@@ -128,7 +127,7 @@ func (c *Cache[T]) run(z *zone[T], f *flight[T], last T, list func(context.Conte
 	}
 }
 
-// Last returns the last listing, of any age. The service must check it before anything is written that depends on it.
+// Last returns the last listing, of any age. A write that depends on it must have the DNS service check that the records are unchanged.
 func (c *Cache[T]) Last(name string) (content T, ok bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -143,8 +142,8 @@ func (c *Cache[T]) Changed(name string) {
 	c.zone(name).changed()
 }
 
-// Writing is called before the zone is written to, and done afterwards. Both do the same as Changed. In addition, Last never returns a
-// listing from the time between them.
+// Writing must be called before a write to the zone, and the returned function after the write. Both calls do the same as Changed. In
+// addition, Last never returns a listing from the time between the two calls.
 func (c *Cache[T]) Writing(name string) (done func()) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
