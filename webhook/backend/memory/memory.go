@@ -16,7 +16,7 @@ import (
 // Config contains the zones and their limits.
 type Config struct {
 	Zones  []string       // names of the zones, which are created empty
-	Limits backend.Limits // limits of the zones; default: Everything
+	Limits backend.Limits // limits of the zones; the default is Everything()
 }
 
 // Everything returns the limits of a server that supports all types of backend.Canonical.
@@ -90,14 +90,14 @@ func (b *Backend) Apply(ctx context.Context, name string, changes []backend.Chan
 	}.Apply(ctx, nil, changes)
 }
 
-// Put sets an RRset like another client of the same zone. It panics if the zone does not exist.
+// Put sets an RRset as if another client had written it. It panics if the zone does not exist.
 func (b *Backend) Put(name string, r backend.RRset) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.zones[name].set(r.Key, &r)
 }
 
-// Remove deletes an RRset like another client of the same zone. It panics if the zone does not exist.
+// Remove deletes an RRset as if another client had deleted it. It panics if the zone does not exist.
 func (b *Backend) Remove(name string, key backend.Key) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
