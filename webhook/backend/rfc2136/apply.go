@@ -13,7 +13,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend/rfc2136/internal/wire"
 )
 
-// maxTries limits how often a unit is decided again after its prerequisites have failed.
+// maxTries limits how often a unit (changes that are made together) is compared with the zone and retried after its prerequisites fail.
 const maxTries = 3
 
 // unitsPerMessage limits the units in a message. BIND compares each change with all others in the message, so it needs longer for one
@@ -36,7 +36,7 @@ type run struct {
 	message *wire.Update
 	errs    []error
 	probed  bool // it is known whether the server accepts updates of the zone at all
-	waited  bool // it has waited for a zone copy that contradicted the server
+	waited  bool // the run has already paused once because the zone copy contradicted the server
 }
 
 func (s *session) apply(ctx context.Context, units []*unit) error {
@@ -151,8 +151,8 @@ func (r *run) probe(ctx context.Context, code wire.Rcode) error {
 	return err
 }
 
-// resolve handles a message of n units in which a prerequisite failed: it reads the zone and decides all pending units again. If units
-// that were already decided again fail again, the next message has half as many.
+// resolve handles a message of n units in which a prerequisite failed: it reads the zone and compares all pending units with it. If the
+// message was already a retry, the next message has half as many units.
 func (r *run) resolve(ctx context.Context, n int) error {
 	tries := r.pending[0].tries
 	if tries > 0 {

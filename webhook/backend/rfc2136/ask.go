@@ -12,8 +12,8 @@ import (
 
 var _ backend.Asker = (*Backend)(nil)
 
-// Ask implements backend.Asker. All queries to a server share one connection, separate from the connections of the zones: these may be
-// busy for a long time, and frequent queries do not use up the server's connections.
+// Ask implements backend.Asker. All queries to a server share one connection, so that frequent queries do not use up the server's
+// connections. They do not use the connections of the zones, which may be busy for a long time.
 func (b *Backend) Ask(ctx context.Context, zone, name string, types []string) []backend.Answer {
 	answers := make([]backend.Answer, len(b.queriers))
 	var all sync.WaitGroup

@@ -51,8 +51,8 @@ const (
 	defaultAlgorithm = "hmac-sha256"
 )
 
-// Places identifies where the zones are stored. Views with a common place publish into the same zones. A server can have a separate
-// version of a zone for each key, in its own views.
+// Places identifies where the zones are stored. Views with a common place publish into the same zones. A place includes the TSIG key,
+// because a server with views of its own can have a separate version of a zone for each key.
 func (c Config) Places() []string {
 	places := make([]string, len(c.Servers))
 	for i, server := range c.Servers {

@@ -9,7 +9,7 @@ import (
 
 var errHidden = errors.New("the existing record is not in the zone transfer, or changes all the time; it is not changed")
 
-// rejection is an error about one RRset of a unit. None of the unit's changes is made.
+// rejection is an error about one RRset of a unit. A unit's changes are made together or not at all, so the whole unit fails.
 type rejection struct {
 	key  backend.Key
 	kind backend.Kind
@@ -86,8 +86,8 @@ func decide(u *unit, existing *zoneCopy) ([]backend.Change, *rejection) {
 	return todo, nil
 }
 
-// conflictingType returns the type of an existing RRset that cannot share its name with the created one and is not deleted by the unit,
-// or "".
+// conflictingType returns the type of an existing RRset that cannot share its name with the created RRset and that the unit does not
+// delete. Without such a conflict, it returns "".
 func conflictingType(u *unit, existing *zoneCopy, created backend.Key) string {
 	for _, t := range existing.scope.types {
 		other := t.String()

@@ -50,9 +50,9 @@ func (p *primaries) activeServers() []int {
 	return servers
 }
 
-// excludeFailed excludes the servers that failed while others succeeded, and returns those that stay active. If all have failed, or if
-// some have and ctx has ended, it excludes none and returns none. If none has succeeded, but some have only rolled back their zone,
-// these stay active. The caller holds p.mu.
+// excludeFailed excludes the servers that failed while other servers succeeded, and returns the servers that stay active. If no server has
+// succeeded, the servers whose only error is errRolledBack stay active. If no server would stay active, or if a server has failed and ctx
+// has ended, nothing is excluded and the result is empty. The caller holds p.mu.
 func (p *primaries) excludeFailed(ctx context.Context, asked []int, errs []error) (active []int) {
 	asked = slices.DeleteFunc(slices.Clone(asked), func(i int) bool { return p.excluded[i] != nil }) // excluded by another call
 	active = slices.DeleteFunc(slices.Clone(asked), func(i int) bool { return errs[i] != nil })
@@ -85,7 +85,7 @@ func (p *primaries) finishRound(ctx context.Context, units []*unit, errs []error
 	for i := range done {
 		if failed[i] = abortCause(errs[i]); done[i] {
 			asked = append(asked, i)
-		} else if p.backend.replicas == 0 && p.excluded[i] == nil { // replication brings the changes to the others
+		} else if p.backend.replicas == 0 && p.excluded[i] == nil { // replicas get the changes by replication instead
 			missing = append(missing, i)
 		}
 	}
@@ -137,7 +137,7 @@ func (p *primaries) restore(ctx context.Context, i int) {
 func (p *primaries) catchUp(ctx context.Context, i int) error {
 	s := p.sessions[i]
 	if err := s.withLock(ctx, func() error {
-		s.lastChange = lastChange{} // the server may have lost it
+		s.lastChange = lastChange{} // the server may have lost that change
 		err := s.refresh(ctx)
 		s.rolledBack = false
 		return err
@@ -205,7 +205,7 @@ func (p *primaries) takeMissed(i int) map[backend.Key]backend.Change {
 	return missedChanges
 }
 
-// returnMissed adds changes to the list again that could not be written.
+// returnMissed puts changes that could not be written back into the server's missed changes. Newer changes take precedence.
 func (p *primaries) returnMissed(i int, missedChanges map[backend.Key]backend.Change) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -61,8 +61,8 @@ func (s *session) responseError(action string, code wire.Rcode) error {
 	return &responseError{kind, text}
 }
 
-// unitResponseError explains the response code for a unit that was alone in its message. If a name is not a valid host name, BIND
-// responds with REFUSED, as for a key without permission.
+// unitResponseError explains the response code for a unit (changes that are made together) that was alone in its message. If a name is not
+// a valid host name, BIND responds with REFUSED, as for a key without permission.
 func (s *session) unitResponseError(u *unit, code wire.Rcode) error {
 	if code == wire.Refused {
 		for _, c := range u.changes {

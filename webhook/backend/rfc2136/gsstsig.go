@@ -124,7 +124,7 @@ func (g GSSTSIG) keytab(realm string) (*keytab.Keytab, error) {
 		return nil, wrong("must be a readable keytab: " + err.Error())
 	}
 	keys := keytab.New()
-	if keys.Unmarshal(b) != nil { // its errors contain the keys
+	if keys.Unmarshal(b) != nil { // the error is not reported, because it contains the keys
 		return nil, wrong("must be a keytab: this file is not one, or is incomplete")
 	}
 	var principals []string

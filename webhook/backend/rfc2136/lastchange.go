@@ -21,7 +21,7 @@ type lastChange struct {
 // visibilityDelay is how long a change may take until transfers contain it. If it is still missing then, it was undone.
 const visibilityDelay = 2 * time.Second
 
-// note stores the last of the changes. TTLs are ignored, because servers have their own limits for them.
+// note stores the last change that alters values. TTLs are ignored, because servers have their own limits for them.
 func (w *lastChange) note(units []*unit, now time.Time) {
 	for _, u := range slices.Backward(units) {
 		for _, c := range slices.Backward(u.changes) {

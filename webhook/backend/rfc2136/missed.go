@@ -7,11 +7,11 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend/rfc2136/internal/wire"
 )
 
-// catchUpChanges returns the changes that a server needs at the end of its exclusion. existing is the server's zone, others is what the
-// active servers agree on, and missedChanges are the changes since the exclusion, which are newer than others.
+// catchUpChanges returns the changes that a server needs after it was excluded from reads and writes. existing is the server's zone, others
+// is what the active servers agree on, and missedChanges are the changes since the exclusion, which are newer than others.
 //
-// From others, only records that external-dns owns are used: those that the server lacks, and those that it has with other values and
-// that external-dns owns there, too. Nothing is deleted because others lacks it: another server may have lost the record. external-dns
+// An RRset is only copied from the active servers if external-dns owns it there. It is copied if this server lacks it, or has a different
+// version that external-dns owns, too. An RRset is never deleted because the active servers lack it: they may have lost it. external-dns
 // deletes it if necessary.
 func catchUpChanges(existing *zoneCopy, others []backend.RRset, missedChanges map[backend.Key]backend.Change) []backend.Change {
 	var changes []backend.Change
@@ -30,7 +30,7 @@ func catchUpChanges(existing *zoneCopy, others []backend.RRset, missedChanges ma
 	for i := range others {
 		wanted := &others[i]
 		unit, owned := ownedByOthers[wanted.Key]
-		if _, newer := missedChanges[wanted.Key]; newer || !owned || wanted.TTL == 0 { // without a TTL, the servers do not agree
+		if _, newer := missedChanges[wanted.Key]; newer || !owned || wanted.TTL == 0 { // TTL 0 means that the active servers disagree
 			continue
 		}
 		old := existing.get(wanted.Key)
@@ -41,7 +41,7 @@ func catchUpChanges(existing *zoneCopy, others []backend.RRset, missedChanges ma
 	return changes
 }
 
-// ownedSets returns the RRsets that external-dns owns according to its ownership records, and these TXT records, each with its unit. The
+// ownedSets maps the RRsets that external-dns owns, and their ownership records, to the name that groups their changes (Change.Unit). The
 // name of an ownership record contains the type before the owned name, as in a-www or edns-a.www. Other formats (a suffix, a replacement
 // for the asterisk) are not recognized; external-dns corrects these records itself.
 func ownedSets(sets []backend.RRset) map[backend.Key]string {

@@ -16,8 +16,8 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend/rfc2136/internal/wire"
 )
 
-// negotiatedKey negotiates a GSS context with the server for each new connection. If the server rejects a cached ticket, its key may be
-// newer, so another ticket is requested.
+// negotiatedKey negotiates a GSS context with the server for each new connection. If the server rejects a cached ticket, the server's key
+// may have changed, so a new ticket is requested.
 func (g GSSTSIG) negotiatedKey(s *server, login *gss.Login) newKey {
 	host, _, _ := net.SplitHostPort(s.addr)
 	service := "DNS/" + strings.TrimSuffix(cmp.Or(g.ServerName, host), ".")

@@ -17,7 +17,7 @@ type primaries struct {
 
 	mu            sync.Mutex
 	activeReplica int               // index of the only server in use, if all are replicas
-	excluded      []*exclusion      // by server; nil: active
+	excluded      []*exclusion      // indexed like sessions; nil for an active server
 	copies        [][]backend.RRset // the servers' RRsets when they were last compared
 	agreed        []backend.RRset   // the result of that comparison
 	disputed      map[backend.Key]backend.RRset
@@ -36,8 +36,8 @@ func (p *primaries) each(servers []int, f func(i int, s *session)) {
 	all.Wait()
 }
 
-// query runs a query on every active server and returns those that are still active afterwards: servers that fail while others respond
-// are excluded. Of replicas, it tries one after the other until one responds.
+// query runs a query on every active server and returns the servers that are still active afterwards: a server that fails while another
+// responds is excluded. If the servers replicate the zone, they are tried in turn until a server responds.
 func (p *primaries) query(ctx context.Context, query func(i int, s *session) error) ([]int, error) {
 	var errs []error
 	for {
@@ -140,8 +140,8 @@ func (p *primaries) apply(ctx context.Context, units []*unit) error {
 	return errors.Join(errs...)
 }
 
-// unitsFor returns the units for one server. If the servers' records differ, Old is the union that List reported, and is replaced by
-// this server's RRset.
+// unitsFor adapts the units (changes that are made together) to one server. If the servers' records differ, Old is the union that List
+// reported, and is replaced by this server's RRset.
 func (p *primaries) unitsFor(s *session, units []*unit) []*unit {
 	if len(p.sessions) == 1 {
 		return units

@@ -27,7 +27,7 @@ type Backend struct {
 	listings *listing.Cache[[]backend.RRset] // listing a large zone over a slow connection takes longer than a call
 	lifetime context.Context                 // ends with Close
 	cancel   context.CancelFunc
-	applied  atomic.Bool // Apply was called. Before that, as in a plan, excluded servers do not get records of others
+	applied  atomic.Bool // Apply was called. Until then, as in the command plan, no records are copied to excluded servers
 
 	mu    sync.Mutex
 	zones map[string]*primaries
@@ -101,7 +101,7 @@ func (c Config) Limits() backend.Limits {
 		Wildcard:   true,
 		MinTTL:     c.MinTTL,
 		DefaultTTL: max(c.MinTTL, cmp.Or(c.DefaultTTL, defaultTTL)),
-		MaxText:    31_000, // a message must have space for the old and the new text
+		MaxText:    31_000, // a message must have space for the old and the new TXT value
 		Atomic:     backend.AtomicUnit,
 	}
 	limitForDirectory(c.ActiveDirectory, &l)

@@ -13,7 +13,7 @@ import (
 // scope defines which records of a zone are read and written.
 type scope struct {
 	types []wire.Type // types that can be written, sorted by name
-	whole bool        // includes SOA, the zone's own NS records and names with any bytes
+	whole bool        // includes the SOA, the apex NS records and names with any bytes
 }
 
 // recordScope is the scope for publishing names in a zone that is managed elsewhere.
@@ -22,7 +22,7 @@ func recordScope() *scope {
 }
 
 // wants reports whether the record is in the scope. With recordScope, its type must be in Limits, backend.Name must accept its name, and
-// it must not be one of the zone's own NS records.
+// it must not be an NS record at the zone's apex.
 func (sc *scope) wants(zone string, r *wire.Record) bool {
 	if !backend.InZone(r.Name, zone) {
 		return false
@@ -45,7 +45,7 @@ func zoneScope() *scope {
 	return sc
 }
 
-// ownNS reports whether an RRset is the zone's own NS records.
+// ownNS reports whether an RRset is the NS RRset at the zone's apex.
 func ownNS(zone, name string, t wire.Type) bool { return t == wire.NS && name == zone }
 
 // madeByServer reports whether servers create records of the type themselves, or the type cannot be in a zone.

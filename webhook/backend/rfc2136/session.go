@@ -31,7 +31,7 @@ type server struct {
 
 	maxContextAge time.Duration // how long a GSS context is used at most; 0: as long as the server reports
 
-	restoring     sync.Mutex    // serializes the attempts to restore its zones
+	restoring     sync.Mutex    // serializes the attempts to end the server's exclusion from its zones
 	retryInterval time.Duration // delay after a failed attempt
 }
 
@@ -51,8 +51,8 @@ type session struct {
 	answered         bool // a response was received on conn
 	out, buf         []byte
 	copy             *zoneCopy     // nil: not transferred yet
-	lastChange       lastChange    // may be missing from copy
-	rolledBack       bool          // copy is older than the one before, which has not been reported yet
+	lastChange       lastChange    // the last accepted change, which copy may not contain yet
+	rolledBack       bool          // copy has an older serial than the previous copy, and this is not reported yet
 	copyConn         net.Conn      // the connection that copy was read from
 	lastFullTransfer time.Time     // time of the last full transfer
 	keepsSOATTL      bool          // the server ignores the TTL of the SOA in updates
@@ -146,7 +146,6 @@ func (s *server) keyFor(msg []byte, key *wire.Key) *wire.Key {
 	return key
 }
 
-// soaQuery builds a query for the zone's SOA record.
 func (s *session) soaQuery(b []byte, id uint16) ([]byte, error) {
 	return wire.AppendQuery(b, id, s.zone, wire.SOA, nil)
 }
@@ -287,7 +286,7 @@ func (s *session) setDeadline(ctx context.Context) (stop func()) {
 	_ = conn.SetDeadline(time.Now().Add(s.server.timeout))
 	ended := context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Unix(1, 0)) })
 	return func() {
-		if !ended() { // the past deadline may still be set at any time
+		if !ended() { // ctx has ended, and the function above could still expire the deadline during a later request
 			s.close()
 		}
 	}

@@ -39,7 +39,7 @@ func (s *session) read(ctx context.Context) error {
 			return err
 		}
 		if err == nil && (s.copy.version == current || forward && Newer(s.copy.version.Serial, current.Serial)) {
-			return nil // a later version than current is another client's
+			return nil // a version later than current means that another client has changed the zone since the SOA query
 		}
 	}
 	return s.transfer(ctx, nil)

@@ -11,7 +11,7 @@ import (
 // unit contains changes that are made together or not at all.
 type unit struct {
 	changes []backend.Change
-	decided bool // it was compared with a current copy of the zone
+	decided bool // the changes were compared with a current copy of the zone
 	tries   int  // number of failed attempts
 }
 
@@ -40,8 +40,8 @@ func (u *unit) add(c backend.Change) {
 
 // encode adds the unit to an UPDATE message: prerequisites that only hold if every RRset equals Old, and the changes. Deletions are
 // first, because a server silently ignores a new record that conflicts with an existing CNAME, or a new CNAME that conflicts with other
-// records (RFC 2136 §3.4.2.2). Only the zone's own NS records are added before others are deleted, because a server keeps the last one
-// (§3.4.2.4).
+// records (RFC 2136 §3.4.2.2). Only at the apex, new NS records are added before the old NS records are deleted, because a server never
+// deletes the last NS record there (§3.4.2.4).
 func (u *unit) encode(m *wire.Update, existing *zoneCopy, sc *scope) error {
 	keep := make([][]string, len(u.changes)) // by RRset: the values that are not written again
 	for i, c := range u.changes {
@@ -99,9 +99,9 @@ func isUnchanged(c backend.Change) bool {
 	return c.Old != nil && c.Old.Same(c.New) && c.Old.TTL == c.New.TTL
 }
 
-// keptValues returns the values of an RRset that are not written again. This saves most of the work if many clusters have a TXT record
-// at one name. It returns none if a server could silently fail to delete a single record: PowerDNS compares names in records with case,
-// but TXT values without, and a TXT record may be split into strings in an unusual way.
+// keptValues returns the values of an RRset that are not written again. This saves most of the work if many clusters have a TXT record at
+// one name. It returns nil if a server could silently fail to delete a single record: PowerDNS compares names in records case-sensitively
+// but TXT values case-insensitively, and a TXT record may be split into strings in an unusual way.
 func keptValues(c backend.Change, t wire.Type, existing *zoneCopy) []string {
 	if t != wire.A && t != wire.AAAA && t != wire.TXT || c.Old == nil || c.New == nil {
 		return nil
@@ -135,8 +135,8 @@ func deleteRecords(m *wire.Update, name string, t wire.Type, values []string) er
 	return nil
 }
 
-// replaceOwnNS deletes the removed records of the zone's own NS individually, after the new ones are added. Knot only changes the TTL of
-// an RRset with a new record, so a temporary one is added and deleted.
+// replaceOwnNS deletes the obsolete apex NS records individually, after the new records are added. Knot only changes the TTL of an RRset
+// when a record is added, so a change of the TTL adds and deletes a temporary record.
 func replaceOwnNS(m *wire.Update, c backend.Change) error {
 	values := without(c.Old.Values, c.New.Values)
 	if c.Old.TTL != c.New.TTL {
@@ -185,8 +185,8 @@ func differOnlyInCase(values []string) bool {
 	return false
 }
 
-// requireAbsent adds the prerequisites for the RRset that the unit's i-th change creates: no RRset of its type exists, and none that
-// conflicts with it because one of them is a CNAME.
+// requireAbsent adds the prerequisites for the RRset that the unit's i-th change creates: the name has no RRset of that type, and the
+// change would not leave a CNAME beside other records.
 func (u *unit) requireAbsent(m *wire.Update, i int, t wire.Type, sc *scope) {
 	name := u.changes[i].Key().Name
 	createdHere := func(c backend.Change) bool { return c.Key().Name == name && c.Old == nil }

@@ -84,7 +84,7 @@ func (c *zoneCopy) load(r *wire.Record) error {
 	return nil
 }
 
-// keepUnusual stores the wire data of all records of an RRset if the data of one of them cannot be derived from its value.
+// keepUnusual stores the wire data of all records of an RRset if any record's data cannot be derived from its value.
 func (c *zoneCopy) keepUnusual(k key, r *wire.Record, value string) (err error) {
 	data, stored := r.Unusual(), c.unusual[k]
 	switch {
@@ -125,7 +125,7 @@ func (c *zoneCopy) finish(v wire.Version, soa backend.RRset) *zoneCopy {
 	return c
 }
 
-// reuse replaces the RRsets by those of an earlier copy if both are equal, so that callers recognize an unchanged zone.
+// reuse takes over the slice of an earlier copy if both copies have equal RRsets, so that callers recognize an unchanged zone.
 func (c *zoneCopy) reuse(earlier *zoneCopy) {
 	if earlier == nil || len(earlier.sets) != len(c.sets) {
 		return
@@ -192,7 +192,6 @@ func (p *patch) edit(r *wire.Record) (*backend.RRset, string, error) {
 	return e, value, nil
 }
 
-// remove deletes one record.
 func (p *patch) remove(r *wire.Record) error {
 	if !p.base.scope.wants(p.base.zone, r) {
 		return nil
@@ -209,7 +208,6 @@ func (p *patch) remove(r *wire.Record) error {
 	return nil
 }
 
-// add adds one record.
 func (p *patch) add(r *wire.Record) error {
 	if !p.base.scope.wants(p.base.zone, r) {
 		return nil

@@ -15,11 +15,11 @@ import (
 	"github.com/spokedns/spokedns/webhook/setting"
 )
 
-// Zones manages whole zones on one server, primary or secondary. It reads and writes the SOA record, the zone's own NS records and all
+// Zones manages whole zones on one server, primary or secondary. It reads and writes the SOA record, the apex NS records and all
 // types that servers do not create themselves.
 //
-// Zone names are canonical. Values have the form of backend.Canonical, and other types that of Presentation. Zones is safe for
-// concurrent use. Each zone is transferred or changed by one caller at a time.
+// Zone names are canonical. Values have the form of backend.Canonical, or the form of Presentation for types that Canonical does not
+// support. Zones is safe for concurrent use. Each zone is transferred or changed by one caller at a time.
 type Zones struct {
 	server    *server
 	limits    backend.Limits
@@ -73,7 +73,7 @@ func zoneLimits(c Config, sc *scope) backend.Limits {
 	return l
 }
 
-// Transfer returns the whole zone with its SOA and own NS records, but without records that servers create: signatures, NSEC chains,
+// Transfer returns the whole zone with its SOA and apex NS records, but without records that servers create: signatures, NSEC chains,
 // keys and records derived from them. Later calls only transfer changes. If nothing has changed, they return the same slice. Callers
 // must not modify it.
 func (z *Zones) Transfer(ctx context.Context, zone string) ([]backend.RRset, SOA, error) {
@@ -92,9 +92,9 @@ func (z *Zones) Transfer(ctx context.Context, zone string) ([]backend.RRset, SOA
 	return sets, soa, nil
 }
 
-// Apply makes the changes like backend.Backend, including those of the SOA and of the zone's own NS records, which can be changed but
-// not deleted. A change of the SOA is made independently of the others, and its old serial is ignored. The written serial is higher than
-// the existing one and at least that of New.
+// Apply makes the changes like backend.Backend. The SOA and the apex NS records can also be changed, but not deleted. A change of the SOA
+// is made independently of the other changes, and the serial in Old is ignored. The written serial is higher than the existing serial, and
+// at least the serial in New.
 func (z *Zones) Apply(ctx context.Context, zone string, changes []backend.Change) error {
 	soaChanges, rest, errs := z.splitSOA(zone, changes)
 	units, refused := permittedUnits(z.limits, zone, rest)

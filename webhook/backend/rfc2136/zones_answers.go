@@ -20,15 +20,15 @@ type Mismatch struct {
 
 func (e *Mismatch) Error() string { return fmt.Sprintf("%s: %s %s", e.Key, e.Server, e.Text) }
 
-// Answers queries every RRset and returns an error for each, or nil if the authoritative answer equals it. A different answer is a
-// *Mismatch. Any other error means that the answer is unknown.
+// Answers queries every RRset and returns one error per RRset, which is nil if the authoritative answer equals the RRset. A different
+// answer is a *Mismatch. Any other error means that the answer is unknown.
 //
-//   - For an RRset without Values, there must be no answer, or only that of a wildcard above it.
+//   - For an RRset without Values, there must be no answer, or only an answer from a wildcard above the name.
 //   - A wildcard is queried with a name below it (RFC 4592 §2.2).
-//   - Name servers below the zone's own name and their glue are expected in a referral (RFC 1034 §4.3.2),
+//   - NS records below the zone's apex and their glue are expected in a referral (RFC 1034 §4.3.2),
 //     which is never authoritative.
 //   - An SOA record may have a later serial, and the server's own TTL, as with PowerDNS.
-//   - Other TTLs are compared unless the expected one is 0.
+//   - Other TTLs are compared unless the expected TTL is 0.
 func (z *Zones) Answers(ctx context.Context, zone string, want []backend.RRset) []error {
 	errs := make([]error, len(want))
 	questions := make([]question, len(want))

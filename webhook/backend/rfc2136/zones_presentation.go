@@ -10,10 +10,10 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend/rfc2136/internal/wire"
 )
 
-// Presentation returns the canonical form of a record value, in which values are compared. The error about an invalid value contains it.
-// Types that backend.Canonical supports have its form. Others are formatted by github.com/miekg/dns, with domain names in lower case and
-// with a final dot. If that library does not support the type or cannot parse its own output, the form of RFC 3597 §5 is used. Names in
-// the value need no final dot. Presentation is idempotent.
+// Presentation returns the canonical form of a record value, in which values are compared. An error quotes the invalid value.
+// backend.Canonical formats the types that it supports. github.com/miekg/dns formats all other types, with domain names in lower case and
+// with a final dot. If that library does not support the type or cannot parse its own output, the form of RFC 3597 §5 is used. Names in the
+// value need no final dot. Presentation is idempotent.
 func Presentation(typ, value string) (string, error) {
 	t, ok := wire.TypeOf(strings.ToUpper(typ))
 	if !ok {

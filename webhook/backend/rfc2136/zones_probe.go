@@ -54,7 +54,7 @@ func (z *Zones) Probe(ctx context.Context) (Identity, error) {
 	return id, nil
 }
 
-// skew returns how far a clock is ahead that showed the given second between sent and received; 0 if it may be correct.
+// skew returns how far the server's clock is ahead, given the second that it showed between sent and received; 0 if it may be correct.
 func skew(sent, received, second time.Time) time.Duration {
 	switch next := second.Add(time.Second); {
 	case second.After(received):
@@ -65,8 +65,8 @@ func skew(sent, received, second time.Time) time.Duration {
 	return 0
 }
 
-// DS returns the data of the DS records (SHA-256, RFC 4509) for the parent zone, sorted: one for each key signing key that the server
-// publishes (RFC 4034 §5), and none for an unsigned zone. The errors are those of SOA.
+// DS returns the data of the DS records (SHA-256, RFC 4509) for the parent zone, sorted: one record for each key signing key that the
+// server publishes (RFC 4034 §5). The result is empty for an unsigned zone. DS returns the same errors as the method SOA.
 func (z *Zones) DS(ctx context.Context, zone string) ([]string, error) {
 	r := z.querier.query(ctx, []question{{zone, wire.Type(dns.TypeDNSKEY), wire.ClassIN}})[0]
 	if err := z.served("rfc2136: keys of", zone, r); err != nil {

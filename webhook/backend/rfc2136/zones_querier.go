@@ -36,7 +36,7 @@ type question struct {
 
 // reply is the response to a question, or an error.
 type reply struct {
-	message        []byte // nil with err
+	message        []byte // nil if err is set
 	header         wire.Header
 	sent, received time.Time
 	signed         time.Time // time of the signature by the server's clock; zero: unsigned
@@ -92,7 +92,7 @@ func (q *querier) connection(ctx context.Context) (c *queryConn, kept bool, err 
 		if alive, kept := c.state(); alive && !c.key.Ended(time.Now()) {
 			return c, kept, nil
 		}
-		c.close(net.ErrClosed) // pending queries are repeated on the new connection
+		c.close(net.ErrClosed) // pending queries are retried on the new connection
 	}
 	conn, key, err := q.server.dial(ctx)
 	if err != nil {
@@ -183,7 +183,7 @@ func (c *queryConn) query(ctx context.Context, questions []question, replies []r
 	case <-c.closed:
 	case <-time.After(c.server.timeout):
 		err = os.ErrDeadlineExceeded
-		defer c.close(net.ErrClosed) // other callers repeat their queries on a new connection
+		defer c.close(net.ErrClosed) // other callers retry their queries on a new connection
 	}
 	c.abandon(ctx, ids, err)
 }

@@ -81,13 +81,12 @@ func readSOAChange(zone string, c backend.Change) (a soaChange, err error) {
 	return a, err
 }
 
-// failure returns the error about the change.
 func (a soaChange) failure(kind backend.Kind, zone string, err error) error {
 	return &backend.Error{Kind: kind, Op: opUpdate, Zone: zone, Key: a.key, Err: err}
 }
 
 // decide compares the change with the existing SOA. It returns the SOA to be written, nil if none is necessary, or backend.ErrConflict.
-// The existing serial may be later than the requested one, and the written serial is always later than the existing one.
+// The existing serial may be later than the requested serial. The written serial is always later than the existing serial.
 func (a soaChange) decide(existing SOA, ttl uint32) (write *SOA, err error) {
 	matches := existing.Same(a.new)
 	if matches && ttl == a.ttl && !Newer(a.new.Serial, existing.Serial) {

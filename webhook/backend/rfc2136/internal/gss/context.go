@@ -26,7 +26,7 @@ import (
 // header and an HMAC of message and header.
 type Context struct {
 	ticket *Ticket
-	proof  types.Authenticator // the server must repeat its time
+	proof  types.Authenticator // the server's token must contain the time of this authenticator
 
 	etype        etype.EType
 	ours, theirs []byte // the keys of the HMACs

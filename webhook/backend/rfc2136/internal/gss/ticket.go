@@ -26,7 +26,7 @@ type Tickets struct {
 	cached *Ticket
 }
 
-// Login is a user's login for the tickets of all servers. They share it, so that a wrong password is only tried once.
+// Login is a user's Kerberos login. The Tickets of all servers share one Login, so that a wrong password is only tried once.
 type Login struct {
 	user func() (*client.Client, error)
 
@@ -53,8 +53,8 @@ func NewTickets(service string, login *Login) *Tickets {
 	return &Tickets{service: service, login: login, sem: semaphore.NewWeighted(1)}
 }
 
-// Get returns a ticket. kept reports whether it was used before. A request to the KDC continues after ctx has ended, and the next call
-// uses its result.
+// Get returns a ticket. kept reports whether the ticket is from the cache. A request to the KDC continues after ctx has ended, and the next
+// call uses its result.
 func (t *Tickets) Get(ctx context.Context) (ticket *Ticket, kept bool, err error) {
 	if t.sem.Acquire(ctx, 1) != nil {
 		return nil, false, context.Cause(ctx)
@@ -120,7 +120,7 @@ func (t *Tickets) fetch(now time.Time) (*Ticket, error) {
 	return ticket, nil
 }
 
-// Renewal returns when something with this lifetime is replaced: early enough to complete what was started with it.
+// Renewal returns when to replace a ticket or context that expires at until: early enough for running requests to complete.
 func Renewal(now, until time.Time) time.Time { return now.Add(until.Sub(now) * 5 / 6) }
 
 // SignTypes returns the supported encryption types. RC4 and DES are insecure and have another token format.

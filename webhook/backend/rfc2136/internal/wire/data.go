@@ -10,9 +10,9 @@ import (
 	"github.com/miekg/dns"
 )
 
-// AppendData appends a record's data in wire format, without its length. value has the form of backend.Canonical, or of Text for types
-// that it does not support. A TXT value is split into strings of 255 bytes. Names are not compressed, because servers differ in which
-// types they permit this for, and compressed data cannot be compared.
+// AppendData appends a record's data in wire format, without its length. value has the form of backend.Canonical, or the form of Text for
+// types that Canonical does not support. A TXT value is split into strings of 255 bytes. Names are not compressed, because servers differ
+// in the types for which they permit compression, and compressed data cannot be compared.
 func AppendData(b []byte, t Type, value string) ([]byte, error) {
 	switch t {
 	case A, AAAA:

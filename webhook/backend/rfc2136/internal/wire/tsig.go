@@ -174,7 +174,7 @@ var ErrEchoed = errors.New("the response has the signature of the request instea
 type Verifier struct {
 	key      *Key
 	mac      []byte    // signature of the previous message
-	hash     hash.Hash // contains mac and the unsigned messages since; nil before the first
+	hash     hash.Hash // hashes mac and the unsigned messages after it; nil until the next message arrives
 	started  bool      // a signed message was received
 	unsigned int
 	signed   time.Time // time of the last signature, by the server's clock

@@ -86,8 +86,8 @@ func (u *Update) RequireNone(name string, t Type) {
 	u.add(&u.pre, name, t, classNone, 0, nil)
 }
 
-// RequireRecord adds the prerequisite that the RRset consists of this record and those of other calls for the same RRset (RFC 2136
-// §2.4.2).
+// RequireRecord adds a record to the prerequisite that an RRset consists of exactly the given records (RFC 2136 §2.4.2). Call it once for
+// each record of the RRset.
 func (u *Update) RequireRecord(name string, t Type, data []byte) {
 	u.add(&u.pre, name, t, ClassIN, 0, data)
 }

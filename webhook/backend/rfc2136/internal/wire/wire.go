@@ -63,7 +63,7 @@ func TypeOf(mnemonic string) (t Type, ok bool) {
 	return Type(code), ok
 }
 
-// HasText reports whether values of the type have the form of backend.Canonical. Other types have that of Text.
+// HasText reports whether values of the type have the form of backend.Canonical. Values of other types have the form that Text returns.
 func (t Type) HasText() bool {
 	switch t {
 	case A, AAAA, TXT, CNAME, MX, NS, PTR, SRV, NAPTR:
