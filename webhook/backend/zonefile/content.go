@@ -71,7 +71,7 @@ func (z *zone) parse(file []byte) (*content, error) {
 		}
 		if soa, ok := rr.(*dns.SOA); ok {
 			soaNames, c.serial = append(soaNames, r.key.Name), soa.Serial
-			if soa.Hdr.Ttl == 0 { // the rule for files without $TTL
+			if soa.Hdr.Ttl == 0 { // without $TTL, the SOA's minimum field is the default TTL
 				soa.Hdr.Ttl = soa.Minttl
 				parser.SetDefaultTTL(soa.Minttl)
 			}
@@ -111,7 +111,7 @@ func splitText(text string) (before, record string) {
 	return text[:len(text)-len(record)], record
 }
 
-// sets groups records into RRsets. RRsets that this backend could not write are marked as not ours.
+// sets groups records into RRsets. RRsets that this backend could not write are marked as Foreign, and are never changed.
 func (z *zone) sets(records []record) *write.Content[raw] {
 	sets := make(map[backend.Key]*entry, len(records))
 	var keys []backend.Key

@@ -48,14 +48,14 @@ func (z *zone) applyEdits(c *content, edits []edit, serial uint32) (*content, er
 	return next, nil
 }
 
-// render returns the text with the edits. A changed RRset replaces its first record, and a new one is added at the end.
+// render returns the text with the edits. A changed RRset is written in place of its first old record, and a new RRset at the end.
 func (c *content) render(edits []edit, serial uint32) string {
 	wanted := make(map[backend.Key]string, len(edits))
 	for _, e := range edits {
 		wanted[e.Key()] = recordLines(e.After)
 	}
 	var b strings.Builder
-	defaultTTL, moved := false, false // there is a $TTL; the previous record is another one than before
+	defaultTTL, moved := false, false // defaultTTL: a $TTL was seen; moved: the preceding record was changed or deleted
 	for _, r := range c.records {
 		b.WriteString(r.before)
 		defaultTTL = defaultTTL || ttlDirective.MatchString(r.before)
@@ -114,7 +114,7 @@ func recordData(typ, v string) string {
 	return v + "." // the value ends with a host name
 }
 
-// serialAfter returns the next serial (RFC 1982 §3.1). If the serial is a date, the next one begins with today's date.
+// serialAfter returns the next serial (RFC 1982 §3.1). If the serial is a past date (YYYYMMDDnn), the next serial begins with today's date.
 func serialAfter(serial uint32, now time.Time) uint32 {
 	today := uint32(now.Year()*1_000_000 + int(now.Month())*10_000 + now.Day()*100)
 	if serial >= 1990_00_00_00 && serial < today {

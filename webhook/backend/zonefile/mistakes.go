@@ -15,8 +15,8 @@ import (
 // maxQuoted is how many bytes of a word an error contains.
 const maxQuoted = 100
 
-// nameChecker finds names that a DNS server reads differently than their author means them. They explain why a file has no SOA record of
-// its zone. Otherwise the file is read as the server reads it.
+// nameChecker finds names that a DNS server reads differently than their author intended. Such a mistake is only reported to explain why a
+// file has no SOA record of its zone. Otherwise the file is read as the server reads it.
 type nameChecker struct {
 	*zone
 	line       int    // the number of lines that were checked

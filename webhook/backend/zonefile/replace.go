@@ -17,8 +17,8 @@ import (
 // errChanged reports that another program has changed the file.
 var errChanged = errors.New("the zone file was changed meanwhile")
 
-// temporaryName is the name of the file in which the next content of a zone file is written. It is also the lock for all writers of the
-// directory. CoreDNS's plugin auto would load files with "db." in their names.
+// temporaryName is the name of the file in which the next content of a zone file is written. The file is also the lock for all writers of
+// the directory. The name must not contain "db.", because CoreDNS's plugin auto would then load the file.
 const temporaryName = ".spokedns"
 
 // replace atomically replaces the content of a file, if the file still has the old content that change returns. Symbolic links, the mode

@@ -3,7 +3,7 @@ package zonefile
 import "fmt"
 
 const (
-	maxRecords = 1 << 18 // an API server cannot store as many objects
+	maxRecords = 1 << 18 // more records than a Kubernetes API server could store as objects
 	maxText    = 16 << 20
 )
 
