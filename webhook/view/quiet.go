@@ -67,14 +67,12 @@ func (p *Provider) noteInSync(in iter.Seq[*insync.Endpoint], facts claim.Facts, 
 }
 
 // CheckZones lists the zones, and reports whether one has changed, was added or removed, or cannot be read. took is the time that this
-// needed. It lists nothing while the webhook writes: a synchronization would slow down a failover, and repeat its remaining changes.
+// needed. Changed records are not reported while the webhook writes: a synchronization would slow down a failover, and repeat its changes.
 func (p *Provider) CheckZones(ctx context.Context) (changed bool, took time.Duration) {
-	if p.zones.IsWriting() {
-		return false, 0
-	}
 	start, last := time.Now(), p.zones.Last()
 	snapshot, err := p.zones.List(ctx, true)
 	p.config.Metrics.ended("list", err)
-	changed = err != nil || last == nil || snapshot.Records != last.Records || !slices.Equal(snapshot.Zoning.Places, last.Zoning.Places)
+	changed = err != nil || last == nil || !slices.Equal(snapshot.Zoning.Places, last.Zoning.Places) ||
+		snapshot.Records != last.Records && !p.zones.IsWriting()
 	return changed, time.Since(start)
 }

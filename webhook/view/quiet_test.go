@@ -103,11 +103,21 @@ func TestAFailoverStartsNoSynchronizationBeforeItEnds(t *testing.T) {
 	}
 	r := start(t, s)
 	r.synchronizeAs(t, "hub", endpoint.NewEndpoint("www.example.org", "A", "10.0.0.1"))
-	var during bool
-	observed.applied = func() { during, _ = r.CheckZones(t.Context()) }
+	observed.applied = func() {
+		if changed, _ := r.CheckZones(t.Context()); changed {
+			t.Error("the failover's own change is reported before it ends")
+		}
+		ended, cancel := context.WithCancel(t.Context())
+		cancel()
+		if changed, _ := r.CheckZones(ended); !changed {
+			t.Error("a failed listing is not reported during the failover")
+		}
+	}
 	w.v4 = append(w.v4, "203.0.113.2")
 	r.failOver(t)
-	if after, _ := r.CheckZones(t.Context()); during || !after {
-		t.Errorf("a change is reported during the failover: %t, and after it: %t, want only after it", during, after)
+	observed.applied, w.v4 = func() {}, append(w.v4, "203.0.113.3")
+	r.failOver(t)
+	if changed, _ := r.CheckZones(t.Context()); !changed {
+		t.Error("a change is not reported after the failover")
 	}
 }
