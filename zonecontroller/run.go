@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
+	"strings"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -65,7 +66,7 @@ func (c *runCommand) complete() error {
 		errs = append(errs, fmt.Errorf("--transfer-listen: %q: must be host:port or :port", c.Listen))
 	}
 	if _, _, err := net.SplitHostPort(c.Advertise); err != nil && c.Advertise != "" {
-		c.Advertise = net.JoinHostPort(c.Advertise, port)
+		c.Advertise = net.JoinHostPort(strings.Trim(c.Advertise, "[]"), port)
 	}
 	return errors.Join(errs...)
 }

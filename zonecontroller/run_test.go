@@ -41,7 +41,7 @@ func TestInvalidFlagsAreExplained(t *testing.T) {
 // TestAdvertisedAddressHasAPort checks that the advertised address always has a port.
 func TestAdvertisedAddressHasAPort(t *testing.T) {
 	for given, want := range map[string]string{
-		"": "", "10.1.2.3": "10.1.2.3:8053", "10.1.2.3:53": "10.1.2.3:53", "fd00::1": "[fd00::1]:8053",
+		"": "", "10.1.2.3": "10.1.2.3:8053", "10.1.2.3:53": "10.1.2.3:53", "fd00::1": "[fd00::1]:8053", "[fd00::1]": "[fd00::1]:8053",
 	} {
 		c := runCommand{Namespace: "dns", Listen: ":8053", Advertise: given, QPS: 1, Zones: 1, Writers: 1}
 		_ = c.complete() // other settings are incomplete
