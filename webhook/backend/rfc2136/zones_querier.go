@@ -185,7 +185,7 @@ func (c *queryConn) query(ctx context.Context, questions []question, replies []r
 		err = os.ErrDeadlineExceeded
 		defer c.close(net.ErrClosed) // other callers retry their queries on a new connection
 	}
-	c.abandon(ctx, ids, err)
+	c.abandon(ctx, b, ids, err)
 }
 
 // register stores the questions as pending and returns their identifiers and messages.
@@ -223,14 +223,14 @@ func (c *queryConn) register(questions []question, replies []reply) (ids []uint1
 }
 
 // abandon stops waiting for the queries. Their identifiers stay reserved, because responses may still arrive.
-func (c *queryConn) abandon(ctx context.Context, ids []uint16, err error) {
+func (c *queryConn) abandon(ctx context.Context, b *batch, ids []uint16, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if err == nil {
 		err = c.err
 	}
 	for _, id := range ids {
-		if a := c.pending[id]; a != nil && a.reply != nil {
+		if a := c.pending[id]; a != nil && a.batch == b && a.reply != nil { // another batch may use the ID of an answered query
 			a.reply.err = c.server.transportError(ctx, "read the answer of", err, true)
 			a.reply = nil
 		}
