@@ -71,7 +71,7 @@ func (c Config) Validate() error {
 	}
 	for _, typ := range []string{"A", "AAAA", "CNAME", "TXT"} {
 		if len(c.Types) > 0 && !slices.Contains(c.Types, typ) {
-			errs.Add("types", strings.Join(c.Types, ", "), "must be "+typ+" among them: external-dns does not work without")
+			errs.Add("types", strings.Join(c.Types, ", "), "must include "+typ+", which external-dns needs")
 		}
 	}
 	return errors.Join(errs...)
