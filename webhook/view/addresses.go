@@ -1,7 +1,7 @@
 package view
 
-// restrictAddresses removes the addresses that their views do not allow from changes, and refuses those that have no other. All changes
-// pass it, also those that external-dns has planned with an earlier configuration.
+// restrictAddresses removes from each change the addresses that its view does not allow, and refuses the change if no address is left. It
+// checks all changes, including changes that external-dns has planned with an earlier configuration.
 func (p *Provider) restrictAddresses(entries []*entry) {
 	for _, x := range entries {
 		if x.new == nil || x.refused != nil {

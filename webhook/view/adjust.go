@@ -56,7 +56,7 @@ func (p *Provider) AdjustParts(
 	return err
 }
 
-// adjusting is the state of one Adjust. It contains what is needed of each part after its endpoints were added to the response.
+// adjusting is the state of one Adjust, which handles the endpoints in parts. It collects what is still needed after a part is done.
 type adjusting struct {
 	*Provider
 	snapshot *zones.Snapshot
@@ -66,7 +66,7 @@ type adjusting struct {
 	special     []policy.Decision // see isSpecial
 	outside     []policy.Outside
 	policies    policiesByView
-	requested   []deletion.Key // of the endpoints in the response
+	requested   []deletion.Key // the keys of the endpoints in the response
 	refused     []refusal
 	differences []difference
 }
@@ -114,7 +114,7 @@ func (p *Provider) adjust(ctx context.Context, in *request, respond func([]*endp
 		p.progress.noteAdjust(claims, names, outdated, time.Now())
 		p.viewsChanged.Store(false)
 		stable := !p.config.OtherSources && len(kept) == 0 && !slices.ContainsFunc(a.special, dependsOnMoreThanObjects)
-		// Both functions read all objects, and external-dns does not have to wait for that.
+		// Predictable and allDecided read all objects, so they run on demand, and external-dns does not have to wait for them.
 		p.settled.Store(new(sync.OnceValue(func() bool { return stable && insync.Predictable(claims) && p.allDecided(claims) })))
 	}
 	return nil
@@ -212,7 +212,6 @@ func (a *adjusting) conclude(ctx context.Context) []Notice {
 	return notices
 }
 
-// facts returns the information that the rules need.
 func (p *Provider) facts(claims claim.Facts, snapshot *zones.Snapshot) policy.Facts {
 	facts := policy.Facts{
 		Claims: claims, Site: p.config.Site, Addresses: p.config.Addresses, Check: p.config.Check, Ready: p.config.Ready,
@@ -248,9 +247,9 @@ func (p *Provider) facts(claims claim.Facts, snapshot *zones.Snapshot) policy.Fa
 }
 
 // keepable returns a function that returns the existing records of a name that may be added to the response to an Adjust. Records without
-// an ownership record are included, because external-dns may own them by settings that the webhook does not know. They are omitted if the
-// name also has records with one, which they would displace, or if external-dns has received an older listing: it would create them, and
-// become their owner.
+// an ownership record are included, because external-dns may own them by settings that the webhook does not know. They are omitted if they
+// would displace records of the name that have an ownership record, or if external-dns has received an older listing: it would create them,
+// and become their owner.
 func (p *Provider) keepable(snapshot *zones.Snapshot) func(view, name string) []*endpoint.Endpoint {
 	if !p.config.Registry.Written() {
 		return snapshot.Published
@@ -271,7 +270,7 @@ func (p *Provider) keepable(snapshot *zones.Snapshot) func(view, name string) []
 	}
 }
 
-// refusalsOf returns the claims that are not allowed to use their names, once for each name, even if several views have it.
+// refusalsOf returns the objects that are not allowed to use their names, once for each name, even if the name is in several views.
 func refusalsOf(decisions []policy.Decision) []policy.Refusal {
 	var all []policy.Refusal
 	last := ""
@@ -283,7 +282,7 @@ func refusalsOf(decisions []policy.Decision) []policy.Refusal {
 	return all
 }
 
-// claims returns the objects that request names. Objects that external-dns has read before the webhook are read first.
+// claims returns the objects that request names. It first fetches the objects that external-dns reports and the index does not have yet.
 func (p *Provider) claims(ctx context.Context, in *request) (claim.Facts, error) {
 	index := p.config.Claims
 	if index == nil {
@@ -303,7 +302,7 @@ func (p *Provider) claims(ctx context.Context, in *request) (claim.Facts, error)
 	return index.Snapshot(), nil
 }
 
-// missingClaims returns the objects of the endpoints that facts does not have, or only incompletely.
+// missingClaims returns the objects that the endpoints refer to, and that are missing or incomplete in facts.
 func missingClaims(in *request, facts claim.Facts) []claim.Ref {
 	var missing []claim.Ref
 	for e := range in.all() {
@@ -314,9 +313,9 @@ func missingClaims(in *request, facts claim.Facts) []claim.Ref {
 		if c := facts.ByRef(ref); c != nil && c.Unknown == "" {
 			continue
 		}
-		// The CRD of an unknown kind may just have been installed. If there is another reason, reading the object would fail.
+		// The CRD of an unwatched kind may just have been installed. If the kind is unwatched for another reason, reading would fail.
 		if watched, why := facts.Watched(ref.Kind); watched || why == "" {
-			// The index may store it, and the label shares the memory of the request.
+			// The index may store ref, whose strings share the memory of the request.
 			ref.Kind, ref.Namespace, ref.Name = strings.Clone(ref.Kind), strings.Clone(ref.Namespace), strings.Clone(ref.Name)
 			missing = append(missing, ref)
 		}

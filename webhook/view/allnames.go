@@ -75,16 +75,16 @@ func (p *Provider) unpublishedOf(decisions []policy.Decision, refused []refusal)
 	}
 	unpublished := make([]string, 0, len(hosts))
 	for host := range hosts {
-		unpublished = append(unpublished, strings.Clone(host)) // it shares the memory of a request
+		unpublished = append(unpublished, strings.Clone(host)) // host shares the memory of a request
 	}
 	return unpublished
 }
 
-// found returns the names that look adds for the numbers below n, with their states. It works on all processors.
+// found calls look for each index below n, in parallel, and returns the names that look adds, with their states.
 func (k *knowledge) found(n int, look func(i int, add func(at *zones.ViewZone, host string, exists bool))) [][]listed {
 	parts, states := make([][]listed, work.Chunks(n)), States()
 	_ = work.InChunks(n, func(chunk, from, to int) {
-		part := make([]listed, 0, (to-from)/2) // the others are mostly ownership records, or already listed
+		part := make([]listed, 0, (to-from)/2) // about half of the items are ownership records, or already listed
 		for i := from; i < to; i++ {
 			look(i, func(at *zones.ViewZone, host string, exists bool) {
 				state, _ := k.state(*at, host, exists)

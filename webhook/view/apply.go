@@ -30,7 +30,7 @@ type job struct {
 	entries []*entry
 }
 
-// Apply makes the changes, in each zone independently. If some fail, the others are still made, and the error names those that failed.
+// Apply makes the changes, in each zone independently. A failed change does not stop other changes, and is named in the error.
 func (p *Provider) Apply(ctx context.Context, changes *plan.Changes) error {
 	return p.ApplyParts(ctx, func(yield func(*plan.Changes, error) bool) { yield(changes, nil) })
 }
@@ -48,7 +48,7 @@ func (p *Provider) ApplyParts(ctx context.Context, parts iter.Seq2[*plan.Changes
 	return err
 }
 
-// apply makes the changes. complete reports whether all changes were read, so that the names of those that failed are known.
+// apply makes the changes. complete reports whether the whole request was read, so that the names of all failed changes are known.
 func (p *Provider) apply(ctx context.Context, parts iter.Seq2[*plan.Changes, error]) (complete bool, err error) {
 	entries, err := p.entriesOf(parts)
 	if len(entries) == 0 || err != nil {
@@ -75,8 +75,8 @@ func (p *Provider) apply(ctx context.Context, parts iter.Seq2[*plan.Changes, err
 	return true, p.carryOut(ctx, entries, snapshot, true) // err is ignored: the last snapshot is sufficient to compare with
 }
 
-// carryOut makes the changes that are allowed, and returns an error that names the others. all reports whether they are all that
-// external-dns requests, so that earlier failures of other names are over.
+// carryOut makes the allowed changes, and returns an error that names the changes that were not made. all is true if entries is everything
+// that external-dns requests, so that earlier failures of other names can be forgotten.
 func (p *Provider) carryOut(ctx context.Context, entries []*entry, snapshot *zones.Snapshot, all bool) error {
 	out := outcome{all: all}
 	p.restrictAddresses(entries)
@@ -111,7 +111,7 @@ func (p *Provider) write(ctx context.Context, entries []*entry, jobs []*job, sna
 	return p.report(ctx, slices.DeleteFunc(entries, unreported), out)
 }
 
-// jobsOf groups the valid entries by view and zone, and adds the others to out as failures.
+// jobsOf groups the valid entries by view and zone, and adds the invalid entries to out as failures.
 func (p *Provider) jobsOf(entries []*entry, out *outcome) []*job {
 	byZone := map[zones.ViewZone]*job{}
 	var jobs []*job
@@ -175,7 +175,7 @@ func (p *Provider) runJob(ctx context.Context, j *job, zone *share.Zone, out *ou
 	}
 }
 
-// batches splits entries into batches. All entries of a unit are in the same batch.
+// batches splits entries into batches. It never splits a unit: the changes of one host name and of its ownership records.
 func batches(entries []*entry) iter.Seq[[]*entry] {
 	if len(entries) > maxBatch {
 		entries = byUnit(entries)
@@ -194,7 +194,7 @@ func batches(entries []*entry) iter.Seq[[]*entry] {
 	}
 }
 
-// byUnit returns the entries so that those of a unit are adjacent. Units are in the order of their first entries.
+// byUnit returns the entries so that the entries of each unit are adjacent. Units are in the order of their first entries.
 func byUnit(entries []*entry) []*entry {
 	numbers, unitOf := make(map[string]int, len(entries)/2), make([]int, len(entries))
 	var next []int // the size of each unit, and then the position of its next entry
@@ -237,7 +237,6 @@ func (x *entry) values() []string {
 	return r.Values
 }
 
-// logAttributes describes the change in a log line.
 func (x *entry) logAttributes() []any {
 	attributes := []any{"view", x.view.Name, "zone", x.zone, "op", x.op(), "record", x.key.String(), "values", x.values()}
 	if x.old != nil && x.new != nil {
@@ -267,7 +266,7 @@ func (p *Provider) report(ctx context.Context, entries []*entry, out *outcome) e
 		p.deletions.NoteChanges(recordChanges(entries, out))
 		p.repeats.note(ctx, p.log, p.config.Metrics, entries, out)
 	}
-	if !out.merged { // it explains the changes of external-dns; the caller of UpdateSharedNames logs the error
+	if !out.merged { // the decisionLog only explains changes of external-dns; the caller of UpdateSharedNames logs the error
 		p.decisionLog.logFailures(ctx, p.log, entries, out)
 	}
 	for x, miss := range out.entries {

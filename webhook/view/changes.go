@@ -16,7 +16,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/ownership"
 )
 
-// entry is a change of one RRset of a view.
+// entry is a change of one RRset of a view. unit is a host name: the changes of its records and ownership records are made together.
 type entry struct {
 	view      *zones.View
 	zone      string
@@ -26,13 +26,13 @@ type entry struct {
 	owner     string // the owner label, if there is one
 	object    string // the resource label of a deleted record, if there is one: the object for which it was published
 	takenOver bool   // external-dns took ownership of the record after another program had created it
-	registry  bool   // it is an ownership record, or a TXT record of package share
-	removed   bool   // external-dns requests to delete it; there may be a new state, too
+	registry  bool   // the RRset is an ownership record, or a TXT record of package share
+	removed   bool   // external-dns requests to delete the RRset; new may be set, too
 	refused   error
 	kept      bool   // the change is postponed; see errPostponed and withoutConflicts
 	guard     bool   // see backend.Change
 	why       string // the reason for the change, if it does not follow from the rules
-	notOwned  error  // why external-dns must not change it, if external-dns cannot know that (--registry=crd)
+	notOwned  error  // why external-dns must not change the RRset, if external-dns cannot know that (--registry=crd)
 }
 
 func (x *entry) op() string {
@@ -64,7 +64,7 @@ type intake struct {
 	zoning   *zones.Zoning
 	entries  []*entry
 	byKey    map[rrsetKey]map[string]*entry // by the key without its name, and then by name, which needs half the time and memory
-	values   []string                       // of the previous RRset; see detach
+	values   []string                       // the values of the previous RRset; see detach
 }
 
 func (p *Provider) entriesOf(parts iter.Seq2[*plan.Changes, error]) ([]*entry, error) {
@@ -87,7 +87,7 @@ func (p *Provider) entriesOf(parts iter.Seq2[*plan.Changes, error]) ([]*entry, e
 	return in.entries, nil
 }
 
-// role is the list of plan.Changes that has an endpoint.
+// role says from which list of plan.Changes an endpoint comes.
 type role int
 
 const (
@@ -96,7 +96,6 @@ const (
 	roleNew                 // UpdateNew and Create
 )
 
-// add adds one endpoint.
 func (in *intake) add(e *endpoint.Endpoint, as role) {
 	if e == nil {
 		return
@@ -152,8 +151,8 @@ func (in *intake) inZone(v *zones.View, name string) bool {
 	return inside
 }
 
-// detach replaces the strings of an RRset that share the memory of a request, which is many times as large: by those of its entry, by the
-// values of the previous RRset, which often are the same (the address of a hub), or by copies.
+// detach replaces the strings of an RRset, so that they do not keep the much larger request in memory. It reuses the strings of the entry,
+// or the values of the previous RRset, which are often the same (the address of a hub). All other strings are copied.
 func (in *intake) detach(r *backend.RRset, x *entry) {
 	r.Key = x.key
 	switch {
@@ -177,7 +176,6 @@ func (in *intake) detach(r *backend.RRset, x *entry) {
 	}
 }
 
-// setClone sets a string to a copy of text.
 func setClone(to *string, text string) {
 	if *to != text {
 		*to = strings.Clone(text)
@@ -216,7 +214,7 @@ func (x *entry) setNew(r *backend.RRset) {
 	x.new = r
 }
 
-// unitOf returns the entry.unit of an endpoint. For an ownership record, it is the name of the record that it is for.
+// unitOf returns the entry.unit of an endpoint: its own name or, for an ownership record, the name of the owned record.
 func unitOf(e *endpoint.Endpoint, name string) string {
 	owned := e.Labels[endpoint.OwnedRecordLabelKey]
 	if owned == "" {

@@ -17,9 +17,9 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/zones"
 )
 
-// crdRegistry is the state for an external-dns that does not read the zones (--registry=crd). Without it,
-// external-dns would take ownership of existing records with the requested values, and delete them later. If one change of an Apply fails,
-// it also requests all others again as creations.
+// crdRegistry is the state for an external-dns that does not read the zones (--registry=crd). Without it, external-dns would take ownership
+// of existing records with the requested values, and delete them later. If one change of an Apply fails, external-dns also requests all
+// other changes again as creations.
 //
 // So external-dns only owns existing records that this process has written, or that have an ownership record. An Apply with other existing
 // records changes nothing. The next Adjust removes their names from the response, so the next Apply succeeds.
@@ -27,7 +27,7 @@ type crdRegistry struct {
 	seed maphash.Seed
 
 	mu             sync.Mutex
-	written        map[rrsetContent]bool   // as external-dns requested them
+	written        map[rrsetContent]bool   // the RRsets that this process has written, as external-dns requested them
 	refusedCreates map[deletion.Key]uint64 // records that could not be created, with the nameHash at that time
 }
 
@@ -37,8 +37,8 @@ func (c *crdRegistry) wrote(v *zones.View, r *backend.RRset) bool {
 	return c.written[contentOf(v, r)]
 }
 
-// rrsetContent is an RRset with its values. It is not hashed: if two had the same hash, external-dns could delete a record that it does not
-// own.
+// rrsetContent is an RRset with its values. It is not hashed: if two RRsets had the same hash, external-dns could delete a record that it
+// does not own.
 type rrsetContent struct {
 	deletion.Key
 	values string
@@ -74,8 +74,8 @@ func (p *Provider) currentRecords(ctx context.Context) (*zones.Snapshot, error) 
 	return p.zones.Current(ctx)
 }
 
-// withoutMade returns the changes that have not been made yet. Creations of records that external-dns already owns become updates. If there
-// are changes of records that it does not own, only these are returned, with notOwned set, and the other changes of their units.
+// withoutMade returns the changes that have not been made yet. Creations of records that external-dns already owns become updates. If some
+// changes affect records that it does not own, they get notOwned, and only the changes of their host names are returned.
 func (p *Provider) withoutMade(entries []*entry, snapshot *zones.Snapshot) []*entry {
 	existing := map[rrsetKey]*backend.RRset{}
 	for _, x := range entries {
@@ -125,7 +125,7 @@ func (p *Provider) withoutMade(entries []*entry, snapshot *zones.Snapshot) []*en
 	return slices.DeleteFunc(entries, func(x *entry) bool { return x.refused != nil || !notOwned[hostKey{x.view.Name, x.unit}] })
 }
 
-// noteAttempts stores the records that were written, or may have been written, because the response was lost.
+// noteAttempts stores the records that were written. If the backend's response was lost, a record counts as written.
 func (p *Provider) noteAttempts(entries []*entry, out *outcome, snapshot *zones.Snapshot) {
 	o := &p.crdRegistry
 	o.mu.Lock()
@@ -161,7 +161,7 @@ func (p *Provider) nameHash(v *zones.View, k backend.Key, snapshot *zones.Snapsh
 }
 
 // withoutRefused removes records that could not be created from the response to an Adjust, until the existing records of the name change.
-// external-dns does not delete these, because it does not own them.
+// external-dns does not delete the existing records, because it does not own them.
 func (p *Provider) withoutRefused(out []*endpoint.Endpoint, snapshot *zones.Snapshot) ([]*endpoint.Endpoint, []refusal) {
 	p.crdRegistry.mu.Lock()
 	defer p.crdRegistry.mu.Unlock()

@@ -20,10 +20,10 @@ import (
 	"github.com/spokedns/spokedns/webhook/policy"
 )
 
-// maxLogLines is how many records one call logs separately. The others are only counted.
+// maxLogLines is how many records one call logs separately. Further records are only counted.
 const maxLogLines = 100
 
-// maxDroppedNotices is for how many names that rules newly exclude one Adjust creates Events.
+// maxDroppedNotices limits how many newly excluded names get an Event in one Adjust.
 const maxDroppedNotices = 1000
 
 // hostKey is a name in a view.
@@ -40,7 +40,7 @@ type decisionLog struct {
 	reasons
 	rulings        map[uint64]*ruling  // by their hash; most names share one
 	loggedFailures map[uint64]struct{} // hashes of the failures of the last Apply
-	failureNote    string              // a summary of them, for users
+	failureNote    string              // a summary of these failures, for users
 	applied        bool                // there was an Apply since the synchronization started
 	dryRunChanges  map[uint64]struct{} // hashes of the changes that the last dry run logged
 	warnedOwner    string              // the owner ID in the last warning of warnOfOwner
@@ -50,12 +50,11 @@ type decisionLog struct {
 // replaced, not changed, so that readers need no lock.
 type reasons struct {
 	decisions         map[uint64]decision
-	previousDecisions map[uint64]decision // of the previous Adjust, for names that only another external-dns requests
+	previousDecisions map[uint64]decision // decisions of the previous Adjust, for names that only another external-dns requests
 	refusals          map[uint64]string   // why requested records cannot be published
 	failedChanges     map[uint64]string   // why changes of the last Apply failed
 }
 
-// currentReasons returns the reasons of the last synchronization.
 func (l *decisionLog) currentReasons() reasons {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -64,12 +63,12 @@ func (l *decisionLog) currentReasons() reasons {
 
 // decision is the last decision about a name.
 type decision struct {
-	contentHash uint64 // of the ruling and the claims
+	contentHash uint64 // hash of the ruling and of the objects that request the name
 	*ruling
-	since int64 // when it was first made, in Unix time
+	since int64 // when the decision was first made, in Unix time
 }
 
-// ruling is the part of a decision that many names have in common.
+// ruling is the part of a decision that many names have in common. doubts are warnings about ignored settings of the objects.
 type ruling struct {
 	action  policy.Action
 	rule    int
@@ -122,7 +121,7 @@ func (h *hash) addClaims(d *policy.Decision) *hash {
 	return h
 }
 
-// decisionRound collects the decisions of one Adjust. They replace those of the decisionLog when it ends.
+// decisionRound collects the decisions of one Adjust. When the round ends, they replace the decisions in the decisionLog.
 type decisionRound struct {
 	*decisionLog
 	before        reasons
@@ -131,10 +130,10 @@ type decisionRound struct {
 
 	current        map[uint64]decision
 	currentRulings map[uint64]*ruling
-	counts         map[[2]string]int // by view and action
-	failing        map[string]int    // by view
+	counts         map[[2]string]int // number of names, by view and action
+	failing        map[string]int    // number of names with a failing health check, by view
 	changed        int
-	dropped        []policy.Decision // up to maxDroppedNotices that are new and exclude a name
+	dropped        []policy.Decision // new decisions that exclude a name, at most maxDroppedNotices
 }
 
 // newRound returns an empty round for about this number of names.
@@ -239,7 +238,7 @@ func levelOf(d *policy.Decision) slog.Level {
 	return slog.LevelInfo
 }
 
-// logRefusals logs the endpoints that cannot be published, except those with the same reason as in the last call, and counts all.
+// logRefusals counts the endpoints that cannot be published. It logs an endpoint unless its reason is the same as in the last call.
 func (l *decisionLog) logRefusals(ctx context.Context, log *slog.Logger, m *Metrics, refusals []refusal) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -267,7 +266,7 @@ func (l *decisionLog) logRefusals(ctx context.Context, log *slog.Logger, m *Metr
 	zones.Replace(m.refusedNow, counts)
 }
 
-// joinReasons adds a reason to others that do not contain it.
+// joinReasons appends another to reasons, unless reasons already contains it.
 func joinReasons(reasons, another string) string {
 	switch {
 	case reasons == "":
@@ -278,7 +277,7 @@ func joinReasons(reasons, another string) string {
 	return reasons + "; " + another
 }
 
-// logFailures logs failed changes, at level debug those that failed in the same way in the last call.
+// logFailures logs failed changes. A change that failed in the same way in the last call is logged at level debug.
 func (l *decisionLog) logFailures(ctx context.Context, log *slog.Logger, entries []*entry, out *outcome) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -345,7 +344,7 @@ func (l *decisionLog) notes() []string {
 	return []string{l.failureNote}
 }
 
-// logDryRun logs what a dry run would change, at level debug what the last dry run has already logged.
+// logDryRun logs what a dry run would change. A change that the last dry run has already logged is logged at level debug.
 func (l *decisionLog) logDryRun(ctx context.Context, log *slog.Logger, jobs []*job) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -377,7 +376,7 @@ func (l *decisionLog) warnOfOwner(ctx context.Context, log *slog.Logger, r owner
 	if l.warnedOwner == entries[i].owner {
 		return
 	}
-	l.warnedOwner = strings.Clone(entries[i].owner) // it shares the memory of a request
+	l.warnedOwner = strings.Clone(entries[i].owner) // the owner ID shares the memory of a request
 	log.WarnContext(ctx, "externalDNS.txtOwnerID differs from external-dns's --txt-owner-id. "+
 		"Set externalDNS.txtOwnerID to the value in owner, and do not change external-dns's flag. "+
 		"Until then, a changed site address is published only at external-dns's next synchronization", "owner", l.warnedOwner)

@@ -89,7 +89,7 @@ func (x *entry) forReview() deletion.Change {
 	}
 }
 
-// recordChanges yields the entries that have not failed, without those of ownership records.
+// recordChanges yields the changes that have not failed, except for changes of ownership records.
 func recordChanges(entries []*entry, out *outcome) iter.Seq[deletion.Change] {
 	return func(yield func(deletion.Change) bool) {
 		for _, x := range entries {
@@ -121,8 +121,8 @@ type BlockedDeletions struct {
 	View      string    `json:"view"`
 	Zone      string    `json:"zone"`
 	Owner     string    `json:"owner,omitempty"`     // the owner ID in the ownership records
-	Namespace string    `json:"namespace,omitempty"` // of the objects for which the records were published
-	Share     float64   `json:"share"`               // the rails.maxDeleteShare that blocked them
+	Namespace string    `json:"namespace,omitempty"` // the namespace of the objects for which the records were published
+	Share     float64   `json:"share"`               // the rails.maxDeleteShare that blocked the deletions
 	Since     time.Time `json:"since"`
 }
 

@@ -10,8 +10,8 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 )
 
-// Filter returns the zones of all views as external-dns's domain filter. If zones can be added later, it is empty, which allows all names,
-// because external-dns only requests it when it starts. Adjust and Records ignore names outside the zones. Filter never fails.
+// Filter returns the zones of all views as external-dns's domain filter. external-dns requests it only at startup, so if zones can be added
+// later, the filter is empty and allows all names. Adjust and Records ignore names outside the zones. Filter never fails.
 func (p *Provider) Filter() (*endpoint.DomainFilter, error) {
 	p.externalDNS.restarted(p.filter)
 	return endpoint.NewDomainFilter(p.filter), nil
@@ -20,7 +20,6 @@ func (p *Provider) Filter() (*endpoint.DomainFilter, error) {
 // DomainFilterOutdated returns a message with the zones in which external-dns publishes nothing until it is restarted, or "".
 func (p *Provider) DomainFilterOutdated() string { return outdated(p.filtered()) }
 
-// outdated returns the message for these zones.
 func outdated(zones []string) string {
 	if len(zones) == 0 {
 		return ""

@@ -15,10 +15,10 @@ import (
 	"github.com/spokedns/spokedns/webhook/ownership"
 )
 
-// externalDNSProcess is what the webhook knows about external-dns since that has started.
+// externalDNSProcess is what the webhook has learned about external-dns since external-dns last started.
 type externalDNSProcess struct {
 	mu           sync.RWMutex
-	domainFilter []string // the zones that it got at its start; empty: all zones, or it has not started yet
+	domainFilter []string // the zones that external-dns got at its start; empty means all zones, or that it has not started yet
 	migration
 }
 
@@ -34,8 +34,8 @@ func (o *externalDNSProcess) zones() []string {
 // external-dns does not compare labels.
 type migration struct {
 	owners   map[string]bool // owner IDs that external-dns has used since it started
-	labelled *labelledNames  // nil: none
-	chosen   time.Time       // when labelled was last computed; zero: it is outdated
+	labelled *labelledNames  // nil if no record gets the label
+	chosen   time.Time       // when labelled was last computed; zero if labelled is outdated
 }
 
 // labelledNames are the names whose records are reported with ownership.MayMigrate.
@@ -44,7 +44,7 @@ type labelledNames map[hostKey]bool
 // perOwner is how many records of each owner have the label. One is enough, unless external-dns's flags exclude it.
 const perOwner = 100
 
-// restarted is called when external-dns starts, and reads its domain filter: it may have another owner ID.
+// restarted is called when external-dns starts and reads its domain filter. It forgets the owner IDs, because they may have changed.
 func (o *externalDNSProcess) restarted(filter []string) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -52,7 +52,7 @@ func (o *externalDNSProcess) restarted(filter []string) {
 	o.owners, o.chosen = nil, time.Time{}
 }
 
-// noteOwners stores the owner IDs in changes that external-dns requests, and warns of those that are probably mistakes. The next Adjust
+// noteOwners stores the owner IDs in changes that external-dns requests, and warns of IDs that are probably mistakes. The next Adjust
 // chooses the labelled names again.
 func (o *externalDNSProcess) noteOwners(ctx context.Context, log *slog.Logger, entries []*entry) {
 	o.mu.Lock()
@@ -82,7 +82,7 @@ func (o *externalDNSProcess) notes() (notes []string) {
 	return notes
 }
 
-// toLabel returns the names whose records are reported with the label; nil: none.
+// toLabel returns the names whose records are reported with the label, or nil.
 func (o *externalDNSProcess) toLabel() *labelledNames {
 	o.mu.RLock()
 	defer o.mu.RUnlock()

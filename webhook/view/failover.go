@@ -17,7 +17,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/policy"
 )
 
-// Move is the change of a site's public address, IPv4 or IPv6. The zero Move means that it is unknown, and changes nothing.
+// Move is the change of a site's public address, IPv4 or IPv6. The zero Move means that the address is unknown, and changes nothing.
 type Move struct {
 	To   netip.Addr   // the current address
 	From []netip.Addr // former addresses, which records may still have
@@ -69,7 +69,7 @@ type Moved struct {
 // siteTargets are the names to which a rule gave a site's address in the last Adjust, each with its target.
 type siteTargets map[hostKey]string
 
-// siteOf returns the target of a decision. A name that is held keeps its last one, so that it does not keep a dead address.
+// siteOf returns the site target of a decision. A held name keeps its last target, so that a failover still replaces a dead address.
 func (t siteTargets) siteOf(d *policy.Decision) string {
 	if d.Site == "" && d.Action == policy.Hold && d.Detail != nil && d.Detail.Reason != "" {
 		return t[hostKey{d.View, d.Host}]
@@ -77,7 +77,7 @@ func (t siteTargets) siteOf(d *policy.Decision) string {
 	return d.Site
 }
 
-// siteNames returns the names with a site's address, or last if they are the same. Its strings are copies, because decisions share the
+// siteNames returns the names with a site's address, or last if nothing has changed. The host names are copies, because decisions share the
 // memory of a request.
 func siteNames(decisions []policy.Decision, last siteTargets) siteTargets {
 	n, same := 0, 0
@@ -104,7 +104,7 @@ func siteNames(decisions []policy.Decision, last siteTargets) siteTargets {
 	return names
 }
 
-// siteTargetsOf returns which names have a site's address. Those in zones that cannot be read now are kept, because they have no decision.
+// siteTargetsOf returns which names have a site's address. Names in zones that cannot be read now are kept, because they have no decision.
 func (p *Provider) siteTargetsOf(decisions []policy.Decision, snapshot *zones.Snapshot) siteTargets {
 	last := p.result.Load().siteTargets
 	names := siteNames(decisions, last)
@@ -175,7 +175,8 @@ func (p *Provider) listed(ctx context.Context) (*zones.Snapshot, error) {
 	return p.zones.Current(ctx)
 }
 
-// listedWithZonesOf is listed, and also reads the zones of the names that are unavailable to external-dns, because they could not be read.
+// listedWithZonesOf is like listed. It also tries to read the zones of these names that are hidden from external-dns because they were
+// unreadable.
 func (p *Provider) listedWithZonesOf(ctx context.Context, names siteTargets) (*zones.Snapshot, error) {
 	ctx, cancel := withHalfTime(ctx)
 	defer cancel()
@@ -195,7 +196,7 @@ func (p *Provider) listedWithZonesOf(ctx context.Context, names siteTargets) (*z
 }
 
 // withHalfTime limits the time for reading the zones before a change. If one DNS service does not respond, there must be time left to
-// change the records in the others.
+// change the records in the other services.
 func withHalfTime(ctx context.Context) (context.Context, context.CancelFunc) {
 	if end, ok := ctx.Deadline(); ok {
 		return context.WithTimeout(ctx, time.Until(end)/2)

@@ -20,12 +20,12 @@ type refusal struct {
 	key    backend.Key
 	label  string // "invalid", "unsupported" or "taken", for metrics
 	err    error
-	object string               // which requests it, in external-dns's resource label
-	kept   []*endpoint.Endpoint // the existing records that it would have replaced
+	object string               // the object that requests the endpoint, from external-dns's resource label
+	kept   []*endpoint.Endpoint // the existing records that the endpoint would have replaced
 }
 
-// fitAll calls fit for all endpoints. It returns what the views can publish, with the existing records that are kept because of refusals,
-// those in before included.
+// fitAll calls fit for all endpoints. It returns what the views can publish, plus the existing records that are kept in place of refused
+// endpoints. before contains earlier refusals, whose kept records are added, too.
 func (a *adjusting) fitAll(
 	in []*endpoint.Endpoint, before []refusal, requested func() map[deletion.Key]bool,
 ) ([]*endpoint.Endpoint, []refusal, error) {
@@ -47,7 +47,7 @@ func (a *adjusting) fitAll(
 	for _, r := range slices.Concat(before, refused) {
 		fitted = append(fitted, r.kept...)
 	}
-	// Kept records, and those whose set identifier the view cannot store, may be out of order.
+	// Kept records, and records whose set identifier the view cannot store, may be out of order.
 	if !slices.IsSortedFunc(fitted, byKey) {
 		slices.SortStableFunc(fitted, byKey)
 	}
@@ -93,7 +93,7 @@ func (a *adjusting) fit(e *endpoint.Endpoint, requested func() map[deletion.Key]
 		if zones.Fill(&stored, &r, p.views.SetID(v, setID)); stored.Key() != e.Key() {
 			return new(stored), nil
 		}
-		e.RecordTTL, e.Targets, e.ProviderSpecific = stored.RecordTTL, stored.Targets, stored.ProviderSpecific // requested may read its key
+		e.RecordTTL, e.Targets, e.ProviderSpecific = stored.RecordTTL, stored.Targets, stored.ProviderSpecific // requested may read e's key
 		return e, nil
 	}
 	if name, bad := backend.Name(r.Name); bad == nil {
@@ -127,14 +127,13 @@ func (p *Provider) refuse(
 	return r
 }
 
-// byKey orders endpoints by name, type and set identifier.
 func byKey(a, b *endpoint.Endpoint) int {
 	return cmp.Or(strings.Compare(a.DNSName, b.DNSName), strings.Compare(a.RecordType, b.RecordType),
 		strings.Compare(a.SetIdentifier, b.SetIdentifier))
 }
 
 // replaces reports whether a record of type requested replaces an existing one: both have the same type, or a CNAME replaces addresses. An
-// existing address can also be the reason why the CNAME is refused, at the zone's own name.
+// existing address can also be the reason why the CNAME is refused, at the zone's apex.
 func replaces(existing, requested string) bool {
 	return existing == requested || requested == endpoint.RecordTypeCNAME &&
 		(existing == endpoint.RecordTypeA || existing == endpoint.RecordTypeAAAA)

@@ -17,7 +17,7 @@ type check func(*entry) error
 // deletion again in its next synchronization.
 var errPostponed = errors.New("postponed")
 
-// unitKey identifies a unit among those of all views.
+// unitKey identifies a unit: the changes of one host name in a view, including the changes of its ownership records.
 type unitKey struct {
 	view *zones.View
 	name string
@@ -25,8 +25,8 @@ type unitKey struct {
 
 func (x *entry) unitKey() unitKey { return unitKey{x.view, x.unit} }
 
-// unitsWith returns a function that returns the units with a matching entry. They are only computed if it is called, which must happen
-// before entries are removed.
+// unitsWith returns a function that returns the units with a matching entry. The units are computed at the function's first call, which
+// must happen before entries are removed.
 func unitsWith(entries []*entry, matches func(*entry) bool) func() map[unitKey]bool {
 	return sync.OnceValue(func() map[unitKey]bool {
 		units := map[unitKey]bool{}
@@ -39,8 +39,9 @@ func unitsWith(entries []*entry, matches func(*entry) bool) func() map[unitKey]b
 	})
 }
 
-// keepForbidden removes the changes for which the check of their job returns an error, and all that belong to them: those of a record of
-// another type that would replace the kept one, and of the ownership record. That of a zone's own name can be in the job of the zone above.
+// keepForbidden removes the changes for which the check of their job returns an error. It also removes the related changes: of a record of
+// another type that would replace the kept record, and of the ownership record. It searches all jobs for them, because the ownership record
+// of a zone's apex can be in the parent zone.
 func keepForbidden(jobs []*job, kind backend.Kind, out *outcome, checkOf func(*job) check) {
 	type set struct {
 		unitKey

@@ -14,14 +14,14 @@ type Health struct {
 	Backends []BackendHealth `json:"backends"`
 	Stopped  []string        `json:"deletionsStopped,omitempty"` // why deletions were blocked in the last synchronization
 	Notes    []string        `json:"notes,omitempty"`            // other problems that users should know about
-	Standby  string          `json:"standby,omitempty"`          // which replica is the leader, and why this one is not; "": it is
+	Standby  string          `json:"standby,omitempty"`          // which replica is the leader, and why this replica is not; "" on the leader
 }
 
 // Call is a call of external-dns, with the status of the response.
 type Call struct {
 	Name   string    `json:"name"`
 	At     time.Time `json:"at"`
-	Status int       `json:"status"` // of HTTP
+	Status int       `json:"status"` // the HTTP status code
 }
 
 // BackendHealth is the state of a view's backend.
@@ -30,7 +30,7 @@ type BackendHealth struct {
 	Kind  string `json:"kind"`
 	Zones int    `json:"zones"`
 	Waits int    `json:"waits,omitempty"` // number of zones that are unavailable now
-	// Broken is since when a zone cannot be read, and Why the reason. Both are empty if all zones can be read.
+	// Broken says since when a zone has been unreadable, and Why gives the reason. Both are empty if all zones can be read.
 	Broken string `json:"broken,omitempty"`
 	Why    string `json:"why,omitempty"`
 }
@@ -61,7 +61,7 @@ func (p *Provider) Health() Health {
 	return h
 }
 
-// Zones returns the zones of all views, sorted, with those that are unavailable now.
+// Zones returns the zones of all views, sorted, including zones that are unavailable now.
 func (p *Provider) Zones() []string {
 	var zones []string
 	for at := range p.zones.Zoning().Of {

@@ -34,7 +34,7 @@ func (l Labelled) WithOwnershipRecords() Labelled {
 	return l
 }
 
-// Same reports whether both certainly have the same records.
+// Same reports whether l and other certainly have the same records.
 func (l Labelled) Same(other Labelled) bool { return l == other }
 
 // Len returns the approximate number of records.
@@ -45,14 +45,14 @@ func (l Labelled) Len() int {
 	return l.records.Len()
 }
 
-// FindOwners does the part of the work of All that is the same for each call.
+// FindOwners looks up the owners of the records in advance, so that later calls of All are faster.
 func (l Labelled) FindOwners() {
 	if l.records != nil {
 		l.records.Labelled()
 	}
 }
 
-// All yields the records. Each is only valid until the next one. If labels cannot replace the ownership records, it yields those, too.
+// All yields the records. Each is only valid until the next one. Ownership records are included if labels cannot replace them.
 func (l Labelled) All() iter.Seq[*endpoint.Endpoint] {
 	if l.records == nil {
 		return slices.Values[[]*endpoint.Endpoint](nil)

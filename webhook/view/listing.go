@@ -18,11 +18,11 @@ import (
 type Query struct {
 	Text      string // a part of the host name
 	View      string
-	Zone      string // canonical
+	Zone      string // the canonical name of a zone
 	State     State
-	Namespace string // of an object that requests the name, or for which it was published
+	Namespace string // the namespace of an object that requests the name, or for which the name was published
 	After     string // the last host name of the previous page
-	Limit     int    // host names on a page; 0: DefaultLimit
+	Limit     int    // host names per page; the default is DefaultLimit
 }
 
 // DefaultLimit is how many host names are on a page.
@@ -32,7 +32,7 @@ const DefaultLimit = 50
 type Listing struct {
 	At     time.Time     `json:"at"`             // when the states were determined
 	Found  int           `json:"found"`          // number of names that match; a name in two views counts twice
-	Before int           `json:"before"`         // how many of them are on previous pages
+	Before int           `json:"before"`         // number of matching names on previous pages
 	States map[State]int `json:"states"`         // number of names in each state that match all but Query.State
 	All    map[State]int `json:"all"`            // number of all names in each state
 	Names  []Name        `json:"names"`          // sorted by host, and in the order of the views
@@ -81,15 +81,15 @@ func (p *Provider) Names(q Query) Listing {
 	return out
 }
 
-// page collects the names of a page: the first ones after a host name, from names in any order.
+// page collects the names of a page: the first limit host names that sort behind after. Names can be added in any order.
 type page struct {
-	views []*zones.View // in order
+	views []*zones.View // the order of the views, for sorting
 	after string
-	limit int // host names
+	limit int // maximum number of host names
 
 	found, before int
 	names         []*listed
-	last          string // the last possible host name; "": not known yet
+	last          string // the last host name that can still be on the page; "" if not known yet
 	room          int    // number of names after the last cut
 	more          bool   // there is a next page
 }

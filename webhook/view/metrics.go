@@ -123,7 +123,6 @@ func (m *Metrics) changed(v *zones.View, zone, op, result string, n int) {
 	m.changes.WithLabelValues(v.Name, v.BackendName, zone, op, result).Add(float64(n))
 }
 
-// failedOver counts the result of a FailOver.
 func (m *Metrics) failedOver(moved Moved, took time.Duration, err error) {
 	m.left.WithLabelValues().Set(float64(moved.Left))
 	switch {

@@ -14,8 +14,8 @@ import (
 	"github.com/spokedns/spokedns/webhook/ownership"
 )
 
-// requestedIn returns a function that returns the records that are requested by endpoints, and those that were accepted or refused in
-// earlier parts. They are only computed if it is called.
+// requestedIn returns a function that returns all requested records: the endpoints in the slice in, and the records that were accepted or
+// refused in earlier parts of the request. The set is computed at the function's first call.
 func (p *Provider) requestedIn(in []*endpoint.Endpoint, accepted []deletion.Key, refused []refusal) func() map[deletion.Key]bool {
 	return sync.OnceValue(func() map[deletion.Key]bool {
 		records := make(map[deletion.Key]bool, len(in)+len(accepted))
@@ -40,8 +40,8 @@ func (p *Provider) requestedIn(in []*endpoint.Endpoint, accepted []deletion.Key,
 // ownership record would have such a name. It also applies to existing records.
 var errReserved = errors.New("names that begin with _shared., _shared-any. or _clusters. are reserved for spokedns; choose another name")
 
-// errBesideAlias is returned for a record at a name with a requested CNAME: external-dns would delete the CNAME for it, which may belong to
-// another object.
+// errBesideAlias is returned for a record at a name with a requested CNAME. To create the record, external-dns would delete the CNAME,
+// which may belong to another object.
 var errBesideAlias = errors.New("the existing record is an alias, which cannot have other records at its name")
 
 // nameConflict returns an error if r has a name that is needed for an ownership record, or for a TXT record of shared names. The owner of r
@@ -77,8 +77,8 @@ func (p *Provider) nameConflict(v *zones.View, r *backend.RRset, snapshot *zones
 	return nil
 }
 
-// blockedReplacement returns an error if r would replace an address or CNAME of another type, but external-dns would only delete that: it
-// creates no CNAME beside other records, and nothing beside an address that it does not own, or in its place.
+// blockedReplacement returns an error if r would replace an address or CNAME of another type, and external-dns would delete the old record
+// without creating r. It creates no CNAME beside other records, and nothing beside or in place of an address that it does not own.
 func (p *Provider) blockedReplacement(
 	v *zones.View, r *backend.RRset, snapshot *zones.Snapshot, requested func() map[deletion.Key]bool,
 ) error {
@@ -97,7 +97,7 @@ func (p *Provider) blockedReplacement(
 			if isAddress || r.Type == endpoint.RecordTypeCNAME {
 				foreign = existing
 			}
-		case exists && requested()[deletion.Key{View: v.Name, Name: r.Name, Type: existing.Type}]: // it stays, so r is only left alone
+		case exists && requested()[deletion.Key{View: v.Name, Name: r.Name, Type: existing.Type}]: // existing stays; r is just not updated
 		case isAddress:
 			replaced = existing
 		}

@@ -36,7 +36,7 @@ const (
 	Foreign   State = "foreign"   // it has records that nothing in this cluster requests
 )
 
-// States returns all states, those first that users should check.
+// States returns all states, beginning with the states that users should check.
 func States() []State {
 	return []State{Failed, Refused, Held, LeftAlone, Waiting, Leaving, Unasked, Published, Dropped, Foreign}
 }
@@ -49,19 +49,19 @@ type Name struct {
 	State    State       `json:"state"`
 	Why      string      `json:"why,omitempty"`
 	Since    time.Time   `json:"since,omitzero"`     // when the rules first made the Decision
-	Decision string      `json:"decision,omitempty"` // of the rules: "rewrite to hub by rule 2 (everything)"
-	Rule     int         `json:"rule,omitempty"`     // its number in the view's list, from 1
-	Doubts   []string    `json:"doubts,omitempty"`   // settings of its objects that were ignored
+	Decision string      `json:"decision,omitempty"` // the result of the rules, such as "rewrite to hub by rule 2 (everything)"
+	Rule     int         `json:"rule,omitempty"`     // the rule's number in the view's list, from 1
+	Doubts   []string    `json:"doubts,omitempty"`   // warnings about ignored settings of the name's objects
 	Denied   []Denial    `json:"denied,omitempty"`   // objects that are not allowed to use the name
-	Dropped  []claim.Ref `json:"dropped,omitempty"`  // objects that the view drops, although it publishes the name for another one
+	Dropped  []claim.Ref `json:"dropped,omitempty"`  // objects that the view drops, although it publishes the name for another object
 	RuleText string      `json:"ruleText,omitempty"` // the rule in the configuration; this package leaves it empty
-	Claims   []claim.Ref `json:"claims,omitempty"`   // the objects that request it
+	Claims   []claim.Ref `json:"claims,omitempty"`   // the objects that request the name
 	Records  []Record    `json:"records,omitempty"`  // the existing records, without ownership records
 	Parts    []Part      `json:"parts,omitempty"`    // the records of each cluster, if several publish the name together
 	Owner    string      `json:"owner,omitempty"`    // the owner ID in the ownership record
-	Object   string      `json:"object,omitempty"`   // for which it was published, from the ownership record
-	History  []Change    `json:"history,omitempty"`  // the last one first
-	Answers  []Answer    `json:"answers,omitempty"`  // of the DNS servers, if Ask has queried them
+	Object   string      `json:"object,omitempty"`   // the object for which the name was published, from the ownership record
+	History  []Change    `json:"history,omitempty"`  // recent changes, the latest first
+	Answers  []Answer    `json:"answers,omitempty"`  // the responses of the DNS servers, if Ask has queried them
 
 	DeletionBlocked bool `json:"deletionBlocked,omitempty"` // the deletion limit keeps its records
 }
@@ -123,9 +123,9 @@ type knowledge struct {
 	*Provider
 	reasons
 	mismatches map[uint64]string           // ownershipMismatches.reported
-	verdicts   map[uint64]deletion.Verdict // for each name that of its address or CNAME, if there is one
+	verdicts   map[uint64]deletion.Verdict // the pending deletion of each name; an address or CNAME takes precedence over other types
 	snapshot   *zones.Snapshot             // nil before the first list
-	facts      claim.Facts                 // nil if the webhook does not watch objects
+	facts      claim.Facts                 // the objects that request names; nil if the webhook does not watch them
 
 	publishedObjects claim.Facts       // the objects in external-dns's last complete synchronization
 	outdatedHosts    map[string]bool   // host names whose last change external-dns has not read yet
@@ -291,7 +291,7 @@ func (k *knowledge) state(at zones.ViewZone, host string, exists bool) (s State,
 	}
 }
 
-// stateByRules is state without regard to unreachable DNS servers.
+// stateByRules is like state, but ignores unreachable DNS servers.
 func (k *knowledge) stateByRules(v *zones.View, host string, exists bool) (s State, why string) {
 	if zoning := k.zones.Zoning(); len(zoning.Places) < len(zoning.Of) {
 		if zone, serves := zoning.ZoneOf(v, host); !serves {

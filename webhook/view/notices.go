@@ -11,7 +11,7 @@ import (
 type Notice struct {
 	Object     claim.Ref
 	View, Host string
-	State      State // Held, Refused, LeftAlone or Dropped; Published: some settings of the object are ignored; Unasked: it is in no zone
+	State      State // Held, Refused, LeftAlone or Dropped; Published if settings of the object are ignored; Unasked if Host is in no zone
 	Why        string
 }
 
@@ -54,7 +54,7 @@ func noticesOfRefusals(refused []refusal) (notices []Notice) {
 	return notices
 }
 
-// notice adds a notice about an object, which is the value of a resource label. That is cloned, because it shares the memory of a request.
+// notice appends a notice. object is the value of a resource label, and is cloned because it shares the memory of a request.
 func notice(to []Notice, object, view, host string, s State, why string) []Notice {
 	if ref, ok := claim.ParseRef(strings.Clone(object)); ok {
 		to = append(to, Notice{ref, view, host, s, why})

@@ -26,14 +26,14 @@ func (f *failure) viewName() string {
 
 // outcome collects the failures of an Apply.
 type outcome struct {
-	all    bool // the changes are all that external-dns requests, not those of a failover
-	merged bool // they are those of writeShared, and not of this cluster's own records
+	all    bool // the changes are everything that external-dns requests; false for a failover
+	merged bool // the changes come from writeShared, so they follow from the records of all clusters
 
 	mu       sync.Mutex
 	failures []*failure
 	entries  map[*entry]failedChange // the changes that were not made
-	unsure   map[*entry]bool         // those that may have been made, because the response was lost
-	late     bool                    // the time was not sufficient
+	unsure   map[*entry]bool         // failed changes that may have been made, because the response was lost
+	late     bool                    // the deadline passed before all changes were made
 }
 
 // failedChange is why a change was not made: result for metrics, and why for users.
@@ -50,7 +50,7 @@ func (o *outcome) fail(x *entry, kind backend.Kind, err error) {
 const (
 	resultError   = "error"
 	resultRefused = "refused" // the same request would fail again
-	resultLate    = "late"    // there was no time left for it
+	resultLate    = "late"    // there was no time left for the change
 )
 
 func resultOf(kind backend.Kind) string {
@@ -93,7 +93,7 @@ func (o *outcome) add(ctx context.Context, part []*entry, err error) {
 		o.unsure = map[*entry]bool{}
 	}
 	for _, e := range backend.Errors(err) {
-		about := part // the zone as a whole
+		about := part // an error without a known key applies to all entries
 		if x := byKey[e.Key]; x != nil {
 			about = []*entry{x}
 			for _, key := range e.Rest {

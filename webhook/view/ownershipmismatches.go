@@ -25,20 +25,20 @@ type ownershipMismatches struct {
 
 	mu        sync.Mutex
 	differing map[uint64]uint64 // hash of the existing record, for names that differed in the last Adjust and that no Apply has changed since
-	reported  map[uint64]string // why external-dns does not update a name, for those that have been logged and still differ
+	reported  map[uint64]string // why external-dns does not update a name, for names that have been logged and still differ
 	notes     []string
 
-	replaced replaced // for the next response to GET /records
+	replaced replaced // manually replaced records, for the next response to GET /records
 
 	lastComparison time.Time
 }
 
 const (
 	manyRecords        = 10_000           // comparing more would take a large part of a synchronization that runs every second
-	comparisonInterval = 10 * time.Second // how often more records are compared
+	comparisonInterval = 10 * time.Second // time between two comparisons if there are more than manyRecords
 )
 
-// comparisonDue reports whether so many names should be compared now.
+// comparisonDue reports whether the existing records should be compared with the requested records now. names is their number.
 func (u *ownershipMismatches) comparisonDue(names int, now time.Time) bool {
 	u.mu.Lock()
 	defer u.mu.Unlock()
@@ -53,8 +53,8 @@ func (u *ownershipMismatches) comparisonDue(names int, now time.Time) bool {
 type difference struct {
 	view     *zones.View
 	existing *endpoint.Endpoint
-	setID    string // in the view
-	object   string // which requests the name
+	setID    string // the set identifier without the name of the view
+	object   string // the object that requests the name
 }
 
 func (d *difference) id(seed maphash.Seed) uint64 {
@@ -72,7 +72,7 @@ func (p *Provider) findDifferences(out []*endpoint.Endpoint, snapshot *zones.Sna
 		for _, e := range out[from:to] {
 			v, setID, _ := p.views.ViewOf(e.SetIdentifier)
 			if snapshot.HasValues(v, backend.Key{Name: e.DNSName, Type: e.RecordType, SetID: setID}, e.Targets) {
-				continue // true for nearly all, and Published allocates memory
+				continue // a shortcut for nearly all records, because Published allocates memory
 			}
 			existing, same := (*endpoint.Endpoint)(nil), false
 			for _, s := range snapshot.Published(v.Name, e.DNSName) {

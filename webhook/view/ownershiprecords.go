@@ -11,9 +11,9 @@ import (
 	"github.com/spokedns/spokedns/webhook/ownership"
 )
 
-// useExistingOwnership sets the old state of ownership records to the existing ones, if those belong to the same owner. external-dns
-// computes the old state from labels, which may differ after an incomplete Apply. For all other records, a difference is a conflict. An
-// ownership record that external-dns has read is also replaced for another owner, which --migrate-from-txt-owner needs.
+// useExistingOwnership uses each existing ownership record as the old state of its change, if the owner is the same. external-dns computes
+// the old state from labels, which may differ after an incomplete Apply. For all other records, a difference is a conflict. An ownership
+// record that external-dns has read is also replaced for another owner, which --migrate-from-txt-owner needs.
 func (j *job) useExistingOwnership(snapshot *zones.Snapshot) {
 	for _, x := range j.entries {
 		if !x.registry || x.key.Type != endpoint.RecordTypeTXT {
@@ -38,7 +38,7 @@ func (j *job) useExistingOwnership(snapshot *zones.Snapshot) {
 }
 
 // checkOwnershipRecords returns a function that returns an error for new records with an existing ownership record of another owner:
-// external-dns would not replace that, and could never change the new records again.
+// external-dns would not replace the ownership record, and could never change the new records again.
 func checkOwnershipRecords(entries []*entry, snapshot *zones.Snapshot) check {
 	written, creates := map[rrsetKey]bool{}, slices.ContainsFunc(entries, func(x *entry) bool { return x.old == nil })
 	for _, x := range entries {

@@ -18,13 +18,13 @@ const planDuration = 3 * time.Second
 // progress stores which state of the objects external-dns has published.
 type progress struct {
 	mu            sync.Mutex
-	adjusted      claim.Facts     // the objects in the last Adjust; nil: it is unknown which of its changes were made
+	adjusted      claim.Facts     // the objects in the last Adjust; nil if it is unknown which of its changes were made
 	adjustedAt    time.Time       // the time of the last Adjust
 	requested     int             // how many records external-dns requested in the last Adjust
 	hasChanges    bool            // external-dns has requested changes since the last Adjust
 	outdatedHosts map[string]bool // host names whose objects had changed before the last Adjust, without external-dns having read that
 	applying      int             // number of running calls of Apply
-	published     claim.Facts     // the objects in the last complete synchronization; nil: none
+	published     claim.Facts     // the objects in the last complete synchronization; nil before the first
 	idle          bool            // in the last synchronization, external-dns requested no records and no deletions
 }
 
@@ -50,7 +50,7 @@ func (g *progress) synchronizationStarted() {
 	}
 }
 
-// canComplete is false while changes are being made, or if it is unknown which were made.
+// canComplete is false while changes are being made, or if it is unknown which changes were made.
 func (g *progress) canComplete() bool {
 	return g.applying == 0 && !g.adjustedAt.IsZero() && (g.adjusted != nil || !g.hasChanges)
 }
@@ -87,7 +87,7 @@ func (g *progress) lastComplete(now time.Time) (claim.Facts, map[string]bool) {
 }
 
 // EndSynchronization tells the Provider that external-dns has requested the records again, and so has no more changes. Records implies
-// this; it is only needed if the response is delayed.
+// this; the call is only needed if the response is delayed.
 func (p *Provider) EndSynchronization() { p.progress.synchronizationStarted() }
 
 // Drained returns why external-dns may still have records to delete after all its sources were removed, or nil if it has deleted all
@@ -108,7 +108,7 @@ func (p *Provider) Drained() error {
 	return nil
 }
 
-// objectsDiffer reports whether the objects that request a host name have changed since. Objects that have no address yet are ignored.
+// objectsDiffer reports whether the objects that request a host name differ in two snapshots. Objects without an address yet are ignored.
 func objectsDiffer(host string, since, now claim.Facts) bool {
 	if since == now || now == nil {
 		return false

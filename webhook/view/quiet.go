@@ -12,8 +12,8 @@ import (
 	"github.com/spokedns/spokedns/webhook/policy"
 )
 
-// Quiet reports whether the next synchronization has nothing to do: external-dns has requested everything that the objects request in that
-// version of the claims, all its changes were made, and no deletion is due.
+// Quiet reports whether the next synchronization has nothing to do: external-dns has requested everything that the objects request in this
+// version of the object index, all its changes were made, and no deletion is due.
 func (p *Provider) Quiet(version uint64) bool {
 	v := p.inSyncVersion.Load()
 	return v != nil && *v == version && !p.deletions.AnyDue(time.Now())

@@ -24,14 +24,14 @@ import (
 // addresses has the objects of the last Readdress and of the last synchronization, to find changed addresses.
 type addresses struct {
 	mu           sync.Mutex
-	facts        claim.Facts              // of the last Readdress; nil: there was none
-	version      uint64                   // of facts
-	synchronized claim.Facts              // of the last synchronization; nil: there was none
-	limits       map[string]*rate.Limiter // of hosts whose address has recently changed
+	facts        claim.Facts              // the objects at the last Readdress; nil before the first Readdress or synchronization
+	version      uint64                   // the version of facts
+	synchronized claim.Facts              // the objects at the last synchronization; nil before the first
+	limits       map[string]*rate.Limiter // rate limits of the hosts whose address has recently changed
 }
 
 const (
-	// If an address changes more often, two controllers probably overwrite each other, and it only changes in synchronizations.
+	// The rate limit per host. Above it, two controllers probably overwrite each other's address, and only synchronizations publish it.
 	readdressEvery = time.Minute
 	readdressBurst = 3
 )
@@ -56,7 +56,7 @@ func (a *addresses) forget() {
 	maps.DeleteFunc(a.limits, func(_ string, l *rate.Limiter) bool { return l.Tokens() >= readdressBurst })
 }
 
-// noteSynchronization stores the objects of a synchronization, with which later ones are compared.
+// noteSynchronization stores the objects of a synchronization, so that Readdress can compare their later states with them.
 func (a *addresses) noteSynchronization(facts claim.Facts) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -65,8 +65,8 @@ func (a *addresses) noteSynchronization(facts claim.Facts) {
 	}
 }
 
-// sameClass reports whether an object's IngressClass or GatewayClasses for a host are those of the last synchronization. If they have
-// changed, another external-dns may publish it.
+// sameClass reports whether an object's IngressClass or GatewayClasses for a host are the same as in the last synchronization. If they have
+// changed, another external-dns may publish the host.
 func (a *addresses) sameClass(now *claim.Claim, host string) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -77,7 +77,7 @@ func (a *addresses) sameClass(now *claim.Claim, host string) bool {
 	return then != nil && then.IngressClass == now.IngressClass && slices.Equal(then.ClassesOf(host), now.ClassesOf(host))
 }
 
-// changedClaims returns the former and the current state of each claim that has changed since the last call, and all former claims.
+// changedClaims returns all objects as of the last call, and the former and the current state of each object that has changed since.
 func (a *addresses) changedClaims(changes claim.Changes, facts claim.Facts) (before claim.Facts, pairs [][2]*claim.Claim) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -168,7 +168,8 @@ func sameRecord(old, now *claim.Claim, host string) bool {
 	return slices.Equal(old.SetIDsOf(host), now.SetIDsOf(host)) && maps.Equal(old.HostProperties[host], now.HostProperties[host])
 }
 
-// hasNewTargetAnnotation reports whether an object has got the annotation target. Nothing shows yet that external-dns reads its prefix.
+// hasNewTargetAnnotation reports whether a target annotation was added to an object. It is not known yet whether external-dns reads
+// annotations with that prefix.
 func hasNewTargetAnnotation(old, now *claim.Claim) bool {
 	for key := range now.Annotations {
 		if _, had := old.Annotations[key]; !had && strings.HasSuffix(key, "/target") {
@@ -239,7 +240,7 @@ func (p *Provider) addressChanges(
 // that the record must have.
 func (p *Provider) addressChange(e *endpoint.Endpoint, formerTargets endpoint.Targets, snapshot *zones.Snapshot) *entry {
 	v, setID, ok := p.views.ViewOf(e.SetIdentifier)
-	if !ok || slices.Equal(formerTargets, e.Targets) { // of no view: its name is in none of their zones
+	if !ok || slices.Equal(formerTargets, e.Targets) { // !ok: the name is in no zone of any view
 		return nil
 	}
 	if _, adjusts := v.Backend.(backend.Adjuster); adjusts {

@@ -23,7 +23,7 @@ func (p *Provider) Records(ctx context.Context) ([]*endpoint.Endpoint, error) {
 	return all, nil
 }
 
-// Labelled lists the same records with the labels in their ownership records, and without the ownership records, as external-dns's registry
+// Labelled is like Records, but omits the ownership records and attaches their labels to the owned records, as external-dns's registry
 // would after reading them.
 func (p *Provider) Labelled(ctx context.Context) (Labelled, error) {
 	p.inSyncVersion.Store(nil)
@@ -39,7 +39,7 @@ func (p *Provider) Labelled(ctx context.Context) (Labelled, error) {
 	return l, nil
 }
 
-// LastLabelled returns what Labelled returned if no zone has changed since, without listing the zones.
+// LastLabelled is like Labelled, but uses the last listing instead of listing the zones again.
 func (p *Provider) LastLabelled() Labelled {
 	if last := p.zones.Last(); last != nil {
 		return p.labelled(last)

@@ -11,8 +11,8 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/share"
 )
 
-// lasting is the state that survives a reload: a Provider shares it with its successors. Each part has its own lock. They
-// are taken in this order: externalDNS, deletions, crdRegistry.
+// lasting is the state that survives a reload: a Provider shares it with its successors. Each part has its own lock. The locks are taken in
+// this order: externalDNS, deletions, crdRegistry.
 type lasting struct {
 	deletions   *deletion.Tracker
 	externalDNS externalDNSProcess
@@ -33,7 +33,7 @@ func newLasting() *lasting {
 // errViewsChanged is returned for changes that external-dns has planned for the views before a reload.
 var errViewsChanged = errors.New("the views have changed during this synchronization; external-dns makes the changes in its next one")
 
-// succeed takes over what survives a reload. What is known about the records of a view only does if it still has the same DNS service.
+// succeed takes over the state that survives a reload. The state of a view's records is only kept if its DNS service is the same.
 func (p *Provider) succeed(old *Provider) {
 	p.lasting = old.lasting
 	moved := func(view string) bool {
@@ -41,7 +41,7 @@ func (p *Provider) succeed(old *Provider) {
 	}
 	old.passResultTo(p)
 	p.zones.Succeed(old.zones, moved)
-	// With a single view, set identifiers do not contain its name.
+	// With a single view, set identifiers do not contain the view's name.
 	single := len(p.views.Names) == 1 || len(old.views.Names) == 1
 	p.viewsChanged.Store(old.viewsChanged.Load() || slices.ContainsFunc(old.views.Names, moved) ||
 		single && !slices.Equal(p.views.Names, old.views.Names))

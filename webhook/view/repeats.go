@@ -18,19 +18,19 @@ type repeats struct {
 	seed maphash.Seed
 
 	mu   sync.Mutex
-	last map[uint32]repeat // by a hash of the record. The hashes are short to save memory: equal ones only affect a warning
+	last map[uint32]repeat // by a hash of the record. The hashes are short to save memory: collisions only affect a warning
 }
 
 // repeat is the last change of a record.
 type repeat struct {
 	hash  uint16
-	times uint16 // how many times in a row it was made
+	times uint16 // how many times in a row the change was made
 }
 
 const (
 	// suspiciousRepeats is how many times in a row a change of a record is made before a warning.
 	suspiciousRepeats = 3
-	// maxOtherRecords is for how many records the last change is stored, besides those of the current Apply.
+	// maxOtherRecords limits the size of repeats.last, not counting the records of the current Apply.
 	maxOtherRecords = 200_000
 )
 

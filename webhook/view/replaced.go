@@ -16,7 +16,7 @@ import (
 // /records reports the new record with the old one's labels. external-dns then restores what the objects request.
 type replaced map[hostKey]endpoint.Labels
 
-// types returns CNAME, or the address types. A name has only one of the two.
+// types returns CNAME if alias is set, and otherwise A and AAAA. A name has either a CNAME or addresses.
 func types(alias bool) []string {
 	if alias {
 		return []string{endpoint.RecordTypeCNAME}
@@ -25,8 +25,8 @@ func types(alias bool) []string {
 }
 
 // ownershipRecord returns the ownership record for the existing record, with matches = true. An alias of Route 53 is an A record whose
-// ownership record is for a CNAME. Otherwise, it returns the ownership record of a record that the existing one has replaced, with its
-// labels if this external-dns created it for the object that requests the name now.
+// ownership record is for a CNAME. If nothing matches, it returns the ownership record of the record that was replaced. labels is then set
+// if this external-dns created the replaced record for the object that requests the name now.
 func (d *difference) ownershipRecord(
 	snapshot *zones.Snapshot, r ownership.Registry,
 ) (text *backend.RRset, matches bool, labels endpoint.Labels) {
@@ -66,7 +66,7 @@ func (u *ownershipMismatches) currentReplaced() *replaced {
 	return new(maps.Clone(u.replaced))
 }
 
-// protect keeps external-dns from deleting the manual records that it is about to get as its own, unless it restores the originals.
+// protect keeps external-dns from deleting manual records, except to restore the originals. The next response labels them as its own.
 func (r *replaced) protect(deletions *deletion.Tracker, views *zones.Views, snapshot *zones.Snapshot) {
 	if r == nil {
 		return
@@ -80,7 +80,7 @@ func (r *replaced) protect(deletions *deletion.Tracker, views *zones.Views, snap
 	}
 }
 
-// label gives a manual record the labels of the one that it has replaced.
+// label gives a manual record the labels of the record that it has replaced.
 func (r *replaced) label(views *zones.Views, e *endpoint.Endpoint) {
 	if r == nil || !zones.IsAddressOrCNAME(e.RecordType) {
 		return

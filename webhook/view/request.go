@@ -19,8 +19,8 @@ import (
 // defaultPartSize is the approximate number of endpoints that an Adjust decides at a time.
 const defaultPartSize = 8192
 
-// request contains the endpoints that external-dns sends in an Adjust. They need a fifth of the memory of endpoint.Endpoint with its map
-// of labels. No name can be decided before the request has ended, because its endpoints can be anywhere in it.
+// request stores the endpoints that external-dns sends in an Adjust, in a fifth of the memory of endpoint.Endpoint with its map of labels.
+// No name can be decided before the request has ended, because the endpoints of a name can be anywhere in the request.
 type request struct {
 	registry ownership.Registry
 	blocks   [][]reported
@@ -32,7 +32,7 @@ type reported struct {
 	insync.Endpoint
 	typ    string
 	ttl    endpoint.TTL
-	rare   *rareFields // nil: all are empty
+	rare   *rareFields // nil if all these fields are empty
 	bucket uint32
 }
 
@@ -40,7 +40,7 @@ type reported struct {
 type rareFields struct {
 	setID      string
 	properties endpoint.ProviderSpecific
-	labels     endpoint.Labels // all labels, if there are others than the object
+	labels     endpoint.Labels // all labels; nil if there is only the resource label
 }
 
 // add copies endpoints into the request, with their names in ASCII.
@@ -66,11 +66,11 @@ func (r *request) add(endpoints []*endpoint.Endpoint) {
 	r.blocks, r.len = append(r.blocks, block), r.len+len(block)
 }
 
-// lastBucket contains the names that can also be those of ownership records. nameConflict decides about them with the records that are
-// requested for other names, so they are in the last part.
+// lastBucket contains the host names that could also be names of ownership records. To check them, nameConflict needs the records that are
+// requested for all other names, so this bucket is in the last part.
 const lastBucket = 0
 
-// bucketOf returns a number that determines the part of a host name. It is the same for all spellings of the name.
+// bucketOf returns a number that determines which requestPart gets a host name. It is the same for all spellings of the name.
 func (r *request) bucketOf(host string) uint32 {
 	if name, err := backend.Name(host); err == nil {
 		host = name
@@ -99,12 +99,12 @@ func (r *request) all() iter.Seq[*insync.Endpoint] {
 // requestPart contains all endpoints of some host names.
 type requestPart struct {
 	endpoints      []*endpoint.Endpoint
-	withoutAddress []string // its share of policy.Facts.WithoutAddress
+	withoutAddress []string // the hosts of policy.Facts.WithoutAddress that belong to this part
 	last           bool
 }
 
-// parts divides the endpoints, and the hosts of objects without an address, into parts of about this size. There is at least one. All parts
-// use the same memory, so each is only valid until the next one.
+// parts divides the endpoints, and the hosts of objects without an address, into parts of about this size. There is at least one part. All
+// parts use the same memory, so each is only valid until the next one.
 func (r *request) parts(size int, withoutAddress []string) iter.Seq[requestPart] {
 	count := (r.len+len(withoutAddress))/size + 1
 	partOf := func(bucket uint32) int {
@@ -141,7 +141,7 @@ func (r *request) parts(size int, withoutAddress []string) iter.Seq[requestPart]
 	}
 }
 
-// reusedEndpoint is the memory for an endpoint in each part.
+// reusedEndpoint is the memory for an endpoint, which all parts reuse.
 type reusedEndpoint struct {
 	endpoint.Endpoint
 	objectLabel endpoint.Labels

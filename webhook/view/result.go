@@ -1,15 +1,15 @@
 package view
 
-// result is what the last synchronization has decided for the work until the next one. It is never modified.
+// result contains the decisions of the last synchronization that are needed between synchronizations. It is never modified.
 type result struct {
 	siteTargets siteTargets
 	shares      policiesByView
 	// unpublished are the host names that external-dns requests and that are not published, if the webhook does not watch objects.
 	unpublished []string
-	inherited   bool // it was decided with an earlier configuration
+	inherited   bool // the result was decided with an earlier configuration
 }
 
-// setResult stores the result of an Adjust. After a reload during that Adjust, external-dns sends its changes to a successor, which
+// setResult stores the result of an Adjust. After a reload during that Adjust, external-dns sends its changes to the next Provider, which
 // therefore needs the result, too.
 func (p *Provider) setResult(r *result) {
 	p.resultMu.Lock()
@@ -21,7 +21,7 @@ func (p *Provider) setResult(r *result) {
 	}
 }
 
-// passResultTo gives a successor the last result, and that of an Adjust that is still running.
+// passResultTo gives the next Provider the last result, and registers it for the result of an Adjust that is still running.
 func (p *Provider) passResultTo(next *Provider) {
 	p.resultMu.Lock()
 	defer p.resultMu.Unlock()
@@ -29,8 +29,8 @@ func (p *Provider) passResultTo(next *Provider) {
 	next.result.Store(p.result.Load().afterReload(&p.config, &next.config))
 }
 
-// afterReload returns the part of a result that applies until the first synchronization with a new configuration. Until then, the records
-// are still those of this result, so they must continue to follow their targets and the health of their clusters.
+// afterReload returns the part of a result that applies until the first synchronization with a new configuration. Until then, the existing
+// records still come from this result, so they must continue to follow their targets and the health of their clusters.
 func (r *result) afterReload(before, after *Config) *result {
 	next := &result{siteTargets: siteTargets{}, shares: policiesByView{}, inherited: true}
 	for _, v := range after.Views {

@@ -52,13 +52,13 @@ type adjustment struct {
 	adjuster backend.Adjuster
 	zone     string
 	sets     []backend.RRset
-	from     map[answerKey]*endpoint.Endpoint // the endpoints of sets
+	from     map[answerKey]*endpoint.Endpoint // the endpoints from which sets were made
 }
 
-// answerKey finds the endpoint of a returned RRset: the one with its type or, with typ = "", the first one with its name.
+// answerKey finds the endpoint of a returned RRset by name and type. With typ = "", it finds the first endpoint with the name.
 type answerKey struct{ name, setID, typ string }
 
-// adjustments returns the necessary calls, and the endpoints that need none.
+// adjustments returns the necessary calls of backend.Adjuster, and the endpoints that need no call.
 func (p *Provider) adjustments(in []*endpoint.Endpoint, snapshot *zones.Snapshot) (pending []*adjustment, rest []*endpoint.Endpoint) {
 	byPlace := map[zones.ViewZone]*adjustment{}
 	for _, e := range in {
@@ -81,7 +81,7 @@ func (p *Provider) adjustments(in []*endpoint.Endpoint, snapshot *zones.Snapshot
 			continue
 		}
 		if r.TTL == 0 {
-			r.TTL = v.TTL // the service may raise it
+			r.TTL = v.TTL // the service may raise the TTL
 		}
 		q := byPlace[v.In(zone)]
 		if q == nil {
@@ -123,7 +123,7 @@ func (q *adjustment) endpoints(p *Provider, sets []backend.RRset) []*endpoint.En
 	return out
 }
 
-// refusals converts the error of a call to refusals. It returns an error if that does not name the rejected records.
+// refusals converts the error of a call to refusals. It returns an error if err does not name the rejected records.
 func (q *adjustment) refusals(p *Provider, err error, snapshot *zones.Snapshot) ([]refusal, error) {
 	if err == nil {
 		return nil, nil

@@ -13,7 +13,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/policy"
 )
 
-// sharePolicies returns how the names of a view are shared, as decided in the last Adjust; nil before the first one.
+// sharePolicies returns how the names of a view are shared, as decided in the last Adjust; nil before the first Adjust.
 func (p *Provider) sharePolicies(v *zones.View) map[string]share.Policy {
 	return p.result.Load().shares[v.Name]
 }
@@ -22,8 +22,8 @@ func (p *Provider) sharePolicies(v *zones.View) map[string]share.Policy {
 // other clusters share them.
 type policiesByView map[string]map[string]share.Policy
 
-// lastSharePolicies returns the policies with which an Adjust begins: those of existing records that are checked for readiness. This
-// continues while they are kept after their object was deleted.
+// lastSharePolicies returns the policies with which an Adjust begins: the last policies of existing names that are checked for readiness.
+// So the check continues while the records are kept after their object was deleted.
 func (p *Provider) lastSharePolicies(snapshot *zones.Snapshot) policiesByView {
 	policies := policiesByView{}
 	for _, v := range p.views.All {
@@ -50,8 +50,8 @@ func (p *Provider) addSharePolicies(policies policiesByView, decisions []policy.
 		if !isPublished || backend.Reserved(d.Host) || d.Share == nil && snapshot.SharedAt(v, d.Host) == nil {
 			continue
 		}
-		sharePolicy := share.Policy{Share: d.Share != nil && v.Backend.Limits().Unshared == ""} // an annotation can request it in any view
-		host := strings.Clone(d.Host)                                                           // it shares the memory of a request
+		sharePolicy := share.Policy{Share: d.Share != nil && v.Backend.Limits().Unshared == ""} // an annotation can set Share in any view
+		host := strings.Clone(d.Host)                                                           // d.Host shares the memory of a request
 		if sharePolicy.Share {
 			sharePolicy.Priority, sharePolicy.Ready = d.Share.Priority, p.readinessOf(d.Behind, host)
 		}
@@ -59,7 +59,7 @@ func (p *Provider) addSharePolicies(policies policiesByView, decisions []policy.
 	}
 }
 
-// readinessOf returns a function that reports whether one of the objects has ready endpoints for a host; nil: this is not checked.
+// readinessOf returns a function that reports whether one of the objects has ready endpoints for a host, or nil if that is not checked.
 func (p *Provider) readinessOf(refs []claim.Ref, host string) func(time.Duration) health.State {
 	if len(refs) == 0 || p.config.Ready == nil || p.config.Claims == nil {
 		return nil
@@ -106,7 +106,7 @@ func (policies policiesByView) sharedByOthers(v *zones.View, host string, snapsh
 	return nil
 }
 
-// sharedIn returns the shared names in the zone of a job; none if the zone could not be listed.
+// sharedIn returns the shared names in the zone of a job. The result is empty if the zone could not be listed.
 func (p *Provider) sharedIn(snapshot *zones.Snapshot, j *job) *share.Zone {
 	if content := snapshot.At(j.view.In(j.zone), 0); content != nil && content.Shared != nil {
 		return content.Shared.WithPresence(p.watches.Presence(j.view.Name, j.zone, time.Now()))

@@ -12,10 +12,10 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/zones"
 )
 
-// UpdateSharedNames updates shared names without external-dns: it writes this cluster's heartbeat, and excludes clusters that have none or
-// no ready endpoints. If a zone cannot be read or written, the others are still updated, and that zone is tried again later.
+// UpdateSharedNames updates shared names without external-dns: it writes this cluster's heartbeat, and excludes clusters without a
+// heartbeat or ready endpoints. A zone that cannot be read or written is retried later, and the other zones are still updated.
 func (p *Provider) UpdateSharedNames(ctx context.Context) error {
-	const more = 5 // attempts, where clusters whose pods fail together write the same names
+	const more = 5 // maximum number of retries: clusters whose pods fail together write the same names at the same time
 	overtaken, err := p.trySharedUpdate(ctx, false, more)
 	for attemptsLeft := more - 1; overtaken; attemptsLeft-- {
 		overtaken, err = p.trySharedUpdate(ctx, true, attemptsLeft)
@@ -80,7 +80,7 @@ func (p *Provider) mayShareNames(snapshot *zones.Snapshot) bool {
 }
 
 // writeShared makes changes that follow from the records of all clusters. They need no checks of addresses and deletions, because each
-// cluster's records passed those when it stored them.
+// cluster's records passed these checks when the cluster stored them.
 func (p *Provider) writeShared(
 	ctx context.Context, at zones.ViewZone, changes []backend.Change, snapshot *zones.Snapshot,
 ) (overtaken bool, _ error) {

@@ -10,9 +10,9 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/zones"
 )
 
-// runInOrder makes the changes of jobs. The ownership record of a zone's own name can be in the zone above, so that no backend can change
-// both together. Like a backend, runInOrder then creates the ownership record first and deletes it last, and undoes that creation if the
-// record is rejected.
+// runInOrder makes the changes of jobs. The ownership record of a zone's apex can be in the parent zone, so that no backend can change it
+// together with the owned record. Like a backend, runInOrder then creates the ownership record first and deletes it last, and undoes that
+// creation if the record is rejected.
 func (p *Provider) runInOrder(ctx context.Context, jobs []*job, snapshot *zones.Snapshot, out *outcome) {
 	first, last := takeSeparateOwnership(jobs, snapshot.Zoning)
 	if len(first)+len(last) == 0 {
@@ -41,8 +41,8 @@ func (p *Provider) runInOrder(ctx context.Context, jobs []*job, snapshot *zones.
 	p.run(ctx, p.jobsOf(last, out), snapshot, out)
 }
 
-// takeSeparateOwnership removes the changes of ownership records from the jobs that do not have the zone of their records. last are the
-// deletions, except those that make room for an ownership record with another set identifier.
+// takeSeparateOwnership removes the changes of ownership records that are in another zone than the owned record from jobs. last are the
+// deletions, unless they make room for an ownership record with another set identifier. first are all other changes.
 func takeSeparateOwnership(jobs []*job, zoning *zones.Zoning) (first, last []*entry) {
 	var all []*entry
 	for _, j := range jobs {
@@ -69,7 +69,7 @@ func takeSeparateOwnership(jobs []*job, zoning *zones.Zoning) (first, last []*en
 	return first, last
 }
 
-// failedUnits returns the units in which one of the entries has failed, each with an error for its other entries.
+// failedUnits returns the units (host names in a view) with a failed entry, each with an error for the unit's other entries.
 func failedUnits(entries []*entry, out *outcome) map[unitKey]error {
 	failed := map[unitKey]error{}
 	for _, x := range entries {

@@ -11,7 +11,7 @@ import (
 )
 
 // Switch implements extdns.Provider with a Provider that can be replaced while calls are running. The zero value has no Provider yet: all
-// calls fail, and external-dns repeats them.
+// calls fail, and external-dns retries them.
 type Switch struct {
 	mu      sync.Mutex
 	current *activeProvider
@@ -22,7 +22,7 @@ type activeProvider struct {
 	provider *Provider
 	calls    int
 	replaced bool
-	idle     chan struct{} // closed once replaced and without calls
+	idle     chan struct{} // closed when the Provider has been replaced and its last call has returned
 }
 
 var errStarting = errors.New("the configuration is not loaded yet")
@@ -60,7 +60,7 @@ func (u *activeProvider) endIfIdle() {
 	}
 }
 
-// begin starts a call of the current Provider. The caller calls done when it has returned.
+// begin starts a call of the current Provider. The caller calls done when that call has returned.
 func (s *Switch) begin() (p *Provider, done func(), err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -77,7 +77,6 @@ func (s *Switch) begin() (p *Provider, done func(), err error) {
 	}, nil
 }
 
-// call calls the current Provider.
 func call[T any](s *Switch, ask func(*Provider) (T, error)) (answer T, err error) {
 	p, done, err := s.begin()
 	if err != nil {
@@ -87,7 +86,7 @@ func call[T any](s *Switch, ask func(*Provider) (T, error)) (answer T, err error
 	return ask(p)
 }
 
-// do is call for functions that only return an error.
+// do is like call, for functions that only return an error.
 func (s *Switch) do(ask func(*Provider) error) error {
 	_, err := call(s, func(p *Provider) (struct{}, error) { return struct{}{}, ask(p) })
 	return err
@@ -128,7 +127,7 @@ func (s *Switch) ApplyParts(ctx context.Context, parts iter.Seq2[*plan.Changes, 
 
 // CheckServers calls CheckServers of the Provider that serves now.
 func (s *Switch) CheckServers(ctx context.Context) {
-	_ = s.do(func(p *Provider) error { p.CheckServers(ctx); return nil }) // before there is one, there is nothing to check
+	_ = s.do(func(p *Provider) error { p.CheckServers(ctx); return nil }) // before there is a Provider, there is nothing to check
 }
 
 // UpdateSharedNames calls UpdateSharedNames of the Provider that serves now.

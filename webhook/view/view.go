@@ -29,8 +29,8 @@ type View struct {
 	Name        string
 	Zones       []string // canonical names
 	Backend     backend.Backend
-	BackendName string        // the kind of backend, "rfc2136": for metrics and messages
-	TTL         time.Duration // for records without a TTL; 0: the backend's default
+	BackendName string        // the kind of backend, such as "rfc2136", for metrics and messages
+	TTL         time.Duration // the TTL of records that specify no TTL; 0 means the backend's default
 }
 
 // String is the view's name and zones, for messages.
@@ -40,7 +40,7 @@ func (v *View) String() string { return (*zones.View)(v).String() }
 type Claims interface {
 	// Snapshot returns the current objects. It does not change afterwards.
 	Snapshot() claim.Facts
-	// Resolve reads objects that external-dns has read before the index.
+	// Resolve fetches objects that external-dns has reported and that the index does not have yet.
 	Resolve(ctx context.Context, refs []claim.Ref) error
 	// Synced returns why the index is incomplete, or nil.
 	Synced() error
@@ -49,21 +49,21 @@ type Claims interface {
 // Config configures a Provider.
 type Config struct {
 	Views []View // at least one; names are unique
-	// Places identify the DNS services of the views, by the views' names. If one changes in a reload, what is known about the records of
-	// that view is discarded.
+	// Places identify the DNS services of the views, by the views' names. If a view's service changes in a reload, what is known about the
+	// records of that view is discarded.
 	Places map[string]string
-	// Found returns the zones of each view that are not in the configuration, or why they are unknown. nil: there are none. All calls but
-	// Filter use it.
+	// Found returns the zones of each view that are not in the configuration, or why they are unknown. It is nil if all zones are in the
+	// configuration. All calls but Filter use it.
 	Found  func() (map[string][]zonesource.Zone, error)
 	Policy *policy.Policy
-	Claims Claims // nil: no rule needs objects
-	// IngressClasses returns the IngressClasses of the cluster; nil: they are unknown.
+	Claims Claims // nil if no rule needs objects
+	// IngressClasses returns the IngressClasses of the cluster. It is nil if they are unknown.
 	IngressClasses func() []string
-	// LastDefaultClass returns policy.Facts.LastDefaultClass; nil: there is none.
+	// LastDefaultClass, if set, returns policy.Facts.LastDefaultClass.
 	LastDefaultClass func() string
-	// Changes returns the latest changes of the claims; nil: they are unknown.
+	// Changes returns the latest changes of the claims. It is nil if they are unknown.
 	Changes func() claim.Changes
-	// Interrupted returns policy.Facts.Interrupted; nil: the claims are always current.
+	// Interrupted returns policy.Facts.Interrupted. It is nil if the claims are always current.
 	Interrupted func() string
 	// OtherSources means that external-dns may read objects that Claims does not have, so that the Provider is never Settled.
 	OtherSources bool
@@ -73,7 +73,7 @@ type Config struct {
 	Refused func(ctx context.Context, refused []policy.Refusal)
 	// Tell, if set, is called in every Adjust with the notices for the users of objects.
 	Tell func(ctx context.Context, notices []Notice)
-	// Site returns the site's public addresses for a target of kind wanIP; nil: they are unknown.
+	// Site returns the site's public addresses for a target of kind wanIP. It is nil if they are unknown.
 	Site func(target string) policy.Site
 	// Addresses is a field of policy.Facts.
 	Addresses func(target string) policy.ObjectAddresses
@@ -82,7 +82,7 @@ type Config struct {
 	// Check and Ready are fields of policy.Facts.
 	Check func(target, address string, ttl time.Duration) (policy.Health, error)
 	Ready func(c *claim.Claim, host string, ttl time.Duration) policy.Health
-	// ReadyUnknown returns why Ready has no information, and the consequences; nil: it always has.
+	// ReadyUnknown returns why Ready has no information, and the consequences. It is nil if Ready always has information.
 	ReadyUnknown func() string
 	// Registry determines which records external-dns owns.
 	Registry ownership.Registry
@@ -90,21 +90,22 @@ type Config struct {
 	DryRun bool
 	// Thorough makes every Adjust search for outdated records that external-dns does not own, even if that takes long.
 	Thorough bool
-	// MaxDeleteShare is the largest fraction of an owner's records in a zone that may be deleted at once. 0: one half. 1 or more: no limit.
+	// MaxDeleteShare is the largest fraction of an owner's records in a zone that may be deleted at once. The default is 0.5. A value of 1 or
+	// more disables the limit.
 	MaxDeleteShare float64
-	// MinDeletes is how many deletions are always allowed. 0: 20.
+	// MinDeletes is how many deletions are always allowed. The default is 20.
 	MinDeletes int
 	// DeleteAfter is how long a name is kept after the last object that requests it was deleted (rails.deleteAfter).
 	DeleteAfter time.Duration
 	// KeepAddresses is how long a name keeps the address of an object that has lost it (rails.keepAddresses). Names with the address of a
 	// target are kept as long as the object exists.
 	KeepAddresses time.Duration
-	// LeaveOutAfter is the time without a heartbeat after which a cluster's addresses are removed from shared names. 0: 5 minutes.
+	// LeaveOutAfter is the time without a heartbeat after which a cluster's addresses are removed from shared names. The default is 5 minutes.
 	LeaveOutAfter time.Duration
 	// Warn, if set, is called with important warnings, once for each. They are also logged.
 	Warn    func(ctx context.Context, reason, message string)
 	Log     *slog.Logger
-	Metrics *Metrics // see NewMetrics; a new Provider gets those of its predecessor
+	Metrics *Metrics // see NewMetrics; a new Provider gets the metrics of its predecessor
 }
 
 // Provider publishes what external-dns requests in the views. It implements extdns.Provider.
@@ -127,10 +128,10 @@ type Provider struct {
 	decisionLog         decisionLog
 	repeats             repeats
 	ownershipMismatches ownershipMismatches
-	inSyncVersion       atomic.Pointer[uint64]      // the version of the claims that is completely published; nil: none
-	successor           atomic.Pointer[Provider]    // after a reload
+	inSyncVersion       atomic.Pointer[uint64]      // the version of the claims that is completely published, or nil
+	successor           atomic.Pointer[Provider]    // the Provider that has replaced this one in a reload
 	viewsChanged        atomic.Bool                 // the set identifiers in the last response to an Adjust have another meaning now
-	settled             atomic.Pointer[func() bool] // see Settled; nil: it is false
+	settled             atomic.Pointer[func() bool] // computes the result of Settled; nil means false
 	survey              work.Fresh[[][]listed]      // the states of all names
 }
 
@@ -148,7 +149,7 @@ func New(c Config) (*Provider, error) {
 		lasting: newLasting(), partSize: defaultPartSize,
 	}
 	p.result.Store(&result{})
-	seed := maphash.MakeSeed() // the same for all, because knowledge uses their hashes of names together
+	seed := maphash.MakeSeed() // one seed for all three, because the type knowledge looks up a name in their maps with one hash
 	p.decisionLog.seed, p.repeats.seed, p.ownershipMismatches.seed = seed, seed, seed
 	for i := range c.Views {
 		v := (*zones.View)(&c.Views[i])
@@ -159,7 +160,7 @@ func New(c Config) (*Provider, error) {
 			return nil, fmt.Errorf("view %q exists twice", v.Name)
 		}
 		if _, adjusts := v.Backend.(backend.Adjuster); adjusts {
-			p.partSize = math.MaxInt // only the responses for all records of a zone show whether an error is about one of them
+			p.partSize = math.MaxInt // one part: only a response for all records of a zone shows whether an error is about a single record
 		}
 		p.views.ByName[v.Name] = v
 		p.views.Names = append(p.views.Names, v.Name)

@@ -7,8 +7,9 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/zones"
 )
 
-// hostsWithoutAddress returns policy.Facts.WithoutAddress: the hosts that rules may publish without an address, and the published ones
-// whose objects have lost it. So a name with the address of a target is kept while a controller is upgraded or a load balancer is replaced.
+// hostsWithoutAddress returns policy.Facts.WithoutAddress: the hosts that rules may publish without an address, and published hosts whose
+// objects have lost their address. So a name with the address of a target is kept while a controller is upgraded or a load balancer is
+// replaced.
 func (p *Provider) hostsWithoutAddress(facts claim.Facts, snapshot *zones.Snapshot) (hosts []string) {
 	for c := range claim.Pending(facts) {
 		for _, host := range c.Hosts {
