@@ -48,10 +48,10 @@ type Registry struct {
 	kind, owner string
 	namespace   string // "" for all namespaces
 	names       mapper.AffixNameMapper
-	affixes     unique.Handle[affixes] // only for the kind "txt"
+	affixes     unique.Handle[affixes] // only set for the kind "txt"
 	wildcard    string                 // replaces the * of a wildcard in the names of ownership records; "" if nothing does
 	underscore  bool                   // the names of the ownership records are not valid host names
-	longest     int                    // maximum length that is added to a record's name to get that of its ownership record
+	longest     int                    // by how many bytes the name of an ownership record can be longer than the record's name
 }
 
 // New returns the Registry of an external-dns with these flags.
@@ -72,8 +72,8 @@ func New(c Config) Registry {
 // Owner returns the owner ID of the external-dns.
 func (r Registry) Owner() string { return r.owner }
 
-// Owns reports whether the external-dns owns a record. texts returns the values of the TXT record with a name and the set identifier of the
-// record, or none if it does not exist.
+// Owns reports whether the external-dns owns a record. texts must look up the TXT record with the given name and the record's set
+// identifier, and return its values, or nil if it does not exist.
 //
 // It returns false if the owner is unknown: the ownership record is encrypted, has the format from before external-dns v0.12, or the
 // registry is not in the zone.
@@ -119,7 +119,7 @@ func Namespace(object string) string {
 // Doubts reports whether an owner ID that external-dns has sent differs from the configured one.
 func (r Registry) Doubts(owner string) bool { return r.kind == "txt" && owner != r.owner }
 
-// DoubtfulID describes the problem with an owner ID of external-dns and how to fix it. It returns "" if there is none.
+// DoubtfulID describes the problem with an owner ID of external-dns and how to fix it. It returns "" if the ID has no problem.
 func DoubtfulID(owner string) string {
 	if strings.Contains(owner, ",") {
 		return fmt.Sprintf("external-dns has the owner ID %s. It reads an owner ID only up to the first comma, so it will never update or "+

@@ -11,9 +11,9 @@ import (
 	"sigs.k8s.io/external-dns/registry/mapper"
 )
 
-// Records yields the name and type of all records to which an ownership record with this name may belong. Its name begins with the prefix
-// of external-dns, which ends with the type, followed by the record's name. Before v0.12 there was no type, which is "" here. The caller
-// must check which of the records exists.
+// Records yields the name and type of all records to which an ownership record with the name text may belong. text consists of
+// external-dns's prefix, which ends with the type, and the record's name. Before v0.12 the prefix had no type, and typ is then "". The
+// caller must check which of the records exists.
 func Records(text string) iter.Seq2[string, string] {
 	return func(yield func(name, typ string) bool) {
 		if !yield(text, "") {
@@ -98,7 +98,7 @@ func Types() []string {
 	}
 }
 
-// Prefix returns the --txt-prefix with which a record has an ownership record with the name text.
+// Prefix returns the --txt-prefix that makes text the name of the ownership record for this name and type.
 func Prefix(text, name, typ string) string {
 	before, typ := strings.TrimSuffix(text, name), strings.ToLower(typ)
 	if prefix, ok := strings.CutSuffix(before, typ+"-"); ok {
@@ -132,7 +132,7 @@ func (r Registry) TextName(name, typ string) string {
 }
 
 // Notes reports whether text can be the name of the ownership record for a host's record with a type, or with any type if typ is "".
-// Clusters with a common zone can have different prefixes and suffixes. Notes recognizes all that are separated from the host by a
+// Clusters with a common zone can have different prefixes and suffixes. Notes recognizes every affix that is separated from the host by a
 // hyphen, a dot or an underscore.
 func (r Registry) Notes(text, host, typ string) bool {
 	if typ == "" {
@@ -191,7 +191,7 @@ func (r Registry) NotedAt(text string) iter.Seq2[string, string] {
 	}
 }
 
-// affix contains the texts before and after the first label of a record's name in the name of its ownership record.
+// affix is what external-dns adds before and after the first label of a record's name to get the name of the ownership record.
 type affix struct{ typ, before, after string }
 
 // affixes contains the affix of each of Types. It is an array, so that registries can be compared.
@@ -251,8 +251,8 @@ func Sealed(text string) bool {
 	return err == nil && len(sealed) >= shortest
 }
 
-// Inner returns a TXT value without its surrounding quotes. external-dns writes ownership records with quotes, and does not escape those
-// inside, which an owner ID can contain.
+// Inner returns a TXT value without its surrounding quotes. external-dns writes ownership records with quotes, and does not escape inner
+// quotes, which an owner ID can contain.
 func Inner(text string) string {
 	if len(text) > 1 && text[0] == '"' && text[len(text)-1] == '"' {
 		return text[1 : len(text)-1]
@@ -272,7 +272,7 @@ func Labels(text string) endpoint.Labels {
 	return labels
 }
 
-// ReadLabels adds the labels in an ownership record to a map. So the caller can reuse the map: 100,000 new ones would need more time than
+// ReadLabels adds the labels in an ownership record to a map. So the caller can reuse the map: 100,000 new maps would need more time than
 // the rest of the response to external-dns.
 func ReadLabels(labels endpoint.Labels, text string) (ok bool) {
 	const heritage = "external-dns"
