@@ -24,8 +24,8 @@ type Provider interface {
 	// Records returns all existing records, or an error, but never an incomplete list. If it returns the same slice as before, nothing has
 	// changed since. Callers do not modify the result.
 	Records(ctx context.Context) ([]*endpoint.Endpoint, error)
-	// Adjust converts the endpoints that external-dns has found to those that should be published. It may modify and return the endpoints,
-	// but must not store them, because their strings share the memory of the request.
+	// Adjust converts the endpoints that external-dns has found to the endpoints that should be published. It may modify and return the
+	// endpoints, but must not store them, because their strings share the memory of the request.
 	Adjust(ctx context.Context, endpoints []*endpoint.Endpoint) ([]*endpoint.Endpoint, error)
 	// Apply makes the changes. After an error, external-dns computes the missing changes again. The strings of the changes share the memory
 	// of the request.
@@ -37,7 +37,7 @@ type Provider interface {
 type PartApplier interface {
 	Provider
 	// ApplyParts makes the changes of all parts together, like Apply. A part is valid until the next one is read, and its strings share the
-	// memory of the request. An error instead of a part is the last element. Then nothing must be changed.
+	// memory of the request. If parts yields an error, the sequence ends, and ApplyParts must not change anything.
 	ApplyParts(ctx context.Context, parts iter.Seq2[*plan.Changes, error]) error
 }
 
@@ -57,16 +57,16 @@ type Options struct {
 	// the synchronization continues when Wait returns. Wait must leave enough of the Budget to list the records. Its time is not part of the
 	// duration for Observe.
 	Wait func(ctx context.Context)
-	// BudgetAfterWait makes the Budget begin when Wait returns, for an external-dns whose timeout is longer than both together.
+	// BudgetAfterWait makes the Budget begin when Wait returns, for an external-dns whose timeout is longer than Wait and Budget together.
 	BudgetAfterWait bool
 	// AdjustParts, if set, is called instead of Provider.Adjust while the request is still being read, and passes its result to respond. So
 	// 100,000 endpoints are never in memory at the same time. Parts in both directions are valid until the next one, and their strings share
-	// the memory of the request. An error instead of a part is the last element. The response is only sent if AdjustParts succeeds.
+	// the memory of the request. If parts yields an error, the sequence ends. The response is only sent if AdjustParts succeeds.
 	AdjustParts func(ctx context.Context, parts iter.Seq2[[]*endpoint.Endpoint, error], respond func([]*endpoint.Endpoint)) error
 	// Records, if set, returns the encoded records for GET /records, instead of Provider.Records.
 	Records func(ctx context.Context) ([]byte, error)
 	// Labelled, if set, returns the encoded records with their owners as labels, and without ownership records. The Handler then also serves
-	// all calls below /labels, where GET /records returns these. So external-dns has to read only half as many records.
+	// all calls below /labels, where GET /records uses Labelled. So external-dns has to read only half as many records.
 	Labelled func(ctx context.Context) ([]byte, error)
 	// Told, if set, reports whether an error has been logged already.
 	Told func(error) bool
@@ -84,7 +84,7 @@ const (
 const (
 	defaultBudget  = 13 * time.Second
 	defaultMaxBody = 64 << 20
-	inParts        = 8 // factor for the maximum size of changes, enough for 100,000 names of any length
+	inParts        = 8 // factor by which the changes for a PartApplier may exceed MaxBody; enough for 100,000 names of any length
 	// grace is how long a provider may take to return its error after its context has ended.
 	grace = time.Second
 	// clientCap is the default size limit for responses in external-dns v0.23 and later, in bytes. external-dns exits if it is exceeded.

@@ -48,7 +48,6 @@ func Handler(p Provider, o Options, log *slog.Logger) http.Handler {
 	return r
 }
 
-// handler is the state of a Handler.
 type handler struct {
 	provider Provider
 	options  Options
@@ -56,7 +55,7 @@ type handler struct {
 	large    sync.Once // logs the first response that is near or above external-dns's size limit
 }
 
-// call handles a request. It reads the request's body and returns the response's. If both results are nil, the status is 204.
+// call handles a request. It reads the request's body and returns the response's body. If both results are nil, the status is 204.
 type call func(ctx context.Context, in *body) ([]byte, error)
 
 func (h *handler) negotiate(context.Context, *body) ([]byte, error) {

@@ -43,12 +43,12 @@ var (
 	errSyntax = errors.New("the request does not contain endpoints or changes of external-dns")
 )
 
-// partReader decodes a body, of which it has only one window in memory. Strings share the memory of their window, so each window is newly
-// allocated.
+// partReader decodes a body, and keeps only one window (a chunk of the body) in memory. Decoded strings share the memory of their window,
+// so each window is newly allocated.
 type partReader struct {
 	scanner
 	body io.Reader
-	err  error // of body
+	err  error // the last error from reading body
 	part []*endpoint.Endpoint
 }
 
@@ -179,7 +179,7 @@ func (r *partReader) changes(yield func(*plan.Changes, error) bool) error {
 	}))
 }
 
-// whole returns the error from reading the only value of the body, or an error if anything follows that value.
+// whole is called with the error from reading the body's top-level value. It returns err, or a new error if anything follows the value.
 func (r *partReader) whole(err error) error {
 	if err == nil && (r.next() != 0 || !errors.Is(r.err, io.EOF)) {
 		return r.broken(errSyntax)
@@ -187,7 +187,7 @@ func (r *partReader) whole(err error) error {
 	return err
 }
 
-// endpoints reads an array of endpoints into to. It calls full after each part, and returns errEnough if that returns false.
+// endpoints reads an array of endpoints into to. It calls full after each part, and returns errEnough if full returns false.
 func (r *partReader) endpoints(to *[]*endpoint.Endpoint, full func() bool) error {
 	if r.next() != '[' {
 		return r.value(to) // null

@@ -21,7 +21,6 @@ type statusError struct {
 func (e *statusError) Error() string { return e.err.Error() }
 func (e *statusError) Unwrap() error { return e.err }
 
-// statusOf returns the HTTP status for an error.
 func statusOf(err error) int {
 	if e, ok := errors.AsType[*statusError](err); ok {
 		return e.status
@@ -118,7 +117,7 @@ func (b *body) Read(p []byte) (int, error) {
 func (b *body) all() ([]byte, error) {
 	var all bytes.Buffer
 	if b.size <= b.limit {
-		all.Grow(int(max(b.size, 0)) + bytes.MinRead) // avoids copying it while it grows
+		all.Grow(int(max(b.size, 0)) + bytes.MinRead) // avoids copying the buffer while it grows
 	}
 	_, err := all.ReadFrom(b)
 	return all.Bytes(), err
