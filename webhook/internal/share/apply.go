@@ -21,7 +21,7 @@ func (z *Zone) Apply(ctx context.Context, log *slog.Logger, b backend.Backend, c
 		return b.Apply(ctx, z.name, changes)
 	}
 	var failed []error
-	conflicts := map[string]conflict{} // the last one of each host
+	conflicts := map[string]conflict{} // the last conflict of each host
 	units := z.rotated(backend.Units(changes))
 	for current, size := z, len(units); ; {
 		retry, errs := current.apply(ctx, log, b, units[:size], policies)
@@ -42,7 +42,7 @@ func (z *Zone) Apply(ctx context.Context, log *slog.Logger, b backend.Backend, c
 			return errors.Join(append(failed, errorFor(slices.Concat(units...), backend.Errors(err)[0]))...)
 		}
 		size = min(batchAfterConflict, len(units))
-		hosts := make(map[string]bool, size) // the others will have changed again when their batch is written
+		hosts := make(map[string]bool, size) // only this batch is parsed: other hosts will have changed again when their batch is written
 		for _, unit := range units[:size] {
 			hosts[unit[0].Group()] = true
 		}
@@ -50,14 +50,14 @@ func (z *Zone) Apply(ctx context.Context, log *slog.Logger, b backend.Backend, c
 	}
 }
 
-// conflict is a group of changes that failed because the records of its host have changed since they were read.
+// conflict is a unit (all changes of one host) that failed because the host's records have changed since they were read.
 type conflict struct {
 	unit      []backend.Change
-	txtValues []string // of the TXT record with the clusters' records, as they were read before the attempt
+	txtValues []string // the values of the TXT record with the clusters' records, as read before the attempt
 	err       *backend.Error
 }
 
-// apply makes the changes of some names, and returns those that have to be tried again because of a conflict.
+// apply makes the changes of some names, and returns the units that must be retried because of a conflict.
 func (z *Zone) apply(
 	ctx context.Context, log *slog.Logger, b backend.Backend, units [][]backend.Change, policies map[string]Policy,
 ) (retry []conflict, failed []error) {
@@ -125,7 +125,7 @@ func (z *Zone) txtValues(host string) []string {
 	return nil
 }
 
-// errorFor returns an error about the changes that external-dns requested, instead of those that were written for them.
+// errorFor returns an error about the changes that external-dns requested, instead of the changes that were written for them.
 func errorFor(unit []backend.Change, e *backend.Error) *backend.Error {
 	said := backend.Unreached(e.Op, e.Zone, unit, e.Err)
 	if said.Kind = e.Kind; e.Key != (backend.Key{}) && e.Key != said.Key {
@@ -186,7 +186,7 @@ func (z *Zone) changesFor(unit []backend.Change, policy Policy) (_ []backend.Cha
 }
 
 // newName returns a name that this cluster begins to share: with the records of other clusters from the TXT record, and this cluster's
-// existing records as the answer. Records of this cluster in the TXT record are outdated, because the name does not answer them.
+// existing records as the answer. Records of this cluster in the TXT record are outdated, because they are not published at the name.
 func (z *Zone) newName(host string) *Name {
 	n := &Name{Host: host, Answer: z.unshared(host)}
 	if unanswered := z.unanswered[host]; unanswered != nil {
@@ -195,7 +195,7 @@ func (z *Zone) newName(host string) *Name {
 	return n
 }
 
-// ifUnchanged adds preconditions to the changes of a host, of which there is at least one: these records must still exist unchanged.
+// ifUnchanged adds a precondition to the changes of a host: the records in existing must be unchanged. changes must not be empty.
 func ifUnchanged(existing []backend.RRset, changes []backend.Change) []backend.Change {
 	changes = slices.Clip(changes)
 	for i := range existing {
@@ -212,7 +212,7 @@ func createsName(unit []backend.Change) bool {
 		slices.ContainsFunc(unit, func(c backend.Change) bool { return c.Key().Name == c.Group() })
 }
 
-// replacing returns the records of all clusters, with those of one cluster replaced; without records, the cluster is removed.
+// replacing returns the records of all clusters, with the entry of own.Cluster replaced by own, or removed if own has no records.
 func (n *Name) replacing(own ClusterRecords) []ClusterRecords {
 	clusters := slices.DeleteFunc(slices.Clone(n.Clusters), func(p ClusterRecords) bool { return p.Cluster == own.Cluster })
 	if len(own.Records) == 0 {
@@ -222,8 +222,8 @@ func (n *Name) replacing(own ClusterRecords) []ClusterRecords {
 	return slices.Insert(clusters, i, own)
 }
 
-// replaceClusters returns the changes of a shared name that gets other records of clusters. The precondition of them all is that the TXT
-// record with these records is unchanged.
+// replaceClusters returns the changes that replace n.Clusters by clusters, in the TXT record and in the answer. All changes have the
+// precondition that the TXT record is unchanged.
 func (z *Zone) replaceClusters(n *Name, clusters []ClusterRecords) ([]backend.Change, error) {
 	txt, err := encodeClusters(n.Host, clusters, n.Clusters...)
 	if err != nil {
@@ -233,7 +233,7 @@ func (z *Zone) replaceClusters(n *Name, clusters []ClusterRecords) ([]backend.Ch
 }
 
 // answerChanges returns the changes from one answer to another. A record of the old answer is also replaced if another program has changed
-// it, but only if its ownership record is that of shared names or of this cluster. All other existing records are kept.
+// it, but only if its ownership record names Owner or this cluster. All other existing records are kept.
 func (z *Zone) answerChanges(host string, oldTXT, newTXT *backend.RRset, oldAnswer, newAnswer []backend.RRset) []backend.Change {
 	var changes []backend.Change
 	if oldTXT != nil || newTXT != nil {

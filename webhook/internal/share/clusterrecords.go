@@ -1,5 +1,5 @@
 // Package share implements names that several clusters publish. The records of each cluster are stored in a TXT record of the zone, and the
-// answer is computed from them, so no cluster has to know the others.
+// answer (the records published at the name) is computed from them, so no cluster has to know the other clusters.
 package share
 
 import (
@@ -12,17 +12,17 @@ import (
 type ClusterRecords struct {
 	Cluster  string          // the owner ID of its external-dns
 	Priority int             // the answer has only the records with the lowest priority
-	Excluded bool            // the cluster has no heartbeat or no ready pods, so its records are only in the answer if all are excluded
-	Records  []backend.RRset // as its external-dns requests them, with ownership records; sorted by key
+	Excluded bool            // the cluster has no heartbeat or no ready pods; its records are only used if all clusters are excluded
+	Records  []backend.RRset // the records that its external-dns requests, with ownership records; sorted by key
 
-	txt string // the TXT value that they were read from; "": none
+	txt string // the TXT value from which these fields were decoded, or ""
 }
 
 // Owner is the owner in the ownership records of shared names. No external-dns has this owner ID, so none changes them.
 const Owner = "shared-by-clusters"
 
-// computeAnswer returns the records that a host has for those of its clusters: the records with the lowest priority of all clusters that
-// are not excluded. If all are excluded, the lowest priority of them all is used.
+// computeAnswer returns the records to publish for a host. Of the clusters that are not excluded, it merges the clusters with the lowest
+// priority. If all clusters are excluded, they are all considered.
 func computeAnswer(host string, clusters []ClusterRecords) []backend.RRset {
 	chosen := slices.Clone(clusters)
 	if slices.ContainsFunc(chosen, func(p ClusterRecords) bool { return !p.Excluded }) {

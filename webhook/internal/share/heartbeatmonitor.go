@@ -12,7 +12,7 @@ import (
 // HeartbeatMonitor tracks the heartbeats of the other clusters in a zone. It measures time by its own clock, from the moment at which it
 // has seen a heartbeat itself.
 type HeartbeatMonitor struct {
-	Timeout time.Duration // without a heartbeat, until a cluster's records are excluded
+	Timeout time.Duration // time without a heartbeat after which a cluster's records are excluded
 
 	lastHeartbeats map[string]lastHeartbeat
 	checkedAt      time.Time
@@ -20,7 +20,7 @@ type HeartbeatMonitor struct {
 	failedHosts    map[string]time.Time // when this cluster lost the ready pods of a host, if that is within failureWindow
 }
 
-// failureWindow is the time within which clusters count as having failed together. A cluster needs a part of it to read that others failed.
+// failureWindow is the time within which clusters count as having failed together. It includes the time to notice each other's failure.
 const failureWindow = 10 * time.Second
 
 // FailedRecently reports whether this cluster has just lost the ready pods of a host. Then the zone should be read again soon.
@@ -59,11 +59,11 @@ func (m *HeartbeatMonitor) Due(z *Zone, policies map[string]Policy, now time.Tim
 	return append(z.sharedNameChanges(m.lost, policies, m.failedHosts, now), m.heartbeatChange(z, now)...)
 }
 
-// check finds the clusters with shared records whose last heartbeat is too old. The first running cluster excludes their records, and the
-// others do so a little later if it has not.
+// check finds the clusters with shared records whose last heartbeat is too old. The running cluster with the lowest owner ID excludes their
+// records first. Each further cluster waits one Interval longer.
 func (m *HeartbeatMonitor) check(z *Zone, now time.Time) {
 	own := z.registry.Owner()
-	if now.Sub(m.checkedAt) > m.Interval() { // heartbeats of others may have been missed since the last check
+	if now.Sub(m.checkedAt) > m.Interval() { // heartbeats of other clusters may have been missed since the last check
 		maps.DeleteFunc(m.lastHeartbeats, func(cluster string, _ lastHeartbeat) bool { return cluster != own })
 	}
 	next := map[string]lastHeartbeat{}
@@ -80,7 +80,7 @@ func (m *HeartbeatMonitor) check(z *Zone, now time.Time) {
 	}
 	m.lastHeartbeats, m.checkedAt, m.lost = next, now, nil
 	if last, ok := next[own]; !ok || last.value == "" || now.Sub(last.since) > m.Timeout {
-		// This cluster cannot write its own heartbeat. The cause may also affect the others.
+		// This cluster cannot write its own heartbeat. The cause may also affect the other clusters.
 		for cluster, h := range next {
 			if cluster != own {
 				next[cluster] = lastHeartbeat{value: h.value, since: now}
@@ -118,8 +118,8 @@ func (z *Zone) clusters() map[string]bool {
 	return found
 }
 
-// sharedNameChanges returns the changes of the names that this cluster shares, and of those that it begins to share. It adds the hosts for
-// which this cluster has lost its ready pods to failed.
+// sharedNameChanges returns the changes of the names that this cluster shares or begins to share. If this cluster has lost the ready pods
+// of a host, the host is added to failed.
 func (z *Zone) sharedNameChanges(lost []string, policies map[string]Policy, failed map[string]time.Time, now time.Time) []backend.Change {
 	var changes []backend.Change
 	for _, host := range z.hosts() {
@@ -175,8 +175,8 @@ func (z *Zone) sharedNameChanges(lost []string, policies map[string]Policy, fail
 	return changes
 }
 
-// stopSharing returns the changes of a name that this cluster's rules no longer share. While another cluster is running, the name answers
-// the records of the others, and those of this cluster are excluded. Otherwise this cluster gets the name for itself.
+// stopSharing returns the changes of a name that this cluster's rules no longer share. While another cluster is running, the name keeps the
+// other clusters' records, and this cluster's records are excluded. Otherwise this cluster gets the name for itself.
 func (z *Zone) stopSharing(n *Name, lost []string) []backend.Change {
 	own := n.recordsOf(z.registry.Owner())
 	if !n.hasReplacement(own, lost) {
@@ -193,7 +193,7 @@ func (z *Zone) stopSharing(n *Name, lost []string) []backend.Change {
 // lacksOwnership reports whether the existing records of a name are the answer of this and other clusters, and only its ownership records
 // are missing.
 func (z *Zone) lacksOwnership(n *Name) bool {
-	// The ownership record of a zone's own name can be in the parent zone. Then it is not part of the answer, and cannot be repaired.
+	// The ownership record of a zone's apex can be in the parent zone. Then it is not part of the answer, and cannot be repaired.
 	inZone := slices.ContainsFunc(n.Answer, func(r backend.RRset) bool { return r.Name != n.Host })
 	return inZone && len(n.recordsOf(z.registry.Owner()).Records) > 0 && !slices.ContainsFunc(n.Answer, func(r backend.RRset) bool {
 		existing := z.existing(r.Key)
@@ -201,8 +201,8 @@ func (z *Zone) lacksOwnership(n *Name) bool {
 	})
 }
 
-// reviewed returns the records of all clusters after lost clusters are excluded, and this one as its rules and pods require. nil: nothing
-// has changed.
+// reviewed returns the records of all clusters, with lost clusters excluded, and with this cluster updated as its rules and pods require.
+// It returns nil if nothing has changed.
 func (n *Name) reviewed(own string, lost []string, policy Policy) []ClusterRecords {
 	clusters, changed := slices.Clone(n.Clusters), false
 	anyRemains := slices.ContainsFunc(clusters, func(p ClusterRecords) bool {
@@ -225,7 +225,7 @@ func (n *Name) reviewed(own string, lost []string, policy Policy) []ClusterRecor
 	return clusters
 }
 
-// repairs returns the changes that restore the answer of a name if its existing records differ; nil: they do not.
+// repairs returns the changes that restore the answer of a name, or nil if the existing records already match the answer.
 func (z *Zone) repairs(n *Name) []backend.Change {
 	if changes := z.answerChanges(n.Host, n.txt, n.txt, n.Answer, n.Answer); len(changes) > 1 {
 		return changes

@@ -94,7 +94,7 @@ func (m *HeartbeatMonitors) Record(ctx context.Context, log *slog.Logger, view, 
 	}
 }
 
-// Presence returns the presence of the other clusters with shared records in a zone. nil: the zone is not monitored, as in a simulation.
+// Presence returns the presence of the other clusters that share names in a zone, or nil if the zone is not monitored (in a simulation).
 func (m *HeartbeatMonitors) Presence(view, zone string, now time.Time) map[string]Presence {
 	m.mu.Lock()
 	defer m.mu.Unlock()

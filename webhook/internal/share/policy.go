@@ -13,7 +13,7 @@ import (
 type Policy struct {
 	Share    bool
 	Priority int
-	// Ready returns the state of the pods behind the host, if resolvers cache its records for ttl. nil: the rules do not check pods.
+	// Ready returns the state of the pods behind the host, whose records resolvers cache for ttl. It is nil if the rules do not check pods.
 	Ready func(ttl time.Duration) health.State
 
 	failedRecently bool // see HeartbeatMonitor.FailedRecently

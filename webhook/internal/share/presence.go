@@ -37,7 +37,7 @@ func (m *HeartbeatMonitor) Presence() map[string]Presence {
 	return all
 }
 
-// WithPresence returns the zone with the presence of the other clusters. nil: all of them are running.
+// WithPresence returns the zone with the presence of the other clusters. If presence is nil, all clusters count as running.
 func (z *Zone) WithPresence(presence map[string]Presence) *Zone {
 	known := *z
 	known.presence = presence
@@ -47,8 +47,8 @@ func (z *Zone) WithPresence(presence map[string]Presence) *Zone {
 // errUndecided is why the last records of a running cluster cannot be deleted yet.
 var errUndecided = errors.New("the deletion is postponed")
 
-// remaining returns which of the other clusters keep their records after this cluster has deleted its own: all of them if one is running,
-// and none if all are gone. An excluded cluster may have no ready pods, or may be gone. Its heartbeats show which.
+// remaining returns the clusters that keep their records after this cluster has deleted its records: all clusters if any is running, and
+// nil if all are gone. An excluded cluster may lack ready pods, or may be gone. Only its heartbeats show the difference.
 func (z *Zone) remaining(clusters []ClusterRecords) ([]ClusterRecords, error) {
 	var late []string
 	for _, p := range clusters {

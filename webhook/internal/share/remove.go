@@ -12,9 +12,9 @@ import (
 // Removal is what happens to a shared name when the records of a cluster are removed.
 type Removal struct {
 	Host    string
-	Records []backend.RRset // of the cluster, without ownership records
-	Taken   bool            // this cluster becomes their owner
-	Others  []string        // clusters that keep their records. None, and not Taken: the name is deleted
+	Records []backend.RRset // the records of the removed cluster, without ownership records
+	Taken   bool            // this cluster becomes the owner of Records
+	Others  []string        // clusters that keep their records. If Others is empty and Taken is false, the name is deleted
 
 	changes []backend.Change
 }
@@ -23,7 +23,7 @@ type Removal struct {
 func (z *Zone) Heartbeat(cluster string) time.Time { return z.heartbeats.lastOf(cluster) }
 
 // Remove returns what happens to all names that a cluster shares. requested reports whether an object of this cluster requests a host: then
-// this cluster takes the records, unless it has its own there. The records of all other clusters are kept unchanged.
+// this cluster takes the records, unless it already has records for that host. The records of all other clusters are kept unchanged.
 func (z *Zone) Remove(cluster string, requested func(host string) bool) ([]Removal, error) {
 	var all []Removal
 	for _, host := range z.hosts() {

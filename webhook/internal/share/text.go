@@ -68,8 +68,8 @@ type recordJSON struct {
 	Attrs  map[string]string `json:"attrs,omitempty"`
 }
 
-// encodeClusters returns the TXT record with the records of all clusters for a host; nil if there are none. Those that are unchanged
-// since they were read keep their text.
+// encodeClusters returns the TXT record with the records of all clusters for a host, or nil without clusters. A cluster whose entry is the
+// same as in read keeps its TXT value.
 func encodeClusters(host string, clusters []ClusterRecords, read ...ClusterRecords) (*backend.RRset, error) {
 	if len(clusters) == 0 {
 		return nil, nil
@@ -110,7 +110,7 @@ func encode(header string, v any) string {
 }
 
 // decodeClusters reads a TXT record of encodeClusters. The result is sorted by cluster. Only records of the host and its ownership records
-// are valid. before is the last result: each cluster only changes its own value, so most of them need not be decoded again.
+// are valid. before is the last result: each cluster only changes its own value, so most values need not be decoded again.
 func decodeClusters(host string, txt *backend.RRset, registry ownership.Registry, before []ClusterRecords) ([]ClusterRecords, error) {
 	clusters := make([]ClusterRecords, 0, len(txt.Values))
 	for _, value := range txt.Values {
@@ -163,12 +163,12 @@ func decode(header, value string, to any) error {
 // heartbeat is the timestamp that a running cluster writes regularly.
 type heartbeat struct {
 	Cluster string `json:"cluster"`
-	At      string `json:"at"` // by the cluster's own clock. Other clusters only check whether it changes
+	At      string `json:"at"` // the time by the cluster's own clock. Other clusters only check whether it changes
 }
 
-// heartbeats are those of all clusters in a zone.
+// heartbeats contains the last heartbeat of each cluster in a zone.
 type heartbeats struct {
-	txt    *backend.RRset    // the TXT record with them; nil: there is none
+	txt    *backend.RRset    // the TXT record that stores the heartbeats; nil if it does not exist
 	values map[string]string // the TXT values, by cluster
 	newer  []string          // TXT values that a later version has written
 }

@@ -50,7 +50,7 @@ func (z *Zone) Send(ctx context.Context, log *slog.Logger, b backend.Backend, ch
 	return errs
 }
 
-// mergedFrom returns the other clusters whose records the changes of a name are based on, and the new answer.
+// mergedFrom returns the other clusters on whose records a unit (all changes of one name) is based, and the name's new records.
 func (z *Zone) mergedFrom(unit []backend.Change) (others []string, answer []string) {
 	for _, c := range unit {
 		host, ok := hostOf(c.Key().Name)

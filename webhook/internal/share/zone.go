@@ -18,7 +18,7 @@ type Name struct {
 	Clusters []ClusterRecords // sorted by cluster
 	Err      error            // why the records of its clusters cannot be read. The name is then not changed
 
-	Answer []backend.RRset // the records that follow from those of the clusters, with ownership records
+	Answer []backend.RRset // the records to publish, computed from Clusters, with ownership records
 	txt    *backend.RRset  // the TXT record with the records of the clusters
 }
 
@@ -43,13 +43,13 @@ type Zone struct {
 	Own   []backend.RRset  // what the cluster's external-dns gets: all records that are not shared, and the cluster's own shared records
 	Names map[string]*Name // the shared names, by host
 
-	unanswered map[string]*Name // hosts with a TXT record, but without shared records. It only matters if a rule of this cluster shares them
+	unanswered map[string]*Name // hosts with a _shared TXT record whose Answer is not published; only relevant if this cluster shares them
 	name       string
 	subzones   []string
 	registry   ownership.Registry
 	listed     []backend.RRset
 	heartbeats heartbeats
-	presence   map[string]Presence                // of other clusters; nil: all are running
+	presence   map[string]Presence                // the state of the other clusters; nil means that all are running
 	byName     func() map[string][]*backend.RRset // the existing records
 }
 
@@ -66,7 +66,7 @@ func ReadZone(name string, listed []backend.RRset, registry ownership.Registry, 
 	return z
 }
 
-// parseZone is ReadZone with all records in Own. Unless only is nil, the result is valid only for these hosts.
+// parseZone is like ReadZone, but leaves all records in Own. If only is not nil, the result is valid just for the hosts in it.
 func parseZone(
 	name string, listed []backend.RRset, registry ownership.Registry, last *Zone, subzones []string, only map[string]bool,
 ) *Zone {
@@ -94,7 +94,8 @@ func parseZone(
 
 func sameSlice(a, b []backend.RRset) bool { return len(a) == len(b) && (len(a) == 0 || &a[0] == &b[0]) }
 
-// readTXT reads a TXT record with heartbeats or with the records of clusters. One with an ownership record was requested by an object.
+// readTXT reads a TXT record with heartbeats or with the records of clusters. It ignores a TXT record that has an ownership record, because
+// an object has requested that TXT record.
 func (z *Zone) readTXT(txt *backend.RRset, last *Zone, only map[string]bool) {
 	host, ok := hostOf(txt.Name)
 	inSubzone := func(zone string) bool { return backend.InZone(host, zone) }
@@ -119,8 +120,8 @@ func (z *Zone) readTXT(txt *backend.RRset, last *Zone, only map[string]bool) {
 	}
 }
 
-// isShared reports whether an ownership record of the name is that of shared names: one for the answer, or one for a record of another
-// type, which an interrupted change has left.
+// isShared reports whether the name has an ownership record with the owner ID Owner. That ownership record can be part of the answer, or be
+// left over from an interrupted change of the record type.
 func (z *Zone) isShared(n *Name) bool {
 	return slices.ContainsFunc(n.Answer, func(r backend.RRset) bool { return r.Name != n.Host && z.ownerIn(r.Key) == Owner }) ||
 		slices.ContainsFunc(ownership.Types(), func(typ string) bool {
@@ -128,7 +129,7 @@ func (z *Zone) isShared(n *Name) bool {
 		})
 }
 
-// lookup returns the clusters' records of a host, whether the zone answers them or not. z may be nil.
+// lookup returns the clusters' records of a host, whether they are published or not. z may be nil.
 func (z *Zone) lookup(host string) *Name {
 	if z == nil {
 		return nil
@@ -165,7 +166,7 @@ func (z *Zone) withoutOthers() []backend.RRset {
 
 func (z *Zone) hosts() []string { return slices.Sorted(maps.Keys(z.Names)) }
 
-// CanPublish returns an error if this cluster cannot publish a host that others share.
+// CanPublish returns an error if this cluster cannot publish a host that other clusters share.
 func (z *Zone) CanPublish(host string, policy Policy) error {
 	n := z.Names[host]
 	if policy.Share {
@@ -187,7 +188,6 @@ func (z *Zone) CanPublish(host string, policy Policy) error {
 		strings.Join(clusters, ", "))
 }
 
-// existing returns the existing record with this key, or nil.
 func (z *Zone) existing(key backend.Key) *backend.RRset {
 	for _, r := range z.byName()[key.Name] {
 		if r.Key == key {
