@@ -13,14 +13,13 @@ import (
 // restart: while objects are restored one by one, the remaining deletions would otherwise become few enough to be made.
 type Blocked struct {
 	View, Zone, Owner, Namespace string
-	Share                        float64 // the rails.maxDeleteShare that blocked them
+	Share                        float64 // the rails.maxDeleteShare that blocked the deletions
 	Since                        time.Time
 }
 
 // maxBlockedShare is the highest valid Share, because 1 and more block nothing. Stored data may contain other values.
 const maxBlockedShare = 0.999
 
-// blockedKey identifies Blocked.
 type blockedKey struct{ view, zone, owner, namespace string }
 
 func (b *Blocked) key() blockedKey { return blockedKey{b.View, b.Zone, b.Owner, b.Namespace} }
@@ -51,8 +50,8 @@ func (t *Tracker) Restore(all []Blocked, now time.Time) {
 	}
 }
 
-// shareBeforeRestart returns the Share that blocked a deletion before the webhook's restart, or 0. Deletions blocked since the zone is read
-// are ignored, because Tracker.pending has them. If a view was renamed, those of its former name are used.
+// shareBeforeRestart returns the Share that blocked a deletion before the webhook's restart, or 0. It ignores blocks that began after the
+// zone was first read, because Tracker.pending has them. If a view was renamed, the blocks under its former name are used.
 func (r *review) shareBeforeRestart(d *candidate) (share float64) {
 	readSince := r.readSince[zoneKey{d.View, d.viewZone.Zone}]
 	for _, before := range r.blocked {
@@ -74,7 +73,7 @@ func (r *review) recentlyRead(zone zoneKey) bool {
 	return !read || r.Now.Sub(since) < otherInstanceGrace
 }
 
-// updateBlocked stores which deletions are blocked now. Deletions in zones that cannot be read, or only recently, stay blocked.
+// updateBlocked stores which deletions are blocked now. Blocks are kept in zones that are unreadable, or have only just become readable.
 func (r *review) updateBlocked(candidates []*candidate) {
 	next := map[blockedKey]Blocked{}
 	readSince, reviewed := map[zoneKey]time.Time{}, map[string]bool{}

@@ -28,7 +28,7 @@ type candidate struct {
 // requestHints is what external-dns's requests show about a record that is missing from them.
 type requestHints struct {
 	excluded   bool   // the rules exclude the record from the view, or it cannot exist beside a requested record
-	notAllowed string // which of its addresses the view does not allow, if it is excluded because of them, for messages
+	notAllowed string // a message that names the addresses that the view does not allow, if they are why the record is excluded
 	filter     filter
 }
 
@@ -38,8 +38,8 @@ type Cause int
 // The causes.
 const (
 	ExcludedByRule   Cause = iota // the view must not have the record any more
-	NoObjectLeft                  // no object requests it
-	KindMissing                   // the same, and the CRD of its object is missing. The delay restarts when it is back
+	NoObjectLeft                  // no object requests the record
+	KindMissing                   // like NoObjectLeft, and the CRD of the object is missing. The delay restarts when the CRD is back
 	ObjectIncomplete              // an object requests it, but has no usable address, or no Gateway accepts the route
 	FilteredOut                   // a complete object requests it, but external-dns does not report that object
 	ObjectUnreadable              // the webhook cannot read the objects that may request it
@@ -47,8 +47,8 @@ const (
 	ZoneJustAdded                 // its zone joined the view less than zones.Settled ago
 )
 
-// findCause returns why external-dns does not request the record, the same as a message, and the object that still requests it, if there is
-// one. facts are nil if the webhook does not watch objects.
+// findCause returns why external-dns does not request the record, as a Cause and as a message, and the object that still requests the
+// record, if any. facts are the watched objects, or nil if the webhook does not watch objects.
 func (d *candidate) findCause(
 	facts claim.Facts, rules *policy.Policy, objects policy.Parts,
 ) (why Cause, message string, requestedBy claim.Ref) {
@@ -78,7 +78,7 @@ func (d *candidate) findCause(
 	}
 	claims := facts.ByHost(d.Name)
 	object := facts.ByRef(publishedFor)
-	// The host names of a Route can come from a listener, and those of other objects from a template of external-dns.
+	// The host names of a Route can come from a listener, and the host names of other objects from a template of external-dns.
 	mayHaveMoreHosts := object != nil && (object.Pending || slices.Contains(object.Unserved, ""))
 	if mayHaveMoreHosts {
 		claims = append(slices.Clip(claims), object)
@@ -126,8 +126,8 @@ func (d *candidate) findCause(
 	return why, cmp.Or(message, "neither external-dns nor a known object requests it"), requestedBy
 }
 
-// CauseOf returns why external-dns does not request a host that has no pending deletion: the cause, the same for users, and the object that
-// requests the host, if there is one. emptying is true if external-dns requests nothing, because its zones are being emptied.
+// CauseOf returns why external-dns does not request a host that has no pending deletion: the cause, a message for users, and the object
+// that requests the host, if there is one. emptying is true if external-dns requests nothing, because its zones are being emptied.
 func CauseOf(view, host string, facts claim.Facts, rules *policy.Policy, emptying bool) (Cause, string, claim.Ref) {
 	d := &candidate{Key: Key{View: view, Name: host}}
 	if emptying {
@@ -136,8 +136,9 @@ func CauseOf(view, host string, facts claim.Facts, rules *policy.Policy, emptyin
 	return d.findCause(facts, rules, rules.InParts(policy.Facts{}))
 }
 
-// mayBeUnread reports whether an object has got its address so recently that external-dns may not have read that yet. It has read it if it
-// has requested the record since, or if it has noticed a later change of the same kind: that the record's own object has given up the name.
+// mayBeUnread reports whether an object got its address so recently that external-dns may not have seen the address yet. external-dns has
+// seen it if it has requested the record since, or if it has noticed a later change of an object of the same kind: that publishedFor has
+// given up the name.
 func (d *candidate) mayBeUnread(facts claim.Facts, c *claim.Claim, publishedFor claim.Ref) bool {
 	completed := claim.IncompleteUntil(facts, c.Ref)
 	givenUp := claim.CausedUntil(facts, claim.Report{Kind: c.Kind, Host: d.Name, SetID: d.SetID, Value: publishedFor.String()})
@@ -172,7 +173,7 @@ func (d *candidate) isCompleteIn(c *claim.Claim) bool {
 	return slices.ContainsFunc(c.Others[d.Name], func(record string) bool { return strings.HasPrefix(record, d.Type+" ") })
 }
 
-// hasOtherSetIDsIn reports whether an object only requests the name with other set identifiers than that of the record.
+// hasOtherSetIDsIn reports whether an object only requests the name with set identifiers that the record does not have.
 func (d *candidate) hasOtherSetIDsIn(c *claim.Claim) bool {
 	return d.SetID != "" && !slices.ContainsFunc(c.SetIDsOf(d.Name), func(id string) bool {
 		return id == "" || id == d.SetID || id == policy.SetID(d.View, d.SetID) // "": its annotation may have an unknown prefix

@@ -12,8 +12,8 @@ type Settings struct {
 	DeleteAfter, KeepAddresses time.Duration
 }
 
-// otherInstanceGrace is how long the webhook waits for another external-dns that may request the records that this one does not. All
-// instances that share a webhook synchronize within this time.
+// otherInstanceGrace is how long the webhook waits for another external-dns that may request the records that the calling instance omits.
+// All instances that share a webhook synchronize within this time.
 const otherInstanceGrace = time.Minute
 
 // filteredDelay is how long a record is kept whose object external-dns does not report.

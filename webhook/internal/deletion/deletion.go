@@ -40,14 +40,14 @@ import (
 	"github.com/spokedns/spokedns/webhook/policy"
 )
 
-// Tracker has the history of records from which verdicts follow. It is safe for concurrent use.
+// Tracker stores the history of records, and uses it to decide about their deletion (see Verdict). It is safe for concurrent use.
 type Tracker struct {
 	mu sync.RWMutex
 
 	states     recordStates
 	adjusts    uint32           // how many times external-dns has called Adjust, from 1
-	readZones  map[zoneKey]bool // that the webhook has read since its start
-	deletedFor map[Key]string   // for which object external-dns had requested a record that it deleted: a backup may restore the record
+	readZones  map[zoneKey]bool // the zones that the webhook has read since its start
+	deletedFor map[Key]string   // the object of each record that external-dns requested and later deleted; a backup may restore the record
 
 	pending       map[Key]pendingDeletion // the records that are not requested, until they are deleted or requested again
 	nextDue       time.Time               // when the delay of a record ends next
@@ -76,7 +76,7 @@ type Input struct {
 	Facts    policy.Facts
 	Views    *zones.Views
 	Snapshot *zones.Snapshot
-	Zoning   *zones.Zoning // the current one, which can be newer than that of Snapshot
+	Zoning   *zones.Zoning // the current zones of the views, which can be newer than Snapshot.Zoning
 	// Wrote reports whether this process has written an RRset. It is only called for a registry that does not read the zones.
 	Wrote func(*zones.View, *backend.RRset) bool
 	Now   time.Time

@@ -11,7 +11,7 @@ type filter int
 
 const (
 	unknownFilter    filter = iota
-	objectFilter            // it reports other objects of the kind in the same namespace
+	objectFilter            // external-dns reports other objects of the kind in the same namespace
 	namespaceFilter         // it only reports objects of the kind in other namespaces
 	missingSource           // it reports no object of the kind
 	emptyLabelFilter        // it reports nothing at all, and the configuration allows to delete everything

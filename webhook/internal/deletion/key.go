@@ -15,12 +15,12 @@ type Key struct{ View, Name, Type, SetID string }
 // KeyOf returns the key of one RRset.
 func KeyOf(v *zones.View, k backend.Key) Key { return Key{v.Name, k.Name, k.Type, k.SetID} }
 
-// GroupOf returns the key of an RRset and of those that can replace it.
+// GroupOf returns the key that an RRset shares with the RRsets that can replace it: A, AAAA and CNAME have one key.
 func GroupOf(v *zones.View, k backend.Key) Key { return KeyOf(v, k).group() }
 
 func (k Key) group() Key { return Key{k.View, k.Name, typeGroup(k.Type), k.SetID} }
 
-// clone returns the key without the memory of a request, which is many times as large.
+// clone copies the strings of the key, so that they do not keep the much larger request in memory.
 func (k Key) clone() Key {
 	return Key{k.View, strings.Clone(k.Name), strings.Clone(k.Type), strings.Clone(k.SetID)}
 }
@@ -35,8 +35,8 @@ func typeGroup(typ string) string {
 
 // recordState is what the webhook remembers about the records of a Key, whose Type is a typeGroup.
 type recordState struct {
-	origins [3]origin // of the RRsets; see origin
-	adjust  uint32    // the number of the last Adjust in which external-dns requested the record; 0: none
+	origins [3]origin // how each RRset of the group was created; see the method origin
+	adjust  uint32    // the number of the last Adjust in which external-dns requested the record; 0 if it never did
 	began   int64     // when that Adjust began, in Unix nanoseconds
 }
 
@@ -51,11 +51,11 @@ func (s *recordState) origin(typ string) *origin {
 	return &s.origins[0]
 }
 
-// recordStates has the states of all records, by their keys without the name, and then by name: there can be 100,000 names, and few other
-// differences. Keys are compared as a whole, because with equal hashes, a record could be deleted by mistake.
+// recordStates has the states of all records, by their keys without the name, and then by name: there can be 100,000 names, but few views,
+// types and set identifiers. Keys are not replaced by hashes, because a collision could delete a record by mistake.
 type recordStates map[Key]map[string]*recordState
 
-// get returns the state of a record, or an empty one, which is not stored, if there is none.
+// get returns the state of a record. For an unknown record, it returns an empty state without storing it.
 func (all recordStates) get(k Key) *recordState {
 	if state := all[Key{k.View, "", k.Type, k.SetID}][k.Name]; state != nil {
 		return state

@@ -22,14 +22,14 @@ func (c Cause) isLimited() bool {
 	return c != OtherPublisher && c != ZoneJustAdded && c != ObjectUnreadable
 }
 
-// applyLimit blocks deletions in a zone if they are more than rails.maxDeleteShare of the records with the same owner ID: external-dns
-// also requests them if it has lost its permissions or its cluster. If the objects of a single namespace are gone, only the deletions for
-// that namespace are blocked. A blocked deletion stays blocked, because the others become fewer while objects are restored one by one.
+// applyLimit blocks deletions in a zone if they are more than rails.maxDeleteShare of the records with the same owner ID: external-dns also
+// requests deletions if it has lost its permissions or its cluster. If the objects of a single namespace are gone, only that namespace is
+// blocked. A blocked deletion stays blocked, because the number of deletions falls while objects are restored one by one.
 func (r *review) applyLimit(candidates []*candidate, zone zones.ViewZone) {
 	limit := r.Limit
 	type group struct {
 		owner      string
-		incomplete bool // ObjectIncomplete, which is often temporary: these records must not block the deletion of others
+		incomplete bool // the cause is ObjectIncomplete, which is often temporary, so these records must not block other deletions
 	}
 	groups := map[group][]*candidate{}
 	for _, d := range candidates {
@@ -79,8 +79,8 @@ func (r *review) applyLimit(candidates []*candidate, zone zones.ViewZone) {
 // blocked returns the namespaces whose deletions are blocked, those with most deletions first. deletions and records are counts by
 // namespace. total also counts the records of unknown namespaces.
 //
-// If one namespace is blocked, the others can be blocked with any number of deletions, because a source that has lost its permissions
-// deletes a few records of every namespace.
+// If one namespace is blocked, the other namespaces can be blocked with any number of deletions, because a source that has lost its
+// permissions deletes a few records of every namespace.
 func (l Limit) blocked(deletions, records map[string]int, total int) (blocked []string) {
 	exceeds := func(deleted, existing int) bool {
 		return deleted > l.Always && float64(deleted) > l.Share*float64(existing)
@@ -105,7 +105,6 @@ func (l Limit) blocked(deletions, records map[string]int, total int) (blocked []
 	return blocked
 }
 
-// sumOf returns the sum of the counts.
 func sumOf(counts map[string]int) (sum int) {
 	for _, n := range counts {
 		sum += n

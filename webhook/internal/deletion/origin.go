@@ -16,15 +16,15 @@ import (
 const maxDeletedRecords = 100_000
 
 // origin is how an existing record was created. If another external-dns has the same owner ID, ownership records cannot distinguish their
-// records, and each would delete those of the other. So external-dns may only delete a record that existed when the webhook first read the
-// zone, or that it has requested since.
+// records, and each instance would delete the other's records. So external-dns may only delete a record that existed when the webhook first
+// read the zone, or that it has requested since.
 type origin uint8
 
 const (
-	originOther     origin = iota // by another program, after the webhook first read the zone
-	originInitial                 // before the webhook first read the zone
+	originOther     origin = iota // created by another program, after the webhook first read the zone
+	originInitial                 // created before the webhook first read the zone
 	originRequested               // external-dns requested it
-	originManual                  // it manually replaced a record that external-dns had requested
+	originManual                  // a user created it in place of a record that external-dns had requested
 )
 
 // NoteExisting stores the records of zones that the webhook reads for the first time.
@@ -87,8 +87,8 @@ func (t *Tracker) noteRequested(requested []Key, began time.Time) {
 // requests reports whether external-dns requested a record in its last Adjust. The caller must hold mu.
 func (t *Tracker) requests(key Key) bool { return t.states.get(key).adjust == t.adjusts }
 
-// originOf returns the origin of a record whose ownership record names an object. A record is restored, and not created by another program,
-// if external-dns had deleted it for the same object.
+// originOf returns the origin of a record whose ownership record names object. If external-dns had deleted the record for the same object,
+// the record counts as restored from a backup, and not as created by another program.
 func (t *Tracker) originOf(v *zones.View, k backend.Key, object string) origin {
 	if deletedFor, deleted := t.deletedFor[KeyOf(v, k)]; deleted && object != "" && deletedFor == object {
 		return originRequested
@@ -96,7 +96,7 @@ func (t *Tracker) originOf(v *zones.View, k backend.Key, object string) origin {
 	return *t.states.get(GroupOf(v, k)).origin(k.Type)
 }
 
-// NoteReplaced stores that a user has manually replaced a record of external-dns with this one.
+// NoteReplaced stores that a user has manually replaced a record of external-dns with the record k.
 func (t *Tracker) NoteReplaced(k Key) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -122,7 +122,7 @@ func (t *Tracker) hasOrigin(k Key, o origin) bool {
 	return *t.states.get(k.group()).origin(k.Type) == o
 }
 
-// CheckOrigin returns an error for the deletion of a record that external-dns has not created, although it has its owner ID. isReplaced
+// CheckOrigin returns an error for the deletion of a record that external-dns has not created, but that has its owner ID. isReplaced
 // reports whether the name gets another record instead, such as an A record for a CNAME.
 func (t *Tracker) CheckOrigin(c Change, registry ownership.Registry, isReplaced func() bool) error {
 	if c.New != nil || c.Owner == "" || c.TakenOver {

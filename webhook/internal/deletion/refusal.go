@@ -16,7 +16,7 @@ type Refusal struct {
 	Records     int
 	ByNamespace map[string]int
 	Message     string
-	First       bool // the last review had none for this zone
+	First       bool // the last review had no Refusal for this zone
 }
 
 // Refusals returns the message of each current Refusal.

@@ -18,8 +18,8 @@ type Change struct {
 	TakenOver     bool   // external-dns took ownership of the record after another program had created it
 }
 
-// ReviewChanges returns the verdicts about the deletions among changes, by GroupOf. A deletion needs none if the name keeps or gets another
-// record of that group.
+// ReviewChanges returns a Verdict for each deletion among changes, keyed by GroupOf. A deletion needs no Verdict if the name keeps or gets
+// another record of that group.
 func (t *Tracker) ReviewChanges(in Input, changes iter.Seq[Change]) (map[Key]Verdict, []Refusal) {
 	candidates := deletedBy(changes, in.Snapshot)
 	t.mu.Lock()
@@ -27,7 +27,7 @@ func (t *Tracker) ReviewChanges(in Input, changes iter.Seq[Change]) (map[Key]Ver
 	for _, d := range candidates {
 		before, known := t.pending[d.Key]
 		d.requestHints, t.sawDeletion = before.requestHints, true
-		// If external-dns deletes what it has just requested, another record that it requests cannot exist beside this one.
+		// If external-dns deletes a record that it has just requested, that record conflicts with another requested record.
 		d.excluded = d.excluded || !known && t.requests(d.Key)
 	}
 	r := &review{Tracker: t, Input: in}

@@ -8,11 +8,11 @@ import (
 	"github.com/spokedns/spokedns/webhook/policy"
 )
 
-// review is one decision about some records. Its creator holds Tracker.mu.
+// review is one run that decides whether some records, the candidates, may be deleted. Its creator holds Tracker.mu.
 type review struct {
 	*Tracker
 	Input
-	complete bool // the candidates are all records that are not requested, and not only those that an Apply deletes
+	complete bool // the candidates are all records that are not requested, and not only the records that an Apply deletes
 }
 
 func (r *review) verdict(d *candidate) Verdict { return d.verdict(d.Key, r.Now) }

@@ -19,19 +19,19 @@ type Adjust struct {
 	Began     time.Time
 	Reported  Reported
 	Requested []Key             // the records in the response
-	Decisions []policy.Decision // at least those that exclude a name
+	Decisions []policy.Decision // must contain at least the decisions that exclude a name
 }
 
 // Kept is a record that must be added to the response to an Adjust, so that external-dns does not delete it.
 type Kept struct {
 	Verdict
 	RRsets []*backend.RRset
-	Object string // for which it was published
-	// Announce is true if users should be told about this single record, and First if that is new.
+	Object string // the object for which the record was published
+	// Announce is true if users should get a notice about this record. First is true the first time that Announce is.
 	Announce, First bool
 }
 
-// ReviewUnrequested stores what external-dns requests, and returns those of its other records that it must not delete yet.
+// ReviewUnrequested stores what external-dns requests, and returns the unrequested records that external-dns must not delete yet.
 func (t *Tracker) ReviewUnrequested(in Input, a Adjust) (kept []Kept, _ []Refusal, _ error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -96,7 +96,6 @@ func (r *review) unrequested() (candidates []*candidate, _ error) {
 	return candidates, nil
 }
 
-// setHints sets the requestHints of the candidates.
 func (r *review) setHints(candidates []*candidate, a Adjust) {
 	type hostKey struct{ view, name string }
 	byName := map[hostKey][]*candidate{}
@@ -106,7 +105,7 @@ func (r *review) setHints(candidates []*candidate, a Adjust) {
 	}
 	for _, key := range a.Requested {
 		for _, d := range byName[hostKey{key.View, key.Name}] {
-			// Nothing can exist beside a CNAME, and no record without a set identifier beside one that has it.
+			// Nothing can exist beside a CNAME, and a name cannot have records both with and without a set identifier.
 			hasCNAME := key.Type == endpoint.RecordTypeCNAME || d.rrsets[0].Type == endpoint.RecordTypeCNAME
 			d.excluded = d.excluded || hasCNAME && key.SetID == d.SetID || (key.SetID == "") != (d.SetID == "")
 		}
@@ -122,7 +121,7 @@ func (r *review) setHints(candidates []*candidate, a Adjust) {
 			}
 			// The rule may exclude another object that requests the same name.
 			object, known := claim.ParseRef(d.object)
-			// An ownership record without an object is that of a pod, whose claim has no Ref either, or has been taken over.
+			// If the ownership record names no object, the record was taken over, or belongs to a pod, whose claim has no Ref either.
 			own := func(c *claim.Claim) bool { return c.Ref == object || !known && d.hasTargetOf(c) }
 			if decision.Rule == policy.NoAddress {
 				d.notAllowed = "no address is left; " + decision.Detail.Note
@@ -141,7 +140,7 @@ func (r *review) setHints(candidates []*candidate, a Adjust) {
 // Excludes reports whether a decision leaves a name without an address in its view.
 func Excludes(d *policy.Decision) bool { return d.Action == policy.Drop || d.Rule == policy.NoAddress }
 
-// ownCandidates returns those of a zone's unrequested RRsets that external-dns owns, grouped by Key.
+// ownCandidates returns the unrequested RRsets of a zone that external-dns owns, grouped by Key.
 func (r *review) ownCandidates(content *zones.Content, rrsets []*backend.RRset) []*candidate {
 	var candidates []*candidate
 	byKey := map[Key]*candidate{}
@@ -150,7 +149,7 @@ func (r *review) ownCandidates(content *zones.Content, rrsets []*backend.RRset) 
 		before := r.pending[key]
 		known := slices.Contains(before.types, set.Type)
 		if !known && r.Registry.OwnsAllRecords() && r.states.get(key).adjust != r.adjusts-1 {
-			continue // without ownership records, external-dns owns what it has requested; it may not manage the type of others
+			continue // without ownership records, external-dns owns what it has requested; it may not manage the type of other records
 		}
 		if !known && content.LostLabels[set.Key] == nil && !r.isOwned(content.View, set) {
 			continue

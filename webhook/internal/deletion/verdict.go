@@ -24,7 +24,7 @@ type Verdict struct {
 	Key
 	Action       Action
 	Cause        Cause
-	Since, Until time.Time // when the cause was first found, and when its delay ends; Until is zero if it does not
+	Since, Until time.Time // when the cause was first found, and when its delay ends; Until is zero if the delay never ends
 	Reason       string    // the cause, for users
 	RequestedBy  claim.Ref // the object that still requests the record, if there is one
 
@@ -55,7 +55,8 @@ func (v Verdict) IsRecent() bool { return v.at.Sub(v.Since) < otherInstanceGrace
 // IsDelayed reports whether the delay has an end, and has not reached it.
 func (v Verdict) IsDelayed() bool { return v.at.Before(v.Until) }
 
-// isReportedAsBlocked is false for a blocked deletion whose object may still return within its delay, without an alert.
+// isReportedAsBlocked reports whether a blocked deletion is worth an alert. It is not while the cause is recent and the delay is still
+// running, because the object may return.
 func (v Verdict) isReportedAsBlocked() bool {
 	return v.Action == Block && (!v.IsDelayed() || !v.IsRecent())
 }
@@ -65,13 +66,13 @@ type pendingDeletion struct {
 	cause Cause
 	requestHints
 	owner         string    // the owner ID in the ownership record
-	object        string    // for which the record was published, from the ownership record; "": unknown
-	types         []string  // of the RRsets; others of the same typeGroup can belong to another program
+	object        string    // the object for which the record was published, from the ownership record; "" if unknown
+	types         []string  // the types of the RRsets; other RRsets of the same typeGroup can belong to another program
 	since         time.Time // when the cause was first found
 	deleteAt      time.Time // when the delay ends; zero: the record is kept until the cause changes
 	reason        string    // the cause, for users
 	requestedBy   claim.Ref // the object that still requests the record, if there is one
-	blockedShare  float64   // the rails.maxDeleteShare that blocks the deletion; 0: it is not blocked
+	blockedShare  float64   // the rails.maxDeleteShare that blocks the deletion; 0 if the deletion is not blocked
 	restoredShare float64   // the blockedShare before the webhook's restart
 	announced     bool      // see Kept.First
 }
