@@ -14,7 +14,7 @@ import (
 // collected, because certificates are renewed.
 type certificates struct {
 	expiry        *prometheus.Desc
-	configuration func() *config.File // returns nil before the first
+	configuration func() *config.File // returns nil until the first configuration is applied
 }
 
 func newCertificates(configuration func() *config.File) *certificates {

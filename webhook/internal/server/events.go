@@ -47,7 +47,7 @@ func (s *Server) createPodEvent(ctx context.Context, typ, reason, message string
 	}()
 }
 
-// createObjectEvent creates an Event on the object of a claim.
+// createObjectEvent creates an Event on an object that requests a name.
 func (s *Server) createObjectEvent(ctx context.Context, e objectEvent) error {
 	if err := s.leadership.standby(); err != nil {
 		return err

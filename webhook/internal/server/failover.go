@@ -15,10 +15,10 @@ const (
 	// If a site's address changes more often than these limits allow, external-dns's synchronizations update the records.
 	failoverInterval = time.Minute
 	failoverBurst    = 3
-	// The connections to DNS services can also fail while a site's address changes, so a failover is repeated.
+	// The connections to DNS services can also fail while a site's address changes, so a failover is retried.
 	failoverAttempts   = 5
-	failoverTimeout    = 15 * time.Second // of one attempt
-	failoverRetryDelay = time.Second      // before the second attempt; it doubles each time
+	failoverTimeout    = 15 * time.Second // timeout of one attempt
+	failoverRetryDelay = time.Second      // backoff before the second attempt; it doubles each time
 )
 
 // failOver changes records to a site's new address as soon as that is known, until ctx ends.
@@ -34,11 +34,11 @@ func (s *Server) failOver(ctx context.Context) {
 	}
 }
 
-// moveRecords changes records to the new addresses of sites. It repeats failed attempts until an address changes again.
+// moveRecords changes records to the new addresses of sites. It retries failed attempts until an address changes again.
 func (s *Server) moveRecords(ctx context.Context, limit *rate.Limiter) {
 	allowed := false
 	allow := func() bool {
-		allowed = allowed || limit.Allow() // all attempts count as one
+		allowed = allowed || limit.Allow() // all attempts count once towards the rate limit
 		return allowed
 	}
 	for attempt := range failoverAttempts {
@@ -99,7 +99,7 @@ func (s *Server) whileLeading(ctx context.Context, do func(context.Context) erro
 }
 
 // publishNewAddresses publishes the new addresses of Kubernetes objects as soon as they are known, until ctx ends. After each update it
-// pauses for as long as that took. If an update fails, external-dns's next synchronization makes it, and reports errors.
+// pauses for as long as the update took. If an update fails, external-dns's next synchronization makes the changes, and reports errors.
 func (s *Server) publishNewAddresses(ctx context.Context) {
 	for ctx.Err() == nil {
 		changed, start := s.watcher.Changes().Next, time.Now()

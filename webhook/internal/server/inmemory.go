@@ -14,7 +14,7 @@ import (
 type Network struct {
 	Backend func(config.View) backend.Backend
 	Dial    probe.Dial
-	// IdleWaitPerRecord lets a few records cause the long wait of a large cluster.
+	// IdleWaitPerRecord overrides idleWaitPerRecord, so that a test with a few records gets the long idle wait of a large cluster.
 	IdleWaitPerRecord time.Duration
 }
 

@@ -43,7 +43,7 @@ const (
 
 // leadership determines whether this replica may write. Without an election it always may, as soon as it has read its state.
 type leadership struct {
-	election *election.Election // nil: there is none
+	election *election.Election // nil without leader election
 
 	mu          sync.Mutex
 	stateUnread bool            // without an election: the state from before a restart has not been read yet
@@ -70,7 +70,7 @@ var (
 	errStateUnread = errors.New("this replica has not read its state from before the restart yet")
 )
 
-// alreadyLogged reports whether the cause of a failed call has been logged when it began.
+// alreadyLogged reports whether err comes from a lasting condition, such as standby or an outage, that was logged when it began.
 func alreadyLogged(err error) bool {
 	var standby *standbyError
 	return errors.As(err, &standby) || errors.Is(err, errStateUnread) || backend.IsOutage(err)
@@ -109,7 +109,7 @@ func (l *leadership) standbyLocked() error {
 	return &standbyError{l.election.Leader()}
 }
 
-// electionError returns why the Lease has never been read, or nil. This replica cannot become the leader until it has.
+// electionError returns why the Lease has never been read, or nil. This replica cannot become the leader before it has read the Lease.
 func (l *leadership) electionError() error {
 	if l.election == nil {
 		return nil
@@ -177,7 +177,7 @@ func (l *leadership) leaderMetric() prometheus.Collector {
 }
 
 // setUpLeases prepares the election and the stored state, for each of which the settings can name a Lease in the pod's namespace.
-// pagesAddress is where other replicas reach the web pages of this one.
+// pagesAddress is where other replicas reach the web pages of this replica.
 func (s *Server) setUpLeases(settings config.Server, pagesAddress string) error {
 	stateLease := cmp.Or(settings.StateLease, settings.Lease)
 	if s.cluster == nil {
@@ -192,7 +192,7 @@ func (s *Server) setUpLeases(settings config.Server, pagesAddress string) error 
 		return errors.New("server.lease, server.stateLease: the namespace of the Lease is not known; set POD_NAMESPACE to it")
 	}
 	api := rest.CopyConfig(s.cluster)
-	api.Timeout = leaseTimes().RenewDeadline / 2 // so that a request without a response is repeated before the term ends
+	api.Timeout = leaseTimes().RenewDeadline / 2 // so that a request without a response is retried before the term ends
 	client, err := coordinationclient.NewForConfig(api)
 	if err != nil {
 		return fmt.Errorf("server.lease: %w", err)
@@ -253,7 +253,7 @@ func (s *Server) readZonesOnStandby(ctx context.Context) {
 }
 
 // prepareTerm reads the state of the previous leader, and replaces the views by new ones that have not read the zones, because the previous
-// leader may have changed these.
+// leader may have changed the zones.
 func (s *Server) prepareTerm(ctx context.Context) error {
 	before, err := s.readState(ctx)
 	if err != nil {
@@ -311,7 +311,7 @@ func (l leaderOnly) Adjust(ctx context.Context, in []*endpoint.Endpoint) ([]*end
 	return l.Current().Adjust(ctx, in)
 }
 
-// AdjustParts is a field of extdns.Options.
+// AdjustParts implements AdjustParts of extdns.Options.
 func (l leaderOnly) AdjustParts(
 	ctx context.Context, parts iter.Seq2[[]*endpoint.Endpoint, error], respond func([]*endpoint.Endpoint),
 ) error {

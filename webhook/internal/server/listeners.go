@@ -30,9 +30,9 @@ const drainTimeout = 15 * time.Second
 // listeners has the webhook's listeners: for the protocol of external-dns, for operations (metrics and probes), and for the web pages.
 type listeners struct {
 	protocol, operations net.Listener
-	pages                net.Listener // nil: the pages are served with the operations
-	// replicaPath is a random path at which the operations also serve the pages. Other replicas read it from the Lease, so they reach pages
-	// that listen on loopback, and other clients of the metrics do not.
+	pages                net.Listener // nil if the operations listener serves the pages
+	// replicaPath is a random path at which the operations listener also serves the pages. Other replicas read the path from the Lease. So
+	// they reach the pages even if the pages listener is on loopback, and other clients of the metrics port do not.
 	replicaPath string
 	log         *slog.Logger
 }
@@ -78,7 +78,7 @@ func listen(ctx context.Context, s config.Server, log *slog.Logger) (*listeners,
 	return l, nil
 }
 
-// pagesAddress returns the address and path at which other replicas reach the web pages, or "" if they cannot, or it is unknown.
+// pagesAddress returns the address and path at which other replicas reach the web pages, or "" if they cannot, or the address is unknown.
 func (l *listeners) pagesAddress() string {
 	address, ok := l.operations.Addr().(*net.TCPAddr)
 	if !ok || address.IP.IsLoopback() {
@@ -94,7 +94,7 @@ func (l *listeners) pagesAddress() string {
 	return net.JoinHostPort(host, strconv.Itoa(address.Port)) + l.replicaPath
 }
 
-// close closes listeners that serve was not called for.
+// close closes the listeners. It is only needed if serve is not called.
 func (l *listeners) close() error {
 	err := errors.Join(l.protocol.Close(), l.operations.Close())
 	if l.pages != nil {

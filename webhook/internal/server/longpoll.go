@@ -24,9 +24,9 @@ const (
 	requestBudget = 13 * time.Second
 	// minTimeout is the shortest timeout that external-dns is expected to have. If it disconnects earlier, it has exited.
 	minTimeout = time.Second
-	// After idleRounds synchronizations without any change, the next one begins after idleWaitPerRecord for each record in the zones. It is
-	// only a precaution, and takes external-dns and the webhook about 15 µs for each record. The earlier ones complete what needs several
-	// synchronizations, such as restoring a record that was replaced manually.
+	// After idleRounds synchronizations without any change, the wait grows to idleWaitPerRecord for each record in the zones. Further
+	// synchronizations are only a precaution, and cost external-dns and the webhook about 15 µs for each record. The first idleRounds complete
+	// work that needs several synchronizations, such as restoring a record that was replaced manually.
 	idleRounds        = 3
 	idleWaitPerRecord = 1500 * time.Microsecond
 )
@@ -46,9 +46,9 @@ type longPoll struct {
 
 	mu         sync.Mutex
 	maxWait    time.Duration // how long the leader delays the response
-	idleWait   time.Duration // the same after idleRounds, at most; it has no effect below maxWait
+	idleWait   time.Duration // the maximum delay after idleRounds waits without a change; it has no effect below maxWait
 	unchanged  int           // how many waits in a row have ended without a change
-	lastEvents uint64        // at the start of the last wait
+	lastEvents uint64        // the number of watch events at the start of the last wait
 }
 
 // wait returns when the next synchronization should begin.
@@ -104,7 +104,7 @@ func (l *longPoll) idleWaitOf(p *view.Provider, events uint64) time.Duration {
 	return idleWait
 }
 
-// countUnchanged stores how a wait has ended. events is their number at its start.
+// countUnchanged stores how a wait has ended. events is the number of watch events at the start of that wait.
 func (l *longPoll) countUnchanged(changed bool, events uint64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -116,8 +116,8 @@ func (l *longPoll) countUnchanged(changed bool, events uint64) {
 	}
 }
 
-// awaitChange returns true when a claim, a zone or the configuration has changed. It returns false when ctx ends, or isLate returns true
-// for the time that listing the zones takes.
+// awaitChange returns true when an object, a zone or the configuration has changed. It returns false when ctx ends or isLate returns true.
+// isLate is called with the duration of the last listing of the zones.
 func (l *longPoll) awaitChange(ctx context.Context, p *view.Provider, changes claim.Changes, isLate func(time.Duration) bool) bool {
 	_, took := p.CheckZones(ctx) // the first result is ignored, because external-dns itself has just changed the zones
 	records := p.LastLabelled()

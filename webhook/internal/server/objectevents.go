@@ -19,25 +19,25 @@ import (
 
 const (
 	eventRepeatInterval = 50 * time.Minute // the API server deletes an Event after an hour
-	maxEventsPerCall    = 20               // others are created with the next synchronizations
+	maxEventsPerCall    = 20               // further Events are created with the next synchronizations
 	maxDelayedEvents    = 1000
 	maxHostsPerEvent    = 5
 
 	reasonDropped = "NameDropped"
 )
 
-// objectEvents creates Events on objects whose names are not published as requested, and on objects whose names others have requested.
+// objectEvents creates Events on an object if its names are not published as requested, or if other objects have requested them.
 type objectEvents struct {
 	create func(context.Context, objectEvent) error
 	log    *slog.Logger
 
 	mu        sync.Mutex
-	created   map[objectEvent]time.Time // without why
-	delayed   []objectEvent             // those that later synchronizations do not report again
+	created   map[objectEvent]time.Time // when each Event was last created; why is empty in the keys
+	delayed   []objectEvent             // Events beyond maxEventsPerCall that later synchronizations do not report again
 	forbidden map[string]bool           // namespaces in which the permission to create Events is missing
 }
 
-// objectEvent is an Event on the object of a claim.
+// objectEvent is an Event on an object that requests a name.
 type objectEvent struct {
 	object               claim.Ref
 	typ, reason, message string
@@ -79,7 +79,6 @@ func (e *objectEvents) report(ctx context.Context, events []objectEvent) {
 	}()
 }
 
-// isForbidden reports whether the permission to create Events in a namespace is missing.
 func (e *objectEvents) isForbidden(namespace string) bool {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -87,7 +86,7 @@ func (e *objectEvents) isForbidden(namespace string) bool {
 }
 
 // noteForbidden stores whether err means that the permission to create Events in a namespace is missing. It returns such an error only
-// once, and all others unchanged.
+// once, and all other errors unchanged.
 func (e *objectEvents) noteForbidden(namespace string, err error) error {
 	if !errors.Is(err, errEventsForbidden) {
 		return err
@@ -118,7 +117,7 @@ func (e *objectEvents) due(events []objectEvent, now time.Time) []objectEvent {
 		case len(due) < maxEventsPerCall:
 			e.created[key] = now
 			due = append(due, event)
-		case event.reason == reasonDropped: // all others are reported in every synchronization
+		case event.reason == reasonDropped: // all other Events are reported in every synchronization
 			delayed = append(delayed, event)
 		}
 	}
@@ -221,7 +220,7 @@ func noticeEvents(notices []view.Notice) []objectEvent {
 	return events
 }
 
-// listHosts returns the first hosts as text, and the number of the others.
+// listHosts returns the first hosts as text, and the number of the remaining hosts.
 func listHosts(hosts []string) string {
 	if len(hosts) <= maxHostsPerEvent {
 		return strings.Join(hosts, ", ")

@@ -51,7 +51,7 @@ func (s *Server) reportObjectTargets(ctx context.Context) {
 	}
 }
 
-// withCurrentAddresses returns the targets for health checks: those that follow an object have its addresses as static ones.
+// withCurrentAddresses returns the targets for health checks. A target that follows an object gets the object's addresses in Static.
 func (s *Server) withCurrentAddresses(targets map[string]policy.Target) map[string]policy.Target {
 	targets = maps.Clone(targets)
 	for name, target := range targets {

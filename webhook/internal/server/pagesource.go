@@ -30,7 +30,7 @@ func (s *Server) PageSource() page.Source {
 type pageSource struct {
 	*view.Provider
 	file    *config.File
-	standby error // why this replica does not write; nil: it does
+	standby error // why this replica does not write; nil if it may write
 }
 
 // Health implements page.Source.

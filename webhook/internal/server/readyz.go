@@ -29,8 +29,8 @@ func (z *readyzHandler) observe(protocol http.Handler) http.Handler {
 	})
 }
 
-// hesitate returns how much longer than others this replica waits before it takes the Lease. If its external-dns has never synchronized, it
-// might not publish anything as the leader.
+// hesitate returns how much longer than other replicas this replica waits before it takes the Lease. If its external-dns has never
+// synchronized, it might not publish anything as the leader.
 func (z *readyzHandler) hesitate() time.Duration {
 	if z.synchronized.Load() {
 		return 0

@@ -18,12 +18,12 @@ const bytesPerRecord = 80
 // recordsResponse is the response to external-dns's request for the records.
 type recordsResponse struct {
 	records  func(context.Context) (view.Labelled, error)
-	encoded  atomic.Pointer[encodedResponse] // nil: there is none
+	encoded  atomic.Pointer[encodedResponse] // the cached response, or nil
 	labelled atomic.Bool                     // the last request was for the records with their owners as labels
-	lastSize atomic.Int64                    // in bytes; 0 before the first request
+	lastSize atomic.Int64                    // size of the last response in bytes; 0 before the first request
 }
 
-// encodedResponse is a response for as long as the records do not change.
+// encodedResponse is a cached response, which is valid as long as the records do not change.
 type encodedResponse struct {
 	records view.Labelled
 	body    []byte
@@ -46,8 +46,8 @@ func (r *recordsResponse) get(ctx context.Context, labelled bool) ([]byte, error
 	return r.encode(records, labelled), nil
 }
 
-// prepare uses the time in which external-dns waits. It encodes the response in advance. For a large one, it only finds the owners, and
-// collects the garbage of the last synchronization, so that the next one does not have to. It does nothing before the first request.
+// prepare encodes the response in advance, while external-dns waits. For a large response, it only finds the owners, and collects garbage
+// so that the next synchronization does not have to. It does nothing before the first request.
 func (r *recordsResponse) prepare(records view.Labelled) {
 	switch size := r.lastSize.Load(); {
 	case size == 0:
@@ -59,7 +59,7 @@ func (r *recordsResponse) prepare(records view.Labelled) {
 	}
 }
 
-// encode returns the response with these records, which is the last one if they have not changed.
+// encode returns the response with these records. If they have not changed, it returns the cached response.
 func (r *recordsResponse) encode(records view.Labelled, labelled bool) []byte {
 	if !labelled {
 		records = records.WithOwnershipRecords()

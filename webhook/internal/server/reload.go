@@ -36,8 +36,8 @@ func (s *Server) reload(ctx context.Context, content []byte, forced bool) error 
 	return s.Use(ctx, f, forced)
 }
 
-// Use applies a configuration. Running calls end with the previous one, whose unused backends are closed after that. If reopen is set, no
-// backend is reused. After an error, the previous configuration is still in use.
+// Use applies a configuration. Running calls finish with the previous configuration, whose unused backends are closed after that. If reopen
+// is set, no backend is reused. After an error, the previous configuration is still in use.
 func (s *Server) Use(ctx context.Context, f *config.File, reopen bool) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -92,7 +92,7 @@ func (s *Server) useTargets(f *config.File, sites map[string]siteTarget) error {
 	before := s.targetsOf.Swap(f)
 	err := errors.Join(s.sites.update(s.background, sites), s.objectTargets.Use(s.background, f.Targets), s.updateHealthChecks(f))
 	if err != nil && before != nil {
-		sites, _ = s.sites.targetsOf(before) // it was valid when it was applied
+		sites, _ = s.sites.targetsOf(before) // this configuration was valid when it was applied
 		return errors.Join(err, s.useTargets(before, sites))
 	}
 	return err
@@ -133,8 +133,8 @@ func (s *Server) assemble(
 	return f, rules, p, err
 }
 
-// retire closes the backends in old that are not in kept, after the calls of this and of all earlier configurations have ended. idle is
-// closed when those of this one have.
+// retire closes the backends in old that are not in kept, after the calls of the replaced configuration and of all earlier configurations
+// have ended. idle is closed when the calls of the replaced configuration have ended.
 func (s *Server) retire(idle <-chan struct{}, old, kept []backendkind.Opened) {
 	earlier, retired := s.retired, make(chan struct{})
 	s.retired = retired

@@ -51,7 +51,7 @@ type Server struct {
 	objectTargetChanged chan struct{}                  // has an element after the object of a target has got new addresses
 	background          context.Context                // for work that continues after a call; it ends with the program
 	opener              backendkind.Opener
-	copies              *zoneCopies // of a simulation; nil: the zones themselves are changed
+	copies              *zoneCopies // the copies of the zones that a simulation changes; nil outside a simulation
 	views               atomic.Pointer[view.Switch]
 	file                atomic.Pointer[config.File] // the configuration in use; nil before the first
 	targetsOf           atomic.Pointer[config.File] // the configuration whose targets are followed and checked
@@ -237,7 +237,7 @@ func (s *Server) protocolHandler(ctx context.Context, settings config.Server, pa
 	return s.readyz.observe(extdns.Handler(provider, options, s.log))
 }
 
-// newProvider returns a provider with the views of a configuration. backends has one for each view.
+// newProvider returns a provider with the views of a configuration. backends has one backend for each view.
 func (s *Server) newProvider(f *config.File, rules *policy.Policy, backends []backendkind.Opened) (*view.Provider, error) {
 	found, err := s.zonesFromObjects(f)
 	if err != nil {

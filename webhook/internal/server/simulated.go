@@ -23,7 +23,7 @@ type Originals struct {
 // zoneCopies has the copies of zones that a simulation changes.
 type zoneCopies struct {
 	Originals
-	byBackend map[backend.Backend]*zonecopy.Backend // by the original, which another configuration can reuse
+	byBackend map[backend.Backend]*zonecopy.Backend // keyed by the original backend, which another configuration can reuse
 }
 
 // of returns the backend that a view writes to: a copy of b, or b itself without a simulation.

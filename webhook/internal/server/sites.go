@@ -27,19 +27,19 @@ import (
 // configMap is the name of the ConfigMap with a site's public addresses.
 type configMap struct{ namespace, name string }
 
-// source is where a target's addresses come from. Targets share a reader only if all of it is equal, because each target may have its own
+// source is where a target's addresses come from. Targets share a reader only if all fields are equal, because each target may have its own
 // fallback.
 type source struct {
 	configMap
 	plain    bool   // another program can have written the ConfigMap
-	fallback string // identifies the settings for the webhook's own detection; "": there is none
+	fallback string // identifies the settings for the webhook's own detection; "" without a fallback
 }
 
 // siteTarget is a target with the public addresses of a site.
 type siteTarget struct {
 	source
 	v4, v6 bool        // the families that the target uses
-	detect detect.Plan // for the webhook's own detection
+	detect detect.Plan // how the webhook itself detects the address, as a fallback
 }
 
 // sites reads the public addresses of sites from ConfigMaps. The addresses are kept when the configuration changes.
@@ -67,13 +67,12 @@ type siteReader struct {
 // maxSeenAddresses limits siteReader.seen. The ConfigMap also has a history.
 const maxSeenAddresses = 32
 
-// rememberCurrent remembers the current addresses.
 func (r *siteReader) rememberCurrent() {
 	s := r.Snapshot(time.Now())
 	r.remember(s.IPv4.Addr, s.IPv6.Addr)
 }
 
-// remember remembers addresses, and ignores invalid ones.
+// remember adds the valid addresses to seen.
 func (r *siteReader) remember(addrs ...netip.Addr) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -318,7 +317,7 @@ func (s *sites) Collect(to chan<- prometheus.Metric) {
 	}
 }
 
-// collectFamily sends the metrics of one family. There are none if the site has no address of that family.
+// collectFamily sends the metrics of one family. It sends nothing if the site has no address of that family.
 func (s *sites) collectFamily(to chan<- prometheus.Metric, target string, family wanip.Family, r wanip.Reading) {
 	if r.Kind == wanip.Absent {
 		return

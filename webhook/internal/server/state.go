@@ -21,7 +21,7 @@ import (
 type savedState struct {
 	Deletions []view.BlockedDeletions      `json:"blockedDeletions,omitempty"`
 	Targets   probe.State                  `json:"targets,omitempty"`
-	Backends  map[string][]json.RawMessage `json:"backends,omitempty"` // by kind
+	Backends  map[string][]json.RawMessage `json:"backends,omitempty"` // the states of the backends, by kind of backend
 }
 
 const (
@@ -55,7 +55,7 @@ func (s *Server) readState(ctx context.Context) (savedState, error) {
 		return savedState{}, err
 	}
 	if text == "" && time.Since(s.state.syncedAt) < 2*leaseCheckInterval {
-		// The Lease was deleted, which also ends the term of the leader. This replica still knows the content.
+		// The Lease was deleted, which also ends the term of the leader. This replica still knows the Lease's content.
 		text, s.state.text = s.state.text, ""
 	} else {
 		s.state.text = text

@@ -80,7 +80,7 @@ func (s *Server) zonesFromObjects(f *config.File) (func() (map[string][]zonesour
 }
 
 // useFirst applies the first configuration. If a service cannot list its zones yet, for example because its container in the same pod
-// starts later, useFirst repeats this in the background. Until then, external-dns gets the status 503.
+// starts later, useFirst retries in the background. Until then, external-dns gets the status 503.
 func (s *Server) useFirst(ctx context.Context, f *config.File) error {
 	err := s.Use(ctx, f, false)
 	if backendErr, ok := errors.AsType[*backend.Error](err); !ok || backendErr.Kind != backend.Temporary {
