@@ -10,18 +10,19 @@ import (
 	"github.com/spokedns/spokedns/webhook/claim"
 )
 
-// maxInformerLag is how much later than this webhook external-dns can see a change. After that time, it omits an object intentionally.
+// maxInformerLag is how much later than this webhook external-dns can see a change. After that time, a missing object counts as filtered
+// out.
 const maxInformerLag = 3 * time.Second
 
 // Endpoint is a record that external-dns has found.
 type Endpoint struct {
 	Host    string
-	Object  string // which requests it: "ingress/shop/front"
+	Object  string // the object that requests the record, such as "ingress/shop/front"
 	Targets []string
 }
 
-// Complete reports whether the endpoints of external-dns contain everything that the claims request. changes are the last changes of
-// claims. behind are the host names whose last change external-dns has not seen yet.
+// Complete reports whether the endpoints of external-dns contain everything that the claims (the watched objects) request. changes are the
+// last changes of claims. behind are the host names whose last change external-dns has not seen yet.
 func Complete(endpoints iter.Seq[*Endpoint], claims claim.Facts, changes []claim.Change, now time.Time) (complete bool, behind []string) {
 	behind = outdated(endpoints, claims, changes, now)
 	return len(behind) == 0 && allKnown(endpoints, claims), behind
@@ -46,8 +47,8 @@ func hasUnknownTargets(c *claim.Claim, host string) bool {
 	return len(c.TargetsOf(host)) == 0 && !c.Pending && !c.OnlyBeside(host)
 }
 
-// Predictable reports whether the endpoints of external-dns can only change together with the claims. Those of a headless or NodePort
-// Service depend on pods and nodes. And external-dns can resolve the host name of a Service's load balancer.
+// Predictable reports whether the endpoints of external-dns can only change together with the claims. The endpoints of a headless or
+// NodePort Service depend on pods and nodes. And external-dns can resolve the host name of a Service's load balancer.
 func Predictable(claims claim.Facts) bool {
 	isName := func(target string) bool {
 		_, err := netip.ParseAddr(target)
