@@ -12,9 +12,9 @@ import (
 const (
 	// maxChangesPerName is the number of changes that are kept of each name.
 	maxChangesPerName = 5
-	// maxRecentNames is the number of recent names with a history. Up to as many older ones are also kept.
+	// maxRecentNames is the number of recent names with a history. Up to as many older names are also kept.
 	maxRecentNames = 100_000
-	// maxRecentChanges is the number of changes of all recent names. If there are more, each name keeps only its last one.
+	// maxRecentChanges limits the total number of changes of recent names. Above it, each name keeps only its last change.
 	maxRecentChanges = 150_000
 )
 
@@ -38,21 +38,21 @@ type History struct {
 	recent, older map[uint64]*storedChange // the last change, by view and host. If recent is full, it replaces older
 	changes       int                      // number of changes in recent
 	common        map[commonFields]*commonFields
-	lastValues    []string // of any name: names that change together share the memory for their values
+	lastValues    []string // the values of the last change of any name; names that change together share this slice
 }
 
 // storedChange is a change of one name.
 type storedChange struct {
 	*commonFields
-	earlier  *storedChange // nil: none is known
+	earlier  *storedChange // the previous change of the name, or nil
 	unixTime int64
 	values   []string // the old values, and then the new ones
 }
 
-// commonFields are those that changes of many names have in common.
+// commonFields are the fields that changes of many names have in common.
 type commonFields struct {
 	op, typ, setID, by, why string
-	oldValues               int // their number
+	oldValues               int // how many of storedChange.values are old values
 }
 
 // New returns an empty History.
@@ -88,7 +88,7 @@ func (h *History) Note(view, host string, c Change) {
 	}
 }
 
-// commonFieldsOf returns the fields of a change in memory that other changes share.
+// commonFieldsOf returns the commonFields of a change. Changes with equal fields share one copy.
 func (h *History) commonFieldsOf(c Change) *commonFields {
 	common := h.common[commonFields{c.Op, c.Type, c.SetID, c.By, c.Why, len(c.Old)}]
 	if common == nil {
@@ -101,7 +101,6 @@ func (h *History) commonFieldsOf(c Change) *commonFields {
 	return common
 }
 
-// lastChange returns the last change of a name, or nil.
 func (h *History) lastChange(name uint64) *storedChange {
 	if c := h.recent[name]; c != nil {
 		return c
@@ -109,7 +108,7 @@ func (h *History) lastChange(name uint64) *storedChange {
 	return h.older[name]
 }
 
-// keep removes all but the last n changes of a name, and returns how many it has then.
+// keep removes all but the last n changes of a name, and returns how many changes are left.
 func (c *storedChange) keep(n int) (kept int) {
 	for ; c != nil; c = c.earlier {
 		if kept++; kept == n {
