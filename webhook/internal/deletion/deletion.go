@@ -106,6 +106,7 @@ func (t *Tracker) Forget(view string) {
 	defer t.mu.Unlock()
 	maps.DeleteFunc(t.states, func(k Key, _ map[string]*recordState) bool { return k.View == view })
 	maps.DeleteFunc(t.pending, func(k Key, _ pendingDeletion) bool { return k.View == view })
+	maps.DeleteFunc(t.deletedFor, func(k Key, _ string) bool { return k.View == view })
 	maps.DeleteFunc(t.readZones, func(k zoneKey, _ bool) bool { return k.view == view })
 	maps.DeleteFunc(t.readSince, func(k zoneKey, _ time.Time) bool { return k.view == view })
 }

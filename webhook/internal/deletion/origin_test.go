@@ -1,8 +1,13 @@
 package deletion
 
 import (
+	"slices"
 	"strings"
 	"testing"
+
+	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/internal/zones"
+	"github.com/spokedns/spokedns/webhook/ownership"
 )
 
 func TestTheOriginDecidesWhetherARecordMayBeDeleted(t *testing.T) {
@@ -25,5 +30,22 @@ func TestTheOriginDecidesWhetherARecordMayBeDeleted(t *testing.T) {
 				t.Errorf("got %v, want %q", err, c.remedy)
 			}
 		})
+	}
+}
+
+func TestADeletionAtAFormerServiceDoesNotAllowOneAtTheNewService(t *testing.T) {
+	tracker, view := NewTracker(), &zones.View{Name: "public"}
+	record := &backend.RRset{Key: backend.Key{Name: "www.example.org", Type: "A"}}
+	created := Change{ViewZone: view.In("example.org"), Key: record.Key, New: record}
+	deleted := Change{ViewZone: created.ViewZone, Key: record.Key, Old: record, Owner: "default", Object: "ingress/shop/www"}
+	check := func() error {
+		return tracker.CheckOrigin(deleted, ownership.New(ownership.Config{Registry: "txt"}), nil)
+	}
+	tracker.NoteChanges(slices.Values([]Change{created, deleted}))
+	if err := check(); err != nil {
+		t.Errorf("a record from a backup cannot be deleted: %v", err)
+	}
+	if tracker.Forget("public"); check() == nil {
+		t.Error("another program's record at the new service can be deleted")
 	}
 }
