@@ -93,6 +93,7 @@ func (s *Server) useTargets(f *config.File, sites map[string]siteTarget) error {
 	err := errors.Join(s.sites.update(s.background, sites), s.objectTargets.Use(s.background, f.Targets), s.updateHealthChecks(f))
 	if err != nil && before != nil {
 		sites, _ = s.sites.targetsOf(before) // this configuration was valid when it was applied
+		s.targetsOf.Store(nil)               // a failed rollback is not rolled back
 		return errors.Join(err, s.useTargets(before, sites))
 	}
 	return err
