@@ -21,8 +21,7 @@ agree. Only the elected leader queries and writes; the other replicas are on sta
 
 A flag wins over its environment variable, in brackets below.`
 
-// commandLine contains all flags. The environment variable of a
-// flag is its name in upper case: --log-level is LOG_LEVEL.
+// commandLine contains all flags. The environment variable of a flag is its name in upper case: --log-level is LOG_LEVEL.
 type commandLine struct {
 	Namespace string `placeholder:"NAME" group:"Kubernetes" env:"NAMESPACE,POD_NAMESPACE" help:"Namespace of the ConfigMap and the Lease. Default: the pod's namespace."`
 	ConfigMap string `name:"config-map" default:"spokedns-wan-ip" group:"Kubernetes" help:"ConfigMap that stores the addresses."`
@@ -61,7 +60,7 @@ func (c *commandLine) complete() error {
 	namespace, err := program.Namespace(c.Namespace, "the ConfigMap")
 	c.Namespace = namespace
 	if c.Identity == "" {
-		host, _ := os.Hostname() // the random part is enough
+		host, _ := os.Hostname() // without a host name, the random suffix still makes the identity unique
 		c.Identity = cmp.Or(host, "ipcontroller") + "_" + rand.Text()[:8]
 	}
 	return errors.Join(err, c.Election.Check())

@@ -37,7 +37,7 @@ type controller struct {
 	events     *events
 	records    *records
 
-	epoch atomic.Int64 // epoch of the current term plus 1; 0 if this replica is not the leader
+	epoch atomic.Int64 // 1 + the epoch, which numbers the leaders' terms; 0 if this replica is not the leader
 }
 
 func newController(c *commandLine, cluster *rest.Config, log *slog.Logger) (*controller, error) {
@@ -120,7 +120,8 @@ func (p *controller) run(ctx context.Context) error {
 
 func (p *controller) leading() bool { return p.epoch.Load() > 0 }
 
-// observe records a lookup in the metrics, and a failed one in the history. Whether an address is right is only known after its round.
+// observe records a lookup in the metrics, and in the history if it failed. handleReport adds successful lookups to the history, because
+// only the comparison with other sources shows whether an address is right.
 func (p *controller) observe(f detect.Family, a detect.Answer) {
 	p.metrics.observe(f, a)
 	if a.Err != nil {

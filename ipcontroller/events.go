@@ -26,11 +26,11 @@ const (
 	eventEvery   = 10 * time.Second
 	eventBurst   = 10
 	eventTimeout = 10 * time.Second
-	maxNote      = 1024 // bytes; the API server accepts no longer notes
+	maxNote      = 1024 // the API server's limit for the note of an Event, in bytes
 	lostAfter    = 2    // consecutive rounds without a quorum before an Event is created
 )
 
-// events creates Kubernetes Events on the ConfigMap. A nil *events creates none.
+// events creates Kubernetes Events on the ConfigMap. A nil *events is valid, and does nothing.
 type events struct {
 	client     eventsclient.EventInterface
 	configMaps coreclient.ConfigMapInterface
@@ -149,6 +149,6 @@ func (e *events) emit(kind, reason, subject, note string) {
 	}
 	select {
 	case e.queue <- event:
-	default: // the API server does not respond; the log and the metrics have the same information
+	default: // the queue is full because the API server does not respond; the log and the metrics have the same information
 	}
 }

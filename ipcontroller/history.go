@@ -20,13 +20,13 @@ const (
 	cellTime = page.Day / cells
 )
 
-// history stores, for the web page, the results of each source in the last day, and the latest findings about the site's Internet
-// connection. It is only in memory.
+// history stores, for the web page, the results of each source in the last day, and the latest findings: detected properties of the site's
+// Internet connection, such as carrier-grade NAT. It is only in memory.
 type history struct {
 	mu       sync.Mutex
-	marks    map[sourceName]map[int64]page.Mark // by the cell's number since 1970
+	marks    map[sourceName]map[int64]page.Mark // results by source and cell; cells are periods of cellTime, numbered since 1970
 	findings map[wanip.Family][]detect.Finding
-	problems map[wanip.Family]string // why the last round confirmed no address; empty if it did
+	problems map[wanip.Family]string // why the last round confirmed no address; empty after a successful round
 }
 
 type sourceName struct {
@@ -53,8 +53,8 @@ func markOf(reported, expected netip.Addr) page.Mark {
 	return page.Good
 }
 
-// reference returns the address with which the answers of a round are compared. If the providers agree on a new address, it returns that,
-// although it is published only after another round.
+// reference returns the address with which the answers of a round are compared. If the providers agree on a new address, it returns the new
+// address, which is published only after another round.
 func reference(status wanip.Status, votes wanip.Votes, published netip.Addr) netip.Addr {
 	if status == wanip.Ambiguous || votes.Agree < min(3, votes.Asked/2+1) { // the lowest valid value of --need
 		return published
@@ -81,7 +81,7 @@ func (h *history) addReport(r detect.Report) {
 	}
 }
 
-// addFinding stores the results of the leader's last round in another replica.
+// addFinding stores the results of the leader's last round, which a standby replica has read from the ConfigMap.
 func (h *history) addFinding(family wanip.Family, f wanip.Finding) {
 	expected := reference(f.Status, f.Votes, f.Addr)
 	for _, s := range f.Votes.Sources {
@@ -116,14 +116,13 @@ func (h *history) day(family wanip.Family, name string, now time.Time) []page.Ma
 	return out
 }
 
-// setFindings replaces the findings of a family by those of a report.
 func (h *history) setFindings(r detect.Report) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.findings[r.Family] = r.Findings
 }
 
-// newProblem returns why a round confirmed no address, or "" if it did or the previous round had the same problem.
+// newProblem returns why a round confirmed no address. It returns "" if the round succeeded, or had the same problem as the previous round.
 func (h *history) newProblem(r detect.Report) string {
 	if !r.Round {
 		return ""

@@ -14,7 +14,7 @@ import (
 const (
 	firstRetry = 250 * time.Millisecond
 	lastRetry  = 5 * time.Second
-	checkEvery = time.Second // how often the ConfigMap is checked for changes by others
+	checkEvery = time.Second // how often the ConfigMap is checked for changes by other programs
 	maxPending = 64          // reports that can wait for the API server before detection blocks
 )
 
@@ -59,7 +59,7 @@ func (p *controller) lead(ctx context.Context, epoch int64) error {
 	return p.write(ctx, writer, reports)
 }
 
-// claim repeats writer.Claim until it succeeds, ctx ends, or another replica has claimed the ConfigMap. It returns the previous state.
+// claim retries writer.Claim until it succeeds, ctx ends, or another replica has claimed the ConfigMap. It returns the previous state.
 func (p *controller) claim(ctx context.Context, writer *wanip.Writer) (wanip.State, error) {
 	for retry := firstRetry; ; retry = min(2*retry, lastRetry) {
 		previous, err := writer.Claim(ctx)
@@ -84,7 +84,7 @@ func (p *controller) write(ctx context.Context, writer *wanip.Writer, reports <-
 	check := time.NewTicker(checkEvery)
 	defer check.Stop()
 	var lastErr error
-	var notBefore time.Time // of the next attempt without a new report
+	var notBefore time.Time // earliest time of the next retry, unless a new report arrives
 	retry := firstRetry
 	for {
 		var received []wanip.Report

@@ -11,7 +11,7 @@ import (
 	"github.com/spokedns/spokedns/program"
 )
 
-// metrics contains the counters and histograms. gauges has the metrics that are computed when Prometheus scrapes them.
+// metrics contains the counters and histograms; the field comments list their labels. gauges has the metrics computed at each scrape.
 type metrics struct {
 	duration *prometheus.HistogramVec // family
 	lookup   *prometheus.HistogramVec // family, source
@@ -63,7 +63,7 @@ func (m *metrics) observe(f detect.Family, a detect.Answer) {
 	m.lookup.WithLabelValues(f.String(), a.Source.Name).Observe(a.RTT.Seconds())
 }
 
-// report records a round of detection. Its duration is that of the slowest source.
+// report records a round of detection. The duration of a round is the response time of its slowest source.
 func (m *metrics) report(r detect.Report) {
 	if !r.Round {
 		return
@@ -135,7 +135,6 @@ func (g gauges) Collect(out chan<- prometheus.Metric) {
 	}
 }
 
-// boolValue returns 1 for true and 0 for false.
 func boolValue(yes bool) float64 {
 	if yes {
 		return 1

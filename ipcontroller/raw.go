@@ -12,7 +12,7 @@ import (
 	"github.com/spokedns/spokedns/ipcontroller/wanip"
 )
 
-// rawState is the response of /raw: the JSON of ESDDNS with additional fields.
+// rawState is the response of /raw. It extends the JSON of ESDDNS, a dynamic DNS program that the ipcontroller can replace.
 type rawState struct {
 	WAN      rawFamily  `json:"wan_ip_state"`
 	Record   rawRecords `json:"record_state"`
@@ -35,7 +35,7 @@ type rawFamily struct {
 // rawRecords contains the answers of DNS for the names that should have the site's addresses.
 type rawRecords struct {
 	InSync *bool       `json:"in_sync"`     // null if unknown, or if no names are configured
-	Data   *rawRRset   `json:"record_data"` // A records of the first name; ESDDNS supports only one
+	Data   *rawRRset   `json:"record_data"` // A records of the first name; ESDDNS supports only one name
 	Names  []rawRecord `json:"names,omitempty"`
 }
 

@@ -70,7 +70,7 @@ type records struct {
 	latest  atomic.Pointer[[]page.Record]
 }
 
-// known returns the latest answers, or the queries without answers before the first ones have arrived.
+// known returns the latest answers. Until the first answers arrive, it returns records with only Name and Server set.
 func (r *records) known() []page.Record {
 	if latest := r.latest.Load(); latest != nil {
 		return *latest
@@ -103,7 +103,7 @@ func (r *records) follow(ctx context.Context, site func(time.Time) wanip.Snapsho
 type lookup struct {
 	addrs []netip.Addr
 	ttl   time.Duration
-	err   error // no usable response
+	err   error // set if there is no usable response
 }
 
 // compare sets the mark of a record: page.Good if the name has at least one of the site's addresses and no other address, and
@@ -143,7 +143,7 @@ func compare(r page.Record, responses map[wanip.Family]lookup, site wanip.Snapsh
 // queryTimeout is how long a name server may take to respond.
 const queryTimeout = 3 * time.Second
 
-// lookUp queries a name server for the addresses of a name. It repeats the query over TCP if the response is truncated.
+// lookUp queries a name server for the addresses of a name. It retries over TCP if the response is truncated.
 func lookUp(ctx context.Context, server, name string, family wanip.Family) (r lookup) {
 	query := new(dns.Msg).SetQuestion(dns.Fqdn(name), map[wanip.Family]uint16{wanip.IPv4: dns.TypeA, wanip.IPv6: dns.TypeAAAA}[family])
 	client := dns.Client{Timeout: queryTimeout}

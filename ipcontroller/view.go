@@ -14,7 +14,6 @@ import (
 	"github.com/spokedns/spokedns/program/look"
 )
 
-// page serves the web page.
 func (p *controller) page(w http.ResponseWriter, _ *http.Request) {
 	look.Serve(w, http.StatusOK, func(b *bytes.Buffer) error { return page.Render(b, p.view(time.Now())) })
 }
