@@ -28,31 +28,31 @@ type Rules struct {
 	Need   int // number of providers that must agree
 }
 
-// minDissenters is how many providers must report another address for a result to be ambiguous. A single one may be wrong.
+// minDissenters is how many providers must report another address for a result to be ambiguous. A single provider may be wrong.
 const minDissenters = 2
 
-// Decision is the result of a round.
+// Decision is the result of a round, in which all sources are queried. The leading address is the address with the most votes.
 type Decision struct {
 	Status     Status
-	Addr       netip.Addr // the new address if Verified; otherwise the previous one, which is invalid if there was none
+	Addr       netip.Addr // the verified address, otherwise the previous address; invalid if there is neither
 	Voters     []Identity // sources whose provider reported only the leading address, sorted by name
 	Dissenters []Identity // sources whose provider reported another address, sorted by name
 	Silent     []Identity // sources that reported no address, sorted by name
 	Need       int        // number of providers that must agree
 	Agreed     int        // number of providers that agree on the leading address
 	Asked      int        // number of providers that were queried
-	Reason     string     // for users
+	Reason     string     // explanation of Status for users
 }
 
 // Agree decides on the answers of one round, given the previous address. It does no I/O, and does not depend on the order of the answers.
 //
-// Each provider has one vote. If its sources report different addresses, it votes for none of them, and counts against each. A router has
-// no vote. Addresses that are not public or belong to the other family are ignored.
+// Each provider has one vote. A provider whose sources report different addresses does not vote, but each of its addresses can make the
+// result ambiguous. A router has no vote. Addresses that are not public or belong to the other family are ignored.
 //
 // Addr is the previous address unless another one is verified, so a decision never removes an address.
 func Agree(answers []Answer, previous netip.Addr, rules Rules) Decision {
 	d := Decision{Status: Holding, Addr: previous, Need: rules.Need}
-	named := map[string][]netip.Addr{} // by provider, each address once
+	named := map[string][]netip.Addr{} // the distinct addresses that each provider has reported
 	asked := map[string]bool{}
 	for _, a := range answers {
 		if a.Source.Via == ViaRouter {
@@ -115,7 +115,7 @@ func vote(a Answer, family Family) bool { return a.Err == nil && check(a.Addr, f
 type tally struct {
 	addr  netip.Addr
 	votes int // providers that reported only this address
-	named int // providers that reported this address, possibly with others
+	named int // providers that reported this address, alone or among other addresses
 }
 
 // count returns the reported addresses, the one with the most votes first.

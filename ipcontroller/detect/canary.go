@@ -10,8 +10,8 @@ import (
 )
 
 const (
-	nextCanaryIn = time.Second // until another source is queried after a canary without an answer
-	maxMissed    = 5           // consecutive canaries without an answer, after which a round starts
+	nextCanaryIn = time.Second // delay after an unanswered canary, which is a query of a single source to check the address
+	maxMissed    = 5           // consecutive unanswered canaries, after which a round queries all sources
 	maxFailures  = 3           // consecutive failed lookups, after which a source is not used as a canary until it answers in a round
 )
 
@@ -73,7 +73,7 @@ func (w *watch) sendCanary(ctx context.Context) {
 	case !verified && KindOf(a.Err) != NoAnswer:
 		w.roundNow() // no address, but the site is online again
 	case !verified:
-		// The site is still offline. The query has reached no provider, so it does not count.
+		// The site is still offline. The query has reached no provider, so it does not count against the hourly query budget.
 		w.budget.refund(now)
 		w.nextCanary = w.nextCanaryTime(a.At)
 	default:
@@ -97,8 +97,8 @@ func (w *watch) confirm(a Answer) {
 	})
 }
 
-// pick returns the next source that is fit and whose provider has budget left. If no source is fit, it returns any that can be queried,
-// or nil if there is none.
+// pick returns the next source that is fit and whose provider has query budget left. If no source is fit, it chooses among all sources that
+// are not paused. It returns nil if no source can be queried now.
 func (w *watch) pick(now time.Time) *source {
 	for _, fit := range []func(*source) bool{
 		func(s *source) bool { return s.fit(now) },
@@ -117,7 +117,7 @@ func (w *watch) pick(now time.Time) *source {
 			found = true
 		}
 		if found {
-			return nil // waits for the budget of a fit source, instead of using another one
+			return nil // waits until a fit source has budget again, instead of using an unfit source
 		}
 	}
 	return nil
@@ -175,7 +175,7 @@ func (w *watch) interruptible(action func(context.Context)) func(context.Context
 func (w *watch) noteRouter(a Answer) {
 	const maxWait = time.Minute
 	w.routerAnswer = a
-	if a.Err != nil && !w.routerDown() { // it may not support our queries
+	if a.Err != nil && !w.routerDown() { // the router may not support our queries, so back off
 		w.routerWait = min(max(2*w.routerWait, w.plan.RouterEvery), max(maxWait, w.plan.RouterEvery))
 		w.nextRouter = a.At.Add(w.routerWait)
 		return

@@ -15,10 +15,9 @@ import (
 // Timeout is the maximum time of one Lookup, including name resolution and connection.
 const Timeout = 3 * time.Second
 
-// Trust contains the trusted certificate authorities of sources over TLS. nil means those of the system.
+// Trust contains the certificate authorities that are trusted for sources over TLS. nil means the system's certificate authorities.
 type Trust = *x509.CertPool
 
-// dialer returns a dialer with Timeout.
 func dialer() *net.Dialer { return &net.Dialer{Timeout: Timeout} }
 
 // tlsConfig returns the TLS configuration of all sources.

@@ -9,14 +9,14 @@ import (
 // after another round.
 type Confirming struct {
 	Current   netip.Addr // the published address; invalid if it is unknown
-	Inherited bool       // another leader or node has detected Current, and this one has not confirmed it yet
+	Inherited bool       // another leader or node has detected Current, and this leader has not confirmed it yet
 	Candidate netip.Addr // the new address of the last rounds
 	Seen      int        // consecutive rounds that agreed on Candidate
 }
 
 // Next returns the state after a round with decision d, and the decision to publish. rounds is how many consecutive rounds must agree on a
-// new address. An inherited address needs one more, because other nodes may have other Internet connections. If the router reports the new
-// address, too, one less is enough.
+// new address. Replacing an inherited address takes one more round, because other nodes may have other Internet connections. If the router
+// reports the new address, too, it takes one round less.
 //
 // The returned decision is Verified only if its address is the current one. While a change is not confirmed yet, it is Holding with the
 // current address.

@@ -10,7 +10,7 @@ import (
 	"github.com/spokedns/spokedns/ipcontroller/wanip"
 )
 
-// WAN converts the report for wanip.Writer. The result has an address only if that is confirmed, and votes only after a round.
+// WAN converts the report for wanip.Writer. The result contains the address only if it is confirmed, and votes only after a round.
 func (r Report) WAN() wanip.Report {
 	out := wanip.Report{Family: r.Family, At: r.At, Status: r.Status, Mode: r.plan.Mode}
 	if r.Status == Verified || r.Status == Fixed {
@@ -37,7 +37,7 @@ func (r Report) WAN() wanip.Report {
 	return out
 }
 
-// Behind reports whether the findings include a trait.
+// Behind reports whether a property of the site's Internet connection, such as carrier-grade NAT, has been detected.
 func (r Report) Behind(t Trait) bool {
 	return slices.ContainsFunc(r.Findings, func(f Finding) bool { return f.Trait == t })
 }

@@ -1,15 +1,15 @@
 // Package detect detects the public addresses of a site. It queries several independent address providers, and accepts an address only if
 // enough of them agree.
 //
-// A Source returns one address for each query. Agree counts the answers of a round by provider, and decides without any I/O. Confirming
-// repeats a round before an address changes. Detector does this continuously: it queries one source at a time between the rounds, starts a
-// round as soon as a result differs, and limits the number of queries.
+// A Source returns one address for each query. A round queries all sources. Agree counts the answers of a round by provider, and decides
+// without any I/O. Confirming requires several rounds before an address changes. Detector does this continuously, and limits the number of
+// queries. Between rounds it sends canaries, which are queries of a single source, and starts a round as soon as a result differs.
 //
-// Each provider gets at most 28 queries an hour by default, so five providers get at most 140 together. An hour without changes takes
-// 118. With the rest, two address changes an hour are detected and confirmed without delay. A third change, and rounds without a quorum,
-// may wait some minutes. A new leader starts to count at zero.
+// Each provider gets at most 28 queries an hour by default, so five providers get at most 140 together. An hour without changes takes 118
+// queries. The remaining queries are enough to detect and confirm two address changes an hour without delay. A third change, and rounds
+// without a quorum, may wait some minutes. A new leader starts to count at zero.
 //
-// If no address is detected, the address is unknown. That a site has no address of a family can only be configured.
+// If no address is detected, the address is unknown. Only the configuration can declare that a site has no address of a family.
 package detect
 
 import (

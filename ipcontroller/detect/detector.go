@@ -26,7 +26,7 @@ type source struct {
 	mu      sync.Mutex
 	last    Answer
 	failed  int  // consecutive failed lookups
-	differs bool // it disagreed with the last verified round
+	differs bool // the source disagreed with the last verified round
 	breaker breaker
 }
 
@@ -45,7 +45,7 @@ func New(p Plan, observe func(Family, Answer)) *Detector {
 // Family returns the address family of the Detector.
 func (d *Detector) Family() Family { return d.plan.Family }
 
-// Report is the result of a round, or of a single source that has confirmed the address.
+// Report is the result of a round, which queries all sources, or of a canary: a query of a single source that has confirmed the address.
 type Report struct {
 	Decision
 
@@ -54,8 +54,8 @@ type Report struct {
 	Round    bool       // true after a round, false if a single source has confirmed Addr
 	Changed  bool       // Addr is not the same as before
 	Previous netip.Addr // the address before; invalid if it was unknown
-	Answers  []Answer   // of the round, or of the single source
-	Findings []Finding  // of the last round
+	Answers  []Answer   // the answers of the round, or the answer of the single source
+	Findings []Finding  // properties of the Internet connection, such as carrier-grade NAT, as of the last round
 
 	plan Plan
 }
@@ -63,9 +63,9 @@ type Report struct {
 // State is the state of a source, for display.
 type State struct {
 	Source    Identity
-	Last      Answer    // its time is zero before the first lookup
+	Last      Answer    // the latest answer; Last.At is zero before the first lookup
 	Failed    int       // consecutive lookups without an address
-	Differs   bool      // it reported another address than the last verified round
+	Differs   bool      // the source reported another address than the last verified round
 	Suspended time.Time // not queried before this time; zero if it can be queried
 }
 
@@ -92,7 +92,7 @@ func (d *Detector) allSources() []*source {
 	return append(slices.Clip(d.sources), d.router)
 }
 
-// ask queries a source, unless its breaker is open.
+// ask queries a source, unless the source is paused because of a rate limit.
 func (d *Detector) ask(ctx context.Context, s *source) Answer {
 	s.mu.Lock()
 	left := s.breaker.open(time.Now())
@@ -118,8 +118,8 @@ func (d *Detector) ask(ctx context.Context, s *source) Answer {
 // grace is how long a round still waits for the remaining answers when its result is certain.
 const grace = 250 * time.Millisecond
 
-// round queries the sources concurrently, for at most Timeout, and returns their answers together with the known ones. If hurry is true, it
-// waits only for grace after the remaining answers can no longer change the result.
+// round queries the sources concurrently, for at most Timeout, and returns their answers appended to known. If hurry is true and the
+// outstanding answers can no longer change the result, it waits for them only for the duration grace.
 func (d *Detector) round(ctx context.Context, all []*source, known []Answer, hurry bool) []Answer {
 	ctx, cancel := context.WithTimeoutCause(ctx, Timeout, errors.New("no answer within "+Timeout.String()))
 	defer cancel()
@@ -148,7 +148,7 @@ func (d *Detector) settled(answers []Answer, open int) bool {
 
 func (d *Detector) rules() Rules { return Rules{Family: d.plan.Family, Need: d.plan.Need} }
 
-// markDissenters marks the sources that disagree with a verified round. They are not used as canaries until they agree with one.
+// markDissenters marks the sources that disagree with a verified round. They are not used as canaries until they agree in a later round.
 func (d *Detector) markDissenters(decision Decision) {
 	for _, s := range d.sources {
 		id := s.Identity()
@@ -166,7 +166,7 @@ func (d *Detector) markDissenters(decision Decision) {
 // decision is Verified, or has no address and the reason.
 func (d *Detector) Settle(ctx context.Context) (decision Decision) {
 	var c Confirming
-	for range 2 * d.plan.Rounds { // if the results still differ after these, more rounds will not help
+	for range 2 * d.plan.Rounds { // if the results still differ after this many rounds, more will not help
 		answers := d.round(ctx, d.allSources(), nil, true)
 		if d.plan.Static {
 			return d.fixed(answers)
@@ -188,7 +188,7 @@ func (d *Detector) fixed(answers []Answer) Decision {
 	return decision
 }
 
-// routerAnswer returns the router's answer, or one without an address if there is none.
+// routerAnswer returns the router's answer, or the zero Answer if the router was not queried.
 func routerAnswer(answers []Answer) Answer {
 	i := slices.IndexFunc(answers, func(a Answer) bool { return a.Source.Via == ViaRouter })
 	if i < 0 {

@@ -40,7 +40,7 @@ type DNS struct {
 // Identity implements Source.
 func (s *DNS) Identity() Identity { return s.ID }
 
-// Lookup implements Source. Over UDP, it repeats the query after 1 s.
+// Lookup implements Source. Over UDP, it retries after 1 s.
 func (s *DNS) Lookup(ctx context.Context, family Family) (netip.Addr, error) {
 	ctx, cancel := context.WithTimeout(ctx, Timeout)
 	defer cancel()
@@ -175,8 +175,8 @@ func readReply(m *dns.Msg, family Family) (netip.Addr, error) {
 	return parse(texts[0], family)
 }
 
-// overUDP sends a query, and repeats it after wait, twice wait and so on, until it receives a response for which valid returns true, or
-// ctx ends. It ignores other datagrams, because an attacker may know the port, but not the random ID of the query.
+// overUDP sends a query, and retries with a backoff that starts at wait and doubles, until valid returns true for a response, or ctx ends.
+// It ignores other datagrams, because an attacker may know the port, but not the random ID of the query.
 func overUDP(ctx context.Context, family Family, server string, query []byte, wait time.Duration, valid func([]byte) bool) ([]byte, error) {
 	conn, err := dialer().DialContext(ctx, network("udp", family), server)
 	if err != nil {

@@ -30,7 +30,7 @@ var errDisconnected = errors.New("the router has no external address")
 // Error is the reason why a source has returned no address.
 type Error struct {
 	Kind       Kind
-	RetryAfter time.Duration // for Throttled, if the source has sent it; for Suspended, the remaining time
+	RetryAfter time.Duration // for Throttled, the source's Retry-After header, if any; for Suspended, the remaining pause
 	Err        error
 }
 

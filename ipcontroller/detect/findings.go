@@ -22,7 +22,7 @@ const (
 type Finding struct {
 	Trait  Trait
 	Addrs  []netip.Addr // the addresses in question, sorted
-	Detail string       // for users
+	Detail string       // explanation for users
 }
 
 // findNAT compares the verified address with the router's external one. If they differ, connections from the Internet to the verified
@@ -41,8 +41,8 @@ func findNAT(router, verified netip.Addr) []Finding {
 		Detail: fmt.Sprintf("the router's external address is %s, but the Internet sees %s: %s", router, verified, why)}}
 }
 
-// findProxy detects a proxy: all sources over HTTPS report one address, and all over DNS and STUN another one. At least two providers
-// each are required, because a single one may be wrong.
+// findProxy detects a proxy: all sources over HTTPS report one address, and all sources over DNS and STUN report another address. Each
+// address needs at least two providers, because a single provider may be wrong.
 func findProxy(answers []Answer) []Finding {
 	addrs := map[bool][]netip.Addr{} // by whether the source uses HTTPS
 	providers := map[bool][]string{}
@@ -70,7 +70,7 @@ func findProxy(answers []Answer) []Finding {
 			addrs[true][0], addrs[false][0])}}
 }
 
-// sightings contains the reported addresses of each round and canary, oldest first.
+// sightings contains the addresses reported in each round (a query of all sources) and canary (a query of one source), oldest first.
 type sightings []sighting
 
 type sighting struct {
@@ -78,11 +78,10 @@ type sighting struct {
 	by map[netip.Addr][]string // providers that reported the address
 }
 
-// sightingRetention is how long sightings are kept.
 const sightingRetention = 30 * time.Minute
 
-// add adds the answers of a round or canary, and removes old sightings. It ignores older answers that an audit has reused, because they
-// were added before.
+// add adds the answers of a round or canary, and removes old sightings. It ignores older answers that a periodic round has reused, because
+// they were added before.
 func (s sightings) add(at time.Time, answers []Answer) sightings {
 	n := sighting{at: at, by: map[netip.Addr][]string{}}
 	for _, a := range answers {
@@ -94,13 +93,13 @@ func (s sightings) add(at time.Time, answers []Answer) sightings {
 	return append(s, n)
 }
 
-// divided reports whether, at the same time, at least two providers reported a and two others b.
+// divided reports whether a and b were each reported by at least two providers in the same round.
 func (s sightings) divided(a, b netip.Addr) bool {
 	return slices.ContainsFunc(s, func(n sighting) bool { return len(n.by[a]) >= minDissenters && len(n.by[b]) >= minDissenters })
 }
 
-// settled is the number of consecutive answers with the same address after which the site has only one public address. A round and its
-// confirmation have ten.
+// settled is the number of consecutive answers with the same address after which the site is assumed to have only one public address. With
+// the five default providers, a round and its confirmation have ten answers.
 const settled = 12
 
 // settled reports whether the latest answers all have the same address.

@@ -10,7 +10,7 @@ import (
 // prefix agree.
 type HostID struct {
 	Source Source
-	Bits   int        // length of the prefix: 64, or that of the delegated prefix
+	Bits   int        // prefix length: 64, or the length of the delegated prefix
 	Host   netip.Addr // interface identifier, for example ::53
 }
 

@@ -56,7 +56,7 @@ func (s *IGD) Lookup(ctx context.Context, family Family) (netip.Addr, error) {
 		}
 		errs = append(errs, err)
 	}
-	s.services = nil // its URLs may have changed, so the description is read again next time
+	s.services = nil // the router's URLs may have changed, so the description is read again next time
 	return netip.Addr{}, &Error{Kind: KindOf(errs[0]), Err: errors.Join(errs...)}
 }
 

@@ -27,17 +27,17 @@ func (s *Static) Lookup(_ context.Context, family Family) (netip.Addr, error) {
 	return s.Addr, check(s.Addr, family)
 }
 
-// Addresses is a source with addresses from Kubernetes: those in the status of a Service, or the ExternalIPs of the nodes.
+// Addresses is a source that reads from Kubernetes: the addresses in the status of a Service, or the ExternalIPs of the nodes.
 type Addresses struct {
 	ID   Identity
-	List func(context.Context) ([]netip.Addr, error) // of both families, in any order
+	List func(context.Context) ([]netip.Addr, error) // returns the addresses of both families, in any order
 }
 
 // Identity implements Source.
 func (s *Addresses) Identity() Identity { return s.ID }
 
-// Lookup returns the only public address of the family. It returns an error if there are several. It ignores private addresses, which load
-// balancers often have, too, and those of the other family.
+// Lookup returns the only public address of the family, or an error if there are several. It ignores addresses of the other family, and
+// private addresses, which load balancers often have in addition.
 func (s *Addresses) Lookup(ctx context.Context, family Family) (netip.Addr, error) {
 	all, err := s.List(ctx)
 	if err != nil {
@@ -105,9 +105,9 @@ func (s *Interface) Lookup(_ context.Context, family Family) (netip.Addr, error)
 	return stable(found), nil
 }
 
-// stable prefers a configured address to those that the kernel has created from a router's prefix. Of the latter, it prefers the latest
-// prefix: routers often do not withdraw the previous one, whose addresses then exist for hours without working. Otherwise it returns the
-// lowest address, so that the result is always the same.
+// stable prefers a configured address to addresses that the kernel has derived from a router's prefix. Among derived addresses, it prefers
+// the latest prefix: routers often do not withdraw the previous prefix, whose addresses then exist for hours without working. In a tie, it
+// returns the lowest address, so that the result is always the same.
 func stable(found []ifaddr) netip.Addr {
 	prefixes := map[netip.Prefix]lifetime{}
 	for _, a := range found {

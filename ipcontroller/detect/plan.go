@@ -14,19 +14,18 @@ type Plan struct {
 	Router  Source   // queried in addition, without a vote; nil if there is none
 	Static  bool     // the address is configured
 	Need    int      // number of providers that must agree
-	Rounds  int      // consecutive rounds that must agree on a new address
+	Rounds  int      // consecutive rounds, which query all sources, that must agree on a new address
 
 	Mode       wanip.Mode // how the IPv6 address is detected, for the ConfigMap
 	PrefixBits int        // length of the prefix, if known
 
 	Canary      time.Duration // minimum time between queries of single sources
 	Audit       time.Duration // time between rounds while no result differs
-	Confirm     time.Duration // time between a round that has found a new address and the one that confirms it
+	Confirm     time.Duration // time between a round that has found a new address and the confirming round
 	RouterEvery time.Duration // time between queries of the router
 	PerOperator int           // maximum number of queries to a provider in an hour
 }
 
-// withDefaults sets the defaults of fields that are zero.
 func (p Plan) withDefaults() Plan {
 	p.Need = cmp.Or(p.Need, 3)
 	p.Rounds = cmp.Or(p.Rounds, 2)
@@ -38,14 +37,14 @@ func (p Plan) withDefaults() Plan {
 	return p
 }
 
-// changesPerHour is the number of address changes in an hour that the budget allows to confirm without delay.
+// changesPerHour is how many address changes an hour can be confirmed without delay within the query budget, Plan.PerOperator.
 const changesPerHour = 2
 
-// pace returns the time between canaries, which are queries of a single source, if this many providers can be used for them. It is at least
-// Canary, and longer if the budget requires that. The budget reserves queries for rounds that confirm a change, and a tenth of the rest for
-// canaries that fail and are repeated with another source.
+// pace returns the interval between canaries, which are queries of a single source, given the number of usable providers. The interval is
+// at least Canary, and longer if the budget requires it. The budget reserves queries for rounds that confirm a change, and a tenth of the
+// rest for retrying failed canaries with another source.
 func (p Plan) pace(providers int) time.Duration {
-	operators, most := map[string]int{}, 0 // sources of each external provider, and the largest number of them
+	operators, most := map[string]int{}, 0 // number of sources by external provider, and the highest such number
 	for _, s := range p.Sources {
 		if id := s.Identity(); id.Via.external() {
 			operators[id.Operator]++
@@ -56,7 +55,7 @@ func (p Plan) pace(providers int) time.Duration {
 		return p.Canary
 	}
 	if providers == 0 {
-		providers = len(operators) // if none is suitable, all are used
+		providers = len(operators) // if no provider is suitable, all providers are used
 	}
 	reserved := min(changesPerHour*p.Rounds*most, p.PerOperator/2)
 	left := max(p.PerOperator-reserved, 1) * providers

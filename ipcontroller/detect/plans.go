@@ -23,7 +23,7 @@ func (c Config) Validate() error {
 	return err
 }
 
-// Doubts returns errors about valid settings that have no effect: sources that cannot see an address of their family.
+// Doubts returns warnings about valid settings that have no effect: sources whose URL has an IP address of the other family.
 func (c Config) Doubts() (doubts []error) {
 	for family, f := range map[Family]FamilyConfig{IPv4: c.IPv4, IPv6: c.IPv6} {
 		for i, text := range f.Sources {
@@ -149,7 +149,7 @@ func (c FamilyConfig) storedMode() wanip.Mode {
 	case ModeInterface:
 		return wanip.ModeInterfaceStable
 	}
-	return wanip.Mode(c.Mode) // the others have the same name
+	return wanip.Mode(c.Mode) // the other modes have the same name in both packages
 }
 
 // plan sets the sources of a family's plan, and reports its invalid settings.
@@ -209,7 +209,7 @@ func (c FamilyConfig) plan(w *settingErrors, p *Plan, trust Trust, cluster Clust
 		case c.PrefixBits < 0 || c.PrefixBits > 127:
 			w.add(at+"prefixBits", strconv.Itoa(c.PrefixBits), "must be from 1 to 127, for example 64")
 		}
-		p.PrefixBits = cmp.Or(c.PrefixBits, 64) // of a network (RFC 4291)
+		p.PrefixBits = cmp.Or(c.PrefixBits, 64) // the default is the prefix length of a subnet (RFC 4291)
 		p.Sources = []Source{device}
 		if c.Interface == "" {
 			p.Sources = c.providers(w, *p, trust)
@@ -225,7 +225,7 @@ func (c FamilyConfig) plan(w *settingErrors, p *Plan, trust Trust, cluster Clust
 	}
 }
 
-// providers returns the external sources, and reports too few providers, duplicate names and a budget that is too small.
+// providers returns the external sources, and reports too few providers, duplicate names and an hourly query limit that is too low.
 func (c FamilyConfig) providers(w *settingErrors, p Plan, trust Trust) (sources []Source) {
 	at := p.Family.String() + "."
 	texts := c.Sources

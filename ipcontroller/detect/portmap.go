@@ -28,8 +28,8 @@ type PortMap struct {
 // Identity implements Source.
 func (s *PortMap) Identity() Identity { return s.ID }
 
-// Lookup implements Source. It repeats the request after 0.25 s, 0.5 s and so on, as RFC 6886 requires. The address can be private, which
-// shows that the site is behind carrier-grade NAT.
+// Lookup implements Source. It retries after 0.25 s, 0.5 s and so on, as RFC 6886 requires. The address can be private, which shows that
+// the site is behind carrier-grade NAT.
 func (s *PortMap) Lookup(ctx context.Context, family Family) (netip.Addr, error) {
 	if family != IPv4 {
 		return netip.Addr{}, fail(WrongFamily, "a router maps ports for IPv4 only")

@@ -9,8 +9,8 @@ import (
 
 // How long a source is not queried after it has rejected a query because of a rate limit.
 const (
-	firstPause   = time.Minute // if the response has no Retry-After; doubles each time
-	longestPause = time.Hour   // maximum, even if Retry-After is longer
+	firstPause   = time.Minute // initial backoff if the response has no Retry-After; doubles each time
+	longestPause = time.Hour   // maximum backoff, even if Retry-After is longer
 )
 
 // breaker pauses queries to a source that limits the rate. Other errors do not open the breaker, because the whole site may be offline, and
@@ -49,7 +49,7 @@ func jitter(d time.Duration) time.Duration {
 	return d - d/20 + rand.N(d/10) //nolint:gosec // no secret
 }
 
-// backoff returns the delay before the next round without a quorum. last is the previous delay.
+// backoff returns the delay before a round that had no quorum is retried. last is the previous delay.
 func backoff(last time.Duration) time.Duration {
 	const first, longest = 5 * time.Second, 300 * time.Second
 	return min(max(2*last, first), longest)

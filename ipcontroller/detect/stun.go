@@ -19,7 +19,7 @@ type STUN struct {
 // Identity implements Source.
 func (s *STUN) Identity() Identity { return s.ID }
 
-// Lookup implements Source. It repeats the request after 0.5 s and another 1 s, as RFC 8489 recommends. The response must contain an
+// Lookup implements Source. It retries after 0.5 s and another 1 s, as RFC 8489 recommends. The response must contain an
 // XOR-MAPPED-ADDRESS, because some routers change the address in a MAPPED-ADDRESS.
 func (s *STUN) Lookup(ctx context.Context, family Family) (netip.Addr, error) {
 	ctx, cancel := context.WithTimeout(ctx, Timeout)

@@ -18,7 +18,8 @@ type Start struct {
 	Inherited bool       // another leader, or another node, has detected Addr, so a change needs one more round
 }
 
-// watch is the state of one Run. Only the goroutine of Run uses it.
+// watch is the state of one Run. Only the goroutine of Run uses it. A round queries all sources; an audit is a periodic round. A canary is
+// a query of a single source between rounds.
 type watch struct {
 	*Detector
 	report func(Report)
@@ -32,14 +33,14 @@ type watch struct {
 	nextRound, nextCanary, nextRouter time.Time     // zero if not scheduled
 	urgent                            bool          // the next round is not a periodic audit
 	canaryAnswers                     []Answer      // the answers that have triggered the next round
-	wait                              time.Duration // before the next round without a quorum
-	canaryIndex                       int           // index of the next canary
+	wait                              time.Duration // current backoff after rounds without a quorum
+	canaryIndex                       int           // selects the source of the next canary, round-robin
 	missed                            int           // consecutive canaries without an answer
 
 	routerAnswer Answer        // latest answer of the router
 	routerAddr   netip.Addr    // latest address that the router has reported
 	triedAddr    netip.Addr    // address of the router for which a round was made already
-	routerWait   time.Duration // before the next query of a router that may not support it
+	routerWait   time.Duration // current backoff for a router that may not support our queries
 }
 
 // Run detects the address continuously until ctx ends. It calls report from one goroutine, after every round and whenever a single source
@@ -78,8 +79,8 @@ func (w *watch) roundNow(answers ...Answer) {
 	w.nextRound, w.nextCanary, w.urgent, w.canaryAnswers = time.Now(), time.Time{}, true, answers
 }
 
-// makeRound queries all sources, decides, reports, and schedules the next actions. It skips providers whose budget is used up, as long as
-// at least one more provider takes part than must agree.
+// makeRound queries all sources, decides, reports, and schedules the next actions. It skips providers whose hourly query budget is used up.
+// If that leaves no more providers than must agree, it postpones the round.
 func (w *watch) makeRound(ctx context.Context) {
 	start := time.Now()
 	known := w.reusable(start)
@@ -152,12 +153,12 @@ func (w *watch) decide(answers []Answer, start time.Time) {
 	w.updateFindings(answers, router, now)
 	switch {
 	case w.published.Status == Verified || w.published.Status == Fixed:
-		if w.nextCanary.IsZero() { // otherwise it was an audit, which does not replace the next canary
+		if w.nextCanary.IsZero() { // otherwise the round was an audit, and the scheduled canary is kept
 			w.nextCanary = w.nextCanaryTime(now)
 		}
 		w.wait, w.missed, w.urgent = 0, 0, false
 		w.nextRound = now.Add(w.plan.Audit + rand.N(w.plan.Audit/10))
-		if w.plan.Static { // it has no canaries, which confirm other addresses before they become stale
+		if w.plan.Static { // no canary confirms a static address, so rounds must keep it from becoming stale
 			w.nextRound = now.Add(min(w.plan.Audit, wanip.Heartbeat/2))
 		}
 	case w.state.Waiting():
@@ -175,9 +176,9 @@ func (w *watch) decide(answers []Answer, start time.Time) {
 		Changed: w.state.Current != before, Previous: before, plan: w.plan})
 }
 
-// keepIfBothInUse keeps the old address if the site uses both addresses. With two Internet connections, providers see one or the other,
-// and neither has replaced the other. An address change during a round looks the same. In both cases, a change needs additional rounds in
-// which no provider reports the old address.
+// keepIfBothInUse keeps the old address if the site uses both the old and the new address. With two Internet connections, each provider
+// sees either address, and both stay valid. An address change during a round looks the same. In both cases, a change needs additional
+// rounds in which no provider reports the old address.
 func (w *watch) keepIfBothInUse(d Decision, answers []Answer, before netip.Addr) (_ Decision, rounds int) {
 	const more = 2
 	if d.Status != Verified || d.Addr == before || !w.seen.divided(before, d.Addr) {
@@ -190,7 +191,7 @@ func (w *watch) keepIfBothInUse(d Decision, answers []Answer, before netip.Addr)
 	return d, w.plan.Rounds + more
 }
 
-// updateFindings updates the findings from the answers of a round.
+// updateFindings detects NAT, a proxy and several Internet connections from the answers of a round.
 func (w *watch) updateFindings(answers []Answer, router Answer, now time.Time) {
 	w.routerAnswer = router
 	if router.Addr.IsValid() {
@@ -202,7 +203,7 @@ func (w *watch) updateFindings(answers []Answer, router Answer, now time.Time) {
 		w.findings = append(findNAT(router.Addr, w.published.Addr), egresses...)
 		return
 	}
-	// Without a quorum, the router's address cannot be compared with a verified one, so the finding about it is kept.
+	// Without a quorum, there is no verified address to compare with the router's address, so an earlier BehindCGNAT finding is kept.
 	for _, f := range w.findings {
 		if f.Trait == BehindCGNAT {
 			egresses = append([]Finding{f}, egresses...)
