@@ -17,8 +17,8 @@ import (
 
 // CA is a certificate authority.
 type CA struct {
-	Pool *x509.CertPool // contains its certificate
-	PEM  []byte         // its certificate for a file
+	Pool *x509.CertPool // contains the CA certificate
+	PEM  []byte         // the CA certificate, to be written to a file
 
 	cert *x509.Certificate
 	key  *ecdsa.PrivateKey

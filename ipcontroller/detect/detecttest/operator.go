@@ -100,7 +100,6 @@ func (o *Operator) Asked() (n int) {
 	return n
 }
 
-// locked calls change while it holds the mutex.
 func (o *Operator) locked(change func()) {
 	o.mu.Lock()
 	defer o.mu.Unlock()

@@ -20,7 +20,7 @@ type Router struct {
 	mu      sync.Mutex
 	addr    netip.Addr
 	pcpOnly bool
-	nonces  map[[12]byte]bool // of the mappings
+	nonces  map[[12]byte]bool // nonces of the requested PCP mappings
 	pcpCode byte
 	http    http.HandlerFunc
 
@@ -57,7 +57,7 @@ func (r *Router) Close() {
 	r.serving.Wait()
 }
 
-// Say sets the external address. 0.0.0.0 means none.
+// Say sets the external address. With 0.0.0.0, the router is disconnected.
 func (r *Router) Say(a netip.Addr) { r.locked(func() { r.addr, r.http, r.pcpCode = a, nil, 0 }) }
 
 // PCPOnly makes the router respond to NAT-PMP like a server that supports only PCP (RFC 6887, appendix A), and to PCP with a result code.
@@ -72,7 +72,6 @@ func (r *Router) Mappings() (n int) {
 	return n
 }
 
-// locked calls change while it holds the mutex.
 func (r *Router) locked(change func()) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
