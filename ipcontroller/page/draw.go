@@ -52,7 +52,7 @@ type bar struct {
 }
 
 const (
-	bandHeight = 36 // of the addresses above the rows
+	bandHeight = 36 // height of the address bands above the rows, in pixels
 	rowHeight  = 24
 	footHeight = 22
 	ticks      = 6 * time.Hour
@@ -60,7 +60,7 @@ const (
 
 	charWidth    = 7.4 // width of a character in a label, in pixels
 	narrowScreen = 230 // width of the chart on a phone, in pixels
-	wideScreen   = 880 // and on a wide screen
+	wideScreen   = 880 // width of the chart on a wide screen, in pixels
 )
 
 // draw returns the layout of the chart.
@@ -166,7 +166,7 @@ type changes struct {
 // maxChanges is the length of the list of changes.
 const maxChanges = 5
 
-// latest returns the changes of the last day, latest first. It returns none if the address was the same all day.
+// latest returns the changes of the last day, latest first. The result is empty if the address was the same all day.
 func latest(f Family, p picture) (out changes) {
 	if len(f.Spans) < 2 {
 		return out
@@ -184,7 +184,7 @@ func latest(f Family, p picture) (out changes) {
 // place returns the horizontal position of a time in the chart, in percent.
 func place(now, at time.Time) float64 { return percent(1 - float64(now.Sub(at))/float64(Day)) }
 
-// percent converts a fraction, limited to the range from 0 to 1.
+// percent clamps a fraction to the range from 0 to 1, and converts it to percent.
 func percent(share float64) float64 { return round(100 * min(max(share, 0), 1)) }
 
 func round(x float64) float64 { return math.Round(x*100) / 100 }

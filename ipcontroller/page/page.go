@@ -28,10 +28,10 @@ const (
 type View struct {
 	Now       time.Time
 	ConfigMap string // namespace/name
-	Problem   string // with the ConfigMap; empty if there is none
+	Problem   string // why the ConfigMap is missing, invalid or unreadable; otherwise empty
 	Leading   bool   // this replica is the leader
 	Holder    string // identity of the leader
-	Node      string // on which the leader runs
+	Node      string // node on which the leader runs
 	Epoch     int64
 	Notes     []string // findings about the site's Internet connection, such as carrier-grade NAT
 	Families  []Family
@@ -44,14 +44,14 @@ type Family struct {
 	Name      string // "IPv4" or "IPv6"
 	Addr      string // empty if unknown
 	Believed  bool   // the address is valid and may be published
-	Status    string // Verified, …
+	Status    string // a wanip.Status, such as "Verified"
 	Why       string // why the address is not valid, or does not come from the current ConfigMap
 	Confirmed time.Time
 	Until     time.Time // when the address becomes stale unless it is confirmed again; zero: never
 	Changed   time.Time
 	Agree     int    // number of address providers that agree on the address
 	Asked     int    // number of address providers that were queried
-	Spans     []Span // of the last day, oldest first
+	Spans     []Span // the published addresses of the last day, oldest first
 	Sources   []Source
 }
 
@@ -69,8 +69,8 @@ type Source struct {
 	RTT            time.Duration
 	At             time.Time // time of the latest result; zero if unknown
 	Resting        time.Time // until when the source is not queried; zero if it is queried
-	// Cells are the results of the last day, oldest first. All cells have the same length and begin at multiples of it, and the last one
-	// contains View.Now.
+	// Cells are the results of the last day, oldest first. Each cell covers a period of the same length, and begins at a multiple of that
+	// length. The last cell contains View.Now.
 	Cells []Mark
 }
 
@@ -79,12 +79,12 @@ type Record struct {
 	Name, Server string
 	Addrs        []netip.Addr
 	TTL          time.Duration
-	Mark         Mark      // Good: it has only the site's addresses; Other: it does not; empty: unknown
+	Mark         Mark      // Good if the name resolves only to the site's addresses, otherwise Other; empty if unknown
 	Why          string    // why Mark is unknown
 	At           time.Time // time of the answer; zero if there is none yet
 }
 
-// Worst returns the mark of all records together: Other if one record has it, otherwise "" if one is unknown, otherwise Good.
+// Worst returns Other if any record is marked Other, otherwise "" if any record's mark is unknown, otherwise Good.
 func Worst(records []Record) Mark {
 	worst := Good
 	for _, r := range records {
@@ -146,7 +146,7 @@ func Mood(f Family) Mark {
 	return Other
 }
 
-// Mood returns the color of the whole page, which is that of the worst family.
+// Mood returns the color of the whole page, which is the worst color of its families.
 func (v View) Mood() Mark {
 	worst := Good
 	for _, f := range v.Families {
