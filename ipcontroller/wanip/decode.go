@@ -17,8 +17,8 @@ const maxSequence = 1 << 53
 // Decode reads a ConfigMap that Encode has created. It ignores keys that Encode does not write.
 //
 // It returns an error if the ConfigMap as a whole is invalid: it has another schema, or was edited manually and does not match its
-// checksum. Then both Findings of the State contain the error as their Problem. If only one family is invalid, only that Finding has a
-// Problem. Addresses that are not Public, or have another invalid key in their family, are never returned.
+// checksum. Then State.IPv4 and State.IPv6 both contain the error as their Problem. If only one family is invalid, only that family has a
+// Problem. An address is never returned if it is not Public, or if any key of its family is invalid.
 func Decode(cm *corev1.ConfigMap) (State, error) {
 	s, err := decode(cm)
 	if err != nil {

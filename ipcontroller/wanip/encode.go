@@ -13,7 +13,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
-// Schema is the version of the ConfigMap's format. Readers accept no other.
+// Schema is the version of the ConfigMap's format. Readers reject other versions.
 const Schema = "1"
 
 // Annotations of the ConfigMap.
@@ -26,9 +26,9 @@ const (
 	annotationSum    = "wan.spokedns.io/sha256"       // covers all other annotations and all keys below
 )
 
-// Keys of the ConfigMap. Family.String is the key of a family's address, and its other keys add a suffix to that.
+// Keys of the ConfigMap. The key of an address is "ipv4" or "ipv6". The family's other keys add a suffix, as in "ipv4_status".
 const (
-	// These three have the same names and values as in ESDDNS.
+	// These three keys have the same names and values as in ESDDNS, a dynamic DNS program that the ipcontroller can replace.
 	keyCurrentIP  = "current_ip"  // the IPv4 address
 	keyTimestamp  = "timestamp"   // when the ConfigMap was written
 	keyDetectedAt = "detected_at" // when the IPv4 address was detected
@@ -171,7 +171,7 @@ func (s State) Validate() error {
 	return errors.Join(wrong...)
 }
 
-// validate returns an error if a Finding is inconsistent. Encode and Decode both call it.
+// validate returns an error if the state of an address family is inconsistent. Encode and Decode both call it.
 func (f Finding) validate(family Family) error {
 	switch f.Status {
 	case Verified, Static, Holding, Ambiguous:

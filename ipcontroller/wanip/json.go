@@ -41,7 +41,7 @@ func (s *Source) UnmarshalJSON(text []byte) error {
 	return nil
 }
 
-// MarshalText is String.
+// MarshalText writes "ipv4" or "ipv6".
 func (f Family) MarshalText() ([]byte, error) { return []byte(f.String()), nil }
 
 // UnmarshalText reads "ipv4" or "ipv6".

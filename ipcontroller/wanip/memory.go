@@ -11,23 +11,23 @@ type memory struct {
 	problem      string    // why the ConfigMap is missing or invalid; empty if it is valid
 	watchProblem string    // why changes of the ConfigMap cannot be read now; empty if they can
 	read         bool      // the ConfigMap has been read, or does not exist
-	state        State     // as last read
+	state        State     // content of the ConfigMap as last read
 	readAt       time.Time // when state was read
 
-	// By family, see index.
-	current        [2]observation // in the ConfigMap
-	lastValid      [2]observation // the last valid one that was in the ConfigMap before
-	fallback       [2]observation // detected by the Reader itself
+	// These arrays have one element for each address family; see index.
+	current        [2]observation // the address that is in the ConfigMap now
+	lastValid      [2]observation // the last valid address in an earlier version of the ConfigMap
+	fallback       [2]observation // the address that the Reader has detected itself
 	fallbackErrors [2]string      // why the Reader's own detection failed
 }
 
-// observation is a Finding, and when the Reader has read it.
+// observation is a Finding, the state of one address family, with the time at which the Reader has read it.
 type observation struct {
 	Finding
-	seen     time.Time // when this time of detection was first read; there was no heartbeat since
-	until    time.Time // when it was last in the ConfigMap; only set in memory.lastValid
+	seen     time.Time // when this value of DetectedAt was first read; there was no heartbeat since
+	until    time.Time // when the Finding was last in the ConfigMap; only set in memory.lastValid
 	observed bool      // false for the zero value
-	// renewed: it replaced a Finding that was read shortly before. So it is recent, even if the clocks of the machines differ.
+	// renewed is true if the Finding replaced a Finding that was read shortly before. It is recent then, even if the machines' clocks differ.
 	renewed bool
 }
 
@@ -94,7 +94,7 @@ func (m *memory) configMapRead(s State, problem error, now time.Time) {
 		}
 		*old = next
 		if found.Addr.IsValid() && found.Addr != good.Addr && FamilyOf(found.Addr) == f && Public(found.Addr) == nil {
-			*good = observation{} // the site no longer has that address, even if the clocks differ
+			*good = observation{} // the site no longer has the last valid address, even if the clocks differ
 		}
 	}
 }
@@ -137,8 +137,8 @@ func (m *memory) fallbackResult(f Family, a netip.Addr, err error, now time.Time
 	m.fallback[index(f)] = observation{Finding: found, seen: now, observed: true}
 }
 
-// reading returns the valid address of a family: from the ConfigMap, otherwise the last valid one from the ConfigMap while it is not stale,
-// otherwise the one that the Reader has detected itself.
+// reading returns the valid address of a family. It prefers the current ConfigMap, then the last valid address from the ConfigMap unless it
+// is stale, then the address that the Reader has detected itself.
 func (m *memory) reading(f Family, now time.Time) Reading {
 	why := m.problem
 	if why == "" {
@@ -165,7 +165,6 @@ func (m *memory) reading(f Family, now time.Time) Reading {
 	return Reading{Why: why}
 }
 
-// joinReasons joins two reasons, of which each can be empty.
 func joinReasons(a, b string) string {
 	if a == "" || b == "" {
 		return a + b

@@ -20,10 +20,10 @@ import (
 )
 
 const (
-	checkInterval    = 5 * time.Second  // between checks whether an address has become stale
-	fallbackInterval = 5 * time.Minute  // between the Reader's own detections
-	fallbackTimeout  = time.Minute      // of one detection
-	fallbackGrace    = 30 * time.Second // for the first response of the API server, before the Reader detects addresses itself
+	checkInterval    = 5 * time.Second  // time between checks whether an address has become stale
+	fallbackInterval = 5 * time.Minute  // time between the Reader's own detections
+	fallbackTimeout  = time.Minute      // timeout of one such detection
+	fallbackGrace    = 30 * time.Second // how long the Reader waits for the API server's first response before it detects addresses itself
 )
 
 // Detect detects an address of the site with the same quorum as the ipcontroller.
@@ -33,7 +33,7 @@ type Detect func(ctx context.Context, f Family) (netip.Addr, error)
 type ReaderConfig struct {
 	Client    *rest.Config
 	Namespace string
-	Name      string // default DefaultName
+	Name      string // name of the ConfigMap; the default is DefaultName
 	Plain     bool   // also accept a ConfigMap of another program, see DecodePlain
 	Logger    *slog.Logger
 	// Changed, if set, is called after the valid address of a family has changed, or has become stale. Calls never overlap. It must not
@@ -52,7 +52,7 @@ type ReaderConfig struct {
 type Reader struct {
 	config   ReaderConfig
 	api      *listwatch.Client
-	path     string     // of the ConfigMaps in the namespace
+	path     string     // URL path of the ConfigMaps in the namespace
 	named    url.Values // selects the ConfigMap by its name, as a Role restricted by resourceNames requires
 	fullName string     // namespace and name of the ConfigMap: "dns/spokedns-wan-ip"
 
@@ -60,7 +60,7 @@ type Reader struct {
 	memory memory
 
 	notifyMu sync.Mutex
-	notified [2]Reading // at the last call of ReaderConfig.Changed
+	notified [2]Reading // the IPv4 and IPv6 readings at the last call of ReaderConfig.Changed
 }
 
 // Snapshot is what a Reader knows at a given time.

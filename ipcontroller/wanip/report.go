@@ -16,18 +16,18 @@ type Report struct {
 	// Addr is the confirmed address if the status is Verified or Static. It is not set for Holding and Ambiguous, which keep the last
 	// address.
 	Addr netip.Addr
-	// Quorum is true if a quorum has confirmed the address, and false if only a canary has. A new address needs a quorum.
+	// Quorum is true if a quorum has confirmed the address, and false if only a single source has. A new address needs a quorum.
 	Quorum bool
-	Votes  Votes        // zero: those of the last round are kept
-	Prefix netip.Prefix // only for IPv6; zero: kept while the address is the same
-	Mode   Mode         // only for IPv6; empty: kept
+	Votes  Votes        // if zero, the votes of the last round are kept
+	Prefix netip.Prefix // only for IPv6; if zero, the previous prefix is kept while the address is the same
+	Mode   Mode         // only for IPv6; if empty, the previous mode is kept
 }
 
 // maxError is the maximum length of a source's error in the ConfigMap, in bytes.
 const maxError = 200
 
-// After returns the Finding that follows from f and a report, or an error if the report is invalid. A report can replace the address, but
-// cannot remove it.
+// After applies a report to f, the state of an address family, and returns the new state, or an error if the report is invalid. A report
+// can replace the address, but cannot remove it.
 func (f Finding) After(r Report) (Finding, error) {
 	at := r.At.UTC().Truncate(time.Millisecond)
 	f.Status, f.Problem = r.Status, ""
@@ -74,8 +74,8 @@ func sanitizeVotes(v Votes) Votes {
 	return v
 }
 
-// Next returns the State that a leader writes after base. found contains the Findings of all managed families. If a Finding has no
-// address, the one in base is kept. Address changes are added to the history.
+// Next returns the State that a leader writes after base. found contains the Findings of all managed families. If a Finding has no address,
+// the address in base is kept. Address changes are added to the history.
 func Next(base State, found map[Family]Finding, cgnat bool, by Leader, now time.Time) State {
 	next := base
 	next.Leader, next.BehindCGNAT = by, cgnat
@@ -132,9 +132,9 @@ func Due(stored, next State) string {
 			return "status"
 		case old.Prefix != now.Prefix, old.Mode != now.Mode:
 			return "mode"
-		case age >= Heartbeat, age < -Skew: // the second if the previous writer's clock was ahead
+		case age >= Heartbeat, age < -Skew: // age is negative if the previous writer's clock was ahead
 			return "heartbeat"
-		case now.Status != Verified && !old.Votes.sameResult(now.Votes): // users need them to find out why there is no quorum
+		case now.Status != Verified && !old.Votes.sameResult(now.Votes): // users need the votes to find out why there is no quorum
 			return "votes"
 		}
 	}

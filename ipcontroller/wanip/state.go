@@ -52,7 +52,7 @@ func (f Family) displayName() string { return fmt.Sprintf("IPv%d", uint8(f)) }
 // Status is the result of the last round of detection for a family.
 type Status string
 
-// Every managed family has one of these.
+// The statuses of a managed family. A round queries all sources; a canary is a query of a single source between rounds.
 const (
 	Verified  Status = "Verified"  // the last round reached a quorum, or a canary has confirmed the address since
 	Holding   Status = "Holding"   // no quorum; the last confirmed address is kept
@@ -63,7 +63,7 @@ const (
 // Mode is how the IPv6 address is detected.
 type Mode string
 
-// The known modes. Readers also accept others, which a later release may write, because the mode is only shown to users.
+// The known modes. Readers also accept unknown modes, which a later release may write, because the mode is only shown to users.
 const (
 	ModeServiceStatus   Mode = "service-status"   // the address of a Service's load balancer
 	ModePrefixHostID    Mode = "prefix+hostid"    // the site's prefix with a configured interface identifier
@@ -86,18 +86,18 @@ type State struct {
 // Leader is the replica that wrote the ConfigMap.
 type Leader struct {
 	Holder string // identity in the election
-	Node   string // on which it runs
+	Node   string // node on which the replica runs
 	Epoch  int64  // leaseTransitions of the Lease; a replica with a lower epoch is no longer the leader
 }
 
 // Finding is the state of one address family. The zero value is a family that is not managed.
 type Finding struct {
-	Status     Status       // empty: not managed
-	Addr       netip.Addr   // zero: none has been confirmed yet
+	Status     Status       // empty if the family is not managed
+	Addr       netip.Addr   // zero if no address has been confirmed yet
 	DetectedAt time.Time    // last confirmation by a canary or a quorum; the heartbeat
 	VerifiedAt time.Time    // last confirmation by a quorum
 	ChangedAt  time.Time    // when the address last changed
-	Votes      Votes        // of the last round
+	Votes      Votes        // results of the last round
 	Prefix     netip.Prefix // only for IPv6
 	Mode       Mode         // only for IPv6
 	// Problem is set by Decode if the family's data in the ConfigMap is invalid, and describes why. All other fields are zero then.
@@ -161,10 +161,10 @@ func (s State) Former(f Family) []netip.Addr {
 // Kind reports whether a reader knows the address of a family.
 type Kind uint8
 
-// The zero value is the safe one: it changes no records.
+// The kinds. The zero value, Unknown, is safe: it changes no records.
 const (
 	Unknown Kind = iota // existing records are kept unchanged, and new ones are not created
-	Absent              // the family is not managed, so the site has no address of it
+	Absent              // the family is not managed, so the site has no address of this family
 	Known               // the address is valid
 )
 

@@ -18,10 +18,10 @@ import (
 )
 
 const (
-	maxConflicts   = 5                     // how often a write is repeated after a conflict
-	conflictPause  = 50 * time.Millisecond // before the first repetition; doubles each time, with jitter
-	requestTimeout = 5 * time.Second       // of one request; a leader must renew its Lease within 10 s
-	repairPause    = 5 * time.Second       // between repairs, if another program changes the ConfigMap again and again
+	maxConflicts   = 5                     // maximum number of retries after write conflicts
+	conflictPause  = 50 * time.Millisecond // initial backoff after a conflict; doubles each time, with jitter
+	requestTimeout = 5 * time.Second       // timeout of one request; a leader must renew its Lease within 10 s
+	repairPause    = 5 * time.Second       // minimum time between repairs, if another program keeps changing the ConfigMap
 )
 
 // ConfigMaps is the part of client-go's CoreV1().ConfigMaps(namespace) that a Writer uses.
@@ -34,7 +34,7 @@ type ConfigMaps interface {
 // WriterConfig configures a Writer. ConfigMaps, Holder, Families and Logger are required.
 type WriterConfig struct {
 	ConfigMaps ConfigMaps
-	Name       string // of the ConfigMap; default DefaultName
+	Name       string // name of the ConfigMap; the default is DefaultName
 	Leader            // the replica that writes, with the epoch of its term
 	Families   []Family
 	Logger     *slog.Logger
@@ -49,9 +49,9 @@ type Writer struct {
 	mu       sync.Mutex
 	claimed  bool
 	fenced   error
-	found    map[Family]Finding // latest Finding of each managed family
+	found    map[Family]Finding // latest detected state of each managed address family
 	cgnat    bool
-	known    State     // last valid State of every family that was read or written
+	known    State     // last State read or written; an invalid family keeps its last valid Finding
 	previous *State    // State of the previous leader; nil if it has not been read yet
 	reported int64     // sequence up to which changes have been returned
 	repaired time.Time // when an invalid ConfigMap was last replaced
@@ -68,7 +68,7 @@ func (e *FencedError) Error() string {
 		e.Stored.Holder, e.Stored.Node, e.Stored.Epoch, e.Own.Holder, e.Own.Epoch)
 }
 
-// Term returns the epoch of the new leader. The next leader needs a higher one.
+// Term returns the epoch of the new leader. The next leader needs a higher epoch.
 func (e *FencedError) Term() int64 { return e.Stored.Epoch }
 
 // NewWriter returns a Writer for one term of a leader. Call Claim first.
