@@ -26,11 +26,11 @@ import (
 
 const (
 	pageSize      = "500"            // maximum number of objects in the response to a list request
-	readTimeout   = 30 * time.Second // of all requests except watches
-	watchDuration = 5 * time.Minute  // after which the server ends a watch
-	maxErrorBody  = 64 << 10         // bytes that are read of an error response
-	maxObjectSize = 16 << 20         // bytes of a single object; the largest real ones have a tenth of this
-	maxQuoted     = 200              // bytes of an error response without a Status object that are quoted
+	readTimeout   = 30 * time.Second // timeout of all requests except watches
+	watchDuration = 5 * time.Minute  // time after which the server ends a watch
+	maxErrorBody  = 64 << 10         // maximum number of bytes read from an error response
+	maxObjectSize = 16 << 20         // maximum size of an object in bytes; ten times the size of the largest real objects
+	maxQuoted     = 200              // maximum number of bytes quoted from an error response without a Status object
 )
 
 // Client reads from one API server. It is safe for concurrent use.
@@ -42,7 +42,7 @@ type Client struct {
 // New returns a Client for the API server in the configuration. It does no network I/O.
 func New(cfg *rest.Config) (*Client, error) {
 	cfg = rest.CopyConfig(cfg)
-	cfg.Timeout = 0 // it would also end watches; each request has a timeout of its own
+	cfg.Timeout = 0 // a client timeout would also end watches; each request has a timeout of its own
 	doer, err := rest.HTTPClientFor(cfg)
 	if err != nil {
 		return nil, err
@@ -156,7 +156,7 @@ func (c *Client) Watch(
 		if e.Type == "ERROR" {
 			return version, refusal(0, e.Object)
 		}
-		var object struct { // the only field of a bookmark
+		var object struct { // a bookmark event contains only the resource version
 			Metadata struct {
 				ResourceVersion string `json:"resourceVersion"`
 			} `json:"metadata"`

@@ -11,7 +11,7 @@ import (
 
 const (
 	firstRetry = 250 * time.Millisecond
-	// LastRetry is the maximum delay between two attempts, to which up to half as much is added at random.
+	// LastRetry is the maximum backoff between two attempts. Up to 50 % of jitter is added.
 	LastRetry = 10 * time.Second
 	// Patience is how long cached objects stay valid after the connection is lost, so that a restart of the API server does not affect DNS.
 	Patience = 30 * time.Second
@@ -29,7 +29,7 @@ type Following struct {
 	Failed func(err error, brief bool)
 }
 
-// Follow lists all objects, then watches them, until the context ends. It repeats failed attempts.
+// Follow lists all objects, then watches them, until the context ends. It retries failed attempts.
 func Follow(ctx context.Context, f Following) {
 	retry, version := firstRetry, ""
 	var connected time.Time // when a watch was last known to be open
