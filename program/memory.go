@@ -46,8 +46,7 @@ func Frugal(ctx context.Context, bytes uint64) {
 	}
 }
 
-// memoryLimit returns the heap limit. live is the number of bytes in use, and granted the container's memory limit, or
-// 0.
+// memoryLimit returns the heap limit. live is the number of bytes in use. granted is the container's memory limit, or 0 if it has no limit.
 func memoryLimit(minimum, granted, live uint64) int64 {
 	if granted == 0 {
 		return int64(max(minimum, live+live/3))
@@ -71,8 +70,8 @@ func measure() memory {
 	return memory{live: s[0].Value.Uint64(), held: s[1].Value.Uint64() - s[2].Value.Uint64(), allocated: s[3].Value.Uint64()}
 }
 
-// hasIdleMemory reports whether the runtime has much more memory than is in use, and little was allocated since the
-// previous measurement. The runtime always keeps some megabytes after a collection, which are not worth another one.
+// hasIdleMemory reports whether the runtime has much more memory than is in use, and little was allocated since the previous measurement.
+// The runtime always keeps some megabytes after a collection, which are not worth another collection.
 func (m memory) hasIdleMemory(previous memory) bool {
 	const maxAllocated, minUnused = 2 << 20, 16 << 20
 	return m.allocated-previous.allocated < maxAllocated && m.held > m.live+m.live/4+minUnused

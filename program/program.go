@@ -14,7 +14,7 @@ import (
 	"github.com/alecthomas/kong"
 )
 
-// Version returns the version of a release build (-ldflags "-X main.version=v1.2.3"), or that of the source.
+// Version returns stamp, which a release build sets (-ldflags "-X main.version=v1.2.3"), or otherwise the version of the Go module.
 func Version(stamp string) string {
 	if stamp != "" {
 		return stamp
@@ -41,9 +41,8 @@ type Parser struct {
 	done bool
 }
 
-// Parser returns a parser for target, a pointer to a struct with kong's tags. The environment variable of a flag is its
-// name in upper case: --log-level is LOG_LEVEL. It takes precedence over the other variables of the flag. With `env:"-"`,
-// the flag has none.
+// Parser returns a parser for target, a pointer to a struct with kong's tags. The environment variable of a flag is its name in upper case:
+// --log-level is LOG_LEVEL. This variable takes precedence over the flag's other variables. A flag with `env:"-"` has no variable.
 func (f Flags) Parser(target any, options ...kong.Option) (*Parser, error) {
 	k, err := kong.New(target, append([]kong.Option{
 		kong.Name(f.Name),
@@ -105,7 +104,7 @@ func nameEnvironment(node *kong.Node) {
 	}
 }
 
-// help returns a flag's help, with its default if a placeholder hides that, and its environment variables.
+// help returns a flag's help text. It adds the environment variables, and the default value if a placeholder is shown in its place.
 func help(value *kong.Value) string {
 	text := value.Help
 	if value.Flag == nil {
