@@ -21,8 +21,8 @@ import (
 	"github.com/spokedns/spokedns/program"
 )
 
-// addressAnnotation has the identity and the address of the leader. A leader without an address does not change it, so the identity can be
-// that of a former leader.
+// addressAnnotation has the identity and the address of the leader. A leader without an address does not update the annotation, so it can
+// still name a former leader.
 const addressAnnotation = "dns.spokedns.io/leader-address"
 
 const (
@@ -33,34 +33,34 @@ const (
 // Config describes a candidate and its work as the leader.
 type Config struct {
 	Leases   coordinationclient.LeaseInterface
-	Name     string // of the Lease
-	Identity string // of this replica
-	Address  string // at which the other replicas can reach this one while it leads; optional
+	Name     string // name of the Lease
+	Identity string // name of this replica in the election
+	Address  string // address at which other replicas can reach this replica while it leads; optional
 	Times    program.Election
 	Log      *slog.Logger
 	// Sole is set if there is normally no other replica. The leader then continues if it cannot renew the Lease, until another replica has
 	// taken it.
 	Sole bool
-	// Hesitate returns how long this replica waits after a Lease has expired or was released by another one; nil: it does not wait.
+	// Hesitate returns how long this replica waits before it takes an expired or released Lease. If Hesitate is nil, there is no delay.
 	Hesitate func() time.Duration
-	// Lead is the leader's work. It must return when its context ends, and only then is the Lease released. An error with a method Term
-	// reports that another leader had this epoch. The next epoch is then higher.
+	// Lead is the leader's work; epoch is the number of its term. Lead must return when its context ends, and only then is the Lease released.
+	// If its error has a method Term, which returns the epoch of another leader, this replica's next epoch is higher than that epoch.
 	Lead func(ctx context.Context, epoch int64) error
 }
 
-// Election is a candidate for as long as the program runs. It writes the Lease as client-go's leaderelection does, and both can share one.
+// Election is a candidate for as long as the program runs. It can share a Lease with client-go's leaderelection, whose format it writes.
 //
 // client-go's own election releases the Lease while the leader's work may still continue, so that two leaders write
 // (https://github.com/kubernetes/kubernetes/pull/139991). controller-runtime avoids that, because it stops all controllers first. Programs
-// without it use Election, which also gives each term an epoch, a higher leaseTransitions than all before.
+// without controller-runtime use Election. It also gives each term an epoch: a leaseTransitions higher than in all earlier terms.
 type Election struct {
 	c             Config
 	floor         int64                 // the lowest possible next epoch
-	lease         *coordinationv1.Lease // in its last known version
+	lease         *coordinationv1.Lease // the last known version of the Lease
 	seen          time.Time             // when this version was first read
 	mu            sync.Mutex
 	accessed      bool  // the Lease has been read or written at least once
-	lastErr       error // why the Lease cannot be read or written; nil: it can
+	lastErr       error // why the Lease cannot be read or written; nil after a successful request
 	leader        string
 	leaderAddress string // the value of addressAnnotation
 }
@@ -78,7 +78,7 @@ func (e *Election) Run(ctx context.Context) {
 		}
 		period := e.c.Times.RetryPeriod
 		if err == nil && epoch == 0 {
-			period /= 2 // no replica works from the leader's release of the Lease until the next attempt
+			period /= 2 // a standby polls twice as often, because after a release no replica leads until the next attempt
 		}
 		_ = sleep.For(ctx, e.wait(time.Now(), period-rand.N(period/5+1)))
 	}
@@ -180,7 +180,7 @@ func (e *Election) duration() time.Duration {
 
 // leadTerm leads until ctx ends, the Lease is lost, or Lead returns. It stops the work first, and then releases the Lease.
 func (e *Election) leadTerm(ctx context.Context, epoch int64, began time.Time) {
-	e.floor = max(e.floor, epoch+1) // also if a user deletes the Lease, and with it leaseTransitions
+	e.floor = max(e.floor, epoch+1) // epochs must increase even if a user deletes the Lease, and with it leaseTransitions
 	work, stop := context.WithCancelCause(ctx)
 	done := make(chan error, 1)
 	go func() { done <- e.c.Lead(work, epoch) }()
@@ -197,7 +197,7 @@ func (e *Election) leadTerm(ctx context.Context, epoch int64, began time.Time) {
 	e.release(context.WithoutCancel(ctx), epoch)
 }
 
-// renewUntilLost renews the Lease. It returns why the Lease is lost while the work continues, or the result of the work.
+// renewUntilLost keeps renewing the Lease. If the term ends while Lead still runs, lost is the reason. Otherwise ended is Lead's result.
 func (e *Election) renewUntilLost(ctx context.Context, epoch int64, renewed time.Time, done <-chan error) (lost, ended error) {
 	again := time.NewTicker(e.c.Times.RetryPeriod)
 	defer again.Stop()
@@ -240,7 +240,7 @@ func (e *Election) renew(ctx context.Context, epoch int64, now time.Time) (ours 
 		return e.c.Leases.Update(ctx, lease, metav1.UpdateOptions{})
 	}
 	lease, err := update()
-	if apierrors.IsConflict(err) { // a lost response, an annotation, or another leader
+	if apierrors.IsConflict(err) { // the response to an earlier renewal was lost, or the Lease was annotated, or it has another holder
 		if lease, err = e.c.Leases.Get(ctx, e.c.Name, metav1.GetOptions{}); err == nil {
 			if e.storeLease(lease); !e.holds(epoch) {
 				return false, errors.New("another program has written it")
