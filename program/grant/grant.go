@@ -41,7 +41,7 @@ func cgroupLimit(root fs.FS) (lowest uint64) {
 		for group := path.Join("/", parts[2]); ; group = path.Dir(group) {
 			text, _ := fs.ReadFile(root, path.Join(dir, group, file)) // without the file, there is no limit
 			limit, err := strconv.ParseUint(strings.TrimSpace(string(text)), 10, 64)
-			if err == nil && limit < 1<<60 && (lowest == 0 || limit < lowest) { // version 1 has a very high number for "none"
+			if err == nil && limit < 1<<60 && (lowest == 0 || limit < lowest) { // version 1 has a very high number for "no limit"
 				lowest = limit
 			}
 			if group == "/" {
