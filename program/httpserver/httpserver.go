@@ -31,9 +31,9 @@ func New(handler http.Handler, log *slog.Logger) *http.Server {
 	}
 }
 
-// check returns why a request is rejected. Browsers send the page's origin with all writes, and with reads from another
-// host. With DNS rebinding, a page can resolve its own host name to this server, and then reads without an origin. So on
-// loopback, the host must be local. Other listeners can have any name, for example that of an Ingress.
+// check returns why a request is rejected. Browsers send the page's origin with all writes, and with reads from another host. With DNS
+// rebinding, a page can resolve its own host name to this server, and then reads without an origin. So on loopback, the Host header must be
+// a local name. Other listeners accept any name, for example the host of an Ingress.
 func check(r *http.Request) error {
 	local := onLoopback(r)
 	reads := r.Method == http.MethodGet || r.Method == http.MethodHead
@@ -49,7 +49,7 @@ func check(r *http.Request) error {
 	return nil
 }
 
-// onLoopback reports whether the connection was accepted on loopback, which includes those of kubectl port-forward.
+// onLoopback reports whether the connection was accepted on loopback, as connections through kubectl port-forward are.
 func onLoopback(r *http.Request) bool {
 	address, ok := r.Context().Value(http.LocalAddrContextKey).(*net.TCPAddr)
 	return ok && address.IP.IsLoopback()
