@@ -63,7 +63,7 @@ func Serve(w http.ResponseWriter, status int, draw func(*bytes.Buffer) error) {
 	h.Set("X-Content-Type-Options", "nosniff")
 	h.Set("Cache-Control", "no-store") // the page must not be cached
 	w.WriteHeader(status)
-	_, _ = w.Write(b.Bytes()) // the client has closed the connection
+	_, _ = w.Write(b.Bytes()) // fails only if the client has closed the connection
 }
 
 // Sentence capitalizes the first letter, because messages of programs start in lower case.
