@@ -23,7 +23,7 @@ func OneKey(text string) (Key, error) {
 	for words := Read(text); ; {
 		next := words.Next
 		if inKey && len(statement) == 1 && strings.EqualFold(statement[0], "secret") {
-			next = func() (Kind, string, error) { return words.next() } // base64 may have two slashes
+			next = func() (Kind, string, error) { return words.next() } // two slashes in base64 do not start a comment
 		}
 		kind, word, err := next()
 		if err != nil {
@@ -70,7 +70,6 @@ func OneKey(text string) (Key, error) {
 	}
 }
 
-// set sets an option of the key.
 func (k *Key) set(option []string) {
 	if len(option) != 2 {
 		return

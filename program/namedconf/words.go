@@ -30,7 +30,7 @@ func (w *Words) Left() int { return len(w.rest) }
 // Next returns the next token, without quotes and escapes. Comments (#, // and /* */) are skipped.
 func (w *Words) Next() (Kind, string, error) { return w.next("//", "/*") }
 
-// next returns the next token. Inside a word without quotes, only these comments are recognized.
+// next returns the next token. comments are the comment markers, besides #, that end an unquoted word.
 func (w *Words) next(comments ...string) (Kind, string, error) {
 	if err := w.skip(); err != nil {
 		return End, "", err
