@@ -31,7 +31,7 @@ func (p Pattern) Match(s string) bool {
 	if !ok {
 		return false
 	}
-	// The first match of each part leaves the longest rest for the others.
+	// Taking the first match of each part leaves the most text for the remaining parts.
 	for _, part := range p.parts[1:last] {
 		if _, s, ok = strings.Cut(s, part); !ok {
 			return false
