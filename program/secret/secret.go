@@ -17,8 +17,8 @@ func Named(name string) bool {
 	return slices.ContainsFunc(suffixes, func(suffix string) bool { return strings.HasSuffix(name, suffix) })
 }
 
-// Shown returns the value of a setting without secrets. In a URL, or in a text with one, everything between the first
-// colon and the last @ is hidden, because passwords can contain any character.
+// Shown returns the value of a setting without secrets. If the value is or contains a URL, everything between the first colon and the last
+// @ is hidden, because passwords can contain any character.
 func Shown(name, value string) string {
 	if Named(name) && value != "" {
 		return Hidden
