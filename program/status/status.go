@@ -21,7 +21,7 @@ import (
 
 // Server serves /metrics, /healthz and /readyz.
 type Server struct {
-	Address  string // to listen on
+	Address  string // address to listen on
 	Version  string
 	Leader   string // name of the metric that is 1 on the leader
 	Registry *prometheus.Registry
