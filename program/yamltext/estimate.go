@@ -12,7 +12,7 @@ import (
 // memory is an estimate of the memory that the parser needs for a part of a text.
 type memory struct {
 	values int
-	paths  int // bytes of their paths
+	paths  int // total bytes of the values' paths, such as "$.views[0].zones[1]", which the parser stores
 }
 
 // nodeSize is the memory for a value without its path.
@@ -20,13 +20,13 @@ const nodeSize = 32
 
 func (m memory) bytes() int { return m.paths + nodeSize*m.values }
 
-// level is a list, a mapping, an entry of one, or a value with an anchor, which is still open.
+// level is a nesting level that has not ended yet: a list, a mapping, an entry of either, or a value with an anchor.
 type level struct {
-	column int    // a token at this column or further left ends the level; 0: in brackets
-	path   int    // length of the path of its content
-	index  int    // number of entries before it
+	column int    // a token at this column or further left ends the level; 0 if a bracket has opened the level
+	path   int    // path length of the values in the level
+	index  int    // for an entry, the number of earlier entries in its list or mapping
 	anchor string // name of the anchor
-	before memory // estimate for the text before it
+	before memory // estimate for the text before the anchor
 }
 
 // estimator processes a text token by token.
@@ -86,7 +86,7 @@ func (s *estimator) add(t *token.Token) {
 	case token.SequenceEntryType:
 		s.beginEntry(2*t.Position.Column+1, len("[1000]")) // a list can start at the column of its key
 	case token.MappingValueType:
-		s.total.paths += s.beginEntry(2*s.entry, len(s.last.Value)+len(".")) // the parser copies the keys before it
+		s.total.paths += s.beginEntry(2*s.entry, len(s.last.Value)+len(".")) // for each key, the parser copies the earlier keys
 	case token.DocumentHeaderType:
 		s.open, s.brackets = nil, 0
 	}
@@ -101,8 +101,7 @@ func (s *estimator) add(t *token.Token) {
 	s.last = t
 }
 
-// beginEntry begins an entry of a list or mapping, which ends the previous one. It returns the number of entries before
-// it.
+// beginEntry ends the previous entry of a list or mapping, and begins the next entry. It returns the number of earlier entries.
 func (s *estimator) beginEntry(column, pathLength int) (index int) {
 	if s.brackets > 0 {
 		s.end(1)

@@ -1,8 +1,8 @@
 // Package yamltext parses YAML with a memory limit.
 //
-// The library stores the whole path of each value, such as "$.views[0].zones[1]", and decodes the value of an alias again
-// each time. A few kilobytes of brackets, long keys or nested aliases could require gigabytes. For each key of a mapping, it
-// copies the others, so a megabyte of keys would take minutes.
+// The YAML library stores the whole path of each value, such as "$.views[0].zones[1]", and decodes the value of an alias again each time. A
+// few kilobytes of brackets, long keys or nested aliases could require gigabytes. For each key of a mapping, the library copies the other
+// keys, so a megabyte of keys would take minutes.
 package yamltext
 
 import (
@@ -43,7 +43,7 @@ func check(text []byte) error {
 // TooDeep is the error for a text that needs too much memory.
 type TooDeep struct {
 	Line   int
-	Levels int // number of lists and mappings that are open there
+	Levels int // nesting depth of lists and mappings at Line
 }
 
 // Error explains how to simplify the text.
