@@ -17,7 +17,7 @@ type Changes struct {
 // Change is the change of one object.
 type Change struct {
 	Ref
-	Hosts []string // the host names that it requested before
+	Hosts []string // the host names that the object requested before the change
 	At    time.Time
 	// Unreported means that the object is new and has no address, so that external-dns reports no endpoint for it.
 	Unreported bool
@@ -32,9 +32,9 @@ type changes struct {
 	next    chan struct{} // nil if no caller waits
 }
 
-// record adds the change of a claim from old to current; either may be nil. It ignores a claim that is equal to the old one. It also
-// ignores a new object without an address: external-dns creates no record for it, and a synchronization now would delay the one for its
-// address, which usually follows within a moment. That does not apply if its hosts are WithoutAddress, which rules may publish.
+// record adds the change of a claim from old to current; either may be nil. It ignores an unchanged claim. It also ignores a new object
+// without an address: external-dns creates no record for it, and a synchronization now would delay the synchronization for its address,
+// which usually follows within a moment. A new object with hosts in WithoutAddress is recorded, because rules may publish these hosts.
 func (c *changes) record(old, current *Claim) {
 	mayBePublished := func(host string) bool { return !current.Awaits(host) || current.LacksAddress(host) }
 	if old == nil && !slices.ContainsFunc(current.Hosts, mayBePublished) {

@@ -1,7 +1,8 @@
 // Package claim describes the Kubernetes objects that request host names.
 //
-// external-dns merges the endpoints of all objects that request a host name, and labels the result with only one of them, at random. So
-// decisions use all claims of a host name. Package watch reads the objects from an API server.
+// A claim is an object with the host names that it requests. external-dns merges the endpoints of all objects that request a host name, and
+// labels the result with only one object, at random. So decisions use all claims of a host name. Package watch reads the objects from an
+// API server.
 package claim
 
 import (
@@ -19,7 +20,7 @@ type Ref struct {
 	Name      string
 }
 
-// MarshalJSON implements json.Marshaler. The fields in upper case are those of the first release.
+// MarshalJSON implements json.Marshaler. It writes each key in lower case, and also capitalized for compatibility with the first release.
 func (r Ref) MarshalJSON() ([]byte, error) {
 	type ref Ref
 	return json.Marshal(struct {
@@ -38,8 +39,8 @@ func Kinds() []string {
 	}
 }
 
-// OptionalKinds returns further kinds that package watch can read: the Route of OpenShift and the HTTPProxy of Contour. Unless they are
-// watched, their names are decided like those of any unknown kind.
+// OptionalKinds returns further kinds that package watch can read: the Route of OpenShift and the HTTPProxy of Contour. Unless these kinds
+// are watched, the rules treat them like any unknown kind.
 func OptionalKinds() []string { return []string{"route", "httpproxy"} }
 
 // Source returns the --source of external-dns that reads objects of one of Kinds or OptionalKinds, and "" for other kinds.
@@ -69,7 +70,7 @@ func mergedAs(kind string) string {
 	return kind
 }
 
-// MergedWith reports whether external-dns merges the endpoints of the object with those of a kind. Their label may then name that kind.
+// MergedWith reports whether external-dns merges the object's endpoints with endpoints of a kind, and so may label them with that kind.
 func (r Ref) MergedWith(kind string) bool { return mergedAs(r.Kind) == mergedAs(kind) }
 
 // KindOf returns the kind, as in Ref, for a word that a user has written.
@@ -110,7 +111,7 @@ func (r Ref) String() string {
 type Claim struct {
 	Ref
 	Hosts          []string          // canonical host names that it requests, sorted; "*.apps.example.org" is a wildcard
-	IngressClass   string            // of an Ingress, a router of Traefik or an HTTPProxy; an Ingress can have the default class
+	IngressClass   string            // class of an Ingress, a Traefik router or an HTTPProxy; an Ingress can have the default class
 	ServiceType    string            // the type of a Service; only set with watch.Keep.Filtered
 	GatewayClasses []string          // classes of the Gateways a Route is attached to, sorted
 	Labels         map[string]string // the object's labels that rules use
@@ -122,40 +123,40 @@ type Claim struct {
 	// HostTargets are the targets of each host, if they differ: for a Service with an internal host name, a DNSEndpoint, or a Route with
 	// several Gateways. Otherwise it is nil.
 	HostTargets map[string][]string
-	// Pending is true if the object publishes the address of a load balancer or Gateway, and at least one of its hosts has none yet. See
+	// Pending is true if the object publishes the address of a load balancer or Gateway, and at least one of its hosts has no address yet. See
 	// Awaits.
 	Pending bool
-	// WithoutAddress are those of Hosts that a controller serves, but for which the object has no address, sorted. Unlike with Pending, it
-	// may never get one. HostGateways are the Gateways that serve such a host of a Route. Both are only set with watch.Keep.WithoutAddress.
-	// With watch.Keep.Gateway or watch.Keep.Gateways, HostGateways has all hosts.
+	// WithoutAddress are the Hosts that a controller serves, but for which the object has no address, sorted. Unlike with Pending, the object
+	// may never get an address. HostGateways are the Gateways that serve such a host of a Route. Both fields are set with
+	// watch.Keep.WithoutAddress. With watch.Keep.Gateway or watch.Keep.Gateways, HostGateways has all hosts.
 	WithoutAddress []string
 	HostGateways   map[string][]Gateway
-	// Gateways are those that have accepted a Route, those that a VirtualService names, or an Istio Gateway itself. GatewaysOf returns those
-	// of one host. Parents are all that a Route or VirtualService names, even if they do not exist. Both are only set with
-	// watch.Keep.Gateways.
+	// Gateways are the Gateways that have accepted a Route or that a VirtualService names; an Istio Gateway lists itself. GatewaysOf returns
+	// the Gateways of one host. Parents are all Gateways that a Route or VirtualService names, even if they do not exist. Both fields are only
+	// set with watch.Keep.Gateways.
 	Gateways, Parents []Gateway
 	// HasDefaultClass is true for an Ingress that has no class of its own.
 	HasDefaultClass bool
 	// HostClasses are the GatewayClasses that serve each host, if they differ between the hosts of a Route. Otherwise it is nil.
 	HostClasses map[string][]string
-	// Beside are those of Hosts for which the object has no address or CNAME, sorted. For example, a DNSEndpoint can request only a TXT or
-	// MX record for a name whose address another object publishes.
+	// Beside are the Hosts for which the object requests only records other than addresses and CNAMEs, sorted. For example, a DNSEndpoint can
+	// request only a TXT or MX record for a name whose address another object publishes.
 	Beside []string
 	// Unserved are host names that a Route requests, but no Gateway accepts now, sorted: the Route is not accepted, or its Gateway or
 	// listener does not exist. They are not in Hosts. "" represents the host names of the listeners, if the Route has none of its own.
 	Unserved []string
 	// HostProperties are the settings for the webhook in a DNSEndpoint, by host and by the name that external-dns passes on, such as
-	// "webhook/target". Otherwise it is nil.
+	// "webhook/target". It is nil for other kinds.
 	HostProperties map[string]map[string]string
 	// Others are the values of records other than addresses and CNAMEs, by host, each with its type: "TXT v=spf1 -all". Only a DNSEndpoint
 	// has them.
 	Others map[string][]string
 	// SetIDs are the set identifiers of a DNSEndpoint's records. For other objects, the set identifier is in an annotation.
 	SetIDs []string
-	// HostSetIDs are those of each host, with "" for records that have none. It is nil if SetIDs is.
+	// HostSetIDs are the set identifiers of each host, with "" for records without an identifier. It is nil if SetIDs is nil.
 	HostSetIDs map[string][]string
-	// Services are the Services behind the hosts, sorted; HostServices are those of each host, if they differ. Both are empty if something
-	// other than a Service may respond.
+	// Services are the Services behind the hosts, sorted. HostServices are the Services of each host, if they differ. Both fields are empty if
+	// a backend other than a Service may respond.
 	Services     []Ref
 	HostServices map[string][]Ref
 	// NoBackend is true if the object needs no Service to respond, like a redirect or the solver of a certificate. Its response does not
@@ -170,16 +171,16 @@ type Claim struct {
 // Gateway is a Gateway of the Gateway API that serves a Route, or a Gateway of Istio.
 type Gateway struct {
 	Namespace, Name string
-	Labels          map[string]string // those that the configuration uses
-	ListenerSet     bool              // the Route is attached to one of its ListenerSets
+	Labels          map[string]string // the Gateway's labels that the configuration uses
+	ListenerSet     bool              // the Route is attached to a ListenerSet of this Gateway
 
 	// These fields are only set with watch.Keep.Gateways.
-	Class     string   // "" for Istio
+	Class     string   // the GatewayClass; "" for Istio
 	Listeners []string // the names of the listeners, or of Istio's servers and their ports, that serve the object; nil: any
 	Targets   []string // what external-dns publishes for this Gateway
 }
 
-// LacksAddress reports whether the host is in WithoutAddress.
+// LacksAddress reports whether a controller serves the host, but the object has no address for it. See WithoutAddress.
 func (c *Claim) LacksAddress(host string) bool {
 	_, found := slices.BinarySearch(c.WithoutAddress, host)
 	return found
@@ -192,13 +193,13 @@ func (c *Claim) Names(host string) bool {
 	return found
 }
 
-// OnlyBeside reports whether the host is in Beside.
+// OnlyBeside reports whether the object requests only records other than addresses and CNAMEs for the host. See Beside.
 func (c *Claim) OnlyBeside(host string) bool {
 	_, found := slices.BinarySearch(c.Beside, host)
 	return found
 }
 
-// Wants reports whether the host is in Unserved, or is covered by a wildcard there.
+// Wants reports whether a Route requests the host, by name or by a wildcard, although no Gateway accepts it now. See Unserved.
 func (c *Claim) Wants(host string) bool {
 	_, wanted := slices.BinarySearch(c.Unserved, host)
 	for _, rest, below := strings.Cut(host, "."); below && !wanted && len(c.Unserved) > 0; _, rest, below = strings.Cut(rest, ".") {
@@ -215,7 +216,7 @@ func (c *Claim) TargetsOf(host string) []string {
 	return c.HostTargets[host]
 }
 
-// SetIDsOf returns the set identifiers of the records for a host, with "" for those that have none. The caller must not modify the slice.
+// SetIDsOf returns the set identifiers of a host's records, with "" for records without identifier. The caller must not modify the slice.
 func (c *Claim) SetIDsOf(host string) []string {
 	switch {
 	case c.HostSetIDs != nil:

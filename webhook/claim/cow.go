@@ -8,8 +8,8 @@ import (
 // shards is the number of maps in a table. A write after a copy clones only one of them.
 const shards = 256
 
-// table is a map whose copies are cheap: a copy shares every shard, and the first write to a shared shard clones that shard. Writers need
-// a lock. Copies are read without one.
+// table is a copy-on-write map: a copy shares every shard, and the first write to a shared shard clones that shard. Writers need a lock.
+// Reading a copy needs no lock.
 type table[K comparable, V any] struct {
 	seed   maphash.Seed
 	shards [shards]shard[K, V]

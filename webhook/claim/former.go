@@ -10,13 +10,13 @@ import (
 // formerRetention is how long the index remembers a change. A watch of external-dns that receives nothing is replaced within this time.
 const formerRetention = 10 * time.Minute
 
-// Report is one thing that external-dns reports about a host name.
+// Report is a record value, or the object in a "resource" label, that external-dns sends for a host name.
 type Report struct {
 	Kind, Host, SetID string
 	Value             string // a value of a record, or the object in its label, such as "ingress/shop/front"
 }
 
-// Causes reports whether external-dns reports r if it has read the object as it is in the claim.
+// Causes reports whether external-dns sends r once it has read the version of the object that the claim describes.
 func (c *Claim) Causes(r Report) bool {
 	if c == nil || !c.MergedWith(r.Kind) || !c.Names(r.Host) || !slices.Contains(c.SetIDsOf(r.Host), r.SetID) {
 		return false
@@ -51,17 +51,17 @@ func (c *Claim) reports(yield func(Report) bool) {
 	}
 }
 
-// former contains the reports that claims have stopped causing, and events of objects, each with the time. It has only their
-// hashes, because all objects of a cluster can change at once. Two equal hashes can only keep a name unchanged for a while.
+// former contains the reports that claims have stopped causing, and events of objects, each with the time. It stores only their hashes,
+// because all objects of a cluster can change at once. At worst, a hash collision keeps a name unchanged for a while.
 type former struct {
 	*table[uint64, int64]
-	nextExpiry time.Time // when expire has to look at the entries again; zero: there are none
+	nextExpiry time.Time // when expire has to check the entries again; zero if there are no entries
 }
 
 // event is an entry of former about an object as a whole.
 type event struct {
 	Ref
-	deselected bool // the filters of external-dns have begun to exclude it; otherwise it had no address, or no Gateway had accepted it
+	deselected bool // true: external-dns's filters have begun to exclude the object; false: it had no address, or no Gateway had accepted it
 }
 
 func add[T comparable](f *former, key T, now time.Time) {
@@ -107,8 +107,8 @@ func (f *former) expire(now time.Time) bool {
 	return true
 }
 
-// Formerly reports whether a claim has stopped causing r in the last minutes before a Snapshot. If external-dns still reports it, and no
-// other claim causes it, external-dns has not read that change yet.
+// Formerly reports whether a claim has stopped causing r in the last minutes before a Snapshot. If external-dns still sends r, and no other
+// claim causes r, external-dns has not read that change yet.
 func Formerly(f Facts, r Report) bool { return !CausedUntil(f, r).IsZero() }
 
 // Deselected reports whether Deselect was called for an object in the last minutes before a Snapshot.

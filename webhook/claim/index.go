@@ -14,11 +14,11 @@ type Index struct {
 	mu            sync.Mutex
 	byRef         *table[Ref, *Claim]
 	byHost        *table[string, []*Claim] // by exact name; the claims are sorted by Ref
-	wildcards     *table[string, []*Claim] // by parent: those of "*.example.org" are at "example.org"
+	wildcards     *table[string, []*Claim] // by parent domain: the claims of "*.example.org" are at "example.org"
 	wildcardCount int                      // the number of wildcards in all claims
 	pending       *table[Ref, *Claim]
-	watched       map[string]watchState // replaced for each change, because snapshots use it
-	last          *snapshot             // nil after a write
+	watched       map[string]watchState // by kind; replaced for each change, because snapshots share the map
+	last          *snapshot             // the cached snapshot; nil after a write
 
 	changes changes
 	former  former
