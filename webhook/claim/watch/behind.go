@@ -17,8 +17,8 @@ type serviceRef struct {
 	Weight    *int32 `json:"weight"`
 }
 
-// setServices sets the Services behind every host of an object. It sets none if the object also has another kind of backend, because its
-// readiness is unknown.
+// setServices sets the Services behind every host of an object. It sets no Services if the object also has another kind of backend, because
+// the readiness of that backend is unknown.
 func (r *reader) setServices(c *claim.Claim, backends []serviceRef) {
 	if !r.keep.Services {
 		return
@@ -36,8 +36,8 @@ func (r *reader) setServices(c *claim.Claim, backends []serviceRef) {
 	c.Services, c.NoBackend = distinct(refs), len(refs) == 0
 }
 
-// isCertificateChallenge reports whether a path is the one on which certificate authorities check who controls a domain (RFC 8555 §8.3). A
-// solver, such as that of cert-manager, only responds there for a minute.
+// isCertificateChallenge reports whether a path is for ACME challenges, with which certificate authorities check who controls a domain (RFC
+// 8555 §8.3). A solver, such as cert-manager's, only responds there for a minute.
 func isCertificateChallenge(path string) bool {
 	return strings.HasPrefix(path, "/.well-known/acme-challenge/")
 }
@@ -60,9 +60,9 @@ type ingressBackend struct {
 // way to an action that an annotation defines.
 func (b *ingressBackend) isAction() bool { return b.Service.Port.Name == "use-annotation" }
 
-// setIngressServices sets the Services behind each host of an Ingress: those of its paths, and of the rules without a host. A host that is
-// only in a certificate or an annotation has all Services. The default backend usually returns an error page, so it is used only if there
-// is no other Service.
+// setIngressServices sets the Services behind each host of an Ingress: the backends of the host's paths, and of the rules without a host. A
+// host that is only in a certificate or an annotation has all Services. The default backend usually returns an error page, so it is used
+// only if there is no other Service.
 func (r *reader) setIngressServices(c *claim.Claim, spec *ingressSpec) {
 	if !r.keep.Services {
 		return
@@ -81,7 +81,7 @@ func (r *reader) setIngressServices(c *claim.Claim, spec *ingressSpec) {
 	if def := spec.DefaultBackend.Service.Name; len(all) == 0 && def != "" {
 		all = []claim.Ref{{Kind: "service", Namespace: c.Namespace, Name: intern(def)}}
 	}
-	if slices.ContainsFunc(all, func(ref claim.Ref) bool { return ref.Name == "" }) { // a resource of another kind
+	if slices.ContainsFunc(all, func(ref claim.Ref) bool { return ref.Name == "" }) { // a backend that is not a Service
 		return
 	}
 	c.Services, c.NoBackend = distinct(all), len(all) == 0

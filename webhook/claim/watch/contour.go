@@ -20,7 +20,7 @@ type httpProxyService struct {
 	Name string `json:"name"`
 }
 
-// readHTTPProxy reads an HTTPProxy of Contour. Its hosts are its virtual host and those in the hostname annotation.
+// readHTTPProxy reads an HTTPProxy of Contour. Its hosts are its virtual host and the names in the hostname annotation.
 func readHTTPProxy(r *reader, m *meta, spec *httpProxySpec, status *loadBalancer) object {
 	c := r.base("httpproxy", m)
 	c.Targets = firstNonNil(r.targetAnnotation(m), status.targets())

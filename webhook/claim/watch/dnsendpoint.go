@@ -67,7 +67,7 @@ func readDNSEndpoint(r *reader, m *meta, spec *dnsEndpointSpec, _ *ignoredPart) 
 	return standalone{c}
 }
 
-// targetsOf returns the targets of a record, or none if one of them is invalid: external-dns does not publish the others then.
+// targetsOf returns the targets of a record, or nil if any target is invalid, because external-dns then skips the valid targets, too.
 func targetsOf(typ string, values []string) []string {
 	for _, t := range values {
 		addr, err := netip.ParseAddr(t)

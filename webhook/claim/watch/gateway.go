@@ -17,8 +17,8 @@ const gatewayGroup = "gateway.networking.k8s.io"
 type gateway struct {
 	class     string
 	labels    map[string]string
-	addresses []string // in its status
-	override  []string // in its target annotation
+	addresses []string // addresses in the Gateway's status
+	override  []string // values of the target annotation, which replace the addresses
 	listeners []listener
 	from      string // from which namespaces it allows ListenerSets: "All", "Same", "Selector", "None"
 }
@@ -39,7 +39,7 @@ type listenerSet struct {
 	gateway   key
 	override  []string
 	accepted  bool
-	listeners []listener // the accepted ones
+	listeners []listener // only the accepted listeners
 }
 
 func (*listenerSet) claim(*store) *claim.Claim { return nil }
@@ -180,14 +180,14 @@ func (g *gateway) allows(own, namespace string) bool {
 // attachment is a Gateway or ListenerSet to which a Route refers.
 type attachment struct {
 	class     string
-	namespace string // of the Gateway or ListenerSet, for listeners that allow Routes from the "Same" namespace
+	namespace string // namespace of the Gateway or ListenerSet, for listeners that allow Routes from the "Same" namespace
 	listeners []listener
 	targets   []string
 	gateway   claim.Gateway
 }
 
-// attach finds a Route's parent. If the parent is unknown, because an object cannot be read or has not been read yet, it returns the
-// reason. If the parent does not exist, it returns neither.
+// attach finds a Route's parent. If the parent is unknown, because an object cannot be read or has not been read yet, attach returns the
+// reason. If the parent does not exist, it returns nil and "".
 func (s *store) attach(p parent) (a *attachment, why string) {
 	if p.resource == gateways {
 		g, why := s.gateway(p.key)
@@ -236,7 +236,6 @@ func (s *store) missing(what, id string, k key) string {
 	return what + " " + k.String() + ": " + why
 }
 
-// firstNonNil returns the first list that is not nil.
 func firstNonNil(lists ...[]string) []string {
 	for _, list := range lists {
 		if list != nil {

@@ -49,8 +49,8 @@ type ingressSpec struct {
 	} `json:"tls"`
 }
 
-// readIngress reads an Ingress. Its hosts are those in its rules, its TLS section and the hostname annotation, unless the annotation
-// ingress-hostname-source excludes some.
+// readIngress reads an Ingress. Its hosts come from its rules, its TLS section and the hostname annotation, unless the annotation
+// ingress-hostname-source restricts these sources.
 func readIngress(r *reader, m *meta, spec *ingressSpec, status *loadBalancer) object {
 	c := r.base("ingress", m)
 	published := status.targets()
@@ -157,8 +157,8 @@ func readIngressClass(_ *reader, m *meta, _, _ *ignoredPart) object {
 	return &ingressClass{m.Annotations[defaultClassAnnotation] == "true", m.CreationTimestamp}
 }
 
-// defaultClass returns the class that the API server would set: of several default classes the newest, and of those with the same age the
-// first by name. It returns "" if there is none.
+// defaultClass returns the class that the API server would set, or "" if there is no default class. Among several default classes, the
+// newest wins, then the first by name.
 func defaultClass(classes map[key]object) string {
 	var name string
 	var chosen *ingressClass

@@ -9,7 +9,7 @@ import (
 
 // istioGateway is a Gateway of Istio. It has host names, and selects the pods that serve them.
 type istioGateway struct {
-	base     *claim.Claim // without targets, unless an annotation has them
+	base     *claim.Claim // has targets only if the object has a target annotation
 	servers  []istioServer
 	ingress  key // the Ingress whose addresses are published; zero: the addresses of the selected pods' Services
 	selector map[string]string
@@ -84,8 +84,8 @@ func (g *istioGateway) targets(s *store) []string {
 
 // virtualService routes requests for hosts that Istio Gateways accept.
 type virtualService struct {
-	base     *claim.Claim // without targets, unless an annotation has them
-	hosts    []string     // as in the object, because Istio compares them unchanged
+	base     *claim.Claim // has targets only if the object has a target annotation
+	hosts    []string     // not canonical, because Istio compares the hosts as written
 	gateways []key
 	exportTo []string
 	reader   *reader

@@ -16,8 +16,8 @@ type openShiftRouteStatus struct {
 	} `json:"ingress"`
 }
 
-// readOpenShiftRoute reads a Route of OpenShift. Its hosts are those that a router has admitted, and those in the hostname annotation. Its
-// target is the host name of the first such router that has one.
+// readOpenShiftRoute reads a Route of OpenShift. Its hosts are the names that a router has admitted, and the names in the hostname
+// annotation. Without a target annotation, its target is the first canonical host name of a router that has admitted the Route.
 func readOpenShiftRoute(r *reader, m *meta, spec *openShiftRouteSpec, status *openShiftRouteStatus) object {
 	c := r.base("route", m)
 	c.Targets = r.targetAnnotation(m)

@@ -23,17 +23,17 @@ type Keep struct {
 	Services bool
 	// WithoutAddress enables Claim.WithoutAddress and Claim.HostGateways.
 	WithoutAddress bool
-	// Gateway selects the Gateways that external-dns reads; nil: all. A host that one of them serves has no addresses of others. It also
-	// enables Claim.HostGateways for hosts with an address. While a Route names a selected Gateway that serves none of its hosts, the hosts
-	// that only others serve are in Claim.Unserved.
+	// Gateway selects the Gateways that external-dns reads; nil selects all. A host that a selected Gateway serves gets no addresses of
+	// unselected Gateways. While a Route names a selected Gateway that serves none of the Route's hosts, the hosts that only unselected
+	// Gateways serve are in Claim.Unserved. Setting Gateway also enables Claim.HostGateways for hosts with an address.
 	Gateway func(claim.Gateway) bool
 	// Gateways enables Claim.Gateways and Claim.Parents, and Claim.HostGateways for all hosts.
 	Gateways bool
-	// Filtered returns why external-dns does not report a host of a claim, or ""; nil: it has no filters. It enables
-	// Claim.ServiceType and claim.Deselected.
+	// Filtered returns why the filters of external-dns exclude a host of a claim, or "". It is nil if external-dns has no filters. Setting
+	// Filtered enables Claim.ServiceType and claim.Deselected.
 	Filtered func(c *claim.Claim, host string) string
-	// Prefixes are those of external-dns's own two annotation prefixes that it reads; nil: this is unknown. With Config.AnnotationPrefix,
-	// it has no effect.
+	// Prefixes lists which of its two standard annotation prefixes external-dns reads, or is nil if that is unknown. Prefixes has no effect if
+	// Config.AnnotationPrefix is set.
 	Prefixes []string
 }
 
@@ -41,7 +41,7 @@ type Keep struct {
 type reader struct {
 	keep     Keep
 	prefixes []string // the possible prefixes of external-dns's annotations, each ending in "/"
-	custom   bool     // the only prefix replaces both of external-dns's own, also for overrides
+	custom   bool     // prefixes has one custom prefix, which replaces both standard prefixes, also for overrides
 }
 
 // ownPrefix is the prefix of external-dns's annotations in claims, whatever prefix they have in the objects.
@@ -99,7 +99,7 @@ func (r *reader) keepsAnnotation(k string) bool {
 		return true
 	}
 	if !r.custom && (hasPrefix(ownPrefix+"webhook-") || hasPrefix(olderPrefix+"webhook-")) {
-		return true // an object that an override keeps out of a view must not appear there
+		return true // overrides apply with either prefix: an object that an override excludes from a view must not appear there
 	}
 	return hasPrefix("hub-dns-operator.io/") || hasPrefix("bindy.firestoned.io/") || k == ingressClassAnnotation ||
 		r.keep.Annotation != nil && r.keep.Annotation(k)
@@ -128,8 +128,9 @@ func (r *reader) annotation(m *meta, name string) (string, bool) {
 	return "", false
 }
 
-// hostnames returns the hosts in a comma-separated annotation. If it is unknown which prefix external-dns reads, it combines all, so that
-// no name lacks its claim, unless the webhook itself publishes names for objects without an address.
+// hostnames returns the hosts in a comma-separated annotation. If it is unknown which prefix external-dns reads, it combines the
+// annotations of all prefixes, so that no name lacks its claim. However, if the webhook itself publishes names for objects without an
+// address, it uses only the first annotation found.
 func (r *reader) hostnames(m *meta, name string) []string {
 	var all []string
 	for _, prefix := range r.prefixes {

@@ -20,7 +20,7 @@ import (
 
 const (
 	maxLookups  = 16              // the number of simultaneous lookups
-	notFoundTTL = 2 * time.Second // how long the results "not found" and of discovery are valid
+	notFoundTTL = 2 * time.Second // how long "not found" responses and the results of API discovery are cached
 )
 
 // Resolve requests objects that have no claim yet from the API server, and unknown Gateways of Routes, because external-dns may have seen
@@ -55,7 +55,7 @@ func (w *Watcher) Refresh(ctx context.Context, refs []claim.Ref) error {
 	return nil
 }
 
-// objects returns lookups for those of refs whose kind is watched.
+// objects returns lookups for the refs whose kind is watched.
 func (w *Watcher) objects(refs []claim.Ref) []lookup {
 	kinds := make(map[string]*resource, len(w.all))
 	for _, r := range w.all {
@@ -72,7 +72,7 @@ func (w *Watcher) objects(refs []claim.Ref) []lookup {
 	return all
 }
 
-// unknownObjects returns lookups for those of refs that have no claim.
+// unknownObjects returns lookups for the refs that have no claim.
 func (w *Watcher) unknownObjects(ctx context.Context, refs []claim.Ref) []lookup {
 	wanted := w.objects(slices.DeleteFunc(slices.Clone(refs), func(ref claim.Ref) bool { return w.store.index.Get(ref) != nil }))
 	if slices.ContainsFunc(wanted, func(l lookup) bool { return w.feed(l.id) == nil }) {

@@ -8,7 +8,6 @@ import (
 	"github.com/spokedns/spokedns/webhook/claim"
 )
 
-// decode decodes one object.
 type decode = listwatch.Decode
 
 // ignoredPart is a spec or status that this package does not use.
@@ -34,9 +33,9 @@ func decoder[S, T any](keep func(*reader, *meta, *S, *T) object) func(*reader, d
 
 // resource is a watched type of API objects.
 type resource struct {
-	kind     string   // of its claims, as in the "resource" label of external-dns; "" if it has no claims
+	kind     string   // kind of the resource's claims, as in the "resource" label of external-dns; "" if it has no claims
 	group    string   // "" for the core group
-	versions []string // the first one served is used
+	versions []string // API versions; the first version that the API server serves is used
 	plural   string
 	read     func(r *reader, read decode) (meta, object, error)
 	affects  []string // the ids of resources whose claims depend on these objects
@@ -108,8 +107,8 @@ func resources() []*resource {
 	)
 }
 
-// resourcesFor returns the resources of the kinds, and those on which their claims depend, directly or indirectly. If kinds is nil, it
-// returns all.
+// resourcesFor returns the resources of the kinds, and the resources on which their claims depend, directly or indirectly. If kinds is nil,
+// it returns all resources.
 func resourcesFor(all []*resource, kinds []string, withNamespaces bool) []*resource {
 	if kinds == nil {
 		return all

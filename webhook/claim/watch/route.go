@@ -37,7 +37,7 @@ type route struct {
 
 // parent is a reference to a Gateway or ListenerSet.
 type parent struct {
-	resource string // id
+	resource string // id of the parent's resource: gateways, listenerSets or xListenerSets
 	key
 	section  string
 	port     int32
@@ -87,7 +87,7 @@ type routeRule struct {
 	BackendRefs []serviceRef `json:"backendRefs"`
 }
 
-// backends returns the backends of all rules, except of those for certificate challenges. Rules without backends, such as redirects, do not
+// backends returns the backends of all rules, except rules for certificate challenges. Rules without backends, such as redirects, do not
 // matter.
 func (s *routeSpec) backends() (all []serviceRef) {
 	for _, rule := range s.Rules {
@@ -128,8 +128,8 @@ func (p routeProtocol) read(r *reader, m *meta, spec *routeSpec, status *routeSt
 	return out
 }
 
-// routeHosts returns the hosts that a Route requests, as selected by its annotation gateway-hostname-source. It returns "" for the hosts of
-// the listeners if there are none. Before v0.23, external-dns publishes the hosts of the listeners in addition to those of an annotation.
+// routeHosts returns the hosts that a Route requests, as selected by its annotation gateway-hostname-source. If the Route names no host, it
+// returns "", which represents the listeners' hosts. Before v0.23, external-dns publishes the listeners' hosts besides annotated hosts.
 func (r *reader) routeHosts(m *meta, defined []string) []string {
 	annotated := r.hostnames(m, "hostname")
 	source, _ := r.annotation(m, "gateway-hostname-source")
@@ -212,8 +212,8 @@ func (r *route) awaitsSelected(s *store) bool {
 	})
 }
 
-// keepSelectedHosts removes the hosts that are served only by Gateways that external-dns ignores. They become Claim.Unserved, so their
-// records are kept like those of a Route that has no other Gateway, and not deleted like those of an object that is filtered out.
+// keepSelectedHosts removes the hosts that are served only by Gateways that external-dns ignores. These hosts become Claim.Unserved, so
+// their records are kept, as if the Route had no other Gateway. Otherwise they would count as filtered out, and their records be deleted.
 func keepSelectedHosts(c *claim.Claim, selected, perHost, classes map[string][]string) {
 	for host := range perHost {
 		if _, ok := selected[host]; !ok {
@@ -275,7 +275,7 @@ func (r *route) gatewayOf(a *attachment, listeners []listener) claim.Gateway {
 	return g
 }
 
-// named returns the Gateway that a reference names. a is nil if it does not exist. The Gateway of an unknown ListenerSet has no name.
+// named returns the Gateway that p refers to. a is nil if the parent does not exist. The Gateway of an unknown ListenerSet has no name.
 func (s *store) named(p parent, a *attachment) (g claim.Gateway) {
 	if set, ok := s.objects[p.resource][p.key].(*listenerSet); ok {
 		g.Namespace, g.Name = set.gateway.namespace, set.gateway.name
@@ -291,7 +291,6 @@ func (s *store) named(p parent, a *attachment) (g claim.Gateway) {
 	return g
 }
 
-// addGateway adds a Gateway to those that serve a host of a claim.
 func addGateway(c *claim.Claim, host string, g claim.Gateway) {
 	if c.HostGateways == nil {
 		c.HostGateways = map[string][]claim.Gateway{}
@@ -314,8 +313,8 @@ func (r *route) mismatch(s *store, p parent, l *listener, namespace string) mism
 	return otherNamespace
 }
 
-// isComparable reports whether external-dns compares a Route's host, which an annotation can contain in any form, with that of a listener.
-// It ignores names that the Gateway API does not allow, and one with a trailing dot only matches listeners without a host.
+// isComparable reports whether external-dns compares a Route's host, which an annotation can contain in any form, with a listener's host.
+// external-dns ignores names that the Gateway API does not allow. A name with a trailing dot only matches listeners without a host.
 func isComparable(wanted, listener string) bool {
 	name, absolute := strings.CutSuffix(strings.TrimPrefix(wanted, "*."), ".")
 	isOther := func(c rune) bool {

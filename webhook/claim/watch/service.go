@@ -79,7 +79,7 @@ func readService(r *reader, m *meta, spec *serviceSpec, status *loadBalancer) ob
 	return &service{c, spec.Selector, external}
 }
 
-// servicesSelecting returns the addresses of the Services whose selector contains all labels of the given one.
+// servicesSelecting returns the addresses of the Services whose selector contains all labels of the given selector.
 func (s *store) servicesSelecting(selector map[string]string) []string {
 	wanted := labels.SelectorFromSet(selector)
 	var addresses []string

@@ -18,7 +18,7 @@ type State string
 const (
 	Listing     State = "listing"     // being read for the first time
 	Synced      State = "synced"      // all objects are known and watched
-	Absent      State = "absent"      // the API server does not serve it: its CRD is missing
+	Absent      State = "absent"      // the API server does not serve the resource: its CRD is missing
 	Forbidden   State = "forbidden"   // the permission to list or watch is missing
 	Unreachable State = "unreachable" // the API server does not respond, or with an unexpected error
 	Unlisted    State = "unlisted"    // excluded by the configuration
@@ -27,7 +27,7 @@ const (
 // Status is the state of one watched resource.
 type Status struct {
 	Resource string // plural and group, "ingresses.networking.k8s.io"
-	Kind     string // of its claims; "" for resources without claims, such as Gateways
+	Kind     string // kind of the resource's claims; "" for resources without claims, such as Gateways
 	State    State
 	Reason   string // the error; empty if the state is Synced or Absent
 }

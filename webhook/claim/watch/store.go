@@ -10,7 +10,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/claim"
 )
 
-// object is the part of an API object from which its claim and those of other objects are derived.
+// object is the part of an API object that is needed to derive claims (the requested host names) for this object and for other objects.
 type object interface {
 	// claim derives the claim of the object, using other objects in the store. It returns nil if the object has none.
 	claim(s *store) *claim.Claim
@@ -103,7 +103,7 @@ func (s *store) delete(r *resource, k key) {
 }
 
 // beginLookup must be called before an object is requested from the API server, and finishLookup afterwards. If the watch reports the
-// object in between, that is newer than the response, which is ignored then.
+// object in between, the watch event counts as newer, and the response is ignored.
 func (s *store) beginLookup(r *resource, k key) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

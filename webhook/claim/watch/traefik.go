@@ -14,8 +14,8 @@ type ingressRouteSpec struct {
 	} `json:"routes"`
 }
 
-// readIngressRoute returns a function that reads Traefik's routers. Their hosts are those in the matchers Host, HostSNI and HostHeader and
-// in the hostname annotation. Their targets are in the target annotation, because they have no status.
+// readIngressRoute returns a function that reads Traefik's routers. A router's hosts come from the matchers Host, HostSNI and HostHeader
+// and from the hostname annotation. Its targets come from the target annotation, because routers have no status.
 func readIngressRoute(kind string) func(*reader, *meta, *ingressRouteSpec, *ignoredPart) object {
 	return func(r *reader, m *meta, spec *ingressRouteSpec, _ *ignoredPart) object {
 		c := r.base(kind, m)

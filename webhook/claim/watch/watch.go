@@ -1,7 +1,7 @@
-// Package watch reads Kubernetes objects from the API server, and derives their claims.
+// Package watch reads Kubernetes objects from the API server, and derives their claims: the host names that each object requests.
 //
-// Each resource is listed and watched independently. If one cannot be read, because its CRD or a permission is missing, this is reported
-// and retried, and does not affect the others.
+// Each resource is listed and watched independently. If a resource cannot be read, because its CRD or a permission is missing, the Watcher
+// reports this and retries. Other resources are not affected.
 package watch
 
 import (
@@ -28,8 +28,8 @@ type Config struct {
 	Kinds []string
 	// Namespaces enables watching the labels of namespaces even if no claim depends on them.
 	Namespaces bool
-	// AnnotationPrefix is the prefix of external-dns's annotations, ending in "/", if external-dns is configured with another one. By
-	// default, both of its own prefixes are read.
+	// AnnotationPrefix is the custom annotation prefix that external-dns is configured with, ending in "/". By default, both standard prefixes
+	// of external-dns are read.
 	AnnotationPrefix string
 	// Poll is the interval at which the API server is checked for new and deleted CRDs. The default is 5 s.
 	Poll time.Duration
@@ -59,7 +59,7 @@ func New(cfg Config) (*Watcher, error) {
 	if err != nil {
 		return nil, err
 	}
-	// An optional kind that is not watched has no state, so that its names are not held.
+	// An optional kind that is not watched has no state. Otherwise its names would be held: kept unchanged for lack of information.
 	known := slices.DeleteFunc(resources(), func(r *resource) bool {
 		return slices.Contains(claim.OptionalKinds(), r.kind) && !slices.Contains(cfg.Kinds, r.kind)
 	})
@@ -131,8 +131,8 @@ func (w *Watcher) NamespaceLabels(name string) (labels map[string]string, known 
 	return n.labels, true
 }
 
-// Synced returns nil once every resource has been read for which the permission exists. Otherwise the error contains the other resources
-// and the reasons.
+// Synced returns nil once every resource has been read for which the permission exists. Otherwise the error lists the unread resources and
+// the reasons.
 func (w *Watcher) Synced() error { return w.store.synced() }
 
 // Status returns the state of every resource, sorted by name.
@@ -154,7 +154,7 @@ func (w *Watcher) SetKeep(keep Keep) {
 	}
 }
 
-// discover starts the feeds of all resources that the API server serves, and stops the others.
+// discover starts a feed, which lists and watches objects, for each resource that the API server serves, and stops all other feeds.
 func (w *Watcher) discover(ctx context.Context) {
 	served := w.served(ctx)
 	w.recordDiscovery(served)
@@ -229,7 +229,7 @@ func (g group) version(r *resource) (string, error) {
 	return "", g.err
 }
 
-// served requests the served resources of every API group that has a watched one.
+// served requests the served resources of every API group that has a watched resource.
 func (w *Watcher) served(ctx context.Context) map[string]group {
 	byGroup := map[string][]*resource{}
 	for _, r := range w.all {
