@@ -34,7 +34,7 @@ type View struct {
 // State is the state of a zone in a view.
 type State string
 
-// The states. Names in a Leaving or Refused zone wait. They are not published in another zone instead.
+// The states. Names in a Leaving or Refused zone are pending until the zone is usable. They are not published in another zone instead.
 const (
 	Ready   State = "ready"   // names are published in the zone
 	Unready State = "unready" // the object is not ready; names are published if the zone is served anyway
@@ -45,7 +45,7 @@ const (
 // Zone is a zone that a DNSZone adds to a view.
 type Zone struct {
 	Name   string // canonical, unless the name is invalid
-	Object string // namespace/name; if several objects have this zone, the oldest of those in the best state
+	Object string // namespace/name of the DNSZone; if several DNSZones have this zone, the best state wins, then the oldest object
 	State  State
 	Why    string // the reason for Unready or Refused
 }
@@ -79,7 +79,7 @@ func Assign(views []View, objects []Object) map[string][]Zone {
 // assignment is the state of one call of Assign.
 type assignment struct {
 	views    []View
-	found    []map[string]*Zone // by zone, for each view
+	found    []map[string]*Zone // the result so far, by view index and zone name
 	assigned []assigned
 }
 
