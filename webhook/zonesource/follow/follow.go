@@ -32,7 +32,6 @@ type Source struct {
 	unknown error               // why zones may be out of date
 }
 
-// key identifies a DNSZone.
 type key struct{ namespace, name string }
 
 // New returns a Source that reads nothing until Run is called.
