@@ -113,12 +113,16 @@ func TestFailedHubAddressIsRemoved(t *testing.T) {
 		}
 		s.must(one.Close()) // the last address is never removed
 		dns.answersNow("shop0", "A", "127.0.0.2")
-		s.listen("127.0.0.2:" + port)
-		s.listen("127.0.0.3:" + port)
-		dns.answers("shop0", "A", "127.0.0.2", "127.0.0.3")
 		if loops := s.loops(); loops.Begun != 1 {
 			t.Errorf("external-dns synchronized %g times, want once, at the start", loops.Begun)
 		}
 		s.checkRunning()
+
+		// The addresses return in the first synchronization after their delay.
+		s.dns.Stop()
+		s.startExternalDNS(stack.ExternalDNSConfig{Name: "external-dns-again"})
+		s.listen("127.0.0.2:" + port)
+		s.listen("127.0.0.3:" + port)
+		dns.answers("shop0", "A", "127.0.0.2", "127.0.0.3")
 	})
 }
