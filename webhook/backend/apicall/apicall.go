@@ -1,5 +1,5 @@
-// Package apicall provides a client for the API of a DNS service, which counts, paces and repeats requests. Services with an SDK use only
-// parts of it.
+// Package apicall provides a client for the API of a DNS service, which counts, rate-limits and retries requests. Services with an SDK use
+// only parts of it.
 package apicall
 
 import (
@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// Observer is called for every request to a service's API, including repeated ones, with the operation's name in the service's
-// documentation, the result, and the time until the response. It can be nil.
+// Observer is called for every request to a service's API, including retries, with the operation's name in the service's documentation, the
+// result, and the time until the response. It can be nil.
 type Observer func(operation string, result Result, took time.Duration)
 
 // Result is the result of a request, as a label of a metric.

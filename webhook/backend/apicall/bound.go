@@ -31,7 +31,7 @@ func Together(ctx context.Context) context.Context {
 
 type pagesKey struct{}
 
-// pages contains the common size of several responses.
+// pages counts the bytes of several responses against their common limit.
 type pages struct {
 	most int64
 	read atomic.Int64
@@ -64,7 +64,7 @@ type bounded struct {
 	io.ReadCloser
 	host  string
 	read  int64
-	pages *pages // nil: only its own limit applies
+	pages *pages // limit shared with other responses; if it is nil, only maxResponse applies
 }
 
 // Read implements io.Reader.

@@ -17,11 +17,11 @@ import (
 
 // Options configures a client.
 type Options struct {
-	Base      http.RoundTripper             // nil: http.DefaultTransport
-	Limiter   *rate.Limiter                 // for all attempts; nil: no limit
-	Attempts  int                           // of one request, the first included; 0: 5
+	Base      http.RoundTripper             // the default is http.DefaultTransport
+	Limiter   *rate.Limiter                 // rate limit for all attempts; nil means no limit
+	Attempts  int                           // attempts per request, including the first; the default is 5
 	Operation func(*http.Request) string    // names the operation, for Observe
-	Result    func(r *http.Response) Result // of a response; nil: ResultOf its status. It can use Body
+	Result    func(r *http.Response) Result // classifies a response, and may call Body; the default is ResultOf its status
 	Observe   Observer
 	Log       *slog.Logger
 }
@@ -35,9 +35,9 @@ const (
 // ErrNoTime means that a request was not sent, because the limiter would have allowed it only after the deadline.
 var ErrNoTime = errors.New("no time is left for this request")
 
-// Client returns an HTTP client that paces, counts and repeats requests. A request is repeated if there is no response, or if the service
-// throttles or fails (5xx except 501). The waits increase and have jitter, or are those of Retry-After (RFC 9110 §10.2.3). If the deadline
-// is before the next attempt, the caller gets the last response, which explains more than "deadline exceeded".
+// Client returns an HTTP client that rate-limits, counts and retries requests. A request is retried if there is no response, or if the
+// service throttles or fails (5xx except 501). The backoff is exponential with jitter, or follows Retry-After (RFC 9110 §10.2.3). If the
+// deadline is before the next attempt, the caller gets the last response, which explains more than "deadline exceeded".
 //
 // The service can receive every request twice, so requests must be idempotent.
 func Client(o Options) *http.Client {
@@ -91,7 +91,7 @@ func Client(o Options) *http.Client {
 	return &http.Client{Transport: counting{&retryablehttp.RoundTripper{Client: r}, &http.Client{Transport: o.Base}}}
 }
 
-// longest returns the longest wait before the next attempt: a little more than Retry-After, or twice the last wait.
+// longest returns the maximum backoff before the next attempt: a little more than Retry-After, or twice the previous maximum.
 func longest(resp *http.Response, repeats int) time.Duration {
 	if requested := retryAfter(resp); requested > 0 {
 		return requested + requested/10 + 100*time.Millisecond
@@ -105,7 +105,7 @@ func inTime(ctx context.Context, wait time.Duration) bool {
 	return !ok || time.Until(deadline) > wait
 }
 
-// counting adds the number of repeats to the context of each request.
+// counting adds a retry counter to the context of each request.
 type counting struct {
 	http.RoundTripper
 	base *http.Client // closes idle connections, which retryablehttp does not
@@ -136,7 +136,7 @@ func retryAfter(resp *http.Response) time.Duration {
 	return 0
 }
 
-// repeats returns how often the request of this context has been repeated.
+// repeats returns how often the request of this context has been retried.
 func repeats(ctx context.Context) int {
 	if n, ok := ctx.Value(repeatsKey{}).(*int); ok {
 		return *n
