@@ -20,8 +20,8 @@ type (
 
 // stored is what Azure stores of a record set in addition to the RRset.
 type stored struct {
-	etag     string             // when the record set was last read or written
-	metadata map[string]*string // of other programs; an update keeps it
+	etag     string             // ETag from the last read or write of the record set
+	metadata map[string]*string // set by other programs; an update keeps it
 }
 
 // Batches implements hosted.Service.
@@ -87,7 +87,7 @@ func (w writer) Send(ctx context.Context, edits []edit) (err error) {
 	return nil
 }
 
-// errUnguarded means that a write could overwrite changes of others.
+// errUnguarded means that a write could overwrite changes of other programs.
 var errUnguarded = errors.New("the record set has no ETag that identifies its version, so it is not changed until it has one")
 
 // Refusal implements write.Service.

@@ -1,8 +1,8 @@
 // Package azuredns implements a backend for zones in Azure DNS and Azure Private DNS.
 //
 // Both services change one record set in each request and have an ETag for it. A record set is written only if it still has the ETag that
-// was read, or still does not exist. Record sets are changed in parallel, but within a unit in the order of backend.Sequence. If one
-// change of a unit fails, the others are undone.
+// was read, or still does not exist. Record sets are changed in parallel, but the changes of a unit (a group that belongs together) follow
+// the order of backend.Sequence. If one change of a unit fails, its earlier changes are undone.
 package azuredns
 
 import (
@@ -83,7 +83,7 @@ func (s *service) Close() error {
 	return s.Zones.Close()
 }
 
-// Read implements hosted.Service. Every write changes ETags, so only the RRsets are compared with those of last.
+// Read implements hosted.Service. Every write changes ETags, so only the RRsets are compared with the last listing.
 func (s *service) Read(ctx context.Context, zone string, last *write.Content[stored]) (zoneID, *write.Content[stored], error) {
 	began := time.Now()
 	z, records, err := s.read(ctx, zone)

@@ -20,11 +20,11 @@ import (
 const (
 	application = "spokedns" // in the User-Agent
 	defaultIdle = 90 * time.Second
-	firstWait   = 500 * time.Millisecond // before the first repeat; the SDK doubles it and adds jitter
+	firstWait   = 500 * time.Millisecond // backoff before the first retry; the SDK doubles it and adds jitter
 	longestWait = 5 * time.Minute        // the longest Retry-After that is waited for
 
-	repeats      = 4 // of one request
-	tokenRepeats = 2 // of a request for a token, which the SDK sends twice
+	repeats      = 4 // retries per request
+	tokenRepeats = 2 // retries per token request, which the SDK sends twice
 )
 
 // client sends requests with the SDK.
@@ -46,7 +46,7 @@ func (c Config) connect(transport policy.Transporter, observe apicall.Observer) 
 	}
 	tokens := base
 	tokens.Retry = policy.RetryOptions{TryTimeout: c.Timeout, ShouldRetry: repeatToken}
-	if c.Auth.method() != managedIdentity { // for which the SDK has its own waits
+	if c.Auth.method() != managedIdentity { // the SDK has its own backoff for managed identity
 		tokens.Retry.MaxRetries, tokens.Retry.RetryDelay = tokenRepeats, firstWait
 	}
 	tokens.PerRetryPolicies = []policy.Policy{&observed{observe: observe, operation: "Token"}}
@@ -94,7 +94,7 @@ func (rejectPages) Do(req *policy.Request) (*http.Response, error) {
 // observed calls the observer for every request.
 type observed struct {
 	observe   apicall.Observer
-	operation string // "": the operation in the request's context
+	operation string // if it is empty, the operation is read from the request's context
 }
 
 // Do implements policy.Policy.
@@ -115,7 +115,7 @@ func (o *observed) Do(req *policy.Request) (*http.Response, error) {
 	return resp, err
 }
 
-// attempted stores the deadline and the number of attempts of a call for repeat, because each attempt has its own context.
+// attempted stores the deadline and the number of attempts of a call for the function repeat, because each attempt has its own context.
 type attempted struct{}
 
 type attemptsKey struct{}
@@ -133,8 +133,8 @@ func (attempted) Do(req *policy.Request) (*http.Response, error) {
 	return req.WithContext(context.WithValue(req.Raw().Context(), attemptsKey{}, a)).Next()
 }
 
-// repeat reports whether a request is repeated: if the service failed, throttles, or is busy with the same record set, and if there was no
-// response. It is not repeated after the caller's deadline, because the last response explains more than "deadline exceeded", nor if the
+// repeat reports whether a request is retried: if the service failed, throttles, or is busy with the same record set, and if there was no
+// response. It is not retried after the caller's deadline, because the last response explains more than "deadline exceeded", nor if the
 // server's certificate is not trusted.
 func repeat(resp *http.Response, err error) bool {
 	if err != nil {
@@ -162,7 +162,7 @@ func repeat(resp *http.Response, err error) bool {
 	return time.Until(a.deadline) > wait
 }
 
-// repeatToken is repeat for token endpoints. The metadata service of a machine can respond with 404 and 410 after it has started.
+// repeatToken reports whether a token request is retried. A machine's metadata service can respond with 404 and 410 after it has started.
 func repeatToken(resp *http.Response, err error) bool {
 	if err != nil {
 		return !apicall.Untrusted(err)

@@ -45,7 +45,7 @@ func cloudName(s string) (string, error) {
 type home struct {
 	name          string
 	configuration cloud.Configuration
-	ownAuthority  bool // the SDK does not know the authority, and must not look it up at one that it knows
+	ownAuthority  bool // the SDK does not know the authority, and must not look it up at a known authority (instance discovery)
 }
 
 // home returns the configured cloud. The default is the cloud of the authority, which workload identity sets, or else the public cloud.
@@ -95,7 +95,7 @@ func hostOf(authority string) string {
 	return strings.ToLower(u.Host)
 }
 
-// transport returns the transport for requests to Azure. Like that of the SDK, it uses the proxies of the environment.
+// transport returns the transport for requests to Azure. Like the SDK's transport, it uses the proxies of the environment.
 func (c Config) transport() (*clienttls.Transport, error) {
 	t, err := c.TLS.Transport(&http.Transport{
 		Proxy:               http.ProxyFromEnvironment,

@@ -31,8 +31,8 @@ type Config struct {
 	Cache      time.Duration `yaml:"cache"      name:"cache"       help:"How long a listing of a zone is used again; 0s: not at all." default:"0s"`
 	ZoneCache  time.Duration `yaml:"zoneCache"  name:"zone-cache"  help:"How long a found zone is remembered." default:"5m"`
 
-	// The pace is Azure Resource Manager's for one principal and subscription: buckets of 250 reads, 200 writes and 200 deletes,
-	// refilled by 25, 10 and 10 a second ("Understand how Azure Resource Manager throttles requests"). Its buckets begin to fill half
+	// The default rate limits are Azure Resource Manager's for one principal and subscription: buckets of 250 reads, 200 writes and 200
+	// deletes, refilled by 25, 10 and 10 a second ("Understand how Azure Resource Manager throttles requests"). Its buckets begin to fill half
 	// a round trip after ours.
 	Concurrency     int `yaml:"concurrency"     name:"concurrency"       help:"Changes made at the same time." default:"16"`
 	ReadsPerSecond  int `yaml:"readsPerSecond"  name:"reads-per-second"  help:"Reads a second in a subscription, after the burst; -1: no limit." default:"25"`
@@ -94,7 +94,7 @@ func (c Config) Validate() error {
 	return errors.Join(errs...)
 }
 
-// validateZones checks that the IDs are those of zones with different names.
+// validateZones checks that the IDs identify zones with different names.
 func (c Config) validateZones() error {
 	var errs setting.Errors
 	seen := map[string]bool{}

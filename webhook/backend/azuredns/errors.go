@@ -52,7 +52,7 @@ func kindOfAnswer(e *azcore.ResponseError) backend.Kind {
 // same record set ("Another operation is pending for requested object"), in different words.
 func kindOfConflict(code, message string) backend.Kind {
 	switch {
-	case code == "ScopeLocked": // the zone or its resource group
+	case code == "ScopeLocked": // the zone or its resource group is locked
 		return backend.Denied
 	case strings.Contains(message, "already exists"):
 		return backend.Conflict

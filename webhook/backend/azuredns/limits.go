@@ -62,7 +62,7 @@ func (c Config) maxText() int {
 	return 4096
 }
 
-// refuse returns why a record set cannot be stored although its numbers are within the limits.
+// refuse returns why a record set cannot be stored for reasons that the fields of backend.Limits cannot express.
 func refuse(zone string, r backend.RRset, maxText int) error {
 	name := r.Name
 	if wild, ok := strings.CutPrefix(name, "*."); ok {

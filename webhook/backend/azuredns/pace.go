@@ -16,17 +16,17 @@ import (
 )
 
 // pace limits the rate of requests. Azure Resource Manager limits the reads, writes and deletes of a subscription with token buckets, and
-// returns how many are left, so pace has the same buckets. The DNS services limit those of a zone, and only report when there were too
-// many. Then all requests for the zone wait as long as the response specifies.
+// returns how many tokens are left, so pace has the same buckets. The DNS services limit the requests per zone, and only report when that
+// limit is exceeded. Then all requests for the zone wait as long as the response specifies.
 type pace struct {
 	reads, writes, burst int
 
 	mu      sync.Mutex
 	buckets map[string]*rate.Limiter // by subscription and class
-	closed  map[string]time.Time     // when the next request is allowed, by gate
+	closed  map[string]time.Time     // when the next request is allowed, by the key that gate returns
 }
 
-// longestClosed is the longest wait that is accepted. A wrong response, for example of a proxy, should not require a restart.
+// longestClosed is the maximum Retry-After that is obeyed. A wrong response, for example of a proxy, should not require a restart.
 const longestClosed = time.Hour
 
 func newPace(c Config) *pace {
@@ -47,8 +47,8 @@ func class(method string) string {
 	return "reads"
 }
 
-// gate returns what is delayed if a zone is throttled: its reads or all its changes. Otherwise an address could be deleted for a CNAME that
-// cannot be created yet.
+// gate returns the key of the requests that wait together if a zone is throttled: its reads, or its writes and deletes. If deletes did not
+// wait with writes, an address could be deleted for a CNAME that cannot be created yet.
 func gate(zone, kind string) string {
 	if kind == "reads" {
 		return zone + " reads"
@@ -56,7 +56,7 @@ func gate(zone, kind string) string {
 	return zone + " changes"
 }
 
-// Do implements policy.Policy. It delays each call once, because the SDK repeats requests rarely and more slowly.
+// Do implements policy.Policy. It delays each call once, because the SDK retries requests rarely and more slowly.
 func (p *pace) Do(req *policy.Request) (*http.Response, error) {
 	kind := class(req.Raw().Method)
 	subscription, zone := subjects(req.Raw().URL.Path)
@@ -98,7 +98,7 @@ func waitInTime(ctx context.Context, wait time.Duration) error {
 	return sleep.For(ctx, wait)
 }
 
-// learning adjusts pace to every response.
+// learning adjusts the rate limits to the headers of every response.
 type learning struct{ *pace }
 
 // Do implements policy.Policy.
@@ -122,7 +122,7 @@ func (p *pace) learn(resp *http.Response, bucket *rate.Limiter, zone, kind strin
 		}
 		return
 	}
-	// Resource Manager sends the first two instead of the last for services with limits of their own, such as DNS.
+	// For services with their own limits, such as DNS, Resource Manager sends the "resource-" headers instead of the header for kind.
 	remaining := func(of string) string { return resp.Header.Get("x-ms-ratelimit-remaining-subscription-" + of) }
 	left, err := strconv.Atoi(cmp.Or(remaining("resource-requests"), remaining("resource-entities-read"), remaining(kind)))
 	if err != nil || bucket == nil {

@@ -37,7 +37,7 @@ type data struct {
 func (s *recordSet) values() (values []string) {
 	p := &s.Properties
 	for _, d := range slices.Concat(p.ARecords, p.AAAARecords, p.NSRecords, p.PTRRecords) {
-		values = append(values, d.IPv4Address+d.IPv6Address+d.NSDName+d.PTRDName) // one of them
+		values = append(values, d.IPv4Address+d.IPv6Address+d.NSDName+d.PTRDName) // only one of these fields is set
 	}
 	if p.CNAMERecord != nil {
 		values = append(values, p.CNAMERecord.CNAME)
@@ -59,7 +59,7 @@ func (s *recordSet) recordType() string {
 	return strings.ToUpper(s.Type[strings.LastIndexByte(s.Type, '/')+1:])
 }
 
-// record converts a record set. ok is false for the SOA and NS records of the zone itself.
+// record converts a record set. ok is false for the SOA and NS records of the apex.
 func (z zoneID) record(s *recordSet) (r record, ok bool) {
 	typ := s.recordType()
 	if typ == "SOA" || typ == "NS" && s.Name == "@" {

@@ -17,7 +17,7 @@ import (
 // pageSize is the largest number of elements in a page: "Invalid $top value: '1001'. It must be a number between '1' and '1000'."
 const pageSize = 1000
 
-// pages reads all pages of a list of zones or record sets. If the service rejects the page size, it chooses one itself. operation is the
+// pages reads all pages of a list of zones or record sets. If the service rejects the page size, its default size is used. operation is the
 // name of the request in the REST reference.
 //
 // The lists of armdns and armprivatedns are not used, because decoding 10,000 record sets into their types takes seven times as long, and

@@ -13,8 +13,8 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 )
 
-// recordSetClient reads and writes single record sets with the SDK, which has different types for public and private zones. The methods
-// are those of client.
+// recordSetClient reads and writes single record sets with the SDK, which has different types for public and private zones. The methods are
+// documented at the methods of client with the same names.
 type recordSetClient interface {
 	get(ctx context.Context, z zoneID, key backend.Key) error
 	put(ctx context.Context, z zoneID, r record, etag string) (written *string, err error)

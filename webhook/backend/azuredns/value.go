@@ -58,8 +58,8 @@ func unquoted(v string) (inner string, ok bool) {
 // maxPart is the longest string of a TXT record (RFC 1035 §3.3).
 const maxPart = 255
 
-// parts cuts a text into strings of a TXT record, but never inside a character, because JSON cannot contain a part of one. If the text has
-// quotes around it, the first one becomes a separate string, so that text does not remove them. For DNS it is the same TXT value.
+// parts cuts a text into strings of a TXT record, but never inside a character, because JSON cannot contain a partial character. If the
+// text has quotes around it, the opening quote becomes a separate string, so that func text keeps them. For DNS it is the same value.
 func parts(v string) []string {
 	var out []string
 	if _, quoted := unquoted(v); quoted {

@@ -73,7 +73,7 @@ func parseZoneID(id string) (zoneID, error) {
 // service returns the service that contains the zone.
 func (z zoneID) service() apiService { return apiService{z.kind, z.subscription} }
 
-// relative returns a name without the zone, or "@" for the name of the zone.
+// relative returns a name without the zone, or "@" for the apex.
 func (z zoneID) relative(name string) string {
 	if name == z.name {
 		return "@"

@@ -16,7 +16,7 @@ import (
 // zoneList contains every zone of a kind that the credentials can read.
 type zoneList struct {
 	zones  []zoneID
-	denied error // why zones can be missing
+	denied error // set if a list request was forbidden, so that zones can be missing
 }
 
 // choose returns the zone whose ID is in the settings, or the only one of this name. Public zones are preferred to private ones. Two zones
