@@ -65,14 +65,14 @@ const (
 type Server struct {
 	requests // by operation: "RecordSets_CreateOrUpdate", "Zones_ListByResourceGroup", "Token"
 	options  Options
-	delay    atomic.Int64 // of every response
+	delay    atomic.Int64 // delay of every response, in nanoseconds
 	http     http.Handler
 
 	mu     sync.Mutex
 	zones  apicalltest.Sorted[*zone] // by lower-case resource ID
-	serial int                       // of ETags
+	serial int                       // number of ETags issued
 	limits map[string]*rate.Limiter
-	tokens map[string]time.Time // when each expires
+	tokens map[string]time.Time // when each access token expires
 	denied []string             // lower-case scopes without permissions
 
 	listening *listening

@@ -30,7 +30,7 @@ func (z *zone) id() string {
 	return "/subscriptions/" + z.subscription + "/resourceGroups/" + z.group + "/providers/" + z.kind.provider() + "/" + z.name
 }
 
-// relative returns a name without the zone, or "@" for the name of the zone.
+// relative returns a name without the zone, or "@" for the apex.
 func (z *zone) relative(name string) string {
 	if name == z.name {
 		return "@"
@@ -183,7 +183,7 @@ func stringsOf(field any) (all []string) {
 	return all
 }
 
-// ofZone reports whether the record set belongs to the zone itself.
+// ofZone reports whether the record set is the SOA or NS record set of the apex.
 func (r *recordSet) ofZone() bool { return r.name == "@" && (r.typ == "SOA" || r.typ == "NS") }
 
 func (r *recordSet) rrset(z *zone) backend.RRset {

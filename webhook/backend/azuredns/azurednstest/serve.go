@@ -67,7 +67,6 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	s.http.ServeHTTP(w, r)
 }
 
-// serve responds to a request.
 func (s *Server) serve(w http.ResponseWriter, c call) {
 	fault := s.meet(c.Context(), c.operation, c.typ+"/"+c.relativeName)
 	err := fault.refusal
@@ -152,7 +151,7 @@ func write(w http.ResponseWriter, err error) {
 	}
 }
 
-// carryOut makes a request and returns the status and the content of the response. mu is locked.
+// carryOut executes a request and returns the status and the content of the response. mu is locked.
 func (s *Server) carryOut(c call) (status int, content any, err error) {
 	z := s.zones.Get(c.scope())
 	switch {
@@ -195,7 +194,7 @@ func (s *Server) put(z *zone, c call) (status int, content any, err error) {
 	if err != nil {
 		return 0, nil, badRequest("The request content was invalid and could not be deserialized: %v", err)
 	}
-	delete(set.properties, "isAutoRegistered") // read-only, as the next one
+	delete(set.properties, "isAutoRegistered") // read-only, like fqdn
 	delete(set.properties, "fqdn")
 	existing := z.get(c.relativeName, c.typ)
 	if err := refusePrecondition(existing, c); err != nil {
