@@ -33,7 +33,7 @@ type writer struct {
 
 	mu      sync.Mutex
 	full    error // why record sets cannot be added, nil if they can
-	tooMany int   // the smallest number that could not be added
+	tooMany int   // the smallest number of record sets that could not be added
 }
 
 // Encode implements write.Service.

@@ -26,7 +26,7 @@ import (
 
 // client sends requests to Cloud DNS.
 type client struct {
-	service   *dns.Service // Google's client, which repeats no requests itself
+	service   *dns.Service // Google's client, which retries no requests itself
 	tokens    *tokens
 	transport *clienttls.Transport
 }
@@ -45,7 +45,7 @@ func newClient(c Config, observe apicall.Observer, log *slog.Logger) (*client, e
 	repeating := apicall.Client(apicall.Options{
 		Base: &bounded{transport, c.Timeout}, Operation: operation, Result: result, Observe: observe, Log: log,
 	})
-	// An endpoint in the options keeps Google's client from choosing one for client certificates, which this transport does not have.
+	// An endpoint in the options keeps Google's client from choosing the endpoint for client certificates, which this transport does not have.
 	home := "https://dns." + cmp.Or(os.Getenv("GOOGLE_CLOUD_UNIVERSE_DOMAIN"), "googleapis.com") + "/"
 	service, err := dns.NewService(context.Background(), option.WithEndpoint(cmp.Or(c.Endpoint, home)),
 		option.WithHTTPClient(&http.Client{Transport: &authorized{repeating.Transport, t}}))
@@ -67,8 +67,8 @@ func operation(r *http.Request) string {
 	return "managedZones.list"
 }
 
-// records calls page with the record sets in each page of a managed zone. If there is a name, it reads only those of that name. Cloud DNS
-// chooses the largest possible pages.
+// records calls page with the record sets in each page of a managed zone. If name is set, it reads only that name. Cloud DNS chooses the
+// largest possible pages.
 func (c *client) records(ctx context.Context, m managedZone, name string, page func([]*recordSet)) error {
 	call := c.service.ResourceRecordSets.List(m.project, m.id).Context(ctx)
 	call.Fields("nextPageToken", "rrsets(name,type,ttl,rrdatas,routingPolicy)")
@@ -91,7 +91,6 @@ func (c *client) records(ctx context.Context, m managedZone, name string, page f
 	}
 }
 
-// change makes one change.
 func (c *client) change(ctx context.Context, m managedZone, change *dns.Change) error {
 	_, err := send(c.service.Changes.Create(m.project, m.id, change).Context(ctx).Fields("id", "status").Do)
 	return err
@@ -111,7 +110,7 @@ func send[T any](do func(...googleapi.CallOption) (*T, error)) (*T, error) {
 	return r, err
 }
 
-// authorized adds a token to every request, and repeats it with a new token if Cloud DNS does not accept the first.
+// authorized adds a token to every request, and retries it with a new token if Cloud DNS does not accept the first.
 type authorized struct {
 	next   http.RoundTripper
 	tokens *tokens
@@ -158,7 +157,7 @@ func (a *authorized) try(req *http.Request) (*granted, *http.Response, error) {
 	return g, resp, err
 }
 
-// bounded cancels requests without a complete response after a time.
+// bounded cancels a request whose response is not complete within a timeout.
 type bounded struct {
 	next    http.RoundTripper
 	longest time.Duration
@@ -179,7 +178,7 @@ func (b *bounded) RoundTrip(req *http.Request) (*http.Response, error) {
 	return resp, nil
 }
 
-// ending is a body that ends its request when it is closed.
+// ending is a body that cancels its request's context when it is closed.
 type ending struct {
 	io.ReadCloser
 	cancel context.CancelFunc

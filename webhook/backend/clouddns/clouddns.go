@@ -28,8 +28,7 @@ var (
 	_ backend.Closer  = (*Backend)(nil)
 )
 
-// New returns a backend; it does no network I/O. observe is called for every request, and repeated requests are logged to log. Both can
-// be nil.
+// New returns a backend; it does no network I/O. observe is called for every request, and retries are logged to log. Both can be nil.
 func New(c Config, observe apicall.Observer, log *slog.Logger) (*Backend, error) {
 	if err := c.Validate(); err != nil {
 		return nil, err

@@ -44,7 +44,7 @@ func (c Config) Places() []string {
 // Validate reports every wrong setting as a *setting.Error. It reads no files and does no network I/O.
 func (c Config) Validate() error {
 	var errs setting.Errors
-	// https://cloud.google.com/resource-manager/docs/creating-managing-projects, with the domain of older ones
+	// https://cloud.google.com/resource-manager/docs/creating-managing-projects, and older project IDs begin with a domain
 	project := regexp.MustCompile(`^([a-z0-9.-]+:)?[a-z][a-z0-9-]{4,28}[a-z0-9]$`)
 	for i, p := range c.Projects {
 		if !project.MatchString(p) {

@@ -49,7 +49,7 @@ func (s *service) Read(ctx context.Context, zone string, last *content) (managed
 	return m, c.Or(last), nil
 }
 
-// nameOf returns the canonical name of a record set, or its name without the last dot if there is none.
+// nameOf returns the canonical name of a record set, or its name without the last dot if it has no canonical form.
 func nameOf(raw *recordSet) string {
 	if name, err := backend.Name(raw.Name); err == nil {
 		return name
@@ -72,7 +72,7 @@ func read(zone string, raw *recordSet) record {
 var errForeign = errors.New("the existing record has a routing policy, or values in an unknown form; it is not changed")
 
 // decode is the opposite of encode. It returns an error for record sets that spokedns does not manage: other types, routing policies, the
-// zone's own NS records, and invalid values.
+// NS records of the apex, and invalid values.
 func decode(zone string, raw *recordSet) (backend.RRset, error) {
 	set := backend.RRset{Key: backend.Key{Name: raw.Name, Type: raw.Type}, TTL: time.Duration(raw.Ttl) * time.Second}
 	switch {

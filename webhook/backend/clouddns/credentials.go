@@ -62,8 +62,8 @@ func (t *tokens) credentials(ctx context.Context) (*google.Credentials, error) {
 	return nil, err
 }
 
-// fromMetadata requests a token from the metadata server. That often starts after the pod, and package google would remember for ever that
-// there was none (googleapis/google-cloud-go#14349).
+// fromMetadata requests a token from the metadata server. That server often starts after the pod, and package google would remember for
+// ever that there was no metadata server (googleapis/google-cloud-go#14349).
 func fromMetadata(ctx context.Context) (*google.Credentials, error) {
 	project, err := metadata.GetWithContext(ctx, "project/project-id")
 	if err != nil {

@@ -59,7 +59,7 @@ func (c Config) Limits() backend.Limits {
 	return limits(c.BatchSize, c.DefaultTTL, func(string) bool { return false })
 }
 
-// refuse returns why an RRset cannot be stored, if that is not in the other limits.
+// refuse returns why an RRset cannot be stored, for reasons that the fields of backend.Limits cannot express.
 func refuse(r backend.RRset) error {
 	switch {
 	case r.Type == "NS" && strings.HasPrefix(r.Name, "*."):
@@ -73,7 +73,7 @@ func refuse(r backend.RRset) error {
 	return nil
 }
 
-// data returns how much of the quota of a change rrdatas use.
+// data returns the size of rrdatas in bytes, which counts towards maxData.
 func data(rrdatas []string) int {
 	n := 0
 	for _, v := range rrdatas {

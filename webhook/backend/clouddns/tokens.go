@@ -20,8 +20,8 @@ import (
 
 // tokens fetches access tokens. The credentials are read for every token, about once an hour and when their file has changed.
 type tokens struct {
-	file    string        // "": Application Default Credentials
-	timeout time.Duration // of a request for a token
+	file    string        // credentials file; "" means Application Default Credentials
+	timeout time.Duration // timeout of a token request
 
 	flight singleflight.Group
 	mu     sync.Mutex
@@ -31,8 +31,8 @@ type tokens struct {
 // granted is a token with what is known about its credentials.
 type granted struct {
 	token   *oauth2.Token
-	from    clienttls.Version // of the credentials
-	project string            // of the credentials; "": unknown
+	from    clienttls.Version // version of the credentials file when the token was fetched
+	project string            // project of the credentials; "" if it is unknown
 	quota   string            // the project whose quota is used, from the environment or the credentials; "": unknown
 }
 

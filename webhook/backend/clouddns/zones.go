@@ -19,7 +19,7 @@ import (
 type managedZone struct {
 	project, name, id, visibility string
 	dnsName                       string // canonical
-	special                       string // its kind if it contains no records
+	special                       string // kind of a zone that cannot contain records, such as "peering"; otherwise ""
 }
 
 // String returns the text for messages.
@@ -61,7 +61,7 @@ func (s *service) choose(ctx context.Context, name string, list func(project str
 	return managedZone{}, &hosted.NotListed{Err: &backend.Error{Kind: backend.Rejected, Err: err}}
 }
 
-// isPrivate reports whether a zone is known to be private, from the settings or since it was found.
+// isPrivate reports whether a zone is known to be private, from the settings or from an earlier Find.
 func (s *service) isPrivate(zone string) bool {
 	return s.config.Visibility == private || s.Found(zone).visibility == private
 }
@@ -102,7 +102,7 @@ func joined(zones []managedZone) string {
 	return strings.Join(text, ", ")
 }
 
-// projects are those of the settings, or the one that the credentials belong to.
+// projects returns the configured projects, or else the project that the credentials belong to.
 func (s *service) projects(ctx context.Context) ([]string, error) {
 	if len(s.config.Projects) > 0 {
 		return s.config.Projects, nil
