@@ -13,14 +13,14 @@ import (
 type Fault struct {
 	Operation  string // only requests of this operation; "": all
 	After      int    // number of requests before the first fault
-	Times      int    // number of faults; 0: one
-	Status     int    // of an error instead of the response; 0: no error
-	Reason     string // of the error, for example "rateLimitExceeded"
+	Times      int    // number of faults; the default is 1
+	Status     int    // HTTP status of an error that replaces the response; 0 means no error
+	Reason     string // reason of the error, for example "rateLimitExceeded"
 	Message    string
 	RetryAfter int           // seconds, in the header; 0: no header
-	Body       string        // instead of an error in Google's form
+	Body       string        // response body that replaces the error in Google's form
 	LoseReply  bool          // make the request, then close the connection without a response
-	Delay      time.Duration // before anything else
+	Delay      time.Duration // wait before the request is handled
 }
 
 // Throttled returns the error for too many requests: 403 from the Cloud DNS API, 429 from the gateway in front of it

@@ -48,9 +48,9 @@ type Server struct {
 	nextID   uint64
 	tokens   map[string]time.Time // when each access token expires
 	subjects map[string]bool      // valid subject tokens
-	project  string               // of the metadata server
+	project  string               // project that the metadata server reports
 	denied   bool
-	slow     time.Duration // before a token is issued
+	slow     time.Duration // delay before a token is issued
 }
 
 // New starts a server without zones.
@@ -106,7 +106,7 @@ func (s *Server) Limit(change func(*Limits)) {
 }
 
 // Calls returns the number of requests since the start or ResetCalls, by operation: "changes.create", "managedZones.list",
-// "resourceRecordSets.list". Rejected ones are included, but not those for tokens.
+// "resourceRecordSets.list". Rejected requests are included, token requests are not.
 func (s *Server) Calls() map[string]int { return s.Counts() }
 
 // ResetCalls sets all counts to zero.

@@ -14,10 +14,10 @@ import (
 // Zone is a managed zone.
 type Zone struct {
 	Project    string
-	Name       string // of the managed zone
+	Name       string // resource name of the managed zone
 	DNSName    string // with or without its trailing dot
 	Visibility string // "public" or "private"; "": public
-	Config     string // of a zone without records: "forwardingConfig", "peeringConfig", …
+	Config     string // set for a zone that cannot contain records: "forwardingConfig", "peeringConfig", …
 }
 
 // Record is an RRset in Cloud DNS.
