@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	// parallel is how many units are written at once.
+	// parallel is how many units (groups of changes that belong together) are written at once.
 	parallel = 8
 	// margin is the time before a timeout in which no new unit is begun, so that requests can end.
 	margin = 500 * time.Millisecond
@@ -46,7 +46,7 @@ type writer struct {
 // zoneFirst reports whether it takes fewer requests to read the whole domain than to read each name before it is written. Only as many
 // names are considered as can be written before the timeout.
 func (a *account) zoneFirst(ctx context.Context, domain string, changes []backend.Change) bool {
-	changed := map[string]int{} // by name; if there are several, the name is written as a whole, and always read before
+	changed := map[string]int{} // changes per name; a name with several changes is written as a whole, and always read first
 	for _, c := range changes {
 		if !c.Old.Same(c.New) {
 			changed[c.Key().Name]++
@@ -123,8 +123,8 @@ func contains(seen *write.Content[record], e *entry) bool {
 // errChanged means that the existing record is not the expected one.
 var errChanged = errors.New("the existing record is not the one that should be replaced")
 
-// Send implements write.Service for record sets of one name. LiveDNS creates a record set only if there is none. Before one is replaced or
-// deleted, the existing one is read, unless the whole zone was read during this Apply.
+// Send implements write.Service for record sets of one name. LiveDNS creates a record set only if there is none. Before a record set is
+// replaced or deleted, it is read, unless the whole zone was read during this Apply.
 func (w *writer) Send(ctx context.Context, edits []edit) error {
 	w.mu.Lock()
 	seen, denied := w.seen, w.denied
@@ -143,7 +143,7 @@ func (w *writer) Send(ctx context.Context, edits []edit) error {
 	if slices.ContainsFunc(edits, func(e edit) bool { return !e.AppliesTo(existing) }) {
 		return errChanged
 	}
-	// At the domain's own name there can be records that LiveDNS does not list.
+	// At the domain's apex there can be records that LiveDNS does not list.
 	if name := spellings[0]; len(edits) > 1 && len(spellings) == 1 && name != "@" {
 		items, theirs := w.items(existing, edits)
 		if theirs > 0 && slices.ContainsFunc(items, func(r record) bool { return r.Type == "CNAME" }) {
@@ -155,7 +155,7 @@ func (w *writer) Send(ctx context.Context, edits []edit) error {
 			}
 			return w.account.client.replaceName(ctx, w.ID, name, items)
 		})
-		// LiveDNS can reject the records of others in this request, for example an old TTL below 300. Then ours are written separately.
+		// LiveDNS can reject other programs' records in this request, such as an old TTL below 300. Then the edits are written separately.
 		if !refused(err) || theirs == 0 {
 			return err
 		}
@@ -166,7 +166,7 @@ func (w *writer) Send(ctx context.Context, edits []edit) error {
 // undoTime is the timeout for undoing changes, whatever is left of the caller's time. LiveDNS throttles for as long.
 const undoTime = time.Minute
 
-// writeEach writes record sets one after the other. If one fails, those before it are undone.
+// writeEach writes record sets one after the other. If a write fails, the earlier writes are undone.
 func (w *writer) writeEach(ctx context.Context, edits []edit) error {
 	for i, e := range edits {
 		err := w.writeOne(ctx, e)
@@ -185,7 +185,7 @@ func (w *writer) writeEach(ctx context.Context, edits []edit) error {
 	return nil
 }
 
-// items returns all records that a name should have: ours, and those of others unchanged. theirs is the number of the latter.
+// items returns all records that a name should have after the edits. theirs is the number of existing records that are kept unchanged.
 func (w *writer) items(existing []entry, edits []edit) (items []record, theirs int) {
 	for _, e := range existing {
 		if !slices.ContainsFunc(edits, func(ours edit) bool { return ours.Key() == e.Key }) {

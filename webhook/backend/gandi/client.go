@@ -40,7 +40,7 @@ type client struct {
 
 // record is an RRset in LiveDNS.
 type record struct {
-	Name   string   `json:"rrset_name,omitempty"` // relative to the domain, "@" for its own name
+	Name   string   `json:"rrset_name,omitempty"` // relative to the domain, "@" for the apex
 	Type   string   `json:"rrset_type,omitempty"`
 	TTL    int64    `json:"rrset_ttl,omitempty"` // seconds
 	Values []string `json:"rrset_values"`
@@ -115,8 +115,8 @@ func (c *client) name(ctx context.Context, domain, name string) (records []recor
 var errExists = errors.New("the service says that the record exists already")
 
 // create creates an RRset. If it exists, the status is 409, or 200 with errExists if it has the same values. Only 201 means that this
-// request created it. After a repeated request, a TXT record is also assumed to be ours: if it were kept after a failure, an ownership
-// record could take another program's record from its owner.
+// request created it. After a retry, an existing TXT record is also assumed to be ours, so that a later failure undoes it: an ownership
+// record that is left behind could take another program's record from its owner.
 func (c *client) create(ctx context.Context, domain string, r record) error {
 	reply, err := c.do(ctx, http.MethodPost, path(domain, "records"), nil, r, nil)
 	if err == nil && reply.status != http.StatusCreated && (!reply.repeated || r.Type != "TXT") {
@@ -133,7 +133,7 @@ func (c *client) replace(ctx context.Context, domain string, r record) error {
 	return err
 }
 
-// replaceName replaces all records of a name in one step by others, at least one.
+// replaceName replaces all records of a name in one step. records must not be empty.
 func (c *client) replaceName(ctx context.Context, domain, name string, records []record) error {
 	items := make([]record, len(records))
 	for i, r := range records {
@@ -167,7 +167,7 @@ func path(domain string, below ...string) string {
 type answer struct {
 	status   int
 	header   http.Header
-	repeated bool // the request was sent before
+	repeated bool // the request was retried
 }
 
 // do sends a request with in as its body and reads the response into out. Both can be nil.
@@ -211,7 +211,7 @@ func (c *client) do(ctx context.Context, method, path string, query url.Values, 
 		return answer{}, unsent(ctx, err)
 	}
 	defer func() { _ = resp.Body.Close() }()
-	// Nothing else ends an incomplete response.
+	// The transport's timeouts do not cover reading the body.
 	late := time.AfterFunc(c.timeout, func() { cancel(fmt.Errorf("the answer was not complete within %s", c.timeout)) })
 	defer late.Stop()
 	read, err := io.ReadAll(resp.Body)
@@ -224,7 +224,7 @@ func (c *client) do(ctx context.Context, method, path string, query url.Values, 
 	case out == nil && len(read) == 0:
 		return reply, nil
 	case out == nil:
-		out = new(any) // the page of a proxy does not mean that the request was made
+		out = new(any) // require JSON, because a proxy's web page does not mean that the request succeeded
 	}
 	if err := json.Unmarshal(read, out); err != nil {
 		return answer{}, fmt.Errorf("the answer is not what the API documents: %w", err)

@@ -70,7 +70,6 @@ func newAPIError(status int, body []byte) *apiError {
 	return e
 }
 
-// kindOf returns the kind of an error.
 func kindOf(err error) backend.Kind {
 	if _, ok := errors.AsType[noDomainError](err); ok {
 		return backend.Rejected
@@ -107,7 +106,7 @@ func notFound(err error) bool {
 	return errors.As(err, &api) && api.status == http.StatusNotFound && api.text != ""
 }
 
-// refused reports whether LiveDNS rejected a write because of its records or the existing ones.
+// refused reports whether LiveDNS rejected a write because the new records are invalid or conflict with existing records.
 func refused(err error) bool {
 	switch status(err) {
 	case http.StatusBadRequest, http.StatusConflict, http.StatusUnprocessableEntity:

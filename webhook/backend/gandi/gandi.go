@@ -11,7 +11,7 @@
 // the whole zone takes fewer requests. Another record at a name that is written as a whole is lost if it is created within that round trip.
 //
 // The client is our own, based on apicall.Client. github.com/go-gandi/go-gandi creates an http.Client for each request, so requests cannot
-// be paced, repeated, counted or canceled, and it keeps only the message of an error.
+// be rate-limited, retried, counted or canceled, and it keeps only the message of an error.
 package gandi
 
 import (

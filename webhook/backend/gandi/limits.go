@@ -24,7 +24,7 @@ func types() []string {
 func (c Config) Limits() backend.Limits { return limits(setting.WithDefaults(c).DefaultTTL) }
 
 // limits returns what LiveDNS can store, from the enumeration of rrset_type in https://api.gandi.net/docs/livedns/. It documents no limits
-// for the number of values or the length of a TXT value, so those of DNS apply.
+// for the number of values or the length of a TXT value, so the limits of DNS apply.
 func limits(defaultTTL time.Duration) backend.Limits {
 	const unsupported = "this webhook does not support it; existing records of this type are kept unchanged"
 	const unknown = "LiveDNS does not support the type"

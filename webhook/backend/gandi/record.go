@@ -15,7 +15,7 @@ type (
 	edit  = write.Edit[record]
 )
 
-// relative returns a name without the domain, or "@" for the name of the domain.
+// relative returns a name without the domain, or "@" for the apex.
 func relative(name, domain string) string {
 	if name == domain {
 		return "@"

@@ -27,7 +27,7 @@ func (a *account) Find(ctx context.Context, zone string) (string, error) {
 			switch {
 			case notFound(err):
 			case status(err) == http.StatusForbidden:
-				// A token can be limited to the domain above.
+				// A token can be limited to a parent domain.
 				denied = cmp.Or(denied, err)
 			default:
 				return name, err
@@ -46,7 +46,7 @@ func (e noDomainError) Error() string {
 
 // traffic coordinates reading and writing a domain.
 type traffic struct {
-	gate   *semaphore.Weighted // shared by writes; acquired completely to read without them
+	gate   *semaphore.Weighted // each write acquires 1; a listing acquires wholeGate to block all writes
 	writes atomic.Int64        // how many writes have begun or ended
 	pages  atomic.Int64        // how many requests it took to read the domain
 }
@@ -68,7 +68,7 @@ func (t *traffics) in(domain string) *traffic {
 	return t.all[domain]
 }
 
-// write counts a write, and delays it while the domain is read without writes.
+// write counts a write, and delays it while a listing blocks writes.
 func (t *traffic) write(ctx context.Context, do func() error) error {
 	if err := t.gate.Acquire(ctx, 1); err != nil {
 		return fmt.Errorf("waited for a listing: %w", context.Cause(ctx))
@@ -84,7 +84,7 @@ const readings = 4
 
 var errChangedBetweenPages = errors.New("the domain changed while its pages were read")
 
-// errSamePage means that there is no last page.
+// errSamePage means that the service ignores the page number, so the listing would never end.
 var errSamePage = errors.New("the service returns the same page again without the number of records. " +
 	"Check whether a proxy removes the query of the request and the header Total-Count of the response")
 
@@ -102,9 +102,9 @@ func (a *account) Read(ctx context.Context, zone string, last *write.Content[rec
 	return domain, a.content(all, domain, zone).Or(last), nil
 }
 
-// readDomain reads every record of a domain. Pages are counted by position, so if a record is created or deleted in the meantime, others
-// move to a page that has been read already. The domain is read again if the numbers of records differ, if a record is returned twice, or
-// if this backend has written to it. No writes are allowed during the last attempt.
+// readDomain reads every record of a domain. Pages are counted by position, so if a record is created or deleted in the meantime, other
+// records move to a page that has been read already. The domain is read again if the numbers of records differ, if a record is returned
+// twice, or if this backend has written to it. No writes are allowed during the last attempt.
 func (a *account) readDomain(ctx context.Context, domain string) ([]record, error) {
 	t := a.traffic.in(domain)
 	for try := 1; ; try++ {
