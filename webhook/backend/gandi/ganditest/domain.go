@@ -13,7 +13,7 @@ import (
 
 // Record is an RRset in LiveDNS.
 type Record struct {
-	Name   string   `json:"rrset_name"` // relative to the domain, "@" for its own name
+	Name   string   `json:"rrset_name"` // relative to the domain, "@" for the apex
 	Type   string   `json:"rrset_type"`
 	TTL    int      `json:"rrset_ttl"` // seconds
 	Values []string `json:"rrset_values"`

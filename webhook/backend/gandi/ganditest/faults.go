@@ -19,7 +19,7 @@ type fault struct {
 
 type requests = apicalltest.Requests[fault]
 
-// planFault plans a fault for n requests, or for n writes after some others.
+// planFault plans a fault for n requests, after skipping the given number. If writes is set, only writes are counted.
 func (s *Server) planFault(writes bool, after, n int, f fault) {
 	s.Plan(apicalltest.When{After: after, Times: n, Hits: func(operation, _ string) bool {
 		return !writes || !strings.HasPrefix(operation, http.MethodGet)
@@ -34,7 +34,7 @@ func (s *Server) Throttle(n int, after time.Duration) {
 // Fail responds to the next n requests with an error, without making them.
 func (s *Server) Fail(n, status int) { s.planFault(false, 0, n, fault{status: status}) }
 
-// FailWrites makes some writes and responds to the next n ones with an error, without making them.
+// FailWrites lets the given number of writes pass, then responds to the next n writes with an error, without executing them.
 func (s *Server) FailWrites(after, n, status int) {
 	s.planFault(true, after, n, fault{status: status})
 }

@@ -31,15 +31,15 @@ const (
 
 // Options configure the service. The zero value has no domain.
 type Options struct {
-	Domains     []string      // that use LiveDNS
-	Token       string        // personal access token with all permissions; "": Token
-	APIKey      string        // "": APIKey
+	Domains     []string      // domains that use LiveDNS
+	Token       string        // personal access token with all permissions; the default is the constant Token
+	APIKey      string        // the default is the constant APIKey
 	ReadToken   string        // personal access token that can only read; "": none
 	SharingID   string        // organization that owns the domains; it filters only lists of domains
 	PerPage     int           // records in a page by default; 0: 100
 	MaxPerPage  int           // the largest number in a page; 0: 500, the largest value known to be in use
 	PerMinute   int           // requests in a minute, more are throttled (reference: 1000); 0: no limit
-	Latency     time.Duration // of every response
+	Latency     time.Duration // delay of every response
 	MissingName bool          // a name without records is 404 instead of an empty list; the service's response is not known
 }
 
@@ -54,7 +54,7 @@ type Server struct {
 
 	mu      sync.Mutex
 	domains apicalltest.Sorted[*domain]
-	sharing string // of the last request
+	sharing string // sharing_id of the last request
 	expired bool   // personal access tokens have expired
 }
 
@@ -86,7 +86,6 @@ func (s *Server) Close() error {
 // ServeHTTP implements http.Handler.
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) { s.handle.ServeHTTP(w, r) }
 
-// serve responds to a request.
 func (s *Server) serve(w http.ResponseWriter, r *http.Request, operation string, handle handler) {
 	apicalltest.Wait(r.Context(), s.options.Latency)
 	fault := s.Meet(operation, "")
