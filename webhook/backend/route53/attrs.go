@@ -38,7 +38,6 @@ func attributes() []string {
 	}
 }
 
-// invalidProperty returns the error for an invalid property.
 func invalidProperty(property, value, want string) error {
 	return fmt.Errorf("property %s is %q: must be %s", property, value, want)
 }

@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// The hosted zones of AWS services that can contain the target of an alias. Each line has the end of the names and the ID of the zone, from
-// the page "endpoints and quotas" of the service in the AWS General Reference.
+// The hosted zones of AWS services that can contain the target of an alias. Each line has a domain suffix and the ID of the zone, from the
+// page "endpoints and quotas" of the service in the AWS General Reference.
 var (
 	//go:embed awszones.txt
 	serviceZones string

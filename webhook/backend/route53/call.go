@@ -21,8 +21,8 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend/apicall"
 )
 
-// Budgets contains the allowed requests per second of AWS accounts. Backends that are opened from one Budgets share those of an account.
-// The zero value is ready to use.
+// Budgets contains a rate limiter for each AWS account. Backends that are opened from one Budgets share their account's limiter. The zero
+// value is ready to use.
 type Budgets struct {
 	mu        sync.Mutex
 	byAccount map[string]*rate.Limiter
@@ -58,7 +58,7 @@ func (b *Budgets) of(c Config) *rate.Limiter {
 // errBudget means that the next request is only allowed after the timeout.
 var errBudget = errors.New("throttled: the account's requests per second are used up until the timeout")
 
-// observed returns middleware that calls the observer for every attempt, after waiting for the budget, which can be nil.
+// observed returns middleware that calls the observer for every attempt, after waiting for the rate limiter budget, which can be nil.
 func observed(observe apicall.Observer, budget *rate.Limiter) func(*middleware.Stack) error {
 	type (
 		input    = middleware.DeserializeInput
@@ -111,7 +111,7 @@ func newRetryer(attempts int) aws.RetryerV2 {
 	return retry.NewStandard(func(o *retry.StandardOptions) {
 		o.MaxAttempts = attempts
 		o.MaxBackoff = longestWait
-		o.RateLimiter = ratelimit.None // the SDK's limiter would stop all repeats for minutes after a long outage
+		o.RateLimiter = ratelimit.None // the SDK's limiter would stop all retries for minutes after a long outage
 	})
 }
 

@@ -12,7 +12,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/setting"
 )
 
-// Config contains which hosted zones are used, and the credentials. Missing credentials are read like those of AWS's own tools: from the
+// Config contains which hosted zones are used, and the credentials. Missing credentials are read as AWS's own tools read them: from the
 // environment, shared files, or the metadata of a pod or machine.
 type Config struct {
 	Region   string   `yaml:"region"   name:"region"    help:"AWS region, which tells the partition: Route 53 has no regions. Default: that of the environment, else us-east-1." env:"AWS_REGION" placeholder:"REGION"`
@@ -150,7 +150,7 @@ func isRole(s string) bool {
 // zoneID returns the ID without the path that the API adds: "/hostedzone/Z1".
 func zoneID(s string) string { return strings.TrimPrefix(strings.TrimPrefix(s, "/"), "hostedzone/") }
 
-// vpc returns the parts of the setting.
+// vpc returns the region and the ID in the setting VPC.
 func (c Config) vpc() (region, id string) {
 	if region, id, ok := strings.Cut(c.VPC, "/"); ok {
 		return region, id

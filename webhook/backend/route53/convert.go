@@ -75,8 +75,8 @@ func aliasTarget(zone hostedZone, r *backend.RRset) *types.AliasTarget {
 	}
 }
 
-// fromService converts a record set. It returns false for those that are not listed: SOA and NS records of the zone, unsupported types,
-// those of traffic policies or IP-based routing, aliases of other types than addresses, and those without canonical names or values.
+// fromService converts a record set. It returns false for what List omits: the apex's SOA and NS records, unsupported types, records of
+// traffic policies or IP-based routing, aliases other than A and AAAA, and records whose name or values have no canonical form.
 func (f forms) fromService(zone hostedZone, s *types.ResourceRecordSet) (backend.RRset, bool) {
 	name, ok := plainName(aws.ToString(s.Name))
 	typ := string(s.Type)
@@ -109,7 +109,7 @@ func (f forms) fromService(zone hostedZone, s *types.ResourceRecordSet) (backend
 	if formed, err := f.attrs(zone.name, r); err == nil {
 		return formed, true
 	}
-	return r, true // unusual, but it can be deleted
+	return r, true // the attributes are invalid, but the record set is listed so that it can be deleted
 }
 
 func listedTypes() []string {

@@ -39,7 +39,6 @@ func denialCodes() []string {
 	}
 }
 
-// kindOf returns the kind of an error.
 func kindOf(err error) backend.Kind {
 	var (
 		decided   *backend.Error
@@ -77,7 +76,7 @@ func kindOf(err error) backend.Kind {
 		}
 		return backend.Temporary
 	case errors.As(err, &file), errors.As(err, &profile), errors.Is(err, errConfiguration):
-		return backend.Denied // files with credentials
+		return backend.Denied // the credentials or their configuration cannot be read
 	case strings.Contains(err.Error(), "get identity") || errors.As(err, &operation) && operation.ServiceID == "ec2imds":
 		return backend.Denied // no credentials were found
 	}

@@ -71,8 +71,8 @@ func (f forms) attrs(zone string, r backend.RRset) (backend.RRset, error) {
 	return r, nil
 }
 
-// aliasOf reports whether the RRset should be an alias, and whether the property is set. Addresses have no alias: an annotation applies to
-// all records of an object, which can include addresses.
+// aliasOf reports whether the RRset should be an alias, and whether the property is set. IP addresses never become an alias: an annotation
+// applies to all records of an object, which can include addresses.
 func aliasOf(r backend.RRset) (alias, hasProperty bool, err error) {
 	given, ok := r.Attrs[attrAlias]
 	if !ok || r.Type != "A" && r.Type != "AAAA" && r.Type != "CNAME" {
@@ -90,7 +90,7 @@ func aliasOf(r backend.RRset) (alias, hasProperty bool, err error) {
 	return true, true, nil
 }
 
-// addresses returns an RRset that is not an alias with canonical values.
+// addresses makes the values of an A or AAAA RRset canonical. The RRset must not be an alias.
 func addresses(r backend.RRset) (backend.RRset, error) {
 	plain := r
 	plain.Attrs = nil
@@ -152,8 +152,8 @@ const (
 	inService              // in a hosted zone of an AWS service
 )
 
-// impliedZone returns the hosted zone of a target if its name determines it. For a name in the zone, the ID is "". It cannot be in another
-// hosted zone of the account, because Route 53 has no such aliases (API reference, AliasTarget, HostedZoneId).
+// impliedZone returns the hosted zone of a target if its name determines it. For a name in the zone, the ID is "". The target cannot be in
+// another hosted zone of the account, because Route 53 has no such aliases (API reference, AliasTarget, HostedZoneId).
 func impliedZone(zone, name, target string) (id string, where place) {
 	if id := awsZone(name, target); id != "" {
 		return id, inService

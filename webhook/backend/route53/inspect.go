@@ -23,7 +23,7 @@ func (b *Backend) Inspect(ctx context.Context, zone string) (backend.Hosting, er
 	if h.Public, h.Private = !z.private, z.private; h.Private {
 		return h, nil
 	}
-	err = b.account.page(ctx, z, "", func(set *types.ResourceRecordSet) bool { // the zone's own name comes first
+	err = b.account.page(ctx, z, "", func(set *types.ResourceRecordSet) bool { // the apex is listed first
 		if set.Type == types.RRTypeNs {
 			for _, r := range set.ResourceRecords {
 				h.NameServers = append(h.NameServers, aws.ToString(r.Value))
@@ -50,7 +50,7 @@ func (a *account) identity(ctx context.Context) string {
 	if a.config.STSEndpoint != "" {
 		options.BaseEndpoint = &a.config.STSEndpoint
 	}
-	if o.BaseEndpoint == nil || options.BaseEndpoint != nil { // the key for another endpoint is not sent to AWS
+	if o.BaseEndpoint == nil || options.BaseEndpoint != nil { // credentials for a custom endpoint are not sent to AWS
 		if caller, err := sts.New(options).GetCallerIdentity(ctx, nil); err == nil && caller.Arn != nil {
 			return *caller.Arn
 		}

@@ -13,11 +13,11 @@ import (
 const (
 	maxValues        = 400   // values in one record set
 	maxValueLength   = 4000  // characters in one value
-	maxText          = 3953  // bytes of plain text that fit into them, in strings of 255 with quotes and spaces
+	maxText          = 3953  // bytes of plain text that fit into one value, in strings of 255 with quotes and spaces
 	maxSetID         = 128   // bytes of a set identifier
 	batchRecords     = 1000  // ResourceRecord elements in one request
 	batchCharacters  = 32000 // characters of all Value elements in one request
-	replaceableChars = 16000 // characters of one record set that can be replaced by as many in one request
+	replaceableChars = 16000 // characters of one record set, so that its old and new values fit into one request
 	pageSize         = 300   // record sets in one page of a listing
 	tagsPage         = 10    // zones whose tags are listed in one request
 )

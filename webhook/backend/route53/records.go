@@ -58,7 +58,7 @@ func (a *account) read(z hostedZone, raw *types.ResourceRecordSet) record {
 }
 
 // page calls more with the record sets of a zone in the order of Route 53, until it returns false. from is the first name as Route 53
-// writes it; "": all.
+// writes it, or "" for the whole zone.
 func (a *account) page(ctx context.Context, z hostedZone, from string, more func(*types.ResourceRecordSet) bool) error {
 	client, err := a.client.Now()
 	if err != nil {

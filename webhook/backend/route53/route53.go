@@ -37,13 +37,13 @@ var (
 
 const opUpdate = "route53: update"
 
-// New returns a backend that does not share its request rate with others. It does no network I/O. Mistakes in the settings are a
+// New returns a backend that does not share its rate limit with other backends. It does no network I/O. Mistakes in the settings are a
 // *setting.Error. log can be nil.
 func New(c Config, observe apicall.Observer, log *slog.Logger) (*Backend, error) {
 	return new(Budgets).New(c, observe, log)
 }
 
-// New returns a backend that shares the request rate of its account with the others opened from b.
+// New returns a backend that shares the rate limit of its account with the other backends opened from b.
 func (b *Budgets) New(c Config, observe apicall.Observer, log *slog.Logger) (*Backend, error) {
 	if err := c.Validate(); err != nil {
 		return nil, err
@@ -79,7 +79,7 @@ type account struct {
 	forms  forms
 	client *clienttls.Followed[*service.Client]
 	log    *slog.Logger
-	tags   *listing.Cache[map[string]map[string]string] // by the IDs of several zones
+	tags   *listing.Cache[map[string]map[string]string] // tags by zone ID; the cache key is a list of zone IDs
 }
 
 // Classify implements hosted.Service. A zone that does not exist is searched again next time.

@@ -8,8 +8,8 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 )
 
-// Names and texts in the format of Route 53 (Developer Guide, DNS Domain Name Format and TXT record type): unusual bytes are \ and three
-// octal digits.
+// Names and TXT values in the format of Route 53 (Developer Guide, DNS Domain Name Format and TXT record type): unusual bytes are \ and
+// three octal digits.
 
 // wireName converts a canonical name into the format of Route 53, with a dot at its end.
 func wireName(name string) string {
@@ -91,7 +91,7 @@ func plainText(s string) (string, bool) {
 	return backend.Unquoted(s)
 }
 
-// wireValue converts a canonical value into the format of Route 53. Names end with a dot, because others are ambiguous.
+// wireValue converts a canonical value into the format of Route 53. Names end with a dot, because relative names are ambiguous.
 func wireValue(typ, v string) string {
 	switch typ {
 	case "TXT":
@@ -106,7 +106,7 @@ func wireValue(typ, v string) string {
 
 func absolute(v string) string { return strings.TrimSuffix(v, ".") + "." }
 
-// plainValue converts a value from Route 53 into one for backend.Canonical, or returns false if that is not possible.
+// plainValue converts a value from Route 53 into input for backend.Canonical, or returns false if that is not possible.
 func plainValue(typ, v string) (string, bool) {
 	switch typ {
 	case "TXT":

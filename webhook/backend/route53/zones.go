@@ -34,7 +34,7 @@ func (z hostedZone) String() string {
 	return text + ")"
 }
 
-// isPrivate reports whether a zone is known to be private, from the settings or since it was found.
+// isPrivate reports whether a zone is known to be private, from the settings or from an earlier Find.
 func (a *account) isPrivate(name string) bool {
 	return a.config.ZoneType == typePrivate || a.config.VPC != "" || a.Found(name).private
 }
@@ -114,7 +114,7 @@ func (a *account) listZones(ctx context.Context, _ string) ([]hostedZone, error)
 	}), nil
 }
 
-// zonesByID reads each zone separately, which needs no permission to list others.
+// zonesByID reads each zone separately, which needs no permission to list the account's zones.
 func (a *account) zonesByID(ctx context.Context, client *service.Client) ([]hostedZone, error) {
 	region, vpc := a.config.vpc()
 	var all []hostedZone
