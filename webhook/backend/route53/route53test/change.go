@@ -17,8 +17,7 @@ const (
 	maxCharacters = 32000
 )
 
-// size returns the number of ResourceRecord elements in a change batch, and of the characters in their values. Those of an UPSERT count
-// twice.
+// size returns the number of ResourceRecord elements in a change batch, and of the characters in their values. An UPSERT counts twice.
 func (c changeRequest) size() (records, characters int) {
 	for _, change := range c.ChangeBatch.Changes {
 		times := 1
@@ -151,7 +150,7 @@ func refused(status int, code, message string) *refusal {
 	return &refusal{status: status, code: code, message: message}
 }
 
-// invalid has all reasons in one message, as the service sends them. Only the API reference shows a list.
+// invalid returns InvalidChangeBatch with all reasons in one message, as the service sends them. Only the API reference shows a list.
 func (s *Server) invalid(messages []string) *refusal {
 	r := refused(http.StatusBadRequest, "InvalidChangeBatch", "The change batch is not valid")
 	if !s.options.Terse {

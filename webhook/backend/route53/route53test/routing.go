@@ -72,11 +72,12 @@ func awsZones() map[string][]string {
 		"ZLY8HYME6SFDD":         {"execute-api.eu-west-1.amazonaws.com"},
 		"Z38GZ743OKFT7T":        {"eu-west-1.vpce.amazonaws.com"},
 		"Z2NYPWQ7DFZAZH":        {"eu-west-1.elasticbeanstalk.com"},
-		"Z0PRIVATELINKEXAMPLE0": {"vpce.example-service.com"}, // of an unknown service
+		"Z0PRIVATELINKEXAMPLE0": {"vpce.example-service.com"}, // a service that the backend does not know
 	}
 }
 
-// policy returns the name of the routing policy of a record set, and the value of which the policy allows only one.
+// policy returns the name of the routing policy of a record set, and place: the region, location or failover role, which must be unique
+// among the record sets of one name and type.
 func policy(r RecordSet) (name, place string, err error) {
 	type found struct{ name, place string }
 	var all []found
@@ -135,7 +136,6 @@ func policy(r RecordSet) (name, place string, err error) {
 	return all[0].name, all[0].place, nil
 }
 
-// refuseLocation checks a GeoLocation.
 func refuseLocation(g GeoLocation) error {
 	continents := []string{"AF", "AN", "AS", "EU", "OC", "NA", "SA"}
 	switch {
@@ -220,10 +220,10 @@ func (z *zone) refuseSiblings(group []RecordSet) []string {
 	for _, r := range group {
 		name, place, _ := policy(r)
 		switch {
-		case name != first: // ResourceRecordSet, each policy: no others beside it
+		case name != first: // ResourceRecordSet, each policy: policies cannot be mixed
 			out = append(out, fmt.Sprintf("RRSet with DNS name %s, type %s, SetIdentifier %s cannot be created because a non-%s RRSet with the "+
 				"same name and type already exists.", r.Name, r.Type, r.SetIdentifier, name))
-		case place != "" && places[place]: // one for each region, location, PRIMARY and SECONDARY
+		case place != "" && places[place]: // one record set for each region, location, PRIMARY and SECONDARY
 			out = append(out, fmt.Sprintf("RRSet with DNS name %s, type %s, SetIdentifier %s cannot be created because the same %s (%s) is taken",
 				r.Name, r.Type, r.SetIdentifier, name, place))
 		case name == "weighted" && r.TTL != nil && group[0].TTL != nil && *r.TTL != *group[0].TTL: // ResourceRecordSet, TTL: the same for a group

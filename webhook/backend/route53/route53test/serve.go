@@ -103,7 +103,7 @@ func (s *Server) wait(q request, d time.Duration) (ok bool) {
 	return true
 }
 
-// carryOut makes a request.
+// carryOut authorizes and executes a request.
 func (s *Server) carryOut(q request) (any, *refusal) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -39,7 +39,7 @@ type requests = apicalltest.Requests[Fault]
 
 // Server is the service.
 type Server struct {
-	URL string // of both APIs: AWS_ENDPOINT_URL
+	URL string // endpoint of both APIs, for AWS_ENDPOINT_URL
 
 	requests
 	options Options
@@ -103,12 +103,12 @@ func (s *Server) AddHealthCheck(id string) {
 type Fault struct {
 	Operation string // "ListResourceRecordSets"; "": any
 	After     int    // number of requests before the first fault
-	Times     int    // number of faults; 0: one
+	Times     int    // number of faults; the default is 1
 
-	Delay  time.Duration // before anything else
-	Status int           // of an error instead of the response; 0: no error
-	Code   string        // of the error
-	Done   bool          // the request is made nevertheless
+	Delay  time.Duration // wait before the request is handled
+	Status int           // HTTP status of an error that replaces the response; 0 means no error
+	Code   string        // AWS error code
+	Done   bool          // the request takes effect despite Status or Cut
 	Cut    bool          // the connection is closed without a response
 }
 
@@ -123,7 +123,7 @@ func Busy(times int) Fault {
 	return Fault{Operation: "ChangeResourceRecordSets", Times: times, Status: http.StatusBadRequest, Code: "PriorRequestNotComplete"}
 }
 
-// Lost makes a request, but loses its response.
+// Lost returns a fault with which a request takes effect, but its response is lost.
 func Lost(operation string) Fault {
 	return Fault{Operation: operation, Done: true, Cut: true}
 }

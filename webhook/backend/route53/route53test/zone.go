@@ -7,18 +7,17 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/apicalltest"
 )
 
-// zone is a hosted zone.
 type zone struct {
-	id, name string // name canonical, with its dot
+	id, name string // name is canonical, with a trailing dot
 	spec     Zone
-	sets     apicalltest.Sorted[*RecordSet] // by order; a record set is not changed after it was added
+	sets     apicalltest.Sorted[*RecordSet] // keyed by RecordSet.order; a record set is not changed after it was added
 	busy     bool                           // a change is in progress
 }
 
 // Zone describes a hosted zone.
 type Zone struct {
 	Name    string
-	ID      string // "": the server chooses one
+	ID      string // if it is empty, the server chooses an ID
 	Private bool
 	Comment string
 	VPCs    []VPC
