@@ -102,7 +102,7 @@ func (s *Flags) Settings(kind string) (config.Settings, error) {
 	return nil, &setting.Error{Field: "--backend", Value: kind, Want: "must be one of " + All().String()}
 }
 
-// TLSFiles returns the files with the trusted CAs and the client certificate of a backend; none if it has no such settings.
+// TLSFiles returns the files with the trusted CAs and the client certificate of a backend, or the zero value if it has no TLS settings.
 func TLSFiles(settings config.Settings) clienttls.Files {
 	switch c := settings.(type) {
 	case *azuredns.Config:
@@ -121,7 +121,7 @@ func TLSFiles(settings config.Settings) clienttls.Files {
 	return clienttls.Files{}
 }
 
-// Opener opens backends, and contains what those of one process share. The zero value is ready for use.
+// Opener opens backends, and contains what the backends of one process share. The zero value is ready for use.
 type Opener struct {
 	route53     route53.Budgets // rate limits of AWS accounts, which all views share
 	chain       chain.Peers     // the order of requests to other webhooks, which several views can use

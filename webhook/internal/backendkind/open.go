@@ -25,7 +25,7 @@ func (o Opened) serves(v config.View) bool {
 	return o.View.Name == v.Name && o.View.Backend.Equal(v.Backend) && slices.Equal(o.View.Zones, v.Zones)
 }
 
-// OpenAll returns a backend for every view: one of inUse if it fits, or a new one. After an error, it closes the new ones.
+// OpenAll returns a backend for every view, reusing the backends in inUse that fit. After an error, it closes the backends it opened.
 func (s *Opener) OpenAll(views []config.View, inUse []Opened, metrics *view.Metrics, log *slog.Logger) ([]Opened, error) {
 	out := make([]Opened, len(views))
 	var errs []error
