@@ -32,7 +32,7 @@ type Backend[Z comparable, R any] struct {
 	service Service[Z, R]
 	ops     Ops
 	limits  backend.Limits
-	cached  bool                          // listings are used again
+	cached  bool                          // whether listings are reused
 	records *listing.Cache[content[Z, R]] // by name of the zone
 	states  write.ZoneStates[R]           // by name of the zone
 }
@@ -40,7 +40,7 @@ type Backend[Z comparable, R any] struct {
 // Ops are the names of operations in errors.
 type Ops struct {
 	List, Apply string
-	Read        string // when List or Apply cannot read the zone; "": List or Apply
+	Read        string // used when List or Apply cannot read the zone; if it is empty, List or Apply is used
 }
 
 // content is what a zone contained when it was read.
@@ -71,8 +71,8 @@ func (b *Backend[Z, R]) List(ctx context.Context, zone string) ([]backend.RRset,
 	return c.Sets, nil
 }
 
-// read reads a zone, once for all callers that wait for it. A cached listing is not used for another zone that has the same name now,
-// because the old one was deleted, or the settings select the other one.
+// read reads a zone, once for all callers that wait for it. A cached listing is discarded if the name now refers to another zone, because
+// the old zone was deleted or the settings select the new zone.
 func (b *Backend[Z, R]) read(ctx context.Context, zone string) (content[Z, R], error) {
 	if ctx.Err() != nil {
 		return content[Z, R]{}, context.Cause(ctx)
@@ -91,7 +91,7 @@ func (b *Backend[Z, R]) read(ctx context.Context, zone string) (content[Z, R], e
 		if err != nil {
 			return content[Z, R]{}, b.failure(ctx, b.ops.Read, zone, err)
 		}
-		// write.ZoneState recognizes a new listing by its address. One that equals the last shows that our writes since then were reverted.
+		// write.ZoneState recognizes a new listing by its address. An unchanged listing shows that our later writes were reverted.
 		return content[Z, R]{new(*records), id}, nil
 	})
 	if _, ok := errors.AsType[*backend.Error](err); err != nil && !ok {
@@ -130,7 +130,7 @@ func (b *Backend[Z, R]) Apply(ctx context.Context, zone string, changes []backen
 	return batches.Apply(ctx, z.Listed, changes)
 }
 
-// failure returns err as an error about a zone, with op unless it has one.
+// failure returns err as an error about a zone, whose Op is op unless err already has an Op.
 func (b *Backend[Z, R]) failure(ctx context.Context, op, zone string, err error) *backend.Error {
 	classified, ok := errors.AsType[*backend.Error](err)
 	if !ok {

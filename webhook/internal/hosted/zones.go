@@ -17,20 +17,20 @@ type Zones[Z, L any] struct {
 	read   func(ctx context.Context, id string) (L, error)
 	lists  *listing.Cache[numbered[L]]
 
-	clock  atomic.Int64 // numbers events, because two can have the same time
-	oldest atomic.Int64 // lists that were requested before this event are not used
+	clock  atomic.Int64 // logical clock, because two events can have the same time
+	oldest atomic.Int64 // lists that were requested before this value of clock are not used
 
 	mu    sync.Mutex
 	found map[string]Z
 }
 
-// numbered is a list with the number of its request.
+// numbered is a list with the value of Zones.clock when it was requested.
 type numbered[L any] struct {
 	list      L
 	requested int64
 }
 
-// NotListed is an error of choose about a zone that newer lists could contain.
+// NotListed is the error that the choose function of NewZones returns for a missing zone that newer lists could contain.
 type NotListed struct{ Err error }
 
 // Error implements error.
@@ -70,7 +70,7 @@ func (z *Zones[Z, L]) Find(ctx context.Context, name string) (Z, error) {
 	}
 }
 
-// Found returns the zone of a name that was found last, or the zero value.
+// Found returns the zone that Find last returned for a name, or the zero value.
 func (z *Zones[Z, L]) Found(name string) Z {
 	z.mu.Lock()
 	defer z.mu.Unlock()
@@ -83,7 +83,7 @@ func (z *Zones[Z, L]) Forget() { z.oldest.Store(z.clock.Add(1)) }
 // Close ends the requests for lists.
 func (z *Zones[Z, L]) Close() error { return z.lists.Close() }
 
-// list returns a list that was requested after the event with this number.
+// list returns a list that was requested after z.clock had the value since.
 func (z *Zones[Z, L]) list(ctx context.Context, id string, since int64) (numbered[L], error) {
 	for {
 		l, err := z.lists.Get(ctx, id, func(ctx context.Context, _ numbered[L]) (numbered[L], error) {
