@@ -22,11 +22,11 @@ type Service[R any] interface {
 	Form(c backend.Change) (backend.Change, error)
 	// Encode returns the R of a new RRset.
 	Encode(r *backend.RRset) R
-	// At reads the existing records at a name, at least those of these types and the known ones. All reads the whole zone. Their errors
-	// are about the zone.
+	// At reads the existing records at a name, at least for the given types and the types in known. All reads the whole zone. Their errors are
+	// about the zone, not about one RRset.
 	At(ctx context.Context, name string, types []string, known []Record[R]) ([]Record[R], error)
 	All(ctx context.Context) (*Content[R], error)
-	// Cost returns how much of a request an edit takes.
+	// Cost returns how much an edit counts towards the size limits of a request.
 	Cost(e Edit[R]) Cost
 	// Send makes edits in one request. It may update After.Raw, for example with a new ETag.
 	Send(ctx context.Context, edits []Edit[R]) error
@@ -46,22 +46,22 @@ const (
 	RRset
 )
 
-// Batches makes changes in one zone of a Service.
+// Batches makes changes in one zone of a Service. It groups them into units: changes that are made together or not at all.
 type Batches[R any] struct {
 	Service[R]
 	Op, Zone  string // for errors
 	ZoneState *ZoneState[R]
 	Scope     Scope
-	Room      Cost          // the largest request; 0: no limit
-	Parallel  int           // number of concurrent requests; 0: 1
+	Room      Cost          // size limits of one request; 0 means no limit
+	Parallel  int           // number of concurrent requests; the default is 1
 	Page      int           // records in one response of a listing, to decide whether to read some names or all; 0: always read all
-	Margin    time.Duration // before the deadline, in which no request is begun
+	Margin    time.Duration // no request is begun if less than this is left before the deadline
 	// Careful is for a service that does not check preconditions. If a unit changes several names, all records that it replaces are read
 	// before the first request.
 	Careful bool
 }
 
-// Edit is one RRset of a request: what it replaces, nil if it is created, and the new record, nil if it is deleted.
+// Edit is the change of one RRset in a request. Before is nil if the RRset is created, and After is nil if it is deleted.
 type Edit[R any] struct {
 	Before, After *Record[R]
 }
@@ -88,7 +88,7 @@ func (e Edit[R]) AppliesTo(records []Record[R]) bool {
 type Reason int
 
 const (
-	// Stale means that the existing records are not those that the request replaces.
+	// Stale means that the existing records differ from the records that the request expects to replace.
 	Stale Reason = iota
 	// Unfit means that the service cannot store a record, or that the request is too large.
 	Unfit
@@ -105,17 +105,17 @@ const (
 // Refusal explains why a request failed.
 type Refusal struct {
 	Reason Reason
-	Kind   backend.Kind // of the error about the RRset that caused it; with Stale, if the replaced records turn out to exist
+	Kind   backend.Kind // kind of the reported error; with Stale, it is used if reading the records again shows no conflict
 	Named  []backend.Key
 	Err    error
-	// About returns the error about one RRset of Named. Nil: Err.
+	// About returns the error about one RRset of Named, the RRsets that the service blames. If About is nil, Err is used.
 	About func(backend.Key) error
 }
 
 const (
 	// maxRefreshes is how often the existing records are read again for a unit before it fails.
 	maxRefreshes = 3
-	// maxDenials is how many forbidden units in a row stop the search for permitted ones in a failed request.
+	// maxDenials is the number of forbidden units in a row after which a forbidden request is no longer split to find permitted units.
 	maxDenials = 3
 )
 
@@ -187,7 +187,7 @@ func Formed(l backend.Limits, zone string, c backend.Change) (backend.Change, er
 	return c, l.Check(zone, wanted)
 }
 
-// write makes the changes of units. First come those that do not conflict with the last listing, because the service checks the
+// write makes the changes of units. It first sends the units that do not conflict with the last listing, because the service checks the
 // preconditions. If the listing shows a conflict, the records are read again. Another unit may remove the conflicting record, so the
 // remaining units are planned again as long as any unit succeeds.
 func (a *apply[R]) write(ctx context.Context, units []*unit[R]) {
@@ -212,8 +212,8 @@ func (a *apply[R]) write(ctx context.Context, units []*unit[R]) {
 	}
 }
 
-// plan divides units into those to send now and those that wait, and returns the keys that have to be read first. If two units change the
-// same name, the second one waits for the first.
+// plan divides units into ready and waiting units. doubts are the keys that must be read first, because the listing may be outdated. If two
+// units change the same name, the second unit waits for the first.
 func (a *apply[R]) plan(units []*unit[R]) (ready, waiting []*unit[R], doubts []backend.Key) {
 	written := map[string]bool{}
 	for _, u := range units {

@@ -8,7 +8,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 )
 
-// Cost is how much of a request something takes, in the units that the service limits, such as values and characters.
+// Cost is the size of an edit or a request, in the quantities that the service limits, such as values and characters.
 type Cost [3]int
 
 func (c Cost) plus(o Cost) Cost {
@@ -48,9 +48,9 @@ func (c Cost) overlap(o, room Cost) (sum float64) {
 	return sum
 }
 
-// pack distributes units over as few requests as possible, in two rounds. A unit with an alias of a record that another unit creates is in
-// the second round, because services reject an alias of a record that does not exist. A unit that is larger than a request gets its own,
-// and so does every unit if a request cannot change the whole zone.
+// pack distributes units (groups of changes) over as few requests as possible, in two rounds. A unit with an alias of a record that another
+// unit creates is in the second round, because services reject an alias of a record that does not exist. A unit that is larger than a
+// request is sent alone, and so is every unit if a request cannot change the whole zone.
 func (b Batches[R]) pack(units []*unit[R]) (rounds [2][][]*unit[R]) {
 	created := map[backend.Key]*unit[R]{}
 	for _, u := range units {
@@ -133,8 +133,8 @@ func spread[R any](ordered []*unit[R], n int, room Cost) [][]*unit[R] {
 	return slices.DeleteFunc(requests, func(r []*unit[R]) bool { return len(r) == 0 })
 }
 
-// splitUnit divides the changes of a unit into requests. Their order does the least harm if a later one fails. A change that is too large
-// for a request gets its own.
+// splitUnit divides the changes of a unit into requests. Their order does the least harm if a later request fails. A change that is too
+// large for a request is sent alone.
 func (b Batches[R]) splitUnit(u *unit[R]) (cut [][]backend.Change) {
 	if b.Scope == Zone && u.cost.Fits(b.Room) {
 		return [][]backend.Change{u.changes}
@@ -164,7 +164,7 @@ func (b Batches[R]) record(r *backend.RRset) *Record[R] {
 	return &Record[R]{Key: r.Key, Set: r, Raw: b.Encode(r)}
 }
 
-// divide divides refused units into those with a named RRset and the others, or into halves if that is not possible.
+// divide separates the refused units that change an RRset in named from the rest. If either group is empty, it returns two halves.
 func divide[R any](units []*unit[R], named []backend.Key) (first, second []*unit[R]) {
 	blamed := make(map[backend.Key]bool, len(named))
 	for _, key := range named {

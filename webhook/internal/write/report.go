@@ -16,15 +16,15 @@ type report struct {
 	op, zone       string
 	begin          context.Context //nolint:containedctx // after it ends, no request is begun; running requests have more time
 	late           context.CancelCauseFunc
-	enoughFailures int // failed requests in a row after which no other is sent
+	enoughFailures int // failed requests in a row after which no more requests are sent
 
 	mu        sync.Mutex
 	errs      []error
 	done      int              // changes that were made, or were not necessary
-	unreached []backend.Change // not made before the deadline
+	unreached []backend.Change // changes that were not made before the deadline
 	stopped   *backend.Error   // why no more requests are sent
-	skipped   []backend.Change // not made because of stopped
-	denials   int              // forbidden units since the last success
+	skipped   []backend.Change // changes that were not made because stopped was set
+	denials   int              // forbidden units (groups of changes) since the last success
 	failures  int              // failed requests since the last success
 }
 
@@ -123,7 +123,7 @@ func (a *apply[R]) fail(units []*unit[R], why Refusal) (failed *backend.Error) {
 	return failed
 }
 
-// deniedTooOften reports whether so many units in a row are forbidden that the others are not tried one by one.
+// deniedTooOften reports whether so many units in a row are forbidden that the remaining units are not tried one by one.
 func (r *report) deniedTooOften() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -15,7 +15,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 )
 
-// sendAll sends units, with up to Parallel concurrent requests.
+// sendAll sends units (groups of changes that are made together or not at all), with up to Parallel concurrent requests.
 func (a *apply[R]) sendAll(ctx context.Context, units []*unit[R]) {
 	for _, requests := range a.pack(units) {
 		var group errgroup.Group
@@ -92,9 +92,9 @@ func (a *apply[R]) handleRefusal(ctx context.Context, units []*unit[R], r Refusa
 	return cmp.Or(a.send(ctx, some), a.send(ctx, others))
 }
 
-// refreshAndPlan reads the records again that are not as expected according to the service, and plans the units again. For several units,
-// it reads the whole zone from the second time on, because some services name only one RRset per request. changed is false if the plan is
-// the same as before.
+// refreshAndPlan rereads the records that the service has reported as stale, and plans the units again. For several units, it reads the
+// whole zone from the second time on, because some services name only one RRset per request. changed is false if the plan is the same as
+// before.
 func (a *apply[R]) refreshAndPlan(
 	ctx context.Context, units []*unit[R], named []backend.Key, refreshes int,
 ) (next []*unit[R], refused *backend.Error, changed bool) {
@@ -125,8 +125,8 @@ func (a *apply[R]) refreshAndPlan(
 	return next, refused, changed
 }
 
-// sendParts sends a unit that needs several requests, one after the other. If one fails, the rest is not sent, and the previous ones are
-// undone.
+// sendParts sends a unit that needs several requests, one after the other. If a request fails, the remaining requests are not sent, and the
+// earlier requests are undone.
 func (a *apply[R]) sendParts(ctx context.Context, changes []backend.Change, cut [][]backend.Change) {
 	var done [][]Edit[R]
 	for i, part := range cut {
@@ -165,8 +165,8 @@ const (
 )
 
 // undo reverts the changes of a unit of which a later part has failed. If the failure is temporary, the changes are kept, because the next
-// synchronization requests them again. Only records that were deleted to make room for the failed part are restored. If that fails, too, it
-// is added to the error.
+// synchronization requests them again. Only records that were deleted to make room for the failed part are restored. Errors of restoring
+// are appended to failed.
 func (a *apply[R]) undo(ctx context.Context, done [][]Edit[R], failed *backend.Error, part []backend.Change) (undone []backend.Key) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), undoTime)
 	defer cancel()

@@ -27,8 +27,8 @@ type conflict struct {
 var errMixed = errors.New("a record set without a set identifier must be the only one of its name and type; not changed")
 
 // plan finds the edits that the unit needs, or its conflict. No edits are needed if the zone already has its records. doubts are the keys
-// for which this depends on an old listing: the service checks the preconditions of edits, but not records that are kept unchanged. A
-// change without a difference needs no check, unless it is a guard: external-dns sends one for the ownership record of each updated record.
+// to read again, because the result depends on an old listing: the service checks the preconditions of edits, but not unchanged records. A
+// no-op change needs no check unless it is a guard, because external-dns sends a no-op for the ownership record of each updated record.
 func (u *unit[R]) plan(s *ZoneState[R], service Service[R]) (doubts []backend.Key) {
 	u.edits, u.cost, u.conflict, u.confirmed = nil, Cost{}, nil, false
 	drafts := map[string][]Record[R]{}
@@ -98,7 +98,7 @@ func decide[R any](before *Record[R], c backend.Change) (write bool, err error) 
 	return write, err
 }
 
-// mismatch adds the existing record to an error about an unexpected one.
+// mismatch adds the existing record to an error that says that the record is not as expected.
 func mismatch[R any](r *Record[R], err error) error {
 	switch {
 	case r == nil || r.Foreign == nil && r.Set == nil:
@@ -130,7 +130,7 @@ func find[R any](records []Record[R], key backend.Key) *Record[R] {
 }
 
 // checkNeighbors returns an error if a record set cannot exist beside another one of its name: a CNAME must be alone (RFC 1034 §3.6.2), and
-// each type has either one record set without a set identifier, or several with one.
+// each type has either one record set without a set identifier, or several record sets with set identifiers.
 func checkNeighbors[R any](r Record[R], records []Record[R]) (other backend.Key, err error) {
 	for _, o := range records {
 		switch {

@@ -11,11 +11,11 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 )
 
-// Record is what a service has under a key. Without Set and Foreign, it is an empty record set.
+// Record is a record set as a service stores it. If Set and Foreign are both nil, the record set exists but has no values.
 type Record[R any] struct {
 	backend.Key
 	Set     *backend.RRset // nil if it is not an RRset that backends manage
-	Foreign error          // why it must not be changed
+	Foreign error          // why the record set must not be changed, or nil
 	Raw     R
 }
 
@@ -48,7 +48,7 @@ func (c *Content[R]) Add(r Record[R]) {
 	}
 }
 
-// Or returns the last listing if it has the same records. Callers of List compare the slices to see whether the zone has changed.
+// Or returns last if it has the same records as c, otherwise c. Callers of List compare the slices to see whether the zone has changed.
 func (c *Content[R]) Or(last *Content[R]) *Content[R] {
 	if last != nil && maps.EqualFunc(c.Names, last.Names, func(a, b []Record[R]) bool { return reflect.DeepEqual(a, b) }) {
 		return last
@@ -85,13 +85,13 @@ type ZoneState[R any] struct {
 	fresh        bool                    // listed was read during this Apply
 	names        map[string]nameState[R] // names that were read or written after listed
 	facts        int                     // number of reads and writes so far
-	factsAtStart int                     // facts when this Apply began
+	factsAtStart int                     // value of facts when this Apply began
 }
 
 // nameState contains the records of a name. They are never changed in place.
 type nameState[R any] struct {
 	records []Record[R]
-	learned int // ZoneState.facts when they were read or written
+	learned int // value of ZoneState.facts when the records were read or written
 }
 
 // startApply begins an Apply with a listing. If it is the same listing as last time, later reads and writes are still valid: a listing that
@@ -137,7 +137,7 @@ func (s *ZoneState[R]) set(name string, records []Record[R]) {
 	s.names[name] = nameState[R]{records, s.facts}
 }
 
-// size returns the number of records in the listing, and the number of facts.
+// size returns the number of records in the listing, and the number of reads and writes so far.
 func (s *ZoneState[R]) size() (records, facts int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
