@@ -46,8 +46,8 @@ const (
 	classicView   = "default"
 )
 
-// File returns the configuration. It keeps the addresses of the excluded ingress classes, and rewrites all others. settings are those of
-// the selected backend. Errors contain the names of the flags.
+// File returns the configuration. It keeps the addresses of the excluded ingress classes, and rewrites all other addresses. settings
+// configures the selected backend. Errors contain the names of the flags.
 func (c Classic) File(settings Settings) (*File, error) {
 	view := View{
 		View:    policy.View{Name: classicView, Zones: c.zones(), TTL: time.Duration(c.CustomTTL)},

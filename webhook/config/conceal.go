@@ -15,9 +15,9 @@ import (
 	"github.com/spokedns/spokedns/webhook/setting"
 )
 
-// conceal hides secrets in the text of a configuration, which can be invalid. It shows a value only if its key is a known setting that is
-// not secret, or is similar to one and to no secret. So a password under a misspelt key is hidden, too. The number of lines, and the
-// columns before a hidden value, do not change.
+// conceal hides secrets in the text of a configuration, which can be invalid. It shows a value only if its key is a known, non-secret
+// setting, or resembles such a setting and no secret setting. So a password under a misspelt key is hidden, too. The number of lines, and
+// the columns before a hidden value, do not change.
 func (k Kinds) conceal(src string) string {
 	c := concealer{kinds: k}
 	var b strings.Builder
@@ -25,7 +25,7 @@ func (k Kinds) conceal(src string) string {
 		text, shows := strings.TrimSpace(t.Origin), c.shows(t)
 		before, after, found := strings.Cut(src, text)
 		if !found {
-			continue // the library has changed this token, so its text is hidden with that before the next token
+			continue // the lexer has changed this token's text; it is hidden as part of the gap before the next token
 		}
 		b.WriteString(hide(before))
 		if !shows {
@@ -91,7 +91,7 @@ func (c *concealer) holds() reflect.Type {
 	return c.keys[len(c.keys)-1].holds
 }
 
-// open adds a key.
+// open pushes a key onto c.keys, with the type of its value.
 func (c *concealer) open(t *token.Token) {
 	misplaced := c.nearby(t.Value)
 	if c.depth == 0 {
@@ -106,8 +106,8 @@ func (c *concealer) open(t *token.Token) {
 	c.keys = append(c.keys, openKey{c.depth, t.Position.Column, holds})
 }
 
-// nearby returns the type of a harmless setting with exactly this name in one of the open mappings, or nil. A key with a wrong indentation
-// belongs there.
+// nearby returns the type of a non-secret setting with exactly this name in an enclosing mapping, or nil. This recognizes a key that is
+// indented wrongly.
 func (c *concealer) nearby(key string) reflect.Type {
 	if secret.Named(key) || key == "key" {
 		return nil
@@ -162,8 +162,8 @@ func (c *concealer) below(t reflect.Type, key string) reflect.Type {
 	return nil
 }
 
-// harmless returns the known name that a key is, or is a misspelling of. It returns "" if the key may hold a secret: it is as similar to a
-// secret, or it resembles the setting of a file and may have that file's content.
+// harmless returns the known setting that a key names or misspells. It returns "" if the value may be a secret: the key also resembles the
+// name of a secret, or it resembles a setting like keyFile, so the value may be the file's content.
 func harmless(key string, known []string) string {
 	if slices.Contains(known, key) {
 		return key

@@ -22,7 +22,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/zonesource"
 )
 
-// maxSize is the maximum size of a configuration file in bytes, which is also that of a ConfigMap.
+// maxSize is the maximum size of a configuration file in bytes. A ConfigMap has the same limit.
 const maxSize = 1 << 20
 
 // File is the complete configuration.
@@ -52,7 +52,7 @@ func (f *File) Policy() policy.Config {
 	if len(filters.Namespaces) == 0 && f.ExternalDNS.Namespace != "" {
 		filters.Namespaces = []string{f.ExternalDNS.Namespace}
 	}
-	if len(filters.Sources) == 0 { // objects of other kinds are watched too, if those of these kinds depend on them
+	if len(filters.Sources) == 0 { // the webhook also watches kinds that these kinds depend on, but they are not sources
 		for _, kind := range f.watchedKinds(claim.OptionalKinds()...) {
 			filters.Sources = append(filters.Sources, claim.Source(kind))
 		}
@@ -73,7 +73,7 @@ func (f *File) WatchedKinds() []string {
 	return f.watchedKinds()
 }
 
-// watchedKinds returns the kinds to watch, if "all" includes these optional ones.
+// watchedKinds returns the kinds to watch. optional lists the optional kinds that "all" includes.
 func (f *File) watchedKinds(optional ...string) []string {
 	kinds := f.Kubernetes.Watched()
 	for _, kind := range claim.OptionalKinds() {

@@ -91,7 +91,6 @@ func (d *decoder) dictionary(path string, node ast.Node, dst reflect.Value) {
 	}
 }
 
-// sequence decodes a YAML list into a slice.
 func (d *decoder) sequence(path string, node ast.Node, dst reflect.Value) {
 	seq, ok := node.(*ast.SequenceNode)
 	if !ok {
@@ -237,7 +236,7 @@ func (d *decoder) Visit(node ast.Node) ast.Visitor {
 	return d
 }
 
-// place stores the position of the field at path: that of its value if it is a scalar, otherwise that of its key.
+// place stores the position of the field at path: where the value begins if it is a scalar, otherwise where the key begins.
 func (d *decoder) place(path string, e entry) string {
 	d.places[path] = e.pos
 	if s, ok := e.value.(ast.ScalarNode); ok && s.Type() != ast.NullType {

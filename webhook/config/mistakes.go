@@ -115,7 +115,7 @@ func (d *decoder) mistakes(name string, src []byte, invalid error) error {
 	return out
 }
 
-// unreached matches the field and the text of the error about a rule after one that matches everything.
+// unreached matches the field and the text of the error about a rule that follows a catch-all rule.
 var unreached = regexp.MustCompile(`^(.*\.)rules\[\d+\] is never reached, because (rules\[\d+\])`)
 
 // followsFromMatch reports whether a rule only seems unreachable because the match of an earlier rule could not be decoded.
@@ -194,7 +194,7 @@ func excerpt(lines []string, line, column int) string {
 	return b.String()
 }
 
-// part returns the part of a line that is shown, which begins at a character.
+// part returns at most maxLineWidth characters of a line, beginning at index from. An ellipsis marks each cut.
 func part(line string, from int) string {
 	all := []rune(line)
 	text := string(all[min(from, len(all)):min(from+maxLineWidth, len(all))])

@@ -80,7 +80,6 @@ type Kubernetes struct {
 	AnnotationPrefix string `yaml:"annotationPrefix" name:"kube-annotation-prefix" placeholder:"PREFIX/" help:"The --annotation-prefix of external-dns; not needed for external-dns.kubernetes.io/ and external-dns.alpha.kubernetes.io/."`
 }
 
-// allKinds selects all kinds.
 const allKinds = "all"
 
 // Watched returns the selected kinds. It never returns nil.
@@ -229,8 +228,8 @@ func (l Log) validate() error {
 	return errors.Join(errs...)
 }
 
-// Overlay copies options from given to o if they were set by a flag or an environment variable. isGiven reports that, given a pointer to
-// the field in given.
+// Overlay copies options from given to o if they were set by a flag or an environment variable. isGiven receives a pointer to a field of
+// given, and reports whether the field was set in this way.
 func (o *Options) Overlay(given *Options, isGiven func(field any) bool) {
 	overlay(reflect.ValueOf(o).Elem(), reflect.ValueOf(given).Elem(), isGiven)
 }

@@ -25,7 +25,6 @@ const quietTime = 100 * time.Millisecond
 // by a log file.
 const maxReadDelay = time.Second
 
-// defaultRetry is the default of Reloader.Retry.
 const defaultRetry = 10 * time.Second
 
 // Reloader watches a configuration file, and calls Apply after each change. If Apply returns an error, the previous configuration stays
@@ -39,12 +38,12 @@ type Reloader struct {
 	Apply func(ctx context.Context, content []byte, forced bool) error
 	// Failed, if set, is called with the error for each content that could not be applied.
 	Failed func(ctx context.Context, err error)
-	// Retry is how often Apply is repeated after an error, because a missing file or service may be available then. 0 means 10 s.
+	// Retry is the interval between retries of a failed Apply: a missing file or service may have become available. The default is 10 s.
 	Retry time.Duration
 	Log   *slog.Logger
 
 	seen    []byte // the content that was last read
-	refused error  // why seen is not active; nil if it is
+	refused error  // why the content in seen could not be applied; nil if it is active
 	forced  bool   // whether a signal has requested the last reload
 	metrics reloadMetrics
 }
@@ -135,7 +134,7 @@ func (r *Reloader) reload(ctx context.Context, forced bool) {
 	r.finish(ctx, content, r.use(ctx, content, err))
 }
 
-// retry repeats Apply after an error, because a missing file or service may be available now.
+// retry calls Apply again after an error, because a missing file or service may be available now.
 func (r *Reloader) retry(ctx context.Context) {
 	if r.refused == nil {
 		return

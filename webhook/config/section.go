@@ -65,7 +65,7 @@ func (s Section) SharesZones(o Section) bool {
 	return slices.ContainsFunc(mine.Places(), func(place string) bool { return slices.Contains(places, place) })
 }
 
-// placed are settings that describe where their zones are stored.
+// placed is implemented by settings that can name their places: where the zones are stored, such as the addresses of servers.
 type placed interface{ Places() []string }
 
 // Place returns a text that is the same for backends with the same zones, whatever their keys and timeouts are.

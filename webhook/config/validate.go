@@ -23,7 +23,7 @@ func (f *File) Validate() error {
 	return errors.Join(errs...)
 }
 
-// Consistent reports settings that require others. It is separate from Validate, because flags can change settings after the file was read.
+// Consistent checks dependencies between settings. It is separate from Validate, because flags can change settings after the file was read.
 func (f *File) Consistent() error {
 	var errs setting.Errors
 	for i, v := range f.Views {
@@ -89,7 +89,7 @@ func (v View) disjoint(earlier View, index int) error {
 	if !v.Backend.SharesZones(earlier.Backend) {
 		return nil
 	}
-	nested := v.Backend.Equal(earlier.Backend) // otherwise a zone below another one may be separate
+	nested := v.Backend.Equal(earlier.Backend) // with different settings, a child zone may be stored separately from its parent
 	var errs []error
 	for i, zone := range v.Zones {
 		for j, other := range earlier.Zones {
