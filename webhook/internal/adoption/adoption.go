@@ -16,7 +16,8 @@ import (
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
-// Find returns the names and the changes. from is another owner ID whose names can be taken. With onlyFrom, other names are ignored.
+// Find returns the requested names that external-dns does not own, and the changes that take ownership of them. from is another owner ID
+// whose names can be taken. With onlyFrom, only that owner's names are considered.
 func Find(ctx context.Context, s *simulation.Simulation, from string, onlyFrom bool) ([]Name, *plan.Changes, error) {
 	zones, names, err := synchronized(ctx, s)
 	if err != nil {
@@ -79,7 +80,7 @@ func viewsOf(s *simulation.Simulation) (names []string) {
 	return names
 }
 
-// Simulate takes over the names of an owner in the copies of the zones. It returns warnings about those that would keep this owner.
+// Simulate takes over the names of an owner in the copies of the zones. It returns warnings about names that would keep this owner.
 func Simulate(ctx context.Context, s *simulation.Simulation, from string) (warnings []string, _ error) {
 	zones, names, err := synchronized(ctx, s)
 	if err != nil {

@@ -89,8 +89,8 @@ func ownerOf(e *endpoint.Endpoint) (o owner, ok bool) {
 	return o, ok
 }
 
-// hostsOf returns the host names that an ownership record may describe: those that follow from its name, and the longest existing one that
-// external-dns would store under this name with a suffix, another wildcard replacement, or before v0.12.
+// hostsOf returns the hosts in view v that the ownership record named text may describe: the hosts that follow from this name, and the
+// longest existing host whose ownership record would have this name with a suffix, another wildcard replacement, or before v0.12.
 func (z *Zones) hostsOf(v, text string) (hosts []string) {
 	for host := range ownership.Records(text) {
 		hosts = append(hosts, host)
@@ -202,8 +202,8 @@ func (z *Zones) Changes(ownershipRecords []*endpoint.Endpoint) *plan.Changes {
 	return changes
 }
 
-// superseded returns the ownership records of the former owner that have another name than the new ones, and only describe taken records.
-// They would keep external-dns from creating a name again after its deletion.
+// superseded returns the former owner's ownership records that only describe taken records, and that the new ownership records do not
+// overwrite. If they were kept, external-dns could not create a name again after its deletion.
 func (z *Zones) superseded(taken, ownershipRecords []*endpoint.Endpoint, from string) (all []*endpoint.Endpoint) {
 	written := map[endpoint.EndpointKey]bool{}
 	for _, e := range slices.Concat(taken, ownershipRecords) {
@@ -221,7 +221,7 @@ func (z *Zones) superseded(taken, ownershipRecords []*endpoint.Endpoint, from st
 	return all
 }
 
-// describedBy returns the existing records that an ownership record may describe: those of the type in its name, or else all of the host.
+// describedBy returns the existing records that an ownership record may describe. If its name has a record type, only that type matches.
 func (z *Zones) describedBy(text *endpoint.Endpoint) (keys []endpoint.EndpointKey) {
 	v, named := z.viewOf(text.SetIdentifier), maps.Collect(ownership.Records(text.DNSName))
 	for _, host := range z.hostsOf(v, text.DNSName) {
