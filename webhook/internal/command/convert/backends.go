@@ -44,7 +44,7 @@ func (in *instance) convertProvider(view tree) {
 		b = in.providerOfExternalDNS()
 	}
 	view["backend"] = tree{kind: b}
-	if !slices.Contains([]string{"rfc2136", "etcd", "memory"}, kind) { // the service is listed no more often than before
+	if !slices.Contains([]string{"rfc2136", "etcd", "memory"}, kind) { // list the zones no more often than external-dns did
 		b.set("cache", cmp.Or(in.value("provider-cache-time"), in.value("interval"), "1m"))
 	}
 	if kind != "chain" {
@@ -83,7 +83,7 @@ func (in *instance) convertEnvironment() {
 	}
 }
 
-// file returns where a file of the instance is in the webhook's container. It moves if an earlier instance mounts something there.
+// file returns the path of an instance's file in the webhook's container. The path changes if an earlier instance mounts a volume there.
 func (in *instance) file(name string) string {
 	for _, earlier := range in.instances[:slices.Index(in.instances, in)] {
 		for _, mount := range earlier.Container.VolumeMounts {

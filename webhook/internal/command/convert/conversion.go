@@ -17,11 +17,11 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/externaldns"
 )
 
-// conversion makes one release of several instances.
+// conversion merges several instances of external-dns into the values of one Helm release.
 type conversion struct {
 	instances  []*instance
 	zones      []string // from --zone
-	values     tree     // of chart webhook
+	values     tree     // the resulting values for the chart webhook
 	webhookEnv map[string]corev1.EnvVar
 	planFlags  []string // the flags of the new external-dns that the webhook's configuration does not repeat
 
@@ -33,7 +33,7 @@ type instance struct {
 	*conversion
 	*externaldns.Running
 	namespace, object string
-	name              string // of its view
+	name              string // the name of the view that replaces the instance
 	provider          string
 	sources, domains  []string
 	ownership         []string // the values of ownershipFlags
@@ -42,7 +42,7 @@ type instance struct {
 	get               getter
 }
 
-// getter reads a Secret, ConfigMap or ServiceAccount beside an instance. It returns false if that is impossible.
+// getter reads a Secret, ConfigMap or ServiceAccount in an instance's namespace. It returns false if the object cannot be read.
 type getter func(kind, name string, into any) bool
 
 var notInViewName = regexp.MustCompile(`external-?dns|\bdns\b|[^a-z0-9]+`)
@@ -74,7 +74,7 @@ func (c *conversion) convert() {
 	}
 	c.convertRemainingFlags()
 	text, err := json.Marshal(c.values["config"])
-	if err == nil && len(c.problems) == 0 { // otherwise the errors would repeat them
+	if err == nil && len(c.problems) == 0 { // validation would report the known problems a second time
 		_, err = config.Decode("config", text, backendkind.All())
 	}
 	if err != nil {

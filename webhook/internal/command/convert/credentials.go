@@ -45,7 +45,7 @@ func (in *instance) secret(name string) (data map[string]string, found bool) {
 	return data, true
 }
 
-// inSecret returns the key of a Secret with the value of a flag or variable. If there is none, the user has to create it.
+// inSecret returns the Secret key that holds the value of a flag or variable. If no Secret has it, a step asks the user to create a Secret.
 func (in *instance) inSecret(setting, value string) *corev1.EnvVarSource {
 	if from := in.source(strings.Trim(value, "$()")); from.SecretKeyRef != nil && value != "" && reference.FindString(value) == value {
 		return from
@@ -71,7 +71,7 @@ func (in *instance) mountKey(key *corev1.SecretKeySelector) string {
 	return directory + "/" + key.Key
 }
 
-// printable returns a variable whose value is in a Secret, if it may be a credential.
+// printable returns a variable that is safe to print: a value that may be a credential is replaced by a reference to a Secret.
 func (in *instance) printable(e corev1.EnvVar) corev1.EnvVar {
 	if harmlessValue.MatchString(e.Value) || harmlessName.MatchString(e.Name) && !credentialInURL.MatchString(e.Value) {
 		return e
@@ -79,7 +79,6 @@ func (in *instance) printable(e corev1.EnvVar) corev1.EnvVar {
 	return corev1.EnvVar{Name: e.Name, ValueFrom: in.inSecret(e.Name, e.Value)}
 }
 
-// volume returns the volume of a mount.
 func (in *instance) volume(mount corev1.VolumeMount) (found corev1.Volume) {
 	if i := slices.IndexFunc(in.Pod.Volumes, func(v corev1.Volume) bool { return v.Name == mount.Name }); i >= 0 {
 		found = in.Pod.Volumes[i]
@@ -87,7 +86,7 @@ func (in *instance) volume(mount corev1.VolumeMount) (found corev1.Volume) {
 	return found
 }
 
-// convertIdentity gives the pod the cloud identity of the instance's ServiceAccount, unless it has another one. It returns the identity.
+// convertIdentity returns the cloud identity of the instance's ServiceAccount. The new pod gets it, unless an identity is already set.
 func (in *instance) convertIdentity(setting, annotation string) string {
 	var account corev1.ServiceAccount
 	if !in.get("ServiceAccount", cmp.Or(in.Pod.ServiceAccountName, "default"), &account) && in.Pod.ServiceAccountName != "" {

@@ -89,7 +89,7 @@ func (in *instance) convertDomains(view, match tree) {
 	}
 }
 
-// zonesOf returns the known zones that have names of the domains. A domain that has none of them is assumed to be a zone.
+// zonesOf returns the known zones that overlap the domains. A domain that overlaps no known zone is assumed to be a zone itself.
 func zonesOf(domains, known []string) (zones []string) {
 	if domains == nil {
 		return known
@@ -151,7 +151,7 @@ func (in *instance) ranges(flag string) (all []netip.Prefix) {
 	return all
 }
 
-// without returns the parts of a range that are outside others.
+// without returns the parts of range p that no range in others covers.
 func without(p netip.Prefix, others []netip.Prefix) []netip.Prefix {
 	switch {
 	case !slices.ContainsFunc(others, p.Overlaps):

@@ -12,7 +12,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/externaldns"
 )
 
-// reference is a variable in a flag whose value is in another object.
+// reference matches $(NAME) in a flag: a variable whose value is in another object, such as a Secret.
 var reference = regexp.MustCompile(`\$\(([\w.-]+)\)`)
 
 // readFlags sets flags and env. It expands each readable envFrom into its variables, because they may set flags.
@@ -73,7 +73,7 @@ func (in *instance) source(variable string) *corev1.EnvVarSource {
 	return &corev1.EnvVarSource{}
 }
 
-// peek returns the values of a flag that is not a credential, also if they are in other objects.
+// peek returns the values of a flag that is not a credential, without removing the flag. It resolves references to Secrets and ConfigMaps.
 func (in *instance) peek(flag string) (values []string) {
 	for _, value := range in.flags[flag] {
 		value = reference.ReplaceAllStringFunc(value, func(text string) string {

@@ -111,7 +111,7 @@ func (in *instance) otherWebhook() tree {
 	return tree{"provider": in.name}
 }
 
-// portSettings returns how the ports of a known webhook are set: a flag or variable, up to the number.
+// portSettings returns the flags or variables that set the ports of a known webhook image. The caller appends the port number.
 func portSettings(image string) (protocol, health string) {
 	for _, known := range [][3]string{
 		{"adguard", "SERVER_PORT=", "HEALTHZ_PORT="},

@@ -59,7 +59,7 @@ func (c *conversion) convertSharedSettings() {
 	c.convertAnnotationPrefixes(dns)
 	dns.set("eventsEmit", c.merge("events-emit", ""))
 	dns.set("gateway.listenerSets", slices.Contains(c.merge("gateway-listener-sets", ""), "true"))
-	// With a filter that all instances have, external-dns reads fewer objects than with rules.
+	// If all instances have the same filter, external-dns gets it instead of the rules, so that it reads fewer objects.
 	filters := map[string]string{"namespace": "namespace", "label-filter": "labelFilter", "annotation-filter": "annotationFilter"}
 	for flag, key := range filters {
 		if c.differing(first, flag) == nil && (flag != "namespace" || len(split(first.peek(flag))) == 1) {
@@ -68,7 +68,7 @@ func (c *conversion) convertSharedSettings() {
 	}
 }
 
-// merge removes a flag from all instances, and returns all its values. If there is advice, different values are a problem.
+// merge removes a flag from all instances, and returns all its values. Unless advice is empty, differing values are reported as a problem.
 func (c *conversion) merge(flag, advice string, defaults ...string) (all []string) {
 	for _, in := range c.instances {
 		values := slices.Sorted(slices.Values(in.list(flag)))
