@@ -8,7 +8,6 @@ import (
 	"strings"
 )
 
-// rowKey identifies a row of a table.
 type rowKey struct{ host, recordType string }
 
 // answers returns the answers of a table, by row and view.
@@ -75,7 +74,7 @@ func (a Answer) changeFrom(old Answer) string {
 		return old.text() + " → " + a.text()
 	case !same, a.Rule != "" && old.Rule == "":
 		return a.text()
-	case a.Rule != "" && a.Rule != old.Rule: // the number of the rule alone changes if another one is added above it
+	case a.Rule != "" && a.Rule != old.Rule: // Why is not compared, because its rule number changes when a rule is inserted above
 		return "still " + a.text()
 	}
 	return ""

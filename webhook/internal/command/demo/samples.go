@@ -52,7 +52,7 @@ func Write(folder string, manifests bool) (fresh bool, err error) {
 	return fresh, nil
 }
 
-// Check returns an error for each wrong answer if the table is that of the samples.
+// Check compares the table with the expected answers for the unchanged samples, and returns an error for each difference.
 func (t *Table) Check() error {
 	var errs []error
 	answers := t.answers()

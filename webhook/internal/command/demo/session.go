@@ -44,16 +44,16 @@ type session struct {
 	manifests   *manifest.Files
 	rules       *manifest.Files // nil without a configuration file
 
-	table        *Table              // the last one
+	table        *Table              // the most recent table
 	rulesApplied bool                // changed rules are in use, and the screen does not show their effect yet
 	errors       map[string][]string // the errors on the screen, by source
 }
 
 const (
 	fileInterval = 150 * time.Millisecond
-	// maxUnsettled is how many times the table is not printed because external-dns has not processed all changes.
+	// maxUnsettled is how often printing the table may be postponed because external-dns has not processed all changes.
 	maxUnsettled   = 5
-	maxQueries     = 32 // at the same time
+	maxQueries     = 32 // concurrent DNS queries
 	maxChangeLines = 10
 )
 
@@ -126,7 +126,7 @@ func (s *session) follow(ctx context.Context) {
 				s.printErrors("webhook", lines(err)...)
 				s.printChanges(table)
 			}
-			wait = max(wait, time.Since(started)) // some kinds of objects can never be settled
+			wait = max(wait, time.Since(started)) // limits the load: with some kinds of objects, settled never reports true
 		}
 		listwatch.Wait(ctx, wait)
 	}

@@ -20,14 +20,14 @@ type Table struct {
 // Row is a host name with records of one type.
 type Row struct {
 	Host, Type string   // A also means CNAME
-	Objects    string   // that request the name, such as "ingress nginx"
-	Targets    []string // of the objects in the cluster
+	Objects    string   // the objects that request the name, such as "ingress nginx"
+	Targets    []string // the targets that these objects have in the cluster
 	Answers    []Answer // one for each view
 }
 
 // Answer is how a view answers queries for a name.
 type Answer struct {
-	Values []string // of the existing records
+	Values []string // the values of the existing records
 	Rule   string   // such as "rewrite to hub"
 	Why    string   // such as "rewrite to hub by rule 2"
 
@@ -125,7 +125,7 @@ func (t *Table) reasons() string {
 	return "\n" + strings.Join(lines, "")
 }
 
-// Example returns a name to query, preferably one that the views answer differently. Of the samples, it is the one in the README.
+// Example returns a name to query, preferably with different answers in the views. For the samples, it is the name that the README uses.
 func (t *Table) Example() string {
 	most, name := -1, "NAME"
 	for _, r := range t.Rows {
