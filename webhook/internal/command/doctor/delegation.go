@@ -57,8 +57,8 @@ func (z *zone) checkDelegation(ctx context.Context) {
 	z.checkKeys(ctx, apex, found)
 }
 
-// checkKeys checks whether each name server has the zone, and a key for the DS records of the parent. It adds those that answer
-// to z.servers.
+// checkKeys checks whether each name server serves the zone, and has a key that matches the parent's DS records. It adds the servers that
+// respond to z.servers.
 func (z *zone) checkKeys(ctx context.Context, apex string, found *delegation.Delegation) {
 	var matching, other []string
 	for _, s := range found.Servers {

@@ -173,7 +173,7 @@ func (d *doctor) check(ctx context.Context) *report {
 	return all
 }
 
-// zonesOf returns the zones of a view: those of the configuration and of DNSZones, or else those of its provider.
+// zonesOf returns a view's zones from the configuration and from DNSZones. If the view uses neither, it requests them from the provider.
 func (d *doctor) zonesOf(ctx context.Context, b backendkind.Opened, found []zonesource.Zone, r *report) []string {
 	zones := b.View.CanonicalZones()
 	for _, z := range found {
@@ -197,7 +197,7 @@ func (d *doctor) zonesOf(ctx context.Context, b backendkind.Opened, found []zone
 	return zones
 }
 
-// retry repeats a request for a few seconds after temporary errors, because a provider in the same pod may still be starting.
+// retry retries a request for a few seconds after temporary errors, because a provider in the same pod may still be starting.
 func (d *doctor) retry(ctx context.Context, request func(context.Context) error) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, d.Timeout)
 	defer cancel()

@@ -36,7 +36,7 @@ type result struct {
 type report struct {
 	Checks []result `json:"checks"`
 
-	view, zone string // of added results
+	view, zone string // add copies them into each result
 }
 
 func (r *report) add(s status, check, message, fix string) {

@@ -25,7 +25,7 @@ type zone struct {
 
 	records []backend.RRset
 	hosting backend.Hosting
-	servers []delegation.Server // those that clients query
+	servers []delegation.Server // the name servers that clients query
 }
 
 func (z *zone) check(ctx context.Context) {
@@ -68,7 +68,7 @@ func (z *zone) checkAccess(ctx context.Context) bool {
 	return true
 }
 
-// checkPrimaries reports the servers without which the backend has continued.
+// checkPrimaries reports a failure for each primary server that the backend has excluded.
 func (z *zone) checkPrimaries(check string) {
 	if several, ok := z.Backend.(backend.Degraded); ok {
 		for _, away := range several.Away(z.zone) {
@@ -88,7 +88,7 @@ func (z *zone) checkOwners() {
 	if doubt := ownership.DoubtfulID(own); doubt != "" {
 		z.add(warning, "owners", doubt, "")
 	}
-	names, found, hidden := map[string][]string{}, map[*backend.RRset]bool{}, map[string][]string{} // by owner; by prefix
+	names, found, hidden := map[string][]string{}, map[*backend.RRset]bool{}, map[string][]string{} // names is by owner, hidden by prefix
 	for _, o := range all {
 		names[o.Owner], found[o.Record] = append(names[o.Owner], o.Record.Name), found[o.Record] || o.Owner == own && !o.OtherPrefix
 	}
@@ -118,7 +118,7 @@ func (z *zone) checkOwners() {
 	}
 }
 
-// requested returns those of the hosts that objects request in this view.
+// requested returns the subset of hosts that objects request in this view.
 func (z *zone) requested(hosts []string) []string {
 	rules, err := policy.New(z.file.Policy())
 	if z.cluster == nil || err != nil {
