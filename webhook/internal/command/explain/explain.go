@@ -236,7 +236,7 @@ func fetch(ctx context.Context, client *http.Client, from *url.URL) ([]byte, err
 	if err != nil || resp.StatusCode == http.StatusOK {
 		return body, err
 	}
-	var problem struct{ Error, Message string } // from the webhook, from the API server
+	var problem struct{ Error, Message string } // the webhook sets Error, the API server sets Message
 	_ = json.Unmarshal(body, &problem)          // other servers may respond without JSON
 	switch {
 	case problem.Error != "" && resp.StatusCode == http.StatusNotFound:
