@@ -20,9 +20,9 @@ import (
 type base struct {
 	manifests, config *oldPath // nil if they are not given
 	settings          simulation.Settings
-	file              *config.File      // nil if it is empty or invalid
+	file              *config.File      // the old configuration; nil if it is empty or invalid
 	objects           *manifest.Objects // nil without manifests
-	errors            []string          // they are only notes of the plan, because the change may correct them
+	errors            []string          // errors in the base; only shown as notes, because the change may correct them
 }
 
 // oldPath is a path of --diff. It is read only once, because it may be a pipe.
@@ -31,7 +31,7 @@ type oldPath struct {
 	folder  bool
 	content []byte
 	err     error
-	release *release.Release // only with a release in --like
+	release *release.Release // the release in the file; only parsed if --like names a release, too
 }
 
 // read returns the manifests at the path.
@@ -54,12 +54,12 @@ func (own *flags) classifyDiff(current *release.Release) (*base, error) {
 		if p.content, p.err = manifest.ReadFile(name); p.err == nil && current != nil {
 			p.release, _ = release.Parse(name, p.content, own.Namespace) // otherwise it has manifests or a configuration
 		}
-		// The manifests of a whole cluster have the release, too.
+		// The manifests of a whole cluster contain the release, too, so the file with the fewest objects is taken as the release.
 		if paths = append(paths, p); p.release != nil && (old.config == nil || p.release.Objects.Count < old.config.release.Objects.Count) {
 			old.config = p
 		}
 	}
-	// An empty file comes last, and gets the role that is still free.
+	// An empty file comes last, and is taken as the configuration or the manifests, whichever is still missing.
 	slices.SortStableFunc(paths, func(a, b *oldPath) int { return len(b.content) - len(a.content) })
 	for _, p := range paths {
 		isEmpty := p.err == nil && len(bytes.TrimSpace(p.content)) == 0
@@ -134,7 +134,7 @@ func (b *base) comparesOnlyRules() bool {
 	return b.config != nil && b.manifests == nil && b.settings.Release == nil
 }
 
-// complete sets the objects and the flags of the base. current must have its own already.
+// complete sets the objects and the external-dns flags of the base. The objects and flags of current must already be set.
 func (b *base) complete(ctx context.Context, like simulation.Like, current *simulation.Settings) {
 	if b.settings.Cluster, b.settings.Manifests = current.Cluster, current.Manifests; b.objects != nil {
 		b.settings.UseManifests(b.objects)
@@ -147,8 +147,8 @@ func (b *base) complete(ctx context.Context, like simulation.Like, current *simu
 	}
 }
 
-// publish publishes the base in empty zones, with which the simulation of f then continues. If only rules are compared, it returns the
-// zones that the old ones lead to.
+// publish publishes the base in empty zones, with which the simulation of f then continues. If only rules are compared, it instead returns
+// the zones that result from the old rules.
 func (b *base) publish(ctx context.Context, f *config.File, settings *simulation.Settings) (map[string]simulation.Zones, error) {
 	switch {
 	case b.manifests == nil && b.config == nil:

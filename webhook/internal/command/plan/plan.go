@@ -141,7 +141,7 @@ func (own *flags) simulate(
 	return planned, p, nil
 }
 
-// preview synchronizes a simulation, and compares its zones with others, or with its earlier ones.
+// preview synchronizes a simulation, and compares the result with the zones in other. If other is nil, it compares with the initial zones.
 func (own *flags) preview(ctx context.Context, planned *simulation.Simulation, other map[string]simulation.Zones) (*preview.Plan, error) {
 	var warnings []string
 	for _, owner := range own.Owners {
@@ -176,7 +176,7 @@ func (own *flags) configuration(settings *simulation.Settings) (*config.File, er
 		return nil, err
 	}
 	if in := settings.Invocation; settings.ConfiguredByRelease() {
-		settings.EmptyZones = len(own.File) > 0 // only its pod has the keys
+		settings.EmptyZones = len(own.File) > 0 // only the release's pod has the credentials to read the zones
 	} else if in.Config == "" && in.Classic.Backend == "" {
 		in.Classic.Backend, settings.EmptyZones = "memory", true
 	}
