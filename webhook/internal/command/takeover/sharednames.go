@@ -18,7 +18,7 @@ import (
 
 // sharedZone is a zone with names that a removed cluster shares.
 type sharedZone struct {
-	view     int // its index in the configuration
+	view     int // the index of the view in the configuration
 	zone     *share.Zone
 	removals []share.Removal
 }

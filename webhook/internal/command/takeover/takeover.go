@@ -183,8 +183,8 @@ func Run(ctx context.Context, version string, args []string, stdin io.Reader, st
 	return nil
 }
 
-// ignoreFiltersOfOneView removes the filters of --like if it is an external-dns that the views replace: its filters select the objects
-// of one view, and exclude those of the other owner. Names without an owner are then left, because the filters may be what protects them.
+// ignoreFiltersOfOneView removes the filters of --like if it is an external-dns that the views replace: they select one view's objects, and
+// exclude the other owner's objects. Names without an owner are then skipped, because the filters may be what protects them.
 func (own *flags) ignoreFiltersOfOneView(settings *simulation.Settings, f *config.File, given []string, to io.Writer) {
 	switch {
 	case !settings.OtherProvider || len(f.Views) == 1:

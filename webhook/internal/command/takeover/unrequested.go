@@ -24,7 +24,7 @@ import (
 
 // deletion has the changes that delete names of a removed cluster from a zone.
 type deletion struct {
-	view    int // its index in the configuration
+	view    int // the index of the view in the configuration
 	zone    string
 	changes []backend.Change
 }
