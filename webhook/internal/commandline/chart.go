@@ -16,7 +16,7 @@ import (
 
 // Pod is how a rendered chart starts the webhook.
 type Pod struct {
-	Name   string // of the configuration, for messages
+	Name   string // the name of the configuration in messages
 	Config []byte
 	Args   []string
 	Env    map[string]string
