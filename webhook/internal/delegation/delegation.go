@@ -61,7 +61,7 @@ func Names(servers []Server) (names []string) {
 	return slices.Sorted(slices.Values(names))
 }
 
-// Server returns the server with a name. It has the addresses in known, or else those from the resolver.
+// Server returns the name server with this name. Its addresses come from the records in known, or otherwise from the resolver.
 func (r *Resolver) Server(ctx context.Context, name string, known []backend.RRset) Server {
 	s := Server{Name: strings.TrimSuffix(dns.CanonicalName(name), ".")}
 	known = slices.DeleteFunc(slices.Clone(known), func(r backend.RRset) bool {
@@ -98,12 +98,12 @@ func addressesIn(records []dns.RR) (all []backend.RRset) {
 type Delegation struct {
 	Parent        string // "." for the root
 	ParentServers []Server
-	Servers       []Server // none: the zone is not delegated
+	Servers       []Server // empty if the zone is not delegated
 	DS            []*dns.DS
 	Hidden        bool // the parent's server has the zone, too, so Servers are from the zone's own NS records
 }
 
-// Find returns the delegation of a zone. An error means that it is unknown.
+// Find returns the delegation of a zone. An error means that the delegation could not be determined.
 func (r *Resolver) Find(ctx context.Context, zone string) (*Delegation, error) {
 	response, err := r.recursive.query(ctx, ".", dns.TypeNS, true)
 	if err != nil {
