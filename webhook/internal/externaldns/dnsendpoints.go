@@ -13,7 +13,7 @@ import (
 )
 
 // sourceConfigs returns the configurations of the sources. With --annotation-filter, the linked version of external-dns finds no
-// DNSEndpoints. They then have a configuration without the filter, and those that it excludes arrive without endpoints.
+// DNSEndpoints. So the source crd gets a configuration without the filter, and the spec of each excluded DNSEndpoint is removed.
 func sourceConfigs(config *upstream.Config, cluster *rest.Config) (all []*source.Config, err error) {
 	add := func(c *upstream.Config, cluster *rest.Config) {
 		if err == nil && len(c.Sources) > 0 {

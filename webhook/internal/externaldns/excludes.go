@@ -43,7 +43,7 @@ func (e *ExternalDNS) UnmanagedTypes(c *claim.Claim, host string) (types []strin
 	return types
 }
 
-// annotation returns an annotation of external-dns. A claim only has those with a prefix that external-dns reads.
+// annotation returns an annotation of external-dns. The claim (the object) only has it if external-dns reads its prefix.
 func annotation(c *claim.Claim, name string) string {
 	if value, has := c.Annotations[Prefix+name]; has {
 		return value

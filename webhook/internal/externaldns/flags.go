@@ -89,7 +89,7 @@ func FlagValues(args []string, name string) (all []string) {
 	return all
 }
 
-// MergeFlags returns args, and those flags of others that args does not contain.
+// MergeFlags returns args, followed by each flag in others that args does not set.
 func MergeFlags(args, others []string) []string {
 	all := slices.Clone(args)
 	for _, f := range splitFlags(others) {
@@ -129,7 +129,7 @@ func SplitHidden(args []string) (rest, hidden []string) {
 // RenamedFlags returns the new names of flags by their names before external-dns v0.22.
 func RenamedFlags() map[string]string { return map[string]string{"rfc2136-create-ptr": "create-ptr"} }
 
-// splitKnown separates the flags that the linked version has from those of other releases. Renamed ones get their new name.
+// splitKnown separates the flags that the linked version of external-dns knows from unknown flags. Renamed flags get their new name.
 func splitKnown(args []string) (kept, unknown []string) {
 	app := upstream.App(upstream.NewConfig())
 	for _, f := range splitFlags(args) {
@@ -160,7 +160,7 @@ func AllFlags(args []string) map[string][]string {
 	return all
 }
 
-// ChangedFlags is AllFlags without those that repeat a default of external-dns.
+// ChangedFlags is like AllFlags, but omits flags that are empty or have external-dns's default value.
 func ChangedFlags(args []string) map[string][]string {
 	app, all := upstream.App(upstream.NewConfig()), AllFlags(args)
 	maps.DeleteFunc(all, func(name string, values []string) bool {

@@ -18,7 +18,7 @@ type newerFlags struct {
 	targets    endpoint.TargetNetFilter // the allowed addresses; it does not apply to CNAMEs
 }
 
-// parseNewerFlags removes these flags from args, unless release is older than v0.24. "" is the latest release.
+// parseNewerFlags moves the flags of newerFlags from args to newer, unless release is older than v0.24. "" is the latest release.
 func parseNewerFlags(args []string, release string) (rest []string, newer newerFlags) {
 	const nets, excluded = "target-net-filter", "exclude-target-net"
 	if isBefore(release, 24) {
@@ -63,8 +63,8 @@ func (f *newerFlags) filter(found []*endpoint.Endpoint) []*endpoint.Endpoint {
 // LegacyPrefixFlag is a flag with which external-dns also reads annotations with AlphaPrefix, since v0.23.
 const LegacyPrefixFlag = "enable-legacy-annotation-prefix"
 
-// withLegacyPrefix implements LegacyPrefixFlag. Clients of the returned cluster get each annotation with AlphaPrefix with this prefix too,
-// unless the object has both.
+// withLegacyPrefix implements LegacyPrefixFlag. For clients of the returned cluster, each annotation with AlphaPrefix is copied to the
+// given prefix, unless the object already has that annotation.
 func withLegacyPrefix(cluster *rest.Config, prefix string) *rest.Config {
 	return withEditedObjects(cluster, AlphaPrefix, func(u *unstructured.Unstructured) {
 		resolved := map[string]string{}

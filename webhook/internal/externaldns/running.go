@@ -27,7 +27,7 @@ type Running struct {
 	Release string   // the tag of its image; "" if it has none
 
 	Pod       *corev1.PodSpec
-	Container *corev1.Container // that of external-dns in Pod
+	Container *corev1.Container // the container in Pod that runs external-dns
 }
 
 // Before reports whether its release is known to be older than v0.MINOR.
@@ -53,7 +53,7 @@ func (r *Running) Sidecar() (found *corev1.Container) {
 	return found
 }
 
-// WebhookURL returns where it expects --provider=webhook. The URL is empty if the flag is invalid.
+// WebhookURL returns the --webhook-provider-url of external-dns, or its default. The URL is empty if the flag is invalid.
 func (r *Running) WebhookURL() *url.URL {
 	text, _ := FlagValue(r.Flags, "webhook-provider-url")
 	parsed, _ := url.Parse(cmp.Or(text, "http://localhost:8888"))
@@ -91,7 +91,7 @@ func IsObject(text string) bool {
 	return pathOf("", text) != "" && (err != nil || info.IsDir())
 }
 
-// FindRunning reads the flags and the release of external-dns from such an object.
+// FindRunning reads the flags and the release of external-dns from an object such as deployment/external-dns.
 func FindRunning(ctx context.Context, cluster *rest.Config, namespace, object string) (*Running, error) {
 	api, err := listwatch.New(cluster)
 	if err != nil {

@@ -23,8 +23,8 @@ type warnings struct {
 	invalid map[string]string // why a record was skipped in the last synchronization, by host name
 }
 
-// collectWarnings returns the warnings from now on. A process has only one such log, so those of an earlier external-dns are not collected
-// any more.
+// collectWarnings starts to collect external-dns's warnings. The logrus logger is global, so the collector of an earlier external-dns in
+// this process receives no more warnings.
 func collectWarnings() *warnings {
 	w := &warnings{invalid: map[string]string{}}
 	logrus.SetOutput(io.Discard)
