@@ -12,7 +12,7 @@ type Group struct {
 	Failures int // failed checks in a row until an address is down
 
 	startedAt   time.Time
-	lastAnswers map[bool]time.Time // when an address responded last, by whether it is IPv4. It is the clock of that family
+	lastAnswers map[bool]time.Time // last response in each family (true: IPv4); State uses it as the current time
 	members     map[netip.Addr]*member
 }
 
@@ -20,7 +20,7 @@ type Group struct {
 type member struct {
 	Tracker
 	answered     bool // it has responded at least once
-	missedChecks int  // in a row
+	missedChecks int  // consecutive checks without a response
 	failures     int  // missed checks in a row while another address responded
 	err          error
 }
@@ -76,7 +76,7 @@ func (g *Group) start(now time.Time) {
 }
 
 // Reconfigured returns the group for a changed configuration of the target, with the state of the remaining addresses. If the check itself
-// has changed, an address that is down stays down until it passes. The state of all others is unknown, because the new check may be wrong.
+// has changed, an address that is down stays down until it passes. Other addresses become Unknown, because the new check may be wrong.
 func (g *Group) Reconfigured(addresses []netip.Addr, failures int, sameCheck bool) Group {
 	if g.members == nil {
 		return Group{Failures: failures}
@@ -109,7 +109,7 @@ func (g *Group) State(addr netip.Addr, ttl time.Duration) (State, error) {
 		return Unknown, nil
 	}
 	state := m.State(g.lastAnswers[addr.Is4()], g.startedAt, ttl)
-	if state == Unknown && m.answered { // it has not responded for long enough, but is better than one that fails
+	if state == Unknown && m.answered { // checked too briefly to be Up, but preferable to a failing address
 		state = Recovering
 	}
 	return state, g.failing(m)
@@ -137,8 +137,8 @@ func (g *Group) Trackers() map[netip.Addr]Tracker {
 	return all
 }
 
-// Resume restores the state from before a restart, or of another replica. Results since then are added to it. Addresses that have only
-// failed since then are no longer unknown.
+// Resume restores the state that was stored before a restart, or by another replica, and adds this process's results to it. A restored
+// address counts as having responded, so it is not Unknown even if all its checks in this process have failed.
 func (g *Group) Resume(trackers map[netip.Addr]Tracker, now time.Time) {
 	g.start(now)
 	for addr, tracker := range trackers {

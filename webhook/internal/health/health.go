@@ -12,15 +12,15 @@ import (
 type State int8
 
 const (
-	// Unknown means that there are no results, or no longer: the published records are kept unchanged.
+	// Unknown means that there are no current results: the published records are kept unchanged.
 	Unknown State = iota
-	// Up means that it is in the answer.
+	// Up means that the address or object is healthy, and in the answer.
 	Up
-	// Down means that it is not in the answer if another one can be.
+	// Down means that the address or object has failed. It is removed from the answer if there is an alternative.
 	Down
-	// Recovering means that it is healthy again, but only in the answer after a while, or if no other one can be.
+	// Recovering means that the address or object is healthy again. It returns to the answer after a delay, or if there is no alternative.
 	Recovering
-	// Unchecked means that it has no health because it needs no endpoints, such as a redirect.
+	// Unchecked means that the object has no health because it needs no endpoints, such as a redirect.
 	Unchecked
 )
 
@@ -29,7 +29,7 @@ const (
 	DefaultTTL = 5 * time.Minute
 	// forgetAfter is how long something must be healthy until earlier failures are forgotten.
 	forgetAfter = time.Hour
-	// maxFalls limits the delay after a recovery to 16 times the first one.
+	// maxFalls limits Tracker.falls, and thus the delay after a recovery to 16 times the TTL.
 	maxFalls = 5
 )
 
@@ -37,7 +37,7 @@ const (
 type Tracker struct {
 	state State     // the last result: Up or Down; Unknown if there is none
 	since time.Time // the time of the first result with this state
-	falls int       // how often it has changed from Up to Down, without those that are forgotten
+	falls int       // number of changes from Up to Down; reset after being Up for forgetAfter
 }
 
 // trackerJSON is the stored form of a Tracker.
@@ -84,8 +84,8 @@ func (t *Tracker) Record(up bool, now time.Time) bool {
 	return true
 }
 
-// State returns the health if resolvers cache answers for ttl; 0: DefaultTTL. startedAt is when the checks began: there may have been a
-// failure just before.
+// State returns the health, given that resolvers cache answers for ttl (0 means DefaultTTL). startedAt is when the checks began. For one
+// TTL after that, the state is Unknown instead of Up, because there may have been a failure just before.
 func (t *Tracker) State(now, startedAt time.Time, ttl time.Duration) State {
 	switch {
 	case t.state != Up:
