@@ -63,7 +63,7 @@ func (o *Objects) gatewayService(u *unstructured.Unstructured) (spec, annotation
 	}
 	proxy := o.fieldsOf("EnvoyProxy", cmp.Or(textOf(parameters, "namespace"), u.GetNamespace()), textOf(parameters, "name"))
 	spec, annotations = mappingOf(proxy, "spec", "provider", "kubernetes", "envoyService"), map[string]any{}
-	if class == "istio" && mappingOf(u.Object, "spec", "infrastructure") == nil { // Istio then copies those of the Gateway
+	if class == "istio" && mappingOf(u.Object, "spec", "infrastructure") == nil { // Istio then copies the Gateway's annotations
 		maps.Copy(annotations, mappingOf(u.Object, "metadata", "annotations"))
 	}
 	maps.Copy(annotations, mappingOf(u.Object, "spec", "infrastructure", "annotations"))
@@ -107,7 +107,7 @@ func (o *Objects) AssumeAddresses(address func(description string) netip.Addr) {
 	}
 }
 
-// describeGateway includes the names of requested addresses, because another name means another address.
+// describeGateway describes a Gateway for AssumeAddresses. It includes the names in spec.addresses: another name means another address.
 func describeGateway(u *unstructured.Unstructured) string {
 	text := refOf(u).String()
 	for _, a := range elementsOf(u, "spec", "addresses") {
@@ -168,7 +168,7 @@ func mappingsWith(key string, values []string) (all []any) {
 // Specifies reports whether the manifests have an object, and no address was assumed for it.
 func (o *Objects) Specifies(ref Ref) bool { return o.Find(ref) != nil && !o.assumed[ref] }
 
-// Addresses returns the IP addresses that occur in objects for DNS.
+// Addresses returns the IP addresses in the objects that affect DNS.
 func (o *Objects) Addresses() (all []string) {
 	for _, u := range o.all {
 		if affectsDNS(u) {

@@ -15,7 +15,7 @@ type Files struct {
 	lastChecked string // the fingerprint at the last call of Changed
 }
 
-// Follow returns files that the caller reads now.
+// Follow starts to track changes of the paths. It assumes that the caller reads their current content.
 func Follow(paths ...string) *Files {
 	f := &Files{paths: paths}
 	f.lastChecked = f.fingerprint()

@@ -77,7 +77,7 @@ func (o *Objects) addIngressGateways() {
 			service := newLoadBalancer()
 			service.SetNamespace(u.GetNamespace())
 			service.SetName(labels.Set(pods).String())
-			_ = unstructured.SetNestedStringMap(service.Object, pods, "spec", "selector") // spec is there
+			_ = unstructured.SetNestedStringMap(service.Object, pods, "spec", "selector") // cannot fail: spec is a mapping
 			o.add(service)
 		}
 	}

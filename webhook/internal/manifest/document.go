@@ -28,7 +28,7 @@ type reader struct {
 	scheme    *runtime.Scheme
 	positions map[identity]position // where an object was read
 
-	dnsObjects     map[string][]*unstructured.Unstructured // those that affect DNS, by file
+	dnsObjects     map[string][]*unstructured.Unstructured // the objects that affect DNS, by file
 	kustomizations []kustomization
 	duplicateKey   *Problem // a warning about the current document
 
@@ -176,7 +176,8 @@ func (r *reader) readValue(pos position, value any) {
 	}
 }
 
-// readObject reads an object. It returns an error if an API server would reject it. Only an object that matters gets warnings.
+// readObject reads an object. It returns an error if an API server would reject it. matters means that the object may affect DNS. Other
+// objects are not checked for mistakes beyond their type and name.
 func (r *reader) readObject(pos position, u *unstructured.Unstructured, matters bool) error {
 	for _, field := range [][]string{{"apiVersion"}, {"kind"}, {"metadata", "name"}} {
 		if textOf(u.Object, field...) == "" {

@@ -21,7 +21,7 @@ const stdin = "stdin"
 const maxSize = 64 << 20
 
 // readPath reads a file, a folder or the standard input. It warns if the input is empty, because the program that wrote it may have failed.
-// A folder may have been emptied since it was read last.
+// An empty folder causes no warning if manifests were read before, because its files may have been deleted since.
 func (r *reader) readPath(path string) {
 	before, skipped := r.objects.Count+len(r.problems), len(r.objects.Skipped)
 	info, err := os.Stat(path)

@@ -105,7 +105,7 @@ func addListeners(gateway *unstructured.Unstructured, routeKind string, refs []m
 			"allowedRoutes": map[string]any{"namespaces": map[string]any{"from": "All"}},
 		})
 	}
-	_ = unstructured.SetNestedSlice(gateway.Object, listeners, "spec", "listeners") // spec is there
+	_ = unstructured.SetNestedSlice(gateway.Object, listeners, "spec", "listeners") // cannot fail: spec is a mapping
 }
 
 // parentsOf returns the Gateways through which an object is published.
@@ -113,7 +113,7 @@ func parentsOf(gk schema.GroupKind, u *unstructured.Unstructured) (all []identit
 	switch {
 	case strings.HasPrefix(gk.Group, "gateway.networking."):
 		refs := elementsOf(u, "spec", "parentRefs")
-		if ref := mappingOf(u.Object, "spec", "parentRef"); ref != nil { // of a ListenerSet
+		if ref := mappingOf(u.Object, "spec", "parentRef"); ref != nil { // a ListenerSet has a single parent
 			refs = append(refs, ref)
 		}
 		for _, ref := range refs {

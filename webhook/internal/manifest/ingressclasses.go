@@ -13,8 +13,8 @@ func ingressClassOf(u *unstructured.Unstructured) string {
 	return cmp.Or(textOf(u.Object, "spec", "ingressClassName"), u.GetAnnotations()["kubernetes.io/ingress.class"])
 }
 
-// AssumeIngressClasses adds the IngressClasses that Ingresses name, because charts usually install them. It omits those that the old
-// manifests had, and those that look like a misspelling of an existing class or of one in the rules.
+// AssumeIngressClasses adds the IngressClasses that Ingresses name, because charts usually install them. It omits a class that is in the
+// current manifests, the old manifests or the rules, or that looks like a misspelling of such a class.
 func (o *Objects) AssumeIngressClasses(inRules []string, old *Objects) {
 	var written []string
 	for _, u := range slices.Concat(o.OfKind("IngressClass"), old.OfKind("IngressClass")) {

@@ -161,7 +161,7 @@ var (
 
 // lineIn returns the line of the key in a text, or 0 if it is not found. The first line is 0.
 func (m *typeMistake) lineIn(text string) int {
-	rest := m.path // below the keys that were found so far
+	rest := m.path // the part of the path whose keys have not been found yet
 	for i, line := range strings.Split(text, "\n") {
 		line, _, _ = strings.Cut(" "+line, " #")
 		for _, key := range mappingKey.FindAllStringSubmatch(line, -1) {

@@ -21,10 +21,10 @@ type Input struct {
 	Paths     []string   // files, folders with *.yaml, *.yml and *.json, and "-" for Stdin
 	Exclude   string     // a file in the folders that is not a manifest
 	Stdin     io.Reader  // only needed for "-"
-	StdinName string     // its name in problems; "" stands for stdin
-	Release   *Objects   // more objects, unless the manifests have them too; can be nil
-	Namespace string     // of objects without a namespace; "" stands for default
-	Address   netip.Addr // of load balancers without an address; if it is the zero value, they get none
+	StdinName string     // the name of Stdin in problems; the default is "stdin"
+	Release   *Objects   // the objects of a rendered chart, added unless the manifests have them too; can be nil
+	Namespace string     // the namespace for objects that specify no namespace; the default is "default"
+	Address   netip.Addr // the address for load balancers without an address; the zero value assigns no address
 	// Previous are the objects that were read last, or nil. Objects that still exist keep their age. Objects from a file that cannot be read
 	// now are kept unchanged.
 	Previous *Objects

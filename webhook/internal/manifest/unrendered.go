@@ -45,7 +45,7 @@ func (r *reader) checkKustomizations() {
 			continue
 		}
 		command := "kustomize build " + filepath.Dir(k.file)
-		if len(r.objects.OfKind("Kustomization")) > 0 { // of Flux, which adds namespaces and variables
+		if len(r.objects.OfKind("Kustomization")) > 0 { // these are Flux's objects, and Flux adds namespaces and variables
 			command = "flux build kustomization NAME --path=FOLDER --kustomization-file=FILE --dry-run"
 		}
 		r.objects.Warnings = append(r.objects.Warnings, Problem{File: k.file, Serious: true, What: fmt.Sprintf(
@@ -54,7 +54,7 @@ func (r *reader) checkKustomizations() {
 	}
 }
 
-// unappliedField returns a field that adds, changes or omits objects for DNS; "" if there is none.
+// unappliedField returns a field of the kustomization that adds, changes or omits objects that affect DNS, or "".
 func (r *reader) unappliedField(k kustomization) string {
 	for _, field := range []string{"patches", "patchesStrategicMerge", "patchesJson6902"} {
 		if patches, _ := k.Object[field].([]any); slices.ContainsFunc(patches, k.mayPatchDNS) {
@@ -75,7 +75,7 @@ func (r *reader) unappliedField(k kustomization) string {
 		return fields[i]
 	}
 	omitted := func(u *unstructured.Unstructured) bool {
-		// Flux applies subfolders by its own objects.
+		// With Flux, a subfolder need not be listed, because a separate Kustomization object can apply it.
 		isBeside := filepath.Dir(r.objects.files[identityOf(u)]) == filepath.Dir(k.file)
 		return !slices.Contains(included, u) && (isBeside || len(r.objects.OfKind("Kustomization")) == 0)
 	}
@@ -85,7 +85,7 @@ func (r *reader) unappliedField(k kustomization) string {
 	return ""
 }
 
-// includedBy returns the objects for DNS in the resources of a kustomization. complete is false if a local resource was not read.
+// includedBy returns the objects that affect DNS in the resources of a kustomization. complete is false if a local resource was not read.
 func (r *reader) includedBy(k kustomization, visited map[string]bool) (all []*unstructured.Unstructured, complete bool) {
 	visited[k.file], complete = true, true
 	for _, field := range []string{"resources", "bases", "components"} {
@@ -98,7 +98,7 @@ func (r *reader) includedBy(k kustomization, visited map[string]bool) (all []*un
 				wasRead := slices.ContainsFunc(r.Paths, func(given string) bool { return isWithin(path, given) })
 				all, complete = append(all, r.dnsObjectsIn(path)...), complete && (wasRead || remote != nil)
 			} else if !visited[r.kustomizations[i].file] {
-				more, _ := r.includedBy(r.kustomizations[i], visited) // it has its own warning
+				more, _ := r.includedBy(r.kustomizations[i], visited) // an incomplete nested kustomization gets its own warning
 				all = append(all, more...)
 			}
 		}
@@ -106,7 +106,7 @@ func (r *reader) includedBy(k kustomization, visited map[string]bool) (all []*un
 	return all, complete
 }
 
-// dnsObjectsIn returns the objects for DNS in a file or folder.
+// dnsObjectsIn returns the objects that affect DNS in a file or folder.
 func (r *reader) dnsObjectsIn(path string) (all []*unstructured.Unstructured) {
 	for file, objects := range r.dnsObjects {
 		if isWithin(file, path) {
@@ -116,7 +116,7 @@ func (r *reader) dnsObjectsIn(path string) (all []*unstructured.Unstructured) {
 	return all
 }
 
-// mayPatchDNS reports whether an element of a list of patches may change an object for DNS.
+// mayPatchDNS reports whether an element of a list of patches may change an object that affects DNS.
 func (k kustomization) mayPatchDNS(patch any) bool {
 	fields, _ := patch.(map[string]any)
 	if fields["target"] != nil {
@@ -142,8 +142,8 @@ func installsChart(gk schema.GroupKind) bool {
 	}, gk)
 }
 
-// UnrenderedChanges returns the objects that install charts and have other host names in their values than before. It returns none if the
-// host names of other objects have changed too, because the charts may be rendered then.
+// UnrenderedChanges returns the objects that install charts and have other host names in their values than before. It returns nil if the
+// host names of other objects have changed too, because the manifests may then include the rendered charts.
 func (o *Objects) UnrenderedChanges(before *Objects) (changed []Ref) {
 	old, current := before.hostsByChart(), o.hostsByChart()
 	if old[Ref{}] != current[Ref{}] {
@@ -157,7 +157,7 @@ func (o *Objects) UnrenderedChanges(before *Objects) (changed []Ref) {
 	return changed
 }
 
-// hostsByChart returns the host names in the values of each chart. The zero Ref has those of all other objects.
+// hostsByChart returns the host names in the values of each chart. The host names of all other objects are under the zero Ref.
 func (o *Objects) hostsByChart() map[Ref]string {
 	hosts := map[Ref]string{}
 	var others []string
