@@ -28,7 +28,7 @@ type reader struct {
 
 	mu      sync.Mutex
 	current policy.ObjectAddresses
-	missing string   // why the object had no address when it was last read; "": it had one
+	missing string   // why the object had no address when it was last read; empty if it had an address
 	seen    []string // the values since the webhook started, latest last
 }
 
@@ -77,7 +77,7 @@ func (o *object) values() []string {
 	return slices.Compact(addresses)
 }
 
-// run follows the object until ctx ends. It selects the object by its name, so that a Role for this one is sufficient.
+// run watches the object until ctx ends. It selects the object by name, so that a Role with only this resource name is sufficient.
 func (r *reader) run(ctx context.Context) {
 	path := "/api/v1/namespaces/" + r.ref.Namespace + "/services"
 	if r.ref.Kind == "gateway" {
@@ -120,7 +120,7 @@ func (r *reader) run(ctx context.Context) {
 	})
 }
 
-// store stores the addresses of the object, which is nil if it does not exist. If it has none, the last ones are kept.
+// store stores the addresses of the object, which is nil if it does not exist. If it has no address, the previous addresses are kept.
 func (r *reader) store(ctx context.Context, o *object) {
 	values, missing := []string(nil), "does not exist"
 	if o != nil {
