@@ -9,13 +9,13 @@ import (
 	"github.com/spokedns/spokedns/webhook/ownership"
 )
 
-// Owned is a record with one of its ownership records.
+// Owned is a record with one of its ownership records, which is in Text.
 type Owned struct {
 	Record, Text *backend.RRset
 	Owner        string
 	OtherPrefix  bool   // the registry would not find the ownership record
 	Ambiguous    bool   // the ownership record may belong to another record instead
-	Prefix       string // only with OtherPrefix
+	Prefix       string // the prefix in the ownership record's name; only set with OtherPrefix
 }
 
 // Of returns the records that have an ownership record with a record type in its name.
@@ -52,11 +52,12 @@ func Of(zone []backend.RRset, registry ownership.Registry) (all []Owned) {
 			all = append(all, o)
 		}
 	}
-	// a-b-a-www can be left from the deleted host b-a-www. It only belongs to www if the owner has the prefix a-b- elsewhere, too.
+	// The ownership record a-b-a-www can be a leftover of the deleted host b-a-www. It only belongs to www if another ownership record of this
+	// owner has the prefix a-b-, too.
 	return append(all, slices.DeleteFunc(uncertain, func(o Owned) bool { return uses[[2]string{o.Owner, o.Prefix}] < 2 })...)
 }
 
-// first returns the first of some records that exists, and whether there was another one before it.
+// first returns the first candidate (name and type) that exists in records. skipped reports whether an earlier candidate had a type.
 func first(candidates iter.Seq2[string, string], setID string, records map[backend.Key]*backend.RRset) (_ *backend.RRset, skipped bool) {
 	for name, typ := range candidates {
 		if r := records[backend.Key{Name: name, Type: typ, SetID: setID}]; r != nil {
