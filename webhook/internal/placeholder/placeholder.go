@@ -24,7 +24,7 @@ type Set struct {
 	ranges    []netip.Prefix
 	byUnknown map[Unknown]netip.Addr
 	byValue   map[string]Unknown
-	tried     map[netip.Addr]int // how many candidates, by assumed address
+	tried     map[netip.Addr]int // number of candidates tried so far, by assumed address
 }
 
 // New returns a Set. known are the values that occur in the input, and ranges the addresses and ranges by which rules and filters select.
@@ -53,7 +53,8 @@ func ParseRange(text string) (netip.Prefix, bool) {
 // candidates is the number of addresses around an assumed one that can be its placeholders.
 const candidates = 1 << 16
 
-// For returns the placeholder of an unknown address. If the ranges leave none, it returns the assumed address, which is then shown.
+// For returns the placeholder of an unknown address. If no candidate is free in the same ranges, it returns the assumed address, which
+// users then see.
 func (s *Set) For(u Unknown) netip.Addr {
 	if s == nil {
 		return u.Assumed
