@@ -33,13 +33,13 @@ const (
 // Pod is a running pod of the webhook.
 type Pod struct {
 	Namespace, Name string
-	Args            []string // of the webhook
+	Args            []string // the arguments of the webhook's container
 
 	pagesListen string
 	cluster     program.Kubernetes
 }
 
-// Find returns a pod of the only release, or the one with a name. Without a namespace, it looks in default, and then in all.
+// Find returns the named pod, or without a name a pod of the only release. Without a namespace, it searches default, then all namespaces.
 func Find(ctx context.Context, cluster program.Kubernetes, userAgent, namespace, name string) (*Pod, error) {
 	cfg, err := cluster.Config(userAgent)
 	if err != nil {
@@ -92,7 +92,7 @@ func list(ctx context.Context, api *listwatch.Client, path, name string) ([]*cor
 	_, err := api.List(ctx, path, query, func(read listwatch.Decode) error {
 		p := &corev1.Pod{}
 		err := read(p)
-		if err == nil && p.DeletionTimestamp == nil && p.Spec.RestartPolicy != corev1.RestartPolicyNever { // that of helm test ends soon
+		if err == nil && p.DeletionTimestamp == nil && p.Spec.RestartPolicy != corev1.RestartPolicyNever { // skips the short-lived helm test pod
 			found[p.Namespace+"/"+p.Labels["app.kubernetes.io/instance"]] = p
 		}
 		return err
