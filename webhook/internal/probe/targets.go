@@ -31,7 +31,7 @@ type Targets struct {
 
 	mu     sync.Mutex
 	byName map[string]*checkedTarget
-	saved  State // of the addresses before the last restart
+	saved  State // the health of the addresses before the last restart
 }
 
 // State is the health of addresses by the names of their targets, to be stored for the next start.
@@ -231,8 +231,8 @@ func (t *Targets) Health(name, address string, ttl time.Duration) (health.State,
 	return t.byName[name].group.State(addr, ttl)
 }
 
-// Choose returns the addresses of one family with which an RRset replaces its existing ones. It returns nil if one of these does not belong
-// to the target.
+// Choose returns the target's addresses of one family that should replace the existing addresses of an RRset. It returns nil if an existing
+// address does not belong to the target.
 func (t *Targets) Choose(name string, v4 bool, existing []string, ttl time.Duration) []string {
 	t.mu.Lock()
 	var all []string
