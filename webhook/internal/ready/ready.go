@@ -19,8 +19,8 @@ import (
 
 const collection = "/apis/discovery.k8s.io/v1/endpointslices"
 
-// maxUnused is how many Services without an EndpointSlice are always kept in memory: an object may refer to a deleted one, which differs
-// from one that has never existed.
+// maxUnused is how many Services without an EndpointSlice are always kept in memory. An object may still refer to a deleted Service, which
+// is Down, unlike a Service that has never existed.
 const maxUnused = 10000
 
 // Services knows which Services have ready endpoints. It is safe for concurrent use.
@@ -70,8 +70,8 @@ func (s *Services) Run(ctx context.Context) {
 	listwatch.Follow(ctx, listwatch.Following{List: s.list, Watch: s.watch, Failed: s.failed})
 }
 
-// State returns the health of a claim's host: that of the best Service behind it. Objects without Services are always Up. A Service without
-// EndpointSlices is Up after a while, because otherwise a cluster that others have excluded would stay excluded forever.
+// State returns the health of the healthiest Service behind a host of an object. Objects without Services are always Up. A Service without
+// EndpointSlices is Up after a while, because otherwise a cluster that other clusters have excluded would stay excluded forever.
 func (s *Services) State(c *claim.Claim, host string, ttl time.Duration) health.State {
 	refs := c.ServicesOf(host)
 	if c.NoBackend {
@@ -246,7 +246,6 @@ func (s *Services) failed(err error, brief bool) {
 	s.err = err
 }
 
-// decodeSlice decodes an EndpointSlice.
 func decodeSlice(read listwatch.Decode) (key, endpointSlice, error) {
 	var object struct {
 		Metadata struct {
