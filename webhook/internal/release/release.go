@@ -22,12 +22,12 @@ import (
 // Release is an installation of external-dns, of the webhook, or of both.
 type Release struct {
 	manifest.Ref                      // the workload
-	Objects      *manifest.Objects    // all in the file
+	Objects      *manifest.Objects    // all objects in the file
 	ExternalDNS  *externaldns.Running // nil if the file only has the configuration
 	Webhook      *commandline.Pod     // nil if external-dns runs without this webhook
 }
 
-// ParseAll returns the releases in a file, at least one. namespace is that of objects without one.
+// ParseAll returns the releases in a file, at least one. namespace is the default for objects without a namespace.
 func ParseAll(name string, content []byte, namespace string) ([]*Release, error) {
 	if err := commandline.RejectHelmValues(name, content); err != nil {
 		return nil, err
