@@ -25,7 +25,7 @@ const (
 	maxUncompressedSize = 64 << 20
 	// compressedPrefix is the beginning of an annotation with a compressed text.
 	compressedPrefix = "gzip:"
-	// writeAttempts is the number of attempts after conflicts: if the Lease is also that of an election, the leader renews it every second.
+	// writeAttempts limits the attempts after conflicts: if the Lease is also used for leader election, the leader renews it every second.
 	writeAttempts = 5
 )
 
