@@ -1,4 +1,4 @@
-// Package term passes the term of the leader to work that continues after the call that started it.
+// Package term passes the leader's term, the period in which this replica leads, to work that continues after the call that started it.
 package term
 
 import "context"
