@@ -48,7 +48,6 @@ type One struct {
 // Render writes the page.
 func (o One) Render(w io.Writer) error { return render(w, oneHTML, o.Now, o) }
 
-// renderZones writes the page of the zones.
 func renderZones(w io.Writer, s Source) error {
 	var text strings.Builder
 	if err := s.WriteZones(&text); err != nil {
@@ -101,7 +100,7 @@ func mark(s view.State) string {
 	return ""
 }
 
-// word returns the text for a state. The values in JSON and URLs are different, because they are released.
+// word returns the text that users see for a state. JSON and URLs keep the state's own value, for compatibility.
 func word(s view.State) string {
 	switch s {
 	case view.Waiting:
@@ -151,7 +150,7 @@ func (a All) First() int { return a.Before + 1 }
 // Last returns the number of the last name on the page.
 func (a All) Last() int { return a.Before + len(a.Listing.Names) }
 
-// Link returns the URL of the first page with the same filters, except for one that has another value.
+// Link returns the URL of the first page with the current filters, but with the filter key set to value. An empty value removes the filter.
 func (a All) Link(key, value string) string {
 	q := url.Values{}
 	for k, v := range map[string]string{

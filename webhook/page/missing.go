@@ -11,8 +11,8 @@ import (
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
-// Missing returns the reasons why DNS does not answer the name as the rules specify, for each view. It returns none if all views answer
-// it. Views from which a rule excludes the name are ignored, unless there are no others.
+// Missing returns the reasons why DNS does not answer the name as the rules specify, for each view. It returns nil if all views answer
+// correctly. Views from which a rule excludes the name are ignored, unless the name is excluded from all views.
 func (e Explanation) Missing() []string {
 	if e.Standby != "" {
 		return []string{e.Standby}
