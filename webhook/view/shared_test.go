@@ -327,6 +327,34 @@ func TestImpossibleRepairIsRarelyRetried(t *testing.T) {
 	})
 }
 
+func TestSharedNamesAreUpdatedRightAfterAnOutage(t *testing.T) {
+	outage := &backend.Error{Kind: backend.Temporary, Err: &backend.Unreachable{Server: "ns1", Err: errors.New("connection refused")}}
+	for name, errs := range map[string][2]error{"the listing fails": {outage, nil}, "the write fails": {nil, outage}} {
+		synctest.Test(t, func(t *testing.T) {
+			blue := &sharingClusters(t, "blue")[0]
+			zone := blue.zones["public"].(*memory.Backend)
+			service := &flaky{Backend: zone}
+			blue.zones["public"] = service
+			blue.setShare(t, &policy.Share{Mode: policy.ShareAll})
+			blue.setObjects([]object{blue.ingress("www", "www.example.org", "203.0.113.1")})
+			for range 3 {
+				blue.runCycle(t)
+			}
+			zone.Remove("example.org", backend.Key{Name: "www.example.org", Type: "A"})
+			time.Sleep(time.Minute)
+			service.set(errs[0], errs[1])
+			if blue.webhook.UpdateSharedNames(t.Context()) == nil {
+				t.Fatalf("%s: the update reports no error", name)
+			}
+			service.set(nil, nil)
+			err := blue.webhook.UpdateSharedNames(t.Context())
+			if got := blue.answers(t, "www.example.org"); err != nil || got != "203.0.113.1" {
+				t.Errorf("%s: after the outage, the answer is %q and the error is %v, want the cluster's address", name, got, err)
+			}
+		})
+	}
+}
+
 // withoutZoneCuts is a service without zone cuts, like etcd: it also lists the records of a zone in its parent zones.
 type withoutZoneCuts struct{ backend.Backend }
 

@@ -39,8 +39,8 @@ func (p *Provider) trySharedUpdate(ctx context.Context, relist bool, attemptsLef
 		limited, cancel := withHalfTime(ctx)
 		listed, err := p.zones.List(limited, false)
 		cancel()
-		if err != nil {
-			p.watches.PausedUntil, errs = begun.Add(interval), append(errs, err)
+		if errs = append(errs, err); needsPause(err) {
+			p.watches.PausedUntil = begun.Add(interval)
 		}
 		if listed == nil || listed.ListedAt.Before(begun) {
 			return false, err
@@ -63,12 +63,15 @@ func (p *Provider) trySharedUpdate(ctx context.Context, relist bool, attemptsLef
 		retry := lost && (!relist || attemptsLeft > 0 && watch.FailedRecently(time.Now()))
 		overtaken = overtaken || retry
 		errs = append(errs, err)
-		if err != nil || lost && !retry {
+		if needsPause(err) || lost && !retry {
 			p.watches.PausedUntil = time.Now().Add(interval)
 		}
 	}
 	return overtaken, errors.Join(errs...)
 }
+
+// needsPause reports whether an error would probably occur again. An outage can end at any time, and a failover must then follow at once.
+func needsPause(err error) bool { return err != nil && !backend.IsOutage(err) }
 
 // mayShareNames reports whether there may be shared names to update. Before the zones are listed for the first time, the rules decide:
 // other clusters expect a heartbeat even if external-dns rarely calls.
