@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"math"
 	"math/rand/v2"
 	"strings"
 	"sync"
@@ -135,7 +136,7 @@ func transitionsOf(lease *coordinationv1.Lease) int64 {
 // setHolder writes this replica into the Lease as its holder.
 func (e *Election) setHolder(lease *coordinationv1.Lease, epoch int64, now time.Time) {
 	at := metav1.NewMicroTime(now)
-	lease.Spec.HolderIdentity, lease.Spec.LeaseDurationSeconds = &e.c.Identity, new(int32(e.c.Times.LeaseDuration/time.Second))
+	lease.Spec.HolderIdentity, lease.Spec.LeaseDurationSeconds = &e.c.Identity, new(int32(math.Ceil(e.c.Times.LeaseDuration.Seconds())))
 	lease.Spec.AcquireTime, lease.Spec.RenewTime, lease.Spec.LeaseTransitions = &at, &at, new(int32(epoch))
 	if e.c.Address != "" {
 		metav1.SetMetaDataAnnotation(&lease.ObjectMeta, addressAnnotation, e.c.Identity+" "+e.c.Address)

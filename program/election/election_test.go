@@ -70,3 +70,14 @@ func TestLeaderAddress(t *testing.T) {
 		}
 	}
 }
+
+// A Lease has whole seconds. If they were fewer than configured, another replica could lead before the leader has stopped.
+func TestLeaseDurationIsRoundedUp(t *testing.T) {
+	for configured, want := range map[time.Duration]int32{15 * time.Second: 15, 2900 * time.Millisecond: 3, 1001 * time.Millisecond: 2} {
+		lease := leaseOf("", 1, 1)
+		New(Config{Identity: "a", Times: program.Election{LeaseDuration: configured}}).setHolder(lease, 2, time.Now())
+		if got := *lease.Spec.LeaseDurationSeconds; got != want {
+			t.Errorf("%s: got %d seconds, want %d", configured, got, want)
+		}
+	}
+}
