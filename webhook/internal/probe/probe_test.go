@@ -104,6 +104,20 @@ spokedns_target_address_up{address="127.0.0.4",target="hub"} 0
 	}
 }
 
+func TestRepeatedAddressHasOneMetric(t *testing.T) {
+	port := netip.MustParseAddrPort(listen(t, "127.0.0.2", 0).Addr().String()).Port()
+	targets := probe.New(slog.New(slog.DiscardHandler), func() {})
+	hub := policy.Target{Static: []string{"127.0.0.2", "127.0.0.2"}, Check: &policy.Check{TCP: int(port), Every: time.Second, Failures: 2}}
+	if err := targets.Use(t.Context(), map[string]policy.Target{"hub": hub}); err != nil {
+		t.Fatal(err)
+	}
+	registry := prometheus.NewRegistry()
+	registry.MustRegister(targets)
+	if got, err := testutil.GatherAndCount(registry); got != 1 || err != nil {
+		t.Errorf("got %d metrics and error %v, want one metric", got, err)
+	}
+}
+
 // An https check requests its path with its own host name. It accepts any certificate and redirects, but no errors.
 func TestHTTPS(t *testing.T) {
 	var mu sync.Mutex

@@ -78,7 +78,9 @@ func (t *Targets) Use(ctx context.Context, targets map[string]policy.Target) err
 			if err != nil {
 				return fmt.Errorf("targets.%s.static: %w", name, err)
 			}
-			target.addresses = append(target.addresses, addr.Unmap())
+			if addr = addr.Unmap(); !slices.Contains(target.addresses, addr) {
+				target.addresses = append(target.addresses, addr)
+			}
 		}
 		target.group = t.newGroup(name, target)
 		added[name] = target
