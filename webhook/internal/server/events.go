@@ -13,6 +13,7 @@ import (
 
 	"k8s.io/client-go/rest"
 
+	"github.com/spokedns/spokedns/program/secret"
 	"github.com/spokedns/spokedns/webhook/claim/watch"
 )
 
@@ -73,9 +74,6 @@ func createEvent(ctx context.Context, cfg *rest.Config, object watch.Object, typ
 		return err
 	}
 	const maxMessage = 1024 // bytes, a limit of the API server
-	if len(message) > maxMessage {
-		message = message[:maxMessage-3] + "..."
-	}
 	now := time.Now().UTC().Format(time.RFC3339)
 	body, err := json.Marshal(map[string]any{
 		"apiVersion":     "v1",
@@ -85,7 +83,7 @@ func createEvent(ctx context.Context, cfg *rest.Config, object watch.Object, typ
 		"source":         map[string]string{"component": "spokedns-webhook"},
 		"type":           typ,
 		"reason":         reason,
-		"message":        message,
+		"message":        secret.Clipped(message, maxMessage),
 		"firstTimestamp": now,
 		"lastTimestamp":  now,
 		"count":          1,
