@@ -67,6 +67,9 @@ func (in *instance) convertEnvironment() {
 		in.values.add("extraVolumeMounts", mount)
 	}
 	for _, e := range in.env {
+		if other := in.earlierMountAt(e.Value); other != nil && !reflect.DeepEqual(other, in.mountAt(e.Value)) {
+			e.Value = in.file(e.Value)
+		}
 		earlier, exists := in.webhookEnv[e.Name]
 		switch {
 		case !regexp.MustCompile(`(?i)^(AWS_|AZURE_|GOOGLE_|SSL_CERT_|KRB5)|_PROXY$`).MatchString(e.Name):
@@ -85,14 +88,36 @@ func (in *instance) convertEnvironment() {
 
 // file returns the path of an instance's file in the webhook's container. The path changes if an earlier instance mounts a volume there.
 func (in *instance) file(name string) string {
-	for _, earlier := range in.instances[:slices.Index(in.instances, in)] {
-		for _, mount := range earlier.Container.VolumeMounts {
-			if _, isMounted := release.PathInVolume(mount, name); isMounted {
-				return path.Join("/views", in.name, name)
-			}
-		}
+	if in.earlierMountAt(name) != nil {
+		return path.Join("/views", in.name, name)
 	}
 	return name
+}
+
+// mountedFile identifies a file independently of the path at which a container mounts it.
+type mountedFile struct {
+	volume corev1.VolumeSource
+	path   string // in the volume
+}
+
+// mountAt returns the file that the instance mounts at a path, or nil.
+func (in *instance) mountAt(name string) *mountedFile {
+	for _, mount := range in.Container.VolumeMounts {
+		if inVolume, isMounted := release.PathInVolume(mount, name); isMounted {
+			return &mountedFile{in.volume(mount).VolumeSource, inVolume}
+		}
+	}
+	return nil
+}
+
+// earlierMountAt returns the file that the first of the earlier instances mounts at a path, or nil.
+func (in *instance) earlierMountAt(name string) *mountedFile {
+	for _, earlier := range in.instances[:slices.Index(in.instances, in)] {
+		if file := earlier.mountAt(name); file != nil {
+			return file
+		}
+	}
+	return nil
 }
 
 func (in *instance) rfc2136() tree {

@@ -59,6 +59,10 @@ func TestConversions(t *testing.T) {
 			"name: "+name+", annotations: {eks.amazonaws.com/role-arn: 'arn:aws:iam::123456789012:role/"+name+"'}", "")
 	}
 	const keyFile = mount + ", env: [{name: GOOGLE_APPLICATION_CREDENTIALS, value: /etc/kubernetes/key.json}]"
+	awsAccount := func(zoneType, secret string) string {
+		const file = mount + ", env: [{name: AWS_SHARED_CREDENTIALS_FILE, value: /etc/kubernetes/aws}]"
+		return deployment(zoneType, "--provider=aws --aws-zone-type="+zoneType, file, "", strings.Replace(azure, "azure", secret, 1))
+	}
 	for name, c := range map[string]struct{ manifests, want string }{
 		"a key in a flag": {plain("a", bind+"--rfc2136-tsig-secret HIDDEN --rfc2136-min-ttl=1m"),
 			"defaultTTL:1m,minTTL:1m,servers:[[2001:db8::53]:53]|create secret generic dns-a-rfc2136-tsig-secret"},
@@ -90,6 +94,9 @@ func TestConversions(t *testing.T) {
 		"two key files at one path": {deployment("a", "--provider=google --google-zone-visibility=public", keyFile, "", azure) +
 			deployment("b", "--provider=google --google-zone-visibility=private", keyFile, "", azure),
 			"credentialsFile:/etc/kubernetes/key.json|credentialsFile:/views/b/etc/kubernetes/key.json|mountPath:/views/b/etc/kubernetes"},
+		"one file in a variable of both instances": {awsAccount("public", "a") + awsAccount("private", "a"), "value:/etc/kubernetes/aws"},
+		"a file in a variable of the second instance": {deployment("a", memory, mount, "", azure) + awsAccount("private", "b"),
+			"value:/views/private/etc/kubernetes/aws"},
 		"azure.json": {deployment("a", "--provider=azure-private-dns", mount, "", azure) + object("Secret", "name: azure",
 			strings.ReplaceAll(`stringData: {azure.json: '{"subscriptionId": ID, "tenantId": ID, "aadClientId": ID, "resourceGroup": "dns", `,
 				"ID", `"00000000-0000-0000-0000-000000000001"`)+`"aadClientSecret": "HIDDEN"}'}`),
@@ -109,6 +116,8 @@ func TestConversions(t *testing.T) {
 		"an old algorithm": {plain("a", bind+"--rfc2136-tsig-secret=HIDDEN --rfc2136-tsig-secret-alg=hmac-md5"),
 			"NOT CONVERTED|hmac-sha256"},
 		"one zone twice": {plain("a", bind+"--rfc2136-insecure") + plain("b", bind+"--rfc2136-insecure"), "NOT CONVERTED|views[1]"},
+		"two files in one variable": {awsAccount("public", "a") + awsAccount("private", "b"),
+			"NOT CONVERTED|AWS_SHARED_CREDENTIALS_FILE differs"},
 		"Pi-hole": {plain("a", "--provider=cloudflare") + plain("b", "--provider=pihole --registry=noop --pihole-password=HIDDEN"),
 			"NOT CONVERTED|only one of external-dns's providers"},
 	} {
