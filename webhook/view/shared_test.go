@@ -327,14 +327,28 @@ func TestImpossibleRepairIsRarelyRetried(t *testing.T) {
 	})
 }
 
+// hangingWrites is a backend that reports the timeout of a write only when the caller's deadline has expired.
+type hangingWrites struct{ backend.Backend }
+
+func (h hangingWrites) Apply(ctx context.Context, zone string, changes []backend.Change) error {
+	err := h.Backend.Apply(ctx, zone, changes)
+	if errors.Is(err, context.DeadlineExceeded) {
+		<-ctx.Done()
+	}
+	return err
+}
+
 func TestSharedNamesAreUpdatedRightAfterAnOutage(t *testing.T) {
 	outage := &backend.Error{Kind: backend.Temporary, Err: &backend.Unreachable{Server: "ns1", Err: errors.New("connection refused")}}
-	for name, errs := range map[string][2]error{"the listing fails": {outage, nil}, "the write fails": {nil, outage}} {
+	for name, errs := range map[string][2]error{
+		"the listing fails": {outage, nil}, "the listing hangs": {context.DeadlineExceeded, nil},
+		"the write fails": {nil, outage}, "the write hangs": {nil, context.DeadlineExceeded},
+	} {
 		synctest.Test(t, func(t *testing.T) {
 			blue := &sharingClusters(t, "blue")[0]
 			zone := blue.zones["public"].(*memory.Backend)
 			service := &flaky{Backend: zone}
-			blue.zones["public"] = service
+			blue.zones["public"] = hangingWrites{service}
 			blue.setShare(t, &policy.Share{Mode: policy.ShareAll})
 			blue.setObjects([]object{blue.ingress("www", "www.example.org", "203.0.113.1")})
 			for range 3 {
@@ -343,7 +357,9 @@ func TestSharedNamesAreUpdatedRightAfterAnOutage(t *testing.T) {
 			zone.Remove("example.org", backend.Key{Name: "www.example.org", Type: "A"})
 			time.Sleep(time.Minute)
 			service.set(errs[0], errs[1])
-			if blue.webhook.UpdateSharedNames(t.Context()) == nil {
+			limited, cancel := context.WithTimeout(t.Context(), 15*time.Second)
+			defer cancel()
+			if blue.webhook.UpdateSharedNames(limited) == nil {
 				t.Fatalf("%s: the update reports no error", name)
 			}
 			service.set(nil, nil)

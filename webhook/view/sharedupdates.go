@@ -39,7 +39,7 @@ func (p *Provider) trySharedUpdate(ctx context.Context, relist bool, attemptsLef
 		limited, cancel := withHalfTime(ctx)
 		listed, err := p.zones.List(limited, false)
 		cancel()
-		if errs = append(errs, err); needsPause(err) {
+		if errs = append(errs, err); needsPause(ctx, err) {
 			p.watches.PausedUntil = begun.Add(interval)
 		}
 		if listed == nil || listed.ListedAt.Before(begun) {
@@ -63,7 +63,7 @@ func (p *Provider) trySharedUpdate(ctx context.Context, relist bool, attemptsLef
 		retry := lost && (!relist || attemptsLeft > 0 && watch.FailedRecently(time.Now()))
 		overtaken = overtaken || retry
 		errs = append(errs, err)
-		if needsPause(err) || lost && !retry {
+		if needsPause(ctx, err) || lost && !retry {
 			p.watches.PausedUntil = time.Now().Add(interval)
 		}
 	}
@@ -71,7 +71,10 @@ func (p *Provider) trySharedUpdate(ctx context.Context, relist bool, attemptsLef
 }
 
 // needsPause reports whether an error would probably occur again. An outage can end at any time, and a failover must then follow at once.
-func needsPause(err error) bool { return err != nil && !backend.IsOutage(err) }
+// If a server hangs, the caller's deadline can expire before the backend reports the outage.
+func needsPause(ctx context.Context, err error) bool {
+	return err != nil && !backend.IsOutage(err) && !errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil
+}
 
 // mayShareNames reports whether there may be shared names to update. Before the zones are listed for the first time, the rules decide:
 // other clusters expect a heartbeat even if external-dns rarely calls.
