@@ -64,20 +64,26 @@ func (req *request) mayHaveAnyAddress(host string) bool {
 // are equal, it reports only one endpoint.
 func (r *run) attribute(host string) {
 	anonymous := slices.ContainsFunc(r.requests, func(req request) bool { return req.claim.Kind == "" })
-	for i := range r.requests {
-		req := &r.requests[i]
-		seen := false
-		for j := range r.found {
-			rc := &r.found[j]
-			if !rc.address() {
-				continue
-			}
-			label := rc.labels[endpoint.ResourceLabelKey]
-			seen = seen || req.appearsIn(*rc)
-			if req.claim.MergedWith(kindOf(label)) || label == "" && !anonymous || req.targets != nil && r.hasReplacedTargets(rc) {
-				req.unclaimed = append(req.unclaimed, r.unclaimedIn(rc, kindOf(label))...)
+	for j := range r.found {
+		rc := &r.found[j]
+		if !rc.address() {
+			continue
+		}
+		label := rc.labels[endpoint.ResourceLabelKey]
+		unclaimed := r.unclaimedIn(rc, kindOf(label))
+		if len(unclaimed) == 0 {
+			continue
+		}
+		replaced := r.hasReplacedTargets(rc)
+		for i := range r.requests {
+			if req := &r.requests[i]; req.claim.MergedWith(kindOf(label)) || label == "" && !anonymous || req.targets != nil && replaced {
+				req.unclaimed = append(req.unclaimed, unclaimed...)
 			}
 		}
+	}
+	for i := range r.requests {
+		req := &r.requests[i]
+		seen := slices.ContainsFunc(r.found, func(rc rec) bool { return rc.address() && req.appearsIn(rc) })
 		// If the targets of a claim are unknown, as with a headless Service, any reported address may belong to that claim.
 		known := req.targets != nil || req.claim.Awaits(host) || req.claim.LacksAddress(host) || claim.Source(req.claim.Kind) == "traefik-proxy"
 		req.absent = known && !req.labelOnly && !seen && len(req.unclaimed) == 0
