@@ -70,6 +70,7 @@ func RefOf(object claim.Ref) Ref {
 // None returns an empty set of objects that supports all kinds that clients read.
 func None() *Objects {
 	o := &Objects{
+		byRef: map[Ref]*unstructured.Unstructured{},
 		files: map[identity]string{}, assumed: map[Ref]bool{}, versions: map[string][]string{}, kinds: map[schema.GroupResource]string{},
 	}
 	for _, known := range knownGroups() {
@@ -84,6 +85,9 @@ func None() *Objects {
 
 func (o *Objects) add(u *unstructured.Unstructured) {
 	o.all = append(o.all, u)
+	if ref := refOf(u); o.byRef[ref] == nil {
+		o.byRef[ref] = u
+	}
 	o.addKind(u.GroupVersionKind())
 }
 

@@ -39,11 +39,12 @@ type Objects struct {
 	Skipped            []string  // YAML and JSON files in the folders that are not manifests
 	Warnings           []Problem // warnings about objects that are used anyway
 
-	all      []*unstructured.Unstructured // in the order of the files
-	files    map[identity]string          // the file of each object
-	assumed  map[Ref]bool                 // whether the address in the status is assumed
-	deleted  []identity                   // Gateways that objects name, and that only earlier manifests had
-	versions map[string][]string          // by API group, the preferred one first
+	all      []*unstructured.Unstructured       // in the order of the files
+	byRef    map[Ref]*unstructured.Unstructured // the first object, if several API groups have the kind
+	files    map[identity]string                // the file of each object
+	assumed  map[Ref]bool                       // whether the address in the status is assumed
+	deleted  []identity                         // Gateways that objects name, and that only earlier manifests had
+	versions map[string][]string                // by API group, the preferred one first
 	kinds    map[schema.GroupResource]string
 }
 
@@ -107,12 +108,7 @@ func (o *Objects) OfKind(kinds ...string) (all []*unstructured.Unstructured) {
 }
 
 // Find returns an object, or nil.
-func (o *Objects) Find(ref Ref) *unstructured.Unstructured {
-	if i := slices.IndexFunc(o.all, func(u *unstructured.Unstructured) bool { return refOf(u) == ref }); i >= 0 {
-		return o.all[i]
-	}
-	return nil
-}
+func (o *Objects) Find(ref Ref) *unstructured.Unstructured { return o.byRef[ref] }
 
 // fieldsOf returns the fields of an object, or nil.
 func (o *Objects) fieldsOf(kind, namespace, name string) map[string]any {
@@ -134,7 +130,11 @@ func (o *Objects) WithHosts() (all []Ref) {
 
 // With returns other objects of the same kinds. They are served unchanged: nothing is added that a cluster would add.
 func (o *Objects) With(objects []*unstructured.Unstructured) *Objects {
-	return &Objects{all: objects, versions: o.versions, kinds: o.kinds}
+	byRef := map[Ref]*unstructured.Unstructured{}
+	for _, u := range slices.Backward(objects) {
+		byRef[refOf(u)] = u
+	}
+	return &Objects{all: objects, byRef: byRef, versions: o.versions, kinds: o.kinds}
 }
 
 // Read reads all manifests that are valid. It returns a Problem for each one that is not.
