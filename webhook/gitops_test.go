@@ -340,3 +340,16 @@ func TestPlanSaysWhyRecordsStay(t *testing.T) {
 		},
 	})
 }
+
+// The TXT record with the records of all clusters belongs to its host, like an ownership record.
+func TestPlanShowsASharedNameOnce(t *testing.T) {
+	shared := viewWith("rules: [{action: keep, share: true}]") + "externalDNS: {txtOwnerID: blue}"
+	www := ingressOf("a/www", "", "nginx")
+	shop := strings.ReplaceAll(www, "www", "shop")
+	checkPullRequests(t, map[string]pullRequest{
+		"unchanged":      {config: shared, old: www, changed: www, want: "Nothing to do|!_shared"},
+		"added":          {config: shared, old: www, changed: www + shop, status: 2, want: "1 to create|!_shared"},
+		"deleted":        {config: shared, old: www + shop, changed: www, status: 2, want: "1 to delete|!_shared"},
+		"another object": {config: shared, old: www, changed: ingressOf("b/www", "dns/ttl: '60'", "nginx"), status: 2, want: "!_shared"},
+	})
+}

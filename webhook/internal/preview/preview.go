@@ -14,6 +14,7 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/internal/placeholder"
+	"github.com/spokedns/spokedns/webhook/internal/share"
 	"github.com/spokedns/spokedns/webhook/ownership"
 	"github.com/spokedns/spokedns/webhook/view"
 )
@@ -177,13 +178,19 @@ func (p *Plan) Sort() {
 // hostRecords contains the records of a host name.
 type hostRecords struct {
 	records   []view.Record
-	ownership []string // its ownership records
+	ownership []string // its ownership records, and the records of each cluster that shares it
 	object    string   // the object in the ownership records
 }
 
 func recordsByHost(zone []backend.RRset) map[string]hostRecords {
 	names := make(map[string]hostRecords, len(zone))
 	for _, r := range zone {
+		if name, ok := share.HostOf(r.Name); ok {
+			host := names[name]
+			host.ownership = append(host.ownership, r.Values...)
+			names[name] = host
+			continue
+		}
 		if !ownership.Noted(r.Type, r.Values) {
 			host := names[r.Name]
 			host.records = append(host.records, view.RecordOf(r))

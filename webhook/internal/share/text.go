@@ -34,8 +34,8 @@ func recordsName(host string) string {
 	return recordsLabel + "." + host
 }
 
-// hostOf is the inverse of recordsName.
-func hostOf(name string) (host string, ok bool) {
+// HostOf returns the host for which a TXT record with this name has the records of all clusters.
+func HostOf(name string) (host string, ok bool) {
 	rest, ok := strings.CutPrefix(name, recordsLabel)
 	if !ok {
 		return "", false

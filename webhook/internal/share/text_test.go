@@ -29,8 +29,8 @@ func TestRecordsOfClustersAreStoredUnchanged(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if back, ok := hostOf(text.Name); !ok || back != host {
-			t.Errorf("hostOf(%s) = %q", text.Name, back)
+		if back, ok := HostOf(text.Name); !ok || back != host {
+			t.Errorf("HostOf(%s) = %q", text.Name, back)
 		}
 		var read []ClusterRecords
 		for _, when := range []string{"at first", "after green has changed its priority"} {

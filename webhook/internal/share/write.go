@@ -53,7 +53,7 @@ func (z *Zone) Send(ctx context.Context, log *slog.Logger, b backend.Backend, ch
 // mergedFrom returns the other clusters on whose records a unit (all changes of one name) is based, and the name's new records.
 func (z *Zone) mergedFrom(unit []backend.Change) (others []string, answer []string) {
 	for _, c := range unit {
-		host, ok := hostOf(c.Key().Name)
+		host, ok := HostOf(c.Key().Name)
 		switch {
 		case c.New == nil:
 		case ok && host == unit[0].Group():

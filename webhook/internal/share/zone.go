@@ -97,7 +97,7 @@ func sameSlice(a, b []backend.RRset) bool { return len(a) == len(b) && (len(a) =
 // readTXT reads a TXT record with heartbeats or with the records of clusters. It ignores a TXT record that has an ownership record, because
 // an object has requested that TXT record.
 func (z *Zone) readTXT(txt *backend.RRset, last *Zone, only map[string]bool) {
-	host, ok := hostOf(txt.Name)
+	host, ok := HostOf(txt.Name)
 	inSubzone := func(zone string) bool { return backend.InZone(host, zone) }
 	switch {
 	case ok && only != nil && !only[host]:

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/claim/watch"
 	"github.com/spokedns/spokedns/webhook/internal/deletion"
@@ -23,7 +24,7 @@ func (s *Simulation) Names(zones map[string]Zones) map[string][]view.Name {
 	existed := map[[2]string]bool{} // by view and host
 	for name, z := range zones {
 		for _, r := range z.Before {
-			if !ownership.Noted(r.Type, r.Values) {
+			if !ownership.Noted(r.Type, r.Values) && !backend.Reserved(r.Name) {
 				hosts, existed[[2]string{name, r.Name}] = append(hosts, r.Name), true
 			}
 		}
