@@ -21,10 +21,14 @@ The same work is done by external-dns's own providers (peer), by the shortest pr
 	pageResources = `
 ## CPU and memory
 
-Each name has its own Ingress. In the chart's ` + "`webhook.resources` and `externalDNS.resources`" + `, request the memory after a sync,
-and allow twice the peak. Set no CPU limit, because it delays new names.
+Each name has its own Ingress. Set ` + "`requests.memory`" + ` to the memory after a sync, and ` + "`limits.memory`" + ` to
+1.5 times the peak of the webhook, and twice that of external-dns: a change of all names needs more than the first sync.
+Kubernetes writes MB as ` + "`M`" + `. Set no CPU limit, because it delays new names.
 
-| container | memory after a sync | peak memory | CPU while nothing changes | CPU time for a new name |
+The values are ` + "`webhook.resources` and `externalDNS.resources`. In the chart `spokedns`, both are below another `webhook`" + `.
+For [your own external-dns](own-external-dns.md), set the resources in its chart.
+
+| container | memory after a sync | peak, with the first sync | CPU while nothing changes | CPU time for a new name |
 |---|---|---|---|---|
 `
 	pageMethod = `
