@@ -233,9 +233,6 @@ func (z *Lister) listAll(ctx context.Context, s, last *Snapshot, mayWait bool) (
 	var read atomic.Bool                         // at least one zone was read
 	before := z.zoning.Load()
 	mayWait = mayWait && !z.Registry.IgnoresZones() // with such a registry, external-dns would delete all records of a skipped zone
-	// The listing of an unreachable zone can wait behind the retries of a failover, until no time is left for the other zones.
-	othersContinue := mayWait && !z.Registry.Forgets() &&
-		slices.ContainsFunc(s.Contents, func(l Content) bool { return z.outages.stillDown(l.ViewZone) == "" })
 	var g errgroup.Group
 	g.SetLimit(Concurrency)
 	for i := range s.Contents {
@@ -244,7 +241,7 @@ func (z *Lister) listAll(ctx context.Context, s, last *Snapshot, mayWait bool) (
 			l.Shared = previous.Shared
 		}
 		waited := mayWait && before.Of[l.ViewZone].Waits != ""
-		if waited || othersContinue {
+		if waited {
 			if stillDown[i] = z.outages.stillDown(l.ViewZone); stillDown[i] != "" {
 				l.Failed = true
 				continue

@@ -9,7 +9,6 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -138,41 +137,5 @@ func TestServersAreChecked(t *testing.T) {
 	p.CheckServers(t.Context())
 	if !strings.Contains(log.String(), "answers again") || len(p.outages.notes()) != 0 {
 		t.Errorf("the outage has not ended:\n%s", &log)
-	}
-}
-
-// busyBackend is a flakyBackend whose listings of the unreachable zone never end, as if they waited behind the retries of a write.
-type busyBackend struct{ flakyBackend }
-
-func (b *busyBackend) List(ctx context.Context, zone string) ([]backend.RRset, error) {
-	if b.Probe(ctx, zone) != nil {
-		<-ctx.Done()
-	}
-	return nil, ctx.Err()
-}
-
-// TestSynchronizationDoesNotWaitForKnownOutage checks a zone whose outage a write has found. A synchronization skips it if there is another
-// zone, and otherwise tries it, because the server may respond again.
-func TestSynchronizationDoesNotWaitForKnownOutage(t *testing.T) {
-	for _, zones := range [][]string{{"example.net", "example.org"}, {"example.net"}} {
-		synctest.Test(t, func(t *testing.T) {
-			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-			defer cancel()
-			server := &busyBackend{}
-			p := lister(io.Discard, server, zones...)
-			check := func(when string, want int) {
-				if s, err := p.Begin(ctx); err != nil || len(s.Contents) != want {
-					t.Fatalf("%v, %s: got error %v, want a listing of %d zones", zones, when, err, want)
-				}
-			}
-			check("before the outage", len(zones))
-			server.fails = true
-			p.Answered(ctx, p.Views.All[0].In("example.net"), server.Probe(ctx, "example.net"))
-			server.fails = len(zones) > 1
-			check("after the failed write", 1)
-			server.fails = false
-			p.CheckServers(ctx)
-			check("after the outage", len(zones))
-		})
 	}
 }
