@@ -459,6 +459,15 @@ func TestRFC2136UnresponsiveServerTimesOut(t *testing.T) {
 	defer cancel()
 	_, err = b.List(ctx, faultZone)
 	requireFailure(t, err, backend.Temporary, "the budget of the call is spent")
+	ctx, cancel = context.WithTimeout(t.Context(), 20*time.Second)
+	defer cancel()
+	errs := make(chan error, 200) // if they timed out one after the other, half of them would not reach the server
+	for range cap(errs) {
+		go func() { errs <- b.Probe(ctx, faultZone) }()
+	}
+	for range cap(errs) {
+		requireFailure(t, <-errs, backend.Temporary, p.addr, "no answer")
+	}
 	if err := n.Signal(syscall.SIGCONT); err != nil {
 		t.Fatal(err)
 	}

@@ -54,7 +54,7 @@ func (p *primaries) query(ctx context.Context, query func(i int, s *session) err
 func (p *primaries) queryOnce(ctx context.Context, query func(i int, s *session) error) ([]int, error) {
 	asked, errs := p.activeServers(), make([]error, len(p.sessions))
 	p.each(asked, func(i int, s *session) {
-		errs[i] = s.withLock(ctx, func() error { return query(i, s) })
+		errs[i] = s.query(ctx, func() error { return query(i, s) })
 	})
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -58,6 +58,8 @@ type session struct {
 	keepsSOATTL      bool          // the server ignores the TTL of the SOA in updates
 	maxUnits         int           // maximum number of units in one message, reduced after a timeout; 0: no limit
 	roundTrip        time.Duration // duration of the last SOA query; 0: unknown
+	timeout          error         // of the last query to which the server did not respond
+	timeoutAt        time.Time
 }
 
 func newSession(s *server, zone string, sc *scope) *session {
@@ -81,6 +83,22 @@ func (s *session) withLock(ctx context.Context, use func() error) error {
 	}
 	defer s.release()
 	return use()
+}
+
+// query is like withLock, but if the query that holds the lock times out, it returns that error. Otherwise the queries to a hanging server
+// would time out one after the other, later than their callers, and nobody would learn of the outage.
+func (s *session) query(ctx context.Context, use func() error) error {
+	queued := time.Now()
+	return s.withLock(ctx, func() error {
+		if s.timeoutAt.After(queued) {
+			return s.timeout
+		}
+		err := use()
+		if failed, ok := errors.AsType[net.Error](err); ok && failed.Timeout() && ctx.Err() == nil {
+			s.timeout, s.timeoutAt = err, time.Now()
+		}
+		return err
+	})
 }
 
 // close closes the connection. The next message opens a new one.
