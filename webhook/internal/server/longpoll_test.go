@@ -2,14 +2,21 @@ package server
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"math/rand/v2"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/testutil"
+
+	"github.com/spokedns/spokedns/listwatch"
+	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/backend/memory"
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/view"
@@ -244,4 +251,46 @@ func TestOnlyANewObjectWithoutAnAddressNeedsNoDelay(t *testing.T) {
 			t.Errorf("%s: %t, want %t", tt.name, got, tt.want)
 		}
 	}
+}
+
+// distantBackend needs a few milliseconds for a listing, and reports a timeout as etcd does.
+type distantBackend struct{ backend.Backend }
+
+func (b distantBackend) List(ctx context.Context, zone string) ([]backend.RRset, error) {
+	listwatch.Wait(ctx, 10*time.Millisecond)
+	err := ctx.Err()
+	if errors.Is(err, context.DeadlineExceeded) {
+		err = &backend.Unreachable{Server: "etcd", Err: err}
+	}
+	if err != nil {
+		return nil, &backend.Error{Kind: backend.Temporary, Op: "list", Zone: zone, Err: err}
+	}
+	return b.Backend.List(ctx, zone)
+}
+
+// The wait can end while the zones are checked. That must cause no warning, no note, and no error in the metrics.
+func TestEndOfWaitIsNoOutage(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		claims, metrics, log := claim.NewIndex(), prometheus.NewRegistry(), &strings.Builder{}
+		claims.Watch("ingress", true, "")
+		p, err := providerFor(distantBackend{memoryZone(t)}, func(c *view.Config) {
+			c.Claims, c.Changes, c.Metrics = syncedClaims{claims}, claims.Changes, view.NewMetrics(metrics)
+			c.Log = slog.New(slog.NewTextHandler(log, &slog.HandlerOptions{Level: slog.LevelWarn}))
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		poll := standbyPoll(t, func(context.Context) {})
+		poll.provider, poll.changes, poll.prepareResponse = func() *view.Provider { return p }, claims.Changes, func(view.Labelled) {}
+		for poll.maxWait = time.Second; poll.maxWait < 1030*time.Millisecond; poll.maxWait += 3 * time.Millisecond {
+			if err := new(externalDNS).synchronize(t.Context(), p); err != nil {
+				t.Fatal(err)
+			}
+			poll.wait(t.Context())
+			failures, err := testutil.GatherAndCount(metrics, "spokedns_errors_total")
+			if notes := p.Notes(); err != nil || failures > 0 || len(notes) > 0 || log.Len() > 0 {
+				t.Fatalf("after a wait of %v, there are %d errors (%v), the notes %q, and the log %q", poll.maxWait, failures, err, notes, log)
+			}
+		}
+	})
 }

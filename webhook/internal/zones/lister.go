@@ -110,8 +110,8 @@ type listFailure struct {
 // error.
 func (z *Lister) Begin(ctx context.Context) (*Snapshot, error) {
 	s, err := z.List(ctx, true)
-	if errors.Is(ctx.Err(), context.Canceled) {
-		return s, err // external-dns has disconnected, so the error says nothing about the zones
+	if isCanceled(ctx) {
+		return s, err // external-dns has disconnected
 	}
 	z.listFailure.mu.Lock()
 	defer z.listFailure.mu.Unlock()
@@ -241,8 +241,8 @@ func (z *Lister) listAll(ctx context.Context, s, last *Snapshot, mayWait bool) (
 			l.Shared = previous.Shared
 		}
 		waited := mayWait && before.Of[l.ViewZone].Waits != ""
-		if waited {
-			if stillDown[i] = z.outages.stillDown(l.ViewZone); stillDown[i] != "" {
+		if waited && z.outages.of(l.ViewZone) != nil {
+			if _, stillDown[i] = z.outages.reasonFor(l.ViewZone); stillDown[i] != "" {
 				l.Failed = true
 				continue
 			}
@@ -280,9 +280,10 @@ func (z *Lister) listAll(ctx context.Context, s, last *Snapshot, mayWait bool) (
 	return waits, errors.Join(errs...)
 }
 
-// listOne lists one zone. With brief, it has only a few seconds for that.
+// listOne lists one zone. With brief, it has only a few seconds for that. The same applies during an outage, when the listing can wait
+// behind the retries of a write until no time is left for the other zones.
 func (z *Lister) listOne(ctx context.Context, l *Content, brief bool) error {
-	if brief {
+	if brief || z.outages.of(l.ViewZone) != nil {
 		limited, cancel := context.WithTimeout(ctx, unreadyTime)
 		defer cancel()
 		ctx = limited
@@ -296,9 +297,18 @@ func (z *Lister) listOne(ctx context.Context, l *Content, brief bool) error {
 		}
 		return err
 	})()
+	if err != nil && isCanceled(ctx) {
+		return err
+	}
+	if errors.Is(err, context.DeadlineExceeded) {
+		err = cmp.Or(z.outages.of(l.ViewZone), err)
+	}
 	z.Metrics.Operation(l.View, l.Zone, "list", time.Since(start), err)
 	return err
 }
+
+// isCanceled reports whether the caller no longer needs the result. An error then says nothing about the zones.
+func isCanceled(ctx context.Context) bool { return errors.Is(ctx.Err(), context.Canceled) }
 
 // Holds reports whether a name belongs to this zone, not to a zone below it. A backend without zone cuts lists the records of a child zone
 // in the parent zone, too.

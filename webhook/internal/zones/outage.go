@@ -2,6 +2,7 @@ package zones
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"maps"
@@ -67,7 +68,7 @@ func (o *outages) begin(ctx context.Context, log *slog.Logger, zone ViewZone, er
 				"server", server, "view", zone.View.Name, "error", down[server])
 		}
 	}
-	o.results[zone] = result{slices.Collect(maps.Keys(down)), now}
+	o.results[zone] = result{slices.Sorted(maps.Keys(down)), now}
 }
 
 // listed records why a zone could not be listed although its servers respond, or that it could be.
@@ -115,8 +116,8 @@ func (z *Lister) recordOutages(ctx context.Context, s *Snapshot, errs []error) {
 	now, reported, listings := time.Now(), map[string]bool{}, s.Contents
 	z.outages.only(s.Zoning.has)
 	for i, err := range errs {
-		if err == nil && listings[i].Failed {
-			continue // the zone was skipped
+		if listings[i].Failed && (err == nil || isCanceled(ctx)) {
+			continue // the zone was skipped, or its listing was interrupted
 		}
 		z.outages.listed(listings[i].ViewZone, err, now)
 		z.outages.begin(ctx, z.Log, listings[i].ViewZone, err, now)
@@ -139,20 +140,19 @@ func (o *outages) only(has func(ViewZone) bool) {
 	maps.DeleteFunc(o.unread, func(zone ViewZone, _ outage) bool { return !has(zone) })
 }
 
-// stillDown returns why a zone cannot be read if its servers are known to be unreachable, which saves a slow attempt to list it. It returns
-// "" if the zone has to be tried. CheckServers notices when the servers respond again.
-func (o *outages) stillDown(zone ViewZone) string {
+// of returns an error if the servers of a zone are known to be unreachable, and CheckServers will notice when they respond again.
+func (o *outages) of(zone ViewZone) error {
 	if _, probes := zone.View.Backend.(backend.Prober); !probes {
-		return ""
+		return nil
 	}
 	o.mu.Lock()
-	unreachable := len(o.results[zone].unreachable) > 0
-	o.mu.Unlock()
-	if !unreachable {
-		return ""
+	defer o.mu.Unlock()
+	var errs []error
+	for _, server := range o.results[zone].unreachable {
+		down := &backend.Unreachable{Server: server, Err: o.current[server].why}
+		errs = append(errs, &backend.Error{Kind: backend.Temporary, Op: "list", Zone: zone.Zone, Err: down})
 	}
-	_, why := o.reasonFor(zone)
-	return why
+	return errors.Join(errs...)
 }
 
 // unreadable is the prefix of a zone's state if its servers respond, but the zone cannot be listed.
@@ -238,9 +238,9 @@ func (o *outages) zonesToProbe() []ViewZone {
 	return zones
 }
 
-// Answered records the result of a change, if a server did not respond.
+// Answered records the result of a change, if a server did not respond. After the end of ctx, a timeout says nothing about the server.
 func (z *Lister) Answered(ctx context.Context, zone ViewZone, err error) {
-	if backend.IsOutage(err) {
+	if backend.IsOutage(err) && ctx.Err() == nil {
 		z.outages.note(ctx, z.Log, zone, err, time.Now())
 	}
 }

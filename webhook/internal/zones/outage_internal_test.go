@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -137,5 +138,65 @@ func TestServersAreChecked(t *testing.T) {
 	p.CheckServers(t.Context())
 	if !strings.Contains(log.String(), "answers again") || len(p.outages.notes()) != 0 {
 		t.Errorf("the outage has not ended:\n%s", &log)
+	}
+}
+
+// busyBackend is a flakyBackend whose listings of the unreachable zone never end, as if they waited behind the retries of a write.
+type busyBackend struct{ flakyBackend }
+
+func (b *busyBackend) List(ctx context.Context, zone string) ([]backend.RRset, error) {
+	if b.Probe(ctx, zone) != nil {
+		<-ctx.Done()
+	}
+	return nil, ctx.Err()
+}
+
+// TestSynchronizationDoesNotWaitForKnownOutage checks a zone whose outage a write has found.
+func TestSynchronizationDoesNotWaitForKnownOutage(t *testing.T) {
+	both := []string{"example.net", "example.org"}
+	for name, c := range map[string]struct {
+		zones     []string
+		stillDown bool
+		listed    int // 0: the synchronization fails with an outage
+	}{
+		"the other zone continues":       {both, true, 1},
+		"the outage is already over":     {both, false, 2},
+		"the only zone is unreachable":   {both[:1], true, 0},
+		"the only zone can be read, too": {both[:1], false, 1},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+			defer cancel()
+			server := &busyBackend{}
+			p := lister(io.Discard, server, c.zones...)
+			check := func(when string, want int) {
+				s, err := p.Begin(ctx)
+				if want == 0 && !backend.IsOutage(err) || want > 0 && (err != nil || len(s.Contents) != want) {
+					t.Fatalf("%s, %s: got error %v, want a listing of %d zones", name, when, err, want)
+				}
+				if notes := p.Notes(); len(notes) != len(c.zones)-want {
+					t.Errorf("%s, %s: got the notes %q, want one for each unreachable zone", name, when, notes)
+				}
+			}
+			check("before the outage", len(c.zones))
+			server.fails = true
+			p.Answered(ctx, p.Views.All[0].In("example.net"), server.Probe(ctx, "example.net"))
+			server.fails = c.stillDown
+			check("after the failed write", c.listed)
+			server.fails = false
+			p.CheckServers(ctx)
+			check("after the outage", len(c.zones))
+		})
+	}
+}
+
+func TestWriteWithoutTimeLeftIsNoOutage(t *testing.T) {
+	ctx, cancel := context.WithTimeout(t.Context(), 0)
+	defer cancel()
+	server := &flakyBackend{fails: true}
+	p := lister(io.Discard, server, "example.net")
+	p.Answered(ctx, p.Views.All[0].In("example.net"), server.Probe(ctx, "example.net"))
+	if notes := p.Notes(); len(notes) > 0 {
+		t.Errorf("got the notes %q, want none", notes)
 	}
 }

@@ -17,7 +17,7 @@ const (
 	// Settled is how long a zone must belong to its view before anything in it is deleted. It is longer than the time between
 	// external-dns's adjust request, which may not have included the zone, and the apply request that follows.
 	Settled = time.Minute
-	// unreadyTime is the timeout for listing a zone whose DNSZone is not ready.
+	// unreadyTime is the timeout for listing a zone that probably cannot be read.
 	unreadyTime = 4 * time.Second
 )
 
