@@ -23,6 +23,7 @@ func generate(seed uint64) *history {
 		worlds := g.worlds()
 		g.Steps = append(g.Steps, g.step(worlds[len(worlds)-2]))
 	}
+	g.Installation.ServerTimeout = maybe(g, 40, 5*time.Second)
 	return g.history
 }
 

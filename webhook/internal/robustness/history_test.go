@@ -39,7 +39,8 @@ type installation struct {
 	Latency                           time.Duration // the delay between external-dns's requests
 	MaxWait, IdleWait                 time.Duration
 	AllKinds, StateLease, TwoReplicas bool
-	SetIDs                            bool // the DNS services store set identifiers
+	SetIDs                            bool          // the DNS services store set identifiers
+	ServerTimeout                     time.Duration // how long the requests to a DNS server that is down hang
 }
 
 // interval returns external-dns's --interval.

@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/spokedns/spokedns/internal/sleep"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/backend/memory"
 	"github.com/spokedns/spokedns/webhook/backend/rfc2136"
@@ -24,14 +25,15 @@ import (
 type network struct {
 	servers [servers]*dnsServer
 	faults  atomic.Pointer[map[fault]bool]
+	timeout time.Duration                           // of the requests to a server that is down
 	changed func(server int, before, after records) // is called after each change by the webhook; it may be nil
 }
 
-func newNetwork(setIDs bool) *network {
-	n := &network{}
+func newNetwork(in installation) *network {
+	n := &network{timeout: in.ServerTimeout}
 	n.faults.Store(new(map[fault]bool{}))
 	limits := memory.Everything()
-	limits.SetIDs, limits.Attrs = setIDs, []string{backend.AnyAttr}
+	limits.SetIDs, limits.Attrs = in.SetIDs, []string{backend.AnyAttr}
 	for i := range n.servers {
 		n.servers[i] = &dnsServer{Backend: must(memory.New(memory.Config{Zones: zonesOn(i), Limits: limits})), number: i, network: n}
 	}
@@ -72,11 +74,14 @@ type dnsServer struct {
 }
 
 // Probe implements backend.Prober.
-func (s *dnsServer) Probe(_ context.Context, zone string) error {
+func (s *dnsServer) Probe(ctx context.Context, zone string) error {
 	if !s.network.has(serverDown, strconv.Itoa(s.number)) {
 		return nil
 	}
-	down := &backend.Unreachable{Server: serverAddress(s.number), Err: errors.New("connection refused")}
+	if s.network.timeout > 0 && sleep.For(ctx, s.network.timeout) != nil {
+		return &backend.Error{Kind: backend.Temporary, Op: "simulation", Zone: zone, Err: context.Cause(ctx)}
+	}
+	down := &backend.Unreachable{Server: serverAddress(s.number), Err: errors.New("no response")}
 	return &backend.Error{Kind: backend.Temporary, Op: "simulation", Zone: zone, Err: down}
 }
 

@@ -70,7 +70,7 @@ func (r *run) leader() *replica {
 
 // execute runs all steps, and then calls conclude while the webhook and external-dns still run.
 func (r *run) execute(ctx context.Context, conclude func()) {
-	r.network, r.started, r.timelines = newNetwork(r.Installation.SetIDs), time.Now(), map[name][]change{}
+	r.network, r.started, r.timelines = newNetwork(r.Installation), time.Now(), map[name][]change{}
 	r.network.changed = r.noteChange
 	r.api.deleteLeases()
 	r.setWorld(r.moments[0].world)

@@ -83,7 +83,7 @@ func (s *settler) settle(ctx context.Context, w world) *settled {
 		return s.known[i]
 	}
 	s.setWorld(w)
-	f, n := s.file(w.config), newNetwork(s.Installation.SetIDs)
+	f, n := s.file(w.config), newNetwork(s.Installation)
 	f.Server.MaxWait, f.Server.Lease, f.Server.StateLease = 0, "", ""
 	webhook := s.startWebhook(ctx, n, f, slog.New(slog.DiscardHandler))
 	defer webhook.stop()
