@@ -84,11 +84,15 @@ func None() *Objects {
 }
 
 func (o *Objects) add(u *unstructured.Unstructured) {
+	o.addObject(u)
+	o.addKind(u.GroupVersionKind())
+}
+
+func (o *Objects) addObject(u *unstructured.Unstructured) {
 	o.all = append(o.all, u)
 	if ref := refOf(u); o.byRef[ref] == nil {
 		o.byRef[ref] = u
 	}
-	o.addKind(u.GroupVersionKind())
 }
 
 // addKind makes the server support a kind.

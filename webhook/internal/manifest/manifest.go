@@ -130,11 +130,11 @@ func (o *Objects) WithHosts() (all []Ref) {
 
 // With returns other objects of the same kinds. They are served unchanged: nothing is added that a cluster would add.
 func (o *Objects) With(objects []*unstructured.Unstructured) *Objects {
-	byRef := map[Ref]*unstructured.Unstructured{}
-	for _, u := range slices.Backward(objects) {
-		byRef[refOf(u)] = u
+	other := &Objects{byRef: map[Ref]*unstructured.Unstructured{}, versions: o.versions, kinds: o.kinds}
+	for _, u := range objects {
+		other.addObject(u)
 	}
-	return &Objects{all: objects, byRef: byRef, versions: o.versions, kinds: o.kinds}
+	return other
 }
 
 // Read reads all manifests that are valid. It returns a Problem for each one that is not.
