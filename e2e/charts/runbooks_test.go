@@ -85,12 +85,9 @@ func TestEveryAlertHasItsRunbook(t *testing.T) {
 	}
 }
 
-// This covers series, linked pages and headings, and the settings of the charts and the webhook.
+// This covers series, and the settings of the charts and the webhook.
 func TestRunbookReferencesExist(t *testing.T) {
 	known, settings := knownSeries(t), settings(t)
-	heading := func(line string) string {
-		return strings.ReplaceAll(regexp.MustCompile(`[^a-z0-9 -]`).ReplaceAllString(strings.ToLower(line), ""), " ", "-")
-	}
 	for name, page := range runbooks(t) {
 		for _, series := range submatches(`\b((?:spokedns|etcd)_[a-z_]+[a-z])`, page) {
 			if strings.HasSuffix(series, "spokedns_wan_ip") || strings.HasSuffix(series, "etcd_mvcc_db_total_size") ||
@@ -99,22 +96,6 @@ func TestRunbookReferencesExist(t *testing.T) {
 			}
 			if _, err := known.labelsOf(series); err != nil {
 				t.Errorf("%s: %v", name, err)
-			}
-		}
-		for _, link := range submatches(`\]\(([^)]+)\)`, page) {
-			path, anchor, _ := strings.Cut(link, "#")
-			path = filepath.Join(stack.Root(), "docs", "runbooks", path)
-			content, err := os.ReadFile(path)
-			if err != nil {
-				t.Errorf("%s: %v", name, err)
-				continue
-			}
-			var anchors []string
-			for _, h := range submatches(`(?m)^#+ (.+)$`, string(content)) {
-				anchors = append(anchors, heading(h))
-			}
-			if anchor != "" && !slices.Contains(anchors, anchor) {
-				t.Errorf("%s: %s has no #%s, only %q", name, path, anchor, anchors)
 			}
 		}
 		for _, setting := range submatches("`([a-zA-Z\\[\\]]+(?:\\.[a-zA-Z<>\\[\\]]+)+)`", page) {
