@@ -9,7 +9,9 @@ import (
 	"golang.org/x/sync/errgroup"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/klog/v2"
 	kube "sigs.k8s.io/controller-runtime/pkg/client"
+	kubelog "sigs.k8s.io/controller-runtime/pkg/log"
 
 	"github.com/spokedns/spokedns/e2e/stack"
 	"github.com/spokedns/spokedns/internal/sleep"
@@ -51,6 +53,7 @@ func (z *zonesBench) startAll(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	kubelog.SetLogger(klog.Background()) // without a logger, the client prints a stack trace
 	s := runtime.NewScheme()
 	if err := v1alpha1.AddToScheme(s); err != nil {
 		return err
