@@ -140,11 +140,11 @@ race: ## Run the unit tests with the race detector, and a fifth of the random ca
 race-build:
 	@CGO_ENABLED=1 GOGC=400 go list -race -export -test ./... >/dev/null
 
-CONFORMANCE := TestRFC2136ConformanceOnBIND TestRFC2136ConformanceOnKnot TestRFC2136ConformanceOnPowerDNS
+# The other files of that package would compile the webhook a second time.
 .PHONY: conformance
 conformance: server-packages ## Run the backend conformance tests on Debian's BIND, Knot and PowerDNS
 	$(call heading,conformance tests)
-	@cd e2e && GOGC=400 go test -vet=off -count=1 -run $(call select,$(CONFORMANCE),e2e) .
+	@cd e2e && GOGC=400 go test -vet=off -count=1 rfc2136_test.go
 
 # The slowest packages come first here, too. The upgrade test needs the whole machine, so test-all runs it separately.
 LONGEST := ./rollout ./release . ./fleet ./charts ./journey ./zones/... ./landscape ./page ./nameserver
