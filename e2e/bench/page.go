@@ -21,11 +21,14 @@ The same work is done by external-dns's own providers (peer), by the shortest pr
 	pageResources = `
 ## CPU and memory
 
-Each name has its own Ingress. Set ` + "`requests.memory`" + ` to the memory after a sync, and ` + "`limits.memory`" + ` to
-1.5 times the peak of the webhook, and twice that of external-dns: a change of all names needs more than the first sync.
-Kubernetes writes MB as ` + "`M`" + `. Set no CPU limit, because it delays new names.
+Each name has its own Ingress. The chart's default requests suffice for 10,000 names, and its limits for 100,000.
 
-The values are ` + "`webhook.resources` and `externalDNS.resources`. In the chart `spokedns`, both are below another `webhook`" + `.
+For other sizes, request at least the memory after a sync. Limit the webhook to 1.5 times its peak in this table, and external-dns to
+twice its peak, because a change of all names needs more than the first sync. The webhook's memory limit also
+[limits the size of zones](configuration.md#memory-and-limits). Set no CPU limit, because it delays new names.
+
+The values are ` + "`webhook.resources` and `externalDNS.resources`; Kubernetes writes MB as `M`" + `.
+In the chart ` + "`spokedns`, they are `webhook.webhook.resources` and `webhook.externalDNS.resources`" + `.
 For [your own external-dns](own-external-dns.md), set the resources in its chart.
 
 | container | memory after a sync | peak, with the first sync | CPU while nothing changes | CPU time for a new name |
@@ -49,6 +52,7 @@ For [your own external-dns](own-external-dns.md), set the resources in its chart
 - The central DNS gets queries for 1,000 names, for five seconds at each rate, from the same machine. A cluster sends about one query a
   second for each name in use.
 - Memory is resident memory, two seconds after a synchronization. The kernel can drop the pages of the program file.
+  Only in the row of the hub's address does the webhook have the chart's memory limit, with which it collects garbage later.
 - The page of each [backend](backends.md) has the number of requests to its service.
 
 `
