@@ -160,6 +160,29 @@ func (r *run) awaitedAddress(v *view) (why string) {
 		if why := v.awaitedGateway(req, r.name, &r.outcomesOf(i)[0], len(req.claim.Parents) > 1 && published()); why != "" {
 			return refText(req.claim) + ": " + why
 		}
+		if address := r.unreportedAddress(v, i); address != "" {
+			return refText(req.claim) + " may still have " + address + ", but external-dns only reports its other addresses"
+		}
+	}
+	return ""
+}
+
+// unreportedAddress returns a published address that request i has or, if its object cannot be read, may have. It is "" if there is none.
+// external-dns may have read the object while one of its Gateways did not accept it.
+func (r *run) unreportedAddress(v *view, i int) string {
+	req := &r.requests[i]
+	if req.absent || r.outcomesOf(i)[0].action != Keep || r.facts.Published == nil {
+		return ""
+	}
+	for _, e := range r.facts.Published(v.name, r.name) {
+		if e == nil || !isAddressType(e.RecordType) {
+			continue
+		}
+		for _, t := range v.addresses.filter(e.RecordType, e.Targets) {
+			if !hasTarget(r.recs, t) && (req.isUnreadable() || slices.Contains(r.targetsOf(i), t)) {
+				return t
+			}
+		}
 	}
 	return ""
 }

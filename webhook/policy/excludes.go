@@ -33,7 +33,7 @@ func (p Parts) Excludes(view string, c *claim.Claim, host string) Exclusion {
 	req := knownRequest(c, host)
 	req.absent = true
 	if _, hasGateway := classes(c.Kind); hasGateway && !c.Names(host) {
-		req.missing = classMissing
+		req.missing, req.claim = classMissing, withAwaitedGateways(c)
 	}
 	r.ignored = nil
 	r.checkClass(&req)

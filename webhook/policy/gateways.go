@@ -103,11 +103,7 @@ func (v *view) awaitedGateway(req *request, host string, o *outcome, published b
 		}
 	}
 	for _, parent := range req.claim.Parents {
-		serves := func(g claim.Gateway) bool {
-			return g.Namespace == parent.Namespace && g.Name == parent.Name &&
-				(parent.Listeners == nil || slices.Contains(g.Listeners, parent.Listeners[0]))
-		}
-		if published && parent.Name != "" && !slices.ContainsFunc(serving, serves) && v.publishesThrough(parent, *req, host) {
+		if published && parent.Name != "" && !isAmong(parent, serving) && v.publishesThrough(parent, *req, host) {
 			return "its Gateway " + parent.Namespace + "/" + parent.Name + " does not exist, or does not accept it now"
 		}
 	}
@@ -120,4 +116,28 @@ func (v *view) publishesThrough(g claim.Gateway, req request, host string) bool 
 	c.Gateways, c.GatewayClasses = append(slices.Clip(c.GatewaysOf(host)), g), append(slices.Clip(c.ClassesOf(host)), g.Class)
 	c.HostGateways, c.HostClasses, req.claim = nil, nil, &c
 	return slices.ContainsFunc(v.possible(&req, host, nil, nil), func(o outcome) bool { return o.action != Drop && o.selects(g) })
+}
+
+// withAwaitedGateways returns the claim by which rules decide about a host that no Gateway serves. If some of the route's Gateways do not
+// accept it, only those can serve the host later, so the claim has no others.
+func withAwaitedGateways(c *claim.Claim) *claim.Claim {
+	awaited := *c
+	awaited.Gateways, awaited.GatewayClasses = nil, nil
+	for _, parent := range c.Parents {
+		if !isAmong(parent, c.Gateways) {
+			awaited.GatewayClasses = append(awaited.GatewayClasses, parent.Class)
+		}
+	}
+	if len(c.Gateways) == 0 || awaited.GatewayClasses == nil {
+		return c
+	}
+	return &awaited
+}
+
+// isAmong reports whether a route's reference to a Gateway, or to one of its listeners, names one of these Gateways.
+func isAmong(parent claim.Gateway, gateways []claim.Gateway) bool {
+	return slices.ContainsFunc(gateways, func(g claim.Gateway) bool {
+		return g.Namespace == parent.Namespace && g.Name == parent.Name &&
+			(parent.Listeners == nil || slices.Contains(g.Listeners, parent.Listeners[0]))
+	})
 }

@@ -5,8 +5,6 @@ import (
 	"strings"
 
 	"sigs.k8s.io/external-dns/endpoint"
-
-	"github.com/spokedns/spokedns/webhook/claim"
 )
 
 // fromAny reports whether recs, which have one set identifier, can come from any of the selected requests. external-dns does not merge
@@ -25,6 +23,9 @@ func (r *run) fromAny(recs []rec, those func(i int) bool) bool {
 func (r *run) contributes(req *request, recs []rec) bool {
 	several, requests := req.claim.Kind == "crd", req.hasSetID(&recs[0])
 	unseen := func(t string) bool { return !hasTarget(r.recs, t) }
+	elsewhere := func(rc rec) bool {
+		return req.hasSetID(&rc) || rc.id == "" && recs[0].id != "" && req.appearsIn(rc) && !slices.ContainsFunc(recs, req.isInLabelOf)
+	}
 	// A placeholder is a record that the webhook adds for an object without an address. absent means that external-dns reports no address
 	// of the object.
 	switch {
@@ -34,7 +35,7 @@ func (r *run) contributes(req *request, recs []rec) bool {
 		return false
 	case req.labelOnly:
 		return true
-	case !several && !requests && slices.ContainsFunc(r.recs, func(rc rec) bool { return req.hasSetID(&rc) }):
+	case !several && !requests && slices.ContainsFunc(r.recs, elsewhere):
 		return false
 	case slices.ContainsFunc(recs, req.appearsIn):
 		return true
@@ -46,8 +47,12 @@ func (r *run) contributes(req *request, recs []rec) bool {
 
 // appearsIn reports whether a record has the claim's label, or one of its targets.
 func (req *request) appearsIn(rc rec) bool {
-	return refIs(&req.claim.Ref, rc.labels[endpoint.ResourceLabelKey]) ||
-		slices.ContainsFunc(req.targets, func(t string) bool { return slices.Contains(rc.targets, t) })
+	return req.isInLabelOf(rc) || slices.ContainsFunc(req.targets, func(t string) bool { return slices.Contains(rc.targets, t) })
+}
+
+// isInLabelOf reports whether a record's label names the claim.
+func (req *request) isInLabelOf(rc rec) bool {
+	return refIs(&req.claim.Ref, rc.labels[endpoint.ResourceLabelKey])
 }
 
 // hasSetID reports whether a claim requests the record's set identifier, which may include the name of the view.
@@ -91,8 +96,7 @@ func (r *run) oldestPublished(v *view, recs []rec) (first *request, others []str
 func (r *run) unreadableRival(recs []rec) (why string) {
 	for i := range r.requests {
 		req := &r.requests[i]
-		unreadable := req.missing != nothingMissing && req.targets == nil && req.missingReason != claim.NotWanted
-		if !unreadable || r.dropped(i) || !r.contributes(req, recs) {
+		if !req.isUnreadable() || r.dropped(i) || !r.contributes(req, recs) {
 			continue
 		}
 		if r.fromAny(recs, func(other int) bool { return !r.dropped(other) && r.requests[other].claim.Kind != req.claim.Kind }) {

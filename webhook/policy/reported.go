@@ -94,7 +94,7 @@ func (r *run) attribute(host string) {
 // record can also represent objects of other kinds.
 func (r *run) hasReplacedTargets(rc *rec) bool {
 	return slices.ContainsFunc(r.requests, func(req request) bool {
-		return refIs(&req.claim.Ref, rc.labels[endpoint.ResourceLabelKey]) && slices.ContainsFunc(req.targets, isAddress) &&
+		return req.isInLabelOf(*rc) && slices.ContainsFunc(req.targets, isAddress) &&
 			len(r.unclaimedIn(rc, req.claim.Kind)) == len(rc.targets)
 	})
 }
@@ -142,7 +142,7 @@ func (r *run) removeFiltered(host string) {
 // isEvidentIn reports whether a record proves that external-dns reports the request's object: the record's label names the object, or the
 // record has a value of the object that no request in r.requests accounts for.
 func (r *run) isEvidentIn(req *request, host string, rc *rec) bool {
-	return refIs(&req.claim.Ref, rc.labels[endpoint.ResourceLabelKey]) || slices.ContainsFunc(rc.targets, func(value string) bool {
+	return req.isInLabelOf(*rc) || slices.ContainsFunc(rc.targets, func(value string) bool {
 		report := claim.Report{Kind: kindOf(rc.labels[endpoint.ResourceLabelKey]), Host: host, SetID: rc.ep.SetIdentifier, Value: value}
 		return req.claim.Causes(report) && !slices.ContainsFunc(r.requests, func(other request) bool { return other.claim.Causes(report) })
 	})

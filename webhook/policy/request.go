@@ -52,6 +52,11 @@ const (
 	objectMissing              // only the object's name is known
 )
 
+// isUnreadable reports whether the claim's targets are unknown, because the webhook cannot read its object or its Gateways now.
+func (req *request) isUnreadable() bool {
+	return req.missing != nothingMissing && req.targets == nil && req.missingReason != claim.NotWanted
+}
+
 // byProperty reports whether the claim's overrides are read from the properties of its endpoints. This applies to DNSEndpoints, which have
 // properties in their spec, and to unwatched objects, whose annotations are unknown. For all other objects, the annotations are used,
 // because merged endpoints only have the properties of one claim.

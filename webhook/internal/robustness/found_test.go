@@ -88,6 +88,15 @@ func begin(kind faultKind, subject string) step { return step{Begin: &fault{kind
 
 func swapViews(c *configuration) { c.Views[0].Name, c.Views[1].Name = c.Views[1].Name, c.Views[0].Name }
 
+// ownsApex sets a prefix with which the ownership record of the zone's own name is inside the zone.
+func ownsApex(h *history) { h.Installation.TXTPrefix = "_owner-%{record_type}." }
+
+func deletesSoon(h *history) {
+	h.Config.Rails = &config.Rails{
+		MaxDeleteShare: 1, MaxDeleteMin: 20, DeleteAfter: 10 * time.Second, KeepAddresses: 3 * time.Minute, LeaveOutAfter: time.Minute,
+	}
+}
+
 // viewHistories returns regression cases that combine views, zones or reloads with other features. Each name says what must be true.
 func viewHistories() map[string]*history {
 	hubFollows := func(name string, check *policy.Check) func(*history) {
@@ -158,11 +167,6 @@ func objectHistories() map[string]*history {
 	route := object{Name: "o3", Kind: "httproute", Namespace: "a", Hosts: []string{www}, Gateways: []string{"inner", "outer"}}
 	exclude := func(by exclusion) func(*history) { return func(h *history) { h.Exclusion = by } }
 	longIdleWait := func(h *history) { h.Installation.MaxWait, h.Installation.IdleWait = 2*time.Second, 5*time.Minute }
-	deletesSoon := func(h *history) {
-		h.Config.Rails = &config.Rails{
-			MaxDeleteShare: 1, MaxDeleteMin: 20, DeleteAfter: 10 * time.Second, KeepAddresses: 3 * time.Minute, LeaveOutAfter: time.Minute,
-		}
-	}
 	byAddress := policy.Rule{Match: policy.Match{TargetCIDRs: []string{"10.1.0.0/16"}}, Action: policy.Rewrite, Target: "hub"}
 	return map[string]*history{
 		"the address of a deleted object is not attributed to another object": withRules(dropInternal()).withObjects(public, internal).
@@ -225,6 +229,11 @@ func objectHistories() map[string]*history {
 			withObjects(ingress("o1", www),
 				object{Name: "o2", Kind: "ingress", Namespace: excludedNamespace, Class: "nginx", Hosts: []string{www}}.excluded()).
 			then(step{Delete: "o1", Foreign: &foreignRecord{0, www, "AAAA", "2001:db8:f::1"}}),
+		"the set identifier of a refused object is not published for another object with its address": withRules().
+			withSources("ingress", "crd").where(exclude(byRefusal)).where(ownsApex).
+			withObjects(ingress("o1", parentZone, "lb1.example.net").ofKind("crd"), ingress("o2", parentZone, "10.1.0.2"),
+				object{Name: "o3", Kind: "ingress", Namespace: excludedNamespace, Hosts: []string{parentZone}, Addresses: internal.Addresses}.
+					annotated("set-identifier", "blue").excluded()).then(step{}),
 		"a dropped router does not drop a router of another kind": withRules().withSources("traefik-proxy").where(exclude(byAddressRule)).
 			withObjects(ingress("o1", www, "10.66.0.1").ofKind("ingressrouteudp").excluded(), ingress("o2", www, "10.2.0.2").ofKind("ingressroute")),
 		"a dropped DNSEndpoint adds no properties to a rewritten record": withRules().withSources("crd", "traefik-proxy").
@@ -286,6 +295,19 @@ func exposureHistories() map[string]*history {
 				MaxDeleteShare: 1, MaxDeleteMin: 20, DeleteAfter: 30 * time.Second, KeepAddresses: 100 * time.Second, LeaveOutAfter: time.Minute,
 			}
 		}).withSources("gateway-httproute").withObjects(route).then(loseAddress("o1/outer")),
+		"a name stays if only external-dns has read that its public Gateway rejects the route": withRules().where(public).
+			where(func(h *history) {
+				h.Installation.Latency, h.Installation.MaxWait = 900*time.Millisecond, 10*time.Second
+			}).
+			withSources("gateway-httproute").withObjects(route).
+			then(step{Wait: 50 * time.Second}, step{Begin: &fault{addressLost, "o1/outer"}, Wait: time.Millisecond}),
+		"a name stays while its public Gateway rejects a route that cannot be read": withRules().where(public).
+			withSources("gateway-httproute").withObjects(route).then(begin(forbidden, "httproute"), loseAddress("o1/outer")),
+		"a dropped Gateway does not decide about a host that it does not serve": withRules(
+			policy.Rule{Match: policy.Match{Gateways: []string{"infra/outer"}}, Action: policy.Drop},
+		).where(deletesSoon).where(ownsApex).withSources("gateway-httproute").
+			withObjects(object{Name: "o1", Kind: "httproute", Namespace: "a", Hosts: []string{parentZone}, Gateways: route.Gateways}).
+			then(loseAddress("o1/inner")),
 		"a name stays while its public Gateway has no address": withRules().where(public).withSources("gateway-httproute").withObjects(route).
 			then(loseAddress("outer")),
 		"a name stays while its public object has no address": withRules().where(public).
