@@ -70,11 +70,7 @@ func (p *Provider) noteInSync(in iter.Seq[*insync.Endpoint], facts claim.Facts, 
 // needed. Changed records are not reported while the webhook writes: a synchronization would slow down a failover, and repeat its changes.
 func (p *Provider) CheckZones(ctx context.Context) (changed bool, took time.Duration) {
 	start, last := time.Now(), p.zones.Last()
-	// The deadline of ctx can be a millisecond away. A backend that saw it would report that its server does not respond.
-	listing, cancel := context.WithCancel(context.WithoutCancel(ctx))
-	defer cancel()
-	defer context.AfterFunc(ctx, cancel)()
-	snapshot, err := p.zones.List(listing, true)
+	snapshot, err := p.zones.List(ctx, true)
 	p.config.Metrics.ended("list", err)
 	changed = err != nil || last == nil || !slices.Equal(snapshot.Zoning.Places, last.Zoning.Places) ||
 		snapshot.Records != last.Records && !p.zones.IsWriting()

@@ -119,7 +119,11 @@ func (l *longPoll) countUnchanged(changed bool, events uint64) {
 // awaitChange returns true when an object, a zone or the configuration has changed. It returns false when ctx ends or isLate returns true.
 // isLate is called with the duration of the last listing of the zones.
 func (l *longPoll) awaitChange(ctx context.Context, p *view.Provider, changes claim.Changes, isLate func(time.Duration) bool) bool {
-	_, took := p.CheckZones(ctx) // the first result is ignored, because external-dns itself has just changed the zones
+	// A check can begin a millisecond before the deadline. A backend that saw that deadline would report that its server does not respond.
+	checking, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	defer cancel()
+	defer context.AfterFunc(ctx, cancel)()
+	_, took := p.CheckZones(checking) // the first result is ignored, because external-dns itself has just changed the zones
 	records := p.LastLabelled()
 	l.prepareResponse(records)
 	for {
@@ -134,7 +138,7 @@ func (l *longPoll) awaitChange(ctx context.Context, p *view.Provider, changes cl
 		case <-time.After(max(zoneCheckInterval, pollCostFactor*took)):
 		}
 		var moved bool
-		moved, took = p.CheckZones(ctx)
+		moved, took = p.CheckZones(checking)
 		if changed := moved && ctx.Err() == nil || l.provider() != p || !p.Quiet(changes.Version); changed || isLate(took) {
 			return changed
 		}
