@@ -162,6 +162,8 @@ type Claim struct {
 	// NoBackend is true if the object needs no Service to respond, like a redirect or the solver of a certificate. Its response does not
 	// show whether the Services of other objects with the same host are ready.
 	NoBackend bool
+	// Unconfirmed is true if Unknown is only set because a Gateway has not been seen. Gateways can be read, so it probably does not exist.
+	Unconfirmed bool
 	// Created is the creation time of the object, or zero if it is unknown.
 	Created time.Time
 	// Unknown is why the class could not be determined, such as "gateway infra/public: forbidden". It is empty if the class is known.
@@ -178,6 +180,11 @@ type Gateway struct {
 	Class     string   // the GatewayClass; "" for Istio
 	Listeners []string // the names of the listeners, or of Istio's servers and their ports, that serve the object; nil: any
 	Targets   []string // what external-dns publishes for this Gateway
+
+	// These fields are only set in Claim.Parents of a Route.
+	Missing      bool     // the Gateway does not exist or cannot be read, so only its name is known; for a missing ListenerSet, not even that
+	Hosts        []string // the hosts that the Gateway serves once it accepts the Route
+	AllListeners []string // the names of all listeners that the Gateway has
 }
 
 // LacksAddress reports whether a controller serves the host, but the object has no address for it. See WithoutAddress.

@@ -72,7 +72,7 @@ func (r *run) permissionsOf(namespace string) []permission {
 }
 
 // hasLabels reports whether the namespace has the labels that the grant requires.
-func (r *run) hasLabels(g *grant, namespace string) tri {
+func (r *run) hasLabels(g *grant, namespace string) certainty {
 	if len(g.labels) == 0 {
 		return yes
 	}
@@ -104,7 +104,7 @@ func (p *permission) covers(name string) bool {
 }
 
 // mayPublish reports whether the namespace may publish the host.
-func (r *run) mayPublish(namespace, host string) tri {
+func (r *run) mayPublish(namespace, host string) certainty {
 	if r.policy.grants == nil {
 		return yes
 	}
@@ -151,8 +151,9 @@ func (r Refusal) String() string {
 	return fmt.Sprintf("namespace %s is not allowed to publish %s", cmp.Or(r.Claim.Namespace, "(none)"), r.Host)
 }
 
-// checkAccess finds the requests that are not allowed to use the host, and those for which this is uncertain.
-func (r *run) checkAccess(host string) {
+// checkAccess finds the requests that are not allowed to use the host, and those for which this is uncertain. covering are all claims
+// that the index has for the host.
+func (r *run) checkAccess(host string, covering []*claim.Claim) {
 	for i := range r.requests {
 		req := &r.requests[i]
 		switch r.mayPublish(req.claim.Namespace, host) {
@@ -164,6 +165,7 @@ func (r *run) checkAccess(host string) {
 	}
 	if r.policy.exclusive {
 		r.checkBaseHost(host)
+		r.checkUnservedOwner(host, covering)
 		r.checkExclusive(host)
 	}
 }
@@ -202,18 +204,43 @@ func (r *run) ownerOf(host string) *request {
 	requests, refused := r.requests, r.refused
 	defer func() { r.requests, r.refused = requests, refused }()
 	r.requests, r.refused = nil, nil
-	for _, c := range withoutWildcards(r.facts.Claims.ByHost(host), host) {
-		if r.policy.FilteredBy(c, host) == "" {
-			r.requests = append(r.requests, knownRequest(c, host))
+	covering := r.facts.Claims.ByHost(host)
+	for _, c := range withoutWildcards(covering, host) {
+		if req := r.knownRequest(c, host); req.selection == selected {
+			r.requests = append(r.requests, req)
 		}
 	}
-	r.checkAccess(host)
+	r.checkAccess(host, covering)
 	return r.oldest(func(*request) bool { return true })
 }
 
 func (r *run) refuse(req *request, owner *claim.Claim, host string) {
 	req.refused = true
 	r.refused = append(r.refused, Refusal{Claim: req.claim, Holder: owner, Host: host})
+}
+
+// checkUnservedOwner refuses the host to other namespaces while it is still published for a route that has lost its Gateway.
+func (r *run) checkUnservedOwner(host string, covering []*claim.Claim) {
+	active := len(r.requests)
+	for _, c := range covering {
+		if !c.Names(host) && c.Wants(host) && r.policy.FilteredBy(c, host) == "" && r.mayPublish(c.Namespace, host) != no {
+			r.requests = append(r.requests, request{claim: c})
+		}
+	}
+	if len(r.requests) == active {
+		return
+	}
+	owner := r.currentOwner(host)
+	r.requests = r.requests[:active]
+	if owner == nil || owner.claim.Names(host) {
+		return
+	}
+	for i := range r.requests {
+		req := &r.requests[i]
+		if !req.refused && req.claim.Namespace != owner.claim.Namespace && !r.mayShare(owner.claim.Namespace, req.claim.Namespace, host) {
+			r.refuse(req, owner.claim, host)
+		}
+	}
 }
 
 // checkExclusive refuses the host to all namespaces except its current owner. If the host has no owner yet, the namespace of the oldest
@@ -307,14 +334,4 @@ func older(a, b *claim.Claim) bool {
 	}
 	return cmp.Or(a.Created.Compare(b.Created), strings.Compare(a.Namespace, b.Namespace), strings.Compare(a.Name, b.Name),
 		a.Compare(b.Ref)) < 0
-}
-
-// publishedForRefused reports whether a record of the host is published for a refused namespace, or may be.
-func (r *run) publishedForRefused(view, host, typ string) bool {
-	if r.facts.Object == nil {
-		return true
-	}
-	object, known := r.facts.Object(view, host, typ)
-	ref, ok := claim.ParseRef(object)
-	return !known || !ok || slices.ContainsFunc(r.refused, func(f Refusal) bool { return f.Claim.Namespace == ref.Namespace })
 }

@@ -126,14 +126,11 @@ func (p *publisher) restrict(first int) {
 		p.addNote("addresses: " + p.view.addresses.text + " does not allow " + strings.Join(sorted(removed), ", "))
 	}
 	lacksAllowed := len(removed) > 0 || p.withoutGateway
-	if hasAddress || p.held || !lacksAllowed && p.verdict.action != Drop {
+	losesAddress := lacksAllowed || p.verdict.action == Drop
+	if hasAddress || p.holds != holdsNothing || !losesAddress {
 		return
 	}
-	if why := r.awaitedAddress(p.view); why != "" {
-		p.held, p.verdict.reason = true, why // the caller decides how long the records stay
-		return
-	}
-	if !lacksAllowed {
+	if p.awaitObject() || !lacksAllowed {
 		return
 	}
 	if len(removed) == 0 {
@@ -142,49 +139,6 @@ func (p *publisher) restrict(first int) {
 	if p.verdict.by.rank = NoAddress; len(remaining) == first {
 		p.verdict.action = Drop
 	}
-}
-
-// awaitedAddress returns a message that names an object or Gateway for whose address the view waits, or "" if the view does not wait.
-func (r *run) awaitedAddress(v *view) (why string) {
-	published := func() bool {
-		isAddress := func(e *endpoint.Endpoint) bool { return e != nil && isAddressType(e.RecordType) }
-		return r.facts.Published != nil && slices.ContainsFunc(r.facts.Published(v.name, r.name), isAddress)
-	}
-	for i := range r.requests {
-		req := &r.requests[i]
-		// req.lost only covers objects that wait for an address. A router of Traefik never waits, so it needs a separate condition.
-		keptWithout := req.absent && req.targets == nil && !req.addressless && r.outcomesOf(i)[0].action == Keep
-		if req.lost && !r.dropped(i) || keptWithout && len(r.recs) > 0 && published() {
-			return refText(req.claim) + " has no address now"
-		}
-		if why := v.awaitedGateway(req, r.name, &r.outcomesOf(i)[0], len(req.claim.Parents) > 1 && published()); why != "" {
-			return refText(req.claim) + ": " + why
-		}
-		if address := r.unreportedAddress(v, i); address != "" {
-			return refText(req.claim) + " may still have " + address + ", but external-dns only reports its other addresses"
-		}
-	}
-	return ""
-}
-
-// unreportedAddress returns a published address that request i has or, if its object cannot be read, may have. It is "" if there is none.
-// external-dns may have read the object while one of its Gateways did not accept it.
-func (r *run) unreportedAddress(v *view, i int) string {
-	req := &r.requests[i]
-	if req.absent || r.outcomesOf(i)[0].action != Keep || r.facts.Published == nil {
-		return ""
-	}
-	for _, e := range r.facts.Published(v.name, r.name) {
-		if e == nil || !isAddressType(e.RecordType) {
-			continue
-		}
-		for _, t := range v.addresses.filter(e.RecordType, e.Targets) {
-			if !hasTarget(r.recs, t) && (req.isUnreadable() || slices.Contains(r.targetsOf(i), t)) {
-				return t
-			}
-		}
-	}
-	return ""
 }
 
 // addNote adds a message to Detail.Note.

@@ -3,7 +3,10 @@ package policy
 import (
 	"slices"
 
+	"sigs.k8s.io/external-dns/endpoint"
+
 	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/internal/retention"
 )
 
 // Exclusion is why an object does not count for a host in a view.
@@ -22,31 +25,26 @@ const (
 // depend on an address or Gateway that the object may get later.
 func (p Parts) Excludes(view string, c *claim.Claim, host string) Exclusion {
 	r := p.run
+	r.gather(host, nil)
+	r.recsInView = nil
+	req := r.inactive(r.knownRequest(c, host))
 	switch {
-	case r.policy.FilteredBy(c, host) != "":
+	case req.state == retention.FilteredOut:
 		return ExcludedByFilter
-	case r.mayPublish(c.Namespace, host) == no:
+	case req.refused:
 		return ExcludedByNames
 	case !slices.Contains(r.policy.names, view):
 		return NotExcluded
 	}
-	req := knownRequest(c, host)
-	req.absent = true
-	if _, hasGateway := classes(c.Kind); hasGateway && !c.Names(host) {
-		req.missing, req.claim = classMissing, withAwaitedGateways(c)
+	if req.targets != nil && c.Names(host) { // the caller asks what happens if external-dns reports the object as it is
+		req.state, r.recs = retention.Reported, append(r.recs, rec{targets: req.targets})
 	}
-	r.ignored = nil
-	r.checkClass(&req)
-	r.readOverrides(&req)
-	r.limitToViewsOfSetIDs(&req, host)
 	v := r.policy.view(view)
-	possible := v.possible(&req, host, nil, nil)
-	if v.awaitedGateway(&req, host, &possible[0], true) != "" {
+	switch {
+	case req.state == retention.Reported && len(req.awaited) > 0 && r.ruling(v, &req, "").Result == retention.Unknown:
 		return AwaitsGateway
+	case r.ruling(v, &req, endpoint.RecordTypeTXT).Result == retention.Excluded: // a type to which View.Addresses does not apply
+		return ExcludedByRule
 	}
-	publishes := slices.ContainsFunc(possible, func(o outcome) bool { return o.action != Drop })
-	if publishes || req.targets == nil && len(v.byAnyAddress(&req, host)) > 0 {
-		return NotExcluded
-	}
-	return ExcludedByRule
+	return NotExcluded
 }

@@ -111,7 +111,7 @@ func (f *filters) gatewayFilter(gateways []claim.Gateway, withoutAddress bool) s
 			fields = append(fields, "gatewayName")
 		case f.GatewayNamespace != "" && g.Namespace != f.GatewayNamespace:
 			fields = append(fields, "gatewayNamespace")
-		case !f.gatewayLabels.Matches(labels.Set(g.Labels)):
+		case !g.Missing && !f.gatewayLabels.Matches(labels.Set(g.Labels)):
 			fields = append(fields, "gatewayLabelFilter")
 		case g.ListenerSet && !f.ListenerSets && withoutAddress:
 			fields = append(fields, "listenerSets")

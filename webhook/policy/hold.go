@@ -6,6 +6,7 @@ import (
 	"sigs.k8s.io/external-dns/endpoint"
 
 	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/internal/retention"
 )
 
 // holdAddresses keeps the addresses of the name that are published now.
@@ -16,48 +17,50 @@ func (p *publisher) holdAddresses(recs []rec, reason string) error {
 
 func isAddressType(typ string) bool { return rank(typ) < rankOther }
 
-// hold keeps the published records that have these types and the set identifier of rc, and creates no records. It removes addresses that
-// belong only to dropped objects, unless this would delete a record that is published for an object that is not dropped.
+// hold keeps the published records that have these types and the set identifier of rc, and creates no records.
 func (p *publisher) hold(rc *rec, ofType func(string) bool) error {
-	p.held = true
+	p.holds = holdsRecords
 	existing, err := p.existing(rc, ofType)
 	for _, ep := range existing {
-		remaining := slices.DeleteFunc(slices.Clone(ep.Targets), p.run.droppedTarget)
-		switch {
-		case len(remaining) == len(ep.Targets), len(remaining) == 0 && p.run.publishedForKept(p.view.name, p.name, ep.RecordType):
-			p.keepPublished(rc, ep, p.labels(rc))
-		case len(remaining) > 0:
-			some := *ep
-			some.Targets = remaining
-			p.keepPublished(rc, &some, p.labels(rc))
-		}
+		p.keepPublished(rc, ep, p.labels(rc))
 	}
 	return err
 }
 
-// droppedTarget reports whether only objects that the view drops have this target.
-func (r *run) droppedTarget(target string) bool {
-	dropped := false
-	for i := range r.requests {
-		if req := &r.requests[i]; slices.Contains(req.targets, target) {
-			if req.refused || !r.dropped(i) || r.outcomesOf(i)[0].rank == superseded {
-				return false
-			}
-			dropped = true
+// awaitObject holds a name that gets no address, if the reason is that one of its objects is incomplete. It reports whether it has done so.
+func (p *publisher) awaitObject() bool {
+	r := p.run
+	for _, ep := range r.publishedAddresses(p.view) {
+		found := p.find(p.recordOf(ep))
+		isRequested := slices.ContainsFunc(r.claims, func(c *claim.Claim) bool { return c.Ref == found.Object })
+		if found.Cause == retention.ObjectIncomplete && isRequested {
+			p.holds, p.verdict.reason = awaitsObject, found.Reason
+			return true
 		}
 	}
-	return dropped
+	for i := range r.requests {
+		req := &r.requests[i]
+		if req.awaitsGateway() && !req.refused && r.ruling(p.view, req, "").Result == retention.Unknown {
+			p.holds, p.verdict.reason = awaitsObject, req.unknownReason()
+			return true
+		}
+	}
+	return false
 }
 
-// publishedForKept reports whether a record of the host is known to be published for an object that the view does not drop.
-func (r *run) publishedForKept(view, host, typ string) bool {
-	if r.facts.Object == nil {
-		return false
+// recordOf describes a published endpoint of the host.
+func (p *publisher) recordOf(ep *endpoint.Endpoint) *retention.Record {
+	record := &retention.Record{View: p.view.name, Name: p.name, Values: ep.Targets}
+	_, record.SetID, _ = SplitSetID(p.run.policy.names, ep.SetIdentifier)
+	if !isAddressType(ep.RecordType) {
+		record.Type = ep.RecordType
 	}
-	object, known := r.facts.Object(view, host, typ)
-	ref, ok := claim.ParseRef(object)
-	at := slices.IndexFunc(r.requests, func(req request) bool { return req.claim.Ref == ref })
-	return known && ok && at >= 0 && !r.dropped(at)
+	if p.run.facts.Object != nil {
+		object, known := p.run.facts.Object(p.view.name, p.name, ep.RecordType)
+		record.Object, _ = claim.ParseRef(object)
+		record.HasOwnership = known
+	}
+	return record
 }
 
 // keepRefused keeps the existing records of refused objects, because a restriction must not delete published names.
@@ -67,22 +70,40 @@ func (p *publisher) keepRefused(rc *rec, ofType func(string) bool) error {
 	}
 	existing, err := p.existing(rc, ofType)
 	for _, ep := range existing {
-		if p.run.publishedForRefused(p.view.name, p.name, ep.RecordType) {
-			p.held = true
-			p.keepPublished(rc, ep, rc.withResource(&p.run.refused[0].Claim.Ref))
+		req := p.refusedPublisher(p.recordOf(ep))
+		if req != nil && p.keepPublished(rc, ep, rc.withResource(&req.claim.Ref)) {
+			p.holds = holdsRecords
 		}
 	}
 	return err
 }
 
-// keepPublished adds an endpoint as it is published now.
-func (p *publisher) keepPublished(rc *rec, ep *endpoint.Endpoint, labels map[string]string) {
+// refusedPublisher returns a refused request that the view does not exclude, and for whose namespace a record is published, or may be.
+func (p *publisher) refusedPublisher(record *retention.Record) *request {
+	for i := range p.run.requests {
+		req := &p.run.requests[i]
+		mayBeItsRecord := record.Object == (claim.Ref{}) || record.Object.Namespace == req.claim.Namespace
+		if req.refused && mayBeItsRecord && p.run.ruling(p.view, req, record.Type).Result != retention.Excluded {
+			return req
+		}
+	}
+	return nil
+}
+
+// keepPublished adds an endpoint as it is published now, as far as the view does not exclude it. It reports whether anything is left.
+func (p *publisher) keepPublished(rc *rec, ep *endpoint.Endpoint, labels map[string]string) bool {
+	found := p.find(p.recordOf(ep))
+	if found.Cause == retention.ExcludedByRule {
+		return false
+	}
 	out, id := p.run.newEndpoint(ep), rc.id
+	out.Targets = found.Remaining(ep.Targets)
 	if !p.sameSetID(ep.SetIdentifier, id) {
 		id = ""
 	}
 	out.DNSName, out.SetIdentifier, out.Labels = p.name, p.setID(id), labels
 	p.run.out.Endpoints = append(p.run.out.Endpoints, out)
+	return true
 }
 
 // fetch reads what is published for the name, once.

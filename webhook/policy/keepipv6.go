@@ -20,7 +20,7 @@ func (p *publisher) ownIPv6(recs []rec) (addresses []string) {
 		kept, all := false, true
 		for i := range r.requests {
 			kept = kept || keeps(i) && slices.Contains(r.targetsOf(i), address)
-			all = all && (keeps(i) && !r.narrowed(i) || r.requests[i].withoutAddress)
+			all = all && (keeps(i) && !r.narrowed(i) || r.isBesideAddress(&r.requests[i]))
 		}
 		if (kept || all) && !isPrivate(address) {
 			addresses = append(addresses, address)

@@ -4,26 +4,41 @@ import (
 	"slices"
 
 	"sigs.k8s.io/external-dns/endpoint"
+
+	"github.com/spokedns/spokedns/webhook/internal/retention"
 )
 
-// markLost sets request.lost for each object that waits for an address while the view still publishes the host. It stores the values that
-// are published for such an object in request.published.
-func (r *run) markLost(v *view, host string) {
-	alone := !slices.ContainsFunc(r.requests, func(req request) bool { return req.targets != nil && !req.refused })
-	for i := range r.requests {
-		req := &r.requests[i]
-		if req.lost, req.published = false, nil; !req.absent || r.facts.Published == nil || !req.claim.Awaits(host) {
-			continue
-		}
-		for _, e := range r.facts.Published(v.name, host) {
-			if e == nil || !isAddressType(e.RecordType) {
-				continue
-			}
-			if req.lost = true; alone || r.isPublishedFor(req, v, host, e) {
-				req.published = append(req.published, e.Targets...)
-			}
+// findPublished sets request.published for an object that awaits an address while the view still publishes the host.
+func (r *run) findPublished(v *view, req *request) {
+	req.published = nil
+	if req.state != retention.AwaitsAddress {
+		return
+	}
+	alone := !slices.ContainsFunc(r.requests, func(other request) bool { return other.targets != nil && !other.refused })
+	for _, e := range r.publishedAddresses(v) {
+		r.wasPublished = true
+		if alone || r.isPublishedFor(req, v, r.name, e) {
+			req.published = append(req.published, e.Targets...)
 		}
 	}
+}
+
+// publishedAddresses returns the existing A, AAAA and CNAME records of the host, as far as they are known.
+func (r *run) publishedAddresses(v *view) (addresses []*endpoint.Endpoint) {
+	if r.facts.Published == nil {
+		return nil
+	}
+	for _, e := range r.facts.Published(v.name, r.name) {
+		if e != nil && isAddressType(e.RecordType) {
+			addresses = append(addresses, e)
+		}
+	}
+	return addresses
+}
+
+// hasLostAddress reports whether an object awaits an address while the current view still publishes the host.
+func (r *run) hasLostAddress(req *request) bool {
+	return r.wasPublished && req.state == retention.AwaitsAddress
 }
 
 // isPublishedFor reports whether the ownership record of an existing record names the request's object.
@@ -43,7 +58,7 @@ func (v *view) byAnyAddress(req *request, host string) (all []outcome) {
 		if m == yes && len(r.cidrs) == 0 {
 			break
 		}
-		if o := v.withOverrides(req, r.outcome()); m != no && len(r.cidrs) > 0 && o.action != Drop {
+		if o := v.withOverrides(req, r.outcome()); m >= maybe && len(r.cidrs) > 0 && o.action != Drop {
 			all = append(all, o)
 		}
 	}

@@ -9,42 +9,45 @@ import (
 
 	"github.com/spokedns/spokedns/program/pattern"
 	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/internal/retention"
 )
 
-// tri is a boolean that can also be unknown.
-type tri int8
+// certainty is how certain it is that a condition is true. Several conditions together have the lowest of their certainties.
+type certainty int8
 
 const (
-	no tri = iota
-	maybe
+	no       certainty = iota
+	formerly           // it is false now, but may have been true before something was removed. That only matters for existing records
+	later              // it is false now, but may become true when an awaited Gateway is ready
+	maybe              // information is unavailable
 	yes
 )
 
 // match reports whether the rule applies to a request for the host. If the claim's own targets are unknown, targetCIDRs is compared with
 // the targets of the host's records.
-func (r *rule) match(req *request, host string, recs []rec) tri {
-	if len(r.cidrs) > 0 && !r.matchTargets(req, recs) {
-		return no
+func (r *rule) match(req *request, host string, recs []rec) certainty {
+	result := r.matchObject(req, host)
+	if result == no || len(r.cidrs) == 0 {
+		return result
 	}
-	return r.matchObject(req, host)
+	return min(result, r.matchTargets(req, recs))
 }
 
 // matchObject is match without regard to addresses.
-func (r *rule) matchObject(req *request, host string) tri {
+func (r *rule) matchObject(req *request, host string) certainty {
 	c := req.claim
 	switch {
 	case len(r.kinds) > 0 && !pattern.Any(r.kinds, c.Kind),
-		len(r.namespaces) > 0 && !pattern.Any(r.namespaces, c.Namespace),
 		len(r.hosts) > 0 && !pattern.Any(r.hosts, host),
 		r.wildcard != nil && *r.wildcard != strings.HasPrefix(host, "*."):
 		return no
 	}
-	return min(r.matchClass(req, host), r.matchServiceType(req),
+	return min(r.matchNamespace(req), r.matchIngressClass(req), r.matchGateways(req, host), r.matchServiceType(req),
 		matchPairs(r.labels, c.Labels, req), matchSelector(r.selectors.labels, c.Labels, req),
 		matchPairs(r.annotations, c.Annotations, req), matchSelector(r.selectors.annotations, c.Annotations, req))
 }
 
-func (r *rule) matchServiceType(req *request) tri {
+func (r *rule) matchServiceType(req *request) certainty {
 	switch {
 	case len(r.serviceTypes) == 0 || slices.Contains(r.serviceTypes, req.claim.ServiceType):
 		return yes
@@ -54,31 +57,30 @@ func (r *rule) matchServiceType(req *request) tri {
 	return no
 }
 
-// matchClass compares classes and Gateways. One matching Gateway is enough, even if others are unknown: a route can be attached to two
-// Gateways of which one cannot be read.
-func (r *rule) matchClass(req *request, host string) tri {
-	result := yes
-	ingress, gateway := classes(req.claim.Kind)
-	if len(r.ingress) > 0 {
-		switch class := req.claim.IngressClass; {
-		case class != "" && pattern.Any(r.ingress, class):
-		case req.missing != nothingMissing && ingress:
-			result = maybe
-		default:
-			return no
-		}
+func (r *rule) matchNamespace(req *request) certainty {
+	switch {
+	case len(r.namespaces) == 0:
+		return yes
+	case req.missing == namespaceMissing:
+		return maybe
+	case pattern.Any(r.namespaces, req.claim.Namespace):
+		return yes
 	}
-	if r.selectsGateways() {
-		switch {
-		case len(r.gateways) == 0 && r.selectors.gatewayLabels.Empty() && matchAnyOf(r.gateway, req.claim.ClassesOf(host)):
-		case slices.ContainsFunc(req.claim.GatewaysOf(host), r.matchGateway):
-		case req.missing != nothingMissing && gateway:
-			result = min(result, maybe)
-		default:
-			return no
-		}
+	return no
+}
+
+func (r *rule) matchIngressClass(req *request) certainty {
+	class := req.claim.IngressClass
+	if len(r.ingress) == 0 || (class != "" && pattern.Any(r.ingress, class)) {
+		return yes
 	}
-	return result
+	switch hasClass, _ := classes(req.claim.Kind); {
+	case hasClass && req.missing >= classMissing:
+		return maybe
+	case req.missing == defaultClassMissing:
+		return formerly
+	}
+	return no
 }
 
 // classes returns which classes an object of this kind can have.
@@ -98,9 +100,9 @@ func matchAnyOf(globs []pattern.Pattern, values []string) bool {
 	return slices.ContainsFunc(values, func(v string) bool { return pattern.Any(globs, v) })
 }
 
-func matchSelector(selector labels.Selector, have map[string]string, req *request) tri {
+func matchSelector(selector labels.Selector, have map[string]string, req *request) certainty {
 	switch {
-	case !selector.Empty() && req.missing == objectMissing:
+	case !selector.Empty() && req.missing >= objectMissing:
 		return maybe
 	case selector.Matches(labels.Set(have)):
 		return yes
@@ -108,8 +110,8 @@ func matchSelector(selector labels.Selector, have map[string]string, req *reques
 	return no
 }
 
-func matchPairs(pairs []pair, have map[string]string, req *request) tri {
-	if len(pairs) > 0 && req.missing == objectMissing {
+func matchPairs(pairs []pair, have map[string]string, req *request) certainty {
+	if len(pairs) > 0 && req.missing >= objectMissing {
 		return maybe
 	}
 	for _, p := range pairs {
@@ -121,14 +123,26 @@ func matchPairs(pairs []pair, have map[string]string, req *request) tri {
 }
 
 // matchTargets reports whether an address that the claim publishes, or may have caused, is in one of the ranges.
-func (r *rule) matchTargets(req *request, recs []rec) bool {
-	if req.addressless {
-		return false
+func (r *rule) matchTargets(req *request, recs []rec) certainty {
+	inRange := r.inRange(req.targets) || r.inRange(req.unclaimed)
+	if req.targets == nil && !req.isAbsent() && len(req.unclaimed) == 0 {
+		inRange = slices.ContainsFunc(recs, func(rc rec) bool { return rc.address() && r.inRange(rc.targets) })
 	}
-	if req.targets != nil || req.absent || len(req.unclaimed) > 0 {
-		return r.inRange(req.targets) || r.inRange(req.unclaimed)
+	isOutside := func(target string) bool { return !r.inRange([]string{target}) }
+	mayBeInRange := func(g claim.Gateway) bool { return len(g.Targets) == 0 || r.inRange(g.Targets) }
+	switch {
+	case req.hasOnlyOtherRecords(), req.state == retention.WithoutAddress && !inRange:
+		return no
+	case inRange && req.hidesOthers() && slices.ContainsFunc(req.unclaimed, isOutside):
+		return maybe // the addresses may belong to several objects
+	case inRange:
+		return yes
+	case req.overrides.replacesStatus:
+		return no
+	case req.state != retention.Reported, req.isUnreadable():
+		return formerly
 	}
-	return slices.ContainsFunc(recs, func(rc rec) bool { return rc.address() && r.inRange(rc.targets) })
+	return req.matchAwaited(mayBeInRange)
 }
 
 func (r *rule) inRange(targets []string) bool {

@@ -59,6 +59,9 @@ type overrideValues struct {
 	ttl    endpoint.TTL
 	share  *Share
 	order  kindOrder
+
+	bySetID        bool // views follows from the object's set identifiers
+	replacesStatus bool // an annotation has set request.targets
 }
 
 // fromProperties adds the overrides from an endpoint's properties. If endpoints of one object have different values, the smaller one is
@@ -322,6 +325,6 @@ func (r *run) readHubAnnotations(req *request) {
 		r.ignore(req, hubType, typ, "the target is an address, and a CNAME points to a host name")
 		fallthrough
 	default:
-		req.annotated, req.statusTargets, req.targets = true, req.targets, []string{value}
+		req.overrides.replacesStatus, req.statusTargets, req.targets = true, req.targets, []string{value}
 	}
 }

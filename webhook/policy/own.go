@@ -26,14 +26,12 @@ func (r *run) contributes(req *request, recs []rec) bool {
 	elsewhere := func(rc rec) bool {
 		return req.hasSetID(&rc) || rc.id == "" && recs[0].id != "" && req.appearsIn(rc) && !slices.ContainsFunc(recs, req.isInLabelOf)
 	}
-	// A placeholder is a record that the webhook adds for an object without an address. absent means that external-dns reports no address
-	// of the object.
 	switch {
-	case req.placeholder && req.absent:
+	case req.role == placeholder && req.isAbsent():
 		return requests || recs[0].id == "" && req.claim.SetIDsOf("")[0] == ""
-	case req.withoutAddress || req.addressless || req.absent:
+	case req.hasOnlyOtherRecords() || req.isAbsent():
 		return false
-	case req.labelOnly:
+	case req.isLabelOnly():
 		return true
 	case !several && !requests && slices.ContainsFunc(r.recs, elsewhere):
 		return false
@@ -133,7 +131,7 @@ func (r *run) ownTargets(recs []rec, kind string) (targets []string) {
 			for _, t := range req.targets {
 				if !slices.Contains(selected, t) {
 					excluded = append(excluded, t)
-				} else if req.annotated || !reported || hasTarget(recs, t) {
+				} else if req.overrides.replacesStatus || !reported || hasTarget(recs, t) {
 					targets = append(targets, t)
 				}
 			}

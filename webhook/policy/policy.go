@@ -27,9 +27,10 @@ type Policy struct {
 	exclusive    bool // a name can only be used by one namespace
 	knownClasses bool // hold Ingresses with an unknown class
 
-	classesInRules []string // the classes of Ingresses that rules mention
-	grants         []grant  // nil: every namespace may publish every name
-	filters        *filters
+	classesInRules  []string         // the classes of Ingresses that rules mention
+	gatewaysInRules []gatewayPattern // the Gateways and listeners that rules mention
+	grants          []grant          // nil: every namespace may publish every name
+	filters         *filters
 
 	includesWithoutAddress bool // a rule has evenWithoutAddress
 }

@@ -67,7 +67,7 @@ func (r *run) preferred(v *view, o kindOrder, recs []rec, ready readiness) (firs
 
 // applyPreference excludes the requests of less preferred kinds if a preferred one can serve the name, and returns a message about it. If
 // the name was rewritten to a public address before, the preferred object must also have a public address.
-func (r *run) applyPreference(v *view, host string, recs []rec, ready readiness) (message string) {
+func (r *run) applyPreference(v *view, recs []rec, ready readiness) (message string) {
 	if len(r.requests) < 2 {
 		return ""
 	}
@@ -82,18 +82,18 @@ func (r *run) applyPreference(v *view, host string, recs []rec, ready readiness)
 	var names []string
 	for i := range r.requests {
 		if req := &r.requests[i]; o.before(first, req) {
-			req.superseded, others, names = true, append(others, req), append(names, refText(req.claim))
+			req.role, others, names = standby, append(others, req), append(names, refText(req.claim))
 		}
 	}
 	if len(others) == 0 {
 		return ""
 	}
-	r.evaluate(v, host, recs)
+	r.evaluate(v)
 	if after, _ := r.winner(); rewritten && !after.toPublic() && !r.allPublic(recs) {
 		for _, req := range others {
-			req.superseded = false
+			req.role = regular
 		}
-		r.evaluate(v, host, recs)
+		r.evaluate(v)
 		return refText(first.claim) + " comes first, but it is unknown whether it has a public address, so the name is still rewritten"
 	}
 	return refText(first.claim) + " is ready and comes first, so " + strings.Join(names, ", ") + " is not published"

@@ -25,11 +25,11 @@ func (p *publisher) properties(rc *rec, targets []string) endpoint.ProviderSpeci
 		return withoutOverrides(rc.props, rewritten)
 	}
 	hasRecord := func(i int) bool {
-		return !p.run.dropped(i) && (!rc.address() || requests[i].placeholder || p.run.sharesRecord(&requests[i], targets, rewritten))
+		return !p.run.dropped(i) && (!rc.address() || requests[i].role == placeholder || p.run.sharesRecord(&requests[i], targets, rewritten))
 	}
 	var all endpoint.ProviderSpecific
 	for i := range requests {
-		if req := &requests[i]; !req.labelOnly && hasRecord(i) {
+		if req := &requests[i]; !req.isLabelOnly() && hasRecord(i) {
 			all = append(all, p.propertiesOf(req.claim, rc)...)
 		}
 	}
@@ -58,7 +58,7 @@ func (r *run) sharesRecord(req *request, published []string, rewritten bool) boo
 	if !rewritten && req.targets != nil && slices.ContainsFunc(r.requests, isPublished) {
 		return isPublished(*req)
 	}
-	return !req.absent
+	return !req.isAbsent()
 }
 
 // propertiesOf returns the properties that a claim has for a record. The properties of a DNSEndpoint are known by host, not by record. So

@@ -3,6 +3,7 @@ package policy
 import (
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 
 	"sigs.k8s.io/external-dns/endpoint"
@@ -17,10 +18,47 @@ type publisher struct {
 	name    string
 	verdict verdict
 
-	held           bool // at least one record is held
+	holds          holding
 	withoutGateway bool // a record has no address of a Gateway that its rule matches
 	fetched        bool
 	published      []*endpoint.Endpoint
+}
+
+// holding is whether a publisher leaves existing records unchanged.
+type holding int8
+
+const (
+	holdsNothing holding = iota
+	holdsRecords         // at least one existing record is in the result
+	awaitsObject         // the result has no address, because an object is incomplete. The caller decides how long existing records stay
+)
+
+// publish decides about the host, and adds its endpoints to the result. decided is false if there is nothing to say about it in this view.
+func (p *publisher) publish() (decided bool, err error) {
+	r, v := p.run, p.view
+	recs := r.enter(v)
+	// An object without an address has no records. It still needs a decision if a rule may publish it, or if its name is still published.
+	if len(r.recs) == 0 && !slices.ContainsFunc(r.requests, func(req request) bool { return r.mayHavePlaceholder(&req) }) {
+		return false, nil
+	}
+	p.verdict = r.decide(v, p.name, recs)
+	isDropped := len(r.requests) > 0 && !slices.ContainsFunc(r.outcomes, func(o outcome) bool { return o.action != Drop })
+	switch {
+	case !canHaveAddress(p.name) && slices.ContainsFunc(recs, func(rc rec) bool { return rc.address() }):
+		p.verdict = verdict{action: Hold, reason: strconv.Quote(p.name) + ": must be a host name, without scheme, port or path"}
+	case r.heldFor != "" && !isDropped:
+		p.verdict = verdict{action: Hold, reason: r.heldFor}
+	}
+	recs = r.withoutAddress(v, p.name, recs, &p.verdict)
+	if len(recs) == 0 && p.verdict.action != Drop {
+		return p.verdict.action == Keep && p.awaitObject(), nil
+	}
+	first := len(r.out.Endpoints)
+	if err := p.all(recs); err != nil {
+		return false, err
+	}
+	p.restrict(first)
+	return true, nil
 }
 
 // all publishes the records. They are sorted by set identifier, and addresses come first.
@@ -95,7 +133,8 @@ func (p *publisher) addresses(recs []rec) (err error) {
 	// narrowed means that the records may contain addresses of Gateways that the rule does not match.
 	narrowed := action == Keep && p.run.fromAny(recs, p.run.narrowed)
 	// mixed means that the records may contain addresses that must not be published, so the addresses are taken from the objects instead.
-	mixed := narrowed || action != Hold && p.run.fromAny(recs, func(i int) bool { return p.run.dropped(i) || p.run.requests[i].annotated })
+	hasUnpublished := func(i int) bool { return p.run.dropped(i) || p.run.requests[i].overrides.replacesStatus }
+	mixed := narrowed || (action != Hold && p.run.fromAny(recs, hasUnpublished))
 	if mixed && !p.run.fromAny(recs, func(i int) bool { return !p.run.dropped(i) }) {
 		action = Drop // even if claims with other set identifiers are published
 	}
@@ -300,7 +339,7 @@ func (p *publisher) representative(rc *rec) *claim.Ref {
 	for i := range p.run.requests {
 		ref := &p.run.requests[i].claim.Ref
 		req := &p.run.requests[i]
-		if ref.Name == "" || req.refused || p.verdict.action != Hold && (p.run.dropped(i) || req.absent && !req.placeholder) {
+		if ref.Name == "" || req.refused || p.verdict.action != Hold && (p.run.dropped(i) || req.isAbsent() && req.role != placeholder) {
 			continue
 		}
 		if p.verdict.action == Keep && rc.address() && p.run.lacksUsableTarget(p.view, i) {

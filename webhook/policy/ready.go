@@ -54,7 +54,7 @@ func passes(state, best health.State) bool {
 // excludeUnready excludes requests without ready endpoints if another request with the same action has ready endpoints. So a rewritten
 // address is never replaced by another object's own address. needReady are the remaining claims, of which at least one must be ready.
 // message names the claims without ready endpoints.
-func (r *run) excludeUnready(v *view, host string, recs []rec, all readiness) (needReady []claim.Ref, message string) {
+func (r *run) excludeUnready(v *view, all readiness) (needReady []claim.Ref, message string) {
 	winner, _ := r.winner()
 	if all == nil || winner == nil {
 		return nil, ""
@@ -89,9 +89,9 @@ func (r *run) excludeUnready(v *view, host string, recs []rec, all readiness) (n
 	}
 	if leaves {
 		for _, req := range others {
-			req.superseded = true
+			req.role = standby
 		}
-		r.evaluate(v, host, recs)
+		r.evaluate(v)
 	}
 	if len(failing) == 0 {
 		return needReady, r.facts.ReadyUnknown
@@ -132,7 +132,7 @@ func (r *run) delayUnseen(v *view, host string, recs []rec, states readiness) {
 // address yet, must not replace another one.
 func (req *request) foundByExternalDNS(host string, recs []rec) bool {
 	return !req.claim.Awaits(host) &&
-		(len(req.targets) == 0 || req.annotated || req.resolved(recs) || slices.ContainsFunc(recs, req.appearsIn))
+		(len(req.targets) == 0 || req.overrides.replacesStatus || req.resolved(recs) || slices.ContainsFunc(recs, req.appearsIn))
 }
 
 // cacheTime returns how long resolvers cache the records, as far as this is known before they are published; 0: the default.

@@ -8,61 +8,9 @@ import (
 	"github.com/spokedns/spokedns/webhook/claim"
 )
 
-// outdated returns why the host must be held if external-dns and the webhook have read different versions of its objects. Rules would
-// otherwise attribute the former address of one object to another object. A difference between endpoints and claims is not enough evidence,
-// because flags of external-dns can change names and targets.
-func (r *run) outdated(host string) (why string) {
-	if r.facts.Interrupted == "" && !claim.AnyChangedRecently(r.facts.Claims) {
-		return ""
-	}
-	for i := range r.found {
-		rc := &r.found[i]
-		ref, known := claim.ParseRef(rc.labels[endpoint.ResourceLabelKey])
-		watched, unreadable := r.facts.Claims.Watched(ref.Kind)
-		if !known || unreadable != "" {
-			continue
-		}
-		former, unknown := r.unexplained(claim.Report{Kind: ref.Kind, Host: host, SetID: rc.ep.SetIdentifier}, rc.targets)
-		if former == "" && unknown == "" { // otherwise the object can have the name by a template
-			former, unknown = r.unexplained(claim.Report{Kind: ref.Kind, Host: host, SetID: rc.ep.SetIdentifier}, []string{ref.String()})
-		}
-		switch {
-		case former != "":
-			return "external-dns has not read the last change of its objects yet: it still reports " + former
-		case unknown != "" && watched && r.facts.Interrupted != "":
-			return "external-dns reports " + unknown + ", and the objects may have changed: " + r.facts.Interrupted
-		}
-	}
-	return ""
-}
-
-// unexplained returns two examples of reported values that no current claim accounts for. former is a value that a claim had until
-// recently, and unknown is a value that no claim had recently. Each is "" if there is no such value.
-func (r *run) unexplained(report claim.Report, values []string) (former, unknown string) {
-	explains := func(req request) bool {
-		return req.claim.Causes(report) || req.claim.Kind == report.Kind && req.claim.Names(report.Host) && req.mayHaveAnyAddress(report.Host)
-	}
-	for _, report.Value = range values {
-		switch {
-		case slices.ContainsFunc(r.requests, explains):
-		case claim.Formerly(r.facts.Claims, report):
-			former = report.Value
-		default:
-			unknown = report.Value
-		}
-	}
-	return former, unknown
-}
-
-// mayHaveAnyAddress reports whether the request is a Service whose addresses are those of pods or nodes.
-func (req *request) mayHaveAnyAddress(host string) bool {
-	return req.claim.Kind == "service" && req.targets == nil && !req.claim.Awaits(host)
-}
-
-// attribute sets request.unclaimed and request.absent: which further reported addresses may belong to each request, and whether
-// external-dns reports no address of the request at all. external-dns only merges endpoints of one kind, but if endpoints of several kinds
-// are equal, it reports only one endpoint.
-func (r *run) attribute(host string) {
+// attribute sets request.unclaimed: which further reported addresses may belong to each request. external-dns only merges endpoints of one
+// kind, but if endpoints of several kinds are equal, it reports only one endpoint.
+func (r *run) attribute() {
 	anonymous := slices.ContainsFunc(r.requests, func(req request) bool { return req.claim.Kind == "" })
 	for j := range r.found {
 		rc := &r.found[j]
@@ -80,13 +28,6 @@ func (r *run) attribute(host string) {
 				req.unclaimed = append(req.unclaimed, unclaimed...)
 			}
 		}
-	}
-	for i := range r.requests {
-		req := &r.requests[i]
-		seen := slices.ContainsFunc(r.found, func(rc rec) bool { return rc.address() && req.appearsIn(rc) })
-		// If the targets of a claim are unknown, as with a headless Service, any reported address may belong to that claim.
-		known := req.targets != nil || req.claim.Awaits(host) || req.claim.LacksAddress(host) || claim.Source(req.claim.Kind) == "traefik-proxy"
-		req.absent = known && !req.labelOnly && !seen && len(req.unclaimed) == 0
 	}
 }
 
@@ -123,7 +64,7 @@ func (r *run) unclaimedIn(rc *rec, kind string) (targets []string) {
 // removeFiltered removes the requests of objects that the filters of external-dns exclude. An object stays if external-dns evidently
 // reports it, because the configuration may differ from the flags.
 func (r *run) removeFiltered(host string) {
-	filtered := func(req request) bool { return !req.labelOnly && r.policy.FilteredBy(req.claim, host) != "" }
+	filtered := func(req request) bool { return req.selection == notSelected }
 	if !slices.ContainsFunc(r.requests, filtered) {
 		return
 	}
@@ -132,7 +73,7 @@ func (r *run) removeFiltered(host string) {
 	var evident []request
 	for _, req := range all {
 		if filtered(req) && slices.ContainsFunc(r.found, func(rc rec) bool { return r.isEvidentIn(&req, host, &rc) }) {
-			req.deselected = claim.Deselected(r.facts.Claims, req.claim.Ref)
+			req.selection = r.selectionOfReported(req.claim)
 			evident = append(evident, req)
 		}
 	}

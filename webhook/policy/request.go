@@ -1,117 +1,151 @@
 package policy
 
 import (
-	"cmp"
 	"slices"
 	"strconv"
 
 	"sigs.k8s.io/external-dns/endpoint"
 
 	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/internal/retention"
 	"github.com/spokedns/spokedns/webhook/internal/spelling"
 )
 
 // request is a claim that requests one host name.
 type request struct {
-	claim         *claim.Claim
-	targets       []string // the claim's own targets; nil if they are unknown
-	annotated     bool     // targets were set by an annotation, and statusTargets are those of the object's status
-	statusTargets []string
-	unclaimed     []string     // addresses in the host's records of its kind that no claim has
-	ttl           endpoint.TTL // of the claim's annotation; 0: none
-	labelOnly     bool         // the claim is only known from the label of an endpoint
-	// addressless means that the claim only requests records without addresses, such as MX.
-	addressless bool
-	// withoutAddress means that this claim has no address for the host, but another one has. It does not affect the address.
-	withoutAddress bool
-	// unreported means that external-dns would report the claim if it had an address for the host, and that rules may include such claims.
-	unreported bool
-	// absent means that none of the addresses that external-dns reports is the claim's: it has none, or external-dns omits it.
-	absent        bool
-	lost          bool     // the object waits for an address, and the current view has published the name
-	published     []string // the values that are published for the object in the current view, if lost is set
-	deselected    bool     // the filters have only just begun to exclude the object, and external-dns still reports it
-	bySetID       bool     // its set identifiers limit it to some views
-	placeholder   bool     // the object has no address, so run.withoutAddress gives it a record in the current view
+	claim     *claim.Claim
+	state     retention.State // see classify
+	selection selection
+
+	targets       []string         // the claim's own targets; nil if they are unknown
+	statusTargets []string         // those of the object's status, if an annotation replaces them
+	unclaimed     []string         // addresses in the host's records of its kind that no claim has
+	awaited       []awaitedGateway // its Gateways that give it no address now
 	missing       missingInfo
 	missingReason string // why information is missing
-	texts         overrideTexts
-	overrides     overrideValues
 
-	refused    bool   // the claim is not allowed to use the name
-	superseded bool   // another claim is preferred in the current view
-	uncertain  string // why it is unknown whether the claim is allowed to use the name
+	ttl       endpoint.TTL // of the claim's annotation; 0: none
+	texts     overrideTexts
+	overrides overrideValues
+
+	refused   bool   // the claim is not allowed to use the name
+	uncertain string // why it is unknown whether the claim is allowed to use the name
+
+	// These fields belong to the current view.
+	role      role
+	published []string // the values that are published for an object that awaits an address
 }
 
-// missingInfo is which information about an object is unavailable.
+// selection is what externalDNSFilters says about an object.
+type selection int8
+
+const (
+	selected     selection = iota // the filters select it, or external-dns evidently has others
+	notSelected                   // the filters exclude it
+	justExcluded                  // the filters have only just begun to exclude it, and external-dns still reports it
+)
+
+// role is how a request takes part in the records of a view.
+type role int8
+
+const (
+	regular     role = iota
+	placeholder      // the object has no address, so run.withoutAddress gives it a record
+	standby          // another claim is preferred, or healthier
+)
+
+// missingInfo is which information about an object is unavailable. From classMissing on, each value includes the earlier ones.
 type missingInfo int8
 
 const (
-	nothingMissing missingInfo = iota
-	classMissing               // the object is known, but not its class
-	objectMissing              // only the object's name is known
+	nothingMissing      missingInfo = iota
+	kindUnwatched                   // only the object's name is known, and rules treat it as if it had nothing else
+	defaultClassMissing             // the Ingress has no class, and a default class may have been deleted before the webhook started
+	classMissing                    // the object is known, but not its class or its Gateways
+	objectMissing                   // only the object's name is known
+	namespaceMissing                // only the object's kind is known
 )
+
+// isLabelOnly reports whether the claim is only known from the label of an endpoint, or from an ownership record.
+func (req *request) isLabelOnly() bool {
+	return req.missing == kindUnwatched || req.missing >= objectMissing
+}
 
 // isUnreadable reports whether the claim's targets are unknown, because the webhook cannot read its object or its Gateways now.
 func (req *request) isUnreadable() bool {
-	return req.missing != nothingMissing && req.targets == nil && req.missingReason != claim.NotWanted
+	return req.missing >= classMissing && req.targets == nil && req.missingReason != claim.NotWanted
 }
+
+// hidesOthers reports whether the object's kind cannot be read now. external-dns names only one of the objects that request a host.
+func (req *request) hidesOthers() bool { return req.missing >= objectMissing && req.isUnreadable() }
 
 // byProperty reports whether the claim's overrides are read from the properties of its endpoints. This applies to DNSEndpoints, which have
 // properties in their spec, and to unwatched objects, whose annotations are unknown. For all other objects, the annotations are used,
 // because merged endpoints only have the properties of one claim.
 func (req *request) byProperty() bool {
-	return req.labelOnly || req.claim.Kind == "crd"
+	return req.isLabelOnly() || req.claim.Kind == "crd"
 }
 
-// gatherRequests sets r.requests to the requests of all claims that count for the host, sorted, and returns the claims. missing is why the
-// host must be held instead: an object should be known but is not, or external-dns has read another state of it.
-func (r *run) gatherRequests(host string, group []entry) (claims []*claim.Claim, missing string) {
-	r.requests, r.ignored, r.refused = r.requests[:0], nil, nil
+// gatherRequests sets r.requests and r.claims to all claims that count for the host, sorted. It sets r.heldFor if an object should be known
+// but is not, or if external-dns has read another state of it.
+func (r *run) gatherRequests(host string, group []entry) {
+	r.requests, r.claims, r.ignored, r.refused = r.requests[:0], nil, nil, nil
+	var covering []*claim.Claim
 	if r.facts.Claims != nil {
-		claims = withoutWildcards(r.facts.Claims.ByHost(host), host)
-		for _, c := range claims {
-			r.requests = append(r.requests, knownRequest(c, host))
-		}
+		covering = r.facts.Claims.ByHost(host)
+	}
+	r.claims = withoutWildcards(covering, host)
+	for _, c := range r.claims {
+		r.requests = append(r.requests, r.knownRequest(c, host))
 	}
 	unknown := r.followLabels(host, group)
-	missing = r.outdated(host)
-	if r.removeFiltered(host); len(r.requests) == 0 && unknown != "" {
-		return nil, unknown + " does not exist, or has not been read yet"
+	r.heldFor = r.outdated(host)
+	r.removeFiltered(host)
+	if len(r.requests) == 0 && unknown != "" {
+		r.claims, r.heldFor = nil, unknown+" does not exist, or has not been read yet"
+		return
 	}
-	if missing = cmp.Or(missing, r.unreadablePublisher(host)); missing != "" {
-		r.requests = r.requests[:0]
-		return claims, missing
-	}
-	if len(r.requests) == 0 && len(group) > 0 || r.hasAnonymousAddress() {
+	if (len(r.requests) == 0 && len(group) > 0) || r.hasAnonymousAddress() {
 		r.requests = append(r.requests, anonymous(group))
 	}
-	if !slices.EqualFunc(r.requests, claims, func(req request, c *claim.Claim) bool { return req.claim == c }) {
-		slices.SortFunc(r.requests, func(a, b request) int { return a.claim.Compare(b.claim.Ref) })
-		claims = make([]*claim.Claim, len(r.requests))
-		for i := range r.requests {
-			claims[i] = r.requests[i].claim
-		}
+	r.sortRequests()
+	if r.heldFor == "" { // otherwise an address may be the former one of another object
+		r.attribute()
+		r.heldFor = r.unreadablePublisher(host)
 	}
-	r.attribute(host)
-	r.checkAccess(host)
-	r.markWithoutAddress(group)
+	r.checkAccess(host, covering)
 	for i := range r.requests {
-		req := &r.requests[i]
-		req.unreported = r.policy.includesWithoutAddress && req.claim.LacksAddress(host) && canHaveAddress(host)
-		r.checkClass(req)
-		r.readOverrides(req)
-		r.limitToViewsOfSetIDs(req, host)
-		if req.deselected {
-			req.overrides.noView = "externalDNSFilters excludes it now, but external-dns has not read that change yet"
-		}
+		r.complete(&r.requests[i])
 	}
-	return claims, ""
+}
+
+// sortRequests sorts r.requests and updates r.claims, if requests were added or removed.
+func (r *run) sortRequests() {
+	if slices.EqualFunc(r.requests, r.claims, func(req request, c *claim.Claim) bool { return req.claim == c }) {
+		return
+	}
+	slices.SortFunc(r.requests, func(a, b request) int { return a.claim.Compare(b.claim.Ref) })
+	r.claims = make([]*claim.Claim, len(r.requests))
+	for i := range r.requests {
+		r.claims[i] = r.requests[i].claim
+	}
+}
+
+// complete adds everything to a request that the rules need.
+func (r *run) complete(req *request) {
+	req.awaited = r.policy.awaitedGateways(req, r.name)
+	req.state = r.classify(req)
+	r.checkClass(req)
+	r.readOverrides(req)
+	r.limitToViewsOfSetIDs(req, r.name)
+	if req.selection == justExcluded {
+		req.overrides.noView = "externalDNSFilters excludes it now, but external-dns has not read that change yet"
+	}
 }
 
 // limitToViewsOfSetIDs keeps a request out of all other views if each of its set identifiers names a view.
 func (r *run) limitToViewsOfSetIDs(req *request, host string) {
-	if len(r.policy.views) == 1 || req.labelOnly || len(req.claim.Annotations)+len(req.claim.SetIDs) == 0 {
+	if len(r.policy.views) == 1 || req.isLabelOnly() || len(req.claim.Annotations)+len(req.claim.SetIDs) == 0 {
 		return
 	}
 	var views []string
@@ -122,24 +156,27 @@ func (r *run) limitToViewsOfSetIDs(req *request, host string) {
 		}
 		views = append(views, view)
 	}
-	if !req.absent && !slices.ContainsFunc(r.found, func(rc rec) bool { return req.hasSetID(&rc) }) && len(r.found) > 0 {
+	if !req.isAbsent() && !slices.ContainsFunc(r.found, func(rc rec) bool { return req.hasSetID(&rc) }) && len(r.found) > 0 {
 		return // the annotation set-identifier has a prefix that external-dns does not read
 	}
 	if views != nil && req.overrides.views != nil {
 		views = slices.DeleteFunc(views, func(view string) bool { return !slices.Contains(req.overrides.views, view) })
 	}
 	if views != nil {
-		req.overrides.views, req.bySetID = views, true
+		req.overrides.views, req.overrides.bySetID = views, true
 	}
 }
 
 // checkClass checks whether the class of an Ingress exists in the cluster. Traefik and Contour need no IngressClass for their own kinds.
 func (r *run) checkClass(req *request) {
 	class, known, inRules := req.claim.IngressClass, r.facts.IngressClasses, r.policy.classesInRules
-	hadDefault := class == "" && req.claim.HasDefaultClass && req.missing == nothingMissing
-	if last := r.facts.LastDefaultClass; last != "" && hadDefault && r.policy.knownClasses {
+	lacksDefault := class == "" && req.claim.HasDefaultClass && req.missing == nothingMissing
+	switch last := r.facts.LastDefaultClass; {
+	case lacksDefault && last != "":
 		req.missing = classMissing
 		req.missingReason = "the default IngressClass " + strconv.Quote(last) + " was deleted: create it again, or give the Ingress a class"
+	case lacksDefault && r.policy.knownClasses:
+		req.missing = defaultClassMissing
 	}
 	if class == "" || req.claim.Kind != "ingress" || slices.Contains(known, class) || slices.Contains(inRules, class) {
 		return
@@ -164,28 +201,6 @@ func (r *run) checkClass(req *request) {
 		return
 	}
 	r.ignore(req, "class", class, why)
-}
-
-// markWithoutAddress sets request.withoutAddress for the claims that have no address while another claim has an address. A claim that is
-// only known from a label has no address if no address record comes from its kind, because external-dns only merges endpoints of one kind.
-func (r *run) markWithoutAddress(group []entry) {
-	if len(r.requests) < 2 {
-		return
-	}
-	anyAddress := false
-	for i := range r.requests {
-		req := &r.requests[i]
-		if req.refused {
-			continue
-		}
-		req.withoutAddress = req.addressless || req.labelOnly && !slices.ContainsFunc(group, func(e entry) bool {
-			return rank(e.ep.RecordType) < rankOther && req.claim.MergedWith(kindOf(e.ep.Labels[endpoint.ResourceLabelKey]))
-		})
-		anyAddress = anyAddress || !req.withoutAddress
-	}
-	for i := range r.requests {
-		r.requests[i].withoutAddress = r.requests[i].withoutAddress && anyAddress
-	}
 }
 
 // followLabels adds the requests of claims that are only known from the labels of endpoints, and the overrides in the properties of
@@ -219,7 +234,7 @@ func (r *run) followLabels(host string, group []entry) (missing string) {
 
 // anonymous returns the request for endpoints without a label.
 func anonymous(group []entry) request {
-	req := request{claim: &claim.Claim{}, labelOnly: true}
+	req := request{claim: &claim.Claim{}, missing: kindUnwatched}
 	for _, e := range group {
 		if _, labelled := claim.ParseRef(e.ep.Labels[endpoint.ResourceLabelKey]); !labelled {
 			req.texts.fromProperties(e.ep.ProviderSpecific)
@@ -238,8 +253,11 @@ func withoutWildcards(claims []*claim.Claim, host string) []*claim.Claim {
 }
 
 // knownRequest returns the request of a known claim.
-func knownRequest(c *claim.Claim, host string) request {
-	req := request{claim: c, addressless: c.OnlyBeside(host)}
+func (r *run) knownRequest(c *claim.Claim, host string) request {
+	req := request{claim: c}
+	if r.policy.FilteredBy(c, host) != "" {
+		req.selection = notSelected
+	}
 	if own := c.TargetsOf(host); len(own) > 0 {
 		req.targets = own
 	}
@@ -256,17 +274,22 @@ func knownRequest(c *claim.Claim, host string) request {
 // has not been read yet.
 func (r *run) requestByRef(ref claim.Ref, host string) (req request, ok bool) {
 	if r.facts.Claims == nil {
-		return request{claim: &claim.Claim{Ref: ref}, labelOnly: true}, true
+		return request{claim: &claim.Claim{Ref: ref}, missing: kindUnwatched}, true
 	}
 	if c := r.facts.Claims.ByRef(ref); c != nil {
-		return knownRequest(c, host), true
+		return r.knownRequest(c, host), true
 	}
 	watched, why := r.facts.Claims.Watched(ref.Kind)
 	switch {
 	case watched:
 		return request{}, false
 	case why != "":
-		return request{claim: &claim.Claim{Ref: ref}, labelOnly: true, missing: objectMissing, missingReason: why}, true
+		return unreadableRequest(ref, why), true
 	}
-	return request{claim: &claim.Claim{Ref: ref}, labelOnly: true}, true
+	return request{claim: &claim.Claim{Ref: ref}, missing: kindUnwatched}, true
+}
+
+// unreadableRequest returns the request of an object whose kind the webhook does not read, for this reason.
+func unreadableRequest(ref claim.Ref, why string) request {
+	return request{claim: &claim.Claim{Ref: ref}, missing: objectMissing, missingReason: why}
 }

@@ -86,6 +86,7 @@ func compile(c Config) *Policy {
 		}
 		for i, r := range v.Rules {
 			out.rules = append(out.rules, compileRule(i, r, p.targets))
+			p.gatewaysInRules = append(p.gatewaysInRules, out.rules[i].gateways...)
 			p.classesInRules = append(p.classesInRules, r.Match.IngressClasses...)
 		}
 		p.views = append(p.views, out)

@@ -3,13 +3,13 @@ package policy
 import (
 	"cmp"
 	"slices"
-	"strconv"
 	"strings"
 
 	"sigs.k8s.io/external-dns/endpoint"
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/internal/retention"
 )
 
 // run is the state of one call of Adjust, or of Parts. Its slices are reused for each host or part.
@@ -27,6 +27,9 @@ type run struct {
 	recs        []rec
 	viewRecs    []rec // the records of one view, if they differ from recs
 	requests    []request
+	claims      []*claim.Claim    // of the requests
+	heldFor     string            // why the host must be held in all views that do not exclude it
+	reviewed    *retention.Record // the argument of Review; nil in Adjust
 	ignored     []string
 	refused     []Refusal                  // of the current host; a new slice for each one
 	permissions map[string][]permission    // by namespace
@@ -37,8 +40,11 @@ type run struct {
 	pending     string                     // see Facts.Pending
 	late        bool
 
-	outcomes []outcome
-	spans    []int // outcomes[spans[i]:spans[i+1]] belong to requests[i]
+	// These fields belong to the current view.
+	recsInView   []rec
+	wasPublished bool // the host has an address, and one of its objects awaits an address
+	outcomes     []outcome
+	spans        []int // outcomes[spans[i]:spans[i+1]] belong to requests[i]
 }
 
 func newRun(p *Policy, f Facts) *run {
@@ -66,28 +72,27 @@ func emptied[T any](s []T, n int) []T {
 // host decides about one name in all views.
 func (r *run) host(name string, group []entry) error {
 	start := len(r.out.Endpoints)
-	r.name, r.pending, r.late = name, "", false
-	if r.facts.Pending != nil {
-		r.pending, r.late = r.facts.Pending(name)
-	}
-	var claims []*claim.Claim
-	var missing string
 	gathered, covered := false, false
 	for i := range r.policy.views {
 		v := &r.policy.views[i]
 		if !r.covers(v, name) {
 			continue
 		}
-		if covered = true; r.isUnreadable(v, name) {
+		covered = true
+		if r.isUnreadable(v, name) {
 			continue
 		}
 		if !gathered {
-			r.gatherRecs(group)
-			claims, missing = r.gatherRequests(name, group)
+			r.gather(name, group)
 			gathered = true
 		}
-		if err := r.hostIn(v, name, claims, missing); err != nil {
+		pub := publisher{run: r, view: v, name: name}
+		decided, err := pub.publish()
+		if err != nil {
 			return err
+		}
+		if decided {
+			r.report(&pub)
 		}
 	}
 	if !covered && len(group) > 0 {
@@ -115,60 +120,42 @@ func (r *run) isUnreadable(v *view, name string) bool {
 	return r.facts.Unreadable != nil && r.facts.Unreadable(v.name, name)
 }
 
-// hostIn decides about one name in one view.
-func (r *run) hostIn(v *view, name string, claims []*claim.Claim, missing string) error {
-	recs := r.recsOf(v.name)
-	r.markLost(v, name)
-	// An object without an address has no records. It still needs a decision if a rule may publish it anyway (unreported), or if its name
-	// is still published (lost).
-	requested := len(r.recs) > 0 || slices.ContainsFunc(r.requests, func(req request) bool { return req.unreported || req.lost })
-	var d verdict
-	switch {
-	case !requested:
-		return nil
-	case missing != "":
-		d = verdict{action: Hold, reason: missing}
-	case !canHaveAddress(name) && slices.ContainsFunc(recs, func(rc rec) bool { return isAddressType(rc.typ) }):
-		d = verdict{action: Hold, reason: strconv.Quote(name) + ": must be a host name, without scheme, port or path"}
-	default:
-		d = r.decide(v, name, recs)
-		recs = r.withoutAddress(v, name, recs, &d)
+// gather makes a name the current host, with the endpoints that external-dns reports for it.
+func (r *run) gather(name string, group []entry) {
+	r.name, r.pending, r.late = name, "", false
+	if r.facts.Pending != nil {
+		r.pending, r.late = r.facts.Pending(name)
 	}
-	if len(recs) == 0 && d.action != Drop {
-		if d.action != Keep {
-			return nil
-		}
-		why := r.awaitedAddress(v)
-		if why == "" {
-			return nil
-		}
-		d.action, d.reason = Hold, why // the caller decides how long the records stay
+	r.gatherRecs(group)
+	r.gatherRequests(name, group)
+}
+
+// enter makes v the current view, and returns the records that it can publish.
+func (r *run) enter(v *view) []rec {
+	r.recsInView, r.wasPublished = r.recsOf(v.name), false
+	for i := range r.requests {
+		r.requests[i].role = regular
+		r.findPublished(v, &r.requests[i])
 	}
-	pub, first := publisher{run: r, view: v, name: name, verdict: d}, len(r.out.Endpoints)
-	if err := pub.all(recs); err != nil {
-		return err
-	}
-	pub.restrict(first)
-	r.report(v, name, claims, &pub)
-	return nil
+	return r.recsInView
 }
 
 // report adds the Decision.
-func (r *run) report(v *view, name string, claims []*claim.Claim, pub *publisher) {
+func (r *run) report(pub *publisher) {
 	d := &pub.verdict
-	out := Decision{View: v.name, Host: name, Action: d.action, Rule: NoRule, Claims: claims, Share: d.by.share, Behind: d.needReady}
+	out := Decision{
+		View: pub.view.name, Host: r.name, Action: d.action, Rule: NoRule, Claims: r.claims, Share: d.by.share, Behind: d.needReady,
+	}
 	switch {
-	case d.by.rank == Refused && !pub.held:
-		out.Rule = Refused
-	case pub.held:
+	case pub.holds != holdsNothing:
 		out.Action = Hold
-	case d.by.rank == Override, d.by.rank == NoAddress:
+	case d.by.rank == Refused, d.by.rank == Override, d.by.rank == NoAddress:
 		out.Rule = d.by.rank
 	case d.by.rule != nil:
 		out.Rule, out.Name = d.by.rule.index, d.by.rule.name
 	}
 	out.Unreported = slices.ContainsFunc(r.requests, func(req request) bool {
-		return !req.annotated && slices.ContainsFunc(req.targets, func(t string) bool { return !hasTarget(r.recs, t) })
+		return !req.overrides.replacesStatus && slices.ContainsFunc(req.targets, func(t string) bool { return !hasTarget(r.recs, t) })
 	})
 	if out.Action == Rewrite {
 		out.Target = d.by.answer.name
@@ -176,7 +163,8 @@ func (r *run) report(v *view, name string, claims []*claim.Claim, pub *publisher
 	if d.action == Rewrite {
 		out.Site = d.by.answer.dynamicTarget()
 	}
-	if i := slices.IndexFunc(r.requests, func(req request) bool { return req.bySetID }); i >= 0 && out.Action == Drop && out.Rule == Override {
+	bySetID := func(req request) bool { return req.overrides.bySetID }
+	if i := slices.IndexFunc(r.requests, bySetID); i >= 0 && out.Action == Drop && out.Rule == Override {
 		d.note = "the set identifier of " + refText(r.requests[i].claim) + " names the only view that may publish it"
 	}
 	if r.pending != "" && out.Action == Keep {

@@ -59,50 +59,6 @@ type verdict struct {
 	dropped   []claim.Ref  // see Detail.Dropped
 }
 
-// possible appends all possible outcomes of the request to out. There are several only if unavailable information makes a difference.
-func (v *view) possible(req *request, host string, recs []rec, out []outcome) []outcome {
-	start := len(out)
-	out = v.byRules(req, host, recs, out)
-	published := slices.ContainsFunc(out[start:], func(o outcome) bool { return o.action != Drop })
-	if req.overrides.noView != "" && published {
-		out = append(out, outcome{action: Drop, rank: Override})
-	}
-	return out
-}
-
-// byRules appends the possible outcomes of the rules and the overrides to out.
-func (v *view) byRules(req *request, host string, recs []rec, out []outcome) []outcome {
-	start := len(out)
-	if req.refused || req.uncertain != "" {
-		out = append(out, outcome{action: Drop, rank: Refused})
-	}
-	if req.refused {
-		return out
-	}
-	add := func(o outcome) {
-		o = v.withOverrides(req, o)
-		if !slices.ContainsFunc(out[start:], func(b outcome) bool { return b.same(&o) }) {
-			out = append(out, o)
-		}
-	}
-	needsAddress := false
-	for i := range v.rules {
-		r := &v.rules[i]
-		m := r.match(req, host, recs)
-		if m == no {
-			needsAddress = needsAddress || r.mayDropLater(req, host)
-			continue
-		}
-		o := r.outcome()
-		o.evenWithoutAddress = o.evenWithoutAddress && !needsAddress
-		if add(o); m == yes {
-			return out
-		}
-	}
-	add(outcome{action: Keep, rank: len(v.rules)})
-	return out
-}
-
 // outcome returns the outcome for a request that the rule matches.
 func (r *rule) outcome() outcome {
 	o := outcome{
@@ -135,13 +91,10 @@ func (v *view) withOverrides(req *request, o outcome) outcome {
 // decide makes the decision for a host from all its requests: rewrite has priority over keep, and drop only removes the request itself.
 // Afterwards, r.outcomesOf(i) is the decision about request i.
 func (r *run) decide(v *view, host string, recs []rec) verdict {
-	for i := range r.requests {
-		r.requests[i].superseded, r.requests[i].placeholder = false, false
-	}
-	r.evaluate(v, host, recs)
+	r.evaluate(v)
 	dropped, ready := r.droppedBesideOthers(), r.readiness(v, host, recs)
-	chosen := r.applyPreference(v, host, recs, ready)
-	needReady, failing := r.excludeUnready(v, host, recs, ready)
+	chosen := r.applyPreference(v, recs, ready)
+	needReady, failing := r.excludeUnready(v, ready)
 	winner, differ := r.winner()
 	if reason := r.undecidedReason(winner); reason != "" {
 		return verdict{action: Hold, reason: reason}
@@ -161,15 +114,18 @@ func (r *run) decide(v *view, host string, recs []rec) verdict {
 }
 
 // evaluate finds the possible outcomes of every request. A request is dropped if it is superseded by a preferred or healthier request.
-func (r *run) evaluate(v *view, host string, recs []rec) {
+func (r *run) evaluate(v *view) {
 	r.outcomes, r.spans = r.outcomes[:0], append(r.spans[:0], 0)
 	for i := range r.requests {
-		if req := &r.requests[i]; req.superseded {
+		switch req := &r.requests[i]; {
+		case req.role == standby:
 			r.outcomes = append(r.outcomes, outcome{action: Drop, rank: superseded})
-		} else {
-			r.outcomes = v.possible(req, host, recs, r.outcomes)
-			if own := r.outcomes[r.spans[i]:]; len(own) == 1 && req.published != nil && !req.refused && req.overrides.noView == "" {
-				own[0] = r.byLostAddress(v, req, host, own[0])
+		case req.refused:
+			r.outcomes = append(r.outcomes, outcome{action: Drop, rank: Refused})
+		default:
+			r.outcomes = r.possible(v, req, r.outcomes)
+			if own := r.outcomes[r.spans[i]:]; len(own) == 1 && req.published != nil && req.overrides.noView == "" {
+				own[0] = r.byLostAddress(v, req, r.name, own[0])
 			}
 		}
 		r.spans = append(r.spans, len(r.outcomes))
@@ -186,7 +142,8 @@ func (r *run) dropped(i int) bool {
 
 // affectsAddress reports whether request i certainly affects the address of the host.
 func (r *run) affectsAddress(i int) bool {
-	return len(r.outcomesOf(i)) == 1 && !r.requests[i].withoutAddress && !r.requests[i].refused && r.outcomesOf(i)[0].rank != superseded
+	req := &r.requests[i]
+	return len(r.outcomesOf(i)) == 1 && !req.refused && req.role != standby && !r.isBesideAddress(req)
 }
 
 // droppedBesideOthers returns the claims that the view drops, if it publishes the host for another one.
@@ -253,8 +210,7 @@ func (r *run) undecidedReason(winner *outcome) (reason string) {
 			return o.action == Rewrite && o.outranks(winner) && !o.same(winner)
 		})
 		if matters || r.requests[i].overrides.noView != "" {
-			req := &r.requests[i]
-			return refText(req.claim) + ": " + cmp.Or(req.uncertain, req.missingReason, req.overrides.noView)
+			return r.requests[i].unknownReason()
 		}
 	}
 	return ""

@@ -15,10 +15,37 @@ func (c Config) IncludesWithoutAddress() bool {
 	})
 }
 
+// mayInclude reports whether external-dns would report the object if it had an address, and rules may publish such objects.
+func (r *run) mayInclude(req *request) bool {
+	return r.policy.includesWithoutAddress && req.claim.LacksAddress(r.name) && canHaveAddress(r.name)
+}
+
+// mayHavePlaceholder reports whether an object that external-dns omits may need a record in the current view.
+func (r *run) mayHavePlaceholder(req *request) bool {
+	return r.mayInclude(req) || r.hasLostAddress(req)
+}
+
+// needsPlaceholder reports whether request i needs a record although it has no address, if this is the action for the host.
+func (r *run) needsPlaceholder(i int, action Action) bool {
+	if !r.mayHavePlaceholder(&r.requests[i]) {
+		return false
+	}
+	isCertain := len(r.outcomesOf(i)) == 1
+	staysRewritten := r.hasLostAddress(&r.requests[i]) && isCertain && r.outcomesOf(i)[0].action == Rewrite
+	isRewritten := r.included(i) || staysRewritten
+	switch action {
+	case Rewrite:
+		return isRewritten
+	case Hold:
+		return isRewritten || !isCertain
+	}
+	return action == Drop
+}
+
 // included reports whether request i has no address, but is published because its rule has evenWithoutAddress.
 func (r *run) included(i int) bool {
 	outcomes := r.outcomesOf(i)
-	return r.requests[i].unreported && len(outcomes) == 1 && outcomes[0].evenWithoutAddress
+	return r.mayInclude(&r.requests[i]) && len(outcomes) == 1 && outcomes[0].evenWithoutAddress
 }
 
 // withoutAddress returns recs with a placeholder record for each object that external-dns omits because the object has no address. A
@@ -26,21 +53,11 @@ func (r *run) included(i int) bool {
 func (r *run) withoutAddress(v *view, host string, recs []rec, d *verdict) []rec {
 	added := false
 	for i := range r.requests {
-		req := &r.requests[i]
-		certain := len(r.outcomesOf(i)) == 1
-		// lost means that the name is published, but the object now waits for an address.
-		rewritten := r.included(i) || req.lost && certain && r.outcomesOf(i)[0].action == Rewrite
-		switch d.action {
-		case Rewrite:
-			req.placeholder = rewritten
-		case Hold:
-			req.placeholder = rewritten || !certain && (req.unreported || req.lost)
-		default:
-			req.placeholder = (req.unreported || req.lost) && d.action == Drop
-		}
-		if !req.placeholder {
+		if !r.needsPlaceholder(i, d.action) {
 			continue
 		}
+		req := &r.requests[i]
+		req.role = placeholder
 		own := r.unreportedRec(req.claim, host)
 		if own.view != "" && own.view != v.name || slices.ContainsFunc(recs, func(rc rec) bool { return rc.address() && rc.id == own.id }) {
 			continue
@@ -67,8 +84,8 @@ func (r *run) unreportedRec(c *claim.Claim, host string) rec {
 }
 
 // mayDropLater reports whether the rule drops by address, and may do so when the object of the request gets its address.
-func (r *rule) mayDropLater(req *request, host string) bool {
-	return r.action == Drop && len(r.cidrs) > 0 && req.unreported && req.claim.Pending && r.matchObject(req, host) != no
+func (r *run) mayDropLater(rule *rule, req *request) bool {
+	return rule.action == Drop && len(rule.cidrs) > 0 && r.mayInclude(req) && req.claim.Pending && rule.matchObject(req, r.name) >= later
 }
 
 // unreadableKinds returns why objects cannot be read, by kind. It returns nil unless a rule publishes objects without an address.

@@ -59,6 +59,8 @@ func (p *Provider) AdjustParts(
 // adjusting is the state of one Adjust, which handles the endpoints in parts. It collects what is still needed after a part is done.
 type adjusting struct {
 	*Provider
+	in       *request
+	known    policy.Facts // the same for all decisions of this Adjust
 	snapshot *zones.Snapshot
 	round    *decisionRound
 	compare  bool // whether the existing records are compared with the requested ones
@@ -69,6 +71,8 @@ type adjusting struct {
 	requested   []deletion.Key // the keys of the endpoints in the response
 	refused     []refusal
 	differences []difference
+
+	awaitsDeletion bool // a record contradicts the rules, and it is not known yet whether external-dns deletes it
 }
 
 func (p *Provider) adjust(ctx context.Context, in *request, respond func([]*endpoint.Endpoint)) error {
@@ -83,23 +87,19 @@ func (p *Provider) adjust(ctx context.Context, in *request, respond func([]*endp
 	}
 	outdated := p.noteInSync(in.all(), claims, time.Now())
 	p.addresses.noteSynchronization(claims)
-	reported, withoutAddress := deletion.Reported{}, p.hostsWithoutAddress(claims, snapshot)
-	for e := range in.all() {
-		reported.Add(e.Object)
-	}
+	withoutAddress := p.hostsWithoutAddress(claims, snapshot)
 	names := in.len + len(withoutAddress)
-	facts := p.facts(claims, snapshot)
 	a := &adjusting{
 		Provider: p, snapshot: snapshot, round: p.decisionLog.newRound(names), requested: make([]deletion.Key, 0, names),
+		in: in, known: p.facts(claims, snapshot),
 		policies: p.lastSharePolicies(snapshot),
 		compare:  p.config.Thorough || p.ownershipMismatches.comparisonDue(names, time.Now()),
 	}
-	if err := a.decide(ctx, in.parts(p.partSize, withoutAddress), facts, respond); err != nil {
+	if err := a.decide(ctx, in.parts(p.partSize, withoutAddress), respond); err != nil {
 		return err
 	}
 	notices := a.conclude(ctx)
-	kept, keptNotices, err := a.recordsToKeep(ctx,
-		deletion.Adjust{Began: began, Reported: reported, Requested: a.requested, Decisions: a.special})
+	kept, keptNotices, err := a.recordsToKeep(ctx, began)
 	if err != nil {
 		return err
 	}
@@ -113,7 +113,7 @@ func (p *Provider) adjust(ctx context.Context, in *request, respond func([]*endp
 	if ctx.Err() == nil { // otherwise external-dns does not get the response
 		p.progress.noteAdjust(claims, names, outdated, time.Now())
 		p.viewsChanged.Store(false)
-		stable := !p.config.OtherSources && len(kept) == 0 && !slices.ContainsFunc(a.special, dependsOnMoreThanObjects)
+		stable := !p.config.OtherSources && len(kept) == 0 && !a.awaitsDeletion && !slices.ContainsFunc(a.special, dependsOnMoreThanObjects)
 		// Predictable and allDecided read all objects, so they run on demand, and external-dns does not have to wait for them.
 		p.settled.Store(new(sync.OnceValue(func() bool { return stable && insync.Predictable(claims) && p.allDecided(claims) })))
 	}
@@ -122,8 +122,8 @@ func (p *Provider) adjust(ctx context.Context, in *request, respond func([]*endp
 
 // decide applies the rules to all parts, and responds with what the views can publish. If a DNS service fails, the decisions are still made
 // and stored, so that users can query them.
-func (a *adjusting) decide(ctx context.Context, parts iter.Seq[requestPart], facts policy.Facts, respond func([]*endpoint.Endpoint)) error {
-	rules := a.config.Policy.InParts(facts)
+func (a *adjusting) decide(ctx context.Context, parts iter.Seq[requestPart], respond func([]*endpoint.Endpoint)) error {
+	rules := a.config.Policy.InParts(a.known)
 	var failed error
 	for part := range parts {
 		result, err := rules.Adjust(part.endpoints, part.withoutAddress)

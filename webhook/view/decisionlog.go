@@ -14,7 +14,6 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
-	"github.com/spokedns/spokedns/webhook/internal/deletion"
 	"github.com/spokedns/spokedns/webhook/internal/zones"
 	"github.com/spokedns/spokedns/webhook/ownership"
 	"github.com/spokedns/spokedns/webhook/policy"
@@ -187,7 +186,8 @@ func (round *decisionRound) add(ctx context.Context, log *slog.Logger, decisions
 			before, known = round.before.previousDecisions[key]
 		}
 		isNew := !known || before.contentHash != latest.contentHash
-		if isNew && deletion.Excludes(d) && d.Rule != policy.Refused && len(round.dropped) < maxDroppedNotices {
+		excludes := d.Action == policy.Drop || d.Rule == policy.NoAddress
+		if isNew && excludes && d.Rule != policy.Refused && len(round.dropped) < maxDroppedNotices {
 			round.dropped = append(round.dropped, *d)
 		}
 		if !isNew {

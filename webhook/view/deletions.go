@@ -1,14 +1,18 @@
 package view
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"iter"
+	"slices"
 	"strings"
 	"time"
 
 	"sigs.k8s.io/external-dns/endpoint"
 
+	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/internal/deletion"
 	"github.com/spokedns/spokedns/webhook/internal/zones"
@@ -20,35 +24,60 @@ func (c *Config) rails() deletion.Settings {
 }
 
 func (p *Provider) deletionInput(snapshot *zones.Snapshot) deletion.Input {
-	var claims claim.Facts
-	if p.config.Claims != nil {
-		claims = p.config.Claims.Snapshot()
-	}
 	return deletion.Input{
-		Settings: p.config.rails(), Registry: p.config.Registry, Policy: p.config.Policy, Facts: p.facts(claims, snapshot),
+		Settings: p.config.rails(), Registry: p.config.Registry,
 		Views: &p.views, Snapshot: snapshot, Zoning: p.zones.Zoning(), Wrote: p.crdRegistry.wrote, Now: time.Now(),
 	}
 }
 
 // recordsToKeep returns the records that external-dns does not request and must not delete yet, and the notices about them.
-func (a *adjusting) recordsToKeep(ctx context.Context, result deletion.Adjust) (endpoints []*endpoint.Endpoint, notices []Notice, _ error) {
-	kept, refusals, err := a.deletions.ReviewUnrequested(a.deletionInput(a.snapshot), result)
+func (a *adjusting) recordsToKeep(ctx context.Context, began time.Time) (endpoints []*endpoint.Endpoint, notices []Notice, _ error) {
+	in := a.deletionInput(a.snapshot)
+	candidates, err := a.deletions.Unrequested(in, a.requested, began)
+	if err != nil {
+		return nil, nil, err
+	}
+	a.describe(candidates)
+	a.review(candidates, a.in, a.known)
+	reviewed, refusals := a.deletions.ReviewUnrequested(in, candidates)
 	a.reportRefusals(ctx, refusals)
-	for _, k := range kept {
-		for _, r := range k.RRsets {
-			e := &endpoint.Endpoint{Labels: endpoint.Labels{endpoint.ResourceLabelKey: k.Object}}
+	for _, k := range reviewed {
+		for _, r := range k.Kept {
+			e := &endpoint.Endpoint{Labels: endpoint.Labels{endpoint.ResourceLabelKey: k.Label}}
 			zones.Fill(e, r, a.views.SetID(a.views.ByName[k.View], r.SetID))
 			endpoints = append(endpoints, e)
 		}
+		a.awaitsDeletion = a.awaitsDeletion || (k.MustGo() && !k.IsIgnored)
 		if k.Announce {
-			notices = notice(notices, k.RequestedBy.String(), k.View, k.Name, Held, k.Explanation())
+			notices = notice(notices, k.Object.String(), k.View, k.Name, Held, k.Explanation())
 		}
 		if k.First {
-			a.log.WarnContext(ctx, "record kept, although external-dns no longer requests it",
-				"view", k.View, "record", k.RRsets[0].Key.String(), "reason", k.Explanation())
+			a.logKept(ctx, &k.Verdict)
 		}
 	}
-	return endpoints, notices, err
+	return endpoints, notices, nil
+}
+
+func (p *Provider) logKept(ctx context.Context, v *deletion.Verdict) {
+	message := "record kept, although external-dns no longer requests it"
+	if v.IsLeftOver() {
+		message = "record is still published, although the rules exclude it"
+	}
+	record := backend.Key{Name: v.Name, Type: v.Types[0], SetID: v.SetID}
+	p.log.WarnContext(ctx, message, "view", v.View, "record", record.String(), "reason", v.Explanation())
+}
+
+// leftOverNotes returns a message about the records that the rules exclude and external-dns does not delete, if there are any.
+func (p *Provider) leftOverNotes() []string {
+	left := slices.DeleteFunc(p.deletions.Pending(time.Now()), func(v deletion.Verdict) bool { return !v.IsLeftOver() })
+	if len(left) == 0 {
+		return nil
+	}
+	first := slices.MinFunc(left, func(a, b deletion.Verdict) int {
+		return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.View, b.View))
+	})
+	return []string{fmt.Sprintf("records that the rules exclude are still published (%d), such as %s in view %s: %s",
+		len(left), first.Name, first.View, first.Explanation())}
 }
 
 // checkOrigin returns a check that forbids to delete the records of another external-dns with the same owner ID.
@@ -64,7 +93,13 @@ func (p *Provider) checkOrigin(j *job) check {
 
 // checkDeletions returns a check that forbids the deletions of a job that are not due, or are blocked.
 func (p *Provider) checkDeletions(ctx context.Context, j *job, hasOwnership func() map[unitKey]bool, snapshot *zones.Snapshot) check {
-	verdicts, refusals := p.deletions.ReviewChanges(p.deletionInput(snapshot), recordChanges(j.entries, &outcome{}))
+	candidates, undecided := p.deletions.DeletedBy(recordChanges(j.entries, &outcome{}), snapshot)
+	var claims claim.Facts
+	if p.config.Claims != nil {
+		claims = p.config.Claims.Snapshot()
+	}
+	p.review(undecided, &request{registry: p.config.Registry}, p.facts(claims, snapshot))
+	verdicts, refusals := p.deletions.ReviewChanges(p.deletionInput(snapshot), candidates)
 	p.reportRefusals(ctx, refusals)
 	reported := false
 	return func(x *entry) error {

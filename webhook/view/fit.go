@@ -44,6 +44,8 @@ func (a *adjusting) fitAll(
 	}
 	fitted = slices.DeleteFunc(fitted, func(e *endpoint.Endpoint) bool { return e == nil })
 	refused := slices.Concat(refusals...)
+	a.withoutExcluded(before)
+	a.withoutExcluded(refused)
 	for _, r := range slices.Concat(before, refused) {
 		fitted = append(fitted, r.kept...)
 	}
@@ -118,8 +120,7 @@ func (p *Provider) refuse(
 	for _, existing := range p.keepable(snapshot)(v.Name, key.Name) {
 		inPlace := replaces(existing.RecordType, key.Type) || zones.IsAddressOrCNAME(existing.RecordType) && zones.IsAddressOrCNAME(key.Type) &&
 			!requested()[deletion.Key{View: v.Name, Name: key.Name, Type: existing.RecordType}]
-		existing.Targets = p.config.Policy.Allowed(v.Name, existing.RecordType, existing.Targets)
-		if inPlace && len(existing.Targets) > 0 && !zones.IsOwnershipText(existing) && existing.SetIdentifier == p.views.SetID(v, key.SetID) {
+		if inPlace && !zones.IsOwnershipText(existing) && existing.SetIdentifier == p.views.SetID(v, key.SetID) {
 			existing.Labels = e.Labels
 			r.kept = append(r.kept, existing)
 		}

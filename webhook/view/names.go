@@ -14,6 +14,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/internal/deletion"
+	"github.com/spokedns/spokedns/webhook/internal/retention"
 	"github.com/spokedns/spokedns/webhook/internal/work"
 	"github.com/spokedns/spokedns/webhook/internal/zones"
 	"github.com/spokedns/spokedns/webhook/policy"
@@ -139,6 +140,9 @@ func (p *Provider) knowledge() knowledge {
 		verdicts: map[uint64]deletion.Verdict{}, filteredZones: p.filtered(),
 	}
 	for _, v := range p.deletions.Pending(time.Now()) {
+		if v.IsReplaced && v.Action == deletion.Delete && !v.IsIgnored {
+			continue // the name has the state of the replacement
+		}
 		host := p.decisionLog.hostHash(v.View, v.Name)
 		if _, found := k.verdicts[host]; !found || v.Type == "" {
 			k.verdicts[host] = v
@@ -301,7 +305,7 @@ func (k *knowledge) stateByRules(v *zones.View, host string, exists bool) (s Sta
 	changed := k.decisions != nil && !k.config.Thorough && (k.outdatedHosts[host] || objectsDiffer(host, k.publishedObjects, k.facts))
 	key := k.decisionLog.hostHash(v.Name, host)
 	r, isPending := k.verdicts[key]
-	otherMayRequest := r.Cause == deletion.FilteredOut && r.IsRecent() && !k.config.rails().EmptiesZones() && !k.config.Thorough
+	otherMayRequest := r.Cause == retention.NotSelected && r.IsRecent() && !k.config.rails().EmptiesZones() && !k.config.Thorough
 	isPending = isPending && exists && !changed && !otherMayRequest
 	if why := k.failedChanges[key]; why != "" && (!isPending || r.Action == deletion.Delete) {
 		return Failed, why
@@ -326,7 +330,7 @@ func (k *knowledge) stateByRules(v *zones.View, host string, exists bool) (s Sta
 	case k.mismatches[key] != "":
 		return LeftAlone, k.mismatches[key]
 	case exists && k.differingHosts[key] != 0:
-		return Waiting, "external-dns has not updated its records yet"
+		return Waiting, "external-dns has not updated its records yet. If it does not, check its --policy: create-only never updates"
 	case exists:
 		return Published, d.detail
 	case within(host, k.filteredZones):
@@ -345,9 +349,13 @@ func stateOf(v deletion.Verdict) State {
 	switch {
 	case v.Action == deletion.Block:
 		return Failed
-	case v.Cause == deletion.ObjectIncomplete || v.Cause == deletion.ObjectUnreadable:
+	case v.Action == deletion.Delete:
+		return Leaving
+	case v.Cause == retention.ObjectIncomplete || v.Cause == retention.Held:
 		return Held
-	case v.Cause == deletion.OtherPublisher:
+	case v.Cause == retention.ReplacementRefused:
+		return Refused
+	case v.Cause == retention.OtherPublisher:
 		return LeftAlone
 	}
 	return Leaving
@@ -362,19 +370,36 @@ func (k *knowledge) stateOfUnrequested(v *zones.View, host string) (s State, why
 	for _, e := range existing {
 		owner = cmp.Or(owner, k.snapshot.LabelsOf(v.Name, host, e.RecordType)[endpoint.OwnerLabelKey])
 	}
-	emptying := len(k.decisions) == 0 && k.config.rails().EmptiesZones()
-	cause, why, object := deletion.CauseOf(v.Name, host, k.facts, k.config.Policy, emptying)
 	switch {
-	case len(existing) == 0 && cause == deletion.FilteredOut && k.lacksAddress(object, host):
-		return Dropped, why
 	case len(existing) == 0:
-		return Unasked, why
+		return k.stateOfMissing(v, host)
 	case owner == "":
 		return Foreign, "the record has no ownership record, and external-dns does not request the name, so it is not changed"
 	case k.config.Registry.Doubts(owner):
 		return Foreign, "external-dns does not own it: its owner ID is " + owner
 	}
-	return Leaving, why
+	return Leaving, k.findingFor(v, host).Reason
+}
+
+// stateOfMissing returns the state of a name that has no records, and that external-dns does not request.
+func (k *knowledge) stateOfMissing(v *zones.View, host string) (s State, why string) {
+	switch found := k.findingFor(v, host); {
+	case found.Cause == retention.NotSelected && k.lacksAddress(found.Object, host):
+		return Dropped, found.Reason
+	case found.Cause == retention.ExcludedByRule:
+		return Unasked, "external-dns does not report " + found.Object.String() + ", and the rules exclude it from this view"
+	default:
+		return Unasked, found.Reason
+	}
+}
+
+// findingFor returns what would be decided about the address of a host that external-dns does not request.
+func (k *knowledge) findingFor(v *zones.View, host string) retention.Finding {
+	record := &retention.Record{View: v.Name, Name: host}
+	if len(k.decisions) == 0 && k.config.rails().EmptiesZones() {
+		record.Filter = retention.EmptyLabelFilter
+	}
+	return k.config.Policy.InParts(policy.Facts{Claims: k.facts}).Review(record, nil)
 }
 
 // lacksAddress reports whether an object requests the host without having an address for it.

@@ -96,6 +96,32 @@ func (r *request) all() iter.Seq[*insync.Endpoint] {
 	}
 }
 
+// byHost returns the endpoints of some canonical host names.
+func (r *request) byHost(hosts []string) map[string][]*reported {
+	buckets, found := make(map[uint32]bool, len(hosts)), map[string][]*reported{}
+	for _, host := range hosts {
+		buckets[r.bucketOf(host)] = true
+	}
+	for _, block := range r.blocks {
+		for i := range block {
+			if !buckets[block[i].bucket] {
+				continue
+			}
+			if name, err := backend.Name(block[i].Host); err == nil {
+				found[name] = append(found[name], &block[i])
+			}
+		}
+	}
+	return found
+}
+
+func endpointsOf(all []*reported) (endpoints []*endpoint.Endpoint) {
+	for _, x := range all {
+		endpoints = append(endpoints, (&reusedEndpoint{objectLabel: endpoint.Labels{}}).set(x))
+	}
+	return endpoints
+}
+
 // requestPart contains all endpoints of some host names.
 type requestPart struct {
 	endpoints      []*endpoint.Endpoint

@@ -224,6 +224,9 @@ func (s *store) gateway(k key) (*gateway, string) {
 	return nil, s.missing("gateway", gateways, k)
 }
 
+// notSeenYet is why an object is unknown if its resource can be read: external-dns may have seen it before the webhook.
+const notSeenYet = "not seen yet"
+
 // missing returns why an object is not in the store, or "" if it does not exist.
 func (s *store) missing(what, id string, k key) string {
 	why := s.unknown(id)
@@ -231,7 +234,7 @@ func (s *store) missing(what, id string, k key) string {
 	case s.confirmedMissing[lookup{id, k}], why == "" && s.state[id].State == Absent:
 		return ""
 	case why == "":
-		why = "not seen yet"
+		why = notSeenYet
 	}
 	return what + " " + k.String() + ": " + why
 }

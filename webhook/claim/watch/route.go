@@ -152,11 +152,11 @@ func (r *route) claim(s *store) *claim.Claim {
 	selects, selected := r.reader.keep.Gateway, map[string][]string{}
 	for _, p := range r.parents {
 		a, why := s.attach(p)
-		if why != "" {
-			c.Unknown = why
+		if why != "" && (c.Unknown == "" || c.Unconfirmed) {
+			c.Unknown, c.Unconfirmed = why, strings.HasSuffix(why, notSeenYet)
 		}
 		if r.reader.keep.Gateways && !p.accepted {
-			c.Parents = append(c.Parents, s.named(p, a))
+			c.Parents = append(c.Parents, r.parentOf(s, p, a))
 		}
 		if a == nil {
 			continue
@@ -169,7 +169,7 @@ func (r *route) claim(s *store) *claim.Claim {
 		}
 		listeners := r.listeners(s, p, a)
 		if r.reader.keep.Gateways && len(listeners) > 0 {
-			c.Gateways = append(c.Gateways, r.gatewayOf(a, listeners))
+			c.Gateways = append(c.Gateways, r.gatewayOf(p, a, listeners))
 		}
 		for host, serving := range r.servedHosts(listeners) {
 			perHost[host], classes[host] = merge(perHost[host], a.targets), merge(classes[host], []string{a.class})
@@ -177,7 +177,7 @@ func (r *route) claim(s *store) *claim.Claim {
 				selected[host] = merge(selected[host], a.targets)
 			}
 			if selects != nil || r.reader.keep.Gateways || r.reader.keep.WithoutAddress && len(a.targets) == 0 {
-				addGateway(&c, host, r.gatewayOf(a, serving))
+				addGateway(&c, host, r.gatewayOf(p, a, serving))
 			}
 		}
 	}
@@ -203,7 +203,7 @@ func (r *route) awaitsSelected(s *store) bool {
 	return slices.ContainsFunc(r.parents, func(p parent) bool {
 		a, _ := s.attach(p)
 		if a == nil {
-			return r.reader.keep.Gateway(s.named(p, nil))
+			return r.reader.keep.Gateway(r.parentOf(s, p, nil))
 		}
 		serves := func(other parent) bool {
 			return other.accepted && other.resource == p.resource && other.key == p.key && len(r.servedHosts(r.listeners(s, other, a))) > 0
@@ -263,12 +263,41 @@ func (r *route) servedHosts(listeners []listener) map[string][]listener {
 	return hosts
 }
 
-// gatewayOf describes, for a claim, a parent that serves the Route with these listeners.
-func (r *route) gatewayOf(a *attachment, listeners []listener) claim.Gateway {
+// gatewayOf describes, for a claim, a parent that serves the Route with these listeners according to its status. Some controllers leave
+// entries for former references there. external-dns uses them, but rules must only see the listeners that the spec still names.
+func (r *route) gatewayOf(p parent, a *attachment, listeners []listener) claim.Gateway {
 	g := a.gateway
-	if r.reader.keep.Gateways {
-		g.Class, g.Targets = a.class, a.targets
-		for _, l := range listeners {
+	if !r.reader.keep.Gateways {
+		return g
+	}
+	g.Class, g.Targets, g.Listeners = a.class, a.targets, []string{}
+	for _, l := range listeners {
+		names := func(ref parent) bool {
+			return !ref.accepted && ref.resource == p.resource && ref.key == p.key && ref.selects(&l)
+		}
+		if slices.ContainsFunc(r.parents, names) {
+			g.Listeners = append(g.Listeners, l.name)
+		}
+	}
+	return g
+}
+
+// selects reports whether a reference to a parent includes one of its listeners.
+func (p parent) selects(l *listener) bool {
+	return (p.section == "" || p.section == l.name) && (p.port == 0 || p.port == l.port)
+}
+
+// parentOf describes, for a claim, a reference in the Route's spec. a is nil if the parent is unknown.
+func (r *route) parentOf(s *store, p parent, a *attachment) claim.Gateway {
+	g := s.named(p, a)
+	if a == nil {
+		g.Missing = true
+		return g
+	}
+	g.Targets, g.Hosts = a.targets, slices.Sorted(maps.Keys(r.servedHosts(r.listeners(s, p, a))))
+	for _, l := range a.listeners {
+		g.AllListeners = append(g.AllListeners, l.name)
+		if p.section == "" && p.port == l.port && p.port != 0 {
 			g.Listeners = append(g.Listeners, l.name)
 		}
 	}

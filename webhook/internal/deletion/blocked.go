@@ -52,7 +52,7 @@ func (t *Tracker) Restore(all []Blocked, now time.Time) {
 
 // shareBeforeRestart returns the Share that blocked a deletion before the webhook's restart, or 0. It ignores blocks that began after the
 // zone was first read, because Tracker.pending has them. If a view was renamed, the blocks under its former name are used.
-func (r *review) shareBeforeRestart(d *candidate) (share float64) {
+func (r *review) shareBeforeRestart(d *Candidate) (share float64) {
 	readSince := r.readSince[zoneKey{d.View, d.viewZone.Zone}]
 	for _, before := range r.blocked {
 		if !readSince.IsZero() && !before.Since.Before(readSince) {
@@ -74,7 +74,7 @@ func (r *review) recentlyRead(zone zoneKey) bool {
 }
 
 // updateBlocked stores which deletions are blocked now. Blocks are kept in zones that are unreadable, or have only just become readable.
-func (r *review) updateBlocked(candidates []*candidate) {
+func (r *review) updateBlocked(candidates []*Candidate) {
 	next := map[blockedKey]Blocked{}
 	readSince, reviewed := map[zoneKey]time.Time{}, map[string]bool{}
 	for i := range r.Snapshot.Contents {

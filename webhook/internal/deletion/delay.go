@@ -3,7 +3,7 @@ package deletion
 import (
 	"time"
 
-	"github.com/spokedns/spokedns/webhook/internal/zones"
+	"github.com/spokedns/spokedns/webhook/internal/retention"
 )
 
 // Settings are the section rails of the configuration.
@@ -21,23 +21,21 @@ const filteredDelay = 5 * time.Minute
 
 // delay returns how long a record is kept after external-dns has stopped requesting it. If expires is false, it is kept until the cause
 // changes.
-func (s Settings) delay(why Cause) (wait time.Duration, expires bool) {
+func (s Settings) delay(why retention.Cause) (wait time.Duration, expires bool) {
 	switch why {
-	case ExcludedByRule:
+	case retention.ExcludedByRule, retention.Replaced:
 		return 0, true
-	case NoObjectLeft, KindMissing:
+	case retention.NoObjectLeft, retention.DefinitionMissing:
 		return s.DeleteAfter, true
-	case ObjectIncomplete:
+	case retention.ObjectIncomplete:
 		return max(s.DeleteAfter, s.KeepAddresses), true
-	case FilteredOut:
+	case retention.NotSelected:
 		if s.Limit.Share < 1 && s.DeleteAfter > 0 {
 			return filteredDelay, true
 		}
 		return min(s.DeleteAfter, filteredDelay), true
-	case ObjectUnreadable:
+	case retention.Held:
 		return 0, s.EmptiesZones()
-	case ZoneJustAdded:
-		return zones.Settled + s.DeleteAfter, true // a forecast for users, because NoObjectLeft usually follows
 	}
 	return 0, false
 }

@@ -1,32 +1,14 @@
-// Package deletion decides whether external-dns may delete a record that it owns and no longer requests.
+// Package deletion decides when external-dns may delete a record that it owns and no longer requests. Package retention decides why the
+// record is kept. This package adds the delay for that cause (Settings.delay), and the limit on deletions (applyLimit).
 //
-// The decision has three steps: setCauseAndDelay determines why the record is not requested, Settings.delay how long it is kept for that
-// cause, and applyLimit whether too many records would be deleted at once.
+// The delay begins again when the cause changes, and after a restart. The limit counts the RRsets of one owner in one zone of a view. A
+// blocked deletion stays blocked until an object requests the record again, or a higher limit allows it. A restart keeps the block for the
+// records of the same namespace.
 //
-//	cause             delay                                       limit (rails.maxDeleteShare)
-//	ExcludedByRule    none                                        applies
-//	NoObjectLeft      rails.deleteAfter                           applies
-//	KindMissing       rails.deleteAfter                           applies
-//	ObjectIncomplete  rails.keepAddresses, at least deleteAfter   applies after the delay, and counts these records separately
-//	FilteredOut       5 minutes (1)                               applies after a minute at most, even below rails.maxDeleteMin
-//	ZoneJustAdded     1 minute; then another cause follows        does not apply
-//	ObjectUnreadable  until the cause changes (2)                 does not apply
-//	OtherPublisher    until the cause changes, or a restart       does not apply
-//
-//	(1) None if rails.deleteAfter is 0. At most rails.deleteAfter if rails.maxDeleteShare is 1 or more.
-//	(2) None while the zones are emptied; see Settings.EmptiesZones.
-//
-// The delay begins again when the cause changes, and after a restart. A blocked deletion stays blocked until the record is requested again,
-// its cause changes, or a higher limit allows it. The limit counts the RRsets of one owner in one zone of a view. A restart keeps the block
-// for the records of the same namespace, with any cause to which the limit applies.
-//
-// The webhook calls [Tracker.ReviewUnrequested] in each Adjust, and adds the kept records to its response, so that external-dns plans no
-// deletion. In an Apply, [Tracker.CheckOrigin] and [Tracker.ReviewChanges] check the deletions that external-dns has planned all the same.
-// The first blocked deletions are left to the Apply, because only that shows whether external-dns deletes at all.
-//
-// A record never gets here while the response to Adjust has it for another reason: another object requests its name, package policy holds
-// the name or rewrites an object that has lost its address, or the view cannot store its replacement. Package share keeps the records of
-// other clusters. And external-dns only deletes records with its owner ID, and only with --policy=sync.
+// In each Adjust, the webhook gets the candidates from [Tracker.Unrequested], sets their findings, and calls [Tracker.ReviewUnrequested].
+// It adds the kept records to its response, so that external-dns plans no deletion. In an Apply, [Tracker.CheckOrigin],
+// [Tracker.DeletedBy] and [Tracker.ReviewChanges] check the deletions that external-dns has planned. The first blocked deletions are left
+// to the Apply, because only that shows whether external-dns deletes at all.
 package deletion
 
 import (
@@ -37,7 +19,6 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/internal/zones"
 	"github.com/spokedns/spokedns/webhook/ownership"
-	"github.com/spokedns/spokedns/webhook/policy"
 )
 
 // Tracker stores the history of records, and uses it to decide about their deletion (see Verdict). It is safe for concurrent use.
@@ -72,8 +53,6 @@ func NewTracker() *Tracker {
 type Input struct {
 	Settings
 	Registry ownership.Registry
-	Policy   *policy.Policy
-	Facts    policy.Facts
 	Views    *zones.Views
 	Snapshot *zones.Snapshot
 	Zoning   *zones.Zoning // the current zones of the views, which can be newer than Snapshot.Zoning

@@ -3,7 +3,9 @@ package deletion
 import (
 	"errors"
 	"fmt"
+	"iter"
 	"log/slog"
+	"slices"
 	"testing"
 	"time"
 
@@ -12,6 +14,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/backend/memory"
 	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/internal/retention"
 	"github.com/spokedns/spokedns/webhook/internal/zones"
 	"github.com/spokedns/spokedns/webhook/ownership"
 	"github.com/spokedns/spokedns/webhook/policy"
@@ -22,7 +25,7 @@ const publishedNames = 10
 func host(i int) string { return fmt.Sprintf("h%d.example.org", i) }
 
 // inputWith returns the input for a zone whose names were all published for ingress/shop/web.
-func inputWith(t *testing.T, objects claim.Facts) Input {
+func inputWith(t *testing.T) (Input, *policy.Policy) {
 	t.Helper()
 	service, openErr := memory.New(memory.Config{Zones: []string{"example.org"}})
 	drop := policy.Rule{Match: policy.Match{IngressClasses: []string{"internal"}}, Action: policy.Drop}
@@ -38,8 +41,8 @@ func inputWith(t *testing.T, objects claim.Facts) Input {
 	v := &zones.View{Name: "public", Zones: []string{"example.org"}, Backend: service}
 	in := Input{
 		Settings: Settings{Limit: Limit{Share: 0.5, Always: 2}, DeleteAfter: 30 * time.Second, KeepAddresses: time.Hour},
-		Registry: ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "me"}), Policy: rules, Facts: policy.Facts{Claims: objects},
-		Views: &zones.Views{All: []*zones.View{v}, Names: []string{v.Name}, ByName: map[string]*zones.View{v.Name: v}},
+		Registry: ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "me"}),
+		Views:    &zones.Views{All: []*zones.View{v}, Names: []string{v.Name}, ByName: map[string]*zones.View{v.Name: v}},
 	}
 	labels := []string{"a", "b", "c", "d", "e"}
 	gauge := func(n int) *prometheus.GaugeVec {
@@ -57,7 +60,7 @@ func inputWith(t *testing.T, objects claim.Facts) Input {
 		t.Fatal(err)
 	}
 	in.Zoning = lister.Zoning()
-	return in
+	return in, rules
 }
 
 func TestEachCauseHasItsDelayAndLimit(t *testing.T) {
@@ -72,39 +75,39 @@ func TestEachCauseHasItsDelayAndLimit(t *testing.T) {
 		foreign, newZone bool
 		others           int // how many more names are not requested
 
-		cause       Cause
+		cause       retention.Cause
 		delay       time.Duration
 		first, last Action // the action at the start, and two hours later
 	}{
 		"a rule drops the name": {
-			object: ingress("internal", "10.0.0.1"), cause: ExcludedByRule, first: Delete, last: Delete,
+			object: ingress("internal", "10.0.0.1"), cause: retention.ExcludedByRule, first: Delete, last: Delete,
 		},
 		"the object is deleted": {
-			cause: NoObjectLeft, delay: 30 * time.Second, first: Wait, last: Delete,
+			cause: retention.NoObjectLeft, delay: 30 * time.Second, first: Wait, last: Delete,
 		},
 		"half of the names are deleted": {
-			others: 4, cause: NoObjectLeft, delay: 30 * time.Second, first: Wait, last: Delete,
+			others: 4, cause: retention.NoObjectLeft, delay: 30 * time.Second, first: Wait, last: Delete,
 		},
 		"most names are deleted": {
-			others: 5, cause: NoObjectLeft, delay: 30 * time.Second, first: Block, last: Block,
+			others: 5, cause: retention.NoObjectLeft, delay: 30 * time.Second, first: Block, last: Block,
 		},
 		"the CRD is missing": {
-			unwatched: true, cause: KindMissing, delay: 30 * time.Second, first: Wait, last: Delete,
+			unwatched: true, cause: retention.DefinitionMissing, delay: 30 * time.Second, first: Wait, last: Delete,
 		},
 		"the object has no address": {
-			object: ingress("public"), cause: ObjectIncomplete, delay: time.Hour, first: Wait, last: Delete,
+			object: ingress("public"), cause: retention.ObjectIncomplete, delay: time.Hour, first: Wait, last: Delete,
 		},
 		"the object is filtered out": {
-			object: ingress("public", "10.0.0.1"), cause: FilteredOut, delay: 5 * time.Minute, first: Wait, last: Delete,
+			object: ingress("public", "10.0.0.1"), cause: retention.NotSelected, delay: 5 * time.Minute, first: Wait, last: Delete,
 		},
 		"no object can be read": {
-			unwatched: true, whyUnwatched: "forbidden", others: 9, cause: ObjectUnreadable, first: Keep, last: Keep,
+			unwatched: true, whyUnwatched: "forbidden", others: 9, cause: retention.Held, first: Keep, last: Keep,
 		},
 		"another program created the records": {
-			foreign: true, others: 9, cause: OtherPublisher, first: Keep, last: Keep,
+			foreign: true, others: 9, cause: retention.OtherPublisher, first: Keep, last: Keep,
 		},
 		"the zone is new": {
-			newZone: true, cause: ZoneJustAdded, delay: 90 * time.Second, first: Wait, last: Wait,
+			newZone: true, cause: retention.NoObjectLeft, delay: 90 * time.Second, first: Wait, last: Wait,
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -113,7 +116,8 @@ func TestEachCauseHasItsDelayAndLimit(t *testing.T) {
 				objects.Put(c.object)
 			}
 			objects.Watch("ingress", !c.unwatched, c.whyUnwatched)
-			in, adjust := inputWith(t, objects.Snapshot()), Adjust{}
+			in, rules := inputWith(t)
+			var requested []Key
 			if !c.foreign {
 				tracker.NoteExisting(in.Snapshot)
 			}
@@ -121,11 +125,17 @@ func TestEachCauseHasItsDelayAndLimit(t *testing.T) {
 				in.Zoning.Of[in.Zoning.Places[0]] = zones.Membership{Since: start}
 			}
 			for i := 1 + c.others; i < publishedNames; i++ {
-				adjust.Requested = append(adjust.Requested, Key{View: "public", Name: host(i), Type: "A"})
+				requested = append(requested, Key{View: "public", Name: host(i), Type: "A"})
 			}
 			verdictAt := func(now time.Time) Verdict {
 				in.Now = now
-				if _, _, err := tracker.ReviewUnrequested(in, adjust); err != nil || len(tracker.Pending(now)) != 1+c.others {
+				candidates, err := tracker.Unrequested(in, requested, time.Time{})
+				for _, d := range candidates {
+					d.SetFinding(rules.InParts(policy.Facts{Claims: objects.Snapshot()}).Review(&d.Record, nil))
+				}
+				tracker.ReviewUnrequested(in, candidates)
+				tracker.DeletedBy(attempts(candidates), in.Snapshot)
+				if err != nil || len(tracker.Pending(now)) != 1+c.others {
 					t.Fatalf("%v; pending: %v", err, tracker.Pending(now))
 				}
 				return tracker.Pending(now)[0]
@@ -136,4 +146,13 @@ func TestEachCauseHasItsDelayAndLimit(t *testing.T) {
 			}
 		})
 	}
+}
+
+// attempts returns the changes with which external-dns deletes the candidates.
+func attempts(candidates []*Candidate) iter.Seq[Change] {
+	var changes []Change
+	for _, d := range candidates {
+		changes = append(changes, Change{ViewZone: d.viewZone, Key: d.rrsets[0].Key, Old: d.rrsets[0]})
+	}
+	return slices.Values(changes)
 }

@@ -36,19 +36,23 @@ func typeGroup(typ string) string {
 // recordState is what the webhook remembers about the records of a Key, whose Type is a typeGroup.
 type recordState struct {
 	origins [3]origin // how each RRset of the group was created; see the method origin
+	types   uint8     // the RRsets of the group that the last Adjust requested; a bit for each indexOf
 	adjust  uint32    // the number of the last Adjust in which external-dns requested the record; 0 if it never did
 	began   int64     // when that Adjust began, in Unix nanoseconds
 }
 
 // origin returns the origin of the RRset with a type.
-func (s *recordState) origin(typ string) *origin {
+func (s *recordState) origin(typ string) *origin { return &s.origins[indexOf(typ)] }
+
+// indexOf distinguishes the types of a typeGroup.
+func indexOf(typ string) int {
 	switch typ {
 	case endpoint.RecordTypeAAAA:
-		return &s.origins[1]
+		return 1
 	case endpoint.RecordTypeCNAME:
-		return &s.origins[2]
+		return 2
 	}
-	return &s.origins[0]
+	return 0
 }
 
 // recordStates has the states of all records, by their keys without the name, and then by name: there can be 100,000 names, but few views,

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/internal/retention"
 	"github.com/spokedns/spokedns/webhook/internal/zones"
 	"github.com/spokedns/spokedns/webhook/ownership"
 )
@@ -17,28 +18,28 @@ type Limit struct {
 	Always int     // this many deletions are always allowed
 }
 
-// isLimited reports whether deletions with this cause count towards the limit, and can be blocked by it.
-func (c Cause) isLimited() bool {
-	return c != OtherPublisher && c != ZoneJustAdded && c != ObjectUnreadable
+// isLimited reports whether a deletion counts towards the limit, and can be blocked by it.
+func (d *pendingDeletion) isLimited() bool {
+	return !d.deleteAt.IsZero() && !d.isReplaced && d.newZone == ""
 }
 
 // applyLimit blocks deletions in a zone if they are more than rails.maxDeleteShare of the records with the same owner ID: external-dns also
 // requests deletions if it has lost its permissions or its cluster. If the objects of a single namespace are gone, only that namespace is
 // blocked. A blocked deletion stays blocked, because the number of deletions falls while objects are restored one by one.
-func (r *review) applyLimit(candidates []*candidate, zone zones.ViewZone) {
+func (r *review) applyLimit(candidates []*Candidate, zone zones.ViewZone) {
 	limit := r.Limit
 	type group struct {
 		owner      string
 		incomplete bool // the cause is ObjectIncomplete, which is often temporary, so these records must not block other deletions
 	}
-	groups := map[group][]*candidate{}
+	groups := map[group][]*Candidate{}
 	for _, d := range candidates {
 		if max(d.blockedShare, d.restoredShare) < limit.Share {
 			d.blockedShare, d.restoredShare = 0, 0 // the limit was raised to allow the deletion
 		}
-		otherMayRequest := d.cause == FilteredOut && r.verdict(d).IsDelayed() && r.verdict(d).IsRecent()
-		if !otherMayRequest && d.cause.isLimited() {
-			key := group{d.owner, d.cause == ObjectIncomplete}
+		otherMayRequest := d.finding.Cause == retention.NotSelected && r.verdict(d).IsDelayed() && r.verdict(d).IsRecent()
+		if !otherMayRequest && d.isLimited() {
+			key := group{d.owner, d.finding.Cause == retention.ObjectIncomplete}
 			groups[key] = append(groups[key], d)
 		}
 	}
@@ -50,7 +51,7 @@ func (r *review) applyLimit(candidates []*candidate, zone zones.ViewZone) {
 		deletions, filtered := map[string]int{}, 0
 		for _, d := range grouped {
 			deletions[ownership.Namespace(d.object)] += len(d.rrsets)
-			if d.cause == FilteredOut {
+			if d.finding.Cause == retention.NotSelected {
 				filtered += len(d.rrsets)
 			}
 		}
@@ -69,7 +70,7 @@ func (r *review) applyLimit(candidates []*candidate, zone zones.ViewZone) {
 			if key.incomplete && r.verdict(d).IsDelayed() {
 				continue
 			}
-			if d.cause == FilteredOut && blockFiltered || slices.Contains(blocked, ownership.Namespace(d.object)) {
+			if d.finding.Cause == retention.NotSelected && blockFiltered || slices.Contains(blocked, ownership.Namespace(d.object)) {
 				d.blockedShare = limit.Share
 			}
 		}

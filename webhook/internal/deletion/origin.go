@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"slices"
 	"time"
 
 	"github.com/spokedns/spokedns/webhook/backend"
@@ -80,12 +81,22 @@ func (t *Tracker) noteRequested(requested []Key, began time.Time) {
 	t.adjusts++
 	for _, key := range requested {
 		state := t.states.add(key.group())
+		if state.adjust != t.adjusts {
+			state.types = 0
+		}
+		state.types |= 1 << indexOf(key.Type)
 		*state.origin(key.Type), state.adjust, state.began = originRequested, t.adjusts, began.UnixNano()
 	}
 }
 
 // requests reports whether external-dns requested a record in its last Adjust. The caller must hold mu.
 func (t *Tracker) requests(key Key) bool { return t.states.get(key).adjust == t.adjusts }
+
+// requestsRRset is requests for a single type. The caller must hold mu.
+func (t *Tracker) requestsRRset(key Key) bool {
+	state := t.states.get(key.group())
+	return state.adjust == t.adjusts && state.types&(1<<indexOf(key.Type)) != 0
+}
 
 // originOf returns the origin of a record whose ownership record names object. If external-dns had deleted the record for the same object,
 // the record counts as restored from a backup, and not as created by another program.
@@ -134,7 +145,15 @@ func (t *Tracker) CheckOrigin(c Change, registry ownership.Registry, isReplaced 
 	if created == originManual && isReplaced() {
 		return nil
 	}
+	if pending, known := t.pending[GroupOf(c.View, c.Key)]; known && created != originManual && pending.overridesOrigin(c.Key.Type) {
+		return nil
+	}
 	return created.deletionError(c.Owner, c.Object, registry.Elsewhere(c.Object))
+}
+
+// overridesOrigin reports whether package retention has decided to delete an RRset, although it knew the origin.
+func (d *pendingDeletion) overridesOrigin(typ string) bool {
+	return d.finding.MustGo() && slices.Contains(d.types, typ)
 }
 
 // deletionError returns why a record with that origin must not be deleted, or nil. elsewhere reports whether its object is outside the

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/spokedns/spokedns/webhook/internal/retention"
 	"github.com/spokedns/spokedns/webhook/internal/zones"
 	"github.com/spokedns/spokedns/webhook/ownership"
 )
@@ -26,14 +27,14 @@ func (t *Tracker) Refusals() []string {
 	return slices.Sorted(maps.Values(t.limitMessages))
 }
 
-func (r *review) refusalIn(zone zones.ViewZone, candidates []*candidate) (_ Refusal, found bool) {
+func (r *review) refusalIn(zone zones.ViewZone, candidates []*Candidate) (_ Refusal, found bool) {
 	refusal := Refusal{View: zone.View.Name, Zone: zone.Zone, ByNamespace: map[string]int{}}
-	var example *candidate
+	var example *Candidate
 	for _, d := range candidates {
 		if r.verdict(d).isReportedAsBlocked() {
 			refusal.Records += len(d.rrsets)
 			refusal.ByNamespace[ownership.Namespace(d.object)] += len(d.rrsets)
-			if example == nil || d.cause == FilteredOut {
+			if example == nil || d.finding.Cause == retention.NotSelected {
 				example = d
 			}
 		}
@@ -45,7 +46,7 @@ func (r *review) refusalIn(zone zones.ViewZone, candidates []*candidate) (_ Refu
 	refusal.Message = fmt.Sprintf("refused to delete %d records in view %s, zone %s: that is more than %.0f%% of the records of owner %q%s. "+
 		"Example: %s: %s. If the deletion is intended, raise rails.maxDeleteShare until it is done",
 		refusal.Records, refusal.View, refusal.Zone, example.blockedShare*100, example.owner, namespaceList(refusal.ByNamespace),
-		example.Name, example.reason)
+		example.Name, example.finding.Reason)
 	return refusal, true
 }
 

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/internal/retention"
 	"github.com/spokedns/spokedns/webhook/internal/zones"
 )
 
@@ -18,50 +19,87 @@ type Change struct {
 	TakenOver     bool   // external-dns took ownership of the record after another program had created it
 }
 
-// ReviewChanges returns a Verdict for each deletion among changes, keyed by GroupOf. A deletion needs no Verdict if the name keeps or gets
-// another record of that group.
-func (t *Tracker) ReviewChanges(in Input, changes iter.Seq[Change]) (map[Key]Verdict, []Refusal) {
-	candidates := deletedBy(changes, in.Snapshot)
+// DeletedBy returns the records that changes delete without a replacement. undecided are those of them that need a finding, because the
+// last Adjust did not know that external-dns owns them.
+func (t *Tracker) DeletedBy(changes iter.Seq[Change], snapshot *zones.Snapshot) (all, undecided []*Candidate) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	for _, d := range candidates {
-		before, known := t.pending[d.Key]
-		d.requestHints, t.sawDeletion = before.requestHints, true
-		// If external-dns deletes a record that it has just requested, that record conflicts with another requested record.
-		d.excluded = d.excluded || !known && t.requests(d.Key)
+	byName := t.deletionsByName(changes)
+	for c := range changes {
+		if deleted := byName[c.Key.Name]; deleted != nil && c.New != nil {
+			byName[c.Key.Name] = slices.DeleteFunc(deleted, func(d *Candidate) bool { return d.IsReplacedBy(c.Key.Type, c.Key.SetID) })
+		}
 	}
-	r := &review{Tracker: t, Input: in}
-	refusals, verdicts := r.decide(candidates), map[Key]Verdict{}
-	for _, d := range candidates {
-		verdicts[d.Key] = r.verdict(d)
+	for _, d := range slices.Concat(slices.Collect(maps.Values(byName))...) {
+		if t.hasReplacement(d, snapshot) {
+			continue
+		}
+		all, t.sawDeletion = append(all, d), true
+		if before, known := t.pending[d.Key]; known {
+			d.finding = before.finding
+			continue
+		}
+		if t.requests(d.Key) { // external-dns deletes a record that it has just requested if that conflicts with another requested one
+			d.Record.Replacement = retention.ReplacementRequested
+		}
+		undecided = append(undecided, d)
 	}
-	return verdicts, refusals
+	return all, undecided
 }
 
-func deletedBy(changes iter.Seq[Change], snapshot *zones.Snapshot) []*candidate {
-	candidates := map[Key]*candidate{}
+// deletionsByName returns the deletions among the changes of one zone, and stores that external-dns has attempted them.
+func (t *Tracker) deletionsByName(changes iter.Seq[Change]) map[string][]*Candidate {
+	byName := map[string][]*Candidate{}
 	for c := range changes {
 		if c.New != nil || c.Old == nil {
 			continue
 		}
 		key := GroupOf(c.View, c.Key)
-		if candidates[key] == nil {
-			candidates[key] = &candidate{Key: key, viewZone: c.ViewZone, pendingDeletion: pendingDeletion{owner: c.Owner, object: c.Object}}
+		i := slices.IndexFunc(byName[key.Name], func(d *Candidate) bool { return d.Key == key })
+		if i < 0 {
+			i = len(byName[key.Name])
+			byName[key.Name] = append(byName[key.Name], t.newCandidate(key, c.ViewZone, c.Owner, c.Object))
 		}
-		candidates[key].rrsets = append(candidates[key].rrsets, c.Old)
-	}
-	for c := range changes {
-		if c.New != nil {
-			delete(candidates, GroupOf(c.View, c.Key))
-		}
-	}
-	for key, d := range candidates {
-		for _, existing := range snapshot.RRsets(d.viewZone.View, d.Name) {
-			deleted := slices.ContainsFunc(d.rrsets, func(s *backend.RRset) bool { return s.Key == existing.Key })
-			if !deleted && GroupOf(d.viewZone.View, existing.Key) == key {
-				delete(candidates, key)
-			}
+		byName[key.Name][i].add(c.Old)
+		if before, known := t.pending[key]; known {
+			before.attempted = true
+			t.pending[key] = before
 		}
 	}
-	return slices.Collect(maps.Values(candidates))
+	return byName
+}
+
+// hasReplacement reports whether a record that takes the place of a deleted one already exists, and stays.
+func (t *Tracker) hasReplacement(d *Candidate, snapshot *zones.Snapshot) bool {
+	for _, existing := range snapshot.RRsets(d.viewZone.View, d.Name) {
+		key := KeyOf(d.viewZone.View, existing.Key)
+		isDeleted := key.SetID == d.SetID && slices.Contains(d.types, key.Type)
+		if !isDeleted && (key.group() == d.Key || (t.requestsRRset(key) && d.IsReplacedBy(key.Type, key.SetID))) {
+			return true
+		}
+	}
+	return false
+}
+
+// unwrittenReplacement is why a record is kept whose replacement is not among the changes.
+const unwrittenReplacement = "not deleted, because its replacement is not written. " +
+	"Check external-dns's --managed-record-types, and whether the name has records of another owner"
+
+// ReviewChanges returns a Verdict for each candidate of DeletedBy, keyed by GroupOf. The candidates must have their findings.
+func (t *Tracker) ReviewChanges(in Input, candidates []*Candidate) (map[Key]Verdict, []Refusal) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for _, d := range candidates {
+		d.isReplaced = false // DeletedBy has found no replacement, so the limit applies
+	}
+	r := &review{Tracker: t, Input: in}
+	refusals, verdicts := r.decide(candidates), map[Key]Verdict{}
+	for _, d := range candidates {
+		v := r.verdict(d)
+		if v.Cause == retention.Replaced {
+			v.Action, v.Reason = Keep, unwrittenReplacement
+		}
+		verdicts[d.Key] = v
+	}
+	return verdicts, refusals
 }

@@ -1,11 +1,9 @@
 package deletion
 
 import (
-	"fmt"
 	"time"
 
 	"github.com/spokedns/spokedns/webhook/internal/zones"
-	"github.com/spokedns/spokedns/webhook/policy"
 )
 
 // review is one run that decides whether some records, the candidates, may be deleted. Its creator holds Tracker.mu.
@@ -15,13 +13,13 @@ type review struct {
 	complete bool // the candidates are all records that are not requested, and not only the records that an Apply deletes
 }
 
-func (r *review) verdict(d *candidate) Verdict { return d.verdict(d.Key, r.Now) }
+func (r *review) verdict(d *Candidate) Verdict { return d.verdict(d.Key, r.Now) }
 
-// decide sets the cause, the delay and the effect of the limit for each candidate, and stores them.
-func (r *review) decide(candidates []*candidate) (refusals []Refusal) {
-	byZone, objects := map[zones.ViewZone][]*candidate{}, r.Policy.InParts(r.Facts)
+// decide sets the delay and the effect of the limit for each candidate, and stores them.
+func (r *review) decide(candidates []*Candidate) (refusals []Refusal) {
+	byZone := map[zones.ViewZone][]*Candidate{}
 	for _, d := range candidates {
-		r.setCauseAndDelay(d, objects)
+		r.setDelay(d)
 		byZone[d.viewZone] = append(byZone[d.viewZone], d)
 	}
 	for zone, some := range byZone {
@@ -36,10 +34,7 @@ func (r *review) decide(candidates []*candidate) (refusals []Refusal) {
 		r.nextDue = time.Time{}
 	}
 	for _, d := range candidates {
-		r.pending[d.Key] = d.pendingDeletion
-		if r.verdict(d).Action == Wait && (r.nextDue.IsZero() || d.deleteAt.Before(r.nextDue)) {
-			r.nextDue = d.deleteAt
-		}
+		r.store(d)
 	}
 	for _, refusal := range refusals {
 		r.limitMessages[zoneKey{refusal.View, refusal.Zone}] = refusal.Message
@@ -48,30 +43,39 @@ func (r *review) decide(candidates []*candidate) (refusals []Refusal) {
 	return refusals
 }
 
-func (r *review) setCauseAndDelay(d *candidate, objects policy.Parts) {
-	for _, set := range d.rrsets {
-		d.types = append(d.types, set.Type)
+// store remembers a candidate for the next review, and when that review is due.
+func (r *review) store(d *Candidate) {
+	r.pending[d.Key] = d.pendingDeletion
+	if r.verdict(d).Action == Wait && (r.nextDue.IsZero() || d.deleteAt.Before(r.nextDue)) {
+		r.nextDue = d.deleteAt
 	}
-	d.since, d.requestedAt = r.Now, time.Unix(0, r.states.get(d.Key).began)
-	d.cause, d.reason, d.requestedBy = d.findCause(r.Facts.Claims, r.Policy, objects)
-	if d.cause == FilteredOut && r.Facts.Interrupted != "" { // the object may have lost its address since
-		d.cause, d.reason = ObjectUnreadable, fmt.Sprintf("cannot check whether %s still requests it: %s", d.requestedBy, r.Facts.Interrupted)
-	}
+}
+
+func (r *review) setDelay(d *Candidate) {
 	before, known := r.pending[d.Key]
-	if known && before.cause == d.cause {
-		d.since, d.blockedShare, d.announced = before.since, before.blockedShare, before.announced
+	d.progress = progress{since: r.Now}
+	switch hasNoObject := !before.finding.HasObject() && !d.finding.HasObject(); {
+	case known && before.finding.Cause == d.finding.Cause && before.newZone == "":
+		d.progress = before.progress
+	case known && hasNoObject: // the objects may be restored one by one, after their CRD
+		d.blockedShare = before.blockedShare
 	}
+	d.attempted = d.attempted || !r.complete
 	d.restoredShare = before.restoredShare
 	if !known && r.recentlyRead(zoneKey{d.View, d.viewZone.Zone}) {
 		d.restoredShare = r.shareBeforeRestart(d)
 	}
-	if zone := r.Zoning.Of[d.viewZone]; r.Now.Sub(zone.Since) < zones.Settled {
-		d.cause, d.since, d.blockedShare, d.reason = ZoneJustAdded, zone.Since, 0, zone.Recently(d.viewZone)
-	}
-	if d.blockedShare == 0 && d.cause.isLimited() {
-		d.blockedShare = d.restoredShare
-	}
-	if wait, expires := r.delay(d.cause); expires {
+	wait, expires := r.delay(d.finding.Cause)
+	if expires {
 		d.deleteAt = d.since.Add(wait)
+	}
+	// The names of a zone that has just joined can be missing from a request. That is no reason to doubt an exclusion or a replacement.
+	zone := r.Zoning.Of[d.viewZone]
+	if expires && r.Now.Sub(zone.Since) < zones.Settled && !d.finding.MustGo() {
+		d.progress, d.newZone = progress{since: zone.Since}, zone.Recently(d.viewZone)
+		d.deleteAt = zone.Since.Add(zones.Settled + wait)
+	}
+	if d.blockedShare == 0 && d.isLimited() {
+		d.blockedShare = d.restoredShare
 	}
 }

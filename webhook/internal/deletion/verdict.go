@@ -1,10 +1,12 @@
 package deletion
 
 import (
+	"cmp"
 	"fmt"
+	"strings"
 	"time"
 
-	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/internal/retention"
 	"github.com/spokedns/spokedns/webhook/internal/zones"
 )
 
@@ -22,11 +24,12 @@ const (
 // Verdict is the decision about a record at one time. Its Type is "" for A, AAAA and CNAME, which are decided together.
 type Verdict struct {
 	Key
+	retention.Finding
 	Action       Action
-	Cause        Cause
 	Since, Until time.Time // when the cause was first found, and when its delay ends; Until is zero if the delay never ends
-	Reason       string    // the cause, for users
-	RequestedBy  claim.Ref // the object that still requests the record, if there is one
+	Types        []string  // of the RRsets
+	IsReplaced   bool      // the name has, or is to get, another record in its place
+	IsIgnored    bool      // external-dns could have deleted the record, and has not tried to
 
 	at time.Time
 }
@@ -42,11 +45,13 @@ func (v Verdict) Explanation() string {
 		return v.Reason + BlockedAdvice
 	case v.Action == Keep:
 		return v.Reason
-	case v.at.Sub(v.Until) > otherInstanceGrace:
-		return fmt.Sprintf("%s. The record can be deleted since %s, but external-dns has not done so. "+
-			"Check its --policy: upsert-only and create-only never delete", v.Reason, zones.Stamp(v.Until))
+	case v.Action == Wait:
+		return fmt.Sprintf("%s. If that does not change, it is deleted at %s", v.Reason, zones.Stamp(v.Until))
+	case v.IsIgnored:
+		return fmt.Sprintf("%s, but external-dns does not delete its %s record. Check its --policy: upsert-only and create-only never delete. "+
+			"Set --policy=sync, or delete the record by hand", v.Reason, strings.Join(v.Types, " and "))
 	}
-	return fmt.Sprintf("%s. If that does not change, it is deleted at %s", v.Reason, zones.Stamp(v.Until))
+	return v.Reason + ". external-dns may delete it now"
 }
 
 // IsRecent reports whether another external-dns that shares the webhook may not have synchronized since the cause was found.
@@ -54,6 +59,11 @@ func (v Verdict) IsRecent() bool { return v.at.Sub(v.Since) < otherInstanceGrace
 
 // IsDelayed reports whether the delay has an end, and has not reached it.
 func (v Verdict) IsDelayed() bool { return v.at.Before(v.Until) }
+
+// IsLeftOver reports whether the rules do not allow the record, and it only exists because external-dns does not delete it.
+func (v Verdict) IsLeftOver() bool {
+	return v.IsIgnored && v.MustGo()
+}
 
 // isReportedAsBlocked reports whether a blocked deletion is worth an alert. It is not while the cause is recent and the delay is still
 // running, because the object may return.
@@ -63,23 +73,45 @@ func (v Verdict) isReportedAsBlocked() bool {
 
 // pendingDeletion is why a record is not requested any more, and when external-dns may delete it.
 type pendingDeletion struct {
-	cause Cause
-	requestHints
-	owner         string    // the owner ID in the ownership record
-	object        string    // the object for which the record was published, from the ownership record; "" if unknown
-	types         []string  // the types of the RRsets; other RRsets of the same typeGroup can belong to another program
-	since         time.Time // when the cause was first found
+	finding    retention.Finding
+	isReplaced bool     // see Verdict.IsReplaced
+	owner      string   // the owner ID in the ownership record
+	object     string   // the object for which the record was published, from the ownership record; "" if unknown
+	types      []string // the types of the RRsets; other RRsets of the same typeGroup can belong to another program
+
 	deleteAt      time.Time // when the delay ends; zero: the record is kept until the cause changes
-	reason        string    // the cause, for users
-	requestedBy   claim.Ref // the object that still requests the record, if there is one
-	blockedShare  float64   // the rails.maxDeleteShare that blocks the deletion; 0 if the deletion is not blocked
+	newZone       string    // a message if the delay is longer, because the zone has just joined its view
 	restoredShare float64   // the blockedShare before the webhook's restart
-	announced     bool      // see Kept.First
+	progress
+}
+
+// progress is what has happened to a pending deletion since its cause was found.
+type progress struct {
+	since        time.Time // when the cause was first found
+	blockedShare float64   // the rails.maxDeleteShare that blocks the deletion; 0 if the deletion is not blocked
+	offeredAt    time.Time // when the record was first left out of a response, so that external-dns could delete it
+	attempted    bool      // external-dns has requested the deletion
+	announced    bool      // see Reviewed.First
+}
+
+// planTime is longer than external-dns needs between the response to an Adjust and its Apply.
+const planTime = 10 * time.Second
+
+// ignoredAt returns from when external-dns evidently does not delete the record, or zero if it has tried to, or had no opportunity.
+func (p *progress) ignoredAt() time.Time {
+	if p.offeredAt.IsZero() || p.attempted {
+		return time.Time{}
+	}
+	return p.offeredAt.Add(planTime)
 }
 
 func (d *pendingDeletion) verdict(key Key, now time.Time) Verdict {
-	v := Verdict{key, Delete, d.cause, d.since, d.deleteAt, d.reason, d.requestedBy, now}
+	v := Verdict{Key: key, Finding: d.finding, Action: Delete, Since: d.since, Until: d.deleteAt, at: now}
+	v.Types, v.IsReplaced = d.types, d.isReplaced
+	v.Reason = cmp.Or(d.newZone, v.Reason)
+	v.IsIgnored = !d.ignoredAt().IsZero() && !now.Before(d.ignoredAt())
 	switch {
+	case v.IsIgnored: // the limit does not matter to an external-dns that never deletes
 	case d.blockedShare > 0:
 		v.Action = Block
 	case d.deleteAt.IsZero():

@@ -1,0 +1,144 @@
+// Package retention decides whether an existing record stays if the rules do not publish it. It is pure.
+//
+// Package policy describes the objects that request the record, Decide turns that description into a Cause, and package deletion adds the
+// delay of that Cause and the limit on deletions. docs/design/records.md has the reasons.
+package retention
+
+import "slices"
+
+// Cause is why a record is kept or deleted. If objects give different causes, the later one in this list applies.
+type Cause int8
+
+// The causes, each with the time for which it keeps a record.
+const (
+	ExcludedByRule     Cause = iota // not at all: the view must not have the record
+	Replaced                        // until the record is written that takes its place
+	NoObjectLeft                    // rails.deleteAfter: no object requests the record
+	DefinitionMissing               // rails.deleteAfter, and again when the CRD of its object is back
+	NotSelected                     // five minutes: its object is complete, but external-dns does not select it
+	ObjectIncomplete                // rails.keepAddresses: an object waits for an address, a Gateway or a class, or for external-dns
+	Held                            // while it lasts: information that the rules need is unavailable
+	ReplacementRefused              // while it lasts: the view cannot store the record that would take its place
+	OtherPublisher                  // until a restart: another program has created the record with the same owner ID
+)
+
+// Decide returns why a record is kept or deleted. objects are all that request it, or may do so.
+func Decide(record *Record, objects []Object) Finding {
+	kept := longestKept(record, objects)
+	exclusion, isExcluded := exclusionOf(record, objects)
+	isReplaced := record.Replacement == ReplacementRequested
+	// The origin of a record does not matter if it must go, and was published for an object of this external-dns.
+	ignoresOrigin := (isExcluded || isReplaced) && slices.ContainsFunc(objects, Object.isOwnAndSelected)
+	switch {
+	case record.Foreign != "" && !ignoresOrigin:
+		return Finding{Cause: OtherPublisher, Reason: record.Foreign}
+	case isExcluded:
+		return exclusion
+	case isReplaced:
+		return Finding{Cause: Replaced, Reason: "a requested record takes its place"}
+	case record.Replacement == ReplacementNotStorable:
+		kept = Finding{Cause: ReplacementRefused, Reason: record.Refusal + "; the existing record is kept"}
+	case kept.Cause == NotSelected && record.Interrupted != "": // the object may have lost its address since
+		kept.Cause, kept.Reason = Held, Uncheckable(kept.Object, record.Interrupted)
+	}
+	kept.Withdrawn = withdrawnFrom(record, objects)
+	return kept
+}
+
+// cause returns why one object keeps a record, or NoObjectLeft if it does not.
+func (o Object) cause() Cause {
+	if o.Result == Excluded {
+		return NoObjectLeft
+	}
+	switch o.State {
+	case Unreadable:
+		return Held
+	case AwaitsAddress, AwaitsGateway, AddressUnknown, NotReportedYet:
+		return ObjectIncomplete
+	case WithoutAddress:
+		return o.ifOwn(ObjectIncomplete)
+	case Omitted, FilteredOut:
+		return o.ifOwn(NotSelected)
+	case KindMissing:
+		return DefinitionMissing
+	}
+	if o.Result == Unknown {
+		return o.Cause
+	}
+	return NoObjectLeft // external-dns reports the object, so it is published with other records
+}
+
+// ifOwn returns a cause only for the record's own object. Another object in this state will not be published, so nothing waits for it.
+func (o Object) ifOwn(cause Cause) Cause {
+	if o.Own {
+		return cause
+	}
+	return NoObjectLeft
+}
+
+// longestKept returns the cause of the object that keeps the record for the longest time.
+func longestKept(record *Record, objects []Object) Finding {
+	longest := Finding{Cause: NoObjectLeft, Reason: record.Unrequested}
+	for _, o := range objects {
+		if cause := o.cause(); cause > longest.Cause {
+			longest = Finding{Cause: cause, Reason: o.Reason, Object: o.Ref}
+		}
+	}
+	return longest
+}
+
+// exclusionOf returns why the view must not have a record, if there is evidence for that.
+func exclusionOf(record *Record, objects []Object) (_ Finding, found bool) {
+	if len(record.Forbidden) > 0 && len(record.Forbidden) == len(record.Values) {
+		return Finding{Cause: ExcludedByRule, Reason: record.forbiddenReason()}, true
+	}
+	hasOnlyExcludedValues := len(record.Values) > 0 && len(excludedValues(record, objects)) == len(record.Values)
+	isKept := record.Replacement == ReplacementNotStorable || slices.ContainsFunc(objects, Object.keeps)
+	if isKept && !hasOnlyExcludedValues {
+		return Finding{}, false
+	}
+	// external-dns does not update an ownership record when another object takes over the same values. So the values decide if the record
+	// has lost its object, and no delay would ever end.
+	hasOwn := slices.ContainsFunc(objects, func(o Object) bool { return o.Own })
+	byValues := !hasOwn && longestKept(record, objects).Cause == Held
+	for _, o := range objects {
+		if o.Result == Excluded && (o.Own || byValues) {
+			return Finding{Cause: ExcludedByRule, Reason: o.Reason, Object: o.Ref}, true
+		}
+	}
+	return Finding{}, false
+}
+
+// withdrawnFrom returns the values that a kept record loses. It keeps at least one: the object for which it is kept may have had the same
+// load balancer as an excluded object.
+func withdrawnFrom(record *Record, objects []Object) []string {
+	excluded := excludedValues(record, objects)
+	if len(excluded) < len(record.Values) && slices.ContainsFunc(objects, Object.keeps) {
+		return excluded
+	}
+	return record.Forbidden
+}
+
+// excludedValues returns the values of a record that the view does not allow, or that only excluded objects have.
+func excludedValues(record *Record, objects []Object) (values []string) {
+	for _, value := range record.Values {
+		ofExcluded := func(o Object) bool { return o.Result == Excluded && slices.Contains(o.Values, value) }
+		ofKeeping := func(o Object) bool { return o.keeps() && slices.Contains(o.Values, value) }
+		isOnlyOfExcluded := slices.ContainsFunc(objects, ofExcluded) && !slices.ContainsFunc(objects, ofKeeping)
+		if isOnlyOfExcluded || slices.Contains(record.Forbidden, value) {
+			values = append(values, value)
+		}
+	}
+	return values
+}
+
+// keeps reports whether the object has a use for the record, or for its replacement.
+func (o Object) keeps() bool {
+	isPublished := o.State == Reported && o.Result == Wanted
+	return isPublished || o.cause() != NoObjectLeft
+}
+
+// isOwnAndSelected reports whether the record was published for the object, and nothing suggests that another external-dns has done that.
+func (o Object) isOwnAndSelected() bool {
+	return o.Own && !slices.Contains([]State{Omitted, FilteredOut, NotReportedYet, Unreadable, KindMissing}, o.State)
+}

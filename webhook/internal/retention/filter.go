@@ -1,0 +1,58 @@
+package retention
+
+import (
+	"strings"
+
+	"github.com/spokedns/spokedns/webhook/ownership"
+)
+
+// Filter is the probable reason why external-dns does not report an object.
+type Filter int
+
+// The reasons.
+const (
+	unknownFilter    Filter = iota
+	objectFilter            // external-dns reports other objects of the kind in the same namespace
+	namespaceFilter         // it only reports objects of the kind in other namespaces
+	missingSource           // it reports no object of the kind
+	EmptyLabelFilter        // it reports nothing at all, and the configuration allows to delete everything
+)
+
+// OmitsKind reports whether external-dns reports no object of the kind.
+func (f Filter) OmitsKind() bool { return f == missingSource || f == EmptyLabelFilter }
+
+// String returns the reason for users.
+func (f Filter) String() string {
+	return [...]string{
+		unknownFilter:    "one of its filters",
+		objectFilter:     "a filter, such as --label-filter, --annotation-filter or --ingress-class",
+		namespaceFilter:  "its --namespace, or another filter",
+		missingSource:    "a missing --source, or no permission to read the object",
+		EmptyLabelFilter: "its --label-filter, which matches no object, so that all its records are being deleted",
+	}[f]
+}
+
+// Sources has the kinds of the objects that external-dns has reported, and the namespaces of each kind.
+type Sources map[string]map[string]bool
+
+// Add adds an object, such as "ingress/shop/front".
+func (r Sources) Add(object string) {
+	kind, _, _ := strings.Cut(object, "/")
+	if r[kind] == nil {
+		r[kind] = map[string]bool{}
+	}
+	r[kind][ownership.Namespace(object)] = true
+}
+
+// FilterOf returns the probable reason why an object is not among them. mayEmpty is true if the configuration allows to delete everything.
+func (r Sources) FilterOf(object string, mayEmpty bool) Filter {
+	switch kind, _, _ := strings.Cut(object, "/"); {
+	case len(r) == 0 && mayEmpty:
+		return EmptyLabelFilter
+	case r[kind] == nil:
+		return missingSource
+	case !r[kind][ownership.Namespace(object)]:
+		return namespaceFilter
+	}
+	return objectFilter
+}

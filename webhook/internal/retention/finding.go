@@ -1,0 +1,28 @@
+package retention
+
+import (
+	"slices"
+
+	"github.com/spokedns/spokedns/webhook/claim"
+)
+
+// Finding is the decision about a record.
+type Finding struct {
+	Cause     Cause
+	Reason    string    // the cause, for users
+	Object    claim.Ref // the object that is the cause, if there is one
+	Withdrawn []string  // the values that the record loses while it is kept
+}
+
+// Remaining returns the values that a kept record still has. It does not modify the slice.
+func (f Finding) Remaining(values []string) []string {
+	return slices.DeleteFunc(slices.Clone(values), func(value string) bool { return slices.Contains(f.Withdrawn, value) })
+}
+
+// MustGo reports whether the record contradicts the rules, and is not merely unrequested.
+func (f Finding) MustGo() bool { return f.Cause == ExcludedByRule || f.Cause == Replaced }
+
+// HasObject reports whether the cause shows that the record's name has an object, or that the configuration excludes it.
+func (f Finding) HasObject() bool {
+	return f.Cause != NoObjectLeft && f.Cause != DefinitionMissing && f.Cause != Held
+}

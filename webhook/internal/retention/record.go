@@ -1,0 +1,42 @@
+package retention
+
+import (
+	"strings"
+	"time"
+
+	"github.com/spokedns/spokedns/webhook/claim"
+)
+
+// Record is an existing record of a view. A, AAAA and CNAME are one Record, whose Type is "".
+type Record struct {
+	View, Name, Type, SetID string
+	Values                  []string
+
+	Object       claim.Ref // the object in the ownership record; zero if that names none
+	HasOwnership bool      // the record has an ownership record that the webhook can read
+	Foreign      string    // why another program may have created the record, although it has our owner ID
+	RequestedAt  time.Time // when the last synchronization began that requested the record
+	Filter       Filter    // the probable reason if external-dns does not report Object
+
+	Replacement Replacement
+	Refusal     string // why the view cannot store the replacement
+
+	// Package policy sets these fields.
+	Forbidden   []string // the Values that the view's addresses does not allow
+	Interrupted string   // why the webhook may lack the latest changes of objects
+	Unrequested string   // the reason to give if no object requests the record
+}
+
+// Replacement is the state of the record that takes the place of an existing one.
+type Replacement int8
+
+// The states of a replacement.
+const (
+	NoReplacement          Replacement = iota
+	ReplacementRequested               // it is in the response to external-dns
+	ReplacementNotStorable             // the view has refused it
+)
+
+func (r *Record) forbiddenReason() string {
+	return "addresses of view " + r.View + " does not allow " + strings.Join(r.Forbidden, ", ")
+}

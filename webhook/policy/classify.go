@@ -1,0 +1,94 @@
+package policy
+
+import (
+	"slices"
+
+	"sigs.k8s.io/external-dns/endpoint"
+
+	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/internal/retention"
+)
+
+// classify returns the state of an object for the current host. All later steps use this state, and do not derive their own.
+func (r *run) classify(req *request) retention.State {
+	c, host := req.claim, r.name
+	switch {
+	case req.isLabelOnly():
+		return r.classifyByLabel(req)
+	case req.selection == notSelected:
+		return retention.FilteredOut
+	case c.OnlyBeside(host):
+		return retention.OnlyOtherRecords
+	case r.isOutdated(req):
+		return retention.Outdated
+	case r.reportsAddressOf(req):
+		return retention.Reported
+	case isUnserved(c, host) && c.Unknown != "" && !c.Unconfirmed:
+		return retention.Unreadable
+	case isUnserved(c, host):
+		return retention.AwaitsGateway
+	case req.targets != nil && req.awaitsGateway():
+		return retention.AwaitsGateway // external-dns may only read that Gateway
+	case req.targets != nil && r.mayBeUnread(c):
+		return retention.NotReportedYet
+	case req.targets != nil:
+		return retention.Omitted
+	case c.Pending:
+		return retention.AwaitsAddress
+	case c.LacksAddress(host), claim.Source(c.Kind) == "traefik-proxy":
+		return retention.WithoutAddress
+	}
+	return retention.AddressUnknown
+}
+
+// classifyByLabel returns the state of an object that is only known from the label of an endpoint, or from an ownership record.
+func (r *run) classifyByLabel(req *request) retention.State {
+	// external-dns only merges endpoints of one kind.
+	mayHaveAddress := func(rc rec) bool {
+		return rc.address() && req.claim.MergedWith(kindOf(rc.labels[endpoint.ResourceLabelKey]))
+	}
+	isReported := req.claim.Kind == "" || slices.ContainsFunc(r.found, req.isInLabelOf)
+	switch {
+	case isReported && len(r.requests) > 1 && !slices.ContainsFunc(r.found, mayHaveAddress):
+		return retention.OnlyOtherRecords
+	case isReported:
+		return retention.Reported
+	case req.missingReason == claim.NotWanted:
+		return retention.Omitted
+	case req.missing == objectMissing:
+		return retention.Unreadable
+	}
+	return retention.KindMissing
+}
+
+// reportsAddressOf reports whether one of the addresses that external-dns reports may be the object's.
+func (r *run) reportsAddressOf(req *request) bool {
+	isIn := func(rc rec) bool { return rc.address() && req.appearsIn(rc) }
+	if !req.claim.Names(r.name) { // the same address does not show that an object requests the host
+		isIn = func(rc rec) bool { return rc.address() && req.isInLabelOf(rc) }
+	}
+	return len(req.unclaimed) > 0 || slices.ContainsFunc(r.found, isIn)
+}
+
+// isUnserved reports whether a route may request the host, but no Gateway serves it. The route can have the host from a listener.
+func isUnserved(c *claim.Claim, host string) bool {
+	return len(c.Unserved) > 0 && !c.Names(host) && (c.Wants(host) || slices.Contains(c.Unserved, ""))
+}
+
+// isAbsent reports whether it is certain that none of the addresses that external-dns reports is the object's.
+func (req *request) isAbsent() bool {
+	switch req.state {
+	case retention.Reported, retention.Outdated, retention.AddressUnknown, retention.OnlyOtherRecords:
+		return false
+	}
+	return true
+}
+
+// hasOnlyOtherRecords reports whether the object requests no address for the host.
+func (req *request) hasOnlyOtherRecords() bool { return req.state == retention.OnlyOtherRecords }
+
+// isBesideAddress reports whether the object only adds records to a host whose address another object requests.
+func (r *run) isBesideAddress(req *request) bool {
+	requestsAddress := func(other request) bool { return !other.refused && !other.hasOnlyOtherRecords() }
+	return req.hasOnlyOtherRecords() && !req.refused && slices.ContainsFunc(r.requests, requestsAddress)
+}

@@ -1,0 +1,93 @@
+package policy
+
+import (
+	"slices"
+	"time"
+
+	"sigs.k8s.io/external-dns/endpoint"
+
+	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/internal/retention"
+)
+
+// This file decides whether external-dns is behind the webhook, or ahead of it.
+
+// outdated returns why the host must be held if external-dns and the webhook have read different versions of its objects. Rules would
+// otherwise attribute the former address of one object to another object. A difference between endpoints and claims is not enough evidence,
+// because flags of external-dns can change names and targets.
+func (r *run) outdated(host string) (why string) {
+	if r.facts.Interrupted == "" && !claim.AnyChangedRecently(r.facts.Claims) {
+		return ""
+	}
+	for i := range r.found {
+		rc := &r.found[i]
+		ref, known := claim.ParseRef(rc.labels[endpoint.ResourceLabelKey])
+		watched, unreadable := r.facts.Claims.Watched(ref.Kind)
+		if !known || unreadable != "" {
+			continue
+		}
+		former, unknown := r.unexplained(claim.Report{Kind: ref.Kind, Host: host, SetID: rc.ep.SetIdentifier}, rc.targets)
+		if former == "" && unknown == "" { // otherwise the object can have the name by a template
+			former, unknown = r.unexplained(claim.Report{Kind: ref.Kind, Host: host, SetID: rc.ep.SetIdentifier}, []string{ref.String()})
+		}
+		switch {
+		case former != "":
+			return "external-dns has not read the last change of its objects yet: it still reports " + former
+		case unknown != "" && watched && r.facts.Interrupted != "":
+			return "external-dns reports " + unknown + ", and the objects may have changed: " + r.facts.Interrupted
+		}
+	}
+	return ""
+}
+
+// unexplained returns two examples of reported values that no current claim accounts for. former is a value that a claim had until
+// recently, and unknown is a value that no claim had recently. Each is "" if there is no such value.
+func (r *run) unexplained(report claim.Report, values []string) (former, unknown string) {
+	explains := func(req request) bool {
+		return req.claim.Causes(report) || req.claim.Kind == report.Kind && req.claim.Names(report.Host) && req.mayHaveAnyAddress(report.Host)
+	}
+	for _, report.Value = range values {
+		switch {
+		case slices.ContainsFunc(r.requests, explains):
+		case claim.Formerly(r.facts.Claims, report):
+			former = report.Value
+		default:
+			unknown = report.Value
+		}
+	}
+	return former, unknown
+}
+
+// mayHaveAnyAddress reports whether the request is a Service whose addresses are those of pods or nodes.
+func (req *request) mayHaveAnyAddress(host string) bool {
+	return req.claim.Kind == "service" && req.targets == nil && !req.claim.Awaits(host)
+}
+
+// isOutdated reports whether external-dns may report another version of an object with an address than the webhook has read.
+func (r *run) isOutdated(req *request) bool {
+	return req.selection == justExcluded || (r.heldFor != "" && req.targets != nil && req.claim.Names(r.name))
+}
+
+// selectionOfReported returns the selection of an object that the filters exclude, and that external-dns reports nevertheless.
+func (r *run) selectionOfReported(c *claim.Claim) selection {
+	if claim.Deselected(r.facts.Claims, c.Ref) {
+		return justExcluded
+	}
+	return selected
+}
+
+// mayBeUnread reports whether an object got its address so recently that external-dns may not have seen the address yet. external-dns has
+// seen it if it has requested the reviewed record since, or if it has noticed a later change of an object of the same kind: that the
+// record's object has given up the name.
+func (r *run) mayBeUnread(c *claim.Claim) bool {
+	completed := claim.IncompleteUntil(r.facts.Claims, c.Ref)
+	if completed.IsZero() || r.reviewed == nil {
+		return !completed.IsZero()
+	}
+	return !completed.Before(r.reviewed.RequestedAt) && !completed.Before(r.gaveUpAt(c.Kind, r.reviewed))
+}
+
+// gaveUpAt returns when the object of a record stopped requesting it, if that was in the last minutes, and the object has this kind.
+func (r *run) gaveUpAt(kind string, record *retention.Record) time.Time {
+	return claim.CausedUntil(r.facts.Claims, claim.Report{Kind: kind, Host: record.Name, SetID: record.SetID, Value: record.Object.String()})
+}

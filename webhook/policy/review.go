@@ -1,0 +1,194 @@
+package policy
+
+import (
+	"slices"
+	"strings"
+
+	"sigs.k8s.io/external-dns/endpoint"
+
+	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/internal/retention"
+)
+
+// Review returns why an existing record is kept or deleted that is not in the result of Adjust. in are the endpoints that external-dns has
+// reported for its name. Like Adjust, it reuses the memory of the last result. It exists for package view.
+func (p Parts) Review(record *retention.Record, in []*endpoint.Endpoint) retention.Finding {
+	r := p.run
+	r.reset(len(in))
+	r.reviewed = record
+	defer func() { r.reviewed = nil }()
+	r.gather(record.Name, r.sort(in))
+	pub := publisher{run: r, view: &view{name: record.View}, name: record.Name}
+	if slices.Contains(r.policy.names, record.View) {
+		pub.view = r.policy.view(record.View)
+	}
+	_, _ = pub.publish() // the only error is that the existing records are unknown, but the caller has passed one
+	return pub.find(record)
+}
+
+// find describes the objects that request an existing record, and returns what package retention decides for them.
+func (p *publisher) find(record *retention.Record) retention.Finding {
+	r := p.run
+	record.Interrupted = r.facts.Interrupted
+	record.Unrequested = "neither external-dns nor a known object requests it"
+	if r.facts.Claims == nil {
+		record.Unrequested = "external-dns no longer requests it"
+	}
+	if record.Type == "" {
+		record.Forbidden = slices.DeleteFunc(slices.Clone(record.Values), p.view.addresses.allows)
+	}
+	var objects []retention.Object
+	for _, requests := range [][]request{r.requests, r.inactiveRequests(record)} {
+		for i := range requests {
+			if o, concerned := p.describe(&requests[i], record); concerned {
+				objects = append(objects, o)
+			}
+		}
+	}
+	return retention.Decide(record, objects)
+}
+
+// inactiveRequests returns the objects that have no effect on what is published, but may keep an existing record: those that are filtered
+// out or have no Gateway, and the one in the ownership record.
+func (r *run) inactiveRequests(record *retention.Record) (inactive []request) {
+	if r.facts.Claims == nil {
+		return nil
+	}
+	isNew := func(ref claim.Ref) bool {
+		isIt := func(req request) bool { return req.claim.Ref == ref }
+		return !slices.ContainsFunc(r.requests, isIt) && !slices.ContainsFunc(inactive, isIt)
+	}
+	for _, c := range r.facts.Claims.ByHost(r.name) {
+		if (c.Names(r.name) || c.Wants(r.name)) && isNew(c.Ref) {
+			inactive = append(inactive, r.inactive(r.knownRequest(c, r.name)))
+		}
+	}
+	if record.Object == (claim.Ref{}) || !isNew(record.Object) {
+		return inactive
+	}
+	own, exists := r.requestByRef(record.Object, r.name)
+	if _, whyNot := r.facts.Claims.Watched(record.Object.Kind); whyNot != "" { // what is left of the kind may be outdated
+		own = unreadableRequest(record.Object, whyNot)
+	}
+	if !exists {
+		return inactive
+	}
+	own = r.inactive(own)
+	if r.mayStillRequest(&own, record) {
+		inactive = append(inactive, own)
+	}
+	return inactive
+}
+
+// inactive completes a request that is not in r.requests.
+func (r *run) inactive(req request) request {
+	ignored := r.ignored
+	req.refused = r.mayPublish(req.claim.Namespace, r.name) == no
+	r.complete(&req)
+	r.ignored = ignored
+	return req
+}
+
+// mayStillRequest reports whether the object in an ownership record may request the host, although the webhook does not know that. The host
+// can come from a listener, or from a template of external-dns.
+func (r *run) mayStillRequest(own *request, record *retention.Record) bool {
+	c := own.claim
+	isOptional := slices.Contains(claim.OptionalKinds(), c.Kind) && r.policy.includesWithoutAddress
+	switch own.state {
+	case retention.Unreadable:
+		return true
+	case retention.KindMissing:
+		return isOptional || slices.Contains(claim.Kinds(), c.Kind)
+	case retention.Omitted:
+		return own.isLabelOnly() && record.Filter.OmitsKind()
+	case retention.NotReportedYet:
+		return r.gaveUpAt(c.Kind, record).IsZero()
+	}
+	return c.Pending || isUnserved(c, r.name)
+}
+
+// describe returns what a request means for an existing record. concerned is false if the record cannot be the object's.
+func (p *publisher) describe(req *request, record *retention.Record) (o retention.Object, concerned bool) {
+	r := p.run
+	o = retention.Object{Ref: req.claim.Ref, State: req.state, Values: req.targets}
+	requestsType := req.isLabelOnly() || !req.claim.OnlyBeside(r.name)
+	if record.Type != "" {
+		o.Values, o.State = otherValues(req.claim, r.name, record.Type), r.stateForType(req, record.Type)
+		requestsType = req.isLabelOnly() || o.Values != nil || r.reportsType(req, record.Type)
+	}
+	o.Own = isOwn(&o, record)
+	o.Ruling = r.ruling(p.view, req, record.Type)
+	if o.Own && o.Result == retention.Excluded {
+		return o, true
+	}
+	isOfOtherNamespace := record.Object != (claim.Ref{}) && record.Object.Namespace != o.Namespace
+	hasOtherRecord := !o.Own && o.Values != nil && !requestsSetID(req.claim, record)
+	if !requestsType || hasOtherRecord || (req.refused && isOfOtherNamespace) {
+		return o, false
+	}
+	if o.Result == retention.Wanted && o.State == retention.Reported {
+		o.Ruling = p.rulingOfHost(record.Type)
+	}
+	if o.Result != retention.Excluded && o.State == retention.Outdated && r.heldFor != "" {
+		o.Ruling = retention.Ruling{Result: retention.Unknown, Cause: retention.Held, Reason: r.heldFor}
+	}
+	if reason := r.stateReason(req, o.State, record); reason != "" && o.Result != retention.Excluded {
+		o.Reason = reason
+	}
+	return o, true
+}
+
+// rulingOfHost returns the result for a wanted object, after the other objects of the host and the rule's target were considered.
+func (p *publisher) rulingOfHost(typ string) retention.Ruling {
+	switch {
+	case p.holds == holdsRecords && p.verdict.reason != "":
+		return retention.Ruling{Result: retention.Unknown, Cause: retention.Held, Reason: p.verdict.reason}
+	case typ == "" && p.verdict.by.rank == NoAddress:
+		return p.view.noAddressLeft()
+	}
+	return retention.Ruling{Result: retention.Wanted}
+}
+
+// isOwn reports whether a record was published for an object. If no ownership record names the object, it reports whether that may be so.
+func isOwn(o *retention.Object, record *retention.Record) bool {
+	if o.Ref == record.Object || record.Object != (claim.Ref{}) { // a pod has no Ref, and neither has its ownership record
+		return o.Ref == record.Object
+	}
+	hasItsValue := slices.ContainsFunc(o.Values, func(value string) bool { return slices.Contains(record.Values, value) })
+	return !record.HasOwnership || hasItsValue || o.State == retention.Omitted
+}
+
+// stateForType returns the state of an object for a record such as TXT, which does not depend on its address.
+func (r *run) stateForType(req *request, typ string) retention.State {
+	isOfType := func(rc rec) bool { return rc.typ == typ }
+	switch {
+	case req.isLabelOnly() && req.isAbsent(), req.state == retention.FilteredOut:
+		return req.state
+	case req.isLabelOnly(), slices.ContainsFunc(r.found, isOfType):
+		return retention.Reported
+	}
+	return retention.Omitted
+}
+
+// reportsType reports whether external-dns reports a record of a type that may be the object's. Those of a DNSEndpoint are known.
+func (r *run) reportsType(req *request, typ string) bool {
+	isOfItsKind := func(rc rec) bool { return rc.typ == typ && req.claim.MergedWith(kindOf(rc.labels[endpoint.ResourceLabelKey])) }
+	return req.claim.Kind != "crd" && slices.ContainsFunc(r.found, isOfItsKind)
+}
+
+// otherValues returns the values that a claim requests for a record such as TXT.
+func otherValues(c *claim.Claim, host, typ string) (values []string) {
+	for _, record := range c.Others[host] {
+		if value, isOfType := strings.CutPrefix(record, typ+" "); isOfType {
+			values = append(values, value)
+		}
+	}
+	return values
+}
+
+// requestsSetID reports whether a claim may request the set identifier of a record.
+func requestsSetID(c *claim.Claim, record *retention.Record) bool {
+	return record.SetID == "" || slices.ContainsFunc(c.SetIDsOf(record.Name), func(id string) bool {
+		return id == "" || id == record.SetID || id == SetID(record.View, record.SetID) // "": its annotation may have an unknown prefix
+	})
+}

@@ -1,0 +1,147 @@
+package policy
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/spokedns/spokedns/webhook/internal/retention"
+)
+
+// excludedReason is the reason for the record of an object that a rule or an annotation keeps out of a view.
+const excludedReason = "it is not to be published in this view any more"
+
+// ruling returns whether a view wants the records of an object with a type; "" stands for A, AAAA and CNAME. It ignores whether the object
+// may use the name, and whether another one is preferred, because neither takes back an exclusion.
+func (r *run) ruling(v *view, req *request, typ string) retention.Ruling {
+	now := r.possible(v, req, nil)
+	if len(now) > 1 {
+		return retention.Ruling{Result: retention.Unknown, Cause: retention.Held, Reason: req.unknownReason()}
+	}
+	if now[0].action != Drop && (typ != "" || r.hasAllowedAddress(v, req, &now[0])) {
+		return retention.Ruling{Result: retention.Wanted}
+	}
+	for _, o := range r.byRules(v, req, formerly, nil) {
+		if r.hasAllowedAddress(v, req, &o) || r.mayGetAllowedAddress(v, req, &o) {
+			return retention.Ruling{Result: retention.Unknown, Cause: retention.ObjectIncomplete, Reason: req.unknownReason()}
+		}
+	}
+	if now[0].action == Drop {
+		return retention.Ruling{Result: retention.Excluded, Reason: excludedReason}
+	}
+	return v.noAddressLeft()
+}
+
+func (v *view) noAddressLeft() retention.Ruling {
+	reason := "no address is left that the view may publish"
+	if v.addresses.text != "" {
+		reason += " with addresses: " + v.addresses.text
+	}
+	return retention.Ruling{Result: retention.Excluded, Reason: reason}
+}
+
+// unknownReason returns what is missing to decide about the object.
+func (req *request) unknownReason() string {
+	otherwise := "external-dns does not report all its current addresses"
+	if req.missing == defaultClassMissing {
+		otherwise = "it has no class, and the cluster has no default IngressClass"
+	}
+	return refText(req.claim) + ": " + cmp.Or(req.uncertain, req.missingReason, req.overrides.noView, req.awaitedReason(), otherwise)
+}
+
+// possible appends the possible outcomes of a request to out. There are several only if missing information makes a difference.
+func (r *run) possible(v *view, req *request, out []outcome) []outcome {
+	start := len(out)
+	out = r.byRules(v, req, maybe, out)
+	// An object that is not published as things are needs no hold, so its records have the delay of an incomplete object.
+	if req.awaitsGateway() && r.hasAllowedAddress(v, req, &out[len(out)-1]) {
+		out = r.byRules(v, req, later, out[:start])
+	}
+	if req.hidesOthers() && len(out) == start+1 {
+		out = append(out, r.hiddenRivals(v, req, &out[start])...)
+	}
+	isInDoubt := req.uncertain != "" || req.overrides.noView != ""
+	if isInDoubt && slices.ContainsFunc(out[start:], func(o outcome) bool { return o.action != Drop }) {
+		out = append(out, outcome{action: Drop, rank: Override})
+	}
+	return out
+}
+
+// hiddenRivals returns the outcomes that other objects of an unreadable kind may have, and that would change the result for the one object
+// that external-dns names.
+func (r *run) hiddenRivals(v *view, req *request, own *outcome) []outcome {
+	if own.action == Drop {
+		return nil
+	}
+	// A single address is that of the named object, so a dropped object has added nothing.
+	hasOneAddress := len(r.found) == 1 && len(r.found[0].targets) == 1
+	hidden := *req
+	hidden.missing = namespaceMissing
+	return slices.DeleteFunc(r.byRules(v, &hidden, maybe, nil), func(o outcome) bool {
+		yields := (own.action == Rewrite || hasOneAddress) && !o.precedes(own)
+		return yields || o.same(own)
+	})
+}
+
+// byRules appends the outcomes of the rules that match a request with at least this certainty, with the request's overrides. The last one
+// applies if no missing information turns up.
+func (r *run) byRules(v *view, req *request, atLeast certainty, out []outcome) []outcome {
+	start := len(out)
+	add := func(o outcome) {
+		o = v.withOverrides(req, o)
+		if !slices.ContainsFunc(out[start:], func(b outcome) bool { return b.same(&o) }) {
+			out = append(out, o)
+		}
+	}
+	needsAddress := false
+	for i := range v.rules {
+		rule := &v.rules[i]
+		matches := rule.match(req, r.name, r.recsInView)
+		if matches < atLeast {
+			needsAddress = needsAddress || r.mayDropLater(rule, req)
+			continue
+		}
+		o := rule.outcome()
+		o.evenWithoutAddress = o.evenWithoutAddress && !needsAddress
+		add(o)
+		if matches == yes {
+			return out
+		}
+	}
+	add(outcome{action: Keep, rank: len(v.rules)})
+	return out
+}
+
+// hasAllowedAddress reports whether an outcome gives the object an address that the view allows. That is assumed of unknown addresses.
+func (r *run) hasAllowedAddress(v *view, req *request, o *outcome) bool {
+	switch {
+	case o.action == Drop:
+		return false
+	case o.action == Rewrite:
+		values := r.valuesOf(o.answer)
+		return len(values) == 0 || v.addresses.allowsAny(values)
+	case req.state != retention.Reported:
+		return true // flags of external-dns can replace the object's own addresses
+	case req.overrides.replacesStatus:
+		return v.addresses.allowsAny(req.targets)
+	}
+	isUsable := func(target string) bool { return v.addresses.allows(target) && hasTarget(r.recs, target) }
+	return v.addresses.allowsAny(req.unclaimed) || slices.ContainsFunc(o.targetsOf(req, r.name), isUsable) || r.hasUnattributedAddress(v, req)
+}
+
+// hasUnattributedAddress reports whether the object's own addresses are unknown, and one that the view allows may be among them.
+func (r *run) hasUnattributedAddress(v *view, req *request) bool {
+	mayBeAllowed := func(rc rec) bool { return req.isInLabelOf(rc) && rc.address() && v.addresses.allowsAny(rc.targets) }
+	return req.targets == nil && (v.addresses.text == "" || slices.ContainsFunc(r.found, mayBeAllowed))
+}
+
+// mayGetAllowedAddress reports whether an outcome keeps an allowed address that external-dns does not report now: the object has it, may
+// have it, or may get it from one of its Gateways.
+func (r *run) mayGetAllowedAddress(v *view, req *request, o *outcome) bool {
+	if o.action != Keep || req.overrides.replacesStatus {
+		return false
+	}
+	mayProvide := func(g awaitedGateway) bool {
+		return o.selects(g.Gateway) && (len(g.Targets) == 0 || v.addresses.allowsAny(g.Targets))
+	}
+	return req.isUnreadable() || v.addresses.allowsAny(o.targetsOf(req, r.name)) || slices.ContainsFunc(req.awaited, mayProvide)
+}

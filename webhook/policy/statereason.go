@@ -1,0 +1,59 @@
+package policy
+
+import (
+	"fmt"
+
+	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/internal/retention"
+)
+
+// stateReason returns for users why external-dns does not request a record for an object in a state, or "" if the state is not the reason.
+func (r *run) stateReason(req *request, state retention.State, record *retention.Record) string {
+	c := req.claim
+	switch state {
+	case retention.Unreadable:
+		return retention.Uncheckable(c.Ref, req.missingReason)
+	case retention.KindMissing:
+		return record.Unrequested
+	case retention.Omitted, retention.FilteredOut:
+		return r.omissionReason(req, record)
+	case retention.NotReportedYet:
+		return fmt.Sprintf("%s requests the name and has just got its address, but external-dns does not report it yet", c.Ref)
+	case retention.AwaitsGateway:
+		if c.Names(r.name) {
+			return req.unknownReason()
+		}
+		return fmt.Sprintf("%s requests the name, but no Gateway accepts the route. Check the route's Accepted condition", c.Ref)
+	case retention.AwaitsAddress, retention.AddressUnknown, retention.WithoutAddress:
+		if !c.Names(r.name) {
+			return fmt.Sprintf("%s may request the name, and has no address now", c.Ref)
+		}
+		return fmt.Sprintf("%s requests the name but has no usable address. %s", c.Ref, adviceWithoutAddress(c))
+	}
+	return ""
+}
+
+func (r *run) omissionReason(req *request, record *retention.Record) string {
+	c := req.claim
+	switch {
+	case req.isLabelOnly():
+		return fmt.Sprintf("cannot check whether %s still requests it, because kubernetes.kinds does not include its kind, "+
+			"and external-dns reports no object of that kind: add the kind there, or its --source to external-dns", c.Ref)
+	case req.targets == nil && record.Type == "":
+		return fmt.Sprintf("%s requests the name and has no address, but %s excludes it", c.Ref, r.policy.FilteredBy(c, r.name))
+	}
+	return fmt.Sprintf("%s requests the name, but external-dns does not report the object. Probable cause: %s", c.Ref, record.Filter)
+}
+
+// adviceWithoutAddress returns what users can do about an object without an address.
+func adviceWithoutAddress(c *claim.Claim) string {
+	switch {
+	case c.Kind == "crd":
+		return "Check its targets"
+	case claim.Source(c.Kind) == "traefik-proxy":
+		return "Traefik's routers never get one: add the annotation target, or rewrite it by a rule with evenWithoutAddress"
+	case c.Pending:
+		return "Check its status, or rewrite it by a rule with evenWithoutAddress"
+	}
+	return "Check its status"
+}

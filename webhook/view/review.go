@@ -1,0 +1,103 @@
+package view
+
+import (
+	"errors"
+	"slices"
+
+	"sigs.k8s.io/external-dns/endpoint"
+
+	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/internal/deletion"
+	"github.com/spokedns/spokedns/webhook/internal/retention"
+	"github.com/spokedns/spokedns/webhook/internal/zones"
+	"github.com/spokedns/spokedns/webhook/policy"
+)
+
+// review sets why each candidate is kept or deleted. in is what external-dns has reported.
+func (p *Provider) review(candidates []*deletion.Candidate, in *request, facts policy.Facts) {
+	if len(candidates) == 0 {
+		return
+	}
+	hosts := make([]string, len(candidates))
+	for i, d := range candidates {
+		hosts[i] = d.Name
+	}
+	reported, rules := in.byHost(hosts), p.config.Policy.InParts(facts)
+	for _, d := range candidates {
+		d.SetFinding(rules.Review(&d.Record, endpointsOf(reported[d.Name])))
+	}
+}
+
+// describe adds to each candidate what the whole request shows about it.
+func (a *adjusting) describe(candidates []*deletion.Candidate) {
+	if len(candidates) == 0 {
+		return
+	}
+	sources, byName := retention.Sources{}, map[hostKey][]*deletion.Candidate{}
+	for e := range a.in.all() {
+		sources.Add(e.Object)
+	}
+	for _, d := range candidates {
+		d.Record.Filter = sources.FilterOf(d.Label(), a.config.rails().EmptiesZones())
+		byName[hostKey{d.View, d.Name}] = append(byName[hostKey{d.View, d.Name}], d)
+	}
+	for _, r := range a.refused {
+		for _, d := range byName[hostKey{r.view.Name, r.key.Name}] {
+			if r.wouldReplace(d) {
+				d.Record.Replacement, d.Record.Refusal = retention.ReplacementNotStorable, r.key.Type+": "+r.err.Error()
+			}
+		}
+	}
+	for _, key := range a.requested {
+		for _, d := range byName[hostKey{key.View, key.Name}] {
+			if d.IsReplacedBy(key.Type, key.SetID) {
+				d.Record.Replacement = retention.ReplacementRequested
+			}
+		}
+	}
+}
+
+// wouldReplace reports whether a refused record is the new form of an existing one.
+func (r *refusal) wouldReplace(d *deletion.Candidate) bool {
+	if errors.Is(r.err, errReserved) || deletion.GroupOf(r.view, r.key).Type != d.Type {
+		return false
+	}
+	return r.object == d.Label() || d.IsReplacedBy(r.key.Type, r.key.SetID)
+}
+
+// withoutExcluded removes from the records that are kept in place of refused ones what the view excludes.
+func (a *adjusting) withoutExcluded(refused []refusal) {
+	var hosts []string
+	for _, r := range refused {
+		if len(r.kept) > 0 {
+			hosts = append(hosts, r.key.Name)
+		}
+	}
+	if len(hosts) == 0 {
+		return
+	}
+	reported, rules := a.in.byHost(hosts), a.config.Policy.InParts(a.known)
+	for i := range refused {
+		r := &refused[i]
+		r.kept = slices.DeleteFunc(r.kept, func(e *endpoint.Endpoint) bool {
+			found := rules.Review(a.keptRecord(r, e), endpointsOf(reported[e.DNSName]))
+			e.Targets = found.Remaining(e.Targets)
+			return found.Cause == retention.ExcludedByRule
+		})
+	}
+}
+
+// keptRecord describes a record that is kept in place of a refused one.
+func (a *adjusting) keptRecord(r *refusal, e *endpoint.Endpoint) *retention.Record {
+	key := backend.Key{Name: e.DNSName, Type: e.RecordType, SetID: r.key.SetID}
+	record := &retention.Record{
+		View: r.view.Name, Name: key.Name, Type: deletion.GroupOf(r.view, key).Type, SetID: key.SetID, Values: e.Targets,
+		Replacement: retention.ReplacementNotStorable,
+	}
+	if text := a.snapshot.OwnershipRecord(r.view, key); text != nil {
+		record.Object, _ = claim.ParseRef(zones.LabelsOf(text)[endpoint.ResourceLabelKey])
+		record.HasOwnership = true
+	}
+	return record
+}
