@@ -62,6 +62,9 @@ func (p *Policy) ReadsAnnotation(key string) bool {
 		usesKey(key, p.filters.annotations)
 }
 
+// Fenced reports whether there are restrictions on which namespace may publish a name.
+func (p *Policy) Fenced() bool { return p.exclusive || p.grants != nil }
+
 // Shares reports whether names may be shared with other clusters.
 func (p *Policy) Shares() bool {
 	return p.overrides.share || p.anyRule(func(r *rule) bool { return r.share != nil })
