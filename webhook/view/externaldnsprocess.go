@@ -70,6 +70,16 @@ func (o *externalDNSProcess) noteOwners(ctx context.Context, log *slog.Logger, e
 	}
 }
 
+// isOwnID reports whether an owner ID is the configured one, or one that external-dns has used since it started.
+func (p *Provider) isOwnID(owner string) bool {
+	if owner == p.config.Registry.Owner() {
+		return true
+	}
+	p.externalDNS.mu.RLock()
+	defer p.externalDNS.mu.RUnlock()
+	return p.externalDNS.owners[owner]
+}
+
 // notes returns the problems with the owner IDs that external-dns uses.
 func (o *externalDNSProcess) notes() (notes []string) {
 	o.mu.RLock()

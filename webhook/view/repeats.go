@@ -10,6 +10,7 @@ import (
 	"sync"
 
 	"github.com/spokedns/spokedns/webhook/internal/deletion"
+	"github.com/spokedns/spokedns/webhook/internal/zones"
 )
 
 // repeats finds changes that external-dns requests again although they were made: another program reverts them, or the backend lists other
@@ -19,6 +20,8 @@ type repeats struct {
 
 	mu   sync.Mutex
 	last map[uint32]repeat // by a hash of the record. The hashes are short to save memory: collisions only affect a warning
+
+	reverted map[deletion.Key]string // the namespace in each ownership record whose last change is a suspicious repeat
 }
 
 // repeat is the last change of a record.
@@ -40,6 +43,7 @@ func (r *repeats) note(ctx context.Context, log *slog.Logger, m *Metrics, entrie
 	defer r.mu.Unlock()
 	if r.last == nil || len(r.last) > maxOtherRecords+len(entries) {
 		r.last = make(map[uint32]repeat, len(entries))
+		r.reverted = map[deletion.Key]string{}
 	}
 	named := 0
 	for _, x := range entries {
@@ -48,7 +52,11 @@ func (r *repeats) note(ctx context.Context, log *slog.Logger, m *Metrics, entrie
 		}
 		times := r.count(x)
 		if times < suspiciousRepeats {
+			delete(r.reverted, deletion.KeyOf(x.view, x.key))
 			continue
+		}
+		if x.registry && x.new != nil {
+			r.reverted[deletion.KeyOf(x.view, x.key)] = zones.NamespaceOf(x.new)
 		}
 		m.repeated.WithLabelValues(x.view.Name, x.zone).Inc()
 		if named++; named <= maxLogLines {
@@ -56,6 +64,14 @@ func (r *repeats) note(ctx context.Context, log *slog.Logger, m *Metrics, entrie
 				"another program reverts it, or two sources request different values", append(x.logAttributes(), "times", times)...)
 		}
 	}
+}
+
+// isReverted reports whether a namespace has been written to an ownership record again and again. Another cluster with the same owner ID
+// may publish the name for another namespace.
+func (r *repeats) isReverted(text deletion.Key, namespace string) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.reverted[text] == namespace
 }
 
 // count stores a change, and returns how many times in a row it was made to its record.

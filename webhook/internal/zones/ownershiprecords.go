@@ -1,6 +1,8 @@
 package zones
 
 import (
+	"strings"
+
 	"sigs.k8s.io/external-dns/endpoint"
 
 	"github.com/spokedns/spokedns/webhook/backend"
@@ -69,7 +71,7 @@ func (r *Records) isResolved(name string) bool {
 // another zone of the view: for a zone's apex, it is in the parent zone, unless the prefix of external-dns ends with a dot.
 func (r *Records) OwnershipRecord(v *View, k backend.Key) *backend.RRset {
 	if r.registry.Written() {
-		if record := r.ownershipRecordAt(v, r.registry.TextName(k.Name, k.Type), k.SetID); record != nil {
+		if record := r.ConfiguredOwnershipRecord(v, k); record != nil {
 			return record
 		}
 	}
@@ -78,6 +80,22 @@ func (r *Records) OwnershipRecord(v *View, k backend.Key) *backend.RRset {
 		return record
 	}
 	return unresolved[viewKey{v, backend.Key{Name: k.Name, SetID: k.SetID}}]
+}
+
+// ConfiguredOwnershipRecord is like OwnershipRecord, but only finds a record with the configured prefix or suffix.
+func (r *Records) ConfiguredOwnershipRecord(v *View, k backend.Key) *backend.RRset {
+	return r.ownershipRecordAt(v, r.registry.TextName(k.Name, k.Type), k.SetID)
+}
+
+// NamespaceOf returns the namespace of the object in an ownership record, or "". Unlike LabelsOf, it allocates no memory.
+func NamespaceOf(record *backend.RRset) string {
+	for _, value := range record.Values {
+		if _, rest, found := strings.Cut(value, ",external-dns/"+endpoint.ResourceLabelKey+"="); found {
+			object, _, _ := strings.Cut(rest, ",")
+			return ownership.Namespace(object)
+		}
+	}
+	return ""
 }
 
 // Labels returns the labels that external-dns has stored for a record of a zone, even if its ownership record has been deleted since.

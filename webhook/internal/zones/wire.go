@@ -36,8 +36,8 @@ func (v *View) RRsetOf(e *endpoint.Endpoint, id string) (backend.RRset, error) {
 	return c, nil
 }
 
-// forceUpdate is a property that external-dns's TXT registry uses internally. It must not be stored.
-const forceUpdate = "txt/force-update"
+// ForceUpdate is a property that external-dns's TXT registry uses internally. It must not be stored.
+const ForceUpdate = "txt/force-update"
 
 // attrsOf returns the properties that the view's backend stores.
 func (v *View) attrsOf(ps endpoint.ProviderSpecific) map[string]string {
@@ -47,7 +47,7 @@ func (v *View) attrsOf(ps endpoint.ProviderSpecific) map[string]string {
 	var attrs map[string]string
 	limits := v.Backend.Limits()
 	for _, p := range ps {
-		if limits.HasAttr(p.Name) && p.Name != forceUpdate {
+		if limits.HasAttr(p.Name) && p.Name != ForceUpdate {
 			if attrs == nil {
 				attrs = make(map[string]string, len(ps))
 			}

@@ -1,0 +1,92 @@
+package view
+
+import (
+	"slices"
+
+	"sigs.k8s.io/external-dns/endpoint"
+
+	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/internal/deletion"
+	"github.com/spokedns/spokedns/webhook/internal/work"
+	"github.com/spokedns/spokedns/webhook/internal/zones"
+	"github.com/spokedns/spokedns/webhook/ownership"
+	"github.com/spokedns/spokedns/webhook/policy"
+)
+
+// handOver makes external-dns update the ownership records of names that have passed to another namespace, because the rules read from them
+// which namespace has a name. external-dns does not compare labels, so these endpoints get a property that no existing record has.
+// The update is then subject to the owner ID and the --policy of external-dns, like any other.
+func (a *adjusting) handOver(out []*endpoint.Endpoint) error {
+	readsNamespaces := a.config.Policy.Fenced() && a.config.Registry.Written() && a.config.Claims != nil
+	if !readsNamespaces || !a.compare || a.config.DryRun {
+		return nil
+	}
+	found := make([][]*endpoint.Endpoint, work.Chunks(len(out)))
+	err := work.InChunks(len(out), func(chunk, from, to int) {
+		for _, e := range out[from:to] {
+			if a.hasOutdatedNamespace(e) {
+				found[chunk] = append(found[chunk], e)
+			}
+		}
+	})
+	moved := slices.Concat(found...)
+	if err != nil || len(moved) == 0 {
+		return err
+	}
+	kept, objects := a.keptUnchanged(), a.config.Claims.Snapshot()
+	for _, e := range moved {
+		v, _, _ := a.views.ViewOf(e.SetIdentifier)
+		name := hostKey{v.Name, e.DNSName}
+		ref, _ := claim.ParseRef(e.Labels[endpoint.ResourceLabelKey])
+		isKept := kept[keptName{hostKey: name}] || kept[keptName{name, ref.Namespace}]
+		isWatched := objects.ByRef(ref) != nil // for other kinds, the label can name another object in each synchronization
+		if isWatched && !isKept {
+			// The value differs from "true", which the registry of external-dns can set on the existing record.
+			update := endpoint.ProviderSpecificProperty{Name: zones.ForceUpdate, Value: "namespace"}
+			e.ProviderSpecific = append(slices.Clip(e.ProviderSpecific), update)
+		}
+	}
+	return nil
+}
+
+// hasOutdatedNamespace reports whether a record exists as requested, and our ownership record for it should get the requesting namespace.
+func (a *adjusting) hasOutdatedNamespace(e *endpoint.Endpoint) bool {
+	v, setID, _ := a.views.ViewOf(e.SetIdentifier)
+	key := backend.Key{Name: e.DNSName, Type: e.RecordType, SetID: setID}
+	text := a.snapshot.ConfiguredOwnershipRecord(v, key)
+	namespace := ownership.Namespace(e.Labels[endpoint.ResourceLabelKey])
+	if text == nil || namespace == "" || namespace == zones.NamespaceOf(text) {
+		return false
+	}
+	isPublished := a.isOwnID(zones.OwnerOf(text)) && a.snapshot.HasValues(v, key, e.Targets)
+	return isPublished && !a.repeats.isReverted(deletion.KeyOf(v, text.Key), namespace)
+}
+
+// keptName is a name whose records are only in the response so that external-dns does not delete them.
+type keptName struct {
+	hostKey
+	namespace string // if it is set, this only applies to the records that are labelled with this namespace
+}
+
+// keptUnchanged returns the names that are held or refused.
+func (a *adjusting) keptUnchanged() map[keptName]bool {
+	kept := map[keptName]bool{}
+	for _, r := range a.refused {
+		kept[keptName{hostKey: hostKey{r.view.Name, r.key.Name}}] = true
+	}
+	for i := range a.special {
+		d := &a.special[i]
+		name := hostKey{d.View, d.Host}
+		isPartlyHeld := d.Detail != nil && d.Detail.Reason != ""
+		switch {
+		case d.Action == policy.Hold, d.Rule == policy.Refused, isPartlyHeld:
+			kept[keptName{hostKey: name}] = true
+		case d.Detail != nil:
+			for _, r := range d.Detail.Refused {
+				kept[keptName{name, r.Claim.Namespace}] = true
+			}
+		}
+	}
+	return kept
+}

@@ -1,0 +1,160 @@
+package view_test
+
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/ownership"
+	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/view"
+)
+
+const shopHost = "shop.example.org"
+
+// shopOf returns an object of a namespace that requests a record for shopHost.
+func shopOf(namespace, typ, value string) object {
+	o := host(namespace, typ, shopHost, value)
+	o.claim.Created = time.Now()
+	if typ == "TXT" || typ == "MX" {
+		o.claim.Beside = o.claim.Hosts
+	} else {
+		o.claim.Targets = []string{value}
+	}
+	return o
+}
+
+// twoViewsWith returns two views of one zone, with restrictions of names.
+func twoViewsWith(names policy.Names) setup {
+	s := one()
+	s.names = names
+	s.views = append(s.views, policy.View{Name: "internal", Zones: []string{"example.org"}})
+	return s
+}
+
+// withOldShop returns an external-dns that has published shopHost for namespace old.
+func withOldShop(t *testing.T, s setup) *externalDNS {
+	l := withOwnershipNames(t, ownership.Config{})
+	l.configure(t, s)
+	l.setObjects([]object{shopOf("old", "A", "203.0.113.1")})
+	l.settle(t)
+	return l
+}
+
+func (l *externalDNS) checkShopNamespace(t *testing.T, want string) {
+	t.Helper()
+	for _, n := range l.rig.Explain(shopHost) {
+		if ownership.Namespace(n.Object) != want {
+			t.Errorf("view %s has the name for %q, want namespace %s\n%s", n.View, n.Object, want, l.rig.log)
+		}
+	}
+}
+
+// onBothPaths runs a test in simulated time, for an external-dns that receives labels, and for one that reads the ownership records.
+func onBothPaths(t *testing.T, name string, test func(t *testing.T, plain bool)) {
+	for _, path := range []string{"/labels", "/records"} {
+		t.Run(name+path, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) { test(t, path == "/records") })
+		})
+	}
+}
+
+func TestOwnershipRecordFollowsTheNamespace(t *testing.T) {
+	exclusive := twoViewsWith(policy.Names{Exclusive: true})
+	allowing := func(g policy.Grant) setup {
+		g.Hosts = []string{"*"}
+		return twoViewsWith(policy.Names{Allow: []policy.Grant{g}})
+	}
+	dryRun := exclusive
+	dryRun.change = func(c *view.Config) { c.DryRun = true }
+	for _, c := range []struct {
+		name, owner, address string
+		setup                setup
+		want                 string
+	}{
+		{"exclusive", "me", "203.0.113.1", exclusive, "new"},
+		{"allowed", "me", "203.0.113.1", allowing(policy.Grant{}), "new"},
+		{"no restrictions", "me", "203.0.113.1", twoViewsWith(policy.Names{}), "old"},
+		{"held", "me", "203.0.113.1", allowing(policy.Grant{NamespaceLabels: map[string]string{"dns": "*"}}), "old"},
+		{"invalid record", "me", "203.0.113.256", exclusive, "old"},
+		{"another owner", "other", "203.0.113.1", exclusive, "old"},
+		{"dry run", "me", "203.0.113.1", dryRun, "old"},
+	} {
+		onBothPaths(t, c.name, func(t *testing.T, plain bool) {
+			l := withOldShop(t, exclusive)
+			l.plain, l.config.TXTOwnerID = plain, c.owner
+			l.configure(t, c.setup)
+			l.setObjects([]object{shopOf("new", "A", c.address)})
+			l.settle(t)
+			l.checkShopNamespace(t, c.want)
+		})
+	}
+}
+
+func TestRefusedNamespaceDoesNotGetTheOwnershipRecord(t *testing.T) {
+	l := withOldShop(t, twoViewsWith(policy.Names{}))
+	l.configure(t, twoViewsWith(policy.Names{Allow: []policy.Grant{}}))
+	l.setObjects([]object{shopOf("new", "A", "203.0.113.1"), shopOf("old", "A", "203.0.113.1")})
+	l.settle(t)
+	l.checkShopNamespace(t, "old")
+}
+
+func TestFormerNamespaceDoesNotGetTheNameBack(t *testing.T) {
+	l := withOldShop(t, twoViewsWith(policy.Names{Exclusive: true}))
+	former, current := shopOf("old", "A", "203.0.113.66"), shopOf("new", "A", "203.0.113.1")
+	l.setObjects([]object{current})
+	l.settle(t)
+	l.setObjects([]object{former, current})
+	l.settle(t)
+	l.checkShopNamespace(t, "new")
+}
+
+func TestOwnershipRecordDoesNotFollowUnwatchedObjects(t *testing.T) {
+	l := withOldShop(t, twoViewsWith(policy.Names{Allow: []policy.Grant{{Hosts: []string{"*"}}}}))
+	o := shopOf("new", "A", "203.0.113.1")
+	o.claim.Hosts = nil
+	o.endpoints[0].Labels["resource"] = claim.Ref{Kind: "pod", Namespace: "new", Name: "shop"}.String()
+	l.setObjects([]object{o})
+	l.settle(t)
+	l.checkShopNamespace(t, "old")
+}
+
+func TestClustersWithOneOwnerIDStopRewritingTheNamespace(t *testing.T) {
+	s := twoViewsWith(policy.Names{Exclusive: true})
+	first, second := withOldShop(t, s), withOwnershipNames(t, ownership.Config{})
+	second.zones = first.zones
+	second.configure(t, s)
+	second.setObjects([]object{shopOf("new", "A", "203.0.113.1")})
+	for round := range 8 {
+		for _, l := range []*externalDNS{second, first} {
+			if changes := l.synchronize(t); changes != nil && round > 3 {
+				t.Fatalf("round %d still plans\n%s", round, describe(changes))
+			}
+		}
+	}
+}
+
+func TestOwnershipRecordOfASharedNameFollowsTheNamespace(t *testing.T) {
+	onBothPaths(t, "shared", func(t *testing.T, plain bool) {
+		s := one()
+		s.names.Exclusive = true
+		s.views[0].Rules = []policy.Rule{{Action: policy.Keep, Share: &policy.Share{Mode: policy.ShareAll}}}
+		all := sharingClusters(t, "blue", "green")
+		for _, namespaces := range [][]string{{"old", "other"}, {"new", "other"}, {"new", "next"}} {
+			for i, address := range []string{"203.0.113.1", "203.0.113.2"} {
+				all[i].plain = plain
+				all[i].configure(t, s)
+				all[i].setObjects([]object{shopOf(namespaces[i], "A", address)})
+				all[i].runCycle(t)
+			}
+			for i := range all {
+				all[i].settle(t)
+				all[i].checkShopNamespace(t, namespaces[i])
+			}
+			if got := all[0].answers(t, shopHost); got != "203.0.113.1 203.0.113.2" {
+				t.Errorf("the answer is %q", got)
+			}
+		}
+	})
+}
