@@ -100,7 +100,11 @@ func (in *intake) add(e *endpoint.Endpoint, as role) {
 	if e == nil {
 		return
 	}
-	v, setID, ok := in.provider.views.ViewOf(e.SetIdentifier)
+	id, isBeside := strings.CutSuffix(e.SetIdentifier, besideSuffix)
+	if isBeside && as != roleNew {
+		return // such a record only exists in the cache of external-dns (--txt-cache-interval)
+	}
+	v, setID, ok := in.provider.views.ViewOf(id)
 	if !ok {
 		in.entries = append(in.entries, &entry{
 			key: backend.Key{Name: e.DNSName, Type: e.RecordType, SetID: e.SetIdentifier}, unit: e.DNSName,

@@ -3,6 +3,7 @@ package view
 import (
 	"errors"
 	"fmt"
+	"strings"
 	"sync"
 
 	"sigs.k8s.io/external-dns/endpoint"
@@ -55,6 +56,9 @@ func (p *Provider) nameConflict(v *zones.View, r *backend.RRset, snapshot *zones
 			return errReserved
 		}
 	}
+	if strings.HasSuffix(r.SetID, besideSuffix) {
+		return errReservedSetID
+	}
 	if !zones.IsAddressOrCNAME(r.Type) && !snapshot.Has(v, r.Name, r.Type) && snapshot.Has(v, r.Name, endpoint.RecordTypeCNAME) &&
 		requested()[deletion.Key{View: v.Name, Name: r.Name, Type: endpoint.RecordTypeCNAME}] {
 		return errBesideAlias
@@ -82,7 +86,7 @@ func (p *Provider) nameConflict(v *zones.View, r *backend.RRset, snapshot *zones
 func (p *Provider) blockedReplacement(
 	v *zones.View, r *backend.RRset, snapshot *zones.Snapshot, requested func() map[deletion.Key]bool,
 ) error {
-	if !zones.IsAddressOrCNAME(r.Type) {
+	if !zones.IsAddressOrCNAME(r.Type) || !snapshot.HasOtherType(v, r.Name, r.Type) {
 		return nil
 	}
 	exists := snapshot.Has(v, r.Name, r.Type)

@@ -49,12 +49,15 @@ func (u *ownershipMismatches) comparisonDue(names int, now time.Time) bool {
 	return true
 }
 
-// difference is an existing record that differs from what external-dns requests.
+// difference is an existing record that differs from what external-dns requests, or beside which a requested record is missing.
 type difference struct {
 	view     *zones.View
 	existing *endpoint.Endpoint
 	setID    string // the set identifier without the name of the view
 	object   string // the object that requests the name
+
+	requestedType string
+	neighborhood  neighborhood // unobstructed if the requested record replaces the existing one
 }
 
 func (d *difference) id(seed maphash.Seed) uint64 {
@@ -70,23 +73,45 @@ func (p *Provider) findDifferences(out []*endpoint.Endpoint, snapshot *zones.Sna
 	found := make([][]difference, work.Chunks(len(out)))
 	err := work.InChunks(len(out), func(chunk, from, to int) {
 		for _, e := range out[from:to] {
-			v, setID, _ := p.views.ViewOf(e.SetIdentifier)
-			if snapshot.HasValues(v, backend.Key{Name: e.DNSName, Type: e.RecordType, SetID: setID}, e.Targets) {
-				continue // a shortcut for nearly all records, because Published allocates memory
-			}
-			existing, same := (*endpoint.Endpoint)(nil), false
-			for _, s := range snapshot.Published(v.Name, e.DNSName) {
-				if s.SetIdentifier == e.SetIdentifier && (replaces(s.RecordType, e.RecordType) || replaces(e.RecordType, s.RecordType)) {
-					existing = s
-					same = same || s.RecordType == e.RecordType && s.Targets.Same(e.Targets)
-				}
-			}
-			if existing != nil && !same {
-				found[chunk] = append(found[chunk], difference{v, existing, setID, e.Labels[endpoint.ResourceLabelKey]})
+			if d, differs := p.differenceOf(e, snapshot); differs {
+				found[chunk] = append(found[chunk], d)
 			}
 		}
 	})
 	return slices.Concat(found...), err
+}
+
+// differenceOf compares a requested record with the existing records of its name.
+func (p *Provider) differenceOf(e *endpoint.Endpoint, snapshot *zones.Snapshot) (d difference, differs bool) {
+	v, setID, _ := p.views.ViewOf(e.SetIdentifier)
+	key := backend.Key{Name: e.DNSName, Type: e.RecordType, SetID: setID}
+	if snapshot.HasValues(v, key, e.Targets) {
+		return d, false // a shortcut for nearly all records, because Published allocates memory
+	}
+	published := snapshot.Published(v.Name, e.DNSName)
+	if len(published) == 0 {
+		return d, false
+	}
+	d = difference{view: v, setID: setID, object: e.Labels[endpoint.ResourceLabelKey], requestedType: e.RecordType}
+	for _, s := range published {
+		switch {
+		case s.SetIdentifier != e.SetIdentifier:
+		case s.RecordType == e.RecordType && s.Targets.Same(e.Targets):
+			return d, false
+		case replaces(s.RecordType, e.RecordType), replaces(e.RecordType, s.RecordType):
+			d.existing = s
+		}
+	}
+	if d.existing != nil {
+		return d, true
+	}
+	found, foreign := p.neighborhoodOf(v, key, snapshot)
+	if found != obstructed && found != firstAddress {
+		return d, false
+	}
+	d.neighborhood, d.existing = found, &endpoint.Endpoint{}
+	zones.Fill(d.existing, foreign, e.SetIdentifier)
+	return d, true
 }
 
 // report stores the differences, and reports those that already existed in the last Adjust and that external-dns has not changed since.
@@ -99,19 +124,21 @@ func (u *ownershipMismatches) report(
 	var repeated []difference
 	for _, d := range differences {
 		id, state := d.id(u.seed), d.state(u.seed)
-		if _, again := differing[id]; !again && u.differing[id] == state {
+		if _, again := differing[id]; again {
+			continue
+		}
+		if u.differing[id] == state && d.neighborhood != firstAddress {
 			repeated = append(repeated, d)
 		}
 		differing[id] = state
-		if why := u.reported[id]; why != "" {
+		if why := u.reported[id]; why != "" && d.neighborhood != firstAddress {
 			reasons[id] = why
 		}
 	}
 	u.differing, u.replaced = differing, replaced{}
 	counts, logged := map[[2]string]int{}, 0
 	for _, d := range repeated {
-		text, matches, labels := d.ownershipRecord(snapshot, r)
-		reason, why := mismatchReason(text, matches, labels != nil)
+		reason, why, labels := d.explain(snapshot, r)
 		counts[[2]string{d.view.Name, reason}]++
 		if labels != nil {
 			u.replaced[hostKey{d.view.Name, d.existing.DNSName}] = labels
@@ -137,6 +164,20 @@ func (u *ownershipMismatches) report(
 	}
 	zones.Replace(m.leftAlone, counts)
 	return notices
+}
+
+// explain returns why a difference lasts: reason is for metrics, why for users. labels is set if a manually replaced record is restored.
+func (d *difference) explain(snapshot *zones.Snapshot, r ownership.Registry) (reason, why string, labels endpoint.Labels) {
+	if d.neighborhood != obstructed {
+		text, matches, labels := d.ownershipRecord(snapshot, r)
+		reason, why = mismatchReason(text, matches, labels != nil)
+		return reason, why, labels
+	}
+	text := snapshot.OwnershipRecord(d.view, backend.Key{Name: d.existing.DNSName, Type: d.existing.RecordType, SetID: d.setID})
+	reason, _ = mismatchReason(text, true, false)
+	why = fmt.Sprintf("external-dns creates no %[1]s record beside the %[2]s record, which it does not own. "+
+		"If %[1]s is in its --managed-record-types, delete the %[2]s record or choose another name", d.requestedType, d.existing.RecordType)
+	return reason, why, nil
 }
 
 // mismatchReason returns why external-dns does not update a name: reason is for metrics, why for users. text is the name's ownership

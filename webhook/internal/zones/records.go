@@ -135,6 +135,16 @@ func (r *Records) Has(v *View, name, typ string) bool {
 	return false
 }
 
+// HasOtherType reports whether a name has a record of another type than typ.
+func (r *Records) HasOtherType(v *View, name, typ string) bool {
+	for _, set := range r.RRsets(v, name) {
+		if set.Type != typ {
+			return true
+		}
+	}
+	return false
+}
+
 // HasValues reports whether an RRset exists with exactly these values.
 func (r *Records) HasValues(v *View, key backend.Key, values []string) bool {
 	for _, set := range r.RRsets(v, key.Name) {

@@ -1,0 +1,150 @@
+package view_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"sigs.k8s.io/external-dns/registry/txt"
+
+	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/backend/memory"
+	"github.com/spokedns/spokedns/webhook/ownership"
+	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/view"
+)
+
+// withForeignShop returns an external-dns that manages many types, in zones where another program has a record at shopHost.
+func withForeignShop(t *testing.T, s setup, record string) *externalDNS {
+	l := withOwnershipNames(t, ownership.Config{})
+	l.config.ManagedDNSRecordTypes = []string{"A", "AAAA", "CNAME", "TXT", "MX", "NS"}
+	l.configure(t, s)
+	typ, value, _ := strings.Cut(record, " ")
+	set := backend.RRset{Key: backend.Key{Name: shopHost, Type: typ}, TTL: time.Hour, Values: []string{value}}
+	for _, zone := range l.zones {
+		zone.(*memory.Backend).Put("example.org", set)
+	}
+	return l
+}
+
+// checkShopRecords checks that all views have exactly the foreign record, and our records with their ownership records.
+func (l *externalDNS) checkShopRecords(t *testing.T, foreign string, own ...string) {
+	t.Helper()
+	want := []string{foreign}
+	for _, record := range own {
+		want = append(want, record, l.own.TextName(shopHost, strings.Fields(record)[0]))
+	}
+	slices.Sort(want)
+	for name, zone := range l.zones {
+		listed, err := zone.List(t.Context(), "example.org")
+		if err != nil {
+			t.Fatal(err)
+		}
+		var got []string
+		for _, r := range listed {
+			if r.Name == shopHost {
+				got = append(got, r.Type+r.SetID+" "+strings.Join(r.Values, " "))
+			} else {
+				got = append(got, r.Name+r.SetID)
+			}
+		}
+		slices.Sort(got)
+		if !slices.Equal(got, want) {
+			t.Errorf("view %s has %q, want %q\n%s", name, got, want, l.rig.log)
+		}
+	}
+}
+
+func (l *externalDNS) checkShopState(t *testing.T, want view.State) {
+	t.Helper()
+	for _, n := range l.rig.Explain(shopHost) {
+		if n.State != want {
+			t.Errorf("in view %s, the name is %s (%s), want %s", n.View, n.State, n.Why, want)
+		}
+	}
+}
+
+func TestAddressesArePublishedBesideForeignRecords(t *testing.T) {
+	for foreign, s := range map[string]setup{"TXT v=spf1 -all": one(), "MX 10 mx.example.net": twoViewsWith(policy.Names{})} {
+		onBothPaths(t, foreign, func(t *testing.T, plain bool) {
+			l := withForeignShop(t, s, foreign)
+			l.plain = plain
+			l.setObjects([]object{shopOf("a", "A", "203.0.113.1")})
+			l.synchronize(t)
+			l.checkShopState(t, view.Waiting)
+			l.synchronize(t)
+			l.checkShopRecords(t, foreign, "A 203.0.113.1")
+			l.settle(t)
+			l.checkShopState(t, view.Published)
+
+			l.setObjects([]object{shopOf("a", "AAAA", "2001:db8::1")})
+			l.synchronize(t)
+			l.checkShopRecords(t, foreign, "AAAA 2001:db8::1")
+
+			l.setObjects([]object{shopOf("a", "A", "203.0.113.1"), shopOf("a", strings.Fields(foreign)[0], "20 other.example.net")})
+			l.settle(t)
+			l.checkShopRecords(t, foreign, "A 203.0.113.1")
+			l.checkShopState(t, view.LeftAlone)
+
+			l.setObjects(nil)
+			l.settle(t)
+			l.checkShopRecords(t, foreign)
+		})
+	}
+}
+
+func TestAddressBesideAForeignRecordSurvivesTheCacheOfExternalDNS(t *testing.T) {
+	const foreign = "TXT v=spf1 -all"
+	l := withForeignShop(t, one(), foreign)
+	l.config.TXTCacheInterval = time.Hour
+	var err error
+	if l.customRegistry, err = txt.New(&l.config, l); err != nil {
+		t.Fatal(err)
+	}
+	l.setObjects([]object{shopOf("a", "A", "203.0.113.1")})
+	l.synchronize(t)
+	for range 4 {
+		l.synchronize(t)
+		l.checkShopRecords(t, foreign, "A 203.0.113.1")
+	}
+}
+
+func TestNamesThatForeignRecordsObstructAreLeft(t *testing.T) {
+	ipv4, ipv6 := shopOf("a", "A", "203.0.113.1"), shopOf("a", "AAAA", "2001:db8::1")
+	for foreign, objects := range map[string][]object{
+		"AAAA 2001:db8::f":        {ipv4},
+		"A 198.51.100.1":          {ipv6},
+		"A 198.51.100.2":          {shopOf("a", "MX", "10 mx.example.net")},
+		"CNAME other.example.net": {ipv4, ipv6},
+		"NS ns.example.net":       {ipv4},
+		"TXT v=spf1 -all":         {shopOf("a", "CNAME", "lb.example.net")},
+	} {
+		onBothPaths(t, foreign, func(t *testing.T, plain bool) {
+			l := withForeignShop(t, one(), foreign)
+			l.plain = plain
+			l.setObjects(objects)
+			l.settle(t)
+			l.checkShopRecords(t, foreign)
+			l.checkShopState(t, view.LeftAlone)
+		})
+	}
+}
+
+func TestObjectsCannotUseTheSetIdentifierForForeignRecords(t *testing.T) {
+	limits := memory.Everything()
+	limits.SetIDs = true
+	zone, err := memory.New(memory.Config{Zones: []string{"example.org"}, Limits: limits})
+	if err != nil {
+		t.Fatal(err)
+	}
+	l := withOwnershipNames(t, ownership.Config{})
+	l.zones["public"] = zone
+	l.configure(t, one())
+	o := shopOf("a", "A", "203.0.113.1")
+	o.claim.SetIDs = []string{"~spokedns-beside"}
+	o.endpoints[0].SetIdentifier = o.claim.SetIDs[0]
+	l.setObjects([]object{o})
+	l.settle(t)
+	l.checkShopState(t, view.Refused)
+}
