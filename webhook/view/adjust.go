@@ -198,6 +198,12 @@ func (a *adjusting) publish(ctx context.Context, decided []*endpoint.Endpoint, l
 		v, setID, _ := a.views.ViewOf(e.SetIdentifier)
 		a.requested = append(a.requested, deletion.Key{View: v.Name, Name: e.DNSName, Type: e.RecordType, SetID: setID})
 	}
+	if err := a.handOver(out); err != nil {
+		return err
+	}
+	if err := a.separateFromForeign(out); err != nil { // this is the last step, because it changes set identifiers
+		return err
+	}
 	respond(out)
 	return nil
 }
