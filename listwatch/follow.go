@@ -2,7 +2,6 @@ package listwatch
 
 import (
 	"context"
-	"math/rand/v2"
 	"net/http"
 	"time"
 
@@ -59,7 +58,7 @@ func Follow(ctx context.Context, f Following) {
 				version = "" // objects may have been deleted while they could not be read
 			}
 		}
-		Wait(ctx, retry+rand.N(retry/2))
+		Wait(ctx, retry+sleep.Jitter(ctx, retry/2))
 		retry = min(2*retry, LastRetry)
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/spokedns/spokedns/internal/sleep"
 	"github.com/spokedns/spokedns/webhook/config"
 	"github.com/spokedns/spokedns/webhook/internal/commandline"
 	"github.com/spokedns/spokedns/webhook/internal/externaldns"
@@ -30,6 +31,8 @@ type cluster struct {
 	sources     *manifest.Server // the API server as external-dns reaches it
 	client      *protocolClient
 	externalDNS *externaldns.ExternalDNS
+	lastNetwork *network // each run has its own
+	webhooks    int      // how many webhooks have started on lastNetwork
 
 	mu       sync.Mutex
 	failures []violation
@@ -53,11 +56,16 @@ func (c *cluster) hasFailed() bool {
 	return len(c.failures) > 0
 }
 
+// startupTime is longer than external-dns needs to start. That time varies, because it polls its informers.
+const startupTime = 5 * time.Second
+
 func newCluster(ctx context.Context, h *history, log *slog.Logger) *cluster {
 	empty := manifest.None()
 	c := &cluster{history: h, log: log, noObjects: empty, api: newAPIServer(empty), sources: manifest.NewServer(empty)}
 	c.client, c.registry = &protocolClient{}, ownership.New(h.file(h.Config).ExternalDNS)
+	ready := time.Now().Add(startupTime)
 	c.externalDNS = must(externaldns.New(ctx, h.flags(), "", c.sources.Config(), c.client))
+	time.Sleep(time.Until(ready))
 	return c
 }
 
@@ -90,6 +98,12 @@ type replica struct {
 }
 
 func (c *cluster) startWebhook(ctx context.Context, n *network, f *config.File, log *slog.Logger) *replica {
+	if c.lastNetwork != n {
+		c.lastNetwork, c.webhooks = n, 0
+	}
+	c.webhooks++
+	// The jitter differs between replicas, but is the same in all runs of a history, also if shrinking removes objects.
+	ctx = sleep.WithSeed(ctx, fmt.Sprint(compact(c.Installation), c.webhooks))
 	ctx, cancel := context.WithCancel(ctx)
 	r := &replica{Server: must(server.New(&commandline.Invocation{}, f, c.api.config(), log, new(slog.LevelVar)))}
 	handler, stop, err := r.StartOn(ctx, n.forWebhook(), f)
