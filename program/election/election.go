@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"log/slog"
 	"math"
-	"math/rand/v2"
 	"strings"
 	"sync"
 	"time"
@@ -81,7 +80,7 @@ func (e *Election) Run(ctx context.Context) {
 		if err == nil && epoch == 0 {
 			period /= 2 // a standby polls twice as often, because after a release no replica leads until the next attempt
 		}
-		_ = sleep.For(ctx, e.wait(time.Now(), period-rand.N(period/5+1)))
+		_ = sleep.For(ctx, e.wait(time.Now(), period-sleep.Jitter(ctx, period/5+1)))
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"log/slog"
 
+	"github.com/spokedns/spokedns/internal/sleep"
 	"github.com/spokedns/spokedns/listwatch"
 )
 
@@ -24,6 +25,7 @@ type feed struct {
 
 // run follows the resource until the context is canceled.
 func (f *feed) run(ctx context.Context) {
+	ctx = sleep.WithOwnJitter(ctx, f.id())
 	listwatch.Follow(ctx, listwatch.Following{List: f.list, Watch: f.watch, Failed: f.failed})
 }
 
