@@ -1,12 +1,14 @@
 package manifest
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"io"
 	"maps"
 	"net/url"
 	"reflect"
+	"slices"
 	"strconv"
 	"time"
 
@@ -49,7 +51,7 @@ func (s *state) successor(o *Objects) *state {
 		switch {
 		case !known:
 			next.history[id], same = objectHistory{u, next.version, next.version, false}, false
-		case old.deleted || !reflect.DeepEqual(old.object.Object, u.Object):
+		case old.deleted || !sameJSON(old.object.Object, u.Object):
 			next.history[id], same = objectHistory{u, old.createdIn, next.version, false}, false
 		default:
 			next.history[id] = old
@@ -70,6 +72,21 @@ func (s *state) successor(o *Objects) *state {
 	return next
 }
 
+// sameJSON compares two values of unstructured objects. It avoids reflection for the common types, which is several times as fast.
+func sameJSON(a, b any) bool {
+	switch a := a.(type) {
+	case string:
+		return a == b
+	case map[string]any:
+		b, isMap := b.(map[string]any)
+		return isMap && maps.EqualFunc(a, b, sameJSON)
+	case []any:
+		b, isList := b.([]any)
+		return isList && slices.EqualFunc(a, b, sameJSON)
+	}
+	return reflect.DeepEqual(a, b)
+}
+
 // selection describes the objects that a request selects.
 type selection struct {
 	schema.GroupVersionKind
@@ -79,6 +96,9 @@ type selection struct {
 }
 
 func (s selection) matches(u *unstructured.Unstructured) bool {
+	if u.Object["kind"] != s.Kind { // a shortcut for most objects
+		return false
+	}
 	return u.GroupVersionKind().GroupKind() == s.GroupKind() && (s.namespace == "" || s.namespace == u.GetNamespace()) &&
 		s.fields.Matches(fields.Set{"metadata.name": u.GetName(), "metadata.namespace": u.GetNamespace()}) &&
 		s.labels.Matches(labels.Set(u.GetLabels()))
@@ -106,12 +126,19 @@ func (s *state) list(selected selection) []map[string]any {
 }
 
 // writeChanges writes the changes after a resource version. If an object no longer matches the selection, the client is notified that it
-// was deleted.
+// was deleted. The order is that of the changes, and the same each time.
 func (s *state) writeChanges(version int, selected selection, write func(event string, object map[string]any)) {
+	var changed []objectHistory
 	for _, h := range s.history {
-		if h.changedIn <= version || h.object.GroupVersionKind().GroupKind() != selected.GroupKind() {
-			continue
+		if h.changedIn > version && h.object.GroupVersionKind().GroupKind() == selected.GroupKind() {
+			changed = append(changed, h)
 		}
+	}
+	slices.SortFunc(changed, func(a, b objectHistory) int {
+		return cmp.Or(cmp.Compare(a.changedIn, b.changedIn), cmp.Compare(a.object.GetNamespace(), b.object.GetNamespace()),
+			cmp.Compare(a.object.GetName(), b.object.GetName()))
+	})
+	for _, h := range changed {
 		switch {
 		case !h.deleted && selected.matches(h.object) && h.createdIn > version:
 			write("ADDED", selected.object(h))
