@@ -43,7 +43,7 @@ func (s *scanner) endpoints() ([]*endpoint.Endpoint, bool) {
 // newEndpoint returns an endpoint from a block, because 100,000 small allocations would need more time than decoding.
 func (s *scanner) newEndpoint() *endpoint.Endpoint {
 	if len(s.block) == 0 {
-		s.block = make([]endpoint.Endpoint, 256)
+		s.block = make([]endpoint.Endpoint, min(256, 1+len(s.text)/64)) // a short text has few endpoints
 	}
 	e := &s.block[0]
 	s.block = s.block[1:]
@@ -91,7 +91,7 @@ func (s *scanner) endpoint(e *endpoint.Endpoint) bool {
 // targets reads an array of strings into a part of a shared slice.
 func (s *scanner) targets() (endpoint.Targets, bool) {
 	if cap(s.values)-len(s.values) < 16 {
-		s.values = make([]string, 0, 1024)
+		s.values = make([]string, 0, min(1024, 32+len(s.text)/64))
 	}
 	from := len(s.values)
 	ok := s.array(func() bool {

@@ -13,8 +13,9 @@ import (
 )
 
 const (
-	window  = 256 << 10 // bytes of the body that are read at a time
-	perPart = 1024      // maximum number of endpoints in a part
+	window    = 256 << 10 // bytes of the body that are read at a time
+	smallBody = 4 << 10   // a shorter body is read without allocating a whole window
+	perPart   = 1024      // maximum number of endpoints in a part
 )
 
 // parts decodes the changes in body while they are received.
@@ -54,17 +55,31 @@ type partReader struct {
 
 // more replaces the text by a new window, which begins with the unread rest of the old one. It returns false at the end of the body.
 func (r *partReader) more() bool {
-	rest := r.text[r.at:]
-	next := make([]byte, max(window, 2*len(rest)))
-	kept := copy(next, rest)
-	have := kept
-	for have < len(next) && r.err == nil {
-		var n int
-		n, r.err = r.body.Read(next[have:])
-		have += n
+	if r.err != nil {
+		return false
 	}
-	r.text, r.at = unsafe.String(unsafe.SliceData(next), have), 0
-	return have > kept
+	rest := r.text[r.at:]
+	var next []byte
+	if r.text == "" {
+		next = r.fill(make([]byte, 0, smallBody))
+	}
+	if r.err == nil {
+		larger := make([]byte, 0, max(window, 2*len(rest)))
+		larger = append(larger, rest...)
+		next = r.fill(append(larger, next...))
+	}
+	r.text, r.at = unsafe.String(unsafe.SliceData(next), len(next)), 0
+	return len(next) > len(rest)
+}
+
+// fill appends from the body until the buffer is full, or the body ends.
+func (r *partReader) fill(buffer []byte) []byte {
+	for len(buffer) < cap(buffer) && r.err == nil {
+		var n int
+		n, r.err = r.body.Read(buffer[len(buffer):cap(buffer)])
+		buffer = buffer[:len(buffer)+n]
+	}
+	return buffer
 }
 
 // next returns the first byte of the next token, or 0 at the end.
