@@ -235,10 +235,11 @@ chaos: .tools/etcd .tools/kube-apiserver .tools/external-dns-v0.24 packages ## C
 
 HISTORIES ?= 100000
 .PHONY: simulate
-simulate: ## Run HISTORIES random histories of the webhook in simulated time, on all cores (SEED=n: the first seed)
+simulate: ## Run HISTORIES random histories of the webhook in simulated time, on all cores (SEED=n: the first seed, by default random)
 	$(call heading,simulation)
 	@go test -vet=off -c -o bin/robustness ./webhook/internal/robustness
-	@first=$(or $(SEED),1); end=$$((first + $(HISTORIES))); \
+	@first=$(or $(SEED),$$(($$(od -An -N4 -tu4 /dev/urandom) * 1000 + 1))); end=$$((first + $(HISTORIES))); \
+	  echo "to repeat these histories: make simulate SEED=$$first HISTORIES=$(HISTORIES)"; \
 	  for seed in $$(seq $$first 1000 $$((end - 1))); do echo -first=$$seed -histories=$$((end - seed < 1000 ? end - seed : 1000)); done | \
 	  xargs -t -L 1 -P $$(nproc) bin/robustness -test.run $(call select,TestRandomHistoriesKeepAllProperties,webhook/internal/robustness)
 	$(call elapsed,$(HISTORIES) histories have passed)
