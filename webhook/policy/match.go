@@ -130,8 +130,10 @@ func (r *rule) matchTargets(req *request, recs []rec) certainty {
 	}
 	isOutside := func(target string) bool { return !r.inRange([]string{target}) }
 	mayBeInRange := func(g claim.Gateway) bool { return len(g.Targets) == 0 || r.inRange(g.Targets) }
+	// If rules publish objects without an address, it is no accident that a router has none.
+	needsNoAddress := req.state == retention.WithoutAddress && len(req.claim.WithoutAddress) > 0
 	switch {
-	case req.hasOnlyOtherRecords(), req.state == retention.WithoutAddress && !inRange:
+	case req.hasOnlyOtherRecords(), needsNoAddress && !inRange:
 		return no
 	case inRange && req.hidesOthers() && slices.ContainsFunc(req.unclaimed, isOutside):
 		return maybe // the addresses may belong to several objects

@@ -121,17 +121,18 @@ func (r *run) ownTargets(recs []rec, kind string) (targets []string) {
 				excluded = append(excluded, req.unclaimed...)
 			}
 			hidden = hidden || req.refused && req.targets == nil
+		case r.hasDefaultTargets(req):
+			targets = append(targets, slices.DeleteFunc(slices.Clone(req.unclaimed), func(t string) bool { return !hasTarget(recs, t) })...)
 		case req.targets == nil || req.resolved(recs):
 			complete = false
 		default:
 			excluded = append(excluded, req.statusTargets...)
 			// external-dns may filter out some targets, and a DNSEndpoint may have targets in records with another set identifier.
-			reported := slices.ContainsFunc(req.targets, func(t string) bool { return hasTarget(r.recs, t) })
 			selected := r.targetsOf(i)
 			for _, t := range req.targets {
 				if !slices.Contains(selected, t) {
 					excluded = append(excluded, t)
-				} else if req.overrides.replacesStatus || !reported || hasTarget(recs, t) {
+				} else if req.overrides.replacesStatus || hasTarget(recs, t) {
 					targets = append(targets, t)
 				}
 			}
@@ -184,6 +185,15 @@ func (r *run) keptValues(host string, rc *rec) (values []string, ok bool) {
 		}
 	}
 	return values, true
+}
+
+// hasDefaultTargets reports whether external-dns reports other addresses instead of those of all objects, as with --force-default-targets.
+func (r *run) hasDefaultTargets(req *request) bool {
+	isReported := func(other request) bool {
+		return slices.ContainsFunc(other.targets, func(t string) bool { return hasTarget(r.recs, t) })
+	}
+	isReplaced := slices.ContainsFunc(r.found, func(rc rec) bool { return rc.address() && r.hasReplacedTargets(&rc) })
+	return len(req.unclaimed) > 0 && !req.overrides.replacesStatus && isReplaced && !slices.ContainsFunc(r.requests, isReported)
 }
 
 // resolved reports whether external-dns has replaced the host names that the claim publishes by their addresses. It does not do so for a

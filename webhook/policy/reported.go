@@ -22,9 +22,14 @@ func (r *run) attribute() {
 		if len(unclaimed) == 0 {
 			continue
 		}
-		replaced := r.hasReplacedTargets(rc)
+		isReplaced := r.hasReplacedTargets(rc)
 		for i := range r.requests {
-			if req := &r.requests[i]; req.claim.MergedWith(kindOf(label)) || label == "" && !anonymous || req.targets != nil && replaced {
+			req := &r.requests[i]
+			mayHaveThem := req.claim.MergedWith(kindOf(label)) || (label == "" && !anonymous)
+			if isReplaced { // external-dns only replaces the targets of objects that have some
+				mayHaveThem = !isWithoutAddress(req.claim, r.name)
+			}
+			if mayHaveThem {
 				req.unclaimed = append(req.unclaimed, unclaimed...)
 			}
 		}
@@ -35,9 +40,15 @@ func (r *run) attribute() {
 // record can also represent objects of other kinds.
 func (r *run) hasReplacedTargets(rc *rec) bool {
 	return slices.ContainsFunc(r.requests, func(req request) bool {
-		return req.isInLabelOf(*rc) && slices.ContainsFunc(req.targets, isAddress) &&
-			len(r.unclaimedIn(rc, req.claim.Kind)) == len(rc.targets)
+		mayBeResolved := req.claim.Kind == "service" && !slices.ContainsFunc(req.targets, isAddress)
+		return req.isInLabelOf(*rc) && req.targets != nil && !mayBeResolved && len(r.unclaimedIn(rc, req.claim.Kind)) == len(rc.targets)
 	})
+}
+
+// isWithoutAddress reports whether it is certain that an object has no address for a host.
+func isWithoutAddress(c *claim.Claim, host string) bool {
+	needsNone := c.LacksAddress(host) || claim.Source(c.Kind) == "traefik-proxy"
+	return c.Names(host) && len(c.TargetsOf(host)) == 0 && (c.Pending || needsNone)
 }
 
 // hasAnonymousAddress reports whether an address has no label, and no claim has it. The source pod of external-dns sets no labels.

@@ -287,7 +287,9 @@ metadata: {name: shop, labels: {team: web}}
 			}},
 		"httproute: no such gateway, and a mesh's service": {
 			public + "---" + route("HTTPRoute", `hostnames: [www.example.org]`, ``, `{name: nowhere}`, `{group: "core", kind: Service, name: s}`),
-			"httproute/shop/r", claim.Claim{Unknown: "gateway shop/nowhere: not seen yet", Unserved: []string{"www.example.org"}}},
+			"httproute/shop/r", claim.Claim{
+				Unknown: "gateway shop/nowhere: not seen yet", Unconfirmed: true, Unserved: []string{"www.example.org"},
+			}},
 		"httproute: its listener does not exist": {
 			public + "---" + route("HTTPRoute", `hostnames: ["*.example.org"]`, ``, `{name: public, namespace: infra, sectionName: gone}`) +
 				"\n---" + strings.Replace(route("HTTPRoute", `rules: []`, ``, `{name: public, namespace: infra, sectionName: gone}`),
