@@ -22,29 +22,30 @@ type exception struct {
 // exceptions returns all intended exceptions.
 func exceptions() []exception {
 	return []exception{
-		{"held or refused name", []property{noMemory, truthful}, (*run).isHeld},
-		{"blocked deletion", []property{noMemory, noEffect, independence, inAddresses}, (*run).isBlocked},
-		{"object without an address", []property{noMemory, truthful}, (*run).waitsForAddress},
+		{"held or refused name", []property{noMemory}, (*run).isHeld},
+		{"deletion that is not allowed", []property{noMemory, noEffect, independence, inAddresses, excludedWins}, (*run).isBlocked},
+		{"deletion that is not allowed", []property{noMemory, noEffect, independence, inAddresses, excludedWins}, (*run).isKeptByPolicy},
+		{"incomplete object", []property{noMemory, truthful, excludedWins}, (*run).isIncomplete},
+		{"incomplete object", []property{noGap}, (*run).lostForLong},
+		{"incomplete object", []property{noGap}, (*run).hasRouterWithoutTarget},
+		{"no ownership records", []property{noEffect}, (*run).mayBeRecordOfExcluded},
 		{"kept name follows its target", []property{noLeak, truthful}, (*run).followsTarget},
 		{"deletions without limits", []property{noGap}, (*run).emptiesZones},
 		{"parent zone rejects a deletion", []property{ownershipIntact}, (*run).isLeftInParentZone},
 		{"unreadable kind", []property{noGap, noLeak, truthful, noEffect, independence}, (*run).hasUnreadableObjects},
-		{"restart while external-dns is behind", []property{noGap, noLeak, truthful, noEffect}, (*run).restartedWhileBehind},
-		{"reload while the API server is away", []property{noGap, noLeak, truthful}, (*run).reloadedWithFormerObjects},
-		{"address lost for too long", []property{noGap}, (*run).lostForLong},
-		{"one of several Gateways loses its address", []property{noGap}, (*run).hasRemainingGateway},
-		{"record that was just filtered out", []property{truthful}, (*run).mayBeJustFiltered},
-		{"contested name", []property{noGap, noLeak, noMemory, truthful, noEffect, independence}, (*run).isContested},
-		{"record of another program", []property{noMemory, truthful, noEffect, independence}, (*run).hasForeignRecord},
-		{"record of another program", []property{noGap}, (*run).changesFamilyBesideText},
-		{"dropped while external-dns is behind", []property{noGap}, (*run).isDroppedBeforeItsSuccessor},
-		{"alias beside other records", []property{noMemory, truthful}, (*run).hasAliasConflict},
-		{"mixed set identifiers", []property{inAddresses, noGap, noLeak, noMemory, truthful, noEffect, independence}, (*run).hasMixedSetIDs},
+		{"former objects", []property{noGap, noLeak, truthful, noEffect}, (*run).restartedWhileBehind},
+		{"former objects", []property{noGap, noLeak, truthful}, (*run).reloadedWithFormerObjects},
+		{"former objects", []property{noGap}, (*run).isDroppedBeforeItsSuccessor},
+		{"filtered object", []property{truthful}, (*run).mayBeJustFiltered},
+		{"contested name", []property{noGap, noLeak, noMemory, truthful}, (*run).hasYoungerOwner},
+		{"contested name", []property{noEffect, independence}, (*run).isContested},
+		{"record of another program", []property{noMemory, noEffect, independence}, (*run).hasForeignRecord},
+		{"record of another program", []property{noMemory, noEffect, independence, inAddresses}, (*run).isRestoredWithoutObject},
+		{"conflicting records", []property{noMemory}, (*run).hasAliasConflict},
+		{"conflicting records", []property{inAddresses, noGap, noLeak, noMemory, truthful, noEffect, independence}, (*run).hasMixedSetIDs},
 		{"recovering address", []property{noLeak}, (*run).hasUnreadyObjects},
 		{"recovering address", []property{truthful, noEffect, independence}, (*run).isRecovering},
-		{"filters that are not repeated", []property{noEffect}, func(r *run, _ name) bool {
-			return r.Installation.FiltersUnknown && r.Exclusion == byLabelFilter
-		}},
+		{"filtered object", []property{noEffect}, (*run).hasUnknownFilter},
 	}
 }
 
@@ -63,9 +64,31 @@ func (m moment) requesting(host string) []object {
 	return slices.DeleteFunc(slices.Clone(m.objects), func(o object) bool { return !slices.Contains(o.hosts(), host) })
 }
 
-// lostGateways returns the Gateways of a route that have no address, or that reject the route individually.
-func (m moment) lostGateways(o object) []string {
-	return slices.DeleteFunc(slices.Clone(o.Gateways), func(name string) bool { return !m.lost(name) && !m.lost(o.Name+"/"+name) })
+// lacksAddress reports whether an object has no address, or not that of all its Gateways.
+func (m moment) lacksAddress(o object, host string) bool {
+	isLost := func(ref reference) bool {
+		hasNoListener := ref.gateway == "outer" && host == parentZone
+		isRejected := m.lost(o.Name+"/"+ref.gateway) || !slices.Contains(m.inStatus(o), ref)
+		return m.lost(ref.gateway) || m.lacks(ref.gateway) || isRejected || hasNoListener
+	}
+	return len(o.Addresses)+len(o.Gateways) == 0 || m.lost(o.Name) || slices.ContainsFunc(o.references(), isLost)
+}
+
+// lately reports whether something is true of a moment whose effects may last until now: it is recent, or has ended within this time.
+func (r *run) lately(within time.Duration, is func(moment) bool) bool {
+	first := r.seen
+	for first > 0 && r.moments[r.seen].start-r.moments[first].start < within {
+		first--
+	}
+	return slices.ContainsFunc(r.moments[first:r.now+1], is)
+}
+
+// isExplainedAs reports whether a running webhook gives a name a certain state.
+func (r *run) isExplainedAs(at name, is func(view.Name) bool) bool {
+	return slices.ContainsFunc(r.replicas, func(webhook *replica) bool {
+		return is(webhook.explain(r.moments[len(r.moments)-1].config, at.server, at.host)) ||
+			is(webhook.explain(r.moments[r.now].config, at.server, at.host))
+	})
 }
 
 // isHeld reports whether a new webhook holds or refuses the name, too. Unlike the running webhook, it has no records to keep.
@@ -75,19 +98,28 @@ func (r *run) isHeld(at name) bool {
 }
 
 func (r *run) isBlocked(at name) bool {
-	return slices.ContainsFunc(r.replicas, func(webhook *replica) bool {
-		return slices.ContainsFunc(webhook.Current().Provider().BlockedDeletions(), func(b view.BlockedDeletions) bool {
-			return b.Zone == zoneOf(at.server, at.host)
-		})
-	})
+	return r.isExplainedAs(at, func(n view.Name) bool { return n.DeletionBlocked })
 }
 
-// waitsForAddress reports whether an object without an address requests a name that was published. Such an object keeps the name.
-func (r *run) waitsForAddress(at name) bool {
+// isKeptByPolicy reports whether a name has a record that the --policy of external-dns does not allow to delete or to change.
+func (r *run) isKeptByPolicy(at name) bool {
+	if r.Installation.deletes() {
+		return false
+	}
+	actual, want := r.network.servers[at.server].records().at(at.host), r.moments[r.now].actual.records[at]
+	needsDeletion := slices.ContainsFunc(actual, func(existing backend.RRset) bool {
+		return !slices.ContainsFunc(want, func(wanted backend.RRset) bool { return wanted.Key == existing.Key })
+	})
+	return needsDeletion || (r.Installation.Policy == "create-only" && len(actual) > 0)
+}
+
+// isIncomplete reports whether a name was published, and one of its objects lacks an address, a Gateway or its class.
+func (r *run) isIncomplete(at name) bool {
 	m := r.moments[r.now]
 	return len(r.timelines[at]) > 0 && slices.ContainsFunc(m.requesting(at.host), func(o object) bool {
 		excluded := o.Excluded && r.excludesOn(at.server)
-		return !excluded && (len(o.Addresses)+len(o.Gateways) == 0 || m.lost(o.Name) || len(m.lostGateways(o)) > 0)
+		lacksClass := o.Kind == "ingress" && (m.has(classMissing) || m.lacks(o.Class))
+		return !excluded && (m.lacksAddress(o, at.host) || lacksClass)
 	})
 }
 
@@ -99,7 +131,7 @@ func (r *run) followsTarget(at name) bool {
 	unsettled := func(m moment) bool {
 		return !m.actual.records[at].hasAddress() || !reloaded && m.actual.states[at].Decision != r.moments[r.now].actual.states[at].Decision
 	}
-	if !existed || !slices.ContainsFunc(r.recent(), unsettled) && !r.waitsForAddress(at) {
+	if !existed || !slices.ContainsFunc(r.recent(), unsettled) && !r.isIncomplete(at) {
 		return false
 	}
 	values := r.recordsAt(at, r.elapsed()).values()
@@ -110,27 +142,18 @@ func (r *run) followsTarget(at name) bool {
 	})
 }
 
-// lostForLong reports whether an address has been lost for longer than rails.keepAddresses, or something else has changed since.
+// lostForLong reports whether an address has been lost for longer than rails.keepAddresses.
 func (r *run) lostForLong(at name) bool {
-	first := slices.IndexFunc(r.moments[:r.now+1], func(m moment) bool { return m.actual != m.wanted && !m.actual.records[at].hasAddress() })
+	isLost := func(m moment) bool { return m.actual != m.wanted && !m.actual.records[at].hasAddress() }
+	first := slices.IndexFunc(r.recent(), isLost)
 	if first < 0 {
 		return false
 	}
-	changes := func(m moment) bool { return m.Reload != nil || m.Put != nil || m.Delete != "" || m.Move != nil }
-	return slices.ContainsFunc(r.moments[first:r.now+1], changes) ||
-		r.elapsed()-r.moments[first].start >= r.file(r.Config).Rails.KeepAddresses-r.reactionTime()
-}
-
-// hasRemainingGateway reports whether a rule matches by address, and a Route has lost the address of only some of its Gateways.
-func (r *run) hasRemainingGateway(at name) bool {
-	return slices.ContainsFunc(r.recent(), func(m moment) bool {
-		byAddress := func(v viewSettings) bool {
-			return v.Server == at.server && slices.ContainsFunc(v.Rules, func(rule policy.Rule) bool { return len(rule.Match.TargetCIDRs) > 0 })
-		}
-		return slices.ContainsFunc(m.config.Views, byAddress) && slices.ContainsFunc(m.requesting(at.host), func(o object) bool {
-			return len(m.lostGateways(o)) > 0 && len(m.lostGateways(o)) < len(o.Gateways)
-		})
-	})
+	first += r.seen
+	for first > 0 && (isLost(r.moments[first-1]) || !r.moments[first-1].wasSeen) && slices.ContainsFunc(r.moments[:first], isLost) {
+		first--
+	}
+	return r.elapsed()-r.moments[first].start >= r.file(r.Config).Rails.KeepAddresses-r.reactionTime()
 }
 
 // mayBeJustFiltered reports whether external-dns filters objects, and one of several objects of a name has changed its labels, annotations
@@ -151,32 +174,79 @@ func (r *run) mayBeJustFiltered(at name) bool {
 	return false
 }
 
-// isContested reports whether several namespaces have requested an exclusive name: it belongs to the one that has published it first.
-func (r *run) isContested(at name) bool {
-	return slices.ContainsFunc(r.moments[:r.now+1], func(m moment) bool {
-		all := m.requesting(at.host)
-		all = slices.DeleteFunc(all, func(o object) bool { return o.Excluded && (r.Exclusion == byRefusal || r.Exclusion == byLabelFilter) })
-		return m.config.Names.Exclusive && slices.ContainsFunc(all, func(o object) bool {
-			return o.Namespace != all[0].Namespace || (o.Kind == "pod") != (all[0].Kind == "pod") // external-dns reports pods without a namespace
-		})
+// contests reports whether several namespaces request an exclusive name: it belongs to the one that has published it first.
+func (r *run) contests(m moment, host string) bool {
+	all := m.requesting(host)
+	all = slices.DeleteFunc(all, func(o object) bool { return o.Excluded && (r.Exclusion == byRefusal || r.Exclusion == byLabelFilter) })
+	return m.config.Names.Exclusive && slices.ContainsFunc(all, func(o object) bool {
+		return o.Namespace != all[0].Namespace || (o.Kind == "pod") != (all[0].Kind == "pod") // external-dns reports pods without a namespace
 	})
 }
 
-// hasForeignRecord reports whether another program has a record at a name that is still wanted: external-dns creates no records there.
-func (r *run) hasForeignRecord(at name) bool {
-	return len(r.moments[r.now].actual.records[at]) > 0 &&
-		slices.ContainsFunc(r.foreign, func(f foreignRecord) bool { return f.Server == at.server && f.Host == at.host })
+func (r *run) isContested(at name) bool {
+	return r.lately(0, func(m moment) bool { return r.contests(m, at.host) })
 }
 
-// changesFamilyBesideText reports whether a name with a TXT record of another program needs only record types that it did not have.
-func (r *run) changesFamilyBesideText(at name) bool {
-	timeline := r.timelines[at]
-	hadType := func(wanted backend.RRset) bool {
-		return slices.ContainsFunc(timeline[len(timeline)-2].records, func(had backend.RRset) bool { return had.Type == wanted.Type })
+// hasYoungerOwner reports whether a name is contested, and its history can give it another owner than the oldest object, whom a new webhook
+// chooses.
+func (r *run) hasYoungerOwner(at name) bool {
+	now := r.moments[r.now].wanted.states[at]
+	differs := func(m moment) bool {
+		return len(m.faults) > 0 || m.Reload != nil || !slices.Equal(m.wanted.states[at].Denied, now.Denied)
 	}
-	wanted := r.moments[r.now].wanted.records[at]
-	return len(timeline) > 1 && !slices.ContainsFunc(wanted, func(w backend.RRset) bool { return w.Type == "CNAME" || hadType(w) }) &&
-		slices.ContainsFunc(r.foreign, func(f foreignRecord) bool { return f.Server == at.server && f.Host == at.host && f.Type == "TXT" })
+	hasPod := slices.Contains(r.Installation.Sources, "pod") // its age is unknown
+	return r.isContested(at) && (hasPod || slices.ContainsFunc(r.moments[:r.now+1], differs))
+}
+
+// hasForeignRecord reports whether another program has a record at a name, beside which external-dns does not create a wanted one.
+func (r *run) hasForeignRecord(at name) bool {
+	return slices.ContainsFunc(r.foreign, func(f foreignRecord) bool {
+		isObstructed := func(wanted backend.RRset) bool {
+			return f.Type != "TXT" || wanted.Type == "TXT" || wanted.Type == "CNAME"
+		}
+		return f.Server == at.server && f.Host == at.host && slices.ContainsFunc(r.moments[r.now].actual.records[at], isObstructed)
+	})
+}
+
+// isRestoredWithoutObject reports whether a backup has brought back a record whose object no longer requests it. The webhook cannot tell it
+// from the record of another external-dns with the same owner ID, and says so.
+func (r *run) isRestoredWithoutObject(at name) bool {
+	isRestored := func(m moment) bool { return m.Restore != nil && m.Restore.Server == at.server }
+	return slices.ContainsFunc(r.moments[:r.now+1], isRestored) && r.isExplainedAs(at, func(n view.Name) bool {
+		return strings.Contains(n.Why, "with the same owner ID")
+	})
+}
+
+// hasUnknownFilter reports whether a name has an object that external-dns filters out, and the configuration does not say so.
+func (r *run) hasUnknownFilter(at name) bool {
+	return r.Installation.FiltersUnknown && r.Exclusion == byLabelFilter && r.hasExcludedObject(at)
+}
+
+// mayBeRecordOfExcluded reports whether a name has an excluded object, and nothing shows whether its records are that object's.
+func (r *run) mayBeRecordOfExcluded(at name) bool {
+	return r.Installation.NoRegistry && r.hasExcludedObject(at)
+}
+
+func (r *run) hasExcludedObject(at name) bool {
+	return r.lately(0, func(m moment) bool {
+		return slices.ContainsFunc(m.requesting(at.host), func(o object) bool { return o.Excluded })
+	})
+}
+
+// hasRouterWithoutTarget reports whether a router has lost its annotation target, and is therefore decided like one that never had it.
+func (r *run) hasRouterWithoutTarget(at name) bool {
+	return r.lately(0, func(m moment) bool {
+		all := m.requesting(at.host)
+		hasLost := slices.ContainsFunc(all, func(o object) bool { return isRouter(o.Kind) && m.lost(o.Name) })
+		isByAddress := r.file(m.config).Policy().IncludesWithoutAddress() && r.hasRuleByAddress(m, at, policy.Keep, policy.Rewrite)
+		hadOtherObject := slices.ContainsFunc(r.moments[:r.now+1], func(earlier moment) bool {
+			return slices.ContainsFunc(earlier.requesting(at.host), func(o object) bool {
+				return !slices.ContainsFunc(all, func(now object) bool { return reflect.DeepEqual(now, o) && m.lost(o.Name) })
+			})
+		})
+		hasChanged := slices.ContainsFunc(r.Steps, func(s step) bool { return s.Put != nil || s.Delete != "" || s.Reload != nil })
+		return hasLost && (isByAddress || (hadOtherObject && hasChanged))
+	})
 }
 
 // isDroppedBeforeItsSuccessor reports whether the view drops an object of a name, before external-dns has read its replacement.
@@ -210,7 +280,7 @@ func (r *run) hasAliasConflict(at name) bool {
 }
 
 func (r *run) hasMixedSetIDs(at name) bool {
-	return slices.ContainsFunc(r.moments[:r.now+1], func(m moment) bool { return r.mixesSetIDs(m.world, at.host) })
+	return r.lately(0, func(m moment) bool { return r.mixesSetIDs(m.world, at.host) })
 }
 
 // mixesSetIDs reports whether objects may request a host with and without a set identifier, which the DNS service rejects.
@@ -224,7 +294,7 @@ func (h *history) mixesSetIDs(w world, host string) bool {
 
 // hasUnreadableObjects reports whether an object of an unreadable kind requests a name, whose records are labeled with another object.
 func (r *run) hasUnreadableObjects(at name) bool {
-	return slices.ContainsFunc(r.moments[:r.now+1], func(m moment) bool {
+	return r.lately(0, func(m moment) bool {
 		unreadable := func(o object) bool {
 			return m.faults[fault{forbidden, o.Kind}] || isRoute(o.Kind) && m.faults[fault{forbidden, "parent"}]
 		}
@@ -237,20 +307,42 @@ func (r *run) hasUnreadableObjects(at name) bool {
 	})
 }
 
-// restartedWhileBehind reports whether the webhook has started while external-dns was behind, or the default class was missing.
-func (r *run) restartedWhileBehind(name) bool {
-	return slices.ContainsFunc(r.moments[:r.now+1], func(m moment) bool { return m.Restart && m.has(externalDNSLags, classMissing) })
+// restartedWhileBehind reports whether the webhook has started during a fault that still lasts, and so lacks a part of a name's history:
+// external-dns has not read a change of its objects, or the default class of one of them is missing.
+func (r *run) restartedWhileBehind(at name) bool {
+	read := r.moments[0]
+	for i, m := range r.moments[:r.now+1] {
+		if !m.has(externalDNSLags, apiDown) {
+			read = m
+		}
+		lasts := func(kinds ...faultKind) bool {
+			return !slices.ContainsFunc(r.moments[i:max(i, r.seen)+1], func(later moment) bool { return !later.has(kinds...) })
+		}
+		hasNoClass := func(m moment) bool {
+			return slices.ContainsFunc(m.requesting(at.host), func(o object) bool { return o.Kind == "ingress" && o.Class == "" })
+		}
+		isUnread := lasts(externalDNSLags, apiDown) && !m.hasSameObjects(read, at.host)
+		if m.Restart && (isUnread || (lasts(classMissing) && r.lately(0, hasNoClass))) {
+			return true
+		}
+	}
+	return false
+}
+
+// hasSameObjects reports whether the objects of a host and their addresses are the same at two moments.
+func (m moment) hasSameObjects(other moment, host string) bool {
+	isSameFault := maps.Equal(m.actual.faults, other.actual.faults)
+	return isSameFault && reflect.DeepEqual(m.requesting(host), other.requesting(host)) && reflect.DeepEqual(m.addresses, other.addresses)
 }
 
 // reloadedWithFormerObjects reports whether a reload happened during an API server outage in which the objects of a name had changed.
 func (r *run) reloadedWithFormerObjects(at name) bool {
-	known := r.moments[0]
-	for _, m := range r.moments[:r.now+1] {
+	known := r.moments[r.seen]
+	for _, m := range r.recent() {
 		if !m.has(apiDown) {
 			known = m
 		}
-		same := reflect.DeepEqual(m.requesting(at.host), known.requesting(at.host)) && reflect.DeepEqual(m.addresses, known.addresses)
-		if m.Reload != nil && !same {
+		if m.Reload != nil && !m.hasSameObjects(known, at.host) {
 			return true
 		}
 	}
@@ -260,17 +352,19 @@ func (r *run) reloadedWithFormerObjects(at name) bool {
 // hasUnreadyObjects reports whether one of several objects of a name was not ready. Until the delays end, any other object
 // can have the name.
 func (r *run) hasUnreadyObjects(at name) bool {
-	return slices.ContainsFunc(r.moments[:r.now+1], func(m moment) bool {
+	return r.lately(time.Minute, func(m moment) bool {
 		all := m.requesting(at.host)
 		return r.file(m.config).Policy().Readies() && len(all) > 1 && slices.ContainsFunc(all, func(o object) bool { return o.Unready })
 	})
 }
 
 // emptiesZones reports whether rails are set as before the removal of a cluster, while objects lack addresses or cannot be read.
-func (r *run) emptiesZones(name) bool {
+func (r *run) emptiesZones(at name) bool {
 	rails := r.file(r.moments[r.now].config).Rails
-	return rails.MaxDeleteShare == 1 && rails.DeleteAfter == 0 &&
-		slices.ContainsFunc(r.recent(), func(m moment) bool { return m.has(addressLost, forbidden) })
+	return rails.MaxDeleteShare == 1 && rails.DeleteAfter == 0 && r.lately(0, func(m moment) bool {
+		isUnknown := func(o object) bool { return m.has(forbidden) || m.lacksAddress(o, at.host) }
+		return slices.ContainsFunc(m.requesting(at.host), isUnknown)
+	})
 }
 
 // isLeftInParentZone reports whether a name is an ownership record of the child zone's name, and the parent zone has rejected updates.

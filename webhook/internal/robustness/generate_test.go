@@ -23,7 +23,7 @@ func generate(seed uint64) *history {
 		worlds := g.worlds()
 		g.Steps = append(g.Steps, g.step(worlds[len(worlds)-2]))
 	}
-	g.Installation.ServerTimeout = maybe(g, 40, 5*time.Second)
+	g.Installation.ServerTimeout = maybe(g, 40, 5*time.Second, 5*time.Second, 30*time.Second)
 	return g.history
 }
 
@@ -51,6 +51,11 @@ func (g *generator) object() *object {
 	default:
 		o.Addresses = maybe(g, 85, g.addresses(g.count))
 	}
+	if o.Kind == "httproute" {
+		o.Listener = maybe(g, 30, "HTTP", officeListener)
+	}
+	o.NodePort = o.Kind == "service" && g.Exclusion != byAddressRule && g.chance(20)
+	o.Templated = g.Installation.Template && (o.Kind == "ingress" || o.Kind == "service") && g.chance(60)
 	if o.Kind == "ingress" {
 		o.Class = pick(g, "nginx", "nginx", "nginx-internal", "")
 	} else if o.Kind == "httpproxy" || isRouter(o.Kind) {
@@ -103,6 +108,8 @@ func (g *generator) change(o *object) {
 			switch o.Kind {
 			case "ingress":
 				o.Class = pick(g, "nginx", "nginx-internal", "nginx-internal", "", "ngnix")
+			case "httproute":
+				o.Listener = pick(g, "", "HTTP", officeListener)
 			case "crd":
 				o.Text = pick(g, "", "v=spf1 -all", "owner="+o.Name)
 			}
@@ -111,6 +118,10 @@ func (g *generator) change(o *object) {
 		func() { o.Annotations["team"] = pick(g, "red", "blue") },
 		func() { o.Unready = !o.Unready },
 		func() { clear(o.Annotations) },
+		func() {
+			annotate("webhook-weight", refusedWeight)()
+			pick(g, annotate("set-identifier", "blue", "green"), newAddress)()
+		},
 		annotate("set-identifier", "internal", "internal", "public", "blue"),
 		func() {
 			for _, prefix := range some(g, pick(g, 1, 2), string(newerPrefix), string(olderPrefix), prefix) {
@@ -128,9 +139,14 @@ func (g *generator) change(o *object) {
 // step returns an event that can happen in a world.
 func (g *generator) step(w world) step {
 	s := step{Wait: time.Duration(pick(g, 0, 1, 2, 6, 6, 12, 12, 25, 50)) * time.Second}
-	switch n := g.IntN(100); {
+	deleted := g.deleted(w)
+	switch n := g.IntN(108); {
 	case len(w.faults) > 0 && g.chance(25):
 		s.End = new(pick(g, slices.SortedFunc(maps.Keys(w.faults), func(a, b fault) int { return cmp.Compare(a.String(), b.String()) })...))
+	case len(deleted) > 0 && g.chance(25):
+		s.Put = clone(new(pick(g, deleted...)))
+	case w.has(statusLags, statusKeeps) && slices.ContainsFunc(w.objects, object.isRoute) && g.chance(50):
+		s.Put = g.reattached(w.objects[slices.IndexFunc(w.objects, object.isRoute)])
 	case n < 11 || len(w.objects) == 0:
 		s.Put = g.object()
 	case n < 30:
@@ -145,17 +161,58 @@ func (g *generator) step(w world) step {
 		s.Reload = g.reloaded(w.config)
 	case n < 60:
 		s.Move = g.move(w)
-	case n < 64:
+	case n < 64 && !g.Installation.NoRegistry: // without a registry, external-dns owns all records
 		r := pick(g, foreignRecord{Type: "AAAA", Value: "2001:db8:f::1"}, foreignRecord{Type: "A", Value: "198.18.0.1"},
 			foreignRecord{Type: "TXT", Value: "site-verification=1"})
 		r.Server, r.Host = pick(g, w.config.Views...).Server, pick(g, g.hosts...)
 		s.Foreign = &r
 	case n < 69:
 		s.Restart = true
+	case n < 73:
+		s.Put = g.moved(pick(g, w.objects...))
+	case n < 77 && len(g.Steps) > 0:
+		s.Restore = &restore{Server: pick(g, w.config.Views...).Server, Age: 1 + g.IntN(len(g.Steps))}
 	default:
 		s.Begin = g.fault(w)
 	}
 	return s
+}
+
+// deleted returns the objects that existed earlier, and not in this world.
+func (g *generator) deleted(now world) (all []object) {
+	for _, w := range g.worlds() {
+		for _, o := range w.objects {
+			if !slices.ContainsFunc(now.objects, func(existing object) bool { return existing.Name == o.Name }) {
+				all = append(all, o)
+			}
+		}
+	}
+	return all
+}
+
+func (o object) isRoute() bool { return isRoute(o.Kind) }
+
+// reattached returns a route with other Gateways, or another listener.
+func (g *generator) reattached(route object) *object {
+	o := clone(&route)
+	if o.Kind == "httproute" && g.chance(50) {
+		o.Listener = pick(g, "", "HTTP", officeListener)
+	} else {
+		o.Gateways = some(g, pick(g, 1, 1, 2), "outer", "inner")
+	}
+	return o
+}
+
+// moved returns an object in the other namespace. It replaces the original, or is a copy with a new name.
+func (g *generator) moved(original object) *object {
+	o := clone(&original)
+	o.Namespace = map[string]string{"a": "b", "b": "a"}[o.Namespace]
+	if g.chance(40) {
+		g.count++
+		o.Name = "o" + strconv.Itoa(g.count)
+	}
+	g.exclude(o)
+	return o
 }
 
 // infrastructure returns the Gateways, load balancers and sites that a world uses.
@@ -199,8 +256,15 @@ func (g *generator) fault(w world) *fault {
 		{forbidden, pick(g, o.Kind, o.Kind, "ingressclass", "namespace", "parent", "endpointslice")},
 		{addressLost, o.Name}, {addressLost, o.Name}, {addressLost, pick(g, append(infrastructure(w), o.Name)...)},
 	}
+	if names := infrastructure(w); len(names) > 0 {
+		faults = append(faults, fault{objectMissing, pick(g, names...)})
+	}
+	if o.isRoute() {
+		gateway := fault{objectMissing, pick(g, o.Gateways...)}
+		faults = append(faults, gateway, gateway, fault{Kind: statusLags}, fault{Kind: statusLags}, fault{Kind: statusKeeps})
+	}
 	if o.Kind == "ingress" {
-		faults = append(faults, fault{Kind: classMissing})
+		faults = append(faults, fault{Kind: classMissing}, fault{objectMissing, "nginx"})
 	} else if o.Kind != "service" && o.Kind != "pod" {
 		faults = append(faults, fault{crdMissing, o.Kind})
 	}

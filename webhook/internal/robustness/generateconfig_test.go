@@ -63,8 +63,11 @@ func (g *generator) installation() {
 		LabelFilter: maybe(g, 8, "tier!=back"), AnnotationFilter: maybe(g, 6, "team notin (blue)"), WildcardReplacement: maybe(g, 50, "any"),
 		IngressClasses: maybe(g, 8, []string{"nginx"}), ServiceTypes: maybe(g, 5, []string{"LoadBalancer"}, []string{"ClusterIP"}),
 		GatewayName: maybe(g, 5, "outer"), GatewayNamespace: maybe(g, 3, "infra"), GatewayLabelFilter: maybe(g, 4, "gateway=outer"),
-		ListenerSets: g.chance(10),
+		ListenerSets: g.chance(10), Policy: maybe(g, 6, "upsert-only", "upsert-only", "create-only"), NoRegistry: g.chance(4),
+		DefaultTarget: maybe(g, 7, "198.51.100.240", "10.1.0.240"), Template: g.chance(8),
 	}
+	in.ForceDefault = in.DefaultTarget != "" && g.chance(60)
+	in.Labelled = in.Labelled && !in.NoRegistry
 	if in.TXTPrefix == "" {
 		in.TXTSuffix = maybe(g, 20, "-txt")
 	}
@@ -131,7 +134,7 @@ func (g *generator) match() (m policy.Match) {
 		)()
 	}
 	if e := g.exposure; slices.ContainsFunc(g.kinds, hasGateways) && e.chance(35) {
-		m = policy.Match{Gateways: []string{pick(e, "infra/outer", "infra/inner", "*/outer/tls", "*/inner/http", "a/*")}}
+		m = policy.Match{Gateways: []string{pick(e, "infra/outer", "infra/inner", "*/outer/tls", "*/inner/http", "*/*/office", "a/*")}}
 	}
 	if e := g.exposure; e.chance(15) {
 		m = pick(e,
@@ -221,7 +224,7 @@ func (g *generator) configuration() configuration {
 		c.Overrides = policy.Overrides{Target: on(), View: on(), TTL: on(), Share: maybe(g, 5, new(true)), Prefer: on(), Scout: on()}
 		c.Rails = &config.Rails{
 			MaxDeleteShare: pick(g, 0.5, 0.5, 0.5, 1), MaxDeleteMin: pick(g, 20, 20, 20, 1), LeaveOutAfter: pick(g, 5*time.Minute, time.Minute),
-			DeleteAfter: pick(g, 0, 10*time.Second, 10*time.Second, 30*time.Second), KeepAddresses: pick(g, 100*time.Second, 3*time.Minute),
+			DeleteAfter: pick(g, 0, 10*time.Second, 10*time.Second, longestDeleteAfter), KeepAddresses: pick(g, 100*time.Second, 3*time.Minute),
 		}
 		if err := g.check(c); err == nil {
 			return c

@@ -41,7 +41,15 @@ type installation struct {
 	AllKinds, StateLease, TwoReplicas bool
 	SetIDs                            bool          // the DNS services store set identifiers
 	ServerTimeout                     time.Duration // how long the requests to a DNS server that is down hang
+	Policy                            string        // external-dns's --policy; "": sync
+	NoRegistry                        bool          // --registry=noop
+	DefaultTarget                     string        // --default-targets
+	ForceDefault                      bool          // --force-default-targets
+	Template                          bool          // --fqdn-template gives names to the objects that are Templated
 }
+
+// deletes reports whether the --policy of external-dns allows deletions.
+func (in installation) deletes() bool { return in.Policy == "" }
 
 // interval returns external-dns's --interval.
 func (in installation) interval() time.Duration {
@@ -104,6 +112,9 @@ type object struct {
 	Addresses   []string // in its status or spec; routes have those of their Gateways
 	Class       string
 	Gateways    []string
+	Listener    string // the sectionName in a route's references; "": all listeners
+	Templated   bool   // its only host comes from --fqdn-template
+	NodePort    bool   // a Service has the address of a node
 	Text        string // a TXT record of a DNSEndpoint
 	Labels      map[string]string
 	Annotations map[string]string
@@ -118,6 +129,7 @@ type step struct {
 	Reload  *configuration
 	Move    *move          `shrink:"whole"`
 	Foreign *foreignRecord `shrink:"whole"`
+	Restore *restore       `shrink:"whole"`
 	Restart bool           // the leader restarts
 	Begin   *fault         `shrink:"whole"`
 	End     *fault         `shrink:"whole"`
@@ -135,6 +147,9 @@ type foreignRecord struct {
 	Server            int
 	Host, Type, Value string
 }
+
+// restore replaces the zones of a server by a backup, which was made a number of steps earlier.
+type restore struct{ Server, Age int }
 
 // fault is a temporary problem. All faults end after the last step.
 type fault struct {
@@ -154,6 +169,9 @@ const (
 	addressLost     faultKind = "the address is lost for"
 	addressDown     faultKind = "health checks fail for"
 	classMissing    faultKind = "the default IngressClass is missing"
+	objectMissing   faultKind = "the object is deleted until it is created again:"
+	statusLags      faultKind = "the status of routes is not updated"
+	statusKeeps     faultKind = "the status of routes keeps the entries of former references"
 )
 
 func (f fault) String() string { return strings.TrimSpace(string(f.Kind) + " " + f.Subject) }
@@ -165,6 +183,8 @@ type world struct {
 	created   map[string]int
 	addresses map[string][]string // by the name of a Gateway, a load balancer or the site
 	faults    map[fault]bool
+	// former are the objects when the fault statusLags or statusKeeps began.
+	former map[faultKind][]object
 }
 
 // worlds returns the world at the start, after each step, and after all faults have ended.
@@ -186,6 +206,8 @@ func (h *history) worlds() []world {
 func (w world) after(s step, number int) world {
 	w.objects, w.created, w.addresses, w.faults = slices.Clone(w.objects), maps.Clone(w.created), maps.Clone(w.addresses), maps.Clone(w.faults)
 	if s.Put != nil {
+		hasMoved := func(o object) bool { return o.Name == s.Put.Name && o.Namespace != s.Put.Namespace }
+		w.objects = slices.DeleteFunc(w.objects, hasMoved)
 		if i := slices.IndexFunc(w.objects, func(o object) bool { return o.Name == s.Put.Name }); i >= 0 {
 			w.objects[i] = *s.Put
 		} else {
@@ -198,6 +220,10 @@ func (w world) after(s step, number int) world {
 	}
 	if s.Move != nil {
 		w.addresses[s.Move.Name] = s.Move.Addresses
+	}
+	if s.Begin != nil && !w.faults[*s.Begin] && (s.Begin.Kind == statusLags || s.Begin.Kind == statusKeeps) {
+		w.former = map[faultKind][]object{statusLags: w.former[statusLags], statusKeeps: w.former[statusKeeps]}
+		w.former[s.Begin.Kind] = w.objects
 	}
 	if s.Begin != nil {
 		w.faults[*s.Begin] = true
@@ -222,12 +248,46 @@ func (w world) has(kinds ...faultKind) bool {
 func (w world) withOnlyFaults(kinds ...faultKind) world {
 	w.faults = maps.Clone(w.faults)
 	maps.DeleteFunc(w.faults, func(f fault, _ bool) bool { return !slices.Contains(kinds, f.Kind) })
+	if !w.has(statusLags, statusKeeps) {
+		w.former = nil
+	}
 	return w
 }
 
 // lost reports whether an object, a Gateway, a load balancer or the site has lost its address. For ROUTE/GATEWAY, it reports whether the
 // Gateway rejects the route.
 func (w world) lost(name string) bool { return w.faults[fault{addressLost, name}] }
+
+// lacks reports whether a Gateway, a load balancer, the site's ConfigMap or an IngressClass is deleted for a while.
+func (w world) lacks(name string) bool { return w.faults[fault{objectMissing, name}] }
+
+// reference is an element of a route's parentRefs.
+type reference struct{ gateway, listener string }
+
+func (o object) references() (all []reference) {
+	for _, name := range o.Gateways {
+		all = append(all, reference{name, o.Listener})
+	}
+	return all
+}
+
+// inStatus returns the references for which the status of a route has an entry.
+func (w world) inStatus(o object) []reference {
+	before := func(kind faultKind) []reference {
+		if i := slices.IndexFunc(w.former[kind], func(old object) bool { return old.Name == o.Name && old.Namespace == o.Namespace }); i >= 0 {
+			return w.former[kind][i].references()
+		}
+		return nil
+	}
+	switch current := o.references(); {
+	case w.has(statusLags):
+		return before(statusLags)
+	case w.has(statusKeeps):
+		return append(slices.DeleteFunc(before(statusKeeps), func(old reference) bool { return slices.Contains(current, old) }), current...)
+	default:
+		return current
+	}
+}
 
 // String returns the history as steps that a person can follow.
 func (h *history) String() string {
@@ -257,6 +317,7 @@ func (s step) String() string {
 	add(s.Reload != nil, "reload", s.Reload)
 	add(s.Move != nil, "new addresses:", s.Move)
 	add(s.Foreign != nil, "another program adds", s.Foreign)
+	add(s.Restore != nil, "zones are restored:", s.Restore)
 	add(s.Restart, "the leader restarts", "")
 	add(s.Begin != nil, "fault begins:", s.Begin)
 	add(s.End != nil, "fault ends:", s.End)

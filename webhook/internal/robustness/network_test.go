@@ -29,11 +29,24 @@ type network struct {
 	changed func(server int, before, after records) // is called after each change by the webhook; it may be nil
 }
 
+// refusedWeight is a value of the annotation webhook-weight with which the DNS services refuse a record.
+const refusedWeight = "1000"
+
+func (o object) isRefusedByService() bool {
+	return slices.Contains(slices.Collect(maps.Values(o.Annotations)), refusedWeight)
+}
+
 func newNetwork(in installation) *network {
 	n := &network{timeout: in.ServerTimeout}
 	n.faults.Store(new(map[fault]bool{}))
 	limits := memory.Everything()
 	limits.SetIDs, limits.Attrs = in.SetIDs, []string{backend.AnyAttr}
+	limits.Refuse = func(_ string, r backend.RRset) error {
+		if r.Attrs["webhook/weight"] == refusedWeight {
+			return errors.New("the weight must be from 0 to 255")
+		}
+		return nil
+	}
 	for i := range n.servers {
 		n.servers[i] = &dnsServer{Backend: must(memory.New(memory.Config{Zones: zonesOn(i), Limits: limits})), number: i, network: n}
 	}
@@ -128,6 +141,31 @@ func (s *dnsServer) add(r foreignRecord) (added bool) {
 	}
 	s.Put(zone, backend.RRset{Key: backend.Key{Name: r.Host, Type: r.Type}, TTL: time.Minute, Values: []string{r.Value}})
 	return true
+}
+
+// backup has the records of a server, by zone.
+type backup map[string]records
+
+func (s *dnsServer) backup() backup {
+	all := backup{}
+	for _, zone := range zonesOn(s.number) {
+		all[zone] = slices.Clone(must(s.Backend.List(context.Background(), zone)))
+	}
+	return all
+}
+
+// restore replaces all records.
+func (s *dnsServer) restore(from backup) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for zone, existing := range s.backup() {
+		for _, r := range existing {
+			s.Remove(zone, r.Key)
+		}
+		for _, r := range from[zone] {
+			s.Put(zone, r)
+		}
+	}
 }
 
 // zoneOf returns the zone of a server for a host, or "".

@@ -22,7 +22,12 @@ type (
 	list   = []any
 )
 
-const gatewayAPI = "gateway.networking.k8s.io/v1"
+const (
+	gatewayAPI     = "gateway.networking.k8s.io/v1"
+	nodeAddress    = "10.1.0.250"
+	officeListener = "office" // each Gateway has this second listener for HTTP
+	templateLabel  = "template"
+)
 
 func isRoute(kind string) bool  { return strings.HasPrefix(claim.Source(kind), "gateway-") }
 func isRouter(kind string) bool { return claim.Source(kind) == "traefik-proxy" }
@@ -40,6 +45,7 @@ func apiKind(kind string) (apiVersion, name string) {
 	}
 	apiVersion, name, _ = strings.Cut(map[string]string{
 		"ingress": "networking.k8s.io/v1 Ingress", "ingressclass": "networking.k8s.io/v1 IngressClass",
+		"node":    "v1 Node",
 		"service": "v1 Service", "pod": "v1 Pod", "namespace": "v1 Namespace", "endpointslice": "discovery.k8s.io/v1 EndpointSlice",
 		"crd": "externaldns.k8s.io/v1alpha1 DNSEndpoint", "parent": gatewayAPI + " Gateway", "zone": "dns.spokedns.io/v1alpha1 DNSZone",
 		"gateway": "networking.istio.io/v1 Gateway", "virtualservice": "networking.istio.io/v1 VirtualService",
@@ -86,8 +92,9 @@ func condition(typ string, holds bool) list {
 // manifests collects the Kubernetes objects of a world.
 type manifests struct {
 	world
-	prefix string // the prefix of the hostname and target annotations
-	all    []*unstructured.Unstructured
+	prefix           string // the prefix of the hostname and target annotations
+	hasDefaultTarget bool   // external-dns has --default-targets
+	all              []*unstructured.Unstructured
 }
 
 // forExternalDNS returns objects as external-dns reads them. The linked release lacks --enable-legacy-annotation-prefix, with which later
@@ -114,6 +121,7 @@ func (h *history) forExternalDNS(objects []*unstructured.Unstructured) (read []*
 // manifests returns the Kubernetes objects of a world.
 func (h *history) manifests(w world) []*unstructured.Unstructured {
 	m := &manifests{world: w, prefix: string(cmp.Or(h.Installation.Prefix, newerPrefix))}
+	m.hasDefaultTarget = h.Installation.DefaultTarget != ""
 	m.addInfrastructure()
 	for _, o := range w.objects {
 		if !w.faults[fault{crdMissing, o.Kind}] {
@@ -159,7 +167,12 @@ func (m *manifests) addInfrastructure() {
 		m.add("namespace", "", name, nil, nil).SetLabels(map[string]string{"tenant": name})
 	}
 	m.add("namespace", "", excludedNamespace, nil, nil)
-	m.add("ingressclass", "", "nginx", nil, nil)
+	if slices.ContainsFunc(m.objects, func(o object) bool { return o.NodePort }) {
+		m.add("node", "", "n1", nil, fields{"addresses": list{fields{"type": "InternalIP", "address": nodeAddress}}})
+	}
+	if !m.lacks("nginx") {
+		m.add("ingressclass", "", "nginx", nil, nil)
+	}
 	if !m.has(classMissing) {
 		m.add("ingressclass", "", "nginx-internal", nil, nil).SetAnnotations(
 			map[string]string{"ingressclass.kubernetes.io/is-default-class": "true"})
@@ -169,6 +182,9 @@ func (m *manifests) addInfrastructure() {
 			map[string]string{"audience": "all"})
 	}
 	for _, name := range slices.Compact(slices.Sorted(slices.Values(infrastructure(m.world)))) {
+		if m.lacks(name) {
+			continue
+		}
 		addresses := m.current(name, m.addresses[name])
 		switch name {
 		case "site":
@@ -176,8 +192,9 @@ func (m *manifests) addInfrastructure() {
 		case "edge", "pair":
 			m.add("service", "infra", name, fields{"type": "LoadBalancer", "selector": fields{"app": name}}, loadBalancer(addresses))
 		default:
-			listeners := listOf([]string{"HTTP", "TLS", "TCP", "UDP"}, func(protocol string) any {
-				l := fields{"name": protocol, "protocol": protocol, "port": 443, "allowedRoutes": fields{"namespaces": fields{"from": "All"}}}
+			listeners := listOf([]string{"HTTP", "TLS", "TCP", "UDP", officeListener}, func(listener string) any {
+				protocol := strings.Replace(listener, officeListener, "HTTP", 1)
+				l := fields{"name": listener, "protocol": protocol, "port": 443, "allowedRoutes": fields{"namespaces": fields{"from": "All"}}}
 				if protocol == "HTTP" && name == "outer" {
 					l["hostname"] = "*." + parentZone
 				}
@@ -214,6 +231,11 @@ func must[T any](value T, err error) T {
 func (m *manifests) addObject(o object) {
 	annotations := map[string]string{}
 	maps.Copy(annotations, o.Annotations)
+	labels := map[string]string{}
+	maps.Copy(labels, o.Labels)
+	if o.Templated {
+		labels[templateLabel], o.Hosts = o.Name, nil
+	}
 	spec, status := m.specOf(o, m.current(o.Name, o.Addresses), func(name string, values []string) {
 		if len(values) > 0 {
 			annotations[m.prefix+name] = strings.Join(values, ",")
@@ -223,7 +245,7 @@ func (m *manifests) addObject(o object) {
 		annotations["kubernetes.io/ingress.class"] = o.Class
 	}
 	u := m.add(o.Kind, o.Namespace, o.Name, spec, status)
-	u.SetLabels(o.Labels)
+	u.SetLabels(labels)
 	u.SetAnnotations(annotations)
 }
 
@@ -231,15 +253,20 @@ func (m *manifests) addObject(o object) {
 func (m *manifests) specOf(o object, addresses []string, annotate func(name string, values []string)) (spec, status fields) {
 	switch {
 	case isRoute(o.Kind):
-		parent := func(name string) any { return fields{"namespace": "infra", "name": name} }
+		parent := func(ref reference) any {
+			if ref.listener == "" {
+				return fields{"namespace": "infra", "name": ref.gateway}
+			}
+			return fields{"namespace": "infra", "name": ref.gateway, "sectionName": ref.listener}
+		}
 		rules := list{fields{"backendRefs": list{fields{"name": o.Name}}}}
-		spec = fields{"parentRefs": listOf(o.Gateways, parent), "hostnames": stringList(o.Hosts), "rules": rules}
+		spec = fields{"parentRefs": listOf(o.references(), parent), "hostnames": stringList(o.Hosts), "rules": rules}
 		if o.Kind == "tcproute" || o.Kind == "udproute" {
 			delete(spec, "hostnames")
 			annotate("hostname", o.Hosts)
 		}
-		return spec, fields{"parents": listOf(o.Gateways, func(name string) any {
-			return fields{"parentRef": parent(name), "conditions": condition("Accepted", !m.lost(o.Name) && !m.lost(o.Name+"/"+name))}
+		return spec, fields{"parents": listOf(m.inStatus(o), func(ref reference) any {
+			return fields{"parentRef": parent(ref), "conditions": condition("Accepted", !m.lost(o.Name) && !m.lost(o.Name+"/"+ref.gateway))}
 		})}
 	case isRouter(o.Kind):
 		annotate("target", addresses)
@@ -290,6 +317,9 @@ func (m *manifests) specOf(o object, addresses []string, annotate func(name stri
 		return fields{"routes": list{fields{"services": list{fields{"name": o.Name}}}}}, status
 	}
 	annotate("hostname", o.Hosts)
+	if o.NodePort {
+		return fields{"type": "NodePort"}, nil
+	}
 	return fields{"type": "LoadBalancer"}, loadBalancer(addresses)
 }
 
@@ -311,6 +341,9 @@ func (m *manifests) dnsEndpoint(o object) fields {
 		}
 		for _, address := range o.Addresses {
 			add(recordType(address), address)
+		}
+		if len(o.Addresses) == 0 && o.Text == "" && m.hasDefaultTarget {
+			endpoints = append(endpoints, fields{"dnsName": host, "recordType": "A", "providerSpecific": properties})
 		}
 		if o.Text != "" {
 			add("TXT", o.Text)

@@ -31,6 +31,9 @@ const (
 	truthful        property = "explain tells the truth"
 	settles         property = "a new webhook settles"
 	deadRemoved     property = "a dead address is removed"
+	nothingNew      property = "unknown publishes nothing new"
+	excludedWins    property = "excluded wins"
+	keepsNamespace  property = "a name stays with its namespace"
 )
 
 // violated reports the violation of a property for a name, unless an exception applies. The caller must hold mu.
@@ -51,7 +54,7 @@ func (m moment) allows(at name, value string) bool {
 
 // checkChange checks a change of a name by the webhook. The caller must hold mu.
 func (r *run) checkChange(at name, before, after records) {
-	unwanted := func(m moment) bool { return !m.wanted.records[at].hasAddress() }
+	unwanted := func(m moment) bool { return !m.wants(at) }
 	allowed := func(value string) bool { return r.moments[r.now].config.allows(at.server, value) }
 	hadAllowed := before.hasAddress() && slices.ContainsFunc(before.values(), allowed)
 	if hadAllowed && !after.hasAddress() && !slices.ContainsFunc(r.recent(), unwanted) {
@@ -108,13 +111,26 @@ func (r *run) checkAfterStep() {
 	current := r.moments[r.now]
 	for _, at := range namesIn(current.config, r.hosts) {
 		explained := leader.explain(current.config, at.server, at.host)
-		if explained.State == view.Published && !standby && !current.faults[fault{serverDown, strconv.Itoa(at.server)}] {
+		if standby || current.faults[fault{serverDown, strconv.Itoa(at.server)}] || r.wasJustRestored(at.server) {
+			continue
+		}
+		r.checkExcluded(at, explained)
+		r.checkNamespace(at, explained)
+		if explained.State == view.Published {
 			r.checkPublished(at, explained)
 		}
 	}
 }
 
+// wasJustRestored reports whether the webhook may not have read the zones of a server since they were restored.
+func (r *run) wasJustRestored(server int) bool {
+	return slices.ContainsFunc(r.recent()[1:], func(m moment) bool { return m.Restore != nil && m.Restore.Server == server })
+}
+
 func (r *run) checkOwnership(server int, all records) {
+	if r.Installation.NoRegistry {
+		return
+	}
 	described := map[backend.Key]bool{}
 	for _, host := range r.hosts {
 		for _, record := range all.at(host) {
@@ -185,7 +201,9 @@ func (r *run) checkDeadAddresses(at name, actual records) {
 const longestDelay = time.Hour
 
 // newZoneDelay is how long nothing is deleted in a zone that has joined a view, with the longest rails.deleteAfter.
-const newZoneDelay = zones.Settled + 30*time.Second
+const newZoneDelay = zones.Settled + longestDeleteAfter
+
+const longestDeleteAfter = 30 * time.Second
 
 // checkFinalState waits until the zones equal the settled state, and stay so.
 func (r *run) checkFinalState() {

@@ -20,7 +20,13 @@ type moment struct {
 	step
 	start  time.Duration // since the start of the run
 	actual *settled      // the settled state for the objects as the API server has them
-	wanted *settled      // the settled state if no object had lost its address
+	wanted *settled      // the settled state if no address, Gateway, class or status were missing
+	// unrestricted is like wanted, but without names.allow.
+	unrestricted *settled
+
+	backups [servers]backup // the zones before the step
+	seen    int             // run.seen at the start
+	wasSeen bool            // the webhook and external-dns have processed the step before the next one
 }
 
 // change contains the new records of a name, and the time at which they were written.
@@ -116,7 +122,10 @@ func (r *run) executeStep(ctx context.Context, i int) {
 	m := &r.moments[i]
 	r.log.Info("STEP", "number", i, "step", m.step)
 	r.mu.Lock()
-	r.now, m.start = i, r.elapsed()
+	r.now, m.start, m.seen = i, r.elapsed(), r.seen
+	for server := range m.backups {
+		m.backups[server] = r.network.servers[server].backup()
+	}
 	r.mu.Unlock()
 	r.network.faults.Store(&m.faults)
 	r.setWorld(m.world)
@@ -133,9 +142,31 @@ func (r *run) executeStep(ctx context.Context, i int) {
 		r.foreign, r.changedAt = append(r.foreign, *m.Foreign), r.elapsed()
 		r.mu.Unlock()
 	}
+	if m.Restore != nil {
+		r.restore(m.Restore.Server, r.moments[max(1, i-m.Restore.Age)].backups[m.Restore.Server])
+	}
 	r.wait(m.Wait)
 	if !r.twin {
 		r.checkAfterStep()
+	}
+}
+
+// restore replaces the zones of a server by a backup.
+func (r *run) restore(server int, from backup) {
+	r.network.servers[server].restore(from)
+	restored := r.network.servers[server].records()
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.changedAt = r.elapsed()
+	r.foreign = slices.DeleteFunc(r.foreign, func(f foreignRecord) bool { return f.Server == server })
+	for _, record := range restored {
+		if isForeign(record.Values[0]) {
+			r.foreign = append(r.foreign, foreignRecord{server, record.Name, record.Type, record.Values[0]})
+		}
+	}
+	for _, host := range r.hosts {
+		at := name{server, host}
+		r.timelines[at] = append(r.timelines[at], change{r.elapsed(), restored.at(host)})
 	}
 }
 
@@ -161,7 +192,7 @@ func (r *run) wait(d time.Duration) {
 	defer r.mu.Unlock()
 	for i := r.now; i > r.seen; i-- {
 		if r.undisturbedSince(i) && r.elapsed()-r.moments[i].start >= r.reactionTime()+r.recoveryAt(i) {
-			r.seen = i
+			r.seen, r.moments[i].wasSeen = i, i == r.now
 		}
 	}
 }
@@ -176,7 +207,9 @@ func (r *run) undisturbedSince(i int) bool {
 
 // recoveryAt returns how long the webhook may still be affected by earlier faults at a moment.
 func (r *run) recoveryAt(i int) time.Duration {
-	affects := func(m moment) bool { return m.has(apiDown, forbidden, crdMissing, serverDown) || m.Restart }
+	affects := func(m moment) bool {
+		return m.has(apiDown, forbidden, crdMissing, serverDown) || m.Restart || m.Restore != nil
+	}
 	if slices.ContainsFunc(r.moments[:i+1], affects) {
 		return recoveryTime
 	}

@@ -23,7 +23,6 @@ func notGenerated() map[string]string {
 		"views.backend":        "backendtest shows that all backends behave like the one in memory",
 		"dryRun":               "nothing is written",
 		"kubernetes.enabled":   "without objects, decisions depend on the label that external-dns chooses at random",
-		"externalDNS.registry": "the other registries have no ownership records, and only noop can run in this process",
 		"targets.check.https":  "only the request differs from tcp",
 		"targets.wanIP.detect": "it queries servers on the Internet",
 	}

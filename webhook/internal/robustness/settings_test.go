@@ -46,7 +46,7 @@ func (h *history) labelFilter() string {
 // flags returns the flags of external-dns.
 func (h *history) flags() []string {
 	in := h.Installation
-	flags := []string{"--provider=webhook", "--policy=sync"}
+	flags := []string{"--provider=webhook", "--policy=" + cmp.Or(in.Policy, "sync")}
 	add := func(name string, values ...string) {
 		for _, value := range values {
 			if value != "" {
@@ -69,6 +69,16 @@ func (h *history) flags() []string {
 	add("txt-prefix", in.TXTPrefix)
 	add("txt-suffix", in.TXTSuffix)
 	add("txt-wildcard-replacement", in.WildcardReplacement)
+	add("default-targets", in.DefaultTarget)
+	if in.ForceDefault {
+		flags = append(flags, "--force-default-targets")
+	}
+	if in.Template {
+		add("fqdn-template", `{{with index .Labels "`+templateLabel+`"}}{{.}}.`+parentZone+`{{end}}`)
+	}
+	if in.NoRegistry {
+		add("registry", "noop")
+	}
 	if in.ListenerSets {
 		flags = append(flags, "--gateway-listener-sets")
 	}
@@ -98,6 +108,9 @@ func (h *history) file(c configuration) *config.File {
 	own := &f.ExternalDNS
 	own.TXTOwnerID, own.Namespace = cmp.Or(in.Owner, own.TXTOwnerID), in.Namespace
 	own.TXTPrefix, own.TXTSuffix, own.TXTWildcardReplacement = in.TXTPrefix, in.TXTSuffix, in.WildcardReplacement
+	if in.NoRegistry {
+		own.Registry = "noop"
+	}
 	if f.Kubernetes.Kinds = h.watchedKinds(); in.AllKinds {
 		f.Kubernetes.Kinds = append(claim.OptionalKinds(), "all")
 	}
@@ -174,7 +187,7 @@ func (h *history) check(c configuration) error {
 func (h *history) valid() bool {
 	invalid := func(w world) bool {
 		return h.check(w.config) != nil || slices.ContainsFunc(w.objects, func(o object) bool {
-			return len(o.Hosts) == 0 || o.Excluded && !h.excludes(o) ||
+			return len(o.Hosts) == 0 || (o.Templated && !h.Installation.Template) || o.Excluded && !h.excludes(o) ||
 				slices.Contains(o.Hosts, parentZone) && !strings.HasSuffix(h.Installation.TXTPrefix, ".")
 		})
 	}

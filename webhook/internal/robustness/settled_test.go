@@ -42,6 +42,9 @@ func (h *history) hosts() (all []string) {
 // hosts returns the host names that an object may request.
 func (o object) hosts() []string {
 	all := slices.Clone(o.Hosts)
+	if o.Templated {
+		all = []string{o.Name + "." + parentZone}
+	}
 	for key, value := range o.Annotations {
 		if strings.HasSuffix(key, "/hostname") {
 			all = append(all, strings.TrimSuffix(value, "."))
@@ -110,13 +113,13 @@ func (s *settler) settle(ctx context.Context, w world) *settled {
 	for _, at := range namesIn(w.config, s.hosts) {
 		state.records[at], state.states[at] = n.servers[at.server].records().at(at.host), webhook.explain(w.config, at.server, at.host)
 	}
-	s.checkAgreement(webhook)
+	s.checkAgreement(w, webhook)
 	s.known = append(s.known, state)
 	return state
 }
 
 // checkAgreement compares the host names for which external-dns has reported addresses with those that the webhook expects.
-func (s *settler) checkAgreement(webhook *replica) {
+func (s *settler) checkAgreement(w world, webhook *replica) {
 	if s.Installation.FiltersUnknown {
 		return
 	}
@@ -136,9 +139,15 @@ func (s *settler) checkAgreement(webhook *replica) {
 	}
 	slices.Sort(reported)
 	slices.Sort(expected)
-	if reported, expected = slices.Compact(reported), slices.Compact(expected); slices.Contains(s.Installation.Sources, "pod") {
-		reported = slices.DeleteFunc(reported, func(host string) bool { return !slices.Contains(expected, host) }) // pods are not watched
+	reported, expected = slices.Compact(reported), slices.Compact(expected)
+	// The webhook does not watch pods and nodes, and does not know the template and the default targets.
+	isUnknown := func(o object) bool {
+		hasDefaultTarget := o.Kind == "crd" && len(o.Addresses) == 0 && s.Installation.DefaultTarget != ""
+		return o.Kind == "pod" || o.NodePort || o.Templated || hasDefaultTarget
 	}
+	reported = slices.DeleteFunc(reported, func(host string) bool {
+		return !slices.Contains(expected, host) && slices.ContainsFunc(moment{world: w}.requesting(host), isUnknown)
+	})
 	if !slices.Equal(reported, expected) {
 		s.fail(agreement, "external-dns finds %v, and the webhook %v", reported, expected)
 	}

@@ -65,16 +65,16 @@ func simulate(t *testing.T, h *history, log *slog.Logger) (found []violation) {
 		r := &run{cluster: s.cluster, hosts: s.hosts}
 		steps := slices.Concat([]step{{Wait: 3 * time.Second}}, h.Steps, []step{{}})
 		for i, w := range h.worlds() {
-			changesObjects := []faultKind{crdMissing}
-			if !w.config.Names.KnownClasses {
-				changesObjects = append(changesObjects, classMissing)
-			}
+			unrestricted := w.withOnlyFaults(crdMissing)
+			unrestricted.config.Names.Allow = nil
 			r.moments = append(r.moments, moment{
 				world: w, step: steps[i],
-				wanted: s.settle(ctx, w.withOnlyFaults(changesObjects...)),
-				actual: s.settle(ctx, w.withOnlyFaults(append(changesObjects, addressLost)...)),
+				wanted:       s.settle(ctx, w.withOnlyFaults(crdMissing)),
+				actual:       s.settle(ctx, w.withOnlyFaults(crdMissing, addressLost, objectMissing, statusLags)),
+				unrestricted: s.settle(ctx, unrestricted),
 			})
 		}
+		r.checkUnknown()
 		if len(h.Steps) <= 2 {
 			s.checkAddressOnly(ctx, r.moments[len(h.Steps)].world)
 		}

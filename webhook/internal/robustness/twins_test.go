@@ -51,11 +51,25 @@ func (r *run) compare(ctx context.Context, p property, without string, concerned
 			if with == other || r.isDisturbed(now) || !r.hasView(at.server, now) {
 				since = now
 			}
-			if now-since > r.reactionTime()+r.Installation.MaxWait && r.exception(p, at) == "" {
+			if now-since > r.reactionTime()+r.Installation.MaxWait && !r.hadException(p, at, since, now) {
 				r.fail(p, "from %v to %v, %s on server %d has %s, but without %s %s", since, now, at.host, at.server, with, without, other)
 			}
 		}
 	}
+}
+
+// hadException reports whether an exception applied when a difference began. The run must have ended.
+func (r *run) hadException(p property, at name, from, to time.Duration) bool {
+	now, seen := r.now, r.seen
+	defer func() { r.now, r.seen = now, seen }()
+	for i, m := range r.moments {
+		hasEnded := i+1 < len(r.moments) && r.moments[i+1].start < from
+		r.now, r.seen = i, m.seen
+		if !hasEnded && m.start <= to && r.exception(p, at) != "" {
+			return true
+		}
+	}
+	return false
 }
 
 // hasView reports whether a view is on a server at a time. Without a view, the records stay as the last synchronization has left them.
@@ -90,8 +104,8 @@ func (r *run) isDisturbed(when time.Duration) bool {
 
 // checkAddressOnly compares what an object publishes with its address and without it, in views that include objects without an address.
 func (s *settler) checkAddressOnly(ctx context.Context, w world) {
-	// Pods and DNSEndpoints always have an address, and Routes lose theirs with their Gateways.
-	i := slices.IndexFunc(w.objects, func(o object) bool { return o.Kind != "pod" && o.Kind != "crd" })
+	// Pods and DNSEndpoints always have an address, and Routes lose theirs with their Gateways. A template needs an address.
+	i := slices.IndexFunc(w.objects, func(o object) bool { return o.Kind != "pod" && o.Kind != "crd" && !o.Templated })
 	if i < 0 || !s.file(w.config).Policy().IncludesWithoutAddress() {
 		return
 	}
