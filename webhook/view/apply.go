@@ -11,7 +11,6 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/internal/history"
 
-	"golang.org/x/sync/errgroup"
 	"sigs.k8s.io/external-dns/plan"
 
 	"github.com/spokedns/spokedns/webhook/backend"
@@ -139,15 +138,8 @@ func (p *Provider) jobsOf(entries []*entry, out *outcome) []*job {
 
 // run makes the changes of several jobs at a time.
 func (p *Provider) run(ctx context.Context, jobs []*job, snapshot *zones.Snapshot, out *outcome) {
-	var g errgroup.Group
-	g.SetLimit(zones.Concurrency)
-	for _, j := range jobs {
-		g.Go(func() error {
-			p.runJob(ctx, j, p.sharedIn(snapshot, j), out)
-			return nil
-		})
-	}
-	_ = g.Wait() // failures are in out
+	viewOf := func(j *job) *zones.View { return j.view }
+	zones.InParallel(jobs, viewOf, func(j *job) { p.runJob(ctx, j, p.sharedIn(snapshot, j), out) })
 }
 
 // runJob makes the changes of one zone in batches.
@@ -170,7 +162,7 @@ func (p *Provider) runJob(ctx context.Context, j *job, zone *share.Zone, out *ou
 			return zone.Apply(ctx, log, j.view.Backend, changes, policies)
 		})()
 		p.config.Metrics.zones.Operation(j.view, j.zone, "apply", time.Since(start), err)
-		p.zones.Answered(ctx, j.view.In(j.zone), err)
+		err = p.zones.Answered(ctx, j.view.In(j.zone), err)
 		out.add(ctx, part, err)
 	}
 }

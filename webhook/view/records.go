@@ -58,7 +58,8 @@ func (p *Provider) startSynchronization(ctx context.Context) (*zones.Snapshot, e
 	return s, nil
 }
 
-// CheckServers checks whether the DNS servers respond, to detect an outage before external-dns's next synchronization.
+// CheckServers checks whether the DNS servers respond, to detect an outage before external-dns's next synchronization. Calls may
+// overlap: a view that an earlier call still checks is skipped.
 func (p *Provider) CheckServers(ctx context.Context) { p.zones.CheckServers(ctx) }
 
 // WriteZones writes a table of the zones of all views.

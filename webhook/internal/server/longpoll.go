@@ -119,7 +119,7 @@ func (l *longPoll) countUnchanged(changed bool, events uint64) {
 // awaitChange returns true when an object, a zone or the configuration has changed. It returns false when ctx ends or isLate returns true.
 // isLate is called with the duration of the last listing of the zones.
 func (l *longPoll) awaitChange(ctx context.Context, p *view.Provider, changes claim.Changes, isLate func(time.Duration) bool) bool {
-	// A check can begin a millisecond before the deadline. A backend that saw that deadline would report that its server does not respond.
+	// A check can begin a millisecond before the deadline. It is canceled then, because a timeout would count as a failed listing.
 	checking, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()
 	defer context.AfterFunc(ctx, cancel)()

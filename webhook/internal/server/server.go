@@ -310,19 +310,15 @@ func (s *Server) Close() {
 	backendkind.Close(s.backends, nil, s.log)
 }
 
-const (
-	serverCheckInterval = 3 * time.Second
-	serverCheckTimeout  = 10 * time.Second // longer than the timeouts of the backends
-)
+const serverCheckInterval = 3 * time.Second
 
-// checkServers checks repeatedly whether the DNS servers respond, until ctx ends.
+// checkServers checks repeatedly whether the DNS servers respond, until ctx ends. A check has no deadline, because only a backend's own
+// timeout shows that its server is unreachable. The next check does not wait for it.
 func (s *Server) checkServers(ctx context.Context) {
 	tick := time.NewTicker(serverCheckInterval)
 	defer tick.Stop()
 	for {
-		limited, cancel := context.WithTimeout(ctx, serverCheckTimeout)
-		s.Current().CheckServers(limited)
-		cancel()
+		go s.Current().CheckServers(ctx)
 		select {
 		case <-ctx.Done():
 			return

@@ -60,9 +60,10 @@ func (z *Lister) missingServers() map[[2]string]missingServer {
 }
 
 // report logs the servers that were excluded since the last call, and those that are in use again.
-func (d *degradedServers) report(ctx context.Context, log *slog.Logger, m *Metrics, missing map[[2]string]missingServer) {
+func (d *degradedServers) report(ctx context.Context, log *slog.Logger, m *Metrics, current func() map[[2]string]missingServer) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+	missing := current()
 	counts := map[[2]string]int{}
 	for key, server := range missing {
 		if counts[key] = server.zones; d.reported[key].zones == 0 {

@@ -14,7 +14,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"golang.org/x/sync/errgroup"
 	"sigs.k8s.io/external-dns/endpoint"
 
 	"github.com/spokedns/spokedns/webhook/backend"
@@ -23,9 +22,6 @@ import (
 	"github.com/spokedns/spokedns/webhook/ownership"
 	"github.com/spokedns/spokedns/webhook/zonesource"
 )
-
-// Concurrency is how many zones are listed or changed at the same time.
-const Concurrency = 8
 
 // Content is one zone as its backend listed it.
 type Content struct {
@@ -64,6 +60,7 @@ type Lister struct {
 	writes      atomic.Uint64            // the number of started and finished writes: earlier listings are outdated
 	running     atomic.Int32             // writes that are not done
 	outages     outages
+	probes      probes
 	degraded    degradedServers
 	listFailure listFailure
 
@@ -148,18 +145,17 @@ func (z *Lister) Whole(ctx context.Context, s *Snapshot, wanted func(ViewZone) b
 			more = append(more, Content{ViewZone: zone, below: s.Zoning.inside[zone]})
 		}
 	}
-	errs := make([]error, len(more))
-	var g errgroup.Group
-	g.SetLimit(Concurrency)
-	for i := range more {
-		g.Go(func() error {
-			if err := z.listOne(ctx, &more[i], false); err != nil {
-				more[i].Failed, errs[i] = true, fmt.Errorf("view %s: %w", more[i].View.Name, err)
-			}
-			return nil
-		})
+	round := newRound()
+	if slices.ContainsFunc(s.Contents, func(l Content) bool { return !l.Failed && wanted(l.ViewZone) }) {
+		round.markRead()
 	}
-	_ = g.Wait() // the errors are in errs
+	errs := make([]error, len(more))
+	eachZone(more, func(i int) {
+		if err := z.listOne(ctx, round, &more[i], false); err != nil {
+			more[i].Failed = true
+			errs[i] = fmt.Errorf("view %s: %w", more[i].View.Name, err)
+		}
+	})
 	more = slices.DeleteFunc(more, func(l Content) bool { return l.Failed })
 	if len(more) == 0 {
 		return s, errors.Join(errs...)
@@ -233,9 +229,8 @@ func (z *Lister) listAll(ctx context.Context, s, last *Snapshot, mayWait bool) (
 	var read atomic.Bool                         // at least one zone was read
 	before := z.zoning.Load()
 	mayWait = mayWait && !z.Registry.IgnoresZones() // with such a registry, external-dns would delete all records of a skipped zone
-	var g errgroup.Group
-	g.SetLimit(Concurrency)
-	for i := range s.Contents {
+	round := newRound()
+	eachZone(s.Contents, func(i int) {
 		l, m := &s.Contents[i], s.Zoning.Of[s.Contents[i].ViewZone]
 		if previous := last.At(l.ViewZone, i); previous != nil {
 			l.Shared = previous.Shared
@@ -244,23 +239,24 @@ func (z *Lister) listAll(ctx context.Context, s, last *Snapshot, mayWait bool) (
 		if waited && z.outages.of(l.ViewZone) != nil {
 			if _, stillDown[i] = z.outages.reasonFor(l.ViewZone); stillDown[i] != "" {
 				l.Failed = true
-				continue
+				return
 			}
 		}
-		g.Go(func() error {
-			err := z.listOne(ctx, l, waited || mayWait && m.Found != nil && m.Found.State == zonesource.Unready)
-			if err != nil && mayWait && ctx.Err() == nil {
-				why[i] = m.reasonToSkip(err)
-			}
-			if l.Failed = err != nil; err == nil {
-				read.Store(true)
-			} else if why[i] == "" {
-				errs[i] = fmt.Errorf("view %s: %w", l.View.Name, err)
-			}
-			return nil
-		})
-	}
-	_ = g.Wait() // one failure does not stop the others; the errors are in errs
+		isUnready := mayWait && m.Found != nil && m.Found.State == zonesource.Unready
+		mayStillHang := waited && !z.mayBeLate(l.ViewZone)
+		err := z.listOne(ctx, round, l, isUnready || mayStillHang)
+		if err == nil {
+			read.Store(true)
+			return
+		}
+		l.Failed = true
+		if mayWait && ctx.Err() == nil {
+			why[i] = m.reasonToSkip(err)
+		}
+		if why[i] == "" {
+			errs[i] = fmt.Errorf("view %s: %w", l.View.Name, err)
+		}
+	})
 	failed := slices.Clone(errs)
 	z.recordOutages(ctx, s, errs)
 	waits = map[ViewZone]string{}
@@ -280,9 +276,23 @@ func (z *Lister) listAll(ctx context.Context, s, last *Snapshot, mayWait bool) (
 	return waits, errors.Join(errs...)
 }
 
-// listOne lists one zone. With brief, it has only a few seconds for that. The same applies during an outage, when the listing can wait
-// behind the retries of a write until no time is left for the other zones.
-func (z *Lister) listOne(ctx context.Context, l *Content, brief bool) error {
+// eachZone calls do with each index of contents, as InParallel does.
+func eachZone(contents []Content, do func(i int)) {
+	indexes := make([]int, len(contents))
+	for i := range indexes {
+		indexes[i] = i
+	}
+	InParallel(indexes, func(i int) *View { return contents[i].View }, do)
+}
+
+// listOne lists one zone of a round. With brief, it has only a few seconds for that, even if no other zone waits. The same applies during
+// an outage, when the listing can wait behind the retries of a write.
+func (z *Lister) listOne(ctx context.Context, round *round, l *Content, brief bool) error {
+	if z.mayBeLate(l.ViewZone) {
+		limited, cancel := round.withPatience(ctx, l.View, z.patienceWith(l.ViewZone))
+		defer cancel()
+		ctx = limited
+	}
 	if brief || z.outages.of(l.ViewZone) != nil {
 		limited, cancel := context.WithTimeout(ctx, unreadyTime)
 		defer cancel()
@@ -297,18 +307,21 @@ func (z *Lister) listOne(ctx context.Context, l *Content, brief bool) error {
 		}
 		return err
 	})()
-	if err != nil && isCanceled(ctx) {
+	err = classify(ctx, err)
+	switch {
+	case err == nil:
+	case errors.Is(context.Cause(ctx), errLate):
+		err = &backend.Error{Kind: backend.Temporary, Op: "list", Zone: l.Zone, Err: errLate}
+	case isCanceled(ctx):
 		return err
 	}
+	round.note(l.View, err)
 	if errors.Is(err, context.DeadlineExceeded) {
 		err = cmp.Or(z.outages.of(l.ViewZone), err)
 	}
 	z.Metrics.Operation(l.View, l.Zone, "list", time.Since(start), err)
 	return err
 }
-
-// isCanceled reports whether the caller no longer needs the result. An error then says nothing about the zones.
-func isCanceled(ctx context.Context) bool { return errors.Is(ctx.Err(), context.Canceled) }
 
 // Holds reports whether a name belongs to this zone, not to a zone below it. A backend without zone cuts lists the records of a child zone
 // in the parent zone, too.

@@ -11,10 +11,7 @@ import (
 	"sync"
 	"time"
 
-	"golang.org/x/sync/errgroup"
-
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/internal/work"
 )
 
 // outages tracks the DNS servers that do not respond. It logs each outage once, even if it affects several views, zones and
@@ -30,7 +27,11 @@ type outages struct {
 type result struct {
 	unreachable []string // servers
 	time        time.Time
+	late        bool // since then, the other zones have stopped waiting for a listing
 }
+
+// isTroubled reports whether the next request will probably get no response either.
+func (r result) isTroubled() bool { return r.late || len(r.unreachable) > 0 }
 
 type outage struct {
 	since time.Time
@@ -52,14 +53,21 @@ func (o *outages) note(ctx context.Context, log *slog.Logger, zone ViewZone, err
 
 // begin records which servers responded for a zone, and logs new outages.
 func (o *outages) begin(ctx context.Context, log *slog.Logger, zone ViewZone, err error, now time.Time) {
-	down := backend.UnreachableIn(err)
-	if err != nil && len(down) == 0 && backend.KindOf(err) == backend.Temporary {
-		return // the request did not get as far as to the server
-	}
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if o.current == nil {
 		o.current, o.results = map[string]outage{}, map[ViewZone]result{}
+	}
+	down := backend.UnreachableIn(err)
+	isInconclusive := err != nil && len(down) == 0 && backend.KindOf(err) == backend.Temporary
+	if isInconclusive {
+		last := o.results[zone]
+		last.late = last.late || errors.Is(err, errLate)
+		o.results[zone] = last
+		return
+	}
+	if backend.IsOutage(err) {
+		delete(o.unread, zone) // the outage is the more recent reason
 	}
 	for _, server := range slices.Sorted(maps.Keys(down)) {
 		if _, known := o.current[server]; !known {
@@ -68,7 +76,7 @@ func (o *outages) begin(ctx context.Context, log *slog.Logger, zone ViewZone, er
 				"server", server, "view", zone.View.Name, "error", down[server])
 		}
 	}
-	o.results[zone] = result{slices.Sorted(maps.Keys(down)), now}
+	o.results[zone] = result{unreachable: slices.Sorted(maps.Keys(down)), time: now}
 }
 
 // listed records why a zone could not be listed although its servers respond, or that it could be.
@@ -218,31 +226,36 @@ func (o *outages) unreadNotes() (unread []string) {
 	return unread
 }
 
-// zonesToProbe returns zones whose servers have to be checked: every zone with an unreachable server, and one zone of each other view.
-func (o *outages) zonesToProbe() []ViewZone {
+// isTroubled reports whether a zone is late, or has an unreachable server.
+func (o *outages) isTroubled(zone ViewZone) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	var zones []ViewZone
-	one := map[*View]ViewZone{}
-	for zone, a := range o.results {
-		if len(a.unreachable) > 0 {
-			zones = append(zones, zone)
-		}
-		one[zone.View] = zone
-	}
-	for v, zone := range one {
-		if !slices.ContainsFunc(zones, func(z ViewZone) bool { return z.View == v }) {
-			zones = append(zones, zone)
-		}
-	}
-	return zones
+	return o.results[zone].isTroubled()
 }
 
-// Answered records the result of a change, if a server did not respond. After the end of ctx, a timeout says nothing about the server.
-func (z *Lister) Answered(ctx context.Context, zone ViewZone, err error) {
-	if backend.IsOutage(err) && ctx.Err() == nil {
+// zonesOf returns the zones of a view for which a request has been made, in random order.
+func (o *outages) zonesOf(v *View) (troubled, others []ViewZone) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	for zone, last := range o.results {
+		switch {
+		case zone.View != v:
+		case last.isTroubled():
+			troubled = append(troubled, zone)
+		default:
+			others = append(others, zone)
+		}
+	}
+	return troubled, others
+}
+
+// Answered records the result of a change, if a server is unreachable. It returns the error to report, see classify.
+func (z *Lister) Answered(ctx context.Context, zone ViewZone, err error) error {
+	err = classify(ctx, err)
+	if backend.IsOutage(err) {
 		z.outages.note(ctx, z.Log, zone, err, time.Now())
 	}
+	return err
 }
 
 // Trouble returns since when and why a zone cannot be read, for messages.
@@ -266,22 +279,4 @@ func (z *Lister) Notes() (notes []string) {
 		notes = append(notes, z.outages.unreadNotes()...)
 	}
 	return append(append(notes, z.outages.notes()...), z.degradedNotes()...)
-}
-
-// CheckServers checks whether the DNS servers respond, so that an outage is known before external-dns's next synchronization. It connects
-// to no server before the first synchronization.
-func (z *Lister) CheckServers(ctx context.Context) {
-	var all errgroup.Group
-	all.SetLimit(Concurrency)
-	for _, zone := range z.outages.zonesToProbe() {
-		if b, ok := zone.View.Backend.(backend.Prober); ok {
-			all.Go(func() error {
-				err := work.Caught(func() error { return b.Probe(ctx, zone.Zone) })()
-				z.outages.note(ctx, z.Log, zone, err, time.Now())
-				return nil
-			})
-		}
-	}
-	_ = all.Wait() // note has recorded the errors
-	z.degraded.report(ctx, z.Log, z.Metrics, z.missingServers())
 }

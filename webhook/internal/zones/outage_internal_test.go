@@ -180,7 +180,7 @@ func TestSynchronizationDoesNotWaitForKnownOutage(t *testing.T) {
 			}
 			check("before the outage", len(c.zones))
 			server.fails = true
-			p.Answered(ctx, p.Views.All[0].In("example.net"), server.Probe(ctx, "example.net"))
+			_ = p.Answered(ctx, p.Views.All[0].In("example.net"), server.Probe(ctx, "example.net"))
 			server.fails = c.stillDown
 			check("after the failed write", c.listed)
 			server.fails = false
@@ -195,7 +195,7 @@ func TestWriteWithoutTimeLeftIsNoOutage(t *testing.T) {
 	defer cancel()
 	server := &flakyBackend{fails: true}
 	p := lister(io.Discard, server, "example.net")
-	p.Answered(ctx, p.Views.All[0].In("example.net"), server.Probe(ctx, "example.net"))
+	_ = p.Answered(ctx, p.Views.All[0].In("example.net"), server.Probe(ctx, "example.net"))
 	if notes := p.Notes(); len(notes) > 0 {
 		t.Errorf("got the notes %q, want none", notes)
 	}

@@ -1,0 +1,124 @@
+package zones
+
+import (
+	"context"
+	"fmt"
+	"sync"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/spokedns/spokedns/internal/sleep"
+	"github.com/spokedns/spokedns/webhook/backend"
+)
+
+// concurrency is how many zones of a view are listed or changed at the same time.
+const concurrency = 8
+
+// InParallel calls do for each item, and waits for all calls. Each view has its own limit of concurrent calls, so that the zones of a
+// server that hangs cannot use up that of another view.
+func InParallel[T any](items []T, viewOf func(T) *View, do func(T)) {
+	byView := map[*View][]T{}
+	for _, item := range items {
+		v := viewOf(item)
+		byView[v] = append(byView[v], item)
+	}
+	var views sync.WaitGroup
+	for _, ofView := range byView {
+		views.Go(func() { forEach(ofView, do) })
+	}
+	views.Wait()
+}
+
+// forEach calls do for the items of one view, several at a time.
+func forEach[T any](items []T, do func(T)) {
+	var calls errgroup.Group
+	calls.SetLimit(concurrency)
+	for _, item := range items {
+		calls.Go(func() error {
+			do(item)
+			return nil
+		})
+	}
+	_ = calls.Wait() // no call returns an error
+}
+
+// Patience is how long zones that have been read wait for the listing of another zone.
+const (
+	// usualPatience is longer than the default timeout of the backends, after which they continue with another server of the zone.
+	usualPatience = 6 * time.Second
+	// maxPatience leaves time for the response to external-dns.
+	maxPatience = 10 * time.Second
+	// troubledPatience is for a zone that is late or unreachable. It is enough if the trouble is over.
+	troubledPatience = 250 * time.Millisecond
+	// answersPerListing is how many answers the listing of a changed zone needs: its version, and the differences.
+	answersPerListing = 2
+)
+
+// errLate is the error of a zone that was not listed within its patience.
+var errLate = fmt.Errorf("its server has not responded yet, and the other zones do not wait any longer: %w", context.DeadlineExceeded)
+
+// mayBeLate reports whether the other zones can continue while a zone is still being listed. Without probes, a service that hangs cannot be
+// told from a large zone, which would be late every time. With some registries, external-dns needs all zones.
+func (z *Lister) mayBeLate(zone ViewZone) bool {
+	_, hasProbes := zone.View.Backend.(backend.Prober)
+	needsAllZones := z.Registry.IgnoresZones() || z.Registry.Forgets()
+	return hasProbes && !needsAllZones
+}
+
+// patienceWith returns the patience with a zone. A slow server gets more, because nothing is deleted in a zone that was recently skipped.
+func (z *Lister) patienceWith(zone ViewZone) time.Duration {
+	if z.outages.isTroubled(zone) {
+		return troubledPatience
+	}
+	return min(usualPatience+answersPerListing*z.probes.answerTime(zone.View), maxPatience)
+}
+
+// round is the concurrent listing of several zones.
+type round struct {
+	start    time.Time
+	anyRead  chan struct{} // closed when a zone has been read, which then waits for the others
+	markRead func()        // closes anyRead
+
+	mu       sync.Mutex
+	answered map[*View]time.Duration // when each view has last responded, measured from start
+}
+
+func newRound() *round {
+	r := &round{start: time.Now(), anyRead: make(chan struct{}), answered: map[*View]time.Duration{}}
+	r.markRead = sync.OnceFunc(func() { close(r.anyRead) })
+	return r
+}
+
+// note records the result of a listing.
+func (r *round) note(v *View, err error) {
+	if err == nil {
+		r.markRead()
+	}
+	if IsUnanswered(err) {
+		return
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.answered[v] = time.Since(r.start)
+}
+
+// withPatience returns a context that ends with errLate when the patience is over and another zone has been read. The patience begins with
+// the view's last response, so that many zones on a server that hangs take no longer than one.
+func (r *round) withPatience(ctx context.Context, v *View, patience time.Duration) (context.Context, context.CancelFunc) {
+	r.mu.Lock()
+	end := r.start.Add(r.answered[v] + patience)
+	r.mu.Unlock()
+	ctx, cancel := context.WithCancelCause(ctx)
+	go func() {
+		if sleep.For(ctx, time.Until(end)) != nil {
+			return
+		}
+		select {
+		case <-r.anyRead:
+			cancel(errLate)
+		case <-ctx.Done():
+		}
+	}()
+	return ctx, func() { cancel(nil) }
+}

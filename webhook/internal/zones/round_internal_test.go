@@ -1,0 +1,202 @@
+package zones
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/spokedns/spokedns/internal/sleep"
+	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/ownership"
+)
+
+const (
+	longTimeout = 30 * time.Second // of a delayedServer
+	budget      = 13 * time.Second // of a request of external-dns
+)
+
+// delayedServer needs some time for each answer. Like etcd and rfc2136, it reports every timeout as an outage, even that of its caller.
+type delayedServer struct {
+	backend.Backend
+	delay  atomic.Int64
+	probes atomic.Int32
+}
+
+func (s *delayedServer) setDelay(d time.Duration) { s.delay.Store(int64(d)) }
+
+func (s *delayedServer) freeze() { s.setDelay(time.Hour) }
+
+func (s *delayedServer) Limits() backend.Limits { return backend.Limits{} }
+
+func (s *delayedServer) answer(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, longTimeout)
+	defer cancel()
+	if err := sleep.For(ctx, time.Duration(s.delay.Load())); err != nil {
+		return &backend.Error{Kind: backend.Temporary, Err: &backend.Unreachable{Server: "s1", Err: err}}
+	}
+	return nil
+}
+
+func (s *delayedServer) Probe(ctx context.Context, _ string) error {
+	s.probes.Add(1)
+	return s.answer(ctx)
+}
+
+func (s *delayedServer) List(ctx context.Context, _ string) ([]backend.RRset, error) {
+	if err := s.answer(ctx); err != nil {
+		return nil, err
+	}
+	return nil, s.answer(ctx)
+}
+
+// twoViews is a Lister of an internal view, and of a public view with one zone. It has listed all zones once.
+type twoViews struct {
+	*Lister
+	internal, public delayedServer
+}
+
+func newTwoViews(t *testing.T, internalZones int) *twoViews {
+	t.Helper()
+	z := &twoViews{}
+	internal := &View{Name: "internal", Backend: &z.internal}
+	for i := range internalZones {
+		internal.Zones = append(internal.Zones, fmt.Sprintf("z%d.example", i))
+	}
+	c := lister(io.Discard, &z.public, "example.org").Config
+	c.Views.All = []*View{internal, c.Views.All[0]}
+	c.Views.Names = []string{"internal", "public"}
+	c.Views.ByName["internal"] = internal
+	z.Lister = New(c)
+	z.expectZones(t, budget, internalZones+1)
+	return z
+}
+
+func within(t *testing.T, timeout time.Duration) context.Context {
+	ctx, cancel := context.WithTimeout(t.Context(), timeout)
+	t.Cleanup(cancel)
+	return ctx
+}
+
+// expectZones begins a synchronization, and checks how many zones it has.
+func (z *twoViews) expectZones(t *testing.T, timeout time.Duration, want int) {
+	t.Helper()
+	s, err := z.Begin(within(t, timeout))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(s.Contents) != want {
+		t.Fatalf("got %d zones, want %d", len(s.Contents), want)
+	}
+}
+
+func (z *twoViews) reportsOutage() bool {
+	return strings.Contains(strings.Join(z.Notes(), " "), "unreachable")
+}
+
+func TestFrozenServerStopsNoOtherView(t *testing.T) {
+	for _, frozenZones := range []int{1, 100} {
+		synctest.Test(t, func(t *testing.T) {
+			z := newTwoViews(t, frozenZones)
+			z.internal.freeze()
+			z.expectZones(t, budget, 1)
+			z.expectZones(t, time.Second, 1)
+			if z.reportsOutage() {
+				t.Errorf("before the backend's timeout, the notes are %q", z.Notes())
+			}
+			z.CheckServers(t.Context())
+			if !z.reportsOutage() || len(z.Notes()) != 1 {
+				t.Errorf("after the backend's timeout, the notes are %q, want only the outage", z.Notes())
+			}
+			z.internal.setDelay(0)
+			z.CheckServers(t.Context())
+			z.expectZones(t, time.Second, frozenZones+1)
+			if notes := z.Notes(); len(notes) > 0 {
+				t.Errorf("after the outage, the notes are %q", notes)
+			}
+		})
+	}
+}
+
+func TestFailoverDoesNotWaitForKnownOutage(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		z := newTwoViews(t, 1)
+		z.internal.freeze()
+		z.CheckServers(t.Context())
+		z.expectZones(t, budget, 1)
+		ctx := within(t, time.Second)
+		_, err := z.Whole(ctx, z.Last(), func(ViewZone) bool { return true })
+		if !backend.IsOutage(err) || ctx.Err() != nil {
+			t.Errorf("got the error %v, and %v for the context, want an outage before the deadline", err, ctx.Err())
+		}
+	})
+}
+
+// A zone that was skipped in every synchronization would never get its deletions.
+func TestSlowServerStaysInItsView(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		z := newTwoViews(t, 1)
+		z.internal.setDelay(4 * time.Second)
+		z.expectZones(t, budget, 1)
+		for range 3 {
+			z.CheckServers(t.Context())
+			z.expectZones(t, budget, 2)
+		}
+		if n := z.internal.probes.Load(); n != 1 {
+			t.Errorf("the slow server got %d probes, want 1", n)
+		}
+	})
+}
+
+func TestZoneIsOnlyLateIfOthersCanContinue(t *testing.T) {
+	for name, change := range map[string]func(*twoViews){
+		"no other zone is read": func(z *twoViews) { z.public.freeze() },
+		"crd":                   func(z *twoViews) { z.Registry = ownership.New(ownership.Config{Registry: "crd"}) },
+		"dynamodb":              func(z *twoViews) { z.Registry = ownership.New(ownership.Config{Registry: "dynamodb"}) },
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			z := newTwoViews(t, 1)
+			z.internal.setDelay(6 * time.Second)
+			change(z)
+			s, err := z.Begin(within(t, budget))
+			if err != nil || s.Contents[0].View.Name != "internal" {
+				t.Errorf("%s: the slow zone is not listed; the error is %v", name, err)
+			}
+		})
+	}
+}
+
+func TestCallersDeadlineIsNoOutage(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		z := newTwoViews(t, 1)
+		z.internal.setDelay(4 * time.Second)
+		_, err := z.Begin(within(t, time.Second))
+		if backend.IsOutage(err) || !errors.Is(err, context.DeadlineExceeded) {
+			t.Errorf("got the error %#v, want a timeout that is no outage", err)
+		}
+		z.CheckServers(within(t, time.Second))
+		if z.reportsOutage() {
+			t.Errorf("got the notes %q, want no outage", z.Notes())
+		}
+	})
+}
+
+func TestViewsAreProbedIndependently(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		z := newTwoViews(t, 1)
+		z.internal.freeze()
+		for range 3 {
+			go z.CheckServers(t.Context())
+			time.Sleep(3 * time.Second)
+		}
+		internal, public := z.internal.probes.Load(), z.public.probes.Load()
+		if internal != 1 || public != 3 {
+			t.Errorf("the frozen server got %d probes and the other one %d, want 1 and 3", internal, public)
+		}
+	})
+}
