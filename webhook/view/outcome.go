@@ -4,10 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 
 	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/internal/zones"
 )
 
 // failure is an error of one or more changes.
@@ -118,6 +120,11 @@ func (o *outcome) add(ctx context.Context, part []*entry, err error) {
 }
 
 func (o *outcome) failed(x *entry) bool { return o.entries[x].result != "" }
+
+// isRefused reports whether a change has failed for another reason than a missing response, so that it would probably fail again.
+func (o *outcome) isRefused() bool {
+	return !o.late && slices.ContainsFunc(o.failures, func(f *failure) bool { return !zones.IsUnanswered(f.err) })
+}
 
 // missing returns how many changes were not made.
 func (o *outcome) missing() int { return len(o.entries) }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/internal/share"
+	"github.com/spokedns/spokedns/webhook/internal/work"
 	"github.com/spokedns/spokedns/webhook/internal/zones"
 )
 
@@ -28,7 +29,7 @@ func (p *Provider) UpdateSharedNames(ctx context.Context) error {
 func (p *Provider) trySharedUpdate(ctx context.Context, relist bool, attemptsLeft int) (overtaken bool, _ error) {
 	after := cmp.Or(p.config.LeaveOutAfter, share.DefaultTimeout)
 	snapshot, interval := p.zones.Last(), min(after, share.DefaultTimeout)/8
-	if p.config.DryRun || !p.mayShareNames(snapshot) || time.Now().Before(p.watches.PausedUntil) {
+	if p.config.DryRun || !p.mayShareNames(snapshot) {
 		return false, nil
 	}
 	var errs []error
@@ -39,41 +40,78 @@ func (p *Provider) trySharedUpdate(ctx context.Context, relist bool, attemptsLef
 		limited, cancel := withHalfTime(ctx)
 		listed, err := p.zones.List(limited, false)
 		cancel()
-		if errs = append(errs, err); needsPause(ctx, err) {
-			p.watches.PausedUntil = begun.Add(interval)
-		}
+		errs = append(errs, err)
 		if listed == nil || listed.ListedAt.Before(begun) {
 			return false, err
 		}
 		snapshot = listed
 	}
-	for i := range snapshot.Contents {
-		content := &snapshot.Contents[i]
-		policies := p.sharePolicies(content.View)
-		if content.Failed || len(policies) == 0 && !content.Shared.Shared() {
-			continue
-		}
-		watch := p.watches.Monitor(content.View.Name, content.Zone, after)
-		changes := watch.Due(content.Shared, policies, time.Now())
-		p.watches.Record(ctx, p.log, content.View.Name, content.Zone, watch)
-		if len(changes) == 0 {
-			continue
-		}
-		lost, err := p.writeShared(ctx, content.ViewZone, changes, snapshot)
-		retry := lost && (!relist || attemptsLeft > 0 && watch.FailedRecently(time.Now()))
-		overtaken = overtaken || retry
-		errs = append(errs, err)
-		if needsPause(ctx, err) || lost && !retry {
-			p.watches.PausedUntil = time.Now().Add(interval)
+	updates := p.dueSharedUpdates(ctx, snapshot, after)
+	viewOf := func(u *sharedUpdate) *zones.View { return u.View }
+	zones.InParallel(updates, viewOf, func(u *sharedUpdate) {
+		u.err = work.Caught(func() (err error) {
+			u.result, err = p.writeShared(ctx, u.ViewZone, u.changes, snapshot)
+			return err
+		})()
+	})
+	for _, u := range updates {
+		errs = append(errs, u.err)
+		expectsConflicts := attemptsLeft > 0 && u.monitor.FailedRecently(time.Now())
+		mayRetry := !relist || expectsConflicts
+		switch {
+		case u.result == sharedSent:
+		case u.result == sharedOvertaken && mayRetry:
+			overtaken = true
+		default:
+			p.watches.Pause(u.View.Name, u.Zone, time.Now().Add(interval))
 		}
 	}
 	return overtaken, errors.Join(errs...)
 }
 
-// needsPause reports whether an error would probably occur again. An outage can end at any time, and a failover must then follow at once.
-// If a server hangs, the caller's deadline can expire before the backend reports the outage.
-func needsPause(ctx context.Context, err error) bool {
-	return err != nil && !backend.IsOutage(err) && !errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil
+// sharedUpdate is an update of the shared names in one zone.
+type sharedUpdate struct {
+	zones.ViewZone
+	monitor *share.HeartbeatMonitor
+	changes []backend.Change
+	result  sharedResult
+	err     error
+}
+
+// sharedResult is how a sharedUpdate has ended.
+type sharedResult int
+
+const (
+	// sharedSent means that the changes were made, or got no response. An outage can end at any time, and an update must then follow at once.
+	sharedSent sharedResult = iota
+	// sharedOvertaken means that another cluster has changed the same names first.
+	sharedOvertaken
+	// sharedRefused means that the same changes would probably fail again.
+	sharedRefused
+)
+
+// dueSharedUpdates checks the heartbeats in the zones, and returns the updates that are due. timeout is that of a heartbeat.
+func (p *Provider) dueSharedUpdates(ctx context.Context, snapshot *zones.Snapshot, timeout time.Duration) (updates []*sharedUpdate) {
+	for _, content := range snapshot.Contents {
+		if !p.updatesSharedNamesIn(content) {
+			continue
+		}
+		monitor := p.watches.Monitor(content.View.Name, content.Zone, timeout)
+		changes := monitor.Due(content.Shared, p.sharePolicies(content.View), time.Now())
+		p.watches.Record(ctx, p.log, content.View.Name, content.Zone, monitor)
+		if len(changes) > 0 {
+			updates = append(updates, &sharedUpdate{ViewZone: content.ViewZone, monitor: monitor, changes: changes})
+		}
+	}
+	return updates
+}
+
+// updatesSharedNamesIn reports whether a zone may have shared names, and they can be updated now.
+func (p *Provider) updatesSharedNamesIn(content zones.Content) bool {
+	if content.Failed || p.watches.IsPaused(content.View.Name, content.Zone, time.Now()) {
+		return false
+	}
+	return len(p.sharePolicies(content.View)) > 0 || content.Shared.Shared()
 }
 
 // mayShareNames reports whether there may be shared names to update. Before the zones are listed for the first time, the rules decide:
@@ -82,14 +120,14 @@ func (p *Provider) mayShareNames(snapshot *zones.Snapshot) bool {
 	if snapshot == nil {
 		return p.Ready() == nil && (p.config.Policy.Shares() || p.watches.Any())
 	}
-	return len(snapshot.Sharing) > 0 || slices.ContainsFunc(p.views.All, func(v *zones.View) bool { return len(p.sharePolicies(v)) > 0 })
+	return slices.ContainsFunc(snapshot.Contents, p.updatesSharedNamesIn)
 }
 
 // writeShared makes changes that follow from the records of all clusters. They need no checks of addresses and deletions, because each
 // cluster's records passed these checks when the cluster stored them.
 func (p *Provider) writeShared(
 	ctx context.Context, at zones.ViewZone, changes []backend.Change, snapshot *zones.Snapshot,
-) (overtaken bool, _ error) {
+) (sharedResult, error) {
 	entries, out := make([]*entry, len(changes)), &outcome{merged: true}
 	for i, c := range changes {
 		r := cmp.Or(c.New, c.Old)
@@ -99,7 +137,13 @@ func (p *Provider) writeShared(
 		}
 	}
 	err := p.write(ctx, slices.Clone(entries), p.jobsOf(entries, out), snapshot, out)
-	return slices.ContainsFunc(entries, func(x *entry) bool { return x.kept }), err
+	switch {
+	case out.isRefused():
+		return sharedRefused, err
+	case slices.ContainsFunc(entries, func(x *entry) bool { return x.kept }):
+		return sharedOvertaken, err
+	}
+	return sharedSent, err
 }
 
 // withoutConflicts marks the entries that another cluster has changed first, and returns the other errors. Such conflicts are normal.

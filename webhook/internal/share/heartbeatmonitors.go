@@ -12,9 +12,8 @@ import (
 
 // HeartbeatMonitors contains a monitor for each zone of each view. Only Notes and Presence are safe for concurrent use.
 type HeartbeatMonitors struct {
-	PausedUntil time.Time // after a failure, nothing is written before this time
-
-	monitors map[viewZone]*HeartbeatMonitor
+	pausedUntil map[viewZone]time.Time
+	monitors    map[viewZone]*HeartbeatMonitor
 
 	mu     sync.Mutex
 	lost   map[viewZone][]string // clusters without a heartbeat, as of the last check
@@ -32,14 +31,25 @@ type viewZone struct{ view, zone string }
 // NewHeartbeatMonitors returns HeartbeatMonitors without any zone.
 func NewHeartbeatMonitors() *HeartbeatMonitors {
 	return &HeartbeatMonitors{
-		monitors: map[viewZone]*HeartbeatMonitor{},
-		lost:     map[viewZone][]string{},
-		checks:   map[viewZone]zoneCheck{},
+		pausedUntil: map[viewZone]time.Time{},
+		monitors:    map[viewZone]*HeartbeatMonitor{},
+		lost:        map[viewZone][]string{},
+		checks:      map[viewZone]zoneCheck{},
 	}
 }
 
 // Any reports whether any zone is monitored.
 func (m *HeartbeatMonitors) Any() bool { return len(m.monitors) > 0 }
+
+// Pause stops the updates of a zone's shared names until a time.
+func (m *HeartbeatMonitors) Pause(view, zone string, until time.Time) {
+	m.pausedUntil[viewZone{view, zone}] = until
+}
+
+// IsPaused reports whether the shared names of a zone are not updated now.
+func (m *HeartbeatMonitors) IsPaused(view, zone string, now time.Time) bool {
+	return now.Before(m.pausedUntil[viewZone{view, zone}])
+}
 
 // FailedRecently reports whether HeartbeatMonitor.FailedRecently is true for any zone.
 func (m *HeartbeatMonitors) FailedRecently(now time.Time) bool {
