@@ -13,20 +13,37 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// writeVersion writes the version into the charts, the umbrella chart's dependencies, the overlays and the examples.
-func writeVersion(dir, version string) error {
-	for pattern, field := range map[string]string{
+// versionFields returns the files that contain the version: the charts, the overlays and the examples. Each pattern of file names has a
+// regular expression, whose first group is the text before the version.
+func versionFields() map[string]string {
+	return map[string]string{
 		"charts/*/Chart.yaml":                            `(?m)^((?: *version|appVersion): ).*$`,
 		"charts/kustomize/overlays/*/kustomization.yaml": `(newTag: )[0-9.]+`,
 		"docs/own-external-dns.md":                       `( tag: )[0-9.]+`,
 		"docs/examples/gitops/*/external-dns.yaml":       `((?:version|targetRevision): )[0-9.]+`,
-	} {
-		files, err := filepath.Glob(filepath.Join(dir, pattern))
+	}
+}
+
+// CheckVersionFiles returns an error if a checkout lacks a file that contains the version. If it was renamed, it would keep an old version.
+func CheckVersionFiles(root string) error {
+	for pattern := range versionFields() {
+		files, err := filepath.Glob(filepath.Join(root, pattern))
 		if err != nil {
 			return err
 		}
 		if len(files) == 0 {
 			return fmt.Errorf("%s: there is no such file", pattern)
+		}
+	}
+	return nil
+}
+
+// writeVersion writes the version into the files that exist. An earlier release may not have all of them.
+func writeVersion(dir, version string) error {
+	for pattern, field := range versionFields() {
+		files, err := filepath.Glob(filepath.Join(dir, pattern))
+		if err != nil {
+			return err
 		}
 		for _, file := range files {
 			text, err := os.ReadFile(file)

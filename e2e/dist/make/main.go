@@ -46,6 +46,9 @@ func run(ctx context.Context, version string, platforms []string, registry strin
 	if linux := func(platform string) bool { return strings.HasPrefix(platform, "linux/") }; push && !slices.ContainsFunc(platforms, linux) {
 		return errors.New("PLATFORMS: must include linux/amd64 or linux/arm64 with PUSH=1, because charts need images")
 	}
+	if err := dist.CheckVersionFiles(root); err != nil {
+		return err
+	}
 	before := source.Release
 	if source, err = dist.Versioned(source, version); err != nil {
 		return err
