@@ -63,7 +63,7 @@ func (p *Provider) trySharedUpdate(ctx context.Context, relist bool, attemptsLef
 		case u.result == sharedOvertaken && mayRetry:
 			overtaken = true
 		default:
-			p.watches.Pause(u.View.Name, u.Zone, time.Now().Add(interval))
+			p.watches.Pause(u.View.Name, u.Zone, time.Now(), interval)
 		}
 	}
 	return overtaken, errors.Join(errs...)
@@ -108,7 +108,8 @@ func (p *Provider) dueSharedUpdates(ctx context.Context, snapshot *zones.Snapsho
 
 // updatesSharedNamesIn reports whether a zone may have shared names, and they can be updated now.
 func (p *Provider) updatesSharedNamesIn(content zones.Content) bool {
-	if content.Failed || p.watches.IsPaused(content.View.Name, content.Zone, time.Now()) {
+	readableSince := p.zones.Zoning().Of[content.ViewZone].Since
+	if content.Failed || p.watches.IsPaused(content.View.Name, content.Zone, readableSince, time.Now()) {
 		return false
 	}
 	return len(p.sharePolicies(content.View)) > 0 || content.Shared.Shared()

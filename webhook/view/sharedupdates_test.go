@@ -72,3 +72,24 @@ func TestSharedNamesAreUpdatedBesideAZoneInTrouble(t *testing.T) {
 		})
 	}
 }
+
+// A server that has lost a zone can refuse a write before a listing shows the cause.
+func TestPauseEndsWhenTheZoneIsBack(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		blue, internal, damage := besideAFlakyView(t)
+		refused := errors.New("refused")
+		internal.set(nil, refused)
+		damage()
+		if blue.webhook.UpdateSharedNames(t.Context()) == nil {
+			t.Fatal("the update reports no error")
+		}
+		for _, listing := range []error{refused, nil} {
+			time.Sleep(time.Second)
+			internal.set(listing, refused)
+			blue.rig.records(t)
+		}
+		if blue.webhook.UpdateSharedNames(t.Context()) == nil {
+			t.Error("the write is not tried again")
+		}
+	})
+}

@@ -12,8 +12,8 @@ import (
 
 // HeartbeatMonitors contains a monitor for each zone of each view. Only Notes and Presence are safe for concurrent use.
 type HeartbeatMonitors struct {
-	pausedUntil map[viewZone]time.Time
-	monitors    map[viewZone]*HeartbeatMonitor
+	pauses   map[viewZone]pause
+	monitors map[viewZone]*HeartbeatMonitor
 
 	mu     sync.Mutex
 	lost   map[viewZone][]string // clusters without a heartbeat, as of the last check
@@ -31,24 +31,30 @@ type viewZone struct{ view, zone string }
 // NewHeartbeatMonitors returns HeartbeatMonitors without any zone.
 func NewHeartbeatMonitors() *HeartbeatMonitors {
 	return &HeartbeatMonitors{
-		pausedUntil: map[viewZone]time.Time{},
-		monitors:    map[viewZone]*HeartbeatMonitor{},
-		lost:        map[viewZone][]string{},
-		checks:      map[viewZone]zoneCheck{},
+		pauses:   map[viewZone]pause{},
+		monitors: map[viewZone]*HeartbeatMonitor{},
+		lost:     map[viewZone][]string{},
+		checks:   map[viewZone]zoneCheck{},
 	}
 }
 
 // Any reports whether any zone is monitored.
 func (m *HeartbeatMonitors) Any() bool { return len(m.monitors) > 0 }
 
-// Pause stops the updates of a zone's shared names until a time.
-func (m *HeartbeatMonitors) Pause(view, zone string, until time.Time) {
-	m.pausedUntil[viewZone{view, zone}] = until
+// pause is a time in which the shared names of a zone are not updated.
+type pause struct{ start, end time.Time }
+
+// Pause stops the updates of a zone's shared names for some time.
+func (m *HeartbeatMonitors) Pause(view, zone string, now time.Time, duration time.Duration) {
+	m.pauses[viewZone{view, zone}] = pause{now, now.Add(duration)}
 }
 
-// IsPaused reports whether the shared names of a zone are not updated now.
-func (m *HeartbeatMonitors) IsPaused(view, zone string, now time.Time) bool {
-	return now.Before(m.pausedUntil[viewZone{view, zone}])
+// IsPaused reports whether the shared names of a zone are not updated now. A pause ends early if the zone has become readable again after
+// its start, because its cause is probably gone, too.
+func (m *HeartbeatMonitors) IsPaused(view, zone string, readableSince, now time.Time) bool {
+	last := m.pauses[viewZone{view, zone}]
+	hasRecovered := readableSince.After(last.start)
+	return now.Before(last.end) && !hasRecovered
 }
 
 // FailedRecently reports whether HeartbeatMonitor.FailedRecently is true for any zone.
