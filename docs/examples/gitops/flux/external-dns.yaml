@@ -18,7 +18,7 @@ spec:
   chart:
     spec:
       chart: webhook
-      version: 0.4.0
+      version: 0.5.0
       sourceRef: {kind: HelmRepository, name: spokedns, namespace: flux-system}
   install: {remediation: {retries: 3}}
   upgrade: {remediation: {retries: 3}}
