@@ -32,7 +32,7 @@ const (
 
 // neighborhoodOf returns the neighborhood of a requested record, and the record of another program that causes it.
 func (p *Provider) neighborhoodOf(v *zones.View, k backend.Key, snapshot *zones.Snapshot) (neighborhood, *backend.RRset) {
-	if !p.config.Registry.Written() || !snapshot.HasOtherType(v, k.Name, k.Type) {
+	if !p.config.Registry.Written() {
 		return unobstructed, nil
 	}
 	var obstacle, neighbor *backend.RRset
@@ -77,6 +77,9 @@ func mayJoin(typ string, foreign *backend.RRset, zone string) bool {
 func (a *adjusting) separateFromForeign(out []*endpoint.Endpoint) error {
 	return work.InChunks(len(out), func(_, from, to int) {
 		for _, e := range out[from:to] {
+			if !a.snapshot.MayHaveNonAddress(e.DNSName) {
+				continue
+			}
 			v, setID, _ := a.views.ViewOf(e.SetIdentifier)
 			key := backend.Key{Name: e.DNSName, Type: e.RecordType, SetID: setID}
 			found, _ := a.neighborhoodOf(v, key, a.snapshot)

@@ -86,7 +86,7 @@ func (p *Provider) nameConflict(v *zones.View, r *backend.RRset, snapshot *zones
 func (p *Provider) blockedReplacement(
 	v *zones.View, r *backend.RRset, snapshot *zones.Snapshot, requested func() map[deletion.Key]bool,
 ) error {
-	if !zones.IsAddressOrCNAME(r.Type) || !snapshot.HasOtherType(v, r.Name, r.Type) {
+	if !zones.IsAddressOrCNAME(r.Type) || !snapshot.MayHaveOtherAddressType(r.Name, r.Type) {
 		return nil
 	}
 	exists := snapshot.Has(v, r.Name, r.Type)

@@ -26,11 +26,13 @@ type Records struct {
 	// The map is built at the first call.
 	unresolved func() map[viewKey]*backend.RRset
 	owners     func() ([]*backend.RRset, bool) // the result of findOwners
+	types      func() typeFilter
 }
 
 func recordsOf(contents []Content, views *Views, registry ownership.Registry) *Records {
 	r := &Records{contents: contents, views: views, registry: registry}
 	r.unresolved, r.owners = sync.OnceValue(r.unresolvedOwnership), sync.OnceValues(r.findOwners)
+	r.types = sync.OnceValue(r.newTypeFilter)
 	return r
 }
 
@@ -129,16 +131,6 @@ func (r *Records) Published(view, host string) (found []*endpoint.Endpoint) {
 func (r *Records) Has(v *View, name, typ string) bool {
 	for _, set := range r.RRsets(v, name) {
 		if set.Type == typ && OwnerOf(set) == "" {
-			return true
-		}
-	}
-	return false
-}
-
-// HasOtherType reports whether a name has a record of another type than typ.
-func (r *Records) HasOtherType(v *View, name, typ string) bool {
-	for _, set := range r.RRsets(v, name) {
-		if set.Type != typ {
 			return true
 		}
 	}
