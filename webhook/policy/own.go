@@ -128,11 +128,12 @@ func (r *run) ownTargets(recs []rec, kind string) (targets []string) {
 		default:
 			excluded = append(excluded, req.statusTargets...)
 			// external-dns may filter out some targets, and a DNSEndpoint may have targets in records with another set identifier.
+			reported := slices.ContainsFunc(req.targets, func(t string) bool { return hasTarget(r.recs, t) })
 			selected := r.targetsOf(i)
 			for _, t := range req.targets {
 				if !slices.Contains(selected, t) {
 					excluded = append(excluded, t)
-				} else if req.overrides.replacesStatus || hasTarget(recs, t) {
+				} else if req.overrides.replacesStatus || !reported || hasTarget(recs, t) {
 					targets = append(targets, t)
 				}
 			}

@@ -181,7 +181,7 @@ func (r *run) report(pub *publisher) {
 
 // newEndpoint returns a copy, which shares the slices and maps of the original.
 func (r *run) newEndpoint(ep *endpoint.Endpoint) *endpoint.Endpoint {
-	const bulk = 256
+	const bulk = 16
 	if r.used == bulk*len(r.blocks) {
 		r.blocks = append(r.blocks, make([]endpoint.Endpoint, bulk))
 	}

@@ -34,7 +34,7 @@ func (a *adjusting) handOver(out []*endpoint.Endpoint) error {
 	if err != nil || len(moved) == 0 {
 		return err
 	}
-	kept, objects := a.keptUnchanged(), a.config.Claims.Snapshot()
+	kept, objects := a.keptUnchanged(), a.known.Claims
 	for _, e := range moved {
 		v, _, _ := a.views.ViewOf(e.SetIdentifier)
 		name := hostKey{v.Name, e.DNSName}

@@ -216,6 +216,7 @@ func (p *Provider) Notes() []string {
 	notes = append(notes, p.watches.Notes()...)
 	notes = append(notes, p.decisionLog.notes()...)
 	notes = append(notes, p.externalDNS.notes()...)
+	notes = append(notes, p.leftOverNotes()...)
 	if outdated := p.DomainFilterOutdated(); outdated != "" {
 		notes = append(notes, outdated)
 	}

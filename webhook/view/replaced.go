@@ -24,9 +24,9 @@ func types(alias bool) []string {
 	return []string{endpoint.RecordTypeA, endpoint.RecordTypeAAAA}
 }
 
-// ownershipRecord returns the ownership record for the existing record, with matches = true. An alias of Route 53 is an A record whose
-// ownership record is for a CNAME. If nothing matches, it returns the ownership record of the record that was replaced. labels is then set
-// if this external-dns created the replaced record for the object that requests the name now.
+// ownershipRecord returns the ownership record for the existing record, with matches = true. If there is none, it returns the ownership
+// record of the record that was replaced. labels is then set if this external-dns created the replaced record for the object that requests
+// the name now.
 func (d *difference) ownershipRecord(
 	snapshot *zones.Snapshot, r ownership.Registry,
 ) (text *backend.RRset, matches bool, labels endpoint.Labels) {
@@ -34,13 +34,9 @@ func (d *difference) ownershipRecord(
 	if text = snapshot.OwnershipRecord(d.view, k); text != nil {
 		return text, true, nil
 	}
-	alias, _ := d.existing.GetProviderSpecificProperty("alias")
 	for _, k.Type = range types(k.Type != endpoint.RecordTypeCNAME) {
 		if text = snapshot.OwnershipRecord(d.view, k); text == nil {
 			continue
-		}
-		if alias == "true" && k.Type == endpoint.RecordTypeCNAME {
-			return text, true, nil
 		}
 		itself := func(name string) []string {
 			if text.Name == name {

@@ -51,7 +51,7 @@ func (v Verdict) Explanation() string {
 		return fmt.Sprintf("%s, but external-dns does not delete its %s record. Check its --policy: upsert-only and create-only never delete. "+
 			"Set --policy=sync, or delete the record by hand", v.Reason, strings.Join(v.Types, " and "))
 	}
-	return v.Reason + ". external-dns may delete it now"
+	return v.Reason
 }
 
 // IsRecent reports whether another external-dns that shares the webhook may not have synchronized since the cause was found.

@@ -174,6 +174,7 @@ func (r *run) restore(server int, from backup) {
 func (r *run) restart(ctx context.Context, f *config.File) {
 	leader := r.leader()
 	leader.stop()
+	synctest.Wait()
 	next := r.startWebhook(ctx, r.network, f, r.log)
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -70,6 +70,25 @@ func (r *Records) isResolved(name string) bool {
 // OwnershipRecord returns the ownership record for a key, or nil. The described record need not exist. The ownership record can be in
 // another zone of the view: for a zone's apex, it is in the parent zone, unless the prefix of external-dns ends with a dot.
 func (r *Records) OwnershipRecord(v *View, k backend.Key) *backend.RRset {
+	record := r.ownershipRecordOfType(v, k)
+	if record == nil && r.isAlias(v, k) { // older releases of external-dns name the type CNAME, and later ones still accept that
+		k.Type = endpoint.RecordTypeCNAME
+		return r.ownershipRecordOfType(v, k)
+	}
+	return record
+}
+
+// isAlias reports whether an existing A record is an alias of Route 53.
+func (r *Records) isAlias(v *View, k backend.Key) bool {
+	for _, set := range r.RRsets(v, k.Name) {
+		if set.Key == k {
+			return k.Type == endpoint.RecordTypeA && set.Attrs["alias"] == "true"
+		}
+	}
+	return false
+}
+
+func (r *Records) ownershipRecordOfType(v *View, k backend.Key) *backend.RRset {
 	if r.registry.Written() {
 		if record := r.ConfiguredOwnershipRecord(v, k); record != nil {
 			return record
