@@ -84,3 +84,34 @@ func TestTheAddressOfAGatewayThatIsNotKnownYetIsNotKept(t *testing.T) {
 	r := adjust(t, oneView(keepExternal()), policy.Facts{Claims: objects(route)}, in)
 	same(t, r.Endpoints, eps(ep("www.example.org A 198.51.100.1", from("httproute/a/www"))))
 }
+
+// Many routes name two Gateways, and let their listeners choose the hosts. Only a Gateway that may still serve the host holds its name.
+func TestOnlyAGatewayThatMayServeTheHostHoldsIt(t *testing.T) {
+	c := oneView(policy.Rule{Match: policy.Match{GatewayClasses: []string{"inside"}}, Action: policy.Drop})
+	for name, tt := range map[string]struct {
+		second claim.Gateway
+		want   policy.Action
+	}{
+		"it does not exist":               {claim.Gateway{Name: "second", Missing: true}, policy.Hold},
+		"it has not accepted the route":   {claim.Gateway{Name: "second", Class: "inside", Hosts: []string{wwwHost}}, policy.Hold},
+		"no rule matches it":              {claim.Gateway{Name: "second", Class: "outside", Hosts: []string{wwwHost}}, policy.Keep},
+		"it has no listener for the host": {claim.Gateway{Name: "second", Class: "inside"}, policy.Keep},
+	} {
+		route := routeOn("198.51.100.1", "")
+		route.Gateways, route.Parents = route.Gateways[:1], []claim.Gateway{route.Gateways[0], tt.second}
+		r := adjust(t, c, policy.Facts{Claims: objects(route), Published: records()}, ep(wwwHost+" A 198.51.100.1", from("httproute/a/www")))
+		if r.Decisions[0].Action != tt.want {
+			t.Errorf("%s: %v, want %s", name, r.Decisions[0], tt.want)
+		}
+	}
+}
+
+func TestARouteWithoutItsGatewayKeepsAnExclusiveName(t *testing.T) {
+	route := made(1, object("httproute/a/www", wwwHost, func(c *claim.Claim) { c.Hosts, c.Unserved = nil, c.Hosts }))
+	facts := policy.Facts{
+		Claims:    indexOf(route, made(2, ingress("b/www", "nginx", wwwHost, "10.0.0.2"))).Snapshot(),
+		Published: records(ep(wwwHost + " A 10.0.0.1")),
+		Object:    func(string, string, string) (string, bool) { return route.Ref.String(), true },
+	}
+	same(t, adjust(t, exclusive(oneView()), facts, ep(wwwHost+" A 10.0.0.2", from("ingress/b/www"))).Endpoints, nil)
+}

@@ -145,3 +145,11 @@ func TestAnAddressOfADroppedAndAKeptObjectIsKept(t *testing.T) {
 		}
 	}
 }
+
+// external-dns names one object of a merged endpoint. The second address may be that of an object in a namespace that the view drops.
+func TestMergedAddressesOfAnUnreadableKindAreHeld(t *testing.T) {
+	c := oneView(policy.Rule{Match: policy.Match{Namespaces: []string{"a"}}, Action: policy.Keep}, policy.Rule{Action: policy.Drop})
+	published := ep(shop+" A 198.51.100.1", from("ingress/a/www"))
+	facts := policy.Facts{Claims: objects().deny("ingress", "forbidden"), Published: records(published)}
+	same(t, adjust(t, c, facts, ep(shop+" A 10.0.0.2 198.51.100.1", from("ingress/a/www"))).Endpoints, eps(published))
+}

@@ -1,5 +1,5 @@
 // Package view publishes the endpoints of external-dns in the zones of each view. It applies the rules, converts endpoints to RRsets and
-// back, checks what a view can store, and explains the state of each name. Package internal/deletion decides when a record may be deleted.
+// back, checks what a view can store, and explains the state of each name. Package internal/retention decides whether a record stays.
 package view
 
 import (

@@ -9,5 +9,5 @@
 //	go test ./webhook/internal/robustness -first=5000 -histories=100   the histories of other seeds
 //	go test ./webhook/internal/robustness -first=5042 -histories=1 -trace   one history, with the webhook's log and all changes of zones
 //
-// A seed determines the history, but not the order of goroutines or of maps, so a failure may need several attempts.
+// A seed determines the history and the jitter of retries, but not the order of goroutines or of maps.
 package robustness

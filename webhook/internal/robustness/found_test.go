@@ -323,7 +323,8 @@ func exposureHistories() map[string]*history {
 // Random histories rarely produce some of these cases, so make test runs the smallest history for each.
 func TestRegressionHistoriesKeepAllProperties(t *testing.T) {
 	t.Setenv("POD_NAMESPACE", "dns")
-	for _, all := range []map[string]*history{viewHistories(), objectHistories(), exposureHistories()} {
+	groups := []map[string]*history{viewHistories(), objectHistories(), exposureHistories(), unknownHistories(), excludedHistories()}
+	for _, all := range groups {
 		for name, h := range all {
 			t.Run(name, func(t *testing.T) {
 				if !h.valid() {

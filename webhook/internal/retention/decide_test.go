@@ -1,0 +1,95 @@
+package retention
+
+import (
+	"slices"
+	"testing"
+
+	"pgregory.net/rapid"
+
+	"github.com/spokedns/spokedns/webhook/claim"
+)
+
+const ownValue, otherValue, hubValue = "10.0.0.1", "10.0.0.2", "203.0.113.10"
+
+func own(s State, r Result) Object {
+	return Object{Ref: claim.Ref{Name: "own"}, State: s, Ruling: Ruling{Result: r, Cause: Held}, Own: true, Values: []string{ownValue}}
+}
+
+func other(s State, r Result) Object {
+	return Object{Ref: claim.Ref{Name: "other"}, State: s, Ruling: Ruling{Result: r, Cause: Held}, Values: []string{otherValue}}
+}
+
+func TestDecide(t *testing.T) {
+	hub, kept := Record{Values: []string{hubValue}}, Record{Values: []string{ownValue}}
+	foreign := Record{Values: hub.Values, Foreign: "another instance"}
+	excluded, waiting := own(Reported, Excluded), other(AwaitsAddress, Wanted)
+	for name, c := range map[string]struct {
+		record  Record
+		objects []Object
+		want    Cause
+	}{
+		"no object":                   {hub, nil, NoObjectLeft},
+		"its object is excluded":      {hub, []Object{excluded}, ExcludedByRule},
+		"it is also filtered out":     {hub, []Object{own(FilteredOut, Excluded)}, ExcludedByRule},
+		"another object is excluded":  {hub, []Object{other(Reported, Excluded)}, NoObjectLeft},
+		"a successor keeps the hub":   {hub, []Object{excluded, waiting}, ObjectIncomplete},
+		"but not an excluded address": {kept, []Object{excluded, waiting}, ExcludedByRule},
+		"no address is allowed":       {Record{Values: hub.Values, Forbidden: hub.Values}, []Object{waiting}, ExcludedByRule},
+		"its router has no target":    {kept, []Object{own(WithoutAddress, Wanted)}, ObjectIncomplete},
+		"another router has none":     {kept, []Object{other(WithoutAddress, Wanted)}, NoObjectLeft},
+		"its object is omitted":       {kept, []Object{own(Omitted, Wanted)}, NotSelected},
+		"another object is omitted":   {kept, []Object{other(Omitted, Wanted)}, NoObjectLeft},
+		"the watch is interrupted":    {Record{Interrupted: "EOF"}, []Object{own(Omitted, Wanted)}, Held},
+		"the longest cause applies":   {kept, []Object{own(Unreadable, Unknown), waiting}, Held},
+		"its CRD is missing":          {kept, []Object{own(KindMissing, Wanted)}, DefinitionMissing},
+		"it is replaced":              {Record{Replacement: ReplacementRequested}, []Object{waiting}, Replaced},
+		"its replacement is refused":  {Record{Replacement: ReplacementNotStorable}, nil, ReplacementRefused},
+		"it has appeared":             {foreign, nil, OtherPublisher},
+		"it is restored and excluded": {foreign, []Object{excluded}, ExcludedByRule},
+		"another instance selects it": {foreign, []Object{own(Omitted, Excluded)}, OtherPublisher},
+	} {
+		if got := Decide(&c.record, c.objects); got.Cause != c.want {
+			t.Errorf("%s: got %+v, want cause %d", name, got, c.want)
+		}
+	}
+}
+
+func TestAKeptRecordLosesTheAddressOfAnExcludedObject(t *testing.T) {
+	record := &Record{Values: []string{ownValue, otherValue}}
+	got := Decide(record, []Object{own(Reported, Excluded), other(Reported, Unknown)})
+	if got.Cause != Held || !slices.Equal(got.Remaining(record.Values), []string{otherValue}) {
+		t.Errorf("got %+v, want the record held with only %s", got, otherValue)
+	}
+}
+
+func checkLaws(t *rapid.T) {
+	values := rapid.SliceOfNDistinct(rapid.SampledFrom([]string{ownValue, otherValue, hubValue}), 1, 2, rapid.ID)
+	objects := rapid.SliceOfN(rapid.Custom(func(t *rapid.T) Object {
+		o := other(State(rapid.IntRange(0, int(KindMissing)).Draw(t, "state")), Result(rapid.IntRange(0, int(Unknown)).Draw(t, "result")))
+		o.Cause, o.Values = rapid.SampledFrom([]Cause{ObjectIncomplete, Held}).Draw(t, "cause"), values.Draw(t, "own values")
+		return o
+	}), 1, 4).Draw(t, "objects")
+	objects[0].Own = true
+	record := &Record{Values: values.Draw(t, "values"), Replacement: Replacement(rapid.IntRange(0, 2).Draw(t, "replacement"))}
+	got, isExcluded := Decide(record, objects), objects[0].Result == Excluded
+	if got.MustGo() && !isExcluded && record.Replacement != ReplacementRequested {
+		t.Errorf("the record is deleted at once without evidence: %+v", got)
+	}
+	allExcluded := !slices.ContainsFunc(objects, func(o Object) bool { return o.Result != Excluded })
+	if allExcluded && record.Replacement == NoReplacement && got.Cause != ExcludedByRule {
+		t.Errorf("an excluded record is kept: %+v", got)
+	}
+	if record.Replacement == ReplacementNotStorable && !isExcluded && got.Cause != ReplacementRefused {
+		t.Errorf("the record does not wait for its replacement: %+v", got)
+	}
+	if len(got.Remaining(record.Values)) == 0 {
+		t.Errorf("a kept record has no value: %+v", got)
+	}
+	if again := Decide(record, rapid.Permutation(objects).Draw(t, "order")); again.Cause != got.Cause {
+		t.Errorf("the order of the objects changes %+v to %+v", got, again)
+	}
+}
+
+func TestLaws(t *testing.T) { rapid.Check(t, checkLaws) }
+
+func FuzzLaws(f *testing.F) { f.Fuzz(rapid.MakeFuzz(checkLaws)) }

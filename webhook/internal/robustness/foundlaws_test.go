@@ -1,0 +1,86 @@
+package robustness
+
+import (
+	"maps"
+	"time"
+
+	"github.com/spokedns/spokedns/webhook/policy"
+)
+
+func routeOn(gateways ...string) object {
+	return object{Name: "o1", Kind: "httproute", Namespace: "a", Hosts: []string{www}, Gateways: gateways}
+}
+
+func (o object) onListener(name string) object { o.Listener = name; return o }
+
+func (o object) in(namespace string) object { o.Namespace = namespace; return o }
+
+func forAMinute(s step) step { s.Wait = time.Minute; return s }
+
+// onlyPublishing returns a history of routes whose view rewrites what matches, and drops the rest.
+func onlyPublishing(m policy.Match) *history {
+	toHub := policy.Rule{Match: m, Action: policy.Rewrite, Target: "hub"}
+	return withRules(toHub, policy.Rule{Action: policy.Drop}).withSources("gateway-httproute")
+}
+
+// unknownHistories returns regression cases in which something is missing, or a replacement is not written.
+func unknownHistories() map[string]*history {
+	all := map[string]*history{}
+	for field, m := range map[string]policy.Match{
+		"gateways": {Gateways: []string{"infra/outer"}}, "gatewayClasses": {GatewayClasses: []string{"outer"}},
+		"gatewayLabelFilter": {GatewayLabelFilter: "gateway=outer"}, "targetCIDRs": {TargetCIDRs: []string{"198.51.100.0/24"}},
+	} {
+		for _, f := range []fault{{objectMissing, "outer"}, {addressLost, "outer"}, {addressLost, "o1/outer"}} {
+			route, missing := routeOn("inner", "outer"), forAMinute(step{Begin: &f})
+			all[field+" keeps a name while "+f.String()] = onlyPublishing(m).withObjects(route).then(missing)
+			all[field+" keeps a name out while "+f.String()] = withRules(policy.Rule{Match: m, Action: policy.Drop}).
+				withSources("gateway-httproute").withObjects(route).then(missing)
+		}
+	}
+	public := ingress("o1", www, "198.51.100.1")
+	weighted := public.annotated("set-identifier", "blue")
+	weighted.Annotations[prefix+"webhook-weight"] = refusedWeight
+	maps.Copy(all, map[string]*history{
+		"a record stays if its weighted form is refused": withRules().where(func(h *history) { h.Installation.SetIDs = true }).
+			where(deletesSoon).withObjects(public).then(forAMinute(step{Put: &weighted})),
+		"a name stays while its route moves between public listeners": onlyPublishing(policy.Match{Gateways: []string{"infra/outer/*t*"}}).
+			withObjects(routeOn("outer")).then(begin(statusLags, ""), forAMinute(step{Put: new(routeOn("outer").onListener("HTTP"))})),
+		"a name stays if only external-dns has missed that its allowed address is back": withRules().
+			where(func(h *history) { h.Config.Views[0].Addresses = policy.Addresses{"private"} }).
+			withObjects(public, ingress("o2", www, "10.1.0.2")).
+			then(begin(addressLost, "o2"), begin(externalDNSLags, ""), step{End: &fault{addressLost, "o2"}}),
+		"a name stays while its Gateway cannot be read": withRules(toHubEvenWithoutAddress()).withSources("gateway-httproute").
+			where(deletesSoon).withObjects(routeOn("outer")).
+			then(begin(addressLost, "outer"), begin(forbidden, "parent"), step{Restart: true, Wait: 5 * time.Minute}),
+		"a name stays with the namespace to which it has moved": withRules().where(func(h *history) { h.Config.Names.Exclusive = true }).
+			withObjects(public).then(forAMinute(step{Put: new(public.in("b"))}), step{Put: new(ingress("o2", www, "10.1.0.2"))}),
+	})
+	return all
+}
+
+// excludedHistories returns regression cases in which a record must leave a view, or stay out of it.
+func excludedHistories() map[string]*history {
+	public, internal := ingress("o1", www, "198.51.100.1"), ingress("o1", www, "10.1.0.1").ofClass("nginx-internal")
+	becomesInternal := forAMinute(step{Put: &internal})
+	forcesDefault := func(h *history) {
+		h.Installation.DefaultTarget, h.Installation.ForceDefault, h.Exclusion = "198.51.100.240", true, byLabelRule
+	}
+	return map[string]*history{
+		"a route leaves the public listener although its status keeps it": onlyPublishing(policy.Match{Gateways: []string{"infra/outer/http"}}).
+			withObjects(routeOn("outer").onListener("HTTP")).
+			then(begin(statusKeeps, ""), forAMinute(step{Put: new(routeOn("outer").onListener(officeListener))})),
+		"a name becomes internal while external-dns is behind": withRules(dropInternal(), toHub()).withObjects(public).
+			then(begin(externalDNSLags, ""), becomesInternal),
+		"a refused name becomes internal": withRules(dropInternal(), toHub()).withObjects(public).
+			reloads(0, func(c *configuration) { c.Names.Allow = []policy.Grant{{Hosts: []string{shop}}} }).then(becomesInternal),
+		"a restored name is internal by now": withRules(dropInternal()).withObjects(public).
+			then(becomesInternal, step{Restart: true}, step{Restore: &restore{Age: 2}, Wait: 2 * time.Minute}),
+		"a name with a record that upsert-only keeps is not called published": withRules().
+			where(func(h *history) { h.Installation.Policy = "upsert-only" }).withObjects(ingress("o1", www, "10.1.0.1", "2001:db8:1::1")).
+			reloads(time.Minute, func(c *configuration) { c.Views[0].Rules = []policy.Rule{toHub()} }),
+		"a dropped object does not replace the default target": withRules().where(forcesDefault).
+			withObjects(public, ingress("o2", www, "10.1.0.2").excluded()),
+		"the default target of a dropped object is not published for one without an address": withRules().where(forcesDefault).
+			withObjects(ingress("o1", www), ingress("o2", www, "10.1.0.2").excluded()),
+	}
+}

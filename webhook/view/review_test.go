@@ -1,0 +1,121 @@
+package view_test
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"sigs.k8s.io/external-dns/registry/txt"
+
+	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/ownership"
+	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/view"
+)
+
+func dropsHidden(s *setup) {
+	s.views[0].Rules = []policy.Rule{{Match: policy.Match{IngressClasses: []string{"hidden"}}, Action: policy.Drop}}
+}
+
+func TestAnExcludedRecordThatIsNeverDeletedIsReported(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l, _ := withDefaultDelays(t, dropsHidden)
+		l.setObjects([]object{ingressFor("", "www.example.org")})
+		l.settle(t)
+		l.setObjects([]object{ingressFor("hidden", "www.example.org")})
+		upserts, err := txt.New(&l.config, l)
+		for range 20 {
+			err = errors.Join(err, readAndAdjust(t.Context(), upserts, l.sourceEndpoints()))
+			time.Sleep(5 * time.Second)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		for place, text := range map[string]string{
+			"explain": l.rig.Explain("www.example.org")[0].Why, "notes": fmt.Sprint(l.rig.Notes()), "log": l.rig.log.String(),
+		} {
+			if strings.Count(text, "upsert-only") != 1 {
+				t.Errorf("%s: want the policy named once in %q", place, text)
+			}
+		}
+		l.settle(t)
+		if l.isPublished(t, "www.example.org") || len(l.rig.Notes()) > 0 {
+			t.Errorf("with --policy=sync, the zone has %q, and the notes are %q", l.published(t), l.rig.Notes())
+		}
+	})
+}
+
+// external-dns does not manage CNAME records, so it only plans the deletion.
+func TestARecordStaysIfItsReplacementIsNotWritten(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l, _ := withDefaultDelays(t, nil)
+		l.setObjects([]object{ingressFor("", "www.example.org")})
+		l.settle(t)
+		alias := ingressFor("", "www.example.org")
+		alias.claim.Targets = []string{"lb.example.net"}
+		alias.endpoints[0].RecordType, alias.endpoints[0].Targets = "CNAME", alias.claim.Targets
+		l.setObjects([]object{alias})
+		if got := l.publishedFor(t, "www.example.org"); got != maxWait {
+			t.Errorf("the record is deleted after %v", got)
+		}
+		l.synchronize(t)
+		if why := l.rig.Explain("www.example.org")[0].Why; !strings.Contains(why, "--managed-record-types") {
+			t.Errorf("the reason is %q", why)
+		}
+	})
+}
+
+func TestDeletionsStayBlockedWhenTheirDefinitionReturns(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l, _ := withDefaultDelays(t, nil)
+		all := ingressesIn("a", 40)
+		l.setObjects(all)
+		l.settle(t)
+		l.setObjects(nil)
+		l.index.Watch("ingress", false, "")
+		l.synchronizeFor(t, time.Minute, 10*time.Second)
+		l.index.Watch("ingress", true, "")
+		l.setObjects(all[:25])
+		l.synchronizeFor(t, 2*time.Minute, 10*time.Second)
+		if got := l.count(t, ".a.example.org"); got != 40 {
+			t.Errorf("%d of 40 names are left", got)
+		}
+	})
+}
+
+func TestARouterDoesNotKeepTheAddressOfADeletedIngress(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l, _ := withDefaultDelays(t, nil)
+		www := ingressFor("", "www.example.org")
+		router := www.withClaim(func(c *claim.Claim) { c.Kind, c.Targets = "ingressroute", nil })
+		l.setObjects([]object{www, router})
+		l.settle(t)
+		l.setObjects([]object{router})
+		if got := l.publishedFor(t, "www.example.org"); got != deleteAfter {
+			t.Errorf("the address is kept for %v, want %v", got, deleteAfter)
+		}
+	})
+}
+
+// external-dns v0.20 gives the alias of type A an ownership record for a CNAME.
+func TestBothAliasesStayIfTheirChangeIsRefused(t *testing.T) {
+	s := one()
+	s.change = func(c *view.Config) { c.Registry = ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "me"}) }
+	r := start(t, s)
+	for typ, ownershipName := range map[string]string{"A": "cname-www.example.org", "AAAA": "aaaa-www.example.org"} {
+		r.backends[0].Put("example.org", backend.RRset{
+			Key: backend.Key{Name: "www.example.org", Type: typ}, Values: []string{"lb.example.net"}, Attrs: map[string]string{"alias": "true"},
+		})
+		r.backends[0].Put("example.org", backend.RRset{
+			Key: backend.Key{Name: ownershipName, Type: "TXT"}, Values: []string{"heritage=external-dns,external-dns/owner=me"},
+		})
+	}
+	r.records(t)
+	if kept := r.adjust(t, record("CNAME", "www.example.org", "10.0.0.300")); len(kept) != 2 {
+		t.Errorf("the response is\n%s\nwant both aliases", lines(kept))
+	}
+}
