@@ -181,7 +181,7 @@ type Gateway struct {
 	Listeners []string // the names of the listeners, or of Istio's servers and their ports, that serve the object; nil: any
 	Targets   []string // what external-dns publishes for this Gateway
 
-	// These fields are only set in Claim.Parents of a Route.
+	// These fields are only set in Claim.Parents; for Istio, only Missing is.
 	Missing      bool     // the Gateway does not exist or cannot be read, so only its name is known; for a missing ListenerSet, not even that
 	Hosts        []string // the hosts that the Gateway serves once it accepts the Route
 	AllListeners []string // the names of all listeners that the Gateway has

@@ -28,6 +28,7 @@ func (p *Policy) awaitedGateways(req *request, host string) (awaited []awaitedGa
 				awaited = append(awaited, awaitedGateway{parent, formerly, "has no listener " + parent.Listeners[0] + " now"})
 			}
 		case parent.Missing:
+			parent.Missing = req.claim.Kind != "virtualservice" // rules match a Gateway of Istio only by its name, which is known
 			awaited = append(awaited, awaitedGateway{parent, later, "does not exist"})
 		case slices.Contains(parent.Hosts, host):
 			awaited = append(awaited, awaitedGateway{parent, later, "does not accept it now"})

@@ -128,12 +128,13 @@ func (r *run) ownTargets(recs []rec, kind string) (targets []string) {
 		default:
 			excluded = append(excluded, req.statusTargets...)
 			// external-dns may filter out some targets, and a DNSEndpoint may have targets in records with another set identifier.
-			reported := slices.ContainsFunc(req.targets, func(t string) bool { return hasTarget(r.recs, t) })
+			// If it reports those of no object, a flag hides them. Otherwise, it has not seen the new targets of this one yet.
+			isUnseen := !r.reportsTargetOf(*req) && slices.ContainsFunc(r.requests, r.reportsTargetOf)
 			selected := r.targetsOf(i)
 			for _, t := range req.targets {
 				if !slices.Contains(selected, t) {
 					excluded = append(excluded, t)
-				} else if req.overrides.replacesStatus || !reported || hasTarget(recs, t) {
+				} else if req.overrides.replacesStatus || isUnseen || hasTarget(recs, t) {
 					targets = append(targets, t)
 				}
 			}
@@ -190,11 +191,12 @@ func (r *run) keptValues(host string, rc *rec) (values []string, ok bool) {
 
 // hasDefaultTargets reports whether external-dns reports other addresses instead of those of all objects, as with --force-default-targets.
 func (r *run) hasDefaultTargets(req *request) bool {
-	isReported := func(other request) bool {
-		return slices.ContainsFunc(other.targets, func(t string) bool { return hasTarget(r.recs, t) })
+	if len(req.unclaimed) == 0 || req.overrides.replacesStatus {
+		return false
 	}
-	isReplaced := slices.ContainsFunc(r.found, func(rc rec) bool { return rc.address() && r.hasReplacedTargets(&rc) })
-	return len(req.unclaimed) > 0 && !req.overrides.replacesStatus && isReplaced && !slices.ContainsFunc(r.requests, isReported)
+	mayHaveThem := func(other request) bool { return other.mayHaveAnyAddress(r.name) || r.reportsTargetOf(other) }
+	isReplaced := func(rc rec) bool { return rc.address() && r.hasReplacedTargets(&rc) }
+	return slices.ContainsFunc(r.found, isReplaced) && !slices.ContainsFunc(r.requests, mayHaveThem)
 }
 
 // resolved reports whether external-dns has replaced the host names that the claim publishes by their addresses. It does not do so for a

@@ -36,13 +36,22 @@ func (r *run) attribute() {
 	}
 }
 
-// hasReplacedTargets reports whether a record has no address of the object that its label names, as with --force-default-targets. Such a
-// record can also represent objects of other kinds.
+// hasReplacedTargets reports whether a record has other addresses than its objects, as with --force-default-targets. Such a record can also
+// represent objects of other kinds.
 func (r *run) hasReplacedTargets(rc *rec) bool {
-	return slices.ContainsFunc(r.requests, func(req request) bool {
-		mayBeResolved := req.claim.Kind == "service" && !slices.ContainsFunc(req.targets, isAddress)
-		return req.isInLabelOf(*rc) && req.targets != nil && !mayBeResolved && len(r.unclaimedIn(rc, req.claim.Kind)) == len(rc.targets)
-	})
+	kind := kindOf(rc.labels[endpoint.ResourceLabelKey])
+	isReplaced := func(req request) bool {
+		// A DNSEndpoint without targets can only have the default ones, so it does not matter which DNSEndpoint the label names.
+		isItsRecord := req.isInLabelOf(*rc) || (kind == "crd" && req.claim.Kind == kind && !r.reportsTargetOf(req))
+		mayBeResolved := kind == "service" && !slices.ContainsFunc(req.targets, isAddress)
+		return isItsRecord && req.targets != nil && !mayBeResolved
+	}
+	return len(r.unclaimedIn(rc, kind)) == len(rc.targets) && slices.ContainsFunc(r.requests, isReplaced)
+}
+
+// reportsTargetOf reports whether external-dns reports one of the object's own targets.
+func (r *run) reportsTargetOf(req request) bool {
+	return slices.ContainsFunc(req.targets, func(target string) bool { return hasTarget(r.recs, target) })
 }
 
 // isWithoutAddress reports whether it is certain that an object has no address for a host.

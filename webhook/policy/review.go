@@ -54,16 +54,17 @@ func (r *run) inactiveRequests(record *retention.Record) (inactive []request) {
 	if r.facts.Claims == nil {
 		return nil
 	}
-	isNew := func(ref claim.Ref) bool {
-		isIt := func(req request) bool { return req.claim.Ref == ref }
-		return !slices.ContainsFunc(r.requests, isIt) && !slices.ContainsFunc(inactive, isIt)
+	isActive := func(ref claim.Ref) bool {
+		_, found := slices.BinarySearchFunc(r.claims, ref, (*claim.Claim).Compare)
+		return found
 	}
 	for _, c := range r.facts.Claims.ByHost(r.name) {
-		if (c.Names(r.name) || c.Wants(r.name)) && isNew(c.Ref) {
+		if (c.Names(r.name) || c.Wants(r.name)) && !isActive(c.Ref) {
 			inactive = append(inactive, r.inactive(r.knownRequest(c, r.name)))
 		}
 	}
-	if record.Object == (claim.Ref{}) || !isNew(record.Object) {
+	isItsObject := func(req request) bool { return req.claim.Ref == record.Object }
+	if record.Object == (claim.Ref{}) || isActive(record.Object) || slices.ContainsFunc(inactive, isItsObject) {
 		return inactive
 	}
 	own, exists := r.requestByRef(record.Object, r.name)
@@ -117,13 +118,15 @@ func (p *publisher) describe(req *request, record *retention.Record) (o retentio
 		requestsType = req.isLabelOnly() || o.Values != nil || r.reportsType(req, record.Type)
 	}
 	o.Own = isOwn(&o, record)
+	if !o.Own && o.Values != nil && !requestsSetID(req.claim, record) {
+		return o, false
+	}
 	o.Ruling = r.ruling(p.view, req, record.Type)
 	if o.Own && o.Result == retention.Excluded {
 		return o, true
 	}
 	isOfOtherNamespace := record.Object != (claim.Ref{}) && record.Object.Namespace != o.Namespace
-	hasOtherRecord := !o.Own && o.Values != nil && !requestsSetID(req.claim, record)
-	if !requestsType || hasOtherRecord || (req.refused && isOfOtherNamespace) {
+	if !requestsType || (req.refused && isOfOtherNamespace) {
 		return o, false
 	}
 	if o.Result == retention.Wanted && o.State == retention.Reported {
@@ -172,7 +175,9 @@ func (r *run) stateForType(req *request, typ string) retention.State {
 
 // reportsType reports whether external-dns reports a record of a type that may be the object's. Those of a DNSEndpoint are known.
 func (r *run) reportsType(req *request, typ string) bool {
-	isOfItsKind := func(rc rec) bool { return rc.typ == typ && req.claim.MergedWith(kindOf(rc.labels[endpoint.ResourceLabelKey])) }
+	isOfItsKind := func(rc rec) bool {
+		return rc.typ == typ && req.claim.MergedWith(kindOf(rc.labels[endpoint.ResourceLabelKey]))
+	}
 	return req.claim.Kind != "crd" && slices.ContainsFunc(r.found, isOfItsKind)
 }
 

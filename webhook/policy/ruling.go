@@ -3,6 +3,7 @@ package policy
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"github.com/spokedns/spokedns/webhook/internal/retention"
 )
@@ -53,7 +54,7 @@ func (r *run) possible(v *view, req *request, out []outcome) []outcome {
 	start := len(out)
 	out = r.byRules(v, req, maybe, out)
 	// An object that is not published as things are needs no hold, so its records have the delay of an incomplete object.
-	if req.awaitsGateway() && r.hasAllowedAddress(v, req, &out[len(out)-1]) {
+	if req.awaitsGateway() && r.hasAllowedAddress(v, req, &out[start]) {
 		out = r.byRules(v, req, later, out[:start])
 	}
 	if req.hidesOthers() && len(out) == start+1 {
@@ -82,8 +83,7 @@ func (r *run) hiddenRivals(v *view, req *request, own *outcome) []outcome {
 	})
 }
 
-// byRules appends the outcomes of the rules that match a request with at least this certainty, with the request's overrides. The last one
-// applies if no missing information turns up.
+// byRules appends the outcomes of the rules that match a request with at least this certainty, with the request's overrides.
 func (r *run) byRules(v *view, req *request, atLeast certainty, out []outcome) []outcome {
 	start := len(out)
 	add := func(o outcome) {
@@ -116,16 +116,29 @@ func (r *run) hasAllowedAddress(v *view, req *request, o *outcome) bool {
 	switch {
 	case o.action == Drop:
 		return false
-	case o.action == Rewrite:
-		values := r.valuesOf(o.answer)
-		return len(values) == 0 || v.addresses.allowsAny(values)
+	case o.action == Rewrite && r.mayAllowTarget(v, o.answer):
+		return true
+	case o.action == Rewrite && !o.keepIPv6:
+		return false
 	case req.state != retention.Reported:
 		return true // flags of external-dns can replace the object's own addresses
 	case req.overrides.replacesStatus:
 		return v.addresses.allowsAny(req.targets)
 	}
-	isUsable := func(target string) bool { return v.addresses.allows(target) && hasTarget(r.recs, target) }
-	return v.addresses.allowsAny(req.unclaimed) || slices.ContainsFunc(o.targetsOf(req, r.name), isUsable) || r.hasUnattributedAddress(v, req)
+	isUsable := func(target string) bool { return v.mayKeep(o, target) && hasTarget(r.recs, target) }
+	return slices.ContainsFunc(slices.Concat(req.unclaimed, o.targetsOf(req, r.name)), isUsable) || r.hasUnattributedAddress(v, req)
+}
+
+// mayAllowTarget reports whether a view allows an address of a target, or its addresses are unknown.
+func (r *run) mayAllowTarget(v *view, target *answer) bool {
+	values := r.valuesOf(target)
+	return len(values) == 0 || v.addresses.allowsAny(values)
+}
+
+// mayKeep reports whether an outcome publishes one of the object's own targets in the view.
+func (v *view) mayKeep(o *outcome, target string) bool {
+	isKeptIPv6 := o.keepIPv6 && strings.Contains(target, ":") && !isPrivate(target)
+	return (o.action == Keep || isKeptIPv6) && v.addresses.allows(target)
 }
 
 // hasUnattributedAddress reports whether the object's own addresses are unknown, and one that the view allows may be among them.
@@ -137,11 +150,13 @@ func (r *run) hasUnattributedAddress(v *view, req *request) bool {
 // mayGetAllowedAddress reports whether an outcome keeps an allowed address that external-dns does not report now: the object has it, may
 // have it, or may get it from one of its Gateways.
 func (r *run) mayGetAllowedAddress(v *view, req *request, o *outcome) bool {
-	if o.action != Keep || req.overrides.replacesStatus {
+	keepsOwn := o.action == Keep || o.keepIPv6
+	if !keepsOwn || req.overrides.replacesStatus {
 		return false
 	}
+	isKept := func(target string) bool { return v.mayKeep(o, target) }
 	mayProvide := func(g awaitedGateway) bool {
-		return o.selects(g.Gateway) && (len(g.Targets) == 0 || v.addresses.allowsAny(g.Targets))
+		return o.selects(g.Gateway) && (len(g.Targets) == 0 || slices.ContainsFunc(g.Targets, isKept))
 	}
-	return req.isUnreadable() || v.addresses.allowsAny(o.targetsOf(req, r.name)) || slices.ContainsFunc(req.awaited, mayProvide)
+	return req.isUnreadable() || slices.ContainsFunc(o.targetsOf(req, r.name), isKept) || slices.ContainsFunc(req.awaited, mayProvide)
 }

@@ -266,10 +266,10 @@ func (l *decisionLog) logRefusals(ctx context.Context, log *slog.Logger, m *Metr
 	zones.Replace(m.refusedNow, counts)
 }
 
-// joinReasons appends another to reasons, unless reasons already contains it.
+// joinReasons appends another to reasons, unless one of them contains the other.
 func joinReasons(reasons, another string) string {
 	switch {
-	case reasons == "":
+	case strings.Contains(another, reasons):
 		return another
 	case strings.Contains(reasons, another):
 		return reasons

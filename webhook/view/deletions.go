@@ -104,8 +104,10 @@ func (p *Provider) checkDeletions(ctx context.Context, j *job, hasOwnership func
 	reported := false
 	return func(x *entry) error {
 		switch v, isDeletion := verdicts[deletion.GroupOf(x.view, x.key)]; {
-		case !isDeletion || v.Action == deletion.Delete || x.registry:
+		case x.registry:
 			return nil
+		case !isDeletion || v.Action == deletion.Delete:
+			return p.deletions.CheckCreation(x.forReview())
 		case v.Action == deletion.Wait && hasOwnership()[x.unitKey()]:
 			return errPostponed // the ownership record is also kept, so external-dns requests the deletion again
 		case v.Action == deletion.Keep || v.IsDelayed():

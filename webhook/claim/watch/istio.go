@@ -151,8 +151,8 @@ func (v *virtualService) claim(s *store) *claim.Claim {
 // without it.
 func (v *virtualService) setGateways(s *store, c *claim.Claim) {
 	for _, k := range v.gateways {
-		c.Parents = append(c.Parents, claim.Gateway{Namespace: k.namespace, Name: k.name})
 		g, exists := s.objects[istioGateways][k].(*istioGateway)
+		c.Parents = append(c.Parents, claim.Gateway{Namespace: k.namespace, Name: k.name, Missing: !exists})
 		if !exists {
 			c.Gateways = append(c.Gateways, claim.Gateway{Namespace: k.namespace, Name: k.name, Targets: v.base.Targets})
 			continue

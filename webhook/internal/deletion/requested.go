@@ -1,9 +1,12 @@
 package deletion
 
 import (
+	"fmt"
 	"iter"
 	"maps"
 	"slices"
+
+	"sigs.k8s.io/external-dns/endpoint"
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/internal/retention"
@@ -79,6 +82,24 @@ func (t *Tracker) hasReplacement(d *Candidate, snapshot *zones.Snapshot) bool {
 		}
 	}
 	return false
+}
+
+// CheckCreation returns an error for a new record that cannot exist beside the one that it replaces, if external-dns does not delete that
+// one. It must be called after DeletedBy.
+func (t *Tracker) CheckCreation(c Change) error {
+	if c.Old != nil {
+		return nil
+	}
+	t.mu.RLock()
+	defer t.mu.RUnlock()
+	for _, group := range [...]string{"", endpoint.RecordTypeTXT} {
+		old := t.pending[Key{c.View.Name, c.Key.Name, group, c.Key.SetID}]
+		hasCNAME := c.Key.Type == endpoint.RecordTypeCNAME || slices.Contains(old.types, endpoint.RecordTypeCNAME)
+		if old.isReplaced && hasCNAME && !old.attempted {
+			return fmt.Errorf("external-dns does not delete the %s record that it replaces. %s", old.types[0], policyAdvice)
+		}
+	}
+	return nil
 }
 
 // unwrittenReplacement is why a record is kept whose replacement is not among the changes.

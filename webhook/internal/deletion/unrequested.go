@@ -94,7 +94,9 @@ func (r *review) ownCandidates(content *zones.Content, rrsets []*backend.RRset) 
 		key := GroupOf(content.View, set.Key)
 		before := r.pending[key]
 		known := slices.Contains(before.types, set.Type)
-		if !known && r.Registry.OwnsAllRecords() && r.states.get(key).adjust != r.adjusts-1 {
+		state := r.states.get(key)
+		wasRequested := state.adjust == r.adjusts-1 || (state.adjust == r.adjusts && *state.origin(set.Type) == originRequested)
+		if !known && r.Registry.OwnsAllRecords() && !wasRequested {
 			continue // without ownership records, external-dns owns what it has requested; it may not manage the type of other records
 		}
 		if !known && content.LostLabels[set.Key] == nil && !r.isOwned(content.View, set) {

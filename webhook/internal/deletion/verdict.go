@@ -38,6 +38,8 @@ type Verdict struct {
 const BlockedAdvice = ". The record is kept, because too many records would be deleted at once. " +
 	"If the deletion is intended, raise rails.maxDeleteShare"
 
+const policyAdvice = "Check its --policy: upsert-only and create-only never delete. Set --policy=sync, or delete the record by hand"
+
 // Explanation returns for users why the record still exists, and when it is deleted.
 func (v Verdict) Explanation() string {
 	switch {
@@ -48,8 +50,7 @@ func (v Verdict) Explanation() string {
 	case v.Action == Wait:
 		return fmt.Sprintf("%s. If that does not change, it is deleted at %s", v.Reason, zones.Stamp(v.Until))
 	case v.IsIgnored:
-		return fmt.Sprintf("%s, but external-dns does not delete its %s record. Check its --policy: upsert-only and create-only never delete. "+
-			"Set --policy=sync, or delete the record by hand", v.Reason, strings.Join(v.Types, " and "))
+		return fmt.Sprintf("%s, but external-dns does not delete its %s record. %s", v.Reason, strings.Join(v.Types, " and "), policyAdvice)
 	}
 	return v.Reason
 }

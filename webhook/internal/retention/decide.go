@@ -9,12 +9,13 @@ import "slices"
 // Cause is why a record is kept or deleted. If objects give different causes, the later one in this list applies.
 type Cause int8
 
-// The causes, each with the time for which it keeps a record.
+// The causes, each with the time for which it keeps a record. With rails.deleteAfter: 0s, NotSelected keeps nothing, and neither does Held
+// if there is also no limit on deletions, as before a cluster is removed.
 const (
 	ExcludedByRule     Cause = iota // not at all: the view must not have the record
 	Replaced                        // until the record is written that takes its place
 	NoObjectLeft                    // rails.deleteAfter: no object requests the record
-	DefinitionMissing               // rails.deleteAfter, and again when the CRD of its object is back
+	DefinitionMissing               // rails.deleteAfter: its object is gone with its CRD. The delay begins again if the CRD returns
 	NotSelected                     // five minutes: its object is complete, but external-dns does not select it
 	ObjectIncomplete                // rails.keepAddresses: an object waits for an address, a Gateway or a class, or for external-dns
 	Held                            // while it lasts: information that the rules need is unavailable
@@ -38,7 +39,7 @@ func Decide(record *Record, objects []Object) Finding {
 		return Finding{Cause: Replaced, Reason: "a requested record takes its place"}
 	case record.Replacement == ReplacementNotStorable:
 		kept = Finding{Cause: ReplacementRefused, Reason: record.Refusal + "; the existing record is kept"}
-	case kept.Cause == NotSelected && record.Interrupted != "": // the object may have lost its address since
+	case kept.Cause == NotSelected && record.Interrupted != "": // the watch is interrupted, so the object may have lost its address
 		kept.Cause, kept.Reason = Held, Uncheckable(kept.Object, record.Interrupted)
 	}
 	kept.Withdrawn = withdrawnFrom(record, objects)
@@ -62,6 +63,8 @@ func (o Object) cause() Cause {
 	case KindMissing:
 		return DefinitionMissing
 	}
+	// The object is Reported or Outdated. Its Cause is Held if the view could publish it in several ways, or external-dns is behind. It is
+	// ObjectIncomplete if the view can only publish it once a missing Gateway, class or address is back.
 	if o.Result == Unknown {
 		return o.Cause
 	}
@@ -97,8 +100,8 @@ func exclusionOf(record *Record, objects []Object) (_ Finding, found bool) {
 	if isKept && !hasOnlyExcludedValues {
 		return Finding{}, false
 	}
-	// external-dns does not update an ownership record when another object takes over the same values. So the values decide if the record
-	// has lost its object, and no delay would ever end.
+	// An ownership record still names a deleted object if another one has taken over the same values. A hold has no deadline, so it would
+	// keep the values of that successor for ever, although it is excluded.
 	hasOwn := slices.ContainsFunc(objects, func(o Object) bool { return o.Own })
 	byValues := !hasOwn && longestKept(record, objects).Cause == Held
 	for _, o := range objects {

@@ -23,12 +23,14 @@ type exception struct {
 func exceptions() []exception {
 	return []exception{
 		{"held or refused name", []property{noMemory}, (*run).isHeld},
+		{"held or refused name", []property{noLeak, truthful}, (*run).isRefusedForOneObject},
 		{"deletion that is not allowed", []property{noMemory, noEffect, independence, inAddresses, excludedWins}, (*run).isBlocked},
 		{"deletion that is not allowed", []property{noMemory, noEffect, independence, inAddresses, excludedWins}, (*run).isKeptByPolicy},
 		{"incomplete object", []property{noMemory, truthful, excludedWins}, (*run).isIncomplete},
 		{"incomplete object", []property{noGap}, (*run).lostForLong},
 		{"incomplete object", []property{noGap}, (*run).hasRouterWithoutTarget},
 		{"no ownership records", []property{noEffect}, (*run).mayBeRecordOfExcluded},
+		{"no ownership records", []property{truthful}, (*run).mayBeUnmanaged},
 		{"kept name follows its target", []property{noLeak, truthful}, (*run).followsTarget},
 		{"deletions without limits", []property{noGap}, (*run).emptiesZones},
 		{"parent zone rejects a deletion", []property{ownershipIntact}, (*run).isLeftInParentZone},
@@ -95,6 +97,23 @@ func (r *run) isExplainedAs(at name, is func(view.Name) bool) bool {
 func (r *run) isHeld(at name) bool {
 	state := r.moments[r.now].actual.states[at]
 	return state.State == view.Held || state.State == view.Refused
+}
+
+// isRefusedForOneObject reports whether the DNS service refuses a name because of one of its objects, while external-dns may only report
+// the others.
+func (r *run) isRefusedForOneObject(at name) bool {
+	return r.seen < r.now && r.lately(0, func(m moment) bool {
+		all := m.requesting(at.host)
+		return len(all) > 1 && slices.ContainsFunc(all, object.isRefusedByService)
+	})
+}
+
+// mayBeUnmanaged reports whether nothing shows that a record which external-dns does not delete is one of its own.
+func (r *run) mayBeUnmanaged(at name) bool {
+	forgets := func(m moment) bool {
+		return m.Restart || m.Reload != nil || m.Restore != nil || m.has(apiDown, serverDown)
+	}
+	return r.Installation.NoRegistry && r.isKeptByPolicy(at) && slices.ContainsFunc(r.moments[:r.now+1], forgets)
 }
 
 func (r *run) isBlocked(at name) bool {

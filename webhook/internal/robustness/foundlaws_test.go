@@ -52,6 +52,14 @@ func unknownHistories() map[string]*history {
 		"a name stays while its Gateway cannot be read": withRules(toHubEvenWithoutAddress()).withSources("gateway-httproute").
 			where(deletesSoon).withObjects(routeOn("outer")).
 			then(begin(addressLost, "outer"), begin(forbidden, "parent"), step{Restart: true, Wait: 5 * time.Minute}),
+		"a kept IPv6 address stays if the view does not allow the target": withRules(
+			policy.Rule{Action: policy.Rewrite, Target: "hub", KeepIPv6: true},
+		).where(func(h *history) { h.Config.Views[0].Addresses = policy.Addresses{"2001:db8::/32"} }).
+			withObjects(ingress("o1", www, "2001:db8:1::1")).then(begin(addressLost, "o1")),
+		"a shared CNAME stays if upsert-only cannot replace it": withRules(
+			policy.Rule{Action: policy.Keep, Share: &policy.Share{Mode: policy.ShareFirst, Priority: 10}},
+		).where(func(h *history) { h.Installation.Policy = "upsert-only" }).
+			withObjects(ingress("o1", www, "lb1.example.net")).then(forAMinute(step{}), step{Put: &public}),
 		"a name stays with the namespace to which it has moved": withRules().where(func(h *history) { h.Config.Names.Exclusive = true }).
 			withObjects(public).then(forAMinute(step{Put: new(public.in("b"))}), step{Put: new(ingress("o2", www, "10.1.0.2"))}),
 	})

@@ -54,7 +54,7 @@ func (g *generator) object() *object {
 	if o.Kind == "httproute" {
 		o.Listener = maybe(g, 30, "HTTP", officeListener)
 	}
-	o.NodePort = o.Kind == "service" && g.Exclusion != byAddressRule && g.chance(20)
+	o.NodePort = o.Kind == "service" && g.Exclusion != byAddressRule && g.chance(20) && !g.Installation.ForceDefault
 	o.Templated = g.Installation.Template && (o.Kind == "ingress" || o.Kind == "service") && g.chance(60)
 	if o.Kind == "ingress" {
 		o.Class = pick(g, "nginx", "nginx", "nginx-internal", "")

@@ -84,6 +84,9 @@ func (g *generator) installation() {
 			in.Sources = append(in.Sources, source)
 		}
 	}
+	if slices.Contains(g.kinds, "pod") {
+		in.ForceDefault = false // see the limits in docs/several-objects.md
+	}
 	if slices.Contains(in.Sources, "crd") {
 		in.AnnotationFilter = "" // with it, the linked release of external-dns finds no DNSEndpoints
 	}

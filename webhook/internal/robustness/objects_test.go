@@ -93,7 +93,7 @@ func condition(typ string, holds bool) list {
 type manifests struct {
 	world
 	prefix           string // the prefix of the hostname and target annotations
-	hasDefaultTarget bool   // external-dns has --default-targets
+	hasDefaultTarget bool   // DNSEndpoints without addresses get the --default-targets of external-dns
 	all              []*unstructured.Unstructured
 }
 
@@ -121,7 +121,8 @@ func (h *history) forExternalDNS(objects []*unstructured.Unstructured) (read []*
 // manifests returns the Kubernetes objects of a world.
 func (h *history) manifests(w world) []*unstructured.Unstructured {
 	m := &manifests{world: w, prefix: string(cmp.Or(h.Installation.Prefix, newerPrefix))}
-	m.hasDefaultTarget = h.Installation.DefaultTarget != ""
+	in := h.Installation
+	m.hasDefaultTarget = in.DefaultTarget != "" && (!in.ForceDefault || len(in.Sources) == 1) // see the limits in docs/several-objects.md
 	m.addInfrastructure()
 	for _, o := range w.objects {
 		if !w.faults[fault{crdMissing, o.Kind}] {

@@ -65,7 +65,7 @@ func (s *Simulation) Preview(ctx context.Context, other map[string]Zones) (*prev
 	if otherOwner == "" {
 		p.Warnings = s.markUnowned(p)
 	}
-	p.Warnings = slices.Concat(p.Warnings, s.hiddenEffects(), s.gatewayAnnotations(), s.doubtfulAssumptions())
+	p.Warnings = slices.Concat(p.Warnings, s.keptByPolicy(p), s.hiddenEffects(), s.gatewayAnnotations(), s.doubtfulAssumptions())
 	for _, doubt := range s.Configuration().Policy().Doubts() {
 		p.Warnings = append(p.Warnings, doubt.Error())
 	}
@@ -76,6 +76,23 @@ func (s *Simulation) Preview(ctx context.Context, other map[string]Zones) (*prev
 	}
 	p.Sort()
 	return p, nil
+}
+
+// keptByPolicy returns a warning for each view with dropped names that stay published, because external-dns deletes nothing.
+func (s *Simulation) keptByPolicy(p *preview.Plan) (warnings []string) {
+	for _, v := range p.Views {
+		var hosts []string
+		for _, n := range v.Names {
+			if n.State == view.Leaving && n.Action == preview.Keep && strings.HasPrefix(n.Decision, string(policy.Drop)) {
+				hosts = append(hosts, n.Host)
+			}
+		}
+		if len(hosts) > 0 {
+			warnings = append(warnings, fmt.Sprintf("view %s keeps %s, such as %s, because external-dns deletes nothing with --policy=%s",
+				v.Name, preview.Counted(len(hosts), "dropped name", "dropped names"), hosts[0], s.ExternalDNS.Policy()))
+		}
+	}
+	return warnings
 }
 
 // explainDeletion names the objects that no longer request a name. If the --policy of external-dns forbids deletions, the name is shown as
