@@ -140,6 +140,15 @@ func TestRulesByGateway(t *testing.T) {
 	}
 }
 
+func TestAVirtualServiceIsNotPublishedWhileItsDroppedGatewayIsMissing(t *testing.T) {
+	without := strings.Replace(twoGateways, "name: internal, namespace: istio", "name: other, namespace: istio", 1)
+	const rules = "rules: [{match: {gateways: [istio/internal]}, action: drop}]"
+	out := planOf(t, without, rules, "--diff="+tempFile(t, "old.yaml", twoGateways))
+	if strings.Contains(out, "+ mesh.example.org") || !strings.Contains(out, "its Gateway istio/internal does not exist") {
+		t.Errorf("want mesh.example.org held:\n%s", out)
+	}
+}
+
 func TestClassesOfRoutersAndHTTPProxies(t *testing.T) {
 	const target = "external-dns.alpha.kubernetes.io/target: 198.51.100.1"
 	var manifests []string

@@ -324,6 +324,10 @@ func TestPlanSaysWhyRecordsStay(t *testing.T) {
 			old: www, changed: ingressOf("a/www", "", "nginx"), flags: "-- --annotation-filter=team", status: 3,
 			want: "excludes Ingress a/www. The record is kept",
 		},
+		"dropped under upsert-only": {
+			config: viewWith("rules: [{match: {ingressClasses: [b]}, action: drop}]"), old: www, changed: ingressOf("a/www", "", "b"),
+			flags: "-- --policy=upsert-only", want: "WARNING: view public keeps 1 dropped name",
+		},
 		"conflict": {old: www, changed: www + alias, want: "WARNING: view public has conflicting requests"},
 		"unreachable view": {
 			config: "views: [{name: a, zones: [example.org], backend: {memory: {}}}, " +

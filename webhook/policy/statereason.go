@@ -23,7 +23,11 @@ func (r *run) stateReason(req *request, state retention.State, record *retention
 		if c.Names(r.name) {
 			return req.unknownReason()
 		}
-		return fmt.Sprintf("%s requests the name, but no Gateway accepts the route. Check the route's Accepted condition", c.Ref)
+		reason := fmt.Sprintf("%s requests the name, but no Gateway accepts the route", c.Ref)
+		if len(req.awaited) > 0 {
+			return reason + ": " + req.awaitedReason()
+		}
+		return reason + ". Check the route's Accepted condition, and whether its Gateways exist"
 	case retention.AwaitsAddress, retention.AddressUnknown, retention.WithoutAddress:
 		if !c.Names(r.name) {
 			return fmt.Sprintf("%s may request the name, and has no address now", c.Ref)

@@ -49,7 +49,11 @@ func (a *adjusting) recordsToKeep(ctx context.Context, began time.Time) (endpoin
 		}
 		a.awaitsDeletion = a.awaitsDeletion || (k.MustGo() && !k.IsIgnored)
 		if k.Announce {
-			notices = notice(notices, k.Object.String(), k.View, k.Name, Held, k.Explanation())
+			state := Held
+			if k.IsLeftOver() {
+				state = Leaving
+			}
+			notices = notice(notices, k.Object.String(), k.View, k.Name, state, k.Explanation())
 		}
 		if k.First {
 			a.logKept(ctx, &k.Verdict)
@@ -61,13 +65,13 @@ func (a *adjusting) recordsToKeep(ctx context.Context, began time.Time) (endpoin
 func (p *Provider) logKept(ctx context.Context, v *deletion.Verdict) {
 	message := "record kept, although external-dns no longer requests it"
 	if v.IsLeftOver() {
-		message = "record is still published, although the rules exclude it"
+		message = "record is still published, although the rules exclude or replace it"
 	}
 	record := backend.Key{Name: v.Name, Type: v.Types[0], SetID: v.SetID}
 	p.log.WarnContext(ctx, message, "view", v.View, "record", record.String(), "reason", v.Explanation())
 }
 
-// leftOverNotes returns a message about the records that the rules exclude and external-dns does not delete, if there are any.
+// leftOverNotes returns a message about the records that are still published against the rules, if there are any.
 func (p *Provider) leftOverNotes() []string {
 	left := slices.DeleteFunc(p.deletions.Pending(time.Now()), func(v deletion.Verdict) bool { return !v.IsLeftOver() })
 	if len(left) == 0 {
@@ -76,7 +80,7 @@ func (p *Provider) leftOverNotes() []string {
 	first := slices.MinFunc(left, func(a, b deletion.Verdict) int {
 		return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.View, b.View))
 	})
-	return []string{fmt.Sprintf("records that the rules exclude are still published (%d), such as %s in view %s: %s",
+	return []string{fmt.Sprintf("records that the rules exclude or replace are still published (%d), such as %s in view %s: %s",
 		len(left), first.Name, first.View, first.Explanation())}
 }
 

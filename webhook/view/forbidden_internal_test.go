@@ -133,11 +133,14 @@ func TestOwnershipRecordOfAnAlias(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	snapshot, err := p.zones.List(t.Context(), true)
-	if err != nil {
-		t.Fatal(err)
-	}
 	for target, alias := range map[string]string{"lb.example.net": "true", "192.0.2.1": "false"} {
+		service.Put("example.org", backend.RRset{
+			Key: backend.Key{Name: "www.example.org", Type: "A"}, Values: []string{target}, Attrs: map[string]string{"alias": alias},
+		})
+		snapshot, err := p.zones.List(t.Context(), true)
+		if err != nil {
+			t.Fatal(err)
+		}
 		d := difference{view: p.views.All[0], existing: endpoint.NewEndpoint("www.example.org", "A", target).WithProviderSpecific("alias", alias)}
 		if text, describesRecord, _ := d.ownershipRecord(snapshot, ownership.Registry{}); text == nil || describesRecord != (alias == "true") {
 			t.Errorf("alias %s: the ownership record is %v, and describes the existing record: %t", alias, text, describesRecord)

@@ -11,8 +11,10 @@ import (
 type Notice struct {
 	Object     claim.Ref
 	View, Host string
-	State      State // Held, Refused, LeftAlone or Dropped; Published if settings of the object are ignored; Unasked if Host is in no zone
-	Why        string
+	// State is Held, Refused, LeftAlone or Dropped. It is Published if settings of the object are ignored, Unasked if Host is in no zone,
+	// and Leaving if the rules exclude a record that is not deleted.
+	State State
+	Why   string
 }
 
 // noticesOf returns notices about names that are held, have ignored settings, are in no zone, or are newly excluded by a rule.

@@ -119,3 +119,21 @@ func TestBothAliasesStayIfTheirChangeIsRefused(t *testing.T) {
 		t.Errorf("the response is\n%s\nwant both aliases", lines(kept))
 	}
 }
+
+// Two clusters have the same owner ID and an object of the same name, which only one of them drops.
+func TestAnExcludedRecordThatReturnsIsLeftToItsPublisher(t *testing.T) {
+	both := twoInstances(t, false)
+	s := one()
+	dropsHidden(&s)
+	both[0].configure(t, s)
+	both[0].setObjects([]object{ingressFor("hidden", "www.example.org")})
+	both[1].setObjects([]object{ingressFor("", "www.example.org")})
+	both[0].synchronize(t)
+	for round, want := range []int{0, 1, 1} {
+		both[1].synchronize(t)
+		both[0].synchronize(t)
+		if got := both[0].existingHosts(t); len(got) != want {
+			t.Errorf("round %d: the zone has %v, want %d names", round, got, want)
+		}
+	}
+}

@@ -26,9 +26,10 @@ type Tracker struct {
 	mu sync.RWMutex
 
 	states     recordStates
-	adjusts    uint32           // how many times external-dns has called Adjust, from 1
-	readZones  map[zoneKey]bool // the zones that the webhook has read since its start
-	deletedFor map[Key]string   // the object of each record that external-dns requested and later deleted; a backup may restore the record
+	adjusts    uint32            // how many times external-dns has called Adjust, from 1
+	readZones  map[zoneKey]bool  // the zones that the webhook has read since its start
+	deletedFor map[Key]string    // the object of each record that external-dns requested and later deleted; a backup may restore the record
+	removedAt  map[Key]time.Time // when a record of unknown origin was deleted because the rules exclude it, or was last seen back
 
 	pending       map[Key]pendingDeletion // the records that are not requested, until they are deleted or requested again
 	nextDue       time.Time               // when the delay of a record ends next
@@ -45,7 +46,7 @@ type zoneKey struct{ view, zone string }
 func NewTracker() *Tracker {
 	return &Tracker{
 		states: recordStates{}, adjusts: 1, readZones: map[zoneKey]bool{}, deletedFor: map[Key]string{},
-		pending: map[Key]pendingDeletion{}, limitMessages: map[zoneKey]string{},
+		pending: map[Key]pendingDeletion{}, limitMessages: map[zoneKey]string{}, removedAt: map[Key]time.Time{},
 	}
 }
 

@@ -64,6 +64,9 @@ func (t *Tracker) NoteChanges(made iter.Seq[Change]) {
 			*created = originRequested
 			continue
 		}
+		if *created == originOther {
+			t.removedAt[key] = t.pending[key].offeredAt
+		}
 		if *created == originRequested {
 			if len(t.deletedFor) == maxDeletedRecords {
 				clear(t.deletedFor)
@@ -105,6 +108,19 @@ func (t *Tracker) originOf(v *zones.View, k backend.Key, object string) origin {
 		return originRequested
 	}
 	return *t.states.get(GroupOf(v, k)).origin(k.Type)
+}
+
+// returnTime is the time in which another external-dns has certainly created a deleted record again.
+const returnTime = 15 * time.Minute
+
+// hasReturned reports whether a record of unknown origin is back shortly after its deletion. It then does not come from a backup, but from
+// a program that still wants it.
+func (r *review) hasReturned(key Key) bool {
+	_, removed := r.removedAt[key]
+	if removed {
+		r.removedAt[key] = r.Now
+	}
+	return removed
 }
 
 // NoteReplaced stores that a user has manually replaced a record of external-dns with the record k.

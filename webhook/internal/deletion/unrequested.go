@@ -1,6 +1,7 @@
 package deletion
 
 import (
+	"maps"
 	"slices"
 	"time"
 
@@ -26,6 +27,7 @@ func (t *Tracker) Unrequested(in Input, requested []Key, began time.Time) ([]*Ca
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.noteRequested(requested, began)
+	maps.DeleteFunc(t.removedAt, func(_ Key, at time.Time) bool { return in.Now.Sub(at) > returnTime })
 	return (&review{Tracker: t, Input: in}).unrequested()
 }
 
@@ -54,14 +56,14 @@ func (r *review) respond(d *Candidate) Reviewed {
 		if d.offeredAt.IsZero() {
 			d.offeredAt = r.Now
 		}
-		out.Announce = out.IsLeftOver()
 	case showsPolicy, showsUnfinished, d.isReplaced:
 	default:
 		d.offeredAt = time.Time{}
 		out.Kept, out.Announce = d.remaining(), !out.IsRecent() && out.Action != Block
 	}
-	out.First = out.Announce && !d.announced
-	d.announced = d.announced || out.Announce
+	out.Announce = out.Announce || out.IsLeftOver()
+	out.First = out.Announce && !d.announced && out.Action != Block // a Refusal reports all blocked deletions together
+	d.announced = d.announced || out.First
 	return out
 }
 
@@ -119,7 +121,7 @@ func (r *review) ownCandidates(content *zones.Content, rrsets []*backend.RRset) 
 			continue
 		}
 		if err := r.originOf(content.View, set.Key, d.object).deletionError(d.owner, d.object, r.Registry.Elsewhere(d.object)); err != nil {
-			d.Record.Foreign = err.Error()
+			d.Record.Foreign, d.Record.HasReturned = err.Error(), r.hasReturned(key)
 		}
 	}
 	return candidates

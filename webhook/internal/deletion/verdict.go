@@ -61,9 +61,9 @@ func (v Verdict) IsRecent() bool { return v.at.Sub(v.Since) < otherInstanceGrace
 // IsDelayed reports whether the delay has an end, and has not reached it.
 func (v Verdict) IsDelayed() bool { return v.at.Before(v.Until) }
 
-// IsLeftOver reports whether the rules do not allow the record, and it only exists because external-dns does not delete it.
+// IsLeftOver reports whether the rules do not allow the record, and it only exists because of the limit, or of external-dns.
 func (v Verdict) IsLeftOver() bool {
-	return v.IsIgnored && v.MustGo()
+	return v.MustGo() && (v.IsIgnored || v.Action == Block)
 }
 
 // isReportedAsBlocked reports whether a blocked deletion is worth an alert. It is not while the cause is recent and the delay is still

@@ -28,8 +28,9 @@ func Decide(record *Record, objects []Object) Finding {
 	kept := longestKept(record, objects)
 	exclusion, isExcluded := exclusionOf(record, objects)
 	isReplaced := record.Replacement == ReplacementRequested
-	// The origin of a record does not matter if it must go, and was published for an object of this external-dns.
-	ignoresOrigin := (isExcluded || isReplaced) && slices.ContainsFunc(objects, Object.isOwnAndSelected)
+	// A record that must go, and names an object of this external-dns, may come from a backup. If it returns, another cluster has the same
+	// owner ID and the same object.
+	ignoresOrigin := (isExcluded || isReplaced) && slices.ContainsFunc(objects, Object.isOwnAndSelected) && !record.HasReturned
 	switch {
 	case record.Foreign != "" && !ignoresOrigin:
 		return Finding{Cause: OtherPublisher, Reason: record.Foreign}

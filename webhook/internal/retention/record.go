@@ -15,6 +15,7 @@ type Record struct {
 	Object       claim.Ref // the object in the ownership record; zero if that names none
 	HasOwnership bool      // the record has an ownership record that the webhook can read
 	Foreign      string    // why another program may have created the record, although it has our owner ID
+	HasReturned  bool      // the record is Foreign, and is back shortly after the webhook has deleted it
 	RequestedAt  time.Time // when the last synchronization began that requested the record
 	Filter       Filter    // the probable reason if external-dns does not report Object
 

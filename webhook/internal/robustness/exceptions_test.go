@@ -43,6 +43,7 @@ func exceptions() []exception {
 		{"contested name", []property{noEffect, independence}, (*run).isContested},
 		{"record of another program", []property{noMemory, noEffect, independence}, (*run).hasForeignRecord},
 		{"record of another program", []property{noMemory, noEffect, independence, inAddresses}, (*run).isRestoredWithoutObject},
+		{"record of another program", []property{excludedWins}, (*run).isRestoredAgain},
 		{"conflicting records", []property{noMemory}, (*run).hasAliasConflict},
 		{"conflicting records", []property{inAddresses, noGap, noLeak, noMemory, truthful, noEffect, independence}, (*run).hasMixedSetIDs},
 		{"recovering address", []property{noLeak}, (*run).hasUnreadyObjects},
@@ -234,6 +235,12 @@ func (r *run) isRestoredWithoutObject(at name) bool {
 	return slices.ContainsFunc(r.moments[:r.now+1], isRestored) && r.isExplainedAs(at, func(n view.Name) bool {
 		return strings.Contains(n.Why, "with the same owner ID")
 	})
+}
+
+// isRestoredAgain reports whether a second restore has brought back a record, as another external-dns would.
+func (r *run) isRestoredAgain(at name) bool {
+	restores := slices.DeleteFunc(slices.Clone(r.moments[:r.now+1]), func(m moment) bool { return m.Restore == nil })
+	return len(restores) > 1 && r.isRestoredWithoutObject(at)
 }
 
 // hasUnknownFilter reports whether a name has an object that external-dns filters out, and the configuration does not say so.
