@@ -61,8 +61,16 @@ type former struct {
 // event is an entry of former about an object as a whole.
 type event struct {
 	Ref
-	deselected bool // true: external-dns's filters have begun to exclude the object; false: it had no address, or no Gateway had accepted it
+	kind eventKind
 }
+
+type eventKind int8
+
+const (
+	wasIncomplete eventKind = iota // the object had no address, or no Gateway had accepted it
+	wasDeselected                  // external-dns's filters have begun to exclude the object
+	lostTargets                    // the object no longer has targets of its own
+)
 
 func add[T comparable](f *former, key T, now time.Time) {
 	if f.set(maphash.Comparable(f.seed, key), now.UnixNano()); f.nextExpiry.IsZero() {
@@ -74,7 +82,10 @@ func add[T comparable](f *former, key T, now time.Time) {
 func (f *former) record(old, current *Claim, now time.Time) {
 	withoutAddress := func(host string) bool { return len(old.TargetsOf(host)) == 0 && !old.OnlyBeside(host) }
 	if len(old.Unserved) > 0 || slices.ContainsFunc(old.Hosts, withoutAddress) {
-		add(f, event{Ref: old.Ref}, now)
+		add(f, event{old.Ref, wasIncomplete}, now)
+	}
+	if current != nil && len(current.Targets) == 0 && len(old.Targets) > 0 {
+		add(f, event{old.Ref, lostTargets}, now)
 	}
 	for r := range old.reports {
 		if !current.Causes(r) {
@@ -88,7 +99,7 @@ func (x *Index) Deselect(object Ref) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	x.last = nil
-	add(&x.former, event{object, true}, time.Now())
+	add(&x.former, event{object, wasDeselected}, time.Now())
 }
 
 // expire removes the entries that are older than formerRetention, at most once a minute. It reports whether it has replaced the table.
@@ -112,7 +123,14 @@ func (f *former) expire(now time.Time) bool {
 func Formerly(f Facts, r Report) bool { return !CausedUntil(f, r).IsZero() }
 
 // Deselected reports whether Deselect was called for an object in the last minutes before a Snapshot.
-func Deselected(f Facts, object Ref) bool { return !formerUntil(f, event{object, true}).IsZero() }
+func Deselected(f Facts, object Ref) bool {
+	return !formerUntil(f, event{object, wasDeselected}).IsZero()
+}
+
+// LostTargets reports whether an object has stopped having targets of its own in the last minutes before a Snapshot.
+func LostTargets(f Facts, object Ref) bool {
+	return !formerUntil(f, event{object, lostTargets}).IsZero()
+}
 
 // CausedUntil returns when a claim stopped causing r, or the zero time if that was not in the last minutes before a Snapshot.
 func CausedUntil(f Facts, r Report) time.Time {
@@ -122,7 +140,9 @@ func CausedUntil(f Facts, r Report) time.Time {
 
 // IncompleteUntil returns until when an object had no address for a host, or no Gateway had accepted it. It returns the zero time if
 // that was not in the last minutes before a Snapshot.
-func IncompleteUntil(f Facts, object Ref) time.Time { return formerUntil(f, event{Ref: object}) }
+func IncompleteUntil(f Facts, object Ref) time.Time {
+	return formerUntil(f, event{object, wasIncomplete})
+}
 
 func formerUntil[T comparable](f Facts, key T) (until time.Time) {
 	if s, ok := f.(*snapshot); ok && s.former != nil {

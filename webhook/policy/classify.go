@@ -51,6 +51,8 @@ func (r *run) classifyByLabel(req *request) retention.State {
 	switch {
 	case isReported && len(r.requests) > 1 && !slices.ContainsFunc(r.found, mayHaveAddress):
 		return retention.OnlyOtherRecords
+	case isReported && r.heldFor != "":
+		return retention.Outdated
 	case isReported:
 		return retention.Reported
 	case req.missingReason == claim.NotWanted:

@@ -44,7 +44,12 @@ func (r *run) outdated(host string) (why string) {
 // recently, and unknown is a value that no claim had recently. Each is "" if there is no such value.
 func (r *run) unexplained(report claim.Report, values []string) (former, unknown string) {
 	explains := func(req request) bool {
-		return req.claim.Causes(report) || req.claim.Kind == report.Kind && req.claim.Names(report.Host) && req.mayHaveAnyAddress(report.Host)
+		if req.claim.Causes(report) {
+			return true
+		}
+		mayHaveIt := req.claim.Kind == report.Kind && req.claim.Names(report.Host) && req.mayHaveAnyAddress(report.Host)
+		// A node can have the address that the same Service had as a load balancer. The former address of another Service stays suspect.
+		return mayHaveIt && (claim.LostTargets(r.facts.Claims, req.claim.Ref) || !claim.Formerly(r.facts.Claims, report))
 	}
 	for _, report.Value = range values {
 		switch {
@@ -63,9 +68,18 @@ func (req *request) mayHaveAnyAddress(host string) bool {
 	return req.claim.Kind == "service" && req.targets == nil && !req.claim.Awaits(host)
 }
 
-// isOutdated reports whether external-dns may report another version of an object with an address than the webhook has read.
+// isOutdated reports whether external-dns may report another version of an object than the webhook has read.
 func (r *run) isOutdated(req *request) bool {
-	return req.selection == justExcluded || (r.heldFor != "" && req.targets != nil && req.claim.Names(r.name))
+	if r.heldFor == "" {
+		return req.selection == justExcluded
+	}
+	mayHaveAddress := req.claim.Names(r.name) && !isWithoutAddress(req.claim, r.name)
+	return mayHaveAddress || slices.ContainsFunc(r.found, req.isInLabelOf)
+}
+
+// isReportedAfterItsEnd reports whether the object of a record has given up the name, and external-dns has not read that yet.
+func (r *run) isReportedAfterItsEnd(record *retention.Record) bool {
+	return r.heldFor != "" && !r.gaveUpAt(record.Object.Kind, record).IsZero()
 }
 
 // selectionOfReported returns the selection of an object that the filters exclude, and that external-dns reports nevertheless.

@@ -125,7 +125,7 @@ func matchPairs(pairs []pair, have map[string]string, req *request) certainty {
 // matchTargets reports whether an address that the claim publishes, or may have caused, is in one of the ranges.
 func (r *rule) matchTargets(req *request, recs []rec) certainty {
 	inRange := r.inRange(req.targets) || r.inRange(req.unclaimed)
-	if req.targets == nil && !req.isAbsent() && len(req.unclaimed) == 0 {
+	if req.targets == nil && !req.isAbsent() && req.state != retention.Outdated && len(req.unclaimed) == 0 {
 		inRange = slices.ContainsFunc(recs, func(rc rec) bool { return rc.address() && r.inRange(rc.targets) })
 	}
 	isOutside := func(target string) bool { return !r.inRange([]string{target}) }

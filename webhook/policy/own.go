@@ -104,6 +104,19 @@ func (r *run) unreadableRival(recs []rec) (why string) {
 	return ""
 }
 
+// onlyOfUnknown returns why recs must be held if no wanted object contributes to them, but one that may be dropped does. The object
+// for which the host is rewritten may have no address, or another set identifier.
+func (r *run) onlyOfUnknown(recs []rec) (why string) {
+	isWanted := func(i int) bool { return len(r.outcomesOf(i)) == 1 && !r.dropped(i) }
+	for i := range r.requests {
+		mayBeDropped := len(r.outcomesOf(i)) > 1 && slices.ContainsFunc(r.outcomesOf(i), func(o outcome) bool { return o.action == Drop })
+		if mayBeDropped && r.contributes(&r.requests[i], recs) && !r.fromAny(recs, isWanted) {
+			return r.requests[i].unknownReason()
+		}
+	}
+	return ""
+}
+
 // ownTargets returns the targets of the kept claims of a kind, or of all kinds if it is "". The result is empty if they are unknown. The
 // records contain the merged targets of all claims. So if a claim is dropped or has an override, the targets are taken from the claims that
 // remain.

@@ -144,6 +144,9 @@ func (p *publisher) addresses(recs []rec) (err error) {
 	case Hold:
 		return p.holdAddresses(recs, p.verdict.reason)
 	case Rewrite:
+		if why := p.run.onlyOfUnknown(recs); why != "" {
+			return p.holdAddresses(recs, why)
+		}
 		if p.verdict.by.answer.wan != (wan{}) {
 			return p.rewriteToSite(recs, p.verdict.by.answer)
 		}

@@ -23,11 +23,17 @@ func (r *run) attribute() {
 			continue
 		}
 		isReplaced := r.hasReplacedTargets(rc)
+		isOfUnknown := slices.ContainsFunc(r.requests, func(req request) bool {
+			return req.claim.Kind == kindOf(label) && r.hasUnknownAddresses(&req)
+		})
 		for i := range r.requests {
 			req := &r.requests[i]
 			mayHaveThem := req.claim.MergedWith(kindOf(label)) || (label == "" && !anonymous)
-			if isReplaced { // external-dns only replaces the targets of objects that have some
+			switch {
+			case isReplaced: // external-dns only replaces the targets of objects that have some
 				mayHaveThem = !isWithoutAddress(req.claim, r.name)
+			case isOfUnknown: // another object accounts for them
+				mayHaveThem = mayHaveThem && !isWithoutAddress(req.claim, r.name) && !r.reportsTargetOf(*req)
 			}
 			if mayHaveThem {
 				req.unclaimed = append(req.unclaimed, unclaimed...)
@@ -52,6 +58,12 @@ func (r *run) hasReplacedTargets(rc *rec) bool {
 // reportsTargetOf reports whether external-dns reports one of the object's own targets.
 func (r *run) reportsTargetOf(req request) bool {
 	return slices.ContainsFunc(req.targets, func(target string) bool { return hasTarget(r.recs, target) })
+}
+
+// hasUnknownAddresses reports whether external-dns takes the addresses of an object from pods, nodes or its flags.
+func (r *run) hasUnknownAddresses(req *request) bool {
+	hasDefaults := req.claim.Kind == "crd" && req.targets == nil && !req.claim.OnlyBeside(r.name)
+	return hasDefaults || req.mayHaveAnyAddress(r.name)
 }
 
 // isWithoutAddress reports whether it is certain that an object has no address for a host.

@@ -45,6 +45,10 @@ func (p *publisher) find(record *retention.Record) retention.Finding {
 			}
 		}
 	}
+	hasOwn := slices.ContainsFunc(objects, func(o retention.Object) bool { return o.Own })
+	if !hasOwn && r.isReportedAfterItsEnd(record) {
+		objects = append(objects, retention.Object{Ref: record.Object, Own: true, State: retention.Outdated, Ruling: heldBecause(r.heldFor)})
+	}
 	return retention.Decide(record, objects)
 }
 
@@ -133,7 +137,7 @@ func (p *publisher) describe(req *request, record *retention.Record) (o retentio
 		o.Ruling = p.rulingOfHost(record.Type)
 	}
 	if o.Result != retention.Excluded && o.State == retention.Outdated && r.heldFor != "" {
-		o.Ruling = retention.Ruling{Result: retention.Unknown, Cause: retention.Held, Reason: r.heldFor}
+		o.Ruling = heldBecause(r.heldFor)
 	}
 	if reason := r.stateReason(req, o.State, record); reason != "" && o.Result != retention.Excluded {
 		o.Reason = reason
@@ -145,7 +149,7 @@ func (p *publisher) describe(req *request, record *retention.Record) (o retentio
 func (p *publisher) rulingOfHost(typ string) retention.Ruling {
 	switch {
 	case p.holds == holdsRecords && p.verdict.reason != "":
-		return retention.Ruling{Result: retention.Unknown, Cause: retention.Held, Reason: p.verdict.reason}
+		return heldBecause(p.verdict.reason)
 	case typ == "" && p.verdict.by.rank == NoAddress:
 		return p.view.noAddressLeft()
 	}

@@ -16,7 +16,7 @@ const excludedReason = "it is not to be published in this view any more"
 func (r *run) ruling(v *view, req *request, typ string) retention.Ruling {
 	now := r.possible(v, req, nil)
 	if len(now) > 1 {
-		return retention.Ruling{Result: retention.Unknown, Cause: retention.Held, Reason: req.unknownReason()}
+		return heldBecause(req.unknownReason())
 	}
 	if now[0].action != Drop && (typ != "" || r.hasAllowedAddress(v, req, &now[0])) {
 		return retention.Ruling{Result: retention.Wanted}
@@ -30,6 +30,10 @@ func (r *run) ruling(v *view, req *request, typ string) retention.Ruling {
 		return retention.Ruling{Result: retention.Excluded, Reason: excludedReason}
 	}
 	return v.noAddressLeft()
+}
+
+func heldBecause(reason string) retention.Ruling {
+	return retention.Ruling{Result: retention.Unknown, Cause: retention.Held, Reason: reason}
 }
 
 func (v *view) noAddressLeft() retention.Ruling {

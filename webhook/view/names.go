@@ -140,7 +140,7 @@ func (p *Provider) knowledge() knowledge {
 		verdicts: map[uint64]deletion.Verdict{}, filteredZones: p.filtered(),
 	}
 	for _, v := range p.deletions.Pending(time.Now()) {
-		if v.IsReplaced && v.Action == deletion.Delete && !v.IsIgnored {
+		if v.IsReplaced && v.Action == deletion.Delete && v.IsAttempted {
 			continue // the name has the state of the replacement
 		}
 		host := p.decisionLog.hostHash(v.View, v.Name)
@@ -349,6 +349,8 @@ func stateOf(v deletion.Verdict) State {
 	switch {
 	case v.Action == deletion.Block:
 		return Failed
+	case v.Action == deletion.Delete && v.IsReplaced && !v.IsIgnored:
+		return Waiting
 	case v.Action == deletion.Delete:
 		return Leaving
 	case v.Cause == retention.ObjectIncomplete || v.Cause == retention.Held:

@@ -29,6 +29,7 @@ type Verdict struct {
 	Since, Until time.Time // when the cause was first found, and when its delay ends; Until is zero if the delay never ends
 	Types        []string  // of the RRsets
 	IsReplaced   bool      // the name has, or is to get, another record in its place
+	IsAttempted  bool      // external-dns has requested the deletion
 	IsIgnored    bool      // external-dns could have deleted the record, and has not tried to
 
 	at time.Time
@@ -108,7 +109,7 @@ func (p *progress) ignoredAt() time.Time {
 
 func (d *pendingDeletion) verdict(key Key, now time.Time) Verdict {
 	v := Verdict{Key: key, Finding: d.finding, Action: Delete, Since: d.since, Until: d.deleteAt, at: now}
-	v.Types, v.IsReplaced = d.types, d.isReplaced
+	v.Types, v.IsReplaced, v.IsAttempted = d.types, d.isReplaced, d.attempted
 	v.Reason = cmp.Or(d.newZone, v.Reason)
 	v.IsIgnored = !d.ignoredAt().IsZero() && !now.Before(d.ignoredAt())
 	switch {

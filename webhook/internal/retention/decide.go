@@ -37,7 +37,7 @@ func Decide(record *Record, objects []Object) Finding {
 	case isExcluded:
 		return exclusion
 	case isReplaced:
-		return Finding{Cause: Replaced, Reason: "a requested record takes its place"}
+		return Finding{Cause: Replaced, Reason: "the name now needs another type of record, or another set identifier"}
 	case record.Replacement == ReplacementNotStorable:
 		kept = Finding{Cause: ReplacementRefused, Reason: record.Refusal + "; the existing record is kept"}
 	case kept.Cause == NotSelected && record.Interrupted != "": // the watch is interrupted, so the object may have lost its address

@@ -23,10 +23,11 @@ type exception struct {
 func exceptions() []exception {
 	return []exception{
 		{"held or refused name", []property{noMemory}, (*run).isHeld},
-		{"held or refused name", []property{noLeak, truthful}, (*run).isRefusedForOneObject},
+		{"held or refused name", []property{noLeak, truthful}, (*run).isJustRefused},
 		{"deletion that is not allowed", []property{noMemory, noEffect, independence, inAddresses, excludedWins}, (*run).isBlocked},
 		{"deletion that is not allowed", []property{noMemory, noEffect, independence, inAddresses, excludedWins}, (*run).isKeptByPolicy},
 		{"incomplete object", []property{noMemory, truthful, excludedWins}, (*run).isIncomplete},
+		{"incomplete object", []property{noGap}, (*run).isDroppedBesideIncomplete},
 		{"incomplete object", []property{noGap}, (*run).lostForLong},
 		{"incomplete object", []property{noGap}, (*run).hasRouterWithoutTarget},
 		{"no ownership records", []property{noEffect}, (*run).mayBeRecordOfExcluded},
@@ -34,7 +35,8 @@ func exceptions() []exception {
 		{"kept name follows its target", []property{noLeak, truthful}, (*run).followsTarget},
 		{"deletions without limits", []property{noGap}, (*run).emptiesZones},
 		{"parent zone rejects a deletion", []property{ownershipIntact}, (*run).isLeftInParentZone},
-		{"unreadable kind", []property{noGap, noLeak, truthful, noEffect, independence}, (*run).hasUnreadableObjects},
+		{"partly known object", []property{noGap, noLeak, truthful, noEffect, independence}, (*run).hasUnreadableObjects},
+		{"partly known object", []property{noEffect}, (*run).hasSeveralUnknownAddresses},
 		{"former objects", []property{noGap, noLeak, truthful, noEffect}, (*run).restartedWhileBehind},
 		{"former objects", []property{noGap, noLeak, truthful}, (*run).reloadedWithFormerObjects},
 		{"former objects", []property{noGap}, (*run).isDroppedBeforeItsSuccessor},
@@ -100,12 +102,23 @@ func (r *run) isHeld(at name) bool {
 	return state.State == view.Held || state.State == view.Refused
 }
 
-// isRefusedForOneObject reports whether the DNS service refuses a name because of one of its objects, while external-dns may only report
-// the others.
-func (r *run) isRefusedForOneObject(at name) bool {
-	return r.seen < r.now && r.lately(0, func(m moment) bool {
-		all := m.requesting(at.host)
-		return len(all) > 1 && slices.ContainsFunc(all, object.isRefusedByService)
+// isJustRefused reports whether the DNS service refuses a name, and a change of its objects has not been synchronized yet. The name can get
+// the new address of its object at once, and external-dns may only report the other objects.
+func (r *run) isJustRefused(at name) bool {
+	return r.seen < r.now && r.lately(0, func(m moment) bool { return slices.ContainsFunc(m.requesting(at.host), object.isRefusedByService) })
+}
+
+// isDroppedBesideIncomplete reports whether a change has excluded one object of a name, while all others lack their addresses.
+func (r *run) isDroppedBesideIncomplete(at name) bool {
+	hasChanged := r.lately(0, func(m moment) bool { return m.Put != nil || m.Reload != nil || m.Restore != nil || m.Move != nil })
+	return hasChanged && r.lately(0, func(m moment) bool { return len(m.wanted.states[at].Dropped) > 0 && !m.actual.records[at].hasAddress() })
+}
+
+// hasSeveralUnknownAddresses reports whether the webhook cannot tell which addresses are those of an excluded object.
+func (r *run) hasSeveralUnknownAddresses(at name) bool {
+	return r.lately(0, func(m moment) bool {
+		unknown := slices.DeleteFunc(m.requesting(at.host), func(o object) bool { return !r.hasUnknownAddresses(o) })
+		return len(unknown) > 1 && slices.ContainsFunc(unknown, func(o object) bool { return o.Excluded })
 	})
 }
 

@@ -40,6 +40,8 @@ func unknownHistories() map[string]*history {
 	public := ingress("o1", www, "198.51.100.1")
 	weighted := public.annotated("set-identifier", "blue")
 	weighted.Annotations[prefix+"webhook-weight"] = refusedWeight
+	nodePort := ingress("o2", www).ofKind("service")
+	nodePort.NodePort = true
 	maps.Copy(all, map[string]*history{
 		"a record stays if its weighted form is refused": withRules().where(func(h *history) { h.Installation.SetIDs = true }).
 			where(deletesSoon).withObjects(public).then(forAMinute(step{Put: &weighted})),
@@ -60,6 +62,16 @@ func unknownHistories() map[string]*history {
 			policy.Rule{Action: policy.Keep, Share: &policy.Share{Mode: policy.ShareFirst, Priority: 10}},
 		).where(func(h *history) { h.Installation.Policy = "upsert-only" }).
 			withObjects(ingress("o1", www, "lb1.example.net")).then(forAMinute(step{}), step{Put: &public}),
+		"the address of a deleted Service is not taken for that of a node": withRules().withSources("service").
+			withObjects(public.ofKind("service").annotated("webhook-target", "hub"), nodePort).then(begin(externalDNSLags, ""), step{Delete: "o1"}),
+		"the address of a node is not taken for that of a Service that has lost its own": withRules().withSources("service").
+			where(func(h *history) { h.Config.Views[0].Addresses = policy.Addresses{"public"} }).
+			withObjects(public.ofKind("service"), nodePort).then(begin(addressLost, "o1")),
+		"an object with an unknown class is not published for one without an address": withRules(dropInternal(), toHub()).
+			withObjects(public.ofClass(""), ingress("o2", www)).then(begin(classMissing, "")),
+		"a route without its Gateway is not dropped for the address of another object": withRules().withSources("gateway-httproute", "ingress").
+			where(func(h *history) { h.Exclusion = byAddressRule }).withObjects(routeOn("inner"), ingress("o2", www, "10.66.0.2").excluded()).
+			then(begin(externalDNSLags, ""), begin(objectMissing, "inner")),
 		"a name stays with the namespace to which it has moved": withRules().where(func(h *history) { h.Config.Names.Exclusive = true }).
 			withObjects(public).then(forAMinute(step{Put: new(public.in("b"))}), step{Put: new(ingress("o2", www, "10.1.0.2"))}),
 	})

@@ -112,6 +112,9 @@ func (g *generator) change(o *object) {
 				o.Listener = pick(g, "", "HTTP", officeListener)
 			case "crd":
 				o.Text = pick(g, "", "v=spf1 -all", "owner="+o.Name)
+				if g.Installation.ForceDefault {
+					o.Text = "" // external-dns would turn the record into an address
+				}
 			}
 		},
 		func() { o.Labels["tier"] = pick(g, "front", "back") },

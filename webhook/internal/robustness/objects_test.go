@@ -122,7 +122,7 @@ func (h *history) forExternalDNS(objects []*unstructured.Unstructured) (read []*
 func (h *history) manifests(w world) []*unstructured.Unstructured {
 	m := &manifests{world: w, prefix: string(cmp.Or(h.Installation.Prefix, newerPrefix))}
 	in := h.Installation
-	m.hasDefaultTarget = in.DefaultTarget != "" && (!in.ForceDefault || len(in.Sources) == 1) // see the limits in docs/several-objects.md
+	m.hasDefaultTarget = in.DefaultTarget != "" && !in.ForceDefault // see the limits in docs/several-objects.md
 	m.addInfrastructure()
 	for _, o := range w.objects {
 		if !w.faults[fault{crdMissing, o.Kind}] {

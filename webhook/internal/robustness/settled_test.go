@@ -140,15 +140,17 @@ func (s *settler) checkAgreement(w world, webhook *replica) {
 	slices.Sort(reported)
 	slices.Sort(expected)
 	reported, expected = slices.Compact(reported), slices.Compact(expected)
-	// The webhook does not watch pods and nodes, and does not know the template and the default targets.
-	isUnknown := func(o object) bool {
-		hasDefaultTarget := o.Kind == "crd" && len(o.Addresses) == 0 && s.Installation.DefaultTarget != ""
-		return o.Kind == "pod" || o.NodePort || o.Templated || hasDefaultTarget
-	}
+	isUnknown := func(o object) bool { return o.Templated || s.hasUnknownAddresses(o) }
 	reported = slices.DeleteFunc(reported, func(host string) bool {
 		return !slices.Contains(expected, host) && slices.ContainsFunc(moment{world: w}.requesting(host), isUnknown)
 	})
 	if !slices.Equal(reported, expected) {
 		s.fail(agreement, "external-dns finds %v, and the webhook %v", reported, expected)
 	}
+}
+
+// hasUnknownAddresses reports whether an object has the address of a pod or node, or the default targets, which the webhook does not know.
+func (h *history) hasUnknownAddresses(o object) bool {
+	hasDefaultTarget := o.Kind == "crd" && len(o.Addresses) == 0 && h.Installation.DefaultTarget != ""
+	return o.Kind == "pod" || o.NodePort || hasDefaultTarget
 }
