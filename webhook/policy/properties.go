@@ -74,8 +74,11 @@ func (p *publisher) propertiesOf(c *claim.Claim, rc *rec) (all endpoint.Provider
 	if c.Kind != "crd" {
 		return fromAnnotations(c.Annotations)
 	}
+	requestsType := func(req request) bool { return req.claim != c && otherValues(req.claim, p.name, rc.typ) != nil }
+	isMerged := otherValues(c, p.name, rc.typ) != nil && slices.ContainsFunc(p.run.requests, requestsType)
+	isItsRecord := isMerged || rc.address() != c.OnlyBeside(p.name)
 	for name, value := range c.HostProperties[p.name] {
-		if len(p.run.requests) > 1 && rc.address() != c.OnlyBeside(p.name) {
+		if len(p.run.requests) > 1 && isItsRecord {
 			all = append(all, endpoint.ProviderSpecificProperty{Name: name, Value: value})
 		}
 	}
