@@ -53,8 +53,11 @@ func (r *run) preferred(v *view, o kindOrder, recs []rec, ready readiness) (firs
 	best := ready.best()
 	for i := range r.requests {
 		req := &r.requests[i]
-		can := r.affectsAddress(i) && !r.dropped(i) && (len(req.targets) > 0 && slices.ContainsFunc(recs, req.appearsIn) || r.included(i))
-		can = can && !r.lacksUsableTarget(v, i)
+		if !r.affectsAddress(i) || r.dropped(i) || r.lacksUsableTarget(v, i) {
+			continue
+		}
+		hasAddress := len(req.targets) > 0 || (req.isUnreadable() && r.hasAllowedAddress(v, req, &r.outcomesOf(i)[0]))
+		can := (hasAddress && slices.ContainsFunc(recs, req.appearsIn)) || r.included(i)
 		if state, known := ready[req]; known {
 			can = can && passes(state, best)
 		}

@@ -156,7 +156,9 @@ func (r *run) limitToViewsOfSetIDs(req *request, host string) {
 		}
 		views = append(views, view)
 	}
-	if !req.isAbsent() && !slices.ContainsFunc(r.found, func(rc rec) bool { return req.hasSetID(&rc) }) && len(r.found) > 0 {
+	isUnread := req.state == retention.Outdated && len(r.policy.filters.AnnotationPrefixes) > 0
+	isIgnored := len(r.found) > 0 && !slices.ContainsFunc(r.found, func(rc rec) bool { return req.hasSetID(&rc) })
+	if isIgnored && !isUnread && !req.isAbsent() {
 		return // the annotation set-identifier has a prefix that external-dns does not read
 	}
 	if views != nil && req.overrides.views != nil {

@@ -22,7 +22,7 @@ type exception struct {
 // exceptions returns all intended exceptions.
 func exceptions() []exception {
 	return []exception{
-		{"held or refused name", []property{noMemory}, (*run).isHeld},
+		{"held or refused name", []property{noMemory, truthful}, (*run).isHeld},
 		{"held or refused name", []property{noLeak, truthful}, (*run).isJustRefused},
 		{"deletion that is not allowed", []property{noMemory, noEffect, independence, inAddresses, excludedWins}, (*run).isBlocked},
 		{"deletion that is not allowed", []property{noMemory, noEffect, independence, inAddresses, excludedWins}, (*run).isKeptByPolicy},
@@ -189,7 +189,7 @@ func (r *run) lostForLong(at name) bool {
 	return r.elapsed()-r.moments[first].start >= r.file(r.Config).Rails.KeepAddresses-r.reactionTime()
 }
 
-// mayBeJustFiltered reports whether external-dns filters objects, and one of several objects of a name has changed its labels, annotations
+// mayBeJustFiltered reports whether external-dns filters objects, and an object of a name has changed its labels, annotations
 // or class in about the last minute.
 func (r *run) mayBeJustFiltered(at name) bool {
 	in := r.Installation
@@ -200,7 +200,8 @@ func (r *run) mayBeJustFiltered(at name) bool {
 			return o.Name == m.Put.Name && !same
 		}
 		recently := m.Put != nil && r.elapsed()-m.start < time.Minute+r.reactionTime()+recoveryTime
-		if recently && len(m.requesting(at.host)) > 1 && slices.ContainsFunc(r.moments[i-1].requesting(at.host), changed) {
+		staysDecided := len(m.requesting(at.host)) > 1 || in.FiltersUnknown
+		if recently && staysDecided && slices.ContainsFunc(r.moments[i-1].requesting(at.host), changed) {
 			return true
 		}
 	}

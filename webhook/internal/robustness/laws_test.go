@@ -56,8 +56,10 @@ func (r *run) checkExcluded(at name, explained view.Name) {
 		return
 	}
 	canWrite := !m.has(serverDown, updatesRejected, apiDown, forbidden) && r.elapsed()-m.start > r.reactionTime()+r.recoveryAt(r.now)
-	needsStatus := m.has(externalDNSLags) && r.hasRuleByAddress(m, at, policy.Keep, policy.Rewrite, policy.Drop)
-	if actual := r.network.servers[at.server].records().at(at.host); canWrite && !needsStatus && actual.hasAddress() {
+	// Only external-dns shows which addresses it publishes and, without externalDNSFilters, which set identifiers it reads.
+	isBySetID := strings.Contains(m.unrestricted.states[at].Why, "set identifier") && len(r.file(m.config).Filters.AnnotationPrefixes) == 0
+	needsReport := m.has(externalDNSLags) && (isBySetID || r.hasRuleByAddress(m, at, policy.Keep, policy.Rewrite, policy.Drop))
+	if actual := r.network.servers[at.server].records().at(at.host); canWrite && !needsReport && actual.hasAddress() {
 		r.violated(excludedWins, at, "still has %v (%s: %s)", actual, explained.State, explained.Why)
 	}
 }

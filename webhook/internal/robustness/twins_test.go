@@ -48,7 +48,7 @@ func (r *run) compare(ctx context.Context, p property, without string, concerned
 		var since time.Duration
 		for now := time.Second; now < r.duration && concerned(at.server) && !r.hasFailed(); now += time.Second {
 			with, other := r.recordsAt(at, now).String(), twin.recordsAt(at, now).String()
-			if with == other || r.isDisturbed(now) || !r.hasView(at.server, now) {
+			if with == other || r.isDisturbed(now) || r.followsBriefState(at, now, with, other) || !r.hasView(at.server, now) {
 				since = now
 			}
 			if now-since > r.reactionTime()+r.Installation.MaxWait && !r.hadException(p, at, since, now) {
@@ -56,6 +56,25 @@ func (r *run) compare(ctx context.Context, p property, without string, concerned
 			}
 		}
 	}
+}
+
+// followsBriefState reports whether one of two runs keeps the records of a state that was too brief for both to see it, and the name has
+// had no settled address since. Which run sees such a state only depends on when it synchronizes.
+func (r *run) followsBriefState(at name, when time.Duration, either ...string) bool {
+	last := -1 // the last moment with an address
+	for i, m := range r.moments {
+		if m.start <= when && m.actual.records[at].hasAddress() {
+			last = i
+		}
+	}
+	if last < 1 || last+1 == len(r.moments) || r.moments[last+1].start > when {
+		return false
+	}
+	brief, first := r.moments[last].actual.records[at].String(), last
+	for first > 0 && r.moments[first-1].actual.records[at].String() == brief {
+		first--
+	}
+	return first > 0 && r.moments[last+1].start-r.moments[first].start < r.reactionTime() && slices.Contains(either, brief)
 }
 
 // hadException reports whether an exception applied when a difference began. The run must have ended.
