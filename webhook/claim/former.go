@@ -84,7 +84,7 @@ func (f *former) record(old, current *Claim, now time.Time) {
 	if len(old.Unserved) > 0 || slices.ContainsFunc(old.Hosts, withoutAddress) {
 		add(f, event{old.Ref, wasIncomplete}, now)
 	}
-	if current != nil && len(current.Targets) == 0 && len(old.Targets) > 0 {
+	if len(old.Targets) > 0 && (current == nil || len(current.Targets) == 0) {
 		add(f, event{old.Ref, lostTargets}, now)
 	}
 	for r := range old.reports {

@@ -1,6 +1,7 @@
 package policy
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -26,9 +27,13 @@ func (r *run) outdated(host string) (why string) {
 		if !known || unreadable != "" {
 			continue
 		}
-		former, unknown := r.unexplained(claim.Report{Kind: ref.Kind, Host: host, SetID: rc.ep.SetIdentifier}, rc.targets)
-		if former == "" && unknown == "" { // otherwise the object can have the name by a template
-			former, unknown = r.unexplained(claim.Report{Kind: ref.Kind, Host: host, SetID: rc.ep.SetIdentifier}, []string{ref.String()})
+		report := claim.Report{Kind: ref.Kind, Host: host, SetID: rc.ep.SetIdentifier}
+		former, unknown := r.unexplained(report, rc.targets)
+		c := r.facts.Claims.ByRef(ref)
+		mayBeByTemplate := unknown != "" && c != nil && !c.Names(host)
+		if former == "" && !mayBeByTemplate {
+			formerObject, unknownObject := r.unexplained(report, []string{ref.String()})
+			former, unknown = formerObject, cmp.Or(unknown, unknownObject)
 		}
 		switch {
 		case former != "":
@@ -92,13 +97,14 @@ func (r *run) selectionOfReported(c *claim.Claim) selection {
 
 // mayBeUnread reports whether an object got its address so recently that external-dns may not have seen the address yet. external-dns has
 // seen it if it has requested the reviewed record since, or if it has noticed a later change of an object of the same kind: that the
-// record's object has given up the name.
+// record's object has given up the name, or that another object has got its first address.
 func (r *run) mayBeUnread(c *claim.Claim) bool {
 	completed := claim.IncompleteUntil(r.facts.Claims, c.Ref)
 	if completed.IsZero() || r.reviewed == nil {
 		return !completed.IsZero()
 	}
-	return !completed.Before(r.reviewed.RequestedAt) && !completed.Before(r.gaveUpAt(c.Kind, r.reviewed))
+	seen := []time.Time{r.reviewed.RequestedAt, r.gaveUpAt(c.Kind, r.reviewed), r.reviewed.Progress.Of(c.Ref)}
+	return !slices.ContainsFunc(seen, completed.Before)
 }
 
 // gaveUpAt returns when the object of a record stopped requesting it, if that was in the last minutes, and the object has this kind.

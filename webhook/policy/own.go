@@ -28,7 +28,8 @@ func (r *run) contributes(req *request, recs []rec) bool {
 	}
 	switch {
 	case req.role == placeholder && req.isAbsent():
-		return requests || recs[0].id == "" && req.claim.SetIDsOf("")[0] == ""
+		_, id := r.splitSetID(r.name, req.claim.SetIDsOf("")[0])
+		return requests || recs[0].id == id
 	case req.hasOnlyOtherRecords() || req.isAbsent():
 		return false
 	case req.isLabelOnly():

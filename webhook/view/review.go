@@ -34,11 +34,13 @@ func (a *adjusting) describe(candidates []*deletion.Candidate) {
 	if len(candidates) == 0 {
 		return
 	}
-	sources, byName := retention.Sources{}, map[hostKey][]*deletion.Candidate{}
+	sources, read, byName := retention.Sources{}, retention.Progress{}, map[hostKey][]*deletion.Candidate{}
 	for e := range a.in.all() {
 		sources.Add(e.Object)
+		read.Add(a.known.Claims, e.Object, e.Targets)
 	}
 	for _, d := range candidates {
+		d.Record.Progress = read
 		d.Record.Filter = sources.FilterOf(d.Label(), a.config.rails().EmptiesZones())
 		byName[hostKey{d.View, d.Name}] = append(byName[hostKey{d.View, d.Name}], d)
 	}

@@ -137,3 +137,24 @@ func TestAnExcludedRecordThatReturnsIsLeftToItsPublisher(t *testing.T) {
 		}
 	}
 }
+
+// external-dns reports the address that another object has got later. Unless it can be an old one, external-dns is therefore not behind.
+func TestALaterAddressShowsThatAnObjectIsFilteredOut(t *testing.T) {
+	shop, blog := ingressFor("", "www.example.org"), ingressFor("", "blog.example.org")
+	for want, initial := range map[string][]object{"does not report the object": {shop}, "has just got its address": {shop, blog}} {
+		synctest.Test(t, func(t *testing.T) {
+			l, _ := withDefaultDelays(t, nil)
+			l.setObjects(initial)
+			l.settle(t)
+			for _, o := range []object{shop.withoutAddress(), blog.withoutAddress(), shop, blog} {
+				time.Sleep(time.Second)
+				l.index.Put(o.claim)
+			}
+			l.objects = []object{blog}
+			l.synchronizeFor(t, 2*time.Minute, 10*time.Second)
+			if why := l.rig.Explain("www.example.org")[0].Why; !strings.Contains(why, want) {
+				t.Errorf("the reason is %q, want %q", why, want)
+			}
+		})
+	}
+}

@@ -98,6 +98,11 @@ func excludedHistories() map[string]*history {
 		"a name with a record that upsert-only keeps is not called published": withRules().
 			where(func(h *history) { h.Installation.Policy = "upsert-only" }).withObjects(ingress("o1", www, "10.1.0.1", "2001:db8:1::1")).
 			reloads(time.Minute, func(c *configuration) { c.Views[0].Rules = []policy.Rule{toHub()} }),
+		"the default target of a deleted object is not published for another one": withRules(dropInternal()).where(forcesDefault).
+			withObjects(internal, ingress("o2", www)).then(begin(externalDNSLags, ""), step{Delete: "o1"}),
+		"a dropped object does not hide one without an address that names its view": withRules(toHubEvenWithoutAddress()).withView("internal").
+			where(func(h *history) { h.Exclusion = byLabelRule }).
+			withObjects(public.excluded(), ingress("o2", www).annotated("set-identifier", "public")),
 		"a dropped object does not replace the default target": withRules().where(forcesDefault).
 			withObjects(public, ingress("o2", www, "10.1.0.2").excluded()),
 		"the default target of a dropped object is not published for one without an address": withRules().where(forcesDefault).
