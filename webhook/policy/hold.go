@@ -32,11 +32,15 @@ func (p *publisher) awaitObject() bool {
 	r := p.run
 	for _, ep := range r.publishedAddresses(p.view) {
 		found := p.find(p.recordOf(ep))
-		isRequested := slices.ContainsFunc(r.claims, func(c *claim.Claim) bool { return c.Ref == found.Object })
-		if found.Cause == retention.ObjectIncomplete && isRequested {
-			p.holds, p.verdict.reason = awaitsObject, found.Reason
-			return true
+		i := slices.IndexFunc(r.requests, func(req request) bool { return req.claim.Ref == found.Object })
+		if found.Cause != retention.ObjectIncomplete || i < 0 {
+			continue
 		}
+		p.holds, p.verdict.reason = awaitsObject, found.Reason
+		if r.requests[i].state == retention.AwaitsAddress { // it usually returns soon, so the log needs no advice yet
+			p.verdict.reason = found.Object.String() + " has no address now"
+		}
+		return true
 	}
 	for i := range r.requests {
 		req := &r.requests[i]

@@ -38,14 +38,20 @@ func (t *Tracker) DeletedBy(changes iter.Seq[Change], snapshot *zones.Snapshot) 
 			continue
 		}
 		all, t.sawDeletion = append(all, d), true
-		if before, known := t.pending[d.Key]; known {
+		before, known := t.pending[d.Key]
+		isUnrequested := func(set *backend.RRset) bool { return !t.requestsRRset(KeyOf(d.viewZone.View, set.Key)) }
+		switch {
+		case !slices.ContainsFunc(d.rrsets, isUnrequested):
+			// A webhook in front of this one has already decided, and needs no Adjust for a deletion.
+			d.finding = retention.Finding{Cause: retention.ExcludedByRule, Reason: "the client that requested the record deletes it"}
+		case known:
 			d.finding = before.finding
-			continue
-		}
-		if t.requests(d.Key) { // external-dns deletes a record that it has just requested if that conflicts with another requested one
+		case t.requests(d.Key):
 			d.Record.Replacement = retention.ReplacementRequested
+			undecided = append(undecided, d)
+		default:
+			undecided = append(undecided, d)
 		}
-		undecided = append(undecided, d)
 	}
 	return all, undecided
 }
