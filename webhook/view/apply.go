@@ -9,11 +9,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/spokedns/spokedns/webhook/internal/history"
-
 	"sigs.k8s.io/external-dns/plan"
 
 	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/internal/history"
 	"github.com/spokedns/spokedns/webhook/internal/share"
 	"github.com/spokedns/spokedns/webhook/internal/work"
 	"github.com/spokedns/spokedns/webhook/internal/zones"
@@ -49,6 +48,12 @@ func (p *Provider) ApplyParts(ctx context.Context, parts iter.Seq2[*plan.Changes
 
 // apply makes the changes. complete reports whether the whole request was read, so that the names of all failed changes are known.
 func (p *Provider) apply(ctx context.Context, parts iter.Seq2[*plan.Changes, error]) (complete bool, err error) {
+	// After a restart or a reload, this can be the first request. Without the found zones, their names would be written to a parent zone.
+	if p.config.Found != nil && p.zones.Last() == nil {
+		if _, err := p.zones.Current(ctx); err != nil {
+			return false, err
+		}
+	}
 	entries, err := p.entriesOf(parts)
 	if len(entries) == 0 || err != nil {
 		return err == nil, err

@@ -102,6 +102,18 @@ func names(eps []*endpoint.Endpoint) string {
 
 func inZone(zone string) *endpoint.Endpoint { return endpoint.NewEndpoint("a."+zone, "A", "192.0.2.1") }
 
+// After a restart, external-dns can send the changes that it has planned with the previous process.
+func TestApplyAsTheFirstRequestUsesFoundZones(t *testing.T) {
+	r, l := withDynamicZones(t)
+	l.set("x.test", zonesource.Ready)
+	if err := r.Apply(t.Context(), &plan.Changes{Create: []*endpoint.Endpoint{inZone("x.test")}}); err != nil {
+		t.Fatal(err)
+	}
+	if got, err := l.List(t.Context(), "x.test"); err != nil || len(got) != 1 {
+		t.Errorf("the zone has %v: %v", got, err)
+	}
+}
+
 func TestRecordsUpdatesTheListOfZones(t *testing.T) {
 	r, l := withDynamicZones(t)
 	if f, err := r.Filter(); err != nil || f.IsConfigured() {
