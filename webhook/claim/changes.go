@@ -44,7 +44,7 @@ func (c *changes) record(old, current *Claim) {
 	if old != nil {
 		before = old.Hosts
 	}
-	if len(before) == 0 && (current == nil || len(current.Hosts) == 0) || reflect.DeepEqual(old, current) {
+	if !mayHaveRecords(old) && !mayHaveRecords(current) || reflect.DeepEqual(old, current) {
 		return
 	}
 	if len(c.recent) == 2*keptChanges { // callers may still read the old slice
@@ -54,6 +54,9 @@ func (c *changes) record(old, current *Claim) {
 	c.recent = append(c.recent, Change{cmp.Or(current, old).Ref, before, time.Now(), unreported})
 	c.signal()
 }
+
+// mayHaveRecords reports whether an object has a host, or an address for the host that a template of external-dns may give it.
+func mayHaveRecords(c *Claim) bool { return c != nil && len(c.Hosts)+len(c.Targets) > 0 }
 
 func (c *changes) signal() {
 	c.version++
