@@ -128,10 +128,10 @@ type knowledge struct {
 	snapshot   *zones.Snapshot             // nil before the first list
 	facts      claim.Facts                 // the objects that request names; nil if the webhook does not watch them
 
-	publishedObjects claim.Facts       // the objects in external-dns's last complete synchronization
-	outdatedHosts    map[string]bool   // host names whose last change external-dns has not read yet
-	differingHosts   map[uint64]uint64 // ownershipMismatches.differing
-	filteredZones    []string          // zones that external-dns's domain filter excludes until it restarts
+	publishedObjects claim.Facts         // the objects in external-dns's last complete synchronization
+	outdatedHosts    map[string]bool     // host names whose last change external-dns has not read yet
+	differingHosts   map[uint64]mismatch // ownershipMismatches.differing
+	filteredZones    []string            // zones that external-dns's domain filter excludes until it restarts
 }
 
 func (p *Provider) knowledge() knowledge {
@@ -329,7 +329,7 @@ func (k *knowledge) stateByRules(v *zones.View, host string, exists bool) (s Sta
 		return Dropped, d.detail
 	case k.mismatches[key] != "":
 		return LeftAlone, k.mismatches[key]
-	case exists && k.differingHosts[key] != 0:
+	case exists && k.differingHosts[key] != (mismatch{}):
 		return Waiting, "external-dns has not updated its records yet. If it does not, check its --policy: create-only never updates"
 	case exists:
 		return Published, d.detail

@@ -24,8 +24,8 @@ type ownershipMismatches struct {
 	seed maphash.Seed
 
 	mu        sync.Mutex
-	differing map[uint64]uint64 // hash of the existing record, for names that differed in the last Adjust and that no Apply has changed since
-	reported  map[uint64]string // why external-dns does not update a name, for names that have been logged and still differ
+	differing map[uint64]mismatch // the names that differed in the last Adjust and that no Apply has changed since
+	reported  map[uint64]string   // why external-dns does not update a name, for names that have been logged and still differ
 	notes     []string
 
 	replaced replaced // manually replaced records, for the next response to GET /records
@@ -64,8 +64,14 @@ func (d *difference) id(seed maphash.Seed) uint64 {
 	return hostKey{d.view.Name, d.existing.DNSName}.hash(seed)
 }
 
-func (d *difference) state(seed maphash.Seed) uint64 {
-	return newHash(seed).add(d.existing.RecordType).add(d.existing.Targets...).Sum64()
+// mismatch is what is remembered of a difference.
+type mismatch struct {
+	existing     uint64 // the hash of the existing record
+	neighborhood neighborhood
+}
+
+func (d *difference) state(seed maphash.Seed) mismatch {
+	return mismatch{newHash(seed).add(d.existing.RecordType).add(d.existing.Targets...).Sum64(), d.neighborhood}
 }
 
 // findDifferences compares what external-dns requests with the existing records.
@@ -120,7 +126,7 @@ func (u *ownershipMismatches) report(
 ) (notices []Notice) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	differing, reasons := make(map[uint64]uint64, len(differences)), make(map[uint64]string, len(u.reported))
+	differing, reasons := make(map[uint64]mismatch, len(differences)), make(map[uint64]string, len(u.reported))
 	var repeated []difference
 	for _, d := range differences {
 		id, state := d.id(u.seed), d.state(u.seed)
@@ -202,10 +208,14 @@ func (u *ownershipMismatches) forgetRequested(entries []*entry) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	for _, x := range entries {
-		if x.view != nil {
-			key := hostKey{x.view.Name, x.unit}
-			delete(u.differing, key.hash(u.seed))
-			delete(u.replaced, key)
+		if x.view == nil {
+			continue
+		}
+		key := hostKey{x.view.Name, x.unit}
+		delete(u.replaced, key)
+		// With --policy=create-only, external-dns adds a record to a name, and leaves its outdated records.
+		if id := key.hash(u.seed); x.old != nil || u.differing[id].neighborhood != unobstructed {
+			delete(u.differing, id)
 		}
 	}
 }

@@ -98,6 +98,13 @@ func excludedHistories() map[string]*history {
 		"a name with a record that upsert-only keeps is not called published": withRules().
 			where(func(h *history) { h.Installation.Policy = "upsert-only" }).withObjects(ingress("o1", www, "10.1.0.1", "2001:db8:1::1")).
 			reloads(time.Minute, func(c *configuration) { c.Views[0].Rules = []policy.Rule{toHub()} }),
+		"a name with a record that create-only keeps is not called published": withRules().
+			where(func(h *history) { h.Installation.Policy, h.Installation.MaxWait = "create-only", 10*time.Second }).withObjects(public).
+			then(step{Put: new(ingress("o1", www, "10.1.0.1", "2001:db8:1::1")), Wait: 6 * time.Second}),
+		"a name from a template follows its object without waiting for maxWait": withRules().withObjects(public).
+			where(func(h *history) {
+				h.Installation.Template, h.Installation.MaxWait, h.Objects[0].Templated = true, 10*time.Second, true
+			}).reloads(2*time.Second, func(*configuration) {}).then(step{Delete: "o1", Wait: 12 * time.Second}),
 		"the default target of a deleted object is not published for another one": withRules(dropInternal()).where(forcesDefault).
 			withObjects(internal, ingress("o2", www)).then(begin(externalDNSLags, ""), step{Delete: "o1"}),
 		"a dropped object does not hide one without an address that names its view": withRules(toHubEvenWithoutAddress()).withView("internal").
