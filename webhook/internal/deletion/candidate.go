@@ -52,12 +52,16 @@ func (d *Candidate) add(set *backend.RRset) {
 	d.Record.Values = append(d.Record.Values, set.Values...)
 }
 
-// IsReplacedBy reports whether a record of the same name takes the place of the candidate. Nothing can exist beside a CNAME, and a name
-// cannot have the same kind of record both with and without a set identifier.
+// IsReplacedBy reports whether a record of the same name takes the place of the candidate. A name cannot have the same kind of record both
+// with and without a set identifier.
 func (d *Candidate) IsReplacedBy(typ, setID string) bool {
-	hasCNAME := typ == endpoint.RecordTypeCNAME || slices.Contains(d.types, endpoint.RecordTypeCNAME)
 	canBeSiblings := setID != d.SetID && setID != "" && d.SetID != ""
-	return (hasCNAME || typeGroup(typ) == d.Type) && !canBeSiblings
+	return (d.excludesType(typ) || typeGroup(typ) == d.Type) && !canBeSiblings
+}
+
+// excludesType reports whether the record cannot exist together with one of another type, because one of them is a CNAME.
+func (d *pendingDeletion) excludesType(typ string) bool {
+	return typ == endpoint.RecordTypeCNAME || slices.Contains(d.types, endpoint.RecordTypeCNAME)
 }
 
 // remaining returns the RRsets that the candidate has while it is kept.

@@ -42,8 +42,8 @@ func (t *Tracker) DeletedBy(changes iter.Seq[Change], snapshot *zones.Snapshot) 
 		isUnrequested := func(set *backend.RRset) bool { return !t.requestsRRset(KeyOf(d.viewZone.View, set.Key)) }
 		switch {
 		case !slices.ContainsFunc(d.rrsets, isUnrequested):
-			// A webhook in front of this one has already decided, and needs no Adjust for a deletion.
-			d.finding = retention.Finding{Cause: retention.ExcludedByRule, Reason: "the client that requested the record deletes it"}
+			d.Record.IsRevoked = true
+			undecided = append(undecided, d)
 		case known:
 			d.finding = before.finding
 		case t.requests(d.Key):
@@ -98,10 +98,9 @@ func (t *Tracker) CheckCreation(c Change) error {
 	}
 	t.mu.RLock()
 	defer t.mu.RUnlock()
-	for _, group := range [...]string{"", endpoint.RecordTypeTXT} {
-		old := t.pending[Key{c.View.Name, c.Key.Name, group, c.Key.SetID}]
-		hasCNAME := c.Key.Type == endpoint.RecordTypeCNAME || slices.Contains(old.types, endpoint.RecordTypeCNAME)
-		if old.isReplaced && hasCNAME && !old.attempted {
+	for _, typ := range endpoint.KnownRecordTypes {
+		old, isPending := t.pending[Key{c.View.Name, c.Key.Name, typeGroup(typ), c.Key.SetID}]
+		if isPending && old.isReplaced && old.excludesType(c.Key.Type) && !old.attempted {
 			return fmt.Errorf("external-dns does not delete the %s record that it replaces. %s", old.types[0], policyAdvice)
 		}
 	}

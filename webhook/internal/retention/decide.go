@@ -32,6 +32,8 @@ func Decide(record *Record, objects []Object) Finding {
 	// owner ID and the same object.
 	ignoresOrigin := (isExcluded || isReplaced) && slices.ContainsFunc(objects, Object.isOwnAndSelected) && !record.HasReturned
 	switch {
+	case record.IsRevoked:
+		return Finding{Cause: ExcludedByRule, Reason: "the client that requested the record deletes it"}
 	case record.Foreign != "" && !ignoresOrigin:
 		return Finding{Cause: OtherPublisher, Reason: record.Foreign}
 	case isExcluded:
@@ -107,7 +109,7 @@ func exclusionOf(record *Record, objects []Object) (_ Finding, found bool) {
 	byValues := !hasOwn && longestKept(record, objects).Cause == Held
 	for _, o := range objects {
 		if o.Result == Excluded && (o.Own || byValues) {
-			return Finding{Cause: ExcludedByRule, Reason: o.Reason, Object: o.Ref}, true
+			return Finding{Cause: ExcludedByRule, Reason: o.Reason, Object: o.Ref, Withdrawn: record.Forbidden}, true
 		}
 	}
 	return Finding{}, false

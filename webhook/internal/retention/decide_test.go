@@ -44,6 +44,7 @@ func TestDecide(t *testing.T) {
 		"its CRD is missing":          {kept, []Object{own(KindMissing, Wanted)}, DefinitionMissing},
 		"it is replaced":              {Record{Replacement: ReplacementRequested}, []Object{waiting}, Replaced},
 		"its replacement is refused":  {Record{Replacement: ReplacementNotStorable}, nil, ReplacementRefused},
+		"a webhook in front deletes":  {Record{IsRevoked: true}, []Object{waiting}, ExcludedByRule},
 		"it has appeared":             {foreign, nil, OtherPublisher},
 		"it is restored and excluded": {foreign, []Object{excluded}, ExcludedByRule},
 		"another instance selects it": {foreign, []Object{own(Omitted, Excluded)}, OtherPublisher},
@@ -71,6 +72,7 @@ func checkLaws(t *rapid.T) {
 	}), 1, 4).Draw(t, "objects")
 	objects[0].Own = true
 	record := &Record{Values: values.Draw(t, "values"), Replacement: Replacement(rapid.IntRange(0, 2).Draw(t, "replacement"))}
+	record.Forbidden = record.Values[:rapid.IntRange(0, len(record.Values)-1).Draw(t, "forbidden")]
 	got, isExcluded := Decide(record, objects), objects[0].Result == Excluded
 	if got.MustGo() && !isExcluded && record.Replacement != ReplacementRequested {
 		t.Errorf("the record is deleted at once without evidence: %+v", got)
@@ -84,6 +86,9 @@ func checkLaws(t *rapid.T) {
 	}
 	if len(got.Remaining(record.Values)) == 0 {
 		t.Errorf("a kept record has no value: %+v", got)
+	}
+	if got.Cause != Replaced && len(got.Remaining(record.Forbidden)) > 0 {
+		t.Errorf("the record keeps a forbidden address while its deletion waits or is blocked: %+v", got)
 	}
 	if again := Decide(record, rapid.Permutation(objects).Draw(t, "order")); again.Cause != got.Cause {
 		t.Errorf("the order of the objects changes %+v to %+v", got, again)

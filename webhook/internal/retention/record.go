@@ -20,6 +20,10 @@ type Record struct {
 	Progress     Progress  // how far external-dns has read the changes of objects
 	Filter       Filter    // the probable reason if external-dns does not report Object
 
+	// IsRevoked means that the client deletes the record, although its last Adjust has requested it. That client is a webhook in front of
+	// this one, which has made its own decision.
+	IsRevoked bool
+
 	Replacement Replacement
 	Refusal     string // why the view cannot store the replacement
 
