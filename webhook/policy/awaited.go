@@ -25,7 +25,7 @@ func (p *Policy) awaitedGateways(req *request, host string) (awaited []awaitedGa
 		switch {
 		case isAmong(parent, serving):
 			if parent.Listeners = p.missingListeners(parent); parent.Listeners != nil {
-				awaited = append(awaited, awaitedGateway{parent, formerly, "has no listener " + parent.Listeners[0] + " now"})
+				awaited = append(awaited, awaitedGateway{parent, earlier, "has no listener " + parent.Listeners[0] + " now"})
 			}
 		case parent.Missing:
 			parent.Missing = req.claim.Kind != "virtualservice" // rules match a Gateway of Istio only by its name, which is known
@@ -33,7 +33,7 @@ func (p *Policy) awaitedGateways(req *request, host string) (awaited []awaitedGa
 		case slices.Contains(parent.Hosts, host):
 			awaited = append(awaited, awaitedGateway{parent, later, "does not accept it now"})
 		default: // many routes name two Gateways, and let their listeners choose the hosts
-			awaited = append(awaited, awaitedGateway{parent, formerly, "has no listener for it now"})
+			awaited = append(awaited, awaitedGateway{parent, earlier, "has no listener for it now"})
 		}
 	}
 	return awaited

@@ -63,6 +63,18 @@ func (r *run) classifyByLabel(req *request) retention.State {
 	return retention.KindMissing
 }
 
+// classifyForType returns the state of an object for a record such as TXT, which does not depend on its address.
+func (r *run) classifyForType(req *request, typ string) retention.State {
+	isOfType := func(rc rec) bool { return rc.typ == typ }
+	switch {
+	case req.isLabelOnly() && req.isAbsent(), req.state == retention.FilteredOut:
+		return req.state
+	case req.isLabelOnly(), slices.ContainsFunc(r.found, isOfType):
+		return retention.Reported
+	}
+	return retention.Omitted
+}
+
 // reportsAddressOf reports whether one of the addresses that external-dns reports may be the object's.
 func (r *run) reportsAddressOf(req *request) bool {
 	isIn := func(rc rec) bool { return rc.address() && req.appearsIn(rc) }

@@ -131,7 +131,9 @@ func (r *run) targetsOf(i int) []string { return r.outcomesOf(i)[0].targetsOf(&r
 // may have read a new Gateway before the webhook did.
 func (r *run) narrowed(i int) bool {
 	req := &r.requests[i]
-	reported := func(target string) bool { return hasTarget(r.recs, target) }
-	return r.outcomesOf(i)[0].byGateway != nil &&
-		(len(r.targetsOf(i)) < len(req.targets) || len(req.unclaimed) > 0 && slices.ContainsFunc(req.targets, reported))
+	if r.outcomesOf(i)[0].byGateway == nil {
+		return false
+	}
+	hasFurtherAddress := len(req.unclaimed) > 0 && r.reportsTargetOf(*req)
+	return len(r.targetsOf(i)) < len(req.targets) || hasFurtherAddress
 }

@@ -29,8 +29,7 @@ func (r *run) outdated(host string) (why string) {
 		}
 		report := claim.Report{Kind: ref.Kind, Host: host, SetID: rc.ep.SetIdentifier}
 		former, unknown := r.unexplained(report, rc.targets)
-		c := r.facts.Claims.ByRef(ref)
-		mayBeByTemplate := unknown != "" && c != nil && !c.Names(host)
+		mayBeByTemplate := unknown != "" && r.existsWithoutHost(ref, host)
 		if former == "" && !mayBeByTemplate {
 			formerObject, unknownObject := r.unexplained(report, []string{ref.String()})
 			former, unknown = formerObject, cmp.Or(unknown, unknownObject)
@@ -43,6 +42,12 @@ func (r *run) outdated(host string) (why string) {
 		}
 	}
 	return ""
+}
+
+// existsWithoutHost reports whether an object exists, and does not name a host itself.
+func (r *run) existsWithoutHost(ref claim.Ref, host string) bool {
+	c := r.facts.Claims.ByRef(ref)
+	return c != nil && !c.Names(host)
 }
 
 // unexplained returns two examples of reported values that no current claim accounts for. former is a value that a claim had until

@@ -16,10 +16,10 @@ import (
 type certainty int8
 
 const (
-	no       certainty = iota
-	formerly           // it is false now, but may have been true before something was removed. That only matters for existing records
-	later              // it is false now, but may become true when an awaited Gateway is ready
-	maybe              // information is unavailable
+	no      certainty = iota
+	earlier           // it is false now, but may have been true before something was removed. That only matters for existing records
+	later             // it is false now, but may become true when an awaited Gateway is ready
+	maybe             // information is unavailable
 	yes
 )
 
@@ -78,7 +78,7 @@ func (r *rule) matchIngressClass(req *request) certainty {
 	case hasClass && req.missing >= classMissing:
 		return maybe
 	case req.missing == defaultClassMissing:
-		return formerly
+		return earlier
 	}
 	return no
 }
@@ -142,7 +142,7 @@ func (r *rule) matchTargets(req *request, recs []rec) certainty {
 	case req.overrides.replacesStatus:
 		return no
 	case req.state != retention.Reported, req.isUnreadable():
-		return formerly
+		return earlier
 	}
 	return req.matchAwaited(mayBeInRange)
 }

@@ -171,13 +171,9 @@ func (r *run) ownTargets(recs []rec, kind string) (targets []string) {
 // unknown which claim requests a value.
 func (r *run) keptValues(host string, rc *rec) (values []string, ok bool) {
 	requests := func(i int, value string) bool {
-		for _, other := range r.requests[i].claim.Others[host] {
-			typ, text, _ := strings.Cut(other, " ")
-			if typ == rc.typ && (value == "" || strings.TrimSuffix(text, ".") == strings.TrimSuffix(value, ".")) {
-				return true
-			}
-		}
-		return false
+		return slices.ContainsFunc(otherValues(r.requests[i].claim, host, rc.typ), func(own string) bool {
+			return value == "" || strings.TrimSuffix(own, ".") == strings.TrimSuffix(value, ".")
+		})
 	}
 	merged := false
 	for i := range r.requests {

@@ -118,7 +118,7 @@ func (p *publisher) describe(req *request, record *retention.Record) (o retentio
 	o = retention.Object{Ref: req.claim.Ref, State: req.state, Values: req.targets}
 	requestsType := req.isLabelOnly() || !req.claim.OnlyBeside(r.name)
 	if record.Type != "" {
-		o.Values, o.State = otherValues(req.claim, r.name, record.Type), r.stateForType(req, record.Type)
+		o.Values, o.State = otherValues(req.claim, r.name, record.Type), r.classifyForType(req, record.Type)
 		requestsType = req.isLabelOnly() || o.Values != nil || r.reportsType(req, record.Type)
 	}
 	o.Own = isOwn(&o, record)
@@ -163,18 +163,6 @@ func isOwn(o *retention.Object, record *retention.Record) bool {
 	}
 	hasItsValue := slices.ContainsFunc(o.Values, func(value string) bool { return slices.Contains(record.Values, value) })
 	return !record.HasOwnership || hasItsValue || o.State == retention.Omitted
-}
-
-// stateForType returns the state of an object for a record such as TXT, which does not depend on its address.
-func (r *run) stateForType(req *request, typ string) retention.State {
-	isOfType := func(rc rec) bool { return rc.typ == typ }
-	switch {
-	case req.isLabelOnly() && req.isAbsent(), req.state == retention.FilteredOut:
-		return req.state
-	case req.isLabelOnly(), slices.ContainsFunc(r.found, isOfType):
-		return retention.Reported
-	}
-	return retention.Omitted
 }
 
 // reportsType reports whether external-dns reports a record of a type that may be the object's. Those of a DNSEndpoint are known.

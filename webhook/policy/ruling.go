@@ -21,7 +21,7 @@ func (r *run) ruling(v *view, req *request, typ string) retention.Ruling {
 	if now[0].action != Drop && (typ != "" || r.hasAllowedAddress(v, req, &now[0])) {
 		return retention.Ruling{Result: retention.Wanted}
 	}
-	for _, o := range r.byRules(v, req, formerly, nil) {
+	for _, o := range r.byRules(v, req, earlier, nil) {
 		if r.hasAllowedAddress(v, req, &o) || r.mayGetAllowedAddress(v, req, &o) {
 			return retention.Ruling{Result: retention.Unknown, Cause: retention.ObjectIncomplete, Reason: req.unknownReason()}
 		}

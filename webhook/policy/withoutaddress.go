@@ -6,6 +6,7 @@ import (
 	"sigs.k8s.io/external-dns/endpoint"
 
 	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/internal/retention"
 )
 
 // IncludesWithoutAddress reports whether a rule publishes objects that have no address.
@@ -113,7 +114,8 @@ func (r *run) unreadablePublisher(host string) (why string) {
 			object, _ := r.facts.Object(r.policy.views[i].name, host, typ)
 			kind := kindOf(object)
 			if r.unreadable[kind] != "" && !slices.ContainsFunc(r.requests, func(req request) bool { return req.claim.Kind == kind }) {
-				return "cannot check whether " + object + " still requests it: " + r.unreadable[kind]
+				ref, _ := claim.ParseRef(object)
+				return retention.Uncheckable(ref, r.unreadable[kind])
 			}
 		}
 	}

@@ -187,8 +187,8 @@ type attachment struct {
 }
 
 // attach finds a Route's parent. If the parent is unknown, because an object cannot be read or has not been read yet, attach returns the
-// reason. If the parent does not exist, it returns nil and "".
-func (s *store) attach(p parent) (a *attachment, why string) {
+// reason. If the parent does not exist, it returns neither.
+func (s *store) attach(p parent) (a *attachment, why doubt) {
 	if p.resource == gateways {
 		g, why := s.gateway(p.key)
 		if g == nil {
@@ -197,7 +197,7 @@ func (s *store) attach(p parent) (a *attachment, why string) {
 		return &attachment{
 			class: g.class, namespace: p.namespace, listeners: g.listeners, targets: firstNonNil(g.override, g.addresses),
 			gateway: claim.Gateway{Namespace: p.namespace, Name: p.name, Labels: g.labels},
-		}, ""
+		}, doubt{}
 	}
 	set, ok := s.objects[p.resource][p.key].(*listenerSet)
 	if !ok {
@@ -214,29 +214,29 @@ func (s *store) attach(p parent) (a *attachment, why string) {
 	if set.accepted && g.allows(set.gateway.namespace, p.namespace) {
 		a.listeners = set.listeners
 	}
-	return a, ""
+	return a, doubt{}
 }
 
-func (s *store) gateway(k key) (*gateway, string) {
+func (s *store) gateway(k key) (*gateway, doubt) {
 	if g, ok := s.objects[gateways][k].(*gateway); ok {
-		return g, ""
+		return g, doubt{}
 	}
 	return nil, s.missing("gateway", gateways, k)
 }
 
-// notSeenYet is why an object is unknown if its resource can be read: external-dns may have seen it before the webhook.
-const notSeenYet = "not seen yet"
+// doubt is why it is unknown whether an object exists.
+type doubt struct {
+	reason      string
+	unconfirmed bool // its resource can be read, but external-dns may have seen the object before the webhook
+}
 
-// missing returns why an object is not in the store, or "" if it does not exist.
-func (s *store) missing(what, id string, k key) string {
+// missing returns why an object is not in the store. The result is zero if the object does not exist.
+func (s *store) missing(what, id string, k key) doubt {
 	why := s.unknown(id)
-	switch {
-	case s.confirmedMissing[lookup{id, k}], why == "" && s.state[id].State == Absent:
-		return ""
-	case why == "":
-		why = notSeenYet
+	if s.confirmedMissing[lookup{id, k}] || (why == "" && s.state[id].State == Absent) {
+		return doubt{}
 	}
-	return what + " " + k.String() + ": " + why
+	return doubt{reason: what + " " + k.String() + ": " + cmp.Or(why, "not seen yet"), unconfirmed: why == ""}
 }
 
 func firstNonNil(lists ...[]string) []string {

@@ -152,8 +152,8 @@ func (r *route) claim(s *store) *claim.Claim {
 	selects, selected := r.reader.keep.Gateway, map[string][]string{}
 	for _, p := range r.parents {
 		a, why := s.attach(p)
-		if why != "" && (c.Unknown == "" || c.Unconfirmed) {
-			c.Unknown, c.Unconfirmed = why, strings.HasSuffix(why, notSeenYet)
+		if why.reason != "" && (c.Unknown == "" || c.Unconfirmed) {
+			c.Unknown, c.Unconfirmed = why.reason, why.unconfirmed
 		}
 		if r.reader.keep.Gateways && !p.accepted {
 			c.Parents = append(c.Parents, r.parentOf(s, p, a))
