@@ -24,6 +24,7 @@ func exceptions() []exception {
 	return []exception{
 		{"held or refused name", []property{noMemory, truthful}, (*run).isHeld},
 		{"held or refused name", []property{noLeak, truthful}, (*run).isJustRefused},
+		{"held or refused name", []property{noLeak}, (*run).hasLastAddressOfTarget},
 		{"deletion that is not allowed", []property{noMemory, noEffect, independence, inAddresses, excludedWins}, (*run).isBlocked},
 		{"deletion that is not allowed", []property{noMemory, noEffect, independence, inAddresses, excludedWins}, (*run).isKeptByPolicy},
 		{"incomplete object", []property{noMemory, truthful, excludedWins}, (*run).isIncomplete},
@@ -100,6 +101,20 @@ func (r *run) isExplainedAs(at name, is func(view.Name) bool) bool {
 func (r *run) isHeld(at name) bool {
 	state := r.moments[r.now].actual.states[at]
 	return state.State == view.Held || state.State == view.Refused
+}
+
+// hasLastAddressOfTarget reports whether a name only has addresses of a target's object, which a new webhook does not know, because that
+// object is missing or has lost them.
+func (r *run) hasLastAddressOfTarget(at name) bool {
+	m := r.moments[r.now]
+	values := r.recordsAt(at, r.elapsed()).values()
+	for _, t := range m.config.Targets {
+		_, followed := t.Follows()
+		if followed != nil && (m.lacks(followed.Name) || m.lost(followed.Name)) && slices.Equal(values, m.addresses[followed.Name]) {
+			return r.isHeld(at) && strings.Contains(m.actual.states[at].Why, "target")
+		}
+	}
+	return false
 }
 
 // isJustRefused reports whether the DNS service refuses a name, and a change of its objects has not been synchronized yet. The name can get

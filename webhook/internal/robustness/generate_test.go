@@ -278,6 +278,9 @@ func (g *generator) fault(w world) *fault {
 		}
 	}
 	f := pick(g, faults...)
+	if isRouter(o.Kind) && o.Excluded && g.Exclusion == byAddressRule && f == (fault{addressLost, o.Name}) {
+		f = server // the address of a router is an annotation, and without that annotation the router is not excluded
+	}
 	if len(o.Gateways) > 1 && g.exposure.chance(40) {
 		f = fault{addressLost, o.Name + "/" + pick(g.exposure, o.Gateways...)} // only this Gateway rejects the route
 	}
