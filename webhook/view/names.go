@@ -329,7 +329,7 @@ func (k *knowledge) stateByRules(v *zones.View, host string, exists bool) (s Sta
 		return Dropped, d.detail
 	case k.mismatches[key] != "":
 		return LeftAlone, k.mismatches[key]
-	case exists && k.differingHosts[key] != (mismatch{}):
+	case exists && k.differingHosts[key].requested != nil:
 		return Waiting, "external-dns has not updated its records yet. If it does not, check its --policy: create-only never updates"
 	case exists:
 		return Published, d.detail

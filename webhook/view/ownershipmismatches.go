@@ -1,12 +1,14 @@
 package view
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"hash/maphash"
 	"log/slog"
 	"maps"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -64,14 +66,14 @@ func (d *difference) id(seed maphash.Seed) uint64 {
 	return hostKey{d.view.Name, d.existing.DNSName}.hash(seed)
 }
 
-// mismatch is what is remembered of a difference.
+// mismatch is what is remembered of the differences of a name.
 type mismatch struct {
-	existing     uint64 // the hash of the existing record
-	neighborhood neighborhood
+	existing  uint64   // the hash of the first existing record
+	requested []string // the types of the requested records that external-dns has not tried to write
 }
 
-func (d *difference) state(seed maphash.Seed) mismatch {
-	return mismatch{newHash(seed).add(d.existing.RecordType).add(d.existing.Targets...).Sum64(), d.neighborhood}
+func (d *difference) state(seed maphash.Seed) uint64 {
+	return newHash(seed).add(d.existing.RecordType).add(d.existing.Targets...).Sum64()
 }
 
 // findDifferences compares what external-dns requests with the existing records.
@@ -130,13 +132,14 @@ func (u *ownershipMismatches) report(
 	var repeated []difference
 	for _, d := range differences {
 		id, state := d.id(u.seed), d.state(u.seed)
-		if _, again := differing[id]; again {
+		first, again := differing[id]
+		differing[id] = mismatch{cmp.Or(first.existing, state), append(first.requested, strings.Clone(d.requestedType))}
+		if again {
 			continue
 		}
-		if u.differing[id] == state && d.neighborhood != firstAddress {
+		if u.differing[id].existing == state && d.neighborhood != firstAddress {
 			repeated = append(repeated, d)
 		}
-		differing[id] = state
 		if why := u.reported[id]; why != "" && d.neighborhood != firstAddress {
 			reasons[id] = why
 		}
@@ -203,7 +206,7 @@ func mismatchReason(text *backend.RRset, matches, restored bool) (reason, why st
 		"external-dns only updates records that match its own --txt-owner-id and --txt-prefix: compare both", text.Name, zones.OwnerOf(text))
 }
 
-// forgetRequested removes the names that external-dns requests to change, because it owns them.
+// forgetRequested removes the records that external-dns requests to write, because it owns them.
 func (u *ownershipMismatches) forgetRequested(entries []*entry) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
@@ -213,10 +216,21 @@ func (u *ownershipMismatches) forgetRequested(entries []*entry) {
 		}
 		key := hostKey{x.view.Name, x.unit}
 		delete(u.replaced, key)
-		// With --policy=create-only, external-dns adds a record to a name, and leaves its outdated records.
-		if id := key.hash(u.seed); x.old != nil || u.differing[id].neighborhood != unobstructed {
-			delete(u.differing, id)
+		if x.new != nil && !x.registry {
+			u.forgetType(key.hash(u.seed), x.key.Type)
 		}
+	}
+}
+
+// forgetType removes one difference of a name. Its other records can belong to another program, or be kept by --policy=create-only.
+func (u *ownershipMismatches) forgetType(id uint64, typ string) {
+	m := u.differing[id]
+	switch i := slices.Index(m.requested, typ); {
+	case i < 0:
+	case len(m.requested) == 1:
+		delete(u.differing, id)
+	default:
+		u.differing[id] = mismatch{m.existing, slices.Concat(m.requested[:i], m.requested[i+1:])}
 	}
 }
 

@@ -105,6 +105,10 @@ func excludedHistories() map[string]*history {
 			where(func(h *history) {
 				h.Installation.Template, h.Installation.MaxWait, h.Objects[0].Templated = true, 10*time.Second, true
 			}).reloads(2*time.Second, func(*configuration) {}).then(step{Delete: "o1", Wait: 12 * time.Second}),
+		"a name with the address of another program is not called published": withRules().withObjects(public).
+			where(func(h *history) { h.Installation.MaxWait = 10 * time.Second }).
+			then(step{Foreign: &foreignRecord{Host: www, Type: "AAAA", Value: "2001:db8:f::1"}},
+				step{Put: new(ingress("o1", www, "10.1.0.1", "2001:db8:1::1"))}),
 		"the default target of a deleted object is not published for another one": withRules(dropInternal()).where(forcesDefault).
 			withObjects(internal, ingress("o2", www)).then(begin(externalDNSLags, ""), step{Delete: "o1"}),
 		"a dropped object does not hide one without an address that names its view": withRules(toHubEvenWithoutAddress()).withView("internal").
