@@ -33,6 +33,7 @@ func exceptions() []exception {
 		{"incomplete object", []property{noGap}, (*run).hasRouterWithoutTarget},
 		{"no ownership records", []property{noEffect}, (*run).mayBeRecordOfExcluded},
 		{"no ownership records", []property{truthful}, (*run).mayBeUnmanaged},
+		{"no ownership records", []property{noGap}, (*run).isUntraceable},
 		{"kept name follows its target", []property{noLeak, truthful}, (*run).followsTarget},
 		{"deletions without limits", []property{noGap}, (*run).emptiesZones},
 		{"parent zone rejects a deletion", []property{ownershipIntact}, (*run).isLeftInParentZone},
@@ -103,18 +104,24 @@ func (r *run) isHeld(at name) bool {
 	return state.State == view.Held || state.State == view.Refused
 }
 
-// hasLastAddressOfTarget reports whether a name only has addresses of a target's object, which a new webhook does not know, because that
-// object is missing or has lost them.
+// hasLastAddressOfTarget reports whether a name has the last address of a target, which a new webhook does not know, because the target's
+// object is missing or has lost it.
 func (r *run) hasLastAddressOfTarget(at name) bool {
-	m := r.moments[r.now]
-	values := r.recordsAt(at, r.elapsed()).values()
-	for _, t := range m.config.Targets {
-		_, followed := t.Follows()
-		if followed != nil && (m.lacks(followed.Name) || m.lost(followed.Name)) && slices.Equal(values, m.addresses[followed.Name]) {
-			return r.isHeld(at) && strings.Contains(m.actual.states[at].Why, "target")
+	now, values := r.moments[r.now], r.recordsAt(at, r.elapsed()).values()
+	for _, source := range infrastructure(world{config: now.config}) {
+		hadAddress := func(m moment) bool { return slices.Contains(values, m.addresses[source][0]) }
+		if (now.lacks(source) || now.lost(source)) && slices.ContainsFunc(r.moments[:r.now+1], hadAddress) {
+			return r.isHeld(at) && strings.Contains(now.actual.states[at].Why, "target")
 		}
 	}
 	return false
+}
+
+// isUntraceable reports whether nothing connects a record with its object: the object does not contain the name, and no registry has it.
+func (r *run) isUntraceable(at name) bool {
+	return r.Installation.NoRegistry && r.lately(0, func(m moment) bool {
+		return slices.ContainsFunc(m.requesting(at.host), func(o object) bool { return o.Templated && m.lacksAddress(o, at.host) })
+	})
 }
 
 // isJustRefused reports whether the DNS service refuses a name, and a change of its objects has not been synchronized yet. The name can get

@@ -186,7 +186,9 @@ func (h *history) check(c configuration) error {
 // valid reports whether a history that was shrunk can still run.
 func (h *history) valid() bool {
 	invalid := func(w world) bool {
-		return h.check(w.config) != nil || slices.ContainsFunc(w.objects, func(o object) bool {
+		isForAll := func(g policy.Grant) bool { return len(g.Namespaces)+len(g.NamespaceLabels) == 0 }
+		refusesNothing := h.Exclusion == byRefusal && slices.ContainsFunc(w.config.Names.Allow, isForAll)
+		return refusesNothing || h.check(w.config) != nil || slices.ContainsFunc(w.objects, func(o object) bool {
 			return len(o.Hosts) == 0 || (o.Templated && !h.Installation.Template) || o.Excluded && !h.excludes(o) ||
 				slices.Contains(o.Hosts, parentZone) && !strings.HasSuffix(h.Installation.TXTPrefix, ".")
 		})

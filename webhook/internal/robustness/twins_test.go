@@ -48,7 +48,7 @@ func (r *run) compare(ctx context.Context, p property, without string, concerned
 		var since time.Duration
 		for now := time.Second; now < r.duration && concerned(at.server) && !r.hasFailed(); now += time.Second {
 			with, other := r.recordsAt(at, now).String(), twin.recordsAt(at, now).String()
-			if with == other || r.isDisturbed(now) || r.followsBriefState(at, now, with, other) || !r.hasView(at.server, now) {
+			if with == other || r.isDisturbed(at.server, now) || r.followsBriefState(at, now, with, other) || !r.hasView(at.server, now) {
 				since = now
 			}
 			if now-since > r.reactionTime()+r.Installation.MaxWait && !r.hadException(p, at, since, now) {
@@ -111,10 +111,11 @@ func (r *run) recordsAt(at name, when time.Duration) (then records) {
 	return then
 }
 
-// isDisturbed reports whether a fault stops changes at a time. Two runs then differ if only one made a change before the fault.
-func (r *run) isDisturbed(when time.Duration) bool {
+// isDisturbed reports whether a fault stops the changes of a server. Two runs then differ if only one made a change before the fault.
+func (r *run) isDisturbed(server int, when time.Duration) bool {
 	for i, m := range r.moments[:len(r.moments)-1] {
-		if m.has(apiDown, forbidden, externalDNSLags, updatesRejected) && m.start <= when && when < r.moments[i+1].start+recoveryTime {
+		stopsChanges := m.has(apiDown, forbidden, externalDNSLags, updatesRejected) || m.faults[fault{serverDown, strconv.Itoa(server)}]
+		if stopsChanges && m.start <= when && when < r.moments[i+1].start+recoveryTime {
 			return true
 		}
 	}
