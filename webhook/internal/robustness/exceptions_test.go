@@ -33,12 +33,12 @@ func exceptions() []exception {
 		{"incomplete object", []property{noGap}, (*run).hasRouterWithoutTarget},
 		{"no ownership records", []property{noEffect}, (*run).mayBeRecordOfExcluded},
 		{"no ownership records", []property{truthful}, (*run).mayBeUnmanaged},
-		{"no ownership records", []property{noGap}, (*run).isUntraceable},
 		{"kept name follows its target", []property{noLeak, truthful}, (*run).followsTarget},
 		{"deletions without limits", []property{noGap}, (*run).emptiesZones},
 		{"parent zone rejects a deletion", []property{ownershipIntact}, (*run).isLeftInParentZone},
 		{"partly known object", []property{noGap, noLeak, truthful, noEffect, independence}, (*run).hasUnreadableObjects},
 		{"partly known object", []property{noEffect}, (*run).hasSeveralUnknownAddresses},
+		{"partly known object", []property{noGap}, (*run).isUntraceable},
 		{"former objects", []property{noGap, noLeak, truthful, noEffect}, (*run).restartedWhileBehind},
 		{"former objects", []property{noGap, noLeak, truthful}, (*run).reloadedWithFormerObjects},
 		{"former objects", []property{noGap}, (*run).isDroppedBeforeItsSuccessor},
@@ -117,10 +117,18 @@ func (r *run) hasLastAddressOfTarget(at name) bool {
 	return false
 }
 
-// isUntraceable reports whether nothing connects a record with its object: the object does not contain the name, and no registry has it.
+// isUntraceable reports whether nothing connects a record with its object: the name comes from a template, external-dns does not report the
+// object, and no ownership record names it.
 func (r *run) isUntraceable(at name) bool {
-	return r.Installation.NoRegistry && r.lately(0, func(m moment) bool {
-		return slices.ContainsFunc(m.requesting(at.host), func(o object) bool { return o.Templated && m.lacksAddress(o, at.host) })
+	hasMoved := func(o object) bool {
+		return slices.ContainsFunc(r.moments[:r.now], func(earlier moment) bool {
+			return slices.ContainsFunc(earlier.requesting(at.host), func(old object) bool { return old.Namespace != o.Namespace })
+		})
+	}
+	return r.lately(0, func(m moment) bool {
+		return slices.ContainsFunc(m.requesting(at.host), func(o object) bool {
+			return o.Templated && m.lacksAddress(o, at.host) && (r.Installation.NoRegistry || hasMoved(o))
+		})
 	})
 }
 
