@@ -262,6 +262,11 @@ func (l *decisionLog) logRefusals(ctx context.Context, log *slog.Logger, m *Metr
 	if changed > maxLogLines {
 		log.WarnContext(ctx, "more records are not published than are shown", "refused", changed, "shown", maxLogLines)
 	}
+	for key, reason := range l.refusals {
+		if _, stillApplies := l.previousDecisions[key]; stillApplies && current[key] == "" {
+			current[key] = reason
+		}
+	}
 	l.refusals = current
 	zones.Replace(m.refusedNow, counts)
 }
