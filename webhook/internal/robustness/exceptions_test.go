@@ -241,7 +241,8 @@ func (r *run) mayBeJustFiltered(at name) bool {
 // contests reports whether several namespaces request an exclusive name: it belongs to the one that has published it first.
 func (r *run) contests(m moment, host string) bool {
 	all := m.requesting(host)
-	all = slices.DeleteFunc(all, func(o object) bool { return o.Excluded && (r.Exclusion == byRefusal || r.Exclusion == byLabelFilter) })
+	isIgnored := r.Exclusion == byRefusal || (r.Exclusion == byLabelFilter && !r.Installation.FiltersUnknown)
+	all = slices.DeleteFunc(all, func(o object) bool { return o.Excluded && isIgnored })
 	return m.config.Names.Exclusive && slices.ContainsFunc(all, func(o object) bool {
 		return o.Namespace != all[0].Namespace || (o.Kind == "pod") != (all[0].Kind == "pod") // external-dns reports pods without a namespace
 	})
