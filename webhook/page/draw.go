@@ -72,7 +72,7 @@ func breakAtDots(host string) template.HTML {
 func render(w io.Writer, source string, now time.Time, page any) error {
 	t, err := look.Page(source, now, template.FuncMap{
 		"mark": mark, "states": view.States, "kubectl": Kubectl, "part": part, "path": url.PathEscape,
-		"brief": brief, "doing": doing, "word": word, "host": breakAtDots,
+		"brief": brief, "doing": doing, "word": word, "host": breakAtDots, "settings": settings,
 	})
 	if err != nil {
 		return err

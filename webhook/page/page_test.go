@@ -205,3 +205,21 @@ func TestHostNamesBreakAtDots(t *testing.T) {
 		}
 	}
 }
+
+func TestRecordsHaveTheirProperties(t *testing.T) {
+	record := view.Record{Type: "A", SetID: "blue", TTL: 60, Properties: map[string]string{"comment": "<b>", "aws/weight": "0"}}
+	explanation := page.Explanation{Views: []view.Name{{Records: []view.Record{record}}}}
+	var text, html strings.Builder
+	if err := explanation.Text(&text); err != nil {
+		t.Fatal(err)
+	}
+	if err := (page.One{Explanation: explanation}).Render(&html); err != nil {
+		t.Fatal(err)
+	}
+	const settings = "TTL 60, set blue, aws/weight=0, comment="
+	for got, want := range map[string]string{text.String(): settings + "<b>", html.String(): settings + "&lt;b&gt;"} {
+		if !strings.Contains(got, want) {
+			t.Errorf("want %q in:\n%s", want, got)
+		}
+	}
+}

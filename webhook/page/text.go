@@ -3,6 +3,8 @@ package page
 import (
 	"fmt"
 	"io"
+	"maps"
+	"slices"
 	"strings"
 	"time"
 	"unicode"
@@ -94,11 +96,19 @@ func facts(n view.Name) []fact {
 }
 
 func record(r view.Record) string {
-	s := fmt.Sprintf("%s %s, TTL %d", r.Type, strings.Join(r.Values, " "), r.TTL)
+	return r.Type + " " + strings.Join(r.Values, " ") + ", " + settings(r)
+}
+
+// settings describes the TTL, the set identifier and the properties of a record.
+func settings(r view.Record) string {
+	parts := []string{fmt.Sprintf("TTL %d", r.TTL)}
 	if r.SetID != "" {
-		s += ", set " + r.SetID
+		parts = append(parts, "set "+r.SetID)
 	}
-	return s
+	for _, name := range slices.Sorted(maps.Keys(r.Properties)) {
+		parts = append(parts, name+"="+r.Properties[name])
+	}
+	return strings.Join(parts, ", ")
 }
 
 // part describes the records of a cluster for a shared name, and whether they are in the answer.

@@ -95,11 +95,28 @@ type Record struct {
 	SetID  string   `json:"setID,omitempty"`
 	TTL    int64    `json:"ttl"` // in seconds
 	Values []string `json:"values"`
+
+	Properties map[string]string `json:"properties,omitempty"` // settings of the DNS service, such as aws/weight
 }
 
 // RecordOf returns the Record for an RRset.
 func RecordOf(r backend.RRset) Record {
-	return Record{r.Type, r.SetID, int64(r.TTL / time.Second), r.Values}
+	return Record{r.Type, r.SetID, int64(r.TTL / time.Second), r.Values, r.Attrs}
+}
+
+// recordOfEndpoint returns the Record for an endpoint. setID is its set identifier without the view.
+func recordOfEndpoint(e *endpoint.Endpoint, setID string) Record {
+	r := Record{Type: e.RecordType, SetID: setID, TTL: int64(e.RecordTTL), Values: e.Targets}
+	for _, p := range e.ProviderSpecific {
+		if p.Name == zones.ForceUpdate {
+			continue
+		}
+		if r.Properties == nil {
+			r.Properties = map[string]string{}
+		}
+		r.Properties[p.Name] = p.Value
+	}
+	return r
 }
 
 // Compare orders the records of a name.
@@ -221,7 +238,7 @@ func (k *knowledge) name(v *zones.View, zone, host string) Name {
 	}
 	for _, e := range existing {
 		_, setID, _ := k.views.ViewOf(e.SetIdentifier)
-		n.Records = append(n.Records, Record{Type: e.RecordType, SetID: setID, TTL: int64(e.RecordTTL), Values: e.Targets})
+		n.Records = append(n.Records, recordOfEndpoint(e, setID))
 		if labels := k.snapshot.LabelsOf(v.Name, host, e.RecordType); n.Owner == "" {
 			n.Owner, n.Object = labels[endpoint.OwnerLabelKey], labels[endpoint.ResourceLabelKey]
 		}

@@ -211,10 +211,6 @@ func recordsByHost(zone []backend.RRset) map[string]hostRecords {
 	return names
 }
 
-func sameRecord(a, b view.Record) bool {
-	return a.Type == b.Type && a.SetID == b.SetID && a.TTL == b.TTL && slices.Equal(a.Values, b.Values)
-}
-
 func changeOf(before, after []view.Record) Action {
 	switch {
 	case len(before) == 0:

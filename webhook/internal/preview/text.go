@@ -77,38 +77,6 @@ func (a Action) symbol() string {
 	return "!"
 }
 
-// change returns the existing and the new values.
-func (n *Name) change() string {
-	before, after := values(n.Before), values(n.After)
-	switch {
-	case n.Action == Change && before == after && len(n.Before) > 0:
-		return fmt.Sprintf("%s, TTL %d → %d", after, n.Before[0].TTL, n.After[0].TTL)
-	case n.Action == Change:
-		return before + " → " + after
-	case n.Action == Delete:
-		return before
-	case after == "":
-		return "-"
-	}
-	return after
-}
-
-// values returns, for example, "203.0.113.10, 2001:db8::10". Values of types other than A and AAAA are preceded by their type.
-func values(records []view.Record) string {
-	var parts []string
-	for _, r := range records {
-		text := strings.Join(r.Values, ", ")
-		if r.Type != "A" && r.Type != "AAAA" {
-			text = r.Type + " " + text
-		}
-		if r.SetID != "" {
-			text += " (" + r.SetID + ")"
-		}
-		parts = append(parts, text)
-	}
-	return strings.Join(parts, ", ")
-}
-
 // followsDecision reports whether the action is what the rules have decided.
 func (a Action) followsDecision() bool {
 	return a == Keep || a == Drop || a.Changes() && a != ChangeOwnership

@@ -2,8 +2,11 @@ package preview
 
 import (
 	"fmt"
+	"maps"
 	"slices"
+	"strings"
 
+	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
@@ -45,11 +48,34 @@ func (p *Plan) keepExistingAddresses(n *Name) bool {
 		return false
 	}
 	for i := range old {
-		old[i].TTL = planned[0].TTL
+		sameSet := slices.IndexFunc(planned, func(r view.Record) bool { return r.SetID == old[i].SetID })
+		if sameSet < 0 {
+			return false
+		}
+		old[i] = withSettingsOf(planned[sameSet], old[i])
 	}
 	n.After = append(slices.DeleteFunc(n.After, isAddress), old...)
 	slices.SortFunc(n.After, view.Record.Compare)
 	return true
+}
+
+// withSettingsOf returns an existing record with the TTL and the properties of a planned one. It keeps the properties of an alias, because
+// they follow from the unknown address.
+func withSettingsOf(planned, existing view.Record) view.Record {
+	properties := map[string]string{}
+	for name, value := range existing.Properties {
+		if isAliasProperty(name) {
+			properties[name] = value
+		}
+	}
+	maps.Copy(properties, planned.Properties)
+	existing.TTL, existing.Properties = planned.TTL, properties
+	return existing
+}
+
+// isAliasProperty reports whether a property describes an alias in Route 53, with the name of our backend or of external-dns's provider.
+func isAliasProperty(name string) bool {
+	return name == backend.AttrAlias || strings.HasSuffix(name, "evaluate-target-health") || strings.HasSuffix(name, "target-hosted-zone")
 }
 
 // described returns records with descriptions instead of placeholders.

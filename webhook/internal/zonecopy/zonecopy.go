@@ -14,7 +14,8 @@ import (
 
 // Backend reads each zone of another backend once, and makes all changes in memory.
 type Backend struct {
-	source backend.Backend
+	source   backend.Backend
+	adjuster backend.Adjuster // nil if records are stored as they are requested
 
 	mu     sync.Mutex
 	zones  map[string]*zone
@@ -28,11 +29,20 @@ type zone struct {
 
 // New returns a copy of the zones in another backend.
 func New(source backend.Backend) *Backend {
-	return &Backend{source: source, zones: map[string]*zone{}, unread: map[string]error{}}
+	adjuster, _ := source.(backend.Adjuster)
+	return &Backend{source: source, adjuster: adjuster, zones: map[string]*zone{}, unread: map[string]error{}}
 }
 
-// Empty returns a copy that assumes empty zones, but has the limits of the other backend.
-func Empty(source backend.Backend) *Backend { return New(empty{source}) }
+// Empty returns a copy that assumes empty zones, but has the limits of the other backend. It sends no requests, so it only adjusts
+// records like the other backend if that does not forward them to a provider.
+func Empty(source backend.Backend) *Backend {
+	b := New(empty{source})
+	forwardsToProvider := slices.Contains(source.Limits().Attrs, backend.AnyAttr)
+	if !forwardsToProvider {
+		b.adjuster, _ = source.(backend.Adjuster)
+	}
+	return b
+}
 
 type empty struct{ backend.Backend }
 
@@ -41,11 +51,11 @@ func (empty) List(context.Context, string) ([]backend.RRset, error) { return nil
 
 // Backend returns the copy as a backend.Backend. It also implements backend.Adjuster if the original does.
 func (b *Backend) Backend() backend.Backend {
-	if a, ok := b.source.(backend.Adjuster); ok {
+	if b.adjuster != nil {
 		return struct {
 			*Backend
 			backend.Adjuster
-		}{b, a}
+		}{b, b.adjuster}
 	}
 	return b
 }

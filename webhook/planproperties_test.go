@@ -1,0 +1,25 @@
+package main
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestPlanShowsProperties(t *testing.T) {
+	route53 := strings.Replace(viewWith(""), "memory: {}", "route53: {}", 1)
+	provider := strings.Replace(viewWith(""), "memory: {}", "chain: {url: 'http://127.0.0.1:1'}", 1)
+	weighted := func(weight string) string {
+		return ingressOf("a/www", "dns/set-identifier: blue, dns/webhook-aws-weight: '"+weight+"'", "nginx")
+	}
+	proxied := func(value string) string { return ingressOf("a/www", "dns/cloudflare-proxied: '"+value+"'", "nginx") }
+	checkPullRequests(t, map[string]pullRequest{
+		"weight":      {config: route53, old: weighted("100"), changed: weighted("0"), status: 2, want: "weight 100 → 0"},
+		"same weight": {config: route53, old: weighted("100"), changed: weighted("100"), want: "Nothing to do"},
+		"invalid":     {config: route53, old: weighted("100"), changed: weighted("256"), status: 3, want: "1 refused"},
+		"proxy":       {config: provider, old: proxied("true"), changed: proxied("false"), status: 2, want: "proxied true → false"},
+		"alias": {
+			config: route53, changed: ingressOf("a/www", "dns/target: a-1.eu-west-1.elb.amazonaws.com", "nginx"), flags: "--empty-zones",
+			status: 2, want: "alias=true|!CNAME",
+		},
+	})
+}
