@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"io"
+	"maps"
 	"net/http"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -14,7 +15,7 @@ import (
 )
 
 // withEditedObjects returns a cluster whose clients get objects after edit has changed them. In this way, the linked version of
-// external-dns behaves like later ones. Only responses that contain the marker are edited.
+// external-dns behaves like other ones. Only responses that contain the marker are edited.
 func withEditedObjects(cluster *rest.Config, marker string, edit func(*unstructured.Unstructured)) *rest.Config {
 	cluster = rest.CopyConfig(cluster)
 	cluster.Wrap(func(next http.RoundTripper) http.RoundTripper { return editingTransport{next, []byte(marker), edit} })
@@ -102,4 +103,15 @@ func (b *editedBody) next() (err error) {
 	}
 	b.unread, err = json.Marshal(value)
 	return err
+}
+
+func setAnnotation(u *unstructured.Unstructured, key, value string) {
+	all := map[string]string{}
+	maps.Copy(all, u.GetAnnotations())
+	all[key] = value
+	u.SetAnnotations(all)
+}
+
+func removeAnnotation(u *unstructured.Unstructured, key string) {
+	unstructured.RemoveNestedField(u.Object, "metadata", "annotations", key)
 }

@@ -5,6 +5,7 @@ package externaldns
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/go-logr/logr"
@@ -20,7 +21,6 @@ import (
 	"sigs.k8s.io/external-dns/registry/txt"
 	"sigs.k8s.io/external-dns/source"
 	"sigs.k8s.io/external-dns/source/annotations"
-	"sigs.k8s.io/external-dns/source/wrappers"
 
 	"github.com/spokedns/spokedns/webhook/extdns"
 	"github.com/spokedns/spokedns/webhook/ownership"
@@ -30,7 +30,8 @@ import (
 type ExternalDNS struct {
 	config     *upstream.Config
 	policy     plan.Policy
-	sources    []source.Source
+	release    string
+	source     source.Source
 	warnings   *warnings
 	filter     *endpoint.DomainFilter
 	webhook    extdns.Provider
@@ -43,7 +44,7 @@ type ExternalDNS struct {
 // external-dns; "" is the latest release.
 func New(ctx context.Context, args []string, release string, cluster *rest.Config, webhook extdns.Provider) (*ExternalDNS, error) {
 	args, newerFlags := parseNewerFlags(args, release)
-	config, err := parse(withoutFlags(args, LegacyPrefixFlag))
+	config, err := parse(withoutFlags(args, slices.Collect(maps.Keys(addedFlags()))...))
 	if err != nil {
 		return nil, fmt.Errorf("flags of external-dns: %w", err)
 	}
@@ -54,27 +55,11 @@ func New(ctx context.Context, args []string, release string, cluster *rest.Confi
 		annotations.SetAnnotationPrefix(config.AnnotationPrefix)
 	}
 	log.SetLogger(logr.Discard()) // without a logger, controller-runtime prints a long warning
-	configs, err := sourceConfigs(config, cluster)
-	if err != nil {
-		return nil, fmt.Errorf("flags of external-dns: %w", err)
-	}
-	var sources []source.Source
-	logged, informerError := collectWarnings(), informerErrors()
-	for _, c := range configs {
-		s, err := wrappers.Build(ctx, c)
-		if err != nil {
-			if why := informerError.Load(); why != "" {
-				err = fmt.Errorf("%w: %s", err, why)
-			}
-			return nil, fmt.Errorf("sources of external-dns: %w", err)
-		}
-		sources = append(sources, s)
-	}
-	return &ExternalDNS{
+	e := &ExternalDNS{
 		config:     config,
 		policy:     plan.Policies[config.Policy],
-		sources:    sources,
-		warnings:   logged,
+		release:    release,
+		warnings:   collectWarnings(),
 		webhook:    webhook,
 		newerFlags: newerFlags,
 		filter: endpoint.NewDomainFilterWithOptions(
@@ -83,7 +68,18 @@ func New(ctx context.Context, args []string, release string, cluster *rest.Confi
 			endpoint.WithRegexDomainFilter(config.RegexDomainFilter),
 			endpoint.WithRegexDomainExclude(config.RegexDomainExclude),
 		),
-	}, nil
+	}
+	for _, conflict := range newerFlags.conflicts(config.Sources) {
+		e.warnings.add(conflict)
+	}
+	informerError := informerErrors()
+	if err := e.startSources(ctx, cluster); err != nil {
+		if why := informerError.Load(); why != "" {
+			err = fmt.Errorf("%w: %s", err, why)
+		}
+		return nil, fmt.Errorf("sources of external-dns: %w", err)
+	}
+	return e, nil
 }
 
 func parse(args []string) (*upstream.Config, error) {
@@ -181,16 +177,21 @@ func (e *ExternalDNS) Synchronize(ctx context.Context) (*plan.Changes, error) {
 }
 
 // endpoints returns what the objects request.
-func (e *ExternalDNS) endpoints(ctx context.Context) (found []*endpoint.Endpoint, err error) {
+func (e *ExternalDNS) endpoints(ctx context.Context) ([]*endpoint.Endpoint, error) {
 	e.warnings.forgetInvalid()
-	for _, s := range e.sources {
-		some, err := s.Endpoints(ctx)
-		if err != nil {
-			return nil, err
-		}
-		found = append(found, some...)
+	found, err := e.source.Endpoints(ctx)
+	if err != nil {
+		return nil, err
 	}
-	return found, nil
+	reported := make([]*endpoint.Endpoint, 0, len(found))
+	for _, record := range found {
+		if skipsEndpoint(e.release, record) {
+			e.warnings.addInvalid(record.DNSName, "external-dns skips the "+record.RecordType+" record, because it has no targets")
+		} else {
+			reported = append(reported, record)
+		}
+	}
+	return reported, nil
 }
 
 // newRegistry returns the registry that the flags select.

@@ -126,19 +126,32 @@ func SplitHidden(args []string) (rest, hidden []string) {
 	return rest, hidden
 }
 
-// RenamedFlags returns the new names of flags by their names before external-dns v0.22.
-func RenamedFlags() map[string]string { return map[string]string{"rfc2136-create-ptr": "create-ptr"} }
+// flagDefinition describes a flag that external-dns has.
+type flagDefinition struct {
+	defaults []string
+	isSwitch bool
+}
 
-// splitKnown separates the flags that the linked version of external-dns knows from unknown flags. Renamed flags get their new name.
+// knownFlags returns the flags of the linked and of the latest release by name.
+func knownFlags() map[string]flagDefinition {
+	all := addedFlags()
+	for _, f := range upstream.App(upstream.NewConfig()).Model().Flags {
+		all[f.Name] = flagDefinition{defaults: f.Default, isSwitch: f.IsBoolFlag()}
+	}
+	return all
+}
+
+// splitKnown separates knownFlags from other flags. Renamed flags get their new name.
 func splitKnown(args []string) (kept, unknown []string) {
-	app := upstream.App(upstream.NewConfig())
+	known := knownFlags()
 	for _, f := range splitFlags(args) {
 		if name := RenamedFlags()[f.name]; name != "" {
 			f.args = []string{strings.Replace(strings.Join(f.args, "="), f.name, name, 1)}
 			f.name = name
 		}
+		_, isKnown := known[f.name]
 		switch {
-		case app.GetFlag(f.name) != nil || f.name == LegacyPrefixFlag:
+		case isKnown:
 			kept = append(kept, f.args...)
 		case !strings.HasPrefix(f.name, "webhook-provider-"): // the connection to the webhook does not matter here
 			unknown = append(unknown, strings.Join(f.args, "="))
@@ -162,20 +175,21 @@ func AllFlags(args []string) map[string][]string {
 
 // ChangedFlags is like AllFlags, but omits flags that are empty or have external-dns's default value.
 func ChangedFlags(args []string) map[string][]string {
-	app, all := upstream.App(upstream.NewConfig()), AllFlags(args)
+	known, all := knownFlags(), AllFlags(args)
 	maps.DeleteFunc(all, func(name string, values []string) bool {
-		f := app.GetFlag(name)
-		return cmp.Or(values...) == "" || f != nil && slices.Equal(values, f.Model().Default)
+		return cmp.Or(values...) == "" || slices.Equal(values, known[name].defaults)
 	})
 	return all
 }
 
-// FormatFlag returns the arguments for a flag of ChangedFlags, or nil if the linked version does not know it.
+// FormatFlag returns the arguments for a flag of ChangedFlags, or nil if the latest release does not have it.
 func FormatFlag(name string, values []string) (args []string) {
-	if f := upstream.App(upstream.NewConfig()).GetFlag(name); f != nil {
-		for _, value := range values {
-			args = append(args, environmentFlags(name, value, f.Model().IsBoolFlag())...)
-		}
+	f, isKnown := knownFlags()[name]
+	if !isKnown || name == removedFlag {
+		return nil
+	}
+	for _, value := range values {
+		args = append(args, environmentFlags(name, value, f.isSwitch)...)
 	}
 	return args
 }
@@ -185,4 +199,16 @@ func WithoutFilters(args []string) []string {
 	return withoutFlags(args, "source", "namespace", "label-filter", "annotation-filter", "ingress-class", "service-type-filter",
 		"gateway-name", "gateway-namespace", "gateway-label-filter", "target-net-filter", "exclude-target-net",
 		"domain-filter", "exclude-domains", "regex-domain-filter", "regex-domain-exclusion")
+}
+
+// Namespaces returns the namespaces that external-dns reads, or nil if it reads all.
+func Namespaces(args []string) (all []string) {
+	for _, list := range FlagValues(args, "namespace") {
+		all = append(all, strings.Split(list, ",")...)
+	}
+	if slices.Contains(all, "") {
+		return nil
+	}
+	slices.Sort(all)
+	return slices.Compact(all)
 }

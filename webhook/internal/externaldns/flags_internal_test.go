@@ -75,3 +75,19 @@ func TestFlagsBehaveAsInTheGivenRelease(t *testing.T) {
 		}
 	}
 }
+
+func TestFlagsOfTheLatestReleaseAreKnown(t *testing.T) {
+	args := []string{"--rfc2136-axfr-insecure", "--crd-registry-namespace=dns", "--webhook-provider-idle-timeout=30s"}
+	if kept, _ := splitKnown(args); !cmp.Equal(kept, args) {
+		t.Errorf("the known flags are %q, want %q", kept, args)
+	}
+	want := map[string][]string{"rfc2136-axfr-insecure": {"true"}, "crd-registry-namespace": {"dns"}}
+	if diff := cmp.Diff(want, ChangedFlags(args)); diff != "" {
+		t.Error(diff)
+	}
+	for name, want := range map[string][]string{"rfc2136-axfr-insecure": args[:1], removedFlag: nil} {
+		if got := FormatFlag(name, []string{"true"}); !cmp.Equal(got, want) {
+			t.Errorf("%s is formatted as %q, want %q", name, got, want)
+		}
+	}
+}

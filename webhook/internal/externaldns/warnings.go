@@ -40,15 +40,27 @@ func (*warnings) Levels() []logrus.Level {
 
 // Fire implements logrus.Hook.
 func (w *warnings) Fire(e *logrus.Entry) error {
-	w.mu.Lock()
-	defer w.mu.Unlock()
 	text := strings.TrimSpace(e.Message)
 	if found := skippedEndpoint.FindStringSubmatch(text); found != nil {
-		w.invalid[strings.ToLower(strings.TrimSuffix(found[1], "."))] = describeInvalid(found[2], found[3])
-	} else if !slices.Contains(w.all, text) {
-		w.all = append(w.all, text)
+		w.addInvalid(found[1], describeInvalid(found[2], found[3]))
+	} else {
+		w.add(text)
 	}
 	return nil
+}
+
+func (w *warnings) add(text string) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if !slices.Contains(w.all, text) {
+		w.all = append(w.all, text)
+	}
+}
+
+func (w *warnings) addInvalid(host, why string) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.invalid[strings.ToLower(strings.TrimSuffix(host, "."))] = why
 }
 
 // skippedEndpoint matches the warning about an invalid record: its name, type and values.

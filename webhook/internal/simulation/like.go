@@ -67,7 +67,8 @@ func (s *Settings) UseFlagsOf(ctx context.Context, l Like) (err error) {
 	if running == nil {
 		return nil
 	}
-	s.version, s.OtherProvider = running.Release, running.HasOtherProvider()
+	s.OtherProvider = running.HasOtherProvider()
+	s.useVersionOf(running)
 	for _, old := range running.Renamed {
 		s.Notes = append(
 			s.Notes,
@@ -96,4 +97,15 @@ func (s *Settings) UseFlagsOf(ctx context.Context, l Like) (err error) {
 		)
 	}
 	return nil
+}
+
+// useVersionOf selects the release of external-dns that will run. One with another provider will be replaced by that of the chart.
+func (s *Settings) useVersionOf(running *externaldns.Running) {
+	willBeUpgraded := s.OtherProvider && !s.IsFormerRelease && running.Before(externaldns.Latest)
+	if !willBeUpgraded {
+		s.version = running.Release
+		return
+	}
+	s.Notes = append(s.Notes, fmt.Sprintf("external-dns %s has another provider: planned for v0.%d, which the chart installs",
+		running.Release, externaldns.Latest))
 }

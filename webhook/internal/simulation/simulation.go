@@ -46,6 +46,8 @@ type Settings struct {
 	Notes []string // what users must know about the flags of external-dns; UseFlagsOf adds them
 	// OtherProvider is true if UseFlagsOf has found an external-dns that does not use this webhook yet.
 	OtherProvider bool
+	// IsFormerRelease is true if Release is what ran before the planned change.
+	IsFormerRelease bool
 
 	like      Like
 	version   string // of external-dns; "": the latest

@@ -117,7 +117,8 @@ func (b *base) readConfiguration() (err error) {
 	case b.config.release == nil:
 		b.file, err = b.settings.Invocation.OtherFile(b.config.name, b.config.content)
 	default:
-		if b.settings.Release = b.config.release; b.settings.ConfiguredByRelease() {
+		b.settings.Release, b.settings.IsFormerRelease = b.config.release, true
+		if b.settings.ConfiguredByRelease() {
 			b.file, err = b.settings.Configuration()
 		}
 	}

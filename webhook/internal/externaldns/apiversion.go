@@ -1,0 +1,50 @@
+package externaldns
+
+import (
+	"fmt"
+	"net/http"
+	"path"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/client-go/rest"
+)
+
+// apiVersion is a resource that the linked release requests in one version, and that is read in another one with the same fields.
+type apiVersion struct{ group, resource, linked, read string }
+
+// withAPIVersion returns a cluster whose clients read the other version. If the cluster does not serve it, they warn and read their own.
+func withAPIVersion(cluster *rest.Config, v apiVersion, warn func(string)) *rest.Config {
+	cluster = rest.CopyConfig(cluster)
+	cluster.Wrap(func(next http.RoundTripper) http.RoundTripper { return versionTransport{v, next, warn} })
+	return cluster
+}
+
+type versionTransport struct {
+	apiVersion
+	next http.RoundTripper
+	warn func(string)
+}
+
+// RoundTrip implements http.RoundTripper.
+func (t versionTransport) RoundTrip(request *http.Request) (*http.Response, error) {
+	linked, read := t.group+"/"+t.linked, t.group+"/"+t.read
+	before, after, isInGroup := strings.Cut(request.URL.Path, "/apis/"+linked+"/")
+	if !isInGroup || path.Base(after) != t.resource {
+		return t.next.RoundTrip(request)
+	}
+	other := request.Clone(request.Context())
+	other.URL.Path = before + "/apis/" + read + "/" + after
+	converting := editingTransport{t.next, []byte(read), func(u *unstructured.Unstructured) {
+		if u.GetAPIVersion() == read {
+			u.SetAPIVersion(linked)
+		}
+	}}
+	response, err := converting.RoundTrip(other)
+	if err != nil || response.StatusCode != http.StatusNotFound {
+		return response, err
+	}
+	response.Body.Close()
+	t.warn(fmt.Sprintf("it does not start until the cluster serves %s of %s: install CRDs with this version", t.resource, read))
+	return t.next.RoundTrip(request)
+}
