@@ -41,6 +41,7 @@ func SourceOf(kind schema.GroupKind) string {
 		{Group: "cis.f5.com", Kind: "VirtualServer"}:            types.F5VirtualServer,
 		{Group: "cis.f5.com", Kind: "TransportServer"}:          types.F5TransportServer,
 		{Group: "configuration.konghq.com", Kind: "TCPIngress"}: types.KongTCPIngress,
+		{Group: "zalando.org", Kind: "RouteGroup"}:              types.SkipperRouteGroup,
 	}[kind]
 }
 
@@ -112,6 +113,15 @@ func withoutFlags(args []string, names ...string) (rest []string) {
 		}
 	}
 	return rest
+}
+
+// WithValues returns the arguments with other values for a flag.
+func WithValues(args []string, name string, values []string) []string {
+	args = withoutFlags(args, name)
+	for _, value := range values {
+		args = append(args, "--"+name+"="+value)
+	}
+	return args
 }
 
 // SplitHidden separates the flags whose values are in another object, such as a Secret.

@@ -7,6 +7,7 @@ import (
 	"k8s.io/client-go/rest"
 	"sigs.k8s.io/external-dns/endpoint"
 	"sigs.k8s.io/external-dns/source"
+	"sigs.k8s.io/external-dns/source/types"
 	"sigs.k8s.io/external-dns/source/wrappers"
 )
 
@@ -32,6 +33,12 @@ func (e *ExternalDNS) startSource(ctx context.Context, name string, cluster *res
 		return nil, err
 	}
 	cluster = adaptSource(e.release, name, c, cluster)
+	if name == types.SkipperRouteGroup {
+		cluster, err = serveRouteGroups(ctx, cluster)
+		if err != nil {
+			return nil, err
+		}
+	}
 	return source.BuildWithConfig(ctx, name, Clients(cluster), c)
 }
 

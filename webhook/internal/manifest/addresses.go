@@ -98,6 +98,8 @@ func (o *Objects) AssumeAddresses(address func(description string) netip.Addr) {
 				"host": textOf(u.Object, "spec", "host"), "routerName": "default", "routerCanonicalHostname": of("the default router"),
 				"conditions": []any{map[string]any{"type": "Admitted", "status": "True"}},
 			}}, "status", "ingress")
+		case "RouteGroup.zalando.org":
+			assumed = setDefault(u, mappingsWith("ip", []string{of("Skipper")}), "status", "loadBalancer", "routeGroup")
 		case "Service":
 			assumed = o.assumeServiceAddresses(u, hasPods, of)
 		}

@@ -54,6 +54,7 @@ func knownGroups() []apiGroup {
 		{"gateway.solo.io", []string{"v1"}, []string{"Gateway", "VirtualService"}},
 		{"cis.f5.com", []string{"v1"}, []string{"VirtualServer", "TransportServer"}},
 		{"configuration.konghq.com", []string{"v1beta1"}, []string{"TCPIngress"}},
+		{"zalando.org", []string{"v1"}, []string{"RouteGroup"}},
 	}
 }
 
@@ -105,6 +106,13 @@ func (o *Objects) addKind(gvk schema.GroupVersionKind) {
 		plural.Resource = singular.Resource + "s"
 	}
 	o.kinds[plural.GroupResource()] = gvk.Kind
+}
+
+// Serves reports whether the server has a resource, such as certificates.v1.cert-manager.io or configmaps.v1.
+func (o *Objects) Serves(resource string) bool {
+	plural, rest, _ := strings.Cut(resource, ".")
+	version, group, _ := strings.Cut(rest, ".")
+	return slices.Contains(o.versions[group], version) && o.kinds[schema.GroupResource{Group: group, Resource: plural}] != ""
 }
 
 // clusterScoped reports whether objects of a kind have no namespace. It knows only the kinds that clients read.

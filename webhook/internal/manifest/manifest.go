@@ -73,7 +73,8 @@ type Problem struct {
 	What string
 	More int // the number of other objects with the same problem
 
-	Serious bool // the cluster gets other objects than those in the files, or an object almost certainly has a mistake
+	Serious    bool // the cluster gets other objects than those in the files, or an object almost certainly has a mistake
+	Unrendered bool // kustomize or Flux changes the objects before the cluster gets them
 }
 
 // Error returns a text such as "shop.yaml:12: …".

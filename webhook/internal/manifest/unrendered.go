@@ -21,8 +21,9 @@ var fluxVariable = regexp.MustCompile(`\$\{\w+`)
 // addVariable warns about a variable in a host name or target, because the records that the object requests in a cluster are unknown.
 func (r *reader) addVariable(pos position, u *unstructured.Unstructured, variable string) {
 	r.objects.WithVariables = append(r.objects.WithVariables, refOf(u))
-	r.addWarning(pos, refOf(u), variable+"} is filled in when Flux applies it, and its existing names are kept: "+
-		"use the manifests that Flux applies: flux build kustomization … | webhook plan --file=-").Serious = true
+	warning := r.addWarning(pos, refOf(u), variable+"} is filled in when Flux applies it, and its existing names are kept: "+
+		"use the manifests that Flux applies: flux build kustomization … | webhook plan --file=-")
+	warning.Serious, warning.Unrendered = true, true
 }
 
 // kustomization is a file of kustomize in a folder of manifests. The files beside it are read as they are.
@@ -48,7 +49,7 @@ func (r *reader) checkKustomizations() {
 		if len(r.objects.OfKind("Kustomization")) > 0 { // these are Flux's objects, and Flux adds namespaces and variables
 			command = "flux build kustomization NAME --path=FOLDER --kustomization-file=FILE --dry-run"
 		}
-		r.objects.Warnings = append(r.objects.Warnings, Problem{File: k.file, Serious: true, What: fmt.Sprintf(
+		r.objects.Warnings = append(r.objects.Warnings, Problem{File: k.file, Serious: true, Unrendered: true, What: fmt.Sprintf(
 			"%s is not applied: use its built manifests: %s | webhook plan --file=-", field, command,
 		)})
 	}

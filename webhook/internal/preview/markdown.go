@@ -50,8 +50,8 @@ func (p *Plan) rows(all bool) (rows []row) {
 		for j := range v.Names {
 			n := &v.Names[j]
 			rank := slices.Index([]bool{
-				n.isUnpublished(), n.Action == Delete, v.makesPublic(n), n.Action.Changes(),
-				n.Notable || n.Action == Drop && n.Why != "" && !n.isExcluded(), all,
+				n.isNewlyUnpublished(), n.Action == Delete, v.makesPublic(n), n.Action.Changes(),
+				n.Preexisting || n.Notable || n.Action == Drop && n.Why != "" && !n.isExcluded(), all,
 			}, true)
 			if rank >= 0 {
 				rows = append(rows, row{n, i, rank})

@@ -105,6 +105,8 @@ type Name struct {
 	Denied   []string      `json:"denied,omitempty"`  // objects that are not allowed to use the name
 	Unknown  []string      `json:"unknown,omitempty"` // the addresses in After that are only assumed; Write sets it
 
+	Preexisting bool `json:"preexisting,omitempty"` // it is not published as requested, for the same reasons as before the change
+
 	State     view.State `json:"-"` // the state after the synchronization
 	OldObject string     `json:"-"` // the object in the ownership record before the synchronization
 	Object    string     `json:"-"` // the object in the ownership record after the synchronization

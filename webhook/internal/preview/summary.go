@@ -26,8 +26,12 @@ func (p *Plan) Changes() bool {
 // Unpublished returns the number of requested names that would not be published as requested.
 func (p *Plan) Unpublished() int { return p.count((*Name).isUnpublished) }
 
+func (a Action) isProblem() bool {
+	return slices.Contains([]Action{Fail, Refuse, Hold, LeaveUnowned, Wait}, a)
+}
+
 func (n *Name) isUnpublished() bool {
-	return slices.Contains([]Action{Fail, Refuse, Hold, LeaveUnowned, Wait}, n.Action) || n.hasIgnoredSettings() || n.changesWithDeniedObject()
+	return n.Action.isProblem() || n.hasIgnoredSettings() || n.changesWithDeniedObject()
 }
 
 // hasIgnoredSettings reports whether the objects of a published name have settings that are ignored, such as misspelt annotations.

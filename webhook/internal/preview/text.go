@@ -112,5 +112,8 @@ func (n *Name) reason() string {
 	if slices.ContainsFunc(n.Claims, unnamed) {
 		b.WriteString(", for " + strings.Join(n.Claims, ", "))
 	}
+	if n.Preexisting {
+		b.WriteString(" (as before this change)")
+	}
 	return b.String()
 }

@@ -53,6 +53,14 @@ func (s *Settings) ContinueAfter(ctx context.Context, settings *Settings, old, n
 	return nil
 }
 
+// PreviewOfBase returns the plan of the simulation that ContinueAfter has run, or nil if there is none.
+func (s *Settings) PreviewOfBase(ctx context.Context) (*preview.Plan, error) {
+	if s.base == nil {
+		return nil, nil
+	}
+	return s.base.Preview(ctx, nil)
+}
+
 // continues reports whether a view writes a zone to the same place as an old view.
 func continues(next, old config.View, zone string) bool {
 	samePlace := next.Backend.SharesZones(old.Backend) || next.Name == old.Name && next.Backend.Equal(old.Backend)

@@ -66,6 +66,7 @@ func (s *Simulation) Preview(ctx context.Context, other map[string]Zones) (*prev
 		p.Warnings = s.markUnowned(p)
 	}
 	p.Warnings = slices.Concat(p.Warnings, s.keptByPolicy(p), s.hiddenEffects(), s.gatewayAnnotations(), s.doubtfulAssumptions())
+	p.Warnings = slices.Concat(p.Warnings, s.unplanned, s.unreadGroups())
 	for _, doubt := range s.Configuration().Policy().Doubts() {
 		p.Warnings = append(p.Warnings, doubt.Error())
 	}

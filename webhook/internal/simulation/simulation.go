@@ -21,6 +21,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/externaldns"
 	"github.com/spokedns/spokedns/webhook/internal/manifest"
 	"github.com/spokedns/spokedns/webhook/internal/placeholder"
+	"github.com/spokedns/spokedns/webhook/internal/preview"
 	"github.com/spokedns/spokedns/webhook/internal/release"
 	"github.com/spokedns/spokedns/webhook/internal/server"
 	"github.com/spokedns/spokedns/webhook/policy"
@@ -80,6 +81,7 @@ type Simulation struct {
 	ctx             context.Context //nolint:containedctx // external-dns is replaced when its flags change, and ends with the simulation
 	cancel          context.CancelFunc
 	flags           []string // of ExternalDNS
+	unplanned       []string // warnings about the sources that flags omits
 	stopExternalDNS context.CancelFunc
 	ownerKnown      bool   // the user has set the owner ID of external-dns
 	note            string // why external-dns did not settle
@@ -179,6 +181,7 @@ func (s *Simulation) UpdateExternalDNS() (err error) {
 		return err
 	}
 	flags := s.settings.externalDNSFlags(s.Configuration(), s.Watcher().Snapshot())
+	flags, s.unplanned = s.settings.withPlannableSources(flags)
 	if slices.Equal(flags, s.flags) {
 		return nil
 	}
@@ -239,15 +242,20 @@ func (s *Simulation) waitForObjects() error {
 	}
 }
 
-// ZonesWith returns the zones that another configuration would lead to.
-func (s *Settings) ZonesWith(ctx context.Context, f *config.File) (map[string]Zones, error) {
+// ResultOf returns the zones and the plan that another configuration would lead to.
+func (s *Settings) ResultOf(ctx context.Context, f *config.File) (map[string]Zones, *preview.Plan, error) {
 	other, err := s.Start(ctx, f)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	defer other.Stop()
 	if err := other.Synchronize(ctx); err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	return other.Zones(ctx)
+	zones, err := other.Zones(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
+	p, err := other.Preview(ctx, nil)
+	return zones, p, err
 }

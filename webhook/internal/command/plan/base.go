@@ -12,6 +12,7 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/config"
 	"github.com/spokedns/spokedns/webhook/internal/manifest"
+	"github.com/spokedns/spokedns/webhook/internal/preview"
 	"github.com/spokedns/spokedns/webhook/internal/release"
 	"github.com/spokedns/spokedns/webhook/internal/simulation"
 )
@@ -22,6 +23,7 @@ type base struct {
 	settings          simulation.Settings
 	file              *config.File      // the old configuration; nil if it is empty or invalid
 	objects           *manifest.Objects // nil without manifests
+	plan              *preview.Plan     // the result of the base; nil until it is known
 	errors            []string          // errors in the base; only shown as notes, because the change may correct them
 }
 
@@ -155,10 +157,33 @@ func (b *base) publish(ctx context.Context, f *config.File, settings *simulation
 	case b.manifests == nil && b.config == nil:
 		return nil, nil
 	case b.comparesOnlyRules():
-		return b.settings.ZonesWith(ctx, b.file)
+		zones, p, err := b.settings.ResultOf(ctx, b.file)
+		b.plan = p
+		return zones, err
 	case b.file == nil:
 		settings.EmptyZones = true
 		return nil, nil
 	}
 	return nil, settings.ContinueAfter(ctx, &b.settings, b.file, f)
+}
+
+// markPreexisting marks the names in a plan whose problems the base has, too.
+func (b *base) markPreexisting(ctx context.Context, p *preview.Plan, current *simulation.Settings) (err error) {
+	if b.plan == nil && p.Unpublished() > 0 {
+		b.plan, err = current.PreviewOfBase(ctx)
+	}
+	if b.plan != nil {
+		p.MarkPreexisting(b.plan)
+	}
+	return err
+}
+
+// hasMistake reports whether the old manifests have the same mistake. Unrendered manifests do not count, because they hide what changes.
+func (b *base) hasMistake(mistake manifest.Problem) bool {
+	if b.objects == nil {
+		keepsManifests := b.config != nil && b.file != nil
+		return keepsManifests && !mistake.Unrendered
+	}
+	isSame := func(old manifest.Problem) bool { return old.What == mistake.What && old.More >= mistake.More }
+	return !mistake.Unrendered && slices.ContainsFunc(b.objects.Warnings, isSame)
 }

@@ -35,8 +35,9 @@ func (own *flags) readObjects(f *config.File, stdin io.Reader, settings *simulat
 	settings.UseManifests(objects)
 	f.Kubernetes.Enabled = true
 	for _, warning := range objects.Warnings {
+		failsStrictPlan := own.Strict && !old.hasMistake(warning)
 		switch {
-		case warning.Serious && (own.Strict || len(problems) > 0): // it may be the cause of the problems
+		case warning.Serious && (failsStrictPlan || len(problems) > 0): // it may be the cause of the problems
 			found.Errors = append(found.Errors, warning.Error())
 		case warning.Serious:
 			found.Warnings = append(found.Warnings, warning.Error())

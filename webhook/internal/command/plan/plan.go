@@ -36,7 +36,7 @@ Flags of the webhook are accepted, too: webhook --help=all lists them.
 
 Exit status: 0 if nothing would change, 2 if something would change, 1 after an
 error, and with --strict 3 if a requested name would not be published as
-requested.`
+requested. With --diff, only problems that the change causes count.`
 
 // flags are the flags of plan in addition to those of the webhook.
 type flags struct {
@@ -92,7 +92,7 @@ func Run(ctx context.Context, version string, args []string, stdin io.Reader, st
 	switch {
 	case len(p.Errors) > 0:
 		return errors.New(strings.Join(p.Errors, "\n"))
-	case own.Strict && p.Unpublished() > 0:
+	case own.Strict && p.NewlyUnpublished() > 0:
 		return Unpublished
 	case p.Changes():
 		return Changes
@@ -131,6 +131,9 @@ func (own *flags) simulate(
 		return nil, nil, err
 	}
 	p, err := own.preview(ctx, planned, other)
+	if err == nil {
+		err = old.markPreexisting(ctx, p, settings)
+	}
 	if err != nil {
 		planned.Stop()
 		return nil, nil, err

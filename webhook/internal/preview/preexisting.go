@@ -1,0 +1,57 @@
+package preview
+
+import (
+	"slices"
+)
+
+// problem is one reason why a name is not published as requested.
+type problem struct {
+	view, host string
+	object     string // "" if the reason applies to the whole name, or contains the object
+	reason     string
+}
+
+// problems returns the problems of a name in a form that does not depend on whether its records already exist.
+func (v *View) problems(n *Name) (all []problem) {
+	add := func(object, reason string) { all = append(all, problem{v.Name, n.Host, object, reason}) }
+	for _, setting := range n.Ignored {
+		add("", setting)
+	}
+	for _, object := range n.Denied {
+		add(object, "denied")
+	}
+	refusesOnlyDenied := n.Action == Refuse && actionOf(n.State) == Keep
+	if n.Action.isProblem() && !refusesOnlyDenied {
+		add("", n.Why)
+		for _, object := range n.Claims {
+			add(object, string(n.Action))
+		}
+	}
+	return all
+}
+
+// MarkPreexisting marks the names that only have problems which they also have in base, the plan without the change.
+func (p *Plan) MarkPreexisting(base *Plan) {
+	existed := map[problem]bool{}
+	for _, v := range base.Views {
+		for i := range v.Names {
+			if n := &v.Names[i]; n.isUnpublished() {
+				for _, found := range v.problems(n) {
+					existed[found] = true
+				}
+			}
+		}
+	}
+	isNew := func(found problem) bool { return !existed[found] }
+	for _, v := range p.Views {
+		for i := range v.Names {
+			n := &v.Names[i]
+			n.Preexisting = n.isUnpublished() && !slices.ContainsFunc(v.problems(n), isNew)
+		}
+	}
+}
+
+// NewlyUnpublished is like Unpublished, but does not count the names that MarkPreexisting has marked.
+func (p *Plan) NewlyUnpublished() int { return p.count((*Name).isNewlyUnpublished) }
+
+func (n *Name) isNewlyUnpublished() bool { return n.isUnpublished() && !n.Preexisting }
