@@ -2,7 +2,6 @@ package externaldns
 
 import (
 	"context"
-	"encoding/json"
 
 	"sigs.k8s.io/external-dns/endpoint"
 	"sigs.k8s.io/external-dns/plan"
@@ -41,15 +40,15 @@ func (p *webhookProvider) AdjustEndpoints(found []*endpoint.Endpoint) ([]*endpoi
 
 // ApplyChanges implements provider.Provider.
 func (p *webhookProvider) ApplyChanges(ctx context.Context, changes *plan.Changes) error {
-	body, err := json.Marshal(changes)
-	if err != nil {
-		return err
+	sent := *changes
+	for _, list := range []*[]*endpoint.Endpoint{&sent.Create, &sent.UpdateOld, &sent.UpdateNew, &sent.Delete} {
+		decoded, err := throughJSON(*list)
+		if err != nil {
+			return err
+		}
+		*list = decoded
 	}
-	sent, err := extdns.DecodeChanges(body)
-	if err != nil {
-		return err
-	}
-	return p.webhook.Apply(ctx, sent)
+	return p.webhook.Apply(ctx, &sent)
 }
 
 // GetDomainFilter implements provider.Provider.

@@ -10,6 +10,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/externaldns"
 	"github.com/spokedns/spokedns/webhook/internal/preview"
 	"github.com/spokedns/spokedns/webhook/ownership"
+	"github.com/spokedns/spokedns/webhook/view"
 )
 
 // OtherOwner describes the owner ID that has the most names, if the simulated external-dns owns no name and the user has not set an owner
@@ -33,10 +34,19 @@ func (s *Simulation) OtherOwner(zones map[string]Zones) string {
 }
 
 // OutsideZones describes the requested names that are in no zone. It is "" if there are none.
-func (s *Simulation) OutsideZones() string {
+func (s *Simulation) OutsideZones() string { return s.outsideZones(nil) }
+
+// outsideZones is OutsideZones, but does not look up the names of the views again.
+func (s *Simulation) outsideZones(byView map[string][]view.Name) string {
+	isInside := map[string]bool{}
+	for _, names := range byView {
+		for i := range names {
+			isInside[names[i].Host] = true
+		}
+	}
 	count, example := 0, ""
 	for host := range claim.Hosts(s.Watcher().Snapshot()) {
-		if s.Current().Provider().Explain(host) == nil {
+		if !isInside[host] && s.Current().Provider().Explain(host) == nil {
 			count++
 			example = max(example, host)
 		}

@@ -25,8 +25,6 @@ func (s *Simulation) Preview(ctx context.Context, other map[string]Zones) (*prev
 	}
 	p := &preview.Plan{Placeholders: s.settings.Placeholders}
 	otherOwner := s.OtherOwner(zones)
-	p.Notes = slices.Concat(s.Assumptions(), []string{s.note, otherOwner, s.OutsideZones()})
-	p.Notes = slices.DeleteFunc(p.Notes, func(note string) bool { return note == "" })
 	for _, warning := range s.ExternalDNS.Warnings() {
 		p.Notes = append(p.Notes, "external-dns: "+warning)
 	}
@@ -43,6 +41,8 @@ func (s *Simulation) Preview(ctx context.Context, other map[string]Zones) (*prev
 		}
 	}
 	names := s.Names(zones)
+	p.Notes = slices.Concat(s.Assumptions(), []string{s.note, otherOwner, s.outsideZones(names)}, p.Notes)
+	p.Notes = slices.DeleteFunc(p.Notes, func(note string) bool { return note == "" })
 	for i, v := range s.Configuration().Views {
 		if v.ZonesFrom != nil && len(s.ZoneCopy(i).Names()) == 0 {
 			p.Notes = append(p.Notes, "view "+v.Name+" has its zones from DNSZones, and there are none: with --file, add the manifests with them")

@@ -62,7 +62,7 @@ type Settings struct {
 }
 
 const (
-	pollInterval = 20 * time.Millisecond
+	pollInterval = 5 * time.Millisecond
 	// readTimeout is how long an API server can be unreachable before the simulation fails.
 	readTimeout = 5 * time.Second
 	// After settledSynchronizations without changes, external-dns has nothing left to do.
@@ -130,7 +130,19 @@ func (s *Simulation) start(f *config.File) error {
 		return err
 	}
 	go func() { _ = s.Watcher().Run(s.ctx) }() // it returns no error when ctx ends
+	// If the sources do not follow from the objects, both programs read a cluster at the same time.
+	started := make(chan error, 1)
+	if s.settings.Manifests == nil && len(f.Filters.Sources) > 0 {
+		go func() { started <- s.UpdateExternalDNS() }()
+	} else {
+		started <- nil
+	}
 	if err := s.waitForObjects(); err != nil {
+		s.cancel()
+		<-started
+		return err
+	}
+	if err := <-started; err != nil {
 		return err
 	}
 	return s.UpdateExternalDNS()

@@ -68,6 +68,8 @@ func Run(ctx context.Context, version string, args []string, stdin io.Reader, st
 	if err != nil || in == nil {
 		return err
 	}
+	restoreCollector := collectLessOften()
+	defer restoreCollector()
 	limited, cancel := context.WithTimeout(ctx, own.Timeout)
 	defer cancel()
 	// The plan has the reason for each name that fails, so the webhook's log would only repeat it.
