@@ -1,6 +1,7 @@
 package main
 
 import (
+	"regexp"
 	"strings"
 	"testing"
 )
@@ -22,4 +23,15 @@ func TestPlanShowsProperties(t *testing.T) {
 			status: 2, want: "alias=true|!CNAME",
 		},
 	})
+}
+
+func TestExplainShowsProperties(t *testing.T) {
+	config := tempFile(t, "views.yaml", strings.Replace(viewWith(""), "memory: {}", "route53: {}", 1))
+	objects := tempFile(t, "www.yaml", ingressOf("a/www", "dns/set-identifier: blue, dns/webhook-aws-weight: '7'", "nginx"))
+	d := startDemo(t, "--config="+config, "--file="+objects)
+	d.waitForText(t, " --url=")
+	out, err := runCommand(t, "explain", "www.example.org", "--wait=30s", regexp.MustCompile(`--url=\S+`).FindString(d.screen.String()))
+	if err != nil || !strings.Contains(out, "weight=7") {
+		t.Errorf("got %s (%v), want the weight", out, err)
+	}
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/spokedns/spokedns/webhook/backend"
@@ -52,7 +53,7 @@ func changedSettings(before, after []view.Record) string {
 // differences returns the old and the new value of the TTL and of each property, if they differ.
 func differences(before, after view.Record) (all []string) {
 	if before.TTL != after.TTL {
-		all = append(all, fmt.Sprintf("TTL %d → %d", before.TTL, after.TTL))
+		all = append(all, "TTL "+ttl(before)+" → "+ttl(after))
 	}
 	both := map[string]string{}
 	maps.Copy(both, before.Properties)
@@ -64,6 +65,14 @@ func differences(before, after view.Record) (all []string) {
 		}
 	}
 	return all
+}
+
+// ttl describes the TTL of a record. With 0, the DNS service chooses it.
+func ttl(r view.Record) string {
+	if r.TTL == 0 {
+		return "not set"
+	}
+	return strconv.FormatInt(r.TTL, 10)
 }
 
 // property describes the value of a property. It quotes values that are empty, or have spaces or control characters.
@@ -87,7 +96,7 @@ func values(records []view.Record) string {
 	return strings.Join(parts, ", ")
 }
 
-// describe returns, for example, "CNAME lb.example.net (blue, aws/weight=100)" with the named properties. It omits the type of IP addresses.
+// describe returns, for example, "CNAME lb.example.net (blue, aws/weight=100)" with the named properties. IP addresses have no type.
 func describe(r view.Record, properties []string) string {
 	text := strings.Join(r.Values, ", ")
 	hasIPAddresses := (r.Type == "A" || r.Type == "AAAA") && r.Properties[backend.AttrAlias] != "true"
