@@ -18,6 +18,7 @@ func TestPlanSelectsTheReleaseThatWillRun(t *testing.T) {
 	wantPlan(t, objects, like("v0.24.0", "webhook"), 2, "+ www.", "!listener.")
 	wantPlan(t, objects, like("v0.22.0", "aws"), 2, "+ www.", "!listener.", "planned for v0.24")
 	wantPlan(t, objects, append(like("v0.22.0", "webhook"), "--diff="+release("v0.22.0", "aws")), 0, "2 unchanged")
+	wantPlan(t, objects, append(like("v0.24.0", "webhook"), "--diff="+release("v0.22.0", "aws")), 2, "- listener.")
 }
 
 func TestPlanNamesWhatTheLatestReleaseRejects(t *testing.T) {

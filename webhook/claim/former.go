@@ -102,6 +102,14 @@ func (x *Index) Deselect(object Ref) {
 	add(&x.former, event{object, wasDeselected}, time.Now())
 }
 
+// ForgetFormer forgets the former states of all claims, for a caller that knows that external-dns has read the current objects.
+func (x *Index) ForgetFormer() {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	x.last = nil
+	x.former = former{table: newTable[uint64, int64]()}
+}
+
 // expire removes the entries that are older than formerRetention, at most once a minute. It reports whether it has replaced the table.
 func (f *former) expire(now time.Time) bool {
 	if f.nextExpiry.IsZero() || now.Before(f.nextExpiry) {
