@@ -122,6 +122,18 @@ type Adjuster interface {
 	Adjust(ctx context.Context, zone string, sets []RRset) ([]RRset, error)
 }
 
+// ZoneFinder is implemented by backends whose service has a list of its zones.
+type ZoneFinder interface {
+	// FindZones returns the zones that the settings allow and whose names are selected. It never returns a partial list.
+	FindZones(ctx context.Context, selects func(name string) bool) ([]HostedZone, error)
+}
+
+// HostedZone is a zone of a service.
+type HostedZone struct {
+	Name string // canonical
+	ID   string // the same for all backends that reach this zone, and different for any other zone
+}
+
 // Closer is implemented by backends that hold connections or goroutines.
 type Closer interface{ Close() error }
 

@@ -25,3 +25,9 @@ func Decide(current *RRset, c Change) (write bool, err error) {
 	}
 	return false, ErrConflict
 }
+
+// Coexist reports whether a name can have records of both types. flattened is true for the apex of a service that Limits.Flattens.
+func Coexist(a, b string, flattened bool) bool {
+	isAddress := func(typ string) bool { return typ == "A" || typ == "AAAA" }
+	return (a == "CNAME") == (b == "CNAME") || (flattened && !isAddress(a) && !isAddress(b))
+}

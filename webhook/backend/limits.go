@@ -37,6 +37,10 @@ func (l Limits) HasAttr(name string) bool {
 	return slices.Contains(l.Attrs, name) || slices.Contains(l.Attrs, AnyAttr)
 }
 
+// Flattens reports whether the service allows a CNAME at the zone apex. It then answers with the addresses of the target, so that the apex
+// can have records of other types than A and AAAA, too.
+func (l Limits) Flattens() bool { return slices.Contains(l.ApexTypes, "CNAME") }
+
 // Atomicity is the largest group of changes that a service applies atomically.
 type Atomicity string
 

@@ -21,7 +21,7 @@ type (
 // stored is what Azure stores of a record set in addition to the RRset.
 type stored struct {
 	etag     string             // ETag from the last read or write of the record set
-	metadata map[string]*string // set by other programs; an update keeps it
+	metadata map[string]*string // without Config.Tags, an update keeps it
 }
 
 // Batches implements hosted.Service.
@@ -75,6 +75,8 @@ func (w writer) Send(ctx context.Context, edits []edit) (err error) {
 		switch {
 		case after.Set == nil: // an empty record set is restored
 			after.Set = &backend.RRset{Key: after.Key}
+		case w.service.config.Tags:
+			e.After.Raw.metadata = metadataOf(after.Set)
 		case e.Before != nil:
 			e.After.Raw.metadata = e.Before.Raw.metadata
 		}

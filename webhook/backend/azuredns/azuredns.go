@@ -55,6 +55,7 @@ func open(c Config, observe apicall.Observer, log *slog.Logger, getenv func(stri
 	if err != nil {
 		return nil, err
 	}
+	client.managesTags = c.Tags
 	s := &service{config: c, client: client, transport: transport, log: log}
 	s.Zones = hosted.NewZones(c.ZoneCache, s.list, s.choose)
 	isPrivate := func(zone string) bool { return s.Found(zone).kind == private }

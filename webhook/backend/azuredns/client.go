@@ -31,6 +31,7 @@ const (
 type client struct {
 	*arm.Client // for lists
 	singles     map[apiService]recordSetClient
+	managesTags bool // see Config.Tags
 }
 
 // connect returns a client. It does no network I/O.
@@ -71,7 +72,7 @@ func (c Config) connect(transport policy.Transporter, observe apicall.Observer) 
 		return nil, err
 	}
 	singles, err := c.recordSetClients(credential, options)
-	return &client{lists, singles}, err
+	return &client{Client: lists, singles: singles}, err
 }
 
 // rejectPages rejects successful responses that are a web page, for example the login page of a proxy. If no content is expected, the SDK

@@ -18,6 +18,8 @@ type Config struct {
 	Zones          []string `yaml:"zones"          name:"zones"           help:"Resource ids of zones that the search does not find, or finds twice." placeholder:"ID"`
 	Type           string   `yaml:"type"           name:"type"            help:"Kind of zones to search: public or private; default: both, and of two with one name the public one." placeholder:"TYPE"`
 
+	Tags bool `yaml:"tags" name:"tags" help:"Set the metadata of our record sets from the annotation azure-tags, and remove their other metadata."`
+
 	Auth Auth `yaml:"auth" embed:"" prefix:"auth-"`
 
 	Cloud     string          `yaml:"cloud"     name:"cloud"     env:"AZURE_ENVIRONMENT"    help:"AzurePublic, AzureChina, AzureUSGovernment, or Custom with endpoint and authority." placeholder:"NAME"`
@@ -69,6 +71,9 @@ func (c Config) Places() []string {
 		c.Cloud, c.Endpoint, c.Type, c.Subscriptions, c.ResourceGroups, c.Zones, c.Auth.ClientID, c.Auth.ManagedIdentityClientID,
 	})}
 }
+
+// FindsZones marks that the backend implements backend.ZoneFinder.
+func (Config) FindsZones() {}
 
 // Validate reports every wrong setting as a *setting.Error. It reads no files and does no network I/O.
 func (c Config) Validate() error {

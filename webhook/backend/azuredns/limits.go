@@ -1,6 +1,7 @@
 package azuredns
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -33,6 +34,9 @@ func (c Config) limits(isPrivate func(zone string) bool) backend.Limits {
 		MaxText:    c.maxText(),
 		Atomic:     backend.AtomicRRset,
 	}
+	if c.Tags {
+		l.Attrs = []string{attrTags}
+	}
 	if c.Type == string(private) {
 		l.Types = slices.DeleteFunc(l.Types, func(t string) bool { return t == "NS" })
 		l.Missing["NS"] = "Azure Private DNS has no NS records"
@@ -43,7 +47,7 @@ func (c Config) limits(isPrivate func(zone string) bool) backend.Limits {
 		if r.Type == "NS" && isPrivate(zone) {
 			return errors.New("a private zone has no NS records")
 		}
-		return refuse(zone, r, l.MaxText)
+		return cmp.Or(checkTags(r), refuse(zone, r, l.MaxText))
 	}
 	return l
 }

@@ -93,7 +93,7 @@ func (c *client) list(ctx context.Context, z zoneID) (records []record, err erro
 	}
 	for _, s := range found {
 		if r, ok := z.record(s); ok {
-			records = append(records, r)
+			records = append(records, c.withTags(r))
 		}
 	}
 	return records, nil
@@ -109,7 +109,7 @@ func (c *client) get(ctx context.Context, z zoneID, key backend.Key) (*record, e
 		return nil, err
 	}
 	r, _ := z.record(s)
-	return &r, nil
+	return new(c.withTags(r)), nil
 }
 
 // recordSet returns a record set as Azure sends it.

@@ -19,6 +19,38 @@ type zoneList struct {
 	denied error // set if a list request was forbidden, so that zones can be missing
 }
 
+// FindZones implements backend.ZoneFinder.
+func (b *Backend) FindZones(ctx context.Context, selects func(name string) bool) (found []backend.HostedZone, _ error) {
+	var zones []zoneID
+	for _, id := range b.service.config.Zones {
+		if z, err := parseZoneID(id); err == nil {
+			zones = append(zones, z)
+		}
+	}
+	for _, k := range b.service.kinds() {
+		listed, err := b.service.List(ctx, string(k))
+		if err = cmp.Or(err, listed.denied); err != nil {
+			return nil, fmt.Errorf("azuredns: find zones: %w", err)
+		}
+		zones = append(zones, listed.zones...)
+	}
+	for _, z := range zones {
+		isPreferred := func(earlier backend.HostedZone) bool { return earlier.Name == z.name } // as in choose
+		if selects(z.name) && !slices.ContainsFunc(found, isPreferred) {
+			found = append(found, backend.HostedZone{Name: z.name, ID: b.service.config.Endpoint + strings.ToLower(z.id)})
+		}
+	}
+	return found, nil
+}
+
+// kinds returns the kinds of zones that are searched, the preferred one first.
+func (s *service) kinds() []kind {
+	if s.config.Type != "" {
+		return []kind{kind(s.config.Type)}
+	}
+	return []kind{public, private}
+}
+
 // choose returns the zone whose ID is in the settings, or the only one of this name. Public zones are preferred to private ones. Two zones
 // of a kind are an error that names both.
 func (s *service) choose(_ context.Context, name string, list func(id string) (zoneList, error)) (zoneID, error) {
@@ -31,12 +63,8 @@ func (s *service) choose(_ context.Context, name string, list func(id string) (z
 		return zoneID{}, &backend.Error{Kind: backend.Rejected, Err: errors.New(
 			"it is not in the setting zones; add its resource ID there, or specify the subscriptions to search")}
 	}
-	kinds := []kind{public, private}
-	if s.config.Type != "" {
-		kinds = []kind{kind(s.config.Type)}
-	}
 	var denied error
-	for _, k := range kinds {
+	for _, k := range s.kinds() {
 		all, err := list(string(k))
 		if err != nil {
 			return zoneID{}, err

@@ -109,6 +109,7 @@ func (q *adjustRequest) result(d *delivery) ([]backend.RRset, error) {
 		}
 		got[r.Key] = true
 		converted[nameKeyOf(r.Key)] = converted[nameKeyOf(r.Key)] || same < 0
+		r = q.backend.config.withoutUnread(r, existing.sets)
 		out = append(out, q.backend.stored.formOf(existing.find(r.Key), r))
 	}
 	var errs []error

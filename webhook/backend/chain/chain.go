@@ -9,6 +9,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -97,14 +98,19 @@ func limits(c Config) backend.Limits {
 	for _, typ := range c.Types {
 		delete(missing, typ)
 	}
+	var apexTypes []string
+	if c.Provider == "cloudflare" || c.Provider == "pdns" { // the first flattens a CNAME, and the second writes an ALIAS
+		apexTypes = slices.DeleteFunc(slices.Clone(c.Types), func(typ string) bool { return typ == "NS" })
+	}
 	return backend.Limits{
-		Types:    c.Types,
-		Missing:  missing,
-		Wildcard: true,
-		SetIDs:   true,
-		Attrs:    []string{backend.AnyAttr},
-		Atomic:   backend.AtomicRRset,
-		Unshared: "the protocol of external-dns's webhooks has no conditional changes, so the records of a cluster could be lost",
+		ApexTypes: apexTypes,
+		Types:     c.Types,
+		Missing:   missing,
+		Wildcard:  true,
+		SetIDs:    true,
+		Attrs:     []string{backend.AnyAttr},
+		Atomic:    backend.AtomicRRset,
+		Unshared:  "the protocol of external-dns's webhooks has no conditional changes, so the records of a cluster could be lost",
 	}
 }
 

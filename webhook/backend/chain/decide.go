@@ -63,7 +63,8 @@ func (a *applyCall) decideUnit(u *unit) []*backend.Error {
 	}
 	if len(refused) == 0 {
 		for _, w := range u.writes {
-			if w.New != nil && !hasValidAlias(u, a.existing.at(w.New.Name), w.New.Name) {
+			flattened := w.Key().Name == a.zone && a.backend.limits.Flattens()
+			if w.New != nil && !hasValidAlias(u, a.existing.at(w.New.Name), w.New.Name, flattened) {
 				refused = append(refused, &backend.Error{Kind: backend.Conflict, Key: w.Key(), Err: backend.ErrAlone})
 			}
 		}
@@ -105,8 +106,8 @@ func (a *applyCall) decideChange(c *backend.Change, current *backend.RRset) (nee
 	return needed, backend.Conflict, err
 }
 
-// hasValidAlias reports whether a name with existing RRsets has no CNAME after the unit's writes, or only a CNAME.
-func hasValidAlias(u *unit, existing []backend.RRset, name string) bool {
+// hasValidAlias reports whether a name with existing RRsets has no CNAME after the unit's writes, or nothing that excludes one.
+func hasValidAlias(u *unit, existing []backend.RRset, name string, flattened bool) bool {
 	after := map[backend.Key]bool{}
 	for _, r := range existing {
 		after[r.Key] = true
@@ -122,7 +123,7 @@ func hasValidAlias(u *unit, existing []backend.RRset, name string) bool {
 		case !exists:
 		case key.Type == "CNAME":
 			aliases++
-		default:
+		case !backend.Coexist("CNAME", key.Type, flattened):
 			others++
 		}
 	}

@@ -27,6 +27,29 @@ func (m managedZone) String() string {
 	return fmt.Sprintf("managed zone %s/%s (%s, id %s)", m.project, m.name, cmp.Or(m.special, m.visibility), m.id)
 }
 
+// FindZones implements backend.ZoneFinder.
+func (b *Backend) FindZones(ctx context.Context, selects func(name string) bool) (found []backend.HostedZone, _ error) {
+	failure := func(err error) error {
+		return &backend.Error{Kind: classify(err).kind(), Op: "clouddns: find zones", Err: explain(err, nil, backend.Key{})}
+	}
+	projects, err := b.service.projects(ctx)
+	if err != nil {
+		return nil, failure(err)
+	}
+	for _, project := range projects {
+		zones, err := b.service.List(ctx, project)
+		if err != nil {
+			return nil, failure(fmt.Errorf("project %s: %w", project, err))
+		}
+		for _, m := range zones {
+			if b.service.eligible(m) && selects(m.dnsName) {
+				found = append(found, backend.HostedZone{Name: m.dnsName, ID: b.service.config.Endpoint + "/projects/" + project + "/" + m.name})
+			}
+		}
+	}
+	return found, nil
+}
+
 // choose returns the managed zone of a name. If the settings allow several, that is an error, never a guess.
 func (s *service) choose(ctx context.Context, name string, list func(project string) ([]managedZone, error)) (managedZone, error) {
 	projects, err := s.projects(ctx)
@@ -51,7 +74,8 @@ func (s *service) choose(ctx context.Context, name string, list func(project str
 		return eligible[0], nil
 	case len(eligible) > 1:
 		return managedZone{}, &backend.Error{Kind: backend.Rejected, Err: fmt.Errorf(
-			"%d managed zones have this name: %s; choose one with visibility: public or private, or with managedZones: [%s]",
+			"%d managed zones have this name: %s; choose one with visibility: public or private, or with managedZones: [%s]. "+
+				"If you need neither, exclude the name in domainFilter",
 			len(eligible), joined(eligible), eligible[0].id)}
 	case len(named) > 0:
 		err = fmt.Errorf("no managed zone of this name can be used: there is %s, but the settings require %s", joined(named), s.allowed())

@@ -53,6 +53,9 @@ func (z *zone) Form(c backend.Change) (backend.Change, error) {
 	return write.Formed(z.limits, z.name, c)
 }
 
+// Flattens implements write.Flattener.
+func (z *zone) Flattens(name string) bool { return name == z.name && z.limits.Flattens() }
+
 // Encode implements write.Service.
 func (z *zone) Encode(*backend.RRset) raw { return raw{} }
 

@@ -36,6 +36,9 @@ func (b *Backend) Adjust(_ context.Context, zone string, sets []backend.RRset) (
 
 // adjust is Adjust for one RRset.
 func (b *Backend) adjust(zone string, r backend.RRset, inSets map[backend.Key]bool, types func(string) []string) ([]backend.RRset, error) {
+	if err := checkOnlyZone(r, b.account.Found(zone).id); err != nil {
+		return nil, err
+	}
 	aliases, err := b.aliases(zone, r, types)
 	if err != nil {
 		return nil, err
@@ -72,6 +75,9 @@ func (b *Backend) aliases(zone string, r backend.RRset, typesOf func(name string
 	if endpoint := strings.TrimPrefix(target, r.Name+"."); zoneIn(bucketZones, endpoint) != "" {
 		types, target = types[:1], endpoint
 	}
+	if only := r.Attrs[attrAlias]; isAliasType(only) {
+		types = []string{only}
+	}
 	var out []backend.RRset
 	for _, typ := range types {
 		a := r
@@ -89,11 +95,16 @@ func (b *Backend) becomesAlias(zone string, r backend.RRset) (bool, error) {
 	if r.Type != "CNAME" || len(r.Values) != 1 || b.forms.staysCNAME(zone, r) {
 		return false, nil
 	}
-	if given, ok := r.Attrs[attrAlias]; ok {
+	if given, ok := r.Attrs[attrAlias]; isAliasType(given) {
+		return true, nil
+	} else if ok {
 		return parseBool(attrAlias, given)
 	}
 	return isService(r.Name, r.Values[0]) && !b.forms.PreferCNAME, nil
 }
+
+// isAliasType reports whether a value of the property alias requests an alias of only one type.
+func isAliasType(value string) bool { return value == "A" || value == "AAAA" }
 
 // typesOf returns a function that returns which of the types A and AAAA a name has in sets. If it has neither, the last listing counts.
 func (b *Backend) typesOf(zone string, sets []backend.RRset) func(name string) []string {

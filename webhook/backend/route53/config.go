@@ -58,6 +58,9 @@ func (c Config) Places() []string {
 	})}
 }
 
+// FindsZones marks that the backend implements backend.ZoneFinder.
+func (Config) FindsZones() {}
+
 // Validate reports every wrong setting as a *setting.Error. It reads no files and does no network I/O.
 func (c Config) Validate() error {
 	var errs setting.Errors

@@ -30,6 +30,7 @@ func (f forms) attrs(zone string, r backend.RRset) (backend.RRset, error) {
 		r.Attrs = nil
 		return r, nil
 	}
+	r = withOwnAttributes(r)
 	out := map[string]string{}
 	chosen, err := routing(r, out)
 	if err != nil {

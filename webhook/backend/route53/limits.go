@@ -38,7 +38,7 @@ func limits(f forms) backend.Limits {
 		},
 		Wildcard:   true,
 		SetIDs:     true,
-		Attrs:      attributes(),
+		Attrs:      append(attributes(), providerAttributes()...),
 		DefaultTTL: f.DefaultTTL,
 		MaxValues:  maxValues,
 		MaxText:    maxText,

@@ -8,6 +8,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"sync/atomic"
 
 	service "github.com/aws/aws-sdk-go-v2/service/route53"
 	"github.com/aws/aws-sdk-go-v2/service/route53/types"
@@ -80,6 +81,8 @@ type account struct {
 	client *clienttls.Followed[*service.Client]
 	log    *slog.Logger
 	tags   *listing.Cache[map[string]map[string]string] // tags by zone ID; the cache key is a list of zone IDs
+
+	selected atomic.Pointer[[]string] // the IDs of the zones whose tags FindZones has read
 }
 
 // Classify implements hosted.Service. A zone that does not exist is searched again next time.

@@ -39,6 +39,23 @@ func (a *account) isPrivate(name string) bool {
 	return a.config.ZoneType == typePrivate || a.config.VPC != "" || a.Found(name).private
 }
 
+// FindZones implements backend.ZoneFinder.
+func (b *Backend) FindZones(ctx context.Context, selects func(name string) bool) (found []backend.HostedZone, _ error) {
+	zones, err := b.account.List(ctx, "")
+	zones = slices.DeleteFunc(slices.Clone(zones), func(z hostedZone) bool { return !selects(z.name) })
+	if err == nil && len(b.account.config.ZoneTags) > 0 {
+		b.account.selected.Store(new(idsOf(zones)))
+		zones, err = b.account.tagged(ctx, zones)
+	}
+	if err != nil {
+		return nil, &backend.Error{Kind: kindOf(err), Op: "route53: find zones", Err: plain(err)}
+	}
+	for _, z := range zones {
+		found = append(found, backend.HostedZone{Name: z.name, ID: b.account.config.Endpoint + "/hostedzone/" + z.id})
+	}
+	return found, nil
+}
+
 // choose returns the only hosted zone of a name that the settings allow.
 func (a *account) choose(ctx context.Context, name string, list func(id string) ([]hostedZone, error)) (hostedZone, error) {
 	all, err := list("")
@@ -67,7 +84,9 @@ func (a *account) choose(ctx context.Context, name string, list func(id string) 
 	}
 	slices.Sort(texts)
 	return hostedZone{}, &backend.Error{Kind: backend.Rejected, Err: fmt.Errorf(
-		"there are %d hosted zones of this name: %s; choose one by zoneIDs, zoneType, zoneTags or vpc", len(found), strings.Join(texts, ", "))}
+		"there are %d hosted zones of this name: %s; choose one by zoneIDs, zoneType, zoneTags or vpc, and use a view for each. "+
+			"If you need neither, exclude the name in domainFilter",
+		len(found), strings.Join(texts, ", "))}
 }
 
 // filters describes the settings that exclude hosted zones.
@@ -187,11 +206,13 @@ func appendZone(all []hostedZone, z *types.HostedZone) []hostedZone {
 
 // tagged returns the zones that have all tags of the settings.
 func (a *account) tagged(ctx context.Context, zones []hostedZone) ([]hostedZone, error) {
-	ids := make([]string, len(zones))
-	for i, z := range zones {
-		ids[i] = z.id
+	ids := idsOf(zones)
+	if selected := a.selected.Load(); selected != nil && len(ids) > 0 {
+		isOther := func(id string) bool { return !slices.Contains(*selected, id) }
+		if !slices.ContainsFunc(ids, isOther) {
+			ids = *selected // their tags are already cached
+		}
 	}
-	slices.Sort(ids)
 	type tagsByID = map[string]map[string]string
 	tags, err := a.tags.Get(ctx, strings.Join(ids, " "), func(ctx context.Context, _ tagsByID) (tagsByID, error) {
 		return a.listTags(ctx, ids)
@@ -206,6 +227,14 @@ func (a *account) tagged(ctx context.Context, zones []hostedZone) ([]hostedZone,
 			return !ok || exact && has != value
 		})
 	}), nil
+}
+
+func idsOf(zones []hostedZone) (ids []string) {
+	for _, z := range zones {
+		ids = append(ids, z.id)
+	}
+	slices.Sort(ids)
+	return ids
 }
 
 func (a *account) listTags(ctx context.Context, ids []string) (map[string]map[string]string, error) {

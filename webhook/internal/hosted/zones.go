@@ -70,6 +70,12 @@ func (z *Zones[Z, L]) Find(ctx context.Context, name string) (Z, error) {
 	}
 }
 
+// List returns one of the lists, from the cache if possible.
+func (z *Zones[Z, L]) List(ctx context.Context, id string) (L, error) {
+	l, err := z.list(ctx, id, z.oldest.Load())
+	return l.list, err
+}
+
 // Found returns the zone that Find last returned for a name, or the zero value.
 func (z *Zones[Z, L]) Found(name string) Z {
 	z.mu.Lock()

@@ -61,7 +61,7 @@ func (u *unit[R]) plan(s *ZoneState[R], service Service[R]) (doubts []backend.Ke
 		if e.After == nil || u.conflict != nil {
 			continue
 		}
-		if other, err := checkNeighbors(*e.After, drafts[e.After.Name]); err != nil {
+		if other, err := checkNeighbors(*e.After, drafts[e.After.Name], flattens(service, e.After.Name)); err != nil {
 			u.conflict = &conflict{e.After.Key, err}
 			if _, fresh := s.at(other.Name); !fresh {
 				doubts = append(doubts, other)
@@ -131,17 +131,25 @@ func find[R any](records []Record[R], key backend.Key) *Record[R] {
 
 // checkNeighbors returns an error if a record set cannot exist beside another one of its name: a CNAME must be alone (RFC 1034 §3.6.2), and
 // each type has either one record set without a set identifier, or several record sets with set identifiers.
-func checkNeighbors[R any](r Record[R], records []Record[R]) (other backend.Key, err error) {
+func checkNeighbors[R any](r Record[R], records []Record[R], flattened bool) (other backend.Key, err error) {
 	for _, o := range records {
 		switch {
 		case o.Set == nil && o.Foreign == nil:
-		case (r.Type == "CNAME") != (o.Type == "CNAME"):
+		case !backend.Coexist(r.Type, o.Type, flattened):
 			return o.Key, &besideCNAME{o.Key}
 		case r.Type == o.Type && (r.SetID == "") != (o.SetID == ""):
 			return o.Key, errMixed
 		}
 	}
 	return other, nil
+}
+
+// Flattener is implemented by a Service that can flatten a CNAME. See backend.Limits.Flattens.
+type Flattener interface{ Flattens(name string) bool }
+
+func flattens[R any](service Service[R], name string) bool {
+	f, ok := service.(Flattener)
+	return ok && f.Flattens(name)
 }
 
 // besideCNAME is backend.ErrAlone with the other record.

@@ -1,0 +1,42 @@
+package chain
+
+import (
+	"maps"
+	"slices"
+	"testing"
+
+	"github.com/spokedns/spokedns/webhook/backend"
+)
+
+func TestPropertiesThatAProviderDoesNotReadAreRemoved(t *testing.T) {
+	const older = "external-dns.alpha.kubernetes.io/cloudflare-proxied"
+	for _, c := range []struct {
+		provider, listed string
+		want             []string
+	}{
+		{"cloudflare", cloudflareProxied, []string{cloudflareProxied}},
+		{"cloudflare", older, []string{older}},
+		{"pdns", "", nil},
+		{"", "", []string{"aws/weight", cloudflareProxied, older}},
+	} {
+		requested := backend.RRset{Attrs: map[string]string{"aws/weight": "1", cloudflareProxied: "true", older: "true"}}
+		got := Config{Provider: c.provider}.withoutUnread(requested, []backend.RRset{{Attrs: map[string]string{c.listed: "false"}}})
+		if !slices.Equal(slices.Sorted(maps.Keys(got.Attrs)), c.want) {
+			t.Errorf("provider %q, which lists %q: got %v, want %v", c.provider, c.listed, got.Attrs, c.want)
+		}
+	}
+}
+
+func TestAFlattenedCNAMEOnlyExcludesAddresses(t *testing.T) {
+	cname := backend.RRset{Key: backend.Key{Name: "example.org", Type: "CNAME"}, Values: []string{"example.net"}}
+	limits := Config{Provider: "cloudflare"}.Limits()
+	if err := limits.Check("example.org", cname); err != nil {
+		t.Error(err)
+	}
+	for typ, want := range map[string]bool{"MX": true, "TXT": true, "A": false} {
+		existing := []backend.RRset{cname, {Key: backend.Key{Name: cname.Name, Type: typ}}}
+		if got := hasValidAlias(&unit{}, existing, cname.Name, limits.Flattens()); got != want {
+			t.Errorf("a CNAME beside %s is valid: %t, want %t", typ, got, want)
+		}
+	}
+}
