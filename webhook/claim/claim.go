@@ -148,6 +148,9 @@ type Claim struct {
 	// HostProperties are the settings for the webhook in a DNSEndpoint, by host and by the name that external-dns passes on, such as
 	// "webhook/target". It is nil for other kinds.
 	HostProperties map[string]map[string]string
+	// ProviderProperties are the settings for other providers in a DNSEndpoint, such as "aws/weight", by host. external-dns does not pass
+	// them on to a webhook.
+	ProviderProperties map[string][]Property
 	// Others are the values of records other than addresses and CNAMEs, by host, each with its type: "TXT v=spf1 -all". Only a DNSEndpoint
 	// has them.
 	Others map[string][]string
@@ -169,6 +172,9 @@ type Claim struct {
 	// Unknown is why the class could not be determined, such as "gateway infra/public: forbidden". It is empty if the class is known.
 	Unknown string
 }
+
+// Property is a setting for one record of a host.
+type Property struct{ Type, SetID, Name, Value string }
 
 // Gateway is a Gateway of the Gateway API that serves a Route, or a Gateway of Istio.
 type Gateway struct {

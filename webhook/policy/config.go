@@ -18,7 +18,7 @@ type Config struct {
 // View is one audience with its own zones and rules, such as "public" or "internal".
 type View struct {
 	Name  string        `yaml:"name" help:"name of the view; with several views it becomes part of set identifiers"`
-	Zones []string      `yaml:"zones" help:"zones to publish into; backend chain can find them itself"`
+	Zones []string      `yaml:"zones" help:"zones to publish into; optional with zonesFrom, domainFilter, or backend chain"`
 	TTL   time.Duration `yaml:"ttl" help:"TTL of records that specify none; default: the backend's"`
 	Rules []Rule        `yaml:"rules" help:"the first matching rule applies; names that match no rule keep their own targets"`
 	// Addresses limits the addresses of all records, whatever the rules decide.

@@ -3,7 +3,6 @@ package policy
 import (
 	"cmp"
 	"slices"
-	"strings"
 
 	"sigs.k8s.io/external-dns/endpoint"
 
@@ -21,7 +20,7 @@ const (
 // if several share a record, and omits some properties since v0.22.
 func (p *publisher) properties(rc *rec, targets []string) endpoint.ProviderSpecific {
 	rewritten, requests := p.verdict.action == Rewrite && rc.address(), p.run.requests
-	if len(requests) == 0 || len(requests) == 1 && len(requests[0].claim.Annotations) == 0 {
+	if len(requests) == 0 || len(requests) == 1 && len(requests[0].claim.Annotations)+len(requests[0].claim.ProviderProperties) == 0 {
 		return withoutOverrides(rc.props, rewritten)
 	}
 	hasRecord := func(i int) bool {
@@ -30,7 +29,7 @@ func (p *publisher) properties(rc *rec, targets []string) endpoint.ProviderSpeci
 	var all endpoint.ProviderSpecific
 	for i := range requests {
 		if req := &requests[i]; !req.isLabelOnly() && hasRecord(i) {
-			all = append(all, p.propertiesOf(req.claim, rc)...)
+			all = slices.Concat(all, p.propertiesOf(req.claim, rc), p.run.fromDNSEndpoint(req.claim, rc))
 		}
 	}
 	var reported endpoint.ProviderSpecific
@@ -88,37 +87,6 @@ func (p *publisher) propertiesOf(c *claim.Claim, rc *rec) (all endpoint.Provider
 // labeledRequest returns the index of the request whose claim is in the record's label, or -1.
 func (p *publisher) labeledRequest(rc *rec) int {
 	return slices.IndexFunc(p.run.requests, func(req request) bool { return refIs(&req.claim.Ref, rc.labels[endpoint.ResourceLabelKey]) })
-}
-
-// fromAnnotations returns the properties that external-dns creates from an object's annotations, sorted by name. If both annotation
-// prefixes set a property, the value with the newer prefix comes first.
-func fromAnnotations(annotations map[string]string) endpoint.ProviderSpecific {
-	var out endpoint.ProviderSpecific
-	for _, prefix := range [...]string{newerPrefix, olderPrefix} {
-		for key, value := range annotations {
-			if name, ok := strings.CutPrefix(key, prefix); ok {
-				for _, property := range propertyNames(key, name, value) {
-					out = append(out, endpoint.ProviderSpecificProperty{Name: property, Value: value})
-				}
-			}
-		}
-	}
-	slices.SortStableFunc(out, func(a, b endpoint.ProviderSpecificProperty) int { return cmp.Compare(a.Name, b.Name) })
-	return out
-}
-
-// propertyNames returns the properties for an annotation. name is its key without the prefix.
-func propertyNames(key, name, value string) []string {
-	switch provider, attribute, found := strings.Cut(name, "-"); {
-	case name == propAlias && value == "true", name == propRecordType:
-		return []string{name}
-	case !found:
-	case provider == "cloudflare":
-		return []string{key, provider + "/" + attribute} // the Cloudflare provider reads the second name since v0.24
-	case provider == "webhook", provider == "aws", provider == "scw", provider == "coredns", name == "azure-tags":
-		return []string{provider + "/" + attribute}
-	}
-	return nil
 }
 
 // withoutOverrides removes the properties with overrides. For a rewritten record, it also removes alias, because that belongs to the

@@ -171,6 +171,9 @@ func (p *publisher) addresses(recs []rec) (err error) {
 	if why := p.run.unreadableRival(recs); why != "" {
 		return p.holdAddresses(recs, why)
 	}
+	if len(p.run.requests) > 1 && p.keepCurrentCNAME(recs, p.run.ownTargets(recs, "")) {
+		return nil
+	}
 	kind := ""
 	if eldest, others := p.run.oldestPublished(p.view, recs); len(others) > 0 {
 		kind, mixed, recs = eldest.claim.Kind, true, slices.Clone(recs)
@@ -239,15 +242,6 @@ func (p *publisher) validAnswer(a *answer) *answer {
 	return a
 }
 
-// oneTarget returns only the first target of a CNAME.
-func (p *publisher) oneTarget(hosts []string) []string {
-	if len(hosts) < 2 {
-		return hosts
-	}
-	p.addConflict("a CNAME has one target (RFC 2181 §10.1), so " + strings.Join(hosts[1:], ", ") + " is not published")
-	return hosts[:1]
-}
-
 func (p *publisher) addConflict(text string) {
 	if p.verdict.conflict != "" {
 		p.verdict.conflict += "; "
@@ -293,7 +287,11 @@ func (p *publisher) emit(rc *rec, typ string, targets []string, ttl endpoint.TTL
 	ep := p.run.newEndpoint(rc.ep)
 	ep.DNSName, ep.RecordType, ep.Targets, ep.RecordTTL = p.name, typ, targets, ttl
 	ep.SetIdentifier = p.setID(rc.id)
-	ep.Labels = p.labels(rc)
+	if typ == endpoint.RecordTypeCNAME && p.verdict.action == Keep && len(p.run.requests) > 1 {
+		ep.Labels = p.labelsOfCNAME(rc, targets[0])
+	} else {
+		ep.Labels = p.labels(rc)
+	}
 	ep.ProviderSpecific = p.properties(rc, targets)
 	p.run.out.Endpoints = append(p.run.out.Endpoints, ep)
 }

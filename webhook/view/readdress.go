@@ -165,7 +165,8 @@ func (a *addresses) changedEndpoints(pairs [][2]*claim.Claim, facts claim.Facts)
 // sameRecord reports whether an object has the same set identifiers and properties for a host as before. They can select other views, and
 // the endpoints of Readdress do not have them.
 func sameRecord(old, now *claim.Claim, host string) bool {
-	return slices.Equal(old.SetIDsOf(host), now.SetIDsOf(host)) && maps.Equal(old.HostProperties[host], now.HostProperties[host])
+	return slices.Equal(old.SetIDsOf(host), now.SetIDsOf(host)) && maps.Equal(old.HostProperties[host], now.HostProperties[host]) &&
+		slices.Equal(old.ProviderProperties[host], now.ProviderProperties[host])
 }
 
 // hasNewTargetAnnotation reports whether a target annotation was added to an object. It is not known yet whether external-dns reads

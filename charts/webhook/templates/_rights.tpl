@@ -103,7 +103,7 @@ annotations if it is not one of external-dns's defaults. */ -}}
 {{- $kinds = append $kinds (trimPrefix "istio-" .) -}}
 {{- else if eq . "traefik-proxy" -}}
 {{- $kinds = concat $kinds (list "ingressroute" "ingressroutetcp" "ingressrouteudp") -}}
-{{- else if and (has . (list "openshift-route" "contour-httpproxy")) (include "webhook.includesWithoutAddress" $) -}}
+{{- else if and (has . (list "openshift-route" "contour-httpproxy")) (include "webhook.readsOptionalKinds" $) -}}
 {{- $kinds = append $kinds (splitList "-" . | last) -}}
 {{- end -}}
 {{- end -}}
@@ -120,6 +120,14 @@ annotations if it is not one of external-dns's defaults. */ -}}
 {{- range .rules -}}
 {{- if .evenWithoutAddress -}}true{{- end -}}
 {{- end -}}
+{{- end -}}
+{{- end }}
+
+{{- /* "true" if the webhook needs the objects of OpenShift and Contour: for a rule, or for the annotations that a backend stores. */ -}}
+{{- define "webhook.readsOptionalKinds" -}}
+{{- include "webhook.includesWithoutAddress" . -}}
+{{- range include "webhook.views" . | fromJsonArray -}}
+{{- if regexMatch `^\{"(route53|chain)":|"tags":true` (toJson .backend) -}}true{{- end -}}
 {{- end -}}
 {{- end }}
 
@@ -218,7 +226,7 @@ annotations if it is not one of external-dns's defaults. */ -}}
 {{- if include "webhook.any" (list . "traefik-proxy") }}
 - {apiGroups: [traefik.io], resources: [ingressroutes, ingressroutetcps, ingressrouteudps], verbs: {{ $read }}}
 {{- end }}
-{{- if include "webhook.includesWithoutAddress" . }}
+{{- if include "webhook.readsOptionalKinds" . }}
 {{- if include "webhook.any" (list . "openshift-route") }}
 - {apiGroups: [route.openshift.io], resources: [routes], verbs: {{ $read }}}
 {{- end }}

@@ -55,6 +55,8 @@ func readDNSEndpoint(r *reader, m *meta, spec *dnsEndpointSpec, _ *ignoredPart) 
 		for _, p := range e.Properties {
 			if strings.HasPrefix(p.Name, "webhook/") {
 				setProperty(c, h, p.Name, p.Value)
+			} else if strings.Contains(p.Name, "/") {
+				addProviderProperty(c, h, claim.Property{Type: intern(e.RecordType), SetID: e.SetID, Name: intern(p.Name), Value: p.Value})
 			}
 		}
 	}
@@ -92,4 +94,11 @@ func setProperty(c *claim.Claim, host, name, value string) {
 	if before, ok := properties[name]; !ok || value < before {
 		properties[intern(name)] = value
 	}
+}
+
+func addProviderProperty(c *claim.Claim, host string, p claim.Property) {
+	if c.ProviderProperties == nil {
+		c.ProviderProperties = map[string][]claim.Property{}
+	}
+	c.ProviderProperties[host] = append(c.ProviderProperties[host], p)
 }

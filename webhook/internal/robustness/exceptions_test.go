@@ -31,6 +31,7 @@ func exceptions() []exception {
 		{"incomplete object", []property{noGap}, (*run).isDroppedBesideIncomplete},
 		{"incomplete object", []property{noGap}, (*run).lostForLong},
 		{"incomplete object", []property{noGap}, (*run).hasRouterWithoutTarget},
+		{"incomplete object", []property{noEffect}, (*run).hasLostExcludedAddress},
 		{"no ownership records", []property{noEffect}, (*run).mayBeRecordOfExcluded},
 		{"no ownership records", []property{truthful}, (*run).mayBeUnmanaged},
 		{"kept name follows its target", []property{noLeak, truthful}, (*run).followsTarget},
@@ -41,6 +42,7 @@ func exceptions() []exception {
 		{"partly known object", []property{noGap}, (*run).isUntraceable},
 		{"former objects", []property{noGap, noLeak, truthful, noEffect}, (*run).restartedWhileBehind},
 		{"former objects", []property{noGap, noLeak, truthful}, (*run).reloadedWithFormerObjects},
+		{"former objects", []property{noLeak, truthful}, (*run).reloadedWhileBehind},
 		{"former objects", []property{noGap}, (*run).isDroppedBeforeItsSuccessor},
 		{"filtered object", []property{truthful}, (*run).mayBeJustFiltered},
 		{"contested name", []property{noGap, noLeak, noMemory, truthful}, (*run).hasYoungerOwner},
@@ -50,6 +52,7 @@ func exceptions() []exception {
 		{"record of another program", []property{excludedWins}, (*run).isRestoredAgain},
 		{"conflicting records", []property{noMemory}, (*run).hasAliasConflict},
 		{"conflicting records", []property{inAddresses, noGap, noLeak, noMemory, truthful, noEffect, independence}, (*run).hasMixedSetIDs},
+		{"conflicting records", []property{noLeak, noMemory, truthful, noEffect, independence}, (*run).hasSeveralCNAMEs},
 		{"recovering address", []property{noLeak}, (*run).hasUnreadyObjects},
 		{"recovering address", []property{truthful, noEffect, independence}, (*run).isRecovering},
 		{"filtered object", []property{noEffect}, (*run).hasUnknownFilter},
@@ -304,6 +307,13 @@ func (r *run) hasExcludedObject(at name) bool {
 	})
 }
 
+// hasLostExcludedAddress reports whether an object of a name has lost the address by which a rule excludes it.
+func (r *run) hasLostExcludedAddress(at name) bool {
+	return r.Exclusion == byAddressRule && r.lately(0, func(m moment) bool {
+		return slices.ContainsFunc(m.requesting(at.host), func(o object) bool { return o.Excluded && m.lost(o.Name) })
+	})
+}
+
 // hasRouterWithoutTarget reports whether a router has lost its annotation target, and is therefore decided like one that never had it.
 func (r *run) hasRouterWithoutTarget(at name) bool {
 	return r.lately(0, func(m moment) bool {
@@ -348,6 +358,16 @@ func (r *run) hasAliasConflict(at name) bool {
 		return webhook.explain(m.config, at.server, at.host).State == view.Refused
 	}
 	return slices.ContainsFunc(m.requesting(at.host), func(o object) bool { return o.Text != "" }) && slices.ContainsFunc(r.replicas, refused)
+}
+
+// hasSeveralCNAMEs reports whether the kept objects of a name request different CNAMEs. It then stays with the one that has it.
+func (r *run) hasSeveralCNAMEs(at name) bool {
+	hasRivals := func(s *settled) bool {
+		isCNAME := slices.ContainsFunc(s.records[at], func(record backend.RRset) bool { return record.Type == "CNAME" })
+		why := s.states[at].Why
+		return isCNAME && (strings.Contains(why, "a CNAME has one target") || strings.Contains(why, "until that object is deleted"))
+	}
+	return r.lately(0, func(m moment) bool { return hasRivals(m.actual) || hasRivals(m.wanted) })
 }
 
 func (r *run) hasMixedSetIDs(at name) bool {
@@ -407,10 +427,15 @@ func (m moment) hasSameObjects(other moment, host string) bool {
 }
 
 // reloadedWithFormerObjects reports whether a reload happened during an API server outage in which the objects of a name had changed.
-func (r *run) reloadedWithFormerObjects(at name) bool {
+func (r *run) reloadedWithFormerObjects(at name) bool { return r.reloadedDuring(at, apiDown) }
+
+// reloadedWhileBehind reports whether a reload happened while external-dns had not read a change of the objects of a name.
+func (r *run) reloadedWhileBehind(at name) bool { return r.reloadedDuring(at, externalDNSLags) }
+
+func (r *run) reloadedDuring(at name, kind faultKind) bool {
 	known := r.moments[r.seen]
 	for _, m := range r.recent() {
-		if !m.has(apiDown) {
+		if !m.has(kind) {
 			known = m
 		}
 		if m.Reload != nil && !m.hasSameObjects(known, at.host) {

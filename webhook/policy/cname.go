@@ -1,0 +1,85 @@
+package policy
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"sigs.k8s.io/external-dns/endpoint"
+
+	"github.com/spokedns/spokedns/webhook/claim"
+)
+
+// keepCurrentCNAME publishes the load balancer that has a name now, if several objects request different CNAMEs for it. targets are those
+// of all kept objects. It reports whether it has done so.
+func (p *publisher) keepCurrentCNAME(recs []rec, targets []string) bool {
+	if p.run.facts.Published == nil || slices.ContainsFunc(targets, isAddress) {
+		return false
+	}
+	targets = slices.Compact(slices.Sorted(slices.Values(targets)))
+	if len(targets) < 2 {
+		return false
+	}
+	current := p.currentTarget(&recs[0], targets)
+	if current == "" {
+		return false
+	}
+	others := slices.DeleteFunc(targets, func(target string) bool { return target == current })
+	p.emitAnswer(recs, &answer{host: p.oneTarget(append([]string{current}, others...))})
+	return true
+}
+
+// currentTarget returns the target that is published, or else the new one of the object in the ownership record, or "".
+func (p *publisher) currentTarget(rc *rec, targets []string) string {
+	isRequested := func(target string) bool { return slices.Contains(targets, target) }
+	existing, _ := p.existing(rc, isAddressType) // the caller has checked that they are known
+	for _, ep := range existing {
+		candidates := slices.Clone(ep.Targets)
+		for i := range p.run.requests {
+			if req := &p.run.requests[i]; !p.run.dropped(i) && p.run.isPublishedFor(req, p.view, p.name, ep) {
+				candidates = append(candidates, req.knownTargets()...)
+			}
+		}
+		if i := slices.IndexFunc(candidates, isRequested); i >= 0 {
+			return candidates[i]
+		}
+	}
+	return ""
+}
+
+// labelsOfCNAME returns the labels of a kept CNAME, so that they name an object that has its target.
+func (p *publisher) labelsOfCNAME(rc *rec, target string) map[string]string {
+	labels := p.labels(rc)
+	var first *claim.Ref
+	for i := range p.run.requests {
+		req := &p.run.requests[i]
+		if p.run.dropped(i) || req.isAbsent() || !slices.Contains(req.knownTargets(), target) {
+			continue
+		}
+		if refIs(&req.claim.Ref, labels[endpoint.ResourceLabelKey]) {
+			return labels
+		}
+		first = cmp.Or(first, &req.claim.Ref)
+	}
+	if first == nil {
+		return labels
+	}
+	return rc.withResource(first)
+}
+
+// knownTargets returns the object's own targets, or those that external-dns reports for its kind if the webhook does not read the object.
+func (req *request) knownTargets() []string {
+	if req.isLabelOnly() && req.claim.Name != "" {
+		return req.unclaimed
+	}
+	return req.targets
+}
+
+// oneTarget returns only the first target of a CNAME.
+func (p *publisher) oneTarget(hosts []string) []string {
+	if len(hosts) < 2 {
+		return hosts
+	}
+	p.addConflict("a CNAME has one target (RFC 2181 §10.1), so " + strings.Join(hosts[1:], ", ") + " is not published")
+	return hosts[:1]
+}

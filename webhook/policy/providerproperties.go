@@ -1,0 +1,85 @@
+package policy
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+
+	"sigs.k8s.io/external-dns/endpoint"
+
+	"github.com/spokedns/spokedns/webhook/claim"
+)
+
+// fromAnnotations returns the properties that external-dns creates from an object's annotations, sorted by name. If both annotation
+// prefixes set a property, the value with the newer prefix comes first.
+func fromAnnotations(annotations map[string]string) endpoint.ProviderSpecific {
+	var out endpoint.ProviderSpecific
+	for _, prefix := range [...]string{newerPrefix, olderPrefix} {
+		for key, value := range annotations {
+			if name, ok := strings.CutPrefix(key, prefix); ok && propertyName(key, name, value) != "" {
+				out = appendProperty(out, propertyName(key, name, value), value)
+			}
+		}
+	}
+	slices.SortStableFunc(out, func(a, b endpoint.ProviderSpecificProperty) int { return cmp.Compare(a.Name, b.Name) })
+	return out
+}
+
+// propertyName returns the property for an annotation, or "". name is its key without the prefix.
+func propertyName(key, name, value string) string {
+	switch provider, attribute, found := strings.Cut(name, "-"); {
+	case name == propAlias && value == "true", name == propRecordType:
+		return name
+	case !found:
+	case provider == "cloudflare":
+		return key
+	case provider == "webhook", provider == "aws", provider == "scw", provider == "coredns", name == "azure-tags":
+		return provider + "/" + attribute
+	}
+	return ""
+}
+
+// fromDNSEndpoint returns the properties for providers that a DNSEndpoint has for a record.
+func (r *run) fromDNSEndpoint(c *claim.Claim, rc *rec) (out endpoint.ProviderSpecific) {
+	var legacy endpoint.ProviderSpecific // they come last, so that the current name takes precedence
+	for _, p := range c.ProviderProperties[r.name] {
+		view, id := r.splitSetID(r.name, p.SetID)
+		switch isItsRecord := p.Type == rc.typ && id == rc.id && (view == allViews || view == rc.view); {
+		case isItsRecord && strings.Contains(p.Name, cloudflareAnnotation):
+			legacy = appendProperty(legacy, p.Name, p.Value)
+		case isItsRecord:
+			out = appendProperty(out, p.Name, p.Value)
+		}
+	}
+	return append(out, legacy...)
+}
+
+// cloudflareAnnotation is in the names of Cloudflare's properties before external-dns v0.24, which are those of the annotations.
+const cloudflareAnnotation = "/cloudflare-"
+
+// appendProperty appends a property in the forms in which the providers of all releases read and list it.
+func appendProperty(to endpoint.ProviderSpecific, name, value string) endpoint.ProviderSpecific {
+	if name == "azure/tags" {
+		if value = cmp.Or(sortedTags(value), strings.TrimSpace(value)); value == "" { // the backend reports a value without any pair
+			return to
+		}
+	}
+	to = append(to, endpoint.ProviderSpecificProperty{Name: name, Value: value})
+	if _, attribute, found := strings.Cut(name, cloudflareAnnotation); found {
+		to = append(to, endpoint.ProviderSpecificProperty{Name: "cloudflare/" + attribute, Value: value})
+	}
+	return to
+}
+
+// sortedTags returns the canonical form of a list such as "tier=front, team=shop". It omits pairs without a key or value.
+func sortedTags(list string) string {
+	pairs := map[string]string{}
+	for pair := range strings.SplitSeq(list, ",") {
+		key, value, _ := strings.Cut(pair, "=")
+		if key, value = strings.TrimSpace(key), strings.TrimSpace(value); key != "" && value != "" {
+			pairs[key] = key + "=" + value
+		}
+	}
+	return strings.Join(slices.Sorted(maps.Values(pairs)), ",")
+}
