@@ -14,6 +14,7 @@ import (
 	"github.com/goccy/go-yaml"
 	"github.com/goccy/go-yaml/ast"
 	"github.com/goccy/go-yaml/token"
+	"sigs.k8s.io/external-dns/endpoint"
 
 	"github.com/spokedns/spokedns/program/yamltext"
 	"github.com/spokedns/spokedns/webhook/claim"
@@ -37,9 +38,24 @@ type File struct {
 
 // View is one audience, with its zones, its rules and the backend for its records.
 type View struct {
-	policy.View `yaml:",inline"`
-	ZonesFrom   *zonesource.From `yaml:"zonesFrom" help:"DNSZone objects that bring more zones to this view, without a restart; {} for all of them."`
-	Backend     Section          `yaml:"backend" help:"Where the zones live: one key, the kind of backend, with its settings below."`
+	policy.View  `yaml:",inline"`
+	ZonesFrom    *zonesource.From         `yaml:"zonesFrom" help:"DNSZone objects that bring more zones to this view, without a restart; {} for all of them."`
+	DomainFilter *zonesource.DomainFilter `yaml:"domainFilter" help:"The only names that this view reads and changes; {} for all. Without zones and zonesFrom, the backends route53, azuredns and clouddns find the zones that it selects."`
+	Backend      Section                  `yaml:"backend" help:"Where the zones live: one key, the kind of backend, with its settings below."`
+}
+
+// FindsZonesAtService reports whether the view has the zones of its DNS service that DomainFilter selects.
+func (v View) FindsZonesAtService() bool {
+	_, canFind := v.Backend.Settings.(zoneFinder)
+	return canFind && v.DomainFilter != nil && len(v.Zones) == 0 && v.ZonesFrom == nil
+}
+
+// NameFilter returns the filter for the names of a valid view, or nil if it has all names of its zones.
+func (v View) NameFilter() *endpoint.DomainFilter {
+	if v.DomainFilter == nil {
+		return nil
+	}
+	return v.DomainFilter.Names()
 }
 
 // Policy returns the part of the configuration that decides what is published.

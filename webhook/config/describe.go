@@ -24,6 +24,9 @@ func (f *File) Describe() string {
 			zones = "the zones its backend names"
 		}
 		fmt.Fprintf(&b, "view %s publishes %s to %s\n", v.Name, zones, v.Backend.Kind)
+		if v.DomainFilter != nil {
+			fmt.Fprintf(&b, "  it reads and changes %s\n", v.DomainFilter)
+		}
 		unmatched := true // whether an object can match none of the rules
 		rest := "everything"
 		for i, r := range v.Rules {

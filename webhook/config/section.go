@@ -22,6 +22,9 @@ type ZoneLearner interface {
 	LearnsZones()
 }
 
+// zoneFinder marks the settings of a backend that implements backend.ZoneFinder.
+type zoneFinder interface{ FindsZones() }
+
 // Kinds are the available backends: by name, a function that returns their settings with zero values.
 type Kinds map[string]func() Settings
 

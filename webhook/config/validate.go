@@ -70,8 +70,15 @@ func (f *File) sharing(field string, errs *setting.Errors) {
 // validate validates the settings of a view that are not part of policy.View.
 func (v View) validate() error {
 	var errs setting.Errors
-	if _, learns := v.Backend.Settings.(ZoneLearner); len(v.Zones) == 0 && v.ZonesFrom == nil && !learns {
-		errs.Add("zones", "", "must be the zones that this view publishes into, for example [example.org]")
+	if _, learns := v.Backend.Settings.(ZoneLearner); len(v.Zones) == 0 && v.ZonesFrom == nil && !learns && !v.FindsZonesAtService() {
+		want := "must be the zones that this view publishes into, for example [example.org]"
+		if _, canFind := v.Backend.Settings.(zoneFinder); canFind {
+			want += ". To find them at the service, set domainFilter instead"
+		}
+		errs.Add("zones", "", want)
+	}
+	if v.DomainFilter != nil {
+		errs = append(errs, setting.Under("domainFilter", v.DomainFilter.Validate()))
 	}
 	if v.ZonesFrom != nil {
 		errs = append(errs, setting.Under("zonesFrom", v.ZonesFrom.Validate()))

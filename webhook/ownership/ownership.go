@@ -49,6 +49,7 @@ type Registry struct {
 	namespace   string // "" for all namespaces
 	names       mapper.AffixNameMapper
 	affixes     unique.Handle[affixes] // only set for the kind "txt"
+	untyped     affix                  // see UntypedTextName
 	wildcard    string                 // replaces the * of a wildcard in the names of ownership records; "" if nothing does
 	underscore  bool                   // the names of the ownership records are not valid host names
 	longest     int                    // by how many bytes the name of an ownership record can be longer than the record's name
@@ -56,11 +57,13 @@ type Registry struct {
 
 // New returns the Registry of an external-dns with these flags.
 func New(c Config) Registry {
-	affix := strings.ReplaceAll(strings.ToLower(c.TXTPrefix+c.TXTSuffix), "%{record_type}", "")
+	withoutType := func(text string) string { return strings.ReplaceAll(strings.ToLower(text), "%{record_type}", "") }
+	untyped := affix{before: withoutType(c.TXTPrefix), after: withoutType(c.TXTSuffix)}
 	r := Registry{
 		kind: c.Registry, owner: c.TXTOwnerID, namespace: c.Namespace, wildcard: strings.ToLower(c.TXTWildcardReplacement),
 		names:      mapper.NewAffixNameMapper(c.TXTPrefix, c.TXTSuffix, c.TXTWildcardReplacement),
-		underscore: strings.Contains(affix, "_"),
+		untyped:    untyped,
+		underscore: strings.Contains(untyped.before+untyped.after, "_"),
 		longest:    len(c.TXTPrefix+c.TXTSuffix) + len("-naptr") + len(c.TXTWildcardReplacement),
 	}
 	if r.kind == "txt" {

@@ -131,6 +131,12 @@ func (r Registry) TextName(name, typ string) string {
 	return all[i].before + label + all[i].after + rest
 }
 
+// UntypedTextName returns the name of a host's ownership record in the format without a record type, which external-dns wrote until v0.17.
+func (r Registry) UntypedTextName(name string) string {
+	label, _, _ := strings.Cut(name, ".")
+	return r.untyped.before + label + r.untyped.after + name[len(label):]
+}
+
 // Notes reports whether text can be the name of the ownership record for a host's record with a type, or with any type if typ is "".
 // Clusters with a common zone can have different prefixes and suffixes. Notes recognizes every affix that is separated from the host by a
 // hyphen, a dot or an underscore.

@@ -167,7 +167,7 @@ func outside(s Source, what string) error {
 	if zones := s.Zones(); len(zones) > 0 {
 		return NotFound(what + "; their zones are " + few(zones))
 	}
-	return errors.New("the zones of the views are unknown until external-dns's first synchronization")
+	return errors.New("the zones of the views are unknown until external-dns's first synchronization, or no view has found one")
 }
 
 // explain returns the state of the name in the request's path. It reads the objects that request the name, and queries the DNS servers.
@@ -196,6 +196,8 @@ func explain(r *http.Request, s Source) (Explanation, error) {
 	case len(e.Views) > 0:
 	case health.Standby != "":
 		return e, errors.New(health.Standby)
+	case slices.ContainsFunc(s.Zones(), func(zone string) bool { return backend.InZone(host, zone) }):
+		return e, NotFound(host + " is in no zone of the views, because their domainFilter excludes it")
 	default:
 		return e, outside(s, host+" is in no zone of the views")
 	}

@@ -83,6 +83,7 @@ func (p *Provider) apply(ctx context.Context, parts iter.Seq2[*plan.Changes, err
 // that external-dns requests, so that earlier failures of other names can be forgotten.
 func (p *Provider) carryOut(ctx context.Context, entries []*entry, snapshot *zones.Snapshot, all bool) error {
 	out := outcome{all: all}
+	entries = withoutImpliedOwnership(entries, p.config.Registry, snapshot)
 	p.restrictAddresses(entries)
 	refuseUnits(entries)
 	jobs, checkOwnership := p.jobsOf(entries, &out), checkOwnershipRecords(entries, snapshot)

@@ -132,6 +132,9 @@ func (in *intake) add(e *endpoint.Endpoint, as role) {
 	x.registry = x.registry || e.Labels[endpoint.OwnedRecordLabelKey] != ""
 	x.removed = x.removed || as == roleDeleted
 	zone, inside := in.zoning.ZoneOf(v, r.Name)
+	if x.registry && v.Names.Match(x.unit) {
+		zone, inside = in.zoning.ZoneAround(v, r.Name)
+	}
 	x.zone = zone
 	switch {
 	case err != nil:
@@ -139,8 +142,7 @@ func (in *intake) add(e *endpoint.Endpoint, as role) {
 	case !inside && zone != "":
 		x.refused = fmt.Errorf("zone %s of view %s is not in use: %s", zone, v.Name, in.zoning.Of[v.In(zone)].Waits)
 	case !inside && x.registry && in.inZone(v, x.unit):
-		x.refused = fmt.Errorf("the ownership record of %s would be outside the zone: "+
-			"set external-dns's --txt-prefix to a value that ends with a dot, such as \"_owner-%%{record_type}.\"", x.unit)
+		x.refused = fmt.Errorf("the ownership record of %s %w", x.unit, errOutsideZone)
 	case !inside:
 		x.refused = fmt.Errorf("the name is in no zone of view %s", v)
 	case as == roleNew:

@@ -8,6 +8,7 @@ import (
 	"sigs.k8s.io/external-dns/endpoint"
 
 	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/internal/zones"
 )
 
 // Filter returns the zones of all views as external-dns's domain filter. external-dns requests it only at startup, so if zones can be added
@@ -46,4 +47,18 @@ func (p *Provider) filtered() []string {
 // within reports whether a name is one of the zones, or below one.
 func within(name string, zones []string) bool {
 	return slices.ContainsFunc(zones, func(zone string) bool { return backend.InZone(name, zone) })
+}
+
+// zonelessNotes returns a message for each view whose domain filter has found no zone.
+func (p *Provider) zonelessNotes() (notes []string) {
+	hasZone := map[*zones.View]bool{}
+	for zone := range p.zones.Zoning().Of {
+		hasZone[zone.View] = true
+	}
+	for _, v := range p.views.All {
+		if v.Names != nil && !hasZone[v] && p.zones.Last() != nil {
+			notes = append(notes, "view "+v.Name+" has found no zone: correct its domainFilter, or remove the view")
+		}
+	}
+	return notes
 }

@@ -60,7 +60,7 @@ func (p *Provider) nameConflict(v *zones.View, r *backend.RRset, snapshot *zones
 		return errReservedSetID
 	}
 	if !zones.IsAddressOrCNAME(r.Type) && !snapshot.Has(v, r.Name, r.Type) && snapshot.Has(v, r.Name, endpoint.RecordTypeCNAME) &&
-		requested()[deletion.Key{View: v.Name, Name: r.Name, Type: endpoint.RecordTypeCNAME}] {
+		requested()[deletion.Key{View: v.Name, Name: r.Name, Type: endpoint.RecordTypeCNAME}] && !isFlattened(v, r.Name, snapshot) {
 		return errBesideAlias
 	}
 	if err := p.blockedReplacement(v, r, snapshot, requested); err != nil {
@@ -98,7 +98,7 @@ func (p *Provider) blockedReplacement(
 		switch isAddress := zones.IsAddressOrCNAME(existing.Type); {
 		case existing.SetID != r.SetID || zones.OwnerOf(existing) != "":
 		case p.config.Registry.Written() && snapshot.OwnershipRecord(v, existing.Key) == nil:
-			if isAddress || r.Type == endpoint.RecordTypeCNAME {
+			if isAddress || (r.Type == endpoint.RecordTypeCNAME && !isFlattened(v, r.Name, snapshot)) {
 				foreign = existing
 			}
 		case exists && requested()[deletion.Key{View: v.Name, Name: r.Name, Type: existing.Type}]: // existing stays; r is just not updated
@@ -136,4 +136,10 @@ func (p *Provider) isForeignBesideOtherFamily(v *zones.View, k backend.Key, snap
 		}
 	}
 	return false
+}
+
+// isFlattened reports whether a CNAME at this name can exist beside records such as MX. See backend.Limits.Flattens.
+func isFlattened(v *zones.View, name string, snapshot *zones.Snapshot) bool {
+	zone, _ := snapshot.Zoning.ZoneOf(v, name)
+	return name == zone && v.Backend.Limits().Flattens()
 }

@@ -241,6 +241,7 @@ func (p *Provider) Notes() []string {
 	notes = append(notes, p.decisionLog.notes()...)
 	notes = append(notes, p.externalDNS.notes()...)
 	notes = append(notes, p.leftOverNotes()...)
+	notes = append(notes, p.zonelessNotes()...)
 	if outdated := p.DomainFilterOutdated(); outdated != "" {
 		notes = append(notes, outdated)
 	}

@@ -1,6 +1,8 @@
 package view
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -58,4 +60,23 @@ func checkOwnershipRecords(entries []*entry, snapshot *zones.Snapshot) check {
 			"run `webhook takeover --from-owner=ID`, or delete the TXT value that begins with heritage=external-dns",
 			text.Name, zones.OwnerOf(text))
 	}
+}
+
+var errOutsideZone = errors.New("would be outside the zone: " +
+	`set external-dns's --txt-prefix to a value that ends with a dot, such as "_owner-%{record_type}."`)
+
+// withoutImpliedOwnership removes the changes of ownership records outside the zone, if an older one in the zone covers their records.
+func withoutImpliedOwnership(entries []*entry, registry ownership.Registry, snapshot *zones.Snapshot) []*entry {
+	isOutside := func(x *entry) bool { return errors.Is(x.refused, errOutsideZone) }
+	if !slices.ContainsFunc(entries, isOutside) {
+		return entries
+	}
+	implied := map[rrsetKey]bool{}
+	for _, x := range entries {
+		if record := cmp.Or(x.new, x.old); record != nil && x.key.Name == x.zone && snapshot.ImpliesOwnership(x.view, record) {
+			text := backend.Key{Name: registry.TextName(x.key.Name, x.key.Type), Type: endpoint.RecordTypeTXT, SetID: x.key.SetID}
+			implied[rrsetKey{x.view, text}] = true
+		}
+	}
+	return slices.DeleteFunc(entries, func(x *entry) bool { return isOutside(x) && implied[rrsetKey{x.view, x.key}] })
 }

@@ -14,6 +14,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"sigs.k8s.io/external-dns/endpoint"
+
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/internal/deletion"
@@ -31,6 +33,8 @@ type View struct {
 	Backend     backend.Backend
 	BackendName string        // the kind of backend, such as "rfc2136", for metrics and messages
 	TTL         time.Duration // the TTL of records that specify no TTL; 0 means the backend's default
+
+	Names *endpoint.DomainFilter // the only names of the zones that are read and changed; nil: all
 }
 
 // String is the view's name and zones, for messages.

@@ -1,5 +1,5 @@
-// Package zonesource assigns the zones of DNSZone objects to the views that select them, and resolves conflicts between views. It does no
-// I/O: package follow reads the objects.
+// Package zonesource selects the zones of views: those of DNSZone objects, among which it resolves conflicts, and those that a domain
+// filter matches. It does no I/O: package follow reads the objects.
 package zonesource
 
 import (
@@ -42,7 +42,7 @@ const (
 	Refused State = "refused" // the zone has an invalid name, or overlaps a zone of another view
 )
 
-// Zone is a zone that a DNSZone adds to a view.
+// Zone is a zone that a DNSZone adds to a view, or that the view has found at its DNS service. The latter has no Object.
 type Zone struct {
 	Name   string // canonical, unless the name is invalid
 	Object string // namespace/name of the DNSZone; if several DNSZones have this zone, the best state wins, then the oldest object

@@ -32,12 +32,12 @@ func IsRefusal(err error) bool {
 	return backend.KindOf(err) == backend.Denied && !errors.Is(err, fs.ErrNotExist) && !strings.Contains(err.Error(), "x509: ")
 }
 
-// TryCredentials reads the first zone of a view.
+// TryCredentials reads the first zone of a view, or the list in which it finds its zones.
 func TryCredentials(ctx context.Context, v config.View) error {
 	if c, ok := v.Backend.Settings.(*rfc2136.Config); ok && c.TSIG.Name != "" {
 		return tryKey(ctx, *c, cmp.Or(cmp.Or(v.CanonicalZones()...), "."))
 	}
-	if len(v.Zones) == 0 || !hasCredentials(v.Backend.Settings) {
+	if (len(v.Zones) == 0 && !v.FindsZonesAtService()) || !hasCredentials(v.Backend.Settings) {
 		return errors.ErrUnsupported
 	}
 	log := slog.New(slog.DiscardHandler)
@@ -46,6 +46,10 @@ func TryCredentials(ctx context.Context, v config.View) error {
 		return err
 	}
 	defer Close(opened, nil, log)
+	if service, canFind := opened[0].Backend.(backend.ZoneFinder); canFind && v.FindsZonesAtService() {
+		_, err = service.FindZones(ctx, func(string) bool { return false })
+		return err
+	}
 	_, err = opened[0].List(ctx, v.CanonicalZones()[0])
 	return err
 }

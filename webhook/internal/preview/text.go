@@ -1,6 +1,7 @@
 package preview
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"slices"
@@ -19,7 +20,7 @@ func (p *Plan) text(to io.Writer, all bool) error {
 		if v.Empty {
 			source = ", taken to be empty"
 		}
-		fmt.Fprintf(&b, "%s: %s%s\n", v.Name, strings.Join(v.Zones, ", "), source)
+		fmt.Fprintf(&b, "%s: %s%s\n", v.Name, cmp.Or(strings.Join(v.Zones, ", "), "no zone"), source)
 		table := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
 		unchanged := 0
 		for j := range v.Names {

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strconv"
 	"time"
+
+	"github.com/spokedns/spokedns/webhook/zonesource"
 )
 
 // generate returns the history of a seed.
@@ -24,6 +26,9 @@ func generate(seed uint64) *history {
 		g.Steps = append(g.Steps, g.step(worlds[len(worlds)-2]))
 	}
 	g.Installation.ServerTimeout = maybe(g, 40, 5*time.Second, 5*time.Second, 30*time.Second)
+	g.Installation.DomainFilter = maybe(g, 6,
+		&zonesource.DomainFilter{Include: []string{childZone, www}, Exclude: []string{"app." + childZone}},
+		&zonesource.DomainFilter{RegexInclude: `org$`, RegexExclude: `^shop\.`})
 	return g.history
 }
 
@@ -278,9 +283,6 @@ func (g *generator) fault(w world) *fault {
 		}
 	}
 	f := pick(g, faults...)
-	if isRouter(o.Kind) && o.Excluded && g.Exclusion == byAddressRule && f == (fault{addressLost, o.Name}) {
-		f = server // the address of a router is an annotation, and without that annotation the router is not excluded
-	}
 	if len(o.Gateways) > 1 && g.exposure.chance(40) {
 		f = fault{addressLost, o.Name + "/" + pick(g.exposure, o.Gateways...)} // only this Gateway rejects the route
 	}

@@ -46,6 +46,8 @@ type installation struct {
 	DefaultTarget                     string        // --default-targets
 	ForceDefault                      bool          // --force-default-targets
 	Template                          bool          // --fqdn-template gives names to the objects that are Templated
+
+	DomainFilter *zonesource.DomainFilter `shrink:"whole"` // of the view on server 0
 }
 
 // deletes reports whether the --policy of external-dns allows deletions.

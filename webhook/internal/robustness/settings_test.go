@@ -154,6 +154,9 @@ func (h *history) view(v viewSettings) config.View {
 		View:      policy.View{Name: v.Name, Zones: zonesOn(v.Server), TTL: v.TTL, Rules: v.Rules, Prefer: v.Prefer, Addresses: v.Addresses},
 		ZonesFrom: v.ZonesFrom, Backend: config.Section{Kind: "rfc2136", Settings: settings},
 	}
+	if v.Server == 0 {
+		out.DomainFilter = h.Installation.DomainFilter
+	}
 	if v.ZonesFrom != nil {
 		out.Zones = []string{parentZone}
 	}

@@ -130,7 +130,7 @@ func (s *Server) assemble(
 	if err != nil {
 		return nil, nil, nil, err
 	}
-	p, err := s.newProvider(f, rules, backends)
+	p, err := s.newProvider(ctx, f, rules, backends)
 	return f, rules, p, err
 }
 

@@ -238,8 +238,10 @@ func (s *Server) protocolHandler(ctx context.Context, settings config.Server, pa
 }
 
 // newProvider returns a provider with the views of a configuration. backends has one backend for each view.
-func (s *Server) newProvider(f *config.File, rules *policy.Policy, backends []backendkind.Opened) (*view.Provider, error) {
-	found, err := s.zonesFromObjects(f)
+func (s *Server) newProvider(
+	ctx context.Context, f *config.File, rules *policy.Policy, backends []backendkind.Opened,
+) (*view.Provider, error) {
+	found, err := s.foundZonesOf(ctx, f, backends)
 	if err != nil {
 		return nil, err
 	}
@@ -268,6 +270,7 @@ func (s *Server) newProvider(f *config.File, rules *policy.Policy, backends []ba
 		c.Views = append(c.Views, view.View{
 			Name:        v.Name,
 			Zones:       v.CanonicalZones(),
+			Names:       v.NameFilter(),
 			TTL:         v.TTL,
 			Backend:     s.copies.of(i, backends[i].Backend),
 			BackendName: v.Backend.Kind,

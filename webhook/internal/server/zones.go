@@ -11,8 +11,6 @@ import (
 	"github.com/spokedns/spokedns/webhook/config"
 	"github.com/spokedns/spokedns/webhook/internal/backendkind"
 	"github.com/spokedns/spokedns/webhook/setting"
-	"github.com/spokedns/spokedns/webhook/zonesource"
-	"github.com/spokedns/spokedns/webhook/zonesource/follow"
 )
 
 // zoneLister is a backend that knows the zones of its service.
@@ -53,30 +51,6 @@ func withListedZones(ctx context.Context, f *config.File, backends []backendkind
 		return f, nil
 	}
 	return &complete, complete.Validate()
-}
-
-// zonesFromObjects implements Found of view.Config: it returns a function that returns the zones from DNSZones, or nil if no view uses
-// them. The DNSZones are watched from the first configuration that uses them until the program exits.
-func (s *Server) zonesFromObjects(f *config.File) (func() (map[string][]zonesource.Zone, error), error) {
-	if !f.FindsZones() {
-		return nil, nil
-	}
-	if s.zoneSource == nil {
-		source, err := follow.New(s.cluster, s.log)
-		if err != nil {
-			return nil, err
-		}
-		s.zoneSource = source
-		go source.Run(s.background)
-	}
-	source, views := s.zoneSource, f.ZoneViews()
-	return func() (map[string][]zonesource.Zone, error) {
-		objects, err := source.Objects()
-		if err != nil {
-			return nil, err
-		}
-		return zonesource.Assign(views, objects), nil
-	}, nil
 }
 
 // useFirst applies the first configuration. If a service cannot list its zones yet, for example because its container in the same pod

@@ -93,3 +93,13 @@ func (s *Simulation) gatewayAnnotations() (warnings []string) {
 	}
 	return warnings
 }
+
+// viewsWithoutZones returns a warning for each view that has searched its service, and has found no zone.
+func (s *Simulation) viewsWithoutZones() (warnings []string) {
+	for i, v := range s.Configuration().Views {
+		if v.FindsZonesAtService() && !s.settings.EmptyZones && len(s.ZoneCopy(i).Names()) == 0 {
+			warnings = append(warnings, "view "+v.Name+" has no zone, and publishes nothing: correct its domainFilter or backend, or remove it")
+		}
+	}
+	return warnings
+}

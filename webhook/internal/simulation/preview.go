@@ -26,7 +26,9 @@ func (s *Simulation) Preview(ctx context.Context, other map[string]Zones) (*prev
 	p := &preview.Plan{Placeholders: s.settings.Placeholders}
 	otherOwner := s.OtherOwner(zones)
 	for _, warning := range s.ExternalDNS.Warnings() {
-		p.Notes = append(p.Notes, "external-dns: "+warning)
+		if !strings.HasPrefix(warning, "Obsolete legacy TXT") { // a running older release still needs that record
+			p.Notes = append(p.Notes, "external-dns: "+warning)
+		}
 	}
 	var unfilled []string
 	if s.settings.Manifests != nil {
@@ -65,7 +67,8 @@ func (s *Simulation) Preview(ctx context.Context, other map[string]Zones) (*prev
 	if otherOwner == "" {
 		p.Warnings = s.markUnowned(p)
 	}
-	p.Warnings = slices.Concat(p.Warnings, s.keptByPolicy(p), s.hiddenEffects(), s.gatewayAnnotations(), s.doubtfulAssumptions())
+	p.Warnings = slices.Concat(p.Warnings, s.viewsWithoutZones(), s.keptByPolicy(p),
+		s.hiddenEffects(), s.gatewayAnnotations(), s.doubtfulAssumptions())
 	p.Warnings = slices.Concat(p.Warnings, s.unplanned, s.unreadGroups())
 	for _, doubt := range s.Configuration().Policy().Doubts() {
 		p.Warnings = append(p.Warnings, doubt.Error())

@@ -29,9 +29,12 @@ type Content struct {
 	Shared     *share.Zone                     // the complete listing, with the records of other clusters
 	RRsets     []backend.RRset                 // the records that external-dns receives
 	below      []string                        // the view's zones below this one, which have their own records
+	hasParent  bool                            // the view has a zone above this one
 	Failed     bool                            // the zone could not be listed; the records are those of the previous listing
 	LostLabels map[backend.Key]endpoint.Labels // of records whose ownership records another program has deleted
 	misnamed   misnamed
+
+	listed, selected []backend.RRset // before and after the domain filter of the view
 }
 
 // Config contains the settings and dependencies of a Lister.
@@ -142,7 +145,7 @@ func (z *Lister) Whole(ctx context.Context, s *Snapshot, wanted func(ViewZone) b
 	for zone, m := range s.Zoning.Of {
 		unread := m.Waits != "" && (m.Found == nil || m.Found.State == zonesource.Ready)
 		if unread && wanted(zone) {
-			more = append(more, Content{ViewZone: zone, below: s.Zoning.inside[zone]})
+			more = append(more, s.Zoning.content(zone))
 		}
 	}
 	round := newRound()
@@ -195,7 +198,7 @@ func (z *Lister) List(ctx context.Context, renew bool) (*Snapshot, error) {
 		next.Zoning = found
 	}
 	for _, zone := range next.Zoning.Places {
-		next.Contents = append(next.Contents, Content{ViewZone: zone, below: next.Zoning.inside[zone]})
+		next.Contents = append(next.Contents, next.Zoning.content(zone))
 	}
 	waits, err := z.listAll(ctx, next, last, renew)
 	if err != nil {
@@ -208,7 +211,7 @@ func (z *Lister) List(ctx context.Context, renew bool) (*Snapshot, error) {
 	z.assemble(next, last)
 	z.rememberUnread(next, last)
 	if last := z.zoning.Load(); renew && last != next.Zoning {
-		next.Zoning.joined(last, z.beforeReload.Load(), time.Now())
+		next.Zoning.joined(last, z.beforeReload.Load(), !z.activated, time.Now())
 	}
 	z.Seen(next)
 	z.checkPrefixes(ctx, next, last)
@@ -232,8 +235,8 @@ func (z *Lister) listAll(ctx context.Context, s, last *Snapshot, mayWait bool) (
 	round := newRound()
 	eachZone(s.Contents, func(i int) {
 		l, m := &s.Contents[i], s.Zoning.Of[s.Contents[i].ViewZone]
-		if previous := last.At(l.ViewZone, i); previous != nil {
-			l.Shared = previous.Shared
+		if previous := last.At(l.ViewZone, i); previous != nil && previous.hasParent == l.hasParent {
+			l.Shared, l.RRsets, l.listed, l.selected = previous.Shared, previous.RRsets, previous.listed, previous.selected
 		}
 		waited := mayWait && before.Of[l.ViewZone].Waits != ""
 		if waited && z.outages.of(l.ViewZone) != nil {
@@ -302,8 +305,7 @@ func (z *Lister) listOne(ctx context.Context, round *round, l *Content, brief bo
 	err := work.Caught(func() error {
 		listed, err := l.View.Backend.List(ctx, l.Zone)
 		if err == nil {
-			l.Shared = share.ReadZone(l.Zone, listed, z.Registry, l.Shared, l.below...)
-			l.RRsets = l.Shared.Own
+			z.read(l, listed)
 		}
 		return err
 	})()

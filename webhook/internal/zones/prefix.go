@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 
+	"sigs.k8s.io/external-dns/endpoint"
+
 	"github.com/spokedns/spokedns/webhook/ownership"
 )
 
@@ -27,6 +29,11 @@ func (r *Records) findMisnamed(l *Content) (found misnamed) {
 		if record == nil || r.registry.Doubts(OwnerOf(record)) || OwnerOf(&l.RRsets[i]) != "" ||
 			record.Name == r.registry.TextName(k.Name, k.Type) {
 			continue
+		}
+		isOfOldApex := k.Name == l.Zone && record.Name == r.registry.UntypedTextName(k.Name)
+		isOfOldAlias := l.RRsets[i].Alias() && record.Name == r.registry.TextName(k.Name, endpoint.RecordTypeCNAME)
+		if isOfOldApex || isOfOldAlias {
+			continue // external-dns still reads these forms
 		}
 		found.records++
 		found.prefix, found.example = ownership.Prefix(record.Name, k.Name, k.Type), max(found.example, record.Name)

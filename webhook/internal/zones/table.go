@@ -21,10 +21,6 @@ func (z *Lister) WriteTable(w io.Writer) error {
 	fmt.Fprintln(table, "VIEW\tZONE\tSTATE\tFROM\tREASON")
 	for _, zone := range zones {
 		m := zoning.Of[zone]
-		from := "configuration"
-		if m.Found != nil {
-			from = "DNSZone " + m.Found.Object
-		}
 		state, reason := m.state(), m.Waits
 		if since, why := z.Trouble(zone); since != "" && state == zonePublished {
 			state, reason = since, why
@@ -32,7 +28,7 @@ func (z *Lister) WriteTable(w io.Writer) error {
 			state = "degraded since " + Stamp(excluded[0].Since)
 			reason = fmt.Sprintf("without %s: %v", excluded[0].Server, excluded[0].Err)
 		}
-		fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\n", zone.View.Name, zone.Zone, state, from, reason)
+		fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\n", zone.View.Name, zone.Zone, state, m.source(), reason)
 	}
 	if z.Found != nil {
 		if _, err := z.Found(); err != nil {

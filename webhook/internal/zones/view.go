@@ -18,6 +18,8 @@ type View struct {
 	Backend     backend.Backend
 	BackendName string        // the kind of backend, "rfc2136": for metrics and messages
 	TTL         time.Duration // for records without a TTL; 0: the backend's default
+
+	Names *endpoint.DomainFilter // the only names of the zones that are read and changed; nil: all
 }
 
 // String returns the name and the zones of the view, for messages.

@@ -34,9 +34,31 @@ func (v *View) In(zone string) ViewZone { return ViewZone{v, zone} }
 type Membership struct {
 	Found *zonesource.Zone // nil if the zone is in the configuration
 	Waits string           // why the zone is not updated now; "" if it is
-	// Since is the beginning of the time in which the zone could always be listed. It is zero for a zone of the configuration that could be
+	// Since is the beginning of the time in which the zone could always be listed. It is zero for a zone without a DNSZone that could be
 	// listed since the start.
 	Since time.Time
+}
+
+// hasObject reports whether a DNSZone adds the zone to its view.
+func (m Membership) hasObject() bool { return m.Found != nil && m.Found.Object != "" }
+
+// source returns what adds the zone to its view, for users.
+func (m Membership) source() string {
+	switch {
+	case m.hasObject():
+		return "DNSZone " + m.Found.Object
+	case m.Found != nil:
+		return "domainFilter"
+	}
+	return "configuration"
+}
+
+// whyLeft returns the probable reason if the zone is no longer found.
+func (m Membership) whyLeft() string {
+	if m.hasObject() {
+		return "its DNSZone is gone, is being deleted or is no longer selected"
+	}
+	return "the DNS service no longer lists it"
 }
 
 // Recently returns a message that the zone has joined its view only recently.
@@ -154,7 +176,7 @@ func (z *Zoning) has(p ViewZone) bool {
 }
 
 // joined sets since when each zone belongs to its view. Only the goroutine that created z may call it.
-func (z *Zoning) joined(last *Zoning, beforeReload *joinTimes, now time.Time) {
+func (z *Zoning) joined(last *Zoning, beforeReload *joinTimes, isFirst bool, now time.Time) {
 	for p, m := range z.Of {
 		if m.Waits != "" {
 			continue
@@ -163,6 +185,8 @@ func (z *Zoning) joined(last *Zoning, beforeReload *joinTimes, now time.Time) {
 			m.Since = last.Of[p].Since
 		} else if since, ok := beforeReload.of(p); ok {
 			m.Since = since
+		} else if isFirst && !m.hasObject() {
+			m.Since = time.Time{}
 		}
 		z.Of[p] = m
 	}
@@ -204,9 +228,24 @@ func (z *Zoning) serves(p ViewZone) bool {
 	return ok && m.Waits == ""
 }
 
-// ZoneOf returns the longest zone of the view that contains name. ok is false if there is none, or if that zone is not updated: the name
-// does not belong to the parent zone then.
+// ZoneOf is like ZoneAround, but returns no zone for a name that the domain filter of the view excludes.
 func (z *Zoning) ZoneOf(v *View, name string) (zone string, ok bool) {
+	if zone, ok = z.ZoneAround(v, name); zone != "" && !v.Names.Match(name) {
+		return "", false
+	}
+	return zone, ok
+}
+
+// content returns a zone without its records.
+func (z *Zoning) content(zone ViewZone) Content {
+	_, above, _ := strings.Cut(zone.Zone, ".")
+	parent, _ := z.ZoneAround(zone.View, above)
+	return Content{ViewZone: zone, below: z.inside[zone], hasParent: parent != ""}
+}
+
+// ZoneAround returns the longest zone of the view that contains name. ok is false if there is none, or if that zone is not updated: the
+// name does not belong to the parent zone then.
+func (z *Zoning) ZoneAround(v *View, name string) (zone string, ok bool) {
 	for rest := name; rest != ""; _, rest, _ = strings.Cut(rest, ".") {
 		if m, is := z.Of[ViewZone{v, rest}]; is {
 			return rest, m.Waits == ""
@@ -243,7 +282,7 @@ func (z *Lister) activate(ctx context.Context, next *Zoning) {
 			z.Metrics.Records.DeleteLabelValues(zone.View.Name, zone.Zone)
 			if !has || m.Found != nil {
 				z.Log.InfoContext(ctx, "the view no longer has the zone; the zone's records are kept unchanged",
-					"view", zone.View.Name, "zone", zone.Zone, "reason", cmp.Or(m.Waits, "the view no longer selects a DNSZone with this name"))
+					"view", zone.View.Name, "zone", zone.Zone, "reason", cmp.Or(m.Waits, last.Of[zone].whyLeft()))
 			}
 		}
 	}
@@ -293,7 +332,7 @@ func (z *Lister) Departed() func(ViewZone) error {
 		if still {
 			return nil
 		}
-		return fmt.Errorf("zone %s has left view %s: its DNSZone is gone, is being deleted or is no longer selected", zone.Zone, zone.View.Name)
+		return fmt.Errorf("zone %s has left view %s: %s", zone.Zone, zone.View.Name, zoning.Of[zone].whyLeft())
 	}
 }
 
@@ -301,7 +340,7 @@ func (z *Lister) Departed() func(ViewZone) error {
 // zone is skipped if its DNSZone is not ready, or if the server reports that it does not serve the zone.
 func (m Membership) reasonToSkip(err error) string {
 	switch {
-	case m.Found == nil:
+	case !m.hasObject():
 		return ""
 	case m.Found.State == zonesource.Unready:
 		return fmt.Sprintf("%s; it cannot be listed: %v", m.Found.Why, err)

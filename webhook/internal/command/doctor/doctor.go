@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"os"
 	"os/signal"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -175,6 +176,9 @@ func (d *doctor) check(ctx context.Context) *report {
 
 // zonesOf returns a view's zones from the configuration and from DNSZones. If the view uses neither, it requests them from the provider.
 func (d *doctor) zonesOf(ctx context.Context, b backendkind.Opened, found []zonesource.Zone, r *report) []string {
+	if service, canFind := b.Backend.(backend.ZoneFinder); canFind && b.View.FindsZonesAtService() {
+		return d.findZones(ctx, service, b.View, r)
+	}
 	zones := b.View.CanonicalZones()
 	for _, z := range found {
 		if z.State == zonesource.Refused {
@@ -195,6 +199,25 @@ func (d *doctor) zonesOf(ctx context.Context, b backendkind.Opened, found []zone
 		r.add(failed, "zones", "no zone of the view was found", "set zones, or create a DNSZone that zonesFrom selects and doctor can read")
 	}
 	return zones
+}
+
+// findZones returns the zones of a service that the domain filter of a view selects.
+func (d *doctor) findZones(ctx context.Context, service backend.ZoneFinder, v config.View, r *report) (zones []string) {
+	var found []backend.HostedZone
+	err := d.retry(ctx, func(ctx context.Context) (err error) {
+		found, err = service.FindZones(ctx, v.DomainFilter.Zones())
+		return err
+	})
+	if err != nil {
+		r.add(failed, "access", err.Error(), fixFor(err, v.Backend.Kind))
+	} else if len(found) == 0 {
+		r.add(warning, "zones", "the view has found no zone; its domainFilter selects "+v.DomainFilter.String(),
+			"correct domainFilter, set parentZones if the domains are parts of a zone, or remove the view")
+	}
+	for _, z := range found {
+		zones = append(zones, z.Name)
+	}
+	return slices.Compact(slices.Sorted(slices.Values(zones)))
 }
 
 // retry retries a request for a few seconds after temporary errors, because a provider in the same pod may still be starting.

@@ -21,7 +21,11 @@ const marker = "spokedns-doctor-"
 func (z *zone) checkWrite(ctx context.Context) {
 	hash := sha256.Sum256([]byte(z.file.ExternalDNS.TXTOwnerID))
 	domain := z.zone
-	for _, below := range z.Below {
+	var included []string // the credentials may only allow these
+	if filter := z.View.DomainFilter; filter != nil && !filter.Names().Match(z.zone) {
+		included = filter.Domains()
+	}
+	for _, below := range slices.Concat(included, z.Below) {
 		if name, err := backend.Name(below); err == nil && backend.InZone(name, z.zone) {
 			domain = name
 		}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/internal/share"
+	"github.com/spokedns/spokedns/webhook/internal/zones"
 	"github.com/spokedns/spokedns/webhook/ownership"
 	"github.com/spokedns/spokedns/webhook/view"
 )
@@ -29,14 +30,14 @@ func (t *takeover) findShared(ctx context.Context, now time.Time) (found []share
 		return nil, nil
 	}
 	for i, v := range t.Configuration().Views {
-		zones := t.ZoneCopy(i).Names()
-		for _, zone := range zones {
+		all, registry := t.ZoneCopy(i).Names(), ownership.New(t.Configuration().ExternalDNS)
+		for _, zone := range all {
 			listed, err := t.Backend(i).List(ctx, zone)
 			if err != nil {
 				return nil, err
 			}
-			below := slices.DeleteFunc(slices.Clone(zones), func(z string) bool { return z == zone || !backend.InZone(z, zone) })
-			s := sharedZone{view: i, zone: share.ReadZone(zone, listed, ownership.New(t.Configuration().ExternalDNS), nil, below...)}
+			below := slices.DeleteFunc(slices.Clone(all), func(z string) bool { return z == zone || !backend.InZone(z, zone) })
+			s := sharedZone{view: i, zone: share.ReadZone(zone, zones.Selected(listed, v.NameFilter(), registry), registry, nil, below...)}
 			s.removals, err = s.zone.Remove(t.from, func(host string) bool {
 				names := t.Current().Provider().Explain(host)
 				return slices.ContainsFunc(names, func(n view.Name) bool { return n.View == v.Name && requested(n.State) })

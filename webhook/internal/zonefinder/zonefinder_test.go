@@ -1,0 +1,80 @@
+package zonefinder
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/zonesource"
+)
+
+// service has zones whose IDs are their names.
+type service struct {
+	zones []string
+	err   error
+	delay time.Duration
+}
+
+func (s *service) FindZones(_ context.Context, selects func(string) bool) (found []backend.HostedZone, _ error) {
+	time.Sleep(s.delay)
+	for _, name := range s.zones {
+		if selects(name) {
+			found = append(found, backend.HostedZone{Name: name, ID: name})
+		}
+	}
+	return found, s.err
+}
+
+func viewOf(name string, s *service, include ...string) View {
+	return View{Name: name, Service: s, Selects: zonesource.DomainFilter{Include: include}.Zones()}
+}
+
+// expect checks the zones of a view after the next refresh.
+func expect(t *testing.T, f *Finder, view, want string, fails bool) {
+	t.Helper()
+	time.Sleep(refreshInterval)
+	_, _ = f.Zones(t.Context())
+	synctest.Wait()
+	found, err := f.Zones(t.Context())
+	var got []string
+	for _, z := range found[view] {
+		got = append(got, z.Name+" "+string(z.State))
+	}
+	if strings.Join(got, ", ") != want || (err != nil) != fails {
+		t.Errorf("view %s has %q with the error %v, want %q", view, got, err, want)
+	}
+}
+
+func TestZonesFollowTheServiceButNotItsFailures(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := &service{err: errors.New("denied")}
+		f := New([]View{viewOf("a", s, "org")})
+		expect(t, f, "a", "* refused", true)
+		*s = service{zones: []string{"b.org", "a.net", "a.org"}}
+		expect(t, f, "a", "a.org ready, b.org ready", false)
+		*s = service{err: errors.New("throttled")}
+		expect(t, f, "a", "a.org ready, b.org ready", false)
+		*s = service{zones: []string{"c.org"}, delay: time.Second}
+		expect(t, f, "a", "a.org ready, b.org ready", false)
+		f.Await(t.Context())
+		s.delay = 0
+		expect(t, f, "a", "c.org ready", false)
+	})
+}
+
+func TestAZoneHasOneView(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := &service{zones: []string{"a.org", "b.org", "c.org"}}
+		fixed, first := viewOf("fixed", s, "c.org"), &service{zones: s.zones, err: errors.New("denied")}
+		fixed.IsFixed = true
+		f := New([]View{fixed, viewOf("first", first, "a.org"), viewOf("second", s)})
+		expect(t, f, "second", "a.org refused, b.org ready, c.org refused", true)
+		first.err = nil
+		expect(t, f, "first", "a.org ready", false)
+		expect(t, f, "second", "a.org refused, b.org ready, c.org refused", false)
+	})
+}
