@@ -10,11 +10,11 @@ import (
 	"strconv"
 	"strings"
 
-	upstream "sigs.k8s.io/external-dns/pkg/apis/externaldns"
-
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/version"
 	"k8s.io/client-go/rest"
+	upstream "sigs.k8s.io/external-dns/pkg/apis/externaldns"
 
 	"github.com/spokedns/spokedns/listwatch"
 )
@@ -26,6 +26,7 @@ type Running struct {
 	Unknown []string // flags that the linked version does not have
 	Release string   // the tag of its image; "" if it has none
 
+	Metadata  metav1.ObjectMeta // of the pod
 	Pod       *corev1.PodSpec
 	Container *corev1.Container // the container in Pod that runs external-dns
 }
@@ -98,7 +99,8 @@ func FindRunning(ctx context.Context, cluster *rest.Config, namespace, object st
 		return nil, err
 	}
 	var found struct {
-		Spec struct {
+		Metadata metav1.ObjectMeta
+		Spec     struct {
 			corev1.PodSpec
 			Template corev1.PodTemplateSpec
 		}
@@ -106,7 +108,12 @@ func FindRunning(ctx context.Context, cluster *rest.Config, namespace, object st
 	if err := api.Get(ctx, pathOf(namespace, object), &found); err != nil {
 		return nil, err
 	}
-	if r := cmp.Or(RunningIn(&found.Spec.PodSpec), RunningIn(&found.Spec.Template.Spec)); r != nil {
+	pod := found.Spec.Template
+	if found.Spec.Containers != nil {
+		pod = corev1.PodTemplateSpec{ObjectMeta: found.Metadata, Spec: found.Spec.PodSpec}
+	}
+	if r := RunningIn(&pod.Spec); r != nil {
+		r.Metadata = pod.ObjectMeta
 		return r, nil
 	}
 	return nil, fmt.Errorf("no container in namespace %s runs external-dns with a --source", namespace)

@@ -76,6 +76,7 @@ func find(file string, objects *manifest.Objects) (all []*Release) {
 		}
 		r, pod := newRelease(u), &workload.Spec.Template.Spec
 		if r.ExternalDNS = externaldns.RunningIn(pod); r.ExternalDNS != nil {
+			r.ExternalDNS.Metadata = workload.Spec.Template.ObjectMeta
 			r.Webhook, all = r.webhookIn(file, pod), append(all, r)
 		}
 	}

@@ -3,8 +3,6 @@ package convert
 import (
 	"cmp"
 	"net"
-	"path"
-	"reflect"
 	"regexp"
 	"slices"
 	"strings"
@@ -15,10 +13,9 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/release"
 )
 
-// convertProvider sets the backend of a view.
-func (in *instance) convertProvider(view tree) {
-	family, _, _ := strings.Cut(in.provider, "-")
-	kind, b := "chain", tree{}
+// convertProvider returns the backend of the instance's view.
+func (in *instance) convertProvider() (kind string, b tree) {
+	kind, b = "chain", tree{}
 	switch in.provider {
 	case "rfc2136":
 		kind, b = "rfc2136", in.rfc2136()
@@ -43,81 +40,37 @@ func (in *instance) convertProvider(view tree) {
 	default:
 		b = in.providerOfExternalDNS()
 	}
-	view["backend"] = tree{kind: b}
-	if !slices.Contains([]string{"rfc2136", "etcd", "memory"}, kind) { // list the zones no more often than external-dns did
-		b.set("cache", cmp.Or(in.value("provider-cache-time"), in.value("interval"), "1m"))
-	}
+	in.convertInterval(kind, b)
 	if kind != "chain" {
 		in.convertEnvironment()
 	}
-	for _, flag := range in.matching("^" + regexp.QuoteMeta(family) + "-|^zone-id-filter$|^ETCD_TLS_") {
+	for _, flag := range in.matching("^" + regexp.QuoteMeta(in.cloud()) + "-|^zone-id-filter$|^ETCD_TLS_") {
 		if !slices.Contains(in.matching(unneeded), flag) {
 			in.problem("Backend %s has no setting for %s. See docs/backends/%[1]s.md for what it does instead.", kind, spelled(flag))
 			delete(in.flags, flag)
 		}
 	}
+	return kind, b
 }
 
-// convertEnvironment gives the webhook's container the files and variables of the instance.
-func (in *instance) convertEnvironment() {
-	for _, mount := range in.Container.VolumeMounts {
-		volume := in.volume(mount)
-		mount.Name, volume.Name, mount.MountPath = in.name+"-"+mount.Name, in.name+"-"+mount.Name, in.file(mount.MountPath)
-		in.values.add("extraVolumes", volume)
-		in.values.add("extraVolumeMounts", mount)
+// convertInterval makes the release send no more periodic requests than the instance did.
+func (in *instance) convertInterval(kind string, b tree) {
+	given := in.value("interval")
+	interval := cmp.Or(given, "1m")
+	if !slices.Contains([]string{"rfc2136", "etcd", "memory"}, kind) {
+		b.set("cache", cmp.Or(in.value("provider-cache-time"), interval))
 	}
-	for _, e := range in.env {
-		if other := in.earlierMountAt(e.Value); other != nil && !reflect.DeepEqual(other, in.mountAt(e.Value)) {
-			e.Value = in.file(e.Value)
-		}
-		earlier, exists := in.webhookEnv[e.Name]
-		switch {
-		case !regexp.MustCompile(`(?i)^(AWS_|AZURE_|GOOGLE_|SSL_CERT_|KRB5)|_PROXY$`).MatchString(e.Name):
-			in.note("The variable %s is not needed.", e.Name)
-		case !exists:
-			in.webhookEnv[e.Name] = e
-			in.values.add("webhook.env", in.printable(e))
-		case !reflect.DeepEqual(e, earlier):
-			in.problem("%s differs from an earlier instance. Set it in the backend of view %s (docs/configuration.md).", e.Name, in.name)
-		}
+	if kind == "route53" || kind == "azuredns" {
+		b.set("zoneCache", in.value(in.cloud()+"-zones-cache-duration"))
 	}
-	if len(in.Container.EnvFrom) > 0 {
-		in.problem("The objects of its envFrom cannot be read, and may have flags or credentials. Convert the Deployment in the cluster.")
+	switch polls := in.storesOwnersElsewhere() || slices.Contains(in.sources, "skipper-routegroup"); {
+	case polls: // each synchronization sends requests that the webhook cannot save
+		in.values.set("externalDNS.interval", interval)
+		in.values.set("externalDNS.events", in.isOn("events"))
+	case given != "":
+		in.note("Changes are published at once instead of after --interval=%s, and zones are read every %s. "+
+			"To keep the interval, set webhook.externalDNS.interval.", given, cmp.Or[any](b["cache"], "second"))
 	}
-}
-
-// file returns the path of an instance's file in the webhook's container. The path changes if an earlier instance mounts a volume there.
-func (in *instance) file(name string) string {
-	if in.earlierMountAt(name) != nil {
-		return path.Join("/views", in.name, name)
-	}
-	return name
-}
-
-// mountedFile identifies a file independently of the path at which a container mounts it.
-type mountedFile struct {
-	volume corev1.VolumeSource
-	path   string // in the volume
-}
-
-// mountAt returns the file that the instance mounts at a path, or nil.
-func (in *instance) mountAt(name string) *mountedFile {
-	for _, mount := range in.Container.VolumeMounts {
-		if inVolume, isMounted := release.PathInVolume(mount, name); isMounted {
-			return &mountedFile{in.volume(mount).VolumeSource, inVolume}
-		}
-	}
-	return nil
-}
-
-// earlierMountAt returns the file that the first of the earlier instances mounts at a path, or nil.
-func (in *instance) earlierMountAt(name string) *mountedFile {
-	for _, earlier := range in.instances[:slices.Index(in.instances, in)] {
-		if file := earlier.mountAt(name); file != nil {
-			return file
-		}
-	}
-	return nil
 }
 
 func (in *instance) rfc2136() tree {
@@ -178,6 +131,9 @@ func (in *instance) route53() tree {
 	b.set("roles", in.list("aws-assume-role"))
 	b.set("preferCNAME", in.isOn("aws-prefer-cname"))
 	b.set("ignoreTargetHealth", in.value("aws-evaluate-target-health") == "false")
+	if in.Before(22) && b["preferCNAME"] == nil {
+		in.note("The new external-dns gives each alias a further ownership record, and the type AAAA if it lacks that. The plan shows both.")
+	}
 	if len(in.flags["aws-profile"]) == 1 {
 		b.set("profile", in.value("aws-profile"))
 	}
@@ -187,7 +143,6 @@ func (in *instance) route53() tree {
 	if role := in.convertIdentity("aws.roleArn", "eks.amazonaws.com/role-arn"); role != "" && role != in.values.get("identity.aws.roleArn") {
 		b["webIdentity"] = tree{"role": role, "tokenFile": "/var/run/secrets/eks.amazonaws.com/serviceaccount/token"}
 	}
-	in.prepare("If objects of %s have annotations such as aws-weight, repeat them as webhook-aws-weight.", in.object)
 	return b
 }
 
@@ -201,7 +156,7 @@ func (in *instance) cloudDNS() tree {
 	}
 	account := in.convertIdentity("google.serviceAccount", "iam.gke.io/gcp-service-account")
 	if used := in.values.get("identity.google.serviceAccount"); account != "" && account != used {
-		in.prepare("Give %s the roles of %s, because a pod has only one Google service account.", used, account)
+		in.problem("A pod has only one Google service account. Give %s the roles of %s, or %s.", used, account, ownRelease)
 	}
 	return b
 }
@@ -220,13 +175,20 @@ func (in *instance) azureDNS() tree {
 	}
 	b.set("subscriptions", strings.Fields(cmp.Or(in.value("azure-subscription-id"), f.SubscriptionID)))
 	b.set("resourceGroups", strings.Fields(cmp.Or(in.value("azure-resource-group"), f.ResourceGroup)))
+	b.set("tags", b["type"] == "public" && !in.Before(22))
+	isPartial := func(id string) bool { return !strings.HasPrefix(id, "/subscriptions/") }
+	if ids := in.peek("zone-id-filter"); ids != nil && !slices.ContainsFunc(ids, isPartial) {
+		b["zones"] = in.list("zone-id-filter")
+		delete(b, "subscriptions") // no other zones are searched
+		delete(b, "resourceGroups")
+	}
 	b.set("cloud", strings.Replace(f.Cloud, "AzureStackCloud", "Custom", 1))
 	b.set("endpoint", f.ResourceManagerEndpoint)
 	b.set("audience", f.ResourceManagerAudience)
 	b.set("authority", f.ActiveDirectoryAuthorityHost)
 	switch managed := cmp.Or(in.value("azure-user-assigned-identity-client-id"), f.UserAssignedIdentityID); {
 	case f.AADClientSecret != "" && !strings.EqualFold(f.AADClientSecret, "msi"):
-		file := in.mountKey(in.inSecret("aadClientSecret", "").SecretKeyRef)
+		file := in.mountKey(in.inSecret("aadClientSecret", f.AADClientSecret).SecretKeyRef)
 		b["auth"] = tree{"method": "clientSecret", "tenantID": f.TenantID, "clientID": f.AADClientID, "clientSecretFile": file}
 	case f.UseManagedIdentityExtension && !f.UseWorkloadIdentityExtension:
 		b.set("auth.method", "managedIdentity")
@@ -242,18 +204,12 @@ func (in *instance) azureDNS() tree {
 	return b
 }
 
-// readAzureFile reads azure.json from its Secret, and removes its mount.
+// readAzureFile reads azure.json, and removes its mount.
 func (in *instance) readAzureFile() (f azureFile) {
 	name := cmp.Or(in.value("azure-config-file"), "/etc/kubernetes/azure.json")
+	_ = yaml.Unmarshal([]byte(in.readFile(name)), &f) // the error could quote the client secret
 	in.Container.VolumeMounts = slices.DeleteFunc(in.Container.VolumeMounts, func(mount corev1.VolumeMount) bool {
-		key, isMounted := release.PathInVolume(mount, name)
-		if secret := in.volume(mount).Secret; isMounted && secret != nil {
-			if i := slices.IndexFunc(secret.Items, func(item corev1.KeyToPath) bool { return item.Path == key }); i >= 0 {
-				key = secret.Items[i].Key
-			}
-			data, _ := in.secret(secret.SecretName)
-			_ = yaml.Unmarshal([]byte(data[key]), &f) // the error could quote the client secret
-		}
+		_, isMounted := release.PathInVolume(mount, name)
 		return isMounted
 	})
 	if f == (azureFile{}) {

@@ -20,8 +20,10 @@ import (
 // conversion merges several instances of external-dns into the values of one Helm release.
 type conversion struct {
 	instances  []*instance
-	zones      []string // from --zone
-	values     tree     // the resulting values for the chart webhook
+	views      []*newView
+	givenZones []string          // from --zone
+	newSecrets map[string]string // the Secrets that users must create, by setting and value
+	values     tree              // the resulting values for the chart webhook
 	webhookEnv map[string]corev1.EnvVar
 	planFlags  []string // the flags of the new external-dns that the webhook's configuration does not repeat
 
@@ -35,11 +37,22 @@ type instance struct {
 	namespace, object string
 	name              string // the name of the view that replaces the instance
 	provider          string
-	sources, domains  []string
-	ownership         []string // the values of ownershipFlags
+	sources           []string
+	account           corev1.ServiceAccount // empty if it cannot be read
+	ownership         []string              // the values of ownershipFlags
+	selection         []string              // see selectingFlags
 	flags             map[string][]string
 	env               []corev1.EnvVar
 	get               getter
+
+	// The conversion sets these fields.
+	scope            scope
+	matches          []tree // each becomes a rule with this action
+	action           tree
+	identity         string // in the cloud, from the ServiceAccount
+	providerSettings tree   // its entry in the chart's providers, without the zones
+	hasOwnBackend    bool   // the webhook's container mounts its volumes
+	sharesView       bool   // with an earlier instance
 }
 
 // getter reads a Secret, ConfigMap or ServiceAccount in an instance's namespace. It returns false if the object cannot be read.
@@ -52,7 +65,12 @@ func (c *conversion) add(namespace, object string, running *externaldns.Running,
 		return errors.New("it already runs spokedns")
 	}
 	in := &instance{conversion: c, Running: running, namespace: namespace, object: object, get: get}
+	get("ServiceAccount", cmp.Or(in.Pod.ServiceAccountName, "default"), &in.account)
+	if len(c.instances) > 0 {
+		in.renameCopies(c.instances[0].namespace)
+	}
 	in.readFlags()
+	in.selection = in.selectingFlags()
 	in.provider, in.sources = in.value("provider"), in.list("source")
 	words := strings.Fields(notInViewName.ReplaceAllString(path.Base(object), " "))
 	in.name = cmp.Or(strings.TrimRight(fmt.Sprintf("%.30s", strings.Join(words, "-")), "-"), in.provider)
@@ -66,12 +84,17 @@ func (c *conversion) add(namespace, object string, running *externaldns.Running,
 func (c *conversion) convert() {
 	c.convertSharedSettings()
 	for _, in := range c.instances {
-		view := tree{"name": in.name}
-		in.convertFilters(view)
-		in.convertProvider(view)
+		in.convertDynamoDB()
+		for _, v := range in.convertViews() {
+			c.addView(v)
+		}
 		in.convertPod()
-		c.values.add("config.views", view)
 	}
+	for _, v := range c.views {
+		c.values.add("config.views", v.values())
+	}
+	c.convertResources()
+	c.checkRegistry()
 	c.convertRemainingFlags()
 	text, err := json.Marshal(c.values["config"])
 	if err == nil && len(c.problems) == 0 { // validation would report the known problems a second time
@@ -84,31 +107,14 @@ func (c *conversion) convert() {
 
 // problem reports what could not be converted.
 func (in *instance) problem(format string, args ...any) {
-	in.problems = append(in.problems, in.object+": "+fmt.Sprintf(format, args...))
+	in.problems = appendNew(in.problems, in.object+": "+fmt.Sprintf(format, args...))
 }
 
 func (in *instance) note(format string, args ...any) {
-	in.notes = append(in.notes, in.object+": "+fmt.Sprintf(format, args...))
+	in.notes = appendNew(in.notes, in.object+": "+fmt.Sprintf(format, args...))
 }
 
 // prepare adds a step before the installation.
 func (in *instance) prepare(format string, args ...any) {
-	in.preparations = append(in.preparations, fmt.Sprintf(format, args...))
-}
-
-// convertPod converts the scheduling settings and pull secrets of the pod.
-func (in *instance) convertPod() {
-	first := in.instances[0]
-	if in == first {
-		in.values.set("nodeSelector", in.Pod.NodeSelector)
-		in.values.set("tolerations", in.Pod.Tolerations)
-		in.values.set("priorityClassName", in.Pod.PriorityClassName)
-		in.values.set("imagePullSecrets", in.Pod.ImagePullSecrets)
-	}
-	if in.Pod.HostNetwork || in.Pod.DNSConfig != nil || len(in.Pod.HostAliases) > 0 {
-		in.problem("The chart has no hostNetwork, dnsConfig or hostAliases. Make sure that an ordinary pod can reach the DNS service.")
-	}
-	if in.namespace != first.namespace {
-		in.prepare("Copy the Secrets and ConfigMaps that %s uses from namespace %s to %s.", in.object, in.namespace, first.namespace)
-	}
+	in.preparations = appendNew(in.preparations, fmt.Sprintf(format, args...))
 }

@@ -25,7 +25,7 @@ const about = `Print values for chart spokedns that replace your external-dns re
     webhook convert --like=deployment/external-dns-public \
         --like=deployment/external-dns-internal -n network > my-values.yaml
 
-Each instance becomes a view. The new release has the owner ID of the first one.
+The instances become views. The new release has the owner ID of the first one.
 The remaining steps go to standard error. The command changes nothing, and
 prints no credentials.
 
@@ -37,7 +37,7 @@ const Incomplete commandline.ExitStatus = 2
 type flags struct {
 	Like      []string `required:"" env:"-" sep:"none" placeholder:"FILE|KIND/NAME" help:"An external-dns, as deployment/NAME, or a file with rendered manifests. Repeat it for each."`
 	Namespace string   `short:"n" env:"-" default:"default" placeholder:"NAME" help:"Namespace of the Deployments, and of manifests without one."`
-	Zone      []string `env:"-" placeholder:"ZONE" help:"Zones of instances whose --domain-filter is missing, or is only a part of a zone."`
+	Zone      []string `env:"-" placeholder:"ZONE" help:"Zones of instances whose --domain-filter does not name them. Route 53, Azure and Google need none."`
 	Image     string   `env:"-" default:"registry.example.org/spokedns/webhook" placeholder:"REPOSITORY" help:"The webhook's image in your registry."`
 	program.Kubernetes
 }
@@ -54,7 +54,10 @@ func Run(ctx context.Context, version string, args []string, stdout, stderr io.W
 	}
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
-	c := &conversion{values: tree{"image": tree{"repository": own.Image}}, zones: own.Zone, webhookEnv: map[string]corev1.EnvVar{}}
+	c := &conversion{
+		values: tree{"image": tree{"repository": own.Image}}, givenZones: own.Zone,
+		webhookEnv: map[string]corev1.EnvVar{}, newSecrets: map[string]string{},
+	}
 	for _, like := range own.Like {
 		if externaldns.IsObject(like) {
 			err = own.readCluster(ctx, c, like, version)
@@ -97,6 +100,9 @@ func (own *flags) readFile(c *conversion, file string) error {
 	content, err := manifest.ReadFile(file)
 	if err != nil {
 		return fmt.Errorf("must be deployment/NAME, or a file with the output of helm template: %w", err)
+	}
+	if err := release.CheckWorkloads(file, content); err != nil {
+		return err
 	}
 	releases, err := release.ParseAll(file, content, own.Namespace)
 	for _, r := range releases {

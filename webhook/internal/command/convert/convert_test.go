@@ -14,6 +14,8 @@ import (
 
 	"pgregory.net/rapid"
 	"sigs.k8s.io/yaml"
+
+	"github.com/spokedns/spokedns/webhook/zonesource"
 )
 
 // deployment returns the manifest of an external-dns. container and pod are further fields in flow style, and sidecar another container.
@@ -63,6 +65,9 @@ func TestConversions(t *testing.T) {
 		const file = mount + ", env: [{name: AWS_SHARED_CREDENTIALS_FILE, value: /etc/kubernetes/aws}]"
 		return deployment(zoneType, "--provider=aws --aws-zone-type="+zoneType, file, "", strings.Replace(azure, "azure", secret, 1))
 	}
+	const awsKey = "env: [{name: AWS_SECRET_ACCESS_KEY, value: HIDDEN}]"
+	privateAWS := plain("b", "--provider=aws --aws-zone-type=private")
+	withPodAnnotation := strings.NewReplacer("template: {", "template: {metadata: {annotations: {iam.amazonaws.com/role: writer}}, ").Replace
 	for name, c := range map[string]struct{ manifests, want string }{
 		"a key in a flag": {plain("a", bind+"--rfc2136-tsig-secret HIDDEN --rfc2136-min-ttl=1m"),
 			"defaultTTL:1m,minTTL:1m,servers:[[2001:db8::53]:53]|create secret generic dns-a-rfc2136-tsig-secret"},
@@ -92,7 +97,7 @@ func TestConversions(t *testing.T) {
 			deployment("b", "--provider=aws --aws-zone-type=private", "", "", "serviceAccountName: b") + role("b"),
 			"roleArn:arn:aws:iam::123456789012:role/a|webIdentity:{role:arn:aws:iam::123456789012:role/b|grant it to default/dns-webhook"},
 		"two key files at one path": {deployment("a", "--provider=google --google-zone-visibility=public", keyFile, "", azure) +
-			deployment("b", "--provider=google --google-zone-visibility=private", keyFile, "", azure),
+			deployment("b", "--provider=google --google-zone-visibility=private", keyFile, "", strings.Replace(azure, "azure", "b", 1)),
 			"credentialsFile:/etc/kubernetes/key.json|credentialsFile:/views/b/etc/kubernetes/key.json|mountPath:/views/b/etc/kubernetes"},
 		"one file in a variable of both instances": {awsAccount("public", "a") + awsAccount("private", "a"), "value:/etc/kubernetes/aws"},
 		"a file in a variable of the second instance": {deployment("a", memory, mount, "", azure) + awsAccount("private", "b"),
@@ -104,18 +109,43 @@ func TestConversions(t *testing.T) {
 		"two providers": {plain("a", "--provider=pdns --pdns-api-key=HIDDEN --pdns-server=http://u:HIDDEN@pdns") + deployment("b",
 			"--provider=webhook", "", "{name: webhook, image: unifi, args: [--pw, HIDDEN], env: [{name: SK, value: HIDDEN}]}", ""),
 			"name:EXTERNAL_DNS_PDNS_API_KEY|{name:SERVER_PORT,value:8890}|port:8890|--pw=$(pw0)"},
+		"both types of hosted zones": {plain("a", "--provider=aws --exclude-domains=Dev.example.org. --aws-zone-match-parent"),
+			"zoneType:public|zoneType:private|domainFilter:{exclude:[dev.example.org],include:[example.org],parentZones:true}"},
+		"a regular expression": {plain("a", "--provider=google --regex-domain-filter=org$"), "domainFilter:{regexInclude:org$}"},
+		"one zone twice": {plain("a", bind+"--rfc2136-insecure --ingress-class=a") + plain("b", bind+"--rfc2136-insecure --txt-owner-id=b"),
+			"shares view a|ingressClasses:[a],kinds:[ingress]}},{action:keep,match:{kinds:[ingress]}},{action:drop}|# kubectl"},
+		"azure.json in a ConfigMap": {deployment("a", "--provider=azure", mount, "", "volumes: [{name: file, configMap: {name: c}}]") +
+			object("ConfigMap", "name: c", `data: {azure.json: '{"subscriptionId": "s", "useManagedIdentityExtension": true}'}`),
+			"subscriptions:[s],tags:true"},
+		"the identity of the pod": {withPodAnnotation(plain("a", "--provider=aws")), "podAnnotations:{iam.amazonaws.com/role:writer}"},
+		"affinity, resources and interval": {deployment("a", "--provider=aws --interval=5m", "resources: {limits: {memory: 64Mi}}", "",
+			"affinity: {nodeAffinity: {}, podAntiAffinity: {}}"),
+			"affinity:{nodeAffinity:{}}|left out: podAntiAffinity|limits:{memory:64Mi},requests:{memory:64Mi}|cache:5m|--interval=5m"},
+		"DynamoDB": {deployment("a", "--provider=aws --registry=dynamodb", awsKey, "", ""), "env:[{name:AWS_SECRET_ACCESS_KEY|interval:1m"},
+		"one name of a Secret in two namespaces": {plain("a", memory) + strings.Replace(awsAccount("private", "s"), "private}",
+			"private, namespace: b}", 1), "Copy Secret b/s to default/b-s|secretName:b-s"},
 
+		"a key of one instance": {deployment("a", "--provider=aws --aws-zone-type=public", awsKey, "", "") + privateAWS,
+			"NOT CONVERTED|AWS_SECRET_ACCESS_KEY differs from deployment/external-dns-b, and is left out"},
+		"a default file of one instance": {deployment("a", "--provider=aws --aws-zone-type=public",
+			"volumeMounts: [{name: file, mountPath: /.aws}]", "", azure) + privateAWS, "NOT CONVERTED|/.aws is left out"},
+		"selectors that can overlap": {plain("a", "--provider=aws --zone-id-filter=Z1") + privateAWS, "NOT CONVERTED|values for zoneIDs"},
+		"a role of one instance": {deployment("a", "--provider=aws --aws-zone-type=public", "", "", "serviceAccountName: a") + role("a") +
+			privateAWS, "NOT CONVERTED|would use the identity of deployment/external-dns-a"},
+		"a pod identity of one instance": {withPodAnnotation(plain("a", "--provider=aws --aws-zone-type=public")) + privateAWS,
+			"NOT CONVERTED|iam.amazonaws.com/role is left out"},
 		"a flag of one instance": {plain("a", memory) + plain("b", memory+"--ignore-ingress-tls-spec"), "NOT CONVERTED|tls-spec differs"},
 		"an unknown flag":        {plain("a", memory+"--future=HIDDEN"), "NOT CONVERTED|--future is unknown"},
 		"two policies":           {plain("a", memory) + plain("b", memory+"--policy=upsert-only"), "NOT CONVERTED|policy:upsert-only"},
 		"two prefixes": {plain("a", memory) + plain("b", memory+"--annotation-prefix=b.example/"),
 			"NOT CONVERTED: --annotation-prefix"},
-		"a missing setting":   {plain("a", "--provider=aws --aws-zone-match-parent"), "NOT CONVERTED|no setting for --aws-zone-match-parent"},
+		"a missing setting":   {plain("a", "--provider=aws --aws-profile=a --aws-profile=b"), "NOT CONVERTED|no setting for --aws-profile"},
 		"a missing file":      {plain("a", "--provider=azure"), "NOT CONVERTED|azure.json cannot be read"},
 		"an unreadable value": {plain("a", memory+"--txt-owner-id=$(ID)"), "NOT CONVERTED|Replace $(ID)"},
 		"an old algorithm": {plain("a", bind+"--rfc2136-tsig-secret=HIDDEN --rfc2136-tsig-secret-alg=hmac-md5"),
 			"NOT CONVERTED|hmac-sha256"},
-		"one zone twice": {plain("a", bind+"--rfc2136-insecure") + plain("b", bind+"--rfc2136-insecure"), "NOT CONVERTED|views[1]"},
+		"one zone with two keys": {plain("a", bind+"--rfc2136-insecure") + plain("b", bind+"--rfc2136-tsig-secret=HIDDEN"),
+			"NOT CONVERTED|same zones as deployment/external-dns-a|different values for tsig"},
 		"two files in one variable": {awsAccount("public", "a") + awsAccount("private", "b"),
 			"NOT CONVERTED|AWS_SHARED_CREDENTIALS_FILE differs"},
 		"Pi-hole": {plain("a", "--provider=cloudflare") + plain("b", "--provider=pihole --registry=noop --pihole-password=HIDDEN"),
@@ -129,6 +159,40 @@ func TestConversions(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestAnInvalidDeploymentIsNotSkipped(t *testing.T) {
+	for name, invalid := range map[string]string{
+		"a tab":        "---\napiVersion: apps/v1\nkind: Deployment\nspec:\n\treplicas: 1\n",
+		"a wrong type": deployment("b", memory, "env: text", "", ""),
+	} {
+		got, err := converted(t, plain("a", memory)+invalid)
+		if err == nil || errors.Is(err, Incomplete) || !strings.Contains(err.Error(), "releases.yaml:") || strings.Contains(got, "views") {
+			t.Errorf("%s: error %v, and:\n%s", name, err, got)
+		}
+	}
+}
+
+// The domain filter of external-dns is the judge.
+func TestTheUnionOfScopesHasTheNamesOfBoth(t *testing.T) {
+	names := []string{"org", "a.org", "b.org", "x.a.org", "y.x.a.org", "z.a.org", "net"}
+	domains := rapid.Map(rapid.SliceOfN(rapid.SampledFrom(append(names, ".a.org", ".x.a.org")), 0, 2), canonicalDomains)
+	scopes := rapid.Custom(func(t *rapid.T) scope {
+		return scope{filter: zonesource.DomainFilter{Include: domains.Draw(t, "include"), Exclude: domains.Draw(t, "exclude")}}
+	})
+	rapid.Check(t, func(t *rapid.T) {
+		a, b := scopes.Draw(t, "a"), scopes.Draw(t, "b")
+		both, ok := a.union(b)
+		for _, name := range names {
+			inA, inB := a.filter.Names().Match(name), b.filter.Names().Match(name)
+			if ok && both.filter.Names().Match(name) != (inA || inB) {
+				t.Errorf("the union %v is wrong for %s", both, name)
+			}
+			if inA && inB && !a.mayShareZone(b) {
+				t.Errorf("both have the zone %s", name)
+			}
+		}
+	})
 }
 
 func TestWithoutSubtractsAddressRanges(t *testing.T) {

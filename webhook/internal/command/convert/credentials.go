@@ -50,7 +50,11 @@ func (in *instance) inSecret(setting, value string) *corev1.EnvVarSource {
 	if from := in.source(strings.Trim(value, "$()")); from.SecretKeyRef != nil && value != "" && reference.FindString(value) == value {
 		return from
 	}
+	if earlier := in.newSecrets[setting+"="+value]; earlier != "" && !reference.MatchString(value) {
+		return secretKey(earlier, "value")
+	}
 	name := "dns-" + in.name + "-" + strings.ToLower(strings.ReplaceAll(strings.Trim(setting, "-_"), "_", "-"))
+	in.newSecrets[setting+"="+value] = name
 	in.prepare("Put the value of %s of %s into a Secret:\nkubectl -n %s create secret generic %s --from-literal=value=…",
 		setting, in.object, in.instances[0].namespace, name)
 	return secretKey(name, "value")
@@ -88,11 +92,16 @@ func (in *instance) volume(mount corev1.VolumeMount) (found corev1.Volume) {
 
 // convertIdentity returns the cloud identity of the instance's ServiceAccount. The new pod gets it, unless an identity is already set.
 func (in *instance) convertIdentity(setting, annotation string) string {
-	var account corev1.ServiceAccount
-	if !in.get("ServiceAccount", cmp.Or(in.Pod.ServiceAccountName, "default"), &account) && in.Pod.ServiceAccountName != "" {
+	if in.account.Name == "" && in.Pod.ServiceAccountName != "" {
 		in.problem("Its ServiceAccount cannot be read. If that has the annotation %s, copy it to webhook.identity.%s.", annotation, setting)
 	}
-	identity := account.Annotations[annotation]
+	identity := in.account.Annotations[annotation]
+	in.identity = identity
+	for _, other := range in.instances {
+		if identity == "" && other.cloud() == in.cloud() && other.account.Annotations[annotation] != "" {
+			in.problem("Its view would use the identity of %s. Set its own in the backend, or %s.", other.object, ownRelease)
+		}
+	}
 	if in.values.get("identity."+setting) == nil {
 		in.values.set("identity."+setting, identity)
 	}

@@ -7,14 +7,13 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
 )
 
-// convertFilters sets the zones, addresses and rules of a view.
+// convertFilters sets the matches and the action for the rules of the instance, and the addresses and the TTL of its view.
 func (in *instance) convertFilters(view tree) {
-	match, action := tree{}, tree{"action": "keep"}
-	in.convertDomains(view, match)
+	match := tree{}
+	in.matches, in.action = in.matchesByKind(), tree{"action": "keep"}
 	in.convertRanges(view, match)
 	match.set("namespaces", split(in.list("namespace")))
 	match.set("labelFilter", in.value("label-filter"))
@@ -22,15 +21,11 @@ func (in *instance) convertFilters(view tree) {
 	view.set("ttl", in.value("min-ttl")) // in spite of its name, it only applies to records without a TTL
 	if (in.isOn("force-default-targets") || in.Before(18)) && in.flags["default-targets"] != nil {
 		in.values.set("config.targets."+in.name+".static", in.list("default-targets"))
-		action = tree{"action": "rewrite", "target": in.name}
+		in.action = tree{"action": "rewrite", "target": in.name}
 	}
-	for _, ofKinds := range in.matchesByKind() {
+	for _, ofKinds := range in.matches {
 		maps.Copy(ofKinds, match)
-		rule := maps.Clone(action)
-		rule["match"] = ofKinds
-		view.add("rules", rule)
 	}
-	view.add("rules", tree{"action": "drop"})
 }
 
 // matchesByKind returns one match for each kind-specific filter, such as --ingress-class, and one for all remaining kinds.
@@ -56,6 +51,10 @@ func (in *instance) matchesByKind() []tree {
 }
 
 func (in *instance) kindsOf(source string) []string {
+	isWatched := func(kind string) bool { return claim.Source(kind) == source }
+	if !slices.ContainsFunc(append(claim.Kinds(), claim.OptionalKinds()...), isWatched) && source != "pod" {
+		in.prepareUnreadAnnotations(source)
+	}
 	switch source {
 	case "node", "pod", "f5-virtualserver", "f5-transportserver":
 		return []string{source}
@@ -69,58 +68,16 @@ func (in *instance) kindsOf(source string) []string {
 	return kinds
 }
 
-func (in *instance) convertDomains(view, match tree) {
-	in.domains = in.list("domain-filter")
-	zones := slices.Concat(in.list("rfc2136-zone"), in.list("zone-name-filter"))
-	if len(zones) == 0 {
-		zones = zonesOf(in.domains, in.zones)
+// prepareUnreadAnnotations adds a step for a source whose objects the webhook does not read. external-dns does not pass on their
+// annotations for providers.
+func (in *instance) prepareUnreadAnnotations(source string) {
+	switch in.provider {
+	case "aws":
+		in.prepare("If objects of --source=%s have annotations such as aws-weight, repeat them with the same prefix as webhook-aws-weight. "+
+			"Otherwise, their names are no longer updated.", source)
+	case "cloudflare":
+		in.problem("Annotations such as cloudflare-proxied have no effect on objects of --source=%s. Use DNSEndpoints for such names.", source)
 	}
-	if len(zones) == 0 {
-		in.problem("It has no --domain-filter, so its zones are unknown. Run convert again with --zone=example.org for each zone.")
-	}
-	for _, zone := range zones {
-		view.add("zones", canonical(zone))
-		if !slices.Contains(hostsOf(in.domains), canonical(zone)) {
-			match.set("hosts", hostsOf(in.domains))
-		}
-	}
-	if excluded := hostsOf(in.list("exclude-domains")); excluded != nil {
-		view.add("rules", tree{"match": tree{"hosts": excluded}, "action": "drop"})
-	}
-}
-
-// zonesOf returns the known zones that overlap the domains. A domain that overlaps no known zone is assumed to be a zone itself.
-func zonesOf(domains, known []string) (zones []string) {
-	if domains == nil {
-		return known
-	}
-	for _, domain := range domains {
-		related := slices.DeleteFunc(slices.Clone(known), func(zone string) bool {
-			return !backend.InZone(canonical(domain), canonical(zone)) && !backend.InZone(canonical(zone), canonical(domain))
-		})
-		if zones = append(zones, related...); len(related) == 0 {
-			zones = append(zones, domain)
-		}
-	}
-	return zones
-}
-
-// hostsOf returns the patterns for the values of a domain filter. A value with a leading dot only includes the names below it.
-func hostsOf(domains []string) (patterns []string) {
-	for _, domain := range domains {
-		if !strings.HasPrefix(domain, ".") {
-			patterns = append(patterns, canonical(domain))
-		}
-		patterns = append(patterns, "*."+canonical(domain))
-	}
-	return patterns
-}
-
-func canonical(domain string) string {
-	if strings.Contains(domain, "$") { // the name of a variable keeps its case
-		return strings.Trim(domain, ".")
-	}
-	return strings.ToLower(strings.Trim(domain, "."))
 }
 
 func (in *instance) convertRanges(view, match tree) {

@@ -27,7 +27,9 @@ func (in *instance) readFlags() {
 		}
 		return found
 	})
+	metadata := in.Metadata
 	in.Running, in.env = externaldns.RunningIn(in.Pod), slices.Clone(c.Env)
+	in.Metadata = metadata
 	in.flags = externaldns.ChangedFlags(slices.Concat(in.Flags, in.Unknown))
 	for _, e := range c.Env { // these providers have variables instead of flags
 		if strings.HasPrefix(e.Name, "ETCD_") || strings.HasPrefix(e.Name, "GANDI_") || e.Name == "GOOGLE_APPLICATION_CREDENTIALS" {
@@ -38,6 +40,17 @@ func (in *instance) readFlags() {
 	in.env = slices.DeleteFunc(in.env, func(e corev1.EnvVar) bool {
 		return in.flags[e.Name] != nil || strings.HasPrefix(e.Name, "EXTERNAL_DNS_") || strings.Contains(inArgs, "$("+e.Name+")")
 	})
+}
+
+// selectingFlags returns the flags that determine which objects and names the instance publishes.
+func (in *instance) selectingFlags() (args []string) {
+	others := externaldns.WithoutFilters(in.Flags)
+	for _, flag := range in.matching("") {
+		if externaldns.HasFlag(in.Flags, flag) && !externaldns.HasFlag(others, flag) {
+			args = append(args, externaldns.FormatFlag(flag, in.peek(flag))...)
+		}
+	}
+	return args
 }
 
 func named(name string) func(corev1.EnvVar) bool {

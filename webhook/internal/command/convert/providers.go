@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"reflect"
 	"regexp"
 	"slices"
 	"strconv"
@@ -23,16 +24,12 @@ func (in *instance) servedByExternalDNS() bool {
 
 // providerOfExternalDNS adds the instance's provider to the chart's providers, and returns the settings of backend chain.
 func (in *instance) providerOfExternalDNS() tree {
-	switch first := slices.IndexFunc(in.instances, (*instance).servedByExternalDNS); {
-	case !in.servedByExternalDNS():
+	if !in.servedByExternalDNS() {
 		in.problem("The chart has no --provider=%s. Use the service's webhook (docs/backends/services.md).", in.provider)
-	case in.instances[first] != in:
-		in.problem("--provider=%s: a release can have only one of external-dns's providers, so %s.", in.provider, ownRelease)
 	}
 	p := in.providerEntry(in.Container, in.env)
-	in.flags["domain-filter"] = zonesOf(in.domains, in.zones)
 	prefix := regexp.QuoteMeta(strings.Replace(in.provider, "alibabacloud", "alibaba", 1))
-	for _, flag := range in.matching("^(" + prefix + "|tls|zone|batch|domain)-") {
+	for _, flag := range in.matching("^(" + prefix + "|tls|zone|batch)-") {
 		values := in.flags[flag]
 		switch args := externaldns.FormatFlag(flag, values); {
 		case args == nil && values != nil:
@@ -51,10 +48,25 @@ func (in *instance) providerOfExternalDNS() tree {
 		}
 		delete(in.flags, flag)
 	}
-	if in.values.get("providers."+in.provider) == nil {
+	return tree{"provider": in.addProvider(p)}
+}
+
+// addProvider adds one of external-dns's providers to the values, and returns its name. Instances with the same settings share it.
+func (in *instance) addProvider(p tree) (name string) {
+	in.providerSettings = maps.Clone(p)
+	first := in.instances[slices.IndexFunc(in.instances, func(other *instance) bool { return other.providerSettings != nil })]
+	switch {
+	case first == in:
 		in.values.set("providers."+in.provider, p)
+	case first.provider != in.provider || !reflect.DeepEqual(first.providerSettings, p):
+		in.problem("--provider=%s: a release can have only one of external-dns's providers, with one set of flags and credentials, so %s.",
+			in.provider, ownRelease)
+		return "missing-" + in.provider // the chart refuses this, so that the view cannot use the other instance's credentials
 	}
-	return tree{"provider": in.provider}
+	for _, zone := range in.scope.zones {
+		in.values.add("providers."+in.provider+".args", "--domain-filter="+zone)
+	}
+	return in.provider
 }
 
 // providerEntry returns an entry of the chart's providers with the variables and files of a container.

@@ -26,36 +26,51 @@ func (c *conversion) report(to io.Writer) {
 func (c *conversion) steps() []string {
 	first := c.instances[0]
 	install := "helm upgrade --install dns charts/spokedns -n " + first.namespace + " --values my-values.yaml --wait"
-	inPod := func(command string, args ...string) string {
+	inPod := func(command string, flags []string, args ...string) string {
 		line := "\nkubectl -n " + first.namespace + " exec -i deploy/dns-webhook -c webhook -- /spokedns " + command
-		for _, arg := range slices.Concat([]string{"--config=/etc/spokedns/config.yaml"}, args, []string{"--"}, c.planFlags) {
+		if slices.ContainsFunc(c.views, func(v *newView) bool { return v.scope.zones == nil }) {
+			args = append(slices.Clip(args), "--timeout=15m") // Route 53 lists at most five zones in a second
+		}
+		for _, arg := range slices.Concat([]string{"--config=/etc/spokedns/config.yaml"}, args, []string{"--"}, flags, c.planFlags) {
 			line += " " + quoted(arg)
 		}
 		return line
 	}
-	var stop, takeover string
+	var stop, takeover, back string
 	var owners []string
 	for _, in := range c.instances {
 		stop += "\nkubectl -n " + in.namespace + " scale " + in.object + " --replicas=0"
 		differs := c.values.get("externalDNS.registry") == "txt" && !slices.Equal(in.ownership, first.ownership)
 		if owner := "--from-owner=" + in.ownership[0]; differs && !slices.Contains(owners, owner) {
-			owners, takeover = append(owners, owner), takeover+inPod("takeover", owner, "--skip-unowned", "--no-dry-run")
+			owners, takeover = append(owners, owner), takeover+inPod("takeover", nil, owner, "--skip-unowned", "--no-dry-run")
+		}
+		if differs && in.sharesView {
+			flags := slices.Clone(in.selection)
+			for i, flag := range ownershipFlags() {
+				flags = append(flags, "--"+flag+"="+in.ownership[i])
+			}
+			back += inPod("takeover", flags, "--from-owner="+first.ownership[0], "--skip-unowned", "--no-dry-run")
 		}
 	}
 	steps := []string{
 		"Install the release as a dry run, which writes nothing:\nhelm dependency build charts/spokedns\n" +
 			install + " --set webhook.config.dryRun=true",
-		"Compare it with DNS. Continue only if the plan has no change that you do not want:" + inPod("plan", owners...),
+		"Compare it with DNS. Continue only if the plan has no change that you do not want:" + inPod("plan", nil, owners...),
 		"Stop the old instances. If Flux or Argo CD manages them, suspend that first:" + stop,
 	}
 	if takeover != "" {
 		steps = append(steps,
 			"Take over the other instance's names, whatever their prefix. Otherwise, they no longer follow their objects:"+takeover)
 	}
-	return append(steps,
+	steps = append(steps,
 		"End the dry run. The restart applies that at once:\n"+install+"\nkubectl -n "+first.namespace+" rollout restart deploy/dns-webhook",
 		"When all works, uninstall the old releases. If `helm get manifest` lists Secrets or ConfigMaps that the values name, "+
 			"first replace these by copies of your own.")
+	if back != "" { // the command is a comment, so that nobody runs it with the others
+		steps = append(steps, "Only to go back: install the dry run again, and return the names to their old owner ID:"+
+			strings.ReplaceAll(back, "\n", "\n# "))
+	}
+	return steps
 }
 
 // quoted returns a text as one word for a shell.

@@ -59,6 +59,7 @@ func (c *conversion) convertSharedSettings() {
 	c.convertAnnotationPrefixes(dns)
 	dns.set("eventsEmit", c.merge("events-emit", ""))
 	dns.set("gateway.listenerSets", slices.Contains(c.merge("gateway-listener-sets", ""), "true"))
+	dns.set("ingressClasses", c.ingressClasses())
 	// If all instances have the same filter, external-dns gets it instead of the rules, so that it reads fewer objects.
 	filters := map[string]string{"namespace": "namespace", "label-filter": "labelFilter", "annotation-filter": "annotationFilter"}
 	for flag, key := range filters {
@@ -66,6 +67,18 @@ func (c *conversion) convertSharedSettings() {
 			dns.set(key, cmp.Or(c.merge(flag, "")...))
 		}
 	}
+}
+
+// ingressClasses returns the classes that any instance selects, or nil if one selects all. Unlike a rule, the filter of external-dns
+// excludes an Ingress without a class, even if the cluster has a default class.
+func (c *conversion) ingressClasses() (all []string) {
+	for _, in := range c.instances {
+		if slices.Contains(in.sources, "ingress") && in.peek("ingress-class") == nil {
+			return nil
+		}
+		all = appendNew(all, in.peek("ingress-class")...)
+	}
+	return all
 }
 
 // merge removes a flag from all instances, and returns all its values. Unless advice is empty, differing values are reported as a problem.
@@ -131,6 +144,8 @@ func (c *conversion) convertRemainingFlags() {
 				in.problem("--%s is a credential. Set %s in webhook.externalDNS.env, and give the flag to plan.", flag, variableOf(flag))
 			case slices.Contains([]string{"dry-run", "once", "kubeconfig", "server"}, flag):
 				in.problem("--%s is left out. The new release continuously publishes the objects of the cluster in which you install it.", flag)
+			case slices.Contains([]string{"traefik-enable-legacy", "crd-source-apiversion", "crd-source-kind"}, flag):
+				in.problem("--%s is left out. The webhook only reads the groups traefik.io and externaldns.k8s.io: migrate the objects.", flag)
 			case other != nil:
 				in.problem("--%s differs from %s, and is left out. To use it for all views, add it to webhook.externalDNS.extraArgs. Otherwise, %s.",
 					flag, other.object, ownRelease)

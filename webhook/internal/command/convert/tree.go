@@ -62,7 +62,7 @@ func (t tree) write(to io.Writer) error {
 // format moves the keys that readers look for to the front, and puts short collections on one line. It returns their width.
 func format(n *yaml.Node) (width int) {
 	if n.Kind == yaml.MappingNode {
-		frontLast := []string{"kinds", "match", "zones", "providers", "secrets", "externalDNS", "secretName", "image", "name"}
+		frontLast := []string{"kinds", "match", "domainFilter", "zones", "providers", "secrets", "externalDNS", "secretName", "image", "name"}
 		pairs := slices.SortedStableFunc(slices.Chunk(n.Content, 2), func(a, b []*yaml.Node) int {
 			return slices.Index(frontLast, b[0].Value) - slices.Index(frontLast, a[0].Value)
 		})

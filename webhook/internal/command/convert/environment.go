@@ -1,0 +1,137 @@
+package convert
+
+import (
+	"path"
+	"reflect"
+	"regexp"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/spokedns/spokedns/webhook/internal/release"
+)
+
+var (
+	neededVariable = regexp.MustCompile(`(?i)^(AWS_|AZURE_|GOOGLE_|SSL_CERT_|KRB5)|_PROXY$`)
+	regionVariable = regexp.MustCompile(`^AWS_(DEFAULT_REGION|REGION|STS_REGIONAL_ENDPOINTS)$`)
+	// defaultDirectory matches where the SDKs of the clouds look for credentials.
+	defaultDirectory = regexp.MustCompile(`/\.(aws|config/gcloud)(/|$)`)
+)
+
+// cloud returns the first word of the instance's provider, such as azure for azure-private-dns.
+func (in *instance) cloud() string {
+	family, _, _ := strings.Cut(in.provider, "-")
+	return family
+}
+
+// convertEnvironment gives the webhook's container the files and variables of the instance.
+func (in *instance) convertEnvironment() {
+	in.hasOwnBackend = true
+	for _, mount := range in.Container.VolumeMounts {
+		if reflect.DeepEqual(in.earlierMountAt(mount.MountPath), in.mountAt(mount.MountPath)) {
+			continue
+		}
+		hasOtherFile := func(other *instance) bool {
+			return other.cloud() == in.cloud() && !reflect.DeepEqual(other.mountAt(mount.MountPath), in.mountAt(mount.MountPath))
+		}
+		if defaultDirectory.MatchString(mount.MountPath) && slices.ContainsFunc(in.instances, hasOtherFile) {
+			in.problem("%s is left out, because all views would read it. Set the credentials in the backend of its view.", mount.MountPath)
+			continue
+		}
+		volume := in.volume(mount)
+		mount.Name, volume.Name, mount.MountPath = in.name+"-"+mount.Name, in.name+"-"+mount.Name, in.file(mount.MountPath)
+		in.values.add("extraVolumes", volume)
+		in.values.add("extraVolumeMounts", mount)
+	}
+	for _, e := range in.env {
+		other := in.otherReaderOf(e)
+		e.Value = in.file(e.Value)
+		earlier, exists := in.webhookEnv[e.Name]
+		switch {
+		case !neededVariable.MatchString(e.Name):
+			in.note("The variable %s is not needed.", e.Name)
+		case other != nil:
+			in.problem("%s differs from %s, and is left out, because all views would read it. "+
+				"Set it in the backend of the instance's view (docs/configuration.md).", e.Name, other.object)
+		case !exists:
+			in.webhookEnv[e.Name] = e
+			in.values.add("webhook.env", in.printable(e))
+		case !reflect.DeepEqual(e, earlier):
+			in.problem("%s differs from an earlier instance. Set it in the backend of the instance's view (docs/configuration.md).", e.Name)
+		}
+	}
+	if len(in.Container.EnvFrom) > 0 {
+		in.problem("The objects of its envFrom cannot be read, and may have flags or credentials. Convert the Deployment in the cluster.")
+	}
+}
+
+// otherReaderOf returns an instance that lacks a variable, and whose backend would take credentials from it, or nil.
+func (in *instance) otherReaderOf(e corev1.EnvVar) *instance {
+	for _, other := range in.instances {
+		readsIt := strings.HasPrefix(e.Name, strings.ToUpper(other.cloud())+"_") && !regionVariable.MatchString(e.Name)
+		hasIt := slices.ContainsFunc(other.env, func(own corev1.EnvVar) bool { return reflect.DeepEqual(own, e) })
+		if readsIt && (!hasIt || !reflect.DeepEqual(other.mountAt(e.Value), in.mountAt(e.Value))) {
+			return other
+		}
+	}
+	return nil
+}
+
+// file returns the path of an instance's file in the webhook's container. The path changes if an earlier instance has another file there.
+func (in *instance) file(name string) string {
+	if earlier := in.earlierMountAt(name); earlier != nil && !reflect.DeepEqual(earlier, in.mountAt(name)) {
+		return path.Join("/views", in.name, name)
+	}
+	return name
+}
+
+// mountedFile identifies a file independently of the path at which a container mounts it.
+type mountedFile struct {
+	volume corev1.VolumeSource
+	path   string // in the volume
+}
+
+// mountAt returns the file that the instance mounts at a path, or nil.
+func (in *instance) mountAt(name string) *mountedFile {
+	for _, mount := range in.Container.VolumeMounts {
+		if inVolume, isMounted := release.PathInVolume(mount, name); isMounted {
+			return &mountedFile{in.volume(mount).VolumeSource, inVolume}
+		}
+	}
+	return nil
+}
+
+// earlierMountAt returns the file that the first of the earlier instances mounts at a path, or nil.
+func (in *instance) earlierMountAt(name string) *mountedFile {
+	for _, earlier := range in.instances[:slices.Index(in.instances, in)] {
+		if file := earlier.mountAt(name); file != nil && earlier.hasOwnBackend {
+			return file
+		}
+	}
+	return nil
+}
+
+// readFile returns the content of a mounted file from its Secret or ConfigMap, or "".
+func (in *instance) readFile(name string) string {
+	file := in.mountAt(name)
+	if file == nil {
+		return ""
+	}
+	for _, source := range objectsIn(&file.volume) {
+		key := file.path
+		if i := slices.IndexFunc(source.items, func(item corev1.KeyToPath) bool { return path.Clean(item.Path) == key }); i >= 0 {
+			key = source.items[i].Key
+		}
+		var configMap corev1.ConfigMap
+		if source.kind == "Secret" {
+			configMap.Data, _ = in.secret(*source.name)
+		} else {
+			in.get(source.kind, *source.name, &configMap)
+		}
+		if content, found := configMap.Data[key]; found {
+			return content
+		}
+	}
+	return ""
+}

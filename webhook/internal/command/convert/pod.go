@@ -1,0 +1,166 @@
+package convert
+
+import (
+	"maps"
+	"reflect"
+	"regexp"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+)
+
+var (
+	// ofOldRelease matches the labels and annotations that only describe the old release, or its port for metrics.
+	ofOldRelease = regexp.MustCompile(`^(app|k8s-app|name|application|component|version|release|chart|heritage|pod-template-hash)$|` +
+		`^checksum|(^|\.)(app\.kubernetes\.io|helm\.sh|kubectl\.kubernetes\.io|fluxcd\.io|argoproj\.io|prometheus\.io)/`)
+	// ofIdentity matches those that the chart sets from the value identity.
+	ofIdentity = regexp.MustCompile(`^(eks\.amazonaws\.com/role-arn|iam\.gke\.io/gcp-service-account|` +
+		`azure\.workload\.identity/(use|client-id))$`)
+	// mayBeIdentity matches those with which other agents give credentials to a pod.
+	mayBeIdentity = regexp.MustCompile(`(?i)role|identity|idbinding|iam\.|vault`)
+)
+
+// convertPod converts the settings of the pod. The new pod has those of the first instance.
+func (in *instance) convertPod() {
+	first := in.instances[0]
+	if in == first {
+		maps.Copy(in.values, in.scheduling())
+	}
+	if !reflect.DeepEqual(in.scheduling(), first.scheduling()) {
+		in.note("The new pod has the nodeSelector, tolerations, affinity, priority and pull secrets of %s, which differ.", first.object)
+	}
+	in.convertMetadata("podLabels", func(of *instance) map[string]string { return of.Metadata.Labels })
+	in.convertMetadata("podAnnotations", func(of *instance) map[string]string { return of.Metadata.Annotations })
+	in.convertMetadata("serviceAccount.labels", func(of *instance) map[string]string { return of.account.Labels })
+	in.convertMetadata("serviceAccount.annotations", func(of *instance) map[string]string { return of.account.Annotations })
+	if unused := in.unusedPodSettings(); unused != nil {
+		in.note("These parts of its pod are left out: %s.", strings.Join(unused, ", "))
+	}
+	hasOwnResolver := in.Pod.DNSConfig != nil && len(in.Pod.DNSConfig.Nameservers)+len(in.Pod.DNSConfig.Searches) > 0
+	if in.Pod.HostNetwork || hasOwnResolver || len(in.Pod.HostAliases) > 0 {
+		in.problem("The chart has no hostNetwork, dnsConfig or hostAliases. Make sure that an ordinary pod can reach the DNS service.")
+	}
+	for _, c := range in.otherContainers() {
+		if mount := in.sharedDirectory(c); mount != "" {
+			in.problem("Container %s is left out, but may write the files in %s. Provide them in a Secret.", c.Name, mount)
+		}
+	}
+}
+
+// scheduling returns the values that determine where the pod can run.
+func (in *instance) scheduling() tree {
+	values := tree{}
+	values.set("nodeSelector", in.Pod.NodeSelector)
+	values.set("tolerations", in.Pod.Tolerations)
+	values.set("priorityClassName", in.Pod.PriorityClassName)
+	values.set("imagePullSecrets", in.Pod.ImagePullSecrets)
+	if in.Pod.Affinity != nil {
+		values.set("affinity", corev1.Affinity{NodeAffinity: in.Pod.Affinity.NodeAffinity, PodAffinity: in.Pod.Affinity.PodAffinity})
+	}
+	return values
+}
+
+// convertMetadata adds labels or annotations to a value of the chart, unless they would give one instance's identity to another.
+func (in *instance) convertMetadata(path string, read func(*instance) map[string]string) {
+	converted, _ := in.values.get(path).(map[string]string)
+	if converted == nil {
+		converted = map[string]string{}
+	}
+	var unused []string
+	for _, key := range slices.Sorted(maps.Keys(read(in))) {
+		value := read(in)[key]
+		hasOtherIdentity := func(other *instance) bool { return other.cloud() == in.cloud() && read(other)[key] != value }
+		switch earlier, exists := converted[key]; {
+		case ofIdentity.MatchString(key) && in.values["identity"] != nil:
+		case ofOldRelease.MatchString(key):
+			unused = append(unused, key)
+		case isCredential(key), credentialInURL.MatchString(value):
+			in.problem("%s may contain a credential, and is not printed. Add it to webhook.%s.", key, path)
+		case mayBeIdentity.MatchString(key) && ((exists && earlier != value) || slices.ContainsFunc(in.instances, hasOtherIdentity)):
+			in.problem("%s is left out, because it would apply to the views of other instances, too. Therefore %s.", key, ownRelease)
+		case exists && earlier != value:
+			unused = append(unused, key)
+		default:
+			converted[key] = value
+			in.values.set(path, converted)
+		}
+	}
+	if unused != nil {
+		in.note("These are not copied to %s: %s.", path, strings.Join(unused, ", "))
+	}
+}
+
+// unusedPodSettings names the settings that the chart lacks, or that refer to the old pods.
+func (in *instance) unusedPodSettings() (names []string) {
+	for name, isSet := range map[string]bool{
+		"podAntiAffinity":           in.Pod.Affinity != nil && in.Pod.Affinity.PodAntiAffinity != nil,
+		"topologySpreadConstraints": len(in.Pod.TopologySpreadConstraints) > 0,
+		"securityContext":           in.Container.SecurityContext != nil,
+		"runtimeClassName":          in.Pod.RuntimeClassName != nil,
+		"schedulerName":             in.Pod.SchedulerName != "" && in.Pod.SchedulerName != corev1.DefaultSchedulerName,
+		"dnsConfig":                 in.Pod.DNSConfig != nil,
+		"dnsPolicy":                 in.Pod.DNSPolicy == corev1.DNSDefault,
+	} {
+		if isSet {
+			names = append(names, name)
+		}
+	}
+	for _, c := range in.otherContainers() {
+		names = append(names, "container "+c.Name)
+	}
+	slices.Sort(names)
+	return names
+}
+
+// otherContainers returns the containers that run neither external-dns nor its provider.
+func (in *instance) otherContainers() []corev1.Container {
+	return slices.DeleteFunc(slices.Concat(in.Pod.InitContainers, in.Pod.Containers), func(c corev1.Container) bool {
+		return c.Name == in.Container.Name || (in.Sidecar() != nil && c.Name == in.Sidecar().Name)
+	})
+}
+
+// sharedDirectory returns where external-dns mounts an emptyDir of another container, or "".
+func (in *instance) sharedDirectory(other corev1.Container) string {
+	for _, mount := range in.Container.VolumeMounts {
+		isShared := slices.ContainsFunc(other.VolumeMounts, func(m corev1.VolumeMount) bool { return m.Name == mount.Name })
+		if isShared && in.volume(mount).EmptyDir != nil {
+			return mount.MountPath
+		}
+	}
+	return ""
+}
+
+// convertResources gives the new external-dns the sum of the instances' resources. Helm adds the chart's defaults for missing ones.
+func (c *conversion) convertResources() {
+	requests, limits := corev1.ResourceList{}, corev1.ResourceList{}
+	addTo := func(sum, more corev1.ResourceList) {
+		for name, quantity := range more {
+			total := sum[name]
+			total.Add(quantity)
+			sum[name] = total
+		}
+	}
+	for _, in := range c.instances {
+		requested := corev1.ResourceList{}
+		maps.Copy(requested, in.Container.Resources.Limits) // the default of a request is its limit
+		maps.Copy(requested, in.Container.Resources.Requests)
+		addTo(requests, requested)
+		addTo(limits, in.Container.Resources.Limits)
+	}
+	for name := range limits {
+		isUnlimited := func(in *instance) bool { return in.Container.Resources.Limits.Name(name, "").IsZero() }
+		if slices.ContainsFunc(c.instances, isUnlimited) {
+			delete(limits, name)
+		}
+	}
+	const gibibyte = 1 << 30
+	if memory := *requests.Memory(); memory.Value() > gibibyte && limits.Memory().IsZero() { // the chart's limit could be lower
+		memory.Mul(2)
+		limits[corev1.ResourceMemory] = memory
+	}
+	if len(requests) > 0 {
+		c.values.set("externalDNS.resources", corev1.ResourceRequirements{Requests: requests, Limits: limits})
+		c.notes = append(c.notes, "The resources are only those of external-dns. For large zones, also raise webhook.webhook.resources.")
+	}
+}

@@ -1,0 +1,74 @@
+package convert
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+)
+
+// objectReference is a field of a pod that names a Secret or ConfigMap.
+type objectReference struct {
+	kind  string
+	name  *string
+	items []corev1.KeyToPath // of a volume
+}
+
+// objectsIn returns the Secrets and ConfigMaps of a volume.
+func objectsIn(v *corev1.VolumeSource) (all []objectReference) {
+	switch {
+	case v.Secret != nil:
+		return []objectReference{{"Secret", &v.Secret.SecretName, v.Secret.Items}}
+	case v.ConfigMap != nil:
+		return []objectReference{{"ConfigMap", &v.ConfigMap.Name, v.ConfigMap.Items}}
+	case v.Projected == nil:
+		return nil
+	}
+	for _, s := range v.Projected.Sources {
+		if s.Secret != nil {
+			all = append(all, objectReference{"Secret", &s.Secret.Name, s.Secret.Items})
+		} else if s.ConfigMap != nil {
+			all = append(all, objectReference{"ConfigMap", &s.ConfigMap.Name, s.ConfigMap.Items})
+		}
+	}
+	return all
+}
+
+// objectsOf returns the Secrets and ConfigMaps that a pod has in volumes and variables.
+func objectsOf(pod *corev1.PodSpec) (all []objectReference) {
+	for i := range pod.Volumes {
+		all = append(all, objectsIn(&pod.Volumes[i].VolumeSource)...)
+	}
+	for _, c := range slices.Concat(pod.InitContainers, pod.Containers) {
+		for _, from := range c.EnvFrom {
+			if from.SecretRef != nil {
+				all = append(all, objectReference{kind: "Secret", name: &from.SecretRef.Name})
+			} else if from.ConfigMapRef != nil {
+				all = append(all, objectReference{kind: "ConfigMap", name: &from.ConfigMapRef.Name})
+			}
+		}
+		for _, e := range c.Env {
+			if from := cmp.Or(e.ValueFrom, &corev1.EnvVarSource{}); from.SecretKeyRef != nil {
+				all = append(all, objectReference{kind: "Secret", name: &from.SecretKeyRef.Name})
+			} else if from.ConfigMapKeyRef != nil {
+				all = append(all, objectReference{kind: "ConfigMap", name: &from.ConfigMapKeyRef.Name})
+			}
+		}
+	}
+	return all
+}
+
+// renameCopies gives new names to the Secrets and ConfigMaps of an instance in another namespace, which users copy to that of the release.
+// Otherwise its view could get the credentials that another instance has under the same name.
+func (in *instance) renameCopies(namespace string) {
+	if in.namespace == namespace {
+		return
+	}
+	prefix, get := in.namespace+"-", in.get
+	for _, ref := range objectsOf(in.Pod) {
+		in.prepare("Copy %s %s/%s to %s/%s.", ref.kind, in.namespace, *ref.name, namespace, prefix+*ref.name)
+		*ref.name = prefix + *ref.name
+	}
+	in.get = func(kind, name string, into any) bool { return get(kind, strings.TrimPrefix(name, prefix), into) }
+}

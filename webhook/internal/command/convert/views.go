@@ -1,0 +1,140 @@
+package convert
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"reflect"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// newView is a view of the new release. It replaces one instance, or several that write to the same zones.
+type newView struct {
+	name      string
+	instances []*instance
+	scope     scope
+	kind      string // of the backend
+	backend   tree
+	settings  tree // ttl and addresses
+}
+
+// convertViews returns the views that replace an instance.
+func (in *instance) convertViews() []*newView {
+	in.scope = in.readScope()
+	v := &newView{name: in.name, instances: []*instance{in}, scope: in.scope, settings: tree{}}
+	in.convertFilters(v.settings)
+	v.kind, v.backend = in.convertProvider()
+	ids, _ := v.backend["zoneIDs"].([]string)
+	hasBothTypes := v.kind == "route53" && v.backend["zoneType"] == nil && v.scope.zones == nil && len(ids) != 1
+	if !hasBothTypes {
+		return []*newView{v}
+	}
+	if in.storesOwnersElsewhere() {
+		in.note("Each name is only written to the longest zone that contains it. external-dns also writes it to the other private zones.")
+		return []*newView{v}
+	}
+	in.note("It writes to public and private hosted zones, so it becomes two views. If you have no zones of one type, remove that view.")
+	return []*newView{v.withZoneType("public"), v.withZoneType("private")}
+}
+
+func (v newView) withZoneType(zoneType string) *newView {
+	v.name = strings.TrimRight(fmt.Sprintf("%.22s", v.name), "-") + "-" + zoneType
+	v.backend = maps.Clone(v.backend)
+	v.backend["zoneType"] = zoneType
+	return &v
+}
+
+// addView adds a view, or merges it into one with the same zones. Two views in one zone would delete each other's records.
+func (c *conversion) addView(v *newView) {
+	for _, earlier := range c.views {
+		if !v.mayShareService(earlier) || !v.scope.mayShareZone(earlier.scope) {
+			continue
+		}
+		difference := earlier.merge(v)
+		if difference == "" {
+			return
+		}
+		v.instances[0].problem("It can write to the same zones as %s, but one view cannot replace both, because %s. "+
+			"Make that equal, select different zones, or %s.",
+			earlier.instances[0].object, difference, ownRelease)
+	}
+	if slices.ContainsFunc(c.views, func(earlier *newView) bool { return earlier.name == v.name }) {
+		v.name += strconv.Itoa(len(c.views) + 1)
+	}
+	c.views = append(c.views, v)
+}
+
+var awsAccountID = regexp.MustCompile(`::\d+:`)
+
+// account returns the AWS account of the view, or "" if it is unknown.
+func (v *newView) account() string {
+	roles, _ := v.backend["roles"].([]string)
+	return awsAccountID.FindString(cmp.Or(cmp.Or(roles...), v.instances[0].identity))
+}
+
+// mayShareService reports whether the backends of two views can reach the same zones.
+func (v *newView) mayShareService(other *newView) bool {
+	differs := func(key string) bool { return !reflect.DeepEqual(v.backend[key], other.backend[key]) }
+	isDisjoint := func(key string) bool { // a missing selector selects all zones
+		own, _ := v.backend[key].([]string)
+		others, _ := other.backend[key].([]string)
+		overlaps := slices.ContainsFunc(own, func(value string) bool { return slices.Contains(others, value) })
+		return v.backend[key] != nil && other.backend[key] != nil && differs(key) && !overlaps
+	}
+	places := strings.Fields("servers endpoints prefix url provider profile type sharingID")
+	selectors := strings.Fields("zoneIDs zoneType zoneTags projects visibility managedZones subscriptions resourceGroups zones")
+	isSameService := v.kind == other.kind && v.kind != "memory" && v.account() == other.account()
+	return isSameService && !slices.ContainsFunc(places, differs) && !slices.ContainsFunc(selectors, isDisjoint)
+}
+
+// merge adds the instance of another view. If that is impossible, it returns why.
+func (v *newView) merge(other *newView) (difference string) {
+	for _, pair := range [][2]tree{{v.backend, other.backend}, {v.settings, other.settings}} {
+		for _, key := range slices.Concat(slices.Sorted(maps.Keys(pair[0])), slices.Sorted(maps.Keys(pair[1]))) {
+			if key != "cache" && key != "zoneCache" && !reflect.DeepEqual(pair[0][key], pair[1][key]) {
+				return "they need different values for " + key
+			}
+		}
+	}
+	both, ok := v.scope.union(other.scope)
+	instances := slices.Concat(v.instances, other.instances)
+	// A rule that drops the domains which only one instance excludes also applies to all later rules.
+	slices.SortStableFunc(instances, func(a, b *instance) int { return len(a.ownExclusions(both)) - len(b.ownExclusions(both)) })
+	if !ok || len(instances[len(instances)-2].ownExclusions(both)) > 0 {
+		return "their domain filters cannot be combined"
+	}
+	added := other.instances[0]
+	added.note("It shares view %s with %s, because both can write to the same zones.", v.name, v.instances[0].object)
+	v.scope, v.instances, added.sharesView = both, instances, true
+	return ""
+}
+
+// ownExclusions returns the domains that the instance excludes, and its view does not.
+func (in *instance) ownExclusions(ofView scope) []string {
+	return slices.DeleteFunc(slices.Clone(in.scope.filter.Exclude), func(domain string) bool { return !ofView.contains(domain) })
+}
+
+// values returns the view as an entry of the configuration.
+func (v *newView) values() tree {
+	out := tree{"name": v.name, "backend": tree{v.kind: v.backend}}
+	maps.Copy(out, v.settings)
+	v.scope.writeTo(out)
+	for _, in := range v.instances {
+		if excluded := hostsOf(in.ownExclusions(v.scope)); excluded != nil {
+			out.add("rules", tree{"match": tree{"hosts": excluded}, "action": "drop"})
+		}
+		for _, match := range in.matches {
+			rule, match := maps.Clone(in.action), maps.Clone(match)
+			if !slices.Equal(in.scope.domains(), v.scope.domains()) {
+				match.set("hosts", hostsOf(in.scope.domains()))
+			}
+			rule["match"] = match
+			out.add("rules", rule)
+		}
+	}
+	out.add("rules", tree{"action": "drop"})
+	return out
+}
