@@ -244,6 +244,13 @@ simulate: ## Run HISTORIES random histories of the webhook in simulated time, on
 	  xargs -t -L 1 -P $$(nproc) bin/robustness -test.run $(call select,TestRandomHistoriesKeepAllProperties,webhook/internal/robustness)
 	$(call elapsed,$(HISTORIES) histories have passed)
 
+SCENARIOS ?= 2000
+.PHONY: compare
+compare: tools packages ## Compare converted releases with the real external-dns in SCENARIOS random scenarios (SEED=n: the first seed)
+	$(call heading,comparison with external-dns)
+	@cd e2e && go test -vet=off -ldflags="-s -w" -count=1 -timeout 0 ./move -first=$(or $(SEED),1) -seeds=$(SCENARIOS) \
+	  -clusters=$$(($$(nproc) + 1))
+
 FUZZTIME ?= 30s
 .PHONY: fuzz
 fuzz: ## Run every fuzz target for FUZZTIME (30s each)

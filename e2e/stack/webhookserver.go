@@ -24,6 +24,7 @@ const webhookServerAddress = "127.0.0.1:8888"
 type WebhookServerConfig struct {
 	Version string   // of external-dns: "v0.24" (the default) or "v0.20"
 	Args    []string // the provider and its settings
+	Env     []string // added to the environment
 }
 
 // RFC2136Provider returns the flags for external-dns's built-in rfc2136 provider.
@@ -62,7 +63,7 @@ func (s *Stack) WebhookServer(ctx context.Context, c WebhookServerConfig) (*Part
 	}
 	args := []string{"--webhook-server", "--source=fake", "--policy=sync", fmt.Sprintf("--metrics-address=127.0.0.1:%d", port)}
 	cmd := exec.Command(program, append(args, c.Args...)...)
-	cmd.ExtraFiles = []*os.File{lock}
+	cmd.ExtraFiles, cmd.Env = []*os.File{lock}, append(os.Environ(), c.Env...)
 	return s.Start(ctx, "webhook-server", AnswersOK(http.DefaultClient, WebhookServerURL+"/"), cmd)
 }
 

@@ -1,0 +1,73 @@
+package move_test
+
+import (
+	"context"
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"github.com/spokedns/spokedns/e2e/stack"
+)
+
+// cluster is an API server, which one scenario after the other uses.
+type cluster struct {
+	*stack.APIServer
+	objects []*unstructured.Unstructured
+}
+
+func startCluster(t *testing.T) *cluster {
+	t.Helper()
+	c := &cluster{APIServer: must(stack.ForTest(t).APIServer(t.Context(), stack.APIServerConfig{}))(t)}
+	manifests := definition("externaldns.k8s.io", "DNSEndpoint", "v1alpha1") +
+		definition("gateway.networking.k8s.io", "HTTPRoute", "v1", "v1beta1") +
+		definition("gateway.networking.k8s.io", "Gateway", "v1", "v1beta1")
+	for name, address := range map[string]string{"a": "10.2.0.1", "b": "203.0.113.1"} {
+		manifests += fmt.Sprintf(`---
+{apiVersion: v1, kind: Namespace, metadata: {name: %s}}
+---
+{apiVersion: gateway.networking.k8s.io/v1, kind: Gateway, metadata: {name: %[1]s, namespace: %[1]s, labels: {tier: %[1]s}},
+ spec: {gatewayClassName: envoy, listeners: [{name: web, protocol: HTTP, port: 80, allowedRoutes: {namespaces: {from: All}}}]},
+ status: {addresses: [{value: %s}]}}
+`, name, address)
+	}
+	check(t, stack.Eventually(t.Context(), stack.Patience, func(ctx context.Context) error { return c.ApplyYAML(ctx, manifests) }))
+	return c
+}
+
+// definition returns a CRD without a schema, because the validation of the real ones would take most of the test's time.
+func definition(group, kind string, versions ...string) string {
+	var served []string
+	for i, version := range versions {
+		served = append(served, fmt.Sprintf("{name: %s, served: true, storage: %t, "+
+			"schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}}}", version, i == 0))
+	}
+	return fmt.Sprintf(`---
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata: {name: %ss.%s, annotations: {api-approved.kubernetes.io: unapproved}}
+spec: {group: %[2]s, scope: Namespaced, names: {plural: %[1]ss, kind: %[3]s}, versions: [%s]}
+`, strings.ToLower(kind), group, kind, strings.Join(served, ", "))
+}
+
+// replace makes these the only objects that request names.
+func (c *cluster) replace(t *testing.T, objects ...*unstructured.Unstructured) {
+	t.Helper()
+	for _, old := range c.objects {
+		isSame := func(u *unstructured.Unstructured) bool {
+			return u.GetName() == old.GetName() && u.GetKind() == old.GetKind() && u.GetNamespace() == old.GetNamespace()
+		}
+		if !slices.ContainsFunc(objects, isSame) {
+			check(t, c.Delete(t.Context(), string(must(old.MarshalJSON())(t))))
+		}
+	}
+	for _, u := range objects {
+		if !slices.ContainsFunc(c.objects, func(old *unstructured.Unstructured) bool { return reflect.DeepEqual(old, u) }) {
+			check(t, c.ApplyYAML(t.Context(), string(must(u.MarshalJSON())(t))))
+		}
+	}
+	c.objects = objects
+}

@@ -1,0 +1,99 @@
+package move_test
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/spokedns/spokedns/e2e/stack"
+)
+
+// intendedDifferences returns the situations in which spokedns differs from external-dns, and how the generator avoids each one.
+func intendedDifferences() map[string]string {
+	return map[string]string{
+		"a name that the provider fails to write":       "all annotations are valid, and the provider coredns gets no IPv6 addresses",
+		"a record whose object has no TTL":              "the annotation ttl is never removed, and --rfc2136-min-ttl is always set",
+		"several objects for one name":                  "they have the same kind and settings, and request CNAMEs or different set identifiers",
+		"a zone's own name without an ownership record": "it is only requested with a suitable prefix, or with an old ownership record",
+		"nested private zones in Route 53":              "the child zone is only private if its parent is not",
+		"a wildcard or a group in etcd":                 "neither is generated for the provider coredns",
+		"an alias in Route 53":                          "ownership records are not compared, and the way back uses v0.24",
+	}
+}
+
+func TestTheManualHasTheIntendedDifferences(t *testing.T) {
+	manual := string(must(os.ReadFile(filepath.Join(stack.Root(), "docs", "moving.md")))(t))
+	_, table, _ := strings.Cut(manual, "| situation | external-dns | spokedns |\n|---|---|---|\n")
+	table, _, _ = strings.Cut(table, "\n\n")
+	missing := intendedDifferences()
+	for row := range strings.Lines(table) {
+		situation := strings.TrimSpace(strings.Split(row, "|")[1])
+		if missing[situation] == "" {
+			t.Errorf("the test lacks %q", situation)
+		}
+		delete(missing, situation)
+	}
+	if len(missing) > 0 {
+		t.Errorf("docs/moving.md lacks %v", missing)
+	}
+}
+
+// notGenerated returns the flags of external-dns that no scenario has, by the reason. A final * stands for all flags of a provider.
+func notGenerated() map[string]string {
+	return map[string]string{
+		"it has no effect on records": "help version log-format log-level metrics-address events-emit listen-endpoint-events request-timeout " +
+			"kube-api-request-timeout kube-api-qps kube-api-burst aws-api-retries azure-maxretries-count aws-batch-change-size " +
+			"aws-batch-change-size-bytes aws-batch-change-size-values google-batch-change-size rfc2136-batch-change-size batch-change-size " +
+			"cloudflare-dns-records-per-page rfc2136-axfr",
+		"it only selects credentials, which the tests of convert cover": "aws-profile aws-assume-role aws-assume-role-external-id " +
+			"azure-user-assigned-identity-client-id rfc2136-insecure rfc2136-gss-tsig rfc2136-kerberos-username rfc2136-kerberos-password " +
+			"rfc2136-kerberos-realm rfc2136-use-tls tls-ca tls-client-cert tls-client-cert-key",
+		"convert reports it as NOT CONVERTED": "server kubeconfig once dry-run coredns-strictly-owned rfc2136-axfr-insecure " +
+			"rfc2136-skip-tls-verify rfc2136-load-balancing-strategy txt-encrypt-enabled txt-encrypt-aes-key traefik-enable-legacy " +
+			"crd-source-apiversion crd-source-kind connector-source-server unstructured-resource aws-sd-*",
+		"the new external-dns gets it unchanged, and it needs objects that are not generated": "always-publish-not-ready-addresses " +
+			"compatibility exclude-unschedulable expose-internal-ipv6 gateway-listener-sets gloo-namespace ignore-non-host-network-pods " +
+			"openshift-router-name pod-source-domain publish-host-ip traefik-disable-new target-template fqdn-target-template",
+		"it needs a resolver, reverse zones or a former owner ID": "resolve-service-load-balancer-hostname create-ptr migrate-from-txt-owner",
+		"there is no fake of its service or feature": "alibaba-* exoscale-* godaddy-* inmemory-* ns1-* oci-* ovh-* pdns-* pihole-* scaleway-* " +
+			"webhook-* dynamodb-* crd-registry-namespace cloudflare-custom-hostnames cloudflare-custom-hostnames-min-tls-version " +
+			"cloudflare-custom-hostnames-certificate-authority cloudflare-regional-services cloudflare-region-key",
+	}
+}
+
+func TestEveryFlagIsGeneratedOrListed(t *testing.T) {
+	var args []string
+	for seed := range uint64(2000) {
+		s := generate(seed)
+		for _, in := range s.instances {
+			args = append(append(args, in.flags...), in.ownership...)
+		}
+		if seed < 7 {
+			args = append(args, newSite(t, s).access(public).flags...)
+		}
+	}
+	generated := map[string]bool{}
+	for _, arg := range args {
+		name, _, _ := strings.Cut(strings.TrimPrefix(arg, "--"), "=")
+		generated[strings.TrimPrefix(name, "no-")] = true
+	}
+	var listed []string
+	for _, flags := range notGenerated() {
+		listed = append(listed, strings.Fields(flags)...)
+	}
+	help := must(exec.CommandContext(t.Context(), must(stack.Tool("external-dns-"+newerRelease))(t), "--help").CombinedOutput())(t)
+	flags := regexp.MustCompile(`(?m)^ {2,6}--(?:\[no-])?([a-z0-9-]+)`).FindAllStringSubmatch(string(help), -1)
+	for _, flag := range flags {
+		isListed := slices.ContainsFunc(listed, func(pattern string) bool { return must(filepath.Match(pattern, flag[1]))(t) })
+		if isListed == generated[flag[1]] {
+			t.Errorf("--%s: generated: %t, listed: %t; want one of them", flag[1], generated[flag[1]], isListed)
+		}
+	}
+	if len(flags) < len(generated) {
+		t.Errorf("only %d flags were found in the help", len(flags))
+	}
+}

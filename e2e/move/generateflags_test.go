@@ -1,0 +1,197 @@
+package move_test
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+)
+
+// generator creates a scenario. It avoids the intendedDifferences.
+type generator struct {
+	*rand.Rand
+	*scenario
+	layout    layout
+	common    []string // the flags that all instances have
+	prefix    string   // of annotations
+	txtPrefix string   // of the first instance
+	hasApex   bool     // objects may request the name of mainZone
+	count     int      // of objects
+}
+
+// layout is how instances divide their work.
+type layout int
+
+const (
+	oneInstance layout = iota
+	byVisibility
+	byObjects
+	byDomain
+)
+
+func pick[T any](g *generator, choices ...T) T { return choices[g.IntN(len(choices))] }
+
+func (g *generator) chance(percent int) bool { return g.IntN(100) < percent }
+
+func (g *generator) is(providers ...string) bool { return slices.Contains(providers, g.provider) }
+
+// sometimes returns the flags in one of the choices, or none.
+func (g *generator) sometimes(percent int, choices ...string) []string {
+	if !g.chance(percent) {
+		return nil
+	}
+	return strings.Fields(pick(g, choices...))
+}
+
+// has reports whether any instance has a flag that begins with this text.
+func (g *generator) has(text string) bool {
+	return slices.ContainsFunc(g.instances, func(in instance) bool { return strings.Contains(strings.Join(in.flags, " "), text) })
+}
+
+func generate(seed uint64) *scenario {
+	providers := []string{"aws", "rfc2136", "coredns", "azure", "aws", "google", "cloudflare"}
+	g := &generator{Rand: rand.New(rand.NewPCG(seed, 0)), scenario: &scenario{provider: providers[seed%uint64(len(providers))]}}
+	g.release = pick(g, newerRelease, newerRelease, olderRelease)
+	g.layout = pick(g, oneInstance, oneInstance, byVisibility, byObjects, byDomain)
+	if g.is("cloudflare") { // it has no private zones, and the older release cannot be directed to the fake
+		g.release, g.layout = newerRelease, pick(g, oneInstance, oneInstance, byObjects, byDomain)
+	}
+	g.addZones()
+	g.addCommonFlags()
+	g.addInstances()
+	g.addExisting()
+	g.addObjects()
+	return g.scenario
+}
+
+func (g *generator) addZones() {
+	g.zones = []zone{{mainZone, public}, {otherZone, public}}
+	hasTwin := g.layout == byVisibility || (!g.is("cloudflare") && g.chance(35))
+	if hasTwin {
+		g.zones = append(g.zones, zone{mainZone, private})
+	}
+	switch {
+	case g.is("coredns") || g.chance(45):
+	case g.is("aws", "google") && !hasTwin:
+		g.zones = append(g.zones, zone{childZone, pick(g, public, private)})
+	default:
+		g.zones = append(g.zones, zone{childZone, public})
+	}
+}
+
+func (g *generator) addCommonFlags() {
+	policy := "--policy=sync"
+	if g.layout != byObjects {
+		policy = pick(g, policy, policy, policy, policy, "--policy=upsert-only", "--policy=create-only")
+	}
+	g.prefix = olderPrefix
+	if g.release == newerRelease {
+		g.prefix = pick(g, newerPrefix, olderPrefix, olderPrefix, "dns.example.org/")
+	}
+	prefixFlag := "--annotation-prefix=" + g.prefix
+	if g.release == newerRelease && g.prefix == olderPrefix && g.chance(50) {
+		prefixFlag = "--enable-legacy-annotation-prefix"
+	}
+	g.common = slices.Concat([]string{policy, prefixFlag, "--registry=txt"}, g.providerFlags(),
+		g.sometimes(20, "--interval=5m", "--events --min-event-sync-interval=10s", "--txt-cache-interval=1m", "--provider-cache-time=2m"),
+		g.sometimes(20, "--ignore-ingress-tls-spec", "--publish-internal-services", "--exclude-record-types=AAAA"),
+		g.sometimes(10, "--fqdn-template={{.Name}}-t.example.org", "--fqdn-template={{.Name}}-t.example.org --combine-fqdn-annotation",
+			"--fqdn-template={{.Name}}-t.example.org --ignore-hostname-annotation", "--ignore-ingress-rules-spec"),
+		g.sometimes(15, "--managed-record-types=A --managed-record-types=AAAA --managed-record-types=CNAME --managed-record-types=MX"),
+		g.sometimes(5, "--nat64-networks=64:ff9b::/96"),
+	)
+	if g.release == newerRelease {
+		g.common = append(g.common, g.sometimes(30, "--min-ttl=2m", "--target-net-filter=10.0.0.0/8", "--exclude-target-net=10.0.0.0/8",
+			"--default-targets=203.0.113.99 --force-default-targets")...)
+	}
+	if g.release == newerRelease && g.is("aws") {
+		g.common = append(g.common, g.sometimes(10, "--prefer-alias")...)
+	}
+}
+
+func (g *generator) providerFlags() []string {
+	switch g.provider {
+	case "aws":
+		return slices.Concat(g.sometimes(30, "--aws-prefer-cname", "--no-aws-evaluate-target-health"),
+			g.sometimes(25, "--aws-zone-tags=managed=yes", "--aws-zones-cache-duration=1h"))
+	case "rfc2136":
+		return g.sometimes(100, "--rfc2136-min-ttl=1m", "--rfc2136-min-ttl=5m")
+	case "azure":
+		return g.sometimes(30, "--azure-resource-group=dns", "--azure-subscription-id="+subscription, "--azure-zones-cache-duration=1h")
+	case "cloudflare":
+		return slices.Concat(g.sometimes(50, "--cloudflare-proxied"), g.sometimes(20, "--cloudflare-record-comment=managed"))
+	}
+	return nil
+}
+
+func (g *generator) addInstances() {
+	visibility := public
+	if g.is("aws") || (g.is("google") && !slices.Contains(g.zones, zone{mainZone, private})) {
+		visibility = pick(g, "", "", public)
+	}
+	switch domains := g.domainFlags(visibility); g.layout {
+	case oneInstance:
+		g.addInstance(visibility, domains, g.objectFlags())
+	case byVisibility:
+		g.addInstance(public, g.domainFlags(public), g.objectFlags())
+		g.addInstance(private, g.domainFlags(private), g.objectFlags())
+	case byObjects:
+		selector := pick(g, "--source=ingress --ingress-class=", allSources+" --namespace=", allSources+" --label-filter=tier=")
+		g.addInstance(visibility, domains, strings.Fields(selector+"a"))
+		g.addInstance(visibility, domains, strings.Fields(selector+"b"))
+	case byDomain:
+		first, second := "--domain-filter="+mainZone, "--domain-filter="+otherZone
+		if slices.Contains(g.zones, zone{childZone, public}) && g.chance(50) {
+			first, second = first+" --exclude-domains="+childZone, "--domain-filter="+childZone
+		}
+		g.addInstance(visibility, strings.Fields(first), g.objectFlags())
+		g.addInstance(visibility, strings.Fields(second), g.objectFlags())
+	}
+}
+
+func (g *generator) addInstance(visibility string, domains, objects []string) {
+	in := instance{name: fmt.Sprint("i", len(g.instances)+1), visibility: visibility, flags: slices.Concat(g.common, domains, objects)}
+	prefix := pick(g, "", "", "k8s.", "edns-", "_owner-%{record_type}.", "_owner-%{record_type}.")
+	in.ownership = []string{"--txt-owner-id=" + in.name, "--txt-prefix=" + prefix, "--txt-wildcard-replacement=any"}
+	if len(g.instances) == 0 {
+		g.txtPrefix, g.hasApex = prefix, true
+	} else if prefix == "" && g.chance(50) {
+		in.ownership[1] = "--txt-suffix=-owner"
+	}
+	g.hasApex = g.hasApex && strings.HasPrefix(prefix, "_")
+	g.instances = append(g.instances, in)
+}
+
+// domainFlags returns flags that select zones and names.
+func (g *generator) domainFlags(visibility string) []string {
+	const main, child = "--domain-filter=" + mainZone, "--domain-filter=" + childZone
+	choices := []string{main, main, main + " --exclude-domains=" + childZone, "--domain-filter=Example.org."}
+	if visibility != private {
+		choices = append(choices, main+" --domain-filter="+otherZone)
+	}
+	if slices.Contains(zoneNames(g.zones, visibility), childZone) || g.is("rfc2136", "coredns") {
+		choices = append(choices, child)
+	}
+	if g.is("aws", "azure", "google") {
+		choices = append(choices, "", "--exclude-domains="+otherZone, `--regex-domain-filter=\.org$ --domain-filter=null`,
+			`--regex-domain-filter=.* --regex-domain-exclusion=dev\.`)
+	}
+	switch g.provider {
+	case "aws":
+		choices = append(choices, child+" --aws-zone-match-parent", "--zone-id-filter=ZONE0 --zone-id-filter=ZONE2")
+	case "azure":
+		choices = append(choices, child+" --zone-name-filter="+mainZone)
+	}
+	return strings.Fields(pick(g, choices...))
+}
+
+const allSources = "--source=ingress --source=service --source=crd --source=gateway-httproute"
+
+// objectFlags returns flags that select objects.
+func (g *generator) objectFlags() []string {
+	return slices.Concat(g.sometimes(100, allSources, "--source=ingress --source=crd", "--source=ingress --source=service"),
+		g.sometimes(25, "--ingress-class=a", "--ingress-class=b", "--service-type-filter=LoadBalancer"),
+		g.sometimes(25, "--namespace=a", "--label-filter=tier!=b", "--annotation-filter=tier=a"),
+		g.sometimes(15, "--gateway-name=a", "--gateway-namespace=b", "--gateway-label-filter=tier=a"),
+	)
+}

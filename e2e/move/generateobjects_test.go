@@ -1,0 +1,197 @@
+package move_test
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+)
+
+// addExisting adds records that no instance has written in its current form.
+func (g *generator) addExisting() {
+	add := func(name, typ, value string) {
+		g.existing = append(g.existing, fields{"dnsName": name, "recordType": typ, "targets": list{value}, "recordTTL": 300})
+	}
+	addOwned := func(name, typ, owner string) {
+		text := strings.ReplaceAll(g.txtPrefix, "%{record_type}", typ)
+		if typ != "" && !strings.Contains(g.txtPrefix, "%") {
+			text += typ + "-"
+		}
+		add(name, "A", "198.51.100.200")
+		add(text+name, "TXT", `"heritage=external-dns,external-dns/owner=`+owner+`,external-dns/resource=ingress/a/earlier"`)
+	}
+	add("manual."+mainZone, "A", "198.51.100.201")
+	addOwned("foreign."+mainZone, "a", "another-cluster")
+	if g.layout == oneInstance || g.layout == byObjects { // the filters may protect it
+		addOwned("same-owner."+childZone, "a", "i1")
+	}
+	if !g.is("coredns") && !g.has("=MX") {
+		add(mainZone, "MX", "10 mail.example.com")
+	}
+	// The provider rfc2136 fails if an ownership record is outside of its zones, and google if an updated one does not exist.
+	// aws cannot delete a record before it has the ownership record in the new format, so these objects are not filtered out.
+	selectsThem := !g.has("--ingress-class=b") && !g.has("--ignore-ingress-rules") && !g.has("-target-net")
+	isInZone := g.txtPrefix == "" || g.txtPrefix == "k8s."
+	if g.layout == oneInstance && selectsThem && isInZone && g.is("aws", "azure", "cloudflare") && g.chance(60) {
+		addOwned(mainZone, "", "i1")
+		g.history = [][]object{{g.withOldOwnership(mainZone)}}
+		if !g.is("cloudflare") {
+			addOwned("oldest."+mainZone, "", "i1")
+			g.history[0] = append(g.history[0], g.withOldOwnership("oldest."+mainZone))
+		}
+	}
+}
+
+// withOldOwnership returns the object of a name whose ownership record has no record type.
+func (g *generator) withOldOwnership(host string) object {
+	o := g.newObject("Ingress", host)
+	o.namespace, o.class, o.tier = "a", "a", "a"
+	o.form, o.isFixed, o.settings = ipv4, true, map[string]string{"ttl": "300"}
+	return g.retargeted(o)
+}
+
+func (g *generator) addObjects() {
+	objects := slices.Concat(g.history...)
+	hosts := []string{"manual." + mainZone, "foreign." + mainZone}
+	if !g.is("coredns") {
+		hosts = append(hosts, "*.apps."+mainZone)
+	}
+	if g.hasApex {
+		hosts = append(hosts, mainZone, mainZone)
+	}
+	objects = append(objects, g.object(pick(g, hosts...)))
+	for range 4 + g.IntN(4) {
+		objects = append(objects, g.object(""))
+	}
+	g.history = [][]object{objects}
+	if rival, ok := g.rivalOf(pick(g, objects...)); ok {
+		objects = append(slices.Clone(objects), rival)
+		g.history = append(g.history, objects)
+	}
+	for range 3 { // the last one is for the way back
+		objects = g.changed(objects)
+		g.future = append(g.future, objects)
+	}
+}
+
+func (g *generator) newObject(kind, host string) object {
+	g.count++
+	o := object{kind: kind, name: fmt.Sprint("o", g.count), prefix: g.prefix, host: host, settings: map[string]string{}}
+	o.namespace, o.class, o.tier = pick(g, "a", "a", "b"), pick(g, "a", "a", "b", ""), pick(g, "a", "a", "b")
+	if host == "" {
+		o.host = o.name + "." + pick(g, mainZone, mainZone, childZone, childZone, otherZone)
+	}
+	return o
+}
+
+// object returns a new object. If host is "", it gets one of its own.
+func (g *generator) object(host string) object {
+	o := g.newObject(pick(g, "Ingress", "Ingress", "Ingress", "Service", "DNSEndpoint", "DNSEndpoint", "HTTPRoute"), host)
+	o.form, o.hasTLSHost = pick(g, ipv4, ipv4, dualStack, hostName, hostName), host == "" && g.chance(15)
+	allowsCNAME := g.is("cloudflare") || (g.is("aws") && !g.has("--aws-prefer-cname"))
+	if o.isFixed = host != ""; host == mainZone && !allowsCNAME {
+		o.form = ipv4
+	}
+	if g.chance(30) {
+		o.settings["ttl"] = pick(g, "120", "3600")
+	}
+	if host == "" && g.chance(60) {
+		maps.Copy(o.settings, g.providerSettings(o))
+	}
+	return g.retargeted(o)
+}
+
+// providerSettings returns annotations for the provider, without their prefix.
+func (g *generator) providerSettings(o object) map[string]string {
+	choices := []string{"aws-weight=5", "cloudflare-proxied=true"} // these have no effect here
+	switch g.provider {
+	case "aws":
+		const id = "set-identifier=blue "
+		choices = append(choices[1:], id+"aws-weight=100", id+"aws-weight=7 aws-health-check-id="+healthCheck, id+"aws-region=eu-west-1",
+			id+"aws-failover=PRIMARY", id+"aws-geolocation-country-code=DE", id+"aws-geolocation-continent-code=EU",
+			id+"aws-geoproximity-region=eu-west-1 aws-geoproximity-bias=10", "aws-evaluate-target-health=false")
+		if o.form != hostName {
+			choices = append(choices, id+"aws-multi-value-answer=")
+		}
+	case "cloudflare":
+		choices = append(choices, "cloudflare-proxied=false", "cloudflare-proxied=false", "cloudflare-record-comment=shop")
+	case "azure":
+		choices = append(choices, "azure-tags=team=shop", "azure-tags=tier=front,team=shop")
+	}
+	settings := map[string]string{}
+	for pair := range strings.FieldsSeq(pick(g, choices...)) {
+		key, value, _ := strings.Cut(pair, "=")
+		settings[key] = value
+	}
+	return settings
+}
+
+// retargeted returns the object with new targets of its form.
+func (g *generator) retargeted(o object) object {
+	if g.is("coredns") && o.form == dualStack { // that provider lists IPv6 addresses as A records
+		o.form = ipv4
+	}
+	n := 1 + g.IntN(190)
+	switch address := fmt.Sprint(pick(g, "10.1.0.", "198.51.100."), n); o.form {
+	case ipv4:
+		o.targets = []string{address}
+	case dualStack:
+		o.targets = []string{address, fmt.Sprint("2001:db8::", n)}
+	case hostName:
+		o.targets = []string{fmt.Sprintf("lb-%d.eu-west-1.elb.amazonaws.com", n)}
+	}
+	if o.form == dualStack && g.has("--nat64") {
+		o.targets = []string{fmt.Sprintf("64:ff9b::a01:%x", n)}
+	}
+	o.gateway = pick(g, "a", "b")
+	return o
+}
+
+// rivalOf returns a second object for the same name, with another load balancer or another set identifier.
+func (g *generator) rivalOf(first object) (_ object, ok bool) {
+	g.count++
+	rival := g.retargeted(first)
+	rival.name, rival.settings = fmt.Sprint(pick(g, "a", "z"), g.count), maps.Clone(first.settings)
+	if rival.settings["set-identifier"] != "" && rival.settings["aws-weight"] != "" {
+		rival.settings["set-identifier"] = "green"
+		return rival, true
+	}
+	return rival, first.form == hostName && first.kind != "HTTPRoute" && first.kind != "Service" && !slices.Equal(first.targets, rival.targets)
+}
+
+// changed returns the objects after some of them were changed, deleted or created.
+func (g *generator) changed(objects []object) (next []object) {
+	for _, o := range objects {
+		hasRival := slices.ContainsFunc(objects, func(other object) bool { return other.host == o.host && other.name != o.name })
+		o.settings = maps.Clone(o.settings)
+		switch n := g.IntN(100); {
+		case n < 12:
+			continue
+		case n < 45:
+			o = g.retargeted(o)
+		case hasRival || o.isFixed:
+		case n < 60:
+			g.changeSettings(o.settings)
+		case n < 70:
+			o.class, o.tier = pick(g, "a", "b"), pick(g, "a", "b")
+		case n < 78 && g.has("--policy=sync") && o.settings["set-identifier"] == "":
+			o.form = pick(g, ipv4, dualStack, hostName)
+			o = g.retargeted(o)
+		}
+		next = append(next, o)
+	}
+	return append(next, g.object(""))
+}
+
+func (g *generator) changeSettings(settings map[string]string) {
+	switch {
+	case settings["aws-weight"] != "":
+		settings["aws-weight"] = pick(g, "0", "50")
+	case settings["azure-tags"] != "":
+		settings["azure-tags"] = "team=payments"
+	case g.is("cloudflare"):
+		settings["cloudflare-proxied"] = pick(g, "true", "false")
+	default:
+		settings["ttl"] = pick(g, "180", "900")
+	}
+}

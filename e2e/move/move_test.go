@@ -1,0 +1,234 @@
+package move_test
+
+import (
+	"context"
+	"flag"
+	"fmt"
+	"os/exec"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"testing"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"github.com/spokedns/spokedns/e2e/stack"
+)
+
+var (
+	firstSeed = flag.Uint64("first", 1, "seed of the first scenario")
+	seeds     = flag.Uint64("seeds", 7, "number of scenarios; seven include all providers")
+	clusters  = flag.Int("clusters", 1, "number of scenarios that run at a time, each with an API server")
+	program   = flag.String("program", "", "path of the webhook's program; default: it is built from this checkout")
+)
+
+// property is what must be true in every scenario.
+type property string
+
+const (
+	changesNothing property = "the move changes nothing"
+	namesFollow    property = "names follow"
+	planIsTrue     property = "the plan is true"
+	wayBack        property = "there is a way back"
+)
+
+// maxRounds is the number of synchronizations after which both copies must be equal. A name that passes between instances needs several.
+const maxRounds = 4
+
+func TestTheConvertedReleasePublishesWhatExternalDNSDoes(t *testing.T) {
+	webhook := *program
+	if webhook == "" {
+		webhook = must(stack.Program(t.Context(), "webhook"))(t)
+	}
+	var started, compared atomic.Uint64
+	var workers sync.WaitGroup
+	for range *clusters {
+		api := startCluster(t)
+		workers.Go(func() {
+			for n := started.Add(1); n <= *seeds; n = started.Add(1) {
+				t.Run(fmt.Sprint(*firstSeed+n-1), func(t *testing.T) {
+					c := &comparison{t: t, scenario: generate(*firstSeed + n - 1), cluster: api, program: webhook}
+					c.compare()
+					compared.Add(uint64(c.changes))
+				})
+			}
+		})
+	}
+	if workers.Wait(); compared.Load() == 0 {
+		t.Error("no record has changed in any scenario")
+	}
+	t.Logf("%d changes of records were compared", compared.Load())
+}
+
+// comparison is one run of a scenario.
+type comparison struct {
+	*scenario
+	t       *testing.T
+	cluster *cluster
+	program string
+
+	theirs, ours site // external-dns continues on the first, and the converted release on the second
+	changes      int  // the number of records that were added or removed after the move
+
+	// These fields are for the message about a failure.
+	values, webhookLog string
+	trace              strings.Builder
+}
+
+func (c *comparison) compare() {
+	c.theirs = newSite(c.t, c.scenario)
+	c.publishHistory()
+	c.ours = c.theirs.clone()
+	r := c.convert()
+	r.startProvider()
+	planned := c.move(r)
+	last := len(c.future) - 1
+	for _, objects := range c.future[:last] {
+		check(c.t, r.webhook.Freeze()) // it would publish new addresses before the plan is made
+		c.apply(objects)
+		before, next := recordsOf(c.ours), r.plan()
+		check(c.t, r.webhook.Signal(syscall.SIGCONT))
+		c.checkOutcome(planned, next)
+		c.expectEqual(namesFollow, func() bool { return r.synchronize().status == 0 })
+		after := recordsOf(c.ours)
+		c.checkPlan(next, before, after)
+		planned, c.changes = next, c.changes+len(onlyIn(before, after))+len(onlyIn(after, before))
+	}
+	c.goBack(r, c.future[last])
+}
+
+// publishHistory lets external-dns write the zones as they are before the move.
+func (c *comparison) publishHistory() {
+	c.cluster.replace(c.t, dnsEndpoint("a", "existing", c.existing))
+	visibilities := []string{public, private}
+	if c.provider == "aws" || c.instances[0].visibility == "" {
+		visibilities = []string{""}
+	}
+	for _, visibility := range visibilities {
+		if zoneNames(c.zones, visibility) != nil {
+			flags := "--source=crd --registry=noop --policy=upsert-only " +
+				"--managed-record-types=A --managed-record-types=TXT --managed-record-types=MX"
+			c.synchronize(newerRelease, c.theirs, instance{visibility: visibility, flags: strings.Fields(flags)})
+		}
+	}
+	for _, objects := range c.history {
+		c.apply(objects)
+		c.synchronize(c.scenario.release, c.theirs, c.instances...)
+	}
+	if len(recordsOf(c.theirs)) == 0 {
+		c.fail(changesNothing, "external-dns has published nothing")
+	}
+}
+
+// move follows the printed steps, and returns the plan.
+func (c *comparison) move(r *release) plan {
+	before, planned := recordsOf(c.theirs), r.plan()
+	r.takeOver(changesNothing, "kubectl")
+	r.startWebhook()
+	for round := 1; !strings.Contains(r.synchronize().stderr, "already up to date"); round++ {
+		if round == maxRounds {
+			c.fail(changesNothing, "each synchronization has changes or fails")
+		}
+	}
+	if after := recordsOf(c.ours); !slices.Equal(before, after) {
+		c.fail(changesNothing, "\nonly before: %v\nonly after: %v", onlyIn(before, after), onlyIn(after, before))
+	}
+	c.checkPlan(planned, before, before)
+	return planned
+}
+
+// goBack lets the old instances continue on our copy, as docs/guides/two-releases.md says.
+func (c *comparison) goBack(r *release, objects []object) {
+	r.webhook.Stop()
+	instances, version := slices.Clone(c.instances), c.scenario.release
+	if !r.takeOver(wayBack, "# kubectl") {
+		instances[len(instances)-1].ownership = instances[0].ownership
+	}
+	if keys, isEtcd := c.ours.(*etcdSite); isEtcd {
+		keys.deleteGuards()
+	}
+	if c.provider == "aws" {
+		version = newerRelease // see intendedDifferences
+	}
+	c.apply(objects)
+	c.expectEqual(wayBack, func() bool {
+		c.synchronize(version, c.ours, instances...)
+		return true
+	})
+}
+
+// expectEqual synchronizes both copies until they are equal, and the synchronization of ours has succeeded.
+func (c *comparison) expectEqual(p property, synchronizeOurs func() bool) {
+	for round := 1; ; round++ {
+		c.synchronize(c.scenario.release, c.theirs, c.instances...)
+		succeeded := synchronizeOurs()
+		want, got := recordsOf(c.theirs), recordsOf(c.ours)
+		if succeeded && slices.Equal(want, got) {
+			return
+		}
+		if round == maxRounds {
+			c.fail(p, "\nonly with external-dns: %v\nonly on our copy: %v", onlyIn(want, got), onlyIn(got, want))
+		}
+	}
+}
+
+func (c *comparison) apply(objects []object) {
+	var manifests []*unstructured.Unstructured
+	c.trace.WriteString("objects:\n")
+	for _, o := range objects {
+		manifests = append(manifests, o.manifest())
+		fmt.Fprintln(&c.trace, " ", o)
+	}
+	c.cluster.replace(c.t, manifests...)
+}
+
+// synchronize runs one synchronization of each instance with its own provider.
+func (c *comparison) synchronize(version string, at site, instances ...instance) {
+	for _, in := range instances {
+		a := at.access(in.visibility)
+		c.externalDNS(version, slices.Concat(a.platform, a.env), slices.Concat(a.flags, in.flags, in.ownership))
+	}
+}
+
+var loggedError = regexp.MustCompile(`level=(error|fatal).*\n`)
+
+func (c *comparison) externalDNS(version string, env, args []string) result {
+	args = append(args, "--once", "--kubeconfig="+c.cluster.Kubeconfig, "--metrics-address=127.0.0.1:0")
+	r := c.run(env, must(stack.Tool("external-dns-"+version))(c.t), args...)
+	for _, line := range loggedError.FindAllString(r.stderr, 2) {
+		c.trace.WriteString(args[0] + ": " + line)
+	}
+	return r
+}
+
+// result is what a program has printed, and its exit status.
+type result struct {
+	stdout, stderr string
+	status         int
+}
+
+// run runs a program with only these variables. It ends soon, so it needs neither a garbage collector nor a second thread.
+func (c *comparison) run(env []string, program string, args ...string) result {
+	ctx, cancel := context.WithTimeout(c.t.Context(), 2*stack.Patience)
+	defer cancel()
+	var stdout, stderr strings.Builder
+	cmd := exec.CommandContext(ctx, program, args...)
+	cmd.Env, cmd.Stdout, cmd.Stderr = append(slices.Clip(env), "GOGC=off", "GOMEMLIMIT=1GiB", "GOMAXPROCS=1"), &stdout, &stderr
+	if err := cmd.Run(); cmd.ProcessState == nil {
+		c.t.Fatal(err)
+	}
+	return result{stdout.String(), stderr.String(), cmd.ProcessState.ExitCode()}
+}
+
+// fail ends a scenario with everything that is needed to understand it.
+func (c *comparison) fail(p property, format string, args ...any) {
+	c.t.Helper()
+	log := ""
+	if c.webhookLog != "" {
+		log = stack.LastLines(c.webhookLog, 100)
+	}
+	c.t.Fatalf("%q is violated: %s\n%s%s\nvalues:\n%s\n%s", p, fmt.Sprintf(format, args...), c.scenario, &c.trace, c.values, log)
+}

@@ -1,0 +1,97 @@
+package move_test
+
+import (
+	"encoding/json"
+	"reflect"
+	"slices"
+	"strings"
+)
+
+// plan is the output of `spokedns plan`.
+type plan struct {
+	Views []struct {
+		Name  string
+		Names []plannedName
+	}
+}
+
+type plannedName struct {
+	Host, Action, Why string
+	Before, After     []plannedRecord
+}
+
+type plannedRecord struct {
+	Type, SetID string
+	TTL         int
+	Values      []string
+	Properties  map[string]string
+}
+
+// plan runs the printed plan command.
+func (r *release) plan() (p plan) {
+	planned := r.printed("kubectl", "plan", "--output=json", "--all")[0]
+	if err := json.Unmarshal([]byte(planned.stdout), &p); err != nil {
+		r.fail(planIsTrue, "plan has failed: %s", planned.stderr)
+	}
+	return p
+}
+
+// names returns the names that a plan has, by view and host.
+func (p plan) names() map[[2]string]plannedName {
+	all := map[[2]string]plannedName{}
+	for _, v := range p.Views {
+		for _, n := range v.Names {
+			all[[2]string{v.Name, n.Host}] = n
+		}
+	}
+	return all
+}
+
+func (n plannedName) changes() bool {
+	return n.Action == "create" || n.Action == "change" || n.Action == "delete"
+}
+
+// checkPlan checks that exactly the planned names have changed at the service, and that they have the planned values.
+func (c *comparison) checkPlan(p plan, before, after []record) {
+	var planned, changed []string
+	for _, r := range slices.Concat(onlyIn(before, after), onlyIn(after, before)) {
+		changed = append(changed, r.name)
+	}
+	for _, n := range p.names() {
+		if !n.changes() {
+			continue
+		}
+		if planned = append(planned, n.Host); !slices.Contains(changed, n.Host) {
+			c.fail(planIsTrue, "this has not happened: %+v", n)
+		}
+		for _, set := range n.After {
+			isIt := func(r record) bool {
+				return r.name == n.Host && r.typ == set.Type && strings.HasSuffix(set.Values[0], r.value)
+			}
+			if !slices.ContainsFunc(after, isIt) {
+				c.fail(planIsTrue, "%s lacks the planned record %+v", n.Host, set)
+			}
+		}
+	}
+	for _, host := range changed {
+		if !slices.Contains(planned, host) {
+			c.fail(planIsTrue, "the change of %s was not planned", host)
+		}
+	}
+}
+
+// checkOutcome checks that a later plan finds the records that an earlier one has announced, with their TTLs and properties.
+func (c *comparison) checkOutcome(earlier, later plan) {
+	found := later.names()
+	for key, n := range earlier.names() {
+		now, exists := found[key]
+		for i := range min(len(n.After), len(now.Before)) {
+			if n.After[i].TTL == 0 { // the service chooses it
+				n.After[i].TTL = now.Before[i].TTL
+			}
+		}
+		if exists && n.changes() && !reflect.DeepEqual(n.After, now.Before) {
+			c.fail(planIsTrue, "%s was planned as %+v, but has %+v", key, n.After, now.Before)
+		}
+	}
+}

@@ -1,0 +1,169 @@
+package move_test
+
+import (
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"sigs.k8s.io/yaml"
+
+	"github.com/spokedns/spokedns/e2e/stack"
+)
+
+// release is the converted release. Processes take the place of its containers.
+type release struct {
+	*comparison
+	steps      string // what convert has printed
+	configFile string
+	pod        corev1.PodSpec
+	secrets    map[string]string // the only value of each Secret
+	webhook    *stack.Webhook
+}
+
+// convert converts the instances, and renders the chart.
+func (c *comparison) convert() *release {
+	r := &release{comparison: c, secrets: map[string]string{}}
+	var manifests []string
+	for _, in := range c.instances {
+		for _, u := range r.manifestsOf(in) {
+			manifests = append(manifests, string(must(yaml.Marshal(u.Object))(c.t)))
+		}
+	}
+	like := fileWith(c.t, "old.yaml", []byte(strings.Join(manifests, "---\n")))
+	converted := c.run(nil, c.program, "convert", "--like="+like, "-n", "dns")
+	if r.steps = converted.stderr; converted.status != 0 {
+		c.fail(changesNothing, "convert has the status %d:\n%s", converted.status, converted.stderr)
+	}
+	c.values = converted.stdout
+	r.render()
+	return r
+}
+
+// manifestsOf returns the Deployment of an instance, and the ConfigMap with its file.
+func (r *release) manifestsOf(in instance) []*unstructured.Unstructured {
+	a := r.ours.access(in.visibility)
+	args, env := slices.Concat(a.flags, in.flags, in.ownership), list{}
+	fromSecret := func(variable, secret, value string) {
+		env = append(env, fields{"name": variable, "valueFrom": fields{"secretKeyRef": fields{"name": secret, "key": "v"}}})
+		r.secrets[secret] = value
+	}
+	for i, arg := range args {
+		if value, found := strings.CutPrefix(arg, "--rfc2136-tsig-secret="); found {
+			args[i] = "--rfc2136-tsig-secret=$(TSIG)"
+			fromSecret("TSIG", in.visibility, value)
+		}
+	}
+	for _, pair := range a.env {
+		if name, value, _ := strings.Cut(pair, "="); strings.Contains(name, "KEY") || strings.Contains(name, "TOKEN") {
+			fromSecret(name, strings.ToLower(strings.ReplaceAll(name, "_", "-")), value)
+		} else {
+			env = append(env, fields{"name": name, "value": value})
+		}
+	}
+	container := fields{"name": "external-dns", "image": "external-dns:" + r.scenario.release + ".0", "args": args, "env": env}
+	pod, configMap := fields{"containers": list{container}}, newManifest("v1", "ConfigMap", "dns", "files", nil)
+	if delete(configMap.Object, "spec"); a.file != "" {
+		container["volumeMounts"] = list{fields{"name": "files", "mountPath": filepath.Dir(a.file)}}
+		pod["volumes"] = list{fields{"name": "files", "configMap": fields{"name": "files"}}}
+		configMap.Object["data"] = fields{filepath.Base(a.file): string(must(os.ReadFile(a.file))(r.t))}
+	}
+	deployment := newManifest("apps/v1", "Deployment", "dns", in.name, fields{"template": fields{"spec": pod}})
+	return []*unstructured.Unstructured{deployment, configMap}
+}
+
+// render sets the pod and the configuration. It only removes the delays of deletions, and the rate limit of Route 53.
+func (r *release) render() {
+	var values struct{ Webhook json.RawMessage }
+	check(r.t, yaml.Unmarshal([]byte(r.values), &values))
+	unlimited := strings.ReplaceAll(string(values.Webhook), `"route53":{`, `"route53":{"requestsPerSecond":1000,`)
+	rendered := r.run(nil, must(stack.Tool("helm"))(r.t), "template", "dns", filepath.Join(stack.Root(), "charts", "webhook"), "-n", "dns",
+		"--values", fileWith(r.t, "values.json", []byte(unlimited)), "--set", "config.rails.deleteAfter=0s,config.rails.keepAddresses=0s",
+		"--show-only=templates/configmap.yaml", "--show-only=templates/deployment.yaml")
+	if rendered.status != 0 {
+		r.fail(changesNothing, "the chart refuses the values: %s", rendered.stderr)
+	}
+	var configMap corev1.ConfigMap
+	var deployment appsv1.Deployment
+	first, second, _ := strings.Cut(rendered.stdout, "\n---\n")
+	check(r.t, yaml.Unmarshal([]byte(first), &configMap))
+	check(r.t, yaml.Unmarshal([]byte(second), &deployment))
+	config := configMap.Data["config.yaml"]
+	for name, value := range r.secrets {
+		config = strings.ReplaceAll(config, "/etc/credentials/"+name+"/v", fileWith(r.t, name, []byte(value)))
+	}
+	r.pod, r.configFile = deployment.Spec.Template.Spec, fileWith(r.t, "config.yaml", []byte(config))
+}
+
+// ofPod matches the flags that only work in a pod, or that package stack sets.
+var ofPod = regexp.MustCompile(`^--(webhook-provider-url|metrics-address|webhook-server)`)
+
+// container returns the flags and the variables of a container, or nil if the pod lacks it.
+func (r *release) container(name string) (args, env []string) {
+	for _, c := range slices.Concat(r.pod.InitContainers, r.pod.Containers) {
+		if c.Name != name {
+			continue
+		}
+		args, env = slices.DeleteFunc(slices.Clone(c.Args), ofPod.MatchString), slices.Clone(r.ours.access(public).platform)
+		for _, e := range c.Env {
+			if e.ValueFrom != nil && e.ValueFrom.SecretKeyRef != nil {
+				env = append(env, e.Name+"="+r.secrets[e.ValueFrom.SecretKeyRef.Name])
+			} else if strings.HasPrefix(e.Name, "AWS_") {
+				env = append(env, e.Name+"="+e.Value)
+			}
+		}
+	}
+	return args, env
+}
+
+// startProvider starts the container of external-dns's own provider, if the release has one.
+func (r *release) startProvider() {
+	if args, env := r.container("provider-" + r.provider); args != nil {
+		args = slices.DeleteFunc(args, regexp.MustCompile(`^--(source|policy)=`).MatchString)
+		must(quietStack(r.t).WebhookServer(r.t.Context(), stack.WebhookServerConfig{Args: args, Env: env}))(r.t)
+	}
+}
+
+func (r *release) startWebhook() {
+	_, env := r.container("webhook")
+	r.webhook = must(quietStack(r.t).Webhook(r.t.Context(), stack.WebhookConfig{
+		Program: r.program, Kubeconfig: r.cluster.Kubeconfig, Args: []string{"--config=" + r.configFile, "--max-wait=0s"},
+		Env: env, Patient: true,
+	}))(r.t)
+	r.webhookLog = r.webhook.Log
+}
+
+// synchronize runs one synchronization of the release's external-dns.
+func (r *release) synchronize() result {
+	args, env := r.container("external-dns")
+	return r.externalDNS(newerRelease, env, append(args, "--webhook-provider-url="+r.webhook.Labelled))
+}
+
+// printed runs the printed commands that begin with a text, with further flags, and returns their results.
+func (r *release) printed(begin, command string, flags ...string) (all []result) {
+	_, env := r.container("webhook")
+	for line := range strings.Lines(r.steps) {
+		_, rest, found := strings.Cut(line, "/spokedns "+command+" --config=/etc/spokedns/config.yaml")
+		if found && strings.HasPrefix(strings.TrimSpace(line), begin) {
+			args := []string{"-c", `exec "$0" "$@"` + rest, r.program, command, "--config=" + r.configFile, "--kubeconfig=" + r.cluster.Kubeconfig}
+			all = append(all, r.run(env, "sh", append(args, flags...)...))
+		}
+	}
+	return all
+}
+
+// takeOver runs the printed takeover commands that begin with a text, and reports whether there are any.
+func (r *release) takeOver(p property, begin string) bool {
+	results := r.printed(begin, "takeover", "--yes")
+	for _, taken := range results {
+		if taken.status != 0 {
+			r.fail(p, "takeover has failed:\n%s%s", taken.stdout, taken.stderr)
+		}
+	}
+	return results != nil
+}
