@@ -139,7 +139,7 @@ func (s *Simulation) start(f *config.File) error {
 	}
 	if err := s.waitForObjects(); err != nil {
 		s.cancel()
-		<-started
+		<-started //nolint:errcheck // external-dns was canceled, so its error adds nothing
 		return err
 	}
 	if err := <-started; err != nil {
