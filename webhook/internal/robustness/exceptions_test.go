@@ -34,6 +34,7 @@ func exceptions() []exception {
 		{"incomplete object", []property{noEffect}, (*run).hasLostExcludedAddress},
 		{"no ownership records", []property{noEffect}, (*run).mayBeRecordOfExcluded},
 		{"no ownership records", []property{truthful}, (*run).mayBeUnmanaged},
+		{"no ownership records", []property{noMemory}, (*run).mayBeRecordOfRefused},
 		{"kept name follows its target", []property{noLeak, truthful}, (*run).followsTarget},
 		{"deletions without limits", []property{noGap}, (*run).emptiesZones},
 		{"parent zone rejects a deletion", []property{ownershipIntact}, (*run).isLeftInParentZone},
@@ -299,6 +300,11 @@ func (r *run) hasUnknownFilter(at name) bool {
 // mayBeRecordOfExcluded reports whether a name has an excluded object, and nothing shows whether its records are that object's.
 func (r *run) mayBeRecordOfExcluded(at name) bool {
 	return r.Installation.NoRegistry && r.hasExcludedObject(at)
+}
+
+// mayBeRecordOfRefused reports whether a name is held for a refused object, because nothing shows whether its records are that object's.
+func (r *run) mayBeRecordOfRefused(at name) bool {
+	return r.Installation.NoRegistry && r.isExplainedAs(at, func(n view.Name) bool { return n.State == view.Held && len(n.Denied) > 0 })
 }
 
 func (r *run) hasExcludedObject(at name) bool {
