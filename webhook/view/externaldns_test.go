@@ -95,6 +95,7 @@ type externalDNS struct {
 	index          *claim.Index
 	zones          map[string]backend.Backend // by view; they outlive configurations
 	objects        []object
+	ofOtherKinds   eps                // from sources whose objects the webhook does not read
 	own            ownership.Registry // as configured in the webhook
 	random         *rand.Rand
 	config         externaldns.Config
@@ -180,7 +181,7 @@ func (l *externalDNS) sourceEndpoints() eps {
 			}
 		}
 	}
-	return out
+	return append(out, clone(l.ofOtherKinds)...)
 }
 
 // Records and the next three methods implement the provider for external-dns's registry, over the protocol's JSON.

@@ -92,7 +92,7 @@ func TestANameStaysWithAnObjectThatTheWebhookDoesNotRead(t *testing.T) {
 			if i == 0 {
 				o = host("a", "A", "other.example.org", "10.0.0.1")
 			}
-			o.endpoints = append(o.endpoints, endpoint.NewEndpoint(shop, "CNAME", target).WithLabel(endpoint.ResourceLabelKey, "routegroup/a/z"))
+			l.ofOtherKinds = eps{endpoint.NewEndpoint(shop, "CNAME", target).WithLabel(endpoint.ResourceLabelKey, "routegroup/a/z")}
 			l.setObjects([]object{o})
 			l.settle(t)
 			l.wantRecord(t, "the RouteGroup has the name", shop, "CNAME", target)
