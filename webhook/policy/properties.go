@@ -20,7 +20,9 @@ const (
 // if several share a record, and omits some properties since v0.22.
 func (p *publisher) properties(rc *rec, targets []string) endpoint.ProviderSpecific {
 	rewritten, requests := p.verdict.action == Rewrite && rc.address(), p.run.requests
-	if len(requests) == 0 || len(requests) == 1 && len(requests[0].claim.Annotations)+len(requests[0].claim.ProviderProperties) == 0 {
+	kept := p.propertiesOfUnreadable(rc)
+	hasOnlyReported := len(requests) == 1 && len(requests[0].claim.Annotations)+len(requests[0].claim.ProviderProperties)+len(kept) == 0
+	if len(requests) == 0 || hasOnlyReported {
 		return withoutOverrides(rc.props, rewritten)
 	}
 	hasRecord := func(i int) bool {
@@ -42,7 +44,7 @@ func (p *publisher) properties(rc *rec, targets []string) endpoint.ProviderSpeci
 	}
 	slices.SortFunc(reported, func(a, b endpoint.ProviderSpecificProperty) int { return cmp.Compare(a.Value, b.Value) })
 	// The sort is stable, so if several claims set the same property, the value of the first claim is kept.
-	all = append(all, reported...)
+	all = slices.Concat(all, reported, kept)
 	slices.SortStableFunc(all, func(a, b endpoint.ProviderSpecificProperty) int { return cmp.Compare(a.Name, b.Name) })
 	all = slices.CompactFunc(all, func(a, b endpoint.ProviderSpecificProperty) bool { return a.Name == b.Name })
 	return withoutOverrides(all, rewritten)

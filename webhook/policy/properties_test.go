@@ -74,3 +74,16 @@ func TestUnpublishedDNSEndpointAddsNoProperties(t *testing.T) {
 		t.Errorf("the endpoints are %v, want the address of the Ingress without properties", r.Endpoints)
 	}
 }
+
+func TestARecordKeepsItsProviderPropertiesWhileItsObjectCannotBeRead(t *testing.T) {
+	existing := ep(shop+" A 10.0.0.1").WithProviderSpecific("cloudflare/proxied", "false").WithProviderSpecific("webhook/colour", "green")
+	claims := claim.NewIndex()
+	claims.Watch("ingress", false, "forbidden")
+	facts := policy.Facts{Claims: claims.Snapshot()}
+	facts.Published = func(string, string) []*endpoint.Endpoint { return []*endpoint.Endpoint{existing} }
+	got := adjust(t, oneView(), facts, ep(shop+" A 10.0.0.2", from("ingress/a/www"))).Endpoints[0]
+	want := endpoint.ProviderSpecific{{Name: "cloudflare/proxied", Value: "false"}}
+	if got.Targets[0] != "10.0.0.2" || !cmp.Equal(got.ProviderSpecific, want) {
+		t.Errorf("the record is %v, want 10.0.0.2 with %v", got, want)
+	}
+}

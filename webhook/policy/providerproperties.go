@@ -55,6 +55,29 @@ func (r *run) fromDNSEndpoint(c *claim.Claim, rc *rec) (out endpoint.ProviderSpe
 	return append(out, legacy...)
 }
 
+// propertiesOfUnreadable returns the existing record's properties for providers, if the annotations of one of its objects cannot be read.
+// external-dns does not report these properties, so the record would get the provider's defaults.
+func (p *publisher) propertiesOfUnreadable(rc *rec) (kept endpoint.ProviderSpecific) {
+	isUnreadable := slices.ContainsFunc(p.run.requests, func(req request) bool { return req.hidesOthers() })
+	if !isUnreadable || p.run.facts.Published == nil {
+		return nil
+	}
+	existing, _ := p.existing(rc, onlyType(rc.typ)) // the only error is that Published is nil
+	for _, ep := range existing {
+		kept = append(kept, ep.ProviderSpecific...)
+	}
+	return slices.DeleteFunc(kept, func(property endpoint.ProviderSpecificProperty) bool { return !isForProvider(property.Name) })
+}
+
+// isForProvider reports whether a property belongs to a provider that is built into external-dns.
+func isForProvider(name string) bool {
+	switch provider, _, _ := strings.Cut(name, "/"); provider {
+	case "aws", "azure", "cloudflare", "coredns", "scw":
+		return true
+	}
+	return strings.Contains(name, cloudflareAnnotation)
+}
+
 // cloudflareAnnotation is in the names of Cloudflare's properties before external-dns v0.24, which are those of the annotations.
 const cloudflareAnnotation = "/cloudflare-"
 
