@@ -191,6 +191,8 @@ type Gateway struct {
 	Missing      bool     // the Gateway does not exist or cannot be read, so only its name is known; for a missing ListenerSet, not even that
 	Hosts        []string // the hosts that the Gateway serves once it accepts the Route
 	AllListeners []string // the names of all listeners that the Gateway has
+	// Unaccepted are, by host, the listeners that the Route names, but that its status lacks although it has others of this Gateway.
+	Unaccepted map[string][]string
 }
 
 // LacksAddress reports whether a controller serves the host, but the object has no address for it. See WithoutAddress.

@@ -27,6 +27,9 @@ func (p *Policy) awaitedGateways(req *request, host string) (awaited []awaitedGa
 			if parent.Listeners = p.missingListeners(parent); parent.Listeners != nil {
 				awaited = append(awaited, awaitedGateway{parent, earlier, "has no listener " + parent.Listeners[0] + " now"})
 			}
+			if parent.Listeners = parent.Unaccepted[host]; parent.Listeners != nil {
+				awaited = append(awaited, awaitedGateway{parent, later, "does not accept it on the listener " + parent.Listeners[0] + " now"})
+			}
 		case parent.Missing:
 			parent.Missing = req.claim.Kind != "virtualservice" // rules match a Gateway of Istio only by its name, which is known
 			awaited = append(awaited, awaitedGateway{parent, later, "does not exist"})

@@ -26,6 +26,7 @@ func (r *run) attribute() {
 		isOfUnknown := slices.ContainsFunc(r.requests, func(req request) bool {
 			return req.claim.Kind == kindOf(label) && r.hasUnknownAddresses(&req)
 		})
+		mayBeResolved := slices.ContainsFunc(r.requests, func(req request) bool { return req.isInLabelOf(*rc) && req.resolved(r.found) })
 		for i := range r.requests {
 			req := &r.requests[i]
 			mayHaveThem := req.claim.MergedWith(kindOf(label)) || (label == "" && !anonymous)
@@ -34,6 +35,8 @@ func (r *run) attribute() {
 				mayHaveThem = !isWithoutAddress(req.claim, r.name)
 			case isOfUnknown: // another object accounts for them
 				mayHaveThem = mayHaveThem && !isWithoutAddress(req.claim, r.name) && !r.reportsTargetOf(*req)
+			case mayBeResolved:
+				mayHaveThem = mayHaveThem && !isWithoutAddress(req.claim, r.name)
 			}
 			if mayHaveThem {
 				req.unclaimed = append(req.unclaimed, unclaimed...)

@@ -136,7 +136,8 @@ func (p *publisher) describe(req *request, record *retention.Record) (o retentio
 	if o.Result == retention.Wanted && o.State == retention.Reported {
 		o.Ruling = p.rulingOfHost(record.Type)
 	}
-	if o.Result != retention.Excluded && o.State == retention.Outdated && r.heldFor != "" {
+	o.HasPlaceholder = req.role == placeholder
+	if o.Result != retention.Excluded && (o.State == retention.Outdated || o.HasPlaceholder) && r.heldFor != "" {
 		o.Ruling = heldBecause(r.heldFor)
 	}
 	if reason := r.stateReason(req, o.State, record); reason != "" && o.Result != retention.Excluded {

@@ -64,7 +64,8 @@ func (r *run) possible(v *view, req *request, out []outcome) []outcome {
 	if req.hidesOthers() && len(out) == start+1 {
 		out = append(out, r.hiddenRivals(v, req, &out[start])...)
 	}
-	isInDoubt := req.uncertain != "" || req.overrides.noView != ""
+	mayHaveScoutTarget := r.policy.overrides.scout && req.hidesOthers() // external-dns does not pass on these annotations
+	isInDoubt := req.uncertain != "" || req.overrides.noView != "" || mayHaveScoutTarget
 	if isInDoubt && slices.ContainsFunc(out[start:], func(o outcome) bool { return o.action != Drop }) {
 		out = append(out, outcome{action: Drop, rank: Override})
 	}

@@ -294,7 +294,8 @@ func (r *route) parentOf(s *store, p parent, a *attachment) claim.Gateway {
 		g.Missing = true
 		return g
 	}
-	g.Targets, g.Hosts = a.targets, slices.Sorted(maps.Keys(r.servedHosts(r.listeners(s, p, a))))
+	served := r.servedHosts(r.listeners(s, p, a))
+	g.Targets, g.Hosts, g.Unaccepted = a.targets, slices.Sorted(maps.Keys(served)), r.unaccepted(p, served)
 	for _, l := range a.listeners {
 		g.AllListeners = append(g.AllListeners, l.name)
 		if p.section == "" && p.port == l.port && p.port != 0 {
@@ -302,6 +303,26 @@ func (r *route) parentOf(s *store, p parent, a *attachment) claim.Gateway {
 		}
 	}
 	return g
+}
+
+// unaccepted returns Gateway.Unaccepted for a reference in the Route's spec. served are the listeners that it selects, by host.
+func (r *route) unaccepted(p parent, served map[string][]listener) (names map[string][]string) {
+	isEntry := func(entry parent) bool { return entry.accepted && entry.resource == p.resource && entry.key == p.key }
+	if !slices.ContainsFunc(r.parents, isEntry) {
+		return nil
+	}
+	for host, listeners := range served {
+		for _, l := range listeners {
+			if slices.ContainsFunc(r.parents, func(entry parent) bool { return isEntry(entry) && entry.selects(&l) }) {
+				continue
+			}
+			if names == nil {
+				names = map[string][]string{}
+			}
+			names[host] = append(names[host], l.name)
+		}
+	}
+	return names
 }
 
 // named returns the Gateway that p refers to. a is nil if the parent does not exist. The Gateway of an unknown ListenerSet has no name.

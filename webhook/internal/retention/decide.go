@@ -60,6 +60,9 @@ func (o Object) cause() Cause {
 	case AwaitsAddress, AwaitsGateway, AddressUnknown, NotReportedYet:
 		return ObjectIncomplete
 	case WithoutAddress:
+		if o.HasPlaceholder && o.Result == Unknown {
+			return o.Cause
+		}
 		return o.ifOwn(ObjectIncomplete)
 	case Omitted, FilteredOut:
 		return o.ifOwn(NotSelected)

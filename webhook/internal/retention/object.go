@@ -9,6 +9,8 @@ type Object struct {
 	Ruling
 	Own    bool     // the record was published for this object
 	Values []string // the object's own values for the record, as far as they are known
+	// HasPlaceholder means that the rules decide about the object, although external-dns omits it for lack of an address.
+	HasPlaceholder bool
 }
 
 // State is what the webhook and external-dns know about an object for one host. It is the same in all views.

@@ -31,8 +31,9 @@ func exceptions() []exception {
 		{"incomplete object", []property{noGap}, (*run).isDroppedBesideIncomplete},
 		{"incomplete object", []property{noGap}, (*run).lostForLong},
 		{"incomplete object", []property{noGap}, (*run).hasRouterWithoutTarget},
-		{"incomplete object", []property{noEffect}, (*run).hasLostExcludedAddress},
+		{"incomplete object", []property{noEffect, truthful}, (*run).hasLostExcludedAddress},
 		{"no ownership records", []property{noEffect}, (*run).mayBeRecordOfExcluded},
+		{"no ownership records", []property{noGap}, (*run).mayBeRecordOfDropped},
 		{"no ownership records", []property{truthful}, (*run).mayBeUnmanaged},
 		{"no ownership records", []property{noMemory}, (*run).mayBeRecordOfRefused},
 		{"kept name follows its target", []property{noLeak, truthful}, (*run).followsTarget},
@@ -40,6 +41,7 @@ func exceptions() []exception {
 		{"parent zone rejects a deletion", []property{ownershipIntact}, (*run).isLeftInParentZone},
 		{"partly known object", []property{noGap, noLeak, truthful, noEffect, independence}, (*run).hasUnreadableObjects},
 		{"partly known object", []property{noEffect}, (*run).hasSeveralUnknownAddresses},
+		{"partly known object", []property{noEffect}, (*run).getsNoDefaultTarget},
 		{"partly known object", []property{noGap}, (*run).isUntraceable},
 		{"former objects", []property{noGap, noLeak, truthful, noEffect}, (*run).restartedWhileBehind},
 		{"former objects", []property{noGap, noLeak, truthful}, (*run).reloadedWithFormerObjects},
@@ -142,10 +144,20 @@ func (r *run) isJustRefused(at name) bool {
 	return r.seen < r.now && r.lately(0, func(m moment) bool { return slices.ContainsFunc(m.requesting(at.host), object.isRefusedByService) })
 }
 
+// hasOnlyDroppedAddresses reports whether a view drops one object of a name, and all others lack their addresses.
+func (r *run) hasOnlyDroppedAddresses(at name) bool {
+	return r.lately(0, func(m moment) bool { return len(m.wanted.states[at].Dropped) > 0 && !m.actual.records[at].hasAddress() })
+}
+
+// mayBeRecordOfDropped reports whether only a dropped object has an address for a name, and nothing shows that its records are another's.
+func (r *run) mayBeRecordOfDropped(at name) bool {
+	return r.Installation.NoRegistry && r.hasOnlyDroppedAddresses(at)
+}
+
 // isDroppedBesideIncomplete reports whether a change has excluded one object of a name, while all others lack their addresses.
 func (r *run) isDroppedBesideIncomplete(at name) bool {
 	hasChanged := r.lately(0, func(m moment) bool { return m.Put != nil || m.Reload != nil || m.Restore != nil || m.Move != nil })
-	return hasChanged && r.lately(0, func(m moment) bool { return len(m.wanted.states[at].Dropped) > 0 && !m.actual.records[at].hasAddress() })
+	return hasChanged && r.hasOnlyDroppedAddresses(at)
 }
 
 // hasSeveralUnknownAddresses reports whether the webhook cannot tell which addresses are those of an excluded object.
@@ -153,6 +165,14 @@ func (r *run) hasSeveralUnknownAddresses(at name) bool {
 	return r.lately(0, func(m moment) bool {
 		unknown := slices.DeleteFunc(m.requesting(at.host), func(o object) bool { return !r.hasUnknownAddresses(o) })
 		return len(unknown) > 1 && slices.ContainsFunc(unknown, func(o object) bool { return o.Excluded })
+	})
+}
+
+// getsNoDefaultTarget reports whether external-dns merges a DNSEndpoint without targets with an excluded one, and so adds no default.
+func (r *run) getsNoDefaultTarget(at name) bool {
+	return r.lately(0, func(m moment) bool {
+		all := slices.DeleteFunc(m.requesting(at.host), func(o object) bool { return o.Kind != "crd" })
+		return slices.ContainsFunc(all, r.hasUnknownAddresses) && slices.ContainsFunc(all, func(o object) bool { return o.Excluded })
 	})
 }
 

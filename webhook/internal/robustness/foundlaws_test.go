@@ -82,6 +82,8 @@ func unknownHistories() map[string]*history {
 func excludedHistories() map[string]*history {
 	public, internal := ingress("o1", www, "198.51.100.1"), ingress("o1", www, "10.1.0.1").ofClass("nginx-internal")
 	becomesInternal := forAMinute(step{Put: &internal})
+	innerToHub := policy.Rule{Match: policy.Match{Gateways: []string{"*/inner"}}, Action: policy.Rewrite, Target: "hub", TTL: time.Minute}
+	dropOffice := policy.Rule{Match: policy.Match{Gateways: []string{"*/*/office"}}, Action: policy.Drop}
 	forcesDefault := func(h *history) {
 		h.Installation.DefaultTarget, h.Installation.ForceDefault, h.Exclusion = "198.51.100.240", true, byLabelRule
 	}
@@ -89,6 +91,22 @@ func excludedHistories() map[string]*history {
 		"a route leaves the public listener although its status keeps it": onlyPublishing(policy.Match{Gateways: []string{"infra/outer/http"}}).
 			withObjects(routeOn("outer").onListener("HTTP")).
 			then(begin(statusKeeps, ""), forAMinute(step{Put: new(routeOn("outer").onListener(officeListener))})),
+		"a route that joins a dropped listener is not published while its status lags": withRules(dropOffice).withSources("gateway-httproute").
+			withObjects(routeOn("inner").onListener("HTTP")).then(begin(statusLags, ""), step{Put: new(routeOn("inner"))}),
+		"a router without an address keeps a name that an outdated route leaves": withRules(innerToHub, toHubEvenWithoutAddress()).
+			withView("internal").withSources("gateway-httproute", "traefik-proxy").withObjects(ingress("o2", www).ofKind("ingressroute")).
+			where(func(h *history) {
+				h.Installation.Latency, h.Installation.MaxWait = 900*time.Millisecond, 10*time.Second
+			}).
+			then(step{Wait: 50 * time.Second}, step{Put: new(routeOn("inner")), Wait: 12 * time.Second},
+				step{Put: new(routeOn().annotated("set-identifier", "internal"))}),
+		"an object that cannot be read keeps the address of its annotation for scout": withRules().withObjects(internal).
+			where(func(h *history) {
+				h.Config.Overrides.Scout, h.Objects[0].Annotations = new(true), map[string]string{"bindy.firestoned.io/ip": "198.51.100.98"}
+			}).then(forAMinute(begin(forbidden, "ingress"))),
+		"the default target of a dropped Service with a host name is not published for another one": withRules().where(forcesDefault).
+			withSources("service").
+			withObjects(ingress("o1", www).ofKind("service"), ingress("o2", www, "lb.example.net").ofKind("service").excluded()),
 		"a name becomes internal while external-dns is behind": withRules(dropInternal(), toHub()).withObjects(public).
 			then(begin(externalDNSLags, ""), becomesInternal),
 		"a refused name becomes internal": withRules(dropInternal(), toHub()).withObjects(public).

@@ -74,7 +74,14 @@ func (r *run) followsBriefState(at name, when time.Duration, either ...string) b
 	for first > 0 && r.moments[first-1].actual.records[at].String() == brief {
 		first--
 	}
-	return first > 0 && r.moments[last+1].start-r.moments[first].start < r.reactionTime() && slices.Contains(either, brief)
+	wasBrief := first > 0 && r.moments[last+1].start-r.moments[first].start < r.reactionTime()
+	return (wasBrief || r.isBrieflyWithoutObject(at, last+1)) && slices.Contains(either, brief)
+}
+
+// isBrieflyWithoutObject reports whether a name has no object from a moment on, and gets one before each run must have noticed that.
+func (r *run) isBrieflyWithoutObject(at name, from int) bool {
+	next := slices.IndexFunc(r.moments[from:], func(m moment) bool { return len(m.requesting(at.host)) > 0 })
+	return next > 0 && r.moments[from+next].start-r.moments[from].start < r.reactionTime()
 }
 
 // hadException reports whether an exception applied when a difference began. The run must have ended.
