@@ -171,9 +171,9 @@ func (r *Reloader) finish(ctx context.Context, content []byte, err error) {
 	}
 	r.refused = err
 	if err != nil {
+		r.Log.Error("the new configuration is invalid, and the previous one stays active", "file", r.Path, "error", err)
 		r.metrics.total.WithLabelValues("failure").Inc()
 		r.metrics.success.Set(0)
-		r.Log.Error("the new configuration is invalid, and the previous one stays active", "file", r.Path, "error", err)
 		if r.Failed != nil {
 			r.Failed(ctx, err)
 		}
