@@ -10,13 +10,17 @@ import (
 	"github.com/spokedns/spokedns/webhook/claim"
 )
 
-// keepCurrentCNAME publishes the load balancer that has a name now, if several objects request different CNAMEs for it. targets are those
-// of all kept objects. It reports whether it has done so.
-func (p *publisher) keepCurrentCNAME(recs []rec, targets []string) bool {
-	if p.run.facts.Published == nil || slices.ContainsFunc(targets, isAddress) {
+// keepCurrentCNAME publishes the load balancer that has a name now, if several objects request different CNAMEs for it. It reports whether
+// it has done so.
+func (p *publisher) keepCurrentCNAME(recs []rec) bool {
+	if len(p.run.requests) < 2 || p.run.facts.Published == nil {
 		return false
 	}
-	targets = slices.Compact(slices.Sorted(slices.Values(targets)))
+	targets := p.run.ownTargets(recs, "")
+	if slices.ContainsFunc(targets, isAddress) {
+		return false
+	}
+	targets = sorted(targets)
 	if len(targets) < 2 {
 		return false
 	}

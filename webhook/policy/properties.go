@@ -31,7 +31,8 @@ func (p *publisher) properties(rc *rec, targets []string) endpoint.ProviderSpeci
 	var all endpoint.ProviderSpecific
 	for i := range requests {
 		if req := &requests[i]; !req.isLabelOnly() && hasRecord(i) {
-			all = slices.Concat(all, p.propertiesOf(req.claim, rc), p.run.fromDNSEndpoint(req.claim, rc))
+			all = append(all, p.propertiesOf(req.claim, rc)...)
+			all = append(all, p.run.fromDNSEndpoint(req.claim, rc)...)
 		}
 	}
 	var reported endpoint.ProviderSpecific

@@ -9,6 +9,7 @@ import (
 	"sigs.k8s.io/external-dns/endpoint"
 
 	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/internal/intree"
 )
 
 // fromAnnotations returns the properties that external-dns creates from an object's annotations, sorted by name. If both annotation
@@ -17,8 +18,12 @@ func fromAnnotations(annotations map[string]string) endpoint.ProviderSpecific {
 	var out endpoint.ProviderSpecific
 	for _, prefix := range [...]string{newerPrefix, olderPrefix} {
 		for key, value := range annotations {
-			if name, ok := strings.CutPrefix(key, prefix); ok && propertyName(key, name, value) != "" {
-				out = appendProperty(out, propertyName(key, name, value), value)
+			name, ok := strings.CutPrefix(key, prefix)
+			if !ok {
+				continue
+			}
+			if property := propertyName(key, name, value); property != "" {
+				out = appendProperty(out, property, value)
 			}
 		}
 	}
@@ -46,7 +51,7 @@ func (r *run) fromDNSEndpoint(c *claim.Claim, rc *rec) (out endpoint.ProviderSpe
 	for _, p := range c.ProviderProperties[r.name] {
 		view, id := r.splitSetID(r.name, p.SetID)
 		switch isItsRecord := p.Type == rc.typ && id == rc.id && (view == allViews || view == rc.view); {
-		case isItsRecord && strings.Contains(p.Name, cloudflareAnnotation):
+		case isItsRecord && strings.Contains(p.Name, intree.CloudflareAnnotation):
 			legacy = appendProperty(legacy, p.Name, p.Value)
 		case isItsRecord:
 			out = appendProperty(out, p.Name, p.Value)
@@ -66,20 +71,8 @@ func (p *publisher) propertiesOfUnreadable(rc *rec) (kept endpoint.ProviderSpeci
 	for _, ep := range existing {
 		kept = append(kept, ep.ProviderSpecific...)
 	}
-	return slices.DeleteFunc(kept, func(property endpoint.ProviderSpecificProperty) bool { return !isForProvider(property.Name) })
+	return slices.DeleteFunc(kept, func(property endpoint.ProviderSpecificProperty) bool { return intree.ProviderOf(property.Name) == "" })
 }
-
-// isForProvider reports whether a property belongs to a provider that is built into external-dns.
-func isForProvider(name string) bool {
-	switch provider, _, _ := strings.Cut(name, "/"); provider {
-	case "aws", "azure", "cloudflare", "coredns", "scw":
-		return true
-	}
-	return strings.Contains(name, cloudflareAnnotation)
-}
-
-// cloudflareAnnotation is in the names of Cloudflare's properties before external-dns v0.24, which are those of the annotations.
-const cloudflareAnnotation = "/cloudflare-"
 
 // appendProperty appends a property in the forms in which the providers of all releases read and list it.
 func appendProperty(to endpoint.ProviderSpecific, name, value string) endpoint.ProviderSpecific {
@@ -89,7 +82,7 @@ func appendProperty(to endpoint.ProviderSpecific, name, value string) endpoint.P
 		}
 	}
 	to = append(to, endpoint.ProviderSpecificProperty{Name: name, Value: value})
-	if _, attribute, found := strings.Cut(name, cloudflareAnnotation); found {
+	if _, attribute, found := strings.Cut(name, intree.CloudflareAnnotation); found {
 		to = append(to, endpoint.ProviderSpecificProperty{Name: "cloudflare/" + attribute, Value: value})
 	}
 	return to

@@ -171,7 +171,7 @@ func (p *publisher) addresses(recs []rec) (err error) {
 	if why := p.run.unreadableRival(recs); why != "" {
 		return p.holdAddresses(recs, why)
 	}
-	if len(p.run.requests) > 1 && p.keepCurrentCNAME(recs, p.run.ownTargets(recs, "")) {
+	if p.keepCurrentCNAME(recs) {
 		return nil
 	}
 	kind := ""

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/internal/intree"
 )
 
 // cloudflareProxied is a property that external-dns's Cloudflare provider lists for every record since v0.24. Older releases use the name
@@ -25,17 +26,13 @@ func (c Config) withoutUnread(r backend.RRset, listed []backend.RRset) backend.R
 // isOfOtherProvider reports whether a property is meant for another provider than the one in the settings.
 func (c Config) isOfOtherProvider(property string) bool {
 	family, _, _ := strings.Cut(c.Provider, "-")
-	owner, _, _ := strings.Cut(property, "/")
-	if strings.Contains(property, "/cloudflare-") {
-		owner = "cloudflare"
-	}
-	provider := map[string]string{"aws": "aws", "azure": "azure", "cloudflare": "cloudflare", "coredns": "coredns", "scw": "scaleway"}[owner]
+	provider := intree.ProviderOf(property)
 	return family != "" && provider != "" && provider != family
 }
 
 // isSpelledDifferently reports whether a listing shows that the Cloudflare provider has another name for a property.
 func isSpelledDifferently(property string, listed []backend.RRset) bool {
-	isOfCloudflare := strings.HasPrefix(property, "cloudflare/") || strings.Contains(property, "/cloudflare-")
+	isOfCloudflare := strings.HasPrefix(property, "cloudflare/") || strings.Contains(property, intree.CloudflareAnnotation)
 	if len(listed) == 0 || !isOfCloudflare {
 		return false
 	}

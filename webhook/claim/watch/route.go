@@ -44,6 +44,11 @@ type parent struct {
 	accepted bool // the Gateway's controller has accepted the Route
 }
 
+// isSameObject reports whether both references name one Gateway or ListenerSet, whichever listeners they select.
+func (p parent) isSameObject(other parent) bool {
+	return p.resource == other.resource && p.key == other.key
+}
+
 type rawParent struct {
 	Group       string `json:"group"`
 	Kind        string `json:"kind"`
@@ -119,8 +124,7 @@ func (p routeProtocol) read(r *reader, m *meta, spec *routeSpec, status *routeSt
 	specified := len(out.parents)
 	for _, status := range status.Parents {
 		p, ok := status.ParentRef.read(m.Namespace)
-		named := func(other parent) bool { return other.resource == p.resource && other.key == p.key }
-		if ok && status.Conditions.accepted() && slices.ContainsFunc(out.parents[:specified], named) {
+		if ok && status.Conditions.accepted() && slices.ContainsFunc(out.parents[:specified], p.isSameObject) {
 			p.accepted = true
 			out.parents = append(out.parents, p)
 		}
@@ -206,7 +210,7 @@ func (r *route) awaitsSelected(s *store) bool {
 			return r.reader.keep.Gateway(r.parentOf(s, p, nil))
 		}
 		serves := func(other parent) bool {
-			return other.accepted && other.resource == p.resource && other.key == p.key && len(r.servedHosts(r.listeners(s, other, a))) > 0
+			return other.accepted && p.isSameObject(other) && len(r.servedHosts(r.listeners(s, other, a))) > 0
 		}
 		return !p.accepted && r.reader.keep.Gateway(a.gateway) && !slices.ContainsFunc(r.parents, serves)
 	})
@@ -273,7 +277,7 @@ func (r *route) gatewayOf(p parent, a *attachment, listeners []listener) claim.G
 	g.Class, g.Targets, g.Listeners = a.class, a.targets, []string{}
 	for _, l := range listeners {
 		names := func(ref parent) bool {
-			return !ref.accepted && ref.resource == p.resource && ref.key == p.key && ref.selects(&l)
+			return !ref.accepted && p.isSameObject(ref) && ref.selects(&l)
 		}
 		if slices.ContainsFunc(r.parents, names) {
 			g.Listeners = append(g.Listeners, l.name)
@@ -307,7 +311,7 @@ func (r *route) parentOf(s *store, p parent, a *attachment) claim.Gateway {
 
 // unaccepted returns Gateway.Unaccepted for a reference in the Route's spec. served are the listeners that it selects, by host.
 func (r *route) unaccepted(p parent, served map[string][]listener) (names map[string][]string) {
-	isEntry := func(entry parent) bool { return entry.accepted && entry.resource == p.resource && entry.key == p.key }
+	isEntry := func(entry parent) bool { return entry.accepted && p.isSameObject(entry) }
 	if !slices.ContainsFunc(r.parents, isEntry) {
 		return nil
 	}

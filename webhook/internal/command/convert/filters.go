@@ -51,8 +51,8 @@ func (in *instance) matchesByKind() []tree {
 }
 
 func (in *instance) kindsOf(source string) []string {
-	isWatched := func(kind string) bool { return claim.Source(kind) == source }
-	if !slices.ContainsFunc(append(claim.Kinds(), claim.OptionalKinds()...), isWatched) && source != "pod" {
+	kinds := slices.DeleteFunc(append(claim.Kinds(), claim.OptionalKinds()...), func(kind string) bool { return claim.Source(kind) != source })
+	if len(kinds) == 0 && source != "pod" {
 		in.prepareUnreadAnnotations(source)
 	}
 	switch source {
@@ -61,7 +61,6 @@ func (in *instance) kindsOf(source string) []string {
 	case "ambassador-host", "gloo-proxy", "kong-tcpingress", "skipper-routegroup":
 		return strings.Split(source, "-")[1:]
 	}
-	kinds := slices.DeleteFunc(append(claim.Kinds(), claim.OptionalKinds()...), func(kind string) bool { return claim.Source(kind) != source })
 	if len(kinds) == 0 {
 		in.problem("The chart has no --source=%s. Move it to webhook.externalDNS.extraArgs, and add a rule and webhook.rbac.extraRules.", source)
 	}
