@@ -102,7 +102,7 @@ func (x *Index) Deselect(object Ref) {
 	add(&x.former, event{object, wasDeselected}, time.Now())
 }
 
-// ForgetFormer forgets the former states of all claims, for a caller that knows that external-dns has read the current objects.
+// ForgetFormer forgets the former states of all claims, so that they count as unchanged.
 func (x *Index) ForgetFormer() {
 	x.mu.Lock()
 	defer x.mu.Unlock()

@@ -26,8 +26,9 @@ type Index struct {
 
 // watchState is the result of Facts.Watched for a kind.
 type watchState struct {
-	complete bool
-	reason   string
+	complete  bool
+	reason    string
+	lastKnown Facts // see LastKnown
 }
 
 // NewIndex returns an empty index, in which no kind is watched.
@@ -135,9 +136,27 @@ func (x *Index) Watch(kind string, complete bool, reason string) {
 	x.last = nil
 	watched := make(map[string]watchState, len(x.watched)+1)
 	maps.Copy(watched, x.watched)
-	watched[kind] = watchState{complete, reason}
+	state := watchState{complete: complete, reason: reason}
+	if isUnreadable := !complete && reason != ""; isUnreadable {
+		state.lastKnown = x.lastKnown(kind)
+	}
+	watched[kind] = state
 	x.watched = watched
 	x.changes.signal()
+}
+
+// lastKnown returns the claims of the last moment at which a kind was watched, or nil.
+func (x *Index) lastKnown(kind string) Facts {
+	if x.watched[kind].complete {
+		return x.copyClaims()
+	}
+	return x.watched[kind].lastKnown
+}
+
+func (x *Index) copyClaims() *snapshot {
+	return &snapshot{
+		refs: x.byRef.copy(), hosts: x.byHost.copy(), wildcards: x.wildcards.copy(), hasWildcards: x.wildcardCount > 0, pending: x.pending.copy(),
+	}
 }
 
 // Snapshot returns the current claims.
@@ -145,7 +164,8 @@ func (x *Index) Snapshot() Facts {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	if x.former.expire(time.Now()) || x.last == nil {
-		x.last = &snapshot{x.byRef.copy(), x.byHost.copy(), x.wildcards.copy(), x.wildcardCount > 0, x.watched, x.pending.copy(), nil}
+		x.last = x.copyClaims()
+		x.last.watched = x.watched
 		if !x.former.nextExpiry.IsZero() {
 			x.last.former = x.former.copy()
 		}
@@ -188,6 +208,15 @@ func without(claims []*Claim, r Ref) []*Claim {
 }
 
 func byRef(c *Claim, r Ref) int { return c.Compare(r) }
+
+// LastKnown returns the claims as they were when a kind became unreadable. It returns nil if the kind is readable in the Snapshot, or has
+// never been.
+func LastKnown(f Facts, kind string) Facts {
+	if s, ok := f.(*snapshot); ok {
+		return s.watched[kind].lastKnown
+	}
+	return nil
+}
 
 // Pending yields the claims of a Snapshot that are Pending or have hosts WithoutAddress, in no particular order.
 func Pending(f Facts) iter.Seq[*Claim] {

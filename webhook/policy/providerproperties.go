@@ -60,20 +60,6 @@ func (r *run) fromDNSEndpoint(c *claim.Claim, rc *rec) (out endpoint.ProviderSpe
 	return append(out, legacy...)
 }
 
-// propertiesOfUnreadable returns the existing record's properties for providers, if the annotations of one of its objects cannot be read.
-// external-dns does not report these properties, so the record would get the provider's defaults.
-func (p *publisher) propertiesOfUnreadable(rc *rec) (kept endpoint.ProviderSpecific) {
-	isUnreadable := slices.ContainsFunc(p.run.requests, func(req request) bool { return req.hidesOthers() })
-	if !isUnreadable || p.run.facts.Published == nil {
-		return nil
-	}
-	existing, _ := p.existing(rc, onlyType(rc.typ)) // the only error is that Published is nil
-	for _, ep := range existing {
-		kept = append(kept, ep.ProviderSpecific...)
-	}
-	return slices.DeleteFunc(kept, func(property endpoint.ProviderSpecificProperty) bool { return intree.ProviderOf(property.Name) == "" })
-}
-
 // appendProperty appends a property in the forms in which the providers of all releases read and list it.
 func appendProperty(to endpoint.ProviderSpecific, name, value string) endpoint.ProviderSpecific {
 	if name == "azure/tags" {

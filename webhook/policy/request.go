@@ -76,9 +76,6 @@ func (req *request) isUnreadable() bool {
 	return req.missing >= classMissing && req.targets == nil && req.missingReason != claim.NotWanted
 }
 
-// hidesOthers reports whether the object's kind cannot be read now. external-dns names only one of the objects that request a host.
-func (req *request) hidesOthers() bool { return req.missing >= objectMissing && req.isUnreadable() }
-
 // byProperty reports whether the claim's overrides are read from the properties of its endpoints. This applies to DNSEndpoints, which have
 // properties in their spec, and to unwatched objects, whose annotations are unknown. For all other objects, the annotations are used,
 // because merged endpoints only have the properties of one claim.

@@ -64,28 +64,11 @@ func (r *run) possible(v *view, req *request, out []outcome) []outcome {
 	if req.hidesOthers() && len(out) == start+1 {
 		out = append(out, r.hiddenRivals(v, req, &out[start])...)
 	}
-	mayHaveScoutTarget := r.policy.overrides.scout && req.hidesOthers() // external-dns does not pass on these annotations
-	isInDoubt := req.uncertain != "" || req.overrides.noView != "" || mayHaveScoutTarget
+	isInDoubt := req.uncertain != "" || req.overrides.noView != "" || r.hasUnknownOverrides(req)
 	if isInDoubt && slices.ContainsFunc(out[start:], func(o outcome) bool { return o.action != Drop }) {
 		out = append(out, outcome{action: Drop, rank: Override})
 	}
 	return out
-}
-
-// hiddenRivals returns the outcomes that other objects of an unreadable kind may have, and that would change the result for the one object
-// that external-dns names.
-func (r *run) hiddenRivals(v *view, req *request, own *outcome) []outcome {
-	if own.action == Drop {
-		return nil
-	}
-	// A single address is that of the named object, so a dropped object has added nothing.
-	hasOneAddress := len(r.found) == 1 && len(r.found[0].targets) == 1
-	hidden := *req
-	hidden.missing = namespaceMissing
-	return slices.DeleteFunc(r.byRules(v, &hidden, maybe, nil), func(o outcome) bool {
-		yields := (own.action == Rewrite || hasOneAddress) && !o.precedes(own)
-		return yields || o.same(own)
-	})
 }
 
 // byRules appends the outcomes of the rules that match a request with at least this certainty, with the request's overrides.

@@ -47,6 +47,9 @@ func stateOf(err error) State {
 // known reports whether all existing objects are known.
 func (s State) known() bool { return s == Synced || s == Absent }
 
+// awaited reports whether the objects should be known, but are not.
+func (s State) awaited() bool { return s == Listing || s == Unreachable }
+
 // report sets the state of a resource, and updates the claims that depend on it. It returns whether the state has changed.
 func (s *store) report(r *resource, state State, reason string) bool {
 	s.mu.Lock()
@@ -62,6 +65,19 @@ func (s *store) report(r *resource, state State, reason string) bool {
 	}
 	if !before.State.known() || !state.known() {
 		s.deriveAffected(r)
+	}
+	if s.hasReadAll() { // a Route that was listed before its Gateway would seem to have just got its address
+		s.startupEnded.Do(s.index.ForgetFormer)
+	}
+	return true
+}
+
+// hasReadAll reports whether every resource has been read that can be read. The caller must hold mu.
+func (s *store) hasReadAll() bool {
+	for id := range s.byID {
+		if status, isReported := s.state[id]; !isReported || status.State.awaited() {
+			return false
+		}
 	}
 	return true
 }
@@ -84,7 +100,7 @@ func (s *store) statuses() []Status {
 func (s *store) synced() error {
 	var errs []error
 	for _, status := range s.statuses() {
-		if status.State == Listing || status.State == Unreachable {
+		if status.State.awaited() {
 			errs = append(errs, fmt.Errorf("%s: %s", status.Resource, cmp.Or(status.Reason, string(status.State))))
 		}
 	}

@@ -36,6 +36,7 @@ type store struct {
 	interrupted      map[string]error                  // why the watch of a resource has ended, by its id, until it is open again
 	filtered         func(*claim.Claim, string) string // Keep.Filtered
 	lastDefaultClass string                            // the default IngressClass, also after it was deleted
+	startupEnded     sync.Once
 }
 
 // lookup identifies an object to request from the API server.

@@ -112,9 +112,6 @@ func (w *Watcher) Changes() claim.Changes { return w.store.index.Changes() }
 // than its claim has, for example with --label-filter.
 func (w *Watcher) Events() uint64 { return w.store.events.Load() }
 
-// ForgetFormer calls claim.Index.ForgetFormer.
-func (w *Watcher) ForgetFormer() { w.store.index.ForgetFormer() }
-
 // Stir wakes all callers that wait for changes, because something other than a claim has changed.
 func (w *Watcher) Stir() { w.store.index.Stir() }
 

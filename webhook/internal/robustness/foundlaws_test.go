@@ -104,6 +104,12 @@ func excludedHistories() map[string]*history {
 			where(func(h *history) {
 				h.Config.Overrides.Scout, h.Objects[0].Annotations = new(true), map[string]string{"bindy.firestoned.io/ip": "198.51.100.98"}
 			}).then(forAMinute(begin(forbidden, "ingress"))),
+		"a DNSEndpoint that cannot be read stays in the view of its annotation": withRules().withView("internal").withSources("crd").
+			withObjects(public.ofKind("crd").annotated("webhook-view", "internal")).then(forAMinute(begin(forbidden, "crd"))),
+		"an object that cannot be read keeps the address of its annotation for the hub operator": withRules().withObjects(public).
+			where(func(h *history) {
+				h.Objects[0].Annotations = map[string]string{"hub-dns-operator.io/target-hostname": "hub.example.net"}
+			}).then(forAMinute(begin(forbidden, "ingress"))),
 		"the default target of a dropped Service with a host name is not published for another one": withRules().where(forcesDefault).
 			withSources("service").
 			withObjects(ingress("o1", www).ofKind("service"), ingress("o2", www, "lb.example.net").ofKind("service").excluded()),

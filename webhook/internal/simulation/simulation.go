@@ -145,7 +145,6 @@ func (s *Simulation) start(f *config.File) error {
 	if err := <-started; err != nil {
 		return err
 	}
-	s.Watcher().ForgetFormer() // a Route that was listed before its Gateway would seem to have just got its address
 	return s.UpdateExternalDNS()
 }
 

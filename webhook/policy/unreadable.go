@@ -1,0 +1,74 @@
+package policy
+
+import (
+	"slices"
+
+	"sigs.k8s.io/external-dns/endpoint"
+
+	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/internal/intree"
+)
+
+// This file decides what is unknown about an object whose kind cannot be read. A name that depends on none of it is not held, so that it
+// still follows its target.
+
+// hidesOthers reports whether the object's kind cannot be read now. external-dns names only one of the objects that request a host.
+func (req *request) hidesOthers() bool { return req.missing >= objectMissing && req.isUnreadable() }
+
+// hasUnknownOverrides reports whether an unreadable object may have overrides that external-dns does not pass on: annotations with another
+// prefix, on a DNSEndpoint, for another operator, or on a second object with the host.
+func (r *run) hasUnknownOverrides(req *request) bool {
+	if !req.hidesOthers() {
+		return false
+	}
+	if r.policy.overrides.scout {
+		return true
+	}
+	last := claim.LastKnown(r.facts.Claims, req.claim.Kind)
+	if last == nil {
+		return false // an installation that has never read the kind does not rely on such overrides
+	}
+	hadOtherOverrides := func(c *claim.Claim) bool {
+		return c.Kind == req.claim.Kind && c.Names(r.name) && req.texts.lacksOverridesOf(c)
+	}
+	own := last.ByRef(req.claim.Ref)
+	return own == nil || req.texts.lacksOverridesOf(own) || slices.ContainsFunc(last.ByHost(r.name), hadOtherOverrides)
+}
+
+// lacksOverridesOf reports whether the annotations of a claim would add an override.
+func (t *overrideTexts) lacksOverridesOf(c *claim.Claim) bool {
+	all := *t
+	all.fromAnnotations(c.Annotations)
+	all.recordTTL, all.routeTarget = t.recordTTL, t.routeTarget // external-dns applies these itself
+	return all != *t
+}
+
+// hiddenRivals returns the outcomes that other objects of an unreadable kind may have, and that would change the result for the one object
+// that external-dns names.
+func (r *run) hiddenRivals(v *view, req *request, own *outcome) []outcome {
+	if own.action == Drop {
+		return nil
+	}
+	// A single address is that of the named object, so a dropped object has added nothing.
+	hasOneAddress := len(r.found) == 1 && len(r.found[0].targets) == 1
+	hidden := *req
+	hidden.missing = namespaceMissing
+	return slices.DeleteFunc(r.byRules(v, &hidden, maybe, nil), func(o outcome) bool {
+		yields := (own.action == Rewrite || hasOneAddress) && !o.precedes(own)
+		return yields || o.same(own)
+	})
+}
+
+// propertiesOfUnreadable returns the existing record's properties for providers, if the annotations of one of its objects cannot be read.
+// external-dns does not report these properties, so the record would get the provider's defaults.
+func (p *publisher) propertiesOfUnreadable(rc *rec) (kept endpoint.ProviderSpecific) {
+	isUnreadable := slices.ContainsFunc(p.run.requests, func(req request) bool { return req.hidesOthers() })
+	if !isUnreadable || p.run.facts.Published == nil {
+		return nil
+	}
+	existing, _ := p.existing(rc, onlyType(rc.typ)) // the only error is that Published is nil
+	for _, ep := range existing {
+		kept = append(kept, ep.ProviderSpecific...)
+	}
+	return slices.DeleteFunc(kept, func(property endpoint.ProviderSpecificProperty) bool { return intree.ProviderOf(property.Name) == "" })
+}
