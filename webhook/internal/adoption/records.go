@@ -144,14 +144,25 @@ func (z *Zones) Names(names []view.Name, unowned []*endpoint.Endpoint, own, from
 	}
 	for _, n := range names {
 		key := viewHost{n.View, n.Host}
-		if len(n.Claims) == 0 || len(records[key]) == 0 || n.State != view.Published && n.State != view.LeftAlone {
+		isRequested := len(n.Claims) > 0 || n.Decision != "" // only external-dns knows names from templates, and objects of other kinds
+		isWanted := n.State == view.Published || n.State == view.LeftAlone
+		if !isRequested || !isWanted || len(records[key]) == 0 {
 			continue
 		}
-		t := Name{View: n.View, Host: n.Host, Records: records[key], claims: n.Claims}
+		t := Name{View: n.View, Host: n.Host, Records: records[key], claims: slices.Concat(n.Claims, labeledObjects(records[key]))}
 		t.Left = z.Left(t, own, from)
 		all = append(all, t)
 	}
 	return all
+}
+
+func labeledObjects(records []*endpoint.Endpoint) (objects []claim.Ref) {
+	for _, e := range records {
+		if ref, ok := claim.ParseRef(e.Labels[endpoint.ResourceLabelKey]); ok {
+			objects = append(objects, ref)
+		}
+	}
+	return objects
 }
 
 // Owners returns the owner IDs in the ownership records of a host.

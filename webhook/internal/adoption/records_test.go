@@ -116,3 +116,21 @@ func TestOnlyOwnershipRecordsOfAdoptedRecordsAreSuperseded(t *testing.T) {
 		}
 	}
 }
+
+// The webhook does not know which object requests a name from --fqdn-template, or one of a node.
+func TestANameThatOnlyExternalDNSReportsIsAdopted(t *testing.T) {
+	const host = "n1.example.org"
+	records := []*endpoint.Endpoint{
+		endpoint.NewEndpoint(host, "A", "10.0.0.1").WithLabel(endpoint.ResourceLabelKey, "node/n1"),
+		endpoint.NewEndpoint("x-a-"+host, "TXT", "heritage=external-dns,external-dns/owner=me,external-dns/resource=node/n1"),
+	}
+	zones := Read(records, func(string) string { return "public" })
+	name := view.Name{View: "public", Host: host, State: view.LeftAlone}
+	if got := zones.Names([]view.Name{name}, records[:1], "me", ""); len(got) != 0 {
+		t.Errorf("a name without a decision is adopted: %+v", got)
+	}
+	name.Decision = "keep"
+	if got := zones.Names([]view.Name{name}, records[:1], "me", ""); len(got) != 1 || got[0].Left != "" {
+		t.Errorf("got %+v, want the name to be adopted", got)
+	}
+}
