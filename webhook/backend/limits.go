@@ -25,6 +25,9 @@ type Limits struct {
 	MaxBatch   int               // changes in one request; 0: no fixed limit
 	Unshared   string            // why clusters cannot share names here; "": they can
 
+	// OwnershipTTL is the TTL of ownership records, if external-dns's own provider cannot delete them with another one. 0: the view's TTL.
+	OwnershipTTL time.Duration
+
 	// Refuse is an optional check for restrictions that the other fields cannot express, such as no empty TXT values. Check calls it last.
 	Refuse func(zone string, r RRset) error
 }

@@ -1,6 +1,7 @@
 package view
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"iter"
@@ -211,7 +212,7 @@ func (x *entry) setNew(r *backend.RRset) {
 		r.Values = union(x.new.Values, r.Values)
 	}
 	if x.registry { // external-dns adds ownership records after Adjust
-		r.TTL = x.view.Clamp(r.TTL)
+		r.TTL = x.view.Clamp(cmp.Or(r.TTL, x.view.Backend.Limits().OwnershipTTL))
 	}
 	r.TTL = x.view.ClampAdjusted(r.TTL)
 	if err := x.view.Backend.Limits().Check(x.zone, *r); err != nil {

@@ -6,7 +6,9 @@ import (
 	"time"
 
 	"sigs.k8s.io/external-dns/endpoint"
+	"sigs.k8s.io/external-dns/plan"
 
+	"github.com/spokedns/spokedns/webhook/backend/memory"
 	"github.com/spokedns/spokedns/webhook/ownership"
 	"github.com/spokedns/spokedns/webhook/view"
 )
@@ -98,4 +100,13 @@ func TestANameStaysWithAnObjectThatTheWebhookDoesNotRead(t *testing.T) {
 			l.wantRecord(t, "the RouteGroup has the name", shop, "CNAME", target)
 		}
 	})
+}
+
+func TestOwnershipRecordsHaveTheTTLThatTheFormerProviderExpects(t *testing.T) {
+	s := hub()
+	s.limits = memory.Everything()
+	s.limits.OwnershipTTL = 5 * time.Minute
+	r := start(t, s)
+	r.apply(t, plan.Changes{Create: eps{a("www.example.org", "10.0.0.1"), owner("me", "a", "www.example.org")}})
+	check(t, "records", lines(r.records(t)), "a-www.example.org TXT 5m0s "+ownedByMe, "www.example.org A 1m0s 10.0.0.1")
 }

@@ -37,13 +37,14 @@ func limits(batch int, defaultTTL time.Duration, isPrivate func(zone string) boo
 			"DNAME": "Cloud DNS has no DNAME records",
 			"TLSA":  "this webhook does not support it; existing records of this type are kept unchanged",
 		},
-		Wildcard:   true,
-		MaxTTL:     backend.MaxTTL, // dns-api.json, ResourceRecordSet.ttl: int32
-		DefaultTTL: defaultTTL,
-		MaxValues:  maxValues,
-		MaxText:    maxText,
-		Atomic:     backend.AtomicUnit,
-		MaxBatch:   batch,
+		Wildcard:     true,
+		MaxTTL:       backend.MaxTTL, // dns-api.json, ResourceRecordSet.ttl: int32
+		DefaultTTL:   defaultTTL,
+		OwnershipTTL: 5 * time.Minute,
+		MaxValues:    maxValues,
+		MaxText:      maxText,
+		Atomic:       backend.AtomicUnit,
+		MaxBatch:     batch,
 		Refuse: func(zone string, r backend.RRset) error {
 			if r.Type == "NS" && isPrivate(zone) {
 				return errors.New("a private zone has no delegations in Cloud DNS")

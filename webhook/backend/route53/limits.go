@@ -3,6 +3,7 @@ package route53
 import (
 	"fmt"
 	"strings"
+	"time"
 	"unicode/utf8"
 
 	"github.com/spokedns/spokedns/webhook/backend"
@@ -36,14 +37,15 @@ func limits(f forms) backend.Limits {
 			"CAA": reason, "DS": reason, "HTTPS": reason, "SSHFP": reason, "SVCB": reason, "TLSA": reason,
 			"DNAME": "Route 53 does not support it",
 		},
-		Wildcard:   true,
-		SetIDs:     true,
-		Attrs:      append(attributes(), providerAttributes()...),
-		DefaultTTL: f.DefaultTTL,
-		MaxValues:  maxValues,
-		MaxText:    maxText,
-		Atomic:     backend.AtomicBatch,
-		MaxBatch:   batchRecords,
+		Wildcard:     true,
+		SetIDs:       true,
+		Attrs:        append(attributes(), providerAttributes()...),
+		DefaultTTL:   f.DefaultTTL,
+		OwnershipTTL: 5 * time.Minute,
+		MaxValues:    maxValues,
+		MaxText:      maxText,
+		Atomic:       backend.AtomicBatch,
+		MaxBatch:     batchRecords,
 		Refuse: func(zone string, r backend.RRset) error {
 			_, err := f.form(zone, r)
 			return err
