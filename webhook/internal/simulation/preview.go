@@ -102,7 +102,7 @@ func (s *Simulation) keptByPolicy(p *preview.Plan) (warnings []string) {
 // explainDeletion names the objects that no longer request a name. If the --policy of external-dns forbids deletions, the name is shown as
 // kept, not as waiting for its deletion.
 func (s *Simulation) explainDeletion(n *preview.Name) {
-	kept := n.State == view.Leaving && s.ExternalDNS.Policy() != "sync"
+	kept := n.State == view.Leaving && s.ExternalDNS.Policy() != "sync" && !n.Action.Changes() // its other records can still change
 	if n.Action != preview.Delete && !kept && !n.DeletionBlocked {
 		return
 	}
