@@ -81,7 +81,7 @@ func add[T comparable](f *former, key T, now time.Time) {
 // record adds the change of a claim. current is nil if it was deleted.
 func (f *former) record(old, current *Claim, now time.Time) {
 	withoutAddress := func(host string) bool { return len(old.TargetsOf(host)) == 0 && !old.OnlyBeside(host) }
-	if len(old.Unserved) > 0 || slices.ContainsFunc(old.Hosts, withoutAddress) {
+	if old.Pending || len(old.Unserved) > 0 || slices.ContainsFunc(old.Hosts, withoutAddress) {
 		add(f, event{old.Ref, wasIncomplete}, now)
 	}
 	if len(old.Targets) > 0 && (current == nil || len(current.Targets) == 0) {

@@ -148,13 +148,13 @@ func (v *virtualService) claim(s *store) *claim.Claim {
 }
 
 // setGateways sets the Gateways of the claim. A Gateway that does not exist is included, because a target annotation publishes the hosts
-// without it.
+// without it. It has no listeners.
 func (v *virtualService) setGateways(s *store, c *claim.Claim) {
 	for _, k := range v.gateways {
 		g, exists := s.objects[istioGateways][k].(*istioGateway)
 		c.Parents = append(c.Parents, claim.Gateway{Namespace: k.namespace, Name: k.name, Missing: !exists})
 		if !exists {
-			c.Gateways = append(c.Gateways, claim.Gateway{Namespace: k.namespace, Name: k.name, Targets: v.base.Targets})
+			c.Gateways = append(c.Gateways, claim.Gateway{Namespace: k.namespace, Name: k.name, Listeners: []string{}, Targets: v.base.Targets})
 			continue
 		}
 		targets := firstNonNil(v.base.Targets, g.targets(s))

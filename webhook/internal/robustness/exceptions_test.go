@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/policy"
 	"github.com/spokedns/spokedns/webhook/view"
 )
@@ -27,7 +28,8 @@ func exceptions() []exception {
 		{"held or refused name", []property{noLeak}, (*run).hasLastAddressOfTarget},
 		{"deletion that is not allowed", []property{noMemory, noEffect, independence, inAddresses, excludedWins}, (*run).isBlocked},
 		{"deletion that is not allowed", []property{noMemory, noEffect, independence, inAddresses, excludedWins}, (*run).isKeptByPolicy},
-		{"incomplete object", []property{noMemory, truthful, excludedWins}, (*run).isIncomplete},
+		{"incomplete object", []property{noMemory, excludedWins}, (*run).isIncomplete},
+		{"incomplete object", []property{truthful}, (*run).wasJustIncomplete},
 		{"incomplete object", []property{noGap}, (*run).isDroppedBesideIncomplete},
 		{"incomplete object", []property{noGap}, (*run).lostForLong},
 		{"incomplete object", []property{noGap}, (*run).hasRouterWithoutTarget},
@@ -37,6 +39,7 @@ func exceptions() []exception {
 		{"no ownership records", []property{truthful}, (*run).mayBeUnmanaged},
 		{"no ownership records", []property{noMemory}, (*run).mayBeRecordOfRefused},
 		{"kept name follows its target", []property{noLeak, truthful}, (*run).followsTarget},
+		{"kept name follows its target", []property{noLeak, truthful}, (*run).hasJustMovedWithTarget},
 		{"deletions without limits", []property{noGap}, (*run).emptiesZones},
 		{"parent zone rejects a deletion", []property{ownershipIntact}, (*run).isLeftInParentZone},
 		{"partly known object", []property{noGap, noLeak, truthful, noEffect, independence}, (*run).hasUnreadableObjects},
@@ -48,15 +51,18 @@ func exceptions() []exception {
 		{"former objects", []property{noLeak, truthful}, (*run).reloadedWhileBehind},
 		{"former objects", []property{noGap}, (*run).isDroppedBeforeItsSuccessor},
 		{"filtered object", []property{truthful}, (*run).mayBeJustFiltered},
-		{"contested name", []property{noGap, noLeak, noMemory, truthful}, (*run).hasYoungerOwner},
+		{"contested name", []property{noGap, noMemory, truthful}, (*run).hasYoungerOwner},
+		{"contested name", []property{noLeak}, withoutDroppedAddress((*run).hasYoungerOwner)},
 		{"contested name", []property{noEffect, independence}, (*run).isContested},
 		{"record of another program", []property{noMemory, noEffect, independence}, (*run).hasForeignRecord},
 		{"record of another program", []property{noMemory, noEffect, independence, inAddresses}, (*run).isRestoredWithoutObject},
 		{"record of another program", []property{excludedWins}, (*run).isRestoredAgain},
 		{"conflicting records", []property{noMemory}, (*run).hasAliasConflict},
-		{"conflicting records", []property{inAddresses, noGap, noLeak, noMemory, truthful, noEffect, independence}, (*run).hasMixedSetIDs},
-		{"conflicting records", []property{noLeak, noMemory, truthful, noEffect, independence}, (*run).hasSeveralCNAMEs},
-		{"recovering address", []property{noLeak}, (*run).hasUnreadyObjects},
+		{"conflicting records", []property{inAddresses, noGap, noMemory, truthful, noEffect, independence}, (*run).hasMixedSetIDs},
+		{"conflicting records", []property{noLeak}, withoutDroppedAddress((*run).hasMixedSetIDs)},
+		{"conflicting records", []property{noMemory, truthful, noEffect, independence}, (*run).hasSeveralCNAMEs},
+		{"conflicting records", []property{noLeak}, withoutDroppedAddress((*run).hasSeveralCNAMEs)},
+		{"recovering address", []property{noLeak}, withoutDroppedAddress((*run).hasUnreadyObjects)},
 		{"recovering address", []property{truthful, noEffect, independence}, (*run).isRecovering},
 		{"filtered object", []property{noEffect}, (*run).hasUnknownFilter},
 	}
@@ -70,6 +76,32 @@ func (r *run) exception(p property, at name) string {
 		}
 	}
 	return ""
+}
+
+// withoutDroppedAddress limits an exception to the choice between objects that the view publishes.
+func withoutDroppedAddress(applies func(*run, name) bool) func(*run, name) bool {
+	return func(r *run, at name) bool {
+		isOfDropped := func(value string) bool { return r.isOnlyOfDroppedObjects(at, value) }
+		return applies(r, at) && !slices.ContainsFunc(r.recordsAt(at, r.elapsed()).values(), isOfDropped)
+	}
+}
+
+// isOnlyOfDroppedObjects reports whether objects of a name have had an address, and the view has always dropped them.
+func (r *run) isOnlyOfDroppedObjects(at name, address string) (found bool) {
+	for _, m := range r.moments[:r.now+1] {
+		for _, o := range m.requesting(at.host) {
+			if !slices.Contains(o.Addresses, address) {
+				continue
+			}
+			isDropped := slices.ContainsFunc(m.wanted.states[at].Dropped, func(ref claim.Ref) bool { return ref.Name == o.Name })
+			isExcluded := o.Excluded && r.excludesOn(at.server)
+			if !isDropped && !isExcluded {
+				return false
+			}
+			found = true
+		}
+	}
+	return found
 }
 
 // requesting returns the objects of a moment that may request a host.
@@ -202,9 +234,17 @@ func (r *run) isKeptByPolicy(at name) bool {
 
 // isIncomplete reports whether a name was published, and one of its objects lacks an address, a Gateway or its class.
 func (r *run) isIncomplete(at name) bool {
-	m := r.moments[r.now]
+	return r.isIncompleteAt(r.moments[r.now], at)
+}
+
+// wasJustIncomplete reports whether a name was incomplete at a moment that the webhook may still treat as current.
+func (r *run) wasJustIncomplete(at name) bool {
+	return r.lately(0, func(m moment) bool { return r.isIncompleteAt(m, at) })
+}
+
+func (r *run) isIncompleteAt(m moment, at name) bool {
 	return len(r.timelines[at]) > 0 && slices.ContainsFunc(m.requesting(at.host), func(o object) bool {
-		excluded := o.Excluded && r.excludesOn(at.server)
+		excluded := o.Excluded && r.excludesOn(at.server) && !r.hasUnknownFilter(at)
 		lacksClass := o.Kind == "ingress" && (m.has(classMissing) || m.lacks(o.Class))
 		return !excluded && (m.lacksAddress(o, at.host) || lacksClass)
 	})
@@ -226,6 +266,25 @@ func (r *run) followsTarget(at name) bool {
 		return slices.ContainsFunc(m.objects, func(o object) bool {
 			return slices.ContainsFunc(o.Addresses, func(address string) bool { return slices.Contains(values, address) })
 		})
+	})
+}
+
+// hasJustMovedWithTarget reports whether the last change of a name only replaced the addresses of a target by its new ones, before the
+// first synchronization after a reload.
+func (r *run) hasJustMovedWithTarget(at name) bool {
+	timeline := r.timelines[at]
+	isReloaded := slices.ContainsFunc(r.recent()[1:], func(m moment) bool { return m.Reload != nil })
+	if !isReloaded || len(timeline) < 2 {
+		return false
+	}
+	isFrom := func(source string, c change) bool {
+		isOther := func(value string) bool {
+			return !r.lately(0, func(m moment) bool { return slices.Contains(m.addresses[source], value) })
+		}
+		return c.records.hasAddress() && !slices.ContainsFunc(c.records.values(), isOther)
+	}
+	return slices.ContainsFunc(infrastructure(world{config: r.moments[r.now].config}), func(source string) bool {
+		return isFrom(source, timeline[len(timeline)-2]) && isFrom(source, timeline[len(timeline)-1])
 	})
 }
 
@@ -281,7 +340,8 @@ func (r *run) isContested(at name) bool {
 func (r *run) hasYoungerOwner(at name) bool {
 	now := r.moments[r.now].wanted.states[at]
 	differs := func(m moment) bool {
-		return len(m.faults) > 0 || m.Reload != nil || !slices.Equal(m.wanted.states[at].Denied, now.Denied)
+		then := m.wanted.states[at]
+		return len(m.faults) > 0 || m.Reload != nil || !slices.Equal(then.Denied, now.Denied) || then.Object != now.Object
 	}
 	hasPod := slices.Contains(r.Installation.Sources, "pod") // its age is unknown
 	return r.isContested(at) && (hasPod || slices.ContainsFunc(r.moments[:r.now+1], differs))

@@ -125,6 +125,14 @@ func excludedHistories() map[string]*history {
 		"a name with a record that create-only keeps is not called published": withRules().
 			where(func(h *history) { h.Installation.Policy, h.Installation.MaxWait = "create-only", 10*time.Second }).withObjects(public).
 			then(step{Put: new(ingress("o1", www, "10.1.0.1", "2001:db8:1::1")), Wait: 6 * time.Second}),
+		"a name from a template stays if its address returns during a synchronization": withRules().withObjects(public).where(deletesSoon).
+			where(func(h *history) {
+				h.Installation.Template, h.Objects[0].Templated, h.Config.Rails.DeleteAfter = true, true, 0
+			}).then(begin(addressLost, "o1"), begin(externalDNSLags, ""), step{End: &fault{addressLost, "o1"}}),
+		"a missing Gateway of Istio does not match a rule for one of its listeners": withRules(toHub()).
+			where(func(h *history) { h.Config.Views[0].Rules[0].Match.Gateways = []string{"*/*/" + officeListener} }).
+			withSources("istio-virtualservice", "ingress").withObjects(public.ofKind("virtualservice"), ingress("o2", www, "2001:db8:1::2")).
+			then(forAMinute(begin(crdMissing, "virtualservice"))),
 		"a name from a template follows its object without waiting for maxWait": withRules().withObjects(public).
 			where(func(h *history) {
 				h.Installation.Template, h.Installation.MaxWait, h.Objects[0].Templated = true, 10*time.Second, true

@@ -74,7 +74,7 @@ func (g *generator) installation() {
 	for range pick(g, 1, 1, 2, 2, 3) {
 		kind := pick(g, common...)
 		if g.chance(15) {
-			kind = pick(g, slices.Concat(claim.Kinds(), claim.OptionalKinds())...)
+			kind = pick(g, append(claim.Kinds(), "route", "httpproxy")...) // make compare has the other optional kinds
 		}
 		source := claim.Source(kind)
 		if kind == "pod" {
