@@ -24,7 +24,10 @@ func startCluster(t *testing.T) *cluster {
 	c := &cluster{APIServer: must(stack.ForTest(t).APIServer(t.Context(), stack.APIServerConfig{}))(t)}
 	manifests := definition("externaldns.k8s.io", "DNSEndpoint", "v1alpha1") +
 		definition("gateway.networking.k8s.io", "HTTPRoute", "v1", "v1beta1") +
-		definition("gateway.networking.k8s.io", "Gateway", "v1", "v1beta1")
+		definition("gateway.networking.k8s.io", "Gateway", "v1", "v1beta1") +
+		definition("zalando.org", "RouteGroup", "v1") +
+		definition("configuration.konghq.com", "TCPIngress", "v1beta1") +
+		definition("getambassador.io", "Host", "v3alpha1")
 	for name, address := range map[string]string{"a": "10.2.0.1", "b": "203.0.113.1"} {
 		manifests += fmt.Sprintf(`---
 {apiVersion: v1, kind: Namespace, metadata: {name: %s}}
@@ -40,6 +43,7 @@ func startCluster(t *testing.T) *cluster {
 
 // definition returns a CRD without a schema, because the validation of the real ones would take most of the test's time.
 func definition(group, kind string, versions ...string) string {
+	plural := strings.Replace(strings.ToLower(kind), "ingress", "ingresse", 1) + "s"
 	var served []string
 	for i, version := range versions {
 		served = append(served, fmt.Sprintf("{name: %s, served: true, storage: %t, "+
@@ -48,9 +52,9 @@ func definition(group, kind string, versions ...string) string {
 	return fmt.Sprintf(`---
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
-metadata: {name: %ss.%s, annotations: {api-approved.kubernetes.io: unapproved}}
-spec: {group: %[2]s, scope: Namespaced, names: {plural: %[1]ss, kind: %[3]s}, versions: [%s]}
-`, strings.ToLower(kind), group, kind, strings.Join(served, ", "))
+metadata: {name: %s.%s, annotations: {api-approved.kubernetes.io: unapproved}}
+spec: {group: %[2]s, scope: Namespaced, names: {plural: %[1]s, kind: %[3]s}, versions: [%s]}
+`, plural, group, kind, strings.Join(served, ", "))
 }
 
 // replace makes these the only objects that request names.

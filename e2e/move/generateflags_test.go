@@ -104,6 +104,9 @@ func (g *generator) addCommonFlags() {
 		g.common = append(g.common, g.sometimes(30, "--min-ttl=2m", "--target-net-filter=10.0.0.0/8", "--exclude-target-net=10.0.0.0/8",
 			"--default-targets=203.0.113.99 --force-default-targets")...)
 	}
+	if g.release == newerRelease && g.layout != byObjects { // both instances would publish the objects that have no class
+		g.common = append(g.common, g.sometimes(25, optionalSources)...)
+	}
 	if g.release == newerRelease && g.is("aws") {
 		g.common = append(g.common, g.sometimes(10, "--prefer-alias")...)
 	}
@@ -185,7 +188,10 @@ func (g *generator) domainFlags(visibility string) []string {
 	return strings.Fields(pick(g, choices...))
 }
 
-const allSources = "--source=ingress --source=service --source=crd --source=gateway-httproute"
+const (
+	allSources      = "--source=ingress --source=service --source=crd --source=gateway-httproute"
+	optionalSources = "--source=skipper-routegroup --source=kong-tcpingress --source=ambassador-host"
+)
 
 // objectFlags returns flags that select objects.
 func (g *generator) objectFlags() []string {

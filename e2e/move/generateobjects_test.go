@@ -86,7 +86,11 @@ func (g *generator) newObject(kind, host string) object {
 
 // object returns a new object. If host is "", it gets one of its own.
 func (g *generator) object(host string) object {
-	o := g.newObject(pick(g, "Ingress", "Ingress", "Ingress", "Service", "DNSEndpoint", "DNSEndpoint", "HTTPRoute"), host)
+	kinds := []string{"Ingress", "Ingress", "Ingress", "Service", "DNSEndpoint", "DNSEndpoint", "HTTPRoute"}
+	if g.has(optionalSources) {
+		kinds = append(kinds, "RouteGroup", "RouteGroup", "TCPIngress", "TCPIngress", "Host", "Host")
+	}
+	o := g.newObject(pick(g, kinds...), host)
 	o.form, o.hasTLSHost = pick(g, ipv4, ipv4, dualStack, hostName, hostName), host == "" && g.chance(15)
 	allowsCNAME := g.is("cloudflare") || (g.is("aws") && !g.has("--aws-prefer-cname"))
 	if o.isFixed = host != ""; host == mainZone && !allowsCNAME {

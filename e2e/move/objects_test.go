@@ -62,16 +62,26 @@ func (o object) manifest() (u *unstructured.Unstructured) {
 	switch o.kind {
 	case "Ingress":
 		u = newManifest("networking.k8s.io/v1", o.kind, o.namespace, o.name, o.ingressSpec())
-		u.Object["status"] = o.loadBalancer()
+		u.Object["status"] = o.loadBalancer("ingress")
 	case "Service":
 		spec := fields{"type": "LoadBalancer", "allocateLoadBalancerNodePorts": false, "ports": list{fields{"port": 80}}}
 		u = newManifest("v1", o.kind, o.namespace, o.name, spec)
-		u.Object["status"], annotations[o.prefix+"hostname"] = o.loadBalancer(), o.host
+		u.Object["status"], annotations[o.prefix+"hostname"] = o.loadBalancer("ingress"), o.host
 	case "HTTPRoute":
 		parent := fields{"group": "gateway.networking.k8s.io", "kind": "Gateway", "namespace": o.gateway, "name": o.gateway}
 		u = newManifest(gatewayAPI, o.kind, o.namespace, o.name, fields{"hostnames": list{o.host}, "parentRefs": list{parent}})
 		accepted := fields{"type": "Accepted", "status": "True"}
 		u.Object["status"] = fields{"parents": list{fields{"parentRef": parent, "conditions": list{accepted}}}}
+	case "RouteGroup":
+		u = newManifest("zalando.org/v1", o.kind, o.namespace, o.name, fields{"hosts": list{o.host}})
+		u.Object["status"] = o.loadBalancer("routegroup")
+	case "TCPIngress":
+		u = newManifest("configuration.konghq.com/v1beta1", o.kind, o.namespace, o.name, fields{"rules": list{fields{"host": o.host}}})
+		u.Object["status"] = o.loadBalancer("ingress")
+	case "Host":
+		u = newManifest("getambassador.io/v3alpha1", o.kind, o.namespace, o.name, fields{"hostname": o.host})
+		annotations["external-dns.ambassador-service"] = "emissary/edge"
+		annotations[o.prefix+"target"] = strings.Join(o.targets, ",")
 	default:
 		u, annotations = dnsEndpoint(o.namespace, o.name, o.endpoints()), map[string]string{"tier": o.tier}
 	}
@@ -91,7 +101,7 @@ func (o object) ingressSpec() fields {
 	return spec
 }
 
-func (o object) loadBalancer() fields {
+func (o object) loadBalancer(field string) fields {
 	var ingress list
 	for _, target := range o.targets {
 		if o.form == hostName {
@@ -100,7 +110,7 @@ func (o object) loadBalancer() fields {
 			ingress = append(ingress, fields{"ip": target})
 		}
 	}
-	return fields{"loadBalancer": fields{"ingress": ingress}}
+	return fields{"loadBalancer": fields{field: ingress}}
 }
 
 // endpoints returns the spec of a DNSEndpoint, which has fields and properties instead of annotations.

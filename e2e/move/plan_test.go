@@ -2,6 +2,7 @@ package move_test
 
 import (
 	"encoding/json"
+	"maps"
 	"reflect"
 	"slices"
 	"strings"
@@ -47,6 +48,11 @@ func (p plan) names() map[[2]string]plannedName {
 	return all
 }
 
+// about returns what a plan says about a host in all views.
+func (p plan) about(host string) []plannedName {
+	return slices.DeleteFunc(slices.Collect(maps.Values(p.names())), func(n plannedName) bool { return n.Host != host })
+}
+
 func (n plannedName) changes() bool {
 	return n.Action == "create" || n.Action == "change" || n.Action == "delete"
 }
@@ -75,7 +81,7 @@ func (c *comparison) checkPlan(p plan, before, after []record) {
 	}
 	for _, host := range changed {
 		if !slices.Contains(planned, host) {
-			c.fail(planIsTrue, "the change of %s was not planned", host)
+			c.fail(planIsTrue, "the change of %s was not planned: %+v", host, p.about(host))
 		}
 	}
 }

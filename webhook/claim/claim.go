@@ -39,9 +39,11 @@ func Kinds() []string {
 	}
 }
 
-// OptionalKinds returns further kinds that package watch can read: the Route of OpenShift and the HTTPProxy of Contour. Unless these kinds
-// are watched, the rules treat them like any unknown kind.
-func OptionalKinds() []string { return []string{"route", "httpproxy"} }
+// OptionalKinds returns further kinds that package watch can read: those of OpenShift, Contour, Skipper, Kong and Emissary. Unless these
+// kinds are watched, the rules treat them like any unknown kind.
+func OptionalKinds() []string {
+	return []string{"route", "httpproxy", "routegroup", "tcpingress", "host"}
+}
 
 // Source returns the --source of external-dns that reads objects of one of Kinds or OptionalKinds, and "" for other kinds.
 func Source(kind string) string {
@@ -58,6 +60,12 @@ func Source(kind string) string {
 		return "openshift-route"
 	case "httpproxy":
 		return "contour-httpproxy"
+	case "routegroup":
+		return "skipper-routegroup"
+	case "tcpingress":
+		return "kong-tcpingress"
+	case "host":
+		return "ambassador-host"
 	}
 	return ""
 }

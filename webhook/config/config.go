@@ -76,11 +76,11 @@ func (f *File) Policy() policy.Config {
 	return policy.Config{Views: views, Targets: f.Targets, Overrides: f.Overrides, Names: f.Names, Filters: filters}
 }
 
-// WatchedKinds returns the kinds of objects to watch. "all" only includes claim.OptionalKinds if rules need them, because they require
-// more permissions.
+// WatchedKinds returns the kinds of objects to watch. claim.OptionalKinds require more permissions, so "all" only includes those of
+// OpenShift and Contour, and only if rules need them.
 func (f *File) WatchedKinds() []string {
 	if f.Policy().IncludesWithoutAddress() {
-		return f.watchedKinds(claim.OptionalKinds()...)
+		return f.watchedKinds("route", "httpproxy")
 	}
 	byClass := func(r policy.Rule) bool { return len(r.Match.IngressClasses) > 0 }
 	if slices.ContainsFunc(f.Views, func(v View) bool { return slices.ContainsFunc(v.Rules, byClass) }) {

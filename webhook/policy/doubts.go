@@ -70,10 +70,10 @@ func (t Match) warnings(path string, errs *setting.Errors) {
 	}
 }
 
-// kinds returns the kinds that external-dns's sources write into the label "resource", and "dnsendpoint", which is another name for "crd".
+// kinds returns the kinds of external-dns's sources, and "dnsendpoint", which is another name for "crd".
 func kinds() []string {
-	return append(claim.Kinds(), "dnsendpoint", "node", "pod", "host", "httpproxy", "proxy", "route", "routegroup", "tcpingress",
-		"f5-virtualserver", "f5-transportserver")
+	others := []string{"dnsendpoint", "node", "f5-virtualserver", "f5-transportserver"}
+	return slices.Concat(claim.Kinds(), claim.OptionalKinds(), unlabeledKinds(), others)
 }
 
 // unknownKind returns what is wrong with a kind that no source has; "" if the kind is valid.

@@ -37,7 +37,7 @@ func (r *rule) match(req *request, host string, recs []rec) certainty {
 func (r *rule) matchObject(req *request, host string) certainty {
 	c := req.claim
 	switch {
-	case len(r.kinds) > 0 && !pattern.Any(r.kinds, c.Kind),
+	case !r.matchesKind(c.Kind),
 		len(r.hosts) > 0 && !pattern.Any(r.hosts, host),
 		r.wildcard != nil && *r.wildcard != strings.HasPrefix(host, "*."):
 		return no
@@ -45,6 +45,17 @@ func (r *rule) matchObject(req *request, host string) certainty {
 	return min(r.matchNamespace(req), r.matchIngressClass(req), r.matchGateways(req, host), r.matchServiceType(req),
 		matchPairs(r.labels, c.Labels, req), matchSelector(r.selectors.labels, c.Labels, req),
 		matchPairs(r.annotations, c.Annotations, req), matchSelector(r.selectors.annotations, c.Annotations, req))
+}
+
+// unlabeledKinds returns the kinds whose endpoints have no label "resource": pods, and the Proxy of Gloo.
+func unlabeledKinds() []string { return []string{"pod", "proxy"} }
+
+// matchesKind reports whether the rule applies to a kind. It is "" for an endpoint without a label.
+func (r *rule) matchesKind(kind string) bool {
+	if kind == "" {
+		return slices.ContainsFunc(unlabeledKinds(), r.matchesKind)
+	}
+	return len(r.kinds) == 0 || pattern.Any(r.kinds, kind)
 }
 
 func (r *rule) matchServiceType(req *request) certainty {

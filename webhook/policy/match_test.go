@@ -105,3 +105,12 @@ func TestInvalidSelectorsAndServiceTypes(t *testing.T) {
 		}
 	}
 }
+
+func TestKindsMatchEndpointsWithoutALabel(t *testing.T) {
+	for kind, want := range map[string]int{"pod": 1, "proxy": 1, "*": 1, "ingress": 0, "node": 0} {
+		c := oneView(policy.Rule{Match: policy.Match{Kinds: []string{kind}}, Action: policy.Keep}, policy.Rule{Action: policy.Drop})
+		if got := adjust(t, c, policy.Facts{}, ep(shop+" A 10.0.0.1")).Endpoints; len(got) != want {
+			t.Errorf("kinds: [%s] publishes %v, want %d records", kind, got, want)
+		}
+	}
+}

@@ -37,10 +37,14 @@ func (p *publisher) properties(rc *rec, targets []string) endpoint.ProviderSpeci
 	}
 	var reported endpoint.ProviderSpecific
 	for _, found := range p.run.found {
+		if found.typ != rc.typ || found.id != rc.id || !found.isIn(p.view.name) {
+			continue
+		}
 		at := p.labeledRequest(&found)
-		own := len(requests) == 1 || at < 0 || requests[at].byProperty() && hasRecord(at)
-		if own && found.typ == rc.typ && found.id == rc.id && found.isIn(p.view.name) {
+		if len(requests) == 1 || at < 0 || (requests[at].byProperty() && hasRecord(at)) {
 			reported = append(reported, found.props...)
+		} else {
+			reported = append(reported, p.propertiesByFlag(&requests[at], &found)...)
 		}
 	}
 	slices.SortFunc(reported, func(a, b endpoint.ProviderSpecificProperty) int { return cmp.Compare(a.Value, b.Value) })
@@ -49,6 +53,20 @@ func (p *publisher) properties(rc *rec, targets []string) endpoint.ProviderSpeci
 	slices.SortStableFunc(all, func(a, b endpoint.ProviderSpecificProperty) int { return cmp.Compare(a.Name, b.Name) })
 	all = slices.CompactFunc(all, func(a, b endpoint.ProviderSpecificProperty) bool { return a.Name == b.Name })
 	return withoutOverrides(all, rewritten)
+}
+
+// propertiesByFlag returns the reported properties that do not come from the object in the label, but from --prefer-alias. They apply to
+// all objects of the record.
+func (p *publisher) propertiesByFlag(labeled *request, found *rec) endpoint.ProviderSpecific {
+	alias := endpoint.ProviderSpecificProperty{Name: propAlias, Value: "true"}
+	if !slices.Contains(found.props, alias) || labeled.isLabelOnly() {
+		return nil
+	}
+	own := slices.Concat(fromAnnotations(labeled.claim.Annotations), p.run.fromDNSEndpoint(labeled.claim, found))
+	if slices.Contains(own, alias) {
+		return nil
+	}
+	return endpoint.ProviderSpecific{alias}
 }
 
 // sharesRecord reports whether a published address record also belongs to the request. That is false if the record only has targets of

@@ -87,3 +87,16 @@ func TestARecordKeepsItsProviderPropertiesWhileItsObjectCannotBeRead(t *testing.
 		t.Errorf("the record is %v, want 10.0.0.2 with %v", got, want)
 	}
 }
+
+func TestPreferAliasAppliesToAllObjectsOfAName(t *testing.T) {
+	const target = "lb.example.net"
+	for annotation, want := range map[string]string{"ttl": "true", "alias": ""} {
+		dropped := annotated(ingress("a/admin", "nginx-internal", shop, target), newer+annotation, "true")
+		facts := policy.Facts{Claims: objects(dropped, ingress("a/www", "nginx", shop, target))}
+		reported := ep(shop+" CNAME "+target, from("ingress/a/admin")).WithProviderSpecific("alias", "true")
+		r := adjust(t, withoutInternal(), facts, reported)
+		if got, _ := r.Endpoints[0].GetProviderSpecificProperty("alias"); got != want {
+			t.Errorf("the dropped object has the annotation %s: alias is %q, want %q", annotation, got, want)
+		}
+	}
+}

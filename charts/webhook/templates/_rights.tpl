@@ -72,6 +72,7 @@
 {{- end }}
 {{- if include "webhook.any" (list . "ambassador-host") }}
 - {apiGroups: [getambassador.io], resources: [hosts, ingresses], verbs: {{ $read }}}
+- {apiGroups: [""], resources: [services], verbs: [get]}
 {{- end }}
 {{- if include "webhook.any" (list . "kong-tcpingress") }}
 - {apiGroups: [configuration.konghq.com], resources: [tcpingresses], verbs: {{ $read }}}
@@ -103,7 +104,7 @@ annotations if it is not one of external-dns's defaults. */ -}}
 {{- $kinds = append $kinds (trimPrefix "istio-" .) -}}
 {{- else if eq . "traefik-proxy" -}}
 {{- $kinds = concat $kinds (list "ingressroute" "ingressroutetcp" "ingressrouteudp") -}}
-{{- else if and (has . (list "openshift-route" "contour-httpproxy")) (include "webhook.readsOptionalKinds" $) -}}
+{{- else if and (has . (list "openshift-route" "contour-httpproxy" "skipper-routegroup" "kong-tcpingress" "ambassador-host")) (include "webhook.readsOptionalKinds" $) -}}
 {{- $kinds = append $kinds (splitList "-" . | last) -}}
 {{- end -}}
 {{- end -}}
@@ -123,8 +124,10 @@ annotations if it is not one of external-dns's defaults. */ -}}
 {{- end -}}
 {{- end }}
 
-{{- /* "true" if the webhook needs the objects of OpenShift and Contour: for a rule, or for the annotations that a backend stores. */ -}}
+{{- /* "true" if the webhook needs the objects of OpenShift, Contour, Skipper, Kong and Emissary: for a rule, for the annotations that a
+backend stores, or because the configuration names them. */ -}}
 {{- define "webhook.readsOptionalKinds" -}}
+{{- if regexMatch `"(route|httpproxy|routegroup|tcpingress|host)"` (toJson ((.Values.config).kubernetes).kinds) -}}true{{- end -}}
 {{- include "webhook.includesWithoutAddress" . -}}
 {{- range include "webhook.views" . | fromJsonArray -}}
 {{- if regexMatch `^\{"(route53|chain)":|"tags":true` (toJson .backend) -}}true{{- end -}}
@@ -232,6 +235,15 @@ annotations if it is not one of external-dns's defaults. */ -}}
 {{- end }}
 {{- if include "webhook.any" (list . "contour-httpproxy") }}
 - {apiGroups: [projectcontour.io], resources: [httpproxies], verbs: {{ $read }}}
+{{- end }}
+{{- if include "webhook.any" (list . "skipper-routegroup") }}
+- {apiGroups: [zalando.org], resources: [routegroups], verbs: {{ $read }}}
+{{- end }}
+{{- if include "webhook.any" (list . "kong-tcpingress") }}
+- {apiGroups: [configuration.konghq.com], resources: [tcpingresses], verbs: {{ $read }}}
+{{- end }}
+{{- if include "webhook.any" (list . "ambassador-host") }}
+- {apiGroups: [getambassador.io], resources: [hosts], verbs: {{ $read }}}
 {{- end }}
 {{- end }}
 {{- if include "webhook.readies" . }}

@@ -22,16 +22,13 @@ type httpProxyService struct {
 
 // readHTTPProxy reads an HTTPProxy of Contour. Its hosts are its virtual host and the names in the hostname annotation.
 func readHTTPProxy(r *reader, m *meta, spec *httpProxySpec, status *loadBalancer) object {
-	c := r.base("httpproxy", m)
-	c.Targets = firstNonNil(r.targetAnnotation(m), status.targets())
+	c := r.behindLoadBalancer("httpproxy", m, []string{spec.VirtualHost.FQDN}, status.targets())
 	// Unlike other controllers, Contour prefers the annotations to the field.
 	annotated := cmp.Or(m.Annotations["projectcontour.io/ingress.class"], m.Annotations[ingressClassAnnotation])
 	c.IngressClass = intern(cmp.Or(annotated, spec.IngressClassName))
 	if r.ignored(m) {
 		return standalone{c}
 	}
-	c.Hosts, c.Pending = hosts(append(r.hostnames(m, "hostname"), spec.VirtualHost.FQDN)...), c.Targets == nil
-	r.setWithoutAddress(c)
 	if len(spec.Includes) > 0 {
 		return standalone{c} // the Services of included HTTPProxies are unknown
 	}

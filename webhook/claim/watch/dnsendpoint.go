@@ -55,7 +55,7 @@ func readDNSEndpoint(r *reader, m *meta, spec *dnsEndpointSpec, _ *ignoredPart) 
 		for _, p := range e.Properties {
 			if strings.HasPrefix(p.Name, "webhook/") {
 				setProperty(c, h, p.Name, p.Value)
-			} else if strings.Contains(p.Name, "/") {
+			} else if strings.Contains(p.Name, "/") || p.Name == "alias" {
 				addProviderProperty(c, h, claim.Property{Type: intern(e.RecordType), SetID: e.SetID, Name: intern(p.Name), Value: p.Value})
 			}
 		}

@@ -212,9 +212,10 @@ spec:
 				HostTargets: map[string][]string{
 					"a.example.org": {"192.0.2.1", "2001:db8::1"}, "c.example.org": {"else.example.net"}, "mail.example.org": nil,
 				},
-				Beside:         []string{"mail.example.org"},
-				Others:         map[string][]string{"mail.example.org": {"MX 10 mx.example.org"}},
-				HostProperties: map[string]map[string]string{"a.example.org": {"webhook/view": "public"}},
+				Beside:             []string{"mail.example.org"},
+				Others:             map[string][]string{"mail.example.org": {"MX 10 mx.example.org"}},
+				HostProperties:     map[string]map[string]string{"a.example.org": {"webhook/view": "public"}},
+				ProviderProperties: map[string][]claim.Property{"a.example.org": {{Type: "A", Name: "alias", Value: "true"}}},
 			}},
 		"dnsendpoint: an invalid target": {`
 apiVersion: externaldns.k8s.io/v1alpha1

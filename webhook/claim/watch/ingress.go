@@ -17,19 +17,37 @@ const (
 // loadBalancer is the status of Ingresses and Services.
 type loadBalancer struct {
 	LoadBalancer struct {
-		Ingress []struct {
-			IP       string `json:"ip"`
-			Hostname string `json:"hostname"`
-		} `json:"ingress"`
+		Ingress loadBalancerAddresses `json:"ingress"`
 	} `json:"loadBalancer"`
 }
 
-func (l *loadBalancer) targets() []string {
+func (l *loadBalancer) targets() []string { return l.LoadBalancer.Ingress.targets() }
+
+type loadBalancerAddresses []struct {
+	IP       string `json:"ip"`
+	Hostname string `json:"hostname"`
+}
+
+func (l loadBalancerAddresses) targets() []string {
 	var all []string
-	for _, i := range l.LoadBalancer.Ingress {
-		all = append(all, i.IP, i.Hostname)
+	for _, address := range l {
+		all = append(all, address.IP, address.Hostname)
 	}
 	return targets(all...)
+}
+
+// behindLoadBalancer returns the claim of an object that has hosts in its spec, and addresses in its status. Its annotations can add
+// hosts, and replace the addresses.
+func (r *reader) behindLoadBalancer(kind string, m *meta, inSpec, inStatus []string) *claim.Claim {
+	c := r.base(kind, m)
+	c.Targets = firstNonNil(r.targetAnnotation(m), inStatus)
+	if r.ignored(m) {
+		return c
+	}
+	c.Hosts = hosts(append(r.hostnames(m, "hostname"), inSpec...)...)
+	c.Pending = c.Targets == nil
+	r.setWithoutAddress(c)
+	return c
 }
 
 type ingressSpec struct {

@@ -86,6 +86,12 @@ func resources() []*resource {
 		traefik("ingressrouteudp"),
 		{kind: "route", group: "route.openshift.io", versions: []string{"v1"}, plural: "routes", read: decoder(readOpenShiftRoute)},
 		{kind: "httpproxy", group: "projectcontour.io", versions: []string{"v1"}, plural: "httpproxies", read: decoder(readHTTPProxy)},
+		{kind: "routegroup", group: "zalando.org", versions: []string{"v1"}, plural: "routegroups", read: decoder(readRouteGroup)},
+		{
+			kind: "tcpingress", group: "configuration.konghq.com", versions: []string{"v1beta1"}, plural: "tcpingresses",
+			read: decoder(readTCPIngress),
+		},
+		{kind: "host", group: "getambassador.io", versions: []string{"v3alpha1", "v2"}, plural: "hosts", read: decoder(readEmissaryHost)},
 	}
 	var routes []string
 	for _, p := range routeProtocols() {

@@ -99,7 +99,7 @@ func (o *Objects) AssumeAddresses(address func(description string) netip.Addr) {
 				"conditions": []any{map[string]any{"type": "Admitted", "status": "True"}},
 			}}, "status", "ingress")
 		case "RouteGroup.zalando.org":
-			assumed = setDefault(u, mappingsWith("ip", []string{of("Skipper")}), "status", "loadBalancer", "routeGroup")
+			assumed = setDefault(u, mappingsWith("ip", []string{of("Skipper")}), "status", "loadBalancer", "routegroup")
 		case "Service":
 			assumed = o.assumeServiceAddresses(u, hasPods, of)
 		}

@@ -79,6 +79,8 @@ func TestConversions(t *testing.T) {
 		"the same owner with another prefix":          {plain("a", memory) + plain("b", memory+"--txt-prefix=b-"), "--from-owner=default --skip"},
 		"a flag of both instances": {plain("a", memory+"--fqdn-template={{.Name}}") + plain("b", memory+"--fqdn-template={{.Name}}"),
 			"extraArgs:[--fqdn-template={{.Name}}]|'--fqdn-template={{.Name}}'"},
+		"a filter of one instance for Contour": {plain("a", memory) + plain("b", memory+"--source=contour-httpproxy --label-filter=a"),
+			"kubernetes:{kinds:[ingress,httpproxy]}"},
 		"a flag for a source of one instance": {plain("a", memory) + plain("b", memory+"--source=service --publish-internal-services"),
 			"extraArgs:[--publish-internal-services]"},
 		"a token in a URL": {deployment("a", "--provider=pdns", "env: [{name: HTTPS_PROXY, value: 'http://HIDDEN@proxy'}]", "", ""),
@@ -207,4 +209,16 @@ func TestWithoutSubtractsAddressRanges(t *testing.T) {
 			t.Errorf("the rest is %v", rest)
 		}
 	})
+}
+
+func TestAFilterThatRulesCannotApplyIsNotConverted(t *testing.T) {
+	for _, flags := range []string{"node --label-filter=a", "pod --namespace=a", "f5-virtualserver --annotation-filter=a"} {
+		filtered := plain("b", memory+"--source="+flags)
+		if text, err := converted(t, filtered); err != nil {
+			t.Errorf("%s alone: %v\n%s", flags, err, text)
+		}
+		if text, err := converted(t, plain("a", memory)+filtered); err == nil || !strings.Contains(text, "would drop its names") {
+			t.Errorf("%s beside another instance: %v\n%s", flags, err, text)
+		}
+	}
 }

@@ -6,8 +6,6 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
-
-	"github.com/spokedns/spokedns/webhook/claim"
 )
 
 // convertFilters sets the matches and the action for the rules of the instance, and the addresses and the TTL of its view.
@@ -48,35 +46,6 @@ func (in *instance) matchesByKind() []tree {
 		}
 	}
 	return slices.DeleteFunc([]tree{ingresses, routes, services, others}, func(match tree) bool { return match["kinds"] == nil })
-}
-
-func (in *instance) kindsOf(source string) []string {
-	kinds := slices.DeleteFunc(append(claim.Kinds(), claim.OptionalKinds()...), func(kind string) bool { return claim.Source(kind) != source })
-	if len(kinds) == 0 && source != "pod" {
-		in.prepareUnreadAnnotations(source)
-	}
-	switch source {
-	case "node", "pod", "f5-virtualserver", "f5-transportserver":
-		return []string{source}
-	case "ambassador-host", "gloo-proxy", "kong-tcpingress", "skipper-routegroup":
-		return strings.Split(source, "-")[1:]
-	}
-	if len(kinds) == 0 {
-		in.problem("The chart has no --source=%s. Move it to webhook.externalDNS.extraArgs, and add a rule and webhook.rbac.extraRules.", source)
-	}
-	return kinds
-}
-
-// prepareUnreadAnnotations adds a step for a source whose objects the webhook does not read. external-dns does not pass on their
-// annotations for providers.
-func (in *instance) prepareUnreadAnnotations(source string) {
-	switch in.provider {
-	case "aws":
-		in.prepare("If objects of --source=%s have annotations such as aws-weight, repeat them with the same prefix as webhook-aws-weight. "+
-			"Otherwise, their names are no longer updated.", source)
-	case "cloudflare":
-		in.problem("Annotations such as cloudflare-proxied have no effect on objects of --source=%s. Use DNSEndpoints for such names.", source)
-	}
 }
 
 func (in *instance) convertRanges(view, match tree) {

@@ -3,6 +3,7 @@ package convert
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -62,9 +63,11 @@ func (c *conversion) convertSharedSettings() {
 	dns.set("ingressClasses", c.ingressClasses())
 	// If all instances have the same filter, external-dns gets it instead of the rules, so that it reads fewer objects.
 	filters := map[string]string{"namespace": "namespace", "label-filter": "labelFilter", "annotation-filter": "annotationFilter"}
-	for flag, key := range filters {
+	for _, flag := range slices.Sorted(maps.Keys(filters)) {
 		if c.differing(first, flag) == nil && (flag != "namespace" || len(split(first.peek(flag))) == 1) {
-			dns.set(key, cmp.Or(c.merge(flag, "")...))
+			dns.set(filters[flag], cmp.Or(c.merge(flag, "")...))
+		} else {
+			c.supportFilterInRules(flag)
 		}
 	}
 }

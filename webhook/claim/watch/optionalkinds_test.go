@@ -1,0 +1,49 @@
+package watch_test
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/claim/watch"
+)
+
+const ofOtherControllers = `
+apiVersion: zalando.org/v1
+kind: RouteGroup
+metadata: {name: r, namespace: a, annotations: {external-dns.kubernetes.io/hostname: b.example.org}}
+spec: {hosts: [A.example.org]}
+status: {loadBalancer: {routegroup: [{hostname: lb.example.net}]}}
+---
+apiVersion: configuration.konghq.com/v1beta1
+kind: TCPIngress
+metadata: {name: t, namespace: a}
+spec: {rules: [{host: t.example.org}, {port: 22}]}
+status: {loadBalancer: {ingress: [{ip: 10.0.0.1}]}}
+---
+apiVersion: getambassador.io/v3alpha1
+kind: Host
+metadata: {name: h, namespace: a, annotations: {external-dns.ambassador-service: emissary/edge}}
+spec: {hostname: h.example.org}
+---
+{apiVersion: getambassador.io/v3alpha1, kind: Host, metadata: {name: plain, namespace: a}, spec: {hostname: p.example.org}}
+`
+
+func TestObjectsOfSkipperKongAndEmissary(t *testing.T) {
+	c := clusterWithAllKinds(t)
+	c.serveKinds("/apis/zalando.org/v1", "routegroups")
+	c.serveKinds("/apis/configuration.konghq.com/v1beta1", "tcpingresses")
+	c.serveKinds("/apis/getambassador.io/v3alpha1", "hosts")
+	c.apply(t, ofOtherControllers)
+	w := start(t, c, watch.Keep{}, claim.OptionalKinds()...)
+	for object, want := range map[string]string{
+		"routegroup/a/r": "[a.example.org b.example.org] [lb.example.net]",
+		"tcpingress/a/t": "[t.example.org] [10.0.0.1]",
+		"host/a/h":       "[h.example.org] []",
+		"host/a/plain":   "[] []",
+	} {
+		if got := claimOf(w, object); fmt.Sprint(got.Hosts, got.Targets) != want {
+			t.Errorf("%s has the hosts %v and the targets %v, want %s", object, got.Hosts, got.Targets, want)
+		}
+	}
+}

@@ -1,0 +1,63 @@
+package convert
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/spokedns/spokedns/webhook/claim"
+)
+
+// readableKinds returns the kinds of a source that the webhook can read.
+func readableKinds(source string) []string {
+	isOfOtherSource := func(kind string) bool { return claim.Source(kind) != source }
+	return slices.DeleteFunc(slices.Concat(claim.Kinds(), claim.OptionalKinds()), isOfOtherSource)
+}
+
+// kindsOf returns the kinds with which a rule selects the objects of a source.
+func (in *instance) kindsOf(source string) []string {
+	switch source {
+	case "node", "pod", "f5-virtualserver", "f5-transportserver": // external-dns reads no annotations for providers from these
+		return []string{source}
+	case "gloo-proxy":
+		in.prepareUnreadAnnotations(source)
+		return []string{"proxy"}
+	}
+	kinds := readableKinds(source)
+	if len(kinds) == 0 {
+		in.problem("The chart has no --source=%s. Move it to webhook.externalDNS.extraArgs, and add a rule and webhook.rbac.extraRules.", source)
+	}
+	return kinds
+}
+
+// prepareUnreadAnnotations adds a step for a source whose objects the webhook does not read. external-dns does not pass on their
+// annotations for providers.
+func (in *instance) prepareUnreadAnnotations(source string) {
+	switch in.provider {
+	case "aws":
+		in.prepare("If objects of --source=%s have annotations such as aws-weight, repeat them with the same prefix as webhook-aws-weight. "+
+			"Otherwise, their names are no longer updated.", source)
+	case "cloudflare":
+		in.problem("Annotations such as cloudflare-proxied have no effect on objects of --source=%s. Use DNSEndpoints for such names.", source)
+	}
+}
+
+// supportFilterInRules lets the webhook read all objects to which its rules apply a filter instead of external-dns. It reports the sources
+// for which that is impossible, because the rules would drop their names.
+func (c *conversion) supportFilterInRules(flag string) {
+	var kinds []string
+	for _, in := range c.instances {
+		for _, source := range in.sources {
+			readable := readableKinds(source)
+			kinds = appendNew(kinds, readable...)
+			isInLabel := flag == "namespace" && strings.HasPrefix(source, "f5-")
+			if len(readable) == 0 && in.peek(flag) != nil && !isInLabel {
+				in.problem("Rules cannot apply --%s to --source=%s, and would drop its names. Give all instances the same single value, or %s.",
+					flag, source, ownRelease)
+			}
+		}
+	}
+	isOptional := func(kind string) bool { return slices.Contains(claim.OptionalKinds(), kind) }
+	if slices.ContainsFunc(kinds, isOptional) {
+		c.values.set("config.kubernetes.kinds", kinds)
+	}
+}
