@@ -91,14 +91,15 @@ func plainText(s string) (string, bool) {
 	return backend.Unquoted(s)
 }
 
-// wireValue converts a canonical value into the format of Route 53. Names end with a dot, because relative names are ambiguous.
+// wireValue converts a canonical value into the format of Route 53. The service treats all names as absolute. They end with a dot only
+// where external-dns's own provider writes one, because a deletion by that provider has to repeat the stored value.
 func wireValue(typ, v string) string {
 	switch typ {
 	case "TXT":
 		return wireText(v)
 	case "NAPTR":
 		return absolute(recoded(v, 10, "%03o"))
-	case "CNAME", "NS", "PTR", "MX", "SRV":
+	case "SRV":
 		return absolute(v)
 	}
 	return v
