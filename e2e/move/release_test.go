@@ -161,7 +161,8 @@ func (r *release) printed(begin, command string, flags ...string) (all []result)
 func (r *release) takeOver(p property, begin string) bool {
 	results := r.printed(begin, "takeover", "--yes")
 	for _, taken := range results {
-		if taken.status != 0 {
+		hasNothingToDo := strings.Contains(taken.stderr, "no object requests a host name") // otherwise, a name would not follow later
+		if taken.status != 0 && !hasNothingToDo {
 			r.fail(p, "takeover has failed:\n%s%s", taken.stdout, taken.stderr)
 		}
 	}

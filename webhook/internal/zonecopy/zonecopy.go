@@ -137,7 +137,24 @@ func (b *Backend) Zones(ctx context.Context) (before, after []backend.RRset, err
 		if err != nil {
 			return nil, nil, err
 		}
-		before, after = append(before, z.original...), append(after, current...)
+		inChildren := b.keysBelow(name)
+		isOfChild := func(r backend.RRset) bool { return r.Type != "NS" && inChildren[r.Key] }
+		before = append(before, slices.DeleteFunc(slices.Clone(z.original), isOfChild)...)
+		after = append(after, slices.DeleteFunc(slices.Clone(current), isOfChild)...)
 	}
 	return before, after, nil
+}
+
+// keysBelow returns the original records of a zone's child zones, which some backends list in the parent, too.
+func (b *Backend) keysBelow(parent string) map[backend.Key]bool {
+	keys := map[backend.Key]bool{}
+	for name, z := range b.zones {
+		if name == parent || !backend.InZone(name, parent) {
+			continue
+		}
+		for _, r := range z.original {
+			keys[r.Key] = true
+		}
+	}
+	return keys
 }

@@ -2,6 +2,7 @@ package zonecopy_test
 
 import (
 	"testing"
+	"time"
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/backend/backendtest"
@@ -67,5 +68,27 @@ func TestOriginalIsNotChanged(t *testing.T) {
 	}
 	if existing, err := m.List(t.Context(), "zone.example"); err != nil || len(existing) != 1 || !existing[0].Same(&old) {
 		t.Errorf("the original zone has %v (%v), want %v", existing, err, old)
+	}
+}
+
+func TestARecordThatIsAlsoListedInTheParentZoneCountsOnce(t *testing.T) {
+	names := []string{"example.org", "dev.example.org"}
+	source, err := memory.New(memory.Config{Zones: names})
+	if err != nil {
+		t.Fatal(err)
+	}
+	record := backend.RRset{Key: backend.Key{Name: "www.dev.example.org", Type: "A"}, TTL: time.Minute, Values: []string{"10.0.0.1"}}
+	zones := zonecopy.New(source)
+	for _, name := range names {
+		source.Put(name, record)
+		if _, err := zones.List(t.Context(), name); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := zones.Apply(t.Context(), "dev.example.org", []backend.Change{{Old: &record}}); err != nil {
+		t.Fatal(err)
+	}
+	if before, after, err := zones.Zones(t.Context()); len(before) != 1 || len(after) != 0 || err != nil {
+		t.Errorf("before: %v, after: %v, error: %v; want one deleted record", before, after, err)
 	}
 }
