@@ -49,7 +49,7 @@ func (r *run) kindOrderFor(v *view) kindOrder {
 // preferred returns the request of the most preferred kind that can serve the name. A request can serve it if the view does not drop the
 // request, and no other request is healthier. Unless its rule has evenWithoutAddress, the request also needs an address that external-dns
 // reports and the view allows.
-func (r *run) preferred(v *view, o kindOrder, recs []rec, ready readiness) (first *request) {
+func (r *run) preferred(v *view, o kindOrder, ready readiness) (first *request) {
 	best := ready.best()
 	for i := range r.requests {
 		req := &r.requests[i]
@@ -57,7 +57,8 @@ func (r *run) preferred(v *view, o kindOrder, recs []rec, ready readiness) (firs
 			continue
 		}
 		hasAddress := len(req.targets) > 0 || (req.isUnreadable() && r.hasAllowedAddress(v, req, &r.outcomesOf(i)[0]))
-		can := (hasAddress && slices.ContainsFunc(recs, req.appearsIn)) || r.included(i)
+		isReported := func(rc rec) bool { return rc.isIn(v.name) && req.appearsIn(rc) } // a merged record only has one of the labels
+		can := (hasAddress && slices.ContainsFunc(r.found, isReported)) || r.included(i)
 		if state, known := ready[req]; known {
 			can = can && passes(state, best)
 		}
@@ -68,6 +69,13 @@ func (r *run) preferred(v *view, o kindOrder, recs []rec, ready readiness) (firs
 	return first
 }
 
+// mayBePreferred reports whether a request has an address, and would supersede another one if the view published it.
+func (r *run) mayBePreferred(v *view, req *request) bool {
+	order := r.kindOrderFor(v)
+	comesLater := func(other request) bool { return other.role != standby && order.before(req, &other) }
+	return !req.isAbsent() && slices.ContainsFunc(r.requests, comesLater)
+}
+
 // applyPreference excludes the requests of less preferred kinds if a preferred one can serve the name, and returns a message about it. If
 // the name was rewritten to a public address before, the preferred object must also have a public address.
 func (r *run) applyPreference(v *view, recs []rec, ready readiness) (message string) {
@@ -75,7 +83,7 @@ func (r *run) applyPreference(v *view, recs []rec, ready readiness) (message str
 		return ""
 	}
 	o := r.kindOrderFor(v)
-	first := r.preferred(v, o, recs, ready)
+	first := r.preferred(v, o, ready)
 	if first == nil {
 		return ""
 	}

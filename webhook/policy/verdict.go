@@ -96,7 +96,7 @@ func (r *run) decide(v *view, host string, recs []rec) verdict {
 	chosen := r.applyPreference(v, recs, ready)
 	needReady, failing := r.excludeUnready(v, ready)
 	winner, differ := r.winner()
-	if reason := r.undecidedReason(winner); reason != "" {
+	if reason := r.undecidedReason(v, winner); reason != "" {
 		return verdict{action: Hold, reason: reason}
 	}
 	if winner == nil {
@@ -199,8 +199,8 @@ func strength(action Action) int {
 }
 
 // undecidedReason returns why the host must be held: the outcome of a request is uncertain, and could change the decision. A rewrite can
-// only be changed by a rewrite that outranks it, but a claim with unknown views may have other records, such as TXT.
-func (r *run) undecidedReason(winner *outcome) (reason string) {
+// only be changed by a rewrite that outranks it or by a preferred kind, but a claim with unknown views may have other records.
+func (r *run) undecidedReason(v *view, winner *outcome) (reason string) {
 	for i := range r.requests {
 		possible := r.outcomesOf(i)
 		if len(possible) == 1 {
@@ -209,7 +209,7 @@ func (r *run) undecidedReason(winner *outcome) (reason string) {
 		matters := winner == nil || winner.action != Rewrite || slices.ContainsFunc(possible, func(o outcome) bool {
 			return o.action == Rewrite && o.outranks(winner) && !o.same(winner)
 		})
-		if matters || r.requests[i].overrides.noView != "" {
+		if matters || r.mayBePreferred(v, &r.requests[i]) || r.requests[i].overrides.noView != "" {
 			return r.requests[i].unknownReason()
 		}
 	}

@@ -133,6 +133,15 @@ func excludedHistories() map[string]*history {
 			where(func(h *history) { h.Config.Views[0].Rules[0].Match.Gateways = []string{"*/*/" + officeListener} }).
 			withSources("istio-virtualservice", "ingress").withObjects(public.ofKind("virtualservice"), ingress("o2", www, "2001:db8:1::2")).
 			then(forAMinute(begin(crdMissing, "virtualservice"))),
+		"an object that cannot be read is still preferred": withRules().withSources("crd", "service").
+			withObjects(public.ofKind("service"), ingress("o2", www, "10.1.0.2").ofKind("crd")).
+			where(func(h *history) { h.Config.Views[0].Prefer, h.Objects[1].Text = []string{"service"}, "v=spf1 -all" }).
+			then(forAMinute(begin(forbidden, "service"))),
+		"a name is held while the rule of its preferred object is unknown": withRules(toHub()).withSources("crd", "service").
+			withObjects(public.ofKind("service"), ingress("o2", www, "10.1.0.2").ofKind("crd")).
+			where(func(h *history) { h.Config.Views[0].Prefer, h.Objects[1].Text = []string{"service"}, "v=spf1 -all" }).
+			where(func(h *history) { h.Config.Views[0].Rules[0].Match.AnnotationFilter = "team!=red" }).
+			then(forAMinute(begin(forbidden, "service"))),
 		"a name from a template follows its object without waiting for maxWait": withRules().withObjects(public).
 			where(func(h *history) {
 				h.Installation.Template, h.Installation.MaxWait, h.Objects[0].Templated = true, 10*time.Second, true

@@ -51,11 +51,18 @@ func (r *run) compare(ctx context.Context, p property, without string, concerned
 			if with == other || r.isDisturbed(at.server, now) || r.followsBriefState(at, now, with, other) || !r.hasView(at.server, now) {
 				since = now
 			}
+			if p == independence && r.hasJustRestarted(now) { // the new process waits for the server again
+				since = now
+			}
 			if now-since > r.reactionTime()+r.Installation.MaxWait && !r.hadException(p, at, since, now) {
 				r.fail(p, "from %v to %v, %s on server %d has %s, but without %s %s", since, now, at.host, at.server, with, without, other)
 			}
 		}
 	}
+}
+
+func (r *run) hasJustRestarted(when time.Duration) bool {
+	return slices.ContainsFunc(r.moments, func(m moment) bool { return m.Restart && m.start <= when && when < m.start+time.Second })
 }
 
 // followsBriefState reports whether one of two runs keeps the records of a state that was too brief for both to see it, and the name has
