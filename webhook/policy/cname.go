@@ -41,7 +41,7 @@ func (p *publisher) currentTarget(rc *rec, targets []string) string {
 		candidates := slices.Clone(ep.Targets)
 		for i := range p.run.requests {
 			if req := &p.run.requests[i]; !p.run.dropped(i) && p.run.isPublishedFor(req, p.view, p.name, ep) {
-				candidates = append(candidates, req.knownTargets()...)
+				candidates = append(candidates, p.run.knownTargets(req)...)
 			}
 		}
 		if i := slices.IndexFunc(candidates, isRequested); i >= 0 {
@@ -57,7 +57,7 @@ func (p *publisher) labelsOfCNAME(rc *rec, target string) map[string]string {
 	var first *claim.Ref
 	for i := range p.run.requests {
 		req := &p.run.requests[i]
-		if p.run.dropped(i) || req.isAbsent() || !slices.Contains(req.knownTargets(), target) {
+		if p.run.dropped(i) || req.isAbsent() || !slices.Contains(p.run.knownTargets(req), target) {
 			continue
 		}
 		if refIs(&req.claim.Ref, labels[endpoint.ResourceLabelKey]) {
@@ -71,12 +71,18 @@ func (p *publisher) labelsOfCNAME(rc *rec, target string) map[string]string {
 	return rc.withResource(first)
 }
 
-// knownTargets returns the object's own targets, or those that external-dns reports for its kind if the webhook does not read the object.
-func (req *request) knownTargets() []string {
-	if req.isLabelOnly() && req.claim.Name != "" {
-		return req.unclaimed
+// knownTargets returns the object's own targets or, if the webhook does not know them, the CNAMEs that have its label. external-dns does
+// not merge different CNAMEs.
+func (r *run) knownTargets(req *request) (targets []string) {
+	if req.targets != nil || req.claim.Name == "" {
+		return req.targets
 	}
-	return req.targets
+	for _, rc := range r.found {
+		if rc.typ == endpoint.RecordTypeCNAME && req.isInLabelOf(rc) {
+			targets = append(targets, rc.targets...)
+		}
+	}
+	return targets
 }
 
 // oneTarget returns only the first target of a CNAME.

@@ -100,3 +100,18 @@ func TestPreferAliasAppliesToAllObjectsOfAName(t *testing.T) {
 		}
 	}
 }
+
+func TestARecordFromNAT64HasThePropertiesOfItsDNSEndpoint(t *testing.T) {
+	const v6 = "64:ff9b::a00:1"
+	for want, targets := range map[string][]string{"5": {v6}, "": {"10.0.0.1", v6}} {
+		weighted := object("crd/a/www", shop, func(c *claim.Claim) {
+			c.Targets = targets
+			c.ProviderProperties = map[string][]claim.Property{shop: {{Type: "AAAA", Name: "aws/weight", Value: "5"}}}
+		})
+		r := adjust(t, oneView(), policy.Facts{Claims: objects(weighted)},
+			ep(shop+" A 10.0.0.1", from("crd/a/www")), ep(shop+" AAAA "+v6, from("crd/a/www")))
+		if got, _ := r.Endpoints[0].GetProviderSpecificProperty("aws/weight"); got != want {
+			t.Errorf("with the targets %v, the A record has the weight %q, want %q", targets, got, want)
+		}
+	}
+}

@@ -50,7 +50,8 @@ func (r *run) fromDNSEndpoint(c *claim.Claim, rc *rec) (out endpoint.ProviderSpe
 	var legacy endpoint.ProviderSpecific // they come last, so that the current name takes precedence
 	for _, p := range c.ProviderProperties[r.name] {
 		view, id := r.splitSetID(r.name, p.SetID)
-		switch isItsRecord := p.Type == rc.typ && id == rc.id && (view == allViews || view == rc.view); {
+		hasType := p.Type == rc.typ || (isAddressType(p.Type) && r.isDerived(c, rc))
+		switch isItsRecord := hasType && id == rc.id && (view == allViews || view == rc.view); {
 		case isItsRecord && strings.Contains(p.Name, intree.CloudflareAnnotation):
 			legacy = appendProperty(legacy, p.Name, p.Value)
 		case isItsRecord:
@@ -58,6 +59,13 @@ func (r *run) fromDNSEndpoint(c *claim.Claim, rc *rec) (out endpoint.ProviderSpe
 		}
 	}
 	return append(out, legacy...)
+}
+
+// isDerived reports whether an address record has none of a claim's targets. A flag such as --nat64-networks has then made it from a
+// record that may have another type.
+func (r *run) isDerived(c *claim.Claim, rc *rec) bool {
+	isInRecord := func(target string) bool { return slices.Contains(rc.targets, target) }
+	return rc.address() && !slices.ContainsFunc(c.TargetsOf(r.name), isInRecord)
 }
 
 // appendProperty appends a property in the forms in which the providers of all releases read and list it.

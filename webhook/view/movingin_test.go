@@ -110,3 +110,19 @@ func TestOwnershipRecordsHaveTheTTLThatTheFormerProviderExpects(t *testing.T) {
 	r.apply(t, plan.Changes{Create: eps{a("www.example.org", "10.0.0.1"), owner("me", "a", "www.example.org")}})
 	check(t, "records", lines(r.records(t)), "a-www.example.org TXT 5m0s "+ownedByMe, "www.example.org A 1m0s 10.0.0.1")
 }
+
+func TestACNAMEFollowsItsObjectAmongSeveralOfAnUnwatchedKind(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const shop = "shop.example.org"
+		of := func(name, target string) *endpoint.Endpoint {
+			return endpoint.NewEndpoint(shop, "CNAME", target).WithLabel(endpoint.ResourceLabelKey, "host/a/"+name)
+		}
+		l := movedFrom(t, "")
+		for _, all := range []eps{{of("z", "m.example.net")}, {of("z", "n.example.net"), of("a", "a.example.net")}} {
+			want := all[0].Targets[0]
+			l.ofOtherKinds = all
+			l.synchronizeFor(t, 10*time.Minute, time.Minute)
+			l.wantRecord(t, "host/a/z has the name", shop, "CNAME", want)
+		}
+	})
+}
