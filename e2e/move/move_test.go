@@ -90,6 +90,9 @@ func (c *comparison) compare() {
 		check(c.t, r.webhook.Freeze()) // it would publish new addresses before the plan is made
 		c.apply(objects)
 		before, next := recordsOf(c.ours), r.plan()
+		if next.exceedsLimit() {
+			next = r.raiseLimit()
+		}
 		check(c.t, r.webhook.Signal(syscall.SIGCONT))
 		c.checkOutcome(planned, next)
 		c.expectEqual(namesFollow, func() bool { return r.synchronize().status == 0 })

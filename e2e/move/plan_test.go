@@ -48,6 +48,25 @@ func (p plan) names() map[[2]string]plannedName {
 	return all
 }
 
+// exceedsLimit reports whether a plan says that the limit on deletions must be raised.
+func (p plan) exceedsLimit() bool {
+	for _, n := range p.names() {
+		if strings.Contains(n.Why, "rails.maxDeleteShare") {
+			return true
+		}
+	}
+	return false
+}
+
+// raiseLimit replaces the webhook by one without a limit on deletions, and returns its plan.
+func (r *release) raiseLimit() plan {
+	r.webhook.Kill()
+	r.render(withoutDelays + ",config.rails.maxDeleteShare=1")
+	planned := r.plan()
+	r.startWebhook()
+	return planned
+}
+
 // about returns what a plan says about a host in all views.
 func (p plan) about(host string) []plannedName {
 	return slices.DeleteFunc(slices.Collect(maps.Values(p.names())), func(n plannedName) bool { return n.Host != host })

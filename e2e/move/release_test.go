@@ -41,7 +41,7 @@ func (c *comparison) convert() *release {
 		c.fail(changesNothing, "convert has the status %d:\n%s", converted.status, converted.stderr)
 	}
 	c.values = converted.stdout
-	r.render()
+	r.render(withoutDelays)
 	return r
 }
 
@@ -77,13 +77,15 @@ func (r *release) manifestsOf(in instance) []*unstructured.Unstructured {
 	return []*unstructured.Unstructured{deployment, configMap}
 }
 
-// render sets the pod and the configuration. It only removes the delays of deletions, and the rate limit of Route 53.
-func (r *release) render() {
+const withoutDelays = "config.rails.deleteAfter=0s,config.rails.keepAddresses=0s"
+
+// render sets the pod and the configuration. It only adds these settings, and removes the rate limit of Route 53.
+func (r *release) render(settings string) {
 	var values struct{ Webhook json.RawMessage }
 	check(r.t, yaml.Unmarshal([]byte(r.values), &values))
 	unlimited := strings.ReplaceAll(string(values.Webhook), `"route53":{`, `"route53":{"requestsPerSecond":1000,`)
 	rendered := r.run(nil, must(stack.Tool("helm"))(r.t), "template", "dns", filepath.Join(stack.Root(), "charts", "webhook"), "-n", "dns",
-		"--values", fileWith(r.t, "values.json", []byte(unlimited)), "--set", "config.rails.deleteAfter=0s,config.rails.keepAddresses=0s",
+		"--values", fileWith(r.t, "values.json", []byte(unlimited)), "--set", settings,
 		"--show-only=templates/configmap.yaml", "--show-only=templates/deployment.yaml")
 	if rendered.status != 0 {
 		r.fail(changesNothing, "the chart refuses the values: %s", rendered.stderr)
