@@ -105,7 +105,11 @@ func (r *run) mayStillRequest(own *request, record *retention.Record) bool {
 	case retention.KindMissing:
 		return isOptional || slices.Contains(claim.Kinds(), c.Kind)
 	case retention.Omitted:
-		return own.isLabelOnly() && record.Filter.OmitsKind()
+		if own.isLabelOnly() {
+			return record.Filter.OmitsKind()
+		}
+		mayHaveLostAddress := r.facts.Interrupted != ""
+		return mayHaveLostAddress && r.gaveUpAt(c.Kind, record).IsZero()
 	case retention.NotReportedYet:
 		return r.gaveUpAt(c.Kind, record).IsZero()
 	}

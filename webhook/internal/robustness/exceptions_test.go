@@ -23,7 +23,8 @@ type exception struct {
 // exceptions returns all intended exceptions.
 func exceptions() []exception {
 	return []exception{
-		{"held or refused name", []property{noMemory, truthful}, (*run).isHeld},
+		{"held or refused name", []property{noMemory}, (*run).isHeld},
+		{"held or refused name", []property{truthful}, (*run).wasJustHeld},
 		{"held or refused name", []property{noLeak, truthful}, (*run).isJustRefused},
 		{"held or refused name", []property{noLeak}, (*run).hasLastAddressOfTarget},
 		{"deletion that is not allowed", []property{noMemory, noEffect, independence, inAddresses, excludedWins}, (*run).isBlocked},
@@ -137,8 +138,14 @@ func (r *run) isExplainedAs(at name, is func(view.Name) bool) bool {
 }
 
 // isHeld reports whether a new webhook holds or refuses the name, too. Unlike the running webhook, it has no records to keep.
-func (r *run) isHeld(at name) bool {
-	state := r.moments[r.now].actual.states[at]
+func (r *run) isHeld(at name) bool { return r.moments[r.now].holds(at) }
+
+func (r *run) wasJustHeld(at name) bool {
+	return r.lately(0, func(m moment) bool { return m.holds(at) })
+}
+
+func (m moment) holds(at name) bool {
+	state := m.actual.states[at]
 	return state.State == view.Held || state.State == view.Refused
 }
 

@@ -127,7 +127,8 @@ func excludedHistories() map[string]*history {
 			then(step{Put: new(ingress("o1", www, "10.1.0.1", "2001:db8:1::1")), Wait: 6 * time.Second}),
 		"a name from a template stays if its address returns during a synchronization": withRules().withObjects(public).where(deletesSoon).
 			where(func(h *history) {
-				h.Installation.Template, h.Objects[0].Templated, h.Config.Rails.DeleteAfter = true, true, 0
+				h.Installation.Template, h.Objects[0].Templated = true, true
+				h.Config.Rails.DeleteAfter, h.Config.Rails.MaxDeleteShare = 0, 0.5
 			}).then(begin(addressLost, "o1"), begin(externalDNSLags, ""), step{End: &fault{addressLost, "o1"}}),
 		"a missing Gateway of Istio does not match a rule for one of its listeners": withRules(toHub()).
 			where(func(h *history) { h.Config.Views[0].Rules[0].Match.Gateways = []string{"*/*/" + officeListener} }).
@@ -142,6 +143,11 @@ func excludedHistories() map[string]*history {
 			where(func(h *history) { h.Config.Views[0].Prefer, h.Objects[1].Text = []string{"service"}, "v=spf1 -all" }).
 			where(func(h *history) { h.Config.Views[0].Rules[0].Match.AnnotationFilter = "team!=red" }).
 			then(forAMinute(begin(forbidden, "service"))),
+		"a name from a template stays if its address is lost while the watch is interrupted": withRules().withObjects(public).
+			where(deletesSoon).where(func(h *history) {
+			h.Installation.Template, h.Objects[0].Templated = true, true
+			h.Config.Rails.DeleteAfter, h.Config.Rails.MaxDeleteShare = 0, 0.5
+		}).then(step{Begin: &fault{forbidden, "ingress"}, Wait: time.Millisecond}, begin(addressLost, "o1")),
 		"a name from a template follows its object without waiting for maxWait": withRules().withObjects(public).
 			where(func(h *history) {
 				h.Installation.Template, h.Installation.MaxWait, h.Objects[0].Templated = true, 10*time.Second, true

@@ -205,6 +205,17 @@ const newZoneDelay = zones.Settled + longestDeleteAfter
 
 const longestDeleteAfter = 30 * time.Second
 
+// timeToAppear returns the time in which a missing name must appear. If it comes from a template, the webhook cannot know that external-dns
+// is behind, and may let it wait for server.idleWait.
+func (r *run) timeToAppear(at name) time.Duration {
+	usual := 2*r.reactionTime() + recoveryTime
+	isTemplated := slices.ContainsFunc(r.moments[r.now].requesting(at.host), func(o object) bool { return o.Templated })
+	if isTemplated && slices.ContainsFunc(r.moments, func(m moment) bool { return m.has(externalDNSLags) }) {
+		return usual + r.Installation.IdleWait
+	}
+	return usual
+}
+
 // checkFinalState waits until the zones equal the settled state, and stay so.
 func (r *run) checkFinalState() {
 	start := r.elapsed()
@@ -224,7 +235,7 @@ func (r *run) checkFinalState() {
 				continue
 			}
 			differing++
-			if missing := len(actual) == 0; waited > longestDelay || missing && waited > 2*r.reactionTime()+recoveryTime {
+			if missing := len(actual) == 0; waited > longestDelay || (missing && waited > r.timeToAppear(at)) {
 				explained := r.replicas[0].explain(final.config, at.server, at.host)
 				r.violated(noMemory, at, "has %v instead of %v (%s: %s)", actual, want, explained.State, cmp.Or(explained.Why, explained.Decision))
 			}
