@@ -35,7 +35,8 @@ func synchronized(ctx context.Context, s *simulation.Simulation) (*Zones, map[st
 	if err != nil {
 		return nil, nil, err
 	}
-	return zones, s.Names(nil), nil
+	names, err := s.Names(nil)
+	return zones, names, err
 }
 
 func find(

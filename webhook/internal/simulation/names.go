@@ -13,13 +13,14 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/externaldns"
 	"github.com/spokedns/spokedns/webhook/internal/manifest"
 	"github.com/spokedns/spokedns/webhook/internal/preview"
+	"github.com/spokedns/spokedns/webhook/internal/work"
 	"github.com/spokedns/spokedns/webhook/ownership"
 	"github.com/spokedns/spokedns/webhook/policy"
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
 // Names returns all names by view: the requested ones, and those that exist in the zones.
-func (s *Simulation) Names(zones map[string]Zones) map[string][]view.Name {
+func (s *Simulation) Names(zones map[string]Zones) (map[string][]view.Name, error) {
 	hosts := slices.AppendSeq(s.Current().Provider().Hosts(), maps.Keys(s.ExternalDNS.InvalidRecords()))
 	existed := map[[2]string]bool{} // by view and host
 	for name, z := range zones {
@@ -30,15 +31,22 @@ func (s *Simulation) Names(zones map[string]Zones) map[string][]view.Name {
 		}
 	}
 	slices.Sort(hosts)
+	hosts = slices.Compact(hosts)
+	explained := make([][]view.Name, len(hosts))
+	err := work.InChunks(len(hosts), func(_, from, to int) {
+		for i := from; i < to; i++ {
+			explained[i] = s.ExplainName(hosts[i])
+		}
+	})
 	names, objects := map[string][]view.Name{}, s.Watcher().Snapshot()
-	for _, host := range slices.Compact(hosts) {
-		for _, n := range s.ExplainName(host) {
+	for i, host := range hosts {
+		for _, n := range explained[i] {
 			if n.State != view.Unasked || existed[[2]string{n.View, host}] || len(requesters(objects, host)) > 0 {
 				names[n.View] = append(names[n.View], n)
 			}
 		}
 	}
-	return names
+	return names, err
 }
 
 // requesters returns the objects that request exactly this host, whether or not a Gateway serves it.
@@ -126,15 +134,9 @@ func (s *Simulation) exclusion(c *claim.Claim, host string, attachment watch.Att
 		named := *c
 		named.HostGateways, c = map[string][]claim.Gateway{host: attachment.Named}, &named
 	}
-	flag := strings.NewReplacer(
-		"externalDNSFilters.", "", "sources", "--source", "namespaces", "--namespace", "labelFilter", "--label-filter",
-		"annotationFilter", "--annotation-filter", "ingressClasses", "--ingress-class", "serviceTypes", "--service-type-filter",
-		"gatewayNamespace", "--gateway-namespace", "gatewayName", "--gateway-name", "gatewayLabelFilter", "--gateway-label-filter",
-		"listenerSets", "",
-	)
 	by := s.rules.FilteredBy(c, host)
 	if by != "" {
-		by = flag.Replace(by)
+		by = asFlags(by)
 	} else if unreported {
 		by = s.ExternalDNS.ExcludedBy(c, host)
 	}
@@ -145,6 +147,16 @@ func (s *Simulation) exclusion(c *claim.Claim, host string, attachment watch.Att
 		return manifest.RefOf(c.Ref).String() + " names no Gateway"
 	}
 	return ""
+}
+
+// asFlags replaces the settings of externalDNSFilters by the flags of external-dns.
+func asFlags(settings string) string {
+	return strings.NewReplacer(
+		"externalDNSFilters.", "", "sources", "--source", "namespaces", "--namespace", "labelFilter", "--label-filter",
+		"annotationFilter", "--annotation-filter", "ingressClasses", "--ingress-class", "serviceTypes", "--service-type-filter",
+		"gatewayNamespace", "--gateway-namespace", "gatewayName", "--gateway-name", "gatewayLabelFilter", "--gateway-label-filter",
+		"listenerSets", "",
+	).Replace(settings)
 }
 
 // obstacle returns what in the objects or flags keeps external-dns from publishing a host of an object; "" if nothing is known.

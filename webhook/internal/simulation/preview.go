@@ -42,7 +42,10 @@ func (s *Simulation) Preview(ctx context.Context, other map[string]Zones) (*prev
 			zones[name] = Zones{Before: other[name].After, After: z.After}
 		}
 	}
-	names := s.Names(zones)
+	names, err := s.Names(zones)
+	if err != nil {
+		return nil, err
+	}
 	p.Notes = slices.Concat(s.Assumptions(), []string{s.note, otherOwner, s.outsideZones(names)}, p.Notes)
 	p.Notes = slices.DeleteFunc(p.Notes, func(note string) bool { return note == "" })
 	for i, v := range s.Configuration().Views {
