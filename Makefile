@@ -88,7 +88,8 @@ test-all: test test-more upgrade ## Run test, check, e2e, race, oldest, the demo
 # The end-to-end tests often leave processors idle. Linters and compilers use that time, because they have no timeouts.
 test-more: tools packages
 	@nice -n 19 $(MAKE) check race-build & background=$$!; status=0; $(MAKE) e2e || status=$$?; wait $$background; exit $$status
-	@$(MAKE) race oldest demo-once
+	@$(MAKE) -j 2 race oldest
+	@$(MAKE) demo-once
 	$(call elapsed,checks and end-to-end tests have passed)
 
 .PHONY: build
