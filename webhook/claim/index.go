@@ -145,12 +145,17 @@ func (x *Index) Watch(kind string, complete bool, reason string) {
 	x.changes.signal()
 }
 
-// lastKnown returns the claims of the last moment at which a kind was watched, or nil.
+// lastKnown returns the claims of the last moment at which objects of a kind were watched, or nil.
 func (x *Index) lastKnown(kind string) Facts {
-	if x.watched[kind].complete {
-		return x.copyClaims()
+	if !x.watched[kind].complete {
+		return x.watched[kind].lastKnown
 	}
-	return x.watched[kind].lastKnown
+	for _, c := range x.byRef.all {
+		if c.Kind == kind {
+			return x.copyClaims()
+		}
+	}
+	return nil
 }
 
 func (x *Index) copyClaims() *snapshot {
@@ -209,8 +214,8 @@ func without(claims []*Claim, r Ref) []*Claim {
 
 func byRef(c *Claim, r Ref) int { return c.Compare(r) }
 
-// LastKnown returns the claims as they were when a kind became unreadable. It returns nil if the kind is readable in the Snapshot, or has
-// never been.
+// LastKnown returns the claims as they were when a kind became unreadable. It returns nil if the kind is readable in the Snapshot, or no
+// object of it was known.
 func LastKnown(f Facts, kind string) Facts {
 	if s, ok := f.(*snapshot); ok {
 		return s.watched[kind].lastKnown

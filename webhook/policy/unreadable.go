@@ -26,7 +26,7 @@ func (r *run) hasUnknownOverrides(req *request) bool {
 	}
 	last := claim.LastKnown(r.facts.Claims, req.claim.Kind)
 	if last == nil {
-		return false // an installation that has never read the kind does not rely on such overrides
+		return false // an installation that has read no object of the kind does not rely on such overrides
 	}
 	hadOtherOverrides := func(c *claim.Claim) bool {
 		return c.Kind == req.claim.Kind && c.Names(r.name) && req.texts.lacksOverridesOf(c)

@@ -30,7 +30,7 @@ func TestAnUnreadableObjectIsHeldIfItsOverridesAreUnknown(t *testing.T) {
 		"external-dns omits its override":        {indexOf(with("a/www", prefix+"webhook-target", existing)), existing},
 		"its annotation is for the hub operator": {indexOf(with("a/www", "hub-dns-operator.io/target-hostname", existing)), existing},
 		"a second object had an override":        {indexOf(plain, with("a/next", prefix+"webhook-target", existing)), existing},
-		"the object is new":                      {indexOf(), existing},
+		"the object is new":                      {indexOf(ingress("a/api", "nginx", "api.example.org", reported)), existing},
 	} {
 		test.index.Watch("ingress", false, "forbidden")
 		for _, ref := range test.index.Kind("ingress") {
