@@ -15,6 +15,9 @@ export GOTOOLCHAIN ?= go1.27.5
 export CGO_ENABLED := 0
 export GOFLAGS     += -trimpath -gcflags=all=-dwarf=false
 
+# Property tests draw the same cases in each run, so that a failure points to the change. RAPID_SEED=0 draws new ones.
+export RAPID_SEED ?= 1
+
 VERSION ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo dev)
 LDFLAGS := -s -w -X main.version=$(VERSION)
 
