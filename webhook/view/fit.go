@@ -53,7 +53,42 @@ func (a *adjusting) fitAll(
 	if !slices.IsSortedFunc(fitted, byKey) {
 		slices.SortStableFunc(fitted, byKey)
 	}
-	return mergeDuplicates(fitted), refused, nil
+	fitted, displaced := a.withoutDisplacedCNAMEs(mergeDuplicates(fitted))
+	return fitted, append(refused, displaced...), nil
+}
+
+// errBesideAddresses is returned for a CNAME at a name with addresses. The rules allow both if their set identifiers differ, but the view
+// may not store these.
+var errBesideAddresses = errors.New("a CNAME cannot have addresses at its name (RFC 1034 §3.6.2)")
+
+// withoutDisplacedCNAMEs refuses the CNAMEs that external-dns would discard for the addresses beside them. eps must be sorted by key.
+func (a *adjusting) withoutDisplacedCNAMEs(eps []*endpoint.Endpoint) (out []*endpoint.Endpoint, refused []refusal) {
+	out = eps[:0]
+	for _, e := range eps {
+		if e.RecordType != endpoint.RecordTypeCNAME || !hasAddressBeside(out, e) {
+			out = append(out, e)
+			continue
+		}
+		v, setID, _ := a.views.ViewOf(e.SetIdentifier)
+		refused = append(refused, refusal{
+			view: v, key: backend.Key{Name: e.DNSName, Type: e.RecordType, SetID: setID},
+			label: "taken", err: errBesideAddresses, object: e.Labels[endpoint.ResourceLabelKey],
+		})
+	}
+	return out, refused
+}
+
+// hasAddressBeside reports whether the endpoints that are sorted before a CNAME have an address with its name and set identifier.
+func hasAddressBeside(before []*endpoint.Endpoint, cname *endpoint.Endpoint) bool {
+	for _, e := range slices.Backward(before) {
+		if e.DNSName != cname.DNSName {
+			break
+		}
+		if e.SetIdentifier == cname.SetIdentifier && zones.IsAddressOrCNAME(e.RecordType) {
+			return true
+		}
+	}
+	return false
 }
 
 // fit returns e in the form in which its view stores it, which usually is e itself, or why the view cannot publish it. Both are nil if no

@@ -10,6 +10,7 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/ownership"
+	"github.com/spokedns/spokedns/webhook/view"
 )
 
 // host returns an object of a team that requests one record.
@@ -135,5 +136,20 @@ func TestNamesTooLongForTheirOwnershipRecord(t *testing.T) {
 		if log := l.rig.log.String(); !strings.Contains(log, "must have at most "+strconv.Itoa(maxLength)+" characters") {
 			t.Errorf("%s: the log is\n%s", typ, log)
 		}
+	}
+}
+
+func TestACNAMEIsRefusedBesideAddressesWithoutTheirSetIdentifier(t *testing.T) {
+	const www = "www.example.org"
+	l := withExistingRecords(t, externaldns.Config{})
+	alias, address := record("CNAME", www, "lb.example.net"), a(www, "192.0.2.1").WithSetIdentifier("blue")
+	for _, requested := range []eps{{alias}, {alias, address}} {
+		l.ofOtherKinds = requested
+		l.settle(t)
+	}
+	l.wantRecord(t, "preferred", www, "A", "192.0.2.1")
+	l.wantRecord(t, "replaced", www, "CNAME")
+	if got := l.rig.Explain(www)[0]; got.State != view.Refused || !strings.Contains(got.Why, "a CNAME cannot have addresses") {
+		t.Errorf("the name is %s: %s", got.State, got.Why)
 	}
 }

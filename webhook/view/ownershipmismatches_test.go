@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -376,5 +377,30 @@ func TestRecordOfAnotherInstanceIsNotReplaced(t *testing.T) {
 	l.wantRecord(t, "foreign record", "www.example.org", "CNAME", "lb.example.net")
 	if log := l.rig.log.String(); !strings.Contains(log, `cname-www.example.org names owner \"spoke\"`) {
 		t.Errorf("the log does not name the owner:\n%s", log)
+	}
+}
+
+// reordering is a backend that reverses every second listing.
+type reordering struct {
+	backend.Backend
+	listings int
+}
+
+func (r *reordering) List(ctx context.Context, zone string) ([]backend.RRset, error) {
+	all, err := r.Backend.List(ctx, zone)
+	if r.listings++; r.listings%2 == 0 {
+		all = slices.Clone(all)
+		slices.Reverse(all)
+	}
+	return all, err
+}
+
+func TestANameOfAnotherOwnerIsReportedInAnyOrderOfItsRecords(t *testing.T) {
+	l := withExistingRecords(t, externaldns.Config{}, a("www.example.org", "192.0.2.1"), record("AAAA", "www.example.org", "2001:db8::1"))
+	l.zones["public"] = &reordering{Backend: l.zones["public"]}
+	l.configure(t, one())
+	l.request(t, record("CNAME", "www.example.org", "lb.example.net"))
+	if got := l.rig.Explain("www.example.org"); got[0].State != view.LeftAlone {
+		t.Errorf("got %+v, want the name left alone", got)
 	}
 }

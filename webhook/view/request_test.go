@@ -64,7 +64,7 @@ func TestPartsChangeNothing(t *testing.T) {
 				}
 				time.Sleep(time.Minute) // until Names has forgotten the states
 				if diff := cmp.Diff(strings.Split(results[0], "\n"), strings.Split(results[1], "\n")); diff != "" {
-					rt.Fatalf("at once (-) and in parts (+): %s", diff)
+					rt.Fatalf("at once (-) and in parts (+): %s\nat once:\n%s", diff, results[0])
 				}
 			}
 		})

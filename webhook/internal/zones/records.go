@@ -1,6 +1,7 @@
 package zones
 
 import (
+	"cmp"
 	"iter"
 	"slices"
 	"sync"
@@ -124,6 +125,9 @@ func (r *Records) Published(view, host string) (found []*endpoint.Endpoint) {
 		r.fill(e, l, set)
 		found = append(found, e)
 	}
+	slices.SortFunc(found, func(a, b *endpoint.Endpoint) int { // a backend can list them in another order each time
+		return cmp.Or(cmp.Compare(a.RecordType, b.RecordType), cmp.Compare(a.SetIdentifier, b.SetIdentifier))
+	})
 	return found
 }
 
