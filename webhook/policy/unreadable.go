@@ -9,8 +9,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/intree"
 )
 
-// This file decides what is unknown about an object whose kind cannot be read. A name that depends on none of it is not held, so that it
-// still follows its target.
+// This file decides what is unknown about an object whose kind cannot be read. A name that depends on none of it is not held.
 
 // hidesOthers reports whether the object's kind cannot be read now. external-dns names only one of the objects that request a host.
 func (req *request) hidesOthers() bool { return req.missing >= objectMissing && req.isUnreadable() }

@@ -26,7 +26,6 @@ func exceptions() []exception {
 		{"held or refused name", []property{noMemory}, (*run).isHeld},
 		{"held or refused name", []property{truthful}, (*run).wasJustHeld},
 		{"held or refused name", []property{noLeak, truthful}, (*run).isJustRefused},
-		{"held or refused name", []property{noLeak}, (*run).hasLastAddressOfTarget},
 		{"deletion that is not allowed", []property{noMemory, noEffect, independence, inAddresses, excludedWins}, (*run).isBlocked},
 		{"deletion that is not allowed", []property{noMemory, noEffect, independence, inAddresses, excludedWins}, (*run).isKeptByPolicy},
 		{"incomplete object", []property{noMemory, excludedWins}, (*run).isIncomplete},
@@ -50,6 +49,7 @@ func exceptions() []exception {
 		{"former objects", []property{noGap, noLeak, truthful, noEffect}, (*run).restartedWhileBehind},
 		{"former objects", []property{noGap, noLeak, truthful}, (*run).reloadedWithFormerObjects},
 		{"former objects", []property{noLeak, truthful}, (*run).reloadedWhileBehind},
+		{"former objects", []property{noLeak, truthful}, (*run).hasLastAddressOfTarget},
 		{"former objects", []property{noGap}, (*run).isDroppedBeforeItsSuccessor},
 		{"filtered object", []property{truthful}, (*run).mayBeJustFiltered},
 		{"contested name", []property{noGap, noMemory, truthful}, (*run).hasYoungerOwner},
@@ -149,14 +149,21 @@ func (m moment) holds(at name) bool {
 	return state.State == view.Held || state.State == view.Refused
 }
 
-// hasLastAddressOfTarget reports whether a name has the last address of a target, which a new webhook does not know, because the target's
-// object is missing or has lost it.
+// hasLastAddressOfTarget reports whether a name has the last address of a target, because the target's object is missing, has lost its
+// address or cannot be read. A new webhook would hold the name, or use the target's current address.
 func (r *run) hasLastAddressOfTarget(at name) bool {
 	now, values := r.moments[r.now], r.recordsAt(at, r.elapsed()).values()
-	for _, source := range infrastructure(world{config: now.config}) {
-		hadAddress := func(m moment) bool { return slices.Contains(values, m.addresses[source][0]) }
-		if (now.lacks(source) || now.lost(source)) && slices.ContainsFunc(r.moments[:r.now+1], hadAddress) {
-			return r.isHeld(at) && strings.Contains(now.actual.states[at].Why, "target")
+	state := now.actual.states[at]
+	for target, settings := range now.config.Targets {
+		kind, source := settings.Follows()
+		if source == nil || !strings.Contains(state.Decision+state.Why, " "+target) {
+			continue
+		}
+		hadAddress := func(m moment) bool { return slices.Contains(values, m.addresses[source.Name][0]) }
+		denied := fault{forbidden, strings.Replace(kind, "gateway", "parent", 1)}
+		isUnknown := func(m moment) bool { return m.lacks(source.Name) || m.lost(source.Name) || m.faults[denied] || m.has(apiDown) }
+		if r.lately(0, isUnknown) && slices.ContainsFunc(r.moments[:r.now+1], hadAddress) {
+			return true
 		}
 	}
 	return false
