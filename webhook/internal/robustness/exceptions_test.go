@@ -50,6 +50,7 @@ func exceptions() []exception {
 		{"former objects", []property{noGap, noLeak, truthful}, (*run).reloadedWithFormerObjects},
 		{"former objects", []property{noLeak, truthful}, (*run).reloadedWhileBehind},
 		{"former objects", []property{noLeak, truthful}, (*run).hasLastAddressOfTarget},
+		{"former objects", []property{noLeak, truthful}, (*run).hasAddressOfChangedService},
 		{"former objects", []property{noGap}, (*run).isDroppedBeforeItsSuccessor},
 		{"filtered object", []property{truthful}, (*run).mayBeJustFiltered},
 		{"contested name", []property{noGap, noMemory, truthful}, (*run).hasYoungerOwner},
@@ -430,6 +431,26 @@ func (r *run) hasRouterWithoutTarget(at name) bool {
 	})
 }
 
+// hasAddressOfChangedService reports whether a step has changed both an object of Istio and the address of its Service, and the name has
+// got that address. These are two objects, and the webhook can read either one first.
+func (r *run) hasAddressOfChangedService(at name) bool {
+	values := r.recordsAt(at, r.elapsed()).values()
+	for i := r.seen + 1; i <= r.now; i++ {
+		changed, before := r.moments[i].Put, r.moments[i-1]
+		if changed == nil || !isIstio(changed.Kind) {
+			continue
+		}
+		wasPublished := func(o object) bool {
+			return o.Name == changed.Name && slices.ContainsFunc(o.Addresses, func(address string) bool { return before.allows(at, address) })
+		}
+		isNew := func(value string) bool { return slices.Contains(changed.Addresses, value) }
+		if slices.ContainsFunc(before.requesting(at.host), wasPublished) && slices.ContainsFunc(values, isNew) {
+			return true
+		}
+	}
+	return false
+}
+
 // isDroppedBeforeItsSuccessor reports whether the view drops an object of a name, before external-dns has read its replacement.
 func (r *run) isDroppedBeforeItsSuccessor(at name) bool {
 	unread := func(m moment) bool {
@@ -477,10 +498,7 @@ func (r *run) hasMixedSetIDs(at name) bool {
 // mixesSetIDs reports whether objects may request a host with and without a set identifier, which the DNS service rejects.
 func (h *history) mixesSetIDs(w world, host string) bool {
 	all := moment{world: w}.requesting(host)
-	return h.Installation.SetIDs && len(all) > 1 && slices.ContainsFunc(all, func(o object) bool {
-		keys := slices.Collect(maps.Keys(o.Annotations))
-		return slices.ContainsFunc(keys, func(key string) bool { return strings.HasSuffix(key, "/set-identifier") })
-	})
+	return h.Installation.SetIDs && len(all) > 1 && slices.ContainsFunc(all, func(o object) bool { return len(o.setIDs()) > 0 })
 }
 
 // hasUnreadableObjects reports whether an object of an unreadable kind requests a name, whose records are labeled with another object.

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/internal/zones"
 	"github.com/spokedns/spokedns/webhook/policy"
 	"github.com/spokedns/spokedns/webhook/view"
@@ -15,6 +16,21 @@ func (m moment) wants(at name) bool {
 	isRefused := len(all) == 1 && all[0].isRefusedByService() && len(all[0].Addresses)+len(all[0].Gateways) > 0
 	state := m.wanted.states[at]
 	return m.wanted.records[at].hasAddress() || (isRefused && state.State == view.Refused && isAddressRefusal(state.Why))
+}
+
+// isOfFormerSibling reports whether records have a set identifier that the refused object of their name has never had, although it has one.
+// Its record would exist beside them, and not replace them.
+func (r *run) isOfFormerSibling(m moment, at name, existing records) bool {
+	all := m.requesting(at.host)
+	if len(all) != 1 || m.wanted.records[at].hasAddress() || len(all[0].setIDs()) == 0 {
+		return false
+	}
+	mayBeItsOwn := func(record backend.RRset) bool {
+		hasSetID := func(o object) bool { return o.Name == all[0].Name && slices.Contains(o.setIDs(), record.SetID) }
+		hadSetID := func(earlier moment) bool { return slices.ContainsFunc(earlier.objects, hasSetID) }
+		return record.SetID == "" || slices.ContainsFunc(r.moments[:r.now+1], hadSetID)
+	}
+	return !slices.ContainsFunc(existing, mayBeItsOwn)
 }
 
 func isAddressRefusal(why string) bool {

@@ -352,3 +352,13 @@ func (m *manifests) dnsEndpoint(o object) fields {
 	}
 	return fields{"endpoints": endpoints}
 }
+
+// setIDs returns the set identifiers in the annotations of all prefixes.
+func (o object) setIDs() (ids []string) {
+	for key, value := range o.Annotations {
+		if strings.HasSuffix(key, "/set-identifier") {
+			ids = append(ids, value)
+		}
+	}
+	return ids
+}

@@ -54,7 +54,7 @@ func (m moment) allows(at name, value string) bool {
 
 // checkChange checks a change of a name by the webhook. The caller must hold mu.
 func (r *run) checkChange(at name, before, after records) {
-	unwanted := func(m moment) bool { return !m.wants(at) }
+	unwanted := func(m moment) bool { return !m.wants(at) || r.isOfFormerSibling(m, at, before) }
 	allowed := func(value string) bool { return r.moments[r.now].config.allows(at.server, value) }
 	hadAllowed := before.hasAddress() && slices.ContainsFunc(before.values(), allowed)
 	if hadAllowed && !after.hasAddress() && !slices.ContainsFunc(r.recent(), unwanted) {
