@@ -57,16 +57,11 @@ func (w *Watcher) Refresh(ctx context.Context, refs []claim.Ref) error {
 
 // objects returns lookups for the refs whose kind is watched.
 func (w *Watcher) objects(refs []claim.Ref) []lookup {
-	kinds := make(map[string]*resource, len(w.all))
-	for _, r := range w.all {
-		if r.kind != "" {
-			kinds[r.kind] = r
-		}
-	}
 	var all []lookup
 	for _, ref := range refs {
-		if r := kinds[ref.Kind]; r != nil {
-			all = append(all, lookup{r.id(), key{ref.Namespace, ref.Name}})
+		hasKind := func(r *resource) bool { return r.kind != "" && r.kind == ref.Kind }
+		if i := slices.IndexFunc(w.all, hasKind); i >= 0 {
+			all = append(all, lookup{w.all[i].id(), key{ref.Namespace, ref.Name}})
 		}
 	}
 	return all

@@ -109,14 +109,14 @@ func (e *ExternalDNS) Policy() string { return e.config.Policy }
 // them. Each has the requesting object as a label, and no values.
 func (e *ExternalDNS) Unowned() (all []*endpoint.Endpoint) {
 	managed, excluded := e.config.ManagedDNSRecordTypes, e.config.ExcludeDNSRecordTypes
-	desired := map[endpoint.EndpointKey]*endpoint.Endpoint{}
+	desired := make(map[endpoint.EndpointKey]*endpoint.Endpoint, len(e.desired))
 	for _, d := range e.desired {
-		if e.filter.Match(d.DNSName) && plan.IsManagedRecord(d.RecordType, managed, excluded) {
+		if plan.IsManagedRecord(d.RecordType, managed, excluded) {
 			desired[planKey(d)] = d
 		}
 	}
 	for _, c := range e.current {
-		if d := desired[planKey(c)]; d != nil && !c.IsOwnedBy(e.OwnerID()) {
+		if d := desired[planKey(c)]; d != nil && !c.IsOwnedBy(e.OwnerID()) && e.filter.Match(d.DNSName) {
 			all = append(all, &endpoint.Endpoint{
 				DNSName:          c.DNSName,
 				RecordType:       c.RecordType,
@@ -160,7 +160,7 @@ func (e *ExternalDNS) Synchronize(ctx context.Context) (*plan.Changes, error) {
 		return nil, err
 	}
 	e.current, e.desired = current, desired
-	changes := (&plan.Plan{
+	changes, err := calculate(plan.Plan{
 		Policies:       []plan.Policy{e.policy},
 		Current:        current,
 		Desired:        desired,
@@ -169,7 +169,10 @@ func (e *ExternalDNS) Synchronize(ctx context.Context) (*plan.Changes, error) {
 		ExcludeRecords: e.config.ExcludeDNSRecordTypes,
 		OwnerID:        registry.OwnerID(),
 		OldOwnerID:     e.config.TXTOwnerOld,
-	}).Calculate().Changes
+	})
+	if err != nil {
+		return nil, err
+	}
 	if !changes.HasChanges() {
 		return changes, nil
 	}

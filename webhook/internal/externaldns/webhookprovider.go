@@ -2,11 +2,14 @@ package externaldns
 
 import (
 	"context"
+	"errors"
+	"slices"
 
 	"sigs.k8s.io/external-dns/endpoint"
 	"sigs.k8s.io/external-dns/plan"
 
 	"github.com/spokedns/spokedns/webhook/extdns"
+	"github.com/spokedns/spokedns/webhook/internal/work"
 )
 
 // webhookProvider is a webhook as the provider of external-dns. Everything is converted to JSON and back, as between two processes, so that
@@ -63,5 +66,11 @@ func (p *webhookProvider) GetDomainFilter() endpoint.DomainFilterInterface {
 // throughJSON returns what the other side decodes from a message with these endpoints.
 func throughJSON(endpoints []*endpoint.Endpoint) ([]*endpoint.Endpoint, error) {
 	const endpointSize = 160 // approximately, in bytes
-	return extdns.DecodeEndpoints(extdns.AppendEndpoints(make([]byte, 0, endpointSize*len(endpoints)), endpoints))
+	decoded := make([][]*endpoint.Endpoint, work.Chunks(len(endpoints)))
+	errs := make([]error, len(decoded))
+	err := work.InChunks(len(endpoints), func(chunk, from, to int) {
+		message := extdns.AppendEndpoints(make([]byte, 0, endpointSize*(to-from)), endpoints[from:to])
+		decoded[chunk], errs[chunk] = extdns.DecodeEndpoints(message)
+	})
+	return slices.Concat(decoded...), errors.Join(append(errs, err)...)
 }

@@ -120,6 +120,7 @@ type Name struct {
 // others is the number of names that no object requests.
 func Of(names []view.Name, before, after []backend.RRset, unfilled []string) (all []Name, others int) {
 	oldHosts, newHosts := recordsByHost(before), recordsByHost(after)
+	all = slices.Grow(all, len(names))
 	for _, n := range names {
 		old, current := oldHosts[n.Host], newHosts[n.Host]
 		name := Name{
@@ -163,6 +164,9 @@ func Of(names []view.Name, before, after []backend.RRset, unfilled []string) (al
 			continue
 		}
 		all = append(all, name)
+	}
+	if len(all) == 0 {
+		return nil, others
 	}
 	return all, others
 }

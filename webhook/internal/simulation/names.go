@@ -39,6 +39,9 @@ func (s *Simulation) Names(zones map[string]Zones) (map[string][]view.Name, erro
 		}
 	})
 	names, objects := map[string][]view.Name{}, s.Watcher().Snapshot()
+	for name := range zones {
+		names[name] = make([]view.Name, 0, len(hosts))
+	}
 	for i, host := range hosts {
 		for _, n := range explained[i] {
 			if n.State != view.Unasked || existed[[2]string{n.View, host}] || len(requesters(objects, host)) > 0 {

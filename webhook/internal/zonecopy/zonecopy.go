@@ -138,11 +138,21 @@ func (b *Backend) Zones(ctx context.Context) (before, after []backend.RRset, err
 			return nil, nil, err
 		}
 		inChildren := b.keysBelow(name)
-		isOfChild := func(r backend.RRset) bool { return r.Type != "NS" && inChildren[r.Key] }
-		before = append(before, slices.DeleteFunc(slices.Clone(z.original), isOfChild)...)
-		after = append(after, slices.DeleteFunc(slices.Clone(current), isOfChild)...)
+		before = appendExcept(before, z.original, inChildren)
+		after = appendExcept(after, current, inChildren)
 	}
 	return before, after, nil
+}
+
+// appendExcept appends the records of a zone without those of its children. It keeps delegations, which both zones have.
+func appendExcept(all, zone []backend.RRset, inChildren map[backend.Key]bool) []backend.RRset {
+	all = slices.Grow(all, len(zone))
+	for _, r := range zone {
+		if r.Type == "NS" || !inChildren[r.Key] {
+			all = append(all, r)
+		}
+	}
+	return all
 }
 
 // keysBelow returns the original records of a zone's child zones, which some backends list in the parent, too.
