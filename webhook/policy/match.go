@@ -152,6 +152,8 @@ func (r *rule) matchTargets(req *request, recs []rec) certainty {
 		return yes
 	case req.overrides.replacesStatus:
 		return no
+	case r.inRange(req.lastTargets):
+		return maybe
 	case req.state != retention.Reported, req.isUnreadable():
 		return earlier
 	}

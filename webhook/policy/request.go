@@ -20,6 +20,7 @@ type request struct {
 	targets       []string         // the claim's own targets; nil if they are unknown
 	statusTargets []string         // those of the object's status, if an annotation replaces them
 	unclaimed     []string         // addresses in the host's records of its kind that no claim has
+	lastTargets   []string         // see lastKnownTargets
 	awaited       []awaitedGateway // its Gateways that give it no address now
 	missing       missingInfo
 	missingReason string // why information is missing
@@ -131,6 +132,7 @@ func (r *run) sortRequests() {
 // complete adds everything to a request that the rules need.
 func (r *run) complete(req *request) {
 	req.awaited = r.policy.awaitedGateways(req, r.name)
+	req.lastTargets = r.lastKnownTargets(req)
 	req.state = r.classify(req)
 	r.checkClass(req)
 	r.readOverrides(req)

@@ -34,6 +34,22 @@ func (r *run) hasUnknownOverrides(req *request) bool {
 	return own == nil || req.texts.lacksOverridesOf(own) || slices.ContainsFunc(last.ByHost(r.name), hadOtherOverrides)
 }
 
+// lastKnownTargets returns the addresses that an unreadable object had when it was last read. It may still have them although external-dns
+// reports others, as with --force-default-targets.
+func (r *run) lastKnownTargets(req *request) []string {
+	if !req.hidesOthers() {
+		return nil
+	}
+	last := claim.LastKnown(r.facts.Claims, req.claim.Kind)
+	if last == nil {
+		return nil
+	}
+	if own := last.ByRef(req.claim.Ref); own != nil {
+		return own.TargetsOf(r.name)
+	}
+	return nil
+}
+
 // lacksOverridesOf reports whether the annotations of a claim would add an override.
 func (t *overrideTexts) lacksOverridesOf(c *claim.Claim) bool {
 	all := *t

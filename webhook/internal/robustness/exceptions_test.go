@@ -544,8 +544,14 @@ func (m moment) hasSameObjects(other moment, host string) bool {
 	return isSameFault && reflect.DeepEqual(m.requesting(host), other.requesting(host)) && reflect.DeepEqual(m.addresses, other.addresses)
 }
 
-// reloadedWithFormerObjects reports whether a reload happened during an API server outage in which the objects of a name had changed.
-func (r *run) reloadedWithFormerObjects(at name) bool { return r.reloadedDuring(at, apiDown) }
+// reloadedWithFormerObjects reports whether a reload happened during an API server outage in which the objects of a name had changed, or
+// before the webhook had confirmed that their CRD is gone.
+func (r *run) reloadedWithFormerObjects(at name) bool {
+	lacksCRD := func(m moment) bool {
+		return slices.ContainsFunc(m.requesting(at.host), func(o object) bool { return m.faults[fault{crdMissing, o.Kind}] })
+	}
+	return r.reloadedDuring(at, apiDown) || (r.lately(0, lacksCRD) && r.reloadedDuring(at, crdMissing))
+}
 
 // reloadedWhileBehind reports whether a reload happened while external-dns had not read a change of the objects of a name.
 func (r *run) reloadedWhileBehind(at name) bool { return r.reloadedDuring(at, externalDNSLags) }

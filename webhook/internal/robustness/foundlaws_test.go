@@ -161,6 +161,9 @@ func excludedHistories() map[string]*history {
 		"a dropped object does not hide one without an address that names its view": withRules(toHubEvenWithoutAddress()).withView("internal").
 			where(func(h *history) { h.Exclusion = byLabelRule }).
 			withObjects(public.excluded(), ingress("o2", www).annotated("set-identifier", "public")),
+		"an object that its address excludes gets no default target while it cannot be read": withRules().where(forcesDefault).
+			where(func(h *history) { h.Exclusion = byAddressRule }).withObjects(ingress("o1", www, "10.66.0.1").excluded()).
+			then(forAMinute(begin(forbidden, "ingress"))),
 		"a dropped object does not replace the default target": withRules().where(forcesDefault).
 			withObjects(public, ingress("o2", www, "10.1.0.2").excluded()),
 		"the default target of a dropped object is not published for one without an address": withRules().where(forcesDefault).
