@@ -244,6 +244,7 @@ backend stores, or because the configuration names them. */ -}}
 {{- end }}
 {{- if include "webhook.any" (list . "ambassador-host") }}
 - {apiGroups: [getambassador.io], resources: [hosts], verbs: {{ $read }}}
+- {apiGroups: [""], resources: [services], verbs: {{ $read }}}
 {{- end }}
 {{- end }}
 {{- if include "webhook.readies" . }}

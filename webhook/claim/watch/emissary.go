@@ -1,18 +1,45 @@
 package watch
 
-// emissaryServiceAnnotation names the Service whose address a Host gets. external-dns ignores a Host without it.
-const emissaryServiceAnnotation = "external-dns.ambassador-service"
+import (
+	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/internal/emissary"
+)
+
+// emissaryHost is a Host of Emissary that has the addresses of a Service.
+type emissaryHost struct {
+	base    *claim.Claim
+	service key
+	reader  *reader
+}
 
 type emissaryHostSpec struct {
 	Hostname string `json:"hostname"`
 }
 
-// readEmissaryHost reads a Host of Emissary. Without the annotation target, only external-dns knows its addresses.
 func readEmissaryHost(r *reader, m *meta, spec *emissaryHostSpec, _ *ignoredPart) object {
 	c := r.base("host", m)
 	c.Targets = r.targetAnnotation(m)
-	if _, isPublished := m.Annotations[emissaryServiceAnnotation]; isPublished {
+	annotation, isPublished := m.Annotations[emissary.ServiceAnnotation]
+	if isPublished {
 		c.Hosts = hosts(spec.Hostname)
 	}
-	return standalone{c}
+	if !isPublished || c.Targets != nil {
+		return standalone{c}
+	}
+	namespace, name := emissary.Service(annotation)
+	return &emissaryHost{c, key{namespace, name}, r}
+}
+
+func (h *emissaryHost) claim(s *store) *claim.Claim {
+	c := *h.base
+	if why := s.unknown(services); why != "" {
+		c.Unknown = "service " + h.service.String() + ": " + why
+		return &c
+	}
+	if found, hasAddress := s.objects[services][h.service].(*service); hasAddress {
+		c.Targets = found.addresses
+	}
+	c.Pending = c.Targets == nil
+	h.reader.setWithoutAddress(&c)
+	return &c
 }

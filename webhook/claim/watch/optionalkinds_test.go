@@ -27,6 +27,18 @@ metadata: {name: h, namespace: a, annotations: {external-dns.ambassador-service:
 spec: {hostname: h.example.org}
 ---
 {apiVersion: getambassador.io/v3alpha1, kind: Host, metadata: {name: plain, namespace: a}, spec: {hostname: p.example.org}}
+---
+apiVersion: getambassador.io/v3alpha1
+kind: Host
+metadata: {name: dotted, namespace: a, annotations: {external-dns.ambassador-service: edge.emissary}}
+spec: {hostname: d.example.org}
+---
+apiVersion: getambassador.io/v3alpha1
+kind: Host
+metadata: {name: short, namespace: emissary, annotations: {external-dns.ambassador-service: edge}}
+spec: {hostname: s.example.org}
+---
+{apiVersion: v1, kind: Service, metadata: {name: edge, namespace: emissary}, spec: {externalIPs: [10.0.0.2]}}
 `
 
 func TestObjectsOfSkipperKongAndEmissary(t *testing.T) {
@@ -37,13 +49,18 @@ func TestObjectsOfSkipperKongAndEmissary(t *testing.T) {
 	c.apply(t, ofOtherControllers)
 	w := start(t, c, watch.Keep{}, claim.OptionalKinds()...)
 	for object, want := range map[string]string{
-		"routegroup/a/r": "[a.example.org b.example.org] [lb.example.net]",
-		"tcpingress/a/t": "[t.example.org] [10.0.0.1]",
-		"host/a/h":       "[h.example.org] []",
-		"host/a/plain":   "[] []",
+		"routegroup/a/r":      "[a.example.org b.example.org] [lb.example.net]",
+		"tcpingress/a/t":      "[t.example.org] [10.0.0.1]",
+		"host/a/h":            "[h.example.org] [10.0.0.2]",
+		"host/a/dotted":       "[d.example.org] [10.0.0.2]",
+		"host/emissary/short": "[s.example.org] []",
+		"host/a/plain":        "[] []",
 	} {
 		if got := claimOf(w, object); fmt.Sprint(got.Hosts, got.Targets) != want {
 			t.Errorf("%s has the hosts %v and the targets %v, want %s", object, got.Hosts, got.Targets, want)
 		}
+	}
+	if !claimOf(w, "host/emissary/short").Pending {
+		t.Error("a Host whose Service is missing does not await an address")
 	}
 }

@@ -51,6 +51,7 @@ const (
 	xListenerSets        = "xlistenersets.gateway.networking.x-k8s.io"
 	istioGateways        = "gateways.networking.istio.io"
 	istioVirtualServices = "virtualservices.networking.istio.io"
+	emissaryHosts        = "hosts.getambassador.io"
 )
 
 // resources returns all resources that this package can watch.
@@ -73,7 +74,7 @@ func resources() []*resource {
 		},
 		{
 			kind: "service", versions: []string{"v1"}, plural: "services",
-			read: decoder(readService), affects: []string{istioGateways, istioVirtualServices},
+			read: decoder(readService), affects: []string{istioGateways, istioVirtualServices, emissaryHosts},
 		},
 		{kind: "crd", group: "externaldns.k8s.io", versions: []string{"v1alpha1"}, plural: "dnsendpoints", read: decoder(readDNSEndpoint)},
 		{
