@@ -53,7 +53,7 @@ func (a *adjusting) fitAll(
 	if !slices.IsSortedFunc(fitted, byKey) {
 		slices.SortStableFunc(fitted, byKey)
 	}
-	fitted, displaced := a.withoutDisplacedCNAMEs(mergeDuplicates(fitted))
+	fitted, displaced := a.withoutDisplacedCNAMEs(a.mergeDuplicates(fitted))
 	return fitted, append(refused, displaced...), nil
 }
 
@@ -176,17 +176,41 @@ func replaces(existing, requested string) bool {
 }
 
 // mergeDuplicates merges endpoints with the same key, which are adjacent. They have lost set identifiers that the view cannot store. A name
-// can only have one CNAME, so the first one is kept.
-func mergeDuplicates(eps []*endpoint.Endpoint) []*endpoint.Endpoint {
+// can only have one CNAME, so it stays with the one that has it, or gets the first one.
+func (a *adjusting) mergeDuplicates(eps []*endpoint.Endpoint) []*endpoint.Endpoint {
 	out := eps[:0]
 	for _, e := range eps {
-		if n := len(out); n == 0 || byKey(out[n-1], e) != 0 {
+		switch last := len(out) - 1; {
+		case last < 0 || byKey(out[last], e) != 0:
 			out = append(out, e)
-		} else if e.RecordType != endpoint.RecordTypeCNAME {
-			out[n-1].Targets = union(out[n-1].Targets, e.Targets)
+		case e.RecordType != endpoint.RecordTypeCNAME:
+			out[last].Targets = union(out[last].Targets, e.Targets)
+		case a.likenessOf(e) > a.likenessOf(out[last]):
+			out[last] = e
 		}
 	}
 	return out
+}
+
+// likeness is what a requested record has in common with the existing one.
+type likeness int8
+
+const (
+	nothingInCommon likeness = iota
+	sameObject
+	sameTargets
+)
+
+func (a *adjusting) likenessOf(e *endpoint.Endpoint) likeness {
+	v, setID, _ := a.views.ViewOf(e.SetIdentifier)
+	if a.snapshot.HasValues(v, backend.Key{Name: e.DNSName, Type: e.RecordType, SetID: setID}, e.Targets) {
+		return sameTargets
+	}
+	object := a.snapshot.LabelsOf(v.Name, e.DNSName, e.RecordType)[endpoint.ResourceLabelKey]
+	if object != "" && object == e.Labels[endpoint.ResourceLabelKey] {
+		return sameObject
+	}
+	return nothingInCommon
 }
 
 // union returns a new sorted list of the strings in a and b.

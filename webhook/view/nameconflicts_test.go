@@ -153,3 +153,24 @@ func TestACNAMEIsRefusedBesideAddressesWithoutTheirSetIdentifier(t *testing.T) {
 		t.Errorf("the name is %s: %s", got.State, got.Why)
 	}
 }
+
+func TestACNAMEStaysWithItsObjectInAViewWithoutSetIdentifiers(t *testing.T) {
+	const www = "www.example.org"
+	weighted := func(setID, target string) object {
+		o := host(setID, "CNAME", www, target)
+		o.claim.Targets, o.claim.SetIDs, o.endpoints[0].SetIdentifier = []string{target}, []string{setID}, setID
+		return o
+	}
+	l := withExistingRecords(t, externaldns.Config{})
+	canary := weighted("canary", "canary.example.net")
+	for _, objects := range [][]object{
+		{weighted("stable", "old.example.net")},
+		{weighted("stable", "old.example.net"), canary},
+		{weighted("stable", "new.example.net"), canary},
+		{canary},
+	} {
+		l.setObjects(objects)
+		l.settle(t)
+		l.wantRecord(t, "of the first object", www, "CNAME", objects[0].claim.Targets...)
+	}
+}
