@@ -152,7 +152,7 @@ func (r *rule) matchTargets(req *request, recs []rec) certainty {
 		return yes
 	case req.overrides.replacesStatus:
 		return no
-	case r.inRange(req.lastTargets):
+	case req.mayHaveUnreportedTargets(recs):
 		return maybe
 	case req.state != retention.Reported, req.isUnreadable():
 		return earlier

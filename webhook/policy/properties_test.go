@@ -88,6 +88,26 @@ func TestARecordKeepsItsProviderPropertiesWhileItsObjectCannotBeRead(t *testing.
 	}
 }
 
+func TestARecordKeepsItsWeightWhileItsObjectCannotBeRead(t *testing.T) {
+	claims := claim.NewIndex()
+	claims.Watch("ingress", false, "forbidden")
+	facts := policy.Facts{Claims: claims.Snapshot()}
+	facts.Published = func(string, string) []*endpoint.Endpoint {
+		return []*endpoint.Endpoint{ep(shop+" A 10.0.0.1").WithProviderSpecific("webhook/aws-weight", "7")}
+	}
+	failover := endpoint.ProviderSpecific{{Name: "webhook/aws-failover", Value: "PRIMARY"}}
+	for _, c := range []struct{ reported, want endpoint.ProviderSpecific }{
+		{nil, endpoint.ProviderSpecific{{Name: "aws/weight", Value: "7"}}},
+		{failover, failover},
+	} {
+		in := ep(shop+" A 10.0.0.2", from("ingress/a/www"))
+		in.ProviderSpecific = c.reported
+		if got := adjust(t, oneView(), facts, in).Endpoints[0].ProviderSpecific; !cmp.Equal(got, c.want) {
+			t.Errorf("external-dns reports %v: the properties are %v, want %v", c.reported, got, c.want)
+		}
+	}
+}
+
 func TestPreferAliasAppliesToAllObjectsOfAName(t *testing.T) {
 	const target = "lb.example.net"
 	for annotation, want := range map[string]string{"ttl": "true", "alias": ""} {

@@ -14,13 +14,13 @@ import (
 // request is a claim that requests one host name.
 type request struct {
 	claim     *claim.Claim
+	lastRead  *claim.Claim    // the object as it was before its kind became unreadable; nil if it is readable, or was never read
 	state     retention.State // see classify
 	selection selection
 
 	targets       []string         // the claim's own targets; nil if they are unknown
 	statusTargets []string         // those of the object's status, if an annotation replaces them
 	unclaimed     []string         // addresses in the host's records of its kind that no claim has
-	lastTargets   []string         // see lastKnownTargets
 	awaited       []awaitedGateway // its Gateways that give it no address now
 	missing       missingInfo
 	missingReason string // why information is missing
@@ -132,7 +132,7 @@ func (r *run) sortRequests() {
 // complete adds everything to a request that the rules need.
 func (r *run) complete(req *request) {
 	req.awaited = r.policy.awaitedGateways(req, r.name)
-	req.lastTargets = r.lastKnownTargets(req)
+	req.lastRead = r.lastRead(req)
 	req.state = r.classify(req)
 	r.checkClass(req)
 	r.readOverrides(req)

@@ -129,6 +129,10 @@ func (p *publisher) describe(req *request, record *retention.Record) (o retentio
 	if !o.Own && o.Values != nil && !requestsSetID(req.claim, record) {
 		return o, false
 	}
+	requestsHost := req.claim.Names(r.name) || req.claim.Wants(r.name)
+	if o.Own && !requestsHost && r.isReportedAfterItsEnd(record) { // what the rules say about it now concerns its other hosts
+		return o, false
+	}
 	o.Ruling = r.ruling(p.view, req, record.Type)
 	if o.Own && o.Result == retention.Excluded {
 		return o, true

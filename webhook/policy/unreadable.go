@@ -2,6 +2,7 @@ package policy
 
 import (
 	"slices"
+	"strings"
 
 	"sigs.k8s.io/external-dns/endpoint"
 
@@ -30,24 +31,26 @@ func (r *run) hasUnknownOverrides(req *request) bool {
 	hadOtherOverrides := func(c *claim.Claim) bool {
 		return c.Kind == req.claim.Kind && c.Names(r.name) && req.texts.lacksOverridesOf(c)
 	}
-	own := last.ByRef(req.claim.Ref)
+	own := req.lastRead
 	return own == nil || req.texts.lacksOverridesOf(own) || slices.ContainsFunc(last.ByHost(r.name), hadOtherOverrides)
 }
 
-// lastKnownTargets returns the addresses that an unreadable object had when it was last read. It may still have them although external-dns
-// reports others, as with --force-default-targets.
-func (r *run) lastKnownTargets(req *request) []string {
+// lastRead returns the value for request.lastRead.
+func (r *run) lastRead(req *request) *claim.Claim {
 	if !req.hidesOthers() {
 		return nil
 	}
-	last := claim.LastKnown(r.facts.Claims, req.claim.Kind)
-	if last == nil {
-		return nil
-	}
-	if own := last.ByRef(req.claim.Ref); own != nil {
-		return own.TargetsOf(r.name)
+	if last := claim.LastKnown(r.facts.Claims, req.claim.Kind); last != nil {
+		return last.ByRef(req.claim.Ref)
 	}
 	return nil
+}
+
+// mayHaveUnreportedTargets reports whether external-dns reports none of the last known addresses of an unreadable object. A flag such as
+// --force-default-targets may then hide its addresses.
+func (req *request) mayHaveUnreportedTargets(recs []rec) bool {
+	isReported := func(target string) bool { return hasTarget(recs, target) }
+	return req.lastRead != nil && !slices.ContainsFunc(req.lastRead.Targets, isReported)
 }
 
 // lacksOverridesOf reports whether the annotations of a claim would add an override.
@@ -82,8 +85,21 @@ func (p *publisher) propertiesOfUnreadable(rc *rec) (kept endpoint.ProviderSpeci
 		return nil
 	}
 	existing, _ := p.existing(rc, onlyType(rc.typ)) // the only error is that Published is nil
+	isReported := slices.ContainsFunc(rc.props, func(property endpoint.ProviderSpecificProperty) bool {
+		return strings.HasPrefix(property.Name, route53Prefix)
+	})
 	for _, ep := range existing {
-		kept = append(kept, ep.ProviderSpecific...)
+		for _, property := range ep.ProviderSpecific {
+			if attribute, found := strings.CutPrefix(property.Name, route53Prefix); found && !isReported {
+				property.Name = "aws/" + attribute
+			}
+			if intree.ProviderOf(property.Name) != "" {
+				kept = append(kept, property)
+			}
+		}
 	}
-	return slices.DeleteFunc(kept, func(property endpoint.ProviderSpecificProperty) bool { return intree.ProviderOf(property.Name) == "" })
+	return kept
 }
+
+// route53Prefix begins the properties that backend route53 lists. external-dns reports them for the annotations webhook-aws-….
+const route53Prefix = "webhook/aws-"

@@ -6,7 +6,8 @@ package retention
 
 import "slices"
 
-// Cause is why a record is kept or deleted. If objects give different causes, the later one in this list applies.
+// Cause is why a record is kept or deleted. If several objects keep it, the later cause in this list applies. Decide checks
+// for an exclusion and a replacement before that.
 type Cause int8
 
 // The causes, each with the time for which it keeps a record. With rails.deleteAfter: 0s, NotSelected keeps nothing, and neither does Held
@@ -28,8 +29,8 @@ func Decide(record *Record, objects []Object) Finding {
 	kept := longestKept(record, objects)
 	exclusion, isExcluded := exclusionOf(record, objects)
 	isReplaced := record.Replacement == ReplacementRequested
-	// A record that must go, and names an object of this external-dns, may come from a backup. If it returns, another cluster has the same
-	// owner ID and the same object.
+	// A record that this process has not written comes from a restored backup, or from another cluster with the same owner ID. If it must go,
+	// and names one of our objects, it is deleted once. Only another cluster would write it again.
 	ignoresOrigin := (isExcluded || isReplaced) && slices.ContainsFunc(objects, Object.isOwnAndSelected) && !record.HasReturned
 	switch {
 	case record.IsRevoked:
@@ -60,7 +61,7 @@ func (o Object) cause() Cause {
 	case AwaitsAddress, AwaitsGateway, AddressUnknown, NotReportedYet:
 		return ObjectIncomplete
 	case WithoutAddress:
-		if o.HasPlaceholder && o.Result == Unknown {
+		if o.HasPlaceholder && o.Result == Unknown { // a rule with evenWithoutAddress may publish it, so it counts like a reported object
 			return o.Cause
 		}
 		return o.ifOwn(ObjectIncomplete)
@@ -106,8 +107,8 @@ func exclusionOf(record *Record, objects []Object) (_ Finding, found bool) {
 	if isKept && !hasOnlyExcludedValues {
 		return Finding{}, false
 	}
-	// An ownership record still names a deleted object if another one has taken over the same values. A hold has no deadline, so it would
-	// keep the values of that successor for ever, although it is excluded.
+	// If Ingress a is replaced by Ingress b with the same address, the ownership record still names a. So if b is excluded while another
+	// object holds the name, only the values show that the record is b's. The hold would otherwise keep them without a deadline.
 	hasOwn := slices.ContainsFunc(objects, func(o Object) bool { return o.Own })
 	byValues := !hasOwn && longestKept(record, objects).Cause == Held
 	for _, o := range objects {

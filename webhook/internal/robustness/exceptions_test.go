@@ -26,6 +26,7 @@ func exceptions() []exception {
 		{"held or refused name", []property{noMemory}, (*run).isHeld},
 		{"held or refused name", []property{truthful}, (*run).wasJustHeld},
 		{"held or refused name", []property{noLeak, truthful}, (*run).isJustRefused},
+		{"held or refused name", []property{noEffect}, (*run).hasJustMovedWhileRefused},
 		{"deletion that is not allowed", []property{noMemory, noEffect, independence, inAddresses, excludedWins}, (*run).isBlocked},
 		{"deletion that is not allowed", []property{noMemory, noEffect, independence, inAddresses, excludedWins}, (*run).isKeptByPolicy},
 		{"incomplete object", []property{noMemory, excludedWins}, (*run).isIncomplete},
@@ -45,6 +46,7 @@ func exceptions() []exception {
 		{"partly known object", []property{noGap, noLeak, truthful, noEffect, independence}, (*run).hasUnreadableObjects},
 		{"partly known object", []property{noEffect}, (*run).hasSeveralUnknownAddresses},
 		{"partly known object", []property{noEffect}, (*run).getsNoDefaultTarget},
+		{"partly known object", []property{truthful}, (*run).hasJustChangedPods},
 		{"partly known object", []property{noGap}, (*run).isUntraceable},
 		{"former objects", []property{noGap, noLeak, truthful, noEffect}, (*run).restartedWhileBehind},
 		{"former objects", []property{noGap, noLeak, truthful}, (*run).reloadedWithFormerObjects},
@@ -162,7 +164,9 @@ func (r *run) hasLastAddressOfTarget(at name) bool {
 		}
 		hadAddress := func(m moment) bool { return slices.Contains(values, m.addresses[source.Name][0]) }
 		denied := fault{forbidden, strings.Replace(kind, "gateway", "parent", 1)}
-		isUnknown := func(m moment) bool { return m.lacks(source.Name) || m.lost(source.Name) || m.faults[denied] || m.has(apiDown) }
+		isUnknown := func(m moment) bool {
+			return m.lacks(source.Name) || m.lost(source.Name) || m.faults[denied] || m.has(apiDown)
+		}
 		if r.lately(0, isUnknown) && slices.ContainsFunc(r.moments[:r.now+1], hadAddress) {
 			return true
 		}
@@ -189,6 +193,30 @@ func (r *run) isUntraceable(at name) bool {
 // the new address of its object at once, and external-dns may only report the other objects.
 func (r *run) isJustRefused(at name) bool {
 	return r.seen < r.now && r.lately(0, func(m moment) bool { return slices.ContainsFunc(m.requesting(at.host), object.isRefusedByService) })
+}
+
+// hasJustMovedWhileRefused reports whether an object that the DNS service refuses has got other addresses. The name only gets them if no
+// other object requests it.
+func (r *run) hasJustMovedWhileRefused(at name) bool {
+	changed := r.moments[r.now].Put
+	if changed == nil || !changed.isRefusedByService() {
+		return false
+	}
+	hadOthers := func(o object) bool { return o.Name == changed.Name && !slices.Equal(o.Addresses, changed.Addresses) }
+	return slices.ContainsFunc(r.moments[r.now-1].requesting(at.host), hadOthers)
+}
+
+// hasJustChangedPods reports whether the pods of a name have changed within server.maxWait. The webhook does not watch them.
+func (r *run) hasJustChangedPods(at name) bool {
+	podsAt := func(i int) []object {
+		return slices.DeleteFunc(r.moments[i].requesting(at.host), func(o object) bool { return o.Kind != "pod" })
+	}
+	for i := r.now; i > 0 && r.elapsed()-r.moments[i].start < r.Installation.MaxWait+r.reactionTime(); i-- {
+		if !slices.EqualFunc(podsAt(i), podsAt(i-1), func(a, b object) bool { return reflect.DeepEqual(a, b) }) {
+			return true
+		}
+	}
+	return false
 }
 
 // hasOnlyDroppedAddresses reports whether a view drops one object of a name, and all others lack their addresses.
@@ -454,7 +482,11 @@ func (r *run) hasAddressOfChangedService(at name) bool {
 // isDroppedBeforeItsSuccessor reports whether the view drops an object of a name, before external-dns has read its replacement.
 func (r *run) isDroppedBeforeItsSuccessor(at name) bool {
 	unread := func(m moment) bool {
-		return m.has(externalDNSLags) && m.Put != nil && slices.Contains(m.Put.hosts(), at.host)
+		if m.Put == nil || !slices.Contains(m.Put.hosts(), at.host) {
+			return false
+		}
+		seemsBehind := r.Installation.FiltersUnknown && len(m.Put.setIDs()) > 0 // external-dns may not read the annotation's prefix
+		return m.has(externalDNSLags) || seemsBehind
 	}
 	return len(r.moments[r.now].wanted.states[at].Dropped) > 0 && slices.ContainsFunc(r.recent(), unread)
 }
@@ -486,7 +518,10 @@ func (r *run) hasSeveralCNAMEs(at name) bool {
 	hasRivals := func(s *settled) bool {
 		isCNAME := slices.ContainsFunc(s.records[at], func(record backend.RRset) bool { return record.Type == "CNAME" })
 		why := s.states[at].Why
-		return isCNAME && (strings.Contains(why, "a CNAME has one target") || strings.Contains(why, "until that object is deleted"))
+		all := moment{world: s.world}.requesting(at.host)
+		hasOwnSetID := func(o object) bool { return len(o.setIDs()) > 0 }
+		losesSetIDs := !r.Installation.SetIDs && len(all) > 1 && slices.ContainsFunc(all, hasOwnSetID)
+		return isCNAME && (losesSetIDs || strings.Contains(why, "a CNAME has one target") || strings.Contains(why, "until that object is deleted"))
 	}
 	return r.lately(0, func(m moment) bool { return hasRivals(m.actual) || hasRivals(m.wanted) })
 }

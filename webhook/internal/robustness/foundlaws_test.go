@@ -87,6 +87,8 @@ func excludedHistories() map[string]*history {
 	forcesDefault := func(h *history) {
 		h.Installation.DefaultTarget, h.Installation.ForceDefault, h.Exclusion = "198.51.100.240", true, byLabelRule
 	}
+	renamed := ingress("o1", "shop."+parentZone, "lb1.example.net")
+	renamed.Class = internal.Class
 	return map[string]*history{
 		"a route leaves the public listener although its status keeps it": onlyPublishing(policy.Match{Gateways: []string{"infra/outer/http"}}).
 			withObjects(routeOn("outer").onListener("HTTP")).
@@ -164,6 +166,12 @@ func excludedHistories() map[string]*history {
 		"an object that its address excludes gets no default target while it cannot be read": withRules().where(forcesDefault).
 			where(func(h *history) { h.Exclusion = byAddressRule }).withObjects(ingress("o1", www, "10.66.0.1").excluded()).
 			then(forAMinute(begin(forbidden, "ingress"))),
+		"an object gets no default target for an excluded address that it gets while it cannot be read": withRules().where(forcesDefault).
+			where(func(h *history) { h.Exclusion = byAddressRule }).withObjects(ingress("o1", www)).
+			then(forAMinute(begin(forbidden, "ingress")), step{Put: new(ingress("o1", www, "10.66.0.1").excluded()), Wait: time.Minute}),
+		"an object that is dropped as it gets another host leaves its name to the next one": withRules(dropInternal()).
+			withObjects(ingress("o1", www, "lb1.example.net"), ingress("o2", www, "lb2.example.net")).
+			then(begin(externalDNSLags, ""), step{Put: &renamed, Wait: time.Minute}),
 		"a dropped object does not replace the default target": withRules().where(forcesDefault).
 			withObjects(public, ingress("o2", www, "10.1.0.2").excluded()),
 		"the default target of a dropped object is not published for one without an address": withRules().where(forcesDefault).
