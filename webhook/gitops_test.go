@@ -20,6 +20,7 @@ func objectOf(id, annotations, spec string) string {
 		"Ingress": "networking.k8s.io/v1", "Service": "v1", "DNSEndpoint": "externaldns.k8s.io/v1alpha1",
 		"VirtualService": "networking.istio.io/v1", "EnvoyProxy": "gateway.envoyproxy.io/v1alpha1",
 		"ComputeAddress": "compute.cnrm.cloud.google.com/v1beta1", "HelmRelease": "helm.toolkit.fluxcd.io/v2",
+		"TCPIngress": "configuration.konghq.com/v1beta1", "Host": "getambassador.io/v3alpha1",
 	}[parts[0]]
 	if !known {
 		version = "gateway.networking.k8s.io/v1"
@@ -79,6 +80,11 @@ func TestPlanDerivesOrDescribesAddresses(t *testing.T) {
 		"JSON":              {changed: www, flags: "-o=json --address=10.9.9.9", status: 2, want: `"10.9.9.9"|"address of ingress class nginx"`},
 		"named address":     {changed: named, status: 2, want: "address of Gateway net/edge (shop)|!CNAME"},
 		"reserved address":  {changed: named + objectOf("ComputeAddress/net/shop", "", "address: 10.1.1.1"), status: 2, want: " 10.1.1.1 "},
+		"Kong":              {changed: objectOf("TCPIngress/a/db", "", "rules: [{host: db.example.org}]"), status: 2, want: "address of Kong"},
+		"Emissary": {
+			changed: objectOf("Host/a/www", "external-dns.ambassador-service: edge.net", "hostname: www.example.org"),
+			status:  2, want: "address of Service net/edge",
+		},
 		"annotation for the Service": {
 			changed: route + gatewayOf("", "infrastructure: {annotations: {lbipam.cilium.io/ips: 10.1.1.2}}, "), status: 2, want: " 10.1.1.2 ",
 		},

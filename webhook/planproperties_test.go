@@ -18,6 +18,7 @@ func TestPlanShowsProperties(t *testing.T) {
 		"same weight": {config: route53, old: weighted("100"), changed: weighted("100"), want: "Nothing to do"},
 		"invalid":     {config: route53, old: weighted("100"), changed: weighted("256"), status: 3, want: "1 refused"},
 		"proxy":       {config: provider, old: proxied("true"), changed: proxied("false"), status: 2, want: "proxied true → false"},
+		"proxy, once": {config: provider, changed: proxied("false"), flags: "--empty-zones", status: 2, want: "(cloudflare/proxied=false)"},
 		"alias": {
 			config: route53, changed: ingressOf("a/www", "dns/target: a-1.eu-west-1.elb.amazonaws.com", "nginx"), flags: "--empty-zones",
 			status: 2, want: "alias=true|!CNAME",

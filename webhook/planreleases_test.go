@@ -28,3 +28,20 @@ func TestPlanNamesWhatTheLatestReleaseRejects(t *testing.T) {
 		"namespaces": {changed: ingressOf("a/www", "", "nginx"), flags: "-- --namespace=a,b", status: 2, want: "more than one --namespace"},
 	})
 }
+
+func TestPlanWarnsIfTheFlagsOfAProviderChange(t *testing.T) {
+	with := func(flag string) string {
+		provider := "containers: [{name: provider, args: [--provider=cloudflare, --source=empty, --webhook-server, " + flag + "]}, "
+		return tempFile(t, "release.yaml", strings.Replace(renderedRelease, "containers: [", provider, 1))
+	}
+	change := func(flag string) []string {
+		return []string{"-f", "-", "--like=" + with(flag), "--diff=" + with("--cloudflare-proxied")}
+	}
+	wantPlan(t, shop, change("--token=hidden"), 0, "WARNING: the flags of container provider change", "!hidden")
+	wantPlan(t, shop, change("--cloudflare-proxied"), 0, "!flags of container")
+}
+
+func TestPlanNamesTheDeploymentForAHelmRelease(t *testing.T) {
+	file := tempFile(t, "release.yaml", objectOf("HelmRelease/dns/external-dns", "", ""))
+	wantPlan(t, shop, []string{"-f", "-", "--like=" + file}, 1, "--like=deployment/NAME")
+}

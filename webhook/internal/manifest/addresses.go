@@ -100,6 +100,8 @@ func (o *Objects) AssumeAddresses(address func(description string) netip.Addr) {
 			}}, "status", "ingress")
 		case "RouteGroup.zalando.org":
 			assumed = setDefault(u, mappingsWith("ip", []string{of("Skipper")}), "status", "loadBalancer", "routegroup")
+		case "TCPIngress.configuration.konghq.com":
+			assumed = setLoadBalancer(u, of("Kong"))
 		case "Service":
 			assumed = o.assumeServiceAddresses(u, hasPods, of)
 		}

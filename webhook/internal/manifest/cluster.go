@@ -9,6 +9,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/labels"
+
+	"github.com/spokedns/spokedns/webhook/internal/emissary"
 )
 
 // nameLabel is a label of every Namespace, by which listeners of Gateways can select it.
@@ -19,6 +21,7 @@ const nameLabel = "kubernetes.io/metadata.name"
 func (o *Objects) addClusterFields(before *Objects) {
 	o.addNamespaces()
 	o.addIngressGateways()
+	o.addEmissaryServices()
 	o.addGatewayServices()
 	newest, previous := time.Unix(0, 0), map[identity]metav1.Time{}
 	for _, u := range slices.Concat(before.all, o.all) {
@@ -80,6 +83,20 @@ func (o *Objects) addIngressGateways() {
 			_ = unstructured.SetNestedStringMap(service.Object, pods, "spec", "selector") // cannot fail: spec is a mapping
 			o.add(service)
 		}
+	}
+}
+
+// addEmissaryServices adds the Services that Hosts of Emissary name.
+func (o *Objects) addEmissaryServices() {
+	for _, u := range o.OfKind("Host") {
+		namespace, name := emissary.Service(u.GetAnnotations()[emissary.ServiceAnnotation])
+		if name == "" || annotated(u, "target") || o.fieldsOf("Service", namespace, name) != nil {
+			continue
+		}
+		service := newLoadBalancer()
+		service.SetNamespace(namespace)
+		service.SetName(name)
+		o.add(service)
 	}
 }
 

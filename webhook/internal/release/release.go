@@ -38,6 +38,8 @@ func ParseAll(name string, content []byte, namespace string) ([]*Release, error)
 	switch all := find(name, objects); {
 	case len(all) > 0:
 		return all, nil
+	case len(objects.OfKind("HelmRelease", "Application")) > 0:
+		return nil, errors.New("no Deployment there runs external-dns: for a release of Flux or Argo CD, use --like=deployment/NAME")
 	case len(problems) > 0:
 		return nil, fmt.Errorf("must be the output of helm template: %w", problems[0])
 	}
@@ -117,6 +119,21 @@ func (r *Release) webhookIn(file string, pod *corev1.PodSpec) *commandline.Pod {
 		}
 	}
 	return nil
+}
+
+// ProviderFlags returns the arguments of the other containers in the webhook's pod, by their names. These are providers behind the webhook.
+func (r *Release) ProviderFlags() map[string][]string {
+	if r == nil || r.ExternalDNS == nil || r.Webhook == nil {
+		return nil
+	}
+	flags, pod := map[string][]string{}, r.ExternalDNS.Pod
+	for _, c := range slices.Concat(pod.InitContainers, pod.Containers) {
+		isWebhook := slices.Equal(c.Args, r.Webhook.Args)
+		if c.Name != r.ExternalDNS.Container.Name && !isWebhook {
+			flags[c.Name] = c.Args
+		}
+	}
+	return flags
 }
 
 // PathInVolume returns where a file of a container is in the volume of a mount, and whether it is in that volume at all.

@@ -138,9 +138,11 @@ func (s *Simulation) explainDeletion(n *preview.Name) {
 
 // whyGone returns why an object does not request a name that was published for it.
 func (s *Simulation) whyGone(objects claim.Facts, ref claim.Ref) string {
-	switch watched, why := objects.Watched(ref.Kind); {
-	case why == claim.NotWanted && len(s.Configuration().Filters.Sources) > 0:
-		return "is not read without --source=" + claim.Source(ref.Kind)
+	watched, _ := objects.Watched(ref.Kind)
+	source, sources := claim.Source(ref.Kind), s.Configuration().Filters.Sources
+	switch {
+	case source != "" && len(sources) > 0 && !slices.Contains(sources, source):
+		return "is not read without --source=" + source
 	case !watched || objects.ByRef(ref) != nil:
 		return "no longer requests the name"
 	case s.settings.Manifests != nil && s.settings.Earlier == nil:

@@ -178,6 +178,19 @@ func (b *base) markPreexisting(ctx context.Context, p *preview.Plan, current *si
 	return err
 }
 
+// changedProviders returns a warning for each provider that has other flags than in the base. It omits the flags, which can be secret.
+func (b *base) changedProviders(current *release.Release) (warnings []string) {
+	before := b.settings.Release.ProviderFlags()
+	for name, flags := range current.ProviderFlags() {
+		if old, existed := before[name]; existed && !slices.Equal(old, flags) {
+			warnings = append(warnings, "the flags of container "+name+" change, and this plan cannot show the effect. "+
+				"A provider's default, such as --cloudflare-proxied, applies to all its names")
+		}
+	}
+	slices.Sort(warnings)
+	return warnings
+}
+
 // hasMistake reports whether the old manifests have the same mistake. Unrendered manifests do not count, because they hide what changes.
 func (b *base) hasMistake(mistake manifest.Problem) bool {
 	if b.objects == nil {

@@ -141,7 +141,7 @@ func (own *flags) simulate(
 		return nil, nil, err
 	}
 	p.Notes, p.InvalidBase = slices.Concat(old.errors, found.Notes, settings.Notes, p.Notes), len(old.errors) > 0
-	p.Warnings = append(found.Warnings, p.Warnings...)
+	p.Warnings = slices.Concat(found.Warnings, old.changedProviders(settings.Release), p.Warnings)
 	p.SetErrors(found.Errors)
 	return planned, p, nil
 }
