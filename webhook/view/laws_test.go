@@ -8,6 +8,7 @@ import (
 
 	"pgregory.net/rapid"
 	"sigs.k8s.io/external-dns/endpoint"
+	"sigs.k8s.io/external-dns/pkg/apis/externaldns"
 	"sigs.k8s.io/external-dns/plan"
 
 	"github.com/spokedns/spokedns/webhook/policy"
@@ -97,5 +98,19 @@ func TestSecondRunPlansNothing(t *testing.T) {
 				}
 			})
 		})
+	}
+}
+
+func TestAnAddressWaitsForItsReplacementButNotForAnUnmanagedFamily(t *testing.T) {
+	const www, old = "www.example.org", "192.0.2.1"
+	for requested, want := range map[*endpoint.Endpoint][]string{
+		record("CNAME", www, "lb.example.net"): {old},
+		record("AAAA", www, "2001:db8::1"):     nil,
+	} {
+		l := withExistingRecords(t, externaldns.Config{})
+		l.config.ManagedDNSRecordTypes = []string{"A"}
+		l.request(t, a(www, old))
+		l.request(t, requested)
+		l.wantRecord(t, requested.RecordType+" is requested", www, "A", want...)
 	}
 }

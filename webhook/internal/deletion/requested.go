@@ -107,6 +107,21 @@ func (t *Tracker) CheckCreation(c Change) error {
 	return nil
 }
 
+// hasOnlyUnmanagedFamily reports whether the objects of a deleted A record only have IPv6 addresses now, or the reverse, and no other
+// record at the name explains why external-dns omits these. It then does not manage their type, so no replacement will ever be written.
+func (t *Tracker) hasOnlyUnmanagedFamily(d *Candidate, snapshot *zones.Snapshot) bool {
+	requests := func(typ string) bool { return t.requestsRRset(Key{d.View, d.Name, typ, d.SetID}) }
+	if d.excludesType(endpoint.RecordTypeA) || requests(endpoint.RecordTypeA) == requests(endpoint.RecordTypeAAAA) {
+		return false
+	}
+	for _, existing := range snapshot.RRsets(d.viewZone.View, d.Name) {
+		if !slices.Contains(d.types, existing.Type) && zones.OwnerOf(existing) == "" {
+			return false
+		}
+	}
+	return true
+}
+
 // unwrittenReplacement is why a record is kept whose replacement is not among the changes.
 const unwrittenReplacement = "not deleted, because its replacement is not written. " +
 	"Check external-dns's --managed-record-types, and whether the name has records of another owner"
@@ -122,7 +137,7 @@ func (t *Tracker) ReviewChanges(in Input, candidates []*Candidate) (map[Key]Verd
 	refusals, verdicts := r.decide(candidates), map[Key]Verdict{}
 	for _, d := range candidates {
 		v := r.verdict(d)
-		if v.Cause == retention.Replaced {
+		if v.Cause == retention.Replaced && !t.hasOnlyUnmanagedFamily(d, in.Snapshot) {
 			v.Action, v.Reason = Keep, unwrittenReplacement
 		}
 		verdicts[d.Key] = v

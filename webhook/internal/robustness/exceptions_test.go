@@ -521,7 +521,8 @@ func (r *run) hasSeveralCNAMEs(at name) bool {
 		all := moment{world: s.world}.requesting(at.host)
 		hasOwnSetID := func(o object) bool { return len(o.setIDs()) > 0 }
 		losesSetIDs := !r.Installation.SetIDs && len(all) > 1 && slices.ContainsFunc(all, hasOwnSetID)
-		return isCNAME && (losesSetIDs || strings.Contains(why, "a CNAME has one target") || strings.Contains(why, "until that object is deleted"))
+		isConflict := strings.Contains(why, "a CNAME has one target") || strings.Contains(why, "until that object is deleted")
+		return isCNAME && (losesSetIDs || isConflict)
 	}
 	return r.lately(0, func(m moment) bool { return hasRivals(m.actual) || hasRivals(m.wanted) })
 }
