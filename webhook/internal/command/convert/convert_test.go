@@ -142,6 +142,7 @@ func TestConversions(t *testing.T) {
 		"two prefixes": {plain("a", memory) + plain("b", memory+"--annotation-prefix=b.example/"),
 			"NOT CONVERTED: --annotation-prefix"},
 		"a missing setting":   {plain("a", "--provider=aws --aws-profile=a --aws-profile=b"), "NOT CONVERTED|no setting for --aws-profile"},
+		"annotations of Gloo": {plain("a", "--provider=aws --source=gloo-proxy"), "NOT CONVERTED|as webhook-aws-weight"},
 		"a missing file":      {plain("a", "--provider=azure"), "NOT CONVERTED|azure.json cannot be read"},
 		"an unreadable value": {plain("a", memory+"--txt-owner-id=$(ID)"), "NOT CONVERTED|Replace $(ID)"},
 		"an old algorithm": {plain("a", bind+"--rfc2136-tsig-secret=HIDDEN --rfc2136-tsig-secret-alg=hmac-md5"),

@@ -19,7 +19,7 @@ func (in *instance) kindsOf(source string) []string {
 	case "node", "pod", "f5-virtualserver", "f5-transportserver": // external-dns reads no annotations for providers from these
 		return []string{source}
 	case "gloo-proxy":
-		in.prepareUnreadAnnotations(source)
+		in.reportUnreadAnnotations(source)
 		return []string{"proxy"}
 	}
 	kinds := readableKinds(source)
@@ -29,13 +29,15 @@ func (in *instance) kindsOf(source string) []string {
 	return kinds
 }
 
-// prepareUnreadAnnotations adds a step for a source whose objects the webhook does not read. external-dns does not pass on their
+// reportUnreadAnnotations reports a source whose objects the webhook does not read. external-dns does not pass on their
 // annotations for providers.
-func (in *instance) prepareUnreadAnnotations(source string) {
+func (in *instance) reportUnreadAnnotations(source string) {
 	switch in.provider {
 	case "aws":
-		in.prepare("If objects of --source=%s have annotations such as aws-weight, repeat them with the same prefix as webhook-aws-weight. "+
+		in.problem("If objects of --source=%s have annotations such as aws-weight, repeat them with the same prefix as webhook-aws-weight. "+
 			"Otherwise, their names are no longer updated.", source)
+	case "azure":
+		in.problem("The annotation azure-tags has no effect on objects of --source=%s. Use DNSEndpoints for such names.", source)
 	case "cloudflare":
 		in.problem("Annotations such as cloudflare-proxied have no effect on objects of --source=%s. Use DNSEndpoints for such names.", source)
 	}
