@@ -14,6 +14,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/internal/deletion"
+	"github.com/spokedns/spokedns/webhook/internal/intree"
 	"github.com/spokedns/spokedns/webhook/internal/retention"
 	"github.com/spokedns/spokedns/webhook/internal/work"
 	"github.com/spokedns/spokedns/webhook/internal/zones"
@@ -101,7 +102,7 @@ type Record struct {
 
 // RecordOf returns the Record for an RRset.
 func RecordOf(r backend.RRset) Record {
-	return Record{r.Type, r.SetID, int64(r.TTL / time.Second), r.Values, r.Attrs}
+	return Record{r.Type, r.SetID, int64(r.TTL / time.Second), r.Values, intree.WithCurrentNames(r.Attrs)}
 }
 
 // recordOfEndpoint returns the Record for an endpoint. setID is its set identifier without the view.
@@ -116,6 +117,7 @@ func recordOfEndpoint(e *endpoint.Endpoint, setID string) Record {
 		}
 		r.Properties[p.Name] = p.Value
 	}
+	r.Properties = intree.WithCurrentNames(r.Properties)
 	return r
 }
 

@@ -1,7 +1,11 @@
 // Package intree describes the properties of the providers that are built into external-dns.
 package intree
 
-import "strings"
+import (
+	"cmp"
+	"maps"
+	"strings"
+)
 
 // CloudflareAnnotation is in the names of Cloudflare's properties before external-dns v0.24, which are those of the annotations.
 const CloudflareAnnotation = "/cloudflare-"
@@ -19,4 +23,16 @@ func ProviderOf(property string) string {
 		return "scaleway"
 	}
 	return ""
+}
+
+// WithCurrentNames returns a copy of properties in which those for Cloudflare only have the name that they have since v0.24.
+func WithCurrentNames(properties map[string]string) map[string]string {
+	current := maps.Clone(properties)
+	for name, value := range properties {
+		if _, attribute, isOlder := strings.Cut(name, CloudflareAnnotation); isOlder {
+			delete(current, name)
+			current["cloudflare/"+attribute] = cmp.Or(properties["cloudflare/"+attribute], value)
+		}
+	}
+	return current
 }

@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/internal/intree"
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
@@ -59,22 +58,13 @@ func differences(before, after view.Record) (all []string) {
 	both := map[string]string{}
 	maps.Copy(both, before.Properties)
 	maps.Copy(both, after.Properties)
-	for _, name := range propertyNames(both) {
+	for _, name := range slices.Sorted(maps.Keys(both)) {
 		old, planned := property(before, name), property(after, name)
 		if old != planned {
 			all = append(all, name+" "+old+" → "+planned)
 		}
 	}
 	return all
-}
-
-// propertyNames returns the sorted names of properties, without those that only repeat another one for older providers.
-func propertyNames(properties map[string]string) []string {
-	return slices.DeleteFunc(slices.Sorted(maps.Keys(properties)), func(name string) bool {
-		_, attribute, isOlderName := strings.Cut(name, intree.CloudflareAnnotation)
-		value, hasNewerName := properties["cloudflare/"+attribute]
-		return isOlderName && hasNewerName && value == properties[name]
-	})
 }
 
 // ttl describes the TTL of a record. With 0, the DNS service chooses it.
@@ -101,7 +91,7 @@ func property(r view.Record, name string) string {
 func values(records []view.Record) string {
 	var parts []string
 	for _, r := range records {
-		parts = append(parts, describe(r, propertyNames(r.Properties)))
+		parts = append(parts, describe(r, slices.Sorted(maps.Keys(r.Properties))))
 	}
 	return strings.Join(parts, ", ")
 }
