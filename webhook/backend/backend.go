@@ -122,6 +122,13 @@ type Adjuster interface {
 	Adjust(ctx context.Context, zone string, sets []RRset) ([]RRset, error)
 }
 
+// Refresher is implemented by backends whose List can return a cached listing, which lacks the latest changes of other writers.
+type Refresher interface {
+	// Refresh makes the next List show these RRsets as the service has them now, whether they exist or not, with all set identifiers.
+	// Without keys, it does so for the whole zone. It makes no request if List does not use a cache.
+	Refresh(ctx context.Context, zone string, keys []Key) error
+}
+
 // ZoneFinder is implemented by backends whose service has a list of its zones.
 type ZoneFinder interface {
 	// FindZones returns the zones that the settings allow and whose names are selected. It never returns a partial list.
