@@ -52,7 +52,12 @@ alerts:
     expr: 'max by (view, reason) (spokedns_names_left_alone{ {{- $of -}} }) > 0'
     for: 15m
     severity: warning
-    summary: '{{ "{{ $value }}" }} names of view {{ "{{ $labels.view }}" }} have wrong records, which external-dns does not own and so does not update: {{ "{{ $labels.reason }}" }}.'
+    summary: '{{ "{{ $value }}" }} names of view {{ "{{ $labels.view }}" }} have records that external-dns does not own and so does not update: {{ "{{ $labels.reason }}" }}.'
+  - alert: SpokednsOwnerSilent
+    expr: 'max by (view, zone, owner) (spokedns_silent_owner_names{ {{- $of -}} }) > 0'
+    for: 30m
+    severity: warning
+    summary: 'Owner {{ "{{ $labels.owner }}" }} has been silent for a day, and still has {{ "{{ $value }}" }} names in zone {{ "{{ $labels.zone }}" }} of view {{ "{{ $labels.view }}" }}. Whoever gets their addresses next can answer for them.'
   - alert: SpokednsNamesFailing
     expr: 'max by (view) (spokedns_names_failing{ {{- $of -}} }) > 0'
     for: 10m

@@ -131,6 +131,10 @@ externalDNS:
   # Replacement for the asterisk in the names of ownership records. With wildcardLabel of backend etcd, it must be neither "any"
   # nor that label.
   txtWildcardReplacement: any
+  # Secret whose entry "key" encrypts the ownership records, so that the zones do not show namespaces: 32 bytes, or their Base64 form.
+  # external-dns and the webhook both get it. Use one key for all clusters of a zone.
+  # @schema {pattern: "^[a-z0-9.-]*$"}
+  txtEncryptSecret: ""
   # Record types that external-dns manages.
   # @schema {minItems: 1, uniqueItems: true, items: {type: string, enum: [A, AAAA, CNAME, MX, NAPTR, NS, PTR, SRV, TXT]}}
   managedRecordTypes: [A, AAAA, CNAME]

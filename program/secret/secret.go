@@ -13,7 +13,7 @@ const Hidden = "(redacted)"
 // files, flags and environment variables: clientSecret, --client-secret, CLIENT_SECRET.
 func Named(name string) bool {
 	name = strings.ToLower(strings.NewReplacer("-", "", "_", "").Replace(name))
-	suffixes := []string{"password", "secret", "token", "apikey", "secretkey", "privatekey"}
+	suffixes := []string{"password", "secret", "token", "apikey", "secretkey", "privatekey", "aeskey"}
 	return slices.ContainsFunc(suffixes, func(suffix string) bool { return strings.HasSuffix(name, suffix) })
 }
 

@@ -48,18 +48,21 @@ func (f *File) Consistent() error {
 	if on := f.Overrides.Share; on != nil && *on {
 		f.sharing("overrides.share", &errs)
 	}
+	if f.Heartbeat { // without kubernetes.enabled, the webhook only warns, because doctor --no-kubernetes must accept the same file
+		f.sharing("heartbeat", &errs)
+	}
 	if f.Names.Fenced() && !f.Kubernetes.Enabled {
 		errs.Add("names", "", "requires kubernetes.enabled, because external-dns reports only one of the objects that request a name")
 	}
 	return errors.Join(errs...)
 }
 
-// sharing reports settings that are required if the given field makes clusters share names.
+// sharing reports settings that are required if the given field makes clusters share names or write heartbeats.
 func (f *File) sharing(field string, errs *setting.Errors) {
 	switch {
 	case f.ExternalDNS.Registry != "txt":
 		errs.Add(field, "",
-			"requires externalDNS.registry txt, and external-dns with --registry=txt: shared names use its ownership records")
+			"requires externalDNS.registry txt, and external-dns with --registry=txt: clusters recognize each other by its ownership records")
 	case f.ExternalDNS.TXTOwnerID == "default":
 		errs.Add(field, "",
 			"requires externalDNS.txtOwnerID, and external-dns with --txt-owner-id: the ID must be unique, "+

@@ -22,6 +22,7 @@ type Config struct {
 	TXTPrefix              string `yaml:"txtPrefix" placeholder:"TEXT" help:"The --txt-prefix of external-dns."`
 	TXTSuffix              string `yaml:"txtSuffix" placeholder:"TEXT" help:"The --txt-suffix of external-dns."`
 	TXTWildcardReplacement string `yaml:"txtWildcardReplacement" placeholder:"LABEL" help:"The --txt-wildcard-replacement of external-dns."`
+	TXTEncryptAESKey       string `yaml:"txtEncryptAESKey" name:"txt-encrypt-aes-key" placeholder:"KEY" help:"The --txt-encrypt-aes-key of external-dns, if it encrypts ownership records. Both programs read it from the same environment variable."`
 	Namespace              string `yaml:"namespace" placeholder:"NAME" help:"The --namespace of external-dns. Records for objects in other namespaces are then not deleted, unless external-dns has requested them: another external-dns with the same owner ID may own them."`
 }
 
@@ -37,6 +38,10 @@ func (c Config) Validate() error {
 	if c.TXTPrefix != "" && c.TXTSuffix != "" {
 		errs.Add("txtSuffix", c.TXTSuffix, "external-dns takes txtPrefix or txtSuffix, not both")
 	}
+	if c.TXTEncryptAESKey != "" && parseKey(c.TXTEncryptAESKey) == "" {
+		errs.Add("txtEncryptAESKey", "", fmt.Sprintf("has %d bytes; must be 32 bytes, or their Base64 form, as in external-dns",
+			len(c.TXTEncryptAESKey)))
+	}
 	if c.Namespace != "" && len(validation.IsDNS1123Label(c.Namespace)) > 0 {
 		errs.Add("namespace", c.Namespace, "must be the name of a namespace: lower-case letters, digits and hyphens")
 	}
@@ -47,6 +52,7 @@ func (c Config) Validate() error {
 type Registry struct {
 	kind, owner string
 	namespace   string // "" for all namespaces
+	key         string // for encrypted ownership records; "" if there is none
 	names       mapper.AffixNameMapper
 	affixes     unique.Handle[affixes] // only set for the kind "txt"
 	untyped     affix                  // see UntypedTextName
@@ -62,6 +68,7 @@ func New(c Config) Registry {
 	r := Registry{
 		kind: c.Registry, owner: c.TXTOwnerID, namespace: c.Namespace, wildcard: strings.ToLower(c.TXTWildcardReplacement),
 		names:      mapper.NewAffixNameMapper(c.TXTPrefix, c.TXTSuffix, c.TXTWildcardReplacement),
+		key:        parseKey(c.TXTEncryptAESKey),
 		untyped:    untyped,
 		underscore: strings.Contains(untyped.before+untyped.after, "_"),
 		longest:    len(c.TXTPrefix+c.TXTSuffix) + len("-naptr") + len(c.TXTWildcardReplacement),

@@ -72,7 +72,7 @@ func breakAtDots(host string) template.HTML {
 func render(w io.Writer, source string, now time.Time, page any) error {
 	t, err := look.Page(source, now, template.FuncMap{
 		"mark": mark, "states": view.States, "kubectl": Kubectl, "part": part, "path": url.PathEscape,
-		"brief": brief, "doing": doing, "word": word, "host": breakAtDots, "settings": settings,
+		"brief": brief, "doing": doing, "word": word, "host": breakAtDots, "settings": settings, "ownerMark": ownerMark,
 	})
 	if err != nil {
 		return err
@@ -98,6 +98,16 @@ func mark(s view.State) string {
 		return good
 	}
 	return ""
+}
+
+// ownerMark returns the color of an owner's state.
+func ownerMark(s view.OwnerState) string {
+	return map[view.OwnerState]string{view.OwnerRunning: good, view.OwnerLate: other, view.OwnerSilent: bad}[s]
+}
+
+// ShowsOwners reports whether there is more to say about owners than that all names are this cluster's.
+func (a All) ShowsOwners() bool {
+	return a.Query.Owner != "" || slices.ContainsFunc(a.Owners, func(o view.Owner) bool { return !o.Own || o.State != view.OwnerUnknown })
 }
 
 // word returns the text that users see for a state. JSON and URLs keep the state's own value, for compatibility.
@@ -155,6 +165,7 @@ func (a All) Link(key, value string) string {
 	q := url.Values{}
 	for k, v := range map[string]string{
 		"q": a.Query.Text, "view": a.Query.View, "zone": a.Query.Zone, "state": string(a.Query.State), "namespace": a.Query.Namespace,
+		"owner": a.Query.Owner,
 	} {
 		if v != "" {
 			q.Set(k, v)

@@ -250,6 +250,8 @@ func query(given url.Values) (q view.Query, err error) {
 			}
 		case "namespace":
 			q.Namespace = value
+		case "owner":
+			q.Owner = value
 		case "after":
 			q.After = value
 		case "state":
@@ -261,7 +263,7 @@ func query(given url.Values) (q view.Query, err error) {
 				return q, fmt.Errorf("limit: %q: must be a number from 1 to %d", value, maxNames)
 			}
 		default:
-			return q, fmt.Errorf("%q: must be q, view, zone, state, namespace, after or limit", key)
+			return q, fmt.Errorf("%q: must be q, view, zone, state, namespace, owner, after or limit", key)
 		}
 	}
 	return q, nil

@@ -185,11 +185,10 @@ func (r *run) checkBaseHost(name string) {
 	if owner == nil {
 		return
 	}
-	excepted := func(p permission) bool { return p.certain && pattern.Any(p.underscored, name) }
 	for i := range r.requests {
 		switch req := &r.requests[i]; {
 		case req.refused || req.claim.Namespace == owner.claim.Namespace || r.mayShare(owner.claim.Namespace, req.claim.Namespace, name):
-		case slices.ContainsFunc(r.permissionsOf(req.claim.Namespace), excepted):
+		case r.hasOwnGrant(req.claim.Namespace, name):
 		case owner.uncertain != "":
 			req.uncertain = cmp.Or(req.uncertain, owner.uncertain)
 		default:
@@ -257,9 +256,8 @@ func (r *run) checkExclusive(host string) {
 		return
 	}
 	current := r.currentOwner(host)
-	unreadable := func(v view) bool { return r.covers(&v, host) && r.isUnreadable(&v, host) }
-	if i := slices.IndexFunc(r.policy.views, unreadable); i >= 0 && current == nil {
-		r.markUncertain("its owner may be in the zone of view " + r.policy.names[i] + ", which cannot be read")
+	if why := r.whyOwnerIsUnknown(host); why != "" && current == nil {
+		r.markUncertain(why)
 		return
 	}
 	owner = cmp.Or(current, owner)
@@ -278,6 +276,20 @@ func (r *run) checkExclusive(host string) {
 			r.refuse(req, owner.claim, host)
 		}
 	}
+}
+
+// whyOwnerIsUnknown returns why a host may be published for a namespace that currentOwner does not find, or "".
+func (r *run) whyOwnerIsUnknown(host string) string {
+	for i := range r.policy.views {
+		switch v := &r.policy.views[i]; {
+		case !r.covers(v, host):
+		case r.isUnreadable(v, host):
+			return "its owner may be in the zone of view " + v.name + ", which cannot be read"
+		case r.facts.Encrypted != nil && r.facts.Encrypted(v.name, host):
+			return "several namespaces request the name, and the webhook has no key for its encrypted ownership record: run `webhook doctor`"
+		}
+	}
+	return ""
 }
 
 // oldest returns the oldest request that is not refused and for which among returns true.

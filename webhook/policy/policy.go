@@ -101,6 +101,9 @@ type Facts struct {
 	Published func(view, name string) []*endpoint.Endpoint
 	// Object returns the object for which a record of the view is published, such as "ingress/shop/front". nil: all are unknown.
 	Object func(view, name, typ string) (object string, known bool)
+	// Encrypted reports whether Object lacks the objects of a name, because its ownership records are encrypted. nil: none is.
+	Encrypted func(view, name string) bool
+
 	// NamespaceLabels returns the labels of a namespace, and whether they are known. nil: all are unknown.
 	NamespaceLabels func(namespace string) (labels map[string]string, known bool)
 	// IngressClasses are those of the cluster; nil: they cannot be read. If the class of an Ingress is missing, it may be misspelt. Many

@@ -62,6 +62,7 @@ type adjusting struct {
 	in       *request
 	known    policy.Facts // the same for all decisions of this Adjust
 	snapshot *zones.Snapshot
+	others   *otherClusters // nil if there are none
 	round    *decisionRound
 	compare  bool // whether the existing records are compared with the requested ones
 
@@ -91,7 +92,7 @@ func (p *Provider) adjust(ctx context.Context, in *request, respond func([]*endp
 	names := in.len + len(withoutAddress)
 	a := &adjusting{
 		Provider: p, snapshot: snapshot, round: p.decisionLog.newRound(names), requested: make([]deletion.Key, 0, names),
-		in: in, known: p.facts(claims, snapshot),
+		in: in, known: p.facts(claims, snapshot), others: p.otherClustersIn(snapshot),
 		policies: p.lastSharePolicies(snapshot),
 		compare:  p.config.Thorough || p.ownershipMismatches.comparisonDue(names, time.Now()),
 	}
@@ -143,9 +144,11 @@ func (a *adjusting) decide(ctx context.Context, parts iter.Seq[requestPart], res
 			return errors.Join(failed, err)
 		}
 	}
-	a.setResult(&result{
+	decided := &result{
 		siteTargets: a.siteTargetsOf(a.special, a.snapshot), shares: a.policies, unpublished: a.unpublishedOf(a.special, a.refused),
-	})
+	}
+	a.others.addTo(ctx, decided)
+	a.setResult(decided)
 	a.round.end(ctx, a.log, a.config.Metrics)
 	if a.config.Refused != nil {
 		a.config.Refused(ctx, refusalsOf(a.special))
@@ -188,7 +191,7 @@ func (a *adjusting) publish(ctx context.Context, decided []*endpoint.Endpoint, l
 	out, notOwned := a.withoutRefused(out, a.snapshot)
 	a.refused = append(append(append(a.refused, rejected...), notStorable...), notOwned...)
 	if a.compare {
-		differences, err := a.findDifferences(out, a.snapshot)
+		differences, err := a.findDifferences(out)
 		if err != nil {
 			return err
 		}
@@ -212,6 +215,9 @@ func (a *adjusting) publish(ctx context.Context, decided []*endpoint.Endpoint, l
 func (a *adjusting) conclude(ctx context.Context) []Notice {
 	a.decisionLog.logRefusals(ctx, a.log, a.config.Metrics, a.refused)
 	notices := append(noticesOf(a.special, a.outside, a.round.dropped), noticesOfRefusals(a.refused)...)
+	if a.others != nil {
+		notices = append(notices, a.others.sortedNotices()...)
+	}
 	if a.compare {
 		notices = append(notices, a.ownershipMismatches.report(ctx, a.log, a.config.Metrics, a.config.Registry, a.differences, a.snapshot)...)
 	}
@@ -221,7 +227,7 @@ func (a *adjusting) conclude(ctx context.Context) []Notice {
 func (p *Provider) facts(claims claim.Facts, snapshot *zones.Snapshot) policy.Facts {
 	facts := policy.Facts{
 		Claims: claims, Site: p.config.Site, Addresses: p.config.Addresses, Check: p.config.Check, Ready: p.config.Ready,
-		Published: p.keepable(snapshot), NamespaceLabels: p.config.NamespaceLabels,
+		Published: p.keepable(snapshot), Encrypted: snapshot.HasEncryptedOwner, NamespaceLabels: p.config.NamespaceLabels,
 		Covers: func(view, name string) bool {
 			zone, _ := snapshot.Zoning.ZoneOf(p.views.ByName[view], name)
 			return zone != ""

@@ -76,6 +76,8 @@ func (p *Provider) apply(ctx context.Context, parts iter.Seq2[*plan.Changes, err
 		}
 		entries = p.withoutMade(entries, snapshot)
 	}
+	snapshot, outdated := p.refreshedFor(ctx, entries, snapshot)
+	p.refuseNamesOfOthers(entries, snapshot, outdated)
 	return true, p.carryOut(ctx, entries, snapshot, true) // err is ignored: the last snapshot is sufficient to compare with
 }
 
@@ -158,7 +160,7 @@ func (p *Provider) runJob(ctx context.Context, j *job, zone *share.Zone, out *ou
 		}
 		changes := make([]backend.Change, len(part))
 		for i, x := range part {
-			changes[i] = backend.Change{Old: x.old, New: x.new, Unit: x.unit, Guard: x.guard}
+			changes[i] = backend.Change{Old: zones.Stored(x.old), New: x.new, Unit: x.unit, Guard: x.guard}
 		}
 		start := time.Now()
 		err := work.Caught(func() error {
@@ -232,13 +234,13 @@ func (x *entry) values() []string {
 	if r == nil {
 		return nil
 	}
-	return r.Values
+	return zones.Stored(r).Values
 }
 
 func (x *entry) logAttributes() []any {
 	attributes := []any{"view", x.view.Name, "zone", x.zone, "op", x.op(), "record", x.key.String(), "values", x.values()}
 	if x.old != nil && x.new != nil {
-		return append(attributes, "old", x.old.Values)
+		return append(attributes, "old", zones.Stored(x.old).Values)
 	}
 	return attributes
 }

@@ -26,6 +26,7 @@ type entry struct {
 	unit      string
 	owner     string // the owner label, if there is one
 	object    string // the resource label of a deleted record, if there is one: the object for which it was published
+	namespace string // that of the object that requests the record; only set with names.exclusive
 	takenOver bool   // external-dns took ownership of the record after another program had created it
 	registry  bool   // the RRset is an ownership record, or a TXT record of package share
 	removed   bool   // external-dns requests to delete the RRset; new may be set, too
@@ -33,7 +34,12 @@ type entry struct {
 	kept      bool   // the change is postponed; see errPostponed and withoutConflicts
 	guard     bool   // see backend.Change
 	why       string // the reason for the change, if it does not follow from the rules
-	notOwned  error  // why external-dns must not change the RRset, if external-dns cannot know that (--registry=crd)
+	notOwned  error  // why external-dns must not change the RRset, if external-dns cannot know that
+}
+
+// createsRecord reports whether the change is valid, and creates a record other than an ownership record.
+func (x *entry) createsRecord() bool {
+	return x.refused == nil && x.old == nil && x.new != nil && !x.registry
 }
 
 func (x *entry) op() string {
@@ -49,7 +55,7 @@ func (x *entry) op() string {
 // changesNothing reports whether the record is not changed: its deletion is postponed, or it already has its new state. With
 // --migrate-from-txt-owner, external-dns requests such updates of all its records.
 func (x *entry) changesNothing() bool {
-	return x.kept || x.old != nil && x.old.Same(x.new) && (x.new.TTL == 0 || x.old.TTL == x.new.TTL)
+	return x.kept || x.old != nil && zones.Stored(x.old).Same(x.new) && (x.new.TTL == 0 || x.old.TTL == x.new.TTL)
 }
 
 // rrsetKey is an RRset of a view.
@@ -125,6 +131,9 @@ func (in *intake) add(e *endpoint.Endpoint, as role) {
 	setClone(&x.unit, unitOf(e, r.Name))
 	if owner := e.Labels[endpoint.OwnerLabelKey]; owner != "" {
 		setClone(&x.owner, owner)
+	}
+	if as == roleNew && in.provider.config.Policy.Exclusive() {
+		setClone(&x.namespace, ownership.Namespace(e.Labels[endpoint.ResourceLabelKey]))
 	}
 	if as == roleDeleted {
 		x.takenOver = x.takenOver || e.Labels[ownership.TakenOver] != ""

@@ -38,7 +38,7 @@ func (a *adjusting) recordsToKeep(ctx context.Context, began time.Time) (endpoin
 		return nil, nil, err
 	}
 	a.describe(candidates)
-	a.review(candidates, a.in, a.known)
+	a.review(ctx, candidates, a.in, a.known, a.snapshot)
 	reviewed, refusals := a.deletions.ReviewUnrequested(in, candidates)
 	a.reportRefusals(ctx, refusals)
 	for _, k := range reviewed {
@@ -102,7 +102,7 @@ func (p *Provider) checkDeletions(ctx context.Context, j *job, hasOwnership func
 	if p.config.Claims != nil {
 		claims = p.config.Claims.Snapshot()
 	}
-	p.review(undecided, &request{registry: p.config.Registry}, p.facts(claims, snapshot))
+	p.review(ctx, undecided, &request{registry: p.config.Registry}, p.facts(claims, snapshot), snapshot)
 	verdicts, refusals := p.deletions.ReviewChanges(p.deletionInput(snapshot), candidates)
 	p.reportRefusals(ctx, refusals)
 	reported := false

@@ -80,6 +80,13 @@ func (p *Provider) isOwnID(owner string) bool {
 	return p.externalDNS.owners[owner]
 }
 
+// knowsOwnID reports whether the owner ID of external-dns is configured, or external-dns has used it.
+func (p *Provider) knowsOwnID() bool {
+	p.externalDNS.mu.RLock()
+	defer p.externalDNS.mu.RUnlock()
+	return p.config.Registry.Owner() != "default" || len(p.externalDNS.owners) > 0
+}
+
 // notes returns the problems with the owner IDs that external-dns uses.
 func (o *externalDNSProcess) notes() (notes []string) {
 	o.mu.RLock()

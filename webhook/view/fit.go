@@ -10,6 +10,7 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/internal/deletion"
+	"github.com/spokedns/spokedns/webhook/internal/exclusive"
 	"github.com/spokedns/spokedns/webhook/internal/work"
 	"github.com/spokedns/spokedns/webhook/internal/zones"
 )
@@ -123,6 +124,10 @@ func (a *adjusting) fit(e *endpoint.Endpoint, requested func() map[deletion.Key]
 	}
 	if err == nil {
 		err = a.policies.sharedByOthers(v, r.Name, snapshot)
+	}
+	if err == nil && a.others != nil {
+		record := exclusive.Record{Key: r.Key, View: v.Name, IsShared: a.policies[v.Name][r.Name].Share}
+		err = a.others.checkRequested(record, e.Labels[endpoint.ResourceLabelKey])
 	}
 	if err == nil {
 		r.TTL = v.ClampAdjusted(r.TTL)

@@ -21,6 +21,7 @@ type Query struct {
 	Zone      string // the canonical name of a zone
 	State     State
 	Namespace string // the namespace of an object that requests the name, or for which the name was published
+	Owner     string // an owner ID that has records of the name
 	After     string // the last host name of the previous page
 	Limit     int    // host names per page; the default is DefaultLimit
 }
@@ -37,6 +38,7 @@ type Listing struct {
 	All    map[State]int `json:"all"`            // number of all names in each state
 	Names  []Name        `json:"names"`          // sorted by host, and in the order of the views
 	Next   string        `json:"next,omitempty"` // Query.After of the next page
+	Owners []Owner       `json:"owners"`         // of the zones that Query.View and Query.Zone select
 }
 
 // Names returns a page of the names that match a query.
@@ -61,7 +63,7 @@ func (p *Provider) Names(q Query) Listing {
 	}
 	chosen.cut()
 	out := Listing{
-		At: now, Found: chosen.found, Before: chosen.before,
+		At: now, Found: chosen.found, Before: chosen.before, Owners: k.owners(&q),
 		States: map[State]int{}, All: map[State]int{}, Names: make([]Name, len(chosen.names)),
 	}
 	for i, n := range total {
@@ -130,6 +132,8 @@ func (p *page) cut() {
 func (k *knowledge) fits(n *listed, q *Query, named map[string]bool) bool {
 	switch {
 	case q.View != "" && n.View.Name != q.View, q.Zone != "" && n.Zone != q.Zone, q.Text != "" && !strings.Contains(n.host, q.Text):
+		return false
+	case q.Owner != "" && !k.hasOwner(n, q.Owner):
 		return false
 	case q.Namespace == "" || named[n.host]:
 		return true

@@ -30,6 +30,7 @@ type Metrics struct {
 	failover        *prometheus.HistogramVec
 	left            *prometheus.GaugeVec
 	leftAlone       *prometheus.GaugeVec
+	silentOwners    *prometheus.GaugeVec
 	calls           *calls
 }
 
@@ -82,8 +83,9 @@ func NewMetrics(reg prometheus.Registerer) *Metrics {
 		failover:  histogram("failover_duration_seconds", "Time of updating the names to a site's new address."),
 		left: gauge("failover_records_left",
 			"Records that still had a former address after the last update, because their owner or prefix does not match externalDNS."),
-		leftAlone: gauge("names_left_alone", "Names with outdated records that external-dns does not own, by reason.", "view", "reason"),
-		success:   gauge("last_success_timestamp_seconds", "When an operation last succeeded, in Unix time.", "operation"),
+		leftAlone:    gauge("names_left_alone", "Requested names with records that external-dns does not own, by reason.", "view", "reason"),
+		silentOwners: gauge("silent_owner_names", "Names of an owner that has written no heartbeat for a day.", "view", "zone", "owner"),
+		success:      gauge("last_success_timestamp_seconds", "When an operation last succeeded, in Unix time.", "operation"),
 	}
 	for _, result := range []string{"success", "error", "put_off"} {
 		m.failovers.WithLabelValues(result) // Prometheus sees the first failover as an increase only if the series begins at 0
@@ -93,7 +95,7 @@ func NewMetrics(reg prometheus.Registerer) *Metrics {
 
 // Forget resets the metrics about the last synchronization, because another replica is the leader now.
 func (m *Metrics) Forget() {
-	for _, g := range []*prometheus.GaugeVec{m.decisions, m.refusedNow, m.failing, m.leftAlone, m.left} {
+	for _, g := range []*prometheus.GaugeVec{m.decisions, m.refusedNow, m.failing, m.leftAlone, m.left, m.silentOwners} {
 		g.Reset()
 	}
 }

@@ -31,7 +31,7 @@ const (
 	Held      State = "held"      // its records are kept unchanged, because required information is unavailable
 	Refused   State = "refused"   // its namespace is not allowed to use it, or the view cannot store its records
 	Failed    State = "failed"    // its last change failed, or its deletion is blocked
-	LeftAlone State = "left"      // its records are outdated, and external-dns does not own them
+	LeftAlone State = "left"      // external-dns does not own its records, which are outdated or another cluster's
 	Dropped   State = "dropped"   // a rule excludes it from the view
 	Unasked   State = "unasked"   // an object requests it, but external-dns does not
 	Leaving   State = "leaving"   // its deletion is pending: external-dns published it and no longer requests it
@@ -251,6 +251,9 @@ func (k *knowledge) name(v *zones.View, zone, host string) Name {
 	if n.State == Published && n.Owner != "" && len(n.Parts) == 0 && k.config.Registry.Doubts(n.Owner) {
 		n.Why = strings.TrimPrefix(n.Why+"; only the external-dns with the owner ID "+n.Owner+" updates it. "+
 			"If that no longer runs, use `webhook takeover --from-owner="+n.Owner+"`", "; ")
+	}
+	if why := k.result.Load().contested[hostKey{v.Name, host}]; why != "" {
+		n.Doubts = append(slices.Clip(n.Doubts), why)
 	}
 	slices.SortFunc(n.Records, Record.Compare)
 	return n

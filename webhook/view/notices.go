@@ -12,7 +12,7 @@ type Notice struct {
 	Object     claim.Ref
 	View, Host string
 	// State is Held, Refused, LeftAlone or Dropped. It is Published if settings of the object are ignored, Unasked if Host is in no zone,
-	// and Leaving if the rules exclude a record that is not deleted.
+	// Leaving if the rules exclude a record that is not deleted, and Foreign if another cluster has a name that is published.
 	State State
 	Why   string
 }

@@ -77,11 +77,11 @@ func (d *difference) state(seed maphash.Seed) uint64 {
 }
 
 // findDifferences compares what external-dns requests with the existing records.
-func (p *Provider) findDifferences(out []*endpoint.Endpoint, snapshot *zones.Snapshot) ([]difference, error) {
+func (a *adjusting) findDifferences(out []*endpoint.Endpoint) ([]difference, error) {
 	found := make([][]difference, work.Chunks(len(out)))
 	err := work.InChunks(len(out), func(chunk, from, to int) {
 		for _, e := range out[from:to] {
-			if d, differs := p.differenceOf(e, snapshot); differs {
+			if d, differs := a.differenceOf(e); differs {
 				found[chunk] = append(found[chunk], d)
 			}
 		}
@@ -89,11 +89,14 @@ func (p *Provider) findDifferences(out []*endpoint.Endpoint, snapshot *zones.Sna
 	return slices.Concat(found...), err
 }
 
-// differenceOf compares a requested record with the existing records of its name.
-func (p *Provider) differenceOf(e *endpoint.Endpoint, snapshot *zones.Snapshot) (d difference, differs bool) {
+// differenceOf compares a requested record with the existing records of its name. A record of another cluster differs even if it has the
+// same values, as all names behind one hub have.
+func (a *adjusting) differenceOf(e *endpoint.Endpoint) (d difference, differs bool) {
+	p, snapshot := a.Provider, a.snapshot
 	v, setID, _ := p.views.ViewOf(e.SetIdentifier)
 	key := backend.Key{Name: e.DNSName, Type: e.RecordType, SetID: setID}
-	if snapshot.HasValues(v, key, e.Targets) {
+	isOfOther := a.others.owns(v, key)
+	if !isOfOther && snapshot.HasValues(v, key, e.Targets) {
 		return d, false // a shortcut for nearly all records, because Published allocates memory
 	}
 	published := snapshot.Published(v.Name, e.DNSName)
@@ -104,7 +107,7 @@ func (p *Provider) differenceOf(e *endpoint.Endpoint, snapshot *zones.Snapshot) 
 	for _, s := range published {
 		switch {
 		case s.SetIdentifier != e.SetIdentifier:
-		case s.RecordType == e.RecordType && s.Targets.Same(e.Targets):
+		case s.RecordType == e.RecordType && s.Targets.Same(e.Targets) && !isOfOther:
 			return d, false
 		case replaces(s.RecordType, e.RecordType), replaces(e.RecordType, s.RecordType):
 			d.existing = s
@@ -186,6 +189,9 @@ func (d *difference) explain(snapshot *zones.Snapshot, r ownership.Registry) (re
 	reason, _ = mismatchReason(text, true, false)
 	why = fmt.Sprintf("external-dns creates no %[1]s record beside the %[2]s record, which it does not own. "+
 		"If %[1]s is in its --managed-record-types, delete the %[2]s record or choose another name", d.requestedType, d.existing.RecordType)
+	if text != nil {
+		why = fmt.Sprintf("ownership record %s names owner %q. %s", text.Name, zones.OwnerOf(text), why)
+	}
 	return reason, why, nil
 }
 
@@ -203,7 +209,8 @@ func mismatchReason(text *backend.RRset, matches, restored bool) (reason, why st
 			"Otherwise, run `webhook takeover --from-owner=ID`", text.Name, zones.OwnerOf(text))
 	}
 	return "another owner or prefix", fmt.Sprintf("ownership record %s names owner %q. "+
-		"external-dns only updates records that match its own --txt-owner-id and --txt-prefix: compare both", text.Name, zones.OwnerOf(text))
+		"external-dns only updates records that match its own --txt-owner-id and --txt-prefix: compare both. If that is another cluster, "+
+		"choose another name. If it no longer runs, use `webhook takeover --from-owner=%[2]s`", text.Name, zones.OwnerOf(text))
 }
 
 // forgetRequested removes the records that external-dns requests to write, because it owns them.
@@ -240,6 +247,8 @@ func (p *Provider) Notes() []string {
 	notes = append(notes, p.watches.Notes()...)
 	notes = append(notes, p.decisionLog.notes()...)
 	notes = append(notes, p.externalDNS.notes()...)
+	notes = append(notes, p.heartbeats.notes()...)
+	notes = append(notes, p.contestedNotes()...)
 	notes = append(notes, p.leftOverNotes()...)
 	notes = append(notes, p.zonelessNotes()...)
 	if outdated := p.DomainFilterOutdated(); outdated != "" {

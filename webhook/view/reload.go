@@ -5,6 +5,7 @@ import (
 	"hash/maphash"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"github.com/spokedns/spokedns/webhook/internal/deletion"
 	"github.com/spokedns/spokedns/webhook/internal/history"
@@ -21,11 +22,16 @@ type lasting struct {
 	history     *history.History
 	watches     *share.HeartbeatMonitors
 	resultMu    sync.Mutex // for the writers of Provider.result and Provider.successor
+
+	heartbeats         heartbeats
+	reportedSilent     []Owner // see countSilentOwners
+	hasSeenOtherOwners atomic.Bool
 }
 
 func newLasting() *lasting {
 	return &lasting{
 		deletions: deletion.NewTracker(), history: history.New(), watches: share.NewHeartbeatMonitors(),
+		heartbeats:  heartbeats{announcers: map[hostKey]*share.Announcer{}, problems: map[hostKey]string{}},
 		crdRegistry: crdRegistry{seed: maphash.MakeSeed(), written: map[rrsetContent]bool{}, refusedCreates: map[deletion.Key]uint64{}},
 	}
 }

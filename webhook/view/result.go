@@ -6,7 +6,9 @@ type result struct {
 	shares      policiesByView
 	// unpublished are the host names that external-dns requests and that are not published, if the webhook does not watch objects.
 	unpublished []string
-	inherited   bool // the result was decided with an earlier configuration
+	contested   map[hostKey]string // see otherClusters
+	occupied    map[rrsetKey]bool  // likewise
+	inherited   bool               // the result was decided with an earlier configuration
 }
 
 // setResult stores the result of an Adjust. After a reload during that Adjust, external-dns sends its changes to the next Provider, which

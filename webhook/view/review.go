@@ -1,6 +1,7 @@
 package view
 
 import (
+	"context"
 	"errors"
 	"slices"
 
@@ -15,7 +16,7 @@ import (
 )
 
 // review sets why each candidate is kept or deleted. in is what external-dns has reported.
-func (p *Provider) review(candidates []*deletion.Candidate, in *request, facts policy.Facts) {
+func (p *Provider) review(ctx context.Context, candidates []*deletion.Candidate, in *request, facts policy.Facts, s *zones.Snapshot) {
 	if len(candidates) == 0 {
 		return
 	}
@@ -25,6 +26,7 @@ func (p *Provider) review(candidates []*deletion.Candidate, in *request, facts p
 	}
 	reported, rules := in.byHost(hosts), p.config.Policy.InParts(facts)
 	for _, d := range candidates {
+		d.Record.OwnerIDInUse = p.whyOwnerIDIsInUse(ctx, s.At(d.Zone(), 0))
 		d.SetFinding(rules.Review(&d.Record, endpointsOf(reported[d.Name])))
 	}
 }

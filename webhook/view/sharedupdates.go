@@ -14,8 +14,14 @@ import (
 )
 
 // UpdateSharedNames updates shared names without external-dns: it writes this cluster's heartbeat, and excludes clusters without a
-// heartbeat or ready endpoints. A zone that cannot be read or written is retried later, and the other zones are still updated.
+// heartbeat or ready endpoints. A zone that cannot be read or written is retried later, and the other zones are still updated. It also
+// checks the heartbeats of all other owners, and whether they have given up names that this cluster requests. Calls must not overlap.
 func (p *Provider) UpdateSharedNames(ctx context.Context) error {
+	defer p.countSilentOwners()
+	return errors.Join(p.updateSharedNames(ctx), p.updateHeartbeats(ctx), p.refreshOccupied(ctx))
+}
+
+func (p *Provider) updateSharedNames(ctx context.Context) error {
 	const more = 5 // maximum number of retries: clusters whose pods fail together write the same names at the same time
 	overtaken, err := p.trySharedUpdate(ctx, false, more)
 	for attemptsLeft := more - 1; overtaken; attemptsLeft-- {
@@ -51,6 +57,10 @@ func (p *Provider) trySharedUpdate(ctx context.Context, relist bool, attemptsLef
 	zones.InParallel(updates, viewOf, func(u *sharedUpdate) {
 		u.err = work.Caught(func() (err error) {
 			u.result, err = p.writeShared(ctx, u.ViewZone, u.changes, snapshot)
+			if written := (refresh{}); err == nil { // the next update needs the changes of the other clusters
+				written.addZone(u.ViewZone)
+				err = written.run(ctx)[u.ViewZone]
+			}
 			return err
 		})()
 	})

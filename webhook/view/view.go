@@ -106,6 +106,12 @@ type Config struct {
 	KeepAddresses time.Duration
 	// LeaveOutAfter is the time without a heartbeat after which a cluster's addresses are removed from shared names. The default is 5 minutes.
 	LeaveOutAfter time.Duration
+	// Heartbeat makes UpdateSharedNames write this installation's heartbeat to all zones, with Version and the result of Cluster.
+	Heartbeat bool
+	Version   string
+	// Cluster returns an opaque identity of this cluster. If it is nil, the heartbeat of this owner ID is neither written nor checked.
+	Cluster func(ctx context.Context) (string, error)
+
 	// Warn, if set, is called with important warnings, once for each. They are also logged.
 	Warn    func(ctx context.Context, reason, message string)
 	Log     *slog.Logger
@@ -136,6 +142,7 @@ type Provider struct {
 	successor           atomic.Pointer[Provider]    // the Provider that has replaced this one in a reload
 	viewsChanged        atomic.Bool                 // the set identifiers in the last response to an Adjust have another meaning now
 	settled             atomic.Pointer[func() bool] // computes the result of Settled; nil means false
+	occupiedReadAt      map[rrsetKey]time.Time      // see refreshOccupied
 	survey              work.Fresh[[][]listed]      // the states of all names
 }
 

@@ -21,6 +21,7 @@ webhook:
             tls: {enabled: true, caFile: /etc/dns/ca.crt}
         addresses: public # never a private address
         rules: # set the class of your public Ingresses, and your public Gateway
+          - {match: {wildcard: true}, action: drop} # a wildcard needs a rule of its own before this one
           - {match: {ingressClasses: [public]}, action: rewrite, target: edge, evenWithoutAddress: true}
           - {match: {gateways: [network/external]}, action: rewrite, target: edge, evenWithoutAddress: true}
           # Services and DNSEndpoints (source crd). TXT and MX records must also be in externalDNS.managedRecordTypes.

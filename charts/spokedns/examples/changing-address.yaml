@@ -22,6 +22,7 @@ webhook:
           gandi: {personalAccessTokenFile: /etc/gandi/token}
         addresses: public # never a private address
         rules: # set the class of your public Ingresses, and your public Gateway
+          - {match: {wildcard: true}, action: drop} # a wildcard needs a rule of its own before this one
           - {match: {ingressClasses: [public]}, action: rewrite, target: site}
           - {match: {gateways: [network/external]}, action: rewrite, target: site}
           - {match: {kinds: [service, crd], labels: {dns: public}}, action: rewrite, target: site} # crd: DNSEndpoints

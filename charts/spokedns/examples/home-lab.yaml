@@ -29,6 +29,7 @@ webhook:
         backend: {chain: {provider: cloudflare, cache: 1m}} # Cloudflare limits the rate of requests
         addresses: public # never a private address
         rules: # set your public Gateway
+          - {match: {wildcard: true}, action: drop} # a wildcard needs a rule of its own before this one
           - {match: {gateways: [network/external]}, action: rewrite, target: site}
           - {match: {ingressClasses: [public]}, action: rewrite, target: site}
           - {match: {kinds: [service, crd], labels: {dns: public}}, action: rewrite, target: site} # crd: DNSEndpoints

@@ -10,6 +10,7 @@ webhook:
     - {secretName: tsig, mountPath: /etc/tsig}
   config:
     names: {exclusive: true} # each name belongs to one namespace
+    heartbeat: true          # shows the other spokes that this one runs
     views:
       - name: public
         zones: [example.org]
@@ -19,6 +20,7 @@ webhook:
             tsig: {name: externaldns, secretFile: /etc/tsig/secret}
         addresses: public # never a private address
         rules: # set the class of your public Ingresses, and your public Gateway
+          - {match: {wildcard: true}, action: drop} # a wildcard needs a rule of its own before this one
           - {match: {ingressClasses: [public]}, action: rewrite, target: hub, evenWithoutAddress: true}
           - {match: {gateways: [network/external]}, action: rewrite, target: hub, evenWithoutAddress: true}
           # Services and DNSEndpoints (source crd). TXT and MX records must also be in externalDNS.managedRecordTypes.

@@ -35,6 +35,7 @@ webhook:
             tsig: {name: tsig, secretFile: /etc/public-dns/key}
         addresses: public # never a private address
         rules: # set the class of your public Ingresses, and your public Gateway
+          - {match: {wildcard: true}, action: drop} # a wildcard needs a rule of its own before this one
           - {match: {ingressClasses: [public]}, action: rewrite, target: world, evenWithoutAddress: true}
           - {match: {gateways: [network/external]}, action: rewrite, target: world, evenWithoutAddress: true}
           # Services and DNSEndpoints (source crd). TXT and MX records must also be in externalDNS.managedRecordTypes.

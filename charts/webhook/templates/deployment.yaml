@@ -105,6 +105,9 @@ spec:
             {{- with .Values.webhook.pagesListen }}
             - {name: PAGES_LISTEN, value: {{ . | quote }}} # explain reads it, too
             {{- end }}
+            {{- with .Values.externalDNS.txtEncryptSecret }}
+            - {name: EXTERNAL_DNS_TXT_ENCRYPT_AES_KEY, valueFrom: {secretKeyRef: {name: {{ . | quote }}, key: key}}}
+            {{- end }}
             {{- with .Values.webhook.env }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
@@ -165,6 +168,9 @@ spec:
             {{- with .Values.externalDNS.txtWildcardReplacement }}
             - {{ printf "--txt-wildcard-replacement=%s" . | quote }}
             {{- end }}
+            {{- if and .Values.externalDNS.txtEncryptSecret (not (has "--txt-encrypt-enabled" .Values.externalDNS.extraArgs)) }}
+            - --txt-encrypt-enabled
+            {{- end }}
             {{- range .Values.externalDNS.managedRecordTypes }}
             - --managed-record-types={{ . }}
             {{- end }}
@@ -209,6 +215,9 @@ spec:
           env:
             # A variable, because releases before v0.23 have no limit, and no flag for it.
             - {name: EXTERNAL_DNS_WEBHOOK_PROVIDER_MAX_BODY_SIZE, value: "0"}
+            {{- with .Values.externalDNS.txtEncryptSecret }}
+            - {name: EXTERNAL_DNS_TXT_ENCRYPT_AES_KEY, valueFrom: {secretKeyRef: {name: {{ . | quote }}, key: key}}}
+            {{- end }}
             {{- with .Values.externalDNS.env }}
             {{- toYaml . | nindent 12 }}
             {{- end }}

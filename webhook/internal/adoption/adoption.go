@@ -13,6 +13,7 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/internal/preview"
 	"github.com/spokedns/spokedns/webhook/internal/simulation"
+	"github.com/spokedns/spokedns/webhook/ownership"
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
@@ -66,6 +67,12 @@ func ZonesOf(ctx context.Context, s *simulation.Simulation) (*Zones, error) {
 	records, err := s.Current().Records(ctx)
 	if err != nil {
 		return nil, err
+	}
+	registry := ownership.New(s.Configuration().ExternalDNS)
+	for _, e := range records {
+		if e.RecordType == endpoint.RecordTypeTXT && registry.HasKey() {
+			e.Targets = append(endpoint.Targets{registry.Decrypt(e.Targets[0])}, e.Targets[1:]...) // an ownership value comes first
+		}
 	}
 	views := viewsOf(s)
 	return Read(records, func(id string) string {

@@ -32,6 +32,9 @@ func (d *Candidate) SetFinding(f retention.Finding) {
 	d.finding, d.isReplaced = f, d.Record.Replacement == retention.ReplacementRequested
 }
 
+// Zone returns the zone of the record.
+func (d *Candidate) Zone() zones.ViewZone { return d.viewZone }
+
 // Label returns the object for which the record was published, as external-dns has written it.
 func (d *Candidate) Label() string { return d.object }
 

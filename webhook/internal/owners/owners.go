@@ -22,7 +22,7 @@ type Owned struct {
 func Of(zone []backend.RRset, registry ownership.Registry) (all []Owned) {
 	records := map[backend.Key]*backend.RRset{}
 	for i := range zone {
-		if r := &zone[i]; !ownership.Noted(r.Type, r.Values) {
+		if r := &zone[i]; registry.OwnerOf(r.Type, r.Values) == "" {
 			records[r.Key] = r
 		}
 	}
@@ -30,7 +30,7 @@ func Of(zone []backend.RRset, registry ownership.Registry) (all []Owned) {
 	var uncertain []Owned
 	for i := range zone {
 		text := &zone[i]
-		o := Owned{Text: text, Owner: ownership.OwnerOf(text.Type, text.Values)}
+		o := Owned{Text: text, Owner: registry.OwnerOf(text.Type, text.Values)}
 		if o.Owner == "" {
 			continue
 		}

@@ -21,7 +21,7 @@ const (
 	ObjectIncomplete                // rails.keepAddresses: an object waits for an address, a Gateway or a class, or for external-dns
 	Held                            // while it lasts: information that the rules need is unavailable
 	ReplacementRefused              // while it lasts: the view cannot store the record that would take its place
-	OtherPublisher                  // until a restart: another program has created the record with the same owner ID
+	OtherPublisher                  // until a restart, or while its heartbeat lasts: another program has the same owner ID
 )
 
 // Decide returns why a record is kept or deleted. objects are all that request it, or may do so.
@@ -33,6 +33,8 @@ func Decide(record *Record, objects []Object) Finding {
 	// and names one of our objects, it is deleted once. Only another cluster would write it again.
 	ignoresOrigin := (isExcluded || isReplaced) && slices.ContainsFunc(objects, Object.isOwnAndSelected) && !record.HasReturned
 	switch {
+	case record.OwnerIDInUse != "" && !isReplaced: // a rebuilt cluster must be able to update its names at once
+		return Finding{Cause: OtherPublisher, Reason: record.OwnerIDInUse}
 	case record.IsRevoked:
 		return Finding{Cause: ExcludedByRule, Reason: "the client that requested the record deletes it"}
 	case record.Foreign != "" && !ignoresOrigin:

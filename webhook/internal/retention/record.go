@@ -16,6 +16,7 @@ type Record struct {
 	HasOwnership bool      // the record has an ownership record that the webhook can read
 	Foreign      string    // why another program may have created the record, although it has our owner ID
 	HasReturned  bool      // the record is Foreign, and is back shortly after the webhook has deleted it
+	OwnerIDInUse string    // why all records of our owner ID may be those of another cluster
 	RequestedAt  time.Time // when the last synchronization began that requested the record
 	Progress     Progress  // how far external-dns has read the changes of objects
 	Filter       Filter    // the probable reason if external-dns does not report Object

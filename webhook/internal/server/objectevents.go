@@ -174,6 +174,7 @@ func noticeEvents(notices []view.Notice) []objectEvent {
 			message: "Not updated, because external-dns does not own the existing record",
 		},
 		view.Published: {typ: eventWarning, reason: "NameDoubtful", message: "Published, but a setting of the object was ignored"},
+		view.Foreign:   {typ: eventWarning, reason: "NameContested", message: "Published, although another cluster has the name, too"},
 		view.Leaving:   {typ: eventWarning, reason: "NameStillPublished", message: "Still published, although the rules exclude it"},
 		view.Dropped:   {typ: eventNormal, reason: reasonDropped, message: "Not published in this view"},
 		view.Unasked:   {typ: eventNormal, reason: "NameOutsideZones", message: "Not published, because it is in none of the zones"},

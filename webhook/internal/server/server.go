@@ -22,6 +22,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/config"
 	"github.com/spokedns/spokedns/webhook/extdns"
 	"github.com/spokedns/spokedns/webhook/internal/backendkind"
+	"github.com/spokedns/spokedns/webhook/internal/clusterid"
 	"github.com/spokedns/spokedns/webhook/internal/commandline"
 	"github.com/spokedns/spokedns/webhook/internal/objecttarget"
 	"github.com/spokedns/spokedns/webhook/internal/probe"
@@ -43,6 +44,7 @@ type Server struct {
 	cluster             *rest.Config   // nil: objects are not watched
 	watcher             *watch.Watcher // nil without a cluster
 	objectEvents        *objectEvents  // nil in a simulation, and without a cluster
+	clusterID           *clusterid.Reader
 	sites               *sites
 	targets             *probe.Targets
 	objectTargets       *objecttarget.Targets
@@ -99,6 +101,7 @@ func New(in *commandline.Invocation, f *config.File, api *rest.Config, log *slog
 		registry:            registry,
 		metrics:             view.NewMetrics(registry),
 		cluster:             api,
+		clusterID:           clusterid.New(api),
 		sites:               newSites(api, log),
 		readinessChanged:    make(chan struct{}, 1),
 		objectTargetChanged: make(chan struct{}, 1),
@@ -132,6 +135,9 @@ func New(in *commandline.Invocation, f *config.File, api *rest.Config, log *slog
 
 // Current returns the views of the configuration in use.
 func (s *Server) Current() *view.Switch { return s.views.Load() }
+
+// ClusterID returns an opaque identity of the cluster.
+func (s *Server) ClusterID(ctx context.Context) (string, error) { return s.clusterID.Read(ctx) }
 
 // Configuration returns the configuration in use, or nil before the first.
 func (s *Server) Configuration() *config.File { return s.file.Load() }
@@ -283,6 +289,7 @@ func (s *Server) newProvider(
 		}
 	} else {
 		c.DryRun = f.DryRun
+		c.Heartbeat, c.Version, c.Cluster = f.Heartbeat, s.invocation.ProgramVersion, s.ClusterID
 		c.Warn = func(ctx context.Context, reason, message string) {
 			s.createPodEvent(ctx, eventWarning, reason, message)
 		}

@@ -18,7 +18,7 @@ func (s *Server) maintainSharedNames(ctx context.Context) {
 			problem = err.Error()
 		}
 		if problem != "" && problem != logged {
-			s.log.WarnContext(ctx, "cannot update shared names", "error", problem)
+			s.log.WarnContext(ctx, "cannot update shared names or heartbeats", "error", problem)
 		}
 		logged = problem
 		select {

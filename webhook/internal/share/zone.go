@@ -22,6 +22,9 @@ type Name struct {
 	txt    *backend.RRset  // the TXT record with the records of the clusters
 }
 
+// TextName returns the name of the TXT record with the records of all clusters.
+func (n *Name) TextName() string { return n.txt.Name }
+
 // clusters returns the records of all clusters. n may be nil.
 func (n *Name) clusters() []ClusterRecords {
 	if n == nil {
@@ -43,21 +46,22 @@ type Zone struct {
 	Own   []backend.RRset  // what the cluster's external-dns gets: all records that are not shared, and the cluster's own shared records
 	Names map[string]*Name // the shared names, by host
 
-	unanswered map[string]*Name // hosts with a _shared TXT record whose Answer is not published; only relevant if this cluster shares them
-	name       string
-	subzones   []string
-	registry   ownership.Registry
-	listed     []backend.RRset
-	heartbeats heartbeats
-	presence   map[string]Presence                // the state of the other clusters; nil means that all are running
-	byName     func() map[string][]*backend.RRset // the existing records
+	unanswered    map[string]*Name // hosts with a _shared TXT record whose Answer is not published; only relevant if this cluster shares them
+	name          string
+	subzones      []string
+	registry      ownership.Registry
+	listed        []backend.RRset
+	heartbeats    heartbeats
+	installations map[string]Installation            // those with a TXT record of their own, by owner ID
+	presence      map[string]Presence                // the state of the other clusters; nil means that all are running
+	byName        func() map[string][]*backend.RRset // the existing records
 }
 
 // ReadZone reads the listing of a backend. last is the previous result, or nil. If only other clusters have changed something, Own is the
 // same slice as before. Names in subzones are skipped, even if the service lists them here.
 func ReadZone(name string, listed []backend.RRset, registry ownership.Registry, last *Zone, subzones ...string) *Zone {
 	z := parseZone(name, listed, registry, last, subzones, nil)
-	if z != last && z.Shared() {
+	if z != last && (z.Shared() || len(z.installations) > 0) {
 		z.Own = z.withoutOthers()
 		if last != nil && slices.EqualFunc(z.Own, last.Own, func(a, b backend.RRset) bool { return a.TTL == b.TTL && a.Same(&b) }) {
 			z.Own = last.Own
@@ -74,7 +78,7 @@ func parseZone(
 		return last
 	}
 	z := &Zone{
-		Own: listed, Names: map[string]*Name{}, unanswered: map[string]*Name{},
+		Own: listed, Names: map[string]*Name{}, unanswered: map[string]*Name{}, installations: map[string]Installation{},
 		name: name, subzones: subzones, registry: registry, listed: listed,
 	}
 	z.byName = sync.OnceValue(func() map[string][]*backend.RRset {
@@ -101,6 +105,10 @@ func (z *Zone) readTXT(txt *backend.RRset, last *Zone, only map[string]bool) {
 	inSubzone := func(zone string) bool { return backend.InZone(host, zone) }
 	switch {
 	case ok && only != nil && !only[host]:
+	case strings.HasPrefix(txt.Name, heartbeatsLabel+"._") && txt.Name != heartbeatsLabel+"."+z.name:
+		if i, isValid := decodeInstallation(txt, z.name); isValid {
+			z.installations[i.Owner] = i
+		}
 	case z.ownerIn(backend.Key{Name: z.registry.TextName(txt.Name, txt.Type), Type: "TXT"}) != "":
 	case txt.Name == heartbeatsLabel+"."+z.name && hasKind(txt, heartbeatKind):
 		z.heartbeats = decodeHeartbeats(txt)
@@ -145,6 +153,9 @@ func (z *Zone) withoutOthers() []backend.RRset {
 	hidden, own := map[backend.Key]bool{}, make([]backend.RRset, 0, len(z.listed))
 	if z.heartbeats.txt != nil {
 		hidden[z.heartbeats.txt.Key] = true
+	}
+	for _, i := range z.installations {
+		hidden[i.txt.Key] = true
 	}
 	for _, host := range z.hosts() {
 		n := z.Names[host]
@@ -200,7 +211,7 @@ func (z *Zone) existing(key backend.Key) *backend.RRset {
 // ownerIn returns the owner in an ownership record, or "" if the record does not exist.
 func (z *Zone) ownerIn(ownershipRecord backend.Key) string {
 	if r := z.existing(ownershipRecord); r != nil {
-		return ownership.OwnerOf(r.Type, r.Values)
+		return z.registry.OwnerOf(r.Type, r.Values)
 	}
 	return ""
 }

@@ -14,8 +14,8 @@ func repeatedFlags(f *config.File) (texts map[string]*string, lists map[string]*
 	texts = map[string]*string{
 		"registry": &f.ExternalDNS.Registry, "txt-owner-id": &f.ExternalDNS.TXTOwnerID, "namespace": &f.ExternalDNS.Namespace,
 		"txt-prefix": &f.ExternalDNS.TXTPrefix, "txt-suffix": &f.ExternalDNS.TXTSuffix,
-		"txt-wildcard-replacement": &f.ExternalDNS.TXTWildcardReplacement,
-		"label-filter":             &f.Filters.LabelFilter, "annotation-filter": &f.Filters.AnnotationFilter,
+		"txt-wildcard-replacement": &f.ExternalDNS.TXTWildcardReplacement, "txt-encrypt-aes-key": &f.ExternalDNS.TXTEncryptAESKey,
+		"label-filter": &f.Filters.LabelFilter, "annotation-filter": &f.Filters.AnnotationFilter,
 		"gateway-name": &f.Filters.GatewayName, "gateway-namespace": &f.Filters.GatewayNamespace,
 		"gateway-label-filter": &f.Filters.GatewayLabelFilter,
 	}
@@ -76,6 +76,9 @@ func (s *Settings) externalDNSFlags(f *config.File, objects claim.Facts) []strin
 				flags = append(flags, "--"+name+"="+value)
 			}
 		}
+	}
+	if f.ExternalDNS.TXTEncryptAESKey != "" && !externaldns.HasFlag(flags, "txt-encrypt-aes-key") {
+		flags = externaldns.MergeFlags(flags, []string{"--txt-encrypt-enabled"})
 	}
 	texts, lists := repeatedFlags(f)
 	for _, name := range slices.Sorted(maps.Keys(lists)) {

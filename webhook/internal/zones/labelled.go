@@ -55,7 +55,7 @@ func firstOwnershipValue(owner *backend.RRset) string {
 // findOwners returns the ownership record of every record, in the order of Records.each. The entry for an ownership record is that record
 // itself. ok is false if the ownership records must be left to the registry of external-dns; see Labelled.
 func (r *Records) findOwners() (owners []*backend.RRset, ok bool) {
-	if !r.registry.Written() {
+	if !r.registry.Written() || r.registry.HasKey() {
 		return nil, false
 	}
 	owners = make([]*backend.RRset, 0, r.Len())

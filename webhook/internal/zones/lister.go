@@ -143,8 +143,7 @@ func (z *Lister) Current(ctx context.Context) (*Snapshot, error) {
 func (z *Lister) Whole(ctx context.Context, s *Snapshot, wanted func(ViewZone) bool) (*Snapshot, error) {
 	var more []Content
 	for zone, m := range s.Zoning.Of {
-		unread := m.Waits != "" && (m.Found == nil || m.Found.State == zonesource.Ready)
-		if unread && wanted(zone) {
+		if m.IsUnreadable() && wanted(zone) {
 			more = append(more, s.Zoning.content(zone))
 		}
 	}

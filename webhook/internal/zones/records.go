@@ -28,12 +28,16 @@ type Records struct {
 	unresolved func() map[viewKey]*backend.RRset
 	owners     func() ([]*backend.RRset, bool) // the result of findOwners
 	types      func() typeFilter
+
+	hasOtherOwner func() bool
+	ownedNames    func() map[ViewZone]map[string]int
 }
 
 func recordsOf(contents []Content, views *Views, registry ownership.Registry) *Records {
 	r := &Records{contents: contents, views: views, registry: registry}
 	r.unresolved, r.owners = sync.OnceValue(r.unresolvedOwnership), sync.OnceValues(r.findOwners)
 	r.types = sync.OnceValue(r.newTypeFilter)
+	r.hasOtherOwner, r.ownedNames = sync.OnceValue(r.findOtherOwner), sync.OnceValue(r.countOwnedNames)
 	return r
 }
 

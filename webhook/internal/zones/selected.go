@@ -20,7 +20,7 @@ func (z *Lister) read(l *Content, listed []backend.RRset) {
 	if before != nil && sameSlice(before.Own, l.Shared.Own) {
 		return
 	}
-	if l.RRsets = l.Shared.Own; !l.hasParent && z.Registry.Written() {
+	if l.RRsets = decrypted(l.Shared.Own, l.RRsets, z.Registry); !l.hasParent && z.Registry.Written() {
 		l.RRsets = append(slices.Clip(l.RRsets), impliedOwnership(z.Registry, l.Zone, l.RRsets)...)
 	}
 }
@@ -32,7 +32,7 @@ func Selected(listed []backend.RRset, names *endpoint.DomainFilter, registry own
 			return !names.Match(host)
 		}
 		// The ownership record of a selected name can be outside of the filter, like a-dev.example.org for dev.example.org. So can heartbeats.
-		mayBeOwnership := OwnerOf(&r) != "" || (r.Type == endpoint.RecordTypeTXT && slices.ContainsFunc(r.Values, ownership.Sealed))
+		mayBeOwnership := OwnerOf(&r) != "" || isEncrypted(&r)
 		isNeeded := !registry.OwnsAllRecords() && (mayBeOwnership || backend.Reserved(r.Name))
 		return !isNeeded && !names.Match(r.Name)
 	}

@@ -19,6 +19,7 @@ func textOf(target string) string {
 // targetOf is the inverse of textOf. It returns the value itself if that is unambiguous and valid in JSON, and its presentation format
 // otherwise.
 func targetOf(text string) string {
+	text = ownership.Stored(text)
 	if strings.HasSuffix(text, `"`) && text[0] != '"' && ownership.Of(text) != "" {
 		return ownership.Inner(text) + "," // external-dns ignores all quotes at the end, also those of an owner ID
 	}

@@ -39,6 +39,11 @@ type Membership struct {
 	Since time.Time
 }
 
+// IsUnreadable reports whether the zone is only skipped because it could not be listed.
+func (m Membership) IsUnreadable() bool {
+	return m.Waits != "" && (m.Found == nil || m.Found.State == zonesource.Ready)
+}
+
 // hasObject reports whether a DNSZone adds the zone to its view.
 func (m Membership) hasObject() bool { return m.Found != nil && m.Found.Object != "" }
 

@@ -23,7 +23,7 @@ var (
 
 // isCredential reports whether a flag of external-dns has a credential.
 func isCredential(flag string) bool {
-	return secret.Named(flag) || strings.HasSuffix(flag, "aes-key") || strings.HasSuffix(flag, "external-id")
+	return secret.Named(flag) || strings.HasSuffix(flag, "external-id")
 }
 
 func secretKey(name, key string) *corev1.EnvVarSource {

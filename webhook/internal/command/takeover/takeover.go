@@ -47,6 +47,7 @@ type flags struct {
 	FromOwner   string `env:"-" group:"Command" placeholder:"ID" help:"Take the names of this owner, too, and remove it from shared names: an external-dns that does not run any more, or has another owner ID."`
 	Delete      bool   `name:"delete-unrequested" env:"-" group:"Command" help:"Delete the names of --from-owner that no object here requests."`
 	SkipUnowned bool   `env:"-" group:"Command" help:"Take only the names of --from-owner, and not those without an ownership record."`
+	Stopped     bool   `env:"-" group:"Command" help:"You are sure that --from-owner does not run any more: do not wait for an hour after its last heartbeat."`
 	Yes         bool   `short:"y" env:"-" group:"Command" help:"Do not ask."`
 	simulation.Like
 }
@@ -56,6 +57,8 @@ type takeover struct {
 	*simulation.Simulation
 	from string // another owner ID whose names are taken, too; "" for none
 	log  *slog.Logger
+
+	zoneNames [][]string // by the index of the view
 }
 
 // Run runs the command. It writes only after the user has confirmed.
@@ -112,6 +115,12 @@ func Run(ctx context.Context, version string, args []string, stdin io.Reader, st
 	if other := t.OtherOwner(zones); other != "" && own.FromOwner == "" {
 		return errors.New(other)
 	}
+	for i := range t.Configuration().Views {
+		t.zoneNames = append(t.zoneNames, t.ZoneCopy(i).Names())
+	}
+	if err := t.checkNotRunning(limited, own.Stopped, stdout); err != nil {
+		return err
+	}
 	shared, err := t.findShared(limited, time.Now())
 	if err != nil {
 		return err
@@ -158,7 +167,7 @@ func Run(ctx context.Context, version string, args []string, stdin io.Reader, st
 	}
 	limited, cancel = context.WithTimeout(ctx, own.Timeout)
 	defer cancel()
-	if err := t.recheck(limited, settings, f, deletions); err != nil {
+	if err := cmp.Or(t.checkNotRunning(limited, own.Stopped, io.Discard), t.recheck(limited, settings, f, deletions)); err != nil {
 		return fmt.Errorf("nothing was written: %w", err)
 	}
 	for _, zone := range shared {
@@ -180,7 +189,7 @@ func Run(ctx context.Context, version string, args []string, stdin io.Reader, st
 		}
 		fmt.Fprintf(stdout, "%s to owner %s now.\n", preview.Counted(taken, "name belongs", "names belong"), t.ExternalDNS.OwnerID())
 	}
-	return nil
+	return t.removeHeartbeats(ctx)
 }
 
 // ignoreFiltersOfOneView removes the filters of --like if it is an external-dns that the views replace: they select one view's objects, and

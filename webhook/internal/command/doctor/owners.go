@@ -1,0 +1,211 @@
+package doctor
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"sigs.k8s.io/external-dns/endpoint"
+
+	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/internal/owners"
+	"github.com/spokedns/spokedns/webhook/internal/preview"
+	"github.com/spokedns/spokedns/webhook/internal/share"
+	"github.com/spokedns/spokedns/webhook/internal/zones"
+	"github.com/spokedns/spokedns/webhook/ownership"
+	"github.com/spokedns/spokedns/webhook/policy"
+)
+
+// checkOwners reports who owns the existing records.
+func (z *zone) checkOwners(ctx context.Context) {
+	registry := ownership.New(z.file.ExternalDNS)
+	if !registry.Written() {
+		z.add(skipped, "owners", "the registry "+z.file.ExternalDNS.Registry+" has no ownership records", "")
+		return
+	}
+	own, all := registry.Owner(), owners.Of(z.records, registry)
+	if doubt := ownership.DoubtfulID(own); doubt != "" {
+		z.add(warning, "owners", doubt, "")
+	}
+	shared := share.ReadZone(z.zone, z.records, registry, nil)
+	installations, names := shared.Installations(), map[string][]string{}
+	for owner, last := range installations {
+		if last.PresenceAt(time.Now()) != share.Gone {
+			names[owner] = nil
+		}
+	}
+	for _, o := range all {
+		names[o.Owner] = append(names[o.Owner], o.Record.Name)
+	}
+	for host, name := range shared.Names {
+		for _, c := range name.Clusters {
+			names[c.Cluster] = append(names[c.Cluster], host)
+		}
+	}
+
+	if isReadable := z.checkEncryption(registry); isReadable || len(names[own]) > 0 {
+		z.add(passed, "owners", fmt.Sprintf("this cluster (%q) has %s%s", own, describe(names[own]), lastSeen(installations[own])), "")
+	}
+	ofOwn := slices.DeleteFunc(all, func(o owners.Owned) bool { return o.Owner != own })
+	z.checkPrefixes(ofOwn)
+	z.checkOwnerID(ctx, installations[own], ofOwn, registry)
+	for _, owner := range slices.Sorted(maps.Keys(names)) {
+		switch owner {
+		case own:
+		case share.Owner:
+			z.add(passed, "owners", "several clusters share "+describe(names[owner]), "")
+		default:
+			unshared := slices.DeleteFunc(slices.Clone(names[owner]), func(host string) bool { return shared.Names[host] != nil })
+			z.checkOtherOwner(owner, installations[owner], names[owner], z.requested(unshared))
+		}
+	}
+}
+
+// checkEncryption reports whether the webhook can read all ownership records.
+func (z *zone) checkEncryption(registry ownership.Registry) bool {
+	var hosts []string
+	for _, r := range z.records {
+		if r.Type != endpoint.RecordTypeTXT || !slices.ContainsFunc(r.Values, ownership.Sealed) || registry.OwnerOf(r.Type, r.Values) != "" {
+			continue
+		}
+		for host := range registry.NotedAt(r.Name) {
+			hosts = append(hosts, host)
+			break
+		}
+	}
+	switch {
+	case len(hosts) == 0:
+		return true
+	case registry.HasKey():
+		z.add(warning, "owners", "the ownership records of "+describe(hosts)+", are encrypted with another key, so their owner is unknown",
+			"use the same key in all clusters of a zone")
+	default:
+		z.add(warning, "owners", "the ownership records of "+describe(hosts)+", are encrypted, and the webhook has no key. It holds a name "+
+			"that two namespaces request, and cannot tell the names of other clusters from its own",
+			"set externalDNS.txtEncryptSecret in the chart, or EXTERNAL_DNS_TXT_ENCRYPT_AES_KEY for the webhook")
+	}
+	return false
+}
+
+// checkPrefixes reports this cluster's ownership records that its external-dns does not find.
+func (z *zone) checkPrefixes(own []owners.Owned) {
+	found, hidden := map[*backend.RRset]bool{}, map[string][]string{} // hidden is by prefix
+	for _, o := range own {
+		found[o.Record] = found[o.Record] || !o.OtherPrefix
+	}
+	for _, o := range own {
+		if !found[o.Record] {
+			hidden[o.Prefix] = append(hidden[o.Prefix], o.Record.Name)
+		}
+	}
+	for _, prefix := range slices.Sorted(maps.Keys(hidden)) {
+		z.add(failed, "owners", fmt.Sprintf("external-dns does not find its ownership records with the prefix %q, for %s", prefix,
+			describe(hidden[prefix])), "set that --txt-prefix (in the chart: externalDNS.txtPrefix), or run `webhook takeover`")
+	}
+}
+
+// checkOwnerID reports the signs that another cluster has the same owner ID.
+func (z *zone) checkOwnerID(ctx context.Context, last share.Installation, own []owners.Owned, registry ownership.Registry) {
+	if z.cluster == nil {
+		return
+	}
+	const fix = "give each cluster its own owner ID (in the chart: externalDNS.txtOwnerId). If this cluster replaces that one, "
+	var cluster string
+	if z.file.Heartbeat || last.Cluster != "" {
+		var err error
+		if cluster, err = z.cluster.ClusterID(ctx); err != nil && z.file.Heartbeat {
+			z.add(failed, "owners", err.Error(), "allow that, or turn heartbeat off")
+		}
+	}
+	switch isKnown := cluster != "" && last.Cluster != ""; {
+	case isKnown && cluster != last.Cluster:
+		z.add(warning, "owners", fmt.Sprintf("the heartbeat of owner ID %q is that of another cluster, so this one deletes nothing", last.Owner),
+			fix+"wait an hour, or delete "+last.Record().Key.String())
+	case isKnown && last.PresenceAt(time.Now()) != share.Running:
+		z.add(warning, "owners", "this cluster has written no heartbeat for more than an hour, so other clusters can take over its names",
+			"check that the webhook runs, and may write "+last.Record().Key.String())
+	case isKnown:
+	default:
+		if missing := z.missingObjects(own, registry); len(missing) > 0 {
+			z.add(warning, "owners", fmt.Sprintf("none of the objects for which owner ID %q has published names exists here, such as %s. "+
+				"If another cluster has the same ID, this one deletes its names", registry.Owner(), slices.Min(missing)),
+				fix+"restore the objects first")
+		}
+	}
+}
+
+// missingObjects returns the objects in some ownership records, if none of them exists in this cluster. Unwatched kinds do not count.
+func (z *zone) missingObjects(owned []owners.Owned, registry ownership.Registry) (missing []string) {
+	objects := z.cluster.Watcher().Snapshot()
+	for _, o := range owned {
+		for _, value := range o.Text.Values {
+			ref, isNamed := claim.ParseRef(ownership.Labels(registry.Decrypt(value))[endpoint.ResourceLabelKey])
+			switch isWatched, _ := objects.Watched(ref.Kind); {
+			case !isNamed || !isWatched:
+			case objects.ByRef(ref) != nil:
+				return nil
+			default:
+				missing = append(missing, ref.String())
+			}
+		}
+	}
+	return missing
+}
+
+// checkOtherOwner reports another owner ID. requested are those of its names that objects here request.
+func (z *zone) checkOtherOwner(owner string, last share.Installation, names, requested []string) {
+	has := fmt.Sprintf("owner %q has %s%s", owner, describe(names), lastSeen(last))
+	blocks := ". Objects here request " + describe(requested) + ", which this cluster will never update"
+	command := "webhook takeover --from-owner=" + owner
+	switch presence := last.PresenceAt(time.Now()); {
+	case presence == share.Gone:
+		z.add(warning, "owners", has+". It has been silent for more than a day, and whoever gets its addresses next can answer for its names",
+			"if its cluster was removed, use `"+command+" --delete-unrequested`")
+	case len(requested) > 0 && presence == share.Running:
+		z.add(warning, "owners", has+blocks, "remove these names from one of the two clusters")
+	case len(requested) > 0:
+		z.add(warning, "owners", has+blocks, "if that external-dns no longer runs, use `"+command+"`")
+	case presence == share.Late:
+		z.add(warning, "owners", has+". Its heartbeat is late", "check the webhook of that cluster")
+	case presence == share.Unknown:
+		z.add(passed, "owners", has+". It writes no heartbeat, so it is unknown whether it still runs (docs/several-clusters.md)", "")
+	default:
+		z.add(passed, "owners", has, "")
+	}
+}
+
+// lastSeen describes the last heartbeat of an installation, as the end of a sentence.
+func lastSeen(last share.Installation) string {
+	switch {
+	case last.LastSeen.IsZero():
+		return ""
+	case last.Version == "":
+		return "; last seen " + zones.Stamp(last.LastSeen)
+	}
+	return fmt.Sprintf("; version %q, last seen %s", last.Version, zones.Stamp(last.LastSeen))
+}
+
+// requested returns the subset of hosts that objects request in this view.
+func (z *zone) requested(hosts []string) []string {
+	rules, err := policy.New(z.file.Policy())
+	if z.cluster == nil || err != nil {
+		return nil
+	}
+	objects, parts := z.cluster.Watcher().Snapshot(), rules.InParts(policy.Facts{})
+	return slices.DeleteFunc(slices.Clone(hosts), func(host string) bool {
+		return !slices.ContainsFunc(objects.ByHost(host), func(c *claim.Claim) bool {
+			return c.Names(host) && parts.Excludes(z.view, c, host) == policy.NotExcluded
+		})
+	})
+}
+
+// describe returns the number of different names, and an example.
+func describe(names []string) string {
+	if names = slices.Compact(slices.Sorted(slices.Values(names))); len(names) == 0 {
+		return "no names"
+	}
+	return preview.Counted(len(names), "name", "names") + ", such as " + names[0]
+}

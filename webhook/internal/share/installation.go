@@ -1,0 +1,107 @@
+package share
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"maps"
+	"net/url"
+	"strings"
+	"time"
+
+	"github.com/spokedns/spokedns/webhook/backend"
+)
+
+// installationHeader begins a heartbeat that also describes its installation. Each owner ID has its own TXT record for it, because forty
+// values exceed the size of a record set in Azure, and their writers would overtake each other. The value has no quotes, which some
+// providers do not return as they were written.
+const installationHeader = heartbeatKind + "2 "
+
+// Installation is what the last heartbeat of an owner ID says.
+type Installation struct {
+	Owner    string
+	Cluster  string    // the identity of its cluster; "" if it only writes heartbeats for shared names
+	Version  string    // of its webhook; "" likewise
+	LastSeen time.Time // by its own clock; zero without a heartbeat
+
+	txt *backend.RRset // nil if Cluster is ""
+}
+
+const (
+	// InstallationTimeout is how long an installation counts as running after its last heartbeat.
+	InstallationTimeout = time.Hour
+	// SilentAfter is the time without a heartbeat after which a cluster has probably been removed.
+	SilentAfter = 24 * time.Hour
+)
+
+// PresenceAt returns what the age of the heartbeat shows. Gone means that it is older than SilentAfter.
+func (i Installation) PresenceAt(now time.Time) Presence {
+	switch age := now.Sub(i.LastSeen); {
+	case i.LastSeen.IsZero():
+		return Unknown
+	case age < InstallationTimeout:
+		return Running
+	case age < SilentAfter:
+		return Late
+	}
+	return Gone
+}
+
+// Record returns the installation's own TXT record, or nil if it has none.
+func (i Installation) Record() *backend.RRset { return i.txt }
+
+// installationKey returns the key of an owner's TXT record. An owner ID can be any text, so the name has its hash. The first label is one
+// that all releases reserve.
+func installationKey(owner, zone string) backend.Key {
+	hash := sha256.Sum256([]byte(owner))
+	return backend.Key{Name: fmt.Sprintf("%s._%x.%s", heartbeatsLabel, hash[:6], zone), Type: "TXT"}
+}
+
+func (i Installation) encode(zone string) *backend.RRset {
+	value := fmt.Sprintf("%sowner=%s cluster=%s version=%s at=%s", installationHeader,
+		url.PathEscape(i.Owner), url.PathEscape(i.Cluster), url.PathEscape(i.Version), i.LastSeen.UTC().Format(time.RFC3339))
+	return &backend.RRset{Key: installationKey(i.Owner, zone), Values: []string{value}}
+}
+
+// decodeInstallation reads the result of encode. It ignores fields that a later release may add.
+func decodeInstallation(txt *backend.RRset, zone string) (i Installation, ok bool) {
+	if len(txt.Values) != 1 {
+		return i, false
+	}
+	text, ok := strings.CutPrefix(txt.Values[0], installationHeader)
+	fields := map[string]string{}
+	for field := range strings.FieldsSeq(text) {
+		name, value, _ := strings.Cut(field, "=")
+		fields[name], _ = url.PathUnescape(value) // an invalid value counts as missing
+	}
+	at, err := time.Parse(time.RFC3339, fields["at"])
+	i = Installation{Owner: fields["owner"], Cluster: fields["cluster"], Version: fields["version"], LastSeen: at, txt: txt}
+	return i, ok && err == nil && i.Cluster != "" && txt.Key == installationKey(i.Owner, zone)
+}
+
+// OwnInstallation returns the installation that has this cluster's owner ID, if it has its own TXT record. It can be another cluster.
+func (z *Zone) OwnInstallation() (_ Installation, found bool) {
+	i, found := z.installations[z.registry.Owner()]
+	return i, found
+}
+
+// Installations returns all installations with a heartbeat in the zone, by their owner IDs.
+func (z *Zone) Installations() map[string]Installation {
+	all := maps.Clone(z.installations)
+	for owner := range z.heartbeats.values {
+		if i, at := all[owner], z.heartbeats.lastOf(owner); at.After(i.LastSeen) {
+			i.Owner, i.LastSeen = owner, at
+			all[owner] = i
+		}
+	}
+	return all
+}
+
+// HasOtherClusters reports whether another owner ID has a heartbeat or a shared name in the zone.
+func (z *Zone) HasOtherClusters() bool {
+	owners := z.clusters()
+	for owner := range z.installations {
+		owners[owner] = true
+	}
+	delete(owners, z.registry.Owner())
+	return len(owners) > 0
+}

@@ -1,0 +1,38 @@
+package share
+
+import (
+	"testing"
+	"time"
+
+	"github.com/spokedns/spokedns/webhook/backend"
+)
+
+func FuzzInstallation(f *testing.F) {
+	f.Add("spoke-1", "1.2.3")
+	f.Add(`a b="c" at=%`, "v1+ü\n")
+	f.Fuzz(func(t *testing.T, owner, version string) {
+		want := Installation{Owner: owner, Cluster: "0a1b", Version: version, LastSeen: time.Unix(1e9, 0).UTC()}
+		want.txt = want.encode("example.org")
+		if got, ok := decodeInstallation(want.txt, "example.org"); !ok || got != want {
+			t.Errorf("%q is read as %+v, want %+v", want.txt.Values, got, want)
+		}
+		if !backend.Reserved(want.txt.Name) {
+			t.Errorf("an object could request %s", want.txt.Name)
+		}
+	})
+}
+
+func TestStoredHeartbeatsOfInstallations(t *testing.T) {
+	for value, want := range map[string]bool{
+		"spokedns-cluster/2 owner=spoke-1 cluster=0a1b version=1.2.3 at=2026-01-02T03:04:05Z":           true,
+		"spokedns-cluster/2 owner=spoke-1 cluster=0a1b version=9.0.0 at=2026-01-02T03:04:05Z region=eu": true,
+		"spokedns-cluster/2 owner=spoke-2 cluster=0a1b version=1.2.3 at=2026-01-02T03:04:05Z":           false,
+		"spokedns-cluster/2 owner=spoke-1 cluster=0a1b version=1.2.3 at=today":                          false,
+		"spokedns-cluster/3 owner=spoke-1 cluster=0a1b version=1.2.3 at=2026-01-02T03:04:05Z":           false,
+	} {
+		txt := &backend.RRset{Key: backend.Key{Name: "_clusters._d28cae6776d9.example.org", Type: "TXT"}, Values: []string{value}}
+		if _, ok := decodeInstallation(txt, "example.org"); ok != want {
+			t.Errorf("%q is valid: %t, want %t", value, ok, want)
+		}
+	}
+}

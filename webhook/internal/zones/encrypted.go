@@ -1,0 +1,77 @@
+package zones
+
+import (
+	"slices"
+
+	"sigs.k8s.io/external-dns/endpoint"
+
+	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/ownership"
+)
+
+// decrypted returns the records with readable ownership records. It reuses the values of before, its last result for the zone, because
+// decrypting takes much longer than listing.
+func decrypted(records, before []backend.RRset, registry ownership.Registry) []backend.RRset {
+	if !registry.HasKey() {
+		return records
+	}
+	known := map[string]string{}
+	for i := range before {
+		if OwnerOf(&before[i]) != "" {
+			known[ownership.Stored(before[i].Values[0])] = before[i].Values[0]
+		}
+	}
+	decrypt := func(value string) string {
+		if readable, found := known[value]; found {
+			return readable
+		}
+		return registry.Decrypt(value)
+	}
+	records = slices.Clone(records)
+	for i := range records {
+		if r := &records[i]; r.Type == endpoint.RecordTypeTXT {
+			r.Values = converted(r.Values, decrypt)
+		}
+	}
+	return records
+}
+
+// Stored returns a record of a Snapshot as its backend has it. r may be nil.
+func Stored(r *backend.RRset) *backend.RRset {
+	if r == nil || !isDecrypted(r) {
+		return r
+	}
+	stored := *r
+	stored.Values = converted(r.Values, ownership.Stored)
+	slices.Sort(stored.Values)
+	return &stored
+}
+
+func isDecrypted(r *backend.RRset) bool {
+	return r.Type == endpoint.RecordTypeTXT && slices.ContainsFunc(r.Values, func(value string) bool { return ownership.Stored(value) != value })
+}
+
+func isEncrypted(r *backend.RRset) bool {
+	return r.Type == endpoint.RecordTypeTXT && slices.ContainsFunc(r.Values, ownership.Sealed)
+}
+
+func converted(values []string, convert func(string) string) []string {
+	out := make([]string, len(values))
+	for i, value := range values {
+		out[i] = convert(value)
+	}
+	return out
+}
+
+// HasEncryptedOwner reports whether a record of a name has an ownership record that the webhook cannot decrypt.
+func (r *Records) HasEncryptedOwner(view, name string) bool {
+	v := r.views.ByName[view]
+	for _, record := range r.RRsets(v, name) {
+		for _, text := range r.RRsets(v, r.registry.TextName(name, record.Type)) {
+			if isEncrypted(text) {
+				return true
+			}
+		}
+	}
+	return false
+}

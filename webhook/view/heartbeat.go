@@ -1,0 +1,165 @@
+package view
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/spokedns/spokedns/webhook/internal/share"
+	"github.com/spokedns/spokedns/webhook/internal/work"
+	"github.com/spokedns/spokedns/webhook/internal/zones"
+)
+
+// heartbeats is the state of this installation's own heartbeats. The keys of its maps are a view and a zone.
+type heartbeats struct {
+	announcers map[hostKey]*share.Announcer
+	listAfter  time.Time // a failed listing is not repeated before
+
+	mu       sync.Mutex
+	problems map[hostKey]string // why the heartbeat of a zone is not written
+}
+
+// updateHeartbeats writes the heartbeats that are due, or removes them if they are turned off.
+func (p *Provider) updateHeartbeats(ctx context.Context) error {
+	snapshot := p.zones.Last()
+	exists := snapshot != nil && slices.ContainsFunc(snapshot.Contents, func(l zones.Content) bool {
+		_, found := l.Shared.OwnInstallation()
+		return found
+	})
+	if p.config.Cluster == nil || p.config.DryRun || (!p.config.Heartbeat && !exists) {
+		p.heartbeats.forget(func(hostKey) bool { return true })
+		return nil
+	}
+	if p.Ready() != nil || time.Now().Before(p.heartbeats.listAfter) {
+		return nil
+	}
+	isOld := snapshot == nil || time.Since(snapshot.ListedAt) > share.ReadInterval
+	if !isOld && len(p.dueHeartbeats(ctx, snapshot)) == 0 {
+		return nil
+	}
+
+	limited, cancel := withHalfTime(ctx)
+	defer cancel()
+	snapshot, err := p.zones.List(limited, false)
+	if err != nil {
+		p.heartbeats.listAfter = time.Now().Add(time.Minute)
+	}
+	if snapshot != nil {
+		viewOf := func(u *sharedUpdate) *zones.View { return u.View }
+		zones.InParallel(p.dueHeartbeats(ctx, snapshot), viewOf, func(u *sharedUpdate) { p.writeHeartbeat(ctx, u, snapshot) })
+	}
+	return err
+}
+
+// dueHeartbeats returns the changes that are due, and reports the zones in which this cluster cannot have a heartbeat.
+func (p *Provider) dueHeartbeats(ctx context.Context, snapshot *zones.Snapshot) (updates []*sharedUpdate) {
+	cluster, err := p.config.Cluster(ctx)
+	own := share.Installation{Owner: p.config.Registry.Owner(), Cluster: cluster, Version: p.config.Version, LastSeen: time.Now()}
+	isDrained := p.config.rails().EmptiesZones() && p.Drained() == nil
+	p.heartbeats.forget(func(zone hostKey) bool { return snapshot.At(p.views.ByName[zone.view].In(zone.name), 0) == nil })
+	for i := range snapshot.Contents {
+		content := &snapshot.Contents[i]
+		if content.Failed {
+			continue
+		}
+		if err != nil {
+			p.noteHeartbeat(ctx, content.ViewZone, reasonHeartbeatFailed, "the heartbeat is not updated: "+err.Error())
+			continue
+		}
+		changes := p.heartbeats.announcer(content.ViewZone).Due(content.Shared, snapshot.ListedAt, own, p.config.Heartbeat && !isDrained)
+		existing, _ := content.Shared.OwnInstallation()
+		switch why := p.whyOwnerIDIsInUse(ctx, content); {
+		case len(changes) > 0:
+			updates = append(updates, &sharedUpdate{ViewZone: content.ViewZone, changes: changes})
+		case why != "", time.Since(existing.LastSeen) < share.ShortestInterval:
+			p.noteHeartbeat(ctx, content.ViewZone, reasonOwnerIDInUse, why)
+		}
+	}
+	return updates
+}
+
+func (p *Provider) writeHeartbeat(ctx context.Context, u *sharedUpdate, snapshot *zones.Snapshot) {
+	p.heartbeats.announcer(u.ViewZone).Attempted(time.Now())
+	err := work.Caught(func() (err error) {
+		if u.result, err = p.writeShared(ctx, u.ViewZone, u.changes, snapshot); u.result == sharedOvertaken {
+			return errors.New("another program has written this record")
+		}
+		return err
+	})()
+	problem := ""
+	if err != nil {
+		problem = fmt.Sprintf("the heartbeat %s cannot be written, so other clusters will report this one as silent: %v", u.changes[0].Key(), err)
+	}
+	p.noteHeartbeat(ctx, u.ViewZone, reasonHeartbeatFailed, problem)
+}
+
+// whyOwnerIDIsInUse returns a message if a zone's records with our owner ID may be those of another cluster, or "". content may be nil.
+func (p *Provider) whyOwnerIDIsInUse(ctx context.Context, content *zones.Content) string {
+	if p.config.Cluster == nil || content == nil || content.Shared == nil {
+		return ""
+	}
+	existing, found := content.Shared.OwnInstallation()
+	if !found {
+		return ""
+	}
+	switch cluster, err := p.config.Cluster(ctx); {
+	case err != nil && p.config.Heartbeat:
+		return "nothing is deleted, because the heartbeat of this owner ID may be that of another cluster: " + err.Error()
+	case err != nil, cluster == existing.Cluster:
+		return ""
+	}
+	return fmt.Sprintf("nothing is deleted, because another cluster has a heartbeat with the same owner ID %q. Give each cluster its own ID. "+
+		"If this cluster replaces that one, deletions begin after an hour without a new heartbeat, or when you delete %s",
+		existing.Owner, existing.Record().Key)
+}
+
+// The reasons of Events about heartbeats.
+const (
+	reasonHeartbeatFailed = "HeartbeatFailed"
+	reasonOwnerIDInUse    = "OwnerIDInUse"
+)
+
+// noteHeartbeat stores the problem with the heartbeat of a zone, which is "" if there is none, and warns when a problem begins.
+func (p *Provider) noteHeartbeat(ctx context.Context, at zones.ViewZone, reason, problem string) {
+	key, message := hostKey{at.View.Name, at.Zone}, fmt.Sprintf("view %s, zone %s: %s", at.View.Name, at.Zone, problem)
+	p.heartbeats.mu.Lock()
+	_, hadProblem := p.heartbeats.problems[key]
+	if p.heartbeats.problems[key] = message; problem == "" {
+		delete(p.heartbeats.problems, key)
+	}
+	p.heartbeats.mu.Unlock()
+	if hadProblem || problem == "" {
+		return
+	}
+	p.log.WarnContext(ctx, problem, "view", at.View.Name, "zone", at.Zone)
+	if p.config.Warn != nil {
+		p.config.Warn(ctx, reason, message)
+	}
+}
+
+func (h *heartbeats) announcer(at zones.ViewZone) *share.Announcer {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	key := hostKey{at.View.Name, at.Zone}
+	if h.announcers[key] == nil {
+		h.announcers[key] = &share.Announcer{}
+	}
+	return h.announcers[key]
+}
+
+// forget discards the problems of some zones.
+func (h *heartbeats) forget(selects func(zone hostKey) bool) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	maps.DeleteFunc(h.problems, func(zone hostKey, _ string) bool { return selects(zone) })
+}
+
+func (h *heartbeats) notes() []string {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return slices.Sorted(maps.Values(h.problems))
+}

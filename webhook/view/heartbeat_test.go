@@ -1,0 +1,106 @@
+package view_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/spokedns/spokedns/webhook/view"
+)
+
+func setHeartbeat(on bool, spokes ...*spoke) {
+	for _, s := range spokes {
+		s.heartbeat = on
+		s.reload()
+	}
+}
+
+func (s *spoke) owners() string {
+	var all []string
+	for _, o := range s.rig.Names(view.Query{View: "internal"}).Owners {
+		all = append(all, strings.TrimSpace(fmt.Sprintln(o.ID, o.Names, o.State, o.Version)))
+	}
+	return strings.Join(all, "\n")
+}
+
+func TestEverySpokeListsAllOwners(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		all := startSpokes(t, "spoke-1", "spoke-2", "spoke-3")
+		first, second, third := all[0], all[1], all[2]
+		silent := func() string {
+			return fmt.Sprint(third.rig.counter(t, "spokedns_silent_owner_names", "view", "internal"))
+		}
+		setHeartbeat(true, first, second)
+		first.request("a public www 10.1.0.1", "a internal wiki 10.1.0.1")
+		third.request("a internal old 10.3.0.1")
+		runSpokes(2*time.Hour, all...)
+		check(t, "owners", third.owners(), "spoke-1 2 running 1.2.3", "spoke-2 0 running 1.2.3", "spoke-3 1 unknown")
+		check(t, "names of spoke-1 in both views", fmt.Sprint(third.rig.Names(view.Query{Owner: "spoke-1"}).Found), "3")
+		check(t, "hosts", strings.Join(third.rig.Hosts(), " "), "old.example.org wiki.example.org www.example.org")
+		if n := second.rig.counter(t, "spokedns_backend_operations_total", "view", "public", "operation", "apply"); n < 6 || n > 8 {
+			t.Errorf("%v heartbeats were written in two hours, want 6 to 8", n)
+		}
+
+		setHeartbeat(false, second)
+		runSpokes(time.Hour, second, third)
+		check(t, "owners after an hour", third.owners(), "spoke-1 2 late 1.2.3", "spoke-3 1 unknown")
+		check(t, "silent names after an hour", silent(), "0")
+		time.Sleep(23 * time.Hour)
+		runSpokes(time.Minute, third)
+		check(t, "silent names after a day", silent(), "2")
+		runSpokes(time.Minute, first, third)
+		check(t, "silent names after the return", silent(), "0")
+	})
+}
+
+func TestACopiedOwnerIDDeletesNothingWhileTheFirstClusterRuns(t *testing.T) {
+	for _, copyHasTheSetting := range []bool{true, false} {
+		synctest.Test(t, func(t *testing.T) {
+			all := startSpokes(t, "spoke-1", "spoke-1")
+			first, copied := all[0], all[1]
+			setHeartbeat(true, first)
+			setHeartbeat(copyHasTheSetting, copied)
+			first.request("a public www 10.1.0.1", "a public wiki 10.1.0.1", "a public old 10.1.0.1")
+			copied.request("a public new 10.2.0.1", "a internal wiki 10.1.0.1")
+			first.request("a public www 10.1.0.1", "a public wiki 10.1.0.1")
+			runSpokes(2*time.Hour, first, copied)
+			time.Sleep(3 * time.Hour) // both are away, and the copy returns first
+			runSpokes(30*time.Minute, copied)
+			copied.expect("www", hubAddress, "10.1.0.1")
+			copied.expect("wiki", hubAddress, "10.1.0.1")
+			copied.expect("old", "", "")
+			copied.expectNote(`another cluster has a heartbeat with the same owner ID "spoke-1"`)
+			check(t, "deletions", fmt.Sprint(copied.rig.counter(t, "spokedns_changes_total", "op", "delete")), "0")
+		})
+	}
+}
+
+func TestARebuiltClusterUpdatesAtOnceAndDeletesLater(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		all := startSpokes(t, "spoke-1", "spoke-1")
+		former, rebuilt := all[0], all[1]
+		setHeartbeat(true, all...)
+		former.request("a public www 10.1.0.1", "a public old 10.1.0.1")
+		rebuilt.request("a public www 10.2.0.1")
+		rebuilt.expect("www", hubAddress, "10.2.0.1")
+		rebuilt.expect("old", hubAddress, "10.1.0.1")
+		runSpokes(70*time.Minute, rebuilt)
+		rebuilt.expect("old", "", "")
+		rebuilt.expectNote("")
+	})
+}
+
+func TestAFailingHeartbeatIsReported(t *testing.T) {
+	withTwoSpokes(t, func(_ *testing.T, s, _ *spoke) {
+		setHeartbeat(true, s)
+		public := s.failIn("public")
+		public.set(nil, errDown)
+		runSpokes(time.Minute, s)
+		s.expectNote("view public, zone example.org: the heartbeat _clusters.")
+		public.set(nil, nil)
+		runSpokes(3*time.Minute, s)
+		s.expectNote("")
+	})
+}

@@ -1,0 +1,190 @@
+package view
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+
+	"sigs.k8s.io/external-dns/endpoint"
+
+	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/internal/exclusive"
+	"github.com/spokedns/spokedns/webhook/internal/zones"
+	"github.com/spokedns/spokedns/webhook/ownership"
+	"github.com/spokedns/spokedns/webhook/policy"
+)
+
+// otherClusters checks requested records against the names of other clusters, in one Adjust or Apply.
+type otherClusters struct {
+	*Provider
+	snapshot *zones.Snapshot
+	outdated map[zones.ViewZone]error // the zones whose cached listings could not be refreshed
+
+	mu        sync.Mutex
+	notices   []Notice
+	contested map[hostKey]string // a warning for each published name that another cluster has, too
+	occupied  map[rrsetKey]bool  // the records of other clusters that keep requested ones from being published
+}
+
+// otherClustersIn returns nil if the zones have never shown another cluster, or if its records cannot be told from ours.
+func (p *Provider) otherClustersIn(snapshot *zones.Snapshot) *otherClusters {
+	if !p.config.Registry.Written() || !p.knowsOwnID() {
+		return nil
+	}
+	if !p.hasSeenOtherOwners.Load() && !snapshot.HasOtherOwners() {
+		return nil
+	}
+	p.hasSeenOtherOwners.Store(true)
+	return &otherClusters{Provider: p, snapshot: snapshot, contested: map[hostKey]string{}, occupied: map[rrsetKey]bool{}}
+}
+
+// checkRequested returns an error if external-dns must not plan a record. object is its resource label.
+func (o *otherClusters) checkRequested(record exclusive.Record, object string) error {
+	holders := o.holdersFor(record, ownership.Namespace(object))
+	result, rival := exclusive.Decide(record, holders)
+	switch {
+	case result == exclusive.Occupied: // the record stays in the response, which takeover and --migrate-from-txt-owner need
+		o.noteOccupied(holders)
+	case !o.config.Policy.Exclusive():
+	case result == exclusive.Refused:
+		o.noteOccupied(holders)
+		return errOfAnotherCluster(rival)
+	case result == exclusive.Contested:
+		o.noteContested(record, object, rival)
+	default:
+		return o.checkKnown(record.Name, holders)
+	}
+	return nil
+}
+
+// refuseNamesOfOthers refuses the changes that would create a name of another cluster. outdated is a result of refreshedFor.
+func (p *Provider) refuseNamesOfOthers(entries []*entry, snapshot *zones.Snapshot, outdated map[zones.ViewZone]error) {
+	o := p.otherClustersIn(snapshot)
+	if o == nil || !p.config.Policy.Exclusive() {
+		return
+	}
+	o.outdated = outdated
+	for _, x := range entries {
+		if x.createsRecord() {
+			x.notOwned = o.checkCreation(x)
+		}
+	}
+}
+
+// checkCreation returns an error for the creation of a name that belongs to another cluster. The listing can be newer than that of the
+// Adjust, and the owner ID of external-dns is certain now.
+func (o *otherClusters) checkCreation(x *entry) error {
+	record := exclusive.Record{Key: x.key, View: x.view.Name, IsShared: o.sharePolicies(x.view)[x.unit].Share}
+	holders := o.holdersFor(record, x.namespace)
+	if result, rival := exclusive.Decide(record, holders); result == exclusive.Refused || result == exclusive.Occupied {
+		return errOfAnotherCluster(rival)
+	}
+	return o.checkKnown(record.Name, holders)
+}
+
+func errOfAnotherCluster(rival exclusive.Holder) error {
+	return fmt.Errorf("the name belongs to another cluster: %s. Choose another name, or remove it from that cluster", rival)
+}
+
+// holdersFor returns the clusters that have the name of a record or its host, except those that names.allow lets a namespace join.
+func (o *otherClusters) holdersFor(record exclusive.Record, namespace string) []exclusive.Holder {
+	holders := o.holdersOf(record.Name)
+	for _, host := range policy.BaseHosts(record.Name) {
+		if ofHost := o.holdersOf(host); len(ofHost) > 0 {
+			holders = append(holders, ofHost...)
+			break
+		}
+	}
+	return slices.DeleteFunc(holders, func(h exclusive.Holder) bool {
+		if h.IsOwn || h.Record == record {
+			return false
+		}
+		rules := o.config.Policy.InParts(policy.Facts{NamespaceLabels: o.config.NamespaceLabels})
+		return rules.Grants(namespace, record.Name, h.Namespace, h.Name)
+	})
+}
+
+func (o *otherClusters) holdersOf(host string) (holders []exclusive.Holder) {
+	for _, v := range o.views.All {
+		for _, h := range o.snapshot.Holders(v, host) {
+			h.IsOwn = o.isOwnID(h.Owner)
+			holders = append(holders, h)
+		}
+	}
+	return holders
+}
+
+// checkKnown returns an error if no cluster seems to have a name, but a zone that could show its owner cannot be read.
+func (o *otherClusters) checkKnown(host string, holders []exclusive.Holder) error {
+	if len(holders) > 0 {
+		return nil
+	}
+	for _, v := range o.views.All {
+		zone, _ := o.snapshot.Zoning.ZoneOf(v, host)
+		if at := v.In(zone); o.snapshot.Zoning.Of[at].IsUnreadable() || o.outdated[at] != nil {
+			return fmt.Errorf("another cluster may have the name in view %s, so it waits until zone %s can be read there", v.Name, zone)
+		}
+	}
+	return nil
+}
+
+// owns reports whether another cluster owns an existing record. o may be nil.
+func (o *otherClusters) owns(v *zones.View, key backend.Key) bool {
+	if o == nil {
+		return false
+	}
+	owner := zones.OwnerOf(o.snapshot.OwnershipRecord(v, key))
+	return owner != "" && !o.isOwnID(owner)
+}
+
+func (o *otherClusters) noteOccupied(holders []exclusive.Holder) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	for _, h := range holders {
+		v := o.views.ByName[h.View]
+		o.occupied[rrsetKey{v, backend.Key{Name: h.Text, Type: endpoint.RecordTypeTXT}}] = true
+		if h.Type != "" {
+			o.occupied[rrsetKey{v, backend.Key{Name: strings.Clone(h.Name), Type: h.Type}}] = true
+		}
+	}
+}
+
+func (o *otherClusters) noteContested(record exclusive.Record, object string, rival exclusive.Holder) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	host, why := strings.Clone(record.Name), fmt.Sprintf("%s. Remove the name from one of the two clusters", rival)
+	o.contested[hostKey{record.View, host}] = why
+	o.notices = notice(o.notices, object, record.View, host, Foreign, why)
+}
+
+// sortedNotices returns the notices in a fixed order, so that their Events have the same text in each synchronization.
+func (o *otherClusters) sortedNotices() []Notice {
+	return slices.SortedFunc(slices.Values(o.notices), func(a, b Notice) int { return strings.Compare(a.Host, b.Host) })
+}
+
+// addTo adds the findings to the result of an Adjust, and logs the names that were not contested before. o may be nil.
+func (o *otherClusters) addTo(ctx context.Context, r *result) {
+	if o == nil {
+		return
+	}
+	r.contested, r.occupied = o.contested, o.occupied
+	before, logged := o.result.Load().contested, 0
+	for at, why := range o.contested {
+		if before[at] != why && logged < maxLogLines {
+			logged++
+			o.log.WarnContext(ctx, "a name stays published, although another cluster has it, too", "view", at.view, "name", at.name, "reason", why)
+		}
+	}
+}
+
+// contestedNotes returns a message about the published names that other clusters have, too, if there are any.
+func (p *Provider) contestedNotes() []string {
+	warnings := slices.Collect(maps.Values(p.result.Load().contested))
+	if len(warnings) == 0 {
+		return nil
+	}
+	return []string{fmt.Sprintf("other clusters have names that this one publishes (%d). For example, %s", len(warnings), slices.Min(warnings))}
+}

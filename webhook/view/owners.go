@@ -1,0 +1,104 @@
+package view
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/spokedns/spokedns/webhook/internal/exclusive"
+	"github.com/spokedns/spokedns/webhook/internal/share"
+	"github.com/spokedns/spokedns/webhook/internal/zones"
+)
+
+// Owner is an owner ID that has names or a heartbeat in a zone of a view.
+type Owner struct {
+	View     string     `json:"view"`
+	Zone     string     `json:"zone"`
+	ID       string     `json:"id"`
+	Own      bool       `json:"own,omitempty"` // it is the owner ID of this installation
+	Names    int        `json:"names"`
+	State    OwnerState `json:"state"`
+	Cluster  string     `json:"cluster,omitempty"` // an opaque identity of its cluster
+	Version  string     `json:"version,omitempty"` // of its webhook
+	LastSeen time.Time  `json:"lastSeen,omitzero"` // the time of its last heartbeat
+}
+
+// OwnerState is what the heartbeat of an owner shows.
+type OwnerState string
+
+// The states of an owner.
+const (
+	OwnerUnknown OwnerState = "unknown" // it writes no heartbeat
+	OwnerRunning OwnerState = "running" // its heartbeat is less than an hour old
+	OwnerLate    OwnerState = "late"    // its heartbeat is less than a day old
+	OwnerSilent  OwnerState = "silent"  // its heartbeat is older
+)
+
+// owners returns the owners of the zones that a query selects.
+func (k *knowledge) owners(q *Query) []Owner {
+	all := []Owner{}
+	for i := 0; k.snapshot != nil && i < len(k.snapshot.Contents); i++ {
+		content := &k.snapshot.Contents[i]
+		if (q.View == "" || q.View == content.View.Name) && (q.Zone == "" || q.Zone == content.Zone) {
+			all = append(all, k.ownersOf(content, k.snapshot)...)
+		}
+	}
+	return all
+}
+
+// ownersOf returns the owners of a zone, sorted. It omits removed clusters that have left nothing but their heartbeat.
+func (p *Provider) ownersOf(content *zones.Content, snapshot *zones.Snapshot) (all []Owner) {
+	states := map[share.Presence]OwnerState{
+		share.Unknown: OwnerUnknown, share.Running: OwnerRunning, share.Late: OwnerLate, share.Gone: OwnerSilent,
+	}
+	names, installations := snapshot.NamesByOwner(content), content.Shared.Installations()
+	ids := slices.AppendSeq(slices.Collect(maps.Keys(names)), maps.Keys(installations))
+	slices.Sort(ids)
+	for _, id := range slices.Compact(ids) {
+		last := installations[id]
+		owner := Owner{
+			View: content.View.Name, Zone: content.Zone, ID: id, Own: p.isOwnID(id), Names: names[id],
+			State: states[last.PresenceAt(snapshot.ListedAt)], Cluster: last.Cluster, Version: last.Version, LastSeen: last.LastSeen,
+		}
+		if owner.Names > 0 || owner.State != OwnerSilent {
+			all = append(all, owner)
+		}
+	}
+	return all
+}
+
+// hasOwner reports whether an owner ID has records of a name.
+func (k *knowledge) hasOwner(n *listed, id string) bool {
+	isOwner := func(h exclusive.Holder) bool { return h.Owner == id && h.Exists }
+	return k.snapshot != nil && slices.ContainsFunc(k.snapshot.Holders(n.View, n.host), isOwner)
+}
+
+// silentOwners returns the other owners that still have names, but have written no heartbeat for a day.
+func (p *Provider) silentOwners() (silent []Owner) {
+	snapshot := p.zones.Last()
+	if snapshot == nil {
+		return nil
+	}
+	isGone := func(i share.Installation) bool { return i.PresenceAt(snapshot.ListedAt) == share.Gone }
+	for i := range snapshot.Contents {
+		content := &snapshot.Contents[i]
+		if slices.ContainsFunc(slices.Collect(maps.Values(content.Shared.Installations())), isGone) { // counting names takes time
+			silent = append(silent, p.ownersOf(content, snapshot)...)
+		}
+	}
+	return slices.DeleteFunc(silent, func(o Owner) bool { return o.Own || o.State != OwnerSilent })
+}
+
+// countSilentOwners updates the metric of silent owners. It only does so after a change, because a scrape that finds the metric empty
+// would restart the delay of its alert.
+func (p *Provider) countSilentOwners() {
+	silent := p.silentOwners()
+	if slices.Equal(silent, p.reportedSilent) {
+		return
+	}
+	p.reportedSilent = silent
+	p.config.Metrics.silentOwners.Reset()
+	for _, o := range silent {
+		p.config.Metrics.silentOwners.WithLabelValues(o.View, o.Zone, o.ID).Set(float64(o.Names))
+	}
+}

@@ -1,0 +1,132 @@
+package view
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"sigs.k8s.io/external-dns/endpoint"
+
+	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/internal/exclusive"
+	"github.com/spokedns/spokedns/webhook/internal/work"
+	"github.com/spokedns/spokedns/webhook/internal/zones"
+	"github.com/spokedns/spokedns/webhook/policy"
+)
+
+// refresh lists the records for which a cached listing is not sufficient, because other clusters change them. A nil set means the whole
+// zone.
+type refresh map[zones.ViewZone]map[backend.Key]bool
+
+func usesCache(v *zones.View) bool {
+	_, canRefresh := v.Backend.(backend.Refresher)
+	return canRefresh
+}
+
+func (r refresh) add(zoning *zones.Zoning, v *zones.View, key backend.Key) {
+	zone, inUse := zoning.ZoneAround(v, key.Name)
+	if _, invalid := backend.Name(key.Name); invalid != nil || !inUse || !usesCache(v) {
+		return
+	}
+	switch keys, hasZone := r[v.In(zone)]; {
+	case !hasZone:
+		r[v.In(zone)] = map[backend.Key]bool{key: true}
+	case keys != nil:
+		keys[key] = true
+	}
+}
+
+func (r refresh) addZone(at zones.ViewZone) {
+	if usesCache(at.View) {
+		r[at] = nil
+	}
+}
+
+// run reads the records, and returns the errors by zone.
+func (r refresh) run(ctx context.Context) map[zones.ViewZone]error {
+	ctx, cancel := withHalfTime(ctx)
+	defer cancel()
+	var mu sync.Mutex
+	failed := map[zones.ViewZone]error{}
+	viewOf := func(at zones.ViewZone) *zones.View { return at.View }
+	zones.InParallel(slices.Collect(maps.Keys(r)), viewOf, func(at zones.ViewZone) {
+		cache, _ := at.View.Backend.(backend.Refresher)
+		err := work.Caught(func() error { return cache.Refresh(ctx, at.Zone, slices.Collect(maps.Keys(r[at]))) })()
+		if err != nil {
+			mu.Lock()
+			defer mu.Unlock()
+			failed[at] = err
+		}
+	})
+	return failed
+}
+
+// refreshedFor returns a snapshot that shows who has the new and the shared names among some changes now. outdated are the zones for which
+// it does not.
+func (p *Provider) refreshedFor(
+	ctx context.Context, entries []*entry, snapshot *zones.Snapshot,
+) (_ *zones.Snapshot, outdated map[zones.ViewZone]error) {
+	if !p.config.Registry.Written() || p.config.DryRun || !slices.ContainsFunc(p.views.All, usesCache) {
+		return snapshot, nil
+	}
+	needed := refresh{}
+	for _, x := range entries {
+		if x.refused == nil && (p.sharePolicies(x.view)[x.unit].Share || snapshot.SharedAt(x.view, x.unit) != nil) {
+			needed.addZone(x.view.In(x.zone))
+		}
+		if x.createsRecord() && p.config.Policy.Exclusive() {
+			p.addOwnershipRecords(needed, snapshot.Zoning, x.unit)
+		}
+	}
+	if len(needed) == 0 {
+		return snapshot, nil
+	}
+	outdated = needed.run(ctx)
+
+	ctx, cancel := withHalfTime(ctx)
+	defer cancel()
+	listed, err := p.zones.List(ctx, false)
+	for at := range needed {
+		if content := listed.At(at, 0); listed == snapshot || content == nil || content.Failed {
+			outdated[at] = errors.Join(outdated[at], err)
+		}
+	}
+	if listed == nil {
+		return snapshot, outdated
+	}
+	return listed, outdated
+}
+
+// addOwnershipRecords adds the records that show whether another cluster has the addresses of a name or of its host, in all views.
+func (p *Provider) addOwnershipRecords(to refresh, zoning *zones.Zoning, name string) {
+	for _, host := range append(policy.BaseHosts(name), name) {
+		for _, typ := range exclusive.AddressTypes() {
+			for _, v := range p.views.All {
+				to.add(zoning, v, backend.Key{Name: p.config.Registry.TextName(host, typ), Type: endpoint.RecordTypeTXT})
+			}
+		}
+	}
+}
+
+// occupiedReadInterval is how often the records of other clusters are read while objects here request their names.
+const occupiedReadInterval = time.Minute
+
+// refreshOccupied reads the records that keep requested names from being published: at once, and then regularly. A name that moves to this
+// cluster would otherwise be missing until the next complete listing.
+func (p *Provider) refreshOccupied(ctx context.Context) error {
+	needed, readAt, now := refresh{}, map[rrsetKey]time.Time{}, time.Now()
+	for record := range p.result.Load().occupied {
+		if readAt[record] = p.occupiedReadAt[record]; now.Sub(readAt[record]) >= occupiedReadInterval {
+			readAt[record] = now
+			needed.add(p.zones.Zoning(), record.view, record.Key)
+		}
+	}
+	p.occupiedReadAt = readAt
+	if len(needed) == 0 {
+		return nil
+	}
+	return errors.Join(slices.Collect(maps.Values(needed.run(ctx)))...)
+}

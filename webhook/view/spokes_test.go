@@ -1,0 +1,154 @@
+package view_test
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"sigs.k8s.io/external-dns/endpoint"
+	"sigs.k8s.io/external-dns/pkg/apis/externaldns"
+
+	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/ownership"
+	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/view"
+)
+
+const (
+	hubAddress    = "203.0.113.10"
+	encryptionKey = "01234567890123456789012345678901"
+)
+
+// spoke is a cluster behind a hub, with a public and an internal view.
+type spoke struct {
+	*externalDNS
+	t         *testing.T
+	ownership ownership.Config
+	names     policy.Names
+	cluster   string
+	heartbeat bool
+	wrap      func(*view.View)
+	notices   []view.Notice
+}
+
+// startSpokes starts a cluster for each owner ID. All write the same zones.
+func startSpokes(t *testing.T, owners ...string) (all []*spoke) {
+	const prefix = "_owner-%{record_type}."
+	zones := map[string]backend.Backend{}
+	for i, owner := range owners {
+		flags := externaldns.Config{TXTOwnerID: owner, TXTPrefix: prefix, ManagedDNSRecordTypes: []string{"A", "AAAA", "CNAME"}}
+		s := &spoke{
+			externalDNS: newExternalDNS(t, one(), flags), t: t, cluster: string(rune('a' + i)), names: policy.Names{Exclusive: true},
+			ownership: ownership.Config{Registry: "txt", TXTOwnerID: owner, TXTPrefix: prefix}, wrap: func(*view.View) {},
+		}
+		s.zones = zones
+		s.reload()
+		all = append(all, s)
+	}
+	return all
+}
+
+// reload applies the fields of the spoke.
+func (s *spoke) reload() {
+	public := []policy.Rule{
+		{Match: policy.Match{IngressClasses: []string{"public"}}, Action: policy.Rewrite, Target: "hub"}, {Action: policy.Drop},
+	}
+	s.own = ownership.New(s.ownership)
+	s.configure(s.t, setup{
+		views:   []policy.View{{Name: "public", Zones: []string{"example.org"}, Rules: public}, {Name: "internal", Zones: []string{"example.org"}}},
+		targets: map[string]policy.Target{"hub": {Static: []string{hubAddress}}},
+		names:   s.names,
+		change: func(c *view.Config) {
+			c.Heartbeat, c.Version = s.heartbeat, "1.2.3"
+			c.Cluster = func(context.Context) (string, error) { return s.cluster, nil }
+			c.Tell = func(_ context.Context, notices []view.Notice) { s.notices = notices }
+			for i := range c.Views {
+				s.wrap(&c.Views[i])
+			}
+		},
+	})
+}
+
+// encrypt gives a key to external-dns, and another or none to the webhook.
+func (s *spoke) encrypt(key, keyOfWebhook string) {
+	s.config.TXTEncryptEnabled, s.config.TXTEncryptAESKey, s.ownership.TXTEncryptAESKey = key != "", key, keyOfWebhook
+	s.reload()
+}
+
+// request replaces the Ingresses, each given as "namespace class label address" and the oldest first, and lets a minute pass.
+func (s *spoke) request(ingresses ...string) {
+	var objects []object
+	for i, text := range ingresses {
+		words := strings.Fields(text)
+		c := &claim.Claim{
+			Ref: claim.Ref{Kind: "ingress", Namespace: words[0], Name: words[2]}, IngressClass: words[1],
+			Hosts: []string{words[2] + ".example.org"}, Targets: words[3:], Created: time.Unix(int64(i+1), 0),
+		}
+		objects = append(objects, object{c, eps{a(c.Hosts[0], words[3]).WithLabel(endpoint.ResourceLabelKey, c.Ref.String())}})
+	}
+	s.setObjects(objects)
+	runSpokes(time.Minute, s)
+}
+
+// runSpokes lets some clusters work for a time, and for at least three synchronizations.
+func runSpokes(duration time.Duration, spokes ...*spoke) {
+	for end := time.Now().Add(duration); time.Now().Before(end); time.Sleep(min(duration/3, 2*time.Minute)) {
+		for _, s := range spokes {
+			_, _ = s.trySynchronize(s.t) // the tests check the zones, also after outages
+			_ = s.webhook.UpdateSharedNames(s.t.Context())
+		}
+	}
+}
+
+func (s *spoke) list(view string) []backend.RRset {
+	listed, err := s.zones[view].List(s.t.Context(), "example.org")
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	return listed
+}
+
+// expect checks the public and the internal address of a name.
+func (s *spoke) expect(label, public, internal string) {
+	s.t.Helper()
+	for view, want := range map[string]string{"public": public, "internal": internal} {
+		got := ""
+		for _, r := range s.list(view) {
+			if r.Name == label+".example.org" {
+				got += strings.Join(r.Values, " ")
+			}
+		}
+		if got != want {
+			s.t.Fatalf("%s has %q in view %s, want %q. Log:\n%s", label, got, view, want, s.rig.log)
+		}
+	}
+}
+
+func (s *spoke) expectNotice(state view.State, text string) {
+	s.t.Helper()
+	if !slices.ContainsFunc(s.notices, func(n view.Notice) bool { return n.State == state && strings.Contains(n.Why, text) }) {
+		s.t.Errorf("got the notices %+v, want one about a %s name with %q", s.notices, state, text)
+	}
+}
+
+func (s *spoke) expectNote(text string) {
+	s.t.Helper()
+	if notes := strings.Join(s.rig.Notes(), "\n"); !strings.Contains(notes, text) || (text == "" && notes != "") {
+		s.t.Errorf("got the notes %q, want %q", notes, text)
+	}
+}
+
+// failIn makes a view of this spoke fail when the result is told to.
+func (s *spoke) failIn(name string) *flaky {
+	server := &flaky{Backend: s.zones[name]}
+	s.wrap = func(v *view.View) {
+		if v.Name == name {
+			v.Backend = server
+		}
+	}
+	s.reload()
+	return server
+}
