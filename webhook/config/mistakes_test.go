@@ -35,7 +35,7 @@ func TestInvalidConfigurationsAreExplained(t *testing.T) {
 		{
 			"unknown setting without a suggestion", good + "colour: red\n",
 			[]string{
-				"config.yaml:2:1: colour: unknown setting; known are views, targets, overrides, names, externalDNSFilters, dryRun, rails, " +
+				"config.yaml:2:1: colour: unknown setting; known are views, targets, overrides, names, externalDNSFilters, dryRun, heartbeat, rails, " +
 					"failover, externalDNS, server, kubernetes, log",
 			},
 		},
