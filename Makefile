@@ -156,7 +156,8 @@ UPGRADE  = $(call select,TestUpgrade,e2e/release)
 .PHONY: e2e
 e2e: tools packages build ## Run the end-to-end tests: with real servers and external-dns, and with the charts in a real cluster
 	$(call heading,end-to-end tests)
-	@cd e2e && go test -vet=off -ldflags="-s -w" -count=1 -timeout 45m $(PARALLEL) -skip $(UPGRADE) $(LONGEST) ./...
+	@cd e2e && GOGC=400 go test -exec 'env -u GOGC' -vet=off -ldflags="-s -w" -count=1 -timeout 45m $(PARALLEL) \
+	  -skip $(UPGRADE) $(LONGEST) ./...
 
 OLDEST_DIRS  := charts fleet zones/objects journey
 OLDEST_TESTS := TestAPI TestAPIServerAcceptsCharts TestChartPermissionsSuffice TestEveryExternalDNS TestAnswersFollowReadiness \
@@ -184,6 +185,7 @@ check-api: .tools/apidiff ## Check that the exported Go API is compatible with t
 	@GOGC=400 e2e/check-api "$$(sed -n 's/^const Last = "\(.*\)"$$/\1/p' e2e/dist/last.go)"
 
 .PHONY: check
+check: export GOGC := 300
 check: .tools/$(LINT) check-api ## Check the API, formatting, linter rules and go.mod files (GOVULNDB=URL: also known vulnerabilities)
 	$(call heading,check)
 	@go mod tidy -diff

@@ -22,7 +22,9 @@ func TestGoInstallWorksWithTheInstalledGo(t *testing.T) {
 	proxy := strings.TrimSpace(run(t, stack.Root(), "go", "env", "GOPROXY"))
 	cmd := exec.CommandContext(t.Context(), installedGo(t), "install", module+"/ipcontroller@"+commit)
 	cmd.Dir = dir
-	cmd.Env = append(os.Environ(), "GOTOOLCHAIN=local", "GOROOT=", "GOBIN="+dir, "GOFLAGS=-trimpath -modcacherw", "CGO_ENABLED=0",
+	cmd.Env = append(os.Environ(), "GOTOOLCHAIN=local", "GOROOT=", "GOBIN="+dir, "CGO_ENABLED=0",
+		// Every package is compiled again, which takes much longer with optimizations.
+		"GOFLAGS=-trimpath -modcacherw '-gcflags=all=-N -l -dwarf=false'", "GOGC=400",
 		// The machine's module cache serves as a proxy, so that the test neither downloads modules again nor adds any to it.
 		"GOMODCACHE="+filepath.Join(dir, "modules"), "GOPROXY=file://"+cache+"/cache/download,"+proxy, "GOSUMDB=off", "GOPRIVATE="+module,
 		"GIT_ALLOW_PROTOCOL=file", "GIT_CONFIG_COUNT=1", "GIT_CONFIG_KEY_0=url."+clone+".insteadOf", "GIT_CONFIG_VALUE_0=https://"+module)
