@@ -72,6 +72,9 @@ const (
 	lostTargets                    // the object no longer has targets of its own
 )
 
+// leftWithUnknownAddresses is an entry of former for a host that a Service with the addresses of nodes or pods has given up.
+type leftWithUnknownAddresses string
+
 func add[T comparable](f *former, key T, now time.Time) {
 	if f.set(maphash.Comparable(f.seed, key), now.UnixNano()); f.nextExpiry.IsZero() {
 		f.nextExpiry = now.Add(formerRetention)
@@ -86,6 +89,11 @@ func (f *former) record(old, current *Claim, now time.Time) {
 	}
 	if len(old.Targets) > 0 && (current == nil || len(current.Targets) == 0) {
 		add(f, event{old.Ref, lostTargets}, now)
+	}
+	for _, host := range old.Hosts {
+		if old.Kind == "service" && withoutAddress(host) && !old.Awaits(host) && (current == nil || !current.Names(host)) {
+			add(f, leftWithUnknownAddresses(host), now)
+		}
 	}
 	for r := range old.reports {
 		if !current.Causes(r) {
@@ -138,6 +146,12 @@ func Deselected(f Facts, object Ref) bool {
 // LostTargets reports whether an object has stopped having targets of its own in the last minutes before a Snapshot.
 func LostTargets(f Facts, object Ref) bool {
 	return !formerUntil(f, event{object, lostTargets}).IsZero()
+}
+
+// LostUnknownAddresses reports whether a Service with the addresses of nodes or pods has given up a host in the last minutes before a
+// Snapshot. Formerly does not know these addresses.
+func LostUnknownAddresses(f Facts, host string) bool {
+	return !formerUntil(f, leftWithUnknownAddresses(host)).IsZero()
 }
 
 // CausedUntil returns when a claim stopped causing r, or the zero time if that was not in the last minutes before a Snapshot.

@@ -29,6 +29,9 @@ func (r *run) outdated(host string) (why string) {
 		}
 		report := claim.Report{Kind: ref.Kind, Host: host, SetID: rc.ep.SetIdentifier}
 		former, unknown := r.unexplained(report, rc.targets)
+		if ref.Kind == "service" && claim.LostUnknownAddresses(r.facts.Claims, host) && slices.ContainsFunc(r.requests, r.reportsTargetOf) {
+			former = cmp.Or(former, unknown) // no flag has replaced the targets, so it is probably one of these addresses
+		}
 		mayBeByTemplate := unknown != "" && r.existsWithoutHost(ref, host)
 		if former == "" && !mayBeByTemplate {
 			formerObject, unknownObject := r.unexplained(report, []string{ref.String()})

@@ -172,6 +172,10 @@ func excludedHistories() map[string]*history {
 		"an object that is dropped as it gets another host leaves its name to the next one": withRules(dropInternal()).
 			withObjects(ingress("o1", www, "lb1.example.net"), ingress("o2", www, "lb2.example.net")).
 			then(begin(externalDNSLags, ""), step{Put: &renamed, Wait: time.Minute}),
+		"the node address of a deleted Service does not exclude another one": withRules(policy.Rule{
+			Match: policy.Match{TargetCIDRs: []string{"10.1.0.0/16"}}, Action: policy.Drop,
+		}).withSources("service").withObjects(ingress("o1", www, "10.2.0.2").ofKind("service"), ingress("o2", www).ofKind("service")).
+			where(func(h *history) { h.Objects[1].NodePort = true }).then(begin(externalDNSLags, ""), step{Delete: "o2", Wait: time.Minute}),
 		"a dropped object does not replace the default target": withRules().where(forcesDefault).
 			withObjects(public, ingress("o2", www, "10.1.0.2").excluded()),
 		"the default target of a dropped object is not published for one without an address": withRules().where(forcesDefault).
