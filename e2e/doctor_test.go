@@ -100,7 +100,7 @@ func startZonesForDoctor(t *testing.T, s *stack.Stack) {
 		"moved.org": {writable, one}, "unknown.org": {writable, one}, "more.org": {writable, both}, "owned.org": {writable, one + owned},
 		"glueless.org": {writable, "@ NS ns\nns A " + firstServer + "\n"}, "alias.org": {writable, one}, "sub.more.org": {writable, one},
 		"limited.org": {"update-policy { grant k subdomain apps.limited.org. ANY; };", one},
-		"signed.org":  {writable, one + key}, "bogus.org": {writable, one + key},
+		"signed.org":  {writable, one + key}, "bogus.org": {writable, one + key}, "spokes.org": {writable, one + recordsOfSpokes()},
 	})
 	start(secondServer, map[string]doctorZone{
 		"good.org": {"type secondary; primaries { " + firstServer + "; };", ""}, "stale.org": {"", both},
@@ -189,7 +189,7 @@ func doctorChecksBIND(t *testing.T) {
 		"unknown.org":  {"fail delegation: zone org does not delegate it"},
 		"more.org":     {"warn delegation: other NS records"},
 		"absent.org":   {"fail access: absent.org"},
-		"owned.org":    {`fail owners: prefix "x-"`, "ok owners: --from-owner=blue --delete-unrequested"},
+		"owned.org":    {`fail owners: prefix "x-"`, "ok owners: it is unknown whether it still runs"},
 	} {
 		cmd := doctorCommand(t, doctorConfig(t, "public", zone, doctorBIND, ""), "--timeout=4s")
 		if zone != "good.org" {
@@ -310,6 +310,8 @@ func doctorChecksTheCluster(t *testing.T, s *stack.Stack) {
 	wantDoctor(t, doctorCommand(t, config, "--kubeconfig="+limited), "fail objects: watch services", "fail objects: watch namespaces",
 		"fail objects: remove the source crd", "fail target: site: ", "fail target: lb: ", "warn owners: takeover --from-owner=blue")
 	takeoverDeletesOnlyWhatIsCertain(t, api)
+	doctorListsTheSpokes(t, api)
+	takeoverRefusesARunningSpoke(t, api)
 }
 
 // prompt answers the question of a command when it is printed.

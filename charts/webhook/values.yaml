@@ -37,7 +37,7 @@ imagePullSecrets: []
 # The webhook's configuration file (docs/configuration.md), without the section externalDNS, which the chart creates from the
 # values of that name. The default of kubernetes.kinds follows externalDNS.sources. views can also be a map by name, in
 # which a later values file changes single settings, or removes a view with null. Required.
-# @schema {additionalProperties: false, properties: {views: {type: [array, object], minItems: 1, items: {type: object}, minProperties: 1, additionalProperties: {type: [object, "null"], propertyNames: {not: {const: name}}}}, targets: {type: object, additionalProperties: {properties: {static: {items: {type: string}}}}}, overrides: {type: object}, names: {type: object}, dryRun: {type: boolean}, rails: {type: object}, failover: {type: boolean}, kubernetes: {type: object}, log: {type: object}}}
+# @schema {additionalProperties: false, properties: {views: {type: [array, object], minItems: 1, items: {type: object}, minProperties: 1, additionalProperties: {type: [object, "null"], propertyNames: {not: {const: name}}}}, targets: {type: object, additionalProperties: {properties: {static: {items: {type: string}}}}}, overrides: {type: object}, names: {type: object}, heartbeat: {type: boolean}, dryRun: {type: boolean}, rails: {type: object}, failover: {type: boolean}, kubernetes: {type: object}, log: {type: object}}}
 config: {}
 
 # DNS services without a backend of their own (docs/backends/services.md). Each gets a container, and a view selects it with
