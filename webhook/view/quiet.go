@@ -72,7 +72,10 @@ func (p *Provider) CheckZones(ctx context.Context) (changed bool, took time.Dura
 	start, last := time.Now(), p.zones.Last()
 	snapshot, err := p.zones.List(ctx, true)
 	p.config.Metrics.ended("list", err)
-	changed = err != nil || last == nil || !slices.Equal(snapshot.Zoning.Places, last.Zoning.Places) ||
-		snapshot.Records != last.Records && !p.zones.IsWriting()
+	hasOtherZones := err == nil && last != nil && !slices.Equal(snapshot.Zoning.Places, last.Zoning.Places)
+	if hasOtherZones {
+		p.inSyncVersion.Store(nil) // the last synchronization has decided nothing about the names of a zone that is back
+	}
+	changed = err != nil || last == nil || hasOtherZones || (snapshot.Records != last.Records && !p.zones.IsWriting())
 	return changed, time.Since(start)
 }

@@ -121,3 +121,23 @@ func TestAFailoverStartsNoSynchronizationBeforeItEnds(t *testing.T) {
 		t.Error("a change is not reported after the failover")
 	}
 }
+
+func TestAZoneThatIsBackEndsTheQuiet(t *testing.T) {
+	server, s := &flaky{}, one()
+	s.views = append(s.views, policy.View{Name: "internal", Zones: []string{"example.org"}})
+	s.change = func(c *view.Config) {
+		server.Backend, c.Views[1].Backend = c.Views[1].Backend, server
+		c.Claims, c.Changes = &index{}, func() claim.Changes { return claim.Changes{} }
+	}
+	r := start(t, s)
+	server.set(errDown, nil)
+	r.records(t)
+	r.adjust(t)
+	if r.CheckZones(t.Context()); !r.Quiet(0) {
+		t.Error("external-dns has something to do while the zone cannot be read")
+	}
+	server.set(nil, nil)
+	if r.CheckZones(t.Context()); r.Quiet(0) {
+		t.Error("external-dns has nothing to do, although it has not seen the zone yet")
+	}
+}

@@ -455,7 +455,7 @@ func (r *run) hasRouterWithoutTarget(at name) bool {
 			})
 		})
 		hasChanged := slices.ContainsFunc(r.Steps, func(s step) bool { return s.Put != nil || s.Delete != "" || s.Reload != nil })
-		return hasLost && (isByAddress || (hadOtherObject && hasChanged))
+		return hasLost && (isByAddress || (hadOtherObject && (hasChanged || m.has(crdMissing))))
 	})
 }
 
