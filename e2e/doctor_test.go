@@ -312,6 +312,7 @@ func doctorChecksTheCluster(t *testing.T, s *stack.Stack) {
 	takeoverDeletesOnlyWhatIsCertain(t, api)
 	doctorListsTheSpokes(t, api)
 	takeoverRefusesARunningSpoke(t, api)
+	takeoverShowsThatANameBecomesPublic(t, api)
 }
 
 // prompt answers the question of a command when it is printed.

@@ -39,11 +39,35 @@ func doctorListsTheSpokes(t *testing.T, api *stack.APIServer) {
 	const silent = "warn owners: --from-owner=silent --delete-unrequested"
 	for settings, want := range map[string][]string{
 		"txtOwnerID: new": {"warn owners: the webhook has no key", `ok owners: version "1.2.3", last seen`, "ok owners: writes no heartbeat"},
-		"txtOwnerID: running, txtEncryptAESKey: '" + ownershipKey + "'": {"warn owners: that of another cluster", `ok owners: "encrypted" has`},
-		"txtOwnerID: older, txtEncryptAESKey: '" + ownershipKey + "'":   {"warn owners: such as ingress/shop/older"},
+		"txtOwnerID: running, txtEncryptAESKey: '" + ownershipKey + "'": {
+			"warn owners: that of another cluster", "warn owners: ingress/shop/running", "warn owners: not encrypted yet",
+			`ok owners: "encrypted" has`,
+		},
+		"txtOwnerID: encrypted, txtEncryptAESKey: '" + ownershipKey + "'": {
+			"warn owners: such as ingress/shop/encrypted", "warn owners: no current heartbeat",
+		},
 	} {
 		config := doctorConfig(t, "private", "spokes.org", doctorBIND, "heartbeat: true\nexternalDNS: {"+settings+"}")
 		wantDoctor(t, doctorCommand(t, config, "--kubeconfig="+api.Kubeconfig), append(want, silent)...)
+	}
+}
+
+// Only the internal view has the name. An Ingress here requests it in both.
+func takeoverShowsThatANameBecomesPublic(t *testing.T, api *stack.APIServer) {
+	const ingress = "---\n{apiVersion: networking.k8s.io/v1, kind: Ingress, metadata: {name: new}, spec: {rules: [{host: older.spokes.org}]}}"
+	if err := api.ApplyYAML(t.Context(), ingress); err != nil {
+		t.Fatal(err)
+	}
+	const view = "zones: [spokes.org], rules: [{action: rewrite, target: hub, evenWithoutAddress: true}]"
+	config := fileWith(t, "config.yaml", fmt.Appendf(nil, `
+names: {exclusive: true}
+externalDNS: {txtOwnerID: new}
+targets: {hub: {static: [203.0.113.10]}}
+views: [{name: public, addresses: public, backend: {memory: {}}, %[1]s}, {name: internal, backend: {%s}, %[1]s}]`, view, doctorBIND))
+	out, status := exec.CommandContext(t.Context(), os.Getenv(doctorProgram), "takeover", "--kubeconfig="+api.Kubeconfig,
+		"--from-owner=older", "--config="+config, "--", "--source=ingress").CombinedOutput()
+	if !strings.Contains(string(out), "1 name becomes PUBLIC") {
+		t.Errorf("the command returns %v, and does not warn:\n%s", status, out)
 	}
 }
 

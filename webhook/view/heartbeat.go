@@ -92,7 +92,7 @@ func (p *Provider) writeHeartbeat(ctx context.Context, u *sharedUpdate, snapshot
 	})()
 	problem := ""
 	if err != nil {
-		problem = fmt.Sprintf("the heartbeat %s cannot be written, so other clusters will report this one as silent: %v", u.changes[0].Key(), err)
+		problem = fmt.Sprintf("the heartbeat %s cannot be written, so other clusters cannot tell that this one runs: %v", u.changes[0].Key(), err)
 	}
 	p.noteHeartbeat(ctx, u.ViewZone, reasonHeartbeatFailed, problem)
 }

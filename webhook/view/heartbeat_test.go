@@ -50,6 +50,7 @@ func TestEverySpokeListsAllOwners(t *testing.T) {
 		time.Sleep(23 * time.Hour)
 		runSpokes(time.Minute, third)
 		check(t, "silent names after a day", silent(), "2")
+		third.expectNote("silent for a day: spoke-1")
 		runSpokes(time.Minute, first, third)
 		check(t, "silent names after the return", silent(), "0")
 	})

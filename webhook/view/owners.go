@@ -3,6 +3,7 @@ package view
 import (
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/spokedns/spokedns/webhook/internal/exclusive"
@@ -87,6 +88,18 @@ func (p *Provider) silentOwners() (silent []Owner) {
 		}
 	}
 	return slices.DeleteFunc(silent, func(o Owner) bool { return o.Own || o.State != OwnerSilent })
+}
+
+// silentOwnerNotes returns a message about the silent owners, if there are any.
+func (p *Provider) silentOwnerNotes() []string {
+	ids := map[string]bool{}
+	for _, o := range p.silentOwners() {
+		ids[o.ID] = true
+	}
+	if len(ids) == 0 {
+		return nil
+	}
+	return []string{"these owners still have names, but have been silent for a day: " + strings.Join(slices.Sorted(maps.Keys(ids)), ", ")}
 }
 
 // countSilentOwners updates the metric of silent owners. It only does so after a change, because a scrape that finds the metric empty

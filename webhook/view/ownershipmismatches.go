@@ -171,7 +171,7 @@ func (u *ownershipMismatches) report(
 	u.reported, u.notes = reasons, nil
 	byName := func(a, b [2]string) int { return slices.Compare(a[:], b[:]) }
 	for _, key := range slices.SortedFunc(maps.Keys(counts), byName) {
-		u.notes = append(u.notes, fmt.Sprintf("view %s: %d names have outdated records that external-dns does not own (%s). "+
+		u.notes = append(u.notes, fmt.Sprintf("view %s: %d names have records that external-dns does not own (%s). "+
 			"`webhook explain NAME` says how to correct each one", key[0], counts[key], key[1]))
 	}
 	zones.Replace(m.leftAlone, counts)
@@ -248,6 +248,7 @@ func (p *Provider) Notes() []string {
 	notes = append(notes, p.decisionLog.notes()...)
 	notes = append(notes, p.externalDNS.notes()...)
 	notes = append(notes, p.heartbeats.notes()...)
+	notes = append(notes, p.silentOwnerNotes()...)
 	notes = append(notes, p.contestedNotes()...)
 	notes = append(notes, p.leftOverNotes()...)
 	notes = append(notes, p.zonelessNotes()...)

@@ -188,7 +188,7 @@ func TestNamesOfOtherOwnersAreReported(t *testing.T) {
 		t.Errorf("%v names without an owner are counted", got)
 	}
 	got := strings.Join(l.rig.Notes(), "\n")
-	if !strings.Contains(got, "view public: 1 names have outdated records that external-dns does not own (another owner or prefix). "+
+	if !strings.Contains(got, "view public: 1 names have records that external-dns does not own (another owner or prefix). "+
 		"`webhook explain NAME` says how to correct each one") {
 		t.Errorf("notes: %s", got)
 	}

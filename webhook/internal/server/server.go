@@ -284,6 +284,9 @@ func (s *Server) newProvider(
 	}
 	if s.copies != nil {
 		c.Thorough = true
+		if s.copies.OfCluster {
+			c.Cluster = s.ClusterID
+		}
 		if !s.copies.Delays {
 			c.DeleteAfter = 0
 		}

@@ -15,9 +15,10 @@ import (
 
 // Originals are the zones that a simulation copies. The zero value selects the zones of the backends.
 type Originals struct {
-	Delays  bool    // keep names as long as the configuration says; otherwise the final result is reached at once
-	Empty   bool    // assume empty zones, and do not read those of the backends
-	Earlier *Server // another simulation of the same views, whose result is copied
+	Delays    bool    // keep names as long as the configuration says; otherwise the final result is reached at once
+	Empty     bool    // assume empty zones, and do not read those of the backends
+	OfCluster bool    // the objects are those of a real cluster, whose identity can be compared with heartbeats
+	Earlier   *Server // another simulation of the same views, whose result is copied
 }
 
 // zoneCopies has the copies of zones that a simulation changes.

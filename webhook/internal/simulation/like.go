@@ -82,7 +82,7 @@ func (s *Settings) UseFlagsOf(ctx context.Context, l Like) (err error) {
 		)
 	}
 	var hidden []string
-	s.Flags, hidden = externaldns.SplitHidden(externaldns.MergeFlags(s.Flags, running.Flags))
+	s.Flags, hidden = externaldns.SplitHidden(externaldns.MergeFlags(s.Flags, s.withKey(running.Flags)))
 	switch {
 	case slices.ContainsFunc(hidden, func(flag string) bool { return strings.HasPrefix(flag, "--txt-") }):
 		return fmt.Errorf(
@@ -97,6 +97,20 @@ func (s *Settings) UseFlagsOf(ctx context.Context, l Like) (err error) {
 		)
 	}
 	return nil
+}
+
+// withKey replaces the encryption key in the flags of external-dns, which usually comes from a Secret, by this program's own.
+// Empty zones need no encryption.
+func (s *Settings) withKey(flags []string) []string {
+	const keyFlag = "txt-encrypt-aes-key"
+	switch key := s.Invocation.Options.ExternalDNS.TXTEncryptAESKey; {
+	case !externaldns.HasFlag(flags, keyFlag):
+	case key != "":
+		return externaldns.WithValues(flags, keyFlag, []string{key})
+	case s.EmptyZones:
+		return externaldns.WithValues(externaldns.WithValues(flags, keyFlag, nil), "txt-encrypt-enabled", nil)
+	}
+	return flags
 }
 
 // useVersionOf selects the release of external-dns that will run. One with another provider will be replaced by that of the chart.

@@ -105,7 +105,7 @@ func (s *Settings) Start(ctx context.Context, f *config.File) (*Simulation, erro
 	given := f
 	f = s.Effective(f)
 	ctx, cancel := context.WithCancel(ctx)
-	zones := server.Originals{Empty: s.EmptyZones, Delays: s.Delays}
+	zones := server.Originals{Empty: s.EmptyZones, Delays: s.Delays, OfCluster: s.Manifests == nil}
 	if s.Earlier != nil {
 		zones.Earlier = s.Earlier.Server
 	}

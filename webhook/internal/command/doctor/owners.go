@@ -51,7 +51,11 @@ func (z *zone) checkOwners(ctx context.Context) {
 	}
 	ofOwn := slices.DeleteFunc(all, func(o owners.Owned) bool { return o.Owner != own })
 	z.checkPrefixes(ofOwn)
-	z.checkOwnerID(ctx, installations[own], ofOwn, registry)
+	z.checkPlainText(ofOwn, registry)
+	if z.cluster != nil {
+		z.checkHeartbeat(ctx, installations[own], names[own])
+		z.checkObjectsExist(ofOwn, registry)
+	}
 	for _, owner := range slices.Sorted(maps.Keys(names)) {
 		switch owner {
 		case own:
@@ -107,33 +111,49 @@ func (z *zone) checkPrefixes(own []owners.Owned) {
 	}
 }
 
-// checkOwnerID reports the signs that another cluster has the same owner ID.
-func (z *zone) checkOwnerID(ctx context.Context, last share.Installation, own []owners.Owned, registry ownership.Registry) {
-	if z.cluster == nil {
+// checkPlainText reports this cluster's ownership records that are not encrypted, although there is a key.
+func (z *zone) checkPlainText(own []owners.Owned, registry ownership.Registry) {
+	var hosts []string
+	for _, o := range own {
+		if registry.HasKey() && ownership.Noted(o.Text.Type, o.Text.Values) {
+			hosts = append(hosts, o.Record.Name)
+		}
+	}
+	if len(hosts) > 0 {
+		z.add(warning, "owners", "the ownership records of "+describe(hosts)+", are not encrypted yet",
+			"change the ttl of the view or of their objects by a second, so that external-dns writes them again")
+	}
+}
+
+const copiedIDFix = "give each cluster its own owner ID (in the chart: externalDNS.txtOwnerId). If this cluster replaces that one, "
+
+// checkHeartbeat checks whether the heartbeat of this owner ID is current, and is this cluster's.
+func (z *zone) checkHeartbeat(ctx context.Context, last share.Installation, names []string) {
+	exists := last.Record() != nil
+	if !exists && !z.file.Heartbeat {
 		return
 	}
-	const fix = "give each cluster its own owner ID (in the chart: externalDNS.txtOwnerId). If this cluster replaces that one, "
-	var cluster string
-	if z.file.Heartbeat || last.Cluster != "" {
-		var err error
-		if cluster, err = z.cluster.ClusterID(ctx); err != nil && z.file.Heartbeat {
-			z.add(failed, "owners", err.Error(), "allow that, or turn heartbeat off")
-		}
-	}
-	switch isKnown := cluster != "" && last.Cluster != ""; {
-	case isKnown && cluster != last.Cluster:
+	switch cluster, err := z.cluster.ClusterID(ctx); {
+	case err != nil && z.file.Heartbeat:
+		z.add(failed, "owners", err.Error(), "allow that. Until then, the webhook writes no heartbeat, and may not delete names")
+	case err == nil && exists && cluster != last.Cluster:
 		z.add(warning, "owners", fmt.Sprintf("the heartbeat of owner ID %q is that of another cluster, so this one deletes nothing", last.Owner),
-			fix+"wait an hour, or delete "+last.Record().Key.String())
-	case isKnown && last.PresenceAt(time.Now()) != share.Running:
-		z.add(warning, "owners", "this cluster has written no heartbeat for more than an hour, so other clusters can take over its names",
-			"check that the webhook runs, and may write "+last.Record().Key.String())
-	case isKnown:
-	default:
-		if missing := z.missingObjects(own, registry); len(missing) > 0 {
-			z.add(warning, "owners", fmt.Sprintf("none of the objects for which owner ID %q has published names exists here, such as %s. "+
-				"If another cluster has the same ID, this one deletes its names", registry.Owner(), slices.Min(missing)),
-				fix+"restore the objects first")
-		}
+			copiedIDFix+"wait an hour, or delete "+last.Record().String())
+	case !z.file.Heartbeat:
+		z.add(warning, "owners", "heartbeat is off, but this owner ID still has one, so other clusters will report it as silent",
+			"unless another cluster has the same ID, delete "+last.Record().String())
+	case len(names) > 0 && (!exists || last.PresenceAt(time.Now()) != share.Running):
+		z.add(warning, "owners", "this cluster has no current heartbeat here, so other clusters can take over its names",
+			"check that the webhook runs, and look for heartbeat in its log")
+	}
+}
+
+// checkObjectsExist warns if the records of this owner ID seem to be those of another cluster.
+func (z *zone) checkObjectsExist(own []owners.Owned, registry ownership.Registry) {
+	if missing := z.missingObjects(own, registry); len(missing) > 0 {
+		z.add(warning, "owners", fmt.Sprintf("none of the objects for which owner ID %q has published names exists here, such as %s. "+
+			"If another cluster has the same ID, this one can delete its names", registry.Owner(), slices.Min(missing)),
+			copiedIDFix+"restore the objects first")
 	}
 }
 

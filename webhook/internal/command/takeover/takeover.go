@@ -141,6 +141,9 @@ func Run(ctx context.Context, version string, args []string, stdin io.Reader, st
 	}
 	if taken+len(shared)+len(deletions) == 0 {
 		fmt.Fprintln(stdout, "No names to take over: external-dns owns every other requested name, or the name does not exist in DNS yet.")
+		if own.FromOwner != "" {
+			fmt.Fprintf(stdout, "If you expected names of %q, `webhook doctor` lists the owner IDs in the zones.\n", own.FromOwner)
+		}
 		return nil
 	}
 	if taken > 0 {
@@ -181,7 +184,8 @@ func Run(ctx context.Context, version string, args []string, stdin io.Reader, st
 		if err := cmp.Or(t.Backend(d.view).Apply(ctx, d.zone, d.changes), t.allServersRespond(d.view, d.zone)); err != nil {
 			return fmt.Errorf("only some of the names may have been deleted. Run this command again to see the others: %w", err)
 		}
-		fmt.Fprintf(stdout, "Deleted %s from zone %s.\n", preview.Counted(len(backend.Units(d.changes)), "name", "names"), d.zone)
+		fmt.Fprintf(stdout, "Deleted %s from zone %s of view %s.\n",
+			preview.Counted(len(backend.Units(d.changes)), "name", "names"), d.zone, t.Configuration().Views[d.view].Name)
 	}
 	if taken > 0 {
 		if err := t.write(ctx, names, changes); err != nil {
@@ -236,7 +240,10 @@ func (t *takeover) showTaken(ctx context.Context, names []adoption.Name, changes
 		v := &p.Views[i]
 		v.Others = 0
 		v.Names = slices.DeleteFunc(v.Names, func(shown preview.Name) bool {
-			return !slices.ContainsFunc(names, func(n adoption.Name) bool { return n.View == v.Name && n.Host == shown.Host && n.Left == "" })
+			// With its new owner, a name can also appear in views that have refused it until now.
+			return !slices.ContainsFunc(names, func(n adoption.Name) bool {
+				return n.Host == shown.Host && n.Left == "" && (n.View == v.Name || shown.Action.Changes())
+			})
 		})
 	}
 	p.Views = slices.DeleteFunc(p.Views, func(v preview.View) bool { return len(v.Names) == 0 })

@@ -66,6 +66,7 @@ func (t *takeover) findUnrequested(ctx context.Context, now time.Time, to io.Wri
 					d.changes, deleted[o.Record.Key] = append(d.changes, backend.Change{Old: o.Record, Unit: host}), true
 					fmt.Fprintf(to, "%s %s %s: will be DELETED, because no object here requests it\n",
 						v.Name, o.Record.Key, strings.Join(o.Record.Values, " "))
+					t.showReleased(host, to)
 				}
 			}
 			if len(d.changes) > 0 {
@@ -75,6 +76,15 @@ func (t *takeover) findUnrequested(ctx context.Context, now time.Time, to io.Wri
 		}
 	}
 	return all, nil
+}
+
+// showReleased prints the views that refuse a name now, and may publish it once the other owner's records are deleted.
+func (t *takeover) showReleased(host string, to io.Writer) {
+	for _, n := range t.Current().Provider().Explain(host) {
+		if n.State == view.Refused {
+			fmt.Fprintf(to, "%s %s: may then be PUBLISHED, because an object here requests it in this view\n", n.View, host)
+		}
+	}
 }
 
 // whyKept returns why an unrequested record of the other owner must not be deleted, or "".
