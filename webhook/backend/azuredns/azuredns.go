@@ -30,8 +30,9 @@ type Backend struct {
 type driver = hosted.Backend[zoneID, stored]
 
 var (
-	_ backend.Backend = (*Backend)(nil)
-	_ backend.Closer  = (*Backend)(nil)
+	_ backend.Backend   = (*Backend)(nil)
+	_ backend.Refresher = (*Backend)(nil)
+	_ backend.Closer    = (*Backend)(nil)
 )
 
 // New returns a backend. It does no network I/O, but reads the files that the configuration names. observe is called for every request to

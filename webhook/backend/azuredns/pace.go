@@ -13,6 +13,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/spokedns/spokedns/internal/sleep"
+	"github.com/spokedns/spokedns/webhook/internal/hosted"
 )
 
 // pace limits the rate of requests. Azure Resource Manager limits the reads, writes and deletes of a subscription with token buckets, and
@@ -108,6 +109,9 @@ func (p learning) Do(req *policy.Request) (*http.Response, error) {
 		kind := class(req.Raw().Method)
 		subscription, zone := subjects(req.Raw().URL.Path)
 		p.learn(resp, p.bucket(subscription+" "+kind, kind), gate(zone, kind), kind)
+		if resp.StatusCode == http.StatusTooManyRequests {
+			hosted.NoteThrottled(req.Raw().Context())
+		}
 	}
 	return resp, err
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/Azure/azure-sdk-for-go/sdk/azcore/runtime"
 
 	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/internal/hosted"
 )
 
 // pageSize is the largest number of elements in a page: "Invalid $top value: '1001'. It must be a number between '1' and '1000'."
@@ -35,7 +36,8 @@ func pages[T any](ctx context.Context, c *client, k kind, operation, path string
 func pagesFrom[T any](ctx context.Context, c *client, operation, next string) (all []*T, err error) {
 	ctx = context.WithValue(ctx, runtime.CtxAPINameKey{}, operation)
 	for next != "" {
-		resp, err := runtime.FetcherForNextLink(ctx, c.Pipeline(), next, nil, nil) //nolint:bodyclose // the pipeline has read and closed it
+		request := func() (*http.Response, error) { return runtime.FetcherForNextLink(ctx, c.Pipeline(), next, nil, nil) }
+		resp, err := hosted.Page(ctx, isThrottled, request) //nolint:bodyclose // the pipeline has read and closed it
 		if err != nil {
 			return nil, err
 		}
@@ -53,6 +55,8 @@ func pagesFrom[T any](ctx context.Context, c *client, operation, next string) (a
 	}
 	return all, nil
 }
+
+func isThrottled(err error) bool { return hasStatus(err, http.StatusTooManyRequests) }
 
 // zonesIn returns the zones of a kind in a resource group, or in the subscription if group is "".
 func (c *client) zonesIn(ctx context.Context, k kind, subscription, group string) (zones []zoneID, err error) {

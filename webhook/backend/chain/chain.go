@@ -57,10 +57,11 @@ type zone struct {
 }
 
 var (
-	_ backend.Backend  = (*Backend)(nil)
-	_ backend.Adjuster = (*Backend)(nil)
-	_ backend.Closer   = (*Backend)(nil)
-	_ backend.Resumer  = (*Backend)(nil)
+	_ backend.Backend   = (*Backend)(nil)
+	_ backend.Adjuster  = (*Backend)(nil)
+	_ backend.Refresher = (*Backend)(nil)
+	_ backend.Closer    = (*Backend)(nil)
+	_ backend.Resumer   = (*Backend)(nil)
 )
 
 // New returns a backend. It reads the TLS files and does no network I/O.

@@ -31,6 +31,20 @@ type listResult struct {
 
 // List implements backend.Backend.
 func (b *Backend) List(ctx context.Context, zone string) ([]backend.RRset, error) {
+	return b.listSince(ctx, zone, time.Now().Add(-b.config.Cache))
+}
+
+// Refresh implements backend.Refresher. The protocol can only list all records.
+func (b *Backend) Refresh(ctx context.Context, zone string, _ []backend.Key) error {
+	if b.config.Cache == 0 {
+		return nil
+	}
+	_, err := b.listSince(ctx, zone, time.Now())
+	return err
+}
+
+// listSince returns the records of a zone. See content for since.
+func (b *Backend) listSince(ctx context.Context, zone string, since time.Time) ([]backend.RRset, error) {
 	const op = "chain: list"
 	if ctx.Err() != nil {
 		return nil, &backend.Error{Kind: backend.Temporary, Op: op, Zone: zone, Err: context.Cause(ctx)}
@@ -38,7 +52,7 @@ func (b *Backend) List(ctx context.Context, zone string) ([]backend.RRset, error
 	if _, err := b.filterFor(ctx, op, zone); err != nil {
 		return nil, err
 	}
-	c, err := b.content(ctx, time.Now().Add(-b.config.Cache))
+	c, err := b.content(ctx, since)
 	if err != nil {
 		return nil, &backend.Error{Kind: kindOf(err), Op: op, Zone: zone, Err: err}
 	}

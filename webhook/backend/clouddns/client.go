@@ -21,6 +21,7 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/backend/apicall"
 	"github.com/spokedns/spokedns/webhook/clienttls"
+	"github.com/spokedns/spokedns/webhook/internal/hosted"
 	"github.com/spokedns/spokedns/webhook/setting"
 )
 
@@ -75,8 +76,9 @@ func (c *client) records(ctx context.Context, m managedZone, name string, page f
 	if name != "" {
 		call.Name(name + ".")
 	}
+	isThrottled := func(err error) bool { return classify(err) == throttled }
 	for {
-		r, err := send(call.Do)
+		r, err := hosted.Page(ctx, isThrottled, func() (*dns.ResourceRecordSetsListResponse, error) { return send(call.Do) })
 		if err != nil {
 			return err
 		}

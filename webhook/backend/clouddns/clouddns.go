@@ -24,8 +24,9 @@ type Backend struct {
 type driver = hosted.Backend[managedZone, *recordSet]
 
 var (
-	_ backend.Backend = (*Backend)(nil)
-	_ backend.Closer  = (*Backend)(nil)
+	_ backend.Backend   = (*Backend)(nil)
+	_ backend.Refresher = (*Backend)(nil)
+	_ backend.Closer    = (*Backend)(nil)
 )
 
 // New returns a backend; it does no network I/O. observe is called for every request, and retries are logged to log. Both can be nil.

@@ -99,8 +99,14 @@ func TestCachedListing(t *testing.T) {
 	if err := b.Apply(t.Context(), zone, create(set("ours", "A", "192.0.2.1"))); err != nil {
 		t.Fatal(err)
 	}
+	if got := mustList(t, b); len(got) != 1 || got[0].Name != "ours."+zone {
+		t.Errorf("listed %v after writing, want the cached listing with the new record", got)
+	}
+	if err := b.Refresh(t.Context(), zone, nil); err != nil {
+		t.Fatal(err)
+	}
 	if got := mustList(t, b); len(got) != 2 {
-		t.Errorf("listed %v after writing, want both", got)
+		t.Errorf("listed %v after Refresh, want both", got)
 	}
 }
 

@@ -86,6 +86,9 @@ func (w *writer) Encode(r *backend.RRset) record { return written(*r, w.ID) }
 // At implements write.Service.
 func (w *writer) At(ctx context.Context, name string, _ []string, known []entry) ([]entry, error) {
 	entries, err := w.read(ctx, w.spellings(name, known))
+	for i, e := range entries {
+		entries[i] = w.account.checked(w.Name, e)
+	}
 	return entries, w.Failure(ctx, err)
 }
 

@@ -36,8 +36,9 @@ type Backend struct {
 type driver = hosted.Backend[string, record]
 
 var (
-	_ backend.Backend = (*Backend)(nil)
-	_ backend.Closer  = (*Backend)(nil)
+	_ backend.Backend   = (*Backend)(nil)
+	_ backend.Refresher = (*Backend)(nil)
+	_ backend.Closer    = (*Backend)(nil)
 )
 
 // New returns a backend; it does no network I/O. observe is called for every request and can be nil. Errors are a *setting.Error about c.

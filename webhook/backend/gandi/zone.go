@@ -174,12 +174,17 @@ func (a *account) content(all []record, domain, zone string) *write.Content[reco
 		}
 	}
 	for _, e := range markDuplicates(entries) {
-		if e.Set != nil {
-			if err := a.limits.Check(zone, *e.Set); err != nil {
-				e.Set, e.Foreign = nil, fmt.Errorf("%w: %w", backend.ErrConflict, err)
-			}
-		}
-		c.Add(e)
+		c.Add(a.checked(zone, e))
 	}
 	return c
+}
+
+// checked marks a record set as foreign if it is outside the limits.
+func (a *account) checked(zone string, e entry) entry {
+	if e.Set != nil {
+		if err := a.limits.Check(zone, *e.Set); err != nil {
+			e.Set, e.Foreign = nil, fmt.Errorf("%w: %w", backend.ErrConflict, err)
+		}
+	}
+	return e
 }

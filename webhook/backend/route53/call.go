@@ -19,6 +19,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/spokedns/spokedns/webhook/backend/apicall"
+	"github.com/spokedns/spokedns/webhook/internal/hosted"
 )
 
 // Budgets contains a rate limiter for each AWS account. Backends that are opened from one Budgets share their account's limiter. The zero
@@ -75,6 +76,9 @@ func observed(observe apicall.Observer, budget *rate.Limiter) func(*middleware.S
 			out, more, err := next.HandleDeserialize(ctx, in)
 			if err == nil && isPage(out.RawResponse) {
 				err = errPage
+			}
+			if isThrottled(err) {
+				hosted.NoteThrottled(ctx)
 			}
 			observe.Saw(awsmiddleware.GetOperationName(ctx), resultOf(err), time.Since(began))
 			return out, more, err

@@ -9,6 +9,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/route53/types"
 
 	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/backend/apicall"
+	"github.com/spokedns/spokedns/webhook/internal/hosted"
 	"github.com/spokedns/spokedns/webhook/internal/write"
 )
 
@@ -69,7 +71,9 @@ func (a *account) page(ctx context.Context, z hostedZone, from string, more func
 		in.StartRecordName = &from
 	}
 	for {
-		out, err := client.ListResourceRecordSets(ctx, in, inTime(ctx))
+		out, err := hosted.Page(ctx, isThrottled, func() (*service.ListResourceRecordSetsOutput, error) {
+			return client.ListResourceRecordSets(ctx, in, inTime(ctx))
+		})
 		if err != nil {
 			return err
 		}
@@ -88,6 +92,8 @@ func (a *account) page(ctx context.Context, z hostedZone, from string, more func
 		in.StartRecordIdentifier = out.NextRecordIdentifier
 	}
 }
+
+func isThrottled(err error) bool { return resultOf(err) == apicall.Throttled }
 
 func isGone(err error) bool {
 	var gone *types.NoSuchHostedZone

@@ -31,9 +31,10 @@ type Backend struct {
 type driver = hosted.Backend[hostedZone, *types.ResourceRecordSet]
 
 var (
-	_ backend.Backend  = (*Backend)(nil)
-	_ backend.Adjuster = (*Backend)(nil)
-	_ backend.Closer   = (*Backend)(nil)
+	_ backend.Backend   = (*Backend)(nil)
+	_ backend.Adjuster  = (*Backend)(nil)
+	_ backend.Refresher = (*Backend)(nil)
+	_ backend.Closer    = (*Backend)(nil)
 )
 
 const opUpdate = "route53: update"

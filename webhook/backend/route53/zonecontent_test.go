@@ -306,8 +306,14 @@ func TestCacheOfListings(t *testing.T) {
 	if err := b.Apply(t.Context(), "zone.example", hosts(1, "192.0.2.1")); err != nil {
 		t.Fatal(err)
 	}
+	if got := list(t, b); len(got) != 2 || s.Counts()["ListResourceRecordSets"] != 1 {
+		t.Errorf("the write has not updated the cached listing: %v", got)
+	}
+	if err := b.Refresh(t.Context(), "zone.example", nil); err != nil {
+		t.Fatal(err)
+	}
 	if got := list(t, b); len(got) != 3 {
-		t.Errorf("after a write: %v", got)
+		t.Errorf("after Refresh: %v", got)
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"sync"
 	"time"
 
 	"github.com/spokedns/spokedns/webhook/backend"
@@ -27,14 +28,18 @@ type Service[Z comparable, R any] interface {
 	Close() error
 }
 
-// Backend implements backend.Backend and backend.Closer for a Service.
+// Backend implements backend.Backend, backend.Refresher, backend.Postponer and backend.Closer for a Service.
 type Backend[Z comparable, R any] struct {
 	service Service[Z, R]
 	ops     Ops
 	limits  backend.Limits
-	cached  bool                          // whether listings are reused
-	records *listing.Cache[content[Z, R]] // by name of the zone
+	records *listing.Cache[content[Z, R]] // by name of the zone; only used without a cache
 	states  write.ZoneStates[R]           // by name of the zone
+
+	lifetime   time.Duration // of a cached listing; 0: there is no cache
+	background *background
+	mu         sync.Mutex
+	caches     map[string]*cachedZone[Z, R]
 }
 
 // Ops are the names of operations in errors.
@@ -49,10 +54,11 @@ type content[Z comparable, R any] struct {
 	zone Z
 }
 
-// New returns a backend, which uses a listing again until it is older than cache.
+// New returns a backend, which lists a zone about once in the time cache, or for each List if that is 0.
 func New[Z comparable, R any](service Service[Z, R], ops Ops, limits backend.Limits, cache time.Duration) *Backend[Z, R] {
 	return &Backend[Z, R]{
-		service: service, ops: ops, limits: limits, cached: cache > 0, records: listing.New[content[Z, R]](cache),
+		service: service, ops: ops, limits: limits, records: listing.New[content[Z, R]](0),
+		lifetime: cache, background: newBackground(), caches: map[string]*cachedZone[Z, R]{},
 	}
 }
 
@@ -60,7 +66,10 @@ func New[Z comparable, R any](service Service[Z, R], ops Ops, limits backend.Lim
 func (b *Backend[Z, R]) Limits() backend.Limits { return b.limits }
 
 // Close implements backend.Closer.
-func (b *Backend[Z, R]) Close() error { return errors.Join(b.records.Close(), b.service.Close()) }
+func (b *Backend[Z, R]) Close() error {
+	b.background.close()
+	return errors.Join(b.records.Close(), b.service.Close())
+}
 
 // List implements backend.Backend.
 func (b *Backend[Z, R]) List(ctx context.Context, zone string) ([]backend.RRset, error) {
@@ -71,20 +80,13 @@ func (b *Backend[Z, R]) List(ctx context.Context, zone string) ([]backend.RRset,
 	return c.Sets, nil
 }
 
-// read reads a zone, once for all callers that wait for it. A cached listing is discarded if the name now refers to another zone, because
-// the old zone was deleted or the settings select the new zone.
+// read reads a zone, once for all callers that wait for it.
 func (b *Backend[Z, R]) read(ctx context.Context, zone string) (content[Z, R], error) {
 	if ctx.Err() != nil {
 		return content[Z, R]{}, context.Cause(ctx)
 	}
-	if last, ok := b.records.Last(zone); ok && b.cached {
-		id, err := b.service.Find(ctx, zone)
-		if err != nil {
-			return content[Z, R]{}, b.failure(ctx, b.ops.Read, zone, err)
-		}
-		if id != last.zone {
-			b.records.Changed(zone)
-		}
+	if z := b.cached(zone); z != nil {
+		return z.read(ctx)
 	}
 	c, err := b.records.Get(ctx, zone, func(ctx context.Context, last content[Z, R]) (content[Z, R], error) {
 		id, records, err := b.service.Read(ctx, zone, last.Content)
@@ -100,9 +102,31 @@ func (b *Backend[Z, R]) read(ctx context.Context, zone string) (content[Z, R], e
 	return c, err
 }
 
+// readNow returns a listing that began during the call.
+func (b *Backend[Z, R]) readNow(ctx context.Context, zone string) (content[Z, R], error) {
+	z := b.cached(zone)
+	if z == nil {
+		b.records.Changed(zone)
+		return b.read(ctx, zone)
+	}
+	if err := z.listNow(ctx); err != nil {
+		return content[Z, R]{}, err
+	}
+	c, _ := z.last()
+	return c, nil
+}
+
+// last returns the last listing of a zone, of any age.
+func (b *Backend[Z, R]) last(zone string) (_ content[Z, R], ok bool) {
+	if z := b.cached(zone); z != nil {
+		return z.last()
+	}
+	return b.records.Last(zone)
+}
+
 // Listed returns the RRsets of a zone when it was last listed, nil if it never was.
 func Listed[Z comparable, R any](b *Backend[Z, R], zone string) []backend.RRset {
-	if last, ok := b.records.Last(zone); ok {
+	if last, ok := b.last(zone); ok {
 		return last.Sets
 	}
 	return nil
@@ -110,6 +134,26 @@ func Listed[Z comparable, R any](b *Backend[Z, R], zone string) []backend.RRset 
 
 // Apply implements backend.Backend.
 func (b *Backend[Z, R]) Apply(ctx context.Context, zone string, changes []backend.Change) error {
+	z := b.cached(zone)
+	if z == nil {
+		return b.apply(ctx, zone, changes)
+	}
+	if z.applying.Acquire(ctx, 1) != nil {
+		return backend.Unfinished(ctx, b.ops.Apply, zone, changes, 0)
+	}
+	defer z.applying.Release(1)
+	due, postponed := b.Postponed(zone, changes)
+	err := b.apply(ctx, zone, due)
+	z.noteResult(ctx, due, err)
+	isAboutZone := err != nil && backend.Errors(err)[0].Key == backend.Key{}
+	if postponed == nil || isAboutZone {
+		return err
+	}
+	return errors.Join(err, postponed)
+}
+
+// apply sends changes to the service.
+func (b *Backend[Z, R]) apply(ctx context.Context, zone string, changes []backend.Change) error {
 	if ctx.Err() != nil || len(changes) == 0 {
 		return backend.Unfinished(ctx, b.ops.Apply, zone, changes, 0)
 	}
@@ -118,13 +162,16 @@ func (b *Backend[Z, R]) Apply(ctx context.Context, zone string, changes []backen
 		return b.failure(ctx, b.ops.Apply, zone, err)
 	}
 	z := &Zone[Z, R]{ID: id, Name: zone, backend: b}
-	if last, ok := b.records.Last(zone); ok && last.zone == id {
+	if last, ok := b.last(zone); ok && last.zone == id {
 		z.Listed = last.Content
 	}
 	batches := b.service.Batches(ctx, z, changes)
 	batches.Op, batches.Zone = b.ops.Apply, zone
 	if batches.ZoneState == nil {
 		batches.ZoneState = b.states.Of(zone)
+	}
+	if cache := b.cached(zone); cache != nil {
+		batches.Service, batches.Cached = recorder[Z, R]{batches.Service, cache, z}, true
 	}
 	defer b.records.Writing(zone)()
 	return batches.Apply(ctx, z.Listed, changes)
@@ -146,6 +193,8 @@ type Zone[Z comparable, R any] struct {
 	Name    string
 	Listed  *write.Content[R] // what the zone contained when it was last listed; nil: it is read before anything is written
 	backend *Backend[Z, R]
+
+	isReadOnly bool // it is used for List or Refresh instead
 }
 
 // Form implements write.Service for a service that stores RRsets within its limits unchanged.
@@ -155,8 +204,7 @@ func (z *Zone[Z, R]) Form(c backend.Change) (backend.Change, error) {
 
 // All implements write.Service.
 func (z *Zone[Z, R]) All(ctx context.Context) (*write.Content[R], error) {
-	z.backend.records.Changed(z.Name)
-	c, err := z.backend.read(ctx, z.Name)
+	c, err := z.backend.readNow(ctx, z.Name)
 	if err == nil && c.zone != z.ID {
 		err = &backend.Error{Kind: backend.Temporary, Err: errors.New("another zone has this name now")}
 	}
@@ -170,6 +218,9 @@ func (z *Zone[Z, R]) Cost(write.Edit[R]) write.Cost { return write.Cost{} }
 func (z *Zone[Z, R]) Failure(ctx context.Context, err error) error {
 	if err == nil {
 		return nil
+	}
+	if z.isReadOnly {
+		return z.backend.failure(ctx, z.backend.ops.List, z.Name, err)
 	}
 	return z.backend.failure(ctx, z.backend.ops.Apply, z.Name, err)
 }

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/spokedns/spokedns/internal/sleep"
 	"github.com/spokedns/spokedns/webhook/backend/listing"
 )
 
@@ -36,12 +37,16 @@ type NotListed struct{ Err error }
 // Error implements error.
 func (e *NotListed) Error() string { return e.Err.Error() }
 
-// NewZones returns Zones that choose a zone from lists. A list is read again when it is older than cache.
+// NewZones returns Zones that choose a zone from lists. A list is read again when it is older than cache, or up to a quarter earlier,
+// so that clusters that start together do not read at the same time.
 func NewZones[Z, L any](
 	cache time.Duration,
 	read func(ctx context.Context, id string) (L, error),
 	choose func(ctx context.Context, name string, list func(id string) (L, error)) (Z, error),
 ) *Zones[Z, L] {
+	if cache > 0 {
+		cache -= sleep.Jitter(context.Background(), cache) / 4
+	}
 	return &Zones[Z, L]{choose: choose, read: read, lists: listing.New[numbered[L]](cache), found: map[string]Z{}}
 }
 

@@ -59,6 +59,14 @@ type Batches[R any] struct {
 	// Careful is for a service that does not check preconditions. If a unit changes several names, all records that it replaces are read
 	// before the first request.
 	Careful bool
+	// Cached is for a listing that may be many minutes old. All records of a unit are then checked before any is changed, because its
+	// ownership record may have another owner by now.
+	Cached bool
+}
+
+// ListingIsCheaper reports whether a listing of that many records takes fewer requests than reading that many names.
+func (b Batches[R]) ListingIsCheaper(names, records int) bool {
+	return b.Page == 0 || names > 1+records/b.Page
 }
 
 // Edit is the change of one RRset in a request. Before is nil if the RRset is created, and After is nil if it is deleted.
@@ -218,8 +226,11 @@ func (a *apply[R]) plan(units []*unit[R]) (ready, waiting []*unit[R], doubts []b
 	written := map[string]bool{}
 	for _, u := range units {
 		doubted := u.plan(a.ZoneState, a.Service)
-		if a.Careful {
+		if a.Careful || a.Cached && a.Scope != Zone {
 			doubted = append(doubted, u.notRead(a.ZoneState)...)
+		}
+		if a.Cached {
+			doubted = append(doubted, a.checkUnchanged(u)...)
 		}
 		doubts = append(doubts, doubted...)
 		if len(doubted) > 0 || u.conflict != nil || slices.ContainsFunc(u.edits, func(e Edit[R]) bool { return written[e.Key().Name] }) {
@@ -232,6 +243,28 @@ func (a *apply[R]) plan(units []*unit[R]) (ready, waiting []*unit[R], doubts []b
 		ready = append(ready, a.withEdits(u)...)
 	}
 	return ready, waiting, doubts
+}
+
+// checkUnchanged makes the edits of a unit depend on the records that it leaves unchanged. If they fit into its request, they are replaced
+// by themselves, so that the service checks them. Otherwise their keys are returned, to be read first.
+func (a *apply[R]) checkUnchanged(u *unit[R]) (doubts []backend.Key) {
+	if len(u.edits) == 0 || u.conflict != nil {
+		return nil
+	}
+	for _, c := range u.changes {
+		records, fresh := a.ZoneState.at(c.Key().Name)
+		existing := find(records, c.Key())
+		if fresh || existing == nil || slices.ContainsFunc(u.edits, func(e Edit[R]) bool { return e.Key() == c.Key() }) {
+			continue
+		}
+		same := Edit[R]{Before: existing, After: new(*existing)}
+		if cost := u.cost.plus(a.Cost(same)); a.Scope == Zone && cost.Fits(a.Room) {
+			u.edits, u.cost = append(u.edits, same), cost
+		} else {
+			doubts = append(doubts, c.Key())
+		}
+	}
+	return doubts
 }
 
 // withEdits returns the unit, or nothing if the zone already has its records.
@@ -252,7 +285,7 @@ func (a *apply[R]) refresh(ctx context.Context, keys []backend.Key) error {
 		}
 	}
 	records, facts := a.ZoneState.size()
-	if len(types) == 0 || a.Page == 0 || len(types) > 1+records/a.Page {
+	if len(types) == 0 || a.ListingIsCheaper(len(types), records) {
 		all, err := a.All(ctx)
 		if err == nil {
 			a.ZoneState.replaceListing(all, facts)

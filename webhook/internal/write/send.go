@@ -116,6 +116,9 @@ func (a *apply[R]) refreshAndPlan(
 			refused, changed = cmp.Or(refused, a.refuse(u.changes, backend.Conflict, u.conflict.key, u.conflict.err)), true
 			continue
 		}
+		if a.Cached {
+			a.checkUnchanged(u) // the keys that it returns were read before the first request
+		}
 		same := slices.EqualFunc(before, u.edits, func(x, y Edit[R]) bool { return x.Key() == y.Key() && reflect.DeepEqual(x.Before, y.Before) })
 		changed = changed || !same
 		wasRead := func(c backend.Change) bool { return slices.Contains(keys, c.Key()) }

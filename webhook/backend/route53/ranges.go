@@ -1,0 +1,92 @@
+package route53
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	service "github.com/aws/aws-sdk-go-v2/service/route53"
+	"github.com/aws/aws-sdk-go-v2/service/route53/types"
+
+	"github.com/spokedns/spokedns/webhook/internal/hosted"
+)
+
+var _ hosted.RangeReader[*types.ResourceRecordSet] = writer{}
+
+// AtEach implements hosted.RangeReader. Each page begins at the first name that the earlier ones have not covered.
+func (w writer) AtEach(ctx context.Context, names []string, found func(name string, records []record)) error {
+	names = slices.SortedFunc(slices.Values(names), func(a, b string) int {
+		return strings.Compare(position(wireName(a)), position(wireName(b)))
+	})
+	for len(names) > 0 {
+		page, err := w.pageFrom(ctx, names[0])
+		if err != nil {
+			return w.Failure(ctx, err)
+		}
+		byName := map[string][]record{}
+		for _, raw := range page.ResourceRecordSets { // a copy, so that a cached record does not keep the whole page in memory
+			r := w.account.read(w.ID, &raw)
+			byName[r.Name] = append(byName[r.Name], r)
+		}
+		n := covered(page, names)
+		if n == 0 {
+			n = 1
+			if byName[names[0]], err = w.At(ctx, names[0], nil, nil); err != nil {
+				return err
+			}
+		}
+		for _, name := range names[:n] {
+			found(name, byName[name])
+		}
+		names = names[n:]
+	}
+	return nil
+}
+
+// pageFrom reads the page that begins at a name.
+func (w writer) pageFrom(ctx context.Context, name string) (*service.ListResourceRecordSetsOutput, error) {
+	client, err := w.account.client.Now()
+	if err != nil {
+		return nil, err
+	}
+	in := &service.ListResourceRecordSetsInput{HostedZoneId: &w.ID.id, MaxItems: aws.Int32(pageSize), StartRecordName: new(wireName(name))}
+	page, err := client.ListResourceRecordSets(ctx, in, inTime(ctx))
+	if err == nil && (page.MaxItems == nil || page.IsTruncated && page.NextRecordName == nil) {
+		return nil, errors.New("the response is not a complete page of record sets")
+	}
+	return page, err
+}
+
+// covered returns how many of the sorted names have all their records in a page that begins at the first one. It is 0 if the page does not
+// have the expected order, because a missing name could then be on another page.
+func covered(page *service.ListResourceRecordSetsOutput, names []string) int {
+	positions := []string{position(wireName(names[0]))}
+	for _, raw := range page.ResourceRecordSets {
+		positions = append(positions, position(aws.ToString(raw.Name)))
+	}
+	if page.IsTruncated {
+		positions = append(positions, position(*page.NextRecordName))
+	}
+	if !slices.IsSorted(positions) {
+		return 0
+	}
+	end := positions[len(positions)-1]
+	for i, name := range names {
+		at := position(wireName(name))
+		hasEscapes := strings.Contains(at+positions[0]+end, `\`) // their order is not relied on
+		if page.IsTruncated && at >= end || i > 0 && hasEscapes {
+			return i
+		}
+	}
+	return len(names)
+}
+
+// position returns the text by which Route 53 sorts a name: its labels in reverse order, each with a dot (API reference,
+// ListResourceRecordSets).
+func position(wire string) string {
+	labels := strings.Split(strings.TrimSuffix(wire, "."), ".")
+	slices.Reverse(labels)
+	return strings.Join(labels, ".") + "."
+}
