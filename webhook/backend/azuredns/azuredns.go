@@ -38,10 +38,15 @@ var (
 // New returns a backend. It does no network I/O, but reads the files that the configuration names. observe is called for every request to
 // Azure.
 func New(c Config, observe apicall.Observer, log *slog.Logger) (*Backend, error) {
-	return open(c, observe, log, os.Getenv)
+	return NewWithTransport(c, nil, observe, log)
 }
 
-func open(c Config, observe apicall.Observer, log *slog.Logger, getenv func(string) string) (*Backend, error) {
+// NewWithTransport is like New, but sends all requests through a transport, for example to a fake in simulated time. nil is the default.
+func NewWithTransport(c Config, through http.RoundTripper, observe apicall.Observer, log *slog.Logger) (*Backend, error) {
+	return open(c, through, observe, log, os.Getenv)
+}
+
+func open(c Config, through http.RoundTripper, observe apicall.Observer, log *slog.Logger, getenv func(string) string) (*Backend, error) {
 	c = setting.WithDefaults(c.fromEnvironment(getenv))
 	if err := c.Validate(); err != nil {
 		return nil, err
@@ -50,9 +55,12 @@ func open(c Config, observe apicall.Observer, log *slog.Logger, getenv func(stri
 	if err != nil {
 		return nil, err
 	}
+	if through == nil {
+		through = transport
+	}
 	// A redirect would send the token to another server.
 	noRedirect := func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
-	client, err := c.connect(&http.Client{Transport: apicall.Bounded{RoundTripper: transport}, CheckRedirect: noRedirect}, observe)
+	client, err := c.connect(&http.Client{Transport: apicall.Bounded{RoundTripper: through}, CheckRedirect: noRedirect}, observe)
 	if err != nil {
 		return nil, err
 	}

@@ -325,7 +325,7 @@ func TestMissingCredentialsAreNamed(t *testing.T) {
 	} {
 		auth := who
 		c.change(&auth)
-		_, err := open(Config{Subscriptions: []string{"s"}, Auth: auth}, nil, nil, func(string) string { return "" })
+		_, err := open(Config{Subscriptions: []string{"s"}, Auth: auth}, nil, nil, nil, func(string) string { return "" })
 		var e *setting.Error
 		if !errors.As(err, &e) || !strings.Contains(err.Error(), c.message) {
 			t.Errorf("got %v, want %q", err, c.message)

@@ -33,8 +33,8 @@ type client struct {
 }
 
 // newClient returns a client. It does no network I/O.
-func newClient(c Config, observe apicall.Observer, log *slog.Logger) (*client, error) {
-	t := &tokens{file: c.CredentialsFile, timeout: c.Timeout}
+func newClient(c Config, through http.RoundTripper, observe apicall.Observer, log *slog.Logger) (*client, error) {
+	t := &tokens{file: c.CredentialsFile, timeout: c.Timeout, through: through}
 	transport, err := c.TLS.Transport(&http.Transport{
 		Proxy: http.ProxyFromEnvironment, ForceAttemptHTTP2: true,
 		MaxIdleConnsPerHost: 2 * parallel, IdleConnTimeout: 90 * time.Second,
@@ -43,8 +43,11 @@ func newClient(c Config, observe apicall.Observer, log *slog.Logger) (*client, e
 	if err != nil {
 		return nil, setting.Under("tls", err)
 	}
+	if through == nil {
+		through = transport
+	}
 	repeating := apicall.Client(apicall.Options{
-		Base: &bounded{transport, c.Timeout}, Operation: operation, Result: result, Observe: observe, Log: log,
+		Base: &bounded{through, c.Timeout}, Operation: operation, Result: result, Observe: observe, Log: log,
 	})
 	// An endpoint in the options keeps Google's client from choosing the endpoint for client certificates, which this transport does not have.
 	home := "https://dns." + cmp.Or(os.Getenv("GOOGLE_CLOUD_UNIVERSE_DOMAIN"), "googleapis.com") + "/"

@@ -8,6 +8,7 @@ package clouddns
 import (
 	"context"
 	"log/slog"
+	"net/http"
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/backend/apicall"
@@ -31,11 +32,16 @@ var (
 
 // New returns a backend; it does no network I/O. observe is called for every request, and retries are logged to log. Both can be nil.
 func New(c Config, observe apicall.Observer, log *slog.Logger) (*Backend, error) {
+	return NewWithTransport(c, nil, observe, log)
+}
+
+// NewWithTransport is like New, but sends all requests through a transport, for example to a fake in simulated time. nil is the default.
+func NewWithTransport(c Config, through http.RoundTripper, observe apicall.Observer, log *slog.Logger) (*Backend, error) {
 	if err := c.Validate(); err != nil {
 		return nil, err
 	}
 	c = setting.WithDefaults(c)
-	client, err := newClient(c, observe, log)
+	client, err := newClient(c, through, observe, log)
 	if err != nil {
 		return nil, err
 	}

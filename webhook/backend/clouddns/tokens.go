@@ -20,8 +20,9 @@ import (
 
 // tokens fetches access tokens. The credentials are read for every token, about once an hour and when their file has changed.
 type tokens struct {
-	file    string        // credentials file; "" means Application Default Credentials
-	timeout time.Duration // timeout of a token request
+	file    string            // credentials file; "" means Application Default Credentials
+	timeout time.Duration     // timeout of a token request
+	through http.RoundTripper // nil means http.DefaultTransport
 
 	flight singleflight.Group
 	mu     sync.Mutex
@@ -105,7 +106,7 @@ func (t *tokens) version() clienttls.Version {
 func (t *tokens) fetch() (*granted, error) {
 	from := t.version()
 	// Package oauth2 only reads the client from the context, so the client needs the timeout.
-	ctx := context.WithValue(context.Background(), oauth2.HTTPClient, &http.Client{Timeout: t.timeout})
+	ctx := context.WithValue(context.Background(), oauth2.HTTPClient, &http.Client{Transport: t.through, Timeout: t.timeout})
 	creds, err := t.credentials(ctx)
 	if err != nil {
 		return nil, err

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
 	"strings"
 	"sync"
 	"time"
@@ -25,6 +26,9 @@ import (
 // Budgets contains a rate limiter for each AWS account. Backends that are opened from one Budgets share their account's limiter. The zero
 // value is ready to use.
 type Budgets struct {
+	// Transport, if set, sends all requests of the backends, for example to a fake in simulated time.
+	Transport http.RoundTripper
+
 	mu        sync.Mutex
 	byAccount map[string]*rate.Limiter
 }

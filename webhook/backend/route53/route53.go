@@ -55,7 +55,7 @@ func (b *Budgets) New(c Config, observe apicall.Observer, log *slog.Logger) (*Ba
 		log = slog.New(slog.DiscardHandler)
 	}
 	budget := b.of(c)
-	client := clienttls.Follow(func() (*service.Client, error) { return newClient(c, budget, observe) }, c.files()...)
+	client := clienttls.Follow(func() (*service.Client, error) { return newClient(c, budget, b.Transport, observe) }, c.files()...)
 	if _, err := client.Now(); err != nil {
 		return nil, err
 	}

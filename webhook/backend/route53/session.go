@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
 	"os"
 	"strings"
 
@@ -23,8 +24,8 @@ import (
 )
 
 // newClient returns a client, which fetches credentials when they are first needed. It reads AWS's shared configuration files, but does no
-// network I/O.
-func newClient(c Config, budget *rate.Limiter, observe apicall.Observer) (*service.Client, error) {
+// network I/O. through can be nil.
+func newClient(c Config, budget *rate.Limiter, through http.RoundTripper, observe apicall.Observer) (*service.Client, error) {
 	pod := &lateSTS{}
 	options := []func(*config.LoadOptions) error{
 		config.WithWebIdentityRoleCredentialOptions(func(o *stscreds.WebIdentityRoleOptions) {
@@ -36,6 +37,9 @@ func newClient(c Config, budget *rate.Limiter, observe apicall.Observer) (*servi
 		config.WithDefaultRegion("us-east-1"),
 		config.WithRegion(c.Region),
 		config.WithSharedConfigProfile(c.Profile),
+	}
+	if through != nil {
+		options = append(options, config.WithHTTPClient(&http.Client{Transport: through, Timeout: c.Timeout}))
 	}
 	if c.AccessKeyID != "" {
 		options = append(options, config.WithCredentialsProvider(accessKey{c}))

@@ -80,6 +80,11 @@ func (s *Server) Close() error {
 	return nil
 }
 
+// ServeHTTP implements http.Handler.
+func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	s.http.Config.Handler.ServeHTTP(w, r)
+}
+
 // Host returns "127.0.0.1:port", for GCE_METADATA_HOST.
 func (s *Server) Host() string { return s.http.Listener.Addr().String() }
 
