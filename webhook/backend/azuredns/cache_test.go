@@ -1,0 +1,18 @@
+package azuredns_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/spokedns/spokedns/webhook/backend/azuredns/azurednstest"
+	"github.com/spokedns/spokedns/webhook/internal/hosted/hostedtest"
+)
+
+func TestTheCacheAgreesWithTheService(t *testing.T) {
+	t.Parallel()
+	a := start(t, azurednstest.Options{})
+	a.AddZone(sub, group, "zone.example", azurednstest.Public)
+	c := a.config()
+	c.Cache = time.Hour
+	hostedtest.Run(t, a.open(t, c), a.open(t, a.config()), "zone.example")
+}

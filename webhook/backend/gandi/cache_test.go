@@ -1,0 +1,16 @@
+package gandi_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/spokedns/spokedns/webhook/backend/gandi"
+	"github.com/spokedns/spokedns/webhook/backend/gandi/ganditest"
+	"github.com/spokedns/spokedns/webhook/internal/hosted/hostedtest"
+)
+
+func TestTheCacheAgreesWithTheService(t *testing.T) {
+	t.Parallel()
+	s := served(t, ganditest.Options{Domains: []string{"zone.example"}})
+	hostedtest.Run(t, opened(t, s, gandi.Config{Cache: time.Hour}), opened(t, s, gandi.Config{}), "zone.example")
+}
