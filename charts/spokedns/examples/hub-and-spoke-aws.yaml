@@ -8,7 +8,7 @@ webhook:
   externalDNS:
     sources: [ingress, service]   # add gateway-httproute if the Gateway API is installed
     txtOwnerId: spoke-1
-    interval: 30s            # AWS allows an account five requests a second
+    interval: 5s
   config:
     names: {exclusive: true} # each name belongs to one namespace
     views:
@@ -18,8 +18,12 @@ webhook:
           route53:
             zoneType: public
             roles: ["arn:aws:iam::444455556666:role/dns"]
+            cache: 19m # all spokes share the limits of the service; a record that somebody deletes is back within 20 minutes
+            zoneCache: 24h
+            requestsPerSecond: 1 # AWS allows five for all spokes together
         addresses: public # never a private address
         rules: # set the class of your public Ingresses, and your public Gateway
+          - {match: {wildcard: true}, action: drop} # a wildcard needs a rule of its own before this one
           - {match: {ingressClasses: [public]}, action: rewrite, target: firewall, evenWithoutAddress: true}
           - {match: {gateways: [network/external]}, action: rewrite, target: firewall, evenWithoutAddress: true}
           # Services and DNSEndpoints (source crd). TXT and MX records must also be in externalDNS.managedRecordTypes.
@@ -31,6 +35,9 @@ webhook:
           route53:
             zoneType: private
             roles: ["arn:aws:iam::444455556666:role/dns"]
+            cache: 19m
+            zoneCache: 24h
+            requestsPerSecond: 1
         rules: [{action: keep}]
     targets:
       firewall: {static: ["203.0.113.10"]}

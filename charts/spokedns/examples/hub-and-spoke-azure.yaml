@@ -8,7 +8,7 @@ webhook:
   externalDNS:
     sources: [ingress, service]   # add gateway-httproute if the Gateway API is installed
     txtOwnerId: spoke-1
-    interval: 10s            # Azure limits the rate of requests
+    interval: 5s
   config:
     names: {exclusive: true} # each name belongs to one namespace
     views: # by name, so that the files in environments/ can change single settings
@@ -19,9 +19,11 @@ webhook:
             subscriptions: [00000000-0000-0000-0000-000000000000]
             resourceGroups: [dns]
             type: public
-            cache: 2m # all spokes together may list a zone 60 times a minute
+            cache: 19m # all spokes share the limits of the service; a record that somebody deletes is back within 20 minutes
+            zoneCache: 24h
         addresses: public # never a private address
         rules: # set the class of your public Ingresses, and your public Gateway
+          - {match: {wildcard: true}, action: drop} # a wildcard needs a rule of its own before this one
           - {match: {ingressClasses: [public]}, action: rewrite, target: firewall, evenWithoutAddress: true}
           - {match: {gateways: [network/external]}, action: rewrite, target: firewall, evenWithoutAddress: true}
           # Services and DNSEndpoints (source crd). TXT and MX records must also be in externalDNS.managedRecordTypes.
@@ -34,7 +36,8 @@ webhook:
             subscriptions: [00000000-0000-0000-0000-000000000000]
             resourceGroups: [dns]
             type: private
-            cache: 2m
+            cache: 19m
+            zoneCache: 24h
         rules: [{action: keep}]
     targets:
       firewall: {static: ["203.0.113.10"]}

@@ -8,16 +8,21 @@ webhook:
   externalDNS:
     sources: [ingress, service]   # add gateway-httproute if the Gateway API is installed
     txtOwnerId: spoke-1
-    interval: 10s            # Google limits the rate of requests
+    interval: 5s
   config:
     names: {exclusive: true} # each name belongs to one namespace
     views:
       - name: public
         zones: [example.org]
         backend:
-          clouddns: {projects: [dns-public-1234], visibility: public}
+          clouddns:
+            projects: [dns-public-1234]
+            visibility: public
+            cache: 19m # all spokes share the limits of the service; a record that somebody deletes is back within 20 minutes
+            zoneCache: 24h
         addresses: public # never a private address
         rules: # set the class of your public Ingresses, and your public Gateway
+          - {match: {wildcard: true}, action: drop} # a wildcard needs a rule of its own before this one
           - {match: {ingressClasses: [public]}, action: rewrite, target: firewall, evenWithoutAddress: true}
           - {match: {gateways: [network/external]}, action: rewrite, target: firewall, evenWithoutAddress: true}
           # Services and DNSEndpoints (source crd). TXT and MX records must also be in externalDNS.managedRecordTypes.
@@ -26,7 +31,11 @@ webhook:
       - name: internal
         zones: [example.org]
         backend:
-          clouddns: {projects: [hub-network-1234], visibility: private}
+          clouddns:
+            projects: [hub-network-1234]
+            visibility: private
+            cache: 19m
+            zoneCache: 24h
         rules: [{action: keep}]
     targets:
       firewall: {static: ["203.0.113.10"]}
