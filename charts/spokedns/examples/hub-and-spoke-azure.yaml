@@ -8,7 +8,7 @@ webhook:
   externalDNS:
     sources: [ingress, service]   # add gateway-httproute if the Gateway API is installed
     txtOwnerId: spoke-1
-    interval: 5s
+    interval: 2s
   config:
     names: {exclusive: true} # each name belongs to one namespace
     views: # by name, so that the files in environments/ can change single settings

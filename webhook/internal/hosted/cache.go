@@ -24,7 +24,8 @@ type cachedZone[Z comparable, R any] struct {
 	id        Z // the zone that journal describes
 	journal   journal[R]
 	schedule  schedule
-	listing   *job // the listing in progress, or nil
+	listing   *job  // the listing in progress, or nil
+	pace      *pace // of that listing
 	abandoned []sharedRead
 	failed    failedUnits[R]
 
@@ -96,7 +97,7 @@ func (z *cachedZone[Z, R]) awaitUsable(ctx context.Context) error {
 	now, lastErr := time.Now(), z.listings.err
 	isUsable := z.schedule.isUsable(now, z.listing != nil || lastErr != nil)
 	if isDue := !isUsable || !now.Before(z.schedule.renewal); isDue && z.listings.isDue() {
-		z.startListing()
+		z.startListing(!isUsable)
 	}
 	listing := z.listing
 	z.mu.Unlock()
@@ -123,7 +124,7 @@ func (z *cachedZone[Z, R]) listNow(ctx context.Context) error {
 			z.mu.Unlock()
 			return nil
 		}
-		z.startListing()
+		z.startListing(true)
 		listing := z.listing
 		z.mu.Unlock()
 		if err := listing.wait(ctx); err != nil {
@@ -133,23 +134,26 @@ func (z *cachedZone[Z, R]) listNow(ctx context.Context) error {
 }
 
 // startListing starts a listing, unless one is in progress. The caller must hold mu.
-func (z *cachedZone[Z, R]) startListing() {
+func (z *cachedZone[Z, R]) startListing(isAwaited bool) {
 	if z.listing == nil {
-		z.listing = z.backend.background.start(z.list)
+		p := newPace(z.backend.lifetime)
+		z.pace, z.listing = p, z.backend.background.start(func(ctx context.Context) error { return z.list(ctx, p) })
+	}
+	if isAwaited {
+		z.pace.isAwaited.Store(true)
 	}
 }
 
 // list lists the zone and stores the result.
-func (z *cachedZone[Z, R]) list(ctx context.Context) error {
+func (z *cachedZone[Z, R]) list(ctx context.Context, p *pace) error {
 	var (
-		id           Z
-		listed       *write.Content[R]
-		wasThrottled atomic.Bool
+		id     Z
+		listed *write.Content[R]
 	)
 	last, _ := z.last()
 	began := z.now()
 	err := caught(func() (err error) {
-		id, listed, err = z.backend.service.Read(context.WithValue(ctx, throttledKey{}, &wasThrottled), z.name, last.Content)
+		id, listed, err = z.backend.service.Read(context.WithValue(ctx, paceKey{}, p), z.name, last.Content)
 		return err
 	})
 	if err != nil {
@@ -169,7 +173,7 @@ func (z *cachedZone[Z, R]) list(ctx context.Context) error {
 		z.id, z.journal, z.failed = id, journal[R]{}, failedUnits[R]{}
 	}
 	z.journal.replace(listed, began)
-	z.schedule.noteListing(ctx, time.Now(), wasThrottled.Load())
+	z.schedule.noteListing(ctx, time.Now(), p.wasThrottled.Load())
 	return nil
 }
 
