@@ -49,12 +49,13 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request, operation string)
 	if err != nil {
 		return // the client has disconnected
 	}
-	if operation == "" {
+	isSTS := operation == "" // it is another service, with its own limit
+	if isSTS {
 		r.Form, _ = url.ParseQuery(string(body))
 		operation = r.Form.Get("Action")
 	}
 	q := request{operation: operation, zone: r.PathValue("zone"), id: r.PathValue("id"), http: r, body: body}
-	f, tooMany := s.Meet(q.operation, ""), s.quota.Exceeded()
+	f, tooMany := s.Meet(q.operation, ""), !isSTS && s.quota.Exceeded()
 	var out any
 	var failure *refusal
 	switch {
