@@ -63,6 +63,7 @@ func subjects() []subject {
 		{"rfc2136", (*bench).rfc2136},
 		{"etcd", (*bench).etcd},
 		{"zones", (*bench).zones},
+		{"spokes", (*bench).spokes},
 	}
 }
 

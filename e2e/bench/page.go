@@ -34,6 +34,24 @@ For [your own external-dns](own-external-dns.md), set the resources in its chart
 | container | memory after a sync | peak, with the first sync | CPU while nothing changes | CPU time for a new name |
 |---|---|---|---|---|
 `
+	pageSpokes = `
+## Many spokes in one zone
+
+Each spoke has the values of the hub-and-spoke example. All names are in one private zone, and a fifth also in the public one.
+Times are the slowest of the run.
+
+| one hour | requests of the peer | ours | throttled | a new name is written | ready, if all start at once | a deleted record is back |
+|---|---|---|---|---|---|---|
+`
+	pageSpokesMethod = `
+- The webhooks run in simulated time on fakes of the services, which respond after 100 to 200 ms. The hour begins when all spokes are
+  ready; requests are throttled before that. Requests for credentials are not counted.
+- Half of the changes are new names, a quarter new addresses, and a quarter deletions. Somebody also deletes a record of each spoke.
+- The fake of Route 53 allows five requests in each second. Spokes do not coordinate their requests, so some are throttled and repeated.
+- That of Azure allows 60 pages a minute for each zone, and 10 reads, writes and deletes a second. That of Google has no rate limit.
+- The peer is the provider of external-dns v0.22 with its default interval, for each spoke and zone, on a fake without a rate limit. It
+  makes all changes. Its listing is counted once, and multiplied by the number of synchronizations.
+`
 	pageMethod = `
 ## How it was measured
 
@@ -66,6 +84,7 @@ func (r report) markdown() string {
 	}
 	return pageHead + workColumns + tables[mainFigures] +
 		pageResources + tables[resources] +
+		pageSpokes + tables[manySpokes] + pageSpokesMethod +
 		"\n## Other work\n" + workColumns + tables[otherWork] +
 		pageMethod + fmt.Sprintf("Measured on %s by `%s`: %s.\n",
 		r.date.UTC().Format(time.DateOnly), strings.TrimSpace(r.command), strings.Join(r.machine, "; "))
@@ -73,7 +92,7 @@ func (r report) markdown() string {
 
 // markdown returns the row as a line of its table.
 func (r row) markdown() string {
-	if r.section == resources {
+	if r.section == resources || r.section == manySpokes {
 		return fmt.Sprintf("| %s | %s |\n", r.work, strings.ReplaceAll(figures(r.ours, false), "<br>", " | "))
 	}
 	ours := figures(r.ours, true)

@@ -25,7 +25,8 @@ type section int
 const (
 	otherWork section = iota
 	mainFigures
-	resources // each cell of row.ours is a column
+	resources  // each cell of row.ours is a column
+	manySpokes // the same
 )
 
 // cell is one measured value: a time or a text.

@@ -1,0 +1,83 @@
+package manyspokes
+
+import (
+	"bytes"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"strconv"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/spokedns/spokedns/internal/sleep"
+	"github.com/spokedns/spokedns/webhook/backend/apicall"
+)
+
+// latency is the shortest time of a request. The longest is twice that.
+const latency = 100 * time.Millisecond
+
+// network passes requests to a cloud without sockets, and notices when hosts arrive there.
+type network struct {
+	*cloud
+	throttled atomic.Int64
+
+	mu      sync.Mutex
+	awaited map[ingress]chan struct{}
+}
+
+func (n *network) observe(_ string, result apicall.Result, _ time.Duration) {
+	if result == apicall.Throttled {
+		n.throttled.Add(1)
+	}
+}
+
+// RoundTrip implements http.RoundTripper.
+func (n *network) RoundTrip(r *http.Request) (*http.Response, error) {
+	var body []byte
+	if r.Body != nil {
+		body = must(io.ReadAll(r.Body))
+		_ = r.Body.Close()
+	}
+	if err := sleep.For(r.Context(), latency+sleep.Jitter(r.Context(), latency)); err != nil {
+		return nil, err
+	}
+	received, recorder := httptest.NewRequestWithContext(r.Context(), r.Method, r.URL.String(), bytes.NewReader(body)), httptest.NewRecorder()
+	received.Header = r.Header.Clone()
+	received.Header.Set("Content-Length", strconv.Itoa(len(body))) // AWS signs it
+	n.ServeHTTP(recorder, received)
+	if r.Method != http.MethodGet {
+		n.noteArrivals(r.URL.Path + string(body))
+	}
+	response := recorder.Result()
+	response.Request = r
+	return response, nil
+}
+
+// noteArrivals looks in the zones for the awaited hosts that a request mentions.
+func (n *network) noteArrivals(request string) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	for i, arrived := range n.awaited {
+		isMentioned := strings.Contains(request, strings.TrimSuffix(i.host(), "."+zone))
+		if isMentioned && (!i.isPublic() || n.hosts(public)[i.host()]) && n.hosts(private)[i.host()] {
+			close(arrived)
+			delete(n.awaited, i)
+		}
+	}
+}
+
+// timeToArrive returns how long after cause a host is in all its zones. It gives up after an hour.
+func (n *network) timeToArrive(i ingress, cause func()) time.Duration {
+	arrived, began := make(chan struct{}), time.Now()
+	n.mu.Lock()
+	n.awaited[i] = arrived
+	cause()
+	n.mu.Unlock()
+	select {
+	case <-arrived:
+	case <-time.After(time.Hour):
+	}
+	return time.Since(began)
+}

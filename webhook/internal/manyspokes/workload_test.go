@@ -1,0 +1,102 @@
+package manyspokes
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"github.com/spokedns/spokedns/webhook/backend"
+)
+
+// firewall is the public address in the examples.
+const firewall = "203.0.113.10"
+
+type fields = map[string]any
+
+// ingress is an object with one host. Every fifth is public.
+type ingress struct {
+	spoke, number int
+	address       string
+}
+
+func ownerOf(spoke int) string { return fmt.Sprint("spoke-", spoke) }
+
+// suffixOf returns the end of a spoke's hosts. In a sorted listing, those of all spokes alternate.
+func suffixOf(spoke int) string { return "-" + ownerOf(spoke) + "." + zone }
+
+func (i ingress) name() string     { return fmt.Sprint("app", i.number) }
+func (i ingress) host() string     { return i.name() + suffixOf(i.spoke) }
+func (i ingress) resource() string { return "ingress/team/" + i.name() }
+func (i ingress) isPublic() bool   { return i.number%5 == 0 }
+
+// addresses returns its address by the kind of zone.
+func (i ingress) addresses() map[string]string {
+	if i.isPublic() {
+		return map[string]string{private: i.address, public: firewall}
+	}
+	return map[string]string{private: i.address}
+}
+
+func (i ingress) object() *unstructured.Unstructured {
+	class := "internal"
+	if i.isPublic() {
+		class = public
+	}
+	return &unstructured.Unstructured{Object: fields{
+		"apiVersion": "networking.k8s.io/v1", "kind": "Ingress",
+		"metadata": fields{"namespace": "team", "name": i.name(), "uid": i.host()},
+		"spec":     fields{"ingressClassName": class, "rules": []any{fields{"host": i.host()}}},
+		"status":   fields{"loadBalancer": fields{"ingress": []any{fields{"ip": i.address}}}},
+	}}
+}
+
+// change creates, changes or deletes an Ingress.
+type change struct {
+	at       time.Duration
+	old, new *ingress
+}
+
+// workload is the objects of all spokes, and their changes.
+type workload struct {
+	existing [][]ingress // by spoke
+	changes  []change
+}
+
+// newWorkload returns changes at random times. Half of them are new names, a quarter new addresses, and a quarter deletions. The first
+// Ingress of a spoke is never changed.
+func newWorkload() workload {
+	w := workload{existing: make([][]ingress, *spokes)}
+	for n := range *names {
+		spoke := n % *spokes
+		w.existing[spoke] = append(w.existing[spoke], ingress{spoke, n / *spokes, "10.0.0.1"})
+	}
+	random, changed := rand.New(rand.NewPCG(1, 1)), make([]int, *spokes)
+	for n := range *changes {
+		spoke, c := random.IntN(*spokes), change{at: time.Duration(random.Int64N(int64(*period)))}
+		if n%2 == 0 {
+			c.new = &ingress{spoke, *names + n, "10.0.0.1"}
+		} else {
+			c.old = &w.existing[spoke][1+5*changed[spoke]+n%5]
+			changed[spoke]++
+		}
+		if n%4 == 1 {
+			c.new = &ingress{spoke, c.old.number, "10.0.0.2"}
+		}
+		w.changes = append(w.changes, c)
+	}
+	return w
+}
+
+// fill puts the records of the existing objects into the zones.
+func (w workload) fill(c *cloud) {
+	for _, i := range slices.Concat(w.existing...) {
+		text := "heritage=external-dns,external-dns/owner=" + ownerOf(i.spoke) + ",external-dns/resource=" + i.resource()
+		for kind, address := range i.addresses() {
+			c.put(kind, backend.RRset{Key: backend.Key{Name: i.host(), Type: "A"}, TTL: 5 * time.Minute, Values: []string{address}})
+			c.put(kind, backend.RRset{Key: backend.Key{Name: "_owner-a." + i.host(), Type: "TXT"}, TTL: 5 * time.Minute, Values: []string{text}})
+		}
+	}
+}
