@@ -11,6 +11,7 @@ webhook:
     interval: 2s
   config:
     names: {exclusive: true} # each name belongs to one namespace
+    heartbeat: true          # shows the other spokes that this one exists
     views: # by name, so that the files in environments/ can change single settings
       public:
         zones: [example.org]
