@@ -142,7 +142,7 @@ func (b *Backend[Z, R]) Apply(ctx context.Context, zone string, changes []backen
 		return backend.Unfinished(ctx, b.ops.Apply, zone, changes, 0)
 	}
 	defer z.applying.Release(1)
-	due, postponed := b.Postponed(zone, changes)
+	due, postponed := z.due(changes)
 	err := b.apply(ctx, zone, due)
 	z.noteResult(ctx, due, err)
 	isAboutZone := err != nil && backend.Errors(err)[0].Key == backend.Key{}

@@ -31,11 +31,27 @@ type failedUnit[R any] struct {
 }
 
 // Postponed implements backend.Postponer.
-func (b *Backend[Z, R]) Postponed(zone string, changes []backend.Change) (due []backend.Change, _ error) {
+func (b *Backend[Z, R]) Postponed(zone string, c backend.Change) *backend.Error {
 	z := b.cached(zone)
 	if z == nil {
-		return changes, nil
+		return nil
 	}
+	z.mu.Lock()
+	defer z.mu.Unlock()
+	f := z.failed[c.Group()]
+	if f == nil || f.isDue() || !f.has(c) || !f.isCurrent(z.journal.current()) {
+		return nil
+	}
+	for _, e := range backend.Errors(f.err) {
+		if e.Key == c.Key() {
+			return e
+		}
+	}
+	return nil
+}
+
+// due returns the changes that are attempted now, and the last errors of the others.
+func (z *cachedZone[Z, R]) due(changes []backend.Change) (due []backend.Change, _ error) {
 	z.mu.Lock()
 	defer z.mu.Unlock()
 	var errs []error
@@ -52,17 +68,25 @@ func (b *Backend[Z, R]) Postponed(zone string, changes []backend.Change) (due []
 // find returns the last failure of a unit, or nil if its changes or the records at its names differ from that attempt.
 func (u failedUnits[R]) find(unit []backend.Change, zone *write.Content[R]) *failedUnit[R] {
 	f := u[unit[0].Group()]
-	if f == nil || len(f.changes) != len(unit) {
+	isNew := func(c backend.Change) bool { return !f.has(c) }
+	if f == nil || len(f.changes) != len(unit) || slices.ContainsFunc(unit, isNew) || !f.isCurrent(zone) {
 		return nil
 	}
-	for _, c := range unit {
-		name := c.Key().Name
-		isRepeated := slices.ContainsFunc(f.changes, func(earlier backend.Change) bool { return sameChange(earlier, c) })
-		if !isRepeated || !write.SameRecords(f.existing[name], zone.Names[name]) {
-			return nil
+	return f
+}
+
+func (f *failedUnit[R]) has(c backend.Change) bool {
+	return slices.ContainsFunc(f.changes, func(earlier backend.Change) bool { return sameChange(earlier, c) })
+}
+
+// isCurrent reports whether the names of the unit have the same records as after its last attempt.
+func (f *failedUnit[R]) isCurrent(zone *write.Content[R]) bool {
+	for name, records := range f.existing {
+		if !write.SameRecords(records, zone.Names[name]) {
+			return false
 		}
 	}
-	return f
+	return true
 }
 
 // sameChange compares two changes. It ignores the text of a new ownership record, which differs each time if it is encrypted.

@@ -43,6 +43,9 @@ func TestAnotherChangeOfAFailingNameIsSentAtOnce(t *testing.T) {
 	withService(t, func(s *service) {
 		s.inject("write", fault{err: errDenied})
 		s.keepFailing(backend.Denied)
+		if s.Postponed(zone, backend.Change{New: txt("c", "1")}) == nil || s.Postponed(zone, backend.Change{New: txt("c", "2")}) != nil {
+			s.t.Error("exactly the failed change must be postponed")
+		}
 		s.inject("write", fault{})
 		s.succeed(s.create("2", "ours"))
 	})
