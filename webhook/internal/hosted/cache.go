@@ -47,6 +47,17 @@ func (b *Backend[Z, R]) cached(zone string) *cachedZone[Z, R] {
 	return b.caches[zone]
 }
 
+// Expire implements backend.Expirer.
+func (b *Backend[Z, R]) Expire() {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	for _, z := range b.caches {
+		z.mu.Lock()
+		z.schedule.listed = time.Time{}
+		z.mu.Unlock()
+	}
+}
+
 func (z *cachedZone[Z, R]) now() moment { return moment(z.clock.Add(1)) }
 
 // last returns what is known about the zone, of any age. ok is false if it was never listed.

@@ -73,6 +73,9 @@ func TestAnExpiredListingIsNotReturned(t *testing.T) {
 		s.put("b", "")
 		time.Sleep(lifetime)
 		s.require("a=1", "list:1")
+		s.put("a", "2")
+		s.Expire()
+		s.require("a=2", "list:1")
 	})
 }
 
