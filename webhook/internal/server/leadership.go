@@ -265,6 +265,11 @@ func (s *Server) prepareTerm(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	for _, b := range s.backends {
+		if cache, hasCache := b.Backend.(backend.Expirer); hasCache {
+			cache.Expire()
+		}
+	}
 	s.restore(p, s.backends, before)
 	views := new(view.Switch)
 	views.Replace(p)
