@@ -76,6 +76,7 @@ func (p *Provider) apply(ctx context.Context, parts iter.Seq2[*plan.Changes, err
 		}
 		entries = p.withoutMade(entries, snapshot)
 	}
+	markBackedOff(entries)
 	snapshot, outdated := p.refreshedFor(ctx, entries, snapshot)
 	p.refuseNamesOfOthers(entries, snapshot, outdated)
 	return true, p.carryOut(ctx, entries, snapshot, true) // err is ignored: the last snapshot is sufficient to compare with
@@ -90,6 +91,7 @@ func (p *Provider) carryOut(ctx context.Context, entries []*entry, snapshot *zon
 	refuseUnits(entries)
 	jobs, checkOwnership := p.jobsOf(entries, &out), checkOwnershipRecords(entries, snapshot)
 	hasOwnership := unitsWith(entries, func(x *entry) bool { return x.registry })
+	keepBackedOff(entries, jobs, &out)
 	keepForbidden(jobs, backend.Conflict, &out, p.checkOrigin)
 	keepForbidden(jobs, backend.Conflict, &out, func(*job) check { return checkOwnership })
 	keepForbidden(jobs, backend.Conflict, &out, func(*job) check { return func(x *entry) error { return x.notOwned } })

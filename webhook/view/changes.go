@@ -35,11 +35,13 @@ type entry struct {
 	guard     bool   // see backend.Change
 	why       string // the reason for the change, if it does not follow from the rules
 	notOwned  error  // why external-dns must not change the RRset, if external-dns cannot know that
+
+	backedOff *backend.Error // see markBackedOff
 }
 
-// createsRecord reports whether the change is valid, and creates a record other than an ownership record.
+// createsRecord reports whether the change is valid and due, and creates a record other than an ownership record.
 func (x *entry) createsRecord() bool {
-	return x.refused == nil && x.old == nil && x.new != nil && !x.registry
+	return x.refused == nil && x.backedOff == nil && x.old == nil && x.new != nil && !x.registry
 }
 
 func (x *entry) op() string {

@@ -11,7 +11,7 @@ webhook:
     interval: 2s
   config:
     names: {exclusive: true} # each name belongs to one namespace
-    heartbeat: true          # shows the other spokes that this one exists
+    heartbeat: true          # shows the other spokes that this one runs
     views: # by name, so that the files in environments/ can change single settings
       public:
         zones: [example.org]

@@ -10,7 +10,6 @@ webhook:
     - {secretName: tsig, mountPath: /etc/tsig}
   config:
     names: {exclusive: true} # each name belongs to one namespace
-    heartbeat: true          # shows the other spokes that this one exists
     heartbeat: true          # shows the other spokes that this one runs
     views:
       - name: public
