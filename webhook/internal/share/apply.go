@@ -37,7 +37,7 @@ func (z *Zone) Apply(ctx context.Context, log *slog.Logger, b backend.Backend, c
 		if len(units) == 0 {
 			return errors.Join(failed...)
 		}
-		listed, err := b.List(ctx, z.name)
+		listed, err := z.listAgain(ctx, b)
 		if err != nil {
 			return errors.Join(append(failed, errorFor(slices.Concat(units...), backend.Errors(err)[0]))...)
 		}
@@ -48,6 +48,16 @@ func (z *Zone) Apply(ctx context.Context, log *slog.Logger, b backend.Backend, c
 		}
 		current = parseZone(z.name, listed, z.registry, z, z.subzones, hosts).WithPresence(z.presence)
 	}
+}
+
+// listAgain lists the zone after a conflict. A cache may have the new TXT record of a name, but still its old answer.
+func (z *Zone) listAgain(ctx context.Context, b backend.Backend) ([]backend.RRset, error) {
+	if cache, hasCache := b.(backend.Refresher); hasCache {
+		if err := cache.Refresh(ctx, z.name, nil); err != nil {
+			return nil, err
+		}
+	}
+	return b.List(ctx, z.name)
 }
 
 // conflict is a unit (all changes of one host) that failed because the host's records have changed since they were read.
@@ -181,6 +191,7 @@ func (z *Zone) changesFor(unit []backend.Change, policy Policy) (_ []backend.Cha
 		if clusters, err = z.remaining(clusters); err != nil {
 			return nil, err
 		}
+		clusters = n.keepingOut(clusters, func(cluster string) bool { return z.presence != nil && z.presence[cluster] != Running })
 	}
 	return z.replaceClusters(n, clusters)
 }

@@ -91,3 +91,32 @@ func TestClustersMayHaveDifferentTimeouts(t *testing.T) {
 		w.now = w.now.Add(time.Minute)
 	}
 }
+
+// cached is a backend that lists the zone as it was at the last Refresh.
+type cached struct {
+	*world
+	last []backend.RRset
+}
+
+func (c *cached) List(context.Context, string) ([]backend.RRset, error) { return c.last, nil }
+
+func (c *cached) Refresh(context.Context, string, []backend.Key) error {
+	c.last = c.listed()
+	return nil
+}
+
+func TestAConflictIsRetriedWithoutTheCache(t *testing.T) {
+	const host = "www.example.org"
+	w, green := newZone(t), registryOf("green")
+	outdated := w.zone(green)
+	blue := &cluster{
+		world: w, registry: registryOf("blue"), monitor: HeartbeatMonitor{Timeout: DefaultTimeout},
+		wants: map[string]string{host: "203.0.113.1"}, running: true,
+	}
+	blue.run()
+	changes := []backend.Change{{New: new(set(host, "A", "203.0.113.2"))}, {New: new(set("a-"+host, "TXT", green.Text())), Unit: host}}
+	err := outdated.Apply(t.Context(), slog.New(slog.DiscardHandler), &cached{world: w}, changes, map[string]Policy{host: {Share: true}})
+	if got := w.existing(host, "A").Values; err != nil || len(got) != 2 {
+		t.Errorf("got %q and %v, want the addresses of both clusters", got, err)
+	}
+}

@@ -24,6 +24,19 @@ const Owner = "shared-by-clusters"
 // computeAnswer returns the records to publish for a host. Of the clusters that are not excluded, it merges the clusters with the lowest
 // priority. If all clusters are excluded, they are all considered.
 func computeAnswer(host string, clusters []ClusterRecords) []backend.RRset {
+	answer, _ := answerAndSources(host, clusters)
+	return answer
+}
+
+// uses reports whether the answer is made from the records of a cluster. Unlike InAnswer, it is false if another cluster merely has the
+// same records.
+func (n *Name) uses(cluster string) bool {
+	_, sources := answerAndSources(n.Host, n.Clusters)
+	return slices.Contains(sources, cluster)
+}
+
+// answerAndSources is computeAnswer, and also returns the clusters whose records it has merged.
+func answerAndSources(host string, clusters []ClusterRecords) (answer []backend.RRset, sources []string) {
 	chosen := slices.Clone(clusters)
 	if slices.ContainsFunc(chosen, func(p ClusterRecords) bool { return !p.Excluded }) {
 		chosen = slices.DeleteFunc(chosen, func(p ClusterRecords) bool { return p.Excluded })
@@ -34,15 +47,14 @@ func computeAnswer(host string, clusters []ClusterRecords) []backend.RRset {
 			lowest = p.Priority
 		}
 	}
-	var answer []backend.RRset
 	for _, p := range chosen {
 		if p.Priority == lowest {
 			if merged, ok := merge(host, answer, p.Records); ok {
-				answer = merged
+				answer, sources = merged, append(sources, p.Cluster)
 			}
 		}
 	}
-	return answer
+	return answer, sources
 }
 
 // merge adds the records of a cluster to an answer. ok is false if DNS does not allow them together: a CNAME or an alias must be alone.

@@ -1,6 +1,7 @@
 package share
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -64,4 +65,25 @@ func (z *Zone) remaining(clusters []ClusterRecords) ([]ClusterRecords, error) {
 			"without a running cluster, the name is deleted completely", errUndecided, strings.Join(late, ", "))
 	}
 	return nil, nil
+}
+
+// keepingOut returns the clusters that remain after another one has left the name, so that no silent cluster returns to the answer. That
+// could happen if all of them are excluded, so the silent ones then get a priority behind the others. Without others, it returns nil.
+func (n *Name) keepingOut(clusters []ClusterRecords, isSilent func(cluster string) bool) []ClusterRecords {
+	if slices.ContainsFunc(clusters, func(p ClusterRecords) bool { return !p.Excluded }) {
+		return clusters
+	}
+	staysOut := func(p ClusterRecords) bool { return isSilent(p.Cluster) && !n.uses(p.Cluster) }
+	others := slices.DeleteFunc(slices.Clone(clusters), staysOut)
+	if len(others) == 0 {
+		return nil
+	}
+	last := slices.MaxFunc(others, func(a, b ClusterRecords) int { return cmp.Compare(a.Priority, b.Priority) })
+	clusters = slices.Clone(clusters)
+	for i, p := range clusters {
+		if staysOut(p) {
+			clusters[i].Priority = max(p.Priority, last.Priority+1)
+		}
+	}
+	return clusters
 }

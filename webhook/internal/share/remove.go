@@ -23,9 +23,11 @@ type Removal struct {
 func (z *Zone) Heartbeat(cluster string) time.Time { return z.heartbeats.lastOf(cluster) }
 
 // Remove returns what happens to all names that a cluster shares. requested reports whether an object of this cluster requests a host: then
-// this cluster takes the records, unless it already has records for that host. The records of all other clusters are kept unchanged.
+// this cluster takes the records, unless it already has records for that host. The records of all other clusters are kept, unless they
+// are all excluded, and have been silent for even longer.
 func (z *Zone) Remove(cluster string, requested func(host string) bool) ([]Removal, error) {
 	var all []Removal
+	own := z.registry.Owner()
 	for _, host := range z.hosts() {
 		n := z.Names[host]
 		gone := n.recordsOf(cluster)
@@ -39,12 +41,18 @@ func (z *Zone) Remove(cluster string, requested func(host string) bool) ([]Remov
 			}
 		}
 		rest := Name{Clusters: n.replacing(ClusterRecords{Cluster: cluster})}
-		for _, p := range rest.Clusters {
-			r.Others = append(r.Others, p.Cluster)
-		}
-		if own := z.registry.Owner(); requested(host) && !slices.Contains(r.Others, own) {
+		if requested(host) && len(n.recordsOf(own).Records) == 0 {
 			r.Taken, gone.Cluster, gone.Records = true, own, z.ownRecords(host, gone)
 			rest.Clusters = rest.replacing(gone)
+		}
+		rest.Clusters = n.keepingOut(rest.Clusters, func(other string) bool {
+			isWantedHere, last := other == own && requested(host), z.Heartbeat(other)
+			return !isWantedHere && !last.IsZero() && last.Before(z.Heartbeat(cluster))
+		})
+		for _, p := range rest.Clusters {
+			if !r.Taken || p.Cluster != own {
+				r.Others = append(r.Others, p.Cluster)
+			}
 		}
 		var err error
 		if r.changes, err = z.replaceClusters(n, rest.Clusters); err != nil {
@@ -63,6 +71,9 @@ func Changes(removals []Removal) (changes []backend.Change) {
 	return changes
 }
 
+// takenOverLabel lets a running webhook delete a record, although its external-dns has never requested it.
+const takenOverLabel = ",external-dns/" + ownership.TakenOver + "=true"
+
 // ownRecords returns the records of another cluster with ownership records of this cluster's external-dns.
 func (z *Zone) ownRecords(host string, of ClusterRecords) (records []backend.RRset) {
 	for _, r := range of.Records {
@@ -79,6 +90,9 @@ func (z *Zone) ownRecords(host string, of ClusterRecords) (records []backend.RRs
 					text.Values[i] = strings.Replace(value, "/owner="+of.Cluster, "/owner="+z.registry.Owner(), 1)
 				}
 			}
+		}
+		for i, value := range text.Values {
+			text.Values[i] = strings.Replace(value, takenOverLabel, "", 1) + takenOverLabel
 		}
 		records = append(records, r, text)
 	}
