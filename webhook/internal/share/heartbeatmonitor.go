@@ -13,6 +13,8 @@ import (
 // has seen a heartbeat itself.
 type HeartbeatMonitor struct {
 	Timeout time.Duration // time without a heartbeat after which a cluster's records are excluded
+	// IsUnwanted reports whether it is certain that no object of this cluster requests its records of a host any more. It may be nil.
+	IsUnwanted func(host string, records []backend.RRset) bool
 
 	lastHeartbeats map[string]lastHeartbeat
 	checkedAt      time.Time
@@ -47,16 +49,43 @@ func (m *HeartbeatMonitor) Interval() time.Duration { return min(m.Timeout, Defa
 
 // Due returns the changes that this cluster makes without a request of external-dns: its heartbeat, the exclusion of lost clusters and of
 // its own records while it has no ready pods, the first sharing of existing records, and repairs of the answer. Until external-dns has
-// requested its records, policies is nil, and only the heartbeat is due.
+// requested its records, policies is nil, and only the heartbeat and the withdrawal of unwanted records are due.
 func (m *HeartbeatMonitor) Due(z *Zone, policies map[string]Policy, now time.Time) []backend.Change {
 	m.check(z, now)
+	withdrawals, unwanted := m.withdrawals(z)
 	if policies == nil {
-		return m.heartbeatChange(z, now)
+		return append(withdrawals, m.heartbeatChange(z, now)...)
 	}
 	if !m.FailedRecently(now) {
 		m.failedHosts = map[string]time.Time{}
 	}
-	return append(z.sharedNameChanges(m.lost, policies, m.failedHosts, now), m.heartbeatChange(z, now)...)
+	changes := z.sharedNameChanges(m.lost, policies, m.failedHosts, now)
+	changes = slices.DeleteFunc(changes, func(c backend.Change) bool { return unwanted[c.Group()] })
+	return slices.Concat(withdrawals, changes, m.heartbeatChange(z, now))
+}
+
+// withdrawals returns the changes that remove this cluster's records where they are neither wanted nor in the answer, and the hosts of such
+// records. Clients notice nothing, whereas the records could get into the answer while they wait for external-dns to delete them.
+//
+// If no other cluster of a name is known to run, the records are left to external-dns, whose deletion then removes the whole name.
+func (m *HeartbeatMonitor) withdrawals(z *Zone) (changes []backend.Change, unwanted map[string]bool) {
+	if m.IsUnwanted == nil {
+		return nil, nil
+	}
+	z, unwanted = z.WithPresence(m.Presence()), map[string]bool{}
+	for _, host := range z.hosts() {
+		n := z.Names[host]
+		own := n.recordsOf(z.registry.Owner())
+		if len(own.Records) == 0 || n.uses(own.Cluster) || !m.IsUnwanted(host, own.Records) {
+			continue
+		}
+		unwanted[host] = true
+		if others, _ := z.remaining(n.replacing(ClusterRecords{Cluster: own.Cluster})); len(others) > 0 {
+			written, _ := z.replaceClusters(n, others) // no error is possible: the records were read from such a TXT record
+			changes = append(changes, written...)
+		}
+	}
+	return changes, unwanted
 }
 
 // check finds the clusters with shared records whose last heartbeat is too old. The running cluster with the lowest owner ID excludes their

@@ -1,0 +1,83 @@
+package view
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"sigs.k8s.io/external-dns/endpoint"
+
+	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/internal/deletion"
+	"github.com/spokedns/spokedns/webhook/internal/retention"
+	"github.com/spokedns/spokedns/webhook/internal/zones"
+	"github.com/spokedns/spokedns/webhook/ownership"
+	"github.com/spokedns/spokedns/webhook/policy"
+)
+
+// unwantedIn returns a function for share.HeartbeatMonitor.IsUnwanted. Records are unwanted if the last synchronization has found no object
+// for them, or if the watched objects show this: after an outage, the webhook writes before external-dns has synchronized.
+func (p *Provider) unwantedIn(
+	ctx context.Context, zone *zones.Content, snapshot *zones.Snapshot, timeout time.Duration,
+) func(host string, records []backend.RRset) bool {
+	v, registry := zone.View, p.config.Registry
+	hasRecentHeartbeat := time.Since(zone.Shared.Heartbeat(registry.Owner())) < timeout
+	if hasRecentHeartbeat && p.whyOwnerIDIsInUse(ctx, zone) != "" {
+		return nil // the records may be those of a running cluster with the same owner ID
+	}
+	withoutObject := sync.OnceValue(p.recordsWithoutObject)
+	hasLostObject := sync.OnceValue(func() lostObject { return p.lostObjectIn(v, snapshot) })
+	return func(host string, records []backend.RRset) bool {
+		var objects []claim.Ref
+		isUnrequested := true
+		for i := range records {
+			r := &records[i]
+			switch {
+			case r.Name != host:
+				object, _ := claim.ParseRef(ownership.Labels(registry.Decrypt(r.Values[0]))[endpoint.ResourceLabelKey])
+				objects = append(objects, object)
+			case p.deletions.IsForeign(deletion.KeyOf(v, r.Key)):
+				return false
+			default:
+				key := deletion.GroupOf(v, r.Key)
+				isUnrequested = isUnrequested && !p.deletions.IsRequested(key) && withoutObject()[key]
+			}
+		}
+		mayWant := func(object claim.Ref) bool { return !hasLostObject()(host, object) }
+		return isUnrequested || len(objects) > 0 && !slices.ContainsFunc(objects, mayWant)
+	}
+}
+
+// recordsWithoutObject returns the records for which the last synchronization has found no object.
+func (p *Provider) recordsWithoutObject() map[deletion.Key]bool {
+	keys := map[deletion.Key]bool{}
+	for _, verdict := range p.deletions.Pending(time.Now()) {
+		keys[verdict.Key] = verdict.Cause == retention.NoObjectLeft
+	}
+	return keys
+}
+
+// lostObject reports whether the object for which a host was published is certainly deleted or dropped, and no other one replaces it.
+type lostObject func(host string, object claim.Ref) bool
+
+func (p *Provider) lostObjectIn(v *zones.View, snapshot *zones.Snapshot) lostObject {
+	if p.config.Claims == nil || p.config.Claims.Synced() != nil {
+		return func(string, claim.Ref) bool { return false }
+	}
+	facts := p.facts(p.config.Claims.Snapshot(), snapshot)
+	rules := p.config.Policy.InParts(facts)
+	return func(host string, object claim.Ref) bool {
+		isWatched, _ := facts.Claims.Watched(object.Kind)
+		if !isWatched || facts.Interrupted != "" || p.config.Registry.Elsewhere(object.String()) {
+			return false
+		}
+		if own := facts.Claims.ByRef(object); own != nil && !own.Names(host) {
+			return false // the host may come from a template, which only external-dns knows
+		}
+		return !slices.ContainsFunc(facts.Claims.ByHost(host), func(c *claim.Claim) bool {
+			return (c.Names(host) || c.Wants(host)) && rules.Excludes(v.Name, c, host) != policy.ExcludedByRule
+		})
+	}
+}
