@@ -69,7 +69,11 @@ func (r refresh) run(ctx context.Context) map[zones.ViewZone]error {
 func (p *Provider) refreshedFor(
 	ctx context.Context, entries []*entry, snapshot *zones.Snapshot,
 ) (_ *zones.Snapshot, outdated map[zones.ViewZone]error) {
-	if !p.config.Registry.Written() || p.config.DryRun || !slices.ContainsFunc(p.views.All, usesCache) {
+	if !p.config.Registry.Written() || p.config.DryRun {
+		return snapshot, nil
+	}
+	hasRivals := p.config.Policy.Exclusive() && p.otherClustersIn(snapshot) != nil
+	if !hasRivals && !slices.ContainsFunc(p.views.All, usesCache) {
 		return snapshot, nil
 	}
 	needed := refresh{}
@@ -81,7 +85,9 @@ func (p *Provider) refreshedFor(
 			p.addOwnershipRecords(needed, snapshot.Zoning, x.unit)
 		}
 	}
-	if len(needed) == 0 {
+	// Even without a cache, the snapshot is as old as the synchronization. A precondition does not cover the other views.
+	mayBeOvertaken := hasRivals && slices.ContainsFunc(entries, (*entry).createsRecord)
+	if len(needed) == 0 && !mayBeOvertaken {
 		return snapshot, nil
 	}
 	outdated = needed.run(ctx)
@@ -89,7 +95,7 @@ func (p *Provider) refreshedFor(
 	ctx, cancel := withHalfTime(ctx)
 	defer cancel()
 	listed, err := p.zones.List(ctx, false)
-	for at := range needed {
+	for _, at := range slices.AppendSeq(slices.Clone(snapshot.Zoning.Places), maps.Keys(needed)) {
 		if content := listed.At(at, 0); listed == snapshot || content == nil || content.Failed {
 			outdated[at] = errors.Join(outdated[at], err)
 		}
