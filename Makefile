@@ -240,15 +240,16 @@ chaos: .tools/etcd .tools/kube-apiserver .tools/external-dns-v0.24 packages ## C
 	@exec bin/chaos -minutes=$(MINUTES) $(if $(SEED),-seed=$(SEED)) $(if $(KEEP_GOING),-keep-going)
 
 HISTORIES ?= 100000
+SIMULATIONS ?= TestRandomHistoriesKeepAllProperties TestRandomFleetsKeepAllProperties
 .PHONY: simulate
-simulate: ## Run HISTORIES random histories of the webhook in simulated time, on all cores (SEED=n: the first seed, by default random)
+simulate: ## Run HISTORIES random histories each of one cluster and of several, on all cores (SEED=n: the first seed, by default random)
 	$(call heading,simulation)
 	@go test -vet=off -c -o bin/robustness ./webhook/internal/robustness
 	@first=$(or $(SEED),$$(($$(od -An -N4 -tu4 /dev/urandom) * 1000 + 1))); end=$$((first + $(HISTORIES))); \
 	  echo "to repeat these histories: make simulate SEED=$$first HISTORIES=$(HISTORIES)"; \
 	  for seed in $$(seq $$first 1000 $$((end - 1))); do echo -first=$$seed -histories=$$((end - seed < 1000 ? end - seed : 1000)); done | \
-	  xargs -t -L 1 -P $$(nproc) bin/robustness -test.run $(call select,TestRandomHistoriesKeepAllProperties,webhook/internal/robustness)
-	$(call elapsed,$(HISTORIES) histories have passed)
+	  xargs -t -L 1 -P $$(nproc) bin/robustness -test.run $(call select,$(SIMULATIONS),webhook/internal/robustness)
+	$(call elapsed,$(HISTORIES) histories of each kind have passed)
 
 SCENARIOS ?= 2000
 .PHONY: compare

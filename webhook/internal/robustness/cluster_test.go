@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/spokedns/spokedns/internal/sleep"
+	"github.com/spokedns/spokedns/listwatch"
 	"github.com/spokedns/spokedns/webhook/config"
 	"github.com/spokedns/spokedns/webhook/internal/commandline"
 	"github.com/spokedns/spokedns/webhook/internal/externaldns"
@@ -88,6 +89,17 @@ func (c *cluster) connect(handler func() http.Handler, latency time.Duration) {
 		c.client.base = "/labels"
 	}
 	must(c.client.Filter())
+}
+
+// synchronize is the main loop of external-dns.
+func (c *cluster) synchronize(ctx context.Context, interval time.Duration) {
+	for ctx.Err() == nil {
+		next := time.Now().Add(interval)
+		if _, err := c.externalDNS.Synchronize(ctx); err != nil {
+			c.log.Debug("external-dns", "error", err)
+		}
+		listwatch.Wait(ctx, time.Until(next))
+	}
 }
 
 // replica is a running webhook.

@@ -42,6 +42,7 @@ type installation struct {
 	SetIDs                            bool          // the DNS services store set identifiers
 	ServerTimeout                     time.Duration // how long the requests to a DNS server that is down hang
 	Policy                            string        // external-dns's --policy; "": sync
+	EncryptionKey                     string        // --txt-encrypt-aes-key
 	NoRegistry                        bool          // --registry=noop
 	DefaultTarget                     string        // --default-targets
 	ForceDefault                      bool          // --force-default-targets
@@ -181,6 +182,7 @@ func (f fault) String() string { return strings.TrimSpace(string(f.Kind) + " " +
 // world is the state of everything but the webhook and the zones, between two steps. It is immutable.
 type world struct {
 	config    configuration
+	identity  string   // the UID of namespace kube-system; "": it does not exist
 	objects   []object // the oldest first
 	created   map[string]int
 	addresses map[string][]string // by the name of a Gateway, a load balancer or the site

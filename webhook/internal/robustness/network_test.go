@@ -27,6 +27,7 @@ type network struct {
 	faults  atomic.Pointer[map[fault]bool]
 	timeout time.Duration                           // of the requests to a server that is down
 	changed func(server int, before, after records) // is called after each change by the webhook; it may be nil
+	wrap    func(*dnsServer) backend.Backend        // returns the backend for a server; nil: the server itself
 }
 
 // refusedWeight is a value of the annotation webhook-weight with which the DNS services refuse a record.
@@ -48,9 +49,20 @@ func newNetwork(in installation) *network {
 		return nil
 	}
 	for i := range n.servers {
-		n.servers[i] = &dnsServer{Backend: must(memory.New(memory.Config{Zones: zonesOn(i), Limits: limits})), number: i, network: n}
+		zones := must(memory.New(memory.Config{Zones: zonesOn(i), Limits: limits}))
+		n.servers[i] = &dnsServer{Backend: zones, number: i, network: n, mu: &sync.Mutex{}}
 	}
 	return n
+}
+
+// withSameZones returns a network with the same zones, and with faults of its own.
+func (n *network) withSameZones(changed func(server int, before, after records)) *network {
+	other := &network{changed: changed}
+	other.faults.Store(new(map[fault]bool{}))
+	for i, s := range n.servers {
+		other.servers[i] = &dnsServer{Backend: s.Backend, number: i, network: other, mu: s.mu}
+	}
+	return other
 }
 
 func (n *network) has(kind faultKind, subject string) bool {
@@ -61,7 +73,11 @@ func (n *network) forWebhook() server.Network {
 	return server.Network{
 		Backend: func(v config.View) backend.Backend {
 			address := v.Backend.Settings.(*rfc2136.Config).Servers[0]
-			return n.servers[slices.IndexFunc(n.servers[:], func(s *dnsServer) bool { return serverAddress(s.number) == address })]
+			s := n.servers[slices.IndexFunc(n.servers[:], func(s *dnsServer) bool { return serverAddress(s.number) == address })]
+			if n.wrap != nil {
+				return n.wrap(s)
+			}
+			return s
 		},
 		Dial: func(_ context.Context, _, address string) (net.Conn, error) {
 			if host, _, _ := net.SplitHostPort(address); n.has(addressDown, host) {
@@ -83,7 +99,7 @@ type dnsServer struct {
 	*memory.Backend
 	number  int
 	network *network
-	mu      sync.Mutex // makes a change and its check atomic
+	mu      *sync.Mutex // makes a change and its check atomic
 }
 
 // Probe implements backend.Prober.

@@ -11,6 +11,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/spokedns/spokedns/ipcontroller/wanip"
 	"github.com/spokedns/spokedns/webhook/claim"
@@ -168,6 +169,9 @@ func (m *manifests) addInfrastructure() {
 		m.add("namespace", "", name, nil, nil).SetLabels(map[string]string{"tenant": name})
 	}
 	m.add("namespace", "", excludedNamespace, nil, nil)
+	if m.identity != "" {
+		m.add("namespace", "", "kube-system", nil, nil).SetUID(types.UID(m.identity))
+	}
 	if slices.ContainsFunc(m.objects, func(o object) bool { return o.NodePort }) {
 		m.add("node", "", "n1", nil, fields{"addresses": list{fields{"type": "InternalIP", "address": nodeAddress}}})
 	}

@@ -89,7 +89,7 @@ func (r *run) execute(ctx context.Context, conclude func()) {
 	r.connect(func() http.Handler { return r.leader().handler }, r.Installation.Latency)
 	synchronizing, cancel := context.WithCancel(ctx)
 	var externalDNS sync.WaitGroup
-	externalDNS.Go(func() { r.synchronize(synchronizing) })
+	externalDNS.Go(func() { r.synchronize(synchronizing, r.Installation.interval()) })
 	for i := range r.moments {
 		if !r.hasFailed() {
 			r.executeStep(ctx, i)
@@ -103,17 +103,6 @@ func (r *run) execute(ctx context.Context, conclude func()) {
 	externalDNS.Wait()
 	for _, webhook := range r.replicas {
 		webhook.stop()
-	}
-}
-
-// synchronize is the main loop of external-dns.
-func (r *run) synchronize(ctx context.Context) {
-	for ctx.Err() == nil {
-		next := time.Now().Add(r.Installation.interval())
-		if _, err := r.externalDNS.Synchronize(ctx); err != nil {
-			r.log.Debug("external-dns", "error", err)
-		}
-		listwatch.Wait(ctx, time.Until(next))
 	}
 }
 

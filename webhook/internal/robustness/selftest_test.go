@@ -63,6 +63,8 @@ func TestEverySettingIsGenerated(t *testing.T) {
 	for seed := range uint64(600) {
 		h := generate(seed)
 		collect("", reflect.ValueOf(*h.file(h.Config)), values)
+		several := generateFleet(seed)
+		collect("", reflect.ValueOf(*several.Settings.fileOf(several.Spokes[0], "")), values)
 	}
 	for _, path := range slices.Sorted(maps.Keys(values)) {
 		if len(values[path]) < 2 {
@@ -85,7 +87,7 @@ func TestTheDesignListsEveryException(t *testing.T) {
 
 func TestASeedAlwaysGivesTheSameHistory(t *testing.T) {
 	for seed := range uint64(50) {
-		if a, b := generate(seed).String(), generate(seed).String(); a != b {
+		if a, b := fmt.Sprint(generate(seed), generateFleet(seed)), fmt.Sprint(generate(seed), generateFleet(seed)); a != b {
 			t.Fatalf("seed %d gives\n%s\nand\n%s", seed, a, b)
 		}
 	}

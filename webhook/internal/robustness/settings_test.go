@@ -79,6 +79,9 @@ func (h *history) flags() []string {
 	if in.NoRegistry {
 		add("registry", "noop")
 	}
+	if in.EncryptionKey != "" {
+		flags = append(flags, "--txt-encrypt-enabled", "--txt-encrypt-aes-key="+in.EncryptionKey)
+	}
 	if in.ListenerSets {
 		flags = append(flags, "--gateway-listener-sets")
 	}
@@ -106,7 +109,7 @@ func (h *history) file(c configuration) *config.File {
 		f.Server.Lease = "leader"
 	}
 	own := &f.ExternalDNS
-	own.TXTOwnerID, own.Namespace = cmp.Or(in.Owner, own.TXTOwnerID), in.Namespace
+	own.TXTOwnerID, own.Namespace, own.TXTEncryptAESKey = cmp.Or(in.Owner, own.TXTOwnerID), in.Namespace, in.EncryptionKey
 	own.TXTPrefix, own.TXTSuffix, own.TXTWildcardReplacement = in.TXTPrefix, in.TXTSuffix, in.WildcardReplacement
 	if in.NoRegistry {
 		own.Registry = "noop"

@@ -8,12 +8,19 @@ import (
 	"strings"
 )
 
+// anyHistory is a history of one cluster or of several.
+type anyHistory[T any] interface {
+	*T
+	fmt.Stringer
+	valid() bool
+}
+
 // shrink removes parts of a history for as long as fails returns true for the rest.
-func shrink(h *history, fails func(*history) bool) *history {
+func shrink[T any, H anyHistory[T]](h H, fails func(H) bool) H {
 	for progress := true; progress; {
 		progress = false
 		for n := 0; ; {
-			smaller := clone(h)
+			smaller := H(clone(h))
 			remaining := n
 			if !removePart(reflect.ValueOf(smaller).Elem(), "", &remaining) {
 				break

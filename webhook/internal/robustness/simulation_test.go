@@ -1,6 +1,7 @@
 package robustness
 
 import (
+	"cmp"
 	"context"
 	"flag"
 	"log/slog"
@@ -15,7 +16,7 @@ import (
 
 var (
 	firstSeed = flag.Uint64("first", 1, "seed of the first history")
-	histories = flag.Uint64("histories", defaultHistories, "number of histories")
+	histories = flag.Uint64("histories", 0, "number of histories of each kind; 0: as in make test")
 	failures  = flag.Int("failures", 1, "number of failing histories after which the simulation stops")
 	noShrink  = flag.Bool("quick", false, "do not shrink failing histories")
 	only      = flag.String("property", "", "report only the violations of this property")
@@ -23,11 +24,23 @@ var (
 )
 
 func TestRandomHistoriesKeepAllProperties(t *testing.T) {
+	runSeeds(t, cmp.Or(*histories, defaultHistories), generate, simulate)
+}
+
+func TestRandomFleetsKeepAllProperties(t *testing.T) {
+	runSeeds(t, cmp.Or(*histories, defaultHistories/5), generateFleet, simulateFleet)
+}
+
+// runSeeds runs the histories of a number of seeds, and reports the failing ones after it has shrunk them.
+func runSeeds[T any, H anyHistory[T]](
+	t *testing.T, count uint64, generate func(seed uint64) H, simulate func(*testing.T, H, *slog.Logger) []violation,
+) {
+	t.Helper()
 	t.Setenv("POD_NAMESPACE", "dns")
 	defer debug.SetGCPercent(debug.SetGCPercent(400)) // the heap is small, and would be collected several times for each history
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))   // the goroutines mostly wait for each other
 	silent, reported := slog.New(slog.DiscardHandler), 0
-	for seed := *firstSeed; seed < *firstSeed+*histories && reported < *failures; seed++ {
+	for seed := *firstSeed; seed < *firstSeed+count && reported < *failures; seed++ {
 		h := generate(seed)
 		found := simulate(t, h, silent)
 		if len(found) == 0 || *only != "" && string(found[0].property) != *only {
@@ -39,7 +52,7 @@ func TestRandomHistoriesKeepAllProperties(t *testing.T) {
 			t.Errorf("seed %d violates %q: %s", seed, first.property, first.message)
 			continue
 		}
-		h = shrink(h, func(smaller *history) bool {
+		h = shrink(h, func(smaller H) bool {
 			found := simulate(t, smaller, silent)
 			if len(found) > 0 && found[0].property == first.property {
 				first = found[0]

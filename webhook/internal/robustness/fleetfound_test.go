@@ -1,0 +1,81 @@
+package robustness
+
+import (
+	"log/slog"
+	"testing"
+	"time"
+)
+
+// withWWW returns a cluster with an internal Ingress for www.
+func withWWW(name string, share sharing) spokeSettings {
+	return spokeSettings{Name: name, Share: share, Apps: []app{{Host: www}}}
+}
+
+func returningHistories() map[string]*fleetHistory {
+	both := []spokeSettings{withWWW(blue, "true"), withWWW(green, "true")}
+	away := fleetStep{In: green, Stop: true, Delete: www, Wait: untilLost}
+	return map[string]*fleetHistory{
+		"the second priority has deleted its object, too": {
+			Spokes: []spokeSettings{withWWW(blue, "10"), withWWW(green, "20")},
+			Steps:  []fleetStep{{In: blue, Delete: www}, {In: green, Delete: www}},
+		},
+		"a cluster has stopped sharing, and deleted its object": {Spokes: both, Steps: []fleetStep{
+			{In: green, Share: "false", Wait: time.Minute}, {In: blue, Delete: www, Wait: 10 * time.Second}, {In: green, Delete: www},
+		}},
+		"a cluster starts again without its object": {Spokes: both, Steps: []fleetStep{
+			away, {In: blue, Delete: www}, {In: green, Start: true, Pause: true, Wait: time.Minute},
+		}},
+		"a cluster is rebuilt without its object": {Settings: fleetSettings{Heartbeat: true}, Spokes: both, Steps: []fleetStep{
+			away, {In: green, Rebuild: true, Start: true}, {In: blue, Delete: www, Wait: untilLost},
+		}},
+		"a cluster reaches the zone again before it has synchronized": {Spokes: both, Steps: []fleetStep{
+			{In: green, Disconnect: []int{internalServer, publicServer}, Put: &app{Host: www, Class: onlyPublic}, Wait: untilLost},
+			{In: green, Reconnect: true, Pause: true, Wait: 30 * time.Second},
+		}},
+		"a stopped cluster remains with one that has stopped sharing": {
+			Spokes: []spokeSettings{withWWW(blue, "true"), withWWW(green, "true"), withWWW(red, "true")},
+			Steps:  []fleetStep{{In: red, Share: "false"}, away, {In: blue, Delete: www}},
+		},
+		"a stopped cluster remains after a takeover": {
+			Spokes: []spokeSettings{withWWW(blue, "true"), withWWW(green, "true"), {Name: red}},
+			Steps:  []fleetStep{away, {In: blue, Stop: true, Wait: untilLost}, {In: red, TakeOver: &takeOver{From: blue}}},
+		},
+	}
+}
+
+func ownerHistories() map[string]*fleetHistory {
+	exclusive, public := fleetSettings{Exclusive: true, Heartbeat: true}, &app{Host: www, Class: bothViews}
+	return map[string]*fleetHistory{
+		"another cluster makes an internal name public": {
+			Settings: exclusive, Spokes: []spokeSettings{withWWW(blue, ""), {Name: green}}, Steps: []fleetStep{{In: green, Put: public}},
+		},
+		"the cache lacks the internal name": {
+			Settings: exclusive, Spokes: []spokeSettings{{Name: green, Cached: true}, withWWW(blue, "")},
+			Steps: []fleetStep{{In: green, Put: public}},
+		},
+		"the internal name is created during a synchronization": {
+			Settings: exclusive, Spokes: []spokeSettings{{Name: blue}, {Name: green, Latency: time.Second, Stopped: true}},
+			Steps: []fleetStep{{In: green, Put: public, Start: true}, {In: blue, Stop: true, Put: &app{Host: www}, Start: true}},
+		},
+		"a cluster copies the owner ID of the second priority": {
+			Settings: exclusive, Spokes: []spokeSettings{withWWW(blue, "10"), withWWW(green, "20")}, Steps: []fleetStep{{In: green, Copy: true}},
+		},
+		"a shared name is taken over, and needs another type of record": {
+			Spokes: []spokeSettings{{Name: blue, Namespace: "b", Share: "true", Apps: []app{{Host: www, Address: "CNAME"}}}, withWWW(green, "")},
+			Steps:  []fleetStep{{In: blue, Stop: true, Wait: untilLost}, {In: green, TakeOver: &takeOver{From: blue}}},
+		},
+	}
+}
+
+func TestRegressionFleetsKeepAllProperties(t *testing.T) {
+	t.Setenv("POD_NAMESPACE", "dns")
+	for _, all := range []map[string]*fleetHistory{returningHistories(), ownerHistories()} {
+		for name, h := range all {
+			t.Run(name, func(t *testing.T) {
+				for _, f := range simulateFleet(t, h, slog.New(slog.DiscardHandler)) {
+					t.Errorf("%s: %s\n%s", f.property, f.message, h)
+				}
+			})
+		}
+	}
+}
