@@ -39,6 +39,7 @@ func (p *Provider) trySharedUpdate(ctx context.Context, relist bool, attemptsLef
 		return false, nil
 	}
 	var errs []error
+	isFirstAttempt := !relist
 	relist = relist || snapshot == nil || time.Since(snapshot.ListedAt) > interval ||
 		p.zones.Changed(snapshot) || p.watches.FailedRecently(time.Now())
 	if relist {
@@ -67,7 +68,8 @@ func (p *Provider) trySharedUpdate(ctx context.Context, relist bool, attemptsLef
 	for _, u := range updates {
 		errs = append(errs, u.err)
 		expectsConflicts := attemptsLeft > 0 && u.monitor.FailedRecently(time.Now())
-		mayRetry := !relist || expectsConflicts
+		wasOutdated := !relist || isFirstAttempt && usesCache(u.View)
+		mayRetry := wasOutdated || expectsConflicts
 		switch {
 		case u.result == sharedSent:
 		case u.result == sharedOvertaken && mayRetry:
