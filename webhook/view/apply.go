@@ -79,6 +79,7 @@ func (p *Provider) apply(ctx context.Context, parts iter.Seq2[*plan.Changes, err
 	markBackedOff(entries)
 	snapshot, outdated := p.refreshedFor(ctx, entries, snapshot)
 	p.refuseNamesOfOthers(entries, snapshot, outdated)
+	p.refuseWithoutOwnership(entries, snapshot)
 	return true, p.carryOut(ctx, entries, snapshot, true) // err is ignored: the last snapshot is sufficient to compare with
 }
 

@@ -62,6 +62,23 @@ func checkOwnershipRecords(entries []*entry, snapshot *zones.Snapshot) check {
 	}
 }
 
+var errOwnerChanged = errors.New("the name had another owner when external-dns read the zone, so it waits for the next synchronization")
+
+// refuseWithoutOwnership refuses new records for which external-dns has seen an ownership record of another owner, which the snapshot no
+// longer has. external-dns creates none in that case, and could never change the records again.
+func (p *Provider) refuseWithoutOwnership(entries []*entry, snapshot *zones.Snapshot) {
+	planned := p.plannedWith.Swap(nil)
+	if planned == nil || planned.Records == snapshot.Records {
+		return
+	}
+	checkPlanned := checkOwnershipRecords(entries, planned)
+	for _, x := range entries {
+		if x.refused == nil && x.notOwned == nil && checkPlanned(x) != nil {
+			x.notOwned = errOwnerChanged
+		}
+	}
+}
+
 var errOutsideZone = errors.New("would be outside the zone: " +
 	`set external-dns's --txt-prefix to a value that ends with a dot, such as "_owner-%{record_type}."`)
 

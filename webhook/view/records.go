@@ -34,6 +34,7 @@ func (p *Provider) Labelled(ctx context.Context) (Labelled, error) {
 		return Labelled{}, err
 	}
 	s.Told.Store(true)
+	p.plannedWith.Store(s)
 	l := p.labelled(s)
 	l.replaced.protect(p.deletions, &p.views, s)
 	return l, nil

@@ -143,7 +143,9 @@ type Provider struct {
 	viewsChanged        atomic.Bool                 // the set identifiers in the last response to an Adjust have another meaning now
 	settled             atomic.Pointer[func() bool] // computes the result of Settled; nil means false
 	occupiedReadAt      map[rrsetKey]time.Time      // see refreshOccupied
-	survey              work.Fresh[[][]listed]      // the states of all names
+
+	plannedWith atomic.Pointer[zones.Snapshot] // what external-dns has received last, until its next Apply
+	survey      work.Fresh[[][]listed]         // the states of all names
 }
 
 // New returns a Provider. It does no network I/O.

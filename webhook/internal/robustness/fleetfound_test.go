@@ -57,6 +57,11 @@ func ownerHistories() map[string]*fleetHistory {
 			Settings: exclusive, Spokes: []spokeSettings{{Name: blue}, {Name: green, Latency: time.Second, Stopped: true}},
 			Steps: []fleetStep{{In: green, Put: public, Start: true}, {In: blue, Stop: true, Put: &app{Host: www}, Start: true}},
 		},
+		"the cache has only the ownership record of a shared name": {
+			Settings: fleetSettings{Exclusive: true},
+			Spokes:   []spokeSettings{{Name: blue, Cached: true, Latency: time.Second, Apps: []app{{Host: www}}}, withWWW(red, "true")},
+			Steps:    []fleetStep{{In: blue, Share: "true"}},
+		},
 		"a cluster copies the owner ID of the second priority": {
 			Settings: exclusive, Spokes: []spokeSettings{withWWW(blue, "10"), withWWW(green, "20")}, Steps: []fleetStep{{In: green, Copy: true}},
 		},
