@@ -76,7 +76,8 @@ func (f *fleet) newSpoke(ctx context.Context, settings spokeSettings) *spoke {
 // writer is a program that changes the zones: the webhook of a cluster, or the command takeover in that cluster.
 type writer struct {
 	*spoke
-	takesFrom string // the --from-owner of takeover
+	takesFrom string                // the --from-owner of takeover
+	hasRead   [fleetServers]records // the zones at the start of takeover
 }
 
 // networkOf returns a network in which each change of a zone is checked as one of this writer.

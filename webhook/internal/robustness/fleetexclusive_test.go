@@ -31,6 +31,12 @@ func (f *fleet) isTaken(at name, s *spoke, shares bool) bool {
 	})
 }
 
+// reliesOnHost reports whether a cluster cannot read the other view, and need not wait for it, because it has the host of a challenge.
+func (f *fleet) reliesOnHost(s *spoke, at name) bool {
+	lacksOtherView := func(state spokeState) bool { return slices.Contains(state.unreachable, 1-at.server) }
+	return at.host == challenge && f.stored[name{at.server, www}].has(s.Name) && slices.ContainsFunc(s.recent(), lacksOtherView)
+}
+
 // sign identifies the records of one cluster on a DNS server.
 type sign struct {
 	server int

@@ -3,6 +3,7 @@ package robustness
 import (
 	"reflect"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -36,7 +37,7 @@ func (f *fleet) checkChange(c nameChange) {
 	}
 	if isNew := !c.before.has(c.by.Name) && c.after.has(c.by.Name); isNew && c.by.takesFrom == "" {
 		shares := c.by.ever(c.by.recent(), c.at, request.shares)
-		isUnnoticed := c.before.parts == nil && f.mayMissOthers(c.by.spoke)
+		isUnnoticed := c.before.parts == nil && (f.mayMissOthers(c.by.spoke) || f.reliesOnHost(c.by.spoke, c.at))
 		check(othersUnchanged, isUnnoticed || !f.isTaken(c.at, c.by.spoke, shares), "belongs to another cluster")
 	}
 }
@@ -48,7 +49,8 @@ func (c nameChange) respects(s *spoke) bool {
 	case s == c.by.spoke, !c.before.has(s.Name) && !c.after.has(s.Name):
 		return true
 	case c.by.takesFrom == s.Name:
-		return s.mayBeSilent() || !c.before.shared
+		heartbeats := strings.Join(c.by.hasRead[c.at.server].valuesOf("_clusters."+parentZone, "TXT"), " ")
+		return s.mayBeSilent() || !c.before.shared || !strings.Contains(heartbeats, s.Name)
 	case !c.before.shared:
 		return false
 	case reflect.DeepEqual(before, after):

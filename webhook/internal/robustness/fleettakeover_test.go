@@ -43,7 +43,7 @@ func (f *fleet) takeOver(ctx context.Context, t *testing.T, s *spoke, how takeOv
 	var output strings.Builder
 	err := takeover.Run(ctx, "test", append(args, s.flags()...), strings.NewReader(""), &output, &output)
 	s.log.Info("TAKEOVER", "output", output.String(), "error", err)
-	n := f.networkOf(writer{s, how.From})
+	n := f.networkOf(writer{s, how.From, before})
 	var after [fleetServers]records
 	for server, dir := range dirs {
 		files := must(zonefile.New(zonefile.Config{Directory: dir}))
