@@ -186,5 +186,6 @@ func (p *Provider) contestedNotes() []string {
 	if len(warnings) == 0 {
 		return nil
 	}
-	return []string{fmt.Sprintf("other clusters have names that this one publishes (%d). For example, %s", len(warnings), slices.Min(warnings))}
+	note := fmt.Sprintf("other clusters have names that this one publishes (%d). For example, %s", len(warnings), slices.Min(warnings))
+	return []string{note}
 }

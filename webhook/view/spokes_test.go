@@ -58,7 +58,9 @@ func (s *spoke) reload() {
 	}
 	s.own = ownership.New(s.ownership)
 	s.configure(s.t, setup{
-		views:   []policy.View{{Name: "public", Zones: []string{"example.org"}, Rules: public}, {Name: "internal", Zones: []string{"example.org"}}},
+		views: []policy.View{
+			{Name: "public", Zones: []string{"example.org"}, Rules: public}, {Name: "internal", Zones: []string{"example.org"}},
+		},
 		targets: map[string]policy.Target{"hub": {Static: []string{hubAddress}}},
 		names:   s.names,
 		change: func(c *view.Config) {

@@ -39,7 +39,7 @@ func generateFleet(seed uint64) *fleetHistory {
 		pair := some(r, 2, g.names...)
 		for _, step := range g.steps(pair[0], pair[1]) {
 			if step.Wait == 0 {
-				step.Wait = pick[time.Duration](r, 0, 0, 1, 4, 12, 12, 25, 45) * time.Second
+				step.Wait = time.Duration(pick(r, 0, 0, 1, 4, 12, 12, 25, 45)) * time.Second
 			}
 			g.Steps, g.states[step.In] = append(g.Steps, step), g.states[step.In].after(step)
 		}

@@ -32,11 +32,6 @@ func (n storedName) equal(other storedName) bool { return reflect.DeepEqual(n, o
 func (n storedName) has(owner string) bool       { return n.parts[owner].Values != nil }
 func (n storedName) owners() []string            { return slices.Sorted(maps.Keys(n.parts)) }
 
-// answersWith reports whether clients get a value of this owner.
-func (n storedName) answersWith(owner string) bool {
-	return slices.ContainsFunc(n.parts[owner].Values, func(value string) bool { return slices.Contains(n.answer, value) })
-}
-
 func (n storedName) String() string {
 	if n.shared {
 		return fmt.Sprintf("%v shared by %s", n.answer, compact(n.parts))

@@ -92,7 +92,8 @@ func (s *spoke) takeoverConfiguration(dirs [fleetServers]string) []byte {
 			}
 			return rule
 		})
-		views = append(views, fields{"name": v.Name, "zones": v.Zones, "rules": rules, "backend": fields{"file": fields{"directory": dirs[server]}}})
+		files := fields{"file": fields{"directory": dirs[server]}}
+		views = append(views, fields{"name": v.Name, "zones": v.Zones, "rules": rules, "backend": files})
 	}
 	return must(json.Marshal(fields{
 		"views": views, "targets": fields{"hub": fields{"static": list{hubAddress}}}, "names": fields{"exclusive": s.common.Exclusive},
