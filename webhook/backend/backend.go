@@ -124,6 +124,9 @@ type Adjuster interface {
 
 // Refresher is implemented by backends whose List can return a cached listing, which lacks the latest changes of other writers.
 type Refresher interface {
+	// UsesCache reports whether List uses a cache. The result never changes.
+	UsesCache() bool
+
 	// Refresh makes the next List show these RRsets as the service has them now, whether they exist or not, with all set identifiers.
 	// Without keys, it does so for the whole zone. It makes no request if List does not use a cache.
 	Refresh(ctx context.Context, zone string, keys []Key) error

@@ -22,8 +22,8 @@ import (
 type refresh map[zones.ViewZone]map[backend.Key]bool
 
 func usesCache(v *zones.View) bool {
-	_, canRefresh := v.Backend.(backend.Refresher)
-	return canRefresh
+	cache, canRefresh := v.Backend.(backend.Refresher)
+	return canRefresh && cache.UsesCache()
 }
 
 func (r refresh) add(zoning *zones.Zoning, v *zones.View, key backend.Key) {

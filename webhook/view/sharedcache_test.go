@@ -58,3 +58,5 @@ func TestAClusterWithACacheWritesEachHeartbeat(t *testing.T) {
 		}
 	})
 }
+
+func (*listedOnDemand) UsesCache() bool { return true }

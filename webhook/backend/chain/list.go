@@ -34,9 +34,14 @@ func (b *Backend) List(ctx context.Context, zone string) ([]backend.RRset, error
 	return b.listSince(ctx, zone, time.Now().Add(-b.config.Cache))
 }
 
+var _ backend.Refresher = (*Backend)(nil)
+
+// UsesCache implements backend.Refresher.
+func (b *Backend) UsesCache() bool { return b.config.Cache > 0 }
+
 // Refresh implements backend.Refresher. The protocol can only list all records.
 func (b *Backend) Refresh(ctx context.Context, zone string, _ []backend.Key) error {
-	if b.config.Cache == 0 {
+	if !b.UsesCache() {
 		return nil
 	}
 	_, err := b.listSince(ctx, zone, time.Now())

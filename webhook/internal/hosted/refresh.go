@@ -27,6 +27,9 @@ type sharedRead struct {
 	keys map[backend.Key]bool // empty for the whole zone
 }
 
+// UsesCache implements backend.Refresher.
+func (b *Backend[Z, R]) UsesCache() bool { return b.lifetime > 0 }
+
 // Refresh implements backend.Refresher.
 func (b *Backend[Z, R]) Refresh(ctx context.Context, zone string, keys []backend.Key) error {
 	z := b.cached(zone)

@@ -72,3 +72,7 @@ func (c *cachedServer) expire() {
 	defer c.mu.Unlock()
 	c.expires = time.Time{}
 }
+
+var _ backend.Refresher = (*cachedServer)(nil)
+
+func (*cachedServer) UsesCache() bool { return true }
