@@ -20,11 +20,10 @@ import (
 // unwantedIn returns a function for share.HeartbeatMonitor.IsUnwanted. Records are unwanted if the last synchronization has found no object
 // for them, or if the watched objects show this: after an outage, the webhook writes before external-dns has synchronized.
 func (p *Provider) unwantedIn(
-	ctx context.Context, zone *zones.Content, snapshot *zones.Snapshot, timeout time.Duration,
+	ctx context.Context, zone *zones.Content, snapshot *zones.Snapshot, wasJustSilent bool,
 ) func(host string, records []backend.RRset) bool {
 	v, registry := zone.View, p.config.Registry
-	hasRecentHeartbeat := time.Since(zone.Shared.Heartbeat(registry.Owner())) < timeout
-	if hasRecentHeartbeat && p.whyOwnerIDIsInUse(ctx, zone) != "" {
+	if !wasJustSilent && p.whyOwnerIDIsInUse(ctx, zone) != "" {
 		return nil // the records may be those of a running cluster with the same owner ID
 	}
 	withoutObject := sync.OnceValue(p.recordsWithoutObject)

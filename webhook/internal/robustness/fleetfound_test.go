@@ -62,6 +62,10 @@ func ownerHistories() map[string]*fleetHistory {
 			Spokes:   []spokeSettings{{Name: blue, Cached: true, Latency: time.Second, Apps: []app{{Host: www}}}, withWWW(red, "true")},
 			Steps:    []fleetStep{{In: blue, Share: "true"}},
 		},
+		"the cache lacks a CNAME that was just taken over": {
+			Spokes: []spokeSettings{{Name: blue, Share: "20", Apps: []app{{Host: www, Address: "CNAME"}}}, {Name: green, Cached: true, Share: "10"}},
+			Steps:  []fleetStep{{In: blue, Stop: true, Wait: untilLost}, {In: green, Put: &app{Host: www}, TakeOver: &takeOver{From: blue}}},
+		},
 		"a cluster copies the owner ID of the second priority": {
 			Settings: exclusive, Spokes: []spokeSettings{withWWW(blue, "10"), withWWW(green, "20")}, Steps: []fleetStep{{In: green, Copy: true}},
 		},

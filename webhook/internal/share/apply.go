@@ -183,6 +183,9 @@ func (z *Zone) changesFor(unit []backend.Change, policy Policy) (_ []backend.Cha
 			records = append(records, *c.New)
 		}
 	}
+	if _, canCoexist := merge(host, nil, records); !canCoexist { // the changes were planned with an older listing
+		return nil, backend.ErrAlone
+	}
 	if own.Records = sortedByKey(records); policy.Share {
 		own = n.withExclusion(own, nil, policy)
 	}

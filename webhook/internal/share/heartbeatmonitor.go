@@ -18,6 +18,7 @@ type HeartbeatMonitor struct {
 
 	lastHeartbeats map[string]lastHeartbeat
 	checkedAt      time.Time
+	silentAt       time.Time            // when the heartbeat of this cluster's owner ID was last found expired
 	lost           []string             // clusters without a heartbeat for Timeout, sorted
 	failedHosts    map[string]time.Time // when this cluster lost the ready pods of a host, if that is within failureWindow
 }
@@ -29,6 +30,15 @@ const failureWindow = 10 * time.Second
 func (m *HeartbeatMonitor) FailedRecently(now time.Time) bool {
 	maps.DeleteFunc(m.failedHosts, func(_ string, failedAt time.Time) bool { return now.Sub(failedAt) > failureWindow })
 	return len(m.failedHosts) > 0
+}
+
+// WasJustSilent reports whether the heartbeat of this cluster's owner ID has expired, or had within the last Interval. No other cluster
+// with that ID was running then.
+func (m *HeartbeatMonitor) WasJustSilent(z *Zone, now time.Time) bool {
+	if last := z.Heartbeat(z.registry.Owner()); !last.IsZero() && now.Sub(last) >= m.Timeout {
+		m.silentAt = now
+	}
+	return now.Sub(m.silentAt) < m.Interval()
 }
 
 // Lost returns the clusters whose records are excluded because they have no heartbeat, sorted.
