@@ -109,6 +109,7 @@ func (p *Provider) dueSharedUpdates(ctx context.Context, snapshot *zones.Snapsho
 			continue
 		}
 		monitor := p.watches.Monitor(content.View.Name, content.Zone, timeout)
+		monitor.IsCached = usesCache(content.View)
 		monitor.IsUnwanted = p.unwantedIn(ctx, &content, snapshot, monitor.WasJustSilent(content.Shared, time.Now()))
 		changes := monitor.Due(content.Shared, p.sharePolicies(content.View), time.Now())
 		p.watches.Record(ctx, p.log, content.View.Name, content.Zone, monitor)

@@ -120,3 +120,8 @@ func TestAConflictIsRetriedWithoutTheCache(t *testing.T) {
 		t.Errorf("got %q and %v, want the addresses of both clusters", got, err)
 	}
 }
+
+// UsesCache implements backend.Refresher.
+func (*cached) UsesCache() bool { return true }
+
+var _ backend.Refresher = (*cached)(nil)

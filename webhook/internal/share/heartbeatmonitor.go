@@ -13,6 +13,8 @@ import (
 // has seen a heartbeat itself.
 type HeartbeatMonitor struct {
 	Timeout time.Duration // time without a heartbeat after which a cluster's records are excluded
+	// IsCached is true if the listings of the zone may be as old as this cluster's last heartbeat.
+	IsCached bool
 	// IsUnwanted reports whether it is certain that no object of this cluster requests its records of a host any more. It may be nil.
 	IsUnwanted func(host string, records []backend.RRset) bool
 
@@ -126,6 +128,9 @@ func (m *HeartbeatMonitor) check(z *Zone, now time.Time) {
 			}
 		}
 		return
+	}
+	if m.IsCached && now.Sub(next[own].since) > 2*m.Interval() {
+		return // the listing is too old to show that a heartbeat is missing
 	}
 	timeout := m.Timeout
 	for cluster, h := range next {

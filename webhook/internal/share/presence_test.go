@@ -88,3 +88,24 @@ func TestANameIsDeletedWithItsLastRunningCluster(t *testing.T) {
 		})
 	}
 }
+
+// During an outage, a cache still returns its last listing, in which the other cluster's heartbeat expires before this one's.
+func TestAnOldCachedListingLeavesNoClusterOut(t *testing.T) {
+	w := newZone(t)
+	for _, name := range []string{"blue", "green"} {
+		w.clusters = append(w.clusters, &cluster{
+			world: w, registry: registryOf(name), monitor: HeartbeatMonitor{Timeout: DefaultTimeout, IsCached: true},
+			wants: map[string]string{"www.example.org": "203.0.113.1"}, running: true,
+		})
+	}
+	blue, green := w.clusters[0], w.clusters[1]
+	w.runFor(10 * time.Minute)
+	green.running = false
+	w.runFor(2 * time.Minute)
+	for age := time.Duration(0); age < 2*DefaultTimeout; age += 5 * time.Second {
+		blue.monitor.Due(w.zone(blue.registry), nil, w.now.Add(age))
+		if lost := blue.monitor.Lost(); len(lost) > 0 {
+			t.Fatalf("a listing that is %v old leaves out %v", age, lost)
+		}
+	}
+}
