@@ -36,6 +36,12 @@ func returningHistories() map[string]*fleetHistory {
 			Spokes: []spokeSettings{withWWW(blue, "true"), withWWW(green, "true"), withWWW(red, "true")},
 			Steps:  []fleetStep{{In: red, Share: "false"}, away, {In: blue, Delete: www}},
 		},
+		"the cluster that takes over has unused records without an object": {
+			Spokes: []spokeSettings{withWWW(blue, "10"), withWWW(green, "20")},
+			Steps: []fleetStep{
+				{In: green, Stop: true, Delete: www}, {In: blue, Stop: true, Wait: untilLost}, {In: green, TakeOver: &takeOver{From: blue}},
+			},
+		},
 		"a stopped cluster remains after a takeover": {
 			Spokes: []spokeSettings{withWWW(blue, "true"), withWWW(green, "true"), {Name: red}},
 			Steps:  []fleetStep{away, {In: blue, Stop: true, Wait: untilLost}, {In: red, TakeOver: &takeOver{From: blue}}},

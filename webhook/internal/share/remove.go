@@ -45,6 +45,9 @@ func (z *Zone) Remove(cluster string, requested func(host string) bool) ([]Remov
 			r.Taken, gone.Cluster, gone.Records = true, own, z.ownRecords(host, gone)
 			rest.Clusters = rest.replacing(gone)
 		}
+		if !requested(host) && !n.uses(own) { // this cluster's webhook has not withdrawn its unused records yet
+			rest.Clusters = rest.replacing(ClusterRecords{Cluster: own})
+		}
 		rest.Clusters = n.keepingOut(rest.Clusters, func(other string) bool {
 			isWantedHere, last := other == own && requested(host), z.Heartbeat(other)
 			return !isWantedHere && !last.IsZero() && last.Before(z.Heartbeat(cluster))
