@@ -48,7 +48,8 @@ func Stored(r *backend.RRset) *backend.RRset {
 }
 
 func isDecrypted(r *backend.RRset) bool {
-	return r.Type == endpoint.RecordTypeTXT && slices.ContainsFunc(r.Values, func(value string) bool { return ownership.Stored(value) != value })
+	hasCiphertext := func(value string) bool { return ownership.Stored(value) != value }
+	return r.Type == endpoint.RecordTypeTXT && slices.ContainsFunc(r.Values, hasCiphertext)
 }
 
 func isEncrypted(r *backend.RRset) bool {
