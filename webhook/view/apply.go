@@ -87,6 +87,9 @@ func (p *Provider) apply(ctx context.Context, parts iter.Seq2[*plan.Changes, err
 // that external-dns requests, so that earlier failures of other names can be forgotten.
 func (p *Provider) carryOut(ctx context.Context, entries []*entry, snapshot *zones.Snapshot, all bool) error {
 	out := outcome{all: all}
+	if !all {
+		entries = append(entries, ownershipGuards(entries, snapshot)...)
+	}
 	entries = withoutImpliedOwnership(entries, p.config.Registry, snapshot)
 	p.restrictAddresses(entries)
 	refuseUnits(entries)

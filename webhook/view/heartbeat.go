@@ -23,14 +23,19 @@ type heartbeats struct {
 	problems map[hostKey]string // why the heartbeat of a zone is not written
 }
 
-// updateHeartbeats writes the heartbeats that are due, or removes them if they are turned off.
-func (p *Provider) updateHeartbeats(ctx context.Context) error {
+// hasHeartbeats reports whether the last listing of a zone has a heartbeat with this owner ID.
+func (p *Provider) hasHeartbeats() bool {
 	snapshot := p.zones.Last()
-	exists := snapshot != nil && slices.ContainsFunc(snapshot.Contents, func(l zones.Content) bool {
+	return p.config.Cluster != nil && snapshot != nil && slices.ContainsFunc(snapshot.Contents, func(l zones.Content) bool {
 		_, found := l.Shared.OwnInstallation()
 		return found
 	})
-	if p.config.Cluster == nil || p.config.DryRun || (!p.config.Heartbeat && !exists) {
+}
+
+// updateHeartbeats writes the heartbeats that are due, or removes them if they are turned off.
+func (p *Provider) updateHeartbeats(ctx context.Context) error {
+	snapshot := p.zones.Last()
+	if p.config.Cluster == nil || p.config.DryRun || (!p.config.Heartbeat && !p.hasHeartbeats()) {
 		p.heartbeats.forget(func(hostKey) bool { return true })
 		return nil
 	}
@@ -59,7 +64,7 @@ func (p *Provider) updateHeartbeats(ctx context.Context) error {
 func (p *Provider) dueHeartbeats(ctx context.Context, snapshot *zones.Snapshot) (updates []*sharedUpdate) {
 	cluster, err := p.config.Cluster(ctx)
 	own := share.Installation{Owner: p.config.Registry.Owner(), Cluster: cluster, Version: p.config.Version, LastSeen: time.Now()}
-	isDrained := p.config.rails().EmptiesZones() && p.Drained() == nil
+	isDrained := p.config.rails().EmptiesZones() && p.recordsDrained() == nil
 	p.heartbeats.forget(func(zone hostKey) bool { return snapshot.At(p.views.ByName[zone.view].In(zone.name), 0) == nil })
 	for i := range snapshot.Contents {
 		content := &snapshot.Contents[i]
@@ -112,7 +117,8 @@ func (p *Provider) whyOwnerIDIsInUse(ctx context.Context, content *zones.Content
 	case err != nil, cluster == existing.Cluster:
 		return ""
 	}
-	return fmt.Sprintf("nothing is deleted, because another cluster has a heartbeat with the same owner ID %q. Give each cluster its own ID. "+
+	return fmt.Sprintf("nothing is deleted, because another cluster has a heartbeat with the same owner ID %q. "+
+		"Give this cluster its own ID, without --migrate-from-txt-owner. "+
 		"If this cluster replaces that one, deletions begin after an hour without a new heartbeat, or when you delete %s",
 		existing.Owner, existing.Record().Key)
 }

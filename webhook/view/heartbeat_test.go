@@ -105,3 +105,24 @@ func TestAFailingHeartbeatIsReported(t *testing.T) {
 		s.expectNote("")
 	})
 }
+
+func TestADrainEndsWithTheHeartbeat(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		all := startSpokes(t, "spoke-1", "spoke-1")
+		first, copied := all[0], all[1]
+		for _, s := range all {
+			s.change = func(c *view.Config) { c.MaxDeleteShare = 1 }
+		}
+		setHeartbeat(true, all...)
+		first.request("a public www 10.1.0.1")
+		copied.request()
+		if err := copied.rig.Drained(); err == nil || !strings.Contains(err.Error(), "nothing is deleted") {
+			t.Errorf("the copy reports %v, want why it deletes nothing", err)
+		}
+		first.request()
+		runSpokes(time.Minute, first)
+		if err, left := first.rig.Drained(), first.list("public"); err != nil || len(left) > 0 {
+			t.Errorf("the first cluster reports %v, and leaves %v", err, left)
+		}
+	})
+}

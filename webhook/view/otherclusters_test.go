@@ -1,12 +1,16 @@
 package view_test
 
 import (
+	"context"
 	"encoding/base64"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/backend/memory"
+	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/ownership"
 	"github.com/spokedns/spokedns/webhook/policy"
 	"github.com/spokedns/spokedns/webhook/view"
@@ -120,6 +124,42 @@ func TestAnEncryptedNameStaysWithItsNamespace(t *testing.T) {
 			if left := s.list("internal"); len(left) > 0 {
 				t.Errorf("left after the deletion: %v", left)
 			}
+		})
+	}
+}
+
+// outdated is a backend whose cached listing lacks all changes.
+type outdated struct {
+	backend.Backend
+	listed []backend.RRset
+}
+
+func (b *outdated) List(context.Context, string) ([]backend.RRset, error) { return b.listed, nil }
+func (*outdated) Refresh(context.Context, string, []backend.Key) error    { return nil }
+func (*outdated) UsesCache() bool                                         { return true }
+
+func TestANewAddressIsNotWrittenAfterATakeover(t *testing.T) {
+	for isTakenOver, want := range map[bool]string{false: "10.1.0.2", true: "10.1.0.1"} {
+		withTwoSpokes(t, func(t *testing.T, s, _ *spoke) {
+			s.request("shop internal www 10.1.0.1")
+			var changes claim.Changes
+			s.change = func(c *view.Config) {
+				c.Views[1].Backend = &outdated{c.Views[1].Backend, s.list("internal")}
+				c.Changes, c.Moves = func() claim.Changes { return changes }, func(string) view.Moves { return view.Moves{} }
+			}
+			s.reload()
+			runSpokes(time.Minute, s)
+			if key := (backend.Key{Name: "_owner-a.www.example.org", Type: "TXT"}); isTakenOver {
+				taken := backend.RRset{Key: key, Values: []string{"heritage=external-dns,external-dns/owner=spoke-2"}}
+				s.zones["internal"].(*memory.Backend).Put("example.org", taken)
+			}
+			moved := *s.objects[0].claim
+			moved.Targets, changes.Version = []string{"10.1.0.2"}, 1
+			s.index.Put(&moved)
+			if _, err := s.webhook.Readdress(t.Context()); (err != nil) != isTakenOver {
+				t.Errorf("taken over: %t, but the error is %v", isTakenOver, err)
+			}
+			s.expect("www", "", want)
 		})
 	}
 }

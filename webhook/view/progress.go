@@ -91,8 +91,15 @@ func (g *progress) lastComplete(now time.Time) (claim.Facts, map[string]bool) {
 func (p *Provider) EndSynchronization() { p.progress.synchronizationStarted() }
 
 // Drained returns why external-dns may still have records to delete after all its sources were removed, or nil if it has deleted all
-// records.
+// records, and the webhook its heartbeats.
 func (p *Provider) Drained() error {
+	if err := p.recordsDrained(); err != nil || !p.hasHeartbeats() {
+		return err
+	}
+	return errors.New(strings.Join(append([]string{"the heartbeat of this owner ID still exists"}, p.heartbeats.notes()...), ": "))
+}
+
+func (p *Provider) recordsDrained() error {
 	p.progress.mu.Lock()
 	idle := p.progress.idle
 	p.progress.mu.Unlock()

@@ -117,6 +117,26 @@ func (p *Provider) addOwnershipRecords(to refresh, zoning *zones.Zoning, name st
 	}
 }
 
+// ownershipGuards returns preconditions for the changes that the webhook makes without external-dns: their ownership records must be as a
+// cached listing has them. Another cluster may have taken over the name since.
+func ownershipGuards(entries []*entry, snapshot *zones.Snapshot) (guards []*entry) {
+	isGuarded := map[*backend.RRset]bool{}
+	for _, x := range entries {
+		if !usesCache(x.view) {
+			continue
+		}
+		text := snapshot.ConfiguredOwnershipRecord(x.view, x.key)
+		if text == nil || isGuarded[text] || !backend.InZone(text.Name, x.zone) {
+			continue
+		}
+		isGuarded[text] = true
+		guards = append(guards, &entry{
+			view: x.view, zone: x.zone, key: text.Key, old: text, new: zones.Stored(text), unit: x.unit, registry: true, guard: true,
+		})
+	}
+	return guards
+}
+
 // occupiedReadInterval is how often the records of other clusters are read while objects here request their names.
 const occupiedReadInterval = time.Minute
 

@@ -31,6 +31,7 @@ type spoke struct {
 	cluster   string
 	heartbeat bool
 	wrap      func(*view.View)
+	change    func(*view.Config)
 	notices   []view.Notice
 }
 
@@ -67,6 +68,9 @@ func (s *spoke) reload() {
 			c.Heartbeat, c.Version = s.heartbeat, "1.2.3"
 			c.Cluster = func(context.Context) (string, error) { return s.cluster, nil }
 			c.Tell = func(_ context.Context, notices []view.Notice) { s.notices = notices }
+			if s.change != nil {
+				s.change(c)
+			}
 			for i := range c.Views {
 				s.wrap(&c.Views[i])
 			}
