@@ -133,10 +133,12 @@ func TestObjects(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		one := zone("one")
 		s := newServer(one)
+		s.mu.Lock() // so that the server does not respond yet
 		source := startSource(t, s)
 		if _, err := source.Objects(); err == nil || !strings.Contains(err.Error(), "not been read yet") {
 			t.Errorf("before anything was read: %v", err)
 		}
+		s.mu.Unlock()
 		want := zonesource.Object{
 			Namespace: "dns", Name: "one", Labels: map[string]string{"team": "shop"},
 			Created: time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC), Zone: "one.test",
