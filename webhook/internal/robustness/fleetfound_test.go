@@ -22,6 +22,10 @@ func returningHistories() map[string]*fleetHistory {
 		"a cluster has stopped sharing, and deleted its object": {Spokes: both, Steps: []fleetStep{
 			{In: green, Share: "false", Wait: time.Minute}, {In: blue, Delete: www, Wait: 10 * time.Second}, {In: green, Delete: www},
 		}},
+		"a cluster stops sharing with a CNAME, while the other one waits to delete": {
+			Spokes: []spokeSettings{{Name: green, Apps: []app{{Host: www, Share: "true"}}}, {Name: blue, Apps: []app{{Host: www, Share: "true"}}}},
+			Steps:  []fleetStep{{In: green, Delete: www, Wait: 25 * time.Second}, {In: blue, Put: &app{Host: www, Address: "CNAME"}}},
+		},
 		"a cluster starts again without its object": {Spokes: both, Steps: []fleetStep{
 			away, {In: blue, Delete: www}, {In: green, Start: true, Pause: true, Wait: time.Minute},
 		}},

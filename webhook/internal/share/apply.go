@@ -74,7 +74,7 @@ func (z *Zone) apply(
 	var writes []backend.Change
 	shared := map[backend.Key][]backend.Change{} // the requested changes, by the keys of the records that are written for them
 	for _, unit := range units {
-		written, err := z.changesFor(unit, policies[unit[0].Group()])
+		written, err := z.changesFor(unit, policies)
 		if err != nil {
 			kind := backend.Conflict
 			if errors.Is(err, errUndecided) {
@@ -145,8 +145,9 @@ func errorFor(unit []backend.Change, e *backend.Error) *backend.Error {
 }
 
 // changesFor returns the changes to write for the requested changes of a host. If the host is not shared, they are the same slice.
-func (z *Zone) changesFor(unit []backend.Change, policy Policy) (_ []backend.Change, err error) {
+func (z *Zone) changesFor(unit []backend.Change, policies map[string]Policy) (_ []backend.Change, err error) {
 	host := unit[0].Group()
+	policy, isDecided := policies[host]
 	n := z.Names[host]
 	if n == nil {
 		if !policy.Share {
@@ -186,8 +187,12 @@ func (z *Zone) changesFor(unit []backend.Change, policy Policy) (_ []backend.Cha
 	if _, canCoexist := merge(host, nil, records); !canCoexist { // the changes were planned with an older listing
 		return nil, backend.ErrAlone
 	}
-	if own.Records = sortedByKey(records); policy.Share {
+	own.Records = sortedByKey(records)
+	switch {
+	case policy.Share:
 		own = n.withExclusion(own, nil, policy)
+	case isDecided && n.hasReplacement(own, z.goneClusters()):
+		own.Excluded = true // stopSharing would do that seconds later. Until then, a new CNAME could displace the other clusters
 	}
 	clusters := n.replacing(own)
 	if len(own.Records) == 0 {

@@ -45,6 +45,16 @@ func (z *Zone) WithPresence(presence map[string]Presence) *Zone {
 	return &known
 }
 
+// goneClusters returns the clusters whose presence is Gone.
+func (z *Zone) goneClusters() (gone []string) {
+	for cluster, is := range z.presence {
+		if is == Gone {
+			gone = append(gone, cluster)
+		}
+	}
+	return gone
+}
+
 // errUndecided is why the last records of a running cluster cannot be deleted yet.
 var errUndecided = errors.New("the deletion is postponed")
 
