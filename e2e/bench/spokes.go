@@ -35,8 +35,9 @@ func (b *bench) spokes(ctx context.Context) ([]row, error) {
 		return nil, err
 	}
 	var rows []row
-	for _, cloud := range []struct{ example, name string }{{"aws", "Route 53"}, {"azure", "Azure"}, {"google", "Google"}} {
-		content, err := os.ReadFile(filepath.Join(dir, cloud.example+".json"))
+	clouds := []struct{ test, name string }{{"aws", "Route 53"}, {"aws-strict", "Route 53, strict"}, {"azure", "Azure"}, {"google", "Google"}}
+	for _, cloud := range clouds {
+		content, err := os.ReadFile(filepath.Join(dir, cloud.test+".json"))
 		if err != nil {
 			return nil, err
 		}

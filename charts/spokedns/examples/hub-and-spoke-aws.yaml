@@ -21,7 +21,7 @@ webhook:
             roles: ["arn:aws:iam::444455556666:role/dns"]
             cache: 19m # all spokes share the limits of the service; a record that somebody deletes is back within 20 minutes
             zoneCache: 24h
-            requestsPerSecond: 1 # AWS allows five for all spokes together
+            requestsPerSecond: 1 # AWS allows ten for all spokes together
         addresses: public # never a private address
         rules: # set the class of your public Ingresses, and your public Gateway
           - {match: {wildcard: true}, action: drop} # a wildcard needs a rule of its own before this one

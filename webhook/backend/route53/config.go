@@ -38,7 +38,7 @@ type Config struct {
 	Cache      time.Duration `yaml:"cache"      name:"cache"       help:"How long a listing of a zone is used again; 0s: not at all." default:"0s"`
 	ZoneCache  time.Duration `yaml:"zoneCache"  name:"zone-cache"  help:"How long a found zone is remembered." default:"5m"`
 
-	RequestsPerSecond int           `yaml:"requestsPerSecond" name:"requests-per-second" help:"Most requests a second; AWS grants an account 5." default:"5"`
+	RequestsPerSecond int           `yaml:"requestsPerSecond" name:"requests-per-second" help:"Most requests a second; AWS grants an account 10." default:"5"`
 	Attempts          int           `yaml:"attempts"          name:"attempts"            help:"Attempts at a request that is throttled or fails." default:"5"`
 	Timeout           time.Duration `yaml:"timeout"           name:"timeout"             help:"Longest wait for one answer." default:"10s"`
 	Endpoint          string        `yaml:"endpoint"          name:"endpoint"            help:"URL of Route 53, where it is not AWS's own." placeholder:"URL"`

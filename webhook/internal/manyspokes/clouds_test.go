@@ -58,11 +58,22 @@ func (c *cloud) requests() (n int) {
 	return n
 }
 
+// newRoute53 returns a fake with the token bucket that AWS documents for an account.
 func newRoute53(t *testing.T, isLimited bool) *cloud {
 	t.Helper()
-	var o route53test.Options
-	if isLimited {
-		o.PerSecond = 5
+	return newRoute53With(t, isLimited, route53test.Options{PerSecond: 10, Burst: 50})
+}
+
+// newStrictRoute53 returns a fake that never allows more than five requests in a second.
+func newStrictRoute53(t *testing.T, isLimited bool) *cloud {
+	t.Helper()
+	return newRoute53With(t, isLimited, route53test.Options{PerSecond: 5})
+}
+
+func newRoute53With(t *testing.T, isLimited bool, o route53test.Options) *cloud {
+	t.Helper()
+	if !isLimited {
+		o = route53test.Options{}
 	}
 	s := route53test.New(o)
 	t.Cleanup(s.Close)

@@ -11,7 +11,7 @@ import (
 
 func TestANameThatKeepsFailingCausesFewRequests(t *testing.T) {
 	t.Setenv("POD_NAMESPACE", "dns")
-	c, denied := newRoute53(t, true), ingress{0, 1, "10.0.0.1"}
+	c, denied := newStrictRoute53(t, true), ingress{0, 1, "10.0.0.1"}
 	w := workload{existing: [][]ingress{{{0, 0, "10.0.0.1"}}}}
 	w.fill(c)
 	service, _ := c.Handler.(*route53test.Server)

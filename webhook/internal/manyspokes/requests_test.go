@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -35,8 +36,12 @@ type result struct {
 
 func TestSpokesWithTheExamples(t *testing.T) {
 	t.Setenv("POD_NAMESPACE", "dns")
-	for example, newCloud := range map[string]func(*testing.T, bool) *cloud{"aws": newRoute53, "azure": newAzure, "google": newGoogle} {
-		t.Run(example, func(t *testing.T) {
+	clouds := map[string]func(*testing.T, bool) *cloud{
+		"aws": newRoute53, "aws-strict": newStrictRoute53, "azure": newAzure, "google": newGoogle,
+	}
+	for name, newCloud := range clouds {
+		t.Run(name, func(t *testing.T) {
+			example, _, _ := strings.Cut(name, "-")
 			var r result
 			w, c := newWorkload(), newCloud(t, true)
 			w.fill(c)
@@ -44,7 +49,7 @@ func TestSpokesWithTheExamples(t *testing.T) {
 			r.PeerRequests = peerRequests(t, newCloud(t, false), w)
 			t.Logf("%+v; with the start and the end: %v", r, c.counts())
 			if *results != "" {
-				must(0, os.WriteFile(filepath.Join(*results, example+".json"), must(json.Marshal(r)), 0o600))
+				must(0, os.WriteFile(filepath.Join(*results, name+".json"), must(json.Marshal(r)), 0o600))
 				return
 			}
 			// A listing of these small zones is one request, so the peer needs few, too.

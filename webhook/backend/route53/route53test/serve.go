@@ -55,7 +55,7 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request, operation string)
 		operation = r.Form.Get("Action")
 	}
 	q := request{operation: operation, zone: r.PathValue("zone"), id: r.PathValue("id"), http: r, body: body}
-	f, tooMany := s.Meet(q.operation, ""), !isSTS && s.quota.Exceeded()
+	f, tooMany := s.Meet(q.operation, ""), !isSTS && s.isLimitExceeded()
 	var out any
 	var failure *refusal
 	switch {

@@ -11,6 +11,8 @@ import (
 	"sync"
 	"time"
 
+	"golang.org/x/time/rate"
+
 	"github.com/spokedns/spokedns/webhook/internal/apicalltest"
 )
 
@@ -27,12 +29,24 @@ type Options struct {
 	PageSize int
 	// PerSecond is the largest number of requests in a second before others are throttled; 0: no limit.
 	PerSecond int
+	// Burst is the size of a token bucket that is refilled with PerSecond requests a second; 0: unused requests are not saved.
+	// AWS documents 50 and 10 for an account.
+	Burst int
 	// Terse omits the records from InvalidChangeBatch.
 	Terse bool
 	// SyncAfter is how long a change stays PENDING.
 	SyncAfter time.Duration
 	// CredentialLife is how long credentials from STS are valid; 0: an hour.
 	CredentialLife time.Duration
+}
+
+func (o Options) newLimit() (isExceeded func() bool) {
+	if o.Burst == 0 {
+		quota := &apicalltest.Quota{Requests: o.PerSecond, Per: time.Second}
+		return quota.Exceeded
+	}
+	bucket := rate.NewLimiter(rate.Limit(o.PerSecond), o.Burst)
+	return func() bool { return !bucket.Allow() }
 }
 
 type requests = apicalltest.Requests[Fault]
@@ -42,10 +56,10 @@ type Server struct {
 	URL string // endpoint of both APIs, for AWS_ENDPOINT_URL
 
 	requests
-	options Options
-	handler http.Handler
-	http    *httptest.Server
-	quota   apicalltest.Quota
+	options         Options
+	handler         http.Handler
+	http            *httptest.Server
+	isLimitExceeded func() bool // counts a request
 
 	mu      sync.Mutex
 	zones   apicalltest.Sorted[*zone] // by ID
@@ -61,7 +75,7 @@ type Server struct {
 // New starts a Server without zones.
 func New(o Options) *Server {
 	s := &Server{
-		options: o, quota: apicalltest.Quota{Requests: o.PerSecond, Per: time.Second},
+		options: o, isLimitExceeded: o.newLimit(),
 		zones: apicalltest.NewSorted[*zone](), checks: map[string]bool{}, changes: map[string]time.Time{},
 		denied: map[string]bool{},
 		keys:   map[string]*key{AccessKeyID: {secret: SecretAccessKey, principal: "arn:aws:iam::" + Account + ":user/administrator"}},
