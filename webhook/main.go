@@ -14,6 +14,7 @@ import (
 	"syscall"
 
 	"github.com/spokedns/spokedns/internal/process"
+	"github.com/spokedns/spokedns/internal/spelling"
 	"github.com/spokedns/spokedns/program"
 	"github.com/spokedns/spokedns/webhook/config"
 	"github.com/spokedns/spokedns/webhook/internal/command/check"
@@ -25,7 +26,6 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/command/takeover"
 	"github.com/spokedns/spokedns/webhook/internal/commandline"
 	"github.com/spokedns/spokedns/webhook/internal/server"
-	"github.com/spokedns/spokedns/webhook/internal/spelling"
 )
 
 const about = `Publish the names of a cluster with the addresses that clients can reach.

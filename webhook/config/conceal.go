@@ -10,8 +10,8 @@ import (
 	"github.com/goccy/go-yaml/lexer"
 	"github.com/goccy/go-yaml/token"
 
+	"github.com/spokedns/spokedns/internal/spelling"
 	"github.com/spokedns/spokedns/program/secret"
-	"github.com/spokedns/spokedns/webhook/internal/spelling"
 	"github.com/spokedns/spokedns/webhook/setting"
 )
 

@@ -6,10 +6,10 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/spokedns/spokedns/internal/spelling"
 	"github.com/spokedns/spokedns/program/pattern"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
-	"github.com/spokedns/spokedns/webhook/internal/spelling"
 	"github.com/spokedns/spokedns/webhook/setting"
 )
 

@@ -9,9 +9,9 @@ import (
 
 	"sigs.k8s.io/external-dns/endpoint"
 
+	"github.com/spokedns/spokedns/internal/spelling"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
-	"github.com/spokedns/spokedns/webhook/internal/spelling"
 )
 
 // Properties of endpoints with overrides. The annotations are "<prefix>webhook-target" and so on.

@@ -6,9 +6,9 @@ import (
 
 	"sigs.k8s.io/external-dns/endpoint"
 
+	"github.com/spokedns/spokedns/internal/spelling"
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/internal/retention"
-	"github.com/spokedns/spokedns/webhook/internal/spelling"
 )
 
 // request is a claim that requests one host name.

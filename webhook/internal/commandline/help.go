@@ -10,8 +10,8 @@ import (
 
 	"github.com/alecthomas/kong"
 
+	"github.com/spokedns/spokedns/internal/spelling"
 	"github.com/spokedns/spokedns/program/secret"
-	"github.com/spokedns/spokedns/webhook/internal/spelling"
 )
 
 // selectHelp hides the flags that the webhook's own help omits, and returns the arguments with --help instead of --help=GROUP. Without a

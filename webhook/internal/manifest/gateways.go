@@ -10,7 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
-	"github.com/spokedns/spokedns/webhook/internal/spelling"
+	"github.com/spokedns/spokedns/internal/spelling"
 )
 
 const gatewayAPI = "gateway.networking.k8s.io"

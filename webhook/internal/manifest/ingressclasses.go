@@ -6,7 +6,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"github.com/spokedns/spokedns/webhook/internal/spelling"
+	"github.com/spokedns/spokedns/internal/spelling"
 )
 
 func ingressClassOf(u *unstructured.Unstructured) string {

@@ -7,7 +7,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"github.com/spokedns/spokedns/webhook/internal/spelling"
+	"github.com/spokedns/spokedns/internal/spelling"
 )
 
 // isDNSKind reports whether objects of a kind can request names or provide their addresses. It includes misspelt kinds.

@@ -9,7 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/json"
 
-	"github.com/spokedns/spokedns/webhook/internal/spelling"
+	"github.com/spokedns/spokedns/internal/spelling"
 )
 
 // addWarning adds a warning about an object that is used anyway. If there is the same warning about another object of this kind, it only

@@ -1,0 +1,87 @@
+package edittest
+
+import (
+	"math/rand/v2"
+	"net"
+	"net/netip"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// misspelled returns another value of the same type.
+func misspelled(value any, random *rand.Rand) any {
+	switch v := value.(type) {
+	case bool:
+		return !v
+	case float64:
+		return v*10 + 1
+	case int64:
+		return v*10 + 1
+	case string:
+		return misspelledText(v, random)
+	}
+	return value
+}
+
+// misspelledText changes only the last byte of an address, so that an address on the loopback interface stays there.
+func misspelledText(text string, random *rand.Rand) string {
+	host, _ := splitPort(text)
+	address, err := netip.ParseAddr(host)
+	if err != nil {
+		return misspelledWord(text, random)
+	}
+	bytes := address.AsSlice()
+	bytes[len(bytes)-1] ^= byte(64 + random.IntN(32))
+	other, _ := netip.AddrFromSlice(bytes)
+	return strings.Replace(text, host, other.String(), 1)
+}
+
+// misspelledWord swaps two letters, omits one or repeats one. A text without two different letters in a row gets a leading digit.
+func misspelledWord(text string, random *rand.Rand) string {
+	isLetter := func(b byte) bool { return 'a' <= b && b <= 'z' }
+	var typos []string
+	for i := 0; i+1 < len(text); i++ {
+		if !isLetter(text[i]) || !isLetter(text[i+1]) || text[i] == text[i+1] {
+			continue
+		}
+		before, first, second, after := text[:i], text[i:i+1], text[i+1:i+2], text[i+2:]
+		typos = append(typos, before+second+first+after, before+first+after, before+first+first+second+after)
+	}
+	if len(typos) == 0 {
+		return "1" + text
+	}
+	return typos[random.IntN(len(typos))]
+}
+
+var hostName = regexp.MustCompile(`^([-a-z0-9_*]+\.)+[a-z]+\.?$`)
+
+// otherForms returns other spellings of an address or a host name. Not every field accepts each of them, and 53 is not the default port
+// of every field.
+func otherForms(value any) (forms []string) {
+	text, _ := value.(string)
+	host, port := splitPort(text)
+	address, err := netip.ParseAddr(host)
+	withHost := func(other string) string { return strings.Replace(text, host, other, 1) }
+	switch {
+	case err == nil && port == "":
+		forms = []string{address.StringExpanded(), net.JoinHostPort(host, "53")}
+	case err == nil && (port == "53" || port == "953"):
+		forms = []string{withHost(address.StringExpanded()), host}
+	case err == nil:
+		forms = []string{withHost(address.StringExpanded())}
+	case hostName.MatchString(host):
+		bare := strings.TrimSuffix(host, ".")
+		forms = []string{withHost(bare), withHost(bare + "."), withHost(strings.ToUpper(host))}
+	}
+	return slices.DeleteFunc(forms, func(form string) bool { return form == text })
+}
+
+// splitPort returns the text itself if it has no port.
+func splitPort(text string) (host, port string) {
+	host, port, err := net.SplitHostPort(text)
+	if err != nil {
+		return text, ""
+	}
+	return host, port
+}
