@@ -49,6 +49,7 @@ type Detail struct {
 	Ignored  []string // ignored annotations, and why
 	Refused  []Refusal
 	Dropped  []claim.Ref // the objects that the view drops, although it publishes the host for another one
+	Paused   bool        // the host is held by the annotation webhook-pause
 }
 
 // String returns, for example, "public www.example.org: rewrite to hub by rule 2 (everything) for ingress/shop/front".

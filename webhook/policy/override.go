@@ -21,6 +21,7 @@ const (
 	propTTL    = "webhook/ttl"
 	propShare  = "webhook/share"
 	propPrefer = "webhook/prefer"
+	propPause  = "webhook/pause"
 )
 
 // The prefixes of external-dns's annotations. If an object has an annotation with both, the newer one is used.
@@ -43,7 +44,7 @@ const (
 
 // overrideTexts contains the unparsed override annotations of a claim, and its annotation ttl, which external-dns reads, too.
 type overrideTexts struct {
-	target, view, ttl, share, prefer                     string
+	target, view, ttl, share, prefer, pause              string
 	hubTarget, hubType, scoutTarget, scoutTTL, recordTTL string
 	misspelt                                             string // an unknown annotation that resembles an override, without "webhook-"
 	misspeltView                                         string // the value of an annotation that resembles webhook-view
@@ -84,6 +85,8 @@ func (t *overrideTexts) property(name, value string) {
 		t.share = lesser(t.share, value)
 	case propPrefer:
 		t.prefer = lesser(t.prefer, value)
+	case propPause:
+		t.pause = lesser(t.pause, value)
 	}
 }
 
@@ -118,6 +121,7 @@ func (t *overrideTexts) fromAnnotations(annotations map[string]string) {
 	t.ttl = cmp.Or(t.ttl, newer.ttl, older.ttl)
 	t.share = cmp.Or(t.share, newer.share, older.share)
 	t.prefer = cmp.Or(t.prefer, newer.prefer, older.prefer)
+	t.pause = cmp.Or(t.pause, newer.pause, older.pause)
 	t.recordTTL = cmp.Or(newer.recordTTL, older.recordTTL)
 	t.misspelt = cmp.Or(newer.misspelt, older.misspelt)
 	t.misspeltView = cmp.Or(newer.misspeltView, older.misspeltView)
@@ -136,6 +140,8 @@ func (t *overrideTexts) set(name, value string) {
 		t.share = value
 	case "webhook-prefer":
 		t.prefer = value
+	case "webhook-pause":
+		t.pause = value
 	case "ttl":
 		t.recordTTL = value
 	case "target":
@@ -156,7 +162,7 @@ func (t *overrideTexts) set(name, value string) {
 	}
 }
 
-func overrideNames() []string { return []string{"target", "view", "ttl", "share", "prefer"} }
+func overrideNames() []string { return []string{"target", "view", "ttl", "share", "prefer", "pause"} }
 
 const switchedOff = "this override is switched off"
 

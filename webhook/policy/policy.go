@@ -16,6 +16,7 @@ import (
 	"sigs.k8s.io/external-dns/endpoint"
 
 	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/internal/ruleedit"
 )
 
 // Policy is a compiled Config. It is immutable and safe for concurrent use.
@@ -33,6 +34,9 @@ type Policy struct {
 	filters         *filters
 
 	includesWithoutAddress bool // a rule has evenWithoutAddress
+
+	selections  []ruleedit.Rule
+	fingerprint string
 }
 
 // New validates and compiles the configuration. It returns joined setting.Error values, with paths such as
@@ -46,6 +50,9 @@ func New(c Config) (*Policy, error) {
 
 // Views returns the names of the views in the order of the configuration.
 func (p *Policy) Views() []string { return p.names }
+
+// Fingerprint returns a text that differs between configurations.
+func (p *Policy) Fingerprint() string { return p.fingerprint }
 
 // ReadsLabel reports whether a rule depends on this label of objects. Other labels need not be kept in memory.
 func (p *Policy) ReadsLabel(key string) bool {
@@ -131,6 +138,8 @@ type Facts struct {
 	Unreadable func(view, name string) bool
 	// Interrupted is why Claims may lack the latest changes; "": Claims is up to date.
 	Interrupted string
+	// Dangling is the result of Policy.Edits. The names that these edits would change are held.
+	Dangling []ruleedit.Dangling
 }
 
 // Result is the result of Adjust.

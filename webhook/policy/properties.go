@@ -138,7 +138,7 @@ func isOverride(name string, rewritten bool) bool {
 	switch name {
 	case "": // external-dns sends an empty property in place of each property that it has removed from an object with several records
 		return true
-	case propTarget, propView, propTTL, propShare, propPrefer:
+	case propTarget, propView, propTTL, propShare, propPrefer, propPause:
 		return true
 	case propAlias:
 		return rewritten

@@ -43,7 +43,9 @@ func (p *publisher) publish() (decided bool, err error) {
 	}
 	p.verdict = r.decide(v, p.name, recs)
 	isDropped := len(r.requests) > 0 && !slices.ContainsFunc(r.outcomes, func(o outcome) bool { return o.action != Drop })
-	switch {
+	switch paused := r.pausedBy(); {
+	case paused != nil:
+		p.verdict = verdict{action: Hold, reason: paused.pauseReason(), isPaused: true}
 	case !canHaveAddress(p.name) && slices.ContainsFunc(recs, func(rc rec) bool { return rc.address() }):
 		p.verdict = verdict{action: Hold, reason: strconv.Quote(p.name) + ": must be a host name, without scheme, port or path"}
 	case r.heldFor != "" && !isDropped:

@@ -35,6 +35,8 @@ type request struct {
 	// These fields belong to the current view.
 	role      role
 	published []string // the values that are published for an object that awaits an address
+
+	danglingEdit *danglingEdit // an edit through which the object has lost its rule
 }
 
 // selection is what externalDNSFilters says about an object.

@@ -151,6 +151,9 @@ func (p *publisher) describe(req *request, record *retention.Record) (o retentio
 	if reason := r.stateReason(req, o.State, record); reason != "" && o.Result != retention.Excluded {
 		o.Reason = reason
 	}
+	if o.Result != retention.Excluded && req.isPaused() {
+		o.IsPaused, o.Reason = true, req.pauseReason()
+	}
 	return o, true
 }
 

@@ -1,6 +1,8 @@
 package policy
 
 import (
+	"crypto/sha256"
+	"encoding/json"
 	"fmt"
 	"net/netip"
 	"slices"
@@ -57,6 +59,7 @@ func compile(c Config) *Policy {
 		targets: make(map[string]*answer, len(c.Targets)), overrides: c.Overrides.switches(),
 		exclusive: c.Names.Exclusive, knownClasses: c.Names.KnownClasses, grants: compileGrants(c.Names.Allow),
 		filters: c.Filters.compile(), includesWithoutAddress: c.IncludesWithoutAddress(),
+		selections: c.selections(), fingerprint: c.fingerprint(),
 	}
 	for name, t := range c.Targets {
 		a, bad, err := parseAnswer(t.Static)
@@ -93,6 +96,11 @@ func compile(c Config) *Policy {
 		p.names = append(p.names, v.Name)
 	}
 	return p
+}
+
+func (c Config) fingerprint() string {
+	text, _ := json.Marshal(c) // it has no type that could fail
+	return fmt.Sprintf("%.8x", sha256.Sum256(text))
 }
 
 func compileRule(index int, r Rule, targets map[string]*answer) rule {

@@ -46,6 +46,9 @@ func (v *view) noAddressLeft() retention.Ruling {
 
 // unknownReason returns what is missing to decide about the object.
 func (req *request) unknownReason() string {
+	if req.danglingEdit != nil {
+		return refText(req.claim) + ": " + req.danglingEdit.String()
+	}
 	otherwise := "external-dns does not report all its current addresses"
 	if req.missing == defaultClassMissing {
 		otherwise = "it has no class, and the cluster has no default IngressClass"
@@ -83,7 +86,7 @@ func (r *run) byRules(v *view, req *request, atLeast certainty, out []outcome) [
 	needsAddress := false
 	for i := range v.rules {
 		rule := &v.rules[i]
-		matches := rule.match(req, r.name, r.recsInView)
+		matches := r.matchEdited(v, rule, req)
 		if matches < atLeast {
 			needsAddress = needsAddress || r.mayDropLater(rule, req)
 			continue

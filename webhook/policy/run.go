@@ -16,6 +16,7 @@ import (
 type run struct {
 	policy *Policy
 	facts  Facts
+	edits  []danglingEdit
 	out    Result
 
 	entries []entry
@@ -50,7 +51,7 @@ type run struct {
 func newRun(p *Policy, f Facts) *run {
 	return &run{
 		policy: p, facts: f, suggestions: map[string]string{}, sites: map[string]Site{}, objects: map[string]ObjectAddresses{},
-		unreadable: p.unreadableKinds(f.Claims),
+		unreadable: p.unreadableKinds(f.Claims), edits: compileEdits(f.Dangling),
 	}
 }
 
@@ -134,7 +135,7 @@ func (r *run) gather(name string, group []entry) {
 func (r *run) enter(v *view) []rec {
 	r.recsInView, r.wasPublished = r.recsOf(v.name), false
 	for i := range r.requests {
-		r.requests[i].role = regular
+		r.requests[i].role, r.requests[i].danglingEdit = regular, nil
 		r.findPublished(v, &r.requests[i])
 	}
 	return r.recsInView
@@ -173,7 +174,7 @@ func (r *run) report(pub *publisher) {
 	if cmp.Or(d.reason, d.conflict, d.chosen, d.failing, d.note) != "" || len(r.ignored)+len(r.refused)+len(d.dropped) > 0 {
 		out.Detail = &Detail{
 			Reason: d.reason, Conflict: d.conflict, Chosen: d.chosen, Failing: d.failing, Note: d.note, Ignored: r.ignored, Refused: r.refused,
-			Dropped: d.dropped,
+			Dropped: d.dropped, Paused: d.isPaused,
 		}
 	}
 	r.out.Decisions = append(r.out.Decisions, out)

@@ -57,6 +57,7 @@ type verdict struct {
 	note      string       // see Detail.Note
 	needReady []claim.Ref  // see Decision.Behind
 	dropped   []claim.Ref  // see Detail.Dropped
+	isPaused  bool         // see Detail.Paused
 }
 
 // outcome returns the outcome for a request that the rule matches.

@@ -86,6 +86,7 @@ func (p *Provider) adjust(ctx context.Context, in *request, respond func([]*endp
 	if err != nil {
 		return err
 	}
+	p.acceptEdits(ctx, claims)
 	outdated := p.noteInSync(in.all(), claims, time.Now())
 	p.addresses.noteSynchronization(claims)
 	withoutAddress := p.hostsWithoutAddress(claims, snapshot)
@@ -228,6 +229,7 @@ func (p *Provider) facts(claims claim.Facts, snapshot *zones.Snapshot) policy.Fa
 	facts := policy.Facts{
 		Claims: claims, Site: p.config.Site, Addresses: p.config.Addresses, Check: p.config.Check, Ready: p.config.Ready,
 		Published: p.keepable(snapshot), Encrypted: snapshot.HasEncryptedOwner, NamespaceLabels: p.config.NamespaceLabels,
+		Dangling: p.DanglingEdits(claims),
 		Covers: func(view, name string) bool {
 			zone, _ := snapshot.Zoning.ZoneOf(p.views.ByName[view], name)
 			return zone != ""

@@ -102,6 +102,7 @@ func (p *Provider) carryOut(ctx context.Context, entries []*entry, snapshot *zon
 	keepForbidden(jobs, backend.Rejected, &out, func(j *job) check { return p.checkDeletions(ctx, j, hasOwnership, snapshot) })
 	for _, j := range jobs {
 		j.useExistingOwnership(snapshot)
+		p.deletions.NotePlanned(j.view.In(j.zone), recordChanges(j.entries, &out), snapshot, time.Now())
 	}
 	return p.write(ctx, entries, jobs, snapshot, &out)
 }

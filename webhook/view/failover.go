@@ -70,8 +70,9 @@ type Moved struct {
 type siteTargets map[hostKey]string
 
 // siteOf returns the site target of a decision. A held name keeps its last target, so that a failover still replaces a dead address.
+// A paused name does not, because the operator may have chosen that address.
 func (t siteTargets) siteOf(d *policy.Decision) string {
-	if d.Site == "" && d.Action == policy.Hold && d.Detail != nil && d.Detail.Reason != "" {
+	if d.Site == "" && d.Action == policy.Hold && d.Detail != nil && d.Detail.Reason != "" && !d.Detail.Paused {
 		return t[hostKey{d.View, d.Host}]
 	}
 	return d.Site

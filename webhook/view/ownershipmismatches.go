@@ -250,6 +250,7 @@ func (p *Provider) Notes() []string {
 	notes = append(notes, p.heartbeats.notes()...)
 	notes = append(notes, p.silentOwnerNotes()...)
 	notes = append(notes, p.contestedNotes()...)
+	notes = append(notes, p.danglingNotes()...)
 	notes = append(notes, p.leftOverNotes()...)
 	notes = append(notes, p.zonelessNotes()...)
 	if outdated := p.DomainFilterOutdated(); outdated != "" {

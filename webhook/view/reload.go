@@ -23,6 +23,7 @@ type lasting struct {
 	watches     *share.HeartbeatMonitors
 	resultMu    sync.Mutex // for the writers of Provider.result and Provider.successor
 
+	ruleEdits          ruleEdits
 	heartbeats         heartbeats
 	reportedSilent     []Owner // see countSilentOwners
 	hasSeenOtherOwners atomic.Bool

@@ -3,7 +3,7 @@
 //
 // The delay begins again when the cause changes, and after a restart. The limit counts the RRsets of one owner in one zone of a view. A
 // blocked deletion stays blocked until an object requests the record again, or a higher limit allows it. A restart keeps the block for the
-// records of the same namespace.
+// records of the same namespace. The limit does not apply to [Revertible] records.
 //
 // In each Adjust, the webhook gets the candidates from [Tracker.Unrequested], sets their findings, and calls [Tracker.ReviewUnrequested].
 // It adds the kept records to its response, so that external-dns plans no deletion. In an Apply, [Tracker.CheckOrigin],
@@ -37,6 +37,7 @@ type Tracker struct {
 	limitMessages map[zoneKey]string
 	blocked       map[blockedKey]Blocked
 	readSince     map[zoneKey]time.Time // since when each zone has been read without interruption
+	revertible    Revertible
 }
 
 // zoneKey is a zone of a view. Unlike zones.ViewZone, it is the same after a reload.
@@ -60,6 +61,8 @@ type Input struct {
 	// Wrote reports whether this process has written an RRset. It is only called for a registry that does not read the zones.
 	Wrote func(*zones.View, *backend.RRset) bool
 	Now   time.Time
+	// DanglingFilter describes an edit of externalDNSFilters that selects no object, or is "". The deletions that it causes are blocked.
+	DanglingFilter string
 }
 
 // Pending returns the verdicts about the records that were not requested in the last review.

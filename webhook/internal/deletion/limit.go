@@ -20,7 +20,7 @@ type Limit struct {
 
 // isLimited reports whether a deletion counts towards the limit, and can be blocked by it.
 func (d *pendingDeletion) isLimited() bool {
-	return !d.deleteAt.IsZero() && !d.isReplaced && d.newZone == ""
+	return !d.deleteAt.IsZero() && !d.isReplaced && !d.isReverted && d.newZone == ""
 }
 
 // applyLimit blocks deletions in a zone if they are more than rails.maxDeleteShare of the records with the same owner ID: external-dns also
@@ -65,7 +65,7 @@ func (r *review) applyLimit(candidates []*Candidate, zone zones.ViewZone) {
 			total += sumOf(deletions)
 		}
 		blocked := limit.blocked(deletions, existing, total)
-		blockFiltered := len(blocked) > 0 || float64(filtered) > limit.Share*float64(total)
+		blockFiltered := len(blocked) > 0 || r.DanglingFilter != "" || float64(filtered) > limit.Share*float64(total)
 		for _, d := range grouped {
 			if key.incomplete && r.verdict(d).IsDelayed() {
 				continue

@@ -47,6 +47,10 @@ func (r *review) refusalIn(zone zones.ViewZone, candidates []*Candidate) (_ Refu
 		"Example: %s: %s. If the deletion is intended, raise rails.maxDeleteShare until it is done",
 		refusal.Records, refusal.View, refusal.Zone, example.blockedShare*100, example.owner, namespaceList(refusal.ByNamespace),
 		example.Name, example.finding.Reason)
+	if r.DanglingFilter != "" && example.finding.Cause == retention.NotSelected {
+		refusal.Message = fmt.Sprintf("refused to delete %d records in view %s, zone %s%s, such as %s: %s",
+			refusal.Records, refusal.View, refusal.Zone, namespaceList(refusal.ByNamespace), example.Name, r.DanglingFilter)
+	}
 	return refusal, true
 }
 

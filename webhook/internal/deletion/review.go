@@ -23,6 +23,7 @@ func (r *review) decide(candidates []*Candidate) (refusals []Refusal) {
 		byZone[d.viewZone] = append(byZone[d.viewZone], d)
 	}
 	for zone, some := range byZone {
+		r.markReverted(some, zone)
 		r.applyLimit(some, zone)
 		if refusal, found := r.refusalIn(zone, some); found {
 			refusals = append(refusals, refusal)

@@ -77,6 +77,7 @@ func (v Verdict) isReportedAsBlocked() bool {
 type pendingDeletion struct {
 	finding    retention.Finding
 	isReplaced bool     // see Verdict.IsReplaced
+	isReverted bool     // see markReverted
 	owner      string   // the owner ID in the ownership record
 	object     string   // the object for which the record was published, from the ownership record; "" if unknown
 	types      []string // the types of the RRsets; other RRsets of the same typeGroup can belong to another program

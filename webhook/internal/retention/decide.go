@@ -19,7 +19,7 @@ const (
 	DefinitionMissing               // rails.deleteAfter: its object is gone with its CRD. The delay begins again if the CRD returns
 	NotSelected                     // five minutes: its object is complete, but external-dns does not select it
 	ObjectIncomplete                // rails.keepAddresses: an object waits for an address, a Gateway or a class, or for external-dns
-	Held                            // while it lasts: information that the rules need is unavailable
+	Held                            // while it lasts: information that the rules need is unavailable, or an object is paused
 	ReplacementRefused              // while it lasts: the view cannot store the record that would take its place
 	OtherPublisher                  // until a restart, or while its heartbeat lasts: another program has the same owner ID
 )
@@ -56,6 +56,9 @@ func Decide(record *Record, objects []Object) Finding {
 func (o Object) cause() Cause {
 	if o.Result == Excluded {
 		return NoObjectLeft
+	}
+	if o.IsPaused {
+		return Held
 	}
 	switch o.State {
 	case Unreadable:

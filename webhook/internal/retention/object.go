@@ -11,6 +11,7 @@ type Object struct {
 	Values []string // the object's own values for the record, as far as they are known
 	// HasPlaceholder means that the rules decide about the object, although external-dns omits it for lack of an address.
 	HasPlaceholder bool
+	IsPaused       bool // it has the annotation webhook-pause
 }
 
 // State is what the webhook and external-dns know about an object for one host. It is the same in all views.

@@ -69,11 +69,21 @@ func (n *network) has(kind faultKind, subject string) bool {
 	return (*n.faults.Load())[fault{kind, subject}]
 }
 
+// serverOf returns the DNS server of a view. At an unknown address, there is one without our zones.
+func (n *network) serverOf(v config.View) *dnsServer {
+	for _, s := range n.servers {
+		if slices.Contains(v.Backend.Settings.(*rfc2136.Config).Servers, serverAddress(s.number)) {
+			return s
+		}
+	}
+	zones := must(memory.New(memory.Config{Zones: []string{"example.net"}, Limits: memory.Everything()}))
+	return &dnsServer{Backend: zones, network: n, mu: &sync.Mutex{}}
+}
+
 func (n *network) forWebhook() server.Network {
 	return server.Network{
 		Backend: func(v config.View) backend.Backend {
-			address := v.Backend.Settings.(*rfc2136.Config).Servers[0]
-			s := n.servers[slices.IndexFunc(n.servers[:], func(s *dnsServer) bool { return serverAddress(s.number) == address })]
+			s := n.serverOf(v)
 			if n.wrap != nil {
 				return n.wrap(s)
 			}

@@ -2,8 +2,12 @@ package server
 
 import (
 	"cmp"
+	"context"
+	"encoding/json"
 
 	"github.com/spokedns/spokedns/ipcontroller/wanip"
+	"github.com/spokedns/spokedns/webhook/internal/ruleedit"
+	"github.com/spokedns/spokedns/webhook/internal/statelease"
 	"github.com/spokedns/spokedns/webhook/zonesource"
 )
 
@@ -38,4 +42,35 @@ func (s *Server) FoundZones() (map[string][]zonesource.Zone, error) {
 		return nil, err
 	}
 	return find()
+}
+
+// ReadEdits reads what the running webhook has stored about earlier configurations. It does nothing if there is no Lease.
+func (s *Server) ReadEdits(ctx context.Context) error {
+	settings := s.Configuration().Server
+	name := cmp.Or(settings.StateLease, settings.Lease)
+	if name == "" {
+		return nil
+	}
+	leases, err := s.leases()
+	if err != nil {
+		return err
+	}
+	text, err := (&statelease.Lease{Leases: leases, Name: name}).Read(ctx)
+	if err != nil || text == "" {
+		return err
+	}
+	var stored savedState
+	if err := json.Unmarshal([]byte(text), &stored); err != nil {
+		return err
+	}
+	s.resume(savedState{Edits: stored.Edits})
+	return nil
+}
+
+// UnmatchedValues returns the edits that select no object, and the values that are probably misspelled.
+func (s *Server) UnmatchedValues() (dangling, misspelled []ruleedit.Dangling) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	claims := s.watcher.Snapshot()
+	return s.Current().Provider().DanglingEdits(claims), s.kept.rules.Misspelled(claims)
 }

@@ -187,17 +187,10 @@ func (s *Server) setUpLeases(settings config.Server, pagesAddress string) error 
 		s.log.Warn("blocked deletions are lost at a restart: set server.stateLease to the name of a Lease")
 		return nil
 	}
-	namespace, err := program.Namespace(os.Getenv("POD_NAMESPACE"), "")
+	leases, err := s.leases()
 	if err != nil {
-		return errors.New("server.lease, server.stateLease: the namespace of the Lease is not known; set POD_NAMESPACE to it")
+		return err
 	}
-	api := rest.CopyConfig(s.cluster)
-	api.Timeout = leaseTimes().RenewDeadline / 2 // so that a request without a response is retried before the term ends
-	client, err := coordinationclient.NewForConfig(api)
-	if err != nil {
-		return fmt.Errorf("server.lease: %w", err)
-	}
-	leases := client.Leases(namespace)
 	s.state.Lease = &statelease.Lease{Leases: leases, Name: stateLease}
 	if settings.Lease == "" {
 		s.leadership.stateUnread, s.leadership.termStarted = true, make(chan struct{})
@@ -346,4 +339,19 @@ func (l leaderOnly) ApplyParts(ctx context.Context, parts iter.Seq2[*plan.Change
 	}
 	defer done()
 	return l.Current().ApplyParts(ctx, parts)
+}
+
+// leases returns a client for the Leases in the webhook's namespace.
+func (s *Server) leases() (coordinationclient.LeaseInterface, error) {
+	namespace, err := program.Namespace(os.Getenv("POD_NAMESPACE"), "")
+	if err != nil {
+		return nil, errors.New("server.lease, server.stateLease: the namespace of the Lease is not known; set POD_NAMESPACE to it")
+	}
+	api := rest.CopyConfig(s.cluster)
+	api.Timeout = leaseTimes().RenewDeadline / 2 // so that a request without a response is retried before the term ends
+	client, err := coordinationclient.NewForConfig(api)
+	if err != nil {
+		return nil, fmt.Errorf("server.lease: %w", err)
+	}
+	return client.Leases(namespace), nil
 }

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"os"
@@ -9,7 +10,6 @@ import (
 	"slices"
 	"syscall"
 
-	"github.com/spokedns/spokedns/webhook/claim/watch"
 	"github.com/spokedns/spokedns/webhook/config"
 	"github.com/spokedns/spokedns/webhook/internal/backendkind"
 	"github.com/spokedns/spokedns/webhook/policy"
@@ -71,13 +71,7 @@ func (s *Server) useLocked(ctx context.Context, f *config.File, reopen bool) err
 		backendkind.Close(backends, s.backends, s.log)
 		return err
 	}
-	if s.watcher != nil && (previous == nil || readsOtherFields(previous, f)) {
-		s.watcher.SetKeep(watch.Keep{
-			Label: rules.ReadsLabel, Annotation: rules.ReadsAnnotation, Services: f.Policy().Readies(),
-			WithoutAddress: rules.IncludesWithoutAddress(), Gateway: rules.SelectedGateways(), Gateways: f.Policy().ReadsGateways(),
-			Filtered: rules.FilteredBy, Prefixes: f.Filters.AnnotationPrefixes,
-		})
-	}
+	s.keepFields(f, rules, cmp.Or(s.Current().Provider(), p).Edits().Rules)
 	s.logLevel.Set(f.Log.SlogLevel())
 	s.retire(s.Current().Replace(p), s.backends, backends)
 	s.file.Store(f)
@@ -109,13 +103,6 @@ func ifTargetsOf[T any](s *Server, f *config.File, read func(target string) T) f
 		}
 		return unknown
 	}
-}
-
-// readsOtherFields reports whether two configurations need different fields of the watched objects.
-func readsOtherFields(a, b *config.File) bool {
-	return !slices.Equal(a.Reads(), b.Reads()) || a.Policy().Readies() != b.Policy().Readies() ||
-		a.Policy().ReadsGateways() != b.Policy().ReadsGateways() ||
-		a.Policy().IncludesWithoutAddress() != b.Policy().IncludesWithoutAddress() || !reflect.DeepEqual(a.Policy().Filters, b.Policy().Filters)
 }
 
 // assemble returns the rules and the provider for a configuration and its open backends, and the configuration with all its zones.

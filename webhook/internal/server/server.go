@@ -66,6 +66,7 @@ type Server struct {
 	stopReadyServices context.CancelFunc // nil without readyServices
 	zoneSource        *follow.Source     // nil until a configuration takes zones from DNSZones
 	restored          savedState         // the state from before a restart
+	kept              keptFields
 	backends          []backendkind.Opened
 	retired           <-chan struct{} // closed when the unused backends of all previous configurations have been closed
 }

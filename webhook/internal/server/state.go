@@ -22,6 +22,7 @@ type savedState struct {
 	Deletions []view.BlockedDeletions      `json:"blockedDeletions,omitempty"`
 	Targets   probe.State                  `json:"targets,omitempty"`
 	Backends  map[string][]json.RawMessage `json:"backends,omitempty"` // the states of the backends, by kind of backend
+	Edits     view.Edits                   `json:"edits,omitzero"`
 }
 
 const (
@@ -76,6 +77,9 @@ func (s *Server) resume(before savedState) {
 	defer s.mu.Unlock()
 	s.restored = before
 	s.restore(s.Current().Provider(), s.backends, before)
+	if s.kept.rules != nil {
+		s.keepFields(s.kept.file, s.kept.rules, before.Edits.Rules)
+	}
 }
 
 // restore passes a state to the health checks, the backends and the provider. p is nil before the first configuration.
@@ -84,6 +88,7 @@ func (s *Server) restore(p *view.Provider, backends []backendkind.Opened, before
 	s.resumeBackends(backends, before.Backends)
 	if p != nil {
 		p.RestoreBlockedDeletions(before.Deletions)
+		p.RestoreEdits(before.Edits)
 	}
 }
 
@@ -155,7 +160,7 @@ func (s *Server) saveState(ctx context.Context) {
 		return
 	}
 	s.mu.Lock()
-	current := savedState{p.BlockedDeletions(), s.targets.State(), backendStates(s.backends)}
+	current := savedState{p.BlockedDeletions(), s.targets.State(), backendStates(s.backends), p.Edits()}
 	s.mu.Unlock()
 	s.state.mu.Lock()
 	defer s.state.mu.Unlock()

@@ -38,6 +38,9 @@ func (d *doctor) checkCluster(ctx context.Context, r *report) (zones map[string]
 		return nil
 	}
 	d.cluster = cluster
+	if err := cluster.ReadEdits(ctx); err != nil {
+		r.add(skipped, "rules", "the rules are not compared with earlier ones, because the webhook's Lease cannot be read: "+err.Error(), "")
+	}
 	go func() { _ = cluster.Watcher().Run(ctx) }() // it returns no error when ctx ends
 	await(ctx, d.Timeout, func() bool {
 		return !slices.ContainsFunc(cluster.Watcher().Status(), func(s watch.Status) bool { return s.State == watch.Listing })
@@ -50,6 +53,8 @@ func (d *doctor) checkCluster(ctx context.Context, r *report) (zones map[string]
 		return err == nil && !slices.ContainsFunc(targets.Checks, func(c result) bool { return c.Status == failed })
 	})
 	d.checkKinds(r)
+	d.checkPaused(r)
+	d.checkRules(r)
 	if r.Checks = append(r.Checks, targets.Checks...); err != nil {
 		r.add(failed, "objects", err.Error(), "install charts/zonecontroller/crds, and allow the webhook to list and watch DNSZones")
 	}

@@ -1,0 +1,125 @@
+package ruleedit
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/spokedns/spokedns/internal/spelling"
+)
+
+// maxKnown is the largest length of Memory.Known.
+const maxKnown = 500
+
+// Memory is what Compare needs to know about earlier configurations. The zero value accepts all rules.
+type Memory struct {
+	// Accepted are the current rules, but with the former version of each one that is Dangling.
+	Accepted []Rule `json:"accepted,omitempty"`
+	// Known identifies the rules that were accepted before, the oldest first. A revert is therefore accepted even if its rule is unused.
+	Known []uint32 `json:"known,omitempty"`
+}
+
+// Compare returns the edits that refer to nothing, and the memory for the next call. It reads no object if the rules are accepted.
+func (m Memory) Compare(current []Rule, objects Objects) (dangling []Dangling, next Memory) {
+	accepted := idsOf(m.Accepted)
+	if slices.Equal(accepted, idsOf(current)) {
+		return nil, m
+	}
+	isNew := func(r Rule) bool { return !slices.Contains(accepted, r.id()) }
+	next = Memory{Accepted: slices.Clone(current), Known: slices.Clone(m.Known)}
+	for _, former := range m.Accepted {
+		inView := m.rulesOfSameView(former, current)
+		var edit Dangling
+		if !slices.ContainsFunc(inView, former.selectsTheSame) {
+			edit = closestEdit(former, filter(inView, isNew), objects)
+		}
+		if edit.refersToNothing() && !slices.Contains(m.Known, edit.Rule.id()) && objects.Affects(edit) {
+			edit.Closest = closestValue(edit, objects)
+			dangling = append(dangling, edit)
+		}
+	}
+	for _, edit := range dangling {
+		edit.Former.View = edit.Rule.View
+		next.Accepted = slices.DeleteFunc(next.Accepted, func(r Rule) bool { return r.id() == edit.Rule.id() })
+		next.Accepted = append(next.Accepted, edit.Former)
+	}
+	next.remember(accepted)
+	return dangling, next
+}
+
+// WithoutFilters returns a Memory that accepts any externalDNSFilters.
+func (m Memory) WithoutFilters() Memory {
+	m.Accepted = filter(m.Accepted, func(r Rule) bool { return r.View != "" })
+	return m
+}
+
+// remember adds the rules to Known that are no longer accepted.
+func (m *Memory) remember(ids []uint32) {
+	accepted := idsOf(m.Accepted)
+	ended := filter(ids, func(id uint32) bool { return !slices.Contains(accepted, id) })
+	m.Known = append(filter(m.Known, func(id uint32) bool { return !slices.Contains(ended, id) }), ended...)
+	m.Known = m.Known[max(0, len(m.Known)-maxKnown):]
+}
+
+// rulesOfSameView returns the current rules of a former rule's view. If it has none, it may have been renamed to one of the new views.
+func (m Memory) rulesOfSameView(former Rule, current []Rule) []Rule {
+	inView := filter(current, func(r Rule) bool { return r.View == former.View })
+	if len(inView) > 0 {
+		return inView
+	}
+	return filter(current, func(r Rule) bool {
+		return !slices.ContainsFunc(m.Accepted, func(accepted Rule) bool { return accepted.View == r.View })
+	})
+}
+
+// closestEdit returns the new rule that has most probably taken the place of a former one. Of equally similar rules, it prefers one that
+// selects objects: the others were added, and are merely unused. It returns the zero value if the former rule was removed.
+func closestEdit(former Rule, added []Rule, objects Objects) (closest Dangling) {
+	shortest := -1
+	for _, r := range added {
+		hasOtherFields := len(former.Conditions) > 0 && r.textOf(former) == ""
+		if r.Action != former.Action || hasOtherFields {
+			continue
+		}
+		distance := spelling.Edits(former.textOf(former), r.textOf(former))
+		if shortest < 0 || distance < shortest || (distance == shortest && closest.refersToNothing()) {
+			closest, shortest = Dangling{Rule: r, Former: former, Condition: danglingCondition(r, former, objects)}, distance
+		}
+	}
+	return closest
+}
+
+// danglingCondition returns a new condition of a rule that selects no object, alone or together with the others. Otherwise it returns the
+// zero value.
+func danglingCondition(r, former Rule, objects Objects) Condition {
+	added := filter(r.Conditions, func(c Condition) bool { return !slices.Contains(former.Conditions, c) })
+	for _, c := range added {
+		if !objects.Selects(r.only(c)) {
+			return c
+		}
+	}
+	if len(added) > 0 && !objects.Selects(r) {
+		return added[0]
+	}
+	return Condition{}
+}
+
+// closestValue returns the value that was probably meant, or "".
+func closestValue(edit Dangling, objects Objects) string {
+	isUnused := func(value string) bool { return !slices.Contains(edit.Rule.Values(edit.Field), value) }
+	values := filter(slices.Concat(edit.Former.Values(edit.Field), objects.Values(edit.Field)), isUnused)
+	if len(values) == 0 {
+		return ""
+	}
+	return cmp.Or(spelling.Nearest(edit.Value, values), values[0])
+}
+
+func idsOf(rules []Rule) (ids []uint32) {
+	for _, r := range rules {
+		ids = append(ids, r.id())
+	}
+	return ids
+}
+
+func filter[T any](all []T, keeps func(T) bool) []T {
+	return slices.DeleteFunc(slices.Clone(all), func(value T) bool { return !keeps(value) })
+}

@@ -1,0 +1,61 @@
+package ruleedit
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/spokedns/spokedns/internal/spelling"
+)
+
+// Dangling is an edit after which a rule has a condition that selects no object.
+type Dangling struct {
+	Rule, Former Rule
+	Condition           // the one that selects no object
+	Closest      string // the most similar value that does; "" if there is none
+}
+
+func (d Dangling) refersToNothing() bool { return d.Condition != Condition{} }
+
+// IsOfFilters reports whether the edit is one of externalDNSFilters.
+func (d Dangling) IsOfFilters() bool { return d.Rule.View == "" }
+
+// Problem names the field, its value and the closest existing value.
+func (d Dangling) Problem() string {
+	text := fmt.Sprintf("%s.%s: %q selects no object", d.Rule.Path, d.Field, d.Value)
+	if d.Closest != "" {
+		text += fmt.Sprintf(" (did you mean %q?)", d.Closest)
+	}
+	return text
+}
+
+// Remedy says how to end the effect of the edit.
+func (d Dangling) Remedy() string {
+	if d.IsOfFilters() {
+		return "correct the filter, or set rails.maxDeleteShare to 1 until the names are deleted"
+	}
+	return "correct the value, or first apply the configuration without it; to remove the names, add a drop rule before this rule"
+}
+
+// Effect is Problem with its consequence.
+func (d Dangling) Effect() string {
+	return d.Problem() + ", so the objects that it selected before the edit keep their records"
+}
+
+// String returns Effect and Remedy.
+func (d Dangling) String() string { return d.Effect() + ": " + d.Remedy() }
+
+// Misspelled returns the conditions that select no object, but would with a very similar value. It needs no Memory, and is only a guess.
+func Misspelled(rules []Rule, objects Objects) (found []Dangling) {
+	for _, r := range rules {
+		for _, c := range r.Conditions {
+			if objects.Selects(r.only(c)) {
+				continue
+			}
+			values := objects.Values(c.Field)
+			if i := slices.IndexFunc(values, func(value string) bool { return spelling.IsTypo(c.Value, value) }); i >= 0 {
+				found = append(found, Dangling{Rule: r, Condition: c, Closest: values[i]})
+			}
+		}
+	}
+	return found
+}

@@ -1,0 +1,77 @@
+// Package ruleedit finds the edits of rules that refer to nothing. It is pure.
+//
+// A rule that selects no object can be merely unused, so only the rules from before the edit show whether it is a mistake.
+package ruleedit
+
+import (
+	"fmt"
+	"hash/fnv"
+	"slices"
+	"strings"
+)
+
+// Condition is one value of a field of a rule's match, such as one of its ingressClasses. A label has the Value "key=value".
+type Condition struct {
+	Field string `json:"field"`
+	Value string `json:"value"`
+}
+
+// Rule is what a rule selects. externalDNSFilters is a Rule without a View.
+type Rule struct {
+	View       string      `json:"view,omitempty"`
+	Action     string      `json:"action,omitempty"`
+	Conditions []Condition `json:"conditions,omitempty"`
+
+	Index int    `json:"-"` // in the rules of its view
+	Path  string `json:"-"` // of its match in the configuration
+}
+
+// id identifies a rule regardless of its position.
+func (r Rule) id() uint32 {
+	h := fnv.New32a()
+	_, _ = fmt.Fprintf(h, "%q %q %q", r.View, r.Action, r.Conditions)
+	return h.Sum32()
+}
+
+// Values returns the values of a field.
+func (r Rule) Values(field string) (values []string) {
+	for _, c := range r.Conditions {
+		if c.Field == field {
+			values = append(values, c.Value)
+		}
+	}
+	return values
+}
+
+// only returns a rule with a single condition.
+func (r Rule) only(c Condition) Rule {
+	r.Conditions = []Condition{c}
+	return r
+}
+
+// textOf returns the conditions for the fields that another rule has.
+func (r Rule) textOf(fields Rule) string {
+	var text strings.Builder
+	for _, c := range r.Conditions {
+		if fields.Values(c.Field) != nil {
+			text.WriteString(c.Field + "=" + c.Value + " ")
+		}
+	}
+	return text.String()
+}
+
+// selectsTheSame reports whether two rules are for the same objects. Rules for all objects must also have the same action, because most
+// views end with one.
+func (r Rule) selectsTheSame(other Rule) bool {
+	return slices.Equal(r.Conditions, other.Conditions) && (len(r.Conditions) > 0 || r.Action == other.Action)
+}
+
+// Objects are the objects of a cluster.
+type Objects interface {
+	// Selects reports whether a rule matches an object.
+	Selects(Rule) bool
+	// Affects reports whether an object may have lost its rule through an edit.
+	Affects(Dangling) bool
+	// Values returns the values that objects have for a field, as far as they are known.
+	Values(field string) []string
+}

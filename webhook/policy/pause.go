@@ -1,0 +1,47 @@
+package policy
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/spokedns/spokedns/webhook/claim"
+)
+
+// pauses reports whether a value of the annotation webhook-pause holds names. Every text except false does, so it can be a reason.
+func pauses(text string) bool {
+	return !slices.Contains([]string{"", "false", "no", "off", "0"}, strings.ToLower(strings.TrimSpace(text)))
+}
+
+// isPaused reports whether the object holds its names. An object that external-dns ignores, or that may not use a name, has no effect.
+func (req *request) isPaused() bool {
+	return req.texts.pause != "" && pauses(req.texts.pause) && !req.refused && req.selection == selected
+}
+
+func (req *request) pauseReason() string {
+	return refText(req.claim) + " is paused by its annotation webhook-pause " + strconv.Quote(req.texts.pause) +
+		", so the records stay as they are until you remove it"
+}
+
+// pausedBy returns an object that pauses the current host in the current view, or nil.
+func (r *run) pausedBy() *request {
+	for i := range r.requests {
+		req := &r.requests[i]
+		if req.isPaused() && (req.role == standby || !r.dropped(i)) {
+			return req
+		}
+	}
+	return nil
+}
+
+// IsPaused reports whether an object has the annotation webhook-pause for one of its hosts.
+func IsPaused(c *claim.Claim) bool {
+	var texts overrideTexts
+	texts.fromAnnotations(c.Annotations)
+	for _, properties := range c.HostProperties {
+		if pauses(properties[propPause]) {
+			return true
+		}
+	}
+	return pauses(texts.pause)
+}

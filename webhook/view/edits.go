@@ -1,0 +1,97 @@
+package view
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/internal/deletion"
+	"github.com/spokedns/spokedns/webhook/internal/ruleedit"
+)
+
+// Edits is what a Provider knows about earlier configurations. It is opaque, and is meant to be stored as JSON.
+type Edits struct {
+	Rules   ruleedit.Memory     `json:"rules,omitzero"`
+	Records deletion.Revertible `json:"records,omitzero"`
+}
+
+// ruleEdits has the earlier rules, and the edits that referred to nothing in the last synchronization.
+type ruleEdits struct {
+	mu       sync.Mutex
+	memory   ruleedit.Memory
+	dangling []ruleedit.Dangling
+}
+
+func (e *ruleEdits) get() (ruleedit.Memory, []ruleedit.Dangling) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return e.memory, e.dangling
+}
+
+func (e *ruleEdits) set(memory ruleedit.Memory, dangling []ruleedit.Dangling) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.memory, e.dangling = memory, dangling
+}
+
+// Edits returns what must be stored for the next start, so that a wrong edit of the configuration is recognized and can be reverted.
+func (p *Provider) Edits() Edits {
+	memory, _ := p.ruleEdits.get()
+	return Edits{memory, p.deletions.Revertible()}
+}
+
+// RestoreEdits continues with the state from before a restart, or of the previous leader.
+func (p *Provider) RestoreEdits(stored Edits) {
+	p.ruleEdits.set(stored.Rules, nil)
+	p.deletions.RestoreRevertible(stored.Records)
+}
+
+// DanglingEdits returns the edits that refer to nothing. It does not rely on the last synchronization, which may have had other rules.
+func (p *Provider) DanglingEdits(claims claim.Facts) []ruleedit.Dangling {
+	dangling, _ := p.compareRules(claims)
+	return dangling
+}
+
+func (p *Provider) compareRules(claims claim.Facts) ([]ruleedit.Dangling, ruleedit.Memory) {
+	memory, _ := p.ruleEdits.get()
+	if p.config.MaxDeleteShare >= 1 { // a cluster is drained with a filter that selects nothing
+		memory = memory.WithoutFilters()
+	}
+	return p.config.Policy.Edits(memory, claims)
+}
+
+// acceptEdits remembers the configuration of a synchronization, and warns of edits that refer to nothing.
+func (p *Provider) acceptEdits(ctx context.Context, claims claim.Facts) {
+	p.deletions.NoteConfiguration(p.config.Policy.Fingerprint(), time.Now())
+	reported := p.danglingNotes()
+	dangling, next := p.compareRules(claims)
+	p.ruleEdits.set(next, dangling)
+	for _, message := range p.danglingNotes() {
+		if slices.Contains(reported, message) {
+			continue
+		}
+		p.log.WarnContext(ctx, "an edit of the configuration selects no object", "reason", message)
+		if p.config.Warn != nil {
+			p.config.Warn(ctx, "EditSelectsNothing", message)
+		}
+	}
+}
+
+func (p *Provider) danglingNotes() (notes []string) {
+	_, dangling := p.ruleEdits.get()
+	for _, d := range dangling {
+		notes = append(notes, d.String())
+	}
+	return slices.Compact(notes)
+}
+
+// danglingFilter returns deletion.Input.DanglingFilter.
+func (p *Provider) danglingFilter() string {
+	_, dangling := p.ruleEdits.get()
+	if i := slices.IndexFunc(dangling, ruleedit.Dangling.IsOfFilters); i >= 0 {
+		return dangling[i].String()
+	}
+	return ""
+}
