@@ -251,6 +251,14 @@ simulate: ## Run HISTORIES random histories each of one cluster and of several, 
 	  xargs -t -L 1 -P $$(nproc) bin/robustness -test.run $(call select,$(SIMULATIONS),webhook/internal/robustness)
 	$(call elapsed,$(HISTORIES) histories of each kind have passed)
 
+EDITED := webhook/internal/robustness zonecontroller/controller corednsconfig/controller
+.PHONY: edits
+edits: ## Apply and revert all generated edits of the webhook's configuration and of the objects (SEED=n: other typing errors)
+	$(call heading,edits)
+	@EDITS=all EDITS_SEED=$(or $(SEED),1) GOGC=400 go test -vet=off -count=1 -timeout 0 \
+	  -run $(call select,TestEditsKeepAllProperties,$(EDITED)) $(EDITED:%=./%)
+	$(call elapsed,all edits have passed)
+
 SCENARIOS ?= 2000
 .PHONY: compare
 compare: tools packages ## Compare converted releases with the real external-dns in SCENARIOS random scenarios (SEED=n: the first seed)

@@ -1,6 +1,7 @@
 package policy
 
 import (
+	"fmt"
 	"iter"
 	"maps"
 	"slices"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/internal/ruleedit"
+	"github.com/spokedns/spokedns/webhook/setting"
 )
 
 // Edits compares the rules with earlier ones, and returns the value for Facts.Dangling. It exists for package view.
@@ -17,9 +19,14 @@ func (p *Policy) Edits(earlier ruleedit.Memory, claims claim.Facts) ([]ruleedit.
 	return earlier.Compare(p.selections, &inventory{p, claims})
 }
 
-// Misspelled returns the values in rules that are probably typing errors. It exists for doctor.
-func (p *Policy) Misspelled(claims claim.Facts) []ruleedit.Dangling {
-	return ruleedit.Misspelled(p.selections, &inventory{p, claims})
+// Misspelled returns the values in rules, filters and grants that are probably typing errors. It exists for doctor.
+func (c Config) Misspelled(claims claim.Facts) []ruleedit.Dangling {
+	selections := c.selections()
+	for i, g := range c.Names.Allow {
+		conditions := conditionsOf(Match{Namespaces: g.Namespaces})
+		selections = append(selections, ruleedit.Rule{View: "*", Path: fmt.Sprintf("names.allow[%d]", i), Conditions: conditions})
+	}
+	return ruleedit.Misspelled(selections, &inventory{compile(c), claims})
 }
 
 // FormerKeys returns the keys of the labels and annotations that only earlier rules read. Edits needs them.
@@ -45,8 +52,15 @@ func keysOf(pairs []pair, selectors ...labels.Selector) (keys []string) {
 	return keys
 }
 
+// compileSelection compiles a rule. A stored one can be invalid, and then matches nothing.
 func compileSelection(r ruleedit.Rule) *rule {
-	return new(compileRule(r.Index, Rule{Match: settingsOf[Match](r), Action: Action(r.Action)}, nil))
+	match := settingsOf[Match](r)
+	var errs setting.Errors
+	match.validate("", &errs)
+	if len(errs) > 0 {
+		match = Match{Kinds: []string{"invalid"}}
+	}
+	return new(compileRule(r.Index, Rule{Match: match, Action: Action(r.Action)}, nil))
 }
 
 // danglingEdit is a compiled ruleedit.Dangling.
@@ -145,7 +159,19 @@ func selector(r ruleedit.Rule) func(req *request, host string) bool {
 }
 
 // Selects implements ruleedit.Objects.
-func (in *inventory) Selects(r ruleedit.Rule) bool { return in.has(selector(r)) }
+func (in *inventory) Selects(r ruleedit.Rule) bool {
+	return slices.ContainsFunc(r.Values("kinds"), in.isUnwatched) || in.has(selector(r))
+}
+
+// isUnwatched reports whether external-dns may have objects of a kind that the webhook never reads, such as pods.
+func (in *inventory) isUnwatched(word string) bool {
+	kind := claim.KindOf(word)
+	if in.claims == nil || !slices.Contains(kinds(), kind) || slices.Contains(claim.Kinds(), kind) {
+		return false
+	}
+	isWatched, _ := in.claims.Watched(kind)
+	return !isWatched
+}
 
 // Affects implements ruleedit.Objects.
 func (in *inventory) Affects(d ruleedit.Dangling) bool {

@@ -68,8 +68,8 @@ func RefOf(object claim.Ref) Ref {
 	return Ref(object)
 }
 
-// None returns an empty set of objects that supports all kinds that clients read.
-func None() *Objects {
+// None returns an empty set of objects that supports all kinds that clients read, and further ones.
+func None(further ...schema.GroupVersionKind) *Objects {
 	o := &Objects{
 		byRef: map[Ref]*unstructured.Unstructured{},
 		files: map[identity]string{}, assumed: map[Ref]bool{}, versions: map[string][]string{}, kinds: map[schema.GroupResource]string{},
@@ -80,6 +80,9 @@ func None() *Objects {
 				o.addKind(schema.GroupVersionKind{Group: known.group, Version: version, Kind: kind})
 			}
 		}
+	}
+	for _, kind := range further {
+		o.addKind(kind)
 	}
 	return o
 }

@@ -10,6 +10,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
 	"github.com/spokedns/spokedns/internal/sleep"
 	"github.com/spokedns/spokedns/listwatch"
 	"github.com/spokedns/spokedns/webhook/config"
@@ -61,7 +63,7 @@ func (c *cluster) hasFailed() bool {
 const startupTime = 5 * time.Second
 
 func newCluster(ctx context.Context, h *history, log *slog.Logger) *cluster {
-	empty := manifest.None()
+	empty := manifest.None(schema.GroupVersionKind{Version: "v1", Kind: "ConfigMap"})
 	c := &cluster{history: h, log: log, noObjects: empty, api: newAPIServer(empty), sources: manifest.NewServer(empty)}
 	c.client, c.registry = &protocolClient{}, ownership.New(h.file(h.Config).ExternalDNS)
 	ready := time.Now().Add(startupTime)

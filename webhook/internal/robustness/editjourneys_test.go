@@ -125,8 +125,16 @@ func TestAPausedNameKeepsManualChanges(t *testing.T) {
 		r.wantAnswer(t, "the public view excludes it", public)
 		r.wantAnswer(t, "the public view excludes it", internal, "10.9.9.9")
 
+		r.network.servers[internalServer].Remove(parentZone, manual.Key)
+		r.settle(ctx)
+		r.wantAnswer(t, "the record is deleted by hand", internal)
+		manual.Type, manual.Values = "CNAME", []string{"status.example.net"}
+		r.network.servers[internalServer].Put(parentZone, manual)
+		r.settle(ctx)
+		r.wantAnswer(t, "the record is replaced by hand", internal, manual.Values...)
+
 		r.change(host, func(o *object) { o.Annotations = nil })
-		r.synchronizeAfter(ctx, 5*time.Second)
+		r.synchronizeAfter(ctx, 5*time.Second, 5*time.Second)
 		r.wantAnswer(t, "the annotation is removed", internal, "10.1.0.2")
 	})
 }

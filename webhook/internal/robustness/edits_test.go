@@ -90,6 +90,10 @@ func checkEdit(ctx context.Context, t *testing.T, r *editRun, e edittest.Edit, f
 	}
 	r.settle(ctx)
 	after := r.zones()
+	if e.Field == "externalDNS.txtOwnerID" { // another owner ID is another cluster, which stays listed until takeover removes it
+		isListOfClusters := func(line string) bool { return strings.Contains(line, " _shared.") }
+		before, after = slices.DeleteFunc(before, isListOfClusters), slices.DeleteFunc(after, isListOfClusters)
+	}
 	missing := slices.DeleteFunc(slices.Clone(before), func(line string) bool { return slices.Contains(after, line) })
 	added := slices.DeleteFunc(after, func(line string) bool { return slices.Contains(before, line) })
 	if len(missing)+len(added) > 0 {

@@ -24,6 +24,7 @@ type exception struct {
 func exceptions() []exception {
 	return []exception{
 		{"held or refused name", []property{noMemory}, (*run).isHeld},
+		{"held or refused name", []property{noMemory, excludedWins, noEffect, independence}, (*run).isHeldAfterEdit},
 		{"held or refused name", []property{truthful}, (*run).wasJustHeld},
 		{"held or refused name", []property{noLeak, truthful}, (*run).isJustRefused},
 		{"held or refused name", []property{noEffect}, (*run).hasJustMovedWhileRefused},
@@ -142,6 +143,12 @@ func (r *run) isExplainedAs(at name, is func(view.Name) bool) bool {
 
 // isHeld reports whether a new webhook holds or refuses the name, too. Unlike the running webhook, it has no records to keep.
 func (r *run) isHeld(at name) bool { return r.moments[r.now].holds(at) }
+
+// isHeldAfterEdit reports whether a name is held because a reloaded rule selects no object. TestEditsKeepAllProperties checks that hold.
+func (r *run) isHeldAfterEdit(at name) bool {
+	wasReloaded := slices.ContainsFunc(r.moments[:r.now+1], func(m moment) bool { return m.Reload != nil })
+	return wasReloaded && r.isExplainedAs(at, func(n view.Name) bool { return strings.Contains(n.Why, "selects no object") })
+}
 
 func (r *run) wasJustHeld(at name) bool {
 	return r.lately(0, func(m moment) bool { return m.holds(at) })

@@ -69,8 +69,6 @@ func (s *Server) ReadEdits(ctx context.Context) error {
 
 // UnmatchedValues returns the edits that select no object, and the values that are probably misspelled.
 func (s *Server) UnmatchedValues() (dangling, misspelled []ruleedit.Dangling) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
 	claims := s.watcher.Snapshot()
-	return s.Current().Provider().DanglingEdits(claims), s.kept.rules.Misspelled(claims)
+	return s.Current().Provider().DanglingEdits(claims), s.Configuration().Policy().Misspelled(claims)
 }

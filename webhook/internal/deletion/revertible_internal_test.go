@@ -1,0 +1,35 @@
+package deletion
+
+import (
+	"encoding/json"
+	"testing"
+	"time"
+)
+
+func TestRevertibleRecordsFitIntoALeaseAndExpire(t *testing.T) {
+	tracker, now := NewTracker(), time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
+	tracker.NoteConfiguration("first", now)
+	tracker.NoteConfiguration("second", now)
+	for zone, count := range map[string]uint32{"small": 30, "medium": 9000, "large": 100_000} {
+		hashes := map[uint32]bool{}
+		for hash := range count {
+			hashes[hash] = true
+		}
+		tracker.revertible.add("public", zone, hashes)
+		tracker.revertible.add("public", zone, map[uint32]bool{count: true})
+	}
+	for _, p := range tracker.Revertible().Published {
+		if got, want := len(p.decode()), map[string]int{"small": 31, "medium": 9001, "large": 0}[p.Zone]; got != want {
+			t.Errorf("zone %s has %d hashes, want %d", p.Zone, got, want)
+		}
+	}
+	if text, err := json.Marshal(tracker.Revertible()); err != nil || len(text) > 64<<10 {
+		t.Errorf("the state has %d bytes; error: %v", len(text), err)
+	}
+	tracker.NoteConfiguration("second", now.Add(revertTime))
+	before := len(tracker.Revertible().Published)
+	tracker.NoteConfiguration("second", now.Add(revertTime+time.Second))
+	if after := len(tracker.Revertible().Published); before != 3 || after != 0 {
+		t.Errorf("%d publications last until the end of revertTime, and %d longer; want 3 and 0", before, after)
+	}
+}

@@ -1,0 +1,154 @@
+package policy_test
+
+import (
+	"encoding/json"
+	"strings"
+	"testing"
+
+	"github.com/goccy/go-yaml"
+	"pgregory.net/rapid"
+
+	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/internal/ruleedit"
+	"github.com/spokedns/spokedns/webhook/policy"
+)
+
+func shopAndWiki() claim.Facts {
+	index := claim.NewIndex()
+	for namespace, class := range map[string]string{"shop": "public", "wiki": "internal"} {
+		index.Put(&claim.Claim{
+			Ref: claim.Ref{Kind: "ingress", Namespace: namespace, Name: "web"}, IngressClass: class, Labels: map[string]string{"dns": class},
+			Hosts: []string{namespace + ".example.org"}, Targets: []string{"10.0.0.1"},
+		})
+	}
+	return index.Snapshot()
+}
+
+// keeping returns a configuration with a keep rule for each match in a YAML list without its brackets.
+func keeping(t rapid.TB, matches string) policy.Config {
+	t.Helper()
+	var decoded []policy.Match
+	if err := yaml.Unmarshal([]byte("["+matches+"]"), &decoded); err != nil {
+		t.Fatal(err)
+	}
+	v := policy.View{Name: "public", Zones: []string{"example.org"}}
+	for _, m := range decoded {
+		v.Rules = append(v.Rules, policy.Rule{Match: m, Action: policy.Keep})
+	}
+	return policy.Config{Views: []policy.View{v}}
+}
+
+// problemsAfter returns the problems of the last of several configurations. The memory is stored after each one.
+func problemsAfter(t rapid.TB, configurations ...string) string {
+	t.Helper()
+	stored := []byte("{}")
+	var dangling []ruleedit.Dangling
+	for _, matches := range configurations {
+		p, err := policy.New(keeping(t, matches))
+		if err != nil {
+			t.Fatal(err)
+		}
+		var memory ruleedit.Memory
+		if err := json.Unmarshal(stored, &memory); err != nil {
+			t.Fatal(err)
+		}
+		dangling, memory = p.Edits(memory, shopAndWiki())
+		stored, _ = json.Marshal(memory)
+	}
+	return problemsOf(dangling)
+}
+
+func problemsOf(dangling []ruleedit.Dangling) string {
+	var problems []string
+	for _, d := range dangling {
+		problems = append(problems, strings.TrimPrefix(d.Problem(), "views[0].rules[0].match."))
+	}
+	return strings.Join(problems, "; ")
+}
+
+const (
+	publicClass     = "{ingressClasses: [public]}"
+	misspelledClass = "{ingressClasses: [pubilc]}"
+	unusedGateway   = "{gateways: [network/external]}"
+	classProblem    = `ingressClasses: "pubilc" selects no object (did you mean "public"?)`
+)
+
+func TestEditsThatSelectNothing(t *testing.T) {
+	for _, c := range []struct {
+		name, want     string
+		configurations []string
+	}{
+		{"a misspelled class", classProblem, []string{publicClass, misspelledClass}},
+		{"it lasts through other edits", classProblem, []string{publicClass, misspelledClass, misspelledClass + "," + unusedGateway}},
+		{"one of two values", classProblem, []string{"{ingressClasses: [public, internal]}", "{ingressClasses: [pubilc, internal]}"}},
+		{"a rule for all objects is narrowed", classProblem, []string{"{}", misspelledClass}},
+		{"a new field", `namespaces: "shpo" selects no object (did you mean "shop"?)`, []string{
+			publicClass, "{ingressClasses: [public], namespaces: [shpo]}",
+		}},
+		{"no object has both values", `namespaces: "wiki" selects no object (did you mean "shop"?)`, []string{
+			publicClass, "{ingressClasses: [public], namespaces: [wiki]}",
+		}},
+		{"the key of a label", `labels: "dsn=public" selects no object (did you mean "dns=public"?)`, []string{
+			"{labels: {dns: public}}", "{labels: {dsn: public}}",
+		}},
+		{"the first configuration", "", []string{misspelledClass}},
+		{"another class that is used", "", []string{publicClass, "{ingressClasses: [internal]}"}},
+		{"an unused value is added", "", []string{publicClass, "{ingressClasses: [public, next]}"}},
+		{"a value is removed beside an unused one", "", []string{"{ingressClasses: [public, next]}", "{ingressClasses: [next]}"}},
+		{"a rule is removed, and an unused one is added", "", []string{publicClass, unusedGateway}},
+		{"the rules of the examples arrive", "", []string{"{}", "{labels: {dns: other}}," + unusedGateway + "," + publicClass}},
+		{"an unused rule was too wide for a while", "", []string{"{namespaces: [next]}", "{namespaces: ['*']}", "{namespaces: [next]}"}},
+		{"the rule is removed first", "", []string{publicClass, misspelledClass, "", misspelledClass}},
+		{"the webhook does not read pods", "", []string{"{kinds: [ingress]}", "{kinds: [pod]}"}},
+	} {
+		if got := problemsAfter(t, c.configurations...); got != c.want {
+			t.Errorf("%s: got %q, want %q", c.name, got, c.want)
+		}
+	}
+}
+
+func TestARevertIsAcceptedAndASynchronizationChangesNothing(t *testing.T) {
+	match := rapid.SampledFrom([]string{
+		publicClass, misspelledClass, unusedGateway, "{ingressClasses: [internal]}", "{ingressClasses: [next]}", "{namespaces: [shop]}",
+		"{namespaces: [shpo]}", "{namespaces: [wiki], labels: {dns: public}}",
+	})
+	rules := rapid.Map(rapid.SliceOfNDistinct(match, 0, 3, rapid.ID), func(all []string) string { return strings.Join(all, ",") })
+	rapid.Check(t, func(t *rapid.T) {
+		all := rapid.SliceOfN(rules, 1, 4).Draw(t, "configurations")
+		if once, twice := problemsAfter(t, all...), problemsAfter(t, append(all, all[len(all)-1])...); once != twice {
+			t.Errorf("the problems are %q, and then %q", once, twice)
+		}
+		if got := problemsAfter(t, append(all, all[0])...); got != "" {
+			t.Errorf("the revert has the problems %q", got)
+		}
+	})
+}
+
+func TestMisspelledValuesAreFoundWithoutEarlierRules(t *testing.T) {
+	c := keeping(t, misspelledClass+","+unusedGateway+",{namespaces: [shop-2, future]}")
+	c.Names.Allow = []policy.Grant{{Namespaces: []string{"sh*", "wikki"}, Hosts: []string{"*"}}}
+	want := classProblem + `; names.allow[0].namespaces: "wikki" selects no object (did you mean "wiki"?)`
+	if got := problemsOf(c.Misspelled(shopAndWiki())); got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+// Anybody who may edit the Lease can change the stored rules.
+func FuzzStoredRules(f *testing.F) {
+	for _, field := range []string{"gateways", "hosts", "labelFilter", "labels", "targetCIDRs", "wildcard", "kinds", "future"} {
+		f.Add(field, "((/ /")
+		f.Add(field, "")
+	}
+	f.Fuzz(func(t *testing.T, field, value string) {
+		p, err := policy.New(keeping(t, misspelledClass))
+		if err != nil {
+			t.Fatal(err)
+		}
+		conditions := []ruleedit.Condition{{Field: "ingressClasses", Value: "public"}, {Field: field, Value: value}}
+		stored := ruleedit.Memory{Accepted: []ruleedit.Rule{{View: "public", Action: "keep", Conditions: conditions}, {Conditions: conditions}}}
+		p.FormerKeys(stored)
+		if _, next := p.Edits(stored, shopAndWiki()); len(next.Accepted) != 2 {
+			t.Errorf("the accepted rules are %v, want the filters and one rule", next.Accepted)
+		}
+	})
+}
