@@ -107,6 +107,25 @@ func (r *run) lacksUsableTarget(v *view, i int) bool {
 	return len(r.requests[i].targets) > 0 && r.outcomesOf(i)[0].action == Keep && !v.addresses.allowsAny(r.targetsOf(i))
 }
 
+// onlyAllowedAliases returns the CNAME targets of some objects, if the other objects only have addresses that the view does not allow. Those
+// must not displace the CNAME. It returns nil if one object has both, because its host name probably stands for its addresses.
+func (r *run) onlyAllowedAliases(v *view, recs []rec, kind string) []string {
+	if v.addresses.text == "" || len(recs) < 2 || recs[len(recs)-1].typ != endpoint.RecordTypeCNAME {
+		return nil
+	}
+	for i := range r.requests {
+		mayHaveAddress := len(r.requests[i].unclaimed) > 0 || slices.ContainsFunc(r.targetsOf(i), isAddress)
+		if !r.dropped(i) && mayHaveAddress && !r.lacksUsableTarget(v, i) {
+			return nil
+		}
+	}
+	allowed := slices.DeleteFunc(r.ownTargets(recs, kind), func(target string) bool { return !v.addresses.allows(target) })
+	if len(allowed) == 0 {
+		return nil
+	}
+	return allowed
+}
+
 // restrict removes the addresses that the view must not contain from the endpoints of the name, which begin at first. If no address is
 // left, it changes the verdict.
 func (p *publisher) restrict(first int) {

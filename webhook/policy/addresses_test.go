@@ -145,3 +145,17 @@ func TestAnAddressThatIsNotAllowedDoesNotDisplaceTheCNAMEOfAnotherKind(t *testin
 		ep("www.example.org CNAME lb.example.net", from("ingress/a/www")), ep("www.example.org A 10.0.0.1", from("httproute/a/www")))
 	same(t, r.Endpoints, wants("CNAME lb.example.net"))
 }
+
+func TestAnExcludedAddressOnlyDisplacesTheCNAMEOfItsOwnObject(t *testing.T) {
+	with := func(name string, targets ...string) *claim.Claim {
+		return &claim.Claim{Ref: claim.Ref{Kind: "ingress", Namespace: "a", Name: name}, Hosts: []string{"www.example.org"}, Targets: targets}
+	}
+	address := ep("www.example.org A 10.0.0.1", from("ingress/a/one"))
+	facts := policy.Facts{Claims: objects(with("one", "10.0.0.1"), with("two", "lb.example.net")), Published: records()}
+	r := adjust(t, only("public"), facts, address, ep("www.example.org CNAME lb.example.net", from("ingress/a/two")))
+	same(t, r.Endpoints, wants("CNAME lb.example.net"))
+
+	facts.Claims = objects(with("one", "10.0.0.1", "lb.example.net"))
+	r = adjust(t, only("public"), facts, address, ep("www.example.org CNAME lb.example.net", from("ingress/a/one")))
+	same(t, r.Endpoints, wants())
+}

@@ -185,6 +185,10 @@ func (p *publisher) addresses(recs []rec) (err error) {
 		p.addConflict("the name has the address of " + refText(eldest.claim) + " until that object is deleted, so those of " +
 			strings.Join(others, ", ") + " are not published")
 	}
+	if aliases := p.run.onlyAllowedAliases(p.view, recs, kind); aliases != nil {
+		p.emitAnswer(recs, p.validAnswer(answerOf(aliases)))
+		return nil
+	}
 	if !mixed {
 		p.keep(recs)
 		return nil
