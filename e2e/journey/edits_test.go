@@ -24,7 +24,7 @@ func TestWrongEditsAndAPausedName(t *testing.T) {
 		commits++
 		rules := "- {match: {namespaces: [" + s.ns + "], ingressClasses: ['" + class + "']}, action: rewrite, target: hub}\n- {action: drop}"
 		s.startPod(fmt.Sprint("commit", commits), setup{
-			views:   []view{{name: "public", backend: s.bind(), rules: rules}},
+			views:   []view{{name: "partners", backend: s.bind(), rules: rules}},
 			options: "externalDNS: {txtOwnerID: e2e, txtPrefix: '_owner-%{record_type}.'}\n",
 		})
 	}

@@ -134,7 +134,7 @@ func TestAPausedNameKeepsManualChanges(t *testing.T) {
 		r.wantAnswer(t, "the record is replaced by hand", internal, manual.Values...)
 
 		r.change(host, func(o *object) { o.Annotations = nil })
-		r.synchronizeAfter(ctx, 5*time.Second, 5*time.Second)
+		r.synchronizeAfter(ctx, 5*time.Second, 5*time.Second, 5*time.Second)
 		r.wantAnswer(t, "the annotation is removed", internal, "10.1.0.2")
 	})
 }
