@@ -147,12 +147,10 @@ func TestAnAddressThatIsNotAllowedDoesNotDisplaceTheCNAMEOfAnotherKind(t *testin
 }
 
 func TestAnExcludedAddressOnlyDisplacesTheCNAMEOfItsOwnObject(t *testing.T) {
-	with := func(name string, targets ...string) *claim.Claim {
-		return &claim.Claim{Ref: claim.Ref{Kind: "ingress", Namespace: "a", Name: name}, Hosts: []string{"www.example.org"}, Targets: targets}
-	}
+	with := func(name string, targets ...string) *claim.Claim { return ingress("a/"+name, "", "www.example.org", targets...) }
 	address := ep("www.example.org A 10.0.0.1", from("ingress/a/one"))
-	facts := policy.Facts{Claims: objects(with("one", "10.0.0.1"), with("two", "lb.example.net")), Published: records()}
-	r := adjust(t, only("public"), facts, address, ep("www.example.org CNAME lb.example.net", from("ingress/a/two")))
+	facts := policy.Facts{Claims: objects(with("one", "10.0.0.1"), with("www", "lb.example.net")), Published: records()}
+	r := adjust(t, only("public"), facts, address, ep("www.example.org CNAME lb.example.net", from("ingress/a/www")))
 	same(t, r.Endpoints, wants("CNAME lb.example.net"))
 
 	facts.Claims = objects(with("one", "10.0.0.1", "lb.example.net"))

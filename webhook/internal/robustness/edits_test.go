@@ -23,7 +23,7 @@ const (
 )
 
 // sampledEdits matches the edits that run without EDITS=all.
-var sampledEdits = regexp.MustCompile(`^view public (misspell rules.2..match.ingress|misspell key rules.5|remove rules.9.$)|` +
+var sampledEdits = regexp.MustCompile(`^view public (misspell rules.2..match.ingress|misspell key rules.5|remove rules.2..match.ingr)|` +
 	`^settings all misspell externalDNSFilters.(ingressClasses.0|gatewayNamespace)`)
 
 func TestEditsKeepAllProperties(t *testing.T) {

@@ -43,8 +43,8 @@ addresses: [public]
 rules:
   - {match: {wildcard: true}, action: drop}
   - {match: {annotations: {stage: draft}}, action: drop}
-  - {name: web, match: {ingressClasses: [nginx]}, action: rewrite, target: hub, evenWithoutAddress: true, keepIPv6: true, ttl: 20s}
-  - {match: {gateways: [infra/outer]}, action: rewrite, target: edge}
+  - {match: {kinds: [ingress], ingressClasses: [nginx]}, action: rewrite, target: hub, evenWithoutAddress: true, keepIPv6: true}
+  - {name: routes, match: {gateways: [infra/outer]}, action: rewrite, target: edge, ttl: 20s}
   - {match: {gateways: [`+unusedGateway+`]}, action: rewrite, target: hub}
   - {match: {kinds: [service, crd], labels: {dns: public}}, action: rewrite, target: site}
   - {match: {namespaces: [b], hosts: [shop.example.org, "*.shop.example.org"]}, action: rewrite, target: hub, share: true}
