@@ -11,7 +11,7 @@ import (
 )
 
 // Check reports whether the desired rules are written, loaded and resolving, and whether there is a conflict. It changes
-// nothing. If its Report is Drifted or has the reason ClientsFailing, call Apply.
+// nothing. If its Report is Drifted or has the reason ClientsFailing or UpstreamUnusable, call Apply.
 func (e *Engine) Check(ctx context.Context, c Cluster, w Wish) (Report, error) {
 	return e.withCluster(ctx, c, w, func(r *rollout) error {
 		if err := r.plan(); err != nil {
@@ -54,7 +54,7 @@ const unobservable = "Unobservable"
 // reportResolving queries the forwarded zones on all replicas. Failures never lead to a rollback, because upstreams can be
 // unavailable for some time.
 func (r *rollout) reportResolving(ctx context.Context, seen round) error {
-	got := resolve(ctx, r.cluster, seen, questions(r.wish))
+	got := resolve(ctx, r.cluster, seen, r.questions())
 	switch {
 	case got.queried == 0:
 		r.report.setUnknown(Resolving, unobservable, "no replica could be queried")

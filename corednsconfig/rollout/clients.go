@@ -19,10 +19,17 @@ import (
 // ClientsFailing is the reason of the condition Resolving after that test has failed. Only Apply repeats it, because it creates a pod.
 const ClientsFailing = "ClientsFailing"
 
-// checkClients queries every address that clients use, stores the failures, and updates the condition Resolving. If no pod
-// can run, the result remains unknown. Failures never lead to a rollback, because the replicas respond.
+// FailedInPod reports whether Resolving is False because of a test that only Apply repeats.
+func (r Report) FailedInPod() bool {
+	reason := r.Condition(Resolving).Reason
+	return reason == ClientsFailing || reason == UpstreamUnusable
+}
+
+// checkClients queries every address that clients use and every upstream, stores the failures, and updates the condition Resolving.
+// If no pod can run, the result remains unknown. Failures never lead to a rollback, because the replicas respond.
 func (r *rollout) checkClients(ctx context.Context) error {
-	if r.wish.Gate == GateOff || !r.report.Is(Resolving) && r.report.Condition(Resolving).Reason != ClientsFailing {
+	replicasResolve := r.report.Is(Resolving) || r.report.FailedInPod()
+	if r.wish.Gate == GateOff || !replicasResolve {
 		return nil
 	}
 	parent := ctx
@@ -44,38 +51,48 @@ func (r *rollout) checkClients(ctx context.Context) error {
 			why[i] = clientProblem(addr, f)
 		})
 	}
+	unusable := r.upstreamProblems(parent)
 	all.Wait()
 	if err := parent.Err(); err != nil {
 		return err
 	}
-	failed := slices.DeleteFunc(why, func(w string) bool { return w == "" })
-	before := r.state.Unanswered
-	if r.state.Unanswered = strings.Join(failed, "; "); r.state.Unanswered == before {
+	unanswered := joinProblems(why)
+	if unanswered == r.state.Unanswered && unusable == r.state.UnusableUpstreams {
 		return nil
 	}
+	r.state.Unanswered, r.state.UnusableUpstreams = unanswered, unusable
 	r.reportClients()
 	return r.state.save(parent, r.cluster)
+}
+
+func joinProblems(problems []string) string {
+	return strings.Join(slices.DeleteFunc(problems, func(p string) bool { return p == "" }), "; ")
 }
 
 func (r *rollout) reportClients() {
 	switch {
 	case r.state.Unanswered != "" && r.wish.Gate != GateOff:
 		r.report.setFalse(Resolving, ClientsFailing, "the replicas respond, but their clients get no responses: %s", r.state.Unanswered)
-	case r.report.Condition(Resolving).Reason == ClientsFailing:
+	case r.state.UnusableUpstreams != "" && r.wish.Gate != GateOff:
+		r.report.setFalse(Resolving, UpstreamUnusable,
+			"the zones resolve, but not at every upstream: %s. Repair it, or correct spec.rules[].upstreams", r.state.UnusableUpstreams)
+	case r.report.FailedInPod():
 		r.report.setTrue(Resolving, "Resolving", "clients get responses again")
 	}
 }
 
-// clientTrial returns a CoreDNS configuration that forwards all queries to one address, over UDP like clients, although we
-// query it over TCP.
+// clientTrial returns a CoreDNS configuration that forwards all queries to one address.
 func (r *rollout) clientTrial(addr netip.Addr) trial {
-	return trial{Domain: domainOf(r.dns), Forwarded: &questions(r.wish)[0], Candidate: dialect.Candidate{
-		Corefile: fmt.Appendf(
-			nil, ".:%d {\n    errors\n    forward . %s {\n        prefer_udp\n        max_fails 0\n    }\n}\n",
-			dnsPort(r.dns.Cluster.Site), addr,
-		),
-		Process: corefile.Process{Path: r.dns.Cluster.Process.Path},
+	return trial{Domain: domainOf(r.dns), Forwarded: r.questions(), Candidate: dialect.Candidate{
+		Corefile: r.forwardingBlock(".", addr),
+		Process:  corefile.Process{Path: r.dns.Cluster.Process.Path},
 	}}
+}
+
+// forwardingBlock returns a server block that forwards a zone over UDP like clients, although we query it over TCP.
+func (r *rollout) forwardingBlock(zone string, to fmt.Stringer) []byte {
+	const block = "%s:%d {\n    errors\n    forward . %s {\n        prefer_udp\n        max_fails 0\n    }\n}\n"
+	return fmt.Appendf(nil, block, zone, dnsPort(r.dns.Cluster.Site), to)
 }
 
 // clientProblem returns which names a client cannot resolve at the address, or "".

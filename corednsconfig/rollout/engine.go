@@ -60,11 +60,12 @@ func New(opts Options) (*Engine, error) {
 
 // rollout is one call for one cluster.
 type rollout struct {
-	opts     Options
-	cluster  *access
-	platform string // ID of the management cluster, see Options.Platform
-	wish     Wish
-	report   Report
+	opts      Options
+	cluster   *access
+	platform  string // ID of the management cluster, see Options.Platform
+	wish      Wish
+	keptZones []string // the zones in wish that are only there because of Wish.Beside
+	report    Report
 
 	dns        *dialect.Dialect   // the last known configuration
 	configMaps []corev1.ConfigMap // mounted by its pods
@@ -100,7 +101,11 @@ func (e *Engine) withCluster(ctx context.Context, c Cluster, w Wish, do func(*ro
 		return r.report, err
 	}
 	if err = r.inspect(ctx); err == nil {
+		r.keepExistingZones()
 		err = do(r)
+		for _, f := range r.state.Wish {
+			r.report.Forwarded = append(r.report.Forwarded, f.Zones...)
+		}
 	}
 	if errors.Is(err, errReported) {
 		err = nil
@@ -111,9 +116,6 @@ func (e *Engine) withCluster(ctx context.Context, c Cluster, w Wish, do func(*ro
 // Plan returns what Apply would write, after the static check. It changes nothing.
 func (e *Engine) Plan(ctx context.Context, c Cluster, w Wish) (p Plan, err error) {
 	p.Report, err = e.withCluster(ctx, c, w, func(r *rollout) error {
-		if w.Beside {
-			r.wish.Forwards = mergeForwards(r.state.Wish, w.Forwards)
-		}
 		if err := r.plan(); err != nil {
 			return err
 		}
@@ -139,6 +141,16 @@ func (r *rollout) unknownZones() (warnings []string) {
 		}
 	}
 	return warnings
+}
+
+// keepExistingZones implements Wish.Beside.
+func (r *rollout) keepExistingZones() {
+	if !r.wish.Beside {
+		return
+	}
+	specified := zonesOf(r.wish.Forwards)
+	r.keptZones = slices.DeleteFunc(zonesOf(r.state.Wish), func(zone string) bool { return slices.Contains(specified, zone) })
+	r.wish.Forwards = mergeForwards(r.state.Wish, r.wish.Forwards)
 }
 
 // mergeForwards adds forwarding rules to the existing ones, and replaces those for the same zones.

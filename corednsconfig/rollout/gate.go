@@ -3,6 +3,7 @@ package rollout
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"regexp"
 	"strings"
@@ -38,13 +39,13 @@ type trial struct {
 	dialect.Candidate
 	Edits     []dialect.Edit // compared with the cluster
 	Domain    string         // of the cluster's own names
-	Forwarded *question      // nil: no query
+	Forwarded []question
 }
 
 type trialResult struct {
 	Loaded bool
 	Output string // the log of a CoreDNS that did not load it
-	// Results of the queries for a cluster name, a missing name, and a forwarded zone.
+	// Results of the queries for a cluster name, a missing name, and the forwarded zones.
 	Cluster, Negative, Forwarded probe
 }
 
@@ -95,7 +96,8 @@ func (r *rollout) loadGate(ctx context.Context) (tested bool, err error) {
 			Domain:    domainOf(r.dns),
 			Candidate: dialect.Candidate{Corefile: current.Corefile, Process: current.Process, Site: current.Site},
 		}
-		after := trial{Domain: domainOf(r.dns), Candidate: *candidate, Edits: r.change.Edits, Forwarded: &questions(r.wish)[0]}
+		queries, proven := r.gateQuestions()
+		after := trial{Domain: domainOf(r.dns), Candidate: *candidate, Edits: r.change.Edits, Forwarded: queries}
 		var reasons []string
 		sameProgram := len(current.Template.InitContainers) == 0 // they could write files, and the trial pod has none
 		gates := []gate{{"a pod in the cluster", 2, sameProgram, r.tryInPod}}
@@ -113,7 +115,7 @@ func (r *rollout) loadGate(ctx context.Context) (tested bool, err error) {
 			resultAfter.Output = corefile.PlacesOf(before.Corefile, after.Corefile).Text(resultAfter.Output)
 			verdict, text := inconclusive, fmt.Sprint(err)
 			if err == nil {
-				verdict, text = compareTrials(resultBefore, resultAfter, sameForwards(r.state.Good, r.wish.Forwards), g.sameProgram)
+				verdict, text = compareTrials(resultBefore, resultAfter, proven, g.sameProgram)
 			}
 			r.cluster.log.Info("load gate", "gate", g.name, "verdict", string(verdict), "because", text)
 			switch verdict {
@@ -166,10 +168,24 @@ func examineTrial(ctx context.Context, t trial, dial dialer, ended func(context.
 		return f // it runs, but does not respond at the port of cluster DNS
 	}
 	f.Negative, _ = query(ctx, dial, noSuchService(t.Domain))
-	if t.Forwarded == nil {
-		f.Forwarded.OK = true
-		return f
-	}
-	f.Forwarded, _ = query(ctx, dial, *t.Forwarded)
+	f.Forwarded = queryAll(ctx, dial, t.Forwarded)
 	return f
+}
+
+// queryAll returns the result of the first query that fails.
+func queryAll(ctx context.Context, dial dialer, all []question) probe {
+	var queries errgroup.Group
+	queries.SetLimit(maxParallelQuestions)
+	for _, q := range all {
+		queries.Go(func() error {
+			if result, _ := query(ctx, dial, q); !result.OK {
+				return errors.New(result.Why)
+			}
+			return nil
+		})
+	}
+	if err := queries.Wait(); err != nil {
+		return probe{Why: err.Error()}
+	}
+	return probe{OK: true}
 }

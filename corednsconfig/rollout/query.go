@@ -14,6 +14,7 @@ import (
 )
 
 type question struct {
+	Zone    string // the forwarded zone that contains Name, if any
 	Name    string
 	Type    uint16
 	Accept  func(*dns.Msg) bool
@@ -40,24 +41,11 @@ func noSuchService(domain string) question {
 	}}
 }
 
-// forwarded returns a query for an existing name, which may have no records of this type.
-func forwarded(name string, rrtype uint16) question {
-	return question{Name: name, Type: rrtype, Timeout: upstreamTimeout, Accept: func(m *dns.Msg) bool { return m.Rcode == dns.RcodeSuccess }}
-}
-
-// questions returns the queries for the forwarded zones: for the names in Probe, or else for each zone's own name.
-func questions(w Wish) []question {
-	var all []question
-	for _, name := range w.Probe {
-		all = append(all, forwarded(dns.CanonicalName(name), dns.TypeA))
-	}
-	if len(all) > 0 {
-		return all
-	}
-	for _, z := range zonesOf(w.Forwards) {
-		all = append(all, forwarded(z, dns.TypeSOA))
-	}
-	return all
+// forwarded returns a query for an existing name in a zone. The name may have no records of this type.
+func forwarded(zone, name string, rrtype uint16) question {
+	return question{Zone: zone, Name: name, Type: rrtype, Timeout: upstreamTimeout, Accept: func(m *dns.Msg) bool {
+		return m.Rcode == dns.RcodeSuccess
+	}}
 }
 
 // probe is the result of a query. It is neither OK nor has a reason if the query could not be sent.

@@ -32,10 +32,10 @@ type Cluster struct {
 type Wish struct {
 	// Forwards are the forwarded zones and their upstreams. If there are none, everything that we wrote is removed.
 	Forwards []corefile.Forward
-	// Beside keeps zones that are already forwarded, as if each Wish were a DNSForwarding. Only Plan uses it.
+	// Beside keeps zones that are already forwarded, as if each Wish were a DNSForwarding. They are not queried.
 	Beside bool
 	// Probe are existing names in the forwarded zones, for example the owner of the base domain's SOA record. They must be
-	// answered, with records or NODATA, before Resolving is true. Empty: the names of the zones are queried.
+	// answered, with records or NODATA, before Resolving is true. For a zone without one, its own name is queried.
 	Probe []string
 	// Gate specifies whether a load test is required.
 	Gate GateMode
@@ -123,6 +123,8 @@ type Report struct {
 	Dialect string
 	// Conditions contains all types above, in that order, without times and generation.
 	Conditions []metav1.Condition
+	// Forwarded are the zones that were last written to the cluster, as they were in the Wish.
+	Forwarded []string
 	// Hash that each replica should report for its configuration, "sha512:…"; empty: unknown.
 	Hash string
 	// Replicas is the number of DNS pods, and LoadedReplicas of those that have loaded the desired configuration.

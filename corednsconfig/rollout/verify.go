@@ -48,7 +48,7 @@ func (r *rollout) verify(ctx context.Context, old *dialect.Dialect, names health
 			return r.rollBack(ctx, v.Health, why)
 		case result == stopWaiting:
 			return r.reportResolving(ctx, seen)
-		case undecided && resolve(ctx, r.cluster, seen, questions(r.wish)).complete():
+		case undecided && resolve(ctx, r.cluster, seen, r.questions()).complete():
 			v.LoadedAt = seen.At
 			return r.finish(ctx, v, seen)
 		}

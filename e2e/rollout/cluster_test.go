@@ -139,7 +139,7 @@ func startUpstream(t *testing.T, addr netip.AddrPort, addresses map[string]strin
 			}
 		}
 		switch {
-		case len(reply.Answer) > 0:
+		case len(reply.Answer) > 0, name == secondZone+".":
 		case name == baseDomain+".":
 			reply.Answer = append(reply.Answer, soa)
 		default:

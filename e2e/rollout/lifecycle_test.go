@@ -104,9 +104,12 @@ func (l *localCluster) survivesRestart(t *testing.T) {
 	}
 }
 
+// secondZone exists in the upstream, and has no records.
+const secondZone = "second.example"
+
 func (l *localCluster) resumesRollout(t *testing.T) {
 	w := l.desired()
-	w.Forwards[0].Zones = append(w.Forwards[0].Zones, "second.example")
+	w.Forwards[0].Zones = append(w.Forwards[0].Zones, secondZone)
 	ctx, stop := context.WithCancel(t.Context())
 	e := l.engine(t, rollout.Options{Notify: onWritten(stop)})
 	if r, err := e.Apply(ctx, l.cluster(), w); !errors.Is(err, context.Canceled) {

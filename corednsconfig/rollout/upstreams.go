@@ -1,0 +1,83 @@
+package rollout
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"net/netip"
+	"slices"
+
+	"golang.org/x/sync/errgroup"
+)
+
+// CoreDNS only queries a rule's second upstream while the first one fails, so the replicas' answers say nothing about it. After a change,
+// a CoreDNS in a pod therefore forwards the zones to each upstream alone.
+
+// UpstreamUnusable is the reason of the condition Resolving if the zones resolve, but not at every upstream. Only Apply repeats the test.
+const UpstreamUnusable = "UpstreamUnusable"
+
+// maxUpstreamTrials is how many of these pods run in a cluster at the same time.
+const maxUpstreamTrials = 4
+
+// upstreamProblems returns a message for each upstream that does not answer one of its zones.
+func (r *rollout) upstreamProblems(ctx context.Context) string {
+	if len(r.dns.Cluster.Addresses) == 0 {
+		return ""
+	}
+	queries := r.questionsByUpstream()
+	upstreams := slices.SortedFunc(maps.Keys(queries), netip.AddrPort.Compare)
+	problems := make([]string, len(upstreams))
+	var trials errgroup.Group
+	trials.SetLimit(maxUpstreamTrials)
+	for i, upstream := range upstreams {
+		trials.Go(func() error {
+			problems[i] = r.upstreamProblem(ctx, upstream, queries[upstream])
+			return nil
+		})
+	}
+	_ = trials.Wait()
+	return joinProblems(problems)
+}
+
+// questionsByUpstream omits rules with a single upstream, which the replicas have already queried.
+func (r *rollout) questionsByUpstream() map[netip.AddrPort][]question {
+	queries := map[netip.AddrPort][]question{}
+	for _, q := range r.questions() {
+		upstreams := upstreamsOf(r.wish.Forwards, q.Zone)
+		if len(upstreams) == 1 {
+			continue
+		}
+		for _, upstream := range upstreams {
+			queries[upstream] = append(queries[upstream], q)
+		}
+	}
+	return queries
+}
+
+func (r *rollout) upstreamProblem(ctx context.Context, upstream netip.AddrPort, queries []question) string {
+	ctx, cancel := context.WithTimeout(ctx, r.opts.Trial)
+	defer cancel()
+	result, err := r.tryInPod(ctx, r.upstreamTrial(upstream, queries))
+	if err != nil || !result.Cluster.OK {
+		r.cluster.log.Info("an upstream was not checked", "upstream", upstream, "err", err, "because", result.Cluster.Why)
+		return ""
+	}
+	if result.Forwarded.OK {
+		return ""
+	}
+	return fmt.Sprintf("upstream %s: %s", upstream, result.Forwarded.Why)
+}
+
+// upstreamTrial returns a configuration that forwards the queries to one upstream, and all others to the cluster's DNS.
+func (r *rollout) upstreamTrial(upstream netip.AddrPort, queries []question) trial {
+	t := r.clientTrial(r.dns.Cluster.Addresses[0])
+	t.Forwarded = queries
+	var zones []string
+	for _, q := range queries {
+		if !slices.Contains(zones, q.Zone) {
+			zones = append(zones, q.Zone)
+			t.Corefile = append(t.Corefile, r.forwardingBlock(q.Zone, upstream)...)
+		}
+	}
+	return t
+}
