@@ -104,13 +104,21 @@ func (c *Controller) decide(now time.Time) map[request]*job {
 		fwd.updateMembers(c.clusters, now)
 		fwd.resolveConflicts(oldestFirst[:i])
 		before := fwd.stage
-		fwd.startNext(c.clusters)
+		for _, id := range fwd.startNext(c.clusters) {
+			c.forgetUnknownZones(id)
+		}
 		if fwd.stage == v1alpha1.StageHalted && before != v1alpha1.StageHalted {
 			c.opts.Events.emit(
 				fwd.object,
 				rollout.Event{Reason: halted, Message: "the roll-out of revision " + fwd.newest.Name + " is halted: " + fwd.rolledBack()},
 				"",
 			)
+		}
+	}
+	for _, fwd := range oldestFirst {
+		c.startNextRemovals(fwd, now)
+		if fwd.deleting() && !fwd.mayRemove(now) {
+			c.triggerReconcile() // until renameGrace has passed
 		}
 	}
 	c.markOrphans(now)
@@ -122,7 +130,13 @@ func (c *Controller) decide(now time.Time) map[request]*job {
 			jobs[request{cluster: id}] = j
 		}
 	}
-	c.install(oldestFirst, jobs)
+	c.install(oldestFirst, jobs, now)
+	for _, fwd := range oldestFirst {
+		fwd.rememberSpec(c.clusters)
+		if why := fwd.kept(); why != "" {
+			c.opts.Events.emit(fwd.object, rollout.Event{Reason: noMatch, Message: why}, "")
+		}
+	}
 	c.opts.Metrics.update(c)
 	return jobs
 }
@@ -169,7 +183,8 @@ func (c *Controller) markOrphans(now time.Time) {
 			s := c.clusters[id]
 			stuck := s == nil || !s.present || s.Config == nil ||
 				c.retries.NumRequeues(request{id, false})+c.retries.NumRequeues(request{id, true}) > 0
-			if rec.LeavingSince == nil || !stuck || now.Sub(rec.LeavingSince.Time) < timeout {
+			isWaiting := awaitsRemoval(rec) && s.isUsable() && !meta.IsStatusConditionFalse(rec.Conditions, v1alpha1.Reachable)
+			if rec.LeavingSince == nil || isWaiting || !stuck || now.Sub(rec.LeavingSince.Time) < timeout {
 				continue
 			}
 			if rec.State != v1alpha1.StateOrphaned {
@@ -201,25 +216,33 @@ func (s *clusterState) job(oldestFirst []*forwarding) *job {
 	j := &job{cluster: s.Cluster, revisions: map[string]string{}, toPlan: map[string]plannedWish{}, stable: true}
 	var contributions []contribution
 	var contributors []*forwarding
+	var inactive []string // contributors whose state does not follow the results
+	keepUnknown := false
 	for _, fwd := range oldestFirst {
 		rec := fwd.clusters[s.ID]
 		switch {
 		case rec == nil || rec.Revision == "":
-		case rec.LeavingSince != nil:
+		case rec.LeavingSince != nil && !awaitsRemoval(rec):
 			j.withdrawn = append(j.withdrawn, fwd.name())
 		default:
-			contributions = append(contributions, fwd.contribution(fwd.revisions[rec.Revision]))
+			contributions = append(contributions, fwd.assigned(rec))
 			contributors = append(contributors, fwd)
 			j.revisions[fwd.name()] = rec.Revision
-			j.stable = j.stable && (rec.State == v1alpha1.StateReady || rec.State == v1alpha1.StateUnresolved)
-			j.justStarted = j.justStarted || rec.State == v1alpha1.StateUnderWay || rec.State == v1alpha1.StatePending &&
-				rec.Revision == fwd.newest.Name
+			keepUnknown = keepUnknown || keepsUnknownZones(rec)
 			if j.domain == "" {
 				j.domain = baseDomain(fwd.object, fwd.revisions[rec.Revision], s.Cluster)
 			}
+			if awaitsRemoval(rec) || fwd.lostZone(rec) {
+				inactive = append(inactive, fwd.name())
+				continue
+			}
+			isReverted := rec.State == v1alpha1.StatePending && rec.Revision == fwd.newest.Name
+			j.stable = j.stable && (rec.State == v1alpha1.StateReady || rec.State == v1alpha1.StateUnresolved)
+			j.justStarted = j.justStarted || rec.State == v1alpha1.StateUnderWay || isReverted
 		}
 	}
 	j.wish = wish(contributions)
+	j.wish.Beside = keepUnknown && len(j.withdrawn) == 0
 	j.wishDigest = digest(j.wish)
 	planned := map[string]string{}
 	for _, fwd := range oldestFirst { // plan the newest rules if they are not in the cluster
@@ -235,13 +258,14 @@ func (s *clusterState) job(oldestFirst []*forwarding) *job {
 			withNewest = append(withNewest, newest)
 		}
 		w := wish(withNewest)
+		w.Beside = fwd.planning() && rec.Revision == "" && keepsUnknownZones(rec) // the diff shows what mode Apply would write
 		planned[fwd.name()] = digest(w)
 		j.toPlan[fwd.name()] = plannedWish{w, planned[fwd.name()], fwd.newest.Name}
 	}
 	if len(j.revisions)+len(j.withdrawn)+len(j.toPlan) == 0 {
 		return nil
 	}
-	j.digest = digest([]any{j.wishDigest, j.withdrawn, planned})
+	j.digest = digest([]any{j.wishDigest, j.revisions, inactive, j.withdrawn, planned})
 	return j
 }
 

@@ -78,6 +78,37 @@ func zones(w rollout.Wish) []string {
 	return out
 }
 
+func zoneOfRule(rule string) string {
+	name, _, _ := strings.Cut(rule, ">")
+	return name
+}
+
+// merged returns the rules that a cluster has after Apply.
+func merged(has []string, wish rollout.Wish) []string {
+	rules := zones(wish)
+	for _, old := range has {
+		if wish.Beside && !slices.ContainsFunc(rules, func(rule string) bool { return zoneOfRule(rule) == zoneOfRule(old) }) {
+			rules = append(rules, old)
+		}
+	}
+	return rules
+}
+
+func (w *fixture) resolves(wish rollout.Wish) bool {
+	return w.served == nil || !slices.ContainsFunc(zones(wish), func(rule string) bool { return !slices.Contains(w.served, rule) })
+}
+
+func (w *fixture) forwarded(c rollout.Cluster) (names []string) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if s := w.clusters[c.Name]; s != nil {
+		for _, rule := range s.has {
+			names = append(names, zoneOfRule(rule))
+		}
+	}
+	return names
+}
+
 func report(statuses string, reason string) rollout.Report {
 	r := rollout.Report{Dialect: "corefile", Replicas: 2, LoadedReplicas: 2, RTT: 1500 * time.Microsecond}
 	for i, c := range []string{"Detected", "Supported", "Validated", "Applied", "Loaded", "Resolving", "Conflict", "Degraded"} {
@@ -113,7 +144,8 @@ func (w *fixture) Plan(ctx context.Context, c rollout.Cluster, wish rollout.Wish
 		return rollout.Plan{Report: report("++-?????", "Corefile:3: syntax")}, nil
 	}
 	p := rollout.Plan{Report: report("+++-??--", "")}
-	if !slices.Equal(has, zones(wish)) {
+	p.Forwarded = w.forwarded(c)
+	if !slices.Equal(has, merged(has, wish)) {
 		p.Drifted, p.Diff = true, "-"+strings.Join(has, " ")+"\n+"+strings.Join(zones(wish), " ")+"\n"
 	}
 	return p, nil
@@ -121,13 +153,19 @@ func (w *fixture) Plan(ctx context.Context, c rollout.Cluster, wish rollout.Wish
 
 // Check implements controller.Engine.
 func (w *fixture) Check(ctx context.Context, c rollout.Cluster, wish rollout.Wish) (rollout.Report, error) {
+	r, err := w.checkRules(ctx, c, wish)
+	r.Forwarded = w.forwarded(c)
+	return r, err
+}
+
+func (w *fixture) checkRules(ctx context.Context, c rollout.Cluster, wish rollout.Wish) (rollout.Report, error) {
 	s, endCall, err := w.beginCall(ctx, "check", c)
 	if err != nil {
 		return rollout.Report{}, err
 	}
 	defer endCall()
 	behavior, has := w.snapshot(s)
-	if !slices.Equal(has, zones(wish)) {
+	if !slices.Equal(has, merged(has, wish)) {
 		r := report("+++-??--", "not written")
 		r.Drifted = true
 		if behavior == "rollback" {
@@ -135,7 +173,7 @@ func (w *fixture) Check(ctx context.Context, c rollout.Cluster, wish rollout.Wis
 		}
 		return r, nil
 	}
-	if behavior == "unresolved" {
+	if behavior == "unresolved" || !w.resolves(wish) {
 		return report("+++++---", "upstreams do not answer"), nil
 	}
 	if s.clientsFailed.Load() {
@@ -159,6 +197,12 @@ func warned(r rollout.Report, behavior string) rollout.Report {
 
 // Apply implements controller.Engine.
 func (w *fixture) Apply(ctx context.Context, c rollout.Cluster, wish rollout.Wish) (rollout.Report, error) {
+	r, err := w.applyRules(ctx, c, wish)
+	r.Forwarded = w.forwarded(c)
+	return r, err
+}
+
+func (w *fixture) applyRules(ctx context.Context, c rollout.Cluster, wish rollout.Wish) (rollout.Report, error) {
 	s, endCall, err := w.beginCall(ctx, "apply", c)
 	if err != nil {
 		return rollout.Report{}, err
@@ -180,10 +224,10 @@ func (w *fixture) Apply(ctx context.Context, c rollout.Cluster, wish rollout.Wis
 		return report("+++-??+-", "eks"), nil
 	}
 	w.mu.Lock()
-	changed := !slices.Equal(s.has, zones(wish))
-	s.has = zones(wish)
+	changed := !slices.Equal(s.has, merged(s.has, wish))
+	s.has = merged(s.has, wish)
 	w.mu.Unlock()
-	if behavior == "unresolved" {
+	if behavior == "unresolved" || !w.resolves(wish) {
 		return report("+++++---", "upstreams do not answer"), nil
 	}
 	if s.clientsFailed.Store(behavior == "clients fail"); s.clientsFailed.Load() {

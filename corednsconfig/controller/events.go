@@ -38,7 +38,7 @@ func (e *Events) emit(f *v1alpha1.DNSForwarding, event rollout.Event, cluster st
 		return
 	}
 	kind, note := corev1.EventTypeNormal, event.Message
-	if event.Reason.Warning() || slices.Contains([]rollout.EventReason{halted, orphaned, installFailed, recordsLeft}, event.Reason) {
+	if event.Reason.Warning() || slices.Contains([]rollout.EventReason{halted, orphaned, noMatch, installFailed, recordsLeft}, event.Reason) {
 		kind = corev1.EventTypeWarning
 	}
 	if cluster != "" {

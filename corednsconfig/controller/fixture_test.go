@@ -38,7 +38,8 @@ type fixture struct {
 	stop     func()        // stops the controller
 	ctrl     *controller.Controller
 	recorder *recorder
-	helm     *helm // nil: external-dns is not managed
+	helm     *helm    // nil: external-dns is not managed
+	served   []string // the rules whose upstream answers the zone; nil: all
 
 	mu       sync.Mutex
 	clusters map[string]*spoke

@@ -34,6 +34,11 @@ type forwarding struct {
 	stage           v1alpha1.Stage
 	desiredInstalls map[string]desiredInstall    // for external-dns, by cluster
 	written         v1alpha1.DNSForwardingStatus // the last written status
+
+	previous                    *v1alpha1.DNSForwardingSpec // the spec at the last decision; nil: it was edited before this process started
+	unmatched                   []unmatched                 // in spec.clusterSelector
+	deletionSeen                time.Time
+	ruleRemoval, installRemoval removal
 }
 
 // clusterState is a cluster and what this process has done in it.
@@ -56,6 +61,9 @@ func newForwarding(f *v1alpha1.DNSForwarding) *forwarding {
 	fwd := &forwarding{
 		revisions: map[string]v1alpha1.Revision{}, clusters: map[string]*v1alpha1.ClusterStatus{}, stage: f.Status.Stage,
 		written: f.Status,
+	}
+	if f.Status.ObservedGeneration == f.Generation {
+		fwd.previous = &f.Spec
 	}
 	for _, r := range f.Status.Revisions {
 		fwd.revisions[r.Name] = r
@@ -103,6 +111,13 @@ func (fwd *forwarding) contribution(r v1alpha1.Revision) contribution {
 	return contribution{revision: r, probes: fwd.object.Spec.Probes, gate: fwd.object.Spec.Rollout.LoadGate}
 }
 
+// assigned returns the contribution with the revision of a cluster.
+func (fwd *forwarding) assigned(rec *v1alpha1.ClusterStatus) contribution {
+	c := fwd.contribution(fwd.revisions[rec.Revision])
+	c.isLeaving = rec.LeavingSince != nil
+	return c
+}
+
 // records returns the statuses of all clusters, sorted by name.
 func (fwd *forwarding) records() []*v1alpha1.ClusterStatus {
 	return slices.SortedFunc(maps.Values(fwd.clusters), func(x, y *v1alpha1.ClusterStatus) int { return strings.Compare(x.Name, y.Name) })
@@ -121,8 +136,12 @@ func (fwd *forwarding) selectsFrom(source v1alpha1.Source) bool {
 	return s == nil || len(s.Sources) == 0 || slices.Contains(s.Sources, source)
 }
 
-// updateMembers adds statuses for newly selected clusters, and starts the removal from those that are no longer selected.
+// updateMembers adds statuses for newly selected clusters, and marks those that are no longer selected as leaving.
 func (fwd *forwarding) updateMembers(clusters map[string]*clusterState, now time.Time) {
+	if fwd.deleting() && fwd.deletionSeen.IsZero() {
+		fwd.deletionSeen = now
+	}
+	fwd.keepDeselected(clusters)
 	for id, s := range clusters {
 		rec := fwd.clusters[id]
 		selected := s.present && fwd.selects(s.Cluster)
@@ -131,7 +150,7 @@ func (fwd *forwarding) updateMembers(clusters map[string]*clusterState, now time
 			delete(s.planDigests, fwd.name()) // the plan was part of the old status
 		} else if rec != nil && selected && rec.LeavingSince != nil {
 			rec.LeavingSince, rec.State = nil, v1alpha1.StateUnderWay
-			if rec.Revision == "" { // only external-dns was still installed
+			if rec.Revision != fwd.newest.Name {
 				rec.State = v1alpha1.StatePending
 				delete(s.planDigests, fwd.name())
 			}
@@ -141,19 +160,21 @@ func (fwd *forwarding) updateMembers(clusters map[string]*clusterState, now time
 	}
 	for id, rec := range fwd.clusters {
 		s := clusters[id]
-		frozen := !fwd.deleting() && (fwd.problem != "" || s != nil && s.uncertain)
-		if rec.LeavingSince != nil || frozen || s != nil && s.present && fwd.selects(s.Cluster) {
+		frozen := !fwd.deleting() && (fwd.problem != "" || (s != nil && s.uncertain))
+		selected := s.isListed() && fwd.selects(s.Cluster)
+		if !isMember(rec) || frozen || selected {
 			continue
 		}
 		if rec.Revision == "" && rec.ExternalDNS == nil {
 			delete(fwd.clusters, id)
 			continue
 		}
-		rec.LeavingSince, rec.State, rec.Diff = &metav1.Time{Time: now}, v1alpha1.StateLeaving, ""
+		rec.LeavingSince, rec.State, rec.Diff = &metav1.Time{Time: now}, v1alpha1.StatePending, ""
 	}
 }
 
-// resolveConflicts removes our rules from clusters in which an older DNSForwarding has one of our zones.
+// resolveConflicts stops the rollout in clusters in which an older DNSForwarding has one of our zones. They keep our earlier rules,
+// except for the zones that the older one has written.
 func (fwd *forwarding) resolveConflicts(olderOnes []*forwarding) {
 	for id, rec := range fwd.clusters {
 		if rec.LeavingSince != nil {
@@ -168,6 +189,7 @@ func (fwd *forwarding) resolveConflicts(olderOnes []*forwarding) {
 		zone, by := conflictingZone(fwd.newest, selecting)
 		if zone == "" {
 			if fwd.lostZone(rec) {
+				fwd.forgetUnusedRevision(rec, olderOnes)
 				meta.RemoveStatusCondition(&rec.Conditions, rollout.Conflict)
 				rec.State = v1alpha1.StatePending
 			}
@@ -176,11 +198,21 @@ func (fwd *forwarding) resolveConflicts(olderOnes []*forwarding) {
 		rec.State, rec.Diff = v1alpha1.StateRefused, ""
 		fwd.set(rec, rollout.Conflict, metav1.ConditionTrue, zoneTaken,
 			"zone "+zone+" is forwarded by DNSForwarding "+by+", which is older. Specify the zone in only one of the two")
-		for _, older := range selecting {
-			if older.name() == by && older.clusters[id].Revision == older.newest.Name {
-				rec.Revision = "" // the cluster has the older one's rules, so ours can be removed
-			}
+	}
+}
+
+// forgetUnusedRevision is called at the end of a conflict. If leaving DNSForwardings have replaced all our zones in the cluster, our
+// rules return with a rollout, and not in all clusters at once.
+func (fwd *forwarding) forgetUnusedRevision(rec *v1alpha1.ClusterStatus, olderOnes []*forwarding) {
+	used := zonesOf(fwd.revisions[rec.Revision])
+	for _, older := range olderOnes {
+		if theirs := older.clusters[rec.Name]; theirs != nil && awaitsRemoval(theirs) {
+			replaced := zonesOf(older.revisions[theirs.Revision])
+			used = slices.DeleteFunc(used, func(zone string) bool { return slices.Contains(replaced, zone) })
 		}
+	}
+	if len(used) == 0 {
+		rec.Revision = ""
 	}
 }
 
@@ -198,18 +230,18 @@ func (fwd *forwarding) set(rec *v1alpha1.ClusterStatus, condition string, status
 	})
 }
 
-// startNext starts the rollout in the next clusters.
-func (fwd *forwarding) startNext(clusters map[string]*clusterState) {
+// startNext starts the rollout in the next clusters. It returns those in which earlier rules are replaced.
+func (fwd *forwarding) startNext(clusters map[string]*clusterState) (replaced []string) {
 	switch {
 	case fwd.deleting():
 		fwd.stage = v1alpha1.StageRemoving
-		return
+		return nil
 	case fwd.problem != "":
 		fwd.stage = v1alpha1.StageRefused
-		return
+		return nil
 	case fwd.planning():
 		fwd.stage = v1alpha1.StagePlan
-		return
+		return nil
 	}
 	for _, rec := range fwd.clusters {
 		if rec.State == v1alpha1.StatePlanned { // from mode Plan
@@ -223,14 +255,21 @@ func (fwd *forwarding) startNext(clusters map[string]*clusterState) {
 	}
 	stage, next := Next(outcomes, fwd.steps(members, clusters))
 	fwd.stage = stage
+	if stage == v1alpha1.StageDone && fwd.kept() != "" {
+		fwd.stage = v1alpha1.StageRefused
+	}
 	// Clusters of a lower rank go first, so the others wait until these have been checked.
 	if unknown := slices.IndexFunc(members, func(id string) bool { return fwd.awaitsCheck(fwd.clusters[id], clusters[id]) }); unknown >= 0 {
 		next = slices.DeleteFunc(next, func(i int) bool { return fwd.rank(members[i], clusters) > fwd.rank(members[unknown], clusters) })
 	}
 	for _, i := range next {
 		rec := fwd.clusters[members[i]]
+		if rec.Revision != "" {
+			replaced = append(replaced, rec.Name)
+		}
 		rec.Revision, rec.State, rec.Diff, rec.RolledBack = fwd.newest.Name, v1alpha1.StateUnderWay, "", ""
 	}
+	return replaced
 }
 
 // steps returns the steps of a rollout to members. The management cluster is changed alone: corednsconfig needs its DNS to roll back
@@ -241,15 +280,24 @@ func (fwd *forwarding) steps(members []string, clusters map[string]*clusterState
 	return Steps{Canary: int(r.Canary), Percent: int(r.Percent), LastAlone: lastAlone}
 }
 
-// members returns the selected clusters in the order of the rollout: clusters with CanaryLabel first, the management
-// cluster last.
+// members returns the selected clusters in the order of the rollout.
 func (fwd *forwarding) members(clusters map[string]*clusterState) []string {
 	var ids []string
 	for id, rec := range fwd.clusters {
-		if rec.LeavingSince == nil {
+		if isMember(rec) {
 			ids = append(ids, id)
 		}
 	}
+	return fwd.inRolloutOrder(ids, clusters)
+}
+
+// isMember reports whether a cluster is neither leaving nor kept.
+func isMember(rec *v1alpha1.ClusterStatus) bool {
+	return rec.LeavingSince == nil && keptBy(rec, byClusterSelector) == ""
+}
+
+// inRolloutOrder sorts clusters: those with CanaryLabel first, the management cluster last.
+func (fwd *forwarding) inRolloutOrder(ids []string, clusters map[string]*clusterState) []string {
 	slices.SortFunc(ids, func(a, c string) int {
 		return cmp.Or(fwd.rank(a, clusters)-fwd.rank(c, clusters), strings.Compare(a, c))
 	})

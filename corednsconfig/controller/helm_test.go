@@ -70,7 +70,8 @@ func (h *helm) Step(ctx context.Context, c install.Cluster, w install.Wish) (ins
 		delete(h.drain, name)
 		record(install.Uninstall)
 		return install.Report{State: install.Gone, Did: install.Uninstall}, nil
-	case had != text(w):
+	case had != text(w) || h.drain[name]:
+		delete(h.drain, name)
 		h.has[name] = text(w)
 		record(install.Install)
 		return install.Report{State: install.Installing, Did: install.Install, NamespaceReady: true, Again: 10 * time.Second}, nil

@@ -45,13 +45,21 @@ type desiredInstall struct {
 	wish      install.Wish
 	digest    string
 	specified bool
-	err       error // in its values
+	err       error // in its values or selectors; then the release is kept unchanged
 }
 
 // desiredInstallOf returns what a DNSForwarding specifies for a cluster.
 func (c *Controller) desiredInstallOf(fwd *forwarding, cluster fleet.Cluster) desiredInstall {
+	if !fwd.selects(cluster) {
+		return desiredInstall{}
+	}
+	return c.specifiedInstall(fwd, cluster)
+}
+
+// specifiedInstall returns what spec.externalDNS has for a cluster, even if the cluster is not selected.
+func (c *Controller) specifiedInstall(fwd *forwarding, cluster fleet.Cluster) desiredInstall {
 	spec := fwd.object.Spec.ExternalDNS
-	if spec == nil || !fwd.selects(cluster) {
+	if spec == nil {
 		return desiredInstall{}
 	}
 	i, err := install.Choose(spec.Installs, cluster.Source, cluster.Labels)
@@ -77,7 +85,7 @@ func drainTimeoutOf(fwd *forwarding) time.Duration {
 
 // install adds the jobs for external-dns. Their rollout has the same steps as that of the forwarding rules, and is
 // independent of it.
-func (c *Controller) install(oldestFirst []*forwarding, jobs map[request]*job) {
+func (c *Controller) install(oldestFirst []*forwarding, jobs map[request]*job, now time.Time) {
 	if c.opts.Installer == nil {
 		return
 	}
@@ -88,10 +96,15 @@ func (c *Controller) install(oldestFirst []*forwarding, jobs map[request]*job) {
 				fwd.desiredInstalls[id] = c.desiredInstallOf(fwd, s.Cluster)
 			}
 		}
+		fwd.keepInstalls(c.clusters)
+	}
+	for _, fwd := range oldestFirst {
+		c.handOverInstalls(fwd, oldestFirst)
 	}
 	holders := c.holders(oldestFirst)
 	for _, fwd := range oldestFirst {
 		c.startNextInstalls(fwd, holders)
+		c.startNextUninstalls(fwd, now)
 	}
 	for id, fwd := range holders {
 		if j := fwd.installJob(c.clusters[id]); j != nil {
@@ -121,7 +134,7 @@ func (c *Controller) holders(oldestFirst []*forwarding) map[string]*forwarding {
 	return out
 }
 
-// startNextInstalls starts the installation in the next clusters, and the removal where it is no longer specified.
+// startNextInstalls starts the installation in the next clusters. A release with another name or namespace is removed first.
 func (c *Controller) startNextInstalls(fwd *forwarding, holders map[string]*forwarding) {
 	members := slices.DeleteFunc(fwd.members(c.clusters), func(id string) bool { return !fwd.desiredInstalls[id].specified })
 	var outcomes []Outcome
@@ -129,17 +142,22 @@ func (c *Controller) startNextInstalls(fwd *forwarding, holders map[string]*forw
 		outcomes = append(outcomes, c.installOutcome(fwd, id, holders[id]))
 	}
 	for id, rec := range fwd.clusters {
-		if h := fwd.desiredInstalls[id]; !h.specified || rec.ExternalDNS != nil && h.err == nil && !samePlace(rec.ExternalDNS, h.wish) {
-			c.withdrawInstall(fwd, rec)
+		if rec.ExternalDNS == nil && rec.LeavingSince == nil && !fwd.desiredInstalls[id].specified {
+			fwd.forgetInstall(rec)
 		}
 	}
-	if fwd.planning() || fwd.problem != "" || fwd.deleting() {
+	if !fwd.applies() {
 		return
 	}
+	fwd.skipUnaffected(members, outcomes)
 	_, next := Next(outcomes, fwd.steps(members, c.clusters))
 	for _, i := range next {
 		id, h := members[i], fwd.desiredInstalls[members[i]]
 		rec := fwd.clusters[id]
+		if rec.ExternalDNS != nil && !samePlace(rec.ExternalDNS, h.wish) {
+			rec.ExternalDNS.Digest = ""
+			continue
+		}
 		ready := rec.ExternalDNS != nil && rec.ExternalDNS.NamespaceReady
 		rec.ExternalDNS = &v1alpha1.InstallStatus{Namespace: h.wish.Namespace, Release: h.wish.Release, Digest: h.digest, NamespaceReady: ready}
 		rec.InstallDiff = ""
@@ -147,16 +165,12 @@ func (c *Controller) startNextInstalls(fwd *forwarding, holders map[string]*forw
 	}
 }
 
-// withdrawInstall starts the removal of external-dns from a cluster. Nothing is changed in mode Plan, or while the spec or
-// the cluster's labels are unknown.
-func (c *Controller) withdrawInstall(fwd *forwarding, rec *v1alpha1.ClusterStatus) {
-	switch s := c.clusters[rec.Name]; {
-	case rec.ExternalDNS == nil && rec.LeavingSince == nil:
-		meta.RemoveStatusCondition(&rec.Conditions, v1alpha1.ExternalDNSInstalled)
-		rec.InstallDiff = ""
-	case rec.ExternalDNS == nil, fwd.planning() && !fwd.deleting(), fwd.problem != "" && !fwd.deleting(), s != nil && s.uncertain:
-	default:
-		rec.ExternalDNS.Digest = ""
+// forgetInstall removes external-dns from the status of a cluster, and a leaving cluster if it has nothing else.
+func (fwd *forwarding) forgetInstall(rec *v1alpha1.ClusterStatus) {
+	rec.ExternalDNS, rec.InstallDiff = nil, ""
+	meta.RemoveStatusCondition(&rec.Conditions, v1alpha1.ExternalDNSInstalled)
+	if rec.LeavingSince != nil && rec.Revision == "" {
+		delete(fwd.clusters, rec.Name)
 	}
 }
 
@@ -173,6 +187,9 @@ func (c *Controller) installOutcome(fwd *forwarding, id string, holder *forwardi
 		fwd.set(rec, v1alpha1.ExternalDNSInstalled, metav1.ConditionFalse, installConflict,
 			"DNSForwarding "+holder.name()+" installs external-dns in this cluster. Specify spec.externalDNS in only one of the two")
 		return Blocked
+	case keptBy(rec, byInstallSelector) != "":
+		fwd.set(rec, v1alpha1.ExternalDNSInstalled, metav1.ConditionFalse, noMatch, keptBy(rec, byInstallSelector))
+		return Blocked
 	case h.err != nil:
 		fwd.set(rec, v1alpha1.ExternalDNSInstalled, metav1.ConditionFalse, string(install.BadValues), h.err.Error())
 		return Blocked
@@ -185,8 +202,10 @@ func (c *Controller) installOutcome(fwd *forwarding, id string, holder *forwardi
 			return Good
 		}
 		return Unproven
-	case rec.ExternalDNS != nil && !samePlace(rec.ExternalDNS, h.wish), s == nil || !s.present || s.Config == nil:
+	case !s.isUsable():
 		return Blocked
+	case rec.ExternalDNS != nil && rec.ExternalDNS.Digest == "" && !samePlace(rec.ExternalDNS, h.wish):
+		return c.startedOutcome(request{cluster: id, externalDNS: true})
 	}
 	if !fwd.planning() {
 		fwd.set(
@@ -253,11 +272,7 @@ func (c *Controller) recordInstall(r request, j *job) time.Duration {
 		return c.opts.Resync
 	case install.Gone:
 		c.retries.Forget(r)
-		rec.ExternalDNS = nil
-		meta.RemoveStatusCondition(&rec.Conditions, v1alpha1.ExternalDNSInstalled)
-		if rec.LeavingSince != nil && rec.Revision == "" {
-			delete(fwd.clusters, r.cluster)
-		}
+		fwd.forgetInstall(rec)
 		return c.opts.Resync
 	case install.Failed:
 		set(metav1.ConditionFalse, string(report.Reason), report.Message)

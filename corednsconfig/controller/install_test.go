@@ -144,14 +144,15 @@ func TestUnspecifiedReleaseIsDrainedAndUninstalled(t *testing.T) {
 	for name, change := range map[string]func(*v1alpha1.DNSForwarding){
 		"no install": func(f *v1alpha1.DNSForwarding) { f.Spec.ExternalDNS = nil },
 		"selected by none": func(f *v1alpha1.DNSForwarding) {
-			f.Spec.ExternalDNS.Installs[0].ClusterSelector = selectOnly(forwarding("x"), "nobody").Spec.ClusterSelector
+			f.Spec.ExternalDNS.Installs[0].ClusterSelector = selectOnly(forwarding("x"), "other").Spec.ClusterSelector
 		},
-		"not selected":       func(f *v1alpha1.DNSForwarding) { selectOnly(f, "nobody") },
+		"not selected":       func(f *v1alpha1.DNSForwarding) { selectOnly(f, "other") },
 		"DNSForwarding gone": nil,
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				w := newInstallFixture(t, numbered(2)...)
+				w.cluster("kubeconfig/dns/other").Config = nil // it can be selected, but gets no release
 				w.start(withExternalDNS(forwarding("landscape", zone), "x"))
 				time.Sleep(15 * time.Minute)
 				w.helm.actions()

@@ -61,10 +61,12 @@ func (c *Controller) knownInstall(cluster fleet.Cluster) (desiredInstall, v1alph
 		if noted := fwd.clusters[cluster.ID]; noted != nil {
 			rec = *noted.DeepCopy()
 		}
-		if rec.ExternalDNS != nil && (rec.ExternalDNS.Digest == "" || rec.LeavingSince != nil) {
+		h := c.desiredInstallOf(fwd, cluster)
+		isKept := meta.IsStatusConditionTrue(rec.Conditions, v1alpha1.Kept)
+		if rec.ExternalDNS != nil && (rec.ExternalDNS.Digest == "" || rec.LeavingSince != nil || isKept || !h.specified) {
 			return desiredInstall{}, rec, false
 		}
-		if h := c.desiredInstallOf(fwd, cluster); h.specified {
+		if h.specified {
 			return h, rec, h.err == nil
 		}
 	}

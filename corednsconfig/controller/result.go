@@ -64,8 +64,18 @@ func (c *Controller) recordResult(r request, j *job, now time.Time) time.Duratio
 	}
 	ready, left := true, false
 	for name, revision := range j.revisions {
-		if fwd, rec := c.record(name, s.ID); rec != nil && rec.Revision == revision && rec.LeavingSince == nil && j.report != nil {
+		fwd, rec := c.record(name, s.ID)
+		if rec != nil && awaitsRemoval(rec) {
+			fwd.reachable(rec)
+		}
+		if rec != nil && rec.Revision == revision && rec.LeavingSince == nil && j.report != nil {
 			fwd.report(rec, *j.report)
+			if keepsUnknownZones(rec) {
+				fwd.setUnknownZones(rec, *j.report, j.wish)
+			}
+			if fwd.lostZone(rec) {
+				continue
+			}
 			rec.State = stateOf(*j.report)
 			ready = ready && rec.State != v1alpha1.StateUnresolved && rec.State != v1alpha1.StateRefused
 		}
@@ -73,6 +83,9 @@ func (c *Controller) recordResult(r request, j *job, now time.Time) time.Duratio
 	for name, plan := range j.plans {
 		if fwd, rec := c.record(name, s.ID); rec != nil && rec.LeavingSince == nil {
 			fwd.planned(rec, plan)
+			if rec.Revision == "" {
+				fwd.setUnknownZones(rec, plan.Report, j.toPlan[name].wish)
+			}
 			s.planDigests[name] = j.toPlan[name].digest
 		}
 	}

@@ -51,12 +51,20 @@ func zonesOf(r v1alpha1.Revision) []string {
 
 // contribution contains the rules and settings of one DNSForwarding for a cluster.
 type contribution struct {
-	revision v1alpha1.Revision
-	probes   []v1alpha1.Domain
-	gate     string
+	revision  v1alpha1.Revision
+	probes    []v1alpha1.Domain
+	gate      string
+	isLeaving bool
 }
 
-// wish merges all contributions. If several have the same zone, the first one is used.
+// isSuperseded reports whether the contribution is leaving, and one that stays has the zone.
+func (c contribution) isSuperseded(zone string, all []contribution) bool {
+	return c.isLeaving && slices.ContainsFunc(all, func(other contribution) bool {
+		return !other.isLeaving && slices.Contains(zonesOf(other.revision), zone)
+	})
+}
+
+// wish merges all contributions. If several have the same zone, the first one that is not leaving is used.
 func wish(contributions []contribution) rollout.Wish {
 	var w rollout.Wish
 	seenZones := map[string]bool{}
@@ -65,7 +73,7 @@ func wish(contributions []contribution) rollout.Wish {
 		for _, rule := range c.revision.Rules {
 			f := corefile.Forward{Log: rule.Log}
 			for _, zone := range rule.Zones {
-				if !seenZones[zone] {
+				if !seenZones[zone] && !c.isSuperseded(zone, contributions) {
 					seenZones[zone] = true
 					f.Zones = append(f.Zones, zone)
 				}

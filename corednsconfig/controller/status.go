@@ -54,7 +54,7 @@ func (fwd *forwarding) status() v1alpha1.DNSForwardingStatus {
 func conditionOrder(condition string) int {
 	order := []string{
 		v1alpha1.Reachable, "Detected", "Supported", "Validated", "Applied", "Loaded", "Resolving", "Conflict", "Degraded",
-		v1alpha1.ExternalDNSInstalled, v1alpha1.Orphaned, v1alpha1.Warning,
+		v1alpha1.ExternalDNSInstalled, v1alpha1.Orphaned, v1alpha1.Warning, v1alpha1.Kept, v1alpha1.UnknownZones,
 	}
 	return slices.Index(order, condition)
 }
@@ -86,7 +86,7 @@ func (fwd *forwarding) setConditions(out *v1alpha1.DNSForwardingStatus) {
 		}
 		meta.SetStatusCondition(&out.Conditions, c)
 	}
-	zoneConflict := fwd.conflict()
+	zoneConflict, kept, removing := fwd.conflict(), fwd.kept(), fwd.removing()
 	switch {
 	case fwd.problem != "":
 		set(v1alpha1.Accepted, false, "", "BadSpec", fwd.problem)
@@ -97,11 +97,17 @@ func (fwd *forwarding) setConditions(out *v1alpha1.DNSForwardingStatus) {
 	}
 	switch {
 	case fwd.deleting():
-		set(v1alpha1.Ready, false, "", "Removing", fmt.Sprintf("forwarding rules are being removed from %d clusters", len(fwd.clusters)))
+		set(v1alpha1.Ready, false, "", "Removing", fwd.removalMessage(len(fwd.clusters)))
 	case fwd.problem != "":
 		set(v1alpha1.Ready, false, "", "BadSpec", fwd.problem)
+	case kept != "":
+		set(v1alpha1.Ready, false, "", noMatch, kept)
+	case removing > 0 && out.Summary.Failed == 0 && !fwd.planning():
+		set(v1alpha1.Ready, false, "", "Removing", fwd.removalMessage(removing))
 	case out.Summary.Selected == 0 && fwd.unlisted != "":
 		set(v1alpha1.Ready, false, "", "SourceFailed", "no cluster is known, and those of source "+string(fwd.unlisted)+" cannot be listed")
+	case out.Summary.Selected == 0 && len(fwd.unmatched) > 0:
+		set(v1alpha1.Ready, true, "NoClusters", "", "no cluster is selected: "+fwd.unmatched[0].String())
 	case out.Summary.Selected == 0:
 		set(v1alpha1.Ready, true, "NoClusters", "", "no cluster is selected: there is nothing to do until there is one")
 	default:
@@ -111,9 +117,12 @@ func (fwd *forwarding) setConditions(out *v1alpha1.DNSForwardingStatus) {
 	if fwd.stage == v1alpha1.StageHalted {
 		stalled = fwd.rolledBack()
 	}
-	if stalled != "" && !fwd.deleting() {
+	switch {
+	case stalled != "" && !fwd.deleting():
 		set(v1alpha1.Stalled, true, string(fwd.stage), "", stalled)
-	} else {
+	case kept != "" && !fwd.deleting():
+		set(v1alpha1.Stalled, true, noMatch, "", kept)
+	default:
 		meta.RemoveStatusCondition(&out.Conditions, v1alpha1.Stalled)
 	}
 	fwd.setInstalled(out, set)
@@ -145,6 +154,26 @@ func (fwd *forwarding) setReady(s v1alpha1.Summary, set func(condition string, i
 	set(v1alpha1.Ready, done == int(s.Selected), yes, no, message)
 }
 
+// removing returns the number of reachable clusters that are leaving.
+func (fwd *forwarding) removing() (count int) {
+	for _, rec := range fwd.clusters {
+		if rec.LeavingSince != nil && rec.State != v1alpha1.StateOrphaned && meta.IsStatusConditionTrue(rec.Conditions, v1alpha1.Reachable) {
+			count++
+		}
+	}
+	return count
+}
+
+func (fwd *forwarding) removalMessage(clusters int) string {
+	message := fmt.Sprintf("forwarding rules are being removed from %d clusters", clusters)
+	for _, rec := range fwd.records() {
+		if c := meta.FindStatusCondition(rec.Conditions, v1alpha1.Warning); c != nil && c.Reason == awaitsSuccessor {
+			return message + "; in " + rec.Name + ", " + c.Message
+		}
+	}
+	return message
+}
+
 func countOf(n, all int) string { return fmt.Sprintf("%d of %d", n, all) }
 
 // conflict returns the first cluster in which an older DNSForwarding has one of our zones.
@@ -171,7 +200,8 @@ func (fwd *forwarding) failures() string {
 // warning returns the first cluster with a warning.
 func (fwd *forwarding) warning() string {
 	for _, rec := range fwd.records() {
-		if c := meta.FindStatusCondition(rec.Conditions, v1alpha1.Warning); c != nil && rec.LeavingSince == nil {
+		c := cmp.Or(meta.FindStatusCondition(rec.Conditions, v1alpha1.UnknownZones), meta.FindStatusCondition(rec.Conditions, v1alpha1.Warning))
+		if c != nil && rec.LeavingSince == nil {
 			return rec.Name + " has a warning: " + c.Message
 		}
 	}
@@ -215,7 +245,8 @@ func truncate(s *v1alpha1.DNSForwardingStatus) {
 		for i := range s.Clusters {
 			for k := range s.Clusters[i].Conditions {
 				c := &s.Clusters[i].Conditions[k]
-				if limit == maxMessage && isHealthy(*c) || limit == 0 {
+				isDispensable := limit == 0 || (limit == maxMessage && isHealthy(*c))
+				if isDispensable && c.Type != v1alpha1.Kept { // its message is read again after a restart
 					c.Message = ""
 				} else {
 					c.Message = secret.Clipped(c.Message, max(limit, 16))
@@ -227,6 +258,6 @@ func truncate(s *v1alpha1.DNSForwardingStatus) {
 }
 
 func isHealthy(c metav1.Condition) bool {
-	bad := c.Type == "Conflict" || c.Type == "Degraded" || c.Type == v1alpha1.Orphaned || c.Type == v1alpha1.Warning
+	bad := slices.Contains([]string{"Conflict", "Degraded", v1alpha1.Orphaned, v1alpha1.Warning, v1alpha1.UnknownZones}, c.Type)
 	return (c.Status == metav1.ConditionFalse) == bad
 }

@@ -326,8 +326,8 @@ spec:
                   rule: duration(self) >= duration('0s') && duration(self) <= duration('168h')
               probes:
                 description: |-
-                  Probes are existing names in the zones. A cluster is ready only if it resolves them; an empty answer is sufficient. Defaults
-                  to the zone names.
+                  Probes are existing names in the zones. A cluster is ready only if it resolves them; an empty answer is sufficient. For a
+                  zone without a probe, its own name is queried.
                 items:
                   description: Domain is a domain name.
                   maxLength: 253
@@ -479,7 +479,7 @@ spec:
                     conditions:
                       description: |-
                         Conditions are Reachable, Detected, Supported, Validated, Applied, Loaded, Resolving, Conflict and Degraded. Orphaned is
-                        added if cleanup failed, and Warning if there are warnings.
+                        added if cleanup failed, Warning if there are warnings, and Kept or UnknownZones if a removal is withheld.
                       items:
                         description: Condition contains details for one aspect of
                           the current state of this API Resource.
@@ -578,7 +578,8 @@ spec:
                       type: string
                     leavingSince:
                       description: LeavingSince is when the cluster was deselected
-                        or the DNSForwarding was deleted.
+                        or the DNSForwarding was deleted, and later when the removal
+                        reached it.
                       format: date-time
                       type: string
                     loadedReplicas:

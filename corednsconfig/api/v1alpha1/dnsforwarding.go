@@ -63,8 +63,8 @@ type DNSForwardingSpec struct {
 	// +kubebuilder:default={}
 	Rollout Rollout `json:"rollout,omitempty"`
 
-	// Probes are existing names in the zones. A cluster is ready only if it resolves them; an empty answer is sufficient. Defaults
-	// to the zone names.
+	// Probes are existing names in the zones. A cluster is ready only if it resolves them; an empty answer is sufficient. For a
+	// zone without a probe, its own name is queried.
 	//
 	// +optional
 	// +listType=set

@@ -118,7 +118,7 @@ type ClusterStatus struct {
 	// +optional
 	RolledBack string `json:"rolledBack,omitempty"`
 	// Conditions are Reachable, Detected, Supported, Validated, Applied, Loaded, Resolving, Conflict and Degraded. Orphaned is
-	// added if cleanup failed, and Warning if there are warnings.
+	// added if cleanup failed, Warning if there are warnings, and Kept or UnknownZones if a removal is withheld.
 	//
 	// +optional
 	// +listType=map
@@ -133,7 +133,7 @@ type ClusterStatus struct {
 	// InstallDiff shows the planned changes to external-dns in mode Plan.
 	// +optional
 	InstallDiff string `json:"installDiff,omitempty"`
-	// LeavingSince is when the cluster was deselected or the DNSForwarding was deleted.
+	// LeavingSince is when the cluster was deselected or the DNSForwarding was deleted, and later when the removal reached it.
 	// +optional
 	LeavingSince *metav1.Time `json:"leavingSince,omitempty"`
 }
@@ -179,4 +179,8 @@ const (
 	Orphaned = "Orphaned"
 	// Warning is True when the rules have a side effect, or do not apply to all queries. It is absent otherwise.
 	Warning = "Warning"
+	// Kept is True while the cluster is left unchanged, because an edited selector refers to no existing cluster. It is absent otherwise.
+	Kept = "Kept"
+	// UnknownZones is True while the cluster keeps zones whose DNSForwarding may not be restored yet. It is absent otherwise.
+	UnknownZones = "UnknownZones"
 )

@@ -1,0 +1,236 @@
+package controller_test
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+	"k8s.io/apimachinery/pkg/util/sets"
+
+	"github.com/spokedns/spokedns/corednsconfig/api/v1alpha1"
+	"github.com/spokedns/spokedns/internal/edittest"
+)
+
+// sampleEvery selects the edits that run without EDITS=all.
+const sampleEvery = 20
+
+func TestEditsKeepAllProperties(t *testing.T) {
+	seed, err := strconv.ParseUint(cmp.Or(os.Getenv("EDITS_SEED"), "1"), 10, 64)
+	if err != nil {
+		t.Fatal(err)
+	}
+	setup := workingSetup(t)
+	edits := edittest.Generate(setup, seed)
+	var rejected, run, broken int
+	for i, edit := range edits {
+		if _, valid := admitted(edit.Steps[0]); !valid {
+			rejected++
+			continue
+		}
+		if os.Getenv("EDITS") != "all" && i%sampleEvery != 0 && !isRegression(edit) {
+			continue
+		}
+		run++
+		kept := t.Run(edit.String(), func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) { checkEdit(t, setup, edit) })
+		})
+		if !kept {
+			broken++
+		}
+	}
+	t.Logf("%d edits generated, %d rejected by the API server, %d run, %d broke a property", len(edits), rejected, run, broken)
+}
+
+func isRegression(edit edittest.Edit) bool {
+	return slices.ContainsFunc([]string{
+		"landscape misspell spec.clusterSelector.matchLabels", "landscape misspell spec.clusterSelector.matchExpressions[0].values[1]",
+		"landscape remove spec.clusterSelector.matchExpressions[0].values[1]", "remove spec.externalDNS.installs[0].namespace",
+		"misspell spec.externalDNS.installs[0].clusterSelector.matchLabels", "landscape rename", "landscape recreate",
+		"shop from sibling spec.rules[0].zones[0]=lab.example", "restore [1 0]", "remove spec.externalDNS.installs[1].clusterSelector",
+	}, func(part string) bool { return strings.Contains(edit.String(), part) })
+}
+
+// checkEdit applies an edit to the working setup, restarts the controller, and reverts the edit.
+func checkEdit(t *testing.T, setup edittest.Setup, edit edittest.Edit) {
+	w := newEditedFleet(t)
+	w.apply(setup)
+	w.checkAllReady()
+	w.expected = w.answers()
+	before := w.configuration()
+	if edit.Operation == edittest.Restore {
+		w.store.lose()
+	}
+	for _, step := range edit.Steps {
+		w.apply(step)
+		w.checkStatus()
+		w.restart()
+		w.watch(20 * time.Second)
+		w.checkStatus()
+	}
+	if refersToNothing(edit) {
+		w.checkNothingLost("a reference to nothing")
+		w.checkMistakeIsNamed(edit)
+	}
+	w.apply(setup)
+	if edit.MeansTheSame() {
+		w.checkNothingLost("an edit that means the same")
+	}
+	if after := w.configuration(); after != before || !w.answers().Equal(w.expected) {
+		t.Errorf("after the revert, the clusters have\n%s, want\n%s", after, before)
+	}
+	w.checkAllReady()
+}
+
+// refersToNothing reports whether the edit misspells a part of a selector that has selected clusters.
+func refersToNothing(edit edittest.Edit) bool {
+	isTypo := edit.Operation == edittest.Misspell || edit.Operation == edittest.MisspellKey
+	isUnused := strings.Contains(fmt.Sprint(edit.Old), "unused")
+	isShadowed := strings.HasSuffix(edit.Path, "installs[2].clusterSelector.matchExpressions[0].values[0]") // by installs[0]
+	return isTypo && strings.Contains(edit.Field, "clusterSelector") && !isUnused && !isShadowed
+}
+
+// answer is a zone that a cluster resolves, or ownNames.
+type answer struct{ cluster, zone string }
+
+// ownNames stands for the names that a cluster's external-dns publishes.
+const ownNames = "external-dns"
+
+// editedFleet records which answers its clusters lose.
+type editedFleet struct {
+	*fixture
+	store          *store
+	expected, lost sets.Set[answer]
+}
+
+func newEditedFleet(t *testing.T) *editedFleet {
+	labels := labelsOfClusters()
+	w := &editedFleet{fixture: newInstallFixture(t), store: &store{objects: map[string]*v1alpha1.DNSForwarding{}}, lost: sets.New[answer]()}
+	for i, id := range numbered(len(labels)) {
+		s := w.cluster(id)
+		s.applyTime = 3 * callTime
+		maps.Copy(s.Labels, labels[i])
+	}
+	w.api, w.served = w.store, servedZones()
+	w.restart()
+	synctest.Wait()
+	return w
+}
+
+// apply makes the objects equal to a setup, and waits for all rollouts.
+func (w *editedFleet) apply(setup edittest.Setup) {
+	specs, _ := admitted(setup)
+	if !w.store.sync(specs) {
+		w.t.Fatal("the deletion of an object has not ended")
+	}
+	w.wake()
+	w.watch(150 * time.Second)
+}
+
+// watch records lost answers. The first loss of a zone must affect only one cluster.
+func (w *editedFleet) watch(duration time.Duration) {
+	for range duration / time.Second {
+		time.Sleep(time.Second)
+		synctest.Wait()
+		missing := w.expected.Difference(w.answers())
+		firstLosses := map[string]int{}
+		for a := range missing {
+			firstLosses[a.zone]++
+		}
+		for a := range w.lost {
+			delete(firstLosses, a.zone)
+		}
+		for name, clusters := range firstLosses {
+			if clusters > 1 {
+				w.t.Errorf("damage is not gradual: %d clusters lose %s at once", clusters, name)
+			}
+		}
+		maps.Copy(w.lost, missing)
+	}
+}
+
+func (w *editedFleet) answers() sets.Set[answer] {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.helm.mu.Lock()
+	defer w.helm.mu.Unlock()
+	all := sets.New[answer]()
+	for _, s := range w.clusters {
+		for _, rule := range s.has {
+			if slices.Contains(w.served, rule) {
+				all.Insert(answer{s.Name, zoneOfRule(rule)})
+			}
+		}
+		if w.helm.has[s.Name] != "" && !w.helm.drain[s.Name] {
+			all.Insert(answer{s.Name, ownNames})
+		}
+	}
+	return all
+}
+
+// configuration returns the releases and the sorted rules of all clusters.
+func (w *editedFleet) configuration() string {
+	rules := map[string][]string{}
+	for _, s := range w.clusters {
+		_, has := w.snapshot(s)
+		rules[s.Name] = slices.Sorted(slices.Values(has))
+	}
+	return fmt.Sprint(rules, w.helm.contents())
+}
+
+func (w *editedFleet) checkNothingLost(cause string) {
+	if len(w.lost) > 0 {
+		w.t.Errorf("%s has lost %v", cause, w.lost.UnsortedList())
+	}
+}
+
+// checkStatus requires every answer that a status claims.
+func (w *editedFleet) checkStatus() {
+	claimed := sets.New[answer]()
+	for _, f := range w.store.all() {
+		for _, c := range f.Status.Clusters {
+			if meta.IsStatusConditionTrue(c.Conditions, v1alpha1.ExternalDNSInstalled) {
+				claimed.Insert(answer{short(c.Name), ownNames})
+			}
+			for name := range strings.SplitSeq(f.Status.Zones, ", ") {
+				if c.State == v1alpha1.StateReady {
+					claimed.Insert(answer{short(c.Name), name})
+				}
+			}
+		}
+	}
+	if missing := claimed.Difference(w.answers()); len(missing) > 0 {
+		w.t.Errorf("the status is better than the answers: %v", missing.UnsortedList())
+	}
+}
+
+func (w *editedFleet) checkMistakeIsNamed(edit edittest.Edit) {
+	field, _, _ := strings.Cut(edit.Path, ".match")
+	wanted := []string{field}
+	if old, isText := edit.Old.(string); isText && !strings.HasSuffix(edit.Field, "operator") {
+		wanted = append(wanted, old)
+	}
+	for _, f := range w.store.all() {
+		for _, text := range wanted {
+			if f.Name == edit.Object.Name && !strings.Contains(fmt.Sprint(f.Status.Conditions), text) {
+				w.t.Errorf("the status does not name %s: %v", text, f.Status.Conditions)
+			}
+		}
+	}
+}
+
+func (w *editedFleet) checkAllReady() {
+	for _, f := range w.store.all() {
+		conditions := f.Status.Conditions
+		if !meta.IsStatusConditionTrue(conditions, v1alpha1.Ready) || meta.IsStatusConditionFalse(conditions, v1alpha1.ExternalDNSInstalled) {
+			w.t.Errorf("%s of the working setup is not ready: %v", f.Name, conditions)
+		}
+	}
+}

@@ -1,0 +1,128 @@
+package controller
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/spokedns/spokedns/corednsconfig/api/v1alpha1"
+)
+
+// renameGrace is how long a deleted DNSForwarding removes nothing. Some tools rename an object by deleting it first.
+const renameGrace = 5 * time.Second
+
+// removal is the progress of a removal in steps. Finished clusters leave the status, so after a restart, the remaining ones begin with
+// the first step again.
+type removal struct{ started []string }
+
+// next returns the clusters that are next. ids are the unfinished clusters in the order of the rollout.
+func (r *removal) next(ids []string, outcomeOf map[string]Outcome, steps Steps) (next []string) {
+	var outcomes []Outcome
+	for _, id := range r.started {
+		if _, unfinished := outcomeOf[id]; !unfinished {
+			outcomes = append(outcomes, Good)
+		}
+	}
+	finished := len(outcomes)
+	for _, id := range ids {
+		outcomes = append(outcomes, outcomeOf[id])
+	}
+	stage, indexes := Next(outcomes, steps)
+	if stage == v1alpha1.StageDone {
+		r.started = nil
+	}
+	for _, i := range indexes {
+		next = append(next, ids[i-finished])
+	}
+	r.started = append(r.started, next...)
+	return next
+}
+
+// awaitsRemoval reports whether a cluster is leaving, and keeps its rules until the removal reaches it.
+func awaitsRemoval(rec *v1alpha1.ClusterStatus) bool {
+	return rec.LeavingSince != nil && rec.State == v1alpha1.StatePending
+}
+
+// startNextRemovals starts to remove the rules from the next clusters. Rules that another DNSForwarding replaces follow its rollout.
+func (c *Controller) startNextRemovals(fwd *forwarding, now time.Time) {
+	outcomes := map[string]Outcome{}
+	for id, rec := range fwd.clusters {
+		if rec.LeavingSince == nil {
+			continue
+		}
+		successor, isReplaced := c.successorOf(fwd, rec)
+		needsNoStep := isReplaced || rec.Revision == "" || !c.clusters[id].isUsable()
+		if awaitsRemoval(rec) && needsNoStep && fwd.mayRemove(now) {
+			startRemoval(rec, now)
+		}
+		switch {
+		case rec.Revision == "":
+		case !awaitsRemoval(rec):
+			outcomes[id] = c.startedOutcome(request{cluster: id})
+		case successor != "":
+			outcomes[id] = Blocked
+		default:
+			outcomes[id] = Waiting
+		}
+		fwd.setAwaitedSuccessor(rec, successor)
+	}
+	for _, id := range c.nextRemovals(fwd, &fwd.ruleRemoval, outcomes, now) {
+		startRemoval(fwd.clusters[id], now)
+	}
+}
+
+func startRemoval(rec *v1alpha1.ClusterStatus, now time.Time) {
+	rec.State = v1alpha1.StateLeaving
+	rec.LeavingSince.Time = now // orphanAfter does not include the time in which nothing was tried
+}
+
+// startNextUninstalls starts to remove external-dns from the next clusters for which it is no longer specified.
+func (c *Controller) startNextUninstalls(fwd *forwarding, now time.Time) {
+	outcomes := map[string]Outcome{}
+	for id, rec := range fwd.clusters {
+		switch s := c.clusters[id]; {
+		case rec.ExternalDNS == nil || fwd.desiredInstalls[id].specified:
+		case rec.ExternalDNS.Digest == "":
+			outcomes[id] = c.startedOutcome(request{cluster: id, externalDNS: true})
+		case !s.isUsable() || s.uncertain:
+			outcomes[id] = Blocked
+		default:
+			outcomes[id] = Waiting
+		}
+	}
+	for _, id := range c.nextRemovals(fwd, &fwd.installRemoval, outcomes, now) {
+		fwd.clusters[id].ExternalDNS.Digest = ""
+	}
+}
+
+func (c *Controller) nextRemovals(fwd *forwarding, r *removal, outcomes map[string]Outcome, now time.Time) []string {
+	if !fwd.mayRemove(now) {
+		return nil
+	}
+	ids := fwd.inRolloutOrder(slices.Collect(maps.Keys(outcomes)), c.clusters)
+	return r.next(ids, outcomes, fwd.steps(ids, c.clusters))
+}
+
+// startedOutcome returns the outcome of a started removal. A cluster in which it fails does not delay the others.
+func (c *Controller) startedOutcome(r request) Outcome {
+	if !c.clusters[r.cluster].isUsable() || c.retries.NumRequeues(r) > 0 {
+		return Skipped
+	}
+	return UnderWay
+}
+
+// mayRemove reports whether a removal may start. In mode Plan, and with an invalid spec, only the deletion removes anything.
+func (fwd *forwarding) mayRemove(now time.Time) bool {
+	if fwd.deleting() {
+		return now.Sub(fwd.deletionSeen) >= renameGrace
+	}
+	return fwd.applies()
+}
+
+// applies reports whether the spec is to be written to clusters.
+func (fwd *forwarding) applies() bool { return !fwd.deleting() && !fwd.planning() && fwd.problem == "" }
+
+// isUsable reports whether a cluster is listed, and has credentials.
+func (s *clusterState) isUsable() bool { return s.isListed() && s.Config != nil }
+
+func (s *clusterState) isListed() bool { return s != nil && s.present }

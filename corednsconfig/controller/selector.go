@@ -1,0 +1,165 @@
+package controller
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/util/sets"
+
+	"github.com/spokedns/spokedns/corednsconfig/api/v1alpha1"
+	"github.com/spokedns/spokedns/corednsconfig/fleet"
+	"github.com/spokedns/spokedns/internal/spelling"
+	"github.com/spokedns/spokedns/program/secret"
+)
+
+// maxQuote limits the bytes of a selector or a list of labels in a message.
+const maxQuote = 120
+
+// sourcesKey stands for the field sources. It is not a valid key of a label.
+const sourcesKey = "(sources)"
+
+// maxTypingErrors is by how many bytes a misspelled label can differ. Two swapped letters are two.
+const maxTypingErrors = 2
+
+// unmatched is a selector, or a part of one, that matches no cluster.
+type unmatched struct {
+	what, field, suggestion string
+	key                     string // of the label; sourcesKey; or empty for the whole selector
+	install                 int    // index in spec.externalDNS.installs
+}
+
+// subject is the beginning of the message. It does not depend on the position in a list.
+func (u unmatched) subject() string { return "no cluster matches " + u.what + " in " }
+
+func (u unmatched) String() string {
+	return u.subject() + u.field + secret.Clipped(u.suggestion, maxQuote)
+}
+
+// unmatchedClusters returns what matches no cluster in spec.clusterSelector.
+func unmatchedClusters(spec *v1alpha1.DNSForwardingSpec, clusters []fleet.Cluster) []unmatched {
+	if spec == nil {
+		return nil
+	}
+	return unmatchedIn("spec.clusterSelector", spec.ClusterSelector, clusters)
+}
+
+// unmatchedInstalls returns what matches no cluster in the selectors of the installs.
+func unmatchedInstalls(spec *v1alpha1.DNSForwardingSpec, clusters []fleet.Cluster) (all []unmatched) {
+	for i, install := range installsOf(spec) {
+		field := fmt.Sprintf("spec.externalDNS.installs[%d].clusterSelector", i)
+		for _, u := range unmatchedIn(field, install.ClusterSelector, clusters) {
+			u.install = i
+			all = append(all, u)
+		}
+	}
+	return all
+}
+
+func installsOf(spec *v1alpha1.DNSForwardingSpec) []v1alpha1.Install {
+	if spec == nil || spec.ExternalDNS == nil {
+		return nil
+	}
+	return spec.ExternalDNS.Installs
+}
+
+// unmatchedIn returns the required sources and labels that no cluster has, and then the selector itself if it selects nothing.
+func unmatchedIn(field string, s *v1alpha1.ClusterSelector, clusters []fleet.Cluster) (all []unmatched) {
+	if s == nil || len(clusters) == 0 {
+		return nil
+	}
+	selector, err := metav1.LabelSelectorAsSelector(&s.LabelSelector)
+	if err != nil {
+		return nil // an invalid selector is reported elsewhere, and changes nothing
+	}
+	sources, keys, pairs := sets.New[string](), sets.New[string](), sets.New[string]()
+	selectsAny := false
+	for _, c := range clusters {
+		sources.Insert(string(c.Source))
+		for key, value := range c.Labels {
+			keys.Insert(key)
+			pairs.Insert(key + "=" + value)
+		}
+		hasSource := len(s.Sources) == 0 || slices.Contains(s.Sources, c.Source)
+		selectsAny = selectsAny || (hasSource && selector.Matches(labels.Set(c.Labels)))
+	}
+	require := func(part, key, value string, existing sets.Set[string]) {
+		if !existing.Has(value) {
+			all = append(all, unmatched{what: value, key: key, field: field + part, suggestion: spelling.Suggest(value, sets.List(existing))})
+		}
+	}
+	for _, source := range s.Sources {
+		require(".sources", sourcesKey, string(source), sources)
+	}
+	for _, key := range slices.Sorted(maps.Keys(s.MatchLabels)) {
+		require(".matchLabels", key, key+"="+s.MatchLabels[key], pairs)
+	}
+	for _, e := range s.MatchExpressions {
+		switch e.Operator {
+		case metav1.LabelSelectorOpExists:
+			require(".matchExpressions", e.Key, e.Key, keys)
+		case metav1.LabelSelectorOpIn:
+			for _, value := range e.Values {
+				require(".matchExpressions", e.Key, e.Key+"="+value, pairs)
+			}
+		}
+	}
+	if !selectsAny {
+		conditions := append(toStrings(s.Sources), selector.String())
+		all = append(all, unmatched{what: secret.Clipped(fmt.Sprint(conditions), maxQuote), field: field})
+	}
+	return all
+}
+
+// introduced returns what an edit has added to the unmatched parts. The others are merely unused.
+func introduced(before, after []unmatched) []unmatched {
+	added := map[string]int{}
+	for _, u := range after {
+		added[u.what]++
+	}
+	for _, u := range before {
+		added[u.what]--
+	}
+	return slices.DeleteFunc(slices.Clone(after), func(u unmatched) bool { return added[u.what] <= 0 })
+}
+
+// explaining returns the added parts that can be the reason why former, a selector before the edit, no longer applies to a cluster. They
+// resemble one of its labels, or replace a value of former. If a whole selector matches nothing and the cluster has no alternative,
+// all parts count. Any other edit narrows the selection on purpose, for example to revert a selector that was too wide.
+func explaining(added []unmatched, former *v1alpha1.ClusterSelector, c fleet.Cluster, hasAlternative bool) (causes []unmatched) {
+	selectsNothing := false
+	for _, u := range added {
+		if u.key == "" {
+			selectsNothing = true
+		} else if u.resemblesLabelOf(c) || restricts(former, u.key) {
+			causes = append(causes, u)
+		}
+	}
+	if len(causes) == 0 && selectsNothing && !hasAlternative {
+		return added
+	}
+	return causes
+}
+
+func (u unmatched) resemblesLabelOf(c fleet.Cluster) bool {
+	for key, value := range c.Labels {
+		if min(spelling.Edits(u.what, key), spelling.Edits(u.what, key+"="+value)) <= maxTypingErrors {
+			return true
+		}
+	}
+	return false
+}
+
+// restricts reports whether a selector has a condition for the key.
+func restricts(s *v1alpha1.ClusterSelector, key string) bool {
+	if s == nil {
+		return false
+	}
+	if key == sourcesKey {
+		return len(s.Sources) > 0
+	}
+	_, hasLabel := s.MatchLabels[key]
+	return hasLabel || slices.ContainsFunc(s.MatchExpressions, func(e metav1.LabelSelectorRequirement) bool { return e.Key == key })
+}
