@@ -41,6 +41,8 @@ type fakeCluster struct {
 	changed  time.Time
 	refuses  string // unless empty, the replicas fail to load a Corefile that contains this text
 	replicas map[string]*coreDNS
+
+	upstreams []string // the addresses of the central DNS; nil: all
 }
 
 const clusterDNSAddress = "10.96.0.10"

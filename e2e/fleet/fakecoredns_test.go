@@ -12,6 +12,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -101,8 +102,14 @@ func (c *fakeCluster) answer(blocks []caddyfile.ServerBlock, question dns.Questi
 		return c.answer(replica.loaded, question)
 	case best == ".":
 		return dns.RcodeNameError, nil
+	case c.upstreams != nil && !slices.ContainsFunc(blocks[at].Tokens["forward"], c.isUpstream):
+		return dns.RcodeServerFailure, nil
 	}
 	return dns.RcodeSuccess, nil
+}
+
+func (c *fakeCluster) isUpstream(word caddyfile.Token) bool {
+	return slices.Contains(c.upstreams, strings.TrimSuffix(word.Text, ":53"))
 }
 
 func zoneOf(key string) string {
