@@ -25,7 +25,8 @@ func TestEachOperationIsGenerated(t *testing.T) {
 		operations[e.Operation] = true
 	}
 	for _, want := range []string{
-		"Server a remove zones[0]", "Server a remove labels.site", "Server a from sibling address=127.0.0.2", "Server a respell address=127.0.0.1",
+		"Server a remove zones[0]", "Server a remove labels.site", "Server a from sibling address=127.0.0.2",
+		"Server a respell address=127.0.0.1",
 		"Server b respell address=127.0.0.2:53", "Server a respell zones[0]=EXAMPLE.ORG", "Server a respell zones[0]=example.org.",
 		"Server b rename in two steps=b-new", "restore [1 0]",
 	} {

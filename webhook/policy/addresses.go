@@ -107,7 +107,7 @@ func (r *run) lacksUsableTarget(v *view, i int) bool {
 	return len(r.requests[i].targets) > 0 && r.outcomesOf(i)[0].action == Keep && !v.addresses.allowsAny(r.targetsOf(i))
 }
 
-// onlyAllowedAliases returns the CNAME targets of some objects, if the other objects only have addresses that the view does not allow. Those
+// onlyAllowedAliases returns the CNAME targets of some objects, if all others only have addresses that the view does not allow. Those
 // must not displace the CNAME. It returns nil if one object has both, because its host name probably stands for its addresses.
 func (r *run) onlyAllowedAliases(v *view, recs []rec, kind string) []string {
 	if v.addresses.text == "" || len(recs) < 2 || recs[len(recs)-1].typ != endpoint.RecordTypeCNAME {

@@ -147,7 +147,9 @@ func TestAnAddressThatIsNotAllowedDoesNotDisplaceTheCNAMEOfAnotherKind(t *testin
 }
 
 func TestAnExcludedAddressOnlyDisplacesTheCNAMEOfItsOwnObject(t *testing.T) {
-	with := func(name string, targets ...string) *claim.Claim { return ingress("a/"+name, "", "www.example.org", targets...) }
+	with := func(name string, targets ...string) *claim.Claim {
+		return ingress("a/"+name, "", "www.example.org", targets...)
+	}
 	address := ep("www.example.org A 10.0.0.1", from("ingress/a/one"))
 	facts := policy.Facts{Claims: objects(with("one", "10.0.0.1"), with("www", "lb.example.net")), Published: records()}
 	r := adjust(t, only("public"), facts, address, ep("www.example.org CNAME lb.example.net", from("ingress/a/www")))

@@ -91,6 +91,8 @@ func TestEditsThatSelectNothing(t *testing.T) {
 		{"the key of a label", `labels: "dsn=public" selects no object (did you mean "dns=public"?)`, []string{
 			"{labels: {dns: public}}", "{labels: {dsn: public}}",
 		}},
+		{"a pattern becomes a list with a typing error", classProblem, []string{"{}", "{ingressClasses: [internal, pubilc]}"}},
+		{"a pattern becomes a list with an unused value", "", []string{"{ingressClasses: ['*']}", "{ingressClasses: [public, next]}"}},
 		{"the first configuration", "", []string{misspelledClass}},
 		{"another class that is used", "", []string{publicClass, "{ingressClasses: [internal]}"}},
 		{"an unused value is added", "", []string{publicClass, "{ingressClasses: [public, next]}"}},

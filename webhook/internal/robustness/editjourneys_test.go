@@ -63,7 +63,8 @@ func TestHeldNamesCanBeRemovedOnPurpose(t *testing.T) {
 		r.wantAnswer(t, "its Ingress has become internal", name{publicServer, www})
 		r.wantAnswer(t, "another Ingress has become internal", other, hubAddresses()...)
 
-		r.commit(ctx, withClasses("haproxy"), withFirstRule(0, policy.Rule{Match: policy.Match{Hosts: []string{other.host}}, Action: policy.Drop}))
+		drop := policy.Rule{Match: policy.Match{Hosts: []string{other.host}}, Action: policy.Drop}
+		r.commit(ctx, withClasses("haproxy"), withFirstRule(0, drop))
 		r.wantAnswer(t, "with a drop rule", other)
 		if notes := r.webhook.Current().Provider().Notes(); len(notes) > 0 {
 			t.Errorf("nothing is held, but the notes are %q", notes)

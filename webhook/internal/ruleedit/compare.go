@@ -92,13 +92,18 @@ func closestEdit(former Rule, added []Rule, objects Objects) (closest Dangling) 
 // zero value.
 func danglingCondition(r, former Rule, objects Objects) Condition {
 	added := filter(r.Conditions, func(c Condition) bool { return !slices.Contains(former.Conditions, c) })
-	for _, c := range added {
-		if !objects.Selects(r.only(c)) {
+	unmatched := filter(added, func(c Condition) bool { return !objects.Selects(r.only(c)) })
+	if len(added) > 0 && !objects.Selects(r) {
+		return slices.Concat(unmatched, added)[0]
+	}
+	removed := filter(former.Conditions, func(c Condition) bool { return !slices.Contains(r.Conditions, c) })
+	for _, c := range unmatched {
+		count := func(all []Condition) int { return len(Rule{Conditions: all}.Values(c.Field)) }
+		// If other new values take the place of all former ones, this one is merely unused.
+		isAdditional := count(added)-count(unmatched) >= max(1, count(removed))
+		if !isAdditional || correctSpelling(c, objects) != "" {
 			return c
 		}
-	}
-	if len(added) > 0 && !objects.Selects(r) {
-		return added[0]
 	}
 	return Condition{}
 }

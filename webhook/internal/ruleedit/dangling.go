@@ -2,7 +2,6 @@ package ruleedit
 
 import (
 	"fmt"
-	"slices"
 
 	"github.com/spokedns/spokedns/internal/spelling"
 )
@@ -51,11 +50,20 @@ func Misspelled(rules []Rule, objects Objects) (found []Dangling) {
 			if objects.Selects(r.only(c)) {
 				continue
 			}
-			values := objects.Values(c.Field)
-			if i := slices.IndexFunc(values, func(value string) bool { return spelling.IsTypo(c.Value, value) }); i >= 0 {
-				found = append(found, Dangling{Rule: r, Condition: c, Closest: values[i]})
+			if correct := correctSpelling(c, objects); correct != "" {
+				found = append(found, Dangling{Rule: r, Condition: c, Closest: correct})
 			}
 		}
 	}
 	return found
+}
+
+// correctSpelling returns an existing value from which a condition only differs by a typing error, or "".
+func correctSpelling(c Condition, objects Objects) string {
+	for _, value := range objects.Values(c.Field) {
+		if spelling.IsTypo(c.Value, value) {
+			return value
+		}
+	}
+	return ""
 }
