@@ -57,6 +57,12 @@ func (b *bind) ensure(ctx context.Context, z ZoneConfig, content Content) (chang
 		case stuck:
 			return changed, b.stuck(z.Zone, current)
 		}
+		changesRole := current.conf != nil && isPrimary(current.conf) != (b.s.cfg.Role == v1alpha1.Primary)
+		if changesRole && f.offered == nil { // otherwise this call has created the zone
+			if err := b.s.checkRoleChange(ctx, z); err != nil {
+				return changed, err
+			}
+		}
 		changed = true
 		if err := b.do(ctx, next, &f, current); err != nil {
 			inForce, _ := clause.Find(current.conf, "dnssec-policy")
@@ -292,8 +298,12 @@ func (b *bind) remove(ctx context.Context, zone string) error {
 	if err == nil && !ours(fileOf(conf), zone, b.view) {
 		return nil
 	}
-	if err == nil {
-		err = b.delete(ctx, b.zone(zone), true)
+	if err != nil {
+		return b.withRemedy(zone, err)
 	}
-	return b.withRemedy(zone, err)
+	if err := b.s.checkIdentity(ctx, zone); err != nil {
+		return err
+	}
+	isUnread := isPrimary(conf) && !b.serves(ctx, zone) // its file may have the only copy of some records
+	return b.withRemedy(zone, b.delete(ctx, b.zone(zone), !isUnread))
 }

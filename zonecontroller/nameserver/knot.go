@@ -80,6 +80,13 @@ func (o knotZone) policy() string {
 	return cmp.Or(strings.Join(o.section["dnssec-policy"], ""), "default")
 }
 
+func (o knotZone) role() v1alpha1.Role {
+	if len(o.section["master"]) > 0 {
+		return v1alpha1.Secondary
+	}
+	return v1alpha1.Primary
+}
+
 func (o knotZone) ours() bool {
 	return len(o.section["comment"]) == 1 && strings.HasPrefix(o.section["comment"][0], knotMark)
 }
@@ -99,6 +106,11 @@ func (k *knotd) ensure(ctx context.Context, z ZoneConfig, content Content) (bool
 	if err := checkSupported(k.s.cfg, z); err != nil {
 		return false, err
 	}
+	if current.section != nil && current.role() != k.s.cfg.Role {
+		if err := k.s.checkRoleChange(ctx, z); err != nil {
+			return false, err
+		}
+	}
 	file := newFile(z.Zone, "")
 	if f := current.section["file"]; len(f) == 1 {
 		file = f[0]
@@ -107,8 +119,7 @@ func (k *knotd) ensure(ctx context.Context, z ZoneConfig, content Content) (bool
 	if k.s.cfg.Role == v1alpha1.Primary && current.policy() != "" && z.DNSSECPolicy == "" {
 		return false, &policyRefused{&Unsupported{k.s.cfg.Name, z.Zone,
 			"it is still signed, because Knot would leave the signatures until they expire, and the zone would fail to validate then",
-			"remove the DS records from the parent zone, wait for their TTL, save the zone with `zonecontroller export " +
-				"--server`, because records without a DNSRecord are lost, and then delete the DNSZone and create it again"}, current.policy()}
+			"remove the DS records from the parent zone, wait for their TTL, and then delete the DNSZone and create it again"}, current.policy()}
 	}
 	if err := k.checkPolicy(ctx, z, current); err != nil {
 		return false, err
@@ -238,6 +249,9 @@ func (k *knotd) retransfer(ctx context.Context, zone string) error {
 func (k *knotd) remove(ctx context.Context, zone string) error {
 	section, err := k.tool.Section(ctx, "zone["+zone+"]")
 	if err != nil || !(knotZone{section: section}).ours() {
+		return err
+	}
+	if err := k.s.checkIdentity(ctx, zone); err != nil {
 		return err
 	}
 	// The files must be deleted first, because Knot no longer knows them after the zone is deleted.

@@ -125,6 +125,8 @@ type Server struct {
 	control controller
 	probe   func(ctx context.Context) (rfc2136.Identity, error)
 	lookup  func(ctx context.Context, host string) ([]netip.Addr, error)
+
+	identities *identities
 }
 
 // New returns a Server, which does not connect yet. An error in the configuration is a *setting.Error.
@@ -141,7 +143,7 @@ func New(cfg Config) (*Server, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &Server{cfg: cfg, dns: dns, probe: dns.Probe, lookup: lookup}
+	s := &Server{cfg: cfg, dns: dns, probe: dns.Probe, lookup: lookup, identities: &identities{known: map[Querier]identity{}}}
 	switch c := cfg.Control; {
 	case c.RNDC != nil:
 		client, err := rndc.New(rndc.Config{Addr: c.RNDC.Address, Key: c.RNDC.Key, Timeout: cfg.Timeout})
@@ -218,7 +220,7 @@ func (s *Server) Retransfer(ctx context.Context, zone string) error {
 }
 
 // Remove deletes a zone and its files from the server. A zone that does not exist, or that this package has not created,
-// is kept unchanged without an error.
+// is kept unchanged without an error. It is an error if the control channel belongs to another server than the DNS address.
 func (s *Server) Remove(ctx context.Context, zone string) error {
 	return s.runForZone(ctx, zone, s.control.remove)
 }
