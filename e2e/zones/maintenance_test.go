@@ -122,6 +122,8 @@ func TestSignedZonesValidate(t *testing.T) {
 	}
 	zone := s.dnszone("knot", "")
 	change(s, zone, func(z *v1alpha1.DNSZone) { z.Spec.DNSSECPolicy = "" })
+	s.mentions(s.awaitCondition(zone, v1alpha1.Degraded, "True Held"), "spec.dnssecPolicy was removed")
+	change(s, zone, func(z *v1alpha1.DNSZone) { z.Spec.DNSSECPolicy = "none" })
 	s.mentions(s.awaitCondition(zone, v1alpha1.Degraded, "True ServersFailing"), "it is still signed")
 }
 

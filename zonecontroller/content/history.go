@@ -16,6 +16,8 @@ type History struct {
 	Published map[types.NamespacedName]backend.RRset
 	// Refused contains the DNSRecords whose current version is in conflict with the content of a server.
 	Refused map[types.NamespacedName]Fault
+	// Held contains the DNSRecords whose published version is kept even if the zone does not allow their namespace.
+	Held map[types.NamespacedName]bool
 }
 
 // precedence decides conflicts between entries (parsed DNSRecords). The entry with the lower value wins.
@@ -99,7 +101,8 @@ func (h History) entries(z *v1alpha1.DNSZone, a *admission, recs []v1alpha1.DNSR
 // entry returns the published version of an object, or nil if nothing is published or the zone does not allow the namespace.
 func (h History) entry(z *v1alpha1.DNSZone, id types.NamespacedName) *entry {
 	last, known := h.Published[id]
-	if !known || !Allows(z.Namespace, z.Spec.RecordNamespaces, id.Namespace) {
+	isKept := h.Held[id] || Allows(z.Namespace, z.Spec.RecordNamespaces, id.Namespace)
+	if !known || !isKept {
 		return nil
 	}
 	e := &entry{id: id, key: last.Key, ttl: last.TTL, values: last.Values, targets: targetsOf(last.Type, last.Values), precedence: published}

@@ -102,7 +102,7 @@ func (r *reconciliation) addToCatalogs(ctx context.Context, primaries []*primary
 // from primaries that have none of their members.
 func (r *reconciliation) removeFromCatalogs(ctx context.Context, leaving []*leavingServer, secondaries []*zoneServer) {
 	inUse := catalogsOf(secondaries)
-	leaving = slices.DeleteFunc(slices.Clone(leaving), func(l *leavingServer) bool { return l.err != nil || l.successor != "" })
+	leaving = slices.DeleteFunc(slices.Clone(leaving), func(l *leavingServer) bool { return l.err != nil || l.successor != nil })
 	for _, l := range leaving {
 		switch name := catalogOf(l.object); {
 		case name == "":
@@ -322,6 +322,7 @@ func (c *catalog) write(ctx context.Context, batch []*membership, servers []v1al
 		c.serial = laterSerial(c.serial, p.soa.Serial)
 		producers = append(producers, p)
 	}
+	maps.Copy(allowed, c.retainedMembers(ctx, zones, producers))
 	var members []backend.RRset
 	for zone := range c.members(allowed, producers, unread, batch) {
 		members = append(members, nameserver.CatalogMember(c.name, zone))

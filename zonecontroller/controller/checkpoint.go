@@ -44,6 +44,11 @@ func (r *reconciliation) openCheckpoint(ctx context.Context) error {
 			}
 		}
 	}
+	for _, s := range saved.Servers {
+		if state := z.servers[serverName(&v1alpha1.ZoneServer{Name: s.Name})]; state != nil {
+			state.location = s.Location
+		}
+	}
 	if saved.UID != r.zone.UID {
 		z.awaited = awaited{objects: slices.Collect(maps.Keys(z.versions)), arrival: r.now}
 	}
@@ -84,11 +89,12 @@ func serversOf(saved checkpoint.Zone) []v1alpha1.ZoneServer {
 func (r *reconciliation) saveCheckpoint(ctx context.Context) []readiness {
 	before := r.state.checkpoint.Zone()
 	next := checkpoint.Zone{UID: r.zone.UID, Ledger: before.Ledger, Signing: r.state.signing.Signing}
+	next.ServerReferences, next.RecordReferences = r.appliedReferences()
 	if len(r.state.awaited.objects) > 0 {
 		next.UID = before.UID // the old UID makes the next process wait for the missing DNSRecords, too
 	}
 	for _, s := range r.state.sorted() {
-		server := checkpoint.Server{Name: s.name.String(), Role: s.role, Serial: s.serial}
+		server := checkpoint.Server{Name: s.name.String(), Role: s.role, Serial: s.serial, Location: s.location}
 		// Keep the serial that was saved first. Otherwise every DNS update by another program would cause a write.
 		if i := slices.IndexFunc(before.Servers, func(o checkpoint.Server) bool { return o.Name == server.Name && o.Serial != 0 }); i >= 0 {
 			server.Serial = before.Servers[i].Serial

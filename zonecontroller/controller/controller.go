@@ -37,6 +37,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend/rfc2136"
 	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
 	"github.com/spokedns/spokedns/zonecontroller/content"
+	"github.com/spokedns/spokedns/zonecontroller/internal/archive"
 	"github.com/spokedns/spokedns/zonecontroller/internal/checkpoint"
 	"github.com/spokedns/spokedns/zonecontroller/nameserver"
 )
@@ -60,8 +61,8 @@ type DNS interface {
 	Close() error
 }
 
-// Server is a DNS server. The controller also uses the methods Retransfer of *nameserver.Server, and Connections and Verbatim of
-// *rfc2136.Zones, if they exist.
+// Server is a DNS server. The controller also uses the methods Retransfer and Controls of *nameserver.Server, and Connections and
+// Verbatim of *rfc2136.Zones, if they exist.
 type Server struct {
 	Nameserver
 	DNS DNS
@@ -86,7 +87,7 @@ type Options struct {
 	Dial    Dial
 	Ledger  Ledger
 	Secrets client.Reader // reads Secrets one by one, not from a cache
-	// ConfigMaps is an uncached client that stores the zones' checkpoints in Namespace; nil: they are only kept in memory.
+	// ConfigMaps is an uncached client that stores checkpoints and the archive in Namespace; nil: nothing is stored.
 	ConfigMaps client.Client
 	Namespace  string
 	// Channel opens a control channel to rotate its key. The default is an rndc client.
@@ -113,6 +114,7 @@ type Controller struct {
 	connections  *connections
 	memory       *memory
 	checkpoints  *checkpoint.Store
+	archive      *archive.Archive
 	catalogs     sync.Map                                           // name → *catalog
 	filling      sync.Map                                           // name of a zone → *sync.Mutex
 	statuses     *statusWriter                                      // writes statuses of DNSRecords and DNSServers
@@ -135,6 +137,7 @@ func New(c client.Client, opts Options) *Controller {
 	return &Controller{
 		opts: opts, client: c, memory: memory, connections: newConnections(opts.Secrets, opts.Dial),
 		checkpoints:  checkpoint.NewStore(opts.ConfigMaps, opts.Namespace),
+		archive:      archive.New(opts.ConfigMaps, opts.Namespace),
 		statuses:     newStatusWriter(c, opts.Writers, opts.Log, opts.Metrics),
 		zoneStatuses: newStatusWriter(c, opts.Zones, opts.Log, opts.Metrics),
 		triggers:     make(chan event.TypedGenericEvent[types.NamespacedName], 1024),
@@ -213,6 +216,7 @@ func (c *Controller) SetupWithManager(ctx context.Context, m manager.Manager) er
 func (c *Controller) Work(ctx context.Context) error {
 	var wait sync.WaitGroup
 	wait.Go(func() { c.poll(ctx) })
+	wait.Go(func() { c.expireArchive(ctx) })
 	wait.Go(func() { c.zoneStatuses.run(ctx) })
 	c.statuses.run(ctx)
 	wait.Wait()

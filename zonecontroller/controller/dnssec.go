@@ -21,6 +21,18 @@ type signing struct {
 	listed map[string]time.Time // for each DS record that is not in Announced: since when the status lists it
 }
 
+// holdPolicy continues with the last policy if dnssecPolicy was removed from a signed zone, and returns the problem for its status.
+// Resolvers reject an unsigned zone while its parent has DS records.
+func (r *reconciliation) holdPolicy() []readiness {
+	last := r.state.signing
+	if r.zone.Spec.DNSSECPolicy != "" || !nameserver.Signs(last.Policy) || len(last.Announced) == 0 {
+		return nil
+	}
+	r.zone.Spec.DNSSECPolicy = last.Policy // the object is a copy, and its spec is never written
+	return []readiness{{reason: ReasonHeld, message: fmt.Sprintf("spec.dnssecPolicy was removed, but the zone is still signed with %q; "+
+		`to stop signing, remove the DS records from the parent zone, wait for their TTL, and set spec.dnssecPolicy to "none"`, last.Policy)}}
+}
+
 // notePolicy stores a policy that all primaries have accepted.
 func (z *zoneState) notePolicy(policy string, primaries []*primary) {
 	if len(primaries) > 0 && !z.hasLeavingPrimary() &&

@@ -16,7 +16,9 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/runtime/serializer"
 	"k8s.io/apimachinery/pkg/types"
+	clienttesting "k8s.io/client-go/testing"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
@@ -45,6 +47,7 @@ type fixture struct {
 	events  []string
 	steps   []string // the side effects of all processes, in order
 	process *process
+	network *network // if set, servers are found by their addresses, and not by the names of their DNSServers
 }
 
 // process is one run of the controller. It can be killed before a step, or after the step has taken effect but before it returns.
@@ -88,8 +91,12 @@ func newFixture(t *testing.T) *fixture {
 	if err := errors.Join(v1alpha1.AddToScheme(s), corev1.AddToScheme(s)); err != nil {
 		t.Fatal(err)
 	}
-	w.stored = fake.NewClientBuilder().WithScheme(s).Build()
-	b := fake.NewClientBuilder().WithScheme(s).WithStatusSubresource(&v1alpha1.DNSZone{}, &v1alpha1.DNSRecord{}, &v1alpha1.DNSServer{})
+	newBuilder := func() *fake.ClientBuilder { // the default tracker spends most of a test's time on managed fields
+		tracker := clienttesting.NewObjectTracker(s, serializer.NewCodecFactory(s).UniversalDecoder())
+		return fake.NewClientBuilder().WithScheme(s).WithObjectTracker(tracker)
+	}
+	w.stored = newBuilder().Build()
+	b := newBuilder().WithStatusSubresource(&v1alpha1.DNSZone{}, &v1alpha1.DNSRecord{}, &v1alpha1.DNSServer{})
 	if err := Index(t.Context(), indexes{b}); err != nil {
 		t.Fatal(err)
 	}
@@ -341,6 +348,9 @@ func (l fakeLedger) Drop(_ context.Context, zone types.UID) error {
 func (p *process) dial(c nameserver.Config) (Server, error) {
 	p.w.mu.Lock()
 	defer p.w.mu.Unlock()
+	if p.w.network != nil {
+		return p.w.network.dial(p, c), nil
+	}
 	s := p.w.servers[c.Name]
 	if s == nil {
 		return Server{}, fmt.Errorf("%s: no such server", c.Name)

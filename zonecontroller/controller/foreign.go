@@ -12,6 +12,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend/rfc2136"
 	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
 	"github.com/spokedns/spokedns/zonecontroller/content"
+	"github.com/spokedns/spokedns/zonecontroller/internal/archive"
 )
 
 // Foreign RRsets are RRsets that other programs have created. They only exist on the zone's servers, so if a server loses them, they are
@@ -88,6 +89,27 @@ func (z *zoneState) waitsUntil(now time.Time) time.Time {
 type peerCopy struct {
 	live []backend.RRset // nil if no server has the foreign RRsets
 	err  error           // a secondary that may have them cannot be reached
+
+	archived []archive.Copy // copies in the archive that live includes
+}
+
+// merge adds RRsets to a list, except those that it already has, or that a CNAME excludes.
+func merge(sets, more []backend.RRset) []backend.RRset {
+	if len(more) == 0 {
+		return sets
+	}
+	all, typesAt := slices.Clone(sets), map[string][]string{}
+	for _, set := range sets {
+		typesAt[set.Name] = append(typesAt[set.Name], set.Type)
+	}
+	for _, set := range more {
+		excludes := func(other string) bool { return other == set.Type || other == "CNAME" || set.Type == "CNAME" }
+		if !slices.ContainsFunc(typesAt[set.Name], excludes) {
+			all = append(all, set)
+			typesAt[set.Name] = append(typesAt[set.Name], set.Type)
+		}
+	}
+	return all
 }
 
 // copyForEmpty returns the zone content from which empty primaries get the foreign RRsets. It reads nothing if no primary is empty.
@@ -101,7 +123,14 @@ func (r *reconciliation) copyForEmpty(
 	for _, l := range leaving {
 		others = append(others, &l.zoneServer)
 	}
-	return r.findCopy(ctx, primaries, others)
+	from := r.findCopy(ctx, primaries, others)
+	for _, p := range primaries {
+		from.live = merge(p.inherited, from.live)
+	}
+	if len(withForeign(primaries)) > 0 {
+		return from
+	}
+	return r.withArchive(ctx, from, primaries)
 }
 
 // findCopy returns the content of another primary, or else the latest copy on one of the other servers. A secondary keeps lost
@@ -173,6 +202,10 @@ func (r *reconciliation) restore(ctx context.Context, plan *plan, primaries []*p
 	peers := len(withForeign(primaries)) > 0
 	unavailable := slices.ContainsFunc(primaries, func(p *primary) bool { return p.live == nil })
 	for _, p := range primaries {
+		if p.err == nil && p.inherited != nil && !p.filled {
+			p.toRestore = restoration(foreignSets(p.live, plan.ours), foreignSets(merge(p.live, p.inherited), plan.ours))
+			continue
+		}
 		if p.err != nil || !p.rolledBack && !p.incomplete {
 			continue
 		}
@@ -190,4 +223,9 @@ func (r *reconciliation) restore(ctx context.Context, plan *plan, primaries []*p
 			p.restoreFirst = r.now.Before(r.state.waitsUntil(r.now))
 		}
 	}
+}
+
+// isRestored reports whether the primary has accepted all foreign RRsets that it lacked.
+func (p *primary) isRestored() bool {
+	return p.err == nil && !slices.ContainsFunc(p.toRestore, func(c backend.Change) bool { return p.failed[c.Key()] != nil })
 }

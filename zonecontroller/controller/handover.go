@@ -26,16 +26,29 @@ var errSameServer = errors.New("it is selected under another name")
 // be in the parent zone.
 func (r *reconciliation) handOver(
 	ctx context.Context, plan *plan, want *settings, primaries []*primary, secondaries []*zoneServer, leaving []*leavingServer,
-) (released []*leavingServer) {
+) (released []*leavingServer, problems []readiness) {
+	selected := slices.Clone(secondaries)
+	for _, p := range primaries {
+		selected = append(selected, &p.zoneServer)
+	}
 	serving := slices.DeleteFunc(slices.Clone(primaries), func(p *primary) bool { return p.err != nil })
 	unreplaced := r.unreplaced(primaries, serving)
 	want.frozen = want.frozen || unreplaced != nil && (len(primaries) == 0 || r.state.hasLeavingPrimary())
 	for _, l := range leaving {
 		deleted := l.object.DeletionTimestamp != nil
+		mistake := r.whyServerIsHeld(l.object)
 		var err error
 		switch {
-		case l.isSelected(primaries, secondaries):
+		case slices.ContainsFunc(selected, func(s *zoneServer) bool { return isSameServer(l.object, s.object) }):
 			err = errSameServer
+		case mistake != "" && l.serial != 0:
+			err = keepError{errors.New("it keeps the zone unchanged: " + mistake)}
+			if unreplaced == nil {
+				problems = []readiness{{reason: ReasonHeld, message: "a server was deselected, probably by mistake"}}
+			}
+		case deleted && len(primaries) == 0 && r.zone.Spec.DeletionPolicy == v1alpha1.Retain:
+			delete(r.state.servers, l.name)
+			continue
 		case deleted && len(primaries) == 0:
 		case l.role == v1alpha1.Primary:
 			err = l.handOver(ctx, plan, serving, unreplaced)
@@ -44,6 +57,9 @@ func (r *reconciliation) handOver(
 			_, err = l.read(ctx, unreplaced)
 		case slices.ContainsFunc(secondaries, func(s *zoneServer) bool { return s.serial == 0 }):
 			_, err = l.read(ctx, keepError{errors.New("it keeps the zone until the new secondaries have it")})
+		}
+		if err == nil {
+			err = l.checkDistinct(ctx, selected)
 		}
 		switch {
 		case errors.Is(err, errSameServer):
@@ -59,7 +75,7 @@ func (r *reconciliation) handOver(
 	for _, p := range serving {
 		r.state.noteSerial(p.serial)
 	}
-	return released
+	return released, problems
 }
 
 // ownKeysAfter is how long a promoted secondary may still answer with the keys of its former primary.
@@ -78,12 +94,6 @@ func (r *reconciliation) unreplaced(primaries, serving []*primary) error {
 			"primary again, too; add status.dsRecords to the parent zone; wait for their TTL, and at least spec.ttl; and then deselect it")}
 	}
 	return nil
-}
-
-// isSelected reports whether a selected DNSServer is the same server.
-func (l *leavingServer) isSelected(primaries []*primary, secondaries []*zoneServer) bool {
-	return slices.ContainsFunc(secondaries, func(s *zoneServer) bool { return isSameServer(l.object, s.object) }) ||
-		slices.ContainsFunc(primaries, func(p *primary) bool { return isSameServer(l.object, p.object) })
 }
 
 // read returns the content of a leaving server, with unreplaced as the error. Both results are nil if the server has nothing to keep.

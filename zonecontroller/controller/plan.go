@@ -54,7 +54,7 @@ func (r *reconciliation) plan(ctx context.Context, selected selection, primaries
 	if len(zones) == 0 && source != nil {
 		zones = append(zones, source)
 	}
-	history := content.History{Published: r.state.versions, Refused: map[types.NamespacedName]content.Fault{}}
+	history := content.History{Published: r.state.versions, Held: r.held, Refused: map[types.NamespacedName]content.Fault{}}
 	children := childZones(r.below, selected)
 	var p *plan
 	var changes [][]backend.Change

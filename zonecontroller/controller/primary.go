@@ -30,6 +30,9 @@ type primary struct {
 	failed       map[backend.Key]error // rejected RRsets
 	unsigned     error                 // it has no keys, although the zone is signed
 	wrong        map[backend.Key]error // RRsets with other answers than specified
+
+	inherited    []backend.RRset // the zone at its former address
+	awaitsFormer bool            // its former address cannot be read, and may have the only copy of some RRsets
 }
 
 // readPrimaries reads the zone from all primaries. If a server has the zone but refuses its transfer, an earlier process
@@ -166,7 +169,7 @@ func (p *primary) create(ctx context.Context, want *settings, zone *zoneState, f
 func (r *reconciliation) firstContent(p *plan, foreign map[backend.Key]*backend.RRset, floor uint32) ([]backend.RRset, error) {
 	sets := p.sets
 	if len(r.state.versions) > 0 {
-		sets = newDesired(r.zone, nil, content.History{Published: r.state.versions}, nil).sets
+		sets = newDesired(r.zone, nil, content.History{Published: r.state.versions, Held: r.held}, nil).sets
 	}
 	sets = slices.DeleteFunc(slices.Clone(sets), func(s backend.RRset) bool { return p.withheld[s.Key] != nil || foreign[s.Key] != nil })
 	for _, set := range foreign {

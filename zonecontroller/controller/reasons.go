@@ -20,6 +20,7 @@ const (
 	ReasonZoneRefused     = "ZoneRefused"     // Degraded: a server rejects the SOA, an NS record or glue
 	ReasonLedger          = "Ledger"          // Degraded: the ledger cannot be written, so no new records are published
 	ReasonRestoring       = "Restoring"       // Degraded: DNSRecords are missing after a restore, and their records are still kept
+	ReasonHeld            = "Held"            // Degraded: an edit is probably a mistake, so what it would remove is kept
 )
 
 // Reasons of a DNSRecord's condition Ready. Package content returns further reasons for invalid records.
@@ -59,6 +60,7 @@ const (
 	EventDiffer      = "PrimariesDiffer"
 	EventLeft        = "Left"     // the zone was removed from a server
 	EventOrphaned    = "Orphaned" // the removal was given up, and the server still has the zone
+	EventArchived    = "Archived" // the records of other programs were saved before the zone was removed
 	EventNewKeys     = "NewKeys"  // a primary signs with keys that the parent zone cannot know
 	EventUnsigned    = "Unsigned" // signing was switched off
 	EventRefused     = "ServersFailing"

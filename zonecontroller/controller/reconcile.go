@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
@@ -27,6 +28,8 @@ type reconciliation struct {
 	above   []v1alpha1.DNSZone   // parent zones, and zones with the same name
 	below   []v1alpha1.DNSZone
 	state   *zoneState
+
+	held map[types.NamespacedName]bool // see holdRecords
 }
 
 // task contains the fields that all steps need.
@@ -118,16 +121,8 @@ func (z *zoneState) next(end result) time.Duration {
 
 // load reads the objects, the checkpoint and the ledger.
 func (r *reconciliation) load(ctx context.Context) (err error) {
-	if r.records, err = r.listRecords(ctx, r.state.key); err != nil {
+	if r.records, err = r.recordsIn(ctx, r.zone); err != nil {
 		return err
-	}
-	if len(r.zone.Spec.RecordsFrom) > 0 {
-		chosen, err := r.listRecords(ctx, noZone)
-		if err != nil {
-			return err
-		}
-		has, _ := content.Members(r.zone) // after an error, the zone is not accepted
-		r.records = append(r.records, slices.DeleteFunc(chosen, func(o v1alpha1.DNSRecord) bool { return !has(&o) })...)
 	}
 	if r.above, err = r.listUpward(ctx, r.state.name); err != nil {
 		return err
@@ -150,6 +145,11 @@ func (r *reconciliation) serve(ctx context.Context) (result, error) {
 	if fault != nil {
 		return r.reject(ctx, fault), nil
 	}
+	heldPolicy := r.holdPolicy()
+	heldRecords, err := r.holdRecords(ctx)
+	if err != nil {
+		return result{}, err
+	}
 	absent, err := r.forgetDeleted(ctx)
 	if err != nil {
 		return result{}, err
@@ -158,6 +158,7 @@ func (r *reconciliation) serve(ctx context.Context) (result, error) {
 	leaving := r.openLeaving(ctx)
 	settings := newSettings(r.zone, primaries, secondaries)
 	r.readPrimaries(ctx, primaries, secondaries, settings)
+	unread := r.readFormerMachines(ctx, primaries)
 	r.state.overtake(secondaries)
 	if err := r.register(ctx); err != nil {
 		return result{}, err
@@ -180,14 +181,17 @@ func (r *reconciliation) serve(ctx context.Context) (result, error) {
 	healed := r.setStates(primaries)
 	r.reportRecords(plan, primaries)
 	unlisted := r.addToCatalogs(ctx, primaries, secondaries)
-	released := r.handOver(ctx, plan, settings, primaries, secondaries, leaving)
+	released, heldServers := r.handOver(ctx, plan, settings, primaries, secondaries, leaving)
 	followed := r.followSigner(settings, keys, primaries)
 	forEach(secondaries, func(s *zoneServer) { s.follow(ctx, followed, r.state.serial, primaries) })
 	overtaken := r.release(ctx, released, secondaries)
 	r.notifyAgain(ctx)
 	r.pruneLedger(ctx, plan, primaries)
+	r.dropArchived(ctx, from.archived, primaries)
+	r.noteLocations(primaries, secondaries)
 	problems := slices.Concat(
-		plan.problems(selected, primaries), unlisted, warnings(secondaries...), absent.problems(r.state.awaited.objects), r.saveCheckpoint(ctx),
+		plan.problems(selected, primaries), unlisted, warnings(secondaries...), absent.problems(r.state.awaited.objects),
+		heldPolicy, heldRecords, heldServers, unread, r.saveCheckpoint(ctx),
 	)
 	r.reportProblems(problems)
 	status := r.status(selected, problems, plan.undelegated(r.state.name, primaries))
@@ -195,7 +199,7 @@ func (r *reconciliation) serve(ctx context.Context) (result, error) {
 	r.writeStatus(status)
 	return result{
 		again: healed || overtaken || len(r.state.servers) < len(primaries)+len(secondaries)+len(leaving), due: absent.until,
-		incomplete:  absent.moving || r.state.incomplete(primaries, problems) || awaitsComparison(primaries, secondaries),
+		incomplete:  absent.moving || len(r.held) > 0 || r.state.incomplete(primaries, problems) || awaitsComparison(primaries, secondaries),
 		manyChanges: slices.ContainsFunc(primaries, func(p *primary) bool { return len(p.changes) > maxListed }),
 	}, ctx.Err()
 }

@@ -45,6 +45,17 @@ type selectingZone struct {
 	has func(*v1alpha1.DNSRecord) bool
 }
 
+// recordsIn returns the DNSRecords that name a zone, and those that it selects.
+func (c *Controller) recordsIn(ctx context.Context, z *v1alpha1.DNSZone) ([]v1alpha1.DNSRecord, error) {
+	records, err := c.listRecords(ctx, keyOf(z))
+	if err != nil || len(z.Spec.RecordsFrom) == 0 {
+		return records, err
+	}
+	chosen, err := c.listRecords(ctx, noZone)
+	has, _ := content.Members(z) // after an error, the zone is not accepted
+	return append(records, slices.DeleteFunc(chosen, func(o v1alpha1.DNSRecord) bool { return !has(&o) })...), err
+}
+
 // zonesOfRecord returns the zones that a record belongs to.
 func (c *Controller) zonesOfRecord(ctx context.Context, o client.Object) []reconcile.Request {
 	r := o.(*v1alpha1.DNSRecord)

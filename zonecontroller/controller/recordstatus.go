@@ -62,10 +62,18 @@ func (c *Controller) reportNoZone(ctx context.Context, zone types.NamespacedName
 	if err != nil {
 		return err
 	}
+	zones, err := c.listZones(ctx)
+	if err != nil {
+		return err
+	}
+	hints := map[string]string{} // by namespace
 	message := fmt.Sprintf("there is no DNSZone %s: create it, or specify another one in spec.zone", zone)
 	for i := range records {
 		if r := &records[i]; r.DeletionTimestamp == nil {
-			next := v1alpha1.RecordZone{ObservedGeneration: r.Generation, Reason: ReasonZoneNotFound, Message: message}
+			if _, known := hints[r.Namespace]; !known {
+				hints[r.Namespace] = suggestZone(zone, r.Namespace, zones)
+			}
+			next := v1alpha1.RecordZone{ObservedGeneration: r.Generation, Reason: ReasonZoneNotFound, Message: message + hints[r.Namespace]}
 			c.reportRecord(r, statusOf(r), next, "", time.Now())
 		}
 	}

@@ -19,16 +19,30 @@ import (
 // orphanAfter is the default of spec.orphanAfter: how long a removal waits for a server.
 const orphanAfter = time.Hour
 
+// deadlineLayout is the format of times in messages.
+const deadlineLayout = "15:04 UTC on 2 January"
+
+func orphanTime(z *v1alpha1.DNSZone) time.Duration {
+	if z.Spec.OrphanAfter != nil {
+		return z.Spec.OrphanAfter.Duration
+	}
+	return orphanAfter
+}
+
 // leavingServer is a server from which the zone is being removed.
 type leavingServer struct {
 	zoneServer
 	ledger    types.UID
-	successor types.UID // ledger ID of another DNSZone with this name, for which the zone is kept; may be empty
-	catalog   string    // catalog zone because of which the server keeps the zone
+	successor *successor // may be nil
+	catalog   string     // catalog zone because of which the server keeps the zone
 }
 
 // remove removes a zone that is being deleted from all servers, and then its finalizer.
 func (r *reconciliation) remove(ctx context.Context) (result, error) {
+	if r.zone.Spec.DeletionPolicy == v1alpha1.Retain { // the ledger and the checkpoint stay, too, for a DNSZone that is created again
+		err := r.removeFinalizer(ctx, r.zone)
+		return result{gone: err == nil}, err
+	}
 	for _, s := range r.state.servers {
 		s.startLeaving(r.now)
 	}
@@ -74,15 +88,16 @@ func (r *reconciliation) release(ctx context.Context, leaving []*leavingServer, 
 	deleteOurs := func(l *leavingServer) {
 		l.err = l.deleteOwnRecords(ctx)
 		// A server that rejects the update may still delete the whole zone, for example one that has no content yet.
-		if refuses(l.err) && l.successor == "" && l.removeZone(ctx) == nil && l.unserved(ctx) == nil {
+		if refuses(l.err) && l.successor == nil && l.removeZone(ctx) == nil && l.unserved(ctx) == nil {
 			l.err = nil
 		}
 	}
 	removeZone := func(l *leavingServer) {
-		if l.successor == "" && l.catalog == "" {
+		if l.successor == nil && l.catalog == "" {
 			l.err = l.removeZone(ctx)
 		}
 	}
+	r.archiveLastCopies(ctx, leaving)
 	if r.zone.DeletionTimestamp != nil {
 		forEach(of(v1alpha1.Primary), deleteOurs)
 	}
@@ -169,25 +184,6 @@ func (r *reconciliation) newLeavingServer(ctx context.Context, s *serverState) *
 	return l
 }
 
-// successor returns the ledger ID of another accepted DNSZone with this name on the server, or "". The zone is kept for that DNSZone.
-func (r *reconciliation) successor(ctx context.Context, server *v1alpha1.DNSServer) (types.UID, error) {
-	others := claimsOn(server, r.above)
-	for _, o := range others {
-		if o.Spec.ZoneName != r.state.name || o.UID == r.zone.UID || o.DeletionTimestamp != nil || content.Fenced(server, o, others) != nil {
-			continue
-		}
-		_, faults := content.Zone(o.DNSZone)
-		if servers, err := choose(o.DNSZone, r.servers); err == nil && len(faults) == 0 && servers.has(keyOf(server)) {
-			saved, err := r.checkpoints.Zone(ctx, o.DNSZone)
-			if err != nil {
-				return "", err
-			}
-			return saved.Ledger, r.Ledger.Load(ctx, saved.Ledger) // RRsets of both zones are kept
-		}
-	}
-	return "", nil
-}
-
 // deleteOwnRecords deletes the records that we have published from a primary.
 func (l *leavingServer) deleteOwnRecords(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, l.Call)
@@ -201,9 +197,10 @@ func (l *leavingServer) deleteOwnRecords(ctx context.Context) error {
 		return err
 	}
 	needed := glue(l.zone.Spec.ZoneName, live)
-	changes, _ := content.Changes(nil, func(key backend.Key) bool {
-		return !needed[key] && l.Ledger.Has(l.ledger, key) && (l.successor == "" || !l.Ledger.Has(l.successor, key))
-	}, live)
+	changes, _ := content.Changes(nil, func(key backend.Key) bool { return !needed[key] && l.Ledger.Has(l.ledger, key) }, live)
+	if l.successor != nil {
+		changes = l.changesForSuccessor(changes)
+	}
 	if len(changes) == 0 {
 		return nil
 	}
@@ -236,10 +233,7 @@ func glue(zone string, live []backend.RRset) map[backend.Key]bool {
 
 // finishLeaving reports whether the removal is complete, or was given up after a timeout.
 func (l *leavingServer) finishLeaving() bool {
-	wait := orphanAfter
-	if l.zone.Spec.OrphanAfter != nil {
-		wait = l.zone.Spec.OrphanAfter.Duration
-	}
+	wait := orphanTime(l.zone)
 	until := l.since.Add(wait)
 	if l.keptAt.After(l.since) {
 		until = l.keptAt.Add(wait)
@@ -254,7 +248,7 @@ func (l *leavingServer) finishLeaving() bool {
 	case l.err == nil:
 		l.Events.zone(l.zone, EventLeft, "the zone has left %s", l.name)
 	case l.now.Before(until):
-		l.set(v1alpha1.Leaving, fmt.Sprintf("%v; the controller gives up at %s", l.err, until.UTC().Format("15:04 UTC on 2 January")), l.now)
+		l.set(v1alpha1.Leaving, fmt.Sprintf("%v; the controller gives up at %s", l.err, until.UTC().Format(deadlineLayout)), l.now)
 		return false
 	default:
 		l.Events.zone(l.zone, EventOrphaned, "gave up on %s after %s; if it comes back, it still has the zone: %v", l.name, wait, l.err)

@@ -18,12 +18,13 @@ type selection struct {
 	servers   []*v1alpha1.DNSServer // sorted by name, without those that are being deleted
 	forbidden []string              // selected servers that do not allow the zone's namespace
 	taken     []string              // messages about servers on which another DNSZone has the name
+	all       []v1alpha1.DNSServer  // selected or not
 }
 
 // choose returns the servers that match a zone's selector and allow its namespace. An empty selector matches none, because
 // a forgotten line must not publish a zone on all servers.
 func choose(z *v1alpha1.DNSZone, servers []v1alpha1.DNSServer) (selection, error) {
-	var c selection
+	c := selection{all: servers}
 	if len(z.Spec.ServerSelector.MatchLabels)+len(z.Spec.ServerSelector.MatchExpressions) == 0 {
 		return c, nil
 	}
@@ -59,8 +60,9 @@ func (c *selection) admit(z *v1alpha1.DNSZone, on map[types.NamespacedName]*serv
 	}
 	var free []*v1alpha1.DNSServer
 	for _, s := range c.servers {
-		there := on[keyOf(s)] != nil
-		f := content.Admit(s, content.Claim{DNSZone: z, There: there}, claimsOn(s, above))
+		server := aliasesOf(s, c.all)
+		there := server.include(func(name types.NamespacedName) bool { return on[name] != nil })
+		f := content.Admit(s, content.Claim{DNSZone: z, There: there}, claimsOn(server, above))
 		switch {
 		case f == nil:
 			free = append(free, s)
@@ -84,25 +86,15 @@ func (c *selection) omitDuplicateServers(all []v1alpha1.DNSServer, on map[types.
 	})
 }
 
-// isSameServer reports whether two DNSServers have the same address and control channel, and so the same zones.
-func isSameServer(a, b *v1alpha1.DNSServer) bool {
-	x, y := a.Spec.Control, b.Spec.Control
-	if x == nil || y == nil || a.Spec.Address != b.Spec.Address {
-		return false
-	}
-	return x.RNDC != nil && y.RNDC != nil && x.RNDC.Address == y.RNDC.Address && x.RNDC.View == y.RNDC.View ||
-		x.Knot != nil && y.Knot != nil && x.Knot.Socket == y.Knot.Socket
-}
-
 // claimsOn returns the zones that select a server or exist on it. Zones with the same name on different servers are
 // independent, for example to publish different answers inside and outside. A zone that is being deleted keeps its servers
 // until it is removed from them.
-func claimsOn(s *v1alpha1.DNSServer, zones []v1alpha1.DNSZone) []content.Claim {
+func claimsOn(server aliases, zones []v1alpha1.DNSZone) []content.Claim {
 	var all []content.Claim
 	for i := range zones {
 		z := &zones[i]
-		there := isOn(z, keyOf(s))
-		selected, err := choose(z, []v1alpha1.DNSServer{*s})
+		there := server.include(func(name types.NamespacedName) bool { return isOn(z, name) })
+		selected, err := choose(z, server)
 		if there || err == nil && z.DeletionTimestamp == nil && len(selected.servers) > 0 {
 			all = append(all, content.Claim{DNSZone: z, There: there})
 		}

@@ -46,6 +46,9 @@ func (r *reconciliation) openServers(ctx context.Context, selected selection) (p
 		}
 		state.role = object.Spec.Role
 		s := r.server(ctx, state, object)
+		if s.err == nil && s.hasNewAddress() {
+			s.err = r.checkNewAddress(ctx, &s)
+		}
 		if state.role == v1alpha1.Primary {
 			primaries = append(primaries, &primary{zoneServer: s, failed: map[backend.Key]error{}, wrong: map[backend.Key]error{}})
 		} else {

@@ -74,6 +74,10 @@ type serverState struct {
 	handedOver map[backend.Key]*backend.RRset
 	ds         []string  // the last known keys of a primary, as DS records
 	keptAt     time.Time // when a leaving server last had to keep the zone
+
+	location     checkpoint.Location
+	formerReadAt time.Time // when the zone was last requested from the server's former address
+	formerErr    error     // why that failed
 }
 
 // answer is how a server responds to queries for a zone.

@@ -36,7 +36,7 @@ func (r *reconciliation) forgetDeleted(ctx context.Context) (kept absence, err e
 		present[id] = true
 	}
 	for id := range r.state.versions {
-		if present[id] {
+		if present[id] || r.held[id] {
 			continue
 		}
 		var record v1alpha1.DNSRecord

@@ -120,9 +120,18 @@ spec:
                 - messageExpression: '''"'' + self.filter(n, n != ''*'' && !n.matches(''^[a-z0-9]([-a-z0-9]*[a-z0-9])?$''))[0]
                     + ''": must be the name of a namespace, or "*" for all'''
                   rule: self.all(n, n == '*' || n.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$'))
+              deletionPolicy:
+                description: |-
+                  DeletionPolicy specifies what happens to the zone when the DNSZone, or the DNSServer of its last primary, is deleted. Delete, the
+                  default, removes the zone from the servers. Retain keeps it there with all records.
+                enum:
+                - Delete
+                - Retain
+                type: string
               dnssecPolicy:
-                description: DNSSECPolicy names a dnssec-policy on the primaries;
-                  "default" is built into BIND. If empty, the zone is unsigned.
+                description: |-
+                  DNSSECPolicy names a dnssec-policy on the primaries; "default" is built into BIND. If empty, a new zone is unsigned, and a signed
+                  zone keeps its policy. "none" stops signing.
                 maxLength: 63
                 type: string
                 x-kubernetes-validations:

@@ -77,7 +77,8 @@ type DNSZoneSpec struct {
 	// +kubebuilder:validation:XValidation:rule="!has(self.matchExpressions) || self.matchExpressions.all(e, (e.operator in ['In', 'NotIn']) == (has(e.values) && e.values.size() > 0))",message="must have values with the operators In and NotIn, and none with Exists and DoesNotExist",fieldPath=".matchExpressions"
 	ServerSelector metav1.LabelSelector `json:"serverSelector"`
 
-	// DNSSECPolicy names a dnssec-policy on the primaries; "default" is built into BIND. If empty, the zone is unsigned.
+	// DNSSECPolicy names a dnssec-policy on the primaries; "default" is built into BIND. If empty, a new zone is unsigned, and a signed
+	// zone keeps its policy. "none" stops signing.
 	//
 	// +optional
 	// +kubebuilder:validation:MaxLength=63
@@ -140,7 +141,24 @@ type DNSZoneSpec struct {
 	// +kubebuilder:validation:MaxLength=32
 	// +kubebuilder:validation:XValidation:rule="duration(self) >= duration('0s') && duration(self) <= duration('168h')",messageExpression="'\"' + self + '\": must be a time from 0s to 168h, for example 1h'"
 	OrphanAfter *metav1.Duration `json:"orphanAfter,omitempty"`
+
+	// DeletionPolicy specifies what happens to the zone when the DNSZone, or the DNSServer of its last primary, is deleted. Delete, the
+	// default, removes the zone from the servers. Retain keeps it there with all records.
+	//
+	// +optional
+	DeletionPolicy DeletionPolicy `json:"deletionPolicy,omitempty"`
 }
+
+// DeletionPolicy specifies whether a zone is deleted with its object.
+//
+// +kubebuilder:validation:Enum=Delete;Retain
+type DeletionPolicy string
+
+// The deletion policies.
+const (
+	Delete DeletionPolicy = "Delete"
+	Retain DeletionPolicy = "Retain"
+)
 
 // RecordSource selects DNSRecords.
 type RecordSource struct {

@@ -12,6 +12,7 @@ import (
 	"maps"
 	"reflect"
 	"slices"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -30,6 +31,10 @@ type Zone struct {
 	Ledger  types.UID `json:"ledger"` // identifies the ledger (the list of published RRsets): the DNSZone's first UID
 	Servers []Server  `json:"servers,omitempty"`
 	Signing
+
+	// The values of selectors and of recordNamespaces that were last applied completely.
+	ServerReferences []string `json:"serverReferences,omitempty"`
+	RecordReferences []string `json:"recordReferences,omitempty"`
 }
 
 // Signing is the state of a zone's DNSSEC.
@@ -44,6 +49,14 @@ type Server struct {
 	Name   string        `json:"name"`
 	Role   v1alpha1.Role `json:"role"`
 	Serial uint32        `json:"serial,omitempty"` // a serial that the server has served; 0 if it has never served the zone
+	Location
+}
+
+// Location is where a DNSServer last had the zone with all records.
+type Location struct {
+	Address string    `json:"address,omitempty"`
+	TSIG    string    `json:"tsig,omitempty"`  // name of the Secret
+	LeftAt  time.Time `json:"leftAt,omitzero"` // since when the DNSServer is another machine
 }
 
 // Records contains the last published version of each DNSRecord.

@@ -45,7 +45,7 @@ func TestStoredFormat(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	zone := Zone{UID: "second", Ledger: "first", Servers: []Server{{"dns/a", v1alpha1.Primary, 7}}}
+	zone := Zone{UID: "second", Ledger: "first", Servers: []Server{{Name: "dns/a", Role: v1alpha1.Primary, Serial: 7}}}
 	zone.Signing = Signing{Policy: "default", Announced: []string{"1 13 2 AB"}, Signer: "dns/a"}
 	records := Records{{Namespace: "team", Name: "www"}: text(`a "b"`, "\xc8\n")}
 	if diff := cmp.Diff(zone, c.Zone()) + cmp.Diff(records, c.Records()); diff != "" {

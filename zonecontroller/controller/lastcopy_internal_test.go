@@ -1,0 +1,94 @@
+package controller
+
+import (
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/spokedns/spokedns/internal/edittest"
+	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
+)
+
+func TestForeignRecordsSurviveAKillDuringDeletion(t *testing.T) {
+	for step, killed := 1, true; killed; step++ {
+		synctest.Test(t, func(t *testing.T) {
+			killed = false
+			w, a, _ := newServedFixture(t)
+			a.write(example, "dhcp."+example, "A", "192.0.2.99")
+			w.process.stop()
+			zone := zoneObject("zone", example)
+			w.delete(zone)
+			w.start(step, true)
+			time.Sleep(time.Second)
+			killed = w.process.dead()
+			w.start(0, false)
+			time.Sleep(editSettled)
+			w.want("-", a)
+			zone.UID = "again"
+			w.create(zone)
+			time.Sleep(editSettled)
+			w.want("dhcp A=192.0.2.99; www A=192.0.2.1", a)
+		})
+	}
+}
+
+func TestZoneStaysWhileTheArchiveFails(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w, a, _ := newServedFixture(t)
+		a.write(example, "dhcp."+example, "A", "192.0.2.99")
+		time.Sleep(editSettled)
+		damaged := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: "dns", Name: "spokedns-archive"}}
+		if err := w.stored.Create(t.Context(), damaged); err != nil {
+			t.Fatal(err)
+		}
+		a.set(func() { delete(a.zones, example) }) // a lost zone does not wait for the archive
+		w.start(0, false)
+		time.Sleep(editSettled)
+		w.delete(zoneObject("zone", example))
+		time.Sleep(editSettled)
+		w.want("dhcp A=192.0.2.99; www A=192.0.2.1", a)
+	})
+}
+
+func TestFormerMachineIsReadWhenItIsBack(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newEditFixture(t, readSchemas(t), readSetup(t))
+		inner := w.servers["inner"]
+		inner.set(func() { inner.up = false })
+		change(w.fixture, &v1alpha1.DNSServer{ObjectMeta: metav1.ObjectMeta{Namespace: "dns", Name: "inner"}}, func(s *v1alpha1.DNSServer) {
+			s.Spec.Address, s.Spec.Control.Knot.Socket = "spare:53", "/run/spare"
+		})
+		time.Sleep(editSettled)
+		w.start(0, false)
+		time.Sleep(editSettled)
+		if got := w.complaints(); !strings.Contains(got, "former spec.address 192.0.2.4 cannot be read") {
+			t.Errorf("the statuses say %q", got)
+		}
+		inner.set(func() { inner.up = true })
+		time.Sleep(formerRetry + settled)
+		w.checkStatus(edittest.Edit{Operation: replaceMachine})
+		if got := w.complaints(); got != "" {
+			t.Errorf("the statuses say %q", got)
+		}
+	})
+}
+
+func TestHeldRecordsCanBeRemovedOnPurpose(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newEditFixture(t, readSchemas(t), readSetup(t))
+		zone := zoneObject("public", example)
+		change(w.fixture, zone, func(z *v1alpha1.DNSZone) { z.Spec.RecordNamespaces, z.Spec.DNSSECPolicy = []string{"other"}, "" })
+		time.Sleep(editSettled)
+		w.wantFirst("public", ReasonHeld)
+		change(w.fixture, zone, func(z *v1alpha1.DNSZone) { z.Spec.RecordNamespaces, z.Spec.DNSSECPolicy = nil, "none" })
+		time.Sleep(editSettled)
+		w.wantFirst("public", ReasonServing)
+		if kept := lacking([]string{"first example.org app A=203.0.113.5", "first example.org signatures"}, w.lost()); len(kept) > 0 {
+			t.Errorf("%q are still answered", kept)
+		}
+	})
+}

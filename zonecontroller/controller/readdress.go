@@ -1,0 +1,122 @@
+package controller
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
+	"github.com/spokedns/spokedns/zonecontroller/internal/checkpoint"
+)
+
+// If a DNSServer gets another address, it may be another machine. A primary then gets the RRsets of other programs from its former
+// address. Nothing is deleted there, so that the edit can be reverted.
+
+const (
+	// formerTimeout is short, because the former machine is often switched off, and the zone's records wait in the meantime.
+	formerTimeout = 2 * time.Second
+	formerRetry   = time.Minute
+)
+
+func locationOf(s *v1alpha1.DNSServer) checkpoint.Location {
+	l := checkpoint.Location{Address: s.Spec.Address}
+	if s.Spec.TSIG != nil {
+		l.TSIG = s.Spec.TSIG.Name
+	}
+	return l
+}
+
+// hasNewAddress reports whether the zone was last served at another address of the DNSServer.
+func (s *zoneServer) hasNewAddress() bool {
+	return s.location.Address != "" && canonicalAddress(s.location.Address, "53") != canonicalAddress(s.object.Spec.Address, "53")
+}
+
+// checkNewAddress returns an error if the server at a new address must not be used, because it may have another zone with this name.
+func (r *reconciliation) checkNewAddress(ctx context.Context, s *zoneServer) error {
+	address := s.object.Spec.Address
+	for _, other := range claimsOn(aliasesOf(s.object, r.servers), r.above) {
+		if other.There && other.Spec.ZoneName == r.state.name && other.UID != r.zone.UID {
+			return fmt.Errorf("the server at spec.address %s has the zone of DNSZone %s: delete that, or set the address to %s again",
+				address, keyOf(other), s.location.Address)
+		}
+	}
+	if isSame, err := s.controls(ctx, s); err == nil && !isSame {
+		return fmt.Errorf("spec.address %s belongs to another server than spec.control: change both, or set the address to %s again",
+			address, s.location.Address)
+	}
+	return nil
+}
+
+// readFormerMachines reads the zone at the former addresses of the primaries, and returns the problems for its status.
+func (r *reconciliation) readFormerMachines(ctx context.Context, primaries []*primary) (problems []readiness) {
+	for _, p := range primaries {
+		if p.err != nil || !p.hasNewAddress() {
+			continue
+		}
+		lacksRecords := p.live == nil || p.rolledBack
+		if lacksRecords && p.location.LeftAt.IsZero() {
+			p.location.LeftAt = r.now
+		}
+		if p.formerErr == nil || r.now.Sub(p.formerReadAt) >= formerRetry {
+			former := r.readFormer(ctx, p)
+			p.inherited, p.formerErr, p.formerReadAt = former.live, former.err, r.now
+		}
+		until := p.location.LeftAt.Add(orphanTime(r.zone))
+		p.awaitsFormer = p.formerErr != nil && r.now.Before(until) && !r.state.isServedBeside(p.serverState)
+		if p.awaitsFormer {
+			problems = append(problems, readiness{reason: ReasonServersFailing, message: fmt.Sprintf(
+				"%s may lack records of other programs, because its former spec.address %s cannot be read: %v; the controller gives up at %s "+
+					"(spec.orphanAfter)", p.name, p.location.Address, p.formerErr, until.UTC().Format(deadlineLayout))})
+		}
+	}
+	return problems
+}
+
+// isServedBeside reports whether another server has served the zone since before s left its address, and so has given s all records.
+func (z *zoneState) isServedBeside(s *serverState) bool {
+	return slices.ContainsFunc(z.sorted(), func(o *serverState) bool {
+		return o != s && o.serves() && o.since.Before(s.location.LeftAt) && o.location.LeftAt.IsZero()
+	})
+}
+
+// readFormer transfers the zone from the former address of a primary, with its former key.
+func (r *reconciliation) readFormer(ctx context.Context, p *primary) peerCopy {
+	object := &v1alpha1.DNSServer{ObjectMeta: p.object.ObjectMeta, Spec: v1alpha1.DNSServerSpec{Address: p.location.Address, Role: p.role}}
+	if p.location.TSIG != "" {
+		object.Spec.TSIG = &v1alpha1.SecretReference{Name: p.location.TSIG}
+	}
+	conn := newConnections(r.Secrets, r.Dial).get(ctx, object)
+	if conn.err != nil {
+		return peerCopy{err: conn.err}
+	}
+	defer conn.close()
+	former := zoneServer{task: r.task, conn: conn}
+	brief, cancel := context.WithTimeout(ctx, formerTimeout)
+	defer cancel()
+	_, former.err = former.soa(brief)
+	live, soa, err := former.copyOf(ctx)
+	if err != nil {
+		return peerCopy{err: err}
+	}
+	r.state.noteSerial(soa.Serial)
+	return former.verbatim(ctx, live)
+}
+
+// noteLocations stores the addresses of the servers that have the zone with all records.
+func (r *reconciliation) noteLocations(primaries []*primary, secondaries []*zoneServer) {
+	for _, p := range primaries {
+		if !p.isRestored() || p.awaitsFormer {
+			continue
+		}
+		if p.hasNewAddress() && !p.location.LeftAt.IsZero() {
+			r.Events.zone(r.zone, EventOrphaned, "%s is another machine now; the server at %s keeps its copy of the zone", p.name, p.location.Address)
+		}
+		p.location, p.formerErr = locationOf(p.object), nil
+	}
+	for _, s := range secondaries {
+		if s.serves() {
+			s.location = locationOf(s.object)
+		}
+	}
+}

@@ -1,0 +1,157 @@
+package controller
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/spokedns/spokedns/internal/spelling"
+	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
+	"github.com/spokedns/spokedns/zonecontroller/content"
+	"github.com/spokedns/spokedns/zonecontroller/internal/reference"
+)
+
+// A reference to nothing removes nothing: a server or DNSRecord that leaves a zone because of one is held, which means that its records
+// are kept unchanged. The checkpoint has the references that were last applied completely, so that an edit is recognized after a restart.
+
+func serverReferences(z *v1alpha1.DNSZone) reference.List {
+	return reference.InSelector("spec.serverSelector", z.Spec.ServerSelector)
+}
+
+func namespaceReferences(z *v1alpha1.DNSZone) reference.List {
+	return reference.ToNamespaces("spec.recordNamespaces", z.Spec.RecordNamespaces)
+}
+
+func recordReferences(z *v1alpha1.DNSZone) (list reference.List) {
+	for _, from := range z.Spec.RecordsFrom {
+		list = append(list, reference.InSelector("spec.recordsFrom", metav1.LabelSelector(from.Selector))...)
+	}
+	return list
+}
+
+// whyServerIsHeld returns the mistake because of which a server is no longer selected, or "".
+func (r *reconciliation) whyServerIsHeld(s *v1alpha1.DNSServer) string {
+	if s.DeletionTimestamp != nil {
+		return ""
+	}
+	if selected, _ := choose(r.zone, []v1alpha1.DNSServer{*s}); len(selected.forbidden) > 0 {
+		return misspelledNamespace(s, r.zone.Namespace)
+	}
+	var all []metav1.Object
+	for i := range r.servers {
+		all = append(all, &r.servers[i])
+	}
+	references, applied := serverReferences(r.zone), r.state.checkpoint.Zone().ServerReferences
+	return cmp.Or(references.Unresolved(applied, all).Explain("DNSServer", s), references.Misspelled(applied, s))
+}
+
+// misspelledNamespace describes an entry of allowedNamespaces that is a typing error for a namespace, or returns "".
+func misspelledNamespace(s *v1alpha1.DNSServer, namespace string) string {
+	for _, allowed := range s.Spec.AllowedNamespaces {
+		if reference.IsTypo(allowed, namespace) {
+			return fmt.Sprintf("spec.allowedNamespaces of %s has %q (did you mean %s?); correct the value, or delete the DNSZone if the "+
+				"removal is intended", keyOf(s), allowed, namespace)
+		}
+	}
+	return ""
+}
+
+// holdRecords finds the published DNSRecords that have left the zone because of a mistake, and returns the problem for its status.
+func (r *reconciliation) holdRecords(ctx context.Context) ([]readiness, error) {
+	left, err := r.leftRecords(ctx)
+	if err != nil || len(left) == 0 {
+		return nil, err
+	}
+	var list v1alpha1.DNSRecordList
+	if err := r.client.List(ctx, &list, client.UnsafeDisableDeepCopy); err != nil {
+		return nil, fmt.Errorf("list DNSRecords: %w", err)
+	}
+	var all, selectable []metav1.Object
+	for i := range list.Items {
+		record := &list.Items[i]
+		all = append(all, record)
+		if content.ZoneOf(record) == noZone && r.allows(record.Namespace) {
+			selectable = append(selectable, record)
+		}
+	}
+	references, applied := recordReferences(r.zone), r.state.checkpoint.Zone().RecordReferences
+	namespaces := namespaceReferences(r.zone).Unresolved(applied, all)
+	selectors := references.Unresolved(applied, selectable)
+	r.held = map[types.NamespacedName]bool{}
+	var texts []string
+	for _, record := range left {
+		why := namespaces.Explain("DNSRecord", record)
+		if r.allows(record.Namespace) {
+			why = cmp.Or(selectors.Explain("DNSRecord", record), references.Misspelled(applied, record))
+		}
+		if why != "" {
+			r.held[keyOf(record)] = true
+			texts = append(texts, fmt.Sprintf("%s, are kept unchanged: %s", keyOf(record), why))
+		}
+	}
+	if len(texts) == 0 {
+		return nil, nil
+	}
+	message := fmt.Sprintf("the records of %d DNSRecords, such as %s", len(texts), slices.Min(texts))
+	return []readiness{{reason: ReasonHeld, message: message}}, nil
+}
+
+func (r *reconciliation) allows(namespace string) bool {
+	return content.Allows(r.zone.Namespace, r.zone.Spec.RecordNamespaces, namespace)
+}
+
+// leftRecords returns the published DNSRecords that still exist, but that the zone no longer selects or allows.
+func (r *reconciliation) leftRecords(ctx context.Context) (left []*v1alpha1.DNSRecord, err error) {
+	members := make(map[types.NamespacedName]bool, len(r.records))
+	for i := range r.records {
+		members[keyOf(&r.records[i])] = r.allows(r.records[i].Namespace)
+	}
+	for id := range r.state.versions {
+		if members[id] {
+			continue
+		}
+		record := &v1alpha1.DNSRecord{}
+		err := r.client.Get(ctx, id, record)
+		if client.IgnoreNotFound(err) != nil {
+			return nil, fmt.Errorf("read DNSRecord %s: %w", id, err)
+		}
+		namesOtherZone := content.ZoneOf(record) != noZone && content.ZoneOf(record) != r.state.key
+		if err == nil && record.DeletionTimestamp == nil && !namesOtherZone {
+			left = append(left, record)
+		}
+	}
+	return left, nil
+}
+
+// appliedReferences returns the references for the checkpoint. They stay as they were until every removal is complete.
+func (r *reconciliation) appliedReferences() (servers, records []string) {
+	before := r.state.checkpoint.Zone()
+	servers, records = before.ServerReferences, before.RecordReferences
+	if _, selected := r.state.count(); selected == len(r.state.servers) {
+		servers = serverReferences(r.zone).IDs()
+	}
+	if len(r.held) == 0 && len(r.state.awaited.objects) == 0 {
+		records = slices.Concat(namespaceReferences(r.zone), recordReferences(r.zone)).IDs()
+	}
+	return servers, records
+}
+
+// suggestZone returns the end of a message about a DNSZone that does not exist. It only names zones that a namespace may use.
+func suggestZone(missing types.NamespacedName, namespace string, zones []v1alpha1.DNSZone) string {
+	var names []string
+	for i := range zones {
+		if content.Allows(zones[i].Namespace, zones[i].Spec.RecordNamespaces, namespace) {
+			names = append(names, keyOf(&zones[i]).String())
+		}
+	}
+	slices.Sort(names)
+	if nearest := spelling.Nearest(missing.String(), names); nearest != "" {
+		return "; did you mean " + nearest + "?"
+	}
+	return ""
+}

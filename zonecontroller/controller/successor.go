@@ -1,0 +1,60 @@
+package controller
+
+import (
+	"context"
+
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
+	"github.com/spokedns/spokedns/zonecontroller/content"
+)
+
+// successor is another DNSZone for which a server keeps the zone, for example after the object was renamed.
+type successor struct {
+	ledger types.UID
+	wants  *desired
+}
+
+// successor returns another accepted DNSZone with this name on the server, or nil.
+func (r *reconciliation) successor(ctx context.Context, server *v1alpha1.DNSServer) (*successor, error) {
+	same := aliasesOf(server, r.servers)
+	others := claimsOn(same, r.above)
+	for _, o := range others {
+		if o.Spec.ZoneName != r.state.name || o.UID == r.zone.UID || o.DeletionTimestamp != nil || content.Fenced(server, o, others) != nil {
+			continue
+		}
+		_, faults := content.Zone(o.DNSZone)
+		if servers, err := choose(o.DNSZone, r.servers); err == nil && len(faults) == 0 && same.include(servers.has) {
+			return r.loadSuccessor(ctx, o.DNSZone)
+		}
+	}
+	return nil, nil
+}
+
+func (r *reconciliation) loadSuccessor(ctx context.Context, z *v1alpha1.DNSZone) (*successor, error) {
+	saved, err := r.checkpoints.Zone(ctx, z)
+	if err != nil {
+		return nil, err
+	}
+	records, err := r.recordsIn(ctx, z)
+	if err != nil {
+		return nil, err
+	}
+	return &successor{saved.Ledger, newDesired(z, records, content.History{}, nil)}, r.Ledger.Load(ctx, saved.Ledger)
+}
+
+// changesForSuccessor adapts the deletions of our RRsets. Those that the successor requests get its values instead, so that no name is
+// denied in between. The successor then takes ownership of the equal values.
+func (l *leavingServer) changesForSuccessor(deletions []backend.Change) (changes []backend.Change) {
+	wants := l.successor.wants
+	for _, c := range deletions {
+		if wants.has(c.Key()) {
+			c.New = &wants.sets[wants.index[c.Key()]]
+		}
+		if !l.Ledger.Has(l.successor.ledger, c.Key()) && !sameValues(c.Old, c.New) {
+			changes = append(changes, c)
+		}
+	}
+	return changes
+}

@@ -1,0 +1,131 @@
+// Package reference decides whether an object has left a DNSZone because of a mistake in a selector, a label or a list of namespaces.
+package reference
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
+
+	"github.com/spokedns/spokedns/internal/spelling"
+)
+
+// Reference is a value in a field that is meant to match other objects.
+type Reference struct {
+	field, value string
+	matches      func(metav1.Object) bool
+	candidates   func(metav1.Object) []string // the values that would match an object
+}
+
+// List contains the references to one kind of objects.
+type List []Reference
+
+// ToNamespaces returns the references in a list of namespaces.
+func ToNamespaces(field string, names []string) (list List) {
+	for _, name := range names {
+		if name != "*" {
+			list = append(list, to(field, name, func(o metav1.Object) []string { return []string{o.GetNamespace()} }))
+		}
+	}
+	return list
+}
+
+// InSelector returns a reference for each label that a selector requests, and one for the whole selector.
+func InSelector(field string, s metav1.LabelSelector) (list List) {
+	for _, label := range pairs(s.MatchLabels) {
+		list = append(list, to(field, label, labelsOf))
+	}
+	for _, e := range s.MatchExpressions {
+		switch e.Operator {
+		case metav1.LabelSelectorOpExists:
+			list = append(list, to(field, e.Key, keysOf))
+		case metav1.LabelSelectorOpIn:
+			for _, value := range e.Values {
+				list = append(list, to(field, e.Key+"="+value, labelsOf))
+			}
+		}
+	}
+	selector, err := metav1.LabelSelectorAsSelector(&s)
+	if err != nil {
+		return list
+	}
+	matches := func(o metav1.Object) bool { return selector.Matches(labels.Set(o.GetLabels())) }
+	return append(list, Reference{field, selector.String(), matches, func(metav1.Object) []string { return nil }})
+}
+
+func to(field, value string, candidates func(metav1.Object) []string) Reference {
+	return Reference{field, value, func(o metav1.Object) bool { return slices.Contains(candidates(o), value) }, candidates}
+}
+
+func keysOf(o metav1.Object) []string { return slices.Sorted(maps.Keys(o.GetLabels())) }
+
+func labelsOf(o metav1.Object) []string { return pairs(o.GetLabels()) }
+
+func pairs(set map[string]string) (all []string) {
+	for _, key := range slices.Sorted(maps.Keys(set)) {
+		all = append(all, key+"="+set[key])
+	}
+	return all
+}
+
+func (r Reference) id() string { return r.field + " " + r.value }
+
+// IDs returns the references in the form in which they are stored.
+func (l List) IDs() (ids []string) {
+	for _, r := range l {
+		ids = append(ids, r.id())
+	}
+	return slices.Compact(ids)
+}
+
+// Unresolved returns the references that match no object, and are not among the applied IDs. An older one is merely unused.
+func (l List) Unresolved(applied []string, objects []metav1.Object) List {
+	return slices.DeleteFunc(slices.Clone(l), func(r Reference) bool {
+		return slices.Contains(applied, r.id()) || slices.ContainsFunc(objects, r.matches)
+	})
+}
+
+// Explain describes the first of some unresolved references, with the closest value of an object that has left. It returns "" for none.
+func (l List) Explain(kind string, left metav1.Object) string {
+	if len(l) == 0 {
+		return ""
+	}
+	r, hint := l[0], ""
+	if nearest := spelling.Nearest(r.value, r.candidates(left)); nearest != "" {
+		hint = " (did you mean " + nearest + "?)"
+	}
+	return fmt.Sprintf("%s: %q matches no %s%s; correct the value, or remove it if the removal is intended", r.field, r.value, kind, hint)
+}
+
+// Misspelled describes a label of an object that has left, if it is a typing error for an applied reference. Otherwise it returns "".
+func (l List) Misspelled(applied []string, left metav1.Object) string {
+	for _, r := range l {
+		if !slices.Contains(applied, r.id()) || r.matches(left) {
+			continue
+		}
+		for _, label := range r.candidates(left) {
+			isRequested := slices.ContainsFunc(l, func(other Reference) bool { return other.value == label })
+			if !isRequested && IsTypo(label, r.value) {
+				return fmt.Sprintf("%s does not match the label %q of %s/%s (did you mean %s?); correct the label, or remove it if the removal "+
+					"is intended", r.field, label, left.GetNamespace(), left.GetName(), r.value)
+			}
+		}
+	}
+	return ""
+}
+
+// IsTypo reports whether a name, or a label as key=value, is very probably meant to be another one. Values like "a" and "b" are not.
+func IsTypo(text, meant string) bool {
+	key, value, _ := strings.Cut(text, "=")
+	meantKey, meantValue, _ := strings.Cut(meant, "=")
+	if key == meantKey {
+		return isMisspelledWord(value, meantValue)
+	}
+	return value == meantValue && isMisspelledWord(key, meantKey)
+}
+
+// isMisspelledWord extends spelling.IsTypo to words of three letters, which are common in labels.
+func isMisspelledWord(word, meant string) bool { return spelling.IsTypo("="+word, "="+meant) }
