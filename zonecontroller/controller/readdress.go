@@ -110,7 +110,7 @@ func (r *reconciliation) noteLocations(primaries []*primary, secondaries []*zone
 			continue
 		}
 		if p.hasNewAddress() && !p.location.LeftAt.IsZero() {
-			r.Events.zone(r.zone, EventOrphaned, "%s is another machine now; the server at %s keeps its copy of the zone", p.name, p.location.Address)
+			r.Events.zone(r.zone, EventOrphaned, "%s is another machine now; the server at %s keeps the zone", p.name, p.location.Address)
 		}
 		p.location, p.formerErr = locationOf(p.object), nil
 	}

@@ -98,7 +98,7 @@ func (s *Server) checkIdentity(ctx context.Context, zone string) error {
 	if err != nil || isSame {
 		return err
 	}
-	return fmt.Errorf("%s: zone %s is kept unchanged, because spec.control belongs to another server than spec.address %s: correct one of them",
+	return fmt.Errorf("%s: zone %s is kept unchanged, because spec.control belongs to another server than spec.address %s: correct either",
 		s.cfg.Name, zone, s.cfg.Address)
 }
 

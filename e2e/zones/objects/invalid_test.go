@@ -200,7 +200,8 @@ func invalidZones() map[string]invalidSpec {
 			minimal + "recordsFrom: [{selector: {matchExpressions: [{key: a, operator: Like}]}}]",
 			[]string{"spec.recordsFrom[0].selector.matchExpressions", "every operator must be In, NotIn, Exists or DoesNotExist"},
 		},
-		"orphan after": {minimal + "orphanAfter: 169h", []string{"spec.orphanAfter", `"169h": must be a time from 0s to 168h`}},
+		"orphan after":    {minimal + "orphanAfter: 169h", []string{"spec.orphanAfter", `"169h": must be a time from 0s to 168h`}},
+		"deletion policy": {minimal + "deletionPolicy: Keep", []string{"spec.deletionPolicy", `"Retain"`}},
 	}
 	for _, z := range []string{
 		"Example.org", "example.org.", ".", "-a.org", "a-.org", "a..org", "*.example.org",

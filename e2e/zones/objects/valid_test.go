@@ -74,7 +74,8 @@ func validSpecs() map[string]map[string]string {
 				"{matchLabels: {a: b}, matchExpressions: [{key: a, operator: In, values: [b, c]}, "+
 					"{key: d, operator: NotIn, values: [e]}, {key: f, operator: Exists}, {key: g, operator: DoesNotExist}]}", 1),
 			"lists": minimal + "dnssecPolicy: default\nallowTransfer: [10.0.0.54, 10.1.0.0/16, '2001:db8::/32']\n" +
-				"alsoNotify: [10.0.0.54, '10.0.0.55:5353', '[2001:db8::54]:53']\nrecordNamespaces: ['*']\norphanAfter: 0s\nttl: 60",
+				"alsoNotify: [10.0.0.54, '10.0.0.55:5353', '[2001:db8::54]:53']\nrecordNamespaces: ['*']\norphanAfter: 0s\nttl: 60" +
+				"\ndeletionPolicy: Retain",
 			"name rules": minimal + "childNamespaces: [team-a]\n" +
 				"recordNames: [{names: ['{{namespace}}', '*.{{ namespace }}']}, {namespaces: [mail], names: ['@', '_dmarc', '*._domainkey']}]",
 			"record selectors": minimal + "recordsFrom: [{selector: {matchLabels: {dns: public}}}, " +

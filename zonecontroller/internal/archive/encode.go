@@ -12,7 +12,7 @@ import (
 // partSize is the size from which a ConfigMap gets no more records. The largest RRset still fits into the rest of its 1 MiB.
 const partSize = 256 << 10
 
-// linePrefix is the name, type, TTL and rfc2136.AttrData of an RRset. Its values follow, quoted as in Go, because they can contain any byte.
+// linePrefix is the name, type, TTL and rfc2136.AttrData of an RRset. Its values follow, quoted as in Go, because they can have any byte.
 const linePrefix = "%q %s %d %q"
 
 // encode returns the contents of the ConfigMaps, with a line for each RRset.
