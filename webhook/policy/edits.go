@@ -2,8 +2,6 @@ package policy
 
 import (
 	"fmt"
-	"iter"
-	"maps"
 	"slices"
 	"strings"
 
@@ -113,116 +111,7 @@ func (r *run) matchEdited(v *view, edited *rule, req *request) certainty {
 	return result
 }
 
-// inventory implements ruleedit.Objects.
-type inventory struct {
-	policy *Policy
-	claims claim.Facts
-}
-
-// requests yields each object with each of its hosts.
-func (in *inventory) requests() iter.Seq2[*request, string] {
-	return func(yield func(*request, string) bool) {
-		for c := range claim.All(in.claims) {
-			for _, host := range slices.Concat(c.Hosts, c.Unserved) {
-				req := request{claim: c, targets: c.TargetsOf(host)}
-				req.awaited = in.policy.awaitedGateways(&req, host)
-				if !yield(&req, host) {
-					return
-				}
-			}
-		}
-	}
-}
-
-func (in *inventory) has(is func(req *request, host string) bool) bool {
-	for req, host := range in.requests() {
-		if is(req, host) {
-			return true
-		}
-	}
-	return false
-}
-
-// selector returns whether a rule certainly matches a request, or whether filters select it.
-func selector(r ruleedit.Rule) func(req *request, host string) bool {
-	if r.View != "" {
-		compiled := compileSelection(r)
-		return func(req *request, host string) bool { return compiled.match(req, host, nil) == yes }
-	}
-	settings := settingsOf[Filters](r)
-	settings.ListenerSets = true
-	filtering := &Policy{filters: settings.compile()}
-	return func(req *request, host string) bool {
-		isConcerned := len(r.Conditions) != 1 || canHave(req.claim.Kind, r.Conditions[0].Field)
-		return isConcerned && filtering.FilteredBy(req.claim, host) == ""
-	}
-}
-
-// Selects implements ruleedit.Objects.
-func (in *inventory) Selects(r ruleedit.Rule) bool {
-	return slices.ContainsFunc(r.Values("kinds"), in.isUnwatched) || in.has(selector(r))
-}
-
-// isUnwatched reports whether external-dns may have objects of a kind that the webhook never reads, such as pods.
-func (in *inventory) isUnwatched(word string) bool {
-	kind := claim.KindOf(word)
-	if in.claims == nil || !slices.Contains(kinds(), kind) || slices.Contains(claim.Kinds(), kind) {
-		return false
-	}
-	isWatched, _ := in.claims.Watched(kind)
-	return !isWatched
-}
-
-// Affects implements ruleedit.Objects.
-func (in *inventory) Affects(d ruleedit.Dangling) bool {
-	isUnreadable := func(kind string) bool { return canHave(kind, d.Field) && claim.LastKnown(in.claims, kind) != nil }
-	if slices.ContainsFunc(slices.Concat(claim.Kinds(), claim.OptionalKinds()), isUnreadable) {
-		return true
-	}
-	if d.IsOfFilters() {
-		before, now := selector(d.Former), selector(d.Rule)
-		return in.has(func(req *request, host string) bool { return before(req, host) && !now(req, host) })
-	}
-	edit := danglingEdit{d, compileSelection(d.Former)}
-	upToEdited := in.policy.view(d.Rule.View).rules[:d.Rule.Index+1]
-	return in.has(func(req *request, host string) bool {
-		applies := func(r rule) bool { return r.match(req, host, nil) == yes }
-		return edit.matchFormer(req, host, nil) > no && !slices.ContainsFunc(upToEdited, applies)
-	})
-}
-
-// Values implements ruleedit.Objects.
-func (in *inventory) Values(field string) []string {
-	found := map[string]bool{}
-	for c := range claim.All(in.claims) {
-		for _, value := range valuesOf(c, field) {
-			found[value] = true
-		}
-	}
-	delete(found, "")
-	return slices.Sorted(maps.Keys(found))
-}
-
-// valuesOf returns values of a field of Match that select an object.
-func valuesOf(c *claim.Claim, field string) (values []string) {
-	switch field {
-	case "namespaces":
-		return []string{c.Namespace}
-	case "ingressClasses":
-		return []string{c.IngressClass}
-	case "gatewayClasses":
-		return c.GatewayClasses
-	case "labels", "labelFilter":
-		return textsOf(c.Labels)
-	case "annotations", "annotationFilter":
-		return textsOf(c.Annotations)
-	case "gateways":
-		for _, g := range c.Gateways {
-			values = append(values, g.Namespace+"/"+g.Name)
-			for _, listener := range g.Listeners {
-				values = append(values, g.Namespace+"/"+g.Name+"/"+listener)
-			}
-		}
-	}
-	return values
+// isDangling reports whether a value in the rules is probably a mistake itself.
+func (r *run) isDangling(value string) bool {
+	return slices.ContainsFunc(r.edits, func(e danglingEdit) bool { return e.Value == value })
 }

@@ -93,6 +93,8 @@ func TestEditsThatSelectNothing(t *testing.T) {
 		}},
 		{"a pattern becomes a list with a typing error", classProblem, []string{"{}", "{ingressClasses: [internal, pubilc]}"}},
 		{"a pattern becomes a list with an unused value", "", []string{"{ingressClasses: ['*']}", "{ingressClasses: [public, next]}"}},
+		{"another field with a typing error", classProblem, []string{"{namespaces: [shop]}", misspelledClass}},
+		{"a rule is removed, and one for future labels is added", "", []string{publicClass, "{labels: {tier: edge}}"}},
 		{"the first configuration", "", []string{misspelledClass}},
 		{"another class that is used", "", []string{publicClass, "{ingressClasses: [internal]}"}},
 		{"an unused value is added", "", []string{publicClass, "{ingressClasses: [public, next]}"}},

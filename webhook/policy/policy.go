@@ -140,6 +140,9 @@ type Facts struct {
 	Interrupted string
 	// Dangling is the result of Policy.Edits. The names that these edits would change are held.
 	Dangling []ruleedit.Dangling
+	// Reverted reports whether a record was published by a change of the configuration that is undone now. typ is "" for A, AAAA and CNAME.
+	// nil: no record was.
+	Reverted func(view, name, typ, setID string) bool
 }
 
 // Result is the result of Adjust.

@@ -186,7 +186,7 @@ func (r *run) checkClass(req *request) {
 	}
 	meant, cached := r.suggestions[class]
 	if !cached {
-		meant = spelling.Nearest(class, slices.Concat(known, inRules))
+		meant = spelling.Nearest(class, slices.DeleteFunc(slices.Concat(known, inRules), r.isDangling))
 		r.suggestions[class] = meant
 	}
 	if len(known) == 0 && meant == "" && (known != nil || !r.policy.knownClasses) {

@@ -134,6 +134,9 @@ func (p *publisher) describe(req *request, record *retention.Record) (o retentio
 		return o, false
 	}
 	o.Ruling = r.ruling(p.view, req, record.Type)
+	if req.refused && o.Own && r.isReverted(record) {
+		o.Ruling = retention.Ruling{Result: retention.Excluded, Reason: "the change of the configuration that allowed it was reverted"}
+	}
 	if o.Own && o.Result == retention.Excluded {
 		return o, true
 	}
@@ -155,6 +158,10 @@ func (p *publisher) describe(req *request, record *retention.Record) (o retentio
 		o.IsPaused, o.Reason = true, req.pauseReason()
 	}
 	return o, true
+}
+
+func (r *run) isReverted(record *retention.Record) bool {
+	return r.facts.Reverted != nil && r.facts.Reverted(record.View, record.Name, record.Type, record.SetID)
 }
 
 // rulingOfHost returns the result for a wanted object, after the other objects of the host and the rule's target were considered.

@@ -229,7 +229,7 @@ func (p *Provider) facts(claims claim.Facts, snapshot *zones.Snapshot) policy.Fa
 	facts := policy.Facts{
 		Claims: claims, Site: p.config.Site, Addresses: p.config.Addresses, Check: p.config.Check, Ready: p.config.Ready,
 		Published: p.keepable(snapshot), Encrypted: snapshot.HasEncryptedOwner, NamespaceLabels: p.config.NamespaceLabels,
-		Dangling: p.DanglingEdits(claims),
+		Dangling: p.DanglingEdits(claims), Reverted: p.deletions.Reverted(),
 		Covers: func(view, name string) bool {
 			zone, _ := snapshot.Zoning.ZoneOf(p.views.ByName[view], name)
 			return zone != ""

@@ -102,8 +102,8 @@ func (p *Provider) carryOut(ctx context.Context, entries []*entry, snapshot *zon
 	keepForbidden(jobs, backend.Rejected, &out, func(j *job) check { return p.checkDeletions(ctx, j, hasOwnership, snapshot) })
 	for _, j := range jobs {
 		j.useExistingOwnership(snapshot)
-		p.deletions.NotePlanned(j.view.In(j.zone), recordChanges(j.entries, &out), snapshot, time.Now())
 	}
+	p.saveRevertible(ctx, jobs, snapshot, &out)
 	return p.write(ctx, entries, jobs, snapshot, &out)
 }
 

@@ -9,6 +9,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/internal/deletion"
 	"github.com/spokedns/spokedns/webhook/internal/ruleedit"
+	"github.com/spokedns/spokedns/webhook/internal/zones"
 )
 
 // Edits is what a Provider knows about earlier configurations. It is opaque, and is meant to be stored as JSON.
@@ -76,6 +77,19 @@ func (p *Provider) acceptEdits(ctx context.Context, claims claim.Facts) {
 		if p.config.Warn != nil {
 			p.config.Warn(ctx, "EditSelectsNothing", message)
 		}
+	}
+}
+
+// saveRevertible stores which names a recent edit publishes. That precedes their creation, because the webhook may be killed.
+func (p *Provider) saveRevertible(ctx context.Context, jobs []*job, snapshot *zones.Snapshot, out *outcome) {
+	hasNew := false
+	for _, j := range jobs {
+		if p.deletions.NotePlanned(j.view.In(j.zone), recordChanges(j.entries, out), snapshot, time.Now()) {
+			hasNew = true
+		}
+	}
+	if hasNew && p.config.Save != nil {
+		p.config.Save(ctx)
 	}
 }
 

@@ -112,6 +112,8 @@ type Config struct {
 	// Cluster returns an opaque identity of this cluster. If it is nil, the heartbeat of this owner ID is neither written nor checked.
 	Cluster func(ctx context.Context) (string, error)
 
+	// Save, if set, is called when the result of Edits must be stored at once.
+	Save func(ctx context.Context)
 	// Warn, if set, is called with important warnings, once for each. They are also logged.
 	Warn    func(ctx context.Context, reason, message string)
 	Log     *slog.Logger

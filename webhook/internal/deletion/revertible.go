@@ -7,6 +7,7 @@ import (
 	"iter"
 	"maps"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/spokedns/spokedns/webhook/internal/retention"
@@ -26,6 +27,7 @@ const (
 // Revertible are the records that changes of the configuration have published. The limit does not block their withdrawal by a later change.
 type Revertible struct {
 	Configuration string        `json:"configuration,omitempty"` // identifies that of the last synchronization
+	Previous      string        `json:"previous,omitempty"`      // identifies the one before it
 	ChangedAt     time.Time     `json:"changedAt,omitzero"`      // zero for the first configuration
 	Published     []Publication `json:"published,omitempty"`
 }
@@ -35,6 +37,7 @@ type Publication struct {
 	View      string    `json:"view"`
 	Zone      string    `json:"zone"`
 	ChangedAt time.Time `json:"changedAt"`
+	Previous  string    `json:"previous"` // identifies the configuration before the change
 	// Hashes has four bytes for each name, sorted. It is empty if there are too many names, and then stands for all of the zone.
 	Hashes []byte `json:"hashes,omitempty"`
 }
@@ -45,18 +48,18 @@ func (t *Tracker) NoteConfiguration(id string, now time.Time) {
 	defer t.mu.Unlock()
 	r := &t.revertible
 	if r.Configuration != "" && r.Configuration != id {
-		r.ChangedAt = now
+		r.Previous, r.ChangedAt = r.Configuration, now
 	}
 	r.Configuration = id
 	r.Published = slices.DeleteFunc(r.Published, func(p Publication) bool { return now.Sub(p.ChangedAt) > revertTime })
 }
 
-// NotePlanned stores the new names among the changes of a zone. It is called before they are written, because the webhook may be killed.
-func (t *Tracker) NotePlanned(zone zones.ViewZone, changes iter.Seq[Change], snapshot *zones.Snapshot, now time.Time) {
+// NotePlanned stores the new names among the changes of a zone. It reports whether Revertible may have changed.
+func (t *Tracker) NotePlanned(zone zones.ViewZone, changes iter.Seq[Change], snapshot *zones.Snapshot, now time.Time) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if now.Sub(t.revertible.ChangedAt) > publishingTime {
-		return
+		return false
 	}
 	hashes := map[uint32]bool{}
 	for c := range changes {
@@ -67,6 +70,7 @@ func (t *Tracker) NotePlanned(zone zones.ViewZone, changes iter.Seq[Change], sna
 	if len(hashes) > 0 {
 		t.revertible.add(zone.View.Name, zone.Zone, hashes)
 	}
+	return len(hashes) > 0
 }
 
 // hasGroup reports whether a new record only joins or replaces an existing one.
@@ -91,7 +95,7 @@ func (r *Revertible) add(view, zone string, hashes map[uint32]bool) {
 	switch {
 	case i < 0:
 		i = len(r.Published)
-		r.Published = append(r.Published, Publication{View: view, Zone: zone, ChangedAt: r.ChangedAt})
+		r.Published = append(r.Published, Publication{View: view, Zone: zone, ChangedAt: r.ChangedAt, Previous: r.Previous})
 	case len(r.Published[i].Hashes) == 0:
 		return
 	}
@@ -140,6 +144,22 @@ func (r *review) markReverted(candidates []*Candidate, zone zones.ViewZone) {
 			}
 		}
 	}
+}
+
+// Reverted returns policy.Facts.Reverted: whether a change has published a record, and the configuration is exactly as before that change.
+func (t *Tracker) Reverted() func(view, name, typ, setID string) bool {
+	byView := sync.OnceValue(func() map[string]map[uint32]bool {
+		hashes, current := map[string]map[uint32]bool{}, t.Revertible()
+		for _, p := range current.Published {
+			if p.Previous == current.Configuration {
+				merged := p.decode()
+				maps.Copy(merged, hashes[p.View])
+				hashes[p.View] = merged
+			}
+		}
+		return hashes
+	})
+	return func(view, name, typ, setID string) bool { return byView()[view][hashOf(Key{view, name, typ, setID})] }
 }
 
 // Revertible returns what must be stored for the next start.

@@ -2,6 +2,7 @@ package robustness
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -63,11 +64,46 @@ func TestHeldNamesCanBeRemovedOnPurpose(t *testing.T) {
 		r.wantAnswer(t, "its Ingress has become internal", name{publicServer, www})
 		r.wantAnswer(t, "another Ingress has become internal", other, hubAddresses()...)
 
-		drop := policy.Rule{Match: policy.Match{Hosts: []string{other.host}}, Action: policy.Drop}
+		drop := policy.Rule{Match: policy.Match{Hosts: []string{other.host, "not-allowed.example.org"}}, Action: policy.Drop}
 		r.commit(ctx, withClasses("haproxy"), withFirstRule(0, drop))
 		r.wantAnswer(t, "with a drop rule", other)
 		if notes := r.webhook.Current().Provider().Notes(); len(notes) > 0 {
 			t.Errorf("nothing is held, but the notes are %q", notes)
+		}
+	})
+}
+
+func TestANewLeaderHoldsNamesThatItCannotReadAtFirst(t *testing.T) {
+	withWorkingSetup(t, func(ctx context.Context, t *testing.T, r *editRun) {
+		denied := &fault{forbidden, "ingress"}
+		r.world = r.world.after(step{Begin: denied}, 0)
+		r.setWorld(r.world)
+		r.commit(ctx, withClasses("ngnix"), func(f *config.File) {
+			f.Server.Lease = "leader"
+			f.Views[0].Rules[5].Match.Labels = map[string]string{"dsn": "public"}
+		})
+		r.world = r.world.after(step{End: denied}, 0)
+		r.settle(ctx)
+		notes := strings.Join(r.webhook.Current().Provider().Notes(), "\n")
+		if changes := r.takeChanges(); len(changes) > 0 || !strings.Contains(notes, "ngnix") || !strings.Contains(notes, "dsn=") {
+			t.Errorf("the changes are %v, and the notes %q", changes, notes)
+		}
+	})
+}
+
+func TestPublishedNamesAreStoredBeforeTheyAreWritten(t *testing.T) {
+	withWorkingSetup(t, func(ctx context.Context, t *testing.T, r *editRun) {
+		var atFirstWrite string
+		r.network.changed = func(_ int, before, after records) {
+			r.api.mu.Lock()
+			defer r.api.mu.Unlock()
+			if atFirstWrite == "" && len(after) > len(before) {
+				atFirstWrite = fmt.Sprint(r.api.leases)
+			}
+		}
+		r.commit(ctx, withClasses("nginx*"))
+		if !strings.Contains(atFirstWrite, `"hashes"`) {
+			t.Errorf("the Lease is %s", atFirstWrite)
 		}
 	})
 }

@@ -75,7 +75,7 @@ func withWorkingSetup(t *testing.T, test func(ctx context.Context, t *testing.T,
 		r.synchronizeAfter(ctx, 5*time.Second, time.Minute, time.Minute)
 		r.takeChanges()
 		for _, n := range r.explain() {
-			if n.State != view.Published && n.State != view.Dropped && n.State != view.Unasked {
+			if !slices.Contains([]view.State{view.Published, view.Dropped, view.Unasked, view.Refused}, n.State) {
 				t.Fatalf("before the edit, %s is %s in view %s: %s", n.Host, n.State, n.View, n.Why)
 			}
 		}

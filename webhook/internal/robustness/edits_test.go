@@ -24,7 +24,7 @@ const (
 
 // sampledEdits matches the edits that run without EDITS=all.
 var sampledEdits = regexp.MustCompile(`^view public (misspell rules.2..match.ingress|misspell key rules.5|remove rules.2..match.ingr)|` +
-	`^settings all misspell externalDNSFilters.(ingressClasses.0|gatewayNamespace)`)
+	`^settings all (misspell externalDNSFilters.ingressClasses.0|remove names$)`)
 
 func TestEditsKeepAllProperties(t *testing.T) {
 	seed := must(strconv.ParseUint(cmp.Or(os.Getenv("EDITS_SEED"), "1"), 10, 64))

@@ -108,6 +108,7 @@ func workingObjects() []object {
 		{Kind: "ingress", Class: "nginx-internal", Namespace: "b", Hosts: []string{"shop", "api.shop"}, Addresses: address},
 		{Kind: "service", Hosts: []string{"front"}, Addresses: address, Labels: texts{"tier": "front"}, Annotations: texts{"team": "red"}},
 		{Kind: "service", Hosts: []string{"direct"}, Addresses: []string{"198.51.100.7"}},
+		{Kind: "ingress", Class: "nginx", Namespace: excludedNamespace, Hosts: []string{"not-allowed"}, Addresses: address},
 	}
 	for i := range all {
 		o := &all[i]

@@ -76,13 +76,17 @@ func (m Memory) rulesOfSameView(former Rule, current []Rule) []Rule {
 func closestEdit(former Rule, added []Rule, objects Objects) (closest Dangling) {
 	shortest := -1
 	for _, r := range added {
+		if r.drops() != former.drops() {
+			continue
+		}
+		edit := Dangling{Rule: r, Former: former, Condition: danglingCondition(r, former, objects)}
 		hasOtherFields := len(former.Conditions) > 0 && r.textOf(former) == ""
-		if r.Action != former.Action || hasOtherFields {
+		if hasOtherFields && correctSpelling(edit.Condition, objects) == "" {
 			continue
 		}
 		distance := spelling.Edits(former.textOf(former), r.textOf(former))
 		if shortest < 0 || distance < shortest || (distance == shortest && closest.refersToNothing()) {
-			closest, shortest = Dangling{Rule: r, Former: former, Condition: danglingCondition(r, former, objects)}, distance
+			closest, shortest = edit, distance
 		}
 	}
 	return closest

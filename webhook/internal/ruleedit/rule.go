@@ -33,6 +33,8 @@ func (r Rule) id() uint32 {
 	return h.Sum32()
 }
 
+func (r Rule) drops() bool { return r.Action == "drop" }
+
 // Values returns the values of a field.
 func (r Rule) Values(field string) (values []string) {
 	for _, c := range r.Conditions {

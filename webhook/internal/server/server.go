@@ -294,6 +294,7 @@ func (s *Server) newProvider(
 	} else {
 		c.DryRun = f.DryRun
 		c.Heartbeat, c.Version, c.Cluster = f.Heartbeat, s.invocation.ProgramVersion, s.ClusterID
+		c.Save = s.saveState
 		c.Warn = func(ctx context.Context, reason, message string) {
 			s.createPodEvent(ctx, eventWarning, reason, message)
 		}

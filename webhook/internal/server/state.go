@@ -77,15 +77,15 @@ func (s *Server) resume(before savedState) {
 	defer s.mu.Unlock()
 	s.restored = before
 	s.restore(s.Current().Provider(), s.backends, before)
-	if s.kept.rules != nil {
-		s.keepFields(s.kept.file, s.kept.rules, before.Edits.Rules)
-	}
 }
 
-// restore passes a state to the health checks, the backends and the provider. p is nil before the first configuration.
+// restore passes a state to the health checks, the backends, the watcher and the provider. p is nil before the first configuration.
 func (s *Server) restore(p *view.Provider, backends []backendkind.Opened, before savedState) {
 	s.targets.Resume(before.Targets)
 	s.resumeBackends(backends, before.Backends)
+	if s.kept.rules != nil {
+		s.keepFields(s.kept.file, s.kept.rules, before.Edits.Rules)
+	}
 	if p != nil {
 		p.RestoreBlockedDeletions(before.Deletions)
 		p.RestoreEdits(before.Edits)
