@@ -28,6 +28,9 @@ func (r *rollout) tryInPod(ctx context.Context, t trial) (trialResult, error) {
 		return trialResult{}, err
 	}
 	if err := r.cluster.Create(ctx, pod); err != nil {
+		if _, isResponse := errors.AsType[*apierrors.StatusError](err); !isResponse {
+			deleteTrialPod(ctx, r.cluster, pod) // the API server may have created it
+		}
 		return trialResult{}, err
 	}
 	defer deleteTrialPod(ctx, r.cluster, pod)
