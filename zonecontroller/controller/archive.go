@@ -82,6 +82,9 @@ func (r *reconciliation) withArchive(ctx context.Context, from peerCopy, primari
 	for _, c := range copies {
 		r.state.noteSerial(c.Serial)
 	}
+	if len(copies) > 0 {
+		from.err = nil // a secondary that is down has nothing newer than the last primary had
+	}
 	from.live, from.archived = merge(from.live, sets), copies
 	return from
 }

@@ -21,11 +21,14 @@ type signing struct {
 	listed map[string]time.Time // for each DS record that is not in Announced: since when the status lists it
 }
 
+// mayHaveDS reports whether the zone is signed with keys that its parent may know.
+func (s signing) mayHaveDS() bool { return nameserver.Signs(s.Policy) && len(s.Announced) > 0 }
+
 // holdPolicy continues with the last policy if dnssecPolicy was removed from a signed zone, and returns the problem for its status.
 // Resolvers reject an unsigned zone while its parent has DS records.
 func (r *reconciliation) holdPolicy() []readiness {
 	last := r.state.signing
-	if r.zone.Spec.DNSSECPolicy != "" || !nameserver.Signs(last.Policy) || len(last.Announced) == 0 {
+	if r.zone.Spec.DNSSECPolicy != "" || !last.mayHaveDS() {
 		return nil
 	}
 	r.zone.Spec.DNSSECPolicy = last.Policy // the object is a copy, and its spec is never written

@@ -54,6 +54,40 @@ func TestZoneStaysWhileTheArchiveFails(t *testing.T) {
 	})
 }
 
+func TestAnArchivedZoneDoesNotWaitForASecondary(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w, a, b := newServedFixture(t)
+		a.write(example, "dhcp."+example, "A", "192.0.2.99")
+		time.Sleep(editSettled)
+		b.set(func() { b.up = false })
+		w.delete(&v1alpha1.DNSServer{ObjectMeta: metav1.ObjectMeta{Namespace: "dns", Name: "a"}})
+		time.Sleep(editSettled)
+		a = w.server("a", v1alpha1.Primary)
+		time.Sleep(settled)
+		w.want("dhcp A=192.0.2.99; www A=192.0.2.1", a)
+	})
+}
+
+func TestASignedZoneWaitsForThePolicyOfItsNewObject(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w, _, _ := newServedFixture(t)
+		sign := func(z *v1alpha1.DNSZone) { z.Spec.DNSSECPolicy = "default" }
+		change(w, zoneObject("zone", example), sign)
+		time.Sleep(editSettled)
+		w.create(zoneObject("renamed", example))
+		w.delete(zoneObject("zone", example))
+		time.Sleep(editSettled)
+		if got := w.zone("zone").Status.Servers[0].Message; !strings.Contains(got, `spec.dnssecPolicy to "default"`) {
+			t.Errorf("the status says %q", got)
+		}
+		change(w, zoneObject("renamed", example), sign)
+		time.Sleep(editSettled)
+		if status := w.zone("renamed").Status; len(status.DSRecords) == 0 {
+			t.Errorf("the new object has no signed zone: %+v", status)
+		}
+	})
+}
+
 func TestFormerMachineIsReadWhenItIsBack(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newEditFixture(t, readSchemas(t), readSetup(t))

@@ -2,6 +2,7 @@ package controller
 
 import (
 	"context"
+	"fmt"
 
 	"k8s.io/apimachinery/pkg/types"
 
@@ -33,6 +34,10 @@ func (r *reconciliation) successor(ctx context.Context, server *v1alpha1.DNSServ
 }
 
 func (r *reconciliation) loadSuccessor(ctx context.Context, z *v1alpha1.DNSZone) (*successor, error) {
+	if z.Spec.DNSSECPolicy == "" && r.state.signing.mayHaveDS() {
+		return nil, fmt.Errorf(`DNSZone %s would take over the zone without signing it: set its spec.dnssecPolicy to %q, or to "none"`,
+			keyOf(z), r.state.signing.Policy)
+	}
 	saved, err := r.checkpoints.Zone(ctx, z)
 	if err != nil {
 		return nil, err
