@@ -1,6 +1,7 @@
 package controller
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -95,9 +96,8 @@ func (r *reconciliation) saveCheckpoint(ctx context.Context) []readiness {
 	}
 	for _, s := range r.state.sorted() {
 		server := checkpoint.Server{Name: s.name.String(), Role: s.role, Serial: s.serial, Location: s.location}
-		// Keep the serial that was saved first. Otherwise every DNS update by another program would cause a write.
-		if i := slices.IndexFunc(before.Servers, func(o checkpoint.Server) bool { return o.Name == server.Name && o.Serial != 0 }); i >= 0 {
-			server.Serial = before.Servers[i].Serial
+		if !r.state.canRepair(s) {
+			server.Serial = cmp.Or(savedSerial(before, server.Name), s.serial) // otherwise every DNS update would cause a write
 		}
 		next.Servers = append(next.Servers, server)
 	}
@@ -105,6 +105,21 @@ func (r *reconciliation) saveCheckpoint(ctx context.Context) []readiness {
 		return []readiness{{ready: true, reason: ReasonLedger, message: fmt.Sprintf("a backup would lack the state of the zone: %v", err)}}
 	}
 	return nil
+}
+
+// canRepair reports whether s is a primary whose lost records another server would have. Only its latest serial shows such a loss.
+func (z *zoneState) canRepair(s *serverState) bool {
+	return s.role == v1alpha1.Primary && s.serial != 0 && len(z.servers) > 1
+}
+
+// savedSerial returns the serial of a server in a checkpoint, or 0.
+func savedSerial(saved checkpoint.Zone, server string) uint32 {
+	for _, s := range saved.Servers {
+		if s.Name == server {
+			return s.Serial
+		}
+	}
+	return 0
 }
 
 // awaited contains the DNSRecords that had published records in a backup, and are missing after its restore. They may have been deleted, or

@@ -258,6 +258,38 @@ func TestRestoredObjectsStillOwnTheirRecords(t *testing.T) {
 	})
 }
 
+// Without the status, only the checkpoint shows that the primary has lost records.
+func TestAPrimaryIsRestoredTogetherWithTheObjects(t *testing.T) {
+	for _, role := range []v1alpha1.Role{v1alpha1.Primary, v1alpha1.Secondary} {
+		t.Run("beside a "+string(role), func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				w := newFixture(t)
+				a, b := w.server("a", v1alpha1.Primary), w.server("b", role)
+				w.create(zoneObject("zone", example), recordObject("www", "zone", "A", "192.0.2.1"))
+				w.start(0, false)
+				time.Sleep(settled)
+				serialOfBackup := a.zones[example].serial()
+				a.write(example, "dhcp."+example, "A", "192.0.2.9")
+				if role == v1alpha1.Primary {
+					b.write(example, "dhcp."+example, "A", "192.0.2.9")
+				}
+				time.Sleep(settled)
+
+				w.forceDelete(zoneObject("zone", example))
+				a.set(func() {
+					delete(a.zones[example].sets, backend.Key{Name: "dhcp." + example, Type: "A"})
+					a.zones[example].setSerial(serialOfBackup)
+				})
+				w.create(restored(zoneObject("zone", example)))
+				w.start(0, false)
+				time.Sleep(settled)
+				w.want("dhcp A=192.0.2.9; www A=192.0.2.1", a, b)
+				w.wantZone("zone", "True Serving", "True Accepted", "False AsWished")
+			})
+		})
+	}
+}
+
 func TestCheckpointFailureDoesNotBlockPublishing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newFixture(t)
