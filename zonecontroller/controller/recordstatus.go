@@ -67,7 +67,8 @@ func (c *Controller) reportNoZone(ctx context.Context, zone types.NamespacedName
 		return err
 	}
 	hints := map[string]string{} // by namespace
-	message := fmt.Sprintf("there is no DNSZone %s: create it, or specify another one in spec.zone", zone)
+	message := fmt.Sprintf("there is no DNSZone %s: create it, or specify another one in spec.zone; a record that this DNSRecord has "+
+		"published before stays until then, unless you delete the DNSRecord", zone)
 	for i := range records {
 		if r := &records[i]; r.DeletionTimestamp == nil {
 			if _, known := hints[r.Namespace]; !known {

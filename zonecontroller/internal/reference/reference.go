@@ -97,7 +97,8 @@ func (l List) Explain(kind string, left metav1.Object) string {
 	if nearest := spelling.Nearest(r.value, r.candidates(left)); nearest != "" {
 		hint = " (did you mean " + nearest + "?)"
 	}
-	return fmt.Sprintf("%s: %q matches no %s%s; correct the value, or remove it if the removal is intended", r.field, r.value, kind, hint)
+	return fmt.Sprintf("%s: %q matches no %s%s; correct the value, or, if the removal is intended, use only values that exist or delete the %s",
+		r.field, r.value, kind, hint, kind)
 }
 
 // Misspelled describes a label of an object that has left, if it is a typing error for an applied reference. Otherwise it returns "".
