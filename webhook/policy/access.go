@@ -304,9 +304,19 @@ func (r *run) oldest(among func(*request) bool) (first *request) {
 
 // currentOwner returns the oldest object in the namespace for which the host is published now, if that namespace still requests it.
 // Otherwise a namespace could take the host by adding it to an old object. Addresses are considered before other records.
-func (r *run) currentOwner(host string) (owner *request) {
+// Views can name different namespaces while one of them keeps a former record. The oldest object of these namespaces then owns the host.
+func (r *run) currentOwner(host string) *request {
+	oldestIn := func(namespaces []string) *request {
+		return r.oldest(func(req *request) bool { return slices.Contains(namespaces, req.claim.Namespace) })
+	}
+	ofAddresses, ofOthers := r.publishedNamespaces(host)
+	return cmp.Or(oldestIn(ofAddresses), oldestIn(ofOthers))
+}
+
+// publishedNamespaces returns the namespaces in the ownership records of a host's addresses, and of its other records.
+func (r *run) publishedNamespaces(host string) (ofAddresses, ofOthers []string) {
 	if r.facts.Published == nil || r.facts.Object == nil {
-		return nil
+		return nil, nil
 	}
 	for i := range r.policy.views {
 		v := &r.policy.views[i]
@@ -314,23 +324,21 @@ func (r *run) currentOwner(host string) (owner *request) {
 			continue
 		}
 		for _, ep := range r.facts.Published(v.name, host) {
-			if ep == nil || owner != nil && !isAddressType(ep.RecordType) {
+			if ep == nil {
 				continue
 			}
 			object, known := r.facts.Object(v.name, host, ep.RecordType)
-			ref, ok := claim.ParseRef(object)
-			if !known || !ok {
-				continue
-			}
-			if req := r.oldest(func(req *request) bool { return req.claim.Namespace == ref.Namespace }); req != nil {
-				if isAddressType(ep.RecordType) {
-					return req
-				}
-				owner = req
+			ref, isValid := claim.ParseRef(object)
+			switch {
+			case !known || !isValid:
+			case isAddressType(ep.RecordType):
+				ofAddresses = append(ofAddresses, ref.Namespace)
+			default:
+				ofOthers = append(ofOthers, ref.Namespace)
 			}
 		}
 	}
-	return owner
+	return ofAddresses, ofOthers
 }
 
 func (r *run) markUncertain(why string) {

@@ -176,6 +176,13 @@ func excludedHistories() map[string]*history {
 			Match: policy.Match{TargetCIDRs: []string{"10.1.0.0/16"}}, Action: policy.Drop,
 		}).withSources("service").withObjects(ingress("o1", www, "10.2.0.2").ofKind("service"), ingress("o2", www).ofKind("service")).
 			where(func(h *history) { h.Objects[1].NodePort = true }).then(begin(externalDNSLags, ""), step{Delete: "o2", Wait: time.Minute}),
+		"a record that somebody adds after a restore is not taken for ours": withRules().
+			then(step{Put: &public}, step{Restore: &restore{Age: 1}, Wait: time.Millisecond},
+				step{Foreign: &foreignRecord{Host: www, Type: "A", Value: "198.18.0.1"}}),
+		"a record that one view keeps does not give a name back to its former namespace": withRules().
+			withView("internal", toHubEvenWithoutAddress()).withObjects(public, ingress("o2", www)).
+			where(func(h *history) { h.Config.Names.Exclusive, h.Objects[1].Namespace = true, "b" }).
+			then(step{Delete: "o1", Wait: time.Minute}, step{Put: new(ingress("o1", www))}),
 		"a dropped object does not replace the default target": withRules().where(forcesDefault).
 			withObjects(public, ingress("o2", www, "10.1.0.2").excluded()),
 		"the default target of a dropped object is not published for one without an address": withRules().where(forcesDefault).

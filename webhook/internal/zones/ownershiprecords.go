@@ -1,6 +1,7 @@
 package zones
 
 import (
+	"sync"
 	"strings"
 
 	"sigs.k8s.io/external-dns/endpoint"
@@ -160,13 +161,18 @@ func (r *Records) OwnedBy(l *Content, owner string, requested func(*backend.RRse
 // findLostLabels finds records of a zone whose ownership records were deleted since the last listing, and restores their labels.
 // external-dns could not change or delete these records any more. With the labels, it creates the ownership records again. If the
 // name of an ownership record has several possible meanings, it is ignored: it may have described another record, which is deleted, and
-// external-dns would then delete a record that it does not own.
+// external-dns would then delete a record that it does not own. A record with new values is ignored, too: somebody has replaced ours.
 func (r *Records) findLostLabels(l, before *Content) {
 	l.LostLabels = map[backend.Key]endpoint.Labels{}
+	formerSets := sync.OnceValue(before.byKey)
+	wasOurs := func(set *backend.RRset) bool {
+		former := formerSets()[set.Key]
+		return former != nil && former.Same(set)
+	}
 	restore := func(k backend.Key, labels endpoint.Labels) {
 		for content, set := range r.RRsets(l.View, k.Name) {
 			matches := set.SetID == k.SetID && (set.Type == k.Type || k.Type == "") && OwnerOf(set) == ""
-			if content == l && matches && r.OwnershipRecord(l.View, set.Key) == nil {
+			if content == l && matches && r.OwnershipRecord(l.View, set.Key) == nil && wasOurs(set) {
 				l.LostLabels[set.Key] = labels
 			}
 		}
@@ -185,6 +191,14 @@ func (r *Records) findLostLabels(l, before *Content) {
 			restore(k, LabelsOf(old))
 		}
 	}
+}
+
+func (l *Content) byKey() map[backend.Key]*backend.RRset {
+	sets := make(map[backend.Key]*backend.RRset, len(l.RRsets))
+	for i := range l.RRsets {
+		sets[l.RRsets[i].Key] = &l.RRsets[i]
+	}
+	return sets
 }
 
 // isAmbiguous reports whether an ownership record can describe several records, because its name does not follow from the settings.
