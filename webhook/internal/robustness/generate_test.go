@@ -29,7 +29,22 @@ func generate(seed uint64) *history {
 	g.Installation.DomainFilter = maybe(g, 6,
 		&zonesource.DomainFilter{Include: []string{childZone, www}, Exclude: []string{"app." + childZone}},
 		&zonesource.DomainFilter{RegexInclude: `org$`, RegexExclude: `^shop\.`})
+	if g.chance(10) {
+		g.pause()
+	}
 	return g.history
+}
+
+// pause inserts a step that pauses the names of an object. The next change of that object ends the pause.
+func (g *generator) pause() {
+	i := g.IntN(len(g.Steps) + 1)
+	existing := g.worlds()[i].objects
+	if len(existing) == 0 {
+		return
+	}
+	o := clone(new(pick(g, existing...)))
+	o.Annotations[string(cmp.Or(g.Installation.Prefix, newerPrefix))+"webhook-pause"] = "incident"
+	g.Steps = slices.Insert(g.Steps, i, step{Put: o, Wait: 12 * time.Second})
 }
 
 // addresses returns a few addresses, or a host name. Most belong only to the object with this number.
