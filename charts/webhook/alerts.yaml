@@ -47,7 +47,7 @@ alerts:
     expr: 'max by (view) (spokedns_decisions{action="hold", {{ $of }}}) > 0'
     for: 10m
     severity: warning
-    summary: 'Names of view {{ "{{ $labels.view }}" }} are held, because information that the rules need is unavailable.'
+    summary: 'Names of view {{ "{{ $labels.view }}" }} are held: they are paused, an edited rule selects nothing, or information is unavailable.'
   - alert: SpokednsNamesLeftAlone
     expr: 'max by (view, reason) (spokedns_names_left_alone{ {{- $of -}} }) > 0'
     for: 15m

@@ -17,6 +17,11 @@ func (p *Policy) Edits(earlier ruleedit.Memory, claims claim.Facts) ([]ruleedit.
 	return earlier.Compare(p.selections, &inventory{p, claims})
 }
 
+// AcceptFilters returns a memory with which Edits does not report the current externalDNSFilters. It exists for package view.
+func (p *Policy) AcceptFilters(earlier ruleedit.Memory) ruleedit.Memory {
+	return earlier.AcceptingFilters(p.selections)
+}
+
 // Misspelled returns the values in rules, filters and grants that are probably typing errors. It exists for doctor.
 func (c Config) Misspelled(claims claim.Facts) []ruleedit.Dangling {
 	selections := c.selections()

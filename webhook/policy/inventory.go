@@ -74,12 +74,10 @@ func (in *inventory) Affects(d ruleedit.Dangling) bool {
 	if in.claims == nil {
 		return false
 	}
-	isUnreadable := func(kind string) bool {
-		_, why := in.claims.Watched(kind)
-		return why != "" && why != claim.NotWanted && canHave(kind, d.Field)
-	}
-	if slices.ContainsFunc(slices.Concat(claim.Kinds(), claim.OptionalKinds()), isUnreadable) {
-		return true
+	for kind := range whyUnreadable(in.claims) {
+		if canHave(kind, d.Field) {
+			return true
+		}
 	}
 	if d.IsOfFilters() {
 		before, now := selector(d.Former), selector(d.Rule)

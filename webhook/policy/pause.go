@@ -8,7 +8,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/claim"
 )
 
-// pauses reports whether a value of the annotation webhook-pause holds names. Every text except false does, so it can be a reason.
+// pauses reports whether a value of the annotation webhook-pause holds names. Every text that does not mean no does, so it can be a reason.
 func pauses(text string) bool {
 	return !slices.Contains([]string{"", "false", "no", "off", "0"}, strings.ToLower(strings.TrimSpace(text)))
 }

@@ -94,6 +94,11 @@ func (p *Policy) unreadableKinds(facts claim.Facts) map[string]string {
 	if !p.includesWithoutAddress || facts == nil {
 		return nil
 	}
+	return whyUnreadable(facts)
+}
+
+// whyUnreadable returns the reason for each kind that should be watched, but is not.
+func whyUnreadable(facts claim.Facts) map[string]string {
 	reasons := map[string]string{}
 	for _, kind := range slices.Concat(claim.Kinds(), claim.OptionalKinds()) {
 		if watched, why := facts.Watched(kind); !watched && why != "" && why != claim.NotWanted {

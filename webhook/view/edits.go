@@ -58,7 +58,7 @@ func (p *Provider) DanglingEdits(claims claim.Facts) []ruleedit.Dangling {
 func (p *Provider) compareRules(claims claim.Facts) ([]ruleedit.Dangling, ruleedit.Memory) {
 	memory, _ := p.ruleEdits.get()
 	if p.config.MaxDeleteShare >= 1 { // a cluster is drained with a filter that selects nothing
-		memory = memory.WithoutFilters()
+		memory = p.config.Policy.AcceptFilters(memory)
 	}
 	return p.config.Policy.Edits(memory, claims)
 }

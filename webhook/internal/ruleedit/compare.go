@@ -46,9 +46,10 @@ func (m Memory) Compare(current []Rule, objects Objects) (dangling []Dangling, n
 	return dangling, next
 }
 
-// WithoutFilters returns a Memory that accepts any externalDNSFilters.
-func (m Memory) WithoutFilters() Memory {
-	m.Accepted = filter(m.Accepted, func(r Rule) bool { return r.View != "" })
+// AcceptingFilters returns a Memory that has accepted the externalDNSFilters among the current rules.
+func (m Memory) AcceptingFilters(current []Rule) Memory {
+	isOfView := func(r Rule) bool { return r.View != "" }
+	m.Accepted = slices.Concat(slices.DeleteFunc(slices.Clone(current), isOfView), filter(m.Accepted, isOfView))
 	return m
 }
 
