@@ -1,8 +1,8 @@
 package zones
 
 import (
-	"sync"
 	"strings"
+	"sync"
 
 	"sigs.k8s.io/external-dns/endpoint"
 
