@@ -174,7 +174,7 @@ func TestPlanInCI(t *testing.T) {
 				{"", "", "Nothing to do", false},
 				{"zones:", "ttl: 77s, zones:", "2 to change", false},
 				{"txtOwnerId:", "labelFilter: a=b, txtOwnerId:", "--label-filter excludes Ingress default/shop", false},
-				{"txtOwnerId: one", "txtOwnerId: two", "takeover --config=/etc/spokedns/config.yaml --from-owner=one", true},
+				{"txtOwnerId: one", "txtOwnerId: two", "spokedns takeover -n dns --from-owner=one", true},
 				{"zones:", "rules: [{action: rewrite, target: none}], zones:", "**Error:** release.yaml: ConfigMap dns/dns-webhook", true},
 				{"[shop.yaml]", "[none.yaml]", "could not be rendered", true},
 				{"view: public", "view: pubic", "1 held", true},

@@ -146,7 +146,7 @@ func TestPlanAcceptsWhatIsExcludedOnPurpose(t *testing.T) {
 		"address":       {changed: www, flags: "-- --exclude-target-net=10.0.0.0/8", want: excluded},
 		"with --all":    {changed: www, flags: "--all -- --label-filter=a", want: "--label-filter excludes Ingress a/www"},
 		"other Gateway": {changed: rejected, flags: "-- --gateway-name=other", want: excluded},
-		"rule":          {changed: rejected, config: viewWith("rules: [{action: drop}]"), want: "1 dropped by rules"},
+		"rule":          {changed: rejected, config: viewWith("rules: [{action: drop}]"), want: "1 excluded by a rule"},
 		"mesh":          {changed: objectOf("VirtualService/a/b", "", "hosts: [www.example.org]"), want: excluded},
 		"one of two":    {changed: alias("in") + alias("out"), flags: "-- --annotation-filter=for=out", status: 2, want: "out.test|!in.test"},
 		"upsert-only":   {old: www, flags: "-- --policy=upsert-only", want: "Ingress a/www was deleted, but|!wait"},
@@ -165,7 +165,7 @@ func TestPlanOfPullRequests(t *testing.T) {
 			config: "names: {exclusive: true}", old: www, changed: other + www, flags: "-o=markdown", status: 3,
 			want: "not allowed for ingress/b/copy|!refuse:",
 		},
-		"two teams at once": {config: "names: {exclusive: true}", changed: www + other, status: 3, want: "1 refused for another object"},
+		"two teams at once": {config: "names: {exclusive: true}", changed: www + other, status: 3, want: "1 rejected for another object"},
 		"internal deletion": {config: twoViews, old: www, status: 2, want: "Ingress a/www was deleted|\n1 to delete."},
 		"renamed host":      {old: www, changed: strings.Replace(www, "www.", "web.", 1), status: 2, want: "a/www no longer requests"},
 		"both prefixes": {
@@ -265,7 +265,7 @@ func TestPlanLikeARelease(t *testing.T) {
 	wantPlan(t, "", like("", "", "--diff="+tempFile(t, "empty.yaml", ""), "--diff="+manifests), 2, "all names are planned as new")
 	wantPlan(t, "", like("=one", "=one, --ingress-class=nginx", "--diff="+old), 2,
 		"--ingress-class excludes Ingress shop/admin", "1 to delete")
-	wantPlan(t, "", like("=one", "=two", "--diff="+old), 3, "exec -it deployment/dns", "--from-owner=one")
+	wantPlan(t, "", like("=one", "=two", "--diff="+old), 3, "spokedns takeover -n dns", "--from-owner=one")
 	wantPlan(t, "", like("=one", "=one, --txt-prefix=x-", "--diff="+old), 3, "takeover")
 	wantPlan(t, "", like("--source=ingress, ", ""), 1, "no Deployment there runs external-dns")
 

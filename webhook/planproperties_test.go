@@ -16,7 +16,7 @@ func TestPlanShowsProperties(t *testing.T) {
 	checkPullRequests(t, map[string]pullRequest{
 		"weight":      {config: route53, old: weighted("100"), changed: weighted("0"), status: 2, want: "weight 100 → 0"},
 		"same weight": {config: route53, old: weighted("100"), changed: weighted("100"), want: "Nothing to do"},
-		"invalid":     {config: route53, old: weighted("100"), changed: weighted("256"), status: 3, want: "1 refused"},
+		"invalid":     {config: route53, old: weighted("100"), changed: weighted("256"), status: 3, want: "1 rejected"},
 		"proxy":       {config: provider, old: proxied("true"), changed: proxied("false"), status: 2, want: "proxied true → false"},
 		"proxy, once": {config: provider, changed: proxied("false"), flags: "--empty-zones", status: 2, want: "(cloudflare/proxied=false)"},
 		"alias": {

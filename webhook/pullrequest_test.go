@@ -87,10 +87,10 @@ func TestReasonsInAPlan(t *testing.T) {
 	}
 	wantPlan(t, annotated("ttl: abc"), args, plan.Unpublished, `ttl "abc": must be`, "1 with a setting that is ignored")
 	wantPlan(t, annotated("ttl: 5m"), args, plan.Changes, "!ignored")
-	wantPlan(t, annotated("webhook-view: none"), args, plan.Unpublished, "hold: ingress/shop/shop: ", "!for ingress/shop/shop")
+	wantPlan(t, annotated("webhook-view: none"), args, plan.Unpublished, "held: ingress/shop/shop: ", "!for ingress/shop/shop")
 	const alias = "apiVersion: externaldns.k8s.io/v1alpha1\nkind: DNSEndpoint\nmetadata: {name: e}\n" +
 		"spec: {endpoints: [{dnsName: e.example.org, recordType: A, targets: [lb.example.net]}]}\n"
-	wantPlan(t, alias, args, plan.Unpublished, "use a CNAME record", "1 refused", "!Skipping endpoint", "!Check its status")
+	wantPlan(t, alias, args, plan.Unpublished, "use a CNAME record", "1 rejected", "!Skipping endpoint", "!Check its status")
 
 	var many strings.Builder
 	for i := range 60 {

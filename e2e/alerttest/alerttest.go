@@ -28,6 +28,7 @@ const minutes = 20
 // minute. As in Prometheus, the value with which a counter first appears is not an increase.
 type Alert struct {
 	t     *testing.T
+	chart string
 	rule  rule
 	panel string // the query with which the dashboard counts alerts
 	job   string
@@ -44,7 +45,7 @@ func Watch(t *testing.T, chart, name string, urls ...string) *Alert {
 	if i < 0 || panel < 0 {
 		t.Fatalf("chart %s has no alert %s, or no panel for alerts", chart, name)
 	}
-	a := &Alert{t: t, rule: all[i], panel: queries[panel], job: chart, urls: urls}
+	a := &Alert{t: t, chart: chart, rule: all[i], panel: queries[panel], job: chart, urls: urls}
 	if m := regexp.MustCompile(`job="([^"]+)"`).FindStringSubmatch(a.rule.Expr); m != nil {
 		a.job = m[1] // the tests of the charts compare it with the ServiceMonitors
 	}
@@ -52,16 +53,18 @@ func Watch(t *testing.T, chart, name string, urls ...string) *Alert {
 	return a
 }
 
-// Fires waits until the alert fires, and the dashboard counts it for the release's namespace.
+// Fires waits until the alert fires, and the dashboard counts it for the release's namespace. doctor must report it, too.
 func (a *Alert) Fires() {
 	a.t.Helper()
 	a.await(1, "does not fire")
+	a.awaitDoctor(true)
 }
 
 // Silent waits until the alert does not fire.
 func (a *Alert) Silent() {
 	a.t.Helper()
 	a.await(0, "fires")
+	a.awaitDoctor(false)
 }
 
 func (a *Alert) await(want int, otherwise string) {

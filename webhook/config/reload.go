@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"sync"
 	"time"
 
 	"github.com/fsnotify/fsnotify"
@@ -46,6 +47,21 @@ type Reloader struct {
 	refused error  // why the content in seen could not be applied; nil if it is active
 	forced  bool   // whether a signal has requested the last reload
 	metrics reloadMetrics
+
+	mu sync.Mutex // for changing refused, and for reading it outside Run
+}
+
+// Err returns why the content of the file is not active, or nil if it is.
+func (r *Reloader) Err() error {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.refused
+}
+
+func (r *Reloader) setRefused(err error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.refused = err
 }
 
 type reloadMetrics struct {
@@ -164,12 +180,12 @@ func (r *Reloader) use(ctx context.Context, content []byte, err error) error {
 // finish stores, logs and counts the result of use.
 func (r *Reloader) finish(ctx context.Context, content []byte, err error) {
 	if errors.Is(err, errSame) {
-		r.refused = nil
+		r.setRefused(nil)
 		r.metrics.success.Set(1)
 		r.Log.Info("the configuration file has the active configuration again", "file", r.Path)
 		return
 	}
-	r.refused = err
+	r.setRefused(err)
 	if err != nil {
 		r.Log.Error("the new configuration is invalid, and the previous one stays active", "file", r.Path, "error", err)
 		r.metrics.total.WithLabelValues("failure").Inc()

@@ -72,7 +72,7 @@ func breakAtDots(host string) template.HTML {
 func render(w io.Writer, source string, now time.Time, page any) error {
 	t, err := look.Page(source, now, template.FuncMap{
 		"mark": mark, "states": view.States, "kubectl": Kubectl, "part": part, "path": url.PathEscape,
-		"brief": brief, "doing": doing, "word": word, "host": breakAtDots, "settings": settings, "ownerMark": ownerMark,
+		"brief": brief, "doing": doing, "word": view.State.Text, "host": breakAtDots, "settings": settings, "ownerMark": ownerMark,
 	})
 	if err != nil {
 		return err
@@ -108,27 +108,6 @@ func ownerMark(s view.OwnerState) string {
 // ShowsOwners reports whether there is more to say about owners than that all names are this cluster's.
 func (a All) ShowsOwners() bool {
 	return a.Query.Owner != "" || slices.ContainsFunc(a.Owners, func(o view.Owner) bool { return !o.Own || o.State != view.OwnerUnknown })
-}
-
-// word returns the text that users see for a state. JSON and URLs keep the state's own value, for compatibility.
-func word(s view.State) string {
-	switch s {
-	case view.Waiting:
-		return "pending"
-	case view.Refused:
-		return "rejected"
-	case view.LeftAlone:
-		return "not owned by external-dns"
-	case view.Dropped:
-		return "excluded by a rule"
-	case view.Unasked:
-		return "not requested by external-dns"
-	case view.Leaving:
-		return "pending deletion"
-	case view.Foreign:
-		return "unmanaged"
-	}
-	return string(s)
 }
 
 // maxSilence is the time without a request of external-dns after which the page shows a problem. The chart's alert uses the same time.

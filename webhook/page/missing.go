@@ -65,7 +65,7 @@ func reason(n view.Name) string {
 	if rule, excluded := strings.CutPrefix(n.Decision, string(policy.Drop)); excluded && n.State == view.Dropped {
 		return "view " + n.View + ": excluded" + rule
 	}
-	state := word(n.State)
+	state := n.State.Text()
 	if n.Why == "" || strings.HasPrefix(n.Why, state) {
 		return "view " + n.View + ": " + cmp.Or(n.Why, state)
 	}

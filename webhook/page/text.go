@@ -27,7 +27,7 @@ func (e Explanation) Text(w io.Writer) error {
 		b.WriteString("  as requested by external-dns at " + stamp(e.Asked) + "\n")
 	}
 	for _, n := range e.Views {
-		fmt.Fprintf(&b, "\nview %s, zone %s: %s\n", plain(n.View), plain(n.Zone), word(n.State))
+		fmt.Fprintf(&b, "\nview %s, zone %s: %s\n", plain(n.View), plain(n.Zone), n.State.Text())
 		for _, f := range facts(n) {
 			head := f.name
 			for _, line := range f.lines {
@@ -53,6 +53,7 @@ func facts(n view.Name) []fact {
 	if n.Why != "" {
 		why.lines = []string{n.Why}
 	}
+	why.lines = append(why.lines, n.Hints...)
 	for _, r := range n.Records {
 		records.lines = append(records.lines, record(r))
 	}

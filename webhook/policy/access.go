@@ -286,7 +286,7 @@ func (r *run) whyOwnerIsUnknown(host string) string {
 		case r.isUnreadable(v, host):
 			return "its owner may be in the zone of view " + v.name + ", which cannot be read"
 		case r.facts.Encrypted != nil && r.facts.Encrypted(v.name, host):
-			return "several namespaces request the name, and the webhook has no key for its encrypted ownership record: run `webhook doctor`"
+			return "several namespaces request the name, and the webhook has no key for its encrypted ownership record: run `spokedns doctor`"
 		}
 	}
 	return ""

@@ -38,6 +38,9 @@ type BackendHealth struct {
 // Health returns the current state.
 func (p *Provider) Health() Health {
 	h := Health{Calls: p.config.Metrics.lastCalls(), Notes: p.Notes(), Stopped: p.deletions.Refusals()}
+	if p.config.DryRun {
+		h.Notes = append(h.Notes, dryRunReason)
+	}
 	if err := p.Ready(); err != nil {
 		h.Notes = append(h.Notes, "the list of zones cannot be read: "+err.Error())
 	}
@@ -59,6 +62,26 @@ func (p *Provider) Health() Health {
 		h.Backends = append(h.Backends, b)
 	}
 	return h
+}
+
+// ZoneHealth is the state of a zone in a view.
+type ZoneHealth struct {
+	View, Zone   string
+	Waits        string // why it is not used now
+	Since, Error string // since when it cannot be read, and why
+}
+
+// ZoneHealth returns the states of all zones, sorted.
+func (p *Provider) ZoneHealth() (all []ZoneHealth) {
+	for at, membership := range p.zones.Zoning().Of {
+		z := ZoneHealth{View: at.View.Name, Zone: at.Zone, Waits: membership.Waits}
+		z.Since, z.Error = p.zones.Trouble(at)
+		all = append(all, z)
+	}
+	slices.SortFunc(all, func(a, b ZoneHealth) int {
+		return cmp.Or(strings.Compare(a.View, b.View), strings.Compare(a.Zone, b.Zone))
+	})
+	return all
 }
 
 // Zones returns the zones of all views, sorted, including zones that are unavailable now.

@@ -11,6 +11,7 @@ import (
 	"golang.org/x/sync/errgroup"
 	"sigs.k8s.io/external-dns/endpoint"
 
+	"github.com/spokedns/spokedns/internal/shell"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/internal/deletion"
@@ -43,6 +44,27 @@ func States() []State {
 	return []State{Failed, Refused, Held, LeftAlone, Waiting, Leaving, Unasked, Published, Dropped, Foreign}
 }
 
+// Text returns the name of a state in texts for people.
+func (s State) Text() string {
+	switch s {
+	case Waiting:
+		return "pending"
+	case Refused:
+		return "rejected"
+	case LeftAlone:
+		return "not owned by external-dns"
+	case Dropped:
+		return "excluded by a rule"
+	case Unasked:
+		return "not requested by external-dns"
+	case Leaving:
+		return "pending deletion"
+	case Foreign:
+		return "unmanaged"
+	}
+	return string(s)
+}
+
 // Name is the state of a host name in a view, and the reasons.
 type Name struct {
 	View     string      `json:"view"`
@@ -64,6 +86,8 @@ type Name struct {
 	Object   string      `json:"object,omitempty"`   // the object for which the name was published, from the ownership record
 	History  []Change    `json:"history,omitempty"`  // recent changes, the latest first
 	Answers  []Answer    `json:"answers,omitempty"`  // the responses of the DNS servers, if Ask has queried them
+
+	Hints []string `json:"hints,omitempty"` // which rules, filters or sources keep the name out of the view; only from Explain
 
 	DeletionBlocked bool `json:"deletionBlocked,omitempty"` // the deletion limit keeps its records
 }
@@ -183,7 +207,9 @@ func (p *Provider) Explain(host string) []Name {
 	var names []Name
 	for _, v := range p.views.All {
 		if zone, _ := p.zones.Zoning().ZoneOf(v, host); zone != "" {
-			names = append(names, k.name(v, zone, host))
+			n := k.name(v, zone, host)
+			n.Hints = k.hints(&n)
+			names = append(names, n)
 		}
 	}
 	return names
@@ -250,7 +276,7 @@ func (k *knowledge) name(v *zones.View, zone, host string) Name {
 	}
 	if n.State == Published && n.Owner != "" && len(n.Parts) == 0 && k.config.Registry.Doubts(n.Owner) {
 		n.Why = strings.TrimPrefix(n.Why+"; only the external-dns with the owner ID "+n.Owner+" updates it. "+
-			"If that no longer runs, use `webhook takeover --from-owner="+n.Owner+"`", "; ")
+			"If that no longer runs, use `spokedns takeover --from-owner="+shell.Quote(n.Owner)+"`", "; ")
 	}
 	if why := k.result.Load().contested[hostKey{v.Name, host}]; why != "" {
 		n.Doubts = append(slices.Clip(n.Doubts), why)
@@ -302,6 +328,21 @@ func (k *knowledge) claims(host string) []*claim.Claim {
 
 // state returns the state of a name, and why. exists reports whether it has records.
 func (k *knowledge) state(at zones.ViewZone, host string, exists bool) (s State, why string) {
+	s, why = k.stateByLastSynchronization(at, host, exists)
+	if s == Waiting && k.isExcluded(at.View, host) {
+		if !k.hasOwnRecord(at.View, host) {
+			return Dropped, ""
+		}
+		s = Leaving
+	}
+	if k.config.DryRun && (s == Waiting || s == Leaving) {
+		why = dryRunReason
+	}
+	return s, why
+}
+
+// stateByLastSynchronization is like state, but does not anticipate what the rules decide next.
+func (k *knowledge) stateByLastSynchronization(at zones.ViewZone, host string, exists bool) (s State, why string) {
 	s, why = k.stateByRules(at.View, host, exists)
 	if s != Waiting && s != Unasked && s != Published {
 		return s, why

@@ -14,6 +14,7 @@ import (
 
 	"sigs.k8s.io/external-dns/endpoint"
 
+	"github.com/spokedns/spokedns/internal/shell"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/internal/work"
 	"github.com/spokedns/spokedns/webhook/internal/zones"
@@ -172,7 +173,7 @@ func (u *ownershipMismatches) report(
 	byName := func(a, b [2]string) int { return slices.Compare(a[:], b[:]) }
 	for _, key := range slices.SortedFunc(maps.Keys(counts), byName) {
 		u.notes = append(u.notes, fmt.Sprintf("view %s: %d names have records that external-dns does not own (%s). "+
-			"`webhook explain NAME` says how to correct each one", key[0], counts[key], key[1]))
+			"`spokedns explain NAME` says how to correct each one", key[0], counts[key], key[1]))
 	}
 	zones.Replace(m.leftAlone, counts)
 	return notices
@@ -200,17 +201,18 @@ func (d *difference) explain(snapshot *zones.Snapshot, r ownership.Registry) (re
 func mismatchReason(text *backend.RRset, matches, restored bool) (reason, why string) {
 	switch {
 	case text == nil:
-		return "without owner", "the record has no ownership record. To let external-dns manage it, run `webhook takeover`"
+		return "without owner", "the record has no ownership record. To let external-dns manage it, run `spokedns takeover`"
 	case restored:
 		return "replaced by hand", fmt.Sprintf("the record was replaced manually; the one with ownership record %s is restored now", text.Name)
 	case !matches:
 		return "replaced by hand", fmt.Sprintf("the record was replaced manually with one of another type (ownership record %s, owner %q). "+
 			"If that external-dns still publishes the name, delete the new record, and it restores the original. "+
-			"Otherwise, run `webhook takeover --from-owner=ID`", text.Name, zones.OwnerOf(text))
+			"Otherwise, run `spokedns takeover --from-owner=%s`", text.Name, zones.OwnerOf(text), shell.Quote(zones.OwnerOf(text)))
 	}
 	return "another owner or prefix", fmt.Sprintf("ownership record %s names owner %q. "+
 		"external-dns only updates records that match its own --txt-owner-id and --txt-prefix: compare both. If that is another cluster, "+
-		"choose another name. If it no longer runs, use `webhook takeover --from-owner=%[2]s`", text.Name, zones.OwnerOf(text))
+		"choose another name. If it no longer runs, use `spokedns takeover --from-owner=%s`",
+		text.Name, zones.OwnerOf(text), shell.Quote(zones.OwnerOf(text)))
 }
 
 // forgetRequested removes the records that external-dns requests to write, because it owns them.
@@ -243,20 +245,20 @@ func (u *ownershipMismatches) forgetType(id uint64, typ string) {
 
 // Notes returns problems that users should know about.
 func (p *Provider) Notes() []string {
-	notes := p.zones.Notes()
-	notes = append(notes, p.watches.Notes()...)
-	notes = append(notes, p.decisionLog.notes()...)
-	notes = append(notes, p.externalDNS.notes()...)
-	notes = append(notes, p.heartbeats.notes()...)
-	notes = append(notes, p.silentOwnerNotes()...)
-	notes = append(notes, p.contestedNotes()...)
-	notes = append(notes, p.danglingNotes()...)
-	notes = append(notes, p.leftOverNotes()...)
-	notes = append(notes, p.zonelessNotes()...)
-	if outdated := p.DomainFilterOutdated(); outdated != "" {
-		notes = append(notes, outdated)
-	}
+	notes := slices.Concat(p.Warnings(), p.silentOwnerNotes(), p.danglingNotes())
 	p.ownershipMismatches.mu.Lock()
 	defer p.ownershipMismatches.mu.Unlock()
 	return append(notes, p.ownershipMismatches.notes...)
+}
+
+// Warnings returns the Notes that follow neither from the zones' records nor from the rules, so that doctor cannot find them itself.
+func (p *Provider) Warnings() []string {
+	notes := slices.Concat(
+		p.zones.Notes(), p.watches.Notes(), p.decisionLog.notes(), p.externalDNS.notes(), p.heartbeats.notes(), p.contestedNotes(),
+		p.leftOverNotes(), p.zonelessNotes(),
+	)
+	if outdated := p.DomainFilterOutdated(); outdated != "" {
+		notes = append(notes, outdated)
+	}
+	return notes
 }

@@ -110,7 +110,7 @@ func TestNothingIsPublishedBesideAnotherOwner(t *testing.T) {
 func TestZoneNameNeedsAPrefixWithADot(t *testing.T) {
 	l := withExistingRecords(t, externaldns.Config{})
 	l.request(t, a("example.org", "192.0.2.1"))
-	if log := l.rig.log.String(); !strings.Contains(log, "set external-dns's --txt-prefix to a value that ends with a dot") {
+	if log := l.rig.log.String(); !strings.Contains(log, "set external-dns's --txt-prefix to a value that contains %{record_type}") {
 		t.Errorf("the log does not say what to do:\n%s", log)
 	}
 	l.config.TXTPrefix = "_owner-%{record_type}."
@@ -177,7 +177,7 @@ func TestNamesOfOtherOwnersAreReported(t *testing.T) {
 	l.wantRecord(t, "left alone", "nobodys.example.org", "A", "192.0.2.1")
 	log := l.rig.log.String()
 	for _, want := range []string{
-		"run `webhook takeover`\" view=public record=\"nobodys.example.org A\"", `record="alias.example.org CNAME"`,
+		"run `spokedns takeover`\" view=public record=\"nobodys.example.org A\"", `record="alias.example.org CNAME"`,
 		`ownership record a-moved.example.org names owner \"hub\"`,
 	} {
 		if n := strings.Count(log, want); n != 1 {
@@ -189,7 +189,7 @@ func TestNamesOfOtherOwnersAreReported(t *testing.T) {
 	}
 	got := strings.Join(l.rig.Notes(), "\n")
 	if !strings.Contains(got, "view public: 1 names have records that external-dns does not own (another owner or prefix). "+
-		"`webhook explain NAME` says how to correct each one") {
+		"`spokedns explain NAME` says how to correct each one") {
 		t.Errorf("notes: %s", got)
 	}
 	l.request(t, a("nobodys.example.org", "192.0.2.1"), a("good.example.org", "192.0.2.2"))
@@ -198,7 +198,7 @@ func TestNamesOfOtherOwnersAreReported(t *testing.T) {
 	}
 }
 
-// With very many names, a webhook searches for outdated records only every ten seconds. `webhook plan` has finished by then.
+// With very many names, a webhook searches for outdated records only every ten seconds. `spokedns plan` has finished by then.
 func TestThoroughComparesInEveryAdjust(t *testing.T) {
 	s := one()
 	s.change = func(c *view.Config) { c.Thorough = true }

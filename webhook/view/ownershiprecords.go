@@ -8,6 +8,7 @@ import (
 
 	"sigs.k8s.io/external-dns/endpoint"
 
+	"github.com/spokedns/spokedns/internal/shell"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/internal/zones"
 	"github.com/spokedns/spokedns/webhook/ownership"
@@ -57,8 +58,8 @@ func checkOwnershipRecords(entries []*entry, snapshot *zones.Snapshot) check {
 			return nil
 		}
 		return fmt.Errorf("ownership record %s already exists and names owner %q. If that instance no longer publishes the name, "+
-			"run `webhook takeover --from-owner=ID`, or delete the TXT value that begins with heritage=external-dns",
-			text.Name, zones.OwnerOf(text))
+			"run `spokedns takeover --from-owner=%s`, or delete the TXT value that begins with heritage=external-dns",
+			text.Name, zones.OwnerOf(text), shell.Quote(zones.OwnerOf(text)))
 	}
 }
 
@@ -80,7 +81,8 @@ func (p *Provider) refuseWithoutOwnership(entries []*entry, snapshot *zones.Snap
 }
 
 var errOutsideZone = errors.New("would be outside the zone: " +
-	`set external-dns's --txt-prefix to a value that ends with a dot, such as "_owner-%{record_type}."`)
+	`set external-dns's --txt-prefix to a value that contains %{record_type} and ends with a dot, such as "_owner-%{record_type}." ` +
+	"(in the chart: webhook.externalDNS.txtPrefix). For names with the former prefix, then run `spokedns takeover`")
 
 // withoutImpliedOwnership removes the changes of ownership records outside the zone, if an older one in the zone covers their records.
 func withoutImpliedOwnership(entries []*entry, registry ownership.Registry, snapshot *zones.Snapshot) []*entry {

@@ -10,6 +10,7 @@ import (
 
 	"sigs.k8s.io/yaml"
 
+	"github.com/spokedns/spokedns/internal/shell"
 	"github.com/spokedns/spokedns/webhook/config"
 	"github.com/spokedns/spokedns/webhook/internal/backendkind"
 )
@@ -59,7 +60,8 @@ func RejectHelmValues(name string, content []byte) error {
 		chart = "webhook"
 	}
 	return fmt.Errorf("%s: these are Helm values, not a configuration of the webhook. Render them, and use the result:\n"+
-		"    helm template dns charts/%s --values %[1]s > release.yaml\n    webhook plan --like=release.yaml --file=manifests/", name, chart)
+		"    helm template dns charts/%s --values %s > release.yaml\n    spokedns plan --like=release.yaml --file=manifests/",
+		name, chart, shell.Quote(name))
 }
 
 var manifestField = regexp.MustCompile(`(?m)^apiVersion:`)
@@ -72,7 +74,7 @@ func decode(name string, content []byte) (*config.File, error) {
 	}
 	if manifestField.Match(content) {
 		return nil, fmt.Errorf("%s: has Kubernetes manifests, not a configuration of the webhook. For a rendered chart, use "+
-			"webhook plan --like=%[1]s", name)
+			"spokedns plan --like=%s", name, shell.Quote(name))
 	}
 	return nil, cmp.Or(RejectHelmValues(name, content), err)
 }

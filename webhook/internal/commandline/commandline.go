@@ -134,6 +134,9 @@ func (in *Invocation) Configuration() (*config.File, error) {
 	return in.File(content)
 }
 
+// HasConfiguration reports whether a file is named, or flags or variables replace it.
+func (in *Invocation) HasConfiguration() bool { return in.Config != "" || len(in.filelessGiven()) > 0 }
+
 // Read returns the content of the configuration file; nil in file-less mode.
 func (in *Invocation) Read() ([]byte, error) {
 	if in.Config == "" {

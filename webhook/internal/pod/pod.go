@@ -4,14 +4,10 @@ package pod
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"io"
 	"maps"
 	"net"
 	"net/url"
-	"os"
-	"os/exec"
 	"slices"
 	"strconv"
 	"strings"
@@ -21,7 +17,7 @@ import (
 
 	"github.com/spokedns/spokedns/listwatch"
 	"github.com/spokedns/spokedns/program"
-	"github.com/spokedns/spokedns/webhook/internal/commandline"
+	"github.com/spokedns/spokedns/webhook/internal/externaldns"
 )
 
 const (
@@ -30,13 +26,15 @@ const (
 	timeout   = 15 * time.Second
 )
 
-// Pod is a running pod of the webhook.
+// Pod is a pod of the webhook.
 type Pod struct {
 	Namespace, Name string
-	Args            []string // the arguments of the webhook's container
 
-	pagesListen string
-	cluster     program.Kubernetes
+	args             []string // of the webhook's container
+	externalDNSFlags []string
+	replicas         []*corev1.Pod // all pods of its release
+	pagesListen      string
+	cluster          program.Kubernetes
 }
 
 // Find returns the named pod, or without a name a pod of the only release. Without a namespace, it searches default, then all namespaces.
@@ -56,8 +54,8 @@ func Find(ctx context.Context, cluster program.Kubernetes, userAgent, namespace,
 		found, err = list(ctx, api, "/api/v1/pods", name)
 	}
 	var names []string
-	for _, p := range found {
-		names = append(names, p.Namespace+"/"+p.Name)
+	for _, replicas := range found {
+		names = append(names, replicas[0].Namespace+"/"+replicas[0].Name)
 	}
 	switch slices.Sort(names); {
 	case err != nil:
@@ -69,52 +67,63 @@ func Find(ctx context.Context, cluster program.Kubernetes, userAgent, namespace,
 	case len(found) > 1:
 		return nil, fmt.Errorf("there are several webhooks; set --namespace and --pod to one of %s", strings.Join(names, ", "))
 	}
-	p := &Pod{Namespace: found[0].Namespace, Name: found[0].Name, cluster: cluster}
-	for _, c := range slices.Concat(found[0].Spec.InitContainers, found[0].Spec.Containers) {
+	return newPod(found[0], cluster), nil
+}
+
+// newPod returns the first of some replicas.
+func newPod(replicas []*corev1.Pod, cluster program.Kubernetes) *Pod {
+	first := replicas[0]
+	p := &Pod{Namespace: first.Namespace, Name: first.Name, replicas: replicas, cluster: cluster}
+	if running := externaldns.RunningIn(&first.Spec); running != nil {
+		p.externalDNSFlags = running.Flags
+	}
+	for _, c := range slices.Concat(first.Spec.InitContainers, first.Spec.Containers) {
 		if c.Name != container {
 			continue
 		}
-		p.Args = c.Args
+		p.args = c.Args
 		if i := slices.IndexFunc(c.Env, func(e corev1.EnvVar) bool { return e.Name == "PAGES_LISTEN" }); i >= 0 {
 			p.pagesListen = c.Env[i].Value
 		}
 	}
-	return p, nil
+	return p
 }
 
-// list returns one running pod of each release: every replica serves the pages of the leader.
-func list(ctx context.Context, api *listwatch.Client, path, name string) ([]*corev1.Pod, error) {
-	query := url.Values{"labelSelector": {label}, "fieldSelector": {"status.phase=Running"}}
+// list returns the pods of each release, beginning with the most usable one. Every replica serves the pages of the leader.
+func list(ctx context.Context, api *listwatch.Client, path, name string) ([][]*corev1.Pod, error) {
+	const notEnded = "status.phase!=Failed,status.phase!=Succeeded"
+	query := url.Values{"labelSelector": {label}, "fieldSelector": {notEnded}}
 	if name != "" {
-		query = url.Values{"fieldSelector": {"status.phase=Running,metadata.name=" + name}}
+		query = url.Values{"fieldSelector": {notEnded + ",metadata.name=" + name}}
 	}
-	found := map[string]*corev1.Pod{}
+	found := map[string][]*corev1.Pod{}
 	_, err := api.List(ctx, path, query, func(read listwatch.Decode) error {
 		p := &corev1.Pod{}
 		err := read(p)
 		if err == nil && p.DeletionTimestamp == nil && p.Spec.RestartPolicy != corev1.RestartPolicyNever { // skips the short-lived helm test pod
-			found[p.Namespace+"/"+p.Labels["app.kubernetes.io/instance"]] = p
+			release := p.Namespace + "/" + p.Labels["app.kubernetes.io/instance"]
+			found[release] = append(found[release], p)
 		}
 		return err
 	})
+	for _, replicas := range found {
+		slices.SortStableFunc(replicas, func(a, b *corev1.Pod) int { return usability(b) - usability(a) })
+	}
 	return slices.Collect(maps.Values(found)), err
+}
+
+func usability(p *corev1.Pod) int {
+	switch {
+	case isReady(p):
+		return 2
+	case p.Status.Phase == corev1.PodRunning:
+		return 1
+	}
+	return 0
 }
 
 // ServesPagesAt reports whether the API server can reach the web pages at a port.
 func (p *Pod) ServesPagesAt(port int) bool {
 	host, own, _ := net.SplitHostPort(p.pagesListen)
 	return p.pagesListen == "" || own == strconv.Itoa(port) && host != "localhost" && !net.ParseIP(host).IsLoopback()
-}
-
-// Exec runs the webhook's program in the pod. It uses kubectl, so that every kind of login and proxy works.
-func (p *Pod) Exec(ctx context.Context, args []string, stdout, stderr io.Writer) error {
-	kubectl := exec.CommandContext(ctx, "kubectl", append([]string{
-		"--context=" + p.cluster.Context, "--namespace=" + p.Namespace, "exec", p.Name, "--container=" + container, "--", "/spokedns",
-	}, args...)...)
-	kubectl.Env, kubectl.Stdout, kubectl.Stderr = append(os.Environ(), "KUBECONFIG="+p.cluster.Kubeconfig), stdout, stderr
-	err := kubectl.Run()
-	if exit, ended := errors.AsType[*exec.ExitError](err); ended {
-		return commandline.ExitStatus(max(1, exit.ExitCode())) // it has printed the reason
-	}
-	return err
 }

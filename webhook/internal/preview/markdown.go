@@ -79,7 +79,7 @@ func (p *Plan) tables(all bool, size int) string {
 	var counts []string
 	for _, a := range Actions() {
 		if omitted[a] > 0 {
-			counts = append(counts, fmt.Sprintf("%d × %s", omitted[a], a))
+			counts = append(counts, fmt.Sprintf("%d × %s", omitted[a], a.text()))
 		}
 	}
 	if len(counts) > 0 {
@@ -93,7 +93,7 @@ func (v *View) line(n *Name, first bool) (text string) {
 	if first {
 		text = fmt.Sprintf("\n%s (%s)\n\n| | name | publishes | why |\n|---|---|---|---|\n", cell(v.Name), cell(strings.Join(v.Zones, ", ")))
 	}
-	action := string(n.Action)
+	action := n.Action.text()
 	if v.makesPublic(n) {
 		action += ", **public**"
 	}

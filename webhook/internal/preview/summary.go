@@ -1,9 +1,12 @@
 package preview
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/spokedns/spokedns/webhook/view"
 )
 
 // Count returns the number of names with this action, in all views.
@@ -69,28 +72,32 @@ func (p *Plan) Summary() string {
 	return text + p.unchanged() + "."
 }
 
+// text returns the word for people. For a name that does not change, it is that of its state.
+func (a Action) text() string {
+	return cmp.Or(map[Action]string{
+		Fail:         "would fail",
+		Refuse:       view.Refused.Text(),
+		Hold:         view.Held.Text(),
+		LeaveUnowned: view.LeftAlone.Text(),
+		Wait:         view.Waiting.Text(),
+		Drop:         view.Dropped.Text(),
+		Keep:         "unchanged",
+	}[a], string(a))
+}
+
 // unchanged returns the numbers of names that are not changed.
 func (p *Plan) unchanged() string {
-	words := map[Action]string{
-		Fail:         "would fail",
-		Refuse:       "refused",
-		Hold:         "held",
-		LeaveUnowned: "not changed, because external-dns does not own them",
-		Wait:         "waiting",
-		Drop:         "dropped by rules",
-		Keep:         "unchanged",
-	}
 	var parts []string
 	for _, a := range Actions() {
 		if n := p.Count(a); !a.Changes() && n > 0 {
-			parts = append(parts, fmt.Sprintf("%d %s", n, words[a]))
+			parts = append(parts, fmt.Sprintf("%d %s", n, a.text()))
 		}
 	}
 	if n := p.count((*Name).isExcluded); n > 0 {
 		parts = append(parts, fmt.Sprintf("%d excluded by external-dns", n))
 	}
 	if n := p.count((*Name).changesWithDeniedObject); n > 0 {
-		parts = append(parts, fmt.Sprintf("%d refused for another object", n))
+		parts = append(parts, fmt.Sprintf("%d rejected for another object", n))
 	}
 	if n := p.count((*Name).hasIgnoredSettings); n > 0 {
 		parts = append(parts, fmt.Sprintf("%d with a setting that is ignored", n))

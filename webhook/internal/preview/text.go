@@ -32,7 +32,7 @@ func (p *Plan) text(to io.Writer, all bool) error {
 			case n.Action.followsDecision():
 				fmt.Fprintf(table, "  %s %s\t%s\t%s\n", n.Action.symbol(), n.Host, n.change(), n.reason())
 			default:
-				fmt.Fprintf(table, "  %s %s\t%s\t%s: %s\n", n.Action.symbol(), n.Host, n.change(), n.Action, n.reason())
+				fmt.Fprintf(table, "  %s %s\t%s\t%s: %s\n", n.Action.symbol(), n.Host, n.change(), n.Action.text(), n.reason())
 			}
 		}
 		_ = table.Flush() // writing to a strings.Builder cannot fail

@@ -1,74 +1,102 @@
 package server
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
+	"net/http"
+	"os"
+	"slices"
+	"sync"
+	"time"
 
-	"github.com/spokedns/spokedns/ipcontroller/wanip"
-	"github.com/spokedns/spokedns/webhook/internal/ruleedit"
-	"github.com/spokedns/spokedns/webhook/internal/statelease"
-	"github.com/spokedns/spokedns/webhook/zonesource"
+	"github.com/spokedns/spokedns/webhook/internal/diagnosis"
+	"github.com/spokedns/spokedns/webhook/view"
 )
 
-// TargetAddresses returns the current addresses of a target, and why some are unknown or may be outdated.
-func (s *Server) TargetAddresses(name string) (addresses []string, problem string) {
-	if s.objectTargets.Has(name) {
-		current := s.objectTargets.Addresses(name)
-		return current.Values, current.Problem
-	}
-	t, _, site, isSite := s.sites.lookUp(name)
-	if !isSite {
-		return s.Configuration().Targets[name].Static, ""
-	}
-	for i, r := range []wanip.Reading{site.IPv4, site.IPv6} {
-		switch used := []bool{t.v4, t.v6}[i]; {
-		case !used || r.Kind == wanip.Absent:
-		case r.Kind == wanip.Known:
-			addresses = append(addresses, r.Addr.String())
-		default:
-			problem = cmp.Or(problem, r.Why)
-		}
-	}
-	return addresses, problem
+// diagnosisHandler serves what the webhook says about itself to doctor.
+type diagnosisHandler struct {
+	server  *Server
+	metrics *diagnosis.Sampler
+
+	mu           sync.Mutex
+	openRequests int       // of external-dns
+	lastResponse time.Time // to external-dns
 }
 
-// FoundZones returns the zones from DNSZones, by view.
-func (s *Server) FoundZones() (map[string][]zonesource.Zone, error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	find, err := s.zonesFromObjects(s.Configuration())
-	if find == nil {
-		return nil, err
-	}
-	return find()
+func newDiagnosisHandler(ctx context.Context, s *Server) *diagnosisHandler {
+	h := &diagnosisHandler{server: s, metrics: diagnosis.NewSampler(s.registry)}
+	go h.metrics.Run(ctx)
+	return h
 }
 
-// ReadEdits reads what the running webhook has stored about earlier configurations. It does nothing if there is no Lease.
-func (s *Server) ReadEdits(ctx context.Context) error {
-	settings := s.Configuration().Server
-	name := cmp.Or(settings.StateLease, settings.Lease)
-	if name == "" {
-		return nil
-	}
-	leases, err := s.leases()
-	if err != nil {
-		return err
-	}
-	text, err := (&statelease.Lease{Leases: leases, Name: name}).Read(ctx)
-	if err != nil || text == "" {
-		return err
-	}
-	var stored savedState
-	if err := json.Unmarshal([]byte(text), &stored); err != nil {
-		return err
-	}
-	s.resume(savedState{Edits: stored.Edits})
-	return nil
+// observe returns a handler that notices whether external-dns runs. A request can stay open for minutes.
+func (h *diagnosisHandler) observe(protocol http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		h.count(1)
+		defer h.count(-1)
+		protocol.ServeHTTP(w, r)
+	})
 }
 
-// UnmatchedValues returns the edits that select no object, and the values that are probably misspelled.
-func (s *Server) UnmatchedValues() (dangling, misspelled []ruleedit.Dangling) {
-	claims := s.watcher.Snapshot()
-	return s.Current().Provider().DanglingEdits(claims), s.Configuration().Policy().Misspelled(claims)
+func (h *diagnosisHandler) count(requests int) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.openRequests += requests
+	h.lastResponse = time.Now()
+}
+
+func (h *diagnosisHandler) lastRequest() time.Time {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if h.openRequests > 0 {
+		return time.Now()
+	}
+	return h.lastResponse
+}
+
+// beside returns a handler for the diagnosis and the other pages.
+func (h *diagnosisHandler) beside(pages http.Handler) http.Handler {
+	mux := http.NewServeMux()
+	mux.Handle("/", pages)
+	mux.Handle("GET "+diagnosis.Path, h)
+	return mux
+}
+
+func (h *diagnosisHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	w.Header().Set("Content-Type", "application/json")
+	w.Header().Set("Cache-Control", "no-store")
+	_ = json.NewEncoder(w).Encode(diagnosis.Judge(h.state(r.Context()))) // fails only if the client has disconnected
+}
+
+func (h *diagnosisHandler) state(ctx context.Context) *diagnosis.State {
+	s := h.server
+	state := &diagnosis.State{LastRequest: h.lastRequest(), Now: time.Now(), LogCommand: logCommand(), Metrics: h.metrics.Current()}
+	if _, err := s.Ready(ctx); err != nil {
+		state.Warnings = []string{"the webhook is not ready: " + err.Error()}
+	}
+	if err := s.reloader.Err(); err != nil {
+		state.ReloadError = err.Error()
+	}
+	source := s.PageSource()
+	if source == nil {
+		return state
+	}
+	p := s.Current().Provider()
+	state.DryRun, state.Health, state.Zones = s.Configuration().DryRun, source.Health(), p.ZoneHealth()
+	state.Warnings = slices.Concat(state.Warnings, p.Warnings(), s.targets.Notes())
+	for _, reported := range diagnosis.ReportedStates() {
+		listing := p.Names(view.Query{State: reported})
+		state.Counts = listing.All
+		state.Examples = append(state.Examples, listing.Names...)
+	}
+	return state
+}
+
+// logCommand returns the command that prints the log of the external-dns in this pod, or "".
+func logCommand() string {
+	namespace, pod := os.Getenv("POD_NAMESPACE"), os.Getenv("POD_NAME")
+	if namespace == "" || pod == "" {
+		return ""
+	}
+	return "kubectl -n " + namespace + " logs " + pod + " -c external-dns --tail=20"
 }

@@ -12,7 +12,7 @@ import (
 // forwardedHeader is set in requests that another replica has forwarded.
 const forwardedHeader = "Spokedns-Forwarded"
 
-// leaderTimeout limits the time until the leader responds. It is half of the time that `webhook explain` waits, so that this replica can
+// leaderTimeout limits the time until the leader responds. It is half of the time that `spokedns explain` waits, so that this replica can
 // still respond itself.
 const leaderTimeout = 7500 * time.Millisecond
 

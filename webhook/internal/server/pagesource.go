@@ -78,6 +78,9 @@ func (s objectPageSource) Hosts(ctx context.Context, object claim.Ref) ([]string
 	switch c := claims.ByRef(object); {
 	case c == nil:
 		if watched, why := claims.Watched(object.Kind); !watched {
+			if why == claim.NotWanted {
+				why += ". In the chart, add " + claim.Source(object.Kind) + " to webhook.externalDNS.sources"
+			}
 			return nil, page.NotFound(fmt.Sprintf("%s: the webhook does not watch objects of this kind: %s",
 				object, cmp.Or(why, "the kind must be one of "+strings.Join(claim.Kinds(), ", "))))
 		}

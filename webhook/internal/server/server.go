@@ -59,6 +59,7 @@ type Server struct {
 	targetsOf           atomic.Pointer[config.File] // the configuration whose targets are followed and checked
 	leadership          leadership
 	state               stateStore
+	reloader            *config.Reloader
 	readyz              readyzHandler
 	idleWaitPerRecord   time.Duration // see longPoll.perRecord
 
@@ -158,8 +159,10 @@ func (s *Server) run(ctx context.Context, f *config.File, content []byte) error 
 		return errors.Join(err, l.close())
 	}
 	defer stop()
-	pages := s.leadership.leaderPages(page.Handler(s.PageSource, s.invocation.ProgramVersion))
-	return l.serve(ctx, s.protocolHandler(ctx, f.Server, password), operationsHandler(s.registry, &s.readyz), pages)
+	diagnosis := newDiagnosisHandler(ctx, s)
+	pages := s.leadership.leaderPages(diagnosis.beside(page.Handler(s.PageSource, s.invocation.ProgramVersion)))
+	protocol := diagnosis.observe(s.protocolHandler(ctx, f.Server, password))
+	return l.serve(ctx, protocol, operationsHandler(s.registry, &s.readyz), pages)
 }
 
 // start applies the first configuration, and works in the background until ctx ends. The caller calls stop after the last request.
@@ -187,7 +190,7 @@ func (s *Server) start(ctx context.Context, f *config.File, content []byte, page
 
 // startBackgroundWork starts everything that runs beside the requests of external-dns. content is the current configuration file.
 func (s *Server) startBackgroundWork(ctx context.Context, content []byte) {
-	reloader := &config.Reloader{
+	s.reloader = &config.Reloader{
 		Path:    s.invocation.Config,
 		Applied: content,
 		Apply:   s.reload,
@@ -196,9 +199,9 @@ func (s *Server) startBackgroundWork(ctx context.Context, content []byte) {
 			s.createPodEvent(ctx, eventWarning, "ConfigurationRefused", err.Error())
 		},
 	}
-	reloader.Register(s.registry)
+	s.reloader.Register(s.registry)
 	if s.invocation.Config != "" {
-		go s.watchConfiguration(ctx, reloader)
+		go s.watchConfiguration(ctx, s.reloader)
 	}
 	if s.watcher != nil {
 		go func() { _ = s.watcher.Run(ctx) }() // it returns no error when ctx ends

@@ -5,13 +5,15 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"os"
 	"slices"
 	"strings"
 
+	"github.com/spokedns/spokedns/internal/shell"
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/internal/deletion"
-	"github.com/spokedns/spokedns/webhook/internal/externaldns"
 	"github.com/spokedns/spokedns/webhook/internal/manifest"
+	"github.com/spokedns/spokedns/webhook/internal/pod"
 	"github.com/spokedns/spokedns/webhook/internal/preview"
 	"github.com/spokedns/spokedns/webhook/policy"
 	"github.com/spokedns/spokedns/webhook/view"
@@ -200,23 +202,26 @@ func (s *Simulation) describeOwner(owner string) string {
 // takeoverCommand returns the command that takes over the names of an owner. For a Helm release, the command runs in the webhook's pod,
 // which has the credentials of the backend.
 func (s *Simulation) takeoverCommand(owner string) string {
-	command, settings := "webhook takeover", s.settings
-	if r := settings.Release; settings.ConfiguredByRelease() && r.ExternalDNS != nil {
-		config, _ := externaldns.FlagValue(r.Webhook.Args, "config")
-		command = fmt.Sprintf("kubectl -n %s exec -it %s/%s -c webhook -- /spokedns takeover --config=%s",
-			r.Namespace, strings.ToLower(r.Kind), r.Name, cmp.Or(config, r.Webhook.Env["CONFIG"]))
-	} else {
+	command, settings := "spokedns takeover", s.settings
+	r := settings.Release
+	switch {
+	case settings.ConfiguredByRelease() && r.ExternalDNS != nil:
+		command += " -n " + shell.Quote(r.Namespace)
+	case settings.Invocation.Config == pod.Config:
+		command += " -n " + shell.Quote(cmp.Or(os.Getenv("POD_NAMESPACE"), settings.like.Namespace))
+	default:
 		if settings.Invocation.Config != "" {
-			command += " --config=" + settings.Invocation.Config
+			command += " --config=" + shell.Quote(settings.Invocation.Config)
 		}
 		if settings.like.Object != "" {
-			command += " --like=" + settings.like.Object + " -n " + settings.like.Namespace
+			command += " --like=" + shell.Quote(settings.like.Object) + " -n " + shell.Quote(settings.like.Namespace)
 		}
 	}
 	if owner != "" && owner != s.ExternalDNS.OwnerID() {
-		command += " --from-owner=" + owner
+		command += " --from-owner=" + shell.Quote(owner)
 	}
-	if settings.like.Object == "" && (len(settings.Flags) > 0 || settings.Invocation.Config == "") {
+	findsFlags := settings.like.Object != "" || settings.Invocation.Config == pod.Config
+	if !findsFlags && (len(settings.Flags) > 0 || settings.Invocation.Config == "") {
 		command += ", with the flags of this plan for the backend and for external-dns"
 	}
 	return command

@@ -1,4 +1,4 @@
-// Package demo implements `webhook demo`: it prints a table of the answers of each view, for samples or for other manifests.
+// Package demo implements `spokedns demo`: it prints a table of the answers of each view, for samples or for other manifests.
 package demo
 
 import (
@@ -16,8 +16,8 @@ import (
 const about = `Show which addresses each view publishes, and why, for samples or your own
 manifests and rules. Changes are shown when you save them.
 
-    webhook demo
-    webhook demo --file=manifests/ --config=views.yaml
+    spokedns demo
+    spokedns demo --file=manifests/ --config=views.yaml
 
 An API server with the manifests, external-dns, the webhook and a DNS server for
 each view run in this process, on loopback. The demo uses no cluster and no DNS
@@ -38,7 +38,7 @@ type flags struct {
 func Run(ctx context.Context, version string, args []string, stdin io.Reader, stdout, stderr io.Writer) error {
 	own := &flags{}
 	args, externalDNSFlags := commandline.CutFlags(args)
-	command := commandline.Command{Name: "webhook demo", About: about, Flags: own, Version: version}
+	command := commandline.Command{Name: "spokedns demo", About: about, Flags: own, Version: version}
 	in, err := commandline.Parse(command, args, stdout, stderr)
 	if err != nil || in == nil {
 		return err

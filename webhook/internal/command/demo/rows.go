@@ -83,9 +83,8 @@ func explain(viewName string, names []view.Name, stopped []string) Answer {
 		return Answer{Rule: short, Why: n.Decision}
 	case slices.Contains(stopped, n.Why):
 		return Answer{Rule: "kept", Why: "because too many would be deleted at once"}
-	case n.State == view.Leaving:
-		return Answer{Rule: "deletion pending", Why: "deletion pending: " + n.Why}
 	default:
-		return Answer{Rule: string(n.State), Why: string(n.State) + ": " + strings.TrimPrefix(n.Why, string(n.State)+": ")}
+		state := n.State.Text()
+		return Answer{Rule: state, Why: state + ": " + strings.TrimPrefix(n.Why, state+": ")}
 	}
 }

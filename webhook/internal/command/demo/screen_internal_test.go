@@ -7,8 +7,8 @@ import (
 )
 
 func TestEverythingFitsIntoEightyColumns(t *testing.T) {
-	why := "deletion pending: " + strings.Repeat("no object requests this name; ", 6)
-	pending := Answer{Values: []string{"203.0.113.10"}, Rule: "deletion pending", Why: why}
+	why := "pending deletion: " + strings.Repeat("no object requests this name; ", 6)
+	pending := Answer{Values: []string{"203.0.113.10"}, Rule: "pending deletion", Why: why}
 	for _, host := range []string{"shop.example.org", "a-longer-name.shop.example.org"} {
 		table := &Table{
 			Views: []string{"public", "internal"},

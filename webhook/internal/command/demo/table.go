@@ -38,7 +38,7 @@ func (a Answer) text() string { return cmp.Or(strings.Join(a.Values, " "), "no a
 
 // cell returns the answer with its rule, such as "203.0.113.10 (hub)".
 func (a Answer) cell() string {
-	return a.text() + " (" + strings.NewReplacer("rewrite to ", "", "deletion pending", "pending").Replace(a.Rule) + ")"
+	return a.text() + " (" + strings.NewReplacer("rewrite to ", "", "pending deletion", "pending").Replace(a.Rule) + ")"
 }
 
 // unpublished reports whether the answer has another cause than a rule, such as a pending deletion.

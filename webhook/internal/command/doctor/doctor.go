@@ -1,16 +1,13 @@
-// Package doctor implements `webhook doctor`: it checks whether a configuration works with its DNS services and its cluster.
+// Package doctor implements `spokedns doctor`: it checks whether a configuration works with its DNS services and its cluster.
 package doctor
 
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"log/slog"
-	"os"
 	"os/signal"
 	"slices"
-	"strings"
 	"syscall"
 	"time"
 
@@ -31,20 +28,17 @@ import (
 	"github.com/spokedns/spokedns/webhook/zonesource"
 )
 
-const about = `Check whether an installation works: credentials, zones, delegation, owners of
-records, permissions in the cluster, and targets.
+const about = `Check whether an installation works: its pods, synchronization, names, alerts,
+credentials, zones, delegation, owners of records, permissions, and targets.
 
-    kubectl dns doctor --write
-    webhook doctor --config=views.yaml
+    spokedns doctor --write
+    spokedns doctor --config=views.yaml
 
 The first runs in the webhook's pod, with its configuration and credentials. The
 second runs here. Flags of the webhook are accepted, too, and those of
 external-dns after --.
 
 Exit status: 1 if a check has failed, otherwise 0.`
-
-// podConfig is the configuration in a pod of the chart.
-const podConfig = "/etc/spokedns/config.yaml"
 
 // flags are the flags of doctor in addition to those of the webhook.
 type flags struct {
@@ -53,8 +47,8 @@ type flags struct {
 	Wait     time.Duration `env:"-" group:"Command" default:"1m" placeholder:"TIME" help:"How long name servers may take to answer with that record."`
 	Resolver string        `env:"-" group:"Command" placeholder:"ADDRESS" help:"Resolver for the addresses of name servers. Default: the first in /etc/resolv.conf."`
 	Output   string        `short:"o" env:"-" group:"Command" default:"text" enum:"text,json" placeholder:"FORMAT" help:"Form of the answer: text or json."`
-	Pod      string        `env:"-" group:"Command" placeholder:"NAME" help:"Run in this pod of the webhook. Default for kubectl dns: the pod of the chart."`
-	Plugin   bool          `env:"-" group:"Command" hidden:""` // started by kubectl
+	URL      string        `name:"url" env:"-" group:"Command" placeholder:"URL" help:"Address of a running webhook's pages. Without a configuration, only that webhook is asked."`
+	pod.Selection
 	simulation.Like
 }
 
@@ -71,17 +65,19 @@ type doctor struct {
 func Run(ctx context.Context, version string, args []string, stdout, stderr io.Writer) error {
 	own := &flags{}
 	args, externalDNSFlags := commandline.CutFlags(args)
-	in, err := commandline.Parse(commandline.Command{Name: "webhook doctor", About: about, Flags: own, Version: version}, args, stdout, stderr)
+	in, err := commandline.Parse(commandline.Command{Name: "spokedns doctor", About: about, Flags: own, Version: version}, args, stdout, stderr)
 	if err != nil || in == nil {
 		return err
 	}
-	if in.Config == "" && in.Classic.Backend == "" && own.Object == "" {
-		if own.Plugin || own.Pod != "" {
-			return own.runInPod(ctx, in, stdout, stderr)
-		}
-		if _, err := os.Stat(podConfig); err == nil {
-			in.Config = podConfig
-		}
+	if own.URL != "" && !in.HasConfiguration() && own.Object == "" {
+		return (&report{Checks: (&doctor{flags: own}).checkLeader(ctx)}).write(stdout, own.Output)
+	}
+	release, err := own.Locate(ctx, in, own.Object, own.Namespace)
+	if err != nil {
+		return err
+	}
+	if release != nil {
+		return own.checkRelease(ctx, release, args, externalDNSFlags, stdout)
 	}
 	d := &doctor{flags: own, settings: &simulation.Settings{Invocation: in, Flags: externalDNSFlags, Log: slog.New(slog.DiscardHandler)}}
 	if err := d.configure(ctx); err != nil {
@@ -94,23 +90,6 @@ func Run(ctx context.Context, version string, args []string, stdout, stderr io.W
 		found.add(failed, "all", "the command was interrupted", "run it again")
 	}
 	return found.write(stdout, own.Output)
-}
-
-// runInPod runs the command with the configuration and the credentials of the webhook's pod.
-func (own *flags) runInPod(ctx context.Context, in *commandline.Invocation, stdout, stderr io.Writer) error {
-	k, namespace := in.Options.Kubernetes, own.Namespace
-	if namespace == "default" {
-		namespace = ""
-	}
-	cluster := program.Kubernetes{Kubeconfig: k.Kubeconfig, Context: k.Context}
-	found, err := pod.Find(ctx, cluster, "spokedns-webhook/"+in.ProgramVersion, namespace, own.Pod)
-	if err != nil {
-		return err
-	}
-	return found.Exec(ctx, append([]string{
-		"doctor", fmt.Sprint("--write=", own.Write), "--wait=" + own.Wait.String(), "--timeout=" + own.Timeout.String(),
-		"--resolver=" + own.Resolver, "--output=" + own.Output, "--below=" + strings.Join(own.Below, ","),
-	}, found.Args...), stdout, stderr)
 }
 
 // configure reads the configuration like plan. The DNS services can be checked without a cluster.
@@ -148,6 +127,7 @@ func (d *doctor) check(ctx context.Context) *report {
 		all.add(warning, "rules", doubt.Error(), "")
 	}
 	found := d.checkCluster(ctx, all)
+	all.Checks = append(d.checkLeader(ctx), all.Checks...)
 	var parts []*report
 	var running errgroup.Group
 	running.SetLimit(parallelZones)
@@ -157,7 +137,7 @@ func (d *doctor) check(ctx context.Context) *report {
 		parts = append(parts, r)
 		opened, err := opener.OpenAll([]config.View{v}, nil, metrics, d.settings.Log)
 		if err != nil {
-			r.add(failed, "access", err.Error(), "correct the setting, or run `kubectl dns doctor` to use the files of the pod")
+			r.add(failed, "access", err.Error(), "correct the setting, or run `spokedns doctor` without flags to use the files of the pod")
 			continue
 		}
 		defer backendkind.Close(opened, nil, d.settings.Log)

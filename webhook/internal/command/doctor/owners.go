@@ -9,6 +9,7 @@ import (
 
 	"sigs.k8s.io/external-dns/endpoint"
 
+	"github.com/spokedns/spokedns/internal/shell"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/internal/owners"
@@ -46,7 +47,11 @@ func (z *zone) checkOwners(ctx context.Context) {
 		}
 	}
 
-	if isReadable := z.checkEncryption(registry); isReadable || len(names[own]) > 0 {
+	isReadable := z.checkEncryption(registry)
+	if isReadable {
+		z.checkUnowned(names)
+	}
+	if isReadable || len(names[own]) > 0 {
 		z.add(passed, "owners", fmt.Sprintf("this cluster (%q) has %s%s", own, describe(names[own]), lastSeen(installations[own])), "")
 	}
 	ofOwn := slices.DeleteFunc(all, func(o owners.Owned) bool { return o.Owner != own })
@@ -65,6 +70,27 @@ func (z *zone) checkOwners(ctx context.Context) {
 			unshared := slices.DeleteFunc(slices.Clone(names[owner]), func(host string) bool { return shared.Names[host] != nil })
 			z.checkOtherOwner(owner, installations[owner], names[owner], z.requested(unshared))
 		}
+	}
+}
+
+// checkUnowned reports requested names whose addresses have no ownership record. byOwner has the names that have one.
+func (z *zone) checkUnowned(byOwner map[string][]string) {
+	isParent := func(zone string) bool { return zone != z.zone && backend.InZone(z.zone, zone) }
+	mayHaveOwner := map[string]bool{z.zone: slices.ContainsFunc(z.View.CanonicalZones(), isParent)}
+	for _, hosts := range byOwner {
+		for _, host := range hosts {
+			mayHaveOwner[host] = true
+		}
+	}
+	var unowned []string
+	for _, r := range z.records {
+		if zones.IsAddressOrCNAME(r.Type) && !mayHaveOwner[r.Name] {
+			unowned = append(unowned, r.Name)
+		}
+	}
+	if requested := z.requested(unowned); len(requested) > 0 {
+		z.add(warning, "owners", "objects here request "+describe(requested)+", whose records have no ownership record, and are never updated",
+			"unless another program manages them, run `spokedns takeover`")
 	}
 }
 
@@ -107,7 +133,7 @@ func (z *zone) checkPrefixes(own []owners.Owned) {
 	}
 	for _, prefix := range slices.Sorted(maps.Keys(hidden)) {
 		z.add(failed, "owners", fmt.Sprintf("external-dns does not find its ownership records with the prefix %q, for %s", prefix,
-			describe(hidden[prefix])), "set that --txt-prefix (in the chart: externalDNS.txtPrefix), or run `webhook takeover`")
+			describe(hidden[prefix])), "set that --txt-prefix (in the chart: externalDNS.txtPrefix), or run `spokedns takeover`")
 	}
 }
 
@@ -179,7 +205,7 @@ func (z *zone) missingObjects(owned []owners.Owned, registry ownership.Registry)
 func (z *zone) checkOtherOwner(owner string, last share.Installation, names, requested []string) {
 	has := fmt.Sprintf("owner %q has %s%s", owner, describe(names), lastSeen(last))
 	blocks := ". Objects here request " + describe(requested) + ", which this cluster will never update"
-	command := "webhook takeover --from-owner=" + owner
+	command := "spokedns takeover --from-owner=" + shell.Quote(owner)
 	switch presence := last.PresenceAt(time.Now()); {
 	case presence == share.Gone:
 		z.add(warning, "owners", has+". It has been silent for more than a day, and whoever gets its addresses next can answer for its names",

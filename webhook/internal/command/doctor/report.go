@@ -7,30 +7,24 @@ import (
 	"io"
 	"strings"
 	"text/tabwriter"
+	"unicode"
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/internal/commandline"
+	"github.com/spokedns/spokedns/webhook/internal/diagnosis"
 )
 
-// status is the result of a check.
-type status string
+type (
+	status = diagnosis.Status
+	result = diagnosis.Result
+)
 
 const (
-	passed  status = "ok"
-	skipped status = "skip" // it does not apply, or cannot be checked from here
-	warning status = "warn"
-	failed  status = "fail"
+	passed  = diagnosis.Passed
+	skipped = diagnosis.Skipped
+	warning = diagnosis.Warning
+	failed  = diagnosis.Failed
 )
-
-// result is a line of the report.
-type result struct {
-	Status  status `json:"status"`
-	View    string `json:"view,omitempty"`
-	Zone    string `json:"zone,omitempty"`
-	Check   string `json:"check"`
-	Message string `json:"message"`
-	Fix     string `json:"fix,omitempty"`
-}
 
 // report has the results of checks.
 type report struct {
@@ -40,7 +34,12 @@ type report struct {
 }
 
 func (r *report) add(s status, check, message, fix string) {
-	r.Checks = append(r.Checks, result{s, r.view, r.zone, check, strings.Join(strings.Fields(message), " "), fix})
+	r.Checks = append(r.Checks, result{Status: s, View: r.view, Zone: r.zone, Check: check, Message: oneLine(message), Fix: fix})
+}
+
+// oneLine replaces line breaks and terminal escape characters, which logs and records can contain, by spaces.
+func oneLine(text string) string {
+	return strings.Join(strings.FieldsFunc(text, unicode.IsControl), " ")
 }
 
 // write prints the report as text or json. It returns the exit status 1 if a check has failed.
@@ -55,7 +54,7 @@ func (r *report) write(to io.Writer, format string) (err error) {
 			c.Message = strings.TrimSuffix(c.Message, ".") + ". Fix: " + c.Fix
 		}
 		if format == "text" {
-			fmt.Fprintf(table, "%s\t%s %s\t%s\t%s\n", word, cmp.Or(c.View, "cluster"), c.Zone, c.Check, c.Message)
+			fmt.Fprintf(table, "%s\t%s %s\t%s\t%s\n", word, cmp.Or(c.View, "cluster"), c.Zone, c.Check, oneLine(c.Message))
 		}
 	}
 	if format == "text" {

@@ -1,4 +1,4 @@
-// Package explain implements `webhook explain`: it prints what a running webhook reports about a host name.
+// Package explain implements `spokedns explain`: it prints what a running webhook reports about a host name.
 package explain
 
 import (
@@ -28,16 +28,14 @@ import (
 const about = `Explain a host name: its records and state in each view of a running webhook,
 and the reasons.
 
-    kubectl -n dns exec deploy/dns-webhook -c webhook -- \
-        /spokedns explain www.example.org
-    webhook explain www.example.org -n dns
-    webhook explain www.example.org --url=http://localhost:8080
-    webhook explain ingress/shop/front -n dns --wait=60s
+    spokedns explain www.example.org
+    spokedns explain www.example.org --url=http://localhost:8080
+    spokedns explain ingress/shop/front -n dns --wait=60s
 
-The first runs in a pod of the webhook. The second uses the kubeconfig like
-kubectl, and needs permission to get pods/proxy, or pods/exec if the pages
-listen on 127.0.0.1. The last waits until DNS returns what the object specifies
-now, and fails with the reason if it does not.`
+The first uses the kubeconfig like kubectl, and needs permission to get
+pods/proxy, or pods/exec if the pages listen on 127.0.0.1. The last waits until
+DNS returns what the object specifies now, and fails with the reason if it does
+not.`
 
 // explanation contains the flags and arguments of the command.
 type explanation struct {
@@ -45,7 +43,7 @@ type explanation struct {
 	Output string        `short:"o" env:"-" default:"text" enum:"text,json" help:"What to print, text or json."`
 	Wait   time.Duration `env:"-" placeholder:"TIME" help:"Longest time to wait until every view that should publish the name answers it. If one does not, the command fails."`
 	Listen string        `name:"pages-listen" env:"PAGES_LISTEN" hidden:""` // in a pod of the chart
-	URL    string        `name:"url" env:"-" placeholder:"URL" help:"Address of the webhook's pages. Default: the API server if a Kubernetes flag is given, otherwise http://127.0.0.1:8080."`
+	URL    string        `name:"url" env:"-" placeholder:"URL" help:"Address of the webhook's pages. Default: the pod of the chart, unless no Kubernetes flag is given and a webhook responds at http://127.0.0.1:8080."`
 
 	Plugin bool `env:"-" hidden:""` // started by kubectl, so it connects through the API server
 
@@ -70,7 +68,7 @@ const (
 // Run prints what a running webhook reports about a name, or about the names of an object. A name outside of all zones is an error.
 func Run(ctx context.Context, version string, args []string, stdout, stderr io.Writer) error {
 	e := explanation{userAgent: "spokedns-webhook/" + version}
-	p, err := program.Flags{Name: "webhook explain", About: about, Version: version, Stdout: stdout, Stderr: stderr}.Parser(&e)
+	p, err := program.Flags{Name: "spokedns explain", About: about, Version: version, Stdout: stdout, Stderr: stderr}.Parser(&e)
 	if err != nil {
 		return err
 	}
@@ -85,8 +83,9 @@ func Run(ctx context.Context, version string, args []string, stdout, stderr io.W
 			e.Name,
 		)
 	}
+	e.Plugin = e.Plugin || e.isOnlyInCluster(ctx)
 	if found, _ := e.findPod(ctx); found != nil && !found.ServesPagesAt(e.Port) { // e.ask reports the error
-		return found.Exec(ctx, []string{"explain", e.Name, "--output=" + e.Output, "--wait=" + e.Wait.String()}, stdout, stderr)
+		return found.Exec(ctx, []string{"explain", e.Name, "--output=" + e.Output, "--wait=" + e.Wait.String()}, nil, stdout, stderr)
 	}
 	began := time.Now()
 	known, err := e.ask(ctx, object)
@@ -162,10 +161,28 @@ func (e *explanation) throughAPI() bool {
 		(e.Plugin || e.Kubeconfig != "" || !inPod && (e.Context != "" || e.Namespace != "" || e.Pod != "" || e.Service != ""))
 }
 
+// localAddress is that of the pages in a pod, or with kubectl port-forward.
+const localAddress = "127.0.0.1:8080"
+
+// isOnlyInCluster reports whether no flag names the webhook, none runs on this computer, and the user has a kubeconfig.
+func (e *explanation) isOnlyInCluster(ctx context.Context) bool {
+	if e.URL != "" || e.Listen != "" || e.throughAPI() || os.Getenv("KUBERNETES_SERVICE_HOST") != "" {
+		return false
+	}
+	if _, err := e.Config(e.userAgent); err != nil {
+		return false
+	}
+	ctx, cancel := context.WithTimeout(ctx, responseTimeout)
+	defer cancel()
+	var local page.Names
+	_, err := fetchInto(ctx, &http.Client{}, &url.URL{Scheme: "http", Host: localAddress, Path: "/names", RawQuery: "limit=1"}, &local)
+	return err != nil || len(local.Health.Backends) == 0
+}
+
 // connect returns a client for the webhook's pages, and their URL.
 func (e *explanation) connect(ctx context.Context) (*http.Client, *url.URL, error) {
 	if !e.throughAPI() {
-		given := cmp.Or(e.URL, "http://"+cmp.Or(e.Listen, "127.0.0.1:8080"))
+		given := cmp.Or(e.URL, "http://"+cmp.Or(e.Listen, localAddress))
 		base, err := url.Parse(given)
 		if err != nil || base.Host == "" || base.Scheme != "http" && base.Scheme != "https" {
 			return nil, nil, fmt.Errorf("--url: %q: must be an address like http://127.0.0.1:8080", given)

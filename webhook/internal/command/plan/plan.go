@@ -1,4 +1,4 @@
-// Package plan implements `webhook plan`: it prints what external-dns and the webhook would change.
+// Package plan implements `spokedns plan`: it prints what external-dns and the webhook would change.
 package plan
 
 import (
@@ -15,22 +15,24 @@ import (
 	"github.com/spokedns/spokedns/webhook/config"
 	"github.com/spokedns/spokedns/webhook/internal/adoption"
 	"github.com/spokedns/spokedns/webhook/internal/commandline"
+	"github.com/spokedns/spokedns/webhook/internal/pod"
 	"github.com/spokedns/spokedns/webhook/internal/preview"
 	"github.com/spokedns/spokedns/webhook/internal/simulation"
 )
 
 const about = `Show what external-dns and the webhook would change in DNS, without changing it.
 
-    webhook plan --like=release.yaml --file=manifests/
-    webhook plan --like=release.yaml --file=new/ --diff=old/ --diff=old.yaml
-    webhook plan --config=views.yaml --like=deployment/external-dns -n dns
+    spokedns plan --like=release.yaml --file=manifests/
+    spokedns plan --like=release.yaml --file=new/ --diff=old/ --diff=old.yaml
+    spokedns plan --config=views.yaml --like=deployment/external-dns -n dns
 
 release.yaml is the output of helm template. Without the chart, use --config or
 --zone. The first command plans manifests for empty zones. The second shows what
 a pull request changes. Both need neither a cluster nor DNS. The third reads the
-cluster and the zones. Flags of external-dns follow after --:
+cluster and the zones. Without a configuration and files, the plan is made in
+the pod of the installed release. Flags of external-dns follow after --:
 
-    webhook plan --config=views.yaml -- --source=ingress --txt-owner-id=spoke-1
+    spokedns plan --config=views.yaml -- --source=ingress --txt-owner-id=spoke-1
 
 Flags of the webhook are accepted, too: webhook --help=all lists them.
 
@@ -43,12 +45,13 @@ type flags struct {
 	File    []string       `short:"f" env:"-" group:"Command" placeholder:"PATH" help:"Plan for manifests instead of a cluster: files, folders, or - for standard input."`
 	Address netip.Addr     `env:"-" group:"Command" default:"10.0.0.1" placeholder:"ADDRESS" help:"Address that rules and filters see for objects of manifests that have none."`
 	Diff    []string       `env:"-" sep:"none" group:"Command" placeholder:"PATH" help:"Compare with the result of other manifests, or of another release or configuration file, instead of with the zones. Give it twice for both."`
-	Strict  bool           `env:"-" group:"Command" help:"Exit with status 3 if a requested name is refused, held, waiting, not owned by external-dns, or has an invalid annotation. Manifests that must be rendered first are an error."`
+	Strict  bool           `env:"-" group:"Command" help:"Exit with status 3 if a requested name is rejected, held, pending, not owned by external-dns, or has an invalid annotation. Manifests that must be rendered first are an error."`
 	Empty   *bool          `name:"empty-zones" negatable:"" env:"-" group:"Command" help:"Assume empty zones instead of reading them. This is the default for manifests with the configuration of a release."`
 	Answer  netip.AddrPort `env:"-" group:"Command" placeholder:"ADDRESS:PORT" help:"Then run DNS servers with the planned zones until interrupted: the first view has this port, each further view the next one."`
 	Output  string         `short:"o" env:"-" group:"Command" default:"text" enum:"text,json,markdown" placeholder:"FORMAT" help:"Form of the answer: text, json or markdown."`
 	All     bool           `env:"-" group:"Command" help:"Show unchanged names, and those that external-dns's filters exclude, too."`
 	Owners  []string       `name:"from-owner" env:"-" group:"Command" placeholder:"ID" help:"Plan as after a takeover of this owner's names."`
+	pod.Selection
 	simulation.Like
 }
 
@@ -62,11 +65,20 @@ const (
 // Run runs the command. It returns Changes or Unpublished if the plan has such names.
 func Run(ctx context.Context, version string, args []string, stdin io.Reader, stdout, stderr io.Writer) error {
 	own := &flags{}
-	args, externalDNSFlags := commandline.CutFlags(args)
-	command := commandline.Command{Name: "webhook plan", About: about, Flags: own, Version: version}
-	in, err := commandline.Parse(command, args, stdout, stderr)
+	ownArgs, externalDNSFlags := commandline.CutFlags(args)
+	command := commandline.Command{Name: "spokedns plan", About: about, Flags: own, Version: version}
+	in, err := commandline.Parse(command, ownArgs, stdout, stderr)
 	if err != nil || in == nil {
 		return err
+	}
+	if !own.needsThisComputer() {
+		installed, err := own.Locate(ctx, in, own.Object, own.Namespace)
+		if err != nil {
+			return err
+		}
+		if installed != nil {
+			return installed.Simulate(ctx, "plan", args, nil, stdout, stderr)
+		}
 	}
 	restoreCollector := collectLessOften()
 	defer restoreCollector()
@@ -100,6 +112,11 @@ func Run(ctx context.Context, version string, args []string, stdin io.Reader, st
 		return Changes
 	}
 	return nil
+}
+
+// needsThisComputer reports whether flags name files or ports, which a pod does not have.
+func (own *flags) needsThisComputer() bool {
+	return len(own.File)+len(own.Diff) > 0 || own.Answer.IsValid()
 }
 
 // simulate returns the plan, and its simulation, which the caller must stop.

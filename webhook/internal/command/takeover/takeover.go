@@ -1,4 +1,4 @@
-// Package takeover implements `webhook takeover`: it lets external-dns own existing records.
+// Package takeover implements `spokedns takeover`: it lets external-dns own existing records.
 package takeover
 
 import (
@@ -22,6 +22,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/adoption"
 	"github.com/spokedns/spokedns/webhook/internal/commandline"
 	"github.com/spokedns/spokedns/webhook/internal/externaldns"
+	"github.com/spokedns/spokedns/webhook/internal/pod"
 	"github.com/spokedns/spokedns/webhook/internal/preview"
 	"github.com/spokedns/spokedns/webhook/internal/simulation"
 )
@@ -29,7 +30,10 @@ import (
 const about = `Let external-dns own existing records that were created manually, by a script or
 by another tool.
 
-    webhook takeover --config=views.yaml --like=deployment/external-dns -n dns
+    spokedns takeover
+    spokedns takeover --config=views.yaml --like=deployment/external-dns -n dns
+
+The first runs in the pod of the installed release, and the second here.
 
 external-dns changes only records with its ownership record. This command
 creates one for each name that an object of the cluster requests and that has no
@@ -49,6 +53,7 @@ type flags struct {
 	SkipUnowned bool   `env:"-" group:"Command" help:"Take only the names of --from-owner, and not those without an ownership record."`
 	Stopped     bool   `env:"-" group:"Command" help:"You are sure that --from-owner does not run any more: do not wait for an hour after its last heartbeat."`
 	Yes         bool   `short:"y" env:"-" group:"Command" help:"Do not ask."`
+	pod.Selection
 	simulation.Like
 }
 
@@ -64,9 +69,9 @@ type takeover struct {
 // Run runs the command. It writes only after the user has confirmed.
 func Run(ctx context.Context, version string, args []string, stdin io.Reader, stdout, stderr io.Writer) error {
 	own := &flags{}
-	args, externalDNSFlags := commandline.CutFlags(args)
-	command := commandline.Command{Name: "webhook takeover", About: about, Flags: own, Version: version}
-	in, err := commandline.Parse(command, args, stdout, stderr)
+	ownArgs, externalDNSFlags := commandline.CutFlags(args)
+	command := commandline.Command{Name: "spokedns takeover", About: about, Flags: own, Version: version}
+	in, err := commandline.Parse(command, ownArgs, stdout, stderr)
 	if err != nil || in == nil {
 		return err
 	}
@@ -75,6 +80,13 @@ func Run(ctx context.Context, version string, args []string, stdin io.Reader, st
 	}
 	if own.SkipUnowned && own.FromOwner == "" {
 		return errors.New("--skip-unowned: requires --from-owner")
+	}
+	installed, err := own.Locate(ctx, in, own.Object, own.Namespace)
+	if err != nil {
+		return err
+	}
+	if installed != nil {
+		return installed.Simulate(ctx, "takeover", args, stdin, stdout, stderr)
 	}
 	settings := &simulation.Settings{Invocation: in, Flags: externalDNSFlags}
 	if err := settings.ReadRelease(own.Like); err != nil {
@@ -142,7 +154,7 @@ func Run(ctx context.Context, version string, args []string, stdin io.Reader, st
 	if taken+len(shared)+len(deletions) == 0 {
 		fmt.Fprintln(stdout, "No names to take over: external-dns owns every other requested name, or the name does not exist in DNS yet.")
 		if own.FromOwner != "" {
-			fmt.Fprintf(stdout, "If you expected names of %q, `webhook doctor` lists the owner IDs in the zones.\n", own.FromOwner)
+			fmt.Fprintf(stdout, "If you expected names of %q, `spokedns doctor` lists the owner IDs in the zones.\n", own.FromOwner)
 		}
 		return nil
 	}

@@ -1,0 +1,28 @@
+package alerttest
+
+import (
+	"context"
+	"fmt"
+	"os/exec"
+	"regexp"
+
+	"github.com/spokedns/spokedns/e2e/stack"
+)
+
+// awaitDoctor waits until doctor reports an alert of the webhook as a problem, or does not.
+func (a *Alert) awaitDoctor(wantLine bool) {
+	a.t.Helper()
+	if a.chart != "webhook" {
+		return
+	}
+	program, err := stack.Program(a.t.Context(), "webhook")
+	must(a.t, err)
+	line, summary := regexp.MustCompile(`(?m)^(FAIL|WARN) .*`+a.rule.Alert), regexp.MustCompile(`\d+ passed`)
+	must(a.t, stack.Eventually(a.t.Context(), stack.Patience, func(context.Context) error {
+		out, _ := exec.CommandContext(a.t.Context(), program, "doctor", "--url="+a.urls[0], "--timeout=1ms").CombinedOutput()
+		if !summary.Match(out) || line.Match(out) != wantLine {
+			return fmt.Errorf("doctor should report %s: %t, but prints:\n%s", a.rule.Alert, wantLine, out)
+		}
+		return nil
+	}))
+}

@@ -1,0 +1,95 @@
+package journey_test
+
+import (
+	"context"
+	"fmt"
+	"os/exec"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/spokedns/spokedns/e2e/stack"
+)
+
+// paste runs a command in a shell, and confirms its question. spokedns has the flags that it would find in a pod.
+func (s *site) paste(command string) string {
+	script := fmt.Sprintf(`spokedns() {
+		case $1 in
+		takeover) %[1]s "$@" --config=%[2]s --kubeconfig=%[3]s --like=deployment/external-dns --namespace=%[4]s ;;
+		*) %[1]s "$@" --url=%[5]s ;;
+		esac
+	}; `, s.shared.program, s.webhook.ConfigFile, s.shared.api.Kubeconfig, s.ns, s.webhook.Status)
+	shell := exec.CommandContext(s.ctx, "sh", "-c", script+command)
+	shell.Stdin = strings.NewReader("y\n")
+	out, _ := shell.CombinedOutput() // the callers check the output
+	return string(out)
+}
+
+// awaitOutput repeats a command until its output matches an expression, and returns the last group of that.
+func (s *site) awaitOutput(command, expression string) string {
+	s.Helper()
+	var match []string
+	s.must(stack.Eventually(s.ctx, stack.Patience, func(context.Context) error {
+		out := s.paste(command)
+		if match = regexp.MustCompile(expression).FindStringSubmatch(out); match == nil {
+			return fmt.Errorf("%s prints nothing like %s:\n%s", command, expression, out)
+		}
+		return nil
+	}))
+	return match[len(match)-1]
+}
+
+const (
+	quickDoctor = "spokedns doctor --timeout=1ms"
+	healthy     = " 0 failed, 0 with a warning"
+)
+
+func TestTheAdviceOfDoctorSolvesTheProblem(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	dns := bind(s)
+	restart := func(c stack.ExternalDNSConfig) {
+		s.dns.Stop()
+		s.startExternalDNS(c)
+		s.must(s.shared.api.ApplyYAML(s.ctx, deploymentOf(s, s.dns.Args())))
+	}
+	s.nsupdate("A", "manual", "203.0.113.99")
+	rules := setup{views: []view{{name: "public", backend: s.bind(), rules: "- {action: keep}"}}}
+	s.apply(ingress{name: "www", class: "nginx", hosts: []string{"www"}, at: []string{"10.1.0.9"}})
+	s.start(rules, stack.ExternalDNSConfig{Owner: "team a's $cluster", TXTPrefix: "k8s."})
+	dns.answers("www", "A", "10.1.0.9")
+
+	restart(stack.ExternalDNSConfig{Owner: "here", TXTPrefix: "k8s."})
+	s.apply(ingress{name: "www", class: "nginx", hosts: []string{"www", "manual"}, at: []string{"10.1.0.10"}})
+	for _, host := range []string{"manual", "www"} {
+		explain := s.awaitOutput(quickDoctor, "WARN .*`(spokedns explain "+host+".*?)`")
+		t.Log(s.paste(s.awaitOutput(explain, "`(spokedns takeover.*?)`")))
+		dns.answers(host, "A", "10.1.0.10")
+	}
+	s.awaitOutput(quickDoctor, healthy)
+
+	s.apply(ingress{name: "apex", class: "nginx", hosts: []string{"@"}, at: []string{"10.1.0.10"}})
+	prefix := s.awaitOutput(quickDoctor, `--txt-prefix .*? such as "(.*?)"`)
+	takeover := s.awaitOutput(quickDoctor, "then run `(.*?)`")
+	restart(stack.ExternalDNSConfig{Owner: "here", TXTPrefix: prefix})
+	dns.answers("@", "A", "10.1.0.10")
+	t.Log(s.paste(takeover))
+	s.apply(ingress{name: "www", class: "nginx", hosts: []string{"www", "manual"}, at: []string{"10.1.0.11"}})
+	dns.answers("www", "A", "10.1.0.11")
+}
+
+func TestExplainSaysWhyANameIsMissing(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	rules := "- {match: {ingressClasses: [nginx]}, action: rewrite, target: hub}\n- {action: drop}"
+	s.apply(shopIngress())
+	s.start(setup{views: []view{{name: "public", backend: s.bind(), rules: rules}}, options: "dryRun: true\nkubernetes: {kinds: [ingress]}\n"},
+		stack.ExternalDNSConfig{Sources: []string{"ingress"}})
+	s.awaitOutput("spokedns explain "+s.name("shop"), `pending\s+why +this is a dry run`)
+	s.awaitOutput(quickDoctor, "WARN .* dry run")
+	s.awaitOutput("spokedns explain "+s.name("mqtt"), `webhook\.externalDNS\.sources.* service`)
+
+	s.dns.Stop()
+	s.apply(ingress{name: "wiki", class: "nginx-internal", hosts: []string{"wiki"}, at: []string{"10.1.0.11"}})
+	s.awaitOutput("spokedns explain "+s.name("wiki"), `excluded by a rule\s+why .* ingressClasses is nginx, but the object has nginx-internal`)
+}

@@ -1,0 +1,122 @@
+package diagnosis
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spokedns/spokedns/internal/shell"
+	"github.com/spokedns/spokedns/webhook/view"
+)
+
+// ReportedStates returns the states of names that doctor reports, with examples.
+func ReportedStates() []view.State {
+	return []view.State{view.Failed, view.Refused, view.Held, view.LeftAlone, view.Waiting}
+}
+
+func (s *State) checkConfiguration() (all []Result) {
+	if s.ReloadError != "" {
+		all = append(all, Result{
+			Status: Failed, Check: "config", Message: "the webhook still uses its previous configuration: " + s.ReloadError,
+			Fix: "correct the configuration, or revert its last change",
+		})
+	}
+	if s.DryRun {
+		all = append(all, Result{
+			Status: Warning, Check: "config", Message: "this is a dry run, so the webhook changes no record",
+			Fix: "remove dryRun (in the chart: webhook.config.dryRun) or --dry-run",
+		})
+	}
+	return all
+}
+
+func (s *State) checkZones() (all []Result) {
+	for _, z := range s.Zones {
+		r := Result{Status: Passed, View: z.View, Zone: z.Zone, Check: "zone", Message: "the running webhook reads it"}
+		switch {
+		case z.Error != "":
+			r.Status, r.Message = Failed, "for the running webhook, it is "+z.Since+": "+z.Error
+			r.Fix = "see the check access. If that passes, the pod has outdated credentials: restart it"
+		case z.Waits != "":
+			r.Status, r.Message, r.Fix = Warning, "nothing is published in it: "+z.Waits, "see "+runbook("SpokednsZonesWait")
+		case s.cannotList() || s.lastListing().IsZero():
+			continue
+		}
+		all = append(all, r)
+	}
+	return all
+}
+
+func isUnavailable(z view.ZoneHealth) bool { return z.Error != "" || z.Waits != "" }
+
+// hasUnexplainedWait reports whether names are pending, although no other check gives a reason for that.
+func (s *State) hasUnexplainedWait() bool {
+	isStopped := s.DryRun || !s.hasSynchronized() || s.cannotList() || slices.ContainsFunc(s.Zones, isUnavailable)
+	return s.Counts[view.Waiting] > 0 && !isStopped
+}
+
+func (s *State) checkNames() (all []Result) {
+	for _, why := range s.Health.Stopped {
+		all = append(all, Result{Status: Failed, Check: "names", Message: why, Fix: "see " + runbook("SpokednsDeletionsRefused")})
+	}
+	var counts []string
+	for _, state := range view.States() {
+		isReported := slices.Contains(ReportedStates(), state) && (state != view.Waiting || s.hasUnexplainedWait())
+		if isReported {
+			all = append(all, s.examplesOf(state)...)
+		} else if s.Counts[state] > 0 {
+			counts = append(counts, fmt.Sprint(s.Counts[state], " ", state.Text()))
+		}
+	}
+	if len(counts) > 0 {
+		all = append(all, Result{Status: Passed, Check: "names", Message: strings.Join(counts, ", ")})
+	}
+	return all
+}
+
+// maxExamples is the largest number of lines for one state.
+const maxExamples = 3
+
+// examplesOf returns a line for each of the first names in a state whose reasons differ. Only a failed name is the installation's fault.
+func (s *State) examplesOf(state view.State) (all []Result) {
+	status := Warning
+	if state == view.Failed {
+		status = Failed
+	}
+	var reasons []string
+	for _, n := range s.Examples {
+		why := cmp.Or(n.Why, n.Decision)
+		reason := withoutNames(why, &n)
+		if n.State != state || slices.Contains(reasons, reason) || len(all) == maxExamples {
+			continue
+		}
+		reasons = append(reasons, reason)
+		all = append(all, Result{
+			Status: status, View: n.View, Zone: n.Zone, Check: "names",
+			Message: fmt.Sprintf("%d %s, such as %s: %s", s.Counts[state], state.Text(), n.Host, why),
+			Fix:     "`spokedns explain " + shell.Quote(n.Host) + "` has the details",
+		})
+	}
+	return all
+}
+
+// withoutNames returns a reason without the names of the host and of its objects.
+func withoutNames(why string, n *view.Name) string {
+	for _, object := range n.Claims {
+		why = strings.ReplaceAll(why, object.String(), "")
+	}
+	return strings.ReplaceAll(why, n.Host, "")
+}
+
+// checkWarnings returns the webhook's warnings, except those that other checks contain.
+func (s *State) checkWarnings(others []Result) (all []Result) {
+	for _, text := range s.Warnings {
+		isItsZone := func(z view.ZoneHealth) bool { return z.Error != "" && strings.Contains(text, z.Error) }
+		containsIt := func(r Result) bool { return strings.Contains(r.Message, text) }
+		if !slices.ContainsFunc(s.Zones, isItsZone) && !slices.ContainsFunc(others, containsIt) {
+			all = append(all, Result{Status: Warning, Check: "webhook", Message: text})
+		}
+	}
+	return all
+}

@@ -1,0 +1,65 @@
+// Package diagnosis judges the state of a running webhook for doctor. Its decisions are pure.
+package diagnosis
+
+import (
+	"slices"
+	"time"
+
+	"github.com/spokedns/spokedns/webhook/view"
+)
+
+// Path is where the web pages serve the Report.
+const Path = "/diagnosis"
+
+// Status is the result of a check.
+type Status string
+
+// The results.
+const (
+	Passed  Status = "ok"
+	Skipped Status = "skip" // the check does not apply, or is impossible from here
+	Warning Status = "warn"
+	Failed  Status = "fail"
+)
+
+// Result is a line of doctor.
+type Result struct {
+	Status  Status `json:"status"`
+	View    string `json:"view,omitempty"`
+	Zone    string `json:"zone,omitempty"`
+	Check   string `json:"check"`
+	Message string `json:"message"`
+	Fix     string `json:"fix,omitempty"`
+}
+
+// Report is what a webhook says about itself.
+type Report struct {
+	Checks []Result `json:"checks"`
+	// Settling is true if a problem is normal for a few seconds after a start or a change.
+	Settling bool `json:"settling,omitempty"`
+}
+
+// State is what a webhook knows at one moment.
+type State struct {
+	Now         time.Time
+	LastRequest time.Time // when a request of external-dns was last open; zero if there was none
+	LogCommand  string    // prints the log of external-dns; "" outside a pod
+	DryRun      bool
+	ReloadError string // why the configuration file is not applied
+	Health      view.Health
+	Zones       []view.ZoneHealth
+	Warnings    []string
+	Counts      map[view.State]int
+	Examples    []view.Name // some names in each of ReportedStates
+	Metrics     []Series
+}
+
+// Judge returns the results of all checks.
+func Judge(s *State) Report {
+	if s.Health.Standby != "" {
+		return Report{Checks: s.checkStandby(), Settling: true}
+	}
+	checks := slices.Concat([]Result{s.checkSynchronization()}, s.checkConfiguration(), s.checkZones(), s.checkNames())
+	checks = slices.Concat(checks, s.checkWarnings(checks), s.checkAlerts())
+	return Report{Checks: checks, Settling: !s.hasSynchronized() || s.hasUnexplainedWait()}
+}

@@ -1,0 +1,88 @@
+package diagnosis
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/spokedns/spokedns/webhook/view"
+)
+
+const (
+	usualSilence = 75 * time.Second // a little more than the default --interval of external-dns
+	maxSilence   = 5 * time.Minute  // as in the chart's alert
+)
+
+// lastCall returns the last call of a kind, or the zero value.
+func (s *State) lastCall(name string) view.Call {
+	if i := slices.IndexFunc(s.Health.Calls, func(c view.Call) bool { return c.Name == name }); i >= 0 {
+		return s.Health.Calls[i]
+	}
+	return view.Call{}
+}
+
+func hasFailed(c view.Call) bool { return c.Status >= 400 }
+
+// hasSynchronized reports whether external-dns has tried to synchronize.
+func (s *State) hasSynchronized() bool { return !s.lastCall("adjust").At.IsZero() || s.cannotList() }
+
+// lastListing returns when the zones were last read for external-dns, or the zero time.
+func (s *State) lastListing() time.Time {
+	for _, series := range s.Metrics {
+		if series.Name == "last_success_timestamp_seconds" && series.Labels["operation"] == "list" {
+			return series.asTime()
+		}
+	}
+	return time.Time{}
+}
+
+func (s *State) cannotList() bool {
+	call := s.lastCall("records")
+	return hasFailed(call) && call.At.After(s.lastListing())
+}
+
+// isFailing reports whether the last synchronization has failed. A failed change is the last one until another name changes.
+func (s *State) isFailing() bool {
+	apply, adjust := s.lastCall("apply"), s.lastCall("adjust")
+	isCurrent := apply.At.After(adjust.At) || s.Counts[view.Failed] > 0
+	return s.cannotList() || hasFailed(adjust) || (hasFailed(apply) && isCurrent)
+}
+
+func (s *State) ago(t time.Time) time.Duration { return s.Now.Sub(t).Round(time.Second) }
+
+func (s *State) readLog() string {
+	if s.LogCommand == "" {
+		return "read the log of external-dns"
+	}
+	return "read the log of external-dns: `" + s.LogCommand + "`"
+}
+
+func (s *State) checkSynchronization() Result {
+	r := Result{Status: Failed, Check: "sync", Fix: s.readLog()}
+	silence := s.ago(s.LastRequest)
+	switch {
+	case !s.hasSynchronized():
+		r.Message = "external-dns has not synchronized since the webhook started, so no record is updated"
+	case silence > maxSilence:
+		r.Message = fmt.Sprintf("external-dns has sent no request for %s, so no record is updated", silence)
+	case s.isFailing():
+		r.Message, r.Fix = "the last synchronization has failed", "see the following lines, or the log of the webhook"
+	case silence > usualSilence:
+		r.Status, r.Message = Warning, fmt.Sprintf("external-dns has sent no request for %s", silence)
+	default:
+		r.Status, r.Message, r.Fix = Passed, fmt.Sprintf("external-dns synchronized %s ago", s.ago(s.lastCall("adjust").At)), ""
+	}
+	return r
+}
+
+// checkStandby is for a replica that could not forward the request to a leader.
+func (s *State) checkStandby() []Result {
+	all := []Result{{
+		Status: Failed, Check: "leader", Message: "no leader responds (alert SpokednsNotSynced): " + s.Health.Standby,
+		Fix: "check that the pods are ready, may update their Lease, and reach each other's metrics port",
+	}}
+	if s.LastRequest.IsZero() {
+		all = append(all, s.checkSynchronization())
+	}
+	return all
+}

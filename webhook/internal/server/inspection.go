@@ -1,0 +1,91 @@
+package server
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/spokedns/spokedns/ipcontroller/wanip"
+	"github.com/spokedns/spokedns/program/election"
+	"github.com/spokedns/spokedns/webhook/internal/ruleedit"
+	"github.com/spokedns/spokedns/webhook/internal/statelease"
+	"github.com/spokedns/spokedns/webhook/zonesource"
+)
+
+// TargetAddresses returns the current addresses of a target, and why some are unknown or may be outdated.
+func (s *Server) TargetAddresses(name string) (addresses []string, problem string) {
+	if s.objectTargets.Has(name) {
+		current := s.objectTargets.Addresses(name)
+		return current.Values, current.Problem
+	}
+	t, _, site, isSite := s.sites.lookUp(name)
+	if !isSite {
+		return s.Configuration().Targets[name].Static, ""
+	}
+	for i, r := range []wanip.Reading{site.IPv4, site.IPv6} {
+		switch used := []bool{t.v4, t.v6}[i]; {
+		case !used || r.Kind == wanip.Absent:
+		case r.Kind == wanip.Known:
+			addresses = append(addresses, r.Addr.String())
+		default:
+			problem = cmp.Or(problem, r.Why)
+		}
+	}
+	return addresses, problem
+}
+
+// FoundZones returns the zones from DNSZones, by view.
+func (s *Server) FoundZones() (map[string][]zonesource.Zone, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	find, err := s.zonesFromObjects(s.Configuration())
+	if find == nil {
+		return nil, err
+	}
+	return find()
+}
+
+// ReadEdits reads what the running webhook has stored about earlier configurations. It does nothing if there is no Lease.
+func (s *Server) ReadEdits(ctx context.Context) error {
+	settings := s.Configuration().Server
+	name := cmp.Or(settings.StateLease, settings.Lease)
+	if name == "" {
+		return nil
+	}
+	leases, err := s.leases()
+	if err != nil {
+		return err
+	}
+	text, err := (&statelease.Lease{Leases: leases, Name: name}).Read(ctx)
+	if err != nil || text == "" {
+		return err
+	}
+	var stored savedState
+	if err := json.Unmarshal([]byte(text), &stored); err != nil {
+		return err
+	}
+	s.resume(savedState{Edits: stored.Edits})
+	return nil
+}
+
+// UnmatchedValues returns the edits that select no object, and the values that are probably misspelled.
+func (s *Server) UnmatchedValues() (dangling, misspelled []ruleedit.Dangling) {
+	claims := s.watcher.Snapshot()
+	return s.Current().Provider().DanglingEdits(claims), s.Configuration().Policy().Misspelled(claims)
+}
+
+// LeaderAddress returns the address of the running leader's web pages, from its Lease.
+func (s *Server) LeaderAddress(ctx context.Context) (string, error) {
+	leases, err := s.leases()
+	if err != nil {
+		return "", err
+	}
+	lease, err := leases.Get(ctx, s.Configuration().Server.Lease, metav1.GetOptions{})
+	if err != nil {
+		return "", err
+	}
+	return election.AddressIn(lease, time.Now())
+}

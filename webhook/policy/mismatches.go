@@ -1,0 +1,56 @@
+package policy
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/internal/ruleedit"
+)
+
+// Mismatches returns for users why the rules of a view do not publish a host for an object, up to the first rule that matches.
+func (p *Policy) Mismatches(view string, c *claim.Claim, host string) (reasons []string) {
+	req := &request{claim: c, targets: c.TargetsOf(host)}
+	for _, r := range p.selections {
+		switch {
+		case r.View != view:
+		case selector(r)(req, host):
+			return reasons
+		case Action(r.Action) != Drop:
+			reasons = append(reasons, fmt.Sprintf("rule %d does not match %s: %s", r.Index+1, c.Ref, mismatch(r, req, host)))
+		}
+	}
+	return reasons
+}
+
+// mismatch describes the first field of a rule that does not match a request.
+func mismatch(r ruleedit.Rule, req *request, host string) string {
+	for _, c := range r.Conditions {
+		one := r
+		one.Conditions = slices.DeleteFunc(slices.Clone(r.Conditions), func(other ruleedit.Condition) bool { return other.Field != c.Field })
+		if selector(one)(req, host) {
+			continue
+		}
+		text := c.Field + " is " + strings.Join(r.Values(c.Field), ", ")
+		if actual, isShown := shownValues(req, c.Field); isShown {
+			text += ", but the object has " + cmp.Or(strings.Join(actual, ", "), "none")
+		}
+		return text
+	}
+	return "no single Gateway of the route satisfies all fields"
+}
+
+// shownValues returns what a field is compared with, unless the names of the object and the host show it, or it may be confidential.
+func shownValues(req *request, field string) (values []string, isShown bool) {
+	switch field {
+	case "ingressClasses", "gatewayClasses", "gateways":
+		return valuesOf(req.claim, field), true
+	case "serviceTypes":
+		return []string{req.claim.ServiceType}, true
+	case "targetCIDRs":
+		return req.targets, true
+	}
+	return nil, false
+}

@@ -1,0 +1,27 @@
+package policy_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/spokedns/spokedns/webhook/policy"
+)
+
+func TestMismatchesNameTheField(t *testing.T) {
+	const host, prefix = "wiki.example.org", "rule 1 does not match ingress/wiki/web: "
+	for matches, want := range map[string]string{
+		"{namespaces: [wiki], ingressClasses: [public]}":                  prefix + "ingressClasses is public, but the object has internal",
+		"{labels: {dns: public}}, {kinds: [ingress]}, {kinds: [service]}": prefix + "labels is dns=public",
+		"{gateways: [infra/public]}":                                      prefix + "gateways is infra/public, but the object has none",
+		"{targetCIDRs: [10.9.0.0/16]}":                                    prefix + "targetCIDRs is 10.9.0.0/16, but the object has 10.0.0.1",
+		"{namespaces: [shop, wiki]}":                                      "",
+	} {
+		p, err := policy.New(keeping(t, matches))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := strings.Join(p.Mismatches("public", shopAndWiki().ByHost(host)[0], host), "; "); got != want {
+			t.Errorf("%s: got %q, want %q", matches, got, want)
+		}
+	}
+}

@@ -1,0 +1,82 @@
+package view
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"sigs.k8s.io/external-dns/endpoint"
+
+	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/internal/zones"
+	"github.com/spokedns/spokedns/webhook/policy"
+)
+
+// This file says why a view lacks a name.
+
+const dryRunReason = "this is a dry run (dryRun), so the webhook changes no record"
+
+// isExcluded reports whether the rules of a view exclude all objects of a host, whatever external-dns has read of them.
+func (k *knowledge) isExcluded(v *zones.View, host string) bool {
+	objects := k.claims(host)
+	if len(objects) == 0 {
+		d, isDecided := k.decision(v, host)
+		return isDecided && d.action == policy.Drop && d.rule != policy.Refused
+	}
+	_, dangling := k.ruleEdits.get()
+	rules := k.config.Policy.InParts(policy.Facts{Claims: k.facts, NamespaceLabels: k.config.NamespaceLabels, Dangling: dangling})
+	return !slices.ContainsFunc(objects, func(c *claim.Claim) bool { return rules.Excludes(v.Name, c, host) != policy.ExcludedByRule })
+}
+
+// hasOwnRecord reports whether a name has a record that this external-dns may own.
+func (k *knowledge) hasOwnRecord(v *zones.View, host string) bool {
+	return slices.ContainsFunc(k.existingRecords(v, host), func(e *endpoint.Endpoint) bool {
+		owner := k.snapshot.LabelsOf(v.Name, host, e.RecordType)[endpoint.OwnerLabelKey]
+		return !k.config.Registry.Written() || (owner != "" && !k.config.Registry.Doubts(owner))
+	})
+}
+
+// hints returns what users can change if a name is missing.
+func (k *knowledge) hints(n *Name) (all []string) {
+	if n.State != Dropped && n.State != Unasked && n.State != Leaving {
+		return nil
+	}
+	for _, c := range k.claims(n.Host) {
+		if field := k.config.Policy.FilteredBy(c, n.Host); field != "" {
+			all = append(all, filterHint(c, field))
+		} else if n.State == Dropped {
+			all = append(all, k.config.Policy.Mismatches(n.View, c, n.Host)...)
+		}
+	}
+	if sources := k.unreadSources(); len(n.Claims) == 0 && len(sources) > 0 {
+		all = append(all, "if an object requests it, add its source to external-dns (in the chart: webhook.externalDNS.sources). "+
+			"Among others, these are not read: "+strings.Join(sources, ", "))
+	}
+	return all
+}
+
+// filterHint names the chart's value for the field of externalDNSFilters that excludes an object.
+func filterHint(c *claim.Claim, field string) string {
+	_, name, _ := strings.Cut(field, ".")
+	if name == "sources" {
+		return c.String() + " needs the source " + claim.Source(c.Kind) + " (in the chart: webhook.externalDNS.sources)"
+	}
+	if strings.HasPrefix(name, "gateway") {
+		name = "gateway"
+	}
+	name = cmp.Or(map[string]string{"namespaces": "namespace", "listenerSets": "gateway.listenerSets"}[name], name)
+	return field + " excludes " + c.String() + " (in the chart: webhook.externalDNS." + name + ")"
+}
+
+// unreadSources returns the usual sources whose objects the webhook is not configured to read.
+func (k *knowledge) unreadSources() (sources []string) {
+	if k.facts == nil {
+		return nil
+	}
+	for _, kind := range claim.Kinds() {
+		if _, why := k.facts.Watched(kind); why == claim.NotWanted {
+			sources = append(sources, claim.Source(kind))
+		}
+	}
+	return slices.Compact(sources)
+}
