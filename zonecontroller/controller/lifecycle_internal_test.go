@@ -2,6 +2,7 @@ package controller
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"slices"
 	"strings"
@@ -288,6 +289,26 @@ func TestAPrimaryIsRestoredTogetherWithTheObjects(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestTheAdviceEndsADeletionThatWaitsForAServer(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w, a, c := newServedFixture(t)
+		a.write(example, "dhcp."+example, "A", "192.0.2.9")
+		c.set(func() { c.up = false })
+		w.delete(zoneObject("zone", example))
+		time.Sleep(settled)
+		_, patch, _ := strings.Cut(meta.FindStatusCondition(w.zone("zone").Status.Conditions, v1alpha1.Ready).Message, "--patch=")
+		change(w, zoneObject("zone", example), func(z *v1alpha1.DNSZone) {
+			if err := json.Unmarshal([]byte(strings.Trim(patch, "'`")), z); err != nil {
+				t.Fatal(err)
+			}
+		})
+		time.Sleep(settled)
+		w.create(restored(zoneObject("zone", example)))
+		time.Sleep(settled)
+		w.want("dhcp A=192.0.2.9; www A=192.0.2.1", a)
+	})
 }
 
 func TestCheckpointFailureDoesNotBlockPublishing(t *testing.T) {

@@ -68,7 +68,7 @@ func (c *Controller) reportNoZone(ctx context.Context, zone types.NamespacedName
 	}
 	hints := map[string]string{} // by namespace
 	message := fmt.Sprintf("there is no DNSZone %s: create it, or specify another one in spec.zone; a record that this DNSRecord has "+
-		"published before stays until then, unless you delete the DNSRecord", zone)
+		"in another zone stays until then, unless you delete the DNSRecord", zone)
 	for i := range records {
 		if r := &records[i]; r.DeletionTimestamp == nil {
 			if _, known := hints[r.Namespace]; !known {

@@ -140,7 +140,7 @@ func (r *reconciliation) status(selected selection, problems []readiness, undele
 
 // withoutPrimary returns the condition Ready of a zone whose servers include no primary.
 func (c *selection) withoutPrimary(namespace string) readiness {
-	is := readiness{reason: v1alpha1.ReasonNoServers, message: "serverSelector matches no DNSServer: its labels must be on one"}
+	is := readiness{reason: v1alpha1.ReasonNoServers, message: "serverSelector matches no DNSServer: a primary must have its labels"}
 	if len(c.servers) > 0 {
 		is = readiness{reason: ReasonNoPrimary, message: "serverSelector matches only secondaries, whose copies expire: it must match a primary"}
 	}
@@ -158,7 +158,10 @@ func (r *reconciliation) removalStatus() *v1alpha1.DNSZoneStatus {
 	for _, s := range r.state.sorted() {
 		waits = append(waits, fmt.Sprintf("%s: %s", s.name, s.message))
 	}
-	r.condition(status, v1alpha1.Ready, false, ReasonDeleting, "it must still be removed from "+strings.Join(waits, "; "))
+	const patch = `{"spec":{"orphanAfter":"0s"}}`
+	remedy := fmt.Sprintf(". A deletion cannot be reverted. To end it at once, so that you can create the DNSZone again, run "+
+		"`kubectl -n %s patch dnszone %s --type=merge --patch='%s'`", r.zone.Namespace, r.zone.Name, patch)
+	r.condition(status, v1alpha1.Ready, false, ReasonDeleting, "it must still be removed from "+strings.Join(waits, "; ")+remedy)
 	meta.RemoveStatusCondition(&status.Conditions, v1alpha1.Degraded)
 	return status
 }

@@ -48,6 +48,16 @@ func (s *Server) FoundZones() (map[string][]zonesource.Zone, error) {
 	return find()
 }
 
+// ZoneObjects returns the DNSZones that have been read. FoundZones reports errors.
+func (s *Server) ZoneObjects() (objects []zonesource.Object) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.zoneSource != nil {
+		objects, _ = s.zoneSource.Objects()
+	}
+	return objects
+}
+
 // ReadEdits reads what the running webhook has stored about earlier configurations. It does nothing if there is no Lease.
 func (s *Server) ReadEdits(ctx context.Context) error {
 	settings := s.Configuration().Server

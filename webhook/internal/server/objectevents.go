@@ -166,7 +166,7 @@ func noticeEvents(notices []view.Notice) []objectEvent {
 	templates := map[view.State]objectEvent{
 		view.Held: {
 			typ: eventWarning, reason: "NameHeld",
-			message: "Records are kept unchanged, because information is missing that the rules need",
+			message: "Records are kept unchanged, because the name is held",
 		},
 		view.Refused: {typ: eventWarning, reason: "NameRefused", message: "Not published, because the record cannot be published"},
 		view.LeftAlone: {

@@ -109,7 +109,7 @@ func TestEventsAboutHeldNames(t *testing.T) {
 			{Object: node, View: "public", Host: "n1.example.org", State: view.Held, Why: "stale for " + age},
 		})
 	}
-	want := "ingress/shop/www Warning NameHeld: Records are kept unchanged, because information is missing that the rules need " +
+	want := "ingress/shop/www Warning NameHeld: Records are kept unchanged, because the name is held " +
 		"(view public): a.example.org, b.example.org: stale for 3m"
 	if got := (<-created).text(); got != want {
 		t.Errorf("got %q, want %q", got, want)

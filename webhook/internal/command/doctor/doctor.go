@@ -141,7 +141,9 @@ func (d *doctor) check(ctx context.Context) *report {
 			continue
 		}
 		defer backendkind.Close(opened, nil, d.settings.Log)
-		for _, name := range d.zonesOf(ctx, opened[0], found[v.Name], r) {
+		zones := d.zonesOf(ctx, opened[0], found[v.Name], r)
+		d.checkSpelling(zones, r)
+		for _, name := range zones {
 			z := &zone{doctor: d, report: &report{view: v.Name, zone: name}, Opened: opened[0]}
 			parts = append(parts, z.report)
 			running.Go(func() error { z.check(ctx); return nil })
@@ -161,9 +163,12 @@ func (d *doctor) zonesOf(ctx context.Context, b backendkind.Opened, found []zone
 	}
 	zones := b.View.CanonicalZones()
 	for _, z := range found {
-		if z.State == zonesource.Refused {
+		switch z.State {
+		case zonesource.Refused:
 			r.add(failed, "zones", "DNSZone "+z.Object+": "+z.Why, "correct the DNSZone, or zonesFrom")
-		} else if z.State != zonesource.Leaving {
+		case zonesource.Leaving:
+			r.add(warning, "zones", "DNSZone "+z.Object+" is being deleted", "its status says what it waits for. Afterwards, you can create it again")
+		default:
 			zones = append(zones, z.Name)
 		}
 	}
@@ -176,7 +181,7 @@ func (d *doctor) zonesOf(ctx context.Context, b backendkind.Opened, found []zone
 	if err != nil {
 		r.add(failed, "access", err.Error(), fixFor(err, b.View.Backend.Kind))
 	} else if len(zones) == 0 {
-		r.add(failed, "zones", "no zone of the view was found", "set zones, or create a DNSZone that zonesFrom selects and doctor can read")
+		r.add(failed, "zones", d.whyNoZone(b.View), "set zones, or create a DNSZone that zonesFrom selects and doctor can read")
 	}
 	return zones
 }

@@ -1,0 +1,81 @@
+package doctor
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/spokedns/spokedns/internal/spelling"
+	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/config"
+	"github.com/spokedns/spokedns/webhook/zonesource"
+)
+
+// checkSpelling warns of requested names that miss a zone of a view by a typing error, in the name or in the zone.
+func (d *doctor) checkSpelling(zones []string, r *report) {
+	if d.cluster == nil {
+		return
+	}
+	missed := map[string][]string{} // by zone
+	for host := range claim.Hosts(d.cluster.Watcher().Snapshot()) {
+		if zone := missedZone(host, zones); zone != "" {
+			missed[zone] = append(missed[zone], host)
+		}
+	}
+	for _, zone := range slices.Sorted(maps.Keys(missed)) {
+		r.add(warning, "zones", "the view has the zone "+zone+", but none for "+describe(missed[zone]), "correct the zone or these names")
+	}
+}
+
+// missedZone returns the zone that a host outside all zones would be in without a typing error, or "".
+func missedZone(host string, zones []string) string {
+	if slices.ContainsFunc(zones, func(zone string) bool { return backend.InZone(host, zone) }) {
+		return ""
+	}
+	labels := strings.Split(host, ".")
+	for _, zone := range zones {
+		domain := labels[max(0, len(labels)-strings.Count(zone, ".")-1):]
+		if spelling.IsTypo(strings.Join(domain, "."), zone) {
+			return zone
+		}
+	}
+	return ""
+}
+
+// whyNoZone describes a view without zones.
+func (d *doctor) whyNoZone(v config.View) string {
+	if v.ZonesFrom == nil || d.cluster == nil {
+		return "no zone of the view was found"
+	}
+	return fmt.Sprintf("zonesFrom (%s) selects no usable DNSZone%s", v.ZonesFrom, suggestValue(v.ZonesFrom, d.cluster.ZoneObjects()))
+}
+
+// suggestValue returns the end of a message with the closest value for a namespace or label that no DNSZone has, or "".
+func suggestValue(from *zonesource.From, objects []zonesource.Object) string {
+	var existing []string
+	for _, o := range objects {
+		existing = append(append(existing, o.Namespace), labelTexts(o.Labels)...)
+	}
+	slices.Sort(existing)
+	wanted := slices.Concat(from.Namespaces, labelTexts(from.Selector.MatchLabels))
+	for _, requirement := range from.Selector.MatchExpressions {
+		for _, value := range requirement.Values {
+			wanted = append(wanted, requirement.Key+"="+value)
+		}
+	}
+	for _, value := range wanted {
+		if nearest := spelling.Nearest(value, existing); nearest != "" && nearest != value {
+			return fmt.Sprintf(" (did you mean %q?)", nearest)
+		}
+	}
+	return ""
+}
+
+func labelTexts(labels map[string]string) (texts []string) {
+	for _, key := range slices.Sorted(maps.Keys(labels)) {
+		texts = append(texts, key+"="+labels[key])
+	}
+	return texts
+}
