@@ -25,14 +25,27 @@ func (p *Pod) Problems(ctx context.Context) (all []Problem) {
 			continue
 		}
 		problem := problemOf(replica)
-		if problem.crashed != "" {
-			// Without the permission to read logs, the message only lacks this line.
-			lastLine, _ := p.kubectl(ctx, "logs", replica.Name, "--container="+problem.crashed, "--tail=1", "--limit-bytes=500").Output()
-			problem.Message = strings.TrimSuffix(problem.Message+": "+strings.TrimSpace(string(lastLine)), ": ")
+		if detail := p.detailOf(ctx, replica.Name, problem); detail != "" {
+			problem.Message, problem.IsStarting = problem.Message+": "+detail, false
 		}
 		all = append(all, problem)
 	}
 	return all
+}
+
+// detailOf returns the last line of a crashed container, or the last warning about a pod that does not become ready. It returns "" if the
+// user may not read these.
+func (p *Pod) detailOf(ctx context.Context, name string, problem Problem) string {
+	var text []byte
+	switch {
+	case problem.crashed != "":
+		text, _ = p.kubectl(ctx, "logs", name, "--container="+problem.crashed, "--tail=1", "--limit-bytes=500").Output()
+	case problem.IsStarting:
+		text, _ = p.kubectl(ctx, "get", "events", "--field-selector=type=Warning,reason!=Unhealthy,involvedObject.name="+name,
+			`--output=jsonpath={range .items[*]}{.message}{"\n"}{end}`).Output()
+	}
+	lines := strings.Split(strings.TrimSpace(string(text)), "\n")
+	return lines[len(lines)-1]
 }
 
 func isReady(p *corev1.Pod) bool {
