@@ -12,6 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/spokedns/spokedns/corednsconfig/api/v1alpha1"
+	"github.com/spokedns/spokedns/internal/interrupt"
 	"github.com/spokedns/spokedns/internal/process"
 	"github.com/spokedns/spokedns/internal/sleep"
 	"github.com/spokedns/spokedns/program"
@@ -27,6 +28,7 @@ type removeCommand struct {
 }
 
 func (r removeCommand) Run(ctx context.Context, s process.Streams) error {
+	interrupt.NeedsCleanup(ctx)
 	cfg, err := r.Config(userAgent())
 	if err != nil {
 		return err

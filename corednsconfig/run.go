@@ -24,6 +24,7 @@ import (
 	"github.com/spokedns/spokedns/corednsconfig/fleet"
 	"github.com/spokedns/spokedns/corednsconfig/install"
 	"github.com/spokedns/spokedns/corednsconfig/rollout"
+	"github.com/spokedns/spokedns/internal/interrupt"
 	"github.com/spokedns/spokedns/internal/process"
 	"github.com/spokedns/spokedns/internal/rbac"
 	"github.com/spokedns/spokedns/program"
@@ -71,6 +72,7 @@ func (c *runCommand) complete() error {
 
 // Run runs the controller until ctx ends.
 func (c *runCommand) Run(ctx context.Context, s process.Streams) error {
+	interrupt.NeedsCleanup(ctx)
 	if err := c.complete(); err != nil {
 		return err
 	}

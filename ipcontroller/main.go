@@ -6,9 +6,8 @@ import (
 	"context"
 	"io"
 	"os"
-	"os/signal"
-	"syscall"
 
+	"github.com/spokedns/spokedns/internal/interrupt"
 	"github.com/spokedns/spokedns/program"
 )
 
@@ -16,9 +15,7 @@ import (
 var version string
 
 func main() {
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	err := run(ctx, os.Args[1:], os.Stdout, os.Stderr)
-	stop()
+	err := interrupt.Run(func(ctx context.Context) error { return run(ctx, os.Args[1:], os.Stdout, os.Stderr) })
 	if err != nil {
 		program.PrintError(os.Stderr, "ipcontroller", err.Error())
 		os.Exit(1)
@@ -45,6 +42,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 	if err != nil {
 		return err
 	}
+	interrupt.NeedsCleanup(ctx)
 	return p.run(ctx)
 }
 

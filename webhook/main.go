@@ -7,12 +7,11 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"os/signal"
 	"path/filepath"
 	"slices"
 	"strings"
-	"syscall"
 
+	"github.com/spokedns/spokedns/internal/interrupt"
 	"github.com/spokedns/spokedns/internal/process"
 	"github.com/spokedns/spokedns/internal/spelling"
 	"github.com/spokedns/spokedns/program"
@@ -57,9 +56,7 @@ in brackets below, and these over the file.`
 var version string
 
 func main() {
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	err := run(ctx, arguments(os.Args), os.Stdin, os.Stdout, os.Stderr)
-	stop()
+	err := interrupt.Run(func(ctx context.Context) error { return run(ctx, arguments(os.Args), os.Stdin, os.Stdout, os.Stderr) })
 	if status := commandline.ExitStatus(0); errors.As(err, &status) {
 		os.Exit(int(status))
 	}
@@ -143,5 +140,6 @@ func serve(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 		_, err = io.WriteString(stdout, text)
 		return err
 	}
+	interrupt.NeedsCleanup(ctx)
 	return server.Run(ctx, in, f, content, stderr)
 }

@@ -13,6 +13,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
 
+	"github.com/spokedns/spokedns/internal/interrupt"
 	"github.com/spokedns/spokedns/internal/process"
 	"github.com/spokedns/spokedns/internal/sleep"
 	"github.com/spokedns/spokedns/program"
@@ -28,6 +29,7 @@ type retireCommand struct {
 }
 
 func (r retireCommand) Run(ctx context.Context, s process.Streams) error {
+	interrupt.NeedsCleanup(ctx)
 	namespace, err := program.Namespace(r.Namespace, "the Lease")
 	if err != nil {
 		return err

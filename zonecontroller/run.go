@@ -16,6 +16,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/manager"
 
+	"github.com/spokedns/spokedns/internal/interrupt"
 	"github.com/spokedns/spokedns/internal/process"
 	"github.com/spokedns/spokedns/program"
 	"github.com/spokedns/spokedns/program/status"
@@ -73,6 +74,7 @@ func (c *runCommand) complete() error {
 
 // Run runs the controller until ctx ends.
 func (c *runCommand) Run(ctx context.Context, s process.Streams) error {
+	interrupt.NeedsCleanup(ctx)
 	if err := c.complete(); err != nil {
 		return err
 	}

@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"github.com/spokedns/spokedns/internal/interrupt"
 	"github.com/spokedns/spokedns/webhook/internal/commandline"
 )
 
@@ -71,6 +72,7 @@ func Run(ctx context.Context, version string, args []string, stdin io.Reader, st
 		return err
 	}
 	defer s.Stop()
+	interrupt.NeedsCleanup(ctx)
 	if s.table, err = s.update(ctx); err != nil {
 		return err
 	}

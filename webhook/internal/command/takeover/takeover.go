@@ -15,6 +15,7 @@ import (
 
 	"sigs.k8s.io/external-dns/plan"
 
+	"github.com/spokedns/spokedns/internal/interrupt"
 	"github.com/spokedns/spokedns/program"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
@@ -180,6 +181,7 @@ func Run(ctx context.Context, version string, args []string, stdin io.Reader, st
 	if f.DryRun || !own.Yes && !confirmed(question, stdin, stdout) {
 		return errors.New("nothing was written")
 	}
+	interrupt.NeedsCleanup(ctx)
 	limited, cancel = context.WithTimeout(ctx, own.Timeout)
 	defer cancel()
 	if err := cmp.Or(t.checkNotRunning(limited, own.Stopped, io.Discard), t.recheck(limited, settings, f, deletions)); err != nil {

@@ -1,0 +1,34 @@
+package interrupt
+
+import (
+	"context"
+	"errors"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+func TestACommandThatIgnoresTheSignal(t *testing.T) {
+	for _, c := range []struct {
+		needsCleanup bool
+		takes        time.Duration
+		want         error
+	}{{false, time.Second, nil}, {false, time.Minute, errInterrupted}, {true, time.Minute, nil}, {true, time.Hour, errInterrupted}} {
+		synctest.Test(t, func(t *testing.T) {
+			ctx, signal := context.WithCancel(t.Context())
+			defer signal()
+			err := run(ctx, func(ctx context.Context) error {
+				if c.needsCleanup {
+					NeedsCleanup(ctx)
+				}
+				signal()
+				time.Sleep(c.takes)
+				return nil
+			})
+			if !errors.Is(err, c.want) {
+				t.Errorf("%+v: got %v", c, err)
+			}
+			time.Sleep(c.takes)
+		})
+	}
+}
