@@ -42,6 +42,10 @@ func (r rightsCommand) installs(ctx context.Context) ([]rbac.Right, error) {
 		if err != nil {
 			return nil, fmt.Errorf("--forwarding: %w", err)
 		}
+		const maxSize = 3 << 20 // of a request to the API server
+		if len(text) > maxSize {
+			return nil, fmt.Errorf("--forwarding: %s: longer than %d MiB: must be one DNSForwarding", file, maxSize>>20)
+		}
 		var f v1alpha1.DNSForwarding
 		if err := yaml.UnmarshalStrict(text, &f); err != nil {
 			return nil, fmt.Errorf("--forwarding: %s: %w", file, err)

@@ -45,6 +45,12 @@ func (k Kubernetes) load() (*rest.Config, error) {
 		k.Kubeconfig = own
 	}
 	rules := &clientcmd.ClientConfigLoadingRules{Precedence: filepath.SplitList(k.Kubeconfig)}
+	for _, file := range rules.Precedence {
+		const maxSize = 16 << 20 // sufficient for thousands of clusters
+		if info, err := os.Stat(file); err == nil && info.Size() > maxSize {
+			return nil, fmt.Errorf("%s: longer than %d MiB: must be a kubeconfig", file, maxSize>>20)
+		}
+	}
 	if len(rules.Precedence) == 1 { // in a list, missing files are ignored
 		rules = &clientcmd.ClientConfigLoadingRules{ExplicitPath: k.Kubeconfig}
 	}

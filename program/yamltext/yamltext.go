@@ -17,6 +17,9 @@ import (
 // maxMemory limits the estimated memory in bytes. A thousand views need a tenth of it.
 const maxMemory = 64 << 20
 
+// maxSize limits the text in bytes, because the estimate needs all its tokens.
+const maxSize = 4 << 20
+
 // Parse returns the syntax tree of a text, without comments.
 func Parse(text []byte) (*ast.File, error) {
 	if err := check(text); err != nil {
@@ -34,6 +37,9 @@ func Unmarshal(text []byte, into any, options ...yaml.DecodeOption) error {
 }
 
 func check(text []byte) error {
+	if len(text) > maxSize {
+		return fmt.Errorf("the text has %d bytes: must be at most %d MiB", len(text), maxSize>>20)
+	}
 	if _, tooDeep := estimate(string(text), maxMemory); tooDeep != nil {
 		return tooDeep
 	}

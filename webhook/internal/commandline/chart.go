@@ -51,7 +51,8 @@ func (in *Invocation) InPod(pod *Pod) (*config.File, error) {
 // RejectHelmValues returns an error if a file has the values of a chart.
 func RejectHelmValues(name string, content []byte) error {
 	var top struct{ Views, Kind, Config, Webhook any }
-	isYAML := yaml.Unmarshal(content, &top) == nil
+	const maxSize = 1 << 20 // Helm stores the values in a Secret
+	isYAML := len(content) <= maxSize && yaml.Unmarshal(content, &top) == nil
 	if !isYAML || top.Views != nil || top.Kind != nil || top.Config == nil && top.Webhook == nil {
 		return nil
 	}

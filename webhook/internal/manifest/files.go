@@ -10,15 +10,10 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-
-	"github.com/spokedns/spokedns/program/textfile"
 )
 
 // stdin is the name of the standard input in problems.
 const stdin = "stdin"
-
-// maxSize is the maximum size of a file in bytes. It is sufficient for ten thousand Ingresses in the format of kubectl.
-const maxSize = 64 << 20
 
 // readPath reads a file, a folder or the standard input. It warns if the input is empty, because the program that wrote it may have failed.
 // An empty folder causes no warning if manifests were read before, because its files may have been deleted since.
@@ -84,14 +79,14 @@ func (r *reader) readFile(path string, named bool) {
 }
 
 func (r *reader) readText(name string, from io.Reader, named bool) {
-	text, err := io.ReadAll(io.LimitReader(from, maxSize+1))
+	text, err := ReadAll(from)
 	switch {
+	case errors.Is(err, errNoManifests) && !named:
+		r.addSkipped(name)
 	case err != nil:
-		r.addProblem(name, 0, "%s", reason(err))
-	case len(text) > maxSize:
-		r.addProblem(name, 0, "longer than %d MiB: must be manifests, in several files if they are that many", maxSize>>20)
+		r.addProblem(name, 0, "%s", err)
 	default:
-		for _, d := range documents(textfile.Decode(text)) {
+		for _, d := range documents(text) {
 			r.readDocument(position{name, d.line, named}, d.text)
 		}
 	}
@@ -127,6 +122,5 @@ func ReadFile(path string) ([]byte, error) {
 		return nil, err
 	}
 	defer file.Close()
-	text, err := io.ReadAll(io.LimitReader(file, maxSize+1)) // Read rejects a longer one
-	return textfile.Decode(text), err
+	return ReadAll(file)
 }

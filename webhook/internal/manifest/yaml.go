@@ -27,6 +27,9 @@ var (
 
 // toJSON converts a document to JSON. If the document is usable despite a mistake, it also returns a warning.
 func toJSON(text []byte) (converted []byte, warning, err *yamlError) {
+	if err := checkDocumentSize(text); err != nil {
+		return nil, nil, err
+	}
 	if json.Valid(text) {
 		return text, nil, nil
 	}

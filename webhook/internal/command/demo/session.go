@@ -66,7 +66,7 @@ func start(
 		manifests: manifest.Follow(own.File...), input: manifest.Input{Paths: own.File, Exclude: in.Config, Address: own.Address},
 	}
 	if slices.Contains(own.File, "-") {
-		text, err := io.ReadAll(stdin)
+		text, err := manifest.ReadAll(stdin)
 		if err != nil {
 			return nil, fmt.Errorf("--file=-: %w", err)
 		}
