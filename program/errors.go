@@ -15,9 +15,14 @@ const maxLine = 2000
 
 // PrintError prints the error with which a program exits.
 func PrintError(w io.Writer, name, message string) {
+	for _, arg := range os.Args {
+		if strings.HasPrefix(arg, "-") && strings.Contains(arg, " ") { // parsers take a flag with a space instead of = for a name
+			message = strings.ReplaceAll(message, arg, secret.Shown("", arg))
+		}
+	}
 	var b strings.Builder
 	for line := range strings.SplitSeq(name+": "+message, "\n") {
-		b.WriteString(secret.Clipped(line, maxLine) + "\n")
+		b.WriteString(secret.Clipped(secret.HideInURLs(line), maxLine) + "\n")
 	}
 	fmt.Fprint(w, b.String())
 }

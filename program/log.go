@@ -1,10 +1,13 @@
 package program
 
 import (
+	"fmt"
 	"io"
 	"log/slog"
 
 	"github.com/alecthomas/kong"
+
+	"github.com/spokedns/spokedns/program/secret"
 )
 
 // Log contains the flags for logs and the version.
@@ -19,9 +22,21 @@ func (l Log) Logger(w io.Writer) *slog.Logger { return Logger(w, l.LogFormat, l.
 
 // Logger returns a logger that writes to w, with the format "text" or "json".
 func Logger(w io.Writer, format string, level slog.Leveler) *slog.Logger {
-	options := &slog.HandlerOptions{Level: level}
+	options := &slog.HandlerOptions{Level: level, ReplaceAttr: hideCredentials}
 	if format == "json" {
 		return slog.New(slog.NewJSONHandler(w, options))
 	}
 	return slog.New(slog.NewTextHandler(w, options))
+}
+
+// hideCredentials hides the credentials in URLs, which errors of HTTP clients quote.
+func hideCredentials(_ []string, a slog.Attr) slog.Attr {
+	switch value := a.Value.Any().(type) {
+	case string, error:
+		text := fmt.Sprint(value)
+		if shown := secret.HideInURLs(text); shown != text {
+			return slog.String(a.Key, shown)
+		}
+	}
+	return a
 }

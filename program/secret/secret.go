@@ -2,7 +2,6 @@
 package secret
 
 import (
-	"slices"
 	"strings"
 )
 
@@ -12,17 +11,19 @@ const Hidden = "(redacted)"
 // Named reports whether a setting is a secret according to its name, so that settings need no marker. It accepts names of
 // files, flags and environment variables: clientSecret, --client-secret, CLIENT_SECRET.
 func Named(name string) bool {
-	name = strings.ToLower(strings.NewReplacer("-", "", "_", "").Replace(name))
-	suffixes := []string{"password", "secret", "token", "apikey", "secretkey", "privatekey", "aeskey"}
-	return slices.ContainsFunc(suffixes, func(suffix string) bool { return strings.HasSuffix(name, suffix) })
+	return credentialName.MatchString(name)
 }
 
-// Shown returns the value of a setting without secrets. If the value is or contains a URL, everything between the first colon and the last
-// @ is hidden, because passwords can contain any character.
+// Shown returns the value of a setting without secrets. The value may be or contain a URL or a command line.
 func Shown(name, value string) string {
 	if Named(name) && value != "" {
 		return Hidden
 	}
+	return hideInCommand(HideInURLs(hideLogin(value)))
+}
+
+// hideLogin hides everything between the first colon and the last @, because passwords can contain any character.
+func hideLogin(value string) string {
 	from, to := strings.Index(value, ":"), strings.LastIndex(value, "@")
 	if from < 0 || to < from {
 		return value

@@ -31,6 +31,13 @@ func TestShown(t *testing.T) {
 		{"url", "user:hush@example.org", "user:(redacted)@example.org"},
 		{"url", "https://user:a/b@c:\"d e@example.org", "https://(redacted)@example.org"},
 		{"sources", "ipify=https://user:hush@api.ipify.org", "ipify=https://(redacted)@api.ipify.org"},
+		{"url", "https://example.org/?format=json&api-key=hush&v=1", "https://example.org/?format=json&api-key=(redacted)&v=1"},
+		{"url", "https://example.org/hooks/hush12345678", "https://example.org/hooks/(redacted)"},
+		{"url", "https://example.org/webhook/dns", "https://example.org/webhook/dns"},
+		{"args", "exec /provider -token 'hush hush'", "exec /provider -token (redacted)"},
+		{"args", "GANDI_PAT=hush /provider", "GANDI_PAT=(redacted)"},
+		{"args", "curl -H 'Authorization: Bearer hush'", "curl -H 'Authorization: (redacted)"},
+		{"args", "/provider --token-file /etc/token --debug", "/provider --token-file /etc/token --debug"},
 		{"user", "skydns.coredns@example", "skydns.coredns@example"},
 	} {
 		if got := secret.Shown(c.name, c.value); got != c.want {

@@ -47,28 +47,6 @@ Install them{{ if $products }} (Istio and Traefik include theirs){{ end }}, or r
 {{- end -}}
 {{- end }}
 
-{{- /* Warns of credentials in the values, which are then in a ConfigMap. */ -}}
-{{- define "webhook.exposed" -}}
-{{- $secrets := list "clientCertificatePassword" "clientSecret" "password" "personalAccessToken" "secret" "secretKey" "sessionToken" -}}
-{{- $found := list -}}
-{{- range $i, $view := (.Values.config).views -}}
-{{- range $kind, $settings := ($view).backend -}}
-{{- range $key, $value := $settings | default dict -}}
-{{- $at := printf "config.views[%v].backend.%s.%s" $i $kind $key -}}
-{{- if and $value (has $key $secrets) -}}
-{{- $found = append $found $at -}}
-{{- else if kindIs "map" $value -}}
-{{- range $secret := $secrets -}}{{- if get $value $secret -}}{{- $found = append $found (print $at "." $secret) -}}{{- end -}}{{- end -}}
-{{- end -}}
-{{- end -}}
-{{- end -}}
-{{- end -}}
-{{- range $found }}
-WARNING: {{ . }} is a credential, and every user with access to ConfigMaps can read it in {{ include "webhook.fullname" $ }}.
-Put it into a Secret, mount that with the value secrets, and set {{ . }}File to the file instead.
-{{- end -}}
-{{- end }}
-
 {{- /* What Pi-hole needs, for an error or a warning. */ -}}
 {{- define "webhook.pihole" -}}
 providers.pihole: Pi-hole cannot store ownership records (TXT). Give it a release of its own, with externalDNS.registry: noop and externalDNS.policy: upsert-only (docs/guides/home-lab.md)

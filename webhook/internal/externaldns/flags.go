@@ -164,7 +164,7 @@ func splitKnown(args []string) (kept, unknown []string) {
 		case isKnown:
 			kept = append(kept, f.args...)
 		case !strings.HasPrefix(f.name, "webhook-provider-"): // the connection to the webhook does not matter here
-			unknown = append(unknown, strings.Join(f.args, "="))
+			unknown = append(unknown, f.withPrintableName())
 		}
 	}
 	return kept, unknown

@@ -78,7 +78,7 @@ func (s *Settings) UseFlagsOf(ctx context.Context, l Like) (err error) {
 	if len(running.Unknown) > 0 {
 		s.Notes = append(
 			s.Notes,
-			"ignored, because this program does not know these flags of another release of external-dns: "+strings.Join(running.Unknown, " "),
+			"ignored, because this program does not know these flags of another release of external-dns: "+running.UnknownNames(),
 		)
 	}
 	var hidden []string

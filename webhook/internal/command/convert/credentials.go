@@ -14,7 +14,8 @@ import (
 )
 
 var (
-	credentialInURL = regexp.MustCompile(`//[^/\s]+@|[^/\s:@]+:[^/\s]+@|\?\w+=\S+`)
+	// The values go into Git, so no login and no query of a URL is printed, whatever its name.
+	loginOrQuery = regexp.MustCompile(`//[^/\s]+@|[^/\s:@]+:[^/\s]+@|\?[\w.-]+=\S+`)
 	// Providers can give their credentials any name, so only settings of these forms are printed.
 	harmlessName = regexp.MustCompile(`(?i)(host|url|server|port|addr|address|endpoint|proxy|region|zones?|filter|domains?|site|view|ttl|` +
 		`level|format|version|timeout|file|path|dir|profile|arn|(client|tenant|project|subscription|zone).id|^tz)$`)
@@ -24,6 +25,18 @@ var (
 // isCredential reports whether a flag of external-dns has a credential.
 func isCredential(flag string) bool {
 	return secret.Named(flag) || strings.HasSuffix(flag, "external-id")
+}
+
+// hasCredential reports whether a value may contain a credential, in a URL or a command line.
+func hasCredential(value string) bool {
+	return loginOrQuery.MatchString(value) || secret.Shown("", value) != value
+}
+
+// withoutCredentials replaces the credentials in the URLs of a value by a reference.
+func withoutCredentials(value string) string {
+	const placeholder = "$(CREDENTIALS)"
+	value = loginOrQuery.ReplaceAllLiteralString(value, placeholder)
+	return strings.ReplaceAll(secret.HideInURLs(value), secret.Hidden, placeholder)
 }
 
 func secretKey(name, key string) *corev1.EnvVarSource {
@@ -77,7 +90,7 @@ func (in *instance) mountKey(key *corev1.SecretKeySelector) string {
 
 // printable returns a variable that is safe to print: a value that may be a credential is replaced by a reference to a Secret.
 func (in *instance) printable(e corev1.EnvVar) corev1.EnvVar {
-	if harmlessValue.MatchString(e.Value) || harmlessName.MatchString(e.Name) && !credentialInURL.MatchString(e.Value) {
+	if harmlessValue.MatchString(e.Value) || (harmlessName.MatchString(e.Name) && !hasCredential(e.Value)) {
 		return e
 	}
 	return corev1.EnvVar{Name: e.Name, ValueFrom: in.inSecret(e.Name, e.Value)}

@@ -102,7 +102,7 @@ func (in *instance) peek(flag string) (values []string) {
 			}
 			return text
 		})
-		for line := range strings.Lines(credentialInURL.ReplaceAllLiteralString(value, "$(CREDENTIALS)")) {
+		for line := range strings.Lines(withoutCredentials(value)) {
 			values = append(values, strings.TrimSpace(line))
 		}
 	}

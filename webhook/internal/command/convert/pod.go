@@ -75,7 +75,7 @@ func (in *instance) convertMetadata(path string, read func(*instance) map[string
 		case ofIdentity.MatchString(key) && in.values["identity"] != nil:
 		case ofOldRelease.MatchString(key):
 			unused = append(unused, key)
-		case isCredential(key), credentialInURL.MatchString(value):
+		case isCredential(key), hasCredential(value):
 			in.problem("%s may contain a credential, and is not printed. Add it to webhook.%s.", key, path)
 		case mayBeIdentity.MatchString(key) && ((exists && earlier != value) || slices.ContainsFunc(in.instances, hasOtherIdentity)):
 			in.problem("%s is left out, because it would apply to the views of other instances, too. Therefore %s.", key, ownRelease)

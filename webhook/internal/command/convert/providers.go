@@ -34,7 +34,7 @@ func (in *instance) providerOfExternalDNS() tree {
 		switch args := externaldns.FormatFlag(flag, values); {
 		case args == nil && values != nil:
 			in.problem("--%s is unknown here. If the chart's external-dns has it, add it to webhook.providers.%s.args.", flag, in.provider)
-		case isCredential(flag) || slices.ContainsFunc(values, credentialInURL.MatchString):
+		case isCredential(flag) || slices.ContainsFunc(values, hasCredential):
 			p.add("env", corev1.EnvVar{Name: variableOf(flag), ValueFrom: in.inSecret("--"+flag, values[0])})
 		default:
 			for _, arg := range args {
@@ -93,6 +93,11 @@ func (in *instance) otherWebhook() tree {
 	c, port := in.Sidecar(), in.WebhookURL().Port()
 	if c == nil {
 		return tree{"url": in.value("webhook-provider-url")}
+	}
+	if !externaldns.AreLongFlags(c.Args) {
+		in.problem("The arguments of container %s may contain credentials, and are not printed. Add its flags to webhook.providers.%s.args.",
+			c.Name, in.name)
+		c.Args = nil
 	}
 	earlier := slices.Index(in.instances, in)
 	protocol, health := portSettings(c.Image)

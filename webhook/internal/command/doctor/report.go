@@ -9,6 +9,7 @@ import (
 	"text/tabwriter"
 	"unicode"
 
+	"github.com/spokedns/spokedns/program/secret"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/internal/commandline"
 	"github.com/spokedns/spokedns/webhook/internal/diagnosis"
@@ -34,7 +35,7 @@ type report struct {
 }
 
 func (r *report) add(s status, check, message, fix string) {
-	r.Checks = append(r.Checks, result{Status: s, View: r.view, Zone: r.zone, Check: check, Message: oneLine(message), Fix: fix})
+	r.Checks = append(r.Checks, result{Status: s, View: r.view, Zone: r.zone, Check: check, Message: message, Fix: fix})
 }
 
 // oneLine replaces line breaks and terminal escape characters, which logs and records can contain, by spaces.
@@ -44,6 +45,9 @@ func oneLine(text string) string {
 
 // write prints the report as text or json. It returns the exit status 1 if a check has failed.
 func (r *report) write(to io.Writer, format string) (err error) {
+	for i, c := range r.Checks {
+		r.Checks[i].Message, r.Checks[i].Fix = secret.HideInURLs(oneLine(c.Message)), oneLine(c.Fix)
+	}
 	count, table := map[status]int{}, tabwriter.NewWriter(to, 0, 0, 2, ' ', 0)
 	for _, c := range r.Checks {
 		word := string(c.Status)
@@ -54,7 +58,7 @@ func (r *report) write(to io.Writer, format string) (err error) {
 			c.Message = strings.TrimSuffix(c.Message, ".") + ". Fix: " + c.Fix
 		}
 		if format == "text" {
-			fmt.Fprintf(table, "%s\t%s %s\t%s\t%s\n", word, cmp.Or(c.View, "cluster"), c.Zone, c.Check, oneLine(c.Message))
+			fmt.Fprintf(table, "%s\t%s %s\t%s\t%s\n", word, cmp.Or(c.View, "cluster"), c.Zone, c.Check, c.Message)
 		}
 	}
 	if format == "text" {

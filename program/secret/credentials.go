@@ -1,0 +1,40 @@
+package secret
+
+import (
+	"regexp"
+	"strings"
+)
+
+// These expressions define what a credential is. A test compares them with those in charts/webhook/templates/_credentials.tpl.
+const (
+	// names are the endings of the names of settings, flags and variables.
+	names = `(?:password|passwd|passphrase|secret|token|(?:api|secret|private|access|auth|aes)[-_]?key|[-_]pass|[-_]pat)`
+	// inURL matches a login, a parameter, and the path of a chat's webhook. The groups are not secret.
+	inURL = `(://)[^/\s"]+(@)|` +
+		`([?&][\w-]*(?:` + names + `|key|auth|sig|signature)=)[^&\s"]+|` +
+		`(://(?:hooks\.[^/\s]+|[^\s"]+/(?:web)?hooks?)/)[\w/-]*\w{12}[\w/-]*`
+	// inCommand matches a flag, variable or HTTP header in a command line. The value begins after the group.
+	inCommand = `((?:^|[\s"'])(?:-[\w.-]*` + names + `[=\s]|\w*` + names + `=|[\w-]*(?:authorization|-api-key|-token):)\s*)\S`
+)
+
+var (
+	credentialName      = regexp.MustCompile(`(?i)` + names + `$`)
+	credentialInURL     = regexp.MustCompile(`(?i)` + inURL)
+	credentialInCommand = regexp.MustCompile(`(?i)` + inCommand)
+)
+
+// HideInURLs returns a message without the credentials in its URLs.
+func HideInURLs(message string) string {
+	if !strings.Contains(message, "://") {
+		return message
+	}
+	return credentialInURL.ReplaceAllString(message, "${1}${3}${4}"+Hidden+"${2}")
+}
+
+// hideInCommand hides a command line from its first credential on, because only the shell knows where that ends.
+func hideInCommand(line string) string {
+	if at := credentialInCommand.FindStringSubmatchIndex(line); at != nil {
+		return line[:at[3]] + Hidden
+	}
+	return line
+}

@@ -1,0 +1,21 @@
+package convert
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestNoCredentialIsPrinted(t *testing.T) {
+	for _, words := range []string{
+		"-v -pw HIDDEN", "serve --pw=HIDDEN", "-pHIDDEN", "--pdns-api-key HIDDEN", "--pw one HIDDEN", "--url=https://a/?x-y=HIDDEN",
+		"--url=https://a/hooks/HIDDEN123456", "TOKEN=HIDDEN /provider",
+	} {
+		for _, args := range []string{`"` + words + `"`, `"` + strings.ReplaceAll(words, " ", `", "`) + `"`} {
+			manifest := deployment("a", "--provider=webhook ARGS", "", `{name: webhook, image: unifi, args: ["ARGS"]}`, "")
+			got, err := converted(t, strings.ReplaceAll(manifest, `"ARGS"`, args))
+			if strings.Contains(got, "HIDDEN") || !strings.Contains(got, "image:unifi") {
+				t.Errorf("%s: error %v:\n%s", args, err, got)
+			}
+		}
+	}
+}
