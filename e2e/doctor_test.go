@@ -25,10 +25,10 @@ import (
 const (
 	doctorProgram = "SPOKEDNS_TEST_DOCTOR" // is set in the process that has its own network namespace
 	doctorSecret  = "c3Bva2VkbnMgc3Bva2VkbnMgc3Bva2VkbnMgc3Bva2U="
-	rootServer    = "127.0.1.1"
-	orgServer     = "127.0.1.2"
-	firstServer   = "127.0.1.3"
-	secondServer  = "127.0.1.4"
+	rootServer    = "198.51.100.1"
+	orgServer     = "198.51.100.2"
+	firstServer   = "198.51.100.3"
+	secondServer  = "198.51.100.4"
 )
 
 // TestDoctor makes mistakes on purpose. It runs in a network namespace with its own root zone, whose servers need port 53.
@@ -36,7 +36,8 @@ func TestDoctor(t *testing.T) {
 	if os.Getenv(doctorProgram) == "" {
 		t.Parallel()
 		again := exec.CommandContext(t.Context(), "unshare", "--net", "sh", "-ec",
-			`ip link set lo up; for i in 1 2 3 4; do ip address add 127.0.1.$i/32 dev lo; done; exec "$0" -test.run='^TestDoctor$' -test.v`,
+			`ip link set lo up; for i in 1 2 3 4 5; do ip address add 198.51.100.$i/32 dev lo; done
+			exec "$0" -test.run='^TestDoctor$' -test.v`,
 			os.Args[0])
 		again.Env = append(os.Environ(), doctorProgram+"="+builtWebhook(t))
 		out, err := again.CombinedOutput()
@@ -48,6 +49,9 @@ func TestDoctor(t *testing.T) {
 	s := stack.ForTest(t)
 	startZonesForDoctor(t, s)
 	t.Run("BIND", doctorChecksBIND)
+	t.Run("delegations", func(t *testing.T) { doctorAgreesWithAResolver(t, s) })
+	t.Run("kind of zone", doctorChecksTheKindOfZone)
+	t.Run("secondaries", func(t *testing.T) { explainWaitsForSecondaries(t, s) })
 	t.Run("interruption", doctorDeletesItsRecordAfterAnInterruption)
 	t.Run("clouds", doctorChecksClouds)
 	t.Run("etcd", func(t *testing.T) { doctorChecksEtcd(t, s) })
@@ -65,6 +69,8 @@ func startZonesForDoctor(t *testing.T, s *stack.Stack) {
 		t.Fatal(err)
 	}
 	start := func(address string, zones map[string]doctorZone) {
+		addGeneratedDelegations(address, zones)
+		addSecondaries(address, zones)
 		dir := t.TempDir()
 		conf := fmt.Sprintf(`key k { algorithm hmac-sha256; secret %q; }; controls {};
 			options { directory %q; pid-file none; session-keyfile none; listen-on { %s; }; listen-on-v6 { none; }; recursion no;
@@ -179,7 +185,7 @@ func doctorChecksBIND(t *testing.T) {
 		"signed.org":   {"ok dnssec: one.test"},
 		"bogus.org":    {"fail dnssec: no DS record"},
 		"stale.org":    {"fail answers: missing on two.test", "ok write: deleted"},
-		"lame.org":     {"fail delegation: two.test: it does not serve"},
+		"lame.org":     {"fail delegation: two.test (" + secondServer + "): it does not serve"},
 		"glueless.org": {"fail delegation: no glue"},
 		"alias.org":    {"warn delegation: other NS records", "fail delegation: is a CNAME"},
 		"sub.more.org": {"fail delegation: zone more.org does not delegate it"},
@@ -239,7 +245,7 @@ func doctorChecksClouds(t *testing.T) {
 		dropIn
 		identity, delegation, mistake string
 	}{
-		{onAzure(t), "as the managed identity ", "warn delegation: no address", "AZURE_SUBSCRIPTION_ID=44444444-4444-4444-4444-444444444444"},
+		{onAzure(t), "as the managed identity ", "fail delegation: no address", "AZURE_SUBSCRIPTION_ID=44444444-4444-4444-4444-444444444444"},
 		{onGoogle(t), "gserviceaccount.com", "fail delegation: googledomains", "GCP_PROJECT_ID=another-project"},
 		{onAWS(t), "as arn:aws:", "fail delegation: awsdns", "AWS_HOSTED_ZONE_ID=Z0OTHER"},
 		{onGandi(t), "as the owner", "fail delegation: gandi.net", "API_KEY=wrong"},
@@ -289,6 +295,8 @@ func doctorChecksAProvider(t *testing.T, s *stack.Stack) {
 	}
 	config = doctorConfig(t, "public", "good.org", `chain: {url: "`+stack.WebhookServerURL+`"}`, "")
 	wantDoctor(t, doctorCommand(t, config), "ok answers: two.test", "ok write: deleted")
+	config = doctorConfig(t, "private", "good.org", "chain: {provider: pihole}", "externalDNS: {registry: noop}")
+	wantDoctor(t, doctorCommand(t, config), "skip write: TXT")
 }
 
 func doctorChecksTheCluster(t *testing.T, s *stack.Stack) {

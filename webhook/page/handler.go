@@ -204,6 +204,7 @@ func explain(r *http.Request, s Source) (Explanation, error) {
 	ctx, cancel := context.WithTimeout(r.Context(), queryTimeout)
 	defer cancel()
 	s.Ask(ctx, e.Views)
+	askNameServers(r, s, e.Views)
 	return e, nil
 }
 

@@ -19,7 +19,7 @@ func (s *Server) PageSource() page.Source {
 	if p == nil || f == nil {
 		return nil
 	}
-	source := pageSource{p, f, s.leadership.standby()}
+	source := pageSource{p, s, f, s.leadership.standby()}
 	if s.watcher == nil {
 		return source
 	}
@@ -29,6 +29,7 @@ func (s *Server) PageSource() page.Source {
 // pageSource adds the rules of the configuration and the state of the election to what the provider reports.
 type pageSource struct {
 	*view.Provider
+	server  *Server
 	file    *config.File
 	standby error // why this replica does not write; nil if it may write
 }

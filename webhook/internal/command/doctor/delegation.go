@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -12,21 +13,42 @@ import (
 
 // isPublic reports whether clients on the Internet are meant to query the zone.
 func (z *zone) isPublic() bool {
-	return !z.hosting.Private && (z.View.Addresses.Public() || z.View.Addresses == nil && (z.hosting.Public || z.view == "public"))
+	return !z.hosting.Private && (z.IsForInternet() || (z.View.Addresses == nil && z.hosting.Public))
 }
 
 // checkDelegation checks whether clients find the zone, and sets the servers that they query.
 func (z *zone) checkDelegation(ctx context.Context) {
 	const check = "delegation"
-	for _, name := range z.hosting.NameServers {
-		z.servers = append(z.servers, z.resolver.Server(ctx, name, z.records))
-	}
 	if !z.isPublic() {
+		for _, name := range z.hosting.NameServers {
+			z.servers = append(z.servers, z.resolver.Server(ctx, name, z.records))
+		}
 		z.add(skipped, check, "an internal zone needs none. For a public one, set addresses: public", "")
 		return
 	}
+	internet, err := z.resolver.Internet(ctx)
+	for _, name := range z.hosting.NameServers {
+		switch {
+		case err == nil:
+			z.servers = append(z.servers, internet.Server(ctx, name, z.records))
+		case errors.Is(err, delegation.ErrRedirected):
+			z.servers = append(z.servers, delegation.Server{Name: name}) // without addresses, it is not queried
+		default:
+			z.servers = append(z.servers, delegation.ServerIn(name, z.records))
+		}
+	}
+	if err != nil {
+		z.add(skipped, check, "it cannot be checked from here: "+err.Error(), "")
+		return
+	}
+	z.checkParent(ctx, internet)
+}
+
+// checkParent compares the zone's name servers with those in the parent zone.
+func (z *zone) checkParent(ctx context.Context, internet *delegation.Internet) {
+	const check = "delegation"
 	apex, own := cmp.Or(z.hosting.Apex, z.zone), delegation.Names(z.servers)
-	found, err := z.resolver.Find(ctx, apex)
+	found, err := internet.Find(ctx, apex)
 	if err != nil {
 		z.add(skipped, check, "it cannot be checked from here: "+err.Error(), "")
 		return
@@ -53,26 +75,46 @@ func (z *zone) checkDelegation(ctx context.Context) {
 	default:
 		z.add(passed, check, message, "")
 	}
-	z.servers = nil
-	z.checkKeys(ctx, apex, found)
+	probes := internet.Probe(ctx, apex, found, z.records)
+	z.checkNameServers(found, probes)
+	z.checkKeys(found, probes)
 }
 
-// checkKeys checks whether each name server serves the zone, and has a key that matches the parent's DS records. It adds the servers that
-// respond to z.servers.
-func (z *zone) checkKeys(ctx context.Context, apex string, found *delegation.Delegation) {
+// checkNameServers reports each address that does not serve the zone, and sets z.servers to the others.
+func (z *zone) checkNameServers(found *delegation.Delegation, probes []delegation.Probe) {
+	const check = "delegation"
+	ifDead := failed
+	if slices.ContainsFunc(probes, found.LeadsTo) { // resolvers try the next address
+		ifDead = warning
+	}
+	z.servers = nil
+	for _, p := range probes {
+		message := fmt.Sprintf("%s: %v", p.Server, p.Err)
+		switch p.State {
+		case delegation.Serving:
+			z.servers = append(z.servers, p.Server)
+		case delegation.Invalid:
+			z.add(failed, check, message, "give the name server an address record")
+		case delegation.Lame:
+			z.add(failed, check, message, "add the zone to that server, correct its address or glue, or remove its NS record")
+		case delegation.Dead:
+			z.add(ifDead, check, message, "correct the name, or set the server's public address in its zone and as glue at the registrar")
+		case delegation.Unreachable: // many firewalls do not forward internal queries for their public address
+			z.add(warning, check, fmt.Sprintf("%s cannot be queried from here: %v", p.Server, p.Err), "check its name, and query it from outside")
+		case delegation.NotTested:
+			z.add(skipped, check, message, "")
+		}
+	}
+}
+
+// checkKeys checks whether each name server has a key that matches the parent's DS records.
+func (z *zone) checkKeys(found *delegation.Delegation, probes []delegation.Probe) {
 	var matching, other []string
-	for _, s := range found.Servers {
-		switch matches, err := s.HasKeyFor(ctx, apex, found.DS); {
-		case s.Invalid != "":
-			z.add(failed, "delegation", s.Name+": "+s.Invalid, "give the name server an address record")
-		case errors.Is(err, delegation.ErrNotServed):
-			z.add(failed, "delegation", s.Name+": "+err.Error(), "add the zone to that server, correct its address or glue, or remove its NS record")
-		case err != nil: // many firewalls do not forward internal queries for their public address
-			z.add(warning, "delegation", s.Name+" cannot be queried from here: "+err.Error(), "check its name, and query it from outside")
-		case matches:
-			matching, z.servers = append(matching, s.Name), append(z.servers, s)
-		default:
-			other, z.servers = append(other, s.Name), append(z.servers, s)
+	for _, p := range probes {
+		if p.HasKey {
+			matching = slices.Compact(append(matching, p.Server.Name))
+		} else if p.State == delegation.Serving {
+			other = append(other, p.Server.String())
 		}
 	}
 	switch {

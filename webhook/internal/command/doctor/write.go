@@ -4,13 +4,12 @@ import (
 	"context"
 	"crypto/rand"
 	"crypto/sha256"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/spokedns/spokedns/internal/interrupt"
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/internal/delegation"
 )
 
 // marker is the beginning of the test record's name and value.
@@ -35,6 +34,7 @@ func (z *zone) checkWrite(ctx context.Context) {
 		z.add(skipped, "write", "the backend cannot store the test record: "+err.Error(), "")
 		return
 	}
+	interrupt.NeedsCleanup(ctx)
 	current, err := z.put(ctx, key, ownRecord(z.records, key))
 	if err == nil {
 		current, err = z.put(ctx, key, current)
@@ -56,6 +56,8 @@ func (z *zone) checkWrite(ctx context.Context) {
 	switch {
 	case left != nil:
 		z.add(failed, "write", key.String()+" may be left: "+left.Error(), fixFor(left, z.View.Backend.Kind)+", then repeat --write")
+	case err == nil && current == nil && z.View.Backend.Kind == "chain" && z.file.ExternalDNS.Registry != "txt":
+		z.add(skipped, "write", key.String()+" was accepted, but is not listed: the provider stores no TXT records, or makes a dry run", "")
 	case err == nil && current == nil:
 		z.add(failed, "write", key.String()+" was accepted, but is not listed", "check whether the provider makes a dry run, or filters names")
 	case err == nil:
@@ -90,53 +92,4 @@ func (z *zone) put(ctx context.Context, key backend.Key, old *backend.RRset) (*b
 		return z.Apply(ctx, z.zone, []backend.Change{{Old: old, New: &sets[0]}})
 	})
 	return &sets[0], err
-}
-
-// checkAnswers waits until the servers of the backend and the zone's name servers answer with a record.
-func (z *zone) checkAnswers(ctx context.Context, want *backend.RRset) {
-	var current, outdated, unreachable []string
-	await(ctx, z.Wait, func() bool {
-		current, outdated, unreachable = nil, nil, nil
-		note := func(server string, answers bool) {
-			if answers {
-				current = append(current, server)
-			} else {
-				outdated = append(outdated, server)
-			}
-		}
-		if asker, ok := z.Backend.(backend.Asker); ok {
-			for _, a := range asker.Ask(ctx, z.zone, want.Name, []string{want.Type}) {
-				if len(a.RRsets) > 0 && a.RRsets[0].Same(want) { // a hidden primary need not allow queries
-					note(a.Server, true)
-				}
-			}
-		}
-		for _, s := range z.servers {
-			if values, err := s.Texts(ctx, want.Name); err == nil || errors.Is(err, delegation.ErrNotServed) {
-				note(s.Name, slices.Equal(values, want.Values))
-			} else {
-				unreachable = append(unreachable, s.Name)
-			}
-		}
-		return len(outdated) == 0
-	})
-	switch {
-	case ctx.Err() != nil:
-		return
-	case len(outdated) > 0 && !z.isPublic() && len(current) > 0 && len(z.file.Views) > 1:
-		z.add(warning, "answers", "the test record is missing on "+strings.Join(outdated, ", "),
-			"check transfers to these servers, unless they answer this computer from another view")
-	case len(outdated) > 0:
-		z.add(failed, "answers", fmt.Sprintf("after %s, the test record is missing on %s", z.Wait, strings.Join(outdated, ", ")),
-			"check transfers to secondaries, reloads of zone files, and that the backend writes to the zone and view of these servers")
-	case len(current) > 0:
-		z.add(passed, "answers", "the test record is on "+strings.Join(current, ", "), "")
-	case len(unreachable) == 0:
-		z.add(skipped, "answers", "the zone's name servers are unknown, or do not answer here", "")
-	}
-	if message := strings.Join(unreachable, ", ") + " cannot be queried from here"; len(unreachable) == len(z.servers) && unreachable != nil {
-		z.add(skipped, "answers", message, "")
-	} else if unreachable != nil {
-		z.add(warning, "answers", message+", although other name servers can", "check the server, its address, and firewalls")
-	}
 }

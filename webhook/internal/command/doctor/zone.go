@@ -18,16 +18,19 @@ type zone struct {
 
 	records []backend.RRset
 	hosting backend.Hosting
-	servers []delegation.Server // the name servers that clients query
+	servers []delegation.Server // the name servers that clients query; a name may occur once for each address
 }
 
 func (z *zone) check(ctx context.Context) {
 	if !z.checkAccess(ctx) {
 		return
 	}
+	z.checkZoneKind()
 	z.checkDelegation(ctx)
 	z.checkOwners(ctx)
 	switch {
+	case !z.StoresText():
+		z.add(skipped, "write", "the service cannot store the test record, which has type TXT", "")
 	case !z.Write:
 		z.add(skipped, "write", "add --write to test the permission to change records", "")
 	case z.file.DryRun:
@@ -67,5 +70,22 @@ func (z *zone) checkPrimaries(check string) {
 		for _, away := range several.Away(z.zone) {
 			z.add(failed, check, fmt.Sprintf("server %s: %v", away.Server, away.Err), fixFor(away.Err, z.View.Backend.Kind))
 		}
+	}
+}
+
+// checkZoneKind warns if the clients of the view are not those who can query the zone at its service.
+func (z *zone) checkZoneKind() {
+	use := func(kind string) string {
+		if setting := z.ZoneKindSetting(); setting != "" {
+			return fmt.Sprintf("create a %s zone, and set %s: %[1]s in the view's backend", kind, setting)
+		}
+		return "use a service with " + kind + " zones"
+	}
+	const intended = ". If this is intended, set addresses: [public, private] in the view"
+	switch {
+	case z.hosting.Public && z.IsInternal():
+		z.add(warning, "zones", "the view is internal, but the zone is public, so its names are visible on the Internet", use("private")+intended)
+	case z.hosting.Private && z.IsForInternet() && !z.AllowsPrivate():
+		z.add(warning, "zones", "the view is public, but the zone is private, so its names are not on the Internet", use("public")+intended)
 	}
 }

@@ -117,9 +117,9 @@ type knownNames struct {
 
 // ask requests the name, or all names of an object, from the webhook.
 func (e *explanation) ask(ctx context.Context, object claim.Ref) (knownNames, error) {
-	ctx, cancel := context.WithTimeout(ctx, responseTimeout)
+	connecting, cancel := context.WithTimeout(ctx, responseTimeout)
 	defer cancel()
-	client, base, err := e.connect(ctx)
+	client, base, err := e.connect(connecting)
 	if err != nil {
 		return knownNames{}, err
 	}
@@ -134,7 +134,11 @@ func (e *explanation) ask(ctx context.Context, object claim.Ref) (knownNames, er
 	excluded := false
 	for _, host := range requested.Hosts {
 		var known page.Explanation
-		body, err := fetchInto(ctx, client, base.JoinPath("names", url.PathEscape(host)), &known)
+		address := base.JoinPath("names", url.PathEscape(host))
+		if e.Wait > 0 {
+			address.RawQuery = "nameServers=true"
+		}
+		body, err := fetchInto(ctx, client, address, &known)
 		if err != nil {
 			return knownNames{final: errors.As(err, new(page.NotFound))}, err
 		}
@@ -238,6 +242,8 @@ func fetchInto(ctx context.Context, client *http.Client, from *url.URL, v any) (
 
 // fetch returns the body of a response. An error response is returned as an error with its message.
 func fetch(ctx context.Context, client *http.Client, from *url.URL) ([]byte, error) {
+	ctx, cancel := context.WithTimeout(ctx, responseTimeout)
+	defer cancel()
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, from.String(), nil)
 	if err != nil {
 		return nil, err

@@ -1,0 +1,80 @@
+package doctor
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/internal/delegation"
+)
+
+// checkAnswers waits until the zone's name servers answer with a record.
+func (z *zone) checkAnswers(ctx context.Context, want *backend.RRset) {
+	var current, outdated, unreachable []string
+	wait := z.PropagationTime()
+	if z.Wait != nil {
+		wait = *z.Wait
+	}
+	await(ctx, wait, func() bool {
+		current, outdated, unreachable = z.askNameServers(ctx, want)
+		return len(outdated) == 0
+	})
+	noneResponds := len(current)+len(outdated) == 0
+	if asker, ok := z.Backend.(backend.Asker); ok {
+		for _, a := range asker.Ask(ctx, z.zone, want.Name, []string{want.Type}) {
+			if len(a.RRsets) > 0 && a.RRsets[0].Same(want) { // a hidden primary need not allow queries
+				current = append(current, a.Server)
+			}
+		}
+	}
+	switch {
+	case ctx.Err() != nil:
+		return
+	case len(outdated) > 0 && !z.isPublic() && len(current) > 0 && len(z.file.Views) > 1:
+		z.add(warning, "answers", "the test record is missing on "+strings.Join(outdated, ", "),
+			"check transfers to these servers, unless they answer this computer from another view")
+	case len(outdated) > 0:
+		z.add(failed, "answers", fmt.Sprintf("after %s, the test record is missing on %s", wait, strings.Join(outdated, ", ")),
+			"check transfers to secondaries, reloads of zone files, and that the backend writes to the zone and view of these servers")
+	case len(current) > 0:
+		z.add(passed, "answers", "the test record is on "+strings.Join(current, ", "), "")
+	case len(unreachable) == 0:
+		z.add(skipped, "answers", "the zone's name servers are unknown, or do not answer here", "")
+	}
+	if message := strings.Join(unreachable, ", ") + " cannot be queried from here"; len(unreachable) > 0 && noneResponds {
+		z.add(skipped, "answers", message, "")
+	} else if len(unreachable) > 0 {
+		z.add(warning, "answers", message+", although other name servers can", "check the server, its address, and firewalls")
+	}
+}
+
+// askNameServers queries all addresses of the zone's name servers. A server is unreachable if none of its addresses responds.
+func (z *zone) askNameServers(ctx context.Context, want *backend.RRset) (current, outdated, unreachable []string) {
+	var addresses []delegation.Server
+	for _, s := range z.servers {
+		addresses = append(addresses, s.Each()...)
+	}
+	values, errs := make([][]string, len(addresses)), make([]error, len(addresses))
+	var running sync.WaitGroup
+	for i, s := range addresses {
+		running.Go(func() { values[i], errs[i] = s.Texts(ctx, want.Name) })
+	}
+	running.Wait()
+	unreachable = slices.Compact(delegation.Names(z.servers))
+	for i, s := range addresses {
+		if errs[i] != nil && !errors.Is(errs[i], delegation.ErrNotServed) {
+			continue
+		}
+		unreachable = slices.DeleteFunc(unreachable, func(name string) bool { return name == s.Name })
+		if slices.Equal(values[i], want.Values) {
+			current = append(current, s.Name)
+		} else {
+			outdated = append(outdated, s.String())
+		}
+	}
+	return slices.Compact(current), outdated, unreachable
+}

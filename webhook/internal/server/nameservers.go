@@ -1,0 +1,59 @@
+package server
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"sync"
+
+	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/internal/delegation"
+	"github.com/spokedns/spokedns/webhook/view"
+)
+
+// AskNameServers adds an answer for each name server that lacks a name which its primary has.
+func (s pageSource) AskNameServers(ctx context.Context, names []view.Name) {
+	resolver, err := delegation.NewResolver("")
+	if err != nil {
+		return
+	}
+	var running sync.WaitGroup
+	for i := range names {
+		n := &names[i]
+		zone := s.server.zoneOf(n, names)
+		if zone.Primary == nil || n.State != view.Published {
+			continue
+		}
+		var published []backend.RRset
+		for _, r := range n.Records {
+			published = append(published, backend.RRset{Key: backend.Key{Name: n.Host, Type: r.Type}, Values: r.Values})
+		}
+		running.Go(func() {
+			reasons := resolver.Outdated(ctx, zone, published)
+			for _, server := range slices.Sorted(maps.Keys(reasons)) {
+				n.Answers = append(n.Answers, view.Answer{Server: server, Problem: reasons[server]})
+			}
+		})
+	}
+	running.Wait()
+}
+
+// zoneOf returns the zone of a name. all has the name in each view.
+func (s *Server) zoneOf(n *view.Name, all []view.Name) delegation.Zone {
+	hasZone := map[string]bool{}
+	for i := range all {
+		hasZone[all[i].View] = all[i].Zone == n.Zone
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	zone := delegation.Zone{Name: n.Zone}
+	for _, b := range s.backends {
+		primary, answersQueries := b.Backend.(backend.Asker)
+		if b.View.Name == n.View {
+			zone.Primary, zone.IsPublic = primary, b.IsForInternet()
+		} else if answersQueries && hasZone[b.View.Name] {
+			zone.OtherViews = append(zone.OtherViews, primary)
+		}
+	}
+	return zone
+}

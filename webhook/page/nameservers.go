@@ -1,0 +1,22 @@
+package page
+
+import (
+	"context"
+	"net/http"
+
+	"github.com/spokedns/spokedns/webhook/view"
+)
+
+// nameServerAsker is a Source that can also query the servers in the NS records of a zone.
+type nameServerAsker interface {
+	AskNameServers(ctx context.Context, names []view.Name)
+}
+
+// askNameServers only queries them if the URL has the parameter nameServers, because an unreachable server delays the response.
+func askNameServers(r *http.Request, s Source, names []view.Name) {
+	if asker, ok := s.(nameServerAsker); ok && r.URL.Query().Has("nameServers") {
+		ctx, cancel := context.WithTimeout(r.Context(), queryTimeout)
+		defer cancel()
+		asker.AskNameServers(ctx, names)
+	}
+}
