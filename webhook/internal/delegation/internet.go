@@ -158,7 +158,11 @@ func (in *Internet) lookUp(ctx context.Context, name string) Server {
 	}
 	records := response.Answer
 	if recordsOf[*dns.CNAME](records) != nil {
-		return Server{Name: name, problem: errAlias}
+		alias := Server{Name: name, problem: errAlias}
+		for _, set := range addressesIn(records) { // they show which server is meant
+			alias.add(set)
+		}
+		return alias
 	}
 	if response, err = in.ask(ctx, at, name, dns.TypeAAAA); err == nil {
 		records = append(records, response.Answer...)

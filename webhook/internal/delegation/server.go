@@ -28,7 +28,7 @@ type Server struct {
 	Name      string
 	addresses []netip.AddrPort
 	hasGlue   bool  // the addresses are from the parent zone
-	problem   error // why it has no addresses
+	problem   error // why resolvers get no address for it
 }
 
 // Is reports whether two servers have a name or an address in common.
