@@ -30,15 +30,19 @@ TOOLS := kube-apiserver etcd kube-apiserver-v1.31 external-dns-v0.24 coredns con
 LINT  := golangci-lint
 # Programs that the demo needs with REAL, WAN or ZONES.
 DEMO  := kube-apiserver etcd coredns-small external-dns-small
+# Programs that `make cluster` needs, for the node and for the charts' third-party images.
+CLUSTER_TOOLS := kube-apiserver etcd external-dns-v0.24 coredns helm etcd-v3.6 kube-controller-manager kube-scheduler kubelet kube-proxy \
+                 kubectl
 
 # Debian packages, as command:package or file:package. A package is installed if its command or file is missing.
 SERVER_PACKAGES := named:bind9 knotd:knot pdns_server:pdns-server /usr/lib/*/pdns/libgsqlite3backend.so:pdns-backend-sqlite3 \
                    sqlite3:sqlite3
 DEMO_PACKAGES   := named:bind9 dig:bind9-dnsutils kubectl:kubernetes-client ip:iproute2
 IMAGE_PACKAGES  := buildah:buildah git:git
-PACKAGES        := $(SERVER_PACKAGES) $(DEMO_PACKAGES) $(IMAGE_PACKAGES) /usr/share/doc/busybox-static:busybox-static \
-                   nsupdate:bind9-dnsutils gcc:gcc jq:jq curl:curl chromium:chromium containerd:containerd runc:runc \
-                   /usr/lib/cni/ptp:containernetworking-plugins iptables:iptables nft:nftables krb5kdc:krb5-kdc \
+NODE_PACKAGES   := named:bind9 dig:bind9-dnsutils ip:iproute2 containerd:containerd runc:runc \
+                   /usr/lib/cni/ptp:containernetworking-plugins iptables:iptables nft:nftables
+PACKAGES        := $(SERVER_PACKAGES) $(DEMO_PACKAGES) $(IMAGE_PACKAGES) $(NODE_PACKAGES) /usr/share/doc/busybox-static:busybox-static \
+                   nsupdate:bind9-dnsutils gcc:gcc jq:jq curl:curl chromium:chromium krb5kdc:krb5-kdc \
                    kadmin.local:krb5-admin-server samba:samba /usr/share/samba/setup/provision.ldif:samba-ad-provision \
                    /usr/lib/*/samba/ldb/samba_dsdb.so:samba-dsdb-modules
 
@@ -224,7 +228,8 @@ site: ## Build the manual as a static site with search, in bin/site (needs npm)
 
 NAME := spokedns
 .PHONY: cluster cluster-down
-cluster: tools packages ## Start a local Kubernetes cluster for trying the charts (NAME=name; needs root)
+cluster: export AFTER := $(CLUSTER_TOOLS)
+cluster: node-packages $(CLUSTER_TOOLS:%=.tools/%) ## Start a local Kubernetes cluster for trying the charts (NAME=name; needs root)
 	@cd e2e && go build -o ../bin/cluster ./cluster/byhand
 	@bin/cluster -name $(NAME)
 
@@ -291,13 +296,17 @@ tools: $(TOOLS:%=.tools/%) ## Build the pinned programs that the tests use
 .tools/%: e2e/go.mod
 	@e2e/build-tools $*
 
-.PHONY: packages server-packages demo-packages image-packages
+.PHONY: packages server-packages demo-packages image-packages node-packages
 packages: ## Install the missing Debian packages that the tests use
 	@e2e/install-packages $(PACKAGES)
 	@e2e/unpack-bind
 
 server-packages:
 	@e2e/install-packages $(SERVER_PACKAGES)
+	@e2e/unpack-bind
+
+node-packages:
+	@e2e/install-packages $(NODE_PACKAGES)
 	@e2e/unpack-bind
 
 .PHONY: demo-notice
