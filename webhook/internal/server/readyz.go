@@ -15,7 +15,9 @@ import (
 type readyzHandler struct {
 	ready        func() (notes []string, err error) // see Server.Ready
 	drained      func() error                       // returns why external-dns may still have records to delete
-	synchronized atomic.Bool                        // external-dns has begun a synchronization
+	readable     func() map[string]bool             // see view.Provider.Readable; nil without an election
+	replacement  replacementCheck
+	synchronized atomic.Bool // external-dns has begun a synchronization
 }
 
 // observe returns a handler that notices the first synchronization of external-dns, which begins when external-dns can read its sources.
@@ -30,15 +32,18 @@ func (z *readyzHandler) observe(protocol http.Handler) http.Handler {
 }
 
 // hesitate returns how much longer than other replicas this replica waits before it takes the Lease. If its external-dns has never
-// synchronized, it might not publish anything as the leader.
+// synchronized, or it cannot use a view, it might not publish anything as the leader.
 func (z *readyzHandler) hesitate() time.Duration {
-	if z.synchronized.Load() {
+	if z.synchronized.Load() && !z.replacement.hasFailed() {
 		return 0
 	}
 	return time.Minute
 }
 
 func (z *readyzHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	if z.readable != nil {
+		w.Header().Set(viewsHeader, encodeViews(z.readable(), z.synchronized.Load()))
+	}
 	notes, err := z.ready()
 	if err == nil {
 		err = z.check(r.URL.Query().Get("require"))
@@ -54,7 +59,7 @@ func (z *readyzHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 func (z *readyzHandler) check(requirement string) error {
 	switch requirement {
 	case "":
-		return nil
+		return z.replacement.err()
 	case "external-dns":
 		if !z.synchronized.Load() {
 			return errors.New("external-dns has not requested the records yet: see its log")

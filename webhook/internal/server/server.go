@@ -180,6 +180,7 @@ func (s *Server) start(ctx context.Context, f *config.File, content []byte, page
 		notes, err := s.Ready(ctx)
 		return notes, errors.Join(err, s.leadership.electionError())
 	}
+	s.startReplacementCheck(ctx)
 	s.readyz.drained = func() error { return s.Current().Provider().Drained() }
 	return func() {
 		s.saveState(context.WithoutCancel(ctx))

@@ -1,0 +1,149 @@
+package server
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"time"
+
+	"github.com/spokedns/spokedns/listwatch"
+	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/internal/backendkind"
+	"github.com/spokedns/spokedns/webhook/zonesource"
+)
+
+const (
+	// trialTimeout limits how long a slow or unreachable service delays the readiness of a new replica.
+	trialTimeout = 15 * time.Second
+	// reportedFailure is the number of the failed trial that is reported. Earlier ones can precede the start of a provider.
+	reportedFailure = 3
+)
+
+// replacementCheck keeps a new replica unready while it would work worse than the leader, so that Kubernetes keeps the old pod. Once the
+// check has passed, it has no effect: later problems affect all replicas. The zero value has no effect either.
+type replacementCheck struct {
+	leaderAddress func() string // "" unless another replica is the leader
+	passed        atomic.Bool
+	failure       atomic.Pointer[error] // of the last trial
+}
+
+// hasFailed reports whether this replica is known to work worse than the leader.
+func (c *replacementCheck) hasFailed() bool { return !c.passed.Load() && c.failure.Load() != nil }
+
+// err returns why this replica must not replace the leader, or nil.
+func (c *replacementCheck) err() error {
+	switch {
+	case c.hasFailed():
+		return *c.failure.Load()
+	case c.passed.Load() || c.leaderAddress == nil || c.leaderAddress() == "":
+		return nil
+	default:
+		return errors.New("this replica has not tried its credentials yet")
+	}
+}
+
+// run repeats try until it succeeds, this replica is the leader, or ctx ends. It reports a lasting failure once.
+func (c *replacementCheck) run(ctx context.Context, leads func() bool, try func(leader string) error, report func(error)) {
+	defer c.passed.Store(true)
+	failures := 0
+	for ctx.Err() == nil && !leads() {
+		leader := c.leaderAddress()
+		if leader == "" {
+			listwatch.Wait(ctx, candidacyInterval)
+			continue
+		}
+		err := try(leader)
+		if err == nil {
+			return
+		}
+		err = fmt.Errorf("this replica is not ready, so that it does not replace the leader: %w", err)
+		c.failure.Store(&err)
+		failures++
+		if failures == reportedFailure {
+			report(err)
+		}
+		listwatch.Wait(ctx, min(time.Duration(failures)*time.Second, standbyReadInterval))
+	}
+}
+
+// startReplacementCheck compares this replica with the leader in the background, and lets later replicas do the same.
+func (s *Server) startReplacementCheck(ctx context.Context) {
+	if s.leadership.election == nil {
+		return
+	}
+	s.readyz.readable = func() map[string]bool {
+		if p := s.Current().Provider(); p != nil {
+			return p.Readable()
+		}
+		return nil
+	}
+	s.readyz.replacement.leaderAddress = s.leadership.leaderAddress
+	leads := func() bool { return s.leadership.standby() == nil }
+	try := func(leader string) error { return s.tryViews(ctx, leader) }
+	go s.readyz.replacement.run(ctx, leads, try, func(err error) {
+		s.log.WarnContext(ctx, "a view cannot be used", "error", err)
+		s.createPodEvent(ctx, eventWarning, "ViewUnusable", err.Error())
+	})
+}
+
+// tryViews reads from the service of each view, and returns the errors with which this replica must not replace the leader.
+func (s *Server) tryViews(ctx context.Context, leader string) error {
+	found, _ := s.FoundZones() // Ready reports the error
+	s.mu.Lock()
+	backends := slices.Clone(s.backends)
+	s.mu.Unlock()
+	errs := make([]error, len(backends))
+	var all sync.WaitGroup
+	for i, b := range backends {
+		all.Go(func() {
+			err := readOneZone(ctx, b, found[b.View.Name])
+			if err == nil {
+				return
+			}
+			inLeader := viewsOfLeader(ctx, leader)[b.View.Name]
+			if blocksReplacement(err, backendkind.UsesSidecar(b.View.Backend.Settings), inLeader) {
+				errs[i] = fmt.Errorf("view %s: %w", b.View.Name, err)
+			}
+		})
+	}
+	all.Wait()
+	return errors.Join(errs...)
+}
+
+// readOneZone reads the first zone of a view, or the list in which the view finds its zones. found are its zones from DNSZones.
+func readOneZone(ctx context.Context, b backendkind.Opened, found []zonesource.Zone) (err error) {
+	ctx, cancel := context.WithTimeout(ctx, trialTimeout)
+	defer cancel()
+	zones := slices.Clone(b.View.CanonicalZones())
+	for _, zone := range found {
+		if zone.State == zonesource.Ready {
+			zones = append(zones, zone.Name)
+		}
+	}
+	service, canFind := b.Backend.(backend.ZoneFinder)
+	switch {
+	case canFind && b.View.FindsZonesAtService():
+		_, err = service.FindZones(ctx, func(string) bool { return false })
+	case len(zones) > 0:
+		_, err = b.List(ctx, zones[0])
+	}
+	return err
+}
+
+// blocksReplacement reports whether an error of reading a view comes from this pod, and not from an outage of the service.
+func blocksReplacement(err error, usesSidecar bool, inLeader viewState) bool {
+	switch {
+	case usesSidecar && errors.Is(err, syscall.ECONNREFUSED): // the provider does not run
+		return true
+	case backend.KindOf(err) == backend.Denied:
+		return inLeader != viewFails
+	case errors.Is(err, context.DeadlineExceeded):
+		return false
+	default: // a provider responds to rejected credentials and to an outage with the same status
+		return usesSidecar && inLeader == viewWorks
+	}
+}

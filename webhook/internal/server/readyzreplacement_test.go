@@ -1,0 +1,108 @@
+package server
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"maps"
+	"net"
+	"net/http/httptest"
+	"slices"
+	"sync/atomic"
+	"syscall"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/backend/chain"
+)
+
+// errorOfStoppedProvider returns the error of the real backend if its connections are refused.
+func errorOfStoppedProvider(t *testing.T) (err error) {
+	t.Helper()
+	synctest.Test(t, func(t *testing.T) {
+		peers := chain.Peers{Dial: func(context.Context, string, string) (net.Conn, error) {
+			return nil, &net.OpError{Op: "dial", Err: syscall.ECONNREFUSED}
+		}}
+		b, invalid := peers.New(chain.Config{Provider: "pdns"}, nil, slog.New(slog.DiscardHandler))
+		if invalid != nil {
+			t.Fatal(invalid)
+		}
+		defer b.Close()
+		_, err = b.List(t.Context(), "example.org")
+	})
+	return err
+}
+
+func TestOnlyErrorsOfThePodBlockAReplacement(t *testing.T) {
+	states := []viewState{viewWorks, viewUnknown, viewFails}
+	refused := errorOfStoppedProvider(t)
+	denied := &backend.Error{Kind: backend.Denied, Err: errors.New("403")}
+	for name, c := range map[string]struct {
+		err      error
+		sidecar  bool
+		blocking []viewState
+	}{
+		"the provider has crashed":    {refused, true, states},
+		"the provider fails":          {errors.New("500"), true, []viewState{viewWorks}},
+		"the provider is slow":        {context.DeadlineExceeded, true, nil},
+		"the service is unreachable":  {refused, false, nil},
+		"the service fails":           {errors.New("500"), false, nil},
+		"the credentials are refused": {denied, false, []viewState{viewWorks, viewUnknown}},
+	} {
+		for _, inLeader := range states {
+			if got := blocksReplacement(c.err, c.sidecar, inLeader); got != slices.Contains(c.blocking, inLeader) {
+				t.Errorf("%s, and the leader's state is %q: blocks: %t", name, inLeader, got)
+			}
+		}
+	}
+}
+
+func TestAReplacementWaitsUntilItWorksOrLeads(t *testing.T) {
+	for _, becomesLeader := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			var z readyzHandler
+			z.synchronized.Store(true)
+			z.replacement.leaderAddress = func() string { return "leader" }
+			if z.check("") == nil {
+				t.Error("the replica is ready before its first trial")
+			}
+			var leads, works atomic.Bool
+			var reports atomic.Int32
+			try := func(string) error {
+				if works.Load() {
+					return nil
+				}
+				return errors.New("denied")
+			}
+			go z.replacement.run(t.Context(), leads.Load, try, func(error) { reports.Add(1) })
+			time.Sleep(time.Hour)
+			if z.check("") == nil || z.hesitate() == 0 || reports.Load() != 1 {
+				t.Errorf("while it fails: %v, waits %s for the Lease, %d reports", z.check(""), z.hesitate(), reports.Load())
+			}
+			leads.Store(becomesLeader)
+			works.Store(!becomesLeader)
+			time.Sleep(time.Minute)
+			if z.check("") != nil || z.hesitate() != 0 {
+				t.Errorf("afterwards: %v, waits %s for the Lease", z.check(""), z.hesitate())
+			}
+		})
+	}
+}
+
+func TestAReplacementReadsTheViewsOfTheLeader(t *testing.T) {
+	z := &readyzHandler{
+		ready:    func() ([]string, error) { return nil, nil },
+		readable: func() map[string]bool { return map[string]bool{"public": true, "internal": false} },
+	}
+	leader := httptest.NewServer(z)
+	defer leader.Close()
+	for synchronized, public := range map[bool]viewState{true: viewWorks, false: viewFails} {
+		z.synchronized.Store(synchronized)
+		got := viewsOfLeader(t.Context(), leader.Listener.Addr().String()+"/replicas/x")
+		if !maps.Equal(got, map[string]viewState{"public": public, "internal": viewFails}) {
+			t.Errorf("synchronized %t: %v", synchronized, got)
+		}
+	}
+}
