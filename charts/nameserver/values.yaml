@@ -57,19 +57,28 @@ dnsServers:
 
 tsig:
   # Secret with the key statement for updates and transfers in the entry "key". Default: the first installation creates one, which
-  # is kept. Required with helm template and Argo CD, which would replace it each time.
+  # is kept.
   existingSecret: ""
   # Secret with additional key statements in the entry "key", for secondaryZones.
   moreSecret: ""
 
 control:
   # Secret for the control channel, with the key statement in "key", and the same with the controls statement in "control.conf".
-  # Created or required like tsig.existingSecret.
+  # Created like tsig.existingSecret.
   existingSecret: ""
   # Age at which zonecontroller replaces the control key, such as 720h. The Secret must be in zonecontroller's rotatedSecrets.
   # Default: never.
   # @schema {pattern: "^([0-9]+h)?$"}
   rotateAfter: ""
+
+kubectl:
+  image:
+    # Image with which a Job creates the keys. Only used with helm template and Argo CD.
+    # @schema {minLength: 1}
+    repository: registry.k8s.io/kubectl
+    # Tag of that image.
+    # @schema {minLength: 1}
+    tag: v1.37.0
 
 # Additional statements for the options block of named.conf.
 options: ""

@@ -46,12 +46,12 @@ config: {}
 providers: {}
 
 check:
-  # Before an installation, upgrade or rollback, run a Job that checks the configuration and the keys in it. If they are wrong, Helm
+  # Before an installation or upgrade, run a Job that checks the configuration and the keys in it. If they are wrong, Helm
   # fails and nothing changes. Also adds the pod of helm test. Disable this if hooks are not allowed.
   enabled: true
 
 webhook:
-  # Address of the web pages with all names and zones. Default: the port of metrics. 127.0.0.1:8081 restricts them to users who
+  # Address of the web pages with all names and zones. Default: the port of metrics. 127.0.0.1:7981 restricts them to users who
   # can forward a port to the pod.
   # @schema {pattern: "^(.*:[0-9]{1,5})?$"}
   pagesListen: ""

@@ -60,7 +60,7 @@ func TestOverlaysSetDryRunAndMonitoring(t *testing.T) {
 	}
 	for overlay, r := range map[string]release{"production": production, "development": development} {
 		env := get[appsv1.Deployment](r, "Deployment", "edge-webhook").Spec.Template.Spec.InitContainers[0].Env
-		if private := slices.Contains(env, corev1.EnvVar{Name: "PAGES_LISTEN", Value: "127.0.0.1:8081"}); private != (overlay == "production") {
+		if private := slices.Contains(env, corev1.EnvVar{Name: "PAGES_LISTEN", Value: "127.0.0.1:7981"}); private != (overlay == "production") {
 			t.Errorf("%s: the webhook has %v", overlay, env)
 		}
 	}

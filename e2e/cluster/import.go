@@ -88,6 +88,7 @@ func ChartImages(ctx context.Context, root string) ([]Image, error) {
 		ExternalDNS struct{ Image reference }
 		Coredns     struct{ Image reference }
 		Etcd        struct{ Image reference }
+		Kubectl     struct{ Image reference }
 		Image       reference // of the chart that is read last
 	}
 	for _, chart := range []string{"webhook", "central-dns", "nameserver"} {
@@ -125,7 +126,11 @@ func ChartImages(ctx context.Context, root string) ([]Image, error) {
 		{values.ExternalDNS.Image, externalDNS, "/external-dns"},
 		{values.Coredns.Image, "coredns", "/coredns"},
 		{values.Etcd.Image, "etcd-v3.6", "/usr/local/bin/etcd"},
+		{values.Kubectl.Image, "kubectl", "/usr/local/bin/kubectl"},
 	} {
+		if one.ref.Repository == "" { // the charts of an earlier release do not use it
+			continue
+		}
 		image, err := ToolImage(one.ref.Repository+":"+one.ref.Tag, one.tool, one.path)
 		if err != nil {
 			return nil, err

@@ -50,7 +50,7 @@ func (h *suite) appliesRoutineChanges() {
 	// A source whose CRD is missing: the old pod keeps publishing.
 	before := h.pod(release.Spoke, "webhook")
 	upgrade("--set-json", `webhook.externalDNS.sources=["ingress","gateway-httproute"]`)
-	h.eventually(func(ctx context.Context) error { return h.checkNewPodCrashed(ctx, before.Name) })
+	h.eventually(func(ctx context.Context) error { return h.checkNewPodCrashed(ctx, release.Spoke, before.Name) })
 	h.ingress("meanwhile", "public", "meanwhile.example.org", "10.1.0.71")
 	h.awaitAnswer(h.Public.Addr, "meanwhile.example.org", "A", hub)
 	upgrade("--wait")
@@ -81,10 +81,10 @@ func (h *suite) expectAnswer(server, name string, want ...string) {
 	}
 }
 
-// checkNewPodCrashed returns nil once a container has restarted in a new pod of the spoke. It fails the test unless the old pod is still
+// checkNewPodCrashed returns nil once a container has restarted in a new webhook pod. It fails the test unless the old pod is still
 // ready.
-func (h *suite) checkNewPodCrashed(ctx context.Context, oldPod string) error {
-	pods, err := h.api.CoreV1().Pods(release.Spoke).List(ctx, metav1.ListOptions{LabelSelector: "app.kubernetes.io/name=spokedns-webhook"})
+func (h *suite) checkNewPodCrashed(ctx context.Context, namespace, oldPod string) error {
+	pods, err := h.api.CoreV1().Pods(namespace).List(ctx, metav1.ListOptions{LabelSelector: "app.kubernetes.io/name=spokedns-webhook"})
 	h.must(err)
 	at := slices.IndexFunc(pods.Items, func(pod corev1.Pod) bool { return pod.Name == oldPod })
 	if at < 0 || !isReady(pods.Items[at]) {
@@ -95,5 +95,5 @@ func (h *suite) checkNewPodCrashed(ctx context.Context, oldPod string) error {
 			return nil
 		}
 	}
-	return fmt.Errorf("external-dns has not exited in any of %d pods", len(pods.Items)-1)
+	return fmt.Errorf("no container has exited in any of %d pods", len(pods.Items)-1)
 }

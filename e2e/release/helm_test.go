@@ -104,10 +104,11 @@ func (h *suite) helmReportsProblems() {
 	h.runParallel(map[string]func(*suite){
 		"wrong key": (*suite).wrongKey, "new key": (*suite).newKey, "private pages": (*suite).privatePages,
 		"quota and long names": func(h *suite) { h.quota(); h.longNames() }, "GitOps": (*suite).gitOps,
+		"broken provider": (*suite).brokenProvider,
 	})
 }
 
-// wrongKey checks that helm rejects upgrades with wrong credentials, and also a rollback to such a revision.
+// wrongKey checks that helm rejects upgrades with wrong credentials, but neither a rollback nor the correction of a Secret.
 func (h *suite) wrongKey() {
 	s, before := h.scenarios[release.Spoke], h.pod(release.Spoke, "webhook")
 	in := "--namespace=" + s.Namespace
@@ -116,12 +117,12 @@ func (h *suite) wrongKey() {
 	h.must(h.Secret(h.Context(), s.Namespace, "wrong", map[string][]byte{"secret": []byte(otherKey)}))
 	h.helmFails("BADSIG", h.Args("upgrade", s, "--set", "webhook.secrets[0].secretName=wrong")...)
 	h.helmFails("does not accept the user", h.Args("upgrade", s, "--set", "webhook.config.views[1].backend.etcd.username=nobody")...)
-	h.helmFails("BADSIG", "rollback", release.Release, in)
 	h.helm("rollback", release.Release, good, in)
+	h.correctsASecret(s)
 
 	unreachable := fmt.Sprintf("webhook.config.views[0].backend.rfc2136.servers={%s:1}", h.Cluster.HostIP)
 	h.contains(h.helm(h.Args("upgrade", s, "--set", unreachable)...), "view public were not checked")
-	h.helm("rollback", release.Release, in, "--no-hooks")
+	h.helm("rollback", release.Release, in)
 	h.kubectl(s.Namespace, "delete", "secret", "wrong")
 	if after := h.pod(s.Namespace, "webhook"); after.UID != before.UID || restarts(after) != restarts(before) {
 		h.Errorf("pod %s was replaced or restarted", before.Name)
@@ -134,8 +135,8 @@ func (h *suite) newKey() {
 	h.must(h.Secret(h.Context(), release.Fresh, "public-dns-tsig", map[string][]byte{"key": key}))
 	h.contains(h.helm(h.Args("upgrade", h.scenarios[release.Fresh])...), "WARNING: view public", "BADSIG")
 	h.helmFails("BADSIG", "test", release.Release, "--namespace", release.Fresh)
-	restart := h.documented("charts/nameserver/README.md", `kubectl --namespace dns (rollout restart .*=)public-nameserver`)
-	h.kubectlInFresh(strings.Fields(restart + "public-dns")...)
+	h.paste(release.Fresh, h.documented("charts/nameserver/README.md", `(kubectl .* rollout restart .*)`))
+	h.kubectlInFresh("rollout", "status", "statefulset/internal-dns", "--timeout=5m")
 	h.kubectlInFresh("rollout", "status", "statefulset/public-dns", "--timeout=5m")
 	h.kubectlInFresh("wait", "--for=condition=Ready", "dnszones,dnsservers", "--all", "--timeout=5m")
 	h.passesHelmTest(release.Fresh)
@@ -187,25 +188,8 @@ func (h *suite) longNames() {
 	h.helm("uninstall", long+"b", "--namespace", limited)
 }
 
-// gitOps creates the keys as the manual shows: all mounted Secrets exist, and a name server starts with them.
-func (h *suite) gitOps() {
-	s, dir := h.scenarios[release.Fresh], h.TempDir()
-	s.Namespace = "gitops"
-	h.must(h.Namespace(h.Context(), s.Namespace))
-	commands := h.documented("docs/install.md", "(?s)## GitOps.*?```sh(.*?)```")
-	h.shell(dir, strings.ReplaceAll(commands, "--namespace dns", "--namespace "+s.Namespace))
-	rendered := h.helm("template", release.Release, h.Package.Dir, "--namespace", s.Namespace, "--no-hooks", "--set=publicDNS.replicas=1",
-		"--values", filepath.Join(h.Package.Dir, "examples", s.Example+".yaml"), "--values", filepath.Join(dir, "keys.yaml"))
-	secrets := h.kubectl(s.Namespace, "get", "secrets", "--output=name")
-	for _, mounted := range regexp.MustCompile(`secretName: ([a-z-]+)`).FindAllStringSubmatch(rendered, -1) {
-		h.contains(secrets, "secret/"+mounted[1])
-	}
-	for object := range strings.SplitSeq(rendered, "\n---\n") { // skip the zones, which the other release's controllers would manage
-		if strings.Contains(object, "publicDNS/templates/statefulset") || strings.Contains(object, "publicDNS/templates/configmap") {
-			h.must(h.Apply(h.Context(), object))
-		}
-	}
-	h.kubectl(s.Namespace, "wait", "pod/public-dns-0", "--for=create", "--timeout=5m")
-	h.kubectl(s.Namespace, "wait", "pod/public-dns-0", "--for=jsonpath={.status.containerStatuses[0].started}=true", "--timeout=5m")
-	h.kubectl(s.Namespace, "delete", "statefulset,configmap,poddisruptionbudget", "public-dns")
+// paste runs a command of the manual in a shell, with another namespace instead of dns.
+func (h *suite) paste(namespace, command string) {
+	h.Helper()
+	h.shell(h.TempDir(), regexp.MustCompile(` (-n|--namespace) dns `).ReplaceAllString(command, " $1 "+namespace+" "))
 }

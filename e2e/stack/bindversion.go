@@ -54,7 +54,10 @@ func OnEachBIND(t *testing.T, test func(*testing.T, BINDVersion)) {
 // the image to paths on this machine. All programs are in the image's root directory.
 func (v BINDVersion) Files(ctx context.Context) (map[string]string, error) {
 	files := map[string]string{}
-	for name, debianPackage := range map[string]string{"named": "bind9", "rndc": "bind9-utils", "sh": "dash", "sleep": "coreutils"} {
+	for name, debianPackage := range map[string]string{
+		"named": "bind9", "rndc": "bind9-utils", "sh": "dash",
+		"sleep": "coreutils", "head": "coreutils", "base64": "coreutils", "cat": "coreutils",
+	} {
 		program, libraries := filepath.Join(v.dir, "usr", "sbin", name), filepath.Join(v.dir, "usr", "lib", "*-linux-*")
 		if _, err := os.Stat(program); v.dir == "" || err != nil {
 			if program, err = System(name, debianPackage); err != nil {

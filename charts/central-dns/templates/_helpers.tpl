@@ -68,7 +68,7 @@ capabilities: {drop: [ALL]}
 {{- end }}
 
 {{- define "central.podSecurityContext" -}}
-{{- toYaml (merge (dict "runAsNonRoot" true "seccompProfile" (dict "type" "RuntimeDefault")) .Values.podSecurityContext) -}}
+{{- toYaml (merge (dict "runAsNonRoot" true "seccompProfile" (dict "type" "RuntimeDefault")) (.Values.podSecurityContext | default dict)) -}}
 {{- end }}
 
 {{- define "central.apart" -}}

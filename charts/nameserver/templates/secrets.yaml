@@ -1,33 +1,21 @@
 {{- /*
-Keys are created once. As hooks, the Secrets are not part of the release: upgrades and rollbacks do not restore a key that
-zonecontroller has replaced, and like volumes, the Secrets are kept when the release is uninstalled.
+Keys are created once. The Secrets are not part of the release: upgrades and rollbacks do not restore a key that zonecontroller has
+replaced, and like volumes, the Secrets are kept when the release is uninstalled.
+
+If Helm can read the cluster, it creates the missing Secrets as hooks. Otherwise, as in Argo CD, a Job does, so that each rendering gives
+the same result.
 */ -}}
-{{- $name := include "nameserver.fullname" . }}
+{{- $missing := list }}
 {{- range $use, $existing := dict "tsig" .Values.tsig.existingSecret "control" .Values.control.existingSecret }}
-{{- $secret := printf "%s-%s" $name $use }}
-{{- if not (or $existing (lookup "v1" "Secret" $.Release.Namespace $secret)) }}
-{{- $key := printf "key %q { algorithm hmac-sha256; secret %q; };" $use (randBytes 32) }}
----
-apiVersion: v1
-kind: Secret
-metadata:
-  name: {{ $secret }}
-  namespace: {{ $.Release.Namespace | toYaml }}
-  labels:
-    {{- include "nameserver.selector" (list $ "") | nindent 4 }}
-  annotations:
-    helm.sh/hook: pre-install,pre-upgrade
-    helm.sh/hook-weight: "-1" # before the webhook's check Job, which reads the key
-stringData:
-  key: |
-    {{ $key }}
-  {{- if eq $use "control" }}
-  control.conf: |
-    {{ $key }}
-    controls {
-        inet * port 9953 allow { any; } keys { "control"; };
-        inet :: port 9953 allow { any; } keys { "control"; };
-    };
-  {{- end }}
+{{- if not (or $existing (lookup "v1" "Secret" $.Release.Namespace (printf "%s-%s" (include "nameserver.fullname" $) $use))) }}
+{{- $missing = append $missing $use }}
 {{- end }}
+{{- end }}
+{{- if and $missing (lookup "v1" "Secret" .Release.Namespace "") }}
+{{- range $missing }}
+---
+{{ include "nameserver.secret" (dict "root" $ "use" . "secret" (randBytes 32) "isHook" true) }}
+{{- end }}
+{{- else if $missing }}
+{{ include "nameserver.keysJob" (list . $missing) }}
 {{- end }}

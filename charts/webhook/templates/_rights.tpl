@@ -12,22 +12,35 @@
 {{- end -}}
 {{- end }}
 
+{{- /* "true" if external-dns may publish Services of one of these types: include "webhook.anyServiceType" (list . "NodePort"). */ -}}
+{{- define "webhook.anyServiceType" -}}
+{{- $root := first . -}}
+{{- $types := $root.Values.externalDNS.serviceTypes -}}
+{{- $hasMore := contains "--service-type-filter" (join " " $root.Values.externalDNS.extraArgs) -}}
+{{- if has "service" $root.Values.externalDNS.sources -}}
+{{- range rest . -}}
+{{- if or (empty $types) $hasMore (has . $types) -}}true{{- end -}}
+{{- end -}}
+{{- end -}}
+{{- end }}
+
 {{- /* What external-dns reads, source by source. */ -}}
 {{- define "webhook.externalDNSRules" -}}
 {{- $read := "[get, list, watch]" -}}
-{{- if include "webhook.any" (list . "service" "istio-gateway" "istio-virtualservice" "contour-httpproxy" "gloo-proxy" "openshift-route" "skipper-routegroup") }}
+{{- if include "webhook.any" (list . "service" "istio-gateway" "istio-virtualservice" "gloo-proxy") }}
 - {apiGroups: [""], resources: [services], verbs: {{ $read }}}
 {{- end }}
-{{- if include "webhook.any" (list . "service") }}
+{{- $readsPods := include "webhook.anyServiceType" (list . "ClusterIP" "NodePort") }}
+{{- if $readsPods }}
 - {apiGroups: [discovery.k8s.io], resources: [endpointslices], verbs: {{ $read }}}
 {{- end }}
-{{- if include "webhook.any" (list . "service" "pod" "contour-httpproxy" "gloo-proxy" "openshift-route" "skipper-routegroup") }}
+{{- if or $readsPods (include "webhook.any" (list . "pod")) }}
 - {apiGroups: [""], resources: [pods], verbs: {{ $read }}}
 {{- end }}
-{{- if include "webhook.any" (list . "service" "pod" "node" "contour-httpproxy" "gloo-proxy" "openshift-route" "skipper-routegroup") }}
+{{- if or (include "webhook.anyServiceType" (list . "NodePort")) (include "webhook.any" (list . "pod" "node")) }}
 - {apiGroups: [""], resources: [nodes], verbs: {{ $read }}}
 {{- end }}
-{{- if or .Values.drain (include "webhook.any" (list . "ingress" "istio-gateway" "istio-virtualservice" "contour-httpproxy" "gloo-proxy" "openshift-route" "skipper-routegroup")) }}
+{{- if or .Values.drain (include "webhook.any" (list . "ingress" "istio-gateway" "istio-virtualservice" "gloo-proxy")) }}
 - {apiGroups: [networking.k8s.io], resources: [ingresses], verbs: {{ $read }}}
 {{- end }}
 {{- if include "webhook.gatewaySources" . }}
@@ -104,7 +117,9 @@ annotations if it is not one of external-dns's defaults. */ -}}
 {{- $kinds = append $kinds (trimPrefix "istio-" .) -}}
 {{- else if eq . "traefik-proxy" -}}
 {{- $kinds = concat $kinds (list "ingressroute" "ingressroutetcp" "ingressrouteudp") -}}
-{{- else if and (has . (list "openshift-route" "contour-httpproxy" "skipper-routegroup" "kong-tcpingress" "ambassador-host")) (include "webhook.readsOptionalKinds" $) -}}
+{{- else if and (eq . "contour-httpproxy") (include "webhook.readsHTTPProxies" $) -}}
+{{- $kinds = append $kinds "httpproxy" -}}
+{{- else if and (has . (list "openshift-route" "skipper-routegroup" "kong-tcpingress" "ambassador-host")) (include "webhook.readsOptionalKinds" $) -}}
 {{- $kinds = append $kinds (splitList "-" . | last) -}}
 {{- end -}}
 {{- end -}}
@@ -131,6 +146,16 @@ backend stores, or because the configuration names them. */ -}}
 {{- include "webhook.includesWithoutAddress" . -}}
 {{- range include "webhook.views" . | fromJsonArray -}}
 {{- if regexMatch `^\{"(route53|chain)":|"tags":true` (toJson .backend) -}}true{{- end -}}
+{{- end -}}
+{{- end }}
+
+{{- /* "true" if the webhook needs HTTPProxies. They are the only optional kind with a class. */ -}}
+{{- define "webhook.readsHTTPProxies" -}}
+{{- include "webhook.readsOptionalKinds" . -}}
+{{- range include "webhook.views" . | fromJsonArray -}}
+{{- range .rules -}}
+{{- if (.match).ingressClasses -}}true{{- end -}}
+{{- end -}}
 {{- end -}}
 {{- end }}
 
@@ -229,12 +254,12 @@ backend stores, or because the configuration names them. */ -}}
 {{- if include "webhook.any" (list . "traefik-proxy") }}
 - {apiGroups: [traefik.io], resources: [ingressroutes, ingressroutetcps, ingressrouteudps], verbs: {{ $read }}}
 {{- end }}
+{{- if and (include "webhook.any" (list . "contour-httpproxy")) (include "webhook.readsHTTPProxies" .) }}
+- {apiGroups: [projectcontour.io], resources: [httpproxies], verbs: {{ $read }}}
+{{- end }}
 {{- if include "webhook.readsOptionalKinds" . }}
 {{- if include "webhook.any" (list . "openshift-route") }}
 - {apiGroups: [route.openshift.io], resources: [routes], verbs: {{ $read }}}
-{{- end }}
-{{- if include "webhook.any" (list . "contour-httpproxy") }}
-- {apiGroups: [projectcontour.io], resources: [httpproxies], verbs: {{ $read }}}
 {{- end }}
 {{- if include "webhook.any" (list . "skipper-routegroup") }}
 - {apiGroups: [zalando.org], resources: [routegroups], verbs: {{ $read }}}

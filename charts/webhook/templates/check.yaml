@@ -1,5 +1,6 @@
 {{- if and .Values.check.enabled (not .Values.companionOnly) }}
-{{- /* Runs before the upgrade, without the release's new objects, and reads the existing Secrets and ConfigMaps. */ -}}
+{{- /* Runs before the upgrade, without the release's new objects, and reads the existing Secrets and ConfigMaps. It does not run before
+a rollback: after a failed hook, the release would stay pending-rollback. */ -}}
 {{- $name := printf "%s-check" (include "webhook.fullname" .) }}
 {{- $volumes := list }}
 {{- $mounts := list }}
@@ -14,6 +15,15 @@
 {{- $own = append $own ($object.metadata).name }}
 {{- end }}
 {{- end }}
+{{- /* Empty if Helm cannot read the cluster, as in Argo CD, where the same synchronization can change any Secret. */ -}}
+{{- $existing := lookup "v1" "Secret" .Release.Namespace "" }}
+{{- range $existing.items }}
+{{- /* A parent chart can have Secrets, too. */ -}}
+{{- if eq (dig "metadata" "annotations" "meta.helm.sh/release-name" "" .) $.Release.Name }}
+{{- $own = append $own .metadata.name }}
+{{- end }}
+{{- end }}
+{{- $secretsMayChange := or (empty $existing) (not (empty $own)) }}
 {{- range $i, $secret := .Values.secrets }}
 {{- if not (has $secret.secretName $own) }}
 {{- $mounts = append $mounts (printf "%s=%s" $secret.secretName $secret.mountPath) }}
@@ -44,7 +54,7 @@ metadata:
   labels:
     {{- include "webhook.labels" . | nindent 4 }}
   annotations:
-    helm.sh/hook: pre-install,pre-upgrade,pre-rollback
+    helm.sh/hook: pre-install,pre-upgrade
     helm.sh/hook-weight: "-1"
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
 data:
@@ -59,7 +69,7 @@ metadata:
   labels:
     {{- include "webhook.labels" . | nindent 4 }}
   annotations:
-    helm.sh/hook: pre-install,pre-upgrade,pre-rollback
+    helm.sh/hook: pre-install,pre-upgrade
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
     helm.sh/hook-output-log-policy: hook-succeeded,hook-failed
 spec:
@@ -83,7 +93,7 @@ spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
       securityContext:
-        {{- toYaml (merge (dict "runAsNonRoot" true "seccompProfile" (dict "type" "RuntimeDefault")) .Values.podSecurityContext) | nindent 8 }}
+        {{- toYaml (merge (dict "runAsNonRoot" true "seccompProfile" (dict "type" "RuntimeDefault")) (.Values.podSecurityContext | default dict)) | nindent 8 }}
       {{- with .Values.imagePullSecrets }}
       imagePullSecrets:
         {{- toYaml . | nindent 8 }}
@@ -103,7 +113,7 @@ spec:
             {{- end }}
           env:
             - {name: SECRET_MOUNTS, value: {{ join " " $mounts | quote }}} # to report which Secret is missing
-            - {name: CHECK_ACCESS, value: {{ ternary "fail" "warn" (empty $own) }}}
+            - {name: CHECK_ACCESS, value: {{ ternary "warn" "fail" $secretsMayChange }}}
             - name: RELEASE_SERVERS # from chart spokedns
               valueFrom: {configMapKeyRef: {name: {{ include "webhook.fullname" . }}-servers-check, key: servers, optional: true}}
             {{- with $env }}

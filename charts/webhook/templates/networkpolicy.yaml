@@ -22,7 +22,14 @@ spec:
       from:
         {{- if .Values.networkPolicy.metricsFrom }}
         {{- toYaml .Values.networkPolicy.metricsFrom | nindent 8 }}
-        {{- if gt (int .Values.replicas) 1 }}
+        {{- if not .Values.companionOnly }}
+        # Standby replicas, new pods and the pod of helm test query the leader.
+        - podSelector:
+            matchLabels:
+              app.kubernetes.io/instance: {{ .Release.Name | toYaml }}
+            matchExpressions:
+              - {key: app.kubernetes.io/name, operator: In, values: [spokedns-webhook, spokedns-webhook-check]}
+        {{- else if gt (int .Values.replicas) 1 }}
         # A standby replica shows the leader's web pages.
         - podSelector:
             matchLabels:
@@ -42,8 +49,8 @@ spec:
         {{- range .Values.networkPolicy.egress.apiServerPorts }}
         - {port: {{ . }}, protocol: TCP}
         {{- end }}
-    {{- if gt (int .Values.replicas) 1 }}
-    # The leader's web pages.
+    {{- if or (include "webhook.elects" .) (gt (int .Values.replicas) 1) }}
+    # The leader.
     - ports:
         - {port: 8080, protocol: TCP}
       to:
@@ -57,6 +64,16 @@ spec:
         {{- range . }}
         - {port: {{ . }}, protocol: TCP}
         {{- end }}
+    {{- end }}
+    {{- if contains `"rfc2136":` (include "webhook.views" .) }}
+    # The servers of chart nameserver. A policy applies to the port of the pod, not to port 53 of its Service.
+    - ports:
+        - {port: 5353, protocol: UDP}
+        - {port: 5353, protocol: TCP}
+      to:
+        - namespaceSelector: {}
+          podSelector:
+            matchLabels: {app.kubernetes.io/name: spokedns-nameserver}
     {{- end }}
     {{- with include "webhook.metadataServers" . | fromJson }}
     # Credentials from the cloud.

@@ -14,6 +14,9 @@ import (
 	"k8s.io/apimachinery/pkg/util/intstr"
 )
 
+// quantityPattern lists each unit, because Helm shows the pattern in its message about a value such as 200MB.
+const quantityPattern = `^[+-]?[0-9.]+(Ki|Mi|Gi|Ti|Pi|Ei|n|u|m|k|M|G|T|P|E|[eE][+-]?[0-9]+)?$`
+
 // definitions are the schemas of types of Kubernetes' API that the values of a chart use, by the type's name.
 type definitions map[string]any
 
@@ -37,7 +40,7 @@ func (d definitions) ref(name string) (map[string]any, error) {
 func (d definitions) of(t reflect.Type) map[string]any {
 	switch t {
 	case reflect.TypeFor[resource.Quantity]():
-		return map[string]any{"type": []string{"string", "number"}}
+		return map[string]any{"type": []string{"string", "number"}, "pattern": quantityPattern}
 	case reflect.TypeFor[intstr.IntOrString]():
 		return map[string]any{"type": []string{"string", "integer"}}
 	case reflect.TypeFor[metav1.Time](), reflect.TypeFor[[]byte]():

@@ -21,7 +21,7 @@ import (
 
 // Run returns the mistakes in a configuration, or prints warnings and a description of its rules.
 func Run(f *config.File, stdout io.Writer) error {
-	absent, err := checkFiles(f)
+	absent, err := checkFiles(f, stdout)
 	if err != nil {
 		return err
 	}
@@ -43,14 +43,19 @@ func Run(f *config.File, stdout io.Writer) error {
 
 // checkFiles opens the backends, and returns errors in the files that they read, and in rules that they do not support. It ignores other
 // errors, such as a missing environment variable, because the webhook may run elsewhere. absent are files that do not exist here.
-func checkFiles(f *config.File) (absent []string, err error) {
+func checkFiles(f *config.File, stdout io.Writer) (absent []string, err error) {
 	log := slog.New(slog.DiscardHandler)
 	backends, err := new(backendkind.Opener).OpenAll(f.Views, nil, view.NewMetrics(prometheus.NewRegistry()), log)
 	defer backendkind.Close(backends, nil, log)
 	if err == nil {
 		return nil, backendkind.CheckSharing(f, backends)
 	}
-	return aboutFiles(err)
+	absent, err = aboutFiles(err)
+	if err != nil && os.Getenv("CHECK_ACCESS") == "warn" { // see Access
+		fmt.Fprintf(stdout, "WARNING: %v. This release may correct that. Run spokedns doctor afterwards.\n", err)
+		return absent, nil
+	}
+	return absent, err
 }
 
 // aboutFiles selects the errors about existing files, and the paths of absent files.
