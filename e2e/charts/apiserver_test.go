@@ -301,10 +301,16 @@ func (s server) runsWebhookAndExternalDNS(t *testing.T) {
 	for _, source := range []string{
 		"service", "ingress", "node", "pod", "crd", "gateway-httproute", "gateway-grpcroute", "gateway-tlsroute",
 		"gateway-tcproute", "gateway-udproute", "istio-gateway", "istio-virtualservice", "traefik-proxy",
+		"service:LoadBalancer", "service:ClusterIP", "service:NodePort",
 	} {
 		t.Run(source, func(t *testing.T) {
 			s := s.on(t)
-			r := render(t, chartDir(t, "webhook"), "testdata/webhook/etcd.yaml", "--set", "externalDNS.sources={"+source+"}")
+			source, serviceType, isNarrowed := strings.Cut(source, ":")
+			set := "externalDNS.sources={" + source + "}"
+			if isNarrowed {
+				set += ",externalDNS.serviceTypes={" + serviceType + "}"
+			}
+			r := render(t, chartDir(t, "webhook"), "testdata/webhook/etcd.yaml", "--set", set)
 			s.install(r)
 			kubeconfig := s.kubeconfig("edge-webhook")
 

@@ -50,6 +50,7 @@ func TestTheWebhookChartRefusesWrongValues(t *testing.T) {
 		{`externalDNS.env=[{"name":"A","valeu":"b"}]`, "valeu"},
 		{`tolerations=[{"keys":"a"}]`, "keys"},
 		{`affinity={"nodeAffinty":{}}`, "nodeAffinty"},
+		{`webhook.resources.limits.memory="200MB"`, "/webhook/resources/limits/memory': '200MB'"},
 		{`podSecurityContext={"runAsUsr":1}`, "runAsUsr"},
 		{`networkPolicy.metricsFrom=[{"namespace":"monitoring"}]`, "namespace"},
 		{`externalSecrets=[{"name":"a","secretStoreRef":{"name":"s"},"data":[{"secretKey":"k","remoteRef":{"path":"x"}}]}]`, "path"},

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/spokedns/spokedns/e2e/stack"
@@ -37,7 +38,7 @@ func TestValuesSelectThePrimaryNameServer(t *testing.T) {
 		}
 		selector := get[corev1.Service](r, "Service", name).Spec.Selector
 		for _, pod := range pods(r) {
-			if is := matchesSelector(pod.Labels, selector); is == strings.HasSuffix(pod.Name, "-hidden") {
+			if is := matchesSelector(pod.Labels, selector); is != (pod.Name == name) {
 				t.Errorf("%s: the Service selects %s: %v", primary, pod.Name, is)
 			}
 		}
@@ -51,6 +52,22 @@ func matchesSelector(labels, selector map[string]string) bool {
 		}
 	}
 	return true
+}
+
+// generatedKeys runs the script of a release's Job, and returns the Secrets. It uses BusyBox's shell, as the image of BIND does.
+func generatedKeys(r release) release {
+	r.t.Helper()
+	busybox, err := stack.System("busybox", "busybox-static")
+	if err != nil {
+		r.t.Fatal(err)
+	}
+	script := all[batchv1.Job](r, "Job")[0].Spec.Template.Spec.InitContainers[0].Command
+	cmd := exec.CommandContext(r.t.Context(), busybox, script...)
+	cmd.Dir = r.t.TempDir()
+	if out, err := cmd.CombinedOutput(); err != nil {
+		r.t.Fatalf("%v: %s", err, out)
+	}
+	return parsed(r.t, text(r.t, cmd.Dir, "tsig.yaml")+"---\n"+text(r.t, cmd.Dir, "control.yaml"))
 }
 
 // Every version of BIND accepts the configuration with the generated keys, and zonecontroller can parse the keys.
@@ -69,7 +86,7 @@ func TestBINDAcceptsTheConfiguration(t *testing.T) {
 				"more":       `key "company" { algorithm hmac-sha256; secret "cHJvYmU="; };`,
 			}
 			for use, entry := range map[string]string{"tsig": "key", "control": "control.conf"} {
-				secret := get[corev1.Secret](r, "Secret", name+"-"+use)
+				secret := get[corev1.Secret](generatedKeys(r), "Secret", name+"-"+use)
 				if key, err := keyfile.Parse(map[string][]byte{"key": []byte(secret.StringData["key"])}); err != nil || key.Name != use {
 					t.Errorf("key %q, %v; want %s", key.Name, err, use)
 				}

@@ -119,7 +119,7 @@ func TestPermissionsDependOnTheSources(t *testing.T) {
 			read("gateways"+gateway, "httproutes"+gateway, "namespaces.")},
 		"istio-gateway": {read("services.", "ingresses.networking.k8s.io", "ingressclasses.networking.k8s.io", "gateways"+istio),
 			read("services.", "ingresses.networking.k8s.io", "gateways"+istio)},
-		"openshift-route": {nil, read("services.", "pods.", "nodes.", "ingresses.networking.k8s.io", "routes.route.openshift.io")},
+		"openshift-route": {nil, read("routes.route.openshift.io")},
 	} {
 		r := render(t, chartDir(t, "webhook"), "testdata/webhook/least.yaml", "--set", "externalDNS.sources={"+source+"}")
 		got := map[string][]string{}
@@ -135,6 +135,22 @@ func TestPermissionsDependOnTheSources(t *testing.T) {
 		}
 		if diff := cmp.Diff(wanted, got); diff != "" {
 			t.Errorf("%s: want -, got +:\n%s", source, diff)
+		}
+	}
+}
+
+// Pods often have credentials in their variables. external-dns reads pods and nodes only for some types of Services.
+func TestPermissionsDependOnTheServiceTypes(t *testing.T) {
+	for set, want := range map[string]struct{ pods, nodes bool }{
+		"{LoadBalancer,ExternalName}": {false, false},
+		"{ClusterIP}":                 {true, false},
+		"{NodePort}":                  {true, true},
+		"{LoadBalancer},externalDNS.extraArgs[0]=--service-type-filter=NodePort": {true, true},
+	} {
+		r := render(t, chartDir(t, "webhook"), "testdata/webhook/least.yaml", "--set", "externalDNS.serviceTypes="+set)
+		got := flattenRules(get[rbacv1.ClusterRole](r, "ClusterRole", "dns:edge-webhook:external-dns").Rules)
+		if slices.Contains(got, "list pods. *") != want.pods || slices.Contains(got, "list nodes. *") != want.nodes {
+			t.Errorf("%s: %q, want %+v", set, got, want)
 		}
 	}
 }

@@ -88,6 +88,7 @@ func TestEveryAlertHasItsRunbook(t *testing.T) {
 // This covers series, and the settings of the charts and the webhook.
 func TestRunbookReferencesExist(t *testing.T) {
 	known, settings := knownSeries(t), settings(t)
+	values := umbrellaSchema(t)
 	for name, page := range runbooks(t) {
 		for _, series := range submatches(`\b((?:spokedns|etcd)_[a-z_]+[a-z])`, page) {
 			if strings.HasSuffix(series, "spokedns_wan_ip") || strings.HasSuffix(series, "etcd_mvcc_db_total_size") ||
@@ -99,7 +100,7 @@ func TestRunbookReferencesExist(t *testing.T) {
 			}
 		}
 		for _, setting := range submatches("`([a-zA-Z\\[\\]]+(?:\\.[a-zA-Z<>\\[\\]]+)+)`", page) {
-			if !settings[setting] && !strings.HasSuffix(setting, ".yaml") {
+			if !settings[setting] && !values.has(setting) && !strings.HasSuffix(setting, ".yaml") {
 				t.Errorf("%s: there is no setting %s", name, setting)
 			}
 		}

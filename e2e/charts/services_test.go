@@ -27,7 +27,7 @@ func shownProviders(t *testing.T, page string) map[string]json.RawMessage {
 	t.Helper()
 	out := map[string]json.RawMessage{}
 	for i, block := range strings.Split(page, "```") {
-		code, ok := strings.CutPrefix(block, "yaml\nproviders:")
+		code, ok := strings.CutPrefix(block, "yaml\nwebhook:\n  providers:")
 		if i%2 == 0 || !ok {
 			continue
 		}

@@ -255,13 +255,16 @@ func egress(r release) []string {
 	return out
 }
 
+// toNameServers is the egress of backend rfc2136 to the pods of chart nameserver, with UDP and TCP.
+const toNameServers = " 5353 of spokedns-nameserver 5353 of spokedns-nameserver"
+
 // With egress on, the pod reaches what its backends need and nothing else.
 func TestEgressFollowsTheBackends(t *testing.T) {
 	for values, want := range map[string]string{
 		"full":      "53 53 6443 8080 of spokedns-webhook 443 2379 8889 3128",
 		"companion": "53 53 443 6443 443 80 of 169.254.169.254/32 80 of 169.254.170.23/32 80 of fd00:ec2::23/128 80 of fd00:ec2::254/128",
-		"detect":    "53 53 443 6443 5353 443 853 19302 3478",
-		"providers": "53 53 443 6443 8081 443",
+		"detect":    "53 53 443 6443 8080 of spokedns-webhook 5353" + toNameServers + " 443 853 19302 3478",
+		"providers": "53 53 443 6443 8080 of spokedns-webhook 8081 443",
 	} {
 		got := strings.Join(egress(render(t, chartDir(t, "webhook"), "testdata/webhook/"+values+".yaml")), " ")
 		if diff := cmp.Diff(want, got); diff != "" {
@@ -290,13 +293,13 @@ func TestEgressDependsOnTheCredentials(t *testing.T) {
 		{`{"route53":{"roles":["arn:aws:iam::111122223333:role/dns"]}}`, "", aws},
 		{`{"route53":{}}`, `identity.aws.roleArn="arn:aws:iam::111122223333:role/dns"`, "443"},
 		{`{"route53":{"accessKeyID":"x","secretKeyFile":"/etc/aws/key"}}`, "", "443"},
-		{`{"rfc2136":{"servers":["dc1:53"],"gssTSIG":{"enabled":true}}}`, "", "53 88"},
+		{`{"rfc2136":{"servers":["dc1:53"],"gssTSIG":{"enabled":true}}}`, "", "53 88" + toNameServers},
 		{
 			`{"rfc2136":{"servers":["dc1:53"],"gssTSIG":{"enabled":true,"kdcs":["dc1","dc2:750","2001:db8::1","[2001:db8::1]:89"]}}}`,
 			"",
-			"53 88 750 89",
+			"53 88 750 89" + toNameServers,
 		},
-		{`{"rfc2136":{"servers":["ns1:53"]}}`, "", "53"},
+		{`{"rfc2136":{"servers":["ns1:53"]}}`, "", "53" + toNameServers},
 	} {
 		args := []string{
 			"--set", "networkPolicy.egress.enabled=true",
@@ -306,7 +309,7 @@ func TestEgressDependsOnTheCredentials(t *testing.T) {
 			args = append(args, "--set-json", c.more)
 		}
 		got := strings.Join(egress(render(t, chartDir(t, "webhook"), "testdata/webhook/least.yaml", args...)), " ")
-		if want := "53 53 443 6443 " + c.want; got != want {
+		if want := "53 53 443 6443 8080 of spokedns-webhook " + c.want; got != want {
 			t.Errorf("%s %s: the pod reaches %s, want %s", c.backend, c.more, got, want)
 		}
 	}

@@ -19,7 +19,7 @@ const accessTimeout = 10 * time.Second
 
 // Access returns an error if a service refuses the credentials of a view. It does nothing without the variables of the chart's Job:
 //
-//   - CHECK_ACCESS is "fail", or "warn" if the release may be about to replace the credentials.
+//   - CHECK_ACCESS is "fail", or "warn" if the release may be about to replace the credentials. It also applies to invalid files.
 //   - RELEASE_SERVERS are the release's own Services and addresses. They only cause warnings, because their keys may be about to change.
 func Access(ctx context.Context, f *config.File, stdout io.Writer) error {
 	mode := os.Getenv("CHECK_ACCESS")

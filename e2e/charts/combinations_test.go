@@ -1,0 +1,224 @@
+package charts_test
+
+import (
+	"net"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+	corev1 "k8s.io/api/core/v1"
+	networkingv1 "k8s.io/api/networking/v1"
+	rbacv1 "k8s.io/api/rbac/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/util/intstr"
+
+	"github.com/spokedns/spokedns/e2e/stack"
+)
+
+func overlayFile(name string) string {
+	return filepath.Join(stack.Root(), "charts", "spokedns", "values-"+name+".yaml")
+}
+
+// Every example, and every variant of one, is rendered with every values file that can be added.
+func TestExamplesWorkInCombination(t *testing.T) {
+	variants := []string{exampleFile("home-lab/pihole"), exampleFile("home-lab") + "," + exampleFile("home-lab/adguard")}
+	for _, environment := range []string{"development", "staging", "production"} {
+		variants = append(variants, exampleFile("hub-and-spoke-azure")+","+exampleFile("environments/"+environment))
+	}
+	combinations := cases(t, "spokedns")
+	for _, variant := range variants {
+		combinations = append(combinations, variant, variant+","+overlayFile("development"), variant+","+overlayFile("production"))
+	}
+	dir := chartDir(t, "spokedns")
+	for _, values := range combinations {
+		t.Run(caseName(values), func(t *testing.T) {
+			r := render(t, dir, values)
+			for _, pod := range pods(r) {
+				expectDistinctPorts(t, pod)
+				expectIngressToExistingPorts(r, pod)
+				if pod.Name == "edge-webhook" {
+					expectConnectionsOfWebhook(r, pod)
+					expectPermissionsForSources(r, pod)
+				}
+			}
+		})
+	}
+}
+
+// listeningPorts returns the ports that a container declares, or has in its flags and variables.
+func listeningPorts(c corev1.Container) []string {
+	settings := slices.Clone(c.Args)
+	for _, e := range c.Env {
+		settings = append(settings, e.Name+"="+e.Value)
+	}
+	ports := submatches(`(?im)(?:listen|addr|address|port)=(?:[0-9.]*:)?(\d+)$`, strings.Join(settings, "\n"))
+	if slices.Contains(c.Args, "--webhook-server") {
+		ports = append(ports, "8888")
+	}
+	for _, p := range c.Ports {
+		ports = append(ports, strconv.Itoa(int(p.ContainerPort)))
+	}
+	return ports
+}
+
+func containersOf(pod *corev1.Pod) []corev1.Container {
+	return slices.Concat(pod.Spec.InitContainers, pod.Spec.Containers)
+}
+
+func expectDistinctPorts(t *testing.T, pod *corev1.Pod) {
+	t.Helper()
+	users := map[string]string{}
+	for _, c := range containersOf(pod) {
+		for _, port := range listeningPorts(c) {
+			if other, isUsed := users[port]; isUsed && other != c.Name {
+				t.Errorf("%s: %s and %s listen on port %s", pod.Name, other, c.Name, port)
+			}
+			users[port] = c.Name
+		}
+	}
+}
+
+// portOf returns the number of a pod's port, or 0 if the pod does not have it.
+func portOf(pod *corev1.Pod, port intstr.IntOrString) int32 {
+	for _, c := range containersOf(pod) {
+		for _, p := range c.Ports {
+			if p.Name == port.String() || p.ContainerPort == port.IntVal {
+				return p.ContainerPort
+			}
+		}
+		for _, probe := range []*corev1.Probe{c.LivenessProbe, c.ReadinessProbe} {
+			if probe != nil && probe.HTTPGet != nil && probe.HTTPGet.Port == port {
+				return port.IntVal
+			}
+		}
+	}
+	return 0
+}
+
+// selects reports whether a selector, which can be absent, matches the labels.
+func selects(selector *metav1.LabelSelector, set labels.Set) bool {
+	if selector == nil {
+		return true
+	}
+	converted, err := metav1.LabelSelectorAsSelector(selector)
+	return err == nil && converted.Matches(set)
+}
+
+// policiesOf returns the NetworkPolicies that restrict a pod's connections in one direction.
+func policiesOf(r release, pod *corev1.Pod, direction networkingv1.PolicyType) []*networkingv1.NetworkPolicy {
+	return slices.DeleteFunc(all[networkingv1.NetworkPolicy](r, "NetworkPolicy"), func(p *networkingv1.NetworkPolicy) bool {
+		return !selects(&p.Spec.PodSelector, pod.Labels) || !slices.Contains(p.Spec.PolicyTypes, direction)
+	})
+}
+
+func expectIngressToExistingPorts(r release, pod *corev1.Pod) {
+	for _, policy := range policiesOf(r, pod, networkingv1.PolicyTypeIngress) {
+		for _, rule := range policy.Spec.Ingress {
+			for _, port := range rule.Ports {
+				if portOf(pod, *port.Port) == 0 {
+					r.t.Errorf("NetworkPolicy %s allows port %s, which %s does not have", policy.Name, port.Port, pod.Name)
+				}
+			}
+		}
+	}
+}
+
+// expectConnection checks that the NetworkPolicies of both pods allow a TCP connection.
+func expectConnection(r release, from, to *corev1.Pod, port int32) {
+	allows := func(ports []networkingv1.NetworkPolicyPort, peers []networkingv1.NetworkPolicyPeer, other *corev1.Pod) bool {
+		hasPort := slices.ContainsFunc(ports, func(p networkingv1.NetworkPolicyPort) bool {
+			return *p.Protocol == corev1.ProtocolTCP && portOf(to, *p.Port) == port
+		})
+		hasPeer := slices.ContainsFunc(peers, func(p networkingv1.NetworkPolicyPeer) bool {
+			inNamespace := selects(p.NamespaceSelector, labels.Set{corev1.LabelMetadataName: namespace})
+			return p.IPBlock == nil && inNamespace && selects(p.PodSelector, other.Labels)
+		})
+		return port != 0 && hasPort && (hasPeer || len(peers) == 0)
+	}
+	for _, policy := range policiesOf(r, from, networkingv1.PolicyTypeEgress) {
+		if !slices.ContainsFunc(policy.Spec.Egress, func(e networkingv1.NetworkPolicyEgressRule) bool { return allows(e.Ports, e.To, to) }) {
+			r.t.Errorf("%s has no egress to port %d of %s", from.Name, port, to.Name)
+		}
+	}
+	for _, policy := range policiesOf(r, to, networkingv1.PolicyTypeIngress) {
+		matches := func(rule networkingv1.NetworkPolicyIngressRule) bool { return allows(rule.Ports, rule.From, from) }
+		if !slices.ContainsFunc(policy.Spec.Ingress, matches) {
+			r.t.Errorf("port %d of %s has no ingress from %s", port, to.Name, from.Name)
+		}
+	}
+}
+
+// expectConnectionsOfWebhook checks the connections to the leader, and to the release's Services that the configuration names.
+func expectConnectionsOfWebhook(r release, webhook *corev1.Pod) {
+	expectConnection(r, webhook, webhook, 8080)
+	expectConnection(r, get[corev1.Pod](r, "Pod", "edge-webhook-test"), webhook, 8080)
+	config := get[corev1.ConfigMap](r, "ConfigMap", "edge-webhook").Data["config.yaml"]
+	for _, service := range all[corev1.Service](r, "Service") {
+		for _, port := range service.Spec.Ports {
+			if !strings.Contains(config, net.JoinHostPort(service.Name, strconv.Itoa(int(port.Port)))) {
+				continue
+			}
+			server := podBehind(r, service)
+			expectConnection(r, webhook, server, portOf(server, port.TargetPort))
+		}
+	}
+}
+
+func podBehind(r release, service *corev1.Service) *corev1.Pod {
+	for _, pod := range pods(r) {
+		pod.Labels["statefulset.kubernetes.io/pod-name"] = pod.Name + "-0"
+		if matchesSelector(pod.Labels, service.Spec.Selector) {
+			return pod
+		}
+	}
+	r.t.Fatalf("Service %s selects no pod", service.Name)
+	return nil
+}
+
+// expectPermissionsForSources checks that both programs may read the objects of the sources, and not those of other sources.
+func expectPermissionsForSources(r release, webhook *corev1.Pod) {
+	args := container(r.t, webhook.Spec, "external-dns").Args
+	for _, role := range []string{"dns:edge-webhook", "dns:edge-webhook:external-dns"} {
+		permissions := flattenRules(get[rbacv1.ClusterRole](r, "ClusterRole", role).Rules)
+		for source, resource := range map[string]string{
+			"ingress": "ingresses.networking.k8s.io", "service": "services.", "crd": "dnsendpoints.externaldns.k8s.io",
+			"gateway-httproute": "httproutes.gateway.networking.k8s.io", "traefik-proxy": "ingressroutes.traefik.io",
+		} {
+			if isRead := slices.Contains(args, "--source="+source); isRead != slices.Contains(permissions, "watch "+resource+" *") {
+				r.t.Errorf("source %s is read: %t, but %s has %q", source, isRead, role, permissions)
+			}
+		}
+	}
+}
+
+// These examples together have all charts.
+func TestReleasesSuitGitOpsAndOpenShift(t *testing.T) {
+	openShift := valuesFile(t, submatches("(?s)## OpenShift.*?```yaml(.*?)```", text(t, stack.Root(), "docs", "install.md"))[0])
+	dir := chartDir(t, "spokedns")
+	for _, example := range []string{"nothing-yet", "changing-address", "landscape-center"} {
+		values := exampleFile(example) + "," + overlayFile("production") + "," + openShift
+		r := render(t, dir, values)
+		if diff := cmp.Diff(r.objects, render(t, dir, values).objects); diff != "" {
+			t.Errorf("%s: the second rendering differs:\n%s", example, diff)
+		}
+		for _, u := range r.objects {
+			if strings.Contains(u.GetAnnotations()["helm.sh/hook"], "rollback") {
+				t.Errorf("%s can block a rollback", u.GetName())
+			}
+		}
+		for _, pod := range pods(r) {
+			if c := pod.Spec.SecurityContext; c.RunAsUser != nil || c.FSGroup != nil || !*c.RunAsNonRoot {
+				t.Errorf("%s has the security context %v", pod.Name, c)
+			}
+			for _, policy := range policiesOf(r, pod, networkingv1.PolicyTypeEgress) {
+				if !strings.Contains(policy.String(), "openshift-dns") {
+					t.Errorf("%s cannot resolve names", pod.Name)
+				}
+			}
+		}
+	}
+}
