@@ -27,8 +27,7 @@ For other sizes, request at least the memory after a sync. Limit the webhook to 
 twice its peak, because a change of all names needs more than the first sync. The webhook's memory limit also
 [limits the size of zones](configuration.md#memory-and-limits). Set no CPU limit, because it delays new names.
 
-The values are ` + "`webhook.resources` and `externalDNS.resources`; Kubernetes writes MB as `M`" + `.
-In the chart ` + "`spokedns`, they are `webhook.webhook.resources` and `webhook.externalDNS.resources`" + `.
+The values are ` + "`webhook.webhook.resources` and `webhook.externalDNS.resources`; Kubernetes writes MB as `M`" + `.
 For [your own external-dns](own-external-dns.md), set the resources in its chart.
 
 | container | memory after a sync | peak, with the first sync | CPU while nothing changes | CPU time for a new name |

@@ -20,8 +20,9 @@ spec:
       chart: webhook
       version: 0.5.0
       sourceRef: {kind: HelmRepository, name: spokedns, namespace: flux-system}
-  install: {remediation: {retries: 3}}
-  upgrade: {remediation: {retries: 3}}
+  # Without a limit, because the correction of a Secret does not start a new attempt.
+  install: {remediation: {retries: -1}}
+  upgrade: {remediation: {retries: -1}}
   values:
     image: {repository: registry.example.org/spokedns/webhook}
     secrets: [{secretName: etcd-credentials, mountPath: /etc/etcd}]
