@@ -29,6 +29,13 @@ const (
 // createPodEvent creates an Event on the webhook's own pod in the background, so that `kubectl describe pod` shows important log messages.
 // It does nothing unless POD_NAME and POD_NAMESPACE are set; POD_UID and the permission to create Events are also required.
 func (s *Server) createPodEvent(ctx context.Context, typ, reason, message string) {
+	if s.leadership.standby() == nil {
+		s.createReplicaEvent(ctx, typ, reason, message)
+	}
+}
+
+// createReplicaEvent is like createPodEvent, but also works on standby. It is for problems that the leader does not have.
+func (s *Server) createReplicaEvent(ctx context.Context, typ, reason, message string) {
 	pod := watch.Object{
 		APIVersion: "v1",
 		Kind:       "Pod",
@@ -36,7 +43,7 @@ func (s *Server) createPodEvent(ctx context.Context, typ, reason, message string
 		Name:       os.Getenv("POD_NAME"),
 		UID:        os.Getenv("POD_UID"),
 	}
-	if s.cluster == nil || pod.Name == "" || pod.Namespace == "" || s.leadership.standby() != nil {
+	if s.cluster == nil || pod.Name == "" || pod.Namespace == "" {
 		return
 	}
 	go func() {

@@ -86,7 +86,7 @@ func (s *Server) startReplacementCheck(ctx context.Context) {
 	try := func(leader string) error { return s.tryViews(ctx, leader) }
 	go s.readyz.replacement.run(ctx, leads, try, func(err error) {
 		s.log.WarnContext(ctx, "a view cannot be used", "error", err)
-		s.createPodEvent(ctx, eventWarning, "ViewUnusable", err.Error())
+		s.createReplicaEvent(ctx, eventWarning, "ViewUnusable", err.Error())
 	})
 }
 
