@@ -33,19 +33,19 @@ external-dns (--provider=webhook) sends the names that objects in the cluster
 request. The webhook rewrites, keeps or drops each name by rules, and writes the
 records to a DNS service.
 
-    webhook --config=/etc/spokedns/config.yaml
-    CUSTOM_IP=203.0.113.10 webhook --zone=example.org --backend=rfc2136 \
+    spokedns --config=/etc/spokedns/config.yaml
+    CUSTOM_IP=203.0.113.10 spokedns --zone=example.org --backend=rfc2136 \
         --rfc2136-servers=192.0.2.53:53
 
 Commands, each with its own --help:
 
-    webhook demo        show the answers for samples or your own manifests
-    webhook plan        show what would change in DNS, without changing it
-    webhook doctor      check whether an installation works
-    webhook explain     explain the state of a name in a running webhook
-    webhook convert     print values that replace your external-dns releases
-    webhook takeover    let external-dns own existing records
-    webhook version     print the version
+    spokedns demo        show the answers for samples or your own manifests
+    spokedns plan        show what would change in DNS, without changing it
+    spokedns doctor      check whether an installation works
+    spokedns explain     explain the state of a name in a running webhook
+    spokedns convert     print values that replace your external-dns releases
+    spokedns takeover    let external-dns own existing records
+    spokedns version     print the version
 
 A configuration file contains views, rules and backends. Without a file, there
 is one zone with one backend, and one address for all names except those of the
@@ -61,7 +61,7 @@ func main() {
 		os.Exit(int(status))
 	}
 	if err != nil {
-		program.PrintError(os.Stderr, "webhook", config.Explain(err))
+		program.PrintError(os.Stderr, "spokedns", config.Explain(err))
 		os.Exit(1)
 	}
 }
@@ -108,7 +108,7 @@ type serveFlags struct {
 }
 
 func serving(flags *serveFlags) commandline.Command {
-	return commandline.Command{Name: "webhook", About: about, Flags: flags, Version: program.Version(version)}
+	return commandline.Command{Name: "spokedns", About: about, Flags: flags, Version: program.Version(version)}
 }
 
 // serve starts the server, unless a flag only asks for the configuration.

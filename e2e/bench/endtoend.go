@@ -112,9 +112,9 @@ func (b *bench) measureWebhook(ctx context.Context, c *cluster, names int) (m me
 	return m, nil
 }
 
-// plan compares `webhook plan` for an empty zone with one synchronization of external-dns, through a webhook that writes nothing.
+// plan compares `spokedns plan` for an empty zone with one synchronization of external-dns, through a webhook that writes nothing.
 func (b *bench) plan(ctx context.Context, c *cluster) (row, error) {
-	r := row{work: fmt.Sprintf("webhook plan, %d names", c.n)}
+	r := row{work: fmt.Sprintf("spokedns plan, %d names", c.n)}
 	addr, err := b.startZones(ctx, zoneFile{name: appsZone})
 	if err != nil {
 		return r, err

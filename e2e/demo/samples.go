@@ -9,7 +9,7 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// The samples are shared with `webhook demo`.
+// The samples are shared with `spokedns demo`.
 const (
 	sampleFolder = "webhook/internal/command/demo/samples"
 	rulesFile    = "rules.yaml"

@@ -11,7 +11,7 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// planned contains the fields of `webhook plan -o json` that the tests check.
+// planned contains the fields of `spokedns plan -o json` that the tests check.
 type planned struct {
 	Views []struct {
 		Name  string
@@ -28,7 +28,7 @@ type plannedRecord struct {
 	Values []string
 }
 
-// plan runs `webhook plan` with the webhook's configuration and the flags of the external-dns Deployment.
+// plan runs `spokedns plan` with the webhook's configuration and the flags of the external-dns Deployment.
 func (s *site) plan() (p planned, status int) {
 	s.Helper()
 	cmd := exec.CommandContext(s.ctx, s.shared.program, "plan", "--config="+s.webhook.ConfigFile, "--kubeconfig="+s.shared.api.Kubeconfig,
@@ -182,7 +182,7 @@ func TestExistingNamesFollowRulesOnlyAfterTakeover(t *testing.T) {
 	s.checkRunning()
 }
 
-// takeover runs `webhook takeover --yes` and returns its output.
+// takeover runs `spokedns takeover --yes` and returns its output.
 func (s *site) takeover(flags ...string) string {
 	s.Helper()
 	args := []string{

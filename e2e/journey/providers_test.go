@@ -10,7 +10,7 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// explains waits until the output of `webhook explain` for a host contains all texts.
+// explains waits until the output of `spokedns explain` for a host contains all texts.
 func (s *site) explains(host string, texts ...string) {
 	s.Helper()
 	s.must(stack.Eventually(s.ctx, waitTimeout, func(ctx context.Context) error {

@@ -25,7 +25,7 @@ type Pod struct {
 
 // InPod returns the configuration that is in effect in a pod, with the flags of this invocation on top.
 func (in *Invocation) InPod(pod *Pod) (*config.File, error) {
-	command := Command{Name: "webhook", Flags: &struct{}{}}
+	command := Command{Name: "spokedns", Flags: &struct{}{}}
 	_, parser, err := NewParser(command, io.Discard, io.Discard)
 	if err != nil {
 		return nil, err

@@ -60,11 +60,11 @@ func Parse(c Command, args []string, stdout, stderr io.Writer) (*Invocation, err
 	}
 	for _, f := range p.Model.Flags {
 		f.Hidden = f.Hidden || !c.shows(f.Group.Key)
-		if f.Name == "config" && c.Name != "webhook" { // the rest of its help is about the server
+		if f.Name == "config" && c.Name != "spokedns" { // the rest of its help is about the server
 			f.Help = "Configuration file in YAML."
 		}
 	}
-	if c.Name == "webhook" {
+	if c.Name == "spokedns" {
 		if args, err = selectHelp(p.Model, args, stdout); err != nil {
 			return nil, err
 		}
@@ -109,7 +109,7 @@ func NewParser(c Command, stdout, stderr io.Writer) (*Invocation, *program.Parse
 
 // shows reports whether the help contains a group of flags. The help of a command only has its own flags.
 func (c Command) shows(group string) bool {
-	return c.Name == "webhook" || group == "Command" || group == "Configuration"
+	return c.Name == "spokedns" || group == "Command" || group == "Configuration"
 }
 
 // givenBy returns the flag or environment variable that set a value; "" if none did.

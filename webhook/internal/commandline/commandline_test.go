@@ -14,7 +14,7 @@ import (
 // configured returns the configuration in effect as a file.
 func configured(t *testing.T, args ...string) (string, error) {
 	t.Helper()
-	in, err := Parse(Command{Name: "webhook", Flags: &struct{}{}}, args, os.Stdout, os.Stderr)
+	in, err := Parse(Command{Name: "spokedns", Flags: &struct{}{}}, args, os.Stdout, os.Stderr)
 	if err != nil {
 		return "", err
 	}
@@ -41,7 +41,7 @@ func TestFlagsOverrideVariablesAndVariablesOverrideTheFile(t *testing.T) {
 	)
 	level := func(args ...string) string {
 		t.Helper()
-		in, err := Parse(Command{Name: "webhook", Flags: &struct{}{}}, args, os.Stdout, os.Stderr)
+		in, err := Parse(Command{Name: "spokedns", Flags: &struct{}{}}, args, os.Stdout, os.Stderr)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -17,7 +17,7 @@ type terminal struct {
 func (*terminal) Stat() (fs.FileInfo, error) { return os.Stat(os.DevNull) }
 
 func TestHelpListsOneGroup(t *testing.T) {
-	command := Command{Name: "webhook", Flags: &struct{}{}}
+	command := Command{Name: "spokedns", Flags: &struct{}{}}
 	for _, c := range []struct {
 		arg, has, lacks string
 		maxLines        int

@@ -135,7 +135,7 @@ func (r *reader) addInvalid(pos position, what string) {
 }
 
 const (
-	templateProblem = "a template: use its rendered manifests: helm template … | webhook plan --file=-"
+	templateProblem = "a template: use its rendered manifests: helm template … | spokedns plan --file=-"
 	kustomizeGroup  = "kustomize.config.k8s.io"
 )
 
@@ -163,7 +163,7 @@ func (r *reader) readValue(pos position, value any) {
 	case notKubernetes:
 		r.addProblem(pos.file, pos.line, "no Kubernetes manifest: must have apiVersion, kind and metadata.name")
 	case gvk.Group == kustomizeGroup:
-		r.addProblem(pos.file, pos.line, "a kustomization: use its built manifests: kustomize build … | webhook plan --file=-")
+		r.addProblem(pos.file, pos.line, "a kustomization: use its built manifests: kustomize build … | spokedns plan --file=-")
 	default:
 		// An object without a valid type may be meant to be any object.
 		matters := affectsDNS(u) || gvk.Kind == "" && (pos.named || len(dnsTexts(fields["spec"])) > 0)
@@ -238,7 +238,7 @@ func (r *reader) addOther(pos position, u *unstructured.Unstructured, text []byt
 	gvk := u.GroupVersionKind()
 	if installsChart(gvk.GroupKind()) {
 		_ = r.addWarning(pos, refOf(u),
-			"what it installs is not planned: add its rendered manifests, too: helm template … | webhook plan --file=-")
+			"what it installs is not planned: add its rendered manifests, too: helm template … | spokedns plan --file=-")
 	}
 	isListed := slices.Contains([]string{"namespace", "pod", "service", "endpointslice"}, strings.ToLower(gvk.Kind))
 	switch _, duplicate := r.positions[identityOf(u)]; {

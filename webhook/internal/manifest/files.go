@@ -54,7 +54,7 @@ func (r *reader) readFolder(path string) {
 		case file == r.Exclude:
 		case entry.IsDir():
 			if _, err := os.Stat(filepath.Join(file, "Chart.yaml")); err == nil {
-				r.addProblem(file, 0, "a Helm chart: use its rendered manifests: helm template %s | webhook plan --file=-", file)
+				r.addProblem(file, 0, "a Helm chart: use its rendered manifests: helm template %s | spokedns plan --file=-", file)
 				return fs.SkipDir
 			}
 		case isManifest(name):

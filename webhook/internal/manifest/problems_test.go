@@ -44,7 +44,7 @@ func TestProblems(t *testing.T) {
 		"a wrong apiVersion": {"apiVersion: a/b/c\nkind: A\nmetadata: {name: a}\n", `stdin:1: apiVersion: "a/b/c": must be GROUP/VERSION`},
 		"a kustomization": {
 			"apiVersion: kustomize.config.k8s.io/v1beta1\nkind: Kustomization\n",
-			"stdin:1: a kustomization: use its built manifests: kustomize build … | webhook plan --file=-",
+			"stdin:1: a kustomization: use its built manifests: kustomize build … | spokedns plan --file=-",
 		},
 		"no name": {
 			"apiVersion: v1\nkind: Service\nmetadata: {name: 5}\n",
@@ -73,11 +73,11 @@ func TestProblems(t *testing.T) {
 		},
 		"an unrendered value": {
 			"apiVersion: v1\nkind: Service\nmetadata: {name: \"{{ .Release.Name }}\"}\n",
-			"stdin:1: Service default/{{ .Release.Name }}: a template: use its rendered manifests: helm template … | webhook plan --file=-",
+			"stdin:1: Service default/{{ .Release.Name }}: a template: use its rendered manifests: helm template … | spokedns plan --file=-",
 		},
 		"an unrendered part": {
 			"kind: Service\n{{- if .x }}\na: b\n{{- end }}\n",
-			"stdin:3: a template: use its rendered manifests: helm template … | webhook plan --file=-",
+			"stdin:3: a template: use its rendered manifests: helm template … | spokedns plan --file=-",
 		},
 		"no ListenerSet": {
 			"apiVersion: gateway.networking.k8s.io/v1\nkind: HTTPRoute\nmetadata: {name: a}\n" +
@@ -139,7 +139,7 @@ func TestFolders(t *testing.T) {
 		got = append(got, strings.ReplaceAll(p.Error(), dir, "DIR"))
 	}
 	want := []string{
-		"DIR/chart: a Helm chart: use its rendered manifests: helm template DIR/chart | webhook plan --file=-",
+		"DIR/chart: a Helm chart: use its rendered manifests: helm template DIR/chart | spokedns plan --file=-",
 		"DIR/gone.yaml: cannot be read: no such file or directory",
 		"DIR/loop.yaml: cannot be read: too many levels of symbolic links",
 		"DIR/shop.yaml:8: Ingress shop/shop: is in DIR/shop.yaml:1 already: must be there only once",
@@ -228,7 +228,7 @@ func TestWarnings(t *testing.T) {
 		{
 			strings.Replace(shop, "shop.example.org", `"shop.${DOMAIN}"`, 1),
 			"stdin:1: Ingress default/shop: ${DOMAIN} is filled in when Flux applies it, and its existing names are kept: " +
-				"use the manifests that Flux applies: flux build kustomization … | webhook plan --file=-",
+				"use the manifests that Flux applies: flux build kustomization … | spokedns plan --file=-",
 		},
 		{
 			shop + "metadata: {name: shop}\n",
@@ -253,7 +253,7 @@ func TestWarnings(t *testing.T) {
 			"apiVersion: argoproj.io/v1alpha1\nkind: Application\nmetadata: {name: a}\n---\n" +
 				"apiVersion: argoproj.io/v1alpha1\nkind: Application\nmetadata: {name: b}\n",
 			"stdin:1: Application default/a: what it installs is not planned: add its rendered manifests, too: " +
-				"helm template … | webhook plan --file=- (and 1 more alike)",
+				"helm template … | spokedns plan --file=- (and 1 more alike)",
 		},
 		{shop, ""},
 	} {

@@ -22,7 +22,7 @@ var fluxVariable = regexp.MustCompile(`\$\{\w+`)
 func (r *reader) addVariable(pos position, u *unstructured.Unstructured, variable string) {
 	r.objects.WithVariables = append(r.objects.WithVariables, refOf(u))
 	warning := r.addWarning(pos, refOf(u), variable+"} is filled in when Flux applies it, and its existing names are kept: "+
-		"use the manifests that Flux applies: flux build kustomization … | webhook plan --file=-")
+		"use the manifests that Flux applies: flux build kustomization … | spokedns plan --file=-")
 	warning.Serious, warning.Unrendered = true, true
 }
 
@@ -50,7 +50,7 @@ func (r *reader) checkKustomizations() {
 			command = "flux build kustomization NAME --path=FOLDER --kustomization-file=FILE --dry-run"
 		}
 		r.objects.Warnings = append(r.objects.Warnings, Problem{File: k.file, Serious: true, Unrendered: true, What: fmt.Sprintf(
-			"%s is not applied: use its built manifests: %s | webhook plan --file=-", field, command,
+			"%s is not applied: use its built manifests: %s | spokedns plan --file=-", field, command,
 		)})
 	}
 }

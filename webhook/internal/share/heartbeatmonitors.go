@@ -8,6 +8,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/spokedns/spokedns/internal/shell"
 )
 
 // HeartbeatMonitors contains a monitor for each zone of each view. Only Notes and Presence are safe for concurrent use.
@@ -81,8 +83,8 @@ func (m *HeartbeatMonitors) Notes() (notes []string) {
 	for key, clusters := range m.lost {
 		for _, cluster := range clusters {
 			notes = append(notes, fmt.Sprintf("view %s, zone %s: no heartbeat from cluster %s, so its addresses are removed from shared names. "+
-				"Check the webhook there. If the cluster is gone for good, or has a new owner ID, run webhook takeover --from-owner=%[3]s",
-				key.view, key.zone, cluster))
+				"Check the webhook there. If the cluster is gone for good, or has a new owner ID, run spokedns takeover --from-owner=%s",
+				key.view, key.zone, cluster, shell.Quote(cluster)))
 		}
 	}
 	slices.Sort(notes)

@@ -1,4 +1,4 @@
-// Package check implements `webhook --check`: it reports mistakes in a configuration, and describes its rules.
+// Package check implements `spokedns --check`: it reports mistakes in a configuration, and describes its rules.
 package check
 
 import (

@@ -19,7 +19,7 @@ func checked(t *testing.T, content string) (string, error) {
 	if err := os.WriteFile(path, []byte(content), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	in, err := commandline.Parse(commandline.Command{Name: "webhook", Flags: &struct{}{}}, []string{"--config=" + path}, os.Stdout, os.Stderr)
+	in, err := commandline.Parse(commandline.Command{Name: "spokedns", Flags: &struct{}{}}, []string{"--config=" + path}, os.Stdout, os.Stderr)
 	if err != nil {
 		return "", err
 	}

@@ -1,4 +1,4 @@
-// Package convert implements `webhook convert`: it prints values for our chart that replace instances of external-dns.
+// Package convert implements `spokedns convert`: it prints values for our chart that replace instances of external-dns.
 package convert
 
 import (
@@ -22,7 +22,7 @@ import (
 
 const about = `Print values for chart spokedns that replace your external-dns releases.
 
-    webhook convert --like=deployment/external-dns-public \
+    spokedns convert --like=deployment/external-dns-public \
         --like=deployment/external-dns-internal -n network > my-values.yaml
 
 The instances become views. The new release has the owner ID of the first one.
@@ -45,7 +45,7 @@ type flags struct {
 // Run runs the command.
 func Run(ctx context.Context, version string, args []string, stdout, stderr io.Writer) error {
 	own := &flags{}
-	parser, err := program.Flags{Name: "webhook convert", About: about, Version: version, Stdout: stdout, Stderr: stderr}.Parser(own)
+	parser, err := program.Flags{Name: "spokedns convert", About: about, Version: version, Stdout: stdout, Stderr: stderr}.Parser(own)
 	if err != nil {
 		return err
 	}

@@ -3,9 +3,10 @@ package convert
 import (
 	"fmt"
 	"io"
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/spokedns/spokedns/internal/shell"
 )
 
 // report prints the notes and the remaining steps, and last what could not be converted.
@@ -32,7 +33,7 @@ func (c *conversion) steps() []string {
 			args = append(slices.Clip(args), "--timeout=15m") // Route 53 lists at most five zones in a second
 		}
 		for _, arg := range slices.Concat([]string{"--config=/etc/spokedns/config.yaml"}, args, []string{"--"}, flags, c.planFlags) {
-			line += " " + quoted(arg)
+			line += " " + shell.Quote(arg)
 		}
 		return line
 	}
@@ -71,12 +72,4 @@ func (c *conversion) steps() []string {
 			strings.ReplaceAll(back, "\n", "\n# "))
 	}
 	return steps
-}
-
-// quoted returns a text as one word for a shell.
-func quoted(text string) string {
-	if regexp.MustCompile(`^[\w=./:,-]+$`).MatchString(text) {
-		return text
-	}
-	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
 }

@@ -34,7 +34,7 @@ the pod of the installed release. Flags of external-dns follow after --:
 
     spokedns plan --config=views.yaml -- --source=ingress --txt-owner-id=spoke-1
 
-Flags of the webhook are accepted, too: webhook --help=all lists them.
+Flags of the webhook are accepted, too: spokedns --help=all lists them.
 
 Exit status: 0 if nothing would change, 2 if something would change, 1 after an
 error, and with --strict 3 if a requested name would not be published as

@@ -1,0 +1,44 @@
+package release_test
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+
+	"github.com/spokedns/spokedns/e2e/release"
+	"github.com/spokedns/spokedns/e2e/stack"
+)
+
+// spokedns runs a command that begins with the program's name, and confirms its question. It returns the output and the exit status.
+func (h *suite) spokedns(command string) string {
+	h.Helper()
+	program, err := stack.Program(h.Context(), "webhook")
+	h.must(err)
+	dir := h.TempDir()
+	h.must(os.Symlink(program, filepath.Join(dir, "spokedns")))
+	return h.shell(dir, "set +e; "+command+" <<<y; echo exit status $?")
+}
+
+// awaitDoctor waits until doctor fails with a line that matches a pattern.
+func (h *suite) awaitDoctor(namespace, pattern string) {
+	h.Helper()
+	h.eventually(func(context.Context) error {
+		if out := h.spokedns("spokedns doctor -n " + namespace); !regexp.MustCompile(`FAIL .*` + pattern + `(?s).*status 1`).MatchString(out) {
+			return fmt.Errorf("doctor does not fail with %s", pattern)
+		}
+		return nil
+	})
+}
+
+// newOwnerID checks that plan and takeover find the release, and that the printed command takes over the names of its former owner ID.
+func (h *suite) newOwnerID() {
+	const in = " -n " + release.OnPremises
+	h.helm(h.Args("upgrade", h.scenarios[release.OnPremises], "--wait", "--set", "webhook.externalDNS.txtOwnerId=renamed")...)
+	h.awaitReady(release.OnPremises)
+	const takeover = "spokedns takeover" + in + " --from-owner=datacenter-1"
+	h.contains(h.spokedns("spokedns plan"+in), "run: "+takeover+"\n")
+	h.contains(h.spokedns(takeover), "to owner renamed now", "exit status 0")
+	h.contains(h.spokedns("spokedns explain --wait=5m "+shop+in), "renamed, for", "exit status 0")
+}
