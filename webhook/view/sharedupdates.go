@@ -110,8 +110,12 @@ func (p *Provider) dueSharedUpdates(ctx context.Context, snapshot *zones.Snapsho
 		}
 		monitor := p.watches.Monitor(content.View.Name, content.Zone, timeout)
 		monitor.IsCached = usesCache(content.View)
-		monitor.IsUnwanted = p.unwantedIn(ctx, &content, snapshot, monitor.WasJustSilent(content.Shared, time.Now()))
-		changes := monitor.Due(content.Shared, p.sharePolicies(content.View), time.Now())
+		wasJustSilent, policies := monitor.WasJustSilent(content.Shared, time.Now()), p.sharePolicies(content.View)
+		if wasJustSilent && policies == nil && p.awaitsObjects() {
+			continue // after a heartbeat, the other clusters would use stored records whose objects may be gone
+		}
+		monitor.IsUnwanted = p.unwantedIn(ctx, &content, snapshot, wasJustSilent)
+		changes := monitor.Due(content.Shared, policies, time.Now())
 		p.watches.Record(ctx, p.log, content.View.Name, content.Zone, monitor)
 		if len(changes) > 0 {
 			updates = append(updates, &sharedUpdate{ViewZone: content.ViewZone, monitor: monitor, changes: changes})

@@ -58,11 +58,14 @@ func (p *Provider) recordsWithoutObject() map[deletion.Key]bool {
 	return keys
 }
 
+// awaitsObjects reports whether the webhook watches objects, and has not read them yet.
+func (p *Provider) awaitsObjects() bool { return p.config.Claims != nil && p.config.Claims.Synced() != nil }
+
 // lostObject reports whether the object for which a host was published is certainly deleted or dropped, and no other one replaces it.
 type lostObject func(host string, object claim.Ref) bool
 
 func (p *Provider) lostObjectIn(v *zones.View, snapshot *zones.Snapshot) lostObject {
-	if p.config.Claims == nil || p.config.Claims.Synced() != nil {
+	if p.config.Claims == nil || p.awaitsObjects() {
 		return func(string, claim.Ref) bool { return false }
 	}
 	facts := p.facts(p.config.Claims.Snapshot(), snapshot)

@@ -29,6 +29,9 @@ func returningHistories() map[string]*fleetHistory {
 		"a cluster starts again without its object": {Spokes: both, Steps: []fleetStep{
 			away, {In: blue, Delete: www}, {In: green, Start: true, Pause: true, Wait: time.Minute},
 		}},
+		"a cluster starts again without its object, just before the other one drops the name": {Spokes: both, Steps: []fleetStep{
+			away, {In: green, Start: true, Wait: time.Second}, {In: blue, Put: &app{Host: www, Class: onlyPublic}, Wait: time.Minute},
+		}},
 		"a cluster is rebuilt without its object": {Settings: fleetSettings{Heartbeat: true}, Spokes: both, Steps: []fleetStep{
 			away, {In: green, Rebuild: true, Start: true}, {In: blue, Delete: www, Wait: untilLost},
 		}},
