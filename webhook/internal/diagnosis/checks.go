@@ -86,7 +86,7 @@ func (s *State) examplesOf(state view.State) (all []Result) {
 	}
 	var reasons []string
 	for _, n := range s.Examples {
-		why := cmp.Or(n.Why, n.Decision)
+		why := strings.TrimPrefix(cmp.Or(n.Why, n.Decision), state.Text()+": ")
 		reason := withoutNames(why, &n)
 		if n.State != state || slices.Contains(reasons, reason) || len(all) == maxExamples {
 			continue
