@@ -9,7 +9,7 @@ import (
 )
 
 func FuzzAShellReadsTheSameWord(f *testing.F) {
-	for _, text := range []string{"", "spoke-1", "my cluster", "it's", `"one"`, "$HOME", "a;echo b", "`echo`", "*", "~", "a\nb", `\`, "{a,b}"} {
+	for _, text := range []string{"", "a-1", "my cluster", "it's", `"one"`, "$HOME", "a;echo b", "`echo`", "*", "~", "a\nb", `\`, "{a,b}"} {
 		f.Add(text)
 	}
 	f.Fuzz(func(t *testing.T, text string) {

@@ -59,7 +59,9 @@ func (p *Provider) recordsWithoutObject() map[deletion.Key]bool {
 }
 
 // awaitsObjects reports whether the webhook watches objects, and has not read them yet.
-func (p *Provider) awaitsObjects() bool { return p.config.Claims != nil && p.config.Claims.Synced() != nil }
+func (p *Provider) awaitsObjects() bool {
+	return p.config.Claims != nil && p.config.Claims.Synced() != nil
+}
 
 // lostObject reports whether the object for which a host was published is certainly deleted or dropped, and no other one replaces it.
 type lostObject func(host string, object claim.Ref) bool

@@ -65,7 +65,8 @@ type doctor struct {
 func Run(ctx context.Context, version string, args []string, stdout, stderr io.Writer) error {
 	own := &flags{}
 	args, externalDNSFlags := commandline.CutFlags(args)
-	in, err := commandline.Parse(commandline.Command{Name: "spokedns doctor", About: about, Flags: own, Version: version}, args, stdout, stderr)
+	command := commandline.Command{Name: "spokedns doctor", About: about, Flags: own, Version: version}
+	in, err := commandline.Parse(command, args, stdout, stderr)
 	if err != nil || in == nil {
 		return err
 	}
@@ -167,7 +168,7 @@ func (d *doctor) zonesOf(ctx context.Context, b backendkind.Opened, found []zone
 		case zonesource.Refused:
 			r.add(failed, "zones", "DNSZone "+z.Object+": "+z.Why, "correct the DNSZone, or zonesFrom")
 		case zonesource.Leaving:
-			r.add(warning, "zones", "DNSZone "+z.Object+" is being deleted", "its status says what it waits for. Afterwards, you can create it again")
+			r.add(warning, "zones", "DNSZone "+z.Object+" is being deleted", "its status says what it waits for. Then you can create it again")
 		default:
 			zones = append(zones, z.Name)
 		}
