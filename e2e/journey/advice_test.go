@@ -91,5 +91,5 @@ func TestExplainSaysWhyANameIsMissing(t *testing.T) {
 
 	s.dns.Stop()
 	s.apply(ingress{name: "wiki", class: "nginx-internal", hosts: []string{"wiki"}, at: []string{"10.1.0.11"}})
-	s.awaitOutput("spokedns explain "+s.name("wiki"), `excluded by a rule\s+why .* ingressClasses is nginx, but the object has nginx-internal`)
+	s.awaitOutput("spokedns explain "+s.name("wiki"), `excluded by a rule\s+why .* ingressClasses nginx, but the object has nginx-internal`)
 }

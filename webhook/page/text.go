@@ -31,7 +31,7 @@ func (e Explanation) Text(w io.Writer) error {
 		for _, f := range facts(n) {
 			head := f.name
 			for _, line := range f.lines {
-				fmt.Fprintf(&b, "  %-9s %s\n", head, plain(line))
+				fmt.Fprintf(&b, "  %-9s %s\n", head, plain(strings.ReplaceAll(line, "\n", "; ")))
 				head = ""
 			}
 		}

@@ -33,7 +33,7 @@ func mismatch(r ruleedit.Rule, req *request, host string) string {
 		if selector(one)(req, host) {
 			continue
 		}
-		text := c.Field + " is " + strings.Join(r.Values(c.Field), ", ")
+		text := "it requires " + c.Field + " " + strings.Join(r.Values(c.Field), ", ")
 		if actual, isShown := shownValues(req, c.Field); isShown {
 			text += ", but the object has " + cmp.Or(strings.Join(actual, ", "), "none")
 		}

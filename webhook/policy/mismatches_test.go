@@ -8,12 +8,12 @@ import (
 )
 
 func TestMismatchesNameTheField(t *testing.T) {
-	const host, prefix = "wiki.example.org", "rule 1 does not match ingress/wiki/web: "
+	const host, prefix = "wiki.example.org", "rule 1 does not match ingress/wiki/web: it requires "
 	for matches, want := range map[string]string{
-		"{namespaces: [wiki], ingressClasses: [public]}":                  prefix + "ingressClasses is public, but the object has internal",
-		"{labels: {dns: public}}, {kinds: [ingress]}, {kinds: [service]}": prefix + "labels is dns=public",
-		"{gateways: [infra/public]}":                                      prefix + "gateways is infra/public, but the object has none",
-		"{targetCIDRs: [10.9.0.0/16]}":                                    prefix + "targetCIDRs is 10.9.0.0/16, but the object has 10.0.0.1",
+		"{namespaces: [wiki], ingressClasses: [public]}":                  prefix + "ingressClasses public, but the object has internal",
+		"{labels: {dns: public}}, {kinds: [ingress]}, {kinds: [service]}": prefix + "labels dns=public",
+		"{gateways: [infra/public]}":                                      prefix + "gateways infra/public, but the object has none",
+		"{targetCIDRs: [10.9.0.0/16]}":                                    prefix + "targetCIDRs 10.9.0.0/16, but the object has 10.0.0.1",
 		"{namespaces: [shop, wiki]}":                                      "",
 	} {
 		p, err := policy.New(keeping(t, matches))

@@ -56,6 +56,8 @@ func adviceWithoutAddress(c *claim.Claim) string {
 		return "Check its targets"
 	case claim.Source(c.Kind) == "traefik-proxy":
 		return "Traefik's routers never get one: add the annotation target, or rewrite it by a rule with evenWithoutAddress"
+	case c.ServiceType == "ClusterIP":
+		return "Unless it is headless and has ready pods, give it the type LoadBalancer, or use the annotation internal-hostname"
 	case c.Pending:
 		return "Check its status, or rewrite it by a rule with evenWithoutAddress"
 	}

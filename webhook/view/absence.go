@@ -49,8 +49,8 @@ func (k *knowledge) hints(n *Name) (all []string) {
 		}
 	}
 	if sources := k.unreadSources(); len(n.Claims) == 0 && len(sources) > 0 {
-		all = append(all, "if an object requests it, add its source to external-dns (in the chart: webhook.externalDNS.sources). "+
-			"Among others, these are not read: "+strings.Join(sources, ", "))
+		all = append(all, "if an object should request it, explain that as KIND/NAMESPACE/NAME. "+
+			"Its source may be missing (in the chart: webhook.externalDNS.sources), such as "+strings.Join(sources, ", "))
 	}
 	return all
 }

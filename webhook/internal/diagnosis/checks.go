@@ -12,7 +12,7 @@ import (
 
 // ReportedStates returns the states of names that doctor reports, with examples.
 func ReportedStates() []view.State {
-	return []view.State{view.Failed, view.Refused, view.Held, view.LeftAlone, view.Waiting}
+	return []view.State{view.Failed, view.Refused, view.Held, view.LeftAlone, view.Waiting, view.Leaving}
 }
 
 func (s *State) checkConfiguration() (all []Result) {
@@ -37,7 +37,7 @@ func (s *State) checkZones() (all []Result) {
 		switch {
 		case z.Error != "":
 			r.Status, r.Message = Failed, "for the running webhook, it is "+z.Since+": "+z.Error
-			r.Fix = "see the check access. If that passes, the pod has outdated credentials: restart it"
+			r.Fix = "see the check access. If that passes and this lasts, restart the pod, which may have former credentials"
 		case z.Waits != "":
 			r.Status, r.Message, r.Fix = Warning, "nothing is published in it: "+z.Waits, "see "+runbook("SpokednsZonesWait")
 		case s.cannotList() || s.lastListing().IsZero():
@@ -62,10 +62,9 @@ func (s *State) checkNames() (all []Result) {
 	}
 	var counts []string
 	for _, state := range view.States() {
-		isReported := slices.Contains(ReportedStates(), state) && (state != view.Waiting || s.hasUnexplainedWait())
-		if isReported {
-			all = append(all, s.examplesOf(state)...)
-		} else if s.Counts[state] > 0 {
+		examples := s.examplesOf(state)
+		all = append(all, examples...)
+		if len(examples) == 0 && s.Counts[state] > 0 {
 			counts = append(counts, fmt.Sprint(s.Counts[state], " ", state.Text()))
 		}
 	}
@@ -73,6 +72,17 @@ func (s *State) checkNames() (all []Result) {
 		all = append(all, Result{Status: Passed, Check: "names", Message: strings.Join(counts, ", ")})
 	}
 	return all
+}
+
+// isProblem reports whether one of the Examples needs a line.
+func (s *State) isProblem(n *view.Name) bool {
+	switch n.State {
+	case view.Waiting:
+		return s.hasUnexplainedWait()
+	case view.Leaving:
+		return len(n.Claims) > 0 && !s.DryRun // an object still requests it
+	}
+	return true
 }
 
 // maxExamples is the largest number of lines for one state.
@@ -88,13 +98,13 @@ func (s *State) examplesOf(state view.State) (all []Result) {
 	for _, n := range s.Examples {
 		why := strings.TrimPrefix(cmp.Or(n.Why, n.Decision), state.Text()+": ")
 		reason := withoutNames(why, &n)
-		if n.State != state || slices.Contains(reasons, reason) || len(all) == maxExamples {
+		if n.State != state || !s.isProblem(&n) || slices.Contains(reasons, reason) || len(all) == maxExamples {
 			continue
 		}
 		reasons = append(reasons, reason)
 		all = append(all, Result{
 			Status: status, View: n.View, Zone: n.Zone, Check: "names",
-			Message: fmt.Sprintf("%d %s, such as %s: %s", s.Counts[state], state.Text(), n.Host, why),
+			Message: fmt.Sprintf("%s: %s (%d in all views): %s", n.Host, state.Text(), s.Counts[state], why),
 			Fix:     "`spokedns explain " + shell.Quote(n.Host) + "` has the details",
 		})
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promauto"
 
+	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
@@ -77,6 +78,14 @@ func TestJudge(t *testing.T) {
 			}, nil,
 		},
 		"blocked deletions": {func(s *State) { s.Health.Stopped = []string{"35 of 40"} }, []string{"fail names: 35 of 40"}},
+		"external-dns omits an object": {
+			func(s *State) {
+				s.addName("a.org", view.Leaving, "no object")
+				s.addName("b.org", view.Leaving, "a filter")
+				s.Examples[1].Claims = []claim.Ref{{Kind: "ingress"}}
+			},
+			[]string{"warn names: b.org: pending deletion"},
+		},
 		"names": {
 			func(s *State) {
 				s.addName("a.org", view.Held, "a.org is paused")
@@ -85,7 +94,7 @@ func TestJudge(t *testing.T) {
 				s.addName("d.org", view.Failed, "refused")
 				s.addName("e.org", view.Waiting, "unmanaged type")
 			},
-			[]string{"fail names: 1 failed", "warn names: 3 held, such as a.org", "warn names: 3 held, such as c.org", "warn names: 1 pending"},
+			[]string{"fail names: d.org", "warn names: a.org: held (3", "warn names: c.org", "warn names: e.org: pending"},
 		},
 	} {
 		s := healthy()

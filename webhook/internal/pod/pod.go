@@ -127,3 +127,6 @@ func (p *Pod) ServesPagesAt(port int) bool {
 	host, own, _ := net.SplitHostPort(p.pagesListen)
 	return p.pagesListen == "" || own == strconv.Itoa(port) && host != "localhost" && !net.ParseIP(host).IsLoopback()
 }
+
+// HasExternalDNSFlag reports whether the pod's external-dns has a switch turned on.
+func (p *Pod) HasExternalDNSFlag(name string) bool { return externaldns.IsOn(p.externalDNSFlags, name) }

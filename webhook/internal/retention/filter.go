@@ -27,7 +27,7 @@ func (f Filter) String() string {
 		unknownFilter:    "one of its filters",
 		objectFilter:     "a filter, such as --label-filter, --annotation-filter or --ingress-class",
 		namespaceFilter:  "its --namespace, or another filter",
-		missingSource:    "a missing --source, or no permission to read the object",
+		missingSource:    "a missing --source, or no permission to read the object, or a filter for all, such as --exclude-target-net",
 		EmptyLabelFilter: "its --label-filter, which matches no object, so that all its records are being deleted",
 	}[f]
 }

@@ -54,12 +54,15 @@ func (d *doctor) checkCluster(ctx context.Context, r *report) (zones map[string]
 	})
 	d.checkKinds(r)
 	d.checkPaused(r)
+	d.checkTTLs(r)
 	d.checkRules(r)
 	if r.Checks = append(r.Checks, targets.Checks...); err != nil {
-		r.add(failed, "objects", err.Error(), "install charts/zonecontroller/crds, and allow the webhook to list and watch DNSZones")
+		r.add(failed, "objects", err.Error(), "allow the webhook to list and watch DNSZones, whose CRD is in charts/zonecontroller/crds")
 	}
 	return zones
 }
+
+const restoreRoles = "An upgrade of the release restores its roles and their bindings"
 
 // checkKinds checks whether the watched kinds can be read. A missing CRD only matters for a source of external-dns.
 func (d *doctor) checkKinds(r *report) {
@@ -74,7 +77,8 @@ func (d *doctor) checkKinds(r *report) {
 			r.add(failed, "objects", "the cluster has no CRD for "+s.Resource+", so external-dns exits",
 				"install the CRD (docs/install.md#crds), or remove the source "+source)
 		case s.State == watch.Forbidden:
-			r.add(failed, "objects", s.Reason, "allow the webhook to get, list and watch "+s.Resource+", or limit kubernetes.kinds")
+			r.add(failed, "objects", s.Reason,
+				"allow the webhook to get, list and watch "+s.Resource+", or limit kubernetes.kinds. "+restoreRoles)
 		case s.State == watch.Unreachable || s.State == watch.Listing:
 			r.add(failed, "objects", s.Resource+": "+cmp.Or(s.Reason, "no response"), "check the API server, and the credentials for it")
 			return

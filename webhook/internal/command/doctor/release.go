@@ -22,7 +22,11 @@ func (own *flags) checkRelease(ctx context.Context, found *pod.Pod, args, extern
 		all.add(status, "pods", p.Message, "`"+p.Command+"` has the details")
 	}
 	if len(all.Checks) == 0 {
-		all.add(passed, "pods", "all pods are ready. The other checks ran in "+found.Namespace+"/"+found.Name, "")
+		all.add(passed, "pods", "the webhook's pods are ready. The other checks ran in "+found.Namespace+"/"+found.Name, "")
+	}
+	if found.HasExternalDNSFlag("dry-run") {
+		all.add(warning, "pods", "external-dns does not pass its --dry-run on to webhooks, so that flag prevents no change",
+			"remove it, and set webhook.config.dryRun for a dry run")
 	}
 	var stdout, stderr bytes.Buffer
 	args = slices.Concat([]string{"doctor"}, found.Arguments(args), []string{"--output=json", "--"}, externalDNSFlags)

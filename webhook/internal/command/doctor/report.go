@@ -82,6 +82,9 @@ func fixFor(err error, kind string) string {
 	switch backend.KindOf(err) {
 	case backend.Denied:
 		advice = "check the server and the credentials, and grant them the permissions for this zone"
+		if kind == "rfc2136" {
+			advice += ". It must be a primary, must have loaded the current key, and must allow updates, transfers and queries"
+		}
 	case backend.Rejected:
 		advice = "check that the zone exists, and that the settings name its server, subscription or project"
 	case backend.Conflict:

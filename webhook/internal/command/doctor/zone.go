@@ -28,6 +28,7 @@ func (z *zone) check(ctx context.Context) {
 	z.checkZoneKind()
 	z.checkDelegation(ctx)
 	z.checkOwners(ctx)
+	z.checkHidden()
 	switch {
 	case !z.StoresText():
 		z.add(skipped, "write", "the service cannot store the test record, which has type TXT", "")
