@@ -101,7 +101,8 @@ func TestPlanDerivesOrDescribesAddresses(t *testing.T) {
 			want: "www.example.org  address of Service a/lb",
 		},
 		"rule by address": {
-			config: viewWith("rules: [{match: {targetCIDRs: [10.0.0.0/30]}, action: drop}]"), changed: www, want: "1 excluded by a rule|select by address",
+			config: viewWith("rules: [{match: {targetCIDRs: [10.0.0.0/30]}, action: drop}]"), changed: www,
+			want: "1 excluded by a rule|select by address",
 		},
 	})
 }
@@ -332,7 +333,7 @@ func TestPlanSaysWhyRecordsStay(t *testing.T) {
 		},
 		"dropped under upsert-only": {
 			config: viewWith("rules: [{match: {ingressClasses: [b]}, action: drop}]"), old: www, changed: ingressOf("a/www", "", "b"),
-			flags: "-- --policy=upsert-only", want: "WARNING: view public keeps 1 excluded by a rule name",
+			flags: "-- --policy=upsert-only", want: "WARNING: view public keeps 1 dropped name",
 		},
 		"conflict": {old: www, changed: www + alias, want: "WARNING: view public has conflicting requests"},
 		"unreachable view": {

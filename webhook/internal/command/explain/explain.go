@@ -85,7 +85,7 @@ func Run(ctx context.Context, version string, args []string, stdout, stderr io.W
 	}
 	e.Plugin = e.Plugin || e.isOnlyInCluster(ctx)
 	if found, _ := e.findPod(ctx); found != nil && !found.ServesPagesAt(e.Port) { // e.ask reports the error
-		return found.Exec(ctx, []string{"explain", e.Name, "--output=" + e.Output, "--wait=" + e.Wait.String()}, nil, stdout, stderr)
+		return e.runInPod(ctx, found, stdout, stderr)
 	}
 	began := time.Now()
 	known, err := e.ask(ctx, object)

@@ -1,0 +1,22 @@
+package explain
+
+import (
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+func TestTheWaitContinuesAfterItsPodHasEnded(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var waits []time.Duration
+		err := repeatWhileKilled(t.Context(), time.Minute, func(remaining time.Duration) error {
+			waits = append(waits, remaining)
+			time.Sleep(29 * time.Second)
+			return killed
+		})
+		if want := []time.Duration{time.Minute, 30 * time.Second}; err == nil || !slices.Equal(waits, want) {
+			t.Errorf("got %v after %v, want an error after %v", err, waits, want)
+		}
+	})
+}
