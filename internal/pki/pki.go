@@ -41,8 +41,8 @@ func (p Pair) Write(folder string) error {
 	)
 }
 
-// PerTest is a lifetime of certificates that is long enough for any test.
-const PerTest = 24 * time.Hour
+// PerTest is a lifetime of certificates that is long enough for any test, and causes no warning of their expiry.
+const PerTest = 30 * 24 * time.Hour
 
 // New creates an authority whose certificates have the given lifetime.
 func New(name string, lifetime time.Duration) (*Authority, error) {

@@ -97,7 +97,7 @@ func (l List) Explain(kind string, left metav1.Object) string {
 	if nearest := spelling.Nearest(r.value, r.candidates(left)); nearest != "" {
 		hint = " (did you mean " + nearest + "?)"
 	}
-	return fmt.Sprintf("%s: %q matches no %s%s; correct the value, or, if the removal is intended, use only values that exist or delete the %s",
+	return fmt.Sprintf("%s: %q matches no %s%s; correct the value, or, if the removal is intended, use existing values or delete the %s",
 		r.field, r.value, kind, hint, kind)
 }
 
