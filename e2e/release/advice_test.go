@@ -41,4 +41,8 @@ func (h *suite) newOwnerID() {
 	h.contains(h.spokedns("spokedns plan"+in), "run: "+takeover+"\n")
 	h.contains(h.spokedns(takeover), "to owner renamed now", "exit status 0")
 	h.contains(h.spokedns("spokedns explain --wait=5m "+shop+in), "renamed, for", "exit status 0")
+
+	h.helm(h.Args("upgrade", h.scenarios[release.OnPremises], "--wait")...) // later subtests use the former ID
+	h.awaitReady(release.OnPremises)
+	h.contains(h.spokedns("spokedns takeover --from-owner=renamed"+in), "to owner datacenter-1 now")
 }

@@ -56,8 +56,8 @@ Put it into a Secret, and set a variable in {{ $.at }}.env with valueFrom.secret
 {{- include "webhook.exposedSettings" (dict "root" $ "at" (printf "config.views[%v].backend" $i) "name" "" "value" ($view).backend) -}}
 {{- end -}}
 {{- include "webhook.exposedSettings" (dict "root" $ "at" "config.targets" "name" "" "value" (.Values.config).targets) -}}
-{{- include "webhook.exposedInContainer" (dict "at" "webhook" "container" .Values.webhook) -}}
-{{- include "webhook.exposedInContainer" (dict "at" "externalDNS" "container" .Values.externalDNS "showsArgs" true) -}}
+{{- include "webhook.exposedInContainer" (dict "at" "webhook" "container" (dict "extraArgs" .Values.webhook.extraArgs "env" .Values.webhook.env)) -}}
+{{- include "webhook.exposedInContainer" (dict "at" "externalDNS" "container" (dict "extraArgs" .Values.externalDNS.extraArgs "env" .Values.externalDNS.env) "showsArgs" true) -}}
 {{- range $name, $provider := .Values.providers -}}
 {{- include "webhook.exposedInContainer" (dict "at" (print "providers." $name) "container" ($provider | default dict)) -}}
 {{- end -}}
