@@ -96,9 +96,12 @@ func (s *State) examplesOf(state view.State) (all []Result) {
 	}
 	var reasons []string
 	for _, n := range s.Examples {
+		if n.State != state || !s.isProblem(&n) {
+			continue
+		}
 		why := strings.TrimPrefix(cmp.Or(n.Why, n.Decision), state.Text()+": ")
 		reason := withoutNames(why, &n)
-		if n.State != state || !s.isProblem(&n) || slices.Contains(reasons, reason) || len(all) == maxExamples {
+		if slices.Contains(reasons, reason) || len(all) == maxExamples {
 			continue
 		}
 		reasons = append(reasons, reason)

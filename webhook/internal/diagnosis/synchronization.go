@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/spokedns/spokedns/webhook/extdns"
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
@@ -24,7 +25,9 @@ func (s *State) lastCall(name string) view.Call {
 func hasFailed(c view.Call) bool { return c.Status >= 400 }
 
 // hasSynchronized reports whether external-dns has tried to synchronize.
-func (s *State) hasSynchronized() bool { return !s.lastCall("adjust").At.IsZero() || s.cannotList() }
+func (s *State) hasSynchronized() bool {
+	return !s.lastCall(extdns.CallAdjust).At.IsZero() || s.cannotList()
+}
 
 // lastListing returns when the zones were last read for external-dns, or the zero time.
 func (s *State) lastListing() time.Time {
@@ -37,13 +40,13 @@ func (s *State) lastListing() time.Time {
 }
 
 func (s *State) cannotList() bool {
-	call := s.lastCall("records")
+	call := s.lastCall(extdns.CallRecords)
 	return hasFailed(call) && call.At.After(s.lastListing())
 }
 
 // isFailing reports whether the last synchronization has failed. A failed change is the last one until another name changes.
 func (s *State) isFailing() bool {
-	apply, adjust := s.lastCall("apply"), s.lastCall("adjust")
+	apply, adjust := s.lastCall(extdns.CallApply), s.lastCall(extdns.CallAdjust)
 	isCurrent := apply.At.After(adjust.At) || s.Counts[view.Failed] > 0
 	return s.cannotList() || hasFailed(adjust) || (hasFailed(apply) && isCurrent)
 }
@@ -70,7 +73,7 @@ func (s *State) checkSynchronization() Result {
 	case silence > usualSilence:
 		r.Status, r.Message = Warning, fmt.Sprintf("external-dns has sent no request for %s", silence)
 	default:
-		r.Status, r.Message, r.Fix = Passed, fmt.Sprintf("external-dns synchronized %s ago", s.ago(s.lastCall("adjust").At)), ""
+		r.Status, r.Message, r.Fix = Passed, fmt.Sprintf("external-dns synchronized %s ago", s.ago(s.lastCall(extdns.CallAdjust).At)), ""
 	}
 	return r
 }

@@ -176,8 +176,6 @@ func (e *explanation) isOnlyInCluster(ctx context.Context) bool {
 	if _, err := e.Config(e.userAgent); err != nil {
 		return false
 	}
-	ctx, cancel := context.WithTimeout(ctx, responseTimeout)
-	defer cancel()
 	var local page.Names
 	_, err := fetchInto(ctx, &http.Client{}, &url.URL{Scheme: "http", Host: localAddress, Path: "/names", RawQuery: "limit=1"}, &local)
 	return err != nil || len(local.Health.Backends) == 0
