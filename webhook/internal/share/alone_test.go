@@ -50,6 +50,30 @@ func moveAndShare(t *testing.T, maintainFirst bool) {
 	}
 }
 
+func TestARecordThatIsCreatedWhileTheNameBecomesSharedIsSharedToo(t *testing.T) {
+	const host = "www.example.org"
+	w := newZone(t)
+	blue := &cluster{
+		world: w, registry: registryOf("blue"), monitor: HeartbeatMonitor{Timeout: DefaultTimeout},
+		wants: map[string]string{host: "203.0.113.1"}, unshared: true,
+	}
+	blue.synchronize()
+	blue.unshared = false
+	address, text := set(host, "AAAA", "2001:db8::1"), set(blue.registry.TextName(host, "AAAA"), "TXT", blue.registry.Text())
+	w.beforeWrite = func() {
+		creation := []backend.Change{{New: &address, Unit: host}, {New: &text, Unit: host}}
+		if err := w.zone(blue.registry).Apply(t.Context(), slog.New(slog.DiscardHandler), w, creation, blue.policies()); err != nil {
+			t.Error(err)
+		}
+	}
+	blue.maintain()
+	blue.maintain()
+	z := w.zone(blue.registry)
+	if find(z.Names[host].Answer, address.Key) < 0 || z.ownerIn(text.Key) != Owner {
+		t.Errorf("the AAAA record is not shared:\n%s", w)
+	}
+}
+
 // newZone returns a zone with these records, and without clusters.
 func newZone(t *testing.T, records ...backend.RRset) *world {
 	b, err := memory.New(memory.Config{Zones: []string{zoneName}})
