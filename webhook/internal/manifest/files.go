@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"github.com/spokedns/spokedns/internal/shell"
 	"io"
 	"io/fs"
 	"os"
@@ -54,7 +55,7 @@ func (r *reader) readFolder(path string) {
 		case file == r.Exclude:
 		case entry.IsDir():
 			if _, err := os.Stat(filepath.Join(file, "Chart.yaml")); err == nil {
-				r.addProblem(file, 0, "a Helm chart: use its rendered manifests: helm template %s | spokedns plan --file=-", file)
+				r.addProblem(file, 0, "a Helm chart: use its rendered manifests: helm template %s | spokedns plan --file=-", shell.Quote(file))
 				return fs.SkipDir
 			}
 		case isManifest(name):

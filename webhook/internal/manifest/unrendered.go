@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/yaml"
 
+	"github.com/spokedns/spokedns/internal/shell"
 	"github.com/spokedns/spokedns/program/textfile"
 )
 
@@ -45,7 +46,7 @@ func (r *reader) checkKustomizations() {
 			r.objects.Warnings[len(r.objects.Warnings)-1].More++
 			continue
 		}
-		command := "kustomize build " + filepath.Dir(k.file)
+		command := "kustomize build " + shell.Quote(filepath.Dir(k.file))
 		if len(r.objects.OfKind("Kustomization")) > 0 { // these are Flux's objects, and Flux adds namespaces and variables
 			command = "flux build kustomization NAME --path=FOLDER --kustomization-file=FILE --dry-run"
 		}
