@@ -57,7 +57,9 @@ func facts(n view.Name) []fact {
 	for _, r := range n.Records {
 		records.lines = append(records.lines, record(r))
 	}
-	if len(n.Records) == 0 {
+	if n.RecordsUnknown {
+		records.lines = []string{"unknown, because the zone is not read now"}
+	} else if len(n.Records) == 0 {
 		records.lines = []string{"nothing"}
 	}
 	switch {

@@ -48,11 +48,26 @@ func (k *knowledge) hints(n *Name) (all []string) {
 			all = append(all, k.config.Policy.Mismatches(n.View, c, n.Host)...)
 		}
 	}
+	if wildcard := k.wildcardFor(n); wildcard != "" {
+		all = append(all, "the zone has the wildcard "+wildcard+", which can answer for this name")
+	}
 	if sources := k.unreadSources(); len(n.Claims) == 0 && len(sources) > 0 {
-		all = append(all, "if an object should request it, explain that as KIND/NAMESPACE/NAME. "+
-			"Its source may be missing (in the chart: webhook.externalDNS.sources), such as "+strings.Join(sources, ", "))
+		all = append(all,
+			"if an object should request it, run `spokedns doctor`, which checks annotations. Those of a Deployment or Pod are not read",
+			"the object's source may be missing (in the chart: webhook.externalDNS.sources), such as "+strings.Join(sources, ", "))
 	}
 	return all
+}
+
+// wildcardFor returns the closest wildcard above a name without records, or "".
+func (k *knowledge) wildcardFor(n *Name) string {
+	for name := n.Host; name != n.Zone && name != "" && len(n.Records) == 0; {
+		_, name, _ = strings.Cut(name, ".")
+		if k.firstRecord(k.views.ByName[n.View], "*."+name) != nil {
+			return "*." + name
+		}
+	}
+	return ""
 }
 
 // filterHint names the chart's value for the field of externalDNSFilters that excludes an object.

@@ -90,6 +90,7 @@ type Name struct {
 	Hints []string `json:"hints,omitempty"` // which rules, filters or sources keep the name out of the view; only from Explain
 
 	DeletionBlocked bool `json:"deletionBlocked,omitempty"` // the deletion limit keeps its records
+	RecordsUnknown  bool `json:"recordsUnknown,omitempty"`  // its zone cannot be read
 }
 
 // Denial is an object that requests a name which belongs to another namespace.
@@ -206,9 +207,9 @@ func (p *Provider) Explain(host string) []Name {
 	k := p.knowledge()
 	var names []Name
 	for _, v := range p.views.All {
-		if zone, _ := p.zones.Zoning().ZoneOf(v, host); zone != "" {
+		if zone, isInUse := p.zones.Zoning().ZoneOf(v, host); zone != "" {
 			n := k.name(v, zone, host)
-			n.Hints = k.hints(&n)
+			n.Hints, n.RecordsUnknown = k.hints(&n), !isInUse
 			names = append(names, n)
 		}
 	}

@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strings"
+	"sync"
 
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/claim/watch"
@@ -60,6 +62,18 @@ type objectPageSource struct {
 }
 
 var _ page.Objects = objectPageSource{}
+
+// Explain implements page.Source. For a name that nobody requests, it adds the similar ones.
+func (s objectPageSource) Explain(host string) []view.Name {
+	names := s.pageSource.Explain(host)
+	similar := sync.OnceValue(func() []string { return similarNames(host, s.watcher.Snapshot()) })
+	for i := range names {
+		if n := &names[i]; len(n.Claims) == 0 && (n.State == view.Unasked || n.State == view.Leaving) {
+			n.Hints = slices.Concat(similar(), n.Hints)
+		}
+	}
+	return names
+}
 
 // Refresh implements page.Objects.
 func (s objectPageSource) Refresh(ctx context.Context, host string) error {

@@ -167,9 +167,9 @@ func (s *Simulation) obstacle(c *claim.Claim, host string, attachment watch.Atta
 	switch types := s.ExternalDNS.UnmanagedTypes(c, host); {
 	case attachment.ListenerSet != "" && !s.Configuration().Filters.ListenerSets:
 		return "external-dns reads ListenerSet " + attachment.ListenerSet +
-			" only with --gateway-listener-sets (in the chart: externalDNS.gateway.listenerSets)"
+			" only with --gateway-listener-sets (in the chart: webhook.externalDNS.gateway.listenerSets)"
 	case len(types) > 0:
-		return "external-dns's --managed-record-types (in the chart: externalDNS.managedRecordTypes) lacks " + strings.Join(types, ", ")
+		return "external-dns's --managed-record-types (in the chart: webhook.externalDNS.managedRecordTypes) lacks " + strings.Join(types, ", ")
 	case c.ServiceType == "ClusterIP" && len(c.TargetsOf(host)) == 0 && s.settings.Manifests != nil:
 		return "external-dns publishes type ClusterIP only with the annotation internal-hostname or target, or --publish-internal-services"
 	}

@@ -1,0 +1,37 @@
+package server
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/spokedns/spokedns/internal/spelling"
+	"github.com/spokedns/spokedns/webhook/claim"
+)
+
+// maxSimilar is the number of similar names that similarNames describes.
+const maxSimilar = 3
+
+// similarNames describes the requested names that may be meant to be a host.
+func similarNames(host string, objects claim.Facts) (all []string) {
+	for other := range claim.Hosts(objects) {
+		if isSimilar(host, other) {
+			requesters := objects.ByHost(other)
+			i := max(0, slices.IndexFunc(requesters, func(c *claim.Claim) bool { return c.Names(other) }))
+			all = append(all, requesters[i].String()+" requests the similar name "+other)
+		}
+	}
+	slices.Sort(all)
+	return all[:min(len(all), maxSimilar)]
+}
+
+// isSimilar reports whether two names differ only in their domain, or by a typing error in the first label.
+func isSimilar(a, b string) bool {
+	first, domain, _ := strings.Cut(a, ".")
+	otherFirst, otherDomain, _ := strings.Cut(b, ".")
+	if first == otherFirst {
+		return domain != otherDomain
+	}
+	const maxLengthDifference = 1
+	isPossible := domain == otherDomain && max(len(a)-len(b), len(b)-len(a)) <= maxLengthDifference
+	return isPossible && spelling.IsTypo(otherFirst, first)
+}
