@@ -76,6 +76,8 @@ type ruling struct {
 	doubts  []string
 	denied  []Denial
 	dropped []claim.Ref
+
+	hasConflict bool // the objects of the name contradict each other
 }
 
 // hash hashes lists of strings: "a", "bc" and "ab", "c" differ.
@@ -156,6 +158,7 @@ func (round *decisionRound) sharedRuling(hash uint64, d *policy.Decision) *rulin
 		r = &ruling{action: d.Action, rule: d.Rule, outcome: strings.Clone(d.Outcome())}
 		if d.Detail != nil {
 			r.detail, r.doubts = strings.Clone(d.Detail.String()), d.Detail.Ignored
+			r.hasConflict = d.Detail.Conflict != ""
 			for _, ref := range d.Detail.Dropped {
 				ref, _ = claim.ParseRef(strings.Clone(ref.String()))
 				r.dropped = append(r.dropped, ref)

@@ -134,6 +134,11 @@ func (in *Invocation) Configuration() (*config.File, error) {
 	return in.File(content)
 }
 
+// HasFlag reports whether the command line has a flag, such as "--namespace", in its long or short form.
+func (in *Invocation) HasFlag(flag string) bool {
+	return slices.Contains(slices.Collect(maps.Values(in.given)), flag)
+}
+
 // HasConfiguration reports whether a file is named, or flags or variables replace it.
 func (in *Invocation) HasConfiguration() bool { return in.Config != "" || len(in.filelessGiven()) > 0 }
 

@@ -20,6 +20,7 @@ type alert struct {
 const (
 	certificateWarning = 14 * 24 * time.Hour
 	throttledPerSecond = 0.1
+	maxExamples        = 3 // of the series of an alert
 )
 
 // alerts returns all alerts. A test compares them with those of the chart.

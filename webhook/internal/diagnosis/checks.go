@@ -85,31 +85,35 @@ func (s *State) isProblem(n *view.Name) bool {
 	return true
 }
 
-// maxExamples is the largest number of lines for one state.
-const maxExamples = 3
+// examplesOf returns the lines about the names in a state.
+func (s *State) examplesOf(state view.State) []Result {
+	names := slices.DeleteFunc(slices.Clone(s.Examples), func(n view.Name) bool { return n.State != state || !s.isProblem(&n) })
+	return linesAbout(names, fmt.Sprintf(" (%d in all views)", s.Counts[state]))
+}
 
-// examplesOf returns a line for each of the first names in a state whose reasons differ. Only a failed name is the installation's fault.
-func (s *State) examplesOf(state view.State) (all []Result) {
-	status := Warning
-	if state == view.Failed {
-		status = Failed
-	}
+func (s *State) checkDoubtful() []Result { return linesAbout(s.Doubtful, "") }
+
+// maxReasons is the largest number of lines for one group of names.
+const maxReasons = 8
+
+// linesAbout returns a line for each of the first names whose reasons differ. Only a failed name is the installation's fault.
+func linesAbout(names []view.Name, count string) (all []Result) {
 	var reasons []string
-	for _, n := range s.Examples {
-		if n.State != state || !s.isProblem(&n) {
-			continue
-		}
-		why := strings.TrimPrefix(cmp.Or(n.Why, n.Decision), state.Text()+": ")
+	for _, n := range names {
+		why := strings.TrimPrefix(cmp.Or(n.Why, n.Decision), n.State.Text()+": ")
 		reason := withoutNames(why, &n)
-		if slices.Contains(reasons, reason) || len(all) == maxExamples {
+		if slices.Contains(reasons, reason) || len(all) == maxReasons {
 			continue
 		}
 		reasons = append(reasons, reason)
-		all = append(all, Result{
-			Status: status, View: n.View, Zone: n.Zone, Check: "names",
-			Message: fmt.Sprintf("%s: %s (%d in all views): %s", n.Host, state.Text(), s.Counts[state], why),
-			Fix:     "`spokedns explain " + shell.Quote(n.Host) + "` has the details",
-		})
+		line := Result{
+			Status: Warning, View: n.View, Zone: n.Zone, Check: "names", Message: n.Host + ": " + n.State.Text() + count + ": " + why,
+			Fix: "`spokedns explain " + shell.Quote(n.Host) + "` has the details",
+		}
+		if n.State == view.Failed {
+			line.Status = Failed
+		}
+		all = append(all, line)
 	}
 	return all
 }

@@ -51,6 +51,7 @@ type State struct {
 	Warnings    []string
 	Counts      map[view.State]int
 	Examples    []view.Name // some names in each of ReportedStates
+	Doubtful    []view.Name // see view.Provider.Doubtful
 	Metrics     []Series
 }
 
@@ -60,6 +61,6 @@ func Judge(s *State) Report {
 		return Report{Checks: s.checkStandby(), Settling: true}
 	}
 	checks := slices.Concat([]Result{s.checkSynchronization()}, s.checkConfiguration(), s.checkZones(), s.checkNames())
-	checks = slices.Concat(checks, s.checkWarnings(checks), s.checkAlerts())
+	checks = slices.Concat(checks, s.checkDoubtful(), s.checkWarnings(checks), s.checkAlerts())
 	return Report{Checks: checks, Settling: !s.hasSynchronized() || s.hasUnexplainedWait()}
 }

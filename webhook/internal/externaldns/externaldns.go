@@ -5,7 +5,6 @@ package externaldns
 import (
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 
 	"github.com/go-logr/logr"
@@ -28,14 +27,12 @@ import (
 
 // ExternalDNS is an external-dns that reads the objects of a cluster.
 type ExternalDNS struct {
-	config     *upstream.Config
-	policy     plan.Policy
-	release    string
-	source     source.Source
-	warnings   *warnings
-	filter     *endpoint.DomainFilter
-	webhook    extdns.Provider
-	newerFlags newerFlags
+	*Selection
+	policy   plan.Policy
+	release  string
+	source   source.Source
+	warnings *warnings
+	webhook  extdns.Provider
 
 	current, desired []*endpoint.Endpoint // of the last synchronization
 }
@@ -43,11 +40,11 @@ type ExternalDNS struct {
 // New starts to read the objects that the flags select, until ctx is canceled. The flags have the meaning that they have in this release of
 // external-dns; "" is the latest release.
 func New(ctx context.Context, args []string, release string, cluster *rest.Config, webhook extdns.Provider) (*ExternalDNS, error) {
-	args, newerFlags := parseNewerFlags(args, release)
-	config, err := parse(withoutFlags(args, slices.Collect(maps.Keys(addedFlags()))...))
+	selection, err := selectionOf(args, release)
 	if err != nil {
-		return nil, fmt.Errorf("flags of external-dns: %w", err)
+		return nil, err
 	}
+	config := selection.config
 	if IsOn(args, LegacyPrefixFlag) {
 		cluster = withLegacyPrefix(cluster, config.AnnotationPrefix)
 	}
@@ -56,20 +53,13 @@ func New(ctx context.Context, args []string, release string, cluster *rest.Confi
 	}
 	log.SetLogger(logr.Discard()) // without a logger, controller-runtime prints a long warning
 	e := &ExternalDNS{
-		config:     config,
-		policy:     plan.Policies[config.Policy],
-		release:    release,
-		warnings:   collectWarnings(),
-		webhook:    webhook,
-		newerFlags: newerFlags,
-		filter: endpoint.NewDomainFilterWithOptions(
-			endpoint.WithDomainFilter(config.DomainFilter),
-			endpoint.WithDomainExclude(config.DomainExclude),
-			endpoint.WithRegexDomainFilter(config.RegexDomainFilter),
-			endpoint.WithRegexDomainExclude(config.RegexDomainExclude),
-		),
+		Selection: selection,
+		policy:    plan.Policies[config.Policy],
+		release:   release,
+		warnings:  collectWarnings(),
+		webhook:   webhook,
 	}
-	for _, conflict := range newerFlags.conflicts(config.Sources) {
+	for _, conflict := range e.newerFlags.conflicts(config.Sources) {
 		e.warnings.add(conflict)
 	}
 	informerError := informerErrors()
@@ -101,9 +91,6 @@ func parse(args []string) (*upstream.Config, error) {
 
 // OwnerID returns the owner ID of its records.
 func (e *ExternalDNS) OwnerID() string { return e.config.TXTOwnerID }
-
-// Policy returns its --policy.
-func (e *ExternalDNS) Policy() string { return e.config.Policy }
 
 // Unowned returns the existing records that prevented the last synchronization from publishing a name, because external-dns does not own
 // them. Each has the requesting object as a label, and no values.

@@ -1,42 +1,96 @@
 package externaldns
 
 import (
+	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
 	"sigs.k8s.io/external-dns/endpoint"
+	upstream "sigs.k8s.io/external-dns/pkg/apis/externaldns"
 	"sigs.k8s.io/external-dns/plan"
 
 	"github.com/spokedns/spokedns/webhook/claim"
 )
 
+// Selection is what the flags of an external-dns select. It reads no objects.
+type Selection struct {
+	args       []string
+	config     *upstream.Config
+	filter     *endpoint.DomainFilter
+	newerFlags newerFlags
+}
+
+// NewSelection returns the Selection of some flags of the latest release. Required flags can be missing.
+func NewSelection(args []string) (*Selection, error) {
+	return selectionOf(MergeFlags(args, []string{"--provider=webhook", "--source=ingress", "--policy=sync"}), "")
+}
+
+func selectionOf(args []string, release string) (*Selection, error) {
+	args, newerFlags := parseNewerFlags(args, release)
+	config, err := parse(withoutFlags(args, slices.Collect(maps.Keys(addedFlags()))...))
+	if err != nil {
+		return nil, fmt.Errorf("flags of external-dns: %w", err)
+	}
+	filter := endpoint.NewDomainFilterWithOptions(
+		endpoint.WithDomainFilter(config.DomainFilter),
+		endpoint.WithDomainExclude(config.DomainExclude),
+		endpoint.WithRegexDomainFilter(config.RegexDomainFilter),
+		endpoint.WithRegexDomainExclude(config.RegexDomainExclude),
+	)
+	return &Selection{config: config, filter: filter, newerFlags: newerFlags, args: args}, nil
+}
+
+// Policy returns the --policy.
+func (s *Selection) Policy() string { return s.config.Policy }
+
+// DomainFlags returns the domain filters, for messages.
+func (s *Selection) DomainFlags() string {
+	var flags []string
+	for _, name := range []string{"domain-filter", "exclude-domains", "regex-domain-filter", "regex-domain-exclusion"} {
+		flags = WithValues(flags, name, FlagValues(s.args, name))
+	}
+	return strings.Join(flags, " ")
+}
+
 // Manages reports whether the domain filters select a host name.
-func (e *ExternalDNS) Manages(host string) bool { return e.filter.Match(host) }
+func (s *Selection) Manages(host string) bool { return s.filter.Match(host) }
 
 // ExcludedBy returns the flags that can keep external-dns from reporting a host of an object that it reads; "" if none is set.
-func (e *ExternalDNS) ExcludedBy(c *claim.Claim, host string) string {
-	nets := endpoint.NewTargetNetFilterWithExclusions(e.config.TargetNetFilter, e.config.ExcludeTargetNets)
-	if e.newerFlags.targets.IsEnabled() {
-		nets = e.newerFlags.targets
+func (s *Selection) ExcludedBy(c *claim.Claim, host string) string {
+	nets := endpoint.NewTargetNetFilterWithExclusions(s.config.TargetNetFilter, s.config.ExcludeTargetNets)
+	if s.newerFlags.targets.IsEnabled() {
+		nets = s.newerFlags.targets
 	}
 	switch targets := c.TargetsOf(host); {
 	case nets.IsEnabled() && len(targets) > 0 && !slices.ContainsFunc(targets, nets.Match):
 		return "--target-net-filter or --exclude-target-net"
-	case e.config.IgnoreHostnameAnnotation && strings.Contains(annotation(c, "hostname")+annotation(c, "internal-hostname"), host):
+	case s.config.IgnoreHostnameAnnotation && strings.Contains(annotation(c, "hostname")+annotation(c, "internal-hostname"), host):
 		return "--ignore-hostname-annotation"
-	case c.Kind == "ingress" && e.config.IgnoreIngressRulesSpec:
+	case c.Kind == "ingress" && s.config.IgnoreIngressRulesSpec:
 		return "--ignore-ingress-rules-spec"
-	case c.Kind == "ingress" && e.config.IgnoreIngressTLSSpec:
+	case c.Kind == "ingress" && s.config.IgnoreIngressTLSSpec:
 		return "--ignore-ingress-tls-spec"
 	}
 	return ""
 }
 
 // UnmanagedTypes returns the record types that an object requests for a host, and that --managed-record-types lacks.
-func (e *ExternalDNS) UnmanagedTypes(c *claim.Claim, host string) (types []string) {
+func (s *Selection) UnmanagedTypes(c *claim.Claim, host string) (types []string) {
 	for _, record := range c.Others[host] {
 		typ, _, _ := strings.Cut(record, " ")
-		if !plan.IsManagedRecord(typ, e.config.ManagedDNSRecordTypes, e.config.ExcludeDNSRecordTypes) && !slices.Contains(types, typ) {
+		if !plan.IsManagedRecord(typ, s.config.ManagedDNSRecordTypes, s.config.ExcludeDNSRecordTypes) && !slices.Contains(types, typ) {
+			types = append(types, typ)
+		}
+	}
+	return types
+}
+
+// UnmanagedTargetTypes is like UnmanagedTypes for the addresses and host names of an object, which a rule may replace.
+func (s *Selection) UnmanagedTargetTypes(c *claim.Claim, host string) (types []string) {
+	for _, target := range c.TargetsOf(host) {
+		typ := endpoint.SuitableType(target)
+		if !plan.IsManagedRecord(typ, s.config.ManagedDNSRecordTypes, s.config.ExcludeDNSRecordTypes) && !slices.Contains(types, typ) {
 			types = append(types, typ)
 		}
 	}

@@ -36,13 +36,16 @@ func (s Selection) Locate(ctx context.Context, in *commandline.Invocation, like,
 		in.Config = Config
 		return found, nil
 	}
-	if namespace == "default" {
+	if !in.HasFlag("--namespace") {
 		namespace = ""
 	}
 	cluster := program.Kubernetes{Kubeconfig: in.Options.Kubernetes.Kubeconfig, Context: in.Options.Kubernetes.Context}
 	found, err = Find(ctx, cluster, "spokedns-webhook/"+in.ProgramVersion, namespace, s.Pod)
 	if err != nil {
 		return nil, fmt.Errorf("no configuration is given with --config or --like, and none is found in the cluster: %w", err)
+	}
+	if in.Options.DryRun { // the pod does not get the variable DRY_RUN
+		found.args = append(slices.Clip(found.args), "--dry-run")
 	}
 	return found, nil
 }
@@ -65,12 +68,17 @@ func (p *Pod) Arguments(given []string) []string {
 	return all
 }
 
+// ExternalDNSFlags adds the flags of the pod's external-dns to the user's. hidden are those whose values are in a Secret or ConfigMap.
+func (p *Pod) ExternalDNSFlags(given []string) (all, hidden []string) {
+	// The webhook has the key itself, and a command line must not show it.
+	running := externaldns.WithValues(externaldns.WithValues(p.externalDNSFlags, "txt-encrypt-aes-key", nil), "webhook-provider-url", nil)
+	return externaldns.SplitHidden(externaldns.MergeFlags(given, running))
+}
+
 // Simulate runs plan or takeover in the pod, with the flags of its external-dns. The user's flags take precedence.
 func (p *Pod) Simulate(ctx context.Context, command string, args []string, stdin io.Reader, stdout, stderr io.Writer) error {
 	own, others := commandline.CutFlags(args)
-	// The webhook has the key itself, and a command line must not show it.
-	running := externaldns.WithValues(externaldns.WithValues(p.externalDNSFlags, "txt-encrypt-aes-key", nil), "webhook-provider-url", nil)
-	others, hidden := externaldns.SplitHidden(externaldns.MergeFlags(others, running))
+	others, hidden := p.ExternalDNSFlags(others)
 	if len(hidden) > 0 {
 		return fmt.Errorf("the flags %s of external-dns have values from a Secret or ConfigMap: give them after --", strings.Join(hidden, " "))
 	}

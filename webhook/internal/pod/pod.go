@@ -1,4 +1,4 @@
-// Package pod finds the pod of the webhook in a cluster, and runs commands in it.
+// Package pod finds the pod of the webhook in a cluster, runs commands in it, and inspects the other objects of its release.
 package pod
 
 import (
@@ -21,9 +21,10 @@ import (
 )
 
 const (
-	label     = "app.kubernetes.io/name=spokedns-webhook" // of the chart's pods
-	container = "webhook"
-	timeout   = 15 * time.Second
+	label         = "app.kubernetes.io/name=spokedns-webhook" // of the chart's pods
+	instanceLabel = "app.kubernetes.io/instance"
+	container     = "webhook"
+	timeout       = 15 * time.Second
 )
 
 // Pod is a pod of the webhook.
@@ -35,7 +36,10 @@ type Pod struct {
 	replicas         []*corev1.Pod // all pods of its release
 	pagesListen      string
 	cluster          program.Kubernetes
+	api              *listwatch.Client
 }
+
+func (p *Pod) release() string { return p.replicas[0].Labels[instanceLabel] }
 
 // Find returns the named pod, or without a name a pod of the only release. Without a namespace, it searches default, then all namespaces.
 func Find(ctx context.Context, cluster program.Kubernetes, userAgent, namespace, name string) (*Pod, error) {
@@ -63,17 +67,31 @@ func Find(ctx context.Context, cluster program.Kubernetes, userAgent, namespace,
 	case len(found) == 0 && name != "":
 		return nil, fmt.Errorf("--pod=%s: must be a running pod in the namespace of --namespace", name)
 	case len(found) == 0:
-		return nil, fmt.Errorf("no running pod has the label %s; set --namespace or --pod", label)
+		return nil, whyNoPod(ctx, api, namespace)
 	case len(found) > 1:
 		return nil, fmt.Errorf("there are several webhooks; set --namespace and --pod to one of %s", strings.Join(names, ", "))
 	}
-	return newPod(found[0], cluster), nil
+	return newPod(found[0], cluster, api), nil
+}
+
+func whyNoPod(ctx context.Context, api *listwatch.Client, namespace string) error {
+	path := "/apis/apps/v1/deployments"
+	if namespace != "" {
+		path = "/apis/apps/v1/namespaces/" + namespace + "/deployments"
+	}
+	deployments, _ := listAll[workload](ctx, api, path, label) // without this permission, the message is less specific
+	for _, d := range deployments {
+		if problems := d.problems("deployment"); len(problems) > 0 {
+			return fmt.Errorf("no webhook runs, because %s. Fix: %s", problems[0].Message, problems[0].Fix)
+		}
+	}
+	return fmt.Errorf("no running pod has the label %s; set --namespace or --pod", label)
 }
 
 // newPod returns the first of some replicas.
-func newPod(replicas []*corev1.Pod, cluster program.Kubernetes) *Pod {
+func newPod(replicas []*corev1.Pod, cluster program.Kubernetes, api *listwatch.Client) *Pod {
 	first := replicas[0]
-	p := &Pod{Namespace: first.Namespace, Name: first.Name, replicas: replicas, cluster: cluster}
+	p := &Pod{Namespace: first.Namespace, Name: first.Name, replicas: replicas, cluster: cluster, api: api}
 	if running := externaldns.RunningIn(&first.Spec); running != nil {
 		p.externalDNSFlags = running.Flags
 	}
@@ -101,7 +119,7 @@ func list(ctx context.Context, api *listwatch.Client, path, name string) ([][]*c
 		p := &corev1.Pod{}
 		err := read(p)
 		if err == nil && p.DeletionTimestamp == nil && p.Spec.RestartPolicy != corev1.RestartPolicyNever { // skips the short-lived helm test pod
-			release := p.Namespace + "/" + p.Labels["app.kubernetes.io/instance"]
+			release := p.Namespace + "/" + p.Labels[instanceLabel]
 			found[release] = append(found[release], p)
 		}
 		return err
@@ -127,6 +145,3 @@ func (p *Pod) ServesPagesAt(port int) bool {
 	host, own, _ := net.SplitHostPort(p.pagesListen)
 	return p.pagesListen == "" || own == strconv.Itoa(port) && host != "localhost" && !net.ParseIP(host).IsLoopback()
 }
-
-// HasExternalDNSFlag reports whether the pod's external-dns has a switch turned on.
-func (p *Pod) HasExternalDNSFlag(name string) bool { return externaldns.IsOn(p.externalDNSFlags, name) }

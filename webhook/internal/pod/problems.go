@@ -9,43 +9,60 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
-// Problem is why a pod is not ready.
-type Problem struct {
-	Message    string
-	Command    string // prints the details
-	IsStarting bool   // nothing has failed yet
-
+// podProblem is why a pod is not ready. It is Suspicious while nothing has failed yet.
+type podProblem struct {
+	Problem
 	crashed string // the container whose log has the reason, if any
 }
 
-// Problems returns why pods of the release are not ready. The leader cannot know that, for example, its successor crashes.
-func (p *Pod) Problems(ctx context.Context) (all []Problem) {
-	for _, replica := range p.replicas {
-		if isReady(replica) {
+// checkPods reports the pods that are not ready, and those of failed hooks, whose output a GitOps controller does not show.
+func (in *inspection) checkPods(ctx context.Context, pods []corev1.Pod) {
+	for i := range pods {
+		p := &pods[i]
+		isFailedHook := isJob(p) && p.Status.Phase == corev1.PodFailed
+		shouldRun := !isJob(p) && (p.Status.Phase == corev1.PodPending || p.Status.Phase == corev1.PodRunning)
+		if isReady(p) || (!shouldRun && !isFailedHook) {
 			continue
 		}
-		problem := problemOf(replica)
-		if detail := p.detailOf(ctx, replica.Name, problem); detail != "" {
-			problem.Message, problem.IsStarting = problem.Message+": "+detail, false
+		problem := problemOf(p)
+		if detail := in.detailOf(ctx, p.Name, problem); detail != "" {
+			problem.Message, problem.Severity = problem.Message+": "+detail, Broken
 		}
-		all = append(all, problem)
+		if isFailedHook {
+			problem.Message, problem.Severity = "a hook has stopped an upgrade: "+problem.Message, Suspicious
+		}
+		in.add("pods", problem.Problem)
 	}
-	return all
 }
 
-// detailOf returns the last line of a crashed container, or the last warning about a pod that does not become ready. It returns "" if the
+func isJob(p *corev1.Pod) bool { return p.Spec.RestartPolicy != corev1.RestartPolicyAlways }
+
+// detailOf returns the last lines of a crashed container, or the last warning about a pod that does not become ready. It returns "" if the
 // user may not read these.
-func (p *Pod) detailOf(ctx context.Context, name string, problem Problem) string {
+func (p *Pod) detailOf(ctx context.Context, name string, problem podProblem) string {
 	var text []byte
 	switch {
 	case problem.crashed != "":
-		text, _ = p.kubectl(ctx, "logs", name, "--container="+problem.crashed, "--tail=1", "--limit-bytes=500").Output()
-	case problem.IsStarting:
+		text, _ = p.kubectl(ctx, "logs", name, "--container="+problem.crashed, "--tail=3").Output()
+		return lastLines(string(text))
+	case problem.Severity == Suspicious:
 		text, _ = p.kubectl(ctx, "get", "events", "--field-selector=type=Warning,reason!=Unhealthy,involvedObject.name="+name,
 			`--output=jsonpath={range .items[*]}{.message}{"\n"}{end}`).Output()
 	}
 	lines := strings.Split(strings.TrimSpace(string(text)), "\n")
 	return lines[len(lines)-1]
+}
+
+// lastLines returns the end of a log. A short last line, such as that of BIND, rarely has the reason.
+func lastLines(log string) (text string) {
+	const enough, maxLine = 150, 500
+	lines := strings.Split(strings.TrimSpace(log), "\n")
+	for i := len(lines) - 1; i >= 0 && len(text) < enough; i-- {
+		if text == "" || len(lines[i]) <= maxLine {
+			text = fmt.Sprintf("%.*s\n%s", maxLine, lines[i], text)
+		}
+	}
+	return strings.TrimSpace(text)
 }
 
 func isReady(p *corev1.Pod) bool {
@@ -55,8 +72,8 @@ func isReady(p *corev1.Pod) bool {
 }
 
 // problemOf returns the first reason why a pod is not ready.
-func problemOf(p *corev1.Pod) Problem {
-	describe := "kubectl -n " + p.Namespace + " describe pod " + p.Name
+func problemOf(p *corev1.Pod) podProblem {
+	describe := hasDetails("kubectl -n " + p.Namespace + " describe pod " + p.Name)
 	for _, c := range slices.Concat(p.Status.InitContainerStatuses, p.Status.ContainerStatuses) {
 		exit := c.State.Terminated
 		if exit == nil {
@@ -66,18 +83,18 @@ func problemOf(p *corev1.Pod) Problem {
 		switch waiting := c.State.Waiting; {
 		case c.Ready:
 		case exit != nil:
-			return Problem{
+			return podProblem{crashed: c.Name, Problem: Problem{
 				Message: fmt.Sprintf("%s has exited with status %d (%s)", subject, exit.ExitCode, exit.Reason),
-				Command: "kubectl -n " + p.Namespace + " logs " + p.Name + " -c " + c.Name + " --tail=20", crashed: c.Name,
-			}
+				Fix:     hasDetails("kubectl -n " + p.Namespace + " logs " + p.Name + " -c " + c.Name + " --tail=20"),
+			}}
 		case waiting != nil && waiting.Message != "":
-			return Problem{Message: subject + " cannot start: " + waiting.Message, Command: describe}
+			return podProblem{Problem: Problem{Message: subject + " cannot start: " + waiting.Message, Fix: describe}}
 		}
 	}
 	for _, c := range p.Status.Conditions {
 		if c.Type == corev1.PodScheduled && c.Status == corev1.ConditionFalse {
-			return Problem{Message: "pod " + p.Name + " has no node: " + c.Message, Command: describe}
+			return podProblem{Problem: Problem{Message: "pod " + p.Name + " has no node: " + c.Message, Fix: describe}}
 		}
 	}
-	return Problem{Message: "pod " + p.Name + " is not ready yet", Command: describe, IsStarting: true}
+	return podProblem{Problem: Problem{Message: "pod " + p.Name + " is not ready yet", Fix: describe, Severity: Suspicious}}
 }

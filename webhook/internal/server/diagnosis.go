@@ -89,6 +89,7 @@ func (h *diagnosisHandler) state(ctx context.Context) *diagnosis.State {
 		state.Counts = listing.All
 		state.Examples = append(state.Examples, listing.Names...)
 	}
+	state.Doubtful = p.Doubtful(view.DefaultLimit)
 	return state
 }
 

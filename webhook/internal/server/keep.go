@@ -15,7 +15,12 @@ type keptFields struct {
 	file       *config.File
 	rules      *policy.Policy
 	formerKeys []string // see Policy.FormerKeys
+
+	isInspected func(key string) bool // see KeepMetadata
 }
+
+// KeepMetadata makes the watcher keep further labels and annotations, for inspection. It must be called before Use.
+func (s *Server) KeepMetadata(isInspected func(key string) bool) { s.kept.isInspected = isInspected }
 
 // keepFields makes the watcher read all objects again if it lacks fields for these rules, or for earlier ones. The caller must hold mu.
 func (s *Server) keepFields(f *config.File, rules *policy.Policy, earlier ruleedit.Memory) {
@@ -27,9 +32,12 @@ func (s *Server) keepFields(f *config.File, rules *policy.Policy, earlier ruleed
 		return
 	}
 	s.kept.formerKeys = keys
+	isAlsoKept := func(key string) bool {
+		return slices.Contains(keys, key) || (before.isInspected != nil && before.isInspected(key))
+	}
 	s.watcher.SetKeep(watch.Keep{
-		Label:      func(key string) bool { return rules.ReadsLabel(key) || slices.Contains(keys, key) },
-		Annotation: func(key string) bool { return rules.ReadsAnnotation(key) || slices.Contains(keys, key) },
+		Label:      func(key string) bool { return rules.ReadsLabel(key) || isAlsoKept(key) },
+		Annotation: func(key string) bool { return rules.ReadsAnnotation(key) || isAlsoKept(key) },
 		Services:   f.Policy().Readies(), WithoutAddress: rules.IncludesWithoutAddress(),
 		Gateway: rules.SelectedGateways(), Gateways: f.Policy().ReadsGateways(),
 		Filtered: rules.FilteredBy, Prefixes: f.Filters.AnnotationPrefixes,

@@ -31,6 +31,7 @@ func (d *doctor) checkCluster(ctx context.Context, r *report) (zones map[string]
 	}
 	cluster, err := server.NewSimulated(ctx, s.Invocation, &inMemory, s.Cluster, s.Log, server.Originals{Empty: true})
 	if err == nil {
+		cluster.KeepMetadata(keysOf(d.file).Concerns)
 		err = cluster.Use(ctx, &inMemory, false)
 	}
 	if err != nil {
@@ -54,7 +55,7 @@ func (d *doctor) checkCluster(ctx context.Context, r *report) (zones map[string]
 	})
 	d.checkKinds(r)
 	d.checkPaused(r)
-	d.checkTTLs(r)
+	d.checkObjects(r)
 	d.checkRules(r)
 	if r.Checks = append(r.Checks, targets.Checks...); err != nil {
 		r.add(failed, "objects", err.Error(), "allow the webhook to list and watch DNSZones, whose CRD is in charts/zonecontroller/crds")

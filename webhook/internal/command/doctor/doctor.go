@@ -21,9 +21,11 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/backendkind"
 	"github.com/spokedns/spokedns/webhook/internal/commandline"
 	"github.com/spokedns/spokedns/webhook/internal/delegation"
+	"github.com/spokedns/spokedns/webhook/internal/externaldns"
 	"github.com/spokedns/spokedns/webhook/internal/pod"
 	"github.com/spokedns/spokedns/webhook/internal/server"
 	"github.com/spokedns/spokedns/webhook/internal/simulation"
+	"github.com/spokedns/spokedns/webhook/policy"
 	"github.com/spokedns/spokedns/webhook/view"
 	"github.com/spokedns/spokedns/webhook/zonesource"
 )
@@ -55,10 +57,12 @@ type flags struct {
 // doctor is one run of the command.
 type doctor struct {
 	*flags
-	file     *config.File
-	settings *simulation.Settings
-	resolver *delegation.Resolver
-	cluster  *server.Server // only reads objects; nil without a cluster
+	file      *config.File
+	settings  *simulation.Settings
+	rules     *policy.Policy
+	selection *externaldns.Selection // nil if the flags of external-dns are unknown
+	resolver  *delegation.Resolver
+	cluster   *server.Server // only reads objects; nil without a cluster
 }
 
 // Run runs the command. It returns the exit status 1 if a check has failed.
@@ -71,7 +75,7 @@ func Run(ctx context.Context, version string, args []string, stdout, stderr io.W
 		return err
 	}
 	if own.URL != "" && !in.HasConfiguration() && own.Object == "" {
-		return (&report{Checks: (&doctor{flags: own}).checkLeader(ctx)}).write(stdout, own.Output)
+		return (&report{Checks: (&doctor{flags: own}).checkLeader(ctx, nil)}).write(stdout, own.Output)
 	}
 	release, err := own.Locate(ctx, in, own.Object, own.Namespace)
 	if err != nil {
@@ -111,8 +115,11 @@ func (d *doctor) configure(ctx context.Context) (err error) {
 	}
 	limited, cancel := context.WithTimeout(ctx, d.Timeout)
 	defer cancel()
-	err = s.UseFlagsOf(limited, d.Like)
+	if err := s.UseFlagsOf(limited, d.Like); err != nil {
+		return err
+	}
 	d.file = s.Effective(d.file)
+	d.rules, err = policy.New(d.file.Policy())
 	return err
 }
 
@@ -128,7 +135,7 @@ func (d *doctor) check(ctx context.Context) *report {
 		all.add(warning, "rules", doubt.Error(), "")
 	}
 	found := d.checkCluster(ctx, all)
-	all.Checks = append(d.checkLeader(ctx), all.Checks...)
+	d.checkFlags(all)
 	var parts []*report
 	var running errgroup.Group
 	running.SetLimit(parallelZones)
@@ -154,6 +161,7 @@ func (d *doctor) check(ctx context.Context) *report {
 	for _, part := range parts {
 		all.Checks = append(all.Checks, part.Checks...)
 	}
+	all.Checks = append(d.checkLeader(ctx, all.Checks), all.Checks...)
 	return all
 }
 

@@ -10,6 +10,7 @@ import (
 	"net"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -24,14 +25,25 @@ const (
 	maxReportSize = 16 << 20
 )
 
-// checkLeader returns what the running webhook reports. It waits for one that has just started, or is publishing a change.
-func (d *doctor) checkLeader(ctx context.Context) []diagnosis.Result {
+// checkLeader returns what the running webhook reports. It waits for one that has just started, is publishing a change, or has not yet
+// noticed that a zone is back. own are the results of the other checks.
+func (d *doctor) checkLeader(ctx context.Context, own []result) []result {
 	var found diagnosis.Report
 	await(ctx, min(settlingTime, d.Timeout), func() bool {
 		found = d.askLeader(ctx)
-		return !found.Settling
+		return !found.Settling && !missesReadableZone(found.Checks, own)
 	})
 	return found.Checks
+}
+
+// missesReadableZone reports whether the leader does not use a zone that doctor could read.
+func missesReadableZone(leader, own []result) bool {
+	return slices.ContainsFunc(leader, func(zone result) bool {
+		wasRead := func(c result) bool {
+			return c.Check == "access" && c.Status == passed && c.View == zone.View && c.Zone == zone.Zone
+		}
+		return zone.Check == "zone" && zone.Status != passed && slices.ContainsFunc(own, wasRead)
+	})
 }
 
 func (d *doctor) askLeader(ctx context.Context) diagnosis.Report {

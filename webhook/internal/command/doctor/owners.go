@@ -50,6 +50,7 @@ func (z *zone) checkOwners(ctx context.Context) {
 	isReadable := z.checkEncryption(registry)
 	if isReadable {
 		z.checkUnowned(names)
+		z.checkOtherFamily(all, own)
 	}
 	if isReadable || len(names[own]) > 0 {
 		z.add(passed, "owners", fmt.Sprintf("this cluster (%q) has %s%s", own, describe(names[own]), lastSeen(installations[own])), "")
@@ -94,6 +95,24 @@ func (z *zone) checkUnowned(byOwner map[string][]string) {
 	}
 }
 
+// checkOtherFamily reports addresses without an owner at this cluster's names. Clients get them, too.
+func (z *zone) checkOtherFamily(all []owners.Owned, own string) {
+	hasOwner, isOwnName := map[backend.Key]bool{}, map[string]bool{}
+	for _, o := range all {
+		hasOwner[o.Record.Key] = true
+		if o.Owner == own && zones.IsAddressOrCNAME(o.Record.Type) {
+			isOwnName[o.Record.Name] = true
+		}
+	}
+	found := findings{}
+	for _, r := range z.records {
+		if zones.IsAddressOrCNAME(r.Type) && r.SetID == "" && r.Attrs == nil && isOwnName[r.Name] && !hasOwner[r.Key] {
+			found.add(r.Name, "clients also get an "+r.Type+" record that has no owner, and is never updated. Delete it, unless it is intended")
+		}
+	}
+	found.report(z.report, warning, "owners")
+}
+
 // checkEncryption reports whether the webhook can read all ownership records.
 func (z *zone) checkEncryption(registry ownership.Registry) bool {
 	var hosts []string
@@ -115,7 +134,7 @@ func (z *zone) checkEncryption(registry ownership.Registry) bool {
 	default:
 		z.add(warning, "owners", "the ownership records of "+describe(hosts)+", are encrypted, and the webhook has no key. It holds a name "+
 			"that two namespaces request, and cannot tell the names of other clusters from its own",
-			"set externalDNS.txtEncryptSecret in the chart, or EXTERNAL_DNS_TXT_ENCRYPT_AES_KEY for the webhook")
+			"set webhook.externalDNS.txtEncryptSecret in the chart, or EXTERNAL_DNS_TXT_ENCRYPT_AES_KEY for the webhook")
 	}
 	return false
 }
@@ -133,7 +152,7 @@ func (z *zone) checkPrefixes(own []owners.Owned) {
 	}
 	for _, prefix := range slices.Sorted(maps.Keys(hidden)) {
 		z.add(failed, "owners", fmt.Sprintf("external-dns does not find its ownership records with the prefix %q, for %s", prefix,
-			describe(hidden[prefix])), "set that --txt-prefix (in the chart: externalDNS.txtPrefix), or run `spokedns takeover`")
+			describe(hidden[prefix])), "set that --txt-prefix (in the chart: webhook.externalDNS.txtPrefix), or run `spokedns takeover`")
 	}
 }
 
@@ -151,7 +170,8 @@ func (z *zone) checkPlainText(own []owners.Owned, registry ownership.Registry) {
 	}
 }
 
-const copiedIDFix = "give each cluster its own owner ID (in the chart: externalDNS.txtOwnerId). If this cluster replaces that one, "
+const copiedIDFix = "give each cluster its own owner ID (in the chart: webhook.externalDNS.txtOwnerId). " +
+	"If this cluster replaces that one, "
 
 // checkHeartbeat checks whether the heartbeat of this owner ID is current, and is this cluster's.
 func (z *zone) checkHeartbeat(ctx context.Context, last share.Installation, names []string) {
@@ -236,11 +256,10 @@ func lastSeen(last share.Installation) string {
 
 // requested returns the subset of hosts that objects request in this view.
 func (z *zone) requested(hosts []string) []string {
-	rules, err := policy.New(z.file.Policy())
-	if z.cluster == nil || err != nil {
+	if z.cluster == nil {
 		return nil
 	}
-	objects, parts := z.cluster.Watcher().Snapshot(), rules.InParts(policy.Facts{})
+	objects, parts := z.cluster.Watcher().Snapshot(), z.rules.InParts(policy.Facts{})
 	return slices.DeleteFunc(slices.Clone(hosts), func(host string) bool {
 		return !slices.ContainsFunc(objects.ByHost(host), func(c *claim.Claim) bool {
 			return c.Names(host) && parts.Excludes(z.view, c, host) == policy.NotExcluded

@@ -7,27 +7,19 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 
 	"github.com/spokedns/spokedns/webhook/internal/pod"
 )
 
-// checkRelease checks the pods of a release with the user's permissions, and runs all other checks in one of them.
+// checkRelease checks the objects of a release with the user's permissions, and runs all other checks in one of its pods.
 func (own *flags) checkRelease(ctx context.Context, found *pod.Pod, args, externalDNSFlags []string, to io.Writer) error {
 	all := &report{}
-	for _, p := range found.Problems(ctx) {
-		status := failed
-		if p.IsStarting {
-			status = warning
-		}
-		all.add(status, "pods", p.Message, "`"+p.Command+"` has the details")
+	all.addProblems(found.Problems(ctx))
+	if !slices.ContainsFunc(all.Checks, func(c result) bool { return c.Check == "pods" }) {
+		all.add(passed, "pods", "the release's pods are ready. The following checks ran in "+found.Namespace+"/"+found.Name, "")
 	}
-	if len(all.Checks) == 0 {
-		all.add(passed, "pods", "the webhook's pods are ready. The other checks ran in "+found.Namespace+"/"+found.Name, "")
-	}
-	if found.HasExternalDNSFlag("dry-run") {
-		all.add(warning, "pods", "external-dns does not pass its --dry-run on to webhooks, so that flag prevents no change",
-			"remove it, and set webhook.config.dryRun for a dry run")
-	}
+	externalDNSFlags, _ = found.ExternalDNSFlags(externalDNSFlags) // flags with unknown values are not checked
 	var stdout, stderr bytes.Buffer
 	args = slices.Concat([]string{"doctor"}, found.Arguments(args), []string{"--output=json", "--"}, externalDNSFlags)
 	err := found.Exec(ctx, args, nil, &stdout, &stderr)
@@ -36,5 +28,24 @@ func (own *flags) checkRelease(ctx context.Context, found *pod.Pod, args, extern
 		all.add(failed, "all", fmt.Sprintf("the checks cannot run in pod %s (%v): %s", found.Name, err, &stderr), "")
 	}
 	all.Checks = append(all.Checks, inside.Checks...)
+	all.addProblems(found.PossibleCauses(ctx, all.problemText()))
 	return all.write(to, own.Output)
+}
+
+func (r *report) addProblems(problems []pod.Problem) {
+	statusOf := map[pod.Severity]status{pod.Broken: failed, pod.Suspicious: warning, pod.Unchecked: skipped}
+	for _, p := range problems {
+		r.add(statusOf[p.Severity], p.Check, p.Message, p.Fix)
+	}
+}
+
+// problemText returns the messages of all failures and warnings.
+func (r *report) problemText() string {
+	var messages []string
+	for _, c := range r.Checks {
+		if c.Status == failed || c.Status == warning {
+			messages = append(messages, c.Message)
+		}
+	}
+	return strings.Join(messages, "\n")
 }

@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"github.com/spokedns/spokedns/webhook/claim"
-	"github.com/spokedns/spokedns/webhook/internal/externaldns"
 	"github.com/spokedns/spokedns/webhook/internal/ruleedit"
 	"github.com/spokedns/spokedns/webhook/policy"
 )
@@ -48,18 +47,5 @@ func (d *doctor) checkPaused(r *report) {
 	if len(paused) > 0 {
 		r.add(warning, "objects", "the names of "+strings.Join(paused, ", ")+" are paused, and are not updated",
 			"remove the annotation webhook-pause when the incident is over")
-	}
-}
-
-// checkTTLs reports the annotations ttl that external-dns ignores.
-func (d *doctor) checkTTLs(r *report) {
-	var invalid []string
-	for c := range claim.All(d.cluster.Watcher().Snapshot()) {
-		if why := externaldns.InvalidTTL(c); why != "" {
-			invalid = append(invalid, why)
-		}
-	}
-	if len(invalid) > 0 {
-		r.add(warning, "objects", fmt.Sprintf("%s (%d in total)", slices.Min(invalid), len(invalid)), "correct the annotation")
 	}
 }

@@ -29,6 +29,8 @@ func (z *zone) check(ctx context.Context) {
 	z.checkDelegation(ctx)
 	z.checkOwners(ctx)
 	z.checkHidden()
+	z.checkCNAMEs()
+	z.checkOmitted()
 	switch {
 	case !z.StoresText():
 		z.add(skipped, "write", "the service cannot store the test record, which has type TXT", "")

@@ -18,11 +18,17 @@ func (d *doctor) checkSpelling(zones []string, r *report) {
 	if d.cluster == nil {
 		return
 	}
+	var outside []string
 	missed := map[string][]string{} // by zone
 	for host := range claim.Hosts(d.cluster.Watcher().Snapshot()) {
 		if zone := missedZone(host, zones); zone != "" {
 			missed[zone] = append(missed[zone], host)
+		} else if !slices.ContainsFunc(zones, func(zone string) bool { return backend.InZone(host, zone) }) {
+			outside = append(outside, host)
 		}
+	}
+	if len(outside) > 0 {
+		r.add(passed, "zones", "the view has no zone for "+describe(outside), "")
 	}
 	for _, zone := range slices.Sorted(maps.Keys(missed)) {
 		r.add(warning, "zones", "the view has the zone "+zone+", but none for "+describe(missed[zone]), "correct the zone or these names")

@@ -1,0 +1,84 @@
+package metadata
+
+import (
+	"strings"
+	"testing"
+
+	"pgregory.net/rapid"
+	"sigs.k8s.io/yaml"
+
+	"github.com/spokedns/spokedns/webhook/claim"
+)
+
+const (
+	prefix = "external-dns.kubernetes.io/"
+	alpha  = "external-dns.alpha.kubernetes.io/"
+)
+
+func keys() Keys {
+	return Keys{Prefixes: []string{prefix, alpha}, Labels: []string{"exposure"}, Annotations: []string{"team"}}
+}
+
+func ingress(annotations map[string]string) *claim.Claim {
+	return &claim.Claim{Ref: claim.Ref{Kind: "ingress"}, Hosts: []string{"www.example.org"}, Annotations: annotations}
+}
+
+func TestMistakes(t *testing.T) {
+	for metadata, want := range map[string]string{
+		`annotations: {P/hostname: "*.example.org, Bücher.example.org.,", P/target: "::1,lb.example.org", P/ttl: 5m}`: "",
+		`annotations: {P/aws-weight: "1", P/exclude: "true", P/webhook-ttl: "1", A/ttl: "60", P/ttl: "60", team: a}`:  "",
+		`{labels: {exposure: public, app: a}, annotations: {exposure: public}}`:                                       "",
+
+		`annotations: {P/hostnames: a.example.org}`:                              "must be " + prefix + "hostname",
+		`annotations: {external-dns.io/hostname: a.example.org}`:                 "must be " + prefix + "hostname",
+		`annotations: {externaldns.k8s.io/TTL: "60"}`:                            "must be " + prefix + "ttl",
+		`annotations: {external-dns.kubernetes.io.target: 10.0.0.1}`:             "must be " + prefix + "target",
+		`annotations: {external-dns/webhook-view: internal}`:                     "must be " + prefix + "webhook-view",
+		`annotations: {P/hostname: a.example.org b.example.org}`:                 "separated by commas",
+		`annotations: {P/hostname: "a.example.org,\nb.example.org"}`:             "separated by commas",
+		`annotations: {P/hostname: "https://a.example.org"}`:                     "complete host names",
+		`annotations: {A/hostname: www}`:                                         "complete host names",
+		`annotations: {P/internal-hostname: a.example.org}`:                      "only reads it on a Service",
+		`annotations: {P/target: 10.0.0.300}`:                                    "must be IP addresses",
+		`annotations: {P/ttl: 5 min}`:                                            "a duration such as 5m",
+		`annotations: {P/controller: nginx}`:                                     "ignores the object",
+		`annotations: {P/ingress-hostname-source: annotation}`:                   "defined-hosts-only or annotation-only",
+		`{hosts: [], annotations: {P/ingress-hostname-source: annotation-only}}`: "without a host name",
+		`annotations: {P/target: 10.0.0.1, A/target: 10.0.0.2}`:                  "has another value",
+		`annotations: {exposure: public}`:                                        "read the label exposure",
+		`labels: {exposrue: public}`:                                             "read the label exposure",
+		`labels: {team: a}`:                                                      "read the annotation team",
+		`labels: {P/hostname: a.example.org}`:                                    "must be an annotation",
+	} {
+		c := ingress(nil)
+		if err := yaml.Unmarshal([]byte(strings.NewReplacer("P/", prefix, "A/", alpha).Replace(metadata)), c); err != nil {
+			t.Fatal(err)
+		}
+		got := keys().Mistakes(c)
+		if len(got) != min(len(want), 1) || !strings.Contains(strings.Join(got, ""), want) {
+			t.Errorf("%s: got %q, want %q", metadata, got, want)
+		}
+	}
+}
+
+func TestAKeyWithAMissingLetterIsFound(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		key := prefix + rapid.SampledFrom(names()).Draw(t, "name")
+		at := rapid.IntRange(0, len(key)-1).Filter(func(i int) bool { return key[i] >= 'a' }).Draw(t, "letter")
+		got := keys().Mistakes(ingress(map[string]string{key[:at] + key[at+1:]: "value"}))
+		if len(got) != 1 || !strings.HasSuffix(got[0], "must be "+key) {
+			t.Fatalf("got %q, want %s", got, key)
+		}
+	})
+}
+
+func FuzzOnlyKeysOfConcernHaveMistakes(f *testing.F) {
+	f.Add(prefix+"hostname", "a b")
+	f.Add("Exposure", "")
+	f.Add("/", ",")
+	f.Fuzz(func(t *testing.T, key, value string) {
+		if got := keys().Mistakes(ingress(map[string]string{key: value})); len(got) > 0 && !keys().Concerns(key) {
+			t.Errorf("doctor would not read %q, and miss %q", key, got)
+		}
+	})
+}

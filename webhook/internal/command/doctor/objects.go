@@ -1,0 +1,72 @@
+package doctor
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/spokedns/spokedns/internal/spelling"
+	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/config"
+	"github.com/spokedns/spokedns/webhook/internal/command/doctor/metadata"
+	"github.com/spokedns/spokedns/webhook/internal/externaldns"
+)
+
+// keysOf returns the labels and annotations that are read with a configuration.
+func keysOf(f *config.File) metadata.Keys {
+	keys := metadata.Keys{Prefixes: f.Filters.AnnotationPrefixes}
+	if f.Kubernetes.AnnotationPrefix != "" {
+		keys.Prefixes = []string{f.Kubernetes.AnnotationPrefix}
+	} else if len(keys.Prefixes) != 1 {
+		keys.Prefixes = []string{externaldns.Prefix, externaldns.AlphaPrefix}
+	}
+	for _, v := range f.Views {
+		for _, rule := range v.Rules {
+			keys.Labels = slices.AppendSeq(keys.Labels, maps.Keys(rule.Match.Labels))
+			keys.Annotations = slices.AppendSeq(keys.Annotations, maps.Keys(rule.Match.Annotations))
+		}
+	}
+	return keys
+}
+
+// checkObjects reports mistakes in the objects that external-dns reads.
+func (d *doctor) checkObjects(r *report) {
+	keys, classes := keysOf(d.file), d.cluster.Watcher().IngressClasses()
+	found := findings{}
+	for c := range claim.All(d.cluster.Watcher().Snapshot()) {
+		if d.rules.FilteredBy(c, "") != "" {
+			continue
+		}
+		for _, mistake := range append(keys.Mistakes(c), missingClass(c, classes), d.whyUnserved(c)) {
+			found.add(c.String(), mistake)
+		}
+	}
+	found.report(r, warning, "objects")
+}
+
+// missingClass describes the class of an Ingress if it is not one of the existing classes. Some controllers need no IngressClass.
+func missingClass(c *claim.Claim, classes []string) string {
+	if c.Kind != "ingress" || len(c.Hosts) == 0 || len(classes) == 0 || slices.Contains(classes, c.IngressClass) {
+		return ""
+	}
+	isMeant := func(class string) bool { return spelling.IsTypo(c.IngressClass, class) }
+	switch {
+	case c.IngressClass == "" && c.Pending:
+		return "it has no address and no ingressClassName, and no IngressClass is the default"
+	case c.Pending || slices.ContainsFunc(classes, isMeant):
+		return "its IngressClass " + c.IngressClass + " does not exist" + spelling.Suggest(c.IngressClass, classes)
+	}
+	return ""
+}
+
+// whyUnserved returns why no Gateway accepts a route, or "".
+func (d *doctor) whyUnserved(c *claim.Claim) string {
+	if len(c.Unserved) == 0 || len(c.Hosts) > 0 {
+		return ""
+	}
+	attachment := d.cluster.Watcher().Attachment(c.Ref, c.Unserved[0])
+	if attachment.Mesh {
+		return ""
+	}
+	return "no Gateway accepts it: " + cmp.Or(attachment.Rejected, "check its Accepted condition")
+}

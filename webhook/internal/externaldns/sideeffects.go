@@ -1,0 +1,34 @@
+package externaldns
+
+import (
+	"fmt"
+	"strings"
+	"time"
+)
+
+// SideEffects describes the flags because of which records can differ from what objects and rules specify.
+func (s *Selection) SideEffects() (all []string) {
+	c := s.config
+	for _, flag := range []struct {
+		isSet  bool
+		effect string
+	}{
+		{c.DryRun, "--dry-run is not passed on to webhooks, and prevents no change. For a dry run, set webhook.config.dryRun"},
+		{c.Once, "--once ends it after one synchronization"},
+		{c.Policy == "create-only", "--policy=create-only lets it update and delete no record"},
+		{c.Registry == "noop", "--registry=noop lets it change the records of other programs"},
+		{c.Interval > time.Minute && !c.UpdateEvents, fmt.Sprintf("--interval delays changes by up to %s", c.Interval)},
+		{c.TXTCacheInterval > 0, fmt.Sprintf("--txt-cache-interval hides changes in the zones for up to %s", c.TXTCacheInterval)},
+		{c.ProviderCacheTime > 0, fmt.Sprintf("--provider-cache-time hides changes in the zones for up to %s", c.ProviderCacheTime)},
+		{c.MinTTL > 0, fmt.Sprintf("--min-ttl sets %s for objects without a TTL, instead of the view's ttl", c.MinTTL)},
+		{
+			c.ForceDefaultTargets && len(c.DefaultTargets) > 0,
+			"--force-default-targets replaces the addresses of all objects by " + strings.Join(c.DefaultTargets, ", "),
+		},
+	} {
+		if flag.isSet {
+			all = append(all, "external-dns's "+flag.effect)
+		}
+	}
+	return all
+}

@@ -1,0 +1,55 @@
+package pod
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	networkingv1 "k8s.io/api/networking/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
+)
+
+const nameServerLabel = "app.kubernetes.io/name=spokedns-nameserver"
+
+// PossibleCauses returns what in the release can cause some errors, although it is normal otherwise.
+func (p *Pod) PossibleCauses(ctx context.Context, errors string) []Problem {
+	mentions := func(words ...string) bool {
+		return slices.ContainsFunc(words, func(word string) bool { return strings.Contains(errors, word) })
+	}
+	in := &inspection{Pod: p}
+	if mentions("timeout", "timed out", "deadline exceeded", "no response", "no answer") {
+		in.suspectNetworkPolicies(ctx)
+	}
+	if mentions("BADSIG", "BADKEY") && len(inNamespace[workload](ctx, in, "/apis/apps/v1", "statefulsets", nameServerLabel)) > 0 {
+		in.add("release", Problem{
+			Severity: Suspicious, Message: "the name servers in this namespace only read their keys when they start",
+			Fix: "if a key was replaced, run `kubectl -n " + p.Namespace + " rollout restart statefulset --selector " + nameServerLabel +
+				"`. Otherwise, compare tsig.name, tsig.secretFile and webhook.secrets with the Secret of that server",
+		})
+	}
+	if mentions("no such host", "forbidden", "Unauthorized") {
+		in.add("release", Problem{
+			Severity: Suspicious, Message: "a Service, role or service account of the release may be missing",
+			Fix: p.showsDifferences() + ". helm upgrade restores that",
+		})
+	}
+	return in.problems
+}
+
+// suspectNetworkPolicies reports the policies of others that apply to pods of the release, and the release's own limits for egress.
+func (in *inspection) suspectNetworkPolicies(ctx context.Context) {
+	pods := ofRelease[corev1.Pod](ctx, in, "/api/v1", "pods")
+	for _, policy := range inNamespace[networkingv1.NetworkPolicy](ctx, in, "/apis/networking.k8s.io/v1", "networkpolicies", "") {
+		selector, err := metav1.LabelSelectorAsSelector(&policy.Spec.PodSelector)
+		isSelected := func(p corev1.Pod) bool { return selector.Matches(labels.Set(p.Labels)) }
+		isUsual := policy.Labels[instanceLabel] == in.release() && !slices.Contains(policy.Spec.PolicyTypes, networkingv1.PolicyTypeEgress)
+		if err == nil && !isUsual && slices.ContainsFunc(pods, isSelected) {
+			in.add("release", Problem{
+				Severity: Suspicious, Message: "networkpolicy/" + policy.Name + " limits the connections of the release's pods",
+				Fix: "check that it allows the DNS services, the cluster's DNS, and the API server",
+			})
+		}
+	}
+}

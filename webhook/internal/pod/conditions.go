@@ -1,0 +1,65 @@
+package pod
+
+import (
+	"context"
+	"fmt"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+)
+
+// maxOfAKind is the number of objects of one kind whose conditions are reported.
+const maxOfAKind = 5
+
+// conditioned is an object of zonecontroller.
+type conditioned struct {
+	Metadata metav1.ObjectMeta
+	Status   struct{ Conditions []metav1.Condition }
+}
+
+// checkConditions reports what zonecontroller says about the release's servers and zones, and about the records of all namespaces.
+func (in *inspection) checkConditions(ctx context.Context) {
+	const group = "/apis/dns.spokedns.io/v1alpha1"
+	servers := inNamespace[conditioned](ctx, in, group, "dnsservers", "")
+	in.addConditions("dnsserver", servers)
+	in.addConditions("dnszone", inNamespace[conditioned](ctx, in, group, "dnszones", ""))
+	if len(servers) == 0 {
+		return
+	}
+	records, err := listAll[conditioned](ctx, in.api, group+"/dnsrecords", "")
+	if err != nil {
+		in.unread = append(in.unread, "dnsrecords")
+	}
+	in.addConditions("dnsrecord", records)
+}
+
+func (in *inspection) addConditions(kind string, objects []conditioned) {
+	var all []Problem
+	for _, o := range objects {
+		if state := o.trouble(); state != "" {
+			all = append(all, Problem{
+				Severity: Suspicious, Message: fmt.Sprintf("%s/%s/%s %s", kind, o.Metadata.Namespace, o.Metadata.Name, state),
+				Fix: hasDetails("kubectl -n " + o.Metadata.Namespace + " describe " + kind + "s.dns.spokedns.io " + o.Metadata.Name),
+			})
+		}
+	}
+	if more := len(all) - maxOfAKind; more > 0 {
+		all = append(all[:maxOfAKind], Problem{Severity: Suspicious, Message: fmt.Sprintf("%d more of kind %s have a problem", more, kind)})
+	}
+	in.add("status", all...)
+}
+
+// trouble describes the status of an object that does not work as specified, or returns "".
+func (o *conditioned) trouble() string {
+	ready := meta.FindStatusCondition(o.Status.Conditions, "Ready")
+	degraded := meta.FindStatusCondition(o.Status.Conditions, "Degraded")
+	switch {
+	case ready == nil || ready.ObservedGeneration < o.Metadata.Generation:
+		return "has no current status. If that lasts, zonecontroller does not run, or does not read it"
+	case ready.Status != metav1.ConditionTrue:
+		return "is not ready (" + ready.Reason + "): " + ready.Message
+	case degraded != nil && degraded.Status == metav1.ConditionTrue:
+		return "is degraded (" + degraded.Reason + "): " + degraded.Message
+	}
+	return ""
+}

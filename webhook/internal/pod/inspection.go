@@ -1,0 +1,90 @@
+package pod
+
+import (
+	"context"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/spokedns/spokedns/listwatch"
+)
+
+// Severity is how certain it is that a Problem is a fault.
+type Severity int
+
+// The severities.
+const (
+	Broken     Severity = iota
+	Suspicious          // it may be intended or temporary
+	Unchecked           // the user may not read something
+)
+
+// Problem is something that is wrong with the objects of a release.
+type Problem struct {
+	Severity            Severity
+	Check, Message, Fix string
+}
+
+func hasDetails(command string) string { return "`" + command + "` has the details" }
+
+// inspection reads the objects of a release with the user's permissions. The webhook may not read them.
+type inspection struct {
+	*Pod
+	problems []Problem
+	unread   []string // resources
+}
+
+// Problems returns what is wrong with the pod's release. The leader cannot know that, for example, its successor crashes.
+func (p *Pod) Problems(ctx context.Context) []Problem {
+	ctx, cancel := context.WithTimeout(ctx, 4*timeout)
+	defer cancel()
+	in := &inspection{Pod: p}
+	pods := slices.DeleteFunc(ofRelease[corev1.Pod](ctx, in, "/api/v1", "pods"), func(p corev1.Pod) bool { return p.DeletionTimestamp != nil })
+	in.checkWorkloads(ctx)
+	in.checkPods(ctx, pods)
+	in.checkServices(ctx, pods)
+	in.checkSecrets(ctx, pods)
+	in.checkManualChanges(ctx)
+	in.checkConditions(ctx)
+	in.checkLog(ctx)
+	if unread := slices.Compact(slices.Sorted(slices.Values(in.unread))); len(unread) > 0 {
+		in.add("release", Problem{Severity: Unchecked, Message: "these cannot be listed with your kubeconfig: " + strings.Join(unread, ", ")})
+	}
+	return in.problems
+}
+
+func (in *inspection) add(check string, problems ...Problem) {
+	for _, p := range problems {
+		p.Check = check
+		in.problems = append(in.problems, p)
+	}
+}
+
+// ofRelease returns the objects of the release. group is the path of their API.
+func ofRelease[T any](ctx context.Context, in *inspection, group, resource string) []T {
+	return inNamespace[T](ctx, in, group, resource, instanceLabel+"="+in.release()+",app.kubernetes.io/part-of=spokedns")
+}
+
+// inNamespace returns objects in the namespace of the release.
+func inNamespace[T any](ctx context.Context, in *inspection, group, resource, selector string) []T {
+	found, err := listAll[T](ctx, in.api, group+"/namespaces/"+in.Namespace+"/"+resource, selector)
+	if err != nil && !listwatch.Refused(err, http.StatusNotFound) {
+		in.unread = append(in.unread, resource)
+	}
+	return found
+}
+
+func listAll[T any](ctx context.Context, api *listwatch.Client, path, selector string) (all []T, err error) {
+	_, err = api.List(ctx, path, url.Values{"labelSelector": {selector}}, func(read listwatch.Decode) error {
+		var object T
+		if err := read(&object); err != nil {
+			return err
+		}
+		all = append(all, object)
+		return nil
+	})
+	return all, err
+}

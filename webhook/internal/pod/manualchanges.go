@@ -1,0 +1,71 @@
+package pod
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+)
+
+// checkManualChanges reports the objects that no longer follow from the values of the release alone.
+func (in *inspection) checkManualChanges(ctx context.Context) {
+	for _, r := range []struct{ group, resource string }{
+		{"/api/v1", "configmaps"},
+		{"/api/v1", "services"},
+		{"/apis/apps/v1", "deployments"},
+		{"/apis/apps/v1", "statefulsets"},
+		{"/apis/networking.k8s.io/v1", "networkpolicies"},
+		{"/apis/rbac.authorization.k8s.io/v1", "roles"},
+	} {
+		for _, o := range ofRelease[metav1.PartialObjectMetadata](ctx, in, r.group, r.resource) {
+			if fields := manualFields(o.ManagedFields); len(fields) > 0 {
+				in.add("release", Problem{
+					Severity: Suspicious, Message: fmt.Sprintf("%s/%s was edited with kubectl: %.200s", r.resource, o.Name, strings.Join(fields, ", ")),
+					Fix: "unless that was undone, undo it, or move it into the values. " + in.showsDifferences(),
+				})
+			}
+		}
+	}
+}
+
+func (p *Pod) showsDifferences() string {
+	return fmt.Sprintf("`helm -n %s get manifest %s | kubectl -n %[1]s diff -f -` shows what was changed or deleted", p.Namespace, p.release())
+}
+
+// manualFields returns the paths of the fields that a person has set last, except for metadata and the number of replicas.
+func manualFields(entries []metav1.ManagedFieldsEntry) (paths []string) {
+	for _, entry := range entries {
+		isManual := slices.Contains([]string{"kubectl-edit", "kubectl-patch", "kubectl-replace", "kubectl-set"}, entry.Manager)
+		if !isManual || entry.Subresource != "" {
+			continue
+		}
+		var fields fieldSet
+		text, _ := json.Marshal(entry.FieldsV1) // it was read as JSON
+		if json.Unmarshal(text, &fields) == nil {
+			delete(fields, "f:metadata")
+			paths = append(paths, fields.paths("")...)
+		}
+	}
+	return slices.Compact(slices.DeleteFunc(paths, func(path string) bool { return path == "" || path == ".spec.replicas" }))
+}
+
+// fieldSet is the format FieldsV1 of managedFields.
+type fieldSet map[string]fieldSet
+
+func (s fieldSet) paths(parent string) (all []string) {
+	if len(s) == 0 {
+		return []string{parent}
+	}
+	for _, key := range slices.Sorted(maps.Keys(s)) {
+		if name, isField := strings.CutPrefix(key, "f:"); isField {
+			all = append(all, s[key].paths(parent+"."+name)...)
+		} else if key != "." { // an item of a list
+			all = append(all, s[key].paths(parent)...)
+		}
+	}
+	return all
+}

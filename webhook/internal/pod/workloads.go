@@ -1,0 +1,119 @@
+package pod
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
+)
+
+// workload is a Deployment or StatefulSet.
+type workload struct {
+	Metadata metav1.ObjectMeta
+	Spec     struct {
+		Replicas int
+		Paused   bool
+	}
+	Status struct {
+		Replicas   int
+		Conditions []appsv1.DeploymentCondition
+	}
+}
+
+// problems returns why a workload has no pods, or no current ones.
+func (w *workload) problems(kind string) []Problem {
+	name, kubectl := kind+"/"+w.Metadata.Name, "kubectl -n "+w.Metadata.Namespace
+	describe := hasDetails(kubectl + " describe " + name)
+	failure := slices.IndexFunc(w.Status.Conditions, func(c appsv1.DeploymentCondition) bool {
+		return c.Type == appsv1.DeploymentReplicaFailure && c.Status == corev1.ConditionTrue
+	})
+	switch {
+	case w.Spec.Replicas == 0:
+		return []Problem{{Message: name + " is scaled to 0", Fix: "run `" + kubectl + " scale " + name + " --replicas=1`"}}
+	case failure >= 0:
+		return []Problem{{Message: name + " cannot create a pod: " + w.Status.Conditions[failure].Message, Fix: describe}}
+	case w.Spec.Paused:
+		return []Problem{{Severity: Suspicious, Message: name + " is paused", Fix: "run `" + kubectl + " rollout resume " + name + "`"}}
+	case w.Status.Replicas == 0:
+		return []Problem{{Message: name + " has no pod", Fix: describe}}
+	}
+	return nil
+}
+
+func (in *inspection) checkWorkloads(ctx context.Context) {
+	for _, kind := range []string{"deployment", "statefulset"} {
+		for _, w := range ofRelease[workload](ctx, in, "/apis/apps/v1", kind+"s") {
+			in.add("pods", w.problems(kind)...)
+		}
+	}
+}
+
+func (in *inspection) checkServices(ctx context.Context, pods []corev1.Pod) {
+	for _, s := range ofRelease[corev1.Service](ctx, in, "/api/v1", "services") {
+		in.add("release", serviceProblems(&s, pods)...)
+	}
+}
+
+// serviceProblems returns why clients cannot use a Service.
+func serviceProblems(s *corev1.Service, pods []corev1.Pod) []Problem {
+	selector := labels.SelectorFromSet(s.Spec.Selector)
+	isSelected := func(p corev1.Pod) bool { return selector.Matches(labels.Set(p.Labels)) }
+	problem := Problem{Severity: Suspicious, Fix: hasDetails("kubectl -n " + s.Namespace + " describe service " + s.Name)}
+	switch {
+	case len(pods) > 0 && !slices.ContainsFunc(pods, isSelected):
+		problem.Message = fmt.Sprintf("service/%s selects no pod with %s", s.Name, selector)
+	case s.Spec.Type == corev1.ServiceTypeLoadBalancer && len(s.Status.LoadBalancer.Ingress)+len(s.Spec.ExternalIPs) == 0:
+		problem.Message = "the load balancer of service/" + s.Name + " has no address, so clients can only use its node port"
+	default:
+		return nil
+	}
+	return []Problem{problem}
+}
+
+// checkSecrets reports deleted Secrets. A pod keeps their files, but its successor cannot start.
+func (in *inspection) checkSecrets(ctx context.Context, pods []corev1.Pod) {
+	table, err := in.kubectl(ctx, "get", "secrets", "--no-headers").Output() // for a table, the API server sends no data of Secrets
+	if err != nil {
+		in.unread = append(in.unread, "secrets")
+		return
+	}
+	known := strings.Fields(string(table))
+	for i := range pods {
+		for _, name := range requiredSecrets(&pods[i]) {
+			if !slices.Contains(known, name) {
+				known = append(known, name)
+				in.add("release", Problem{
+					Message: "secret/" + name + " does not exist, and pod " + pods[i].Name + " needs it for each start",
+					Fix:     "restore it, or correct its name in the values. An upgrade creates the missing keys of the release's own name servers",
+				})
+			}
+		}
+	}
+}
+
+func requiredSecrets(p *corev1.Pod) (names []string) {
+	add := func(name string, optional *bool) {
+		if !isJob(p) && (optional == nil || !*optional) {
+			names = append(names, name)
+		}
+	}
+	for _, v := range p.Spec.Volumes {
+		if v.Secret != nil {
+			add(v.Secret.SecretName, v.Secret.Optional)
+		}
+		if v.Projected == nil {
+			continue
+		}
+		for _, source := range v.Projected.Sources {
+			if source.Secret != nil {
+				add(source.Secret.Name, source.Secret.Optional)
+			}
+		}
+	}
+	return names
+}
