@@ -40,7 +40,7 @@ func (p *Pod) PossibleCauses(ctx context.Context, errors string) []Problem {
 
 // suspectNetworkPolicies reports the policies of others that apply to pods of the release, and the release's own limits for egress.
 func (in *inspection) suspectNetworkPolicies(ctx context.Context) {
-	pods := ofRelease[corev1.Pod](ctx, in, "/api/v1", "pods")
+	pods := in.pods(ctx)
 	for _, policy := range inNamespace[networkingv1.NetworkPolicy](ctx, in, "/apis/networking.k8s.io/v1", "networkpolicies", "") {
 		selector, err := metav1.LabelSelectorAsSelector(&policy.Spec.PodSelector)
 		isSelected := func(p corev1.Pod) bool { return selector.Matches(labels.Set(p.Labels)) }

@@ -42,7 +42,7 @@ func (p *Pod) Problems(ctx context.Context) []Problem {
 	ctx, cancel := context.WithTimeout(ctx, 4*timeout)
 	defer cancel()
 	in := &inspection{Pod: p}
-	pods := slices.DeleteFunc(ofRelease[corev1.Pod](ctx, in, "/api/v1", "pods"), func(p corev1.Pod) bool { return p.DeletionTimestamp != nil })
+	pods := in.pods(ctx)
 	in.checkWorkloads(ctx)
 	in.checkPods(ctx, pods)
 	in.checkServices(ctx, pods)
@@ -61,6 +61,13 @@ func (in *inspection) add(check string, problems ...Problem) {
 		p.Check = check
 		in.problems = append(in.problems, p)
 	}
+}
+
+// pods returns the current pods of the release. Not all of them have the label part-of.
+func (in *inspection) pods(ctx context.Context) []corev1.Pod {
+	return slices.DeleteFunc(inNamespace[corev1.Pod](ctx, in, "/api/v1", "pods", instanceLabel+"="+in.release()), func(p corev1.Pod) bool {
+		return p.DeletionTimestamp != nil || !strings.HasPrefix(p.Labels["app.kubernetes.io/name"], "spokedns")
+	})
 }
 
 // ofRelease returns the objects of the release. group is the path of their API.
