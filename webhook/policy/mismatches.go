@@ -45,7 +45,7 @@ func mismatch(r ruleedit.Rule, req *request, host string) string {
 // shownValues returns what a field is compared with, unless the names of the object and the host show it, or it may be confidential.
 func shownValues(req *request, field string) (values []string, isShown bool) {
 	switch field {
-	case "ingressClasses", "gatewayClasses", "gateways", "labels", "labelFilter":
+	case "ingressClasses", "gatewayClasses", "gateways":
 		return valuesOf(req.claim, field), true
 	case "serviceTypes":
 		return []string{req.claim.ServiceType}, true
