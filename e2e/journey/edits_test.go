@@ -62,17 +62,24 @@ func TestWrongEditsAndAPausedName(t *testing.T) {
 	dns.answers("shop", "A", hub4)
 }
 
-// wantFromDoctor runs doctor as in the webhook's pod, and fails unless it prints a text with a status.
-func (s *site) wantFromDoctor(status, text string) {
-	s.Helper()
+// doctor runs doctor as in the webhook's pod, and returns its output.
+func (s *site) doctor(args ...string) string {
 	cmd := exec.CommandContext(s.ctx, s.shared.program, "doctor", "--config="+s.webhook.ConfigFile, "--lease=external-dns",
 		"--kubeconfig="+s.shared.identity.webhook, "--resolver="+s.shared.bind.Addr)
 	cmd.Env = append(os.Environ(), "POD_NAMESPACE="+s.ns)
-	out, err := cmd.CombinedOutput()
-	for line := range strings.Lines(string(out)) {
+	cmd.Args = append(cmd.Args, args...)
+	out, _ := cmd.CombinedOutput() // the callers check the output
+	return string(out)
+}
+
+// wantFromDoctor fails unless doctor prints a text with a status.
+func (s *site) wantFromDoctor(status, text string) {
+	s.Helper()
+	out := s.doctor()
+	for line := range strings.Lines(out) {
 		if strings.HasPrefix(line, status) && strings.Contains(line, text) {
 			return
 		}
 	}
-	s.Errorf("doctor prints no line with %s and %q (%v):\n%s", status, text, err, out)
+	s.Errorf("doctor prints no line with %s and %q:\n%s", status, text, out)
 }

@@ -2,10 +2,12 @@ package release_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
+	"strings"
 
 	"github.com/spokedns/spokedns/e2e/release"
 	"github.com/spokedns/spokedns/e2e/stack"
@@ -29,6 +31,32 @@ func (h *suite) awaitDoctor(namespace, pattern string) {
 			return fmt.Errorf("doctor does not fail with %s", pattern)
 		}
 		return nil
+	})
+}
+
+// adviceOf waits until doctor prints a line that matches a pattern, and returns the command in its fix.
+func (h *suite) adviceOf(namespace, pattern string) string {
+	h.Helper()
+	var found []string
+	h.eventually(func(context.Context) error {
+		found = regexp.MustCompile(pattern + ".*Fix: .*?`(.*?)`").FindStringSubmatch(h.spokedns("spokedns doctor -n " + namespace))
+		if found == nil {
+			return fmt.Errorf("doctor prints no command for %s", pattern)
+		}
+		return nil
+	})
+	return found[1]
+}
+
+// awaitHealthyLeader waits until the running webhook reports no problem. It needs a moment after its servers have returned.
+func (h *suite) awaitHealthyLeader(namespace string) {
+	h.Helper()
+	h.eventually(func(ctx context.Context) error {
+		out, err := h.Kubectl(ctx, "--namespace", namespace, "exec", "deploy/dns-webhook", "--container=webhook", "--", "/spokedns", "doctor")
+		if err == nil && !strings.Contains(out, " 0 failed, 0 with a warning") {
+			return errors.New(out)
+		}
+		return err
 	})
 }
 

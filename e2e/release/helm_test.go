@@ -136,10 +136,15 @@ func (h *suite) newKey() {
 	h.must(h.Secret(h.Context(), release.Fresh, "public-dns-tsig", map[string][]byte{"key": key}))
 	h.contains(h.helm(h.Args("upgrade", h.scenarios[release.Fresh])...), "WARNING: view public", "BADSIG")
 	h.helmFails("BADSIG", "test", release.Release, "--namespace", release.Fresh)
-	h.paste(release.Fresh, h.documented("charts/nameserver/README.md", `(kubectl .* rollout restart .*)`))
+	h.kubectlInFresh("scale", "deploy/dns-zonecontroller", "--replicas=0")
+	h.paste(release.Fresh, h.adviceOf(release.Fresh, "zonecontroller is scaled to 0"))
+	restart := h.adviceOf(release.Fresh, "only read their keys when they start")
+	h.contains(restart, h.documented("charts/nameserver/README.md", `kubectl .* (rollout restart .*)`))
+	h.paste(release.Fresh, restart)
 	h.kubectlInFresh("rollout", "status", "statefulset/internal-dns", "--timeout=5m")
 	h.kubectlInFresh("rollout", "status", "statefulset/public-dns", "--timeout=5m")
 	h.kubectlInFresh("wait", "--for=condition=Ready", "dnszones,dnsservers", "--all", "--timeout=5m")
+	h.awaitHealthyLeader(release.Fresh)
 	h.passesHelmTest(release.Fresh)
 }
 

@@ -44,19 +44,16 @@ func (d *doctor) checkObjects(r *report) {
 	found.report(r, warning, "objects")
 }
 
-// missingClass describes the class of an Ingress if it is not one of the existing classes. Some controllers need no IngressClass.
+// missingClass describes the class of an Ingress without an address, if that class does not exist. Some controllers need no IngressClass.
 func missingClass(c *claim.Claim, classes []string) string {
-	if c.Kind != "ingress" || len(c.Hosts) == 0 || len(classes) == 0 || slices.Contains(classes, c.IngressClass) {
-		return ""
-	}
-	isMeant := func(class string) bool { return spelling.IsTypo(c.IngressClass, class) }
+	awaitsController := c.Kind == "ingress" && c.Pending && len(c.Hosts) > 0
 	switch {
-	case c.IngressClass == "" && c.Pending:
+	case !awaitsController || len(classes) == 0 || slices.Contains(classes, c.IngressClass):
+		return ""
+	case c.IngressClass == "":
 		return "it has no address and no ingressClassName, and no IngressClass is the default"
-	case c.Pending || slices.ContainsFunc(classes, isMeant):
-		return "its IngressClass " + c.IngressClass + " does not exist" + spelling.Suggest(c.IngressClass, classes)
 	}
-	return ""
+	return "it has no address, and its IngressClass " + c.IngressClass + " does not exist" + spelling.Suggest(c.IngressClass, classes)
 }
 
 // whyUnserved returns why no Gateway accepts a route, or "".

@@ -1,0 +1,52 @@
+package journey_test
+
+import (
+	"regexp"
+	"testing"
+
+	"github.com/spokedns/spokedns/e2e/stack"
+)
+
+// The real external-dns shows that each mistake has the effect that doctor describes.
+func TestDoctorFindsMistakesThatExternalDNSDoesNotReport(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	dns := bind(s)
+	apply := func(name string, annotations map[string]string, at ...string) {
+		s.apply(ingress{name: name, class: "nginx", hosts: []string{name}, at: at, annotations: annotations})
+	}
+	apply("store", map[string]string{"external-dns.kubernetes.io/targets": "10.1.0.99"}, "10.1.0.1")
+	apply("ignored", map[string]string{"external-dns.kubernetes.io/controller": "nginx"}, "10.1.0.2")
+	apply("override", map[string]string{"external-dns.kubernetes.io/webhook-ttl": "soon"}, "10.1.0.3")
+	apply("staging", nil, "10.1.0.4")
+	apply("dangling", nil, s.name("missing"))
+	apply("ipv6", nil, "2001:db8::1")
+	apply("waiting", nil)
+	flags := []string{"--exclude-domains=" + s.name("staging"), "--exclude-record-types=AAAA", "--dry-run"}
+	s.start(setup{views: []view{{name: "internal", backend: s.bind(), rules: "- {action: keep}"}}}, stack.ExternalDNSConfig{ExtraArgs: flags})
+	dns.answers("store", "A", "10.1.0.1")
+	dns.answers("ignored", "A")
+	dns.answers("staging", "A")
+	dns.answers("ipv6", "AAAA")
+	s.nsupdate("AAAA", "store", "2001:db8::99")
+	s.nsupdate("A", "*.apps", "10.1.0.80")
+
+	report := s.doctor(append([]string{"--", "--txt-owner-id=e2e", "--namespace=" + s.ns}, flags...)...)
+	for _, want := range []string{
+		"store: .*targets is ignored: it must be external-dns.kubernetes.io/target",
+		`ignored: .*controller is "nginx"`,
+		"staging.*: excluded by external-dns's --exclude-domains=",
+		"dangling.*: it is a CNAME for missing",
+		"ipv6.*: external-dns does not manage the requested type AAAA",
+		"store.*: clients also get an AAAA record",
+		"--dry-run .* prevents no change",
+	} {
+		if !regexp.MustCompile("WARN .*" + want).MatchString(report) {
+			t.Errorf("want a warning like %s in:\n%s", want, report)
+		}
+	}
+	s.awaitOutput(quickDoctor, `WARN .* override.*"soon"`)
+	s.awaitOutput(quickDoctor, "WARN .* waiting.* has no usable address")
+	s.awaitOutput("spokedns explain "+s.name("stroe"), "store requests the similar name "+s.name("store"))
+	s.awaitOutput("spokedns explain "+s.name("new.apps"), `the zone has the wildcard \*\.apps`)
+}

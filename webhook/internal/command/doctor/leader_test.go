@@ -1,0 +1,31 @@
+package doctor
+
+import (
+	"encoding/json"
+	"net/http"
+	"net/http/httptest"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/spokedns/spokedns/webhook/internal/diagnosis"
+	"github.com/spokedns/spokedns/webhook/internal/simulation"
+)
+
+func TestTheLeaderIsOnlyAskedAgainAboutAZoneThatIsBack(t *testing.T) {
+	for access, want := range map[status]status{passed: passed, failed: warning} {
+		var wasAsked atomic.Bool
+		leader := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			zone := result{Status: warning, Check: "zone", Zone: "example.org"}
+			if wasAsked.Swap(true) {
+				zone.Status = passed
+			}
+			_ = json.NewEncoder(w).Encode(diagnosis.Report{Checks: []result{zone}})
+		}))
+		t.Cleanup(leader.Close)
+		d := &doctor{flags: &flags{URL: leader.URL, Like: simulation.Like{Timeout: time.Minute}}}
+		if got := d.checkLeader(t.Context(), []result{{Status: access, Check: "access", Zone: "example.org"}}); got[0].Status != want {
+			t.Errorf("access %s: got %v, want %s", access, got, want)
+		}
+	}
+}

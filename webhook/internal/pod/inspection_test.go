@@ -1,0 +1,84 @@
+package pod
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/yaml"
+)
+
+// expectTexts decodes each object, and checks that its description contains a text. "" expects no description.
+func expectTexts[T any](t *testing.T, describe func(*T) string, wants map[string]string) {
+	t.Helper()
+	for text, want := range wants {
+		var object T
+		if err := yaml.Unmarshal([]byte(text), &object); err != nil {
+			t.Fatal(err)
+		}
+		if got := strings.Trim(describe(&object), "[]"); !strings.Contains(got, want) || (got == "") != (want == "") {
+			t.Errorf("%s: got %q, want %q", text, got, want)
+		}
+	}
+}
+
+func TestProblemsOfAWorkload(t *testing.T) {
+	expectTexts(t, func(w *workload) string { return fmt.Sprint(w.problems("deployment")) }, map[string]string{
+		`{spec: {replicas: 1}, status: {replicas: 1}}`: "",
+		`{spec: {replicas: 0}}`:                        "is scaled to 0",
+		`{spec: {replicas: 1}}`:                        "has no pod",
+		`{spec: {replicas: 1, paused: true}}`:          "rollout resume",
+
+		`{spec: {replicas: 1}, status: {conditions: [{type: ReplicaFailure, status: "True", message: quota}]}}`: "a pod: quota",
+	})
+}
+
+func TestProblemsOfAService(t *testing.T) {
+	pods := []corev1.Pod{{ObjectMeta: metav1.ObjectMeta{Labels: map[string]string{"app": "a"}}}}
+	expectTexts(t, func(s *corev1.Service) string { return fmt.Sprint(serviceProblems(s, pods)) }, map[string]string{
+		`spec: {selector: {app: a}}`: "",
+		`spec: {selector: {app: b}}`: "selects no pod with app=b",
+		`spec: {type: LoadBalancer}`: "has no address",
+		`{spec: {type: LoadBalancer}, status: {loadBalancer: {ingress: [{ip: 10.0.0.53}]}}}`: "",
+	})
+}
+
+func TestTroubleInConditions(t *testing.T) {
+	const ready = `{type: Ready, status: "True", observedGeneration: 1}`
+	expectTexts(t, (*conditioned).trouble, map[string]string{
+		`status: {conditions: [` + ready + `]}`:                                                 "",
+		`{metadata: {generation: 2}, status: {conditions: [` + ready + `]}}`:                    "no current status",
+		`status: {conditions: [{type: Ready, status: "False", reason: Invalid, message: ttl}]}`: "(Invalid): ttl",
+		`status: {conditions: [` + ready + `, {type: Degraded, status: "True"}]}`:               "is degraded",
+	})
+}
+
+func TestManualFields(t *testing.T) {
+	expectTexts(t, func(entries *[]metav1.ManagedFieldsEntry) string { return fmt.Sprint(manualFields(*entries)) }, map[string]string{
+		`[{manager: helm, fieldsV1: {"f:data": {}}}, {manager: kubectl-edit}]`:                     "",
+		`[{manager: kubectl-patch, fieldsV1: {"f:metadata": {}, "f:spec": {"f:replicas": {}}}}]`:   "",
+		`[{manager: kubectl-set, fieldsV1: {"f:containers": {"k:{}": {".": {}, "f:image": {}}}}}]`: ".containers.image",
+	})
+}
+
+func TestRequiredSecrets(t *testing.T) {
+	expectTexts(t, func(p *corev1.Pod) string { return fmt.Sprint(requiredSecrets(p)) }, map[string]string{
+		`spec: {restartPolicy: Always, volumes: [{secret: {secretName: a}}, {projected: {sources: [{secret: {name: b}}]}}]}`: "a b",
+		`spec: {restartPolicy: Always, volumes: [{secret: {secretName: a, optional: true}}]}`:                                "",
+		`spec: {restartPolicy: Never, volumes: [{secret: {secretName: a}}]}`:                                                 "",
+	})
+}
+
+func TestOnlyRepeatedWarningsAreReported(t *testing.T) {
+	log := `level=error msg="once"` + strings.Repeat(`
+		time="t" level=warning msg="the label \"a\" is too long"
+		{"level":"error","msg":"as JSON","time":"t"}
+		time="t" level=error msg="Failed to do run once: soft error"
+		time="t" level=info msg="All records are already up to date"`, 3)
+	if got, want := repeatedWarnings(log), []string{`the label "a" is too long`, "as JSON"}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
